@@ -16,34 +16,34 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// exitChanges is the status of apply --plan when something would change.
+// exitChanges is the exit status of "apply --plan" if applying the files would change something.
 const exitChanges = 3
 
 var applyFlags = append([]flag{
-	{long: "set", kind: rpc.String, value: "NAME", about: "the name of the set"},
-	{long: "plan", kind: rpc.Boolean, mine: true, about: "show what would change, and change nothing"},
+	{long: "set", kind: rpc.String, placeholder: "NAME", description: "the name of the set"},
+	{long: "plan", kind: rpc.Boolean, isLocal: true, description: "show what would change, and change nothing"},
 	yesFlag,
 	{
-		long:  "wait",
-		kind:  rpc.String,
-		mine:  true,
-		value: "DURATION",
-		about: "wait this long for a running roll-out to end",
+		long:        "wait",
+		kind:        rpc.String,
+		isLocal:     true,
+		placeholder: "DURATION",
+		description: "wait this long for a running roll-out to end",
 	},
 }, rolloutFlags...)
 
 func validateApply(in *invocation) *usageError {
 	switch {
-	case !in.is("follow"):
+	case !in.isSet("follow"):
 		return in.validateRolloutFlags()
 	case len(in.names) > 0:
 		return in.usageErrorf("takes a folder, or --back, or --follow")
 	}
-	return in.refuseWithFollow("back", "plan", "wait")
+	return in.rejectWithFollow("back", "plan", "wait")
 }
 
 func applySet(ctx context.Context, c *control, in *invocation) error {
-	if in.is("follow") {
+	if in.isSet("follow") {
 		return c.followSet(ctx, in)
 	}
 	options, err := rolloutOptions(in, in.names)
@@ -51,49 +51,50 @@ func applySet(ctx context.Context, c *control, in *invocation) error {
 	if err == nil && in.text("wait") != "" {
 		wait, err = timespec.Span(in.text("wait"))
 	}
-	if err == nil && !in.is("back") {
+	if err == nil && !in.isSet("back") {
 		files, err = c.readSet(in.names)
 	}
 	if err != nil {
-		c.refuse(exitInvalidArgs, "apply: %s", err)
+		c.failOnStderr(exitInvalidArgs, "apply: %s", err)
 		return nil
 	}
-	patience, cancel := context.WithTimeout(ctx, wait)
+	waitCtx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	for {
 		err := c.applyOnce(ctx, in, options, files)
-		if !isFault(err, rpc.StillRunning) || patience.Err() != nil {
-			return c.refusedOps(in, err)
+		if !isFault(err, rpc.StillRunning) || waitCtx.Err() != nil {
+			return c.reportOpsFault(in, err)
 		}
-		c.printf("waiting: %s", console.Sanitize(reason(err)))
-		if err := c.awaitRollouts(patience); err != nil && (ctx.Err() != nil || patience.Err() == nil) {
+		c.printf("waiting: %s", console.Sanitize(errorReason(err)))
+		if err := c.awaitRollouts(waitCtx); err != nil && (ctx.Err() != nil || waitCtx.Err() == nil) {
 			return err
 		}
 	}
 }
 
-// followSet shows the roll-out of the named set, or else the latest one of any set.
+// followSet prints the roll-out of the configuration set that --set names, or else the latest roll-out of any
+// set.
 func (c *control) followSet(ctx context.Context, in *invocation) error {
-	fleet, err := c.record(ctx, "ops.fleet")
-	r := fleet.part("rollout")
+	fleet, err := c.callRecord(ctx, "ops.fleet")
+	r := fleet.nested("rollout")
 	if name := in.text("set"); err == nil && name != "" && name != r.text("name") {
-		r, err = c.record(ctx, "ops.rollout", rpc.Map{{Name: "set", Value: name}})
+		r, err = c.callRecord(ctx, "ops.rollout", rpc.Map{{Name: "set", Value: name}})
 	}
 	if err != nil {
-		return c.refusedOps(in, err)
+		return c.reportOpsFault(in, err)
 	}
 	return c.showRollout(ctx, in, rpc.Member{Name: "set", Value: r.text("name")}, r, "done")
 }
 
-// awaitRollouts waits for the end of the roll-outs that run now.
+// awaitRollouts waits until the running roll-outs of configuration sets and releases have ended.
 func (c *control) awaitRollouts(ctx context.Context) error {
-	fleet, err := c.record(ctx, "ops.fleet")
+	fleet, err := c.callRecord(ctx, "ops.fleet")
 	if err != nil {
 		return err
 	}
-	releases, err := c.record(ctx, "ops.releases")
+	releases, err := c.callRecord(ctx, "ops.releases")
 	for kind, rollouts := range map[string][]record{
-		"set":     {fleet.part("rollout")},
+		"set":     {fleet.nested("rollout")},
 		"release": releases.structs("rollouts"),
 	} {
 		for _, r := range rollouts {
@@ -105,7 +106,8 @@ func (c *control) awaitRollouts(ctx context.Context) error {
 	return err
 }
 
-// readSet reads the files of a folder that belong to a set, and names the others.
+// readSet reads the configuration files in the folder words[0], and lists the skipped entries on standard
+// error.
 func (c *control) readSet(words []string) (rpc.Map, error) {
 	if len(words) == 0 {
 		return nil, errors.New("takes a folder, or --back, or --follow")
@@ -151,9 +153,9 @@ func (c *control) readSet(words []string) (rpc.Map, error) {
 	return files, nil
 }
 
-// applyOnce plans, asks, and follows the roll-out.
+// applyOnce prints the plan for a configuration set, asks for confirmation, starts the roll-out and follows it.
 func (c *control) applyOnce(ctx context.Context, in *invocation, options, files rpc.Map) error {
-	plan, err := c.record(ctx, "ops.plan_set", options, files)
+	plan, err := c.callRecord(ctx, "ops.plan_set", options, files)
 	if err != nil {
 		return err
 	}
@@ -161,21 +163,22 @@ func (c *control) applyOnce(ctx context.Context, in *invocation, options, files 
 	ends := plan.text("ends") != ""
 	switch {
 	case len(plan.strings("errors")) > 0:
-		c.exit = exitGeneric
+		c.exitStatus = exitGeneric
 		return nil
-	case in.is("plan"):
+	case in.isSet("plan"):
 		if changes {
-			c.exit = exitChanges
+			c.exitStatus = exitChanges
 		}
 		return nil
-	case !plan.truth("new") && !ends:
+	case !plan.boolean("new") && !ends:
 		c.printf("all nodes have these files already")
 		return nil
 	}
-	if agreed, err := c.agree(ctx, in, "Apply y/N? "); err != nil || !agreed {
+	if confirmed, err := c.requireConfirmation(ctx, in, "Apply y/N? "); err != nil || !confirmed {
 		return err
 	}
-	r, err := c.record(ctx, "ops.apply", append(slices.Clip(options), rpc.Member{Name: "plan", Value: plan.text("id")}),
+	r, err := c.callRecord(ctx, "ops.apply", append(slices.Clip(options),
+		rpc.Member{Name: "plan", Value: plan.text("id")}),
 		files)
 	if err != nil || r.number("serial") == 0 {
 		return err
@@ -184,13 +187,16 @@ func (c *control) applyOnce(ctx context.Context, in *invocation, options, files 
 	if !ends {
 		return c.showRollout(ctx, in, subject, r, "done")
 	}
-	if err := c.showRollout(ctx, in, subject, r, "back"); err != nil || c.exit != exitSuccess || len(in.names) == 0 {
+	if err := c.showRollout(ctx, in, subject, r, "back"); err != nil || c.exitStatus != exitSuccess ||
+		len(in.names) == 0 {
 		return err
 	}
-	return c.applyOnce(ctx, in, options, files) // the user has named a set
+	// The roll-out above only rolled back an unfinished roll-out. The user's folder still has to be applied.
+	return c.applyOnce(ctx, in, options, files)
 }
 
-// printSetPlan prints a plan, in which nodes with the same steps stand together. It reports whether anything would change.
+// printSetPlan prints the plan for a configuration set, and groups the nodes that have the same steps. It
+// reports whether anything would change.
 func (c *control) printSetPlan(plan record) (changes bool) {
 	for _, kind := range []string{"warning", "error"} {
 		for _, line := range plan.strings(kind + "s") {
@@ -205,11 +211,12 @@ func (c *control) printSetPlan(plan record) (changes bool) {
 		return false
 	}
 	var texts []string
-	alike := map[string][]record{} // nodes, by the text of their steps
+	// alike groups the nodes by the text of their steps.
+	alike := map[string][]record{}
 	for _, node := range plan.structs("nodes") {
 		var text strings.Builder
 		for _, step := range node.structs("steps") {
-			text.WriteString(stepLine(step) + "\n")
+			text.WriteString(formatStep(step) + "\n")
 		}
 		if alike[text.String()] == nil {
 			texts = append(texts, text.String())
@@ -227,13 +234,14 @@ func (c *control) printSetPlan(plan record) (changes bool) {
 	return changes
 }
 
-// printSteps prints the plan of nodes that have the same steps. Below a step are the old and new values on the first
-// node. Its name follows a value that another node does not have.
+// printSteps prints the plan of nodes that have the same steps. Below each step, it lists the old and new
+// option values of the first node. If a value differs on another node, the line names the first node.
 func (c *control) printSteps(nodes []record) {
 	var names []string
 	var steps [][]record
 	for _, node := range nodes {
-		names, steps = append(names, console.Sanitize(node.text("node"))), append(steps, node.structs("steps"))
+		names = append(names, console.Sanitize(node.text("node")))
+		steps = append(steps, node.structs("steps"))
 	}
 	if len(steps[0]) == 0 {
 		c.printf("%s: no change", strings.Join(names, ", "))
@@ -241,7 +249,7 @@ func (c *control) printSteps(nodes []record) {
 	}
 	c.printf("%s", strings.Join(names, ", "))
 	for i, step := range steps[0] {
-		c.printf("  %s", stepLine(step))
+		c.printf("  %s", formatStep(step))
 		for _, value := range step.strings("values") {
 			lacksValue := func(other []record) bool { return !slices.Contains(other[i].strings("values"), value) }
 			if slices.ContainsFunc(steps[1:], lacksValue) {
@@ -253,21 +261,21 @@ func (c *control) printSteps(nodes []record) {
 	}
 }
 
-// stepLine describes a step of a plan.
-func stepLine(s record) string {
+// formatStep returns the line that describes one step of a plan.
+func formatStep(s record) string {
 	sign := "~"
-	what := s.text("action") + ": " + s.list("options")
+	what := s.text("action") + ": " + s.joined("options")
 	switch action := s.text("action"); {
 	case action == "add":
 		sign = "+"
 		what = "new"
-	case action == "remove" && s.truth("running"):
+	case action == "remove" && s.boolean("running"):
 		sign = "-"
 		what = "stop and remove"
 	case action == "remove":
 		sign = "-"
 		what = "remove"
-	case s.truth("stays_stopped"):
+	case s.boolean("stays_stopped"):
 		what = strings.TrimSuffix(what, ": ") + "; stays stopped"
 	}
 	return fmt.Sprintf("%s %s %s", sign, pad(console.Sanitize(s.text("name")), 18), strings.TrimSuffix(what, ": "))

@@ -14,19 +14,19 @@ import (
 )
 
 func validateAudit(in *invocation) *usageError {
-	if in.names[0] == "verify" && len(in.given) == 0 || in.names[0] == "export" && len(in.names) == 1 {
+	if in.names[0] == "verify" && len(in.flagValues) == 0 || in.names[0] == "export" && len(in.names) == 1 {
 		return nil
 	}
 	return in.countError()
 }
 
-func audit(ctx context.Context, c *control, in *invocation) error {
+func runAudit(ctx context.Context, c *control, in *invocation) error {
 	var err error
 	if in.names[0] == "verify" {
-		err = c.verifyTrail(ctx, strings.Join(in.names[1:], ""))
+		err = c.verifyAuditLog(ctx, strings.Join(in.names[1:], ""))
 	} else {
 		query := url.Values{}
-		for _, m := range in.members {
+		for _, m := range in.rpcOptions {
 			query.Set(m.Name, fmt.Sprint(m.Value))
 		}
 		var lines io.ReadCloser
@@ -37,13 +37,14 @@ func audit(ctx context.Context, c *control, in *invocation) error {
 		}
 	}
 	if err != nil {
-		c.refuse(exitGeneric, "audit: %s", err)
+		c.failOnStderr(exitGeneric, "audit: %s", err)
 	}
 	return nil
 }
 
-// nodeOfTrail returns whose lines a file has, "" when that cannot be read: then they are verified as if they were those of the daemon.
-func nodeOfTrail(file string) string {
+// readAuditLogNode returns the node that wrote an exported audit log. It returns "" if the file cannot be read;
+// the file is then verified as the server's own log.
+func readAuditLogNode(file string) string {
 	var first auditlog.Record
 	if f, err := os.Open(file); err == nil {
 		defer f.Close()
@@ -52,24 +53,28 @@ func nodeOfTrail(file string) string {
 	return first.Node
 }
 
-// knownOf returns what the daemon knows of the trail from which the lines of a file are, "" for its own.
-func (c *control) knownOf(ctx context.Context, file string) (known auditlog.Known, err error) {
+// fetchAuditAnchors returns the public keys and signed checkpoints against which an audit log file is verified.
+// An empty file name means the server's own audit log.
+func (c *control) fetchAuditAnchors(ctx context.Context, file string) (known auditlog.Known, err error) {
 	path := "/ops/audit/known"
 	if file != "" {
-		path += "?node=" + url.QueryEscape(nodeOfTrail(file))
+		path += "?node=" + url.QueryEscape(readAuditLogNode(file))
 	}
-	answer, err := c.endpoint().Fetch(ctx, http.MethodGet, path, nil)
+	response, err := c.endpoint().Fetch(ctx, http.MethodGet, path, nil)
 	if err != nil {
 		return known, err
 	}
-	defer answer.Close()
-	err = json.NewDecoder(answer).Decode(&known)
+	defer response.Close()
+	err = json.NewDecoder(response).Decode(&known)
 	return known, err
 }
 
-// verifyTrail tells what is wrong with the lines of a file, "" for the trail of the daemon.
-func (c *control) verifyTrail(ctx context.Context, file string) error {
-	known, err := c.knownOf(ctx, file) // before the lines: a newer seal would be missing in them
+// verifyAuditLog prints the changed, missing and extra lines of an audit log file, or "ok". An empty file name
+// means the server's own audit log.
+func (c *control) verifyAuditLog(ctx context.Context, file string) error {
+	// The checkpoints are fetched before the log, because the log would lack a checkpoint that is newer than
+	// itself.
+	known, err := c.fetchAuditAnchors(ctx, file)
 	if err != nil {
 		return err
 	}
@@ -84,24 +89,26 @@ func (c *control) verifyTrail(ctx context.Context, file string) error {
 		return err
 	}
 	defer lines.Close()
-	if file == "" { // a rotation may have changed that since
-		now, err := c.knownOf(ctx, file)
+	// Log rotation may have changed the first line and the keys since the first request, so they are fetched
+	// again.
+	if file == "" {
+		now, err := c.fetchAuditAnchors(ctx, file)
 		if err != nil {
 			return err
 		}
 		known.First = now.First
 		known.Keys = now.Keys
 	}
-	right := true
+	isIntact := true
 	err = auditlog.Verify(lines, known, func(p auditlog.Problem) {
-		right = false
+		isIntact = false
 		c.printf("%s", p)
 	})
 	switch {
 	case err != nil:
 		return err
-	case !right:
-		c.exit = exitGeneric
+	case !isIntact:
+		c.exitStatus = exitGeneric
 	default:
 		c.printf("ok")
 	}

@@ -19,18 +19,19 @@ func saveBackup(ctx context.Context, c *control, in *invocation) error {
 	path := in.names[0]
 	if path == "-" {
 		_, err := c.copyBackup(ctx, c.out)
-		return c.refusedBackup(err)
+		return c.reportBackupError(err)
 	}
-	size, err := c.backupTo(ctx, path)
+	size, err := c.writeBackup(ctx, path)
 	if err != nil {
-		return c.refusedBackup(err)
+		return c.reportBackupError(err)
 	}
 	c.printf("%s: saved, %.1f MB; it holds keys of the node", console.Sanitize(path), float64(size)/1e6)
 	return nil
 }
 
-// refusedBackup tells why there is no backup. What keeps all commands from the server, the shell tells.
-func (c *control) refusedBackup(err error) error {
+// reportBackupError prints why the backup failed. It returns RPC faults and login errors unprinted, because
+// runLine handles them for all commands.
+func (c *control) reportBackupError(err error) error {
 	var status *rpc.StatusError
 	if _, fault := asFault(err); err == nil || fault || isUnauthorized(err) {
 		return err
@@ -38,35 +39,40 @@ func (c *control) refusedBackup(err error) error {
 	if errors.As(err, &status) && (status.Code == http.StatusNotFound || status.Code == http.StatusNotImplemented) {
 		err = errors.New("this server does not know it")
 	}
-	c.refuse(exitGeneric, "backup: ERROR (%s)", err)
+	c.failOnStderr(exitGeneric, "backup: ERROR (%s)", err)
 	return nil
 }
 
-// backupTo replaces a file as a whole, or not at all.
-func (c *control) backupTo(ctx context.Context, path string) (size int64, err error) {
+// writeBackup downloads a backup to path. It replaces a regular file atomically.
+func (c *control) writeBackup(ctx context.Context, path string) (size int64, err error) {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
-		to, err := os.OpenFile(path, os.O_WRONLY, 0) // a pipe or a tape
+		to, err := os.OpenFile(path, os.O_WRONLY, 0) // The target is a pipe or a device, such as a tape.
 		if err != nil {
 			return 0, err
 		}
 		defer to.Close()
 		return c.copyBackup(ctx, to)
 	}
-	to, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*") // for its owner alone
+	// CreateTemp makes the file readable only by its owner, which protects the keys in the backup.
+	to, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
 	if err != nil {
 		return 0, err
 	}
-	defer os.Remove(to.Name()) // when it has not become the file
+	// This removes the temporary file after a failure. After the rename it has no effect.
+	defer os.Remove(to.Name())
 	for end := time.Now().Add(upgradeTimeout); ; pause(ctx) {
 		size, err = c.copyBackup(ctx, to)
-		if !errors.Is(err, io.ErrUnexpectedEOF) && !isChanging(err) || time.Now().After(end) || ctx.Err() != nil {
+		wasInterrupted := errors.Is(err, io.ErrUnexpectedEOF) || isUpgrading(err)
+		if !wasInterrupted || time.Now().After(end) || ctx.Err() != nil {
 			break
 		}
-		if err := errors.Join(to.Truncate(0), rewind(to)); err != nil { // the daemon has become another image
+		// An upgrade of the daemon interrupted the download, so the download starts again with an empty file.
+		if err := errors.Join(to.Truncate(0), rewind(to)); err != nil {
 			return 0, err
 		}
 	}
-	if err = errors.Join(err, to.Sync(), to.Close()); err != nil {
+	err = errors.Join(err, to.Sync(), to.Close())
+	if err != nil {
 		return 0, err
 	}
 	return size, os.Rename(to.Name(), path)

@@ -14,48 +14,52 @@ const (
 	supvisorsVersion = "0.19"
 )
 
-// upcheck makes sure that a server with Supervisor's interface answers.
-func upcheck(ctx context.Context, c *control) (bool, error) {
+// checkSupervisor reports whether the server responds with the expected version of Supervisor's API.
+func checkSupervisor(ctx context.Context, c *control) (bool, error) {
 	return c.checkServer(ctx, "supervisor.getVersion", apiVersion, "", "Sorry, this version of supervisorctl",
 		"Sorry, supervisord responded but did not recognize the supervisor namespace commands that supervisorctl uses to control it.  "+
 
 			"Please check that the [rpcinterface:supervisor] section is enabled in the configuration file (see sample.conf).")
 }
 
-// statusCheck is upcheck with the exit status that LSB wants of "status".
-func statusCheck(ctx context.Context, c *control) (bool, error) {
-	ok, err := upcheck(ctx, c)
+// checkForStatus is like checkSupervisor, but a failure sets the exit status that the LSB standard prescribes
+// for an unknown status.
+func checkForStatus(ctx context.Context, c *control) (bool, error) {
+	ok, err := checkSupervisor(ctx, c)
 	if err == nil && !ok {
-		c.exit = exitStatusUnknown
+		c.exitStatus = exitStatusUnknown
 	}
 	return ok, err
 }
 
-// clusterCheck makes sure that a server with Supvisors' interface answers.
-func clusterCheck(ctx context.Context, c *control) (bool, error) {
+// checkSupvisors reports whether the server responds with the expected version of the Supvisors API.
+func checkSupvisors(ctx context.Context, c *control) (bool, error) {
 	return c.checkServer(ctx, "supvisors.get_api_version", supvisorsVersion, "ERROR: ",
 		"ERROR: this version of supvisorsctl",
 		"ERROR: supervisord responded but did not recognize the supvisors namespace commands that supervisorstl uses to control it. "+
 			"Please check that the [rpcinterface:supvisors] section is enabled in the configuration file.")
 }
 
-// checkServer asks for the version of an interface. The texts are those of the shell that Supervisor, or Supvisors, has for it.
-func (c *control) checkServer(ctx context.Context, method, wanted, mark, shell, unknown string) (bool, error) {
+// checkServer calls method, and reports whether it returns the wanted API version. Otherwise checkServer prints
+// an error. The last three arguments are parts of the messages, which differ between Supervisor and Supvisors.
+func (c *control) checkServer(
+	ctx context.Context, method, wanted, prefix, clientName, unknownMethodText string,
+) (bool, error) {
 	var version string
 	err := c.call(ctx, method, &version)
-	c.unreached = errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.ENOENT)
+	c.isUnreachable = errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.ENOENT)
 	switch {
 	case isFault(err, rpc.UnknownMethod):
-		c.fail(exitUnimplemented, "%s", unknown)
+		c.fail(exitUnimplemented, "%s", unknownMethodText)
 	case errors.Is(err, syscall.ECONNREFUSED):
-		c.fail(exitPrivileges, "%s%s refused connection", mark, c.serverURL)
+		c.fail(exitPrivileges, "%s%s refused connection", prefix, c.serverURL)
 	case errors.Is(err, syscall.ENOENT):
-		c.fail(exitNotRunning, "%s%s no such file", mark, c.serverURL)
+		c.fail(exitNotRunning, "%s%s no such file", prefix, c.serverURL)
 	case err != nil:
 		return false, err
 	case version != wanted:
 		c.fail(exitNotInstalled, "%s expects to talk to a server with API version %s, but the remote version is %s.",
-			shell, wanted, version)
+			clientName, wanted, version)
 	default:
 		return true, nil
 	}

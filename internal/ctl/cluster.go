@@ -7,68 +7,72 @@ import (
 	"time"
 )
 
-// helpTimeout is how long "help" waits for the server to say whether it knows Supvisors.
+// helpTimeout limits how long the command help waits to learn whether the server has the Supvisors API.
 const helpTimeout = 2 * time.Second
 
-// The strategies; the index of a name is its number in Supvisors' interface.
+// These lists hold the names of the strategies. The index of a name is its number in the Supvisors API.
 var (
 	startingStrategies = []string{"CONFIG", "LESS_LOADED", "MOST_LOADED", "LOCAL", "LESS_LOADED_NODE",
 		"MOST_LOADED_NODE"}
 	conciliationStrategies = []string{"SENICIDE", "INFANTICIDE", "USER", "STOP", "RESTART", "RUNNING_FAILURE"}
 )
 
-// hasSupvisors reports whether the commands of Supvisors are worth showing: the configuration asks for them, or the server has them.
+// hasSupvisors reports whether help and completion should offer the Supvisors commands. They do if the
+// configuration enables the plugin, or if the server has the Supvisors API.
 func (c *control) hasSupvisors(ctx context.Context) bool {
 	if c.supvisorsPlugin {
 		return true
 	}
-	if c.supvisors == nil {
+	if c.serverHasSupvisors == nil {
 		ctx, cancel := context.WithTimeout(ctx, helpTimeout)
 		defer cancel()
 		known := c.call(ctx, "supvisors.get_api_version", nil) == nil
-		c.supvisors = &known
+		c.serverHasSupvisors = &known
 	}
-	return *c.supvisors
+	return *c.serverHasSupvisors
 }
 
-// tellFault prints a fault of the server about something; any other error is given back.
-func (c *control) tellFault(about string, err error) error {
+// reportFault prints an RPC fault, prefixed with subject unless that is empty, and returns nil. It returns any
+// other error unprinted.
+func (c *control) reportFault(subject string, err error) error {
 	fault, ok := asFault(err)
 	if !ok {
 		return err
 	}
-	if about != "" {
-		about += ": "
+	if subject != "" {
+		subject += ": "
 	}
-	c.fail(exitGeneric, "%sERROR (%s)", about, fault.Text)
+	c.fail(exitGeneric, "%sERROR (%s)", subject, fault.Text)
 	return nil
 }
 
-// tellStartFault is tellFault for a start. The reasons that the cluster has for the failure follow as a hint.
-func (c *control) tellStartFault(ctx context.Context, name string, err error) error {
+// reportStartFault is like reportFault for a failed start. It adds the cluster's reasons for the failure as a
+// hint.
+func (c *control) reportStartFault(ctx context.Context, name string, err error) error {
 	fault, ok := asFault(err)
 	if !ok || name == "" {
-		return c.tellFault(name, err)
+		return c.reportFault(name, err)
 	}
-	c.failWithHint(exitGeneric, name+": ERROR ("+fault.Text+")", name, c.reasonsOf(ctx, name))
+	c.failWithHint(exitGeneric, name+": ERROR ("+fault.Text+")", name, c.explainFailedStart(ctx, name))
 	return nil
 }
 
-// request calls a method and prints its result after a text. A fault is told about something.
-func (c *control) request(ctx context.Context, about, text, method string, args ...any) error {
+// callAndPrint calls a method, and prints text followed by the result. If the call returns a fault, the error
+// message begins with subject.
+func (c *control) callAndPrint(ctx context.Context, subject, text, method string, args ...any) error {
 	var result any
 	if err := c.call(ctx, method, &result, args...); err != nil {
 		if strings.Contains(method, "start_") {
-			return c.tellStartFault(ctx, about, err)
+			return c.reportStartFault(ctx, subject, err)
 		}
-		return c.tellFault(about, err)
+		return c.reportFault(subject, err)
 	}
-	if c.data {
+	if c.printsJSON {
 		return c.printJSON(result)
 	}
 	c.printf("%s%s", text, pyStr(result))
 	return nil
 }
 
-// wantsAll reports whether names stand for everything.
+// wantsAll reports whether a list of names selects everything, because it is empty or contains "all".
 func wantsAll(names []string) bool { return len(names) == 0 || slices.Contains(names, "all") }

@@ -6,31 +6,33 @@ import (
 	"strings"
 )
 
-// onApplications calls the method of a row for the managed applications among the names, or for all of them. The strategy comes before the name.
-func onApplications(ctx context.Context, c *control, in *invocation) error {
+// callForApplications calls the command's RPC method for each named managed application, or for all managed
+// applications. If the command takes a strategy, the strategy is the first argument.
+func callForApplications(ctx context.Context, c *control, in *invocation) error {
 	names, args := in.names, []any{}
 	if in.strategies != nil {
 		names = names[1:]
 		args = append(args, in.strategy)
 	}
-	infos, err := c.records(ctx, "supvisors.get_all_applications_info")
+	infos, err := c.callRecords(ctx, "supvisors.get_all_applications_info")
 	if err != nil {
-		return c.tellFault("", err)
+		return c.reportFault("", err)
 	}
-	for _, name := range c.managed(infos, names, strings.TrimSuffix(in.name, "_application")) {
-		if err := c.request(ctx, name, name+" "+in.done, in.method, append(args, name)...); err != nil {
+	for _, name := range c.selectManaged(infos, names, strings.TrimSuffix(in.name, "_application")) {
+		if err := c.callAndPrint(ctx, name, name+" "+in.resultPrefix, in.method, append(args, name)...); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// managed returns the managed applications among names, or all of them sorted, and tells which names are of no use.
-func (c *control) managed(infos []record, names []string, verb string) (chosen []string) {
+// selectManaged returns the managed applications among names, and prints a message for each unmanaged or
+// unknown name. If names selects everything, it returns all managed applications in sorted order.
+func (c *control) selectManaged(infos []record, names []string, verb string) (chosen []string) {
 	managed := map[string]bool{}
 	for _, info := range infos {
 		name := info.text("application_name")
-		managed[name] = info.truth("managed")
+		managed[name] = info.boolean("managed")
 		if managed[name] {
 			chosen = append(chosen, name)
 		}
@@ -55,7 +57,7 @@ func (c *control) managed(infos []record, names []string, verb string) (chosen [
 
 func testStartApplication(ctx context.Context, c *control, in *invocation) error {
 	name := in.names[1]
-	info, err := c.record(ctx, "supvisors.get_application_info", name)
+	info, err := c.callRecord(ctx, "supvisors.get_application_info", name)
 	if _, unknown := asFault(err); unknown {
 		c.fail(exitInvalidArgs, "ERROR: unknown application \"%s\"", name)
 		return nil
@@ -63,17 +65,17 @@ func testStartApplication(ctx context.Context, c *control, in *invocation) error
 	if err != nil {
 		return err
 	}
-	if !info.truth("managed") {
-		return c.usage(c.exit, in.command, "ERROR: %s unmanaged", name)
+	if !info.boolean("managed") {
+		return c.failWithHelp(c.exitStatus, in.command, "ERROR: %s unmanaged", name)
 	}
-	return predict(ctx, c, in)
+	return predictPlacement(ctx, c, in)
 }
 
-// predict shows where the processes would be started of what the second word names.
-func predict(ctx context.Context, c *control, in *invocation) error {
-	results, err := c.records(ctx, in.method, in.strategy, in.names[1])
+// predictPlacement prints the nodes on which the cluster would start the named application or process.
+func predictPlacement(ctx context.Context, c *control, in *invocation) error {
+	results, err := c.callRecords(ctx, in.method, in.strategy, in.names[1])
 	if err != nil {
-		return c.tellFault(in.names[1], err)
+		return c.reportFault(in.names[1], err)
 	}
 	return c.showRecords(results, nil, []column{
 		{title: "Application"},

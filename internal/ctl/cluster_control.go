@@ -9,27 +9,27 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// callMethod calls the method of a row and prints its result.
+// callMethod runs a command that has no run function: it calls the command's RPC method and prints the result.
 func (c *control) callMethod(ctx context.Context, in *invocation) error {
 	if in.strategies != nil {
-		return c.request(ctx, "", in.done, in.method, in.strategy)
+		return c.callAndPrint(ctx, "", in.resultPrefix, in.method, in.strategy)
 	}
-	done, args := in.done, []any{}
-	for _, name := range in.names[:in.least] {
+	done, args := in.resultPrefix, []any{}
+	for _, name := range in.names[:in.minArgs] {
 		done = name + " " + done
 		args = append(args, name)
 	}
-	return c.request(ctx, "", done, in.method, args...)
+	return c.callAndPrint(ctx, "", done, in.method, args...)
 }
 
 func endSync(ctx context.Context, c *control, in *invocation) error {
-	return c.request(ctx, "", "End of Synchronization phase requested: ", "supvisors.end_sync",
+	return c.callAndPrint(ctx, "", "End of Synchronization phase requested: ", "supvisors.end_sync",
 		strings.Join(in.names, ""))
 }
 
 func forgetInstance(ctx context.Context, c *control, in *invocation) error {
 	name := in.names[0]
-	return c.request(ctx, name, name+" forgotten: ", "supvisors.forget_instance", name)
+	return c.callAndPrint(ctx, name, name+" forgotten: ", "supvisors.forget_instance", name)
 }
 
 // logLevels are Supvisors' numbers for the levels of its logger.
@@ -50,8 +50,8 @@ func validateLogLevel(in *invocation) *usageError {
 	return nil
 }
 
-func logLevel(ctx context.Context, c *control, in *invocation) error {
-	return c.request(ctx, "", "Logger level changed: ", "supvisors.change_log_level", logLevels[in.names[0]])
+func setLogLevel(ctx context.Context, c *control, in *invocation) error {
+	return c.callAndPrint(ctx, "", "Logger level changed: ", "supvisors.change_log_level", logLevels[in.names[0]])
 }
 
 func validateNumprocs(in *invocation) *usageError {
@@ -61,7 +61,8 @@ func validateNumprocs(in *invocation) *usageError {
 	return nil
 }
 
-// setNumprocs changes the number of processes. With lazy_update_numprocs, processes that are too many run until they end by themselves.
+// setNumprocs changes the number of processes of a program. With lazy_update_numprocs, surplus processes keep
+// running until they exit by themselves.
 func setNumprocs(ctx context.Context, c *control, in *invocation) error {
 	name := in.names[0]
 	n, err := ini.Int(in.names[1])
@@ -72,7 +73,7 @@ func setNumprocs(ctx context.Context, c *control, in *invocation) error {
 	if in.name == "lazy_update_numprocs" {
 		args = append(args, true, true)
 	}
-	return c.request(ctx, "", name+" numprocs updated: ", "supvisors.update_numprocs", args...)
+	return c.callAndPrint(ctx, "", name+" numprocs updated: ", "supvisors.update_numprocs", args...)
 }
 
 func validateStatsKinds(in *invocation) *usageError {
@@ -88,19 +89,20 @@ func validateStatsKinds(in *invocation) *usageError {
 	return originalError(exitInvalidArgs, "%s", strings.Join(lines, "\n")).withHelp()
 }
 
-// switchStats switches the statistics that are named, or all, on or off.
+// switchStats enables or disables the collection of host statistics, process statistics, or both.
 func switchStats(ctx context.Context, c *control, in *invocation) error {
 	on := in.name == "enable_stats"
 	kinds := strings.Fields(strings.ToLower(strings.Join(in.names, " ")))
 	host := wantsAll(kinds) || slices.Contains(kinds, "host")
 	processes := wantsAll(kinds) || slices.Contains(kinds, "process")
 	if host {
-		if err := c.request(ctx, "", "Host statistics "+in.done, "supvisors.enable_host_statistics", on); err != nil {
+		if err := c.callAndPrint(ctx, "", "Host statistics "+in.resultPrefix, "supvisors.enable_host_statistics",
+			on); err != nil {
 			return err
 		}
 	}
 	if processes {
-		return c.request(ctx, "", "Process statistics "+in.done, "supvisors.enable_process_statistics", on)
+		return c.callAndPrint(ctx, "", "Process statistics "+in.resultPrefix, "supvisors.enable_process_statistics", on)
 	}
 	return nil
 }
@@ -112,10 +114,10 @@ func validateStatsPeriod(in *invocation) *usageError {
 	return nil
 }
 
-func statsPeriod(ctx context.Context, c *control, in *invocation) error {
+func setStatsPeriod(ctx context.Context, c *control, in *invocation) error {
 	period, err := strconv.ParseFloat(in.names[0], 64)
 	if err != nil {
 		return err
 	}
-	return c.request(ctx, "", "Statistics period updated: ", "supvisors.update_collecting_period", period)
+	return c.callAndPrint(ctx, "", "Statistics period updated: ", "supvisors.update_collecting_period", period)
 }

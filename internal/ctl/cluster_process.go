@@ -10,9 +10,10 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// onProcesses calls the method of a row with the strategy and each name behind it, in the order of the names, or with every process.
-func onProcesses(ctx context.Context, c *control, in *invocation) error {
-	names, err := c.namespecs(ctx, in.names[1:], nil)
+// callForProcesses calls the command's RPC method with the strategy for each named process, in sorted order.
+// Without names, it calls the method for every process.
+func callForProcesses(ctx context.Context, c *control, in *invocation) error {
+	names, err := c.resolveClusterNames(ctx, in.names[1:], nil)
 	if err != nil {
 		return err
 	}
@@ -21,9 +22,9 @@ func onProcesses(ctx context.Context, c *control, in *invocation) error {
 	}
 	for _, name := range names {
 		if c.isUnnamedJob(name) {
-			err = c.request(ctx, name, name+": ", "ops.resumeJob", name, true)
+			err = c.callAndPrint(ctx, name, name+": ", "ops.resumeJob", name, true)
 		} else {
-			err = c.request(ctx, name, name+" "+in.done, in.method, in.strategy, name)
+			err = c.callAndPrint(ctx, name, name+" "+in.resultPrefix, in.method, in.strategy, name)
 		}
 		if err != nil {
 			return err
@@ -34,13 +35,13 @@ func onProcesses(ctx context.Context, c *control, in *invocation) error {
 
 func stopProcess(ctx context.Context, c *control, in *invocation) error {
 	running := func(info record) bool { return process.State(info.number("statecode")).IsRunning() }
-	names, err := c.namespecs(ctx, in.names, running)
+	names, err := c.resolveClusterNames(ctx, in.names, running)
 	if err != nil {
 		return err
 	}
 	for _, name := range names {
 		if err := c.call(ctx, "supvisors.stop_process", nil, name); err != nil {
-			if err := c.tellFault(name, err); err != nil {
+			if err := c.reportFault(name, err); err != nil {
 				return err
 			}
 			continue
@@ -53,16 +54,16 @@ func stopProcess(ctx context.Context, c *control, in *invocation) error {
 func startArgs(ctx context.Context, c *control, in *invocation) error {
 	name := in.names[0]
 	c.confirmLocations(ctx, in.names[:1])
-	if r := c.routeOf(startAction, name); r.refusal != "" {
-		c.reportRefusal(startAction, r)
+	if r := c.routeOf(startAction, name); r.rejection != "" {
+		c.reportRejectedRoute(startAction, r)
 		return nil
 	}
-	return c.request(ctx, name, name+" started: ", "supvisors.start_args", name, strings.Join(in.names[1:], " "))
+	return c.callAndPrint(ctx, name, name+" started: ", "supvisors.start_args", name, strings.Join(in.names[1:], " "))
 }
 
 func startProcessArgs(ctx context.Context, c *control, in *invocation) error {
 	name := in.names[1]
-	return c.request(ctx, name, name+" started: ", "supvisors.start_process", in.strategy, name,
+	return c.callAndPrint(ctx, name, name+" started: ", "supvisors.start_process", in.strategy, name,
 		strings.Join(in.names[2:], " "))
 }
 
@@ -79,40 +80,41 @@ func startAnyProcessArgs(ctx context.Context, c *control, in *invocation) error 
 	return c.startAny(ctx, in.strategy, in.names[1], strings.Join(in.names[2:], " "))
 }
 
-// startAny starts one of the processes that match a pattern and tells which.
+// startAny starts one of the processes that match a regular expression, and prints its name.
 func (c *control) startAny(ctx context.Context, strategy int, pattern string, extra ...any) error {
 	var started any
 	if err := c.call(ctx, "supvisors.start_any_process", &started,
 		append([]any{strategy, pattern}, extra...)...); err != nil {
-		return c.tellFault(`"`+pattern+`"`, err)
+		return c.reportFault(`"`+pattern+`"`, err)
 	}
 	c.printf("%s started", pyStr(started))
 	return nil
 }
 
-// The states of a node in which it takes part in the cluster, as get_all_instances_info numbers them.
+// A node takes part in the cluster in these two states. The numbers are those of get_all_instances_info.
 const (
 	instanceChecked = 2
 	instanceRunning = 3
 )
 
-// everywhere has each running node, or each of --nodes, start a process, one after the other, without waiting for it.
-func everywhere(ctx context.Context, c *control, in *invocation) error {
+// startOnAllNodes starts a process on each running node, or on each node that --nodes names. It calls the nodes
+// in turn, and does not wait until the process is running.
+func startOnAllNodes(ctx context.Context, c *control, in *invocation) error {
 	name := in.names[0]
 	args := []any{name}
-	if in.handsOn {
+	if in.passesArgs {
 		args = append(args, strings.Join(in.names[1:], " "))
 	}
-	infos, err := c.records(ctx, "supvisors.get_all_instances_info")
-	if err := c.tellFault("", err); err != nil {
+	infos, err := c.callRecords(ctx, "supvisors.get_all_instances_info")
+	if err := c.reportFault("", err); err != nil {
 		return err
 	}
 	if nodes := in.text("nodes"); nodes != "" {
-		there, err := c.nodesThere(ctx, nodes)
-		if err != nil || len(there) == 0 {
+		reachable, err := c.reachableNodes(ctx, nodes)
+		if err != nil || len(reachable) == 0 {
 			return err
 		}
-		isNamed := isNode(there)
+		isNamed := matchNodes(reachable)
 		infos = slices.DeleteFunc(infos, func(info record) bool { return !isNamed(info) })
 	}
 	running := 0
@@ -123,7 +125,7 @@ func everywhere(ctx context.Context, c *control, in *invocation) error {
 		running++
 		var result any
 		if err := c.callInstance(ctx, info, in.method, &result, append(args, false)); err != nil {
-			if err := c.tellFault(name, err); err != nil {
+			if err := c.reportFault(name, err); err != nil {
 				return err
 			}
 			continue
@@ -140,7 +142,7 @@ func everywhere(ctx context.Context, c *control, in *invocation) error {
 // port. A user of the Unix socket may have no login for that port, so the server passes the call on if it can.
 func (c *control) callInstance(ctx context.Context, node record, method string, out any, args []any) error {
 	if c.isOnSocket() {
-		err := c.on(node.text("identifier")).call(ctx, method, out, args...)
+		err := c.forNode(node.text("identifier")).call(ctx, method, out, args...)
 		mayLogIn := isFault(err, rpc.Forbidden) && c.password != ""
 		if !isFault(err, rpc.UnknownMethod) && !mayLogIn {
 			return err
@@ -154,7 +156,8 @@ func (c *control) callInstance(ctx context.Context, node record, method string, 
 	return client.Call(ctx, method, out, args...)
 }
 
-// nodeURL is where another node is asked: all nodes speak TLS, or none.
+// nodeURL returns the URL of another node. It assumes the server's scheme, because either all nodes use TLS or
+// none does.
 func (c *control) nodeURL(node record) string {
 	scheme := "http"
 	if strings.HasPrefix(c.serverURL, "https:") {

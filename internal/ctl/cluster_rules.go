@@ -8,9 +8,9 @@ import (
 func applicationRules(ctx context.Context, c *control, in *invocation) error {
 	names := in.names
 	if wantsAll(names) {
-		infos, err := c.records(ctx, "supvisors.get_all_applications_info")
+		infos, err := c.callRecords(ctx, "supvisors.get_all_applications_info")
 		if err != nil {
-			return c.tellFault("", err)
+			return c.reportFault("", err)
 		}
 		names = nil
 		for _, info := range infos {
@@ -19,14 +19,14 @@ func applicationRules(ctx context.Context, c *control, in *invocation) error {
 	}
 	var all []record
 	for _, name := range names {
-		rules, err := c.record(ctx, "supvisors.get_application_rules", name)
+		rules, err := c.callRecord(ctx, "supvisors.get_application_rules", name)
 		if err == nil {
 			all = append(all, rules)
-		} else if err := c.tellFault(name, err); err != nil {
+		} else if err := c.reportFault(name, err); err != nil {
 			return err
 		}
 	}
-	if len(all) == 0 && !c.data {
+	if len(all) == 0 && !c.printsJSON {
 		return nil
 	}
 	return c.showRecords(all, nil, []column{
@@ -42,9 +42,10 @@ func applicationRules(ctx context.Context, c *control, in *invocation) error {
 	}, applicationRulesCells)
 }
 
-// applicationRulesCells shows the rules of an application; one that is not managed has none.
+// applicationRulesCells returns the table cells for the rules of an application. An unmanaged application has
+// no rules, so its cells say "n/a".
 func applicationRulesCells(rules record) []string {
-	managed := rules.truth("managed")
+	managed := rules.boolean("managed")
 	cells := []string{rules.text("application_name"), pyStr(managed)}
 	for _, key := range []string{"distribution", "identifiers", "start_sequence", "stop_sequence", "starting_strategy",
 		"starting_failure_strategy", "running_failure_strategy"} {
@@ -58,12 +59,12 @@ func applicationRulesCells(rules record) []string {
 }
 
 func processRules(ctx context.Context, c *control, in *invocation) error {
-	names, err := c.namespecs(ctx, in.names, nil)
+	names, err := c.resolveClusterNames(ctx, in.names, nil)
 	if err != nil {
 		return err
 	}
-	all, err := c.collect(ctx, names, "supvisors.get_process_rules")
-	if err != nil || len(all) == 0 && !c.data {
+	all, err := c.collectRecords(ctx, names, "supvisors.get_process_rules")
+	if err != nil || len(all) == 0 && !c.printsJSON {
 		return err
 	}
 	return c.showRecords(all, nil, []column{
@@ -77,23 +78,22 @@ func processRules(ctx context.Context, c *control, in *invocation) error {
 		{title: "Strategy", width: 22},
 		{title: "Supervisor", width: ragged},
 	}, func(r record) []string {
-		cells := r.texts("application_name", "process_name", "start_sequence", "stop_sequence", "required", "wait_exit",
-			"expected_loading",
-			"running_failure_strategy", "identifiers")
+		cells := r.texts("application_name", "process_name", "start_sequence", "stop_sequence", "required",
+			"wait_exit", "expected_loading", "running_failure_strategy", "identifiers")
 		cells[6] += "%"
 		return cells
 	})
 }
 
-// namespecs returns the names sorted; when they stand for everything, those of all processes that filter accepts. A fault is told and
-// leaves no name.
-func (c *control) namespecs(ctx context.Context, names []string, filter func(record) bool) ([]string, error) {
+// resolveClusterNames returns names in sorted order. If names selects everything, it returns all processes of
+// the cluster that filter accepts. After an RPC fault, it prints the fault and returns no names.
+func (c *control) resolveClusterNames(ctx context.Context, names []string, filter func(record) bool) ([]string, error) {
 	if !wantsAll(names) {
 		return slices.Sorted(slices.Values(names)), nil
 	}
-	infos, err := c.records(ctx, "supvisors.get_all_process_info")
+	infos, err := c.callRecords(ctx, "supvisors.get_all_process_info")
 	if err != nil {
-		return nil, c.tellFault("", err)
+		return nil, c.reportFault("", err)
 	}
 	var all []string
 	for _, info := range infos {

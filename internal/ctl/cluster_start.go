@@ -14,7 +14,7 @@ import (
 
 // startProcesses is the command start_process. It prints the results in the order of the names, as Supvisors does.
 func startProcesses(ctx context.Context, c *control, in *invocation) error {
-	names, err := c.namespecs(ctx, in.names[1:], nil)
+	names, err := c.resolveClusterNames(ctx, in.names[1:], nil)
 	if err != nil {
 		return err
 	}
@@ -45,7 +45,8 @@ func (s *processStarter) readLocations(ctx context.Context) {
 	}
 }
 
-// start starts the named processes in their order. Neighbours that may start together form a batch.
+// start starts the named processes in order. Adjacent processes that may start together are started in
+// parallel.
 func (s *processStarter) start(ctx context.Context, names []string) error {
 	for len(names) > 0 {
 		size := 1
@@ -92,26 +93,27 @@ func (s *processStarter) startBatch(ctx context.Context, names []string) error {
 		case err == nil && s.isUnnamedJob(name):
 			s.printf("%s: %s", name, pyStr(results[i]))
 		case err == nil:
-			s.printf("%s %s%s", name, s.in.done, pyStr(results[i]))
+			s.printf("%s %s%s", name, s.in.resultPrefix, pyStr(results[i]))
 		case isFault(err, rpc.AlreadyStarted) && isWholeGroup(name) && s.managed != nil:
 			errs[i] = s.startMissing(ctx, name, err)
 		default:
-			errs[i] = s.tellStartFault(ctx, name, err)
+			errs[i] = s.reportStartFault(ctx, name, err)
 		}
 	}
 	return cmp.Or(errs...)
 }
 
-// startMissing starts the processes of group:* that do not run, in the order of their start sequence. The method of
-// Supvisors has refused the group, because one process runs. That refusal is printed if no process is missing.
-func (s *processStarter) startMissing(ctx context.Context, group string, refusal error) error {
-	infos, err := s.records(ctx, "supvisors.get_process_info", group)
+// startMissing starts those processes of group:* that are not running, in the order of their start sequence. It
+// is called after Supvisors has rejected the whole group because one process is running. If no process is
+// missing, startMissing prints that rejection.
+func (s *processStarter) startMissing(ctx context.Context, group string, rejection error) error {
+	infos, err := s.callRecords(ctx, "supvisors.get_process_info", group)
 	if err != nil {
-		return s.tellFault(group, err)
+		return s.reportFault(group, err)
 	}
 	jobs, err := s.findJobs(ctx, group)
 	if err != nil {
-		return s.tellFault(group, err)
+		return s.reportFault(group, err)
 	}
 	var missing []string
 	for _, info := range infos {
@@ -119,14 +121,14 @@ func (s *processStarter) startMissing(ctx context.Context, group string, refusal
 			continue
 		}
 		name := info.clusterName()
-		if jobs[name] { // A job runs at once only if a command names it.
+		if jobs[name] { // A scheduled job runs immediately only if the user names it explicitly.
 			s.printHint(name, "skipped (it is a job)")
 			continue
 		}
 		missing = append(missing, name)
 	}
 	if len(missing) == 0 {
-		return s.tellStartFault(ctx, group, refusal)
+		return s.reportStartFault(ctx, group, rejection)
 	}
 	slices.Sort(missing)
 	slices.SortStableFunc(missing, func(a, b string) int {
@@ -138,10 +140,10 @@ func (s *processStarter) startMissing(ctx context.Context, group string, refusal
 // findJobs returns the names of the processes of group:* that have a schedule on any node.
 func (s *processStarter) findJobs(ctx context.Context, group string) (map[string]bool, error) {
 	options := rpc.Map{{Name: "names", Value: []any{group}}, {Name: "nodes", Value: "all"}}
-	infos, err := s.records(ctx, "ops.status", options)
+	infos, err := s.callRecords(ctx, "ops.status", options)
 	jobs := map[string]bool{}
 	for _, info := range infos {
-		if info.truth("job") {
+		if info.boolean("job") {
 			jobs[info.namespec()] = true
 		}
 	}

@@ -42,7 +42,7 @@ func TestStartProcessStartsOneSequenceTogether(t *testing.T) {
 			select {
 			case meeting <- struct{}{}:
 			case <-meeting:
-			case <-time.After(patience):
+			case <-time.After(testTimeout):
 				t.Error("a copy of web started alone")
 			}
 		}

@@ -9,14 +9,14 @@ import (
 )
 
 func sstate(ctx context.Context, c *control, in *invocation) error {
-	states, err := c.stateModes(ctx, in.names)
+	states, err := c.fetchStateModes(ctx, in.names)
 	switch {
 	case err != nil || len(states) == 0:
-		return c.tellFault("", err)
-	case c.data && len(in.names) == 0:
+		return c.reportFault("", err)
+	case c.printsJSON && len(in.names) == 0:
 		return c.printJSON(states[0])
 	}
-	err = c.showRecords(states, isNode(in.names), []column{
+	err = c.showRecords(states, matchNodes(in.names), []column{
 		{title: "Nickname"},
 		{title: "Supvisors identifier"},
 		{title: "State", width: 16},
@@ -29,42 +29,44 @@ func sstate(ctx context.Context, c *control, in *invocation) error {
 		return s.texts("nick_identifier", "identifier", "fsm_statename", "degraded_mode", "discovery_mode",
 			"master_identifier", "starting_jobs", "stopping_jobs")
 	})
-	if err != nil || c.data {
+	if err != nil || c.printsJSON {
 		return err
 	}
-	reasons, _ := c.records(ctx, "supvisors.get_instance_reasons") // Supvisors does not tell
+	// The error is ignored, because the original Supvisors lacks this method.
+	reasons, _ := c.callRecords(ctx, "supvisors.get_instance_reasons")
 	for _, r := range reasons {
 		c.printHint(r.text("nick_identifier"), r.text("reason"))
 	}
-	if voting, err := c.record(ctx, "ops.voters"); err == nil && voting.text("problem") != "" { // nor has it voters
+	// The original Supvisors lacks ops.voters too, so an error is ignored.
+	if voting, err := c.callRecord(ctx, "ops.voters"); err == nil && voting.text("problem") != "" {
 		c.notef("%s", voting.text("problem"))
 	}
 	return nil
 }
 
-// stateModes returns the state of the cluster or, when identifiers are given, of every node.
-func (c *control) stateModes(ctx context.Context, identifiers []string) ([]record, error) {
+// fetchStateModes returns the state of the cluster or, if identifiers are given, the states of all nodes.
+func (c *control) fetchStateModes(ctx context.Context, identifiers []string) ([]record, error) {
 	if len(identifiers) > 0 {
-		return c.records(ctx, "supvisors.get_all_instances_state_modes")
+		return c.callRecords(ctx, "supvisors.get_all_instances_state_modes")
 	}
-	state, err := c.record(ctx, "supvisors.get_supvisors_state")
+	state, err := c.callRecord(ctx, "supvisors.get_supvisors_state")
 	return []record{state}, err
 }
 
-// isNode returns a filter of the nodes that are named by identifier or nick.
-func isNode(identifiers []string) func(record) bool {
+// matchNodes returns a filter that accepts the nodes that are named by their identifier or nick.
+func matchNodes(identifiers []string) func(record) bool {
 	return func(node record) bool {
 		return wantsAll(identifiers) || slices.Contains(identifiers, node.text("identifier")) ||
 			slices.Contains(identifiers, node.text("nick_identifier"))
 	}
 }
 
-func master(ctx context.Context, c *control, _ *invocation) error {
-	node, err := c.record(ctx, "supvisors.get_master_identifier")
+func showMaster(ctx context.Context, c *control, _ *invocation) error {
+	node, err := c.callRecord(ctx, "supvisors.get_master_identifier")
 	switch {
 	case err != nil:
-		return c.tellFault("", err)
-	case c.data:
+		return c.reportFault("", err)
+	case c.printsJSON:
 		return c.printJSON(node)
 	case len(node) == 0:
 		c.printf("No Supvisors Master")
@@ -75,8 +77,8 @@ func master(ctx context.Context, c *control, _ *invocation) error {
 	return nil
 }
 
-func strategies(ctx context.Context, c *control, _ *invocation) error {
-	return c.showMembers(ctx, "supvisors.get_strategies", [][2]string{
+func showStrategies(ctx context.Context, c *control, _ *invocation) error {
+	return c.showFields(ctx, "supvisors.get_strategies", [][2]string{
 		{"Auto-fencing: ", "auto-fencing"},
 		{"Failure:      ", "supvisors_failure"},
 		{"Conciliation: ", "conciliation"},
@@ -85,7 +87,7 @@ func strategies(ctx context.Context, c *control, _ *invocation) error {
 }
 
 func statsStatus(ctx context.Context, c *control, _ *invocation) error {
-	return c.showMembers(ctx, "supvisors.get_statistics_status",
+	return c.showFields(ctx, "supvisors.get_statistics_status",
 		[][2]string{
 			{"Collecting Host statistics:    ", "host_stats"},
 			{"Collecting Process statistics: ", "process_stats"},
@@ -93,13 +95,14 @@ func statsStatus(ctx context.Context, c *control, _ *invocation) error {
 		})
 }
 
-// showMembers shows members of what a method returns, each behind its title.
-func (c *control) showMembers(ctx context.Context, method string, members [][2]string) error {
-	all, err := c.record(ctx, method)
+// showFields calls a method that returns a struct, and prints some of its fields. Each pair in members is a
+// label and the key of a field.
+func (c *control) showFields(ctx context.Context, method string, members [][2]string) error {
+	all, err := c.callRecord(ctx, method)
 	if err != nil {
-		return c.tellFault("", err)
+		return c.reportFault("", err)
 	}
-	if c.data {
+	if c.printsJSON {
 		return c.printJSON(all)
 	}
 	for _, m := range members {
@@ -109,11 +112,11 @@ func (c *control) showMembers(ctx context.Context, method string, members [][2]s
 }
 
 func instanceStatus(ctx context.Context, c *control, in *invocation) error {
-	infos, err := c.records(ctx, "supvisors.get_all_instances_info")
+	infos, err := c.callRecords(ctx, "supvisors.get_all_instances_info")
 	if err != nil {
-		return c.tellFault("", err)
+		return c.reportFault("", err)
 	}
-	return c.showRecords(infos, isNode(in.names), []column{
+	return c.showRecords(infos, matchNodes(in.names), []column{
 		{title: "Nickname"},
 		{title: "Supvisors identifier"},
 		{title: "Host"},
@@ -125,21 +128,22 @@ func instanceStatus(ctx context.Context, c *control, in *invocation) error {
 		{title: "Processes", width: 11},
 	}, func(info record) []string {
 		health := "ok"
-		if info.truth("process_failure") {
+		if info.boolean("process_failure") {
 			health = "error"
 		}
 		return append(info.texts("nick_identifier", "identifier", "node_name", "port", "statename"),
-			info.text("loading")+"%", clock(info.seconds("local_time")), info.text("remote_sequence_counter"), health)
+			info.text("loading")+"%", formatClock(info.float("local_time")), info.text("remote_sequence_counter"),
+			health)
 	})
 }
 
-// clock returns the local time of day of a moment in seconds since the epoch.
-func clock(seconds float64) string { return time.Unix(int64(seconds), 0).Format(time.TimeOnly) }
+// formatClock formats a Unix time as the local time of day.
+func formatClock(seconds float64) string { return time.Unix(int64(seconds), 0).Format(time.TimeOnly) }
 
 func applicationInfo(ctx context.Context, c *control, in *invocation) error {
-	infos, err := c.records(ctx, "supvisors.get_all_applications_info")
+	infos, err := c.callRecords(ctx, "supvisors.get_all_applications_info")
 	if err != nil {
-		return c.tellFault("", err)
+		return c.reportFault("", err)
 	}
 	chosen := func(info record) bool {
 		return wantsAll(in.names) || slices.Contains(in.names, info.text("application_name"))
@@ -156,12 +160,12 @@ func applicationInfo(ctx context.Context, c *control, in *invocation) error {
 
 func sstatus(ctx context.Context, c *control, in *invocation) error {
 	infos, err := c.clusterProcesses(ctx, in.names)
-	if err != nil || len(infos) == 0 && !c.data {
+	if err != nil || len(infos) == 0 && !c.printsJSON {
 		return err
 	}
 	var reasons map[string]string
-	if !c.data {
-		reasons = c.reasons(ctx)
+	if !c.printsJSON {
+		reasons = c.fetchReasons(ctx)
 	}
 	columns := []column{
 		{title: "Application"},
@@ -169,9 +173,11 @@ func sstatus(ctx context.Context, c *control, in *invocation) error {
 		{title: "State", width: 12},
 		{title: "Expected", width: 10},
 	}
-	var leases map[string][]string // nil unless the table is wide
+	// leases stays nil unless the user has requested the wide table.
+	var leases map[string][]string
 	if in.text("output") == "wide" {
-		columns, leases = append(columns, column{title: "Owner"}, column{title: "Token"}), c.leases(ctx)
+		columns = append(columns, column{title: "Owner"}, column{title: "Token"})
+		leases = c.fetchLeases(ctx)
 	}
 	err = c.showRecords(infos, nil, append(columns, column{title: "Supervisor", width: ragged}),
 		func(info record) []string {
@@ -190,7 +196,8 @@ func sstatus(ctx context.Context, c *control, in *invocation) error {
 			}
 			return append(cells, where)
 		})
-	if leases == nil { // The narrow table is that of Supvisors.
+	// The narrow table must match the output of Supvisors, so the reasons go to standard error.
+	if leases == nil {
 		for _, info := range infos {
 			c.printHint(info.clusterName(), reasons[info.clusterName()])
 		}
@@ -198,31 +205,33 @@ func sstatus(ctx context.Context, c *control, in *invocation) error {
 	return err
 }
 
-// leases returns the owner and the token of each process that has a lease.
-func (c *control) leases(ctx context.Context) map[string][]string {
+// fetchLeases returns the owner node and the fencing token of each process that has a lease.
+func (c *control) fetchLeases(ctx context.Context) map[string][]string {
 	leases := map[string][]string{}
-	owners, _ := c.records(ctx, "ops.owners") // Supvisors has none
+	owners, _ := c.callRecords(ctx, "ops.owners") // The original Supvisors has no leases, so an error is ignored.
 	for _, o := range owners {
 		leases[o.text("name")] = o.texts("node", "token")
 	}
 	return leases
 }
 
-// clusterProcesses returns the processes that names stand for; faults are told.
+// clusterProcesses returns the processes of the cluster that names selects. It prints RPC faults instead of
+// returning them.
 func (c *control) clusterProcesses(ctx context.Context, names []string) ([]record, error) {
 	if wantsAll(names) {
-		infos, err := c.records(ctx, "supvisors.get_all_process_info")
-		return infos, c.tellFault("", err)
+		infos, err := c.callRecords(ctx, "supvisors.get_all_process_info")
+		return infos, c.reportFault("", err)
 	}
-	return c.collect(ctx, names, "supvisors.get_process_info")
+	return c.collectRecords(ctx, names, "supvisors.get_process_info")
 }
 
-// collect calls a method that returns several structs with each name and returns them all; faults are told about the name.
-func (c *control) collect(ctx context.Context, names []string, method string) ([]record, error) {
+// collectRecords calls a method once for each name, and concatenates the returned lists. It prints an RPC fault
+// together with the name, and continues.
+func (c *control) collectRecords(ctx context.Context, names []string, method string) ([]record, error) {
 	var all []record
 	for _, name := range names {
-		found, err := c.records(ctx, method, name)
-		if err := c.tellFault(name, err); err != nil {
+		found, err := c.callRecords(ctx, method, name)
+		if err := c.reportFault(name, err); err != nil {
 			return nil, err
 		}
 		all = append(all, found...)
@@ -231,9 +240,9 @@ func (c *control) collect(ctx context.Context, names []string, method string) ([
 }
 
 func localStatus(ctx context.Context, c *control, in *invocation) error {
-	infos, err := c.records(ctx, "supvisors.get_all_local_process_info")
+	infos, err := c.callRecords(ctx, "supvisors.get_all_local_process_info")
 	if err != nil {
-		return c.tellFault("", err)
+		return c.reportFault("", err)
 	}
 	if !wantsAll(in.names) {
 		all := infos
@@ -242,7 +251,7 @@ func localStatus(ctx context.Context, c *control, in *invocation) error {
 			infos = append(infos, matchProcesses(all, name)...)
 		}
 	}
-	if len(infos) == 0 && !c.data {
+	if len(infos) == 0 && !c.printsJSON {
 		return nil
 	}
 	return c.showRecords(infos, nil, []column{
@@ -256,22 +265,22 @@ func localStatus(ctx context.Context, c *control, in *invocation) error {
 		{title: "Extra args", width: ragged},
 	}, func(info record) []string {
 		return append(info.texts("group", "name", "disabled"), process.State(info.number("state")).String(),
-			clockOrZero(info.seconds("start")), clockOrZero(info.seconds("now")), info.text("pid"),
+			formatClockOrZero(info.float("start")), formatClockOrZero(info.float("now")), info.text("pid"),
 			info.text("extra_args"))
 	})
 }
 
-func clockOrZero(seconds float64) string {
+func formatClockOrZero(seconds float64) string {
 	if seconds == 0 {
 		return "0"
 	}
-	return clock(seconds)
+	return formatClock(seconds)
 }
 
-func conflicts(ctx context.Context, c *control, _ *invocation) error {
-	infos, err := c.records(ctx, "supvisors.get_conflicts")
-	if err != nil || len(infos) == 0 && !c.data {
-		return c.tellFault("", err)
+func showConflicts(ctx context.Context, c *control, _ *invocation) error {
+	infos, err := c.callRecords(ctx, "supvisors.get_conflicts")
+	if err != nil || len(infos) == 0 && !c.printsJSON {
+		return c.reportFault("", err)
 	}
 	return c.showRecords(infos, nil, []column{
 		{title: "Application"},

@@ -7,78 +7,97 @@ import (
 	"strings"
 )
 
-// family says whose command it is; each family but ours has its own list in "help".
+// family says from which client a command originates. The command help lists the commands of Supervisor and of
+// Supvisors separately.
 type family int
 
 const (
-	ours       family = iota // in no list, which scripts know by heart. Their words are split and checked as those of a program
-	supervisor               // Supervisor's
-	supvisors                // Supvisors' plugin
-	shell                    // in no list and for the shell alone
+	// familyNative marks the commands that neither Supervisor nor Supvisors has. The two lists of help omit them,
+	// because scripts parse those lists. Their arguments are split with shell quoting, and are checked strictly.
+	familyNative family = iota
+	// familySupervisor marks the commands of Supervisor's client.
+	familySupervisor
+	// familySupvisors marks the commands of the Supvisors plugin.
+	familySupvisors
+	// familyShell marks help and EOF, which belong to the interactive shell and appear in neither list of help.
+	familyShell
 )
 
-// argument says what the arguments of a command name, for completion.
-type argument int
+// argumentKind says which kind of name tab completion offers for the arguments of a command.
+type argumentKind int
 
 const (
-	argNone argument = iota
+	argNone argumentKind = iota
 	argAction
 	argGroup
 	argProcess
 	argNode
 )
 
-// topic is a group of commands in the overview that help, the manual and the man page have.
+// topic is a titled group of commands in the overview that appears in help, the manual and the man page.
 type topic struct {
 	title    string
 	commands []command
 }
 
-// many is the value of command.most for a command that takes any number of arguments.
-const many = -1
+// unlimited is the value of command.maxArgs for a command that takes any number of arguments.
+const unlimited = -1
 
-// command is one row of the table of commands. Every command knows --help, and refuses the flags and words that its
-// row does not declare.
+// command is one entry of the command table. Every command accepts --help, and rejects flags and arguments that
+// its entry does not declare.
 type command struct {
-	name       string
-	family     family
-	arguments  argument
-	does       string // in the overview; "" for none
-	tool       tool
-	flags      []flag
-	handsOn    bool     // the words after the name go to a program or a subcommand, and are never flags
-	strategies []string // the first argument is one of them
-	patterns   int      // from which argument on patterns may stand for processes; 0 for none
-	least      int      // how many arguments there must be
-	most       int      // how many there may be, if more than least; or many
-	wants      string   // the arguments in words, for the error when they are too few or too many
+	name      string
+	family    family
+	completes argumentKind
+	// summary is the command's line in the overview. A command with an empty summary is not listed.
+	summary string
+	tool    toolSpec
+	flags   []flag
+	// passesArgs is set if the words after the name argument go to a program or subcommand, and are not parsed
+	// as flags.
+	passesArgs bool
+	// strategies lists the valid values of the first argument. It is nil if the command takes no strategy.
+	strategies []string
+	// firstPatternArg is the position, counted from 1, of the first argument that may be a pattern of process
+	// names. It is 0 if the command expands no patterns.
+	firstPatternArg int
+	// minArgs is the minimum number of arguments.
+	minArgs int
+	// maxArgs is the maximum number of arguments, or unlimited. A value below minArgs means exactly minArgs.
+	maxArgs int
+	// argCountMessage is the error text for too few or too many arguments.
+	argCountMessage string
 
-	// locates is set if the command must know where the managed processes run.
-	locates bool
-	// readsNodes is set if run looks at --nodes itself. Other commands of Supervisor and Supvisors run once on each node.
+	// needsLocations is set if the command must know on which nodes the cluster's managed processes run.
+	needsLocations bool
+	// readsNodes is set if the run function handles --nodes itself. Other commands of Supervisor and Supvisors
+	// are run once on each selected node.
 	readsNodes bool
-	// isClusterWide is set if the cluster chooses the nodes on which the command acts, whichever node is asked.
+	// isClusterWide is set if the cluster chooses the nodes on which the command acts, no matter which node
+	// receives the request.
 	isClusterWide bool
 	// takesModifier allows -f or -BYTES before the arguments, as Supervisor's tail does.
 	takesModifier bool
-	// refusesSurplus is set if Supervisor or Supvisors refuses surplus words itself. Its text and status are kept.
-	refusesSurplus bool
+	// originalRejectsExtraArgs is set if Supervisor or Supvisors also rejects extra arguments. The rejection
+	// then keeps the original's text and exit status.
+	originalRejectsExtraArgs bool
 	// validate checks the arguments without the server. It returns nil if it finds no mistake.
 	validate func(in *invocation) *usageError
 
-	// check looks at the server before run. It reports false when it has told the user why the command cannot run.
+	// check tests the server before run is called. It returns false after printing why the command cannot run.
 	check func(ctx context.Context, c *control) (bool, error)
-	// method is what the command calls, and done stands before the result. Without run it is called once: with the strategy, or else with as many words as
-	// the command needs.
-	method, done string
-	// run does the work. Its error is what the peer would raise.
+	// method is the RPC method that the command calls, and resultPrefix is printed before its result. If run is
+	// nil, the method is called once: with the strategy, or else with the first minArgs arguments.
+	method, resultPrefix string
+	// run executes the command. A returned error is printed like the Python exception that Supervisor's client
+	// would raise.
 	run func(ctx context.Context, c *control, in *invocation) error
 }
 
-// commandTable is all commands by topic.
+// commandTable holds all commands, grouped by topic.
 type commandTable []topic
 
-// find returns the row of a command, nil if there is none.
+// find returns the command with the given name, or nil.
 func (t commandTable) find(name string) *command {
 	for _, topic := range t {
 		for i := range topic.commands {
@@ -103,8 +122,8 @@ func (t commandTable) names(keep func(*command) bool) (names []string) {
 	return names
 }
 
-// of returns the names of the commands of a family, sorted.
-func (t commandTable) of(f family) []string {
+// namesOfFamily returns the sorted names of the commands of a family.
+func (t commandTable) namesOfFamily(f family) []string {
 	return t.names(func(cmd *command) bool { return cmd.family == f })
 }
 
@@ -114,8 +133,8 @@ func (t commandTable) overview(keep func(*command) bool) string {
 	for _, topic := range t {
 		title := "\n" + topic.title + "\n"
 		for i := range topic.commands {
-			if cmd := &topic.commands[i]; cmd.does != "" && keep(cmd) {
-				fmt.Fprintf(&b, "%s  %-22s  %s\n", title, cmd.name, cmd.does)
+			if cmd := &topic.commands[i]; cmd.summary != "" && keep(cmd) {
+				fmt.Fprintf(&b, "%s  %-22s  %s\n", title, cmd.name, cmd.summary)
 				title = ""
 			}
 		}
@@ -123,18 +142,19 @@ func (t commandTable) overview(keep func(*command) bool) string {
 	return b.String()
 }
 
-// parseLine splits a line as Python's cmd.Cmd does: the command is the leading letters, digits and underscores, the words of the
-// rest are its arguments, and "?x" stands for "help x". whole is the line as it is told back to the user.
-func parseLine(line string) (name string, args []string, whole string) {
-	whole = strings.TrimSpace(line)
-	if rest, ok := strings.CutPrefix(whole, "?"); ok {
-		whole = "help " + rest
+// parseLine splits a command line as Python's cmd.Cmd does. The leading letters, digits and underscores are the
+// command name, the remaining words are its arguments, and "?x" means "help x". normalized is the trimmed line
+// for error messages.
+func parseLine(line string) (name string, args []string, normalized string) {
+	normalized = strings.TrimSpace(line)
+	if rest, ok := strings.CutPrefix(normalized, "?"); ok {
+		normalized = "help " + rest
 	}
-	end := strings.IndexFunc(whole, func(r rune) bool { return !isIdent(r) })
+	end := strings.IndexFunc(normalized, func(r rune) bool { return !isIdent(r) })
 	if end < 0 {
-		end = len(whole)
+		end = len(normalized)
 	}
-	return whole[:end], strings.Fields(whole[end:]), whole
+	return normalized[:end], strings.Fields(normalized[end:]), normalized
 }
 
 func isIdent(r rune) bool {

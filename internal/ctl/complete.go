@@ -10,35 +10,37 @@ import (
 // completionTimeout is how long a completion may wait for the server.
 const completionTimeout = 2 * time.Second
 
-// complete proposes words for the one that ends at pos; head and tail are the line around it.
+// complete returns the completions for the word that ends at the cursor position pos. head and tail are the
+// parts of the line before and after that word.
 func (c *control) complete(line string, pos int) (head string, words []string, tail string) {
 	runes := []rune(line)
 	before, tail := string(runes[:pos]), string(runes[pos:])
 	head = before[:strings.LastIndexAny(before, " \t")+1]
-	return head, c.proposals(strings.Fields(head), before[len(head):]), tail
+	return head, c.listCompletions(strings.Fields(head), before[len(head):]), tail
 }
 
-// proposals returns the words that may follow the words before and start with prefix.
-func (c *control) proposals(before []string, prefix string) []string {
+// listCompletions returns the words that start with prefix and may follow the words in before.
+func (c *control) listCompletions(before []string, prefix string) []string {
 	ctx, cancel := context.WithTimeout(context.Background(), completionTimeout)
 	defer cancel()
 	var all []string
 	if len(before) == 0 {
-		all = c.actions(ctx)
+		all = c.availableCommands(ctx)
 	} else if cmd := c.commands.find(before[0]); cmd != nil && strings.HasPrefix(prefix, "-") {
 		for _, f := range cmd.allFlags() {
 			all = append(all, f.spellings()...)
 		}
 	} else if cmd != nil {
-		switch cmd.arguments {
+		switch cmd.completes {
 		case argAction:
-			all = c.actions(ctx)
+			all = c.availableCommands(ctx)
 		case argGroup:
 			all = groupNames(c.knownProcesses(ctx))
 		case argProcess:
 			all = processNames(c.knownProcesses(ctx), strings.Contains(prefix, ":"))
 		case argNode:
-			nodes, _ := c.records(ctx, "supvisors.get_all_instances_info") // a server that does not answer has none
+			// If the server does not respond, completion offers no nodes.
+			nodes, _ := c.callRecords(ctx, "supvisors.get_all_instances_info")
 			for _, node := range nodes {
 				all = append(all, node.text("nick_identifier"))
 			}
@@ -53,21 +55,23 @@ func (c *control) proposals(before []string, prefix string) []string {
 	return words
 }
 
-// actions returns the commands that the server understands.
-func (c *control) actions(ctx context.Context) []string {
-	names := slices.Concat([]string{"help"}, c.commands.of(supervisor), c.commands.of(ours))
+// availableCommands returns the names of the commands that the server supports.
+func (c *control) availableCommands(ctx context.Context) []string {
+	names := slices.Concat([]string{"help"}, c.commands.namesOfFamily(familySupervisor),
+		c.commands.namesOfFamily(familyNative))
 	if c.hasSupvisors(ctx) {
-		names = append(names, c.commands.of(supvisors)...)
+		names = append(names, c.commands.namesOfFamily(familySupvisors)...)
 	}
 	return names
 }
 
-// knownProcesses returns the processes of the server, asked once between two commands. A server that does not answer has none.
+// knownProcesses returns the server's processes, and caches them until the next command. It returns nil if the
+// server does not respond.
 func (c *control) knownProcesses(ctx context.Context) []record {
-	if c.known == nil {
-		c.known, _ = c.allProcesses(ctx)
+	if c.cachedProcesses == nil {
+		c.cachedProcesses, _ = c.allProcesses(ctx)
 	}
-	return c.known
+	return c.cachedProcesses
 }
 
 func groupNames(infos []record) []string {
@@ -79,8 +83,8 @@ func groupNames(infos []record) []string {
 	return slices.Compact(names)
 }
 
-// processNames returns the names of processes, and "group:*" where a process has not the name of its group. With long set, every
-// process is named with its group.
+// processNames returns the process names for completion. It adds "group:*" for each process that is listed with
+// its group. A process that is named like its group is listed without the group, unless long is set.
 func processNames(infos []record, long bool) []string {
 	var names []string
 	for _, info := range infos {

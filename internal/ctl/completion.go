@@ -15,11 +15,15 @@ import (
 //go:embed completion
 var completionScripts embed.FS
 
-// completion prints the script that makes a shell complete the command line. The script calls it back for "words", with those of the line up to the
-// cursor, and gets what may stand in place of the last one; the exit status 1 asks for the name of a file. program is how this one was called.
-func completion(program string, args []string, commands commandTable, out, errOut io.Writer) int {
+// runCompletion implements "supervisorctl completion". With the name of a shell, it prints the completion
+// script for that shell.
+//
+// The script calls "completion words" with the command line up to the cursor. runCompletion then prints the
+// candidates for the last word, or returns 1 to request file name completion. program is the name by which this
+// program was invoked.
+func runCompletion(program string, args []string, commands commandTable, out, errOut io.Writer) int {
 	if len(args) > 1 && args[0] == "words" {
-		list, file := suggestions(program, args[1:], commands)
+		list, file := completeCommandLine(program, args[1:], commands)
 		for _, word := range list {
 			fmt.Fprintln(out, word)
 		}
@@ -42,17 +46,18 @@ func completion(program string, args []string, commands commandTable, out, errOu
 }
 
 func printCompletion(_ context.Context, c *control, in *invocation) error {
-	c.exit = completion("supervisorctl", in.names, c.commands, c.out, c.errOut)
+	c.exitStatus = runCompletion("supervisorctl", in.names, c.commands, c.out, c.errOut)
 	return nil
 }
 
-// suggestions returns what may stand in place of the last word; file says that it is the name of one. The options before it say which
-// server is asked.
-func suggestions(program string, words []string, commands commandTable) (list []string, file bool) {
+// completeCommandLine returns the candidates for the last word. file is true if that word is a file name. The
+// options in the earlier words select the server that is queried.
+func completeCommandLine(program string, words []string, commands commandTable) (list []string, file bool) {
 	before := words[:len(words)-1]
 	current := words[len(words)-1]
 	_, rest, err := config.Getopt(before, ctlFlags)
-	if err != nil { // an option lacks its argument, which is the current word, or there is no such option
+	// Getopt fails if an option is unknown, or if the current word is the argument of the last option.
+	if err != nil {
 		given, _, err := config.Getopt(append(slices.Clone(before), "x"), ctlFlags)
 		if err != nil {
 			return nil, false
@@ -72,12 +77,8 @@ func suggestions(program string, words []string, commands commandTable) (list []
 	if err != nil {
 		return nil, false
 	}
-	for _, word := range (&control{
-		options:  o,
-		commands: commands,
-		out:      io.Discard,
-		errOut:   io.Discard,
-	}).proposals(rest, current) {
+	c := &control{options: o, commands: commands, out: io.Discard, errOut: io.Discard}
+	for _, word := range c.listCompletions(rest, current) {
 		list = append(list, strings.TrimSuffix(word, " "))
 	}
 	return list, false

@@ -43,7 +43,8 @@ func TestSuggestions(t *testing.T) {
 	}
 }
 
-// In a real shell, with nothing but its script, a line is completed with the names of a running server.
+// TestCompletionInShells loads the completion script into real shells, and completes process names from a
+// running server.
 func TestCompletionInShells(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.Symlink(os.Args[0], filepath.Join(dir, "supervisorctl")); err != nil {
@@ -84,7 +85,7 @@ func TestCompletionInShells(t *testing.T) {
 			go io.Copy(&s.out, master)
 			s.send(c.load + "; echo load''ed\r")
 			s.expect("loaded\r\n")
-			s.send("supervisorctl -c " + conf + " pi\tpair:o\t\r") // pid pair:one
+			s.send("supervisorctl -c " + conf + " pi\tpair:o\t\r") // The tabs complete the line to "pid pair:one".
 			expectCall(t, server, `supervisor.getProcessInfo ["pair:one"]`)
 			s.send("exit\r")
 			s.expectExit(0)

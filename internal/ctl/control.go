@@ -14,7 +14,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// The exit statuses, after the LSB convention for init scripts.
+// These exit statuses follow the LSB convention for init scripts, as those of Supervisor's client do.
 const (
 	exitSuccess       = 0
 	exitGeneric       = 1
@@ -24,38 +24,57 @@ const (
 	exitNotInstalled  = 5
 	exitNotRunning    = 7
 
-	exitStatusNotRunning = 3 // of "status" alone
-	exitStatusUnknown    = 4 // of "status" alone
+	exitStatusNotRunning = 3 // Only the command status uses this value.
+	exitStatusUnknown    = 4 // Only the command status uses this value.
 
-	exitInterrupted = 130 // Ctrl-C during a command
+	exitInterrupted = 130 // The user pressed Ctrl-C during a command.
 )
 
-// errQuit ends the shell.
+// errQuit is returned by a command to end the interactive shell.
 var errQuit = errors.New("quit")
 
-// control runs commands against one server. One goroutine uses it.
+// control runs commands against one server, and holds the state of the current command. It is not safe for
+// concurrent use: code that calls several nodes in parallel makes a copy for each goroutine.
 type control struct {
 	options
 	out, errOut io.Writer
 	console     *console.Console
 	commands    commandTable
-	client      *rpc.Client // nil until the first call
-	node        string      // that is asked through the server; "" is the server
-	exit        int         // exit status so far
-	data        bool        // a program reads the output: only what was asked for is written there
-	assistant   bool        // a tool of mcp runs the command
-	failed      bool        // an error was told; an exit status may also tell of a finding
-	unknownName bool        // an error was about a name that the daemon does not know
-	unreached   bool        // the daemon did not answer the check
-	isOneOfMany bool        // the command also runs on other nodes than node
-	wantsJSON   bool        // every call asks for JSON; see withJSON
-	locations   locations   // of the managed processes when the command began; nil unless its row has locates
+	// client is the XML-RPC client for the server. It is nil until the first call.
+	client *rpc.Client
+	// node is the node to which the server forwards the calls. It is empty if the calls are for the server
+	// itself.
+	node string
+	// exitStatus is the exit status that the commands have set so far.
+	exitStatus int
+	// printsJSON is set by "-o json". Standard output then carries only the requested data.
+	printsJSON bool
+	// isMCPCall is set if an AI assistant runs the command through the MCP server.
+	isMCPCall bool
+	// failed is set once an error was printed. A non-zero exitStatus alone may just report a finding, such as a
+	// stopped process.
+	failed bool
+	// sawUnknownName is set if an error was about a name that the daemon does not know.
+	sawUnknownName bool
+	// isUnreachable is set if the version check could not connect to the daemon.
+	isUnreachable bool
+	// isOneOfMany is set if the same command also runs on other nodes.
+	isOneOfMany bool
+	// wantsJSON makes every call use JSON instead of XML-RPC; see withJSON.
+	wantsJSON bool
+	// locations says where the managed processes ran when the command began. It is nil unless the command sets
+	// needsLocations.
+	locations locations
 
-	// unnamedJobs has the jobs, by their short names, of which the command only resumes the schedule.
+	// unnamedJobs holds the scheduled jobs that the user did not name explicitly. A start only resumes the
+	// schedule of such a job, and does not run the job.
 	unnamedJobs map[string]bool
 
-	known     []record // processes for completion, asked once between two commands
-	supvisors *bool    // whether the server has the supvisors namespace; nil when not asked yet
+	// cachedProcesses caches the process list for completion and hints until the next command.
+	cachedProcesses []record
+	// serverHasSupvisors caches whether the server has the Supvisors API. It is nil until the server was
+	// queried.
+	serverHasSupvisors *bool
 }
 
 func newControl(o options, in *console.Console, out, errOut io.Writer) *control {
@@ -65,65 +84,69 @@ func newControl(o options, in *console.Console, out, errOut io.Writer) *control 
 	return &control{options: o, console: in, out: out, errOut: errOut, commands: commands}
 }
 
-// printf writes one line.
+// printf prints one line on standard output. It appends the newline.
 func (c *control) printf(format string, args ...any) { fmt.Fprintf(c.out, format+"\n", args...) }
 
-// complainf writes one line that is no answer.
-func (c *control) complainf(format string, args ...any) {
-	if c.data {
+// printDiagnostic prints a message that is not part of the result. The message goes to standard output, as in
+// Supervisor, unless that is reserved for JSON.
+func (c *control) printDiagnostic(format string, args ...any) {
+	if c.printsJSON {
 		fmt.Fprintf(c.errOut, format+"\n", args...)
 		return
 	}
 	c.printf(format, args...)
 }
 
-// fail writes one line and sets the exit status.
+// fail prints an error message with printDiagnostic, and sets the exit status.
 func (c *control) fail(status int, format string, args ...any) {
-	c.exit = status
+	c.exitStatus = status
 	c.failed = true
-	c.complainf(format, args...)
+	c.printDiagnostic(format, args...)
 }
 
-// failUnknownName is fail for a name that the daemon does not know.
+// failUnknownName is like fail, for an error about a name that the daemon does not know.
 func (c *control) failUnknownName(status int, format string, args ...any) {
-	c.unknownName = true
+	c.sawUnknownName = true
 	c.fail(status, format, args...)
 }
 
-// refuse writes one line on standard error and sets the exit status: so do the commands that neither Supervisor nor Supvisors have.
-func (c *control) refuse(status int, format string, args ...any) {
-	c.exit = status
+// failOnStderr prints an error message on standard error, and sets the exit status. It is for errors that
+// neither Supervisor nor Supvisors has.
+func (c *control) failOnStderr(status int, format string, args ...any) {
+	c.exitStatus = status
 	c.failed = true
 	fmt.Fprintln(c.errOut, console.Sanitize(fmt.Sprintf(format, args...)))
 }
 
-// usage tells a wrong use of a command of Supervisor or Supvisors, then its help.
-func (c *control) usage(status int, cmd *command, format string, args ...any) error {
+// failWithHelp prints a usage error of a Supervisor or Supvisors command, followed by the command's help text.
+func (c *control) failWithHelp(status int, cmd *command, format string, args ...any) error {
 	c.fail(status, format, args...)
-	c.complainf("%s", helpOf(cmd.name))
+	c.printDiagnostic("%s", helpOf(cmd.name))
 	return nil
 }
 
-// do runs one line and tells the user what goes wrong. It returns an error only when no further line shall be run: errQuit, or
-// context.Canceled after Ctrl-C.
-func (c *control) do(ctx context.Context, line string) error {
+// runLine runs one command line, and prints any error. It returns an error only if the shell must end: errQuit,
+// or context.Canceled after Ctrl-C.
+func (c *control) runLine(ctx context.Context, line string) error {
 	name, args, whole := parseLine(line)
 	if whole == "" {
 		return nil
 	}
 	cmd := c.commands.find(name)
 	first, rest, _ := strings.Cut(whole, " ")
-	if dashed := c.commands.find(first); dashed != nil { // Python ends a name at a dash; ours may have one
-		cmd, args = dashed, strings.Fields(rest)
+	// parseLine ends the name at a dash, as Python does, but commands such as join-token have a dash in their name.
+	if dashed := c.commands.find(first); dashed != nil {
+		cmd = dashed
+		args = strings.Fields(rest)
 	}
 	if cmd == nil {
 		c.fail(exitGeneric, "*** Unknown syntax: %s", whole)
-		c.suggest(first)
+		c.suggestCommands(first)
 		return nil
 	}
-	c.known = nil
-	c.data = false
-	if cmd.family == ours {
+	c.cachedProcesses = nil
+	c.printsJSON = false
+	if cmd.family == familyNative {
 		var err error
 		args, err = process.SplitCommand(whole[len(cmd.name):])
 		if err != nil {
@@ -131,27 +154,28 @@ func (c *control) do(ctx context.Context, line string) error {
 			return nil
 		}
 	}
-	err := c.run(ctx, cmd, args)
+	err := c.runCommand(ctx, cmd, args)
 	for isUnauthorized(err) {
-		c.complainf("Server requires authentication")
+		c.printDiagnostic("Server requires authentication")
 		if !c.interactive {
 			break
 		}
-		if err = c.login(ctx); err == nil {
-			err = c.run(ctx, cmd, args)
+		err = c.login(ctx)
+		if err == nil {
+			err = c.runCommand(ctx, cmd, args)
 		}
 	}
 	if err == nil || errors.Is(err, errQuit) || errors.Is(err, context.Canceled) {
 		return err
 	}
-	c.tellError(err)
+	c.reportError(err)
 	return nil
 }
 
-// tellError tells what a command has returned.
-func (c *control) tellError(err error) {
+// reportError prints the error that a command has returned, and sets the exit status.
+func (c *control) reportError(err error) {
 	if isFault(err, rpc.Forbidden) {
-		c.fail(exitGeneric, "ERROR: %s", console.Sanitize(reason(err)))
+		c.fail(exitGeneric, "ERROR: %s", console.Sanitize(errorReason(err)))
 		return
 	}
 	if text := c.endpoint().ExplainError(err); text != "" {
@@ -162,71 +186,74 @@ func (c *control) tellError(err error) {
 	if errors.Is(err, syscall.EACCES) && c.isOnSocket() {
 		hint = "use sudo, or let this user in with chown= or chmod= of [unix_http_server]"
 	}
-	c.failWithHint(exitGeneric, "error: "+describe(err), c.serverURL, hint)
+	c.failWithHint(exitGeneric, "error: "+formatException(err), c.serverURL, hint)
 }
 
-// run reads the words behind a command and does what they say.
-func (c *control) run(ctx context.Context, cmd *command, args []string) error {
+// runCommand parses the arguments of a command, and then runs the command or prints its help.
+func (c *control) runCommand(ctx context.Context, cmd *command, args []string) error {
 	in, err := cmd.parse(args)
 	if err != nil {
-		c.refuse(exitInvalidArgs, "%s: %s", cmd.name, err)
+		c.failOnStderr(exitInvalidArgs, "%s: %s", cmd.name, err)
 		return nil
 	}
-	if in.is("help") {
+	if in.isSet("help") {
 		fmt.Fprint(c.out, cmd.helpPage())
 		return nil
 	}
 	return c.dispatch(ctx, in)
 }
 
-// dispatch runs a command here or on the nodes that it names.
+// dispatch validates a parsed command, and runs it on the server or on the nodes that --nodes selects.
 func (c *control) dispatch(ctx context.Context, in *invocation) error {
 	cmd := in.command
-	c.data = in.text("output") == "json"
+	c.printsJSON = in.text("output") == "json"
 	c.locations = nil
-	if mistake := in.findMistake(); mistake != nil {
-		return c.reportMistake(ctx, cmd, mistake)
+	if usageErr := in.findUsageError(); usageErr != nil {
+		return c.reportUsageError(ctx, cmd, usageErr)
 	}
 	switch {
-	case cmd.name == "status" && in.text("output") != "": // which the daemon answers for all nodes, and with its own patterns
+	case cmd.name == "status" && in.text("output") != "":
+		// With -o, a single ops.status call covers all nodes, and showStatus matches the patterns itself.
 		other := *cmd
-		other.patterns = 0
+		other.firstPatternArg = 0
 		other.run = showStatus
 		in.command = &other
 		return c.execute(ctx, *in)
-	case in.text("nodes") == "", cmd.family == ours, cmd.readsNodes: // the daemon or the command asks the nodes
+	case in.text("nodes") == "", cmd.family == familyNative, cmd.readsNodes:
+		// If --nodes is given, either the daemon or the command's run function handles it.
 		return c.execute(ctx, *in)
-	case cmd.isClusterWide && in.text("nodes") == "all": // one request covers all nodes
+	case cmd.isClusterWide && in.text("nodes") == "all": // A single request covers all nodes.
 		return c.execute(ctx, *in)
 	case cmd.name == "tail" && in.modifier == "-f":
 		return c.followOnNodes(ctx, in.text("nodes"), in.names[0], tailChannel(in), "node-prefix")
 	}
-	return c.onNodes(ctx, in)
+	return c.runOnSelectedNodes(ctx, in)
 }
 
-// execute runs a command on the node that the control is for.
+// execute checks the server, expands patterns, and runs a command on the single node that c addresses.
 func (c *control) execute(ctx context.Context, in invocation) error {
-	if ok, err := c.checkFor(ctx, in.command); err != nil || !ok {
+	if ok, err := c.checkServerFor(ctx, in.command); err != nil || !ok {
 		return err
 	}
 	if in.strategies != nil {
 		in.strategy = slices.Index(in.strategies, in.names[0])
 	}
-	if in.locates && c.node == "" {
+	if in.needsLocations && c.node == "" {
 		var err error
 		c.locations, err = c.locate(ctx)
 		if err != nil {
 			return err
 		}
 	}
-	in.typed = in.names
+	in.rawNames = in.names
 	c.unnamedJobs = nil
-	if in.patterns > 0 && len(in.names) >= in.patterns {
-		names, err := c.expand(ctx, in.family, in.names[in.patterns-1:])
-		if err != nil || len(names) == 0 { // none is not all
+	if in.firstPatternArg > 0 && len(in.names) >= in.firstPatternArg {
+		names, err := c.expandPatterns(ctx, in.family, in.names[in.firstPatternArg-1:])
+		// An empty selection ends the command, because the run function would treat no names as "all".
+		if err != nil || len(names) == 0 {
 			return err
 		}
-		in.names = slices.Concat(in.names[:in.patterns-1], names)
+		in.names = slices.Concat(in.names[:in.firstPatternArg-1], names)
 	}
 	if in.run == nil {
 		return c.callMethod(ctx, &in)
@@ -234,18 +261,18 @@ func (c *control) execute(ctx context.Context, in invocation) error {
 	return in.run(ctx, c, &in)
 }
 
-// checkFor reports whether the server can run a command. If it cannot, the user has been told why.
-func (c *control) checkFor(ctx context.Context, cmd *command) (bool, error) {
+// checkServerFor reports whether the server can run a command. It prints the reason if the server cannot.
+func (c *control) checkServerFor(ctx context.Context, cmd *command) (bool, error) {
 	switch {
-	case cmd.family == supvisors:
-		return clusterCheck(ctx, c)
+	case cmd.family == familySupvisors:
+		return checkSupvisors(ctx, c)
 	case cmd.check != nil:
 		return cmd.check(ctx, c)
 	}
 	return true, nil
 }
 
-// login asks for the credentials that the server wants.
+// login prompts for a user name and a password, and uses them for all further calls.
 func (c *control) login(ctx context.Context) error {
 	user, err := c.console.ReadLine(ctx, "Username:")
 	if err != nil {
@@ -262,17 +289,18 @@ func (c *control) login(ctx context.Context) error {
 	return nil
 }
 
-// connect makes another server the one that commands go to.
-func (c *control) connect(url string) {
+// switchServer sends all further commands to the server at url.
+func (c *control) switchServer(url string) {
 	c.serverURL = url
 	c.client = nil
-	c.supvisors = nil
+	c.serverHasSupvisors = nil
 }
 
-// isOnSocket reports whether the commands go to a Unix socket.
+// isOnSocket reports whether the server's URL is a Unix socket.
 func (c *control) isOnSocket() bool { return strings.HasPrefix(c.serverURL, "unix://") }
 
-// confirm asks before something that cannot be undone; outside the shell there is no question.
+// confirm asks the user to confirm an irreversible action. Outside the interactive shell, it returns true
+// without asking.
 func (c *control) confirm(ctx context.Context, question string) (bool, error) {
 	if !c.interactive {
 		return true, nil
@@ -281,21 +309,22 @@ func (c *control) confirm(ctx context.Context, question string) (bool, error) {
 	return strings.HasPrefix(strings.ToLower(answer), "y"), err
 }
 
-// agree asks a question on the terminal, unless --yes has answered it. Anything but yes makes the command fail.
-func (c *control) agree(ctx context.Context, in *invocation, question string) (bool, error) {
-	if in.is("yes") {
+// requireConfirmation asks the user to confirm an action, unless --yes was given. The command fails if the user
+// declines or if there is no terminal.
+func (c *control) requireConfirmation(ctx context.Context, in *invocation, question string) (bool, error) {
+	if in.isSet("yes") {
 		return true, nil
 	}
 	if !c.console.InputIsTerminal() {
-		c.refuse(exitInvalidArgs, "%s: there is no terminal to ask on; add --yes", in.name)
+		c.failOnStderr(exitInvalidArgs, "%s: there is no terminal to ask on; add --yes", in.name)
 		return false, nil
 	}
 	if before, prompt, two := strings.Cut(question, "\n"); two {
 		c.printf("%s", before)
 		question = prompt
 	}
-	if answer, err := c.console.ReadLine(ctx, question); err != nil ||
-		!strings.HasPrefix(strings.ToLower(answer), "y") {
+	answer, err := c.console.ReadLine(ctx, question)
+	if err != nil || !strings.HasPrefix(strings.ToLower(answer), "y") {
 		c.fail(exitGeneric, "nothing was changed")
 		return false, ctx.Err()
 	}

@@ -13,8 +13,9 @@ import (
 // tokenVariable is the environment variable that holds a token.
 const tokenVariable = "SUPVISORS_TOKEN"
 
-// loadToken makes a token the login, if one is given. The command line takes precedence over the environment, and the
-// environment over the configuration. given has the flags by their long names.
+// loadToken uses an API token as the login, if one is given. The command line takes precedence over the
+// environment, and the environment over the configuration. given holds the command-line options by their long
+// names.
 func (o *options) loadToken(given map[string]string) error {
 	_, hasUser := given["username"]
 	_, hasPassword := given["password"]
@@ -43,7 +44,8 @@ func (o *options) readTokenFile(option, path string) error {
 	return o.useToken(option+" "+path, string(data))
 }
 
-// useToken refuses an empty token, so that a missing secret in a pipeline does not fall back to another login.
+// useToken sets a token as the login. It rejects an empty token, so that a missing secret in a CI pipeline does
+// not fall back to another login.
 func (o *options) useToken(source, text string) error {
 	token := strings.TrimSpace(text)
 	if token == "" || strings.ContainsFunc(token, unicode.IsSpace) {

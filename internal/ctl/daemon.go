@@ -9,8 +9,8 @@ import (
 )
 
 func shutdown(ctx context.Context, c *control, _ *invocation) error {
-	really, err := c.confirm(ctx, "Really shut the remote supervisord process down y/N? ")
-	if err != nil || !really {
+	confirmed, err := c.confirm(ctx, "Really shut the remote supervisord process down y/N? ")
+	if err != nil || !confirmed {
 		return err
 	}
 	err = c.call(ctx, "supervisor.shutdown", nil)
@@ -30,8 +30,8 @@ func shutdown(ctx context.Context, c *control, _ *invocation) error {
 }
 
 func reload(ctx context.Context, c *control, _ *invocation) error {
-	really, err := c.confirm(ctx, "Really restart the remote supervisord process y/N? ")
-	if err != nil || !really {
+	confirmed, err := c.confirm(ctx, "Really restart the remote supervisord process y/N? ")
+	if err != nil || !confirmed {
 		return err
 	}
 	err = c.call(ctx, "supervisor.restart", nil)

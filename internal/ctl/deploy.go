@@ -14,8 +14,9 @@ import (
 )
 
 func validateDeploy(in *invocation) *usageError {
-	if in.is("follow") && !in.is("back") { // A rollback is followed anyway.
-		return in.refuseWithFollow()
+	// A rollback is always followed, so --follow is harmless with --back.
+	if in.isSet("follow") && !in.isSet("back") {
+		return in.rejectWithFollow()
 	}
 	return in.validateRolloutFlags()
 }
@@ -24,47 +25,50 @@ func deploy(ctx context.Context, c *control, in *invocation) error {
 	name, words := in.names[0], in.names[1:]
 	subject := rpc.Member{Name: "release", Value: name}
 	options, err := rolloutOptions(in, words)
-	if err == nil && !in.is("back") && in.is("follow") == (len(words) > 0) {
+	if err == nil && !in.isSet("back") && in.isSet("follow") == (len(words) > 0) {
 		err = errors.New("takes an archive or a folder, or --back, or --follow")
 	}
 	if err != nil {
-		c.refuse(exitInvalidArgs, "deploy: %s", err)
+		c.failOnStderr(exitInvalidArgs, "deploy: %s", err)
 		return nil
 	}
 	var r record
 	switch {
-	case in.is("back"):
-		r, err = c.record(ctx, "ops.deploy", name, options)
-	case in.is("follow"):
+	case in.isSet("back"):
+		r, err = c.callRecord(ctx, "ops.deploy", name, options)
+	case in.isSet("follow"):
 		r, err = c.latestRollout(ctx, name)
 	default:
 		r, err = c.sendRelease(ctx, name, words[0], options)
 	}
 	if local, ok := errors.AsType[*packError](err); ok {
-		c.refuse(exitGeneric, "deploy: %s", local)
+		c.failOnStderr(exitGeneric, "deploy: %s", local)
 		return nil
 	}
 	if err != nil {
-		return c.refusedOps(in, err)
+		return c.reportOpsFault(in, err)
 	}
-	if !in.is("back") || !r.truth("withdrawn") {
+	if !in.isSet("back") || !r.boolean("withdrawn") {
 		return c.showRollout(ctx, in, subject, r, "done")
 	}
-	if err := c.showRollout(ctx, in, subject, r, "back"); err != nil || c.exit != exitSuccess || len(words) == 0 {
+	if err := c.showRollout(ctx, in, subject, r, "back"); err != nil || c.exitStatus != exitSuccess || len(words) == 0 {
 		return err
 	}
-	return deploy(ctx, c, in) // the user has named a release
+	// The call above only withdrew an unfinished roll-out. The rollback to the given release number is still to
+	// do.
+	return deploy(ctx, c, in)
 }
 
 func (c *control) latestRollout(ctx context.Context, name string) (record, error) {
-	list, err := c.record(ctx, "ops.releases", rpc.Map{{Name: "names", Value: []any{name}}})
+	list, err := c.callRecord(ctx, "ops.releases", rpc.Map{{Name: "names", Value: []any{name}}})
 	if rollouts := list.structs("rollouts"); len(rollouts) > 0 {
 		return rollouts[0], nil
 	}
 	return nil, err
 }
 
-// sendRelease sends an archive or a folder, and returns the roll-out that has begun.
+// sendRelease uploads an archive or a folder as a new release, and returns the roll-out that the upload has
+// started.
 func (c *control) sendRelease(ctx context.Context, name, path string, options rpc.Map) (record, error) {
 	content, file, err := c.openRelease(path)
 	if err != nil {
@@ -76,7 +80,8 @@ func (c *control) sendRelease(ctx context.Context, name, path string, options rp
 		query.Set(o.Name, fmt.Sprint(o.Value))
 	}
 	upload := client.NewProgressReader(content, file, c.errOut)
-	answer, err := c.endpoint().Fetch(ctx, http.MethodPut, "/ops/releases/"+url.PathEscape(name)+"?"+query.Encode(), upload)
+	response, err := c.endpoint().Fetch(ctx, http.MethodPut, "/ops/releases/"+url.PathEscape(name)+"?"+query.Encode(),
+		upload)
 	upload.Finish()
 	if status, ok := errors.AsType[*rpc.StatusError](err); ok &&
 		(status.Code == http.StatusNotFound || status.Code == http.StatusNotImplemented) {
@@ -85,8 +90,8 @@ func (c *control) sendRelease(ctx context.Context, name, path string, options rp
 	if err != nil {
 		return nil, err
 	}
-	defer answer.Close()
-	data, err := io.ReadAll(answer)
+	defer response.Close()
+	data, err := io.ReadAll(response)
 	if err != nil {
 		return nil, err
 	}
@@ -97,20 +102,20 @@ func (c *control) sendRelease(ctx context.Context, name, path string, options rp
 
 // showReleases prints a line for each release that a node keeps.
 func showReleases(ctx context.Context, c *control, in *invocation) error {
-	list, err := c.record(ctx, "ops.releases", rpc.Map{{Name: "names", Value: names(in.names)}})
+	list, err := c.callRecord(ctx, "ops.releases", rpc.Map{{Name: "names", Value: toAnySlice(in.names)}})
 	if err != nil {
-		return c.refusedOps(in, err)
+		return c.reportOpsFault(in, err)
 	}
 	differences := list.structs("differences")
 	if len(differences) > 0 {
-		c.exit = exitGeneric
+		c.exitStatus = exitGeneric
 	}
-	if c.data {
+	if c.printsJSON {
 		return c.printJSON(list)
 	}
 	var rows [][]string
 	for _, r := range list.structs("releases") {
-		row := append([]string{r.text("name"), r.text("number"), r.text("file")}, origin(r)...)
+		row := append([]string{r.text("name"), r.text("number"), r.text("file")}, originCells(r)...)
 		if nodes := r.strings("nodes"); len(nodes) > 0 {
 			row = append(row, "in use on "+strings.Join(nodes, ", "))
 		}
@@ -124,7 +129,7 @@ func showReleases(ctx context.Context, c *control, in *invocation) error {
 		c.printf("%s: %s differs: %s", d.text("name"), d.text("node"), strings.ReplaceAll(d.text("text"), "\n", "; "))
 	}
 	for _, r := range list.structs("rollouts") {
-		c.tellRollout(r)
+		c.printRolloutState(r)
 	}
 	return nil
 }

@@ -15,7 +15,7 @@ import (
 	"testing"
 )
 
-// deployServer is a daemon whose uploads and JSON calls go to handle.
+// deployServer starts a fake daemon that passes uploads and JSON calls to handle.
 func deployServer(t *testing.T, handle http.HandlerFunc) (url string) {
 	rest := &fake{replies: map[string]any{"supervisor.getVersion": "3.0"}}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -96,7 +96,7 @@ func TestPackLeavesOutGit(t *testing.T) {
 		}
 	}
 	var packed bytes.Buffer
-	if err := pack(&packed, dir); err != nil {
+	if err := packFolder(&packed, dir); err != nil {
 		t.Fatal(err)
 	}
 	plain, _ := gzip.NewReader(&packed)

@@ -7,27 +7,28 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// examine ends with 2 for an error and 1 for a warning.
-func examine(ctx context.Context, c *control, in *invocation) error {
-	members, ok, err := c.toThose(ctx, in.members)
+// runDoctor implements the command doctor. It exits with 2 if it finds an error, and with 1 if it finds only
+// warnings.
+func runDoctor(ctx context.Context, c *control, in *invocation) error {
+	members, ok, err := c.narrowToReachable(ctx, in.rpcOptions)
 	if !ok {
 		return err
 	}
-	found, err := c.records(ctx, "ops.doctor", append(rpc.Map{}, members...))
+	found, err := c.callRecords(ctx, "ops.doctor", append(rpc.Map{}, members...))
 	if err != nil {
-		return c.complain(err)
+		return c.reportBadArgument(err)
 	}
 	for _, p := range found {
 		status := exitGeneric
 		if p.text("severity") == "error" {
 			status = exitInvalidArgs
 		}
-		c.exit = max(c.exit, status)
+		c.exitStatus = max(c.exitStatus, status)
 	}
-	if c.data {
+	if c.printsJSON {
 		return c.printJSON(found)
 	}
-	if len(found) == 0 && c.exit == exitSuccess {
+	if len(found) == 0 && c.exitStatus == exitSuccess {
 		c.printf("nothing is wrong")
 	}
 	for _, p := range found {
@@ -35,7 +36,7 @@ func examine(ctx context.Context, c *control, in *invocation) error {
 		if about != "" {
 			about += ": "
 		}
-		c.printf("%s (%s) %s%s%s", p.text("severity"), p.text("check"), in.nodeOf(p), console.Sanitize(about),
+		c.printf("%s (%s) %s%s%s", p.text("severity"), p.text("check"), in.nodePrefix(p), console.Sanitize(about),
 			console.Sanitize(p.text("problem")))
 		c.printf("    %s", console.Sanitize(p.text("cure")))
 	}

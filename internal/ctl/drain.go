@@ -15,14 +15,15 @@ func drain(ctx context.Context, c *control, in *invocation) error {
 	if !ok {
 		return nil
 	}
-	if in.is("no-wait") || c.data {
-		return c.changeNodes(ctx, in, nodes, !in.is("no-wait"))
+	if in.isSet("no-wait") || c.printsJSON {
+		return c.changeNodes(ctx, in, nodes, !in.isSet("no-wait"))
 	}
-	changes, err := c.records(ctx, "ops.drain", nodes, false)
+	changes, err := c.callRecords(ctx, "ops.drain", nodes, false)
 	if err != nil {
-		return c.refusedNodes(in.name, err)
+		return c.reportNodeRejection(in.name, err)
 	}
-	for _, change := range changes { // what goes wrong comes with the answer to the second call
+	// This loop prints only the planned moves. The second call, which waits, reports the failures.
+	for _, change := range changes {
 		for _, p := range change.structs("processes") {
 			if p.text("reason") == "" {
 				c.printf("%s %s: moves to %s", console.Sanitize(change.text("node")), console.Sanitize(p.text("name")),
@@ -46,69 +47,74 @@ func removeNode(ctx context.Context, c *control, in *invocation) error {
 	if !ok {
 		return nil
 	}
-	really, err := c.confirm(ctx, "Really remove "+console.Sanitize(nodes)+" from the cluster y/N? ")
-	if err != nil || !really {
+	confirmed, err := c.confirm(ctx, "Really remove "+console.Sanitize(nodes)+" from the cluster y/N? ")
+	if err != nil || !confirmed {
 		return err
 	}
 	return c.changeNodes(ctx, in, nodes)
 }
 
-// namedNodes returns the nodes that a command is about with commas between them: --nodes may name them too.
+// namedNodes returns the nodes from the arguments and from --nodes as a comma-separated list. If there are
+// none, it prints an error and returns false.
 func (c *control) namedNodes(in *invocation) (nodes string, ok bool) {
 	names := in.names
 	if more := in.text("nodes"); more != "" {
 		names = append(names, more)
 	}
 	if len(names) == 0 {
-		c.refuse(exitInvalidArgs, "%s: takes the nicks of nodes", in.name)
+		c.failOnStderr(exitInvalidArgs, "%s: takes the nicks of nodes", in.name)
 	}
 	return strings.Join(names, ","), len(names) > 0
 }
 
-// changeNodes calls the method of a command and tells what has come of each node.
+// changeNodes calls the RPC method of drain, undrain or remove-node, and prints the result for each node.
 func (c *control) changeNodes(ctx context.Context, in *invocation, args ...any) error {
 	method := "ops." + strings.ReplaceAll(in.name, "-", "_")
-	changes, err := c.records(ctx, method, args...)
+	changes, err := c.callRecords(ctx, method, args...)
 	if err != nil {
-		return c.refusedNodes(in.name, err)
+		return c.reportNodeRejection(in.name, err)
 	}
 	var text strings.Builder
 	waits := len(args) < 2 || args[1] == true
 	for _, change := range changes {
-		lines, ok := nodeLines(change, waits)
+		lines, ok := formatNodeChange(change, waits)
 		text.WriteString(lines)
 		if !ok {
-			c.exit = exitGeneric
+			c.exitStatus = exitGeneric
 		}
 	}
-	if c.data {
+	if c.printsJSON {
 		return c.printJSON(changes)
 	}
 	_, err = io.WriteString(c.out, text.String())
 	return err
 }
 
-// refusedNodes is refused for names of nodes: the daemon tells which there are.
-func (c *control) refusedNodes(name string, err error) error {
+// reportNodeRejection is like reportRejection, but prints the daemon's own text for an unknown node, because
+// that text lists the valid names.
+func (c *control) reportNodeRejection(name string, err error) error {
 	if isFault(err, rpc.BadName) {
-		c.fail(exitGeneric, "%s: ERROR (%s)", name, console.Sanitize(reason(err)))
+		c.fail(exitGeneric, "%s: ERROR (%s)", name, console.Sanitize(errorReason(err)))
 		return nil
 	}
-	return c.refused(name, err)
+	return c.reportRejection(name, err)
 }
 
-// tellDrained names the drained nodes on the error output: scripts know the lines of status. Other servers than ours have none.
-func (c *control) tellDrained(ctx context.Context) {
-	reasons, _ := c.records(ctx, "supvisors.get_instance_reasons")
+// printDrainedNodes lists the drained nodes on standard error, because scripts parse the standard output of
+// status. It prints nothing for a server that runs the original Supervisor or Supvisors.
+func (c *control) printDrainedNodes(ctx context.Context) {
+	reasons, _ := c.callRecords(ctx, "supvisors.get_instance_reasons")
 	for _, r := range reasons {
-		if r.truth("drained") {
-			fmt.Fprintf(c.errOut, "%s: %s\n", console.Sanitize(r.text("nick_identifier")), console.Sanitize(r.text("reason")))
+		if r.boolean("drained") {
+			fmt.Fprintf(c.errOut, "%s: %s\n", console.Sanitize(r.text("nick_identifier")),
+				console.Sanitize(r.text("reason")))
 		}
 	}
 }
 
-// nodeLines tells where the processes of a node are, then what has become of the node. moved tells that they have had time to move. ok is false if something went wrong.
-func nodeLines(change record, moved bool) (text string, ok bool) {
+// formatNodeChange returns a line for each process that a drain affects, and a last line with the state of the
+// node. moved is true if the command has waited for the moves. ok is false if any line reports an error.
+func formatNodeChange(change record, moved bool) (text string, ok bool) {
 	var b strings.Builder
 	node := console.Sanitize(change.text("node"))
 	state := change.text("state")
@@ -117,15 +123,15 @@ func nodeLines(change record, moved bool) (text string, ok bool) {
 	for _, p := range change.structs("processes") {
 		name := console.Sanitize(p.text("name"))
 		there := console.Sanitize(p.text("node"))
-		why := console.Sanitize(p.text("reason"))
+		reason := console.Sanitize(p.text("reason"))
 		switch {
 		case there == node:
 			stay++
-			why = "stays: " + why
+			reason = "stays: " + reason
 			fallthrough
-		case why != "":
+		case reason != "":
 			ok = false
-			fmt.Fprintf(&b, "%s %s: ERROR (%s)\n", node, name, why)
+			fmt.Fprintf(&b, "%s %s: ERROR (%s)\n", node, name, reason)
 		case moved:
 			fmt.Fprintf(&b, "%s %s: moved to %s\n", node, name, there)
 		default:

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestDrainCommands: each program of a drained node has a line that says where it is, or why it stays.
+// TestDrainCommands checks that each program of a drained node gets a line with its new node, or with the
+// reason why it stays.
 func TestDrainCommands(t *testing.T) {
 	web := map[string]any{"name": "shop:web", "node": "n1", "reason": ""}
 	change := func(node, state, problem, note string, processes ...any) []any {

@@ -22,22 +22,26 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	if os.Getenv("SUPERVISORCTL_UNDER_TEST") != "" { // the test binary stands for the command
+	// With this variable, the test binary acts as supervisorctl.
+	if os.Getenv("SUPERVISORCTL_UNDER_TEST") != "" {
 		os.Exit(Main())
 	}
 	time.Local = time.UTC
 	os.Exit(m.Run())
 }
 
-// fake is a server that answers what a table says. A key is a method, a method and its arguments as JSON, or "*" for the
-// other methods; "GET path" is a stream.
-// A value {"fault": [code, text]} is a fault, {"http": status} another status than 200, {"raw": text} no XML-RPC at all, and
-// {"hang": true} never comes. A stream that ends with "..." stays open after it.
+// fake is a server that responds from a table. A key is a method, a method with its arguments as JSON, "*" for
+// all other methods, or "GET path" for a stream.
+//
+// The value {"fault": [code, text]} sends an RPC fault, {"http": status} sends that HTTP status, {"raw": text}
+// sends a body that is not XML-RPC, and {"hang": true} never responds. A stream that ends with "..." stays
+// open.
 type fake struct {
 	url     string
 	port    int
 	replies map[string]any
-	login   string // "user:password" that is asked for, if any
+	// login is the required "user:password", or empty if the server needs no login.
+	login string
 
 	mu    sync.Mutex
 	calls []string
@@ -72,7 +76,7 @@ func loadReplies(t *testing.T, name string) map[string]any {
 	return plain(replies).(map[string]any)
 }
 
-// plain makes ints and floats of the numbers of JSON, as XML-RPC tells them apart.
+// plain converts JSON numbers to int or float64, because XML-RPC distinguishes the two.
 func plain(v any) any {
 	switch v := v.(type) {
 	case json.Number:
@@ -114,7 +118,8 @@ func (f *fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		return
 	}
-	if strings.HasPrefix(r.URL.Path, "/rpc/") { // as Supervisor, it has XML-RPC only
+	// Like Supervisor, the fake has only XML-RPC and no JSON route.
+	if strings.HasPrefix(r.URL.Path, "/rpc/") {
 		http.NotFound(w, r)
 		return
 	}
@@ -164,7 +169,8 @@ func (f *fake) answer(w http.ResponseWriter, r *http.Request, method, args strin
 	w.Write(document)
 }
 
-// withPort gives the nodes with port 0 in a list of nodes the port of the server, so that they can be called.
+// withPort replaces port 0 in a list of nodes with the fake's own port, so that calls to those nodes reach the
+// fake.
 func (f *fake) withPort(reply any) any {
 	list, _ := reply.([]any)
 	for _, item := range list {
@@ -181,7 +187,7 @@ func (f *fake) record(call string) {
 	f.calls = append(f.calls, call)
 }
 
-// takeCalls returns the calls since the last time.
+// takeCalls returns the calls that the fake has received since the previous takeCalls.
 func (f *fake) takeCalls() []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -206,7 +212,7 @@ func jsonList(args []any) string {
 	return "[" + strings.Join(texts, ", ") + "]"
 }
 
-// result is what a run of the command left.
+// result holds the output and the exit status of one run of supervisorctl.
 type result struct {
 	out, errOut string
 	exit        int
@@ -230,7 +236,8 @@ func (o *outcome) String() string {
 	return o.b.String()
 }
 
-// runWith runs the command with arguments and a piped input, away from the configuration files of the host.
+// runWith runs supervisorctl with the given arguments and piped input. It ignores the configuration files of
+// the host.
 func runWith(t *testing.T, input string, args ...string) result {
 	t.Helper()
 	return runOn(t, strings.NewReader(input), args...)

@@ -13,134 +13,184 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// flag is an option of a command. It may stand before or behind the names, and is a member of what the daemon is asked.
+// flag describes an option of a command. A flag may appear before or after the arguments. Unless isLocal is
+// set, its value is sent to the daemon in the options struct of the RPC call.
 type flag struct {
-	long   string
-	short  string // one letter; "" for none
-	kind   rpc.Kind
-	values string // that it may have, with a blank between them; "" for any
-	mine   bool   // the daemon is not told of it
-	value  string // the placeholder for the value in the help
-	about  string // the explanation in the help
+	long string
+	// short is the one-letter form of the flag, or empty.
+	short string
+	kind  rpc.Kind
+	// choices lists the allowed values, separated by spaces. If it is empty, any value is allowed.
+	choices string
+	// isLocal is set if the client handles the flag itself, and does not send it to the daemon.
+	isLocal bool
+	// placeholder stands for the flag's value in the help text.
+	placeholder string
+	// description explains the flag in the help text.
+	description string
 	// isList is set if the value is a list with commas that narrows what the command does. Repeating the flag extends
 	// the list. An empty list is refused, because it usually comes from an unset variable of a script.
 	isList bool
 }
 
-// The flags that several commands have.
+// These flags are shared by several commands.
 var (
 	helpFlag = flag{
-		long:  "help",
-		short: "h",
-		kind:  rpc.Boolean,
-		mine:  true,
-		about: "print this help and do nothing else",
+		long:        "help",
+		short:       "h",
+		kind:        rpc.Boolean,
+		isLocal:     true,
+		description: "print this help and do nothing else",
 	}
 	outputFlag = flag{
-		long:   "output",
-		short:  "o",
-		kind:   rpc.String,
-		values: "json",
-		mine:   true,
-		value:  "json",
-		about:  "print JSON",
+		long:        "output",
+		short:       "o",
+		kind:        rpc.String,
+		choices:     "json",
+		isLocal:     true,
+		placeholder: "json",
+		description: "print JSON",
 	}
 	wideFlag = flag{
-		long:   "output",
-		short:  "o",
-		kind:   rpc.String,
-		values: "json wide",
-		mine:   true,
-		value:  "json|wide",
-		about:  "print JSON, or more columns",
+		long:        "output",
+		short:       "o",
+		kind:        rpc.String,
+		choices:     "json wide",
+		isLocal:     true,
+		placeholder: "json|wide",
+		description: "print JSON, or more columns",
 	}
 	nodesFlag = flag{
-		long:   "nodes",
-		kind:   rpc.String,
-		value:  "NODES",
-		isList: true,
-		about:  "run on these nodes: all, or nicks separated by commas",
+		long:        "nodes",
+		kind:        rpc.String,
+		placeholder: "NODES",
+		isList:      true,
+		description: "run on these nodes: all, or nicks separated by commas",
 	}
-	numberFlag = flag{long: "n", short: "n", kind: rpc.Int, value: "N", about: "show only the newest N entries"}
-	sinceFlag  = flag{
-		long:  "since",
-		kind:  rpc.String,
-		value: "TIME",
-		about: "begin at this time, such as 2h (ago), 10:32 or 2026-01-31",
+	numberFlag = flag{
+		long:        "n",
+		short:       "n",
+		kind:        rpc.Int,
+		placeholder: "N",
+		description: "show only the newest N entries",
 	}
-	untilFlag   = flag{long: "until", kind: rpc.String, value: "TIME", about: "end at this time"}
-	utcFlag     = flag{long: "utc", kind: rpc.Boolean, mine: true, about: "print times in UTC"}
-	yesFlag     = flag{long: "yes", short: "y", kind: rpc.Boolean, mine: true, about: "do not ask for confirmation"}
+	sinceFlag = flag{
+		long:        "since",
+		kind:        rpc.String,
+		placeholder: "TIME",
+		description: "begin at this time, such as 2h (ago), 10:32 or 2026-01-31",
+	}
+	untilFlag = flag{long: "until", kind: rpc.String, placeholder: "TIME", description: "end at this time"}
+	utcFlag   = flag{long: "utc", kind: rpc.Boolean, isLocal: true, description: "print times in UTC"}
+	yesFlag   = flag{
+		long:        "yes",
+		short:       "y",
+		kind:        rpc.Boolean,
+		isLocal:     true,
+		description: "do not ask for confirmation",
+	}
 	rollingFlag = flag{
-		long:  "rolling",
-		kind:  rpc.Boolean,
-		about: "take one process after the other, and stop at the first failure",
+		long:        "rolling",
+		kind:        rpc.Boolean,
+		description: "take one process after the other, and stop at the first failure",
 	}
 	expiresFlag = flag{
-		long:  "expires",
-		kind:  rpc.String,
-		value: "DURATION",
-		about: "how long the token is valid, such as 1h or 30d",
+		long:        "expires",
+		kind:        rpc.String,
+		placeholder: "DURATION",
+		description: "how long the token is valid, such as 1h or 30d",
 	}
 )
 
-// The flags of single commands.
+// Each of these flags belongs to a single command.
 var (
-	byFlag            = flag{long: "by", kind: rpc.String, value: "USER", about: "show only what this user did"}
-	followRecordsFlag = flag{long: "follow", short: "f", kind: rpc.Boolean, mine: true, about: "wait for new records"}
-	clientFlag        = flag{long: "client", kind: rpc.Boolean, about: "print the version of supervisorctl instead"}
-	usesFlag          = flag{long: "uses", kind: rpc.Int, value: "N", about: "how many hosts may join with the token"}
-	noWaitFlag        = flag{long: "no-wait", kind: rpc.Boolean, about: "do not wait until the programs have moved"}
-	allowActionsFlag  = flag{
-		long:  "allow-actions",
-		kind:  rpc.Boolean,
-		mine:  true,
-		about: "also offer the commands that change something",
+	byFlag = flag{
+		long:        "by",
+		kind:        rpc.String,
+		placeholder: "USER",
+		description: "show only what this user did",
+	}
+	followRecordsFlag = flag{
+		long:        "follow",
+		short:       "f",
+		kind:        rpc.Boolean,
+		isLocal:     true,
+		description: "wait for new records",
+	}
+	clientFlag = flag{
+		long:        "client",
+		kind:        rpc.Boolean,
+		description: "print the version of supervisorctl instead",
+	}
+	usesFlag = flag{
+		long:        "uses",
+		kind:        rpc.Int,
+		placeholder: "N",
+		description: "how many hosts may join with the token",
+	}
+	noWaitFlag = flag{
+		long:        "no-wait",
+		kind:        rpc.Boolean,
+		description: "do not wait until the programs have moved",
+	}
+	allowActionsFlag = flag{
+		long:        "allow-actions",
+		kind:        rpc.Boolean,
+		isLocal:     true,
+		description: "also offer the commands that change something",
 	}
 
 	logsFlags = []flag{outputFlag, nodesFlag, numberFlag,
-		{long: "grep", kind: rpc.String, value: "REGEX", about: "show only the lines that match"},
-		{long: "stdout", kind: rpc.Boolean, about: "show only standard output"},
-		{long: "stderr", kind: rpc.Boolean, about: "show only standard error"},
-		{long: "follow", short: "f", kind: rpc.Boolean, about: "wait for new lines"},
-		{long: "time", short: "t", kind: rpc.Boolean, mine: true, about: "print the time of each line"},
-		{long: "no-prefix", kind: rpc.Boolean, mine: true, about: "omit the node and the process"},
+		{long: "grep", kind: rpc.String, placeholder: "REGEX", description: "show only the lines that match"},
+		{long: "stdout", kind: rpc.Boolean, description: "show only standard output"},
+		{long: "stderr", kind: rpc.Boolean, description: "show only standard error"},
+		{long: "follow", short: "f", kind: rpc.Boolean, description: "wait for new lines"},
+		{long: "time", short: "t", kind: rpc.Boolean, isLocal: true, description: "print the time of each line"},
+		{long: "no-prefix", kind: rpc.Boolean, isLocal: true, description: "omit the node and the process"},
 		sinceFlag, untilFlag, utcFlag}
 )
 
-// invocation is a command with what the user wrote behind it.
+// invocation is a command together with its parsed arguments and flags.
 type invocation struct {
 	*command
-	names    []string       // the words that are no flags
-	typed    []string       // names before the expansion of patterns
-	given    map[string]any // the flags by their long names
-	members  rpc.Map        // those that the daemon is told
-	strategy int            // the number of the first word, if that is a strategy
-	modifier string         // -f or -BYTES, if the command takes a modifier
-	unknown  string         // the first unknown flag. It is also in names, where Supervisor would look for it
+	// names holds the positional arguments.
+	names []string
+	// rawNames holds the positional arguments before patterns were expanded.
+	rawNames []string
+	// flagValues holds the values of the given flags by their long names.
+	flagValues map[string]any
+	// rpcOptions holds the flags that are sent to the daemon.
+	rpcOptions rpc.Map
+	// strategy is the number of the strategy in the first argument, if the command takes a strategy.
+	strategy int
+	// modifier is the "-f" or "-BYTES" argument of tail and maintail.
+	modifier string
+	// unknownFlag is the first unknown flag. It is also in names, because Supervisor treats it as an argument.
+	unknownFlag string
 }
 
-// is reports whether a flag without a value was given.
-func (in *invocation) is(long string) bool { return in.given[long] == true }
+// isSet reports whether a boolean flag was given.
+func (in *invocation) isSet(long string) bool { return in.flagValues[long] == true }
 
-// text returns the value of a flag, "" when it was not given.
+// text returns the value of a string flag, or "" if the flag was not given.
 func (in *invocation) text(long string) string {
-	text, _ := in.given[long].(string)
+	text, _ := in.flagValues[long].(string)
 	return text
 }
 
-// allFlags returns the flags of the row and --help.
+// allFlags returns the flags that the command declares, and --help.
 func (cmd *command) allFlags() []flag { return append(slices.Clip(cmd.flags), helpFlag) }
 
-// parse reads the words after a command. A request for help takes precedence over any mistake.
+// parse parses the arguments and flags of a command. --help takes precedence over any error.
 //
-// An unknown flag of a command of Supervisor or Supvisors is no error yet, because the original may refuse the command
-// line in its own words. It is noted in the invocation for findMistake.
+// For a command of Supervisor or Supvisors, an unknown flag is not yet an error, because the original client
+// may reject the command line with its own message. parse records the flag for findUsageError.
 func (cmd *command) parse(args []string) (*invocation, error) {
-	in := &invocation{command: cmd, given: map[string]any{}}
-	var mistake error
+	in := &invocation{command: cmd, flagValues: map[string]any{}}
+	var usageErr error
 	for len(args) > 0 {
-		if cmd.handsOn && len(in.names) >= max(1, cmd.least-1) { // the name is the last word before the extra arguments
+		// The remaining words are extra arguments for the program or subcommand, so they are not parsed.
+		if cmd.passesArgs && len(in.names) >= max(1, cmd.minArgs-1) {
 			break
 		}
 		word := args[0]
@@ -150,20 +200,20 @@ func (cmd *command) parse(args []string) (*invocation, error) {
 		}
 		var err error
 		args, err = in.parseWord(word, args)
-		mistake = cmp.Or(mistake, err)
+		usageErr = cmp.Or(usageErr, err)
 	}
 	in.names = append(in.names, args...)
 	switch {
-	case in.is("help"):
+	case in.isSet("help"):
 		return in, nil
-	case mistake != nil:
-		return nil, mistake
+	case usageErr != nil:
+		return nil, usageErr
 	}
-	return in, in.localTimes()
+	return in, in.resolveTimes()
 }
 
-// dashesEndFlags reports whether "--", followed by rest, ends the flags. Supervisor's tail and maintail take a leading
-// "--" for their modifier and refuse it. That refusal stays, unless the next word needs the protection.
+// dashesEndFlags reports whether "--", followed by rest, ends the flags. Supervisor's tail and maintail treat a
+// leading "--" as an invalid modifier. This client does the same, unless the next word begins with a dash.
 func (in *invocation) dashesEndFlags(rest []string) bool {
 	isModifier := in.takesModifier && in.modifier == "" && len(in.names) == 0
 	return !isModifier || len(rest) > 0 && strings.HasPrefix(rest[0], "-")
@@ -177,14 +227,14 @@ func (in *invocation) parseWord(word string, rest []string) ([]string, error) {
 	case !strings.HasPrefix(word, "-"), word == "-" && !in.takesModifier:
 		in.names = append(in.names, word)
 		return rest, nil
-	case in.family == ours:
+	case in.family == familyNative:
 		return rest, fmt.Errorf("option %s not recognized", word)
 	case in.takesModifier && in.modifier == "" && len(in.names) == 0:
 		in.modifier = word
 		return rest, nil
 	default:
 		in.names = append(in.names, word)
-		in.unknown = cmp.Or(in.unknown, word)
+		in.unknownFlag = cmp.Or(in.unknownFlag, word)
 		return rest, nil
 	}
 	if f.kind == rpc.Boolean {
@@ -202,7 +252,7 @@ func (in *invocation) parseWord(word string, rest []string) ([]string, error) {
 		rest = rest[1:]
 	}
 	switch n, err := strconv.Atoi(value); {
-	case f.values != "" && !slices.Contains(strings.Fields(f.values), value):
+	case f.choices != "" && !slices.Contains(strings.Fields(f.choices), value):
 		return rest, fmt.Errorf("-%s: there is no %s", f.short, value)
 	case f.isList && strings.Trim(value, ", ") == "":
 		return rest, fmt.Errorf("option --%s needs at least one name", f.long)
@@ -218,35 +268,38 @@ func (in *invocation) parseWord(word string, rest []string) ([]string, error) {
 	return rest, nil
 }
 
-func (in *invocation) set(one *flag, value any) {
-	in.given[one.long] = value
-	in.members = slices.DeleteFunc(in.members, func(m rpc.Member) bool { return m.Name == one.long }) // the last one counts
-	if !one.mine {
-		in.members = append(in.members, rpc.Member{Name: one.long, Value: value})
+func (in *invocation) set(f *flag, value any) {
+	in.flagValues[f.long] = value
+	// If a flag is repeated, the last value wins.
+	in.rpcOptions = slices.DeleteFunc(in.rpcOptions, func(m rpc.Member) bool { return m.Name == f.long })
+	if !f.isLocal {
+		in.rpcOptions = append(in.rpcOptions, rpc.Member{Name: f.long, Value: value})
 	}
 }
 
-// findFlag returns the flag that a word is, with the value that is attached to it: --since=2h, -n5.
-func findFlag(known []flag, word string) (one *flag, value string, attached bool) {
+// findFlag returns the flag that word names, or nil. It also returns a value that is attached, as in --since=2h
+// or -n5.
+func findFlag(known []flag, word string) (f *flag, value string, attached bool) {
 	for i := range known {
-		one := &known[i]
+		f := &known[i]
 		if long, ok := strings.CutPrefix(word, "--"); ok {
 			name, value, attached := strings.Cut(long, "=")
-			if name == one.long {
-				return one, value, attached
+			if name == f.long {
+				return f, value, attached
 			}
-		} else if rest, ok := strings.CutPrefix(word, "-"+one.short); ok && one.short != "" {
-			return one, strings.TrimPrefix(rest, "="), rest != ""
+		} else if rest, ok := strings.CutPrefix(word, "-"+f.short); ok && f.short != "" {
+			return f, strings.TrimPrefix(rest, "="), rest != ""
 		}
 	}
 	return nil, "", false
 }
 
-// localTimes reads moments here: the daemon may live in another time zone.
-func (in *invocation) localTimes() error {
+// resolveTimes converts --since and --until to absolute times on the client, because the daemon may be in
+// another time zone.
+func (in *invocation) resolveTimes() error {
 	var since time.Time
 	for _, name := range []string{"since", "until"} {
-		i := slices.IndexFunc(in.members, func(m rpc.Member) bool { return m.Name == name })
+		i := slices.IndexFunc(in.rpcOptions, func(m rpc.Member) bool { return m.Name == name })
 		if i < 0 {
 			continue
 		}
@@ -257,13 +310,13 @@ func (in *invocation) localTimes() error {
 		if t.Before(since) {
 			return fmt.Errorf("--until %s is before --since %s", in.text("until"), in.text("since"))
 		}
-		in.members[i].Value = t.Format(time.RFC3339Nano)
+		in.rpcOptions[i].Value = t.Format(time.RFC3339Nano)
 		since = t
 	}
 	return nil
 }
 
-// quoteWords makes words a line that is taken apart into them again.
+// quoteWords joins words into a line, with shell quoting, so that splitting the line returns the same words.
 func quoteWords(words []string) string {
 	quoted := make([]string, len(words))
 	for i, word := range words {

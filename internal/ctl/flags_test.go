@@ -42,10 +42,13 @@ func observe(t *testing.T, replies map[string]any, words []string) observation {
 	}))
 	defer server.Close()
 	c := newControl(options{serverURL: server.URL}, console.New(strings.NewReader(""), nil, nil), &out, &errOut)
-	_ = c.do(ctx, strings.Join(words, " ")) // The only errors are the interrupt and the end of the shell.
+	_ = c.runLine(ctx, strings.Join(words, " ")) // The only errors are the interrupt and the end of the shell.
 	withoutURL := strings.NewReplacer(server.URL, "URL").Replace
 	return observation{
-		requests: requests.String(), out: withoutURL(out.String()), errOut: withoutURL(errOut.String()), exit: c.exit,
+		requests: requests.String(),
+		out:      withoutURL(out.String()),
+		errOut:   withoutURL(errOut.String()),
+		exit:     c.exitStatus,
 	}
 }
 
@@ -71,7 +74,8 @@ func flagReplies(t *testing.T) map[string]any {
 func TestEveryFlagHasAnEffect(t *testing.T) {
 	folder := t.TempDir()
 	write(t, filepath.Join(folder, "web.conf"), "[program:web]\ncommand=cat\n")
-	// The valid line of some commands, or of some pairs of a command and a flag, would hide the effect.
+	// For these commands, or pairs of a command and a flag, the default command line would hide the flag's
+	// effect.
 	lines := map[string]string{
 		"audit":             "audit export",
 		"apply":             "apply " + folder,

@@ -11,7 +11,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// validateForeground refuses what Supervisor's fg refuses, in its words.
+// validateForeground checks the arguments of fg, with the same messages as Supervisor.
 func validateForeground(in *invocation) *usageError {
 	switch {
 	case len(in.names) == 0:
@@ -24,10 +24,10 @@ func validateForeground(in *invocation) *usageError {
 
 func foreground(ctx context.Context, c *control, in *invocation) error {
 	if c.node != "" {
-		c.fail(exitGeneric, "ERROR: %s", errElsewhere)
+		c.fail(exitGeneric, "ERROR: %s", errLocalOnly)
 		return nil
 	}
-	name, err := c.only(ctx, in.names[0])
+	name, err := c.resolveSingleName(ctx, in.names[0])
 	if err != nil || name == "" {
 		return err
 	}
@@ -41,7 +41,7 @@ func foreground(ctx context.Context, c *control, in *invocation) error {
 	case isFault(err, rpc.BadName):
 		c.failWithHint(exitGeneric, "ERROR: bad process name supplied", name, groupHint(c.knownProcesses(ctx), name))
 	case ok:
-		c.say(fault)
+		c.printForegroundFault(fault)
 	case err != nil:
 		return err
 	case !running:
@@ -52,20 +52,22 @@ func foreground(ctx context.Context, c *control, in *invocation) error {
 	return nil
 }
 
-// say tells a fault. Supervisor's shell ends with 0 after those that it knows.
-func (c *control) say(fault *rpc.Fault) {
+// printForegroundFault prints an RPC fault during fg. As in Supervisor, the exit status stays 0, except for
+// Forbidden, which Supervisor does not have.
+func (c *control) printForegroundFault(fault *rpc.Fault) {
 	c.printf("ERROR: %s", faultText(fault))
 	if fault.Code == rpc.Forbidden {
-		c.exit = exitGeneric
+		c.exitStatus = exitGeneric
 	}
 }
 
 func (c *control) isRunning(ctx context.Context, name string) (bool, error) {
-	info, err := c.record(ctx, "supervisor.getProcessInfo", name)
+	info, err := c.callRecord(ctx, "supervisor.getProcessInfo", name)
 	return process.State(info.number("state")) == process.Running, err
 }
 
-// attach shows what a process writes and sends it what the user types, until Ctrl-C, the end of the input or of the process.
+// attach prints the output of a process, and forwards the user's input to it. It returns after Ctrl-C, at the
+// end of the input, or when the process has exited.
 func (c *control) attach(ctx context.Context, name string) error {
 	c.printf("%s", followBanner)
 	var streams sync.WaitGroup
@@ -73,9 +75,9 @@ func (c *control) attach(ctx context.Context, name string) error {
 	following, stop := context.WithCancel(ctx)
 	defer stop()
 	for _, channel := range []string{"stdout", "stderr"} {
-		streams.Go(func() { c.follow(following, "/logtail/"+name+"/"+channel) })
+		streams.Go(func() { c.followLog(following, "/logtail/"+name+"/"+channel) })
 	}
-	err := c.typeTo(ctx, name)
+	err := c.forwardInput(ctx, name)
 	if err == nil || errors.Is(err, io.EOF) || errors.Is(err, context.Canceled) {
 		c.printf("Exiting foreground")
 		return nil
@@ -83,8 +85,9 @@ func (c *control) attach(ctx context.Context, name string) error {
 	return err
 }
 
-// typeTo sends the user's lines to a process. It returns nil when the process is no more.
-func (c *control) typeTo(ctx context.Context, name string) error {
+// forwardInput sends the user's lines to the standard input of a process. It returns nil once the process has
+// exited or rejects the input.
+func (c *control) forwardInput(ctx context.Context, name string) error {
 	for {
 		line, err := c.console.ReadLine(ctx, "")
 		if err != nil {
@@ -92,9 +95,9 @@ func (c *control) typeTo(ctx context.Context, name string) error {
 		}
 		err = c.call(ctx, "supervisor.sendProcessStdin", nil, name, line+"\n")
 		if fault, ok := asFault(err); ok && fault.Code != rpc.NotRunning {
-			c.say(fault)
+			c.printForegroundFault(fault)
 			if fault.Code == rpc.NoFile { // The process takes no input, so the line is lost.
-				c.exit = exitGeneric
+				c.exitStatus = exitGeneric
 			}
 			return nil
 		}

@@ -8,11 +8,13 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 )
 
-// The cases and texts are those of Python's getopt with the options of supervisorctl.
+// TestGetopt expects the results and error texts of Python's getopt for the options of supervisorctl.
 func TestGetopt(t *testing.T) {
 	for _, c := range []struct {
 		args string
-		want string // name=value of each option, "|", the rest; or "error: text"
+		// want lists name=value for each option, then "|" and the remaining words. For an error, it is "error:
+		// text".
+		want string
 	}{
 		{"", "|"},
 		{"status", "|status"},

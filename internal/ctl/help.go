@@ -18,27 +18,28 @@ const listWidth = 79
 //go:embed help.txt
 var helpTexts string
 
-// helpOf returns what "help" prints for a command, without the last newline.
+// helpOf returns the section of help.txt for a command, without the last newline.
 func helpOf(name string) string {
 	_, text, _ := strings.Cut(helpTexts+"# ", "\n# "+name+"\n")
 	text, _, _ = strings.Cut(text, "\n# ")
 	return text
 }
 
-// helpPage returns what --help prints: the purpose of the command, its forms and its flags.
+// helpPage returns the text for --help: the summary of the command, its usage and its flags.
 func (cmd *command) helpPage() string {
 	var b strings.Builder
-	if cmd.does != "" {
-		fmt.Fprintf(&b, "%s: %s\n\n", cmd.name, cmd.does)
+	if cmd.summary != "" {
+		fmt.Fprintf(&b, "%s: %s\n\n", cmd.name, cmd.summary)
 	}
-	name, _, _ := strings.Cut(cmd.name, " ") // a subcommand shares the text of its command
+	name, _, _ := strings.Cut(cmd.name, " ") // A subcommand shares the help text of its command.
 	if forms := strings.TrimSpace(helpOf(name)); forms != "" {
 		fmt.Fprintf(&b, "%s\n\n", forms)
 	}
 	b.WriteString("Flags:\n")
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	for _, f := range cmd.allFlags() {
-		fmt.Fprintf(table, "  %s\t%s\n", strings.TrimSpace(strings.Join(f.spellings(), ", ")+" "+f.value), f.about)
+		fmt.Fprintf(table, "  %s\t%s\n", strings.TrimSpace(strings.Join(f.spellings(), ", ")+" "+f.placeholder),
+			f.description)
 	}
 	table.Flush()
 	return b.String()
@@ -62,34 +63,40 @@ func quit(_ context.Context, c *control, _ *invocation) error {
 
 func help(ctx context.Context, c *control, in *invocation) error {
 	if topic := strings.Join(in.names, " "); topic != "" {
-		if cmd := c.commands.find(topic); cmd != nil && cmd.does != "" {
+		if cmd := c.commands.find(topic); cmd != nil && cmd.summary != "" {
 			c.printf("%s", helpOf(topic))
-			if cmd.name == "conciliate" { // its standard output is that of Supvisors
+			// The standard output must match that of Supvisors, so the extra explanation goes to standard
+			// error.
+			if cmd.name == "conciliate" {
 				fmt.Fprintln(c.errOut, helpOf("conciliate strategies"))
 			}
 		} else {
 			c.printf("*** No help on %s", topic)
 			if len(in.names) == 1 {
-				c.suggest(topic)
+				c.suggestCommands(topic)
 			}
 		}
 		return nil
 	}
-	c.list("default", c.commands.of(supervisor))
+	c.printCommandList("default", c.commands.namesOfFamily(familySupervisor))
 	cluster := c.hasSupvisors(ctx)
 	if cluster {
-		c.list("supvisors", c.commands.of(supvisors))
+		c.printCommandList("supvisors", c.commands.namesOfFamily(familySupvisors))
 	}
-	// Scripts read the two lists as Supervisor and Supvisors print them, so that the rest is no part of the standard output.
-	fmt.Fprint(c.errOut, c.commands.overview(func(cmd *command) bool { return cluster || cmd.family != supvisors }))
+	// Scripts parse the two lists above in the format of Supervisor and Supvisors, so the overview goes to
+	// standard error.
+	fmt.Fprint(c.errOut, c.commands.overview(func(cmd *command) bool {
+		return cluster || cmd.family != familySupvisors
+	}))
 	return nil
 }
 
-// maxSuggested is how many commands are named in place of one that there is not.
+// maxSuggested is the maximum number of commands that are suggested for an unknown command.
 const maxSuggested = 12
 
-// suggest says what to write in place of a command that there is not, unless the lines come from a file. Scripts know the standard output of Supervisor.
-func (c *control) suggest(word string) {
+// suggestCommands prints alternatives for an unknown command, unless the commands come from a file or pipe. It
+// writes to standard error, because the standard output must match that of Supervisor.
+func (c *control) suggestCommands(word string) {
 	if len(c.args) == 0 && (c.console == nil || !c.console.InputIsTerminal()) {
 		return
 	}
@@ -99,39 +106,41 @@ func (c *control) suggest(word string) {
 			return
 		}
 	}
-	all := c.commands.names(func(cmd *command) bool { return cmd.does != "" })
-	like := []string{pattern.Nearest(word, all)}
-	for n := len(word); like[0] == "" && n > 0; n-- { // those that begin like it
+	all := c.commands.names(func(cmd *command) bool { return cmd.summary != "" })
+	similar := []string{pattern.Nearest(word, all)}
+	// If no command is spelled similarly, the loop looks for the commands with the longest common prefix.
+	for n := len(word); similar[0] == "" && n > 0; n-- {
 		others := slices.DeleteFunc(slices.Clone(all), func(name string) bool {
 			return !strings.HasPrefix(name, word[:n])
 		})
-		// One letter is no hint. A single command is suggested only if it shares more than half of the word.
+		// A common prefix of one letter is too weak. A single command is suggested only if it shares more than
+		// half of the word.
 		isHint := n > 1 && (len(others) > 1 || 2*n > len(word))
 		if len(others) > 0 && (isHint || len(others) > maxSuggested) {
-			like = others
+			similar = others
 		}
 	}
 	switch {
-	case len(like) > maxSuggested:
+	case len(similar) > maxSuggested:
 		fmt.Fprintln(c.errOut, "Write help for a list of all commands.")
-	case like[0] != "":
-		fmt.Fprintf(c.errOut, "Did you mean %s?\n", strings.Join(like, ", "))
+	case similar[0] != "":
+		fmt.Fprintf(c.errOut, "Did you mean %s?\n", strings.Join(similar, ", "))
 	}
 }
 
-// list prints the names of a family of commands as Python's cmd.Cmd does.
-func (c *control) list(title string, names []string) {
+// printCommandList prints a titled list of command names as Python's cmd.Cmd does.
+func (c *control) printCommandList(title string, names []string) {
 	header := title + " commands (type help <topic>):"
 	c.printf("\n%s\n%s", header, strings.Repeat("=", len(header)))
-	for _, row := range columns(names, listWidth) {
+	for _, row := range arrangeInColumns(names, listWidth) {
 		c.printf("%s", row)
 	}
 	c.printf("")
 }
 
-// columns lays out names in columns of their own width with two blanks between them, reading downwards, in the fewest rows that
-// are not wider than width.
-func columns(names []string, width int) []string {
+// arrangeInColumns returns lines with the names in columns, ordered downwards and separated by two spaces. It
+// uses the fewest lines that fit into width.
+func arrangeInColumns(names []string, width int) []string {
 	for rows := 1; rows < len(names); rows++ {
 		widths := columnWidths(names, rows)
 		total := -2

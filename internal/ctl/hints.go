@@ -10,17 +10,18 @@ import (
 
 // printWithHint prints a line of Supervisor or Supvisors, and a hint about the named process. The hint may be empty.
 func (c *control) printWithHint(line, name, hint string) {
-	if c.assistant && hint != "" { // markOutput finds the quoted output of a program by the semicolon.
-		c.complainf("%s; %s", line, hint)
+	// For MCP, the hint follows a semicolon, by which mcp.FormatResult recognizes quoted output of a program.
+	if c.isMCPCall && hint != "" {
+		c.printDiagnostic("%s; %s", line, hint)
 		return
 	}
-	c.complainf("%s", line)
+	c.printDiagnostic("%s", line)
 	c.printHint(name, hint)
 }
 
-// failWithHint is printWithHint for a failure. It sets the exit status.
+// failWithHint is like printWithHint, and also sets the exit status.
 func (c *control) failWithHint(status int, line, name, hint string) {
-	c.exit = status
+	c.exitStatus = status
 	c.failed = true
 	c.printWithHint(line, name, hint)
 }
@@ -38,7 +39,8 @@ func faultHint(text string) string {
 	return hint
 }
 
-// groupHint returns the hint for a user who has written the name of a group for that of a process, or "".
+// groupHint returns a hint for a user who has given a group name instead of a process name. It returns "" if
+// name is not a group.
 func groupHint(known []record, name string) string {
 	if !slices.ContainsFunc(known, func(info record) bool { return info.text("group") == name }) {
 		return ""

@@ -12,34 +12,37 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// followWait is how many seconds the daemon may wait for something to tell before it answers.
+// followWait is the number of seconds for which the daemon may hold a long poll while there are no new records.
 const followWait = 30
 
 func showHistory(ctx context.Context, c *control, in *invocation) error {
 	nodes := in.text("nodes")
-	if nodes == "" || !in.is("follow") {
-		members, ok, err := c.toThose(ctx, in.members)
+	if nodes == "" || !in.isSet("follow") {
+		members, ok, err := c.narrowToReachable(ctx, in.rpcOptions)
 		if !ok {
 			return err
 		}
-		return c.tellHistory(ctx, in, members)
+		return c.printHistory(ctx, in, members)
 	}
-	known := rpc.Map{{Name: "names", Value: names(in.names)}, {Name: "nodes", Value: nodes}, {Name: "n", Value: 1}}
-	if _, err := c.records(ctx, "ops.history", known); err != nil { // each node may have some of the names only
-		return c.complain(err)
+	known := rpc.Map{{Name: "names", Value: toAnySlice(in.names)}, {Name: "nodes", Value: nodes}, {Name: "n", Value: 1}}
+	// This call checks the names against all selected nodes at once, because a single node may know only some
+	// of them.
+	if _, err := c.callRecords(ctx, "ops.history", known); err != nil {
+		return c.reportBadArgument(err)
 	}
-	members := slices.DeleteFunc(slices.Clone(in.members), func(m rpc.Member) bool { return m.Name == "nodes" })
-	return c.eachNode(ctx, nodes, func(one *control) error {
-		return one.tellHistory(ctx, in, append(slices.Clone(members), rpc.Member{Name: "nodes", Value: one.node}))
+	members := slices.DeleteFunc(slices.Clone(in.rpcOptions), func(m rpc.Member) bool { return m.Name == "nodes" })
+	return c.streamOnNodes(ctx, nodes, func(one *control) error {
+		return one.printHistory(ctx, in, append(slices.Clone(members), rpc.Member{Name: "nodes", Value: one.node}))
 	})
 }
 
-// tellHistory shows what the daemon has for these members of its argument, and with -f what follows.
-func (c *control) tellHistory(ctx context.Context, in *invocation, members rpc.Map) error {
-	ask := append(rpc.Map{{Name: "names", Value: names(in.names)}}, members...)
+// printHistory prints the history records that match the options in members. With -f, it keeps printing new
+// records.
+func (c *control) printHistory(ctx context.Context, in *invocation, members rpc.Map) error {
+	params := append(rpc.Map{{Name: "names", Value: toAnySlice(in.names)}}, members...)
 	last := 0
-	if in.is("follow") {
-		newest, err := c.records(ctx, "ops.history", rpc.Map{{Name: "n", Value: 1}})
+	if in.isSet("follow") {
+		newest, err := c.callRecords(ctx, "ops.history", rpc.Map{{Name: "n", Value: 1}})
 		if err != nil {
 			return err
 		}
@@ -47,30 +50,33 @@ func (c *control) tellHistory(ctx context.Context, in *invocation, members rpc.M
 			last = r.number("id")
 		}
 	}
-	for first := true; first || in.is("follow"); first = false {
-		question := ask
-		if !first { // all that comes, however few were wanted of what there was
-			question = slices.DeleteFunc(slices.Clone(ask), func(m rpc.Member) bool { return m.Name == "n" })
-			question = append(question, rpc.Member{Name: "after", Value: last},
+	for first := true; first || in.isSet("follow"); first = false {
+		request := params
+		// The limit -n applies only to past records, so later requests omit it.
+		if !first {
+			request = slices.DeleteFunc(slices.Clone(params), func(m rpc.Member) bool { return m.Name == "n" })
+			request = append(request, rpc.Member{Name: "after", Value: last},
 				rpc.Member{Name: "wait", Value: followWait})
 		}
-		records, err := c.records(ctx, "ops.history", question)
-		if _, refused := asFault(err); err != nil && !refused && !first && ctx.Err() == nil { // the daemon may begin anew
+		records, err := c.callRecords(ctx, "ops.history", request)
+		// After a connection error, the request is retried once, because the daemon may be restarting.
+		if _, refused := asFault(err); err != nil && !refused && !first && ctx.Err() == nil {
 			pause(ctx)
-			records, err = c.records(ctx, "ops.history", question)
+			records, err = c.callRecords(ctx, "ops.history", request)
 		}
 		if c.node != "" && isFault(err, rpc.BadName) {
 			return nil
 		}
 		if err != nil {
-			return c.complain(err)
+			return c.reportBadArgument(err)
 		}
-		if first && in.given["n"] == 0 { // which is all for the daemon
+		// The daemon treats n=0 as no limit, but the user wants no past records.
+		if first && in.flagValues["n"] == 0 {
 			continue
 		}
 		for _, r := range records {
 			last = max(last, r.number("id"))
-			if err := c.tellEvent(in, r); err != nil {
+			if err := c.printEvent(in, r); err != nil {
 				return err
 			}
 		}
@@ -78,85 +84,88 @@ func (c *control) tellHistory(ctx context.Context, in *invocation, members rpc.M
 	return nil
 }
 
-// tellEvent shows a record of what has happened.
-func (c *control) tellEvent(in *invocation, r record) error {
-	if c.data {
+// printEvent prints one record of the history.
+func (c *control) printEvent(in *invocation, r record) error {
+	if c.printsJSON {
 		return c.printJSON(r)
 	}
-	c.printf("%s %s%s", moment(r.text("time"), in.is("utc")), in.nodeOf(r), console.Sanitize(r.text("text")))
+	c.printf("%s %s%s", formatTime(r.text("time"), in.isSet("utc")), in.nodePrefix(r), console.Sanitize(r.text("text")))
 	return nil
 }
 
-// nodeOf returns what stands before the text of a record if that may be of any node.
-func (in *invocation) nodeOf(r record) string {
+// nodePrefix returns the node of a record followed by a space if --nodes was given, and otherwise "".
+func (in *invocation) nodePrefix(r record) string {
 	if in.text("nodes") == "" {
 		return ""
 	}
 	return console.Sanitize(r.text("node")) + " "
 }
 
-// showWhy asks all nodes, unless some are chosen.
+// showWhy implements the command why. It covers all nodes, unless --nodes selects some.
 func showWhy(ctx context.Context, c *control, in *invocation) error {
 	if nodes := in.text("nodes"); nodes != "" && nodes != "all" && c.node == "" {
-		return c.onNodes(ctx, in)
+		return c.runOnSelectedNodes(ctx, in)
 	}
-	names, err := c.expand(ctx, ours, in.names)
+	names, err := c.expandPatterns(ctx, familyNative, in.names)
 	for i, name := range names {
-		if i > 0 && !c.data {
+		if i > 0 && !c.printsJSON {
 			c.printf("")
 		}
-		if err := c.tellWhy(ctx, name); err != nil {
+		if err := c.printWhy(ctx, name); err != nil {
 			return err
 		}
 	}
 	return err
 }
 
-func (c *control) tellWhy(ctx context.Context, name string) error {
-	ask := []any{name}
-	if c.node != "" { // which does not ask the others then
-		ask = append(ask, true)
+func (c *control) printWhy(ctx context.Context, name string) error {
+	params := []any{name}
+	// The additional argument makes the node answer only for itself, without querying the other nodes.
+	if c.node != "" {
+		params = append(params, true)
 	}
-	why, err := c.record(ctx, "ops.why", ask...)
-	if err == nil && why.text("state") == "" {
+	explanation, err := c.callRecord(ctx, "ops.why", params...)
+	if err == nil && explanation.text("state") == "" {
 		err = rpc.NewFault(rpc.BadName, name)
 	}
 	if err != nil {
-		return c.complain(err)
+		return c.reportBadArgument(err)
 	}
-	if c.data {
-		return c.printJSON(why)
+	if c.printsJSON {
+		return c.printJSON(explanation)
 	}
-	for line := range strings.SplitSeq(why.text("text"), "\n") {
+	for line := range strings.SplitSeq(explanation.text("text"), "\n") {
 		c.printf("%s", console.Sanitize(line))
 	}
 	return nil
 }
 
-// complain tells what the daemon did not take.
-func (c *control) complain(err error) error {
+// reportBadArgument prints the RPC faults for an unknown node, an unknown process and invalid parameters, and
+// returns nil. It returns any other error unprinted.
+func (c *control) reportBadArgument(err error) error {
 	fault, ok := asFault(err)
 	if !ok {
 		return err
 	}
-	text := reason(err)
+	text := errorReason(err)
 	node, isNode := fault.UnknownNode()
 	switch {
 	case isNode:
-		c.unknownName = true
-		c.refuse(exitGeneric, "%s: ERROR (no such node)", node)
+		c.sawUnknownName = true
+		c.failOnStderr(exitGeneric, "%s: ERROR (no such node)", node)
 	case fault.Code == rpc.BadName:
-		name, _, _ := strings.Cut(text, "; ") // the name of a group has more behind it
+		// If the name is a group, the daemon appends a hint after a semicolon.
+		name, _, _ := strings.Cut(text, "; ")
 		c.failUnknownName(exitGeneric, "%s: ERROR (no such process)%s", name, strings.TrimPrefix(text, name))
 	case fault.Code == rpc.IncorrectParameters:
-		c.refuse(exitInvalidArgs, "%s", fault.Text)
+		c.failOnStderr(exitInvalidArgs, "%s", fault.Text)
 	default:
 		return err
 	}
 	return nil
 }
 
-// printJSON prints a value on a line. Records are printed as the server has sent them.
+// printJSON prints a value as one line of JSON. Records keep all fields that the server has sent.
 func (c *control) printJSON(value any) error {
 	switch records := value.(type) {
 	case record:
@@ -178,8 +187,9 @@ func (c *control) printJSON(value any) error {
 	return err
 }
 
-// moment shows a time of a record as people read it.
-func moment(text string, utc bool) string {
+// formatTime formats an RFC 3339 timestamp for display, in local time or UTC. It returns an invalid timestamp
+// unchanged.
+func formatTime(text string, utc bool) string {
 	t, err := time.Parse(time.RFC3339Nano, text)
 	if err != nil {
 		return text
@@ -190,7 +200,7 @@ func moment(text string, utc bool) string {
 	return t.Local().Format("2006-01-02 15:04:05")
 }
 
-func names(list []string) []any {
+func toAnySlice(list []string) []any {
 	all := make([]any, len(list))
 	for i, name := range list {
 		all[i] = name

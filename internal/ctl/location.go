@@ -14,13 +14,17 @@ import (
 
 // location says where a managed process runs, as ops.locate reports it.
 type location struct {
-	Group         string   `xmlrpc:"group"`
-	Name          string   `xmlrpc:"name"`
-	Server        string   `xmlrpc:"node"`    // the nick of the node that answered
-	Running       []string `xmlrpc:"running"` // the nicks of the nodes on which the process is up
-	Last          string   `xmlrpc:"last"`    // the node that started it most recently; "" if unknown
-	StartSequence int      `xmlrpc:"start_sequence"`
-	Doubt         string   `xmlrpc:"doubt"` // why Running may be incomplete; "" if it is complete
+	Group string `xmlrpc:"group"`
+	Name  string `xmlrpc:"name"`
+	// Server is the nick of the node that responded.
+	Server string `xmlrpc:"node"`
+	// Running holds the nicks of the nodes on which the process is running.
+	Running []string `xmlrpc:"running"`
+	// Last is the node that started the process most recently, or empty if that is unknown.
+	Last          string `xmlrpc:"last"`
+	StartSequence int    `xmlrpc:"start_sequence"`
+	// Doubt explains why Running may be incomplete. It is empty if Running is complete.
+	Doubt string `xmlrpc:"doubt"`
 
 	// movedTo has the nodes on which the process came up while a restart was stopping it.
 	movedTo []string
@@ -42,8 +46,8 @@ func (l location) logNodes() []string {
 	return nodes
 }
 
-// locations has the managed processes by their short names. A map is never changed after it was made, because the
-// controls for several nodes share it.
+// locations maps the short names of managed processes to their locations. A map must not be modified after its
+// creation, because the controls for several nodes share it.
 type locations map[string]location
 
 // find returns the location of the process that a user has named. The result is false unless the process is managed.
@@ -59,13 +63,14 @@ func (all locations) names(keep func(location) bool) []string {
 
 // locate asks the server where the managed processes run. A server without a cluster has none.
 func (c *control) locate(ctx context.Context) (locations, error) {
-	server := c.on("")
+	server := c.forNode("")
 	var list []location
 	err := server.call(ctx, "ops.locate", &list)
 	if isFault(err, rpc.UnknownMethod) {
 		list, err = server.locateBySupvisors(ctx)
 	}
-	if isFault(err, rpc.ShutdownState) { // the server refuses the command itself
+	// During shutdown, the command itself will receive the same fault and report it.
+	if isFault(err, rpc.ShutdownState) {
 		return nil, nil
 	}
 	if err != nil {
@@ -82,7 +87,7 @@ func newLocations(list []location) locations {
 	return all
 }
 
-// locateBySupvisors does the work of ops.locate for a server that lacks the method.
+// locateBySupvisors emulates ops.locate with the Supvisors API, for a server that lacks the method.
 func (c *control) locateBySupvisors(ctx context.Context) ([]location, error) {
 	err := c.call(ctx, "supvisors.get_api_version", nil)
 	if isFault(err, rpc.UnknownMethod) {
@@ -91,23 +96,23 @@ func (c *control) locateBySupvisors(ctx context.Context) ([]location, error) {
 	if err != nil {
 		return nil, err
 	}
-	state, err := c.record(ctx, "supvisors.get_supvisors_state")
+	state, err := c.callRecord(ctx, "supvisors.get_supvisors_state")
 	if err != nil {
 		return nil, err
 	}
 	server := state.text("nick_identifier")
-	applications, err := c.records(ctx, "supvisors.get_all_applications_info")
+	applications, err := c.callRecords(ctx, "supvisors.get_all_applications_info")
 	if isFault(err, rpc.BadSupvisorsState) {
 		return c.locateOnServer(ctx, server, "the cluster is in the state "+state.text("fsm_statename"))
 	}
 	if err != nil {
 		return nil, err
 	}
-	nodes, err := c.records(ctx, "supvisors.get_all_instances_info")
+	nodes, err := c.callRecords(ctx, "supvisors.get_all_instances_info")
 	if err != nil {
 		return nil, err
 	}
-	infos, err := c.records(ctx, "supvisors.get_all_process_info")
+	infos, err := c.callRecords(ctx, "supvisors.get_all_process_info")
 	if err != nil {
 		return nil, err
 	}
@@ -117,7 +122,7 @@ func (c *control) locateBySupvisors(ctx context.Context) ([]location, error) {
 		nicks[node.text("identifier")] = node.text("nick_identifier")
 	}
 	for _, application := range applications {
-		isManaged[application.text("application_name")] = application.truth("managed")
+		isManaged[application.text("application_name")] = application.boolean("managed")
 	}
 	var list []location
 	for _, info := range infos {
@@ -128,7 +133,8 @@ func (c *control) locateBySupvisors(ctx context.Context) ([]location, error) {
 		switch managed, isVisible := isManaged[l.Group]; {
 		case managed:
 			list = append(list, l)
-		case !isVisible && l.isRemote(): // the user has only some programs of the application
+		case !isVisible && l.isRemote():
+			// The application is hidden from users who may access only some of its programs.
 			l.Doubt = "it runs on " + strings.Join(l.Running, ", ") +
 				", and this login cannot see whether it is managed"
 			l.Running = nil
@@ -138,7 +144,8 @@ func (c *control) locateBySupvisors(ctx context.Context) ([]location, error) {
 	return list, nil
 }
 
-// locateOnServer returns what the server knows without its cluster. Any of its processes may be managed.
+// locateOnServer returns locations for only the server's own processes, for a time when the cluster cannot be
+// queried. Each location has Doubt set, because any of these processes may be managed.
 func (c *control) locateOnServer(ctx context.Context, server, doubt string) ([]location, error) {
 	infos, err := c.allProcesses(ctx)
 	var list []location
@@ -152,9 +159,9 @@ func (c *control) locateOnServer(ctx context.Context, server, doubt string) ([]l
 	return list, err
 }
 
-// confirmLocations asks the nodes that run the selected processes, or ran them last, for their present state. The
-// server hears of a change a moment late, which would mislead a command that follows another at once. A node that does
-// not answer keeps its copies.
+// confirmLocations refreshes the locations of the selected processes by querying the nodes that run them, or
+// ran them last. The server learns of a change with a short delay, which would mislead a command that directly
+// follows another. The entries for a node that does not respond stay unchanged.
 func (c *control) confirmLocations(ctx context.Context, words []string) {
 	var nodes []string
 	for name, l := range c.locations {
@@ -166,11 +173,11 @@ func (c *control) confirmLocations(ctx context.Context, words []string) {
 		return
 	}
 	nodes = slices.Compact(slices.Sorted(slices.Values(nodes)))
-	answers, _ := c.on("").records(ctx, "ops.on", strings.Join(nodes, ","), "supervisor.getAllProcessInfo")
+	responses, _ := c.forNode("").callRecords(ctx, "ops.on", strings.Join(nodes, ","), "supervisor.getAllProcessInfo")
 	c.locations = maps.Clone(c.locations)
-	for _, answer := range answers {
-		node := answer.text("node")
-		for _, info := range answer.structs("value") {
+	for _, response := range responses {
+		node := response.text("node")
+		for _, info := range response.structs("value") {
 			l, isManaged := c.locations[info.namespec()]
 			if !isManaged {
 				continue
@@ -184,9 +191,9 @@ func (c *control) confirmLocations(ctx context.Context, words []string) {
 	}
 }
 
-// noteMoves notes the processes that have come up on further nodes since the command began. If the server cannot tell,
-// nothing is noted: a restart must not leave stopped what it has stopped.
-func (c *control) noteMoves(ctx context.Context) {
+// recordMoves records which processes have started on additional nodes since the command began. It ignores
+// errors, because a restart must still start the processes that it has stopped.
+func (c *control) recordMoves(ctx context.Context) {
 	if len(c.locations) == 0 {
 		return
 	}
@@ -203,21 +210,21 @@ func (c *control) noteMoves(ctx context.Context) {
 	c.locations = current
 }
 
-// selects reports whether a word of Supervisor's commands (all, group:* or a name) stands for a process.
+// selects reports whether word, which is "all", "group:*" or a process name, selects the named process.
 func selects(word, name string) bool {
 	wanted := process.ParseNamespec(word)
 	actual := process.ParseNamespec(name)
 	return word == "all" || wanted == actual || wanted.WholeGroup() && wanted.Group == actual.Group
 }
 
-// on returns a copy of the control whose calls go to a node; "" is the server.
-func (c *control) on(node string) *control {
+// forNode returns a copy of the control whose calls go to the given node. An empty name means the server.
+func (c *control) forNode(node string) *control {
 	other := *c
 	other.node = node
 	return &other
 }
 
-// notef writes advice on standard error. It leaves the exit status alone.
+// notef prints an informational line on standard error, without changing the exit status.
 func (c *control) notef(format string, args ...any) {
 	fmt.Fprintln(c.errOut, console.Sanitize(fmt.Sprintf(format, args...)))
 }

@@ -17,7 +17,7 @@ func TestRouteOf(t *testing.T) {
 		name    string
 		action  action
 		where   location
-		chosen  string // the node of --nodes
+		chosen  string // chosen is the value of --nodes.
 		node    string
 		refusal string
 	}{
@@ -49,15 +49,16 @@ func TestRouteOf(t *testing.T) {
 			tt.where.Server = "n1"
 			c := &control{node: tt.chosen, locations: locations{"db": tt.where}}
 			got := c.routeOf(tt.action, "db:db")
-			if got.node != tt.node || (got.refusal == "") != (tt.refusal == "") ||
-				!strings.Contains(got.refusal, tt.refusal) {
+			if got.node != tt.node || (got.rejection == "") != (tt.refusal == "") ||
+				!strings.Contains(got.rejection, tt.refusal) {
 				t.Errorf("got %+v, want node %q and refusal %q", got, tt.node, tt.refusal)
 			}
 		})
 	}
 }
 
-// The server is n1 and lacks ops.locate and ops.on, as Supvisors does. shop:db runs on n2.
+// TestNoSecondCopyWithoutLocate uses a server n1 that lacks ops.locate and ops.on, like the original Supvisors.
+// The process shop:db runs on n2.
 func TestNoSecondCopyWithoutLocate(t *testing.T) {
 	type object = map[string]any
 	base := object{

@@ -1,164 +1,205 @@
 package ctl
 
 import (
+	"bufio"
+	"cmp"
 	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"io"
+	"net/http"
+	"net/url"
 	"slices"
 	"strings"
+	"time"
 
-	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// tailBytes is how much of a log is shown when the user does not say.
-const tailBytes = 1600
-
-const followBanner = "==> Press Ctrl-C to exit <=="
-
-// validateTail refuses what Supervisor's tail refuses, in its words.
-func validateTail(in *invocation) *usageError {
-	switch words := in.countWords(); {
-	case words == 0:
-		return originalError(exitGeneric, "Error: too few arguments").withHelp()
-	case words > 3:
-		return originalError(exitGeneric, "Error: too many arguments").withHelp()
-	case len(in.names) == 0:
-		return originalError(exitGeneric, "Error: tail requires process name")
-	}
-	if channel := tailChannel(in); channel != "stdout" && channel != "stderr" {
-		return originalError(exitGeneric, "Error: bad channel %s", ini.Repr(channel))
-	}
-	return validateModifier(in)
+// logLine is one JSON line of the daemon's log stream.
+type logLine struct {
+	Time string `json:"time"`
+	Node string `json:"node"`
+	Name string `json:"name"`
+	Text string `json:"text"`
 }
 
-// validateMaintail refuses what Supervisor's maintail refuses, in its words.
-func validateMaintail(in *invocation) *usageError {
-	switch {
-	case in.countWords() > 1:
-		return originalError(exitGeneric, "Error: too many arguments").withHelp()
-	case len(in.names) == 1:
-		return originalError(exitGeneric, "Error: bad argument %s", in.names[0])
-	}
-	return validateModifier(in)
-}
-
-func validateModifier(in *invocation) *usageError {
-	switch size, err := tailSize(in.modifier); {
-	case err != nil:
-		return originalError(exitGeneric, "Error: bad argument %s", in.modifier)
-	case size < 0:
-		return in.usageErrorf("option %s not recognized", in.modifier)
-	case in.modifier == "-f" && in.text("output") != "" && in.text("nodes") == "":
-		return in.usageErrorf("-f cannot print JSON; leave out -o, or use logs -f -o json for a program")
-	}
-	return nil
-}
-
-// tailSize returns the number of bytes that a modifier asks for.
-func tailSize(modifier string) (int, error) {
-	if modifier == "" || modifier == "-f" {
-		return tailBytes, nil
-	}
-	return ini.Int(modifier[1:])
-}
-
-// tailChannel returns the stream that the arguments of tail name.
-func tailChannel(in *invocation) string {
-	if len(in.names) < 2 {
-		return "stdout"
-	}
-	return strings.ToLower(in.names[len(in.names)-1])
-}
-
-func tail(ctx context.Context, c *control, in *invocation) error {
-	channel := tailChannel(in)
-	name, err := c.only(ctx, in.names[0])
-	if err != nil || name == "" {
-		return err
-	}
-	l, _ := c.locations.find(name)
-	if nodes := l.logNodes(); c.node == "" && len(nodes) > 0 && !slices.Contains(nodes, l.Server) {
-		c.notef("the log of %s is on %s", name, nodes[0])
-		if in.modifier == "-f" {
-			return c.followOnNodes(ctx, nodes[0], name, channel, "no-prefix")
-		}
-		c.node = nodes[0]
-		defer func() { c.node = "" }()
-	}
-	method := "supervisor.readProcessStdoutLog"
-	if channel == "stderr" {
-		method = "supervisor.readProcessStderrLog"
-	}
-	return c.tailLog(ctx, in.modifier, "/logtail/"+name+"/"+channel, name, channel, method, name)
-}
-
-func maintail(ctx context.Context, c *control, in *invocation) error {
-	return c.tailLog(ctx, in.modifier, "/mainlogtail", "supervisord", "", "supervisor.readLog")
-}
-
-// tailLog shows the end of a log: with "-f" as a stream of path, with "-N" its last N bytes, read by method.
-// channel is the stream of a process, or "" for the log of the daemon.
-func (c *control) tailLog(ctx context.Context, modifier, path, owner, channel, method string, args ...any) error {
-	if modifier == "-f" {
-		return c.tailFollow(ctx, path)
-	}
-	size, err := tailSize(modifier)
+// followOnNodes implements "tail -f" for other nodes by running the command logs. prefix is "node-prefix" or
+// "no-prefix", and selects the text before each line.
+func (c *control) followOnNodes(ctx context.Context, nodes, name, channel, prefix string) error {
+	logs, err := c.commands.find("logs").parse([]string{"-f", "-n", "10", "--nodes", nodes, "--" + channel, "--", name})
 	if err != nil {
 		return err
 	}
-	text, err := c.readLog(ctx, method, append(args, -size, 0))
-	switch {
-	case isFault(err, rpc.NoFile):
-		c.failWithHint(exitGeneric, owner+": ERROR (no log file)", owner, c.syslogHint(ctx, owner, channel))
-	case isFault(err, rpc.Failed):
-		c.failWithHint(exitGeneric, owner+": ERROR (unknown error reading log)", owner,
-			faultHint(rpc.AsFault(err).Text))
-	case isFault(err, rpc.BadName):
-		c.unknownName = true
-		hint := groupHint(c.knownProcesses(ctx), owner)
-		c.failWithHint(exitGeneric, owner+": ERROR (no such process name)", owner, hint)
-	case err != nil:
-		return err
-	case c.data:
-		return c.printJSON(text)
-	default:
-		c.printf("%s", console.FormatTail(text, c.console.IsFullTerminal()))
-	}
-	return nil
+	logs.flagValues[prefix] = true
+	c.printf("%s", followBanner)
+	return mergeLogs(ctx, c, logs)
 }
 
-// readLog calls a method that returns a part of a log. If XML has garbled the text, readLog asks again for JSON.
-func (c *control) readLog(ctx context.Context, method string, args []any) (string, error) {
-	var text, exact string
-	if err := c.call(ctx, method, &text, args...); err != nil || !isGarbled(text) {
-		return text, err
+// nodesWithLogs returns the nodes that have the current output of the processes that words select. It returns nil if
+// that is only the server.
+func (c *control) nodesWithLogs(ctx context.Context, words []string) ([]string, error) {
+	elsewhere := c.locations.names(func(l location) bool { return len(l.logNodes()) > 0 })
+	if len(words) == 0 || len(elsewhere) == 0 {
+		return nil, nil
 	}
-	if err := c.withJSON().call(ctx, method, &exact, args...); err != nil { // Supervisor has no JSON.
-		return text, ctx.Err()
+	infos, err := c.allProcesses(ctx)
+	if err != nil {
+		return nil, err
 	}
-	return exact, nil
-}
-
-// syslogHint returns the hint for a stream of a process that goes only to syslog, or "". channel may be empty.
-func (c *control) syslogHint(ctx context.Context, name, channel string) string {
-	if channel == "" {
-		return ""
+	known := slices.Clone(elsewhere)
+	for _, info := range infos {
+		known = append(known, info.namespec())
 	}
-	configured, _ := c.records(ctx, "supervisor.getAllConfigInfo") // The hint is only advice.
-	for _, info := range matchProcesses(configured, name) {
-		if info.truth(channel+"_syslog") && info.text(channel+"_logfile") == "none" {
-			return "its " + channel + " goes to syslog; look there, or name a file in " + channel + "_logfile"
+	server := c.locations[elsewhere[0]].Server
+	var nodes []string
+	for _, name := range selectNames(known, words) {
+		if there := c.locations[name].logNodes(); len(there) > 0 {
+			nodes = append(nodes, there...)
+		} else {
+			nodes = append(nodes, server)
 		}
 	}
-	return ""
+	nodes = slices.Compact(slices.Sorted(slices.Values(nodes)))
+	if slices.Equal(nodes, []string{server}) {
+		return nil, nil
+	}
+	return nodes, nil
 }
 
-// tailFollow copies a log as it grows until Ctrl-C, or until the server ends it.
-func (c *control) tailFollow(ctx context.Context, path string) error {
-	c.printf("%s", followBanner)
-	c.follow(ctx, path)
-	if ctx.Err() != nil {
-		c.printf("")
+func mergeLogs(ctx context.Context, c *control, in *invocation) error {
+	if in.text("nodes") == "" {
+		nodes, err := c.nodesWithLogs(ctx, in.names)
+		if err != nil {
+			return err
+		}
+		if len(nodes) > 0 {
+			in.set(&nodesFlag, strings.Join(nodes, ","))
+		}
 	}
-	return nil
+	members, ok, err := c.narrowToReachable(ctx, in.rpcOptions)
+	if !ok {
+		return err
+	}
+	if c.isMCPCall {
+		return c.listLines(ctx, in, members)
+	}
+	query := url.Values{"format": {"json"}}
+	if len(in.names) > 0 {
+		query.Set("names", rpc.JoinList(in.names))
+	}
+	for _, m := range members {
+		query.Set(m.Name, fmt.Sprint(m.Value))
+	}
+	since := time.Now().Format(time.RFC3339Nano)
+	for {
+		resume, err := c.copyLines(ctx, query, in, &since)
+		if err != nil || !in.isSet("follow") || ctx.Err() != nil {
+			return cmp.Or(c.reportBadArgument(err), ctx.Err())
+		}
+		// The stream has ended, usually because the daemon is being upgraded. The loop reconnects after a short
+		// pause.
+		pause(ctx)
+		query.Del("n")
+		query.Set("since", since)
+		if resume != "" {
+			query.Set("resume", resume)
+		}
+	}
+}
+
+// listLines prints log lines for an MCP tool call. It uses ops.logs, because the daemon redacts secrets there,
+// but not in the log stream.
+func (c *control) listLines(ctx context.Context, in *invocation, members rpc.Map) error {
+	if in.flagValues["n"] == nil && in.text("since")+in.text("until")+in.text("grep") != "" {
+		members = append(members, rpc.Member{Name: "n", Value: maxToolLines})
+	}
+	lines, err := c.callRecords(ctx, "ops.logs",
+		append(rpc.Map{{Name: "names", Value: toAnySlice(in.names)}}, members...))
+	out := bufio.NewWriter(c.out)
+	for _, l := range lines {
+		c.writeLine(out, in, &logLine{
+			Time: l.text("time"),
+			Node: l.text("node"),
+			Name: l.text("name"),
+			Text: l.text("text"),
+		})
+	}
+	return cmp.Or(c.reportBadArgument(err), out.Flush())
+}
+
+// copyLines prints the log lines of one HTTP response. It returns the position at which an upgraded daemon can
+// resume the stream. It also stores the time of the last line in since, for a daemon that cannot use that
+// position.
+func (c *control) copyLines(
+	ctx context.Context, query url.Values, in *invocation, since *string,
+) (resume string, err error) {
+	response, err := c.endpoint().Open(ctx, http.MethodGet, "/ops/logs?"+query.Encode(), nil)
+	if err != nil {
+		return "", err
+	}
+	defer response.Body.Close()
+	out := bufio.NewWriterSize(c.out, 64<<10)
+	defer out.Flush()
+	lines := bufio.NewReaderSize(response.Body, 64<<10)
+	for {
+		data, err := lines.ReadBytes('\n')
+		if errors.Is(err, io.EOF) && len(data) == 0 {
+			return response.Trailer.Get(rpc.ResumeTrailer), nil
+		}
+		if err != nil {
+			return "", cmp.Or(ctx.Err(), err)
+		}
+		var line logLine
+		if c.printsJSON {
+			out.Write(data)
+		}
+		if err := json.Unmarshal(data, &line); err != nil {
+			return "", err
+		}
+		*since = cmp.Or(line.Time, *since)
+		if !c.printsJSON {
+			c.writeLine(out, in, &line)
+		}
+		if lines.Buffered() == 0 {
+			if err := out.Flush(); err != nil {
+				return "", err
+			}
+		}
+	}
+}
+
+// writeLine prints a log line, prefixed with the time, node and process as the flags request.
+func (c *control) writeLine(out *bufio.Writer, in *invocation, l *logLine) {
+	colours := c.console.IsFullTerminal()
+	if in.isSet("time") {
+		at := "-" // The dash stands for an unknown time.
+		if t, err := time.Parse(time.RFC3339Nano, l.Time); err == nil && in.isSet("utc") {
+			at = t.UTC().Format("2006-01-02T15:04:05.000Z")
+		} else if err == nil {
+			at = t.Local().Format("2006-01-02T15:04:05.000")
+		}
+		out.WriteString(at + " ")
+	}
+	if in.isSet("node-prefix") {
+		out.WriteString(console.Sanitize(l.Node) + " ")
+	} else if !in.isSet("no-prefix") {
+		// l.Name is empty if the line is a notice of the daemon.
+		name := console.Sanitize(strings.TrimSpace(l.Node + " " + l.Name))
+		if colours {
+			name = colourize(name)
+		}
+		out.WriteString(name + " | ")
+	}
+	out.WriteString(console.FormatLogLine(l.Text, colours) + "\n")
+}
+
+// colourize wraps a name in one of six terminal colours. The same name always gets the same colour.
+func colourize(name string) string {
+	sum := fnv.New32()
+	sum.Write([]byte(name))
+	return fmt.Sprintf("\x1b[%dm%s\x1b[0m", 31+sum.Sum32()%6, name)
 }

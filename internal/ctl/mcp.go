@@ -17,14 +17,17 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// tool says how an assistant may call a command. The zero value does not let it.
-type tool struct {
-	looks, acts bool
-	words       string // the arguments that stand for the words behind the command, in their order
+// toolSpec describes a command as a tool of the MCP server. With the zero value, AI assistants cannot call the
+// command.
+type toolSpec struct {
+	isReadOnly, isAction bool
+	// positional lists the names of the tool arguments that become the command's positional arguments, in
+	// order.
+	positional string
 }
 
-// aboutArgument explains the words and flags of the tools.
-func aboutArgument(name string) string {
+// describeArgument returns the description of a tool argument for the tool's JSON schema.
+func describeArgument(name string) string {
 	switch name {
 	case "name":
 		return "a process, as status shows it"
@@ -50,10 +53,11 @@ func aboutArgument(name string) string {
 	return ""
 }
 
-// serveMCP offers the commands that have a tool by the Model Context Protocol, until its input ends.
+// serveMCP offers commands to an AI assistant through the Model Context Protocol, until the standard input
+// ends.
 func serveMCP(ctx context.Context, c *control, in *invocation) error {
 	if c.interactive {
-		c.refuse(exitInvalidArgs, "mcp: an assistant starts this command, outside the shell")
+		c.failOnStderr(exitInvalidArgs, "mcp: an assistant starts this command, outside the shell")
 		return nil
 	}
 	// A client that leaves sends SIGTERM, hangs up, or closes the output. None of these may cut an action short.
@@ -63,14 +67,18 @@ func serveMCP(ctx context.Context, c *control, in *invocation) error {
 	signal.Notify(brokenPipe, syscall.SIGPIPE)
 	defer signal.Stop(brokenPipe)
 
-	asking, cancel := context.WithTimeout(ctx, 2*time.Second)
-	alone := isFault(c.forAssistant(io.Discard).call(asking, "supvisors.get_api_version", nil), rpc.UnknownMethod) // a daemon that is down may be in a cluster
+	probeCtx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	err := c.forAssistant(io.Discard).call(probeCtx, "supvisors.get_api_version", nil)
+	// An unreachable daemon may still belong to a cluster, so only UnknownMethod hides the Supvisors commands.
+	isStandalone := isFault(err, rpc.UnknownMethod)
 	cancel()
-	isOffered := func(cmd *command) bool { return cmd.tool.looks || cmd.tool.acts && in.is("allow-actions") }
+	isOffered := func(cmd *command) bool {
+		return cmd.tool.isReadOnly || cmd.tool.isAction && in.isSet("allow-actions")
+	}
 	var tools []mcp.Tool
 	for _, name := range c.commands.names(isOffered) {
 		cmd := c.commands.find(name)
-		if cmd.family == supvisors && alone {
+		if cmd.family == familySupvisors && isStandalone {
 			continue
 		}
 		tool := cmd.asTool()
@@ -78,60 +86,65 @@ func serveMCP(ctx context.Context, c *control, in *invocation) error {
 		tools = append(tools, tool)
 	}
 	if err := mcp.Serve(serving, c.console.Input(), c.out, tools); err != nil {
-		c.refuse(exitGeneric, "mcp: %s", err)
+		c.failOnStderr(exitGeneric, "mcp: %s", err)
 	}
 	return ctx.Err()
 }
 
-// asTool describes a command. Its arguments are its words, and the flags that go to the daemon.
+// asTool returns the command as an MCP tool, without the Call function. The arguments of the tool are the
+// command's positional arguments and the flags that are sent to the daemon.
 func (cmd *command) asTool() mcp.Tool {
 	properties := map[string]map[string]any{}
 	required := []string{}
 	add := func(name string, kind rpc.Kind) {
-		property := map[string]any{"type": "string", "description": aboutArgument(name)}
+		property := map[string]any{"type": "string", "description": describeArgument(name)}
 		switch {
 		case name == "names":
-			property["type"], property["items"] = "array", map[string]any{"type": "string", "minLength": 1}
-			if cmd.arguments == argGroup {
+			property["type"] = "array"
+			property["items"] = map[string]any{"type": "string", "minLength": 1}
+			if cmd.completes == argGroup {
 				// Without names, update applies everything. An empty list must not mean the same.
-				property["description"], property["minItems"] = "names of groups; the default is all groups", 1
+				property["description"] = "names of groups; the default is all groups"
+				property["minItems"] = 1
 			}
 		case name == "n":
-			property["type"], property["minimum"], property["maximum"] = "integer", 1, mostLines
+			property["type"] = "integer"
+			property["minimum"] = 1
+			property["maximum"] = maxToolLines
 		case kind == rpc.Boolean:
 			property["type"] = "boolean"
 		}
 		properties[name] = property
 	}
-	for i, word := range strings.Fields(cmd.tool.words) {
+	for i, word := range strings.Fields(cmd.tool.positional) {
 		add(word, rpc.String)
-		if i < cmd.least {
+		if i < cmd.minArgs {
 			required = append(required, word)
 		}
 	}
 	for _, f := range cmd.flags {
-		if !f.mine && f.long != "follow" {
+		if !f.isLocal && f.long != "follow" {
 			add(f.long, f.kind)
 		}
 	}
 	return mcp.Tool{
 		Name:        cmd.name,
-		Description: strings.NewReplacer(", search or follow", " or search", "--", "").Replace(cmd.does),
+		Description: strings.NewReplacer(", search or follow", " or search", "--", "").Replace(cmd.summary),
 		InputSchema: map[string]any{
 			"type":                 "object",
 			"properties":           properties,
 			"required":             required,
 			"additionalProperties": false,
 		},
-		IsReadOnly: cmd.tool.looks,
-		IsAction:   cmd.tool.acts,
+		IsReadOnly: cmd.tool.isReadOnly,
+		IsAction:   cmd.tool.isAction,
 	}
 }
 
-// mostLines bounds the lines of logs that a tool fetches.
-const mostLines = 10000
+// maxToolLines limits the number of log lines or records that one MCP tool call fetches.
+const maxToolLines = 10000
 
-// forAssistant returns a control for one call of a tool. Calls may run side by side.
+// forAssistant returns a new control for one MCP tool call, so that several calls can run concurrently.
 func (c *control) forAssistant(out io.Writer) *control {
 	return &control{
 		options:   c.options,
@@ -139,14 +152,15 @@ func (c *control) forAssistant(out io.Writer) *control {
 		out:       out,
 		errOut:    out,
 		commands:  c.commands,
-		assistant: true,
+		isMCPCall: true,
 	}
 }
 
-// callTool runs a command with arguments that fit its schema. No argument is parsed, so none can become a flag.
+// callTool runs a command with the validated arguments of an MCP tool call. It does not parse the values, so a
+// value can never be taken for a flag.
 func (c *control) callTool(ctx context.Context, cmd *command, arguments map[string]any) (text string, failed bool) {
-	in := &invocation{command: cmd, given: map[string]any{"time": true}}
-	for word := range strings.FieldsSeq(cmd.tool.words) {
+	in := &invocation{command: cmd, flagValues: map[string]any{"time": true}}
+	for word := range strings.FieldsSeq(cmd.tool.positional) {
 		if list, ok := arguments[word].([]any); ok {
 			for _, name := range list {
 				in.names = append(in.names, fmt.Sprint(name))
@@ -164,34 +178,37 @@ func (c *control) callTool(ctx context.Context, cmd *command, arguments map[stri
 			in.set(&f, value)
 		}
 	}
-	if err := in.localTimes(); err != nil {
+	if err := in.resolveTimes(); err != nil {
 		return console.Sanitize(err.Error()), true
 	}
 	var out bytes.Buffer
-	one := c.forAssistant(&out)
-	err := one.dispatch(ctx, in)
-	if one.client != nil {
-		one.client.Close()
+	toolControl := c.forAssistant(&out)
+	err := toolControl.dispatch(ctx, in)
+	if toolControl.client != nil {
+		toolControl.client.Close()
 	}
 	switch {
 	case isUnauthorized(err):
-		one.fail(exitGeneric,
+		toolControl.fail(exitGeneric,
 			"The daemon refuses the login. Ask the user for a valid token in the configuration of this server.")
 	case isFault(err, rpc.Forbidden):
-		one.tellError(err)
-	case err != nil: // tellError would add the name of a Python class, which only Supervisor's scripts expect.
-		one.fail(exitGeneric, "error: %s", plainError(err))
+		toolControl.reportError(err)
+	case err != nil:
+		// reportError would add the name of a Python class, which only scripts for Supervisor expect.
+		toolControl.fail(exitGeneric, "error: %s", plainError(err))
 	}
-	if one.failed && one.unreached {
-		one.printf("The daemon does not answer. Ask the user to start it, or to check the address in the configuration of this server.")
-	} else if one.unknownName {
-		one.printf("Without arguments, status lists the names that this login can use.")
+	if toolControl.failed && toolControl.isUnreachable {
+		toolControl.printf("The daemon does not answer. " +
+			"Ask the user to start it, or to check the address in the configuration of this server.")
+	} else if toolControl.sawUnknownName {
+		toolControl.printf("Without arguments, status lists the names that this login can use.")
 	}
-	return mcp.FormatResult(out.String(), slices.Contains(cmd.flags, sinceFlag)),
-		one.failed || cmd.tool.acts && one.exit != exitSuccess
+	isChronological := slices.Contains(cmd.flags, sinceFlag)
+	failed = toolControl.failed || cmd.tool.isAction && toolControl.exitStatus != exitSuccess
+	return mcp.FormatResult(out.String(), isChronological), failed
 }
 
-// plainError returns the text of an error for an assistant.
+// plainError returns the text of an error without Python's exception format.
 func plainError(err error) string {
 	if fault, ok := asFault(err); ok {
 		return fault.Text

@@ -29,8 +29,10 @@ type mcpSession struct {
 	lines  *json.Decoder
 	daemon *fake
 
-	stopping   chan struct{} // is closed when the daemon has received a call of stopProcess
-	finishStop func()        // lets that call return
+	// stopping is closed when the daemon has received a call of stopProcess.
+	stopping chan struct{}
+	// finishStop lets the blocked call of stopProcess return.
+	finishStop func()
 }
 
 // mcpMessage has the members of a message that the tests look at.

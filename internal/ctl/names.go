@@ -9,40 +9,49 @@ import (
 	"github.com/supvisors/supvisors/internal/process/pattern"
 )
 
-// isPattern reports whether a word is a pattern and not Supervisor's own group:*.
+// isPattern reports whether a word is a name pattern. Supervisor's own syntax "group:*" does not count as a
+// pattern.
 func isPattern(word string) bool {
 	group, _, whole := strings.Cut(word, ":*")
 	return pattern.Is(word) && !(whole && process.ParseNamespec(word).WholeGroup() && !pattern.Is(group))
 }
 
-// expand puts processes in place of patterns, in the order of status and each once. What matches nothing stays as it is, for the command to refuse.
-// Without a pattern the words are as they were. Our own commands take group:* for a pattern, and those of Supvisors know the processes of the cluster.
-func (c *control) expand(ctx context.Context, of family, words []string) (names []string, err error) {
-	if !slices.ContainsFunc(words, func(word string) bool {
-		return isPattern(word) || of == ours && strings.HasSuffix(word, ":*")
-	}) {
+// expandPatterns replaces patterns with the names of the matching processes, in the order of status and without
+// duplicates. A word that matches nothing is kept, so that the command reports it. If there is no pattern, the
+// words are returned unchanged.
+//
+// Native commands also expand "group:*". Supvisors commands match against the processes of the whole cluster.
+func (c *control) expandPatterns(
+	ctx context.Context, commandFamily family, words []string,
+) (names []string, err error) {
+	needsExpansion := func(word string) bool {
+		return isPattern(word) || commandFamily == familyNative && strings.HasSuffix(word, ":*")
+	}
+	if !slices.ContainsFunc(words, needsExpansion) {
 		return words, nil
 	}
-	if of == supvisors {
-		names, err = c.namespecs(ctx, nil, nil)
+	if commandFamily == familySupvisors {
+		names, err = c.resolveClusterNames(ctx, nil, nil)
 	} else {
 		var infos []record
 		infos, err = c.allProcesses(ctx)
 		for _, info := range infos {
 			names = append(names, info.namespec())
 		}
-		for _, name := range c.locations.names(location.isRemote) { // this node may not have them in its configuration
+		// Managed processes on other nodes are added, because the server's own configuration may lack them.
+		for _, name := range c.locations.names(location.isRemote) {
 			if c.node == "" && !slices.Contains(names, name) {
 				names = append(names, name)
 			}
 		}
 	}
-	return choose(names, words), err
+	return selectNames(names, words), err
 }
 
-// only returns the process that a word stands for, be it a pattern, where there may be one. It tells which there are otherwise, and returns "".
-func (c *control) only(ctx context.Context, word string) (string, error) {
-	names, err := c.expand(ctx, supervisor, []string{word})
+// resolveSingleName returns the process that a name or pattern selects. If the pattern matches several
+// processes, it prints an error and returns "".
+func (c *control) resolveSingleName(ctx context.Context, word string) (string, error) {
+	names, err := c.expandPatterns(ctx, familySupervisor, []string{word})
 	if err != nil || len(names) == 1 {
 		return strings.Join(names, ""), err
 	}
@@ -50,22 +59,24 @@ func (c *control) only(ctx context.Context, word string) (string, error) {
 	return "", nil
 }
 
-// choose returns the names that words choose, and behind them the words that choose none. If a name that is to be left out is unknown, the selection is empty.
-func choose(names, words []string) []string {
+// selectNames returns the names that the words select, followed by the words that match nothing. If an
+// exclusion such as "!web" matches nothing, only the unmatched words are returned.
+func selectNames(names, words []string) []string {
 	var list pattern.List
 	var unknown []string
-	mistaken := false
+	hasUnknownExclusion := false
 	for _, word := range words {
-		text, out := strings.CutPrefix(word, "!")
-		if name := process.ParseNamespec(text).String(); slices.Contains(names, name) { // it is itself first
+		text, isExclusion := strings.CutPrefix(word, "!")
+		// A word that is exactly the name of a process is taken literally, even if it looks like a pattern.
+		if name := process.ParseNamespec(text).String(); slices.Contains(names, name) {
 			text = pattern.Quote(name)
 		}
 		forms := pattern.Whole(text)
 		switch {
 		case !slices.ContainsFunc(names, func(name string) bool { return forms.Has(name) }):
 			unknown = append(unknown, word)
-			mistaken = mistaken || out
-		case out:
+			hasUnknownExclusion = hasUnknownExclusion || isExclusion
+		case isExclusion:
 			for _, form := range forms {
 				list = append(list, "!"+form)
 			}
@@ -74,7 +85,7 @@ func choose(names, words []string) []string {
 		}
 	}
 	var chosen []string
-	if mistaken {
+	if hasUnknownExclusion {
 		return unknown
 	}
 	if len(unknown) == 0 || slices.ContainsFunc(list, func(p string) bool { return !strings.HasPrefix(p, "!") }) {

@@ -28,7 +28,7 @@ func TestChoose(t *testing.T) {
 		"!nope":           "!nope",
 		"web:* !web:nope": "!web:nope",
 	} {
-		if got := strings.Join(choose(names, strings.Fields(words)), " "); got != want {
+		if got := strings.Join(selectNames(names, strings.Fields(words)), " "); got != want {
 			t.Errorf("%s: %s, want %s", words, got, want)
 		}
 	}
@@ -47,7 +47,8 @@ func TestChoose(t *testing.T) {
 	}
 }
 
-// The commands of Supervisor have words of their own that begin with a dash, and some hand words on to a program.
+// TestParseForeign covers Supervisor and Supvisors commands whose arguments begin with a dash, or are passed on
+// to a program.
 func TestParseForeign(t *testing.T) {
 	for words, want := range map[string]string{
 		"a -o json b":        "json||a b",
@@ -58,7 +59,7 @@ func TestParseForeign(t *testing.T) {
 		"--nodes n2 a":       "|n2|a",
 		"--nodes=n2 -f a":    "|n2|-f a",
 	} {
-		cmd := &command{family: supervisor, flags: []flag{wideFlag, nodesFlag}}
+		cmd := &command{family: familySupervisor, flags: []flag{wideFlag, nodesFlag}}
 		in, err := cmd.parse(strings.Fields(words))
 		if err != nil {
 			t.Fatal(err)
@@ -73,7 +74,7 @@ func TestParseForeign(t *testing.T) {
 		"a":                      "|a",
 		"a --nodes":              "|a --nodes",
 	} {
-		cmd := &command{family: supvisors, flags: []flag{nodesFlag}, handsOn: true}
+		cmd := &command{family: familySupvisors, flags: []flag{nodesFlag}, passesArgs: true}
 		in, err := cmd.parse(strings.Fields(words))
 		if err != nil {
 			t.Fatal(err)
@@ -86,10 +87,10 @@ func TestParseForeign(t *testing.T) {
 
 func TestParseFlags(t *testing.T) {
 	cmd := &command{flags: []flag{outputFlag, {long: "n", short: "n", kind: rpc.Int}, {long: "by", kind: rpc.String}, {
-		long:  "follow",
-		short: "f",
-		kind:  rpc.Boolean,
-		mine:  true,
+		long:    "follow",
+		short:   "f",
+		kind:    rpc.Boolean,
+		isLocal: true,
 	}}}
 	for _, tt := range []struct {
 		line  string
@@ -119,13 +120,14 @@ func TestParseFlags(t *testing.T) {
 			}
 			continue
 		}
-		if tt.err != "" || strings.Join(f.names, " ") != tt.names || !reflect.DeepEqual(f.members, tt.ask) {
+		if tt.err != "" || strings.Join(f.names, " ") != tt.names || !reflect.DeepEqual(f.rpcOptions, tt.ask) {
 			t.Errorf("%s: %+v", tt.line, f)
 		}
 	}
 }
 
-// Words behind the name of a program that is started with arguments belong to the program.
+// TestArgumentsOfPrograms checks that the words after the program name are passed to the program, and are not
+// parsed as flags.
 func TestArgumentsOfPrograms(t *testing.T) {
 	server := newFake(t, loadReplies(t, "cluster.json"))
 	for words, want := range map[string]string{
@@ -142,7 +144,7 @@ func TestArgumentsOfPrograms(t *testing.T) {
 	}
 }
 
-// A user who names a program with several processes is told of its group.
+// TestNameOfGroup checks that a user who gives a group name instead of a process name gets a hint.
 func TestNameOfGroup(t *testing.T) {
 	none := map[string]any{"fault": []any{rpc.BadName, "BAD_NAME: web"}}
 	server := newFake(t, map[string]any{
@@ -176,7 +178,7 @@ func TestNameOfGroup(t *testing.T) {
 	}
 }
 
-// A name may have characters that mean something in an address.
+// TestTailOfAnyName uses a process name with characters that are special in a URL.
 func TestTailOfAnyName(t *testing.T) {
 	server := newFake(t, map[string]any{"supervisor.getVersion": "3.0", "GET /logtail/disk%?a#b/stdout": "hello\n",
 		"supervisor.getAllProcessInfo": []any{map[string]any{"group": "disk%?a#b", "name": "disk%?a#b"}}})
@@ -186,7 +188,8 @@ func TestTailOfAnyName(t *testing.T) {
 	}
 }
 
-// What a command tells the daemon is described there, by the method with its name.
+// TestFlagsOfMethods checks that each flag that a command sends is a declared parameter of the RPC method with
+// the same name.
 func TestFlagsOfMethods(t *testing.T) {
 	methods, err := api.Remote(nil)
 	if err != nil {
@@ -200,7 +203,9 @@ func TestFlagsOfMethods(t *testing.T) {
 				name = "token_" + name
 			}
 			method, known := methods.Lookup("ops." + strings.ReplaceAll(name, "-", "_"))
-			if cmd.family != ours || !known || len(method.Params) == 0 || name == "logs" { // logs reads /ops/logs
+			// The command logs is skipped, because it reads the HTTP stream /ops/logs instead of calling a
+			// method.
+			if cmd.family != familyNative || !known || len(method.Params) == 0 || name == "logs" {
 				continue
 			}
 			members := method.Params[len(method.Params)-1].Members
@@ -208,7 +213,8 @@ func TestFlagsOfMethods(t *testing.T) {
 				i := slices.IndexFunc(members, func(p rpc.Param) bool {
 					return p.Name == strings.ReplaceAll(f.long, "-", "_")
 				})
-				if f.mine || f.long == "nodes" && i < 0 || members == nil { // the shell asks the nodes
+				// The client handles local flags itself, and also --nodes if the method lacks that parameter.
+				if f.isLocal || f.long == "nodes" && i < 0 || members == nil {
 					continue
 				}
 				if checked++; i < 0 || members[i].Kind != f.kind && members[i].Kind != rpc.Array {

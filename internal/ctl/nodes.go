@@ -13,119 +13,121 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// errElsewhere refuses what only the node itself can do.
-var errElsewhere = errors.New("this works on the node itself only")
+// errLocalOnly is the error for an operation that the server cannot forward to another node.
+var errLocalOnly = errors.New("this works on the node itself only")
 
-// onNodes runs a command on other nodes, all at once. Each line stands behind its node. With --rolling, the nodes take
-// turns, and the first failure ends the command.
-func (c *control) onNodes(ctx context.Context, in *invocation) error {
-	there, err := c.nodesThere(ctx, in.text("nodes"))
+// runOnSelectedNodes runs a command in parallel on the nodes that --nodes selects, and prefixes each output
+// line with its node. With --rolling, the nodes take turns, and the first failure ends the command.
+func (c *control) runOnSelectedNodes(ctx context.Context, in *invocation) error {
+	reachable, err := c.reachableNodes(ctx, in.text("nodes"))
 	if err != nil {
 		return err
 	}
-	if c.exit != exitSuccess && in.name == "status" {
-		c.exit = exitStatusUnknown
+	if c.exitStatus != exitSuccess && in.name == "status" {
+		c.exitStatus = exitStatusUnknown
 	}
-	if in.locates && len(there) > 0 { // once for all nodes, before any of them stops a process
+	// The locations are read once for all nodes, before any node stops a process.
+	if in.needsLocations && len(reachable) > 0 {
 		c.locations, err = c.locate(ctx)
 		if err != nil {
 			return err
 		}
 	}
-	if !in.is("rolling") {
-		return c.runOnNodes(ctx, in, there, len(there) > 1)
+	if !in.isSet("rolling") {
+		return c.runOnNodes(ctx, in, reachable, len(reachable) > 1)
 	}
-	before := c.exit
-	for _, node := range there {
-		c.exit = exitSuccess
-		if err := c.runOnNodes(ctx, in, []string{node}, len(there) > 1); err != nil || c.exit != exitSuccess {
+	before := c.exitStatus
+	for _, node := range reachable {
+		c.exitStatus = exitSuccess
+		if err := c.runOnNodes(ctx, in, []string{node}, len(reachable) > 1); err != nil || c.exitStatus != exitSuccess {
 			return err
 		}
 	}
-	c.exit = before
+	c.exitStatus = before
 	return nil
 }
 
 // runOnNodes runs a command on nodes in parallel, and prints their output when all have finished.
-func (c *control) runOnNodes(ctx context.Context, in *invocation, there []string, isOneOfMany bool) error {
-	controls := make([]*control, len(there))
-	errs := make([]error, len(there))
-	outputs := make([]bytes.Buffer, len(there))
-	complaints := make([]bytes.Buffer, len(there))
+func (c *control) runOnNodes(ctx context.Context, in *invocation, reachable []string, isOneOfMany bool) error {
+	controls := make([]*control, len(reachable))
+	errs := make([]error, len(reachable))
+	outputs := make([]bytes.Buffer, len(reachable))
+	errOutputs := make([]bytes.Buffer, len(reachable))
 	var all sync.WaitGroup
-	for i, name := range there {
-		one := *c
-		one.node = name
-		one.out = &outputs[i]
-		one.errOut = &complaints[i]
-		one.exit = exitSuccess
-		one.known = nil
-		one.supvisors = nil
-		one.isOneOfMany = isOneOfMany
-		controls[i] = &one
-		all.Go(func() { errs[i] = one.execute(ctx, *in) })
+	for i, name := range reachable {
+		nodeControl := *c
+		nodeControl.node = name
+		nodeControl.out = &outputs[i]
+		nodeControl.errOut = &errOutputs[i]
+		nodeControl.exitStatus = exitSuccess
+		nodeControl.cachedProcesses = nil
+		nodeControl.serverHasSupvisors = nil
+		nodeControl.isOneOfMany = isOneOfMany
+		controls[i] = &nodeControl
+		all.Go(func() { errs[i] = nodeControl.execute(ctx, *in) })
 	}
 	all.Wait()
 	var data []any
-	for i, one := range controls {
-		for line := range strings.Lines(complaints[i].String()) {
-			fmt.Fprintf(c.errOut, "%s %s", one.node, line)
+	for i, nodeControl := range controls {
+		for line := range strings.Lines(errOutputs[i].String()) {
+			fmt.Fprintf(c.errOut, "%s %s", nodeControl.node, line)
 		}
 		for line := range strings.Lines(outputs[i].String()) {
-			if !c.data {
-				fmt.Fprintf(c.out, "%s %s", one.node, line)
+			if !c.printsJSON {
+				fmt.Fprintf(c.out, "%s %s", nodeControl.node, line)
 			} else if value, err := rpc.ParseJSON([]byte(line)); err == nil {
-				data = append(data, ofNode(one.node, value))
+				data = append(data, tagWithNode(nodeControl.node, value))
 			}
 		}
-		c.failed = c.failed || one.failed
-		c.unknownName = c.unknownName || one.unknownName
-		if one.exit != exitSuccess && c.exit == exitSuccess {
-			c.exit = one.exit
+		c.failed = c.failed || nodeControl.failed
+		c.sawUnknownName = c.sawUnknownName || nodeControl.sawUnknownName
+		if nodeControl.exitStatus != exitSuccess && c.exitStatus == exitSuccess {
+			c.exitStatus = nodeControl.exitStatus
 		}
 	}
-	if err := errors.Join(errs...); err != nil || !c.data {
+	if err := errors.Join(errs...); err != nil || !c.printsJSON {
 		return err
 	}
 	return c.printJSON(append([]any{}, data...))
 }
 
-// ofNode returns a value with the node that it is from, which some tell themselves.
-func ofNode(node string, value any) any {
+// tagWithNode wraps a JSON value in an object that names its node, unless the value names that node already.
+func tagWithNode(node string, value any) any {
 	if m, ok := value.(rpc.Map); ok && record(m).text("node") == node {
 		return m
 	}
 	return rpc.Map{{Name: "node", Value: node}, {Name: "value", Value: value}}
 }
 
-// toThose has what the daemon is asked go to those of its nodes that answer. The others are told; ok is false when there are none.
-func (c *control) toThose(ctx context.Context, members rpc.Map) (asked rpc.Map, ok bool, err error) {
+// narrowToReachable returns the RPC options with "nodes" reduced to the nodes that respond. It prints an error
+// for each other node. ok is false if no node responds.
+func (c *control) narrowToReachable(ctx context.Context, members rpc.Map) (narrowed rpc.Map, ok bool, err error) {
 	i := slices.IndexFunc(members, func(m rpc.Member) bool { return m.Name == "nodes" })
 	if i < 0 {
 		return members, true, nil
 	}
-	there, err := c.nodesThere(ctx, members[i].Value.(string))
-	asked = slices.Clone(members)
-	asked[i].Value = strings.Join(there, ",")
-	return asked, len(there) > 0, err
+	reachable, err := c.reachableNodes(ctx, members[i].Value.(string))
+	narrowed = slices.Clone(members)
+	narrowed[i].Value = strings.Join(reachable, ",")
+	return narrowed, len(reachable) > 0, err
 }
 
-// nodesThere returns the nicks of the nodes that answer, and names the others on standard error.
-func (c *control) nodesThere(ctx context.Context, nodes string) (there []string, err error) {
-	answers, err := c.records(ctx, "ops.on", nodes, "supervisor.getState")
-	for _, a := range answers {
+// reachableNodes returns the nicks of the selected nodes that respond, and prints an error for each other node.
+func (c *control) reachableNodes(ctx context.Context, nodes string) (reachable []string, err error) {
+	responses, err := c.callRecords(ctx, "ops.on", nodes, "supervisor.getState")
+	for _, a := range responses {
 		if text := a.text("error"); text != "" {
-			c.refuse(exitGeneric, "%s: ERROR (%s)", a.text("node"), text)
+			c.failOnStderr(exitGeneric, "%s: ERROR (%s)", a.text("node"), text)
 			continue
 		}
-		there = append(there, a.text("node"))
+		reachable = append(reachable, a.text("node"))
 	}
-	return there, c.complain(err)
+	return reachable, c.reportBadArgument(err)
 }
 
-// callOn calls a method of the node that the control is for, through the one that it knows.
-func (c *control) callOn(ctx context.Context, method string, out any, args []any) error {
-	var answers []struct {
+// callViaServer calls a method on c.node by asking the server to forward the call.
+func (c *control) callViaServer(ctx context.Context, method string, out any, args []any) error {
+	var responses []struct {
 		Value any    `xmlrpc:"value"`
 		Code  int    `xmlrpc:"code"`
 		Error string `xmlrpc:"error"`
@@ -133,13 +135,13 @@ func (c *control) callOn(ctx context.Context, method string, out any, args []any
 	if args == nil {
 		args = []any{}
 	}
-	if err := c.callHere(ctx, "ops.on", &answers, c.node, method, args); err != nil {
+	if err := c.callServer(ctx, "ops.on", &responses, c.node, method, args); err != nil {
 		return err
 	}
-	if len(answers) != 1 {
-		return fmt.Errorf("%d answers from %s", len(answers), c.node)
+	if len(responses) != 1 {
+		return fmt.Errorf("%d answers from %s", len(responses), c.node)
 	}
-	switch a := answers[0]; {
+	switch a := responses[0]; {
 	case a.Code != 0:
 		return &rpc.Fault{Code: a.Code, Text: a.Error}
 	case a.Error != "":
@@ -151,23 +153,24 @@ func (c *control) callOn(ctx context.Context, method string, out any, args []any
 	}
 }
 
-// eachNode runs a command that goes on for ever on several nodes; each line is written as a whole.
-func (c *control) eachNode(ctx context.Context, nodes string, run func(*control) error) error {
-	there, err := c.nodesThere(ctx, nodes)
-	if err != nil || len(there) == 0 {
+// streamOnNodes runs an endless command, such as "history -f", on several nodes concurrently. Lines from
+// different nodes do not interleave.
+func (c *control) streamOnNodes(ctx context.Context, nodes string, run func(*control) error) error {
+	reachable, err := c.reachableNodes(ctx, nodes)
+	if err != nil || len(reachable) == 0 {
 		return err
 	}
 	ctx, end := context.WithCancel(ctx)
 	defer end()
-	out := &wholeWrites{w: c.out}
-	ended := make(chan error, len(there))
-	for _, name := range there {
-		one := *c
-		one.node = name
-		one.out = out
-		go func() { ended <- run(&one) }()
+	out := &syncWriter{w: c.out}
+	ended := make(chan error, len(reachable))
+	for _, name := range reachable {
+		nodeControl := *c
+		nodeControl.node = name
+		nodeControl.out = out
+		go func() { ended <- run(&nodeControl) }()
 	}
-	for range there {
+	for range reachable {
 		if err := <-ended; err != nil {
 			return err
 		}
@@ -175,13 +178,13 @@ func (c *control) eachNode(ctx context.Context, nodes string, run func(*control)
 	return ctx.Err()
 }
 
-// wholeWrites lets several write to one, a Write after the other.
-type wholeWrites struct {
+// syncWriter serializes concurrent writes to w.
+type syncWriter struct {
 	mu sync.Mutex
 	w  io.Writer
 }
 
-func (o *wholeWrites) Write(p []byte) (int, error) {
+func (o *syncWriter) Write(p []byte) (int, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.w.Write(p)

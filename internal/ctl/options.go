@@ -12,18 +12,25 @@ import (
 	"github.com/supvisors/supvisors/internal/ctl/client"
 )
 
-// options are what the command line and the [supervisorctl] section say; the command line comes first.
+// options holds the settings from the command line and from the [supervisorctl] section. The command line takes
+// precedence.
 type options struct {
 	serverURL          string
 	username, password string
 	prompt             string
-	historyFile        string // "" keeps no history
-	caCerts            string // the file with the authorities for https; "" for those of the system
-	tokenFile          string // token_file of the configuration; "" for none
-	warnings           []string
-	interactive        bool // a user is there to answer questions
-	supvisorsPlugin    bool // the configuration has [ctlplugin:supvisors]
-	args               []string
+	// historyFile stores the command history of the shell. If it is empty, no history is saved.
+	historyFile string
+	// caCerts is the file with the certificate authorities for https. If it is empty, the system's authorities
+	// are used.
+	caCerts string
+	// tokenFile is the option token_file of the configuration, or empty.
+	tokenFile string
+	warnings  []string
+	// interactive is set in the shell and with -i, when a user can answer prompts.
+	interactive bool
+	// supvisorsPlugin is set if the configuration has a [ctlplugin:supvisors] section.
+	supvisorsPlugin bool
+	args            []string
 }
 
 var ctlFlags = []config.CommandFlag{
@@ -37,7 +44,7 @@ var ctlFlags = []config.CommandFlag{
 	{Short: "r", Long: "history_file", Arg: true},
 	{Long: "cacert", Arg: true},
 	{Long: "token-file", Arg: true},
-	{Long: "c", Arg: true}, // in Supervisor, --c abbreviates --configuration
+	{Long: "c", Arg: true}, // Supervisor accepts --c as an abbreviation of --configuration.
 }
 
 const helpText = `supervisorctl -- control applications run by supervisord from the cmd line.
@@ -67,11 +74,11 @@ actions, and "ACTION --help" for the arguments and flags of one.
 
 `
 
-// errHelp asks for the help text instead of anything else.
+// errHelp is returned by readOptions if the user has requested the help text.
 var errHelp = errors.New("help requested")
 
-// readOptions reads the command line, which starts with the name of the program, and the configuration file. Its errors carry the
-// peer's texts.
+// readOptions reads the command line, including the program name in args[0], and the configuration file. Its
+// errors have the same texts as Supervisor's.
 func readOptions(args []string) (options, error) {
 	flags, rest, err := config.Getopt(args[1:], ctlFlags)
 	if err != nil {
@@ -115,12 +122,12 @@ func readOptions(args []string) (options, error) {
 	return o, nil
 }
 
-// loadOptions takes the options from a configuration file, or the defaults when there is none.
+// loadOptions reads the options from a configuration file. If path is empty, it returns the defaults.
 func loadOptions(path string) (options, error) {
 	ctl, err := config.LoadCtl(path)
-	var wrong *config.Error
-	if errors.As(err, &wrong) {
-		return options{}, errors.New(wrong.Reveal().Explained())
+	var configErr *config.Error
+	if errors.As(err, &configErr) {
+		return options{}, errors.New(configErr.Reveal().Explained())
 	}
 	if err != nil {
 		return options{}, err
@@ -137,7 +144,7 @@ func loadOptions(path string) (options, error) {
 	}, nil
 }
 
-// override lets the command line have the last word.
+// override replaces the configured options with those from the command line.
 func (o *options) override(given map[string]string) {
 	for name, field := range map[string]*string{
 		"serverurl":    &o.serverURL,
@@ -154,19 +161,18 @@ func (o *options) override(given map[string]string) {
 	o.interactive = asked || len(o.args) == 0
 }
 
-// isURL reports whether a text has a scheme and something after it that is no mere query.
+// isURL reports whether text has a URL scheme, followed by more than just a query or fragment.
 func isURL(text string) bool {
 	scheme, rest, ok := strings.Cut(text, ":")
-	if !ok || strings.ContainsFunc(scheme, func(r rune) bool {
-		return !isIdent(r) && !strings.ContainsRune("+-.", r)
-	}) {
+	isInvalid := func(r rune) bool { return !isIdent(r) && !strings.ContainsRune("+-.", r) }
+	if !ok || strings.ContainsFunc(scheme, isInvalid) {
 		return false
 	}
 	rest = strings.TrimPrefix(rest, "//")
 	return scheme != "" && rest != "" && !strings.ContainsAny(rest[:1], "?#")
 }
 
-// findConfiguration returns the first configuration file that is there, "" when there is none.
+// findConfiguration returns the first existing file among the default configuration paths, or "".
 func findConfiguration(program string) string {
 	for _, path := range config.SearchPaths(program) {
 		if _, err := os.Stat(path); err == nil {
@@ -176,7 +182,7 @@ func findConfiguration(program string) string {
 	return ""
 }
 
-// printUsage tells what is wrong with the command line.
+// printUsage prints an error about the command line, and a pointer to the help.
 func printUsage(w io.Writer, program string, err error) {
 	fmt.Fprintf(w, "Error: %s\nFor help, use %s -h\n", err, program)
 }

@@ -83,7 +83,8 @@ func TestReadOptions(t *testing.T) {
 	}
 }
 
-// A wrong command line or configuration ends with status 2 and the peer's two lines.
+// TestUsageErrors checks that an invalid command line or configuration exits with 2 and prints Supervisor's
+// two-line message.
 func TestUsageErrors(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir+"/no-section.conf", "[supervisord]\n")
@@ -129,7 +130,7 @@ func TestHelpOption(t *testing.T) {
 			t.Errorf("%s: exit %d, %q, %q", option, exit, out.String(), errOut.String())
 		}
 		for _, f := range ctlFlags {
-			want := strings.TrimPrefix("-"+f.Short+"/--"+f.Long, "-/") // some flags have no short form
+			want := strings.TrimPrefix("-"+f.Short+"/--"+f.Long, "-/") // Some flags have no short form.
 			if !strings.Contains(out.String(), want) && f.Long != "" {
 				t.Errorf("%s does not tell of --%s", option, f.Long)
 			}
@@ -137,7 +138,8 @@ func TestHelpOption(t *testing.T) {
 	}
 }
 
-// Without -c the file beside the program's directory comes before the one of the current directory.
+// TestFindConfiguration checks that, without -c, the file next to the program's directory takes precedence over
+// the file in the working directory.
 func TestFindConfiguration(t *testing.T) {
 	root := t.TempDir()
 	here := filepath.Join(root, "here")

@@ -45,8 +45,8 @@ autostart=false
 startsecs=0
 `
 
-// Against Supervisor's own daemon our command prints what Supervisor's prints. Each line leaves the daemon as the next one needs it, so
-// the lines that change something come in pairs.
+// TestAgainstSupervisor runs this client and Supervisor's client against the real Supervisor daemon, and
+// compares their output. The steps share the daemon's state, so commands that change the state come in pairs.
 func TestAgainstSupervisor(t *testing.T) {
 	if _, err := os.Stat(peerDaemon); err != nil {
 		t.Skip("needs Supervisor: sudo apt-get install supervisor")
@@ -89,11 +89,11 @@ func startPeer(t *testing.T) (conf string) {
 	}
 	t.Cleanup(func() {
 		daemon.Process.Signal(syscall.SIGTERM)
-		last := time.AfterFunc(patience, func() { daemon.Process.Kill() })
+		last := time.AfterFunc(testTimeout, func() { daemon.Process.Kill() })
 		defer last.Stop()
 		daemon.Wait()
 	})
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(testTimeout)
 	for execute(t, exec.Command(os.Args[0], "-c", conf, "status", "cat",
 		"a_very_long_program_name_that_goes_past_thirty"), "").exit != 0 {
 		if time.Now().After(deadline) {
@@ -104,7 +104,8 @@ func startPeer(t *testing.T) (conf string) {
 	return conf
 }
 
-// volatile is what differs between two runs: times, and the place of an error in the peer's source.
+// volatile matches the output that differs between two runs: uptimes, and the source location of a Python
+// exception.
 var volatile = regexp.MustCompile(`uptime [0-9:]+|: file: .* line: \d+`)
 
 func execute(t *testing.T, cmd *exec.Cmd, input string) result {

@@ -11,19 +11,21 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// reloadAction is the action of options that an update does not apply.
+// reloadAction marks a plan step for options that take effect only after a reload of the daemon, not after an
+// update.
 const reloadAction = "reload"
 
-// tellWaiting names the options that were changed, as far as the daemon has read them, and hold after a restart of it. Other servers than ours know none.
-func (c *control) tellWaiting(ctx context.Context) {
-	steps, err := c.records(ctx, "ops.plan", rpc.Map{{Name: "loaded", Value: true}})
+// printPendingReloads lists the changed options that the daemon has read, but that take effect only after a
+// reload. It prints nothing for a server that runs the original Supervisor.
+func (c *control) printPendingReloads(ctx context.Context) {
+	steps, err := c.callRecords(ctx, "ops.plan", rpc.Map{{Name: "loaded", Value: true}})
 	if err != nil {
 		return
 	}
 	for _, s := range steps {
 		if s.text("action") == reloadAction {
 			fmt.Fprintf(c.errOut, "%s is not applied yet: it holds after supervisorctl reload\n",
-				console.Sanitize(s.text("name")+" "+s.list("options")))
+				console.Sanitize(s.text("name")+" "+s.joined("options")))
 			if slices.Contains(s.strings("options"), "core_identifiers") {
 				fmt.Fprintln(c.errOut, "the voters of QUORUM need no reload: they follow core_identifiers "+
 					"once every node has run reread")
@@ -32,8 +34,9 @@ func (c *control) tellWaiting(ctx context.Context) {
 	}
 }
 
-// plan ends with 2 when something would be stopped that runs, and with 1 for a file with errors.
-func plan(ctx context.Context, c *control, in *invocation) error {
+// showPlan implements the command plan. It exits with 2 if an update would stop a running process, and with 1
+// if the configuration has errors.
+func showPlan(ctx context.Context, c *control, in *invocation) error {
 	options := rpc.Map{}
 	if len(in.names) > 0 {
 		path, err := filepath.Abs(in.names[0])
@@ -42,19 +45,19 @@ func plan(ctx context.Context, c *control, in *invocation) error {
 		}
 		options = rpc.Map{{Name: "file", Value: path}}
 	}
-	steps, err := c.planned(ctx, in.text("nodes"), options)
+	steps, err := c.fetchPlan(ctx, in.text("nodes"), options)
 	if err != nil {
 		return err
 	}
 	for _, s := range steps {
-		if s.truth("running") && c.exit == exitSuccess {
-			c.exit = exitInvalidArgs
+		if s.boolean("running") && c.exitStatus == exitSuccess {
+			c.exitStatus = exitInvalidArgs
 		}
 	}
-	if c.data {
+	if c.printsJSON {
 		return c.printJSON(steps)
 	}
-	if len(steps) == 0 && c.exit == exitSuccess {
+	if len(steps) == 0 && c.exitStatus == exitSuccess {
 		c.printf("nothing would change")
 	}
 	for _, s := range steps {
@@ -62,11 +65,11 @@ func plan(ctx context.Context, c *control, in *invocation) error {
 		if s.text("action") == reloadAction {
 			line = "after a " + line
 		}
-		line = in.nodeOf(s) + line
-		if s.truth("running") {
+		line = in.nodePrefix(s) + line
+		if s.boolean("running") {
 			line += ", which runs"
 		}
-		if options := s.list("options"); options != "" {
+		if options := s.joined("options"); options != "" {
 			line += ": " + options
 		}
 		c.printf("%s", console.Sanitize(line))
@@ -74,28 +77,29 @@ func plan(ctx context.Context, c *control, in *invocation) error {
 	return nil
 }
 
-// planned asks the daemon, or some nodes. What one cannot tell, as the file has errors, is named.
-func (c *control) planned(ctx context.Context, nodes string, options rpc.Map) (steps []record, err error) {
+// fetchPlan returns the planned steps of the server, or of the given nodes. It prints an error for each node
+// that cannot make a plan, for example because its configuration is invalid.
+func (c *control) fetchPlan(ctx context.Context, nodes string, options rpc.Map) (steps []record, err error) {
 	refuse := func(where, text string) {
-		c.exit = exitGeneric
+		c.exitStatus = exitGeneric
 		c.failed = true
 		for line := range strings.Lines(strings.TrimPrefix(text, "CANT_REREAD: ")) {
 			fmt.Fprintf(c.errOut, "%sERROR: %s\n", where, console.Sanitize(strings.TrimSpace(line)))
 		}
 	}
 	if nodes == "" {
-		steps, err = c.records(ctx, "ops.plan", options)
+		steps, err = c.callRecords(ctx, "ops.plan", options)
 		if fault, ok := asFault(err); ok {
 			refuse("", fault.Text)
 			err = nil
 		}
 		return steps, err
 	}
-	answers, err := c.records(ctx, "ops.on", nodes, "ops.plan", []any{options})
+	responses, err := c.callRecords(ctx, "ops.on", nodes, "ops.plan", []any{options})
 	if err != nil {
-		return nil, c.complain(err)
+		return nil, c.reportBadArgument(err)
 	}
-	for _, a := range answers {
+	for _, a := range responses {
 		if text := a.text("error"); text != "" {
 			refuse(a.text("node")+" ", text)
 			continue

@@ -12,7 +12,7 @@ func TestPlan(t *testing.T) {
 			"options": append([]any{}, options...),
 		}
 	}
-	wrong := "CANT_REREAD: s.conf:3: [program:a] autostart: maybe\ns.conf:9: [program:b]: no command"
+	configErr := "CANT_REREAD: s.conf:3: [program:a] autostart: maybe\ns.conf:9: [program:b]: no command"
 	for _, c := range []struct {
 		args   []string
 		answer any
@@ -23,7 +23,7 @@ func TestPlan(t *testing.T) {
 			result{"add new\nchange idle: command, umask\n", "", 0}},
 		{nil, []any{step("n1", "old", "remove", true), step("n1", "web", "restart", true, "command")},
 			result{"remove old, which runs\nrestart web, which runs: command\n", "", 2}},
-		{[]string{"s.conf"}, map[string]any{"fault": []any{92, wrong}},
+		{[]string{"s.conf"}, map[string]any{"fault": []any{92, configErr}},
 			result{"", "ERROR: s.conf:3: [program:a] autostart: maybe\nERROR: s.conf:9: [program:b]: no command\n", 1}},
 		{
 			[]string{"--nodes", "all"},

@@ -12,30 +12,46 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// action is something done to processes by name, group or all together, and how its results are told.
+// action describes an operation such as start or stop: its RPC methods, its result messages, and how it is
+// routed in a cluster.
 type action struct {
-	one, group, all string         // methods; group is "" when groups are not distinguished
-	args            []any          // further arguments after the name
-	done            string         // the word for success
-	faults          map[int]string // the words for the faults that are expected
-	failureText     bool           // FAILED is told in the server's words
-	harmless        int            // fault that leaves the exit status alone
-	noGroupStatus   int            // exit status when a group is unknown
-	starts          bool           // it could make a second copy of a managed process
-	follows         bool           // it goes to the node on which a managed process runs
-	followsLast     bool           // if a managed process runs nowhere, it goes to the node that ran the process last
-	isConfined      bool           // it leaves the managed processes of other nodes alone
-	precedesStart   bool           // it is the stop of a restart, whose start reports what is refused
+	// These are the RPC methods for one process, for a group and for all processes. group is empty if there is
+	// no group method.
+	processMethod, groupMethod, allMethod string
+	// args holds the RPC arguments that follow the process name.
+	args []any
+	// successText is printed after the name of the process if the action succeeds.
+	successText string
+	// faults maps the expected fault codes to the texts that are printed for them.
+	faults map[int]string
+	// printsRawFailure is set if the fault FAILED is printed as the server's text alone.
+	printsRawFailure bool
+	// harmlessFault is the fault code that does not change the exit status.
+	harmlessFault int
+	// noGroupStatus is the exit status for an unknown group.
+	noGroupStatus int
+	// startsProcess is set if the action could start a second copy of a managed process.
+	startsProcess bool
+	// followsProcess is set if the action is sent to the node on which a managed process runs.
+	followsProcess bool
+	// followsLastNode is set if the action on a stopped managed process is sent to the node that ran the
+	// process last.
+	followsLastNode bool
+	// isConfined is set if the action skips managed processes on other nodes.
+	isConfined bool
+	// precedesStart is set for the stop half of a restart. That half prints no rejections, because the start
+	// half prints them.
+	precedesStart bool
 }
 
 var (
 	startAction = action{
-		one:           "supervisor.startProcess",
-		group:         "supervisor.startProcessGroup",
-		all:           "supervisor.startAllProcesses",
-		done:          "started",
-		starts:        true,
-		harmless:      rpc.AlreadyStarted,
+		processMethod: "supervisor.startProcess",
+		groupMethod:   "supervisor.startProcessGroup",
+		allMethod:     "supervisor.startAllProcesses",
+		successText:   "started",
+		startsProcess: true,
+		harmlessFault: rpc.AlreadyStarted,
 		noGroupStatus: exitInvalidArgs,
 		faults: map[int]string{
 			rpc.BadName:             "no such process",
@@ -47,33 +63,33 @@ var (
 		},
 	}
 	stopAction = action{
-		one:           "supervisor.stopProcess",
-		group:         "supervisor.stopProcessGroup",
-		all:           "supervisor.stopAllProcesses",
-		done:          "stopped",
-		follows:       true,
-		harmless:      rpc.NotRunning,
-		noGroupStatus: exitGeneric,
-		failureText:   true,
-		faults:        signalFaults,
+		processMethod:    "supervisor.stopProcess",
+		groupMethod:      "supervisor.stopProcessGroup",
+		allMethod:        "supervisor.stopAllProcesses",
+		successText:      "stopped",
+		followsProcess:   true,
+		harmlessFault:    rpc.NotRunning,
+		noGroupStatus:    exitGeneric,
+		printsRawFailure: true,
+		faults:           signalFaults,
 	}
 	signalAction = action{
-		one:           "supervisor.signalProcess",
-		group:         "supervisor.signalProcessGroup",
-		all:           "supervisor.signalAllProcesses",
-		done:          "signalled",
-		follows:       true,
-		noGroupStatus: exitGeneric,
-		failureText:   true,
-		faults:        signalFaults,
+		processMethod:    "supervisor.signalProcess",
+		groupMethod:      "supervisor.signalProcessGroup",
+		allMethod:        "supervisor.signalAllProcesses",
+		successText:      "signalled",
+		followsProcess:   true,
+		noGroupStatus:    exitGeneric,
+		printsRawFailure: true,
+		faults:           signalFaults,
 	}
 	clearAction = action{
-		one:         "supervisor.clearProcessLogs",
-		all:         "supervisor.clearAllProcessLogs",
-		done:        "cleared",
-		follows:     true,
-		followsLast: true,
-		faults:      map[int]string{rpc.BadName: "no such process", rpc.Failed: "failed"},
+		processMethod:   "supervisor.clearProcessLogs",
+		allMethod:       "supervisor.clearAllProcessLogs",
+		successText:     "cleared",
+		followsProcess:  true,
+		followsLastNode: true,
+		faults:          map[int]string{rpc.BadName: "no such process", rpc.Failed: "failed"},
 	}
 
 	signalFaults = map[int]string{
@@ -88,12 +104,12 @@ func start(ctx context.Context, c *control, in *invocation) error {
 		return err
 	}
 	c.confirmLocations(ctx, in.names)
-	return c.act(ctx, startAction, in.names)
+	return c.performAction(ctx, startAction, in.names)
 }
 
 func stop(ctx context.Context, c *control, in *invocation) error {
 	c.confirmLocations(ctx, in.names)
-	return c.act(ctx, stopAction, in.names)
+	return c.performAction(ctx, stopAction, in.names)
 }
 
 func restart(ctx context.Context, c *control, in *invocation) error {
@@ -101,15 +117,15 @@ func restart(ctx context.Context, c *control, in *invocation) error {
 		return err
 	}
 	c.confirmLocations(ctx, in.names)
-	if in.is("rolling") {
+	if in.isSet("rolling") {
 		return c.restartRolling(ctx, in.names)
 	}
 	stopping, starting := restartActions()
-	if err := c.act(ctx, stopping, in.names); err != nil {
+	if err := c.performAction(ctx, stopping, in.names); err != nil {
 		return err
 	}
-	c.noteMoves(ctx)
-	return c.act(ctx, starting, in.names)
+	c.recordMoves(ctx)
+	return c.performAction(ctx, starting, in.names)
 }
 
 // restartActions returns the two halves of a restart. The start goes to the node on which the process was stopped.
@@ -117,8 +133,8 @@ func restartActions() (stopping, starting action) {
 	stopping = stopAction
 	starting = startAction
 	stopping.precedesStart = true
-	starting.follows = true
-	starting.followsLast = true
+	starting.followsProcess = true
+	starting.followsLastNode = true
 	return stopping, starting
 }
 
@@ -126,21 +142,21 @@ func signalProcesses(ctx context.Context, c *control, in *invocation) error {
 	c.confirmLocations(ctx, in.names[1:])
 	a := signalAction
 	a.args = []any{in.names[0]}
-	return c.act(ctx, a, in.names[1:])
+	return c.performAction(ctx, a, in.names[1:])
 }
 
 func clearLogs(ctx context.Context, c *control, in *invocation) error {
-	return c.act(ctx, clearAction, in.names)
+	return c.performAction(ctx, clearAction, in.names)
 }
 
-// act carries out an action on each name and tells every result.
-func (c *control) act(ctx context.Context, a action, names []string) error {
+// performAction performs an action on each named process or group, and prints every result.
+func (c *control) performAction(ctx context.Context, a action, names []string) error {
 	if slices.Contains(names, "all") {
 		return c.actOnSelection(ctx, a, "all")
 	}
 	for _, name := range names {
 		var err error
-		if process.ParseNamespec(name).WholeGroup() && a.group != "" {
+		if process.ParseNamespec(name).WholeGroup() && a.groupMethod != "" {
 			err = c.actOnSelection(ctx, a, name)
 		} else {
 			err = c.actOnOne(ctx, a, name)
@@ -152,7 +168,7 @@ func (c *control) act(ctx context.Context, a action, names []string) error {
 	return nil
 }
 
-// actOnSelection carries out an action on all or on group:*.
+// actOnSelection performs an action on the processes that "all" or "group:*" selects.
 func (c *control) actOnSelection(ctx context.Context, a action, word string) error {
 	routes, err := c.planRoutes(ctx, a, word)
 	switch {
@@ -161,13 +177,13 @@ func (c *control) actOnSelection(ctx context.Context, a action, word string) err
 	case routes != nil:
 		return c.actOnRoutes(ctx, a, routes)
 	case word == "all":
-		return c.actOnMany(ctx, a, a.all, a.args...)
+		return c.actOnMany(ctx, a, a.allMethod, a.args...)
 	}
 	return c.actOnGroup(ctx, a, process.ParseNamespec(word).Group)
 }
 
 func (c *control) actOnMany(ctx context.Context, a action, method string, args ...any) error {
-	results, err := c.records(ctx, method, args...)
+	results, err := c.callRecords(ctx, method, args...)
 	if err != nil {
 		return err
 	}
@@ -180,7 +196,7 @@ func (c *control) actOnMany(ctx context.Context, a action, method string, args .
 }
 
 func (c *control) actOnGroup(ctx context.Context, a action, group string) error {
-	err := c.actOnMany(ctx, a, a.group, append([]any{group}, a.args...)...)
+	err := c.actOnMany(ctx, a, a.groupMethod, append([]any{group}, a.args...)...)
 	if isFault(err, rpc.BadName) {
 		c.failUnknownName(a.noGroupStatus, "%s: ERROR (no such group)", group)
 		return nil
@@ -190,11 +206,11 @@ func (c *control) actOnGroup(ctx context.Context, a action, group string) error 
 
 func (c *control) actOnOne(ctx context.Context, a action, name string) error {
 	r := c.routeOf(a, name)
-	if r.refusal != "" {
-		c.reportRefusal(a, r)
+	if r.rejection != "" {
+		c.reportRejectedRoute(a, r)
 		return nil
 	}
-	c.announce(a, r)
+	c.announceRoute(a, r)
 	result, err := c.callRoute(ctx, a, r)
 	if err != nil {
 		return err
@@ -205,17 +221,17 @@ func (c *control) actOnOne(ctx context.Context, a action, name string) error {
 	return c.printResult(a, process.ParseNamespec(name).String(), result.Code, result.Text)
 }
 
-// printResult prints the result of an action on one process and lets it decide the exit status.
+// printResult prints the result of an action on one process, and updates the exit status.
 func (c *control) printResult(a action, name string, code int, text string) error {
 	words, expected := a.faults[code]
 	switch {
 	case code == rpc.Success:
 		_, instead, _ := strings.Cut(text, "; ") // The daemon may have done something else, such as resume a job.
-		c.printf("%s: %s", name, cmp.Or(instead, a.done))
+		c.printf("%s: %s", name, cmp.Or(instead, a.successText))
 	case expected:
-		c.unknownName = c.unknownName || code == rpc.BadName
+		c.sawUnknownName = c.sawUnknownName || code == rpc.BadName
 		c.printWithHint(name+": ERROR ("+words+")", name, faultHint(text))
-	case code == rpc.Failed && a.failureText:
+	case code == rpc.Failed && a.printsRawFailure:
 		c.printf("%s", text)
 	case code == rpc.Failed:
 		c.printf("%s: ERROR (%s)", name, strings.TrimPrefix(text, "FAILED: "))
@@ -229,11 +245,11 @@ func (c *control) printResult(a action, name string, code int, text string) erro
 		return pyError{class: "ValueError", text: fmt.Sprintf("Unknown result code %d for %s", code, name)}
 	}
 	switch code {
-	case a.harmless, rpc.Success:
+	case a.harmlessFault, rpc.Success:
 	case rpc.SpawnError, rpc.AbnormalTermination, rpc.NotRunning:
-		c.exit = exitNotRunning
+		c.exitStatus = exitNotRunning
 	default:
-		c.exit = exitGeneric
+		c.exitStatus = exitGeneric
 	}
 	return nil
 }

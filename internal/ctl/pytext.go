@@ -10,7 +10,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// pyStr returns str(v) as Python prints a value that came through XML-RPC.
+// pyStr formats an XML-RPC value as Python's str() does.
 func pyStr(v any) string {
 	if s, ok := v.(string); ok {
 		return s
@@ -18,7 +18,7 @@ func pyStr(v any) string {
 	return pyRepr(v)
 }
 
-// pyRepr returns repr(v) as Python prints a value that came through XML-RPC.
+// pyRepr formats an XML-RPC value as Python's repr() does.
 func pyRepr(v any) string {
 	switch v := v.(type) {
 	case nil:
@@ -41,7 +41,8 @@ func pyRepr(v any) string {
 		}
 		return "{" + strings.Join(members, ", ") + "}"
 	}
-	return fmt.Sprint(v) // an int; no server sends dates or base64 in answer to these commands
+	// Only integers remain, because no server sends dates or base64 in response to these commands.
+	return fmt.Sprint(v)
 }
 
 func pyJoin(values []any) string {
@@ -52,7 +53,8 @@ func pyJoin(values []any) string {
 	return strings.Join(texts, ", ")
 }
 
-// pyFloat returns repr() of a float: the shortest digits that read back as f, with an exponent below 1e-4 and from 1e16 on.
+// pyFloat formats f as Python's repr() does: with the fewest digits that identify f, and with an exponent if
+// the magnitude is below 1e-4 or at least 1e16.
 func pyFloat(f float64) string {
 	switch {
 	case math.IsNaN(f):

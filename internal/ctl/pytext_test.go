@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// The texts are what Python's str() and repr() give.
+// TestPyText expects the output of Python's str() and repr().
 func TestPyText(t *testing.T) {
 	for _, c := range []struct {
 		value     any

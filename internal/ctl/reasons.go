@@ -9,10 +9,10 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// reasons asks why processes are not up that the cluster was to start, or are that it was to stop, by their short names. A server of
-// Supervisor or Supvisors does not tell.
-func (c *control) reasons(ctx context.Context) map[string]string {
-	list, _ := c.records(ctx, "supvisors.get_process_reasons")
+// fetchReasons returns the cluster's explanations, by process name, for processes that failed to start or stop
+// as requested. The map is empty for a server that runs the original Supervisor or Supvisors.
+func (c *control) fetchReasons(ctx context.Context) map[string]string {
+	list, _ := c.callRecords(ctx, "supvisors.get_process_reasons")
 	all := make(map[string]string, len(list))
 	for _, r := range list {
 		all[r.clusterName()] = r.text("reason")
@@ -20,30 +20,30 @@ func (c *control) reasons(ctx context.Context) map[string]string {
 	return all
 }
 
-// reasonsOf returns the hint for the fault of a start: the reason of the process, or those of the application or group, with that name. What holds for
-// all of its processes is said once.
-func (c *control) reasonsOf(ctx context.Context, name string) string {
+// explainFailedStart returns the cluster's reasons why the named process, group or application did not start. A
+// reason that several processes share appears only once.
+func (c *control) explainFailedStart(ctx context.Context, name string) string {
 	wanted := process.ParseNamespec(name)
-	all := c.reasons(ctx)
+	all := c.fetchReasons(ctx)
 	var reasons []string
-	of := map[string][]string{} // the processes of a reason
+	byReason := map[string][]string{} // This maps each reason to the processes that have it.
 	for _, short := range slices.Sorted(maps.Keys(all)) {
-		p, why := process.ParseNamespec(short), all[short]
+		p, reason := process.ParseNamespec(short), all[short]
 		if p == wanted {
-			return why
+			return reason
 		}
 		if p.Group == wanted.Group && (wanted.WholeGroup() || !strings.Contains(name, ":")) {
-			if of[why] == nil {
-				reasons = append(reasons, why)
+			if byReason[reason] == nil {
+				reasons = append(reasons, reason)
 			}
-			of[why] = append(of[why], short)
+			byReason[reason] = append(byReason[reason], short)
 		}
 	}
-	if len(reasons) == 1 && len(of[reasons[0]]) > 1 {
+	if len(reasons) == 1 && len(byReason[reasons[0]]) > 1 {
 		return reasons[0]
 	}
-	for i, why := range reasons {
-		reasons[i] = strings.Join(of[why], ", ") + ": " + why
+	for i, reason := range reasons {
+		reasons[i] = strings.Join(byReason[reason], ", ") + ": " + reason
 	}
 	return strings.Join(reasons, "; ")
 }

@@ -9,19 +9,20 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// record is a struct that a server sent. Only the members that a command needs are looked at, so that servers may add others.
+// record is a struct from an RPC response. Commands read only the fields that they need, so servers may add
+// further fields.
 type record rpc.Map
 
-// value returns a member, nil when there is none.
+// value returns a field, or nil if the field is missing.
 func (r record) value(key string) any {
 	v, _ := rpc.Map(r).Get(key)
 	return v
 }
 
-// text returns a member as Python prints it.
+// text returns a field, formatted as Python's str() does.
 func (r record) text(key string) string { return pyStr(r.value(key)) }
 
-// texts returns several members as Python prints them.
+// texts returns several fields, formatted as Python's str() does.
 func (r record) texts(keys ...string) []string {
 	all := make([]string, len(keys))
 	for i, key := range keys {
@@ -30,14 +31,14 @@ func (r record) texts(keys ...string) []string {
 	return all
 }
 
-// number returns an integer member, 0 when it is none.
+// number returns an integer field, or 0 if the field is missing or has another type.
 func (r record) number(key string) int {
 	n, _ := r.value(key).(int)
 	return n
 }
 
-// seconds returns a moment in seconds since the epoch, 0 when it is none.
-func (r record) seconds(key string) float64 {
+// float returns a numeric field as a float64, or 0 if the field is missing or has another type.
+func (r record) float(key string) float64 {
 	switch v := r.value(key).(type) {
 	case int:
 		return float64(v)
@@ -49,13 +50,13 @@ func (r record) seconds(key string) float64 {
 	return 0
 }
 
-// truth returns a boolean member, false when it is none.
-func (r record) truth(key string) bool {
+// boolean returns a boolean field, or false if the field is missing or has another type.
+func (r record) boolean(key string) bool {
 	b, _ := r.value(key).(bool)
 	return b
 }
 
-// structs returns an array of structs.
+// structs returns a field that is an array of structs.
 func (r record) structs(key string) (list []record) {
 	values, _ := r.value(key).([]any)
 	for _, value := range values {
@@ -66,21 +67,21 @@ func (r record) structs(key string) (list []record) {
 	return list
 }
 
-// namespec returns the short name of a process of Supervisor's interface.
+// namespec returns the short name of the process that a record from Supervisor's API describes.
 func (r record) namespec() string { return shortName(r.text("group"), r.text("name")) }
 
-// clusterName returns the short name of a process of Supvisors' interface.
+// clusterName returns the short name of the process that a record from the Supvisors API describes.
 func (r record) clusterName() string {
 	return shortName(r.text("application_name"), r.text("process_name"))
 }
 
-// shortName returns how Supervisor names a process to the user.
+// shortName returns "group:name", or only the name if it equals the group, as Supervisor prints it.
 func shortName(group, name string) string {
 	return process.Namespec{Group: group, Process: name}.String()
 }
 
-// record calls a method that returns a struct.
-func (c *control) record(ctx context.Context, method string, args ...any) (record, error) {
+// callRecord calls an RPC method that returns a struct.
+func (c *control) callRecord(ctx context.Context, method string, args ...any) (record, error) {
 	var v any
 	if err := c.call(ctx, method, &v, args...); err != nil {
 		return nil, err
@@ -92,8 +93,8 @@ func (c *control) record(ctx context.Context, method string, args ...any) (recor
 	return record(m), nil
 }
 
-// records calls a method that returns an array of structs.
-func (c *control) records(ctx context.Context, method string, args ...any) ([]record, error) {
+// callRecords calls an RPC method that returns an array of structs.
+func (c *control) callRecords(ctx context.Context, method string, args ...any) ([]record, error) {
 	var v any
 	if err := c.call(ctx, method, &v, args...); err != nil {
 		return nil, err
@@ -111,13 +112,13 @@ func (c *control) records(ctx context.Context, method string, args ...any) ([]re
 	return list, nil
 }
 
-// part returns a member that is a struct, nil when it is none.
-func (r record) part(key string) record {
+// nested returns a field that is a struct, or nil if the field is missing or has another type.
+func (r record) nested(key string) record {
 	m, _ := r.value(key).(rpc.Map)
 	return record(m)
 }
 
-// strings returns the texts of an array.
+// strings returns the elements of an array field as strings.
 func (r record) strings(key string) (texts []string) {
 	values, _ := r.value(key).([]any)
 	for _, v := range values {
@@ -126,5 +127,5 @@ func (r record) strings(key string) (texts []string) {
 	return texts
 }
 
-// list returns the texts of an array with commas between them, "" when there is none.
-func (r record) list(key string) string { return strings.Join(r.strings(key), ", ") }
+// joined returns the elements of an array field, separated by commas.
+func (r record) joined(key string) string { return strings.Join(r.strings(key), ", ") }

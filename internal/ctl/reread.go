@@ -10,20 +10,20 @@ import (
 )
 
 func avail(ctx context.Context, c *control, _ *invocation) error {
-	infos, err := c.records(ctx, "supervisor.getAllConfigInfo")
+	infos, err := c.callRecords(ctx, "supervisor.getAllConfigInfo")
 	if isFault(err, rpc.ShutdownState) {
 		c.fail(exitGeneric, "ERROR: supervisor shutting down")
 		return nil
 	}
-	if c.data && err == nil {
+	if c.printsJSON && err == nil {
 		return c.printJSON(infos)
 	}
 	for _, info := range infos {
 		use, start := "avail", "manual"
-		if info.truth("inuse") {
+		if info.boolean("inuse") {
 			use = "in use"
 		}
-		if info.truth("autostart") {
+		if info.boolean("autostart") {
 			start = "auto"
 		}
 		c.printf("%s %s %s %s:%s", pad(info.namespec(), 32), pad(use, 9), pad(start, 9), info.text("group_prio"),
@@ -32,7 +32,7 @@ func avail(ctx context.Context, c *control, _ *invocation) error {
 	return err
 }
 
-// changes are the names of the groups that a new reading of the configuration brings, alters and drops.
+// changes holds the names of the groups that were added, changed and removed in the configuration files.
 type changes struct{ added, changed, removed []string }
 
 // reloadConfig makes the server read its configuration again, without applying it.
@@ -51,33 +51,34 @@ func (c *control) reload(ctx context.Context, method string, group ...any) (chan
 	return changes{added: result[0][0], changed: result[0][1], removed: result[0][2]}, nil
 }
 
-// reloadGroups is reloadConfig for groups beside a mistake in the configuration. It returns those that can be updated: what is wrong with
-// the others is told. A server that knows only whole configurations leaves it at the mistake.
+// reloadGroups rereads only the named groups, after reloadConfig has failed with configErr. It returns the
+// groups whose configuration is valid, and prints the errors of the others. If the server cannot reread single
+// groups, reloadGroups returns configErr.
 func (c *control) reloadGroups(
-	ctx context.Context, names []string, mistake *rpc.Fault,
-) (sound []string, all changes, err error) {
+	ctx context.Context, names []string, configErr *rpc.Fault,
+) (valid []string, all changes, err error) {
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	for _, name := range names {
 		found, err := c.reload(ctx, "supervisor.reloadGroup", name)
 		fault, ok := asFault(err)
 		switch {
 		case ok && fault.Code == rpc.UnknownMethod:
-			return nil, changes{}, mistake
+			return nil, changes{}, configErr
 		case ok && fault.Code == rpc.CantReread:
 			c.fail(exitGeneric, "ERROR: %s: %s", name, fault.Text)
 			continue
 		case err != nil:
 			return nil, changes{}, err
 		}
-		sound = append(sound, name)
+		valid = append(valid, name)
 		all.added = append(all.added, found.added...)
 		all.changed = append(all.changed, found.changed...)
 		all.removed = append(all.removed, found.removed...)
 	}
-	if len(sound) == len(names) {
-		fmt.Fprintf(c.errOut, "warning: another group has a mistake: %s\n", mistake.Text)
+	if len(valid) == len(names) {
+		fmt.Fprintf(c.errOut, "warning: another group has a mistake: %s\n", configErr.Text)
 	}
-	return sound, all, nil
+	return valid, all, nil
 }
 
 func reread(ctx context.Context, c *control, _ *invocation) error {
@@ -93,8 +94,8 @@ func reread(ctx context.Context, c *control, _ *invocation) error {
 	case err != nil:
 		return err
 	}
-	if c.data {
-		c.tellRules(ctx)
+	if c.printsJSON {
+		c.printRulesProblems(ctx)
 		return c.printJSON([][][]string{{found.added, found.changed, found.removed}})
 	}
 	type line struct{ name, what string }
@@ -118,14 +119,14 @@ func reread(ctx context.Context, c *control, _ *invocation) error {
 	if len(lines) == 0 {
 		c.printf("No config updates to processes")
 	}
-	c.tellRules(ctx)
-	c.tellWaiting(ctx)
+	c.printRulesProblems(ctx)
+	c.printPendingReloads(ctx)
 	return nil
 }
 
-// tellRules tells what keeps rules files from being applied that the server has read with its configuration. It returns false for a server that
-// does not read them then: Supervisor's, or Supvisors' own.
-func (c *control) tellRules(ctx context.Context) bool {
+// printRulesProblems prints the problems that keep the server from applying the rules files that it has reread.
+// It returns false if the server cannot report such problems, as with the original Supervisor and Supvisors.
+func (c *control) printRulesProblems(ctx context.Context) bool {
 	var problems []string
 	if c.call(ctx, "supvisors.get_rules_problems", &problems) != nil {
 		return false

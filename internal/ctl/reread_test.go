@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// What keeps a process down follows what Supervisor and Supvisors say.
+// TestReasons checks that the reason why a process is stopped is printed in addition to the output of
+// Supervisor and Supvisors.
 func TestReasons(t *testing.T) {
 	no := "No resource available; n1: load 60+60 is over 100"
 	server := newFake(t, map[string]any{
@@ -59,7 +60,8 @@ func TestReasons(t *testing.T) {
 	}
 }
 
-// TestUpdateByOurServer has it decide which processes of a group are touched, and tell what is wrong with the rules.
+// TestUpdateByOurServer checks that update lets the daemon choose the processes to restart, and prints problems
+// with the rules files.
 func TestUpdateByOurServer(t *testing.T) {
 	one := func(name string, status int, text string) any {
 		return map[string]any{"group": "shop", "name": name, "status": status, "description": text}
@@ -119,7 +121,7 @@ func TestUpdateRemovesInOneCall(t *testing.T) {
 	}
 }
 
-// TestRollingRestart has processes restarted one after the other: those that run, until one fails.
+// TestRollingRestart checks that the running processes are restarted one at a time, until a restart fails.
 func TestRollingRestart(t *testing.T) {
 	process := func(group, name string, state, priority int) map[string]any {
 		return map[string]any{"group": group, "name": name, "state": state, "group_prio": 1, "process_prio": priority}

@@ -9,9 +9,10 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// roll updates the processes of a group one after the other. It returns false when one has failed, after telling that.
-func (c *control) roll(ctx context.Context, group string) (done bool, err error) {
-	results, err := c.records(ctx, "ops.updateGroup", group, true)
+// updateRolling updates the processes of a group one at a time. If a process fails, it prints the failure and
+// returns false.
+func (c *control) updateRolling(ctx context.Context, group string) (done bool, err error) {
+	results, err := c.callRecords(ctx, "ops.updateGroup", group, true)
 	if isFault(err, rpc.UnknownMethod) {
 		c.fail(exitUnimplemented, "ERROR: this server updates whole groups only: leave out --rolling")
 		return false, nil
@@ -24,24 +25,24 @@ func (c *control) roll(ctx context.Context, group string) (done bool, err error)
 	return err == nil, err
 }
 
-// restartRolling restarts those processes that run, one after the other. The first that fails ends it.
+// restartRolling restarts the running processes among names one at a time, and stops at the first failure.
 func (c *control) restartRolling(ctx context.Context, names []string) error {
 	for _, name := range names {
 		list := []string{name}
-		many := name == "all" || process.ParseNamespec(name).WholeGroup()
-		if many {
+		isMany := name == "all" || process.ParseNamespec(name).WholeGroup()
+		if isMany {
 			var err error
-			list, err = c.members(ctx, name)
+			list, err = c.listMembers(ctx, name)
 			if err != nil || len(list) == 0 {
 				return err
 			}
 		}
-		for _, one := range list {
-			if l, isManaged := c.locations.find(one); isManaged && name == "all" && c.node == "" &&
-				!slices.Contains(l.Running, l.Server) {
-				continue // all never reaches other nodes
+		for _, member := range list {
+			l, isManaged := c.locations.find(member)
+			if isManaged && name == "all" && c.node == "" && !slices.Contains(l.Running, l.Server) {
+				continue // "all" never includes processes on other nodes.
 			}
-			if done, err := c.restartOne(ctx, one, many); err != nil || !done {
+			if done, err := c.restartOne(ctx, member, isMany); err != nil || !done {
 				return err
 			}
 		}
@@ -49,9 +50,9 @@ func (c *control) restartRolling(ctx context.Context, names []string) error {
 	return nil
 }
 
-// members returns the names of all processes of the node, or those of a group wherever they run, in the order of their
-// start. It tells when there is no such group.
-func (c *control) members(ctx context.Context, word string) ([]string, error) {
+// listMembers returns the processes that word selects, in start order. "all" selects the processes of one node,
+// and "group:*" selects those of the group on any node. An unknown group is printed as an error.
+func (c *control) listMembers(ctx context.Context, word string) ([]string, error) {
 	list, err := c.localMembers(ctx, word)
 	if err != nil || word == "all" {
 		return list, err
@@ -76,7 +77,7 @@ func (c *control) localMembers(ctx context.Context, word string) (list []string,
 	if err != nil {
 		return nil, err
 	}
-	configured, err := c.records(ctx, "supervisor.getAllConfigInfo")
+	configured, err := c.callRecords(ctx, "supervisor.getAllConfigInfo")
 	if err != nil {
 		return nil, err
 	}
@@ -93,9 +94,12 @@ func (c *control) localMembers(ctx context.Context, word string) (list []string,
 	return list, nil
 }
 
-// restartOne restarts a process if it runs, which one in BACKOFF does not: it would end the roll for those that do. It returns false when it has failed, after telling that.
+// restartOne restarts a process if it is running. It skips a process in BACKOFF, whose failure would end the
+// rolling restart for the healthy processes. If the restart fails, restartOne prints the failure and returns
+// false.
 func (c *control) restartOne(ctx context.Context, name string, quiet bool) (done bool, err error) {
-	if _, isManaged := c.locations.find(name); isManaged { // the process may have moved since the roll began
+	// The location is read again, because the process may have moved since the rolling restart began.
+	if _, isManaged := c.locations.find(name); isManaged {
 		c.locations, err = c.locate(ctx)
 		if err != nil {
 			return false, err
@@ -103,25 +107,25 @@ func (c *control) restartOne(ctx context.Context, name string, quiet bool) (done
 		c.confirmLocations(ctx, []string{name})
 	}
 	r := c.routeOf(stopAction, name)
-	if r.refusal != "" {
-		c.reportRefusal(stopAction, r)
+	if r.rejection != "" {
+		c.reportRejectedRoute(stopAction, r)
 		return false, nil
 	}
-	info, err := c.on(r.node).record(ctx, "supervisor.getProcessInfo", name)
+	info, err := c.forNode(r.node).callRecord(ctx, "supervisor.getProcessInfo", name)
 	if state := process.State(info.number("state")); err == nil && (!state.IsRunning() || state == process.Backoff) {
 		if quiet {
 			return true, nil
 		}
 		return true, c.printResult(stopAction, process.ParseNamespec(name).String(), rpc.NotRunning, "")
 	}
-	before := c.exit
+	before := c.exitStatus
 	stopping, starting := restartActions()
 	for _, a := range []action{stopping, starting} {
-		c.exit = exitSuccess
-		if err := c.actOnOne(ctx, a, name); err != nil || c.exit != exitSuccess {
+		c.exitStatus = exitSuccess
+		if err := c.actOnOne(ctx, a, name); err != nil || c.exitStatus != exitSuccess {
 			return false, err
 		}
 	}
-	c.exit = before
+	c.exitStatus = before
 	return true, nil
 }

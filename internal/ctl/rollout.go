@@ -14,23 +14,34 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// maxSoakSeconds is the longest soak that the daemon accepts.
+// maxSoakSeconds is the largest value of --soak that the daemon accepts.
 const maxSoakSeconds = 24 * 60 * 60
 
-// rolloutFlags are those that apply and deploy share.
+// rolloutFlags are the flags that the commands apply and deploy share.
 var rolloutFlags = []flag{
-	{long: "first", kind: rpc.String, value: "NODE", about: "begin with this node"},
-	{long: "parallel", kind: rpc.Int, value: "N", about: "change N nodes at a time after the first"},
-	{long: "soak", kind: rpc.Int, value: "SECONDS", about: "watch the changed programs this long before going on"},
-	{long: "without-missing", kind: rpc.Boolean, about: "proceed although nodes are missing"},
-	{long: "back", kind: rpc.Boolean, mine: true, about: "roll back to the previous version, or to the given number"},
-	{long: "follow", kind: rpc.Boolean, mine: true, about: "show the running roll-out, or the last one"},
+	{long: "first", kind: rpc.String, placeholder: "NODE", description: "begin with this node"},
+	{long: "parallel", kind: rpc.Int, placeholder: "N", description: "change N nodes at a time after the first"},
+	{
+		long:        "soak",
+		kind:        rpc.Int,
+		placeholder: "SECONDS",
+		description: "watch the changed programs this long before going on",
+	},
+	{long: "without-missing", kind: rpc.Boolean, description: "proceed although nodes are missing"},
+	{
+		long:        "back",
+		kind:        rpc.Boolean,
+		isLocal:     true,
+		description: "roll back to the previous version, or to the given number",
+	},
+	{long: "follow", kind: rpc.Boolean, isLocal: true, description: "show the running roll-out, or the last one"},
 }
 
-// refuseWithFollow refuses flags that have no effect on a roll-out that is only watched.
-func (in *invocation) refuseWithFollow(flags ...string) *usageError {
+// rejectWithFollow returns an error if --follow is combined with one of flags, or with a flag that controls a
+// new roll-out.
+func (in *invocation) rejectWithFollow(flags ...string) *usageError {
 	for _, long := range append(flags, "first", "parallel", "soak", "without-missing") {
-		if in.given[long] != nil {
+		if in.flagValues[long] != nil {
 			return in.usageErrorf("--follow only shows a roll-out, so it cannot be combined with --%s", long)
 		}
 	}
@@ -39,9 +50,9 @@ func (in *invocation) refuseWithFollow(flags ...string) *usageError {
 
 // validateRolloutFlags checks the values of rolloutFlags before anything is uploaded.
 func (in *invocation) validateRolloutFlags() *usageError {
-	soak, _ := in.given["soak"].(int)
+	soak, _ := in.flagValues["soak"].(int)
 	switch {
-	case in.given["parallel"] == 0:
+	case in.flagValues["parallel"] == 0:
 		return in.usageErrorf("--parallel must be at least 1")
 	case soak > maxSoakSeconds:
 		return in.usageErrorf("--soak must be between 0 and %d seconds", maxSoakSeconds)
@@ -49,13 +60,14 @@ func (in *invocation) validateRolloutFlags() *usageError {
 	return nil
 }
 
-// rolloutOptions returns the flags as members of a call. With --back, words has the number of the version or nothing.
+// rolloutOptions converts the flags to the options of an RPC call. With --back, words may hold the version
+// number for the rollback.
 func rolloutOptions(in *invocation, words []string) (rpc.Map, error) {
-	options := slices.Clone(in.members)
+	options := slices.Clone(in.rpcOptions)
 	for i := range options {
 		options[i].Name = strings.ReplaceAll(options[i].Name, "-", "_")
 	}
-	if !in.is("back") {
+	if !in.isSet("back") {
 		return options, nil
 	}
 	number := 0
@@ -75,51 +87,54 @@ func (c *control) showRollout(ctx context.Context, in *invocation, subject rpc.M
 	})
 	switch {
 	case errors.Is(err, errNodeGone):
-		c.refuse(exitGeneric, "error: %s; %s --follow shows it, also on another node", err, in.name)
+		c.failOnStderr(exitGeneric, "error: %s; %s --follow shows it, also on another node", err, in.name)
 		return nil
 	case err != nil:
 		fmt.Fprintf(c.errOut, "the roll-out goes on; %s --follow shows it again\n", in.name)
 	case state == "":
 		c.printf("there was no roll-out yet")
 	case state != wanted:
-		c.exit = exitGeneric
+		c.exitStatus = exitGeneric
 	}
 	return err
 }
 
-// printLines prints a text that may quote the output of a program. Its further lines are indented, so that they cannot pass for the shell's own.
+// printLines prints a text that may quote the output of a program. It indents all lines after the first, so
+// that they cannot be mistaken for messages of supervisorctl.
 func (c *control) printLines(text string) {
 	for i, line := range strings.Split(text, "\n") {
 		c.printf("%s%s", strings.Repeat("    ", min(i, 1)), console.Sanitize(line))
 	}
 }
 
-// refusedOps tells why the daemon refuses a call, in its own words.
-func (c *control) refusedOps(in *invocation, err error) error {
+// reportOpsFault prints the daemon's text for an RPC fault of an ops method. It returns the fault Forbidden and
+// all other errors unprinted.
+func (c *control) reportOpsFault(in *invocation, err error) error {
 	switch _, fault := asFault(err); {
 	case !fault || isFault(err, rpc.Forbidden):
 		return err
 	case isFault(err, rpc.UnknownMethod):
-		c.refuse(exitGeneric, "%s: this server does not know it", in.name)
+		c.failOnStderr(exitGeneric, "%s: this server does not know it", in.name)
 	case isFault(err, rpc.IncorrectParameters):
-		c.refuse(exitInvalidArgs, "%s: %s", in.name, reason(err))
+		c.failOnStderr(exitInvalidArgs, "%s: %s", in.name, errorReason(err))
 	default:
-		for line := range strings.SplitSeq(reason(err), "\n") {
-			c.refuse(exitGeneric, "error: %s", line)
+		for line := range strings.SplitSeq(errorReason(err), "\n") {
+			c.failOnStderr(exitGeneric, "error: %s", line)
 		}
 	}
 	return nil
 }
 
-// tellRollout adds a line about a roll-out that runs or that went wrong.
-func (c *control) tellRollout(r record) {
+// printRolloutState prints a line about a roll-out that is still running or has not succeeded.
+func (c *control) printRolloutState(r record) {
 	if state := r.text("state"); state != "" && state != "done" {
 		c.printLines("roll-out " + r.text("number") + " of " + r.text("name") + ": " + state + ": " + r.text("text"))
 	}
 }
 
-// origin returns the columns with the sum, the time and the user of a set or a release.
-func origin(r record) []string {
-	return []string{fmt.Sprintf("%.8s", r.text("sum")), time.Unix(int64(r.seconds("since")), 0).Format(time.DateTime),
+// originCells returns the table cells with the checksum, the time and the user of a configuration set or a
+// release.
+func originCells(r record) []string {
+	return []string{fmt.Sprintf("%.8s", r.text("sum")), time.Unix(int64(r.float("since")), 0).Format(time.DateTime),
 		cmp.Or(r.text("user"), "-")}
 }

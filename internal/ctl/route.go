@@ -11,15 +11,16 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// maxParallelCalls limits the requests that one command has under way.
+// maxParallelCalls limits the number of concurrent requests of one command.
 const maxParallelCalls = 32
 
-// route says on which node an action on one process is carried out, or why it is not.
+// route says on which node an action on one process runs, or why the action is rejected.
 type route struct {
-	name    string
-	node    string // "" is the server
-	refusal string // "" if the action may be carried out
-	// isOptional marks a refusal that is no failure if the user has named a whole group or all.
+	name      string
+	node      string // An empty node means the server.
+	rejection string // rejection is empty if the action may run.
+	// isOptional marks a rejection that does not count as a failure if the user has selected a whole group or
+	// "all".
 	isOptional bool
 }
 
@@ -31,39 +32,39 @@ func (c *control) routeOf(a action, name string) route {
 	here := cmp.Or(c.node, l.Server)
 	nodes := strings.Join(l.Running, ", ")
 	switch {
-	case !isManaged, c.node != "" && !a.starts:
-	case a.starts && len(l.movedTo) > 0:
-		r.refusal = "meanwhile started on " + strings.Join(l.movedTo, ", ")
+	case !isManaged, c.node != "" && !a.startsProcess:
+	case a.startsProcess && len(l.movedTo) > 0:
+		r.rejection = "meanwhile started on " + strings.Join(l.movedTo, ", ")
 	case slices.Contains(l.Running, here):
-	case len(l.Running) > 0 && (!a.follows || a.isConfined || c.node != ""):
-		r.refusal = "already running on " + nodes
+	case len(l.Running) > 0 && (!a.followsProcess || a.isConfined || c.node != ""):
+		r.rejection = "already running on " + nodes
 		r.isOptional = true
 	case len(l.Running) == 1:
 		r.node = l.Running[0]
 	case len(l.Running) > 1:
-		r.refusal = "it runs on " + nodes + "; choose with --nodes"
-	case a.isConfined && a.followsLast && l.Last != here:
-		r.refusal = "managed, and not running on this node"
+		r.rejection = "it runs on " + nodes + "; choose with --nodes"
+	case a.isConfined && a.followsLastNode && l.Last != here:
+		r.rejection = "managed, and not running on this node"
 		r.isOptional = true
-	case c.isOneOfMany && !(a.followsLast && l.Last == here):
-		r.refusal = "it must run only once; name one node with --nodes"
-		r.isOptional = a.follows
+	case c.isOneOfMany && !(a.followsLastNode && l.Last == here):
+		r.rejection = "it must run only once; name one node with --nodes"
+		r.isOptional = a.followsProcess
 	case l.Doubt != "" && c.node == "":
-		r.refusal = "cannot tell where it runs: " + l.Doubt + "; try again later, or choose a node with --nodes"
-	case a.followsLast && c.node == "" && l.Last != here:
+		r.rejection = "cannot tell where it runs: " + l.Doubt + "; try again later, or choose a node with --nodes"
+	case a.followsLastNode && c.node == "" && l.Last != here:
 		r.node = l.Last
 	}
 	return r
 }
 
-// announce tells the user if an action goes to another node, or leaves further copies of the process alone.
-func (c *control) announce(a action, r route) {
+// announceRoute prints a note if an action goes to another node, or if it skips further copies of the process.
+func (c *control) announceRoute(a action, r route) {
 	l, _ := c.locations.find(r.name)
 	switch {
 	case c.node != "":
 	case r.node != "" && len(l.Running) == 0:
 		c.notef("%s ran last on %s", r.name, r.node)
-	case a.starts && a.follows: // the stop of a restart has announced the node
+	case a.startsProcess && a.followsProcess: // The stop half of the restart has already named the node.
 	case r.node != "":
 		c.notef("%s runs on %s", r.name, r.node)
 	case len(l.Running) > 1:
@@ -71,23 +72,23 @@ func (c *control) announce(a action, r route) {
 	}
 }
 
-// reportRefusal prints why an action is not carried out, and makes the command fail.
-func (c *control) reportRefusal(a action, r route) {
+// reportRejectedRoute prints why an action was rejected, and makes the command fail.
+func (c *control) reportRejectedRoute(a action, r route) {
 	if !a.precedesStart {
-		c.fail(exitGeneric, "%s: ERROR (%s)", process.ParseNamespec(r.name), console.Sanitize(r.refusal))
+		c.fail(exitGeneric, "%s: ERROR (%s)", process.ParseNamespec(r.name), console.Sanitize(r.rejection))
 	}
 }
 
-// callRoute carries out an action on one process, and returns its result as a fault. A node that does not answer is a
-// failure of this process only, so that a restart still starts the others again.
+// callRoute performs an action on one process, and returns its result code as a fault. An unreachable node
+// counts as a failure of only this process, so that a restart still starts the other processes again.
 func (c *control) callRoute(ctx context.Context, a action, r route) (rpc.Fault, error) {
 	var err error
 	success := rpc.Fault{Code: rpc.Success}
-	if a.starts && c.isUnnamedJob(r.name) {
-		err = c.on(r.node).call(ctx, "ops.resumeJob", &success.Text, r.name)
-		success.Text = "OK; " + success.Text // as in a result of startAllProcesses
+	if a.startsProcess && c.isUnnamedJob(r.name) {
+		err = c.forNode(r.node).call(ctx, "ops.resumeJob", &success.Text, r.name)
+		success.Text = "OK; " + success.Text // The results of startAllProcesses have the same format.
 	} else {
-		err = c.on(r.node).call(ctx, a.one, nil, append([]any{r.name}, a.args...)...)
+		err = c.forNode(r.node).call(ctx, a.processMethod, nil, append([]any{r.name}, a.args...)...)
 	}
 	fault, isFault := asFault(err)
 	switch {
@@ -95,7 +96,7 @@ func (c *control) callRoute(ctx context.Context, a action, r route) (rpc.Fault, 
 		return success, nil
 	case isFault && fault.Code != rpc.UnknownMethod, isFault && r.node == c.node:
 		return *fault, nil
-	case isFault: // Supvisors has no ops.on
+	case isFault: // The original Supvisors lacks ops.on, so it cannot forward the call.
 		return rpc.Fault{Code: codeUnreachable, Text: "it runs on " + r.node + "; run the command there"}, nil
 	case r.node != c.node && ctx.Err() == nil:
 		return rpc.Fault{Code: codeUnreachable, Text: err.Error()}, nil
@@ -106,23 +107,24 @@ func (c *control) callRoute(ctx context.Context, a action, r route) (rpc.Fault, 
 // codeUnreachable is the result of an action that the server could not pass on to another node. No server sends it.
 const codeUnreachable = -1
 
-// planRoutes returns the routes for all processes or for a group. It returns nil if Supervisor's method for many
-// processes does the right thing. The word all stands for the processes of one node, and never reaches other nodes.
+// planRoutes returns a route for each process that "all" or "group:*" selects. It returns nil if a single call
+// of Supervisor's method for a group or for all processes suffices. "all" selects only the processes of one
+// node.
 func (c *control) planRoutes(ctx context.Context, a action, word string) ([]route, error) {
 	isAll := word == "all"
 	a.isConfined = isAll
 	var special []route
 	for _, name := range c.locations.names(func(l location) bool { return selects(word, shortName(l.Group, l.Name)) }) {
-		if r := c.routeOf(a, name); r.node != c.node || r.refusal != "" {
+		if r := c.routeOf(a, name); r.node != c.node || r.rejection != "" {
 			special = append(special, r)
 		} else {
-			c.announce(a, r)
+			c.announceRoute(a, r)
 		}
 	}
 	if len(special) == 0 {
 		return nil, nil
 	}
-	if isAll && !a.starts {
+	if isAll && !a.startsProcess {
 		if !a.precedesStart {
 			c.notef("all means the processes of this node; managed processes on other nodes are left alone")
 		}
@@ -147,21 +149,21 @@ func (c *control) planRoutes(ctx context.Context, a action, word string) ([]rout
 
 func (c *control) sequenceOf(r route) int { return c.locations[r.name].StartSequence }
 
-// actOnRoutes carries out an action on many processes, in the order of their start sequence or, for a stop, in the
-// reverse order. The processes with the same number are handled in parallel.
+// actOnRoutes performs an action on many processes in the order of their start sequence, or in reverse order
+// for a stop. Processes with the same sequence number are handled in parallel.
 func (c *control) actOnRoutes(ctx context.Context, a action, routes []route) error {
-	if a.one == stopAction.one {
+	if a.processMethod == stopAction.processMethod {
 		slices.Reverse(routes)
 	}
 	var batch []route
 	for i, r := range routes {
 		switch {
-		case r.refusal == "":
+		case r.rejection == "":
 			batch = append(batch, r)
 		case r.isOptional:
-			c.notef("%s: skipped (%s)", r.name, r.refusal)
+			c.notef("%s: skipped (%s)", r.name, r.rejection)
 		default:
-			c.reportRefusal(a, r)
+			c.reportRejectedRoute(a, r)
 		}
 		if i+1 < len(routes) && c.sequenceOf(routes[i+1]) == c.sequenceOf(r) {
 			continue
@@ -174,8 +176,8 @@ func (c *control) actOnRoutes(ctx context.Context, a action, routes []route) err
 	return nil
 }
 
-// actInParallel prints the results in the order of the routes. Like Supervisor's methods for many processes, it omits
-// the processes for which there was nothing to do.
+// actInParallel performs an action on all routes concurrently, and prints the results in order. Like
+// Supervisor's methods for many processes, it omits processes that were already started or stopped.
 func (c *control) actInParallel(ctx context.Context, a action, routes []route) error {
 	results := make([]rpc.Fault, len(routes))
 	errs := make([]error, len(routes))
@@ -185,7 +187,7 @@ func (c *control) actInParallel(ctx context.Context, a action, routes []route) e
 			continue
 		}
 		if r.node != c.node {
-			c.announce(a, r)
+			c.announceRoute(a, r)
 		}
 		errs[i] = c.printResult(a, r.name, results[i].Code, results[i].Text)
 	}

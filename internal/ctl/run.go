@@ -23,15 +23,17 @@ func Main() int {
 	return status
 }
 
-// run does what the command line says and returns the exit status.
+// run executes a command line, including the program name in args[0], and returns the exit status.
 func run(ctx context.Context, args []string, in *console.Console, out, errOut io.Writer) int {
 	isCallback := len(args) > 2 && args[1] == "completion" && args[2] == "words"
-	if cmd := findHelpRequest(args[1:]); cmd != nil && !isCallback { // help needs no configuration
+	// --help is handled before the configuration is read, so that it works without a valid configuration.
+	if cmd := findHelpRequest(args[1:]); cmd != nil && !isCallback {
 		fmt.Fprint(out, cmd.helpPage())
 		return exitSuccess
 	}
-	if len(args) > 1 && args[1] == "completion" { // which needs no configuration
-		return completion(args[0], args[2:], commands, out, errOut)
+	// Completion also works without a valid configuration.
+	if len(args) > 1 && args[1] == "completion" {
+		return runCompletion(args[0], args[2:], commands, out, errOut)
 	}
 	o, err := readOptions(args)
 	switch {
@@ -47,17 +49,17 @@ func run(ctx context.Context, args []string, in *console.Console, out, errOut io
 	}
 	c := newControl(o, in, out, errOut)
 	if len(o.args) == 0 {
-		c.shell(ctx)
-		return exitSuccess // whatever happened in the shell
+		c.runShell(ctx)
+		return exitSuccess // The interactive shell exits with 0 even if commands have failed.
 	}
 	line := strings.Join(o.args, " ")
-	if cmd := c.commands.find(o.args[0]); cmd != nil && cmd.family == ours {
+	if cmd := c.commands.find(o.args[0]); cmd != nil && cmd.family == familyNative {
 		line = quoteWords(o.args)
 	}
-	if errors.Is(c.interruptible(ctx, line), context.Canceled) {
+	if errors.Is(c.runInterruptible(ctx, line), context.Canceled) {
 		return exitInterrupted
 	}
-	return c.exit
+	return c.exitStatus
 }
 
 // findHelpRequest returns the command whose help a command line asks for, or nil.
@@ -77,7 +79,7 @@ func findHelpRequest(args []string) *command {
 	if cmd == nil {
 		return nil
 	}
-	if in, err := cmd.parse(words); err != nil || !in.is("help") {
+	if in, err := cmd.parse(words); err != nil || !in.isSet("help") {
 		return nil
 	}
 	return cmd

@@ -8,15 +8,13 @@ import (
 
 func seize(ctx context.Context, c *control, in *invocation) error {
 	name := console.Sanitize(in.names[0])
-	agreed, err := c.agree(ctx, in,
-		name+
-
-			" may still run on a node that is out of reach. Then it runs twice, which can destroy data or devices.\nSeize it y/N? ")
-	if err != nil || !agreed {
+	confirmed, err := c.requireConfirmation(ctx, in, name+" may still run on a node that is out of reach. "+
+		"Then it runs twice, which can destroy data or devices.\nSeize it y/N? ")
+	if err != nil || !confirmed {
 		return err
 	}
 	if err := c.call(ctx, "ops.seize", nil, in.names[0]); err != nil {
-		return c.refusedOps(in, err)
+		return c.reportOpsFault(in, err)
 	}
 	c.printf("%s: seized; it runs without a token", name)
 	return nil

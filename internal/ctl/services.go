@@ -8,17 +8,17 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// showServices prints a line for each endpoint.
+// showServices prints a line for each address at which a program offers a service.
 func showServices(ctx context.Context, c *control, in *invocation) error {
-	endpoints, err := c.records(ctx, "ops.services", rpc.Map{{Name: "names", Value: names(in.names)}})
+	endpoints, err := c.callRecords(ctx, "ops.services", rpc.Map{{Name: "names", Value: toAnySlice(in.names)}})
 	if fault, ok := asFault(err); ok && fault.Code == rpc.BadName {
-		c.failUnknownName(exitGeneric, "%s: ERROR (no such service)", console.Sanitize(reason(err)))
+		c.failUnknownName(exitGeneric, "%s: ERROR (no such service)", console.Sanitize(errorReason(err)))
 		return nil
 	}
 	if err != nil {
-		return c.complain(err)
+		return c.reportBadArgument(err)
 	}
-	if c.data {
+	if c.printsJSON {
 		return c.printJSON(endpoints)
 	}
 	var rows [][]string

@@ -8,8 +8,9 @@ import (
 	"os/signal"
 )
 
-// shell runs the lines that the user types, after a first "status", until the end of the input, "quit" or Ctrl-C.
-func (c *control) shell(ctx context.Context) {
+// runShell runs the interactive shell. It first runs "status", and then the user's commands until "quit",
+// Ctrl-C or the end of the input.
+func (c *control) runShell(ctx context.Context) {
 	c.console.SetCompleter(c.complete)
 	if c.historyFile != "" {
 		c.console.LoadHistory(c.historyFile)
@@ -17,24 +18,24 @@ func (c *control) shell(ctx context.Context) {
 	}
 	line := "status"
 	for {
-		err := c.interruptible(ctx, line)
+		err := c.runInterruptible(ctx, line)
 		if err == nil {
-			line, err = c.nextLine(ctx)
+			line, err = c.readCommandLine(ctx)
 		}
 		switch {
 		case errors.Is(err, errQuit):
 			return
 		case errors.Is(err, io.EOF):
 			line = "EOF"
-		case err != nil: // Ctrl-C, or a terminal that is gone
+		case err != nil: // The user pressed Ctrl-C, or the terminal was closed.
 			c.printf("")
 			return
 		}
 	}
 }
 
-// nextLine returns what the user types next.
-func (c *control) nextLine(ctx context.Context) (string, error) {
+// readCommandLine prompts for the next command, and adds it to the history.
+func (c *control) readCommandLine(ctx context.Context) (string, error) {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()
 	line, err := c.console.ReadLine(ctx, c.prompt+"> ")
@@ -42,9 +43,9 @@ func (c *control) nextLine(ctx context.Context) (string, error) {
 	return line, err
 }
 
-// interruptible runs one line, which Ctrl-C ends.
-func (c *control) interruptible(ctx context.Context, line string) error {
+// runInterruptible runs one command line, and cancels it on Ctrl-C.
+func (c *control) runInterruptible(ctx context.Context, line string) error {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()
-	return c.do(ctx, line)
+	return c.runLine(ctx, line)
 }

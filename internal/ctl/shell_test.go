@@ -34,7 +34,8 @@ func TestParseLine(t *testing.T) {
 	}
 }
 
-// Every command is there once with a help text, and what its row says of its arguments holds together.
+// TestCommands checks that every command is listed once, has a help text, and declares its arguments
+// consistently.
 func TestCommands(t *testing.T) {
 	seen := map[string]bool{}
 	for _, topic := range commands {
@@ -43,18 +44,20 @@ func TestCommands(t *testing.T) {
 			case seen[cmd.name] || cmd.run == nil && cmd.method == "":
 				t.Errorf("%s is there twice, or does nothing", cmd.name)
 			case cmd.name == "EOF":
-			case cmd.does == "" || !strings.HasPrefix(helpOf(cmd.name), cmd.name[:2]):
-				t.Errorf("%s: %q, help %q", cmd.name, cmd.does, helpOf(cmd.name))
-			case (cmd.least > 0 || cmd.refusesSurplus) && cmd.wants == "", cmd.strategies != nil && cmd.least == 0:
-				t.Errorf("%s: %d to %d arguments, %q", cmd.name, cmd.least, cmd.most, cmd.wants)
+			case cmd.summary == "" || !strings.HasPrefix(helpOf(cmd.name), cmd.name[:2]):
+				t.Errorf("%s: %q, help %q", cmd.name, cmd.summary, helpOf(cmd.name))
+			case (cmd.minArgs > 0 || cmd.originalRejectsExtraArgs) && cmd.argCountMessage == "",
+				cmd.strategies != nil && cmd.minArgs == 0:
+				t.Errorf("%s: %d to %d arguments, %q", cmd.name, cmd.minArgs, cmd.maxArgs, cmd.argCountMessage)
 			}
 			seen[cmd.name] = true
 		}
 	}
-	if got := len(commands.of(supervisor)); got != 21 {
+	if got := len(commands.namesOfFamily(familySupervisor)); got != 21 {
 		t.Errorf("%d commands of Supervisor", got)
 	}
-	if got := len(commands.of(supvisors)); got != 41 { // 39 of them are Supvisors' own
+	// The original Supvisors has 39 of these commands.
+	if got := len(commands.namesOfFamily(familySupvisors)); got != 41 {
 		t.Errorf("%d commands of Supvisors", got)
 	}
 	for _, plugin := range config.Plugins {
@@ -79,7 +82,7 @@ func TestColumns(t *testing.T) {
 		{"one three five", 4, []string{"one", "three", "five"}},
 		{"a b c d e", 7, []string{"a  c  e", "b  d"}},
 	} {
-		if got := columns(strings.Fields(c.names), c.width); !reflect.DeepEqual(got, c.want) {
+		if got := arrangeInColumns(strings.Fields(c.names), c.width); !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%s in %d: %q", c.names, c.width, got)
 		}
 	}
@@ -104,9 +107,9 @@ func TestCompletion(t *testing.T) {
 	server := newFake(t, replies)
 	c := newControl(options{serverURL: server.url}, nil, nil, nil)
 	for _, test := range []struct {
-		line string // the cursor is at the |
+		line string // The | marks the cursor.
 		head string
-		want string // the words, each with the blank that follows it
+		want string // want holds the completions, each followed by a space.
 		tail string
 	}{
 		{"st|", "", "start status stop ", ""},
@@ -130,7 +133,7 @@ func TestCompletion(t *testing.T) {
 		head, words, tail := c.complete(strings.Replace(test.line, "|", "", 1), len([]rune(before)))
 		got := strings.Join(words, "")
 		if test.want == "*" {
-			test.want = strings.Join(c.actions(t.Context()), " ") + " "
+			test.want = strings.Join(c.availableCommands(t.Context()), " ") + " "
 		}
 		if head != test.head || got != test.want || tail != test.tail {
 			t.Errorf("%s: %q %q %q", test.line, head, got, tail)
@@ -140,8 +143,8 @@ func TestCompletion(t *testing.T) {
 	if asked != 1 {
 		t.Errorf("asked %d times for the processes", asked)
 	}
-	c.known = nil
-	c.connect("unix:///no/such.sock")
+	c.cachedProcesses = nil
+	c.switchServer("unix:///no/such.sock")
 	if _, words, _ := c.complete("start c", 7); len(words) != 0 {
 		t.Errorf("without a server: %q", words)
 	}
@@ -162,7 +165,7 @@ func TestSupvisorsCommandsShown(t *testing.T) {
 	} {
 		var out outcome
 		ctl := newControl(c.options, nil, &out, nil)
-		if err := ctl.do(t.Context(), "help"); err != nil {
+		if err := ctl.runLine(t.Context(), "help"); err != nil {
 			t.Fatal(err)
 		}
 		if got := strings.Contains(out.String(), "supvisors commands (type help <topic>):"); got != c.want {
@@ -174,7 +177,7 @@ func TestSupvisorsCommandsShown(t *testing.T) {
 	}
 }
 
-// A new server is asked anew.
+// TestOpenForgetsTheFormerServer checks that open discards the cached information about the previous server.
 func TestOpenForgetsTheFormerServer(t *testing.T) {
 	with := newFake(t, map[string]any{"supvisors.get_api_version": "0.19"})
 	without := newFake(t, map[string]any{
@@ -185,7 +188,7 @@ func TestOpenForgetsTheFormerServer(t *testing.T) {
 	var out outcome
 	ctl := newControl(options{serverURL: with.url}, nil, &out, nil)
 	for _, line := range []string{"help", "open " + without.url, "pid", "help"} {
-		if err := ctl.do(t.Context(), line); err != nil {
+		if err := ctl.runLine(t.Context(), line); err != nil {
 			t.Fatal(err)
 		}
 	}

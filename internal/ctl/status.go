@@ -30,25 +30,26 @@ func status(ctx context.Context, c *control, in *invocation) error {
 	}
 	var reasons map[string]string
 	if slices.ContainsFunc(infos, func(info record) bool { return process.State(info.number("state")).IsStopped() }) {
-		reasons = c.reasons(ctx)
+		reasons = c.fetchReasons(ctx)
 	}
 	c.showStatuses(infos, reasons)
 	if len(names) == 0 {
-		c.tellDrained(ctx)
+		c.printDrainedNodes(ctx)
 	}
 	for _, info := range infos {
 		if process.State(info.number("state")).IsStopped() {
-			c.exit = exitStatusNotRunning
+			c.exitStatus = exitStatusNotRunning
 		}
 	}
 	return nil
 }
 
 func (c *control) allProcesses(ctx context.Context) ([]record, error) {
-	return c.records(ctx, "supervisor.getAllProcessInfo")
+	return c.callRecords(ctx, "supervisor.getAllProcessInfo")
 }
 
-// selectProcesses returns the processes that names stand for, in the order of names, and tells which names stand for none.
+// selectProcesses returns the processes that names selects, in the order of names. It prints an error for each
+// name that matches nothing.
 func (c *control) selectProcesses(all []record, names []string) []record {
 	var chosen []record
 	for _, name := range names {
@@ -59,14 +60,14 @@ func (c *control) selectProcesses(all []record, names []string) []record {
 		case spec.WholeGroup():
 			c.failUnknownName(exitStatusUnknown, "%s: ERROR (no such group)", spec.Group)
 		default:
-			c.unknownName = true
+			c.sawUnknownName = true
 			c.failWithHint(exitStatusUnknown, name+": ERROR (no such process)", name, groupHint(all, name))
 		}
 	}
 	return chosen
 }
 
-// matchProcesses returns the processes of Supervisor's interface that a namespec stands for.
+// matchProcesses returns the records from Supervisor's API that match a process name or "group:*".
 func matchProcesses(all []record, name string) []record {
 	spec := process.ParseNamespec(name)
 	var matching []record
@@ -89,7 +90,8 @@ func (c *control) showStatuses(infos []record, reasons map[string]string) {
 		lines[i] = pad(console.Sanitize(info.namespec()), width+3) + pad(info.text("statename"), 10) +
 			console.SanitizeLines(info.text("description"))
 	}
-	if len(lines) > 0 { // in one go: there may be thousands
+	// All lines are printed with one write, because there may be thousands.
+	if len(lines) > 0 {
 		c.printf("%s", strings.Join(lines, "\n"))
 	}
 	for _, info := range infos {
@@ -123,7 +125,7 @@ func pid(ctx context.Context, c *control, in *invocation) error {
 }
 
 func (c *control) pidOf(ctx context.Context, name string) error {
-	info, err := c.record(ctx, "supervisor.getProcessInfo", name)
+	info, err := c.callRecord(ctx, "supervisor.getProcessInfo", name)
 	switch {
 	case isFault(err, rpc.BadName):
 		c.failWithHint(exitGeneric, "No such process "+name, name, groupHint(c.knownProcesses(ctx), name))
@@ -133,7 +135,7 @@ func (c *control) pidOf(ctx context.Context, name string) error {
 	}
 	c.printf("%s", info.text("pid"))
 	if info.number("pid") == 0 {
-		c.exit = exitNotRunning
+		c.exitStatus = exitNotRunning
 		c.noteRemote(ctx, name)
 	}
 	return nil
@@ -145,27 +147,27 @@ func (c *control) noteRemote(ctx context.Context, name string) {
 	if c.node != "" {
 		return
 	}
-	all, _ := c.locate(ctx) // the note is only advice
+	all, _ := c.locate(ctx) // An error only means that there is no note.
 	if l, _ := all.find(name); l.isRemote() {
 		c.notef("%s runs on %s: add --nodes %s", name, strings.Join(l.Running, ", "), strings.Join(l.Running, ","))
 	}
 }
 
 func version(ctx context.Context, c *control, in *invocation) error {
-	if in.is("client") { // there need not be a server
-		return c.tellText("supervisorctl " + build.String())
+	if in.isSet("client") { // --client works without a server.
+		return c.printText("supervisorctl " + build.String())
 	}
-	if ok, err := upcheck(ctx, c); err != nil || !ok {
+	if ok, err := checkSupervisor(ctx, c); err != nil || !ok {
 		return err
 	}
 	var text string
 	if err := c.call(ctx, "supervisor.getSupervisorVersion", &text); err != nil {
 		return err
 	}
-	return c.tellText(text)
+	return c.printText(text)
 }
 
-// validateOpen refuses what Supervisor's open refuses, in its words.
+// validateOpen checks the argument of open, with the same message as Supervisor.
 func validateOpen(in *invocation) *usageError {
 	scheme, _, _ := strings.Cut(strings.Join(in.names, " "), ":")
 	if !slices.Contains([]string{"unix", "http", "https"}, strings.ToLower(scheme)) {
@@ -174,13 +176,14 @@ func validateOpen(in *invocation) *usageError {
 	return nil
 }
 
-// open makes another server the one that commands go to, and shows its processes without touching the exit status.
-func open(ctx context.Context, c *control, in *invocation) error {
-	c.connect(in.names[0])
-	exit := c.exit
-	err := c.run(ctx, c.commands.find("status"), nil)
+// openServer implements the command open. It switches to another server and prints its status, without changing
+// the exit status.
+func openServer(ctx context.Context, c *control, in *invocation) error {
+	c.switchServer(in.names[0])
+	exit := c.exitStatus
+	err := c.runCommand(ctx, c.commands.find("status"), nil)
 	if !errors.Is(err, context.Canceled) {
-		c.exit = exit
+		c.exitStatus = exit
 	}
 	return err
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
-// column is one column of a table: as wide as width says or, when width is 0, as its longest cell and two blanks. The last column of a
-// table may be left ragged with width -1.
+// column describes one column of a table. If width is 0, the column is two characters wider than its longest
+// cell. The last column may have the width ragged.
 type column struct {
 	title string
 	width int
@@ -18,18 +18,20 @@ type column struct {
 // ragged is the width of a last column that is not padded.
 const ragged = -1
 
-// row is one line of a table. A hidden row is not printed but counts for the widths, so that a choice of rows does not move columns.
+// row is one line of a table. A hidden row is not printed, but counts for the column widths, so that filtering
+// does not shift the columns.
 type row struct {
 	cells  []string
 	hidden bool
 }
 
-// showRecords prints records as a table, or as they are if a program reads them. keep chooses some; nil keeps all.
+// showRecords prints records as a table, or as JSON with "-o json". It prints only the records that keep
+// accepts, or all records if keep is nil.
 func (c *control) showRecords(
 	list []record, keep func(record) bool, columns []column, cells func(record) []string,
 ) error {
 	kept := func(r record) bool { return keep == nil || keep(r) }
-	if c.data {
+	if c.printsJSON {
 		return c.printJSON(slices.DeleteFunc(slices.Clone(list), func(r record) bool { return !kept(r) }))
 	}
 	rows := make([]row, len(list))
@@ -40,14 +42,15 @@ func (c *control) showRecords(
 	return nil
 }
 
-// printTable prints the titles and the rows under them.
+// printTable prints a header line and the rows.
 func (c *control) printTable(columns []column, rows []row) {
 	for _, line := range tableLines(columns, rows) {
 		c.printf("%s", line)
 	}
 }
 
-// tableLines returns the titles and the rows under them, all cells padded to the width of their column.
+// tableLines returns a header line and a line for each row that is not hidden, with all cells padded to their
+// column's width.
 func tableLines(columns []column, rows []row) (all []string) {
 	titles := make([]string, len(columns))
 	for i, col := range columns {
@@ -58,7 +61,7 @@ func tableLines(columns []column, rows []row) (all []string) {
 	for i, col := range columns {
 		widths[i] = col.width
 		if col.width == 0 {
-			widths[i] = longest(rows, i) + 2
+			widths[i] = longestCell(rows, i) + 2
 		}
 	}
 	for _, r := range rows {
@@ -74,7 +77,7 @@ func tableLines(columns []column, rows []row) (all []string) {
 	return all
 }
 
-func longest(rows []row, i int) int {
+func longestCell(rows []row, i int) int {
 	width := 0
 	for _, r := range rows {
 		width = max(width, utf8.RuneCountInString(r.cells[i]))
@@ -82,7 +85,7 @@ func longest(rows []row, i int) int {
 	return width
 }
 
-// pad fills s with blanks to a width counted in characters.
+// pad appends spaces to s until it is width characters long.
 func pad(s string, width int) string {
 	return s + strings.Repeat(" ", max(0, width-utf8.RuneCountInString(s)))
 }

@@ -14,19 +14,19 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// patience is how long a test waits for something that comes at once.
-const patience = 20 * time.Second
+// testTimeout is how long a test waits for an event that should happen immediately.
+const testTimeout = 20 * time.Second
 
-// session is the command as a process of its own, with its output collected.
+// session runs supervisorctl as a child process, and collects its output.
 type session struct {
 	t      *testing.T
 	cmd    *exec.Cmd
 	in     io.Writer
-	out    outcome // what is not expected yet
+	out    outcome // out holds the output that expect has not consumed yet.
 	exited chan struct{}
 }
 
-// startSession starts the command with pipes.
+// startSession starts supervisorctl with pipes for its input and output.
 func startSession(t *testing.T, args ...string) *session {
 	s := &session{t: t, cmd: underTest(t, args), exited: make(chan struct{})}
 	stdin, err := s.cmd.StdinPipe()
@@ -38,7 +38,7 @@ func startSession(t *testing.T, args ...string) *session {
 	return s
 }
 
-// startTerminal starts the command on a terminal of that kind.
+// startTerminal starts supervisorctl on a pseudo terminal of the given type.
 func startTerminal(t *testing.T, kind string, args ...string) *session {
 	master, slave := openTerminal(t)
 	return startOn(t, master, slave, kind, args...)
@@ -78,10 +78,10 @@ func (s *session) start() {
 	})
 }
 
-// expect waits until the output since the last call holds a text, and returns what came before it.
+// expect waits until the new output contains text, and returns the output before that text.
 func (s *session) expect(text string) (before string) {
 	s.t.Helper()
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(testTimeout)
 	for {
 		s.out.mu.Lock()
 		at := bytes.Index(s.out.b.Bytes(), []byte(text))
@@ -99,7 +99,7 @@ func (s *session) expect(text string) (before string) {
 	}
 }
 
-// wait gives way for a moment between two looks at a condition.
+// wait sleeps briefly between two checks of a condition.
 func wait() { <-time.After(2 * time.Millisecond) }
 
 func (s *session) send(text string) {
@@ -112,7 +112,7 @@ func (s *session) send(text string) {
 // expectCall waits until the server has seen a call.
 func expectCall(t *testing.T, server *fake, call string) {
 	t.Helper()
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(testTimeout)
 	for !strings.Contains(strings.Join(server.takeCalls(), "\n"), call) {
 		if time.Now().After(deadline) {
 			t.Fatalf("no call of %s", call)
@@ -125,7 +125,7 @@ func (s *session) expectExit(status int) {
 	s.t.Helper()
 	select {
 	case <-s.exited:
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		s.t.Fatalf("still there, with %q", s.out.String())
 	}
 	if got := s.cmd.ProcessState.ExitCode(); got != status {
@@ -133,7 +133,7 @@ func (s *session) expectExit(status int) {
 	}
 }
 
-// liveReplies are those of a server with one process that runs.
+// liveReplies returns the replies of a server with one running process.
 func liveReplies() map[string]any {
 	cat := map[string]any{
 		"group":       "cat",
@@ -212,7 +212,7 @@ func TestForeground(t *testing.T) {
 	s.expectExit(0)
 }
 
-// What ends fg from the other side.
+// TestForegroundEnds covers the ways in which the server or the process ends the command fg.
 func TestForegroundEnds(t *testing.T) {
 	fault := func(code int, text string) map[string]any { return map[string]any{"fault": []any{code, text}} }
 	for _, c := range []struct {
@@ -243,21 +243,22 @@ func TestForegroundEnds(t *testing.T) {
 	}
 }
 
-// The shell on a terminal completes, remembers and leaves the terminal as it was.
+// TestTerminal checks completion and history in the interactive shell, and that the shell restores the terminal
+// mode.
 func TestTerminal(t *testing.T) {
 	server := newFake(t, liveReplies())
 	history := filepath.Join(t.TempDir(), "history")
 	s := startTerminal(t, "xterm", "-s", server.url, "-r", history)
 	s.expect("cat                              RUNNING   pid 7")
 	s.expect("supervisor> ")
-	s.send("pi\tca\t\r") // pid cat
+	s.send("pi\tca\t\r") // The tabs complete the line to "pid cat".
 	s.expect("pid cat")
 	s.expect("7\r\n")
 	s.expect("supervisor> ")
 	s.send("pid\r")
 	s.expect("4242\r\n")
 	s.expect("supervisor> ")
-	s.send("\x1b[A\x1b[A\r") // the line before the last
+	s.send("\x1b[A\x1b[A\r") // Pressing the up arrow twice recalls the second last line.
 	s.expect("pid cat")
 	s.expect("\r\n7\r\n")
 	s.expect("supervisor> ")
@@ -285,7 +286,7 @@ func TestTerminal(t *testing.T) {
 	again.expectExit(0)
 }
 
-// On a terminal a password is not shown.
+// TestTerminalLogin checks that the terminal does not echo a password.
 func TestTerminalLogin(t *testing.T) {
 	server := newFake(t, map[string]any{
 		"supervisor.getVersion":        "3.0",
@@ -308,7 +309,7 @@ func TestTerminalLogin(t *testing.T) {
 	s.expectExit(0)
 }
 
-// On a terminal fg sends what is typed.
+// TestTerminalForeground checks that fg sends the terminal's input to the process.
 func TestTerminalForeground(t *testing.T) {
 	server := newFake(t, liveReplies())
 	s := startTerminal(t, "xterm", "-s", server.url, "fg", "cat")
@@ -321,7 +322,7 @@ func TestTerminalForeground(t *testing.T) {
 	s.expectExit(0)
 }
 
-// A terminal without an editor still hides passwords.
+// TestDumbTerminalLogin checks that passwords stay hidden on a terminal that the line editor does not support.
 func TestDumbTerminalLogin(t *testing.T) {
 	server := newFake(t, map[string]any{
 		"supervisor.getVersion":        "3.0",
@@ -340,7 +341,8 @@ func TestDumbTerminalLogin(t *testing.T) {
 	s.expectExit(0)
 }
 
-// A terminal of 0 columns, as docker exec -t may give, has all keys, and hides a password.
+// TestTerminalWithoutSize checks that line editing and password prompts work on a terminal with 0 columns,
+// which "docker exec -t" may provide.
 func TestTerminalWithoutSize(t *testing.T) {
 	server := newFake(t, liveReplies())
 	master, slave := openTerminal(t)
@@ -349,7 +351,7 @@ func TestTerminalWithoutSize(t *testing.T) {
 	}
 	s := startOn(t, master, slave, "xterm", "-s", server.url)
 	s.expect("supervisor> ")
-	s.send("id\x01p\r") // Ctrl-A goes to the beginning of the line
+	s.send("id\x01p\r") // Ctrl-A moves the cursor to the beginning of the line.
 	s.expect("4242")
 	s.send("quit\r")
 	s.expectExit(0)

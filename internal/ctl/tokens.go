@@ -13,9 +13,9 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// passwd prints the hash of a password. No daemon is needed.
+// passwd reads a password and prints its bcrypt hash. It does not contact the daemon.
 func passwd(ctx context.Context, c *control, _ *invocation) error {
-	password, err := c.newPassword(ctx)
+	password, err := c.readNewPassword(ctx)
 	if err == nil && password == "" {
 		err = errors.New("the password is empty")
 	}
@@ -30,18 +30,18 @@ func passwd(ctx context.Context, c *control, _ *invocation) error {
 		err = errors.New("there is no password on standard input")
 	}
 	if err != nil {
-		c.refuse(exitInvalidArgs, "passwd: %s", err)
+		c.failOnStderr(exitInvalidArgs, "passwd: %s", err)
 		return nil
 	}
 	c.printf("password=%s", hash)
 	return nil
 }
 
-// newPassword asks twice on a terminal, and reads a line elsewhere.
-func (c *control) newPassword(ctx context.Context) (string, error) {
+// readNewPassword prompts for a password twice on a terminal. Without a terminal, it reads one line.
+func (c *control) readNewPassword(ctx context.Context) (string, error) {
 	if !c.console.InputIsTerminal() {
 		line, err := c.console.ReadPlainLine(ctx)
-		return strings.TrimSuffix(line, "\r"), err // the end of a line on Windows
+		return strings.TrimSuffix(line, "\r"), err // Files from Windows end their lines with CR LF.
 	}
 	password, err := c.console.ReadPassword(ctx, "Password: ")
 	if err != nil {
@@ -54,29 +54,46 @@ func (c *control) newPassword(ctx context.Context) (string, error) {
 	return password, err
 }
 
-// tokenVerbs are what can be done with tokens, as commands of their own.
+// tokenVerbs returns the subcommands of the command token.
 func tokenVerbs() commandTable {
 	return commandTable{{
-		title: "",
 		commands: []command{
 			{
-				name:  "create",
-				least: 1,
-				most:  1,
-				wants: "takes one name",
-				run:   createToken,
+				name:            "create",
+				minArgs:         1,
+				maxArgs:         1,
+				argCountMessage: "takes one name",
+				run:             createToken,
 				flags: []flag{
-					{long: "role", kind: rpc.String, value: "ROLE", about: "read, operate or admin"},
-					{long: "programs", kind: rpc.String, value: "PATTERNS", about: "limit the token to these programs"},
+					{long: "role", kind: rpc.String, placeholder: "ROLE", description: "read, operate or admin"},
+					{
+						long:        "programs",
+						kind:        rpc.String,
+						placeholder: "PATTERNS",
+						description: "limit the token to these programs",
+					},
 					expiresFlag},
 			},
-			{name: "list", wants: "takes no name", check: upcheck, run: listTokens, flags: []flag{outputFlag}},
-			{name: "revoke", least: 1, most: 1, wants: "takes one name", check: upcheck, run: revokeToken},
+			{
+				name:            "list",
+				argCountMessage: "takes no name",
+				check:           checkSupervisor,
+				run:             listTokens,
+				flags:           []flag{outputFlag},
+			},
+			{
+				name:            "revoke",
+				minArgs:         1,
+				maxArgs:         1,
+				argCountMessage: "takes one name",
+				check:           checkSupervisor,
+				run:             revokeToken,
+			},
 		},
 	}}
 }
 
-// findTokenVerb returns a subcommand of token under its full name, or nil.
+// findTokenVerb returns a subcommand of token with its full name, such as "token create", or nil.
 func findTokenVerb(word string) *command {
 	verb := tokenVerbs().find(word)
 	if verb != nil {
@@ -91,17 +108,17 @@ func token(ctx context.Context, c *control, in *invocation) error {
 		verb = findTokenVerb(in.names[0])
 	}
 	if verb == nil {
-		c.refuse(exitInvalidArgs, "token: takes create, list or revoke")
+		c.failOnStderr(exitInvalidArgs, "token: takes create, list or revoke")
 		return nil
 	}
-	err := c.run(ctx, verb, in.names[1:])
+	err := c.runCommand(ctx, verb, in.names[1:])
 	switch {
 	case isFault(err, rpc.BadName):
-		c.refuse(exitGeneric, "ERROR: there is no token %s", reason(err))
+		c.failOnStderr(exitGeneric, "ERROR: there is no token %s", errorReason(err))
 	case isFault(err, rpc.AlreadyAdded):
-		c.refuse(exitGeneric, "ERROR: there is a token %s already", reason(err))
+		c.failOnStderr(exitGeneric, "ERROR: there is a token %s already", errorReason(err))
 	case isFault(err, rpc.IncorrectParameters):
-		c.refuse(exitInvalidArgs, "%s: %s", verb.name, reason(err))
+		c.failOnStderr(exitInvalidArgs, "%s: %s", verb.name, errorReason(err))
 	default:
 		return err
 	}
@@ -109,17 +126,18 @@ func token(ctx context.Context, c *control, in *invocation) error {
 }
 
 func createToken(ctx context.Context, c *control, in *invocation) error {
-	for _, m := range in.members { // a variable that is not set must not make a token for everything
+	// Empty values are rejected, so that an unset variable in a script cannot create an unrestricted token.
+	for _, m := range in.rpcOptions {
 		if text, _ := m.Value.(string); strings.Trim(text, ", ") == "" {
-			c.refuse(exitInvalidArgs, "%s: --%s: it is empty", in.name, m.Name)
+			c.failOnStderr(exitInvalidArgs, "%s: --%s: it is empty", in.name, m.Name)
 			return nil
 		}
 	}
-	if ok, err := upcheck(ctx, c); err != nil || !ok {
+	if ok, err := checkSupervisor(ctx, c); err != nil || !ok {
 		return err
 	}
 	var secret string
-	err := c.call(ctx, "ops.token_create", &secret, in.names[0], in.members)
+	err := c.call(ctx, "ops.token_create", &secret, in.names[0], in.rpcOptions)
 	if err == nil {
 		c.printf("%s", secret)
 	}
@@ -130,29 +148,30 @@ func revokeToken(ctx context.Context, c *control, in *invocation) error {
 	return c.call(ctx, "ops.token_revoke", nil, in.names[0])
 }
 
-// nodeOfToken returns the node that made a token, or "" if that is not known. Earlier releases send no such member.
+// nodeOfToken returns the node that created a token. It returns "" for tokens from earlier releases, which lack
+// this field.
 func nodeOfToken(token record) string {
 	node, _ := token.value("node").(string)
 	return node
 }
 
 func listTokens(ctx context.Context, c *control, _ *invocation) error {
-	list, err := c.records(ctx, "ops.token_list")
+	list, err := c.callRecords(ctx, "ops.token_list")
 	if err != nil {
 		return err
 	}
 	columns := []column{
-		{title: "NAME", width: 0},
-		{title: "ROLE", width: 0},
-		{title: "PROGRAMS", width: 0},
-		{title: "EXPIRES", width: 0},
-		{title: "CREATED", width: 0},
-		{title: "BY", width: 0},
+		{title: "NAME"},
+		{title: "ROLE"},
+		{title: "PROGRAMS"},
+		{title: "EXPIRES"},
+		{title: "CREATED"},
+		{title: "BY"},
 		{title: "NODE", width: ragged},
 	}
 	return c.showRecords(list, nil, columns, func(t record) []string {
-		cells := []string{t.text("name"), t.text("role"), t.text("programs"), moment(t.text("expires"), false),
-			moment(t.text("created"), false), t.text("by"), nodeOfToken(t)}
+		cells := []string{t.text("name"), t.text("role"), t.text("programs"), formatTime(t.text("expires"), false),
+			formatTime(t.text("created"), false), t.text("by"), nodeOfToken(t)}
 		for i, cell := range cells {
 			cells[i] = cmp.Or(console.Sanitize(cell), "-")
 		}

@@ -15,13 +15,13 @@ import (
 
 // runTop implements the command top. Without a terminal, it prints the table once.
 func runTop(ctx context.Context, c *control, in *invocation) error {
-	if _, ok, err := c.toThose(ctx, in.members); !ok {
+	if _, ok, err := c.narrowToReachable(ctx, in.rpcOptions); !ok {
 		return err
 	}
 	backend := topBackend{ctx: ctx, control: c, nodes: cmp.Or(in.text("nodes"), "all")}
 	list, err := backend.List()
 	if err != nil {
-		return c.complain(err)
+		return c.reportBadArgument(err)
 	}
 	if c.console.IsFullTerminal() {
 		return top.Run(ctx, backend, list)
@@ -43,7 +43,7 @@ type topBackend struct {
 // List implements top.Backend.
 func (b topBackend) List() ([]top.Process, error) {
 	c := *b.control
-	infos, err := c.records(b.ctx, "ops.status", rpc.Map{{Name: "nodes", Value: b.nodes}})
+	infos, err := c.callRecords(b.ctx, "ops.status", rpc.Map{{Name: "nodes", Value: b.nodes}})
 	if err != nil {
 		return nil, err
 	}
@@ -53,8 +53,8 @@ func (b topBackend) List() ([]top.Process, error) {
 		list = append(list, top.Process{
 			Node:   info.text("node"),
 			Name:   info.namespec(),
-			CPU:    info.seconds("cpu"),
-			Memory: info.seconds("memory"),
+			CPU:    info.float("cpu"),
+			Memory: info.float("memory"),
 			Cells:  processCells(info),
 		})
 	}
@@ -72,7 +72,7 @@ func withoutIdleCopies(list []record, managed locations) []record {
 	}
 	return slices.DeleteFunc(list, func(p record) bool {
 		name := p.namespec()
-		isElsewhere := len(managed[name].Running) > 0 || isUp[name] && p.seconds("start") == 0
+		isElsewhere := len(managed[name].Running) > 0 || isUp[name] && p.float("start") == 0
 		return isElsewhere && process.State(p.number("state")) == process.Stopped
 	})
 }
@@ -88,19 +88,19 @@ func (topBackend) FormatTable(list []top.Process) []string {
 
 // Stop implements top.Backend.
 func (b topBackend) Stop(p top.Process) []string {
-	return errorLines(b.control.on(p.Node).call(b.ctx, "supervisor.stopProcess", nil, p.Name))
+	return errorLines(b.control.forNode(p.Node).call(b.ctx, "supervisor.stopProcess", nil, p.Name))
 }
 
 // Restart implements top.Backend. It refuses to start a second copy of a process that the cluster manages.
 func (b topBackend) Restart(p top.Process) []string {
-	c := b.control.on(p.Node)
+	c := b.control.forNode(p.Node)
 	var err error
 	c.locations, err = c.locate(b.ctx)
 	if err != nil {
 		return errorLines(err)
 	}
-	if r := c.routeOf(startAction, p.Name); r.refusal != "" {
-		return []string{p.Name + " was not restarted: " + r.refusal}
+	if r := c.routeOf(startAction, p.Name); r.rejection != "" {
+		return []string{p.Name + " was not restarted: " + r.rejection}
 	}
 	if err := c.call(b.ctx, "supervisor.stopProcess", nil, p.Name); err != nil && !isFault(err, rpc.NotRunning) {
 		return errorLines(err)
@@ -111,7 +111,7 @@ func (b topBackend) Restart(p top.Process) []string {
 // Log implements top.Backend. It returns the last 64 KiB of the log.
 func (b topBackend) Log(p top.Process) []string {
 	var tail []any
-	err := b.control.on(p.Node).withJSON().call(b.ctx, "supervisor.tailProcessStdoutLog", &tail, p.Name, 0, 64<<10)
+	err := b.control.forNode(p.Node).withJSON().call(b.ctx, "supervisor.tailProcessStdoutLog", &tail, p.Name, 0, 64<<10)
 	if err != nil {
 		return errorLines(err)
 	}
@@ -121,7 +121,7 @@ func (b topBackend) Log(p top.Process) []string {
 
 // Explain implements top.Backend.
 func (b topBackend) Explain(p top.Process) []string {
-	explanation, err := b.control.on(p.Node).record(b.ctx, "ops.why", p.Name)
+	explanation, err := b.control.forNode(p.Node).callRecord(b.ctx, "ops.why", p.Name)
 	if err != nil {
 		return errorLines(err)
 	}
@@ -133,5 +133,5 @@ func errorLines(err error) []string {
 	if err == nil {
 		return nil
 	}
-	return []string{describe(err)}
+	return []string{formatException(err)}
 }

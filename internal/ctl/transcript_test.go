@@ -13,14 +13,21 @@ import (
 
 var updateTranscripts = goflag.Bool("update", false, "rewrite the transcripts in testdata")
 
-// The transcripts were recorded with the supervisorctl of Supervisor 4.2.5 and the supvisorsctl of Supvisors 0.19 against the same
-// replies: a busy server, a busy cluster, a server that shuts down, one that has nothing, one that fails. Ours differ in
-// six places: a start that FAILED is told like other faults, "help x" says only once that it knows nothing, a period of 0 is a wrong argument,
-// forget_instance and reread_rules are ours, and so are --rolling and what "help" and unknown commands have on the error output.
+// TestTranscripts compares this client with transcripts that were recorded with supervisorctl of Supervisor
+// 4.2.5 and supvisorsctl of Supvisors 0.19. They cover a busy server, a busy cluster, and servers that are
+// shutting down, empty or failing.
 //
-// "$ ARGUMENTS < INPUT" starts a run, with | for the ends of the lines of the input. The output follows, "! " marks lines of the error
-// output, a backslash an output without a last newline; then the exit status and the calls that the server saw, without those
-// that are unrecorded.
+// This client differs from the recordings in these points:
+//
+//   - A start that ends with FAILED is printed like other faults.
+//   - "help x" reports an unknown command only once.
+//   - A statistics period of 0 is an invalid argument.
+//   - forget_instance, reread_rules and --rolling are additions.
+//   - help and unknown commands print additional text on standard error.
+//
+// In a transcript, "$ ARGUMENTS < INPUT" starts a run, where | separates the input lines. The output follows:
+// "! " marks standard error, and a backslash marks a missing final newline. Last come the exit status and the
+// calls that the server received, except those in unrecorded.
 func TestTranscripts(t *testing.T) {
 	for _, name := range []string{"supervisor", "cluster", "closing", "empty", "failing"} {
 		server := newFake(t, loadReplies(t, name+".json"))
@@ -60,13 +67,15 @@ func splitRuns(text string) []string {
 	return runs
 }
 
-// unrecorded are the checks of the version, and what only our daemon answers.
+// unrecorded lists the calls that transcripts omit: the version checks, and the methods that the original
+// servers lack.
 var unrecorded = []string{"supervisor.getVersion []", "supvisors.get_api_version []", "supvisors.get_rules_problems []",
 	`ops.updateGroup ["changed"]`, `ops.updateGroup ["gone"]`, `ops.updateGroup ["stuck"]`,
 	"ops.locate []", "ops.getJobs []", "ops.plan [[{loaded true}]]", "supvisors.get_process_reasons []",
 	"supvisors.get_instance_reasons []"}
 
-// transcribe makes the run that a line of a transcript asks for and writes it down.
+// transcribe runs the command from a line of a transcript, and returns the result in the format of a
+// transcript.
 func transcribe(t *testing.T, server *fake, line string) string {
 	t.Helper()
 	command, input, _ := strings.Cut(line[1:], " < ")

@@ -8,7 +8,7 @@ import (
 )
 
 func update(ctx context.Context, c *control, in *invocation) error {
-	names, rolling := in.names, in.is("rolling")
+	names, rolling := in.names, in.isSet("rolling")
 	some := len(names) > 0 && !slices.Contains(names, "all")
 	found, err := c.reloadConfig(ctx)
 	if fault, ok := asFault(err); ok && fault.Code == rpc.CantReread && some {
@@ -30,12 +30,12 @@ func update(ctx context.Context, c *control, in *invocation) error {
 		found.changed = slices.DeleteFunc(found.changed, other)
 		found.removed = slices.DeleteFunc(found.removed, other)
 	}
-	c.tellRules(ctx)
-	defer c.tellWaiting(ctx)
-	return c.apply(ctx, found, rolling)
+	c.printRulesProblems(ctx)
+	defer c.printPendingReloads(ctx)
+	return c.applyChanges(ctx, found, rolling)
 }
 
-// checkGroups tells which names are neither active groups nor new ones.
+// checkGroups prints an error for each name that is neither an active group nor a newly added group.
 func (c *control) checkGroups(ctx context.Context, names, added []string) error {
 	infos, err := c.allProcesses(ctx)
 	if err != nil {
@@ -50,21 +50,22 @@ func (c *control) checkGroups(ctx context.Context, names, added []string) error 
 	return nil
 }
 
-// apply makes the active groups those of the configuration that was read last. With rolling, the first process that fails ends it.
-func (c *control) apply(ctx context.Context, found changes, rolling bool) error {
+// applyChanges removes, updates and adds groups to match the configuration that was read last. With rolling, it
+// stops at the first process that fails.
+func (c *control) applyChanges(ctx context.Context, found changes, rolling bool) error {
 	for _, name := range found.removed {
-		if err := c.retire(ctx, name); err != nil {
+		if err := c.removeGroup(ctx, name); err != nil {
 			return err
 		}
 	}
 	for _, name := range found.changed {
-		if done, err := c.renew(ctx, name, rolling); err != nil || !done {
+		if done, err := c.updateGroup(ctx, name, rolling); err != nil || !done {
 			return err
 		}
 	}
 	for _, name := range found.added {
 		if rolling {
-			if done, err := c.roll(ctx, name); err != nil || !done {
+			if done, err := c.updateRolling(ctx, name); err != nil || !done {
 				return err
 			}
 		} else if err := c.call(ctx, "supervisor.addProcessGroup", nil, name); err != nil {
@@ -75,9 +76,9 @@ func (c *control) apply(ctx context.Context, found changes, rolling bool) error 
 	return nil
 }
 
-// retire stops and removes a group that is no longer configured, unless a process refuses to stop.
-// The daemon does both in one call, so that nothing starts a process of the group in between.
-func (c *control) retire(ctx context.Context, name string) error {
+// removeGroup stops and removes a group that was deleted from the configuration, unless a process fails to
+// stop. The daemon does both in one call, so that nothing can start a process of the group in between.
+func (c *control) removeGroup(ctx context.Context, name string) error {
 	err := c.call(ctx, "ops.updateGroup", nil, name)
 	fault, _ := asFault(err)
 	switch {
@@ -95,9 +96,9 @@ func (c *control) retire(ctx context.Context, name string) error {
 	return nil
 }
 
-// stopAndRemove is retire for Supervisor, and for daemons without ops.updateGroup.
+// stopAndRemove removes a group with two calls, for Supervisor and for daemons without ops.updateGroup.
 func (c *control) stopAndRemove(ctx context.Context, name string) error {
-	results, err := c.records(ctx, "supervisor.stopProcessGroup", name)
+	results, err := c.callRecords(ctx, "supervisor.stopProcessGroup", name)
 	if err != nil {
 		return err
 	}
@@ -113,17 +114,18 @@ func (c *control) stopAndRemove(ctx context.Context, name string) error {
 	return nil
 }
 
-// renew makes a group what its new configuration says. Supervisor itself can only stop all of it, and start it anew. It returns false when a process has failed,
-// after telling that.
-func (c *control) renew(ctx context.Context, name string, rolling bool) (done bool, err error) {
+// updateGroup applies the new configuration of a group. The original Supervisor can only stop the whole group
+// and add it again. If a process fails, updateGroup prints the failure and returns false.
+func (c *control) updateGroup(ctx context.Context, name string, rolling bool) (done bool, err error) {
 	if rolling {
-		done, err = c.roll(ctx, name)
+		done, err = c.updateRolling(ctx, name)
 	} else {
-		done, err = true, c.call(ctx, "ops.updateGroup", nil, name)
+		done = true
+		err = c.call(ctx, "ops.updateGroup", nil, name)
 	}
 	switch {
 	case isFault(err, rpc.UnknownMethod) && !rolling:
-		err = c.remake(ctx, name)
+		err = c.recreateGroup(ctx, name)
 	case err == nil && done:
 		c.printf("%s: stopped", name)
 	}
@@ -134,8 +136,8 @@ func (c *control) renew(ctx context.Context, name string, rolling bool) (done bo
 	return true, nil
 }
 
-// remake does the steps of Supervisor.
-func (c *control) remake(ctx context.Context, name string) error {
+// recreateGroup stops, removes and adds a group, as Supervisor's client does for a changed group.
+func (c *control) recreateGroup(ctx context.Context, name string) error {
 	if err := c.call(ctx, "supervisor.stopProcessGroup", nil, name); err != nil {
 		return err
 	}

@@ -14,16 +14,17 @@ import (
 )
 
 const (
-	// upgradeTimeout is how long the next image of the daemon may take to answer.
+	// upgradeTimeout is how long the daemon may take to respond again after it has replaced its binary.
 	upgradeTimeout = 30 * time.Second
-	// resumePause is between two questions to a daemon that changes.
-	resumePause = 100 * time.Millisecond
-	// exitTryLater (EX_TEMPFAIL) tells the scripts of the packages that a restart would cut short a migration.
+	// retryInterval is the pause between two requests to a daemon that is being upgraded.
+	retryInterval = 100 * time.Millisecond
+	// exitTryLater (EX_TEMPFAIL) signals to the install scripts of the packages that a restart would interrupt
+	// a migration.
 	exitTryLater = 75
 )
 
-// image is the answer of ops.info.
-type image struct {
+// daemonInfo is the result of ops.info.
+type daemonInfo struct {
 	Version   string `xmlrpc:"version"`
 	Upgrades  int    `xmlrpc:"upgrades"`
 	LastError string `xmlrpc:"last_error"`
@@ -41,33 +42,35 @@ func upgrade(ctx context.Context, c *control, in *invocation) (err error) {
 		return c.upgradeNodes(ctx, nodes, path)
 	}
 	versions, err := c.upgradeTo(ctx, path)
-	c.tellUpgrade("", versions, err)
+	c.printUpgradeResult("", versions, err)
 	return nil
 }
 
-// tellUpgrade prints how the upgrade of a node went, behind its name.
-func (c *control) tellUpgrade(who, versions string, err error) {
+// printUpgradeResult prints the result of the upgrade of one node. prefix is the node's name and a space, or
+// empty.
+func (c *control) printUpgradeResult(prefix, versions string, err error) {
 	if err == nil {
-		c.printf("%supgraded: %s", who, versions)
+		c.printf("%supgraded: %s", prefix, versions)
 		return
 	}
 	status := exitGeneric
 	if fault, ok := errors.AsType[*rpc.Fault](err); ok && fault.Code == rpc.StillRunning {
 		status = exitTryLater
 	}
-	c.fail(status, "%supgrade: ERROR (%s)", who, strings.ReplaceAll(reason(err), "\n", " "))
+	c.fail(status, "%supgrade: ERROR (%s)", prefix, strings.ReplaceAll(errorReason(err), "\n", " "))
 }
 
-// upgradeTo has the daemon become another image, and returns both versions.
+// upgradeTo makes the daemon replace its binary, and waits until the new binary responds. It returns a text
+// with the old and the new version.
 func (c *control) upgradeTo(ctx context.Context, path string) (string, error) {
-	var before, after image
+	var before, after daemonInfo
 	err := c.call(ctx, "ops.info", &before)
 	if err == nil {
 		err = c.call(ctx, "ops.upgrade", nil, path)
 		after.Upgrades = before.Upgrades
 	}
-	for end := time.Now().Add(upgradeTimeout); err == nil && after.Upgrades == before.Upgrades &&
-		after.LastError == ""; {
+	end := time.Now().Add(upgradeTimeout)
+	for err == nil && after.Upgrades == before.Upgrades && after.LastError == "" {
 		if time.Now().After(end) {
 			err = errors.New("the new image does not answer")
 			break
@@ -86,42 +89,46 @@ func (c *control) upgradeTo(ctx context.Context, path string) (string, error) {
 
 func pause(ctx context.Context) {
 	select {
-	case <-time.After(resumePause):
+	case <-time.After(retryInterval):
 	case <-ctx.Done():
 	}
 }
 
-// isChanging reports whether a call was cut short because the daemon becomes another image, which can be asked again.
-func isChanging(err error) bool {
+// isUpgrading reports whether the daemon interrupted a call because it is replacing its binary. The call can
+// then be resumed.
+func isUpgrading(err error) bool {
 	status, ok := errors.AsType[*rpc.StatusError](err)
 	return ok && status.Code == http.StatusServiceUnavailable
 }
 
-// begins tells of calls that change processes and wait for them: which states those are in meanwhile, which one they come to, and since when.
-var begins = map[string]struct {
+// transitions describes the RPC methods that start or stop processes and wait for the result. For each method,
+// it gives the intermediate states, the final state, and the field of the process info that holds the time of
+// the change.
+var transitions = map[string]struct {
 	during       []string
 	done, moment string
 }{
-	"supervisor.startProcess":      {during: starting, done: "RUNNING", moment: "start"},
-	"supervisor.startProcessGroup": {during: starting, done: "RUNNING", moment: "start"},
-	"supervisor.startAllProcesses": {during: starting, done: "RUNNING", moment: "start"},
-	"supervisor.stopProcess":       {during: stopping, done: "STOPPED", moment: "stop"},
-	"supervisor.stopProcessGroup":  {during: stopping, done: "STOPPED", moment: "stop"},
-	"supervisor.stopAllProcesses":  {during: stopping, done: "STOPPED", moment: "stop"},
+	"supervisor.startProcess":      {during: startingStates, done: "RUNNING", moment: "start"},
+	"supervisor.startProcessGroup": {during: startingStates, done: "RUNNING", moment: "start"},
+	"supervisor.startAllProcesses": {during: startingStates, done: "RUNNING", moment: "start"},
+	"supervisor.stopProcess":       {during: stoppingStates, done: "STOPPED", moment: "stop"},
+	"supervisor.stopProcessGroup":  {during: stoppingStates, done: "STOPPED", moment: "stop"},
+	"supervisor.stopAllProcesses":  {during: stoppingStates, done: "STOPPED", moment: "stop"},
 }
 
-var starting, stopping = []string{"STARTING"}, []string{"STOPPING"}
+var startingStates, stoppingStates = []string{"STARTING"}, []string{"STOPPING"}
 
-// resume finishes a call that the daemon did not answer since it became another image. What it had begun is waited for; else the next image is asked.
-func (c *control) resume(ctx context.Context, asked time.Time, method string, out any, args ...any) error {
-	if _, known := begins[method]; known {
-		begun, err := c.begun(ctx, asked, method, args)
+// resumeCall completes a call that an upgrade of the daemon has interrupted. If the call had already begun to
+// start or stop processes, resumeCall waits for those processes. Otherwise it repeats the call.
+func (c *control) resumeCall(ctx context.Context, calledAt time.Time, method string, out any, args ...any) error {
+	if _, known := transitions[method]; known {
+		affected, err := c.findAffectedProcesses(ctx, calledAt, method, args)
 		if err != nil {
 			return err
 		}
 		var results []any
-		for _, info := range begun {
-			fault, err := c.outcome(ctx, method, info)
+		for _, info := range affected {
+			fault, err := c.awaitTransition(ctx, method, info)
 			if err != nil {
 				return err
 			}
@@ -144,40 +151,47 @@ func (c *control) resume(ctx context.Context, asked time.Time, method string, ou
 	}
 	for end := time.Now().Add(upgradeTimeout); ; {
 		pause(ctx)
-		if err := c.ask(ctx, method, out, args...); !isChanging(err) || time.Now().After(end) {
+		if err := c.callOnce(ctx, method, out, args...); !isUpgrading(err) || time.Now().After(end) {
 			return err
 		}
 	}
 }
 
-// begun returns the processes that a call had begun to change, which was made at that time and cut short.
-func (c *control) begun(ctx context.Context, asked time.Time, method string, args []any) ([]record, error) {
-	infos, err := c.records(ctx, "supervisor.getAllProcessInfo")
+// findAffectedProcesses returns the processes that an interrupted call, made at calledAt, had begun to start or
+// stop.
+func (c *control) findAffectedProcesses(
+	ctx context.Context, calledAt time.Time, method string, args []any,
+) ([]record, error) {
+	infos, err := c.callRecords(ctx, "supervisor.getAllProcessInfo")
 	if err != nil {
 		return nil, err
 	}
-	which := func(record) bool { return true }
+	isSelected := func(record) bool { return true }
 	switch {
 	case strings.HasSuffix(method, "Process"):
-		which = func(info record) bool { return info.namespec() == process.ParseNamespec(args[0].(string)).String() }
+		isSelected = func(info record) bool {
+			return info.namespec() == process.ParseNamespec(args[0].(string)).String()
+		}
 	case strings.HasSuffix(method, "Group"):
-		which = func(info record) bool { return info.text("group") == args[0] }
+		isSelected = func(info record) bool { return info.text("group") == args[0] }
 	}
-	b := begins[method]
-	passed := time.Since(asked).Seconds()
+	b := transitions[method]
+	passed := time.Since(calledAt).Seconds()
 	return slices.DeleteFunc(infos, func(info record) bool {
-		recent := info.seconds(b.moment) >= info.seconds("now")-passed-1 // they are whole seconds
-		return !which(info) || !slices.Contains(b.during, info.text("statename")) && !recent
+		// One second is subtracted, because the daemon reports times in whole seconds.
+		recent := info.float(b.moment) >= info.float("now")-passed-1
+		return !isSelected(info) || !slices.Contains(b.during, info.text("statename")) && !recent
 	}), nil
 }
 
-// outcome waits for what comes of a process that a call had begun to change.
-func (c *control) outcome(ctx context.Context, method string, info record) (*rpc.Fault, error) {
-	b := begins[method]
+// awaitTransition waits until a process has finished starting or stopping, and returns the result that the
+// interrupted call would have had.
+func (c *control) awaitTransition(ctx context.Context, method string, info record) (*rpc.Fault, error) {
+	b := transitions[method]
 	for slices.Contains(b.during, info.text("statename")) {
 		pause(ctx)
 		var err error
-		info, err = c.record(ctx, "supervisor.getProcessInfo", info.text("group")+":"+info.text("name"))
+		info, err = c.callRecord(ctx, "supervisor.getProcessInfo", info.text("group")+":"+info.text("name"))
 		if err != nil {
 			return nil, err
 		}

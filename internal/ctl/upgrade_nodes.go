@@ -9,10 +9,11 @@ import (
 	"time"
 )
 
-// upgradeNodes upgrades nodes of the cluster one after the other, and ends at the first that is not as it was before.
+// upgradeNodes upgrades nodes of the cluster one at a time. It stops at the first node whose upgrade fails or
+// changes the state of its processes or of the cluster.
 func (c *control) upgradeNodes(ctx context.Context, names, path string) error {
-	infos, err := c.records(ctx, "supvisors.get_all_instances_info")
-	if err := c.tellFault("", err); err != nil {
+	infos, err := c.callRecords(ctx, "supvisors.get_all_instances_info")
+	if err := c.reportFault("", err); err != nil {
 		return err
 	}
 	wanted := map[string]bool{}
@@ -31,7 +32,7 @@ func (c *control) upgradeNodes(ctx context.Context, names, path string) error {
 		case running && (all || named):
 			nodes = append(nodes, info)
 		case all || named:
-			c.refuse(exitGeneric, "%s is %s and stays as it is", nick, info.text("statename"))
+			c.failOnStderr(exitGeneric, "%s is %s and stays as it is", nick, info.text("statename"))
 		}
 	}
 	if len(wanted) > 0 {
@@ -43,7 +44,7 @@ func (c *control) upgradeNodes(ctx context.Context, names, path string) error {
 	})
 	for _, info := range nodes {
 		versions, err := c.reachNode(ctx, info).upgradeAndCompare(ctx, c, path)
-		c.tellUpgrade(info.text("nick_identifier")+" ", versions, err)
+		c.printUpgradeResult(info.text("nick_identifier")+" ", versions, err)
 		if err != nil {
 			return nil
 		}
@@ -60,12 +61,13 @@ func (c *control) reachNode(ctx context.Context, info record) *control {
 	if direct.call(ctx, "supervisor.getState", nil) == nil {
 		return &direct
 	}
-	return c.on(info.text("nick_identifier"))
+	return c.forNode(info.text("nick_identifier"))
 }
 
-// upgradeAndCompare upgrades a node. It is an error, too, when the node, or the cluster as it and the server see it, is not as before.
+// upgradeAndCompare upgrades one node. It also returns an error if, within upgradeTimeout, the node's processes
+// and the state of the cluster do not return to their state before the upgrade.
 func (c *control) upgradeAndCompare(ctx context.Context, server *control, path string) (string, error) {
-	before, err := c.snapshot(ctx, server)
+	before, err := c.takeSnapshot(ctx, server)
 	if err != nil {
 		return "", err
 	}
@@ -74,7 +76,7 @@ func (c *control) upgradeAndCompare(ctx context.Context, server *control, path s
 		return "", err
 	}
 	for end := time.Now().Add(upgradeTimeout); ; pause(ctx) {
-		after, err := c.snapshot(ctx, server)
+		after, err := c.takeSnapshot(ctx, server)
 		if err == nil {
 			err = before.compare(after)
 		}
@@ -84,22 +86,23 @@ func (c *control) upgradeAndCompare(ctx context.Context, server *control, path s
 	}
 }
 
-// snapshot is what must be the same before and after an upgrade.
+// snapshot holds the state that an upgrade must preserve: the node's processes, and the cluster state as the
+// node and the server see it.
 type snapshot struct {
 	processes map[string]record
 	clusters  []string
 }
 
-func (c *control) snapshot(ctx context.Context, server *control) (snapshot, error) {
+func (c *control) takeSnapshot(ctx context.Context, server *control) (snapshot, error) {
 	s := snapshot{processes: map[string]record{}}
-	infos, err := c.records(ctx, "supervisor.getAllProcessInfo")
+	infos, err := c.callRecords(ctx, "supervisor.getAllProcessInfo")
 	for _, info := range infos {
 		s.processes[info.text("group")+":"+info.text("name")] = info
 	}
-	for _, who := range []*control{c, server} {
+	for _, observer := range []*control{c, server} {
 		var state record
 		if err == nil {
-			state, err = who.record(ctx, "supvisors.get_supvisors_state")
+			state, err = observer.callRecord(ctx, "supvisors.get_supvisors_state")
 		}
 		s.clusters = append(s.clusters, fmt.Sprintf("%s with Master %s and %s", state.text("fsm_statename"),
 			state.text("master_identifier"), state.text("instance_states")))
@@ -107,7 +110,8 @@ func (c *control) snapshot(ctx context.Context, server *control) (snapshot, erro
 	return s, err
 }
 
-// compare returns what is not as it was. A process may have ended by itself.
+// compare returns an error that describes the first difference between two snapshots. A process that has exited
+// by itself is no difference.
 func (s snapshot) compare(now snapshot) error {
 	for _, name := range slices.Sorted(maps.Keys(s.processes)) {
 		was, is := s.processes[name], now.processes[name]

@@ -14,13 +14,14 @@ import (
 type usageError struct {
 	status int
 	text   string
-	// isOriginal marks a refusal that Supervisor or Supvisors has too. Scripts know those, so they come after the check
-	// of the server and on standard output.
+	// isOriginal marks an error that Supervisor or Supvisors also reports. For compatibility with scripts, such
+	// an error is printed on standard output, and only after the server check.
 	isOriginal bool
-	showsHelp  bool // the help of the command follows the text
+	// showsHelp is set if the command's help text is printed after the error.
+	showsHelp bool
 }
 
-// originalError returns a refusal with the status and text of Supervisor or Supvisors.
+// originalError returns a usage error with the exit status and text of Supervisor or Supvisors.
 func originalError(status int, format string, args ...any) *usageError {
 	return &usageError{status: status, text: fmt.Sprintf(format, args...), isOriginal: true}
 }
@@ -30,30 +31,31 @@ func (e *usageError) withHelp() *usageError {
 	return e
 }
 
-// usageErrorf returns a refusal that neither Supervisor nor Supvisors has.
+// usageErrorf returns a usage error that neither Supervisor nor Supvisors has.
 func (cmd *command) usageErrorf(format string, args ...any) *usageError {
 	return &usageError{status: exitInvalidArgs, text: cmd.name + ": " + fmt.Sprintf(format, args...)}
 }
 
-// findMistake checks an invocation against its row of the table, and returns nil if the command may run. The refusals
-// of Supervisor and Supvisors come first, so that they keep their text and status.
-func (in *invocation) findMistake() *usageError {
-	limit := max(in.least, in.most)
-	hasSurplus := in.most != many && len(in.names) > limit
-	if len(in.names) < in.least || hasSurplus && in.wants != "" && (in.refusesSurplus || in.family == ours) {
+// findUsageError validates the arguments against the command table, and returns nil if the command may run. The
+// checks of Supervisor and Supvisors come first, so that their errors keep their text and exit status.
+func (in *invocation) findUsageError() *usageError {
+	limit := max(in.minArgs, in.maxArgs)
+	hasSurplus := in.maxArgs != unlimited && len(in.names) > limit
+	hasSurplusMessage := in.argCountMessage != "" && (in.originalRejectsExtraArgs || in.family == familyNative)
+	if len(in.names) < in.minArgs || hasSurplus && hasSurplusMessage {
 		return in.countError()
 	}
 	if in.strategies != nil && !slices.Contains(in.strategies, in.names[0]) {
 		return in.strategyError()
 	}
 	if in.validate != nil {
-		if mistake := in.validate(in); mistake != nil {
-			return mistake
+		if usageErr := in.validate(in); usageErr != nil {
+			return usageErr
 		}
 	}
 	switch {
-	case in.unknown != "":
-		return in.usageErrorf("option %s not recognized; see %s --help", in.unknown, in.name)
+	case in.unknownFlag != "":
+		return in.usageErrorf("option %s not recognized; see %s --help", in.unknownFlag, in.name)
 	case hasSurplus:
 		return in.usageErrorf("unexpected argument %q; see %s --help", in.names[limit], in.name)
 	case in.isClusterWide && in.text("nodes") != "":
@@ -62,7 +64,7 @@ func (in *invocation) findMistake() *usageError {
 	return nil
 }
 
-// validateClusterWideNodes refuses --nodes where the cluster would act on other nodes than those named.
+// validateClusterWideNodes rejects --nodes if the cluster would act on other nodes than the named ones.
 func (in *invocation) validateClusterWideNodes() *usageError {
 	nodes := in.text("nodes")
 	isLocal := in.strategies != nil && in.names[0] == "LOCAL"
@@ -77,7 +79,7 @@ func (in *invocation) validateClusterWideNodes() *usageError {
 	return in.usageErrorf("--nodes cannot limit a stop in the whole cluster; use stop --nodes %s", nodes)
 }
 
-// countWords returns the number of arguments as Supervisor counts them: with the modifier.
+// countWords returns the number of arguments including the modifier, which is how Supervisor counts them.
 func (in *invocation) countWords() int {
 	if in.modifier != "" {
 		return len(in.names) + 1
@@ -85,41 +87,41 @@ func (in *invocation) countWords() int {
 	return len(in.names)
 }
 
-// countError returns the refusal of too few or too many arguments. Each family has its own wording.
+// countError returns the error for too few or too many arguments. Each command family has its own wording.
 func (cmd *command) countError() *usageError {
 	switch {
-	case cmd.family == ours:
-		return cmd.usageErrorf("%s", cmd.wants)
-	case cmd.family == supvisors:
-		return originalError(exitInvalidArgs, "ERROR: %s %s", cmd.name, cmd.wants).withHelp()
+	case cmd.family == familyNative:
+		return cmd.usageErrorf("%s", cmd.argCountMessage)
+	case cmd.family == familySupvisors:
+		return originalError(exitInvalidArgs, "ERROR: %s %s", cmd.name, cmd.argCountMessage).withHelp()
 	case cmd.name == "start":
-		return originalError(exitInvalidArgs, "Error: %s %s", cmd.name, cmd.wants).withHelp()
+		return originalError(exitInvalidArgs, "Error: %s %s", cmd.name, cmd.argCountMessage).withHelp()
 	}
-	return originalError(exitGeneric, "Error: %s %s", cmd.name, cmd.wants).withHelp()
+	return originalError(exitGeneric, "Error: %s %s", cmd.name, cmd.argCountMessage).withHelp()
 }
 
-// strategyError returns Supvisors' refusal of an unknown strategy.
+// strategyError returns the error that Supvisors prints for an unknown strategy.
 func (in *invocation) strategyError() *usageError {
 	about := " for " + in.name + "."
-	if in.name == "restart_process" { // Supvisors words this one differently
+	if in.name == "restart_process" { // Supvisors has a different wording for this command.
 		about = "=" + in.names[0] + "."
 	}
 	choices := ini.ReprList(in.strategies)
 	return originalError(exitInvalidArgs, "ERROR: unknown strategy%s use one of %s", about, choices).withHelp()
 }
 
-// reportMistake prints a refusal and sets the exit status.
-func (c *control) reportMistake(ctx context.Context, cmd *command, mistake *usageError) error {
-	if !mistake.isOriginal {
-		c.refuse(mistake.status, "%s", mistake.text)
+// reportUsageError prints a usage error and sets the exit status.
+func (c *control) reportUsageError(ctx context.Context, cmd *command, usageErr *usageError) error {
+	if !usageErr.isOriginal {
+		c.failOnStderr(usageErr.status, "%s", usageErr.text)
 		return nil
 	}
-	if ok, err := c.checkFor(ctx, cmd); err != nil || !ok {
+	if ok, err := c.checkServerFor(ctx, cmd); err != nil || !ok {
 		return err
 	}
-	if mistake.showsHelp {
-		return c.usage(mistake.status, cmd, "%s", mistake.text)
+	if usageErr.showsHelp {
+		return c.failWithHelp(usageErr.status, cmd, "%s", usageErr.text)
 	}
-	c.fail(mistake.status, "%s", mistake.text)
+	c.fail(usageErr.status, "%s", usageErr.text)
 	return nil
 }

@@ -19,7 +19,7 @@ func validLines() map[*command][]string {
 	add := func(cmd *command) {
 		words, isSpecial := special[cmd.name]
 		if !isSpecial {
-			words = slices.Repeat([]string{"1"}, max(cmd.least, cmd.most))
+			words = slices.Repeat([]string{"1"}, max(cmd.minArgs, cmd.maxArgs))
 		}
 		if cmd.strategies != nil {
 			words[0] = cmd.strategies[0]
@@ -39,8 +39,8 @@ func validLines() map[*command][]string {
 // withFlag returns a command line with a flag in the last place where the command reads flags.
 func withFlag(cmd *command, line []string, flag string) []string {
 	at := len(line)
-	if cmd.handsOn {
-		at = max(1, cmd.least-1)
+	if cmd.passesArgs {
+		at = max(1, cmd.minArgs-1)
 	}
 	return slices.Insert(slices.Clone(line), at, flag)
 }
@@ -50,7 +50,7 @@ func TestEveryCommandPrintsHelp(t *testing.T) {
 	for cmd, line := range validLines() {
 		t.Run(cmd.name, func(t *testing.T) {
 			for _, f := range cmd.allFlags() {
-				if f.about == "" || !strings.Contains(cmd.helpPage(), f.spellings()[0]) {
+				if f.description == "" || !strings.Contains(cmd.helpPage(), f.spellings()[0]) {
 					t.Errorf("the help does not explain --%s", f.long)
 				}
 			}
@@ -62,9 +62,10 @@ func TestEveryCommandPrintsHelp(t *testing.T) {
 				}
 				var out strings.Builder
 				shell := newControl(options{serverURL: server.url, interactive: true}, &console.Console{}, &out, &out)
-				err := shell.do(t.Context(), strings.Join(words, " "))
-				if err != nil || shell.exit != exitSuccess || out.String() != cmd.helpPage() {
-					t.Errorf("%q in the shell: got %v, status %d and %q, want the help", words, err, shell.exit, &out)
+				err := shell.runLine(t.Context(), strings.Join(words, " "))
+				if err != nil || shell.exitStatus != exitSuccess || out.String() != cmd.helpPage() {
+					t.Errorf("%q in the shell: got %v, status %d and %q, want the help", words, err, shell.exitStatus,
+						&out)
 				}
 			}
 			if calls := server.takeCalls(); len(calls) > 0 {
@@ -84,7 +85,8 @@ func TestHelpNeedsNoConfiguration(t *testing.T) {
 }
 
 func TestEveryCommandRefusesUnknownWords(t *testing.T) {
-	// Supervisor or Supvisors refuses these itself. Such a refusal follows the check of the server's version.
+	// Supervisor or Supvisors also rejects these command lines, so the error comes after the check of the
+	// server's version.
 	original := map[string]int{
 		"reread": 1, "avail": 1, "reload": 1, "shutdown": 1, "version": 1, "fg": 1, "tail": 1, "maintail": 1,
 		"test_start_application": 2, "test_start_process": 2, "end_sync": 2, "forget_instance": 2,
@@ -96,15 +98,15 @@ func TestEveryCommandRefusesUnknownWords(t *testing.T) {
 	})
 	for cmd, line := range validLines() {
 		t.Run(cmd.name, func(t *testing.T) {
-			wrong := [][]string{withFlag(cmd, line, "--bogus"), withFlag(cmd, line, "-Z")}
-			if cmd.most != many {
-				wrong = append(wrong, append(slices.Clone(line), "surplus"))
+			configErr := [][]string{withFlag(cmd, line, "--bogus"), withFlag(cmd, line, "-Z")}
+			if cmd.maxArgs != unlimited {
+				configErr = append(configErr, append(slices.Clone(line), "surplus"))
 			}
-			for _, words := range wrong {
+			for _, words := range configErr {
 				got := runWith(t, "", append([]string{"-s", server.url}, words...)...)
 				calls := server.takeCalls()
 				want, isOriginal := original[cmd.name]
-				if isOriginal || cmd.handsOn && cmd.strategies != nil {
+				if isOriginal || cmd.passesArgs && cmd.strategies != nil {
 					calls = slices.DeleteFunc(calls, func(call string) bool { return slices.Contains(versions, call) })
 				}
 				if !isOriginal {

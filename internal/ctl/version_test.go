@@ -6,7 +6,7 @@ import (
 	"github.com/supvisors/supvisors/internal/build"
 )
 
-// The version of the client needs no server; that of the server is what it was.
+// TestVersion checks that "version --client" needs no server, and that "version" prints the server's version.
 func TestVersion(t *testing.T) {
 	server := newFake(t, map[string]any{"supervisor.getVersion": "3.0", "supervisor.getSupervisorVersion": "4.3.0"})
 	for _, c := range []struct {

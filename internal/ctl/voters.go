@@ -8,16 +8,17 @@ import (
 )
 
 func confirmVoters(ctx context.Context, c *control, in *invocation) error {
-	agreed, err := c.agree(ctx, in,
+	confirmed, err := c.requireConfirmation(ctx, in,
 		"If earlier voters still run out of reach, processes under QUORUM will run twice.\n"+
 			"Confirm the voters of the configuration y/N? ")
-	if err != nil || !agreed {
+	if err != nil || !confirmed {
 		return err
 	}
 	var voters []string
 	if err := c.call(ctx, "ops.confirm_voters", &voters); err != nil {
-		return c.refusedOps(in, err)
+		return c.reportOpsFault(in, err)
 	}
-	c.printf("the voters are %s; they grant leases once a majority of them is up", console.Sanitize(strings.Join(voters, ", ")))
+	c.printf("the voters are %s; they grant leases once a majority of them is up",
+		console.Sanitize(strings.Join(voters, ", ")))
 	return nil
 }

@@ -35,7 +35,7 @@ var allowedSearches = map[string][]string{
 	// A marker in the tables of options; see CONTRIBUTING.md.
 	"internal/config/sample.go": {"e.g. needed"},
 	// This only shortens a text for a narrow column.
-	"internal/ctl/show.go": {"it is "},
+	"internal/ctl/status_wide.go": {"it is "},
 }
 
 // phrase matches a word with a space beside it.

@@ -33,12 +33,12 @@ var ErrInvalidURL = errors.New("invalid server URL")
 
 // NewRPCClient returns an XML-RPC client for the server. It does not connect yet.
 func (e Endpoint) NewRPCClient() (*rpc.Client, error) {
-	trust, err := e.tlsConfig()
+	tlsConfig, err := e.tlsConfig()
 	if err != nil {
 		return nil, err
 	}
 	client, err := rpc.NewClient(rpc.ClientConfig{
-		URL: e.URL, User: e.Username, Password: e.Password, TLS: trust,
+		URL: e.URL, User: e.Username, Password: e.Password, TLS: tlsConfig,
 		Prepare: func(r *http.Request, _ []byte) error {
 			e.setUserAgent(r)
 			return nil
@@ -79,14 +79,15 @@ func (e Endpoint) CallJSON(ctx context.Context, method string, out any, args ...
 	return rpc.Assign(out, value)
 }
 
-// send makes a request on a connection of its own. The body of a PUT is a file, and is sent only if the server wants it. Any other body is JSON.
+// Send makes an HTTP request on a new connection. The body of a PUT is a file, which is sent only after the server
+// has responded with "100 Continue". Any other body must be JSON.
 func (e Endpoint) Send(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
-	trust, err := e.tlsConfig()
+	tlsConfig, err := e.tlsConfig()
 	if err != nil {
 		return nil, err
 	}
 	transport, base := streamTransport(e.URL)
-	transport.TLSClientConfig = trust
+	transport.TLSClientConfig = tlsConfig
 	transport.DisableKeepAlives = true
 	request, err := http.NewRequestWithContext(ctx, method, base+path, body)
 	if err != nil {
@@ -109,7 +110,7 @@ func (e Endpoint) Send(ctx context.Context, method, path string, body io.Reader)
 	return (&http.Client{Transport: transport}).Do(request)
 }
 
-// fetch returns the body of an answer. A refusal with a message is that error.
+// Fetch is like Open, but returns only the body of the response.
 func (e Endpoint) Fetch(ctx context.Context, method, path string, body io.Reader) (io.ReadCloser, error) {
 	response, err := e.Open(ctx, method, path, body)
 	if err != nil {
@@ -118,27 +119,28 @@ func (e Endpoint) Fetch(ctx context.Context, method, path string, body io.Reader
 	return response.Body, nil
 }
 
-// open is fetch with the whole answer.
+// Open is like Send, but converts any status other than 200 into an error: an *rpc.Fault or a plain error if the
+// JSON body has a code or a message, and otherwise an *rpc.StatusError.
 func (e Endpoint) Open(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
 	response, err := e.Send(ctx, method, path, body)
 	if err != nil || response.StatusCode == http.StatusOK {
 		return response, err
 	}
 	defer response.Body.Close()
-	var refusal struct {
+	var errorBody struct {
 		Message string `json:"message"`
 		Code    int    `json:"code"`
 	}
-	switch err := json.NewDecoder(response.Body).Decode(&refusal); {
-	case err == nil && refusal.Code != 0:
-		return nil, &rpc.Fault{Code: refusal.Code, Text: refusal.Message}
-	case err == nil && refusal.Message != "":
-		return nil, errors.New(refusal.Message)
+	switch err := json.NewDecoder(response.Body).Decode(&errorBody); {
+	case err == nil && errorBody.Code != 0:
+		return nil, &rpc.Fault{Code: errorBody.Code, Text: errorBody.Message}
+	case err == nil && errorBody.Message != "":
+		return nil, errors.New(errorBody.Message)
 	}
 	return nil, &rpc.StatusError{Code: response.StatusCode, Status: response.Status}
 }
 
-// streamTransport returns a transport that reaches the server, and the URL that its paths are added to.
+// streamTransport returns an HTTP transport for the server, and the base URL for requests.
 func streamTransport(serverURL string) (*http.Transport, string) {
 	socket, ok := strings.CutPrefix(serverURL, "unix://")
 	if !ok {

@@ -13,8 +13,8 @@ import (
 const (
 	// redrawInterval is the time between two updates of the progress on a terminal.
 	redrawInterval = 200 * time.Millisecond
-	// firstReport is the time until the first line of progress in a pipeline. Each further line waits three times as
-	// long as the one before, so an hour takes seven lines.
+	// firstReport is the delay before the first progress line if the output is not a terminal. Each further
+	// line waits three times as long as the previous line, so an hour takes seven lines.
 	firstReport = 3 * time.Second
 )
 
@@ -23,10 +23,12 @@ type ProgressReader struct {
 	from    io.Reader
 	to      io.Writer
 	name    string
-	size    int64 // 0 if it is not known
+	size    int64 // size is 0 if the length of the upload is unknown.
 	inPlace bool
 
-	mu       sync.Mutex // The transport may still read when the response has come.
+	// mu guards the fields below, because the HTTP transport may still call Read after the response has
+	// arrived.
+	mu       sync.Mutex
 	sent     int64
 	interval time.Duration
 	due      time.Time
@@ -36,7 +38,13 @@ type ProgressReader struct {
 
 // NewProgressReader returns a reader that reads from from, and writes progress reports about the named file to to.
 func NewProgressReader(from io.Reader, name string, to io.Writer) *ProgressReader {
-	p := &ProgressReader{from: from, to: to, name: console.Sanitize(name), size: remainingSize(from), interval: firstReport}
+	p := &ProgressReader{
+		from:     from,
+		to:       to,
+		name:     console.Sanitize(name),
+		size:     remainingSize(from),
+		interval: firstReport,
+	}
 	if file, ok := to.(*os.File); ok && console.IsTerminal(file) {
 		p.inPlace = true
 		p.interval = redrawInterval
@@ -55,7 +63,7 @@ func remainingSize(r io.Reader) int64 {
 	if err != nil || !info.Mode().IsRegular() {
 		return 0
 	}
-	offset, _ := file.Seek(0, io.SeekCurrent) // It does not fail for a regular file.
+	offset, _ := file.Seek(0, io.SeekCurrent) // Seek does not fail for a regular file.
 	return max(info.Size()-offset, 0)
 }
 
@@ -96,7 +104,7 @@ func (p *ProgressReader) show(text string) {
 	}
 }
 
-// Finish ends the reports, also of an upload that has failed.
+// Finish ends the progress reports. It must also be called after a failed upload.
 func (p *ProgressReader) Finish() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -27,8 +27,8 @@ func (e *authorityError) Error() string {
 // IsHTTPS reports whether a URL has the scheme https.
 func IsHTTPS(serverURL string) bool { return strings.HasPrefix(strings.ToLower(serverURL), "https:") }
 
-// tlsConfig returns the TLS settings for a server, or nil for Go's defaults. The file of the authority is read only
-// for https, so that a configuration that names it also serves users who cannot read it and use the Unix socket.
+// tlsConfig returns the TLS settings for the server, or nil for Go's defaults. It reads the CA file only for
+// https, so that users who cannot read that file can still use the Unix socket with the same configuration.
 func (e Endpoint) tlsConfig() (*tls.Config, error) {
 	if e.CACerts == "" || !IsHTTPS(e.URL) {
 		return nil, nil
@@ -56,7 +56,7 @@ func (e Endpoint) ExplainError(err error) string {
 		authority *authorityError
 		unknown   x509.UnknownAuthorityError
 		invalid   *tls.CertificateVerificationError
-		refused   *rpc.StatusError
+		statusErr *rpc.StatusError
 	)
 	switch {
 	case errors.As(err, &authority):
@@ -69,11 +69,11 @@ func (e Endpoint) ExplainError(err error) string {
 			authorityAdvice)
 	case errors.As(err, &invalid):
 		return fmt.Sprintf("the certificate of %s is not accepted: %v", server, invalid.Err)
-	case errors.As(err, &refused) && refused.Code == http.StatusRequestEntityTooLarge && refused.Message == "":
-		return fmt.Sprintf("%s answers %s. If a proxy is in front of the node, raise its limit for the size of a request: "+
-			"client_max_body_size in nginx", server, refused.Status)
-	case errors.As(err, &refused) && refused.Code == http.StatusForbidden && refused.Message != "":
-		text := fmt.Sprintf("%s answers %s: %s", server, refused.Status, refused.Message)
+	case errors.As(err, &statusErr) && statusErr.Code == http.StatusRequestEntityTooLarge && statusErr.Message == "":
+		return fmt.Sprintf("%s answers %s. If a proxy is in front of the node, "+
+			"raise its limit for the size of a request: client_max_body_size in nginx", server, statusErr.Status)
+	case errors.As(err, &statusErr) && statusErr.Code == http.StatusForbidden && statusErr.Message != "":
+		text := fmt.Sprintf("%s answers %s: %s", server, statusErr.Status, statusErr.Message)
 		if server.Scheme == "http" {
 			text += fmt.Sprintf(". For TLS, write -s https://%s and %s", server.Host, authorityAdvice)
 		}

@@ -13,28 +13,33 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// console reads what the user types. On a terminal lines can be edited, completed and recalled; elsewhere they are read as they
-// come, after the same prompts. One goroutine uses it.
+// Console reads the user's input. On a terminal, it offers line editing, completion and a history. Otherwise it
+// prints the same prompts and reads plain lines. A Console is not safe for concurrent use.
 type Console struct {
-	in        io.Reader
-	out       io.Writer
-	errOut    io.Writer
-	lines     chan typed        // lines of a plain input, nil before the first
-	editor    *liner.State      // nil on a plain input and before the first line
-	edited    chan typed        // gets the line that the editor is reading, nil when it reads none
-	cooked    liner.ModeApplier // the terminal as commands and children expect it
-	raw       liner.ModeApplier // the terminal as the editor wants it
+	in     io.Reader
+	out    io.Writer
+	errOut io.Writer
+	// lines delivers the lines of a plain input. It is nil until the first read.
+	lines chan inputLine
+	// editor is the line editor. It is nil for a plain input, and until its first use.
+	editor *liner.State
+	// edited receives the line that the editor is reading. It is nil if no prompt is pending.
+	edited chan inputLine
+	// cooked is the normal terminal mode, which commands and child processes expect.
+	cooked liner.ModeApplier
+	// raw is the terminal mode that the line editor needs.
+	raw       liner.ModeApplier
 	terminal  bool
 	completer liner.WordCompleter
 }
 
-// typed is one line of input, or its end.
-type typed struct {
+// inputLine is one line of input, or the error that ended the input.
+type inputLine struct {
 	line string
 	err  error
 }
 
-// NewStandard returns a console on the standard input and output.
+// NewStandard returns a Console for the standard input and output of the process.
 func NewStandard() *Console {
 	return &Console{
 		in:       os.Stdin,
@@ -64,7 +69,8 @@ func IsTerminal(f *os.File) bool {
 	return err == nil
 }
 
-// ReadLine returns the next line without its end. It returns io.EOF at the end of the input and context.Canceled on Ctrl-C.
+// ReadLine prints a prompt, and returns the next line without its newline. It returns io.EOF at the end of the
+// input, and context.Canceled after Ctrl-C.
 func (c *Console) ReadLine(ctx context.Context, prompt string) (string, error) {
 	if c.terminal {
 		return c.edit(ctx, prompt, func() (string, error) { return c.editor.Prompt(prompt) })
@@ -73,26 +79,27 @@ func (c *Console) ReadLine(ctx context.Context, prompt string) (string, error) {
 	return c.ReadPlainLine(ctx)
 }
 
-// ReadPassword is ReadLine without echo.
+// ReadPassword is like ReadLine, but does not echo the input.
 func (c *Console) ReadPassword(ctx context.Context, prompt string) (string, error) {
 	if c.terminal {
 		return c.edit(ctx, prompt, func() (string, error) { return c.editor.PasswordPrompt(prompt) })
 	}
-	restore := c.hideTyping()
+	restore := c.disableEcho()
 	defer restore()
 	fmt.Fprint(c.errOut, prompt)
 	defer fmt.Fprintln(c.errOut)
 	return c.ReadPlainLine(ctx)
 }
 
-// InputIsTerminal reports whether the input is a terminal.
+// InputIsTerminal reports whether the input is a terminal, so that a user can answer questions.
 func (c *Console) InputIsTerminal() bool {
 	f, ok := c.in.(*os.File)
 	return ok && IsTerminal(f)
 }
 
-// hideTyping switches the echo off if the plain input is a terminal after all, and returns what switches it on again.
-func (c *Console) hideTyping() (restore func()) {
+// disableEcho turns the terminal's echo off, and returns a function that restores it. It does nothing if the
+// input is not a terminal.
+func (c *Console) disableEcho() (restore func()) {
 	f, ok := c.in.(*os.File)
 	if !ok {
 		return func() {}
@@ -107,9 +114,11 @@ func (c *Console) hideTyping() (restore func()) {
 	return func() { unix.IoctlSetTermios(int(f.Fd()), setTermios, mode) }
 }
 
-// edit runs one prompt of the line editor and leaves the terminal as it was. The editor takes Ctrl-C for a key, but one that was typed
-// just before is a signal, which comes through ctx. Nothing can call the editor back then: what it reads is the answer to the next prompt.
-func (c *Console) edit(ctx context.Context, prompt string, ask func() (string, error)) (string, error) {
+// edit runs one prompt of the line editor, and then restores the terminal mode.
+//
+// The editor reads Ctrl-C as a key. However, a Ctrl-C just before the prompt arrives as a signal and cancels
+// ctx. The editor cannot be interrupted, so it keeps reading, and its line answers the next prompt.
+func (c *Console) edit(ctx context.Context, prompt string, read func() (string, error)) (string, error) {
 	if err := c.openEditor(); err != nil {
 		return "", err
 	}
@@ -118,11 +127,11 @@ func (c *Console) edit(ctx context.Context, prompt string, ask func() (string, e
 	}
 	defer c.cooked.ApplyMode()
 	if c.edited == nil {
-		edited := make(chan typed, 1)
+		edited := make(chan inputLine, 1)
 		c.edited = edited
 		go func() {
-			line, err := ask()
-			edited <- typed{line: line, err: err}
+			line, err := read()
+			edited <- inputLine{line: line, err: err}
 		}()
 	} else {
 		fmt.Fprint(c.out, prompt)
@@ -147,7 +156,8 @@ func (c *Console) openEditor() (err error) {
 	if err != nil {
 		return fmt.Errorf("terminal: %w", err)
 	}
-	// In a container a terminal may have no size, or get it later: the editor would never work there.
+	// In a container, a terminal may start with a size of 0. The editor does not work with that size, so a
+	// default size is set.
 	if size, err := unix.IoctlGetWinsize(int(os.Stdout.Fd()), unix.TIOCGWINSZ); err == nil && size.Col == 0 {
 		_ = unix.IoctlSetWinsize(int(os.Stdout.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Row: 24, Col: 80})
 	}
@@ -164,11 +174,12 @@ func (c *Console) openEditor() (err error) {
 	return nil
 }
 
-// ReadPlainLine waits for a line of the plain input; the line that comes after ctx has ended is kept for the next call.
+// ReadPlainLine reads a line without a prompt or line editing. A line that arrives after ctx is cancelled is kept
+// for the next call.
 func (c *Console) ReadPlainLine(ctx context.Context) (string, error) {
 	if c.lines == nil {
-		c.lines = make(chan typed)
-		go pump(bufio.NewReader(c.in), c.lines)
+		c.lines = make(chan inputLine)
+		go sendLines(bufio.NewReader(c.in), c.lines)
 	}
 	select {
 	case t := <-c.lines:
@@ -178,18 +189,19 @@ func (c *Console) ReadPlainLine(ctx context.Context) (string, error) {
 	}
 }
 
-// pump hands out the lines of a plain input, then its end for ever.
-func pump(in *bufio.Reader, lines chan<- typed) {
+// sendLines sends each line of in to the channel. At the end of the input, it keeps sending the error forever.
+func sendLines(in *bufio.Reader, lines chan<- inputLine) {
 	for {
 		line, err := in.ReadString('\n')
 		if line != "" {
-			err = nil // a last line without an end is a line
+			err = nil // The last line counts even if it has no newline.
 		}
-		lines <- typed{line: strings.TrimSuffix(line, "\n"), err: err}
+		lines <- inputLine{line: strings.TrimSuffix(line, "\n"), err: err}
 	}
 }
 
-// LoadHistory reads the lines of former sessions. A file that is not there or cannot be read leaves the history empty.
+// LoadHistory reads the command history of earlier sessions. A missing or unreadable file leaves the history
+// empty.
 func (c *Console) LoadHistory(path string) {
 	if !c.terminal || c.openEditor() != nil {
 		return
@@ -203,7 +215,7 @@ func (c *Console) LoadHistory(path string) {
 	c.editor.ReadHistory(f)
 }
 
-// SaveHistory writes the lines of this session and of former ones; what cannot be written is lost.
+// SaveHistory writes the command history, including the loaded lines, to a file. It ignores errors.
 func (c *Console) SaveHistory(path string) {
 	if c.editor == nil {
 		return
@@ -216,14 +228,14 @@ func (c *Console) SaveHistory(path string) {
 	c.editor.WriteHistory(f)
 }
 
-// AddToHistory adds a line to the history.
+// AddToHistory adds a line to the command history, unless the line is blank.
 func (c *Console) AddToHistory(line string) {
 	if c.editor != nil && strings.TrimSpace(line) != "" {
 		c.editor.AppendHistory(line)
 	}
 }
 
-// Close gives the terminal back.
+// Close restores the original mode of the terminal.
 func (c *Console) Close() {
 	if c.editor != nil {
 		c.editor.Close()

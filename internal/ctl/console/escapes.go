@@ -10,7 +10,8 @@ import (
 
 const resetColours = "\x1b[0m"
 
-// Sanitize shows control characters as what they are, those that turn the direction of writing too, so that text of others stays text on a terminal.
+// Sanitize replaces control characters, except tabs, and Unicode bidirectional controls with visible escapes such
+// as \x1b. Untrusted text can then be printed on a terminal safely.
 func Sanitize(text string) string {
 	var b strings.Builder
 	for _, r := range strings.ToValidUTF8(text, "\uFFFD") {
@@ -26,7 +27,7 @@ func Sanitize(text string) string {
 	return b.String()
 }
 
-// SanitizeLines is Sanitize for a text of several lines. It keeps line feeds and carriage returns.
+// SanitizeLines is like Sanitize, but keeps line feeds and carriage returns.
 func SanitizeLines(text string) string {
 	var b strings.Builder
 	for {
@@ -39,13 +40,16 @@ func SanitizeLines(text string) string {
 	}
 }
 
-// escapes finds what is for a terminal (ECMA-48): control sequences, of which m with numbers is the colour, strings such as titles, and short ones such as
-// ESC ( B, with which tput sgr0 begins.
-var escapes = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile("\x1b(?:\\[([0-9;:]*m)|\\[[0-?]*[ -/]*[@-~]|[]PX^_][^\x07\x1b\n]*(?:\x07|\x1b\\\\)|[ -/]+[0-~]|[0-Z\\\\^-~])")
+// escapeSequence matches terminal escape sequences (ECMA-48): control sequences, strings such as window titles,
+// and short sequences such as ESC ( B, which "tput sgr0" prints. The first submatch is set for a colour
+// sequence.
+var escapeSequence = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(
+		"\x1b(?:\\[([0-9;:]*m)|\\[[0-?]*[ -/]*[@-~]|[]PX^_][^\x07\x1b\n]*(?:\x07|\x1b\\\\)|[ -/]+[0-~]|[0-Z\\\\^-~])")
 })
 
-// FormatLogLine shows the text of a line. Colours in it reach a terminal. They are left out elsewhere, and all other escape sequences everywhere.
+// FormatLogLine prepares a log line for printing. It keeps colours only for a terminal, and always removes all
+// other escape sequences.
 func FormatLogLine(text string, terminal bool) string {
 	if !strings.Contains(text, "\x1b") {
 		return Sanitize(text)
@@ -56,8 +60,9 @@ func FormatLogLine(text string, terminal bool) string {
 	return FilterEscapes(text, false, Sanitize)
 }
 
-// FormatTail returns a part of a log as tail prints it: with its colours, also in a pipe, and without any other escape
-// sequence. A pipe gets a text unchanged if XML can carry it, as with Supervisor.
+// FormatTail prepares a part of a log for the command tail. It keeps colours, even in a pipe, and removes all
+// other escape sequences. For compatibility with Supervisor, a pipe receives the text unchanged if XML can carry
+// it.
 func FormatTail(text string, terminal bool) string {
 	isLostInXML := func(r rune) bool { return r < ' ' && !strings.ContainsRune("\t\r\n", r) }
 	if !terminal && !strings.ContainsFunc(text, isLostInXML) {
@@ -75,7 +80,7 @@ func FormatTail(text string, terminal bool) string {
 func FilterEscapes(text string, keepColours bool, show func(string) string) string {
 	var b strings.Builder
 	from := 0
-	for _, at := range escapes().FindAllStringSubmatchIndex(text, -1) {
+	for _, at := range escapeSequence().FindAllStringSubmatchIndex(text, -1) {
 		b.WriteString(show(text[from:at[0]]))
 		from = at[1]
 		if isColour := at[2] >= 0; keepColours && isColour {

@@ -22,7 +22,7 @@ func TestTailText(t *testing.T) {
 	}
 }
 
-// What a log has for a terminal is not shown as text, and only its colours reach one.
+// TestLogText checks that escape sequences in a log are removed, except for colours on a terminal.
 func TestLogText(t *testing.T) {
 	for text, want := range map[string][2]string{
 		"plain":                         {"plain", "plain"},
@@ -33,7 +33,8 @@ func TestLogText(t *testing.T) {
 		"\x1bP1$r0m\x1b\\z\x1b":                                     {`z\x1b`, "z\\x1b\x1b[0m"},
 		"a\x07\u202eb\x1b[0m":                                       {`a\x07\u202eb`, "a\\x07\\u202eb\x1b[0m\x1b[0m"},
 	} {
-		if file, terminal := FormatLogLine(text, false), FormatLogLine(text, true); file != want[0] || terminal != want[1] {
+		if file, terminal := FormatLogLine(text, false), FormatLogLine(text, true); file != want[0] ||
+			terminal != want[1] {
 			t.Errorf("%q: %q, and %q on a terminal", text, file, terminal)
 		}
 	}

@@ -12,10 +12,12 @@ import (
 	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
-// The limits of a result and of one of its lines, in characters.
-const longestResult, longestLine = 20000, 4000
+// maxResultChars and maxLineChars limit the length of a tool result and of each of its lines.
+const maxResultChars, maxLineChars = 20000, 4000
 
-// FormatResult makes the output of a command a result for an assistant. If it is too long, the first lines are left out where the newest entry is last, else the last ones.
+// FormatResult converts the output of a command into a tool result. It escapes invisible characters, marks the
+// output of programs, and truncates long text. If newestLast is set, truncation drops the first lines instead of
+// the last.
 func FormatResult(output string, newestLast bool) string {
 	if output == "" {
 		return "There is nothing to show."
@@ -24,11 +26,11 @@ func FormatResult(output string, newestLast bool) string {
 	if newestLast {
 		slices.Reverse(lines)
 	}
-	room := longestResult - 100 // for the count
+	room := maxResultChars - 100 // 100 characters are reserved for the truncation notice.
 	for i, line := range lines {
 		line = markOutput(escapeInvisible(line))
-		if n := utf8.RuneCountInString(line); n > longestLine {
-			line = fmt.Sprintf("%.*s [%d characters left out]", longestLine, line, n-longestLine)
+		if n := utf8.RuneCountInString(line); n > maxLineChars {
+			line = fmt.Sprintf("%.*s [%d characters left out]", maxLineChars, line, n-maxLineChars)
 		}
 		room -= utf8.RuneCountInString(line) + 1
 		if room < 0 {
@@ -43,24 +45,29 @@ func FormatResult(output string, newestLast bool) string {
 	return strings.Join(lines, "\n")
 }
 
-// ownWords matches the part of a line that no program has written. The daemon quotes a program only behind a colon, a semicolon or "waiting for".
-var ownWords = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^.*?(?:\| |: |; |waiting for )`) })
+// trustedPrefix matches the start of a line that cannot contain output of a supervised program. The daemon
+// quotes a program only after "| ", a colon, a semicolon or "waiting for".
+var trustedPrefix = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^.*?(?:\| |: |; |waiting for )`)
+})
 
-// markOutput puts "| " before the part of a line that may have the output of a program. A first word with a colon is the name of a process.
+// markOutput inserts "| " before the part of a line that may be untrusted output of a supervised program. A
+// first word that ends with a colon is a process name, and is skipped.
 func markOutput(line string) string {
 	name := ""
 	if first, rest, more := strings.Cut(line, " "); more && strings.HasSuffix(first, ":") {
 		name = first + " "
 		line = rest
 	}
-	own := ownWords().FindString(line)
-	if own == "" || strings.HasSuffix(own, "| ") {
+	trusted := trustedPrefix().FindString(line)
+	if trusted == "" || strings.HasSuffix(trusted, "| ") {
 		return name + line
 	}
-	return name + own + "| " + line[len(own):]
+	return name + trusted + "| " + line[len(trusted):]
 }
 
-// escapeInvisible also shows the characters that a model reads and a person does not see.
+// escapeInvisible escapes control characters, and also the invisible characters that a language model would
+// read although a person cannot see them.
 func escapeInvisible(text string) string {
 	var b strings.Builder
 	for _, r := range console.Sanitize(text) {

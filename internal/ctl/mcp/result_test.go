@@ -28,12 +28,13 @@ func TestLongResults(t *testing.T) {
 		false: {"first", "see them]"},
 	} {
 		got := FormatResult(output, newestLast)
-		if n := utf8.RuneCountInString(got); n > longestResult || !strings.HasPrefix(got, want[0]) ||
+		if n := utf8.RuneCountInString(got); n > maxResultChars || !strings.HasPrefix(got, want[0]) ||
 			!strings.HasSuffix(got, want[1]) {
 			t.Errorf("%d characters, from %.30q to %q", n, got, got[len(got)-30:])
 		}
 	}
-	if got := FormatResult(strings.Repeat("x", 5*longestLine), true); !strings.HasSuffix(got, "x [16000 characters left out]") {
+	if got := FormatResult(strings.Repeat("x", 5*maxLineChars), true); !strings.HasSuffix(got,
+		"x [16000 characters left out]") {
 		t.Errorf("a long line ends with %q", got[len(got)-40:])
 	}
 }

@@ -20,18 +20,22 @@ const (
 	maxEnvelopeBytes = 4 << 10
 )
 
-// stream stands between the MCP SDK and the standard input and output, which carry one JSON-RPC message per line.
-// It corrects two habits of the SDK, which ends the session at an oversized or malformed message, and responds to
-// requests that the client has cancelled.
+// stream sits between the MCP SDK and the standard input and output, which carry one JSON-RPC message per line. It
+// works around two behaviours of the SDK: the SDK ends the session after an oversized or malformed message, and it
+// responds to requests that the client has cancelled.
 type stream struct {
-	in     *bufio.Reader
-	unread bytes.Buffer // the rest of the message that the SDK is reading
+	in *bufio.Reader
+	// unread holds the rest of the message that the SDK is reading.
+	unread bytes.Buffer
 
-	writeMu sync.Mutex // keeps messages from interleaving
+	// writeMu keeps concurrent messages from interleaving on out.
+	writeMu sync.Mutex
 	out     io.Writer
 
-	mu        sync.Mutex
-	cancelled map[jsonrpc.ID]bool // has an entry for each request in progress
+	mu sync.Mutex
+	// cancelled has an entry for each request in progress, which is true if the client has cancelled the
+	// request. mu guards the map.
+	cancelled map[jsonrpc.ID]bool
 }
 
 func newStream(in io.Reader, out io.Writer) *stream {
@@ -77,7 +81,8 @@ func (s *stream) receiveMessage() error {
 		return nil
 	case !json.Valid(line):
 		return s.refuse(nil, jsonrpc.CodeParseError, "the line is not valid JSON; send one message per line")
-	case line[0] != '[': // The SDK handles a batch, which only old versions of the protocol have, as a whole.
+	case line[0] != '[':
+		// Only single messages are checked here. Batches, from old protocol versions, go to the SDK unchecked.
 		message, err := jsonrpc.DecodeMessage(line)
 		if err != nil {
 			return s.refuse(envelope.id(), jsonrpc.CodeInvalidRequest, "the message is not valid JSON-RPC 2.0")

@@ -55,9 +55,9 @@ func Run(ctx context.Context, backend Backend, initial []Process) error {
 
 // Snapshot returns the table that Run would show first, for output that is not a terminal.
 func Snapshot(backend Backend, list []Process) []string {
-	return backend.FormatTable(newLiveView(backend, list).shown())
+	return backend.FormatTable(newLiveView(backend, list).visibleProcesses())
 }
 
 func newLiveView(backend Backend, list []Process) *liveView {
-	return &liveView{backend: backend, all: list, by: "cpu"}
+	return &liveView{backend: backend, all: list, sortKey: "cpu"}
 }

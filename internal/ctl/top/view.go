@@ -11,26 +11,33 @@ import (
 	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
-// topPeriod is how often the live view asks the daemon.
-const topPeriod = 2 * time.Second
+// refreshInterval is the time between two requests for the list of processes.
+const refreshInterval = 2 * time.Second
 
-// liveView is what top shows, and what was typed so far.
+// liveView is the Bubble Tea model of the process table. Only the goroutine of the Bubble Tea program changes
+// it.
 type liveView struct {
 	backend Backend
 
 	width, height int
 	all           []Process
-	trouble       string // why the last question had no answer
-	at            string // the chosen process
-	by            string // what the list is sorted by
-	filter        string
-	filtering     bool   // what is typed belongs to the filter
-	question      string // to be answered with y before act is done
-	act           tea.Cmd
-	text          []string // shown in place of the list; nil for none
+	// errorText says why the last refresh failed. It is empty after a successful refresh.
+	errorText string
+	// selected is the identity of the selected process.
+	selected string
+	// sortKey is "cpu", "memory" or "name".
+	sortKey string
+	filter  string
+	// isEditingFilter is set while key presses go to the filter.
+	isEditingFilter bool
+	// question is the pending confirmation prompt. If the user presses y, pendingAction runs.
+	question      string
+	pendingAction tea.Cmd
+	// text is shown in place of the table, unless it is nil.
+	text []string
 }
 
-// What the daemon has said.
+// These Bubble Tea messages deliver a new process list, deliver a text to show, and trigger a refresh.
 type (
 	listMsg struct {
 		list []Process
@@ -47,7 +54,7 @@ func (m *liveView) fetch() listMsg {
 }
 
 func (m *liveView) Init() tea.Cmd {
-	return tea.Tick(topPeriod, func(time.Time) tea.Msg { return refreshMsg{} })
+	return tea.Tick(refreshInterval, func(time.Time) tea.Msg { return refreshMsg{} })
 }
 
 func (m *liveView) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
@@ -58,61 +65,63 @@ func (m *liveView) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	case refreshMsg:
 		return m, func() tea.Msg { return m.fetch() }
 	case listMsg:
-		m.take(msg)
+		m.applyList(msg)
 		return m, m.Init()
 	case textMsg:
 		m.text = msg
 	case tea.KeyPressMsg:
-		return m, m.key(msg)
+		return m, m.handleKey(msg)
 	}
 	return m, nil
 }
 
-func (m *liveView) take(a listMsg) {
-	m.trouble = ""
+func (m *liveView) applyList(a listMsg) {
+	m.errorText = ""
 	if a.err != nil {
-		m.trouble = console.Sanitize(a.err.Error())
+		m.errorText = console.Sanitize(a.err.Error())
 		return
 	}
 	m.all = a.list
 }
 
-// shown returns the processes that the filter lets through, sorted.
-func (m *liveView) shown() []Process {
+// visibleProcesses returns the processes that match the filter, in the selected sort order.
+func (m *liveView) visibleProcesses() []Process {
 	list := slices.DeleteFunc(slices.Clone(m.all), func(p Process) bool {
 		return !strings.Contains(p.Node+" "+p.Name, m.filter)
 	})
-	if m.by != "name" {
-		slices.SortStableFunc(list, func(a, b Process) int { return cmp.Compare(b.usage(m.by), a.usage(m.by)) })
+	if m.sortKey != "name" {
+		slices.SortStableFunc(list, func(a, b Process) int {
+			return cmp.Compare(b.usage(m.sortKey), a.usage(m.sortKey))
+		})
 	}
 	return list
 }
 
-// identity names a process of the cluster.
+// identity returns the node and name of a process, which together are unique in the cluster.
 func identity(p Process) string { return p.Node + " " + p.Name }
 
-// chosenAt returns where in the list the chosen process is, the first one when it is gone.
-func (m *liveView) chosenAt(list []Process) int {
-	return max(0, slices.IndexFunc(list, func(p Process) bool { return identity(p) == m.at }))
+// selectedIndex returns the index of the selected process in list, or 0 if the process is not in the list.
+func (m *liveView) selectedIndex(list []Process) int {
+	return max(0, slices.IndexFunc(list, func(p Process) bool { return identity(p) == m.selected }))
 }
 
-func (m *liveView) key(k tea.KeyPressMsg) tea.Cmd {
+func (m *liveView) handleKey(k tea.KeyPressMsg) tea.Cmd {
 	name := k.String()
-	list := m.shown()
-	at := m.chosenAt(list)
+	list := m.visibleProcesses()
+	at := m.selectedIndex(list)
 	switch {
 	case name == "ctrl+c":
 		return tea.Quit
 	case m.question != "":
-		act := m.act
+		act := m.pendingAction
 		m.question = ""
-		m.act = nil
+		m.pendingAction = nil
 		if name == "y" {
 			return act
 		}
 		return nil
-	case m.filtering:
-		m.typed(k)
+	case m.isEditingFilter:
+		m.editFilter(k)
 		return nil
 	case m.text != nil:
 		m.text = nil
@@ -122,24 +131,24 @@ func (m *liveView) key(k tea.KeyPressMsg) tea.Cmd {
 	case "q", "f10":
 		return tea.Quit
 	case "P", "shift+p":
-		m.by = "cpu"
+		m.sortKey = "cpu"
 	case "M", "shift+m":
-		m.by = "memory"
+		m.sortKey = "memory"
 	case "N", "shift+n":
-		m.by = "name"
+		m.sortKey = "name"
 	case "f4", `\`:
-		m.filtering = true
+		m.isEditingFilter = true
 	case "up", "down", "pgup", "pgdown":
-		at += map[string]int{"up": -1, "down": 1, "pgup": -m.rows(), "pgdown": m.rows()}[name]
+		at += map[string]int{"up": -1, "down": 1, "pgup": -m.pageSize(), "pgdown": m.pageSize()}[name]
 		if len(list) > 0 {
-			m.at = identity(list[min(max(at, 0), len(list)-1)])
+			m.selected = identity(list[min(max(at, 0), len(list)-1)])
 		}
 	case "k", "r", "l", "w":
 		if len(list) > 0 {
 			m.prepareAction(name, list[at])
 			if m.question == "" {
-				act := m.act
-				m.act = nil
+				act := m.pendingAction
+				m.pendingAction = nil
 				return act
 			}
 		}
@@ -147,13 +156,13 @@ func (m *liveView) key(k tea.KeyPressMsg) tea.Cmd {
 	return nil
 }
 
-// typed changes the filter.
-func (m *liveView) typed(k tea.KeyPressMsg) {
+// editFilter applies a key press to the filter text.
+func (m *liveView) editFilter(k tea.KeyPressMsg) {
 	switch k.String() {
 	case "enter":
-		m.filtering = false
+		m.isEditingFilter = false
 	case "esc":
-		m.filtering = false
+		m.isEditingFilter = false
 		m.filter = ""
 	case "backspace":
 		if r := []rune(m.filter); len(r) > 0 {
@@ -164,23 +173,24 @@ func (m *liveView) typed(k tea.KeyPressMsg) {
 	}
 }
 
-// prepareAction sets m.act to the action that a key performs on p. Stop and restart also set a confirmation question.
+// prepareAction sets m.pendingAction to the action that a key performs on p. Stop and restart also set a
+// confirmation question.
 func (m *liveView) prepareAction(key string, p Process) {
-	m.at = identity(p)
+	m.selected = identity(p)
 	var action func(Process) []string
 	switch key {
 	case "k":
-		m.question = "Stop " + m.at + "? (y)"
+		m.question = "Stop " + m.selected + "? (y)"
 		action = m.backend.Stop
 	case "r":
-		m.question = "Restart " + m.at + "? (y)"
+		m.question = "Restart " + m.selected + "? (y)"
 		action = m.backend.Restart
 	case "l":
 		action = m.backend.Log
 	case "w":
 		action = m.backend.Explain
 	}
-	m.act = func() tea.Msg {
+	m.pendingAction = func() tea.Msg {
 		if lines := action(p); lines != nil {
 			return textMsg(lines)
 		}
@@ -188,8 +198,8 @@ func (m *liveView) prepareAction(key string, p Process) {
 	}
 }
 
-// rows is how many processes have room.
-func (m *liveView) rows() int { return max(1, m.height-3) }
+// pageSize returns the number of processes that fit on the screen.
+func (m *liveView) pageSize() int { return max(1, m.height-3) }
 
 func (m *liveView) View() tea.View {
 	var b strings.Builder
@@ -200,29 +210,30 @@ func (m *liveView) View() tea.View {
 		b.WriteString(text + "\n")
 	}
 	if m.text != nil {
-		for _, text := range m.text[max(0, len(m.text)-m.rows()-1):] {
+		for _, text := range m.text[max(0, len(m.text)-m.pageSize()-1):] {
 			line(console.Sanitize(text))
 		}
 		line("any key: back")
 	} else {
-		m.list(line)
+		m.renderTable(line)
 	}
 	v := tea.NewView(strings.TrimSuffix(b.String(), "\n"))
 	v.AltScreen = true
 	return v
 }
 
-// list writes the processes around the chosen one, and what was typed.
-func (m *liveView) list(line func(string)) {
-	list := m.shown()
-	at := m.chosenAt(list)
-	first := max(0, min(at-m.rows()/2, len(list)-m.rows()))
-	for i, text := range m.backend.FormatTable(list) {
-		i--
+// renderTable passes the header, the rows around the selected process, and the status line to the function
+// line.
+func (m *liveView) renderTable(line func(string)) {
+	list := m.visibleProcesses()
+	at := m.selectedIndex(list)
+	first := max(0, min(at-m.pageSize()/2, len(list)-m.pageSize()))
+	for lineIndex, text := range m.backend.FormatTable(list) {
+		i := lineIndex - 1 // The header is line 0, and has no index in list.
 		switch {
 		case i < 0:
 			line("  " + text)
-		case i < first || i >= first+m.rows():
+		case i < first || i >= first+m.pageSize():
 		case i == at:
 			line("> " + text)
 		default:
@@ -232,9 +243,9 @@ func (m *liveView) list(line func(string)) {
 	switch {
 	case m.question != "":
 		line(m.question)
-	case m.trouble != "":
-		line(m.trouble)
-	case m.filtering || m.filter != "":
+	case m.errorText != "":
+		line(m.errorText)
+	case m.isEditingFilter || m.filter != "":
 		line("filter: " + m.filter)
 	default:
 		line("P M N sort  F4 filter  k stop  r restart  l log  w why  q quit")

@@ -20,7 +20,7 @@ func (tableBackend) FormatTable(list []Process) []string {
 	return lines
 }
 
-// press has the view take keys as a terminal sends them.
+// press sends key presses to the view.
 func (m *liveView) press(keys ...tea.KeyPressMsg) {
 	for _, k := range keys {
 		m.Update(k)
@@ -56,7 +56,8 @@ func TestTop(t *testing.T) {
 		{letter('a'), `cat`},
 		{tea.KeyPressMsg{Code: tea.KeyEscape}, `cat db\x1b web`},
 	} {
-		if m.press(step.key); order() != step.want {
+		m.press(step.key)
+		if order() != step.want {
 			t.Errorf("after %s: %s, want %s", step.key, order(), step.want)
 		}
 	}
@@ -64,7 +65,8 @@ func TestTop(t *testing.T) {
 	if !strings.Contains(m.View().Content, "Stop n1 web? (y)") {
 		t.Errorf("a stop asks first: %s", m.View().Content)
 	}
-	if m.press(letter('n')); m.question != "" || m.act != nil {
+	m.press(letter('n'))
+	if m.question != "" || m.pendingAction != nil {
 		t.Error("any other key than y means no")
 	}
 }

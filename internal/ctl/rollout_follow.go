@@ -17,8 +17,9 @@ import (
 // programs of the node first.
 const reconnectTimeout = 2 * time.Minute
 
-// followRollout prints the lines of a roll-out until it has ended, and returns its state. subject is the member that
-// names the set or the release. Unless printOutput is nil, it gets the output of the commands of a release.
+// followRollout prints the progress lines of a roll-out until it ends, and returns its final state. subject
+// names the configuration set or the release. Unless printOutput is nil, it receives the output of the
+// release's commands.
 func (c *control) followRollout(ctx context.Context, subject rpc.Member, r record,
 	print func(line string), printOutput func(node, text string)) (state string, err error) {
 	f := follower{control: c, subject: subject, serial: r.number("serial")}
@@ -36,7 +37,9 @@ func (c *control) followRollout(ctx context.Context, subject rpc.Member, r recor
 
 	lines := r.strings("lines")
 	state = r.text("state")
-	if f.wantsOutput { // The output belongs after the first line, also if the roll-out has ended already.
+	// Command output must follow the first progress line, so the loop below polls even if the roll-out has
+	// ended.
+	if f.wantsOutput {
 		lines = lines[:min(1, len(lines))]
 		state = "running"
 	}
@@ -55,7 +58,7 @@ func (c *control) followRollout(ctx context.Context, subject rpc.Member, r recor
 	return state, nil
 }
 
-// follower asks for the steps of one roll-out.
+// follower polls the daemon for the progress of one roll-out.
 type follower struct {
 	*control
 	subject      rpc.Member
@@ -64,7 +67,7 @@ type follower struct {
 	cursor       string
 }
 
-// next waits for the next state of the roll-out. It keeps asking a node that is being upgraded or reloaded.
+// next waits for the next state of the roll-out. It retries while the node is being upgraded or reloaded.
 func (f *follower) next(ctx context.Context) (r record, output []record, err error) {
 	r, output, err = f.poll(ctx)
 	if !isRestarting(err) || ctx.Err() != nil {
@@ -86,22 +89,24 @@ var errNodeGone = fmt.Errorf("the node has not responded for %v, so the result o
 	reconnectTimeout)
 
 func (f *follower) poll(ctx context.Context) (r record, output []record, err error) {
-	ctx, cancel := context.WithTimeout(ctx, reconnectTimeout) // A node that works responds every 20 s.
+	// A healthy node responds to this long poll within 20 seconds.
+	ctx, cancel := context.WithTimeout(ctx, reconnectTimeout)
 	defer cancel()
 	options := rpc.Map{f.subject, {Name: "serial", Value: f.serial}, {Name: "seen", Value: f.seen}}
 	if f.wantsOutput {
-		r, err = f.record(ctx, "ops.rollout_output", append(options, rpc.Member{Name: "cursor", Value: f.cursor}))
+		r, err = f.callRecord(ctx, "ops.rollout_output", append(options, rpc.Member{Name: "cursor", Value: f.cursor}))
 		if err == nil {
 			f.cursor = r.text("cursor")
-			return r.part("rollout"), r.structs("output"), nil
+			return r.nested("rollout"), r.structs("output"), nil
 		}
-		// An earlier release lacks the method, and forbids unknown methods to users who have only some programs.
+		// An earlier release lacks ops.rollout_output. It responds with Forbidden if the user may access only
+		// some programs.
 		if !isFault(err, rpc.UnknownMethod) && !isFault(err, rpc.Forbidden) {
 			return nil, nil, err
 		}
 		f.wantsOutput = false
 	}
-	r, err = f.record(ctx, "ops.rollout", options)
+	r, err = f.callRecord(ctx, "ops.rollout", options)
 	return r, nil, err
 }
 

@@ -7,7 +7,8 @@ import (
 	"golang.org/x/crypto/bcrypt"
 )
 
-// TestFleetCommands: the words of their names have a dash between them, and what the daemon does not do is told in a line.
+// TestFleetCommands covers the cluster commands that have a dash in their name, and checks that a rejection is
+// printed as one line.
 func TestFleetCommands(t *testing.T) {
 	server := newFake(t, map[string]any{
 		"ops.token_list": []any{},
@@ -79,7 +80,7 @@ func TestRevokeNamesTokens(t *testing.T) {
 	}
 }
 
-// TestPasswd: the hash is of the line alone, however that ends.
+// TestPasswd checks that the line ending is not part of the hashed password.
 func TestPasswd(t *testing.T) {
 	for _, in := range []string{"a b ", "a b \n", "a b \r\nmore\n"} {
 		r := runWith(t, in, "passwd")

@@ -8,19 +8,19 @@ import (
 	"testing"
 )
 
-// The manual and the man page have the same overview.
+// TestTopicsInManual checks that the manual and the man page contain the overview from the command table.
 func TestTopicsInManual(t *testing.T) {
 	var page, man strings.Builder
 	for _, topic := range commands {
 		fmt.Fprintf(&page, "### %s\n\n| command | does |\n|---|---|\n", topic.title)
 		fmt.Fprintf(&man, ".SS %s\n", topic.title)
 		for _, line := range topic.commands {
-			if line.does == "" {
+			if line.summary == "" {
 				continue
 			}
-			fmt.Fprintf(&page, "| `%s` | %s |\n", line.name, line.does)
+			fmt.Fprintf(&page, "| `%s` | %s |\n", line.name, line.summary)
 			fmt.Fprintf(&man, ".TP\n.B %s\n%s.\n", strings.ReplaceAll(line.name, "-", `\-`),
-				strings.ToUpper(line.does[:1])+strings.ReplaceAll(line.does[1:], "-", `\-`))
+				strings.ToUpper(line.summary[:1])+strings.ReplaceAll(line.summary[1:], "-", `\-`))
 		}
 		page.WriteString("\n")
 	}
@@ -53,7 +53,8 @@ func TestTopicsInManual(t *testing.T) {
 	}
 }
 
-// What is not there is refused in Supervisor's words on the standard output, and the error output has what to write.
+// TestUnknownCommands checks that an unknown command prints Supervisor's message on standard output, and
+// suggestions on standard error.
 func TestUnknownCommands(t *testing.T) {
 	server := newFake(t, nil)
 	for _, c := range []struct {

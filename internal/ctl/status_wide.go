@@ -11,39 +11,40 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// showStatus shows processes of all nodes, or of some, as data or as a wide table.
+// showStatus implements "status -o", which prints processes as JSON or as a wide table.
 func showStatus(ctx context.Context, c *control, in *invocation) error {
-	options, ok, err := c.toThose(ctx, in.members)
-	if in.text("nodes") != "" && c.exit != exitSuccess {
-		c.exit = exitStatusUnknown
+	options, ok, err := c.narrowToReachable(ctx, in.rpcOptions)
+	if in.text("nodes") != "" && c.exitStatus != exitSuccess {
+		c.exitStatus = exitStatusUnknown
 	}
 	if !ok {
 		return err
 	}
-	all, err := c.records(ctx, "ops.status", options)
+	all, err := c.callRecords(ctx, "ops.status", options)
 	if err != nil {
-		return c.complain(err)
+		return c.reportBadArgument(err)
 	}
-	list := c.chosen(all, in.names)
+	list := c.filterProcesses(all, in.names)
 	for _, p := range list {
-		if process.State(p.number("state")).IsStopped() && c.exit == exitSuccess {
-			c.exit = exitStatusNotRunning
+		if process.State(p.number("state")).IsStopped() && c.exitStatus == exitSuccess {
+			c.exitStatus = exitStatusNotRunning
 		}
 	}
 	return c.showRecords(list, nil, processColumns(), processCells)
 }
 
-// tellText shows a text, as data if a program reads it.
-func (c *control) tellText(text string) error {
-	if c.data {
+// printText prints a text as a line, or as a JSON string with "-o json".
+func (c *control) printText(text string) error {
+	if c.printsJSON {
 		return c.printJSON(text)
 	}
 	c.printf("%s", text)
 	return nil
 }
 
-// chosen returns the processes that words stand for, on all nodes, and tells on standard error which words stand for none.
-func (c *control) chosen(all []record, words []string) []record {
+// filterProcesses returns the processes in all that the words select. It prints an error for each word that
+// matches nothing.
+func (c *control) filterProcesses(all []record, words []string) []record {
 	if len(words) == 0 || slices.Contains(words, "all") {
 		return all
 	}
@@ -51,11 +52,11 @@ func (c *control) chosen(all []record, words []string) []record {
 	for i, p := range all {
 		names[i] = p.namespec()
 	}
-	wanted := choose(names, words)
+	wanted := selectNames(names, words)
 	for _, word := range words {
 		if !slices.Contains(names, word) && slices.Contains(wanted, word) {
-			c.unknownName = true
-			c.refuse(exitStatusUnknown, "%s: ERROR (no such process)", word)
+			c.sawUnknownName = true
+			c.failOnStderr(exitStatusUnknown, "%s: ERROR (no such process)", word)
 		}
 	}
 	return slices.DeleteFunc(all, func(p record) bool { return !slices.Contains(wanted, p.namespec()) })
@@ -63,13 +64,13 @@ func (c *control) chosen(all []record, words []string) []record {
 
 func processColumns() []column {
 	return []column{
-		{title: "NODE", width: 0},
-		{title: "NAME", width: 0},
-		{title: "STATE", width: 0},
-		{title: "PID", width: 0},
-		{title: "CPU", width: 0},
-		{title: "MEMORY", width: 0},
-		{title: "RESTARTS", width: 0},
+		{title: "NODE"},
+		{title: "NAME"},
+		{title: "STATE"},
+		{title: "PID"},
+		{title: "CPU"},
+		{title: "MEMORY"},
+		{title: "RESTARTS"},
 		{title: "DESCRIPTION", width: ragged},
 	}
 }
@@ -80,21 +81,24 @@ func processCells(p record) []string {
 	memory := "-"
 	description := p.text("description")
 	if n := p.number("pid"); n > 0 {
-		pid, cpu, memory = strconv.Itoa(n), fmt.Sprintf("%.1f%%", p.seconds("cpu")), size(p.seconds("memory"))
+		pid = strconv.Itoa(n)
+		cpu = fmt.Sprintf("%.1f%%", p.float("cpu"))
+		memory = formatSize(p.float("memory"))
 		description = strings.TrimPrefix(description, fmt.Sprintf("pid %d, ", n))
 	}
-	if p.truth("flapping") {
+	if p.boolean("flapping") {
 		description = "flapping, " + description
 	} else if problem, _ := p.value("problem").(string); problem != "" &&
 		p.text("statename") == process.Running.String() {
 		description = strings.TrimPrefix(problem, "it is ") + ", " + description
 	}
-	return []string{console.Sanitize(p.text("node")), console.Sanitize(p.namespec()), p.text("statename"), pid, cpu, memory,
+	return []string{console.Sanitize(p.text("node")), console.Sanitize(p.namespec()), p.text("statename"), pid, cpu,
+		memory,
 		p.text("restarts"), console.Sanitize(description)}
 }
 
-// size shows bytes in the largest unit that leaves a number before the point.
-func size(bytes float64) string {
+// formatSize formats a number of bytes with a binary unit, such as "1.5M".
+func formatSize(bytes float64) string {
 	units := "BKMGT"
 	i := 0
 	for ; bytes >= 1024 && i < len(units)-1; i++ {

@@ -11,8 +11,8 @@ import (
 
 func joinToken(ctx context.Context, c *control, in *invocation) error {
 	var token string
-	if err := c.call(ctx, "ops.join_token", &token, in.members); err != nil {
-		return c.refused(in.name, err)
+	if err := c.call(ctx, "ops.join_token", &token, in.rpcOptions); err != nil {
+		return c.reportRejection(in.name, err)
 	}
 	c.printf("%s", token)
 	return nil
@@ -20,12 +20,12 @@ func joinToken(ctx context.Context, c *control, in *invocation) error {
 
 func revoke(ctx context.Context, c *control, in *invocation) error {
 	node := in.names[0]
-	really, err := c.confirm(ctx, "Really shut "+console.Sanitize(node)+" out of the cluster y/N? ")
-	if err != nil || !really {
+	confirmed, err := c.confirm(ctx, "Really shut "+console.Sanitize(node)+" out of the cluster y/N? ")
+	if err != nil || !confirmed {
 		return err
 	}
 	if err := c.call(ctx, "ops.revoke", nil, node); err != nil {
-		return c.refused(in.name, err)
+		return c.reportRejection(in.name, err)
 	}
 	c.printf("%s: revoked", console.Sanitize(node))
 	c.warnOfTokens(ctx, node)
@@ -34,7 +34,7 @@ func revoke(ctx context.Context, c *control, in *invocation) error {
 
 // nickOf returns the nick of the node with this identifier. It returns any other name as it is.
 func (c *control) nickOf(ctx context.Context, name string) string {
-	nodes, _ := c.records(ctx, "supvisors.get_all_instances_info") // Without the list, name counts as a nick.
+	nodes, _ := c.callRecords(ctx, "supvisors.get_all_instances_info") // After an error, name is assumed to be a nick.
 	for _, node := range nodes {
 		if node.text("identifier") == name {
 			return node.text("nick_identifier")
@@ -43,11 +43,13 @@ func (c *control) nickOf(ctx context.Context, name string) string {
 	return name
 }
 
-// warnOfTokens names the tokens that a revoked node has made, or may have made. They stay valid.
+// warnOfTokens lists the API tokens that a revoked node has created, or may have created, because those tokens
+// stay valid.
 func (c *control) warnOfTokens(ctx context.Context, node string) {
-	tokens, err := c.records(ctx, "ops.token_list")
+	tokens, err := c.callRecords(ctx, "ops.token_list")
 	if err != nil {
-		fmt.Fprintln(c.errOut, console.Sanitize("warning: check with token list which tokens "+node+" made: "+err.Error()))
+		fmt.Fprintln(c.errOut, console.Sanitize("warning: check with token list which tokens "+node+" made: "+
+			err.Error()))
 		return
 	}
 	if len(tokens) == 0 {
@@ -72,23 +74,24 @@ func (c *control) warnOfTokens(ctx context.Context, node string) {
 
 func rotateSecret(ctx context.Context, c *control, in *invocation) error {
 	if err := c.call(ctx, "ops.rotate_secret", nil); err != nil {
-		return c.refused(in.name, err)
+		return c.reportRejection(in.name, err)
 	}
 	c.printf("rotated")
 	return nil
 }
 
-// refused tells why the daemon does not do what a command wants.
-func (c *control) refused(name string, err error) error {
+// reportRejection prints the RPC fault with which the daemon rejected the named command. It returns any other
+// error unprinted.
+func (c *control) reportRejection(name string, err error) error {
 	switch _, fault := asFault(err); {
 	case !fault:
 		return err
 	case isFault(err, rpc.IncorrectParameters):
-		return c.complain(err)
+		return c.reportBadArgument(err)
 	case isFault(err, rpc.BadName):
-		c.failUnknownName(exitGeneric, "%s: ERROR (no such node)", console.Sanitize(reason(err)))
+		c.failUnknownName(exitGeneric, "%s: ERROR (no such node)", console.Sanitize(errorReason(err)))
 	default:
-		c.fail(exitGeneric, "%s: ERROR (%s)", name, console.Sanitize(reason(err)))
+		c.fail(exitGeneric, "%s: ERROR (%s)", name, console.Sanitize(errorReason(err)))
 	}
 	return nil
 }

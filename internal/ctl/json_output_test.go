@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// TestData: with -o json there is nothing but data on standard output, of each command that shows something.
+// TestData checks that, with -o json, commands print nothing but JSON on standard output.
 func TestData(t *testing.T) {
 	fault := func(code int, text string) map[string]any { return map[string]any{"fault": []any{code, text}} }
 	process := func(group, name string, pid int) map[string]any {
@@ -21,16 +21,16 @@ func TestData(t *testing.T) {
 		}
 	}
 	cat, web := process("cat", "cat", 7), process("web", "web_00", 8)
-	nodes := func(values ...any) (answers []any) {
+	nodes := func(values ...any) (responses []any) {
 		for i, value := range values {
-			answers = append(answers, map[string]any{
+			responses = append(responses, map[string]any{
 				"node":  []string{"n1", "n2"}[i],
 				"value": value,
 				"code":  0,
 				"error": "",
 			})
 		}
-		return answers
+		return responses
 	}
 	server := newFake(t, map[string]any{
 		"ops.locate":                               []any{},

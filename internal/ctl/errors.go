@@ -12,12 +12,12 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// pyError is an error that the peer raises as an exception of Python.
+// pyError is an error that is printed like a Python exception of the given class, to match Supervisor's client.
 type pyError struct{ class, text string }
 
 func (e pyError) Error() string { return e.text }
 
-// errnoClasses are the classes that Python gives to errors of the system; the others are OSError.
+// errnoClasses maps system errors to Python's exception classes. All other system errors are an OSError.
 var errnoClasses = map[syscall.Errno]string{
 	syscall.ECONNREFUSED: "ConnectionRefusedError",
 	syscall.ECONNRESET:   "ConnectionResetError",
@@ -28,14 +28,14 @@ var errnoClasses = map[syscall.Errno]string{
 	syscall.ETIMEDOUT:    "TimeoutError",
 }
 
-// describe returns the class and text that the peer prints for an error.
-func describe(err error) string {
-	class, text := classify(err)
+// formatException formats an error as Supervisor's client prints the corresponding Python exception.
+func formatException(err error) string {
+	class, text := toPythonException(err)
 	return fmt.Sprintf("<class '%s'>, %s", class, text)
 }
 
-// classify returns the class of the exception that the peer raises for an error, and its text.
-func classify(err error) (class, text string) {
+// toPythonException returns the class and text of the exception that Supervisor's client would raise for err.
+func toPythonException(err error) (class, text string) {
 	var errno syscall.Errno
 	var raised pyError
 	var unknownHost *net.DNSError
@@ -54,7 +54,7 @@ func classify(err error) (class, text string) {
 		if class == "" {
 			class = "OSError"
 		}
-		return class, fmt.Sprintf("[Errno %d] %s", int(errno), capital(errno.Error()))
+		return class, fmt.Sprintf("[Errno %d] %s", int(errno), capitalize(errno.Error()))
 	case errors.As(err, &unknownHost) && unknownHost.IsNotFound:
 		return "socket.gaierror", "[Errno -2] Name or service not known"
 	case errors.As(err, &slow) && slow.Timeout():
@@ -67,9 +67,9 @@ func classify(err error) (class, text string) {
 	return "Exception", err.Error()
 }
 
-func capital(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
+func capitalize(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
 
-// faultText returns str() of a fault in Python.
+// faultText formats an RPC fault as Python's str() does.
 func faultText(f *rpc.Fault) string { return fmt.Sprintf("<Fault %d: %s>", f.Code, ini.Repr(f.Text)) }
 
 // asFault returns the fault in err, if there is one.
@@ -85,8 +85,9 @@ func isFault(err error, code int) bool {
 	return ok && f.Code == code
 }
 
-// reason returns what a fault says behind its name, and the text of any other error.
-func reason(err error) string {
+// errorReason returns the text of an RPC fault without the leading fault name. For any other error, it returns
+// the whole text.
+func errorReason(err error) string {
 	fault, ok := asFault(err)
 	if !ok {
 		return err.Error()
@@ -94,7 +95,7 @@ func reason(err error) string {
 	return strings.TrimPrefix(fault.Text, rpc.FaultName(fault.Code)+": ")
 }
 
-// isUnauthorized reports whether the server wants other credentials.
+// isUnauthorized reports whether the server has responded with HTTP status 401.
 func isUnauthorized(err error) bool {
 	var refused *rpc.StatusError
 	return errors.As(err, &refused) && refused.Code == 401

@@ -42,7 +42,7 @@ func TestDescribe(t *testing.T) {
 			"<class 'http.client.RemoteDisconnected'>, Remote end closed connection without response"},
 		{fmt.Errorf("something else"), "<class 'Exception'>, something else"},
 	} {
-		if got := describe(c.err); got != c.want {
+		if got := formatException(c.err); got != c.want {
 			t.Errorf("%v: got %s, want %s", c.err, got, c.want)
 		}
 	}
@@ -69,7 +69,8 @@ func brokenServer(t *testing.T, answer string) string {
 	return "http://" + listener.Addr().String()
 }
 
-// A server that is not there or does not speak XML-RPC gives one line, never a stack trace.
+// TestBrokenServers checks that an unreachable server, or a server without XML-RPC, causes a one-line error and
+// no stack trace.
 func TestBrokenServers(t *testing.T) {
 	dir := t.TempDir()
 	write(t, filepath.Join(dir, "plain.sock"), "no socket")
@@ -82,7 +83,8 @@ func TestBrokenServers(t *testing.T) {
 	for _, c := range []struct {
 		url, command string
 		exit         int
-		want         string // the whole output, or its beginning when it ends with "..."
+		// want is the whole output. If it ends with "...", it is only the beginning of the output.
+		want string
 	}{
 		{"unix://" + dir + "/none", "status", 4, "URL no such file\n"},
 		{"unix://" + dir + "/none", "pid", 7, "URL no such file\n"},
@@ -115,7 +117,7 @@ func TestBrokenServers(t *testing.T) {
 	}
 }
 
-// Servers of another version, without a namespace or without manners.
+// TestUpchecks covers servers that have another API version, lack a namespace, or respond with errors.
 func TestUpchecks(t *testing.T) {
 	unknown := map[string]any{"fault": []any{rpc.UnknownMethod, "UNKNOWN_METHOD"}}
 	shutdown := map[string]any{"fault": []any{rpc.ShutdownState, "SHUTDOWN_STATE"}}
@@ -158,7 +160,7 @@ func TestUpchecks(t *testing.T) {
 	}
 }
 
-// Answers of the wrong shape are told, whatever the command.
+// TestUnexpectedResults checks that commands report an RPC result of the wrong type as an error.
 func TestUnexpectedResults(t *testing.T) {
 	for _, c := range []struct {
 		method, command string
@@ -186,7 +188,8 @@ func TestUnexpectedResults(t *testing.T) {
 	}
 }
 
-// A wrong password is told; in the shell it is asked for until it fits.
+// TestAuthentication checks that a wrong password is reported, and that the shell prompts until the password is
+// correct.
 func TestAuthentication(t *testing.T) {
 	server := newFake(t, map[string]any{
 		"supervisor.getVersion":        "3.0",
@@ -220,11 +223,12 @@ func TestAuthentication(t *testing.T) {
 	}
 }
 
-// A group is updated although another one has a mistake, where the server can tell them apart.
+// TestUpdateBesideMistakes checks that a group is updated despite a configuration error in another group, if
+// the server can reread single groups.
 func TestUpdateBesideMistakes(t *testing.T) {
-	mistake := func(text string) any { return map[string]any{"fault": []any{rpc.CantReread, "CANT_REREAD: " + text}} }
+	usageErr := func(text string) any { return map[string]any{"fault": []any{rpc.CantReread, "CANT_REREAD: " + text}} }
 	replies := map[string]any{
-		"supervisor.getVersion": "3.0", "supervisor.reloadConfig": mistake("no command"),
+		"supervisor.getVersion": "3.0", "supervisor.reloadConfig": usageErr("no command"),
 		"supervisor.getAllProcessInfo": []any{map[string]any{"group": "good", "name": "good"}},
 	}
 	old := newFake(t, replies)
@@ -234,7 +238,7 @@ func TestUpdateBesideMistakes(t *testing.T) {
 	}
 	replies["*"] = true
 	replies[`supervisor.reloadGroup ["good"]`] = []any{[]any{[]any{}, []any{"good"}, []any{}}}
-	replies[`supervisor.reloadGroup ["bad"]`] = mistake("no command")
+	replies[`supervisor.reloadGroup ["bad"]`] = usageErr("no command")
 	server := newFake(t, replies)
 	for _, c := range []struct {
 		command      string

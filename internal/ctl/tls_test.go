@@ -83,7 +83,7 @@ func TestTokenSources(t *testing.T) {
 	for _, tt := range []struct {
 		name, section, flags string
 		variable             *string
-		login                string // "" if the command line is refused
+		login                string // login is empty if the command line is rejected.
 	}{
 		{name: "flag", flags: "--token-file " + file, variable: new("svt_env"), login: "token:svt_file"},
 		{name: "variable", section: "token_file=" + file, variable: new("svt_env"), login: "token:svt_env"},

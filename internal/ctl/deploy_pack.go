@@ -15,7 +15,8 @@ import (
 // packError says why the files of a release cannot be read.
 type packError struct{ error }
 
-// unnamedFile is the name of an archive that has none. The node refuses a single file with this name.
+// unnamedFile is the file name that is sent for an upload from a pipe. The daemon accepts this name only for an
+// archive.
 const unnamedFile = "archive"
 
 // openRelease returns an archive or a single file, and its name. A folder is packed while it is read. The path "-" is
@@ -43,12 +44,14 @@ func (c *control) openRelease(path string) (content io.ReadCloser, name string, 
 		}
 		return file, name, nil
 	}
-	if strings.HasSuffix(name, ".zip") || strings.HasSuffix(name, ".tar") { // The node trusts such an ending.
+	// The daemon picks the archive format by the extension, so the name of the folder must not suggest another
+	// format.
+	if strings.HasSuffix(name, ".zip") || strings.HasSuffix(name, ".tar") {
 		name += ".tgz"
 	}
 	from, to := io.Pipe()
 	go func() {
-		if err := pack(to, path); err != nil {
+		if err := packFolder(to, path); err != nil {
 			to.CloseWithError(&packError{err})
 		}
 		to.Close()
@@ -56,22 +59,23 @@ func (c *control) openRelease(path string) (content io.ReadCloser, name string, 
 	return from, name, nil
 }
 
-// pack writes a folder as `tar -C FOLDER --exclude .git -cz .` does.
-func pack(to io.Writer, folder string) error {
-	zipped, _ := gzip.NewWriterLevel(to, gzip.BestSpeed) // the level exists
+// packFolder writes a folder as a gzipped tar archive, like `tar -C FOLDER --exclude .git -cz .`.
+func packFolder(to io.Writer, folder string) error {
+	zipped, _ := gzip.NewWriterLevel(to, gzip.BestSpeed) // NewWriterLevel fails only for an invalid level.
 	w := tar.NewWriter(zipped)
-	top := folder + "/" // the folder may be a link
+	top := folder + "/" // The slash makes Walk follow the folder if it is a symbolic link.
 	err := filepath.Walk(top, func(path string, info fs.FileInfo, err error) error {
 		if err != nil {
 			return err
 		}
-		if info.Name() == ".git" && path != top { // In a submodule or a worktree it is a file.
+		// In a Git submodule or worktree, .git is a file instead of a folder.
+		if info.Name() == ".git" && path != top {
 			if info.IsDir() {
 				return filepath.SkipDir
 			}
 			return nil
 		}
-		target, _ := os.Readlink(path) // only a link has one
+		target, _ := os.Readlink(path) // The target is empty unless the file is a symbolic link.
 		h, err := tar.FileInfoHeader(info, target)
 		if err != nil {
 			return fmt.Errorf("%s: a release cannot have devices, sockets or FIFOs", path)
@@ -94,7 +98,8 @@ func pack(to io.Writer, folder string) error {
 		return nil
 	})
 	if err != nil {
-		return err // without the end of the archive
+		// The archive is left without its trailer, so that the receiver cannot take it for complete.
+		return err
 	}
 	return errors.Join(w.Close(), zipped.Close())
 }

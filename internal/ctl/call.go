@@ -20,7 +20,7 @@ import (
 // endpoint returns the current address of the server, and the current credentials.
 func (c *control) endpoint() client.Endpoint {
 	e := client.Endpoint{URL: c.serverURL, Username: c.username, Password: c.password, CACerts: c.caCerts}
-	if c.assistant {
+	if c.isMCPCall {
 		e.UserAgent = caller.MCPAgent
 	}
 	return e
@@ -37,16 +37,18 @@ func (c *control) dial(url string) (*rpc.Client, error) {
 	return rpcClient, err
 }
 
-// call calls a method of the node that is asked and fills out, which may be nil.
+// call calls an RPC method on c.node, or on the server if c.node is empty. It stores the result in out, which
+// may be nil.
 func (c *control) call(ctx context.Context, method string, out any, args ...any) error {
 	if c.node != "" {
-		return c.callOn(ctx, method, out, args)
+		return c.callViaServer(ctx, method, out, args)
 	}
-	return c.callHere(ctx, method, out, args...)
+	return c.callServer(ctx, method, out, args...)
 }
 
-// callHere calls a method of the server.
-func (c *control) callHere(ctx context.Context, method string, out any, args ...any) error {
+// callServer calls an RPC method on the server itself. It resumes a call that an upgrade of the daemon
+// interrupts.
+func (c *control) callServer(ctx context.Context, method string, out any, args ...any) error {
 	if c.client == nil {
 		rpcClient, err := c.dial(c.serverURL)
 		if err != nil {
@@ -54,17 +56,18 @@ func (c *control) callHere(ctx context.Context, method string, out any, args ...
 		}
 		c.client = rpcClient
 	}
-	asked := time.Now()
-	err := c.ask(ctx, method, out, args...)
-	if isChanging(err) {
-		return c.resume(ctx, asked, method, out, args...)
+	calledAt := time.Now()
+	err := c.callOnce(ctx, method, out, args...)
+	if isUpgrading(err) {
+		return c.resumeCall(ctx, calledAt, method, out, args...)
 	}
 	return err
 }
 
-// answersJSON reports whether a method only tells something, with texts of users: that comes as JSON, as XML has no form for some. All else is XML-RPC, be it
-// for another node, and is so in the history.
-func answersJSON(method string, args []any) bool {
+// usesJSON reports whether a method is called with JSON instead of XML-RPC. This applies to most ops methods,
+// because their results may contain characters that XML cannot carry. All other calls use XML-RPC, even if they
+// are forwarded to another node, and the daemon's history records them as XML-RPC calls.
+func usesJSON(method string, args []any) bool {
 	if method == "ops.on" {
 		method, _ = args[1].(string)
 	}
@@ -84,9 +87,9 @@ func (c *control) withJSON() *control {
 	return &other
 }
 
-// ask makes one attempt to call a method.
-func (c *control) ask(ctx context.Context, method string, out any, args ...any) error {
-	if !c.wantsJSON && !answersJSON(method, args) {
+// callOnce makes a single attempt to call a method on the server.
+func (c *control) callOnce(ctx context.Context, method string, out any, args ...any) error {
+	if !c.wantsJSON && !usesJSON(method, args) {
 		return c.client.Call(ctx, method, out, args...)
 	}
 	err := c.endpoint().CallJSON(ctx, method, out, args...)
@@ -97,10 +100,10 @@ func (c *control) ask(ctx context.Context, method string, out any, args ...any) 
 	return err
 }
 
-// follow copies a log of the server to the output as it grows, until the server ends it or ctx does. Trouble is told on the error
-// output, in the peer's words, and is no failure of the command.
-func (c *control) follow(ctx context.Context, path string) {
-	err := errElsewhere
+// followLog copies a growing log from the server to the output, until the server closes the stream or ctx is
+// cancelled. It prints errors on standard error in Supervisor's wording, and leaves the exit status unchanged.
+func (c *control) followLog(ctx context.Context, path string) {
+	err := errLocalOnly
 	if c.node == "" {
 		err = c.copyStream(ctx, path)
 	}
@@ -111,7 +114,8 @@ func (c *control) follow(ctx context.Context, path string) {
 
 func (c *control) copyStream(ctx context.Context, path string) error {
 	for from := ""; ; {
-		next, err := c.copyPart(ctx, (&url.URL{Path: path}).EscapedPath()+from) // a name may have any characters
+		// The path is escaped, because a process name may contain any character.
+		next, err := c.copyStreamPart(ctx, (&url.URL{Path: path}).EscapedPath()+from)
 		if err != nil || next == "" || ctx.Err() != nil {
 			return err
 		}
@@ -119,18 +123,19 @@ func (c *control) copyStream(ctx context.Context, path string) error {
 	}
 }
 
-// copyPart returns where the next image of the daemon goes on with the log, "" when the stream has ended.
-func (c *control) copyPart(ctx context.Context, path string) (next string, err error) {
+// copyStreamPart copies one HTTP response of a log stream to the output. If an upgrade of the daemon ended the
+// response, next is the position at which to resume. Otherwise next is empty.
+func (c *control) copyStreamPart(ctx context.Context, path string) (next string, err error) {
 	response, err := c.endpoint().Send(ctx, http.MethodGet, path, nil)
 	if err != nil {
-		class, text := classify(err)
+		class, text := toPythonException(err)
 		return "", fmt.Errorf("Cannot connect, error: <class '%s'> (%s)", class, text)
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
 		text := fmt.Sprintf("Cannot read, status code %d", response.StatusCode)
-		if why := response.Header.Get(rpc.ReasonHeader); why != "" {
-			text += ": " + console.Sanitize(why)
+		if reason := response.Header.Get(rpc.ReasonHeader); reason != "" {
+			text += ": " + console.Sanitize(reason)
 		}
 		return "", errors.New(text)
 	}
