@@ -71,7 +71,7 @@ func (g *Groups) locate(root string, pid int) (string, error) {
 	}
 	mounts, err := os.ReadFile(filepath.Join(root, "proc/self/mounts"))
 	if err != nil {
-		return "", &Unavailable{err.Error(), "mount /proc"}
+		return "", &Unavailable{Why: err.Error(), Cure: "mount /proc"}
 	}
 	mount := ""
 	for line := range strings.Lines(string(mounts)) {
@@ -80,11 +80,11 @@ func (g *Groups) locate(root string, pid int) (string, error) {
 		}
 	}
 	if mount == "" {
-		return "", &Unavailable{"version 2 is not mounted", unified}
+		return "", &Unavailable{Why: "version 2 is not mounted", Cure: unified}
 	}
 	own, err := os.ReadFile(filepath.Join(root, proc, "cgroup"))
 	if err != nil {
-		return "", &Unavailable{err.Error(), "mount /proc"}
+		return "", &Unavailable{Why: err.Error(), Cure: "mount /proc"}
 	}
 	_, path, _ := strings.Cut("\n"+string(own), "\n0::")
 	path, _, _ = strings.Cut(path, "\n")
@@ -95,14 +95,17 @@ func (g *Groups) locate(root string, pid int) (string, error) {
 	}
 	unit := unitOf(dir)
 	if unit != "" && !delegated(unit) {
-		return "", &Unavailable{filepath.Base(unit) + " belongs to systemd", delegate}
+		return "", &Unavailable{Why: filepath.Base(unit) + " belongs to systemd", Cure: delegate}
 	}
 	if unit != "" && dir == filepath.Join(unit, Subgroup) {
 		dir = unit
 	}
 	for _, file := range []string{dir, filepath.Join(dir, "cgroup.procs")} {
 		if err := unix.Access(file, unix.W_OK); err != nil {
-			return "", &Unavailable{fmt.Sprintf("%s cannot be written: %v", file, err), delegate + ", or mount it writable in the container"}
+			return "", &Unavailable{
+				Why:  fmt.Sprintf("%s cannot be written: %v", file, err),
+				Cure: delegate + ", or mount it writable in the container",
+			}
 		}
 	}
 	return dir, nil
@@ -146,7 +149,7 @@ func (g *Groups) Make(name string, limits process.Cgroup) (string, error) {
 	}
 	dir := filepath.Join(base, g.name()+"-"+name)
 	if err := os.Mkdir(dir, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
-		return "", &Unavailable{err.Error(), "see the limits of the cgroup above"}
+		return "", &Unavailable{Why: err.Error(), Cure: "see the limits of the cgroup above"}
 	}
 	for _, s := range all {
 		file := filepath.Join(dir, s.file)
@@ -186,10 +189,10 @@ func settings(c process.Cgroup) []setting {
 		swap = "0" // or the program would crawl instead of being killed
 	}
 	return []setting{
-		{"memory_max", "memory.max", number(c.MemoryMax, "%d")},
-		{"memory_max", swapMax, swap},
-		{"memory_high", "memory.high", number(c.MemoryHigh, "%d")},
-		{"cpu_max", "cpu.max", number(int64(c.CPUMax), "%d000 100000")}, // microseconds, and of how many
-		{"pids_max", "pids.max", number(int64(c.PidsMax), "%d")},
+		{option: "memory_max", file: "memory.max", value: number(c.MemoryMax, "%d")},
+		{option: "memory_max", file: swapMax, value: swap},
+		{option: "memory_high", file: "memory.high", value: number(c.MemoryHigh, "%d")},
+		{option: "cpu_max", file: "cpu.max", value: number(int64(c.CPUMax), "%d000 100000")}, // microseconds, and of how many
+		{option: "pids_max", file: "pids.max", value: number(int64(c.PidsMax), "%d")},
 	}
 }

@@ -98,7 +98,13 @@ func (h *host) kernel(path, text string) error {
 
 // TestEachLimitAlone: a process can enter the cgroup, whichever limits it has, and whatever others had before.
 func TestEachLimitAlone(t *testing.T) {
-	limits := map[string]process.Cgroup{"memory": {MemoryMax: 1}, "high": {MemoryHigh: 1}, "cpu": {CPUMax: 50}, "pids": {PidsMax: 5}, "none": {}}
+	limits := map[string]process.Cgroup{
+		"memory": {MemoryMax: 1},
+		"high":   {MemoryHigh: 1},
+		"cpu":    {CPUMax: 50},
+		"pids":   {PidsMax: 5},
+		"none":   {},
+	}
 	enters := func(t *testing.T, h *host, g *Groups, name string) {
 		t.Helper()
 		dir, err := g.Make(name, limits[name])
@@ -148,7 +154,8 @@ func TestSwap(t *testing.T) {
 		want   string
 	}{{process.Cgroup{MemoryMax: 1}, "0"}, {process.Cgroup{MemoryHigh: 1}, "max"}} {
 		h.file(t, swap, "")
-		if _, err := g.Make("a", c.limits); err != nil || !slices.Equal(words(filepath.Dir(swap), swapMax), []string{c.want}) {
+		if _, err := g.Make("a", c.limits); err != nil ||
+			!slices.Equal(words(filepath.Dir(swap), swapMax), []string{c.want}) {
 			t.Errorf("%+v: %q, %v", c.limits, words(filepath.Dir(swap), swapMax), err)
 		}
 	}
@@ -163,7 +170,8 @@ func TestLimits(t *testing.T) {
 		t.Fatal(dir, err)
 	}
 	want := []string{fmt.Sprintf("DAEMON/cgroup.procs=%d", os.Getpid()), "cgroup.subtree_control=memory cpu pids",
-		"DAEMON-shop:web/memory.max=67108864", "DAEMON-shop:web/memory.high=52428800", "DAEMON-shop:web/cpu.max=150000 100000", "DAEMON-shop:web/pids.max=7"}
+		"DAEMON-shop:web/memory.max=67108864", "DAEMON-shop:web/memory.high=52428800",
+		"DAEMON-shop:web/cpu.max=150000 100000", "DAEMON-shop:web/pids.max=7"}
 	if !slices.Equal(h.wrote, want) {
 		t.Errorf("got  %q\nwant %q", h.wrote, want)
 	}
@@ -173,7 +181,8 @@ func TestLimits(t *testing.T) {
 	if again, err := h.groups().Make("shop:web", process.Cgroup{PidsMax: 8}); err != nil || again != dir {
 		t.Error(again, err)
 	}
-	want = []string{"DAEMON-shop:web/memory.max=max", "DAEMON-shop:web/memory.high=max", "DAEMON-shop:web/cpu.max=max", "DAEMON-shop:web/pids.max=8"}
+	want = []string{"DAEMON-shop:web/memory.max=max", "DAEMON-shop:web/memory.high=max", "DAEMON-shop:web/cpu.max=max",
+		"DAEMON-shop:web/pids.max=8"}
 	if !slices.Equal(h.wrote, want) {
 		t.Errorf("got  %q\nwant %q", h.wrote, want)
 	}
@@ -204,8 +213,12 @@ func TestUnavailable(t *testing.T) {
 			h.file(t, filepath.Join(h.root, "proc/cgroups"), "memory 4 1 1\n")
 			return h
 		}, "@ has no controller memory: " + unified},
-		{"a unit without Delegate", func(t *testing.T) *host { return newHost(t, "/system.slice/x.service", "memory") }, "x.service belongs to systemd: " + delegate},
-		{"a shell", func(t *testing.T) *host { return newHost(t, "/user.slice/session-3.scope/y", "memory") }, "session-3.scope belongs to systemd: " + delegate},
+		{"a unit without Delegate", func(t *testing.T) *host {
+			return newHost(t, "/system.slice/x.service", "memory")
+		}, "x.service belongs to systemd: " + delegate},
+		{"a shell", func(t *testing.T) *host {
+			return newHost(t, "/user.slice/session-3.scope/y", "memory")
+		}, "session-3.scope belongs to systemd: " + delegate},
 		{"others", func(t *testing.T) *host { return newHost(t, "/x", "memory", os.Getpid(), os.Getppid()) },
 			fmt.Sprintf("@ has processes of others, such as %d: start the daemon as a service of its own, with Delegate=yes", os.Getppid())},
 		{"no such folder", func(t *testing.T) *host {
@@ -221,7 +234,8 @@ func TestUnavailable(t *testing.T) {
 			}
 			_, err := h.groups().Make("a", process.Cgroup{MemoryMax: 1})
 			var why *Unavailable
-			if !errors.As(err, &why) || !strings.HasSuffix(err.Error(), strings.Replace(c.want, "@", strings.TrimSuffix(h.own, "/"), 1)) {
+			if !errors.As(err, &why) || !strings.HasSuffix(err.Error(),
+				strings.Replace(c.want, "@", strings.TrimSuffix(h.own, "/"), 1)) {
 				t.Errorf("got %v, want %s", err, c.want)
 			}
 		})
@@ -250,7 +264,8 @@ func TestSubgroup(t *testing.T) {
 		t.Skip("the file system of the tests has no extended attributes, by which systemd marks a unit: ", err)
 	}
 	g := h.groups()
-	if dir, err := g.Make("a", process.Cgroup{MemoryMax: 1}); err != nil || dir != filepath.Join(unit, g.name()+"-a") || len(words(h.own, "cgroup.procs")) != 1 {
+	if dir, err := g.Make("a", process.Cgroup{MemoryMax: 1}); err != nil ||
+		dir != filepath.Join(unit, g.name()+"-a") || len(words(h.own, "cgroup.procs")) != 1 {
 		t.Error(dir, err)
 	}
 }
@@ -258,7 +273,8 @@ func TestSubgroup(t *testing.T) {
 // TestContainer has all processes of a container in one cgroup, above which the daemon sees nothing.
 func TestContainer(t *testing.T) {
 	h := newHost(t, "/", "memory", os.Getppid(), os.Getpid())
-	if _, err := h.groups().Make("a", process.Cgroup{MemoryMax: 1}); err != nil || len(words(h.own, "cgroup.procs")) > 0 {
+	if _, err := h.groups().Make("a", process.Cgroup{MemoryMax: 1}); err != nil ||
+		len(words(h.own, "cgroup.procs")) > 0 {
 		t.Error(err, words(h.own, "cgroup.procs"))
 	}
 }
@@ -274,7 +290,8 @@ func TestRefused(t *testing.T) {
 		return before(path, text)
 	}
 	var why *Unavailable
-	if _, err := g.Make("a", process.Cgroup{PidsMax: 1}); err == nil || errors.As(err, &why) || err.Error() != "couldn't set pids_max: invalid argument" {
+	if _, err := g.Make("a", process.Cgroup{PidsMax: 1}); err == nil || errors.As(err, &why) ||
+		err.Error() != "couldn't set pids_max: invalid argument" {
 		t.Error(err)
 	}
 }
@@ -283,7 +300,8 @@ func TestRefused(t *testing.T) {
 func TestLeft(t *testing.T) {
 	h := newHost(t, "/x", "")
 	g := h.groups()
-	dead, mine, others := filepath.Join(h.own, "supvisors-99999999-a"), filepath.Join(h.own, g.name()+"-a"), filepath.Join(h.own, fmt.Sprintf("supvisors-%d-a", os.Getppid()))
+	dead, mine, others := filepath.Join(h.own, "supvisors-99999999-a"), filepath.Join(h.own,
+		g.name()+"-a"), filepath.Join(h.own, fmt.Sprintf("supvisors-%d-a", os.Getppid()))
 	for _, dir := range []string{filepath.Join(dead, "below"), mine, others} {
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			t.Fatal(err)

@@ -39,7 +39,8 @@ func (g *Groups) enable(base string, all []setting) error {
 	if err != nil {
 		return err
 	}
-	if wanted = append(former, wanted...); len(wanted) == 0 {
+	wanted = append(former, wanted...)
+	if len(wanted) == 0 {
 		return nil
 	}
 	text := strings.Join(wanted, " ")
@@ -51,7 +52,7 @@ func (g *Groups) enable(base string, all []setting) error {
 		err = g.write(file, text)
 	}
 	if err != nil {
-		return &Unavailable{err.Error(), delegate}
+		return &Unavailable{Why: err.Error(), Cure: delegate}
 	}
 	return nil
 }
@@ -71,7 +72,7 @@ func (g *Groups) vacate(base string, enabled []string) (again []string, err erro
 	for tries := 0; len(words(base, "cgroup.procs")) > 0 && tries < maxTries; tries++ {
 		if tries == 0 && len(enabled) > 0 {
 			if err := g.write(filepath.Join(base, handedOn), "-"+strings.Join(enabled, " -")); err != nil {
-				return nil, &Unavailable{err.Error(), delegate}
+				return nil, &Unavailable{Why: err.Error(), Cure: delegate}
 			}
 			for _, c := range enabled {
 				again = append(again, "+"+c)
@@ -92,11 +93,11 @@ func (g *Groups) moveOut(base string) error {
 	}
 	own := filepath.Join(base, g.name())
 	if err := os.Mkdir(own, 0o755); err != nil && !errors.Is(err, os.ErrExist) {
-		return &Unavailable{err.Error(), delegate}
+		return &Unavailable{Why: err.Error(), Cure: delegate}
 	}
 	for _, pid := range pids {
 		if err := g.write(filepath.Join(own, "cgroup.procs"), pid); err != nil && !errors.Is(err, unix.ESRCH) {
-			return &Unavailable{err.Error(), delegate}
+			return &Unavailable{Why: err.Error(), Cure: delegate}
 		}
 	}
 	return nil

@@ -50,7 +50,8 @@ func (g *Groups) SplitLimits(limits process.Cgroup) (possible process.Cgroup, ot
 		others = addUnenforced(others, s.option, reason)
 		switch s.controller() {
 		case "memory":
-			possible.MemoryMax, possible.MemoryHigh = 0, 0
+			possible.MemoryMax = 0
+			possible.MemoryHigh = 0
 		case "cpu":
 			possible.CPUMax = 0
 		case "pids":

@@ -194,7 +194,9 @@ func (a *Actor) Stop(ctx context.Context, hold bool) error {
 
 // Restart stops the child as Stop does, and starts the process again when it has ended.
 func (a *Actor) Restart(ctx context.Context, why string, hold bool) error {
-	return a.ask(ctx, func() error { return a.signalling(process.DoRestart{Why: why, Hold: hold, By: caller.From(ctx)}) })
+	return a.ask(ctx, func() error {
+		return a.signalling(process.DoRestart{Why: why, Hold: hold, By: caller.From(ctx)})
+	})
 }
 
 // RestartSoon is Restart for callers that must not wait. The kind decides whether the restart counts towards flapping.

@@ -62,7 +62,11 @@ func onStage(t *testing.T, change func(*stage, *Config), story func(*stage)) {
 		}
 		cfg := Config{
 			Spec: s.spec, Notify: s.notify,
-			Shared: &Shared{Spawner: s.fake, Logger: slog.New(slog.NewTextHandler(&s.log, &slog.HandlerOptions{ReplaceAttr: onlyText, Level: slog.LevelInfo}))},
+			Shared: &Shared{
+				Spawner: s.fake,
+				Logger: slog.New(slog.NewTextHandler(&s.log,
+					&slog.HandlerOptions{ReplaceAttr: onlyText, Level: slog.LevelInfo})),
+			},
 		}
 		if change != nil {
 			change(s, &cfg)
@@ -148,7 +152,8 @@ func TestBackoffGrowsUntilFatal(t *testing.T) {
 		s.sleep(time.Minute)
 		s.expect("0s STARTING", "0s BACKOFF", "1s STARTING", "1s BACKOFF", "3s STARTING", "3s BACKOFF", "3s FATAL")
 		info := s.Info()
-		if info.SpawnErr != "Exited too quickly (process log may have details)" || info.ExitStatus != 0 || info.PID != 0 {
+		if info.SpawnErr != "Exited too quickly (process log may have details)" || info.ExitStatus != 0 ||
+			info.PID != 0 {
 			t.Errorf("info %+v", info)
 		}
 		if !strings.Contains(s.log.String(), "gave up: p entered FATAL state, too many start retries too quickly") {
@@ -185,7 +190,8 @@ func TestSpawnErrors(t *testing.T) {
 			s.fake.script = func(int, *fakeChild) error { return tt.err }
 		}, func(s *stage) {
 			var failed *SpawnError
-			if err := s.Start(s.t.Context()); !errors.As(err, &failed) || !strings.HasPrefix(failed.Text, tt.text+because) {
+			if err := s.Start(s.t.Context()); !errors.As(err, &failed) ||
+				!strings.HasPrefix(failed.Text, tt.text+because) {
 				t.Errorf("start: %v, want %s", err, tt.text)
 			}
 			s.expect("0s STARTING", "0s BACKOFF", "0s FATAL")
@@ -364,7 +370,8 @@ func TestRestartIsNoForkStorm(t *testing.T) {
 	}, func(s *stage) {
 		s.start()
 		s.sleep(3 * time.Second)
-		s.expect("0s STARTING", "0s RUNNING", "0s EXITED", "1s STARTING", "1s RUNNING", "1s EXITED", "2s STARTING", "2s RUNNING")
+		s.expect("0s STARTING", "0s RUNNING", "0s EXITED", "1s STARTING", "1s RUNNING", "1s EXITED", "2s STARTING",
+			"2s RUNNING")
 		s.fake.last().die(syscall.SIGKILL)
 		synctest.Wait()
 		if got := s.fake.attempts(); got != 4 {
@@ -503,7 +510,10 @@ func TestWatchMissesNothing(t *testing.T) {
 
 // Nobody who looks finds a start half done: it has its child, or says what it waits for.
 func TestStartIsSeenWhole(t *testing.T) {
-	for missing, want := range map[string]string{"": "STARTING 101 tcp://h:80", "db (BACKOFF)": "STARTING 0 db (BACKOFF), STARTING 101 tcp://h:80"} {
+	for missing, want := range map[string]string{
+		"":             "STARTING 101 tcp://h:80",
+		"db (BACKOFF)": "STARTING 0 db (BACKOFF), STARTING 101 tcp://h:80",
+	} {
 		var seen []string
 		onStage(t, func(s *stage, cfg *Config) {
 			s.spec.Needs, s.spec.Ready, s.spec.ReadyTimeout = []process.Need{{Name: "db"}}, process.Check{Kind: process.CheckNotify, Target: "tcp://h:80"}, time.Minute

@@ -76,7 +76,8 @@ func (w *addressWatch) repair() {
 	if a.machine.PID() == 0 || a.machine.Ending() {
 		return
 	}
-	claimed, hasLease := a.machine.Addresses(), a.grant != nil && a.grant.Folder != ""
+	claimed := a.machine.Addresses()
+	hasLease := a.grant != nil && a.grant.Folder != ""
 	w.check(func() error { return a.cfg.Addresses.Repair(w.ctx, claimed, hasLease) }, func(err error) error {
 		if err == nil {
 			w.faultSince = time.Time{}
@@ -91,7 +92,8 @@ func (w *addressWatch) repair() {
 }
 
 func (w *addressWatch) awaitLink() {
-	a, wanted := w.actor, w.actor.machine.Spec().Addresses
+	a := w.actor
+	wanted := w.actor.machine.Spec().Addresses
 	w.check(func() error { return address.CheckLinks(wanted) }, func(err error) error {
 		if err != nil {
 			return nil
@@ -106,7 +108,8 @@ func (w *addressWatch) awaitLink() {
 
 // check runs inspect beside the actor, because a probe takes time, and then passes its result to done in the actor.
 func (w *addressWatch) check(inspect func() error, done func(error) error) {
-	w.isChecking, w.isStale = true, false
+	w.isChecking = true
+	w.isStale = false
 	w.actor.employ(func() {
 		err := errFault
 		defer w.actor.mailbox.post(func() error {

@@ -18,7 +18,10 @@ func benchActor(b *testing.B, command string, change func(*Config)) *Actor {
 	b.Helper()
 	spec := testSpec(b.TempDir())
 	spec.Command, spec.Stderr.File = command, ""
-	cfg := Config{Spec: spec, Shared: &Shared{Spawner: realSystem(), Logger: slog.New(slog.DiscardHandler), Env: os.Environ()}}
+	cfg := Config{
+		Spec:   spec,
+		Shared: &Shared{Spawner: realSystem(), Logger: slog.New(slog.DiscardHandler), Env: os.Environ()},
+	}
 	if change != nil {
 		change(&cfg)
 	}

@@ -66,7 +66,9 @@ func (c *capture) end() {
 	if !c.in && len(c.held) > 0 {
 		c.plain(c.held)
 	}
-	c.in, c.held, c.text = false, nil, nil
+	c.in = false
+	c.held = nil
+	c.text = nil
 }
 
 // prefixAtEnd returns the length of the longest end of data that begins token.

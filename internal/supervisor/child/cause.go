@@ -66,7 +66,8 @@ func resourceCause(err error) string {
 	case errors.Is(err, unix.EMFILE):
 		var limit unix.Rlimit
 		_ = unix.Getrlimit(unix.RLIMIT_NOFILE, &limit)
-		return fmt.Sprintf("the limit is %d: raise minfds, and the hard limit (ulimit -Hn, LimitNOFILE) if it is below", limit.Cur)
+		return fmt.Sprintf("the limit is %d: raise minfds, and the hard limit (ulimit -Hn, LimitNOFILE) if it is below",
+			limit.Cur)
 	case errors.Is(err, unix.ENFILE):
 		return "the whole system has too many open files: raise fs.file-max"
 	}
@@ -84,13 +85,15 @@ func tooLong(args, env []string) string {
 	total := 0
 	for i, arg := range args {
 		if len(arg) >= maxString {
-			return fmt.Sprintf("argument %d (%.20s…) has %d bytes, and Linux takes %d: hand it over in a file", i, ini.Repr(arg), len(arg), maxString-1)
+			return fmt.Sprintf("argument %d (%.20s…) has %d bytes, and Linux takes %d: hand it over in a file", i,
+				ini.Repr(arg), len(arg), maxString-1)
 		}
 		total += len(arg) + 9 // with its end and its address
 	}
 	for _, variable := range env {
 		if name, _, _ := strings.Cut(variable, "="); len(variable) >= maxString {
-			return fmt.Sprintf("the environment variable %s has %d bytes, and Linux takes %d: hand it over in a file", name, len(variable), maxString-1)
+			return fmt.Sprintf("the environment variable %s has %d bytes, and Linux takes %d: hand it over in a file",
+				name, len(variable), maxString-1)
 		}
 		total += len(variable) + 9
 	}
@@ -154,7 +157,8 @@ func scriptCause(path string, line []byte, err error, depth int) string {
 		return fmt.Sprintf("the first line of %s has %d characters, and Linux reads %d: give the interpreter a shorter path", ini.Repr(path),
 			len("#!")+len(line), maxLine)
 	case missing != nil:
-		return fmt.Sprintf("the interpreter %s of %s cannot be used: %s. Install it, or correct the first line", ini.Repr(interpreter), ini.Repr(path),
+		return fmt.Sprintf("the interpreter %s of %s cannot be used: %s. Install it, or correct the first line",
+			ini.Repr(interpreter), ini.Repr(path),
 			pathCause(interpreter))
 	case depth < 4:
 		return fileCause(interpreter, err, depth+1)
@@ -168,7 +172,8 @@ func formatCause(path string, head []byte) string {
 	switch {
 	case len(head) == 0:
 		return name + " is empty"
-	case bytes.HasPrefix(head, []byte("\xef\xbb\xbf")), bytes.HasPrefix(head, []byte("\xff\xfe")), bytes.HasPrefix(head, []byte("\xfe\xff")):
+	case bytes.HasPrefix(head, []byte("\xef\xbb\xbf")), bytes.HasPrefix(head, []byte("\xff\xfe")),
+		bytes.HasPrefix(head, []byte("\xfe\xff")):
 		return name + " begins with a byte-order mark: save it as UTF-8 without one, so that it begins with #!"
 	case bytes.HasPrefix(head, []byte("MZ")):
 		return name + " is a program for Windows"
@@ -241,7 +246,8 @@ func logCause(err error) string {
 		return path + " is on a read-only file system: use another path, NONE, or /dev/stdout with maxbytes=0"
 	case errors.Is(err, unix.ENOSPC), errors.Is(err, unix.EDQUOT):
 		return "there is no room for " + path
-	case errors.Is(err, unix.ENOENT), errors.Is(err, unix.ENOTDIR), errors.Is(err, unix.EACCES), errors.Is(err, unix.EPERM):
+	case errors.Is(err, unix.ENOENT), errors.Is(err, unix.ENOTDIR), errors.Is(err, unix.EACCES),
+		errors.Is(err, unix.EPERM):
 		if text := folderCause(filepath.Dir(failed.Path)); text != "" {
 			return fmt.Sprintf("%s cannot be opened: %s", path, text)
 		}

@@ -51,18 +51,24 @@ func TestTroubleInTheChild(t *testing.T) {
 		change func(*process.Spec)
 		says   string // @FILE and @DIR stand for the program and its folder
 	}{
-		{"", func(s *process.Spec) { s.Directory = dir + "/no/such" }, "couldn't chdir to @DIR/no/such: ENOENT; '@DIR/no' does not exist"},
-		{"x", func(s *process.Spec) { s.Directory = s.Command }, "couldn't chdir to @FILE: ENOTDIR; '@FILE' is not a directory"},
-		{"#!/bin/sh\r\nsleep 1\r\n", nil, `couldn't exec @FILE: ENOENT; '@FILE' has Windows line ends, so that its interpreter is '/bin/sh\r': convert it`},
-		{"#!/no/such/interpreter\n", nil, "couldn't exec @FILE: ENOENT; the interpreter '/no/such/interpreter' of '@FILE' cannot be used: '/no' does not exist"},
+		{"", func(s *process.Spec) { s.Directory = dir + "/no/such" },
+			"couldn't chdir to @DIR/no/such: ENOENT; '@DIR/no' does not exist"},
+		{"x", func(s *process.Spec) { s.Directory = s.Command },
+			"couldn't chdir to @FILE: ENOTDIR; '@FILE' is not a directory"},
+		{"#!/bin/sh\r\nsleep 1\r\n", nil,
+			`couldn't exec @FILE: ENOENT; '@FILE' has Windows line ends, so that its interpreter is '/bin/sh\r': convert it`},
+		{"#!/no/such/interpreter\n", nil,
+			"couldn't exec @FILE: ENOENT; the interpreter '/no/such/interpreter' of '@FILE' cannot be used: '/no' does not exist"},
 		{"#! " + dir + "\n", nil, "couldn't exec @FILE: EACCES; "},
 		{"echo x\n", nil, "couldn't exec @FILE: ENOEXEC; '@FILE' is a script without #!: begin it with #!/bin/sh, or"},
 		{"\xef\xbb\xbf#!/bin/sh\n", nil, "couldn't exec @FILE: ENOEXEC; '@FILE' begins with a byte-order mark"},
 		{"", nil, "couldn't exec @FILE: ENOEXEC; '@FILE' is empty"},
 		{"#!\n", nil, "couldn't exec @FILE: ENOEXEC; the first line of '@FILE' names no interpreter"},
-		{"#!/" + strings.Repeat("x/", 200) + "\n", nil, "couldn't exec @FILE: ENOEXEC; the first line of '@FILE' has 403 characters, and Linux reads 255"},
+		{"#!/" + strings.Repeat("x/", 200) + "\n", nil,
+			"couldn't exec @FILE: ENOEXEC; the first line of '@FILE' has 403 characters, and Linux reads 255"},
 		{"MZ\x90\x00", nil, "couldn't exec @FILE: ENOEXEC; '@FILE' is a program for Windows"},
-		{elfFile(foreign, "/lib/ld"), nil, "couldn't exec @FILE: ENOEXEC; '@FILE' was built for " + machines[foreign] + ", this is " + machines[own]},
+		{elfFile(foreign, "/lib/ld"), nil, "couldn't exec @FILE: ENOEXEC; '@FILE' was built for " +
+			machines[foreign] + ", this is " + machines[own]},
 		{elfFile(own, "/lib/no-such-ld.so.1"), nil,
 			"couldn't exec @FILE: ENOENT; '@FILE' was built for another C library: its loader /lib/no-such-ld.so.1 does not exist"},
 		{"#!/bin/sh\n", func(s *process.Spec) { s.Command += " a " + strings.Repeat("y", maxString) },
@@ -86,13 +92,16 @@ func TestTroubleInTheChild(t *testing.T) {
 			b.start()
 			info := b.await(process.Fatal)
 			says := strings.NewReplacer("@FILE", path, "@DIR", dir).Replace(tt.says)
-			if got := b.read("err"); !strings.HasPrefix(got, "supervisor: "+says) || !strings.HasSuffix(got, "\nsupervisor: child process was not spawned\n") {
+			if got := b.read("err"); !strings.HasPrefix(got, "supervisor: "+says) ||
+				!strings.HasSuffix(got, "\nsupervisor: child process was not spawned\n") {
 				t.Errorf("umask %o: stderr %q, want %q", umask, got, says)
 			}
-			if b.states() != "STARTING BACKOFF FATAL" || !strings.HasPrefix(info.SpawnErr, "Exited too quickly (process log may have details)") {
+			if b.states() != "STARTING BACKOFF FATAL" ||
+				!strings.HasPrefix(info.SpawnErr, "Exited too quickly (process log may have details)") {
 				t.Errorf("%s: %s, %q", says, b.states(), info.SpawnErr)
 			}
-			if log := b.logged(); !strings.Contains(log, "spawned: 'p' with pid ") || !strings.Contains(log, "spawnerr: "+says[:len("couldn't")]) ||
+			if log := b.logged(); !strings.Contains(log, "spawned: 'p' with pid ") ||
+				!strings.Contains(log, "spawnerr: "+says[:len("couldn't")]) ||
 				!strings.Contains(log, "exited: p (exit status 127; not expected)") {
 				t.Errorf("%s: log\n%s", says, log)
 			}
@@ -152,7 +161,8 @@ func TestProgramOutOfReach(t *testing.T) {
 	defer unix.Unmount(filepath.Dir(path), unix.MNT_DETACH)
 	os.WriteFile(path, []byte("#!/bin/sh\n"), 0o755)
 	_, err = lookup(path, nil)
-	if want := "no permission to run command '" + path + "'; the file system of '" + path + "' is mounted noexec"; err == nil ||
+	if want := "no permission to run command '" + path + "'; the file system of '" + path +
+		"' is mounted noexec"; err == nil ||
 		!strings.HasPrefix(err.Error(), want) {
 		t.Errorf("%v, want %s", err, want)
 	}
@@ -177,7 +187,8 @@ func TestCausesOfSpawnErrors(t *testing.T) {
 		err := b.Start(t.Context())
 		want = "unknown error making dispatchers for 'p': " + strings.ReplaceAll(want, "@DIR", dir)
 		spawn, ok := err.(*SpawnError)
-		if !ok || !strings.HasPrefix(spawn.Text, want) || !strings.HasPrefix(spawn.Explain("x"), "x; ") || b.Info().SpawnErr != spawn.Text {
+		if !ok || !strings.HasPrefix(spawn.Text, want) || !strings.HasPrefix(spawn.Explain("x"), "x; ") ||
+			b.Info().SpawnErr != spawn.Text {
 			t.Errorf("%s: %v, want %s", path, err, want)
 		}
 	}

@@ -85,7 +85,8 @@ func (a *Actor) answered(q *asking, err error) {
 		a.cfg.Logger.Warn("alive_check of '"+a.machine.Spec().Name+"' was left out", "error", err)
 	default:
 		a.counted.silent.Store(true)
-		if q.failures++; q.failures >= a.machine.Spec().AliveFailures {
+		q.failures++
+		if q.failures >= a.machine.Spec().AliveFailures {
 			q.failures = 0
 			_ = a.notAlive(process.AliveCheck, q.check.String()+": "+err.Error())
 		}
@@ -109,8 +110,15 @@ func (a *Actor) alive(sign process.Sign) {
 // runner returns what runs the command of a check, as the program is run but for its output. The next daemon knows it by the option.
 func (a *Actor) runner(line, option string) probe.Runner {
 	guard, more := a.fence()
-	c := &checkCommand{actor: a, spec: a.machine.Spec(), folders: a.run, line: line, guard: guard,
-		more: append(more, a.pidVariable()...), record: a.record(option)}
+	c := &checkCommand{
+		actor:   a,
+		spec:    a.machine.Spec(),
+		folders: a.run,
+		line:    line,
+		guard:   guard,
+		more:    append(more, a.pidVariable()...),
+		record:  a.record(option),
+	}
 	return c.run
 }
 
@@ -231,7 +239,8 @@ func (c *lineCheck) take(s Stream, data []byte) {
 			c.lines[s] = append(c.lines[s], line[:min(room, len(line))]...)
 		}
 		c.found = c.text.Match(bytes.TrimSuffix(c.lines[s], []byte{'\r'}))
-		if data = rest; ended {
+		data = rest
+		if ended {
 			c.lines[s] = c.lines[s][:0]
 		}
 	}

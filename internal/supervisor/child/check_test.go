@@ -14,7 +14,8 @@ import (
 // A process is RUNNING when a line of its output says so, in whatever pieces it comes.
 func TestReadyByLog(t *testing.T) {
 	onStage(t, func(s *stage, _ *Config) {
-		s.spec.StartSecs, s.spec.Ready, s.spec.ReadyTimeout = 0, process.Check{Kind: process.CheckLog, Target: "^ready in [0-9]+ ms$"}, time.Minute
+		s.spec.StartSecs, s.spec.Ready, s.spec.ReadyTimeout = 0, process.Check{Kind: process.CheckLog,
+			Target: "^ready in [0-9]+ ms$"}, time.Minute
 	}, func(s *stage) {
 		s.start()
 		c := s.fake.last()
@@ -72,7 +73,8 @@ func TestReadyCheck(t *testing.T) {
 		}
 		s.start()
 		s.sleep(time.Minute)
-		if info := s.Info(); info.State != process.Fatal || info.SpawnErr != "not ready after 60 seconds: check: exit status 3" {
+		if info := s.Info(); info.State != process.Fatal ||
+			info.SpawnErr != "not ready after 60 seconds: check: exit status 3" {
 			t.Errorf("%s: %s", info.State, info.SpawnErr)
 		}
 	})
@@ -80,12 +82,15 @@ func TestReadyCheck(t *testing.T) {
 
 // The time until the first sign of life begins anew with each child.
 func TestWatchdogOfTheNextChild(t *testing.T) {
-	checked(t, func(s *process.Spec) { s.Watchdog, s.Autorestart = 3*time.Second, process.RestartAlways }, func(s *stage) {
+	checked(t, func(s *process.Spec) {
+		s.Watchdog, s.Autorestart = 3*time.Second, process.RestartAlways
+	}, func(s *stage) {
 		s.start()
 		s.sleep(2 * time.Second)
 		s.fake.last().exit(1)
 		s.sleep(3 * time.Second)
-		s.expect("0s STARTING", "0s RUNNING", "2s EXITED", "2s STARTING", "2s RUNNING", "5s STOPPING", "5s STOPPED", "5s STARTING", "5s RUNNING")
+		s.expect("0s STARTING", "0s RUNNING", "2s EXITED", "2s STARTING", "2s RUNNING", "5s STOPPING", "5s STOPPED",
+			"5s STARTING", "5s RUNNING")
 	})
 }
 
@@ -129,7 +134,8 @@ func TestAliveCheck(t *testing.T) {
 // A process that goes on without an answer is unhealthy until it answers again, be it to the next image of the daemon.
 func TestUnhealthy(t *testing.T) {
 	checked(t, func(s *process.Spec) {
-		s.Alive, s.AlivePeriod, s.AliveAction = process.Check{Kind: process.CheckCommand, Target: "check"}, 10*time.Second, process.AliveNone
+		s.Alive, s.AlivePeriod, s.AliveAction = process.Check{Kind: process.CheckCommand,
+			Target: "check"}, 10*time.Second, process.AliveNone
 	}, func(s *stage) {
 		var well atomic.Bool
 		s.fake.script = func(_ int, c *fakeChild) error {
@@ -157,7 +163,8 @@ func TestUnhealthy(t *testing.T) {
 		next.Begin()
 		defer next.Close()
 		s.sleep(time.Hour)
-		if info := next.Info(); info.Unhealthy.Reason != "check: exit status 1" || time.Since(info.Unhealthy.Since) < 2*time.Hour-time.Minute || !next.Counts().Silent {
+		if info := next.Info(); info.Unhealthy.Reason != "check: exit status 1" ||
+			time.Since(info.Unhealthy.Since) < 2*time.Hour-time.Minute || !next.Counts().Silent {
 			t.Errorf("%s, %+v", info.State, info.Unhealthy)
 		}
 		well.Store(true)

@@ -34,7 +34,9 @@ func (a *Actor) commandLine() string {
 }
 
 // commandOf builds a command that runs around the process, with more variables than that has. It may be called beside the actor.
-func (a *Actor) commandOf(ctx context.Context, spec *process.Spec, run *sandbox.Run, line string, more ...string) (Command, error) {
+func (a *Actor) commandOf(
+	ctx context.Context, spec *process.Spec, run *sandbox.Run, line string, more ...string,
+) (Command, error) {
 	cmd, err := a.build(spec, line)
 	if err == nil {
 		ignore := func(string) {} // Only a start logs warnings, because checks would repeat them every few seconds.
@@ -47,17 +49,28 @@ func (a *Actor) commandOf(ctx context.Context, spec *process.Spec, run *sandbox.
 func (a *Actor) build(spec *process.Spec, line string) (Command, error) {
 	args, err := process.SplitCommand(line)
 	if err != nil {
-		return Command{}, &CommandError{ErrBadCommand, fmt.Sprintf("can't parse command %s: %v", ini.Repr(secret.RedactCommand(line)), err)}
+		return Command{}, &CommandError{
+			Kind: ErrBadCommand,
+			Text: fmt.Sprintf("can't parse command %s: %v", ini.Repr(secret.RedactCommand(line)), err),
+		}
 	}
 	if len(args) == 0 {
-		return Command{}, &CommandError{ErrBadCommand, "command is empty"}
+		return Command{}, &CommandError{Kind: ErrBadCommand, Text: "command is empty"}
 	}
 	file, err := a.cfg.Spawner.Lookup(args[0], searchPath(a.cfg.Env, spec.Environment))
 	if err != nil {
 		return Command{}, err
 	}
 	return Command{
-		Path: file, Args: args, Dir: spec.Directory, UID: spec.UID, Umask: spec.Umask, Limits: spec.Limits, Resources: spec.Resources, MergeStderr: spec.RedirectStderr, Discard: a.unwanted(spec),
+		Path:        file,
+		Args:        args,
+		Dir:         spec.Directory,
+		UID:         spec.UID,
+		Umask:       spec.Umask,
+		Limits:      spec.Limits,
+		Resources:   spec.Resources,
+		MergeStderr: spec.RedirectStderr,
+		Discard:     a.unwanted(spec),
 	}, nil
 }
 
@@ -80,7 +93,9 @@ func searchPath(env []string, own []process.EnvVar) []string {
 // complete gives a command its limits and its environment: that of the daemon, what Supervisor adds, that of files, the program's own, what is injected,
 // and more. No name occurs twice: the last value counts, in the first place. waitFor is told which file is read next.
 // warn receives the warnings about env_files.
-func (a *Actor) complete(ctx context.Context, cmd *Command, spec *process.Spec, run *sandbox.Run, waitFor, warn func(string), more ...string) error {
+func (a *Actor) complete(
+	ctx context.Context, cmd *Command, spec *process.Spec, run *sandbox.Run, waitFor, warn func(string), more ...string,
+) error {
 	files, secrets, err := fromFiles(ctx, spec, waitFor, warn)
 	if err != nil {
 		return err
@@ -146,10 +161,12 @@ func lookup(program string, path []string) (string, error) {
 	file, err := program, fs.ErrNotExist
 	var info fs.FileInfo
 	for _, dir := range path {
-		if file = program; dir != "" { // an empty entry is the current directory
+		file = program
+		if dir != "" { // an empty entry is the current directory
 			file = strings.TrimSuffix(dir, "/") + "/" + program
 		}
-		if info, err = os.Stat(file); err == nil {
+		info, err = os.Stat(file)
+		if err == nil {
 			break
 		}
 	}
@@ -157,11 +174,20 @@ func lookup(program string, path []string) (string, error) {
 	case err != nil:
 		return "", notFoundError(program, err)
 	case info.IsDir():
-		return "", &CommandError{ErrNotExecutable, fmt.Sprintf("command at %s is a directory", ini.Repr(file))}
+		return "", &CommandError{
+			Kind: ErrNotExecutable,
+			Text: fmt.Sprintf("command at %s is a directory", ini.Repr(file)),
+		}
 	case info.Mode()&0o111 == 0:
-		return "", &CommandError{ErrNotExecutable, fmt.Sprintf("command at %s is not executable", ini.Repr(file))}
+		return "", &CommandError{
+			Kind: ErrNotExecutable,
+			Text: fmt.Sprintf("command at %s is not executable", ini.Repr(file)),
+		}
 	case unix.Access(file, unix.X_OK) != nil:
-		return "", &CommandError{ErrNotExecutable, explained("no permission to run command "+ini.Repr(file), fileCause(file, unix.EACCES, 0))}
+		return "", &CommandError{
+			Kind: ErrNotExecutable,
+			Text: explained("no permission to run command "+ini.Repr(file), fileCause(file, unix.EACCES, 0)),
+		}
 	}
 	return file, nil
 }
@@ -176,7 +202,7 @@ func notFoundError(program string, err error) error {
 	case secret.RedactURLs(program) != program:
 		cause = "if it is an address, begin it with its scheme, such as http://"
 	}
-	return &CommandError{ErrNotFound, explained("can't find command "+ini.Repr(shown), cause)}
+	return &CommandError{Kind: ErrNotFound, Text: explained("can't find command "+ini.Repr(shown), cause)}
 }
 
 // credential returns what a child becomes that is to run as uid, nil for what the daemon is. The groups are the user's own
@@ -201,7 +227,9 @@ func credential(uid int) (*syscall.Credential, error) {
 
 // fromFiles returns the variables of env_files and secret_env as the files are now. It calls warn once for each file
 // with lines that it cannot read.
-func fromFiles(ctx context.Context, spec *process.Spec, waitFor, warn func(string)) (files, secrets []string, err error) {
+func fromFiles(
+	ctx context.Context, spec *process.Spec, waitFor, warn func(string),
+) (files, secrets []string, err error) {
 	for _, f := range spec.EnvFiles {
 		waitFor("env_files: " + secret.RedactIndented(f.Path))
 		text, err := readVariables(ctx, f.Path)

@@ -43,8 +43,13 @@ type traffic struct {
 
 // Counts returns what was counted so far. It never waits.
 func (a *Actor) Counts() Counts {
-	c := Counts{Starts: a.counted.starts.Load(), Ups: a.counted.ups.Load(), Restarts: a.counted.restarts.Load(), Hung: a.counted.hung.Load(),
-		Silent: a.counted.silent.Load()}
+	c := Counts{
+		Starts:   a.counted.starts.Load(),
+		Ups:      a.counted.ups.Load(),
+		Restarts: a.counted.restarts.Load(),
+		Hung:     a.counted.hung.Load(),
+		Silent:   a.counted.silent.Load(),
+	}
 	for stream := range c.Logs {
 		t := &a.counted.logs[stream]
 		c.Logs[stream] = Traffic{Bytes: t.bytes.Load(), Rotations: t.rotations.Load(), Failures: t.failures.Load()}

@@ -39,7 +39,9 @@ func TestStartsAreCounted(t *testing.T) {
 				s.fake.last().exit(0)
 			}
 		}, 4, 3},
-		{"autorestart of a quick one", func(p *process.Spec) { p.Autorestart, p.StartSecs = process.RestartAlways, 0 }, func(s *stage) {
+		{"autorestart of a quick one", func(p *process.Spec) {
+			p.Autorestart, p.StartSecs = process.RestartAlways, 0
+		}, func(s *stage) {
 			s.start()
 			s.fake.last().exit(0)
 			s.sleep(2 * time.Second)
@@ -63,7 +65,8 @@ func TestStartsAreCounted(t *testing.T) {
 			tt.story(s)
 			s.sleep(time.Second)
 			if c := s.Counts(); c.Starts != tt.starts || c.Restarts != tt.restarts {
-				t.Errorf("%s: %d starts, %d restarts, want %d, %d", tt.name, c.Starts, c.Restarts, tt.starts, tt.restarts)
+				t.Errorf("%s: %d starts, %d restarts, want %d, %d", tt.name, c.Starts, c.Restarts, tt.starts,
+					tt.restarts)
 			}
 		})
 	}
@@ -93,7 +96,8 @@ func TestLostOutputIsCounted(t *testing.T) {
 		}
 		wait.Until(t, waitTimeout, "a failure", func() bool {
 			got := b.Counts().Logs[Stdout]
-			return got.Failures == n+1 && got.Bytes == 10*(n+1) && strings.HasSuffix(got.Lost, "no space left on device")
+			return got.Failures == n+1 && got.Bytes == 10*(n+1) &&
+				strings.HasSuffix(got.Lost, "no space left on device")
 		})
 	}
 	if got := b.Counts().Logs[Stderr]; got != (Traffic{}) {

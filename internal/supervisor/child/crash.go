@@ -39,7 +39,8 @@ func (a *Actor) crashed(e process.Crashed) {
 	}
 	if child, ok := s.child.(measured); ok {
 		taken := child.taken()
-		c.CPU, c.Memory = taken.cpu, taken.memory
+		c.CPU = taken.cpu
+		c.Memory = taken.memory
 	}
 	a.cfg.Crashed(c)
 }

@@ -10,7 +10,18 @@ import (
 )
 
 // machines are the names of the processors that programs are built for, by their number in an ELF header.
-var machines = map[uint16]string{3: "i386", 8: "mips", 20: "ppc", 21: "ppc64", 22: "s390x", 40: "arm", 62: "amd64", 183: "arm64", 243: "riscv64", 258: "loong64"}
+var machines = map[uint16]string{
+	3:   "i386",
+	8:   "mips",
+	20:  "ppc",
+	21:  "ppc64",
+	22:  "s390x",
+	40:  "arm",
+	62:  "amd64",
+	183: "arm64",
+	243: "riscv64",
+	258: "loong64",
+}
 
 // machine returns the processor that an ELF file is for; head is its beginning.
 func machine(head []byte) string {
@@ -58,12 +69,21 @@ func loaderOf(file io.ReaderAt, head []byte) string {
 	}
 	order := byteOrder(head)
 	word := func(at int64) int64 { return int64(order.Uint64(head[at:])) }
-	table, size, count, offset, length := int64(32), 54, 56, int64(8), int64(32) // where things are in a file of 64 bits
+	table := int64(32)
+	size := 54
+	count := 56
+	offset := int64(8)
+	length := int64(32) // where things are in a file of 64 bits
 	if head[4] == 1 {
 		word = func(at int64) int64 { return int64(order.Uint32(head[at:])) }
-		table, size, count, offset, length = 28, 42, 44, 4, 16
+		table = 28
+		size = 42
+		count = 44
+		offset = 4
+		length = 16
 	}
-	begin, step := word(table), int64(order.Uint16(head[size:]))
+	begin := word(table)
+	step := int64(order.Uint16(head[size:]))
 	for range order.Uint16(head[count:]) {
 		if begin < 0 || begin > int64(len(head)-56) {
 			break // further than linkers put it

@@ -99,7 +99,8 @@ func spawnErrText(name string, err error) string {
 	case errno == unix.EMFILE:
 		return explained(fmt.Sprintf("too many open files to spawn '%s'", name), resourceCause(errno))
 	case forked:
-		return explained(fmt.Sprintf("unknown error during fork for '%s': %s", name, errnoName(errno)), resourceCause(errno))
+		return explained(fmt.Sprintf("unknown error during fork for '%s': %s", name, errnoName(errno)),
+			resourceCause(errno))
 	}
 	cause := secret.RedactIndented(logCause(err))
 	return explained(fmt.Sprintf("unknown error making dispatchers for '%s': %s", name, errnoName(errno)), cause)

@@ -70,7 +70,8 @@ func newShim(cmd Command) shim {
 		job.Listen = append(job.Listen, socket.Name)
 	}
 	var err error
-	if job.Become, err = credential(cmd.UID); err != nil {
+	job.Become, err = credential(cmd.UID)
+	if err != nil {
 		job.Refuse = fmt.Sprintf("couldn't setuid to %d: %v", cmd.UID, err)
 	} else if cmd.Box != nil && cmd.Box.Groups != nil {
 		job.Become = withGroups(job.Become, cmd.Box.Groups)
@@ -82,7 +83,8 @@ func newShim(cmd Command) shim {
 func withGroups(c *syscall.Credential, more []int) *syscall.Credential {
 	if c == nil {
 		own, _ := syscall.Getgroups() // it cannot fail
-		c, more = &syscall.Credential{Uid: uint32(os.Getuid()), Gid: uint32(os.Getgid())}, append(own, more...)
+		c = &syscall.Credential{Uid: uint32(os.Getuid()), Gid: uint32(os.Getgid())}
+		more = append(own, more...)
 	}
 	for _, gid := range more {
 		if !slices.Contains(c.Groups, uint32(gid)) {
@@ -97,13 +99,24 @@ func withGroups(c *syscall.Credential, more []int) *syscall.Credential {
 func (j shim) images(cmd Command, files []uintptr) iter.Seq[*fork.Command] {
 	return func(yield func(*fork.Command) bool) {
 		if j.Refuse == "" && j.Umask < 0 && j.Share == nil && j.Box == nil && j.Guard == nil && len(j.Listen) == 0 &&
-			!yield(&fork.Command{Path: cmd.Path, Args: cmd.Args, Env: cmd.Env, Dir: cmd.Dir, User: j.Become, Files: files[:3]}) {
+			!yield(&fork.Command{
+				Path:  cmd.Path,
+				Args:  cmd.Args,
+				Env:   cmd.Env,
+				Dir:   cmd.Dir,
+				User:  j.Become,
+				Files: files[:3],
+			}) {
 			return
 		}
 		if !yield(j.image(cmd, files)) {
 			return
 		}
-		j = shim{Listen: j.Listen, Refuse: fmt.Sprintf("couldn't exec %.100s: %s", cmd.Args[0], explained(errnoName(unix.E2BIG), tooLong(cmd.Args, cmd.Env)))}
+		j = shim{
+			Listen: j.Listen,
+			Refuse: fmt.Sprintf("couldn't exec %.100s: %s", cmd.Args[0],
+				explained(errnoName(unix.E2BIG), tooLong(cmd.Args, cmd.Env))),
+		}
 		yield(j.image(Command{Path: cmd.Path, Args: []string{cmd.Path}}, files))
 	}
 }
@@ -111,7 +124,12 @@ func (j shim) images(cmd Command, files []uintptr) iter.Seq[*fork.Command] {
 // image is ExecShim with this job.
 func (j shim) image(cmd Command, files []uintptr) *fork.Command {
 	text, _ := json.Marshal(j) // it has nothing that JSON does not know
-	return &fork.Command{Path: Self(), Args: append([]string{os.Args[0], ShimCommand, string(text), cmd.Path}, cmd.Args...), Env: cmd.Env, Files: files}
+	return &fork.Command{
+		Path:  Self(),
+		Args:  append([]string{os.Args[0], ShimCommand, string(text), cmd.Path}, cmd.Args...),
+		Env:   cmd.Env,
+		Files: files,
+	}
 }
 
 // ExecShim sets what a child asks for, in Supervisor's order, and becomes the program. args are the arguments after
@@ -186,14 +204,17 @@ func (job *shim) run(path string, argv []string) error {
 	if _, limited := errors.AsType[*shareError](err); limited {
 		return err
 	}
-	return fmt.Errorf("couldn't exec %s: %s", argv[0], explained(errnoName(err), execCause(path, argv, os.Environ(), err)))
+	return fmt.Errorf("couldn't exec %s: %s", argv[0],
+		explained(errnoName(err), execCause(path, argv, os.Environ(), err)))
 }
 
 // chdirError explains why a program cannot enter its directory. The text goes to the log of the program, too.
 func chdirError(dir string, err error) error {
-	shown, cause := secret.RedactIndented(dir), folderCause(dir)
+	shown := secret.RedactIndented(dir)
+	cause := folderCause(dir)
 	if shown != dir {
-		shown, cause = ini.Repr(shown), "an indented line continues the value of directory: remove the indentation"
+		shown = ini.Repr(shown)
+		cause = "an indented line continues the value of directory: remove the indentation"
 	}
 	return fmt.Errorf("couldn't chdir to %s: %s", shown, explained(errnoName(err), cause))
 }

@@ -52,7 +52,8 @@ func (q *fileQueue) submit(op fileOp) {
 		return
 	}
 	waiter := q.actor.cfg.latches.Get()
-	q.isRunning, q.waiter = true, waiter
+	q.isRunning = true
+	q.waiter = waiter
 	q.mu.Unlock()
 
 	q.actor.employ(q.run)
@@ -62,7 +63,8 @@ func (q *fileQueue) submit(op fileOp) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.isRunning {
-		q.waiter, q.drained = nil, make(chan struct{})
+		q.waiter = nil
+		q.drained = make(chan struct{})
 		q.actor.cfg.backlogs.Store(q, q.drained)
 	}
 }
@@ -77,7 +79,8 @@ func (q *fileQueue) run() {
 			q.mu.Unlock()
 			return
 		}
-		batch, q.ops = q.ops, nil
+		batch = q.ops
+		q.ops = nil
 		q.mu.Unlock()
 		for i, op := range batch {
 			q.perform(op)
@@ -107,7 +110,8 @@ func (q *fileQueue) finish() {
 	}
 	q.actor.cfg.backlogs.Delete(q)
 	close(q.drained)
-	q.ops, q.drained = nil, nil
+	q.ops = nil
+	q.drained = nil
 	q.actor.hasRoom(q.stream)
 }
 

@@ -20,7 +20,9 @@ func cut(text string, n int) (pieces []string) {
 func captureAll(max int, pieces ...string) (plain string, captured []string) {
 	var out strings.Builder
 	c := &capture{
-		max: max, plain: func(p []byte) { out.Write(p) }, captured: func(p []byte) { captured = append(captured, string(p)) },
+		max:      max,
+		plain:    func(p []byte) { out.Write(p) },
+		captured: func(p []byte) { captured = append(captured, string(p)) },
 	}
 	for _, p := range pieces {
 		c.take([]byte(p))

@@ -70,24 +70,30 @@ func (a *Actor) Freeze(ctx context.Context) (Saved, error) {
 		a.callOff() // the next image begins the start anew
 		a.cancelClaim()
 		a.frozen = true
-		saved.Memory, saved.Autorestart, saved.Counts = a.machine.Save(time.Now()), a.machine.Spec().Autorestart, a.Counts()
+		saved.Memory, saved.Autorestart, saved.Counts = a.machine.Save(
+			time.Now()), a.machine.Spec().Autorestart, a.Counts()
 		if s := a.session; s != nil && !(s.gone && s.done()) {
 			s.save(&saved)
 		}
 		if r := a.rest; r != nil {
-			saved.Rest = &SavedGroup{r.leader, r.status, r.stopping, r.tree}
+			saved.Rest = &SavedGroup{Leader: r.leader, Status: r.status, Stopping: r.stopping, Tree: r.tree}
 		}
 		for kind, h := range a.hooks {
 			if h != nil && h.session == nil {
 				a.killHook(process.Hook(kind)) // the next image runs it, or tells that it has failed
 			} else if h != nil {
-				saved.Hooks = append(saved.Hooks, SavedHook{process.Hook(kind), h.child.Save(), time.Now().Round(0).Add(time.Until(h.end)), h.begun()})
+				saved.Hooks = append(saved.Hooks, SavedHook{
+					Hook:  process.Hook(kind),
+					Child: h.child.Save(),
+					End:   time.Now().Round(0).Add(time.Until(h.end)),
+					Begun: h.begun(),
+				})
 				h.timer.Stop()
 			}
 		}
 		if n := a.notify; n != nil {
 			n.poller.remove(n.fd)
-			saved.Notify = &SavedNotify{n.fd, n.name, n.watchdog}
+			saved.Notify = &SavedNotify{FD: n.fd, Name: n.name, Watchdog: n.watchdog}
 		}
 		if a.lines != nil {
 			saved.Lines = &a.lines.lines
@@ -108,7 +114,7 @@ func (s *session) save(saved *Saved) {
 	saved.Child, saved.Stdin, saved.Begun = &child, s.stdin, s.begun()
 	for stream, out := range s.outputs {
 		if out != nil && out.capture != nil {
-			saved.Outputs[stream] = &SavedCapture{out.capture.in, out.capture.held, out.capture.text}
+			saved.Outputs[stream] = &SavedCapture{In: out.capture.in, Held: out.capture.held, Text: out.capture.text}
 		}
 	}
 }
@@ -182,17 +188,22 @@ func (a *Actor) takeUp(saved *Saved) error {
 	if saved.Child != nil {
 		var discard [3]bool // nothing: what a former configuration wanted must be read, or the child would wait
 		var err error
-		if a.logs, err = a.openLogs(spec, func(string) {}); err != nil && saved.Memory.Left == nil {
+		a.logs, err = a.openLogs(spec, func(string) {})
+		if err != nil && saved.Memory.Left == nil {
 			return fmt.Errorf("take up %s: %w", spec.Name, err)
 		} else if err != nil { // the daemon starts all the same
 			a.cfg.Logger.Warn("output of '"+spec.Name+"' is not taken up", "error", err)
 			discard = [3]bool{true, true, true}
 		}
 		s := newSession(a, spec, a.logs, discard)
-		s.pid, s.gone, s.stdin = saved.Child.PID, saved.Child.PID == 0, saved.Stdin
+		s.pid = saved.Child.PID
+		s.gone = saved.Child.PID == 0
+		s.stdin = saved.Stdin
 		for stream, capture := range saved.Outputs {
 			if out := s.outputs[stream]; capture != nil && out != nil && out.capture != nil {
-				out.capture.in, out.capture.held, out.capture.text = capture.In, capture.Held, capture.Text
+				out.capture.in = capture.In
+				out.capture.held = capture.Held
+				out.capture.text = capture.Text
 			}
 		}
 		s.resume(saved.Begun)
@@ -254,14 +265,16 @@ func (a *Actor) takeUpAround(saved *Saved) (err error) {
 	for _, s := range saved.Hooks {
 		h := &hook{kind: s.Hook, end: s.End}
 		if !a.logging() {
-			if a.logs, err = a.openLogs(a.cfg.Spec, func(string) {}); err != nil {
+			a.logs, err = a.openLogs(a.cfg.Spec, func(string) {})
+			if err != nil {
 				return err
 			}
 		}
 		h.session = newHookSession(a, a.cfg.Spec, a.logs, [3]bool{})
 		h.pid = s.Child.PID
 		h.resume(s.Begun)
-		if h.child, err = a.cfg.Spawner.Adopt(s.Child, h.session); err != nil {
+		h.child, err = a.cfg.Spawner.Adopt(s.Child, h.session)
+		if err != nil {
 			return err
 		}
 		a.watchHook(h)
@@ -283,12 +296,14 @@ func (a *Actor) takeUpAround(saved *Saved) (err error) {
 		}
 	}
 	if n, able := a.cfg.Spawner.(notifier); able && saved.Notify != nil {
-		if a.notify, err = n.adoptNotify(*saved.Notify, a.noticed); err != nil {
+		a.notify, err = n.adoptNotify(*saved.Notify, a.noticed)
+		if err != nil {
 			return err
 		}
 	}
 	if saved.Lines != nil {
-		if a.lines = newLineCheck(a.cfg.Spec.Ready); a.lines != nil {
+		a.lines = newLineCheck(a.cfg.Spec.Ready)
+		if a.lines != nil {
 			a.lines.lines = *saved.Lines
 		}
 	}

@@ -23,6 +23,7 @@ func TestUpgradeInPlace(t *testing.T) {
 	b.start()
 	info := b.await(process.Exited)
 	want := "cat: same pid true, log \"one\\ntwo\\n\", then STOPPING STOPPED\nidle: EXITED\n" +
+
 		"late: STARTING, pid 0, waiting for pre_start, then RUNNING, log \"prepared\\n\"\ngroup: STOPPING, then STOPPED, rest lives false\n"
 	if got := b.read("out"); got != want || info.ExitStatus != 0 {
 		t.Errorf("exit status %d\n got %q\nwant %q\nstderr %s", info.ExitStatus, got, want, b.read("err"))
@@ -48,7 +49,8 @@ func upgrade(role, dir string) {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
 	if role == "upgrade" {
-		d.cat, d.idle, d.group, d.late = d.actor("cat", nil), d.actor("idle", nil), d.actor("group", nil), d.actor("late", nil)
+		d.cat, d.idle, d.group, d.late = d.actor("cat", nil), d.actor("idle", nil), d.actor("group",
+			nil), d.actor("late", nil)
 		go func() { d.ended <- d.system.Run() }()
 		d.first(ctx)
 	}
@@ -69,10 +71,15 @@ func (d *image) actor(name string, saved *Saved) *Actor {
 	spec := testSpec(d.dir, play...)
 	spec.KillAsGroup, spec.StopWaitSecs = name == "group", 1
 	if name == "late" { // it is STARTING when the image changes, and a command has to end first
-		spec.Hooks[process.PreStart], spec.HookTimeout = "/bin/sh -c 'while ! test -e "+d.dir+"/go; do sleep 0.05; done; echo prepared'", time.Minute
+		spec.Hooks[process.PreStart], spec.HookTimeout = "/bin/sh -c 'while ! test -e "+d.dir+
+			"/go; do sleep 0.05; done; echo prepared'", time.Minute
 	}
 	spec.Name, spec.Stdout.File, spec.Stderr.File = name, filepath.Join(d.dir, name), ""
-	a, err := New(Config{Spec: spec, Shared: &Shared{Env: os.Environ(), Spawner: d.system, Logger: slog.New(slog.DiscardHandler)}, Saved: saved})
+	a, err := New(Config{
+		Spec:   spec,
+		Shared: &Shared{Env: os.Environ(), Spawner: d.system, Logger: slog.New(slog.DiscardHandler)},
+		Saved:  saved,
+	})
 	check(err)
 	a.Begin()
 	return a
@@ -122,7 +129,8 @@ func (d *image) second(ctx context.Context) {
 	check(err)
 	text, err := os.ReadFile(filepath.Join(d.dir, "cat"))
 	check(err)
-	fmt.Printf("cat: same pid %v, log %q, then %s %s\n", pid == d.saved[0].Child.PID, text, stopping.State, stopped.State)
+	fmt.Printf("cat: same pid %v, log %q, then %s %s\n", pid == d.saved[0].Child.PID, text, stopping.State,
+		stopped.State)
 	info, err := d.idle.Wait(ctx, func(i process.Info) bool { return i.State == process.Exited })
 	check(err)
 	fmt.Printf("idle: %s\n", info.State)
@@ -130,7 +138,8 @@ func (d *image) second(ctx context.Context) {
 	check(os.WriteFile(filepath.Join(d.dir, "go"), nil, 0o600))
 	info, err = d.late.Wait(ctx, func(i process.Info) bool { return i.State == process.Running })
 	check(err)
-	fmt.Printf("late: %s, pid %d, waiting for %s, then %s, log %q\n", before.State, before.PID, before.Waiting, info.State, d.read("late"))
+	fmt.Printf("late: %s, pid %d, waiting for %s, then %s, log %q\n", before.State, before.PID, before.Waiting,
+		info.State, d.read("late"))
 	was := d.group.Info().State
 	info, err = d.group.Wait(ctx, func(i process.Info) bool { return i.State == process.Stopped })
 	check(err)

@@ -154,9 +154,11 @@ func (a *Actor) endSurvivors() bool {
 
 // exited is the end of the child. With killasgroup a process that is to end goes on until the last of its group has ended.
 func (a *Actor) exited(status syscall.WaitStatus) {
-	spec, stopping := a.machine.Spec(), a.machine.Ending()
+	spec := a.machine.Spec()
+	stopping := a.machine.Ending()
 	if spec.KillAsGroup && (stopping || !a.killsTree()) {
-		if a.watchSurvivors(a.machine.PID(), status, stopping); stopping && a.rest != nil {
+		a.watchSurvivors(a.machine.PID(), status, stopping)
+		if stopping && a.rest != nil {
 			a.session.stdin = nil
 			a.session.child.Close(Stdin) // some end by that
 			return

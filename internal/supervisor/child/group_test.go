@@ -140,7 +140,9 @@ func TestStopOfSuspended(t *testing.T) {
 // TestOrphans finds what a program leaves behind, and nothing that it still has.
 func TestOrphans(t *testing.T) {
 	subreaper(t)
-	b := newBench(t, func(cfg *Config) { cfg.Spec.Name, cfg.Spec.Autorestart = "lost", process.RestartNever }, "parent", "stubborn")
+	b := newBench(t, func(cfg *Config) {
+		cfg.Spec.Name, cfg.Spec.Autorestart = "lost", process.RestartNever
+	}, "parent", "stubborn")
 	b.start()
 	pid := b.grandchildren(1)[0]
 	defer syscall.Kill(pid, syscall.SIGKILL)
@@ -194,7 +196,9 @@ func TestLeaderThatEndsByItself(t *testing.T) {
 // TestRestartOfAGroup has the leader crash.
 func TestRestartOfAGroup(t *testing.T) {
 	subreaper(t)
-	b := newBench(t, func(cfg *Config) { cfg.Spec.KillAsGroup, cfg.Spec.Autorestart = true, process.RestartAlways }, "parent", "stubborn")
+	b := newBench(t, func(cfg *Config) {
+		cfg.Spec.KillAsGroup, cfg.Spec.Autorestart = true, process.RestartAlways
+	}, "parent", "stubborn")
 	b.start()
 	first := b.grandchildren(1)[0]
 	if err := b.Signal(t.Context(), syscall.SIGKILL); err != nil {

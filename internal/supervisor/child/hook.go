@@ -32,7 +32,11 @@ type hookStart struct {
 
 // runHook starts a command. Its end, or that there is none, is told to the machine.
 func (a *Actor) runHook(run process.RunHook) {
-	h := &hook{kind: run.Hook, end: time.Now().Add(a.machine.Spec().HookTimeout), start: &hookStart{done: make(chan struct{})}}
+	h := &hook{
+		kind:  run.Hook,
+		end:   time.Now().Add(a.machine.Spec().HookTimeout),
+		start: &hookStart{done: make(chan struct{})},
+	}
 	if run.Hook == process.StopCommand { // stopwaitsecs ends the process, and that the command
 		h.end = time.Now().Add(process.Seconds(a.machine.Spec().StopWaitSecs) + a.machine.Spec().HookTimeout)
 	}
@@ -45,7 +49,9 @@ func (a *Actor) runHook(run process.RunHook) {
 
 // hookStarter returns what starts a command, as the process is now.
 func (a *Actor) hookStarter(ctx context.Context, h *hook, run process.RunHook) func() {
-	spec, to, logging := a.machine.Spec(), a.logs, a.logging()
+	spec := a.machine.Spec()
+	to := a.logs
+	logging := a.logging()
 	guard, more := a.fence()
 	more = append(more, a.pidVariable()...)
 	if run.Hook == process.PostStop {
@@ -54,7 +60,8 @@ func (a *Actor) hookStarter(ctx context.Context, h *hook, run process.RunHook) f
 		if run.Expected {
 			expected = 1
 		}
-		more = append(more, fmt.Sprintf("SUPERVISOR_EXIT_STATUS=%d", run.Status), fmt.Sprintf("SUPERVISOR_EXPECTED=%d", expected))
+		more = append(more, fmt.Sprintf("SUPERVISOR_EXIT_STATUS=%d", run.Status),
+			fmt.Sprintf("SUPERVISOR_EXPECTED=%d", expected))
 	}
 	record := a.record(run.Hook.String())
 	start, folders := h.start, a.runOfHook(run.Hook)
@@ -68,18 +75,22 @@ func (a *Actor) hookStarter(ctx context.Context, h *hook, run process.RunHook) f
 			}
 		}
 		var cmd Command
-		if cmd, start.err = a.commandOf(ctx, spec, folders, spec.Hooks[run.Hook], more...); start.err != nil {
+		cmd, start.err = a.commandOf(ctx, spec, folders, spec.Hooks[run.Hook], more...)
+		if start.err != nil {
 			return
 		}
 		if !logging {
-			if start.logs, start.err = a.openLogs(spec, func(string) {}); start.err != nil {
+			start.logs, start.err = a.openLogs(spec, func(string) {})
+			if start.err != nil {
 				return
 			}
 			to = start.logs
 		}
-		cmd.Record, cmd.Guard = &record, guard
+		cmd.Record = &record
+		cmd.Guard = guard
 		s := newHookSession(a, spec, to, cmd.Discard)
-		if s.child, start.err = a.cfg.Spawner.Spawn(ctx, cmd, s); start.err == nil {
+		s.child, start.err = a.cfg.Spawner.Spawn(ctx, cmd, s)
+		if start.err == nil {
 			s.pid = s.child.PID()
 			start.session = s
 		}
@@ -93,7 +104,8 @@ func (a *Actor) hookStarted(h *hook) process.Event {
 	}
 	start := h.start
 	h.start = nil
-	if h.own = start.logs; !a.logging() {
+	h.own = start.logs
+	if !a.logging() {
 		a.logs, h.own = h.own, logs{}
 	}
 	if start.err != nil {
@@ -161,7 +173,8 @@ func newHookSession(a *Actor, spec *process.Spec, to logs, discard [3]bool) *ses
 	s := newSession(a, spec, to, discard)
 	for _, out := range s.outputs {
 		if out != nil {
-			out.capture, out.plain = nil, true
+			out.capture = nil
+			out.plain = true
 		}
 	}
 	return s
@@ -187,7 +200,8 @@ func (a *Actor) killHook(kind process.Hook) {
 	case h.session != nil:
 		_ = h.child.Kill(syscall.SIGKILL, true) // an error means that it has just ended
 	case h.late:
-		a.giveUpHook(h, fmt.Sprintf("one of its files does not answer within %v seconds", a.machine.Spec().HookTimeout.Seconds()))
+		a.giveUpHook(h, fmt.Sprintf("one of its files does not answer within %v seconds",
+			a.machine.Spec().HookTimeout.Seconds()))
 	default:
 		a.giveUpHook(h, "it was called off")
 	}

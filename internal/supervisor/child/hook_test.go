@@ -41,7 +41,9 @@ func TestCommandsAround(t *testing.T) {
 	onStage(t, withHooks, func(s *stage) {
 		s.start()
 		pre := s.next("pre_start")
-		if s.Info().State != process.Starting || s.Info().PID != 0 || slices.ContainsFunc(pre.Env, func(v string) bool { return strings.HasPrefix(v, "SUPERVISOR_PID=") }) {
+		if s.Info().State != process.Starting || s.Info().PID != 0 || slices.ContainsFunc(pre.Env, func(v string) bool {
+			return strings.HasPrefix(v, "SUPERVISOR_PID=")
+		}) {
 			t.Errorf("before the spawn: %+v", s.Info())
 		}
 		pre.exit(0)
@@ -86,7 +88,8 @@ func TestHookThatHangs(t *testing.T) {
 		if got := pre.got(); got != "[group SIGKILL]" {
 			t.Errorf("it got %s", got)
 		}
-		if info := s.Info(); info.State != process.Backoff || info.SpawnErr != "pre_start failed: no end within 30 seconds" {
+		if info := s.Info(); info.State != process.Backoff ||
+			info.SpawnErr != "pre_start failed: no end within 30 seconds" {
 			t.Errorf("%s: %s", info.State, info.SpawnErr)
 		}
 	})
@@ -105,7 +108,8 @@ func TestHookWhoseFileHangs(t *testing.T) {
 		s.start()
 		pre := s.next("pre_start")
 		s.sleep(30 * time.Second)
-		if info := s.Info(); info.State != process.Backoff || info.SpawnErr != "pre_start failed: one of its files does not answer within 30 seconds" {
+		if info := s.Info(); info.State != process.Backoff ||
+			info.SpawnErr != "pre_start failed: one of its files does not answer within 30 seconds" {
 			t.Errorf("%s: %s", info.State, info.SpawnErr)
 		}
 		close(answers)
@@ -175,7 +179,9 @@ func TestStopCommandForEver(t *testing.T) {
 
 // A stop_command that fails is followed by the signal.
 func TestStopCommandThatFails(t *testing.T) {
-	onStage(t, func(s *stage, _ *Config) { s.spec.StartSecs, s.spec.Hooks[process.StopCommand] = 0, "quit" }, func(s *stage) {
+	onStage(t, func(s *stage, _ *Config) {
+		s.spec.StartSecs, s.spec.Hooks[process.StopCommand] = 0, "quit"
+	}, func(s *stage) {
 		s.start()
 		program := s.fake.last()
 		if err := s.Stop(s.t.Context(), false); err != nil {
@@ -201,10 +207,19 @@ func TestVariables(t *testing.T) {
 	one := file("one", "\ufeff# A=comment\r\n\r\nA=1\r\nB=\"two words\"\nexport\tE=e=e\nnothing\n =x\nQ='\n")
 	two := file("two", "A='$HOME'")
 	secret := file("secret", "swordfish \n")
-	spec := &process.Spec{Name: "p", Group: "g", Environment: []process.EnvVar{{Name: "B", Value: "own"}}, Care: process.Care{
-		EnvFiles: []process.EnvFile{{Path: one}, {Path: filepath.Join(dir, "missing"), Optional: true}, {Path: two}},
-		Secrets:  []process.Secret{{Name: "KEY", Path: secret}},
-	}}
+	spec := &process.Spec{
+		Name:        "p",
+		Group:       "g",
+		Environment: []process.EnvVar{{Name: "B", Value: "own"}},
+		Care: process.Care{
+			EnvFiles: []process.EnvFile{
+				{Path: one},
+				{Path: filepath.Join(dir, "missing"), Optional: true},
+				{Path: two},
+			},
+			Secrets: []process.Secret{{Name: "KEY", Path: secret}},
+		},
+	}
 	var warnings []string
 	warn := func(message string) { warnings = append(warnings, message) }
 	files, secrets, err := fromFiles(t.Context(), spec, func(string) {}, warn)
@@ -212,21 +227,27 @@ func TestVariables(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := environment([]string{"A=daemon", "PATH=/bin"}, spec, files, secrets)
-	want := []string{"A=$HOME", "PATH=/bin", "SUPERVISOR_ENABLED=1", "SUPERVISOR_PROCESS_NAME=p", "SUPERVISOR_GROUP_NAME=g", "B=own", "E=e=e", "Q='", "KEY=swordfish "}
+	want := []string{"A=$HOME", "PATH=/bin", "SUPERVISOR_ENABLED=1", "SUPERVISOR_PROCESS_NAME=p",
+		"SUPERVISOR_GROUP_NAME=g", "B=own", "E=e=e", "Q='", "KEY=swordfish "}
 	if !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
 	if len(warnings) != 1 || !strings.HasPrefix(warnings[0], one+":6: ") {
 		t.Errorf("warnings = %q, want one about line 6 of the first file", warnings)
 	}
-	for text, want := range map[string]string{"\x00": "zero byte", strings.Repeat("x", envfile.MaxSize+1): "more than"} {
+	for text, want := range map[string]string{
+		"\x00":                                 "zero byte",
+		strings.Repeat("x", envfile.MaxSize+1): "more than",
+	} {
 		spec.EnvFiles = []process.EnvFile{{Path: file("bad", text)}}
-		if _, _, err := fromFiles(t.Context(), spec, func(string) {}, warn); err == nil || !strings.Contains(err.Error(), want) {
+		if _, _, err := fromFiles(t.Context(), spec, func(string) {}, warn); err == nil ||
+			!strings.Contains(err.Error(), want) {
 			t.Errorf("a bad file: %v", err)
 		}
 	}
 	spec.EnvFiles = []process.EnvFile{{Path: filepath.Join(dir, "missing")}}
-	if _, _, err := fromFiles(t.Context(), spec, func(string) {}, warn); err == nil || !strings.Contains(err.Error(), "missing") {
+	if _, _, err := fromFiles(t.Context(), spec, func(string) {}, warn); err == nil ||
+		!strings.Contains(err.Error(), "missing") {
 		t.Errorf("a missing file: %v", err)
 	}
 }

@@ -28,7 +28,8 @@ func (a *Actor) beside(f, later func()) bool {
 	a.employ(func() {
 		f()
 		late := met.Swap(true)
-		if done.Open(); late {
+		done.Open()
+		if late {
 			a.mailbox.post(func() error { later(); return nil })
 		}
 	})
@@ -99,7 +100,18 @@ func (a *Actor) launch() {
 	}
 	guard, variables := a.fence()
 	more = append(more, variables...)
-	l := &launch{actor: a, guard: guard, spec: spec, cmd: a.checked, line: a.commandLine(), folders: a.runOfChild(), more: more, before: a.abandoned, done: make(chan struct{}), gone: make(chan struct{})}
+	l := &launch{
+		actor:   a,
+		guard:   guard,
+		spec:    spec,
+		cmd:     a.checked,
+		line:    a.commandLine(),
+		folders: a.runOfChild(),
+		more:    more,
+		before:  a.abandoned,
+		done:    make(chan struct{}),
+		gone:    make(chan struct{}),
+	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	l.record, a.launching = a.record(""), l
 	l.waitFor("command") // on a busy host, run may begin only after the moment
@@ -112,7 +124,8 @@ func (a *Actor) launch() {
 				return nil
 			}
 			a.callOff()
-			return a.step(process.ChildNotSpawned{Reason: fmt.Sprintf("%s does not answer within %v", *l.file.Load(), fileTime)})
+			return a.step(process.ChildNotSpawned{Reason: fmt.Sprintf("%s does not answer within %v", *l.file.Load(),
+				fileTime)})
 		})
 	})
 }
@@ -150,7 +163,8 @@ func (l *launch) run() {
 	to := l.sharedLogs
 	if to[Stdout] == nil {
 		l.waitFor("log file")
-		if l.logs, err = a.openLogs(l.spec, l.waitFor); err != nil {
+		l.logs, err = a.openLogs(l.spec, l.waitFor)
+		if err != nil {
 			l.failure = spawnErrText(l.spec.Name, err)
 			return
 		}
@@ -163,7 +177,8 @@ func (l *launch) run() {
 	l.cmd.KillTree = l.record.Stop.KillTree
 	l.cmd.Await = l.spec.StartSecs <= 0 && l.spec.Ready.Kind == process.NoCheck // it is RUNNING at once
 	s := newSession(a, l.spec, to, l.cmd.Discard)
-	if s.sockets, err = a.sockets(l.spec).acquire(l.spec, l.cmd); err != nil {
+	s.sockets, err = a.sockets(l.spec).acquire(l.spec, l.cmd)
+	if err != nil {
 		l.failure = err.Error()
 		return
 	}
@@ -173,7 +188,8 @@ func (l *launch) run() {
 		l.failure = err.Error()
 		return
 	}
-	if s.child, err = a.cfg.Spawner.Spawn(l.ctx, *l.cmd, s); err != nil {
+	s.child, err = a.cfg.Spawner.Spawn(l.ctx, *l.cmd, s)
+	if err != nil {
 		s.close()
 		l.failure = spawnErrText(l.spec.Name, err)
 		return
@@ -198,23 +214,28 @@ func (a *Actor) install(l *launch) process.Event {
 	if a.launching != l {
 		return nil
 	}
-	a.launching, a.abandoned = nil, nil
+	a.launching = nil
+	a.abandoned = nil
 	if l.timer != nil {
 		l.timer.Stop()
 	}
 	a.logs.close()
-	a.lines, a.tail, a.sign = newLineCheck(l.spec.Ready), tail{}, time.Now()
+	a.lines = newLineCheck(l.spec.Ready)
+	a.tail = tail{}
+	a.sign = time.Now()
 	if l.session == nil {
 		l.logs.close()
 		return process.ChildNotSpawned{Reason: l.failure}
 	}
-	a.logs, a.session = l.logs, l.session
+	a.logs = l.logs
+	a.session = l.session
 	a.tail.Secrets = secretsIn(l.cmd.Env, l.spec)
 	a.living.Store(l.session)
 	a.mailbox.wake() // the child may have written already
 	a.began(func(info *process.Info) {
 		info.PID, info.Needy, info.Waiting = l.session.pid, false, l.spec.Ready.String()
-		info.WaitKind, info.Awaited = "", ""
+		info.WaitKind = ""
+		info.Awaited = ""
 	})
 	if l.execAt.Sub(a.machine.Info().Start) > moment {
 		return process.ChildSpawnedLate{PID: l.session.pid, At: l.execAt}
@@ -228,7 +249,8 @@ func (a *Actor) callOff() {
 	if l == nil {
 		return
 	}
-	a.launching, a.abandoned = nil, l
+	a.launching = nil
+	a.abandoned = l
 	l.abandon()
 }
 

@@ -126,7 +126,8 @@ func TestSlowCommandsAround(t *testing.T) {
 			s.Hooks[process.PostStart], s.Secrets = "true", []process.Secret{{Name: "TOKEN", Path: secret}}
 		},
 		"secret of check": func(s *process.Spec) {
-			s.Alive, s.Secrets = process.Check{Kind: process.CheckCommand, Target: "true"}, []process.Secret{{Name: "TOKEN", Path: secret}}
+			s.Alive, s.Secrets = process.Check{Kind: process.CheckCommand,
+				Target: "true"}, []process.Secret{{Name: "TOKEN", Path: secret}}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -103,8 +103,13 @@ func (a *Actor) refuseStart() error {
 }
 
 func (a *Actor) claimLease() process.LeaseChecked {
-	claim := Claim{Spec: a.machine.Spec(), Due: a.machine.Due(), PID: a.machine.PID(), Addresses: a.addedAddresses(),
-		CheckedAfter: a.takeover.passedAfter()}
+	claim := Claim{
+		Spec:         a.machine.Spec(),
+		Due:          a.machine.Due(),
+		PID:          a.machine.PID(),
+		Addresses:    a.addedAddresses(),
+		CheckedAfter: a.takeover.passedAfter(),
+	}
 	if claim.PID != 0 {
 		claim.Cgroup = a.session.cgroup()
 	}
@@ -129,7 +134,8 @@ func (a *Actor) releaseIdleLease() {
 	if a.grant == nil && a.lease == nil || a.machine.PID() != 0 || a.rest != nil || a.hasHooks() {
 		return
 	}
-	if info := a.machine.Info(); info.State == process.Stopped || info.State == process.Fatal || info.State == process.Exited && !a.machine.WillRestart() {
+	if info := a.machine.Info(); info.State == process.Stopped || info.State == process.Fatal ||
+		info.State == process.Exited && !a.machine.WillRestart() {
 		a.releaseLease()
 	}
 }
@@ -153,7 +159,8 @@ func (a *Actor) fence() (*fence.Guard, []string) {
 		return nil, nil
 	}
 	return &fence.Guard{Folder: g.Folder, Token: g.Token, Addresses: a.addedAddresses()},
-		append(g.LastOwner.variables(), "SUPVISORS_FENCING_TOKEN="+strconv.FormatInt(g.Token, 10), leaseVariable+g.Folder.LeaseFile())
+		append(g.LastOwner.variables(), "SUPVISORS_FENCING_TOKEN="+strconv.FormatInt(g.Token, 10),
+			leaseVariable+g.Folder.LeaseFile())
 }
 
 const leaseVariable = "SUPVISORS_LEASE_FILE="

@@ -31,9 +31,11 @@ func (a *Actor) fitStopIntoLease() {
 		return
 	}
 	_ = a.step(process.UsersStopped{}) // This event is never refused.
-	h, limit := a.hooks[process.PreStop], a.machine.Spec().PreStopTimeWithin(g.StopTime)
+	h := a.hooks[process.PreStop]
+	limit := a.machine.Spec().PreStopTimeWithin(g.StopTime)
 	if h != nil && time.Until(h.end) > limit {
-		h.end, h.cutShort = time.Now().Add(limit), true
+		h.end = time.Now().Add(limit)
+		h.cutShort = true
 		h.timer.Reset(limit)
 	}
 }

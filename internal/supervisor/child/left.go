@@ -16,11 +16,22 @@ import (
 // record is what the next daemon needs to know of a child if this one is killed.
 func (a *Actor) record(hook string) leftover.Child {
 	spec := a.machine.Spec()
-	c := leftover.Child{Group: spec.Group, Name: spec.Name, Program: spec.Program, Hook: hook, Listener: spec.Listener, Socket: spec.FastCGI,
-		UID: spec.UID, Dir: spec.Directory, Stop: spec.StopRules(), Addresses: a.machine.Addresses()}
+	c := leftover.Child{
+		Group:     spec.Group,
+		Name:      spec.Name,
+		Program:   spec.Program,
+		Hook:      hook,
+		Listener:  spec.Listener,
+		Socket:    spec.FastCGI,
+		UID:       spec.UID,
+		Dir:       spec.Directory,
+		Stop:      spec.StopRules(),
+		Addresses: a.machine.Addresses(),
+	}
 	c.Stop.KillTree = a.killsTree()
 	if hook != "" {
-		c.Stop, c.Addresses = killed, nil
+		c.Stop = killed
+		c.Addresses = nil
 	} else if a.cfg.Section != nil {
 		c.Section, c.Watched = a.cfg.Section(), a.cfg.Watched()
 	}
@@ -41,8 +52,12 @@ func TakeUp(c leftover.Child, spec *process.Spec, keep, again bool) *Saved {
 	memory := process.LeftMemory(c.PID, c.Since(), c.Stop, keep && c.Ended == 0, again)
 	memory.Addresses = c.Addresses
 	if c.Ended != 0 { // the rest of its process group is to be stopped
-		return &Saved{Memory: memory, Autorestart: spec.Autorestart,
-			Child: &SavedChild{FDs: [3]int{-1, -1, -1}, Cgroup: c.Cgroup}, Rest: &SavedGroup{Leader: c.PID, Status: process.Unwatched, Stopping: true}}
+		return &Saved{
+			Memory:      memory,
+			Autorestart: spec.Autorestart,
+			Child:       &SavedChild{FDs: [3]int{-1, -1, -1}, Cgroup: c.Cgroup},
+			Rest:        &SavedGroup{Leader: c.PID, Status: process.Unwatched, Stopping: true},
+		}
 	}
 	return &Saved{Memory: memory, Autorestart: spec.Autorestart, Child: new(openLeft(c))}
 }
@@ -75,7 +90,8 @@ const lookPeriod = 200 * time.Millisecond
 func (s *System) watchLeft(pid int, started uint64, exited func(syscall.WaitStatus)) *left {
 	l := &left{pid: pid, started: started}
 	var err error
-	if l.fd, err = unix.PidfdOpen(pid, 0); err != nil {
+	l.fd, err = unix.PidfdOpen(pid, 0)
+	if err != nil {
 		l.fd = -1
 	}
 	end := func() {
@@ -124,7 +140,8 @@ func (l *left) close(s *System) {
 		s.poller.remove(l.fd)
 		unix.Close(l.fd)
 	}
-	l.fd, l.gone = -1, true
+	l.fd = -1
+	l.gone = true
 }
 
 // TakeUpSocket returns the listening socket that a FastCGI program was left with, nil when the system does not give it.

@@ -61,11 +61,14 @@ func TestFormattedLog(t *testing.T) {
 	})
 	pid := b.start().PID
 	b.await(process.Exited)
-	wait.Until(t, waitTimeout, "the command after the end", func() bool { return strings.Count(b.read("out"), "\n") == 3 })
+	wait.Until(t, waitTimeout, "the command after the end", func() bool {
+		return strings.Count(b.read("out"), "\n") == 3
+	})
 	var texts []string
 	for line := range strings.Lines(b.read("out")) {
 		var e logfile.Entry
-		if err := json.Unmarshal([]byte(line), &e); err != nil || time.Since(e.Time) > time.Minute || e.Node != "n1" || e.Name != "g:p" || e.Stream != "stdout" {
+		if err := json.Unmarshal([]byte(line), &e); err != nil || time.Since(e.Time) > time.Minute || e.Node != "n1" ||
+			e.Name != "g:p" || e.Stream != "stdout" {
 			t.Errorf("%s: %v", line, err)
 		}
 		texts = append(texts, fmt.Sprint(e.Text, " ", e.PID == pid))

@@ -51,7 +51,7 @@ func (a *Actor) openLogs(spec *process.Spec, waitFor func(string)) (all logs, er
 			if a.cfg.SyslogName != nil {
 				name = a.cfg.SyslogName(spec.Namespec())
 			}
-			add(&target{out: named{a.cfg.Syslog, name}}, true)
+			add(&target{out: named{to: a.cfg.Syslog, name: name}}, true)
 		}
 		if to.Printed {
 			p := &printed{out: a.cfg.Print, name: spec.Namespec().String()}
@@ -106,11 +106,17 @@ func (a *Actor) openFile(spec *process.Spec, stream Stream, to *process.LogSpec,
 
 // LogAccess is whose a new log file of a process is, by log_owner and log_mode. The file of AUTO is in a folder for all, and so it is private without them.
 func LogAccess(name string, to *process.LogSpec, path string, log *slog.Logger) logfile.Access {
-	access := logfile.Access{UID: -1, GID: -1, Mode: fs.FileMode(to.Mode), Refused: func(err error) {
-		log.Warn("log_owner of '"+name+"' has no effect: run supervisord as root, or leave it out", "error", err)
-	}}
+	access := logfile.Access{
+		UID:  -1,
+		GID:  -1,
+		Mode: fs.FileMode(to.Mode),
+		Refused: func(err error) {
+			log.Warn("log_owner of '"+name+"' has no effect: run supervisord as root, or leave it out", "error", err)
+		},
+	}
 	if to.Owner != nil {
-		access.UID, access.GID = to.Owner.UID, to.Owner.GID
+		access.UID = to.Owner.UID
+		access.GID = to.Owner.GID
 	}
 	if to.Auto && path == to.File && access.Mode == 0 {
 		access.Mode = 0o600
@@ -154,7 +160,9 @@ func (a *Actor) RotateLogs() {
 
 // addTarget adds one to the open log of a stream. What may have to wait for others does so in place of the actor.
 func (a *Actor) addTarget(spec *process.Spec, stream Stream, l *log, t *target, waits bool) {
-	t.name, t.logger, t.counted = spec.Name, a.cfg.Logger, l.counted
+	t.name = spec.Name
+	t.logger = a.cfg.Logger
+	t.counted = l.counted
 	if waits {
 		t.slow = &slow{out: t.write, room: func() { a.hasRoom(stream) }}
 	} else {
@@ -288,12 +296,14 @@ func logSpecs(spec *process.Spec) iter.Seq2[Stream, *process.LogSpec] {
 
 // unwanted tells the streams of which nothing would become: not even the log of a daemon that logs all there is.
 func (a *Actor) unwanted(spec *process.Spec) (streams [3]bool) {
-	if null() == nil || a.cfg.Crashed != nil || spec.Ready.Kind == process.CheckLog || a.cfg.Logger.Enabled(context.Background(), slog.LevelDebug) {
+	if null() == nil || a.cfg.Crashed != nil || spec.Ready.Kind == process.CheckLog ||
+		a.cfg.Logger.Enabled(context.Background(), slog.LevelDebug) {
 		return streams
 	}
 	for stream, to := range logSpecs(spec) {
 		protocol := spec.Listener && stream == Stdout
-		streams[stream] = to.File == "" && !to.Syslog && len(to.Servers) == 0 && !to.Printed && !to.EventsEnabled && to.CaptureBytes == 0 && !protocol
+		streams[stream] = to.File == "" && !to.Syslog && len(to.Servers) == 0 && !to.Printed && !to.EventsEnabled &&
+			to.CaptureBytes == 0 && !protocol
 	}
 	return streams
 }

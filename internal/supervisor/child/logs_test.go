@@ -101,7 +101,9 @@ func TestGrandchildKeepsStdout(t *testing.T) {
 	b.await(process.Exited)
 	wait.Until(t, waitTimeout, "the grandchild's word", func() bool { return strings.Contains(b.read("out"), "up\n") })
 	syscall.Kill(pid, syscall.SIGHUP)
-	wait.Until(t, waitTimeout, "the grandchild's other word", func() bool { return strings.Contains(b.read("out"), "hangup\n") })
+	wait.Until(t, waitTimeout, "the grandchild's other word", func() bool {
+		return strings.Contains(b.read("out"), "hangup\n")
+	})
 	if got := b.states(); got != "STARTING RUNNING EXITED" {
 		t.Errorf("states %s", got)
 	}
@@ -226,7 +228,9 @@ func TestFullDisk(t *testing.T) {
 	for range 3 {
 		b.WriteStdin(t.Context(), []byte("x"))
 	}
-	wait.Until(t, waitTimeout, "a complaint", func() bool { return strings.Contains(b.logged(), "output of 'p' is lost: ") })
+	wait.Until(t, waitTimeout, "a complaint", func() bool {
+		return strings.Contains(b.logged(), "output of 'p' is lost: ")
+	})
 	b.Stop(t.Context(), false)
 	b.await(process.Stopped)
 	if got := strings.Count(b.logged(), "is lost"); got != 1 {
@@ -287,7 +291,9 @@ func TestLogThatNobodyReads(t *testing.T) {
 	}
 	b.await(process.Stopped)
 	b.start() // gives the old log up, whose writer is told so
-	wait.Until(t, waitTimeout, "a complaint", func() bool { return strings.Contains(b.logged(), "output of 'p' is lost") })
+	wait.Until(t, waitTimeout, "a complaint", func() bool {
+		return strings.Contains(b.logged(), "output of 'p' is lost")
+	})
 }
 
 // blocked reports whether the log of stdout cannot take more.

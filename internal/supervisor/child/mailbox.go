@@ -55,7 +55,8 @@ func (m *mailbox) do(ctx context.Context, f func() error) error {
 		m.mu.Unlock()
 		return ErrClosed
 	case !m.busy:
-		m.busy, m.since = true, time.Now()
+		m.busy = true
+		m.since = time.Now()
 		m.mu.Unlock()
 		defer m.leave()
 		return m.run(f)
@@ -68,7 +69,7 @@ func (m *mailbox) do(ctx context.Context, f func() error) error {
 		ctx, cancel = context.WithTimeoutCause(ctx, longest, ErrSilent)
 		defer cancel()
 	}
-	j := job{ctx, f, make(chan error, 1)}
+	j := job{ctx: ctx, f: f, answer: make(chan error, 1)}
 	m.waiting = append(m.waiting, j)
 	m.mu.Unlock()
 	select {
@@ -97,7 +98,7 @@ func (m *mailbox) post(f func() error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !m.closed {
-		m.waiting = append(m.waiting, job{context.Background(), f, make(chan error, 1)})
+		m.waiting = append(m.waiting, job{ctx: context.Background(), f: f, answer: make(chan error, 1)})
 		m.employ()
 	}
 }
@@ -128,7 +129,8 @@ func (m *mailbox) close() {
 // employ has somebody at work; mu is held.
 func (m *mailbox) employ() {
 	if !m.busy {
-		m.busy, m.since = true, time.Now()
+		m.busy = true
+		m.since = time.Now()
 		m.owner.employ(m.work)
 	}
 }
@@ -168,7 +170,8 @@ func (m *mailbox) work() {
 			m.mu.Unlock()
 			m.attend(m.owner.service)
 		default:
-			m.busy, m.waiting = false, nil
+			m.busy = false
+			m.waiting = nil
 			m.mu.Unlock()
 			return
 		}

@@ -57,7 +57,10 @@ func TestJobsAreRunInOrder(t *testing.T) {
 		release := hold(box)
 		for _, name := range []string{"a", "b", "c"} {
 			go func() {
-				if err := box.do(t.Context(), func() error { w.done = append(w.done, name); return errors.New(name) }); err.Error() != name {
+				if err := box.do(t.Context(), func() error {
+					w.done = append(w.done, name)
+					return errors.New(name)
+				}); err.Error() != name {
 					t.Errorf("%s is answered with %v", name, err)
 				}
 			}()

@@ -59,7 +59,8 @@ func (s *System) listenNotify(ready func()) (*notifySocket, error) {
 	}
 	if err == nil {
 		var n *notifySocket
-		if n, err = s.adoptNotify(SavedNotify{FD: fd, Name: name}, ready); err == nil {
+		n, err = s.adoptNotify(SavedNotify{FD: fd, Name: name}, ready)
+		if err == nil {
 			return n, nil
 		}
 	}
@@ -70,7 +71,12 @@ func (s *System) listenNotify(ready func()) (*notifySocket, error) {
 
 func (s *System) adoptNotify(saved SavedNotify, ready func()) (*notifySocket, error) {
 	unix.CloseOnExec(saved.FD)
-	return &notifySocket{s.poller, saved.FD, saved.Name, saved.Watchdog}, s.poller.add(saved.FD, unix.EPOLLIN, ready)
+	return &notifySocket{
+		poller:   s.poller,
+		fd:       saved.FD,
+		name:     saved.Name,
+		watchdog: saved.Watchdog,
+	}, s.poller.add(saved.FD, unix.EPOLLIN, ready)
 }
 
 func (n *notifySocket) close() {
@@ -83,7 +89,8 @@ func (n *notifySocket) close() {
 
 // read returns the next message and who has sent it; nil when there is none, of which ready will tell.
 func (n *notifySocket) read() (text []byte, from *unix.Ucred) {
-	buffer, control := make([]byte, maxNotice), make([]byte, unix.CmsgSpace(unix.SizeofUcred))
+	buffer := make([]byte, maxNotice)
+	control := make([]byte, unix.CmsgSpace(unix.SizeofUcred))
 	for {
 		size, length, _, _, err := unix.Recvmsg(n.fd, buffer, control, unix.MSG_CMSG_CLOEXEC)
 		switch {
@@ -108,7 +115,8 @@ func (a *Actor) listen(spec *process.Spec) (variables []string, err error) {
 	if !able || spec.Ready.Kind != process.CheckNotify && spec.Watchdog == 0 {
 		return nil, nil
 	}
-	if a.notify, err = n.listenNotify(a.noticed); err != nil {
+	a.notify, err = n.listenNotify(a.noticed)
+	if err != nil {
 		return nil, err
 	}
 	variables = append(variables, "NOTIFY_SOCKET="+a.notify.name)
@@ -183,5 +191,6 @@ func (a *Actor) knows(from *unix.Ucred) bool {
 		return false
 	}
 	group, err := unix.Getpgid(int(from.Pid))
-	return err == nil && group == a.machine.PID() || from.Uid == 0 || int(from.Uid) == os.Geteuid() || int(from.Uid) == a.machine.Spec().UID
+	return err == nil && group == a.machine.PID() || from.Uid == 0 || int(from.Uid) == os.Geteuid() ||
+		int(from.Uid) == a.machine.Spec().UID
 }

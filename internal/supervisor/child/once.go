@@ -52,9 +52,19 @@ func (s *System) RunOnce(ctx context.Context, o Once) error {
 	ctx, cancel := context.WithTimeout(ctx, o.Limit)
 	defer cancel()
 	var end []byte
-	cmd := Command{Path: path, Args: words, Env: os.Environ(), Dir: o.Dir, UID: -1, Umask: -1, Stdin: o.Stdin, Record: CommandRecord(o.Section, o.Option)}
+	cmd := Command{
+		Path:   path,
+		Args:   words,
+		Env:    os.Environ(),
+		Dir:    o.Dir,
+		UID:    -1,
+		Umask:  -1,
+		Stdin:  o.Stdin,
+		Record: CommandRecord(o.Section, o.Option),
+	}
 	if o.User != "" {
-		if cmd.UID, err = ini.UID(o.User); err != nil {
+		cmd.UID, err = ini.UID(o.User)
+		if err != nil {
 			return err
 		}
 		if u, err := user.LookupId(strconv.Itoa(cmd.UID)); err == nil { // tools such as pip and npm write to the home folder
@@ -63,7 +73,9 @@ func (s *System) RunOnce(ctx context.Context, o Once) error {
 	}
 	for _, variable := range o.Env {
 		name, _, _ := strings.Cut(variable, "=")
-		cmd.Env = append(slices.DeleteFunc(cmd.Env, func(other string) bool { return strings.HasPrefix(other, name+"=") }), variable)
+		cmd.Env = append(slices.DeleteFunc(cmd.Env, func(other string) bool {
+			return strings.HasPrefix(other, name+"=")
+		}), variable)
 	}
 	err = runToEnd(ctx, s, cmd, o.Grace, func(data []byte) {
 		if o.Output != nil {
@@ -75,7 +87,8 @@ func (s *System) RunOnce(ctx context.Context, o Once) error {
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = fmt.Errorf("no end within %v", o.Limit)
 	}
-	if end = bytes.TrimSpace(end); err == nil || len(end) == 0 {
+	end = bytes.TrimSpace(end)
+	if err == nil || len(end) == 0 {
 		return err
 	}
 	return fmt.Errorf("%w: %s", err, bytes.ToValidUTF8(end[bytes.LastIndexByte(end, '\n')+1:], []byte("?")))

@@ -125,7 +125,12 @@ func (o *output) newFormat() *logfile.Format {
 		return logfile.NewTimeFormat()
 	}
 	a := o.actor
-	return logfile.NewJSONFormat(logfile.Entry{Node: a.cfg.Node, Name: a.machine.Spec().Namespec().String(), Stream: o.stream.String(), PID: o.session.pid})
+	return logfile.NewJSONFormat(logfile.Entry{
+		Node:   a.cfg.Node,
+		Name:   a.machine.Spec().Namespec().String(),
+		Stream: o.stream.String(),
+		PID:    o.session.pid,
+	})
 }
 
 func (o *output) captured(data []byte) {

@@ -226,7 +226,8 @@ func TestDebugLevelCopiesOutput(t *testing.T) {
 	var log syncBuffer
 	onStage(t, func(s *stage, c *Config) {
 		s.spec.Stdout.CaptureBytes = 100
-		c.Logger = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug, ReplaceAttr: onlyText}))
+		c.Logger = slog.New(slog.NewTextHandler(&log,
+			&slog.HandlerOptions{Level: slog.LevelDebug, ReplaceAttr: onlyText}))
 	}, func(s *stage) {
 		s.start()
 		s.fake.last().say(Stdout, "marker<!--XSUPERVISOR:BEGIN-->x<!--XSUPERVISOR:END-->")
@@ -245,7 +246,10 @@ func TestDebugLevelCopiesOutput(t *testing.T) {
 }
 
 func TestSyslog(t *testing.T) {
-	for begins, name := range map[string]func(process.Namespec) string{"p": nil, "web-1": func(process.Namespec) string { return "web-1" }} {
+	for begins, name := range map[string]func(process.Namespec) string{
+		"p":     nil,
+		"web-1": func(process.Namespec) string { return "web-1" },
+	} {
 		var syslog syncBuffer
 		onStage(t, func(s *stage, c *Config) {
 			s.spec.Stderr.Syslog = true
@@ -360,7 +364,11 @@ func TestFreeze(t *testing.T) {
 		}
 
 		next, err := New(Config{
-			Spec: s.spec, Shared: &Shared{Spawner: s.fake, Logger: slog.New(slog.DiscardHandler)}, Notify: s.notify, Hooks: hooks, Saved: &saved,
+			Spec:   s.spec,
+			Shared: &Shared{Spawner: s.fake, Logger: slog.New(slog.DiscardHandler)},
+			Notify: s.notify,
+			Hooks:  hooks,
+			Saved:  &saved,
 		})
 		if err != nil {
 			t.Fatal(err)

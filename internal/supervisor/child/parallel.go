@@ -92,8 +92,17 @@ func (a *Actor) launchParallel() {
 	}
 	a.parallel.closeEnded()
 	a.counted.starts.Add(1)
-	l := &launch{actor: a, spec: a.machine.Spec(), line: a.commandLine(), record: a.record(""), folders: a.run,
-		sharedLogs: a.logs, before: a.parallel.abandoned, done: make(chan struct{}), gone: make(chan struct{})}
+	l := &launch{
+		actor:      a,
+		spec:       a.machine.Spec(),
+		line:       a.commandLine(),
+		record:     a.record(""),
+		folders:    a.run,
+		sharedLogs: a.logs,
+		before:     a.parallel.abandoned,
+		done:       make(chan struct{}),
+		gone:       make(chan struct{}),
+	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	l.waitFor("command")
 	l.timer = time.AfterFunc(fileTime, func() {
@@ -115,7 +124,8 @@ func (a *Actor) installParallel(l *launch) process.Event {
 		return nil
 	}
 	l.timer.Stop()
-	a.parallel.launch, a.parallel.abandoned = nil, nil
+	a.parallel.launch = nil
+	a.parallel.abandoned = nil
 	a.mailbox.wake() // Exits were held back, and the child may have written already.
 	if l.session == nil {
 		return process.ParallelSpawned{Failure: l.failure}
@@ -132,7 +142,8 @@ func (a *Actor) installParallel(l *launch) process.Event {
 // cancelParallelLaunch gives up the start of a parallel run, if one is under way.
 func (a *Actor) cancelParallelLaunch() {
 	if l := a.parallel.launch; l != nil {
-		a.parallel.launch, a.parallel.abandoned = nil, l
+		a.parallel.launch = nil
+		a.parallel.abandoned = l
 		l.abandon()
 		a.mailbox.wake() // Exits were held back.
 	}
@@ -203,7 +214,8 @@ func (a *Actor) promoteParallel(pid int) {
 	run := a.parallel.find(pid)
 	a.parallel.remove(run)
 	a.parallel.add(&parallelRun{session: a.session})
-	a.session, a.rest = run.session, run.rest
+	a.session = run.session
+	a.rest = run.rest
 	a.living.Store(run.session)
 	a.mailbox.wake() // The run may have ended already.
 }
@@ -248,7 +260,8 @@ func (a *Actor) takeUpParallel(all []SavedParallel) (err error) {
 		run := &parallelRun{session: newSession(a, a.cfg.Spec, a.logs, [3]bool{isUnread, isUnread, isUnread})}
 		run.pid = saved.Child.PID
 		run.resume(saved.Begun)
-		if run.child, err = a.cfg.Spawner.Adopt(saved.Child, run.session); err != nil {
+		run.child, err = a.cfg.Spawner.Adopt(saved.Child, run.session)
+		if err != nil {
 			return err
 		}
 		run.closeUnread()

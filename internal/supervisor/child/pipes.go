@@ -21,7 +21,8 @@ type pipes struct{ parent, child [3]int }
 // newPipes opens the pipes of a child. The daemon's ends never block, the child's do; none is inherited by exec.
 func newPipes(cmd Command) (p pipes, err error) {
 	p = pipes{parent: [3]int{-1, -1, -1}, child: [3]int{-1, -1, -1}}
-	for stream, wanted := range [3]bool{cmd.Stdin == nil, !cmd.Discard[Stdout], !cmd.Discard[Stderr] && !cmd.MergeStderr} {
+	for stream, wanted := range [3]bool{cmd.Stdin == nil, !cmd.Discard[Stdout],
+		!cmd.Discard[Stderr] && !cmd.MergeStderr} {
 		if !wanted {
 			continue
 		}
@@ -68,7 +69,8 @@ var null = sync.OnceValue(func() *os.File {
 func (p *pipes) files(cmd Command) []uintptr {
 	fds := make([]uintptr, 3)
 	for stream, fd := range p.child {
-		if fds[stream] = uintptr(fd); fd < 0 {
+		fds[stream] = uintptr(fd)
+		if fd < 0 {
 			fds[stream] = null().Fd()
 		}
 	}
@@ -152,7 +154,7 @@ func (c *osChild) suspended() bool {
 }
 
 func (c *osChild) exited(status syscall.WaitStatus, taken syscall.Rusage) {
-	c.usage = usage{time.Duration(taken.Utime.Nano() + taken.Stime.Nano()), int64(taken.Maxrss) << 10} // before anybody looks
+	c.usage = usage{cpu: time.Duration(taken.Utime.Nano() + taken.Stime.Nano()), memory: int64(taken.Maxrss) << 10} // before anybody looks
 	c.sink.Exited(status)
 }
 
@@ -294,7 +296,7 @@ func (s sockets) acquire(spec *process.Spec, cmd *Command) (sockets, error) {
 			cmd.Stdin = file
 		default:
 			own := spec.Sockets[i-held]
-			cmd.Sockets = append(cmd.Sockets, Listen{file, own.Name, own.URL})
+			cmd.Sockets = append(cmd.Sockets, Listen{File: file, Name: own.Name, URL: own.URL})
 		}
 	}
 	return s, nil

@@ -49,7 +49,7 @@ func (p *poller) add(fd int, events uint32, ready func()) error {
 		return nil
 	}
 	p.serial++
-	w := watch{events | unix.EPOLLONESHOT, p.serial, ready}
+	w := watch{events: events | unix.EPOLLONESHOT, serial: p.serial, ready: ready}
 	err := p.control(unix.EPOLL_CTL_ADD, fd, w)
 	if errors.Is(err, unix.EEXIST) { // taken up again after an exec that went wrong
 		err = p.control(unix.EPOLL_CTL_MOD, fd, w)
@@ -73,7 +73,8 @@ func (p *poller) arm(fd int) error {
 
 // control changes what epoll knows of a descriptor; mu is held.
 func (p *poller) control(op, fd int, w watch) error {
-	return os.NewSyscallError("epoll_ctl", unix.EpollCtl(p.fd, op, fd, &unix.EpollEvent{Events: w.events, Fd: int32(fd), Pad: w.serial}))
+	return os.NewSyscallError("epoll_ctl", unix.EpollCtl(p.fd, op, fd,
+		&unix.EpollEvent{Events: w.events, Fd: int32(fd), Pad: w.serial}))
 }
 
 // remove forgets a descriptor, before it is closed.

@@ -85,7 +85,11 @@ func newBench(t *testing.T, change func(*Config), play ...string) *bench {
 	b.spec = testSpec(b.dir, play...)
 	tag := "CHILD_TEST=" + b.dir
 	t.Cleanup(func() { tagtest.Kill(t, tag, 10*time.Second) }) // a failed test may have left more than its child
-	cfg := Config{Spec: b.spec, Shared: &Shared{Env: append(os.Environ(), tag), Logger: slog.New(slog.NewTextHandler(&b.log, nil))}, Notify: b.notify}
+	cfg := Config{
+		Spec:   b.spec,
+		Shared: &Shared{Env: append(os.Environ(), tag), Logger: slog.New(slog.NewTextHandler(&b.log, nil))},
+		Notify: b.notify,
+	}
 	if change != nil {
 		change(&cfg)
 	}

@@ -26,7 +26,11 @@ func TestErrorsHideMistypedSecrets(t *testing.T) {
 		{name: "env_files", got: readFiles(&withFile), want: "remove the indentation"},
 		{name: "secret_env", got: readFiles(&withSecret), want: "remove the indentation"},
 		{name: "log", got: spawnErrText("p", logErr), want: `missing\nenvironment=***`},
-		{name: "address without a scheme", got: notFound.Error(), want: "'***@127.0.0.1:1/health'; if it is an address"},
+		{
+			name: "address without a scheme",
+			got:  notFound.Error(),
+			want: "'***@127.0.0.1:1/health'; if it is an address",
+		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

@@ -13,7 +13,8 @@ func TestCheckResults(t *testing.T) {
 	for i := range 3 * maxResults {
 		a.recordCheck(fmt.Errorf("%d", i))
 	}
-	if got := a.CheckResults(); len(got) != maxResults || got[maxResults-1].Failure != fmt.Sprint(3*maxResults-1) || len(first) != 1 || first[0].Failure != "" {
+	if got := a.CheckResults(); len(got) != maxResults || got[maxResults-1].Failure != fmt.Sprint(3*maxResults-1) ||
+		len(first) != 1 || first[0].Failure != "" {
 		t.Errorf("%v, at first %v", got, first)
 	}
 }

@@ -43,7 +43,9 @@ func (c *command) Exited(status syscall.WaitStatus) { c.exited <- status } // ha
 // Output runs a command until it ends or ctx ends, and returns the first 16 KiB that it has written. The Spawner alone may wait for children of the daemon.
 func Output(ctx context.Context, spawner Spawner, cmd Command) ([]byte, error) {
 	var out bytes.Buffer
-	err := runToEnd(ctx, spawner, cmd, 0, func(data []byte) { out.Write(data[:min(len(data), max(0, maxOutput-out.Len()))]) })
+	err := runToEnd(ctx, spawner, cmd, 0, func(data []byte) {
+		out.Write(data[:min(len(data), max(0, maxOutput-out.Len()))])
+	})
 	return out.Bytes(), err
 }
 

@@ -17,7 +17,8 @@ func (a *Actor) beginRun(kept bool) {
 
 func (a *Actor) endRun() {
 	a.run.End()
-	a.run, a.spawned = nil, false
+	a.run = nil
+	a.spawned = false
 }
 
 // runOfHook returns the run that a command belongs to.
@@ -39,7 +40,8 @@ func (a *Actor) runOfChild() *sandbox.Run {
 
 // endIdleRun ends a run of which nothing is left, and of which nothing is still to come.
 func (a *Actor) endIdleRun() {
-	if a.run != nil && a.machine.PID() == 0 && a.launching == nil && (a.machine.State() != process.Starting || a.spawned) && !a.hasHooks() {
+	if a.run != nil && a.machine.PID() == 0 && a.launching == nil &&
+		(a.machine.State() != process.Starting || a.spawned) && !a.hasHooks() {
 		a.endRun()
 	}
 }

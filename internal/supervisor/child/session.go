@@ -53,7 +53,8 @@ func (s *session) Ready(stream Stream) { s.post(1 << stream) }
 
 // Exited implements Sink.
 func (s *session) Exited(status syscall.WaitStatus) {
-	s.status, s.exitedAt = status, time.Now()
+	s.status = status
+	s.exitedAt = time.Now()
 	close(s.exited)
 	s.post(exitBit)
 }
@@ -71,7 +72,8 @@ func (a *Actor) service() {
 	if s := a.session; s != nil {
 		s.news.Or(room)
 		ended := a.pumpRun(s)
-		if a.lookForReady(); ended {
+		a.lookForReady()
+		if ended {
 			a.exited(s.status)
 		} else if s.gone {
 			a.closeIdleLogs()
@@ -81,7 +83,8 @@ func (a *Actor) service() {
 		if h == nil || h.session == nil {
 			continue
 		}
-		if h.news.Or(room); h.pump() {
+		h.news.Or(room)
+		if h.pump() {
 			a.hookEnded(h)
 		}
 	}
@@ -97,7 +100,8 @@ func (s *session) pump() (ended bool) {
 		s.flush()
 	}
 	for _, stream := range []Stream{Stdout, Stderr} {
-		if out := s.outputs[stream]; news&(1<<stream) != 0 && out != nil && !out.log.busy() && s.read(stream, turnBudget) {
+		if out := s.outputs[stream]; news&(1<<stream) != 0 && out != nil && !out.log.busy() &&
+			s.read(stream, turnBudget) {
 			s.post(1 << stream)
 		}
 	}
@@ -125,14 +129,16 @@ type refuser interface{ refusal() string }
 // ended is the exit of the child: its last words are read, its stdin is closed. It returns why the child never became its program, if it did not.
 func (s *session) ended() (why string) {
 	if c, ok := s.child.(refuser); ok && s.status.ExitStatus() == exitNotSpawned {
-		if why = c.refusal(); why != "" {
+		why = c.refusal()
+		if why != "" {
 			s.actor.cfg.Logger.Info("spawnerr: " + why)
 		}
 	}
 	if c, ok := s.child.(treeEnder); ok {
 		c.leaveCgroup()
 	}
-	s.gone, s.stdin = true, nil
+	s.gone = true
+	s.stdin = nil
 	s.child.Close(Stdin)
 	for _, stream := range []Stream{Stdout, Stderr} {
 		if s.read(stream, drainBudget) {

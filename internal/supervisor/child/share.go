@@ -34,7 +34,13 @@ func shareOf(cmd Command) *share {
 	if cmd.cgroup == "" && len(cmd.Limits) == 0 && cmd.Nice == nil && cmd.OOMScoreAdj == nil && len(cmd.CPUs) == 0 {
 		return nil
 	}
-	return &share{cmd.cgroup, allLimits(cmd.Limits), cmd.Nice, cmd.OOMScoreAdj, cmd.CPUs}
+	return &share{
+		Cgroup:      cmd.cgroup,
+		Limits:      allLimits(cmd.Limits),
+		Nice:        cmd.Nice,
+		OOMScoreAdj: cmd.OOMScoreAdj,
+		CPUs:        cmd.CPUs,
+	}
 }
 
 // allLimits adds the limit of open files, which the runtime of Go raises in ExecShim too. Those of memory come last: what the system refuses cannot be told
@@ -129,11 +135,13 @@ func (s *share) exec(path string, argv, env []string) error {
 	}
 	debug.SetGCPercent(-1)
 	for i := range limits {
-		if _, _, errno := syscall.RawSyscall6(unix.SYS_PRLIMIT64, 0, uintptr(s.Limits[i].Resource), uintptr(unsafe.Pointer(&limits[i])), 0, 0, 0); errno != 0 {
+		if _, _, errno := syscall.RawSyscall6(unix.SYS_PRLIMIT64, 0, uintptr(s.Limits[i].Resource),
+			uintptr(unsafe.Pointer(&limits[i])), 0, 0, 0); errno != 0 {
 			return refused(s.Limits[i].String(), errno)
 		}
 	}
-	_, _, errno := syscall.RawSyscall(unix.SYS_EXECVE, uintptr(unsafe.Pointer(program)), uintptr(unsafe.Pointer(&args[0])), uintptr(unsafe.Pointer(&variables[0])))
+	_, _, errno := syscall.RawSyscall(unix.SYS_EXECVE, uintptr(unsafe.Pointer(program)),
+		uintptr(unsafe.Pointer(&args[0])), uintptr(unsafe.Pointer(&variables[0])))
 	return errno
 }
 
@@ -166,7 +174,7 @@ func newSharePipe() (*sharePipe, error) {
 	if err := unix.Pipe2(ends[:], unix.O_CLOEXEC); err != nil {
 		return nil, os.NewSyscallError("pipe", err)
 	}
-	return &sharePipe{ends[0], ends[1]}, nil
+	return &sharePipe{read: ends[0], write: ends[1]}, nil
 }
 
 // refused waits until the child has its share, or says that it has not.

@@ -26,7 +26,10 @@ func TestShare(t *testing.T) {
 	nice, score := 7, 300
 	b := newBench(t, func(c *Config) {
 		c.Spec.Command = "/bin/sh -c 'nice; cat /proc/self/oom_score_adj; grep Cpus_allowed_list /proc/self/status; ulimit -Hn; ulimit -Sv'"
-		c.Spec.Limits = []process.Limit{{Resource: unix.RLIMIT_NOFILE, Soft: 77, Hard: 99}, {Resource: unix.RLIMIT_AS, Soft: 64 << 20, Hard: process.Unlimited}}
+		c.Spec.Limits = []process.Limit{
+			{Resource: unix.RLIMIT_NOFILE, Soft: 77, Hard: 99},
+			{Resource: unix.RLIMIT_AS, Soft: 64 << 20, Hard: process.Unlimited},
+		}
 		c.Spec.Resources = process.Resources{Nice: &nice, OOMScoreAdj: &score, CPUs: []int{last}}
 	})
 	b.start()
@@ -56,7 +59,8 @@ func TestShareRefused(t *testing.T) {
 				change(c.Spec)
 			}, "idle")
 			_ = b.Start(t.Context()) // which tells it without startsecs
-			if info := b.await(process.Fatal); !strings.Contains(info.SpawnErr, want) || b.states() != "STARTING BACKOFF FATAL" {
+			if info := b.await(process.Fatal); !strings.Contains(info.SpawnErr, want) ||
+				b.states() != "STARTING BACKOFF FATAL" {
 				t.Errorf("%s, spawnerr %q, want %q", b.states(), info.SpawnErr, want)
 			}
 		}

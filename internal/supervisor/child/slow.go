@@ -43,7 +43,8 @@ func (s *slow) run() {
 		data, s.pending = s.pending, data[:0]
 		if len(data) == 0 {
 			close(s.idle)
-			s.idle, s.pending = nil, nil
+			s.idle = nil
+			s.pending = nil
 			s.mu.Unlock()
 			s.room()
 			return

@@ -40,7 +40,8 @@ func (s *session) flush() {
 		s.child.Close(Stdin)
 		n = len(s.stdin)
 	}
-	if s.stdin = s.stdin[n:]; len(s.stdin) == 0 {
+	s.stdin = s.stdin[n:]
+	if len(s.stdin) == 0 {
 		s.stdin = nil
 	}
 }

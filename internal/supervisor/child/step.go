@@ -24,7 +24,8 @@ func (a *Actor) step(ev process.Event) error {
 	}
 	err := a.apply(ev)
 	for len(a.follow) > 0 {
-		ev, a.follow = a.follow[0], a.follow[1:]
+		ev = a.follow[0]
+		a.follow = a.follow[1:]
 		_ = a.apply(ev) // answers are never refused
 	}
 	a.follow = nil
@@ -78,7 +79,9 @@ func (a *Actor) show(waiting process.NeedsChecked) {
 	last := a.info()
 	if waiting.Missing != "" {
 		setWaiting := func(info *process.Info) {
-			info.Waiting, info.WaitKind, info.Awaited = waiting.Missing, process.WaitForDependencies, waiting.Names
+			info.Waiting = waiting.Missing
+			info.WaitKind = process.WaitForDependencies
+			info.Awaited = waiting.Names
 		}
 		a.began(setWaiting)
 		setWaiting(&last)
@@ -98,7 +101,8 @@ func (a *Actor) began(complete func(*process.Info)) {
 func (a *Actor) perform(e process.Effect) {
 	defer a.recovered(e, func() {
 		if _, ok := e.(process.Spawn); ok {
-			a.follow = append(a.follow, process.ChildNotSpawned{Reason: "unknown error spawning '" + a.machine.Spec().Name + "'"})
+			a.follow = append(a.follow, process.ChildNotSpawned{Reason: "unknown error spawning '" +
+				a.machine.Spec().Name + "'"})
 		}
 	})
 	switch e := e.(type) {
@@ -139,7 +143,8 @@ func (a *Actor) perform(e process.Effect) {
 	case process.KillHook:
 		a.killHook(e.Hook)
 	case process.Kill:
-		if a.killErr = a.kill(e); a.killErr != nil {
+		a.killErr = a.kill(e)
+		if a.killErr != nil {
 			a.follow = append(a.follow, process.SignalRefused{Reason: a.killErr.Error()})
 		}
 	case process.SetTimer:
@@ -163,7 +168,8 @@ func (a *Actor) perform(e process.Effect) {
 // recovered is deferred by what may have a fault: it ends that alone, and not the daemon with all its programs. then sets right what is left.
 func (a *Actor) recovered(in any, then func()) {
 	if v := recover(); v != nil {
-		a.cfg.Logger.Error("panic, please report it", "process", a.machine.Spec().Name, "in", fmt.Sprintf("%T", in), "panic", fmt.Sprint(v), "stack", string(debug.Stack()))
+		a.cfg.Logger.Error("panic, please report it", "process", a.machine.Spec().Name, "in", fmt.Sprintf("%T", in),
+			"panic", fmt.Sprint(v), "stack", string(debug.Stack()))
 		then()
 	}
 }
@@ -212,7 +218,7 @@ func (a *Actor) kill(k process.Kill) error {
 		return nil
 	}
 	if err != nil {
-		return &SignalError{a.machine.PID(), k.Signal, err}
+		return &SignalError{PID: a.machine.PID(), Signal: k.Signal, Err: err}
 	}
 	if a.rest == nil && (k.Signal == syscall.SIGSTOP || k.Signal == syscall.SIGTSTP || k.Signal == syscall.SIGCONT) {
 		a.session.halted.Store(k.Signal != syscall.SIGCONT)
@@ -260,7 +266,8 @@ func (a *Actor) info() process.Info {
 
 // withLogs adds the paths of the log files, which the machine does not know.
 func withLogs(info process.Info, spec *process.Spec) process.Info {
-	info.StdoutLog, info.StderrLog = spec.Stdout.File, spec.Stderr.File
+	info.StdoutLog = spec.Stdout.File
+	info.StderrLog = spec.Stderr.File
 	if spec.RedirectStderr {
 		info.StderrLog = ""
 	}

@@ -56,7 +56,12 @@ func NewSystem(logger *slog.Logger) (*System, error) {
 	}
 	quit := make(chan struct{})
 	return &System{
-		cgroups: cgroup.New("/"), reaper: newReaper(logger), poller: poller, refused: refused, workers: workers{work: make(chan func()), quit: quit}, quit: quit,
+		cgroups: cgroup.New("/"),
+		reaper:  newReaper(logger),
+		poller:  poller,
+		refused: refused,
+		workers: workers{work: make(chan func()), quit: quit},
+		quit:    quit,
 		buffers: sync.Pool{New: func() any { b := make([]byte, readSize); return &b }},
 	}, nil
 }
@@ -131,8 +136,10 @@ func (s *System) Spawn(ctx context.Context, cmd Command, sink Sink) (Child, erro
 	}
 	files = append(files, uintptr(s.refused.write))
 	var taken *sharePipe
-	if cmd.Await = cmd.Await && (shareOf(cmd) != nil || cmd.Box != nil || cmd.Guard != nil); cmd.Await {
-		if taken, err = newSharePipe(); err != nil {
+	cmd.Await = cmd.Await && (shareOf(cmd) != nil || cmd.Box != nil || cmd.Guard != nil)
+	if cmd.Await {
+		taken, err = newSharePipe()
+		if err != nil {
 			c.closeAll()
 			return nil, err
 		}
@@ -170,7 +177,8 @@ func (s *System) start(
 	var child *fork.Child
 	begin := func() (int, error) {
 		execAt = time.Now()
-		if child, err = fork.Start(image); err != nil {
+		child, err = fork.Start(image)
+		if err != nil {
 			return 0, err
 		}
 		return child.PID, nil
@@ -183,11 +191,13 @@ func (s *System) start(
 	if record != nil {
 		begin, ended = s.writingDown(record, begin, ended)
 	}
-	if pid, err = s.reaper.fork(begin, ended); err != nil {
+	pid, err = s.reaper.fork(begin, ended)
+	if err != nil {
 		return 0, time.Time{}, os.NewSyscallError("fork", err)
 	}
 	if !child.Await(execPatience) {
-		over, pendingAt := make(chan time.Time, 1), time.Now()
+		over := make(chan time.Time, 1)
+		pendingAt := time.Now()
 		s.Go(func() {
 			for !child.Await(execPatience) {
 				pendingAt = time.Now()
@@ -205,7 +215,9 @@ func (s *System) start(
 }
 
 // writingDown returns both functions such that the child is in the records from before its fork until it was reaped.
-func (s *System) writingDown(record *leftover.Child, fork func() (int, error), exited exitFunc) (func() (int, error), exitFunc) {
+func (s *System) writingDown(
+	record *leftover.Child, fork func() (int, error), exited exitFunc,
+) (func() (int, error), exitFunc) {
 	var pid int
 	return func() (_ int, err error) {
 			pid, err = s.records.Fork(*record, fork)

@@ -30,7 +30,9 @@ func world(t *testing.T, change func(*Config)) (*bench, facts) {
 
 func (b *bench) facts() (f facts) {
 	b.t.Helper()
-	wait.Until(b.t, waitTimeout, "what the child sees", func() bool { return json.Unmarshal([]byte(b.read("out")), &f) == nil })
+	wait.Until(b.t, waitTimeout, "what the child sees", func() bool {
+		return json.Unmarshal([]byte(b.read("out")), &f) == nil
+	})
 	return f
 }
 
@@ -77,7 +79,10 @@ func TestEnvironmentOfAChild(t *testing.T) {
 	_, f := world(t, func(c *Config) {
 		c.Env = []string{"OUTSIDE=1", "BOTH=outside", "SUPERVISOR_ENABLED=0"}
 		c.Spec.ServerURL = "unix:///tmp/s"
-		c.Spec.Environment = []process.EnvVar{{Name: "BOTH", Value: "program"}, {Name: "SUPERVISOR_GROUP_NAME", Value: "mine"}}
+		c.Spec.Environment = []process.EnvVar{
+			{Name: "BOTH", Value: "program"},
+			{Name: "SUPERVISOR_GROUP_NAME", Value: "mine"},
+		}
 	})
 	want := []string{
 		"BOTH=program", "OUTSIDE=1", "SUPERVISOR_ENABLED=1", "SUPERVISOR_GROUP_NAME=mine", "SUPERVISOR_PROCESS_NAME=p",
@@ -130,7 +135,8 @@ func TestUser(t *testing.T) {
 		b.start()
 		wait.Until(t, waitTimeout, "five lines", func() bool { return strings.Count(b.read("out"), "\n") == 5 })
 		lines := strings.Split(b.read("out"), "\n")
-		if want := fmt.Sprintf("[%d %d Groups:\t%d  /as/it/was", uid, gid, gid); !strings.HasPrefix(fmt.Sprint(lines), want) {
+		if want := fmt.Sprintf("[%d %d Groups:\t%d  /as/it/was", uid, gid, gid); !strings.HasPrefix(fmt.Sprint(lines),
+			want) {
 			t.Errorf("umask %o: child is %v, want %s …", umask, lines, want)
 		}
 		if umask >= 0 && lines[4] != "0027" {
@@ -141,7 +147,12 @@ func TestUser(t *testing.T) {
 
 func TestLookup(t *testing.T) {
 	dir := t.TempDir()
-	for name, mode := range map[string]os.FileMode{"first/prog": 0o755, "second/prog": 0o755, "second/text": 0o644, "first/sub/x": 0o755} {
+	for name, mode := range map[string]os.FileMode{
+		"first/prog":  0o755,
+		"second/prog": 0o755,
+		"second/text": 0o644,
+		"first/sub/x": 0o755,
+	} {
 		path := filepath.Join(dir, name)
 		os.MkdirAll(filepath.Dir(path), 0o755)
 		if err := os.WriteFile(path, nil, mode); err != nil {
@@ -164,10 +175,13 @@ func TestLookup(t *testing.T) {
 		{"none", []string{first, second}, "", ErrNotFound, "can't find command 'none'"},
 		{"none", nil, "", ErrNotFound, "can't find command 'none'"},
 		{"/no/such/file", []string{first}, "", ErrNotFound, "can't find command '/no/such/file'"},
-		{"./none", nil, "", ErrNotFound, "can't find command './none'; it begins at the directory of the daemon, '" + here + "', not at the one of the program: " +
+		{"./none", nil, "", ErrNotFound, "can't find command './none'; it begins at the directory of the daemon, '" +
+			here + "', not at the one of the program: " +
 			"write the full path"},
-		{first + "/link", nil, "", ErrNotFound, "can't find command '" + first + "/link'; '" + first + "/link' is a link to 'gone', which does not exist"},
-		{first + "/prog/x", nil, "", ErrNotFound, "can't find command '" + first + "/prog/x'; '" + first + "/prog' is not a directory"},
+		{first + "/link", nil, "", ErrNotFound,
+			"can't find command '" + first + "/link'; '" + first + "/link' is a link to 'gone', which does not exist"},
+		{first + "/prog/x", nil, "", ErrNotFound,
+			"can't find command '" + first + "/prog/x'; '" + first + "/prog' is not a directory"},
 		{"text", []string{first, second}, "", ErrNotExecutable, "command at '" + second + "/text' is not executable"},
 		{"sub", []string{first}, "", ErrNotExecutable, "command at '" + first + "/sub' is a directory"},
 	} {
@@ -331,7 +345,8 @@ func TestSocketAsStdin(t *testing.T) {
 func TestDiscardedOutput(t *testing.T) {
 	b := newBench(t, func(c *Config) {
 		seen := filepath.Join(filepath.Dir(c.Spec.Stdout.File), "seen")
-		c.Spec.Command = fmt.Sprintf(`sh -c "seen=$(readlink /proc/$$/fd/1 /proc/$$/fd/2); echo lost; echo $seen >%s"`, seen)
+		c.Spec.Command = fmt.Sprintf(`sh -c "seen=$(readlink /proc/$$/fd/1 /proc/$$/fd/2); echo lost; echo $seen >%s"`,
+			seen)
 		c.Spec.Stdout = process.LogSpec{}
 	})
 	b.start()

@@ -118,7 +118,8 @@ func (t *tail) add(line []byte) {
 		for n > tailLine-utf8.UTFMax && !utf8.RuneStart(line[n]) {
 			n--
 		}
-		line, more = line[:n], "…"
+		line = line[:n]
+		more = "…"
 	}
 	need := len(line) + len(more) + 1
 	if len(t.Text)+need > cap(t.Text) {
@@ -156,7 +157,8 @@ func (t *tail) lines() []string {
 			all.add(line)
 		}
 	}
-	lines, hider := []string{}, secret.NewHider(t.Secrets)
+	lines := []string{}
+	hider := secret.NewHider(t.Secrets)
 	for line := range bytes.Lines(lastLines(all.Text, tailLines, tailBytes)) {
 		lines = append(lines, hider.Hide(string(line[:len(line)-1])))
 	}

@@ -27,16 +27,34 @@ func TestTail(t *testing.T) {
 		pieces []piece
 		want   []string
 	}{
-		"nothing":               {nil, []string{}},
-		"in pieces":             {[]piece{{Stdout, "a"}, {Stderr, "E"}, {Stdout, "b\nc"}, {Stderr, "F\n"}, {Stdout, "\n"}}, []string{"ab", "EF", "c"}},
-		"without an end":        {[]piece{{Stderr, "why"}, {Stdout, "a\nb"}}, []string{"a", "b", "why"}},
-		"empty lines":           {[]piece{{Stdout, "a\n\n"}}, []string{"a", ""}},
-		"of Windows":            {[]piece{{Stdout, "a\r\nb\r\n"}}, []string{"a", "b"}},
-		"the last 50":           {[]piece{{Stdout, strings.Join(numbered(0, 5000), "\n") + "\n"}}, numbered(4950, 5000)},
-		"a long one is cut":     {[]piece{{Stdout, long[:100]}, {Stdout, long[100:] + "\nb\n"}}, []string{long[:tailLine] + "…", "b"}},
-		"between its letters":   {[]piece{{Stdout, "a" + strings.Repeat("é", tailLine)}}, []string{"a" + strings.Repeat("é", tailLine/2-1) + "…"}},
-		"one that never ends":   {[]piece{{Stdout, "a\n"}, {Stdout, long}, {Stdout, long}}, []string{"a", long[:tailLine] + "…"}},
-		"long ones in one read": {[]piece{{Stdout, "a\n" + strings.Repeat("y", 60<<10) + "\nb\n"}}, []string{"a", strings.Repeat("y", tailLine) + "…", "b"}},
+		"nothing": {nil, []string{}},
+		"in pieces": {
+			[]piece{{Stdout, "a"}, {Stderr, "E"}, {Stdout, "b\nc"}, {Stderr, "F\n"}, {Stdout, "\n"}},
+			[]string{"ab", "EF", "c"},
+		},
+		"without an end": {[]piece{{Stderr, "why"}, {Stdout, "a\nb"}}, []string{"a", "b", "why"}},
+		"empty lines":    {[]piece{{Stdout, "a\n\n"}}, []string{"a", ""}},
+		"of Windows":     {[]piece{{Stdout, "a\r\nb\r\n"}}, []string{"a", "b"}},
+		"the last 50": {
+			[]piece{{Stdout, strings.Join(numbered(0, 5000), "\n") + "\n"}},
+			numbered(4950, 5000),
+		},
+		"a long one is cut": {
+			[]piece{{Stdout, long[:100]}, {Stdout, long[100:] + "\nb\n"}},
+			[]string{long[:tailLine] + "…", "b"},
+		},
+		"between its letters": {
+			[]piece{{Stdout, "a" + strings.Repeat("é", tailLine)}},
+			[]string{"a" + strings.Repeat("é", tailLine/2-1) + "…"},
+		},
+		"one that never ends": {
+			[]piece{{Stdout, "a\n"}, {Stdout, long}, {Stdout, long}},
+			[]string{"a", long[:tailLine] + "…"},
+		},
+		"long ones in one read": {
+			[]piece{{Stdout, "a\n" + strings.Repeat("y", 60<<10) + "\nb\n"}},
+			[]string{"a", strings.Repeat("y", tailLine) + "…", "b"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var tail tail

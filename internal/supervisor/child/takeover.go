@@ -39,7 +39,8 @@ func (c *takeoverCheck) passedAfter() *LastOwner {
 
 // updateTakeoverCheck starts, keeps or drops the check according to the latest answer to the claim.
 func (a *Actor) updateTakeoverCheck(g *Grant) {
-	check, isWanted := a.takeover, g.Kind == process.WaitForTakeoverCheck
+	check := a.takeover
+	isWanted := g.Kind == process.WaitForTakeoverCheck
 	// A result must not outlast a wait for the majority, which can take any time.
 	isAsking := g.Kind == "" && g.Missing != ""
 	if check != nil && check.lastOwner == g.LastOwner && (isWanted || isAsking && check.hasPassed) {
@@ -52,7 +53,8 @@ func (a *Actor) updateTakeoverCheck(g *Grant) {
 }
 
 func (a *Actor) startTakeoverCheck(lastOwner LastOwner) {
-	spec, record := a.machine.Spec(), a.record(process.TakeoverCheckOption)
+	spec := a.machine.Spec()
+	record := a.record(process.TakeoverCheckOption)
 	folders := a.runOfHook(process.PreStart)
 	ctx, cancel := context.WithTimeout(context.Background(), spec.TakeoverTimeout)
 	check := &takeoverCheck{lastOwner: lastOwner, cancel: cancel, done: make(chan struct{})}
@@ -70,7 +72,8 @@ func (a *Actor) startTakeoverCheck(lastOwner LastOwner) {
 		var output []byte
 		cmd, err := a.commandOf(ctx, spec, folders, spec.TakeoverCheck, lastOwner.variables()...)
 		if err == nil {
-			cmd.Record, cmd.Discard = &record, [3]bool{}
+			cmd.Record = &record
+			cmd.Discard = [3]bool{}
 			output, err = Output(ctx, a.cfg.Spawner, cmd)
 		}
 		if ctx.Err() == nil && stopTimeout() {

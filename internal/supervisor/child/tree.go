@@ -80,7 +80,11 @@ func (c *osChild) seeTree() {
 
 // endTree implements treeEnder.
 func (c *osChild) endTree(group, name string, gone func()) {
-	t := &tree{system: c.system, cgroup: c.cgroup, kin: leftover.Kin{Group: group, Name: name, Leader: c.pid, Parent: c.parent, Seen: c.seen}}
+	t := &tree{
+		system: c.system,
+		cgroup: c.cgroup,
+		kin:    leftover.Kin{Group: group, Name: name, Leader: c.pid, Parent: c.parent, Seen: c.seen},
+	}
 	t.kin.Marker = c.marker
 	t.gone = sync.OnceFunc(func() {
 		t.over.Store(true)

@@ -51,7 +51,8 @@ func flight(t *testing.T, spawner Spawner, how string, change func(*process.Spec
 		if !strings.Contains(how, "%s") {
 			how = "(" + how + " %s &)"
 		}
-		text := "cd " + dir + "\n" + fmt.Sprintf(how, "/bin/sh -c 'echo $$ > new; mv new fled; exec sleep 1000'") + "\nuntil test -e fled; do sleep 0.01; done\nexec sleep 1000\n"
+		text := "cd " + dir + "\n" + fmt.Sprintf(how, "/bin/sh -c 'echo $$ > new; mv new fled; exec sleep 1000'") +
+			"\nuntil test -e fled; do sleep 0.01; done\nexec sleep 1000\n"
 		if err := os.WriteFile(script, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -90,7 +91,9 @@ func TestKillTree(t *testing.T) {
 				t.Skip("needs a cgroup v2 that this process may divide: ", err)
 			}
 			for _, killAsGroup := range []bool{false, true} {
-				b, pid := flight(t, c.spawner, c.how, func(s *process.Spec) { s.KillAsGroup, s.StopWaitSecs = killAsGroup, 1 })
+				b, pid := flight(t, c.spawner, c.how, func(s *process.Spec) {
+					s.KillAsGroup, s.StopWaitSecs = killAsGroup, 1
+				})
 				if err := b.Stop(t.Context(), false); err != nil {
 					t.Fatal(err)
 				}
@@ -113,7 +116,8 @@ func TestKillTree(t *testing.T) {
 			}
 		})
 	}
-	if left, _ := filepath.Glob(filepath.Join(filepath.Dir(dir), "supvisors-"+strconv.Itoa(os.Getpid())+"-*")); err == nil && left != nil {
+	if left, _ := filepath.Glob(filepath.Join(filepath.Dir(dir),
+		"supvisors-"+strconv.Itoa(os.Getpid())+"-*")); err == nil && left != nil {
 		t.Errorf("cgroups are left: %q", left)
 	}
 }
@@ -166,7 +170,12 @@ func TestUpgradeAmidKillTree(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.run(Config{Spec: b.spec, Shared: &Shared{Spawner: realSystem(), Logger: b.cfg.Logger}, Notify: b.notify, Saved: &saved})
+	b.run(Config{
+		Spec:   b.spec,
+		Shared: &Shared{Spawner: realSystem(), Logger: b.cfg.Logger},
+		Notify: b.notify,
+		Saved:  &saved,
+	})
 	b.await(process.Stopped)
 	if runs(pid) {
 		t.Errorf("%d outlives the stop", pid)

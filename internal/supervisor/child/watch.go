@@ -41,7 +41,8 @@ func (p *published) close() {
 	if last := p.last.Value(); last != nil {
 		close(last.ready)
 	}
-	p.closed, p.last = true, weak.Pointer[snapshot]{}
+	p.closed = true
+	p.last = weak.Pointer[snapshot]{}
 }
 
 // publish makes info the current one. Only the actor calls it.

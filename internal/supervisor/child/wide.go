@@ -37,7 +37,8 @@ func (o *output) countRead(size int) {
 	if o.untilWide == 0 || size <= readSize/2 {
 		return
 	}
-	if o.untilWide--; o.untilWide > 0 {
+	o.untilWide--
+	if o.untilWide > 0 {
 		return
 	}
 	if child, ok := o.session.child.(widener); ok {

@@ -35,7 +35,9 @@ func TestBusyChildGetsAWidePipe(t *testing.T) {
 				c.Spec.Command = "dd status=none bs=" + strconv.Itoa(wideSize) + " if=" + source
 				tt.log.File = c.Spec.Stdout.File
 				c.Spec.Stdout = tt.log
-				c.Hooks.Log = func(_ Stream, _ int, data []byte) { largest.Store(max(largest.Load(), int64(len(data)))) }
+				c.Hooks.Log = func(_ Stream, _ int, data []byte) {
+					largest.Store(max(largest.Load(), int64(len(data))))
+				}
 			})
 			b.start()
 			b.await(process.Exited)

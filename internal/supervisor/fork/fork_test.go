@@ -72,7 +72,8 @@ func TestProgramGetsWhatWasAsked(t *testing.T) {
 	}
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGUSR1)
 	defer signal.Reset(syscall.SIGUSR1)
-	text, status := run(t, Command{Dir: dir, Env: []string{"GREETING=hello"}}, `echo "$GREETING"; pwd -P; cut -d' ' -f5 </proc/$$/stat; echo $$
+	text, status := run(t, Command{Dir: dir, Env: []string{"GREETING=hello"}},
+		`echo "$GREETING"; pwd -P; cut -d' ' -f5 </proc/$$/stat; echo $$
 		grep SigBlk /proc/self/status; ls /proc/self/fd | wc -l; kill -USR1 $$`)
 	lines := strings.Fields(text)
 	real, _ := filepath.EvalSymlinks(dir)
@@ -197,7 +198,8 @@ func TestFileLimit(t *testing.T) {
 		var own unix.Rlimit
 		unix.Getrlimit(unix.RLIMIT_NOFILE, &own)
 		if got != fmt.Sprintln(wantProgram) || own.Cur != wantOwn {
-			t.Errorf("%s: the program has %q and this process %d, want %d and %d", when, got, own.Cur, wantProgram, wantOwn)
+			t.Errorf("%s: the program has %q and this process %d, want %d and %d", when, got, own.Cur, wantProgram,
+				wantOwn)
 		}
 	}
 	check("at first", 300, raised.Max-1)

@@ -74,7 +74,8 @@ func (s *script) write(cmd *Command, limit *unix.Rlimit, execPipe uintptr) error
 		s.must(unix.SYS_CHDIR, address(s, s.list(cmd.Dir)[0]))
 	}
 	s.may(unix.SYS_PRLIMIT64, 0, unix.RLIMIT_NOFILE, address(s, limit), 0)
-	s.must(unix.SYS_EXECVE, address(s, s.list(cmd.Path)[0]), address(s, &s.list(cmd.Args...)[0]), address(s, &s.list(cmd.Env...)[0]))
+	s.must(unix.SYS_EXECVE, address(s, s.list(cmd.Path)[0]), address(s, &s.list(cmd.Args...)[0]),
+		address(s, &s.list(cmd.Env...)[0]))
 	s.may(unix.SYS_EXIT_GROUP, exitNotStarted)
 	end := &s.calls[len(s.calls)-1]
 	for i := range s.calls {

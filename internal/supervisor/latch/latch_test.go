@@ -9,7 +9,8 @@ import (
 func TestLatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var pool Pool
-		for _, takes := range []time.Duration{0, time.Second, 3 * time.Second, time.Second, 3 * time.Second, 3 * time.Second, 0} {
+		for _, takes := range []time.Duration{0, time.Second, 3 * time.Second, time.Second, 3 * time.Second,
+			3 * time.Second, 0} {
 			l, begin := pool.Get(), time.Now()
 			time.AfterFunc(takes, l.Open)
 			const patience = 2 * time.Second

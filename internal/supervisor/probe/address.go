@@ -17,7 +17,8 @@ func literal(address string) []netip.AddrPort {
 		return nil
 	}
 	if host == "" || strings.EqualFold(host, "localhost") {
-		return []netip.AddrPort{netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), uint16(number)), netip.AddrPortFrom(netip.IPv6Loopback(), uint16(number))}
+		return []netip.AddrPort{netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), uint16(number)),
+			netip.AddrPortFrom(netip.IPv6Loopback(), uint16(number))}
 	}
 	ip, err := netip.ParseAddr(host)
 	if err != nil || ip.Zone() != "" {

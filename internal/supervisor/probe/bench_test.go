@@ -112,7 +112,11 @@ func benchmark(b *testing.B, checks []process.Check) {
 	}
 	p.mu.Lock()
 	for i := range programs {
-		t := &Task{question: Question{Check: checks[i%len(checks)], Period: period, Timeout: time.Second}, prober: p, ctx: p.ctx}
+		t := &Task{
+			question: Question{Check: checks[i%len(checks)], Period: period, Timeout: time.Second},
+			prober:   p,
+			ctx:      p.ctx,
+		}
 		look, wait := ways(t.question)
 		t.look = func() error { return count(look()) }
 		t.wait = func(ctx context.Context) error { return count(wait(ctx)) }

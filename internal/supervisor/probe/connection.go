@@ -23,9 +23,12 @@ func connecting(address string) (look func() error, wait func(context.Context) e
 }
 
 func dial(ctx context.Context, address string) error {
-	dialer := net.Dialer{KeepAlive: -1, Control: func(_, _ string, conn syscall.RawConn) error {
-		return conn.Control(func(fd uintptr) { unnoticed(int(fd)) })
-	}}
+	dialer := net.Dialer{
+		KeepAlive: -1,
+		Control: func(_, _ string, conn syscall.RawConn) error {
+			return conn.Control(func(fd uintptr) { unnoticed(int(fd)) })
+		},
+	}
 	conn, err := dialer.DialContext(ctx, "tcp", address)
 	if err != nil {
 		return plain(err)

@@ -78,7 +78,8 @@ func TestNotHTTP(t *testing.T) {
 		conn.Read(make([]byte, 1000))
 	}()
 	err := answer(t, "http://"+l.Addr().String())
-	if err == nil || !strings.HasPrefix(err.Error(), `malformed HTTP response "+éé`) || !strings.HasSuffix(err.Error(), "é…") || len(err.Error()) > maxText+3 {
+	if err == nil || !strings.HasPrefix(err.Error(), `malformed HTTP response "+éé`) ||
+		!strings.HasSuffix(err.Error(), "é…") || len(err.Error()) > maxText+3 {
 		t.Errorf("%v", err)
 	}
 }
@@ -88,7 +89,10 @@ func TestCloseWhileAsked(t *testing.T) {
 	l := listen(t, "tcp", "127.0.0.1:0")
 	before := descriptors(t)
 	p := New()
-	p.Ask(Question{Check: process.Check{Kind: process.CheckHTTP, Target: "http://" + l.Addr().String()}, Timeout: time.Hour}, func(err error) {
+	p.Ask(Question{
+		Check:   process.Check{Kind: process.CheckHTTP, Target: "http://" + l.Addr().String()},
+		Timeout: time.Hour,
+	}, func(err error) {
 		t.Errorf("told %v", err)
 	})
 	conn, err := l.Accept()

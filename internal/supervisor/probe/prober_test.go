@@ -29,7 +29,12 @@ type program struct {
 // ask begins a check of the program.
 func (g *program) ask(p *Prober, period, timeout time.Duration) *Task {
 	g.begun = time.Now()
-	return p.Ask(Question{Check: process.Check{Kind: process.CheckCommand}, Run: g.run, Period: period, Timeout: timeout}, func(err error) {
+	return p.Ask(Question{
+		Check:   process.Check{Kind: process.CheckCommand},
+		Run:     g.run,
+		Period:  period,
+		Timeout: timeout,
+	}, func(err error) {
 		g.mu.Lock()
 		defer g.mu.Unlock()
 		g.told = append(g.told, fmt.Sprintf("%s %v", time.Since(g.begun), err))
@@ -103,7 +108,8 @@ func TestReady(t *testing.T) {
 				t.Errorf("not asked for %s after %s", pause, g.asked[i])
 			}
 		}
-		if n := len(g.asked); n != len(g.told) || n > 80 || g.told[n-2] != "59.2s exit status 1" || g.told[n-1] != "1m0.19s <nil>" {
+		if n := len(g.asked); n != len(g.told) || n > 80 || g.told[n-2] != "59.2s exit status 1" ||
+			g.told[n-1] != "1m0.19s <nil>" {
 			t.Errorf("asked %d times and told %d, at last %s", n, len(g.told), g.told[len(g.told)-2:])
 		}
 	})
@@ -130,7 +136,8 @@ func TestAlive(t *testing.T) {
 
 		g.set(func() { g.asked, g.told, g.took, g.status = nil, nil, 25*time.Second, exit(2) })
 		sleep(80 * time.Second)
-		expect(t, "pauses of a slow one", []time.Duration{g.asked[1] - g.asked[0], g.asked[2] - g.asked[1]}, 30*time.Second, 30*time.Second)
+		expect(t, "pauses of a slow one", []time.Duration{g.asked[1] - g.asked[0], g.asked[2] - g.asked[1]},
+			30*time.Second, 30*time.Second)
 		if len(g.told) < 2 {
 			t.Errorf("told only %s", g.told)
 		}
@@ -183,7 +190,8 @@ func TestStop(t *testing.T) {
 			p := New()
 			defer p.Close()
 			slow, quick, last := &program{took: -1}, &program{status: exit(1)}, &program{}
-			tasks := []*Task{slow.ask(p, 0, time.Minute), quick.ask(p, 0, time.Minute), last.ask(p, time.Minute, time.Minute)}
+			tasks := []*Task{slow.ask(p, 0, time.Minute), quick.ask(p, 0, time.Minute),
+				last.ask(p, time.Minute, time.Minute)}
 			sleep(10 * time.Millisecond)
 			if end == "Close" {
 				p.Close()
@@ -195,7 +203,8 @@ func TestStop(t *testing.T) {
 			}
 			sleep(time.Hour)
 			expect(t, end+": told", slices.Concat(slow.told, quick.told, last.told), "0s exit status 1")
-			expect(t, end+": asked, killed", []int{len(slow.asked), slow.killed, len(quick.asked), len(last.asked)}, 1, 1, 1, 0)
+			expect(t, end+": asked, killed", []int{len(slow.asked), slow.killed, len(quick.asked), len(last.asked)}, 1,
+				1, 1, 0)
 			expect(t, end+": left", []int{len(p.queue), len(p.waiting), p.workers}, 0, 0, 0)
 		})
 	}

@@ -28,7 +28,7 @@ func (b *Box) WithReadable(folder string) *Box {
 		return b
 	}
 	wider := *b
-	wider.Files = &Files{b.Files.Writable, append(slices.Clone(b.Files.Readable), "-"+folder)}
+	wider.Files = &Files{Writable: b.Files.Writable, Readable: append(slices.Clone(b.Files.Readable), "-"+folder)}
 	return &wider
 }
 
@@ -40,30 +40,30 @@ func (b *Box) Enter(command string, become func() error) error {
 	}
 	runtime.LockOSThread()
 	if err := b.mount(); err != nil {
-		return &Error{"private_tmp", err}
+		return &Error{Option: "private_tmp", Err: err}
 	}
 	rules, err := b.Files.ruleset(command)
 	if err != nil {
 		return err
 	}
 	if err := b.boundCapabilities(); err != nil {
-		return &Error{"capabilities", err}
+		return &Error{Option: "capabilities", Err: err}
 	}
 	if err := become(); err != nil {
 		return err
 	}
 	if err := b.setCapabilities(); err != nil {
-		return &Error{"capabilities", err}
+		return &Error{Option: "capabilities", Err: err}
 	}
 	if b.NoNewPrivileges {
 		if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
-			return &Error{"no_new_privileges", err}
+			return &Error{Option: "no_new_privileges", Err: err}
 		}
 	}
 	if rules >= 0 {
 		defer unix.Close(rules)
 		if err := ll.LandlockRestrictSelf(rules, 0); err != nil {
-			return &Error{"writable", err}
+			return &Error{Option: "writable", Err: err}
 		}
 	}
 	return nil

@@ -53,7 +53,8 @@ func (f *Files) ruleset(command string) (int, error) {
 	rules, err := allow("writable", slices.Concat(f.Writable, strings.Fields(devices)), (reading|writing)&handled)
 	if err == nil && f.Readable != nil {
 		var more []landlock.Rule
-		more, err = allow("readable", slices.Concat(f.Readable, strings.Fields(system), []string{"-" + command}), reading)
+		more, err = allow("readable", slices.Concat(f.Readable, strings.Fields(system), []string{"-" + command}),
+			reading)
 		rules = append(rules, more...)
 		if folder := resolverFolder("/etc/resolv.conf"); folder != "" {
 			rules = append(rules, landlock.PathAccess(ll.AccessFSReadFile, folder))
@@ -64,7 +65,7 @@ func (f *Files) ruleset(command string) (int, error) {
 	}
 	fd, _, err := landlock.Config{HandledAccessFS: handled}.NewRulesetFD(rules...)
 	if err != nil {
-		return -1, &Error{"writable", err}
+		return -1, &Error{Option: "writable", Err: err}
 	}
 	return fd, nil
 }
@@ -75,9 +76,9 @@ func allow(option string, paths []string, access landlock.AccessFSSet) (rules []
 		switch info, err := os.Stat(path); {
 		case err != nil && optional:
 		case errors.Is(err, fs.ErrNotExist):
-			return nil, &Error{option, fmt.Errorf("%s is missing: make it, or write -%[1]s", path)}
+			return nil, &Error{Option: option, Err: fmt.Errorf("%s is missing: make it, or write -%[1]s", path)}
 		case err != nil:
-			return nil, &Error{option, err}
+			return nil, &Error{Option: option, Err: err}
 		case info.IsDir():
 			rules = append(rules, landlock.PathAccess(access, path))
 		default:

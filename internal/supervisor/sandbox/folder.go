@@ -22,8 +22,8 @@ type folderKind struct {
 }
 
 var (
-	stateFolders   = folderKind{"state_directory", "/var/lib", StateFolder}
-	runtimeFolders = folderKind{"runtime_directory", "/run", RuntimeFolder}
+	stateFolders   = folderKind{option: "state_directory", ofRoot: "/var/lib", name: StateFolder}
+	runtimeFolders = folderKind{option: "runtime_directory", ofRoot: "/run", name: RuntimeFolder}
 )
 
 // The folders of programs in the state folder of a daemon without root.
@@ -89,7 +89,8 @@ func makeFolder(parent, name string, uid, gid int) error {
 	}
 	path := "."
 	for element := range strings.FieldsFuncSeq(rest, func(r rune) bool { return r == '/' }) {
-		if path += "/" + element; root.Mkdir(path, 0o755) == nil {
+		path += "/" + element
+		if root.Mkdir(path, 0o755) == nil {
 			err = errors.Join(err, changeFolder(root, path, setMode))
 		}
 	}
@@ -125,7 +126,8 @@ func changeFolder(root *os.Root, path string, change func(*os.File) error) error
 func removeFolder(parent, name string, spared []fs.FileInfo) error {
 	first, rest, nested := strings.Cut(name, "/")
 	if nested {
-		parent, name = filepath.Join(parent, first), rest
+		parent = filepath.Join(parent, first)
+		name = rest
 	}
 	root, err := safepath.OpenRoot(parent)
 	if err != nil {

@@ -93,7 +93,8 @@ func (k *Keeper) forget(r *Run) (names []string) {
 	}
 	for _, name := range r.spec.Protection.Runtime {
 		k.runtime[name]--
-		if k.runtime[name] == 0 || k.runtime[name] == 1 && next != r && slices.Contains(next.spec.Protection.Runtime, name) {
+		if k.runtime[name] == 0 || k.runtime[name] == 1 && next != r &&
+			slices.Contains(next.spec.Protection.Runtime, name) {
 			names = append(names, name)
 		}
 	}

@@ -41,7 +41,8 @@ func (r *Run) Prepare() (*Box, []string, error) {
 	if r.ended {
 		return nil, nil, errors.New("the run has ended")
 	}
-	if r.awaitBefore(); r.prepared == nil {
+	r.awaitBefore()
+	if r.prepared == nil {
 		p, err := r.prepare()
 		if err != nil {
 			return nil, nil, err
@@ -61,25 +62,28 @@ func (r *Run) prepare() (*prepared, error) {
 	system := ThisSystem()
 	for _, option := range r.spec.Protection.Options() {
 		if why := system.Refusal(option); why != "" {
-			return nil, &Error{option, errors.New(why)}
+			return nil, &Error{Option: option, Err: errors.New(why)}
 		}
 	}
 	p := system.complete(r.spec.Protection)
-	box, writable := &Box{NoNewPrivileges: p.NoNewPrivileges, Capabilities: p.Capabilities, Groups: p.Groups}, slices.Clone(p.Writable)
+	box := &Box{NoNewPrivileges: p.NoNewPrivileges, Capabilities: p.Capabilities, Groups: p.Groups}
+	writable := slices.Clone(p.Writable)
 	var variables []string
 	for _, kind := range []folderKind{stateFolders, runtimeFolders} {
 		paths, err := r.keeper.makeFolders(r.spec, kind, kind.names(&p))
 		if err != nil {
-			return nil, &Error{kind.option, err}
+			return nil, &Error{Option: kind.option, Err: err}
 		}
 		if paths != nil {
-			variables, writable = append(variables, strings.ToUpper(kind.option)+"="+strings.Join(paths, ":")), append(writable, paths...)
+			variables = append(variables, strings.ToUpper(kind.option)+"="+strings.Join(paths, ":"))
+			writable = append(writable, paths...)
 		}
 	}
 	if p.PrivateTmp {
 		var err error
-		if box.Mounts, err = r.keeper.makeTmp(r.spec.Namespec(), r.kept); err != nil {
-			return nil, &Error{"private_tmp", err}
+		box.Mounts, err = r.keeper.makeTmp(r.spec.Namespec(), r.kept)
+		if err != nil {
+			return nil, &Error{Option: "private_tmp", Err: err}
 		}
 		r.useTmp(box.Mounts)
 		writable = append(writable, "-/tmp", "-/var/tmp")
@@ -93,7 +97,7 @@ func (r *Run) prepare() (*prepared, error) {
 	if box.Mounts == nil && !box.NoNewPrivileges && box.Capabilities == nil && box.Groups == nil { // a plain fork will do
 		box = nil
 	}
-	return &prepared{box, variables}, nil
+	return &prepared{box: box, variables: variables}, nil
 }
 
 // End has the folders of the run removed. It never waits.
@@ -106,7 +110,8 @@ func (r *Run) End() {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.awaitBefore()
-		r.ended, r.before = true, nil
+		r.ended = true
+		r.before = nil
 		r.keeper.release(r)
 	})
 }

@@ -89,7 +89,9 @@ func (s System) Weakness(option string) string {
 // InForce returns the options that hold for a process, with those that follow from others. It is empty if the system refuses one: no process runs then.
 func InForce(p *process.Protection) []string {
 	options := p.Options()
-	if options == nil || slices.ContainsFunc(options, func(option string) bool { return ThisSystem().Refusal(option) != "" }) {
+	if options == nil || slices.ContainsFunc(options, func(option string) bool {
+		return ThisSystem().Refusal(option) != ""
+	}) {
 		return nil
 	}
 	all := ThisSystem().complete(*p)

@@ -90,7 +90,9 @@ func (k *Keeper) Sweep() {
 		k.mu.Lock()
 		for ns := range k.latest {
 			prefix := k.tmpPrefix(ns)
-			found = slices.DeleteFunc(found, func(path string) bool { return strings.HasPrefix(filepath.Base(path), prefix) })
+			found = slices.DeleteFunc(found, func(path string) bool {
+				return strings.HasPrefix(filepath.Base(path), prefix)
+			})
 		}
 		k.mu.Unlock()
 		if err := removeAll(found); err != nil {

@@ -14,7 +14,8 @@ import (
 const StateVariable = "SUPVISORS_STATE_FD"
 
 // All are the signals of the daemon.
-var All = []os.Signal{syscall.SIGTERM, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGUSR2}
+var All = []os.Signal{syscall.SIGTERM, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGHUP, syscall.SIGUSR1,
+	syscall.SIGUSR2}
 
 // Caught gets them.
 var Caught = catch()
