@@ -16,8 +16,9 @@ func (s *script) placeFiles(files []uintptr, execPipe uintptr) {
 	sources := append(slices.Clone(files), execPipe)
 	free := max(slices.Max(sources)+1, uintptr(len(sources)))
 	for target, fd := range sources {
-		if int(fd) < len(sources) && int(fd) != target { // Another file would overwrite it.
-			s.must(unix.SYS_DUP3, fd, free, unix.O_CLOEXEC)
+		// This descriptor is itself a target, so it is moved away before another file overwrites it.
+		if int(fd) < len(sources) && int(fd) != target {
+			s.addRequired(unix.SYS_DUP3, fd, free, unix.O_CLOEXEC)
 			sources[target] = free
 			free++
 		}
@@ -26,11 +27,11 @@ func (s *script) placeFiles(files []uintptr, execPipe uintptr) {
 		isExecPipe := target == len(files)
 		switch {
 		case int(fd) != target && isExecPipe:
-			s.must(unix.SYS_DUP3, fd, uintptr(target), unix.O_CLOEXEC)
+			s.addRequired(unix.SYS_DUP3, fd, uintptr(target), unix.O_CLOEXEC)
 		case int(fd) != target:
-			s.must(unix.SYS_DUP3, fd, uintptr(target), 0)
+			s.addRequired(unix.SYS_DUP3, fd, uintptr(target), 0)
 		case !isExecPipe:
-			s.must(unix.SYS_FCNTL, fd, unix.F_SETFD, 0)
+			s.addRequired(unix.SYS_FCNTL, fd, unix.F_SETFD, 0)
 		}
 	}
 }
@@ -39,11 +40,11 @@ func (s *script) placeFiles(files []uintptr, execPipe uintptr) {
 // hangs before must not keep the pipes of other programs from reaching EOF, or their sockets bound.
 func (s *script) closeFrom(first uintptr) {
 	if hasCloseRange() {
-		s.may(unix.SYS_CLOSE_RANGE, first, math.MaxUint32, 0)
+		s.addOptional(unix.SYS_CLOSE_RANGE, first, math.MaxUint32, 0)
 		return
 	}
 	for fd, end := first, descriptorTableSize(); fd < end; fd++ {
-		s.may(unix.SYS_CLOSE, fd)
+		s.addOptional(unix.SYS_CLOSE, fd)
 	}
 }
 
@@ -55,7 +56,7 @@ var hasCloseRange = sync.OnceValue(func() bool {
 // descriptorTableSize returns a number above all open descriptors of this process. Without /proc, it returns a guess.
 func descriptorTableSize() uintptr {
 	const guess = 1024
-	status, _ := os.ReadFile("/proc/self/status") // An error leads to the guess.
+	status, _ := os.ReadFile("/proc/self/status") // After an error, the guess is returned below.
 	_, value, _ := strings.Cut(string(status), "\nFDSize:")
 	var size uintptr
 	if _, err := fmt.Sscan(value, &size); err != nil {

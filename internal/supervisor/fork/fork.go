@@ -1,17 +1,3 @@
-// Package fork starts child processes without waiting for their exec.
-//
-// An exec can block for minutes, for example when the program is on an NFS server that is down. syscall.ForkExec uses
-// vfork, which suspends the calling thread until the exec is over. The runtime cannot preempt that thread, so the next
-// garbage collection stops the whole daemon. The standard library offers one way around that: to exec the daemon's own
-// binary first, and the program from there. But that starts a second Go runtime, and makes each start several times as
-// expensive (see docs/development/performance.md).
-//
-// Start therefore calls clone with CLONE_VM and without CLONE_VFORK. The child shares the memory of the daemon, so it
-// must not run Go code. Instead, a few lines of assembly run a list of system calls that the parent has prepared. As in
-// the standard library, the parent learns that the exec is over when a close-on-exec pipe reaches EOF.
-//
-// On architectures without that assembly, and under emulators that refuse the clone, Start falls back on
-// syscall.ForkExec. Unsupported reports that.
 package fork
 
 import (
@@ -31,17 +17,22 @@ import (
 type Command struct {
 	Path      string
 	Args, Env []string
-	Dir       string              // "" keeps the directory of this process
-	User      *syscall.Credential // nil keeps the user of this process
-	Files     []uintptr           // become the descriptors 0, 1, 2 … of the program
+	// Dir is the working directory. "" keeps the directory of this process.
+	Dir string
+	// User is the credential of the program. nil keeps the user of this process.
+	User *syscall.Credential
+	// Files become the descriptors 0, 1, 2 and so on of the program.
+	Files []uintptr
 }
 
 // Child is a process that Start has created. Its exec may still be pending.
 type Child struct {
 	PID int
 
-	execPipe int     // the read end, or -1 once Await has seen EOF
-	script   *script // read by the child until its exec; nil after finish, and after the fallback
+	// execPipe is the read end of the pipe that the exec closes. It is -1 once Await has seen EOF.
+	execPipe int
+	// script is read by the child until its exec. It is nil after finish, and if syscall.ForkExec was used.
+	script   *script
 	finished sync.Once
 	err      error
 }
@@ -50,7 +41,7 @@ type Child struct {
 // that end, and delay the EOF that the first start waits for.
 var cloneMu sync.Mutex
 
-// cloneErrno is the error with which the system has refused the clone for good, or 0.
+// cloneErrno is the error with which the system has permanently refused the clone call, or 0.
 var cloneErrno atomic.Uintptr
 
 // Unsupported returns why Start has fallen back on syscall.ForkExec. It returns nil if Start has not.
@@ -153,8 +144,10 @@ func (c *Child) Await(timeout time.Duration) bool {
 func awaitEOF(pipe int, timeout time.Duration) bool {
 	fds := []unix.PollFd{{Fd: int32(pipe), Events: unix.POLLIN}}
 	for start := time.Now(); ; {
-		left := min(max(timeout-time.Since(start), 0), time.Hour)                  // A Timespec has only 32 bits on ARM.
-		n, _ := unix.Ppoll(fds, new(unix.NsecToTimespec(left.Nanoseconds())), nil) // The error is EINTR or ENOMEM.
+		// The wait is capped at an hour, because a Timespec has only 32-bit fields on ARM.
+		remaining := min(max(timeout-time.Since(start), 0), time.Hour)
+		// Ppoll can fail only with EINTR or ENOMEM, and the loop then tries again.
+		n, _ := unix.Ppoll(fds, new(unix.NsecToTimespec(remaining.Nanoseconds())), nil)
 		if n > 0 {
 			return true
 		}
@@ -171,7 +164,7 @@ func (c *Child) Err() error {
 	return c.err
 }
 
-// finish collects the result of the script, which the child does not read any more, and releases the script.
+// finish collects the result of the script and releases the script. The child must have stopped reading it.
 func (c *Child) finish() {
 	if c.script == nil {
 		return

@@ -62,7 +62,8 @@ func wait(t *testing.T, c *Child) (status syscall.WaitStatus) {
 
 func TestProgramGetsWhatWasAsked(t *testing.T) {
 	dir := t.TempDir()
-	other, err := os.Open(dir) // not for the program, though it may be inherited
+	// The program must not inherit this descriptor, even without close-on-exec.
+	other, err := os.Open(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,7 +121,8 @@ func slowProgram(t *testing.T) string {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { file.Close() })
-	if _, err := unix.FcntlInt(file.Fd(), unix.F_SETLEASE, unix.F_WRLCK); err != nil { // all others wait for the file to be opened
+	// A write lease blocks every other attempt to open the file.
+	if _, err := unix.FcntlInt(file.Fd(), unix.F_SETLEASE, unix.F_WRLCK); err != nil {
 		t.Skip("the file system has no leases:", err)
 	}
 	return slow

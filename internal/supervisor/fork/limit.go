@@ -27,7 +27,7 @@ var readOriginalLimit = sync.OnceFunc(func() {
 	if unix.Getrlimit(unix.RLIMIT_NOFILE, &original) == nil {
 		originalLimit.Store(&original)
 	}
-	_ = unix.Setrlimit(unix.RLIMIT_NOFILE, &raised) // The runtime has made the same call.
+	_ = unix.Setrlimit(unix.RLIMIT_NOFILE, &raised) // This call succeeded earlier, when the runtime made it.
 })
 
 // FileLimit returns the limit of open files that programs get.
