@@ -14,51 +14,60 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Unavailable tells why there are no cgroups for programs, or none with limits, and what helps.
+// Unavailable is an error that explains why cgroups or their limits cannot be used, with a hint on how to fix
+// that.
 type Unavailable struct{ Why, Cure string }
 
 func (u *Unavailable) Error() string { return u.Why + ": " + u.Cure }
 
-// The cures that fit more than one trouble.
+// These hints apply to several kinds of problem.
 const (
-	delegate = "set Delegate=yes in the systemd unit of the daemon"
-	unified  = "boot with systemd.unified_cgroup_hierarchy=1"
+	hintDelegate = "set Delegate=yes in the systemd unit of the daemon"
+	hintUnified  = "boot with systemd.unified_cgroup_hierarchy=1"
 )
 
-// Subgroup is the DelegateSubgroup of the systemd unit: systemd puts the daemon there, beside the cgroups of the programs. Without it, a program
-// that runs on after a crash keeps systemd from starting the next daemon, as its cgroup hands on controllers.
+// Subgroup is the DelegateSubgroup of the systemd unit. systemd starts the daemon in that cgroup, next to the
+// cgroups of the programs. Without it, a program that survives a daemon crash keeps systemd from starting the
+// next daemon, because a cgroup with enabled subtree controllers cannot contain processes.
 const Subgroup = "supervisord"
 
-// Groups are the cgroups of the programs of one daemon. Nothing is looked at before the first is made.
+// Groups manages the cgroups of one daemon's programs. It does not access the file system until it is first
+// used.
 type Groups struct {
-	pid   int
-	root  string                 // where the file system begins
-	find  func() (string, error) // the folder in which they are made
-	write func(path, text string) error
+	pid int
+	// root is the root of the file system. It is "/" except in tests.
+	root string
+	// findBase returns the directory in which the cgroups are created.
+	findBase func() (string, error)
+	write    func(path, text string) error
 
-	mu    sync.Mutex // of what is done to that folder, and of:
-	whole bool       // the daemon sees nothing above it: all in there are of one container
-	mount string     // the folder at which cgroup v2 is mounted
-	made  bool
+	// mu serializes changes to the base directory and guards the fields below.
+	mu sync.Mutex
+	// isNamespaceRoot is true if the daemon sees no cgroup above its own, so all processes there belong to one
+	// container.
+	isNamespaceRoot bool
+	// mount is the mount point of cgroup v2.
+	mount      string
+	hasCreated bool
 }
 
-// New returns those of this process. root is where the file system begins.
+// New returns the Groups of the current process. root is the root of the file system, normally "/".
 func New(root string) *Groups {
 	g := &Groups{pid: os.Getpid(), root: root, write: write}
-	g.find = sync.OnceValues(func() (string, error) { return g.base(root) })
+	g.findBase = sync.OnceValues(func() (string, error) { return g.base(root) })
 	return g
 }
 
 func write(path, text string) error { return os.WriteFile(path, []byte(text), 0o644) }
 
-// name begins the names of all cgroups of this daemon, and is that of its own.
+// name returns the name of the daemon's own cgroup, which is also the prefix for the cgroups of its programs.
 func (g *Groups) name() string { return fmt.Sprintf("supvisors-%d", g.pid) }
 
-// base finds the cgroup of the daemon, and removes the empty ones that dead daemons have left there.
+// base finds the cgroup of the daemon, and removes the empty cgroups that dead daemons have left in it.
 func (g *Groups) base(root string) (string, error) {
 	dir, err := g.locate(root, os.Getpid())
 	if err == nil {
-		g.sweep(dir, func(pid int) bool { return pid != g.pid && errors.Is(unix.Kill(pid, 0), unix.ESRCH) })
+		g.removeEmpty(dir, func(pid int) bool { return pid != g.pid && errors.Is(unix.Kill(pid, 0), unix.ESRCH) })
 	}
 	return dir, err
 }
@@ -80,7 +89,7 @@ func (g *Groups) locate(root string, pid int) (string, error) {
 		}
 	}
 	if mount == "" {
-		return "", &Unavailable{Why: "version 2 is not mounted", Cure: unified}
+		return "", &Unavailable{Why: "version 2 is not mounted", Cure: hintUnified}
 	}
 	own, err := os.ReadFile(filepath.Join(root, proc, "cgroup"))
 	if err != nil {
@@ -89,13 +98,15 @@ func (g *Groups) locate(root string, pid int) (string, error) {
 	_, path, _ := strings.Cut("\n"+string(own), "\n0::")
 	path, _, _ = strings.Cut(path, "\n")
 	dir := filepath.Join(root, mount, path)
-	g.whole, g.mount = path == "/", filepath.Join(root, mount)
-	if filepath.Base(dir) == g.name() { // the image before has moved there
+	g.isNamespaceRoot = path == "/"
+	g.mount = filepath.Join(root, mount)
+	// The daemon has already moved into its own cgroup before an in-place upgrade.
+	if filepath.Base(dir) == g.name() {
 		dir = filepath.Dir(dir)
 	}
 	unit := unitOf(dir)
-	if unit != "" && !delegated(unit) {
-		return "", &Unavailable{Why: filepath.Base(unit) + " belongs to systemd", Cure: delegate}
+	if unit != "" && !isDelegated(unit) {
+		return "", &Unavailable{Why: filepath.Base(unit) + " belongs to systemd", Cure: hintDelegate}
 	}
 	if unit != "" && dir == filepath.Join(unit, Subgroup) {
 		dir = unit
@@ -104,14 +115,14 @@ func (g *Groups) locate(root string, pid int) (string, error) {
 		if err := unix.Access(file, unix.W_OK); err != nil {
 			return "", &Unavailable{
 				Why:  fmt.Sprintf("%s cannot be written: %v", file, err),
-				Cure: delegate + ", or mount it writable in the container",
+				Cure: hintDelegate + ", or mount it writable in the container",
 			}
 		}
 	}
 	return dir, nil
 }
 
-// unitOf returns the folder of the systemd unit that a cgroup is in, "" for none.
+// unitOf returns the directory of the systemd unit that contains a cgroup, or "" if there is none.
 func unitOf(dir string) string {
 	for ; len(dir) > 1; dir = filepath.Dir(dir) {
 		if strings.HasSuffix(dir, ".service") || strings.HasSuffix(dir, ".scope") {
@@ -121,8 +132,9 @@ func unitOf(dir string) string {
 	return ""
 }
 
-// delegated reports whether systemd leaves all below a cgroup to its processes. A user may not see that of older versions, but owns the folder.
-func delegated(dir string) bool {
+// isDelegated reports whether systemd has delegated the cgroup in dir to its processes. With older systemd
+// versions, a non-root user cannot read the marker attribute, so owning the directory also counts.
+func isDelegated(dir string) bool {
 	for _, mark := range []string{"trusted.delegate", "user.delegate"} {
 		var value [1]byte
 		if n, err := unix.Getxattr(dir, mark, value[:]); err == nil && n == 1 {
@@ -133,16 +145,16 @@ func delegated(dir string) bool {
 	return os.Getuid() != 0 && unix.Stat(dir, &s) == nil && int(s.Uid) == os.Getuid()
 }
 
-// Make returns the folder of the cgroup for a process with that name. It is made if it is not there, and gets these limits. An error is *Unavailable, or names the
-// option that the system refuses.
+// Make creates the cgroup for the named process if necessary, sets its limits, and returns its directory. The
+// error is an *Unavailable, or names the option that the system refused.
 func (g *Groups) Make(name string, limits process.Cgroup) (string, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	base, err := g.find()
+	base, err := g.findBase()
 	if err != nil {
 		return "", err
 	}
-	g.made = true
+	g.hasCreated = true
 	all := settings(limits)
 	if err := g.enable(base, all); err != nil {
 		return "", err
@@ -153,7 +165,8 @@ func (g *Groups) Make(name string, limits process.Cgroup) (string, error) {
 	}
 	for _, s := range all {
 		file := filepath.Join(dir, s.file)
-		if _, err := os.Stat(file); err != nil && (s.value == none || s.file == swapMax) { // its controller is not needed, or the kernel does not count swap
+		// The file may be missing if its controller is not needed, or if the kernel has no swap accounting.
+		if _, err := os.Stat(file); err != nil && (s.value == noLimit || s.file == swapMax) {
 			continue
 		}
 		if err := g.write(file, s.value); err != nil {
@@ -163,15 +176,15 @@ func (g *Groups) Make(name string, limits process.Cgroup) (string, error) {
 	return dir, nil
 }
 
-// none is no limit in all files.
-const none = "max"
+// noLimit is the value that means "unlimited" in all cgroup limit files.
+const noLimit = "max"
 
 const swapMax = "memory.swap.max"
 
-// setting is an option and the file that it is for.
+// setting maps a configuration option to a cgroup file and the value to write.
 type setting struct{ option, file, value string }
 
-// controller is the part of the kernel that the file belongs to.
+// controller returns the name of the cgroup controller that provides the setting's file.
 func (s setting) controller() string {
 	name, _, _ := strings.Cut(s.file, ".")
 	return name
@@ -180,19 +193,21 @@ func (s setting) controller() string {
 func settings(c process.Cgroup) []setting {
 	number := func(n int64, format string) string {
 		if n == 0 {
-			return none
+			return noLimit
 		}
 		return fmt.Sprintf(format, n)
 	}
-	swap := none
+	swap := noLimit
 	if c.MemoryMax > 0 {
-		swap = "0" // or the program would crawl instead of being killed
+		// With swap, a program above memory_max would slow to a crawl instead of being killed.
+		swap = "0"
 	}
 	return []setting{
 		{option: "memory_max", file: "memory.max", value: number(c.MemoryMax, "%d")},
 		{option: "memory_max", file: swapMax, value: swap},
 		{option: "memory_high", file: "memory.high", value: number(c.MemoryHigh, "%d")},
-		{option: "cpu_max", file: "cpu.max", value: number(int64(c.CPUMax), "%d000 100000")}, // microseconds, and of how many
+		// cpu.max takes a quota and a period, both in microseconds.
+		{option: "cpu_max", file: "cpu.max", value: number(int64(c.CPUMax), "%d000 100000")},
 		{option: "pids_max", file: "pids.max", value: number(int64(c.PidsMax), "%d")},
 	}
 }

@@ -14,9 +14,11 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// host is a file tree in place of a system's, with the rules of the kernel for processes beside controllers that are handed on.
+// host is a fake cgroup file tree that enforces the kernel's rules for processes in cgroups with subtree
+// controllers.
 type host struct {
-	root, own string // folders: that of the file system, and the cgroup of the daemon
+	// root is the root of the fake file system, and own is the directory of the daemon's cgroup.
+	root, own string
 	wrote     []string
 }
 
@@ -48,7 +50,7 @@ func (h *host) file(t *testing.T, path, text string) {
 	}
 }
 
-// groups are those of a daemon on the host.
+// groups returns the Groups of a daemon on this host.
 func (h *host) groups() *Groups {
 	g := New(h.root)
 	g.write = func(path, text string) error {
@@ -62,22 +64,23 @@ func (h *host) groups() *Groups {
 	return g
 }
 
-// kernel does what the kernel does when a file below the cgroup of the daemon is written.
+// kernel simulates the kernel's handling of a write to a file below the daemon's cgroup.
 func (h *host) kernel(path, text string) error {
 	dir := filepath.Dir(path)
-	// The root has no cgroup.type, and its processes are no obstacle.
+	// The root cgroup has no cgroup.type file and may always contain processes.
 	occupied := func(cgroup string) bool {
 		_, err := os.Stat(filepath.Join(cgroup, "cgroup.type"))
-		return err == nil && len(words(cgroup, "cgroup.procs")) > 0
+		return err == nil && len(readFields(cgroup, "cgroup.procs")) > 0
 	}
 	switch filepath.Base(path) {
-	case handedOn:
-		on := words(dir, handedOn)
+	case subtreeControl:
+		on := readFields(dir, subtreeControl)
 		for change := range strings.FieldsSeq(text) {
 			name := change[1:]
 			on = slices.DeleteFunc(on, func(c string) bool { return c == name })
 			if change[0] == '+' {
-				if occupied(dir) && name != "cpu" && name != "cpuset" && name != "pids" { // these can be had for threads
+				// cpu, cpuset and pids are threaded controllers, which the kernel allows next to processes.
+				if occupied(dir) && name != "cpu" && name != "cpuset" && name != "pids" {
 					return unix.EBUSY
 				}
 				on = append(on, name)
@@ -85,10 +88,10 @@ func (h *host) kernel(path, text string) error {
 		}
 		text = strings.Join(on, " ")
 	case "cgroup.procs":
-		if above := filepath.Dir(dir); occupied(above) && len(words(above, handedOn)) > 0 {
-			return unix.EOPNOTSUPP // it is "domain invalid"
+		if above := filepath.Dir(dir); occupied(above) && len(readFields(above, subtreeControl)) > 0 {
+			return unix.EOPNOTSUPP // The cgroup's type is "domain invalid".
 		}
-		left := slices.DeleteFunc(words(h.own, "cgroup.procs"), func(pid string) bool { return pid == text })
+		left := slices.DeleteFunc(readFields(h.own, "cgroup.procs"), func(pid string) bool { return pid == text })
 		if err := write(filepath.Join(h.own, "cgroup.procs"), strings.Join(left, "\n")); err != nil {
 			return err
 		}
@@ -96,7 +99,8 @@ func (h *host) kernel(path, text string) error {
 	return write(path, text)
 }
 
-// TestEachLimitAlone: a process can enter the cgroup, whichever limits it has, and whatever others had before.
+// TestEachLimitAlone checks that a process can enter its cgroup with any limit, whichever limits were set
+// before.
 func TestEachLimitAlone(t *testing.T) {
 	limits := map[string]process.Cgroup{
 		"memory": {MemoryMax: 1},
@@ -129,22 +133,22 @@ func TestEachLimitAlone(t *testing.T) {
 			if err := os.Remove(filepath.Join(h.own, "cgroup.type")); err != nil {
 				t.Fatal(err)
 			}
-			if enters(t, h, h.groups(), first); len(words(h.own, "cgroup.procs")) != 1 {
+			if enters(t, h, h.groups(), first); len(readFields(h.own, "cgroup.procs")) != 1 {
 				t.Error("the daemon has left the root of the host, which may have processes")
 			}
 		})
 		t.Run("after an earlier release "+first, func(t *testing.T) {
 			h := newHost(t, "/x", "cpu memory pids", os.Getpid())
-			h.file(t, filepath.Join(h.own, handedOn), "pids")
+			h.file(t, filepath.Join(h.own, subtreeControl), "pids")
 			enters(t, h, h.groups(), first)
-			if !slices.Contains(words(h.own, handedOn), "pids") {
+			if !slices.Contains(readFields(h.own, subtreeControl), "pids") {
 				t.Error("the limit of another program is lost")
 			}
 		})
 	}
 }
 
-// TestSwap: a program at its memory_max is killed, and does not crawl on.
+// TestSwap checks that memory_max disables swap, so that a program at the limit is killed.
 func TestSwap(t *testing.T) {
 	h := newHost(t, "/x", "memory pids", os.Getpid())
 	g := h.groups()
@@ -155,13 +159,13 @@ func TestSwap(t *testing.T) {
 	}{{process.Cgroup{MemoryMax: 1}, "0"}, {process.Cgroup{MemoryHigh: 1}, "max"}} {
 		h.file(t, swap, "")
 		if _, err := g.Make("a", c.limits); err != nil ||
-			!slices.Equal(words(filepath.Dir(swap), swapMax), []string{c.want}) {
-			t.Errorf("%+v: %q, %v", c.limits, words(filepath.Dir(swap), swapMax), err)
+			!slices.Equal(readFields(filepath.Dir(swap), swapMax), []string{c.want}) {
+			t.Errorf("%+v: %q, %v", c.limits, readFields(filepath.Dir(swap), swapMax), err)
 		}
 	}
 }
 
-// TestLimits has all limits of a program, then others of another one, and the next image of the daemon.
+// TestLimits sets all limits for one program, different limits for a second, and then simulates an upgrade.
 func TestLimits(t *testing.T) {
 	h := newHost(t, "/x", "cpuset cpu io memory pids", os.Getpid())
 	g := h.groups()
@@ -188,7 +192,7 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// TestWithoutLimits has a cgroup that is only there to be killed: it needs nothing but the folder.
+// TestWithoutLimits checks that a cgroup that is used only for kill_tree needs no controllers.
 func TestWithoutLimits(t *testing.T) {
 	h := newHost(t, "/", "", os.Getpid())
 	if dir, err := h.groups().Make("a", process.Cgroup{}); err != nil || len(h.wrote) > 0 {
@@ -196,7 +200,7 @@ func TestWithoutLimits(t *testing.T) {
 	}
 }
 
-// TestUnavailable has each reason why there is none, and what helps.
+// TestUnavailable checks the reason and the hint for each way in which cgroups can be unavailable.
 func TestUnavailable(t *testing.T) {
 	for _, c := range []struct {
 		name string
@@ -207,25 +211,26 @@ func TestUnavailable(t *testing.T) {
 			h := newHost(t, "/", "")
 			h.file(t, filepath.Join(h.root, "proc/self/mounts"), "cgroup /sys/fs/cgroup/memory cgroup rw 0 0\n")
 			return h
-		}, "version 2 is not mounted: " + unified},
+		}, "version 2 is not mounted: " + hintUnified},
 		{"controllers of version 1", func(t *testing.T) *host {
 			h := newHost(t, "/", "cpu")
 			h.file(t, filepath.Join(h.root, "proc/cgroups"), "memory 4 1 1\n")
 			return h
-		}, "@ has no controller memory: " + unified},
+		}, "@ has no controller memory: " + hintUnified},
 		{"a unit without Delegate", func(t *testing.T) *host {
 			return newHost(t, "/system.slice/x.service", "memory")
-		}, "x.service belongs to systemd: " + delegate},
+		}, "x.service belongs to systemd: " + hintDelegate},
 		{"a shell", func(t *testing.T) *host {
 			return newHost(t, "/user.slice/session-3.scope/y", "memory")
-		}, "session-3.scope belongs to systemd: " + delegate},
+		}, "session-3.scope belongs to systemd: " + hintDelegate},
 		{"others", func(t *testing.T) *host { return newHost(t, "/x", "memory", os.Getpid(), os.Getppid()) },
 			fmt.Sprintf("@ has processes of others, such as %d: start the daemon as a service of its own, with Delegate=yes", os.Getppid())},
 		{"no such folder", func(t *testing.T) *host {
 			h := newHost(t, "/x", "memory")
 			h.file(t, filepath.Join(h.root, "proc/self/cgroup"), "0::/../y\n")
 			return h
-		}, "/y cannot be written: no such file or directory: " + delegate + ", or mount it writable in the container"},
+		}, "/y cannot be written: no such file or directory: " + hintDelegate +
+			", or mount it writable in the container"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			h := c.host(t)
@@ -242,7 +247,7 @@ func TestUnavailable(t *testing.T) {
 	}
 }
 
-// TestDelegated has a unit that systemd has marked, and a daemon in a cgroup below it.
+// TestDelegated covers a daemon in a cgroup below a unit that systemd has marked as delegated.
 func TestDelegated(t *testing.T) {
 	h := newHost(t, "/system.slice/x.service/main", "memory", os.Getpid())
 	if err := unix.Setxattr(unitOf(h.own), "user.delegate", []byte("1"), 0); err != nil {
@@ -253,7 +258,8 @@ func TestDelegated(t *testing.T) {
 	}
 }
 
-// TestSubgroup: systemd starts the next daemon beside the programs that run on, so the unit has no processes of its own.
+// TestSubgroup covers DelegateSubgroup, where systemd starts the daemon next to the surviving programs and the
+// unit's own cgroup has no processes.
 func TestSubgroup(t *testing.T) {
 	h := newHost(t, "/system.slice/x.service/supervisord", "memory", os.Getpid())
 	unit := unitOf(h.own)
@@ -265,21 +271,21 @@ func TestSubgroup(t *testing.T) {
 	}
 	g := h.groups()
 	if dir, err := g.Make("a", process.Cgroup{MemoryMax: 1}); err != nil ||
-		dir != filepath.Join(unit, g.name()+"-a") || len(words(h.own, "cgroup.procs")) != 1 {
+		dir != filepath.Join(unit, g.name()+"-a") || len(readFields(h.own, "cgroup.procs")) != 1 {
 		t.Error(dir, err)
 	}
 }
 
-// TestContainer has all processes of a container in one cgroup, above which the daemon sees nothing.
+// TestContainer covers a container whose processes all share the topmost cgroup that the daemon can see.
 func TestContainer(t *testing.T) {
 	h := newHost(t, "/", "memory", os.Getppid(), os.Getpid())
 	if _, err := h.groups().Make("a", process.Cgroup{MemoryMax: 1}); err != nil ||
-		len(words(h.own, "cgroup.procs")) > 0 {
-		t.Error(err, words(h.own, "cgroup.procs"))
+		len(readFields(h.own, "cgroup.procs")) > 0 {
+		t.Error(err, readFields(h.own, "cgroup.procs"))
 	}
 }
 
-// TestRefused has a value that the kernel does not take: the error names the option.
+// TestRefused checks that the error names the option if the kernel rejects a value.
 func TestRefused(t *testing.T) {
 	g := newHost(t, "/x", "pids").groups()
 	before := g.write
@@ -296,7 +302,7 @@ func TestRefused(t *testing.T) {
 	}
 }
 
-// TestLeft has empty cgroups of daemons: the first use removes those of the dead, the end one's own.
+// TestLeft checks that the first use removes the empty cgroups of dead daemons, and Close those of this daemon.
 func TestLeft(t *testing.T) {
 	h := newHost(t, "/x", "")
 	g := h.groups()

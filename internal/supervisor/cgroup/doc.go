@@ -1,8 +1,10 @@
-// Package cgroup gives programs cgroups of their own, below the cgroup of the daemon.
+// Package cgroup creates a cgroup for each program below the cgroup of the daemon. Start reading at
+// Groups.Make.
 //
-// Only version 2 is used. Where its controllers are needed, the daemon has to control its cgroup: a systemd unit says so with Delegate=yes. As a cgroup
-// whose controllers are handed on may have no processes itself, the daemon then moves into one beside those of its programs.
+// Only cgroup v2 is supported. To set limits, the daemon must control its own cgroup, which a systemd unit
+// allows with Delegate=yes. A cgroup that enables controllers for its children may not contain processes, so
+// the daemon then moves itself into a cgroup next to those of its programs.
 //
-// All names begin with the pid of the daemon, which an upgrade in place keeps. So several daemons may share a cgroup, and what one that was killed
-// has left empty is removed by the next.
+// All cgroup names contain the pid of the daemon, which does not change in an in-place upgrade. Several daemons
+// can therefore share a cgroup, and a new daemon removes the empty cgroups of a killed one.
 package cgroup

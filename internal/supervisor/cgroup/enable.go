@@ -14,16 +14,16 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
-// handedOn is the file with the controllers that a cgroup hands on to those below.
-const handedOn = "cgroup.subtree_control"
+// subtreeControl is the file that lists the controllers that a cgroup enables for its children.
+const subtreeControl = "cgroup.subtree_control"
 
-// enable hands on the controllers that settings need. The caller holds mu.
+// enable enables the controllers that the settings need for the children of base. The caller must hold mu.
 func (g *Groups) enable(base string, all []setting) error {
-	enabled := words(base, handedOn)
+	enabled := readFields(base, subtreeControl)
 	var wanted []string
 	for _, s := range all {
 		c := s.controller()
-		if s.value == none || slices.Contains(enabled, c) || slices.Contains(wanted, "+"+c) {
+		if s.value == noLimit || slices.Contains(enabled, c) || slices.Contains(wanted, "+"+c) {
 			continue
 		}
 		if reason := g.checkController(base, c); reason != nil {
@@ -34,7 +34,7 @@ func (g *Groups) enable(base string, all []setting) error {
 	if len(enabled)+len(wanted) == 0 {
 		return nil
 	}
-	file := filepath.Join(base, handedOn)
+	file := filepath.Join(base, subtreeControl)
 	former, err := g.vacate(base, enabled)
 	if err != nil {
 		return err
@@ -52,27 +52,28 @@ func (g *Groups) enable(base string, all []setting) error {
 		err = g.write(file, text)
 	}
 	if err != nil {
-		return &Unavailable{Why: err.Error(), Cure: delegate}
+		return &Unavailable{Why: err.Error(), Cure: hintDelegate}
 	}
 	return nil
 }
 
-// maxTries bounds how often processes are moved out: there may be new ones each time.
+// maxTries limits the attempts to empty a cgroup, because new processes may appear during each attempt.
 const maxTries = 10
 
-// vacate moves all processes out of a cgroup that is to hand on controllers. The kernel refuses memory beside them. It accepts cpu and pids, and then no
-// process can enter a cgroup below. Only the root of the host, which has no type, is free of both rules.
+// vacate moves all processes out of a cgroup so that it can enable controllers for its children. In a cgroup
+// with processes, the kernel refuses to enable memory. It accepts cpu and pids, but then no process can enter a
+// child cgroup. Only the host's root cgroup, which has no cgroup.type file, is exempt from both rules.
 //
-// Earlier releases have handed on cpu and pids like this. Their processes can leave only when that is taken back. vacate returns what is to be handed on
-// again.
+// Earlier releases enabled cpu and pids in that way. The processes can leave only after those controllers are
+// disabled, so vacate disables them and returns the entries that enable them again.
 func (g *Groups) vacate(base string, enabled []string) (again []string, err error) {
 	if _, err := os.Stat(filepath.Join(base, "cgroup.type")); err != nil {
 		return nil, nil
 	}
-	for tries := 0; len(words(base, "cgroup.procs")) > 0 && tries < maxTries; tries++ {
+	for tries := 0; len(readFields(base, "cgroup.procs")) > 0 && tries < maxTries; tries++ {
 		if tries == 0 && len(enabled) > 0 {
-			if err := g.write(filepath.Join(base, handedOn), "-"+strings.Join(enabled, " -")); err != nil {
-				return nil, &Unavailable{Why: err.Error(), Cure: delegate}
+			if err := g.write(filepath.Join(base, subtreeControl), "-"+strings.Join(enabled, " -")); err != nil {
+				return nil, &Unavailable{Why: err.Error(), Cure: hintDelegate}
 			}
 			for _, c := range enabled {
 				again = append(again, "+"+c)
@@ -85,28 +86,29 @@ func (g *Groups) vacate(base string, enabled []string) (again []string, err erro
 	return again, nil
 }
 
-// moveOut moves the daemon and its children from the cgroup into one below it.
+// moveOut moves the daemon and its children from the base cgroup into a child cgroup.
 func (g *Groups) moveOut(base string) error {
-	pids := words(base, "cgroup.procs")
-	if reason := g.checkAlone(base, pids); reason != nil {
+	pids := readFields(base, "cgroup.procs")
+	if reason := g.checkExclusive(base, pids); reason != nil {
 		return reason
 	}
 	own := filepath.Join(base, g.name())
 	if err := os.Mkdir(own, 0o755); err != nil && !errors.Is(err, os.ErrExist) {
-		return &Unavailable{Why: err.Error(), Cure: delegate}
+		return &Unavailable{Why: err.Error(), Cure: hintDelegate}
 	}
 	for _, pid := range pids {
 		if err := g.write(filepath.Join(own, "cgroup.procs"), pid); err != nil && !errors.Is(err, unix.ESRCH) {
-			return &Unavailable{Why: err.Error(), Cure: delegate}
+			return &Unavailable{Why: err.Error(), Cure: hintDelegate}
 		}
 	}
 	return nil
 }
 
-// checkAlone returns nil if the daemon may move the processes with these pids out of the cgroup in the folder base.
-func (g *Groups) checkAlone(base string, pids []string) *Unavailable {
+// checkExclusive returns nil if all these processes in the cgroup base belong to the daemon, so that it may
+// move them.
+func (g *Groups) checkExclusive(base string, pids []string) *Unavailable {
 	for _, text := range pids {
-		if pid, _ := strconv.Atoi(text); !g.whole && !leftover.Descends(pid, g.pid) {
+		if pid, _ := strconv.Atoi(text); !g.isNamespaceRoot && !leftover.Descends(pid, g.pid) {
 			return &Unavailable{
 				Why:  fmt.Sprintf("%s has processes of others, such as %d", base, pid),
 				Cure: "start the daemon as a service of its own, with Delegate=yes",
@@ -116,8 +118,8 @@ func (g *Groups) checkAlone(base string, pids []string) *Unavailable {
 	return nil
 }
 
-// words returns what a file of a cgroup lists.
-func words(dir, file string) []string {
-	text, _ := os.ReadFile(filepath.Join(dir, file)) // which lists nothing if it is not there
+// readFields returns the whitespace-separated fields of a file in a cgroup directory.
+func readFields(dir, file string) []string {
+	text, _ := os.ReadFile(filepath.Join(dir, file)) // A missing file counts as empty.
 	return strings.Fields(string(text))
 }

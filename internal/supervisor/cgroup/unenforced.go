@@ -29,7 +29,7 @@ func addUnenforced(list []Unenforced, option string, reason *Unavailable) []Unen
 
 // requested returns one setting for each option that sets a limit.
 func requested(limits process.Cgroup) []setting {
-	return slices.DeleteFunc(settings(limits), func(s setting) bool { return s.value == none || s.file == swapMax })
+	return slices.DeleteFunc(settings(limits), func(s setting) bool { return s.value == noLimit || s.file == swapMax })
 }
 
 // SplitLimits separates the limits whose controller the daemon's cgroup has from the others. If the daemon can create
@@ -37,7 +37,7 @@ func requested(limits process.Cgroup) []setting {
 func (g *Groups) SplitLimits(limits process.Cgroup) (possible process.Cgroup, others []Unenforced) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	base, err := g.find()
+	base, err := g.findBase()
 	if err != nil {
 		return limits, nil
 	}
@@ -63,20 +63,20 @@ func (g *Groups) SplitLimits(limits process.Cgroup) (possible process.Cgroup, ot
 
 // checkController returns nil if the cgroup in the folder base has the controller, and otherwise why it does not.
 func (g *Groups) checkController(base, controller string) *Unavailable {
-	if slices.Contains(words(base, "cgroup.controllers"), controller) {
+	if slices.Contains(readFields(base, "cgroup.controllers"), controller) {
 		return nil
 	}
 	reason := &Unavailable{Why: fmt.Sprintf("%s has no controller %s", base, controller)}
 	_, err := os.Stat(filepath.Join(g.mount, "cgroup.type")) // Only the root cgroup of the host lacks this file.
 	isInContainer := err == nil
-	isAtTop := slices.Contains(words(g.mount, "cgroup.controllers"), controller)
+	isAtTop := slices.Contains(readFields(g.mount, "cgroup.controllers"), controller)
 	switch {
 	case isAtTop && unitOf(base) != "":
-		reason.Cure = delegate + "; for a unit of a user, also in user@.service"
+		reason.Cure = hintDelegate + "; for a unit of a user, also in user@.service"
 	case isAtTop:
-		reason.Cure = fmt.Sprintf("write +%s to %s of the cgroups above it", controller, handedOn)
+		reason.Cure = fmt.Sprintf("write +%s to %s of the cgroups above it", controller, subtreeControl)
 	case g.isUsedByVersion1(controller):
-		reason.Cure = unified
+		reason.Cure = hintUnified
 	case isInContainer:
 		reason.Cure = "enable the controller on the host, and delegate it to the container"
 	default:
@@ -99,9 +99,9 @@ func (g *Groups) isUsedByVersion1(controller string) bool {
 	return false
 }
 
-// FindUnenforced returns the limits that are not in force for the daemon's running process with that name and pid.
-// root is where the file system begins. It changes nothing. It reads the state of the kernel, so the result also holds
-// for a process that an earlier daemon has started.
+// FindUnenforced returns the limits that are not in force for the daemon's running process with that name and
+// pid. root is the root of the file system. The function only reads the state of the kernel, so the result also
+// holds for a process that an earlier daemon started.
 func FindUnenforced(root, name string, pid int, limits process.Cgroup) (found []Unenforced) {
 	wanted := requested(limits)
 	if len(wanted) == 0 {
@@ -117,7 +117,7 @@ func FindUnenforced(root, name string, pid int, limits process.Cgroup) (found []
 	}
 	dir := g.folderOf(base, name, pid)
 	for _, s := range wanted {
-		if value := words(dir, s.file); len(value) == 0 || value[0] == none {
+		if value := readFields(dir, s.file); len(value) == 0 || value[0] == noLimit {
 			found = addUnenforced(found, s.option, g.explainUnenforced(base, name, s.controller()))
 		}
 	}
@@ -130,7 +130,7 @@ func FindUnenforced(root, name string, pid int, limits process.Cgroup) (found []
 // folderOf returns the folder of the cgroup that a process should be in. For a process that was left by a killed
 // daemon, the name of that folder contains the pid of that daemon.
 func (g *Groups) folderOf(base, name string, pid int) string {
-	for _, line := range words(filepath.Join(g.root, "proc", fmt.Sprint(pid)), "cgroup") {
+	for _, line := range readFields(filepath.Join(g.root, "proc", fmt.Sprint(pid)), "cgroup") {
 		for element := range strings.SplitSeq(line, "/") {
 			if strings.HasPrefix(element, "supvisors-") && strings.HasSuffix(element, "-"+name) {
 				return filepath.Join(base, element)
@@ -145,7 +145,7 @@ func (g *Groups) explainUnenforced(base, name, controller string) *Unavailable {
 	if reason := g.checkController(base, controller); reason != nil {
 		return reason
 	}
-	if reason := g.checkAlone(base, words(base, "cgroup.procs")); reason != nil {
+	if reason := g.checkExclusive(base, readFields(base, "cgroup.procs")); reason != nil {
 		return reason
 	}
 	return &Unavailable{

@@ -10,7 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// wantUnenforced checks that got has one entry, with these options and a cure that contains the text.
+// wantUnenforced checks that got has one entry, with these options and a hint that contains the text.
 func wantUnenforced(t *testing.T, got []Unenforced, cure string, options ...string) {
 	t.Helper()
 	if len(got) != 1 || !slices.Equal(got[0].Options, options) || !strings.Contains(got[0].Reason.Cure, cure) {
@@ -27,7 +27,7 @@ func TestMissingControllerKeepsOtherLimits(t *testing.T) {
 	}{
 		{name: "disabled", files: map[string]string{"proc/cgroups": "memory 0 1 0\n"}, cure: "cgroup_enable=memory"},
 		{name: "not listed", files: map[string]string{"proc/cgroups": "cpu 0 1 1\n"}, cure: "cgroup_enable=memory"},
-		{name: "version 1", files: map[string]string{"proc/cgroups": "memory 4 1 1\n"}, cure: unified},
+		{name: "version 1", files: map[string]string{"proc/cgroups": "memory 4 1 1\n"}, cure: hintUnified},
 		{name: "container", files: map[string]string{top + "cgroup.type": "domain"}, cure: "to the container"},
 		{name: "parent", files: map[string]string{top + "cgroup.controllers": "memory"}, cure: "write +memory"},
 	} {
@@ -68,5 +68,5 @@ func TestFindUnenforced(t *testing.T) {
 	wantUnenforced(t, FindUnenforced(h.root, "a", 99, limits), "a service of its own", "cpu_max")
 
 	h.file(t, filepath.Join(h.root, "proc/self/mounts"), "")
-	wantUnenforced(t, FindUnenforced(h.root, "a", 99, limits), unified, "cpu_max", "pids_max")
+	wantUnenforced(t, FindUnenforced(h.root, "a", 99, limits), hintUnified, "cpu_max", "pids_max")
 }
