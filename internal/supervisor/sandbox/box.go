@@ -13,13 +13,17 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Box is what a child gives up before it becomes the program. Most of it concerns only the thread that calls the exec.
+// Box describes the restrictions that a child applies to itself before it executes the program. Most of them
+// affect only the thread that calls exec.
 type Box struct {
-	Mounts          map[string]string `json:"mounts,omitempty"` // by target: the folder that takes its place
+	// Mounts maps each mount point to the directory that is bind-mounted over it.
+	Mounts          map[string]string `json:"mounts,omitempty"`
 	NoNewPrivileges bool              `json:"no_new_privileges,omitempty"`
 	Capabilities    *uint64           `json:"capabilities,omitempty"`
-	Groups          []int             `json:"groups,omitempty"` // that the child adds to its user
-	Files           *Files            `json:"files,omitempty"`  // nil allows all
+	// Groups are additional supplementary groups for the child.
+	Groups []int `json:"groups,omitempty"`
+	// Files restricts file access. nil allows all access.
+	Files *Files `json:"files,omitempty"`
 }
 
 // WithReadable returns a Box in which the child can also read a folder.
@@ -32,11 +36,12 @@ func (b *Box) WithReadable(folder string) *Box {
 	return &wider
 }
 
-// Enter limits the calling thread for good, and keeps the goroutine on it. It calls become to change the user, between the steps that need root and those
-// that must outlast the change. An error of its own is an *Error.
-func (b *Box) Enter(command string, become func() error) error {
+// Enter applies the restrictions permanently and locks the goroutine to its thread. It calls switchUser after
+// the steps that need root and before the steps that a change of user would undo. Errors other than that of
+// switchUser have the type *Error.
+func (b *Box) Enter(command string, switchUser func() error) error {
 	if b == nil {
-		return become()
+		return switchUser()
 	}
 	runtime.LockOSThread()
 	if err := b.mount(); err != nil {
@@ -49,7 +54,7 @@ func (b *Box) Enter(command string, become func() error) error {
 	if err := b.boundCapabilities(); err != nil {
 		return &Error{Option: "capabilities", Err: err}
 	}
-	if err := become(); err != nil {
+	if err := switchUser(); err != nil {
 		return err
 	}
 	if err := b.setCapabilities(); err != nil {
@@ -69,7 +74,7 @@ func (b *Box) Enter(command string, become func() error) error {
 	return nil
 }
 
-// Error says which option keeps a program from starting.
+// Error reports a sandbox option that could not be applied, which prevents the start of the program.
 type Error struct {
 	Option string
 	Err    error
@@ -82,7 +87,7 @@ func (b *Box) mount() error {
 	if len(b.Mounts) == 0 {
 		return nil
 	}
-	err := leaveMounts()
+	err := unshareMounts()
 	for target, source := range b.Mounts {
 		if err == nil {
 			err = unix.Mount(source, target, "", unix.MS_BIND, "")
@@ -91,7 +96,8 @@ func (b *Box) mount() error {
 	return err
 }
 
-// boundCapabilities takes all others out of the bounding set, so that neither root nor a setuid file gets them back by an exec.
+// boundCapabilities drops all other capabilities from the bounding set, so that neither root nor a setuid
+// binary can regain them through exec.
 func (b *Box) boundCapabilities() error {
 	if b.Capabilities == nil {
 		return nil
@@ -110,7 +116,8 @@ func (b *Box) boundCapabilities() error {
 	return unix.Prctl(unix.PR_SET_KEEPCAPS, 1, 0, 0, 0)
 }
 
-// setCapabilities makes them ambient: that is how they outlast an exec for another user than root.
+// setCapabilities sets the configured capabilities and makes them ambient, so that they survive exec for a
+// non-root user.
 func (b *Box) setCapabilities() error {
 	if b.Capabilities == nil {
 		return nil

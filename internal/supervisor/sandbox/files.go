@@ -13,48 +13,55 @@ import (
 	ll "github.com/landlock-lsm/go-landlock/landlock/syscall"
 )
 
-// Files are the paths that a child may use. One that begins with "-" may be missing.
+// Files lists the paths that a child may access. A path with the prefix "-" may be missing.
 type Files struct {
 	Writable []string `json:"writable"`
-	Readable []string `json:"readable,omitempty"` // nil allows all
+	Readable []string `json:"readable,omitempty"` // A nil Readable allows reading everything.
 }
 
-// What every program may write, and read.
+// Every program may write devicePaths and read systemPaths.
 const (
-	devices = "-/dev/null -/dev/zero -/dev/full -/dev/random -/dev/urandom -/dev/tty -/dev/ptmx -/dev/pts -/dev/shm -/dev/mqueue"
-	system  = "-/usr -/lib -/lib32 -/lib64 -/libx32 -/bin -/sbin -/etc -/etc/resolv.conf -/proc -/sys"
+	devicePaths = "-/dev/null -/dev/zero -/dev/full -/dev/random -/dev/urandom -/dev/tty -/dev/ptmx -/dev/pts " +
+		"-/dev/shm -/dev/mqueue"
+	systemPaths = "-/usr -/lib -/lib32 -/lib64 -/libx32 -/bin -/sbin -/etc -/etc/resolv.conf -/proc -/sys"
 )
 
 const (
-	reading landlock.AccessFSSet = ll.AccessFSExecute | ll.AccessFSReadFile | ll.AccessFSReadDir
-	writing landlock.AccessFSSet = ll.AccessFSWriteFile | ll.AccessFSRemoveDir | ll.AccessFSRemoveFile | ll.AccessFSMakeDir | ll.AccessFSMakeReg |
-		ll.AccessFSMakeSock | ll.AccessFSMakeFifo | ll.AccessFSMakeSym | ll.AccessFSRefer | ll.AccessFSTruncate
-	// makingDevices is allowed nowhere: with a device of its own, root could write the whole disk.
-	makingDevices landlock.AccessFSSet = ll.AccessFSMakeChar | ll.AccessFSMakeBlock
-	ofFiles       landlock.AccessFSSet = ll.AccessFSExecute | ll.AccessFSReadFile | ll.AccessFSWriteFile | ll.AccessFSTruncate
+	readAccess  landlock.AccessFSSet = ll.AccessFSExecute | ll.AccessFSReadFile | ll.AccessFSReadDir
+	writeAccess landlock.AccessFSSet = ll.AccessFSWriteFile | ll.AccessFSRemoveDir | ll.AccessFSRemoveFile |
+		ll.AccessFSMakeDir | ll.AccessFSMakeReg | ll.AccessFSMakeSock | ll.AccessFSMakeFifo | ll.AccessFSMakeSym |
+		ll.AccessFSRefer | ll.AccessFSTruncate
+	// makeDeviceAccess is never granted, because root could create a device node and write to the whole disk.
+	makeDeviceAccess landlock.AccessFSSet = ll.AccessFSMakeChar | ll.AccessFSMakeBlock
+	// fileAccess holds the rights that also apply to files other than directories.
+	fileAccess landlock.AccessFSSet = ll.AccessFSExecute | ll.AccessFSReadFile | ll.AccessFSWriteFile |
+		ll.AccessFSTruncate
 )
 
-// ruleset returns the descriptor of the rules of Landlock, -1 for none. They say nothing of sockets, so those of other programs stay reachable.
+// ruleset returns the descriptor of a Landlock ruleset, or -1 if f is nil. The rules do not restrict connecting
+// to sockets, so the sockets of other programs stay reachable.
 func (f *Files) ruleset(command string) (int, error) {
 	if f == nil {
 		return -1, nil
 	}
-	handled := writing | makingDevices
+	handled := writeAccess | makeDeviceAccess
 	if f.Readable != nil {
-		handled |= reading
+		handled |= readAccess
 	}
 	version := landlockVersion()
-	if version < knowsTruncate {
+	if version < landlockTruncateVersion {
 		handled &^= ll.AccessFSTruncate
 	}
-	if version < knowsRefer {
+	if version < landlockReferVersion {
 		handled &^= ll.AccessFSRefer
 	}
-	rules, err := allow("writable", slices.Concat(f.Writable, strings.Fields(devices)), (reading|writing)&handled)
+	rules, err := newPathRules("writable", slices.Concat(f.Writable, strings.Fields(devicePaths)),
+		(readAccess|writeAccess)&handled)
 	if err == nil && f.Readable != nil {
 		var more []landlock.Rule
-		more, err = allow("readable", slices.Concat(f.Readable, strings.Fields(system), []string{"-" + command}),
-			reading)
+		more, err = newPathRules("readable", slices.Concat(f.Readable, strings.Fields(systemPaths),
+			[]string{"-" + command}),
+			readAccess)
 		rules = append(rules, more...)
 		if folder := resolverFolder("/etc/resolv.conf"); folder != "" {
 			rules = append(rules, landlock.PathAccess(ll.AccessFSReadFile, folder))
@@ -70,7 +77,7 @@ func (f *Files) ruleset(command string) (int, error) {
 	return fd, nil
 }
 
-func allow(option string, paths []string, access landlock.AccessFSSet) (rules []landlock.Rule, err error) {
+func newPathRules(option string, paths []string, access landlock.AccessFSSet) (rules []landlock.Rule, err error) {
 	for _, path := range paths {
 		path, optional := strings.CutPrefix(path, "-")
 		switch info, err := os.Stat(path); {
@@ -82,7 +89,7 @@ func allow(option string, paths []string, access landlock.AccessFSSet) (rules []
 		case info.IsDir():
 			rules = append(rules, landlock.PathAccess(access, path))
 		default:
-			rules = append(rules, landlock.PathAccess(access&ofFiles, path))
+			rules = append(rules, landlock.PathAccess(access&fileAccess, path))
 		}
 	}
 	return rules, nil

@@ -15,18 +15,20 @@ import (
 	"github.com/supvisors/supvisors/internal/safepath"
 )
 
-// folderKind is state_directory or runtime_directory.
+// folderKind describes one of the options state_directory and runtime_directory.
 type folderKind struct {
-	option       string
-	ofRoot, name string // the parent folder for a daemon that is root, and in the state folder of any other
+	option string
+	// rootParent is the parent directory if the daemon runs as root. Other daemons use name in their state
+	// directory.
+	rootParent, name string
 }
 
 var (
-	stateFolders   = folderKind{option: "state_directory", ofRoot: "/var/lib", name: StateFolder}
-	runtimeFolders = folderKind{option: "runtime_directory", ofRoot: "/run", name: RuntimeFolder}
+	stateFolders   = folderKind{option: "state_directory", rootParent: "/var/lib", name: StateFolder}
+	runtimeFolders = folderKind{option: "runtime_directory", rootParent: "/run", name: RuntimeFolder}
 )
 
-// The folders of programs in the state folder of a daemon without root.
+// A daemon that is not root creates the directories of programs in these subdirectories of its state directory.
 const StateFolder, RuntimeFolder = "lib", "run"
 
 // names returns the folders of this kind that a process has.
@@ -40,7 +42,7 @@ func (kind folderKind) names(p *process.Protection) []string {
 // parent returns the folder that holds the folders of a kind.
 func (k *Keeper) parent(kind folderKind) (string, error) {
 	if ThisSystem().Root {
-		return kind.ofRoot, nil
+		return kind.rootParent, nil
 	}
 	state, err := k.State()
 	return filepath.Join(state, kind.name), err
@@ -72,7 +74,8 @@ func (k *Keeper) makeFolders(spec *process.Spec, kind folderKind, names []string
 	return paths, err
 }
 
-// makeFolder makes a folder for a user. The user may own its first element, so no link below that may lead out of it.
+// makeFolder creates a directory owned by a user. That user may own the first element of name, so symbolic
+// links below that element must not lead out of it.
 func makeFolder(parent, name string, uid, gid int) error {
 	first, rest, _ := strings.Cut(name, "/")
 	top := filepath.Join(parent, first)
@@ -83,7 +86,7 @@ func makeFolder(parent, name string, uid, gid int) error {
 		return err
 	}
 	defer root.Close()
-	setMode := func(dir *os.File) error { return dir.Chmod(0o755) } // whatever the umask is
+	setMode := func(dir *os.File) error { return dir.Chmod(0o755) } // The mode must not depend on the umask.
 	if made {
 		err = changeFolder(root, ".", setMode)
 	}
@@ -131,7 +134,7 @@ func removeFolder(parent, name string, spared []fs.FileInfo) error {
 	}
 	root, err := safepath.OpenRoot(parent)
 	if err != nil {
-		return nil // so there is nothing below it
+		return nil // If the parent cannot be opened, there is nothing to remove.
 	}
 	defer root.Close()
 	_, err = removeExcept(root, name, spared)
@@ -151,7 +154,8 @@ func removeExcept(root *os.Root, name string, spared []fs.FileInfo) (stays bool,
 		entries, err := readNames(root, name)
 		for _, entry := range entries {
 			entryStays, entryErr := removeExcept(root, name+"/"+entry, spared)
-			stays, err = stays || entryStays, errors.Join(err, entryErr)
+			stays = stays || entryStays
+			err = errors.Join(err, entryErr)
 		}
 		if stays {
 			return true, err

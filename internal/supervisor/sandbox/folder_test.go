@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// The user who owns the first element of a folder cannot have root give away a file by putting a link below it.
+// A user who owns the first element of a path cannot use a symbolic link to make root change the owner of
+// another file.
 func TestMakeFolderWithPlantedLink(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("needs root")

@@ -8,7 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// canonical cleans a path, and spells /var/run as /run, which it is a link to.
+// canonical cleans a path and replaces the prefix /var/run, which is a symbolic link, with /run.
 func canonical(path string) string {
 	path = filepath.Clean(path)
 	if strings.HasPrefix(path+"/", "/var/run/") {
@@ -26,7 +26,7 @@ func Contains(folder, path string) bool {
 // daemon that is not root.
 func (s System) Folders(p *process.Protection, stateDir string) (paths []string) {
 	for _, kind := range []folderKind{stateFolders, runtimeFolders} {
-		parent := kind.ofRoot
+		parent := kind.rootParent
 		if !s.Root {
 			parent = filepath.Join(stateDir, kind.name)
 		}
@@ -45,7 +45,7 @@ type Grant struct {
 // SoleGrants returns the paths of writable and readable that the process cannot also reach through a folder above
 // them. Landlock ties a rule to an inode, so the process loses such a path if another file takes its name.
 func (s System) SoleGrants(p *process.Protection, directory, stateDir string) (sole []Grant) {
-	open := slices.Concat(s.Folders(p, stateDir), strings.Fields(devices))
+	open := slices.Concat(s.Folders(p, stateDir), strings.Fields(devicePaths))
 	if p.Protect || p.PrivateTmp {
 		open = append(open, tmpFolders...)
 	}
@@ -63,12 +63,13 @@ func (s System) SoleGrants(p *process.Protection, directory, stateDir string) (s
 	}
 	open = append(open, p.Writable...)
 	collect("writable", p.Writable)
-	open = slices.Concat(open, p.Readable, strings.Fields(system))
+	open = slices.Concat(open, p.Readable, strings.Fields(systemPaths))
 	collect("readable", p.Readable)
 	return sole
 }
 
-// isWritableDirectory reports whether protect lets a process write its directory. With /, all would be writable.
+// isWritableDirectory reports whether the protect option lets a process write to its working directory. "/" is
+// excluded, because everything would be writable.
 func isWritableDirectory(directory string) bool {
 	return directory != "" && filepath.Clean(directory) != "/"
 }

@@ -10,22 +10,27 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// A Run is one run of a process with the commands around it. They share its folders. A nil Run limits nothing.
+// A Run is one run of a process together with its hook and check commands, which share its directories. A nil
+// Run imposes no restrictions.
 type Run struct {
-	keeper *Keeper
-	spec   *process.Spec
-	kept   bool          // it began under an earlier image or daemon, so its folders are there
-	gone   chan struct{} // is closed when they are removed
+	manager *Keeper
+	spec    *process.Spec
+	// isInherited is true if the run began before an upgrade or a crash, so its directories already exist.
+	isInherited bool
+	// gone is closed when the run's directories have been removed.
+	gone chan struct{}
 
-	tmp atomic.Pointer[privateTmp] // nil until the private /tmp is made or found
+	// tmp is nil until the private /tmp has been created or found.
+	tmp atomic.Pointer[privateTmp]
 
-	mu       sync.Mutex
-	before   <-chan struct{} // the same for the run before; nil for none
-	ended    bool
-	prepared *prepared
+	mu sync.Mutex
+	// previousGone is the gone channel of the previous run of the same process, or nil.
+	previousGone <-chan struct{}
+	ended        bool
+	prepared     *prepared
 }
 
-// prepared is what each child of a run gets.
+// prepared holds the sandbox and the environment variables that every child of a run gets.
 type prepared struct {
 	box       *Box
 	variables []string
@@ -41,7 +46,7 @@ func (r *Run) Prepare() (*Box, []string, error) {
 	if r.ended {
 		return nil, nil, errors.New("the run has ended")
 	}
-	r.awaitBefore()
+	r.awaitPrevious()
 	if r.prepared == nil {
 		p, err := r.prepare()
 		if err != nil {
@@ -52,25 +57,25 @@ func (r *Run) Prepare() (*Box, []string, error) {
 	return r.prepared.box, r.prepared.variables, nil
 }
 
-func (r *Run) awaitBefore() {
-	if r.before != nil {
-		<-r.before
+func (r *Run) awaitPrevious() {
+	if r.previousGone != nil {
+		<-r.previousGone
 	}
 }
 
 func (r *Run) prepare() (*prepared, error) {
 	system := ThisSystem()
 	for _, option := range r.spec.Protection.Options() {
-		if why := system.Refusal(option); why != "" {
-			return nil, &Error{Option: option, Err: errors.New(why)}
+		if reason := system.Refusal(option); reason != "" {
+			return nil, &Error{Option: option, Err: errors.New(reason)}
 		}
 	}
-	p := system.complete(r.spec.Protection)
+	p := system.withImpliedOptions(r.spec.Protection)
 	box := &Box{NoNewPrivileges: p.NoNewPrivileges, Capabilities: p.Capabilities, Groups: p.Groups}
 	writable := slices.Clone(p.Writable)
 	var variables []string
 	for _, kind := range []folderKind{stateFolders, runtimeFolders} {
-		paths, err := r.keeper.makeFolders(r.spec, kind, kind.names(&p))
+		paths, err := r.manager.makeFolders(r.spec, kind, kind.names(&p))
 		if err != nil {
 			return nil, &Error{Option: kind.option, Err: err}
 		}
@@ -81,7 +86,7 @@ func (r *Run) prepare() (*prepared, error) {
 	}
 	if p.PrivateTmp {
 		var err error
-		box.Mounts, err = r.keeper.makeTmp(r.spec.Namespec(), r.kept)
+		box.Mounts, err = r.manager.makeTmp(r.spec.Namespec(), r.isInherited)
 		if err != nil {
 			return nil, &Error{Option: "private_tmp", Err: err}
 		}
@@ -89,29 +94,30 @@ func (r *Run) prepare() (*prepared, error) {
 		writable = append(writable, "-/tmp", "-/var/tmp")
 	}
 	if dir := r.spec.Directory; p.Protect && isWritableDirectory(dir) {
-		writable = append(writable, "-"+dir) // the chdir reports one that is missing
+		writable = append(writable, "-"+dir) // If the directory is missing, chdir reports that later.
 	}
 	if p.Writable != nil || p.Readable != nil {
 		box.Files = &Files{Writable: writable, Readable: p.Readable}
 	}
-	if box.Mounts == nil && !box.NoNewPrivileges && box.Capabilities == nil && box.Groups == nil { // a plain fork will do
+	// Without restrictions, a nil Box lets the child start without the exec shim.
+	if box.Mounts == nil && !box.NoNewPrivileges && box.Capabilities == nil && box.Groups == nil {
 		box = nil
 	}
 	return &prepared{box: box, variables: variables}, nil
 }
 
-// End has the folders of the run removed. It never waits.
+// End removes the directories of the run in the background.
 func (r *Run) End() {
 	if r == nil {
 		return
 	}
-	r.keeper.removing.Go(func() {
+	r.manager.removing.Go(func() {
 		defer close(r.gone)
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.awaitBefore()
+		r.awaitPrevious()
 		r.ended = true
-		r.before = nil
-		r.keeper.release(r)
+		r.previousGone = nil
+		r.manager.release(r)
 	})
 }

@@ -14,13 +14,13 @@ import (
 // A HeldSocket is the file of a Unix socket that the daemon keeps open between the runs of a process. If the file is in
 // a runtime folder, that folder exists as long as the socket does. The methods of a nil HeldSocket do nothing.
 type HeldSocket struct {
-	keeper *Keeper
-	spec   *process.Spec
-	path   string
+	manager *Keeper
+	spec    *process.Spec
+	path    string
 }
 
-// HoldSocket keeps the ends of runs from removing a socket, until Release. It returns nil for a TCP socket and for a
-// nil Keeper. It never waits.
+// HoldSocket protects a socket's file from the cleanup after each run, until Release is called. It returns nil
+// for a TCP socket and for a nil Manager. It does not block.
 func (k *Keeper) HoldSocket(spec *process.Spec, socket process.Socket) *HeldSocket {
 	if k == nil || socket.Network != "unix" {
 		return nil
@@ -28,7 +28,7 @@ func (k *Keeper) HoldSocket(spec *process.Spec, socket process.Socket) *HeldSock
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.sockets[socket.Address] = true
-	return &HeldSocket{keeper: k, spec: spec, path: socket.Address}
+	return &HeldSocket{manager: k, spec: spec, path: socket.Address}
 }
 
 // statSockets returns the files of the held sockets that exist.
@@ -48,9 +48,9 @@ func (k *Keeper) statSockets() (files []fs.FileInfo) {
 // the folder of the socket, such as web and web/sockets. names is nil if the socket is elsewhere.
 func (s *HeldSocket) folders(kind folderKind) (parent string, names []string) {
 	for _, own := range kind.names(&s.spec.Protection) {
-		parent, err := s.keeper.parent(kind)
+		parent, err := s.manager.parent(kind)
 		if err != nil {
-			break // The start of the process reports it.
+			break // The start of the process reports this error.
 		}
 		for dir := filepath.Dir(canonical(s.path)); Contains(filepath.Join(parent, own), dir); dir = filepath.Dir(dir) {
 			name, _ := filepath.Rel(canonical(parent), dir) // Both paths are absolute.
@@ -71,7 +71,7 @@ func (s *HeldSocket) MakeFolder() error {
 	}
 	for _, kind := range []folderKind{stateFolders, runtimeFolders} {
 		_, names := s.folders(kind)
-		if _, err := s.keeper.makeFolders(s.spec, kind, names); err != nil {
+		if _, err := s.manager.makeFolders(s.spec, kind, names); err != nil {
 			return &Error{Option: kind.option, Err: err}
 		}
 	}
@@ -83,7 +83,7 @@ func (s *HeldSocket) Release() {
 	if s == nil {
 		return
 	}
-	k := s.keeper
+	k := s.manager
 	k.mu.Lock()
 	delete(k.sockets, s.path)
 	k.mu.Unlock()

@@ -1,5 +1,3 @@
-// Package sandbox limits a program to its own files and rights. The daemon makes the folders of a Run, and the child enters its Box just before the exec.
-// An option that the system does not allow fails the start: no program runs with less protection than it asks for.
 package sandbox
 
 import (
@@ -14,17 +12,21 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// System is what the kernel and the rights of a daemon allow.
+// System describes the sandbox features that the kernel and the daemon's privileges allow.
 type System struct {
-	Root     bool
-	Mounts   bool // it may make a mount namespace
-	Landlock int  // the version of its interface, 0 for none
+	Root bool
+	// Mounts is true if the daemon may create a mount namespace.
+	Mounts bool
+	// Landlock is the Landlock ABI version, or 0 if Landlock is unavailable.
+	Landlock int
 }
 
-// The versions of Landlock that know links and renames across folders (Linux 5.19), and the truncation of files (6.2).
-const knowsRefer, knowsTruncate = 2, 3
+// These Landlock ABI versions added control over links and renames across directories (Linux 5.19), and over
+// the truncation of files (Linux 6.2).
+const landlockReferVersion, landlockTruncateVersion = 2, 3
 
-// ThisSystem finds it out once. Call it only after the daemon has become its user.
+// ThisSystem detects the available features once. Call it only after the daemon has switched to its configured
+// user.
 var ThisSystem = sync.OnceValue(func() System {
 	root := os.Geteuid() == 0
 	return System{Root: root, Mounts: root && mayMount(), Landlock: landlockVersion()}
@@ -38,23 +40,25 @@ func landlockVersion() int {
 	return version
 }
 
-// mayMount tries it, because seccomp or AppArmor may refuse what the capabilities allow. The thread of the try ends with its namespace.
+// mayMount tries to create a mount namespace, because seccomp or AppArmor may refuse what the capabilities
+// allow. The attempt runs on a thread that exits afterwards, which discards the namespace.
 func mayMount() bool {
 	may := make(chan bool)
 	go func() {
 		runtime.LockOSThread()
-		if unix.Gettid() == os.Getpid() { // this thread cannot end
+		// The main thread cannot exit, so it is kept locked while another thread makes the attempt.
+		if unix.Gettid() == os.Getpid() {
 			defer runtime.UnlockOSThread()
 			may <- mayMount()
 			return
 		}
-		may <- leaveMounts() == nil
+		may <- unshareMounts() == nil
 	}()
 	return <-may
 }
 
-// leaveMounts gives the thread mounts of its own. It still sees what the host mounts later.
-func leaveMounts() error {
+// unshareMounts gives the thread its own mount namespace. Later mounts on the host still propagate into it.
+func unshareMounts() error {
 	if err := unix.Unshare(unix.CLONE_NEWNS); err != nil {
 		return err
 	}
@@ -65,11 +69,12 @@ func needsLandlock(option string) bool {
 	return option == "protect" || option == "writable" || option == "readable"
 }
 
-// Refusal returns why the system does not allow an option, with the cure; "" if it does.
+// Refusal returns why the system does not support an option, with a hint, or "" if the option is supported.
 func (s System) Refusal(option string) string {
 	switch {
 	case needsLandlock(option) && s.Landlock == 0:
-		return "this kernel has no Landlock: it takes Linux 5.13 with landlock among its security modules, and a container that allows its system calls"
+		return "this kernel has no Landlock: it takes Linux 5.13 with landlock among its security modules, " +
+			"and a container that allows its system calls"
 	case !s.Root && (option == "capabilities" || option == "groups" || option == "private_tmp"):
 		return "it takes a daemon that runs as root"
 	case !s.Mounts && option == "private_tmp":
@@ -78,15 +83,17 @@ func (s System) Refusal(option string) string {
 	return ""
 }
 
-// Weakness returns what an option that the system allows cannot forbid there, "" for nothing.
+// Weakness describes what an option cannot prevent on this system. It returns "" if the option is fully
+// enforced.
 func (s System) Weakness(option string) string {
-	if needsLandlock(option) && s.Landlock > 0 && s.Landlock < knowsTruncate {
+	if needsLandlock(option) && s.Landlock > 0 && s.Landlock < landlockTruncateVersion {
 		return "before Linux 6.2, the program can still empty files that its user may write"
 	}
 	return ""
 }
 
-// InForce returns the options that hold for a process, with those that follow from others. It is empty if the system refuses one: no process runs then.
+// InForce returns the sandbox options that apply to a process, including implied options. The result is empty
+// if the system refuses any option, because the process then cannot start.
 func InForce(p *process.Protection) []string {
 	options := p.Options()
 	if options == nil || slices.ContainsFunc(options, func(option string) bool {
@@ -94,15 +101,16 @@ func InForce(p *process.Protection) []string {
 	}) {
 		return nil
 	}
-	all := ThisSystem().complete(*p)
+	all := ThisSystem().withImpliedOptions(*p)
 	all.Protect = false
 	return all.Options()
 }
 
-// complete sets the options that follow from others.
-func (s System) complete(p process.Protection) process.Protection {
+// withImpliedOptions returns p with the options that other options imply.
+func (s System) withImpliedOptions(p process.Protection) process.Protection {
 	if p.Protect {
-		p.PrivateTmp, p.Writable = p.PrivateTmp || s.Mounts, append(slices.Clone(p.Writable), "-/tmp", "-/var/tmp")
+		p.PrivateTmp = p.PrivateTmp || s.Mounts
+		p.Writable = append(slices.Clone(p.Writable), "-/tmp", "-/var/tmp")
 	}
 	p.NoNewPrivileges = p.NoNewPrivileges || p.Writable != nil || p.Readable != nil
 	return p

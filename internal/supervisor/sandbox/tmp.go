@@ -19,11 +19,13 @@ var tmpFolders = []string{"/tmp", "/var/tmp"}
 
 // privateTmp is the /tmp and /var/tmp of one run. It does not change once a Run has it.
 type privateTmp struct {
-	mounts map[string]string // by the path that the program sees: the folder on the host
-	pins   []*os.File        // keep the host's cleaner away from these folders
+	// mounts maps the path that the program sees to the directory on the host.
+	mounts map[string]string
+	// pins are file locks that keep the host's temporary file cleaner away from these directories.
+	pins []*os.File
 }
 
-// unpin releases the locks. It accepts nil.
+// unpin releases the file locks on the directories. It does nothing for a nil receiver.
 func (t *privateTmp) unpin() {
 	if t != nil {
 		for _, pin := range t.pins {
@@ -43,7 +45,7 @@ func (r *Run) useTmp(mounts map[string]string) {
 	for _, folder := range mounts {
 		pin, err := disk.Pin(filepath.Dir(folder))
 		if err != nil {
-			r.keeper.Log.Warn("the host may clean the private /tmp of '"+r.spec.Namespec().String()+"'", "error", err)
+			r.manager.Log.Warn("the host may clean the private /tmp of '"+r.spec.Namespec().String()+"'", "error", err)
 			continue
 		}
 		tmp.pins = append(tmp.pins, pin)
@@ -51,12 +53,13 @@ func (r *Run) useTmp(mounts map[string]string) {
 	r.tmp.Swap(tmp).unpin()
 }
 
-// resumeTmp takes over the private /tmp of a run that began under an earlier image or daemon, whose locks are gone.
+// resumeTmp locks the private /tmp of a run again after an upgrade or a crash, which released the earlier
+// locks.
 func (r *Run) resumeTmp() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.ended && r.prepared == nil && r.hasPrivateTmp() {
-		r.useTmp(mountsOf(r.keeper.findTmp(r.keeper.tmpPrefix(r.spec.Namespec()))))
+		r.useTmp(mountsOf(r.manager.findTmp(r.manager.tmpPrefix(r.spec.Namespec()))))
 	}
 }
 
@@ -83,7 +86,8 @@ func IsInTmp(path string) bool {
 	return slices.ContainsFunc(tmpFolders, func(tmp string) bool { return Contains(tmp, filepath.Dir(path)) })
 }
 
-// Sweep has the temporary folders removed that a killed daemon has left. Runs that go on must have begun. It never waits.
+// Sweep removes, in the background, the private /tmp directories that a killed daemon left behind. Call it
+// after Begin has been called for all runs that continue.
 func (k *Keeper) Sweep() {
 	k.removing.Go(func() {
 		found := k.findTmp(k.daemonPrefix())
@@ -109,10 +113,11 @@ func (k *Keeper) tmpPrefix(ns process.Namespec) string {
 	return fmt.Sprintf("%s%.8x-", k.daemonPrefix(), sha256.Sum256([]byte(ns.Group+":"+ns.Process)))
 }
 
-// findTmp returns the folders with a prefix that belong to this user. Any user can make one of such a name.
+// findTmp returns the temporary directories whose names start with prefix. It checks their owner and mode,
+// because any user can create a directory with such a name.
 func (k *Keeper) findTmp(prefix string) (own []string) {
 	for _, tmp := range tmpFolders {
-		paths, _ := filepath.Glob(filepath.Join(tmp, prefix+"*")) // the pattern is valid
+		paths, _ := filepath.Glob(filepath.Join(tmp, prefix+"*")) // The pattern is always valid.
 		for _, path := range paths {
 			var s syscall.Stat_t
 			if syscall.Lstat(path, &s) == nil && int(s.Uid) == os.Geteuid() && s.Mode == syscall.S_IFDIR|0o700 {
@@ -132,11 +137,11 @@ func mountsOf(found []string) map[string]string {
 	return mounts
 }
 
-// makeTmp returns the folders that replace /tmp and /var/tmp. Each lies in an outer folder that only root can enter.
-// A kept run continues with the folders that it has.
-func (k *Keeper) makeTmp(ns process.Namespec, kept bool) (map[string]string, error) {
+// makeTmp returns the directories that replace /tmp and /var/tmp. Each lies in an outer directory that only
+// root can enter. An inherited run keeps its existing directories.
+func (k *Keeper) makeTmp(ns process.Namespec, inherited bool) (map[string]string, error) {
 	found := k.findTmp(k.tmpPrefix(ns))
-	if !kept {
+	if !inherited {
 		if err := removeAll(found); err != nil {
 			return nil, err
 		}
@@ -144,7 +149,7 @@ func (k *Keeper) makeTmp(ns process.Namespec, kept bool) (map[string]string, err
 	}
 	mounts := mountsOf(found)
 	for _, tmp := range tmpFolders {
-		// A small system has no /var/tmp, or a link to /tmp.
+		// On a minimal system, /var/tmp may be missing or be a link to /tmp.
 		if info, err := os.Lstat(tmp); err != nil || !info.IsDir() || mounts[tmp] != "" {
 			continue
 		}

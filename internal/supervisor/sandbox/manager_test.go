@@ -25,7 +25,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// useSystem makes the package believe in a system until the test ends. It returns a folder that stands for /tmp.
+// useSystem overrides ThisSystem until the test ends. It returns a directory that stands in for /tmp.
 func useSystem(t *testing.T, system System) (tmp string) {
 	realSystem, realTmp := ThisSystem, tmpFolders
 	t.Cleanup(func() { ThisSystem, tmpFolders = realSystem, realTmp })
@@ -59,7 +59,7 @@ func start(t *testing.T, k *Keeper, spec *process.Spec) *Run {
 // end ends a run and waits for the removal of its folders.
 func end(run *Run) {
 	run.End()
-	run.keeper.Wait(timeout)
+	run.manager.Wait(timeout)
 }
 
 // wantTree compares the paths below a folder with a list that is separated by spaces.
@@ -75,7 +75,7 @@ func wantTree(t *testing.T, dir, want string) {
 	}
 }
 
-// isPinned does what systemd-tmpfiles does before it cleans a folder.
+// isPinned tests the lock that systemd-tmpfiles checks before it cleans a directory.
 func isPinned(t *testing.T, path string) bool {
 	t.Helper()
 	dir, err := os.Open(path)
@@ -202,8 +202,8 @@ func TestSweepRemovesOnlyOwnOrphans(t *testing.T) {
 		"foreign": start(t, newKeeper(t.TempDir()), newSpec("orphan", p)),
 	}
 	next := newKeeper(state)
-	kept := next.Begin(newSpec("kept", p), true)
-	wait.Until(t, timeout, "the kept run finds its /tmp", func() bool { return kept.tmp.Load() != nil })
+	inherited := next.Begin(newSpec("kept", p), true)
+	wait.Until(t, timeout, "the kept run finds its /tmp", func() bool { return inherited.tmp.Load() != nil })
 	next.Sweep()
 	next.Wait(timeout)
 	for name, run := range runs {

@@ -10,15 +10,17 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Config says where a Keeper has its folders.
+// Config configures a Manager.
 type Config struct {
-	Daemon string // tells this daemon from others on the host, and stays the same over its restarts
+	// Daemon distinguishes this daemon from others on the host. It must stay the same across restarts.
+	Daemon string
 	// State returns the state folder, ready for use.
 	State func() (string, error)
 	Log   *slog.Logger
 }
 
-// A Keeper has the folders of all runs of a daemon. Their names follow from the daemon and the process, so a later image or daemon finds them.
+// A Manager creates and removes the directories of all runs of a daemon. Their names derive from the daemon and
+// the process, so they can be found again after an upgrade or a crash.
 type Keeper struct {
 	Config
 	removing sync.WaitGroup
@@ -26,13 +28,16 @@ type Keeper struct {
 	// own, so that a disk that hangs there does not block the runtime folders.
 	changingState, changingRuntime sync.Mutex
 
-	mu      sync.Mutex // is never held while a disk is asked
-	latest  map[process.Namespec]*Run
-	runtime map[string]int  // by name: how many runs have the folder
-	sockets map[string]bool // the paths of the Unix sockets that the daemon holds
+	// mu guards the fields below. It is never held during file I/O.
+	mu     sync.Mutex
+	latest map[process.Namespec]*Run
+	// runtime counts the runs that use each runtime directory, by name.
+	runtime map[string]int
+	// sockets holds the paths of the Unix sockets that the daemon keeps open.
+	sockets map[string]bool
 }
 
-// NewKeeper returns a Keeper without runs.
+// NewManager returns a Manager without runs.
 func NewKeeper(c Config) *Keeper {
 	return &Keeper{
 		Config:  c,
@@ -42,28 +47,29 @@ func NewKeeper(c Config) *Keeper {
 	}
 }
 
-// Begin returns a new run of a process, nil if it has no protection. kept says that it runs already. It never waits.
-func (k *Keeper) Begin(spec *process.Spec, kept bool) *Run {
+// Begin returns a new run of a process, or nil if the process has no sandbox options. inherited is true if the
+// process was already running before an upgrade or a crash. Begin does not block.
+func (k *Keeper) Begin(spec *process.Spec, inherited bool) *Run {
 	if spec.Protection.Options() == nil {
 		return nil
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	r := &Run{keeper: k, spec: spec, kept: kept, gone: make(chan struct{})}
+	r := &Run{manager: k, spec: spec, isInherited: inherited, gone: make(chan struct{})}
 	if before := k.latest[spec.Namespec()]; before != nil {
-		r.before = before.gone
+		r.previousGone = before.gone
 	}
 	k.latest[spec.Namespec()] = r
 	for _, name := range spec.Protection.Runtime {
 		k.runtime[name]++
 	}
-	if kept {
+	if inherited {
 		go r.resumeTmp()
 	}
 	return r
 }
 
-// release removes what no other process needs.
+// release removes the directories of an ended run that no other process uses.
 func (k *Keeper) release(r *Run) {
 	ns, p := r.spec.Namespec(), &r.spec.Protection
 	var err error
@@ -74,7 +80,7 @@ func (k *Keeper) release(r *Run) {
 	k.changingRuntime.Lock()
 	defer k.changingRuntime.Unlock()
 	for _, name := range k.forget(r) {
-		if parent, none := k.parent(runtimeFolders); none == nil {
+		if parent, parentErr := k.parent(runtimeFolders); parentErr == nil {
 			err = errors.Join(err, removeFolder(parent, name, k.statSockets()))
 		}
 	}
@@ -83,7 +89,8 @@ func (k *Keeper) release(r *Run) {
 	}
 }
 
-// forget returns the runtime folders that only this run had. The next run of the same process waits for it, and gets them empty.
+// forget unregisters a run and returns the runtime directories that no other process uses. The next run of the
+// same process waits for their removal, so it starts with empty directories.
 func (k *Keeper) forget(r *Run) (names []string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
