@@ -9,8 +9,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// literal returns the addresses of a HOST:PORT that needs no resolver, else nil. A server on localhost may have either of two.
-func literal(address string) []netip.AddrPort {
+// parseLiteralAddress returns the addresses of a HOST:PORT that needs no DNS lookup, and nil for any other. For
+// localhost it returns both the IPv4 and the IPv6 loopback address.
+func parseLiteralAddress(address string) []netip.AddrPort {
 	host, text, _ := net.SplitHostPort(address)
 	number, err := strconv.ParseUint(text, 10, 16)
 	if err != nil {

@@ -22,7 +22,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// TestMain makes the test binary also the programs that are asked, so that their work is not counted.
+// TestMain lets the test binary also run the checked servers in a separate process, so that their CPU time is
+// not counted.
 func TestMain(m *testing.M) {
 	if len(os.Args) == 3 && os.Args[1] == "serve" {
 		serve(os.Args[2])
@@ -31,7 +32,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// serve listens on a hundred ports and as many Unix sockets in a folder, prints the checks for them and ends with its stdin.
+// serve listens on 100 ports and on 100 Unix sockets in a directory, prints their checks, and exits when stdin
+// is closed.
 func serve(folder string) {
 	for i := range 100 {
 		port, err := net.Listen("tcp", "127.0.0.1:0")
@@ -59,8 +61,8 @@ func serve(folder string) {
 	bufio.NewReader(os.Stdin).ReadByte()
 }
 
-// BenchmarkCheck asks 10,000 programs once in ten seconds, and tells the part of a core that this takes. It takes "limit" times what the system calls
-// of a connection take that is opened for each question.
+// BenchmarkCheck reports the share of a CPU core needed to check 10,000 programs every ten seconds. The metric
+// "limit" is that cost relative to the bare system calls of one connection per check.
 func BenchmarkCheck(b *testing.B) {
 	cmd := exec.Command("/proc/self/exe", "serve", b.TempDir())
 	in, _ := cmd.StdinPipe()
@@ -91,7 +93,7 @@ func BenchmarkCheck(b *testing.B) {
 	}
 }
 
-// benchmark lets b.N questions be answered. The first come at once here, and not after a period.
+// benchmark runs b.N checks. The first checks run at once instead of after one period.
 func benchmark(b *testing.B, checks []process.Check) {
 	const programs, period = 10_000, 10 * time.Second
 	p := New()
@@ -99,7 +101,7 @@ func benchmark(b *testing.B, checks []process.Check) {
 	var answers atomic.Int64
 	enough := make(chan struct{})
 	count := func(err error) error {
-		if err == errLater || p.ctx.Err() != nil {
+		if err == errWouldBlock || p.ctx.Err() != nil {
 			return err
 		}
 		if err != nil {
@@ -113,14 +115,14 @@ func benchmark(b *testing.B, checks []process.Check) {
 	p.mu.Lock()
 	for i := range programs {
 		t := &Task{
-			question: Question{Check: checks[i%len(checks)], Period: period, Timeout: time.Second},
-			prober:   p,
-			ctx:      p.ctx,
+			request: Question{Check: checks[i%len(checks)], Period: period, Timeout: time.Second},
+			prober:  p,
+			ctx:     p.ctx,
 		}
-		look, wait := ways(t.question)
-		t.look = func() error { return count(look()) }
-		t.wait = func(ctx context.Context) error { return count(wait(ctx)) }
-		t.told = func(error) {}
+		look, wait := newCheckFuncs(t.request)
+		t.tryCheck = func() error { return count(look()) }
+		t.blockingCheck = func(ctx context.Context) error { return count(wait(ctx)) }
+		t.onResult = func(error) {}
 		t.due = time.Now().Add(rand.N(period)).Truncate(100 * time.Millisecond)
 		p.queue.add(t)
 	}
@@ -138,7 +140,8 @@ func benchmark(b *testing.B, checks []process.Check) {
 	b.ReportMetric(100*used.Seconds()/time.Since(begun).Seconds(), "%core")
 }
 
-// systemCalls returns what it takes to open one connection, with a question and an answer if there is one, and nothing else.
+// systemCalls returns the cost of the bare system calls for one connection, including the request and response
+// if any.
 func systemCalls(b *testing.B, checks []process.Check) time.Duration {
 	const count = 5000
 	question, answer := []byte("GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"), make([]byte, 512)
@@ -150,7 +153,7 @@ func systemCalls(b *testing.B, checks []process.Check) time.Duration {
 		_, target, _ := strings.Cut(c.Target, "://")
 		domain, to := unix.AF_UNIX, unix.Sockaddr(&unix.SockaddrUnix{Name: target})
 		if c.Kind != process.CheckUnix {
-			domain, to = unix.AF_INET, sockaddrs(literal(strings.TrimSuffix(target, "/")))[0]
+			domain, to = unix.AF_INET, sockaddrs(parseLiteralAddress(strings.TrimSuffix(target, "/")))[0]
 		}
 		fd, err := unix.Socket(domain, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 		if err == nil {

@@ -8,13 +8,15 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Runner starts the command of a check as the leader of a process group. ended is told its end, once and from any goroutine. kill ends the
-// group; it may be called after the end. An error is told as it is.
+// Runner starts the command of a check as the leader of a process group. It calls ended once, from any
+// goroutine, when the command exits. kill kills the group and may be called after the exit. An error becomes
+// the result of the check unchanged.
 type Runner func(ctx context.Context, ended func(syscall.WaitStatus)) (kill func(), err error)
 
 type command struct {
-	run    Runner
-	killed chan syscall.WaitStatus // gets the end of the last one, if that was killed
+	run Runner
+	// killed receives the exit status of the previous run if that run was killed. Otherwise it is nil.
+	killed chan syscall.WaitStatus
 }
 
 func (c *command) wait(ctx context.Context) error {

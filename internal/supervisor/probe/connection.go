@@ -13,31 +13,32 @@ import (
 	"github.com/supvisors/supvisors/internal/safepath"
 )
 
-// connecting returns the ways to ask a HOST:PORT. Names, but for localhost, can only be waited for.
-func connecting(address string) (look func() error, wait func(context.Context) error) {
-	look = later
-	if addresses := literal(address); addresses != nil {
-		look = func() error { return open(sockaddrs(addresses)...) }
+// newTCPCheck returns the non-blocking and the blocking check for a HOST:PORT. Host names other than localhost
+// always need the blocking check.
+func newTCPCheck(address string) (tryCheck func() error, blockingCheck func(context.Context) error) {
+	tryCheck = alwaysWouldBlock
+	if addresses := parseLiteralAddress(address); addresses != nil {
+		tryCheck = func() error { return connectAny(sockaddrs(addresses)...) }
 	}
-	return look, func(ctx context.Context) error { return dial(ctx, address) }
+	return tryCheck, func(ctx context.Context) error { return dial(ctx, address) }
 }
 
 func dial(ctx context.Context, address string) error {
 	dialer := net.Dialer{
 		KeepAlive: -1,
 		Control: func(_, _ string, conn syscall.RawConn) error {
-			return conn.Control(func(fd uintptr) { unnoticed(int(fd)) })
+			return conn.Control(func(fd uintptr) { hideFromServer(int(fd)) })
 		},
 	}
 	conn, err := dialer.DialContext(ctx, "tcp", address)
 	if err != nil {
-		return plain(err)
+		return simplifyError(err)
 	}
 	return conn.Close()
 }
 
-// connectingUnix returns the way to ask a Unix socket, which never has to be waited for.
-func connectingUnix(path string) func() error {
+// newUnixCheck returns the check for a Unix socket. The check never blocks.
+func newUnixCheck(path string) func() error {
 	if most := len(unix.RawSockaddrUnix{}.Path) - 1; len(path) > most {
 		return func() error {
 			return fmt.Errorf("the path of a socket has %d bytes at most, not %d", most, len(path))
@@ -47,13 +48,13 @@ func connectingUnix(path string) func() error {
 		if refused := safepath.Check(path, safepath.Write); refused != nil {
 			return refused
 		}
-		return open(&unix.SockaddrUnix{Name: path})
+		return connectAny(&unix.SockaddrUnix{Name: path})
 	}
 }
 
-// connectingPrivate is connectingUnix for a socket that may be in the private /tmp of a program.
-func connectingPrivate(path string, hostPath func(string) (string, bool)) func() error {
-	direct := connectingUnix(path)
+// newPrivateUnixCheck is like newUnixCheck for a socket that may be in the private /tmp of a program.
+func newPrivateUnixCheck(path string, hostPath func(string) (string, bool)) func() error {
+	direct := newUnixCheck(path)
 	return func() error {
 		host, ok := hostPath(path)
 		switch {
@@ -68,26 +69,27 @@ func connectingPrivate(path string, hostPath func(string) (string, bool)) func()
 		// The path on the host may be too long for a socket address, so the connection goes through a descriptor.
 		file, err := safepath.OpenFile(host, unix.O_PATH, 0)
 		if err != nil {
-			return fmt.Errorf("%w in its private /tmp", plain(err))
+			return fmt.Errorf("%w in its private /tmp", simplifyError(err))
 		}
 		defer file.Close()
-		return open(&unix.SockaddrUnix{Name: fmt.Sprintf("/proc/self/fd/%d", file.Fd())})
+		return connectAny(&unix.SockaddrUnix{Name: fmt.Sprintf("/proc/self/fd/%d", file.Fd())})
 	}
 }
 
-// open tells whether a connection to one of the addresses opens, and closes it. If none does, it is the first that counts.
-func open(addresses ...unix.Sockaddr) error {
+// connectAny returns nil if one of the addresses accepts a connection, which it closes again. If all fail, it
+// returns the error of the first address.
+func connectAny(addresses ...unix.Sockaddr) error {
 	var first error
 	for _, to := range addresses {
 		err := connect(to)
-		if err == nil || err == errLater {
+		if err == nil || err == errWouldBlock {
 			return err
 		}
 		if first == nil {
 			first = err
 		}
 	}
-	return plain(first)
+	return simplifyError(first)
 }
 
 func connect(to unix.Sockaddr) error {
@@ -109,29 +111,31 @@ func connect(to unix.Sockaddr) error {
 		}
 		return err
 	}
-	unnoticed(fd)
+	hideFromServer(fd)
 	if err = unix.Connect(fd, to); err == unix.EINPROGRESS {
-		err = unix.Connect(fd, to) // tells what has come of it
+		err = unix.Connect(fd, to) // A second connect call returns the result of the first.
 	}
 	switch {
 	case err == unix.EALREADY:
-		return errLater
-	case err == nil && itself(fd):
+		return errWouldBlock
+	case err == nil && isSelfConnected(fd):
 		return unix.ECONNREFUSED
 	}
 	return err
 }
 
-// unnoticed has the kernel hold back the last packet of the handshake and reset the connection when it is closed: accept does not return it,
-// and no port stays in TIME_WAIT.
-func unnoticed(fd int) {
+// hideFromServer makes the kernel delay the last packet of the TCP handshake and reset the connection on close.
+// The server's accept then never returns the connection, and no port stays in TIME_WAIT.
+func hideFromServer(fd int) {
 	_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_QUICKACK, 0)
 	_ = unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1})
 }
 
-// itself reports whether a socket is connected to itself, as happens when nobody listens and the kernel chose the very port that is asked.
-func itself(fd int) bool {
-	own, _ := syscall.Getsockname(fd) // that of unix makes another system call
+// isSelfConnected reports whether a socket is connected to itself. That happens if no server is listening and
+// the kernel picks the target port as the source port.
+func isSelfConnected(fd int) bool {
+	// Package syscall is used because unix.Getsockname makes an additional system call.
+	own, _ := syscall.Getsockname(fd)
 	peer, _ := syscall.Getpeername(fd)
 	return reflect.DeepEqual(own, peer)
 }

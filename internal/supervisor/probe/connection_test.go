@@ -15,7 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// answer asks a check that is written as users do, and returns the first answer.
+// answer runs a check that is written in configuration syntax, and returns its first result.
 func answer(t *testing.T, check string) error {
 	t.Helper()
 	c, err := process.ParseCheck(check)
@@ -78,11 +78,11 @@ func TestTCP(t *testing.T) {
 	expectAnswer(t, "tcp://localhost:"+port(four), "refused")
 }
 
-// Names are left to the resolver.
+// Host names are resolved through the dialer.
 func TestDial(t *testing.T) {
 	l := listen(t, "tcp", "127.0.0.1:0")
 	for _, address := range []string{"localhost:http", "db:5432", "[fe80::1%eth0]:80"} {
-		if look, _ := connecting(address); look() != errLater {
+		if look, _ := newTCPCheck(address); look() != errWouldBlock {
 			t.Errorf("%s is looked at", address)
 		}
 	}
@@ -95,7 +95,7 @@ func TestDial(t *testing.T) {
 	}
 }
 
-// A program does not notice that it is asked by tcp://, whichever way that is done.
+// A server does not notice a tcp:// check, whether the check is blocking or not.
 func TestUnnoticed(t *testing.T) {
 	l := listen(t, "tcp", "127.0.0.1:0")
 	for range 10 {
@@ -116,7 +116,8 @@ func TestUnnoticed(t *testing.T) {
 		}
 		defer accepted.Close()
 		if accepted.RemoteAddr().String() == own.LocalAddr().String() {
-			if others > 2 { // the kernel does not hold back a packet for ever on a machine that is busy
+			// On a busy machine, the kernel may occasionally send the delayed handshake packet.
+			if others > 2 {
 				t.Errorf("%d of 20 questions were noticed", others)
 			}
 			return
@@ -146,7 +147,7 @@ func fullPort(t *testing.T) string {
 	return address
 }
 
-// A program whose queue of connections is full does not answer.
+// The check fails for a program whose accept queue is full.
 func TestFull(t *testing.T) {
 	expectAnswer(t, "tcp://"+fullPort(t), "no answer within 0.5 s")
 
@@ -163,7 +164,7 @@ func TestFull(t *testing.T) {
 	expectAnswer(t, "unix://"+path, "too many connections wait to be accepted")
 }
 
-// A socket may be connected to itself when nobody listens.
+// A socket that connects to itself, which can happen without a listener, does not count as a success.
 func TestItself(t *testing.T) {
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
@@ -174,7 +175,7 @@ func TestItself(t *testing.T) {
 		t.Fatal(err)
 	}
 	own, _ := unix.Getsockname(fd)
-	if err := unix.Connect(fd, own); err != nil || !itself(fd) {
+	if err := unix.Connect(fd, own); err != nil || !isSelfConnected(fd) {
 		t.Errorf("it is not noticed: %v", err)
 	}
 }
@@ -192,12 +193,13 @@ func TestUnix(t *testing.T) {
 }
 
 func TestUnixInPrivateTmp(t *testing.T) {
-	dir := filepath.Join(t.TempDir(), strings.Repeat("x", 120)) // too long for the address of a socket
+	// The path is too long for a socket address.
+	dir := filepath.Join(t.TempDir(), strings.Repeat("x", 120))
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
 	isKnown := false
-	look := connectingPrivate("/tmp/app.sock", func(string) (string, bool) { return dir + "/app.sock", isKnown })
+	look := newPrivateUnixCheck("/tmp/app.sock", func(string) (string, bool) { return dir + "/app.sock", isKnown })
 	if err := look(); !errors.Is(err, ErrUnasked) {
 		t.Errorf("before the folder is known: got %v, want ErrUnasked", err)
 	}
@@ -212,11 +214,11 @@ func TestUnixInPrivateTmp(t *testing.T) {
 	}
 }
 
-// What the daemon lacks is not held against a program.
+// A lack of resources in the daemon does not count as a failure of the program.
 func TestUnasked(t *testing.T) {
 	l := listen(t, "tcp", "127.0.0.1:0")
-	look, _ := connecting(l.Addr().String())
-	page := func() error { return getting("http://" + l.Addr().String())(t.Context()) }
+	look, _ := newTCPCheck(l.Addr().String())
+	page := func() error { return newHTTPCheckFunc("http://" + l.Addr().String())(t.Context()) }
 
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
@@ -225,7 +227,7 @@ func TestUnasked(t *testing.T) {
 	if err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Cur: 3, Max: limit.Max}); err != nil {
 		t.Fatal(err)
 	}
-	answers := []error{look(), connectingUnix("/nowhere")(), page()}
+	answers := []error{look(), newUnixCheck("/nowhere")(), page()}
 	if err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
 		t.Fatal(err)
 	}

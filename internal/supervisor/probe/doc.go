@@ -1,14 +1,15 @@
-// Package probe asks programs whether they are ready, or alive.
+// Package probe runs the readiness and liveness checks of programs. Start reading at Prober.Start in prober.go.
+// schedule.go decides when checks run, and checks.go selects the implementation for each kind of check.
 //
-// What it guarantees:
+// The package guarantees:
 //
-//   - A Prober at rest costs one timer, whatever the number of its tasks: no goroutine, no thread, no descriptor.
-//   - Checks do not wait for each other. A connection on this host is there, or refused, at once, and takes no goroutine. Anything else
-//     is waited for by 256 goroutines at most, so that programs that hang cannot use up the daemon's descriptors. Only when as many hang at
-//     the same time do others wait for them, and then have their full time to answer.
-//   - A task is asked one question at a time, and a command that was killed has ended before it is run again.
+//   - An idle Prober costs one timer, regardless of the number of tasks, and no goroutine, thread or descriptor.
+//   - Checks do not wait for each other. A local connection succeeds or fails at once and needs no goroutine. Other
+//     checks share at most 256 goroutines, so that hanging programs cannot exhaust the daemon's descriptors. Checks
+//     queue only if that many hang at once, and a queued check still gets its full timeout.
+//   - The checks of one task never overlap. A command that was killed has exited before it runs again.
 //
-// A program does not notice a tcp:// check: the connection is reset before accept could return it. So no log fills up, no server counts an aborted client,
-// and no local port stays in use. The kernel completes the handshake, so the check cannot tell a program that hangs
-// from one that works. An http:// check or a command can.
+// A program does not notice a tcp:// check, because the connection is reset before accept can return it. The
+// check thus fills no log, counts as no aborted client, and leaves no local port in use. Since the kernel
+// completes the handshake, a tcp:// check cannot detect a hanging program. An http:// check or a command can.
 package probe

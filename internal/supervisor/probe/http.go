@@ -13,29 +13,31 @@ import (
 	"time"
 )
 
-// maxHeader is how much of an answer is read.
+// maxHeader is the maximum number of bytes that a check reads from an HTTP response.
 const maxHeader = 64 << 10
 
-// page is what is asked again and again: the request is written once. A Transport would cost more, and it cannot tell what a server says that does
-// not speak HTTP.
-type page struct {
-	host, address string // the name alone, and with its port
+// httpCheck sends the same pre-encoded request repeatedly. It avoids http.Transport, which costs more and
+// cannot report the response of a server that does not speak HTTP.
+type httpCheck struct {
+	// host is the bare host name, and address includes the port.
+	host, address string
 	secure        bool
 	request       []byte
 }
 
-func newPage(url string) (*page, error) {
+func newHTTPCheck(url string) (*httpCheck, error) {
 	req, err := http.NewRequest(http.MethodGet, url, nil)
 	if err != nil {
 		return nil, err
 	}
 	req.Close = true
-	req.Header.Set("User-Agent", "supvisors") // for the access log of the program
+	// The User-Agent identifies the checks in the program's access log.
+	req.Header.Set("User-Agent", "supvisors")
 	if user := req.URL.User; user != nil {
 		password, _ := user.Password()
 		req.SetBasicAuth(user.Username(), password)
 	}
-	p := &page{host: req.URL.Hostname(), secure: req.URL.Scheme == "https"}
+	p := &httpCheck{host: req.URL.Hostname(), secure: req.URL.Scheme == "https"}
 	port := "80"
 	if p.secure {
 		port = "443"
@@ -47,20 +49,20 @@ func newPage(url string) (*page, error) {
 	return p, err
 }
 
-// getting returns the way to ask for a page.
-func getting(url string) func(context.Context) error {
-	p, err := newPage(url)
+// newHTTPCheckFunc returns the blocking check for an HTTP or HTTPS URL.
+func newHTTPCheckFunc(url string) func(context.Context) error {
+	p, err := newHTTPCheck(url)
 	if err != nil {
-		return func(context.Context) error { return plain(err) }
+		return func(context.Context) error { return simplifyError(err) }
 	}
 	return p.get
 }
 
-// get reads no more than the header of the answer.
-func (p *page) get(ctx context.Context) error {
+// get sends the request and reads only the header of the response.
+func (p *httpCheck) get(ctx context.Context) error {
 	conn, err := (&net.Dialer{KeepAlive: -1}).DialContext(ctx, "tcp", p.address)
 	if err != nil {
-		return plain(err)
+		return simplifyError(err)
 	}
 	if p.secure {
 		conn = tls.Client(conn, &tls.Config{InsecureSkipVerify: true, ServerName: p.host})
@@ -69,20 +71,21 @@ func (p *page) get(ctx context.Context) error {
 	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })()
 
 	if _, err := conn.Write(p.request); err != nil {
-		return plain(err)
+		return simplifyError(err)
 	}
 	limited := &io.LimitedReader{R: conn, N: maxHeader}
-	answer := bufio.NewReaderSize(limited, 512)
+	reader := bufio.NewReaderSize(limited, 512)
 	for {
-		resp, err := http.ReadResponse(answer, nil)
+		resp, err := http.ReadResponse(reader, nil)
 		switch {
 		case err != nil && limited.N == 0:
 			return fmt.Errorf("more than %d bytes of HTTP header", maxHeader)
 		case err != nil:
-			return plain(err)
+			return simplifyError(err)
 		case resp.StatusCode >= 400:
 			return fmt.Errorf("HTTP status %d", resp.StatusCode)
-		case resp.StatusCode >= 200: // others announce the real one
+		// A 1xx status is informational, so the loop reads on to the final response.
+		case resp.StatusCode >= 200:
 			return nil
 		}
 	}

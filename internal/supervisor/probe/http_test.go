@@ -65,7 +65,7 @@ func TestHTTP(t *testing.T) {
 	expectAnswer(t, plain.URL, "refused")
 }
 
-// Who answers something else is quoted, but not at length.
+// A response that is not HTTP is quoted in the error, truncated to a short length.
 func TestNotHTTP(t *testing.T) {
 	l := listen(t, "tcp", "127.0.0.1:0")
 	go func() {
@@ -79,7 +79,7 @@ func TestNotHTTP(t *testing.T) {
 	}()
 	err := answer(t, "http://"+l.Addr().String())
 	if err == nil || !strings.HasPrefix(err.Error(), `malformed HTTP response "+éé`) ||
-		!strings.HasSuffix(err.Error(), "é…") || len(err.Error()) > maxText+3 {
+		!strings.HasSuffix(err.Error(), "é…") || len(err.Error()) > maxErrorLength+3 {
 		t.Errorf("%v", err)
 	}
 }

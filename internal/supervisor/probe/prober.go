@@ -9,107 +9,124 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Prober asks the questions of all programs. Its methods may be called from any goroutine.
+// Prober runs the health checks of all programs. Its methods may be called from any goroutine.
 type Prober struct {
-	ctx   context.Context // ends with Close
-	end   context.CancelFunc
-	begun time.Time
-	work  sync.WaitGroup
-	alive atomic.Int64 // how many alive checks there are
+	ctx       context.Context // ctx is cancelled by Close.
+	cancel    context.CancelFunc
+	startedAt time.Time
+	work      sync.WaitGroup
+	// aliveChecks is the number of active periodic tasks.
+	aliveChecks atomic.Int64
 
-	mu      sync.Mutex
-	queue   queue       // tasks that are to be asked
-	timer   *time.Timer // runs turn when the first of them is due
-	turning bool
-	workers int
-	waiting []*Task // for a worker
+	// mu guards the fields below and Task.due.
+	mu sync.Mutex
+	// queue holds the tasks that are scheduled to run.
+	queue queue
+	// timer calls runDueTasks when the first task in the queue is due.
+	timer         *time.Timer
+	isDispatching bool
+	workers       int
+	// waiting holds the due tasks that are waiting for a worker.
+	waiting []*Task
 }
 
-// Question is what a program is asked, and how often.
+// Request describes a health check and how often to run it.
 type Question struct {
-	Check   process.Check // neither CheckNotify nor CheckLog
-	Run     Runner        // starts the command of a CheckCommand
-	Period  time.Duration // of an alive check; 0 makes it a ready check
-	Timeout time.Duration // for one answer
+	// Check must not be of the kind CheckNotify or CheckLog.
+	Check process.Check
+	// Run starts the command of a check of the kind CheckCommand.
+	Run Runner
+	// Period is the interval of an alive check. A Period of 0 makes the check a ready check.
+	Period time.Duration
+	// Timeout limits each single attempt.
+	Timeout time.Duration
 
-	// HostPath translates the path of a CheckUnix from the program's view to the daemon's. It must not wait, and
-	// returns false while it cannot tell. It is nil if both see the same file.
+	// HostPath translates the socket path of a CheckUnix from the program's view to the daemon's. It must not
+	// block, and returns false while the path is unknown. It is nil if both see the same file.
 	HostPath func(path string) (string, bool)
 }
 
-// Task is a question that is asked again and again.
+// Task is a health check that runs repeatedly.
 type Task struct {
-	question Question
-	told     func(error)
+	request  Question
+	onResult func(error)
 	prober   *Prober
-	ctx      context.Context // ends with Stop
-	end      context.CancelFunc
-	look     func() error                // answers at once, or errLater
-	wait     func(context.Context) error // answers before the context ends
-	begun    time.Time
-	spread   bool        // it was asked, and is due at its own time since
-	good     bool        // the last answer
-	stopped  atomic.Bool // an alive check that does not count any more
+	ctx      context.Context // ctx is cancelled by Stop.
+	cancel   context.CancelFunc
+	// tryCheck runs the check without blocking, or returns errWouldBlock.
+	tryCheck func() error
+	// blockingCheck runs the check and returns when the context ends at the latest.
+	blockingCheck func(context.Context) error
+	startedAt     time.Time
+	// hasJitter is set once the random offset has been added to the task's schedule.
+	hasJitter bool
+	// hasPassed reports whether the last check succeeded.
+	hasPassed bool
+	// stopped ensures that Stop decrements Prober.aliveChecks only once.
+	stopped atomic.Bool
 
-	due time.Time // guarded by Prober.mu
+	due time.Time // due is guarded by Prober.mu.
 }
 
-// New returns a Prober, for Close.
+// New returns a Prober. The caller must call Close when it is done.
 func New() *Prober {
-	p := &Prober{begun: time.Now()}
-	p.ctx, p.end = context.WithCancel(context.Background())
-	p.timer = time.AfterFunc(time.Hour, p.turn)
+	p := &Prober{startedAt: time.Now()}
+	p.ctx, p.cancel = context.WithCancel(context.Background())
+	p.timer = time.AfterFunc(time.Hour, p.runDueTasks)
 	return p
 }
 
-// Ask never waits. A ready check is asked at once, then ever more slowly but once a second at least, until the first good answer or Stop. An
-// alive check is asked after one period, and once in each period from then on, until Stop.
+// Start schedules a health check and returns without blocking. A ready check runs at once and then at growing
+// intervals of up to a second, until it succeeds or Stop is called. An alive check runs after one period and
+// then once per period, until Stop is called.
 //
-// told gets the answers, one at a time and from any goroutine; it must not wait. A good answer is nil, and is told only when the one before was
-// another. An error has a short text for users, such as "refused", "HTTP status 503", "exit status 1" or "no answer within 3 s".
-func (p *Prober) Ask(q Question, told func(error)) *Task {
-	t := &Task{question: q, told: told, prober: p, begun: time.Now()}
-	t.ctx, t.end = context.WithCancel(p.ctx)
-	t.look, t.wait = ways(q)
+// onResult receives the results one at a time, from any goroutine, and must not block. A success is passed as
+// nil, and only if the previous check did not succeed too. Errors have a short text for users, such as
+// "refused", "HTTP status 503", "exit status 1" or "no answer within 3 s".
+func (p *Prober) Ask(q Question, onResult func(error)) *Task {
+	t := &Task{request: q, onResult: onResult, prober: p, startedAt: time.Now()}
+	t.ctx, t.cancel = context.WithCancel(p.ctx)
+	t.tryCheck, t.blockingCheck = newCheckFuncs(q)
 	if q.Period > 0 {
-		p.alive.Add(1)
+		p.aliveChecks.Add(1)
 	}
-	p.put(t, t.begun.Add(q.Period))
+	p.schedule(t, t.startedAt.Add(q.Period))
 	return t
 }
 
-// Stop ends a task and kills its command. It never waits; an answer that was on its way may still be told, but no other.
+// Stop ends the task and kills its command without blocking. A result that is already being delivered may still
+// arrive, but no later one.
 func (t *Task) Stop() {
-	t.end()
-	if t.question.Period > 0 && !t.stopped.Swap(true) {
-		t.prober.alive.Add(-1)
+	t.cancel()
+	if t.request.Period > 0 && !t.stopped.Swap(true) {
+		t.prober.aliveChecks.Add(-1)
 	}
 	t.prober.mu.Lock()
 	defer t.prober.mu.Unlock()
 	t.prober.queue.remove(t)
 }
 
-// Close stops all tasks and waits until nothing is at work any more.
+// Close stops all tasks and waits for the running checks to return.
 func (p *Prober) Close() {
 	p.mu.Lock()
-	p.end()
+	p.cancel()
 	p.timer.Stop()
 	p.mu.Unlock()
 	p.work.Wait()
 }
 
-// answered tells an answer and has the task asked again.
-func (t *Task) answered(err error) {
+// handleResult reports the result of a check and schedules the next check.
+func (t *Task) handleResult(err error) {
 	if t.ctx.Err() != nil {
 		return
 	}
-	if err != nil || !t.good {
-		t.told(err)
+	if err != nil || !t.hasPassed {
+		t.onResult(err)
 	}
-	t.good = err == nil
-	if t.good && t.question.Period == 0 {
-		t.end()
+	t.hasPassed = err == nil
+	if t.hasPassed && t.request.Period == 0 {
+		t.cancel()
 		return
 	}
-	t.prober.put(t, t.next(time.Now()))
+	t.prober.schedule(t, t.nextDueTime(time.Now()))
 }

@@ -13,17 +13,17 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// program answers the commands of its checks, and writes down when.
+// program simulates the check commands of a program and records when they run.
 type program struct {
-	took   time.Duration // for each answer; less than 0 is for ever
+	took   time.Duration // took is the duration of each check. A negative value means forever.
 	status syscall.WaitStatus
 
 	mu      sync.Mutex
 	begun   time.Time
-	asked   []time.Duration // since begun
+	asked   []time.Duration // The times are relative to begun.
 	running int
 	killed  int
-	told    []string // the time and the answer
+	told    []string // Each entry holds a time and a result.
 }
 
 // ask begins a check of the program.
@@ -65,7 +65,7 @@ func (g *program) run(_ context.Context, ended func(syscall.WaitStatus)) (kill f
 		g.mu.Lock()
 		defer g.mu.Unlock()
 		g.killed++
-		time.AfterFunc(500*time.Millisecond, once) // it takes its time to die
+		time.AfterFunc(500*time.Millisecond, once) // The command exits only some time after the kill.
 	}, nil
 }
 
@@ -75,7 +75,7 @@ func (g *program) set(f func()) {
 	f()
 }
 
-// sleep lets time pass, and all that happens by then.
+// sleep advances the time and waits for everything that is due.
 func sleep(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
@@ -90,7 +90,7 @@ func expect[T comparable](t *testing.T, what string, got []T, want ...T) {
 	}
 }
 
-// A start takes little longer than it needs, and a program that never gets ready is asked once a second.
+// Readiness is detected soon after it occurs, and a program that never gets ready is checked once per second.
 func TestReady(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := New()
@@ -104,7 +104,7 @@ func TestReady(t *testing.T) {
 		const ms = time.Millisecond
 		expect(t, "asked first", g.asked[:10], 0, 50*ms, 100*ms, 150*ms, 200*ms, 250*ms, 320*ms, 400*ms, 500*ms, 630*ms)
 		for i, at := range g.asked[1:] {
-			if pause := at - g.asked[i]; pause > time.Second || pause > max(50*ms, at/4+minGrain) {
+			if pause := at - g.asked[i]; pause > time.Second || pause > max(50*ms, at/4+minGranularity) {
 				t.Errorf("not asked for %s after %s", pause, g.asked[i])
 			}
 		}
@@ -115,7 +115,8 @@ func TestReady(t *testing.T) {
 	})
 }
 
-// An alive check is asked first after one period, and then in each, also when an answer has taken longer. Only changes and errors are told.
+// An alive check first runs after one period and then once per period, even after a slow check. Only changes
+// and errors are reported.
 func TestAlive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := New()
@@ -124,7 +125,8 @@ func TestAlive(t *testing.T) {
 		defer g.ask(p, 10*time.Second, 30*time.Second).Stop()
 		sleep(60 * time.Second)
 		second := g.asked[1]
-		if g.asked[0] != 10*time.Second || second < 20*time.Second-minGrain || second > 20*time.Second+10*minGrain {
+		if g.asked[0] != 10*time.Second || second < 20*time.Second-minGranularity ||
+			second > 20*time.Second+10*minGranularity {
 			t.Errorf("asked first at %s", g.asked[:2])
 		}
 		for i, at := range g.asked[1:] {
@@ -144,7 +146,7 @@ func TestAlive(t *testing.T) {
 	})
 }
 
-// Thousands of programs that start together are soon asked at different times.
+// The checks of thousands of programs that start together are soon spread over the period.
 func TestSpread(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := New()
@@ -183,7 +185,7 @@ func TestTimeout(t *testing.T) {
 	})
 }
 
-// After Stop a program is asked nothing, and its command is killed. So it is after Close.
+// After Stop or Close, no more checks run and a running command is killed.
 func TestStop(t *testing.T) {
 	for _, end := range []string{"Stop", "Close"} {
 		synctest.Test(t, func(t *testing.T) {
@@ -210,7 +212,7 @@ func TestStop(t *testing.T) {
 	}
 }
 
-// Who is told may stop the task at once.
+// The result callback may stop its own task.
 func TestStopWhenTold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := New()
@@ -229,7 +231,7 @@ func TestStopWhenTold(t *testing.T) {
 	})
 }
 
-// However many programs hang, no more than maxWorkers goroutines wait for them; each has its turn, and its full time for an answer.
+// At most maxWorkers goroutines wait for hanging programs. Every check still runs and gets its full timeout.
 func TestWorkers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := New()

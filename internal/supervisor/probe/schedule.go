@@ -6,81 +6,85 @@ import (
 	"time"
 )
 
-// grain is what the due times of a task are rounded up to, so that tasks share wake-ups: each costs more than a check.
-func (t *Task) grain() time.Duration {
-	return min(max(t.question.Period/100, minGrain), 10*minGrain)
+// granularity returns the unit to which the task's due times are rounded up. Rounding lets tasks share
+// wake-ups, which cost more than a check.
+func (t *Task) granularity() time.Duration {
+	return min(max(t.request.Period/100, minGranularity), 10*minGranularity)
 }
 
-const minGrain = 10 * time.Millisecond
+const minGranularity = 10 * time.Millisecond
 
-// The pauses between two questions whether a program is ready: a quarter of the time that it has taken so far, within these bounds. With the
-// grain, the longest is a second.
-const minPause, maxPause = 50 * time.Millisecond, time.Second - minGrain
+// The pause between two ready checks is a quarter of the time since the task started, within these bounds.
+// After rounding, the longest pause is one second.
+const minPause, maxPause = 50 * time.Millisecond, time.Second - minGranularity
 
-// room is what each alive check has of a period on average: the second time that they are asked, thousands that were started together are spread over the
-// period, and a few stay where they are.
-const room = 10 * time.Millisecond
+// jitterPerTask is how much each alive check widens the window over which the checks are randomly spread.
+// Thousands of checks that started together are thus spread over their whole period, while a few checks barely
+// move.
+const jitterPerTask = 10 * time.Millisecond
 
-// next returns when a task is asked again that has answered just now.
-func (t *Task) next(now time.Time) time.Time {
-	period := t.question.Period
+// nextDueTime returns when to run the task again after a check that has just finished.
+func (t *Task) nextDueTime(now time.Time) time.Time {
+	period := t.request.Period
 	if period == 0 {
-		return now.Add(min(max(now.Sub(t.begun)/4, minPause), maxPause))
+		return now.Add(min(max(now.Sub(t.startedAt)/4, minPause), maxPause))
 	}
 	due := t.due.Add(period)
-	if !t.spread {
-		t.spread = true
-		most := min(period, time.Duration(t.prober.alive.Load())*room) + 1
+	if !t.hasJitter {
+		t.hasJitter = true
+		most := min(period, time.Duration(t.prober.aliveChecks.Load())*jitterPerTask) + 1
 		due = due.Add(rand.N(most) - most/2)
 	}
-	if late := now.Sub(due); late >= 0 { // periods that have passed are left out, so that tasks stay spread
+	// Whole missed periods are skipped, so that the tasks keep their offsets.
+	if late := now.Sub(due); late >= 0 {
 		due = due.Add(late.Truncate(period) + period)
 	}
 	return due
 }
 
-// put has a task asked when it is due, unless it was stopped.
-func (p *Prober) put(t *Task, due time.Time) {
+// schedule queues a task for the given time, unless the task was stopped.
+func (p *Prober) schedule(t *Task, due time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if t.ctx.Err() != nil {
 		return
 	}
-	grain := t.grain()
-	t.due = p.begun.Add((due.Sub(p.begun) + grain - 1).Truncate(grain))
-	if p.queue.add(t) && !p.turning {
+	grain := t.granularity()
+	t.due = p.startedAt.Add((due.Sub(p.startedAt) + grain - 1).Truncate(grain))
+	if p.queue.add(t) && !p.isDispatching {
 		p.timer.Reset(time.Until(t.due))
 	}
 }
 
-// turn looks at all tasks that are due, one after the other. What does not answer at once is left to a worker.
-func (p *Prober) turn() {
+// runDueTasks runs the non-blocking check of each due task, and hands the checks that would block to workers.
+func (p *Prober) runDueTasks() {
 	p.mu.Lock()
-	if p.turning || p.ctx.Err() != nil {
+	if p.isDispatching || p.ctx.Err() != nil {
 		p.mu.Unlock()
 		return
 	}
-	p.turning = true
+	p.isDispatching = true
 	p.work.Add(1)
 	p.mu.Unlock()
 	defer p.work.Done()
 
-	for tasks := p.take(); tasks != nil; tasks = p.take() {
+	for tasks := p.takeDueTasks(); tasks != nil; tasks = p.takeDueTasks() {
 		for _, t := range tasks {
 			if t.ctx.Err() != nil {
 				continue
 			}
-			if err := t.look(); err == errLater {
-				p.employ(t)
+			if err := t.tryCheck(); err == errWouldBlock {
+				p.handToWorker(t)
 			} else {
-				t.answered(err)
+				t.handleResult(err)
 			}
 		}
 	}
 }
 
-// take returns tasks that are due. If there are none the turn has ended, and the timer is set to the next ones.
-func (p *Prober) take() []*Task {
+// takeDueTasks returns the next batch of due tasks. If none is due, it sets the timer, clears isDispatching and
+// returns nil.
+func (p *Prober) takeDueTasks() []*Task {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.queue) > 0 && p.ctx.Err() == nil {
@@ -92,23 +96,23 @@ func (p *Prober) take() []*Task {
 		}
 		p.timer.Reset(pause)
 	}
-	p.turning = false
+	p.isDispatching = false
 	return nil
 }
 
-// queue holds tasks by the moment when they are due, the next ones first. Thousands of tasks share some hundred moments.
+// queue groups tasks by their due time, earliest first. Thousands of tasks share a few hundred ticks.
 type queue []tick
 
 type tick struct {
 	due   time.Time
-	tasks []*Task // never empty
+	tasks []*Task // tasks is never empty.
 }
 
 func (q queue) find(due time.Time) (int, bool) {
 	return slices.BinarySearchFunc(q, due, func(t tick, due time.Time) int { return t.due.Compare(due) })
 }
 
-// add reports whether the task begins a tick that comes before all others.
+// add inserts the task and reports whether it created a new earliest tick.
 func (q *queue) add(t *Task) bool {
 	i, found := q.find(t.due)
 	if !found {
@@ -118,7 +122,7 @@ func (q *queue) add(t *Task) bool {
 	return i == 0 && !found
 }
 
-// remove takes a task out that may be there.
+// remove deletes the task from the queue if it is present.
 func (q *queue) remove(t *Task) {
 	i, found := q.find(t.due)
 	if !found {

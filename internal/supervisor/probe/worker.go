@@ -5,11 +5,12 @@ import (
 	"fmt"
 )
 
-// maxWorkers is how many goroutines wait for answers at most. Tasks beyond that wait for one of them.
+// maxWorkers is the maximum number of goroutines that run blocking checks. Further tasks wait for a free
+// worker.
 const maxWorkers = 256
 
-// employ has a worker ask a task.
-func (p *Prober) employ(t *Task) {
+// handToWorker queues a task for a blocking check, and starts a worker unless the limit is reached.
+func (p *Prober) handToWorker(t *Task) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if t.ctx.Err() != nil {
@@ -20,13 +21,14 @@ func (p *Prober) employ(t *Task) {
 		p.workers++
 		p.work.Go(func() {
 			for t := p.takeWaiting(); t != nil; t = p.takeWaiting() {
-				t.ask()
+				t.runBlockingCheck()
 			}
 		})
 	}
 }
 
-// takeWaiting returns the task that has waited longest. If there is none the worker has ended.
+// takeWaiting returns the task that has waited longest. If there is none, it returns nil and the worker must
+// exit.
 func (p *Prober) takeWaiting() *Task {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -39,16 +41,16 @@ func (p *Prober) takeWaiting() *Task {
 	return t
 }
 
-func (t *Task) ask() {
+func (t *Task) runBlockingCheck() {
 	if t.ctx.Err() != nil {
 		return
 	}
-	timeout := t.question.Timeout
+	timeout := t.request.Timeout
 	ctx, cancel := context.WithTimeout(t.ctx, timeout)
 	defer cancel()
-	err := t.wait(ctx)
+	err := t.blockingCheck(ctx)
 	if err == context.DeadlineExceeded {
 		err = fmt.Errorf("no answer within %g s", timeout.Seconds())
 	}
-	t.answered(err)
+	t.handleResult(err)
 }

@@ -10,19 +10,20 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ErrUnasked is wrapped by answers that say nothing about the program: the daemon was not able to ask.
+// ErrNotPerformed is wrapped by errors that say nothing about the program, because the daemon could not run the
+// check.
 var ErrUnasked = errors.New("could not be asked")
 
-// errLater is the answer of a look that would have to wait.
-var errLater = errors.New("no answer yet")
+// errWouldBlock is returned by a non-blocking check that cannot get a result without waiting.
+var errWouldBlock = errors.New("no answer yet")
 
-func later() error { return errLater }
+func alwaysWouldBlock() error { return errWouldBlock }
 
-// maxText is how long the text of an answer may be: servers have a say in it.
-const maxText = 150
+// maxErrorLength limits the length of a check's error text, which can contain data from the server.
+const maxErrorLength = 150
 
-// plain puts an error of the network in a few words for users.
-func plain(err error) error {
+// simplifyError converts a network error to a short message for users.
+func simplifyError(err error) error {
 	for errors.Unwrap(err) != nil {
 		err = errors.Unwrap(err)
 	}
@@ -41,8 +42,8 @@ func plain(err error) error {
 	if late, ok := err.(interface{ Timeout() bool }); ok && late.Timeout() {
 		return context.DeadlineExceeded
 	}
-	if text := err.Error(); len(text) > maxText {
-		return errors.New(strings.ToValidUTF8(text[:maxText], "") + "…")
+	if text := err.Error(); len(text) > maxErrorLength {
+		return errors.New(strings.ToValidUTF8(text[:maxErrorLength], "") + "…")
 	}
 	return err
 }
