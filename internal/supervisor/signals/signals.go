@@ -1,7 +1,3 @@
-// Package signals has the signals that mean something to the daemon, and catches those that an image of it gets which goes on where another one was.
-//
-// The runtime of Go lets them end a process until the program asks for them, also those that its mask keeps back. So this package asks when it is
-// initialized, and imports next to nothing: that makes it one of the first.
 package signals
 
 import (
@@ -10,14 +6,16 @@ import (
 	"syscall"
 )
 
-// StateVariable tells an image the descriptor with the state that the one before has left.
+// StateVariable names the environment variable that passes the state descriptor to the new binary in an
+// in-place upgrade.
 const StateVariable = "SUPVISORS_STATE_FD"
 
-// All are the signals of the daemon.
+// All lists the signals that the daemon handles.
 var All = []os.Signal{syscall.SIGTERM, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGHUP, syscall.SIGUSR1,
 	syscall.SIGUSR2}
 
-// Caught gets them.
+// Caught is the channel for the daemon's signals. After an in-place upgrade, it is registered during package
+// initialization.
 var Caught = catch()
 
 func catch() chan os.Signal {
