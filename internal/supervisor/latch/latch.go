@@ -1,5 +1,3 @@
-// Package latch lets one goroutine wait for another for a limited time, without garbage. Each start and stop of a program does that several times, as
-// no file may hold it up.
 package latch
 
 import (
@@ -7,13 +5,13 @@ import (
 	"time"
 )
 
-// Pool keeps latches for their next use. Its zero value is ready.
+// Pool recycles latches. The zero value is ready to use.
 type Pool struct{ free sync.Pool }
 
-// Latch is opened once and waited for once.
+// Latch is a one-shot signal. Open and Wait may each be called once.
 type Latch struct {
 	pool  *Pool
-	open  chan struct{} // has a token when it is
+	open  chan struct{} // open receives a token when the latch is opened.
 	timer *time.Timer
 }
 
@@ -27,18 +25,19 @@ func (p *Pool) Get() *Latch {
 	return l
 }
 
-// Open ends the wait. It never blocks, and may come after the wait was given up.
+// Open releases the waiter. It never blocks, and may be called after Wait has timed out.
 func (l *Latch) Open() { l.open <- struct{}{} }
 
-// Wait reports whether the latch was opened in time.
-func (l *Latch) Wait(patience time.Duration) bool {
-	l.timer.Reset(patience)
+// Wait reports whether the latch was opened within the timeout. The latch must not be used after Wait.
+func (l *Latch) Wait(timeout time.Duration) bool {
+	l.timer.Reset(timeout)
 	select {
 	case <-l.open:
 		l.timer.Stop()
 		l.pool.free.Put(l)
 		return true
-	case <-l.timer.C: // it is not used again, as it may still be opened
+	// The latch is not returned to the pool, because Open may still be called.
+	case <-l.timer.C:
 		return false
 	}
 }

@@ -13,8 +13,8 @@ func TestLatch(t *testing.T) {
 			3 * time.Second, 0} {
 			l, begin := pool.Get(), time.Now()
 			time.AfterFunc(takes, l.Open)
-			const patience = 2 * time.Second
-			if opened := l.Wait(patience); opened != (takes < patience) || time.Since(begin) != min(takes, patience) {
+			const timeout = 2 * time.Second
+			if opened := l.Wait(timeout); opened != (takes < timeout) || time.Since(begin) != min(takes, timeout) {
 				t.Errorf("opened after %v: the wait gives %v after %v", takes, opened, time.Since(begin))
 			}
 		}
