@@ -15,120 +15,183 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
-// Actor manages one process. All methods may be called from any goroutine but, unless they say that they never wait, not
-// from Notify and the Hooks.
+// Actor manages one supervised process. It feeds events to the process.Machine and performs the effects that
+// the machine returns: it spawns and signals children, runs hook commands and checks, and writes their output
+// to logs.
+//
+// Ownership. The actor owns the machine, the timers, the children, the daemon's ends of their pipes, and the
+// logs. No mutex guards these fields. Instead, only mailbox jobs access them, and the mailbox runs one job at a
+// time. The actor has no goroutine of its own: a job runs on the caller's goroutine or on a pooled one. Other
+// goroutines use only cfg, which never changes, the atomic fields, and mailbox and published, which have their
+// own locks.
+//
+// Blocking. Work that may block for long, such as opening the files for a start, runs on a background
+// goroutine. That goroutine gets the values it needs in advance and posts its result to the mailbox. The
+// operation may have been cancelled in the meantime, so the posted job first checks that the operation is still
+// the current one.
+//
+// Invariants:
+//
+//   - After New, all events reach the machine through step, which also applies the resulting pendingEvents.
+//   - Info and Watch show a state only after Config.Notify and the activity log have received the change.
+//   - The output that a child left in its pipes is read before the machine learns of its exit.
+//   - A start waits until the child of an abandoned start has exited, so a program never runs twice by
+//     accident.
+//   - A panic in a job is logged and fails only that job.
+//
+// All methods may be called from any goroutine. Callbacks such as Config.Notify and Config.Hooks run inside
+// a job, so they may call only the methods that are documented not to block. Any other call would deadlock.
 type Actor struct {
-	cfg                  Config
-	machine              *process.Machine
-	timer                *time.Timer              // of the machine, nil when none is set
-	logs                 logs                     // open while something can be written to them
-	room                 atomic.Uint32            // bits 1<<Stream: logs that were waited for
-	session              *session                 // the last child and what is left of it, nil before the first
-	launching, abandoned *launch                  // the start that is under way, and one that was given up but may still wait for a file; nil for none
-	run                  *sandbox.Run             // nil between two runs, and without protection
-	spawned              bool                     // the run has had its child
-	grant                *Grant                   // the last answer to its claim of a lease; nil without a claim
-	takeover             *takeoverCheck           // the takeover_check of the current start; nil for none
-	hooks                [process.HookKinds]*hook // commands that run around it
-	rest                 *survivors               // of the process group of the last child; nil for none, or if they are not known
-	follow               []process.Event          // answers to effects, applied before anything else
-	unseen               []process.Info           // changes that Info does not show yet
-	asking               *asking                  // nil when it is not asked anything
-	lines                *lineCheck               // nil unless its output tells when it is ready
-	notify               *notifySocket            // nil unless it may tell how it is
-	watchdog             *time.Timer              // nil when no sign of life is waited for
-	sign                 time.Time                // the last one
-	killErr              error                    // of the last signal, for who asked for it
-	tail                 tail                     // of the output of the last child
-	checked              *Command                 // of the Start that is being carried out
-	claiming             context.CancelFunc       // of the claim or the watch of addresses; nil for none
-	hasMoved             func() bool              // see SetHasMoved
-	frozen               bool                     // the next image takes over the addresses
-	lease                *Grant                   // the last answer that had a lease; it stays while that lease ends
-	claimedPID           int                      // the child that renewClaim has seen last
-	postStopDue          bool                     // as Config.Records has it
-	counted              counters
-	clock                schedule.Clock // of a process with a schedule
+	cfg     Config
+	machine *process.Machine
+	// timer delivers process.TimerFired to the machine. It is nil if the machine has set no timer.
+	timer *time.Timer
+	// logs are open as long as a child or a hook command can write to them.
+	logs logs
+	// resumedStreams has the bit 1<<Stream set for each stream whose log was busy and accepts output again.
+	resumedStreams atomic.Uint32
+	// session holds the latest child and its pipes, even after the child has exited. It may be nil.
+	session *session
+	// launching is the start in progress, or nil.
+	launching *launch
+	// abandoned is the last cancelled start, which may still be blocked on a file, or nil.
+	abandoned *launch
+	// run holds the sandbox directories of the current run. It is nil between runs and without a sandbox.
+	run *sandbox.Run
+	// spawned reports whether the current sandbox run has already been used for a child.
+	spawned bool
+	// grant is the latest response to the lease claim. It is nil if the actor has no claim.
+	grant *Grant
+	// takeover is the takeover_check of the current start, or nil.
+	takeover *takeoverCheck
+	// hooks holds the running hook commands, such as pre_start, indexed by process.Hook.
+	hooks [process.HookKinds]*hook
+	// survivors tracks the processes that have outlived the last child. It is nil if none are known.
+	survivors *survivors
+	// pendingEvents queues the events that effects have produced. They are applied before any other event.
+	pendingEvents []process.Event
+	// unpublished holds the state changes that Info does not show yet, oldest first.
+	unpublished []process.Info
+	// activeCheck is the running ready_check or alive_check, or nil.
+	activeCheck *activeCheck
+	// lineCheck searches the output for the pattern of a ready_check. It is nil if no such check is pending.
+	lineCheck *lineCheck
+	// notify receives sd_notify messages. It is nil if the program does not use them.
+	notify *notifySocket
+	// watchdog fires if the child sends no WATCHDOG=1 in time. It is nil while no keepalive is expected.
+	watchdog *time.Timer
+	// lastKeepalive is the time of the last WATCHDOG=1 message, or the time when the watchdog was started.
+	lastKeepalive time.Time
+	// killErr is the error of the last signal, kept for the caller that requested the signal.
+	killErr error
+	// tail holds the last output lines of the latest child, for crash reports.
+	tail tail
+	// resolvedCommand is the command that Start has already looked up. It is set only during that call.
+	resolvedCommand *Command
+	// cancelAddresses cancels the running claim or watch of the process's IP addresses. It may be nil.
+	cancelAddresses context.CancelFunc
+	// hasMoved reports whether the cluster has started the process on another node. It may be nil.
+	hasMoved func() bool
+	// frozen is set by Freeze. The addresses, lease and sandbox then remain for the upgraded daemon.
+	frozen bool
+	// lease is the latest grant that contained a lease. It is retained while that lease is expiring.
+	lease *Grant
+	// claimedPID is the child's pid at the last call of renewClaim.
+	claimedPID int
+	// postStopDue mirrors the flag in Config.Records that says whether post_stop still has to run.
+	postStopDue bool
+	counters    counters
+	// clock detects jumps of the wall clock for a process with a schedule.
+	clock schedule.Clock
 
 	parallel parallelRuns
 
-	givenUp [process.HookKinds]chan struct{} // closed when nothing is left of a command whose start was given up; nil for none
+	// abandonedHooks has a channel for each hook whose start was cancelled. The channel is closed after the cleanup.
+	abandonedHooks [process.HookKinds]chan struct{}
 
-	living  atomic.Pointer[session] // the last child, for StopAside
-	outbox  atomic.Pointer[message] // the newest of those that wait, see Send
-	mailbox mailbox
-	begin   sync.Once
+	// sharedSession points to the session of the latest child, so that StopDirectly can bypass the mailbox.
+	sharedSession atomic.Pointer[session]
+	// outbox is the newest entry in the linked list of stdin messages that Send has queued.
+	outbox    atomic.Pointer[stdinMessage]
+	mailbox   mailbox
+	beginOnce sync.Once
 
 	published published
 }
 
-// New returns the actor of one process, for Begin. It fails only if it cannot take over a saved child.
+// New returns an actor for one process. The actor does nothing until Begin is called. New fails only if it
+// cannot restore cfg.Saved.
 func New(cfg Config) (*Actor, error) {
 	a := &Actor{cfg: cfg, machine: process.NewMachine(cfg.Spec), clock: schedule.NewClock(time.Now())}
 	a.mailbox = mailbox{owner: a, done: make(chan struct{}), busy: true}
 	if cfg.Saved != nil {
-		if err := a.takeUp(cfg.Saved); err != nil {
+		if err := a.restore(cfg.Saved); err != nil {
 			return nil, err
 		}
 		a.watchAddresses()
 	}
 	a.resumePostStop()
 	if cfg.StartExpected {
-		_, _ = a.machine.Step(time.Now(), process.ExpectStart{On: true}) // A setting has no effects and no error.
+		// ExpectStart has no effects and never fails.
+		_, _ = a.machine.Step(time.Now(), process.ExpectStart{On: true})
 	}
 	a.published.info = a.info()
 	return a, nil
 }
 
-// Begin lets the actor work, when all is ready for Notify and the Hooks. Until then calls wait, and so does what happens to a saved child.
-func (a *Actor) Begin() { a.begin.Do(a.mailbox.leave) }
+// Begin lets the actor run jobs. Call it once the callbacks in Config are ready to be called. Until then,
+// method calls block and the events of a restored child are queued.
+func (a *Actor) Begin() { a.beginOnce.Do(a.mailbox.release) }
 
-// Close ends the actor. A child that still lives is left to itself, without the daemon's ends of its pipes. It never waits.
+// Close shuts the actor down without blocking. A child that is still alive keeps running, but the daemon closes
+// its ends of the child's pipes.
 func (a *Actor) Close() {
 	a.published.close()
 	a.mailbox.close()
 	a.Begin()
 }
 
-// Done returns a channel that is closed when an actor that has begun and was closed has ended.
+// Done returns a channel that is closed when the actor has finished shutting down after Close.
 func (a *Actor) Done() <-chan struct{} { return a.mailbox.done }
 
-// ask has the actor run f and returns its error.
-func (a *Actor) ask(ctx context.Context, f func() error) error { return a.mailbox.do(ctx, f) }
+// call runs f as a mailbox job, waits for it, and returns its error.
+func (a *Actor) call(ctx context.Context, f func() error) error { return a.mailbox.do(ctx, f) }
 
-func (a *Actor) tell(ctx context.Context, ev process.Event) error {
-	return a.ask(ctx, func() error { return a.step(ev) })
+func (a *Actor) sendEvent(ctx context.Context, ev process.Event) error {
+	return a.call(ctx, func() error { return a.step(ev) })
 }
 
-// insist is tell for what others depend on. If the actor hangs on a file, it follows when that answers, and the caller goes on.
-func (a *Actor) insist(ctx context.Context, ev process.Event) error {
-	err := a.tell(WithPatience(ctx, 5*time.Second), ev)
+// sendEventReliably sends an event that must not be lost. If one job has blocked the actor for 5 seconds, for
+// example on file I/O, it queues the event and returns nil.
+func (a *Actor) sendEventReliably(ctx context.Context, ev process.Event) error {
+	err := a.sendEvent(WithPatience(ctx, 5*time.Second), ev)
 	if errors.Is(err, ErrSilent) {
-		a.post(ev)
+		a.postEvent(ev)
 		return nil
 	}
 	return err
 }
 
-// causeOf tells on whose behalf a context is, and why.
+// causeOf returns the caller and the reason that are recorded in ctx.
 func causeOf(ctx context.Context) process.Cause {
-	kind, why := caller.Reason(ctx)
-	return process.Cause{By: caller.From(ctx), Why: why, Kind: kind}
+	kind, reason := caller.Reason(ctx)
+	return process.Cause{By: caller.From(ctx), Why: reason, Kind: kind}
 }
 
-// Start starts the process and returns when that has been tried: nil means that there is (or was) a child, or that the process is started as soon as it
-// has stopped. A command line that cannot be run is a *CommandError and changes nothing, any other trouble with the spawn is a *SpawnError.
+// Start starts the process and returns after the attempt. A nil error means that a child was spawned, or that
+// the process will start as soon as it has stopped. An unusable command line yields a *CommandError and leaves
+// the state unchanged. Any other spawn failure yields a *SpawnError.
 func (a *Actor) Start(ctx context.Context) error {
 	_, err := a.StartWatched(ctx)
 	return err
 }
 
-// StartWatched is Start with a view of the process from just before the start on.
+// StartWatched is like Start, but also returns a Watch that begins just before the start.
 func (a *Actor) StartWatched(ctx context.Context) (*Watch, error) {
 	var steps *Watch
-	err := a.ask(ctx, func() error {
+	err := a.call(ctx, func() error {
 		if !IsForCluster(ctx) {
-			if err := a.refuseStart(); err != nil {
+			if err := a.checkStartAllowed(); err != nil {
 				return err
 			}
 		}
@@ -136,13 +199,14 @@ func (a *Actor) StartWatched(ctx context.Context) (*Watch, error) {
 		var cmd Command
 		var err error
 		spec, line := a.machine.Spec(), a.commandLine()
-		if a.beside(func() { cmd, err = a.build(spec, line) }, func() {}) { // else the start itself looks it up
+		// If the lookup of the command is slow, the launch repeats it in the background.
+		if a.runInBackground(func() { cmd, err = a.buildCommand(spec, line) }, func() {}) {
 			if err != nil {
 				return err
 			}
-			a.checked = &cmd
+			a.resolvedCommand = &cmd
 		}
-		defer func() { a.checked = nil }()
+		defer func() { a.resolvedCommand = nil }()
 		if err := a.step(process.DoStart{For: causeOf(ctx), Moved: caller.Moved(ctx)}); err != nil {
 			return err
 		}
@@ -151,78 +215,86 @@ func (a *Actor) StartWatched(ctx context.Context) (*Watch, error) {
 		}
 		return nil
 	})
-	if err != nil { // the start may still go on
+	// After an error the start may still be in progress, so the Watch must not be read here.
+	if err != nil {
 		return nil, err
 	}
 	return steps, nil
 }
 
-// StartNeeded starts the process for another one that needs it. What goes wrong is told by its state. One that is being stopped is started after that.
+// StartAsDependency starts the process because another process depends on it. Failures show only in the process
+// state. A process that is stopping is started after it has stopped.
 func (a *Actor) StartNeeded(ctx context.Context) error {
-	return a.insist(ctx, process.DoStart{For: causeOf(ctx), Needed: true})
+	return a.sendEventReliably(ctx, process.DoStart{For: causeOf(ctx), Needed: true})
 }
 
-// AutoStart starts a process that was never started, as the start of the daemon does. It returns when that has been tried;
-// if it goes wrong the process is in BACKOFF, which is not an error here.
-func (a *Actor) AutoStart(ctx context.Context) error { return a.insist(ctx, process.DoAutoStart{}) }
+// AutoStart starts a process that has never been started, as the daemon does at startup. It returns after the
+// attempt. A failed attempt puts the process in BACKOFF and is not returned as an error.
+func (a *Actor) AutoStart(ctx context.Context) error {
+	return a.sendEventReliably(ctx, process.DoAutoStart{})
+}
 
-// Schedule has the process run by its schedule from now on, if it has one; see process.DoSchedule.
+// Schedule activates the schedule of the process, if it has one. See process.DoSchedule.
 func (a *Actor) Schedule(ctx context.Context, due time.Time) error {
-	return a.insist(ctx, process.DoSchedule{Due: due})
+	return a.sendEventReliably(ctx, process.DoSchedule{Due: due})
 }
 
-// PlanSchedule shows when the process runs next, until Schedule; see process.PlanSchedule.
+// PlanSchedule displays the time of the next run before Schedule activates the schedule. See
+// process.PlanSchedule.
 func (a *Actor) PlanSchedule(ctx context.Context, due time.Time) error {
-	return a.tell(ctx, process.PlanSchedule{Due: due})
+	return a.sendEvent(ctx, process.PlanSchedule{Due: due})
 }
 
-// LookAtClock has a process with a schedule find out that the wall clock was set. It never waits.
-func (a *Actor) LookAtClock() { a.post(process.TimerFired{}) }
+// CheckClock makes a scheduled process check whether the wall clock was changed. It does not block.
+func (a *Actor) LookAtClock() { a.postEvent(process.TimerFired{}) }
 
-// Stop sends the stop signal, and SIGKILL after stopwaitsecs; it returns when the first was sent. In BACKOFF it ends the
-// attempts to start, and between two runs only the schedule. With hold, nothing is sent before UsersStopped.
+// Stop sends the stop signal and returns. SIGKILL follows after stopwaitsecs. In BACKOFF, Stop cancels the
+// retries, and between two scheduled runs it only ends the schedule. If hold is true, no signal is sent until
+// DependentsStopped is called.
 func (a *Actor) Stop(ctx context.Context, hold bool) error {
-	return a.ask(ctx, func() error {
+	return a.call(ctx, func() error {
 		if a.machine.State() == process.Backoff {
-			a.endSurvivors() // or it would be STOPPED with them
+			// Otherwise the process would be STOPPED while members of its process group still run.
+			a.killSurvivorsAndWait()
 		}
-		// The cluster stops a run to move it, for example. Only users end the schedule of a job under QUORUM.
+		// A stop by the cluster, for example to move a run, keeps the schedule of a job that runs under a
+		// lease. Only users end such a schedule.
 		keepSchedule := IsForCluster(ctx) && a.ownership().Leased
-		return a.signalling(process.DoStop{Hold: hold, For: causeOf(ctx), KeepSchedule: keepSchedule})
+		return a.stepAndSignal(process.DoStop{Hold: hold, For: causeOf(ctx), KeepSchedule: keepSchedule})
 	})
 }
 
 // Restart stops the child as Stop does, and starts the process again when it has ended.
-func (a *Actor) Restart(ctx context.Context, why string, hold bool) error {
-	return a.ask(ctx, func() error {
-		return a.signalling(process.DoRestart{Why: why, Hold: hold, By: caller.From(ctx)})
+func (a *Actor) Restart(ctx context.Context, reason string, hold bool) error {
+	return a.call(ctx, func() error {
+		return a.stepAndSignal(process.DoRestart{Why: reason, Hold: hold, By: caller.From(ctx)})
 	})
 }
 
-// RestartSoon is Restart for callers that must not wait. The kind decides whether the restart counts towards flapping.
-func (a *Actor) RestartSoon(kind caller.ReasonKind, why string) {
-	a.post(process.DoRestart{Why: why, Kind: kind})
+// RestartSoon is like Restart, but does not block. The kind decides whether the restart counts as flapping.
+func (a *Actor) RestartSoon(kind caller.ReasonKind, reason string) {
+	a.postEvent(process.DoRestart{Why: reason, Kind: kind})
 }
 
 // StopRun stops the runs of a job, if it has any, and keeps its schedule. hold is as for Stop.
-func (a *Actor) StopRun(ctx context.Context, why string, hold bool) error {
-	return a.ask(ctx, func() error { return a.stopRun(caller.From(ctx), why, hold) })
+func (a *Actor) StopRun(ctx context.Context, reason string, hold bool) error {
+	return a.call(ctx, func() error { return a.stopRun(caller.From(ctx), reason, hold) })
 }
 
-// StopRunSoon is StopRun for callers that must not wait.
-func (a *Actor) StopRunSoon(why string) {
-	a.mailbox.post(func() error { return a.stopRun(caller.Caller{}, why, false) })
+// StopRunSoon is like StopRun, but does not block.
+func (a *Actor) StopRunSoon(reason string) {
+	a.mailbox.post(func() error { return a.stopRun(caller.Caller{}, reason, false) })
 }
 
-func (a *Actor) stopRun(by caller.Caller, why string, hold bool) error {
+func (a *Actor) stopRun(by caller.Caller, reason string, hold bool) error {
 	if a.machine.PID() == 0 || a.machine.State() == process.Stopping {
 		return nil
 	}
-	cause := process.Cause{By: by, Why: why, Kind: caller.ReasonOther}
-	return a.signalling(process.DoStop{Hold: hold, For: cause, KeepSchedule: true})
+	cause := process.Cause{By: by, Why: reason, Kind: caller.ReasonOther}
+	return a.stepAndSignal(process.DoStop{Hold: hold, For: cause, KeepSchedule: true})
 }
 
-// KillSoon sends SIGKILL to the child and to the commands around it, whatever time they have left. It never waits.
+// KillSoon sends SIGKILL to the child and its hook commands, ignoring their timeouts. It does not block.
 func (a *Actor) KillSoon() {
 	a.mailbox.post(func() error {
 		for kind := range a.hooks {
@@ -241,41 +313,42 @@ func (a *Actor) KillSoon() {
 	})
 }
 
-// SignalSoon sends the child a signal for that reason, if it has one. It never waits.
-func (a *Actor) SignalSoon(sig syscall.Signal, why string) {
+// SignalSoon sends a signal to the child, if there is one, and logs the reason. It does not block.
+func (a *Actor) SignalSoon(sig syscall.Signal, reason string) {
 	a.mailbox.post(func() error {
 		if a.machine.PID() != 0 {
-			a.cfg.Logger.Info("sending " + process.SignalName(sig) + " to " + a.machine.Spec().Name + ": " + why)
+			a.cfg.Logger.Info("sending " + process.SignalName(sig) + " to " + a.machine.Spec().Name + ": " + reason)
 		}
 		return a.step(process.DoSignal{Signal: sig})
 	})
 }
 
-// UsersStopped reports that the dependents of the process have stopped. It never waits.
-func (a *Actor) UsersStopped() { a.post(process.UsersStopped{}) }
+// DependentsStopped reports that the dependents of the process have stopped. It does not block.
+func (a *Actor) UsersStopped() { a.postEvent(process.UsersStopped{}) }
 
-// CheckNeeds has a process that waits for others look again. It never waits.
+// CheckDependencies makes a process that waits for its dependencies check them again. It does not block.
 func (a *Actor) CheckNeeds() {
 	if a.Info().Needy {
-		a.mailbox.post(func() error { return a.step(a.needs()) })
+		a.mailbox.post(func() error { return a.step(a.dependencyStatus()) })
 	}
 }
 
-// checkNeeds checks the dependencies of a process that may have to wait. It publishes that the process waits and then checks again, because a dependency that
-// has changed before does not notify it.
-func (a *Actor) checkNeeds() process.NeedsChecked {
-	checked := a.needs()
+// checkDependenciesForStart returns the state of the dependencies. If one is missing, it publishes that the
+// process is waiting and checks again. The second check closes a race, because a dependency notifies only those
+// processes that are already published as waiting.
+func (a *Actor) checkDependenciesForStart() process.NeedsChecked {
+	checked := a.dependencyStatus()
 	if checked.Missing != "" {
-		a.show(checked)
-		checked = a.needs()
+		a.publishCurrent(checked)
+		checked = a.dependencyStatus()
 	}
 	return checked
 }
 
-func (a *Actor) post(ev process.Event) { a.mailbox.post(func() error { return a.step(ev) }) }
+func (a *Actor) postEvent(ev process.Event) { a.mailbox.post(func() error { return a.step(ev) }) }
 
-// needs tells what the process has to wait for.
-func (a *Actor) needs() process.NeedsChecked {
+// dependencyStatus returns the dependencies that the process still has to wait for.
+func (a *Actor) dependencyStatus() process.NeedsChecked {
 	if a.cfg.Needs == nil {
 		return process.NeedsChecked{}
 	}
@@ -284,51 +357,56 @@ func (a *Actor) needs() process.NeedsChecked {
 
 // Signal sends the child a signal that is not meant to stop it.
 func (a *Actor) Signal(ctx context.Context, sig syscall.Signal) error {
-	return a.ask(ctx, func() error { return a.signalling(process.DoSignal{Signal: sig}) })
+	return a.call(ctx, func() error { return a.stepAndSignal(process.DoSignal{Signal: sig}) })
 }
 
 // GiveUp turns BACKOFF into FATAL, when the daemon shuts down. In any other state it does nothing.
-func (a *Actor) GiveUp(ctx context.Context) error { return a.tell(ctx, process.DoGiveUp{}) }
+func (a *Actor) GiveUp(ctx context.Context) error { return a.sendEvent(ctx, process.DoGiveUp{}) }
 
-// Fail makes a process that is down FATAL, for a reason that keeps a start from being tried. In any other state it does nothing.
+// Fail moves a process that is not running to FATAL without trying to start it. In other states it does
+// nothing.
 func (a *Actor) Fail(ctx context.Context, reason string) error {
-	return a.tell(ctx, process.DoFail{Reason: reason})
+	return a.sendEvent(ctx, process.DoFail{Reason: reason})
 }
 
 // Hold forbids all starts, or allows them again, while the daemon shuts down.
-func (a *Actor) Hold(ctx context.Context, on bool) error { return a.tell(ctx, process.SetHeld{On: on}) }
+func (a *Actor) Hold(ctx context.Context, on bool) error {
+	return a.sendEvent(ctx, process.SetHeld{On: on})
+}
 
-// HoldSoon is Hold for callers that must not wait.
-func (a *Actor) HoldSoon(on bool) { a.post(process.SetHeld{On: on}) }
+// HoldSoon is like Hold, but does not block.
+func (a *Actor) HoldSoon(on bool) { a.postEvent(process.SetHeld{On: on}) }
 
-// SetDisabled forbids starts, or allows them again. A running child goes on.
+// SetDisabled forbids starts, or allows them again. A running child is not affected.
 func (a *Actor) SetDisabled(ctx context.Context, on bool) error {
-	return a.tell(ctx, process.SetDisabled{On: on})
+	return a.sendEvent(ctx, process.SetDisabled{On: on})
 }
 
-// SetExtraArgs sets what is added to the command line from the next start on, "" for nothing.
+// SetExtraArgs sets the arguments that are appended to the command line from the next start on.
 func (a *Actor) SetExtraArgs(ctx context.Context, args string) error {
-	return a.tell(ctx, process.SetExtraArgs{Args: args})
+	return a.sendEvent(ctx, process.SetExtraArgs{Args: args})
 }
 
-// SetStartArgs is SetExtraArgs for a start that follows. A process that is up keeps what it has; the error is process.ErrAlreadyStarted then.
+// SetStartArgs is like SetExtraArgs, but returns process.ErrAlreadyStarted and changes nothing if the process
+// is running.
 func (a *Actor) SetStartArgs(ctx context.Context, args string) error {
-	return a.ask(ctx, func() error {
-		if a.machine.State().IsRunning() { // Info may not show yet that it has ended
+	return a.call(ctx, func() error {
+		// The state machine is checked here because the published Info may not show an exit yet.
+		if a.machine.State().IsRunning() {
 			return process.ErrAlreadyStarted
 		}
 		return a.step(process.SetExtraArgs{Args: args})
 	})
 }
 
-// SetSpec replaces the configuration of the process, which must keep its group and name. What concerns the child and its logs
-// is used from the next spawn on.
+// SetSpec replaces the configuration of the process. The group and name must stay the same. Settings for the
+// child and its logs take effect at the next spawn.
 func (a *Actor) SetSpec(ctx context.Context, spec *process.Spec) error {
-	return a.tell(ctx, process.SetSpec{Spec: spec})
+	return a.sendEvent(ctx, process.SetSpec{Spec: spec})
 }
 
-// WriteStdin sends data to the child; what its pipe does not take at once is kept and follows in order. ErrNoStdin,
-// ErrStdinFull or process.ErrNotRunning tell that nothing was sent.
+// WriteStdin writes data to the child's stdin. Data that does not fit into the pipe is buffered and written
+// later, in order. After ErrNoStdin, ErrStdinFull or process.ErrNotRunning, nothing was written.
 func (a *Actor) WriteStdin(ctx context.Context, data []byte) error {
-	return a.ask(ctx, func() error { return a.writeStdin(data) })
+	return a.call(ctx, func() error { return a.writeStdin(data) })
 }

@@ -19,7 +19,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// stage is an actor with fake children inside a synctest bubble, where time stands still until everything waits.
+// stage is an actor with fake children inside a synctest bubble, where time advances only when all goroutines
+// block.
 type stage struct {
 	*Actor
 	t       *testing.T
@@ -28,10 +29,11 @@ type stage struct {
 	begin   time.Time
 	log     syncBuffer
 	mu      sync.Mutex
-	history []string // "1s STARTING"
+	history []string // Each entry has the form "1s STARTING".
 }
 
-// TestRestartIsShown: while the next child is launched, others see that the last one has ended.
+// TestRestartIsShown checks that the exit of the previous child is visible while the next child is being
+// launched.
 func TestRestartIsShown(t *testing.T) {
 	onStage(t, func(s *stage, _ *Config) { s.spec.Autorestart = process.RestartAlways }, func(s *stage) {
 		var seen []process.State
@@ -51,7 +53,7 @@ func TestRestartIsShown(t *testing.T) {
 	})
 }
 
-// onStage runs a story in a bubble. change, which may be nil, completes the configuration before the actor runs.
+// onStage runs a scenario in a synctest bubble. change, which may be nil, adjusts the configuration first.
 func onStage(t *testing.T, change func(*stage, *Config), story func(*stage)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -83,7 +85,7 @@ func onStage(t *testing.T, change func(*stage, *Config), story func(*stage)) {
 	})
 }
 
-// onlyText leaves level and message of a log record.
+// onlyText keeps only the level and the message of a log record.
 func onlyText(_ []string, a slog.Attr) slog.Attr {
 	if a.Key == slog.TimeKey {
 		return slog.Attr{}
@@ -97,7 +99,7 @@ func (s *stage) notify(c process.Change) {
 	s.history = append(s.history, fmt.Sprintf("%v %s", time.Since(s.begin), c.Info.State))
 }
 
-// expect waits until nothing moves and compares the history so far, with its times.
+// expect waits until the actor is idle and compares the state history, including its times, with want.
 func (s *stage) expect(want ...string) {
 	s.t.Helper()
 	synctest.Wait()
@@ -108,7 +110,7 @@ func (s *stage) expect(want ...string) {
 	}
 }
 
-// start starts the process; sleep lets time pass and everything happen that is due.
+// start starts the process.
 func (s *stage) start() {
 	s.t.Helper()
 	if err := s.Start(s.t.Context()); err != nil {
@@ -191,7 +193,7 @@ func TestSpawnErrors(t *testing.T) {
 		}, func(s *stage) {
 			var failed *SpawnError
 			if err := s.Start(s.t.Context()); !errors.As(err, &failed) ||
-				!strings.HasPrefix(failed.Text, tt.text+because) {
+				!strings.HasPrefix(failed.Text, tt.text+causeSeparator) {
 				t.Errorf("start: %v, want %s", err, tt.text)
 			}
 			s.expect("0s STARTING", "0s BACKOFF", "0s FATAL")
@@ -220,11 +222,12 @@ func TestBadCommands(t *testing.T) {
 			if err := s.Start(s.t.Context()); !errors.Is(err, tt.kind) || err.Error() != tt.text {
 				t.Errorf("start %q: %v", tt.command, err)
 			}
-			s.expect() // a user is told, the process stays as it is
+			s.expect() // A user's start returns the error and leaves the state unchanged.
 			if err := s.AutoStart(s.t.Context()); err != nil {
 				t.Errorf("autostart: %v", err)
 			}
-			s.expect("0s STARTING", "0s BACKOFF", "0s FATAL") // the daemon tries
+			// An automatic start makes the attempt and fails.
+			s.expect("0s STARTING", "0s BACKOFF", "0s FATAL")
 			if got := s.Info().SpawnErr; got != tt.text {
 				t.Errorf("spawnerr %q", got)
 			}
@@ -262,7 +265,7 @@ func TestStopWaitsThenKills(t *testing.T) {
 	})
 }
 
-// A child in the kernel's hands is killed again and again, at most once per second.
+// SIGKILL is repeated, at most once per second, for a child that is stuck in the kernel.
 func TestKillIsRepeated(t *testing.T) {
 	onStage(t, func(s *stage, _ *Config) { s.spec.StopWaitSecs = 0 }, func(s *stage) {
 		s.start()
@@ -320,7 +323,7 @@ func TestHoldKeepsEverythingDown(t *testing.T) {
 	})
 }
 
-// The command of each start is looked for once, also when somebody waits for the answer.
+// Each start looks up its command only once, even if a caller waits for the result.
 func TestOneLookupForEachStart(t *testing.T) {
 	onStage(t, func(s *stage, _ *Config) { s.spec.Autorestart = process.RestartAlways }, func(s *stage) {
 		s.start()
@@ -350,14 +353,15 @@ func TestAutorestart(t *testing.T) {
 			s.fake.last().exit(tt.code)
 			want := []string{"0s STARTING", "1s RUNNING", "1.5s EXITED"}
 			if tt.restarts {
-				want = append(want, "1.5s STARTING") // at once
+				want = append(want, "1.5s STARTING") // The restart is immediate.
 			}
 			s.expect(want...)
 		})
 	}
 }
 
-// A program without startsecs that ends at once is started once per second, one that ran a while at once.
+// A program without startsecs that exits at once is restarted once per second. After a longer run, it is
+// restarted immediately.
 func TestRestartIsNoForkStorm(t *testing.T) {
 	onStage(t, func(s *stage, _ *Config) {
 		s.spec.StartSecs, s.spec.Autorestart = 0, process.RestartAlways
@@ -380,7 +384,7 @@ func TestRestartIsNoForkStorm(t *testing.T) {
 	})
 }
 
-// Stop of a process that is about to be restarted keeps it down, though there is nothing to stop.
+// Stop cancels a pending restart, even though there is no child to stop.
 func TestStopCancelsRestart(t *testing.T) {
 	onStage(t, func(s *stage, _ *Config) {
 		s.spec.StartSecs, s.spec.Autorestart = 0, process.RestartAlways
@@ -463,7 +467,7 @@ func TestSignals(t *testing.T) {
 		if err := s.Signal(s.t.Context(), syscall.SIGUSR1); !errors.As(err, &refused) || !errors.Is(err, unix.EPERM) {
 			t.Errorf("refused signal: %v", err)
 		}
-		s.expect("0s STARTING") // unharmed
+		s.expect("0s STARTING") // The process state is unchanged.
 		if err := s.Stop(s.t.Context(), false); !errors.Is(err, unix.EPERM) {
 			t.Errorf("refused stop: %v", err)
 		}
@@ -473,7 +477,7 @@ func TestSignals(t *testing.T) {
 	})
 }
 
-// A signal to a child that has just died is no error: the news of its end is on the way.
+// Signalling a child that has just died is not an error, because its exit is about to be reported.
 func TestSignalToTheDead(t *testing.T) {
 	onStage(t, nil, func(s *stage) {
 		s.start()
@@ -493,7 +497,7 @@ func TestWatchMissesNothing(t *testing.T) {
 	}, func(s *stage) {
 		w := s.Watch()
 		s.start()
-		synctest.Wait() // all is over before the watcher looks
+		synctest.Wait() // All changes happen before the Watch is read.
 		var seen []string
 		for range 3 {
 			info, err := w.Next(s.t.Context())
@@ -508,7 +512,7 @@ func TestWatchMissesNothing(t *testing.T) {
 	})
 }
 
-// Nobody who looks finds a start half done: it has its child, or says what it waits for.
+// A published start is never half done: it either has a pid or names what it is waiting for.
 func TestStartIsSeenWhole(t *testing.T) {
 	for missing, want := range map[string]string{
 		"":             "STARTING 101 tcp://h:80",
@@ -551,7 +555,7 @@ func TestWaitEnds(t *testing.T) {
 	})
 }
 
-// TestFaultOfWhoIsTold has Notify and a hook panic: the process goes on, with its timers and its end.
+// TestFaultOfWhoIsTold checks that timers and exit handling still work after Notify and a hook have panicked.
 func TestFaultOfWhoIsTold(t *testing.T) {
 	change := func(s *stage, cfg *Config) {
 		notify := cfg.Notify
@@ -559,7 +563,7 @@ func TestFaultOfWhoIsTold(t *testing.T) {
 			notify(c)
 			panic("told " + c.Info.State.String())
 		}
-		cfg.Spec.Stdout.EventsEnabled = true // it is read
+		cfg.Spec.Stdout.EventsEnabled = true // This makes the actor read stdout.
 		cfg.Hooks.Raw = func(Stream, []byte) { panic("heard") }
 	}
 	onStage(t, change, func(s *stage) {
@@ -572,7 +576,7 @@ func TestFaultOfWhoIsTold(t *testing.T) {
 			t.Error(err)
 		}
 		s.expect("0s STARTING", "1s RUNNING", "2s STOPPING", "2s STOPPED")
-		if err := s.ask(s.t.Context(), func() error { panic("asked") }); !errors.Is(err, errFault) {
+		if err := s.call(s.t.Context(), func() error { panic("asked") }); !errors.Is(err, errPanicked) {
 			t.Errorf("a call that panics: %v", err)
 		}
 		if n := strings.Count(s.log.String(), "panic, please report it"); n != 6 {

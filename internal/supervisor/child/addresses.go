@@ -8,60 +8,61 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/address"
 )
 
-// claimAddresses claims addresses beside the actor, because the probes take time.
+// claimAddresses claims IP addresses in the background, because probing the network for conflicts takes time.
 func (a *Actor) claimAddresses(wanted []process.Address) {
-	a.cancelClaim()
+	a.cancelAddressWork()
 	ctx, cancel := context.WithCancel(context.Background())
-	a.claiming = cancel
+	a.cancelAddresses = cancel
 	claim := a.cfg.Addresses.Claim
 	if a.grant != nil && a.grant.Takeover {
 		claim = a.cfg.Addresses.Take
 	}
-	a.employ(func() {
-		var answer process.Event = process.AddressesClaimed{Err: errFault.Error()}
+	a.goAsync(func() {
+		var result process.Event = process.AddressesClaimed{Err: errPanicked.Error()}
 		defer a.mailbox.post(func() error {
 			if ctx.Err() != nil {
 				return nil
 			}
-			a.cancelClaim()
+			a.cancelAddressWork()
 			defer a.watchAddresses()
-			return a.step(answer)
+			return a.step(result)
 		})
-		defer a.recovered(wanted, func() {})
-		answer = answerOf(claim(ctx, a, wanted))
+		defer a.recoverPanic(wanted, func() {})
+		result = claimResultEvent(claim(ctx, a, wanted))
 	})
 }
 
-func answerOf(err error) process.Event {
+func claimResultEvent(err error) process.Event {
 	if _, ok := errors.AsType[*address.LinkError](err); ok {
 		return process.LinkMissing{Err: err.Error()}
 	}
-	var answer process.AddressesClaimed
+	var result process.AddressesClaimed
 	if err != nil {
-		answer.Err = err.Error()
+		result.Err = err.Error()
 	}
 	if used, ok := errors.AsType[*address.InUseError](err); ok {
-		answer.InUse = used.IP + ", in use by " + used.By.String()
+		result.InUse = used.IP + ", in use by " + used.By.String()
 	}
-	return answer
+	return result
 }
 
-// cancelClaim ends the claim that is under way, or the watch that has followed it.
-func (a *Actor) cancelClaim() {
-	if a.claiming != nil {
-		a.claiming()
-		a.claiming = nil
+// cancelAddressWork cancels the running claim or watch of the process's IP addresses.
+func (a *Actor) cancelAddressWork() {
+	if a.cancelAddresses != nil {
+		a.cancelAddresses()
+		a.cancelAddresses = nil
 	}
 }
 
 func (a *Actor) releaseAddresses() {
-	a.cancelClaim()
+	a.cancelAddressWork()
 	a.cfg.Addresses.Release(a)
 }
 
-// closeAddresses releases the addresses of a process that is removed while it waits for a start. A living child and the next image keep them.
+// closeAddresses releases the IP addresses of a process that is removed while it waits to start. The addresses
+// stay if a child is alive or the daemon is being upgraded.
 func (a *Actor) closeAddresses() {
-	a.cancelClaim()
+	a.cancelAddressWork()
 	if a.machine.Addresses() != nil && a.machine.PID() == 0 && !a.frozen {
 		a.releaseAddresses()
 	}

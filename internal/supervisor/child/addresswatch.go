@@ -9,20 +9,21 @@ import (
 )
 
 const (
-	// addressGrace is how long an address may fail before a process under QUORUM gives up its lease.
+	// addressGrace is how long an IP address may be faulty before a process that holds a cluster lease gives it
+	// up.
 	addressGrace = 3 * time.Second
-	// recheckPause is the time between two checks while a fault lasts. No event reports that another host has dropped an
-	// address.
+	// recheckPause is the time between two checks while a fault lasts. No event reports that another host has
+	// dropped an address.
 	recheckPause = time.Second
 )
 
 // addressWatch checks the addresses of a process after each change of the host's network. It belongs to the actor.
 type addressWatch struct {
 	actor      *Actor
-	ctx        context.Context // ends with the watch
+	ctx        context.Context // ctx is cancelled when the watch ends.
 	isChecking bool
-	isStale    bool      // the network has changed during the check
-	faultSince time.Time // zero while the addresses work
+	isStale    bool      // isStale is set if the network changed during the check.
+	faultSince time.Time // faultSince is zero while the addresses work.
 	recheck    *time.Timer
 }
 
@@ -30,15 +31,16 @@ type addressWatch struct {
 // here. The function must not wait. Call SetHasMoved directly after New.
 func (a *Actor) SetHasMoved(hasMoved func() bool) { a.hasMoved = hasMoved }
 
-// watchAddresses starts a watch if the process has addresses or awaits a link. The next cancelClaim ends the watch.
+// watchAddresses starts a watch if the process has IP addresses or waits for a network link. The next call of
+// cancelAddressWork ends the watch.
 func (a *Actor) watchAddresses() {
-	if a.claiming != nil || a.machine.Addresses() == nil && !a.machine.AwaitsLink() {
+	if a.cancelAddresses != nil || a.machine.Addresses() == nil && !a.machine.AwaitsLink() {
 		return
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	w := &addressWatch{actor: a, ctx: ctx}
 	stop := a.cfg.Addresses.Watch(w.trigger)
-	a.claiming = func() {
+	a.cancelAddresses = func() {
 		cancel()
 		stop()
 	}
@@ -57,7 +59,7 @@ func (w *addressWatch) trigger() {
 		case w.actor.machine.AwaitsLink():
 			w.awaitLink()
 		default:
-			w.actor.cancelClaim()
+			w.actor.cancelAddressWork()
 		}
 		return nil
 	})
@@ -98,7 +100,7 @@ func (w *addressWatch) awaitLink() {
 		if err != nil {
 			return nil
 		}
-		a.cancelClaim()
+		a.cancelAddressWork()
 		if a.hasMoved != nil && a.hasMoved() {
 			return nil
 		}
@@ -106,12 +108,13 @@ func (w *addressWatch) awaitLink() {
 	})
 }
 
-// check runs inspect beside the actor, because a probe takes time, and then passes its result to done in the actor.
+// check runs inspect in the background, because a probe takes time, and passes the result to done in a mailbox
+// job.
 func (w *addressWatch) check(inspect func() error, done func(error) error) {
 	w.isChecking = true
 	w.isStale = false
-	w.actor.employ(func() {
-		err := errFault
+	w.actor.goAsync(func() {
+		err := errPanicked
 		defer w.actor.mailbox.post(func() error {
 			if w.ctx.Err() != nil {
 				return nil
@@ -122,7 +125,7 @@ func (w *addressWatch) check(inspect func() error, done func(error) error) {
 			}
 			return done(err)
 		})
-		defer w.actor.recovered(w, func() {})
+		defer w.actor.recoverPanic(w, func() {})
 		err = inspect()
 	})
 }

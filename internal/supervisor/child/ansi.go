@@ -2,8 +2,8 @@ package child
 
 import "bytes"
 
-// stripANSI removes the control sequences "ESC [ parameters letter" from a stream (ECMA-48; Supervisor's strip_ansi). A
-// sequence may come in any number of pieces.
+// stripANSI removes the control sequences "ESC [ parameters letter" from a stream (ECMA-48; Supervisor's
+// strip_ansi). A sequence may be split across any number of chunks.
 type stripANSI struct {
 	at  ansiState
 	out []byte
@@ -17,7 +17,8 @@ const (
 	inSequence
 )
 
-// strip returns data without control sequences. The result is valid until the next call, or the end of data's own life.
+// strip returns data without control sequences. The result may alias data and is valid only until the next
+// call.
 func (s *stripANSI) strip(data []byte) []byte {
 	if s.at == plainText && bytes.IndexByte(data, 0x1b) < 0 {
 		return data
@@ -31,13 +32,15 @@ func (s *stripANSI) strip(data []byte) []byte {
 			s.out = append(s.out, c)
 		case s.at == afterEscape && c == '[':
 			s.at = inSequence
-		case s.at == afterEscape: // some other escape, which stays
+		// Escape sequences that do not start with "ESC [" are kept.
+		case s.at == afterEscape:
 			s.out = append(s.out, 0x1b)
 			if c != 0x1b {
 				s.out = append(s.out, c)
 				s.at = plainText
 			}
-		case c < 0x20 || c > 0x3f: // the final byte
+		// A byte outside the parameter range ends the control sequence.
+		case c < 0x20 || c > 0x3f:
 			s.at = plainText
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// benchActor starts an actor of a command; change, which may be nil, completes its configuration.
+// benchActor starts an actor for a command. change, which may be nil, adjusts its configuration.
 func benchActor(b *testing.B, command string, change func(*Config)) *Actor {
 	b.Helper()
 	spec := testSpec(b.TempDir())
@@ -43,7 +43,7 @@ func until(b *testing.B, steps *Watch, done func(process.Info) bool) process.Inf
 	return info
 }
 
-// BenchmarkStartStop is a start, a stop and the news of the end.
+// BenchmarkStartStop measures a start, a stop and the report of the exit.
 func BenchmarkStartStop(b *testing.B) {
 	a := benchActor(b, "/bin/sleep 1000", nil)
 	for b.Loop() {
@@ -57,14 +57,14 @@ func BenchmarkStartStop(b *testing.B) {
 	}
 }
 
-// BenchmarkRestart is the time from SIGKILL to the exec of the successor of a program that ran long enough.
+// BenchmarkRestart measures the time from SIGKILL to the exec of the next child.
 func BenchmarkRestart(b *testing.B) {
 	a := benchActor(b, "/bin/sleep 1000", func(c *Config) { c.Spec.Autorestart = process.RestartAlways })
 	a.Start(b.Context())
 	for b.Loop() {
 		b.StopTimer()
 		steps := a.Watch()
-		<-time.After(300 * time.Millisecond) // or it would be held back
+		<-time.After(300 * time.Millisecond) // An earlier restart would be throttled.
 		pid := a.Info().PID
 		b.StartTimer()
 		syscall.Kill(pid, syscall.SIGKILL)
@@ -74,7 +74,7 @@ func BenchmarkRestart(b *testing.B) {
 	a.Stop(b.Context(), false)
 }
 
-// BenchmarkLog is the way of a child's output into a rotating file.
+// BenchmarkLog measures copying a child's output to a rotating log file.
 func BenchmarkLog(b *testing.B) {
 	const size = 256 << 20
 	a := benchActor(b, fmt.Sprintf("/bin/sh -c 'head -c %d /dev/zero'", size), func(c *Config) {

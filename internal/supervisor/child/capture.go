@@ -2,33 +2,38 @@ package child
 
 import "bytes"
 
-// The tokens around what a child says to event listeners (Supervisor's PROCESS_COMMUNICATION).
+// These tokens enclose the output that a child sends to event listeners (Supervisor's PROCESS_COMMUNICATION).
 var (
 	captureBegin = []byte("<!--XSUPERVISOR:BEGIN-->")
 	captureEnd   = []byte("<!--XSUPERVISOR:END-->")
 )
 
-// capture parts a stream into plain text and what stands between the tokens. Tokens may come in any number of pieces. Of
-// captured text the last max bytes are kept, as Supervisor does; captured text without an end is dropped at the end of the
-// stream.
+// capture splits a stream into plain text and the text between the capture tokens. A token may be split across
+// any number of chunks. As in Supervisor, only the last max bytes of a captured text are kept. A captured text
+// without an end token is dropped at the end of the stream.
 type capture struct {
-	max      int
-	plain    func([]byte) // gets plain text, valid during the call
-	captured func([]byte) // gets one captured text, valid during the call
+	max int
+	// plain receives the text outside the tokens. The slice is valid only during the call.
+	plain func([]byte)
+	// captured receives each complete captured text. The slice is valid only during the call.
+	captured func([]byte)
 
-	in   bool   // between the tokens
-	held []byte // the end of the last piece, which may be the beginning of a token
-	text []byte // captured so far
+	// isCapturing is true between a begin token and an end token.
+	isCapturing bool
+	// held is the end of the previous chunk, withheld because it may be the start of a token.
+	held []byte
+	// text is the text captured since the begin token.
+	text []byte
 }
 
-func (c *capture) take(data []byte) {
+func (c *capture) consume(data []byte) {
 	if len(c.held) > 0 {
 		data = append(c.held, data...)
 		c.held = nil
 	}
 	for {
 		token := captureBegin
-		if c.in {
+		if c.isCapturing {
 			token = captureEnd
 		}
 		before, after, found := bytes.Cut(data, token)
@@ -39,11 +44,11 @@ func (c *capture) take(data []byte) {
 			return
 		}
 		c.emit(before)
-		if c.in {
+		if c.isCapturing {
 			c.captured(c.text)
 			c.text = nil
 		}
-		c.in = !c.in
+		c.isCapturing = !c.isCapturing
 		data = after
 	}
 }
@@ -51,7 +56,7 @@ func (c *capture) take(data []byte) {
 func (c *capture) emit(data []byte) {
 	switch {
 	case len(data) == 0:
-	case !c.in:
+	case !c.isCapturing:
 		c.plain(data)
 	default:
 		c.text = append(c.text, data...)
@@ -61,17 +66,17 @@ func (c *capture) emit(data []byte) {
 	}
 }
 
-// end is the end of the stream.
+// end flushes withheld plain text at the end of the stream and resets the state.
 func (c *capture) end() {
-	if !c.in && len(c.held) > 0 {
+	if !c.isCapturing && len(c.held) > 0 {
 		c.plain(c.held)
 	}
-	c.in = false
+	c.isCapturing = false
 	c.held = nil
 	c.text = nil
 }
 
-// prefixAtEnd returns the length of the longest end of data that begins token.
+// prefixAtEnd returns the length of the longest suffix of data that is a proper prefix of token.
 func prefixAtEnd(data, token []byte) int {
 	for n := min(len(token)-1, len(data)); n > 0; n-- {
 		if bytes.HasSuffix(data, token[:n]) {

@@ -15,34 +15,37 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
-// asking is the question that the process is asked at the moment.
-type asking struct {
-	check    process.Check
-	pid      int
-	token    int64 // of the lease that a command runs under
-	alive    bool  // else ready
-	task     *probe.Task
-	failures int // in a row
+// activeCheck is the ready_check or alive_check that currently runs against the process.
+type activeCheck struct {
+	check process.Check
+	pid   int
+	// token is the fencing token of the lease under which a check command runs.
+	token int64
+	// isAliveCheck is true for an alive_check and false for a ready_check.
+	isAliveCheck bool
+	task         *probe.Task
+	failures     int // failures counts consecutive failures.
 }
 
-// tend has the process asked what it is to be asked in its present state, and nothing else.
-func (a *Actor) tend() {
+// updateChecks starts the health check and watchdog that the current state requires, and stops any others.
+func (a *Actor) updateChecks() {
 	check, alive := a.machine.Question()
-	a.watch(alive)
-	if now := a.asking; now != nil {
-		if now.check == check && now.alive == alive && now.pid == a.machine.PID() && now.token == a.leaseToken() {
+	a.updateWatchdog(alive)
+	if now := a.activeCheck; now != nil {
+		if now.check == check && now.isAliveCheck == alive && now.pid == a.machine.PID() &&
+			now.token == a.leaseToken() {
 			return
 		}
 		now.task.Stop()
-		a.asking = nil
+		a.activeCheck = nil
 	}
 	switch check.Kind {
 	case process.NoCheck, process.CheckNotify, process.CheckLog:
 		return
 	}
 	spec := a.machine.Spec()
-	asked := &asking{check: check, pid: a.machine.PID(), token: a.leaseToken(), alive: alive}
-	a.counted.silent.Store(alive && a.machine.Lacks(process.AliveCheck))
+	asked := &activeCheck{check: check, pid: a.machine.PID(), token: a.leaseToken(), isAliveCheck: alive}
+	a.counters.silent.Store(alive && a.machine.Lacks(process.AliveCheck))
 	q := probe.Question{Check: check, Timeout: spec.AliveTimeout}
 	if alive {
 		q.Period = spec.AlivePeriod
@@ -52,137 +55,144 @@ func (a *Actor) tend() {
 		if alive {
 			hook = "alive_check"
 		}
-		q.Run = a.runner(check.Target, hook)
+		q.Run = a.newCheckRunner(check.Target, hook)
 	}
 	if check.Kind == process.CheckUnix && a.run != nil && !isDaemonSocket(spec, check.Target) {
 		q.HostPath = a.run.HostPath
 	}
-	a.asking = asked
+	a.activeCheck = asked
 	asked.task = a.cfg.Prober.Ask(q, func(err error) {
 		a.mailbox.post(func() error {
-			if a.asking == asked {
-				a.answered(asked, err)
+			if a.activeCheck == asked {
+				a.handleCheckResult(asked, err)
 			}
 			return nil
 		})
 	})
 }
 
-func (a *Actor) answered(q *asking, err error) {
-	if q.alive && !errors.Is(err, probe.ErrUnasked) {
+func (a *Actor) handleCheckResult(q *activeCheck, err error) {
+	if q.isAliveCheck && !errors.Is(err, probe.ErrUnasked) {
 		a.recordCheck(err)
 	}
 	switch {
-	case !q.alive && err == nil:
+	case !q.isAliveCheck && err == nil:
 		_ = a.step(process.ReadyChecked{})
-	case !q.alive:
+	case !q.isAliveCheck:
 		_ = a.step(process.ReadyChecked{Err: err.Error()})
 	case err == nil:
 		q.failures = 0
-		a.counted.silent.Store(false)
-		a.alive(process.AliveCheck)
+		a.counters.silent.Store(false)
+		a.reportAlive(process.AliveCheck)
 	case errors.Is(err, probe.ErrUnasked):
 		a.cfg.Logger.Warn("alive_check of '"+a.machine.Spec().Name+"' was left out", "error", err)
 	default:
-		a.counted.silent.Store(true)
+		a.counters.silent.Store(true)
 		q.failures++
 		if q.failures >= a.machine.Spec().AliveFailures {
 			q.failures = 0
-			_ = a.notAlive(process.AliveCheck, q.check.String()+": "+err.Error())
+			_ = a.reportNotAlive(process.AliveCheck, q.check.String()+": "+err.Error())
 		}
 	}
 }
 
-func (a *Actor) notAlive(sign process.Sign, why string) error {
+func (a *Actor) reportNotAlive(sign process.Sign, reason string) error {
 	if a.machine.Spec().AliveAction == process.AliveRestart {
-		a.counted.hung.Add(1)
+		a.counters.hung.Add(1)
 	}
-	return a.step(process.NotAlive{Sign: sign, Why: why})
+	return a.step(process.NotAlive{Sign: sign, Why: reason})
 }
 
-// alive tells a sign of life to a machine that lacks it.
-func (a *Actor) alive(sign process.Sign) {
+// reportAlive notifies the state machine that a failing check or watchdog has recovered.
+func (a *Actor) reportAlive(sign process.Sign) {
 	if a.machine.Lacks(sign) {
 		_ = a.step(process.Alive{Sign: sign})
 	}
 }
 
-// runner returns what runs the command of a check, as the program is run but for its output. The next daemon knows it by the option.
-func (a *Actor) runner(line, option string) probe.Runner {
-	guard, more := a.fence()
+// newCheckRunner returns a function that runs the command of a check. The command runs like the program, except
+// that its output is discarded. option names the command in the crash recovery record.
+func (a *Actor) newCheckRunner(line, option string) probe.Runner {
+	guard, extraEnv := a.leaseGuard()
 	c := &checkCommand{
-		actor:   a,
-		spec:    a.machine.Spec(),
-		folders: a.run,
-		line:    line,
-		guard:   guard,
-		more:    append(more, a.pidVariable()...),
-		record:  a.record(option),
+		actor:    a,
+		spec:     a.machine.Spec(),
+		folders:  a.run,
+		line:     line,
+		guard:    guard,
+		extraEnv: append(extraEnv, a.pidVariable()...),
+		record:   a.recoveryRecord(option),
 	}
 	return c.run
 }
 
-// checkCommand is the command of a check, which is run one time after the other.
+// checkCommand is the command of a health check. Its runs never overlap.
 type checkCommand struct {
 	actor   *Actor
 	spec    *process.Spec
 	folders *sandbox.Run
 	line    string
-	guard   *fence.Guard // nil without a lease
-	more    []string     // variables
-	record  leftover.Child
-	looked  *search // for its files; nil until the first time, and after one that failed
+	guard   *fence.Guard // guard is nil if the process holds no lease.
+	// extraEnv holds additional environment variables as "NAME=value".
+	extraEnv []string
+	record   leftover.Child
+	// lookup caches the resolved command. It is nil before the first run and after a failed lookup.
+	lookup *commandLookup
 }
 
-// search finds the files of a command. It may take longer than the check that has begun it.
-type search struct {
-	done chan struct{} // closed when the rest is there
+// commandLookup resolves a check command in the background. It may outlast the check that started it.
+type commandLookup struct {
+	done chan struct{} // done is closed when cmd and err are set.
 	cmd  Command
 	err  error
 }
 
-// run is a probe.Runner. It waits for no file longer than ctx.
+// run implements probe.Runner. It stops waiting for slow files when ctx ends.
 func (c *checkCommand) run(ctx context.Context, ended func(syscall.WaitStatus)) (kill func(), _ error) {
-	if c.looked == nil {
-		l := &search{done: make(chan struct{})}
-		c.looked = l
-		c.actor.employ(func() {
+	if c.lookup == nil {
+		l := &commandLookup{done: make(chan struct{})}
+		c.lookup = l
+		c.actor.goAsync(func() {
 			defer close(l.done)
-			l.cmd, l.err = c.actor.commandOf(ctx, c.spec, c.folders, c.line, c.more...)
+			l.cmd, l.err = c.actor.buildAuxiliaryCommand(ctx, c.spec, c.folders, c.line, c.extraEnv...)
 		})
 	}
 	select {
-	case <-c.looked.done:
+	case <-c.lookup.done:
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	cmd, err := c.looked.cmd, c.looked.err
+	cmd, err := c.lookup.cmd, c.lookup.err
 	if err != nil {
-		c.looked = nil
+		c.lookup = nil
 		return nil, err
 	}
-	own := c.record
+	record := c.record
 	cmd.Guard = c.guard
-	cmd.Record, cmd.Stdin, cmd.Discard, cmd.MergeStderr = &own, null(), [3]bool{true, true, true}, false
+	cmd.Record = &record
+	cmd.Stdin = devNull()
+	cmd.Discard = [3]bool{true, true, true}
+	cmd.MergeStderr = false
 	child, err := c.actor.cfg.Spawner.Spawn(ctx, cmd, exitSink(ended))
 	if err != nil {
 		return nil, err
 	}
-	return func() { _ = child.Kill(syscall.SIGKILL, true) }, nil // an error means that it has just ended
+	// An error from Kill means that the command has just exited.
+	return func() { _ = child.Kill(syscall.SIGKILL, true) }, nil
 }
 
-// exitSink is the Sink of a child of which only the end is of interest.
+// exitSink is a Sink that ignores output and receives only the exit status.
 type exitSink func(syscall.WaitStatus)
 
 func (exitSink) Ready(Stream)                       {}
 func (f exitSink) Exited(status syscall.WaitStatus) { f(status) }
 
-// watch looks after the signs of life of a process with watchdog_secs, while it is RUNNING.
-func (a *Actor) watch(running bool) {
-	longest := a.machine.Spec().Watchdog
-	running = running && longest > 0
+// updateWatchdog runs the watchdog timer of a process with watchdog_secs while the process is RUNNING.
+func (a *Actor) updateWatchdog(running bool) {
+	timeout := a.machine.Spec().Watchdog
+	running = running && timeout > 0
 	if a.notify != nil && a.notify.watchdog > 0 {
-		longest = a.notify.watchdog
+		timeout = a.notify.watchdog
 	}
 	switch {
 	case running == (a.watchdog != nil):
@@ -192,47 +202,49 @@ func (a *Actor) watch(running bool) {
 		a.watchdog = nil
 		return
 	}
-	a.sign = time.Now()
+	a.lastKeepalive = time.Now()
 	var timer *time.Timer
-	timer = time.AfterFunc(longest, func() {
+	timer = time.AfterFunc(timeout, func() {
 		a.mailbox.post(func() error {
 			if a.watchdog != timer {
 				return nil
 			}
-			if rest := longest - time.Since(a.sign); rest > 0 {
+			if rest := timeout - time.Since(a.lastKeepalive); rest > 0 {
 				timer.Reset(rest)
 				return nil
 			}
 			a.watchdog = nil
-			return a.notAlive(process.Watchdog, "no WATCHDOG=1 within "+longest.String())
+			return a.reportNotAlive(process.Watchdog, "no WATCHDOG=1 within "+timeout.String())
 		})
 	})
 	a.watchdog = timer
 }
 
-// maxReadyLine is how much of a line a log check looks at, in bytes.
+// maxReadyLine is how many bytes of each output line a log-based ready_check searches.
 const maxReadyLine = 64 << 10
 
-// lineCheck looks for a text in the lines that a process writes.
+// lineCheck searches the output lines of a process for a regular expression.
 type lineCheck struct {
-	text  *regexp.Regexp
-	lines [3][]byte // by Stream: what there is of the last line
+	text *regexp.Regexp
+	// lines holds the incomplete last line of each Stream.
+	lines [3][]byte
 	found bool
 }
 
-// newLineCheck returns nil for a process without such a check.
+// newLineCheck returns a lineCheck for c, or nil if c does not search the output.
 func newLineCheck(c process.Check) *lineCheck {
 	if c.Kind != process.CheckLog {
 		return nil
 	}
 	text, err := regexp.Compile(c.Target)
-	if err != nil { // the configuration has refused it
+	// This cannot happen, because the configuration loader rejects invalid patterns.
+	if err != nil {
 		return nil
 	}
 	return &lineCheck{text: text}
 }
 
-func (c *lineCheck) take(s Stream, data []byte) {
+func (c *lineCheck) consume(s Stream, data []byte) {
 	for len(data) > 0 && !c.found {
 		line, rest, ended := bytes.Cut(data, []byte{'\n'})
 		if room := maxReadyLine - len(c.lines[s]); room > 0 {
@@ -246,10 +258,10 @@ func (c *lineCheck) take(s Stream, data []byte) {
 	}
 }
 
-// lookForReady tells the machine what the last output has shown.
-func (a *Actor) lookForReady() {
-	if a.lines != nil && a.lines.found {
-		a.lines = nil
+// reportReadyLine reports the process as ready if its output has matched the ready_check pattern.
+func (a *Actor) reportReadyLine() {
+	if a.lineCheck != nil && a.lineCheck.found {
+		a.lineCheck = nil
 		_ = a.step(process.ReadyChecked{})
 	}
 }

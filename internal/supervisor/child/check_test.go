@@ -11,7 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/probe"
 )
 
-// A process is RUNNING when a line of its output says so, in whatever pieces it comes.
+// A process becomes RUNNING when an output line matches, however that line is split into chunks.
 func TestReadyByLog(t *testing.T) {
 	onStage(t, func(s *stage, _ *Config) {
 		s.spec.StartSecs, s.spec.Ready, s.spec.ReadyTimeout = 0, process.Check{Kind: process.CheckLog,
@@ -31,7 +31,7 @@ func TestReadyByLog(t *testing.T) {
 	})
 }
 
-// checked is a process whose checks are commands of the fake, and a way to answer them.
+// checked runs a scenario with a process whose health checks are fake commands.
 func checked(t *testing.T, change func(*process.Spec), story func(s *stage)) {
 	onStage(t, func(s *stage, cfg *Config) {
 		s.spec.StartSecs, s.spec.ReadyTimeout, s.spec.AliveTimeout, s.spec.AliveFailures = 0, time.Minute, time.Second, 2
@@ -80,7 +80,7 @@ func TestReadyCheck(t *testing.T) {
 	})
 }
 
-// The time until the first sign of life begins anew with each child.
+// The watchdog timeout restarts with each new child.
 func TestWatchdogOfTheNextChild(t *testing.T) {
 	checked(t, func(s *process.Spec) {
 		s.Watchdog, s.Autorestart = 3*time.Second, process.RestartAlways
@@ -102,7 +102,7 @@ func TestAliveCheck(t *testing.T) {
 		s.fake.script = func(_ int, c *fakeChild) error {
 			switch {
 			case c.Args[0] != "check":
-				bad.Store(false) // it is well again after a start
+				bad.Store(false) // The process is healthy again after a restart.
 			case bad.Load():
 				c.exit(1)
 			default:
@@ -131,7 +131,7 @@ func TestAliveCheck(t *testing.T) {
 	})
 }
 
-// A process that goes on without an answer is unhealthy until it answers again, be it to the next image of the daemon.
+// A process that keeps running after failed checks is unhealthy until a check passes, even across an upgrade.
 func TestUnhealthy(t *testing.T) {
 	checked(t, func(s *process.Spec) {
 		s.Alive, s.AlivePeriod, s.AliveAction = process.Check{Kind: process.CheckCommand,
@@ -178,13 +178,13 @@ func TestUnhealthy(t *testing.T) {
 	})
 }
 
-// What a program says of itself by sd_notify has the meaning that it has for systemd.
+// sd_notify messages have the same meaning as under systemd.
 func TestNotices(t *testing.T) {
 	onStage(t, func(s *stage, _ *Config) {
 		s.spec.Ready, s.spec.ReadyTimeout, s.spec.AliveAction = process.Check{Kind: process.CheckNotify}, time.Minute, process.AliveNone
 	}, func(s *stage) {
 		say := func(line string) {
-			if err := s.ask(s.t.Context(), func() error { s.notice(line); return nil }); err != nil {
+			if err := s.call(s.t.Context(), func() error { s.handleNotification(line); return nil }); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -197,7 +197,7 @@ func TestNotices(t *testing.T) {
 		if !strings.Contains(s.Info().Unhealthy.Reason, "WATCHDOG=trigger") {
 			t.Errorf("it has found an error, and is %+v", s.Info().Unhealthy)
 		}
-		say("WATCHDOG_USEC=5000000") // without watchdog_secs, it asks for nothing
+		say("WATCHDOG_USEC=5000000") // Without watchdog_secs, the request is ignored.
 		if say("WATCHDOG=1"); s.Info().Unhealthy != (process.Unhealthy{}) {
 			t.Errorf("it is well again, and is %+v", s.Info().Unhealthy)
 		}

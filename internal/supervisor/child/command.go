@@ -24,7 +24,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
-// commandLine returns that of the process as it is configured now.
+// commandLine returns the configured command line of the process, followed by its extra arguments.
 func (a *Actor) commandLine() string {
 	line := a.machine.Spec().Command
 	if extra := a.machine.Info().ExtraArgs; extra != "" {
@@ -33,20 +33,22 @@ func (a *Actor) commandLine() string {
 	return line
 }
 
-// commandOf builds a command that runs around the process, with more variables than that has. It may be called beside the actor.
-func (a *Actor) commandOf(
-	ctx context.Context, spec *process.Spec, run *sandbox.Run, line string, more ...string,
+// buildAuxiliaryCommand builds a hook or check command. The command gets the environment of the process plus
+// the variables in extraEnv. The method may be called from a background goroutine.
+func (a *Actor) buildAuxiliaryCommand(
+	ctx context.Context, spec *process.Spec, run *sandbox.Run, line string, extraEnv ...string,
 ) (Command, error) {
-	cmd, err := a.build(spec, line)
+	cmd, err := a.buildCommand(spec, line)
 	if err == nil {
 		ignore := func(string) {} // Only a start logs warnings, because checks would repeat them every few seconds.
-		err = a.complete(ctx, &cmd, spec, run, ignore, ignore, more...)
+		err = a.completeCommand(ctx, &cmd, spec, run, ignore, ignore, extraEnv...)
 	}
 	return cmd, err
 }
 
-// build makes a command without its environment. The error is a *CommandError. Like all that looks at files, it may be called beside the actor.
-func (a *Actor) build(spec *process.Spec, line string) (Command, error) {
+// buildCommand parses a command line and looks up its executable, but does not set the environment. The error
+// is a *CommandError. The method may be called from a background goroutine.
+func (a *Actor) buildCommand(spec *process.Spec, line string) (Command, error) {
 	args, err := process.SplitCommand(line)
 	if err != nil {
 		return Command{}, &CommandError{
@@ -70,11 +72,11 @@ func (a *Actor) build(spec *process.Spec, line string) (Command, error) {
 		Limits:      spec.Limits,
 		Resources:   spec.Resources,
 		MergeStderr: spec.RedirectStderr,
-		Discard:     a.unwanted(spec),
+		Discard:     a.discardedStreams(spec),
 	}, nil
 }
 
-// searchPath returns the directories of PATH: the program's own, else the daemon's.
+// searchPath returns the directories in PATH. The program's own PATH takes precedence over the daemon's.
 func searchPath(env []string, own []process.EnvVar) []string {
 	path := process.DefaultPath
 	for _, v := range env {
@@ -90,13 +92,16 @@ func searchPath(env []string, own []process.EnvVar) []string {
 	return strings.Split(path, ":")
 }
 
-// complete gives a command its limits and its environment: that of the daemon, what Supervisor adds, that of files, the program's own, what is injected,
-// and more. No name occurs twice: the last value counts, in the first place. waitFor is told which file is read next.
-// warn receives the warnings about env_files.
-func (a *Actor) complete(
-	ctx context.Context, cmd *Command, spec *process.Spec, run *sandbox.Run, waitFor, warn func(string), more ...string,
+// completeCommand sets the sandbox and the environment of cmd. The variables come from these sources, and later
+// ones override earlier ones: the daemon, Supervisor's SUPERVISOR_* variables, env_files, the program's
+// environment option, secret_env, Config.Inject, and extraEnv. With Spec.EnvFilesOverride, env_files override
+// the environment option. waitFor is called with the name of each file before it is read. warn receives the
+// warnings about env_files.
+func (a *Actor) completeCommand(
+	ctx context.Context, cmd *Command, spec *process.Spec, run *sandbox.Run, waitFor, warn func(string),
+	extraEnv ...string,
 ) error {
-	files, secrets, err := fromFiles(ctx, spec, waitFor, warn)
+	files, secrets, err := readEnvFiles(ctx, spec, waitFor, warn)
 	if err != nil {
 		return err
 	}
@@ -107,19 +112,20 @@ func (a *Actor) complete(
 	if err != nil {
 		return err
 	}
-	for _, variable := range more {
+	for _, variable := range extraEnv {
 		if path, ok := strings.CutPrefix(variable, leaseVariable); ok {
 			box = box.WithReadable(filepath.Dir(path))
 		}
 	}
 	if a.cfg.Inject != nil {
-		more = append(a.cfg.Inject(spec.Namespec()), more...)
+		extraEnv = append(a.cfg.Inject(spec.Namespec()), extraEnv...)
 	}
-	cmd.Box, cmd.Env = box, environment(a.cfg.Env, spec, append(files, folders...), append(secrets, more...))
+	cmd.Box = box
+	cmd.Env = buildEnvironment(a.cfg.Env, spec, append(files, folders...), append(secrets, extraEnv...))
 	return nil
 }
 
-func environment(base []string, spec *process.Spec, files, more []string) []string {
+func buildEnvironment(base []string, spec *process.Spec, files, extraEnv []string) []string {
 	env := make([]string, len(base), len(base)+len(spec.Environment)+4)
 	copy(env, base)
 	set := func(variable string) {
@@ -139,7 +145,7 @@ func environment(base []string, spec *process.Spec, files, more []string) []stri
 	set("SUPERVISOR_PROCESS_NAME=" + spec.Name)
 	set("SUPERVISOR_GROUP_NAME=" + spec.Group)
 	if spec.EnvFilesOverride {
-		files, more = nil, slices.Concat(files, more)
+		files, extraEnv = nil, slices.Concat(files, extraEnv)
 	}
 	for _, v := range files {
 		set(v)
@@ -147,13 +153,14 @@ func environment(base []string, spec *process.Spec, files, more []string) []stri
 	for _, v := range spec.Environment {
 		set(v.Name + "=" + v.Value.Reveal())
 	}
-	for _, v := range more {
+	for _, v := range extraEnv {
 		set(v)
 	}
 	return env
 }
 
-// lookup finds the file of a command the way Supervisor does: the first of that name in path counts, whatever it is.
+// lookup finds the executable of a command as Supervisor does: the first entry of that name in path is used,
+// even if it is not executable.
 func lookup(program string, path []string) (string, error) {
 	if strings.Contains(program, "/") {
 		path = []string{""}
@@ -162,7 +169,8 @@ func lookup(program string, path []string) (string, error) {
 	var info fs.FileInfo
 	for _, dir := range path {
 		file = program
-		if dir != "" { // an empty entry is the current directory
+		// An empty PATH entry stands for the current directory.
+		if dir != "" {
 			file = strings.TrimSuffix(dir, "/") + "/" + program
 		}
 		info, err = os.Stat(file)
@@ -186,37 +194,39 @@ func lookup(program string, path []string) (string, error) {
 	case unix.Access(file, unix.X_OK) != nil:
 		return "", &CommandError{
 			Kind: ErrNotExecutable,
-			Text: explained("no permission to run command "+ini.Repr(file), fileCause(file, unix.EACCES, 0)),
+			Text: appendCause("no permission to run command "+ini.Repr(file), explainProgramFile(file, unix.EACCES, 0)),
 		}
 	}
 	return file, nil
 }
 
-// notFoundError explains why a program is missing. An address whose scheme was forgotten counts as a program, so the
-// error shows no credentials.
+// notFoundError explains why a program is missing. A check URL without its scheme is treated as a program name,
+// so the error redacts credentials.
 func notFoundError(program string, err error) error {
 	shown, cause := secret.RedactCommand(program), ""
 	switch {
 	case shown == program:
-		cause = missingCause(program, err)
+		cause = explainMissingCommand(program, err)
 	case secret.RedactURLs(program) != program:
 		cause = "if it is an address, begin it with its scheme, such as http://"
 	}
-	return &CommandError{Kind: ErrNotFound, Text: explained("can't find command "+ini.Repr(shown), cause)}
+	return &CommandError{Kind: ErrNotFound, Text: appendCause("can't find command "+ini.Repr(shown), cause)}
 }
 
-// credential returns what a child becomes that is to run as uid, nil for what the daemon is. The groups are the user's own
-// and those that list it. The errors are Supervisor's words.
-func credential(uid int) (*syscall.Credential, error) {
+// credentialFor returns the credential for a child that runs as uid, or nil if the child keeps the daemon's
+// user. It includes the user's primary and supplementary groups. The error texts are those of Supervisor.
+func credentialFor(uid int) (*syscall.Credential, error) {
 	if uid < 0 || uid == os.Getuid() {
 		return nil, nil
 	}
 	if os.Getuid() != 0 {
-		return nil, errors.New("Can't drop privilege as nonroot user") //nolint:staticcheck // shown to users as Supervisor has it
+		//nolint:staticcheck // Supervisor's message starts with a capital letter.
+		return nil, errors.New("Can't drop privilege as nonroot user")
 	}
 	groups, err := ini.GroupsOf(uid)
 	if err != nil {
-		return nil, fmt.Errorf("Could not set groups of effective user: %w", err) //nolint:staticcheck // as above
+		//nolint:staticcheck // Supervisor's message starts with a capital letter.
+		return nil, fmt.Errorf("Could not set groups of effective user: %w", err)
 	}
 	c := &syscall.Credential{Uid: uint32(uid), Gid: uint32(groups[0])}
 	for _, gid := range groups {
@@ -225,9 +235,9 @@ func credential(uid int) (*syscall.Credential, error) {
 	return c, nil
 }
 
-// fromFiles returns the variables of env_files and secret_env as the files are now. It calls warn once for each file
-// with lines that it cannot read.
-func fromFiles(
+// readEnvFiles reads the variables of env_files and secret_env. It calls warn once for each file that has lines
+// it cannot parse.
+func readEnvFiles(
 	ctx context.Context, spec *process.Spec, waitFor, warn func(string),
 ) (files, secrets []string, err error) {
 	for _, f := range spec.EnvFiles {
@@ -264,7 +274,8 @@ func readVariables(ctx context.Context, path string) (string, error) {
 		return "", err
 	}
 	defer f.Close()
-	defer context.AfterFunc(ctx, func() { _ = f.SetReadDeadline(time.Unix(1, 0)) })() // a regular file knows none
+	// Cancelling ctx interrupts a read from a FIFO. Regular files ignore the deadline.
+	defer context.AfterFunc(ctx, func() { _ = f.SetReadDeadline(time.Unix(1, 0)) })()
 	text, err := io.ReadAll(io.LimitReader(f, envfile.MaxSize+1))
 	switch {
 	case err != nil:
@@ -277,7 +288,9 @@ func readVariables(ctx context.Context, path string) (string, error) {
 	return string(text), nil
 }
 
-// openReadable opens a file. A FIFO is readable once it has a writer: nobody waits in the open, who would still be there to take the text from the next start.
+// openReadable opens a file and, for a FIFO, waits until it is readable or ctx ends. The open call itself does
+// not block, because a blocked open would outlive a cancelled start and steal the data meant for the next
+// start.
 func openReadable(ctx context.Context, path string) (*os.File, error) {
 	f, err := safepath.OpenFile(path, os.O_RDONLY|unix.O_NONBLOCK, 0)
 	if err != nil {

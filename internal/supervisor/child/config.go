@@ -15,85 +15,107 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
-// Shared is what the actors of a daemon have in common. Spawner and Logger are needed, the rest may be left out.
+// Shared holds the dependencies that all actors of a daemon share. Only Spawner and Logger are required.
 type Shared struct {
 	Spawner Spawner
-	Logger  *slog.Logger // the activity log; records are whole lines in Supervisor's words
+	// Logger writes the daemon's activity log. Each record is a complete line, worded as in Supervisor.
+	Logger *slog.Logger
 
-	// Crashed is called after Notify when a child ends unexpectedly. It must not wait. If it is nil, output that has no other reader bypasses the daemon.
+	// Crashed is called after Notify when a child exits unexpectedly. It must not block. If Crashed is nil,
+	// output that nothing else consumes goes directly to /dev/null.
 	Crashed func(Crash)
-	// Prober asks the checks of a process that has some.
+	// Prober runs the ready and alive checks. It is required for processes that have such checks.
 	Prober *probe.Prober
 	// Leases is nil without a cluster.
 	Leases Leases
-	// Records tells the next daemon whose post_stop is due. It may be nil.
+	// Records stores, for recovery after a daemon crash, which processes still need their post_stop. It may be
+	// nil.
 	Records *leftover.File
 	// Sandbox is needed for a process with Spec.Protection.
 	Sandbox *sandbox.Keeper
-	// Addresses is needed for a process with Spec.Addresses, and for a saved one that has some.
+	// Addresses manages IP addresses. It is required if the Spec or the Saved state of a process has any.
 	Addresses *address.Keeper
 
-	Env []string // the base for the environment of the program: the daemon's and [supervisord] environment, "NAME=value"
-	// Inject returns what is added to the environment of a child when it is started, after all else; nil adds nothing.
-	Inject    func(process.Namespec) []string
-	StripANSI bool      // [supervisord] strip_ansi
-	Syslog    io.Writer // gets the output of programs that log to syslog, one call for each piece
-	// SyslogName returns what begins each line there from a start on; nil is the name of the process.
+	// Env is the base environment of all programs as "NAME=value": the daemon's own plus [supervisord]
+	// environment.
+	Env []string
+	// Inject returns extra environment variables for a starting child, which override the configured ones. It
+	// may be nil.
+	Inject func(process.Namespec) []string
+	// StripANSI is the strip_ansi option of [supervisord].
+	StripANSI bool
+	// Syslog receives the output of programs that log to syslog, with one Write call per chunk.
+	Syslog io.Writer
+	// SyslogName returns the prefix for the syslog lines of a process. If it is nil, the process name is used.
 	SyslogName func(process.Namespec) string
-	Print      io.Writer           // gets the output that is printed, in whole lines
-	Node       string              // the name of this node, for logs in JSON
-	Compressor *logfile.Compressor // of old log files
-	Disks      *logfile.Disks      // where the logs are; nil for no bound of the threads that wait for them
-	Marks      *logfile.Marks      // when it was written; may be nil
-	Forwarder  *logfile.Forwarder  // to syslog servers
+	// Print receives complete lines from the streams that have LogSpec.Printed set.
+	Print io.Writer
+	// Node is the name of this node, which appears in JSON logs.
+	Node string
+	// Compressor compresses rotated log files.
+	Compressor *logfile.Compressor
+	// Disks limits how many threads may block on each log disk. If it is nil, there is no limit.
+	Disks *logfile.Disks
+	// Marks indexes log offsets by the time of writing. It may be nil.
+	Marks *logfile.Marks
+	// Forwarder sends output lines to remote syslog servers.
+	Forwarder *logfile.Forwarder
 
 	latches latch.Pool
 	changes atomic.Uint64
-	// backlogs maps each *fileQueue that waits for its disk to its channel drained.
+	// backlogs maps each *fileQueue that is waiting for a slow disk to the queue's drained channel.
 	backlogs sync.Map
 }
 
-// Changes counts the changes of Info of all actors. It grows before a change can be seen.
+// Changes returns how often the Info of any actor has changed. The counter grows before the change becomes
+// visible.
 func (s *Shared) Changes() uint64 { return s.changes.Load() }
 
-// Config is what an Actor is made of. Shared and Spec are needed, the rest may be left out.
+// Config configures an Actor. Only Shared and Spec are required.
 type Config struct {
 	*Shared
-	Spec *process.Spec // never changed, see SetSpec; the log file AUTO was replaced by a path
+	// Spec is the initial configuration, with AUTO log files replaced by paths. It must not be modified: use
+	// Actor.SetSpec instead.
+	Spec *process.Spec
 
-	// Notify is told every change of state, in order.
+	// Notify is called for every state change, in order.
 	Notify func(process.Change)
-	// Health is told what process.HealthChanged tells, in order with Notify. It may be nil.
+	// Health is called for every process.HealthChanged effect, in order with Notify. It may be nil.
 	Health func(process.Info)
-	// RunChanged receives the news of parallel runs, in order with Notify. It may be nil.
+	// RunChanged is called when a parallel run of a job changes, in order with Notify. It may be nil.
 	RunChanged func(process.RunChanged)
 	Hooks      Hooks
-	// Needs tells what is missing of what the process needs. Shown is told when Info shows another state of it. Neither may wait.
+	// CheckDependencies returns the dependencies that the process is missing. It must not block.
 	Needs func() process.NeedsChecked
+	// Published is called whenever the result of Actor.Info changes. It must not block.
 	Shown func(before, now process.Info)
-	// StartNeeds starts what the process needs, for a run by its schedule. It may wait.
+	// StartDependencies starts the dependencies of the process before a scheduled run. It may block.
 	StartNeeds func()
-	// Socket is what a process with Spec.FastCGI gets in place of a stdin pipe.
+	// Socket is the FastCGI socket that a process with Spec.FastCGI gets as its stdin.
 	Socket Socket
-	// Sockets are those of Spec.Sockets, which the process gets as systemd hands them over.
+	// Sockets correspond to Spec.Sockets. The child inherits them as in systemd's socket activation.
 	Sockets []Socket
 
-	Section func() string // a fingerprint of the configuration of the process, for the next daemon; nil is none
-	Watched func() []byte // the files of restart_on_change in JSON, for the next daemon; set whenever Section is
+	// Section returns a fingerprint of the process's configuration for the crash recovery record. It may be
+	// nil.
+	Section func() string
+	// Watched returns the state of the restart_on_change files as JSON for the crash recovery record. It must
+	// be set if Section is set.
+	Watched func() []byte
 
-	// Saved makes the actor go on where another one was frozen.
+	// Saved is the state of a frozen actor to resume from, or nil.
 	Saved *Saved
 	// StartExpected makes the process show as restarting from the beginning; see Actor.ExpectStart.
 	StartExpected bool
 }
 
-// Hooks are told what a child writes. They are called by the actor, must not wait for it or for anything
-// else, and may not keep the data after they return.
+// Hooks are callbacks that receive the output of a child. They run inside the actor, so they must not block.
+// They must not retain data after they return.
 type Hooks struct {
-	// Raw gets everything as it was read. An event listener's stdout carries its protocol.
+	// Raw receives all output exactly as it was read. Event listeners use it for the protocol on their stdout.
 	Raw func(s Stream, data []byte)
-	// Log gets what is written to the log of the stream, or would be if there were one (PROCESS_LOG events).
+	// Log receives the output that goes to the stream's log, even if no log is configured (PROCESS_LOG events).
 	Log func(s Stream, pid int, data []byte)
-	// Capture gets what was written between the capture tokens (PROCESS_COMMUNICATION events).
+	// Capture receives the text between the capture tokens (PROCESS_COMMUNICATION events).
 	Capture func(s Stream, pid int, data []byte)
 }

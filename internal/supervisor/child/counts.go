@@ -6,52 +6,62 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Counts is what an Actor has counted since it was made. Nothing of it outlives the actor.
+// Counts holds the statistics of an Actor. They survive an in-place upgrade, but are not stored on disk.
 type Counts struct {
-	Starts uint64 `json:"Starts"`        // attempts to spawn a child
-	Ups    uint64 `json:"Ups,omitempty"` // starts that have made it RUNNING
+	// Starts counts the attempts to spawn a child.
+	Starts uint64 `json:"Starts"`
+	// Ups counts the starts that reached RUNNING.
+	Ups uint64 `json:"Ups,omitempty"`
 	// Restarts counts the starts that the daemon has decided on by itself; see process.Restarts.
 	Restarts uint64 `json:"Restarts"`
-	Hung     uint64 `json:"Hung"`   // restarts because the process was not alive
-	Silent   bool   `json:"Silent"` // the last alive check was not answered as it should be
-	// Logs is indexed by Stream. It has nothing for Stdin, nor for Stderr if that is redirected to Stdout.
+	// Hung counts the restarts caused by a failed alive_check or watchdog.
+	Hung uint64 `json:"Hung"`
+	// Silent reports whether the last alive_check failed.
+	Silent bool `json:"Silent"`
+	// Logs is indexed by Stream. The entry for Stdin is empty, and so is the entry for a redirected Stderr.
 	Logs [3]Traffic `json:"Logs"`
 }
 
-// Traffic is what became of one stream on its way to its log.
+// Traffic holds the statistics of one stream's log.
 type Traffic struct {
-	Bytes     uint64 `json:"Bytes"`     // written to its log, lost ones included
-	Rotations uint64 `json:"Rotations"` // of the log file
+	// Bytes counts the bytes passed to the log, including those that could not be written.
+	Bytes uint64 `json:"Bytes"`
+	// Rotations counts the rotations of the log file.
+	Rotations uint64 `json:"Rotations"`
 	// Failures counts failed writes: their bytes are lost, or the file could not be rotated.
 	Failures uint64 `json:"Failures"`
-	Lost     string `json:"Lost,omitempty"` // why the last write went wrong; "" when it did not
+	// Lost is the error of the last write, or "" if that write succeeded.
+	Lost string `json:"Lost,omitempty"`
 }
 
-// counters are the Counts as they grow. Only the actor and what writes its logs add to them, and everybody may read.
+// counters holds the live values behind Counts. The actor and its log writers update them, and any goroutine
+// may read them.
 type counters struct {
 	starts, ups, restarts, hung atomic.Uint64
 	silent                      atomic.Bool
 	logs                        [3]traffic
 	removedLog                  atomic.Pointer[RemovedLog]
-	checks                      atomic.Pointer[[]CheckResult] // nil without an alive_check; a list is replaced, never changed
+	// checks holds the latest alive_check results, or nil. A published slice is never modified.
+	checks atomic.Pointer[[]CheckResult]
 }
 
 type traffic struct {
 	bytes, rotations, failures atomic.Uint64
-	lost                       atomic.Pointer[string] // nil for nothing
+	// lost points to the error text of the last write. It is nil if that write succeeded.
+	lost atomic.Pointer[string]
 }
 
-// Counts returns what was counted so far. It never waits.
+// Counts returns the current statistics. It does not block.
 func (a *Actor) Counts() Counts {
 	c := Counts{
-		Starts:   a.counted.starts.Load(),
-		Ups:      a.counted.ups.Load(),
-		Restarts: a.counted.restarts.Load(),
-		Hung:     a.counted.hung.Load(),
-		Silent:   a.counted.silent.Load(),
+		Starts:   a.counters.starts.Load(),
+		Ups:      a.counters.ups.Load(),
+		Restarts: a.counters.restarts.Load(),
+		Hung:     a.counters.hung.Load(),
+		Silent:   a.counters.silent.Load(),
 	}
 	for stream := range c.Logs {
-		t := &a.counted.logs[stream]
+		t := &a.counters.logs[stream]
 		c.Logs[stream] = Traffic{Bytes: t.bytes.Load(), Rotations: t.rotations.Load(), Failures: t.failures.Load()}
 		if lost := t.lost.Load(); lost != nil {
 			c.Logs[stream].Lost = *lost
@@ -60,8 +70,8 @@ func (a *Actor) Counts() Counts {
 	return c
 }
 
-// resume goes on with what another image of the daemon has counted.
-func (c *counters) resume(before Counts) {
+// restore sets the counters to the values from before an in-place upgrade.
+func (c *counters) restore(before Counts) {
 	c.starts.Store(before.Starts)
 	c.ups.Store(before.Ups)
 	c.restarts.Store(before.Restarts)
@@ -74,8 +84,8 @@ func (c *counters) resume(before Counts) {
 	}
 }
 
-// spawning counts an attempt to spawn.
-func (c *counters) spawning(s process.Spawn) {
+// countSpawn counts a spawn attempt, and also a restart if no user requested the start.
+func (c *counters) countSpawn(s process.Spawn) {
 	c.starts.Add(1)
 	if !s.Asked {
 		c.restarts.Add(1)

@@ -10,7 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
-// A restart is a start that nobody asked for.
+// Only starts that no user requested count as restarts.
 func TestStartsAreCounted(t *testing.T) {
 	for _, tt := range []struct {
 		name             string
@@ -25,7 +25,7 @@ func TestStartsAreCounted(t *testing.T) {
 			s.start()
 			s.sleep(2 * time.Second)
 			_ = s.Stop(s.t.Context(), false)
-			s.sleep(time.Second) // the end of the child is heard of
+			s.sleep(time.Second) // The actor handles the exit of the child.
 			s.start()
 		}, 2, 0},
 		{"refused", nil, func(s *stage) {
@@ -72,7 +72,7 @@ func TestStartsAreCounted(t *testing.T) {
 	}
 }
 
-// The counts go on from child to child, though each one has its logs opened anew.
+// The counters accumulate across children, although the logs are reopened for each child.
 func TestOutputIsCounted(t *testing.T) {
 	b := newBench(t, func(c *Config) {
 		c.Spec.Stdout.MaxBytes, c.Spec.Stdout.Backups = 4, 1

@@ -10,25 +10,30 @@ import (
 
 // Crash describes the unexpected end of a child.
 type Crash struct {
-	Info   process.Info // after it
+	// Info is the state of the process after the crash.
+	Info   process.Info
 	PID    int
 	Status syscall.WaitStatus
-	CPU    time.Duration // that it took, with the children that it has waited for
-	Memory int64         // the most that it had, in bytes; Linux counts at least the memory that this process had at the fork
-	Dir    string        // where it was started; "" is the directory of the daemon
-	Output []string      // its last lines
+	// CPU is the CPU time used by the child and by the descendants it waited for.
+	CPU time.Duration
+	// Memory is the child's peak resident size in bytes. Linux reports at least the daemon's size at the fork.
+	Memory int64
+	// Dir is the directory in which the child was started. "" means the daemon's directory.
+	Dir string
+	// Output holds the last lines that the child wrote.
+	Output []string
 }
 
-// measured is a Child that knows what it has taken.
-type measured interface{ taken() usage }
+// usageReporter is implemented by a Child that knows its resource usage after it has exited.
+type usageReporter interface{ resourceUsage() usage }
 
-// usage is CPU and Memory of a Crash.
+// usage is the CPU time and the peak memory, in bytes, of an exited child.
 type usage struct {
 	cpu    time.Duration
 	memory int64
 }
 
-func (a *Actor) crashed(e process.Crashed) {
+func (a *Actor) reportCrash(e process.Crashed) {
 	if a.cfg.Crashed == nil {
 		return
 	}
@@ -37,8 +42,8 @@ func (a *Actor) crashed(e process.Crashed) {
 	if run := a.parallel.find(e.PID); run != nil {
 		s = run.session
 	}
-	if child, ok := s.child.(measured); ok {
-		taken := child.taken()
+	if child, ok := s.child.(usageReporter); ok {
+		taken := child.resourceUsage()
 		c.CPU = taken.cpu
 		c.Memory = taken.memory
 	}
@@ -47,7 +52,7 @@ func (a *Actor) crashed(e process.Crashed) {
 
 // LastLines returns the last lines that the latest child has written.
 func (a *Actor) LastLines(ctx context.Context) (lines []string, err error) {
-	err = a.ask(ctx, func() error {
+	err = a.call(ctx, func() error {
 		lines = a.tail.lines()
 		return nil
 	})

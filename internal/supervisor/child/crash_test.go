@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// A crash is told with the last words of that run, be there logs or not; they stay over an upgrade.
+// A crash report has the last output lines of that run, with or without logs. The lines survive an upgrade.
 func TestCrash(t *testing.T) {
 	var told []string
 	var cfg Config
@@ -23,7 +23,7 @@ func TestCrash(t *testing.T) {
 		s.fake.last().say(Stderr, "first\n")
 		synctest.Wait()
 		s.fake.last().die(syscall.SIGSEGV)
-		s.sleep(time.Second) // it is started again
+		s.sleep(time.Second) // The process is restarted.
 		s.fake.last().say(Stdout, "second")
 		synctest.Wait()
 		saved, err := s.Freeze(t.Context())

@@ -9,8 +9,8 @@ import (
 	"sync"
 )
 
-// machines are the names of the processors that programs are built for, by their number in an ELF header.
-var machines = map[uint16]string{
+// architectures maps the e_machine field of an ELF header to the name of the CPU architecture.
+var architectures = map[uint16]string{
 	3:   "i386",
 	8:   "mips",
 	20:  "ppc",
@@ -23,26 +23,26 @@ var machines = map[uint16]string{
 	258: "loong64",
 }
 
-// machine returns the processor that an ELF file is for; head is its beginning.
-func machine(head []byte) string {
+// elfArchitecture returns the CPU architecture of the ELF file that starts with head.
+func elfArchitecture(head []byte) string {
 	if len(head) < 20 {
 		return "no processor"
 	}
 	number := byteOrder(head).Uint16(head[18:])
-	if name := machines[number]; name != "" {
+	if name := architectures[number]; name != "" {
 		return name
 	}
 	return fmt.Sprintf("processor %d", number)
 }
 
-// ownMachine is that of this program.
-var ownMachine = sync.OnceValue(func() string {
+// ownArchitecture returns the CPU architecture of the daemon's binary.
+var ownArchitecture = sync.OnceValue(func() string {
 	head := make([]byte, 20)
 	if file, err := os.Open(Self()); err == nil {
 		defer file.Close()
 		_, _ = file.ReadAt(head, 0)
 	}
-	return machine(head)
+	return elfArchitecture(head)
 })
 
 func byteOrder(head []byte) binary.ByteOrder {
@@ -52,7 +52,7 @@ func byteOrder(head []byte) binary.ByteOrder {
 	return binary.LittleEndian
 }
 
-// Loader returns the loader that a program asks for, "" when there is none or the file is no program.
+// Loader returns the dynamic loader of an ELF file, or "" if the file is statically linked or not an ELF file.
 func Loader(file io.ReaderAt) string {
 	head := make([]byte, 64)
 	if _, err := file.ReadAt(head, 0); err != nil || string(head[:4]) != "\x7fELF" {
@@ -61,19 +61,20 @@ func Loader(file io.ReaderAt) string {
 	return loaderOf(file, head)
 }
 
-// loaderOf returns the loader that an ELF file asks for, "" for none: a static program. The standard library would read it with all that a debugger
-// wants, which is half a megabyte of program.
+// loaderOf returns the dynamic loader of an ELF file, or "" if the file is statically linked. It avoids
+// debug/elf, which would add half a megabyte to the binary.
 func loaderOf(file io.ReaderAt, head []byte) string {
 	if len(head) < 64 {
 		return ""
 	}
 	order := byteOrder(head)
 	word := func(at int64) int64 { return int64(order.Uint64(head[at:])) }
+	// These are the offsets of the header fields in a 64-bit ELF file. The branch below sets those for 32 bits.
 	table := int64(32)
 	size := 54
 	count := 56
 	offset := int64(8)
-	length := int64(32) // where things are in a file of 64 bits
+	length := int64(32)
 	if head[4] == 1 {
 		word = func(at int64) int64 { return int64(order.Uint32(head[at:])) }
 		table = 28
@@ -86,9 +87,11 @@ func loaderOf(file io.ReaderAt, head []byte) string {
 	step := int64(order.Uint16(head[size:]))
 	for range order.Uint16(head[count:]) {
 		if begin < 0 || begin > int64(len(head)-56) {
-			break // further than linkers put it
+			// Linkers never put the program headers this far into the file.
+			break
 		}
-		if order.Uint32(head[begin:]) == 3 { // PT_INTERP
+		// Type 3 is PT_INTERP, the program header that names the loader.
+		if order.Uint32(head[begin:]) == 3 {
 			name := make([]byte, min(uint64(word(begin+length)), 4096))
 			if _, err := file.ReadAt(name, word(begin+offset)); err != nil {
 				return ""

@@ -13,35 +13,38 @@ import (
 	"github.com/supvisors/supvisors/internal/secret"
 )
 
-// Errors of the actor. The refusals of process.Machine (process.ErrAlreadyStarted, process.ErrNotRunning …) are returned as
-// they are.
+// Actor methods return these errors. They also pass on the errors of process.Machine unchanged, such as
+// process.ErrAlreadyStarted and process.ErrNotRunning.
 var (
-	ErrClosed    = errors.New("process is no longer managed")
-	ErrNoStdin   = errors.New("stdin is closed")         // the child has none, or has closed it
-	ErrStdinFull = errors.New("stdin takes no more")     // the child does not read what it was sent before
-	ErrSilent    = errors.New("process does not answer") // see WithPatience
+	ErrClosed = errors.New("process is no longer managed")
+	// ErrNoStdin means that the child has no stdin or has closed it.
+	ErrNoStdin = errors.New("stdin is closed")
+	// ErrStdinFull means that the child has not read earlier input and the buffer is full.
+	ErrStdinFull = errors.New("stdin takes no more")
+	// ErrUnresponsive means that the timeout set by WithBusyTimeout has expired.
+	ErrSilent = errors.New("process does not answer")
 )
 
-// ErrNullStdin refuses input for a process that reads /dev/null.
+// ErrNullStdin is returned for input to a process whose stdin is /dev/null.
 var ErrNullStdin = errors.New("its standard input is /dev/null: set stdin=pipe to send it input")
 
-// Kinds of CommandError.
+// These errors are the possible values of CommandError.Kind.
 var (
 	ErrBadCommand    = errors.New("bad command line")
 	ErrNotFound      = errors.New("command not found")
 	ErrNotExecutable = errors.New("command not executable")
 )
 
-// CommandError tells in Supervisor's words why a command line cannot be run. It unwraps to its kind.
+// CommandError reports, with Supervisor's message, why a command line cannot be run. It unwraps to its Kind.
 type CommandError struct {
-	Kind error // ErrBadCommand, ErrNotFound or ErrNotExecutable
+	Kind error // Kind is ErrBadCommand, ErrNotFound or ErrNotExecutable.
 	Text string
 }
 
 func (e *CommandError) Error() string { return e.Text }
 func (e *CommandError) Unwrap() error { return e.Kind }
 
-// Fault is the text of the fault that Supervisor's startProcess answers.
+// Fault returns the XML-RPC fault string that Supervisor's startProcess returns for this error.
 func (e *CommandError) Fault() string {
 	if e.Kind == ErrNotFound {
 		return "NO_FILE: " + e.Text
@@ -49,24 +52,25 @@ func (e *CommandError) Fault() string {
 	return "NOT_EXECUTABLE: " + e.Text
 }
 
-// SpawnError is a start that went wrong at once; Text is the spawnerr that clients see.
+// SpawnError reports a start that failed immediately. Text is the spawnerr value that clients see.
 type SpawnError struct {
-	Text          string
-	IsExplanation bool // Text contains no words of Supervisor, only the cause
+	Text string
+	// IsExplanation is true if Text is only an explanation, without a leading Supervisor message.
+	IsExplanation bool
 }
 
 func (e *SpawnError) Error() string { return e.Text }
 
-// Explain adds the cause that Text tells, if it does, to other words.
+// Explain appends the explanation contained in e.Text, if there is one, to another message.
 func (e *SpawnError) Explain(words string) string {
 	if e.IsExplanation {
-		return explained(words, e.Text)
+		return appendCause(words, e.Text)
 	}
-	_, cause, _ := strings.Cut(e.Text, because)
-	return explained(words, cause)
+	_, cause, _ := strings.Cut(e.Text, causeSeparator)
+	return appendCause(words, cause)
 }
 
-// SignalError is a signal that the kernel refused to send.
+// SignalError reports that the kernel refused to send a signal.
 type SignalError struct {
 	PID    int
 	Signal syscall.Signal
@@ -78,7 +82,8 @@ func (e *SignalError) Error() string {
 }
 func (e *SignalError) Unwrap() error { return e.Err }
 
-// spawnErrText words the error of Spawner.Spawn, or of opening a log, as Supervisor's spawnerr, and adds the cause.
+// spawnErrText formats an error from Spawner.Spawn or from opening a log as Supervisor's spawnerr, followed by
+// an explanation.
 func spawnErrText(name string, err error) string {
 	var refused *SpawnError
 	if errors.As(err, &refused) {
@@ -95,18 +100,20 @@ func spawnErrText(name string, err error) string {
 	forked := errors.As(err, &call) && call.Syscall == "fork"
 	switch {
 	case forked && errno == unix.EAGAIN:
-		return explained(fmt.Sprintf("Too many processes in process table to spawn '%s'", name), resourceCause(errno))
+		return appendCause(fmt.Sprintf("Too many processes in process table to spawn '%s'", name),
+			explainResourceError(errno))
 	case errno == unix.EMFILE:
-		return explained(fmt.Sprintf("too many open files to spawn '%s'", name), resourceCause(errno))
+		return appendCause(fmt.Sprintf("too many open files to spawn '%s'", name), explainResourceError(errno))
 	case forked:
-		return explained(fmt.Sprintf("unknown error during fork for '%s': %s", name, errnoName(errno)),
-			resourceCause(errno))
+		return appendCause(fmt.Sprintf("unknown error during fork for '%s': %s", name, errnoName(errno)),
+			explainResourceError(errno))
 	}
-	cause := secret.RedactIndented(logCause(err))
-	return explained(fmt.Sprintf("unknown error making dispatchers for '%s': %s", name, errnoName(errno)), cause)
+	cause := secret.RedactIndented(explainLogError(err))
+	return appendCause(fmt.Sprintf("unknown error making dispatchers for '%s': %s", name, errnoName(errno)), cause)
 }
 
-// redactError returns err, or a redacted substitute if err quotes a path that an indented option has continued.
+// redactError returns err, or a redacted copy if err quotes a multi-line path. Such a path results from a
+// wrongly indented configuration line, which may contain a secret.
 func redactError(err error) error {
 	if text := secret.RedactIndented(err.Error()); text != err.Error() {
 		return errors.New(text + ": an indented line continues the path: remove the indentation")

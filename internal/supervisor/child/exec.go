@@ -25,10 +25,11 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
-// ShimCommand is the hidden first argument with which the daemon's binary is called as ExecShim.
+// ShimCommand is the hidden first argument that makes the daemon's binary run ExecShim.
 const ShimCommand = "exec-shim"
 
-// Self is the binary of this very process, also when its file has been replaced or removed; in a chroot without proc, the file it was called by.
+// Self returns a path to the running binary that works even if the file was replaced or removed. In a chroot
+// without /proc, it falls back to looking up os.Args[0].
 var Self = sync.OnceValue(func() string {
 	const image = "/proc/self/exe"
 	if _, err := os.Stat(image); err == nil {
@@ -38,30 +39,43 @@ var Self = sync.OnceValue(func() string {
 	return path
 })
 
-// Ignored are the signals that a daemon ignores and, as under Python, its children from the beginning: what they mean comes as an error of the
-// write. ExecShim sees to it for those that it starts.
+// Ignored lists the signals that the daemon ignores, so that the failing write returns an error instead.
+// Children start with these signals ignored too, as they do under Python. ExecShim ignores them again before
+// its exec.
 var Ignored = []os.Signal{syscall.SIGPIPE, syscall.SIGXFSZ}
 
-// exitNotSpawned is the exit status of a child that never became the program (Supervisor's).
+// exitNotSpawned is the exit status of a child that failed to execute its program, as in Supervisor.
 const exitNotSpawned = 127
 
-// shim is what ExecShim has to do before it executes the program.
+// shim describes the setup that ExecShim performs before it executes the program.
 type shim struct {
-	Refuse string              `json:"refuse,omitempty"` // what keeps the child from becoming the program: to be said, nothing to be done
-	UID    int                 `json:"uid"`              // for the message
+	// Refuse is an error that the daemon has already detected. If it is set, the shim only reports it and
+	// exits.
+	Refuse string `json:"refuse,omitempty"`
+	// UID is used only in error messages.
+	UID    int                 `json:"uid"`
 	Become *syscall.Credential `json:"become,omitempty"`
 	Dir    string              `json:"dir,omitempty"`
 	Umask  int                 `json:"umask"`
-	Share  *share              `json:"share,omitempty"`
+	Share  *resourceSettings   `json:"share,omitempty"`
 	Box    *sandbox.Box        `json:"box,omitempty"`
 	Guard  *fence.Guard        `json:"guard,omitempty"`
-	Listen []string            `json:"listen,omitempty"` // the names of the sockets that it gets
-	Await  bool                `json:"await,omitempty"`  // the daemon waits until the share is taken, see awaitShare
+	// Listen holds the names of the listening sockets that the child inherits.
+	Listen []string `json:"listen,omitempty"`
+	// Await is set if the daemon waits on a setupPipe for the result of the setup.
+	Await bool `json:"await,omitempty"`
 }
 
 // newShim returns the job of ExecShim for a command.
 func newShim(cmd Command) shim {
-	job := shim{UID: cmd.UID, Dir: cmd.Dir, Umask: cmd.Umask, Share: shareOf(cmd), Box: cmd.Box, Await: cmd.Await}
+	job := shim{
+		UID:   cmd.UID,
+		Dir:   cmd.Dir,
+		Umask: cmd.Umask,
+		Share: resourceSettingsOf(cmd),
+		Box:   cmd.Box,
+		Await: cmd.Await,
+	}
 	if cmd.Guard != nil {
 		job.Guard = new(*cmd.Guard)
 		job.Guard.Cgroup = cmd.cgroup
@@ -70,7 +84,7 @@ func newShim(cmd Command) shim {
 		job.Listen = append(job.Listen, socket.Name)
 	}
 	var err error
-	job.Become, err = credential(cmd.UID)
+	job.Become, err = credentialFor(cmd.UID)
 	if err != nil {
 		job.Refuse = fmt.Sprintf("couldn't setuid to %d: %v", cmd.UID, err)
 	} else if cmd.Box != nil && cmd.Box.Groups != nil {
@@ -79,10 +93,10 @@ func newShim(cmd Command) shim {
 	return job
 }
 
-// withGroups adds groups to a user; nil stands for the user of the daemon.
+// withGroups adds supplementary groups to a credential. A nil credential stands for the daemon's user.
 func withGroups(c *syscall.Credential, more []int) *syscall.Credential {
 	if c == nil {
-		own, _ := syscall.Getgroups() // it cannot fail
+		own, _ := syscall.Getgroups() // Getgroups cannot fail here.
 		c = &syscall.Credential{Uid: uint32(os.Getuid()), Gid: uint32(os.Getgid())}
 		more = append(own, more...)
 	}
@@ -94,36 +108,42 @@ func withGroups(c *syscall.Credential, more []int) *syscall.Credential {
 	return c
 }
 
-// images yields what a child may become: the program itself, unless that needs more than a fork can do. If it cannot be executed, ExecShim follows: only the
-// child itself can say on its stderr what the trouble is. ExecShim gets all files, the program all but the last.
-func (j shim) images(cmd Command, files []uintptr) iter.Seq[*fork.Command] {
+// execAttempts yields the commands to try, in order. The first is the program itself, unless it needs setup
+// that package fork cannot do. The second is ExecShim, which performs the setup and explains any failure on the
+// child's stderr. The last is an ExecShim that only reports that the arguments are too long. ExecShim inherits
+// all files, and the program only the first three.
+func (j shim) execAttempts(cmd Command, files []uintptr) iter.Seq[*fork.Command] {
 	return func(yield func(*fork.Command) bool) {
-		if j.Refuse == "" && j.Umask < 0 && j.Share == nil && j.Box == nil && j.Guard == nil && len(j.Listen) == 0 &&
-			!yield(&fork.Command{
+		needsShim := j.Refuse != "" || j.Umask >= 0 || j.Share != nil || j.Box != nil || j.Guard != nil ||
+			len(j.Listen) > 0
+		if !needsShim {
+			program := &fork.Command{
 				Path:  cmd.Path,
 				Args:  cmd.Args,
 				Env:   cmd.Env,
 				Dir:   cmd.Dir,
 				User:  j.Become,
 				Files: files[:3],
-			}) {
-			return
+			}
+			if !yield(program) {
+				return
+			}
 		}
-		if !yield(j.image(cmd, files)) {
+		if !yield(j.shimCommand(cmd, files)) {
 			return
 		}
 		j = shim{
 			Listen: j.Listen,
 			Refuse: fmt.Sprintf("couldn't exec %.100s: %s", cmd.Args[0],
-				explained(errnoName(unix.E2BIG), tooLong(cmd.Args, cmd.Env))),
+				appendCause(errnoName(unix.E2BIG), explainTooLong(cmd.Args, cmd.Env))),
 		}
-		yield(j.image(Command{Path: cmd.Path, Args: []string{cmd.Path}}, files))
+		yield(j.shimCommand(Command{Path: cmd.Path, Args: []string{cmd.Path}}, files))
 	}
 }
 
-// image is ExecShim with this job.
-func (j shim) image(cmd Command, files []uintptr) *fork.Command {
-	text, _ := json.Marshal(j) // it has nothing that JSON does not know
+// shimCommand returns the command that runs ExecShim with this job.
+func (j shim) shimCommand(cmd Command, files []uintptr) *fork.Command {
+	text, _ := json.Marshal(j) // All fields of a shim can be encoded as JSON.
 	return &fork.Command{
 		Path:  Self(),
 		Args:  append([]string{os.Args[0], ShimCommand, string(text), cmd.Path}, cmd.Args...),
@@ -132,8 +152,9 @@ func (j shim) image(cmd Command, files []uintptr) *fork.Command {
 	}
 }
 
-// ExecShim sets what a child asks for, in Supervisor's order, and becomes the program. args are the arguments after
-// ShimCommand. It never returns: when something goes wrong it says so on stderr in Supervisor's words, tells the daemon and exits with 127.
+// ExecShim sets up the current process in the same order as Supervisor and then executes the program. args are
+// the arguments after ShimCommand. ExecShim never returns. On failure, it prints Supervisor's message to
+// stderr, reports the error to the daemon, and exits with status 127.
 func ExecShim(args []string) {
 	if len(args) == 2 && args[0] == tryFeatureArgument && featureCalls[Feature(args[1])] != nil {
 		exitWithFeature(Feature(args[1]))
@@ -148,9 +169,10 @@ func ExecShim(args []string) {
 		err = job.run(args[1], args[2:])
 	}
 	fmt.Fprintf(os.Stderr, "supervisor: %v\n", err)
-	tellRefusal(refusalFD, err)
-	if refused := (*shareError)(nil); job.Await && errors.As(err, &refused) {
-		_, _ = syscall.Write(refusalFD+1, []byte("!")) // who reads it waits for it
+	writeExecError(refusalFD, err)
+	if refused := (*setupError)(nil); job.Await && errors.As(err, &refused) {
+		// The daemon is waiting on the setup pipe, where any byte means failure.
+		_, _ = syscall.Write(refusalFD+1, []byte("!"))
 	}
 	fmt.Fprint(os.Stderr, "supervisor: child process was not spawned\n")
 	os.Exit(exitNotSpawned)
@@ -166,27 +188,29 @@ func readShim(args []string) (job shim, err error) {
 	return job, err
 }
 
-// run becomes the program. It returns what keeps the child from that.
+// run performs the setup and executes the program. It returns only on failure.
 func (job *shim) run(path string, argv []string) error {
 	if job.Refuse != "" {
 		return errors.New(job.Refuse)
 	}
 	if job.Guard != nil {
 		if err := job.Guard.Enter(os.Getpid()); err != nil {
-			return &shareError{"couldn't come under its lease: " + err.Error()}
+			return &setupError{"couldn't come under its lease: " + err.Error()}
 		}
-		_ = leftover.Mark(job.Guard.Folder.Marker()) // Without the marker, the other searches still apply.
+		// The error is ignored, because descendants can also be found without the marker.
+		_ = leftover.Mark(job.Guard.Folder.Marker())
 	}
-	if err := job.Share.take(); err != nil { // before the user is changed: only root may have more
+	// Resources are set before the user changes, because only root may raise them.
+	if err := job.Share.apply(); err != nil {
 		return err
 	}
 	command := path
 	if !filepath.IsAbs(path) {
 		command = filepath.Join(job.Dir, path)
 	}
-	if err := job.Box.Enter(command, func() error { return become(job.Become) }); err != nil {
+	if err := job.Box.Enter(command, func() error { return switchUser(job.Become) }); err != nil {
 		if _, refused := errors.AsType[*sandbox.Error](err); refused {
-			return &shareError{err.Error()}
+			return &setupError{err.Error()}
 		}
 		return fmt.Errorf("couldn't setuid to %d: %w", job.UID, err)
 	}
@@ -198,29 +222,30 @@ func (job *shim) run(path string, argv []string) error {
 	if job.Umask >= 0 {
 		syscall.Umask(job.Umask)
 	}
-	job.nameSockets()
-	signal.Ignore(Ignored...) // the runtime of Go has taken them
+	job.setListenEnv()
+	// The Go runtime has installed handlers for these signals, so they must be ignored again.
+	signal.Ignore(Ignored...)
 	err := job.Share.exec(path, argv, os.Environ())
-	if _, limited := errors.AsType[*shareError](err); limited {
+	if _, limited := errors.AsType[*setupError](err); limited {
 		return err
 	}
 	return fmt.Errorf("couldn't exec %s: %s", argv[0],
-		explained(errnoName(err), execCause(path, argv, os.Environ(), err)))
+		appendCause(errnoName(err), explainExecError(path, argv, os.Environ(), err)))
 }
 
 // chdirError explains why a program cannot enter its directory. The text goes to the log of the program, too.
 func chdirError(dir string, err error) error {
 	shown := secret.RedactIndented(dir)
-	cause := folderCause(dir)
+	cause := explainDirectory(dir)
 	if shown != dir {
 		shown = ini.Repr(shown)
 		cause = "an indented line continues the value of directory: remove the indentation"
 	}
-	return fmt.Errorf("couldn't chdir to %s: %s", shown, explained(errnoName(err), cause))
+	return fmt.Errorf("couldn't chdir to %s: %s", shown, appendCause(errnoName(err), cause))
 }
 
-// nameSockets tells the program which sockets it gets, as systemd does: see sd_listen_fds(3).
-func (job *shim) nameSockets() {
+// setListenEnv describes the inherited sockets in the environment, as systemd does. See sd_listen_fds(3).
+func (job *shim) setListenEnv() {
 	if len(job.Listen) == 0 {
 		return
 	}
@@ -229,8 +254,8 @@ func (job *shim) nameSockets() {
 	os.Setenv("LISTEN_FDNAMES", strings.Join(job.Listen, ":"))
 }
 
-// become changes the user of this process for good.
-func become(c *syscall.Credential) error {
+// switchUser permanently changes the user and groups of this process. It does nothing if c is nil.
+func switchUser(c *syscall.Credential) error {
 	if c == nil {
 		return nil
 	}
@@ -239,10 +264,12 @@ func become(c *syscall.Credential) error {
 		groups[i] = int(gid)
 	}
 	if err := syscall.Setgroups(groups); err != nil {
-		return fmt.Errorf("Could not set groups of effective user") //nolint:staticcheck // Supervisor's words
+		//nolint:staticcheck // Supervisor's message starts with a capital letter.
+		return fmt.Errorf("Could not set groups of effective user")
 	}
 	if err := syscall.Setgid(int(c.Gid)); err != nil {
-		return fmt.Errorf("Could not set group id of effective user") //nolint:staticcheck // Supervisor's words
+		//nolint:staticcheck // Supervisor's message starts with a capital letter.
+		return fmt.Errorf("Could not set group id of effective user")
 	}
 	if err := syscall.Setuid(int(c.Uid)); err != nil {
 		return fmt.Errorf("%s", errnoName(err))

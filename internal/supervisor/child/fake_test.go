@@ -11,11 +11,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// fakeSpawner starts children that live in memory. Its script says what becomes of each attempt.
+// fakeSpawner starts in-memory children. Its script decides the outcome of each attempt.
 type fakeSpawner struct {
 	lookupErr error
 	lookups   int
-	script    func(n int, c *fakeChild) error // called with the number of the attempt, from 1
+	script    func(n int, c *fakeChild) error // n is the number of the attempt, starting at 1.
 
 	mu       sync.Mutex
 	children []*fakeChild
@@ -28,11 +28,11 @@ type fakeChild struct {
 	pid  int
 
 	mu      sync.Mutex
-	signals []string // "SIGTERM", "group SIGKILL"
+	signals []string // Entries look like "SIGTERM" or "group SIGKILL".
 	obeys   func(syscall.Signal) bool
 	killErr error
 	gone    bool
-	room    int // how much stdin takes
+	room    int // room is how many more bytes stdin accepts.
 	stdin   []byte
 	out     [3][]byte
 	eof     [3]bool
@@ -71,7 +71,7 @@ func (f *fakeSpawner) Adopt(saved SavedChild, sink Sink) (Child, error) {
 	return c, nil
 }
 
-// last returns the youngest child.
+// last returns the most recently spawned child.
 func (f *fakeSpawner) last() *fakeChild {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -106,7 +106,7 @@ func (c *fakeChild) say(s Stream, text string) {
 func (c *fakeChild) PID() int { return c.pid }
 
 func (c *fakeChild) Kill(sig syscall.Signal, group bool) error {
-	if sig == syscall.SIGCONT { // follows each stop signal
+	if sig == syscall.SIGCONT { // SIGCONT follows every stop signal and is not recorded.
 		return nil
 	}
 	c.mu.Lock()

@@ -14,7 +14,7 @@ import (
 // Feature names a system call that some kernels, sandboxes and seccomp filters refuse.
 type Feature string
 
-// The features that CheckFeature knows.
+// CheckFeature can test these features.
 const (
 	Memfd      Feature = "memfd_create"
 	Inotify    Feature = "inotify_init1"
@@ -37,7 +37,7 @@ var featureCalls = map[Feature]func() (fd int, err error){
 // FeatureError reports that the system refuses a feature.
 type FeatureError struct {
 	Feature Feature
-	Errno   syscall.Errno // 0 if a seccomp filter kills the caller
+	Errno   syscall.Errno // Errno is 0 if a seccomp filter kills the caller.
 }
 
 func (e *FeatureError) Error() string {
@@ -101,7 +101,7 @@ func tryFeature(feature Feature) syscall.Errno {
 	return 0
 }
 
-// exitWithFeature is the child of CheckFeature.
+// exitWithFeature runs in the child that CheckFeature starts. It reports the result through the exit status.
 func exitWithFeature(feature Feature) {
 	_ = unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0) // SIGSYS would leave a core dump.
 	if errno := tryFeature(feature); errno != 0 {

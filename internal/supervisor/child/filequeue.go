@@ -8,7 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/latch"
 )
 
-// diskTimeout is how long one job of an actor waits for its log files, all of them together.
+// diskTimeout is the total time that one mailbox job may wait for log files.
 const diskTimeout = time.Second
 
 // A fileQueue runs the operations on one regular log file in order, on another goroutine than the actor's. The actor
@@ -20,18 +20,23 @@ type fileQueue struct {
 	target *target
 	stream Stream
 
-	mu        sync.Mutex
-	ops       []fileOp
-	isRunning bool          // a goroutine works on ops
-	waiter    *latch.Latch  // opened when the queue is empty; nil if the actor does not wait
-	drained   chan struct{} // closed when the backlog has ended; nil without a backlog
+	mu  sync.Mutex
+	ops []fileOp
+	// isRunning is true while a goroutine is processing ops.
+	isRunning bool
+	// waiter is opened when the queue is empty. It is nil if the actor is not waiting.
+	waiter *latch.Latch
+	// drained is closed when the backlog has been written. It is nil if there is no backlog.
+	drained chan struct{}
 }
 
-// fileOp is a write of output, or a call of do if that is not nil.
+// fileOp is a queued operation on a log file. It calls the function do if that is set, and otherwise writes output.
 type fileOp struct {
-	output *[]byte // from outputBuffers
-	pid    int     // of the child that has written the output
-	do     func()
+	// output is a buffer from the outputBuffers pool.
+	output *[]byte
+	// pid identifies the child that wrote the output.
+	pid int
+	do  func()
 }
 
 var outputBuffers = sync.Pool{New: func() any { return new([]byte) }}
@@ -47,7 +52,8 @@ func (q *fileQueue) write(data []byte, pid int) {
 func (q *fileQueue) submit(op fileOp) {
 	q.mu.Lock()
 	q.ops = append(q.ops, op)
-	if q.isRunning { // Only a backlog outlasts the call before this one.
+	// The queue can still be running from an earlier call only if it has become a backlog.
+	if q.isRunning {
 		q.mu.Unlock()
 		return
 	}
@@ -56,7 +62,7 @@ func (q *fileQueue) submit(op fileOp) {
 	q.waiter = waiter
 	q.mu.Unlock()
 
-	q.actor.employ(q.run)
+	q.actor.goAsync(q.run)
 	if waiter.Wait(diskTimeout - q.actor.mailbox.busyFor()) {
 		return
 	}
@@ -90,7 +96,7 @@ func (q *fileQueue) run() {
 }
 
 func (q *fileQueue) perform(op fileOp) {
-	defer q.actor.recovered(q, func() {})
+	defer q.actor.recoverPanic(q, func() {})
 	if op.do != nil {
 		op.do()
 		return
@@ -112,7 +118,7 @@ func (q *fileQueue) finish() {
 	close(q.drained)
 	q.ops = nil
 	q.drained = nil
-	q.actor.hasRoom(q.stream)
+	q.actor.resumeReading(q.stream)
 }
 
 func (q *fileQueue) hasBacklog() bool {
@@ -148,13 +154,14 @@ func (s *Shared) awaitBacklogs(ctx context.Context, matches func(*fileQueue) boo
 	return nil
 }
 
-// FlushLogs waits until the disks have taken the output that waits for them, also that of closed actors. It fails only
-// if ctx ends.
+// FlushLogs waits until all queued output has been written to the log files, including that of closed actors.
+// It fails only if ctx ends.
 func (s *Shared) FlushLogs(ctx context.Context) error {
 	return s.awaitBacklogs(ctx, func(*fileQueue) bool { return true })
 }
 
-// FlushLogs waits until the actor answers, and the disks have taken the output of its process that waits for them.
+// FlushLogs waits until the actor has run all earlier jobs and its queued output has been written to the log
+// files.
 func (a *Actor) FlushLogs(ctx context.Context) error {
 	if err := a.Answers(ctx); err != nil {
 		return err

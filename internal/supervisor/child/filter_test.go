@@ -25,7 +25,7 @@ func captureAll(max int, pieces ...string) (plain string, captured []string) {
 		captured: func(p []byte) { captured = append(captured, string(p)) },
 	}
 	for _, p := range pieces {
-		c.take([]byte(p))
+		c.consume([]byte(p))
 	}
 	c.end()
 	return out.String(), captured
@@ -50,7 +50,7 @@ func TestCapture(t *testing.T) {
 		{"a" + b + "never ends", 100, "a", nil},
 		{"a" + b + "0123456789" + e + "z", 4, "az", []string{"6789"}},
 	} {
-		for n := 1; n <= len(tt.text); n++ { // a token may be torn anywhere
+		for n := 1; n <= len(tt.text); n++ { // A token may be split at any position.
 			plain, captured := captureAll(tt.max, cut(tt.text, n)...)
 			if plain != tt.plain || fmt.Sprintf("%q", captured) != fmt.Sprintf("%q", tt.captured) {
 				t.Errorf("%q by %d: %q %q, want %q %q", tt.text, n, plain, captured, tt.plain, tt.captured)
@@ -60,14 +60,14 @@ func TestCapture(t *testing.T) {
 	}
 }
 
-// What cannot be a token is passed on at once: nothing waits for more output.
+// Output that cannot be the start of a token is passed on without waiting for more.
 func TestCaptureHoldsBackOnlyTokens(t *testing.T) {
 	var out strings.Builder
 	c := &capture{max: 10, plain: func(p []byte) { out.Write(p) }}
 	for _, tt := range []struct{ piece, after string }{
 		{"prompt> ", "prompt> "}, {"x<", "prompt> x"}, {"!", "prompt> x"}, {"?", "prompt> x<!?"},
 	} {
-		if c.take([]byte(tt.piece)); out.String() != tt.after {
+		if c.consume([]byte(tt.piece)); out.String() != tt.after {
 			t.Errorf("after %q: %q, want %q", tt.piece, out.String(), tt.after)
 		}
 	}
@@ -92,10 +92,10 @@ func TestStripANSI(t *testing.T) {
 		{"\x1b[1;31;4mx", "x"},
 		{"\x1b[Hx\x1b[?25lz", "xz"},
 		{"\x1b[", ""},
-		{"\x1b]0;title\x07x", "\x1b]0;title\x07x"}, // another kind of sequence
+		{"\x1b]0;title\x07x", "\x1b]0;title\x07x"}, // Other escape sequences are kept.
 		{"\x1b\x1b[0mx", "\x1bx"},
 		{"é\x1b[0m日", "é日"},
-		{"\x1b[31\nx", "x"}, // a sequence ends with whatever cannot be in it
+		{"\x1b[31\nx", "x"}, // Any non-parameter byte ends a sequence.
 	} {
 		for n := 1; n <= len(tt.text); n++ {
 			var s stripANSI

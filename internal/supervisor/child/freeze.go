@@ -13,80 +13,93 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Saved is a frozen actor. It can be written down as JSON and is taken up again by New in another image of the daemon, which
-// was exec'ed in place and so has the same children and descriptors.
+// Saved is the state of a frozen actor. During an in-place upgrade it is encoded as JSON and passed to New in
+// the new binary, which has inherited the same children and descriptors.
 type Saved struct {
-	Memory      process.Memory      `json:"memory"`
-	Autorestart process.Autorestart `json:"autorestart"` // in force, which may differ from the configuration
+	Memory process.Memory `json:"memory"`
+	// Autorestart is the policy in effect, which may differ from the configuration file.
+	Autorestart process.Autorestart `json:"autorestart"`
 	Counts      Counts              `json:"counts"`
 	Child       *SavedChild         `json:"child,omitempty"`
-	Stdin       []byte              `json:"stdin,omitempty"` // not yet taken by the child
-	Outputs     [3]*SavedCapture    `json:"outputs"`
-	Rest        *SavedGroup         `json:"rest,omitempty"`
-	Hooks       []SavedHook         `json:"hooks,omitempty"`
-	Notify      *SavedNotify        `json:"notify,omitempty"`
-	Lines       *[3][]byte          `json:"lines,omitempty"` // unfinished ones, of a log check that goes on
-	Begun       *[3]SavedLine       `json:"begun,omitempty"` // unfinished ones, for logs that get whole lines
-	Tail        *SavedTail          `json:"tail,omitempty"`
-	Parallel    []SavedParallel     `json:"parallel,omitempty"`
+	// Stdin is the buffered input that has not yet been written to the child.
+	Stdin   []byte           `json:"stdin,omitempty"`
+	Outputs [3]*SavedCapture `json:"outputs"`
+	Rest    *SavedGroup      `json:"rest,omitempty"`
+	Hooks   []SavedHook      `json:"hooks,omitempty"`
+	Notify  *SavedNotify     `json:"notify,omitempty"`
+	// Lines holds the incomplete lines of a pending log-based ready_check.
+	Lines *[3][]byte `json:"lines,omitempty"`
+	// PartialLines holds the incomplete lines of logs that are written line by line.
+	Begun    *[3]SavedLine   `json:"begun,omitempty"`
+	Tail     *SavedTail      `json:"tail,omitempty"`
+	Parallel []SavedParallel `json:"parallel,omitempty"`
 }
 
-// SavedHook is a command that runs around the process.
+// SavedHook is the saved state of a running hook command, such as pre_stop.
 type SavedHook struct {
-	Hook  process.Hook  `json:"hook"`
-	Child SavedChild    `json:"child"`
-	End   time.Time     `json:"end"` // when it is killed
+	Hook  process.Hook `json:"hook"`
+	Child SavedChild   `json:"child"`
+	// End is the deadline at which the command is killed.
+	End   time.Time     `json:"end"`
 	Begun *[3]SavedLine `json:"begun,omitempty"`
 }
 
-// SavedGroup is what is left of the process group of a child that has ended, with killasgroup.
+// SavedGroup describes the process group of a child that has exited, for a process with killasgroup.
 type SavedGroup struct {
 	Leader   int                `json:"leader"`
 	Status   syscall.WaitStatus `json:"status"`
 	Stopping bool               `json:"stopping"`
-	Tree     bool               `json:"tree,omitempty"` // with kill_tree, what has left the group as well
+	// Tree is set if kill_tree also covers descendants that have left the process group.
+	Tree bool `json:"tree,omitempty"`
 }
 
-// SavedCapture is the capture mode of a stream amid a captured text.
+// SavedCapture is the saved state of a stream's parser for PROCESS_COMMUNICATION tokens.
 type SavedCapture struct {
 	In   bool   `json:"in"`
 	Held []byte `json:"held,omitempty"`
 	Text []byte `json:"text,omitempty"`
 }
 
-// Freeze stops the actor for good, as Close does, but keeps the child and the pipes as they are and returns all there is to know about them. What happens
-// to the child from now on waits for the actor that takes it up. The System must have ended before (Close, and Run has returned), or it would reap children
-// whose ends no actor receives. The way to another image of the daemon is: end the System, freeze all actors, KeepOpen, exec; there, or here when the exec
-// fails, make a new System, make the actors with New, and only then call System.Run.
+// Freeze shuts the actor down like Close, but leaves the child and its pipes untouched and returns their state.
+// Later output and the exit of the child are handled by the actor that is restored from that state. The System
+// must be closed and its Run must have returned, or it would reap children whose exits no actor receives.
+//
+// An in-place upgrade stops the System, freezes all actors, calls KeepOpen, and executes the new binary. The
+// new binary, or the old one if the exec fails, creates a System, restores the actors with New, and only then
+// calls System.Run.
 func (a *Actor) Freeze(ctx context.Context) (Saved, error) {
 	var saved Saved
-	err := a.ask(ctx, func() error {
-		a.service() // what has been told already would be lost
+	err := a.call(ctx, func() error {
+		// Exits and output that have already been signalled to this actor would otherwise be lost.
+		a.handleIO()
 		for a.parallel.launch != nil {
 			a.failParallelLaunch("an upgrade has cancelled its start")
-			a.service() // The start has held exits back.
+			a.handleIO() // Exits were deferred while the run was starting.
 		}
 		a.awaitHooks()
-		a.callOff() // the next image begins the start anew
-		a.cancelClaim()
+		// The upgraded daemon repeats a start that was in progress.
+		a.cancelLaunch()
+		a.cancelAddressWork()
 		a.frozen = true
-		saved.Memory, saved.Autorestart, saved.Counts = a.machine.Save(
-			time.Now()), a.machine.Spec().Autorestart, a.Counts()
-		if s := a.session; s != nil && !(s.gone && s.done()) {
+		saved.Memory = a.machine.Save(time.Now())
+		saved.Autorestart = a.machine.Spec().Autorestart
+		saved.Counts = a.Counts()
+		if s := a.session; s != nil && !(s.hasExited && s.isDrained()) {
 			s.save(&saved)
 		}
-		if r := a.rest; r != nil {
+		if r := a.survivors; r != nil {
 			saved.Rest = &SavedGroup{Leader: r.leader, Status: r.status, Stopping: r.stopping, Tree: r.tree}
 		}
 		for kind, h := range a.hooks {
 			if h != nil && h.session == nil {
-				a.killHook(process.Hook(kind)) // the next image runs it, or tells that it has failed
+				// The upgraded daemon runs the hook again or reports it as failed.
+				a.killHook(process.Hook(kind))
 			} else if h != nil {
 				saved.Hooks = append(saved.Hooks, SavedHook{
 					Hook:  process.Hook(kind),
 					Child: h.child.Save(),
-					End:   time.Now().Round(0).Add(time.Until(h.end)),
-					Begun: h.begun(),
+					End:   time.Now().Round(0).Add(time.Until(h.deadline)),
+					Begun: h.partialLines(),
 				})
 				h.timer.Stop()
 			}
@@ -95,11 +108,16 @@ func (a *Actor) Freeze(ctx context.Context) (Saved, error) {
 			n.poller.remove(n.fd)
 			saved.Notify = &SavedNotify{FD: n.fd, Name: n.name, Watchdog: n.watchdog}
 		}
-		if a.lines != nil {
-			saved.Lines = &a.lines.lines
+		if a.lineCheck != nil {
+			saved.Lines = &a.lineCheck.lines
 		}
-		saved.Tail, saved.Parallel = a.tail.save(), a.freezeParallel()
-		a.session, a.rest, a.notify, a.hooks = nil, nil, nil, [process.HookKinds]*hook{} // shut must not close their pipes, nor kill
+		saved.Tail = a.tail.save()
+		saved.Parallel = a.freezeParallel()
+		// Clearing these fields keeps shutdown from closing the pipes and killing the processes.
+		a.session = nil
+		a.survivors = nil
+		a.notify = nil
+		a.hooks = [process.HookKinds]*hook{}
 		a.Close()
 		return nil
 	})
@@ -108,41 +126,47 @@ func (a *Actor) Freeze(ctx context.Context) (Saved, error) {
 
 func (s *session) save(saved *Saved) {
 	child := s.child.Save()
-	if s.gone || s.actor.rest != nil {
+	if s.hasExited || s.actor.survivors != nil {
 		child.PID = 0
 	}
-	saved.Child, saved.Stdin, saved.Begun = &child, s.stdin, s.begun()
+	saved.Child = &child
+	saved.Stdin = s.stdin
+	saved.Begun = s.partialLines()
 	for stream, out := range s.outputs {
 		if out != nil && out.capture != nil {
-			saved.Outputs[stream] = &SavedCapture{In: out.capture.in, Held: out.capture.held, Text: out.capture.text}
+			saved.Outputs[stream] = &SavedCapture{
+				In:   out.capture.isCapturing,
+				Held: out.capture.held,
+				Text: out.capture.text,
+			}
 		}
 	}
 }
 
-// begun returns the lines that have no end yet, nil for none.
-func (s *session) begun() (all *[3]SavedLine) {
+// partialLines returns the incomplete output line of each stream, or nil if there are none.
+func (s *session) partialLines() (all *[3]SavedLine) {
 	for stream, out := range s.outputs {
-		if out != nil && out.lines != nil && len(out.lines.begun.Text) > 0 {
+		if out != nil && out.lines != nil && len(out.lines.partial.Text) > 0 {
 			if all == nil {
 				all = &[3]SavedLine{}
 			}
-			all[stream] = out.lines.begun
+			all[stream] = out.lines.partial
 		}
 	}
 	return all
 }
 
-// resume goes on with lines that had no end.
-func (s *session) resume(begun *[3]SavedLine) {
+// restorePartialLines restores the incomplete output lines that partialLines returned.
+func (s *session) restorePartialLines(begun *[3]SavedLine) {
 	for stream, out := range s.outputs {
 		if begun != nil && out != nil && out.lines != nil {
-			out.lines.begun = begun[stream]
+			out.lines.partial = begun[stream]
 		}
 	}
 }
 
-// KeepOpen lets the pipes of frozen actors survive the exec of the next image. No child may be spawned between KeepOpen and
-// the exec: it would inherit them.
+// KeepOpen clears the close-on-exec flag of the frozen actors' descriptors, so that they survive an in-place
+// upgrade. No child may be spawned between KeepOpen and the exec, because it would inherit them.
 func KeepOpen(all []Saved) error {
 	var failed []error
 	for _, saved := range all {
@@ -155,7 +179,7 @@ func KeepOpen(all []Saved) error {
 	return errors.Join(failed...)
 }
 
-// descriptors returns all that must stay open.
+// descriptors returns the file descriptors that must stay open across the upgrade.
 func (s *Saved) descriptors() (fds []int) {
 	if s.Child != nil {
 		fds = append(fds, s.Child.FDs[:]...)
@@ -172,11 +196,11 @@ func (s *Saved) descriptors() (fds []int) {
 	return slices.DeleteFunc(fds, func(fd int) bool { return fd < 0 })
 }
 
-// takeUp continues a frozen actor, before Begin.
-func (a *Actor) takeUp(saved *Saved) error {
+// restore loads the state of a frozen actor. It runs before Begin.
+func (a *Actor) restore(saved *Saved) error {
 	spec := a.cfg.Spec
 	a.machine = process.Restore(spec, saved.Memory, time.Now())
-	a.counted.resume(saved.Counts)
+	a.counters.restore(saved.Counts)
 	a.inheritLease()
 	if !a.machine.State().IsStopped() || saved.Hooks != nil {
 		a.beginRun(true)
@@ -186,59 +210,62 @@ func (a *Actor) takeUp(saved *Saved) error {
 		a.tail = saved.Tail.restore()
 	}
 	if saved.Child != nil {
-		var discard [3]bool // nothing: what a former configuration wanted must be read, or the child would wait
+		// No stream is discarded. The child blocks unless the pipes from its earlier configuration are read.
+		var discard [3]bool
 		var err error
 		a.logs, err = a.openLogs(spec, func(string) {})
 		if err != nil && saved.Memory.Left == nil {
 			return fmt.Errorf("take up %s: %w", spec.Name, err)
-		} else if err != nil { // the daemon starts all the same
+		} else if err != nil {
+			// A log error must not prevent the daemon from starting after a crash.
 			a.cfg.Logger.Warn("output of '"+spec.Name+"' is not taken up", "error", err)
 			discard = [3]bool{true, true, true}
 		}
 		s := newSession(a, spec, a.logs, discard)
 		s.pid = saved.Child.PID
-		s.gone = saved.Child.PID == 0
+		s.hasExited = saved.Child.PID == 0
 		s.stdin = saved.Stdin
 		for stream, capture := range saved.Outputs {
 			if out := s.outputs[stream]; capture != nil && out != nil && out.capture != nil {
-				out.capture.in = capture.In
+				out.capture.isCapturing = capture.In
 				out.capture.held = capture.Held
 				out.capture.text = capture.Text
 			}
 		}
-		s.resume(saved.Begun)
+		s.restorePartialLines(saved.Begun)
 		child, err := a.cfg.Spawner.Adopt(*saved.Child, s)
 		if err != nil {
 			a.closeLogs()
 			return fmt.Errorf("take up %s: %w", spec.Name, err)
 		}
 		s.child, a.session = child, s
-		if !s.gone {
-			a.living.Store(s)
+		if !s.hasExited {
+			a.sharedSession.Store(s)
 		}
 		if saved.Memory.Left != nil {
 			s.closeUnread()
 		}
-		if !s.gone {
-			s.sockets = a.sockets(spec)
+		if !s.hasExited {
+			s.sockets = a.socketsFor(spec)
 		}
 	}
 	if r := saved.Rest; r != nil {
 		if !r.Tree {
 			a.watchSurvivors(r.Leader, r.Status, r.Stopping)
 		}
-		if a.rest == nil && r.Stopping {
-			a.mailbox.post(func() error { a.endTree(r.Status); return nil })
+		if a.survivors == nil && r.Stopping {
+			a.mailbox.post(func() error { a.killTreeAndReportExit(r.Status); return nil })
 		}
 	}
-	if err := errors.Join(a.takeUpParallel(saved.Parallel), a.takeUpAround(saved)); err != nil {
+	if err := errors.Join(a.restoreParallel(saved.Parallel), a.restoreAuxiliary(saved)); err != nil {
 		return fmt.Errorf("take up %s: %w", spec.Name, err)
 	}
 	if held := a.machine.Addresses(); held != nil {
 		a.cfg.Addresses.Resume(a, held)
 	}
 	for _, e := range a.machine.Resume() {
-		if _, ok := e.(process.SetTimer); !ok { // a start that was under way begins anew, when others can see it
+		// Effects other than timers, such as an interrupted start, are deferred until Begin has been called.
+		if _, ok := e.(process.SetTimer); !ok {
 			a.mailbox.post(func() error {
 				a.perform(e)
 				return a.step(process.TimerFired{})
@@ -247,11 +274,12 @@ func (a *Actor) takeUp(saved *Saved) error {
 		}
 		a.perform(e)
 	}
-	a.tend()
+	a.updateChecks()
 	return nil
 }
 
-// closeUnread closes the output of which nothing becomes any more: a pipe that nobody reads holds up who writes.
+// closeUnread closes the output pipes that the daemon no longer reads, because a full pipe would block the
+// child.
 func (s *session) closeUnread() {
 	for _, stream := range []Stream{Stdout, Stderr} {
 		if s.outputs[stream] == nil {
@@ -260,11 +288,11 @@ func (s *session) closeUnread() {
 	}
 }
 
-// takeUpAround continues what is around the child: commands, and what it says of itself.
-func (a *Actor) takeUpAround(saved *Saved) (err error) {
+// restoreAuxiliary restores the hook commands, the sd_notify socket and the log-based ready_check.
+func (a *Actor) restoreAuxiliary(saved *Saved) (err error) {
 	for _, s := range saved.Hooks {
-		h := &hook{kind: s.Hook, end: s.End}
-		if !a.logging() {
+		h := &hook{kind: s.Hook, deadline: s.End}
+		if !a.areLogsOpen() {
 			a.logs, err = a.openLogs(a.cfg.Spec, func(string) {})
 			if err != nil {
 				return err
@@ -272,7 +300,7 @@ func (a *Actor) takeUpAround(saved *Saved) (err error) {
 		}
 		h.session = newHookSession(a, a.cfg.Spec, a.logs, [3]bool{})
 		h.pid = s.Child.PID
-		h.resume(s.Begun)
+		h.restorePartialLines(s.Begun)
 		h.child, err = a.cfg.Spawner.Adopt(s.Child, h.session)
 		if err != nil {
 			return err
@@ -282,11 +310,13 @@ func (a *Actor) takeUpAround(saved *Saved) (err error) {
 	for kind, runs := range saved.Memory.Commands {
 		if hook := process.Hook(kind); runs && a.hooks[hook] == nil {
 			a.mailbox.post(func() error {
-				if hook == process.PreStart { // else the start would fail
+				// An interrupted pre_start is run again, because reporting it as failed would fail the start.
+				if hook == process.PreStart {
 					a.perform(process.RunHook{Hook: hook})
 					return a.step(process.TimerFired{})
 				}
-				if info := a.machine.Info(); hook == process.PostStop { // it runs after every end
+				// An interrupted post_stop is run again, because it must run after every exit.
+				if info := a.machine.Info(); hook == process.PostStop {
 					expected := info.Expected || info.State == process.Stopped
 					a.perform(process.RunHook{Hook: hook, Status: info.ShellStatus, Expected: expected})
 					return a.step(process.TimerFired{})
@@ -296,15 +326,15 @@ func (a *Actor) takeUpAround(saved *Saved) (err error) {
 		}
 	}
 	if n, able := a.cfg.Spawner.(notifier); able && saved.Notify != nil {
-		a.notify, err = n.adoptNotify(*saved.Notify, a.noticed)
+		a.notify, err = n.adoptNotify(*saved.Notify, a.scheduleNotifyRead)
 		if err != nil {
 			return err
 		}
 	}
 	if saved.Lines != nil {
-		a.lines = newLineCheck(a.cfg.Spec.Ready)
-		if a.lines != nil {
-			a.lines.lines = *saved.Lines
+		a.lineCheck = newLineCheck(a.cfg.Spec.Ready)
+		if a.lineCheck != nil {
+			a.lineCheck.lines = *saved.Lines
 		}
 	}
 	return nil

@@ -17,7 +17,8 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
-// TestUpgradeInPlace runs a little daemon (upgrade, below) that becomes another image while its children live.
+// TestUpgradeInPlace runs a small daemon (see upgrade) that executes itself again while its children keep
+// running.
 func TestUpgradeInPlace(t *testing.T) {
 	b := newBench(t, nil, "upgrade", t.TempDir())
 	b.start()
@@ -30,16 +31,18 @@ func TestUpgradeInPlace(t *testing.T) {
 	}
 }
 
-// image is one image of a daemon with two children, cat and idle, and the rest of a process group that is to stop.
+// image is the test daemon before or after its upgrade. It has the children cat and idle, and a process group
+// that is being stopped.
 type image struct {
 	dir                    string
 	system                 *System
 	ended                  chan error
-	saved                  []Saved // what the first image leaves to the second
+	saved                  []Saved // saved is the state that is passed across the upgrade.
 	cat, idle, group, late *Actor
 }
 
-// upgrade is the daemon. Its first image starts the children, kills idle amid the change and becomes the second.
+// upgrade runs the test daemon. It starts the children, kills idle during the upgrade, and executes itself
+// again.
 func upgrade(role, dir string) {
 	d := &image{dir: dir, ended: make(chan error, 1), saved: make([]Saved, 4)}
 	var err error
@@ -70,7 +73,8 @@ func (d *image) actor(name string, saved *Saved) *Actor {
 	}
 	spec := testSpec(d.dir, play...)
 	spec.KillAsGroup, spec.StopWaitSecs = name == "group", 1
-	if name == "late" { // it is STARTING when the image changes, and a command has to end first
+	// This process is STARTING during the upgrade, because its pre_start command is still running.
+	if name == "late" {
 		spec.Hooks[process.PreStart], spec.HookTimeout = "/bin/sh -c 'while ! test -e "+d.dir+
 			"/go; do sleep 0.05; done; echo prepared'", time.Minute
 	}
@@ -85,7 +89,7 @@ func (d *image) actor(name string, saved *Saved) *Actor {
 	return a
 }
 
-// first never returns: the exec is its end.
+// first runs before the upgrade. It ends with an exec and never returns.
 func (d *image) first(ctx context.Context) {
 	check(d.cat.Start(ctx))
 	check(d.idle.Start(ctx))
@@ -96,7 +100,7 @@ func (d *image) first(ctx context.Context) {
 	d.until("the group is up", func() bool { return strings.Contains(d.read("group"), "up\n") })
 	check(d.group.Stop(ctx, false))
 	d.until("its leader has ended", func() (ended bool) {
-		check(d.group.ask(ctx, func() error { ended = d.group.rest != nil; return nil }))
+		check(d.group.call(ctx, func() error { ended = d.group.survivors != nil; return nil }))
 		return ended
 	})
 	check(d.system.Close())
@@ -116,7 +120,7 @@ func (d *image) first(ctx context.Context) {
 	check(syscall.Exec(self, []string{self, "play", "upgraded", d.dir}, os.Environ()))
 }
 
-// second tells on stdout what it finds.
+// second runs after the upgrade and prints its findings to stdout.
 func (d *image) second(ctx context.Context) {
 	pid := d.cat.Info().PID
 	check(d.cat.WriteStdin(ctx, []byte("two\n")))
@@ -163,7 +167,7 @@ func (d *image) until(what string, met func() bool) {
 	}
 }
 
-// check ends a child that is a daemon itself.
+// check terminates the test daemon if err is not nil.
 func check(err error) {
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)

@@ -11,45 +11,51 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
-// With killasgroup a process is its whole process group. Its leader, which is the child, may end before the others: they are then children of
-// the daemon, which is a subreaper, and so their end is told and their group id is not given to others before.
+// With killasgroup, a supervised process consists of its whole process group. The child, which leads the group,
+// may exit before the other members. They then become children of the daemon, which is a subreaper. The daemon
+// therefore sees their exits, and the kernel cannot reuse the group ID before that.
 
-// killTime is how long processes that got SIGKILL may take to be gone before somebody stops waiting for them.
-const killTime = 2 * time.Second
+// killTimeout is how long the actor waits for processes to exit after SIGKILL.
+const killTimeout = 2 * time.Second
 
 // survivors is a process group that has outlived its leader.
 type survivors struct {
 	leader int
-	gone   chan struct{}      // closed when none is left
-	status syscall.WaitStatus // of the leader
-	// stopping is set when the leader ended because the process was to stop: it is STOPPED once they have gone, and until then the rules
-	// of a stop hold for them. Those of a leader that ended by itself live on, as with Supervisor, until the process is started again, removed
-	// or shut down.
+	// gone is closed when the last member of the group has exited.
+	gone chan struct{}
+	// status is the exit status of the group leader.
+	status syscall.WaitStatus
+	// stopping is set if the leader exited during a stop. The stop then continues until the whole group has
+	// exited, and only then is the process STOPPED. If the leader exited by itself, the other members keep
+	// running, as in Supervisor, until the process is started again, removed or shut down.
 	stopping bool
-	tree     bool // see endTree
+	// tree is set while kill_tree is killing all descendants, not only the process group.
+	tree bool
 }
 
-// groupKeeper is a Spawner that knows what its children leave behind.
-type groupKeeper interface {
-	// Outlived reports whether processes of the group of a child that has gone live on; then gone is called when none is left. It must not wait.
-	// left tells that a daemon which was killed had left the child.
-	Outlived(leader int, left bool, gone func()) bool
-	// KillSurvivors sends them a signal. The error is ErrGone when none is left.
+// groupTracker is implemented by a Spawner that can track process groups whose leader has exited.
+type groupTracker interface {
+	// Outlived reports whether the process group of an exited leader still has members. If so, it calls gone
+	// when the last one has exited, and gone must not block. isAdopted is true if the leader was started by an
+	// earlier daemon that was killed.
+	Outlived(leader int, isAdopted bool, gone func()) bool
+	// KillSurvivors signals the remaining members of the group. It returns ErrGone if there are none.
 	KillSurvivors(leader int, sig syscall.Signal) error
 }
 
-// Outlived implements groupKeeper.
-func (s *System) Outlived(leader int, left bool, gone func()) bool {
+// Outlived implements groupTracker.
+func (s *System) Outlived(leader int, isAdopted bool, gone func()) bool {
 	end := func() {
 		s.records.Gone(leader)
 		gone()
 	}
-	left = left || s.subreaperErr != nil // In both cases, the survivors are not children of this process.
+	// Without a subreaper, as after an adoption, the survivors are not children of this daemon.
+	isAdopted = isAdopted || s.subreaperErr != nil
 	switch {
-	case !left && s.reaper.outlived(leader, end):
+	case !isAdopted && s.reaper.outlived(leader, end):
 		return true
-	case left && len(leftover.Group(leader)) > 0:
-		s.leftGroups.Store(leader, true)
+	case isAdopted && len(leftover.Group(leader)) > 0:
+		s.foreignGroups.Store(leader, true)
 		s.followGroup(leader, end)
 		return true
 	}
@@ -57,20 +63,21 @@ func (s *System) Outlived(leader int, left bool, gone func()) bool {
 	return false
 }
 
-// followGroup waits for one process of a group after the other. They are no children of this one.
+// followGroup calls gone when a process group is empty. The members are not children of this daemon, so it
+// watches them one at a time.
 func (s *System) followGroup(leader int, gone func()) {
 	rest := leftover.Group(leader)
 	if len(rest) == 0 {
-		s.leftGroups.Delete(leader)
+		s.foreignGroups.Delete(leader)
 		gone()
 		return
 	}
-	s.watchLeft(rest[0].PID, rest[0].Started, func(syscall.WaitStatus) { s.followGroup(leader, gone) })
+	s.watchForeign(rest[0].PID, rest[0].Started, func(syscall.WaitStatus) { s.followGroup(leader, gone) })
 }
 
-// KillSurvivors implements groupKeeper.
+// KillSurvivors implements groupTracker.
 func (s *System) KillSurvivors(leader int, sig syscall.Signal) error {
-	if _, left := s.leftGroups.Load(leader); !left {
+	if _, isAdopted := s.foreignGroups.Load(leader); !isAdopted {
 		return s.reaper.killSurvivors(leader, sig)
 	}
 	if len(leftover.Group(leader)) == 0 {
@@ -80,11 +87,12 @@ func (s *System) KillSurvivors(leader int, sig syscall.Signal) error {
 }
 
 // Orphans returns the processes that have outlived their program. It looks at all processes of the system.
-func (s *System) Orphans() []leftover.Orphan { return leftover.Orphans(s.reaper.all) }
+func (s *System) Orphans() []leftover.Orphan { return leftover.Orphans(s.reaper.trackedPIDs) }
 
-// all returns the children that somebody waits for.
-func (r *reaper) all() map[int]bool {
-	r.forks.Lock() // those that exist are known after that
+// trackedPIDs returns the pids of all children that have an exit callback.
+func (r *reaper) trackedPIDs() map[int]bool {
+	// Taking the write lock waits until all forks in progress have registered their children.
+	r.forks.Lock()
 	defer r.forks.Unlock()
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -95,47 +103,49 @@ func (r *reaper) all() map[int]bool {
 	return pids
 }
 
-// watchSurvivors takes note of what the leader has left behind, if anything.
+// watchSurvivors records the members of the leader's process group that are still running, if any.
 func (a *Actor) watchSurvivors(leader int, status syscall.WaitStatus, stopping bool) {
-	a.rest = a.findSurvivors(leader, status, stopping)
+	a.survivors = a.findSurvivors(leader, status, stopping)
 }
 
-// findSurvivors returns what is left of the process group of a leader, or nil. survivorsGone is called at its end.
+// findSurvivors returns the remaining process group of an exited leader, or nil if the group is empty. It
+// arranges for handleSurvivorsGone to be called when the last member exits.
 func (a *Actor) findSurvivors(leader int, status syscall.WaitStatus, stopping bool) *survivors {
-	keeper, ok := a.cfg.Spawner.(groupKeeper)
+	keeper, ok := a.cfg.Spawner.(groupTracker)
 	if !ok {
 		return nil
 	}
 	rest := &survivors{leader: leader, gone: make(chan struct{}), status: status, stopping: stopping}
 	if keeper.Outlived(leader, status == process.Unwatched, func() {
 		close(rest.gone)
-		a.mailbox.post(func() error { a.survivorsGone(rest); return nil })
+		a.mailbox.post(func() error { a.handleSurvivorsGone(rest); return nil })
 	}) {
 		return rest
 	}
 	return nil
 }
 
-// survivorsGone ends a stop that has waited for them.
-func (a *Actor) survivorsGone(rest *survivors) {
-	if a.rest != rest {
+// handleSurvivorsGone completes a stop that was waiting for the process group to exit.
+func (a *Actor) handleSurvivorsGone(rest *survivors) {
+	if a.survivors != rest {
 		a.endParallelGroup(rest)
 		return
 	}
-	a.rest = nil
+	a.survivors = nil
 	if rest.stopping {
-		a.endTree(rest.status)
+		a.killTreeAndReportExit(rest.status)
 	}
 }
 
-// killSurvivors sends a signal to what is left of the group.
+// killSurvivors sends a signal to the remaining members of the process group.
 func (a *Actor) killSurvivors(sig syscall.Signal) error {
-	return a.cfg.Spawner.(groupKeeper).KillSurvivors(a.rest.leader, sig)
+	return a.cfg.Spawner.(groupTracker).KillSurvivors(a.survivors.leader, sig)
 }
 
-// endSurvivors kills what a former child has left behind, which may hold its port, and waits a moment until it has gone. It reports whether it has.
-func (a *Actor) endSurvivors() bool {
-	if a.rest == nil {
+// killSurvivorsAndWait kills the remaining process group of an earlier child, which may still hold a port. It
+// waits up to killTimeout and reports whether the group is gone.
+func (a *Actor) killSurvivorsAndWait() bool {
+	if a.survivors == nil {
 		return true
 	}
 	a.cfg.Logger.Warn("killing what is left of the process group of '" + a.machine.Spec().Name + "' with SIGKILL")
@@ -144,25 +154,26 @@ func (a *Actor) endSurvivors() bool {
 		return false
 	}
 	select {
-	case <-a.rest.gone:
-		a.rest = nil
+	case <-a.survivors.gone:
+		a.survivors = nil
 		return true
-	case <-time.After(killTime):
+	case <-time.After(killTimeout):
 		return false
 	}
 }
 
-// exited is the end of the child. With killasgroup a process that is to end goes on until the last of its group has ended.
-func (a *Actor) exited(status syscall.WaitStatus) {
+// handleChildExit handles the exit of the child. With killasgroup, a stop continues until the whole process
+// group has exited.
+func (a *Actor) handleChildExit(status syscall.WaitStatus) {
 	spec := a.machine.Spec()
 	stopping := a.machine.Ending()
 	if spec.KillAsGroup && (stopping || !a.killsTree()) {
 		a.watchSurvivors(a.machine.PID(), status, stopping)
-		if stopping && a.rest != nil {
+		if stopping && a.survivors != nil {
 			a.session.stdin = nil
-			a.session.child.Close(Stdin) // some end by that
+			a.session.child.Close(Stdin) // Some programs exit when their stdin is closed.
 			return
 		}
 	}
-	a.endTree(status)
+	a.killTreeAndReportExit(status)
 }

@@ -24,7 +24,7 @@ func subreaper(t *testing.T) {
 
 var grandchildLine = regexp.MustCompile(`grandchild (\d+)\n`)
 
-// grandchildren waits until the log has the pids of so many, and that the last is up.
+// grandchildren waits until n grandchildren have logged their pids and the last one is running.
 func (b *bench) grandchildren(n int) (pids []int) {
 	b.t.Helper()
 	b.until("grandchild is up", func() bool {
@@ -48,7 +48,7 @@ func (b *bench) until(what string, met func() bool) {
 
 func lives(pid int) bool { return !errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) }
 
-// TestStopOfAGroup has a leader that ends on SIGTERM and a child of it that does not.
+// TestStopOfAGroup stops a leader that exits on SIGTERM while its child does not.
 func TestStopOfAGroup(t *testing.T) {
 	subreaper(t)
 	for _, c := range []struct {
@@ -89,7 +89,8 @@ func TestStopOfAGroup(t *testing.T) {
 	}
 }
 
-// TestTimeLimitOfAGroup has a run that takes too long, of which one process ignores the stop signal.
+// TestTimeLimitOfAGroup covers a run that exceeds its time limit while one of its processes ignores the stop
+// signal.
 func TestTimeLimitOfAGroup(t *testing.T) {
 	subreaper(t)
 	b := newBench(t, func(cfg *Config) {
@@ -103,7 +104,7 @@ func TestTimeLimitOfAGroup(t *testing.T) {
 	}
 }
 
-// TestStopOfSuspended stops processes that were suspended: they see what they are told.
+// TestStopOfSuspended checks that suspended processes are resumed so that they receive the stop signal.
 func TestStopOfSuspended(t *testing.T) {
 	subreaper(t)
 	for _, c := range []struct {
@@ -128,7 +129,7 @@ func TestStopOfSuspended(t *testing.T) {
 			if err := syscall.Kill(-pid, syscall.SIGSTOP); err != nil {
 				t.Fatal(err)
 			}
-			b.until("it is suspended", (&osChild{pid: pid}).suspended)
+			b.until("it is suspended", (&osChild{pid: pid}).isSuspended)
 			if err := b.Stop(t.Context(), false); err != nil {
 				t.Fatal(err)
 			}
@@ -137,7 +138,7 @@ func TestStopOfSuspended(t *testing.T) {
 	}
 }
 
-// TestOrphans finds what a program leaves behind, and nothing that it still has.
+// TestOrphans checks that only the processes that have outlived their program are listed as orphans.
 func TestOrphans(t *testing.T) {
 	subreaper(t)
 	b := newBench(t, func(cfg *Config) {
@@ -164,7 +165,7 @@ func TestOrphans(t *testing.T) {
 	}
 }
 
-// TestLeaderThatEndsByItself leaves a child behind, which holds what the next start needs.
+// TestLeaderThatEndsByItself covers a leader whose surviving child holds a resource that the next start needs.
 func TestLeaderThatEndsByItself(t *testing.T) {
 	subreaper(t)
 	b := newBench(t, func(cfg *Config) {
@@ -193,7 +194,7 @@ func TestLeaderThatEndsByItself(t *testing.T) {
 	}
 }
 
-// TestRestartOfAGroup has the leader crash.
+// TestRestartOfAGroup covers the automatic restart after the group leader crashes.
 func TestRestartOfAGroup(t *testing.T) {
 	subreaper(t)
 	b := newBench(t, func(cfg *Config) {

@@ -9,65 +9,78 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// hook is a command that runs around the life of the process. Its output goes to the logs of the process.
+// hook is a running lifecycle command, such as pre_start or post_stop. Its output goes to the logs of the
+// process.
 type hook struct {
-	*session // nil while the command is being started
-	kind     process.Hook
-	end      time.Time // when it is killed
+	// The session is nil while the command is being started.
+	*session
+	kind process.Hook
+	// deadline is the time at which the command is killed.
+	deadline time.Time
 	timer    *time.Timer
-	late     bool // it was killed because it took too long
-	cutShort bool // its time was shortened to fit the lease
-	start    *hookStart
-	own      logs // that no one else writes to
+	// hasTimedOut is set if the command was killed at its deadline.
+	hasTimedOut bool
+	// isShortened is set if the deadline was moved forward because the lease is expiring.
+	isShortened bool
+	start       *hookStart
+	// ownLogs are logs that were opened for this command alone and are closed with it.
+	ownLogs logs
 }
 
-// hookStart is the start of a command. Any of its files may be on a disk that does not answer, so it goes on beside the actor.
+// hookStart is a hook command that is being started. The start runs in the background, because its files may be
+// on an unresponsive disk.
 type hookStart struct {
-	cancel  context.CancelFunc
-	done    chan struct{} // closed when the rest is there
+	cancel context.CancelFunc
+	// done is closed when the fields below are set.
+	done    chan struct{}
 	session *session
-	logs    logs // that were opened for it
-	err     error
+	// logs holds the logs that the start had to open, if any.
+	logs logs
+	err  error
 }
 
-// runHook starts a command. Its end, or that there is none, is told to the machine.
+// runHook starts a hook command. The state machine later receives process.HookEnded, even if the start fails.
 func (a *Actor) runHook(run process.RunHook) {
 	h := &hook{
-		kind:  run.Hook,
-		end:   time.Now().Add(a.machine.Spec().HookTimeout),
-		start: &hookStart{done: make(chan struct{})},
+		kind:     run.Hook,
+		deadline: time.Now().Add(a.machine.Spec().HookTimeout),
+		start:    &hookStart{done: make(chan struct{})},
 	}
-	if run.Hook == process.StopCommand { // stopwaitsecs ends the process, and that the command
-		h.end = time.Now().Add(process.Seconds(a.machine.Spec().StopWaitSecs) + a.machine.Spec().HookTimeout)
+	// A stop command may also use the whole stopwaitsecs period. The exit of the process normally ends it
+	// earlier.
+	if run.Hook == process.StopCommand {
+		h.deadline = time.Now().Add(process.Seconds(a.machine.Spec().StopWaitSecs) + a.machine.Spec().HookTimeout)
 	}
 	var ctx context.Context
 	ctx, h.start.cancel = context.WithCancel(context.Background())
 	begin := a.hookStarter(ctx, h, run)
 	a.watchHook(h)
-	a.afterwards(begin, func() process.Event { return a.hookStarted(h) })
+	a.runThenApply(begin, func() process.Event { return a.installHook(h) })
 }
 
-// hookStarter returns what starts a command, as the process is now.
+// hookStarter captures the current state of the process and returns a function that starts the hook command.
+// The function may run on any goroutine.
 func (a *Actor) hookStarter(ctx context.Context, h *hook, run process.RunHook) func() {
 	spec := a.machine.Spec()
 	to := a.logs
-	logging := a.logging()
-	guard, more := a.fence()
-	more = append(more, a.pidVariable()...)
+	logging := a.areLogsOpen()
+	guard, extraEnv := a.leaseGuard()
+	extraEnv = append(extraEnv, a.pidVariable()...)
 	if run.Hook == process.PostStop {
-		guard = nil // It cleans up, also after the lease.
+		// post_stop cleans up, so it must be able to run after the lease has expired.
+		guard = nil
 		expected := 0
 		if run.Expected {
 			expected = 1
 		}
-		more = append(more, fmt.Sprintf("SUPERVISOR_EXIT_STATUS=%d", run.Status),
+		extraEnv = append(extraEnv, fmt.Sprintf("SUPERVISOR_EXIT_STATUS=%d", run.Status),
 			fmt.Sprintf("SUPERVISOR_EXPECTED=%d", expected))
 	}
-	record := a.record(run.Hook.String())
+	record := a.recoveryRecord(run.Hook.String())
 	start, folders := h.start, a.runOfHook(run.Hook)
 	return func() {
 		defer close(start.done)
-		defer a.recovered(start, func() { start.err = errFault })
+		defer a.recoverPanic(start, func() { start.err = errPanicked })
 		if !logging {
 			start.err = a.awaitEarlierOutput(ctx, spec, func(string) {})
 			if start.err != nil {
@@ -75,7 +88,7 @@ func (a *Actor) hookStarter(ctx context.Context, h *hook, run process.RunHook) f
 			}
 		}
 		var cmd Command
-		cmd, start.err = a.commandOf(ctx, spec, folders, spec.Hooks[run.Hook], more...)
+		cmd, start.err = a.buildAuxiliaryCommand(ctx, spec, folders, spec.Hooks[run.Hook], extraEnv...)
 		if start.err != nil {
 			return
 		}
@@ -97,16 +110,17 @@ func (a *Actor) hookStarter(ctx context.Context, h *hook, run process.RunHook) f
 	}
 }
 
-// hookStarted gives the actor a command that has been started. It returns what the machine is told of one that was not.
-func (a *Actor) hookStarted(h *hook) process.Event {
-	if a.hooks[h.kind] != h { // it was given up
+// installHook takes over the result of a hook's start. It returns the failure event for the state machine, or
+// nil if the start succeeded or was cancelled.
+func (a *Actor) installHook(h *hook) process.Event {
+	if a.hooks[h.kind] != h { // The start was cancelled.
 		return nil
 	}
 	start := h.start
 	h.start = nil
-	h.own = start.logs
-	if !a.logging() {
-		a.logs, h.own = h.own, logs{}
+	h.ownLogs = start.logs
+	if !a.areLogsOpen() {
+		a.logs, h.ownLogs = h.ownLogs, logs{}
 	}
 	if start.err != nil {
 		a.forgetHook(h)
@@ -114,29 +128,30 @@ func (a *Actor) hookStarted(h *hook) process.Event {
 	}
 	h.session = start.session
 	h.child.Close(Stdin)
-	a.mailbox.wake() // it may have ended already
+	a.mailbox.wake() // The command may have exited already.
 	return nil
 }
 
-// giveUpHook ends the start of a command, whatever file it waits for.
-func (a *Actor) giveUpHook(h *hook, why string) {
+// abandonHook cancels the start of a hook command, even if that start is blocked on a file.
+func (a *Actor) abandonHook(h *hook, reason string) {
 	start, gone := h.start, make(chan struct{})
 	a.forgetHook(h)
-	a.givenUp[h.kind] = gone
+	a.abandonedHooks[h.kind] = gone
 	start.cancel()
-	a.employ(func() {
+	a.goAsync(func() {
 		defer close(gone)
 		<-start.done
 		if s := start.session; s != nil {
-			_ = s.child.Kill(syscall.SIGKILL, true) // an error means that it has just ended
+			// An error from Kill means that the command has just exited.
+			_ = s.child.Kill(syscall.SIGKILL, true)
 			s.close()
 		}
 		start.logs.close()
 	})
-	a.mailbox.post(func() error { return a.step(process.HookEnded{Hook: h.kind, Err: why}) })
+	a.mailbox.post(func() error { return a.step(process.HookEnded{Hook: h.kind, Err: reason}) })
 }
 
-// awaitHooks gives the starts of commands the moment that they nearly always need, before the actor is frozen.
+// awaitHooks waits briefly for hook commands that are being started, so that Freeze can save them.
 func (a *Actor) awaitHooks() {
 	for _, h := range a.hooks {
 		if h == nil || h.start == nil {
@@ -144,23 +159,23 @@ func (a *Actor) awaitHooks() {
 		}
 		select {
 		case <-h.start.done:
-			if ev := a.hookStarted(h); ev != nil {
+			if ev := a.installHook(h); ev != nil {
 				_ = a.step(ev)
 			}
-		case <-time.After(moment):
+		case <-time.After(inlineWait):
 		}
 	}
 }
 
-// forgetHook is the end of a command.
+// forgetHook removes a hook command and releases its timer and logs.
 func (a *Actor) forgetHook(h *hook) {
 	h.timer.Stop()
-	h.own.close()
+	h.ownLogs.close()
 	a.hooks[h.kind] = nil
 	a.closeIdleLogs()
 }
 
-// pidVariable tells a command around the process its pid, while it has one.
+// pidVariable returns the SUPERVISOR_PID variable for hook and check commands, or nil if there is no child.
 func (a *Actor) pidVariable() []string {
 	if pid := a.machine.PID(); pid != 0 {
 		return []string{fmt.Sprintf("SUPERVISOR_PID=%d", pid)}
@@ -168,25 +183,25 @@ func (a *Actor) pidVariable() []string {
 	return nil
 }
 
-// newHookSession prepares the session of a command, of whose output only the logs are of interest.
+// newHookSession returns a session for a hook command, whose output is only logged.
 func newHookSession(a *Actor, spec *process.Spec, to logs, discard [3]bool) *session {
 	s := newSession(a, spec, to, discard)
 	for _, out := range s.outputs {
 		if out != nil {
 			out.capture = nil
-			out.plain = true
+			out.isHook = true
 		}
 	}
 	return s
 }
 
-// watchHook has a command killed, with its process group, when its time is over.
+// watchHook registers a hook command and kills its process group at the deadline.
 func (a *Actor) watchHook(h *hook) {
 	a.hooks[h.kind] = h
-	h.timer = time.AfterFunc(time.Until(h.end), func() {
+	h.timer = time.AfterFunc(time.Until(h.deadline), func() {
 		a.mailbox.post(func() error {
 			if a.hooks[h.kind] == h {
-				h.late = true
+				h.hasTimedOut = true
 				a.killHook(h.kind)
 			}
 			return nil
@@ -198,36 +213,37 @@ func (a *Actor) killHook(kind process.Hook) {
 	switch h := a.hooks[kind]; {
 	case h == nil:
 	case h.session != nil:
-		_ = h.child.Kill(syscall.SIGKILL, true) // an error means that it has just ended
-	case h.late:
-		a.giveUpHook(h, fmt.Sprintf("one of its files does not answer within %v seconds",
+		// An error from Kill means that the command has just exited.
+		_ = h.child.Kill(syscall.SIGKILL, true)
+	case h.hasTimedOut:
+		a.abandonHook(h, fmt.Sprintf("one of its files does not answer within %v seconds",
 			a.machine.Spec().HookTimeout.Seconds()))
 	default:
-		a.giveUpHook(h, "it was called off")
+		a.abandonHook(h, "it was called off")
 	}
 }
 
-// hookEnded tells how a command has ended.
-func (a *Actor) hookEnded(h *hook) {
-	why := h.ended()
+// handleHookExit reports the result of a hook command to the state machine.
+func (a *Actor) handleHookExit(h *hook) {
+	reason := h.finish()
 	h.close()
-	h.own.close()
+	h.ownLogs.close()
 	h.timer.Stop()
 	a.hooks[h.kind] = nil
-	if _, how := process.ExitText(h.status); h.late && h.cutShort {
-		why = "it was killed to leave time for the stop signal before the lease ends"
-	} else if h.late {
-		why = fmt.Sprintf("no end within %v seconds", a.machine.Spec().HookTimeout.Seconds())
-	} else if why == "" && h.status != 0 {
-		why = how
+	if _, how := process.ExitText(h.status); h.hasTimedOut && h.isShortened {
+		reason = "it was killed to leave time for the stop signal before the lease ends"
+	} else if h.hasTimedOut {
+		reason = fmt.Sprintf("no end within %v seconds", a.machine.Spec().HookTimeout.Seconds())
+	} else if reason == "" && h.status != 0 {
+		reason = how
 	}
-	_ = a.step(process.HookEnded{Hook: h.kind, Err: why})
+	_ = a.step(process.HookEnded{Hook: h.kind, Err: reason})
 	a.closeIdleLogs()
 }
 
 // closeIdleLogs closes the logs when nothing can be written to them any more.
 func (a *Actor) closeIdleLogs() {
-	if a.session.done() && !a.hasHooks() && len(a.parallel.runs) == 0 && !a.mayAddRun() {
+	if a.session.isDrained() && !a.hasHooks() && len(a.parallel.runs) == 0 && !a.mayAddRun() {
 		a.closeLogs()
 	}
 }

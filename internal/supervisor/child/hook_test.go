@@ -14,7 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// withHooks has a command of each kind, which is called like it.
+// withHooks configures one command for each kind of hook, named after that hook.
 func withHooks(s *stage, _ *Config) {
 	s.spec.StartSecs, s.spec.HookTimeout = 0, 30*time.Second
 	for h := range process.HookKinds {
@@ -22,7 +22,7 @@ func withHooks(s *stage, _ *Config) {
 	}
 }
 
-// next returns the command or program that was started last, and checks which it is.
+// next returns the most recently started command and checks its name.
 func (s *stage) next(name string) *fakeChild {
 	s.t.Helper()
 	synctest.Wait()
@@ -36,7 +36,7 @@ func (s *stage) next(name string) *fakeChild {
 // has reports whether a command got a variable.
 func (c *fakeChild) has(variable string) bool { return slices.Contains(c.Env, variable) }
 
-// Each command comes in its place, and knows the process and its end.
+// The hook commands run in order and get the pid and the exit status of the process in their environment.
 func TestCommandsAround(t *testing.T) {
 	onStage(t, withHooks, func(s *stage) {
 		s.start()
@@ -47,7 +47,7 @@ func TestCommandsAround(t *testing.T) {
 			t.Errorf("before the spawn: %+v", s.Info())
 		}
 		pre.exit(0)
-		s.next("post_start").exit(1) // which may fail
+		s.next("post_start").exit(1) // A failure of post_start does not affect the process.
 		program := s.fake.children[1]
 		if s.Info().PID != program.pid {
 			t.Errorf("the pid is %d", s.Info().PID)
@@ -70,7 +70,7 @@ func TestCommandsAround(t *testing.T) {
 		if !after.has("SUPERVISOR_EXIT_STATUS=143") || !after.has("SUPERVISOR_EXPECTED=1") {
 			t.Errorf("post_stop got %q", after.Env)
 		}
-		s.start() // waits for post_stop
+		s.start() // The start waits for post_stop.
 		if got := new(s.Info()).Description(time.Now(), time.UTC); got != "waiting for post_stop" {
 			t.Errorf("the start says %q", got)
 		}
@@ -79,7 +79,8 @@ func TestCommandsAround(t *testing.T) {
 	})
 }
 
-// A command that hangs is killed with its group. One that has to come before the program keeps it from being started.
+// A hanging hook command is killed with its process group. A hanging pre_start prevents the start of the
+// program.
 func TestHookThatHangs(t *testing.T) {
 	onStage(t, withHooks, func(s *stage) {
 		s.start()
@@ -95,7 +96,8 @@ func TestHookThatHangs(t *testing.T) {
 	})
 }
 
-// TestHookWhoseFileHangs: its start is given up after the time that it has, and what comes of it later is killed.
+// TestHookWhoseFileHangs checks that a blocked hook start is abandoned at its timeout, and that a late child is
+// killed.
 func TestHookWhoseFileHangs(t *testing.T) {
 	onStage(t, withHooks, func(s *stage) {
 		answers := make(chan struct{})
@@ -120,9 +122,13 @@ func TestHookWhoseFileHangs(t *testing.T) {
 	})
 }
 
-// TestUpgradeWhileHookStarts: the next image goes on with the command. If its file was slow, nothing is left of it, and the next image runs it.
+// TestUpgradeWhileHookStarts checks that a starting hook continues after an upgrade. If its file was slow, the
+// start is cancelled and repeated after the upgrade.
 func TestUpgradeWhileHookStarts(t *testing.T) {
-	for slow, signals := range map[time.Duration]string{moment + moment/2: "[]", time.Second: "[group SIGKILL]"} {
+	for slow, signals := range map[time.Duration]string{
+		inlineWait + inlineWait/2: "[]",
+		time.Second:               "[group SIGKILL]",
+	} {
 		onStage(t, withHooks, func(s *stage) {
 			s.fake.script = func(n int, _ *fakeChild) error {
 				if n == 1 {
@@ -158,7 +164,7 @@ func TestUpgradeWhileHookStarts(t *testing.T) {
 	}
 }
 
-// stopwaitsecs may be a number that no duration has: the command has all the time.
+// A stopwaitsecs value that overflows time.Duration gives the stop command unlimited time.
 func TestStopCommandForEver(t *testing.T) {
 	onStage(t, func(s *stage, _ *Config) {
 		s.spec.StartSecs, s.spec.StopWaitSecs, s.spec.Hooks[process.StopCommand] = 0, 9_999_999_999, "quit"
@@ -222,11 +228,11 @@ func TestVariables(t *testing.T) {
 	}
 	var warnings []string
 	warn := func(message string) { warnings = append(warnings, message) }
-	files, secrets, err := fromFiles(t.Context(), spec, func(string) {}, warn)
+	files, secrets, err := readEnvFiles(t.Context(), spec, func(string) {}, warn)
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := environment([]string{"A=daemon", "PATH=/bin"}, spec, files, secrets)
+	got := buildEnvironment([]string{"A=daemon", "PATH=/bin"}, spec, files, secrets)
 	want := []string{"A=$HOME", "PATH=/bin", "SUPERVISOR_ENABLED=1", "SUPERVISOR_PROCESS_NAME=p",
 		"SUPERVISOR_GROUP_NAME=g", "B=own", "E=e=e", "Q='", "KEY=swordfish "}
 	if !slices.Equal(got, want) {
@@ -240,13 +246,13 @@ func TestVariables(t *testing.T) {
 		strings.Repeat("x", envfile.MaxSize+1): "more than",
 	} {
 		spec.EnvFiles = []process.EnvFile{{Path: file("bad", text)}}
-		if _, _, err := fromFiles(t.Context(), spec, func(string) {}, warn); err == nil ||
+		if _, _, err := readEnvFiles(t.Context(), spec, func(string) {}, warn); err == nil ||
 			!strings.Contains(err.Error(), want) {
 			t.Errorf("a bad file: %v", err)
 		}
 	}
 	spec.EnvFiles = []process.EnvFile{{Path: filepath.Join(dir, "missing")}}
-	if _, _, err := fromFiles(t.Context(), spec, func(string) {}, warn); err == nil ||
+	if _, _, err := readEnvFiles(t.Context(), spec, func(string) {}, warn); err == nil ||
 		!strings.Contains(err.Error(), "missing") {
 		t.Errorf("a missing file: %v", err)
 	}

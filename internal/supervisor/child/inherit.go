@@ -10,10 +10,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// KeepDescriptors keeps the descriptors of this process, from 3 on, from what it executes: locks and pipes of the script that started the
-// daemon must not live as long as its children.
+// SetCloseOnExec marks all descriptors from 3 upwards as close-on-exec. Otherwise the children would inherit
+// the locks and pipes of the script that started the daemon, and keep them open.
 func KeepDescriptors() error {
-	// Linux before 5.11 does not know the call or its flag, and the seccomp profile of an old Docker refuses what it does not know.
+	// CloseRange fails on Linux before 5.11 and under the seccomp profile of old Docker versions.
 	if unix.CloseRange(3, ^uint(0), unix.CLOSE_RANGE_CLOEXEC) == nil {
 		return nil
 	}
@@ -29,10 +29,10 @@ func KeepDescriptors() error {
 	return nil
 }
 
-// openDescriptors lists the descriptors of this process; some may have been closed meanwhile.
+// openDescriptors lists the open descriptors of this process. The list may also contain closed ones.
 func openDescriptors() (fds []int, err error) {
 	entries, err := os.ReadDir("/proc/self/fd")
-	if errors.Is(err, fs.ErrNotExist) { // a chroot without proc
+	if errors.Is(err, fs.ErrNotExist) { // A chroot may have no /proc.
 		return possibleDescriptors()
 	}
 	for _, entry := range entries {
@@ -43,7 +43,7 @@ func openDescriptors() (fds []int, err error) {
 	return fds, err
 }
 
-// possibleDescriptors lists those that the limit allows.
+// possibleDescriptors lists all descriptor numbers below RLIMIT_NOFILE, up to 2^20.
 func possibleDescriptors() ([]int, error) {
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {

@@ -14,18 +14,18 @@ import (
 )
 
 const (
-	// moment is how long an actor waits for files, which nearly always answer at once.
-	moment = 100 * time.Millisecond
-	// fileTime is how long the files of a start may take.
-	fileTime = time.Minute
+	// inlineWait is how long a job waits for background file I/O before it continues without the result.
+	inlineWait = 100 * time.Millisecond
+	// launchTimeout is how long a start may be blocked on its files before it fails.
+	launchTimeout = time.Minute
 )
 
-// beside runs f, which may have to wait for a file, on another goroutine. It reports whether f has ended within a moment; else later is run by the actor
-// when it has.
-func (a *Actor) beside(f, later func()) bool {
+// runInBackground runs f, which may block on a file, on another goroutine. It returns true if f finishes within
+// inlineWait. Otherwise it returns false, and the actor runs later as a job once f has finished.
+func (a *Actor) runInBackground(f, later func()) bool {
 	var met atomic.Bool
 	done := a.cfg.latches.Get()
-	a.employ(func() {
+	a.goAsync(func() {
 		f()
 		late := met.Swap(true)
 		done.Open()
@@ -33,14 +33,15 @@ func (a *Actor) beside(f, later func()) bool {
 			a.mailbox.post(func() error { later(); return nil })
 		}
 	})
-	done.Wait(moment)
+	done.Wait(inlineWait)
 	return met.Swap(true)
 }
 
-// afterwards runs f beside the actor, and tells the machine what then makes of it, if anything: with the present event if f has ended within a moment, else
-// later. It reports whether it has.
-func (a *Actor) afterwards(f func(), then func() process.Event) bool {
-	if !a.beside(f, func() {
+// runThenApply runs f in the background and then passes the event that then returns, unless it is nil, to the
+// state machine. If f finishes within inlineWait, the event is applied in the current step and the result is
+// true. Otherwise a later job applies the event.
+func (a *Actor) runThenApply(f func(), then func() process.Event) bool {
+	if !a.runInBackground(f, func() {
 		if ev := then(); ev != nil {
 			_ = a.step(ev)
 		}
@@ -48,97 +49,115 @@ func (a *Actor) afterwards(f func(), then func() process.Event) bool {
 		return false
 	}
 	if ev := then(); ev != nil {
-		a.follow = append(a.follow, ev)
+		a.pendingEvents = append(a.pendingEvents, ev)
 	}
 	return true
 }
 
-// launch is a start of the program, from its files to its exec. Any of them may be on a disk that does not answer, so it goes on beside the actor.
+// launch is one attempt to start the program, from reading its files to the exec. It runs in the background,
+// because those files may be on an unresponsive disk.
 type launch struct {
-	actor   *Actor
-	spec    *process.Spec
-	cmd     *Command // nil until its file was found
+	actor *Actor
+	spec  *process.Spec
+	// cmd is nil until the executable has been looked up.
+	cmd     *Command
 	guard   *fence.Guard
 	line    string
 	record  leftover.Child
 	folders *sandbox.Run
-	more    []string // variables
-	before  *launch  // one that was given up; nil when it has ended
+	// extraEnv holds additional environment variables as "NAME=value".
+	extraEnv []string
+	// previous is an abandoned launch that must be cleaned up before this one proceeds, or nil.
+	previous *launch
 
-	sharedLogs logs // of the process, for a parallel run; a launch opens its own logs otherwise
+	// sharedLogs are the open logs of the process, for a parallel run. Other launches open their own logs.
+	sharedLogs logs
 
 	ctx    context.Context
 	cancel context.CancelFunc
-	timer  *time.Timer            // nil unless it is late
-	file   atomic.Pointer[string] // that it waits for
+	// timer enforces launchTimeout. It may be nil if the launch finished quickly.
+	timer *time.Timer
+	// file names the file that the launch is currently waiting for.
+	file atomic.Pointer[string]
 
-	done    chan struct{} // closed when all that follows is there
-	logs    logs
-	session *session // nil without a child
-	failure string   // why there is none
+	// done is closed when logs, session, failure and execAt are set.
+	done chan struct{}
+	logs logs
+	// session is nil if no child was spawned.
+	session *session
+	// failure is the reason why no child was spawned.
+	failure string
 
-	execAt time.Time // when the child became its program
+	// execAt is the time at which the child executed the program.
+	execAt time.Time
 
-	gone chan struct{} // closed when nothing is left of a start that was called off
+	// gone is closed when a cancelled launch has been cleaned up.
+	gone chan struct{}
 }
 
-// launch begins a start. Its outcome is the next event of the machine, at once or later.
-func (a *Actor) launch() {
+// startLaunch begins to start the program. The state machine receives the result as an event, now or later.
+func (a *Actor) startLaunch() {
 	spec := a.machine.Spec()
-	failed := func(why string) { a.follow = append(a.follow, process.ChildNotSpawned{Reason: why}) }
-	if !a.endSurvivors() {
+	failed := func(reason string) {
+		a.pendingEvents = append(a.pendingEvents, process.ChildNotSpawned{Reason: reason})
+	}
+	if !a.killSurvivorsAndWait() {
 		failed("processes of the last start of '" + spec.Name + "' cannot be ended")
 		return
 	}
-	a.session.close() // whoever still holds the pipes of the last child is not this process any more
+	// Descendants of the previous child may still hold its pipes. Their output is no longer logged.
+	a.session.close()
 	a.session = nil
 	a.parallel.closeEnded()
-	more, err := a.listen(spec)
+	extraEnv, err := a.openNotifySocket(spec)
 	if err != nil {
 		failed(err.Error())
 		return
 	}
-	guard, variables := a.fence()
-	more = append(more, variables...)
+	guard, variables := a.leaseGuard()
+	extraEnv = append(extraEnv, variables...)
 	l := &launch{
-		actor:   a,
-		guard:   guard,
-		spec:    spec,
-		cmd:     a.checked,
-		line:    a.commandLine(),
-		folders: a.runOfChild(),
-		more:    more,
-		before:  a.abandoned,
-		done:    make(chan struct{}),
-		gone:    make(chan struct{}),
+		actor:    a,
+		guard:    guard,
+		spec:     spec,
+		cmd:      a.resolvedCommand,
+		line:     a.commandLine(),
+		folders:  a.runOfChild(),
+		extraEnv: extraEnv,
+		previous: a.abandoned,
+		done:     make(chan struct{}),
+		gone:     make(chan struct{}),
 	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
-	l.record, a.launching = a.record(""), l
-	l.waitFor("command") // on a busy host, run may begin only after the moment
-	if a.afterwards(l.run, func() process.Event { return a.install(l) }) {
+	l.record = a.recoveryRecord("")
+	a.launching = l
+	l.waitFor("command") // On a busy host, Info may read l.file before l.run has set it.
+	if a.runThenApply(l.run, func() process.Event { return a.installLaunch(l) }) {
 		return
 	}
-	l.timer = time.AfterFunc(fileTime, func() {
+	l.timer = time.AfterFunc(launchTimeout, func() {
 		a.mailbox.post(func() error {
 			if a.launching != l {
 				return nil
 			}
-			a.callOff()
+			a.cancelLaunch()
 			return a.step(process.ChildNotSpawned{Reason: fmt.Sprintf("%s does not answer within %v", *l.file.Load(),
-				fileTime)})
+				launchTimeout)})
 		})
 	})
 }
 
-// run takes all steps of the start.
+// run performs all steps of the launch. It runs on a background goroutine.
 func (l *launch) run() {
 	defer close(l.done)
 	a := l.actor
-	defer a.recovered(l, func() { l.failure = "unknown error spawning '" + l.spec.Name + "'" })
-	if l.before != nil { // nothing runs twice, and no more than one start waits for a file
+	defer a.recoverPanic(l, func() { l.failure = "unknown error spawning '" + l.spec.Name + "'" })
+	// Waiting for the abandoned launch ensures that the program never runs twice, and that blocked launches do
+	// not pile up.
+	if l.previous != nil {
 		l.waitFor("the last start")
-		<-l.before.gone
-		l.before = nil
+		<-l.previous.gone
+		l.previous = nil
 	}
 	// This wait may be long, so it comes before the files with variables are read.
 	if err := a.awaitEarlierOutput(l.ctx, l.spec, l.waitFor); err != nil {
@@ -147,7 +166,7 @@ func (l *launch) run() {
 	}
 	l.waitFor("command")
 	if l.cmd == nil {
-		cmd, err := a.build(l.spec, l.line)
+		cmd, err := a.buildCommand(l.spec, l.line)
 		if err != nil {
 			l.failure = err.Error()
 			return
@@ -155,7 +174,7 @@ func (l *launch) run() {
 		l.cmd = &cmd
 	}
 	warn := func(message string) { a.cfg.Logger.Warn("env_files of '" + l.spec.Name + "': " + message) }
-	err := a.complete(l.ctx, l.cmd, l.spec, l.folders, l.waitFor, warn, l.more...)
+	err := a.completeCommand(l.ctx, l.cmd, l.spec, l.folders, l.waitFor, warn, l.extraEnv...)
 	if err != nil {
 		l.failure = err.Error()
 		return
@@ -170,14 +189,17 @@ func (l *launch) run() {
 		}
 		to = l.logs
 	}
-	l.cmd.Record, l.cmd.Guard, l.cmd.Owner = &l.record, l.guard, l.spec.Namespec().String()
+	l.cmd.Record = &l.record
+	l.cmd.Guard = l.guard
+	l.cmd.Owner = l.spec.Namespec().String()
 	if l.spec.HasNullStdin() {
-		l.cmd.Stdin = null()
+		l.cmd.Stdin = devNull()
 	}
 	l.cmd.KillTree = l.record.Stop.KillTree
-	l.cmd.Await = l.spec.StartSecs <= 0 && l.spec.Ready.Kind == process.NoCheck // it is RUNNING at once
+	// Without startsecs or a ready_check, the process is RUNNING at once, so Spawn must report setup errors.
+	l.cmd.Await = l.spec.StartSecs <= 0 && l.spec.Ready.Kind == process.NoCheck
 	s := newSession(a, l.spec, to, l.cmd.Discard)
-	s.sockets, err = a.sockets(l.spec).acquire(l.spec, l.cmd)
+	s.sockets, err = a.socketsFor(l.spec).acquire(l.spec, l.cmd)
 	if err != nil {
 		l.failure = err.Error()
 		return
@@ -197,20 +219,24 @@ func (l *launch) run() {
 	if l.spec.HasNullStdin() {
 		s.child.Close(Stdin) // In a chroot without /dev/null, the child has a pipe.
 	}
-	l.session, s.pid, l.execAt = s, s.child.PID(), time.Now()
+	l.session = s
+	s.pid = s.child.PID()
+	l.execAt = time.Now()
 	if c, ok := s.child.(execTimer); ok {
 		l.execAt = c.execTime()
 	}
 }
 
-// execTimer is a Child that knows when it became its program. Spawn may return much later if the daemon has stalled.
+// execTimer is implemented by a Child that knows when it executed its program. Spawn may return much later than
+// that if the daemon has stalled.
 type execTimer interface{ execTime() time.Time }
 
-// waitFor notes which file comes next.
+// waitFor records which file the launch accesses next, for the status display and the timeout message.
 func (l *launch) waitFor(file string) { l.file.Store(&file) }
 
-// install gives the actor what has become of a start, and returns what the machine is told: nothing of one that was called off.
-func (a *Actor) install(l *launch) process.Event {
+// installLaunch takes over the result of a launch and returns the event for the state machine. It returns nil
+// if the launch was cancelled.
+func (a *Actor) installLaunch(l *launch) process.Event {
 	if a.launching != l {
 		return nil
 	}
@@ -220,9 +246,9 @@ func (a *Actor) install(l *launch) process.Event {
 		l.timer.Stop()
 	}
 	a.logs.close()
-	a.lines = newLineCheck(l.spec.Ready)
+	a.lineCheck = newLineCheck(l.spec.Ready)
 	a.tail = tail{}
-	a.sign = time.Now()
+	a.lastKeepalive = time.Now()
 	if l.session == nil {
 		l.logs.close()
 		return process.ChildNotSpawned{Reason: l.failure}
@@ -230,21 +256,23 @@ func (a *Actor) install(l *launch) process.Event {
 	a.logs = l.logs
 	a.session = l.session
 	a.tail.Secrets = secretsIn(l.cmd.Env, l.spec)
-	a.living.Store(l.session)
-	a.mailbox.wake() // the child may have written already
-	a.began(func(info *process.Info) {
-		info.PID, info.Needy, info.Waiting = l.session.pid, false, l.spec.Ready.String()
+	a.sharedSession.Store(l.session)
+	a.mailbox.wake() // The child may have written output already.
+	a.amendStarting(func(info *process.Info) {
+		info.PID = l.session.pid
+		info.Needy = false
+		info.Waiting = l.spec.Ready.String()
 		info.WaitKind = ""
 		info.Awaited = ""
 	})
-	if l.execAt.Sub(a.machine.Info().Start) > moment {
+	if l.execAt.Sub(a.machine.Info().Start) > inlineWait {
 		return process.ChildSpawnedLate{PID: l.session.pid, At: l.execAt}
 	}
 	return process.ChildSpawned{PID: l.session.pid}
 }
 
-// callOff gives up a start that is under way.
-func (a *Actor) callOff() {
+// cancelLaunch abandons the launch in progress, if there is one.
+func (a *Actor) cancelLaunch() {
 	l := a.launching
 	if l == nil {
 		return
@@ -254,23 +282,24 @@ func (a *Actor) callOff() {
 	l.abandon()
 }
 
-// abandon cancels a start, and closes gone when nothing is left of it.
+// abandon cancels the launch, cleans up in the background, and then closes l.gone.
 func (l *launch) abandon() {
 	l.cancel()
 	if l.timer != nil {
 		l.timer.Stop()
 	}
-	l.actor.employ(func() {
+	l.actor.goAsync(func() {
 		<-l.done
 		l.undo()
 		close(l.gone)
 	})
 }
 
-// undo ends a child that nobody wants any more.
+// undo kills the child of a cancelled launch, if one was spawned, and closes its pipes and logs.
 func (l *launch) undo() {
 	if l.session != nil {
-		_ = l.session.child.Kill(syscall.SIGKILL, true) // an error means that it has just ended
+		// An error from Kill means that the child has just exited.
+		_ = l.session.child.Kill(syscall.SIGKILL, true)
 		<-l.session.exited
 		l.awaitDescendants()
 		l.session.close()
@@ -278,21 +307,21 @@ func (l *launch) undo() {
 	l.logs.close()
 }
 
-// awaitDescendants waits a moment for the end of what a killed child has started, if its stop rules cover that. Their
-// end also removes the child's record for the next daemon.
+// awaitDescendants waits up to killTimeout for the descendants of a killed child, if kill_tree or killasgroup
+// covers them. Their exit also removes the child's crash recovery record.
 func (l *launch) awaitDescendants() {
 	gone := make(chan struct{})
 	onGone := func() { close(gone) }
-	tree, hasTree := l.session.child.(treeEnder)
-	keeper, hasGroups := l.actor.cfg.Spawner.(groupKeeper)
+	tree, hasTree := l.session.child.(treeKiller)
+	keeper, hasGroups := l.actor.cfg.Spawner.(groupTracker)
 	switch {
 	case hasTree && l.record.Stop.KillTree:
-		tree.endTree(l.spec.Group, l.spec.Name, onGone)
+		tree.killTree(l.spec.Group, l.spec.Name, onGone)
 	case !hasGroups || !l.record.Stop.KillAsGroup || !keeper.Outlived(l.session.pid, false, onGone):
 		return
 	}
 	select {
 	case <-gone:
-	case <-time.After(killTime):
+	case <-time.After(killTimeout):
 	}
 }

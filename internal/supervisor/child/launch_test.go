@@ -15,7 +15,8 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
-// TestSecretThatComesLate has a secret in a FIFO whose writer is not there yet. The process waits for it alone, and can be stopped.
+// TestSecretThatComesLate reads a secret from a FIFO that has no writer yet. Only this process waits, and it
+// can be stopped.
 func TestSecretThatComesLate(t *testing.T) {
 	fifo := filepath.Join(t.TempDir(), "token")
 	if err := unix.Mkfifo(fifo, 0o600); err != nil {
@@ -51,7 +52,7 @@ func TestSecretThatComesLate(t *testing.T) {
 	}
 }
 
-// busyHost lets no goroutine of an actor begin until free is closed.
+// busyHost delays all background goroutines of an actor until free is closed.
 type busyHost struct {
 	Spawner
 	free chan struct{}
@@ -71,7 +72,7 @@ func TestStartOnABusyHost(t *testing.T) {
 	wait.Until(t, waitTimeout, "the child", func() bool { return b.Info().PID != 0 })
 }
 
-// slowFile returns a program whose file does not answer until release is called, like one on a disk that hangs.
+// slowFile returns a program whose file blocks all access until release is called, as on a hanging disk.
 func slowFile(t *testing.T) (slow string, release func()) {
 	slow = filepath.Join(t.TempDir(), "slow")
 	text, err := os.ReadFile("/bin/sleep")
@@ -112,7 +113,8 @@ func TestSlowExec(t *testing.T) {
 	b.await(process.Running)
 }
 
-// TestSlowCommandsAround: a process can be stopped while the files of its hooks and checks do not answer.
+// TestSlowCommandsAround checks that a process can be stopped while the files of its hooks and checks are
+// blocked.
 func TestSlowCommandsAround(t *testing.T) {
 	slow, release := slowFile(t)
 	defer release()
@@ -140,12 +142,14 @@ func TestSlowCommandsAround(t *testing.T) {
 				c.Prober = prober
 				change(c.Spec)
 			}, "idle")
-			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second) // the system lets a file be held back for 45 s
+			// The timeout must be below the 45 seconds after which the kernel breaks a file lease.
+			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 			defer cancel()
 			if err := b.Start(ctx); err != nil {
 				t.Fatal(err)
 			}
-			if b.spec.Secrets != nil { // one value, for the program alone
+			// The secret is written only once, for the program itself.
+			if b.spec.Secrets != nil {
 				if err := os.WriteFile(secret, []byte("swordfish\n"), 0); err != nil {
 					t.Fatal(err)
 				}

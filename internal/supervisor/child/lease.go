@@ -10,20 +10,22 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
 )
 
-// Leases lets a process run on one node at a time. Its methods do not wait unless they say so.
-// It has Actor.CheckLease called when an answer would change.
+// Leases ensures that a process runs on only one cluster node at a time. Its methods do not block unless they
+// say so. The implementation calls Actor.CheckLease whenever the result of Claim would change.
 type Leases interface {
 	Ownership(process.Namespec) process.Ownership
-	// Refusal returns why a user cannot start a process here, "" if a start may be tried.
+	// Refusal returns the reason why a user cannot start the process on this node, or "" if a start may be
+	// tried.
 	Refusal(process.Namespec) string
-	// Claim asks for the lease, or whether it still lasts. It holds until Release.
+	// Claim requests the lease, or checks that it is still valid. The claim remains in effect until Release.
 	Claim(Claim) Grant
 	Release(process.Namespec)
-	// Inherited returns the lease that an earlier daemon or image has left for a process, or nil. It reads one file.
+	// Inherited returns the lease that the process held before a daemon crash or upgrade, or nil. It reads one
+	// file.
 	Inherited(process.Namespec) *Grant
 
-	// StopJobs ends the schedules of jobs on all nodes. It waits until a majority has the stop. After an error, the stop
-	// holds on this node, and reaches the others later.
+	// StopJobs ends the schedules of jobs on all nodes. It blocks until a majority of nodes has recorded the
+	// stop. After an error, the stop still applies on this node and reaches the other nodes later.
 	StopJobs(context.Context, []process.Namespec) error
 	// ResumeJobs continues the schedules of jobs on all nodes. It waits for the disk.
 	ResumeJobs([]process.Namespec)
@@ -31,28 +33,33 @@ type Leases interface {
 	WithdrawStops([]process.Namespec)
 }
 
-// Claim is the wish for a lease.
+// Claim is a request for the lease of a process.
 type Claim struct {
 	Spec *process.Spec
-	Due  int64 // see process.Machine.Due
-	PID  int   // of the child; 0 for a start
-	// Cgroup is the folder of the cgroup of the child, "" for none.
+	// Due identifies the scheduled run that the claim is for. See process.Machine.Due.
+	Due int64
+	// PID is the pid of the running child, or 0 if the claim is for a start.
+	PID int
+	// Cgroup is the directory of the child's cgroup, or "" if it has none.
 	Cgroup string
-	// Addresses are those that the daemon has added for the child.
+	// Addresses are the IP addresses that the daemon has added for the child.
 	Addresses []process.Address
 	// CheckedAfter is the last owner for which the takeover_check has passed. It is nil before that.
 	CheckedAfter *LastOwner
 }
 
-// Grant answers a Claim.
+// Grant is the response to a Claim.
 type Grant struct {
 	process.LeaseChecked
-	Folder   fence.Folder // "" without a lease, also for a process that was seized
-	Token    int64
-	Takeover bool // the owner before was lost, so it may still have the addresses
+	// Folder is the directory of the lease. It is "" without a lease, even if the process was seized to run
+	// here.
+	Folder fence.Folder
+	Token  int64
+	// Takeover is true if the previous owner became unreachable, so it may still hold the IP addresses.
+	Takeover bool
 	// StopTime is how long a child has to stop if the lease is missing.
 	StopTime time.Duration
-	// LastOwner is the owner before this node.
+	// LastOwner is the node that held the lease before this node.
 	LastOwner LastOwner
 }
 
@@ -71,19 +78,21 @@ func StartError(info process.Info) error {
 	return &SpawnError{Text: info.SpawnErr}
 }
 
-// CheckLease has the process ask again. One that runs, and whose rule has become QUORUM, asks for the first time. It never waits.
+// CheckLease makes the actor renew its lease claim. A running process whose rule has just changed to QUORUM
+// makes its first claim. CheckLease does not block.
 func (a *Actor) CheckLease() {
 	a.mailbox.post(func() error {
 		if a.grant == nil && (!a.ownership().Leased || a.machine.PID() == 0) {
-			return a.step(process.TimerFired{}) // its schedule may have moved to another node
+			// The schedule of the process may have moved to another node.
+			return a.step(process.TimerFired{})
 		}
 		defer a.fitStopIntoLease()
 		return a.step(a.claimLease())
 	})
 }
 
-// RunMissed runs a job that a lost node has not finished. It never waits.
-func (a *Actor) RunMissed(due int64) { a.post(process.DoRun{Due: due}) }
+// RunMissed runs a scheduled job that a failed node did not finish. It does not block.
+func (a *Actor) RunMissed(due int64) { a.postEvent(process.DoRun{Due: due}) }
 
 func (a *Actor) ownership() process.Ownership {
 	if a.cfg.Leases == nil {
@@ -92,11 +101,12 @@ func (a *Actor) ownership() process.Ownership {
 	return a.cfg.Leases.Ownership(a.machine.Spec().Namespec())
 }
 
-// refuseStart returns why a user's start must not even wait for the lease.
-func (a *Actor) refuseStart() error {
+// checkStartAllowed returns a *RefusedError if a user's start must fail at once instead of waiting for the
+// lease.
+func (a *Actor) checkStartAllowed() error {
 	if a.machine.PID() == 0 && a.ownership().Leased {
-		if why := a.cfg.Leases.Refusal(a.machine.Spec().Namespec()); why != "" {
-			return &RefusedError{why}
+		if reason := a.cfg.Leases.Refusal(a.machine.Spec().Namespec()); reason != "" {
+			return &RefusedError{reason}
 		}
 	}
 	return nil
@@ -129,9 +139,10 @@ func (a *Actor) addedAddresses() []process.Address {
 	})
 }
 
-// releaseIdleLease gives the lease back when nothing is left of the process, and no automatic restart follows.
+// releaseIdleLease releases the lease once the child, its descendants and its hooks have exited, unless an
+// automatic restart follows.
 func (a *Actor) releaseIdleLease() {
-	if a.grant == nil && a.lease == nil || a.machine.PID() != 0 || a.rest != nil || a.hasHooks() {
+	if a.grant == nil && a.lease == nil || a.machine.PID() != 0 || a.survivors != nil || a.hasHooks() {
 		return
 	}
 	if info := a.machine.Info(); info.State == process.Stopped || info.State == process.Fatal ||
@@ -148,11 +159,13 @@ func (a *Actor) releaseLease() {
 	}
 }
 
-// fence returns the guard of a child that must end with the lease, nil for none, and the variables of all children.
-// A child that begins while the lease is ending gets that lease too. After the end, its guard keeps it from running.
-func (a *Actor) fence() (*fence.Guard, []string) {
+// leaseGuard returns the guard that kills a command when the lease expires, and the environment variables that
+// describe the lease. Both are nil without a lease. A command that starts while the lease is expiring still
+// gets that lease. After the expiry, the guard prevents the command from running.
+func (a *Actor) leaseGuard() (*fence.Guard, []string) {
 	g := a.lease
-	if a.machine.PID() == 0 && !a.ownership().Leased { // The rule has ended, so a start needs no lease.
+	// The process is no longer configured to need a lease, so a new start ignores the old lease.
+	if a.machine.PID() == 0 && !a.ownership().Leased {
 		g = a.grant
 	}
 	if g == nil || g.Folder == "" {
@@ -167,7 +180,8 @@ const leaseVariable = "SUPVISORS_LEASE_FILE="
 
 type forCluster struct{}
 
-// ForCluster returns a context for starts and stops that the cluster orders. Such a start waits for the lease of its process.
+// ForCluster marks ctx as belonging to a start or stop that the cluster requested. Such a start waits for the
+// lease instead of being refused.
 func ForCluster(ctx context.Context) context.Context {
 	return context.WithValue(ctx, forCluster{}, true)
 }

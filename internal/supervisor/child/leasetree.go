@@ -6,12 +6,13 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// killsTree reports whether the descendants of the child end with it. QUORUM implies kill_tree.
+// killsTree reports whether the descendants of the child are killed when it exits. A cluster lease implies
+// kill_tree.
 func (a *Actor) killsTree() bool {
 	return a.machine.Spec().KillTree || a.grant != nil || a.ownership().Leased
 }
 
-// renewClaim tells the lease driver when a child has started or ended, so that it guards the right process.
+// renewClaim renews the lease claim when a child has started or exited, so that the lease guards the right pid.
 func (a *Actor) renewClaim() {
 	pid := a.machine.PID()
 	if pid == a.claimedPID {
@@ -33,14 +34,14 @@ func (a *Actor) fitStopIntoLease() {
 	_ = a.step(process.UsersStopped{}) // This event is never refused.
 	h := a.hooks[process.PreStop]
 	limit := a.machine.Spec().PreStopTimeWithin(g.StopTime)
-	if h != nil && time.Until(h.end) > limit {
-		h.end = time.Now().Add(limit)
-		h.cutShort = true
+	if h != nil && time.Until(h.deadline) > limit {
+		h.deadline = time.Now().Add(limit)
+		h.isShortened = true
 		h.timer.Reset(limit)
 	}
 }
 
-// rememberLease keeps the lease of an answer for the commands that run while that lease ends.
+// rememberLease retains the lease in g for the commands that run while that lease is expiring.
 func (a *Actor) rememberLease(g *Grant) {
 	switch {
 	case g.Folder != "":
@@ -49,7 +50,8 @@ func (a *Actor) rememberLease(g *Grant) {
 		if isNew {
 			a.guardHooks()
 		}
-	case g.Missing == "" && g.Refusal == "" && a.machine.PID() == 0: // The process was seized.
+	// A grant without a lease or an objection means that the process was seized, so it runs without a lease.
+	case g.Missing == "" && g.Refusal == "" && a.machine.PID() == 0:
 		a.lease = nil
 	}
 }
@@ -62,20 +64,20 @@ func (a *Actor) leaseToken() int64 {
 	return a.lease.Token
 }
 
-// inheritLease finds the lease of a process that is taken up. Its stop may begin before it has claimed the lease.
+// inheritLease loads the lease of a restored process, because its stop may begin before its first claim.
 func (a *Actor) inheritLease() {
 	if a.ownership().Leased && (a.machine.PID() != 0 || a.machine.Info().State == process.Starting) {
 		a.lease = a.cfg.Leases.Inherited(a.machine.Spec().Namespec())
 	}
 }
 
-// guardHooks has the commands end with the lease that have begun before the rule became QUORUM.
+// guardHooks puts hook commands that started before the process had a lease under that lease.
 func (a *Actor) guardHooks() {
-	guard, _ := a.fence()
+	guard, _ := a.leaseGuard()
 	for _, h := range a.hooks {
 		if guard != nil && h != nil && h.session != nil && h.kind != process.PostStop {
 			pid := h.pid
-			a.employ(func() { _ = guard.Adopt(pid) }) // An error means that the command or the lease has ended.
+			a.goAsync(func() { _ = guard.Adopt(pid) }) // An error means that the command or the lease has ended.
 		}
 	}
 }

@@ -7,34 +7,39 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
 
-// SavedLine is the beginning of a line of output.
+// SavedLine is an incomplete line of output.
 type SavedLine struct {
-	Time time.Time `json:"time"` // when its first piece was read
+	// Time is when the first chunk of the line was read.
+	Time time.Time `json:"time"`
 	Text []byte    `json:"text"`
 }
 
-// lines puts the pieces of output together to lines of up to logfile.MaxLine bytes. A longer one becomes several.
-type lines struct {
-	emit  func(at time.Time, line []byte) // gets a line without its end, valid during the call
-	begun SavedLine                       // without Text there is none
+// lineSplitter assembles chunks of output into lines. It splits a line that exceeds logfile.MaxLine bytes
+// across chunks.
+type lineSplitter struct {
+	// emit receives each line without its line ending. The slice is valid only during the call.
+	emit func(at time.Time, line []byte)
+	// partial is the incomplete last line. Its Text is empty if there is none.
+	partial SavedLine
 }
 
-func (l *lines) take(data []byte) {
+func (l *lineSplitter) consume(data []byte) {
 	now := time.Now()
 	for len(data) > 0 {
 		piece, rest, ended := bytes.Cut(data, []byte("\n"))
 		data = rest
-		if ended && len(l.begun.Text) == 0 { // as nearly all are
+		// In the common case, the whole line is in this chunk and needs no copy.
+		if ended && len(l.partial.Text) == 0 {
 			l.emit(now, bytes.TrimSuffix(piece, []byte("\r")))
 			continue
 		}
-		if len(l.begun.Text) == 0 {
-			l.begun.Time = now
+		if len(l.partial.Text) == 0 {
+			l.partial.Time = now
 		}
-		l.begun.Text = append(l.begun.Text, piece...)
-		for text := l.begun.Text; len(text) > logfile.MaxLine; text = l.begun.Text {
-			l.emit(l.begun.Time, text[:logfile.MaxLine])
-			l.begun.Text = append(text[:0], text[logfile.MaxLine:]...)
+		l.partial.Text = append(l.partial.Text, piece...)
+		for text := l.partial.Text; len(text) > logfile.MaxLine; text = l.partial.Text {
+			l.emit(l.partial.Time, text[:logfile.MaxLine])
+			l.partial.Text = append(text[:0], text[logfile.MaxLine:]...)
 		}
 		if ended {
 			l.end()
@@ -42,10 +47,10 @@ func (l *lines) take(data []byte) {
 	}
 }
 
-// end makes a line of what has no end yet.
-func (l *lines) end() {
-	if len(l.begun.Text) > 0 {
-		l.emit(l.begun.Time, bytes.TrimSuffix(l.begun.Text, []byte("\r")))
-		l.begun = SavedLine{}
+// end emits the incomplete last line, if there is one.
+func (l *lineSplitter) end() {
+	if len(l.partial.Text) > 0 {
+		l.emit(l.partial.Time, bytes.TrimSuffix(l.partial.Text, []byte("\r")))
+		l.partial = SavedLine{}
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
-// TestLines gives output in pieces, a second apart, and gets lines with the second in which they began.
+// TestLines feeds chunks one second apart and checks that each line has the time of its first chunk.
 func TestLines(t *testing.T) {
 	long := strings.Repeat("x", logfile.MaxLine)
 	for _, tt := range []struct {
@@ -33,11 +33,11 @@ func TestLines(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var got []string
 			begin := time.Now()
-			l := &lines{emit: func(at time.Time, line []byte) {
+			l := &lineSplitter{emit: func(at time.Time, line []byte) {
 				got = append(got, fmt.Sprintf("%.0f %s", at.Sub(begin).Seconds(), line))
 			}}
 			for _, piece := range tt.pieces {
-				l.take([]byte(piece))
+				l.consume([]byte(piece))
 				time.Sleep(time.Second)
 			}
 			l.end()
@@ -49,7 +49,7 @@ func TestLines(t *testing.T) {
 	}
 }
 
-// Files get whole lines with their times, and events the raw text as it comes.
+// Log files get complete, timestamped lines, while events get the raw chunks.
 func TestFormattedLog(t *testing.T) {
 	raw := make(chan string, 10)
 	b := newBench(t, func(c *Config) {

@@ -13,29 +13,30 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
 
-// log is where one stream goes: to any number of targets.
+// log distributes the output of one stream to any number of targets.
 type log struct {
 	targets []*target
-	servers []string // that get whole lines, see LogSpec
-	format  process.LogFormat
-	counted *traffic
+	// servers are the remote syslog servers that receive complete lines.
+	servers  []string
+	format   process.LogFormat
+	counters *traffic
 }
 
-// logs are those of a process, by Stream.
+// logs holds the log of each stream of a process, indexed by Stream.
 type logs [3]*log
 
-// openLogs opens the logs of a process. They are open while there is a stream that can be written to them. waitFor is told which file comes next.
+// openLogs opens the logs of a process. It calls waitFor with the name of each file before it opens the file.
 func (a *Actor) openLogs(spec *process.Spec, waitFor func(string)) (all logs, err error) {
-	a.counted.removedLog.Store(nil)
+	a.counters.removedLog.Store(nil)
 	for stream, to := range logSpecs(spec) {
-		l := &log{servers: to.Servers, format: to.Format, counted: &a.counted.logs[stream]}
+		l := &log{servers: to.Servers, format: to.Format, counters: &a.counters.logs[stream]}
 		all[stream] = l
-		l.counted.lost.Store(nil)
+		l.counters.lost.Store(nil)
 		add := func(t *target, waits bool) { a.addTarget(spec, stream, l, t, waits) }
 		isMarked := false
 		for _, path := range to.Files() {
 			waitFor(stream.String() + "_logfile: " + path)
-			file, err := a.openFile(spec, stream, to, path)
+			file, err := a.openLogFile(spec, stream, to, path)
 			if err != nil {
 				all.close()
 				return logs{}, err
@@ -51,18 +52,19 @@ func (a *Actor) openLogs(spec *process.Spec, waitFor func(string)) (all logs, er
 			if a.cfg.SyslogName != nil {
 				name = a.cfg.SyslogName(spec.Namespec())
 			}
-			add(&target{out: named{to: a.cfg.Syslog, name: name}}, true)
+			add(&target{out: prefixWriter{to: a.cfg.Syslog, name: name}}, true)
 		}
 		if to.Printed {
-			p := &printed{out: a.cfg.Print, name: spec.Namespec().String()}
-			add(&target{out: p, print: p}, true)
+			p := &linePrinter{out: a.cfg.Print, name: spec.Namespec().String()}
+			add(&target{out: p, printer: p}, true)
 		}
 	}
 	return all, nil
 }
 
-// awaitEarlierOutput waits until no output of an earlier run waits for the log files of a process. It comes before
-// openLogs, because two writers would mix up the output and the rotation. It fails only if ctx ends.
+// awaitEarlierOutput waits until the queued output of an earlier run has been written to the log files. Call it
+// before openLogs, because two writers would corrupt the output order and the rotation. It fails only if ctx
+// ends.
 func (a *Actor) awaitEarlierOutput(ctx context.Context, spec *process.Spec, waitFor func(string)) error {
 	for stream, to := range logSpecs(spec) {
 		for _, path := range to.Files() {
@@ -75,16 +77,18 @@ func (a *Actor) awaitEarlierOutput(ctx context.Context, spec *process.Spec, wait
 	return nil
 }
 
-// logDisk is a Spawner that writes to log files in place of the system, for simulations.
+// logDisk is implemented by a simulated Spawner that intercepts writes to log files.
 type logDisk interface {
 	WriteLog(*os.File, []byte) (int, error)
 }
 
-// openFile opens a file. One that should have been rotated while nobody wrote to it is rotated then.
-func (a *Actor) openFile(spec *process.Spec, stream Stream, to *process.LogSpec, path string) (*logfile.Writer, error) {
+// openLogFile opens a log file, and rotates it if a scheduled rotation was missed while the file was closed.
+func (a *Actor) openLogFile(
+	spec *process.Spec, stream Stream, to *process.LogSpec, path string,
+) (*logfile.Writer, error) {
 	var before fs.FileInfo
 	if to.RotateAt != "" {
-		before, _ = os.Stat(path) // an error comes again
+		before, _ = os.Stat(path) // Open reports any error below.
 	}
 	file, err := a.cfg.Disks.Open(LogAccess(spec.Name, to, path, a.cfg.Logger), path, to.MaxBytes, to.Backups)
 	if err != nil {
@@ -93,8 +97,8 @@ func (a *Actor) openFile(spec *process.Spec, stream Stream, to *process.LogSpec,
 	if disk, simulated := a.cfg.Spawner.(logDisk); simulated {
 		file.Through(disk.WriteLog)
 	}
-	file.OnRotate(func() { a.counted.logs[stream].rotations.Add(1) })
-	file.OnRecreate(func() { a.counted.removedLog.Store(&RemovedLog{Path: path, At: time.Now()}) })
+	file.OnRotate(func() { a.counters.logs[stream].rotations.Add(1) })
+	file.OnRecreate(func() { a.counters.removedLog.Store(&RemovedLog{Path: path, At: time.Now()}) })
 	if to.Compress {
 		file.Compress(a.cfg.Compressor)
 	}
@@ -104,7 +108,8 @@ func (a *Actor) openFile(spec *process.Spec, stream Stream, to *process.LogSpec,
 	return file, nil
 }
 
-// LogAccess is whose a new log file of a process is, by log_owner and log_mode. The file of AUTO is in a folder for all, and so it is private without them.
+// LogAccess returns the owner and mode for a new log file, from log_owner and log_mode. An AUTO log file is in
+// a shared directory, so its mode defaults to 0600.
 func LogAccess(name string, to *process.LogSpec, path string, log *slog.Logger) logfile.Access {
 	access := logfile.Access{
 		UID:  -1,
@@ -130,7 +135,7 @@ func (a *Actor) rotate(spec *process.Spec, file *logfile.Writer) {
 	}
 }
 
-// RotateLogs begins new log files, also for a process that does not run. It never waits.
+// RotateLogs rotates the log files, even if the process is not running. It does not block.
 func (a *Actor) RotateLogs() {
 	a.mailbox.post(func() error {
 		spec := a.machine.Spec()
@@ -148,7 +153,8 @@ func (a *Actor) RotateLogs() {
 				if info, err := os.Stat(path); err != nil || info.Size() == 0 {
 					continue
 				}
-				if file, err := a.openFile(spec, stream, to, path); err == nil { // else the next start tells
+				// An error is ignored here, because the next start reports it.
+				if file, err := a.openLogFile(spec, stream, to, path); err == nil {
 					a.rotate(spec, file)
 					file.Close()
 				}
@@ -158,27 +164,28 @@ func (a *Actor) RotateLogs() {
 	})
 }
 
-// addTarget adds one to the open log of a stream. What may have to wait for others does so in place of the actor.
+// addTarget adds a target to the log of a stream. A target that may block, such as a pipe, gets an asyncWriter,
+// and a regular file gets a fileQueue.
 func (a *Actor) addTarget(spec *process.Spec, stream Stream, l *log, t *target, waits bool) {
 	t.name = spec.Name
 	t.logger = a.cfg.Logger
-	t.counted = l.counted
+	t.counters = l.counters
 	if waits {
-		t.slow = &slow{out: t.write, room: func() { a.hasRoom(stream) }}
+		t.async = &asyncWriter{out: t.write, onDrained: func() { a.resumeReading(stream) }}
 	} else {
 		t.queue = &fileQueue{actor: a, target: t, stream: stream}
 	}
 	l.targets = append(l.targets, t)
 }
 
-// hasRoom has what is left of a stream read, when a target that was waited for takes more.
-func (a *Actor) hasRoom(stream Stream) {
-	a.room.Or(1 << stream)
+// resumeReading makes the actor read a stream again after a busy log target has caught up.
+func (a *Actor) resumeReading(stream Stream) {
+	a.resumedStreams.Or(1 << stream)
 	a.mailbox.wake()
 }
 
-// logging reports whether the logs are open.
-func (a *Actor) logging() bool { return a.logs[Stdout] != nil }
+// areLogsOpen reports whether the logs of the process are open.
+func (a *Actor) areLogsOpen() bool { return a.logs[Stdout] != nil }
 
 func (a *Actor) closeLogs() {
 	a.logs.close()
@@ -195,16 +202,16 @@ func (all logs) close() {
 	}
 }
 
-// ReopenLogs opens the log files anew, so that files moved away are let go.
+// ReopenLogs closes and reopens the log files, which releases files that were moved away.
 func (a *Actor) ReopenLogs(ctx context.Context) error {
 	reopen := func(t *target) error {
-		t.settle()
+		t.flush()
 		return t.file.Reopen()
 	}
 	return a.changeLogFiles(ctx, reopen, nil)
 }
 
-// ReplaceLogs begins new files for open logs that were removed.
+// ReplaceLogs creates new files for open logs whose files were removed.
 func (a *Actor) ReplaceLogs(ctx context.Context) error {
 	return a.changeLogFiles(ctx, func(t *target) error { return t.file.Replace() }, nil)
 }
@@ -223,11 +230,12 @@ func (a *Actor) ClearLogs(ctx context.Context) error {
 	return a.changeLogFiles(ctx, clearFile, a.clearClosedLogs)
 }
 
-// changeLogFiles calls change for each open log file after its pending writes, and then lets the actor call also,
-// unless that is nil. The caller waits for a disk that hangs, not the actor. See WithPatience for ErrSilent.
+// changeLogFiles calls change for each open log file after its pending writes. The actor then runs the optional
+// callback named also. A hanging disk blocks the caller, not the actor. If ctx comes from WithBusyTimeout, the
+// wait may end with ErrUnresponsive.
 func (a *Actor) changeLogFiles(ctx context.Context, change func(*target) error, also func() error) error {
 	var results []chan error
-	err := a.ask(ctx, func() error {
+	err := a.call(ctx, func() error {
 		for _, l := range a.logs {
 			for _, t := range l.files() {
 				result := make(chan error, 1)
@@ -246,7 +254,7 @@ func (a *Actor) changeLogFiles(ctx context.Context, change func(*target) error, 
 		return err
 	}
 	var timeout <-chan time.Time
-	if longest, limited := ctx.Value(patience{}).(time.Duration); limited {
+	if longest, limited := ctx.Value(busyTimeoutKey{}).(time.Duration); limited {
 		timeout = time.After(longest)
 	}
 	for _, result := range results {
@@ -264,7 +272,7 @@ func (a *Actor) changeLogFiles(ctx context.Context, change func(*target) error, 
 
 // clearClosedLogs empties the files of the streams that are not open.
 func (a *Actor) clearClosedLogs() error {
-	a.counted.removedLog.Store(nil)
+	a.counters.removedLog.Store(nil)
 	var failed []error
 	spec := a.machine.Spec()
 	for stream, to := range logSpecs(spec) {
@@ -285,7 +293,7 @@ func (a *Actor) clearClosedLogs() error {
 	return errors.Join(failed...)
 }
 
-// logSpecs returns what the configuration says about each stream that is read on its own.
+// logSpecs yields the log configuration of stdout, and of stderr unless it is redirected.
 func logSpecs(spec *process.Spec) iter.Seq2[Stream, *process.LogSpec] {
 	return func(yield func(Stream, *process.LogSpec) bool) {
 		if yield(Stdout, &spec.Stdout) && !spec.RedirectStderr {
@@ -294,9 +302,10 @@ func logSpecs(spec *process.Spec) iter.Seq2[Stream, *process.LogSpec] {
 	}
 }
 
-// unwanted tells the streams of which nothing would become: not even the log of a daemon that logs all there is.
-func (a *Actor) unwanted(spec *process.Spec) (streams [3]bool) {
-	if null() == nil || a.cfg.Crashed != nil || spec.Ready.Kind == process.CheckLog ||
+// discardedStreams reports for each stream whether nothing consumes its output, not even the debug log. Such a
+// stream can go directly to /dev/null.
+func (a *Actor) discardedStreams(spec *process.Spec) (streams [3]bool) {
+	if devNull() == nil || a.cfg.Crashed != nil || spec.Ready.Kind == process.CheckLog ||
 		a.cfg.Logger.Enabled(context.Background(), slog.LevelDebug) {
 		return streams
 	}
@@ -308,19 +317,20 @@ func (a *Actor) unwanted(spec *process.Spec) (streams [3]bool) {
 	return streams
 }
 
-// write appends a piece of output. formatted is what of it goes to files that are not raw.
+// write passes a chunk of output to all targets. Raw targets receive the argument data. Targets with a line
+// format receive the argument formatted.
 func (l *log) write(data, formatted []byte, pid int) {
-	l.counted.bytes.Add(uint64(len(data)))
+	l.counters.bytes.Add(uint64(len(data)))
 	for _, t := range l.targets {
 		if t.formatted {
-			t.take(formatted, pid)
+			t.consume(formatted, pid)
 		} else {
-			t.take(data, pid)
+			t.consume(data, pid)
 		}
 	}
 }
 
-// files returns the targets that are files; a log that is not open has none.
+// files returns the targets that are files. It returns nil for a nil log.
 func (l *log) files() (files []*target) {
 	if l == nil {
 		return nil
@@ -333,10 +343,10 @@ func (l *log) files() (files []*target) {
 	return files
 }
 
-// busy reports whether the log cannot take more at the moment.
-func (l *log) busy() bool {
+// isBusy reports whether any target of the log cannot accept more output at the moment.
+func (l *log) isBusy() bool {
 	for _, t := range l.targets {
-		if t.slow != nil && t.slow.busy() || t.queue != nil && t.queue.hasBacklog() {
+		if t.async != nil && t.async.isBusy() || t.queue != nil && t.queue.hasBacklog() {
 			return true
 		}
 	}

@@ -19,7 +19,7 @@ import (
 
 func TestOutputIsKeptApart(t *testing.T) {
 	b := newBench(t, nil, "say", "out", "err", "0")
-	for range 2 { // and appended
+	for range 2 { // The second run appends to the logs.
 		b.start()
 		b.await(process.Exited)
 	}
@@ -44,7 +44,8 @@ func TestRedirectStderr(t *testing.T) {
 	}
 }
 
-// TestLogMode: an automatic log is private, also one that is made anew, and log_mode counts more. A file that cannot be given away keeps no program from its start.
+// TestLogMode checks that an AUTO log is private, even when recreated, and that log_mode overrides that. A
+// failed change of the owner does not prevent the start.
 func TestLogMode(t *testing.T) {
 	b := newBench(t, func(c *Config) {
 		c.Spec.Stdout.Auto = true
@@ -59,7 +60,7 @@ func TestLogMode(t *testing.T) {
 	}
 }
 
-// Everything a child wrote is in the log when its end is known, in whole chunks over the files of a rotation.
+// All output of a child is in the log when its exit is reported, and rotation does not split chunks.
 func TestBigOutput(t *testing.T) {
 	const lines = 20000
 	b := newBench(t, func(c *Config) {
@@ -86,13 +87,14 @@ func TestBigOutput(t *testing.T) {
 	}
 }
 
-// A grandchild that keeps stdout delays nothing, and is heard until it ends.
+// A grandchild that holds stdout does not delay the exit, and its output is logged until it exits.
 func TestGrandchildKeepsStdout(t *testing.T) {
 	b := newBench(t, nil, "parent", "stubborn")
 	b.start()
 	var pid int
 	wait.Until(t, waitTimeout, "the grandchild", func() bool {
-		_, told, _ := strings.Cut(b.read("out"), "grandchild ") // it may have been faster than its parent
+		// The grandchild may have written before its parent.
+		_, told, _ := strings.Cut(b.read("out"), "grandchild ")
 		_, err := fmt.Sscan(told, &pid)
 		return err == nil
 	})
@@ -114,7 +116,7 @@ func TestStdinOfARealChild(t *testing.T) {
 	b.start()
 	var want strings.Builder
 	for i := range 100 {
-		line := fmt.Sprintf("%d %s\n", i, strings.Repeat("x", 5000)) // more than a pipe holds
+		line := fmt.Sprintf("%d %s\n", i, strings.Repeat("x", 5000)) // In total, this is more than a pipe holds.
 		want.WriteString(line)
 		if err := b.WriteStdin(t.Context(), []byte(line)); err != nil {
 			t.Fatal(err)
@@ -126,13 +128,13 @@ func TestStdinOfARealChild(t *testing.T) {
 	}
 }
 
-// A hook answers the child: it must not wait, and is told what went wrong.
+// A hook can write to the child's stdin without blocking, and its callback receives any error.
 func TestSend(t *testing.T) {
 	var b *bench
 	failed := make(chan error, 2)
 	b = newBench(t, func(c *Config) {
 		c.Hooks.Raw = func(_ Stream, data []byte) {
-			if n := bytes.Count(data, []byte("\n")); n > 0 && len(data) < 1000 { // doubled by each turn
+			if n := bytes.Count(data, []byte("\n")); n > 0 && len(data) < 1000 { // The data doubles in each round.
 				b.Send(b.Info().PID, bytes.Repeat(data, 2), func(err error) { failed <- err })
 			}
 		}
@@ -176,7 +178,8 @@ func TestStdinOfAChildThatDoesNotRead(t *testing.T) {
 	if !errors.Is(err, ErrStdinFull) {
 		t.Errorf("last write: %v", err)
 	}
-	if err := b.Stop(t.Context(), false); err != nil { // it is still listening to us
+	// The actor must still respond.
+	if err := b.Stop(t.Context(), false); err != nil {
 		t.Error(err)
 	}
 	b.await(process.Stopped)
@@ -218,7 +221,7 @@ func TestClearAndReopen(t *testing.T) {
 	}
 }
 
-// A log that cannot be written is said once and does not harm the child.
+// A failing log write is reported once and does not affect the child.
 func TestFullDisk(t *testing.T) {
 	if _, err := os.Stat("/dev/full"); err != nil {
 		t.Skip("this host has no /dev/full, which stands for a full disk here:", err)
@@ -238,8 +241,8 @@ func TestFullDisk(t *testing.T) {
 	}
 }
 
-// A log whose reader stands still holds up the child that writes to it, and nothing else: its actor still stops it, and when the
-// reader goes on it gets everything from the beginning.
+// A stalled log reader blocks only the child that writes to that log. The actor can still stop the child, and
+// no output is lost when the reader continues.
 func TestLogThatNobodyReads(t *testing.T) {
 	fifo := filepath.Join(t.TempDir(), "fifo")
 	if err := unix.Mkfifo(fifo, 0o600); err != nil {
@@ -250,7 +253,7 @@ func TestLogThatNobodyReads(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer reader.Close()
-	// Far less than what the child and its log have under way, so that some of it is always left.
+	// The pipe is much smaller than the pending output, so that some output is always blocked.
 	if _, err := unix.FcntlInt(reader.Fd(), unix.F_SETPIPE_SZ, 4096); err != nil {
 		t.Fatal(err)
 	}
@@ -284,13 +287,13 @@ func TestLogThatNobodyReads(t *testing.T) {
 		t.Errorf("%d bytes, want %d", len(text), lines*100)
 	}
 
-	b.start() // and now nobody reads to the end
+	b.start() // This time the test does not drain the log.
 	wait.Until(t, waitTimeout, "a log that is full", full)
 	if err := b.Stop(t.Context(), false); err != nil {
 		t.Fatal(err)
 	}
 	b.await(process.Stopped)
-	b.start() // gives the old log up, whose writer is told so
+	b.start() // The start closes the old log, so the blocked write fails.
 	wait.Until(t, waitTimeout, "a complaint", func() bool {
 		return strings.Contains(b.logged(), "output of 'p' is lost")
 	})
@@ -298,14 +301,14 @@ func TestLogThatNobodyReads(t *testing.T) {
 
 // blocked reports whether the log of stdout cannot take more.
 func (b *bench) blocked() (blocked bool) {
-	_ = b.ask(b.t.Context(), func() error {
-		blocked = b.logs[Stdout] != nil && b.logs[Stdout].busy()
+	_ = b.call(b.t.Context(), func() error {
+		blocked = b.logs[Stdout] != nil && b.logs[Stdout].isBusy()
 		return nil
 	})
 	return blocked
 }
 
-// stuckWriter is a syslog that takes nothing until it is let go.
+// stuckWriter is a syslog writer that blocks until wait is closed.
 type stuckWriter struct{ wait chan struct{} }
 
 func (w stuckWriter) Write(p []byte) (int, error) {
@@ -313,7 +316,7 @@ func (w stuckWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// A syslog that takes no more makes its child wait, never the actor; a file beside it has everything.
+// A blocked syslog stalls the child but never the actor, and a log file of the same stream gets all output.
 func TestStuckSyslog(t *testing.T) {
 	syslog := stuckWriter{make(chan struct{})}
 	b := newBench(t, func(c *Config) { c.Syslog, c.Spec.Stdout.Syslog = syslog, true }, "say", "out", "err", "0")

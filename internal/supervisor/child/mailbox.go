@@ -7,44 +7,54 @@ import (
 	"time"
 )
 
-// mailbox holds the jobs of an actor, which are run one at a time in the order in which they came. No goroutine waits for them: if the actor
-// is idle, the caller runs the job itself; another goroutine is employed for what comes meanwhile. So an idle process has none, and a
-// thousand starts, one after the other, wake nobody up.
+// mailbox runs the jobs of an actor one at a time, in the order of arrival. It has no goroutine of its own. If
+// the mailbox is idle, a waiting caller runs its job itself, and a pooled goroutine runs all other jobs. An
+// idle process therefore needs no goroutine, and sequential calls need no context switch.
 type mailbox struct {
 	owner interface {
-		service()                      // looks at everything that has happened
-		shut()                         // lets go of everything, at the end
-		employ(func())                 // has the function run on another goroutine; it does not wait
-		recovered(in any, then func()) // deferred around all that is run
+		// handleIO processes the pending output and exits of children.
+		handleIO()
+		// shutdown releases all resources after the mailbox was closed.
+		shutdown()
+		// goAsync runs the function on another goroutine without blocking.
+		goAsync(func())
+		// recoverPanic is deferred around every job.
+		recoverPanic(in any, then func())
 	}
-	done chan struct{} // closed after shut
+	done chan struct{} // done is closed after shutdown has returned.
 
-	mu      sync.Mutex
-	busy    bool      // a job is run; from the beginning until the first leave, and for ever after shut
-	since   time.Time // when that was begun; zero before the first leave
+	mu sync.Mutex
+	// busy is true while a job runs. It is also true before the first call of release, and forever after
+	// shutdown.
+	busy bool
+	// since is the start time of the current job. It is zero until the first job starts.
+	since   time.Time
 	waiting []job
-	news    bool // service is wanted
-	closed  bool
+	// hasPendingIO is set when handleIO has to be called.
+	hasPendingIO bool
+	closed       bool
 }
 
-// job waits to be run. The answer has room for one.
+// job is a queued function call. Its result channel has a buffer of one, so sending the result never blocks.
 type job struct {
 	ctx    context.Context
 	f      func() error
-	answer chan error
+	result chan error
 }
 
-// patience is the key of WithPatience.
-type patience struct{}
+// busyTimeoutKey is the context key for WithBusyTimeout.
+type busyTimeoutKey struct{}
 
-// WithPatience returns a context with which no call waits for an actor that has done one thing for longer than that: it may hang on a file. The error is
-// ErrSilent then.
-func WithPatience(ctx context.Context, longest time.Duration) context.Context {
-	return context.WithValue(ctx, patience{}, longest)
+// WithBusyTimeout returns a context that limits how long calls wait for a busy actor, which may be blocked on a
+// file. The timeout counts from the start of the actor's current job. When it expires, the call returns
+// ErrUnresponsive.
+func WithPatience(ctx context.Context, timeout time.Duration) context.Context {
+	return context.WithValue(ctx, busyTimeoutKey{}, timeout)
 }
 
-// do runs f after all that came before, on this goroutine if that is nothing, and returns its error. It stops waiting when ctx ends: a job
-// that has not begun by then is left out. ErrClosed after close.
+// do runs f after all earlier jobs and returns its error. If the mailbox is idle, f runs on the calling
+// goroutine. When ctx ends, do stops waiting, and f is skipped unless it has already started. After close, do
+// returns ErrClosed.
 func (m *mailbox) do(ctx context.Context, f func() error) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -58,22 +68,22 @@ func (m *mailbox) do(ctx context.Context, f func() error) error {
 		m.busy = true
 		m.since = time.Now()
 		m.mu.Unlock()
-		defer m.leave()
+		defer m.release()
 		return m.run(f)
 	}
-	if longest, limited := ctx.Value(patience{}).(time.Duration); limited {
+	if timeout, limited := ctx.Value(busyTimeoutKey{}).(time.Duration); limited {
 		if !m.since.IsZero() {
-			longest -= time.Since(m.since)
+			timeout -= time.Since(m.since)
 		}
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, longest, ErrSilent)
+		ctx, cancel = context.WithTimeoutCause(ctx, timeout, ErrSilent)
 		defer cancel()
 	}
-	j := job{ctx: ctx, f: f, answer: make(chan error, 1)}
+	j := job{ctx: ctx, f: f, result: make(chan error, 1)}
 	m.waiting = append(m.waiting, j)
 	m.mu.Unlock()
 	select {
-	case err := <-j.answer:
+	case err := <-j.result:
 		return err
 	case <-ctx.Done():
 		if context.Cause(ctx) == ErrSilent {
@@ -93,25 +103,25 @@ func (m *mailbox) busyFor() time.Duration {
 	return time.Since(m.since)
 }
 
-// post has f run soon, on another goroutine; after close it is not run. It never waits.
+// post queues f to run on another goroutine and does not block. After close, f is dropped.
 func (m *mailbox) post(f func() error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !m.closed {
-		m.waiting = append(m.waiting, job{ctx: context.Background(), f: f, answer: make(chan error, 1)})
-		m.employ()
+		m.waiting = append(m.waiting, job{ctx: context.Background(), f: f, result: make(chan error, 1)})
+		m.ensureWorker()
 	}
 }
 
-// wake has service called soon. It never waits.
+// wake schedules a call of the owner's handleIO. It does not block.
 func (m *mailbox) wake() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.news = true
-	m.employ()
+	m.hasPendingIO = true
+	m.ensureWorker()
 }
 
-// close has shut called soon; jobs that wait are not run any more. It never waits.
+// close fails all queued jobs with ErrClosed and schedules the owner's shutdown. It does not block.
 func (m *mailbox) close() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -120,28 +130,28 @@ func (m *mailbox) close() {
 	}
 	m.closed = true
 	for _, j := range m.waiting {
-		j.answer <- ErrClosed
+		j.result <- ErrClosed
 	}
 	m.waiting = nil
-	m.employ()
+	m.ensureWorker()
 }
 
-// employ has somebody at work; mu is held.
-func (m *mailbox) employ() {
+// ensureWorker starts a goroutine to run the jobs, unless the mailbox is busy. The caller must hold mu.
+func (m *mailbox) ensureWorker() {
 	if !m.busy {
 		m.busy = true
 		m.since = time.Now()
-		m.owner.employ(m.work)
+		m.owner.goAsync(m.work)
 	}
 }
 
-// leave is the end of a job.
-func (m *mailbox) leave() {
+// release marks the mailbox as idle and starts a worker if more work is pending.
+func (m *mailbox) release() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.busy = false
-	if m.closed || m.news || len(m.waiting) > 0 {
-		m.employ()
+	if m.closed || m.hasPendingIO || len(m.waiting) > 0 {
+		m.ensureWorker()
 	}
 }
 
@@ -153,7 +163,7 @@ func (m *mailbox) work() {
 		switch {
 		case m.closed:
 			m.mu.Unlock()
-			m.attend(m.owner.shut)
+			m.runCallback(m.owner.shutdown)
 			close(m.done)
 			return
 		case len(m.waiting) > 0:
@@ -161,14 +171,14 @@ func (m *mailbox) work() {
 			m.waiting = m.waiting[1:]
 			m.mu.Unlock()
 			if err := j.ctx.Err(); err != nil {
-				j.answer <- err
+				j.result <- err
 				continue
 			}
-			j.answer <- m.run(j.f)
-		case m.news:
-			m.news = false
+			j.result <- m.run(j.f)
+		case m.hasPendingIO:
+			m.hasPendingIO = false
 			m.mu.Unlock()
-			m.attend(m.owner.service)
+			m.runCallback(m.owner.handleIO)
 		default:
 			m.busy = false
 			m.waiting = nil
@@ -178,15 +188,15 @@ func (m *mailbox) work() {
 	}
 }
 
-// errFault is the answer of a call that has panicked.
-var errFault = errors.New("internal error, the activity log has the details")
+// errPanicked is returned for a job that panicked.
+var errPanicked = errors.New("internal error, the activity log has the details")
 
 func (m *mailbox) run(f func() error) (err error) {
-	defer m.owner.recovered(f, func() { err = errFault })
+	defer m.owner.recoverPanic(f, func() { err = errPanicked })
 	return f()
 }
 
-func (m *mailbox) attend(f func()) {
-	defer m.owner.recovered(m, func() {})
+func (m *mailbox) runCallback(f func()) {
+	defer m.owner.recoverPanic(m, func() {})
 	f()
 }

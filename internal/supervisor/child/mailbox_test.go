@@ -11,17 +11,17 @@ import (
 	"time"
 )
 
-// worker notes what it is called for.
+// worker is a mailbox owner that records the calls it receives.
 type worker struct {
 	done           []string
 	employed, left atomic.Int32
 }
 
-func (w *worker) service()              { w.done = append(w.done, "service") }
-func (w *worker) recovered(any, func()) {}
-func (w *worker) shut()                 { w.done = append(w.done, "shut") }
+func (w *worker) handleIO()                { w.done = append(w.done, "service") }
+func (w *worker) recoverPanic(any, func()) {}
+func (w *worker) shutdown()                { w.done = append(w.done, "shut") }
 
-func (w *worker) employ(f func()) {
+func (w *worker) goAsync(f func()) {
 	w.employed.Add(1)
 	go func() {
 		f()
@@ -29,12 +29,12 @@ func (w *worker) employ(f func()) {
 	}()
 }
 
-// at plays a story with a mailbox that has begun.
+// at runs a scenario with a mailbox that is ready for jobs.
 func at(t *testing.T, story func(t *testing.T, w *worker, box *mailbox)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &worker{}
 		box := &mailbox{owner: w, done: make(chan struct{}), busy: true}
-		box.leave()
+		box.release()
 		story(t, w, box)
 		box.close()
 		<-box.done
@@ -76,7 +76,7 @@ func TestJobsAreRunInOrder(t *testing.T) {
 	})
 }
 
-// A caller runs a job itself when the actor is idle, and a goroutine that was employed does not stay: an idle process has none.
+// A caller runs its job itself if the mailbox is idle, and no worker goroutine remains afterwards.
 func TestJobsAreRunAtOnce(t *testing.T) {
 	at(t, func(t *testing.T, w *worker, box *mailbox) {
 		for range 1000 {
@@ -100,11 +100,11 @@ func TestJobsThatNobodyWaitsForAreNotRun(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		nothing := func() error { t.Error("done for nobody"); return nil }
 		release := hold(box)
-		answer := make(chan error)
-		go func() { answer <- box.do(ctx, nothing) }()
+		result := make(chan error)
+		go func() { result <- box.do(ctx, nothing) }()
 		synctest.Wait()
 		cancel()
-		if err := <-answer; !errors.Is(err, context.Canceled) {
+		if err := <-result; !errors.Is(err, context.Canceled) {
 			t.Errorf("while it waits: %v", err)
 		}
 		release()
@@ -115,17 +115,18 @@ func TestJobsThatNobodyWaitsForAreNotRun(t *testing.T) {
 	})
 }
 
-// TestPatience: callers wait for a job that hangs until it has taken too long, and not at all after that.
+// TestPatience checks that callers wait for a hanging job only until the busy timeout, and fail at once after
+// that.
 func TestPatience(t *testing.T) {
 	at(t, func(t *testing.T, w *worker, box *mailbox) {
 		nothing := func() error { t.Error("done for nobody"); return nil }
 		ctx := WithPatience(t.Context(), 5*time.Second)
 		release := hold(box)
 		time.Sleep(time.Second)
-		for _, longest := range []time.Duration{4 * time.Second, 0, 0} {
+		for _, timeout := range []time.Duration{4 * time.Second, 0, 0} {
 			begin := time.Now()
-			if err := box.do(ctx, nothing); !errors.Is(err, ErrSilent) || time.Since(begin) != longest {
-				t.Errorf("after %v, not %v: %v", time.Since(begin), longest, err)
+			if err := box.do(ctx, nothing); !errors.Is(err, ErrSilent) || time.Since(begin) != timeout {
+				t.Errorf("after %v, not %v: %v", time.Since(begin), timeout, err)
 			}
 		}
 		release()
@@ -146,13 +147,13 @@ func TestPatience(t *testing.T) {
 func TestJobsAfterTheEnd(t *testing.T) {
 	at(t, func(t *testing.T, w *worker, box *mailbox) {
 		release := hold(box)
-		answer := make(chan error)
+		result := make(chan error)
 		nothing := func() error { t.Error("done after the end"); return nil }
-		go func() { answer <- box.do(t.Context(), nothing) }()
+		go func() { result <- box.do(t.Context(), nothing) }()
 		synctest.Wait()
 		box.close()
 		box.close()
-		if err := <-answer; !errors.Is(err, ErrClosed) {
+		if err := <-result; !errors.Is(err, ErrClosed) {
 			t.Errorf("what waits: %v", err)
 		}
 		box.wake()
@@ -172,7 +173,7 @@ func TestJobsAfterTheEnd(t *testing.T) {
 	})
 }
 
-// net/http takes what panics in a handler for the end of that handler, not of the process that it was about.
+// A panic in a job must not leave the mailbox busy, even if the caller recovers from it as net/http does.
 func TestJobThatPanics(t *testing.T) {
 	at(t, func(t *testing.T, w *worker, box *mailbox) {
 		func() {
@@ -185,7 +186,8 @@ func TestJobThatPanics(t *testing.T) {
 	})
 }
 
-// All work that comes at once is done at once; afterwards some goroutines rest, do what comes next, and end with the system.
+// The pool runs all functions concurrently. Some goroutines then stay idle for later work and exit with the
+// System.
 func TestWorkers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		quit := make(chan struct{})
@@ -193,25 +195,25 @@ func TestWorkers(t *testing.T) {
 		rest := func(when string, want int32) {
 			t.Helper()
 			synctest.Wait()
-			if n := c.resting.Load(); n != want {
+			if n := c.idle.Load(); n != want {
 				t.Errorf("%s: %d goroutines rest, wanted %d", when, n, want)
 			}
 		}
-		const many = 3 * maxResting
+		const many = 3 * maxIdleWorkers
 		var met sync.WaitGroup
 		met.Add(many)
 		for range many {
 			c.do(func() { met.Done(); met.Wait() })
 		}
-		rest("after much work at once", maxResting)
+		rest("after much work at once", maxIdleWorkers)
 		gate := make(chan struct{})
 		c.do(func() { <-gate })
-		rest("while one works", maxResting-1)
+		rest("while one works", maxIdleWorkers-1)
 		close(gate)
-		rest("after that", maxResting)
-		time.Sleep(restTime)
-		if synctest.Wait(); c.resting.Load() > minResting {
-			t.Errorf("%d goroutines rest for long", c.resting.Load())
+		rest("after that", maxIdleWorkers)
+		time.Sleep(workerIdleTimeout)
+		if synctest.Wait(); c.idle.Load() > minIdleWorkers {
+			t.Errorf("%d goroutines rest for long", c.idle.Load())
 		}
 		close(quit)
 		rest("at the end", 0)

@@ -11,7 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/fakeprog"
 )
 
-// TestMain makes the test binary also the child that tests start, and the shim that starts it.
+// TestMain lets the test binary also act as the child that tests start, and as the exec shim.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == ShimCommand {
 		ExecShim(os.Args[2:])
@@ -29,7 +29,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// facts is what a child sees of its world.
+// facts is what a child reports about its own process attributes.
 type facts struct {
 	Args   []string
 	Env    []string

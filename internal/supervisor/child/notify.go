@@ -14,46 +14,50 @@ import (
 )
 
 const (
-	// maxNotice bounds what a process says of itself in one message, and maxNotices how many messages are read in a row.
-	maxNotice, maxNotices = 4096, 100
-	// maxExtension bounds the time that a process may ask for in one message.
+	// maxNotifySize is the size limit of an sd_notify message in bytes. maxNotifyBatch is how many messages one
+	// job reads.
+	maxNotifySize, maxNotifyBatch = 4096, 100
+	// maxExtension limits the duration that a process may request in one sd_notify message.
 	maxExtension = 365 * 24 * time.Hour
-	// maxStatus bounds the text of STATUS= that is shown.
+	// maxStatus is how many bytes of an sd_notify STATUS= message are displayed.
 	maxStatus = 200
 )
 
-// notifySocket takes what a process says of itself, as with sd_notify(3). Every user can write to it, so each message tells who has sent it.
+// notifySocket receives the sd_notify(3) messages of a process. Any user can write to the socket, so the
+// credentials of each sender are checked.
 type notifySocket struct {
 	poller *poller
 	fd     int
-	name   string // as in NOTIFY_SOCKET
-	// watchdog is the time between two signs of life that the process has asked for; 0 leaves that of its configuration.
+	// name is the value of the NOTIFY_SOCKET variable.
+	name string
+	// watchdog is the interval that the process requested with WATCHDOG_USEC. If it is 0, watchdog_secs
+	// applies.
 	watchdog time.Duration
 }
 
-// notifier is a Spawner whose children can tell how they are.
+// notifier is implemented by a Spawner that supports sd_notify sockets.
 type notifier interface {
-	// listenNotify opens a socket; ready is told when there is something to read, and must not wait.
+	// listenNotify opens a socket and calls ready when a message can be read. ready must not block.
 	listenNotify(ready func()) (*notifySocket, error)
-	// adoptNotify takes over one of a former image of this daemon process.
+	// adoptNotify takes over a socket that was inherited through an in-place upgrade.
 	adoptNotify(saved SavedNotify, ready func()) (*notifySocket, error)
 }
 
-// SavedNotify is a socket for notifications as the next image of the daemon finds it.
+// SavedNotify is the state of an sd_notify socket that is passed on in an in-place upgrade.
 type SavedNotify struct {
 	FD   int    `json:"fd"`
 	Name string `json:"name"`
-	// Watchdog is the time between two signs of life, if the process has asked for one.
+	// Watchdog is the keepalive interval that the process requested, or 0.
 	Watchdog time.Duration `json:"watchdog,omitempty"`
 }
 
 func (s *System) listenNotify(ready func()) (*notifySocket, error) {
-	s.notices.Do(sweepNotices)
+	s.notifyCleanup.Do(removeStaleNotifySockets)
 	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_DGRAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return nil, os.NewSyscallError("socket", err)
 	}
-	name, err := bindNotices(fd)
+	name, err := bindNotifySocket(fd)
 	if err == nil {
 		err = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_PASSCRED, 1)
 	}
@@ -65,7 +69,7 @@ func (s *System) listenNotify(ready func()) (*notifySocket, error) {
 		}
 	}
 	unix.Close(fd)
-	removeNotices(name)
+	removeNotifySocket(name)
 	return nil, fmt.Errorf("notify socket: %w", err)
 }
 
@@ -83,13 +87,14 @@ func (n *notifySocket) close() {
 	if n != nil {
 		n.poller.remove(n.fd)
 		unix.Close(n.fd)
-		removeNotices(n.name)
+		removeNotifySocket(n.name)
 	}
 }
 
-// read returns the next message and who has sent it; nil when there is none, of which ready will tell.
+// read returns the next message and the credentials of its sender. If no message is waiting, it returns nil and
+// re-arms the socket in the poller.
 func (n *notifySocket) read() (text []byte, from *unix.Ucred) {
-	buffer := make([]byte, maxNotice)
+	buffer := make([]byte, maxNotifySize)
 	control := make([]byte, unix.CmsgSpace(unix.SizeofUcred))
 	for {
 		size, length, _, _, err := unix.Recvmsg(n.fd, buffer, control, unix.MSG_CMSG_CLOEXEC)
@@ -97,7 +102,8 @@ func (n *notifySocket) read() (text []byte, from *unix.Ucred) {
 		case errors.Is(err, unix.EINTR):
 			continue
 		case err != nil:
-			_ = n.poller.arm(n.fd) // an error means that nothing more will come
+			// An error from arm means that no more messages will arrive.
+			_ = n.poller.arm(n.fd)
 			return nil, nil
 		}
 		if messages, err := unix.ParseSocketControlMessage(control[:length]); err == nil && len(messages) > 0 {
@@ -107,15 +113,16 @@ func (n *notifySocket) read() (text []byte, from *unix.Ucred) {
 	}
 }
 
-// listen opens the socket by which a child may tell how it is, if that is wanted, and returns the variables that tell it where.
-func (a *Actor) listen(spec *process.Spec) (variables []string, err error) {
+// openNotifySocket opens an sd_notify socket if the process needs one, and returns the environment variables
+// that announce it to the child.
+func (a *Actor) openNotifySocket(spec *process.Spec) (variables []string, err error) {
 	a.notify.close()
 	a.notify = nil
 	n, able := a.cfg.Spawner.(notifier)
 	if !able || spec.Ready.Kind != process.CheckNotify && spec.Watchdog == 0 {
 		return nil, nil
 	}
-	a.notify, err = n.listenNotify(a.noticed)
+	a.notify, err = n.listenNotify(a.scheduleNotifyRead)
 	if err != nil {
 		return nil, err
 	}
@@ -126,12 +133,12 @@ func (a *Actor) listen(spec *process.Spec) (variables []string, err error) {
 	return variables, nil
 }
 
-func (a *Actor) noticed() {
-	a.mailbox.post(func() error { a.readNotices(maxNotices); return nil })
+func (a *Actor) scheduleNotifyRead() {
+	a.mailbox.post(func() error { a.readNotifications(maxNotifyBatch); return nil })
 }
 
-// readNotices takes what the process says of itself.
-func (a *Actor) readNotices(budget int) {
+// readNotifications handles up to budget sd_notify messages, and schedules another job if more may be waiting.
+func (a *Actor) readNotifications(budget int) {
 	for range budget {
 		if a.notify == nil {
 			return
@@ -140,34 +147,34 @@ func (a *Actor) readNotices(budget int) {
 		if text == nil {
 			return
 		}
-		if !a.knows(from) {
+		if !a.isTrustedSender(from) {
 			continue
 		}
 		for line := range strings.SplitSeq(string(text), "\n") {
-			a.notice(line)
+			a.handleNotification(line)
 		}
 	}
-	a.noticed()
+	a.scheduleNotifyRead()
 }
 
-func (a *Actor) notice(line string) {
+func (a *Actor) handleNotification(line string) {
 	name, value, _ := strings.Cut(line, "=")
 	switch {
 	case name == "READY" && value == "1" && a.machine.Spec().Ready.Kind == process.CheckNotify:
 		_ = a.step(process.ReadyChecked{})
 	case name == "WATCHDOG" && value == "1":
-		a.sign = time.Now()
-		a.alive(process.Watchdog)
+		a.lastKeepalive = time.Now()
+		a.reportAlive(process.Watchdog)
 	case name == "WATCHDOG" && value == "trigger":
-		_ = a.notAlive(process.Watchdog, "it has found an error itself (WATCHDOG=trigger)")
+		_ = a.reportNotAlive(process.Watchdog, "it has found an error itself (WATCHDOG=trigger)")
 	case name == "WATCHDOG_USEC" && a.watchdog != nil:
-		if asked := microseconds(value); asked > 0 {
+		if asked := parseMicroseconds(value); asked > 0 {
 			a.notify.watchdog = asked
-			a.watch(false)
-			a.watch(true)
+			a.updateWatchdog(false)
+			a.updateWatchdog(true)
 		}
 	case name == "EXTEND_TIMEOUT_USEC":
-		if asked := microseconds(value); asked > 0 {
+		if asked := parseMicroseconds(value); asked > 0 {
 			_ = a.step(process.ExtendTime{By: asked})
 		}
 	case name == "STATUS":
@@ -175,8 +182,9 @@ func (a *Actor) notice(line string) {
 	}
 }
 
-// microseconds returns the time that a process asks for, 0 for none.
-func microseconds(value string) time.Duration {
+// parseMicroseconds parses a duration in microseconds and caps it at maxExtension. It returns 0 for invalid
+// input.
+func parseMicroseconds(value string) time.Duration {
 	n, err := strconv.ParseInt(value, 10, 64)
 	if err != nil {
 		return 0
@@ -184,9 +192,10 @@ func microseconds(value string) time.Duration {
 	return time.Duration(min(n, int64(maxExtension/time.Microsecond))) * time.Microsecond
 }
 
-// knows reports whether a message comes from the process: from its process group or its user, that of the daemon or root. Who has sent it may have
-// ended meanwhile, or have taken another user.
-func (a *Actor) knows(from *unix.Ucred) bool {
+// isTrustedSender reports whether an sd_notify message comes from the child's process group, the child's user,
+// the daemon's user, or root. Both group and user are tested, because the sender may have exited or changed its
+// user.
+func (a *Actor) isTrustedSender(from *unix.Ucred) bool {
 	if from == nil {
 		return false
 	}

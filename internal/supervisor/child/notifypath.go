@@ -9,22 +9,23 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// noticePrefix begins the names of sockets for notifications.
-const noticePrefix = "supvisors-notify-"
+// notifySocketPrefix is the prefix of the names of sd_notify sockets.
+const notifySocketPrefix = "supvisors-notify-"
 
-// noticeFolder is where these sockets are: in memory, where nothing cleans up, and where all users of the daemon's programs can go. It returns "" if there
-// is no such folder.
-func noticeFolder() string {
+// notifySocketDir returns the directory for sd_notify sockets, or "" if there is none. The directory is in
+// memory, is not cleaned automatically, and is accessible to all users that programs may run as.
+func notifySocketDir() string {
 	if os.Geteuid() == 0 {
 		return "/run"
 	}
 	return os.Getenv("XDG_RUNTIME_DIR")
 }
 
-// bindNotices gives a socket its name. It is a path, as with systemd: a program in a network namespace of its own finds no abstract name of another one.
-func bindNotices(fd int) (name string, err error) {
-	name = noticePrefix + rand.Text()
-	if folder := noticeFolder(); filepath.IsAbs(folder) {
+// bindNotifySocket binds an sd_notify socket to a new name. Like systemd, it prefers a path, because a program
+// in its own network namespace cannot reach an abstract socket.
+func bindNotifySocket(fd int) (name string, err error) {
+	name = notifySocketPrefix + rand.Text()
+	if folder := notifySocketDir(); filepath.IsAbs(folder) {
 		path := filepath.Join(folder, name)
 		if unix.Bind(fd, &unix.SockaddrUnix{Name: path}) == nil {
 			return path, os.Chmod(path, 0o666)
@@ -34,23 +35,23 @@ func bindNotices(fd int) (name string, err error) {
 	return name, unix.Bind(fd, &unix.SockaddrUnix{Name: name})
 }
 
-// removeNotices removes the path of a socket that is not abstract.
-func removeNotices(name string) {
+// removeNotifySocket removes the file of a socket, unless the socket is abstract.
+func removeNotifySocket(name string) {
 	if filepath.IsAbs(name) {
-		_ = os.Remove(name) // an error means that it is gone
+		_ = os.Remove(name) // An error means that the file is already gone.
 	}
 }
 
-// sweepNotices removes the sockets that daemons have left that were killed. Nobody answers there.
-func sweepNotices() {
-	left, _ := filepath.Glob(filepath.Join(noticeFolder(), noticePrefix+"*"))
+// removeStaleNotifySockets removes the sd_notify sockets of killed daemons, which refuse connections.
+func removeStaleNotifySockets() {
+	left, _ := filepath.Glob(filepath.Join(notifySocketDir(), notifySocketPrefix+"*"))
 	for _, path := range left {
 		fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 		if err != nil {
 			return
 		}
 		if errors.Is(unix.Connect(fd, &unix.SockaddrUnix{Name: path}), unix.ECONNREFUSED) {
-			removeNotices(path)
+			removeNotifySocket(path)
 		}
 		unix.Close(fd)
 	}

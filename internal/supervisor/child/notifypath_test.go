@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// sayTo is the child that sends a message to a socket.
+// sayTo runs in a child and sends a message to an sd_notify socket.
 func sayTo(name, text string) {
 	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_DGRAM, 0)
 	if err == nil {
@@ -23,12 +23,13 @@ func sayTo(name, text string) {
 	}
 }
 
-// TestNoticeSocket: every user can write to the socket of a program, also from another network namespace, and no socket stays.
+// TestNoticeSocket checks that any user can write to an sd_notify socket, even from another network namespace,
+// and that the socket is removed afterwards.
 func TestNoticeSocket(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
 	}
-	stale := filepath.Join(noticeFolder(), noticePrefix+"of-a-killed-daemon"+filepath.Base(t.TempDir()))
+	stale := filepath.Join(notifySocketDir(), notifySocketPrefix+"of-a-killed-daemon"+filepath.Base(t.TempDir()))
 	old, err := unix.Socket(unix.AF_UNIX, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		t.Fatal(err)

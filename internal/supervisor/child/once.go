@@ -18,23 +18,29 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Once is a command of an option outside the sections of programs. It runs without a shell.
+// Once describes a one-off command that is configured outside any program section. It runs without a shell.
 type Once struct {
 	Section, Option string
-	Line            string   // the command line
-	Env             []string // beside the environment of the daemon
-	Dir             string   // where it runs, and where a relative path of the command begins; "" for the directory of the daemon
-	User            string   // "" for the user of the daemon
-	Stdin           *os.File // nil for an empty input
-	Limit           time.Duration
-	// Grace is the time between SIGTERM and SIGKILL for a command that is cut short. With 0, it gets SIGKILL alone.
+	// Line is the command line.
+	Line string
+	// Env holds variables that are added to the daemon's environment.
+	Env []string
+	// Dir is the working directory and the base for a relative command path. "" means the daemon's directory.
+	Dir string
+	// User is the user to run as. "" means the daemon's user.
+	User string
+	// Stdin is the input of the command. If it is nil, the input is empty.
+	Stdin *os.File
+	Limit time.Duration
+	// Grace is the time between SIGTERM and SIGKILL when the command is cancelled. If it is 0, only SIGKILL is
+	// sent.
 	Grace time.Duration
-	// Output gets the standard output and error as they come, if it is not nil. It must not keep data.
+	// Output, if not nil, receives stdout and stderr as they arrive. It must not retain data.
 	Output func(data []byte)
 }
 
-// keptOutput is how much of the end of the output is kept, in bytes.
-const keptOutput = 1024
+// maxRetainedOutput is how many bytes at the end of the output RunOnce retains for its error message.
+const maxRetainedOutput = 1024
 
 // RunOnce runs a command to its end. An error says how it failed, with the last line of its output.
 func (s *System) RunOnce(ctx context.Context, o Once) error {
@@ -67,7 +73,8 @@ func (s *System) RunOnce(ctx context.Context, o Once) error {
 		if err != nil {
 			return err
 		}
-		if u, err := user.LookupId(strconv.Itoa(cmd.UID)); err == nil { // tools such as pip and npm write to the home folder
+		// HOME must match the user, because tools such as pip and npm write to the home directory.
+		if u, err := user.LookupId(strconv.Itoa(cmd.UID)); err == nil {
 			o.Env = append([]string{"HOME=" + u.HomeDir, "USER=" + u.Username, "LOGNAME=" + u.Username}, o.Env...)
 		}
 	}
@@ -82,7 +89,7 @@ func (s *System) RunOnce(ctx context.Context, o Once) error {
 			o.Output(data)
 		}
 		end = append(end, data...)
-		end = slices.Delete(end, 0, max(0, len(end)-keptOutput))
+		end = slices.Delete(end, 0, max(0, len(end)-maxRetainedOutput))
 	})
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = fmt.Errorf("no end within %v", o.Limit)

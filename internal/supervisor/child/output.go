@@ -11,32 +11,39 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
 
-// output is what becomes of one stream of a child: raw bytes → capture → strip_ansi → log.
+// output processes one stream of a child. The bytes pass through capture and strip_ansi, and then go to the
+// log.
 type output struct {
 	actor   *Actor
 	session *session
 	stream  Stream
-	capture *capture   // nil when capture mode is off
-	ansi    *stripANSI // nil when nothing is stripped
+	capture *capture   // capture is nil if capture mode is off.
+	ansi    *stripANSI // ansi is nil if strip_ansi is off.
 	log     *log
-	lines   *lines          // nil when the log takes pieces as they come
-	format  *logfile.Format // of lines in files, nil before the first and for those that are raw
-	text    []byte          // lines that are to be written
-	plain   bool            // it is of a command around the process: only its log is of interest
+	// lines is nil if the log takes raw chunks instead of complete lines.
+	lines *lineSplitter
+	// format formats lines for log files. It is created for the first line, and stays nil for raw logs.
+	format *logfile.Format
+	// text buffers the formatted lines of the current chunk.
+	text []byte
+	// isHook is true for the output of a hook command, which is only logged.
+	isHook bool
 
-	untilWide uint8 // large reads until the pipe is widened; 0 for never
+	// readsUntilWiden counts down the large reads until the pipe is enlarged. If it is 0, the pipe keeps its
+	// size.
+	readsUntilWiden uint8
 }
 
 func newOutput(a *Actor, s *session, stream Stream, to *log, listener bool, spec *process.LogSpec) *output {
 	o := &output{actor: a, session: s, stream: stream, log: to}
 	if o.log.format != process.FormatRaw || len(o.log.servers) > 0 {
-		o.lines = &lines{emit: o.addLine}
+		o.lines = &lineSplitter{emit: o.addLine}
 	}
 	if spec.CaptureBytes > 0 && !(listener && stream == Stdout) {
 		o.capture = &capture{max: int(min(spec.CaptureBytes, math.MaxInt)), plain: o.write, captured: o.captured}
 	}
 	if !listener && takesWideReads(to, spec) {
-		o.untilWide = widenAfter
+		o.readsUntilWiden = widenAfter
 	}
 	if a.cfg.StripANSI {
 		o.ansi = &stripANSI{}
@@ -44,39 +51,39 @@ func newOutput(a *Actor, s *session, stream Stream, to *log, listener bool, spec
 	return o
 }
 
-// take handles a piece of output. It is valid during the call only.
-func (o *output) take(data []byte) {
-	defer o.actor.recovered(o, func() {})
+// consume processes a chunk of output. It does not retain data.
+func (o *output) consume(data []byte) {
+	defer o.actor.recoverPanic(o, func() {})
 	o.countRead(len(data))
-	if o.actor.cfg.Hooks.Raw != nil && !o.plain {
+	if o.actor.cfg.Hooks.Raw != nil && !o.isHook {
 		o.actor.cfg.Hooks.Raw(o.stream, data)
-		o.actor.deliver()
+		o.actor.deliverOutbox()
 	}
-	if o.actor.lines != nil && !o.plain {
-		o.actor.lines.take(o.stream, data)
+	if o.actor.lineCheck != nil && !o.isHook {
+		o.actor.lineCheck.consume(o.stream, data)
 	}
-	if !o.plain {
-		o.actor.tail.take(o.stream, data)
+	if !o.isHook {
+		o.actor.tail.consume(o.stream, data)
 	}
 	if o.capture != nil {
-		o.capture.take(data)
+		o.capture.consume(data)
 		return
 	}
 	o.write(data)
 }
 
-// end flushes what was held back because it might have been the beginning of a token, or because its line has no end.
+// end flushes the withheld output: a possible start of a capture token, and an incomplete line.
 func (o *output) end() {
 	if o.capture != nil {
 		o.capture.end()
 	}
-	o.endLine()
+	o.flushLine()
 }
 
-// endLine has the last words written, though their line has no end.
-func (o *output) endLine() {
+// flushLine writes the incomplete last line to the log.
+func (o *output) flushLine() {
 	if o.lines != nil {
-		o.text = nil // which may be large
+		o.text = nil // This frees the buffer, which may be large.
 		o.lines.end()
 		o.log.write(nil, o.text, o.session.pid)
 	}
@@ -91,11 +98,11 @@ func (o *output) write(data []byte) {
 	}
 	if o.lines != nil {
 		o.text = o.text[:0]
-		o.lines.take(data)
+		o.lines.consume(data)
 	}
 	o.log.write(data, o.text, o.session.pid)
 	a := o.actor
-	if a.debugging() {
+	if a.isDebugging() {
 		a.cfg.Logger.Debug(ini.Repr(a.machine.Spec().Name) + " " + o.stream.String() + " output:\n" + readable(data))
 	}
 	if a.cfg.Hooks.Log != nil {
@@ -108,7 +115,7 @@ func (o *output) addLine(at time.Time, line []byte) {
 	a := o.actor
 	for _, server := range o.log.servers {
 		if !a.cfg.Forwarder.Send(server, a.machine.Spec().Namespec().String(), o.session.pid, at, line) {
-			o.log.counted.failures.Add(1)
+			o.log.counters.failures.Add(1)
 		}
 	}
 	if o.log.format == process.FormatRaw {
@@ -135,7 +142,7 @@ func (o *output) newFormat() *logfile.Format {
 
 func (o *output) captured(data []byte) {
 	a := o.actor
-	if a.debugging() {
+	if a.isDebugging() {
 		a.cfg.Logger.Debug(ini.Repr(a.machine.Spec().Name) + " " + o.stream.String() + " emitted a comm event")
 	}
 	if a.cfg.Hooks.Capture != nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// hear returns hooks that write down all they are told.
+// hear returns hooks that record all output they receive, and a function that returns the record.
 func hear() (hooks Hooks, heard func() string) {
 	var mu sync.Mutex
 	var lines []string
@@ -58,7 +58,7 @@ func TestHooks(t *testing.T) {
 	})
 }
 
-// Output goes past the daemon when nothing would become of it.
+// Output that nothing consumes bypasses the daemon.
 func TestUnwantedOutput(t *testing.T) {
 	for name, c := range map[string]struct {
 		change  func(*process.Spec, *Config)
@@ -102,7 +102,7 @@ func TestListenerIsNotCaptured(t *testing.T) {
 	})
 }
 
-// The last words of a child come before the news of its end, the beginning of a token included.
+// The remaining output of a child, including a partial capture token, is delivered before its exit is reported.
 func TestLastWordsBeforeTheEnd(t *testing.T) {
 	var order []string
 	onStage(t, func(s *stage, c *Config) {
@@ -126,7 +126,7 @@ func TestLastWordsBeforeTheEnd(t *testing.T) {
 	})
 }
 
-// A grandchild that keeps the pipe is heard until the next start.
+// The output of a grandchild that holds the pipe is logged until the next start.
 func TestGrandchildIsHeard(t *testing.T) {
 	hooks, heard := hear()
 	hooks.Raw = nil
@@ -136,7 +136,7 @@ func TestGrandchildIsHeard(t *testing.T) {
 	}, func(s *stage) {
 		s.start()
 		old := s.fake.last()
-		old.sink.Exited(0) // without an end of file
+		old.sink.Exited(0) // The child exits, but the pipe stays open.
 		synctest.Wait()
 		old.say(Stdout, "still here")
 		synctest.Wait()
@@ -166,7 +166,7 @@ func TestStdin(t *testing.T) {
 		s.start()
 		child := s.fake.last()
 		child.room = 5
-		for _, text := range []string{"one ", "two ", "three "} { // is full after five bytes
+		for _, text := range []string{"one ", "two ", "three "} { // The pipe is full after five bytes.
 			if err := write(text); err != nil {
 				t.Errorf("write %q: %v", text, err)
 			}
@@ -218,7 +218,7 @@ func TestClosedStdin(t *testing.T) {
 				t.Errorf("write: %v", err)
 			}
 		}
-		s.expect("0s STARTING") // the process is none the worse
+		s.expect("0s STARTING") // The process is not affected.
 	})
 }
 
@@ -266,7 +266,7 @@ func TestSyslog(t *testing.T) {
 	}
 }
 
-// A log that cannot be opened is a start that went wrong.
+// A log that cannot be opened fails the start.
 func TestLogThatCannotBeOpened(t *testing.T) {
 	dir := t.TempDir()
 	onStage(t, func(s *stage, _ *Config) {
@@ -320,7 +320,7 @@ func TestSocket(t *testing.T) {
 		if socket.held != 0 {
 			t.Errorf("held %d after the exit", socket.held)
 		}
-		s.Start(s.t.Context()) // cannot be spawned
+		s.Start(s.t.Context()) // This spawn fails.
 		if socket.held != 0 {
 			t.Errorf("held %d after a failure", socket.held)
 		}
@@ -332,7 +332,7 @@ func TestSocket(t *testing.T) {
 	})
 }
 
-// A frozen actor goes on elsewhere: same pid, same deadlines, the rest of stdin, half a captured text.
+// A restored actor keeps the pid, the deadlines, the buffered stdin and a partly captured text.
 func TestFreeze(t *testing.T) {
 	hooks, heard := hear()
 	hooks.Raw = nil

@@ -20,18 +20,19 @@ import (
 type parallelRuns struct {
 	// runs also has ended runs whose descendants still hold their pipes. The next start closes those.
 	runs []*parallelRun
-	// launch is the start that is under way, and abandoned the last one that was cancelled. Both may be nil.
+	// launch is the start in progress, and abandoned is the last cancelled start. Both may be nil.
 	launch, abandoned *launch
-	// living is a copy of runs for StopAside, which does not go through the actor.
-	living atomic.Pointer[[]*parallelRun]
+	// snapshot is a copy of runs for StopDirectly, which bypasses the mailbox.
+	snapshot atomic.Pointer[[]*parallelRun]
 }
 
 type parallelRun struct {
 	*session
-	rest *survivors // the process group, if it has outlived its leader during a stop
+	// survivors is the run's process group if it has outlived its leader during a stop, or nil.
+	survivors *survivors
 }
 
-// SavedParallel is a parallel run in an upgrade in place.
+// SavedParallel is the state of a parallel run that is passed on in an in-place upgrade.
 type SavedParallel struct {
 	Child SavedChild    `json:"child"`
 	Begun *[3]SavedLine `json:"begun,omitempty"`
@@ -40,10 +41,10 @@ type SavedParallel struct {
 
 func (p *parallelRuns) set(runs []*parallelRun) {
 	p.runs = runs
-	p.living.Store(&runs)
+	p.snapshot.Store(&runs)
 }
 
-// remove makes a new slice, because the old one may be in use.
+// remove deletes run from a copy of the slice, because other code may be iterating over the old slice.
 func (p *parallelRuns) remove(run *parallelRun) {
 	p.set(slices.DeleteFunc(slices.Clone(p.runs), func(r *parallelRun) bool { return r == run }))
 }
@@ -63,7 +64,7 @@ func (p *parallelRuns) find(pid int) *parallelRun {
 // closeEnded closes the pipes that descendants of ended runs still hold.
 func (p *parallelRuns) closeEnded() {
 	for _, run := range p.runs {
-		if run.gone {
+		if run.hasExited {
 			run.close()
 			p.remove(run)
 		}
@@ -78,43 +79,43 @@ func (a *Actor) mayAddRun() bool {
 // launchParallel begins the start of a parallel run. The machine gets the result at once or later.
 func (a *Actor) launchParallel() {
 	failure := ""
-	switch missing := a.needs().Missing; {
+	switch missing := a.dependencyStatus().Missing; {
 	case missing != "":
 		failure = "it needs " + missing
 	case a.parallel.launch != nil:
 		failure = "the start of the run before still waits for " + *a.parallel.launch.file.Load()
-	case !a.logging():
+	case !a.areLogsOpen():
 		failure = "its logs are not open"
 	}
 	if failure != "" {
-		a.follow = append(a.follow, process.ParallelSpawned{Failure: failure})
+		a.pendingEvents = append(a.pendingEvents, process.ParallelSpawned{Failure: failure})
 		return
 	}
 	a.parallel.closeEnded()
-	a.counted.starts.Add(1)
+	a.counters.starts.Add(1)
 	l := &launch{
 		actor:      a,
 		spec:       a.machine.Spec(),
 		line:       a.commandLine(),
-		record:     a.record(""),
+		record:     a.recoveryRecord(""),
 		folders:    a.run,
 		sharedLogs: a.logs,
-		before:     a.parallel.abandoned,
+		previous:   a.parallel.abandoned,
 		done:       make(chan struct{}),
 		gone:       make(chan struct{}),
 	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	l.waitFor("command")
-	l.timer = time.AfterFunc(fileTime, func() {
+	l.timer = time.AfterFunc(launchTimeout, func() {
 		a.mailbox.post(func() error {
 			if a.parallel.launch == l {
-				a.failParallelLaunch(fmt.Sprintf("%s does not answer within %v", *l.file.Load(), fileTime))
+				a.failParallelLaunch(fmt.Sprintf("%s does not answer within %v", *l.file.Load(), launchTimeout))
 			}
 			return nil
 		})
 	})
 	a.parallel.launch = l
-	a.afterwards(l.run, func() process.Event { return a.installParallel(l) })
+	a.runThenApply(l.run, func() process.Event { return a.installParallel(l) })
 }
 
 // installParallel takes over the result of a start, and returns the event for the machine. It returns nil if the start
@@ -126,7 +127,7 @@ func (a *Actor) installParallel(l *launch) process.Event {
 	l.timer.Stop()
 	a.parallel.launch = nil
 	a.parallel.abandoned = nil
-	a.mailbox.wake() // Exits were held back, and the child may have written already.
+	a.mailbox.wake() // Exits were deferred during the start, and the child may have written output already.
 	if l.session == nil {
 		return process.ParallelSpawned{Failure: l.failure}
 	}
@@ -139,43 +140,44 @@ func (a *Actor) installParallel(l *launch) process.Event {
 	return process.ParallelSpawned{PID: l.session.pid}
 }
 
-// cancelParallelLaunch gives up the start of a parallel run, if one is under way.
+// cancelParallelLaunch abandons the start of a parallel run, if one is in progress.
 func (a *Actor) cancelParallelLaunch() {
 	if l := a.parallel.launch; l != nil {
 		a.parallel.launch = nil
 		a.parallel.abandoned = l
 		l.abandon()
-		a.mailbox.wake() // Exits were held back.
+		a.mailbox.wake() // Exits were deferred during the start.
 	}
 }
 
-// failParallelLaunch is cancelParallelLaunch for a run that counts as failed.
-func (a *Actor) failParallelLaunch(why string) {
+// failParallelLaunch cancels the start of a parallel run and reports that run as failed.
+func (a *Actor) failParallelLaunch(reason string) {
 	if a.parallel.launch != nil {
 		a.cancelParallelLaunch()
-		_ = a.step(process.ParallelSpawned{Failure: why}) // This event is never refused.
+		_ = a.step(process.ParallelSpawned{Failure: reason}) // This event is never refused.
 	}
 }
 
-// pumpRun is session.pump for a run. It holds an exit back while a parallel run starts, so that the process is still
-// RUNNING when that run arrives.
+// pumpRun calls s.pump, but defers an exit while a parallel run is starting. The process is thus still RUNNING
+// when the new run is reported.
 func (a *Actor) pumpRun(s *session) (ended bool) {
 	ended = s.pump()
 	if ended && a.parallel.launch != nil {
-		s.news.Or(exitBit)
+		s.pendingIO.Or(exitBit)
 		return false
 	}
 	return ended
 }
 
-// serviceParallel reads the output of the parallel runs and reports their exits. room is as in Actor.room.
-func (a *Actor) serviceParallel(room uint32) {
+// handleParallelIO reads the output of the parallel runs and reports their exits. resumed has a bit for each
+// stream whose log accepts output again.
+func (a *Actor) handleParallelIO(resumed uint32) {
 	for _, run := range a.parallel.runs {
-		run.news.Or(room)
+		run.pendingIO.Or(resumed)
 		if a.pumpRun(run.session) {
-			a.parallelExited(run)
+			a.handleParallelExit(run)
 		}
-		if run.gone && run.done() {
+		if run.hasExited && run.isDrained() {
 			run.close()
 			a.parallel.remove(run)
 			a.closeIdleLogs()
@@ -183,12 +185,13 @@ func (a *Actor) serviceParallel(room uint32) {
 	}
 }
 
-// parallelExited handles the exit of the child of a run. With killasgroup, a stop also waits for the process group.
-func (a *Actor) parallelExited(run *parallelRun) {
+// handleParallelExit handles the exit of a run's child. With killasgroup, a stop also waits for the process
+// group.
+func (a *Actor) handleParallelExit(run *parallelRun) {
 	if a.machine.Spec().KillAsGroup {
 		isStopping := a.machine.IsStoppingParallel(run.pid)
 		if rest := a.findSurvivors(run.pid, run.status, isStopping); rest != nil && isStopping {
-			run.rest = rest
+			run.survivors = rest
 			return
 		}
 	}
@@ -196,15 +199,15 @@ func (a *Actor) parallelExited(run *parallelRun) {
 }
 
 func (a *Actor) endParallel(run *parallelRun, status syscall.WaitStatus) {
-	run.rest = nil
-	run.ended()
+	run.survivors = nil
+	run.finish()
 	_ = a.step(process.ParallelExited{PID: run.pid, Status: status}) // This event is never refused.
-	a.mailbox.wake()                                                 // serviceParallel removes the run.
+	a.mailbox.wake()                                                 // handleParallelIO removes the run.
 }
 
 // endParallelGroup ends the run, if there is one, whose stop has waited for these survivors.
 func (a *Actor) endParallelGroup(rest *survivors) {
-	if run := a.parallel.find(rest.leader); run != nil && run.rest == rest {
+	if run := a.parallel.find(rest.leader); run != nil && run.survivors == rest {
 		a.endParallel(run, rest.status)
 	}
 }
@@ -215,8 +218,8 @@ func (a *Actor) promoteParallel(pid int) {
 	a.parallel.remove(run)
 	a.parallel.add(&parallelRun{session: a.session})
 	a.session = run.session
-	a.rest = run.rest
-	a.living.Store(run.session)
+	a.survivors = run.survivors
+	a.sharedSession.Store(run.session)
 	a.mailbox.wake() // The run may have ended already.
 }
 
@@ -224,28 +227,28 @@ func (a *Actor) promoteParallel(pid int) {
 func (a *Actor) killParallel(run *parallelRun, k process.Kill) {
 	var err error
 	switch {
-	case run.gone:
-	case run.rest == nil:
+	case run.hasExited:
+	case run.survivors == nil:
 		err = run.child.Kill(k.Signal, k.Group)
 		if err == nil && k.Wake {
-			run.wake(k.Group)
+			run.continueSuspended(k.Group)
 		}
 	case k.Group:
-		err = a.cfg.Spawner.(groupKeeper).KillSurvivors(run.pid, k.Signal)
+		err = a.cfg.Spawner.(groupTracker).KillSurvivors(run.pid, k.Signal)
 	}
 	if err != nil && !errors.Is(err, ErrGone) && !errors.Is(err, unix.ESRCH) {
 		a.cfg.Logger.Error("unable to signal a run of '"+a.machine.Spec().Name+"'", "pid", run.pid, "error", err)
 	}
 }
 
-// freezeParallel hands the parallel runs over to the next image of the daemon.
+// freezeParallel returns the state of the parallel runs for an in-place upgrade and forgets them.
 func (a *Actor) freezeParallel() (all []SavedParallel) {
 	a.parallel.closeEnded()
 	for _, run := range a.parallel.runs {
-		saved := SavedParallel{Child: run.child.Save(), Begun: run.begun()}
-		if run.rest != nil {
+		saved := SavedParallel{Child: run.child.Save(), Begun: run.partialLines()}
+		if run.survivors != nil {
 			saved.Child.PID = 0
-			saved.Rest = &SavedGroup{Leader: run.pid, Status: run.rest.status, Stopping: true}
+			saved.Rest = &SavedGroup{Leader: run.pid, Status: run.survivors.status, Stopping: true}
 		}
 		all = append(all, saved)
 	}
@@ -253,20 +256,21 @@ func (a *Actor) freezeParallel() (all []SavedParallel) {
 	return all
 }
 
-// takeUpParallel is the inverse of freezeParallel.
-func (a *Actor) takeUpParallel(all []SavedParallel) (err error) {
-	isUnread := !a.logging()
+// restoreParallel restores the parallel runs that freezeParallel saved.
+func (a *Actor) restoreParallel(all []SavedParallel) (err error) {
+	isUnread := !a.areLogsOpen()
 	for _, saved := range all {
 		run := &parallelRun{session: newSession(a, a.cfg.Spec, a.logs, [3]bool{isUnread, isUnread, isUnread})}
 		run.pid = saved.Child.PID
-		run.resume(saved.Begun)
+		run.restorePartialLines(saved.Begun)
 		run.child, err = a.cfg.Spawner.Adopt(saved.Child, run.session)
 		if err != nil {
 			return err
 		}
 		run.closeUnread()
 		a.parallel.add(run)
-		if rest := saved.Rest; rest != nil { // The stop has waited for the process group, so the exit is handled again.
+		// The stop was waiting for the process group, so the exit of the leader is handled again.
+		if rest := saved.Rest; rest != nil {
 			run.pid = rest.Leader
 			run.Exited(rest.Status)
 		}
@@ -274,13 +278,13 @@ func (a *Actor) takeUpParallel(all []SavedParallel) (err error) {
 	return nil
 }
 
-// closeParallel lets go of the parallel runs when the actor ends.
+// closeParallel closes the pipes of the parallel runs when the actor shuts down.
 func (a *Actor) closeParallel() {
 	a.cancelParallelLaunch()
 	if l := a.parallel.abandoned; l != nil {
 		select {
 		case <-l.gone:
-		case <-time.After(killTime):
+		case <-time.After(killTimeout):
 		}
 	}
 	for _, run := range a.parallel.runs {
@@ -288,8 +292,8 @@ func (a *Actor) closeParallel() {
 	}
 }
 
-// AddLeftRun adds to the result of TakeUp a further run of the same job that the killed daemon has left.
+// AddLeftoverRun adds another run of the same job to a state that AdoptLeftover returned.
 func (s *Saved) AddLeftRun(c leftover.Child) {
 	s.Memory.Parallel = append(s.Memory.Parallel, process.ParallelRun{PID: c.PID, Start: c.Since()})
-	s.Parallel = append(s.Parallel, SavedParallel{Child: openLeft(c)})
+	s.Parallel = append(s.Parallel, SavedParallel{Child: openLeftoverPipes(c)})
 }

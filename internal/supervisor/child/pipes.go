@@ -15,14 +15,18 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
-// pipes are both ends of the streams of a child; -1 stands for none.
+// pipes holds both ends of a child's pipes, indexed by Stream. A missing end is -1.
 type pipes struct{ parent, child [3]int }
 
-// newPipes opens the pipes of a child. The daemon's ends never block, the child's do; none is inherited by exec.
+// newPipes opens the pipes for a child. Only the daemon's ends are non-blocking. All ends are close-on-exec.
 func newPipes(cmd Command) (p pipes, err error) {
 	p = pipes{parent: [3]int{-1, -1, -1}, child: [3]int{-1, -1, -1}}
-	for stream, wanted := range [3]bool{cmd.Stdin == nil, !cmd.Discard[Stdout],
-		!cmd.Discard[Stderr] && !cmd.MergeStderr} {
+	isWanted := [3]bool{
+		Stdin:  cmd.Stdin == nil,
+		Stdout: !cmd.Discard[Stdout],
+		Stderr: !cmd.Discard[Stderr] && !cmd.MergeStderr,
+	}
+	for stream, wanted := range isWanted {
 		if !wanted {
 			continue
 		}
@@ -56,8 +60,9 @@ func closeEnds(fds [3]int) {
 	}
 }
 
-// null is what children get for output that nobody wants; nil in a chroot without devices, where such output is read and dropped.
-var null = sync.OnceValue(func() *os.File {
+// devNull returns the shared /dev/null file. It returns nil in a chroot without devices, where the daemon reads
+// and drops unwanted output instead.
+var devNull = sync.OnceValue(func() *os.File {
 	file, err := os.OpenFile(os.DevNull, os.O_RDWR, 0)
 	if err != nil {
 		return nil
@@ -65,13 +70,13 @@ var null = sync.OnceValue(func() *os.File {
 	return file
 })
 
-// files returns what the child gets as descriptors 0, 1 and 2.
+// files returns the descriptors that become 0, 1 and 2 in the child.
 func (p *pipes) files(cmd Command) []uintptr {
 	fds := make([]uintptr, 3)
 	for stream, fd := range p.child {
 		fds[stream] = uintptr(fd)
 		if fd < 0 {
-			fds[stream] = null().Fd()
+			fds[stream] = devNull().Fd()
 		}
 	}
 	if cmd.Stdin != nil {
@@ -83,10 +88,11 @@ func (p *pipes) files(cmd Command) []uintptr {
 	return fds
 }
 
-// inodes returns those of the pipes and sockets among them, by which the child is known before it has a pid.
+// inodes returns the inodes of the child's standard streams. They identify the child if the daemon is killed
+// before it has recorded the pid.
 func (p *pipes) inodes(cmd Command) (all [3]uint64) {
 	for stream, fd := range p.child {
-		if stream == int(Stdin) && cmd.Stdin != nil && cmd.Stdin != null() {
+		if stream == int(Stdin) && cmd.Stdin != nil && cmd.Stdin != devNull() {
 			fd = int(cmd.Stdin.Fd())
 		}
 		all[stream] = inode(fd)
@@ -94,8 +100,8 @@ func (p *pipes) inodes(cmd Command) (all [3]uint64) {
 	return all
 }
 
-// held returns the inodes of the sockets that the daemon holds for the child, by URL.
-func (c *Command) held() map[string]uint64 {
+// socketInodes returns the inodes of the listening sockets that the child inherits, by URL.
+func (c *Command) socketInodes() map[string]uint64 {
 	var all map[string]uint64
 	for _, socket := range c.Sockets {
 		if all == nil {
@@ -106,7 +112,7 @@ func (c *Command) held() map[string]uint64 {
 	return all
 }
 
-// inode returns 0 for a descriptor that is closed.
+// inode returns the inode number of fd, or 0 if fd is closed.
 func inode(fd int) uint64 {
 	var s unix.Stat_t
 	if fd < 0 || unix.Fstat(fd, &s) != nil {
@@ -120,16 +126,24 @@ type osChild struct {
 	system *System
 	sink   Sink
 	pid    int
-	fds    [3]int // the daemon's ends by Stream, -1 when closed
+	// fds holds the daemon's ends of the pipes, indexed by Stream. A closed end is -1.
+	fds    [3]int
 	polled [3]bool
 	wide   [3]bool
-	left   *left              // nil for a child of this process
-	parent int                // pid of the process that adopts its orphans
-	cgroup string             // the folder of its own one, "" for none
-	marker string             // see leftover.Mark; "" for none
-	seen   []leftover.Process // of seeTree
-	usage  usage              // when it has ended
-	execAt time.Time          // at most execPatience before the exec; zero for an adopted child
+	// foreign is set if the process was adopted from a killed daemon and so is not a child of this one.
+	foreign *foreignProcess
+	// parent is the pid of the process that inherits the child's orphans.
+	parent int
+	// cgroup is the directory of the child's own cgroup, or "".
+	cgroup string
+	// marker identifies the child's descendants, or is "". See leftover.Mark.
+	marker string
+	// descendants is the list that recordDescendants made before the stop.
+	descendants []leftover.Process
+	// usage is set when the child has exited.
+	usage usage
+	// execAt is at most execPollInterval earlier than the exec. It is zero for an adopted child.
+	execAt time.Time
 }
 
 // execTime implements execTimer.
@@ -138,42 +152,47 @@ func (c *osChild) execTime() time.Time { return c.execAt }
 func (c *osChild) PID() int { return c.pid }
 
 func (c *osChild) Kill(sig syscall.Signal, group bool) error {
-	if c.left != nil {
-		return c.left.kill(sig, group)
+	if c.foreign != nil {
+		return c.foreign.kill(sig, group)
 	}
 	return c.system.reaper.kill(c.pid, sig, group)
 }
 
-// suspended reports whether a signal has stopped the child. The kernel tells that of an own child in one call, because the reaper never takes such news.
-func (c *osChild) suspended() bool {
-	if c.left != nil {
+// isSuspended reports whether a signal has stopped the child. One waitid call suffices for a child of this
+// daemon, because the reaper never consumes stop notifications.
+func (c *osChild) isSuspended() bool {
+	if c.foreign != nil {
 		return leftover.Stopped(c.pid)
 	}
 	var info unix.Siginfo
 	return unix.Waitid(unix.P_PID, c.pid, &info, unix.WSTOPPED|unix.WNOHANG|unix.WNOWAIT, nil) == nil && info.Signo != 0
 }
 
-func (c *osChild) exited(status syscall.WaitStatus, taken syscall.Rusage) {
-	c.usage = usage{cpu: time.Duration(taken.Utime.Nano() + taken.Stime.Nano()), memory: int64(taken.Maxrss) << 10} // before anybody looks
+func (c *osChild) exited(status syscall.WaitStatus, rusage syscall.Rusage) {
+	// The usage must be set before the sink learns of the exit.
+	c.usage = usage{
+		cpu:    time.Duration(rusage.Utime.Nano() + rusage.Stime.Nano()),
+		memory: int64(rusage.Maxrss) << 10,
+	}
 	c.sink.Exited(status)
 }
 
-// taken implements measured.
-func (c *osChild) taken() usage { return c.usage }
+// resourceUsage implements usageReporter.
+func (c *osChild) resourceUsage() usage { return c.usage }
 
-// refusal implements refuser.
-func (c *osChild) refusal() string { return c.system.refused.of(c.pid) }
+// execError implements execErrorReporter.
+func (c *osChild) execError() string { return c.system.execErrors.takeMessage(c.pid) }
 
 func (c *osChild) Save() SavedChild {
 	saved := SavedChild{PID: c.pid, FDs: c.fds, Cgroup: c.cgroup}
-	if c.left != nil {
-		saved.Started = c.left.started
-		c.left.close(c.system)
+	if c.foreign != nil {
+		saved.Started = c.foreign.started
+		c.foreign.close(c.system)
 	}
 	return saved
 }
 
-// watch asks for Ready, once.
+// watch requests one call of Sink.Ready when the stream becomes ready.
 func (c *osChild) watch(stream Stream, events uint32) error {
 	fd := c.fds[stream]
 	if fd < 0 {
@@ -186,8 +205,9 @@ func (c *osChild) watch(stream Stream, events uint32) error {
 	return c.system.poller.add(fd, events, func() { c.sink.Ready(stream) })
 }
 
-// leastRead is what a read costs of the budget at least: a child that answers each short message at once must not keep its actor from other work.
-const leastRead = 256
+// minReadCost is the minimum number of bytes that one read deducts from the budget. It keeps a child that sends
+// many short messages from monopolizing its actor.
+const minReadCost = 256
 
 func (c *osChild) Read(stream Stream, budget int, f func([]byte)) (more bool, err error) {
 	fd := c.fds[stream]
@@ -212,7 +232,7 @@ func (c *osChild) Read(stream Stream, budget int, f func([]byte)) (more bool, er
 			return false, io.EOF
 		default:
 			f((*buf)[:n])
-			budget -= max(n, leastRead)
+			budget -= max(n, minReadCost)
 		}
 	}
 	return true, nil
@@ -223,7 +243,7 @@ func (c *osChild) Write(p []byte) (n int, err error) {
 	if fd < 0 {
 		return 0, unix.EPIPE
 	}
-	// It is watched only once it was full: most children are never written to.
+	// Stdin is added to the poller only when the pipe is full, because most children never get input.
 	for n < len(p) {
 		m, err := unix.Write(fd, p[n:])
 		switch {
@@ -248,7 +268,7 @@ func (c *osChild) Close(stream Stream) {
 		c.system.poller.remove(fd)
 	}
 	if c.wide[stream] {
-		c.system.wide.Add(-1)
+		c.system.widePipeCount.Add(-1)
 	}
 	c.fds[stream] = -1
 	unix.Close(fd)
@@ -262,40 +282,42 @@ func (c *osChild) closeAll() {
 
 // Socket is a listening socket that several processes share.
 type Socket interface {
-	// Acquire returns the socket before a spawn; the file is not closed by the actor.
+	// Acquire returns the socket's file before a spawn. The actor does not close the file.
 	Acquire() (*os.File, error)
-	// Release follows each Acquire once the child has gone, or when there was none.
+	// Release is called once for each successful Acquire, after the child has exited or the spawn has failed.
 	Release()
 }
 
-// sockets are those that a child has: that of FastCGI first, if it has one.
+// sockets lists the listening sockets of a child. The FastCGI socket, if there is one, comes first.
 type sockets []Socket
 
-// sockets returns those that a child of this process gets.
-func (a *Actor) sockets(spec *process.Spec) sockets {
+// socketsFor returns the listening sockets that a child of this process inherits.
+func (a *Actor) socketsFor(spec *process.Spec) sockets {
 	if spec.FastCGI != "" && a.cfg.Socket != nil {
 		return slices.Concat(sockets{a.cfg.Socket}, a.cfg.Sockets)
 	}
 	return a.cfg.Sockets
 }
 
-// acquire gives a child all of them, or none. It returns what is to be released.
+// acquire acquires all sockets and adds them to cmd. It returns the sockets to release later. On failure, no
+// socket stays acquired.
 func (s sockets) acquire(spec *process.Spec, cmd *Command) (sockets, error) {
 	cmd.Sockets = nil
-	held := len(s) - len(spec.Sockets) // where those begin
+	// The sockets of spec.Sockets start at this index, after the optional FastCGI socket.
+	firstListen := len(s) - len(spec.Sockets)
 	for i, socket := range s {
 		file, err := socket.Acquire()
 		switch {
 		case err != nil:
 			s[:i].release()
-			if i < held {
-				err = errors.New(explained(spawnErrText(spec.Name, err), err.Error()))
+			if i < firstListen {
+				err = errors.New(appendCause(spawnErrText(spec.Name, err), err.Error()))
 			}
 			return nil, err
-		case i < held:
+		case i < firstListen:
 			cmd.Stdin = file
 		default:
-			own := spec.Sockets[i-held]
+			own := spec.Sockets[i-firstListen]
 			cmd.Sockets = append(cmd.Sockets, Listen{File: file, Name: own.Name, URL: own.URL})
 		}
 	}

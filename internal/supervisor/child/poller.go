@@ -10,22 +10,26 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// poller tells when the daemon's ends of pipes become ready. It is one epoll instance with one goroutine, which itself
-// waits in the poller of the Go runtime, so that a thousand pipes cost neither goroutines nor threads. Readiness is told
-// once, and again when somebody who has found nothing to do arms the descriptor: who reads as fast as a child writes is not disturbed.
+// poller reports when the daemon's ends of pipes become ready. It uses one epoll instance and one goroutine,
+// which waits in the Go runtime's poller, so additional pipes cost no goroutines or threads. Readiness is
+// reported once, and again only after the reader has drained the descriptor and called arm. A reader that is
+// still busy thus gets no redundant wake-ups.
 type poller struct {
-	file   *os.File
-	events [128]unix.EpollEvent // of run
+	file *os.File
+	// events is the buffer for epoll_wait. Only the goroutine in run uses it.
+	events [128]unix.EpollEvent
 
-	mu      sync.Mutex
-	fd      int // the epoll descriptor, -1 when closed
+	mu sync.Mutex
+	// fd is the epoll descriptor, or -1 after close.
+	fd      int
 	serial  int32
-	watches map[int32]watch // by descriptor
+	watches map[int32]watch // The key is the file descriptor.
 }
 
 type watch struct {
 	events uint32
-	serial int32 // tells events of an earlier file with the same descriptor
+	// serial filters out stale events of an earlier file that had the same descriptor number.
+	serial int32
 	ready  func()
 }
 
@@ -34,14 +38,15 @@ func newPoller() (*poller, error) {
 	if err != nil {
 		return nil, os.NewSyscallError("epoll_create1", err)
 	}
-	if err := unix.SetNonblock(fd, true); err != nil { // or the runtime would not poll it
+	// The Go runtime polls only non-blocking descriptors.
+	if err := unix.SetNonblock(fd, true); err != nil {
 		unix.Close(fd)
 		return nil, os.NewSyscallError("fcntl", err)
 	}
 	return &poller{file: os.NewFile(uintptr(fd), "epoll"), fd: fd, watches: make(map[int32]watch)}, nil
 }
 
-// add watches a descriptor for events, armed; ready must not wait. A closed poller tells nothing.
+// add registers and arms a descriptor. The callback ready must not block. After close, add does nothing.
 func (p *poller) add(fd int, events uint32, ready func()) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -51,7 +56,8 @@ func (p *poller) add(fd int, events uint32, ready func()) error {
 	p.serial++
 	w := watch{events: events | unix.EPOLLONESHOT, serial: p.serial, ready: ready}
 	err := p.control(unix.EPOLL_CTL_ADD, fd, w)
-	if errors.Is(err, unix.EEXIST) { // taken up again after an exec that went wrong
+	// The descriptor is still registered if it is adopted again after a failed upgrade.
+	if errors.Is(err, unix.EEXIST) {
 		err = p.control(unix.EPOLL_CTL_MOD, fd, w)
 	}
 	if err == nil {
@@ -60,7 +66,7 @@ func (p *poller) add(fd int, events uint32, ready func()) error {
 	return err
 }
 
-// arm has the next readiness of a descriptor told, which may be there already.
+// arm requests one more callback for fd. The callback also comes if fd is already ready.
 func (p *poller) arm(fd int) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -71,13 +77,13 @@ func (p *poller) arm(fd int) error {
 	return p.control(unix.EPOLL_CTL_MOD, fd, w)
 }
 
-// control changes what epoll knows of a descriptor; mu is held.
+// control calls epoll_ctl for fd. The caller must hold mu.
 func (p *poller) control(op, fd int, w watch) error {
 	return os.NewSyscallError("epoll_ctl", unix.EpollCtl(p.fd, op, fd,
 		&unix.EpollEvent{Events: w.events, Fd: int32(fd), Pad: w.serial}))
 }
 
-// remove forgets a descriptor, before it is closed.
+// remove unregisters a descriptor. It must be called before the descriptor is closed.
 func (p *poller) remove(fd int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -87,7 +93,7 @@ func (p *poller) remove(fd int) {
 	}
 }
 
-// run tells readiness until close, which is an error to it.
+// run dispatches readiness events until close is called, and then returns an error.
 func (p *poller) run() error {
 	conn, err := p.file.SyscallConn()
 	if err != nil {
@@ -101,7 +107,7 @@ func (p *poller) run() error {
 	return errors.Join(failed, err)
 }
 
-// collect takes all events that there are.
+// collect dispatches all pending epoll events without blocking.
 func (p *poller) collect(fd int) error {
 	for {
 		n, err := unix.EpollWait(fd, p.events[:], 0)
@@ -111,14 +117,14 @@ func (p *poller) collect(fd int) error {
 		if err != nil {
 			return os.NewSyscallError("epoll_wait", err)
 		}
-		p.tell(p.events[:n])
+		p.dispatch(p.events[:n])
 		if n < len(p.events) {
 			return nil
 		}
 	}
 }
 
-func (p *poller) tell(events []unix.EpollEvent) {
+func (p *poller) dispatch(events []unix.EpollEvent) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, ev := range events {
@@ -133,5 +139,6 @@ func (p *poller) close() error {
 	p.mu.Lock()
 	p.fd = -1
 	p.mu.Unlock()
-	return p.file.Close() // waits for run, which may be about to tell something
+	// Close waits for run, which may need mu to dispatch events, so mu must be unlocked here.
+	return p.file.Close()
 }

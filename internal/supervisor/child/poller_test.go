@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// pipe returns both ends of a pipe that never block.
+// pipe returns both ends of a non-blocking pipe.
 func pipe(t *testing.T) (read, write int) {
 	t.Helper()
 	var ends [2]int
@@ -30,7 +30,7 @@ func runPoller(t *testing.T) (p *poller, ended chan error) {
 	return p, ended
 }
 
-// Readiness is told once for each time that the descriptor is armed, also when it has been there before.
+// Readiness is reported once each time the descriptor is armed, even if it was already ready.
 func TestPollerTellsOnce(t *testing.T) {
 	p, _ := runPoller(t)
 	defer p.close()
@@ -47,7 +47,7 @@ func TestPollerTellsOnce(t *testing.T) {
 		if len(told) != 0 {
 			t.Error("told twice")
 		}
-		if err := p.arm(read); err != nil { // there is still something
+		if err := p.arm(read); err != nil { // Unread data remains in the pipe.
 			t.Fatal(err)
 		}
 		<-told
@@ -66,13 +66,13 @@ func TestPollerTellsOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	unix.Write(feed, []byte("x"))
-	<-told // that of the other pipe
+	<-told // This event belongs to the other pipe.
 	if len(told) != 0 {
 		t.Error("a removed descriptor is still told")
 	}
 }
 
-// Taken up again after an exec that went wrong, a descriptor is still known to the kernel.
+// A descriptor can be added twice, as happens after a failed upgrade.
 func TestPollerTakesADescriptorTwice(t *testing.T) {
 	p, _ := runPoller(t)
 	defer p.close()
@@ -89,7 +89,7 @@ func TestPollerTakesADescriptorTwice(t *testing.T) {
 	}
 }
 
-// Closing amid a stream of events ends run.
+// Closing the poller during a stream of events makes run return.
 func TestPollerClosesUnderLoad(t *testing.T) {
 	read, write := pipe(t)
 	for range 2000 {

@@ -12,13 +12,13 @@ func (a *Actor) recordPostStop() {
 	}
 }
 
-// resumePostStop takes over the record of an earlier daemon or image. If the child has ended while no daemon watched
-// it, post_stop runs now, before the next start.
+// resumePostStop loads the post_stop record from before a daemon crash or upgrade. If the child exited while no
+// daemon was watching it, post_stop runs now, before the next start.
 func (a *Actor) resumePostStop() {
 	a.postStopDue = a.cfg.Records.IsPostStopDue(a.machine.Spec().Namespec().String())
 	if a.cfg.Saved != nil {
 		a.recordPostStop()
 	} else if a.postStopDue {
-		a.post(process.EndedUnwatched{})
+		a.postEvent(process.EndedUnwatched{})
 	}
 }

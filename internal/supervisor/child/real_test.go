@@ -18,7 +18,7 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/tagtest"
 )
 
-// bench is an actor with a real child and everything that a test wants to see of it.
+// bench is an actor with a real child, together with the records that tests inspect.
 type bench struct {
 	*Actor
 	t    *testing.T
@@ -30,7 +30,7 @@ type bench struct {
 	log     syncBuffer
 }
 
-// realSystem is the one System of the test process: there can be no two reapers.
+// realSystem is the only System of the test process, because a process can have only one reaper.
 var realSystem = sync.OnceValue(func() *System {
 	system, err := NewSystem(slog.New(slog.NewTextHandler(&systemLog, nil)))
 	if err != nil {
@@ -64,7 +64,7 @@ func (b *syncBuffer) String() string {
 	return b.buf.String()
 }
 
-// testSpec is a process that plays a role of the test binary.
+// testSpec returns the Spec of a process that runs the test binary in the given role.
 func testSpec(dir string, play ...string) *process.Spec {
 	self, err := os.Executable()
 	if err != nil {
@@ -78,13 +78,14 @@ func testSpec(dir string, play ...string) *process.Spec {
 	}
 }
 
-// newBench starts an actor; change, which may be nil, completes its configuration.
+// newBench starts an actor. change, which may be nil, adjusts its configuration.
 func newBench(t *testing.T, change func(*Config), play ...string) *bench {
 	t.Helper()
 	b := &bench{t: t, dir: t.TempDir()}
 	b.spec = testSpec(b.dir, play...)
 	tag := "CHILD_TEST=" + b.dir
-	t.Cleanup(func() { tagtest.Kill(t, tag, 10*time.Second) }) // a failed test may have left more than its child
+	// A failed test may leave descendants behind in addition to its child.
+	t.Cleanup(func() { tagtest.Kill(t, tag, 10*time.Second) })
 	cfg := Config{
 		Spec:   b.spec,
 		Shared: &Shared{Env: append(os.Environ(), tag), Logger: slog.New(slog.NewTextHandler(&b.log, nil))},

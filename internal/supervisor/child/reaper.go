@@ -15,27 +15,37 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// reaper collects the exits of all children of the daemon. It does so between forks and between signals: an exit is never seen
-// before its child is known, and no signal goes to a pid that has been reaped and may be somebody else's by now. Forks do not wait for
-// each other, which would double the time of a thousand, and nobody waits for the exec that follows one.
+// reaper collects the exit statuses of all children of the daemon. Reaping never overlaps with a fork or with
+// sending a signal. An exit is therefore never seen before its child is registered, and no signal goes to a pid
+// that was reaped and may have been reused. Forks run concurrently, which halves the time to start many
+// processes, and no lock is held while a child executes its program.
 type reaper struct {
 	logger *slog.Logger
-	born   chan struct{} // has a token when there is a new child
+	// childAdded receives a token when a child is registered.
+	childAdded chan struct{}
 
-	forks     sync.RWMutex // held for reading by each fork until its child is known, for writing by reap
-	stopped   bool         // of forks
-	mu        sync.Mutex   // taken after forks
-	children  map[int]exitFunc
-	signalled []int          // children that got a signal since the last collect
-	outlive   map[int]func() // by the pid of a leader that has gone: who is told when the last of its process group has
+	// forks is read-locked by each fork until its child is registered, and write-locked by reap.
+	forks sync.RWMutex
+	// stopped is set when run returns. It is guarded by forks.
+	stopped bool
+	// mu guards the fields below. When both locks are needed, forks is locked first.
+	mu       sync.Mutex
+	children map[int]exitFunc
+	// signalled lists the children that were sent a signal since the last collect.
+	signalled []int
+	// groupCallbacks maps the pid of an exited group leader to the function to call when its group is empty.
+	groupCallbacks map[int]func()
 }
 
-// exitFunc is told how a child has ended, and what it has taken.
+// exitFunc receives the exit status and resource usage of a child.
 type exitFunc = func(syscall.WaitStatus, syscall.Rusage)
 
 func newReaper(logger *slog.Logger) *reaper {
 	return &reaper{
-		logger: logger, born: make(chan struct{}, 1), children: make(map[int]exitFunc), outlive: make(map[int]func()),
+		logger:         logger,
+		childAdded:     make(chan struct{}, 1),
+		children:       make(map[int]exitFunc),
+		groupCallbacks: make(map[int]func()),
 	}
 }
 
@@ -49,8 +59,9 @@ func (r *reaper) run(stop <-chan struct{}) {
 	r.stopped = true
 }
 
-// watch reaps children as they end. It needs a thread, for all children together: SIGCHLD may never come, as the kernel gives it to the thread that has
-// forked the child, and that may hang on a disk by then. After stop it returns with the next end of a child.
+// watch reaps children as they exit. It blocks one thread in waitid for all children. SIGCHLD is unreliable
+// here, because the kernel delivers it to the thread that forked the child, which may be stuck in disk I/O.
+// After stop is closed, watch returns at the next exit of a child.
 func (r *reaper) watch(stop <-chan struct{}) {
 	for {
 		switch err := unix.Waitid(unix.P_ALL, 0, nil, unix.WEXITED|unix.WNOWAIT, nil); {
@@ -58,20 +69,24 @@ func (r *reaper) watch(stop <-chan struct{}) {
 		case err == nil && !r.reap(), err != nil && !r.awaitChild(stop):
 			return
 		}
-		runtime.Gosched() // the actors go on at once on this thread, which is awake
+		// Yielding lets the woken actors run immediately on this thread.
+		runtime.Gosched()
 	}
 }
 
 // awaitChild waits until this process may have a child again. It returns false after stop.
 func (r *reaper) awaitChild(stop <-chan struct{}) bool {
-	orphans := make(chan os.Signal, 1) // pid 1 gets children that it has not forked; their signal goes to the main thread, which never hangs
+	// As pid 1, the daemon inherits children that it did not fork. Their SIGCHLD goes to the main thread, which
+	// never blocks on a disk.
+	orphans := make(chan os.Signal, 1)
 	signal.Notify(orphans, syscall.SIGCHLD)
 	defer signal.Stop(orphans)
-	if unix.Waitid(unix.P_ALL, 0, nil, unix.WEXITED|unix.WNOWAIT|unix.WNOHANG, nil) == nil { // one came before the signal was asked for
+	// A child may have appeared before signal.Notify took effect.
+	if unix.Waitid(unix.P_ALL, 0, nil, unix.WEXITED|unix.WNOWAIT|unix.WNOHANG, nil) == nil {
 		return true
 	}
 	select {
-	case <-r.born:
+	case <-r.childAdded:
 	case <-orphans:
 	case <-stop:
 		return false
@@ -79,7 +94,8 @@ func (r *reaper) awaitChild(stop <-chan struct{}) bool {
 	return true
 }
 
-// reap takes all exits. It returns false when they are for the next image of the daemon.
+// reap collects pending exits. After the reaper has stopped, it returns false and leaves them to the upgraded
+// daemon.
 func (r *reaper) reap() bool {
 	r.forks.Lock()
 	defer r.forks.Unlock()
@@ -89,34 +105,35 @@ func (r *reaper) reap() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.collect()
-	for leader, gone := range r.outlive {
+	for leader, gone := range r.groupCallbacks {
 		if !hasGroup(leader) {
-			delete(r.outlive, leader)
+			delete(r.groupCallbacks, leader)
 			gone()
 		}
 	}
 	return true
 }
 
-// collect takes exits, at least one if there is any; mu is held. To find any child that has ended, the kernel walks all children. So those that got a
-// signal are asked for by their pids first.
+// collect reaps at least one child if any has exited. The caller must hold mu. Waiting for any child makes the
+// kernel scan all children, so recently signalled children are tried by pid first.
 func (r *reaper) collect() {
 	found := false
 	for _, pid := range r.signalled {
-		found = r.take(pid) || found
+		found = r.tryReap(pid) || found
 	}
 	r.signalled = nil
-	for !found && r.take(anyChild) {
+	for !found && r.tryReap(anyChild) {
 	}
 }
 
 const anyChild = -1
 
-// take reaps a child, and reports whether it had ended.
-func (r *reaper) take(pid int) bool {
+// tryReap reaps the given child if it has exited, and reports whether it did.
+func (r *reaper) tryReap(pid int) bool {
 	var status syscall.WaitStatus
 	var usage syscall.Rusage
-	pid, err := syscall.Wait4(pid, &status, syscall.WNOHANG, &usage) // it never waits, so no signal interrupts it
+	// With WNOHANG the call never blocks, so it cannot fail with EINTR.
+	pid, err := syscall.Wait4(pid, &status, syscall.WNOHANG, &usage)
 	if err != nil || pid <= 0 {
 		return false
 	}
@@ -130,7 +147,7 @@ func (r *reaper) take(pid int) bool {
 	return true
 }
 
-// fork starts a child; exited is called once with its status and must not wait.
+// fork calls start and registers the new child. exited is called once with the exit status and must not block.
 func (r *reaper) fork(start func() (pid int, err error), exited exitFunc) (int, error) {
 	r.forks.RLock()
 	defer r.forks.RUnlock()
@@ -147,7 +164,7 @@ func (r *reaper) adopt(pid int, exited exitFunc) {
 	defer r.mu.Unlock()
 	r.children[pid] = exited
 	select {
-	case r.born <- struct{}{}:
+	case r.childAdded <- struct{}{}:
 	default:
 	}
 }
@@ -167,9 +184,10 @@ func (r *reaper) kill(pid int, sig syscall.Signal, group bool) error {
 	return unix.Kill(pid, sig)
 }
 
-// has reports whether somebody waits for the end of this child.
-func (r *reaper) has(pid int) bool {
-	r.forks.Lock() // one that exists is known after that
+// isTracked reports whether pid is a child that has an exit callback.
+func (r *reaper) isTracked(pid int) bool {
+	// Taking the write lock waits until all forks in progress have registered their children.
+	r.forks.Lock()
 	defer r.forks.Unlock()
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -177,28 +195,28 @@ func (r *reaper) has(pid int) bool {
 	return ok
 }
 
-// outlived reports whether children of this process are in the group of a leader that was reaped. If so, gone is called when there is none any
-// more; it must not wait.
+// outlived reports whether the process group of a reaped leader still contains children of the daemon. If so,
+// it calls gone when the last of them has exited. gone must not block.
 func (r *reaper) outlived(leader int, gone func()) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if _, reused := r.children[leader]; reused || !hasGroup(leader) {
 		return false
 	}
-	r.outlive[leader] = gone
+	r.groupCallbacks[leader] = gone
 	return true
 }
 
 func (r *reaper) killSurvivors(leader int, sig syscall.Signal) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if _, ok := r.outlive[leader]; !ok {
+	if _, ok := r.groupCallbacks[leader]; !ok {
 		return ErrGone
 	}
 	return unix.Kill(-leader, sig)
 }
 
-// hasGroup reports whether a child of this process is in that process group, be it alive or not yet reaped.
+// hasGroup reports whether the process group contains a child of the daemon, either alive or not yet reaped.
 func hasGroup(leader int) bool {
 	for {
 		err := unix.Waitid(unix.P_PGID, leader, nil, unix.WEXITED|unix.WNOHANG|unix.WNOWAIT, nil)

@@ -12,7 +12,7 @@ import (
 func TestErrorsHideMistypedSecrets(t *testing.T) {
 	path := t.TempDir() + "/missing\nenvironment=A=\"hunter2/x\",\nB=hunter2"
 	readFiles := func(spec *process.Spec) string {
-		_, _, err := fromFiles(t.Context(), spec, func(string) {}, func(string) {})
+		_, _, err := readEnvFiles(t.Context(), spec, func(string) {}, func(string) {})
 		return err.Error()
 	}
 	var withFile, withSecret process.Spec

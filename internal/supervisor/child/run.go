@@ -10,37 +10,40 @@ import (
 )
 
 const (
-	killWait  = 5 * time.Second // until a command that was killed is gone
-	maxOutput = 16 << 10        // bytes of its output that are kept
+	// killWait is how long runToEnd waits for a command to exit after SIGKILL.
+	killWait = 5 * time.Second
+	// maxOutput is how many bytes of a command's output the function Output returns.
+	maxOutput = 16 << 10
 )
 
-// StatusError is the end of a command that was not a good one.
+// StatusError reports that a command exited with a non-zero status or was killed by a signal.
 type StatusError struct{ Status syscall.WaitStatus }
 
-// Error tells it as the activity log does.
+// Error describes the exit status in the same words as the activity log.
 func (e *StatusError) Error() string {
 	_, text := process.ExitText(e.Status)
 	return text
 }
 
-// command is a run of a program that somebody waits for.
-type command struct {
-	ready  chan struct{} // has a token when there is something to read
+// commandSink is the Sink of a command that runToEnd waits for.
+type commandSink struct {
+	ready  chan struct{} // ready receives a token when output can be read.
 	exited chan syscall.WaitStatus
 }
 
 // Ready implements Sink.
-func (c *command) Ready(Stream) {
+func (c *commandSink) Ready(Stream) {
 	select {
 	case c.ready <- struct{}{}:
 	default:
 	}
 }
 
-// Exited implements Sink.
-func (c *command) Exited(status syscall.WaitStatus) { c.exited <- status } // has room for the one
+// Exited implements Sink. It never blocks, because the channel has a buffer of one.
+func (c *commandSink) Exited(status syscall.WaitStatus) { c.exited <- status }
 
-// Output runs a command until it ends or ctx ends, and returns the first 16 KiB that it has written. The Spawner alone may wait for children of the daemon.
+// Output runs a command until it exits or ctx ends, and returns the first 16 KiB of its combined output. Use it
+// instead of os/exec, because only the Spawner may wait for children of the daemon.
 func Output(ctx context.Context, spawner Spawner, cmd Command) ([]byte, error) {
 	var out bytes.Buffer
 	err := runToEnd(ctx, spawner, cmd, 0, func(data []byte) {
@@ -52,7 +55,7 @@ func Output(ctx context.Context, spawner Spawner, cmd Command) ([]byte, error) {
 // runToEnd runs a command, and hands its output to write until it has ended. When ctx ends, the command is killed.
 // With a grace period, it first gets SIGTERM and that much time.
 func runToEnd(ctx context.Context, spawner Spawner, cmd Command, grace time.Duration, write func([]byte)) error {
-	c := &command{ready: make(chan struct{}, 1), exited: make(chan syscall.WaitStatus, 1)}
+	c := &commandSink{ready: make(chan struct{}, 1), exited: make(chan syscall.WaitStatus, 1)}
 	cmd.MergeStderr = true
 	p, err := spawner.Spawn(ctx, cmd, c)
 	if err != nil {
@@ -88,7 +91,7 @@ func runToEnd(ctx context.Context, spawner Spawner, cmd Command, grace time.Dura
 			}
 			cancelled, kill = nil, time.After(grace)
 		case <-kill:
-			_ = p.Kill(syscall.SIGKILL, true) // if it has gone, it is told below
+			_ = p.Kill(syscall.SIGKILL, true) // If the command has already exited, c.exited reports it below.
 			select {
 			case <-c.exited:
 			case <-time.After(killWait):

@@ -9,7 +9,8 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
-// beginRun ends the run before, and begins one. A run lasts from pre_start to the end of post_stop.
+// beginRun ends the previous sandbox run and begins a new one. A run lasts from pre_start to the end of
+// post_stop.
 func (a *Actor) beginRun(kept bool) {
 	a.endRun()
 	a.run = a.cfg.Sandbox.Begin(a.machine.Spec(), kept)
@@ -21,7 +22,7 @@ func (a *Actor) endRun() {
 	a.spawned = false
 }
 
-// runOfHook returns the run that a command belongs to.
+// runOfHook returns the sandbox run for a hook command. pre_start always begins a new run.
 func (a *Actor) runOfHook(kind process.Hook) *sandbox.Run {
 	if a.run == nil || kind == process.PreStart {
 		a.beginRun(false)
@@ -29,7 +30,7 @@ func (a *Actor) runOfHook(kind process.Hook) *sandbox.Run {
 	return a.run
 }
 
-// runOfChild returns the run of the next child: the one that pre_start has begun, or a new one.
+// runOfChild returns the sandbox run for the next child: the run that pre_start began, or a new one.
 func (a *Actor) runOfChild() *sandbox.Run {
 	if a.run == nil || a.spawned {
 		a.beginRun(false)
@@ -38,7 +39,7 @@ func (a *Actor) runOfChild() *sandbox.Run {
 	return a.run
 }
 
-// endIdleRun ends a run of which nothing is left, and of which nothing is still to come.
+// endIdleRun ends the sandbox run once no child or hook command is running or about to start.
 func (a *Actor) endIdleRun() {
 	if a.run != nil && a.machine.PID() == 0 && a.launching == nil &&
 		(a.machine.State() != process.Starting || a.spawned) && !a.hasHooks() {

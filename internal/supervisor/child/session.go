@@ -8,36 +8,45 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Amounts of output that are read in one go before the actor looks at its other work, and after the end of the child. The
-// latter is more than a pipe holds, so that only a grandchild that goes on writing has something left for later.
+// turnBudget is how many bytes of output the actor reads before it turns to other work. drainBudget is how many
+// bytes it reads after the child has exited. That is more than a pipe holds, so output remains only if a
+// grandchild keeps writing.
 const (
 	turnBudget  = 1 << 20
 	drainBudget = 2 << 20
 )
 
-// session is one child from its spawn until its last descriptor is closed, which may be after its exit: a grandchild that
-// holds its stdout is read on until it ends or the process is started again. It is the Sink of the child.
+// session represents one child from its spawn until its last pipe is closed, and is the child's Sink. A session
+// can outlive the child: if a grandchild holds stdout, the daemon keeps reading until the grandchild closes it
+// or the process is started again.
 type session struct {
-	actor   *Actor
-	child   Child
-	pid     int
-	gone    bool    // the child has exited
-	sockets sockets // to be released
+	actor *Actor
+	child Child
+	pid   int
+	// hasExited is set when the actor has handled the exit of the child.
+	hasExited bool
+	// sockets are the listening sockets to release when the child exits.
+	sockets sockets
 
-	stdin   []byte
-	outputs [3]*output // by Stream; nil for stdin and for streams that are closed
+	stdin []byte
+	// outputs is indexed by Stream. The entries for stdin and for closed streams are nil.
+	outputs [3]*output
 
-	halted atomic.Bool   // a user has suspended the child, which its state may not show yet
-	exited chan struct{} // closed when the child has exited
-	news   atomic.Uint32 // bits 1<<Stream and exitBit: what the actor has to look at
-	status syscall.WaitStatus
+	// wasSuspended is set when the daemon has sent SIGSTOP or SIGTSTP, which the kernel may not have acted on
+	// yet.
+	wasSuspended atomic.Bool
+	// exited is closed when the child has been reaped.
+	exited chan struct{}
+	// pendingIO has the bit 1<<Stream set for each ready stream, and exitBit set for an unhandled exit.
+	pendingIO atomic.Uint32
+	status    syscall.WaitStatus
 	// exitedAt is when the child was reaped. Like status, it is set before exited is closed.
 	exitedAt time.Time
 }
 
 const exitBit = 1 << 3
 
-// newSession prepares a session in which all streams are read but the discarded ones.
+// newSession returns a session that reads all output streams except the discarded ones.
 func newSession(a *Actor, spec *process.Spec, to logs, discard [3]bool) *session {
 	s := &session{actor: a, exited: make(chan struct{})}
 	for stream, log := range logSpecs(spec) {
@@ -60,22 +69,23 @@ func (s *session) Exited(status syscall.WaitStatus) {
 }
 
 func (s *session) post(bit uint32) {
-	s.news.Or(bit)
+	s.pendingIO.Or(bit)
 	s.actor.mailbox.wake()
 }
 
-// service looks at everything that happened to the child and the commands around it since the last time.
-func (a *Actor) service() {
-	a.deliver()
-	room := a.room.Swap(0)
-	a.serviceParallel(room) // first, so that no run that has ended takes the place of the child
+// handleIO processes the pending input, output and exits of the child, the parallel runs and the hook commands.
+func (a *Actor) handleIO() {
+	a.deliverOutbox()
+	resumed := a.resumedStreams.Swap(0)
+	// Parallel runs come first, so that a run that has exited is not promoted to replace the child.
+	a.handleParallelIO(resumed)
 	if s := a.session; s != nil {
-		s.news.Or(room)
+		s.pendingIO.Or(resumed)
 		ended := a.pumpRun(s)
-		a.lookForReady()
+		a.reportReadyLine()
 		if ended {
-			a.exited(s.status)
-		} else if s.gone {
+			a.handleChildExit(s.status)
+		} else if s.hasExited {
 			a.closeIdleLogs()
 		}
 	}
@@ -83,38 +93,39 @@ func (a *Actor) service() {
 		if h == nil || h.session == nil {
 			continue
 		}
-		h.news.Or(room)
+		h.pendingIO.Or(resumed)
 		if h.pump() {
-			a.hookEnded(h)
+			a.handleHookExit(h)
 		}
 	}
 }
 
-// hasUnseenExit reports whether the child has exited, and service has not handled that yet.
-func (s *session) hasUnseenExit() bool { return s != nil && s.news.Load()&exitBit != 0 }
+// hasUnhandledExit reports whether the child has exited and handleIO has not processed the exit yet.
+func (s *session) hasUnhandledExit() bool { return s != nil && s.pendingIO.Load()&exitBit != 0 }
 
-// pump takes what the child has written, and lets it know what there is for it. It reports whether the child has ended since the last time.
+// pump writes buffered input to the child and reads its pending output. It reports whether the child has exited
+// since the last call.
 func (s *session) pump() (ended bool) {
-	news := s.news.Swap(0)
-	if news&(1<<Stdin) != 0 {
-		s.flush()
+	pending := s.pendingIO.Swap(0)
+	if pending&(1<<Stdin) != 0 {
+		s.flushStdin()
 	}
 	for _, stream := range []Stream{Stdout, Stderr} {
-		if out := s.outputs[stream]; news&(1<<stream) != 0 && out != nil && !out.log.busy() &&
+		if out := s.outputs[stream]; pending&(1<<stream) != 0 && out != nil && !out.log.isBusy() &&
 			s.read(stream, turnBudget) {
 			s.post(1 << stream)
 		}
 	}
-	return news&exitBit != 0
+	return pending&exitBit != 0
 }
 
-// read takes what there is on a stream and reports whether there may be more.
+// read processes about budget bytes at most from a stream, and reports whether more may be available.
 func (s *session) read(stream Stream, budget int) (more bool) {
 	out := s.outputs[stream]
 	if out == nil {
 		return false
 	}
-	more, err := s.child.Read(stream, budget, out.take)
+	more, err := s.child.Read(stream, budget, out.consume)
 	if err != nil {
 		out.end()
 		s.child.Close(stream)
@@ -123,21 +134,23 @@ func (s *session) read(stream Stream, budget int) (more bool) {
 	return more
 }
 
-// refuser is a Child that knows why it never became its program; "" when it did, or nobody knows.
-type refuser interface{ refusal() string }
+// execErrorReporter is implemented by a Child that knows why it failed to execute its program. The result is ""
+// if the exec succeeded or the reason is unknown.
+type execErrorReporter interface{ execError() string }
 
-// ended is the exit of the child: its last words are read, its stdin is closed. It returns why the child never became its program, if it did not.
-func (s *session) ended() (why string) {
-	if c, ok := s.child.(refuser); ok && s.status.ExitStatus() == exitNotSpawned {
-		why = c.refusal()
-		if why != "" {
-			s.actor.cfg.Logger.Info("spawnerr: " + why)
+// finish cleans up after the child's exit: it closes stdin, reads the remaining output and releases the
+// sockets. If the child failed to execute its program, finish returns the reason.
+func (s *session) finish() (reason string) {
+	if c, ok := s.child.(execErrorReporter); ok && s.status.ExitStatus() == exitNotSpawned {
+		reason = c.execError()
+		if reason != "" {
+			s.actor.cfg.Logger.Info("spawnerr: " + reason)
 		}
 	}
-	if c, ok := s.child.(treeEnder); ok {
-		c.leaveCgroup()
+	if c, ok := s.child.(treeKiller); ok {
+		c.removeCgroup()
 	}
-	s.gone = true
+	s.hasExited = true
 	s.stdin = nil
 	s.child.Close(Stdin)
 	for _, stream := range []Stream{Stdout, Stderr} {
@@ -145,15 +158,16 @@ func (s *session) ended() (why string) {
 			s.post(1 << stream)
 		}
 		if out := s.outputs[stream]; out != nil {
-			out.end() // whoever writes now is another
+			// Any later output comes from a descendant, so it must not continue the child's last line.
+			out.end()
 		}
 	}
 	s.sockets.release()
 	s.sockets = nil
-	return why
+	return reason
 }
 
-// cgroup returns the folder of the cgroup of the child, "" for none.
+// cgroup returns the directory of the child's cgroup, or "" if it has none.
 func (s *session) cgroup() string {
 	if c, ok := s.child.(*osChild); ok {
 		return c.cgroup
@@ -161,19 +175,20 @@ func (s *session) cgroup() string {
 	return ""
 }
 
-// done reports whether nothing more can be read.
-func (s *session) done() bool {
+// isDrained reports whether both output streams are closed. It returns true for a nil session.
+func (s *session) isDrained() bool {
 	return s == nil || s.outputs[Stdout] == nil && s.outputs[Stderr] == nil
 }
 
-// close gives up what is left of the session.
+// close closes the remaining pipes and releases the sockets. It does nothing for a nil session.
 func (s *session) close() {
 	if s == nil {
 		return
 	}
 	for _, out := range s.outputs {
-		if out != nil { // of a grandchild
-			out.endLine()
+		// A stream is still open here if a grandchild holds the pipe.
+		if out != nil {
+			out.flushLine()
 		}
 	}
 	if s.child != nil {

@@ -15,7 +15,7 @@ import (
 // Stream is one of the three standard streams of a child; its value is the descriptor in the child.
 type Stream int
 
-// The streams.
+// These constants name the standard streams.
 const (
 	Stdin Stream = iota
 	Stdout
@@ -25,86 +25,108 @@ const (
 // String returns "stdin", "stdout" or "stderr".
 func (s Stream) String() string { return [...]string{"stdin", "stdout", "stderr"}[s] }
 
-// Command is a child to be spawned.
+// Command describes a child to spawn.
 type Command struct {
-	Path string   // file to execute, absolute or relative to Dir
-	Args []string // the whole argument vector
-	Env  []string // the whole environment
+	// Path is the file to execute, either absolute or relative to Dir.
+	Path string
+	// Args is the complete argument vector, including the program name.
+	Args []string
+	// Env is the complete environment.
+	Env []string
 
-	Dir    string // "" stays in the directory of the daemon
-	UID    int    // user to become, -1 for none
-	Umask  int    // -1 keeps the one of the daemon
+	// Dir is the working directory. "" means the daemon's directory.
+	Dir string
+	// UID is the user to run as, or -1 to keep the daemon's user.
+	UID int
+	// Umask is the child's umask, or -1 to keep the daemon's umask.
+	Umask  int
 	Limits []process.Limit
 	process.Resources
-	Box    *sandbox.Box // nil limits nothing
-	Guard  *fence.Guard // has the child end with a lease; nil for none
-	Owner  string       // the process whose cgroup the child gets, if that is to have one; "" for none
-	Await  bool         // a share of the machine or a Box that the system refuses is an error of Spawn
-	cgroup string       // its folder
+	// Box is the sandbox of the child, or nil for no restrictions.
+	Box *sandbox.Box
+	// Guard ties the child to a cluster lease, so that it is killed when the lease expires. It may be nil.
+	Guard *fence.Guard
+	// Owner names the supervised process for which a cgroup is created if needed. "" means no cgroup.
+	Owner string
+	// Await makes Spawn wait for the child's setup and fail if the resources, Box or Guard are refused.
+	Await bool
+	// cgroup is the directory of the cgroup that Spawn created.
+	cgroup string
 
-	Stdin       *os.File // given to the child as descriptor 0 in place of a pipe; it stays open
-	Sockets     []Listen // given to it from descriptor 3 on; they stay open
-	MergeStderr bool     // stderr goes where stdout goes
-	Discard     [3]bool  // by Stream: output without a reader goes to /dev/null, past the daemon
+	// Stdin, if not nil, becomes descriptor 0 instead of a pipe. Spawn does not close it.
+	Stdin *os.File
+	// Sockets become the descriptors from 3 upwards. Spawn does not close them.
+	Sockets []Listen
+	// MergeStderr redirects stderr to stdout.
+	MergeStderr bool
+	// Discard, indexed by Stream, sends an output stream directly to /dev/null.
+	Discard [3]bool
 
-	Record *leftover.Child // for the next daemon, if this one is killed; nil is not written down
+	// Record, if not nil, is stored so that the next daemon finds the child if this daemon is killed.
+	Record *leftover.Child
 }
 
-// Listen is a listening socket for a child, which knows it by a name. The daemon knows it by its URL.
+// Listen is a listening socket that a child inherits. The child identifies it by Name, and the daemon by URL.
 type Listen struct {
 	File      *os.File
 	Name, URL string
 }
 
-// ErrGone is the answer of Child.Kill when the child has already been reaped.
+// ErrGone is returned by Child.Kill if the child has already been reaped.
 var ErrGone = errors.New("child has gone")
 
 // Spawner starts children.
 type Spawner interface {
-	// Lookup returns the file that a program name stands for, searched in the directories of path when it has no slash. The
-	// error is a *CommandError.
+	// Lookup returns the executable file for a program name. A name without a slash is searched in the
+	// directories of path. The error is a *CommandError.
 	Lookup(program string, path []string) (file string, err error)
-	// Spawn starts a child and returns when it has begun its program. If ctx ends before, the child is killed. Spawn tells the Sink what happens to the
-	// child, possibly before it returns. Trouble that is the child's own (user, directory, exec) is no error: it says so on its stderr and exits with 127,
-	// as Supervisor's children do. It returns the error of ctx, or an *os.SyscallError of "pipe" or "fork".
+	// Spawn starts a child and returns once it has executed its program. If ctx ends first, the child is
+	// killed. The sink may be called before Spawn returns. A failure inside the child (user, directory, exec)
+	// is not an error: as in Supervisor, the child prints it to stderr and exits with 127. Spawn returns the
+	// error of ctx, an *os.SyscallError for "pipe" or "fork", or a *SpawnError for a failed setup.
 	Spawn(ctx context.Context, cmd Command, sink Sink) (Child, error)
-	// Adopt takes over a child of a former image of this daemon process.
+	// Adopt takes over a process that was started before an in-place upgrade or a daemon crash.
 	Adopt(saved SavedChild, sink Sink) (Child, error)
-	// Go has f run on another goroutine. It never waits.
+	// Go runs f on another goroutine. It does not block.
 	Go(f func())
 }
 
-// Sink is told what happens to a child. Its methods may be called from any goroutine and do not wait.
+// Sink receives the events of a child. Its methods may be called from any goroutine and must not block.
 type Sink interface {
-	// Ready tells that a stream can be read or written again, or has come to its end. It is called once for each time that
-	// Read or Write found nothing to do.
+	// Ready reports that a stream is readable, writable or closed. After the first call, it is called once for
+	// each Read or Write that would have blocked.
 	Ready(Stream)
-	// Exited tells that the child was reaped. It is called once.
+	// Exited reports that the child was reaped. It is called once.
 	Exited(syscall.WaitStatus)
 }
 
-// Child is a running child and the daemon's ends of its pipes. It belongs to one goroutine. No method waits.
+// Child is a running child and the daemon's ends of its pipes. Only one goroutine may use it at a time. Its
+// methods do not block.
 type Child interface {
 	PID() int
-	// Kill sends a signal to the child or its process group; ErrGone when it is dead and reaped.
+	// Kill sends a signal to the child or its process group. It returns ErrGone if the child has been reaped.
 	Kill(sig syscall.Signal, group bool) error
-	// Read hands what is there to read on a stream to f, in pieces that are valid during the call, until there is no more or about budget bytes were read:
-	// then more is true. The error is io.EOF or a system error; there will be no more data.
+	// Read passes the available output of a stream to f, in chunks that are valid only during the call. If it
+	// stops because about budget bytes were read, more is true. After an error, which may be io.EOF, no more
+	// data follows.
 	Read(s Stream, budget int, f func([]byte)) (more bool, err error)
-	// Write writes to stdin what it takes at the moment; n < len(p) without an error announces a Ready(Stdin).
+	// Write writes as much of p to stdin as the pipe accepts. After a short write without an error,
+	// Sink.Ready(Stdin) is called when the pipe has room.
 	Write(p []byte) (n int, err error)
 	// Close closes one stream; closing twice is harmless.
 	Close(Stream)
-	// Save returns what Adopt needs.
+	// Save returns the state that Spawner.Adopt needs to take over the child.
 	Save() SavedChild
 }
 
-// SavedChild is a child as the next image of the daemon finds it: its pid, 0 when only its output is left, and the
-// descriptors of the daemon's ends of the pipes, -1 for those that are closed.
+// SavedChild is the state of a child that is passed on in an in-place upgrade. PID is 0 if the child has exited
+// and only its pipes remain. FDs holds the daemon's ends of the pipes, with -1 for closed ones.
 type SavedChild struct {
 	PID int    `json:"pid"`
 	FDs [3]int `json:"fds"`
-	// Started is when a process has started that was left by a daemon that was killed; 0 for a child of this one.
+	// Started is the start time of a process that was adopted from a killed daemon. It is 0 for a child of this
+	// daemon.
 	Started uint64 `json:"started,omitempty"`
-	Cgroup  string `json:"cgroup,omitempty"` // the folder of its own one
+	// Cgroup is the directory of the child's own cgroup, or "".
+	Cgroup string `json:"cgroup,omitempty"`
 }

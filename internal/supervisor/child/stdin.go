@@ -2,7 +2,7 @@ package child
 
 import "github.com/supvisors/supvisors/internal/process"
 
-// maxPending is how much is kept for a child that does not read its stdin, in bytes.
+// maxPending is how many bytes of input are buffered for a child that does not read its stdin.
 const maxPending = 4 << 20
 
 func (a *Actor) writeStdin(data []byte) error {
@@ -29,9 +29,9 @@ func (a *Actor) writeStdin(data []byte) error {
 	return nil
 }
 
-// flush goes on with what the child has not taken yet. What cannot be delivered any more is dropped: the call that sent it
-// has long been answered.
-func (s *session) flush() {
+// flushStdin writes buffered input to the child. It drops input that cannot be delivered, because the call that
+// sent it has already returned.
+func (s *session) flushStdin() {
 	if len(s.stdin) == 0 {
 		return
 	}
@@ -46,34 +46,36 @@ func (s *session) flush() {
 	}
 }
 
-// message is data for the stdin of one child.
-type message struct {
+// stdinMessage is data that Send has queued for the stdin of one child.
+type stdinMessage struct {
 	pid    int
 	data   []byte
 	failed func(error)
-	before *message // that waits too
+	// previous is the message that was queued before this one, or nil.
+	previous *stdinMessage
 }
 
-// Send is WriteStdin for callers that must not wait, such as Hooks. The data is meant for the child of that pid, and for no later one. An error is told to
-// failed, by the actor. What Hooks.Raw sends is written before the log is, so that the child can answer meanwhile.
+// Send is like WriteStdin, but does not block, so Hooks may call it. The data goes only to the child with the
+// given pid. On an error, the actor calls failed. Data sent from Hooks.Raw is written before the log is, so the
+// child can respond while the log is being written.
 func (a *Actor) Send(pid int, data []byte, failed func(error)) {
-	m := &message{pid: pid, data: data, failed: failed, before: a.outbox.Load()}
-	for !a.outbox.CompareAndSwap(m.before, m) {
-		m.before = a.outbox.Load()
+	m := &stdinMessage{pid: pid, data: data, failed: failed, previous: a.outbox.Load()}
+	for !a.outbox.CompareAndSwap(m.previous, m) {
+		m.previous = a.outbox.Load()
 	}
 	a.mailbox.wake()
 }
 
-// deliver writes what was sent.
-func (a *Actor) deliver() {
+// deliverOutbox writes the messages that Send has queued to the child's stdin, oldest first.
+func (a *Actor) deliverOutbox() {
 	if a.outbox.Load() != nil {
-		a.write(a.outbox.Swap(nil))
+		a.writeMessages(a.outbox.Swap(nil))
 	}
 }
 
-func (a *Actor) write(m *message) {
-	if m.before != nil {
-		a.write(m.before)
+func (a *Actor) writeMessages(m *stdinMessage) {
+	if m.previous != nil {
+		a.writeMessages(m.previous)
 	}
 	err := process.ErrNotRunning
 	if a.machine.PID() == m.pid {

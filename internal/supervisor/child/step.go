@@ -14,7 +14,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// step gives the machine an event and carries out what it answers, until there is nothing left to do.
+// step passes an event to the state machine and performs the resulting effects. It repeats this for the events
+// that the effects produce, and then publishes the new state.
 func (a *Actor) step(ev process.Event) error {
 	a.machine.SetOwnership(a.ownership())
 	if a.machine.Spec().Schedule != "" {
@@ -23,14 +24,14 @@ func (a *Actor) step(ev process.Event) error {
 		}
 	}
 	err := a.apply(ev)
-	for len(a.follow) > 0 {
-		ev = a.follow[0]
-		a.follow = a.follow[1:]
-		_ = a.apply(ev) // answers are never refused
+	for len(a.pendingEvents) > 0 {
+		ev = a.pendingEvents[0]
+		a.pendingEvents = a.pendingEvents[1:]
+		_ = a.apply(ev) // The machine never rejects the result of an effect.
 	}
-	a.follow = nil
+	a.pendingEvents = nil
 	if a.machine.State() != process.Starting || a.machine.PID() != 0 {
-		a.callOff()
+		a.cancelLaunch()
 		a.dropTakeoverCheck()
 	}
 	if a.machine.State() != process.Running {
@@ -40,8 +41,8 @@ func (a *Actor) step(ev process.Event) error {
 	a.releaseIdleLease()
 	a.renewClaim()
 	a.recordPostStop()
-	a.showChanges()
-	a.tend()
+	a.publishChanges()
+	a.updateChecks()
 	a.publish(a.info())
 	return err
 }
@@ -49,33 +50,36 @@ func (a *Actor) step(ev process.Event) error {
 func (a *Actor) apply(ev process.Event) error {
 	effects, err := a.machine.Step(time.Now(), ev)
 	for _, e := range effects {
-		if _, ok := e.(process.RunHook); ok { // the command must see the state of now
-			a.show(process.NeedsChecked{})
+		// A hook command may query the daemon, so the current state must be published first.
+		if _, ok := e.(process.RunHook); ok {
+			a.publishCurrent(process.NeedsChecked{})
 		}
 		a.perform(e)
 		switch e := e.(type) {
 		case process.Changed:
-			a.unseen = append(a.unseen, withLogs(e.Change.Info, a.machine.Spec()))
+			a.unpublished = append(a.unpublished, withLogs(e.Change.Info, a.machine.Spec()))
 			if e.Change.Info.State == process.Running {
-				a.counted.ups.Add(1)
+				a.counters.ups.Add(1)
 			}
 		case process.Spawn:
-			a.counted.spawning(e)
+			a.counters.countSpawn(e)
 		}
 	}
 	return err
 }
 
-// showChanges publishes the states that the process has gone through: who waits for one finds it told and logged.
-func (a *Actor) showChanges() {
-	for _, info := range a.unseen {
+// publishChanges publishes the states that the process has passed through. Notify and the activity log have
+// already received them at this point.
+func (a *Actor) publishChanges() {
+	for _, info := range a.unpublished {
 		a.publish(info)
 	}
-	a.unseen = nil
+	a.unpublished = nil
 }
 
-// show publishes all up to now, with what a start waits for.
-func (a *Actor) show(waiting process.NeedsChecked) {
+// publishCurrent publishes all pending changes and the current state, with the dependencies that a start is
+// waiting for.
+func (a *Actor) publishCurrent(waiting process.NeedsChecked) {
 	last := a.info()
 	if waiting.Missing != "" {
 		setWaiting := func(info *process.Info) {
@@ -83,34 +87,37 @@ func (a *Actor) show(waiting process.NeedsChecked) {
 			info.WaitKind = process.WaitForDependencies
 			info.Awaited = waiting.Names
 		}
-		a.began(setWaiting)
+		a.amendStarting(setWaiting)
 		setWaiting(&last)
 	}
-	a.showChanges()
+	a.publishChanges()
 	a.publish(last)
 }
 
-// began completes a start that nobody has seen yet.
-func (a *Actor) began(complete func(*process.Info)) {
-	if n := len(a.unseen); n > 0 && a.unseen[n-1].State == process.Starting {
-		complete(&a.unseen[n-1])
+// amendStarting lets complete add details to the latest unpublished change, if that change is to STARTING.
+func (a *Actor) amendStarting(complete func(*process.Info)) {
+	if n := len(a.unpublished); n > 0 && a.unpublished[n-1].State == process.Starting {
+		complete(&a.unpublished[n-1])
 	}
 }
 
-// perform carries out one effect. A fault in it, or in those who are told, must not keep the others from it.
+// perform carries out one effect. It recovers from a panic in the effect or in a callback, so that the
+// remaining effects still run.
 func (a *Actor) perform(e process.Effect) {
-	defer a.recovered(e, func() {
+	defer a.recoverPanic(e, func() {
 		if _, ok := e.(process.Spawn); ok {
-			a.follow = append(a.follow, process.ChildNotSpawned{Reason: "unknown error spawning '" +
+			a.pendingEvents = append(a.pendingEvents, process.ChildNotSpawned{Reason: "unknown error spawning '" +
 				a.machine.Spec().Name + "'"})
 		}
 	})
 	switch e := e.(type) {
 	case process.Spawn:
-		if len(a.unseen) > 1 { // a launch takes its time: processes that need the last child must not start, nor a stop of all pass over the next one
-			a.showChanges()
+		// A launch takes time, so earlier changes are published first. Otherwise dependents could start on the
+		// strength of the exited child, and a stop of all processes could skip the new child.
+		if len(a.unpublished) > 1 {
+			a.publishChanges()
 		}
-		a.launch()
+		a.startLaunch()
 	case process.SpawnParallel:
 		a.launchParallel()
 	case process.KillParallel:
@@ -123,12 +130,12 @@ func (a *Actor) perform(e process.Effect) {
 			a.cfg.RunChanged(e)
 		}
 	case process.CheckNeeds:
-		a.follow = append(a.follow, a.checkNeeds())
+		a.pendingEvents = append(a.pendingEvents, a.checkDependenciesForStart())
 	case process.ClaimLease:
-		a.follow = append(a.follow, a.claimLease())
+		a.pendingEvents = append(a.pendingEvents, a.claimLease())
 	case process.StartNeeds:
 		if a.cfg.StartNeeds != nil {
-			a.employ(a.cfg.StartNeeds)
+			a.goAsync(a.cfg.StartNeeds)
 		}
 	case process.ClaimAddresses:
 		a.claimAddresses(e.Addresses)
@@ -136,8 +143,8 @@ func (a *Actor) perform(e process.Effect) {
 		a.releaseAddresses()
 	case process.RunHook:
 		if e.Hook == process.StopCommand {
-			a.seeTree()
-			a.wake(a.machine.Spec().StopAsGroup)
+			a.recordDescendants()
+			a.continueSuspended(a.machine.Spec().StopAsGroup)
 		}
 		a.runHook(e)
 	case process.KillHook:
@@ -145,7 +152,7 @@ func (a *Actor) perform(e process.Effect) {
 	case process.Kill:
 		a.killErr = a.kill(e)
 		if a.killErr != nil {
-			a.follow = append(a.follow, process.SignalRefused{Reason: a.killErr.Error()})
+			a.pendingEvents = append(a.pendingEvents, process.SignalRefused{Reason: a.killErr.Error()})
 		}
 	case process.SetTimer:
 		a.setTimer(e.At)
@@ -159,22 +166,24 @@ func (a *Actor) perform(e process.Effect) {
 			a.cfg.Health(withLogs(e.Info, a.machine.Spec()))
 		}
 	case process.Crashed:
-		a.crashed(e)
+		a.reportCrash(e)
 	case process.Log:
 		a.cfg.Logger.Log(context.Background(), e.Level, e.Text)
 	}
 }
 
-// recovered is deferred by what may have a fault: it ends that alone, and not the daemon with all its programs. then sets right what is left.
-func (a *Actor) recovered(in any, then func()) {
+// recoverPanic, when deferred, logs a panic instead of letting it take down the daemon and all its programs.
+// After a panic, it calls cleanup to repair the state.
+func (a *Actor) recoverPanic(in any, cleanup func()) {
 	if v := recover(); v != nil {
 		a.cfg.Logger.Error("panic, please report it", "process", a.machine.Spec().Name, "in", fmt.Sprintf("%T", in),
 			"panic", fmt.Sprint(v), "stack", string(debug.Stack()))
-		then()
+		cleanup()
 	}
 }
 
-// setTimer has the machine told when that time has come, in place of any time before; zero stands for never.
+// setTimer schedules process.TimerFired for the given time and replaces any earlier timer. The zero time only
+// cancels the timer.
 func (a *Actor) setTimer(at time.Time) {
 	if a.timer != nil {
 		a.timer.Stop()
@@ -185,11 +194,14 @@ func (a *Actor) setTimer(at time.Time) {
 	}
 	var timer *time.Timer
 	timer = time.AfterFunc(time.Until(at), func() {
-		_ = a.ask(context.Background(), func() error {
-			if a.session.hasUnseenExit() { // A child that has exited neither stays up nor exceeds a time limit.
-				a.service()
+		_ = a.call(context.Background(), func() error {
+			// A pending exit is handled first, so that a dead child neither becomes RUNNING nor exceeds a time
+			// limit.
+			if a.session.hasUnhandledExit() {
+				a.handleIO()
 			}
-			if a.timer != timer { // it went off when it was about to be stopped
+			// The timer fired just before it was stopped or replaced.
+			if a.timer != timer {
 				return nil
 			}
 			a.timer = nil
@@ -199,8 +211,9 @@ func (a *Actor) setTimer(at time.Time) {
 	a.timer = timer
 }
 
-// signalling applies a wish that may send a signal and returns the refusal, be it that of the machine or of the kernel.
-func (a *Actor) signalling(ev process.Event) error {
+// stepAndSignal applies an event that may send a signal. It returns the error of the state machine or of the
+// kill call.
+func (a *Actor) stepAndSignal(ev process.Event) error {
 	a.killErr = nil
 	if err := a.step(ev); err != nil {
 		return err
@@ -209,10 +222,10 @@ func (a *Actor) signalling(ev process.Event) error {
 }
 
 func (a *Actor) kill(k process.Kill) error {
-	if a.rest == nil && k.Signal == a.machine.Spec().StopSignal {
-		a.seeTree()
+	if a.survivors == nil && k.Signal == a.machine.Spec().StopSignal {
+		a.recordDescendants()
 	}
-	err := a.send(k.Signal, k.Group)
+	err := a.sendSignal(k.Signal, k.Group)
 	if errors.Is(err, ErrGone) || errors.Is(err, unix.ESRCH) {
 		a.cfg.Logger.Debug("unable to signal " + a.machine.Spec().Name + ", it probably just exited on its own")
 		return nil
@@ -220,35 +233,38 @@ func (a *Actor) kill(k process.Kill) error {
 	if err != nil {
 		return &SignalError{PID: a.machine.PID(), Signal: k.Signal, Err: err}
 	}
-	if a.rest == nil && (k.Signal == syscall.SIGSTOP || k.Signal == syscall.SIGTSTP || k.Signal == syscall.SIGCONT) {
-		a.session.halted.Store(k.Signal != syscall.SIGCONT)
+	if a.survivors == nil && (k.Signal == syscall.SIGSTOP || k.Signal == syscall.SIGTSTP ||
+		k.Signal == syscall.SIGCONT) {
+		a.session.wasSuspended.Store(k.Signal != syscall.SIGCONT)
 	}
 	if k.Wake {
-		a.wake(k.Group)
+		a.continueSuspended(k.Group)
 	}
 	return nil
 }
 
-// wake has a process go on that was suspended: it could not end as it is told to.
-func (a *Actor) wake(group bool) {
-	if a.rest == nil {
-		a.session.wake(group)
+// continueSuspended sends SIGCONT to a suspended process, which otherwise could not act on its stop signal.
+func (a *Actor) continueSuspended(group bool) {
+	if a.survivors == nil {
+		a.session.continueSuspended(group)
 	} else {
-		_ = a.send(syscall.SIGCONT, group) // an error means that it has ended
+		_ = a.sendSignal(syscall.SIGCONT, group) // An error means that the process has exited.
 	}
 }
 
-// wake sends SIGCONT to a child that is suspended, and to no other: a program may catch it.
-func (s *session) wake(group bool) {
-	if known, ok := s.child.(interface{ suspended() bool }); !ok || s.halted.Load() || known.suspended() {
-		_ = s.child.Kill(syscall.SIGCONT, group) // an error means that it has ended, or may not be signalled at all
+// continueSuspended sends SIGCONT only if the child may be suspended, because programs can catch that signal.
+func (s *session) continueSuspended(group bool) {
+	if known, ok := s.child.(interface{ isSuspended() bool }); !ok || s.wasSuspended.Load() || known.isSuspended() {
+		// An error means that the child has exited or that the daemon may not signal it.
+		_ = s.child.Kill(syscall.SIGCONT, group)
 	}
 }
 
-// send signals the child, or its process group, of which the leader may have ended.
-func (a *Actor) send(sig syscall.Signal, group bool) error {
+// sendSignal signals the child or its process group. The group can be signalled even after its leader has
+// exited.
+func (a *Actor) sendSignal(sig syscall.Signal, group bool) error {
 	switch {
-	case a.rest == nil:
+	case a.survivors == nil:
 		return a.session.child.Kill(sig, group)
 	case group:
 		return a.killSurvivors(sig)
@@ -274,11 +290,12 @@ func withLogs(info process.Info, spec *process.Spec) process.Info {
 	return info
 }
 
-// ended tells the end of the process: what it left in its pipes comes first.
-func (a *Actor) ended(status syscall.WaitStatus) {
-	exit := process.ChildExited{Status: status, Why: a.session.ended()}
-	a.lookForReady()
-	// A stop lasts until the descendants have ended too. The time is unknown if an earlier image has reaped the child.
+// reportExit reads the remaining output of the child and then reports its exit to the state machine.
+func (a *Actor) reportExit(status syscall.WaitStatus) {
+	exit := process.ChildExited{Status: status, Why: a.session.finish()}
+	a.reportReadyLine()
+	// Ago is omitted during a stop, which lasts until the descendants have exited too. The exit time is also
+	// unknown if the child was reaped before an in-place upgrade.
 	if at := a.session.exitedAt; !a.machine.Ending() && !at.IsZero() {
 		exit.Ago = time.Since(at)
 	}
@@ -286,40 +303,42 @@ func (a *Actor) ended(status syscall.WaitStatus) {
 	a.closeIdleLogs()
 }
 
-func (a *Actor) employ(f func()) { a.cfg.Spawner.Go(f) }
+func (a *Actor) goAsync(f func()) { a.cfg.Spawner.Go(f) }
 
-// shut lets go of everything.
-func (a *Actor) shut() {
+// shutdown releases all resources of the actor. The mailbox calls it once, after Close.
+func (a *Actor) shutdown() {
 	a.setTimer(time.Time{})
-	if a.asking != nil {
-		a.asking.task.Stop()
+	if a.activeCheck != nil {
+		a.activeCheck.task.Stop()
 	}
-	a.watch(false)
+	a.updateWatchdog(false)
 	a.notify.close()
-	a.callOff()
+	a.cancelLaunch()
 	a.closeParallel()
 	a.closeTakeoverCheck()
-	if a.abandoned != nil { // what comes in place of this process must not run beside its child
+	// The process that replaces this one must not run alongside the child of an abandoned start.
+	if a.abandoned != nil {
 		select {
 		case <-a.abandoned.gone:
-		case <-time.After(killTime):
+		case <-time.After(killTimeout):
 		}
 	}
-	a.endSurvivors()
+	a.killSurvivorsAndWait()
 	a.session.close()
 	for kind, h := range a.hooks {
 		if h != nil {
 			a.killHook(process.Hook(kind))
 			h.timer.Stop()
 			h.close()
-			h.own.close()
+			h.ownLogs.close()
 		}
 	}
-	for _, gone := range a.givenUp {
-		if gone != nil { // the next image does not know the command, and could not end it
+	for _, gone := range a.abandonedHooks {
+		// An upgraded daemon would not know about the abandoned hook command and could not kill it.
+		if gone != nil {
 			select {
 			case <-gone:
-			case <-time.After(killTime):
+			case <-time.After(killTimeout):
 			}
 		}
 	}
@@ -333,7 +352,7 @@ func (a *Actor) shut() {
 	a.closeLogs()
 }
 
-// debugging reports whether the activity log wants the output of children.
-func (a *Actor) debugging() bool {
+// isDebugging reports whether the activity log is at debug level, where it includes the output of children.
+func (a *Actor) isDebugging() bool {
 	return a.cfg.Logger.Enabled(context.Background(), slog.LevelDebug)
 }

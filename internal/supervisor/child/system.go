@@ -19,28 +19,36 @@ import (
 
 // System is the Spawner of real children. A daemon has one.
 type System struct {
-	reaper  *reaper
-	poller  *poller
-	refused *refusals
-	buffers sync.Pool    // of *[]byte, taken only while there is something to read
-	wide    atomic.Int32 // pipes that were widened
-	workers workers
-	records *leftover.File
-	cgroups *cgroup.Groups
-	alone   sync.Once // programs that were to have a cgroup run without
+	reaper     *reaper
+	poller     *poller
+	execErrors *execErrorPipe
+	// buffers pools the *[]byte read buffers, so that idle pipes hold none.
+	buffers sync.Pool
+	// widePipeCount is the number of pipes that are currently enlarged.
+	widePipeCount atomic.Int32
+	workers       workers
+	records       *leftover.File
+	cgroups       *cgroup.Groups
+	// limitWarning ensures that the warning about unenforced cgroup limits is logged only once.
+	limitWarning sync.Once
 
-	subreaperErr error // If it is not nil, orphans do not become children of this process.
+	// subreaperErr is set if the daemon could not become a subreaper, so that it does not inherit orphans.
+	subreaperErr error
 
-	leftGroups sync.Map // by the pid of their leader: what is left of process groups that are no children of this process
-	quit       chan struct{}
-	notices    sync.Once // sockets that a killed daemon has left are removed
-	running    sync.WaitGroup
+	// foreignGroups holds the leader pids of watched process groups whose members are not children of the
+	// daemon.
+	foreignGroups sync.Map
+	quit          chan struct{}
+	// notifyCleanup ensures that stale sd_notify sockets are removed only once.
+	notifyCleanup sync.Once
+	running       sync.WaitGroup
 }
 
-// readSize is the size of a read buffer: what a pipe holds.
+// readSize is the size of a read buffer. It equals the default capacity of a pipe.
 const readSize = 64 << 10
 
-// NewSystem returns a System for Run. Descriptors that this process was started with are kept from its children from now on.
+// NewSystem returns a System, which the caller must start with Run. It marks the descriptors that the daemon
+// inherited as close-on-exec.
 func NewSystem(logger *slog.Logger) (*System, error) {
 	if err := KeepDescriptors(); err != nil {
 		return nil, err
@@ -49,28 +57,28 @@ func NewSystem(logger *slog.Logger) (*System, error) {
 	if err != nil {
 		return nil, err
 	}
-	refused, err := newRefusals()
+	refused, err := newExecErrorPipe()
 	if err != nil {
 		_ = poller.close()
 		return nil, err
 	}
 	quit := make(chan struct{})
 	return &System{
-		cgroups: cgroup.New("/"),
-		reaper:  newReaper(logger),
-		poller:  poller,
-		refused: refused,
-		workers: workers{work: make(chan func()), quit: quit},
-		quit:    quit,
-		buffers: sync.Pool{New: func() any { b := make([]byte, readSize); return &b }},
+		cgroups:    cgroup.New("/"),
+		reaper:     newReaper(logger),
+		poller:     poller,
+		execErrors: refused,
+		workers:    workers{work: make(chan func()), quit: quit},
+		quit:       quit,
+		buffers:    sync.Pool{New: func() any { b := make([]byte, readSize); return &b }},
 	}, nil
 }
 
-// NoSubreaper tells users what is lost if Subreaper fails.
+// NoSubreaper is the warning to show to users if Subreaper fails.
 const NoSubreaper = "supervisord cannot be a subreaper, so it may miss processes that outlive their parent"
 
-// Subreaper makes this process the parent of all descendants that lose theirs, as pid 1 is anyway. They are reaped,
-// with a line in the log. The System also works after an error. Call Subreaper before the first Spawn.
+// Subreaper makes the daemon inherit its orphaned descendants, as pid 1 always does. The System reaps and logs
+// them. It remains usable if Subreaper fails. Call Subreaper before the first Spawn.
 func (s *System) Subreaper() error {
 	err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
 	if err != nil && os.Getpid() != 1 {
@@ -82,10 +90,12 @@ func (s *System) Subreaper() error {
 // SubreaperError returns the result of Subreaper.
 func (s *System) SubreaperError() error { return s.subreaperErr }
 
-// WriteDown has the children written down for the next daemon. It is called before the first of them is spawned or adopted.
+// SetRecords sets the file in which children are recorded for recovery after a daemon crash. Call it before the
+// first Spawn or Adopt.
 func (s *System) WriteDown(records *leftover.File) { s.records = records }
 
-// Run watches children until Close. Children of a former image of the daemon must have been adopted before.
+// Run reaps children and polls their pipes until Close is called. Children inherited through an in-place
+// upgrade must be adopted before Run.
 func (s *System) Run() error {
 	s.running.Go(func() { s.reaper.run(s.quit) })
 	err := s.poller.run()
@@ -98,11 +108,11 @@ func (s *System) Run() error {
 	return err
 }
 
-// Close makes Run return. The children live on.
+// Close makes Run return. The children keep running.
 func (s *System) Close() error {
 	close(s.quit)
 	s.cgroups.Close()
-	s.refused.close()
+	s.execErrors.close()
 	return s.poller.close()
 }
 
@@ -134,22 +144,24 @@ func (s *System) Spawn(ctx context.Context, cmd Command, sink Sink) (Child, erro
 	for _, socket := range cmd.Sockets {
 		files = append(files, socket.File.Fd())
 	}
-	files = append(files, uintptr(s.refused.write))
-	var taken *sharePipe
-	cmd.Await = cmd.Await && (shareOf(cmd) != nil || cmd.Box != nil || cmd.Guard != nil)
+	files = append(files, uintptr(s.execErrors.write))
+	var setup *setupPipe
+	cmd.Await = cmd.Await && (resourceSettingsOf(cmd) != nil || cmd.Box != nil || cmd.Guard != nil)
 	if cmd.Await {
-		taken, err = newSharePipe()
+		setup, err = newSetupPipe()
 		if err != nil {
 			c.closeAll()
 			return nil, err
 		}
-		defer taken.close()
-		files = append(files, uintptr(taken.write))
+		defer setup.close()
+		files = append(files, uintptr(setup.write))
 	}
 	if cmd.Record != nil {
-		cmd.Record.Files, cmd.Record.Held, cmd.Record.Cgroup = p.inodes(cmd), cmd.held(), cmd.cgroup
+		cmd.Record.Files = p.inodes(cmd)
+		cmd.Record.Held = cmd.socketInodes()
+		cmd.Record.Cgroup = cmd.cgroup
 	}
-	for image := range newShim(cmd).images(cmd, files) {
+	for image := range newShim(cmd).execAttempts(cmd, files) {
 		c.pid, c.execAt, err = s.start(ctx, image, cmd.Record, c.exited)
 		if err == nil || ctx.Err() != nil {
 			break
@@ -159,18 +171,20 @@ func (s *System) Spawn(ctx context.Context, cmd Command, sink Sink) (Child, erro
 		c.closeAll()
 		return nil, err
 	}
-	if taken != nil && taken.refused() {
+	if setup != nil && setup.awaitFailure() {
 		c.closeAll()
-		return nil, &SpawnError{Text: s.refused.of(c.pid)}
+		return nil, &SpawnError{Text: s.execErrors.takeMessage(c.pid)}
 	}
 	return c, nil
 }
 
-// execPatience is how long nearly every exec is over by.
-const execPatience = 100 * time.Millisecond
+// execPollInterval is how long each wait for a child's exec lasts. Nearly every exec finishes within the first
+// wait.
+const execPollInterval = 100 * time.Millisecond
 
-// start forks a child and returns when it has become its program. The end of one that has not is not told. When ctx ends before, the child is killed.
-// execAt is the last time at which the exec was seen not to be over, so a stall of the daemon does not shorten the run.
+// start forks a child and returns once it has executed its program. If the exec fails, exited is not called. If
+// ctx ends first, the child is killed. execAt is the last time at which the exec was seen to be pending, so a
+// stall of the daemon does not shorten the measured run time.
 func (s *System) start(
 	ctx context.Context, image *fork.Command, record *leftover.Child, exited exitFunc,
 ) (pid int, execAt time.Time, err error) {
@@ -189,17 +203,17 @@ func (s *System) start(
 		}
 	}
 	if record != nil {
-		begin, ended = s.writingDown(record, begin, ended)
+		begin, ended = s.withRecording(record, begin, ended)
 	}
 	pid, err = s.reaper.fork(begin, ended)
 	if err != nil {
 		return 0, time.Time{}, os.NewSyscallError("fork", err)
 	}
-	if !child.Await(execPatience) {
+	if !child.Await(execPollInterval) {
 		over := make(chan time.Time, 1)
 		pendingAt := time.Now()
 		s.Go(func() {
-			for !child.Await(execPatience) {
+			for !child.Await(execPollInterval) {
 				pendingAt = time.Now()
 			}
 			over <- pendingAt
@@ -207,15 +221,17 @@ func (s *System) start(
 		select {
 		case execAt = <-over:
 		case <-ctx.Done():
-			_ = s.reaper.kill(pid, syscall.SIGKILL, true) // an error means that it has just ended
+			// An error from kill means that the child has just exited.
+			_ = s.reaper.kill(pid, syscall.SIGKILL, true)
 			return 0, time.Time{}, fmt.Errorf("exec %s: %w", image.Path, context.Cause(ctx))
 		}
 	}
 	return pid, execAt, os.NewSyscallError("fork", child.Err())
 }
 
-// writingDown returns both functions such that the child is in the records from before its fork until it was reaped.
-func (s *System) writingDown(
+// withRecording wraps fork and exited so that the child has a crash recovery record from before the fork until
+// it is reaped.
+func (s *System) withRecording(
 	record *leftover.Child, fork func() (int, error), exited exitFunc,
 ) (func() (int, error), exitFunc) {
 	var pid int
@@ -249,13 +265,16 @@ func (s *System) Adopt(saved SavedChild, sink Sink) (Child, error) {
 		}
 	}
 	exited := func(status syscall.WaitStatus, usage syscall.Rusage) {
-		s.records.Ended(saved.PID, func() bool { return saved.Started != 0 || hasGroup(saved.PID) }) // those of one that was left are no children
+		// hasGroup sees only children of the daemon, so the group of an adopted process is assumed to have
+		// survivors.
+		s.records.Ended(saved.PID, func() bool { return saved.Started != 0 || hasGroup(saved.PID) })
 		c.exited(status, usage)
 	}
 	switch {
 	case saved.Started != 0 && c.pid != 0:
 		_, c.parent, _ = leftover.Look(c.pid)
-		c.left = s.watchLeft(c.pid, saved.Started, func(status syscall.WaitStatus) { exited(status, syscall.Rusage{}) })
+		c.foreign = s.watchForeign(c.pid, saved.Started,
+			func(status syscall.WaitStatus) { exited(status, syscall.Rusage{}) })
 	case c.pid != 0:
 		s.reaper.adopt(c.pid, exited)
 	}

@@ -20,7 +20,7 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
-// world starts a child that tells what it sees.
+// world starts a child that reports its process attributes, and returns that report.
 func world(t *testing.T, change func(*Config)) (*bench, facts) {
 	t.Helper()
 	b := newBench(t, change, "facts", "a", `"b c"`)
@@ -53,12 +53,12 @@ func TestOnlyThreeDescriptors(t *testing.T) {
 	b := newBench(t, func(c *Config) { c.Spec.Command = "/bin/ls /proc/self/fd" })
 	b.start()
 	b.await(process.Exited)
-	if got := b.read("out"); got != "0\n1\n2\n3\n" { // 3 is the directory that ls reads
+	if got := b.read("out"); got != "0\n1\n2\n3\n" { // Descriptor 3 is the directory that ls reads.
 		t.Errorf("descriptors %q", got)
 	}
 }
 
-// What the daemon was started with is not for its children.
+// Children do not inherit the descriptors with which the daemon was started.
 func TestInheritedDescriptorsEndHere(t *testing.T) {
 	fd, err := unix.Open("/dev/null", unix.O_RDONLY, 0)
 	if err != nil {
@@ -126,7 +126,7 @@ func TestUser(t *testing.T) {
 	}
 	uid, _ := strconv.Atoi(nobody.Uid)
 	gid, _ := strconv.Atoi(nobody.Gid)
-	for _, umask := range []int{-1, 0o027} { // directly and through the shim
+	for _, umask := range []int{-1, 0o027} { // A umask makes the child start through the shim.
 		b := newBench(t, func(c *Config) {
 			c.Spec.Command = "/bin/sh -c 'id -u; id -g; grep Groups: /proc/self/status; echo $HOME; umask; sleep 1000'"
 			c.Spec.UID, c.Spec.Umask = uid, umask
@@ -222,7 +222,7 @@ func TestDescriptorsAreGivenBack(t *testing.T) {
 	before := count()
 	for range 5 {
 		b.start()
-		if got := count() - before; got != 5 { // three pipes and two logs
+		if got := count() - before; got != 5 { // The child needs three pipes and two logs.
 			t.Errorf("%d descriptors for a child", got)
 		}
 		b.Stop(t.Context(), false)
@@ -314,7 +314,7 @@ func TestRestartAfterKill(t *testing.T) {
 	}
 }
 
-// sharedSocket is a socket that outlives its users, as that of a FastCGI group.
+// sharedSocket is a socket that outlives its processes, like the socket of a FastCGI group.
 type sharedSocket struct{ file *os.File }
 
 func (s sharedSocket) Acquire() (*os.File, error) { return s.file, nil }
@@ -329,7 +329,7 @@ func TestSocketAsStdin(t *testing.T) {
 	defer ours.Close()
 	defer theirs.Close()
 	b := newBench(t, func(c *Config) { c.Spec.FastCGI, c.Socket = "unix:///x", sharedSocket{theirs} }, "cat")
-	for _, text := range []string{"one", "two"} { // the socket is used again by the next child
+	for _, text := range []string{"one", "two"} { // The second child reuses the socket.
 		b.start()
 		ours.WriteString(text)
 		wait.Until(t, waitTimeout, text, func() bool { return strings.HasSuffix(b.read("out"), text) })
@@ -341,7 +341,7 @@ func TestSocketAsStdin(t *testing.T) {
 	}
 }
 
-// What nobody wants goes to /dev/null, all else to the daemon.
+// Discarded output goes to /dev/null, and all other output goes to the daemon.
 func TestDiscardedOutput(t *testing.T) {
 	b := newBench(t, func(c *Config) {
 		seen := filepath.Join(filepath.Dir(c.Spec.Stdout.File), "seen")

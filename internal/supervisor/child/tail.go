@@ -10,31 +10,38 @@ import (
 	"github.com/supvisors/supvisors/internal/secret"
 )
 
-// What is kept of the output of a run, to be told when it has ended badly.
+// These constants limit the output that is retained for crash reports.
 const (
-	tailLines = 50       // the last lines, of both streams
-	tailLine  = 2000     // bytes of one; "…" stands for the rest of it
-	tailBytes = 16 << 10 // of all together: when they are longer, there are fewer
-	tailPiece = 8 << 10  // bytes at the end of a piece that usually have them all
+	// tailLines is the maximum number of lines, for both streams together.
+	tailLines = 50
+	// tailLineBytes is the maximum length of a line. Longer lines are truncated and end with "…".
+	tailLineBytes = 2000
+	// tailBytes is the maximum size of all lines together. Older lines are dropped to meet it.
+	tailBytes = 16 << 10
+	// tailWindow is how many bytes at the end of a large chunk usually contain tailLines lines.
+	tailWindow = 8 << 10
 )
 
-// tail holds the last lines that a child has written, in the order in which they were read. Without output it holds nothing.
+// tail holds the last lines that a child has written, in the order in which they were read. It allocates
+// nothing until there is output.
 type tail struct {
-	Text []byte    // whole lines, each with its end: those that are wanted, and maybe some before
-	Open [3][]byte // by Stream: the last line as far as it goes
+	// Text holds complete lines with their newlines. It may include more old lines than the limits allow.
+	Text []byte
+	// Open holds the incomplete last line of each Stream.
+	Open [3][]byte
 	// Secrets are the values of secret_env that the child has got. The method lines masks them.
 	Secrets []secret.String
 }
 
-// SavedTail is a tail as the next image of the daemon finds it.
+// SavedTail holds the last output lines of a child during an in-place upgrade.
 type SavedTail struct {
 	Text []byte    `json:"text,omitempty"`
 	Open [3][]byte `json:"open"`
-	// Secrets has the real values, because the next image must mask them too.
+	// Secrets holds the unmasked secret_env values, because the upgraded daemon must mask them too.
 	Secrets []string `json:"secrets,omitempty"`
 }
 
-// save returns the tail for the next image of the daemon.
+// save returns the state of the tail for an in-place upgrade.
 func (t *tail) save() *SavedTail {
 	saved := &SavedTail{Text: t.Text, Open: t.Open}
 	for _, value := range t.Secrets {
@@ -64,17 +71,18 @@ func secretsIn(env []string, spec *process.Spec) (values []secret.String) {
 	return values
 }
 
-// take adds a piece of output. Of a long one only the end is looked at.
-func (t *tail) take(s Stream, data []byte) {
+// consume adds a chunk of output. It examines only the end of a large chunk.
+func (t *tail) consume(s Stream, data []byte) {
 	first, rest, ended := bytes.Cut(data, []byte{'\n'})
 	t.Open[s] = appendLine(t.Open[s], first)
 	if !ended {
 		return
 	}
 	end := bytes.LastIndexByte(rest, '\n') + 1
-	if !t.replace(rest[:end]) {
+	if !t.tryReplace(rest[:end]) {
 		last := lastLines(rest[:end], tailLines, math.MaxInt)
-		if len(last) < end { // nothing before them is wanted
+		// This chunk alone has enough lines, so all older lines are dropped.
+		if len(last) < end {
 			t.Text = t.Text[:0]
 		} else {
 			t.add(t.Open[s])
@@ -86,15 +94,17 @@ func (t *tail) take(s Stream, data []byte) {
 	t.Open[s] = appendLine(t.Open[s][:0], rest[end:])
 }
 
-// replace takes the end of whole lines as it is, if that is all that is wanted and no line needs a change. It spares who writes a lot most of the work.
-func (t *tail) replace(lines []byte) bool {
-	if len(lines) < tailPiece {
+// tryReplace is the fast path for heavy output. If the end of lines has enough lines and none needs trimming,
+// it replaces the whole tail with that end and returns true.
+func (t *tail) tryReplace(lines []byte) bool {
+	if len(lines) < tailWindow {
 		return false
 	}
-	lines = lines[len(lines)-tailPiece:]
+	lines = lines[len(lines)-tailWindow:]
 	lines = lines[bytes.IndexByte(lines, '\n')+1:]
-	for from := 0; from+tailLine/2 <= len(lines); from += tailLine / 2 { // a line that is too long has one of these parts
-		if bytes.IndexByte(lines[from:from+tailLine/2], '\n') < 0 {
+	// Any overlong line covers at least one of these half-length blocks, which then contains no newline.
+	for from := 0; from+tailLineBytes/2 <= len(lines); from += tailLineBytes / 2 {
+		if bytes.IndexByte(lines[from:from+tailLineBytes/2], '\n') < 0 {
 			return false
 		}
 	}
@@ -105,17 +115,18 @@ func (t *tail) replace(lines []byte) bool {
 	return true
 }
 
-// appendLine continues a line, up to one byte more than is kept: that tells that it goes on.
+// appendLine appends more to line, up to one byte past tailLineBytes. The extra byte marks the line as
+// truncated.
 func appendLine(line, more []byte) []byte {
-	return append(line, more[:min(len(more), tailLine+1-len(line))]...)
+	return append(line, more[:min(len(more), tailLineBytes+1-len(line))]...)
 }
 
-// add appends a whole line. Those at the beginning make room for it.
+// add appends a complete line, and drops the oldest lines if it needs room.
 func (t *tail) add(line []byte) {
 	line, more := bytes.TrimSuffix(line, []byte{'\r'}), ""
-	if len(line) > tailLine {
-		n := tailLine
-		for n > tailLine-utf8.UTFMax && !utf8.RuneStart(line[n]) {
+	if len(line) > tailLineBytes {
+		n := tailLineBytes
+		for n > tailLineBytes-utf8.UTFMax && !utf8.RuneStart(line[n]) {
 			n--
 		}
 		line = line[:n]
@@ -125,7 +136,8 @@ func (t *tail) add(line []byte) {
 	if len(t.Text)+need > cap(t.Text) {
 		wanted := lastLines(t.Text, tailLines-1, tailBytes-need)
 		size := max(cap(t.Text), 512)
-		for size/5*4 < len(wanted)+need { // the rest is for lines to come, so that these are not moved for each
+		// A fifth of the buffer stays free, so that the lines need not be moved on every call.
+		for size/5*4 < len(wanted)+need {
 			size *= 2
 		}
 		if size > cap(t.Text) {
@@ -136,10 +148,10 @@ func (t *tail) add(line []byte) {
 	t.Text = append(append(append(t.Text, line...), more...), '\n')
 }
 
-// lastLines returns the whole lines at the end of text: at most so many, and of so many bytes.
-func lastLines(text []byte, most, size int) []byte {
+// lastLines returns the complete lines at the end of text, limited to maxLines lines and size bytes.
+func lastLines(text []byte, maxLines, size int) []byte {
 	from := len(text)
-	for ; most > 0 && from > 0; most-- {
+	for ; maxLines > 0 && from > 0; maxLines-- {
 		begin := bytes.LastIndexByte(text[:from-1], '\n') + 1
 		if len(text)-begin > size {
 			break
@@ -149,7 +161,7 @@ func lastLines(text []byte, most, size int) []byte {
 	return text[from:]
 }
 
-// lines returns the last lines, those without an end behind the others. It masks the values of secret_env.
+// lines returns the retained lines, with incomplete lines last. It masks the values of secret_env.
 func (t *tail) lines() []string {
 	all := tail{Text: bytes.Clone(t.Text)}
 	for _, line := range t.Open {

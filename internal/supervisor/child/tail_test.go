@@ -22,7 +22,7 @@ func TestTail(t *testing.T) {
 		stream Stream
 		text   string
 	}
-	long := strings.Repeat("x", 3*tailLine)
+	long := strings.Repeat("x", 3*tailLineBytes)
 	for name, c := range map[string]struct {
 		pieces []piece
 		want   []string
@@ -41,25 +41,25 @@ func TestTail(t *testing.T) {
 		},
 		"a long one is cut": {
 			[]piece{{Stdout, long[:100]}, {Stdout, long[100:] + "\nb\n"}},
-			[]string{long[:tailLine] + "…", "b"},
+			[]string{long[:tailLineBytes] + "…", "b"},
 		},
 		"between its letters": {
-			[]piece{{Stdout, "a" + strings.Repeat("é", tailLine)}},
-			[]string{"a" + strings.Repeat("é", tailLine/2-1) + "…"},
+			[]piece{{Stdout, "a" + strings.Repeat("é", tailLineBytes)}},
+			[]string{"a" + strings.Repeat("é", tailLineBytes/2-1) + "…"},
 		},
 		"one that never ends": {
 			[]piece{{Stdout, "a\n"}, {Stdout, long}, {Stdout, long}},
-			[]string{"a", long[:tailLine] + "…"},
+			[]string{"a", long[:tailLineBytes] + "…"},
 		},
 		"long ones in one read": {
 			[]piece{{Stdout, "a\n" + strings.Repeat("y", 60<<10) + "\nb\n"}},
-			[]string{"a", strings.Repeat("y", tailLine) + "…", "b"},
+			[]string{"a", strings.Repeat("y", tailLineBytes) + "…", "b"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var tail tail
 			for _, p := range c.pieces {
-				tail.take(p.stream, []byte(p.text))
+				tail.consume(p.stream, []byte(p.text))
 			}
 			if got := tail.lines(); fmt.Sprintf("%q", got) != fmt.Sprintf("%q", c.want) {
 				t.Errorf("got  %.300q\nwant %.300q", got, c.want)
@@ -68,7 +68,7 @@ func TestTail(t *testing.T) {
 	}
 }
 
-// What comes at once leaves the same as line by line.
+// One large chunk yields the same tail as the same output written line by line.
 func TestTailOfLongPieces(t *testing.T) {
 	for name, line := range map[string]func(i int) string{
 		"short":                  func(i int) string { return fmt.Sprint("line ", i) },
@@ -81,24 +81,24 @@ func TestTailOfLongPieces(t *testing.T) {
 		var text strings.Builder
 		for i := range 1000 {
 			text.WriteString(line(i) + "\n")
-			single.take(Stdout, []byte(line(i)+"\n"))
+			single.consume(Stdout, []byte(line(i)+"\n"))
 		}
-		all.take(Stderr, []byte("before"))
-		all.take(Stderr, []byte("\nthis"))
-		all.take(Stdout, []byte(text.String()+"more"))
-		single.take(Stderr, []byte("this"))
-		single.take(Stdout, []byte("more"))
+		all.consume(Stderr, []byte("before"))
+		all.consume(Stderr, []byte("\nthis"))
+		all.consume(Stdout, []byte(text.String()+"more"))
+		single.consume(Stderr, []byte("this"))
+		single.consume(Stdout, []byte("more"))
 		if got, want := all.lines(), single.lines(); !slices.Equal(got, want) {
 			t.Errorf("%s:\ngot  %.300q\nwant %.300q", name, got, want)
 		}
 	}
 }
 
-// However much is written, little is held, and nothing for who says nothing.
+// The tail's memory is bounded for any amount of output, and is zero without output.
 func TestTailIsBounded(t *testing.T) {
 	var tail tail
 	for i := range 10_000 {
-		tail.take(Stdout, []byte(strings.Repeat("z", i%5000)+"\n"))
+		tail.consume(Stdout, []byte(strings.Repeat("z", i%5000)+"\n"))
 	}
 	if got := cap(tail.Text) + cap(tail.Open[Stdout]); got > 4*tailBytes {
 		t.Errorf("holds %d bytes", got)
@@ -106,7 +106,7 @@ func TestTailIsBounded(t *testing.T) {
 	if got := len(strings.Join(tail.lines(), "\n")); got > tailBytes || got < tailBytes/2 {
 		t.Errorf("returns %d bytes", got)
 	}
-	if line := []byte("steady output\n"); testing.AllocsPerRun(1000, func() { tail.take(Stdout, line) }) > 0 {
+	if line := []byte("steady output\n"); testing.AllocsPerRun(1000, func() { tail.consume(Stdout, line) }) > 0 {
 		t.Error("output that goes on takes more and more memory")
 	}
 }
@@ -116,7 +116,7 @@ func BenchmarkTail(b *testing.B) {
 	b.SetBytes(int64(len(piece)))
 	var tail tail
 	for b.Loop() {
-		tail.take(Stdout, piece)
+		tail.consume(Stdout, piece)
 	}
 }
 
@@ -124,7 +124,7 @@ func BenchmarkTail(b *testing.B) {
 func TestTailMasksSecrets(t *testing.T) {
 	spec := &process.Spec{Care: process.Care{Secrets: []process.Secret{{Name: "KEY"}}}}
 	before := tail{Secrets: secretsIn([]string{"KEYS=plain", "KEY=hunter2"}, spec)}
-	before.take(Stdout, []byte("plain hun"))
+	before.consume(Stdout, []byte("plain hun"))
 	data, err := json.Marshal(before.save())
 	if err != nil {
 		t.Fatal(err)
@@ -134,7 +134,7 @@ func TestTailMasksSecrets(t *testing.T) {
 		t.Fatal(err)
 	}
 	after := saved.restore()
-	after.take(Stdout, []byte("ter2\n"))
+	after.consume(Stdout, []byte("ter2\n"))
 	if got, want := after.lines(), []string{"plain ***"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -13,7 +13,7 @@ import (
 
 // LastOwner identifies the lease that came before the lease of this node. Its zero value means that there was none.
 type LastOwner struct {
-	Node  string // the nick
+	Node  string // Node is the short name of the node.
 	Token int64
 }
 
@@ -26,7 +26,7 @@ type takeoverCheck struct {
 	lastOwner LastOwner
 	hasPassed bool
 	cancel    context.CancelFunc
-	done      chan struct{} // closed when the command has ended
+	done      chan struct{} // done is closed when the command has exited.
 }
 
 // passedAfter returns the last owner for which the check has passed, or nil. The receiver may be nil.
@@ -37,7 +37,7 @@ func (c *takeoverCheck) passedAfter() *LastOwner {
 	return &c.lastOwner
 }
 
-// updateTakeoverCheck starts, keeps or drops the check according to the latest answer to the claim.
+// updateTakeoverCheck starts, keeps or cancels the takeover_check according to the latest lease grant.
 func (a *Actor) updateTakeoverCheck(g *Grant) {
 	check := a.takeover
 	isWanted := g.Kind == process.WaitForTakeoverCheck
@@ -54,7 +54,7 @@ func (a *Actor) updateTakeoverCheck(g *Grant) {
 
 func (a *Actor) startTakeoverCheck(lastOwner LastOwner) {
 	spec := a.machine.Spec()
-	record := a.record(process.TakeoverCheckOption)
+	record := a.recoveryRecord(process.TakeoverCheckOption)
 	folders := a.runOfHook(process.PreStart)
 	ctx, cancel := context.WithTimeout(context.Background(), spec.TakeoverTimeout)
 	check := &takeoverCheck{lastOwner: lastOwner, cancel: cancel, done: make(chan struct{})}
@@ -66,11 +66,11 @@ func (a *Actor) startTakeoverCheck(lastOwner LastOwner) {
 	stopTimeout := context.AfterFunc(ctx, func() {
 		report(fmt.Errorf("no end within %v seconds (takeover_timeout)", spec.TakeoverTimeout.Seconds()))
 	})
-	a.employ(func() {
+	a.goAsync(func() {
 		defer close(check.done)
-		defer a.recovered(check, func() { report(errFault) })
+		defer a.recoverPanic(check, func() { report(errPanicked) })
 		var output []byte
-		cmd, err := a.commandOf(ctx, spec, folders, spec.TakeoverCheck, lastOwner.variables()...)
+		cmd, err := a.buildAuxiliaryCommand(ctx, spec, folders, spec.TakeoverCheck, lastOwner.variables()...)
 		if err == nil {
 			cmd.Record = &record
 			cmd.Discard = [3]bool{}
@@ -121,7 +121,8 @@ func (a *Actor) dropTakeoverCheck() {
 	}
 }
 
-// closeTakeoverCheck is dropTakeoverCheck that waits for the end of the command, which the next image would not know.
+// closeTakeoverCheck cancels the check and waits for its command to exit, because an upgraded daemon would not
+// know about the command.
 func (a *Actor) closeTakeoverCheck() {
 	check := a.takeover
 	if check == nil {
@@ -130,6 +131,6 @@ func (a *Actor) closeTakeoverCheck() {
 	a.dropTakeoverCheck()
 	select {
 	case <-check.done:
-	case <-time.After(killTime):
+	case <-time.After(killTimeout):
 	}
 }

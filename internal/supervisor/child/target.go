@@ -10,34 +10,41 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
 
-// target is one of the places where a log goes.
+// target is one destination of a log: a file, syslog, or the daemon's own output.
 type target struct {
-	out       io.Writer
-	file      *logfile.Writer    // out, if it is a file
-	print     *printed           // out, if it is that
-	formatted bool               // it gets whole lines with their times, and not the raw output
-	slow      *slow              // writes in place of the actor to what may wait; nil for a regular file
-	queue     *fileQueue         // writes in place of the actor to a regular file; nil for other targets
-	marks     *logfile.MarkedLog // nil unless this is the file of the stream that has marks
+	out io.Writer
+	// file is the same writer as out if the target is a file, and nil otherwise.
+	file *logfile.Writer
+	// printer is the same writer as out if the output is printed, and nil otherwise.
+	printer *linePrinter
+	// formatted is true if the target gets timestamped lines instead of raw output.
+	formatted bool
+	// async performs the writes to a target that may block. It is nil for a regular file.
+	async *asyncWriter
+	// queue performs the writes to a regular file. It is nil for other targets.
+	queue *fileQueue
+	// marks is the time index of the log. Only the first raw file of a stream has one.
+	marks *logfile.MarkedLog
 
-	name    string // of the process
-	logger  *slog.Logger
-	failing atomic.Bool // the last write went wrong, which is said once
-	counted *traffic
+	name   string // name is the name of the process.
+	logger *slog.Logger
+	// failing is true if the last write failed. It ensures that a series of failures is logged only once.
+	failing  atomic.Bool
+	counters *traffic
 }
 
-// take writes a piece of output. A target that cannot be written loses it; the child is not disturbed.
-func (t *target) take(data []byte, pid int) {
+// consume writes a chunk of output. If the write fails, the chunk is lost and the child is not affected.
+func (t *target) consume(data []byte, pid int) {
 	switch {
 	case len(data) == 0:
 	case t.queue != nil:
 		t.queue.write(data, pid)
 	default:
 		t.mark(pid)
-		if t.print != nil {
-			t.print.open = data[len(data)-1] != '\n'
+		if t.printer != nil {
+			t.printer.isMidLine = data[len(data)-1] != '\n'
 		}
-		t.slow.write(data)
+		t.async.write(data)
 	}
 }
 
@@ -60,9 +67,9 @@ func (t *target) withFile(do func()) {
 func (t *target) write(data []byte) {
 	_, err := t.out.Write(data)
 	if err != nil {
-		t.counted.failures.Add(1)
-		why := redactError(err).Error()
-		t.counted.lost.Store(&why)
+		t.counters.failures.Add(1)
+		reason := redactError(err).Error()
+		t.counters.lost.Store(&reason)
 	}
 	switch failed := err != nil; {
 	case t.failing.Swap(failed) == failed:
@@ -71,35 +78,36 @@ func (t *target) write(data []byte) {
 	case failed:
 		t.logger.Error("output of '" + t.name + "' is lost: " + redactError(err).Error())
 	default:
-		t.counted.lost.Store(nil) // another target that still fails says so with its next write
+		// If another target is still failing, its next write sets the error again.
+		t.counters.lost.Store(nil)
 	}
 }
 
-// settle waits a moment until all has been written that is on its way.
-func (t *target) settle() {
-	if t.slow != nil {
-		t.slow.settle()
+// flush waits up to flushTimeout for the pending output of a target that may block.
+func (t *target) flush() {
+	if t.async != nil {
+		t.async.flush()
 	}
 }
 
 func (t *target) close() {
-	if t.print != nil && t.print.open {
-		t.take([]byte{'\n'}, 0)
-		t.settle()
+	if t.printer != nil && t.printer.isMidLine {
+		t.consume([]byte{'\n'}, 0)
+		t.flush()
 	}
 	if t.file != nil {
-		t.settle()
+		t.flush()
 		t.withFile(func() { t.file.Close() })
 	}
 }
 
-// named writes a name before each line.
-type named struct {
+// prefixWriter prefixes each line with a name and a space.
+type prefixWriter struct {
 	to   io.Writer
 	name string
 }
 
-func (n named) Write(data []byte) (int, error) {
+func (n prefixWriter) Write(data []byte) (int, error) {
 	var text []byte
 	for line := range bytes.Lines(data) {
 		text = append(append(append(text, n.name...), ' '), line...)

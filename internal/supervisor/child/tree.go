@@ -16,115 +16,121 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
-// With kill_tree a process has ended when nothing lives that descends from it. Its cgroup knows all of them, whatever they have done; where there is none, they
-// are looked for among the orphans that the daemon has taken in.
+// With kill_tree, a process counts as exited only when all its descendants have exited. If the child has a
+// cgroup, the cgroup lists all descendants. Otherwise they are searched among the orphans that the daemon has
+// inherited.
 
-// treeTime is how long descendants that got SIGKILL may take to be gone before the process counts as ended without them.
-const treeTime = 10 * time.Second
+// treeTimeout is how long descendants may take to exit after SIGKILL. After that, the process counts as exited
+// anyway.
+const treeTimeout = 10 * time.Second
 
-// treeEnder is a Child that may leave descendants behind.
-type treeEnder interface {
-	// seeTree looks who descends from the child, before that is told to end: where there is no cgroup, some are known by their parents alone.
-	seeTree()
-	// endTree kills them and calls gone once, when none is left. It does not wait.
-	endTree(group, name string, gone func())
-	// leaveCgroup removes the cgroup of the child, unless somebody lives in it.
-	leaveCgroup()
+// treeKiller is implemented by a Child that can find and kill its descendants.
+type treeKiller interface {
+	// recordDescendants lists the child's descendants before the stop signal. Without a cgroup, some of them
+	// can be identified only while their parents are alive.
+	recordDescendants()
+	// killTree kills all descendants and calls gone once when they have exited. It does not block.
+	killTree(group, name string, gone func())
+	// removeCgroup removes the cgroup of the child, unless it still contains processes.
+	removeCgroup()
 }
 
-// endTree tells the end of the process; with kill_tree, that of its descendants comes first.
-func (a *Actor) endTree(status syscall.WaitStatus) {
+// killTreeAndReportExit reports the exit of the process. With kill_tree, it first kills all descendants.
+func (a *Actor) killTreeAndReportExit(status syscall.WaitStatus) {
 	spec := a.machine.Spec()
-	c, ok := a.session.child.(treeEnder)
+	c, ok := a.session.child.(treeKiller)
 	if !ok || !a.killsTree() {
-		a.ended(status)
+		a.reportExit(status)
 		return
 	}
 	rest := &survivors{leader: a.machine.PID(), gone: make(chan struct{}), status: status, stopping: true, tree: true}
-	a.rest = rest
-	c.endTree(spec.Group, spec.Name, func() {
+	a.survivors = rest
+	c.killTree(spec.Group, spec.Name, func() {
 		close(rest.gone)
 		a.mailbox.post(func() error {
-			if a.rest == rest {
-				a.rest = nil
-				a.ended(rest.status)
+			if a.survivors == rest {
+				a.survivors = nil
+				a.reportExit(rest.status)
 			}
 			return nil
 		})
 	})
 }
 
-// seeTree is called when the process is about to be stopped.
-func (a *Actor) seeTree() {
-	if c, ok := a.session.child.(treeEnder); ok && a.killsTree() {
-		c.seeTree()
+// recordDescendants lists the descendants of a child with kill_tree just before the child is stopped.
+func (a *Actor) recordDescendants() {
+	if c, ok := a.session.child.(treeKiller); ok && a.killsTree() {
+		c.recordDescendants()
 	}
 }
 
-// tree is what a child has left behind while it is being killed.
+// tree tracks the descendants of an exited child while they are being killed.
 type tree struct {
-	system *System
-	kin    leftover.Kin
-	cgroup string
-	over   atomic.Bool
-	timer  *time.Timer
-	gone   func()
+	system     *System
+	kin        leftover.Kin
+	cgroup     string
+	isFinished atomic.Bool
+	timer      *time.Timer
+	gone       func()
 }
 
-// seeTree implements treeEnder.
-func (c *osChild) seeTree() {
+// recordDescendants implements treeKiller.
+func (c *osChild) recordDescendants() {
 	if c.cgroup == "" {
-		c.seen = leftover.Below(c.pid)
+		c.descendants = leftover.Below(c.pid)
 	}
 }
 
-// endTree implements treeEnder.
-func (c *osChild) endTree(group, name string, gone func()) {
+// killTree implements treeKiller.
+func (c *osChild) killTree(group, name string, gone func()) {
 	t := &tree{
 		system: c.system,
 		cgroup: c.cgroup,
-		kin:    leftover.Kin{Group: group, Name: name, Leader: c.pid, Parent: c.parent, Seen: c.seen},
+		kin:    leftover.Kin{Group: group, Name: name, Leader: c.pid, Parent: c.parent, Seen: c.descendants},
 	}
 	t.kin.Marker = c.marker
 	t.gone = sync.OnceFunc(func() {
-		t.over.Store(true)
+		t.isFinished.Store(true)
 		c.system.records.Gone(c.pid)
 		gone()
 	})
-	t.timer = time.AfterFunc(treeTime, func() {
+	t.timer = time.AfterFunc(treeTimeout, func() {
 		c.system.reaper.logger.Warn(fmt.Sprintf("descendants of '%s' do not end by SIGKILL", name))
 		t.gone()
 	})
 	c.system.Go(t.kill)
 }
 
-// kill goes round until nobody is left: who is being killed may still fork.
+// kill sends SIGKILL to all descendants. It repeats until none remain, because a process may fork before it
+// dies.
 func (t *tree) kill() {
-	if t.over.Load() { // a new start may have descendants of its own
+	// After the timeout, any descendants found could belong to a new start of the process.
+	if t.isFinished.Load() {
 		return
 	}
 	if t.cgroup != "" {
-		_ = cgroup.Kill(t.cgroup) // an old kernel has them killed one by one
+		// Old kernels lack cgroup.kill. The loop below then kills the processes one by one.
+		_ = cgroup.Kill(t.cgroup)
 	}
-	rest := t.rest()
+	rest := t.findRemaining()
 	if len(rest) == 0 {
 		t.timer.Stop()
 		t.gone()
 		return
 	}
 	for _, p := range rest {
-		l := &left{pid: p.PID, started: p.Started, fd: -1}
+		l := &foreignProcess{pid: p.PID, started: p.Started, fd: -1}
 		if fd, err := unix.PidfdOpen(p.PID, 0); err == nil {
 			l.fd = fd
 			defer unix.Close(fd)
 		}
-		_ = l.kill(syscall.SIGKILL, false) // an error means that it has just ended
+		_ = l.kill(syscall.SIGKILL, false) // An error means that the process has just exited.
 	}
-	t.system.watchLeft(rest[0].PID, rest[0].Started, func(syscall.WaitStatus) { t.kill() })
+	t.system.watchForeign(rest[0].PID, rest[0].Started, func(syscall.WaitStatus) { t.kill() })
 }
 
-func (t *tree) rest() []leftover.Process {
-	all := t.kin.Descendants(t.system.reaper.has)
+func (t *tree) findRemaining() []leftover.Process {
+	all := t.kin.Descendants(t.system.reaper.isTracked)
 	if t.cgroup != "" {
 		for _, pid := range cgroup.Processes(t.cgroup) {
 			if p, _, lives := leftover.Look(pid); lives {
@@ -135,15 +141,15 @@ func (t *tree) rest() []leftover.Process {
 	return all
 }
 
-// leaveCgroup implements treeEnder.
-func (c *osChild) leaveCgroup() {
+// removeCgroup implements treeKiller.
+func (c *osChild) removeCgroup() {
 	if c.cgroup != "" {
 		cgroup.Remove(c.cgroup)
 	}
 }
 
-// makeCgroup makes the cgroup that a command is to have. The command runs without the limits that the system
-// cannot enforce, and the log says so once.
+// makeCgroup creates the cgroup for a command that needs one. Limits that the system cannot enforce are
+// skipped, with one warning in the log.
 func (s *System) makeCgroup(cmd *Command) (err error) {
 	if cmd.Owner == "" || cmd.Cgroup == (process.Cgroup{}) && !cmd.KillTree {
 		return nil
@@ -159,21 +165,22 @@ func (s *System) makeCgroup(cmd *Command) (err error) {
 	if limits == (process.Cgroup{}) && !cmd.KillTree {
 		return nil
 	}
-	var why *cgroup.Unavailable
+	var reason *cgroup.Unavailable
 	cmd.cgroup, err = s.cgroups.Make(cmd.Owner, limits)
-	if errors.As(err, &why) && limits != (process.Cgroup{}) {
-		s.warnOfLimits("memory_max, memory_high, cpu_max and pids_max, which need a cgroup: " + why.Error())
+	if errors.As(err, &reason) && limits != (process.Cgroup{}) {
+		s.warnOfLimits("memory_max, memory_high, cpu_max and pids_max, which need a cgroup: " + reason.Error())
 		if cmd.KillTree {
 			cmd.cgroup, err = s.cgroups.Make(cmd.Owner, process.Cgroup{})
 		}
 	}
-	if err == nil || errors.As(err, &why) {
+	if err == nil || errors.As(err, &reason) {
 		return nil
 	}
 	return &SpawnError{Text: err.Error()}
 }
 
-// warnOfLimits logs the first limits that a program does not get. The command doctor reports those of every program.
+// warnOfLimits logs only the first warning about unenforced limits. The doctor command reports them for every
+// program.
 func (s *System) warnOfLimits(text string) {
-	s.alone.Do(func() { s.reaper.logger.Warn("programs run without " + text) })
+	s.limitWarning.Do(func() { s.reaper.logger.Warn("programs run without " + text) })
 }

@@ -23,7 +23,7 @@ func (s apart) Spawn(ctx context.Context, cmd Command, sink Sink) (Child, error)
 	return s.System.Spawn(ctx, cmd, sink)
 }
 
-// held is one whose children keep the end of their descendants to themselves.
+// held is a System whose children never report that their descendants have exited.
 type held struct{ *System }
 
 func (s held) Spawn(ctx context.Context, cmd Command, sink Sink) (Child, error) {
@@ -33,15 +33,16 @@ func (s held) Spawn(ctx context.Context, cmd Command, sink Sink) (Child, error) 
 
 type heldChild struct{ *osChild }
 
-func (heldChild) endTree(string, string, func()) {}
+func (heldChild) killTree(string, string, func()) {}
 
-// runs reports whether a process has not ended; it may not have been reaped.
+// runs reports whether a process is still alive. A zombie counts as exited.
 func runs(pid int) bool {
 	_, _, ok := leftover.Look(pid)
 	return ok
 }
 
-// flight starts a program whose child flees as it says, and returns the pid of that. Its parent ends, unless how says where %s is to run.
+// flight starts a program whose child detaches itself by the shell command how, and returns that child's pid.
+// The child's parent exits, unless how contains %s to place the child's command.
 func flight(t *testing.T, spawner Spawner, how string, change func(*process.Spec)) (*bench, int) {
 	t.Helper()
 	subreaper(t)
@@ -71,7 +72,7 @@ func flight(t *testing.T, spawner Spawner, how string, change func(*process.Spec
 	return b, pid
 }
 
-// TestKillTree has descendants that nobody else would find, and looks at them when the end of the program is told.
+// TestKillTree checks that detached descendants are dead by the time the exit of the program is reported.
 func TestKillTree(t *testing.T) {
 	inCgroup := realSystem()
 	dir, err := inCgroup.cgroups.Make("try", process.Cgroup{})
@@ -122,7 +123,8 @@ func TestKillTree(t *testing.T) {
 	}
 }
 
-// TestKillTreeByParent has a descendant in another session and without an environment, which only its parent tells, and no cgroup.
+// TestKillTreeByParent covers a descendant without a cgroup that has a new session and an empty environment, so
+// that only its parent identifies it.
 func TestKillTreeByParent(t *testing.T) {
 	for _, command := range []string{"", "/bin/sh -c 'kill $SUPERVISOR_PID'"} {
 		b, pid := flight(t, apart{realSystem()}, "setsid env -i %s &", func(s *process.Spec) {
@@ -138,7 +140,7 @@ func TestKillTreeByParent(t *testing.T) {
 	}
 }
 
-// TestKillTreeOfOthers has a process with another name, and one with the same name in another group.
+// TestKillTreeOfOthers checks that kill_tree spares processes with another name or in another group.
 func TestKillTreeOfOthers(t *testing.T) {
 	_, other := flight(t, apart{realSystem()}, "setsid", func(s *process.Spec) { s.Name = "q" })
 	_, same := flight(t, apart{realSystem()}, "setsid", func(s *process.Spec) { s.Group = "h" })
@@ -152,7 +154,7 @@ func TestKillTreeOfOthers(t *testing.T) {
 	}
 }
 
-// TestUpgradeAmidKillTree has the daemon replaced while descendants are being killed: the next one goes on with that.
+// TestUpgradeAmidKillTree checks that the killing of descendants continues after an in-place upgrade.
 func TestUpgradeAmidKillTree(t *testing.T) {
 	b, pid := flight(t, held{realSystem()}, "setsid", nil)
 	leader := b.Info().PID
@@ -163,7 +165,7 @@ func TestUpgradeAmidKillTree(t *testing.T) {
 	var saved Saved
 	b.until("its end is known", func() bool {
 		rest := false
-		_ = b.ask(t.Context(), func() error { rest = b.rest != nil; return nil })
+		_ = b.call(t.Context(), func() error { rest = b.survivors != nil; return nil })
 		return rest
 	})
 	saved, err := b.Freeze(t.Context())

@@ -10,20 +10,23 @@ import (
 
 // published is the current Info of a process. mu is held only to read or to replace it.
 type published struct {
-	mu     sync.Mutex
-	closed bool // the chain does not go on
+	mu sync.Mutex
+	// closed is set when the actor is closed. No snapshots are added afterwards.
+	closed bool
 	info   process.Info
-	last   weak.Pointer[snapshot] // the end of the chain, as long as a Watch holds some part of it
+	// last is the newest snapshot. The pointer is weak, so the list is freed when no Watch refers to it.
+	last weak.Pointer[snapshot]
 }
 
-// snapshot is one Info in the chain of those that were published since a Watch began. next is valid once ready is closed, and nil if the Actor was.
+// snapshot is one entry in the linked list of published states that a Watch follows. The field next may be read
+// once ready is closed. It is nil if the Actor was closed.
 type snapshot struct {
 	info  process.Info
 	next  *snapshot
 	ready chan struct{}
 }
 
-// extend returns a new end of the chain; mu is held.
+// extend creates a snapshot of the current Info as the new end of the list. The caller must hold mu.
 func (p *published) extend() *snapshot {
 	s := &snapshot{info: p.info, ready: make(chan struct{})}
 	if p.closed {
@@ -34,7 +37,7 @@ func (p *published) extend() *snapshot {
 	return s
 }
 
-// close ends the chain.
+// close ends the list of snapshots, so that waiting Watches return ErrClosed.
 func (p *published) close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -45,7 +48,7 @@ func (p *published) close() {
 	p.last = weak.Pointer[snapshot]{}
 }
 
-// publish makes info the current one. Only the actor calls it.
+// publish makes info visible to Info and to all Watches. Only mailbox jobs may call it.
 func (a *Actor) publish(info process.Info) {
 	p := &a.published
 	before := p.info
@@ -65,19 +68,20 @@ func (a *Actor) publish(info process.Info) {
 	}
 }
 
-// IsOutdated reports whether the process is already in a later state than the one in info. The actor reports that later
-// state through Config.Notify, so the caller need not pass info on. IsOutdated reads the state machine without a lock:
-// only the Config.Shown callback, which runs on the actor's goroutine, may call it.
+// IsOutdated reports whether the process is already in a later state than the one in info. The actor reports
+// that later state through Config.Notify, so the caller need not pass info on. IsOutdated reads the state
+// machine without a lock: only the Config.Published callback, which runs inside the actor, may call it.
 func (a *Actor) IsOutdated(info process.Info) bool { return info.State != a.machine.State() }
 
-// Look calls f with the process as it is now. f must not wait, call the Actor or keep the pointer.
+// ReadInfo calls f with the current Info without copying it. f must not block, call the Actor or retain the
+// pointer.
 func (a *Actor) Look(f func(*process.Info)) {
 	a.published.mu.Lock()
 	defer a.published.mu.Unlock()
 	f(&a.published.info)
 }
 
-// Info returns the process as it is now. It never waits for the actor.
+// Info returns the latest published state of the process. It never waits for the actor.
 func (a *Actor) Info() (info process.Info) {
 	a.Look(func(i *process.Info) { info = *i })
 	return info
@@ -89,7 +93,7 @@ func (a *Actor) PID() (pid int) {
 	return pid
 }
 
-// Watch returns a view of the process that sees everything that becomes of it from now on. It never waits for the actor.
+// Watch returns a Watch that sees the current state and all later changes. It never waits for the actor.
 func (a *Actor) Watch() *Watch {
 	p := &a.published
 	p.mu.Lock()
@@ -101,13 +105,14 @@ func (a *Actor) Watch() *Watch {
 	return &Watch{at}
 }
 
-// Watch follows one process step by step and misses none. It belongs to one goroutine and needs no closing.
+// Watch iterates over the state changes of one process without missing any. Only one goroutine may use it. It
+// does not need to be closed.
 type Watch struct{ at *snapshot }
 
-// Info returns the process as of this step.
+// Info returns the state at the current position of the Watch.
 func (w *Watch) Info() process.Info { return w.at.info }
 
-// Next waits for the next step and returns it.
+// Next waits for the next change and returns the new state. It returns ErrClosed if the actor was closed.
 func (w *Watch) Next(ctx context.Context) (process.Info, error) {
 	select {
 	case <-w.at.ready:
@@ -125,7 +130,7 @@ func (w *Watch) Next(ctx context.Context) (process.Info, error) {
 	return w.at.info, nil
 }
 
-// Until waits for a step for which done is true, beginning with the present one, and returns it.
+// Until advances the Watch to the first state for which done returns true, starting with the current state.
 func (w *Watch) Until(ctx context.Context, done func(process.Info) bool) (process.Info, error) {
 	for !done(w.at.info) {
 		if info, err := w.Next(ctx); err != nil {
@@ -135,8 +140,8 @@ func (w *Watch) Until(ctx context.Context, done func(process.Info) bool) (proces
 	return w.at.info, nil
 }
 
-// Wait waits until done is true of the process, from its present state on. To miss nothing that an own call starts, take a
-// Watch before the call.
+// Wait blocks until done returns true for the current or a later state. To see all changes that a call causes,
+// create a Watch before that call instead.
 func (a *Actor) Wait(ctx context.Context, done func(process.Info) bool) (process.Info, error) {
 	return a.Watch().Until(ctx, done)
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Steps are kept while a Watch may ask for them, and no longer.
+// Published states are retained only while a Watch can still reach them.
 func TestStepsAreKeptOnlyForAWatch(t *testing.T) {
 	a := &Actor{cfg: Config{Shared: &Shared{}}}
 	step := func() { a.publish(process.Info{PID: a.PID() + 1}) }

@@ -9,14 +9,17 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// A child that keeps filling its pipe gets a wider one. The child and the daemon then wait less for each other, and the log takes fewer writes.
+// The daemon enlarges the pipe of a child that keeps filling it. Both sides then block less often, and the log
+// needs fewer writes.
 const (
 	wideSize = 256 << 10
 	// widenAfter is how many reads must have found the pipe more than half full.
 	widenAfter = 16
-	// maxWide is how many pipes are wide at a time. The kernel counts them against the user's limit, above which new pipes are tiny.
+	// maxWide is how many pipes may be enlarged at a time. The kernel counts them against a per-user limit,
+	// above which new pipes are tiny.
 	maxWide = 16
-	// minWideLog is the smallest log for a wide pipe, because a file can outgrow its limit by one read.
+	// minWideLog is the smallest maxbytes that allows an enlarged pipe, because a log file can exceed its limit
+	// by one read.
 	minWideLog = 32 * wideSize
 )
 
@@ -26,19 +29,20 @@ var wideBuffers = sync.Pool{New: func() any { return new(make([]byte, wideSize))
 // widener is a Child whose pipes can be made wider.
 type widener interface{ widen(Stream) }
 
-// takesWideReads reports whether a stream goes only to large regular files. Events and queues keep pieces in memory, so theirs stay small.
+// takesWideReads reports whether a stream goes only to large regular files. Events and asynchronous writers
+// keep chunks in memory, so their chunks must stay small.
 func takesWideReads(to *log, spec *process.LogSpec) bool {
-	queued := slices.ContainsFunc(to.targets, func(t *target) bool { return t.slow != nil })
+	queued := slices.ContainsFunc(to.targets, func(t *target) bool { return t.async != nil })
 	return !queued && len(to.servers) == 0 && !spec.EventsEnabled && (spec.MaxBytes == 0 || spec.MaxBytes >= minWideLog)
 }
 
-// countRead notes the size of a read, and widens the pipe once it is due.
+// countRead counts large reads, and enlarges the pipe after widenAfter of them.
 func (o *output) countRead(size int) {
-	if o.untilWide == 0 || size <= readSize/2 {
+	if o.readsUntilWiden == 0 || size <= readSize/2 {
 		return
 	}
-	o.untilWide--
-	if o.untilWide > 0 {
+	o.readsUntilWiden--
+	if o.readsUntilWiden > 0 {
 		return
 	}
 	if child, ok := o.session.child.(widener); ok {
@@ -48,11 +52,11 @@ func (o *output) countRead(size int) {
 
 // widen implements widener. The pipe stays as it is if too many are wide, or if the kernel refuses.
 func (c *osChild) widen(stream Stream) {
-	if c.system.wide.Add(1) <= maxWide && growPipe(c.fds[stream]) {
+	if c.system.widePipeCount.Add(1) <= maxWide && growPipe(c.fds[stream]) {
 		c.wide[stream] = true
 		return
 	}
-	c.system.wide.Add(-1)
+	c.system.widePipeCount.Add(-1)
 }
 
 // growPipe reports whether a pipe holds wideSize afterwards. A program may have made its own pipe larger than that.

@@ -13,7 +13,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// A wide pipe hands over more than readSize at once. No byte is lost by the change, and the end of the child frees its place.
+// An enlarged pipe delivers more than readSize per read. Enlarging loses no data, and the child's exit frees
+// the slot.
 func TestBusyChildGetsAWidePipe(t *testing.T) {
 	text := bytes.Repeat([]byte("0123456789abcde\n"), 1<<19)
 	source := filepath.Join(t.TempDir(), "source")
@@ -47,7 +48,7 @@ func TestBusyChildGetsAWidePipe(t *testing.T) {
 			if got := b.read("out.1") + b.read("out"); got != string(text) {
 				t.Errorf("the log has %d bytes, want %d", len(got), len(text))
 			}
-			if n := realSystem().wide.Load(); n != 0 {
+			if n := realSystem().widePipeCount.Load(); n != 0 {
 				t.Errorf("%d pipes still count as wide", n)
 			}
 		})

@@ -5,20 +5,22 @@ import (
 	"time"
 )
 
-// workers reuses goroutines: steps are short and frequent, and each new goroutine would have to grow its stack.
+// workers is a goroutine pool. Jobs are short and frequent, and each new goroutine would have to grow its
+// stack.
 type workers struct {
-	work    chan func() // to those that rest
-	resting atomic.Int32
-	quit    <-chan struct{} // ends those that rest
+	work chan func() // work hands a function to an idle goroutine.
+	idle atomic.Int32
+	quit <-chan struct{} // Closing quit ends the idle goroutines.
 }
 
-// Up to maxResting goroutines rest. All but minResting of them end after restTime, which frees their stacks. How many are at work is not bounded.
+// The pool keeps up to maxIdleWorkers idle goroutines. All but minIdleWorkers exit after workerIdleTimeout,
+// which frees their stacks. The number of busy goroutines is unlimited.
 const (
-	minResting, maxResting = 4, 64
-	restTime               = 200 * time.Millisecond
+	minIdleWorkers, maxIdleWorkers = 4, 64
+	workerIdleTimeout              = 200 * time.Millisecond
 )
 
-// do has f run soon. It never waits.
+// do runs f on an idle goroutine, or on a new one. It does not block.
 func (w *workers) do(f func()) {
 	select {
 	case w.work <- f:
@@ -28,25 +30,25 @@ func (w *workers) do(f func()) {
 }
 
 func (w *workers) run(f func()) {
-	patience := time.NewTimer(restTime)
+	idleTimer := time.NewTimer(workerIdleTimeout)
 	for f != nil {
-		patience.Stop()
+		idleTimer.Stop()
 		f()
-		f = w.rest(patience)
+		f = w.awaitWork(idleTimer)
 	}
 }
 
-// rest returns the next work, nil when there are enough who wait for it, or none is to come.
-func (w *workers) rest(patience *time.Timer) (f func()) {
-	defer w.resting.Add(-1)
-	if n := w.resting.Add(1); n > maxResting {
+// awaitWork returns the next function to run, or nil if the goroutine should exit.
+func (w *workers) awaitWork(idleTimer *time.Timer) (f func()) {
+	defer w.idle.Add(-1)
+	if n := w.idle.Add(1); n > maxIdleWorkers {
 		return nil
-	} else if n > minResting {
-		patience.Reset(restTime)
+	} else if n > minIdleWorkers {
+		idleTimer.Reset(workerIdleTimeout)
 	}
 	select {
 	case f = <-w.work:
-	case <-patience.C:
+	case <-idleTimer.C:
 	case <-w.quit:
 	}
 	return f

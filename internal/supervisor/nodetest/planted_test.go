@@ -19,7 +19,7 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault: "a start that gets no processor in time has no file to show",
-			File:  "internal/supervisor/child/launch.go", Cure: `l.waitFor("command") // on`, Without: "// on",
+			File:  "internal/supervisor/child/launch.go", Cure: `l.waitFor("command") // On`, Without: "// On",
 			Violation: "the daemon logs a panic",
 		},
 		{
@@ -108,12 +108,12 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault: "programs start while the one that they need is down",
-			File:  "internal/supervisor/child/step.go", Cure: "if len(a.unseen) > 1 {", Without: "if false {",
+			File:  "internal/supervisor/child/step.go", Cure: "if len(a.unpublished) > 1 {", Without: "if false {",
 			Violation: "was started before",
 		},
 		{
 			Fault: "a program starts beside the child of a start that was called off",
-			File:  "internal/supervisor/child/launch.go", Cure: "\t\t<-l.before.gone\n",
+			File:  "internal/supervisor/child/launch.go", Cure: "\t\t<-l.previous.gone\n",
 			Violation: "runs twice",
 		},
 		{
@@ -126,8 +126,8 @@ func TestPlanted(t *testing.T) {
 		{
 			Fault:     "a program waits for the file of a command around it",
 			File:      "internal/supervisor/child/hook.go",
-			Cure:      "a.afterwards(begin, func() process.Event { return a.hookStarted(h) })",
-			Without:   "begin()\n\tif ev := a.hookStarted(h); ev != nil {\n\t\ta.follow = append(a.follow, ev)\n\t}",
+			Cure:      "a.runThenApply(begin, func() process.Event { return a.installHook(h) })",
+			Without:   "begin()\n\tif ev := a.installHook(h); ev != nil {\n\t\ta.pendingEvents = append(a.pendingEvents, ev)\n\t}",
 			Violation: "which has ended",
 		},
 	})

@@ -9,15 +9,15 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/probe"
 )
 
-// StartAnew starts the process, and first stops its child if it has one. The actor takes both steps at once, so the
-// process shows as restarting throughout, and a stop that arrives later cancels the start. With hold, the child gets no
-// signal before UsersStopped.
+// StartAnew starts the process, and first stops its child if it has one. Both requests are made in one job, so
+// the process shows as restarting throughout, and a later stop cancels the start. If hold is true, the child
+// gets no signal until DependentsStopped is called.
 //
-// The actor first calls wanted, which must not wait. If wanted returns false, nothing changes and the Watch is nil.
-// Otherwise the Watch begins after the steps. A start that fails shows in the state of the process.
+// The actor first calls wanted, which must not block. If wanted returns false, nothing changes and the Watch is
+// nil. Otherwise the Watch begins after both requests. A failed start shows in the state of the process.
 func (a *Actor) StartAnew(ctx context.Context, hold bool, wanted func(process.Info) bool) (*Watch, error) {
 	var steps *Watch
-	err := a.ask(ctx, func() error {
+	err := a.call(ctx, func() error {
 		info := a.info()
 		if !wanted(info) {
 			return nil
@@ -38,11 +38,11 @@ func (a *Actor) StartAnew(ctx context.Context, hold bool, wanted func(process.In
 func (a *Actor) stopAndStart(cause process.Cause, hold bool) error {
 	if state := a.machine.State(); state.IsRunning() {
 		if state == process.Backoff {
-			a.endSurvivors()
+			a.killSurvivorsAndWait()
 		}
-		_ = a.step(process.ExpectStart{On: true}) // A setting is never refused.
+		_ = a.step(process.ExpectStart{On: true}) // ExpectStart never fails.
 		defer func() { _ = a.step(process.ExpectStart{}) }()
-		if err := a.signalling(process.DoStop{Hold: hold, For: cause}); err != nil {
+		if err := a.stepAndSignal(process.DoStop{Hold: hold, For: cause}); err != nil {
 			return err
 		}
 	}
@@ -51,7 +51,7 @@ func (a *Actor) stopAndStart(cause process.Cause, hold bool) error {
 
 // ExpectStart sets whether the process shows as restarting while it is STOPPING or STOPPED. Its next start clears the
 // setting. ExpectStart never waits.
-func (a *Actor) ExpectStart(on bool) { a.post(process.ExpectStart{On: on}) }
+func (a *Actor) ExpectStart(on bool) { a.postEvent(process.ExpectStart{On: on}) }
 
 // AwaitAlive runs the alive_check of a RUNNING process at once, and repeats it until it passes. These tries do not
 // count towards alive_failures. If ctx ends first, the error describes the last try.
@@ -60,7 +60,7 @@ func (a *Actor) AwaitAlive(ctx context.Context) error {
 	defer cancel()
 	passed := make(chan struct{})
 	var failure atomic.Pointer[error]
-	err := a.ask(ctx, func() error {
+	err := a.call(ctx, func() error {
 		check, running := a.machine.Question()
 		if !running {
 			return process.ErrNotRunning
@@ -71,11 +71,11 @@ func (a *Actor) AwaitAlive(ctx context.Context) error {
 		}
 		question := probe.Question{Check: check, Timeout: a.machine.Spec().AliveTimeout}
 		if check.Kind == process.CheckCommand {
-			question.Run = a.runner(check.Target, "alive_check")
+			question.Run = a.newCheckRunner(check.Target, "alive_check")
 		}
 		task := a.cfg.Prober.Ask(question, func(err error) {
 			if err == nil {
-				close(passed) // A question without a period ends with its first good answer.
+				close(passed) // A probe without a period stops after its first success.
 				return
 			}
 			failure.Store(new(fmt.Errorf("%s: %w", check, err)))

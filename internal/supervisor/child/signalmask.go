@@ -10,10 +10,10 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/signals"
 )
 
-// signalSet is a set of signals as the kernel has it.
+// signalSet is a signal mask in the kernel's format.
 type signalSet uint64
 
-// daemonSet has the signals of the daemon.
+// daemonSet returns the set of signals that the daemon handles.
 func daemonSet() (set signalSet) {
 	for _, sig := range signals.All {
 		set |= 1 << (sig.(syscall.Signal) - 1)
@@ -21,8 +21,8 @@ func daemonSet() (set signalSet) {
 	return set
 }
 
-// HoldSignals has the kernel keep the signals of the daemon back for this thread. One that comes when an exec has ended all other threads is for the next image
-// then.
+// HoldSignals blocks the daemon's signals on the current thread until release is called. During an in-place
+// upgrade, a signal that arrives after exec has ended the other threads thus stays pending for the new binary.
 func HoldSignals() (release func()) {
 	set := daemonSet()
 	runtime.LockOSThread()
@@ -35,5 +35,6 @@ func HoldSignals() (release func()) {
 
 // mask changes the signal mask of this thread.
 func (s *signalSet) mask(how uintptr) {
-	_, _, _ = syscall.RawSyscall6(unix.SYS_RT_SIGPROCMASK, how, uintptr(unsafe.Pointer(s)), 0, unsafe.Sizeof(*s), 0, 0) // it takes every set
+	// rt_sigprocmask accepts any set, so the call cannot fail.
+	_, _, _ = syscall.RawSyscall6(unix.SYS_RT_SIGPROCMASK, how, uintptr(unsafe.Pointer(s)), 0, unsafe.Sizeof(*s), 0, 0)
 }

@@ -20,21 +20,21 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/fork"
 )
 
-// share is what a child sets of its share of the machine before it becomes the program.
-type share struct {
-	Cgroup      string          `json:"cgroup,omitempty"` // the folder of the one to join
+// resourceSettings holds the cgroup, limits and scheduling settings that ExecShim applies before the exec.
+type resourceSettings struct {
+	Cgroup      string          `json:"cgroup,omitempty"` // Cgroup is the directory of the cgroup to join.
 	Limits      []process.Limit `json:"limits,omitempty"`
 	Nice        *int            `json:"nice,omitempty"`
 	OOMScoreAdj *int            `json:"oom_score_adj,omitempty"`
 	CPUs        []int           `json:"cpus,omitempty"`
 }
 
-// shareOf returns nil for a command that keeps what the daemon has.
-func shareOf(cmd Command) *share {
+// resourceSettingsOf returns the settings for cmd, or nil if cmd inherits all of them from the daemon.
+func resourceSettingsOf(cmd Command) *resourceSettings {
 	if cmd.cgroup == "" && len(cmd.Limits) == 0 && cmd.Nice == nil && cmd.OOMScoreAdj == nil && len(cmd.CPUs) == 0 {
 		return nil
 	}
-	return &share{
+	return &resourceSettings{
 		Cgroup:      cmd.cgroup,
 		Limits:      allLimits(cmd.Limits),
 		Nice:        cmd.Nice,
@@ -43,15 +43,17 @@ func shareOf(cmd Command) *share {
 	}
 }
 
-// allLimits adds the limit of open files, which the runtime of Go raises in ExecShim too. Those of memory come last: what the system refuses cannot be told
-// without any.
+// allLimits returns the limits in the order in which to set them. It adds the original open file limit, because
+// the Go runtime raises that limit in ExecShim. Memory limits come last, because reporting an error needs
+// memory.
 func allLimits(limits []process.Limit) []process.Limit {
 	if len(limits) == 0 {
 		return nil
 	}
 	limits = slices.Clone(limits)
 	if !slices.ContainsFunc(limits, func(l process.Limit) bool { return l.Resource == unix.RLIMIT_NOFILE }) {
-		if files, err := fork.FileLimit(); err == nil { // else it stays raised
+		// If the original limit is unknown, the program keeps the raised limit.
+		if files, err := fork.FileLimit(); err == nil {
 			limits = append(limits, process.Limit{Resource: unix.RLIMIT_NOFILE, Soft: files.Cur, Hard: files.Max})
 		}
 	}
@@ -62,20 +64,22 @@ func allLimits(limits []process.Limit) []process.Limit {
 	return limits
 }
 
-// take sets all that is not a limit, and raises those limits that are to be higher: the others come last, as ExecShim itself may need more.
-func (s *share) take() error {
+// apply applies all settings except rlimits, and raises hard limits where needed. The limits get their final
+// values only in exec, because ExecShim itself may need more than they allow.
+func (s *resourceSettings) apply() error {
 	if s == nil {
 		return nil
 	}
 	if s.Cgroup != "" {
 		if err := os.WriteFile(filepath.Join(s.Cgroup, "cgroup.procs"), []byte("0"), 0); err != nil {
-			return &shareError{fmt.Sprintf("couldn't join cgroup: %v", err)}
+			return &setupError{fmt.Sprintf("couldn't join cgroup: %v", err)}
 		}
 	}
-	runtime.LockOSThread() // which becomes the program: the first two are of a thread
+	// The nice value and the CPU affinity apply per thread, so the same thread must later call exec.
+	runtime.LockOSThread()
 	if s.Nice != nil {
 		if err := unix.Setpriority(unix.PRIO_PROCESS, 0, *s.Nice); err != nil {
-			return refused("nice", err)
+			return newSetupError("nice", err)
 		}
 	}
 	if len(s.CPUs) > 0 {
@@ -84,33 +88,33 @@ func (s *share) take() error {
 			set.Set(cpu)
 		}
 		if err := unix.SchedSetaffinity(0, &set); errors.Is(err, unix.EINVAL) {
-			return &shareError{"couldn't set cpu_affinity: EINVAL; the daemon may run on none of these CPUs"}
+			return &setupError{"couldn't set cpu_affinity: EINVAL; the daemon may run on none of these CPUs"}
 		} else if err != nil {
-			return refused("cpu_affinity", err)
+			return newSetupError("cpu_affinity", err)
 		}
 	}
 	if s.OOMScoreAdj != nil {
 		if err := os.WriteFile("/proc/self/oom_score_adj", []byte(strconv.Itoa(*s.OOMScoreAdj)), 0); err != nil {
-			return refused("oom_score_adj", err)
+			return newSetupError("oom_score_adj", err)
 		}
 	}
 	for _, l := range s.Limits {
 		var now syscall.Rlimit
 		if err := syscall.Getrlimit(l.Resource, &now); err != nil {
-			return refused(l.String(), err)
+			return newSetupError(l.String(), err)
 		}
 		if l.Hard > now.Max {
 			if err := syscall.Setrlimit(l.Resource, &syscall.Rlimit{Cur: now.Cur, Max: l.Hard}); err != nil {
-				return refused(l.String(), err)
+				return newSetupError(l.String(), err)
 			}
 		}
 	}
 	return nil
 }
 
-// exec sets the limits and becomes the program. From the first limit on, this process must not need memory, which it may not get any more: the runtime of
-// Go would end it.
-func (s *share) exec(path string, argv, env []string) error {
+// exec sets the rlimits and executes the program. It must not allocate after the first limit is set, because
+// the Go runtime aborts if it cannot get memory.
+func (s *resourceSettings) exec(path string, argv, env []string) error {
 	if s == nil || len(s.Limits) == 0 {
 		return syscall.Exec(path, argv, env)
 	}
@@ -137,7 +141,7 @@ func (s *share) exec(path string, argv, env []string) error {
 	for i := range limits {
 		if _, _, errno := syscall.RawSyscall6(unix.SYS_PRLIMIT64, 0, uintptr(s.Limits[i].Resource),
 			uintptr(unsafe.Pointer(&limits[i])), 0, 0, 0); errno != 0 {
-			return refused(s.Limits[i].String(), errno)
+			return newSetupError(s.Limits[i].String(), errno)
 		}
 	}
 	_, _, errno := syscall.RawSyscall(unix.SYS_EXECVE, uintptr(unsafe.Pointer(program)),
@@ -145,44 +149,46 @@ func (s *share) exec(path string, argv, env []string) error {
 	return errno
 }
 
-// shareError is a share that the system refuses.
-type shareError struct{ text string }
+// setupError reports that the system refused a resource setting, the sandbox or the lease guard of a child.
+type setupError struct{ text string }
 
-func (e *shareError) Error() string { return e.text }
+func (e *setupError) Error() string { return e.text }
 
-// refused words the error of the system about an option.
-func refused(option string, err error) error {
+// newSetupError formats the error that the system returned when an option was applied.
+func newSetupError(option string, err error) error {
 	var errno syscall.Errno
 	if !errors.As(err, &errno) {
-		return &shareError{fmt.Sprintf("couldn't set %s: %v", option, err)}
+		return &setupError{fmt.Sprintf("couldn't set %s: %v", option, err)}
 	}
 	cause := ""
 	if errno == unix.EPERM || errno == unix.EACCES {
 		cause = "only root may, and only up to what the system allows"
 	}
-	return &shareError{explained("couldn't set "+option+": "+errnoName(errno), cause)}
+	return &setupError{appendCause("couldn't set "+option+": "+errnoName(errno), cause)}
 }
 
-// sharePipe tells whether a child has got its share: it is closed when the program begins.
-type sharePipe struct{ read, write int }
+// setupPipe reports the result of ExecShim's setup. A successful exec closes the pipe, and a setup error writes
+// a byte.
+type setupPipe struct{ read, write int }
 
-// shareTime is how long is waited for that. Who takes longer, as in a directory that does not answer, is taken to have it.
-const shareTime = 5 * time.Second
+// setupTimeout limits the wait for the setup of a child. A slower child, for example one in an unresponsive
+// directory, is assumed to have succeeded.
+const setupTimeout = 5 * time.Second
 
-func newSharePipe() (*sharePipe, error) {
+func newSetupPipe() (*setupPipe, error) {
 	var ends [2]int
 	if err := unix.Pipe2(ends[:], unix.O_CLOEXEC); err != nil {
 		return nil, os.NewSyscallError("pipe", err)
 	}
-	return &sharePipe{read: ends[0], write: ends[1]}, nil
+	return &setupPipe{read: ends[0], write: ends[1]}, nil
 }
 
-// refused waits until the child has its share, or says that it has not.
-func (p *sharePipe) refused() bool {
+// awaitFailure waits up to setupTimeout for the child's setup and reports whether it failed.
+func (p *setupPipe) awaitFailure() bool {
 	unix.Close(p.write)
 	p.write = -1
 	wait := []unix.PollFd{{Fd: int32(p.read), Events: unix.POLLIN}}
-	for end := time.Now().Add(shareTime); ; {
+	for end := time.Now().Add(setupTimeout); ; {
 		n, err := unix.Poll(wait, int(time.Until(end).Milliseconds()))
 		if errors.Is(err, unix.EINTR) && time.Now().Before(end) {
 			continue
@@ -195,7 +201,7 @@ func (p *sharePipe) refused() bool {
 	}
 }
 
-func (p *sharePipe) close() {
+func (p *setupPipe) close() {
 	unix.Close(p.read)
 	if p.write >= 0 {
 		unix.Close(p.write)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// An Actor keeps the latest results only, and never changes a list that a reader has.
+// An Actor keeps only the latest results, and never modifies a slice that it has returned.
 func TestCheckResults(t *testing.T) {
 	var a Actor
 	a.recordCheck(nil)

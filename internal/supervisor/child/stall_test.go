@@ -13,7 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// stallingSpawner returns from Spawn some time after the exec, like a daemon that gets no processor.
+// stallingSpawner returns from Spawn some time after the exec, like a daemon that is starved of CPU.
 type stallingSpawner struct {
 	*fakeSpawner
 	stall time.Duration
@@ -78,7 +78,8 @@ func (g *groupSpawner) Outlived(int, bool, func()) bool {
 
 func (g *groupSpawner) KillSurvivors(int, syscall.Signal) error { return ErrGone }
 
-// TestCalledOffStartReleasesGroup checks that the spawner can drop the record of a child that a stop has overtaken.
+// TestCalledOffStartReleasesGroup checks that the spawner can drop the record of a child whose start was
+// cancelled.
 func TestCalledOffStartReleasesGroup(t *testing.T) {
 	groups := &groupSpawner{}
 	onStage(t, func(s *stage, cfg *Config) {

@@ -15,52 +15,57 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// because follows Supervisor's words for what went wrong, and comes before our own for why, and what helps.
-const because = "; "
+// causeSeparator separates Supervisor's error message from the explanation and hint that this daemon appends.
+const causeSeparator = "; "
 
-// explained appends the cause to Supervisor's words.
-func explained(words, cause string) string {
+// appendCause appends an explanation, unless it is empty, to one of Supervisor's error messages.
+func appendCause(words, cause string) string {
 	if cause == "" {
 		return words
 	}
-	return words + because + cause
+	return words + causeSeparator + cause
 }
 
-// execCause tells why the kernel does not execute a file, "" when there is nothing to add to the error. It looks with the eyes of the process that
-// was refused, and only then: a start that works pays nothing for it.
-func execCause(path string, args, env []string, err error) string {
+// explainExecError explains why the kernel refused to execute a file, or returns "" if it has nothing to add.
+// It runs in the child that failed, and thus with that child's permissions. A successful start never pays for
+// it.
+func explainExecError(path string, args, env []string, err error) string {
 	if errors.Is(err, unix.E2BIG) {
-		return tooLong(args, env)
+		return explainTooLong(args, env)
 	}
-	if text := resourceCause(err); text != "" {
+	if text := explainResourceError(err); text != "" {
 		return text
 	}
 	if errors.Is(err, unix.ETXTBSY) {
-		return fmt.Sprintf("another process has %s open for writing: install a program under another name, then rename it", ini.Repr(path))
+		return fmt.Sprintf("another process has %s open for writing: install a program under another name, "+
+			"then rename it", ini.Repr(path))
 	}
-	return fileCause(path, err, 0)
+	return explainProgramFile(path, err, 0)
 }
 
-// missingCause tells why a command is not found that its user may see: "" when there is just no such file.
-func missingCause(program string, err error) string {
+// explainMissingCommand explains why a command that seems to exist was not found. It returns "" if the file
+// simply does not exist.
+func explainMissingCommand(program string, err error) string {
 	_, linkErr := os.Lstat(program)
 	switch {
 	case !strings.Contains(program, "/"):
 		return ""
 	case linkErr == nil || !errors.Is(err, fs.ErrNotExist):
-		return pathCause(program)
+		return explainPath(program)
 	case !filepath.IsAbs(program):
 		folder, _ := os.Getwd()
-		return fmt.Sprintf("it begins at the directory of the daemon, %s, not at the one of the program: write the full path", ini.Repr(folder))
+		return fmt.Sprintf("it begins at the directory of the daemon, %s, not at the one of the program: "+
+			"write the full path", ini.Repr(folder))
 	}
 	return ""
 }
 
-// resourceCause tells what there is too little of.
-func resourceCause(err error) string {
+// explainResourceError names the exhausted resource and how to raise its limit. It returns "" for other errors.
+func explainResourceError(err error) string {
 	switch {
 	case errors.Is(err, unix.EAGAIN):
-		return fmt.Sprintf("%s has as many processes as it may: raise minprocs, its limit (ulimit -u), or the limit of the container (pids.max)", me())
+		return fmt.Sprintf("%s has as many processes as it may: raise minprocs, its limit (ulimit -u), "+
+			"or the limit of the container (pids.max)", describeCurrentUser())
 	case errors.Is(err, unix.ENOMEM):
 		return "there is too little memory, or the container is at its limit"
 	case errors.Is(err, unix.EMFILE):
@@ -74,21 +79,23 @@ func resourceCause(err error) string {
 	return ""
 }
 
-// The kernel's limits of an execve: one string, and a share of the stack for all.
+// The kernel limits each string of an execve call to maxString bytes, and all strings together to 1/stackShare
+// of the stack limit.
 const (
 	maxString  = 128 << 10
 	stackShare = 4
 )
 
-// tooLong names what is too long in an argument vector or an environment.
-func tooLong(args, env []string) string {
+// explainTooLong names the argument or environment variable that exceeds the limits of execve.
+func explainTooLong(args, env []string) string {
 	total := 0
 	for i, arg := range args {
 		if len(arg) >= maxString {
 			return fmt.Sprintf("argument %d (%.20s…) has %d bytes, and Linux takes %d: hand it over in a file", i,
 				ini.Repr(arg), len(arg), maxString-1)
 		}
-		total += len(arg) + 9 // with its end and its address
+		// Each string also needs a terminating zero byte and an 8-byte pointer.
+		total += len(arg) + 9
 	}
 	for _, variable := range env {
 		if name, _, _ := strings.Cut(variable, "="); len(variable) >= maxString {
@@ -97,38 +104,42 @@ func tooLong(args, env []string) string {
 		}
 		total += len(variable) + 9
 	}
-	return fmt.Sprintf("arguments and environment have %d bytes together, more than a %dth of the stack limit (ulimit -s)", total, stackShare)
+	return fmt.Sprintf("arguments and environment have %d bytes together, "+
+		"more than a %dth of the stack limit (ulimit -s)", total, stackShare)
 }
 
-// fileCause tells what is wrong with a program's file. A script may name an interpreter that is a script: depth ends that.
-func fileCause(path string, err error, depth int) string {
-	if text := pathCause(path); text != "" {
+// explainProgramFile explains why the file at path cannot be executed. It follows the interpreters of scripts,
+// and depth limits that recursion.
+func explainProgramFile(path string, err error, depth int) string {
+	if text := explainPath(path); text != "" {
 		return text
 	}
 	if unix.Access(path, unix.X_OK) != nil {
 		var fs unix.Statfs_t
 		if unix.Statfs(path, &fs) == nil && fs.Flags&unix.ST_NOEXEC != 0 {
-			return fmt.Sprintf("the file system of %s is mounted noexec: put the program elsewhere, or run it as an argument of its interpreter", ini.Repr(path))
+			return fmt.Sprintf("the file system of %s is mounted noexec: put the program elsewhere, "+
+				"or run it as an argument of its interpreter", ini.Repr(path))
 		}
-		return fmt.Sprintf("%s may not execute %s: chmod a+x", me(), ini.Repr(path))
+		return fmt.Sprintf("%s may not execute %s: chmod a+x", describeCurrentUser(), ini.Repr(path))
 	}
 	file, openErr := os.Open(path)
 	if openErr != nil {
-		return "" // it may be executed, not read
+		return "" // The file is executable but not readable.
 	}
 	defer file.Close()
 	head := make([]byte, 4096)
 	n, _ := file.ReadAt(head, 0)
 	head = head[:n]
 	if line, script := bytes.CutPrefix(head, []byte("#!")); script {
-		return scriptCause(path, line, err, depth)
+		return explainScript(path, line, err, depth)
 	}
-	if text := formatCause(path, head); text != "" {
+	if text := explainFileFormat(path, head); text != "" {
 		return text
 	}
 	if loader := loaderOf(file, head); loader != "" {
 		if _, err := os.Stat(loader); errors.Is(err, fs.ErrNotExist) {
-			return fmt.Sprintf("%s was built for another C library: its loader %s does not exist. Use a build for this system, or a static one",
+			return fmt.Sprintf("%s was built for another C library: its loader %s does not exist. Use a "+
+				"build for this system, or a static one",
 				ini.Repr(path), loader)
 		}
 	}
@@ -138,11 +149,12 @@ func fileCause(path string, err error, depth int) string {
 	return ""
 }
 
-// maxLine is what the kernel reads of the first line of a script.
-const maxLine = 255
+// maxShebangLength is how many bytes of the first line of a script the kernel reads.
+const maxShebangLength = 255
 
-// scriptCause tells what is wrong with the first line of a script, which is given behind "#!".
-func scriptCause(path string, line []byte, err error, depth int) string {
+// explainScript explains what is wrong with the "#!" line of a script. The argument line is the text after
+// "#!".
+func explainScript(path string, line []byte, err error, depth int) string {
 	line, _, _ = bytes.Cut(line, []byte("\n"))
 	words := strings.FieldsFunc(string(line), func(r rune) bool { return r == ' ' || r == '\t' })
 	if len(words) == 0 {
@@ -151,23 +163,25 @@ func scriptCause(path string, line []byte, err error, depth int) string {
 	interpreter := words[0]
 	switch _, missing := os.Stat(interpreter); {
 	case strings.HasSuffix(interpreter, "\r"):
-		return fmt.Sprintf("%s has Windows line ends, so that its interpreter is %s: convert it with dos2unix, or sed -i 's/\\r$//'",
+		return fmt.Sprintf("%s has Windows line ends, so that its interpreter is %s: "+
+			"convert it with dos2unix, or sed -i 's/\\r$//'",
 			ini.Repr(path), ini.Repr(interpreter))
-	case len("#!")+len(line) > maxLine && len(interpreter) > maxLine-len("#!"):
-		return fmt.Sprintf("the first line of %s has %d characters, and Linux reads %d: give the interpreter a shorter path", ini.Repr(path),
-			len("#!")+len(line), maxLine)
+	case len("#!")+len(line) > maxShebangLength && len(interpreter) > maxShebangLength-len("#!"):
+		return fmt.Sprintf("the first line of %s has %d characters, and Linux reads %d: "+
+			"give the interpreter a shorter path", ini.Repr(path),
+			len("#!")+len(line), maxShebangLength)
 	case missing != nil:
 		return fmt.Sprintf("the interpreter %s of %s cannot be used: %s. Install it, or correct the first line",
 			ini.Repr(interpreter), ini.Repr(path),
-			pathCause(interpreter))
+			explainPath(interpreter))
 	case depth < 4:
-		return fileCause(interpreter, err, depth+1)
+		return explainProgramFile(interpreter, err, depth+1)
 	}
 	return fmt.Sprintf("%s is interpreted by itself", ini.Repr(path))
 }
 
-// formatCause tells what a file is that the kernel does not take for a program.
-func formatCause(path string, head []byte) string {
+// explainFileFormat explains why the kernel does not recognize the format of a file that starts with head.
+func explainFileFormat(path string, head []byte) string {
 	name := ini.Repr(path)
 	switch {
 	case len(head) == 0:
@@ -180,25 +194,27 @@ func formatCause(path string, head []byte) string {
 	case bytes.HasPrefix(head, []byte("\xcf\xfa\xed\xfe")), bytes.HasPrefix(head, []byte("\xca\xfe\xba\xbe")):
 		return name + " is a program for macOS"
 	case bytes.HasPrefix(head, []byte("\x7fELF")):
-		if theirs, ours := machine(head), ownMachine(); theirs != ours {
+		if theirs, ours := elfArchitecture(head), ownArchitecture(); theirs != ours {
 			return fmt.Sprintf("%s was built for %s, this is %s: use a build for this machine", name, theirs, ours)
 		}
 	case !bytes.ContainsRune(head, 0):
-		return fmt.Sprintf("%s is a script without #!: begin it with #!/bin/sh, or put /bin/sh before it in the command", name)
+		return fmt.Sprintf("%s is a script without #!: begin it with #!/bin/sh, "+
+			"or put /bin/sh before it in the command", name)
 	default:
 		return name + " is not a program"
 	}
 	return ""
 }
 
-// pathCause tells what keeps this process from a path: that it does not exist, or a folder on the way.
-func pathCause(path string) string {
+// explainPath explains why this process cannot reach path: the file is missing, or a parent directory is
+// inaccessible. It returns "" if the path is reachable.
+func explainPath(path string) string {
 	path, err := filepath.Abs(path)
 	if err != nil {
 		return ""
 	}
 	if parent := filepath.Dir(path); parent != path {
-		if text := folderCause(parent); text != "" {
+		if text := explainDirectory(parent); text != "" {
 			return text
 		}
 	}
@@ -215,28 +231,28 @@ func pathCause(path string) string {
 	return ini.Repr(path) + " does not exist"
 }
 
-// folderCause tells what keeps this process from what is in a folder.
-func folderCause(path string) string {
-	if text := pathCause(path); text != "" {
+// explainDirectory explains why this process cannot enter a directory. It returns "" if it can.
+func explainDirectory(path string) string {
+	if text := explainPath(path); text != "" {
 		return text
 	}
 	if info, err := os.Stat(path); err == nil && !info.IsDir() {
 		return ini.Repr(path) + " is not a directory"
 	}
 	if unix.Access(path, unix.X_OK) != nil {
-		return fmt.Sprintf("%s may not enter %s", me(), ini.Repr(path))
+		return fmt.Sprintf("%s may not enter %s", describeCurrentUser(), ini.Repr(path))
 	}
 	return ""
 }
 
-// me names the user of this process.
-func me() string { return fmt.Sprintf("user %d", syscall.Getuid()) }
+// describeCurrentUser returns "user UID" for the user that this process runs as.
+func describeCurrentUser() string { return fmt.Sprintf("user %d", syscall.Getuid()) }
 
-// logCause tells why a log cannot be opened.
-func logCause(err error) string {
+// explainLogError explains why a log file cannot be opened.
+func explainLogError(err error) string {
 	var failed *fs.PathError
 	if !errors.As(err, &failed) {
-		return resourceCause(err)
+		return explainResourceError(err)
 	}
 	path := ini.Repr(failed.Path)
 	switch {
@@ -248,12 +264,12 @@ func logCause(err error) string {
 		return "there is no room for " + path
 	case errors.Is(err, unix.ENOENT), errors.Is(err, unix.ENOTDIR), errors.Is(err, unix.EACCES),
 		errors.Is(err, unix.EPERM):
-		if text := folderCause(filepath.Dir(failed.Path)); text != "" {
+		if text := explainDirectory(filepath.Dir(failed.Path)); text != "" {
 			return fmt.Sprintf("%s cannot be opened: %s", path, text)
 		}
-		return fmt.Sprintf("%s may not write %s", me(), path)
+		return fmt.Sprintf("%s may not write %s", describeCurrentUser(), path)
 	}
-	if text := resourceCause(err); text != "" {
+	if text := explainResourceError(err); text != "" {
 		return text
 	}
 	return path + " cannot be opened"

@@ -11,7 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// TestShare has a program that tells what it was given.
+// TestShare runs a program that prints its resource settings.
 func TestShare(t *testing.T) {
 	var allowed unix.CPUSet
 	if err := unix.SchedGetaffinity(0, &allowed); err != nil {
@@ -39,7 +39,7 @@ func TestShare(t *testing.T) {
 	}
 }
 
-// TestShareRefused has what the system does not grant: that is a failed start, and clients see which option it was.
+// TestShareRefused checks that a refused resource setting fails the start with an error that names the option.
 func TestShareRefused(t *testing.T) {
 	most, err := os.ReadFile("/proc/sys/fs/nr_open")
 	if err != nil {
@@ -58,7 +58,7 @@ func TestShareRefused(t *testing.T) {
 				c.Spec.StartSecs, c.Spec.StartRetries = startsecs, 0
 				change(c.Spec)
 			}, "idle")
-			_ = b.Start(t.Context()) // which tells it without startsecs
+			_ = b.Start(t.Context()) // Without startsecs, Start itself returns the error.
 			if info := b.await(process.Fatal); !strings.Contains(info.SpawnErr, want) ||
 				b.states() != "STARTING BACKOFF FATAL" {
 				t.Errorf("%s, spawnerr %q, want %q", b.states(), info.SpawnErr, want)

@@ -8,13 +8,13 @@ import (
 
 func TestPrinted(t *testing.T) {
 	var out bytes.Buffer
-	p := &printed{out: &out, name: "web"}
-	long := strings.Repeat("x", maxHeld)
+	p := &linePrinter{out: &out, name: "web"}
+	long := strings.Repeat("x", maxPartialLine)
 	for _, c := range []struct{ data, want string }{
 		{"a\nb", "web | a\n"},
 		{"c", ""},
 		{"\n\nd\n", "web | bc\nweb | \nweb | d\n"},
-		{long, "web | " + long + "\n"}, // is not waited for
+		{long, "web | " + long + "\n"}, // An overlong line is printed without waiting for its end.
 		{"e\n", "web | e\n"},
 	} {
 		out.Reset()

@@ -14,25 +14,25 @@ import (
 	"github.com/supvisors/supvisors/internal/secret"
 )
 
-// elfFile is the beginning of a program of 64 bits that asks for a loader.
+// elfFile returns the header of a 64-bit ELF program that requests the given loader.
 func elfFile(machine uint16, loader string) string {
 	head := make([]byte, 64+56)
 	copy(head, "\x7fELF\x02\x01\x01")
-	binary.LittleEndian.PutUint16(head[16:], 2) // executable
+	binary.LittleEndian.PutUint16(head[16:], 2) // The file type is ET_EXEC.
 	binary.LittleEndian.PutUint16(head[18:], machine)
 	binary.LittleEndian.PutUint32(head[20:], 1)
 	binary.LittleEndian.PutUint64(head[32:], 64)
 	binary.LittleEndian.PutUint16(head[52:], 64)
 	binary.LittleEndian.PutUint16(head[54:], 56)
 	binary.LittleEndian.PutUint16(head[56:], 1)
-	binary.LittleEndian.PutUint32(head[64:], 3) // the name of the loader
+	binary.LittleEndian.PutUint32(head[64:], 3) // The program header type is PT_INTERP.
 	binary.LittleEndian.PutUint64(head[64+8:], uint64(len(head)))
 	binary.LittleEndian.PutUint64(head[64+32:], uint64(len(loader)+1))
 	return string(head) + loader + "\x00"
 }
 
-// A child that never became its program was spawned, as with Supervisor. It says what the trouble is in Supervisor's words, then the cause and what
-// helps, whether the daemon or the shim has met it.
+// A child that fails to execute its program counts as spawned, as in Supervisor. It prints Supervisor's message
+// followed by an explanation and a hint, whether the daemon or the shim detected the problem.
 func TestTroubleInTheChild(t *testing.T) {
 	dir, own := t.TempDir(), uint16(0)
 	if self, err := os.ReadFile("/proc/self/exe"); err != nil {
@@ -44,12 +44,12 @@ func TestTroubleInTheChild(t *testing.T) {
 	if os.Getuid() == 0 {
 		refusal = "Could not set groups of effective user"
 	}
-	nobody := uint32(1<<32 - 1)            // too large for an int of 32 bits
-	foreign := uint16(183 + 62 - int(own)) // arm64 on amd64, and the reverse
+	nobody := uint32(1<<32 - 1)            // The value is too large for a 32-bit int.
+	foreign := uint16(183 + 62 - int(own)) // This yields arm64 on amd64, and the reverse.
 	for i, tt := range []struct {
-		file   string // content of the program
+		file   string // file is the content of the program.
 		change func(*process.Spec)
-		says   string // @FILE and @DIR stand for the program and its folder
+		says   string // @FILE and @DIR stand for the program and its directory.
 	}{
 		{"", func(s *process.Spec) { s.Directory = dir + "/no/such" },
 			"couldn't chdir to @DIR/no/such: ENOENT; '@DIR/no' does not exist"},
@@ -68,7 +68,7 @@ func TestTroubleInTheChild(t *testing.T) {
 			"couldn't exec @FILE: ENOEXEC; the first line of '@FILE' has 403 characters, and Linux reads 255"},
 		{"MZ\x90\x00", nil, "couldn't exec @FILE: ENOEXEC; '@FILE' is a program for Windows"},
 		{elfFile(foreign, "/lib/ld"), nil, "couldn't exec @FILE: ENOEXEC; '@FILE' was built for " +
-			machines[foreign] + ", this is " + machines[own]},
+			architectures[foreign] + ", this is " + architectures[own]},
 		{elfFile(own, "/lib/no-such-ld.so.1"), nil,
 			"couldn't exec @FILE: ENOENT; '@FILE' was built for another C library: its loader /lib/no-such-ld.so.1 does not exist"},
 		{"#!/bin/sh\n", func(s *process.Spec) { s.Command += " a " + strings.Repeat("y", maxString) },
@@ -109,7 +109,7 @@ func TestTroubleInTheChild(t *testing.T) {
 	}
 }
 
-// What a program says that ends with 127 by itself is its own matter.
+// The output of a program that exits with 127 by itself is not treated as a spawn error.
 func TestProgramThatEndsLikeTheShim(t *testing.T) {
 	b := newBench(t, func(c *Config) { c.Spec.Umask = 0o022 }, "exit", "127")
 	b.start()
@@ -119,7 +119,7 @@ func TestProgramThatEndsLikeTheShim(t *testing.T) {
 	}
 }
 
-// A user may not reach a program that root sees, and a file system may be mounted noexec.
+// The error explains a program that root can reach but its user cannot, and a noexec mount.
 func TestProgramOutOfReach(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("needs root")
@@ -168,7 +168,7 @@ func TestProgramOutOfReach(t *testing.T) {
 	}
 }
 
-// A log that cannot be opened, and what the system has too little of.
+// Spawn errors explain why a log cannot be opened, and which system resource is exhausted.
 func TestCausesOfSpawnErrors(t *testing.T) {
 	dir := t.TempDir()
 	os.WriteFile(filepath.Join(dir, "file"), nil, 0o600)
