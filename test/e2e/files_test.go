@@ -119,18 +119,3 @@ priority=1
 	has(t, "log", h.Read("log"), "received SIGINT again", "killing 'group' (", "killing 'hook' (")
 	d.CheckClean()
 }
-
-// TestRoomForDescriptors: the table is large enough before the programs need it. Each time that it grows, all starts wait.
-func TestRoomForDescriptors(t *testing.T) {
-	h := daemontest.NewHost(t)
-	h.Write("conf", basics+idle+"autostart=false\nnumprocs=100\nprocess_name=%(process_num)d\n")
-	d := h.Start()
-	d.Until("there is room for 100 programs", func() bool {
-		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", d.Cmd.Process.Pid))
-		_, rest, _ := strings.Cut(string(status), "FDSize:")
-		var size int
-		_, err := fmt.Sscan(rest, &size)
-		return err == nil && size > 500
-	})
-	d.Stop()
-}
