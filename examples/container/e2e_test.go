@@ -41,7 +41,7 @@ func enterContainer(root, user string, entrypoint []string) error {
 	err := errors.Join(
 		unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""),
 		unix.Mount(root, root, "", unix.MS_BIND, ""),
-		unix.Mount("tmpfs", dev, "tmpfs", 0, ""),
+		unix.Mount("tmpfs", dev, "tmpfs", 0, "mode=755"),
 		os.WriteFile(dev+"/null", nil, 0o666),
 		unix.Mount("/dev/null", dev+"/null", "", unix.MS_BIND, ""),
 		os.Mkdir(dev+"/shm", 0o700),

@@ -15,6 +15,7 @@ touch $d/runs
 while [ "\$(wc -l <$d/runs)" -lt 2 ] && [ \$SECONDS -lt 40 ] && kill -0 \$!; do sleep 0.5; done
 echo "\$(grep -m 1 Error $d/out) \$("$SUPERVISORCTL" -c $d/s.conf status web | tr -s ' '); runs of worker: \$(wc -l <$d/runs)"
 X
-result=$(timeout 90 runsc --root "$d/runsc" --network=none --ignore-cgroups 'do' bash "$d/inside" </dev/null 2>&1 | tail -n 1)
+# runsc changes the owner of its standard streams, so its input is an empty pipe and not /dev/null.
+result=$(: | timeout 90 runsc --root "$d/runsc" --network=none --ignore-cgroups 'do' bash "$d/inside" 2>&1 | tail -n 1)
 [[ $result =~ RUNNING.*worker:\ [2-9] ]] || wrong "$result"
 right "$result"
