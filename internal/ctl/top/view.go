@@ -42,9 +42,15 @@ type (
 	listMsg struct {
 		list []Process
 		err  error
+		// isPeriodic is copied from the refreshMsg that requested the list.
+		isPeriodic bool
 	}
 	textMsg    []string
-	refreshMsg struct{}
+	refreshMsg struct {
+		// isPeriodic marks a refresh by the timer. Only such a refresh schedules the next one, so that the extra
+		// refresh after an action does not start a second timer.
+		isPeriodic bool
+	}
 )
 
 // fetch requests the list of processes from the backend.
@@ -54,7 +60,7 @@ func (m *liveView) fetch() listMsg {
 }
 
 func (m *liveView) Init() tea.Cmd {
-	return tea.Tick(refreshInterval, func(time.Time) tea.Msg { return refreshMsg{} })
+	return tea.Tick(refreshInterval, func(time.Time) tea.Msg { return refreshMsg{isPeriodic: true} })
 }
 
 func (m *liveView) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
@@ -63,10 +69,16 @@ func (m *liveView) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 		m.width = msg.Width
 		m.height = msg.Height
 	case refreshMsg:
-		return m, func() tea.Msg { return m.fetch() }
+		return m, func() tea.Msg {
+			list := m.fetch()
+			list.isPeriodic = msg.isPeriodic
+			return list
+		}
 	case listMsg:
 		m.applyList(msg)
-		return m, m.Init()
+		if msg.isPeriodic {
+			return m, m.Init()
+		}
 	case textMsg:
 		m.text = msg
 	case tea.KeyPressMsg:

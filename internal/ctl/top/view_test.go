@@ -70,3 +70,20 @@ func TestTop(t *testing.T) {
 		t.Error("any other key than y means no")
 	}
 }
+
+// emptyBackend is a Backend without processes.
+type emptyBackend struct{ Backend }
+
+func (emptyBackend) List() ([]Process, error) { return nil, nil }
+
+// TestOneRefreshTimer checks that the refresh after an action does not start a second timer.
+func TestOneRefreshTimer(t *testing.T) {
+	for _, isPeriodic := range []bool{true, false} {
+		m := newLiveView(emptyBackend{}, nil)
+		_, fetch := m.Update(refreshMsg{isPeriodic: isPeriodic})
+		_, timer := m.Update(fetch())
+		if got := timer != nil; got != isPeriodic {
+			t.Errorf("periodic refresh: %v, but next refresh scheduled: %v", isPeriodic, got)
+		}
+	}
+}
