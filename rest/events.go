@@ -374,7 +374,7 @@ func (f *filter) matches(e *event) bool {
 		})
 	}
 	return matchesAny(f.applications, application) && matchesAny(f.processes, process, application+":"+process) &&
-		matchesAny(f.identifiers, append(subject.Identifiers, subject.Identifier, subject.Nick)...)
+		(matchesAny(f.identifiers, subject.Identifiers...) || matchesAny(f.identifiers, subject.Identifier, subject.Nick))
 }
 
 // openAPIOperation returns the description of GET /events for the OpenAPI document.

@@ -41,7 +41,7 @@ func (s *Supervisor) Plan(cfg *config.Config) ([]Planned, error) {
 // groups.
 func (s *Supervisor) PlanGroups(cfg *config.Config, wanted func(group string) bool) ([]Planned, error) {
 	to, all := newLoadedConfig(cfg), []Planned{}
-	changes := s.changes(cfg)
+	changes := s.Changes(cfg)
 	for _, name := range slices.Concat(changes.Removed, changes.Changed, changes.Added) {
 		if !wanted(name) {
 			continue
