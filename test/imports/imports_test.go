@@ -13,13 +13,14 @@ import (
 
 const module = "github.com/supvisors/supvisors/"
 
+// A subsystem is a folder with all packages below it.
 type subsystem struct {
 	folder string
-	may    []string
+	may    []string // the folders that it may import, in addition to the leaves
 }
 
-// imports lists, for each subsystem, those that it may import, from the ground up. A subsystem is a folder with all below it. One that is not listed may
-// not exist.
+// imports lists the subsystems from the lowest to the highest. A package belongs to the first one that contains it,
+// and a package that belongs to none is an error.
 var imports = []subsystem{
 	{"rpc", nil},
 	{"rules", nil},
@@ -27,54 +28,65 @@ var imports = []subsystem{
 	{"internal/state/disk", nil},
 	{"internal/secret", nil},
 	{"internal/build", nil},
+	{"internal/caller", nil},
+	{"internal/timespec", nil},
+	{"internal/legacy", nil},
+	{"internal/heartbeat/health", []string{"internal/supervisor"}},
+	{"internal/heartbeat", nil},
 	{"internal/process", nil},
 	{"internal/listener", nil},
 	{"rest", []string{"internal/listener", "rpc"}},
+	{"internal/config/lint", []string{"internal/config", "internal/listener", "internal/process", "internal/supervisor", "rules"}},
 	{"internal/config", []string{"internal/listener", "internal/process", "rules"}},
 	{"internal/cluster", []string{"internal/process", "rules"}},
-	{"internal/auth", []string{"internal/config", "internal/state/disk", "internal/listener", "internal/process", "rest", "rpc"}},
-	{"internal/supervisor", []string{"internal/config", "internal/state/disk", "internal/listener", "internal/process"}},
-	{"internal/node", []string{"internal/cluster", "internal/state/disk", "internal/listener", "internal/process", "rpc", "rules"}},
-	{"internal/history", []string{"internal/state/disk", "internal/process", "internal/supervisor"}},
-	{"internal/api", []string{"internal/auth", "internal/cluster", "internal/config", "internal/history", "internal/node", "internal/process",
-		"internal/supervisor", "rpc", "rules"}},
-	{"internal/daemon", below("internal/daemon")},
-	{"internal/parts", below("internal/parts")},
-	{"internal/cli", below("internal/parts")},
-	{"internal/ctl", []string{"internal/build", "internal/caller", "internal/config", "internal/history/auditlog",
-		"internal/process", "internal/timespec", "rpc"}},
+	{"internal/auth", []string{"internal/config", "internal/listener", "internal/process", "rest", "rpc"}},
+	{"internal/supervisor", []string{"internal/config", "internal/heartbeat", "internal/listener", "internal/process"}},
+	{"internal/node", []string{"internal/cluster", "internal/listener", "internal/process", "rpc", "rules"}},
+	{"internal/state/backup", []string{"internal/history", "internal/state"}},
+	{"internal/state", nil},
+	{"internal/history", []string{"internal/legacy", "internal/process", "internal/state", "internal/supervisor"}},
+	{"internal/discovery", []string{"internal/cluster", "internal/config", "internal/process"}},
+	{"internal/api", daemonLayers("internal/api")},
+	{"internal/daemon", daemonLayers("internal/daemon")},
+	{"internal/parts", daemonLayers("internal/parts")},
+	{"internal/cli", daemonLayers("internal/parts")},
+	{"internal/ctl", []string{"internal/config", "internal/history/auditlog", "internal/process", "rpc"}},
 	{"supervisorctl", []string{"internal/ctl"}},
-	{"internal/app", below("internal/app")},
+	{"internal/app", daemonLayers("internal/app")},
 	{"supvisors", []string{"internal/app"}},
 	{"examples", []string{"rpc"}},
 }
 
-// leaf may be imported by every subsystem: all of them have to open paths safely.
-const leaf = "internal/safepath"
+// leaves are small packages that every package may import, except rpc, rules and the examples.
+var leaves = []string{
+	"internal/build", "internal/caller", "internal/safepath", "internal/secret", "internal/state/disk",
+	"internal/timespec",
+}
 
-// shared are the folders of parts that are none: several parts use them. A part never imports another one.
+// shared lists the helper packages in internal/parts. Apart from these, a part never imports another part.
 var shared = []string{"internal/parts/host", "internal/parts/markup"}
 
-// below returns all subsystems that stand before one.
-func below(name string) []string {
-	all := []string{"rpc", "rules", "rest", "internal/build", "internal/state/disk", "internal/process", "internal/listener", "internal/config", "internal/cluster", "internal/auth", "internal/supervisor",
-		"internal/node", "internal/history", "internal/api", "internal/daemon", "internal/parts", "internal/cli"}
-	if i := slices.Index(all, name); i >= 0 {
-		return all[:i]
+// daemonLayers returns the subsystems of the daemon that are lower than the named one.
+func daemonLayers(above string) []string {
+	all := []string{
+		"rpc", "rules", "rest", "internal/legacy", "internal/heartbeat", "internal/process", "internal/listener",
+		"internal/config", "internal/cluster", "internal/auth", "internal/supervisor", "internal/node",
+		"internal/state", "internal/history", "internal/discovery", "internal/api", "internal/daemon",
+		"internal/parts", "internal/cli", "internal/app",
 	}
-	return all
+	return all[:slices.Index(all, above)]
 }
 
 // in reports whether a package is in a folder.
 func in(pkg, folder string) bool { return pkg == folder || strings.HasPrefix(pkg, folder+"/") }
 
-// forTests reports whether only tests use a package: what it imports does not matter.
+// forTests reports whether a package is used only by tests. Such a package may import anything.
 func forTests(pkg string) bool {
 	return in(pkg, "internal/testutil") || in(pkg, "examples/internal") || in(pkg, "bench") ||
 		in(pkg, "test") || strings.HasSuffix(pkg, "test")
 }
 
-// TestImports reads what every package imports, its tests left out, and refuses each import that is not in the table.
+// TestImports fails for each import, outside of test files, that the table does not allow.
 func TestImports(t *testing.T) {
 	out, err := exec.Command("go", "list", "-json=ImportPath,Imports", module+"...").Output()
 	if err != nil {
@@ -104,12 +116,13 @@ func TestImports(t *testing.T) {
 			t.Errorf("package %s belongs to no subsystem: add it to the table in this file", name)
 			continue
 		}
-		may := append(slices.Clone(imports[i].may), imports[i].folder, leaf)
+		may := append(slices.Clone(imports[i].may), imports[i].folder)
 		if imports[i].folder == "internal/parts" {
-			may = append(slices.Concat(imports[i].may, shared), leaf, strings.Join(strings.Split(name, "/")[:3], "/"))
+			part := strings.Join(strings.Split(name, "/")[:3], "/")
+			may = slices.Concat(imports[i].may, shared, []string{part})
 		}
-		if in(name, "internal") || in(name, "supvisors") || in(name, "supervisorctl") || in(name, "rest") {
-			may = append(may, "internal/secret") // Any layer may hold a secret.
+		if !in(name, "rpc") && !in(name, "rules") && !in(name, "examples") {
+			may = append(may, leaves...)
 		}
 		for _, imp := range p.Imports {
 			if other, ours := strings.CutPrefix(imp, module); ours && !slices.ContainsFunc(may, func(folder string) bool { return in(other, folder) }) {
