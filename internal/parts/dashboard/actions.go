@@ -43,12 +43,18 @@ var actions = map[string]action{
 	"start":   {target: true, do: (*Dashboard).start, foretell: scene.startOne},
 	"stop":    {target: true, do: (*Dashboard).stop, foretell: scene.stopOne},
 	"restart": {target: true, do: (*Dashboard).restart, foretell: scene.restartOne},
-	"signal": {target: true, do: func(d *Dashboard, ctx context.Context, r order) error {
-		return d.each(ctx, d.nodesOf(r.JobRequest, true), "supervisor.signalProcess", r.Target, r.Signal)
-	}},
-	"clear": {target: true, do: func(d *Dashboard, ctx context.Context, r order) error {
-		return d.each(ctx, d.nodesOf(r.JobRequest, false), "supervisor.clearProcessLogs", r.Target)
-	}},
+	"signal": {
+		target: true,
+		do: func(d *Dashboard, ctx context.Context, r order) error {
+			return d.each(ctx, d.nodesOf(r.JobRequest, true), "supervisor.signalProcess", r.Target, r.Signal)
+		},
+	},
+	"clear": {
+		target: true,
+		do: func(d *Dashboard, ctx context.Context, r order) error {
+			return d.each(ctx, d.nodesOf(r.JobRequest, false), "supervisor.clearProcessLogs", r.Target)
+		},
+	},
 	"start_application":   {target: true, do: (*Dashboard).startApplication, foretell: scene.startApplication},
 	"stop_application":    {target: true, do: (*Dashboard).stopApplication, foretell: scene.stopApplication},
 	"restart_application": {target: true, do: (*Dashboard).restartApplication, foretell: scene.restartApplication},
@@ -65,18 +71,44 @@ var actions = map[string]action{
 	"enable":              {target: true, clustered: true, do: program("supvisors.enable")},
 	"disable":             {target: true, clustered: true, do: program("supvisors.disable"), foretell: scene.disable},
 	"conciliate":          {clustered: true, do: (*Dashboard).conciliate, foretell: scene.conciliate, begins: true},
-	"keep": {target: true, node: true, clustered: true, foretell: scene.keepOne, do: func(d *Dashboard, ctx context.Context, r order) error {
-		return d.stopPlaces(ctx, r.Stops)
-	}},
+	"keep": {
+		target:    true,
+		node:      true,
+		clustered: true,
+		foretell:  scene.keepOne,
+		do: func(d *Dashboard, ctx context.Context, r order) error {
+			return d.stopPlaces(ctx, r.Stops)
+		},
+	},
 	"stop_copy": {target: true, node: true, foretell: scene.stopOne, do: (*Dashboard).stop},
-	"restart_sequence": {clustered: true, foretell: scene.startCluster, do: func(d *Dashboard, ctx context.Context, _ order) error {
-		return d.done(ctx, "", "supvisors.restart_sequence", true)
-	}},
-	"restart_cluster":  {admin: true, clustered: true, do: plain("supvisors.restart"), foretell: scene.stopCluster, begins: true},
-	"shutdown_cluster": {admin: true, clustered: true, do: plain("supvisors.shutdown"), foretell: scene.stopCluster, begins: true},
-	"end_sync": {admin: true, clustered: true, do: func(d *Dashboard, ctx context.Context, r order) error {
-		return d.done(ctx, "", "supvisors.end_sync", r.Node)
-	}},
+	"restart_sequence": {
+		clustered: true,
+		foretell:  scene.startCluster,
+		do: func(d *Dashboard, ctx context.Context, _ order) error {
+			return d.done(ctx, "", "supvisors.restart_sequence", true)
+		},
+	},
+	"restart_cluster": {
+		admin:     true,
+		clustered: true,
+		do:        plain("supvisors.restart"),
+		foretell:  scene.stopCluster,
+		begins:    true,
+	},
+	"shutdown_cluster": {
+		admin:     true,
+		clustered: true,
+		do:        plain("supvisors.shutdown"),
+		foretell:  scene.stopCluster,
+		begins:    true,
+	},
+	"end_sync": {
+		admin:     true,
+		clustered: true,
+		do: func(d *Dashboard, ctx context.Context, r order) error {
+			return d.done(ctx, "", "supvisors.end_sync", r.Node)
+		},
+	},
 }
 
 // start leaves the place to the rules unless a node is given, which then does as its Supervisor does.
@@ -123,7 +155,8 @@ func (d *Dashboard) nodesOf(r JobRequest, up bool) (nodes []string) {
 		return []string{""} // whose answer says that there is none
 	}
 	for _, at := range p.Infos {
-		if n := d.current().Instance(at.Identifier); (!up || slices.Contains(p.Running, at.Identifier)) && n != nil && n.State == cluster.InstanceRunning {
+		if n := d.current().Instance(at.Identifier); (!up || slices.Contains(p.Running, at.Identifier)) && n != nil &&
+			n.State == cluster.InstanceRunning {
 			nodes = append(nodes, at.Identifier)
 		}
 	}
@@ -193,7 +226,8 @@ func (d *Dashboard) conciliate(ctx context.Context, r order) error {
 	case rules.ConciliationStop:
 		return d.done(ctx, "", "supvisors.stop_process", r.Target, true)
 	case rules.ConciliationRestart:
-		return d.done(ctx, "", "supvisors.restart_process", d.strategyOf(process.ParseNamespec(r.Target).Group), r.Target, "", true)
+		return d.done(ctx, "", "supvisors.restart_process", d.strategyOf(process.ParseNamespec(r.Target).Group),
+			r.Target, "", true)
 	case rules.Senicide, rules.Infanticide:
 		if len(r.Stops) == 0 {
 			return fmt.Errorf("%s is not in conflict", r.Target)
@@ -230,11 +264,15 @@ func (d *Dashboard) updated(ctx context.Context, v *cluster.View, r JobRequest) 
 	for _, list := range []struct {
 		groups []string
 		why    string
-	}{{removed, "it is not configured any more"}, {changed, "it is configured otherwise, and begins anew"}} {
+	}{
+		{groups: removed, why: "it is not configured any more"},
+		{groups: changed, why: "it is configured otherwise, and begins anew"},
+	} {
 		for _, name := range list.groups {
 			if app := v.Application(name); app != nil {
 				for _, p := range ups(app.Processes, cmp.Or(r.Node, v.Self.Identifier)) {
-					if p.Why = list.why; slices.Contains(stale, process.ParseNamespec(p.Process).String()) {
+					p.Why = list.why
+					if slices.Contains(stale, process.ParseNamespec(p.Process).String()) {
 						f.Stops = append(f.Stops, p)
 					}
 				}
@@ -259,7 +297,7 @@ func (d *Dashboard) update(ctx context.Context, r order) error {
 	for _, list := range []struct {
 		word   string
 		groups []string
-	}{{"added ", added}, {"changed ", changed}, {"removed ", removed}} {
+	}{{word: "added ", groups: added}, {word: "changed ", groups: changed}, {word: "removed ", groups: removed}} {
 		if len(list.groups) > 0 {
 			parts = append(parts, list.word+strings.Join(list.groups, ", "))
 		}

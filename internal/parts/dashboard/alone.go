@@ -60,7 +60,8 @@ func (h *heard) add(change *process.Info) {
 	if change != nil && len(h.changes) < maxHeard && !h.anew {
 		h.changes = append(h.changes, *change)
 	} else {
-		h.changes, h.anew = nil, true
+		h.changes = nil
+		h.anew = true
 	}
 	if first {
 		token(h.wake)
@@ -70,8 +71,10 @@ func (h *heard) add(change *process.Info) {
 func (h *heard) take() (changes []process.Info, anew bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	changes, anew = h.changes, h.anew
-	h.changes, h.anew = nil, false
+	changes = h.changes
+	anew = h.anew
+	h.changes = nil
+	h.anew = false
 	return changes, anew
 }
 
@@ -91,7 +94,8 @@ func (d *Dashboard) beginAlone(launched float64) {
 	v := d.ownView(nil)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.view, d.told = v, v
+	d.view = v
+	d.told = v
 	d.past.take(v, launched)
 	for _, p := range d.cfg.Supervisor.Counted() {
 		var end *cluster.ProcessInfo
@@ -118,7 +122,8 @@ func (d *Dashboard) followAlone() {
 			}
 		}
 		v, ok := d.changed(d.current(), step)
-		if anew = !ok; ok {
+		anew = !ok
+		if ok {
 			d.followOwn(v)
 		}
 		changes = later
@@ -133,7 +138,9 @@ func (d *Dashboard) followOwn(v *cluster.View) {
 	v.Facts = nil
 	tell := func(f cluster.Fact) {
 		d.heard.facts++
-		f.Number, f.Node, f.State = d.heard.facts, v.Self.Identity, v.Self.State
+		f.Number = d.heard.facts
+		f.Node = v.Self.Identity
+		f.State = v.Self.State
 		v.Facts = append(v.Facts, f)
 	}
 	for was, is := range cluster.Different(d.current().Applications, v.Applications, byName) {
@@ -150,10 +157,12 @@ func (d *Dashboard) followOwn(v *cluster.View) {
 		for old, p := range cluster.Different(before, is.Processes, byProcess) {
 			f := cluster.Fact{Kind: cluster.ProcessChanged}
 			if old != nil {
-				f.Process, f.Was = old.Namespec, old.Infos[0].Info
+				f.Process = old.Namespec
+				f.Was = old.Infos[0].Info
 			}
 			if p != nil {
-				f.Process, f.Is = p.Namespec, p.Infos[0].Info
+				f.Process = p.Namespec
+				f.Is = p.Infos[0].Info
 			}
 			if f.Was != nil || f.Is.State != process.Stopped {
 				tell(f)
@@ -169,7 +178,8 @@ func (d *Dashboard) changed(before *cluster.View, changes []process.Info) (*clus
 	v.Applications = slices.Clone(before.Applications)
 	touched := map[int]*cluster.ApplicationView{}
 	for _, info := range changes {
-		i, found := slices.BinarySearchFunc(v.Applications, info.Group, func(a *cluster.ApplicationView, name string) int { return strings.Compare(a.Name, name) })
+		i, found := slices.BinarySearchFunc(v.Applications, info.Group,
+			func(a *cluster.ApplicationView, name string) int { return strings.Compare(a.Name, name) })
 		if !found {
 			return nil, false
 		}
@@ -180,7 +190,9 @@ func (d *Dashboard) changed(before *cluster.View, changes []process.Info) (*clus
 			app = &fresh
 			touched[i], v.Applications[i] = app, app
 		}
-		j, found := slices.BinarySearchFunc(app.Processes, info.Name, func(p *cluster.ProcessView, name string) int { return strings.Compare(p.Namespec.Process, name) })
+		j, found := slices.BinarySearchFunc(app.Processes, info.Name, func(p *cluster.ProcessView, name string) int {
+			return strings.Compare(p.Namespec.Process, name)
+		})
 		known, err := d.cfg.Supervisor.Process(info.Namespec())
 		if !found || err != nil {
 			return nil, false
@@ -201,7 +213,10 @@ func (d *Dashboard) ownView(before *cluster.View) *cluster.View {
 	if before != nil {
 		v.Self = before.Self
 	} else {
-		v.Self = &cluster.InstanceView{Identity: cluster.Identity{Identifier: name, Nick: name}, State: cluster.InstanceRunning}
+		v.Self = &cluster.InstanceView{
+			Identity: cluster.Identity{Identifier: name, Nick: name},
+			State:    cluster.InstanceRunning,
+		}
 	}
 	v.Instances = []*cluster.InstanceView{v.Self}
 	var app *cluster.ApplicationView
@@ -229,8 +244,15 @@ func ownInfo(p supervisor.Process) *cluster.ProcessInfo {
 func ownProcess(self string, p supervisor.Process) *cluster.ProcessView {
 	info := ownInfo(p)
 	ns := info.Namespec()
-	v := &cluster.ProcessView{Namespec: ns, State: info.State, Shown: info.State, Expected: info.Expected, ExtraArgs: info.ExtraArgs,
-		Identifiers: []string{self}, Infos: []cluster.ProcessAt{{Identifier: self, Info: info}}}
+	v := &cluster.ProcessView{
+		Namespec:    ns,
+		State:       info.State,
+		Shown:       info.State,
+		Expected:    info.Expected,
+		ExtraArgs:   info.ExtraArgs,
+		Identifiers: []string{self},
+		Infos:       []cluster.ProcessAt{{Identifier: self, Info: info}},
+	}
 	if info.State.IsRunning() || info.State == process.Stopping {
 		v.Running = []string{self}
 	}
@@ -261,9 +283,10 @@ func reuse(old, app *cluster.ApplicationView) *cluster.ApplicationView {
 	}
 	same := len(old.Processes) == len(app.Processes) && old.State == app.State
 	for i, p := range app.Processes {
-		j, found := slices.BinarySearchFunc(old.Processes, p.Namespec.Process, func(q *cluster.ProcessView, name string) int {
-			return strings.Compare(q.Namespec.Process, name)
-		})
+		j, found := slices.BinarySearchFunc(old.Processes, p.Namespec.Process,
+			func(q *cluster.ProcessView, name string) int {
+				return strings.Compare(q.Namespec.Process, name)
+			})
 		if found && *old.Processes[j].Infos[0].Info == *p.Infos[0].Info {
 			app.Processes[i] = old.Processes[j]
 		}

@@ -16,8 +16,9 @@ import (
 
 // What a Supervisor alone tells step by step ends in the View that one gets by looking at everything, and no step is passed over.
 func TestAlone(t *testing.T) {
-	d := newAlone(t, "[group:g]\nprograms=a,b\n[program:a]\ncommand=PLAY idle\nstartsecs=0\n[program:b]\ncommand=PLAY idle\nautostart=false\nstartsecs=0\n"+
-		"[program:c]\ncommand=PLAY idle\nnumprocs=3\nprocess_name=c_%(process_num)d\nstartsecs=0\n")
+	d := newAlone(t,
+		"[group:g]\nprograms=a,b\n[program:a]\ncommand=PLAY idle\nstartsecs=0\n[program:b]\ncommand=PLAY idle\nautostart=false\nstartsecs=0\n"+
+			"[program:c]\ncommand=PLAY idle\nnumprocs=3\nprocess_name=c_%(process_num)d\nstartsecs=0\n")
 	d.shows("g:a", "RUNNING")
 	d.shows("c:c_2", "RUNNING")
 	for range 3 {
@@ -46,11 +47,13 @@ func TestAlone(t *testing.T) {
 
 // A change costs what it concerns: all other processes stay the objects that they were. What is not known yet has everything looked at.
 func TestHeard(t *testing.T) {
-	d := newAlone(t, "[program:a]\ncommand=PLAY idle\nautostart=false\n[program:b]\ncommand=PLAY idle\nautostart=false\n")
+	d := newAlone(t,
+		"[program:a]\ncommand=PLAY idle\nautostart=false\n[program:b]\ncommand=PLAY idle\nautostart=false\n")
 	before := d.current()
 	a := process.Info{Group: "a", Name: "a", State: process.Running, PID: 7}
 	v, ok := d.changed(before, []process.Info{a})
-	if !ok || v.Applications[0].Processes[0].State != process.Running || v.Applications[0].State != cluster.ApplicationRunning {
+	if !ok || v.Applications[0].Processes[0].State != process.Running ||
+		v.Applications[0].State != cluster.ApplicationRunning {
 		t.Fatalf("%v %+v", ok, v)
 	}
 	if v.Applications[1] != before.Applications[1] || before.Applications[0].Processes[0].State != process.Stopped {
@@ -84,7 +87,8 @@ func TestHeard(t *testing.T) {
 
 // A Supervisor alone follows nothing until the first request, and then shows what has happened before.
 func TestFirstRequest(t *testing.T) {
-	d := newUnvisited(t, "[program:calm]\ncommand=PLAY idle\nstartsecs=0\n[program:victim]\ncommand=PLAY idle\nstartsecs=0\n")
+	d := newUnvisited(t,
+		"[program:calm]\ncommand=PLAY idle\nstartsecs=0\n[program:victim]\ncommand=PLAY idle\nstartsecs=0\n")
 	d.sup.Start()
 	victim := func() process.Info {
 		p, _ := d.sup.Process(process.ParseNamespec("victim"))
@@ -93,14 +97,17 @@ func TestFirstRequest(t *testing.T) {
 	if err := syscall.Kill(victim().PID, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	supervisortest.Until(t, "it is back", func() bool { return victim().Restarts == 1 && victim().State == process.Running })
+	supervisortest.Until(t, "it is back", func() bool {
+		return victim().Restarts == 1 && victim().State == process.Running
+	})
 	if d.current() != nil {
 		t.Fatal("there is a View before the first request")
 	}
 	var all Snapshot
 	d.get("/ui/api/snapshot", &all)
 	calm, back := all.Applications[0].Processes[0], all.Applications[1].Processes[0]
-	if calm.Starts != 1 || calm.Crashed || back.Starts != 2 || !back.Crashed || !strings.Contains(back.Why, "the last run ended with terminated by SIGKILL") {
+	if calm.Starts != 1 || calm.Crashed || back.Starts != 2 || !back.Crashed ||
+		!strings.Contains(back.Why, "the last run ended with terminated by SIGKILL") {
 		t.Errorf("the processes are\n%+v\n%+v", calm, back)
 	}
 	if since := all.Applications[1].Since; since != back.At[0].Started {

@@ -98,7 +98,7 @@ func decisions(list []rules.Decision) []decision {
 		if d.Source != (rules.Source{}) {
 			by += " at " + d.Source.String()
 		}
-		all[i] = decision{d.Rule, d.Value, by}
+		all[i] = decision{Rule: d.Rule, Value: d.Value, By: by}
 	}
 	return all
 }
@@ -134,8 +134,14 @@ func (d *Dashboard) serveRules(w http.ResponseWriter, r *http.Request) {
 				continue
 			}
 			e := d.explainRules(p.Namespec)
-			programs = append(programs, ruledProcess{p.Namespec.String(), app.Name, app.Rules.Managed, decisions(e.ApplicationRules),
-				decisions(e.ProgramRules), list(e.Notes)})
+			programs = append(programs, ruledProcess{
+				Process:     p.Namespec.String(),
+				App:         app.Name,
+				Managed:     app.Rules.Managed,
+				Application: decisions(e.ApplicationRules),
+				Program:     decisions(e.ProgramRules),
+				Notes:       list(e.Notes),
+			})
 		}
 	}
 	var files []string
@@ -145,7 +151,8 @@ func (d *Dashboard) serveRules(w http.ResponseWriter, r *http.Request) {
 	}
 	problems = append(slices.Clip(problems), d.cfg.Rules().Unused(configured)...)
 	if own := ownOf(r); !own.all() {
-		files, problems = nil, nil
+		files = nil
+		problems = nil
 		programs = filter(own, programs, func(p *ruledProcess) bool { return own.May(p.Process) })
 	}
 	lines := make([]string, len(problems))
@@ -156,7 +163,7 @@ func (d *Dashboard) serveRules(w http.ResponseWriter, r *http.Request) {
 		Files    []string       `json:"files"`
 		Problems []string       `json:"problems"`
 		Programs []ruledProcess `json:"programs"`
-	}{list(files), lines, programs})
+	}{Files: list(files), Problems: lines, Programs: programs})
 }
 
 // servePlan answers with what would become of a start.
@@ -171,8 +178,10 @@ func (d *Dashboard) servePlan(w http.ResponseWriter, r *http.Request) {
 		what.Processes = []string{name}
 	}
 	var err error
-	strategy := cmp.Or(q.Get("strategy"), d.strategyOf(cmp.Or(what.Application, process.ParseNamespec(q.Get("process")).Group)))
-	if what.Strategy, err = rules.ParseStartingStrategy(strategy); err != nil {
+	strategy := cmp.Or(q.Get("strategy"), d.strategyOf(cmp.Or(what.Application,
+		process.ParseNamespec(q.Get("process")).Group)))
+	what.Strategy, err = rules.ParseStartingStrategy(strategy)
+	if err != nil {
 		refuse(w, http.StatusBadRequest, err.Error())
 		return
 	}
@@ -194,9 +203,16 @@ func (d *Dashboard) servePlan(w http.ResponseWriter, r *http.Request) {
 	}
 	plan := Plan{Steps: []PlanStep{}}
 	for _, p := range value.([]cluster.Prospect) {
-		step := PlanStep{Process: p.Namespec.String(), Number: p.Number, State: p.State.String(), Node: p.Node, Reason: p.Reason, Scores: []PlanNode{}}
+		step := PlanStep{
+			Process: p.Namespec.String(),
+			Number:  p.Number,
+			State:   p.State.String(),
+			Node:    p.Node,
+			Reason:  p.Reason,
+			Scores:  []PlanNode{},
+		}
 		for _, c := range p.Choices {
-			step.Scores = append(step.Scores, PlanNode{c.Node, c.Load, c.Reason})
+			step.Scores = append(step.Scores, PlanNode{Node: c.Node, Load: c.Load, Reason: c.Reason})
 		}
 		plan.Steps = append(plan.Steps, step)
 	}

@@ -32,7 +32,7 @@ func (d *Dashboard) serveChecks(w http.ResponseWriter, r *http.Request) {
 	}
 	checks := make([]Check, len(results))
 	for i, a := range results {
-		checks[i] = Check{node.Wall(a.Time), a.Failure}
+		checks[i] = Check{Time: node.Wall(a.Time), Failure: a.Failure}
 	}
 	answer(w, http.StatusOK, checks)
 }

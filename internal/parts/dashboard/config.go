@@ -15,7 +15,10 @@ import (
 
 // configRoutes are the routes that show and change the configuration.
 func (d *Dashboard) configRoutes() map[string]http.HandlerFunc {
-	return map[string]http.HandlerFunc{"GET /ui/api/config": d.serveConfig, "POST /ui/api/config/{method}": d.serveEditor}
+	return map[string]http.HandlerFunc{
+		"GET /ui/api/config":           d.serveConfig,
+		"POST /ui/api/config/{method}": d.serveEditor,
+	}
 }
 
 // serveEditor calls one of the rows ops.config_* on a node.
@@ -92,5 +95,10 @@ func (d *Dashboard) serveConfig(w http.ResponseWriter, r *http.Request) {
 		File    string      `json:"file"`
 		Rules   []decision  `json:"rules"`
 		Notes   []string    `json:"notes"`
-	}{program, d.cfg.Supervisor.Section(ns), append(decisions(e.ApplicationRules), decisions(e.ProgramRules)...), append(list(e.Notes), d.limits(r.Context(), ns)...)})
+	}{
+		Program: program,
+		File:    d.cfg.Supervisor.Section(ns),
+		Rules:   append(decisions(e.ApplicationRules), decisions(e.ProgramRules)...),
+		Notes:   append(list(e.Notes), d.limits(r.Context(), ns)...),
+	})
 }

@@ -22,19 +22,40 @@ var needs = map[string]rpc.Access{
 
 // partial are the routes for those who have only some programs, with what a request must name. A route that is not here is closed to them.
 var partial = map[string]func(who caller.Caller, q url.Values) bool{
-	"GET /ui": anything, "/ui/": anything, "GET /ui/static/{name...}": anything,
+	"GET /ui":                  anything,
+	"/ui/":                     anything,
+	"GET /ui/static/{name...}": anything,
 	// these leave out what the user does not have
-	"GET /ui/api/snapshot": anything, "GET /ui/api/stream": anything, "POST /ui/api/stream/{conn}": anything, "GET /ui/api/jobs": anything, "POST /ui/api/jobs": anything,
-	"GET /ui/api/moments": anything, "GET /ui/api/sequences": anything, "GET /ui/api/previews": anything, "GET /ui/api/rules": anything, "GET /ui/api/ops/{question}": anything, "POST /ui/api/ops/{deed}": anything, "GET /ui/api/signout": anything, "POST /ui/api/forecast": anything,
-	"GET /ui/api/log": namesOwn, "GET /ui/api/log/file": namesOwn, "GET /ui/api/log/search": namesOwn, "GET /ui/api/config": namesOwn,
-	"GET /ui/api/runs": namesOwn, "GET /ui/api/checks": namesOwn,
+	"GET /ui/api/snapshot":         anything,
+	"GET /ui/api/stream":           anything,
+	"POST /ui/api/stream/{conn}":   anything,
+	"GET /ui/api/jobs":             anything,
+	"POST /ui/api/jobs":            anything,
+	"GET /ui/api/moments":          anything,
+	"GET /ui/api/sequences":        anything,
+	"GET /ui/api/previews":         anything,
+	"GET /ui/api/rules":            anything,
+	"GET /ui/api/ops/{question}":   anything,
+	"POST /ui/api/ops/{deed}":      anything,
+	"GET /ui/api/signout":          anything,
+	"POST /ui/api/forecast":        anything,
+	"GET /ui/api/log":              namesOwn,
+	"GET /ui/api/log/file":         namesOwn,
+	"GET /ui/api/log/search":       namesOwn,
+	"GET /ui/api/config":           namesOwn,
+	"GET /ui/api/runs":             namesOwn,
+	"GET /ui/api/checks":           namesOwn,
 	"POST /ui/api/config/{method}": anything, // the rows refuse other programs
-	"GET /ui/api/stats":            func(who caller.Caller, q url.Values) bool { return q.Get("process") == "" || namesOwn(who, q) },
+	"GET /ui/api/stats": func(who caller.Caller, q url.Values) bool {
+		return q.Get("process") == "" || namesOwn(who, q)
+	},
 	"GET /ui/api/usage": func(who caller.Caller, q url.Values) bool {
-		return !slices.ContainsFunc(rpc.SplitList(q.Get("process")), func(name string) bool { return !ownLog(who, name, "") })
+		return !slices.ContainsFunc(rpc.SplitList(q.Get("process")),
+			func(name string) bool { return !ownLog(who, name, "") })
 	},
 	"GET /ui/api/plan": func(who caller.Caller, q url.Values) bool {
-		return (q.Get("process") != "" || q.Get("app") != "") && (q.Get("process") == "" || who.May(q.Get("process"))) && (q.Get("app") == "" || who.MayAll(q.Get("app")))
+		return (q.Get("process") != "" || q.Get("app") != "") &&
+			(q.Get("process") == "" || who.May(q.Get("process"))) && (q.Get("app") == "" || who.MayAll(q.Get("app")))
 	},
 }
 
@@ -113,7 +134,9 @@ func (o own) node(n *Node) bool {
 // application leaves out the other processes, and what is said of all together unless it is about his alone.
 func (o own) application(a *Application) bool {
 	if !o.MayAll(a.Name) {
-		a.Verdict, a.Formula, a.Partial = "", "", true
+		a.Verdict = ""
+		a.Formula = ""
+		a.Partial = true
 	}
 	a.Processes = filter(o, a.Processes, func(p *Process) bool { return o.May(p.Name) })
 	return len(a.Processes) > 0
@@ -195,7 +218,7 @@ func narrowed[T any](m message, keep func(*T) bool) (message, bool) {
 	if json.Unmarshal(m.data, &document) != nil || !keep(&document) {
 		return m, false
 	}
-	return message{m.event, encode(document)}, true
+	return message{event: m.event, data: encode(document)}, true
 }
 
 // watching reports whether somebody may follow logs.

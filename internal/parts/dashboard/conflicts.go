@@ -11,7 +11,8 @@ import (
 )
 
 // strategies are those that a page offers for conflicts.
-var strategies = []rules.ConciliationStrategy{rules.Senicide, rules.Infanticide, rules.ConciliationStop, rules.ConciliationRestart,
+var strategies = []rules.ConciliationStrategy{rules.Senicide, rules.Infanticide, rules.ConciliationStop,
+	rules.ConciliationRestart,
 	rules.ConciliationRunningFailure}
 
 // previews tells what each strategy would do to each present conflict.
@@ -30,8 +31,15 @@ func previews(v *cluster.View, at time.Time) []Preview {
 	return all
 }
 
-func preview(v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessView, s rules.ConciliationStrategy, at time.Time) Preview {
-	show := Preview{Process: p.Namespec.String(), Strategy: s.String(), Stops: slices.Clone(p.Running), Keeps: []string{}}
+func preview(
+	v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessView, s rules.ConciliationStrategy, at time.Time,
+) Preview {
+	show := Preview{
+		Process:  p.Namespec.String(),
+		Strategy: s.String(),
+		Stops:    slices.Clone(p.Running),
+		Keeps:    []string{},
+	}
 	age := func(a, b string) int { return cmp.Compare(uptime(v, p, a, at), uptime(v, p, b, at)) }
 	keep := ""
 	switch s {

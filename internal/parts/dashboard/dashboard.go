@@ -96,9 +96,16 @@ func New(cfg Config) *Dashboard {
 
 // newDashboard returns the dashboard that begins with a View of a cluster, or without one for a Supervisor alone.
 func newDashboard(cfg Config, first *cluster.View) *Dashboard {
-	d := &Dashboard{cfg: cfg, heard: heard{wake: make(chan struct{}, 1), ends: map[process.Namespec]process.Info{}}, past: newHistory(cfg.Options.Core),
-		stats: newGauges(cfg.Irix), stream: newStream(rand.Text()[:8]), begun: make(chan struct{}), showTimeout: 2 * time.Second,
-		searches: make(chan struct{}, maxSearches)}
+	d := &Dashboard{
+		cfg:         cfg,
+		heard:       heard{wake: make(chan struct{}, 1), ends: map[process.Namespec]process.Info{}},
+		past:        newHistory(cfg.Options.Core),
+		stats:       newGauges(cfg.Irix),
+		stream:      newStream(rand.Text()[:8]),
+		begun:       make(chan struct{}),
+		showTimeout: 2 * time.Second,
+		searches:    make(chan struct{}, maxSearches),
+	}
 	d.fixed = Cluster{Name: cfg.Look.Name, Icon: cfg.Look.Icon, Version: cfg.Version, Clustered: first != nil}
 	d.jobs, d.routes = newJobs(d), sync.OnceValue(d.newRoutes)
 	if first == nil {
@@ -216,7 +223,8 @@ func (d *Dashboard) tellMajority(lacks string) {
 // cluster returns what holds for all nodes; d.mu is held.
 func (d *Dashboard) cluster(v *cluster.View) *Cluster {
 	c := shower{view: v, past: d.past}.cluster(d.fixed)
-	c.State, c.NoMajority = d.state(c.State), d.noMajority
+	c.State = d.state(c.State)
+	c.NoMajority = d.noMajority
 	return c
 }
 
@@ -235,7 +243,8 @@ func (d *Dashboard) flush() {
 // tellChange brings the clients up to the newest View; d.mu is held. A node that the cluster has forgotten makes them begin anew.
 func (d *Dashboard) tellChange() {
 	before := d.told
-	if d.told = d.view; before == d.view {
+	d.told = d.view
+	if before == d.view {
 		return
 	}
 	forgotten := func(n *cluster.InstanceView) bool { return d.view.Instance(n.Identifier) == nil }
@@ -295,8 +304,14 @@ func (d *Dashboard) state(clustered string) string {
 func (d *Dashboard) snapshot() *Snapshot {
 	d.tellChange()
 	s := shower{view: d.view, past: d.past}
-	all := &Snapshot{Now: now(), Cluster: *d.cluster(d.view), Nodes: make([]Node, len(d.view.Instances)), Applications: make([]Application, len(d.view.Applications)),
-		Jobs: d.jobs.list(), Moments: d.past.latest(snapshotMoments)}
+	all := &Snapshot{
+		Now:          now(),
+		Cluster:      *d.cluster(d.view),
+		Nodes:        make([]Node, len(d.view.Instances)),
+		Applications: make([]Application, len(d.view.Applications)),
+		Jobs:         d.jobs.list(),
+		Moments:      d.past.latest(snapshotMoments),
+	}
 	for i, n := range d.view.Instances {
 		all.Nodes[i] = s.node(n)
 	}
@@ -351,7 +366,8 @@ func (d *Dashboard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	for name, value := range safety {
 		w.Header().Set(name, value)
 	}
-	if site := r.Header.Get("Sec-Fetch-Site"); r.Method == http.MethodPost && (site == "cross-site" || site == "same-site") {
+	if site := r.Header.Get("Sec-Fetch-Site"); r.Method == http.MethodPost &&
+		(site == "cross-site" || site == "same-site") {
 		refuse(w, http.StatusForbidden, "a page of another site must not do this")
 		return
 	}

@@ -68,8 +68,24 @@ func documents() string {
 		}
 		fmt.Fprintf(&text, "interface %s { %s }\n", t.Name(), strings.Join(lines, " "))
 	}
-	for _, document := range []any{Snapshot{}, Change{}, Sequence{}, Stats{}, LogChunk{},
-		Found{}, Usage{}, Watching{}, Plan{}, Preview{}, Forecast{}, Entry{}, Run{}, Check{}, Samples{}, api.FleetStatus{}} {
+	for _, document := range []any{
+		Snapshot{},
+		Change{},
+		Sequence{},
+		Stats{},
+		LogChunk{},
+		Found{},
+		Usage{},
+		Watching{},
+		Plan{},
+		Preview{},
+		Forecast{},
+		Entry{},
+		Run{},
+		Check{},
+		Samples{},
+		api.FleetStatus{},
+	} {
 		declare(reflect.TypeOf(document))
 	}
 	text.WriteString("}\n")

@@ -31,8 +31,14 @@ type entryFilter struct {
 var levels = []string{"info", "good", "warn", "bad"}
 
 func (d *Dashboard) parseFilter(q url.Values) (f *entryFilter, err error) {
-	f = &entryFilter{words: strings.Fields(strings.ToLower(q.Get("q"))), kind: q.Get("kind"), node: q.Get("node"), app: q.Get("app"), login: q.Get("by"),
-		level: slices.Index(levels, cmp.Or(q.Get("level"), "info"))}
+	f = &entryFilter{
+		words: strings.Fields(strings.ToLower(q.Get("q"))),
+		kind:  q.Get("kind"),
+		node:  q.Get("node"),
+		app:   q.Get("app"),
+		login: q.Get("by"),
+		level: slices.Index(levels, cmp.Or(q.Get("level"), "info")),
+	}
 	if f.level < 0 {
 		return nil, fmt.Errorf("level: %q is none of %s", q.Get("level"), strings.Join(levels, ", "))
 	}
@@ -53,7 +59,8 @@ func (d *Dashboard) parseFilter(q url.Values) (f *entryFilter, err error) {
 	}
 	for name, end := range map[string]*time.Time{"since": &f.since, "until": &f.until} {
 		if text := q.Get(name); text != "" {
-			if *end, err = timespec.End(text, time.Time{}, time.Now()); err != nil {
+			*end, err = timespec.End(text, time.Time{}, time.Now())
+			if err != nil {
 				return nil, fmt.Errorf("%s: %w", name, err)
 			}
 		}
@@ -64,7 +71,8 @@ func (d *Dashboard) parseFilter(q url.Values) (f *entryFilter, err error) {
 func (f *entryFilter) passes(e *Entry) bool {
 	is := func(want, value string) bool { return want == "" || want == value }
 	text := strings.ToLower(e.Text + " " + e.User + " " + e.Process)
-	return is(f.kind, e.Kind) && is(f.node, e.Node) && is(f.app, e.App) && is(f.login, e.Login) && slices.Index(levels, e.Level) >= f.level &&
+	return is(f.kind, e.Kind) && is(f.node, e.Node) && is(f.app, e.App) && is(f.login, e.Login) &&
+		slices.Index(levels, e.Level) >= f.level &&
 		(f.names == "" || e.Process != "" && pattern.List(pattern.Whole(f.names)).Has(e.Process)) &&
 		e.Time >= node.Wall(f.since) && (f.until.IsZero() || e.Time <= node.Wall(f.until)) &&
 		!slices.ContainsFunc(f.words, func(word string) bool { return !strings.Contains(text, word) })
@@ -74,7 +82,10 @@ func (f *entryFilter) passes(e *Entry) bool {
 func (f *entryFilter) narrowed(until time.Time, n int) rpc.Map {
 	options := rpc.Map{{Name: "n", Value: n}, {Name: "by", Value: f.login}}
 	if f.names != "" || f.app != "" {
-		options = append(options, rpc.Member{Name: "names", Value: []any{cmp.Or(f.names, "*"+pattern.Quote(f.app)+"*")}})
+		options = append(options, rpc.Member{
+			Name:  "names",
+			Value: []any{cmp.Or(f.names, "*"+pattern.Quote(f.app)+"*")},
+		})
 	}
 	for name, end := range map[string]time.Time{"since": f.since, "until": until} {
 		if !end.IsZero() {
@@ -117,7 +128,8 @@ func sendCSV(w http.ResponseWriter, entries []Entry) {
 	out := csv.NewWriter(w)
 	out.Write([]string{"id", "time", "kind", "level", "text", "node", "application", "process", "user"})
 	for _, m := range entries {
-		out.Write([]string{strconv.FormatUint(m.ID, 10), time.UnixMicro(int64(m.Time * 1e6)).UTC().Format("2006-01-02T15:04:05.000Z"), m.Kind, m.Level,
+		out.Write([]string{strconv.FormatUint(m.ID, 10),
+			time.UnixMicro(int64(m.Time * 1e6)).UTC().Format("2006-01-02T15:04:05.000Z"), m.Kind, m.Level,
 			cell(m.Text), cell(m.Node), cell(m.App), cell(m.Process), cell(m.User)})
 	}
 	out.Flush() // an error means that the browser has gone

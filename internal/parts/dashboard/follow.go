@@ -25,9 +25,11 @@ const (
 // followLog hands what is added to a log to a client until ctx ends.
 func (d *Dashboard) followLog(ctx context.Context, l LogWatch, to chan<- message) {
 	tell := func(c LogChunk) error {
-		c.Node, c.Process, c.Channel = l.Node, l.Process, l.Channel // as the page calls them
+		c.Node = l.Node
+		c.Process = l.Process
+		c.Channel = l.Channel // as the page calls them
 		select {
-		case to <- message{"log", encode(c)}:
+		case to <- message{event: "log", data: encode(c)}:
 			return nil
 		case <-ctx.Done():
 			return ctx.Err()
@@ -51,8 +53,13 @@ func (d *Dashboard) feed(ctx context.Context, l LogWatch, tell func(LogChunk) er
 		}
 		return t.follow(ctx)
 	}
-	resp, err := d.remote(ctx, node, "follow", url.Values{"process": {l.Process}, "channel": {l.Channel}, "offset": {strconv.FormatInt(l.Offset, 10)},
-		"file": {l.File}, "time": {strconv.FormatFloat(l.Time, 'f', -1, 64)}})
+	resp, err := d.remote(ctx, node, "follow", url.Values{
+		"process": {l.Process},
+		"channel": {l.Channel},
+		"offset":  {strconv.FormatInt(l.Offset, 10)},
+		"file":    {l.File},
+		"time":    {strconv.FormatFloat(l.Time, 'f', -1, 64)},
+	})
 	if err != nil {
 		return err
 	}
@@ -80,8 +87,14 @@ func (d *Dashboard) takeFollow(w http.ResponseWriter, r *http.Request) {
 	}
 	since, _ := strconv.ParseFloat(q.Get("time"), 64) // an older node does not send it
 	rc := http.NewResponseController(w)
-	documents := json.NewEncoder(prompt{w, rc})
-	t, err := d.openTail(LogWatch{Process: q.Get("process"), Channel: q.Get("channel"), File: q.Get("file"), Offset: offset, Time: since},
+	documents := json.NewEncoder(prompt{w: w, rc: rc})
+	t, err := d.openTail(LogWatch{
+		Process: q.Get("process"),
+		Channel: q.Get("channel"),
+		File:    q.Get("file"),
+		Offset:  offset,
+		Time:    since,
+	},
 		func(c LogChunk) error { return documents.Encode(c) })
 	if err != nil {
 		refuse(w, http.StatusNotFound, faultText(err))

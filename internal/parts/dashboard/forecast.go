@@ -76,7 +76,8 @@ func (s scene) stopOne() Forecast { return Forecast{Stops: ups(s.one, s.Node)} }
 // restartOne starts a process again where it was, unless a strategy or other arguments are wanted.
 func (s scene) restartOne() Forecast {
 	f := s.stopOne()
-	if f.Starts = s.once(f.Stops); s.Strategy != "" || s.Args != "" || len(f.Stops) == 0 {
+	f.Starts = s.once(f.Stops)
+	if s.Strategy != "" || s.Args != "" || len(f.Stops) == 0 {
 		f.Starts = s.startOne().Starts
 	}
 	return f
@@ -132,7 +133,8 @@ func (s scene) resumingJobs(f Forecast) Forecast {
 	for _, place := range starts {
 		if p := s.view.Process(process.ParseNamespec(place.Process)); p != nil && p.RunsOnSchedule() {
 			place.Why = "it is a job, so only its schedule is resumed"
-			f.Leaves, f.resumes = append(f.Leaves, place), append(f.resumes, place)
+			f.Leaves = append(f.Leaves, place)
+			f.resumes = append(f.resumes, place)
 		} else {
 			f.Starts = append(f.Starts, place)
 		}
@@ -178,7 +180,9 @@ func (s scene) stopNode() Forecast { return Forecast{Stops: s.everything(s.here(
 func (s scene) stopCluster() Forecast { return Forecast{Stops: s.everything("")} }
 
 func (s scene) disable() Forecast {
-	return Forecast{Stops: slices.DeleteFunc(s.everything(s.Node), func(p Place) bool { return infoAt(s.view, p).Program != s.Target })}
+	return Forecast{Stops: slices.DeleteFunc(s.everything(s.Node), func(p Place) bool {
+		return infoAt(s.view, p).Program != s.Target
+	})}
 }
 
 // everything is all that is up, on a node or on any.
@@ -251,7 +255,8 @@ func ups(list []*cluster.ProcessView, node string) (places []Place) {
 
 // sequenced reports whether the rules say which processes start with their application; else all do.
 func sequenced(a *cluster.ApplicationView) bool {
-	return a.Rules.Managed && slices.ContainsFunc(a.Processes, func(p *cluster.ProcessView) bool { return p.Rules.StartSequence > 0 })
+	return a.Rules.Managed && slices.ContainsFunc(a.Processes,
+		func(p *cluster.ProcessView) bool { return p.Rules.StartSequence > 0 })
 }
 
 // serveForecast tells what several actions would do, with the nodes that the rules would choose now.
@@ -288,7 +293,9 @@ func (d *Dashboard) serveForecast(w http.ResponseWriter, r *http.Request) {
 			refuse(w, http.StatusConflict, faultText(err))
 			return
 		}
-		all.Stops, all.Leaves, all.Stays = append(all.Stops, f.Stops...), append(all.Leaves, f.Leaves...), append(all.Stays, f.Stays...)
+		all.Stops = append(all.Stops, f.Stops...)
+		all.Leaves = append(all.Leaves, f.Leaves...)
+		all.Stays = append(all.Stays, f.Stays...)
 		for _, p := range f.Starts {
 			if p.Node != "" {
 				all.Starts = append(all.Starts, p)
@@ -311,10 +318,13 @@ func (d *Dashboard) serveForecast(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	all.Stops, all.Starts, all.Leaves = filter(own, all.Stops, own.place), filter(own, all.Starts, own.place), filter(own, all.Leaves, own.place)
+	all.Stops, all.Starts, all.Leaves = filter(own, all.Stops, own.place), filter(own, all.Starts,
+		own.place), filter(own, all.Leaves, own.place)
 	all.Stays = filter(own, all.Stays, own.place)
 	for _, list := range [][]Place{all.Stops, all.Starts, all.Leaves} {
-		slices.SortFunc(list, func(a, b Place) int { return cmp.Or(cmp.Compare(a.Process, b.Process), cmp.Compare(a.Node, b.Node)) })
+		slices.SortFunc(list, func(a, b Place) int {
+			return cmp.Or(cmp.Compare(a.Process, b.Process), cmp.Compare(a.Node, b.Node))
+		})
 	}
 	answer(w, http.StatusOK, all)
 }
@@ -348,7 +358,8 @@ func forecastOf(moves []cluster.Move) (f Forecast) {
 	for _, m := range moves {
 		name, why := m.Namespec.String(), m.Reason
 		if m.To != "" {
-			f.Starts, why = append(f.Starts, Place{Process: name, Node: m.To, Why: why}), ""
+			f.Starts = append(f.Starts, Place{Process: name, Node: m.To, Why: why})
+			why = ""
 		}
 		if m.From != "" {
 			f.Stops = append(f.Stops, Place{Process: name, Node: m.From, Why: why})
@@ -359,7 +370,8 @@ func forecastOf(moves []cluster.Move) (f Forecast) {
 
 // choose adds where the rules would start processes.
 func (d *Dashboard) choose(ctx context.Context, f *Forecast, what cluster.WhatIf, strategy string) (err error) {
-	if what.Strategy, err = rules.ParseStartingStrategy(strategy); err != nil {
+	what.Strategy, err = rules.ParseStartingStrategy(strategy)
+	if err != nil {
 		return err
 	}
 	value, err := d.cfg.Node.Ask(ctx, what)

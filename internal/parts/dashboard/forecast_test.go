@@ -18,7 +18,8 @@ func fate(f Forecast) string {
 		places []Place
 	}{{"stops", f.Stops}, {"starts", f.Starts}, {"leaves", f.Leaves}} {
 		for _, p := range list.places {
-			parts = append(parts, strings.TrimRight(fmt.Sprintf("%s %s@%s %s", list.word, p.Process, p.Node, p.Why), " "))
+			parts = append(parts, strings.TrimRight(fmt.Sprintf("%s %s@%s %s", list.word, p.Process, p.Node, p.Why),
+				" "))
 		}
 	}
 	return strings.Join(parts, "; ")
@@ -50,12 +51,15 @@ func TestForecast(t *testing.T) {
 		{"start_application", "shop", "", "starts shop:web@"},
 		{"start_application", "set", "", "starts set:b@"},
 		{"stop_application", "shop", "", "stops shop:db@n1; stops shop:tool@n2"},
-		{"restart_application", "shop", "", "stops shop:db@n1; stops shop:tool@n2; starts shop:db@; starts shop:tool@n2; starts shop:web@"},
+		{"restart_application", "shop", "",
+			"stops shop:db@n1; stops shop:tool@n2; starts shop:db@; starts shop:tool@n2; starts shop:web@"},
 		{"restart_application", "set", "", "stops set:a@n2; stops set:a@n3; starts set:a@n2"},
 		{"restart_application", "free", "", "stops free:x@n1; stops free:x@n2; starts free:x@n1; starts free:x@n2"},
-		{"start_group", "set", "n1", "leaves set:a@n1 it is up on the-n2 and the-n3; leaves set:b@n1 its program is disabled"},
+		{"start_group", "set", "n1",
+			"leaves set:a@n1 it is up on the-n2 and the-n3; leaves set:b@n1 its program is disabled"},
 		{"restart_group", "shop", "n2", "stops shop:tool@n2; starts shop:tool@n2"},
-		{"start_all", "", "n3", "starts free:x@n3; starts set:b@n3; starts shop:web@n3; leaves shop:db@n3 it is up on the-n1; leaves shop:tool@n3 it is up on the-n2"},
+		{"start_all", "", "n3",
+			"starts free:x@n3; starts set:b@n3; starts shop:web@n3; leaves shop:db@n3 it is up on the-n1; leaves shop:tool@n3 it is up on the-n2"},
 		{"stop_all", "", "n3", "stops set:a@n3"},
 		{"shutdown_node", "", "", "stops free:x@n1; stops shop:db@n1"},
 		{"disable", "x", "", "stops free:x@n1; stops free:x@n2"},
@@ -64,7 +68,8 @@ func TestForecast(t *testing.T) {
 		{"start_application", "no", "", ""},
 		{"clear", "set:a", "", ""},
 	} {
-		if got := fate(l.forecast(l.current(), JobRequest{Action: tt.action, Target: tt.target, Node: tt.node})); got != tt.want {
+		if got := fate(l.forecast(l.current(),
+			JobRequest{Action: tt.action, Target: tt.target, Node: tt.node})); got != tt.want {
 			t.Errorf("%s %s on %q:\n got %s\nwant %s", tt.action, tt.target, tt.node, got, tt.want)
 		}
 	}
@@ -88,22 +93,27 @@ func TestForecastOfRules(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 	job := nodes[0].done(`{"action":"start_application","target":"app"}`)
-	if job.State != "failed" || !strings.HasPrefix(job.Text, "1 of 2 did not start: app:bad: ") || !strings.HasSuffix(job.Tail, "n2 has no database") {
+	if job.State != "failed" || !strings.HasPrefix(job.Text, "1 of 2 did not start: app:bad: ") ||
+		!strings.HasSuffix(job.Tail, "n2 has no database") {
 		t.Errorf("%+v", job)
 	}
-	if f := ask(`[{"action":"restart_application","target":"app"}]`); len(f.Stops) != 1 || !slices.Equal(f.Starts, f.Stops) {
+	if f := ask(`[{"action":"restart_application","target":"app"}]`); len(f.Stops) != 1 ||
+		!slices.Equal(f.Starts, f.Stops) {
 		t.Errorf("%+v", f)
 	}
-	if job := nodes[0].done(`{"action":"restart_application","target":"app"}`); job.State != "done" || !strings.HasPrefix(job.Text, "started app:one on n") {
+	if job := nodes[0].done(`{"action":"restart_application","target":"app"}`); job.State != "done" ||
+		!strings.HasPrefix(job.Text, "started app:one on n") {
 		t.Errorf("%+v", job)
 	}
 	at := ask(`[{"action":"stop","target":"app:one"}]`).Stops[0].Node
 	for _, action := range []string{"shutdown_node", "restart_node"} { // it has autostart=false
-		if got, want := fate(ask(`[{"action":"`+action+`","node":"`+at+`"}]`)), "stops app:one@"+at+" its running_failure_strategy is CONTINUE"; got != want {
+		if got, want := fate(ask(`[{"action":"`+action+`","node":"`+at+`"}]`)), "stops app:one@"+at+
+			" its running_failure_strategy is CONTINUE"; got != want {
 			t.Errorf("%s: got %s, want %s", action, got, want)
 		}
 	}
-	for _, bad := range []string{`[{"action":"start","target":"app:one","strategy":"WILD"}]`, `[{"action":"start","target":"no:such"}]`, `[{"action":"start","node":"zz"}]`} {
+	for _, bad := range []string{`[{"action":"start","target":"app:one","strategy":"WILD"}]`,
+		`[{"action":"start","target":"no:such"}]`, `[{"action":"start","node":"zz"}]`} {
 		if a := nodes[0].do("POST", "/ui/api/forecast", bad); a.StatusCode < 400 || a.StatusCode >= 500 {
 			t.Errorf("%s: %d %s", bad, a.StatusCode, a.Text)
 		}

@@ -11,9 +11,11 @@ import (
 
 // Whatever a page sends, the answer is a document with a status of HTTP, and a refusal says why.
 func FuzzRequests(f *testing.F) {
-	for _, body := range []string{`{"action":"start","target":"loose"}`, `{"stats":["*"],"logs":[{"node":"n2","process":"loose","channel":"stdout","offset":-1}]}`,
+	for _, body := range []string{`{"action":"start","target":"loose"}`,
+		`{"stats":["*"],"logs":[{"node":"n2","process":"loose","channel":"stdout","offset":-1}]}`,
 		`{"action":"conciliate","strategy":"SENICIDE"}`, `[`, `{"action":null}`, "\xff", `{"logs":[{"offset":1e99}]}`} {
-		f.Add(body, "before=1&limit=2&kind=job&node=n2&format=csv&process=loose&channel=stdout&down=n1,n2&app=loose&strategy=CONFIG")
+		f.Add(body,
+			"before=1&limit=2&kind=job&node=n2&format=csv&process=loose&channel=stdout&down=n1,n2&app=loose&strategy=CONFIG")
 	}
 	f.Add("", "before=-9&limit=99999999999999999999&%zz=;&node=%00&channel=main&process=:")
 	f.Fuzz(func(t *testing.T, body, query string) {
@@ -21,7 +23,8 @@ func FuzzRequests(f *testing.F) {
 		l.cfg.MainLog = func() (string, error) { return t.TempDir() + "/none", nil }
 		l.cfg.Table = rows(func(string, []any) (any, error) { return []any{}, nil })
 		c := l.stream.enter(t.Context())
-		for _, request := range []string{"POST jobs", "POST stream/" + c.id, "GET moments", "GET runs", "GET log", "GET log/file", "GET sequences", "GET rules", "GET plan"} {
+		for _, request := range []string{"POST jobs", "POST stream/" + c.id, "GET moments", "GET runs", "GET log",
+			"GET log/file", "GET sequences", "GET rules", "GET plan"} {
 			verb, path, _ := strings.Cut(request, " ")
 			target := &url.URL{Path: "/ui/api/" + path, RawQuery: query}
 			if strings.HasPrefix(path, "log") { // what needs a Supervisor is for its own tests
@@ -51,7 +54,8 @@ func FuzzRequests(f *testing.F) {
 			l.ServeHTTP(w, r)
 			refused := w.Code >= 400
 			var refusal struct{ Message string }
-			if err := json.Unmarshal(w.Body.Bytes(), &refusal); refused && (err != nil || refusal.Message == "") || w.Code >= 500 && w.Code != http.StatusServiceUnavailable {
+			if err := json.Unmarshal(w.Body.Bytes(), &refusal); refused && (err != nil || refusal.Message == "") ||
+				w.Code >= 500 && w.Code != http.StatusServiceUnavailable {
 				t.Errorf("%s?%s %q: %d %s", request, query, body, w.Code, w.Body)
 			}
 		}

@@ -47,8 +47,18 @@ type appPast struct {
 }
 
 func newHistory(core []string) *history {
-	return &history{core: core, nodes: map[string]nodePast{}, apps: map[string]appPast{}, starts: map[process.Namespec]int{},
-		crashed: map[process.Namespec]bool{}, ends: map[process.Namespec]string{}, moments: []Moment{}, next: 1, sequences: map[string][]*Sequence{}, open: map[string]*openSequence{}}
+	return &history{
+		core:      core,
+		nodes:     map[string]nodePast{},
+		apps:      map[string]appPast{},
+		starts:    map[process.Namespec]int{},
+		crashed:   map[process.Namespec]bool{},
+		ends:      map[process.Namespec]string{},
+		moments:   []Moment{},
+		next:      1,
+		sequences: map[string][]*Sequence{},
+		open:      map[string]*openSequence{},
+	}
 }
 
 // snapshotMoments is how much of the timeline comes with a snapshot.
@@ -84,13 +94,13 @@ func (h *history) take(v *cluster.View, now float64) (n news) {
 	facts := v.News(&h.read)
 	for _, i := range v.Instances {
 		if past, known := h.nodes[i.Identifier]; !known || past.state != i.State {
-			h.nodes[i.Identifier] = nodePast{i.State, now}
+			h.nodes[i.Identifier] = nodePast{state: i.State, since: now}
 		}
 	}
 	if !h.begun {
 		h.begun = true
 		for _, app := range v.Applications {
-			h.apps[app.Name] = appPast{app.State, now}
+			h.apps[app.Name] = appPast{state: app.State, since: now}
 		}
 		return n
 	}
@@ -166,14 +176,18 @@ func (t *taking) fact(f cluster.Fact) {
 		if f.Node.Identifier == "" { // the state of the cluster says so
 			return
 		}
-		m.Kind, m.event, m.subject = "cluster", records.EventMasterChanged, f.Node.Nick
+		m.Kind = "cluster"
+		m.event = records.EventMasterChanged
+		m.subject = f.Node.Nick
 		m.Text += fmt.Sprintf(", term %d", f.Term)
 	case cluster.StateChanged:
 		m.Kind, m.Level = "cluster", levelOf(f.Cluster)
 	case cluster.ConflictBegan:
-		m.Kind, m.Level = "conflict", "bad"
+		m.Kind = "conflict"
+		m.Level = "bad"
 	case cluster.ConflictEnded:
-		m.Kind, m.Level = "conflict", "good"
+		m.Kind = "conflict"
+		m.Level = "good"
 	case cluster.ApplicationAdded:
 		m.Kind = "configuration"
 	case cluster.ApplicationRemoved:
@@ -222,7 +236,7 @@ func levelOf(s cluster.State) string {
 func (t *taking) application(is *cluster.ApplicationView) {
 	was, known := t.apps[is.Name]
 	if !known || was.state != is.State {
-		t.apps[is.Name] = appPast{is.State, t.now}
+		t.apps[is.Name] = appPast{state: is.State, since: t.now}
 	}
 	if known {
 		t.sequence(was.state, is)
@@ -264,7 +278,8 @@ func (t *taking) process(about Moment, f cluster.Fact) {
 	if is.FlappingUntil > 0 && !flapped {
 		m := about
 		m.Level = "bad"
-		m.Text = fmt.Sprintf("%s is FLAPPING on %s: it was restarted by itself %d times", m.Process, f.Node.Nick, is.Restarts)
+		m.Text = fmt.Sprintf("%s is FLAPPING on %s: it was restarted by itself %d times", m.Process, f.Node.Nick,
+			is.Restarts)
 		t.addMoment(m)
 	}
 	if !flapped || is.State != process.Starting && is.State != process.Running { // its ends are enough
@@ -292,7 +307,9 @@ func restarts(info *cluster.ProcessInfo) bool {
 
 // became completes the moment at which a process came into a state.
 func became(m Moment, info *cluster.ProcessInfo) Moment {
-	m.User, m.login, m.recorded = info.By, info.ByLogin, true
+	m.User = info.By
+	m.login = info.ByLogin
+	m.recorded = true
 	switch info.State {
 	case process.Running:
 		m.Level = "good"
@@ -307,7 +324,8 @@ func became(m Moment, info *cluster.ProcessInfo) Moment {
 	}
 	var why []string
 	for _, text := range []string{spawnErr(info), howEnded(info)} {
-		if text != "" && info.State != process.Running && info.State != process.Starting && info.State != process.Stopping {
+		if text != "" && info.State != process.Running && info.State != process.Starting &&
+			info.State != process.Stopping {
 			why = append(why, text)
 		}
 	}

@@ -24,9 +24,11 @@ func TestLostNode(t *testing.T) {
 	l.process("n2", "shop:db", process.Starting, process.Running)
 	l.process("n2", "loose", process.Starting, process.Running)
 	l.process("n3", "shop:web", process.Starting, process.Running)
-	l.noted("process info: shop:db is STARTING on the-n2, pid 1000", "process good: shop:db is RUNNING on the-n2, pid 1000",
+	l.noted("process info: shop:db is STARTING on the-n2, pid 1000",
+		"process good: shop:db is RUNNING on the-n2, pid 1000",
 		"process info: loose is STARTING on the-n2, pid 1001", "process good: loose is RUNNING on the-n2, pid 1001",
-		"process info: shop:web is STARTING on the-n3, pid 1002", "process good: shop:web is RUNNING on the-n3, pid 1002")
+		"process info: shop:web is STARTING on the-n3, pid 1002",
+		"process good: shop:web is RUNNING on the-n3, pid 1002")
 	since := l.node("n2").Since
 	if n := l.node("n2"); n.Missed != "" || len(n.Held) > 0 || n.Held == nil || since == 0 {
 		t.Errorf("%+v", n)
@@ -34,15 +36,18 @@ func TestLostNode(t *testing.T) {
 	l.step(cluster.PeerLeft{Identifier: "n2", Reason: "it is silent"})
 	got := l.moments()
 	for _, want := range []string{"node bad: the-n2 is lost: it is silent; it held loose, shop:db",
-		"process bad: shop:db is FATAL on the-n2: its node was lost", "process bad: loose is FATAL on the-n2: its node was lost"} {
+		"process bad: shop:db is FATAL on the-n2: its node was lost",
+		"process bad: loose is FATAL on the-n2: its node was lost"} {
 		if !slices.Contains(got, want) {
 			t.Errorf("%q lacks %q", got, want)
 		}
 	}
-	if n := l.node("n2"); n.Missed != "it is silent" || !slices.Equal(n.Held, []string{"loose", "shop:db"}) || n.Since <= since {
+	if n := l.node("n2"); n.Missed != "it is silent" || !slices.Equal(n.Held, []string{"loose", "shop:db"}) ||
+		n.Since <= since {
 		t.Errorf("%+v", n)
 	}
-	if p := l.shown("loose"); p.State != "FATAL" || p.Why != "its node the-n2 is lost" || p.Where != "n2" || len(p.On) > 0 {
+	if p := l.shown("loose"); p.State != "FATAL" || p.Why != "its node the-n2 is lost" || p.Where != "n2" ||
+		len(p.On) > 0 {
 		t.Errorf("%+v", p)
 	}
 	for _, m := range l.past.moments {
@@ -71,7 +76,8 @@ func TestShutdown(t *testing.T) {
 	}
 	l.step(cluster.PeerLeft{Identifier: "n2", Reason: "it is shutting down", Ended: true})
 	l.noted("node info: the-n2 was shut down by alice; it held loose")
-	if n := l.node("n2"); n.Lost || n.Missed != "it was shut down by alice" || !slices.Equal(n.Held, []string{"loose"}) {
+	if n := l.node("n2"); n.Lost || n.Missed != "it was shut down by alice" ||
+		!slices.Equal(n.Held, []string{"loose"}) {
 		t.Errorf("%+v", n)
 	}
 	if p := l.shown("loose"); len(p.Wrong) > 0 || p.Crashed {
@@ -87,8 +93,12 @@ func TestNodeLeaves(t *testing.T) {
 		l.step(cluster.PeerJoined{Identity: cluster.Identity{Identifier: nick, Nick: nick}})
 		r := cluster.Report{Identity: cluster.Identity{Identifier: nick, Nick: nick}, Epoch: nick + "#1", Seq: 10,
 			Consistent: cluster.Consistent{Starting: "CONFIG", Conciliation: "USER", Failure: "CONTINUE"},
-			Modes: cluster.Modes{State: cluster.Synchronization, Master: "n1", Instances: map[string]cluster.InstanceState{"n1": cluster.InstanceRunning,
-				"n2": cluster.InstanceRunning, "n3": cluster.InstanceRunning}}}
+			Modes: cluster.Modes{
+				State:  cluster.Synchronization,
+				Master: "n1",
+				Instances: map[string]cluster.InstanceState{"n1": cluster.InstanceRunning,
+					"n2": cluster.InstanceRunning, "n3": cluster.InstanceRunning},
+			}}
 		fence(&r)
 		l.step(cluster.PeerReport{Report: r})
 	}
@@ -102,7 +112,11 @@ func TestNodeLeaves(t *testing.T) {
 	before := l.view
 	without := *before
 	without.Instances = before.Instances[:2]
-	without.Facts = append(slices.Clip(before.Facts), cluster.Fact{Number: l.past.read + 1, Kind: cluster.NodeForgotten, Node: before.Instances[2].Identity})
+	without.Facts = append(slices.Clip(before.Facts), cluster.Fact{
+		Number: l.past.read + 1,
+		Kind:   cluster.NodeForgotten,
+		Node:   before.Instances[2].Identity,
+	})
 	l.follow(&without)
 	l.noted("node info: " + before.Instances[2].Nick + " has left the cluster for good")
 	if nodes := l.Snapshot().Nodes; len(nodes) != 2 || len(l.past.nodes) != 2 {
@@ -121,11 +135,13 @@ func TestClusterMoments(t *testing.T) {
 			about = append(about, line)
 		}
 	}
-	if text := strings.Join(about, "; "); !strings.Contains(text, "the-n1 is the Master, term 1") || !strings.HasSuffix(text, "cluster good: the cluster is in OPERATION") {
+	if text := strings.Join(about, "; "); !strings.Contains(text, "the-n1 is the Master, term 1") ||
+		!strings.HasSuffix(text, "cluster good: the cluster is in OPERATION") {
 		t.Error(text)
 	}
 	c := l.Snapshot().Cluster
-	if c.Master != "n1" || c.State != "OPERATION" || c.Self != "n1" || !c.Clustered || c.Conciliation != "USER" || c.Starting != "CONFIG" || c.Term != 1 {
+	if c.Master != "n1" || c.State != "OPERATION" || c.Self != "n1" || !c.Clustered || c.Conciliation != "USER" ||
+		c.Starting != "CONFIG" || c.Term != 1 {
 		t.Errorf("%+v", c)
 	}
 	l.delta("n2", cluster.Delta{Standing: new(cluster.Draining)})
@@ -143,12 +159,14 @@ func TestFailureMoments(t *testing.T) {
 	l.noted("process warn: loose is BACKOFF on the-n2: Exited too quickly; exit status 3",
 		"process info: loose is STARTING on the-n2, pid 1001",
 		"process bad: loose is FATAL on the-n2: Exited too quickly; exit status 3")
-	if p := l.shown("loose"); p.Why != "Exited too quickly; exit status 3 after 0.25 s on the-n2" || p.Starts != 0 || p.At[1].How != "exit status 3" || p.At[1].Error != "Exited too quickly" {
+	if p := l.shown("loose"); p.Why != "Exited too quickly; exit status 3 after 0.25 s on the-n2" || p.Starts != 0 ||
+		p.At[1].How != "exit status 3" || p.At[1].Error != "Exited too quickly" {
 		t.Errorf("%+v", p)
 	}
 	l.process("n2", "loose", process.Starting, process.Running)
 	l.moments()
-	if p := l.shown("loose"); p.Why != "" || p.Starts != 1 || p.Crashed || p.Where != "n2" || !slices.Equal(p.On, []string{"n2"}) {
+	if p := l.shown("loose"); p.Why != "" || p.Starts != 1 || p.Crashed || p.Where != "n2" ||
+		!slices.Equal(p.On, []string{"n2"}) {
 		t.Errorf("%+v", p)
 	}
 	l.step(cluster.PeerLeft{Identifier: "n2"}) // what the child before ended with says nothing of this one
@@ -164,7 +182,8 @@ func TestProcessMoments(t *testing.T) {
 	l.moments()
 	l.fails("n1", "loose", process.Exited, "", "terminated by SIGSEGV")
 	l.noted("process bad: loose is EXITED on the-n1: terminated by SIGSEGV")
-	if p := l.shown("loose"); p.Why != "terminated by SIGSEGV after 0.26 s on the-n1" || !p.Crashed || !l.node("n1").Failure {
+	if p := l.shown("loose"); p.Why != "terminated by SIGSEGV after 0.26 s on the-n1" || !p.Crashed ||
+		!l.node("n1").Failure {
 		t.Errorf("%+v", p)
 	}
 	l.process("n1", "loose", process.Starting, process.Running) // by itself
@@ -193,14 +212,16 @@ func TestProcessMoments(t *testing.T) {
 
 // A start that no node can take is told with its reason.
 func TestForcedMoment(t *testing.T) {
-	l := newLab(t, `<application name="shop"><programs><program name="db"><identifiers>n3</identifiers><expected_loading>10</expected_loading></program>
+	l := newLab(t,
+		`<application name="shop"><programs><program name="db"><identifiers>n3</identifiers><expected_loading>10</expected_loading></program>
 </programs></application>`, "shop:db")
 	l.step(cluster.PeerLeft{Identifier: "n3"})
 	l.moments()
 	l.step(cluster.Ask{ID: 1, Request: cluster.StartProcesses{Namespec: "shop:db"}})
 	l.wait(8e9)
 	l.noted("process bad: shop:db is FATAL: No resource available")
-	if p := l.shown("shop:db"); p.State != "FATAL" || p.Real != "STOPPED" || p.Why != "No resource available" || p.Where != "" {
+	if p := l.shown("shop:db"); p.State != "FATAL" || p.Real != "STOPPED" || p.Why != "No resource available" ||
+		p.Where != "" {
 		t.Errorf("%+v", p)
 	}
 }
@@ -214,7 +235,8 @@ func TestConflictMoments(t *testing.T) {
 	l.moments()
 	l.process("n3", "shop:db", process.Starting)
 	got := l.moments()
-	if !slices.Contains(got, "conflict bad: shop:db is up more than once: on the-n2 and the-n3") || strings.Contains(fmt.Sprint(got), "loose") {
+	if !slices.Contains(got, "conflict bad: shop:db is up more than once: on the-n2 and the-n3") ||
+		strings.Contains(fmt.Sprint(got), "loose") {
 		t.Errorf("%q", got)
 	}
 	if p := l.shown("shop:db"); !p.Conflict || !slices.Equal(p.On, []string{"n2", "n3"}) {
@@ -222,7 +244,8 @@ func TestConflictMoments(t *testing.T) {
 	}
 	l.process("n3", "shop:db", process.Running, process.Stopping, process.Stopped)
 	got = l.moments()
-	if n := len(got) - 1; strings.Count(fmt.Sprint(got), "conflict") != 2 || !slices.Contains(got, "conflict good: shop:db is not in conflict any more") {
+	if n := len(got) - 1; strings.Count(fmt.Sprint(got), "conflict") != 2 ||
+		!slices.Contains(got, "conflict good: shop:db is not in conflict any more") {
 		t.Errorf("%d %q", n, got)
 	}
 	if l.shown("loose").Conflict {
@@ -329,11 +352,13 @@ func TestSequenceTurns(t *testing.T) {
 	l.peerModes("n2", func(m *cluster.Modes) { m.Starting, m.Stopping = true, true })
 	l.process("n2", "shop:db", process.Starting, process.Running)
 	l.process("n2", "shop:web", process.Starting, process.Stopping)
-	l.sequence("start 1:shop:db RUNNING@n2 2:shop:web STOPPING@n2 ended", "stop 2:shop:web STOPPING@n2 1:shop:db RUNNING waits")
+	l.sequence("start 1:shop:db RUNNING@n2 2:shop:web STOPPING@n2 ended",
+		"stop 2:shop:web STOPPING@n2 1:shop:db RUNNING waits")
 	l.process("n2", "shop:web", process.Stopped)
 	l.process("n2", "shop:db", process.Stopping, process.Stopped)
 	l.peerModes("n2", func(m *cluster.Modes) { m.Starting, m.Stopping = false, false })
-	l.sequence("start 1:shop:db RUNNING@n2 2:shop:web STOPPING@n2 ended", "stop 2:shop:web STOPPED@n2 1:shop:db STOPPED@n2 ended")
+	l.sequence("start 1:shop:db RUNNING@n2 2:shop:web STOPPING@n2 ended",
+		"stop 2:shop:web STOPPED@n2 1:shop:db STOPPED@n2 ended")
 }
 
 // Ten sequences are kept of each application, and told ones do not change any more.
@@ -370,7 +395,11 @@ func TestSequencesKept(t *testing.T) {
 func withApp(v *cluster.View, app *cluster.ApplicationView, facts int) *cluster.View {
 	w := *v
 	for range facts {
-		next := cluster.Fact{Number: w.Facts[len(w.Facts)-1].Number + 1, Kind: cluster.ConflictEnded, Process: app.Processes[0].Namespec}
+		next := cluster.Fact{
+			Number:  w.Facts[len(w.Facts)-1].Number + 1,
+			Kind:    cluster.ConflictEnded,
+			Process: app.Processes[0].Namespec,
+		}
 		w.Facts = append(slices.Clip(w.Facts), next)
 	}
 	w.Applications = slices.Clone(v.Applications)
@@ -391,7 +420,8 @@ func TestTimelineBounds(t *testing.T) {
 	for range maxMoments + 1 {
 		h.note(nil, Moment{})
 	}
-	if n := len(h.moments); n > maxMoments || n < maxMoments*8/10 || h.moments[n-1].ID != maxMoments+1 || h.moments[0].ID != h.moments[n-1].ID-uint64(n)+1 {
+	if n := len(h.moments); n > maxMoments || n < maxMoments*8/10 || h.moments[n-1].ID != maxMoments+1 ||
+		h.moments[0].ID != h.moments[n-1].ID-uint64(n)+1 {
 		t.Errorf("%d moments, the last is %d", n, h.moments[n-1].ID)
 	}
 	if list := h.latest(snapshotMoments); len(list) != snapshotMoments || list[snapshotMoments-1].ID != maxMoments+1 {
@@ -405,7 +435,12 @@ func TestVerdict(t *testing.T) {
 		t.Fatal(err)
 	}
 	proc := func(name string, shown process.State, expected, required bool) *cluster.ProcessView {
-		return &cluster.ProcessView{Namespec: process.Namespec{Group: "shop", Process: name}, Shown: shown, Expected: expected, Rules: rules.Program{Required: required}}
+		return &cluster.ProcessView{
+			Namespec: process.Namespec{Group: "shop", Process: name},
+			Shown:    shown,
+			Expected: expected,
+			Rules:    rules.Program{Required: required},
+		}
 	}
 	db := proc("db", process.Stopped, true, true)
 	for _, tt := range []struct {
@@ -413,12 +448,26 @@ func TestVerdict(t *testing.T) {
 		want string
 	}{
 		{cluster.ApplicationView{Processes: []*cluster.ProcessView{db}}, ""},
-		{cluster.ApplicationView{Major: true, Processes: []*cluster.ProcessView{db, proc("web", process.Fatal, false, false)}},
+		{cluster.ApplicationView{
+			Major:     true,
+			Processes: []*cluster.ProcessView{db, proc("web", process.Fatal, false, false)},
+		},
 			"required db is STOPPED, web is FATAL"},
-		{cluster.ApplicationView{Minor: true, Processes: []*cluster.ProcessView{proc("db", process.Running, true, true), proc("web", process.Exited, false, false),
-			proc("job", process.Exited, true, false), proc("idle", process.Stopped, true, false)}}, "web is EXITED"},
-		{cluster.ApplicationView{Major: true, Rules: rules.Application{Formula: formula}, Processes: []*cluster.ProcessView{proc("db", process.Running, true, false),
-			proc("w1", process.Stopped, true, false), proc("w2", process.Fatal, false, false)}}, "operational_status is not met: w1 is STOPPED, w2 is FATAL"},
+		{cluster.ApplicationView{
+			Minor: true,
+			Processes: []*cluster.ProcessView{proc("db", process.Running, true, true),
+				proc("web", process.Exited, false, false),
+				proc("job", process.Exited, true, false), proc("idle", process.Stopped, true, false)},
+		}, "web is EXITED"},
+		{
+			cluster.ApplicationView{
+				Major: true,
+				Rules: rules.Application{Formula: formula},
+				Processes: []*cluster.ProcessView{proc("db", process.Running, true, false),
+					proc("w1", process.Stopped, true, false), proc("w2", process.Fatal, false, false)},
+			},
+			"operational_status is not met: w1 is STOPPED, w2 is FATAL",
+		},
 	} {
 		if got := verdict(&tt.app); got != tt.want {
 			t.Errorf("%q, wanted %q", got, tt.want)

@@ -155,8 +155,17 @@ func (j *jobs) begin(by context.Context, request JobRequest, work func(context.C
 	j.working.Add(1)
 	j.publishJob(first)
 	j.mu.Unlock()
-	j.d.note(Moment{Kind: "job", Level: "info", Node: request.Node, App: appOf(request), Process: processOf(request), User: user,
-		Text: user + " " + asked, Asked: request.Action, login: caller.From(by).User})
+	j.d.note(Moment{
+		Kind:    "job",
+		Level:   "info",
+		Node:    request.Node,
+		App:     appOf(request),
+		Process: processOf(request),
+		User:    user,
+		Text:    user + " " + asked,
+		Asked:   request.Action,
+		login:   caller.From(by).User,
+	})
 	go func() { // what comes of it is told after that it was asked for
 		defer j.working.Done()
 		defer end()
@@ -192,8 +201,16 @@ func (j *jobs) do(ctx context.Context, job *Job, work func(context.Context) (str
 	if err != nil {
 		level = "bad"
 	}
-	j.d.note(Moment{Kind: "job", Level: level, Node: job.Node, App: appOf(job.JobRequest), Process: processOf(job.JobRequest), User: job.User,
-		Text: j.d.describe(job.JobRequest) + ": " + said, login: caller.From(ctx).User})
+	j.d.note(Moment{
+		Kind:    "job",
+		Level:   level,
+		Node:    job.Node,
+		App:     appOf(job.JobRequest),
+		Process: processOf(job.JobRequest),
+		User:    job.User,
+		Text:    j.d.describe(job.JobRequest) + ": " + said,
+		login:   caller.From(ctx).User,
+	})
 }
 
 // publishJob tells the pages of a job; j.mu is held, so that they hear of its states in their order.
@@ -202,7 +219,12 @@ func (j *jobs) publishJob(job Job) { j.d.stream.publish("job", job) }
 // describe says what a job is to do.
 func (d *Dashboard) describe(r JobRequest) string {
 	words := strings.ReplaceAll(r.Action, "_", " ")
-	for _, part := range []struct{ before, value string }{{"", r.Signal}, {"", r.Target}, {"on ", d.nick(r.Node)}, {"with ", r.Strategy}} {
+	for _, part := range []struct{ before, value string }{
+		{before: "", value: r.Signal},
+		{before: "", value: r.Target},
+		{before: "on ", value: d.nick(r.Node)},
+		{before: "with ", value: r.Strategy},
+	} {
 		if part.value != "" {
 			words += " " + part.before + part.value
 		}
@@ -265,7 +287,7 @@ func (d *Dashboard) plan(r JobRequest) (func(context.Context) (string, error), e
 	}
 	return func(ctx context.Context) (string, error) {
 		before := d.newest()
-		r := order{r, d.forecast(before, r), map[string]string{}}
+		r := order{JobRequest: r, Forecast: d.forecast(before, r), said: map[string]string{}}
 		err := action.do(d, ctx, r)
 		if err == nil && action.begins {
 			return "it has begun", nil

@@ -105,7 +105,8 @@ func TestActions(t *testing.T) {
 		`"conciliate","strategy":"RUNNING_FAILURE","target":"app:one"`: "RUNNING_FAILURE is for all conflicts at once",
 		`"conciliate","strategy":"SENICIDE","target":"app:bad"`:        "app:bad is not in conflict",
 	} {
-		if job := nodes[0].done(`{"action":` + request + `}`); job.State != "failed" || job.Text != want || len(nodes[0].calls.Taken()) > 0 {
+		if job := nodes[0].done(`{"action":` + request + `}`); job.State != "failed" || job.Text != want ||
+			len(nodes[0].calls.Taken()) > 0 {
 			t.Errorf("%s: %+v", request, job)
 		}
 	}
@@ -138,8 +139,10 @@ func TestActions(t *testing.T) {
 			t.Errorf("%.80s: %d %s", request, a.StatusCode, a.Text)
 		}
 	}
-	for _, kind := range []string{"application/x-www-form-urlencoded", "text/plain", "multipart/form-data", "", "application/json2"} {
-		if a := handlertest.Do(t, "POST", nodes[0].site, "/ui/api/jobs", `{"action":"stop_all"}`, "Content-Type", kind); a.StatusCode != 415 {
+	for _, kind := range []string{"application/x-www-form-urlencoded", "text/plain", "multipart/form-data", "",
+		"application/json2"} {
+		if a := handlertest.Do(t, "POST", nodes[0].site, "/ui/api/jobs", `{"action":"stop_all"}`, "Content-Type",
+			kind); a.StatusCode != 415 {
 			t.Errorf("%q: %d %s", kind, a.StatusCode, a.Text)
 		}
 	}
@@ -164,7 +167,8 @@ func TestRemoteJobs(t *testing.T) {
 	nodes := newNodes(t, shared)
 	for _, request := range []string{`"start","target":"app:bad","node":"n2"`, `"start","target":"app:bad"`} {
 		job := nodes[0].done(`{"action":` + request + `}`)
-		if job.State != "failed" || !strings.Contains(job.Text, "exit status 3") || !strings.HasSuffix(job.Text, "on n2") ||
+		if job.State != "failed" || !strings.Contains(job.Text, "exit status 3") ||
+			!strings.HasSuffix(job.Text, "on n2") ||
 			!strings.HasSuffix(job.Tail, "line 29\nn2 has no database") {
 			t.Errorf("%s: %+v", request, job)
 		}
@@ -178,7 +182,8 @@ func TestRemoteJobs(t *testing.T) {
 	if job.State != "failed" || job.Text != "ALREADY_STARTED: app:one" || job.Tail != "" {
 		t.Errorf("%+v", job)
 	}
-	if job = nodes[0].done(`{"action":"stop","target":"app:one"}`); job.State != "done" || job.Text != "app:one is STOPPED" {
+	if job = nodes[0].done(`{"action":"stop","target":"app:one"}`); job.State != "done" ||
+		job.Text != "app:one is STOPPED" {
 		t.Errorf("%+v", job)
 	}
 	job = nodes[0].done(`{"action":"start","target":"app:one","strategy":"LOCAL"}`)
@@ -246,7 +251,8 @@ startsecs=0
 		"zz":    {"BAD_NAME: zz", ""},
 	} {
 		job := d.done(`{"action":"start","target":"` + name + `"}`)
-		if job.State != "failed" || !strings.HasPrefix(job.Text, want[0]) || !strings.HasSuffix(job.Tail, want[1]) || want[1] == "" && job.Tail != "" {
+		if job.State != "failed" || !strings.HasPrefix(job.Text, want[0]) || !strings.HasSuffix(job.Tail, want[1]) ||
+			want[1] == "" && job.Tail != "" {
 			t.Errorf("%s: %+v", name, job)
 		}
 		if n := strings.Count(job.Tail, "\n"); n >= tailLines {
@@ -259,16 +265,20 @@ startsecs=0
 	if job := d.done(`{"action":"stop","target":"long"}`); job.State != "done" || job.Text != "long is STOPPED" {
 		t.Errorf("%+v", job)
 	}
-	if job := d.wait(starting); job.State != "failed" || job.Text != "long did not start: a user has stopped it" || job.Tail != "" {
+	if job := d.wait(starting); job.State != "failed" || job.Text != "long did not start: a user has stopped it" ||
+		job.Tail != "" {
 		t.Errorf("%+v", job)
 	}
-	if job := d.done(`{"action":"restart","target":"idle"}`); job.State != "done" || !strings.HasPrefix(job.Text, "idle is RUNNING") {
+	if job := d.done(`{"action":"restart","target":"idle"}`); job.State != "done" ||
+		!strings.HasPrefix(job.Text, "idle is RUNNING") {
 		t.Errorf("%+v", job)
 	}
-	if job := d.done(`{"action":"signal","target":"idle","signal":"NOISE"}`); job.State != "failed" || !strings.HasPrefix(job.Text, "BAD_SIGNAL") {
+	if job := d.done(`{"action":"signal","target":"idle","signal":"NOISE"}`); job.State != "failed" ||
+		!strings.HasPrefix(job.Text, "BAD_SIGNAL") {
 		t.Errorf("%+v", job)
 	}
-	if job := d.done(`{"action":"start_group","target":"bad"}`); job.State != "failed" || !strings.Contains(job.Text, "bad did not start: Exited too quickly; exit status 3") {
+	if job := d.done(`{"action":"start_group","target":"bad"}`); job.State != "failed" ||
+		!strings.Contains(job.Text, "bad did not start: Exited too quickly; exit status 3") {
 		t.Errorf("%+v", job)
 	}
 	for _, name := range []string{"conciliate", "enable", "restart_cluster", "end_sync", "keep"} {
@@ -327,13 +337,17 @@ func TestJobBounds(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, err := l.jobs.begin(by(t, "u"), JobRequest{Action: "stop"}, blocked); err == nil || !strings.Contains(err.Error(), "10000 jobs") {
+	if _, err := l.jobs.begin(by(t, "u"), JobRequest{Action: "stop"}, blocked); err == nil ||
+		!strings.Contains(err.Error(), "10000 jobs") {
 		t.Error(err)
 	}
 	release <- struct{}{}
-	supervisortest.Until(t, "one is done", func() bool { return slices.ContainsFunc(l.jobs.list(), func(j Job) bool { return j.State == "done" }) })
+	supervisortest.Until(t, "one is done", func() bool {
+		return slices.ContainsFunc(l.jobs.list(), func(j Job) bool { return j.State == "done" })
+	})
 	for i := range 2 * maxEnded {
-		job, err := l.jobs.begin(by(t, "u"), JobRequest{Action: "stop"}, func(context.Context) (string, error) { return "", errors.New("it is so") })
+		job, err := l.jobs.begin(by(t, "u"), JobRequest{Action: "stop"},
+			func(context.Context) (string, error) { return "", errors.New("it is so") })
 		if err != nil {
 			t.Fatal(i, err)
 		}
@@ -350,7 +364,8 @@ func TestJobBounds(t *testing.T) {
 			running++
 		}
 	}
-	if len(list)-running != maxEnded || running != maxRunning-1 || !slices.IsSortedFunc(list, func(a, b Job) int { return int(a.ID) - int(b.ID) }) {
+	if len(list)-running != maxEnded || running != maxRunning-1 ||
+		!slices.IsSortedFunc(list, func(a, b Job) int { return int(a.ID) - int(b.ID) }) {
 		t.Errorf("%d are remembered, %d of them run", len(list), running)
 	}
 	stop()
@@ -371,7 +386,8 @@ func TestJobEvents(t *testing.T) {
 	l.jobs.open(ctx)
 	_, from, _ := l.look(t, "")
 	for range 50 {
-		if _, err := l.jobs.begin(by(t, "u"), JobRequest{Action: "stop", Target: "x"}, func(context.Context) (string, error) { return "fine", nil }); err != nil {
+		if _, err := l.jobs.begin(by(t, "u"), JobRequest{Action: "stop", Target: "x"},
+			func(context.Context) (string, error) { return "fine", nil }); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -408,7 +424,9 @@ func by(t *testing.T, user string) context.Context {
 
 func TestNameOf(t *testing.T) {
 	for who, want := range map[caller.Caller]string{
-		{Address: "10.0.0.7"}: "a user from 10.0.0.7", {User: "eve", Address: "::1"}: "eve from ::1", {User: "eve", Address: caller.Unix}: "eve from this machine",
+		{Address: "10.0.0.7"}:               "a user from 10.0.0.7",
+		{User: "eve", Address: "::1"}:       "eve from ::1",
+		{User: "eve", Address: caller.Unix}: "eve from this machine",
 	} {
 		if got := nameOf(who); got != want {
 			t.Errorf("%q, wanted %q", got, want)

@@ -63,15 +63,27 @@ func startLab(t *testing.T, rulesXML string, tune func(*cluster.Config), program
 	}
 	l := &lab{t: t, now: time.Unix(labWall, 0), seq: map[string]uint64{}, core: cluster.New(time.Unix(labWall, 0), cfg)}
 	l.core.Step(l.now, cluster.LocalTick{Tick: cluster.Tick{Wall: labWall}})
-	l.Dashboard = newDashboard(Config{Options: cfg, Rules: func() *rules.Set { return set }, Log: slog.New(slog.DiscardHandler)}, l.core.View())
+	l.Dashboard = newDashboard(Config{
+		Options: cfg,
+		Rules:   func() *rules.Set { return set },
+		Log:     slog.New(slog.DiscardHandler),
+	}, l.core.View())
 	return l
 }
 
 // stopped is a process that was never started.
 func stopped(namespec string) cluster.ProcessInfo {
 	ns := process.ParseNamespec(namespec)
-	return cluster.ProcessInfo{Group: ns.Group, Name: ns.Process, Program: ns.Process, Expected: true, StartSecs: 1, StopWaitSecs: 10, Now: labWall,
-		HasStdout: true}
+	return cluster.ProcessInfo{
+		Group:        ns.Group,
+		Name:         ns.Process,
+		Program:      ns.Process,
+		Expected:     true,
+		StartSecs:    1,
+		StopWaitSecs: 10,
+		Now:          labWall,
+		HasStdout:    true,
+	}
 }
 
 // step takes an event into account and shows the View after it. Time goes on a little, as it does.
@@ -99,12 +111,22 @@ func (l *lab) join(nick string, programs ...string) {
 	l.step(cluster.PeerJoined{Identity: cluster.Identity{Identifier: nick, Nick: "the-" + nick}})
 	l.seq[nick] = 10
 	self := l.core.View().Self
-	modes := cluster.Modes{State: cluster.Synchronization, Master: "n1", Term: self.Modes.Term, Instances: map[string]cluster.InstanceState{}}
+	modes := cluster.Modes{
+		State:     cluster.Synchronization,
+		Master:    "n1",
+		Term:      self.Modes.Term,
+		Instances: map[string]cluster.InstanceState{},
+	}
 	for _, n := range l.core.View().Instances {
 		modes.Instances[n.Identifier] = cluster.InstanceRunning
 	}
-	r := cluster.Report{Identity: cluster.Identity{Identifier: nick, Nick: "the-" + nick, Machine: nick}, Epoch: nick + "#1", Seq: 10, Modes: modes,
-		Consistent: cluster.Consistent{Starting: "CONFIG", Conciliation: "USER", Failure: "CONTINUE"}}
+	r := cluster.Report{
+		Identity:   cluster.Identity{Identifier: nick, Nick: "the-" + nick, Machine: nick},
+		Epoch:      nick + "#1",
+		Seq:        10,
+		Modes:      modes,
+		Consistent: cluster.Consistent{Starting: "CONFIG", Conciliation: "USER", Failure: "CONTINUE"},
+	}
 	for _, name := range programs {
 		r.Processes = append(r.Processes, stopped(name))
 	}
@@ -129,7 +151,8 @@ func (l *lab) peerModes(nick string, change func(*cluster.Modes)) {
 func (l *lab) info(nick, namespec string, change func(*cluster.ProcessInfo)) {
 	l.t.Helper()
 	info := stopped(namespec)
-	if app := l.view.Application(info.Group); app != nil && app.Process(info.Name) != nil && app.Process(info.Name).At(nick) != nil {
+	if app := l.view.Application(info.Group); app != nil && app.Process(info.Name) != nil &&
+		app.Process(info.Name).At(nick) != nil {
 		info = *app.Process(info.Name).At(nick)
 	}
 	info.Now = labWall + l.now.Sub(time.Unix(labWall, 0)).Seconds()

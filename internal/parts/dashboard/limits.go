@@ -20,7 +20,11 @@ func (d *Dashboard) limits(ctx context.Context, ns process.Namespec) []string {
 	for _, memory := range []struct {
 		option string
 		most   int64
-	}{{"memory_max", r.Cgroup.MemoryMax}, {"memory_high", r.Cgroup.MemoryHigh}, {"memory_restart", r.MemoryRestart}} {
+	}{
+		{option: "memory_max", most: r.Cgroup.MemoryMax},
+		{option: "memory_high", most: r.Cgroup.MemoryHigh},
+		{option: "memory_restart", most: r.MemoryRestart},
+	} {
 		if memory.most > 0 {
 			all = append(all, fmt.Sprintf("%s %.1f MB", memory.option, float64(memory.most)/(1<<20)))
 		}
@@ -39,9 +43,11 @@ func (d *Dashboard) limits(ctx context.Context, ns process.Namespec) []string {
 		CPU    float64 `xmlrpc:"cpu"`
 		Memory float64 `xmlrpc:"memory"`
 	}
-	value, err := d.call(ctx, d.current().Self.Identifier, "ops.status", rpc.Map{{Name: "names", Value: []any{ns.String()}}})
+	value, err := d.call(ctx, d.current().Self.Identifier, "ops.status",
+		rpc.Map{{Name: "names", Value: []any{ns.String()}}})
 	if err == nil && p.Info.PID > 0 && rpc.Assign(&takes, value) == nil && len(takes) == 1 { // else the limits are worth telling
-		text += fmt.Sprintf(" It takes %.1f MB of memory and %.0f%% of a processor.", takes[0].Memory/(1<<20), takes[0].CPU)
+		text += fmt.Sprintf(" It takes %.1f MB of memory and %.0f%% of a processor.", takes[0].Memory/(1<<20),
+			takes[0].CPU)
 	}
 	return []string{text}
 }

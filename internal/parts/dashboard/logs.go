@@ -56,8 +56,14 @@ func lastOf(limit int64) logPart { return logPart{before: -1, after: -1, limit: 
 
 func (p logPart) query(name, channel string) url.Values {
 	number := func(n int64) []string { return []string{strconv.FormatInt(n, 10)} }
-	return url.Values{"process": {name}, "channel": {channel}, "file": {strconv.FormatUint(p.file, 10)}, "before": number(p.before), "after": number(p.after),
-		"limit": number(p.limit)}
+	return url.Values{
+		"process": {name},
+		"channel": {channel},
+		"file":    {strconv.FormatUint(p.file, 10)},
+		"before":  number(p.before),
+		"after":   number(p.after),
+		"limit":   number(p.limit),
+	}
 }
 
 // readLog reads a part of a log on a node.
@@ -102,7 +108,8 @@ func (d *Dashboard) readOwnLog(name, channel string, part logPart) (LogChunk, er
 		i = h.Index(part.file)
 	}
 	if i < 0 && part.after >= 0 { // rotated away meanwhile: go on with what there is
-		i, part.after = len(files)-1, 0
+		i = len(files) - 1
+		part.after = 0
 	}
 	for i >= 0 && i < len(files) {
 		file, err := h.Open(files[i])
@@ -112,14 +119,17 @@ func (d *Dashboard) readOwnLog(name, channel string, part logPart) (LogChunk, er
 		more, err := chunk.read(file, part)
 		file.Close()
 		chunk.File = strconv.FormatUint(files[i].ID, 10)
-		chunk.Older, chunk.Newer = chunk.From > 0 || i+1 < len(files), more || i > 0
+		chunk.Older = chunk.From > 0 || i+1 < len(files)
+		chunk.Newer = more || i > 0
 		if err != nil || chunk.To > chunk.From {
 			return chunk, err
 		}
 		if part.after >= 0 { // the end of a file is the beginning of the next one, and the other way round
-			i, part.after = i-1, 0
+			i -= 1
+			part.after = 0
 		} else {
-			i, part.before = i+1, -1
+			i += 1
+			part.before = -1
 		}
 	}
 	return chunk, nil
@@ -141,7 +151,8 @@ func (c *LogChunk) read(file *logfile.Content, part logPart) (more bool, err err
 	if err != nil && err != io.EOF { // it may have become shorter meanwhile
 		return false, err
 	}
-	if data = data[:min(int64(n), to-from)]; n == len(data) || !utf8.RuneStart(data[:n][n-1]) { // a character may go on behind it
+	data = data[:min(int64(n), to-from)]
+	if n == len(data) || !utf8.RuneStart(data[:n][n-1]) { // a character may go on behind it
 		data = data[:len(data)-incomplete(data)]
 	}
 	cut := 0
@@ -154,7 +165,10 @@ func (c *LogChunk) read(file *logfile.Content, part logPart) (more bool, err err
 
 // put makes data what is at an offset.
 func (c *LogChunk) put(from int64, data []byte) {
-	c.From, c.To, c.Text, c.Lines = from, from+int64(len(data)), string(data), []int{}
+	c.From = from
+	c.To = from + int64(len(data))
+	c.Text = string(data)
+	c.Lines = []int{}
 	for i, b := range data {
 		if b == '\n' {
 			c.Lines = append(c.Lines, i+1)
@@ -223,7 +237,8 @@ func (d *Dashboard) serveLogFile(w http.ResponseWriter, r *http.Request) {
 	if !ok {
 		return
 	}
-	name, channel := q.Get("process"), q.Get("channel")
+	name := q.Get("process")
+	channel := q.Get("channel")
 	w.Header().Set("Content-Disposition", fmt.Sprintf("attachment; filename=%q", attachment(name, channel)))
 	if node == d.current().Self.Identifier {
 		d.sendFile(w, name, channel)
@@ -263,7 +278,7 @@ func send(w http.ResponseWriter, from io.Reader, size int64) {
 	h := w.Header()
 	h.Set("Content-Type", "text/plain; charset=utf-8")
 	h.Set("Content-Length", strconv.FormatInt(size, 10))
-	io.CopyN(patient{w, http.NewResponseController(w)}, from, size) // an error means that the browser has gone, too
+	io.CopyN(patient{w: w, rc: http.NewResponseController(w)}, from, size) // an error means that the browser has gone, too
 }
 
 // patient gives each write its own time.

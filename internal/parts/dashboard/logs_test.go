@@ -74,7 +74,8 @@ func TestLogChunks(t *testing.T) {
 		"&before=-1&limit=0":      {size - utf8.UTFMax, size},
 	} {
 		c := d.log("process=talk&channel=stdout" + query)
-		if c.From != want[0] || c.To != want[1] || c.Text != text[want[0]:want[1]] || c.Node != "tester" || c.Process != "talk" || c.Channel != "stdout" {
+		if c.From != want[0] || c.To != want[1] || c.Text != text[want[0]:want[1]] || c.Node != "tester" ||
+			c.Process != "talk" || c.Channel != "stdout" {
 			t.Errorf("%s: %d to %d with %d bytes", query, c.From, c.To, len(c.Text))
 		}
 	}
@@ -97,7 +98,11 @@ func TestLogChunks(t *testing.T) {
 func TestLogCharacters(t *testing.T) {
 	d := newAlone(t, talker)
 	text := strings.Repeat("aé€😀", 40)
-	for name, text := range map[string]string{"text": text, "begun": text + "\xf0\x9f", "none": "\xe9\xff\x80\x80\x80\x80\x80\x80\xc3" + text + "\x80"} {
+	for name, text := range map[string]string{
+		"text":  text,
+		"begun": text + "\xf0\x9f",
+		"none":  "\xe9\xff\x80\x80\x80\x80\x80\x80\xc3" + text + "\x80",
+	} {
 		d.sup.Write("logs/out", text)
 		for limit := utf8.UTFMax; limit < 20; limit++ {
 			all, before := "", int64(-1)
@@ -106,7 +111,8 @@ func TestLogCharacters(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if int(c.To-c.From) != len(c.Text) || before >= 0 && c.To != before || name != "none" && !utf8.ValidString(c.Text) || len(c.Text) > limit {
+				if int(c.To-c.From) != len(c.Text) || before >= 0 && c.To != before ||
+					name != "none" && !utf8.ValidString(c.Text) || len(c.Text) > limit {
 					t.Fatalf("%s by %d: %+v before %d", name, limit, c, before)
 				}
 				all, before = c.Text+all, c.From
@@ -215,13 +221,15 @@ func TestFollowLog(t *testing.T) {
 	d.sup.Write("logs/out", "threefour\n")
 	from(5).reads(5, 10, "four\n", false)
 	t.Run("which are not there", func(t *testing.T) {
-		g := d.followLogs(LogWatch{Process: "talk", Channel: "stderr"}, LogWatch{Process: "zz", Channel: "stdout"}, LogWatch{Node: "zz", Channel: "main"})
+		g := d.followLogs(LogWatch{Process: "talk", Channel: "stderr"}, LogWatch{Process: "zz", Channel: "stdout"},
+			LogWatch{Node: "zz", Channel: "main"})
 		errors := map[string]string{}
 		for range 3 {
 			c := g.chunk()
 			errors[c.Node+"/"+c.Process] = c.Error
 		}
-		if errors["/talk"] != "no log file is configured" || errors["/zz"] == "" || errors["zz/"] != "there is no node zz" {
+		if errors["/talk"] != "no log file is configured" || errors["/zz"] == "" ||
+			errors["zz/"] != "there is no node zz" {
 			t.Errorf("%q", errors)
 		}
 		g.watch(LogWatch{Process: "zz", Channel: "stdout"}) // which is tried again
@@ -259,7 +267,14 @@ func TestFollowOverRotations(t *testing.T) {
 			}
 			d.append("logs/out", fmt.Sprintf("file %d\n", i+1))
 		}
-		f := here.followLogs(LogWatch{Node: node, Process: "talk", Channel: "stdout", Offset: c.To, File: c.File, Time: c.Time})
+		f := here.followLogs(LogWatch{
+			Node:    node,
+			Process: "talk",
+			Channel: "stdout",
+			Offset:  c.To,
+			File:    c.File,
+			Time:    c.Time,
+		})
 		f.reads(5, 10, "more\n", false)
 		f.reads(0, 7, "file 1\n", true)
 		f.reads(0, 7, "file 2\n", true)
@@ -293,20 +308,27 @@ func TestRemoteLogs(t *testing.T) {
 	nodes := newNodes(t, talker)
 	here, there := nodes[0], nodes[1]
 	there.sup.Write("logs/out", "hé llo")
-	if c := here.log("node=n2&process=talk&channel=stdout&before=3"); c.Text != "hé" || c.From != 0 || c.To != 3 || c.Node != there.current().Self.Identifier {
+	if c := here.log("node=n2&process=talk&channel=stdout&before=3"); c.Text != "hé" || c.From != 0 || c.To != 3 ||
+		c.Node != there.current().Self.Identifier {
 		t.Errorf("%+v", c)
 	}
 	here.refused("/ui/api/log?node=n2&process=talk&channel=stderr", 404, "no log file is configured")
 	here.refused("/ui/api/log/file?node=n2&process=talk&channel=stderr", 404, "no log file is configured")
 	there.sup.Write("logs/out", "old")
-	f := here.followLogs(LogWatch{Node: "n2", Process: "talk", Channel: "stdout", Offset: -1}, LogWatch{Node: "n2", Process: "zz", Channel: "stdout"})
+	f := here.followLogs(LogWatch{
+		Node:    "n2",
+		Process: "talk",
+		Channel: "stdout",
+		Offset:  -1,
+	}, LogWatch{Node: "n2", Process: "zz", Channel: "stdout"})
 	if c := f.chunk(); c.Process != "zz" || c.Error == "" {
 		t.Errorf("%+v", c)
 	}
 	supervisortest.Until(t, "the log is followed", func() bool { return following() == 1 })
 	f.rotations(there)
 	whole := there.big("logs/out")
-	if a := here.do("GET", "/ui/api/log/file?node=n2&process=talk&channel=stdout", ""); a.Text != whole || a.ContentLength != int64(len(whole)) {
+	if a := here.do("GET", "/ui/api/log/file?node=n2&process=talk&channel=stdout", ""); a.Text != whole ||
+		a.ContentLength != int64(len(whole)) {
 		t.Errorf("%d bytes", len(a.Text))
 	}
 	f.close()
@@ -334,20 +356,23 @@ func TestLogFile(t *testing.T) {
 	d := newAlone(t, talker)
 	whole := d.big("logs/out")
 	a := d.do("GET", "/ui/api/log/file?process=talk&channel=stdout", "")
-	if a.Text != whole || a.StatusCode != 200 || a.Kind() != "text" || a.Header.Get("Content-Disposition") != `attachment; filename="talk-stdout.log"` {
+	if a.Text != whole || a.StatusCode != 200 || a.Kind() != "text" ||
+		a.Header.Get("Content-Disposition") != `attachment; filename="talk-stdout.log"` {
 		t.Errorf("%d bytes, %v", len(a.Text), a.Header)
 	}
 	d.sup.Write("logs/out", "")
 	if a := d.do("GET", "/ui/api/log/file?process=talk&channel=stdout", ""); a.StatusCode != 200 || a.Text != "" {
 		t.Errorf("%d %q", a.StatusCode, a.Text)
 	}
-	if a := d.do("GET", "/ui/api/log/file?channel=main", ""); a.StatusCode != 200 || a.Header.Get("Content-Disposition") != `attachment; filename="supervisord.log"` {
+	if a := d.do("GET", "/ui/api/log/file?channel=main", ""); a.StatusCode != 200 ||
+		a.Header.Get("Content-Disposition") != `attachment; filename="supervisord.log"` {
 		t.Errorf("%d %v", a.StatusCode, a.Header)
 	}
 	if got := attachment("a:b/c\\\"\n", "stdout"); got != "a_b_c___-stdout.log" {
 		t.Error(got)
 	}
-	a = handlertest.Do(t, "GET", d.site, "/ui/api/log/file?process="+url.QueryEscape("x\r\nSet-Cookie: a=b")+"&channel=stdout", "")
+	a = handlertest.Do(t, "GET", d.site, "/ui/api/log/file?process="+url.QueryEscape("x\r\nSet-Cookie: a=b")+
+		"&channel=stdout", "")
 	if a.StatusCode != 404 || a.Header.Get("Set-Cookie") != "" {
 		t.Errorf("%d %v", a.StatusCode, a.Header)
 	}

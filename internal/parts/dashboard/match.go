@@ -44,7 +44,7 @@ func (m *matcher) match(line []byte) bool {
 			beyond = beyond || c >= utf8.RuneSelf
 		}
 		if beyond { // two letters are others of ASCII in another case
-			for _, twin := range []struct{ is, as string }{{"\u212a", "k"}, {"\u017f", "s"}} { // the Kelvin sign, and the long s
+			for _, twin := range []struct{ is, as string }{{is: "\u212a", as: "k"}, {is: "\u017f", as: "s"}} { // the Kelvin sign, and the long s
 				if bytes.Contains(m.lower, []byte(twin.is)) {
 					m.lower = bytes.ReplaceAll(m.lower, []byte(twin.is), []byte(twin.as))
 				}

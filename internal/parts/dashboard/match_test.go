@@ -9,19 +9,23 @@ import (
 
 // A matcher finds what the expression alone would find.
 func TestMatcher(t *testing.T) {
-	lines := []string{"", "Connection refused", "connection REFUSED by peer (code 17)", "a.b", "axb", "Über den Äther", "über", "K 17", "refused connection", "(", "\xff refused \xfe", "aaa", "ab\tab"}
-	for _, text := range []string{"", "refused", "REFUSED", ".", "a.b", "(", "ü", "über", "Den ä", "code 17", "k", "zz"} {
+	lines := []string{"", "Connection refused", "connection REFUSED by peer (code 17)", "a.b", "axb", "Über den Äther",
+		"über", "K 17", "refused connection", "(", "\xff refused \xfe", "aaa", "ab\tab"}
+	for _, text := range []string{"", "refused", "REFUSED", ".", "a.b", "(", "ü", "über", "Den ä", "code 17", "k",
+		"zz"} {
 		m, err := newMatcher(text, false)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, line := range lines {
-			if got, want := m.match([]byte(line)), strings.Contains(strings.ToLower(line), strings.ToLower(text)); got != want {
+			if got, want := m.match([]byte(line)), strings.Contains(strings.ToLower(line),
+				strings.ToLower(text)); got != want {
 				t.Errorf("text %q in %q: %v", text, line, got)
 			}
 		}
 	}
-	for _, text := range []string{"", "a.b", `refused\b.*\d+`, "^Connection", "refused$", "(connection|refused) by", "x?a{2,}", "(re)+fused", "(?-i)REFUSED", `[k-m] 1`, "über|a", `\.`, "(ab)*"} {
+	for _, text := range []string{"", "a.b", `refused\b.*\d+`, "^Connection", "refused$", "(connection|refused) by",
+		"x?a{2,}", "(re)+fused", "(?-i)REFUSED", `[k-m] 1`, "über|a", `\.`, "(ab)*"} {
 		m, err := newMatcher(text, true)
 		if err != nil {
 			t.Fatal(err)
@@ -68,7 +72,11 @@ func FuzzMatcher(f *testing.F) {
 
 func BenchmarkMatcher(b *testing.B) {
 	line := []byte("2026-03-01 12:00:00,123 INFO worker 17 has taken the order 4711 of the customer 1234 in 12.5 ms")
-	for name, text := range map[string]string{"text": "refused", "expression": `refused by \S+$`, "without literal": `\d\d\d\d\d`} {
+	for name, text := range map[string]string{
+		"text":            "refused",
+		"expression":      `refused by \S+$`,
+		"without literal": `\d\d\d\d\d`,
+	} {
 		b.Run(name, func(b *testing.B) {
 			m, err := newMatcher(text, name != "text")
 			if err != nil {

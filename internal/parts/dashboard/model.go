@@ -154,7 +154,8 @@ type Copy struct {
 // word is the state to show: one that runs and does not work is FLAPPING or UNHEALTHY before it is RUNNING.
 func (p *Process) word(now float64) string {
 	for _, w := range p.Wrong {
-		if hides := w.Check == string(doctor.Flapping) || w.Check == string(doctor.Unhealthy); hides && (w.Until == 0 || w.Until > now) {
+		if hides := w.Check == string(doctor.Flapping) ||
+			w.Check == string(doctor.Unhealthy); hides && (w.Until == 0 || w.Until > now) {
 			return strings.ToUpper(w.Check)
 		}
 	}

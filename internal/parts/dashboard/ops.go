@@ -76,7 +76,11 @@ func (d *Dashboard) serveDeed(w http.ResponseWriter, r *http.Request) {
 }
 
 // statuses are those of faults; that of others is 400.
-var statuses = map[int]int{rpc.BadName: http.StatusNotFound, rpc.Forbidden: http.StatusForbidden, rpc.AlreadyAdded: http.StatusConflict}
+var statuses = map[int]int{
+	rpc.BadName:      http.StatusNotFound,
+	rpc.Forbidden:    http.StatusForbidden,
+	rpc.AlreadyAdded: http.StatusConflict,
+}
 
 // serveRow answers with the value of a row, as REST does. The row knows who may call it.
 func (d *Dashboard) serveRow(w http.ResponseWriter, r *http.Request, name string, arguments []any) {

@@ -33,13 +33,16 @@ var failedStarts = []int{rpc.AbnormalTermination, rpc.SpawnError, rpc.NotRunning
 // came compares what was to come of a job with what shows after it. err is what the calls said.
 func (d *Dashboard) came(ctx context.Context, r order, before *cluster.View, err error) (string, error) {
 	var fault *rpc.Fault
-	if err != nil && (len(r.Starts) == 0 || len(r.Starts) == 1 && errors.As(err, &fault) && !slices.Contains(failedStarts, fault.Code)) {
+	if err != nil && (len(r.Starts) == 0 || len(r.Starts) == 1 && errors.As(err, &fault) &&
+		!slices.Contains(failedStarts, fault.Code)) {
 		return "", err
 	}
 	var missing, remain []Place
 	var v *cluster.View
 	look := func(now *cluster.View) bool {
-		v, missing, remain = now, nil, nil
+		v = now
+		missing = nil
+		remain = nil
 		settled := true
 		for _, p := range r.Starts {
 			up, sure, at := comes(before, now, p)
@@ -49,7 +52,9 @@ func (d *Dashboard) came(ctx context.Context, r order, before *cluster.View, err
 			}
 		}
 		for _, p := range r.Stops {
-			again := slices.ContainsFunc(r.Starts, func(s Place) bool { return s.Process == p.Process && (s.Node == "" || s.Node == p.Node) })
+			again := slices.ContainsFunc(r.Starts, func(s Place) bool {
+				return s.Process == p.Process && (s.Node == "" || s.Node == p.Node)
+			})
 			if info := infoAt(now, p); info != nil && !info.State.IsStopped() && !again {
 				remain = append(remain, Place{Process: p.Process, Node: p.Node, Why: info.State.String()})
 			}
@@ -68,7 +73,8 @@ func (d *Dashboard) came(ctx context.Context, r order, before *cluster.View, err
 	case err != nil:
 		return "", err
 	case len(remain) > 0:
-		return "", errors.New("not everything has stopped: " + s.places(remain, func(p Place) string { return p.Process + " is " + p.Why }))
+		return "", errors.New("not everything has stopped: " +
+			s.places(remain, func(p Place) string { return p.Process + " is " + p.Why }))
 	}
 	text := cmp.Or(r.said[""], s.outcome(r))
 	if n := len(r.resumes); n > 0 {
@@ -101,7 +107,8 @@ func comes(before, now *cluster.View, p Place) (up, sure bool, at Place) {
 	if last == nil || last.Info == nil {
 		return false, false, p
 	}
-	info, was := last.Info, infoAt(before, Place{Process: p.Process, Node: last.Identifier})
+	info := last.Info
+	was := infoAt(before, Place{Process: p.Process, Node: last.Identifier})
 	anew := was == nil || was.Start != info.Start
 	up = anew && (info.State == process.Running || info.State == process.Exited && info.Expected)
 	sure = anew && (info.State != process.Starting || info.Culprit != "") && info.State != process.Stopping
@@ -137,7 +144,8 @@ func (d *Dashboard) explain(ctx context.Context, s shower, r order, missing []Pl
 	ctx, cancel := context.WithTimeout(ctx, d.showTimeout)
 	defer cancel()
 	for _, channel := range []string{"stderr", "stdout"} {
-		if chunk, err := d.readLog(ctx, first.Node, first.Process, channel, lastOf(tailBytes)); err == nil && strings.TrimSpace(chunk.Text) != "" {
+		if chunk, err := d.readLog(ctx, first.Node, first.Process, channel, lastOf(tailBytes)); err == nil &&
+			strings.TrimSpace(chunk.Text) != "" {
 			f.tail = lastLines(chunk.Text, tailLines)
 			break
 		}

@@ -50,7 +50,10 @@ var assets = sync.OnceValue(func() map[string]*asset {
 	files := map[string]*asset{}
 	_ = fs.WalkDir(embedded, "static", func(name string, entry fs.DirEntry, _ error) error { // an embedded folder can always be read
 		if !entry.IsDir() {
-			files[strings.TrimPrefix(name, "static/")] = &asset{mediaType(name), sync.OnceValues(func() (*content, error) { return readAsset(name) })}
+			files[strings.TrimPrefix(name, "static/")] = &asset{
+				kind:    mediaType(name),
+				content: sync.OnceValues(func() (*content, error) { return readAsset(name) }),
+			}
 		}
 		return nil
 	})
@@ -91,7 +94,8 @@ func mediaType(name string) string {
 
 // filesOf returns the names of the files with an extension, sorted.
 func filesOf(extension string) []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(assets())), func(name string) bool { return path.Ext(name) != extension })
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(assets())),
+		func(name string) bool { return path.Ext(name) != extension })
 }
 
 // serveFile serves one of the files. Browsers ask each time whether it is still the same: its name does not change with a new version.
@@ -146,7 +150,8 @@ type page struct {
 // has reports whether the reader has an application, and a process of it unless that is "".
 func (p page) has(app, process string) bool {
 	return slices.ContainsFunc(p.All.Applications, func(a Application) bool {
-		return a.Name == app && (process == "" || slices.ContainsFunc(a.Processes, func(one Process) bool { return one.Process == process }))
+		return a.Name == app && (process == "" ||
+			slices.ContainsFunc(a.Processes, func(one Process) bool { return one.Process == process }))
 	})
 }
 
@@ -169,28 +174,39 @@ func (d *Dashboard) servePage(w http.ResponseWriter, r *http.Request) {
 	}
 	where := strings.TrimPrefix(r.URL.Path, "/ui/")
 	parts := strings.Split(where, "/")
-	p := page{Base: "./" + strings.Repeat("../", len(parts)), Title: "Cluster", Look: d.cfg.Look, Path: parts[0], Self: strings.TrimPrefix(r.URL.RequestURI(), "/"), All: ownOf(r).snapshot(d.Snapshot()), Modules: filesOf(".js"),
+	p := page{
+		Base:     "./" + strings.Repeat("../", len(parts)),
+		Title:    "Cluster",
+		Look:     d.cfg.Look,
+		Path:     parts[0],
+		Self:     strings.TrimPrefix(r.URL.RequestURI(), "/"),
+		All:      ownOf(r).snapshot(d.Snapshot()),
+		Modules:  filesOf(".js"),
 		Styles:   filesOf(".css"),
-		ReadOnly: rpc.Permit(r.Context(), rpc.Act) != nil}
+		ReadOnly: rpc.Permit(r.Context(), rpc.Act) != nil,
+	}
 	p.User, p.May = whoIs(r)
 	p.Confined = p.User != "" && !ownOf(r).all()
 	status := http.StatusOK
 	switch {
 	case parts[0] == "" && len(parts) == 1:
 	case parts[0] == "nodes" && len(parts) >= 2 && len(parts) <= 3:
-		p.Title, p.Node = parts[1], parts[1]
+		p.Title = parts[1]
+		p.Node = parts[1]
 		if id, ok := d.identifier(parts[1]); ok && parts[1] != "" {
 			p.Node = id
 		} else {
 			status = http.StatusNotFound
 		}
 	case parts[0] == "apps" && len(parts) == 2:
-		p.Title, p.App = parts[1], parts[1]
+		p.Title = parts[1]
+		p.App = parts[1]
 		if !p.has(parts[1], "") {
 			status = http.StatusNotFound
 		}
 	case parts[0] == "processes" && len(parts) == 3:
-		p.App, p.Process = parts[1], parts[2]
+		p.App = parts[1]
+		p.Process = parts[2]
 		p.Title = parts[1] + ":" + parts[2]
 		if !p.has(parts[1], parts[2]) {
 			status = http.StatusNotFound
@@ -198,7 +214,8 @@ func (d *Dashboard) servePage(w http.ResponseWriter, r *http.Request) {
 	case len(parts) == 1 && titles[parts[0]] != "":
 		p.Title = titles[parts[0]]
 	default:
-		p.Title, status = "No such page", http.StatusNotFound
+		p.Title = "No such page"
+		status = http.StatusNotFound
 	}
 	for _, app := range p.All.Applications {
 		for _, process := range app.Processes {
@@ -217,8 +234,21 @@ func (d *Dashboard) servePage(w http.ResponseWriter, r *http.Request) {
 }
 
 // titles are the pages without an object.
-var titles = map[string]string{"processes": "Processes", "conflicts": "Conflicts", "events": "History", "rules": "Rules", "whatif": "What if", "help": "Help", "compare": "Compare", "logs": "Logs", "history": "History", "tokens": "Tokens",
-	"sets": "Sets", "nodes": "Nodes", "apps": "Applications"}
+var titles = map[string]string{
+	"processes": "Processes",
+	"conflicts": "Conflicts",
+	"events":    "History",
+	"rules":     "Rules",
+	"whatif":    "What if",
+	"help":      "Help",
+	"compare":   "Compare",
+	"logs":      "Logs",
+	"history":   "History",
+	"tokens":    "Tokens",
+	"sets":      "Sets",
+	"nodes":     "Nodes",
+	"apps":      "Applications",
+}
 
 // newRoutes is all that is below ui/.
 func (d *Dashboard) newRoutes() *http.ServeMux {

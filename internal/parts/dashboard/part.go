@@ -22,15 +22,27 @@ type Part struct {
 // Open implements daemon.Part.
 func (p *Part) Open(b *base.Base) error {
 	p.base = b
-	cfg := Config{Table: b.Table, Supervisor: b.Supervisor, MainLog: b.Log.Path, Version: build.Version, Log: b.Log.Logger, Look: Look(b.Look),
-		Rules: func() *rules.Set { return nil }}
+	cfg := Config{
+		Table:      b.Table,
+		Supervisor: b.Supervisor,
+		MainLog:    b.Log.Path,
+		Version:    build.Version,
+		Log:        b.Log.Logger,
+		Look:       Look(b.Look),
+		Rules:      func() *rules.Set { return nil },
+	}
 	if c := b.Cluster; c != nil {
 		o := b.Config.Supvisors
-		cfg.Node, cfg.Options, cfg.Statistics, cfg.Rules = c.Node, c.Options, c.Statistics, c.Rules.Set
+		cfg.Node = c.Node
+		cfg.Options = c.Options
+		cfg.Statistics = c.Statistics
+		cfg.Rules = c.Rules.Set
 		cfg.RulesRead = func() ([]string, []rules.Problem) { return c.Rules.Paths(), *c.Rules.Problems() }
-		cfg.Period, cfg.Irix = o.StatsPeriods[0], o.IrixMode
+		cfg.Period = o.StatsPeriods[0]
+		cfg.Irix = o.IrixMode
 	}
-	cfg.Usage, cfg.Rollouts = p.record(b), b.Service.Rollouts
+	cfg.Usage = p.record(b)
+	cfg.Rollouts = b.Service.Rollouts
 	p.Dashboard = New(cfg)
 	b.Handle("/ui", base.Site|base.Judges, p)
 	b.Handle("/ui/*", base.Site|base.Judges, p)
@@ -56,9 +68,13 @@ func (p *Part) record(b *base.Base) *usage.Recorder {
 		return nil
 	}
 	meter := &stats.Meter{}
-	p.recorder = usage.New(usage.Config{Path: b.State.Path("usage.jsonl"), Claim: b.ClaimState, Logger: b.Log.Logger,
+	p.recorder = usage.New(usage.Config{
+		Path:        b.State.Path("usage.jsonl"),
+		Claim:       b.ClaimState,
+		Logger:      b.Log.Logger,
 		MeasureHost: stats.NewHostMeter().Measure,
-		Measure:     func() (map[string]stats.Use, error) { return meter.Measure(b.Targets()) }})
+		Measure:     func() (map[string]stats.Use, error) { return meter.Measure(b.Targets()) },
+	})
 	for _, known := range b.Supervisor.Processes() { // some run already after an upgrade
 		p.recorder.State(known.Info)
 	}

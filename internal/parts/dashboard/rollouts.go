@@ -15,7 +15,7 @@ func (d *Dashboard) followSets(ctx context.Context, to chan<- message) {
 		}
 		data, _ := rpc.AppendJSON(nil, r) // it has only texts and numbers
 		select {
-		case to <- message{"set", data}:
+		case to <- message{event: "set", data: data}:
 		case <-ctx.Done():
 		}
 	})

@@ -44,7 +44,10 @@ func (d *Dashboard) serveRuns(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	name := p.Namespec.String()
-	list, err := d.readRecords(r.Context(), rpc.Map{{Name: "names", Value: []any{pattern.Exact(name)}}, {Name: "n", Value: 10 * maxRuns}})
+	list, err := d.readRecords(r.Context(), rpc.Map{
+		{Name: "names", Value: []any{pattern.Exact(name)}},
+		{Name: "n", Value: 10 * maxRuns},
+	})
 	if err != nil {
 		refuse(w, http.StatusBadGateway, faultText(err))
 		return
@@ -70,7 +73,8 @@ func (d *Dashboard) serveRuns(w http.ResponseWriter, r *http.Request) {
 // runsOf finds the latest runs in the records of one process, which come oldest first. The retries of a start belong to its run.
 func runsOf(list []records.Record) []Run {
 	runs := []Run{}
-	latest, state := map[string]int{}, map[string]string{} // by node
+	latest := map[string]int{}
+	state := map[string]string{} // by node
 	hasParallel := map[string]bool{}
 	for _, r := range list {
 		if r.Kind != records.Process {
@@ -91,9 +95,12 @@ func runsOf(list []records.Record) []Run {
 		case r.Event == records.EventParallelStart:
 			run := Run{Node: r.Node, Began: node.Wall(at), Result: "running", By: "its schedule", since: at, pid: r.PID}
 			if r.State == "FATAL" {
-				run.Ended, run.Result, run.How = run.Began, "failed", r.Outcome
+				run.Ended = run.Began
+				run.Result = "failed"
+				run.How = r.Outcome
 			}
-			runs, hasParallel[r.Node] = append(runs, run), true
+			runs = append(runs, run)
+			hasParallel[r.Node] = true
 		case r.State == "RUNNING" && before.pid == 0:
 			before.pid = r.PID
 		case r.State == "STARTING" && state[r.Node] != "BACKOFF":
@@ -116,7 +123,9 @@ func runsOf(list []records.Record) []Run {
 			if hasParallel[r.Node] { // Other runs write on after this one.
 				before.until = at
 			}
-			before.Ended, before.Result, before.How = node.Wall(at), runResults[r.State], r.Outcome
+			before.Ended = node.Wall(at)
+			before.Result = runResults[r.State]
+			before.How = r.Outcome
 			if recordLevel(&r) == "bad" {
 				before.Result = "failed"
 			}
@@ -132,8 +141,13 @@ var runResults = map[string]string{"EXITED": "succeeded", "FATAL": "failed", "UN
 
 // lastLine returns the last line that a run has written, "" if its log has none or cannot be read.
 func (d *Dashboard) lastLine(ctx context.Context, name string, run *Run) string {
-	options := rpc.Map{{Name: "names", Value: []any{name}}, {Name: "n", Value: 1}, {Name: "grep", Value: `\S`}, {Name: "since", Value: records.At(run.since)},
-		{Name: "until", Value: records.At(cmp.Or(run.until, time.Now().Add(time.Hour)))}}
+	options := rpc.Map{
+		{Name: "names", Value: []any{name}},
+		{Name: "n", Value: 1},
+		{Name: "grep", Value: `\S`},
+		{Name: "since", Value: records.At(run.since)},
+		{Name: "until", Value: records.At(cmp.Or(run.until, time.Now().Add(time.Hour)))},
+	}
 	var lines []output.Line
 	if d.callInto(ctx, &lines, run.Node, "ops.logs", options) != nil || len(lines) == 0 {
 		return ""

@@ -29,7 +29,10 @@ func (d *Dashboard) serveStats(w http.ResponseWriter, r *http.Request) {
 	var all Samples
 	switch {
 	case of != d.current().Self.Identifier:
-		resp, err := d.remote(r.Context(), of, "stats", url.Values{"process": {q.Get("process")}, "latest": {q.Get("latest")}})
+		resp, err := d.remote(r.Context(), of, "stats", url.Values{
+			"process": {q.Get("process")},
+			"latest":  {q.Get("latest")},
+		})
 		if err == nil {
 			defer resp.Body.Close()
 			err = json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(&all)
@@ -52,7 +55,9 @@ func (d *Dashboard) serveStats(w http.ResponseWriter, r *http.Request) {
 }
 
 func (d *Dashboard) ownSamples(name string, latest bool) Samples {
-	c, period, v := d.cfg.Statistics, d.cfg.Period, d.current()
+	c := d.cfg.Statistics
+	period := d.cfg.Period
+	v := d.current()
 	all := Samples{Period: period.Seconds(), MB: c.Memory() / (1 << 20), Cores: 1, Samples: []Stats{}}
 	boot := now() - node.NewClock().Mono(time.Now())
 	switch {

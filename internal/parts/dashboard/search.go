@@ -40,7 +40,8 @@ type search struct {
 // newSearch reads what a request wants to be found.
 func newSearch(q url.Values) (s *search, err error) {
 	s = &search{process: q.Get("process"), channel: q.Get("channel")}
-	if s.lines, err = newMatcher(q.Get("text"), q.Get("regex") != ""); err != nil {
+	s.lines, err = newMatcher(q.Get("text"), q.Get("regex") != "")
+	if err != nil {
 		return nil, err
 	}
 	for name, into := range map[string]*time.Time{"since": &s.since, "until": &s.until} {
@@ -76,7 +77,7 @@ func (d *Dashboard) serveSearch(w http.ResponseWriter, r *http.Request) {
 	if !ok {
 		return
 	}
-	out := prompt{w, http.NewResponseController(w)}
+	out := prompt{w: w, rc: http.NewResponseController(w)}
 	h := w.Header()
 	h.Set("Content-Type", "application/x-ndjson")
 	h.Set("Cache-Control", "no-store")
@@ -106,7 +107,7 @@ type prompt struct {
 }
 
 func (p prompt) Write(data []byte) (int, error) {
-	n, err := patient{p.w, p.rc}.Write(data)
+	n, err := patient{w: p.w, rc: p.rc}.Write(data)
 	if err == nil {
 		err = p.rc.Flush()
 	}
@@ -146,19 +147,22 @@ func (d *Dashboard) search(ctx context.Context, s *search, tell func(Found) erro
 			found++
 			piece.Lines = append(piece.Lines, newFoundLine(h, line))
 		}
-		if size += len(line.Text) + 1; size < searchSlice && found < maxFound {
+		size += len(line.Text) + 1
+		if size < searchSlice && found < maxFound {
 			continue
 		}
 		size = 0
 		runtime.Gosched()
 		full := found == maxFound || time.Since(began) > searchTime
 		if full || time.Since(told) > searchPiece {
-			piece.File, piece.Offset = strconv.FormatUint(line.File, 10), line.Offset
+			piece.File = strconv.FormatUint(line.File, 10)
+			piece.Offset = line.Offset
 			piece.Time = timeOf(h, line)
 			if err := tell(piece); err != nil || full {
 				return err
 			}
-			told, piece.Lines = time.Now(), []FoundLine{}
+			told = time.Now()
+			piece.Lines = []FoundLine{}
 		}
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -170,7 +174,12 @@ func (d *Dashboard) search(ctx context.Context, s *search, tell func(Found) erro
 
 func newFoundLine(h *logfile.History, line logfile.Line) FoundLine {
 	text := bytes.ToValidUTF8(line.Text[:min(len(line.Text), maxFoundText)], []byte("\uFFFD"))
-	return FoundLine{File: strconv.FormatUint(line.File, 10), Offset: line.Offset, Time: timeOf(h, line), Text: string(text)}
+	return FoundLine{
+		File:   strconv.FormatUint(line.File, 10),
+		Offset: line.Offset,
+		Time:   timeOf(h, line),
+		Text:   string(text),
+	}
 }
 
 // timeOf is the time with which a line begins, 0 for none.

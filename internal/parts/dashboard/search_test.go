@@ -69,9 +69,11 @@ func TestSearch(t *testing.T) {
 	all := there.rotated()
 	const log = "node=n2&process=talk&channel=stdout"
 	for query, want := range map[string][]string{
-		"text=ORDER+17+":                       all[17:18],
-		"text=order":                           all,
-		"text=order+%5Cd*7+&regex=1":           slices.DeleteFunc(slices.Clone(all), func(s string) bool { return !strings.Contains(s, "7 taken") }),
+		"text=ORDER+17+": all[17:18],
+		"text=order":     all,
+		"text=order+%5Cd*7+&regex=1": slices.DeleteFunc(slices.Clone(all), func(s string) bool {
+			return !strings.Contains(s, "7 taken")
+		}),
 		"text=%5Cd":                            nil,
 		"since=1772361000":                     all[30:], // 10:30
 		"since=1772361000&until=1772362800":    all[30:60],
@@ -85,7 +87,8 @@ func TestSearch(t *testing.T) {
 		}
 	}
 	there.sup.Write("logs/out", "without a time\n")
-	if lines, last := here.found(log + "&since=1772407800"); !slices.Equal(lines, []string{"without a time"}) || !last.ByFiles { // 23:30, after the older files
+	if lines, last := here.found(log + "&since=1772407800"); !slices.Equal(lines, []string{"without a time"}) ||
+		!last.ByFiles { // 23:30, after the older files
 		t.Errorf("%d lines, by the times of the files: %v", len(lines), last.ByFiles)
 	}
 	there.sup.Log.Info("something happened")
@@ -97,7 +100,8 @@ func TestSearch(t *testing.T) {
 	here.refused("/ui/api/log/search?"+log+"&since=yesterday", 400, "yesterday")
 	here.refused("/ui/api/log/search?"+log+"&file=1&before=x", 400, "place in a log")
 	here.refused("/ui/api/log/search?node=zz&text=x", 404, "there is no node zz")
-	for _, q := range []string{"node=n2&process=talk&channel=stderr", "process=talk&channel=stderr", "process=zz&channel=stdout"} {
+	for _, q := range []string{"node=n2&process=talk&channel=stderr", "process=talk&channel=stderr",
+		"process=zz&channel=stdout"} {
 		var f Found
 		if decode(t, []byte(here.do("GET", "/ui/api/log/search?"+q, "").Text), &f); f.Error == "" || f.End {
 			t.Errorf("%s: %+v", q, f)
@@ -109,7 +113,8 @@ func TestSearch(t *testing.T) {
 	decode(t, []byte(first), &f)
 	place := url.Values{"file": {f.Lines[0].File}, "limit": {"100"}}
 	place.Set("after", fmt.Sprint(f.Lines[0].Offset))
-	if c := here.log(log + "&" + place.Encode()); !strings.HasPrefix(c.Text, all[77]+"\n"+all[78]) || !c.Older || !c.Newer || c.Lines[0] != len(all[77])+1 {
+	if c := here.log(log + "&" + place.Encode()); !strings.HasPrefix(c.Text, all[77]+"\n"+all[78]) || !c.Older ||
+		!c.Newer || c.Lines[0] != len(all[77])+1 {
 		t.Errorf("%+v", c)
 	}
 	place.Del("after")
@@ -166,14 +171,17 @@ func TestSearchEnds(t *testing.T) {
 	defer leave()
 	for range maxSearches + 1 {
 		go func() {
-			r, _ := http.NewRequestWithContext(ctx, "GET", here.site+"/ui/api/log/search?node=n2&process=talk&channel=stdout&text=x", nil)
+			r, _ := http.NewRequestWithContext(ctx, "GET",
+				here.site+"/ui/api/log/search?node=n2&process=talk&channel=stdout&text=x", nil)
 			if resp, err := http.DefaultClient.Do(r); err == nil {
 				defer resp.Body.Close()
 				bufio.NewReader(resp.Body).ReadString(0) // an error is the end
 			}
 		}()
 	}
-	supervisortest.Until(t, "all search, or wait", func() bool { return searching() == maxSearches+1 && len(there.searches) == maxSearches })
+	supervisortest.Until(t, "all search, or wait", func() bool {
+		return searching() == maxSearches+1 && len(there.searches) == maxSearches
+	})
 	leave()
 	supervisortest.Until(t, "none searches", func() bool { return searching() == 0 && len(there.searches) == 0 })
 
@@ -181,7 +189,8 @@ func TestSearchEnds(t *testing.T) {
 	a := here.do("GET", "/ui/api/log/search?node=n2&process=talk&channel=stdout&text=x", "")
 	pieces := strings.Split(strings.TrimSpace(a.Text), "\n")
 	var last Found
-	if err := json.Unmarshal([]byte(pieces[len(pieces)-1]), &last); err != nil || last.End || last.Offset <= 0 || last.Offset >= 1<<40 || len(pieces) < 2 {
+	if err := json.Unmarshal([]byte(pieces[len(pieces)-1]), &last); err != nil || last.End || last.Offset <= 0 ||
+		last.Offset >= 1<<40 || len(pieces) < 2 {
 		t.Errorf("%d pieces, %+v, %v", len(pieces), last, err)
 	}
 }

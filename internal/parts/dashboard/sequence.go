@@ -50,7 +50,10 @@ func starts(p *cluster.ProcessView) bool {
 }
 
 // sequenceKinds are the states of an application in which a sequence goes on.
-var sequenceKinds = map[cluster.ApplicationState]string{cluster.ApplicationStarting: "start", cluster.ApplicationStopping: "stop"}
+var sequenceKinds = map[cluster.ApplicationState]string{
+	cluster.ApplicationStarting: "start",
+	cluster.ApplicationStopping: "stop",
+}
 
 func (t *taking) tellSequence(s *Sequence) {
 	if told := t.news.sequences; len(told) == 0 || told[len(told)-1] != s {
@@ -99,7 +102,10 @@ func (t *taking) busy() bool {
 
 // beginSequence begins a record in which all processes wait that belong to the sequence.
 func (t *taking) beginSequence(app *cluster.ApplicationView, kind string) *openSequence {
-	s := &openSequence{Sequence: &Sequence{App: app.Name, Kind: kind, Began: t.now, Steps: []Step{}}, places: map[process.Namespec]int{}}
+	s := &openSequence{
+		Sequence: &Sequence{App: app.Name, Kind: kind, Began: t.now, Steps: []Step{}},
+		places:   map[process.Namespec]int{},
+	}
 	for _, p := range app.Processes {
 		up := p.State.IsRunning() || p.State == process.Stopping
 		number := p.Rules.StartSequence
@@ -144,7 +150,10 @@ func (t *taking) record(s *openSequence, app *cluster.ApplicationView) {
 				continue
 			}
 			i = len(s.Steps)
-			s.places[p.Namespec], s.Steps = i, append(s.Steps, Step{Process: p.Namespec.String(), Number: p.Rules.StartSequence})
+			s.places[p.Namespec], s.Steps = i, append(s.Steps, Step{
+				Process: p.Namespec.String(),
+				Number:  p.Rules.StartSequence,
+			})
 		}
 		step, state := &s.Steps[i], p.Shown.String()
 		moved := step.State != state
@@ -157,7 +166,9 @@ func (t *taking) record(s *openSequence, app *cluster.ApplicationView) {
 		if p.Shown == process.Backoff {
 			step.Retries++
 		}
-		step.State, step.Ended, step.Text = state, 0, ""
+		step.State = state
+		step.Ended = 0
+		step.Text = ""
 		if last != nil {
 			step.Node = last.Identifier
 		}

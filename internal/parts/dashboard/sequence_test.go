@@ -13,7 +13,8 @@ func TestLongSequenceIsGathered(t *testing.T) {
 	for i := range names {
 		names[i] = fmt.Sprintf("shop:work_%02d", i)
 	}
-	l := newLab(t, `<application name="shop"><programs><program pattern="work_"><start_sequence>1</start_sequence></program></programs></application>`, names...)
+	l := newLab(t,
+		`<application name="shop"><programs><program pattern="work_"><start_sequence>1</start_sequence></program></programs></application>`, names...)
 	_, from, _ := l.look(t, "")
 	for _, name := range names {
 		l.process("n2", name, process.Starting)

@@ -105,7 +105,9 @@ func (d *Dashboard) startPlaces(ctx context.Context, r order, places []Place) er
 		}
 		return 0
 	}
-	places = slices.SortedStableFunc(slices.Values(places), func(a, b Place) int { return cmp.Compare(number(a), number(b)) })
+	places = slices.SortedStableFunc(slices.Values(places), func(a, b Place) int {
+		return cmp.Compare(number(a), number(b))
+	})
 	failed := together(r.resumes, func(p Place) error {
 		_, err := d.call(ctx, p.Node, "ops.resumeJob", p.Process, p.Node == "")
 		return err
@@ -126,7 +128,8 @@ func (d *Dashboard) startPlaces(ctx context.Context, r order, places []Place) er
 				r.said[places[i].Process] = faultText(err)
 			}
 		}
-		failed, places = append(failed, errs...), places[n:]
+		failed = append(failed, errs...)
+		places = places[n:]
 	}
 	return errors.Join(failed...)
 }

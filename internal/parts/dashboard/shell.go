@@ -19,7 +19,8 @@ func (p page) write(w *markup.Page) {
 	if p.Failed > 0 {
 		title = fmt.Sprintf("(%d!) %s", p.Failed, title)
 	}
-	w.Add("<!DOCTYPE html>\n<html lang=\"en\""+markup.If(p.ReadOnly, " data-read-only")+markup.If(p.Confined, " data-confined")+
+	w.Add("<!DOCTYPE html>\n<html lang=\"en\""+markup.If(p.ReadOnly, " data-read-only")+
+		markup.If(p.Confined, " data-confined")+
 		" data-user=\"{}\" data-may=\"{}\">\n<head>\n<meta charset=\"utf-8\">\n", p.User, p.May)
 	w.Add(`<base href="{}">
 <title>{}</title>
@@ -97,7 +98,8 @@ func (p page) processes(w *markup.Page) {
 				continue
 			}
 			w.Add("<tr><th scope=\"row\"><a href=\"ui/processes/{}/{}\">{}</a></th><td>{}</td><td>{}</td><td>{}</td></tr>\n",
-				url.PathEscape(app.Name), url.PathEscape(one.Process), one.Name, one.word(p.All.Now), p.Nick(one.Where), one.Why)
+				url.PathEscape(app.Name), url.PathEscape(one.Process), one.Name, one.word(p.All.Now), p.Nick(one.Where),
+				one.Why)
 		}
 	}
 	w.Add("</tbody>\n</table>\n")

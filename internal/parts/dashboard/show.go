@@ -24,18 +24,38 @@ func (s shower) cluster(fixed Cluster) *Cluster {
 	c := fixed
 	c.Self = s.view.Self.Identifier
 	if c.Clustered {
-		c.State, c.Master, c.Term = s.view.Self.Modes.State.String(), s.view.Self.Modes.Master, s.view.Self.Modes.Term
+		c.State = s.view.Self.Modes.State.String()
+		c.Master = s.view.Self.Modes.Master
+		c.Term = s.view.Self.Modes.Term
 	}
 	return &c
 }
 
 func (s shower) node(n *cluster.InstanceView) Node {
 	held := s.past.nodes[n.Identifier]
-	return Node{ID: n.Identifier, Nick: n.Nick, Host: n.Host, Port: n.Port, State: n.State.String(), Standing: n.Standing.String(),
-		Since: held.since, Tick: n.Tick.Wall, Load: n.Load, Starting: n.Modes.Starting, Stopping: n.Modes.Stopping, Failure: n.Failure,
-		Locks: list(n.Locks), Core: slices.Contains(s.past.core, n.Identifier) || slices.Contains(s.past.core, n.Nick),
-		Stereos: list(n.Stereotypes), Held: process.Names(n.Absence.Held), Missed: cmp.Or(n.Absence.Why(), n.EndsFor(), n.Trouble, n.Differs), Lost: n.Absence.Missed(),
-		Drained: drained(n), Planned: planned(n), Machine: n.Machine}
+	return Node{
+		ID:       n.Identifier,
+		Nick:     n.Nick,
+		Host:     n.Host,
+		Port:     n.Port,
+		State:    n.State.String(),
+		Standing: n.Standing.String(),
+		Since:    held.since,
+		Tick:     n.Tick.Wall,
+		Load:     n.Load,
+		Starting: n.Modes.Starting,
+		Stopping: n.Modes.Stopping,
+		Failure:  n.Failure,
+		Locks:    list(n.Locks),
+		Core:     slices.Contains(s.past.core, n.Identifier) || slices.Contains(s.past.core, n.Nick),
+		Stereos:  list(n.Stereotypes),
+		Held:     process.Names(n.Absence.Held),
+		Missed:   cmp.Or(n.Absence.Why(), n.EndsFor(), n.Trouble, n.Differs),
+		Lost:     n.Absence.Missed(),
+		Drained:  drained(n),
+		Planned:  planned(n),
+		Machine:  n.Machine,
+	}
 }
 
 // planned tells how a user has ended or drained a node.
@@ -52,10 +72,22 @@ func planned(n *cluster.InstanceView) string {
 }
 
 func (s shower) application(a *cluster.ApplicationView) Application {
-	app := Application{Name: a.Name, Managed: a.Rules.Managed, State: a.State.String(), Since: s.past.apps[a.Name].since,
-		Major: a.Major, Minor: a.Minor, Verdict: verdict(a), Strategy: a.Rules.StartingStrategy.String(), Spread: a.Rules.Distribution.String(),
-		Start: a.Rules.StartSequence, Stop: a.Rules.StopSequence, OnFailure: a.Rules.StartingFailure.String(),
-		OnCrash: a.Rules.RunningFailure.String(), Processes: make([]Process, len(a.Processes))}
+	app := Application{
+		Name:      a.Name,
+		Managed:   a.Rules.Managed,
+		State:     a.State.String(),
+		Since:     s.past.apps[a.Name].since,
+		Major:     a.Major,
+		Minor:     a.Minor,
+		Verdict:   verdict(a),
+		Strategy:  a.Rules.StartingStrategy.String(),
+		Spread:    a.Rules.Distribution.String(),
+		Start:     a.Rules.StartSequence,
+		Stop:      a.Rules.StopSequence,
+		OnFailure: a.Rules.StartingFailure.String(),
+		OnCrash:   a.Rules.RunningFailure.String(),
+		Processes: make([]Process, len(a.Processes)),
+	}
 	if a.Rules.Formula != nil {
 		app.Formula = a.Rules.Formula.String()
 	}
@@ -66,11 +98,26 @@ func (s shower) application(a *cluster.ApplicationView) Application {
 }
 
 func (s shower) process(a *cluster.ApplicationView, p *cluster.ProcessView) Process {
-	show := Process{Name: p.Namespec.String(), Process: p.Namespec.Process, State: p.Shown.String(), Real: p.State.String(), On: list(p.Running),
-		Conflict: a.InConflict(p), Crashed: s.past.crashed[p.Namespec], Starts: s.past.starts[p.Namespec],
-		Args: p.ExtraArgs, Load: p.Rules.ExpectedLoad, Start: p.Rules.StartSequence, Stop: p.Rules.StopSequence, Required: p.Rules.Required,
-		WaitExit: p.Rules.WaitExit, Allowed: list(p.Identifiers), OnFailure: p.Rules.StartingFailure.String(),
-		OnCrash: p.Rules.RunningFailure.String(), At: make([]Copy, len(p.Infos))}
+	show := Process{
+		Name:      p.Namespec.String(),
+		Process:   p.Namespec.Process,
+		State:     p.Shown.String(),
+		Real:      p.State.String(),
+		On:        list(p.Running),
+		Conflict:  a.InConflict(p),
+		Crashed:   s.past.crashed[p.Namespec],
+		Starts:    s.past.starts[p.Namespec],
+		Args:      p.ExtraArgs,
+		Load:      p.Rules.ExpectedLoad,
+		Start:     p.Rules.StartSequence,
+		Stop:      p.Rules.StopSequence,
+		Required:  p.Rules.Required,
+		WaitExit:  p.Rules.WaitExit,
+		Allowed:   list(p.Identifiers),
+		OnFailure: p.Rules.StartingFailure.String(),
+		OnCrash:   p.Rules.RunningFailure.String(),
+		At:        make([]Copy, len(p.Infos)),
+	}
 	last := doctor.Last(p)
 	if last != nil {
 		show.Where = last.Identifier
@@ -79,9 +126,23 @@ func (s shower) process(a *cluster.ApplicationView, p *cluster.ProcessView) Proc
 	for i, at := range p.Infos {
 		info := at.Info
 		show.Program = info.Program
-		show.At[i] = Copy{Node: at.Identifier, State: info.State.String(), PID: info.PID, Started: info.Start, Stopped: info.Stop,
-			Expected: info.Expected, Error: spawnErr(info), How: info.How, Disabled: info.Disabled, Stdout: info.HasStdout, Stderr: info.HasStderr,
-			Restarts: info.Restarts, NextRun: info.NextRun, Job: info.Job || info.NextRun > 0, Unhealthy: info.Unhealthy}
+		show.At[i] = Copy{
+			Node:      at.Identifier,
+			State:     info.State.String(),
+			PID:       info.PID,
+			Started:   info.Start,
+			Stopped:   info.Stop,
+			Expected:  info.Expected,
+			Error:     spawnErr(info),
+			How:       info.How,
+			Disabled:  info.Disabled,
+			Stdout:    info.HasStdout,
+			Stderr:    info.HasStderr,
+			Restarts:  info.Restarts,
+			NextRun:   info.NextRun,
+			Job:       info.Job || info.NextRun > 0,
+			Unhealthy: info.Unhealthy,
+		}
 		if info.State != process.Fatal { // it may have gone with its node
 			show.At[i].Flapping = info.FlappingUntil
 		}
@@ -93,7 +154,12 @@ func (s shower) process(a *cluster.ApplicationView, p *cluster.ProcessView) Proc
 func (s shower) wrong(a *cluster.ApplicationView, p *cluster.ProcessView) []Trouble {
 	all := []Trouble{}
 	for _, problem := range doctor.Member(s.view, a, p, time.Now()) {
-		t := Trouble{Check: string(problem.Check), Node: problem.At, Text: problem.Problem, Until: node.Wall(problem.Until)}
+		t := Trouble{
+			Check: string(problem.Check),
+			Node:  problem.At,
+			Text:  problem.Problem,
+			Until: node.Wall(problem.Until),
+		}
 		for i := range p.Infos {
 			if at := &p.Infos[i]; at.Identifier == problem.At {
 				t.Text = cmp.Or(s.why(p, at), t.Text)

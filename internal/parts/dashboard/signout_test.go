@@ -13,7 +13,8 @@ import (
 func TestSignOut(t *testing.T) {
 	l := newLab(t, "")
 	ask := func(path string, cookies ...*http.Cookie) *httptest.ResponseRecorder {
-		r := httptest.NewRequestWithContext(caller.With(t.Context(), caller.Caller{User: "<b>", Role: "operate", Programs: "shop:*,cat"}), http.MethodGet, path, nil)
+		r := httptest.NewRequestWithContext(caller.With(t.Context(),
+			caller.Caller{User: "<b>", Role: "operate", Programs: "shop:*,cat"}), http.MethodGet, path, nil)
 		r.SetBasicAuth("b", "c")
 		for _, c := range cookies {
 			r.AddCookie(c)
@@ -27,10 +28,12 @@ func TestSignOut(t *testing.T) {
 		t.Errorf("%d %v", first.Code, first.Header())
 	}
 	second := ask("/ui/api/signout", first.Result().Cookies()...)
-	if second.Code != http.StatusFound || second.Header().Get("Location") != "../" || second.Result().Cookies()[0].MaxAge >= 0 {
+	if second.Code != http.StatusFound || second.Header().Get("Location") != "../" ||
+		second.Result().Cookies()[0].MaxAge >= 0 {
 		t.Errorf("%d %v", second.Code, second.Header())
 	}
-	if page := ask("/ui/").Body.String(); !strings.Contains(page, `data-user="&lt;b&gt;" data-may="operate of shop:*, cat"`) {
+	if page := ask("/ui/").Body.String(); !strings.Contains(page,
+		`data-user="&lt;b&gt;" data-may="operate of shop:*, cat"`) {
 		t.Errorf("%.300s", page)
 	}
 }

@@ -24,7 +24,13 @@ type gauges struct {
 }
 
 func newGauges(irix bool) *gauges {
-	return &gauges{irix: irix, changed: make(chan struct{}, 1), change: make(chan struct{}, 1), pending: map[string]*Stats{}, hosts: map[string]stats.HostSample{}}
+	return &gauges{
+		irix:    irix,
+		changed: make(chan struct{}, 1),
+		change:  make(chan struct{}, 1),
+		pending: map[string]*Stats{},
+		hosts:   map[string]stats.HostSample{},
+	}
 }
 
 // Wants reports whether a page shows statistics.
@@ -88,8 +94,15 @@ func (g *gauges) of(node string) *Stats {
 }
 
 func newStats(node string, at float64) *Stats {
-	return &Stats{Node: node, Time: at, CPU: []float64{}, Processes: map[string][2]Cell{}, Network: map[string][2]Cell{},
-		Disk: map[string][2]Cell{}, Usage: map[string]Cell{}}
+	return &Stats{
+		Node:      node,
+		Time:      at,
+		CPU:       []float64{},
+		Processes: map[string][2]Cell{},
+		Network:   map[string][2]Cell{},
+		Disk:      map[string][2]Cell{},
+		Usage:     map[string]Cell{},
+	}
 }
 
 func (g *gauges) host(h stats.HostSample) {

@@ -53,7 +53,13 @@ type stream struct {
 }
 
 func newStream(epoch string) *stream {
-	return &stream{epoch: epoch, next: 1, more: make(chan struct{}), done: make(chan struct{}), all: map[string]*client{}}
+	return &stream{
+		epoch: epoch,
+		next:  1,
+		more:  make(chan struct{}),
+		done:  make(chan struct{}),
+		all:   map[string]*client{},
+	}
 }
 
 // wanted reports whether events are of use to anybody. What nobody wants need not be made.
@@ -67,7 +73,7 @@ func (s *stream) publish(event string, document any) {
 		s.forget()
 		return
 	}
-	m := message{event, encode(document)}
+	m := message{event: event, data: encode(document)}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.ring) == ringSize {
@@ -171,7 +177,7 @@ func (s *stream) samples(all []Stats) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i := range all {
-		m := message{"stats", encode(all[i])}
+		m := message{event: "stats", data: encode(all[i])}
 		for _, c := range s.all {
 			if c.wants(all[i].Node) {
 				select {
@@ -261,10 +267,13 @@ func (d *Dashboard) hello(c *client, last string) (from uint64, m message) {
 		from = d.stream.head() // before the snapshot: a job that changes meanwhile is told twice rather than not at all
 		all = own{caller.From(c.ctx)}.snapshot(d.snapshot())
 	}
-	return from, message{"hello", encode(struct {
-		Conn     string    `json:"conn"`
-		Snapshot *Snapshot `json:"snapshot"`
-	}{c.id, all})}
+	return from, message{
+		event: "hello",
+		data: encode(struct {
+			Conn     string    `json:"conn"`
+			Snapshot *Snapshot `json:"snapshot"`
+		}{Conn: c.id, Snapshot: all}),
+	}
 }
 
 // sender writes events to one client, until the first error.

@@ -175,7 +175,8 @@ func fold(t *testing.T, s *Snapshot, m message) {
 			}
 		}
 		s.Applications = slices.DeleteFunc(s.Applications, func(a Application) bool {
-			return slices.Contains(c.Gone, a.Name) || slices.ContainsFunc(c.Applications, func(b Application) bool { return a.Name == b.Name })
+			return slices.Contains(c.Gone, a.Name) ||
+				slices.ContainsFunc(c.Applications, func(b Application) bool { return a.Name == b.Name })
 		})
 		s.Applications = append(s.Applications, c.Applications...)
 		slices.SortFunc(s.Applications, func(a, b Application) int { return strings.Compare(a.Name, b.Name) })
@@ -226,7 +227,8 @@ func TestFold(t *testing.T) {
 				l.step(cluster.PeerLeft{Identifier: node})
 			case rnd.IntN(10) == 0:
 				l.info(node, "extra:"+node, func(*cluster.ProcessInfo) {})
-			case rnd.IntN(10) == 0 && l.view.Application("extra") != nil && l.view.Application("extra").Processes[0].Infos[0].Identifier == node:
+			case rnd.IntN(10) == 0 && l.view.Application("extra") != nil &&
+				l.view.Application("extra").Processes[0].Infos[0].Identifier == node:
 				ns := l.view.Application("extra").Processes[0].Namespec
 				if node == "n1" {
 					l.step(cluster.LocalRemoved{Namespec: ns})
@@ -238,7 +240,8 @@ func TestFold(t *testing.T) {
 			case rnd.IntN(4) == 0:
 				l.fails(node, name, process.Fatal, "Exited too quickly", "exit status 3")
 			default:
-				l.process(node, name, []process.State{process.Starting, process.Running, process.Stopping, process.Stopped, process.Backoff}[rnd.IntN(5)])
+				l.process(node, name, []process.State{process.Starting, process.Running, process.Stopping,
+					process.Stopped, process.Backoff}[rnd.IntN(5)])
 			}
 			if rnd.IntN(9) == 0 { // a node is called otherwise
 				l.rename(nodes[rnd.IntN(3)], fmt.Sprint("nick", i))
@@ -307,8 +310,18 @@ func TestComeBack(t *testing.T) {
 	}
 	l.stream.leave(c)
 	head := l.stream.head()
-	for last, known := range map[string]bool{id(head - 1): true, id(head): false, id(head + 5): false, "other-" + fmt.Sprint(head-1): false,
-		l.stream.epoch: false, l.stream.epoch + "-x": false, "": false, "-": false, id(1 << 63): false, l.stream.epoch + "-18446744073709551615": false} {
+	for last, known := range map[string]bool{
+		id(head - 1):                             true,
+		id(head):                                 false,
+		id(head + 5):                             false,
+		"other-" + fmt.Sprint(head-1):            false,
+		l.stream.epoch:                           false,
+		l.stream.epoch + "-x":                    false,
+		"":                                       false,
+		"-":                                      false,
+		id(1 << 63):                              false,
+		l.stream.epoch + "-18446744073709551615": false,
+	} {
 		c, at, all := l.look(t, last)
 		if (all == nil) != known || at != head {
 			t.Errorf("%q: from %d, snapshot %v", last, at, all != nil)
@@ -435,7 +448,8 @@ func TestSlowClient(t *testing.T) {
 	}
 	close(w.free)
 	<-done
-	if text := w.text.String(); !strings.HasSuffix(text, "event: resync\ndata: {}\n\n") || strings.Contains(text, "event: moment") {
+	if text := w.text.String(); !strings.HasSuffix(text, "event: resync\ndata: {}\n\n") ||
+		strings.Contains(text, "event: moment") {
 		t.Errorf("%d bytes: %.300s", len(text), text[max(0, len(text)-300):])
 	}
 	if l.stream.clients.Load() != 0 || len(l.stream.all) != 0 {
@@ -448,15 +462,23 @@ func TestStream(t *testing.T) {
 	l := newLab(t, "", "loose")
 	site := handlertest.Serve(t, l)
 	p := open(t, site, "")
-	if p.first == nil || len(p.first.Nodes) != 3 || len(p.first.Applications) != 1 || p.first.Jobs == nil || p.first.Moments == nil {
+	if p.first == nil || len(p.first.Nodes) != 3 || len(p.first.Applications) != 1 || p.first.Jobs == nil ||
+		p.first.Moments == nil {
 		t.Fatalf("%+v", p.first)
 	}
 	other := open(t, site, "")
 	watch := func(conn, body string) int {
-		return handlertest.Do(t, "POST", site, "/ui/api/stream/"+conn, body, "Content-Type", "application/json").StatusCode
+		return handlertest.Do(t, "POST", site, "/ui/api/stream/"+conn, body, "Content-Type",
+			"application/json").StatusCode
 	}
-	for body, want := range map[string]int{`{"stats":["n2"],"logs":[]}`: 204, `{"stats":null}`: 204, `{"wrong":1}`: 400, `{`: 400, `{} {}`: 400,
-		`{"logs":[` + strings.Repeat(`{},`, maxLogs) + `{}]}`: 400} {
+	for body, want := range map[string]int{
+		`{"stats":["n2"],"logs":[]}`: 204,
+		`{"stats":null}`:             204,
+		`{"wrong":1}`:                400,
+		`{`:                          400,
+		`{} {}`:                      400,
+		`{"logs":[` + strings.Repeat(`{},`, maxLogs) + `{}]}`: 400,
+	} {
 		if got := watch(p.conn, body); got != want {
 			t.Errorf("%s: %d, wanted %d", body, got, want)
 		}
@@ -464,7 +486,8 @@ func TestStream(t *testing.T) {
 	if got := watch("gone", `{}`); got != 404 {
 		t.Errorf("a stream that is none: %d", got)
 	}
-	if got := watch(p.conn, `{"stats":["n2"]}`); got != 204 || !l.Wants("hstats") || !l.Wants("pstats") || l.Wants("process") {
+	if got := watch(p.conn, `{"stats":["n2"]}`); got != 204 || !l.Wants("hstats") || !l.Wants("pstats") ||
+		l.Wants("process") {
 		t.Errorf("%d, statistics are wanted: %v", got, l.Wants("hstats"))
 	}
 	select {
@@ -473,7 +496,8 @@ func TestStream(t *testing.T) {
 		t.Error("nobody hears of the demand")
 	}
 	for _, node := range []string{"n1", "n2"} {
-		l.Publish("hstats", []byte(`{"identifier":"`+node+`","cpu":[12.5,10,15],"mem":33,"net_io":{"eth0":[1,2]},"disk_io":{},"disk_usage":{"/":5}}`))
+		l.Publish("hstats", []byte(`{"identifier":"`+node+
+			`","cpu":[12.5,10,15],"mem":33,"net_io":{"eth0":[1,2]},"disk_io":{},"disk_usage":{"/":5}}`))
 		l.Publish("pstats", []byte(`{"identifier":"`+node+`","namespec":"loose:loose","cpu":50,"mem":1.5}`))
 	}
 	l.Publish("hstats", []byte(`no JSON`))
@@ -492,7 +516,8 @@ func TestStream(t *testing.T) {
 	if want := []string{"change", "moment", "sequence", "stats"}; !slices.Equal(heard, want) {
 		t.Errorf("heard %q", heard)
 	}
-	if sample.Node != "n2" || !slices.Equal(sample.CPU, []float64{12.5, 10, 15}) || sample.Memory != 33 || sample.Network["eth0"] != [2]Cell{1, 2} || sample.Usage["/"] != 5 {
+	if sample.Node != "n2" || !slices.Equal(sample.CPU, []float64{12.5, 10, 15}) || sample.Memory != 33 ||
+		sample.Network["eth0"] != [2]Cell{1, 2} || sample.Usage["/"] != 5 {
 		t.Errorf("%+v", sample)
 	}
 	if cell := sample.Processes["loose"]; cell[1] != 1.5 {
@@ -507,7 +532,9 @@ func TestStream(t *testing.T) {
 	p.ended()
 	other.close()
 	other.ended()
-	supervisortest.Until(t, "no stream is open", func() bool { return l.stream.clients.Load() == 0 && !l.Wants("hstats") })
+	supervisortest.Until(t, "no stream is open", func() bool {
+		return l.stream.clients.Load() == 0 && !l.Wants("hstats")
+	})
 	l.process("n2", "loose", process.Running)
 	p = open(t, site, last)
 	if p.first != nil {
@@ -542,7 +569,8 @@ func TestHeartbeat(t *testing.T) {
 		time.Sleep(2*heartbeat + time.Second)
 		leave()
 		<-done
-		if text := w.Body.String(); !strings.HasPrefix(text, "retry: 2000\n\nevent: hello\nid: ") || strings.Count(text, "\n\n: \n\n: \n\n") != 1 {
+		if text := w.Body.String(); !strings.HasPrefix(text, "retry: 2000\n\nevent: hello\nid: ") ||
+			strings.Count(text, "\n\n: \n\n: \n\n") != 1 {
 			t.Errorf("%q", text)
 		}
 	})
@@ -558,7 +586,8 @@ func TestTooManyPages(t *testing.T) {
 	}
 	w := httptest.NewRecorder()
 	l.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/ui/api/stream", nil))
-	if w.Code != http.StatusServiceUnavailable || !strings.Contains(w.Body.String(), `"message":"too many pages are open"`) {
+	if w.Code != http.StatusServiceUnavailable ||
+		!strings.Contains(w.Body.String(), `"message":"too many pages are open"`) {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
 	for _, c := range l.stream.all {

@@ -67,7 +67,9 @@ func (e Entry) repeats(decision Entry) bool {
 
 // recordedEntries goes back through the records of all nodes until enough of them have passed the filter.
 func (d *Dashboard) recordedEntries(ctx context.Context, f *entryFilter, limit int) ([]Entry, error) {
-	found, seen, v := []Entry{}, map[string]bool{}, d.current()
+	found := []Entry{}
+	seen := map[string]bool{}
+	v := d.current()
 	for n, until := firstRecords, f.until; ; n = moreRecords {
 		list, err := d.readRecords(ctx, f.narrowed(until, n))
 		if err != nil {
@@ -76,7 +78,8 @@ func (d *Dashboard) recordedEntries(ctx context.Context, f *entryFilter, limit i
 		before := len(seen)
 		for i := range list {
 			if e := recordEntry(v, &list[i]); !seen[e.Key] {
-				if seen[e.Key] = true; f.passes(&e) {
+				seen[e.Key] = true
+				if f.passes(&e) {
 					found = append(found, e)
 				}
 			}
@@ -104,15 +107,31 @@ func (d *Dashboard) momentEntry(m Moment) Entry {
 }
 
 func recordEntry(v *cluster.View, r *records.Record) Entry {
-	e := Entry{Key: fmt.Sprint(r.Node, " ", r.ID, " ", r.Time), Login: r.User, Moment: Moment{ID: uint64(r.ID), Time: node.Wall(r.When()), Kind: string(r.Kind),
-		Level: recordLevel(r), Text: r.Text, Node: r.Node, App: process.ParseNamespec(r.Name).Group, Process: r.Name, User: userOf(r),
-		event: r.Event, subject: r.Name}}
+	e := Entry{
+		Key:   fmt.Sprint(r.Node, " ", r.ID, " ", r.Time),
+		Login: r.User,
+		Moment: Moment{
+			ID:      uint64(r.ID),
+			Time:    node.Wall(r.When()),
+			Kind:    string(r.Kind),
+			Level:   recordLevel(r),
+			Text:    r.Text,
+			Node:    r.Node,
+			App:     process.ParseNamespec(r.Name).Group,
+			Process: r.Name,
+			User:    userOf(r),
+			event:   r.Event,
+			subject: r.Name,
+		},
+	}
 	if r.Kind == records.Process {
 		e.State = r.State
 	}
 	for _, n := range v.Instances {
 		if n.Nick == r.Name && r.Kind != records.Process && v.Application(r.Name) == nil { // it is about that node
-			e.Node, e.App, e.Process = n.Identifier, "", ""
+			e.Node = n.Identifier
+			e.App = ""
+			e.Process = ""
 			break
 		}
 		if n.Nick == r.Node {
@@ -129,9 +148,11 @@ func userOf(r *records.Record) string {
 // recordLevel grades a record: bad, warn, good or info.
 func recordLevel(r *records.Record) string {
 	switch {
-	case r.State == "FATAL", r.State == "UNKNOWN", r.Event == records.EventUnexpectedExit, r.Event == records.EventNodeLost:
+	case r.State == "FATAL", r.State == "UNKNOWN", r.Event == records.EventUnexpectedExit,
+		r.Event == records.EventNodeLost:
 		return "bad"
-	case r.State == "BACKOFF", r.Kind == records.Refused, r.Result != "" && r.Result != "ok", r.Event == records.EventUnhealthy:
+	case r.State == "BACKOFF", r.Kind == records.Refused, r.Result != "" && r.Result != "ok",
+		r.Event == records.EventUnhealthy:
 		return "warn"
 	case r.State == "RUNNING":
 		return "good"

@@ -18,8 +18,15 @@ func story(lines ...string) (list []records.Record) {
 	for i, line := range lines {
 		node, text, _ := strings.Cut(line, " ")
 		state, _, _ := strings.Cut(text, ":")
-		list = append(list, records.Record{ID: i + 1, Time: records.At(time.Unix(labWall+int64(i), 0)), Node: "the-" + node, Kind: records.Process, Name: "job",
-			State: state, Text: "job is " + text})
+		list = append(list, records.Record{
+			ID:    i + 1,
+			Time:  records.At(time.Unix(labWall+int64(i), 0)),
+			Node:  "the-" + node,
+			Kind:  records.Process,
+			Name:  "job",
+			State: state,
+			Text:  "job is " + text,
+		})
 	}
 	records.FillLegacyEvents(list)
 	return list
@@ -28,19 +35,31 @@ func story(lines ...string) (list []records.Record) {
 // The filter finds old records like new ones, an export has all of them, and a change of a process is there once.
 func TestTimeline(t *testing.T) {
 	const many = firstRecords + moreRecords + 500
-	all := story(append([]string{"n2 EXITED: exit status 3, not expected"}, slices.Repeat([]string{"n1 RUNNING"}, many)...)...)
+	all := story(append([]string{"n2 EXITED: exit status 3, not expected"},
+		slices.Repeat([]string{"n1 RUNNING"}, many)...)...)
 	all[0].User, all[0].Address = "alice", "10.0.0.7"
 	l := newLab(t, "", "job")
 	l.process("n2", "job", process.Starting)
 	l.cfg.Table = rows(func(_ string, params []any) (any, error) {
 		n, _ := params[0].(rpc.Map).Get("n")
 		until, bounded := params[0].(rpc.Map).Get("until")
-		list := slices.DeleteFunc(slices.Clone(all), func(r records.Record) bool { return bounded && r.Time > until.(string) })
+		list := slices.DeleteFunc(slices.Clone(all), func(r records.Record) bool {
+			return bounded && r.Time > until.(string)
+		})
 		return list[max(0, len(list)-n.(int)):], nil
 	})
 	d := &desk{Dashboard: l.Dashboard, t: t, site: handlertest.Serve(t, l)}
-	for query, want := range map[string]int{"kind=process": many + 1, "limit=7": 7, "limit=5&q=exited+JOB": 1, "q=alice+status": 1, "by=alice": 1, "level=bad": 1,
-		"kind=process&node=the-n2": 1, "name=jo&level=warn": 1, "app=other": 0} {
+	for query, want := range map[string]int{
+		"kind=process":             many + 1,
+		"limit=7":                  7,
+		"limit=5&q=exited+JOB":     1,
+		"q=alice+status":           1,
+		"by=alice":                 1,
+		"level=bad":                1,
+		"kind=process&node=the-n2": 1,
+		"name=jo&level=warn":       1,
+		"app=other":                0,
+	} {
 		var got struct{ Moments []Entry }
 		if d.get("/ui/api/moments?"+query, &got); len(got.Moments) != want {
 			t.Errorf("%s: %d entries, wanted %d", query, len(got.Moments), want)
@@ -54,11 +73,14 @@ func TestTimeline(t *testing.T) {
 func TestRuns(t *testing.T) {
 	var got []string
 	for _, r := range runsOf(story("n1 EXITED: exit status 0", // its start is older than the history
-		"n1 STARTING: started by its schedule", "n2 STARTING", "n1 RUNNING", "n1 EXITED: exit status 0", "n2 BACKOFF", "n2 STARTING", "n2 FATAL: no such file",
-		"n1 STARTING", "n1 EXITED: exit status 3, not expected", "n1 STARTING", "n1 STOPPING", "n1 STOPPED: terminated by SIGTERM", "n1 STARTING", "n1 STARTING")) {
+		"n1 STARTING: started by its schedule", "n2 STARTING", "n1 RUNNING", "n1 EXITED: exit status 0", "n2 BACKOFF",
+		"n2 STARTING", "n2 FATAL: no such file",
+		"n1 STARTING", "n1 EXITED: exit status 3, not expected", "n1 STARTING", "n1 STOPPING",
+		"n1 STOPPED: terminated by SIGTERM", "n1 STARTING", "n1 STARTING")) {
 		got = append(got, fmt.Sprintf("%s %s %v|%s|%s", r.Node, r.Result, max(0, r.Ended-r.Began), r.How, r.By))
 	}
-	want := []string{"the-n1 running 0||", "the-n1 unknown 0||", "the-n1 stopped 2|terminated by SIGTERM|", "the-n1 failed 1|exit status 3|", "the-n2 failed 5|no such file|",
+	want := []string{"the-n1 running 0||", "the-n1 unknown 0||", "the-n1 stopped 2|terminated by SIGTERM|",
+		"the-n1 failed 1|exit status 3|", "the-n2 failed 5|no such file|",
 		"the-n1 succeeded 3|exit status 0|its schedule"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)

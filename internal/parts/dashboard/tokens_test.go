@@ -53,7 +53,8 @@ func TestTokens(t *testing.T) {
 		r.Header.Set("Content-Type", "application/json")
 		w := httptest.NewRecorder()
 		d.ServeHTTP(w, r)
-		if w.Code != c.status || !strings.Contains(w.Body.String(), c.want) || w.Header().Get("Cache-Control") != "no-store" {
+		if w.Code != c.status || !strings.Contains(w.Body.String(), c.want) ||
+			w.Header().Get("Cache-Control") != "no-store" {
 			t.Errorf("%s %s %s: %d %s %v", c.role, c.request, c.body, w.Code, w.Body, w.Header())
 		}
 		if name == "token_list" && strings.Contains(w.Body.String(), "svt_") {

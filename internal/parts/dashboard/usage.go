@@ -58,7 +58,8 @@ func (d *Dashboard) serveUsage(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 	h, err := d.cfg.Usage.Read(ctx, names, time.Duration(min(seconds, 1e6))*time.Second)
 	if err != nil {
-		refuse(w, http.StatusServiceUnavailable, "the usage cannot be read: the disk of the state folder does not answer")
+		refuse(w, http.StatusServiceUnavailable,
+			"the usage cannot be read: the disk of the state folder does not answer")
 		return
 	}
 	answer(w, http.StatusOK, d.share(h))
@@ -67,7 +68,7 @@ func (d *Dashboard) serveUsage(w http.ResponseWriter, r *http.Request) {
 // share turns the loads into those of all cores, unless they are to be of one (stats_irix_mode).
 func (d *Dashboard) share(h usage.History) Usage {
 	if d.cfg.Statistics == nil || d.cfg.Irix {
-		return Usage{h, 1}
+		return Usage{History: h, Cores: 1}
 	}
 	cores := max(1, d.cfg.Statistics.Cores())
 	for _, s := range h.Programs {
@@ -77,7 +78,7 @@ func (d *Dashboard) share(h usage.History) Usage {
 			}
 		}
 	}
-	return Usage{h, cores}
+	return Usage{History: h, Cores: cores}
 }
 
 // upElsewhere tells which processes are up on other nodes alone: then nobody misses them here.
@@ -89,7 +90,8 @@ func (d *Dashboard) upElsewhere(before, v *cluster.View) {
 		if app == nil {
 			continue
 		}
-		for _, p := range cluster.Different(cmp.Or(was, &cluster.ApplicationView{}).Processes, app.Processes, byProcess) {
+		for _, p := range cluster.Different(cmp.Or(was, &cluster.ApplicationView{}).Processes, app.Processes,
+			byProcess) {
 			if p != nil && len(p.Running) > 0 && !slices.Contains(p.Running, v.Self.Identifier) {
 				d.cfg.Usage.Elsewhere(p.Namespec)
 			}

@@ -20,8 +20,12 @@ import (
 
 // newUsage returns a Recorder that has no file yet.
 func newUsage(t *testing.T) *usage.Recorder {
-	return usage.New(usage.Config{Path: filepath.Join(t.TempDir(), "usage.jsonl"), Claim: func() error { return nil }, Logger: slog.New(slog.DiscardHandler),
-		Measure: func() (map[string]stats.Use, error) { return nil, nil }})
+	return usage.New(usage.Config{
+		Path:    filepath.Join(t.TempDir(), "usage.jsonl"),
+		Claim:   func() error { return nil },
+		Logger:  slog.New(slog.DiscardHandler),
+		Measure: func() (map[string]stats.Use, error) { return nil, nil },
+	})
 }
 
 func total(seconds []float64) (sum float64) {
@@ -52,7 +56,12 @@ func TestUsage(t *testing.T) {
 		for _, step := range []struct {
 			state process.State
 			lasts time.Duration
-		}{{process.Running, 90 * time.Second}, {process.Backoff, 5 * time.Second}, {process.Running, 25 * time.Second}, {process.Fatal, 10 * time.Second}} {
+		}{
+			{process.Running, 90 * time.Second},
+			{process.Backoff, 5 * time.Second},
+			{process.Running, 25 * time.Second},
+			{process.Fatal, 10 * time.Second},
+		} {
 			l.cfg.Usage.State(process.Info{Group: "shop", Name: "db", State: step.state})
 			time.Sleep(step.lasts)
 		}
@@ -60,7 +69,8 @@ func TestUsage(t *testing.T) {
 		time.Sleep(time.Minute)
 		status, u, text := ask(hour)
 		db := u.Programs["shop:db"]
-		if status != 200 || len(u.Programs) != 1 || u.Step != 60 || len(u.Known) != 60 || u.Cores != 1 || total(u.Known) != 190 || total(db.Up) != 115 || total(db.Missed) != 15 {
+		if status != 200 || len(u.Programs) != 1 || u.Step != 60 || len(u.Known) != 60 || u.Cores != 1 ||
+			total(u.Known) != 190 || total(db.Up) != 115 || total(db.Missed) != 15 {
 			t.Errorf("%d %s", status, text)
 		}
 		if _, u, _ := ask("process=shop:db&seconds=99999999999"); len(u.Known) != 7*144 {
@@ -72,7 +82,8 @@ func TestUsage(t *testing.T) {
 			"process=loose&seconds=60&node=n9": "no node n9",
 			"seconds=60&process=" + strings.Repeat("a,", maxCompared) + "a": fmt.Sprint("no more than ", maxCompared),
 		} {
-			if status, _, text := ask(query); status/100 != 4 || !strings.Contains(text, strings.ReplaceAll(want, `"`, `\"`)) {
+			if status, _, text := ask(query); status/100 != 4 ||
+				!strings.Contains(text, strings.ReplaceAll(want, `"`, `\"`)) {
 				t.Errorf("%s: %d %s", query, status, text)
 			}
 		}

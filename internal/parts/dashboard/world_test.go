@@ -85,7 +85,8 @@ func (d *desk) Call(ctx context.Context, name string, params []any) (any, error)
 		return nil, err
 	}
 	switch {
-	case strings.HasSuffix(name, "Group") && strings.HasPrefix(name, "supervisor.st") || strings.HasSuffix(name, "AllProcesses"):
+	case strings.HasSuffix(name, "Group") && strings.HasPrefix(name, "supervisor.st") ||
+		strings.HasSuffix(name, "AllProcesses"):
 		return []any{}, nil
 	case name == "supervisor.reloadConfig":
 		return []any{[]any{[]any{"added"}, []any{"changed"}, []any{"removed"}}}, nil
@@ -172,7 +173,12 @@ func newNodes(t *testing.T, programs string, more ...string) [2]*desk {
 		}
 		ports = append(ports, ln)
 		id := ln.Addr().String()
-		ids = append(ids, cluster.Identity{Identifier: id, Nick: fmt.Sprintf("n%d", i+1), Host: "127.0.0.1", Port: ln.Addr().(*net.TCPAddr).Port})
+		ids = append(ids, cluster.Identity{
+			Identifier: id,
+			Nick:       fmt.Sprintf("n%d", i+1),
+			Host:       "127.0.0.1",
+			Port:       ln.Addr().(*net.TCPAddr).Port,
+		})
 		peers = append(peers, gossip.Peer{Name: id, Addr: id})
 	}
 	logger := slog.New(slog.DiscardHandler)
@@ -180,17 +186,30 @@ func newNodes(t *testing.T, programs string, more ...string) [2]*desk {
 	for i, id := range ids {
 		d := &desk{t: t, local: &local{}}
 		desks[i] = d
-		d.sup = supervisortest.New(t, strings.ReplaceAll(programs, "NICK", id.Nick), func(_ *supervisortest.Supervisor, deps *supervisor.Deps) {
-			deps.Notify = d.local.heard
-		})
+		d.sup = supervisortest.New(t, strings.ReplaceAll(programs, "NICK", id.Nick),
+			func(_ *supervisortest.Supervisor, deps *supervisor.Deps) {
+				deps.Notify = d.local.heard
+			})
 		d.local.sup = d.sup
-		core := cluster.Config{Self: id.Identifier, Instances: ids, Rules: set, Strict: true, SyncTimeout: 15 * time.Second,
-			Conciliation: rules.ConciliationUser}
+		core := cluster.Config{
+			Self:         id.Identifier,
+			Instances:    ids,
+			Rules:        set,
+			Strict:       true,
+			SyncTimeout:  15 * time.Second,
+			Conciliation: rules.ConciliationUser,
+		}
 		core.Sync[rules.SyncStrict] = true
 		split := listener.NewSplit(ports[i], listener.Silence, logger)
-		n, err := node.New(node.Config{Core: core, Local: d.local, Logger: logger, SaveTerm: func(uint64) error { return nil }, End: func(bool) {},
+		n, err := node.New(node.Config{
+			Core:     core,
+			Local:    d.local,
+			Logger:   logger,
+			SaveTerm: func(uint64) error { return nil },
+			End:      func(bool) {},
 			Gossip: gossip.Config{Advertise: netip.MustParseAddrPort(id.Identifier), Peers: peers, Logger: logger,
-				Trust: gossip.NewTrust("s3cret", id.Identifier), Streams: split.Streams, Packets: split.Packets}})
+				Trust: gossip.NewTrust("s3cret", id.Identifier), Streams: split.Streams, Packets: split.Packets},
+		})
 		if err != nil {
 			t.Fatal(err)
 		}

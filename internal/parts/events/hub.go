@@ -147,7 +147,11 @@ const (
 	forms = iota
 )
 
-var encoders = [forms]func(header string, body []byte) []byte{text: encodeText, pub: encodeMessage, oldPub: encodeOldMessage}
+var encoders = [forms]func(header string, body []byte) []byte{
+	text:   encodeText,
+	pub:    encodeMessage,
+	oldPub: encodeOldMessage,
+}
 
 // encodeText returns the payload of a WebSocket message: a JSON array, written as Python does.
 func encodeText(header string, body []byte) []byte {

@@ -38,7 +38,8 @@ func TestDemand(t *testing.T) {
 		{"join for nothing", func() { a = h.join(pub, 0) }, nil, false},
 		{"subscribe", func() { h.subscribe(a, matching("p")) }, []Header{Process, ProcessStatistics}, true},
 		{"the same again", func() { h.subscribe(a, matching("p")) }, []Header{Process, ProcessStatistics}, false},
-		{"another for the same", func() { b = h.join(text, matching("process")) }, []Header{Process, ProcessStatistics}, false},
+		{"another for the same", func() { b = h.join(text, matching("process")) }, []Header{Process, ProcessStatistics},
+			false},
 		{"the first leaves", func() { h.leave(a) }, []Header{Process}, true},
 		{"it leaves again", func() { h.leave(a) }, []Header{Process}, false},
 		{"it comes too late", func() { h.subscribe(a, all) }, []Header{Process}, false},
@@ -91,7 +92,8 @@ func TestPublish(t *testing.T) {
 		want []string
 	}{
 		{web, []string{`["event", {"a": 1}]`, `["event", {"ä": 3}]`}},
-		{zero, []string{"\x01\x05event\x00\x08{\"a\": 1}", "\x01\x08instance\x00\x08{\"b\": 2}", "\x01\x05event\x00\x09{\"ä\": 3}"}},
+		{zero, []string{"\x01\x05event\x00\x08{\"a\": 1}", "\x01\x08instance\x00\x08{\"b\": 2}",
+			"\x01\x05event\x00\x09{\"ä\": 3}"}},
 		{none, nil},
 	} {
 		if got := queued(c.s); !slices.Equal(got, c.want) {
@@ -133,7 +135,8 @@ func TestFullQueue(t *testing.T) {
 	if !slices.Equal(got, upTo(queueLength)) || !web.overflown {
 		t.Errorf("websocket: %d messages, overflown %v", len(got), web.overflown)
 	}
-	if got := queued(zero); len(got) != queueLength || number(got[queueLength-1]) != queueLength-1 || zero.lost.Load() != 5 {
+	if got := queued(zero); len(got) != queueLength || number(got[queueLength-1]) != queueLength-1 ||
+		zero.lost.Load() != 5 {
 		t.Errorf("zmq: %d messages, lost %d", len(got), zero.lost.Load())
 	}
 	h.Publish(Event, body(9999, 0))
@@ -167,7 +170,8 @@ func TestManyPublishers(t *testing.T) {
 		next := map[string]int{}
 		for _, m := range queued(s) {
 			for _, name := range headerNames[:publishers] {
-				if header := fmt.Sprintf(`["%s", `, name); s.form == text && len(m) > len(header) && m[:len(header)] == header ||
+				if header := fmt.Sprintf(`["%s", `, name); s.form == text && len(m) > len(header) &&
+					m[:len(header)] == header ||
 					s.form == pub && m[2:2+len(name)] == name {
 					if number(m) != next[name] {
 						t.Fatalf("%s: %d, want %d", name, number(m), next[name])

@@ -41,7 +41,8 @@ func (j *journal) logger() *slog.Logger { return slog.New(slog.NewTextHandler(j,
 func (j *journal) lines(s string) []string {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return slices.DeleteFunc(strings.Split(j.buf.String(), "\n"), func(l string) bool { return !strings.Contains(l, s) })
+	return slices.DeleteFunc(strings.Split(j.buf.String(), "\n"),
+		func(l string) bool { return !strings.Contains(l, s) })
 }
 
 // serve opens d on a port of its own. The returned function shuts it and returns what Serve has; it is called at the end in any case.
@@ -186,6 +187,7 @@ func (p *peer) send(b ...string) {
 
 const (
 	peerGreeting = "\xff\x00\x00\x00\x00\x00\x00\x00\x01\x7f\x03\x01NULL\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00" +
+
 		"\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00"
 	readySub = "\x04\x19\x05READY\x0bSocket-Type\x00\x00\x00\x03SUB"
 	readyPub = "\x04\x19\x05READY\x0bSocket-Type\x00\x00\x00\x03PUB"

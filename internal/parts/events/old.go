@@ -31,9 +31,11 @@ func shake1(conn io.Reader, size uint64, flags byte) (dialect, error) {
 
 // shake2 ends the handshake of ZMTP 2.0. Revision 0 has its greeting, and the frames of 1.0.
 func shake2(conn io.ReadWriter, revision byte) (dialect, error) {
-	d, identity := dialect{form: pub, read: readFrame}, []byte{0, 0}
+	d := dialect{form: pub, read: readFrame}
+	identity := []byte{0, 0}
 	if revision == 0 {
-		d, identity = dialect{form: oldPub, read: readOldFrame}, []byte{1, 0}
+		d = dialect{form: oldPub, read: readOldFrame}
+		identity = []byte{1, 0}
 	}
 	if _, err := conn.Write(append([]byte{typePub}, identity...)); err != nil {
 		return dialect{}, err

@@ -15,9 +15,13 @@ func TestOldSubscribers(t *testing.T) {
 		wanted []Header
 		event  string
 	}{
-		{"libzmq 2", []string{"\x01\x00", signature}, []Header{Supvisors, Instance, Application, Process, Event, HostStatistics, ProcessStatistics}, "\x06\x01event\x03\x00{}"},
-		{"libzmq 3", []string{signature, signature + "\x03", "\x01\x02", "\x01\x00\x00", "\x00\x00\x00\x06\x01event", ""}, []Header{Event}, "\x01\x05event\x00\x02{}"},
-		{"frames of 1.0 and subscriptions", []string{signature, signature + "\x03", "\x00\x02", "\x01\x01\x00", "\x01\x00\x07\x00\x01event", ""}, []Header{Event},
+		{"libzmq 2", []string{"\x01\x00", signature},
+			[]Header{Supvisors, Instance, Application, Process, Event, HostStatistics, ProcessStatistics},
+			"\x06\x01event\x03\x00{}"},
+		{"libzmq 3", []string{signature, signature + "\x03", "\x01\x02", "\x01\x00\x00", "\x00\x00\x00\x06\x01event",
+			""}, []Header{Event}, "\x01\x05event\x00\x02{}"},
+		{"frames of 1.0 and subscriptions", []string{signature, signature + "\x03", "\x00\x02", "\x01\x01\x00",
+			"\x01\x00\x07\x00\x01event", ""}, []Header{Event},
 			"\x06\x01event\x03\x00{}"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -36,9 +36,15 @@ func (p *Part) Open(b *base.Base) error {
 	if b.Cluster == nil {
 		return nil
 	}
-	*p = Part{hub: NewHub(), link: b.Config.Supvisors.EventLink, worker: b.Workers.Add("EventPublisher"), log: b.Cluster.Log.Logger,
-		address: listener.Address{Host: b.Config.Inet[0].Host, Port: eventPort(b.Config, b.Cluster.Options.Self)}}
-	p.gate, p.login = b.Gate, b.Config.Inet[0].Login
+	*p = Part{
+		hub:     NewHub(),
+		link:    b.Config.Supvisors.EventLink,
+		worker:  b.Workers.Add("EventPublisher"),
+		log:     b.Cluster.Log.Logger,
+		address: listener.Address{Host: b.Config.Inet[0].Host, Port: eventPort(b.Config, b.Cluster.Options.Self)},
+	}
+	p.gate = b.Gate
+	p.login = b.Config.Inet[0].Login
 	if p.link == config.ZMQ && p.gate.Asks() {
 		p.log.Warn("event_link=ZMQ asks for no login: every client that reaches its port gets all events; event_link=WS asks for a login", "port", p.address.Port)
 	}
@@ -92,7 +98,8 @@ func (p *Part) serve(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		p.log.Error("event interface is not available", "event_link", p.link, "port", p.address.Port, "error", err, "retry", pause)
+		p.log.Error("event interface is not available", "event_link", p.link, "port", p.address.Port, "error", err,
+			"retry", pause)
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():

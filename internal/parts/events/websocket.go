@@ -64,8 +64,10 @@ func (d *WebSocket) Serve(ctx context.Context, ln net.Listener) error {
 		WriteTimeout:      handshakeTimeout,
 		MaxHeaderBytes:    maxHandshakeBytes,
 		ConnState:         d.follow,
-		ConnContext:       func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) },
-		ErrorLog:          slog.NewLogLogger(d.logger.Handler(), slog.LevelDebug),
+		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
+			return context.WithValue(ctx, connKey{}, c)
+		},
+		ErrorLog: slog.NewLogLogger(d.logger.Handler(), slog.LevelDebug),
 	}
 	context.AfterFunc(open, func() { srv.Close() })
 	err := srv.Serve(ln)

@@ -51,12 +51,14 @@ func (b *browser) ask(path string, lines ...string) int {
 func (b *browser) tryAsk(path string, lines ...string) (int, error) {
 	// the key and its answer are those of the RFC
 	fmt.Fprintf(b.Conn, "GET %s HTTP/1.1\r\nHost: node.example:60002\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"+
-		"Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13\r\n%s\r\n", path, strings.Join(lines, ""))
+		"Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13\r\n%s\r\n", path,
+		strings.Join(lines, ""))
 	resp, err := http.ReadResponse(b.r, nil)
 	if err != nil {
 		return 0, err
 	}
-	if accept := resp.Header.Get("Sec-WebSocket-Accept"); resp.StatusCode == 101 && accept != "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=" {
+	if accept := resp.Header.Get("Sec-WebSocket-Accept"); resp.StatusCode == 101 &&
+		accept != "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=" {
 		b.t.Errorf("accepted with %q", accept)
 	}
 	return resp.StatusCode, nil
@@ -292,7 +294,8 @@ func TestWebSocketListens(t *testing.T) {
 		name, in string
 		code     uint16 // 0: the connection just ends
 	}{
-		{"too long", "\x82\xff\x00\x00\x00\x00\x00\x10\x00\x01\x00\x00\x00\x00" + strings.Repeat("x", maxIncoming+1), 1009},
+		{"too long", "\x82\xff\x00\x00\x00\x00\x00\x10\x00\x01\x00\x00\x00\x00" + strings.Repeat("x", maxIncoming+1),
+			1009},
 		{"unknown frame", "\x83\x80\x00\x00\x00\x00", 1002},
 		{"reserved bit", "\xc1\x80\x00\x00\x00\x00", 1002},
 		{"no message to continue", "\x80\x80\x00\x00\x00\x00", 1002},
@@ -304,7 +307,8 @@ func TestWebSocketListens(t *testing.T) {
 		io.WriteString(b, c.in)
 		if c.in == "" {
 			b.Close()
-		} else if first, payload, err := b.frame(); first != wsClose || len(payload) < 2 || binary.BigEndian.Uint16([]byte(payload)) != c.code {
+		} else if first, payload, err := b.frame(); first != wsClose || len(payload) < 2 ||
+			binary.BigEndian.Uint16([]byte(payload)) != c.code {
 			t.Errorf("%s: %#x %q %v", c.name, first, payload, err)
 		}
 		b.Close()

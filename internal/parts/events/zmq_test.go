@@ -101,7 +101,8 @@ func TestZMQPing(t *testing.T) {
 // TestZMQRefusals: what breaks the protocol ends the client, and the log tells of clients that cannot be served.
 func TestZMQRefusals(t *testing.T) {
 	for _, c := range []struct{ name, in, out, log string }{
-		{"wrong socket", peerGreeting + strings.Replace(readySub, "\x19\x05READY\x0bSocket-Type\x00\x00\x00\x03SUB", "\x1a\x05READY\x0bSocket-Type\x00\x00\x00\x04PULL", 1),
+		{"wrong socket", peerGreeting + strings.Replace(readySub, "\x19\x05READY\x0bSocket-Type\x00\x00\x00\x03SUB",
+			"\x1a\x05READY\x0bSocket-Type\x00\x00\x00\x04PULL", 1),
 			readyPub + "\x04\x26\x05ERROR\x1fsocket type must be SUB or XSUB", "socket type must be SUB or XSUB"},
 		{"too long", peerGreeting + readySub + "\x02\x00\x00\x00\x00\x00\x01\x00\x00", readyPub, ""},
 		{"malformed", peerGreeting + readySub + "\xff\x00", readyPub, ""},
@@ -117,7 +118,8 @@ func TestZMQRefusals(t *testing.T) {
 			}
 			shut()
 			lines := log.lines("zmq client is refused")
-			if c.log == "" && len(lines) != 0 || c.log != "" && (len(lines) != 1 || !strings.Contains(lines[0], c.log)) {
+			if c.log == "" && len(lines) != 0 ||
+				c.log != "" && (len(lines) != 1 || !strings.Contains(lines[0], c.log)) {
 				t.Errorf("log %q", lines)
 			}
 		})

@@ -99,8 +99,10 @@ func removeDir(ctx context.Context, at int, name, path string, device uint64, de
 // openBelow opens a directory that is neither a link nor mounted. A kernel without openat2 cannot tell what is mounted from the same
 // device; the caller compares devices.
 func openBelow(at int, name string) (int, error) {
-	how := unix.OpenHow{Flags: unix.O_RDONLY | unix.O_DIRECTORY | unix.O_NOFOLLOW | unix.O_CLOEXEC,
-		Resolve: unix.RESOLVE_BENEATH | unix.RESOLVE_NO_SYMLINKS | unix.RESOLVE_NO_XDEV}
+	how := unix.OpenHow{
+		Flags:   unix.O_RDONLY | unix.O_DIRECTORY | unix.O_NOFOLLOW | unix.O_CLOEXEC,
+		Resolve: unix.RESOLVE_BENEATH | unix.RESOLVE_NO_SYMLINKS | unix.RESOLVE_NO_XDEV,
+	}
 	fd, err := unix.Openat2(at, name, &how)
 	if errors.Is(err, unix.ENOSYS) || errors.Is(err, unix.EPERM) {
 		return unix.Openat(at, name, int(how.Flags), 0)

@@ -11,8 +11,12 @@ func TestOSVersion(t *testing.T) {
 	if got := prettyName(file); got != "" {
 		t.Errorf("without a file: %q", got)
 	}
-	for text, want := range map[string]string{"NAME=x\nPRETTY_NAME=\"Some OS 12\"\n": "Some OS 12", "PRETTY_NAME=Bare\n": "Bare", "": "",
-		"PRETTY_NAME=\"broken\n": "\"broken"} {
+	for text, want := range map[string]string{
+		"NAME=x\nPRETTY_NAME=\"Some OS 12\"\n": "Some OS 12",
+		"PRETTY_NAME=Bare\n":                   "Bare",
+		"":                                     "",
+		"PRETTY_NAME=\"broken\n":               "\"broken",
+	} {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}

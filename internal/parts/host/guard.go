@@ -31,7 +31,8 @@ func MayEmpty(dir, root string, kept []string) error {
 		}
 	}
 	for _, path := range kept {
-		if path = resolved(path); path != "" && (path == dir || contains(dir, path)) {
+		path = resolved(path)
+		if path != "" && (path == dir || contains(dir, path)) {
 			return errors.New(path + " is in it")
 		}
 	}

@@ -36,7 +36,9 @@ func WriteProxy(s System, file string, p *Proxy) error {
 func (p Proxy) redsocks() []byte {
 	var b strings.Builder
 	b.WriteString("base {\n\tlog_debug = off;\n\tlog_info = on;\n\tlog = stderr;\n\tdaemon = off;\n\tredirector = iptables;\n}\n\n")
-	fmt.Fprintf(&b, "redsocks {\n\tlocal_ip = 127.0.0.1;\n\tlocal_port = 12345;\n\ttype = %s;\n\tip = %s;\n\tport = %d;\n", p.Type, p.IP, p.Port)
+	fmt.Fprintf(&b,
+		"redsocks {\n\tlocal_ip = 127.0.0.1;\n\tlocal_port = 12345;\n\ttype = %s;\n\tip = %s;\n\tport = %d;\n", p.Type,
+		p.IP, p.Port)
 	if p.Login != "" {
 		fmt.Fprintf(&b, "\tlogin = \"%s\";\n", p.Login)
 	}

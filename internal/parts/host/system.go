@@ -37,7 +37,7 @@ type machine struct {
 
 // New returns this host. The spawner runs its commands. It must be the spawner of the daemon, because only its reaper may wait for children. nil runs none.
 // What they write goes to log.
-func New(spawner child.Spawner, log *slog.Logger) System { return machine{spawner, log} }
+func New(spawner child.Spawner, log *slog.Logger) System { return machine{spawner: spawner, log: log} }
 
 // Hostname implements System.
 func (machine) Hostname() (string, error) { return os.Hostname() }
@@ -87,7 +87,7 @@ type dryRun struct {
 }
 
 // DryRun returns a System to which nothing is done: tell is told what would be.
-func DryRun(s System, tell func(what string)) System { return dryRun{s, tell} }
+func DryRun(s System, tell func(what string)) System { return dryRun{System: s, tell: tell} }
 
 // CanEnd implements System.
 func (dryRun) CanEnd() error { return nil }

@@ -20,13 +20,13 @@ type action struct {
 }
 
 var actions = map[string]action{
-	"refresh":    {false, refresh},
-	"stopall":    {false, stopAll},
-	"restartall": {false, restartAll},
-	"start":      {true, start},
-	"stop":       {true, stop},
-	"restart":    {true, restart},
-	"clearlog":   {true, clearLog},
+	"refresh":    {one: false, run: refresh},
+	"stopall":    {one: false, run: stopAll},
+	"restartall": {one: false, run: restartAll},
+	"start":      {one: true, run: start},
+	"stop":       {one: true, run: stop},
+	"restart":    {one: true, run: restart},
+	"clearlog":   {one: true, run: clearLog},
 }
 
 // act does the action that is asked for and sends the browser back to the page, which shows the message. That is also what keeps a
@@ -57,7 +57,7 @@ func (p *Pages) act(w http.ResponseWriter, r *http.Request, word string) {
 		p.fail(w, http.StatusForbidden, "a page of another site must not do this")
 		return
 	case unknown:
-		p.show(w, http.StatusOK, confirmPage{word, name})
+		p.show(w, http.StatusOK, confirmPage{action: word, name: name})
 		return
 	}
 	message := ""

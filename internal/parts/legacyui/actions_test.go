@@ -23,33 +23,49 @@ func TestActions(t *testing.T) {
 		{"refresh", "", nil, "", "Page refreshed at T"},
 		{"refresh", "q:a", nil, "", "Page refreshed at T"},
 		{"stopall", "", nil, "stopAllProcesses", "All stopped at T"},
-		{"stopall", "", map[string]error{"stopAllProcesses": rpc.NewFault(rpc.ShutdownState)}, "stopAllProcesses", "unexpected rpc fault [6] SHUTDOWN_STATE"},
+		{"stopall", "", map[string]error{"stopAllProcesses": rpc.NewFault(rpc.ShutdownState)}, "stopAllProcesses",
+			"unexpected rpc fault [6] SHUTDOWN_STATE"},
 		{"restartall", "", nil, "stopAllProcesses,startAllProcesses", "All restarted at T"},
-		{"restartall", "", map[string]error{"stopAllProcesses": boom}, "stopAllProcesses", "unexpected rpc fault [30] FAILED: boom"},
-		{"restartall", "", map[string]error{"startAllProcesses": boom}, "stopAllProcesses,startAllProcesses", "unexpected rpc fault [30] FAILED: boom"},
+		{"restartall", "", map[string]error{"stopAllProcesses": boom}, "stopAllProcesses",
+			"unexpected rpc fault [30] FAILED: boom"},
+		{"restartall", "", map[string]error{"startAllProcesses": boom}, "stopAllProcesses,startAllProcesses",
+			"unexpected rpc fault [30] FAILED: boom"},
 		{"start", "web", nil, "startProcess web", "Process web started"},
 		{"start", "q:a", nil, "startProcess q:a", "Process q:a started"},
 		{"start", "web:web", nil, "startProcess web:web", "Process web:web started"},
-		{"start", "web", map[string]error{"startProcess web": rpc.NewFault(rpc.NoFile, "/x")}, "startProcess web", "ERROR: Process web: no such file"},
-		{"start", "web", map[string]error{"startProcess web": rpc.NewFault(rpc.NotExecutable, "/x")}, "startProcess web", "ERROR: Process web: file not executable"},
-		{"start", "web", map[string]error{"startProcess web": rpc.NewFault(rpc.AlreadyStarted, "web")}, "startProcess web", "ERROR: Process web: already started"},
-		{"start", "web", map[string]error{"startProcess web": rpc.NewFault(rpc.SpawnError, "web")}, "startProcess web", "ERROR: Process web: spawn error"},
-		{"start", "web", map[string]error{"startProcess web": rpc.NewFault(rpc.AbnormalTermination, "web")}, "startProcess web", "ERROR: Process web: abnormal termination"},
-		{"start", "web", map[string]error{"startProcess web": boom}, "startProcess web", "ERROR: Process web: unexpected rpc fault [30] FAILED: boom"},
-		{"start", "web", map[string]error{"startProcess web": fmt.Errorf("odd")}, "startProcess web", "ERROR: Process web: unexpected rpc fault [30] FAILED: odd"},
+		{"start", "web", map[string]error{"startProcess web": rpc.NewFault(rpc.NoFile, "/x")}, "startProcess web",
+			"ERROR: Process web: no such file"},
+		{"start", "web", map[string]error{"startProcess web": rpc.NewFault(rpc.NotExecutable, "/x")},
+			"startProcess web", "ERROR: Process web: file not executable"},
+		{"start", "web", map[string]error{"startProcess web": rpc.NewFault(rpc.AlreadyStarted, "web")},
+			"startProcess web", "ERROR: Process web: already started"},
+		{"start", "web", map[string]error{"startProcess web": rpc.NewFault(rpc.SpawnError, "web")}, "startProcess web",
+			"ERROR: Process web: spawn error"},
+		{"start", "web", map[string]error{"startProcess web": rpc.NewFault(rpc.AbnormalTermination, "web")},
+			"startProcess web", "ERROR: Process web: abnormal termination"},
+		{"start", "web", map[string]error{"startProcess web": boom}, "startProcess web",
+			"ERROR: Process web: unexpected rpc fault [30] FAILED: boom"},
+		{"start", "web", map[string]error{"startProcess web": fmt.Errorf("odd")}, "startProcess web",
+			"ERROR: Process web: unexpected rpc fault [30] FAILED: odd"},
 		{"stop", "web", nil, "stopProcess web", "Process web stopped"},
-		{"stop", "web", map[string]error{"stopProcess web": rpc.NewFault(rpc.NotRunning, "web")}, "stopProcess web", "unexpected rpc fault [70] NOT_RUNNING: web"},
+		{"stop", "web", map[string]error{"stopProcess web": rpc.NewFault(rpc.NotRunning, "web")}, "stopProcess web",
+			"unexpected rpc fault [70] NOT_RUNNING: web"},
 		{"restart", "web", nil, "stopProcess web,startProcess web", "Process web restarted"},
-		{"restart", "web", map[string]error{"stopProcess web": rpc.NewFault(rpc.NotRunning, "web")}, "stopProcess web,startProcess web", "Process web restarted"},
-		{"restart", "web", map[string]error{"stopProcess web": boom}, "stopProcess web", "ERROR: Process web: unexpected rpc fault [30] FAILED: boom"},
-		{"restart", "web", map[string]error{"startProcess web": rpc.NewFault(rpc.NoFile, "/x")}, "stopProcess web,startProcess web", "ERROR: Process web: no such file"},
+		{"restart", "web", map[string]error{"stopProcess web": rpc.NewFault(rpc.NotRunning, "web")},
+			"stopProcess web,startProcess web", "Process web restarted"},
+		{"restart", "web", map[string]error{"stopProcess web": boom}, "stopProcess web",
+			"ERROR: Process web: unexpected rpc fault [30] FAILED: boom"},
+		{"restart", "web", map[string]error{"startProcess web": rpc.NewFault(rpc.NoFile, "/x")},
+			"stopProcess web,startProcess web", "ERROR: Process web: no such file"},
 		{"clearlog", "q:a", nil, "clearProcessLogs q:a", "Log for q:a cleared"},
-		{"clearlog", "web", map[string]error{"clearProcessLogs web": boom}, "clearProcessLogs web", "unexpected rpc fault [30] FAILED: boom"},
+		{"clearlog", "web", map[string]error{"clearProcessLogs web": boom}, "clearProcessLogs web",
+			"unexpected rpc fault [30] FAILED: boom"},
 		{"start", "nope", nil, "", "No such process named nope"},
 		{"stop", "q:*", nil, "", "No such process named q:*"},
 		{"restart", "q", nil, "", "No such process named q"},
 		{"clearlog", "a b/<c>&d", nil, "", "No such process named a b/<c>&d"},
-		{"start", "web", map[string]error{"getProcessInfo web": rpc.NewFault(rpc.ShutdownState)}, "", "unexpected rpc fault [6] SHUTDOWN_STATE"},
+		{"start", "web", map[string]error{"getProcessInfo web": rpc.NewFault(rpc.ShutdownState)}, "",
+			"unexpected rpc fault [6] SHUTDOWN_STATE"},
 	} {
 		s := newSite(t, process.Info{Group: "web", Name: "web"}, process.Info{Group: "q", Name: "a"})
 		s.faults = tt.faults
@@ -58,14 +74,17 @@ func TestActions(t *testing.T) {
 			query += "&processname=" + quote(tt.name)
 		}
 		for _, request := range [][3]string{
-			{http.MethodGet, "/index.html?" + query}, {http.MethodGet, "/?" + query}, {http.MethodPost, "/index.html", query},
+			{http.MethodGet, "/index.html?" + query},
+			{http.MethodGet, "/?" + query},
+			{http.MethodPost, "/index.html", query},
 		} {
 			got := s.do(request[0], request[1], request[2])
 			message := times.ReplaceAllString(got.message(t), "T")
 			if calls := strings.Join(s.taken(), ","); message != tt.message || calls != tt.calls {
 				t.Errorf("%s: %q after %s", query, message, calls)
 			}
-			if !strings.Contains(got.Text, "Error code 301.") || !strings.Contains(got.Text, "Message: Moved Permanently.") {
+			if !strings.Contains(got.Text, "Error code 301.") ||
+				!strings.Contains(got.Text, "Message: Moved Permanently.") {
 				t.Errorf("%s: %s", query, got.Text)
 			}
 		}

@@ -56,7 +56,7 @@ func newFile(name string, data []byte, modified time.Time) file {
 	if !known {
 		kind = mime.TypeByExtension(path.Ext(name))
 	}
-	return file{kind, `"` + hex.EncodeToString(sum[:8]) + `"`, modified, data}
+	return file{contentType: kind, etag: `"` + hex.EncodeToString(sum[:8]) + `"`, modified: modified, data: data}
 }
 
 // serve answers with the file, or with 304 when the client has it.

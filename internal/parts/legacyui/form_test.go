@@ -70,7 +70,8 @@ func TestBodyRefused(t *testing.T) {
 	}{
 		{"without length", "", "", 411},
 		{"too large", "Content-Length: 70000\r\n", act + strings.Repeat("y", 70000-len(act)), 413},
-		{"too large, in chunks", "Transfer-Encoding: chunked\r\n", "11170\r\n" + strings.Repeat("y", 70000) + "\r\n0\r\n\r\n", 413},
+		{"too large, in chunks", "Transfer-Encoding: chunked\r\n",
+			"11170\r\n" + strings.Repeat("y", 70000) + "\r\n0\r\n\r\n", 413},
 		{"unreadable", "Content-Length: 24\r\n", act + "%zz1234", 400},
 		{"in chunks", "Transfer-Encoding: chunked\r\n", "5\r\nx=abc\r\n0\r\n\r\n", 200},
 	} {
@@ -78,7 +79,8 @@ func TestBodyRefused(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		go io.WriteString(conn, "POST / HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-www-form-urlencoded\r\n"+tt.head+"\r\n"+tt.body)
+		go io.WriteString(conn, "POST / HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-www-form-urlencoded\r\n"+
+			tt.head+"\r\n"+tt.body)
 		resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
 		if err != nil || resp.StatusCode != tt.status {
 			t.Errorf("%s: %v, %v; want %d", tt.name, resp, err, tt.status)
@@ -128,7 +130,8 @@ func TestSlowBody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		conn := converse(t, s.handler)
 		begin := time.Now()
-		go io.WriteString(conn, "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 99\r\nContent-Type: application/x-www-form-urlencoded\r\n\r\naction=stopall&")
+		go io.WriteString(conn,
+			"POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 99\r\nContent-Type: application/x-www-form-urlencoded\r\n\r\naction=stopall&")
 		resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
 		if err != nil || resp.StatusCode != http.StatusRequestTimeout || time.Since(begin) != bodyTimeout {
 			t.Errorf("got %v, %v after %v", resp, err, time.Since(begin))
@@ -185,7 +188,8 @@ func TestNoRoomForPage(t *testing.T) {
 	for _, path := range []string{"/", "/tail.html?processname=p"} {
 		w := httptest.NewRecorder()
 		pages.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
-		if w.Code != http.StatusServiceUnavailable || w.Header().Get("Retry-After") == "" || !strings.Contains(w.Body.String(), "192 MiB") {
+		if w.Code != http.StatusServiceUnavailable || w.Header().Get("Retry-After") == "" ||
+			!strings.Contains(w.Body.String(), "192 MiB") {
 			t.Errorf("%s: %d, %v, %s", path, w.Code, w.Header(), w.Body)
 		}
 	}
@@ -244,7 +248,8 @@ func TestClientGoes(t *testing.T) {
 		w := httptest.NewRecorder()
 		s.handler.ServeHTTP(w, httptest.NewRequestWithContext(gone, http.MethodGet, "/?"+query, nil))
 		message := answer{handlertest.Answer{Response: w.Result()}}.message(t)
-		if got := strings.Join(s.taken(), ","); got != want || strings.Contains(message, "fault") != (query == "action=stopall") {
+		if got := strings.Join(s.taken(), ","); got != want ||
+			strings.Contains(message, "fault") != (query == "action=stopall") {
 			t.Errorf("%s: %s, %s", query, got, message)
 		}
 	}
@@ -259,8 +264,10 @@ func TestBrokenMethod(t *testing.T) {
 	}
 	table.Log = slog.New(slog.DiscardHandler)
 	w := httptest.NewRecorder()
-	New(Config{Table: table}).ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/?action=stopall", nil))
-	if got := (answer{handlertest.Answer{Response: w.Result()}}).message(t); got != "unexpected rpc fault [30] FAILED: internal error" {
+	New(Config{Table: table}).ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet,
+		"/?action=stopall", nil))
+	if got := (answer{handlertest.Answer{Response: w.Result()}}).message(
+		t); got != "unexpected rpc fault [30] FAILED: internal error" {
 		t.Error(got)
 	}
 }

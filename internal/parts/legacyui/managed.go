@@ -69,7 +69,8 @@ func startAllExcept(ctx context.Context, t Table, obstacles map[process.Namespec
 		return err
 	}
 	var jobs []api.JobName
-	if value, err = t.Call(ctx, "ops.getJobs", nil); err != nil {
+	value, err = t.Call(ctx, "ops.getJobs", nil)
+	if err != nil {
 		return err
 	}
 	if err := rpc.Assign(&jobs, value); err != nil {

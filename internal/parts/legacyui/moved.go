@@ -12,7 +12,8 @@ func moved(r *http.Request, self string) string {
 		return ""
 	}
 	q := r.URL.Query()
-	node, app := url.PathEscape(q.Get("ident")), url.PathEscape(q.Get("appname"))
+	node := url.PathEscape(q.Get("ident"))
+	app := url.PathEscape(q.Get("appname"))
 	if node == "" {
 		node = url.PathEscape(self)
 	}
@@ -24,7 +25,8 @@ func moved(r *http.Request, self string) string {
 		return "ui/"
 	case "proc_instance.html":
 		if group, name, ok := strings.Cut(q.Get("processname"), ":"); ok {
-			return "ui/processes/" + url.PathEscape(group) + "/" + url.PathEscape(name) + "?node=" + url.QueryEscape(q.Get("ident"))
+			return "ui/processes/" + url.PathEscape(group) + "/" + url.PathEscape(name) + "?node=" +
+				url.QueryEscape(q.Get("ident"))
 		}
 		return "ui/nodes/" + node
 	case "host_instance.html":

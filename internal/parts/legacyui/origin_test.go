@@ -23,22 +23,30 @@ func TestOrigins(t *testing.T) {
 	}{
 		{"script", nil, 301, 301},
 		{"script of another name", []string{"User-Agent", "Python-urllib/3.11"}, 301, 301},
-		{"link on our page", []string{"User-Agent", browser, "Sec-Fetch-Site", "same-origin", "Referer", "http://HOST/"}, 301, 301},
-		{"behind a proxy that hides the host", []string{"User-Agent", browser, "Sec-Fetch-Site", "same-origin", "Referer", "https://public.example/"}, 301, 301},
+		{"link on our page", []string{"User-Agent", browser, "Sec-Fetch-Site", "same-origin", "Referer",
+			"http://HOST/"}, 301, 301},
+		{"behind a proxy that hides the host",
+			[]string{"User-Agent", browser, "Sec-Fetch-Site", "same-origin", "Referer", "https://public.example/"}, 301,
+			301},
 		{"typed or bookmarked", []string{"User-Agent", browser, "Sec-Fetch-Site", "none"}, 301, 301},
 		{"another site", []string{"User-Agent", browser, "Sec-Fetch-Site", "cross-site"}, 403, 403},
 		{"another host of our site", []string{"User-Agent", browser, "Sec-Fetch-Site", "same-site"}, 403, 403},
-		{"another site that has our address as text", []string{"Sec-Fetch-Site", "cross-site", "Referer", "http://HOST/", "Origin", "http://HOST"}, 403, 403},
+		{"another site that has our address as text",
+			[]string{"Sec-Fetch-Site", "cross-site", "Referer", "http://HOST/", "Origin", "http://HOST"}, 403, 403},
 		{"a word of the future", []string{"Sec-Fetch-Site", "same-galaxy"}, 403, 403},
-		{"plain http, our page", []string{"User-Agent", browser, "Referer", "http://HOST/index.html?message=x"}, 301, 301},
+		{"plain http, our page", []string{"User-Agent", browser, "Referer", "http://HOST/index.html?message=x"}, 301,
+			301},
 		{"plain http, our form", []string{"User-Agent", browser, "Origin", "http://HOST"}, 301, 301},
 		{"plain http, another site", []string{"User-Agent", browser, "Referer", "http://evil.example/HOST"}, 403, 403},
-		{"plain http, our address as a user", []string{"User-Agent", browser, "Referer", "http://HOST@evil.example/"}, 403, 403},
-		{"plain http, form of another site", []string{"User-Agent", browser, "Origin", "http://evil.example", "Referer", "http://HOST/"}, 403, 403},
+		{"plain http, our address as a user", []string{"User-Agent", browser, "Referer", "http://HOST@evil.example/"},
+			403, 403},
+		{"plain http, form of another site", []string{"User-Agent", browser, "Origin", "http://evil.example", "Referer",
+			"http://HOST/"}, 403, 403},
 		{"plain http, hidden origin", []string{"User-Agent", browser, "Origin", "null"}, 403, 403},
 		{"unreadable origin", []string{"User-Agent", browser, "Origin", "http://[evil"}, 403, 403},
 		{"plain http, silent browser", []string{"User-Agent", browser}, 200, 301},
-		{"fetched ahead", []string{"User-Agent", browser, "Sec-Fetch-Site", "none", "Sec-Purpose", "prefetch;prerender"}, 200, 200},
+		{"fetched ahead", []string{"User-Agent", browser, "Sec-Fetch-Site", "none", "Sec-Purpose",
+			"prefetch;prerender"}, 200, 200},
 	} {
 		s := newSite(t, process.Info{Group: "web", Name: "web"})
 		headers := slices.Clone(tt.headers)
@@ -53,10 +61,12 @@ func TestOrigins(t *testing.T) {
 				}
 			}
 		}
-		if refused := tt.get == http.StatusForbidden; refused != strings.Contains(s.log.String(), "action of another site refused") {
+		if refused := tt.get == http.StatusForbidden; refused != strings.Contains(s.log.String(),
+			"action of another site refused") {
 			t.Errorf("%s: log %q", tt.name, s.log.String())
 		}
-		if got := s.do(http.MethodGet, "/?message=x", "", headers...); got.StatusCode != http.StatusOK || !strings.Contains(got.Text, "Restart All") {
+		if got := s.do(http.MethodGet, "/?message=x", "", headers...); got.StatusCode != http.StatusOK ||
+			!strings.Contains(got.Text, "Restart All") {
 			t.Errorf("%s: looking: %s", tt.name, got.Status)
 		}
 	}
@@ -83,7 +93,8 @@ func TestConfirm(t *testing.T) {
 		s := newSite(t, process.Info{Group: "q", Name: "a"}, process.Info{Group: name, Name: name})
 		page := s.do(http.MethodGet, "/index.html?"+query.Encode(), "", "User-Agent", browser)
 		forms := page.nodes(t, "form")
-		if len(forms) != 1 || attr(forms[0], "method") != "post" || attr(forms[0], "action") != "index.html" || len(page.nodes(t, "script")) != 0 {
+		if len(forms) != 1 || attr(forms[0], "method") != "post" || attr(forms[0], "action") != "index.html" ||
+			len(page.nodes(t, "script")) != 0 {
 			t.Fatalf("%v: %s", query, page.Text)
 		}
 		fields := url.Values{}
@@ -117,7 +128,12 @@ func TestGetActions(t *testing.T) {
 	} {
 		s := newSite(t, process.Info{Group: "web", Name: "web"})
 		s.handler.(*Pages).GetActions = tt.actions
-		for want, headers := range map[*int][]string{&tt.script: script, &tt.ours: ours, &tt.silent: silent, &tt.other: other} {
+		for want, headers := range map[*int][]string{
+			&tt.script: script,
+			&tt.ours:   ours,
+			&tt.silent: silent,
+			&tt.other:  other,
+		} {
 			got := s.do(http.MethodGet, "/?action=stop&processname=web", "", headers...)
 			if did := s.taken() != nil; got.StatusCode != *want || did != (*want == http.StatusMovedPermanently) {
 				t.Errorf("%v %q: %s, done: %v; wanted %d", tt.actions, headers, got.Status, did, *want)

@@ -84,7 +84,8 @@ func (r row) write(p *markup.Page) {
 			p.Add("<li><a class=\"hidden\" href=\"#\" name=\"#\">Action</a></li>\n")
 			continue
 		}
-		p.Add(`<li><a href="{}" name="{}"`+markup.If(l.New, ` target="_blank"`)+">{}</a></li>\n", l.Href, l.Name, l.Name)
+		p.Add(`<li><a href="{}" name="{}"`+markup.If(l.New, ` target="_blank"`)+">{}</a></li>\n", l.Href, l.Name,
+			l.Name)
 	}
 	p.Add("</ul></td>\n</tr>\n")
 }

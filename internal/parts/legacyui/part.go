@@ -13,7 +13,12 @@ type Part struct{}
 
 // Open implements daemon.Part.
 func (Part) Open(b *base.Base) error {
-	cfg := Config{Table: b.Table, Processes: b.Supervisor.Processes, Version: b.Service.SupervisorVersion, Log: b.Log.Logger}
+	cfg := Config{
+		Table:     b.Table,
+		Processes: b.Supervisor.Processes,
+		Version:   b.Service.SupervisorVersion,
+		Log:       b.Log.Logger,
+	}
 	if o := b.Config.Supvisors; o != nil {
 		cfg.TailLimit = int(min(o.TailLimit, math.MaxInt))
 		cfg.Look = Look{SoftwareName: o.SoftwareName, SoftwareIcon: o.SoftwareIcon, CSSFiles: o.CSSFiles}

@@ -47,7 +47,8 @@ func (p *Pages) status(w http.ResponseWriter, r *http.Request) {
 	}
 	now := time.Now()
 	page := statusPage{Message: field(r, "message"), Version: p.Version, Year: now.Year()}
-	who, processes := caller.From(r.Context()), p.Processes()
+	who := caller.From(r.Context())
+	processes := p.Processes()
 	if err := p.Table.Reserve(r.Context(), int64(len(processes))*rowSize); err != nil {
 		p.busy(w, err)
 		return
@@ -63,12 +64,18 @@ func (p *Pages) status(w http.ResponseWriter, r *http.Request) {
 func newRow(i process.Info, now time.Time, shade bool) row {
 	name := i.Namespec().String()
 	r := row{
-		Shade: shade, State: strings.ToLower(i.State.String()), Class: class(i.State), Description: i.Description(now, time.Local),
-		Name: name, Tail: "tail.html?processname=" + quote(name), Links: links(name, i.State, !i.NextRun.IsZero()),
+		Shade:       shade,
+		State:       strings.ToLower(i.State.String()),
+		Class:       class(i.State),
+		Description: i.Description(now, time.Local),
+		Name:        name,
+		Tail:        "tail.html?processname=" + quote(name),
+		Links:       links(name, i.State, !i.NextRun.IsZero()),
 	}
 	for _, problem := range doctor.Process(&i, now) {
 		if problem.Check == doctor.Flapping || problem.Check == doctor.Unhealthy { // its state alone looks well
-			r.Class, r.Description = class(process.Fatal), string(problem.Check)+", "+r.Description
+			r.Class = class(process.Fatal)
+			r.Description = string(problem.Check) + ", " + r.Description
 		}
 	}
 	return r
@@ -98,7 +105,8 @@ func links(name string, s process.State, scheduled bool) []link {
 	case process.Starting, process.Backoff:
 		second = do("Stop", "stop")
 	case process.Stopped, process.Exited, process.Fatal:
-		if first = do("Start", "start"); scheduled {
+		first = do("Start", "start")
+		if scheduled {
 			second = do("Stop", "stop")
 		}
 	}

@@ -36,8 +36,15 @@ func TestRows(t *testing.T) {
 	}
 	var list []process.Info
 	for i, tt := range states {
-		list = append(list, process.Info{Group: "q", Name: fmt.Sprint("p", i), State: tt.state, PID: 40 + i, SpawnErr: "why <" + tt.class + ">",
-			Start: time.Now().Add(-time.Hour), Stop: time.Now()})
+		list = append(list, process.Info{
+			Group:    "q",
+			Name:     fmt.Sprint("p", i),
+			State:    tt.state,
+			PID:      40 + i,
+			SpawnErr: "why <" + tt.class + ">",
+			Start:    time.Now().Add(-time.Hour),
+			Stop:     time.Now(),
+		})
 	}
 	list[len(list)-1].FlappingUntil = time.Now().Add(time.Hour)
 	page := newSite(t, list...).get("/")
@@ -54,10 +61,16 @@ func TestRows(t *testing.T) {
 				want = append(want, "hidden # # Action")
 				continue
 			}
-			word := map[string]string{"start": "Start", "restart": "Restart", "stop": "Stop", "clearlog": "Clear Log"}[action]
+			word := map[string]string{
+				"start":    "Start",
+				"restart":  "Restart",
+				"stop":     "Stop",
+				"clearlog": "Clear Log",
+			}[action]
 			want = append(want, fmt.Sprintf("index.html?processname=%s&action=%s %s %s", quoted, action, word, word))
 		}
-		want = append(want, "logtail/"+quoted+" Tail -f Stdout _blank Tail -f Stdout", "logtail/"+quoted+"/stderr Tail -f Stderr _blank Tail -f Stderr")
+		want = append(want, "logtail/"+quoted+" Tail -f Stdout _blank Tail -f Stdout",
+			"logtail/"+quoted+"/stderr Tail -f Stderr _blank Tail -f Stderr")
 		got := lines(rows[i], "a")
 		if !slices.Equal(got, want) {
 			t.Errorf("%v: got  %q\nwant %q", tt.state, got, want)
@@ -96,15 +109,19 @@ func lines(n *html.Node, tag string) (all []string) {
 
 // The bytes that scripts look for with regular expressions are there as Supervisor writes them.
 func TestMarkup(t *testing.T) {
-	body := newSite(t, process.Info{Group: "q", Name: "a"}, process.Info{Group: "web", Name: "web", State: process.Running}).get("/").Text
+	body := newSite(t, process.Info{Group: "q", Name: "a"},
+		process.Info{Group: "web", Name: "web", State: process.Running}).get("/").Text
 	for _, want := range []string{
-		"<title>Supervisor Status</title>", `<tr class="">`, `<tr class="shade">`, `<span class="statusrunning">running</span>`,
-		`<a href="index.html?processname=q%3Aa&amp;action=start" name="Start">Start</a>`, `<a class="hidden" href="#" name="#">Action</a>`,
+		"<title>Supervisor Status</title>", `<tr class="">`, `<tr class="shade">`,
+		`<span class="statusrunning">running</span>`,
+		`<a href="index.html?processname=q%3Aa&amp;action=start" name="Start">Start</a>`,
+		`<a class="hidden" href="#" name="#">Action</a>`,
 		`<a href="index.html?processname=web&amp;action=restart" name="Restart">Restart</a>`,
 		`<a href="logtail/q%3Aa/stderr" name="Tail -f Stderr" target="_blank">Tail -f Stderr</a>`,
 		`<a href="tail.html?processname=q%3Aa" target="_blank">q:a</a>`, `<div class="hidden">#</div>`,
 		`<a href="index.html?action=refresh">Refresh</a>`, `<a href="index.html?action=restartall">Restart All</a>`,
-		`<a href="index.html?action=stopall">Stop All</a>`, `<a href="ui/">Dashboard</a>`, `<span>9.8.7</span>`, fmt.Sprintf("<span>%d</span>", time.Now().Year()),
+		`<a href="index.html?action=stopall">Stop All</a>`, `<a href="ui/">Dashboard</a>`, `<span>9.8.7</span>`,
+		fmt.Sprintf("<span>%d</span>", time.Now().Year()),
 	} {
 		if !strings.Contains(body, want) {
 			t.Errorf("no %s in %s", want, body)
@@ -118,7 +135,8 @@ func TestTable(t *testing.T) {
 		t.Errorf("columns %q", heads)
 	}
 	got = newSite(t).get("/")
-	if main := got.texts(t, "main"); len(got.nodes(t, "table")) != 0 || len(main) != 1 || !strings.Contains(main[0], "No programs to manage") {
+	if main := got.texts(t, "main"); len(got.nodes(t, "table")) != 0 || len(main) != 1 ||
+		!strings.Contains(main[0], "No programs to manage") {
 		t.Error(got.Text)
 	}
 }
@@ -126,7 +144,8 @@ func TestTable(t *testing.T) {
 // Names that mean something in HTML, in an address or in a script are shown as they are, and their links name them.
 func TestHostileNames(t *testing.T) {
 	for _, name := range []string{
-		`<script>alert(1)</script>`, `"><img src=x onerror=alert(1)>`, `' onclick='x`, `a&action=stopall`, `a?b#c`, `a%3Cb`, `..`, `../ok.html`,
+		`<script>alert(1)</script>`, `"><img src=x onerror=alert(1)>`, `' onclick='x`, `a&action=stopall`, `a?b#c`,
+		`a%3Cb`, `..`, `../ok.html`,
 		`javascript:alert(1)`, `a+b c`, `&lt;b&gt;`, `{{.Version}}`, `é 日本`, "tab\there", `</a></td></table>`, `a\b`,
 	} {
 		s := newSite(t, process.Info{Group: "g", Name: name, State: process.Running})
@@ -139,7 +158,8 @@ func TestHostileNames(t *testing.T) {
 		if len(cells) != 4 || text(cells[2]) != ns {
 			t.Fatalf("%q is shown as %q", name, page.texts(t, "td"))
 		}
-		for _, a := range append(page.nodes(t, "a")[3:9:9], s.get("/tail.html?processname="+quote(ns)).nodes(t, "a")...) {
+		for _, a := range append(page.nodes(t, "a")[3:9:9],
+			s.get("/tail.html?processname="+quote(ns)).nodes(t, "a")...) {
 			u, err := url.Parse(attr(a, "href"))
 			if err != nil {
 				t.Fatalf("%q: %v", name, err)
@@ -158,7 +178,8 @@ func TestHostileNames(t *testing.T) {
 			t.Errorf("%q: %s", name, got)
 		}
 		shown := s.get("/?message=" + quote("No such process named "+name))
-		if box := shown.nodes(t, "div"); shown.StatusCode != http.StatusOK || len(box) != 1 || text(box[0]) != "No such process named "+name {
+		if box := shown.nodes(t, "div"); shown.StatusCode != http.StatusOK || len(box) != 1 ||
+			text(box[0]) != "No such process named "+name {
 			t.Errorf("%q as a message: %s", name, shown.Text)
 		}
 	}

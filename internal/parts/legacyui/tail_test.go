@@ -24,17 +24,23 @@ func TestTail(t *testing.T) {
 		{"?limit=5000", nil, "", "None", "No process name found", ""},
 		{"?processname=web", nil, "web -1024 0", "web", "the log", "tail.html?processname=web&limit=1024"},
 		{"?processname=q:a", nil, "q:a -1024 0", "q:a", "the log", "tail.html?processname=q%3Aa&limit=1024"},
-		{"?processname=q%3Aa&limit=5000", nil, "q:a -5000 0", "q:a", "the log", "tail.html?processname=q%3Aa&limit=5000"},
-		{"?processname=web&processname=q:a", nil, "web -1024 0", "web", "the log", "tail.html?processname=web&limit=1024"},
+		{"?processname=q%3Aa&limit=5000", nil, "q:a -5000 0", "q:a", "the log",
+			"tail.html?processname=q%3Aa&limit=5000"},
+		{"?processname=web&processname=q:a", nil, "web -1024 0", "web", "the log",
+			"tail.html?processname=web&limit=1024"},
 		{"?processname=web&limit=100", nil, "web -1024 0", "web", "the log", "tail.html?processname=web&limit=1024"},
 		{"?processname=web&limit=abc", nil, "web -1024 0", "web", "the log", "tail.html?processname=web&limit=1024"},
 		{"?processname=web&limit=-5000", nil, "web -1024 0", "web", "the log", "tail.html?processname=web&limit=1024"},
-		{"?processname=web&limit=999999999", nil, "web -4194304 0", "web", "the log", "tail.html?processname=web&limit=999999999"},
-		{"?processname=web&limit=99999999999999999999", nil, "web -4194304 0", "web", "the log", "tail.html?processname=web&limit=9223372036854775807"},
+		{"?processname=web&limit=999999999", nil, "web -4194304 0", "web", "the log",
+			"tail.html?processname=web&limit=999999999"},
+		{"?processname=web&limit=99999999999999999999", nil, "web -4194304 0", "web", "the log",
+			"tail.html?processname=web&limit=9223372036854775807"},
 		{"?processname=nope", rpc.NewFault(rpc.BadName, "nope"), "nope -1024 0", "nope",
 			"ERROR: unexpected rpc fault [10] BAD_NAME: nope", "tail.html?processname=nope&limit=1024"},
-		{"?processname=nolog", rpc.NewFault(rpc.NoFile, "/x"), "nolog -1024 0", "nolog", "No file for nolog", "tail.html?processname=nolog&limit=1024"},
-		{"?processname=%3Cb%3E", rpc.NewFault(rpc.NoFile), "<b> -1024 0", "<b>", "No file for <b>", "tail.html?processname=%3Cb%3E&limit=1024"},
+		{"?processname=nolog", rpc.NewFault(rpc.NoFile, "/x"), "nolog -1024 0", "nolog", "No file for nolog",
+			"tail.html?processname=nolog&limit=1024"},
+		{"?processname=%3Cb%3E", rpc.NewFault(rpc.NoFile), "<b> -1024 0", "<b>", "No file for <b>",
+			"tail.html?processname=%3Cb%3E&limit=1024"},
 	} {
 		s := newSite(t)
 		s.text = "the log"
@@ -52,10 +58,12 @@ func TestTail(t *testing.T) {
 		if title := got.texts(t, "title"); !slices.Equal(title, []string{"Supervisor tail of process " + tt.title}) {
 			t.Errorf("%s: title %q", tt.query, title)
 		}
-		if want := strings.Fields("Refresh " + tt.link); len(want) == 2 && !slices.Equal(links, []string{strings.Join(want, " ")}) || len(want) == 1 && links != nil {
+		if want := strings.Fields("Refresh " + tt.link); len(want) == 2 &&
+			!slices.Equal(links, []string{strings.Join(want, " ")}) || len(want) == 1 && links != nil {
 			t.Errorf("%s: links %q", tt.query, links)
 		}
-		if calls := s.taken(); len(calls) > 1 || len(calls) == 1 && calls[0] != "readProcessStdoutLog "+tt.call || (len(calls) == 0) != (tt.call == "") {
+		if calls := s.taken(); len(calls) > 1 || len(calls) == 1 && calls[0] != "readProcessStdoutLog "+tt.call ||
+			(len(calls) == 0) != (tt.call == "") {
 			t.Errorf("%s: calls %q", tt.query, calls)
 		}
 	}
@@ -95,7 +103,12 @@ func TestTailText(t *testing.T) {
 func TestTailLimit(t *testing.T) {
 	s := newSite(t)
 	s.handler.(*Pages).TailLimit = 3000
-	for query, want := range map[string]string{"": "3000", "&limit=": "3000", "&limit=2000": "2000", "&limit=1": "1024"} {
+	for query, want := range map[string]string{
+		"":            "3000",
+		"&limit=":     "3000",
+		"&limit=2000": "2000",
+		"&limit=1":    "1024",
+	} {
 		s.get("/tail.html?processname=web" + query)
 		if calls := s.taken(); !slices.Equal(calls, []string{"readProcessStdoutLog web -" + want + " 0"}) {
 			t.Errorf("%s: %q", query, calls)

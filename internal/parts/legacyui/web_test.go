@@ -51,7 +51,12 @@ func newSite(t *testing.T, list ...process.Info) *site {
 		}
 		return all
 	}
-	s.handler = New(Config{Table: table, Processes: processes, Version: "9.8.7", Log: slog.New(slog.NewTextHandler(&s.log, nil))})
+	s.handler = New(Config{
+		Table:     table,
+		Processes: processes,
+		Version:   "9.8.7",
+		Log:       slog.New(slog.NewTextHandler(&s.log, nil)),
+	})
 	s.url = handlertest.Serve(t, s.handler)
 	return s
 }
@@ -60,34 +65,46 @@ func (s *site) rows(list []process.Info) []rpc.Method {
 	name := rpc.Param{Name: "name", Kind: rpc.String}
 	wait := rpc.Param{Name: "wait", Kind: rpc.Boolean, Optional: true, Default: true}
 	row := func(method string, value any, params ...rpc.Param) rpc.Method {
-		return rpc.Method{Name: "supervisor." + method, Params: params, Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-			call := method
-			for _, v := range a {
-				if v != true { // who waits, as everybody does, needs no mention
-					call += " " + fmt.Sprint(v)
+		return rpc.Method{
+			Name:   "supervisor." + method,
+			Params: params,
+			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
+				call := method
+				for _, v := range a {
+					if v != true { // who waits, as everybody does, needs no mention
+						call += " " + fmt.Sprint(v)
+					}
 				}
-			}
-			return value, s.called(ctx, call)
-		}}
+				return value, s.called(ctx, call)
+			},
+		}
 	}
-	info := rpc.Method{Name: "supervisor.getProcessInfo", Params: []rpc.Param{name}, Fn: func(_ context.Context, a rpc.Args) (any, error) {
-		known := slices.ContainsFunc(list, func(i process.Info) bool { return process.ParseNamespec(a.String(0)) == namespec(i) })
-		if err := s.faults["getProcessInfo "+a.String(0)]; err != nil {
-			return nil, err
-		}
-		if !known {
-			return nil, rpc.NewFault(rpc.BadName, a.String(0))
-		}
-		return rpc.Map{}, nil
-	}}
-	read := row("readProcessStdoutLog", nil, name, rpc.Param{Name: "offset", Kind: rpc.Int}, rpc.Param{Name: "length", Kind: rpc.Int})
+	info := rpc.Method{
+		Name:   "supervisor.getProcessInfo",
+		Params: []rpc.Param{name},
+		Fn: func(_ context.Context, a rpc.Args) (any, error) {
+			known := slices.ContainsFunc(list, func(i process.Info) bool {
+				return process.ParseNamespec(a.String(0)) == namespec(i)
+			})
+			if err := s.faults["getProcessInfo "+a.String(0)]; err != nil {
+				return nil, err
+			}
+			if !known {
+				return nil, rpc.NewFault(rpc.BadName, a.String(0))
+			}
+			return rpc.Map{}, nil
+		},
+	}
+	read := row("readProcessStdoutLog", nil, name, rpc.Param{Name: "offset", Kind: rpc.Int},
+		rpc.Param{Name: "length", Kind: rpc.Int})
 	called := read.Fn
 	read.Fn = func(ctx context.Context, a rpc.Args) (any, error) {
 		_, err := called(ctx, a)
 		return s.text, err
 	}
 	return []rpc.Method{
-		info, read, row("startProcess", true, name, wait), row("stopProcess", true, name, wait), row("clearProcessLogs", true, name),
+		info, read, row("startProcess", true, name, wait), row("stopProcess", true, name, wait),
+		row("clearProcessLogs", true, name),
 		row("startAllProcesses", []any{}, wait), row("stopAllProcesses", []any{}, wait),
 	}
 }
@@ -122,7 +139,8 @@ type answer struct{ handlertest.Answer }
 // do sends a request; headers are names and values in turn.
 func (s *site) do(method, path, body string, headers ...string) answer {
 	s.t.Helper()
-	return answer{handlertest.Do(s.t, method, s.url, path, body, append([]string{"User-Agent", "curl/8"}, headers...)...)}
+	return answer{handlertest.Do(s.t, method, s.url, path, body,
+		append([]string{"User-Agent", "curl/8"}, headers...)...)}
 }
 
 func (s *site) get(path string) answer {
@@ -192,17 +210,46 @@ func TestRoutes(t *testing.T) {
 		request string
 		status  int
 	}{
-		{"GET /", 200}, {"GET /index.html", 200}, {"GET //index.html", 200}, {"GET /tail.html", 200}, {"GET /ok.html", 200},
-		{"HEAD /", 200}, {"HEAD /tail.html", 200}, {"HEAD /ok.html", 200}, {"HEAD /images/icon.png", 200},
-		{"POST /", 200}, {"POST /index.html", 200}, {"POST /tail.html", 200}, {"POST /ok.html", 200},
-		{"GET /stylesheets/supervisor.css", 200}, {"GET /images/icon.png", 200}, {"GET /images/supervisor.gif", 200},
-		{"GET /images/state0.gif", 200}, {"GET /images/state3.gif", 200}, {"GET /images/rule.gif", 200},
-		{"GET /index.html/", 404}, {"GET /nonexistent", 404}, {"GET /favicon.ico", 404}, {"GET /images", 404}, {"GET /images/", 404},
-		{"GET /stylesheets/", 404}, {"GET /../../etc/passwd", 404}, {"GET /images/../templates/status.html", 404},
-		{"GET /images/%2e%2e/stylesheets/supervisor.css", 404}, {"GET /status.html", 404}, {"GET /static/images/icon.png", 404},
-		{"GET /INDEX.HTML", 404}, {"HEAD /nonexistent", 404},
-		{"PUT /", 400}, {"DELETE /", 400}, {"PATCH /index.html", 400}, {"OPTIONS /", 400}, {"DELETE /nonexistent", 400},
-		{"POST /nonexistent", 400}, {"POST /images/icon.png", 400}, {"PUT /stylesheets/supervisor.css", 400},
+		{"GET /", 200},
+		{"GET /index.html", 200},
+		{"GET //index.html", 200},
+		{"GET /tail.html", 200},
+		{"GET /ok.html", 200},
+		{"HEAD /", 200},
+		{"HEAD /tail.html", 200},
+		{"HEAD /ok.html", 200},
+		{"HEAD /images/icon.png", 200},
+		{"POST /", 200},
+		{"POST /index.html", 200},
+		{"POST /tail.html", 200},
+		{"POST /ok.html", 200},
+		{"GET /stylesheets/supervisor.css", 200},
+		{"GET /images/icon.png", 200},
+		{"GET /images/supervisor.gif", 200},
+		{"GET /images/state0.gif", 200},
+		{"GET /images/state3.gif", 200},
+		{"GET /images/rule.gif", 200},
+		{"GET /index.html/", 404},
+		{"GET /nonexistent", 404},
+		{"GET /favicon.ico", 404},
+		{"GET /images", 404},
+		{"GET /images/", 404},
+		{"GET /stylesheets/", 404},
+		{"GET /../../etc/passwd", 404},
+		{"GET /images/../templates/status.html", 404},
+		{"GET /images/%2e%2e/stylesheets/supervisor.css", 404},
+		{"GET /status.html", 404},
+		{"GET /static/images/icon.png", 404},
+		{"GET /INDEX.HTML", 404},
+		{"HEAD /nonexistent", 404},
+		{"PUT /", 400},
+		{"DELETE /", 400},
+		{"PATCH /index.html", 400},
+		{"OPTIONS /", 400},
+		{"DELETE /nonexistent", 400},
+		{"POST /nonexistent", 400},
+		{"POST /images/icon.png", 400},
+		{"PUT /stylesheets/supervisor.css", 400},
 	} {
 		method, path, _ := strings.Cut(tt.request, " ")
 		got := s.do(method, path, "")
@@ -212,7 +259,8 @@ func TestRoutes(t *testing.T) {
 		if method == http.MethodHead && (got.Text != "" || got.Header.Get("Content-Length") == "") {
 			t.Errorf("%s: %d bytes, Content-Length %q", tt.request, len(got.Text), got.Header.Get("Content-Length"))
 		}
-		if got.StatusCode >= 400 && method != http.MethodHead && !strings.Contains(got.Text, "<h1>Error response</h1>") {
+		if got.StatusCode >= 400 && method != http.MethodHead &&
+			!strings.Contains(got.Text, "<h1>Error response</h1>") {
 			t.Errorf("%s: %q", tt.request, got.Text)
 		}
 	}
@@ -225,7 +273,12 @@ func TestRoutes(t *testing.T) {
 func TestHeaders(t *testing.T) {
 	s := newSite(t, process.Info{Group: "p", Name: "p"})
 	for path, page := range map[string]bool{
-		"/": true, "/tail.html": true, "/nonexistent": true, "/?action=refresh": true, "/?action=bogus": true, "/ok.html": false,
+		"/":                           true,
+		"/tail.html":                  true,
+		"/nonexistent":                true,
+		"/?action=refresh":            true,
+		"/?action=bogus":              true,
+		"/ok.html":                    false,
 		"/stylesheets/supervisor.css": false,
 	} {
 		w := httptest.NewRecorder() // a client would make up a Cache-Control
@@ -240,7 +293,10 @@ func TestHeaders(t *testing.T) {
 			continue
 		}
 		for name, want := range map[string]string{
-			"Content-Type": "text/html;charset=utf-8", "Pragma": "no-cache", "Cache-Control": "no-cache", "Expires": "Thu, 01 Jan 1970 00:00:00 GMT",
+			"Content-Type":  "text/html;charset=utf-8",
+			"Pragma":        "no-cache",
+			"Cache-Control": "no-cache",
+			"Expires":       "Thu, 01 Jan 1970 00:00:00 GMT",
 		} {
 			if h.Get(name) != want {
 				t.Errorf("%s: %s is %q", path, name, h.Get(name))
@@ -248,7 +304,8 @@ func TestHeaders(t *testing.T) {
 		}
 	}
 	policy := safety["Content-Security-Policy"]
-	for _, want := range []string{"default-src 'none'", "frame-ancestors 'none'", "base-uri 'none'", "form-action 'self'"} {
+	for _, want := range []string{"default-src 'none'", "frame-ancestors 'none'", "base-uri 'none'",
+		"form-action 'self'"} {
 		if !strings.Contains(policy, want) {
 			t.Errorf("no %s in %s", want, policy)
 		}
@@ -261,7 +318,9 @@ func TestHeaders(t *testing.T) {
 func TestFiles(t *testing.T) {
 	s := newSite(t)
 	for path, kind := range map[string]string{
-		"/stylesheets/supervisor.css": "text/css; charset=utf-8", "/images/icon.png": "image/png", "/images/supervisor.gif": "image/gif",
+		"/stylesheets/supervisor.css": "text/css; charset=utf-8",
+		"/images/icon.png":            "image/png",
+		"/images/supervisor.gif":      "image/gif",
 	} {
 		got := s.get(path)
 		if got.Header.Get("Content-Type") != kind || got.Text == "" || got.Header.Get("Last-Modified") == "" {
@@ -284,7 +343,8 @@ func TestFiles(t *testing.T) {
 				t.Errorf("%s asks for %s", path, address)
 			}
 		}
-		if len(page.nodes(t, "link")) != 2 || len(page.nodes(t, "style")) != 0 || strings.Contains(page.Text, "style=") {
+		if len(page.nodes(t, "link")) != 2 || len(page.nodes(t, "style")) != 0 ||
+			strings.Contains(page.Text, "style=") {
 			t.Errorf("%s: style in %s", path, page.Text)
 		}
 	}
@@ -293,15 +353,24 @@ func TestFiles(t *testing.T) {
 // What users add is on the pages and served as one of our files; what cannot be read is left out.
 func TestLook(t *testing.T) {
 	dir := t.TempDir()
-	for name, text := range map[string]string{"logo.svg": "<svg/>", "a.css": "a{}", "large.css": strings.Repeat(" ", maxLook+1)} {
+	for name, text := range map[string]string{
+		"logo.svg":  "<svg/>",
+		"a.css":     "a{}",
+		"large.css": strings.Repeat(" ", maxLook+1),
+	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
 	var log bytes.Buffer
-	h := New(Config{Table: newSite(t).handler.(*Pages).Table, Processes: func() []supervisor.Process { return nil }, Log: slog.New(slog.NewTextHandler(&log, nil)),
+	h := New(Config{
+		Table:     newSite(t).handler.(*Pages).Table,
+		Processes: func() []supervisor.Process { return nil },
+		Log:       slog.New(slog.NewTextHandler(&log, nil)),
 		Look: Look{SoftwareName: "Radar <3>", SoftwareIcon: filepath.Join(dir, "logo.svg"),
-			CSSFiles: []string{filepath.Join(dir, "none.css"), filepath.Join(dir, "large.css"), filepath.Join(dir, "a.css")}}})
+			CSSFiles: []string{filepath.Join(dir, "none.css"), filepath.Join(dir, "large.css"),
+				filepath.Join(dir, "a.css")}},
+	})
 	get := func(path string) *httptest.ResponseRecorder {
 		w := httptest.NewRecorder()
 		h.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
@@ -309,7 +378,8 @@ func TestLook(t *testing.T) {
 	}
 	for _, page := range []string{"/", "/index.html?message=x"} {
 		body := get(page).Body.String()
-		for _, want := range []string{`<img src="images/software.svg" alt="">Radar &lt;3&gt;</p>`, `<link rel="stylesheet" href="stylesheets/user3.css">`} {
+		for _, want := range []string{`<img src="images/software.svg" alt="">Radar &lt;3&gt;</p>`,
+			`<link rel="stylesheet" href="stylesheets/user3.css">`} {
 			if !strings.Contains(body, want) {
 				t.Errorf("%s lacks %s: %s", page, want, body)
 			}
@@ -318,7 +388,8 @@ func TestLook(t *testing.T) {
 			t.Errorf("%s names what is not there", page)
 		}
 	}
-	if icon := get("/images/software.svg"); icon.Body.String() != "<svg/>" || !strings.HasPrefix(icon.Header().Get("Content-Type"), "image/svg") {
+	if icon := get("/images/software.svg"); icon.Body.String() != "<svg/>" ||
+		!strings.HasPrefix(icon.Header().Get("Content-Type"), "image/svg") {
 		t.Errorf("icon: %d %s %q", icon.Code, icon.Header(), icon.Body)
 	}
 	if css := get("/stylesheets/user3.css"); css.Body.String() != "a{}" {

@@ -36,7 +36,7 @@ func (c *collector) Describe(ch chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (c *collector) Collect(ch chan<- prometheus.Metric) {
-	f, out := c.read(), sink{&c.descs, ch}
+	f, out := c.read(), sink{descs: &c.descs, ch: ch}
 	out.put(buildInfo, 1, f.version)
 	out.put(daemonState, float64(f.state))
 	for _, check := range f.checks {

@@ -26,7 +26,12 @@ type facts struct {
 
 // read looks at what has been published.
 func (c Config) read() facts {
-	f := facts{version: c.Version, state: c.Supervisor.State(), processes: c.Supervisor.Counted(), pools: c.Supervisor.Pools()}
+	f := facts{
+		version:   c.Version,
+		state:     c.Supervisor.State(),
+		processes: c.Supervisor.Counted(),
+		pools:     c.Supervisor.Pools(),
+	}
 	if c.Health != nil {
 		f.checks = c.Health()
 	}

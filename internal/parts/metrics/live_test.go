@@ -61,8 +61,11 @@ func realChildren(t *testing.T) child.Spawner {
 }
 
 func program(name, command string) config.Group {
-	return config.Group{Name: name, Specs: []*process.Spec{{Program: name, Group: name, Name: name, Command: command, UID: -1, Umask: -1,
-		Autostart: true, StopSignal: syscall.SIGTERM, StopWaitSecs: 10}}}
+	return config.Group{
+		Name: name,
+		Specs: []*process.Spec{{Program: name, Group: name, Name: name, Command: command, UID: -1, Umask: -1,
+			Autostart: true, StopSignal: syscall.SIGTERM, StopWaitSecs: 10}},
+	}
 }
 
 // awaitSeries scrapes until a condition holds, and returns what was shown then.
@@ -94,19 +97,30 @@ func TestLive(t *testing.T) {
 		}
 		return list
 	}
-	collector := stats.New(stats.Config{Host: true, Process: true, Period: time.Second, Periods: []time.Duration{time.Second}, Depth: 5, Processes: processes})
+	collector := stats.New(stats.Config{
+		Host:      true,
+		Process:   true,
+		Period:    time.Second,
+		Periods:   []time.Duration{time.Second},
+		Depth:     5,
+		Processes: processes,
+	})
 	var measuring sync.WaitGroup
 	measuring.Go(func() { collector.Run(t.Context()) })
 	t.Cleanup(measuring.Wait)
 	m := New(Config{Supervisor: sup, Statistics: collector, Period: time.Second, Version: "1.2.3", Log: silent()})
 	got := awaitSeries(t, "FATAL, and statistics", m, func(got map[string]float64) bool {
 		_, measured := got[`supvisors_process_memory_ratio{group="lasting",name="lasting"}`]
-		return measured && got["supvisors_host_memory_ratio"] > 0 && got[`supvisors_process_state{group="broken",name="broken"}`] == 200
+		return measured && got["supvisors_host_memory_ratio"] > 0 &&
+			got[`supvisors_process_state{group="broken",name="broken"}`] == 200
 	})
 	for series, want := range map[string]float64{
-		`supvisors_process_up{group="lasting",name="lasting"}`: 1, `supvisors_process_starts_total{group="lasting",name="lasting"}`: 1,
-		`supvisors_process_up{group="broken",name="broken"}`: 0, `supvisors_process_starts_total{group="broken",name="broken"}`: 1,
-		`supvisors_listener_queue_length{pool="ears"}`: 2, `supvisors_listener_queue_capacity{pool="ears"}`: 2,
+		`supvisors_process_up{group="lasting",name="lasting"}`:           1,
+		`supvisors_process_starts_total{group="lasting",name="lasting"}`: 1,
+		`supvisors_process_up{group="broken",name="broken"}`:             0,
+		`supvisors_process_starts_total{group="broken",name="broken"}`:   1,
+		`supvisors_listener_queue_length{pool="ears"}`:                   2,
+		`supvisors_listener_queue_capacity{pool="ears"}`:                 2,
 	} {
 		if got[series] != want {
 			t.Errorf("%s is %v, want %v", series, got[series], want)

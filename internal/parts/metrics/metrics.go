@@ -59,7 +59,8 @@ func New(cfg Config) *Metrics { return show(cfg.read, cfg.Log, cfg.More...) }
 func show(read func() facts, log *slog.Logger, more ...prometheus.Collector) *Metrics {
 	m := &Metrics{log: log, confined: make(chan struct{}, maxScrapes)}
 	row := table[rpcDuration]
-	m.durations = prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: row.name, Help: row.help, Buckets: buckets}, row.labels)
+	m.durations = prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: row.name, Help: row.help, Buckets: buckets},
+		row.labels)
 	row = table[rpcFaults]
 	m.faults = prometheus.NewCounterVec(prometheus.CounterOpts{Name: row.name, Help: row.help}, row.labels)
 	m.registry = sync.OnceValue(func() *prometheus.Registry {
@@ -78,8 +79,11 @@ func (m *Metrics) Gather() ([]*dto.MetricFamily, error) { return m.registry().Ga
 // Handler serves GET /metrics, whatever the path is.
 func (m *Metrics) Handler() http.Handler {
 	// one bad series must not hide all others
-	scrape := promhttp.HandlerFor(m, promhttp.HandlerOpts{ErrorLog: errorLog{m.log},
-		ErrorHandling: promhttp.ContinueOnError, MaxRequestsInFlight: maxScrapes})
+	scrape := promhttp.HandlerFor(m, promhttp.HandlerOpts{
+		ErrorLog:            errorLog{m.log},
+		ErrorHandling:       promhttp.ContinueOnError,
+		MaxRequestsInFlight: maxScrapes,
+	})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodGet && r.Method != http.MethodHead {
 			w.Header().Set("Allow", "GET, HEAD")

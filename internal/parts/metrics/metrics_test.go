@@ -25,7 +25,10 @@ import (
 
 // counted returns a process of the group app.
 func counted(name string, state process.State, change func(*supervisor.Counted)) supervisor.Counted {
-	c := supervisor.Counted{Process: supervisor.Process{Info: process.Info{Group: "app", Name: name, State: state}, Spec: &process.Spec{}}}
+	c := supervisor.Counted{Process: supervisor.Process{
+		Info: process.Info{Group: "app", Name: name, State: state},
+		Spec: &process.Spec{},
+	}}
 	if change != nil {
 		change(&c)
 	}
@@ -36,11 +39,23 @@ var epoch = time.Unix(1_700_000_000, 500_000_000)
 
 // everything is a daemon about which there is something of every kind to say.
 func everything() facts {
-	self := &cluster.InstanceView{Identity: cluster.Identity{Identifier: "10.0.0.1:9001", Nick: "one"}, State: cluster.InstanceRunning,
-		Modes: cluster.Modes{State: cluster.Conciliation, Degraded: true, Master: "10.0.0.2:9001", Term: 7}, TickAt: epoch, Load: 35}
-	master := &cluster.InstanceView{Identity: cluster.Identity{Identifier: "10.0.0.2:9001", Nick: "two"}, State: cluster.InstanceRunning, TickAt: epoch.Add(time.Second)}
+	self := &cluster.InstanceView{
+		Identity: cluster.Identity{Identifier: "10.0.0.1:9001", Nick: "one"},
+		State:    cluster.InstanceRunning,
+		Modes:    cluster.Modes{State: cluster.Conciliation, Degraded: true, Master: "10.0.0.2:9001", Term: 7},
+		TickAt:   epoch,
+		Load:     35,
+	}
+	master := &cluster.InstanceView{
+		Identity: cluster.Identity{Identifier: "10.0.0.2:9001", Nick: "two"},
+		State:    cluster.InstanceRunning,
+		TickAt:   epoch.Add(time.Second),
+	}
 	absent := &cluster.InstanceView{Identity: cluster.Identity{Identifier: "10.0.0.3:9001", Nick: "three"}}
-	twice := &cluster.ProcessView{Namespec: process.Namespec{Group: "app", Process: "up"}, Running: []string{"10.0.0.1:9001", "10.0.0.2:9001"}}
+	twice := &cluster.ProcessView{
+		Namespec: process.Namespec{Group: "app", Process: "up"},
+		Running:  []string{"10.0.0.1:9001", "10.0.0.2:9001"},
+	}
 	return facts{
 		version: "1.2.3", state: supervisor.Running, checks: []health.Check{{Name: "loop", OK: true}, {Name: "store"}},
 		versions: []api.LocalVersion{
@@ -68,13 +83,23 @@ func everything() facts {
 		},
 		pools: []supervisor.Pool{{Name: "ears", Queued: 3, Size: 10, Dropped: 4}},
 		view: &cluster.View{Self: self, Instances: []*cluster.InstanceView{self, master, absent}, Starts: 2, Stops: 1,
-			Applications: []*cluster.ApplicationView{{Name: "app", Rules: rules.Application{Managed: true}, State: cluster.ApplicationRunning,
-				Major: true, Processes: []*cluster.ProcessView{twice}}}},
+			Applications: []*cluster.ApplicationView{{
+				Name:      "app",
+				Rules:     rules.Application{Managed: true},
+				State:     cluster.ApplicationRunning,
+				Major:     true,
+				Processes: []*cluster.ProcessView{twice},
+			}}},
 		health: node.Health{Orders: 6, Health: gossip.Health{Score: 1,
 			Members: []gossip.Member{{Name: "10.0.0.2:9001", Joined: true, StreamUp: true}},
 			Readers: []gossip.Reader{{Name: "10.0.0.2:9001", Behind: 8}, {Name: "stranger", Behind: 9}}}},
-		host: &stats.HostSample{CPU: []stats.Float{50, 25, 75}, Mem: 40, NetIO: map[string][2]stats.Float{"eth0": {8, 16}},
-			DiskIO: map[string][2]stats.Float{"sda": {1, 2}}, DiskUsage: map[string]stats.Float{"/": 60}},
+		host: &stats.HostSample{
+			CPU:       []stats.Float{50, 25, 75},
+			Mem:       40,
+			NetIO:     map[string][2]stats.Float{"eth0": {8, 16}},
+			DiskIO:    map[string][2]stats.Float{"sda": {1, 2}},
+			DiskUsage: map[string]stats.Float{"/": 60},
+		},
 		usage: map[process.Namespec]stats.Point{{Group: "app", Process: "up"}: {CPU: 150, Mem: 5}},
 	}
 }
@@ -144,9 +169,14 @@ func TestDaemon(t *testing.T) {
 func TestProcesses(t *testing.T) {
 	got := own(t, scrape(t, show(everything, silent())))
 	expect(t, "supvisors_processes", got, map[string]float64{
-		`supvisors_processes{state="STOPPED"}`: 0, `supvisors_processes{state="STARTING"}`: 0, `supvisors_processes{state="RUNNING"}`: 1,
-		`supvisors_processes{state="BACKOFF"}`: 1, `supvisors_processes{state="STOPPING"}`: 0, `supvisors_processes{state="EXITED"}`: 1,
-		`supvisors_processes{state="FATAL"}`: 0, `supvisors_processes{state="UNKNOWN"}`: 0,
+		`supvisors_processes{state="STOPPED"}`:  0,
+		`supvisors_processes{state="STARTING"}`: 0,
+		`supvisors_processes{state="RUNNING"}`:  1,
+		`supvisors_processes{state="BACKOFF"}`:  1,
+		`supvisors_processes{state="STOPPING"}`: 0,
+		`supvisors_processes{state="EXITED"}`:   1,
+		`supvisors_processes{state="FATAL"}`:    0,
+		`supvisors_processes{state="UNKNOWN"}`:  0,
 	})
 	expect(t, "supvisors_process_", got, map[string]float64{
 		`supvisors_process_state{group="app",name="up"}`:                                   20,
@@ -212,16 +242,27 @@ func TestChecks(t *testing.T) {
 		state  process.State
 		want   map[string]float64
 	}{
-		{func(c *supervisor.Counted) { c.Info.Needy, c.Info.Waiting = true, "db (FATAL)" }, process.Starting, map[string]float64{`waiting{for="needs",group="app",name="p"}`: 1}},
-		{func(c *supervisor.Counted) { c.Info.Waiting = "pre_start" }, process.Starting, map[string]float64{`waiting{for="command",group="app",name="p"}`: 1}},
+		{func(c *supervisor.Counted) {
+			c.Info.Needy, c.Info.Waiting = true, "db (FATAL)"
+		}, process.Starting, map[string]float64{`waiting{for="needs",group="app",name="p"}`: 1}},
+		{func(c *supervisor.Counted) { c.Info.Waiting = "pre_start" }, process.Starting,
+			map[string]float64{`waiting{for="command",group="app",name="p"}`: 1}},
 		{func(c *supervisor.Counted) {
 			c.Info.Waiting, c.Info.PID, c.Spec.Ready.Kind, c.Spec.Alive.Kind = "notify", 7, process.CheckNotify, process.CheckTCP
-		}, process.Starting, map[string]float64{`waiting{for="ready_check",group="app",name="p"}`: 1, `ready{group="app",name="p"}`: 0, `alive_restarts_total{group="app",name="p"}`: 0}},
-		{func(c *supervisor.Counted) { c.Spec.Watchdog, c.Counts.Hung = 1, 3 }, process.Running, map[string]float64{`alive_restarts_total{group="app",name="p"}`: 3}},
+		}, process.Starting, map[string]float64{
+			`waiting{for="ready_check",group="app",name="p"}`: 1,
+			`ready{group="app",name="p"}`:                     0,
+			`alive_restarts_total{group="app",name="p"}`:      0,
+		}},
+		{func(c *supervisor.Counted) { c.Spec.Watchdog, c.Counts.Hung = 1, 3 }, process.Running,
+			map[string]float64{`alive_restarts_total{group="app",name="p"}`: 3}},
 		{func(c *supervisor.Counted) {
 			c.Info.NextRun, c.Info.LastRun = epoch, process.Run{End: epoch, Took: 90 * time.Second, Failed: true}
-		}, process.Exited, map[string]float64{`next_run_time_seconds{group="app",name="p"}`: seconds(epoch), `last_run_seconds{group="app",name="p"}`: 90,
-			`last_run_failed{group="app",name="p"}`: 1}},
+		}, process.Exited, map[string]float64{
+			`next_run_time_seconds{group="app",name="p"}`: seconds(epoch),
+			`last_run_seconds{group="app",name="p"}`:      90,
+			`last_run_failed{group="app",name="p"}`:       1,
+		}},
 		{nil, process.Running, nil},
 	} {
 		f := facts{processes: []supervisor.Counted{counted("p", c.state, c.change)}}
@@ -242,7 +283,8 @@ func TestChecks(t *testing.T) {
 func TestUp(t *testing.T) {
 	up := map[process.State]bool{process.Starting: true, process.Running: true, process.Stopping: true}
 	for _, state := range processStates {
-		f := facts{processes: []supervisor.Counted{counted("p", state, func(c *supervisor.Counted) { c.Info.Start = epoch })}}
+		f := facts{processes: []supervisor.Counted{counted("p", state,
+			func(c *supervisor.Counted) { c.Info.Start = epoch })}}
 		got := own(t, scrape(t, show(func() facts { return f }, silent())))
 		_, started := got[`supvisors_process_start_time_seconds{group="app",name="p"}`]
 		if is := got[`supvisors_process_up{group="app",name="p"}`] == 1; is != up[state] || started != up[state] {
@@ -256,14 +298,27 @@ func TestUp(t *testing.T) {
 
 func TestCluster(t *testing.T) {
 	got := own(t, scrape(t, show(everything, silent())))
-	expect(t, "supvisors_node", got, map[string]float64{`supvisors_node_info{identifier="10.0.0.1:9001",nick_identifier="one"}`: 1})
-	for series, value := range map[string]float64{`supvisors_fsm_state`: 5, `supvisors_degraded`: 1, `supvisors_term`: 7, `supvisors_jobs{kind="start"}`: 2,
-		`supvisors_jobs{kind="stop"}`: 1, `supvisors_orders_pending`: 6, `supvisors_conflicts`: 1, `supvisors_gossip_health_score`: 1} {
+	expect(t, "supvisors_node", got,
+		map[string]float64{`supvisors_node_info{identifier="10.0.0.1:9001",nick_identifier="one"}`: 1})
+	for series, value := range map[string]float64{
+		`supvisors_fsm_state`:           5,
+		`supvisors_degraded`:            1,
+		`supvisors_term`:                7,
+		`supvisors_jobs{kind="start"}`:  2,
+		`supvisors_jobs{kind="stop"}`:   1,
+		`supvisors_orders_pending`:      6,
+		`supvisors_conflicts`:           1,
+		`supvisors_gossip_health_score`: 1,
+	} {
 		expect(t, series, got, map[string]float64{series: value})
 	}
 	expect(t, "supvisors_instance", got, map[string]float64{
-		`supvisors_instances{state="STOPPED"}`: 1, `supvisors_instances{state="CHECKING"}`: 0, `supvisors_instances{state="CHECKED"}`: 0,
-		`supvisors_instances{state="RUNNING"}`: 2, `supvisors_instances{state="FAILED"}`: 0, `supvisors_instances{state="ISOLATED"}`: 0,
+		`supvisors_instances{state="STOPPED"}`:                                        1,
+		`supvisors_instances{state="CHECKING"}`:                                       0,
+		`supvisors_instances{state="CHECKED"}`:                                        0,
+		`supvisors_instances{state="RUNNING"}`:                                        2,
+		`supvisors_instances{state="FAILED"}`:                                         0,
+		`supvisors_instances{state="ISOLATED"}`:                                       0,
 		`supvisors_instance_info{identifier="10.0.0.1:9001",nick_identifier="one"}`:   1,
 		`supvisors_instance_info{identifier="10.0.0.2:9001",nick_identifier="two"}`:   1,
 		`supvisors_instance_info{identifier="10.0.0.3:9001",nick_identifier="three"}`: 1,
@@ -280,7 +335,8 @@ func TestCluster(t *testing.T) {
 		`supvisors_instance_tick_time_seconds{identifier="10.0.0.2:9001"}`:            1_700_000_001.5,
 	})
 	expect(t, "supvisors_gossip_member", got, map[string]float64{
-		`supvisors_gossip_member_up{identifier="10.0.0.2:9001"}`: 1, `supvisors_gossip_member_up{identifier="10.0.0.3:9001"}`: 0,
+		`supvisors_gossip_member_up{identifier="10.0.0.2:9001"}`: 1,
+		`supvisors_gossip_member_up{identifier="10.0.0.3:9001"}`: 0,
 	})
 	expect(t, "supvisors_stream", got, map[string]float64{
 		`supvisors_stream_up{identifier="10.0.0.2:9001"}`: 1, `supvisors_stream_up{identifier="10.0.0.3:9001"}`: 0,
@@ -296,7 +352,9 @@ func TestCluster(t *testing.T) {
 func TestHost(t *testing.T) {
 	got := own(t, scrape(t, show(everything, silent())))
 	expect(t, "supvisors_host", got, map[string]float64{
-		`supvisors_host_cpu_ratio`: 0.5, `supvisors_host_core_ratio{core="0"}`: 0.25, `supvisors_host_core_ratio{core="1"}`: 0.75,
+		`supvisors_host_cpu_ratio`:                                           0.5,
+		`supvisors_host_core_ratio{core="0"}`:                                0.25,
+		`supvisors_host_core_ratio{core="1"}`:                                0.75,
 		`supvisors_host_memory_ratio`:                                        0.4,
 		`supvisors_host_network_receive_bytes_per_second{interface="eth0"}`:  1024,
 		`supvisors_host_network_transmit_bytes_per_second{interface="eth0"}`: 2048,
@@ -311,7 +369,8 @@ func TestPlain(t *testing.T) {
 	plain := everything()
 	plain.view, plain.host, plain.usage = nil, nil, nil
 	for series := range own(t, scrape(t, show(func() facts { return plain }, silent()))) {
-		for _, foreign := range []string{"fsm", "instance", "node", "gossip", "stream", "host", "application", "process_cpu"} {
+		for _, foreign := range []string{"fsm", "instance", "node", "gossip", "stream", "host", "application",
+			"process_cpu"} {
 			if strings.HasPrefix(series, "supvisors_"+foreign) {
 				t.Errorf("%s is shown", series)
 			}
@@ -321,15 +380,22 @@ func TestPlain(t *testing.T) {
 
 // What has gone is not shown any more, and what is there once more than it may be hides nothing else.
 func TestOddNames(t *testing.T) {
-	f := facts{processes: []supervisor.Counted{counted("p", process.Running, nil), counted("a\xffb", process.Fatal, nil), counted("\"\n\\", process.Fatal, nil)}}
+	f := facts{processes: []supervisor.Counted{counted("p", process.Running, nil),
+		counted("a\xffb", process.Fatal, nil), counted("\"\n\\", process.Fatal, nil)}}
 	m := show(func() facts { return f }, silent())
-	expect(t, "supvisors_process_state", own(t, scrape(t, m)), map[string]float64{`supvisors_process_state{group="app",name="p"}`: 20,
-		`supvisors_process_state{group="app",name="a` + "\uFFFD" + `b"}`: 200, `supvisors_process_state{group="app",name="\"\n\\"}`: 200})
+	expect(t, "supvisors_process_state", own(t, scrape(t, m)),
+		map[string]float64{
+			`supvisors_process_state{group="app",name="p"}`:                  20,
+			`supvisors_process_state{group="app",name="a` + "\uFFFD" + `b"}`: 200,
+			`supvisors_process_state{group="app",name="\"\n\\"}`:             200,
+		})
 	f.processes = f.processes[:1]
-	expect(t, "supvisors_process_state", own(t, scrape(t, m)), map[string]float64{`supvisors_process_state{group="app",name="p"}`: 20})
+	expect(t, "supvisors_process_state", own(t, scrape(t, m)),
+		map[string]float64{`supvisors_process_state{group="app",name="p"}`: 20})
 	f.processes = append(f.processes, f.processes[0], counted("q", process.Stopped, nil))
-	expect(t, "supvisors_process_state", own(t, scrape(t, m)), map[string]float64{`supvisors_process_state{group="app",name="p"}`: 20,
-		`supvisors_process_state{group="app",name="q"}`: 0})
+	expect(t, "supvisors_process_state", own(t, scrape(t, m)),
+		map[string]float64{`supvisors_process_state{group="app",name="p"}`: 20,
+			`supvisors_process_state{group="app",name="q"}`: 0})
 }
 
 func TestCalls(t *testing.T) {
@@ -371,7 +437,12 @@ func TestHandler(t *testing.T) {
 		method string
 		status int
 		body   bool
-	}{{http.MethodGet, 200, true}, {http.MethodHead, 200, false}, {http.MethodPost, 405, true}, {http.MethodDelete, 405, true}}
+	}{
+		{http.MethodGet, 200, true},
+		{http.MethodHead, 200, false},
+		{http.MethodPost, 405, true},
+		{http.MethodDelete, 405, true},
+	}
 	for _, c := range tests {
 		req, err := http.NewRequestWithContext(t.Context(), c.method, server.URL+"/metrics", nil)
 		if err != nil {
@@ -389,7 +460,8 @@ func TestHandler(t *testing.T) {
 		if allow := resp.Header.Get("Allow"); (c.status == 405) != (allow == "GET, HEAD") {
 			t.Errorf("%s: Allow %q", c.method, allow)
 		}
-		if kind := resp.Header.Get("Content-Type"); c.status == 200 && !strings.HasPrefix(kind, "text/plain; version=0.0.4") {
+		if kind := resp.Header.Get("Content-Type"); c.status == 200 &&
+			!strings.HasPrefix(kind, "text/plain; version=0.0.4") {
 			t.Errorf("%s: type %q", c.method, kind)
 		}
 	}
@@ -435,7 +507,8 @@ func TestOwnRegistry(t *testing.T) {
 	one, other := show(everything, silent()), show(everything, silent())
 	one.ObserveRPC("xmlrpc", "supervisor.getState", time.Millisecond, 0)
 	text := scrape(t, one)
-	for _, usual := range []string{"\ngo_goroutines ", "\nprocess_resident_memory_bytes ", "\nprocess_start_time_seconds "} {
+	for _, usual := range []string{"\ngo_goroutines ", "\nprocess_resident_memory_bytes ",
+		"\nprocess_start_time_seconds "} {
 		if !strings.Contains(text, usual) {
 			t.Errorf("%sis not shown", strings.TrimLeft(usual, "\n"))
 		}

@@ -13,9 +13,17 @@ type Part struct{}
 
 // Open implements daemon.Part.
 func (Part) Open(b *base.Base) error {
-	cfg := Config{Supervisor: b.Supervisor, Health: b.Health, More: b.Metrics(), Version: build.Version, Log: b.Log.Logger}
+	cfg := Config{
+		Supervisor: b.Supervisor,
+		Health:     b.Health,
+		More:       b.Metrics(),
+		Version:    build.Version,
+		Log:        b.Log.Logger,
+	}
 	if c := b.Cluster; c != nil {
-		cfg.Node, cfg.Statistics, cfg.Period = c.Node, c.Statistics, b.Config.Supvisors.StatsPeriods[0]
+		cfg.Node = c.Node
+		cfg.Statistics = c.Statistics
+		cfg.Period = b.Config.Supvisors.StatsPeriods[0]
 	}
 	if r := b.Service.Rollouts; r != nil {
 		cfg.Versions = r.LocalVersions

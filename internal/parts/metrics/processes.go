@@ -9,7 +9,8 @@ import (
 )
 
 // processStates are the states in the order of their codes.
-var processStates = []process.State{process.Stopped, process.Starting, process.Running, process.Backoff, process.Stopping,
+var processStates = []process.State{process.Stopped, process.Starting, process.Running, process.Backoff,
+	process.Stopping,
 	process.Exited, process.Fatal, process.Unknown}
 
 func (s sink) processes(list []supervisor.Counted) {
@@ -60,8 +61,13 @@ func (s sink) limits(p *supervisor.Counted) {
 	for _, l := range []struct {
 		option string
 		value  float64
-	}{{"memory_max", float64(r.Cgroup.MemoryMax)}, {"memory_high", float64(r.Cgroup.MemoryHigh)}, {"cpu_max", float64(r.Cgroup.CPUMax) / percent},
-		{"pids_max", float64(r.Cgroup.PidsMax)}, {"memory_restart", float64(r.MemoryRestart)}} {
+	}{
+		{option: "memory_max", value: float64(r.Cgroup.MemoryMax)},
+		{option: "memory_high", value: float64(r.Cgroup.MemoryHigh)},
+		{option: "cpu_max", value: float64(r.Cgroup.CPUMax) / percent},
+		{option: "pids_max", value: float64(r.Cgroup.PidsMax)},
+		{option: "memory_restart", value: float64(r.MemoryRestart)},
+	} {
 		if l.value > 0 {
 			s.put(processLimit, l.value, p.Info.Group, p.Info.Name, l.option)
 		}
@@ -107,11 +113,15 @@ func (s sink) logs(p *supervisor.Counted) {
 		stream child.Stream
 		spec   *process.LogSpec
 		joined bool // goes where the other one goes
-	}{{child.Stdout, &p.Spec.Stdout, false}, {child.Stderr, &p.Spec.Stderr, p.Spec.RedirectStderr}} {
+	}{
+		{stream: child.Stdout, spec: &p.Spec.Stdout, joined: false},
+		{stream: child.Stderr, spec: &p.Spec.Stderr, joined: p.Spec.RedirectStderr},
+	} {
 		if to.joined || to.spec.File == "" && !to.spec.Syslog {
 			continue
 		}
-		name, log := to.stream.String(), p.Counts.Logs[to.stream]
+		name := to.stream.String()
+		log := p.Counts.Logs[to.stream]
 		s.put(processLogBytes, float64(log.Bytes), p.Info.Group, p.Info.Name, name)
 		s.put(processLogRotations, float64(log.Rotations), p.Info.Group, p.Info.Name, name)
 		s.put(processLogFailures, float64(log.Failures), p.Info.Group, p.Info.Name, name)

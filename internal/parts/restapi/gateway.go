@@ -40,8 +40,13 @@ Usage: supvisors rest -u URL [options]
 --help, or -h without a host -- print this text and exit
 `
 
-var gatewayFlags = []config.CommandFlag{{Short: "u", Long: "supervisor_url", Arg: true}, {Short: "h", Long: "host", Arg: true},
-	{Short: "p", Long: "port", Arg: true}, {Short: "d", Long: "debug"}, {Long: "help"}}
+var gatewayFlags = []config.CommandFlag{
+	{Short: "u", Long: "supervisor_url", Arg: true},
+	{Short: "h", Long: "host", Arg: true},
+	{Short: "p", Long: "port", Arg: true},
+	{Short: "d", Long: "debug"},
+	{Long: "help"},
+}
 
 // maxGatewayReply is how large a reply of the daemon may be, in bytes: with its value, it takes all that one request may hold.
 const maxGatewayReply = 72 << 20
@@ -56,8 +61,14 @@ type gatewayOptions struct {
 
 // parseGateway reads the command line; getenv is os.Getenv.
 func parseGateway(args []string, getenv func(string) string) (gatewayOptions, error) {
-	o := gatewayOptions{address: listener.Address{Host: "127.0.0.1", Port: 5000},
-		client: rpc.ClientConfig{URL: getenv("SUPERVISOR_SERVER_URL"), User: getenv("SUPERVISOR_USERNAME"), Password: getenv("SUPERVISOR_PASSWORD")}}
+	o := gatewayOptions{
+		address: listener.Address{Host: "127.0.0.1", Port: 5000},
+		client: rpc.ClientConfig{
+			URL:      getenv("SUPERVISOR_SERVER_URL"),
+			User:     getenv("SUPERVISOR_USERNAME"),
+			Password: getenv("SUPERVISOR_PASSWORD"),
+		},
+	}
 	// -h is short for --host here. Without a host, it asks for help as in every other command.
 	if i := slices.Index(args, "-h"); i >= 0 && (i+1 == len(args) || strings.HasPrefix(args[i+1], "-")) {
 		args = slices.Concat(args[:i], []string{"--help"}, args[i+1:])
@@ -76,7 +87,8 @@ func parseGateway(args []string, getenv func(string) string) (gatewayOptions, er
 		case "host":
 			o.address.Host = g.Arg
 		case "port":
-			if o.address.Port, err = strconv.Atoi(g.Arg); err != nil || o.address.Port < 0 || o.address.Port > 65535 {
+			o.address.Port, err = strconv.Atoi(g.Arg)
+			if err != nil || o.address.Port < 0 || o.address.Port > 65535 {
 				return o, fmt.Errorf("%s: %q is not a port", g.Name, g.Arg)
 			}
 		case "debug":
@@ -144,7 +156,10 @@ func (o gatewayOptions) serve(ctx context.Context, logger *slog.Logger) error {
 		logger.Warn("every client that reaches this address may do everything that the daemon does")
 	}
 	nowhere := func(context.Context, string, string, bool) {} // there is no history
-	callers := auth.Authenticator{Gate: auth.NewGate(nowhere), Hosts: &auth.KnownHosts{Names: auth.HostNames(), Allowed: []string{o.address.Host}, Log: logger}}
+	callers := auth.Authenticator{
+		Gate:  auth.NewGate(nowhere),
+		Hosts: &auth.KnownHosts{Names: auth.HostNames(), Allowed: []string{o.address.Host}, Log: logger},
+	}
 	server := listener.NewServer(callers.Protect(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/" {
 			http.Redirect(w, r, "/swagger/", http.StatusFound)

@@ -23,10 +23,18 @@ func TestGatewayCommandLine(t *testing.T) {
 		want gatewayOptions
 		err  string
 	}{
-		{"-u http://h:1", "", gatewayOptions{client: rpc.ClientConfig{URL: "http://h:1"}, address: listener.Address{Host: "127.0.0.1", Port: 5000}}, ""},
-		{"--supervisor_url=http://h:1 -h 0.0.0.0 -p 80 -d", "", gatewayOptions{client: rpc.ClientConfig{URL: "http://h:1"},
-			address: listener.Address{Host: "0.0.0.0", Port: 80}, level: slog.LevelDebug}, ""},
-		{"--host h --port 0 --debug", "http://e:2", gatewayOptions{client: rpc.ClientConfig{URL: "http://e:2"}, address: listener.Address{Host: "h"}, level: slog.LevelDebug}, ""},
+		{"-u http://h:1", "", gatewayOptions{
+			client:  rpc.ClientConfig{URL: "http://h:1"},
+			address: listener.Address{Host: "127.0.0.1", Port: 5000},
+		}, ""},
+		{"--supervisor_url=http://h:1 -h 0.0.0.0 -p 80 -d", "",
+			gatewayOptions{client: rpc.ClientConfig{URL: "http://h:1"},
+				address: listener.Address{Host: "0.0.0.0", Port: 80}, level: slog.LevelDebug}, ""},
+		{"--host h --port 0 --debug", "http://e:2", gatewayOptions{
+			client:  rpc.ClientConfig{URL: "http://e:2"},
+			address: listener.Address{Host: "h"},
+			level:   slog.LevelDebug,
+		}, ""},
 		{"--help", "", gatewayOptions{address: listener.Address{Host: "127.0.0.1", Port: 5000}, help: true}, ""},
 		{"", "", gatewayOptions{}, "the daemon is not named: -u URL or SUPERVISOR_SERVER_URL is needed"},
 		{"-u x -p many", "", gatewayOptions{}, `-p: "many" is not a port`},
@@ -42,15 +50,18 @@ func TestGatewayCommandLine(t *testing.T) {
 			}
 			continue
 		}
-		if err != nil || got.client.URL != tt.want.client.URL || got.address != tt.want.address || got.level != tt.want.level || got.help != tt.want.help {
+		if err != nil || got.client.URL != tt.want.client.URL || got.address != tt.want.address ||
+			got.level != tt.want.level || got.help != tt.want.help {
 			t.Errorf("%q: %+v, %v", tt.args, got, err)
 		}
 	}
 	var out, failed bytes.Buffer
-	if code := Main([]string{"--help"}, &out, &failed); code != 0 || !strings.HasPrefix(out.String(), "supvisors rest --") {
+	if code := Main([]string{"--help"}, &out, &failed); code != 0 ||
+		!strings.HasPrefix(out.String(), "supvisors rest --") {
 		t.Errorf("%d %q %q", code, out.String(), failed.String())
 	}
-	if code := Main([]string{"-u", "ftp://x"}, &out, &failed); code != 2 || !strings.Contains(failed.String(), "Error: server url") {
+	if code := Main([]string{"-u", "ftp://x"}, &out, &failed); code != 2 ||
+		!strings.Contains(failed.String(), "Error: server url") {
 		t.Errorf("%d %q", code, failed.String())
 	}
 }

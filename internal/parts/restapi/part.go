@@ -23,9 +23,16 @@ func (Part) Open(b *base.Base) error {
 		b.OnChange(api.LocalEvents(b.Config.Supervisord.Identifier, stream))
 	}
 	gateway := func(l *base.Listener) (http.Handler, error) {
-		cfg := rest.Config{Table: b.Table, Version: build.Version, Events: stream, Observe: b.Observe("rest"), Log: b.Log.Logger}
+		cfg := rest.Config{
+			Table:   b.Table,
+			Version: build.Version,
+			Events:  stream,
+			Observe: b.Observe("rest"),
+			Log:     b.Log.Logger,
+		}
 		if l.Rest != nil {
-			cfg.Rich, cfg.Origins = l.Rest.Rich, l.Rest.Origins
+			cfg.Rich = l.Rest.Rich
+			cfg.Origins = l.Rest.Origins
 		}
 		if l.Alone {
 			cfg.Prefix = l.Rest.Prefix
