@@ -15,13 +15,16 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// action is what a job can do, and what it needs.
+// action describes an operation that a job can run, and what its request must contain.
 type action struct {
 	target, node, clustered bool
 	do                      func(d *Dashboard, ctx context.Context, r order) error
-	foretell                func(scene) Forecast // nil for what starts and stops nothing
-	begins                  bool                 // its call is answered when it has begun
-	admin                   bool                 // it changes the daemon or the cluster
+	// predict computes the Forecast. It is nil for actions that start and stop nothing.
+	foretell func(scene) Forecast
+	// isAsync is set if the RPC call returns as soon as the operation has started.
+	begins bool
+	// needsAdmin is set if the action changes the daemon or the cluster.
+	admin bool
 }
 
 func (a action) access() rpc.Access {
@@ -31,14 +34,16 @@ func (a action) access() rpc.Access {
 	return rpc.Act
 }
 
-// order is a request with what is to come of it.
+// task is a job request together with its expected effects.
 type order struct {
 	JobRequest
 	Forecast
-	said map[string]string // why processes could not be started, by namespec; for "" what has come of the whole
+	// messages maps a namespec to the reason why that process could not start. The key "" holds the result text
+	// of the whole job.
+	said map[string]string
 }
 
-// actions are all of them, by the name in the request.
+// actions maps the action name in a JobRequest to its implementation.
 var actions = map[string]action{
 	"start":   {target: true, do: (*Dashboard).start, foretell: scene.startOne},
 	"stop":    {target: true, do: (*Dashboard).stop, foretell: scene.stopOne},
@@ -111,7 +116,8 @@ var actions = map[string]action{
 	},
 }
 
-// start leaves the place to the rules unless a node is given, which then does as its Supervisor does.
+// start starts a process. The placement rules choose the node unless the request names a node, in which case
+// the supervisor of that node starts the process directly.
 func (d *Dashboard) start(ctx context.Context, r order) error {
 	switch {
 	case d.fixed.Clustered && r.Node == "":
@@ -129,7 +135,7 @@ func (d *Dashboard) stop(ctx context.Context, r order) error {
 	return d.done(ctx, r.Node, "supervisor.stopProcess", r.Target, true)
 }
 
-// restart leaves a process where it is, unless its Forecast has the rules find a place for it.
+// restart restarts a process on its current node, unless the Forecast leaves the choice of node to the rules.
 func (d *Dashboard) restart(ctx context.Context, r order) error {
 	if r.Starts[0].Node == "" {
 		return d.done(ctx, "", "supvisors.restart_process", d.strategy(r.JobRequest), r.Target, r.Args, true)
@@ -145,14 +151,16 @@ func (d *Dashboard) restart(ctx context.Context, r order) error {
 	return d.startPlaces(ctx, r, r.Starts)
 }
 
-// nodesOf are the nodes that a request about a process is for: the one that is given, else all where it is up, or known.
+// targetNodes returns the nodes that a request about a process applies to. If the request names no node, these
+// are the running nodes that have the process configured or, if up is set, that run it.
 func (d *Dashboard) nodesOf(r JobRequest, up bool) (nodes []string) {
 	if r.Node != "" {
 		return []string{r.Node}
 	}
 	p := d.current().Process(process.ParseNamespec(r.Target))
 	if p == nil {
-		return []string{""} // whose answer says that there is none
+		// Call the local node, which responds with the error for an unknown process.
+		return []string{""}
 	}
 	for _, at := range p.Infos {
 		if n := d.current().Instance(at.Identifier); (!up || slices.Contains(p.Running, at.Identifier)) && n != nil &&
@@ -166,7 +174,7 @@ func (d *Dashboard) nodesOf(r JobRequest, up bool) (nodes []string) {
 	return nodes
 }
 
-// each calls a row on several nodes.
+// callOnNodes calls an RPC method on each node in turn and joins the errors.
 func (d *Dashboard) each(ctx context.Context, nodes []string, method string, args ...any) error {
 	var failures []error
 	for _, n := range nodes {
@@ -179,7 +187,8 @@ func plain(method string) func(*Dashboard, context.Context, order) error {
 	return func(d *Dashboard, ctx context.Context, r order) error { return d.done(ctx, r.Node, method) }
 }
 
-// program calls a row for a program on the node that is given, else on all that are there.
+// programAction returns an action that calls method for the target program, either on the requested node or on
+// all running nodes.
 func program(method string) func(*Dashboard, context.Context, order) error {
 	return func(d *Dashboard, ctx context.Context, r order) error {
 		nodes := []string{r.Node}
@@ -195,7 +204,8 @@ func program(method string) func(*Dashboard, context.Context, order) error {
 	}
 }
 
-// failures finds what went wrong in the answer about several processes.
+// resultsError combines the failed entries of a multi-process RPC result into one error. It returns nil if all
+// succeeded.
 func failures(value any) error {
 	var results []struct {
 		Name        string `xmlrpc:"name"`
@@ -217,7 +227,7 @@ func failures(value any) error {
 	return nil
 }
 
-// conciliate applies a strategy to all conflicts, or to the one of the target.
+// conciliate resolves conflicts with the requested strategy: all conflicts, or only that of the target process.
 func (d *Dashboard) conciliate(ctx context.Context, r order) error {
 	if r.Target == "" {
 		return d.done(ctx, "", "supvisors.conciliate", r.Strategy)
@@ -237,7 +247,8 @@ func (d *Dashboard) conciliate(ctx context.Context, r order) error {
 	return fmt.Errorf("%s is for all conflicts at once", r.Strategy)
 }
 
-// changes has a node read its configuration again, and returns the groups that do not run as it says. Nothing is applied.
+// rereadConfig makes a node reread its configuration and returns the groups that differ from the running ones.
+// It does not apply the changes.
 func (d *Dashboard) changes(ctx context.Context, node string) (added, changed, removed []string, err error) {
 	value, err := d.call(ctx, node, "supervisor.reloadConfig")
 	if err != nil {
@@ -250,7 +261,7 @@ func (d *Dashboard) changes(ctx context.Context, node string) (added, changed, r
 	return answer[0][0], answer[0][1], answer[0][2], nil
 }
 
-// updated tells what an update ends.
+// forecastUpdate predicts which processes a configuration update would stop.
 func (d *Dashboard) updated(ctx context.Context, v *cluster.View, r JobRequest) (f Forecast, err error) {
 	_, changed, removed, err := d.changes(ctx, r.Node)
 	if err != nil {
@@ -282,7 +293,7 @@ func (d *Dashboard) updated(ctx context.Context, v *cluster.View, r JobRequest) 
 	return f, err
 }
 
-// update reads the configuration of a node again and applies it.
+// update rereads the configuration of a node and applies the changes.
 func (d *Dashboard) update(ctx context.Context, r order) error {
 	added, changed, removed, err := d.changes(ctx, r.Node)
 	if err != nil {

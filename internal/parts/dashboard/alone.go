@@ -15,22 +15,24 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// maxHeard bounds how many changes may wait to be shown. Beyond it, all processes are looked at anew.
+// maxQueuedChanges limits the queue of process changes. If the queue overflows, the dashboard rescans all
+// processes.
 const maxHeard = 512
 
-// heard is what the Supervisor has told, where there is no cluster to tell it.
+// changeQueue buffers the process changes of a standalone supervisor, which has no cluster to publish Views.
 type heard struct {
-	wake  chan struct{} // gets a token when there is something again
-	facts uint64        // so far
+	wake  chan struct{} // signaled when the queue becomes non-empty
+	facts uint64        // number of cluster facts generated so far
 
 	mu      sync.Mutex
-	changes []process.Info // in order for each process
-	anew    bool           // all processes must be looked at
-	// ends has the last end of each process until the first request, and nothing else is noted. It is nil afterwards.
+	changes []process.Info // in chronological order for each process
+	anew    bool           // set if all processes must be read again
+	// lastExits holds the last exit of each process. Until the first HTTP request, nothing else is recorded.
+	// After that request, lastExits is nil.
 	ends map[process.Namespec]process.Info
 }
 
-// Heard takes an event of a Supervisor alone. It never waits.
+// HandleEvent queues an event of a standalone supervisor. It never blocks.
 func (d *Dashboard) Heard(ev event.Event) {
 	switch ev := ev.(type) {
 	case event.StateChanged:
@@ -43,10 +45,11 @@ func (d *Dashboard) Heard(ev event.Event) {
 	}
 }
 
-// Waits takes a process of a Supervisor alone that waits for something else than before. It never waits itself.
+// HandleWait queues the update of a standalone process that has begun to wait for something different. It never
+// blocks.
 func (d *Dashboard) Waits(info process.Info) { d.heard.add(&info) }
 
-// add notes a change of a process, nil for any other.
+// add queues a change of a process. A nil change stands for any other event and forces a rescan.
 func (h *heard) add(change *process.Info) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -78,7 +81,7 @@ func (h *heard) take() (changes []process.Info, anew bool) {
 	return changes, anew
 }
 
-// listen has all changes noted from now on, and returns the ends until now.
+// startQueueing makes add queue all future changes. It returns the process exits that were recorded until now.
 func (h *heard) listen() (ends map[process.Namespec]process.Info) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -86,11 +89,14 @@ func (h *heard) listen() (ends map[process.Namespec]process.Info) {
 	return ends
 }
 
-// beginAlone makes the first View of a Supervisor alone, and the past that its processes still show.
+// initStandalone builds the first View of a standalone supervisor and restores the history that can be derived
+// from its processes.
 func (d *Dashboard) beginAlone(launched float64) {
 	defer close(d.begun)
 	ends := d.heard.listen()
-	d.cfg.Supervisor.Silent(context.Background()) // a change is told before it shows: this waits for those that were told just before
+	// The supervisor announces a change before the change is visible, so wait for changes that were just
+	// announced.
+	d.cfg.Supervisor.Silent(context.Background())
 	v := d.ownView(nil)
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -106,8 +112,8 @@ func (d *Dashboard) beginAlone(launched float64) {
 	}
 }
 
-// followAlone brings the View up to what was heard: one step for the first change of each process, one for the second, so that none is
-// passed over and thousands of programs that start take few steps.
+// applyQueuedChanges applies the queued changes to the View in rounds: the first change of each process, then
+// the second, and so on. No state is skipped, and starting thousands of programs takes only a few rounds.
 func (d *Dashboard) followAlone() {
 	changes, anew := d.heard.take()
 	for len(changes) > 0 && !anew {
@@ -133,7 +139,8 @@ func (d *Dashboard) followAlone() {
 	}
 }
 
-// followOwn takes a View of a Supervisor alone over, with the facts that the core of a cluster would have told.
+// applyStandaloneView makes v the current View. It first generates the facts (change events) that the cluster
+// core would have produced.
 func (d *Dashboard) followOwn(v *cluster.View) {
 	v.Facts = nil
 	tell := func(f cluster.Fact) {
@@ -172,7 +179,8 @@ func (d *Dashboard) followOwn(v *cluster.View) {
 	d.follow(v)
 }
 
-// changed returns a View with changes of different processes. All else is the same object. It fails when one of them is not in the View yet.
+// viewWithChanges returns a copy of before with the changes applied, at most one per process. Unchanged objects
+// are shared. It returns false if a changed process is not in the View yet.
 func (d *Dashboard) changed(before *cluster.View, changes []process.Info) (*cluster.View, bool) {
 	v := *before
 	v.Applications = slices.Clone(before.Applications)
@@ -206,7 +214,8 @@ func (d *Dashboard) changed(before *cluster.View, changes []process.Info) (*clus
 	return &v, true
 }
 
-// ownView shows a Supervisor alone as a cluster of one node without rules. What is as in the View before, if there is one, is the same object.
+// standaloneView represents a standalone supervisor as a one-node cluster without rules. Unchanged objects are
+// shared with before, which may be nil.
 func (d *Dashboard) ownView(before *cluster.View) *cluster.View {
 	name := d.cfg.Supervisor.Identifier()
 	v := &cluster.View{}
@@ -220,7 +229,7 @@ func (d *Dashboard) ownView(before *cluster.View) *cluster.View {
 	}
 	v.Instances = []*cluster.InstanceView{v.Self}
 	var app *cluster.ApplicationView
-	for _, p := range d.cfg.Supervisor.Processes() { // by group
+	for _, p := range d.cfg.Supervisor.Processes() { // sorted by group
 		if app == nil || app.Name != p.Info.Group {
 			app = &cluster.ApplicationView{Name: p.Info.Group, Rules: rules.Application{}}
 			v.Applications = append(v.Applications, app)
@@ -236,7 +245,7 @@ func (d *Dashboard) ownView(before *cluster.View) *cluster.View {
 	return v
 }
 
-// ownInfo leaves out what changes with time alone.
+// localProcessInfo converts p to a ProcessInfo, omitting fields that change merely because time passes.
 func ownInfo(p supervisor.Process) *cluster.ProcessInfo {
 	return new(node.Clock{}.Fact(node.LocalProcess(p), time.Time{}))
 }
@@ -276,7 +285,8 @@ func stateOf(app *cluster.ApplicationView) cluster.ApplicationState {
 	return state
 }
 
-// reuse returns the old application when nothing has changed, else the new one with the old processes that have not.
+// reuseUnchanged returns old if the application has not changed. Otherwise it returns app, with its unchanged
+// processes replaced by the objects of old.
 func reuse(old, app *cluster.ApplicationView) *cluster.ApplicationView {
 	if old == nil {
 		return app

@@ -17,19 +17,19 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// maxBody bounds what a page sends, in bytes, and bodyTimeout how long that may take.
+// maxBody limits the size of a request body in bytes, and bodyTimeout limits the time to read it.
 const (
 	maxBody     = 1 << 20
 	bodyTimeout = 30 * time.Second
 )
 
-// answer sends a document.
+// writeJSON sends document as a JSON response.
 func answer(w http.ResponseWriter, status int, document any) {
 	h := w.Header()
 	h.Set("Content-Type", "application/json")
 	h.Set("Cache-Control", "no-store")
 	w.WriteHeader(status)
-	w.Write(encode(document)) // an error means that the browser has gone
+	w.Write(encode(document)) // fails only if the client has disconnected
 }
 
 func refuse(w http.ResponseWriter, status int, message string) {
@@ -38,13 +38,15 @@ func refuse(w http.ResponseWriter, status int, message string) {
 	}{message})
 }
 
-// readJSON reads the body of a request. When it cannot be had, the answer is given and the result is false.
+// readJSON decodes the request body. On failure it writes an error response and returns false.
 func readJSON(w http.ResponseWriter, r *http.Request, into any) bool {
 	if media, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || media != "application/json" {
-		refuse(w, http.StatusUnsupportedMediaType, "the body must be application/json") // no form of another site can be that
+		// This check prevents CSRF, because a cross-site HTML form cannot send JSON.
+		refuse(w, http.StatusUnsupportedMediaType, "the body must be application/json")
 		return false
 	}
-	http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyTimeout)) // the recorder of a test has no deadlines
+	// The error is ignored because httptest.ResponseRecorder does not support deadlines.
+	http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyTimeout))
 	d := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxBody))
 	d.DisallowUnknownFields()
 	err := d.Decode(into)
@@ -58,7 +60,8 @@ func readJSON(w http.ResponseWriter, r *http.Request, into any) bool {
 	return false
 }
 
-// nodeOf finds the node that a query names. When there is none, the answer is given.
+// requestedNode returns the identifier of the node named in the query. If the node is unknown, it writes a 404
+// response and returns false.
 func (d *Dashboard) nodeOf(w http.ResponseWriter, q url.Values) (string, bool) {
 	node, ok := d.identifier(q.Get("node"))
 	if !ok {
@@ -84,7 +87,7 @@ func (d *Dashboard) serveSequences(w http.ResponseWriter, r *http.Request) {
 	}{filter(ownOf(r), found, ownOf(r).sequence)})
 }
 
-// decision is one rule and what has decided it.
+// decision is the effective value of a rule and the source of that value.
 type decision struct {
 	Rule  string `json:"rule"`
 	Value string `json:"value"`
@@ -103,7 +106,7 @@ func decisions(list []rules.Decision) []decision {
 	return all
 }
 
-// explainRules tells which rules hold for a process; nothing without rules.
+// explainRules returns the rules that apply to a process. The result is empty if no rules are loaded.
 func (d *Dashboard) explainRules(ns process.Namespec) rules.Explanation {
 	set := d.cfg.Rules()
 	if set == nil {
@@ -122,7 +125,8 @@ type ruledProcess struct {
 	Notes       []string   `json:"notes"`
 }
 
-// serveRules answers with the rules of all processes, or of those of one application, with their files and what is wrong in these.
+// serveRules responds with the rules of all processes or of one application, the rules files, and the problems
+// found in those files.
 func (d *Dashboard) serveRules(w http.ResponseWriter, r *http.Request) {
 	only := r.URL.Query().Get("app")
 	programs := []ruledProcess{}
@@ -166,7 +170,7 @@ func (d *Dashboard) serveRules(w http.ResponseWriter, r *http.Request) {
 	}{Files: list(files), Problems: lines, Programs: programs})
 }
 
-// servePlan answers with what would become of a start.
+// servePlan responds with a dry run of a start: the node that each process would be placed on.
 func (d *Dashboard) servePlan(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	if !d.fixed.Clustered {

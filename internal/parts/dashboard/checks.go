@@ -11,10 +11,10 @@ import (
 // Check is the result of one alive_check.
 type Check struct {
 	Time    float64 `json:"time"`
-	Failure string  `json:"failure"` // "" if it has passed
+	Failure string  `json:"failure"` // empty if the check passed
 }
 
-// serveChecks answers with the latest checks of a process on a node, oldest first.
+// serveChecks responds with the latest health check results of a process on a node, oldest first.
 func (d *Dashboard) serveChecks(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	of, ok := d.nodeOf(w, q)

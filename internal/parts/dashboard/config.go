@@ -21,7 +21,7 @@ func (d *Dashboard) configRoutes() map[string]http.HandlerFunc {
 	}
 }
 
-// serveEditor calls one of the rows ops.config_* on a node.
+// serveEditor calls one of the RPC methods ops.config_* on a node.
 func (d *Dashboard) serveEditor(w http.ResponseWriter, r *http.Request) {
 	var call struct {
 		Node string   `json:"node"`
@@ -50,7 +50,8 @@ func (d *Dashboard) serveEditor(w http.ResponseWriter, r *http.Request) {
 	answer(w, http.StatusOK, json.RawMessage(data))
 }
 
-// serveConfig answers with the configuration of a process on a node, and the rules that hold for it there.
+// serveConfig responds with the configuration of a process on a node, and the rules that apply to the process
+// there.
 func (d *Dashboard) serveConfig(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	node, ok := d.nodeOf(w, q)

@@ -11,21 +11,23 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// needs is the access that routes take which are no GET. One that is not here is for those who may do everything.
+// routeAccess lists the access level that POST routes require. A POST route that is not listed requires
+// rpc.Admin.
 var needs = map[string]rpc.Access{
 	"POST /ui/api/stream/{conn}":   rpc.Read,
 	"POST /ui/api/forecast":        rpc.Read,
-	"POST /ui/api/ops/{deed}":      rpc.Read, // the row judges, and the history has whom it refused
-	"POST /ui/api/config/{method}": rpc.Read, // the row judges
-	"POST /ui/api/jobs":            rpc.Act,  // the least of them; takeJob looks at what it is
+	"POST /ui/api/ops/{deed}":      rpc.Read, // the RPC method authorizes, and logs rejections in the history
+	"POST /ui/api/config/{method}": rpc.Read, // the RPC method authorizes the call
+	"POST /ui/api/jobs":            rpc.Act,  // the minimum; serveNewJob checks each action
 }
 
-// partial are the routes for those who have only some programs, with what a request must name. A route that is not here is closed to them.
+// restrictedRoutes lists the routes that are open to users who may access only some programs, each with a check
+// of the query. All other routes are forbidden to these users.
 var partial = map[string]func(who caller.Caller, q url.Values) bool{
 	"GET /ui":                  anything,
 	"/ui/":                     anything,
 	"GET /ui/static/{name...}": anything,
-	// these leave out what the user does not have
+	// The handlers of these routes filter out programs that the user may not access.
 	"GET /ui/api/snapshot":         anything,
 	"GET /ui/api/stream":           anything,
 	"POST /ui/api/stream/{conn}":   anything,
@@ -45,7 +47,7 @@ var partial = map[string]func(who caller.Caller, q url.Values) bool{
 	"GET /ui/api/config":           namesOwn,
 	"GET /ui/api/runs":             namesOwn,
 	"GET /ui/api/checks":           namesOwn,
-	"POST /ui/api/config/{method}": anything, // the rows refuse other programs
+	"POST /ui/api/config/{method}": anything, // the RPC methods reject other programs
 	"GET /ui/api/stats": func(who caller.Caller, q url.Values) bool {
 		return q.Get("process") == "" || namesOwn(who, q)
 	},
@@ -65,12 +67,13 @@ func namesOwn(who caller.Caller, q url.Values) bool {
 	return ownLog(who, q.Get("process"), q.Get("channel"))
 }
 
-// ownLog reports whether somebody has a log; that of the daemon is nobody's.
+// mayReadLog reports whether the user may read a log. Users restricted to some programs may never read the
+// daemon's log.
 func ownLog(who caller.Caller, name, channel string) bool {
 	return who.Programs == "" || name != "" && channel != "main" && who.May(process.ParseNamespec(name).String())
 }
 
-// permitted has a route serve those who may use it.
+// requirePermission wraps h so that it responds with 403 to users who may not use the route.
 func permitted(pattern string, h http.HandlerFunc) http.HandlerFunc {
 	need, declared := needs[pattern]
 	if !declared {
@@ -93,17 +96,18 @@ func permitted(pattern string, h http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
-// notOwn is told of what is there and of what is not.
+// outOfScopeText is the error for a program that the user may not access. The text does not reveal whether the
+// program exists.
 const notOwn = "FORBIDDEN: this user has only some programs"
 
-// own leaves out of documents what is about processes that their reader does not have.
+// scope filters API documents down to the processes that a user may access.
 type own struct{ caller.Caller }
 
 func ownOf(r *http.Request) own { return own{caller.From(r.Context())} }
 
 func (o own) all() bool { return o.Programs == "" }
 
-// filter returns the elements of a list that somebody has.
+// filter returns the elements for which keep returns true. For an unrestricted user it returns list unchanged.
 func filter[T any](o own, list []T, keep func(*T) bool) []T {
 	if o.all() {
 		return list
@@ -131,7 +135,8 @@ func (o own) node(n *Node) bool {
 	return true
 }
 
-// application leaves out the other processes, and what is said of all together unless it is about his alone.
+// filterApplication removes the processes that the user may not access, and reports whether any remain. It also
+// clears the application-wide status unless the user may access the whole application.
 func (o own) application(a *Application) bool {
 	if !o.MayAll(a.Name) {
 		a.Verdict = ""
@@ -152,12 +157,13 @@ func (o own) moment(m *Moment) bool {
 	return m.Kind == "cluster"
 }
 
-// job tells of what concerns his processes, and of what he has asked for himself.
+// allowsJob reports whether the user requested the job or may access its target.
 func (o own) job(j *Job) bool {
 	return j.User == nameOf(o.Caller) || o.request(j.JobRequest) && j.Target != ""
 }
 
-// request reports whether somebody may ask for something, as far as the target is concerned. Without one, it is done to all that he has.
+// allowsRequest reports whether the user may access the target of r. An action without a target applies only to
+// the user's own programs.
 func (o own) request(r JobRequest) bool {
 	if o.all() {
 		return true
@@ -166,7 +172,8 @@ func (o own) request(r JobRequest) bool {
 		return o.May(process.ParseNamespec(name).String())
 	}
 	switch r.Action {
-	case "start_all", "stop_all", "start_group", "stop_group", "restart_group", "enable", "disable": // the rows leave out what is not his, or refuse it
+	case "start_all", "stop_all", "start_group", "stop_group", "restart_group", "enable", "disable":
+		// The RPC methods themselves skip or reject programs that the user may not access.
 		return true
 	}
 	return appOf(r) != "" && o.MayAll(appOf(r))
@@ -179,7 +186,8 @@ func (o own) sequence(s *Sequence) bool {
 
 func (o own) place(p *Place) bool { return o.May(p.Process) }
 
-// message returns an event of the stream as somebody is told it; false when it does not concern him.
+// filterMessage returns a stream event reduced to what the user may see. It returns false if the event must not
+// be sent at all.
 func (o own) message(m message) (message, bool) {
 	if o.all() {
 		return m, true
@@ -206,13 +214,14 @@ func (o own) message(m message) (message, bool) {
 			}
 			return true
 		})
-	case "hello", "log", "resync": // made for him
+	case "hello", "log", "resync": // these events are created for this user
 		return m, true
 	}
 	return m, false
 }
 
-// narrowed makes another event of one that is for all.
+// filterDocument decodes a broadcast event, applies keep to it and encodes the result. It returns false if the
+// event must be dropped.
 func narrowed[T any](m message, keep func(*T) bool) (message, bool) {
 	var document T
 	if json.Unmarshal(m.data, &document) != nil || !keep(&document) {
@@ -221,7 +230,7 @@ func narrowed[T any](m message, keep func(*T) bool) (message, bool) {
 	return message{event: m.event, data: encode(document)}, true
 }
 
-// watching reports whether somebody may follow logs.
+// allowsLogs reports whether the user may follow all of the logs.
 func (o own) watching(logs []LogWatch) bool {
 	return !slices.ContainsFunc(logs, func(l LogWatch) bool { return !ownLog(o.Caller, l.Process, l.Channel) })
 }

@@ -10,12 +10,12 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// strategies are those that a page offers for conflicts.
+// strategies are the conflict resolution strategies that the dashboard offers.
 var strategies = []rules.ConciliationStrategy{rules.Senicide, rules.Infanticide, rules.ConciliationStop,
 	rules.ConciliationRestart,
 	rules.ConciliationRunningFailure}
 
-// previews tells what each strategy would do to each present conflict.
+// previews computes what each strategy would do to each current conflict.
 func previews(v *cluster.View, at time.Time) []Preview {
 	all := []Preview{}
 	for _, app := range v.Applications {
@@ -59,7 +59,7 @@ func preview(
 	return show
 }
 
-// uptime is how long a process has been up on a node, in seconds, by the clock of that node.
+// uptime returns the seconds that a process has been running on a node, measured by that node's clock.
 func uptime(v *cluster.View, p *cluster.ProcessView, identifier string, at time.Time) float64 {
 	info := *p.At(identifier)
 	if n := v.Instance(identifier); n != nil && !n.TickAt.IsZero() {

@@ -20,73 +20,79 @@ import (
 )
 
 const (
-	// viewQueue is how many Views may wait for the follower.
+	// viewQueue is the number of cluster Views that may be queued for Run.
 	viewQueue = 1024
-	// gather is how long changes are gathered before they are told: what happens at once is one change.
+	// batchDelay is how long changes are collected before they are published as a single event.
 	gather = 40 * time.Millisecond
-	// longSequence is the number of steps above which the changes of a sequence are gathered too.
+	// longSequence is the number of steps above which the updates of a sequence are batched as well.
 	longSequence = 50
 )
 
-// Table is the method table: an *rpc.Table.
+// Table dispatches RPC calls by method name. It is implemented by *rpc.Table.
 type Table interface {
 	Call(ctx context.Context, name string, params []any) (any, error)
 }
 
-// Config is what the pages show and work with.
+// Config holds the dependencies and settings of a Dashboard.
 type Config struct {
 	Table      Table
 	Supervisor *supervisor.Supervisor
-	Node       *node.Node       // nil for a Supervisor alone
-	Options    cluster.Config   // of the Node
-	Statistics *stats.Collector // nil without a Node
-	Period     time.Duration    // of the statistics to show
-	Usage      *usage.Recorder  // what the programs have used; nil when nothing is kept
-	// Irix shows the load of processes in percent of one core, else it is of all cores of the host (stats_irix_mode).
+	Node       *node.Node       // nil for a standalone supervisor
+	Options    cluster.Config   // the configuration of Node
+	Statistics *stats.Collector // nil if Node is nil
+	Period     time.Duration    // sampling period of the displayed statistics
+	Usage      *usage.Recorder  // resource usage history; nil if recording is off
+	// Irix shows the CPU load of a process in percent of one core rather than of all cores (stats_irix_mode).
 	Irix  bool
 	Rules func() *rules.Set
-	// RulesRead tells which files the rules were read from, and what was wrong with them; nil if that is unknown.
+	// RulesRead returns the rules files and the problems found in them. It may be nil.
 	RulesRead func() (files []string, problems []rules.Problem)
 	MainLog   func() (path string, err error)
 	Version   string
-	Rollouts  api.Rollouts // nil shows none
+	Rollouts  api.Rollouts // if nil, no roll-outs are shown
 	Look      Look
 	Log       *slog.Logger
 }
 
-// Look is what users have added to the pages. The paths are relative to the root of the site.
+// Theme is the custom name, icon and style sheets of the pages. The paths are relative to the root of the site.
 type Look struct {
 	Name   string
 	Icon   string
 	Styles []string
 }
 
-// Dashboard follows the cluster and serves the pages.
+// Dashboard tracks the state of the cluster and serves the web pages and their API. It is safe for concurrent
+// use.
 type Dashboard struct {
 	cfg      Config
-	fixed    Cluster // what does not change
+	fixed    Cluster // the fields of Cluster that never change
 	routes   func() *http.ServeMux
-	begin    func()        // is called before each request
-	begun    chan struct{} // closed when there is a View
-	heard    heard         // of a Supervisor alone
-	searches chan struct{} // one for each search in a log that works
+	begin    func()        // called before each request; initializes standalone mode once
+	begun    chan struct{} // closed when the first View is available
+	heard    heard         // used only for a standalone supervisor
+	searches chan struct{} // semaphore that limits concurrent log searches
 
+	// mu guards past, view, published, noMajority and pendingSequences. The fields stream, jobs and stats have
+	// their own locks.
 	mu     sync.Mutex
 	past   *history
-	view   *cluster.View // the newest one
-	told   *cluster.View // as the clients of the stream know it
+	view   *cluster.View // the latest View that was applied
+	told   *cluster.View // the View that stream clients last received
 	stream *stream
 	jobs   *jobs
 	stats  *gauges
 
 	noMajority string
-	untold     []*Sequence // long ones that wait for the flush
+	untold     []*Sequence // long sequences that the next flush publishes
 
-	showTimeout time.Duration // bounds the wait until what a job has done shows: its answer may be faster than the View
+	// showTimeout limits how long a job waits for its effect to appear in the View, which can lag behind the
+	// RPC response.
+	showTimeout time.Duration
 }
 
-// New returns the dashboard of a node. It shows nothing new before Run. A member of a cluster follows it from the start, because the steps of a
-// sequence are kept nowhere else. A Supervisor alone begins with the first request.
+// New returns the dashboard of a node. Its state is updated only while Run is running. A cluster member tracks
+// changes from the start, because the steps of start and stop sequences are stored nowhere else. A standalone
+// supervisor starts tracking with the first request.
 func New(cfg Config) *Dashboard {
 	if cfg.Node == nil {
 		return newDashboard(cfg, nil)
@@ -94,7 +100,7 @@ func New(cfg Config) *Dashboard {
 	return newDashboard(cfg, cfg.Node.View())
 }
 
-// newDashboard returns the dashboard that begins with a View of a cluster, or without one for a Supervisor alone.
+// newDashboard returns a dashboard whose initial View is first. For a standalone supervisor, first is nil.
 func newDashboard(cfg Config, first *cluster.View) *Dashboard {
 	d := &Dashboard{
 		cfg:         cfg,
@@ -121,10 +127,10 @@ func newDashboard(cfg Config, first *cluster.View) *Dashboard {
 	return d
 }
 
-// now is the time in the documents.
+// now returns the current time in the format of the API: seconds since the Unix epoch.
 func now() float64 { return float64(time.Now().UnixMicro()) / 1e6 }
 
-// Run follows the cluster until ctx ends.
+// Run applies cluster changes and publishes them to the clients until ctx is done.
 func (d *Dashboard) Run(ctx context.Context) {
 	defer d.jobs.wait()
 	defer d.stream.close()
@@ -134,7 +140,7 @@ func (d *Dashboard) Run(ctx context.Context) {
 	case <-ctx.Done():
 		return
 	}
-	var views <-chan *cluster.View // never ready for a Supervisor alone
+	var views <-chan *cluster.View // stays nil for a standalone supervisor
 	if d.cfg.Node != nil {
 		watch := d.cfg.Node.Watch(viewQueue)
 		defer watch.Close()
@@ -143,7 +149,8 @@ func (d *Dashboard) Run(ctx context.Context) {
 	flush := time.NewTimer(0)
 	defer flush.Stop()
 	pending := true
-	var due <-chan time.Time // when to read the changes of a Supervisor alone while no page is open
+	// While no page is open, the changes of a standalone supervisor are batched until due fires.
+	var due <-chan time.Time
 	for {
 		select {
 		case v := <-views:
@@ -151,7 +158,8 @@ func (d *Dashboard) Run(ctx context.Context) {
 		case <-d.heard.wake:
 			if d.stream.wanted() {
 				d.followAlone()
-			} else if due == nil && d.cfg.Supervisor.State() == supervisor.Running { // at the end, no page will be open
+			} else if due == nil && d.cfg.Supervisor.State() == supervisor.Running {
+				// During shutdown the changes are skipped, because no page will be opened again.
 				due = time.After(gather)
 			}
 		case <-due:
@@ -172,7 +180,7 @@ func (d *Dashboard) Run(ctx context.Context) {
 	}
 }
 
-// follow takes a View over.
+// applyView makes v the current View and records its changes in the history.
 func (d *Dashboard) follow(v *cluster.View) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -181,11 +189,11 @@ func (d *Dashboard) follow(v *cluster.View) {
 	d.view = v
 	d.publish(news)
 	if !d.stream.wanted() {
-		d.tellChange() // to nobody: the old View is not needed any more
+		d.tellChange() // no client listens; this only releases the old View
 	}
 }
 
-// publish tells what has been noted; d.mu is held.
+// publish sends new timeline events and changed sequences to the clients. The caller holds d.mu.
 func (d *Dashboard) publish(n news) {
 	for _, m := range n.moments {
 		d.stream.publish("moment", m)
@@ -201,7 +209,7 @@ func (d *Dashboard) publish(n news) {
 	}
 }
 
-// note adds what the Views do not tell to the timeline.
+// addEvent adds an event to the timeline that cannot be derived from the Views.
 func (d *Dashboard) note(m Moment) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -211,7 +219,8 @@ func (d *Dashboard) note(m Moment) {
 	d.publish(n)
 }
 
-// tellMajority has all pages say that there is no majority, or no longer.
+// publishMajority sends all clients the reason why the cluster has no majority. An empty reason clears the
+// warning.
 func (d *Dashboard) tellMajority(lacks string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -220,7 +229,7 @@ func (d *Dashboard) tellMajority(lacks string) {
 	d.stream.publish("change", Change{Now: now(), Cluster: d.cluster(d.view)})
 }
 
-// cluster returns what holds for all nodes; d.mu is held.
+// cluster returns the cluster-wide state. The caller holds d.mu.
 func (d *Dashboard) cluster(v *cluster.View) *Cluster {
 	c := shower{view: v, past: d.past}.cluster(d.fixed)
 	c.State = d.state(c.State)
@@ -228,7 +237,7 @@ func (d *Dashboard) cluster(v *cluster.View) *Cluster {
 	return c
 }
 
-// flush tells the clients what has changed since the last time, and the samples that came.
+// flush sends the clients all pending changes and statistics samples.
 func (d *Dashboard) flush() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -240,7 +249,8 @@ func (d *Dashboard) flush() {
 	d.stream.samples(d.stats.take())
 }
 
-// tellChange brings the clients up to the newest View; d.mu is held. A node that the cluster has forgotten makes them begin anew.
+// publishChange sends the clients the difference between the published and the current View. If a node was
+// removed from the cluster, the clients must resynchronize instead. The caller holds d.mu.
 func (d *Dashboard) tellChange() {
 	before := d.told
 	d.told = d.view
@@ -268,7 +278,8 @@ func (d *Dashboard) change(before, v *cluster.View) (c Change, changed bool) {
 			c.Nodes = append(c.Nodes, s.node(n))
 		}
 		if was != nil && was.Nick != n.Nick {
-			known = nil // the nick is part of sentences about processes
+			// Texts about processes contain node nicks, so all applications must be sent again.
+			known = nil
 		}
 	}
 	for was, is := range cluster.Different(before.Applications, v.Applications, byName) {
@@ -284,7 +295,8 @@ func (d *Dashboard) change(before, v *cluster.View) (c Change, changed bool) {
 	return c, c.Cluster != nil || len(c.Nodes)+len(c.Applications)+len(c.Gone) > 0
 }
 
-// earlier returns what a View before shows of the node that is at place i now: mostly at the same place.
+// previousInstance returns the entry of node n in the View before. It tries index i first, since nodes rarely
+// change position.
 func earlier(before *cluster.View, i int, n *cluster.InstanceView) *cluster.InstanceView {
 	if i < len(before.Instances) && (before.Instances[i] == n || before.Instances[i].Identifier == n.Identifier) {
 		return before.Instances[i]
@@ -292,7 +304,7 @@ func earlier(before *cluster.View, i int, n *cluster.InstanceView) *cluster.Inst
 	return before.Instance(n.Identifier)
 }
 
-// state is that of the cluster, or of a Supervisor alone.
+// state returns clustered in a cluster, and the supervisor's state in standalone mode.
 func (d *Dashboard) state(clustered string) string {
 	if d.fixed.Clustered {
 		return clustered
@@ -300,7 +312,7 @@ func (d *Dashboard) state(clustered string) string {
 	return d.cfg.Supervisor.State().String()
 }
 
-// snapshot returns all there is; d.mu is held.
+// snapshot returns the complete current state. The caller holds d.mu.
 func (d *Dashboard) snapshot() *Snapshot {
 	d.tellChange()
 	s := shower{view: d.view, past: d.past}
@@ -321,21 +333,21 @@ func (d *Dashboard) snapshot() *Snapshot {
 	return all
 }
 
-// Snapshot returns all that a page shows.
+// Snapshot returns the complete state that the pages display.
 func (d *Dashboard) Snapshot() *Snapshot {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.snapshot()
 }
 
-// current returns the newest View.
+// current returns the latest View that the dashboard has applied.
 func (d *Dashboard) current() *cluster.View {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.view
 }
 
-// newest returns the View of this moment, which may not have been followed yet.
+// newest returns an up-to-date View, which the dashboard may not have applied yet.
 func (d *Dashboard) newest() *cluster.View {
 	if d.cfg.Node != nil {
 		return d.cfg.Node.View()
@@ -343,7 +355,7 @@ func (d *Dashboard) newest() *cluster.View {
 	return d.ownView(d.current())
 }
 
-// identifier finds a node by its identifier or nick; "" is the node itself.
+// identifier resolves a node's identifier or nick to its identifier. The empty name means the local node.
 func (d *Dashboard) identifier(name string) (string, bool) {
 	v := d.current()
 	if name == "" {
@@ -357,11 +369,14 @@ func (d *Dashboard) identifier(name string) (string, bool) {
 	return "", false
 }
 
-// nick is what people call a node; "" for "".
+// nick returns the display name of a node, or "" for an empty identifier.
 func (d *Dashboard) nick(identifier string) string { return shower{view: d.current()}.nick(identifier) }
 
-// ServeHTTP serves what is below ui/. A page of another site cannot act here: all that acts takes JSON alone, which browsers do not send
-// to another site without a preflight, and there is no answer to that. So it does not matter that a proxy may have replaced the Host.
+// ServeHTTP serves all paths below /ui/.
+//
+// Cross-site requests cannot change anything: every modifying route accepts only JSON, which browsers send
+// cross-site only after a CORS preflight, and the dashboard never approves a preflight. This protection also
+// works if a proxy rewrites the Host header.
 func (d *Dashboard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	for name, value := range safety {
 		w.Header().Set(name, value)

@@ -13,7 +13,7 @@ import (
 
 func drained(n *cluster.InstanceView) bool { return n.Spares && n.State == cluster.InstanceRunning }
 
-// drainedBy returns the user that has drained a node, "" if the node does not tell.
+// drainedBy returns the user who drained a node, or "" if the node does not report one.
 func drainedBy(n *cluster.InstanceView) string {
 	if n.Drain == nil {
 		return ""
@@ -21,7 +21,8 @@ func drainedBy(n *cluster.InstanceView) string {
 	return n.Drain.By
 }
 
-// forecastDrain tells what moves or starts when a node is drained or let in again, and what stays on the drained node.
+// forecastDrain predicts which processes move or start when a node is drained or undrained, and which stay on
+// the drained node.
 func (d *Dashboard) forecastDrain(ctx context.Context, v *cluster.View, r JobRequest) (Forecast, error) {
 	n := v.Instance(r.Node)
 	if d.cfg.Node == nil || n == nil {
@@ -55,7 +56,8 @@ func (d *Dashboard) forecastDrain(ctx context.Context, v *cluster.View, r JobReq
 	return f, nil
 }
 
-// drain waits until the processes have moved. It fails if one of them is down afterwards.
+// drain drains a node and waits until its processes have moved. It fails if any of them is not running
+// afterwards.
 func (d *Dashboard) drain(ctx context.Context, r order) error {
 	change, err := d.changeNode(ctx, "ops.drain", pattern.Quote(r.Node), true)
 	if err != nil {
@@ -90,7 +92,7 @@ func (d *Dashboard) undrain(ctx context.Context, r order) error {
 	return err
 }
 
-// changeNode calls a row that answers with one NodeChange.
+// changeNode calls an RPC method that returns exactly one NodeChange.
 func (d *Dashboard) changeNode(ctx context.Context, method string, args ...any) (api.NodeChange, error) {
 	var changes []api.NodeChange
 	err := d.callInto(ctx, &changes, "", method, args...)
@@ -105,7 +107,7 @@ func (d *Dashboard) changeNode(ctx context.Context, method string, args ...any) 
 	return changes[0], nil
 }
 
-// callInto calls a row on a node and stores its value.
+// callInto calls an RPC method on a node and decodes the result into the value that into points to.
 func (d *Dashboard) callInto(ctx context.Context, into any, node, method string, args ...any) error {
 	value, err := d.call(ctx, node, method, args...)
 	if err != nil {

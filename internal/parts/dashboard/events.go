@@ -19,12 +19,12 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// entryFilter alone decides what the history page and its exports show. Empty members let all pass.
+// entryFilter selects the entries of the history page and its exports. An empty field matches everything.
 type entryFilter struct {
-	words                  []string // in lower case; each is in the text, the user or the process
+	words                  []string // lower case; each must occur in the text, user or process
 	kind, node, app, login string
 	level                  int
-	names                  string // a pattern of processes
+	names                  string // a pattern that matches process names
 	since, until           time.Time
 }
 
@@ -42,7 +42,8 @@ func (d *Dashboard) parseFilter(q url.Values) (f *entryFilter, err error) {
 	if f.level < 0 {
 		return nil, fmt.Errorf("level: %q is none of %s", q.Get("level"), strings.Join(levels, ", "))
 	}
-	if id, ok := d.identifier(f.node); ok && f.node != "" { // else it may have left for good
+	// An unknown node name is kept as it is, because the node may have been removed from the cluster.
+	if id, ok := d.identifier(f.node); ok && f.node != "" {
 		f.node = id
 	}
 	if f.kind == "configuration" {
@@ -78,7 +79,8 @@ func (f *entryFilter) passes(e *Entry) bool {
 		!slices.ContainsFunc(f.words, func(word string) bool { return !strings.Contains(text, word) })
 }
 
-// narrowed returns options of ops.history that spare the nodes sending records which cannot pass.
+// historyOptions returns options for ops.history that keep the nodes from sending records that cannot match the
+// filter.
 func (f *entryFilter) narrowed(until time.Time, n int) rpc.Map {
 	options := rpc.Map{{Name: "n", Value: n}, {Name: "by", Value: f.login}}
 	if f.names != "" || f.app != "" {
@@ -95,7 +97,8 @@ func (f *entryFilter) narrowed(until time.Time, n int) rpc.Map {
 	return options
 }
 
-// serveMoments answers with the entries that pass a filter, newest last. Without a limit it sends all of them.
+// serveMoments responds with the history entries that match the query, oldest first. Without a limit it sends
+// all of them.
 func (d *Dashboard) serveMoments(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	limit, err := strconv.Atoi(cmp.Or(q.Get("limit"), "0"))
@@ -132,10 +135,10 @@ func sendCSV(w http.ResponseWriter, entries []Entry) {
 			time.UnixMicro(int64(m.Time * 1e6)).UTC().Format("2006-01-02T15:04:05.000Z"), m.Kind, m.Level,
 			cell(m.Text), cell(m.Node), cell(m.App), cell(m.Process), cell(m.User)})
 	}
-	out.Flush() // an error means that the browser has gone
+	out.Flush() // fails only if the client has disconnected
 }
 
-// cell has a spreadsheet take a text for one, also where it begins as a formula does.
+// csvCell prevents CSV injection: it prefixes text that starts like a formula with an apostrophe.
 func cell(text string) string {
 	if strings.IndexAny(text, "=+-@\t\r") == 0 {
 		return "'" + text

@@ -16,18 +16,19 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
 
-// After a piece of less than smallPiece bytes, a log is read again after gatherLines at the earliest.
+// After reading fewer than smallChunk bytes, a log follower waits logBatchDelay before it reads again.
 const (
 	smallPiece  = 16 << 10
 	gatherLines = 100 * time.Millisecond
 )
 
-// followLog hands what is added to a log to a client until ctx ends.
+// followLog sends new log output to a client until ctx is done.
 func (d *Dashboard) followLog(ctx context.Context, l LogWatch, to chan<- message) {
 	tell := func(c LogChunk) error {
+		// Label the chunk with the names that the client used in its request.
 		c.Node = l.Node
 		c.Process = l.Process
-		c.Channel = l.Channel // as the page calls them
+		c.Channel = l.Channel
 		select {
 		case to <- message{event: "log", data: encode(c)}:
 			return nil
@@ -36,11 +37,11 @@ func (d *Dashboard) followLog(ctx context.Context, l LogWatch, to chan<- message
 		}
 	}
 	if err := d.feed(ctx, l, tell); err != nil && ctx.Err() == nil {
-		tell(LogChunk{Error: faultText(err)}) // an error means that the page has gone
+		tell(LogChunk{Error: faultText(err)}) // fails only if the client has disconnected
 	}
 }
 
-// feed tells the pieces of a log, here or on another node.
+// streamLog calls send for each new chunk of a local or remote log.
 func (d *Dashboard) feed(ctx context.Context, l LogWatch, tell func(LogChunk) error) error {
 	node, ok := d.identifier(l.Node)
 	if !ok {
@@ -77,7 +78,7 @@ func (d *Dashboard) feed(ctx context.Context, l LogWatch, tell func(LogChunk) er
 	}
 }
 
-// takeFollow streams a log of this node to a peer, as one LogChunk after the other.
+// servePeerFollow streams a local log to another node as a series of JSON LogChunks.
 func (d *Dashboard) takeFollow(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	offset, err := strconv.ParseInt(q.Get("offset"), 10, 64)
@@ -85,7 +86,7 @@ func (d *Dashboard) takeFollow(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusBadRequest, "offset: "+err.Error())
 		return
 	}
-	since, _ := strconv.ParseFloat(q.Get("time"), 64) // an older node does not send it
+	since, _ := strconv.ParseFloat(q.Get("time"), 64) // nodes of older releases omit the time
 	rc := http.NewResponseController(w)
 	documents := json.NewEncoder(prompt{w: w, rc: rc})
 	t, err := d.openTail(LogWatch{
@@ -100,20 +101,20 @@ func (d *Dashboard) takeFollow(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusNotFound, faultText(err))
 		return
 	}
-	rc.SetReadDeadline(time.Time{}) // an error means that there is none
+	rc.SetReadDeadline(time.Time{}) // fails only if deadlines are not supported
 	w.Header().Set("Content-Type", "application/json")
-	_ = rc.Flush()        // a client that has gone ends the context
-	t.follow(r.Context()) // the end of the answer tells of an error
+	_ = rc.Flush()        // a disconnect cancels the request context
+	t.follow(r.Context()) // the peer treats the end of the response as an error
 }
 
 // tail follows a log of this node.
 type tail struct {
 	log  *logfile.Follower
 	tell func(LogChunk) error
-	rest []byte // the beginning of a character
+	rest []byte // the first bytes of an incomplete UTF-8 character
 }
 
-// openTail opens a log of this node to be followed from a place on.
+// openTail opens a local log for following, starting at the position in l.
 func (d *Dashboard) openTail(l LogWatch, tell func(LogChunk) error) (*tail, error) {
 	path, err := d.path(l.Process, l.Channel)
 	if err != nil {
@@ -124,13 +125,13 @@ func (d *Dashboard) openTail(l LogWatch, tell func(LogChunk) error) (*tail, erro
 		t.log, err = logfile.Open(path, 0)
 	} else {
 		at := logfile.Place{Offset: l.Offset}
-		at.File, _ = strconv.ParseUint(l.File, 10, 64) // an older page does not know it
+		at.File, _ = strconv.ParseUint(l.File, 10, 64) // pages of older releases omit the file
 		t.log, err = logfile.OpenAt(path, at, time.UnixMicro(int64(l.Time*1e6)))
 	}
 	return t, err
 }
 
-// follow tells what is added until ctx ends, and closes the log.
+// follow sends new log output until ctx is done, and then closes the log.
 func (t *tail) follow(ctx context.Context) error {
 	return t.log.Each(ctx, func(p logfile.Piece) error {
 		anew := p.Anew || len(p.Data) == 0
@@ -138,7 +139,8 @@ func (t *tail) follow(ctx context.Context) error {
 			t.rest = nil
 		}
 		data := append(t.rest, p.Data...)
-		text := data[:len(data)-incomplete(data)] // a character that is not complete waits for its rest
+		// Hold back an incomplete UTF-8 character until its remaining bytes arrive.
+		text := data[:len(data)-incomplete(data)]
 		from := p.Offset - int64(len(t.rest))
 		t.rest = bytes.Clone(data[len(text):])
 		if len(text) == 0 && !anew {
@@ -149,7 +151,8 @@ func (t *tail) follow(ctx context.Context) error {
 		if err := t.tell(chunk); err != nil || anew || len(p.Data) >= smallPiece {
 			return err
 		}
-		select { // a program that writes line by line must not wake the page for each
+		// Pause, so that a program that writes line by line does not cause one event per line.
+		select {
 		case <-time.After(gatherLines):
 		case <-ctx.Done():
 		}
@@ -157,7 +160,7 @@ func (t *tail) follow(ctx context.Context) error {
 	})
 }
 
-// incomplete is how many bytes at the end begin a character that goes on.
+// incompleteRuneLen returns the length of the incomplete UTF-8 character at the end of data, or 0.
 func incomplete(data []byte) int {
 	for n := 1; n < utf8.UTFMax && n <= len(data); n++ {
 		if c := data[len(data)-n]; utf8.RuneStart(c) {

@@ -13,35 +13,38 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// Forecast is what an action does to processes: a page shows it before, the job does it, and compares with it what came of it.
+// Forecast lists the expected effects of an action on processes. The page shows it for confirmation, and the
+// job executes it and compares it with the result.
 type Forecast struct {
 	Stops  []Place `json:"stops"`
 	Starts []Place `json:"starts"`
-	Leaves []Place `json:"leaves"` // what it leaves down, and why
-	Stays  []Place `json:"stays"`  // what remains up on a node that is drained, and why
-	// whole is set when an application is started by its start_sequence, not one process after the other.
+	Leaves []Place `json:"leaves"` // processes that remain stopped, with the reason
+	Stays  []Place `json:"stays"`  // processes that keep running on a drained node, with the reason
+	// usesSequence is set if the application is started as a whole by its start_sequence, not process by
+	// process.
 	whole bool
-	// resumes are the jobs whose schedules the action resumes. Leaves has them too.
+	// resumes lists the scheduled jobs whose schedules the action resumes. They also appear in Leaves.
 	resumes []Place
 }
 
-// Place is a process on a node.
+// Place identifies a process on a node.
 type Place struct {
 	Process string `json:"process"` // namespec
-	Node    string `json:"node"`    // "" where the rules decide
-	Why     string `json:"why"`     // what speaks against it
+	Node    string `json:"node"`    // empty if the rules choose the node
+	Why     string `json:"why"`     // an obstacle or warning, if any
 }
 
-// scene is an action and the cluster in which it is to be done.
+// scenario is the input of a forecast: a job request and the cluster state to which it applies.
 type scene struct {
 	shower
 	JobRequest
 	alone bool
-	app   *cluster.ApplicationView // that of the target, or one without processes
-	one   []*cluster.ProcessView   // the process that is the target, if it is one
+	app   *cluster.ApplicationView // the target's application; empty if there is none
+	one   []*cluster.ProcessView   // the target process, if the target is a process
 }
 
-// forecast tells what an action does as things are. Where the rules decide about a node, there is none yet.
+// forecast predicts the effects of r in the cluster state v. A start whose node the rules choose has an empty
+// Node.
 func (d *Dashboard) forecast(v *cluster.View, r JobRequest) (f Forecast) {
 	s := scene{shower: shower{view: v}, JobRequest: r, alone: !d.fixed.Clustered, app: &cluster.ApplicationView{}}
 	if foretell := actions[r.Action].foretell; foretell != nil {
@@ -60,7 +63,7 @@ func (d *Dashboard) forecast(v *cluster.View, r JobRequest) (f Forecast) {
 	return f
 }
 
-// here is the node of what is done to a node.
+// targetNode returns the requested node, which defaults to the local node.
 func (s scene) here() string { return cmp.Or(s.Node, s.view.Self.Identifier) }
 
 func (s scene) startOne() Forecast {
@@ -73,7 +76,7 @@ func (s scene) startOne() Forecast {
 
 func (s scene) stopOne() Forecast { return Forecast{Stops: ups(s.one, s.Node)} }
 
-// restartOne starts a process again where it was, unless a strategy or other arguments are wanted.
+// restartOne restarts a process on the same node, unless the request has a strategy or extra arguments.
 func (s scene) restartOne() Forecast {
 	f := s.stopOne()
 	f.Starts = s.once(f.Stops)
@@ -83,7 +86,8 @@ func (s scene) restartOne() Forecast {
 	return f
 }
 
-// once leaves one place of a process that the rules want to be up once.
+// limitToOneCopy keeps only the first placement if the application is managed, since its processes may run only
+// once.
 func (s scene) once(places []Place) []Place {
 	if s.app.Rules.Managed && len(places) > 1 {
 		return places[:1]
@@ -106,7 +110,7 @@ func (s scene) conciliate() (f Forecast) {
 	return f
 }
 
-// startApplication starts those with a start_sequence, or all where the rules give none.
+// startApplication starts the processes that have a start_sequence, or all processes if none has one.
 func (s scene) startApplication() Forecast {
 	if s.alone {
 		return s.startGroup()
@@ -126,7 +130,8 @@ func (s scene) startApplication() Forecast {
 	return s.resumingJobs(f)
 }
 
-// resumingJobs takes the jobs out of the starts of an action that does not name them.
+// resumingJobs moves scheduled jobs from f.Starts to f.Leaves. An action that does not name a job only resumes
+// its schedule.
 func (s scene) resumingJobs(f Forecast) Forecast {
 	starts := f.Starts
 	f.Starts = nil
@@ -144,7 +149,8 @@ func (s scene) resumingJobs(f Forecast) Forecast {
 
 func (s scene) stopApplication() Forecast { return Forecast{Stops: ups(s.app.Processes, "")} }
 
-// restartApplication has its start_sequence begin anew. What was up without being part of it comes back where it was.
+// restartApplication runs the start_sequence again. Running processes outside of the sequence restart on their
+// current nodes.
 func (s scene) restartApplication() Forecast {
 	f := s.stopApplication()
 	f.whole = !s.alone && sequenced(s.app)
@@ -165,7 +171,8 @@ func (s scene) stopGroup() Forecast { return Forecast{Stops: ups(s.app.Processes
 func (s scene) restartGroup() Forecast {
 	f := s.stopGroup()
 	f.Starts = slices.Clone(f.Stops)
-	for _, p := range s.app.Processes { // The stop of a group also ends the schedules of jobs that do not run.
+	// Stopping a group also suspends the schedules of its idle jobs, so those must be resumed.
+	for _, p := range s.app.Processes {
 		if info := p.At(s.here()); info != nil && info.State.IsStopped() && info.NextRun != 0 && p.RunsOnSchedule() {
 			f.Starts = append(f.Starts, Place{Process: p.Namespec.String(), Node: s.here()})
 		}
@@ -185,7 +192,7 @@ func (s scene) disable() Forecast {
 	})}
 }
 
-// everything is all that is up, on a node or on any.
+// allRunning returns the processes that run on node, or on any node if node is empty.
 func (s scene) everything(node string) (places []Place) {
 	for _, app := range s.view.Applications {
 		places = append(places, ups(app.Processes, node)...)
@@ -193,7 +200,8 @@ func (s scene) everything(node string) (places []Place) {
 	return places
 }
 
-// startCluster starts the applications again that start by themselves and are not up as they should be.
+// startCluster starts the missing processes of automatically started applications that are stopped or have a
+// failure.
 func (s scene) startCluster() (f Forecast) {
 	for _, app := range s.view.Applications {
 		if app.Rules.StartSequence <= 0 || app.State != cluster.ApplicationStopped && !app.Major && !app.Minor {
@@ -208,7 +216,8 @@ func (s scene) startCluster() (f Forecast) {
 	return f
 }
 
-// downs are the processes that a node can start. A second copy of a managed one would be a conflict: it is left down.
+// startable forecasts the start of all stopped processes of apps on the target node. A managed process that
+// runs elsewhere is left stopped, because a second copy would be a conflict.
 func (s scene) downs(apps ...*cluster.ApplicationView) (f Forecast) {
 	for _, app := range apps {
 		for _, p := range app.Processes {
@@ -232,7 +241,8 @@ func (s scene) downs(apps ...*cluster.ApplicationView) (f Forecast) {
 	return f
 }
 
-// elsewhere tells where a process is up beside a node, "" for nowhere.
+// describeOtherCopies returns a text that names the nodes other than node on which p runs, or "" if there are
+// none.
 func (s shower) elsewhere(p *cluster.ProcessView, node string) string {
 	others := slices.DeleteFunc(slices.Clone(p.Running), func(id string) bool { return id == node })
 	if len(others) == 0 {
@@ -241,7 +251,7 @@ func (s shower) elsewhere(p *cluster.ProcessView, node string) string {
 	return "it is up" + s.on(others)
 }
 
-// ups are the places where processes are up, on a node or on any.
+// runningPlacements returns the running copies of the processes on node, or on any node if node is empty.
 func ups(list []*cluster.ProcessView, node string) (places []Place) {
 	for _, p := range list {
 		for _, at := range p.Running {
@@ -253,13 +263,15 @@ func ups(list []*cluster.ProcessView, node string) (places []Place) {
 	return places
 }
 
-// sequenced reports whether the rules say which processes start with their application; else all do.
+// hasStartSequence reports whether the rules select the processes that start with the application. If not, all
+// of them start.
 func sequenced(a *cluster.ApplicationView) bool {
 	return a.Rules.Managed && slices.ContainsFunc(a.Processes,
 		func(p *cluster.ProcessView) bool { return p.Rules.StartSequence > 0 })
 }
 
-// serveForecast tells what several actions would do, with the nodes that the rules would choose now.
+// serveForecast responds with the combined forecast of several actions, including the nodes that the rules
+// would choose now.
 func (d *Dashboard) serveForecast(w http.ResponseWriter, r *http.Request) {
 	own := ownOf(r)
 	var requests []JobRequest
@@ -268,7 +280,8 @@ func (d *Dashboard) serveForecast(w http.ResponseWriter, r *http.Request) {
 	}
 	all := Forecast{Stops: []Place{}, Starts: []Place{}, Leaves: []Place{}, Stays: []Place{}}
 	v := d.newest()
-	type rule struct{ strategy, application string } // the latter for one that starts as a whole
+	// Starts without a node are grouped by rule. The application is set only if it starts as a whole.
+	type rule struct{ strategy, application string }
 	open := map[rule][]string{}
 	for _, request := range requests {
 		if err := d.resolve(&request); err != nil {
@@ -318,8 +331,9 @@ func (d *Dashboard) serveForecast(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	all.Stops, all.Starts, all.Leaves = filter(own, all.Stops, own.place), filter(own, all.Starts,
-		own.place), filter(own, all.Leaves, own.place)
+	all.Stops = filter(own, all.Stops, own.place)
+	all.Starts = filter(own, all.Starts, own.place)
+	all.Leaves = filter(own, all.Leaves, own.place)
 	all.Stays = filter(own, all.Stays, own.place)
 	for _, list := range [][]Place{all.Stops, all.Starts, all.Leaves} {
 		slices.SortFunc(list, func(a, b Place) int {
@@ -329,12 +343,14 @@ func (d *Dashboard) serveForecast(w http.ResponseWriter, r *http.Request) {
 	answer(w, http.StatusOK, all)
 }
 
-// ended tells what becomes of the processes of a node that ends, here and on the other nodes. f is what runs there.
+// forecastShutdown predicts which processes stop and start in the cluster when a node shuts down or restarts.
+// The argument f lists the processes that run on that node.
 func (d *Dashboard) ended(ctx context.Context, f Forecast, r JobRequest) Forecast {
 	ends := cluster.WhatIfEnds{Node: cmp.Or(r.Node, d.current().Self.Identifier), Returns: r.Action == "restart_node"}
 	if ends.Returns {
 		var names []string
-		if value, err := d.call(ctx, r.Node, "ops.getBeginningProcesses"); err == nil { // an older node does not tell
+		// Nodes of older releases do not have this method.
+		if value, err := d.call(ctx, r.Node, "ops.getBeginningProcesses"); err == nil {
 			_ = rpc.Assign(&names, value)
 		}
 		for _, name := range names {
@@ -368,7 +384,7 @@ func forecastOf(moves []cluster.Move) (f Forecast) {
 	return f
 }
 
-// choose adds where the rules would start processes.
+// addPredictedStarts asks the cluster where the rules would start the processes, and adds the result to f.
 func (d *Dashboard) choose(ctx context.Context, f *Forecast, what cluster.WhatIf, strategy string) (err error) {
 	what.Strategy, err = rules.ParseStartingStrategy(strategy)
 	if err != nil {

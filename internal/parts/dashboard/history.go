@@ -11,29 +11,31 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// How much of the past is kept.
+// These constants limit the size of the history.
 const (
 	maxMoments   = 5000
-	maxSequences = 10 // of each application
+	maxSequences = 10 // per application
 )
 
-// history is what the Views of the past have told: since when things are as they are, and what happened in between. It belongs to the
-// follower.
+// history records what happened between cluster Views: timeline events, start and stop sequences, and the time
+// of each state change. It is guarded by Dashboard.mu.
 type history struct {
 	core   []string // core_identifiers as configured
-	begun  bool     // the first View was taken
-	read   uint64   // see cluster.View.News
+	begun  bool     // set once the first View has been processed
+	read   uint64   // cursor for cluster.View.UnreadFacts
 	nodes  map[string]nodePast
 	apps   map[string]appPast
 	starts map[process.Namespec]int
-	// crashed are those whose last end nobody wanted. One that comes back by itself remains among them, as long as it is left alone.
+	// crashed holds the processes whose last exit was unexpected. An automatic restart does not clear the
+	// entry, but a requested stop or start does.
 	crashed map[process.Namespec]bool
-	ends    map[process.Namespec]string // how the last run ended, which a node forgets with the next start
+	// lastExits describes the last exit of each process, which its node forgets at the next start.
+	ends map[process.Namespec]string
 
 	moments   []Moment
 	next      uint64
 	sequences map[string][]*Sequence
-	open      map[string]*openSequence // that go on, by application
+	open      map[string]*openSequence // sequences in progress, by application
 }
 
 type nodePast struct {
@@ -61,21 +63,21 @@ func newHistory(core []string) *history {
 	}
 }
 
-// snapshotMoments is how much of the timeline comes with a snapshot.
+// snapshotMoments is the number of timeline events that a snapshot includes.
 const snapshotMoments = 200
 
-// latest returns the last moments, oldest first.
+// latest returns the last n timeline events, oldest first.
 func (h *history) latest(n int) []Moment {
 	return slices.Clone(h.moments[max(0, len(h.moments)-n):])
 }
 
-// news is what one View has added to the history.
+// additions holds the entries that one View added to the history or changed.
 type news struct {
 	moments   []Moment
-	sequences []*Sequence // the changed ones; they are not copies
+	sequences []*Sequence // changed sequences, shared with the history
 }
 
-// note adds a Moment.
+// addEvent assigns m an ID and appends it to the timeline and, if n is not nil, to n.
 func (h *history) note(n *news, m Moment) {
 	m.ID = h.next
 	h.next++
@@ -88,7 +90,7 @@ func (h *history) note(n *news, m Moment) {
 	}
 }
 
-// take notes what has happened until a View. With the first one, it only notes since when.
+// update records the changes since the previous View. For the first View it only records the initial states.
 func (h *history) take(v *cluster.View, now float64) (n news) {
 	t := &taking{history: h, news: &n, view: v, now: now}
 	facts := v.News(&h.read)
@@ -118,7 +120,8 @@ func (h *history) take(v *cluster.View, now float64) (n news) {
 	return n
 }
 
-// recall notes the past of a process that was not followed. end is its last one, nil for none.
+// restoreProcess reconstructs the history of a process from before tracking began. The argument end is its last
+// exit, or nil.
 func (h *history) recall(is, end *cluster.ProcessInfo, starts int) {
 	ns := is.Namespec()
 	if starts > 0 {
@@ -135,10 +138,10 @@ func (h *history) recall(is, end *cluster.ProcessInfo, starts int) {
 	h.apps[ns.Group] = app
 }
 
-// crashed reports whether a process has just ended, and nobody wanted that.
+// crashed reports whether a process has just exited unexpectedly.
 func crashed(info *cluster.ProcessInfo) bool { return failed(info) || info.State == process.Backoff }
 
-// taking is one look at a View.
+// historyUpdate holds the state of one call of history.update.
 type taking struct {
 	*history
 	news *news
@@ -151,7 +154,7 @@ func (t *taking) addMoment(m Moment) {
 	t.note(t.news, m)
 }
 
-// fact notes what has happened.
+// recordFact converts a cluster fact into timeline events.
 func (t *taking) fact(f cluster.Fact) {
 	m := Moment{Kind: "node", Level: "info", Node: f.Node.Identifier, Text: f.String()}
 	if ns := f.Process; ns.Group != "" {
@@ -173,7 +176,8 @@ func (t *taking) fact(f cluster.Fact) {
 	case cluster.NodeForgotten:
 		delete(t.nodes, f.Node.Identifier)
 	case cluster.MasterChanged:
-		if f.Node.Identifier == "" { // the state of the cluster says so
+		// The loss of the Master is already reported as a change of the cluster state.
+		if f.Node.Identifier == "" {
 			return
 		}
 		m.Kind = "cluster"
@@ -204,7 +208,7 @@ func (t *taking) fact(f cluster.Fact) {
 	t.addMoment(m)
 }
 
-// part completes the moment at which a node begins to take part, or does not any more.
+// describeParticipation completes the event for a node that joins or leaves the cluster.
 func (t *taking) part(m Moment, f cluster.Fact) Moment {
 	m.User, m.login = f.Absence.By.String(), f.Absence.By.User
 	switch {
@@ -219,7 +223,7 @@ func (t *taking) part(m Moment, f cluster.Fact) Moment {
 	return m
 }
 
-// levelOf returns how good it is that the cluster comes into a state.
+// levelOf returns the severity of the event for the cluster entering state s.
 func levelOf(s cluster.State) string {
 	switch s {
 	case cluster.Operation:
@@ -232,7 +236,7 @@ func levelOf(s cluster.State) string {
 	return "info"
 }
 
-// application notes since when an application is in its state, and keeps the record of its start or stop.
+// recordApplication records when an application changed state, and updates its start or stop sequence.
 func (t *taking) application(is *cluster.ApplicationView) {
 	was, known := t.apps[is.Name]
 	if !known || was.state != is.State {
@@ -243,10 +247,11 @@ func (t *taking) application(is *cluster.ApplicationView) {
 	}
 }
 
-// process notes what happened to a process on a node.
+// recordProcess records a change of a process on a node.
 func (t *taking) process(about Moment, f cluster.Fact) {
 	was, is := f.Was, f.Is
-	if n := t.view.Instance(f.Node.Identifier); is == nil || n != nil && n.Absence.Planned() { // the news about the node says what it held
+	// If a node leaves as planned, the node's own event already lists its processes.
+	if n := t.view.Instance(f.Node.Identifier); is == nil || n != nil && n.Absence.Planned() {
 		return
 	}
 	if was != nil && was.Disabled != is.Disabled {
@@ -282,12 +287,13 @@ func (t *taking) process(about Moment, f cluster.Fact) {
 			is.Restarts)
 		t.addMoment(m)
 	}
-	if !flapped || is.State != process.Starting && is.State != process.Running { // its ends are enough
+	// For a flapping process, record only the exits and not each start.
+	if !flapped || is.State != process.Starting && is.State != process.Running {
 		t.addMoment(became(about, is))
 	}
 }
 
-// health notes that a process which runs on has become unhealthy, or healthy again.
+// recordHealth records that a running process became unhealthy or healthy again.
 func (t *taking) health(m Moment, f cluster.Fact) {
 	if (f.Was.Unhealthy != "") == (f.Is.Unhealthy != "") {
 		return
@@ -300,12 +306,12 @@ func (t *taking) health(m Moment, f cluster.Fact) {
 	t.addMoment(m)
 }
 
-// restarts reports whether the Supervisor of a process may start it again by itself.
+// mayAutoRestart reports whether the supervisor may restart the process automatically from this state.
 func restarts(info *cluster.ProcessInfo) bool {
 	return info != nil && (info.State == process.Backoff || info.State == process.Exited && !info.Expected)
 }
 
-// became completes the moment at which a process came into a state.
+// describeStateChange completes the event for a process that entered a new state.
 func became(m Moment, info *cluster.ProcessInfo) Moment {
 	m.User = info.By
 	m.login = info.ByLogin

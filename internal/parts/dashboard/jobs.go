@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	maxEnded   = 200    // jobs that are remembered after their end
-	maxRunning = 10_000 // at one time. A selection makes a job for each process
+	maxEnded   = 200    // number of finished jobs that are kept
+	maxRunning = 10_000 // high, because a multi-selection creates one job per process
 )
 
 // The states of a Job.
@@ -28,10 +28,10 @@ const (
 	jobFailed  = "failed"
 )
 
-// jobs does what pages ask for.
+// jobs runs the actions that users request in the background and keeps their results.
 type jobs struct {
 	d       *Dashboard
-	ctx     context.Context // of all jobs; nil before open
+	ctx     context.Context // cancels all jobs; nil before open and after wait
 	working sync.WaitGroup
 
 	mu      sync.Mutex
@@ -48,7 +48,7 @@ func (j *jobs) open(ctx context.Context) {
 	j.ctx = ctx
 }
 
-// wait takes nothing on any more and waits for the end of what runs.
+// wait stops accepting new jobs and waits for the running jobs to finish.
 func (j *jobs) wait() {
 	j.mu.Lock()
 	j.ctx = nil
@@ -56,7 +56,7 @@ func (j *jobs) wait() {
 	j.working.Wait()
 }
 
-// list returns the jobs as they are now.
+// list returns a copy of all jobs.
 func (j *jobs) list() []Job {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -67,14 +67,14 @@ func (j *jobs) list() []Job {
 	return all
 }
 
-// serveJobs tells all jobs.
+// serveJobs responds with all jobs that the user may see.
 func (d *Dashboard) serveJobs(w http.ResponseWriter, r *http.Request) {
 	answer(w, http.StatusOK, struct {
 		Jobs []Job `json:"jobs"`
 	}{filter(ownOf(r), d.jobs.list(), ownOf(r).job)})
 }
 
-// takeJob begins a job and answers at once.
+// serveNewJob starts a job and responds without waiting for it to finish.
 func (d *Dashboard) takeJob(w http.ResponseWriter, r *http.Request) {
 	var request JobRequest
 	if !readJSON(w, r, &request) {
@@ -106,7 +106,7 @@ func (d *Dashboard) takeJob(w http.ResponseWriter, r *http.Request) {
 	answer(w, http.StatusAccepted, job)
 }
 
-// resolve has a request name its node by its identifier.
+// resolveNode replaces a node nick in r with the node's identifier.
 func (d *Dashboard) resolve(r *JobRequest) error {
 	node, ok := d.identifier(r.Node)
 	if !ok {
@@ -118,10 +118,10 @@ func (d *Dashboard) resolve(r *JobRequest) error {
 	return nil
 }
 
-// anonymous stands for a user without a login.
+// anonymous is the display name of a user who has not logged in.
 const anonymous = "a user"
 
-// nameOf is the name of a caller in jobs.
+// nameOf returns the display name of a user in jobs, including the client address.
 func nameOf(who caller.Caller) string {
 	if who.Address == caller.Unix {
 		who.Address = "this machine"
@@ -133,7 +133,8 @@ func nameOf(who caller.Caller) string {
 	return name + " from " + who.Address
 }
 
-// begin does the work of a job apart from the request, for who makes it.
+// start runs work in the background as a new job. The job inherits the caller's identity from the context by,
+// but not its cancellation.
 func (j *jobs) begin(by context.Context, request JobRequest, work func(context.Context) (string, error)) (Job, error) {
 	user := nameOf(caller.From(by))
 	asked := "asked: " + j.d.describe(request)
@@ -166,7 +167,8 @@ func (j *jobs) begin(by context.Context, request JobRequest, work func(context.C
 		Asked:   request.Action,
 		login:   caller.From(by).User,
 	})
-	go func() { // what comes of it is told after that it was asked for
+	// The goroutine starts last, so that the timeline shows the request before its result.
+	go func() {
 		defer j.working.Done()
 		defer end()
 		defer stop()
@@ -213,10 +215,10 @@ func (j *jobs) do(ctx context.Context, job *Job, work func(context.Context) (str
 	})
 }
 
-// publishJob tells the pages of a job; j.mu is held, so that they hear of its states in their order.
+// publishJob sends the state of a job to the clients. The caller holds j.mu, so that updates arrive in order.
 func (j *jobs) publishJob(job Job) { j.d.stream.publish("job", job) }
 
-// describe says what a job is to do.
+// describe returns a short human-readable description of a job request.
 func (d *Dashboard) describe(r JobRequest) string {
 	words := strings.ReplaceAll(r.Action, "_", " ")
 	for _, part := range []struct{ before, value string }{
@@ -250,10 +252,10 @@ func appOf(r JobRequest) string {
 	return ""
 }
 
-// errRefused is the answer false: the reason is what is known of the process.
+// errRefused is returned if an RPC method responds with false. The state of the process has the actual reason.
 var errRefused = errors.New("the node has refused it")
 
-// done calls a row whose answer true means that all went well.
+// callChecked calls an RPC method that returns true on success, and converts false to errRefused.
 func (d *Dashboard) done(ctx context.Context, node, method string, args ...any) error {
 	value, err := d.call(ctx, node, method, args...)
 	if err == nil && value == false {
@@ -262,7 +264,7 @@ func (d *Dashboard) done(ctx context.Context, node, method string, args ...any) 
 	return err
 }
 
-// plan finds out what a job has to do. An error is a request that makes no sense.
+// plan validates a request and returns the function that executes it.
 func (d *Dashboard) plan(r JobRequest) (func(context.Context) (string, error), error) {
 	action, known := actions[r.Action]
 	switch {
@@ -296,10 +298,10 @@ func (d *Dashboard) plan(r JobRequest) (func(context.Context) (string, error), e
 	}, nil
 }
 
-// strategy is the starting strategy of a request.
+// strategy returns the starting strategy of a request, which defaults to that of its application.
 func (d *Dashboard) strategy(r JobRequest) string { return cmp.Or(r.Strategy, d.strategyOf(appOf(r))) }
 
-// strategyOf is the starting strategy that the rules have for an application.
+// strategyOf returns the starting strategy that the rules define for an application.
 func (d *Dashboard) strategyOf(name string) string {
 	if app := d.current().Application(name); app != nil {
 		return app.Rules.StartingStrategy.String()

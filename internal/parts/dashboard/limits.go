@@ -9,7 +9,8 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// limits tells what a process of this node may take, and how near it is to that. Nothing is said of one without limits.
+// describeLimits describes the resource limits of a local process and its current usage. It returns nil if the
+// process has no limits.
 func (d *Dashboard) limits(ctx context.Context, ns process.Namespec) []string {
 	p, err := d.cfg.Supervisor.Process(ns)
 	if err != nil {
@@ -45,7 +46,8 @@ func (d *Dashboard) limits(ctx context.Context, ns process.Namespec) []string {
 	}
 	value, err := d.call(ctx, d.current().Self.Identifier, "ops.status",
 		rpc.Map{{Name: "names", Value: []any{ns.String()}}})
-	if err == nil && p.Info.PID > 0 && rpc.Assign(&takes, value) == nil && len(takes) == 1 { // else the limits are worth telling
+	// If the current usage is unavailable, the limits are still reported.
+	if err == nil && p.Info.PID > 0 && rpc.Assign(&takes, value) == nil && len(takes) == 1 {
 		text += fmt.Sprintf(" It takes %.1f MB of memory and %.0f%% of a processor.", takes[0].Memory/(1<<20),
 			takes[0].CPU)
 	}

@@ -1,55 +1,58 @@
 package dashboard
 
-// The documents about logs.
+// This file defines the API documents for logs.
 
-// LogChunk is a piece of a log. Offsets count bytes from the beginning of its file.
+// LogChunk is a contiguous part of a log. From and To are byte offsets in its file.
 type LogChunk struct {
 	Node    string `json:"node"`
 	Process string `json:"process"` // "" for the log of the daemon
 	Channel string `json:"channel"` // stdout, stderr or main
-	File    string `json:"file"`    // a number that the file keeps when it is rotated; "" for none
+	File    string `json:"file"`    // file ID that survives rotation; empty if there is no file
 	From    int64  `json:"from"`
 	To      int64  `json:"to"`
 	Text    string `json:"text"`
-	Lines   []int  `json:"lines"` // where in the piece lines begin, in bytes; it may begin with the rest of one
-	Older   bool   `json:"older"` // there is more before it, be it in a file that was rotated
-	Newer   bool   `json:"newer"` // there was more behind it
-	// Rotated is set when the file has begun anew since the chunk before.
+	Lines   []int  `json:"lines"` // byte offsets in Text at which lines start; Text may start mid-line
+	Older   bool   `json:"older"` // there is earlier output, possibly in a rotated file
+	Newer   bool   `json:"newer"` // there was later output when the chunk was read
+	// Rotated is set if the log was rotated or truncated since the previous chunk.
 	Rotated bool    `json:"rotated"`
-	Time    float64 `json:"time"` // when it was read
-	// Error is why there is nothing to read.
+	Time    float64 `json:"time"` // when the chunk was read
+	// Error is the reason why the log could not be read.
 	Error string `json:"error,omitempty"`
 }
 
-// Found is a piece of the answer to a search in a log.
+// Found is one batch of the streamed response to a log search.
 type Found struct {
-	Lines []FoundLine `json:"lines"` // the last one first
-	// File and Offset are how far the search has come: another one goes on before them. Time is the time of the line there, 0 for none.
+	Lines []FoundLine `json:"lines"` // newest first
+	// File and Offset are the position that the backward search has reached; a follow-up search continues
+	// there. Time is the timestamp of the line at that position, or 0.
 	File   string  `json:"file"`
 	Offset int64   `json:"offset"`
 	Time   float64 `json:"time"`
-	End    bool    `json:"end"` // all was searched
-	// ByFiles is set when lines do not begin with their times, so that whole files were taken by the times when they were written last.
+	End    bool    `json:"end"` // set if the whole log has been searched
+	// ByFiles is set if the lines have no timestamps, so that the time range selected whole files by
+	// modification time.
 	ByFiles bool   `json:"by_files"`
-	Error   string `json:"error,omitempty"` // why the search has ended, or leaves out a file
+	Error   string `json:"error,omitempty"` // why the search stopped or skipped a file
 }
 
-// FoundLine is a line that matches.
+// FoundLine is a log line that matches a search.
 type FoundLine struct {
 	File   string  `json:"file"`
 	Offset int64   `json:"offset"`
-	Time   float64 `json:"time"` // with which it begins, 0 for none
-	Text   string  `json:"text"` // its beginning, when it is very long
+	Time   float64 `json:"time"` // timestamp at the start of the line, or 0
+	Text   string  `json:"text"` // truncated if the line is very long
 }
 
-// Watching is what a page wants on its stream beside the changes.
+// Watching lists the statistics and logs that a client receives on its event stream in addition to state
+// changes.
 type Watching struct {
 	Stats []string   `json:"stats"` // nodes whose statistics are wanted, "*" for all
 	Logs  []LogWatch `json:"logs"`
 }
 
-// LogWatch is a log to follow from an offset on; -1 is its end. File and Time are those of the chunk before, so that a page that comes back gets all that
-// was rotated meanwhile.
+// LogWatch names a log to follow, starting at Offset; -1 means the end of the log. File and Time come from the
+// previous chunk, so that a client that reconnects also receives output that was rotated in the meantime.
 type LogWatch struct {
 	Node    string  `json:"node"`
 	Process string  `json:"process"`

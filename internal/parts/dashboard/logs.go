@@ -24,16 +24,16 @@ import (
 )
 
 const (
-	// maxLogs bounds the logs that one page follows.
+	// maxLogs is the maximum number of logs that one page can follow.
 	maxLogs = 8
-	// logChunk is how much of a log is read unless the page says, and maxLogChunk at most, in bytes.
+	// logChunk is the default and maxLogChunk the maximum number of log bytes per request.
 	logChunk, maxLogChunk = 64 << 10, 1 << 20
 )
 
-// channels are the words for the outputs of a process.
+// channels maps the channel names of the API to the output streams of a process.
 var channels = map[string]event.Channel{"stdout": event.Stdout, "stderr": event.Stderr}
 
-// path is where this node has a log; the channel main is the log of the daemon.
+// logPath returns the path of a local log. The channel "main" selects the daemon's log.
 func (d *Dashboard) path(name, channel string) (string, error) {
 	if channel == "main" {
 		return d.cfg.MainLog()
@@ -45,13 +45,14 @@ func (d *Dashboard) path(name, channel string) (string, error) {
 	return d.cfg.Supervisor.LogPath(process.ParseNamespec(name), c)
 }
 
-// logPart is what is wanted of a log: up to limit bytes before an offset in one of its files, or after it. -1 is none, and both none the end.
+// logPart selects up to limit bytes before or after an offset in one file of a log. An offset of -1 is unset;
+// if both are unset, it selects the end of the log.
 type logPart struct {
-	file                 uint64 // 0 is the log itself
+	file                 uint64 // file ID; 0 means the current file
 	before, after, limit int64
 }
 
-// lastOf is the end of a log.
+// lastOf selects the last limit bytes of a log.
 func lastOf(limit int64) logPart { return logPart{before: -1, after: -1, limit: limit} }
 
 func (p logPart) query(name, channel string) url.Values {
@@ -80,7 +81,8 @@ func (d *Dashboard) readLog(ctx context.Context, node, name, channel string, par
 	return chunk, json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(&chunk)
 }
 
-// history is a log of this node with its older files, nil when nothing has been written yet.
+// openLogHistory opens a local log together with its rotated files. It returns nil if nothing has been written
+// yet.
 func (d *Dashboard) history(name, channel string) (*logfile.History, error) {
 	path, err := d.path(name, channel)
 	var missing *supervisor.NoFileError
@@ -107,7 +109,8 @@ func (d *Dashboard) readOwnLog(name, channel string, part logPart) (LogChunk, er
 	if part.file != 0 {
 		i = h.Index(part.file)
 	}
-	if i < 0 && part.after >= 0 { // rotated away meanwhile: go on with what there is
+	// If rotation has deleted the requested file, continue with the oldest remaining file.
+	if i < 0 && part.after >= 0 {
 		i = len(files) - 1
 		part.after = 0
 	}
@@ -124,7 +127,8 @@ func (d *Dashboard) readOwnLog(name, channel string, part logPart) (LogChunk, er
 		if err != nil || chunk.To > chunk.From {
 			return chunk, err
 		}
-		if part.after >= 0 { // the end of a file is the beginning of the next one, and the other way round
+		// The range is empty in this file, so continue in the adjacent file.
+		if part.after >= 0 {
 			i -= 1
 			part.after = 0
 		} else {
@@ -135,7 +139,8 @@ func (d *Dashboard) readOwnLog(name, channel string, part logPart) (LogChunk, er
 	return chunk, nil
 }
 
-// read reads a part of one file, without cutting a character. It tells whether there is more behind it.
+// read fills c with a part of one file, without splitting a UTF-8 character. It reports whether more data
+// follows.
 func (c *LogChunk) read(file *logfile.Content, part logPart) (more bool, err error) {
 	from, to := part.after, file.Size
 	if from >= 0 {
@@ -148,22 +153,23 @@ func (c *LogChunk) read(file *logfile.Content, part logPart) (more bool, err err
 	}
 	data := make([]byte, min(to+1, file.Size)-from)
 	n, err := file.ReadAt(data, from)
-	if err != nil && err != io.EOF { // it may have become shorter meanwhile
+	if err != nil && err != io.EOF { // the file may have been truncated meanwhile
 		return false, err
 	}
 	data = data[:min(int64(n), to-from)]
-	if n == len(data) || !utf8.RuneStart(data[:n][n-1]) { // a character may go on behind it
+	if n == len(data) || !utf8.RuneStart(data[:n][n-1]) { // the last character may be incomplete
 		data = data[:len(data)-incomplete(data)]
 	}
 	cut := 0
-	for from > 0 && cut < min(len(data), utf8.UTFMax-1) && !utf8.RuneStart(data[cut]) { // it belongs to the piece before
+	// Skip leading UTF-8 continuation bytes, which belong to the previous chunk.
+	for from > 0 && cut < min(len(data), utf8.UTFMax-1) && !utf8.RuneStart(data[cut]) {
 		cut++
 	}
 	c.put(from+int64(cut), data[cut:])
 	return to < file.Size, nil
 }
 
-// put makes data what is at an offset.
+// put sets the content of c to data, which starts at file offset from.
 func (c *LogChunk) put(from int64, data []byte) {
 	c.From = from
 	c.To = from + int64(len(data))
@@ -176,7 +182,7 @@ func (c *LogChunk) put(from int64, data []byte) {
 	}
 }
 
-// openLog opens a log and returns its size. To open a FIFO must not wait for a writer.
+// openLog opens a log and returns its size. O_NONBLOCK prevents blocking if the path is a FIFO.
 func openLog(path string) (*os.File, int64, error) {
 	file, err := safepath.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
@@ -193,10 +199,11 @@ func openLog(path string) (*os.File, int64, error) {
 	return file, info.Size(), nil
 }
 
-// partOf reads which part of a log a request wants. When it makes no sense, the answer is given.
+// parseLogPart parses the log range of a query. If the range is invalid, it writes an error response and
+// returns false.
 func partOf(w http.ResponseWriter, q url.Values) (part logPart, ok bool) {
 	part = lastOf(logChunk)
-	part.file, _ = strconv.ParseUint(q.Get("file"), 10, 64) // none is the log itself
+	part.file, _ = strconv.ParseUint(q.Get("file"), 10, 64) // defaults to the current file
 	for name, into := range map[string]*int64{"before": &part.before, "after": &part.after, "limit": &part.limit} {
 		if value := q.Get(name); value != "" {
 			n, err := strconv.ParseInt(value, 10, 64)
@@ -207,11 +214,11 @@ func partOf(w http.ResponseWriter, q url.Values) (part logPart, ok bool) {
 			*into = n
 		}
 	}
-	part.limit = min(max(part.limit, utf8.UTFMax), maxLogChunk) // not less than a character
+	part.limit = min(max(part.limit, utf8.UTFMax), maxLogChunk) // at least one UTF-8 character
 	return part, true
 }
 
-// serveLog answers with a part of a log.
+// serveLog responds with a part of a log.
 func (d *Dashboard) serveLog(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	part, ok := partOf(w, q)
@@ -230,7 +237,7 @@ func (d *Dashboard) serveLog(w http.ResponseWriter, r *http.Request) {
 	answer(w, http.StatusOK, chunk)
 }
 
-// serveLogFile sends a whole log, byte by byte as it is.
+// serveLogFile sends a complete log file unmodified, as a download.
 func (d *Dashboard) serveLogFile(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	node, ok := d.nodeOf(w, q)
@@ -253,7 +260,7 @@ func (d *Dashboard) serveLogFile(w http.ResponseWriter, r *http.Request) {
 	send(w, resp.Body, resp.ContentLength)
 }
 
-// takeFile sends a whole log of this node to a peer.
+// servePeerFile sends a complete local log file to another node.
 func (d *Dashboard) takeFile(w http.ResponseWriter, r *http.Request) {
 	d.sendFile(w, r.URL.Query().Get("process"), r.URL.Query().Get("channel"))
 }
@@ -273,15 +280,17 @@ func (d *Dashboard) sendFile(w http.ResponseWriter, name, channel string) {
 	send(w, file, size)
 }
 
-// send sends text of a known length. What became shorter meanwhile ends the connection early, so that nobody takes it for the whole.
+// send sends size bytes of plain text. If the source has shrunk, the connection closes early, so that the
+// client can detect the truncation.
 func send(w http.ResponseWriter, from io.Reader, size int64) {
 	h := w.Header()
 	h.Set("Content-Type", "text/plain; charset=utf-8")
 	h.Set("Content-Length", strconv.FormatInt(size, 10))
-	io.CopyN(patient{w: w, rc: http.NewResponseController(w)}, from, size) // an error means that the browser has gone, too
+	// The error is ignored because the response has already started.
+	io.CopyN(patient{w: w, rc: http.NewResponseController(w)}, from, size)
 }
 
-// patient gives each write its own time.
+// deadlineWriter renews the write deadline of a response before each write.
 type patient struct {
 	w  io.Writer
 	rc *http.ResponseController
@@ -292,7 +301,7 @@ func (p patient) Write(data []byte) (int, error) {
 	return p.w.Write(data)
 }
 
-// attachment is the name of a file with a log: what is special in names of files is replaced.
+// attachmentName returns the download name of a log, replacing characters that are unsafe in file names.
 func attachment(name, channel string) string {
 	safe := []rune(name)
 	for i, c := range safe {
@@ -306,7 +315,7 @@ func attachment(name, channel string) string {
 	return string(safe) + "-" + channel + ".log"
 }
 
-// faultText is what a user is told of an error.
+// faultText returns the message of err for users, without the code of an RPC fault.
 func faultText(err error) string {
 	var fault *rpc.Fault
 	if errors.As(err, &fault) {

@@ -8,11 +8,12 @@ import (
 	"unicode/utf8"
 )
 
-// matcher finds lines with a text or a regular expression (RE2), whatever their case. It is for one goroutine.
+// matcher matches lines against a text or an RE2 regular expression, ignoring case. It is not safe for
+// concurrent use.
 type matcher struct {
-	literal []byte         // in lower case: each line that matches has it, "" for none
-	pattern *regexp.Regexp // nil when literal is all there is
-	lower   []byte         // the line in lower case
+	literal []byte         // lower-case text that every matching line contains; may be empty
+	pattern *regexp.Regexp // nil if checking literal is sufficient
+	lower   []byte         // reused buffer for the lower-cased line
 }
 
 func newMatcher(text string, regex bool) (*matcher, error) {
@@ -32,7 +33,8 @@ func newMatcher(text string, regex bool) (*matcher, error) {
 	return m, err
 }
 
-// match reports whether a line matches. An expression takes its time, so that it only sees lines that have its longest literal.
+// match reports whether a line matches. Regular expressions are slow, so it first checks for the required
+// literal.
 func (m *matcher) match(line []byte) bool {
 	if len(m.literal) > 0 {
 		m.lower = append(m.lower[:0], line...)
@@ -43,8 +45,9 @@ func (m *matcher) match(line []byte) bool {
 			}
 			beyond = beyond || c >= utf8.RuneSelf
 		}
-		if beyond { // two letters are others of ASCII in another case
-			for _, twin := range []struct{ is, as string }{{is: "\u212a", as: "k"}, {is: "\u017f", as: "s"}} { // the Kelvin sign, and the long s
+		// Two non-ASCII letters case-fold to ASCII letters: the Kelvin sign to k, and the long s to s.
+		if beyond {
+			for _, twin := range []struct{ is, as string }{{is: "\u212a", as: "k"}, {is: "\u017f", as: "s"}} {
 				if bytes.Contains(m.lower, []byte(twin.is)) {
 					m.lower = bytes.ReplaceAll(m.lower, []byte(twin.is), []byte(twin.as))
 				}
@@ -57,11 +60,12 @@ func (m *matcher) match(line []byte) bool {
 	return m.pattern == nil || m.pattern.Match(line)
 }
 
-// literalOf is the longest text of ASCII characters that everything has that an expression matches, in lower case.
+// literalOf returns, in lower case, the longest ASCII text that every match of e must contain.
 func literalOf(e *syntax.Regexp) (longest string) {
 	switch e.Op {
 	case syntax.OpLiteral:
-		// Letters beyond ASCII go first: some have a small form with a letter of ASCII, such as the Turkish capital I with a dot.
+		// Remove non-ASCII letters before lower-casing, because some of them, such as the Turkish dotted I,
+		// become ASCII letters.
 		for part := range strings.FieldsFuncSeq(string(e.Rune), func(r rune) bool { return r >= utf8.RuneSelf }) {
 			if len(part) > len(longest) {
 				longest = strings.ToLower(part)

@@ -8,20 +8,21 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 )
 
-// The documents that a page reads. Times are seconds since the Epoch, 0 for never; nodes are named by their identifiers. Lists are
-// never null.
+// This file defines the JSON documents of the dashboard API. Times are seconds since the Unix epoch, and 0
+// means never. Nodes are referenced by identifier. Lists are never null.
 
-// Snapshot is all that a page shows of the cluster at one moment.
+// Snapshot is the complete cluster state that the pages display.
 type Snapshot struct {
 	Now          float64       `json:"now"`
 	Cluster      Cluster       `json:"cluster"`
-	Nodes        []Node        `json:"nodes"`        // in the order of supvisors_list, then of their discovery
+	Nodes        []Node        `json:"nodes"`        // in supvisors_list order, then in order of discovery
 	Applications []Application `json:"applications"` // sorted by name
 	Jobs         []Job         `json:"jobs"`         // oldest first
-	Moments      []Moment      `json:"moments"`      // the latest ones, oldest first
+	Moments      []Moment      `json:"moments"`      // the latest timeline events, oldest first
 }
 
-// Change is what became different since the snapshot or the change before: whole objects that take the place of the old ones.
+// Change holds the objects that changed since the previous snapshot or Change. Each object fully replaces its
+// old version.
 type Change struct {
 	Now          float64       `json:"now"`
 	Cluster      *Cluster      `json:"cluster,omitempty"`
@@ -30,17 +31,20 @@ type Change struct {
 	Gone         []string      `json:"gone,omitempty"` // names of applications that are not configured any more
 }
 
-// Cluster is what holds for all nodes.
+// Cluster holds the cluster-wide state and settings.
 type Cluster struct {
-	Name         string `json:"name"`      // software_name
-	Icon         string `json:"icon"`      // path of software_icon, "" for none
-	Version      string `json:"version"`   // of the daemon that answers
-	Clustered    bool   `json:"clustered"` // false for a Supervisor alone
-	Self         string `json:"self"`      // the node that answers
-	State        string `json:"state"`     // of the state machine, or RUNNING, RESTARTING, SHUTDOWN of a Supervisor alone
-	Master       string `json:"master"`    // "" for none
-	Term         uint64 `json:"term"`
-	NoMajority   string `json:"no_majority"` // says that no process under QUORUM can run here; "" with a majority, or without such a rule
+	Name      string `json:"name"`      // software_name
+	Icon      string `json:"icon"`      // path of software_icon, "" for none
+	Version   string `json:"version"`   // version of the responding daemon
+	Clustered bool   `json:"clustered"` // false for a standalone supervisor
+	Self      string `json:"self"`      // identifier of the responding node
+	// State is the cluster state or, for a standalone supervisor, RUNNING, RESTARTING or SHUTDOWN.
+	State  string `json:"state"`
+	Master string `json:"master"` // empty if there is no Master
+	Term   uint64 `json:"term"`
+	// NoMajority explains why processes with a QUORUM rule cannot run on this node. It is empty if there is a
+	// majority or no such rule.
+	NoMajority   string `json:"no_majority"`
 	Starting     string `json:"starting_strategy"`
 	Conciliation string `json:"conciliation_strategy"`
 	Failure      string `json:"supvisors_failure_strategy"`
@@ -54,36 +58,38 @@ type Node struct {
 	Port     int      `json:"port"`
 	State    string   `json:"state"`    // RUNNING, FAILED, ISOLATED …
 	Standing string   `json:"standing"` // SERVING, RESERVED, DRAINED …
-	Since    float64  `json:"since"`    // when it came into its state, as the node that answers saw it
-	Tick     float64  `json:"tick"`     // its clock at its last tick
+	Since    float64  `json:"since"`    // when the responding node saw it enter State
+	Tick     float64  `json:"tick"`     // the node's clock at its last heartbeat
 	Load     int      `json:"load"`     // expected load in percent
-	Starting bool     `json:"starting"` // it has starts in progress
+	Starting bool     `json:"starting"` // set while the node has starts in progress
 	Stopping bool     `json:"stopping"`
-	Failure  bool     `json:"failure"` // a process has ended there unexpectedly
-	Locks    []string `json:"locks"`   // applications that hold their update lock there
+	Failure  bool     `json:"failure"` // set if a process exited unexpectedly on the node
+	Locks    []string `json:"locks"`   // applications that hold an update lock on the node
 	Core     bool     `json:"core"`
 	Stereos  []string `json:"stereotypes"`
-	// Held is what was up there when the node went, as namespecs; empty while it is there.
+	// Held lists the processes that were running when the node went down. It is empty while the node is up.
 	Held []string `json:"held"`
-	Lost bool     `json:"lost"` // it is gone although no user wanted that
-	// Missed is why it is gone, has no say in elections or is configured otherwise; "" for none.
+	Lost bool     `json:"lost"` // set if the node went down unexpectedly
+	// Missed explains why the node is down, cannot vote in elections, or has a different configuration. It is
+	// empty if there is no such problem.
 	Missed  string `json:"missed"`
-	Drained bool   `json:"drained"` // the cluster starts nothing there until a user lets it in again
-	// Planned tells how a user has drained or ended it: "drained by alice"; "" for neither.
+	Drained bool   `json:"drained"` // set if the cluster starts nothing on the node until it is undrained
+	// Planned describes a drain or shutdown that a user requested, such as "drained by alice". It is empty
+	// otherwise.
 	Planned string `json:"planned"`
-	Machine string `json:"machine"` // the same for nodes that share a host, whose loads add up
+	Machine string `json:"machine"` // equal for nodes on the same host, whose loads add up
 }
 
-// Application is a group of processes with what the rules say of it.
+// Application is a group of processes together with its rules.
 type Application struct {
 	Name     string  `json:"name"`
-	Managed  bool    `json:"managed"` // the rules know of it
+	Managed  bool    `json:"managed"` // set if the rules file covers the application
 	State    string  `json:"state"`
 	Since    float64 `json:"since"`
 	Major    bool    `json:"major"`
 	Minor    bool    `json:"minor"`
-	Formula  string  `json:"formula"`  // of the operational status, "" for none
-	Verdict  string  `json:"verdict"`  // why the status is what it is, in a sentence
+	Formula  string  `json:"formula"`  // the operational_status formula, if any
+	Verdict  string  `json:"verdict"`  // a sentence that explains the operational status
 	Strategy string  `json:"strategy"` // starting_strategy
 	Spread   string  `json:"spread"`   // distribution
 	Start    int     `json:"start"`    // start_sequence
@@ -92,66 +98,66 @@ type Application struct {
 	OnFailure string    `json:"starting_failure_strategy"`
 	OnCrash   string    `json:"running_failure_strategy"`
 	Processes []Process `json:"processes"` // sorted by name
-	Partial   bool      `json:"partial"`   // the user may not act on it as a whole
+	Partial   bool      `json:"partial"`   // set if the user may access only some of the processes
 }
 
 // Process is one process of the cluster.
 type Process struct {
-	Name     string   `json:"name"`     // "group:process", the process alone where both are the same
-	Process  string   `json:"process"`  // without its group
-	Program  string   `json:"program"`  // what is enabled and disabled
-	State    string   `json:"state"`    // the one to show
-	Real     string   `json:"real"`     // what the nodes say
-	Why      string   `json:"why"`      // a sentence: pid and uptime are not in it, failures are
-	Where    string   `json:"where"`    // the node that matters: where it is up, else where it was last; "" for nowhere yet
-	On       []string `json:"on"`       // where it is up; more than one is a conflict
-	Conflict bool     `json:"conflict"` // up more than once in a managed application
-	Crashed  bool     `json:"crashed"`  // it ended unexpectedly, and no user has stopped or started it since
-	Starts   int      `json:"starts"`   // how often this node has seen it come up
+	Name     string   `json:"name"`     // "group:process", or just the name if both are equal
+	Process  string   `json:"process"`  // the name without the group
+	Program  string   `json:"program"`  // the program name, used to enable and disable it
+	State    string   `json:"state"`    // the state to display
+	Real     string   `json:"real"`     // the state that the nodes report
+	Why      string   `json:"why"`      // describes a failure or wait; excludes pid and uptime
+	Where    string   `json:"where"`    // the node where it runs or last ran, if any
+	On       []string `json:"on"`       // the nodes where it runs; more than one is a conflict
+	Conflict bool     `json:"conflict"` // set if a managed process runs more than once
+	Crashed  bool     `json:"crashed"`  // set from an unexpected exit until a user stops or starts it
+	Starts   int      `json:"starts"`   // number of successful starts that this node observed
 	Args     string   `json:"extra_args"`
 	Load     int      `json:"load"` // expected_loading in percent
 	Start    int      `json:"start"`
 	Stop     int      `json:"stop"`
 	Required bool     `json:"required"`
 	WaitExit bool     `json:"wait_exit"`
-	Allowed  []string `json:"allowed"` // nodes where the rules let it run, "*" for all
+	Allowed  []string `json:"allowed"` // nodes that the rules allow; "*" means all
 	// OnFailure is the starting_failure_strategy, OnCrash the running_failure_strategy.
 	OnFailure string `json:"starting_failure_strategy"`
 	OnCrash   string `json:"running_failure_strategy"`
-	At        []Copy `json:"at"` // each node that has it configured
-	// Wrong is what package doctor finds wrong with it, the worst first.
+	At        []Copy `json:"at"` // one entry per node that has the process configured
+	// Wrong lists the findings of package doctor for this process, most severe first.
 	Wrong []Trouble `json:"wrong"`
 }
 
-// Trouble is one thing that is wrong with a process.
+// Trouble is one finding of package doctor about a process.
 type Trouble struct {
-	Check string  `json:"check"` // a word of package doctor: fatal, unhealthy …
-	Node  string  `json:"node"`  // where; "" for all nodes
+	Check string  `json:"check"` // name of the check, such as "fatal" or "unhealthy"
+	Node  string  `json:"node"`  // the affected node; empty for all nodes
 	Text  string  `json:"text"`
-	Until float64 `json:"until"` // when it is over by itself; 0 for never
+	Until float64 `json:"until"` // when the problem expires; 0 for never
 }
 
-// Copy is a process as one node has it.
+// Copy is the state of a process on one node.
 type Copy struct {
 	Node      string  `json:"node"`
 	State     string  `json:"state"`
 	PID       int     `json:"pid"`
 	Started   float64 `json:"started"`
 	Stopped   float64 `json:"stopped"`
-	Expected  bool    `json:"expected"` // its last end was one that was wanted
-	Error     string  `json:"error"`    // why it could not be started
-	How       string  `json:"how"`      // how its last child ended: "exit status 3"
+	Expected  bool    `json:"expected"` // set if the last exit was expected
+	Error     string  `json:"error"`    // why the process could not be started
+	How       string  `json:"how"`      // how the process last exited, such as "exit status 3"
 	Disabled  bool    `json:"disabled"`
-	Unhealthy string  `json:"unhealthy"`      // it runs, and why it does not do its work; "" for nothing
+	Unhealthy string  `json:"unhealthy"`      // why the running process is unhealthy, if it is
 	Restarts  int     `json:"restarts"`       // automatic restarts since the last requested start
-	Flapping  float64 `json:"flapping_until"` // it comes up again and again, and does so until then; 0 when it does not
-	NextRun   float64 `json:"next_run"`       // by its schedule, 0 without one
-	Job       bool    `json:"job"`            // it has a schedule
-	Stdout    bool    `json:"stdout"`         // it has a log
+	Flapping  float64 `json:"flapping_until"` // when the flapping status expires; 0 if not flapping
+	NextRun   float64 `json:"next_run"`       // next scheduled run; 0 if there is none
+	Job       bool    `json:"job"`            // set if the process has a schedule
+	Stdout    bool    `json:"stdout"`         // set if the process has a stdout log
 	Stderr    bool    `json:"stderr"`
 }
 
-// word is the state to show: one that runs and does not work is FLAPPING or UNHEALTHY before it is RUNNING.
+// displayState returns the state to display. FLAPPING and UNHEALTHY take precedence over the process state.
 func (p *Process) word(now float64) string {
 	for _, w := range p.Wrong {
 		if hides := w.Check == string(doctor.Flapping) ||
@@ -162,95 +168,104 @@ func (p *Process) word(now float64) string {
 	return p.State
 }
 
-// Moment is one entry of the timeline.
+// Moment is one event on the timeline.
 type Moment struct {
 	ID   uint64  `json:"id"`
 	Time float64 `json:"time"`
-	// Kind is what it is about: cluster, node, application, process, job, conflict or configuration.
+	// Kind is the subject of the event: cluster, node, application, process, job, conflict or configuration.
 	Kind    string `json:"kind"`
 	Level   string `json:"level"`   // info, good, warn or bad
-	Text    string `json:"text"`    // a sentence that begins with its object
-	Node    string `json:"node"`    // "" where it does not matter, like the next ones
+	Text    string `json:"text"`    // a sentence that starts with the affected object
+	Node    string `json:"node"`    // Node, App and Process are empty if they do not apply
 	App     string `json:"app"`     // name of an application
 	Process string `json:"process"` // namespec
-	User    string `json:"user"`    // the user that asked for it, with the address
-	// Asked is the action of a job, in the moment at which a user asks for it.
+	User    string `json:"user"`    // the requesting user and the client address
+	// Asked is the action name if this event records the request of a job.
 	Asked string `json:"asked,omitempty"`
 
-	login    string        // the name in User
-	event    records.Event // set where Entry.repeats needs it
-	subject  string        // the nick of the node that event is about
-	recorded bool          // the history of its node has the same
+	login    string        // the login name contained in User
+	event    records.Event // set only for events that Entry.repeats compares
+	subject  string        // nick of the node that the event concerns
+	recorded bool          // set if the node's persistent history has the same event
 }
 
-// JobRequest asks for something to be done.
+// JobRequest is a user's request to run an action.
 type JobRequest struct {
-	// Action is start, stop, restart or signal of a process; start_application, stop_application or restart_application; start_group,
-	// stop_group or restart_group of a node; start_all, stop_all, restart_node, shutdown_node, drain, undrain of a node; clear of the logs of a process;
-	// enable or disable of a program; conciliate, keep or stop_copy of a conflict; update (reread, then add, remove and restart groups)
-	// of a node; restart_sequence, restart_cluster, shutdown_cluster or end_sync of the cluster.
+	// Action names the operation. The valid values depend on the object:
+	//
+	//    - process: start, stop, restart, signal, clear (its logs)
+	//    - application: start_application, stop_application, restart_application
+	//    - group on a node: start_group, stop_group, restart_group
+	//    - node: start_all, stop_all, restart_node, shutdown_node, drain, undrain,
+	//      update (reread, then add, remove and restart groups)
+	//    - program: enable, disable
+	//    - conflict: conciliate, keep, stop_copy
+	//    - cluster: restart_sequence, restart_cluster, shutdown_cluster, end_sync
 	Action string `json:"action"`
-	// Target is a namespec, the name of an application, group or program, "" for node and cluster.
+	// Target is a namespec or the name of an application, group or program. It is empty for node and cluster
+	// actions.
 	Target string `json:"target"`
-	// Node is where; "" leaves it to the rules.
+	// Node is the node to act on. If it is empty, the rules choose the node.
 	Node     string `json:"node"`
-	Strategy string `json:"strategy"` // starting or conciliation strategy; "" is that of the rules
+	Strategy string `json:"strategy"` // starting or conciliation strategy; defaults to the rules
 	Args     string `json:"args"`     // extra arguments of a start
 	Signal   string `json:"signal"`
 }
 
-// Job is something that was asked for, and what became of it.
+// Job is a requested action together with its progress and result.
 type Job struct {
 	ID uint64 `json:"id"`
 	JobRequest
-	User  string  `json:"user"` // the user that asked for it, with the address
+	User  string  `json:"user"` // the requesting user and the client address
 	Began float64 `json:"began"`
-	Ended float64 `json:"ended"` // 0 while it runs
+	Ended float64 `json:"ended"` // 0 while the job is running
 	// State is running, done or failed.
 	State string `json:"state"`
-	// Text is what came of it, in a sentence; while it runs, what is waited for.
+	// Text describes the result or, while the job is running, the request.
 	Text string `json:"text"`
-	// Tail are the last lines that a process wrote to stderr before its start failed.
+	// Tail holds the last lines of output of a process that failed to start.
 	Tail string `json:"tail"`
 }
 
-// Sequence is the start or the stop of an application as it went.
+// Sequence records the progress of one start or stop of an application.
 type Sequence struct {
 	App   string  `json:"app"`
 	Kind  string  `json:"kind"` // start or stop
 	Began float64 `json:"began"`
-	Ended float64 `json:"ended"` // 0 while it goes on
-	Steps []Step  `json:"steps"` // in the order of their beginning
+	Ended float64 `json:"ended"` // 0 while the sequence is in progress
+	Steps []Step  `json:"steps"` // ordered by start time
 }
 
 // Step is one process in a Sequence.
 type Step struct {
 	Process string  `json:"process"`
-	Number  int     `json:"number"` // in the start or stop sequence, 0 for none
+	Number  int     `json:"number"` // position in the start or stop sequence; 0 for none
 	Node    string  `json:"node"`
-	Began   float64 `json:"began"` // 0 while it waits
-	Ended   float64 `json:"ended"` // when it came into its last state
+	Began   float64 `json:"began"` // 0 while the step is waiting
+	Ended   float64 `json:"ended"` // when the process reached its final state
 	State   string  `json:"state"`
-	Text    string  `json:"text"` // why it failed
+	Text    string  `json:"text"` // the reason if the step failed
 	Retries int     `json:"retries"`
 }
 
-// Stats is one sample of a node.
+// Stats is one statistics sample of a node.
 type Stats struct {
-	Node      string             `json:"node"`
-	Time      float64            `json:"time"`
-	CPU       []float64          `json:"cpu"` // percent: the average, then each core
-	Memory    float64            `json:"memory"`
-	Processes map[string][2]Cell `json:"processes"` // by namespec: processor (percent, of what stats_irix_mode says) and memory (percent)
-	Network   map[string][2]Cell `json:"network"`   // received and sent, Kibit/s
-	Disk      map[string][2]Cell `json:"disk"`      // read and written, Kibit/s
-	Usage     map[string]Cell    `json:"usage"`     // percent of each mount point
+	Node   string    `json:"node"`
+	Time   float64   `json:"time"`
+	CPU    []float64 `json:"cpu"` // percent: the average, then each core
+	Memory float64   `json:"memory"`
+	// Processes maps a namespec to its CPU and memory usage in percent. The CPU scale depends on
+	// stats_irix_mode.
+	Processes map[string][2]Cell `json:"processes"`
+	Network   map[string][2]Cell `json:"network"` // received and sent, Kibit/s
+	Disk      map[string][2]Cell `json:"disk"`    // read and written, Kibit/s
+	Usage     map[string]Cell    `json:"usage"`   // used disk space in percent, by mount point
 }
 
 // Cell is one number of the statistics.
 type Cell = float64
 
-// Plan is what would become of a start.
+// Plan is the predicted outcome of a start.
 type Plan struct {
 	Steps []PlanStep `json:"steps"`
 }
@@ -260,23 +275,23 @@ type PlanStep struct {
 	Process string     `json:"process"`
 	Number  int        `json:"number"`
 	State   string     `json:"state"` // RUNNING, EXITED or FATAL
-	Node    string     `json:"node"`  // "" for none
+	Node    string     `json:"node"`  // empty if no node can run the process
 	Reason  string     `json:"reason"`
 	Scores  []PlanNode `json:"scores"` // each node, in the order of the rules
 }
 
-// PlanNode is why a node was chosen or not.
+// PlanNode explains whether a node is a candidate for a start.
 type PlanNode struct {
 	Node   string `json:"node"`
-	Load   int    `json:"load"`   // of the node before this start
-	Reason string `json:"reason"` // why it cannot be, "" when it can
+	Load   int    `json:"load"`   // the node's load before this start
+	Reason string `json:"reason"` // why the node is not eligible; empty if it is
 }
 
 // Preview is what a conciliation strategy would do to a conflict.
 type Preview struct {
 	Process  string   `json:"process"`
 	Strategy string   `json:"strategy"`
-	Stops    []string `json:"stops"` // nodes
+	Stops    []string `json:"stops"` // nodes on which the process is stopped
 	Keeps    []string `json:"keeps"`
-	Then     string   `json:"then"` // what follows, "" for nothing
+	Then     string   `json:"then"` // describes the follow-up action, if any
 }

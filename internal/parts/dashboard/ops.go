@@ -11,7 +11,8 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// questions are the rows of ops.* that the pages ask, with what makes their arguments of a query.
+// opsQueries maps the read-only ops.* methods that pages may call to functions that build their arguments from
+// a URL query.
 var questions = map[string]func(url.Values) []any{
 	"why":        func(q url.Values) []any { return []any{q.Get("name")} },
 	"crashes":    flags,
@@ -21,10 +22,10 @@ var questions = map[string]func(url.Values) []any{
 
 func noArguments(url.Values) []any { return nil }
 
-// deeds are those that change something. Their arguments come as a list.
+// opsCommands lists the modifying ops.* methods that pages may call. Their arguments arrive as a JSON list.
 var deeds = []string{"token_create", "token_revoke"}
 
-// flags makes the one argument of a row that takes the flags of its command.
+// flags converts a URL query into the single options argument of an ops.* method.
 func flags(q url.Values) []any {
 	options := rpc.Map{}
 	for name := range q {
@@ -38,7 +39,7 @@ func flags(q url.Values) []any {
 			value = list
 		case "n":
 			if n, err := strconv.Atoi(q.Get(name)); err == nil {
-				value = n // else the row says what is wrong
+				value = n // an invalid number stays a string, which the method rejects
 			}
 		}
 		options = append(options, rpc.Member{Name: name, Value: value})
@@ -75,14 +76,15 @@ func (d *Dashboard) serveDeed(w http.ResponseWriter, r *http.Request) {
 	d.serveRow(w, r, name, arguments)
 }
 
-// statuses are those of faults; that of others is 400.
+// statuses maps RPC fault codes to HTTP status codes. All other faults become 400.
 var statuses = map[int]int{
 	rpc.BadName:      http.StatusNotFound,
 	rpc.Forbidden:    http.StatusForbidden,
 	rpc.AlreadyAdded: http.StatusConflict,
 }
 
-// serveRow answers with the value of a row, as REST does. The row knows who may call it.
+// serveOpsMethod calls an ops.* method and responds with its result, as the REST API does. The method
+// authorizes the caller.
 func (d *Dashboard) serveRow(w http.ResponseWriter, r *http.Request, name string, arguments []any) {
 	value, err := d.cfg.Table.Call(r.Context(), "ops."+name, arguments)
 	var data []byte
@@ -95,5 +97,5 @@ func (d *Dashboard) serveRow(w http.ResponseWriter, r *http.Request, name string
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
-	w.Write(data) // an error means that the browser has gone
+	w.Write(data) // fails only if the client has disconnected
 }

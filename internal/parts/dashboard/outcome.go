@@ -16,25 +16,26 @@ import (
 )
 
 const (
-	// tailLines and tailBytes are how much is shown of what a process wrote before its start failed.
+	// tailLines and tailBytes limit the log excerpt that is shown for a failed start.
 	tailLines, tailBytes = 20, 8 << 10
-	// maxNamed is how many processes are named in a sentence.
+	// maxNamed is the maximum number of processes that a result message lists by name.
 	maxNamed = 6
 )
 
-// failure is why a job failed, with the last lines of the process that did not start.
+// failure is the error of a job, with the last log lines of the process that did not start.
 type failure struct{ text, tail string }
 
 func (f *failure) Error() string { return f.text }
 
-// failedStarts are the faults of starts that were tried and came to nothing.
+// failedStarts are the RPC fault codes that mean a start was attempted and failed.
 var failedStarts = []int{rpc.AbnormalTermination, rpc.SpawnError, rpc.NotRunning}
 
-// came compares what was to come of a job with what shows after it. err is what the calls said.
+// verifyOutcome compares the forecast of a job with the cluster state after it, and returns the result text.
+// The argument err is the error of the job's RPC calls.
 func (d *Dashboard) came(ctx context.Context, r order, before *cluster.View, err error) (string, error) {
 	var fault *rpc.Fault
-	if err != nil && (len(r.Starts) == 0 || len(r.Starts) == 1 && errors.As(err, &fault) &&
-		!slices.Contains(failedStarts, fault.Code)) {
+	if err != nil && (len(r.Starts) == 0 ||
+		len(r.Starts) == 1 && errors.As(err, &fault) && !slices.Contains(failedStarts, fault.Code)) {
 		return "", err
 	}
 	var missing, remain []Place
@@ -90,8 +91,9 @@ func infoAt(v *cluster.View, p Place) *cluster.ProcessInfo {
 	return nil
 }
 
-// comes reports whether a process has come up since a View before, where it was to or where the rules wanted, or has ended as it should; and
-// whether that is sure by now. The place tells where it was tried, and why it is not up.
+// checkStarted reports whether process p has started since the View before, or has run and exited as expected.
+// isFinal reports whether the start attempt is over. The result at holds the node of the attempt and the reason
+// for a failure.
 func comes(before, now *cluster.View, p Place) (up, sure bool, at Place) {
 	shown := now.Process(process.ParseNamespec(p.Process))
 	if shown == nil {
@@ -101,7 +103,7 @@ func comes(before, now *cluster.View, p Place) (up, sure bool, at Place) {
 	if p.Node != "" {
 		last = &cluster.ProcessAt{Identifier: p.Node, Info: shown.At(p.Node)}
 	}
-	if shown.Reason != "" && len(shown.Running) == 0 { // it did not come to any node
+	if shown.Reason != "" && len(shown.Running) == 0 { // the process was not placed on any node
 		return false, true, Place{Process: p.Process, Why: shower{view: now}.why(shown, last)}
 	}
 	if last == nil || last.Info == nil {
@@ -114,7 +116,7 @@ func comes(before, now *cluster.View, p Place) (up, sure bool, at Place) {
 	sure = anew && (info.State != process.Starting || info.Culprit != "") && info.State != process.Stopping
 	at = Place{Process: p.Process, Node: last.Identifier}
 	switch {
-	case !anew: // what is known is about an earlier start
+	case !anew: // the available information is about an earlier start
 	case info.State == process.Stopping || info.State == process.Stopped:
 		at.Why = "a user has stopped it"
 	default:
@@ -123,7 +125,8 @@ func comes(before, now *cluster.View, p Place) (up, sure bool, at Place) {
 	return up, sure, at
 }
 
-// explain tells why processes did not start, with the last lines of the first one.
+// explainFailedStarts returns an error that says why processes did not start, with the last log lines of the
+// first of them.
 func (d *Dashboard) explain(ctx context.Context, s shower, r order, missing []Place, err error) error {
 	first := missing[0]
 	why := func(p Place) string {
@@ -153,7 +156,8 @@ func (d *Dashboard) explain(ctx context.Context, s shower, r order, missing []Pl
 	return f
 }
 
-// see waits for a View that shows something, and reports whether one did before ctx ended. What a Supervisor alone shows is there at once.
+// waitForView waits until a View satisfies check, and reports whether that happened before ctx was done. In
+// standalone mode the View is always current, so it checks only once.
 func (d *Dashboard) see(ctx context.Context, look func(*cluster.View) bool) bool {
 	if d.cfg.Node == nil {
 		return look(d.newest())
@@ -177,7 +181,7 @@ func lastLines(text string, n int) string {
 	return strings.Join(lines[max(0, len(lines)-n):], "\n")
 }
 
-// places names some places in a sentence.
+// joinPlacements formats up to maxNamed placements as a list and counts the rest.
 func (s shower) places(list []Place, say func(Place) string) string {
 	var parts []string
 	for _, p := range list[:min(len(list), maxNamed)] {
@@ -190,7 +194,7 @@ func (s shower) places(list []Place, say func(Place) string) string {
 	return text
 }
 
-// outcome says what is now.
+// outcome describes the state after a successful job.
 func (s shower) outcome(r order) string {
 	if name := processOf(r.JobRequest); name != "" {
 		p := s.view.Process(process.ParseNamespec(name))
@@ -205,7 +209,7 @@ func (s shower) outcome(r order) string {
 		}
 		return "done"
 	}
-	at := map[string][]string{} // the processes of each node
+	at := map[string][]string{} // process names by node
 	for _, p := range r.Starts {
 		if last := doctor.Last(s.view.Process(process.ParseNamespec(p.Process))); last != nil {
 			id := cmp.Or(p.Node, last.Identifier)
@@ -223,7 +227,7 @@ func (s shower) outcome(r order) string {
 	return "started " + strings.Join(parts, "; ")
 }
 
-// on names nodes behind what is there, "" for none.
+// onNodes returns a suffix such as " on a and b", or "" if nodes is empty.
 func (s shower) on(nodes []string) string {
 	if len(nodes) == 0 {
 		return ""

@@ -24,8 +24,8 @@ import (
 //go:embed static
 var embedded embed.FS
 
-// safety are the headers of each answer: everything comes from this site, and no other site may show it in a frame. The base-uri is that of
-// the shell itself.
+// securityHeaders are set on every response. They forbid content from other sites and framing. The policy
+// allows base-uri 'self' because the HTML shell has a base element.
 var safety = map[string]string{
 	"Content-Security-Policy": "default-src 'self'; script-src 'self'; style-src 'self'; img-src 'self' data:; object-src 'none'; " +
 		"form-action 'self'; base-uri 'self'; frame-ancestors 'none'",
@@ -34,21 +34,22 @@ var safety = map[string]string{
 	"Referrer-Policy":        "same-origin",
 }
 
-// asset is one file of the pages.
+// asset is one embedded static file.
 type asset struct {
-	kind    string                   // its media type
-	content func() (*content, error) // made when it is asked for first: a daemon that nobody looks at has no use for it
+	kind    string                   // the media type
+	content func() (*content, error) // loads and compresses the file on first use
 }
 
 type content struct {
-	tag        string // weak: the packed file has the same
+	tag        string // a weak ETag, shared by the plain and the gzip form
 	data, gzip []byte
 }
 
-// assets returns all that is embedded, by name.
+// assets returns all embedded files by name.
 var assets = sync.OnceValue(func() map[string]*asset {
 	files := map[string]*asset{}
-	_ = fs.WalkDir(embedded, "static", func(name string, entry fs.DirEntry, _ error) error { // an embedded folder can always be read
+	// Walking an embedded directory cannot fail.
+	_ = fs.WalkDir(embedded, "static", func(name string, entry fs.DirEntry, _ error) error {
 		if !entry.IsDir() {
 			files[strings.TrimPrefix(name, "static/")] = &asset{
 				kind:    mediaType(name),
@@ -77,7 +78,8 @@ func readAsset(name string) (*content, error) {
 	return &content{tag: `W/"` + hex.EncodeToString(sum[:8]) + `"`, data: data, gzip: packed.Bytes()}, err
 }
 
-// mediaType does not depend on the files of the system.
+// mediaType returns the media type of a file. The dashboard's own types are fixed here, so that they do not
+// depend on the system's MIME tables.
 func mediaType(name string) string {
 	switch path.Ext(name) {
 	case ".js":
@@ -98,7 +100,8 @@ func filesOf(extension string) []string {
 		func(name string) bool { return path.Ext(name) != extension })
 }
 
-// serveFile serves one of the files. Browsers ask each time whether it is still the same: its name does not change with a new version.
+// serveFile serves a static file. Browsers must revalidate it on each use, because file names do not change
+// between releases.
 func (d *Dashboard) serveFile(w http.ResponseWriter, r *http.Request) {
 	asset := assets()[r.PathValue("name")]
 	if asset == nil {
@@ -126,28 +129,28 @@ func (d *Dashboard) serveFile(w http.ResponseWriter, r *http.Request) {
 		data = file.gzip
 	}
 	h.Set("Content-Length", strconv.Itoa(len(data)))
-	w.Write(data) // an error means that the browser has gone
+	w.Write(data) // fails only if the client has disconnected
 }
 
-// page is what the shell shows before, or without, its script.
+// page holds the data of the HTML shell, which is visible before JavaScript has loaded or if it is disabled.
 type page struct {
-	Base    string // the way to the root of the site
+	Base    string // relative path to the root of the site
 	Title   string
 	Look    Look
-	Path    string // below ui/
-	Self    string // the address of the page, from the root of the site
+	Path    string // first path segment below /ui/
+	Self    string // URL of the page, relative to the root of the site
 	All     *Snapshot
-	Modules []string // all scripts: a browser fetches them at once instead of one wave after the other
+	Modules []string // all scripts, preloaded so that the browser fetches them in parallel
 	Styles  []string
-	// Node, App and Process narrow the tables.
+	// Node, App and Process filter the tables.
 	Node, App, Process string
 	Failed             int
-	ReadOnly           bool // the user may not act
+	ReadOnly           bool // set if the user may not run actions
 	User, May          string
 	Confined           bool // the user may see only some programs
 }
 
-// has reports whether the reader has an application, and a process of it unless that is "".
+// has reports whether the user can see the application and, if process is not empty, that process in it.
 func (p page) has(app, process string) bool {
 	return slices.ContainsFunc(p.All.Applications, func(a Application) bool {
 		return a.Name == app && (process == "" ||
@@ -155,7 +158,7 @@ func (p page) has(app, process string) bool {
 	})
 }
 
-// Nick is what people call a node.
+// Nick returns the display name of a node.
 func (p page) Nick(id string) string {
 	for _, n := range p.All.Nodes {
 		if n.ID == id {
@@ -165,7 +168,7 @@ func (p page) Nick(id string) string {
 	return id
 }
 
-// servePage serves the shell with what can be read without a script.
+// servePage serves the HTML shell, which is readable without JavaScript.
 func (d *Dashboard) servePage(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		w.Header().Set("Allow", "GET, HEAD")
@@ -230,10 +233,10 @@ func (d *Dashboard) servePage(w http.ResponseWriter, r *http.Request) {
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	h.Set("Cache-Control", "no-store")
 	w.WriteHeader(status)
-	w.Write(text.Bytes()) // an error means that the browser has gone
+	w.Write(text.Bytes()) // fails only if the client has disconnected
 }
 
-// titles are the pages without an object.
+// titles holds the titles of the pages that are not about a specific node, application or process.
 var titles = map[string]string{
 	"processes": "Processes",
 	"conflicts": "Conflicts",
@@ -250,7 +253,7 @@ var titles = map[string]string{
 	"apps":      "Applications",
 }
 
-// newRoutes is all that is below ui/.
+// newRoutes returns the router for all paths below /ui/.
 func (d *Dashboard) newRoutes() *http.ServeMux {
 	mux := http.NewServeMux()
 	routes := map[string]http.HandlerFunc{
@@ -283,7 +286,7 @@ func (d *Dashboard) newRoutes() *http.ServeMux {
 		mux.HandleFunc(pattern, permitted(pattern, h))
 	}
 	mux.HandleFunc("GET /ui", func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Location", "ui/") // relative: a proxy may add a prefix
+		w.Header().Set("Location", "ui/") // relative, because a proxy may add a path prefix
 		w.WriteHeader(http.StatusFound)
 	})
 	mux.HandleFunc("/ui/api/", func(w http.ResponseWriter, r *http.Request) {

@@ -12,14 +12,14 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// Part serves the dashboard below /ui/, and what the dashboards of other nodes ask of this one.
+// Part serves the dashboard below /ui/ and handles requests from the dashboards of other nodes.
 type Part struct {
 	*Dashboard
-	recorder *usage.Recorder // nil when nothing is kept
+	recorder *usage.Recorder // nil if usage recording is off
 	base     *base.Base
 }
 
-// Open implements daemon.Part.
+// Open implements base.Part.
 func (p *Part) Open(b *base.Base) error {
 	p.base = b
 	cfg := Config{
@@ -57,12 +57,13 @@ func (p *Part) Open(b *base.Base) error {
 	return nil
 }
 
-// audience are the pages that show statistics.
+// statsSubscriber subscribes the dashboard to statistics messages on behalf of its open pages.
 type audience struct{ *Dashboard }
 
 func (a audience) Listens(header string) bool { return a.Wants(header) }
 
-// record starts to record the usage of the programs and the host, if there are pages that can show it.
+// newUsageRecorder sets up the recording of program and host resource usage. It returns nil if history is
+// disabled or there is no TCP server to display it.
 func (p *Part) record(b *base.Base) *usage.Recorder {
 	if !b.Config.Supervisord.History || len(b.Config.Inet) == 0 {
 		return nil
@@ -75,14 +76,15 @@ func (p *Part) record(b *base.Base) *usage.Recorder {
 		MeasureHost: stats.NewHostMeter().Measure,
 		Measure:     func() (map[string]stats.Use, error) { return meter.Measure(b.Targets()) },
 	})
-	for _, known := range b.Supervisor.Processes() { // some run already after an upgrade
+	// After an in-place upgrade of the daemon, some processes are already running.
+	for _, known := range b.Supervisor.Processes() {
 		p.recorder.State(known.Info)
 	}
 	b.OnChange(p.recorder.Heard)
 	return p.recorder
 }
 
-// Run implements daemon.Part.
+// Run implements base.Part.
 func (p *Part) Run(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
@@ -92,7 +94,7 @@ func (p *Part) Run(ctx context.Context) {
 	p.Dashboard.Run(ctx)
 }
 
-// Close implements daemon.Part.
+// Close implements base.Part.
 func (p *Part) Close() error {
 	if p.recorder == nil {
 		return nil

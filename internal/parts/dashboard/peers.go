@@ -14,13 +14,14 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// PeerPath is where a node serves the dashboards of its peers.
+// PeerPath is the URL prefix under which a node serves the dashboards of other nodes.
 const PeerPath = "/cluster/dashboard/"
 
-// maxAnswer bounds the answer of a peer to one request, in bytes.
+// maxPeerResponse limits the size of a response from another node, in bytes.
 const maxAnswer = 64 << 20
 
-// Peers answers the dashboards of other nodes: calls of the method table, logs and statistics of this node.
+// Peers returns the handler that gives the dashboards of other nodes access to this node's RPC methods, logs
+// and statistics.
 func (d *Dashboard) Peers() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("POST "+node.CallPath, node.TakeCalls(d.cfg.Table))
@@ -35,7 +36,8 @@ func (d *Dashboard) Peers() http.Handler {
 	return mux
 }
 
-// call calls a row of the method table on a node. The value is as XML-RPC brings it, wherever the row was.
+// call calls an RPC method on a node. Local results are converted to the same generic types that XML-RPC
+// decodes to.
 func (d *Dashboard) call(ctx context.Context, identifier, method string, args ...any) (any, error) {
 	if identifier == "" || identifier == d.current().Self.Identifier {
 		value, err := d.cfg.Table.Call(ctx, method, args)
@@ -52,7 +54,7 @@ func (d *Dashboard) call(ctx context.Context, identifier, method string, args ..
 	return value, err
 }
 
-// remote returns the answer of a peer to a GET as it is.
+// getFromPeer sends a GET request to the dashboard of another node. Any status other than 200 becomes an error.
 func (d *Dashboard) remote(ctx context.Context, node, what string, query url.Values) (*http.Response, error) {
 	resp, err := d.cfg.Node.Request(ctx, http.MethodGet, node, PeerPath+what+"?"+query.Encode(), nil)
 	if err != nil {
@@ -71,7 +73,7 @@ func (d *Dashboard) remote(ctx context.Context, node, what string, query url.Val
 	return resp, nil
 }
 
-// forward passes the answer of a peer on.
+// forward sends a GET request to another node and copies the response to w.
 func (d *Dashboard) forward(w http.ResponseWriter, r *http.Request, node, what string, query url.Values) {
 	resp, err := d.remote(r.Context(), node, what, query)
 	if err != nil {
@@ -86,5 +88,5 @@ func (d *Dashboard) forward(w http.ResponseWriter, r *http.Request, node, what s
 	}
 	w.Header().Set("Content-Type", resp.Header.Get("Content-Type"))
 	w.Header().Set("Cache-Control", "no-store")
-	w.Write(body.Bytes()) // an error means that the browser has gone
+	w.Write(body.Bytes()) // fails only if the client has disconnected
 }

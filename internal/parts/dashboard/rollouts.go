@@ -7,13 +7,14 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// followSets sends a page the latest roll-out of each set, and again with each step, until ctx ends.
+// followSets sends a client the latest roll-out of each deployment set, and then every update, until ctx is
+// done.
 func (d *Dashboard) followSets(ctx context.Context, to chan<- message) {
 	d.cfg.Rollouts.Watch(ctx, func(r api.Rollout) {
 		if r.Set == 0 {
 			return
 		}
-		data, _ := rpc.AppendJSON(nil, r) // it has only texts and numbers
+		data, _ := rpc.AppendJSON(nil, r) // cannot fail, since r holds only strings and numbers
 		select {
 		case to <- message{event: "set", data: data}:
 		case <-ctx.Done():

@@ -22,21 +22,21 @@ const (
 	linesTimeout = 5 * time.Second
 )
 
-// Run is one run of a process with a schedule.
+// Run is one execution of a scheduled process.
 type Run struct {
 	Node   string  `json:"node"`
 	Began  float64 `json:"began"`
-	Ended  float64 `json:"ended"`  // 0 while it runs, and if its end was not recorded
+	Ended  float64 `json:"ended"`  // 0 while running, or if the exit was not recorded
 	Result string  `json:"result"` // running, succeeded, failed, stopped or unknown
-	How    string  `json:"how"`    // "exit status 3"
-	By     string  `json:"by"`     // "its schedule", a user, or "" if the daemon has started it for another reason
-	Line   string  `json:"line"`   // its last line of output
+	How    string  `json:"how"`    // for example "exit status 3"
+	By     string  `json:"by"`     // "its schedule", a user, or empty if the daemon started it for another reason
+	Line   string  `json:"line"`   // the last line of output
 
-	since, until time.Time // its lines lie between them
-	pid          int       // 0 if the records do not have it
+	since, until time.Time // time range of the run's log lines
+	pid          int       // 0 if the history records have no pid
 }
 
-// serveRuns answers with the latest runs of a process on all nodes, newest first.
+// serveRuns responds with the latest runs of a process on all nodes, newest first.
 func (d *Dashboard) serveRuns(w http.ResponseWriter, r *http.Request) {
 	p := d.current().Process(process.ParseNamespec(r.FormValue("process")))
 	if p == nil {
@@ -70,7 +70,8 @@ func (d *Dashboard) serveRuns(w http.ResponseWriter, r *http.Request) {
 	answer(w, http.StatusOK, runs)
 }
 
-// runsOf finds the latest runs in the records of one process, which come oldest first. The retries of a start belong to its run.
+// runsOf extracts the latest runs from the history records of one process, which must be sorted oldest first.
+// Start retries count as part of the same run.
 func runsOf(list []records.Record) []Run {
 	runs := []Run{}
 	latest := map[string]int{}
@@ -111,16 +112,20 @@ func runsOf(list []records.Record) []Run {
 			if before.Result == "running" {
 				before.Result = "unknown"
 			}
-			if second := at.Truncate(time.Second); before.Ended < node.Wall(second) { // the times in lines may lack fractions
+			// Log timestamps may have whole seconds only, so round the start down if the previous run ended
+			// earlier.
+			if second := at.Truncate(time.Second); before.Ended < node.Wall(second) {
 				run.since = second
 			}
 			if before.until.IsZero() || before.until.After(run.since) {
 				before.until = run.since.Add(-time.Microsecond)
 			}
-			latest[r.Node], runs = len(runs), append(runs, run)
+			latest[r.Node] = len(runs)
+			runs = append(runs, run)
 		case r.PID != 0 && before.pid != 0 && r.PID != before.pid: // The start of that run is not in the list.
 		case before.Result == "running" && runResults[r.State] != "":
-			if hasParallel[r.Node] { // Other runs write on after this one.
+			// Parallel runs may keep writing to the log after this run has ended.
+			if hasParallel[r.Node] {
 				before.until = at
 			}
 			before.Ended = node.Wall(at)
@@ -136,7 +141,7 @@ func runsOf(list []records.Record) []Run {
 	return runs[:min(len(runs), maxRuns)]
 }
 
-// runResults are the states that end a run.
+// runResults maps each process state that ends a run to the result of the run.
 var runResults = map[string]string{"EXITED": "succeeded", "FATAL": "failed", "UNKNOWN": "failed", "STOPPED": "stopped"}
 
 // lastLine returns the last line that a run has written, "" if its log has none or cannot be read.

@@ -11,15 +11,16 @@ import (
 	"github.com/supvisors/supvisors/internal/node"
 )
 
-// Samples are the statistics that a node has kept. A node of an older release leaves MB and Cores 0.
+// Samples is the statistics history of a node. Nodes of older releases leave MB and Cores 0.
 type Samples struct {
 	Period  float64 `json:"period"` // seconds
-	MB      float64 `json:"mb"`     // the memory of which its processes have a share
-	Cores   int     `json:"cores"`  // the load of a process is in percent of so many
+	MB      float64 `json:"mb"`     // total memory in MB, the base of the memory percentages
+	Cores   int     `json:"cores"`  // number of cores that corresponds to 100% process CPU
 	Samples []Stats `json:"samples"`
 }
 
-// serveStats answers with the samples of a host, or of the process that is named. With latest it sends one sample of the host and all processes.
+// serveStats responds with the samples of a host or of the named process. With the parameter latest, it sends
+// one sample that covers the host and all processes.
 func (d *Dashboard) serveStats(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	of, ok := d.nodeOf(w, q)

@@ -17,27 +17,28 @@ import (
 )
 
 const (
-	// searchTime is how long one request may search, and maxFound how many lines it may find. The next one goes on from there.
+	// searchTime and maxFound limit the duration and the matches of one search request. The client can continue
+	// with another request.
 	searchTime, maxFound = 5 * time.Second, 500
-	// maxFoundText bounds what is sent of a line, in bytes.
+	// maxFoundText is the maximum number of bytes that are sent of a matching line.
 	maxFoundText = 8 << 10
-	// searchPiece is how often a search tells what it has found and how far it has come.
+	// searchReportInterval is how often a search sends its matches and its progress.
 	searchPiece = 200 * time.Millisecond
-	// searchSlice is after how many bytes a search lets others work and looks at the clock.
+	// searchSlice is the number of bytes after which a search yields the processor and checks its time limit.
 	searchSlice = 64 << 10
-	// maxSearches is how many searches work at a time; others wait.
+	// maxSearches is the maximum number of concurrent searches. Further searches wait.
 	maxSearches = 2
 )
 
-// search is what a page searches for in a log, from its end back to its beginning.
+// search holds the parameters of a log search, which runs backward from the end of the log.
 type search struct {
 	process, channel string
 	lines            *matcher
 	since, until     time.Time     // zero for no bound
-	before           logfile.Place // where it goes on, zero for the end
+	before           logfile.Place // position at which to continue; zero means the end of the log
 }
 
-// newSearch reads what a request wants to be found.
+// newSearch parses the search parameters of a query.
 func newSearch(q url.Values) (s *search, err error) {
 	s = &search{process: q.Get("process"), channel: q.Get("channel")}
 	s.lines, err = newMatcher(q.Get("text"), q.Get("regex") != "")
@@ -65,7 +66,7 @@ func newSearch(q url.Values) (s *search, err error) {
 	return s, nil
 }
 
-// serveSearch streams what is found in a log, as one Found after the other, until the search ends or the page does.
+// serveSearch streams a series of Found batches until the search ends or the client disconnects.
 func (d *Dashboard) serveSearch(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	s, err := newSearch(q)
@@ -81,7 +82,7 @@ func (d *Dashboard) serveSearch(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("Content-Type", "application/x-ndjson")
 	h.Set("Cache-Control", "no-store")
-	h.Set("X-Accel-Buffering", "no") // a proxy in front must not hold pieces back
+	h.Set("X-Accel-Buffering", "no") // disable buffering in reverse proxies
 	if node != d.current().Self.Identifier {
 		q.Del("node")
 		resp, err := d.remote(r.Context(), node, "search", q)
@@ -90,7 +91,7 @@ func (d *Dashboard) serveSearch(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		defer resp.Body.Close()
-		io.Copy(out, resp.Body) // an error means that one of the two has gone
+		io.Copy(out, resp.Body) // fails only if the client or the peer has disconnected
 		return
 	}
 	documents := json.NewEncoder(out)
@@ -100,7 +101,7 @@ func (d *Dashboard) serveSearch(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// prompt sends each piece at once, and gives it its own time.
+// flushWriter renews the write deadline before each write and flushes the response after it.
 type prompt struct {
 	w  http.ResponseWriter
 	rc *http.ResponseController
@@ -114,7 +115,7 @@ func (p prompt) Write(data []byte) (int, error) {
 	return n, err
 }
 
-// search tells the lines of a log of this node that match, the last one first.
+// search passes the matching lines of a local log to send in batches, newest first.
 func (d *Dashboard) search(ctx context.Context, s *search, tell func(Found) error) error {
 	select {
 	case d.searches <- struct{}{}:
@@ -137,7 +138,8 @@ func (d *Dashboard) search(ctx context.Context, s *search, tell func(Found) erro
 	piece := Found{Lines: []FoundLine{}, ByFiles: !exact}
 	found, size := 0, 0
 	for line, err := range h.LinesBack(span) {
-		if err != nil { // the other files have their lines
+		// Report an unreadable file and continue with the other files.
+		if err != nil {
 			if err := tell(Found{Lines: []FoundLine{}, Error: err.Error()}); err != nil {
 				return err
 			}
@@ -182,7 +184,7 @@ func newFoundLine(h *logfile.History, line logfile.Line) FoundLine {
 	}
 }
 
-// timeOf is the time with which a line begins, 0 for none.
+// timeOf returns the timestamp at the start of a log line, or 0 if there is none.
 func timeOf(h *logfile.History, line logfile.Line) float64 {
 	t, ok := logfile.Stamp(line.Text, h.Files()[h.Index(line.File)].Changed)
 	if !ok {

@@ -11,14 +11,16 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// openSequence is a record that goes on. Its steps stay in their places until it ends, so that a change of one process costs the same however many there are.
+// openSequence is a Sequence in progress. Its steps keep their indexes until it ends, so that updating one step
+// takes constant time.
 type openSequence struct {
 	*Sequence
 	places map[process.Namespec]int
-	seen   []*cluster.ProcessView // as the steps have them
+	seen   []*cluster.ProcessView // the process states that the steps currently reflect
 }
 
-// sequence keeps the record of the start or the stop of an application. One that turns into the other is two.
+// recordSequence tracks the start or stop of an application. If a start turns into a stop, or the reverse, a
+// new sequence begins.
 func (t *taking) sequence(was cluster.ApplicationState, is *cluster.ApplicationView) {
 	kind := sequenceKinds[is.State]
 	open := t.open[is.Name]
@@ -43,13 +45,13 @@ func (t *taking) sequence(was cluster.ApplicationState, is *cluster.ApplicationV
 	t.tellSequence(open.Sequence)
 }
 
-// starts reports whether a process is starting, and not by an automatic restart.
+// isFreshStart reports whether a process is starting for a reason other than an automatic restart.
 func starts(p *cluster.ProcessView) bool {
 	last := doctor.Last(p)
 	return (p.Shown == process.Starting || p.Shown == process.Backoff) && last != nil && last.Info.Restarts == 0
 }
 
-// sequenceKinds are the states of an application in which a sequence goes on.
+// sequenceKinds maps the transitional states of an application to the kind of sequence in progress.
 var sequenceKinds = map[cluster.ApplicationState]string{
 	cluster.ApplicationStarting: "start",
 	cluster.ApplicationStopping: "stop",
@@ -61,8 +63,8 @@ func (t *taking) tellSequence(s *Sequence) {
 	}
 }
 
-// closeSequences ends the records of the applications that have come to rest. Between two numbers of a sequence an application rests too, but
-// not the node that starts it.
+// closeSequences ends the sequences of applications that are neither starting nor stopping. An application also
+// looks idle between two stages of its sequence, so nothing is closed while any node is busy.
 func (t *taking) closeSequences() {
 	if len(t.open) == 0 || t.busy() {
 		return
@@ -74,10 +76,11 @@ func (t *taking) closeSequences() {
 	}
 }
 
-// closeSequence ends a record with its last step. It drops the steps that never began, except those that an earlier failure has blocked.
+// closeSequence ends a sequence at the time of its last step. It drops the steps that never began, except those
+// that an earlier failure blocked.
 func (t *taking) closeSequence(s *openSequence) {
 	delete(t.open, s.App)
-	failed := math.MaxInt // the first number with a failure
+	failed := math.MaxInt // the lowest sequence number that failed
 	for _, step := range s.Steps {
 		if step.State == process.Fatal.String() {
 			failed = min(failed, step.Number)
@@ -93,14 +96,14 @@ func (t *taking) closeSequence(s *openSequence) {
 	t.tellSequence(s.Sequence)
 }
 
-// busy reports whether any node has starts or stops in progress.
+// isClusterBusy reports whether any node has starts or stops in progress.
 func (t *taking) busy() bool {
 	return slices.ContainsFunc(t.view.Instances, func(n *cluster.InstanceView) bool {
 		return n.State == cluster.InstanceRunning && (n.Modes.Starting || n.Modes.Stopping)
 	})
 }
 
-// beginSequence begins a record in which all processes wait that belong to the sequence.
+// beginSequence creates a sequence with one step for each process that takes part in the start or stop.
 func (t *taking) beginSequence(app *cluster.ApplicationView, kind string) *openSequence {
 	s := &openSequence{
 		Sequence: &Sequence{App: app.Name, Kind: kind, Began: t.now, Steps: []Step{}},
@@ -121,18 +124,19 @@ func (t *taking) beginSequence(app *cluster.ApplicationView, kind string) *openS
 					step.Node = last.Identifier
 				}
 			}
-			s.places[p.Namespec], s.Steps = len(s.Steps), append(s.Steps, step)
+			s.places[p.Namespec] = len(s.Steps)
+			s.Steps = append(s.Steps, step)
 		}
 	}
 	return s
 }
 
-// moving reports whether a process is on its way up or down.
+// isInTransition reports whether a process is starting or stopping.
 func moving(p *cluster.ProcessView) bool {
 	return p.Shown == process.Starting || p.Shown == process.Backoff || p.Shown == process.Stopping
 }
 
-// record brings the steps of a sequence up to date.
+// updateSteps updates the steps of a sequence from the current process states.
 func (t *taking) record(s *openSequence, app *cluster.ApplicationView) {
 	before := s.seen
 	s.seen = app.Processes
@@ -143,14 +147,15 @@ func (t *taking) record(s *openSequence, app *cluster.ApplicationView) {
 		i, known := s.places[p.Namespec]
 		last := doctor.Last(p)
 		if last != nil && last.Info.Restarts > 0 && (!known || s.Steps[i].Ended > 0) {
-			continue // it comes up again by itself
+			continue // an automatic restart is not part of the sequence
 		}
 		if !known {
 			if !p.State.IsRunning() || p.State == process.Running {
 				continue
 			}
 			i = len(s.Steps)
-			s.places[p.Namespec], s.Steps = i, append(s.Steps, Step{
+			s.places[p.Namespec] = i
+			s.Steps = append(s.Steps, Step{
 				Process: p.Namespec.String(),
 				Number:  p.Rules.StartSequence,
 			})
@@ -179,7 +184,7 @@ func (t *taking) record(s *openSequence, app *cluster.ApplicationView) {
 	}
 }
 
-// ordered returns a copy that has the steps in the order of their beginning.
+// ordered returns a copy of s with the steps sorted by start time.
 func (s *Sequence) ordered() Sequence {
 	copied := *s
 	copied.Steps = slices.Clone(s.Steps)
@@ -193,7 +198,7 @@ func (s *Sequence) ordered() Sequence {
 	return copied
 }
 
-// began orders what waits behind all that has begun.
+// startSortKey returns the start time of a step. Steps that have not started sort last.
 func began(s Step) float64 {
 	if s.Began == 0 {
 		return math.MaxFloat64

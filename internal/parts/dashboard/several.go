@@ -12,15 +12,15 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// maxCalls is how many calls a job makes at one time.
+// maxCalls is the maximum number of concurrent RPC calls of one job.
 const maxCalls = 32
 
-// startApplication starts what its Forecast has.
+// startApplication starts the processes that the Forecast lists.
 func (d *Dashboard) startApplication(ctx context.Context, r order) error {
 	switch {
 	case !d.fixed.Clustered:
 		return d.startGroup(ctx, r)
-	case r.whole || d.current().Application(r.Target) == nil: // whose answer says that there is none
+	case r.whole || d.current().Application(r.Target) == nil: // the call rejects an unknown name
 		return d.done(ctx, "", "supvisors.start_application", d.strategy(r.JobRequest), r.Target, true)
 	case len(r.Starts) == 0 && len(r.resumes) == 0:
 		return errors.New("all that starts with it is up")
@@ -39,7 +39,8 @@ func (d *Dashboard) stopApplication(ctx context.Context, r order) error {
 	return d.done(ctx, "", "supvisors.stop_application", r.Target, true)
 }
 
-// restartApplication starts all again that was up.
+// restartApplication stops an application and starts its start_sequence and all other processes that were
+// running.
 func (d *Dashboard) restartApplication(ctx context.Context, r order) error {
 	ctx, done := supervisor.ForRestart(ctx)
 	defer done()
@@ -54,7 +55,8 @@ func (d *Dashboard) restartApplication(ctx context.Context, r order) error {
 	return errors.Join(err, d.startPlaces(ctx, r, byHand))
 }
 
-// startGroup leaves the order to the priorities of the Supervisor, unless something is to stay down.
+// startGroup starts a group in the supervisor's priority order. If some processes must stay stopped, it starts
+// the others individually.
 func (d *Dashboard) startGroup(ctx context.Context, r order) error {
 	if len(r.Leaves) > len(r.resumes) {
 		return d.startPlaces(ctx, r, r.Starts)
@@ -86,7 +88,7 @@ func (d *Dashboard) stopNode(ctx context.Context, r order) error {
 	return d.several(ctx, r.Node, "supervisor.stopAllProcesses", true)
 }
 
-// several calls a row that answers for each of several processes.
+// callForMany calls an RPC method that returns one result per process, and combines the failures.
 func (d *Dashboard) several(ctx context.Context, node, method string, args ...any) error {
 	value, err := d.call(ctx, node, method, args...)
 	if err != nil {
@@ -95,8 +97,8 @@ func (d *Dashboard) several(ctx context.Context, node, method string, args ...an
 	return failures(value)
 }
 
-// startPlaces starts processes where they are to be: those of one number of the start sequence together, the next ones when these are up.
-// It first resumes the jobs of the order.
+// startPlaces first resumes the scheduled jobs of r and then starts the processes in start_sequence order.
+// Processes with the same number start concurrently, and the next number waits for them.
 func (d *Dashboard) startPlaces(ctx context.Context, r order, places []Place) error {
 	v := d.current()
 	number := func(p Place) int {
@@ -134,19 +136,20 @@ func (d *Dashboard) startPlaces(ctx context.Context, r order, places []Place) er
 	return errors.Join(failed...)
 }
 
-// stopPlaces stops processes where they are.
+// stopPlaces stops each process on its node, concurrently.
 func (d *Dashboard) stopPlaces(ctx context.Context, places []Place) error {
 	return errors.Join(together(places, func(p Place) error {
 		var fault *rpc.Fault
 		err := d.done(ctx, p.Node, "supervisor.stopProcess", p.Process, true)
 		if errors.As(err, &fault) && fault.Code == rpc.NotRunning {
-			return nil // it has ended by itself
+			return nil // the process has already exited
 		}
 		return err
 	})...)
 }
 
-// together does the same for several places at one time, and returns the error of each.
+// runConcurrently calls do for each placement, at most maxCalls at a time, and returns the errors in the same
+// order.
 func together(places []Place, do func(Place) error) []error {
 	failed := make([]error, len(places))
 	free := make(chan struct{}, maxCalls)

@@ -9,7 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/parts/markup"
 )
 
-// write writes the shell of a page: what can be read without its script.
+// write renders the HTML shell of the page, which is readable without JavaScript.
 func (p page) write(w *markup.Page) {
 	name := p.Look.Name
 	if name == "" {

@@ -14,7 +14,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// shower turns parts of a View into documents. What the View does not know, it gets from the history.
+// renderer converts parts of a cluster View into API documents, adding data from the history.
 type shower struct {
 	view *cluster.View
 	past *history
@@ -58,7 +58,7 @@ func (s shower) node(n *cluster.InstanceView) Node {
 	}
 }
 
-// planned tells how a user has ended or drained a node.
+// planned describes a shutdown or drain of the node that a user requested, or returns "".
 func planned(n *cluster.InstanceView) string {
 	switch {
 	case n.Absence.Planned():
@@ -143,14 +143,15 @@ func (s shower) process(a *cluster.ApplicationView, p *cluster.ProcessView) Proc
 			Job:       info.Job || info.NextRun > 0,
 			Unhealthy: info.Unhealthy,
 		}
-		if info.State != process.Fatal { // it may have gone with its node
+		// A FATAL process is not shown as flapping, since it may have been lost with its node.
+		if info.State != process.Fatal {
 			show.At[i].Flapping = info.FlappingUntil
 		}
 	}
 	return show
 }
 
-// wrong returns what is wrong with a process. What the past knows of it is told too.
+// problems returns the findings of package doctor for a process, with details from the history.
 func (s shower) wrong(a *cluster.ApplicationView, p *cluster.ProcessView) []Trouble {
 	all := []Trouble{}
 	for _, problem := range doctor.Member(s.view, a, p, time.Now()) {
@@ -170,7 +171,7 @@ func (s shower) wrong(a *cluster.ApplicationView, p *cluster.ProcessView) []Trou
 	return all
 }
 
-// why tells what went wrong with a process, "" when nothing did.
+// failureReason describes why a process failed, waits or is unhealthy. It returns "" if there is no problem.
 func (s shower) why(p *cluster.ProcessView, last *cluster.ProcessAt) string {
 	var parts []string
 	if p.Reason != "" {
@@ -198,7 +199,7 @@ func (s shower) why(p *cluster.ProcessView, last *cluster.ProcessAt) string {
 	return strings.Join(parts, "; ")
 }
 
-// ending tells how the last run of a process ended, or why there was none.
+// describeExit describes how the last run of a process ended, or why it could not start.
 func ending(info *cluster.ProcessInfo) string {
 	text := spawnErr(info)
 	if how := howEnded(info); how != "" {
@@ -210,21 +211,22 @@ func ending(info *cluster.ProcessInfo) string {
 	return text
 }
 
-// spawnErr is why a process could not be started, or went with its node, without what pages show anyway: the node, and the log that Supervisor's
-// sentence points to.
+// spawnErr returns why a process could not start or was lost. It omits the node name and Supervisor's hint to
+// check the log, because the pages show both anyway.
 func spawnErr(info *cluster.ProcessInfo) string {
 	switch {
 	case info.SpawnErrKind == process.SpawnErrNodeLost:
 		return "its node was lost"
 	case info.SpawnErrKind == process.SpawnErrBadExit && info.How != "":
-		return "" // How tells it
+		return "" // info.How already describes the exit
 	case info.SpawnErrKind == process.SpawnErrTimeLimit:
-		return "it reached its time_limit" // the duration of the run follows
+		return "it reached its time_limit" // describeExit appends the duration of the run
 	}
 	return strings.TrimPrefix(strings.TrimSuffix(info.SpawnErr, process.LogHint), rpc.FaultName(rpc.NoFile)+": ")
 }
 
-// howEnded is how the child of the last start ended, "" when that is not known: it was another one, or went with its node.
+// howEnded describes the exit that followed the last start. It returns "" if that is unknown, because the
+// recorded exit is older or the node was lost.
 func howEnded(info *cluster.ProcessInfo) string {
 	if info.Stop < info.Start {
 		return ""
@@ -241,7 +243,7 @@ func (s shower) nick(identifier string) string {
 	return identifier
 }
 
-// verdict tells why the operational status of an application is what it is: the processes that count against it.
+// verdict explains the operational status of an application by listing the processes that degrade it.
 func verdict(a *cluster.ApplicationView) string {
 	if !a.Major && !a.Minor {
 		return ""
@@ -266,7 +268,7 @@ func verdict(a *cluster.ApplicationView) string {
 	return strings.Join(missing, ", ")
 }
 
-// list keeps null out of the documents.
+// list replaces a nil slice with an empty one, so that it encodes as [] rather than null.
 func list(l []string) []string {
 	if l == nil {
 		return []string{}

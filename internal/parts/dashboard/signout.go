@@ -5,16 +5,18 @@ import (
 	"strings"
 )
 
-// signedOut is a cookie that tells a browser which is just being signed out from one that signs in again.
+// signedOut is the name of a cookie that distinguishes the sign-out request from the next sign-in on the same
+// URL.
 const signedOut = "supvisors_signed_out"
 
-// serveSignOut has a browser forget its login, which it does when that is refused, and ask for another. With the next one it is sent to the first page.
+// serveSignOut responds with 401, which makes the browser discard its Basic credentials and prompt for new
+// ones. After the next sign-in, it redirects to the start page.
 func (d *Dashboard) serveSignOut(w http.ResponseWriter, r *http.Request) {
 	cookie := http.Cookie{Name: signedOut, Value: "1", MaxAge: 60, HttpOnly: true, SameSite: http.SameSiteStrictMode}
 	if _, err := r.Cookie(signedOut); err == nil {
 		cookie.MaxAge = -1
 		http.SetCookie(w, &cookie)
-		w.Header().Set("Location", "../") // relative: a proxy may add a prefix
+		w.Header().Set("Location", "../") // relative, because a proxy may add a path prefix
 		w.WriteHeader(http.StatusFound)
 		return
 	}
@@ -24,10 +26,13 @@ func (d *Dashboard) serveSignOut(w http.ResponseWriter, r *http.Request) {
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	h.Set("Cache-Control", "no-store")
 	w.WriteHeader(http.StatusUnauthorized)
-	w.Write([]byte("<!DOCTYPE html>\n<html lang=\"en\"><title>Signed out</title><h1>You are signed out</h1><p><a href=\"../\">Sign in</a></p></html>\n")) // an error means that the browser has gone
+	// The write fails only if the client has disconnected.
+	w.Write([]byte("<!DOCTYPE html>\n<html lang=\"en\"><title>Signed out</title>" +
+		"<h1>You are signed out</h1><p><a href=\"../\">Sign in</a></p></html>\n"))
 }
 
-// whoIs tells a page who looks at it: the name, what he may do, and which programs he has. "" is nobody in particular.
+// describeUser returns the name of the logged-in user and a description of the user's role and programs. Both
+// are empty for an anonymous user.
 func whoIs(r *http.Request) (name, may string) {
 	who := ownOf(r)
 	if r.Header.Get("Authorization") == "" || who.User == "" {

@@ -11,16 +11,16 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 )
 
-// gauges gather the messages of the statistics into one sample for each node.
+// gauges merges statistics messages into one pending sample per node.
 type gauges struct {
-	changed chan struct{} // holds a token when there are samples to be told
-	wanted  atomic.Bool   // some page shows statistics
-	change  chan struct{} // holds a token when wanted has changed
+	changed chan struct{} // signaled when there are samples to publish
+	wanted  atomic.Bool   // set while any page displays statistics
+	change  chan struct{} // signaled when wanted has changed
 	irix    bool
 
 	mu      sync.Mutex
 	pending map[string]*Stats
-	hosts   map[string]stats.HostSample // the latest of each node
+	hosts   map[string]stats.HostSample // the latest host sample of each node
 }
 
 func newGauges(irix bool) *gauges {
@@ -33,15 +33,15 @@ func newGauges(irix bool) *gauges {
 	}
 }
 
-// Wants reports whether a page shows statistics.
+// Wants reports whether any open page needs the statistics messages with this header.
 func (d *Dashboard) Wants(header string) bool {
 	return (header == "hstats" || header == "pstats") && d.stats.wanted.Load()
 }
 
-// Demand returns the channel that receives a value after the answer of Wants has changed. It is for one receiver.
+// Demand returns a channel that is signaled when the result of Wants changes. It supports only one receiver.
 func (d *Dashboard) Demand() <-chan struct{} { return d.stats.change }
 
-// demand finds out whether any page wants statistics.
+// updateDemand recomputes whether any client has subscribed to statistics.
 func (g *gauges) demand(s *stream) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -54,7 +54,7 @@ func (g *gauges) demand(s *stream) {
 	}
 }
 
-// token puts a value into a channel of one, unless there is one.
+// wakeUp signals a channel of capacity one without blocking.
 func token(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
@@ -62,7 +62,7 @@ func token(c chan struct{}) {
 	}
 }
 
-// Publish takes a message of the statistics; what is none is left alone. The body is only good during the call.
+// Publish accepts a statistics message and ignores all other messages. The body is valid only during the call.
 func (d *Dashboard) Publish(header string, body []byte) {
 	if !d.Wants(header) {
 		return
@@ -83,7 +83,7 @@ func (d *Dashboard) Publish(header string, body []byte) {
 	token(g.changed)
 }
 
-// of returns the sample of a node that is being gathered; g.mu is held.
+// pendingSample returns the pending sample of a node, creating it if necessary. The caller holds g.mu.
 func (g *gauges) of(node string) *Stats {
 	s := g.pending[node]
 	if s == nil {
@@ -112,7 +112,7 @@ func (g *gauges) host(h stats.HostSample) {
 	g.hosts[h.Identifier] = h
 }
 
-// fill takes over what is known of the host.
+// fill copies the host statistics from h into s.
 func (s *Stats) fill(h stats.HostSample) {
 	s.Memory = float64(h.Mem)
 	for _, cpu := range h.CPU {
@@ -129,7 +129,7 @@ func (s *Stats) fill(h stats.HostSample) {
 	}
 }
 
-// share turns the load of the processes into that of all cores.
+// scaleToAllCores converts the CPU load of the processes from percent of one core to percent of all cores.
 func (s *Stats) share(cores int) {
 	for name, load := range s.Processes {
 		load[0] = float64(stats.Solaris(stats.Float(load[0]), cores))
@@ -143,7 +143,7 @@ func (g *gauges) process(p stats.ProcessSample) {
 	g.of(p.Identifier).Processes[process.ParseNamespec(p.Namespec).String()] = [2]Cell{float64(p.CPU), float64(p.Mem)}
 }
 
-// take returns the samples that were gathered.
+// take returns the pending samples, sorted by node, and clears them.
 func (g *gauges) take() (all []Stats) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

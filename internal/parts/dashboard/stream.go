@@ -18,17 +18,18 @@ import (
 )
 
 const (
-	// ringSize is how many events are kept for pages that come back, or are slow.
+	// ringSize is the number of events that are kept for slow or reconnecting clients.
 	ringSize = 4096
-	// keepTime is how long events are kept on when no page is open: one that lost its connection comes back within seconds.
+	// keepTime is how long events are still buffered after the last client disconnects, so that it can
+	// reconnect and resume.
 	keepTime = time.Minute
-	// heartbeat is how often a stream without events carries a comment.
+	// heartbeat is the interval of the keep-alive comments on an idle stream.
 	heartbeat = 15 * time.Second
-	// writeTimeout is how long a browser may take to accept what it is sent.
+	// writeTimeout limits each write to a client.
 	writeTimeout = 30 * time.Second
-	// maxClients bounds the streams at one time.
+	// maxClients is the maximum number of concurrent event streams.
 	maxClients = 256
-	// sideQueue is how many samples and pieces of logs may wait for one client.
+	// sideQueue is the number of samples and log chunks that can be queued for one client.
 	sideQueue = 64
 )
 
@@ -38,7 +39,8 @@ type message struct {
 	data  []byte
 }
 
-// stream numbers the events and keeps the newest ones.
+// stream numbers the server-sent events and buffers the latest ones. Its random epoch is part of each event ID,
+// so that IDs from before a daemon restart are not accepted.
 type stream struct {
 	epoch     string
 	clients   atomic.Int32
@@ -47,8 +49,8 @@ type stream struct {
 	mu   sync.Mutex
 	next uint64
 	ring []message
-	more chan struct{} // closed when there is another event
-	done chan struct{} // closed at the end
+	more chan struct{} // closed and replaced for each new event
+	done chan struct{} // closed when the dashboard shuts down
 	all  map[string]*client
 }
 
@@ -62,12 +64,13 @@ func newStream(epoch string) *stream {
 	}
 }
 
-// wanted reports whether events are of use to anybody. What nobody wants need not be made.
+// hasListeners reports whether a client is connected or may reconnect soon. If not, events need not be built.
 func (s *stream) wanted() bool {
 	return s.clients.Load() > 0 || time.Now().UnixNano() < s.keepUntil.Load()
 }
 
-// publish appends an event. One that nobody wants is not kept, and whoever comes back later begins anew.
+// publish appends an event. Without listeners it drops the event, and clients that reconnect later must
+// resynchronize.
 func (s *stream) publish(event string, document any) {
 	if !s.wanted() {
 		s.forget()
@@ -83,7 +86,7 @@ func (s *stream) publish(event string, document any) {
 	s.advance()
 }
 
-// forget makes all numbers unknown, so that every page begins anew.
+// invalidate discards all buffered events, which forces every client to resynchronize.
 func (s *stream) forget() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -91,14 +94,14 @@ func (s *stream) forget() {
 	s.advance()
 }
 
-// advance counts an event and wakes the clients up; s.mu is held.
+// advance increments the event number and wakes the clients. The caller holds s.mu.
 func (s *stream) advance() {
 	s.next++
 	close(s.more)
 	s.more = make(chan struct{})
 }
 
-// read returns the events from number n on; ok is false when some of them are not kept any more.
+// read returns the events from number n on. The result ok is false if some of them have been discarded.
 func (s *stream) read(n uint64) (list []message, more <-chan struct{}, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -118,7 +121,7 @@ func (s *stream) head() uint64 {
 
 func (s *stream) close() { close(s.done) }
 
-// encode makes JSON of one of our documents, which always can be.
+// encode marshals an API document to JSON. It panics on failure, which would be a programming error.
 func encode(document any) []byte {
 	data, err := json.Marshal(document)
 	if err != nil {
@@ -127,21 +130,21 @@ func encode(document any) []byte {
 	return data
 }
 
-// client is one open page.
+// client is the event stream connection of one open page.
 type client struct {
 	id   string
-	side chan message // samples, pieces of logs and roll-outs
+	side chan message // events for this client only: samples, log chunks and roll-outs
 
 	mu       sync.Mutex
 	watching Watching
 	logs     map[LogWatch]*followed
-	ctx      context.Context // of the request
+	ctx      context.Context // context of the stream request
 }
 
 // followed is a log that a page follows.
 type followed struct{ stop context.CancelFunc }
 
-// enter lets a client in; it returns nil when there are too many.
+// addClient registers a new client. It returns nil if maxClients are already connected.
 func (s *stream) enter(ctx context.Context) *client {
 	if s.clients.Add(1) > maxClients {
 		s.clients.Add(-1)
@@ -162,14 +165,14 @@ func (s *stream) leave(c *client) {
 	delete(s.all, c.id)
 }
 
-// find returns an open page by its name, nil when it is gone.
+// find returns the client with the given ID, or nil if it has disconnected.
 func (s *stream) find(id string) *client {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.all[id]
 }
 
-// samples hands statistics to the pages that want them. One that is slow misses some.
+// sendSamples queues statistics for the subscribed clients. Samples for a slow client are dropped.
 func (s *stream) samples(all []Stats) {
 	if len(all) == 0 {
 		return
@@ -201,7 +204,7 @@ func (c *client) wantsAny() bool {
 	return len(c.watching.Stats) > 0
 }
 
-// serveStream streams all that changes to a page until it is closed.
+// serveStream sends changes as server-sent events until the client disconnects.
 func (d *Dashboard) serveStream(w http.ResponseWriter, r *http.Request) {
 	c := d.stream.enter(r.Context())
 	if c == nil {
@@ -213,10 +216,11 @@ func (d *Dashboard) serveStream(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("Content-Type", "text/event-stream")
 	h.Set("Cache-Control", "no-store")
-	h.Set("X-Accel-Buffering", "no") // a proxy in front must not hold events back
+	h.Set("X-Accel-Buffering", "no") // disable buffering in reverse proxies
 	out := &sender{w: w, rc: http.NewResponseController(w), own: ownOf(r)}
-	out.rc.SetReadDeadline(time.Time{}) // an error means that there is none
-	// A browser that comes back by itself says what it has heard in the header, a page that has closed its stream in the query.
+	out.rc.SetReadDeadline(time.Time{}) // fails only if deadlines are not supported
+	// A browser that reconnects automatically sends the last event ID in a header. A page that reopens its
+	// stream sends the ID in the query.
 	from, hello := d.hello(c, cmp.Or(r.Header.Get("Last-Event-ID"), r.FormValue("last")))
 	out.raw("retry: 2000\n\n")
 	out.event(d.stream.epoch, from-1, hello)
@@ -253,7 +257,8 @@ func (d *Dashboard) serveStream(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// hello returns the number of the first event for a client, and what it is told first: with all there is, unless its last event is known.
+// hello returns the number of the first event to send to a client, and the greeting message. The greeting
+// includes a snapshot unless the client can resume after the event ID last.
 func (d *Dashboard) hello(c *client, last string) (from uint64, m message) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -264,7 +269,8 @@ func (d *Dashboard) hello(c *client, last string) (from uint64, m message) {
 	if _, _, known := d.stream.read(n + 1); err == nil && epoch == d.stream.epoch && known {
 		from = n + 1
 	} else {
-		from = d.stream.head() // before the snapshot: a job that changes meanwhile is told twice rather than not at all
+		// Read the head before the snapshot, so that a concurrent job update is sent twice rather than lost.
+		from = d.stream.head()
 		all = own{caller.From(c.ctx)}.snapshot(d.snapshot())
 	}
 	return from, message{
@@ -291,7 +297,7 @@ func (s *sender) raw(text string) {
 	}
 }
 
-// event writes a message, with its number if it has one, unless the client must not know.
+// event writes a message if the user may see it. The message gets an event ID unless epoch is empty.
 func (s *sender) event(epoch string, n uint64, m message) {
 	m, concerns := s.own.message(m)
 	if !concerns {
@@ -311,7 +317,7 @@ func (s *sender) flush() bool {
 	return s.err == nil
 }
 
-// serveWatching takes over what a page wants beside the changes.
+// serveWatching replaces the statistics and log subscriptions of a client.
 func (d *Dashboard) serveWatching(w http.ResponseWriter, r *http.Request) {
 	c := d.stream.find(r.PathValue("conn"))
 	if c == nil {
@@ -335,7 +341,7 @@ func (d *Dashboard) serveWatching(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// watch begins to follow the logs that are new, and ends what is not wanted any more.
+// watch starts following the newly requested logs and stops following those that want omits.
 func (d *Dashboard) watch(c *client, want Watching) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -360,7 +366,7 @@ func (d *Dashboard) watch(c *client, want Watching) {
 	}
 }
 
-// ended forgets a log that could not be followed any more, so that the page may ask for it again.
+// removeLog unregisters a log whose follower has ended, so that the client can subscribe to it again.
 func (c *client) ended(key LogWatch, f *followed) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -370,7 +376,7 @@ func (c *client) ended(key LogWatch, f *followed) {
 	}
 }
 
-// same reports whether two watches are of one log: the place is only where it began.
+// same reports whether two watches name the same log, ignoring the start position.
 func (l LogWatch) same(other LogWatch) bool { return l.key() == other.key() }
 
 func (l LogWatch) key() LogWatch {

@@ -16,15 +16,17 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Entry is a line of the history page: a record that a node has kept, or a Moment that only this node has seen.
+// Entry is a row of the history page. It is either a node's persistent record or an event that only this node
+// observed.
 type Entry struct {
 	Moment
-	Key   string `json:"key"`   // tells it from all other entries
-	State string `json:"state"` // that its process has entered
-	Login string `json:"login"` // the name in User
+	Key   string `json:"key"`   // unique among all entries
+	State string `json:"state"` // the state that the process entered
+	Login string `json:"login"` // the login name contained in User
 }
 
-// The nodes are asked for firstRecords at first, and for moreRecords each time that too few of them pass the filter.
+// The first history query requests firstRecords records. While too few match the filter, each further query
+// requests moreRecords.
 const firstRecords, moreRecords = 600, 5000
 
 // timeline returns the newest entries that pass a filter, oldest first. A limit of 0 returns all.
@@ -54,7 +56,7 @@ func (d *Dashboard) timeline(ctx context.Context, f *entryFilter, limit int) ([]
 	return found, nil
 }
 
-// repeats reports whether a moment says what the Master has recorded at about the same time.
+// repeats reports whether e duplicates a decision that the Master recorded less than 10 seconds apart.
 func (e Entry) repeats(decision Entry) bool {
 	if math.Abs(e.Time-decision.Time) >= 10 {
 		return false
@@ -65,7 +67,7 @@ func (e Entry) repeats(decision Entry) bool {
 	return strings.HasPrefix(e.Text, decision.Text)
 }
 
-// recordedEntries goes back through the records of all nodes until enough of them have passed the filter.
+// recordedEntries pages backward through the records of all nodes until limit entries match the filter.
 func (d *Dashboard) recordedEntries(ctx context.Context, f *entryFilter, limit int) ([]Entry, error) {
 	found := []Entry{}
 	seen := map[string]bool{}
@@ -91,7 +93,7 @@ func (d *Dashboard) recordedEntries(ctx context.Context, f *entryFilter, limit i
 	}
 }
 
-// readRecords calls ops.history for all nodes. The row leaves out what the caller may not see.
+// readRecords calls ops.history for all nodes. That method omits the records that the caller may not see.
 func (d *Dashboard) readRecords(ctx context.Context, options rpc.Map) (list []records.Record, err error) {
 	err = d.callInto(ctx, &list, "", "ops.history", append(options, rpc.Member{Name: "nodes", Value: []any{"all"}}))
 	records.FillLegacyEvents(list)
@@ -128,7 +130,8 @@ func recordEntry(v *cluster.View, r *records.Record) Entry {
 		e.State = r.State
 	}
 	for _, n := range v.Instances {
-		if n.Nick == r.Name && r.Kind != records.Process && v.Application(r.Name) == nil { // it is about that node
+		// The name in the record may refer to a node rather than a process.
+		if n.Nick == r.Name && r.Kind != records.Process && v.Application(r.Name) == nil {
 			e.Node = n.Identifier
 			e.App = ""
 			e.Process = ""
@@ -145,7 +148,7 @@ func userOf(r *records.Record) string {
 	return caller.Caller{User: r.User, Address: r.Address}.String()
 }
 
-// recordLevel grades a record: bad, warn, good or info.
+// recordLevel returns the severity of a record: bad, warn, good or info.
 func recordLevel(r *records.Record) string {
 	switch {
 	case r.State == "FATAL", r.State == "UNKNOWN", r.Event == records.EventUnexpectedExit,

@@ -22,13 +22,14 @@ const maxCompared = 100
 // usageTimeout is how long a request waits while the file of the usage is being written.
 const usageTimeout = 5 * time.Second
 
-// Usage is what the host and some programs of a node did. The load of the programs is in percent of so many cores.
+// Usage is the resource usage history of a host and some of its programs. A program CPU load of 100%
+// corresponds to Cores cores.
 type Usage struct {
 	usage.History
 	Cores int `json:"cores"`
 }
 
-// serveUsage answers with what the host and the named programs of a node did in the last seconds.
+// serveUsage responds with the recent resource usage of a node's host and of the named programs.
 func (d *Dashboard) serveUsage(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	of, ok := d.nodeOf(w, q)
@@ -65,7 +66,7 @@ func (d *Dashboard) serveUsage(w http.ResponseWriter, r *http.Request) {
 	answer(w, http.StatusOK, d.share(h))
 }
 
-// share turns the loads into those of all cores, unless they are to be of one (stats_irix_mode).
+// scaleUsage converts CPU loads to percent of all cores, unless stats_irix_mode selects percent of one core.
 func (d *Dashboard) share(h usage.History) Usage {
 	if d.cfg.Statistics == nil || d.cfg.Irix {
 		return Usage{History: h, Cores: 1}
@@ -81,7 +82,8 @@ func (d *Dashboard) share(h usage.History) Usage {
 	return Usage{History: h, Cores: cores}
 }
 
-// upElsewhere tells which processes are up on other nodes alone: then nobody misses them here.
+// markRemoteProcesses informs the usage recorder of processes that run only on other nodes, so that it does not
+// count them as down.
 func (d *Dashboard) upElsewhere(before, v *cluster.View) {
 	if d.cfg.Usage == nil {
 		return

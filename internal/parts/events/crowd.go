@@ -11,23 +11,24 @@ const (
 	maxClients       = 1000
 	handshakeTimeout = 10 * time.Second
 	writeTimeout     = 30 * time.Second
-	linger           = time.Second // for what is queued when a door closes
+	linger           = time.Second // time to flush queued messages at shutdown
 	complaintPeriod  = time.Minute
 )
 
-// crowd is the connections of a door.
+// connSet tracks the open connections of a server.
 type crowd struct {
 	mu     sync.Mutex
 	conns  map[net.Conn]struct{}
 	closed bool
-	gone   chan struct{} // closed when the crowd is, and nobody is left
+	gone   chan struct{} // closed once the set is closed and empty
 }
 
 func newCrowd() *crowd {
 	return &crowd{conns: make(map[net.Conn]struct{}), gone: make(chan struct{})}
 }
 
-// enter tells whether conn may come in: there are less than limit and the door is open. It must leave then.
+// add registers conn unless the set is closed or has reached limit. If it returns true, the caller must call
+// remove later.
 func (c *crowd) enter(conn net.Conn, limit int) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -38,7 +39,7 @@ func (c *crowd) enter(conn net.Conn, limit int) bool {
 	return true
 }
 
-// leave takes conn out, if it is in.
+// remove unregisters conn. It does nothing if conn is not registered.
 func (c *crowd) leave(conn net.Conn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -57,7 +58,8 @@ func (c *crowd) size() int {
 	return len(c.conns)
 }
 
-// disperse lets nobody in any more and waits until all have left. Those who linger have their connections closed. It is called once.
+// shutdown rejects new connections and waits for the existing ones to end, closing those that outlast linger.
+// It must be called only once.
 func (c *crowd) disperse() {
 	c.mu.Lock()
 	c.closed = true
@@ -77,15 +79,16 @@ func (c *crowd) disperse() {
 		conn.Close()
 	}
 	c.mu.Unlock()
-	<-c.gone // no read or write can wait any more
+	<-c.gone // returns promptly, since all connections are closed
 }
 
-// complaints logs what outsiders can cause at will: each kind of message once in a period, with the number of those left out before.
+// warnLimiter rate-limits warnings that clients can trigger at will. It logs each message once per
+// warnInterval, with the number of suppressed repeats.
 type complaints struct {
 	logger *slog.Logger
 
 	mu    sync.Mutex
-	kinds map[string]*complaint // by the message, which is a constant
+	kinds map[string]*complaint // keyed by message, which must be a constant
 }
 
 type complaint struct {

@@ -1,27 +1,31 @@
-// Package events is the event interface of Supvisors for clients: what happens in the cluster is told over WebSockets
-// (event_link = WS) or over a ZeroMQ PUB socket (event_link = ZMQ) on a port of its own (event_port).
+// Package events implements the event interface of Supvisors. It publishes cluster events over WebSocket
+// (event_link = WS) or a ZeroMQ PUB socket (event_link = ZMQ) on a dedicated port (event_port).
 //
-// A Hub takes each message once, a header and a JSON object, and hands it to the clients that asked for this header. A WebSocket or a ZMQ is a door: it
-// lets clients in through a listener and tells the Hub what they ask for. Several doors may share a Hub.
+// Start reading at hub.go. A Hub distributes each message, a header and a JSON object, to the clients that
+// subscribed to the header. WebSocket and ZMQ are servers that accept clients and register their subscriptions.
+// Several servers may share a Hub.
 //
-// Guarantees:
+// The package guarantees the following:
 //
-//   - Publish never waits for a client, and may be called from any goroutine. Calls that follow each other reach each client in that order, and a client
-//     gets only the messages that it asked for.
-//   - A message is encoded at most once for all the clients of a kind, and not at all while no client asks for it. Hub.Wants costs one atomic read and
-//     Hub.Demand tells of each change, so that publishers can skip needless work.
-//   - A client has a queue of 1,000 messages, the high water mark of ZeroMQ's sockets. One that lets it fill up hurts itself alone:
-//     a ZeroMQ client misses messages, as with any PUB socket, and the log says how many; a WebSocket client gets all that is queued
-//     and is then closed with 1013 (try again later). It would else show wrong states without knowing it, and Supvisors' own buffers
-//     have no bound at all. So a WebSocket client sees no gap before its connection ends.
-//   - A write that a client does not take for 30 seconds ends the client. WebSocket clients are asked for a sign of life every 20
-//     seconds and have 20 seconds to give it, as with Python's websockets; ZeroMQ clients are when they ask for it by the time to
-//     live of their PING, and by the keepalive of TCP.
-//   - Nothing that a client sends crashes a door, blocks another client or is kept, beyond its subscriptions. A door serves 1,000
-//     clients; a WebSocket door answers the next hundred with status 503, all others are closed at once. A handshake may take 10
-//     seconds. What outsiders can cause at will is logged once a minute for each kind.
-//   - When the context of Serve ends, clients get what is queued for them and are closed (WebSocket: 1001, going away). Serve returns
-//     when the last one is gone, after a little more than a second at the latest.
+//   - Publish never blocks on a client and is safe for concurrent use. Each client receives only the messages
+//     that it subscribed to, in the order of publication.
+//   - A message is encoded at most once per wire format, and not at all without subscribers. Hub.Wants costs
+//     one atomic read and Hub.Demand signals each change, so that publishers can skip unnecessary work.
+//   - Each client has a queue of 1,000 messages, ZeroMQ's high water mark. A full queue affects only that
+//     client.
+//     A ZeroMQ client loses messages, as with any PUB socket, and their number is logged. A WebSocket client
+//     receives its queue and is then closed with 1013 (try again later), so it never sees a gap. It could not
+//     detect one, because Supvisors' own buffers are unbounded.
+//   - A write that blocks for 30 seconds disconnects the client. WebSocket clients are pinged every 20 seconds
+//     and must respond within 20 seconds, as with Python's websockets. Dead ZeroMQ clients are detected by the
+//     time to live of their PING, if they send one, and by TCP keepalive.
+//   - Client input cannot crash a server or block another client, and only subscriptions are stored. A server
+//     accepts 1,000 clients. The WebSocket server responds to the next 100 with 503; all others are closed at once.
+//     A handshake may take 10 seconds. Each warning that clients can trigger is logged at most once a minute.
+//   - When the context of Serve is done, clients receive their queued messages and are closed (WebSocket:
+//     1001,
+//     going away). Serve returns when all have disconnected, after little more than a second at most.
 //
-// It never identifies a client, never interprets a body, never stores a message for clients to come, and never retries.
+// The package never identifies clients, interprets a body, stores messages for future clients, or retries a
+// delivery.
 package events

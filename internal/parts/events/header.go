@@ -5,22 +5,22 @@ import "fmt"
 // Header is the kind of a message.
 type Header uint8
 
-// The headers of Supvisors.
+// These are the message headers that Supvisors defines.
 const (
 	Supvisors Header = iota
 	Instance
 	Application
 	Process
-	Event // of a process
+	Event // a process event
 	HostStatistics
 	ProcessStatistics
 
-	headers = iota // how many there are
+	headers = iota // the number of headers
 )
 
 var headerNames = [headers]string{"supvisors", "instance", "application", "process", "event", "hstats", "pstats"}
 
-// String returns the header as clients know it.
+// String returns the name of the header on the wire.
 func (h Header) String() string {
 	if h < headers {
 		return headerNames[h]
@@ -28,7 +28,7 @@ func (h Header) String() string {
 	return fmt.Sprintf("Header(%d)", uint8(h))
 }
 
-// ParseHeader returns the header of this name.
+// ParseHeader returns the header with the given name.
 func ParseHeader(name string) (Header, error) {
 	for h, known := range headerNames {
 		if name == known {
@@ -38,7 +38,7 @@ func ParseHeader(name string) (Header, error) {
 	return 0, fmt.Errorf("unknown event header %q", name)
 }
 
-// set is a set of headers, one bit for each.
+// headerSet is a bit set of headers.
 type set uint32
 
 const all set = 1<<headers - 1

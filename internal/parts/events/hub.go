@@ -8,14 +8,14 @@ import (
 // queueLength is how many messages may wait for one client: the default high water mark of ZeroMQ.
 const queueLength = 1000
 
-// Hub hands messages to the clients of the doors. All methods may be called from any goroutine.
+// Hub distributes messages to subscribed clients. It is safe for concurrent use.
 type Hub struct {
-	wanted  atomic.Uint32 // a set: the headers whose count is not 0
+	wanted  atomic.Uint32 // headerSet of the headers that have subscribers
 	changed chan struct{}
 
-	mu          sync.Mutex // never held while anything waits
+	mu          sync.Mutex // never held during a blocking operation
 	subscribers map[*subscriber]struct{}
-	counts      [headers]int // of the subscribers that want it
+	counts      [headers]int // number of subscribers per header
 }
 
 // NewHub returns a hub without clients.
@@ -23,15 +23,15 @@ func NewHub() *Hub {
 	return &Hub{changed: make(chan struct{}, 1), subscribers: make(map[*subscriber]struct{})}
 }
 
-// Wants tells whether a client asks for this header. A message that no client wants need not be made.
+// Wants reports whether any client has subscribed to header. If not, the caller need not build the message.
 func (h *Hub) Wants(header Header) bool { return set(h.wanted.Load()).has(header) }
 
-// Demand returns the channel that receives a value after the answer of Wants has changed for some header. Changes that are still pending merge into one
-// value. There is one channel, so it is for one receiver.
+// Demand returns a channel that is signaled when the result of Wants changes for any header. Pending signals
+// are coalesced, and there must be only one receiver.
 func (h *Hub) Demand() <-chan struct{} { return h.changed }
 
-// Publish queues a message for each client that asks for its header. The body is a JSON object in UTF-8; the caller may use it again
-// afterwards.
+// Publish queues a message for each client that subscribed to header. The body must be a UTF-8 JSON object. The
+// caller may reuse it after the call.
 func (h *Hub) Publish(header Header, body []byte) {
 	if !h.Wants(header) {
 		return
@@ -50,7 +50,7 @@ func (h *Hub) Publish(header Header, body []byte) {
 	}
 }
 
-// offer queues a message under mu, so that nobody else can fill or close the queue meanwhile.
+// offer queues a message without blocking. The caller holds h.mu, so the queue cannot be closed concurrently.
 func (h *Hub) offer(s *subscriber, wire []byte) {
 	select {
 	case s.queue <- wire:
@@ -65,10 +65,10 @@ func (h *Hub) offer(s *subscriber, wire []byte) {
 	h.remove(s)
 }
 
-// join returns a new subscriber. It must leave some day.
+// join registers a new subscriber. The caller must eventually call leave.
 func (h *Hub) join(f form, wants set) *subscriber { return h.joinFor(f, wants, nil) }
 
-// joinFor is join for who gets only some messages.
+// joinFor is like join, but delivers only the messages for which visible returns true.
 func (h *Hub) joinFor(f form, wants set, visible func(body []byte) bool) *subscriber {
 	s := &subscriber{form: f, queue: make(chan []byte, queueLength), visible: visible}
 	h.mu.Lock()
@@ -78,7 +78,7 @@ func (h *Hub) joinFor(f form, wants set, visible func(body []byte) bool) *subscr
 	return s
 }
 
-// subscribe replaces what s wants. It does nothing after s has left.
+// subscribe replaces the subscriptions of s. It does nothing after s has left.
 func (h *Hub) subscribe(s *subscriber, wants set) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -87,7 +87,7 @@ func (h *Hub) subscribe(s *subscriber, wants set) {
 	}
 }
 
-// leave closes the queue of s; what is in it can still be read. It may be called more than once.
+// leave unregisters s and closes its queue, which can still be drained. It may be called more than once.
 func (h *Hub) leave(s *subscriber) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -125,24 +125,24 @@ func (h *Hub) want(s *subscriber, wants set) {
 	}
 }
 
-// subscriber is a client as the hub sees it.
+// subscriber is the hub's state for one client.
 type subscriber struct {
 	form      form
 	wants     set                    // guarded by Hub.mu
 	queue     chan []byte            // encoded messages; filled and closed under Hub.mu
-	visible   func(body []byte) bool // chooses the messages that there are for the client; nil for all
-	overflown bool                   // the queue was closed because it was full; to be read when it is closed
-	lost      atomic.Uint64          // messages that found the queue full; who reports them takes them away
+	visible   func(body []byte) bool // filters the client's messages; nil allows all
+	overflown bool                   // the queue was closed because it was full; read only after the close
+	lost      atomic.Uint64          // dropped messages; reset when they are logged
 }
 
-// form is what a message looks like on the wire, and with it how a client is treated: a pub client misses what does not fit into its
-// queue, a text client is closed.
+// wireFormat is the encoding of messages for a client. It also decides what happens when the queue is full:
+// ZeroMQ clients lose messages, and WebSocket clients are disconnected.
 type form int
 
 const (
 	text form = iota
 	pub
-	oldPub // of ZMTP 1.0
+	oldPub // ZMTP 1.0 framing
 
 	forms = iota
 )
@@ -153,7 +153,7 @@ var encoders = [forms]func(header string, body []byte) []byte{
 	oldPub: encodeOldMessage,
 }
 
-// encodeText returns the payload of a WebSocket message: a JSON array, written as Python does.
+// encodeText returns the payload of a WebSocket message: a JSON array formatted like Python's json.dumps.
 func encodeText(header string, body []byte) []byte {
 	b := make([]byte, 0, len(header)+len(body)+len(`["", ]`))
 	b = append(b, `["`...)

@@ -7,8 +7,8 @@ import (
 	"io"
 )
 
-// ZMTP before 3.0: 2.0 (ZeroMQ RFC 15) is that of libzmq 3 and JeroMQ 0.3, 1.0 (RFC 13) that of libzmq 2. Neither has commands: each peer
-// sends its identity as the first message, which is of no use here.
+// This file implements ZMTP 2.0 (ZeroMQ RFC 15; libzmq 3, JeroMQ 0.3) and ZMTP 1.0 (RFC 13; libzmq 2). Neither
+// has commands. Each peer first sends its identity, which is ignored here.
 
 // The socket types of ZMTP 2.0.
 const (
@@ -19,8 +19,8 @@ const (
 
 const maxIdentity = 255
 
-// shake1 ends the handshake of ZMTP 1.0, which begins with the identity: size counts it and its flags. Our signature is an identity to these
-// clients. They drop themselves what they have not subscribed to.
+// handshakeV1 completes a ZMTP 1.0 handshake by skipping the client's identity; size includes the flags byte.
+// These clients read our signature as an identity, and filter messages themselves.
 func shake1(conn io.Reader, size uint64, flags byte) (dialect, error) {
 	if size == 0 || size > 1+maxIdentity || flags != 0 {
 		return dialect{}, errors.New("not ZMTP")
@@ -29,7 +29,7 @@ func shake1(conn io.Reader, size uint64, flags byte) (dialect, error) {
 	return dialect{form: oldPub, read: readOldFrame, everything: true}, unexpected(err)
 }
 
-// shake2 ends the handshake of ZMTP 2.0. Revision 0 has its greeting, and the frames of 1.0.
+// handshakeV2 completes a ZMTP 2.0 handshake. Revision 0 uses the 2.0 greeting with 1.0 frames.
 func shake2(conn io.ReadWriter, revision byte) (dialect, error) {
 	d := dialect{form: pub, read: readFrame}
 	identity := []byte{0, 0}

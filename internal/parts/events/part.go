@@ -17,21 +17,21 @@ import (
 	"github.com/supvisors/supvisors/internal/listener"
 )
 
-// The pauses between attempts to open the port of the event interface double from the first to the last.
+// The delay between attempts to open the event port doubles from firstRetry up to lastRetry.
 const firstRetry, lastRetry = time.Second, 30 * time.Second
 
-// Part serves the event interface of Supvisors (event_link) on a port of its own.
+// Part serves the event interface of Supvisors (event_link) on a dedicated port.
 type Part struct {
 	hub     *Hub // nil without a cluster
 	link    config.EventLink
 	address listener.Address
 	gate    *auth.Gate
-	login   config.Login // of the port of the node
+	login   config.Login // the credentials of the node's HTTP port
 	worker  *heartbeat.Worker
 	log     *slog.Logger
 }
 
-// Open implements daemon.Part.
+// Open implements base.Part.
 func (p *Part) Open(b *base.Base) error {
 	if b.Cluster == nil {
 		return nil
@@ -52,7 +52,7 @@ func (p *Part) Open(b *base.Base) error {
 	return nil
 }
 
-// eventPort is what supvisors_list says about the node itself, else event_port, else the port after the one of HTTP.
+// eventPort returns this node's event port from supvisors_list, else event_port, else the HTTP port plus one.
 func eventPort(cfg *config.Config, self string) int {
 	for _, i := range cfg.Supvisors.Instances {
 		if i.Identifier() == self {
@@ -62,7 +62,7 @@ func eventPort(cfg *config.Config, self string) int {
 	return cmp.Or(cfg.Supvisors.EventPort, cfg.Inet[0].Port+1)
 }
 
-// audience are the clients of the hub.
+// subscribers adapts a Hub to the daemon's publisher, which names headers by string.
 type audience struct{ hub *Hub }
 
 func (a audience) Wants(header string) bool {
@@ -80,7 +80,7 @@ func (a audience) Publish(header string, body []byte) {
 
 func (a audience) Demand() <-chan struct{} { return a.hub.Demand() }
 
-// Run lets clients in until ctx ends.
+// Run serves event clients until ctx is done.
 func (p *Part) Run(ctx context.Context) {
 	switch {
 	case p.hub == nil:
@@ -91,7 +91,8 @@ func (p *Part) Run(ctx context.Context) {
 	}
 }
 
-// serve opens the port. One that cannot be opened, or fails, is tried again: the node does its work without it.
+// serve runs the event server and retries with backoff if it fails. The node keeps working without the event
+// port.
 func (p *Part) serve(ctx context.Context) {
 	for pause := firstRetry; ; pause = min(2*pause, lastRetry) {
 		err := p.open(ctx)
@@ -128,11 +129,11 @@ func (p *Part) open(ctx context.Context) error {
 		serve = NewZMQ(p.hub, p.log).Serve
 	}
 	err = serve(ctx, ln)
-	if ctx.Err() == nil { // it will be started again
+	if ctx.Err() == nil { // serve will retry
 		p.worker.Set(heartbeat.Terminated)
 	}
 	return err
 }
 
-// Close implements daemon.Part.
+// Close implements base.Part.
 func (p *Part) Close() error { return nil }

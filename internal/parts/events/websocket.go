@@ -16,31 +16,33 @@ import (
 	"github.com/coder/websocket"
 )
 
-// The limits of the WebSocket door. Those on pings and on what is read are the defaults of Python's websockets, which Supvisors uses.
+// These are the limits of the WebSocket server. The ping and read limits match the defaults of Python's
+// websockets, which Supvisors uses.
 const (
 	maxHandshakeBytes = 16 << 10
-	maxRefused        = 100 // connections beyond maxClients that are told why they cannot stay
+	maxRefused        = 100 // connections beyond maxClients that still get a 503 response
 	maxIncoming       = 1 << 20
 	pingInterval      = 20 * time.Second
 	pingTimeout       = 20 * time.Second
 	closeTimeout      = 5 * time.Second
 )
 
-// WebSocket is the door for event_link = WS. Any path is accepted: its segments are the headers that the client asks for, "all" means all of them, and a
-// client that names no existing header gets no messages. What clients say is read and forgotten. A page of another host, which a browser tells in Origin,
-// is refused: it could use what its visitor can reach and it cannot.
+// WebSocket is the server for event_link = WS. It accepts any path: the segments name the headers to subscribe
+// to, "all" selects every header, and unknown names are ignored. Incoming messages are discarded. A browser
+// whose Origin is another host is rejected, so that foreign pages cannot read the events.
 type WebSocket struct {
 	hub     *Hub
 	logger  *slog.Logger
 	crowd   *crowd
 	outside complaints
 
-	// Require admits clients with a valid login; nil admits all. Visible returns the filter for the messages of a client; nil shows all.
+	// Require is middleware that authenticates clients; nil admits all. Visible returns the message filter of a
+	// client; nil allows all messages.
 	Require func(http.Handler) http.Handler
 	Visible func(r *http.Request) func(body []byte) bool
 }
 
-// NewWebSocket returns a door to hub.
+// NewWebSocket returns a WebSocket server for the messages of hub.
 func NewWebSocket(hub *Hub, logger *slog.Logger) *WebSocket {
 	return &WebSocket{hub: hub, logger: logger, crowd: newCrowd(), outside: complaints{logger: logger}}
 }
@@ -48,8 +50,8 @@ func NewWebSocket(hub *Hub, logger *slog.Logger) *WebSocket {
 // connKey is the key of the net.Conn in the context of its requests.
 type connKey struct{}
 
-// Serve lets clients in through ln until ctx ends, and closes ln. It returns nil then, the error of ln if that fails before, and in
-// both cases when all clients are gone. It is called once.
+// Serve accepts clients on ln until ctx is done or ln fails, closes ln, and waits for all clients to
+// disconnect. It returns nil if ctx is done. It must be called only once.
 func (d *WebSocket) Serve(ctx context.Context, ln net.Listener) error {
 	open, shut := context.WithCancel(ctx)
 	defer shut()
@@ -79,7 +81,8 @@ func (d *WebSocket) Serve(ctx context.Context, ln net.Listener) error {
 	return fmt.Errorf("serve websocket clients: %w", err)
 }
 
-// follow counts the connections from the first byte on. A client leaves by itself, for the server loses sight of it.
+// trackConn counts connections from the moment they are accepted. Upgraded connections are hijacked, so
+// serveClient removes those itself.
 func (d *WebSocket) follow(conn net.Conn, state http.ConnState) {
 	switch state {
 	case http.StateNew:
@@ -92,7 +95,7 @@ func (d *WebSocket) follow(conn net.Conn, state http.ConnState) {
 	}
 }
 
-// admit answers a handshake and serves the client until it is gone.
+// serveClient performs the handshake and serves the client until it disconnects.
 func (d *WebSocket) admit(open context.Context, w http.ResponseWriter, r *http.Request) {
 	if d.crowd.size() > maxClients {
 		d.refuse(w, r, http.StatusServiceUnavailable, "too many websocket clients, one is refused")
@@ -102,7 +105,8 @@ func (d *WebSocket) admit(open context.Context, w http.ResponseWriter, r *http.R
 		d.refuse(w, r, http.StatusForbidden, "websocket client from a page of another host is refused")
 		return
 	}
-	ws, err := websocket.Accept(w, r, &websocket.AcceptOptions{InsecureSkipVerify: true}) // sameHost has verified it
+	// sameHost has checked the origin
+	ws, err := websocket.Accept(w, r, &websocket.AcceptOptions{InsecureSkipVerify: true})
 	if err != nil {
 		d.logger.Debug("websocket handshake failed", "client", r.RemoteAddr, "error", err)
 		return
@@ -123,7 +127,7 @@ func (d *WebSocket) admit(open context.Context, w http.ResponseWriter, r *http.R
 	}
 	open, end := context.WithCancel(open)
 	defer end()
-	defer context.AfterFunc(r.Context(), end)() // who may not come in any more has to go
+	defer context.AfterFunc(r.Context(), end)() // disconnect a client whose access is revoked
 	c.run(open)
 }
 
@@ -133,18 +137,19 @@ func (d *WebSocket) refuse(w http.ResponseWriter, r *http.Request, status int, m
 	http.Error(w, http.StatusText(status), status)
 }
 
-// sameHost tells whether the page that asks, if one does, comes from the host that it asks. Ports differ always: pages have another.
+// sameHost reports whether the Origin header is absent or names the requested host. Ports are ignored, because
+// pages are never served from the event port.
 func sameHost(r *http.Request) bool {
 	origins := r.Header.Values("Origin")
 	if len(origins) == 0 {
-		return true // no browser
+		return true // the client is not a browser
 	}
 	origin, err := url.Parse(origins[0])
 	host := (&url.URL{Host: r.Host}).Hostname()
 	return err == nil && len(origins) == 1 && host != "" && strings.EqualFold(origin.Hostname(), host)
 }
 
-// requested returns the headers that a path asks for.
+// requested returns the headers that a URL path subscribes to.
 func requested(path string) set {
 	var wants set
 	for name := range strings.SplitSeq(path, "/") {
@@ -158,11 +163,12 @@ func requested(path string) set {
 	return wants
 }
 
-// wsClient is a WebSocket client. It ends in one way only: its queue is closed, by whoever finds a reason, and tell says goodbye.
+// wsClient is one WebSocket connection. To end it, any goroutine closes its queue; writeQueue then sends the
+// close frame.
 type wsClient struct {
 	hub    *Hub
 	logger *slog.Logger
-	conn   net.Conn // under ws
+	conn   net.Conn // the connection underlying ws
 	ws     *websocket.Conn
 	sub    *subscriber
 }
@@ -206,13 +212,15 @@ func (c *wsClient) write(wire []byte) error {
 	return c.ws.Write(ctx, websocket.MessageText, wire)
 }
 
-// close says goodbye, if nobody has, and waits a little for the answer. The deadline holds for what the client was about to say, too.
+// close performs the closing handshake unless it has already happened. The deadline also aborts a read in
+// progress.
 func (c *wsClient) close(code websocket.StatusCode, reason string) {
 	c.conn.SetDeadline(time.Now().Add(closeTimeout))
 	c.ws.Close(code, reason)
 }
 
-// listen throws away what the client says, until it closes the connection or says something wrong. Reading answers its pings.
+// readLoop discards incoming messages until the client disconnects or violates the protocol. Reading also
+// responds to pings.
 func (c *wsClient) listen() {
 	defer c.hub.leave(c.sub)
 	for {
@@ -227,7 +235,7 @@ func (c *wsClient) listen() {
 	}
 }
 
-// watch finds clients that are gone without a word.
+// pingLoop detects dead clients by sending periodic pings.
 func (c *wsClient) watch(done <-chan struct{}) {
 	ticker := time.NewTicker(pingInterval)
 	defer ticker.Stop()
@@ -247,7 +255,7 @@ func (c *wsClient) watch(done <-chan struct{}) {
 			c.close(websocket.StatusInternalError, "keepalive ping timeout")
 			return
 		}
-		// any other error comes from a write that is stuck, and that has its own time
+		// Any other error is caused by a blocked write, which has its own timeout.
 	}
 }
 

@@ -23,8 +23,8 @@ const (
 	acceptRetry    = 100 * time.Millisecond
 )
 
-// ZMQ is the door for event_link = ZMQ, a PUB socket: it serves SUB and XSUB sockets of all versions of ZMTP, without security.
-// A message is two frames, the header, which subscriptions are compared with, and the body.
+// ZMQ is the server for event_link = ZMQ. It acts as a PUB socket for SUB and XSUB clients of all ZMTP
+// versions, without security. A message has two frames: the header, which subscriptions match, and the body.
 type ZMQ struct {
 	hub     *Hub
 	logger  *slog.Logger
@@ -32,13 +32,13 @@ type ZMQ struct {
 	outside complaints
 }
 
-// NewZMQ returns a door to hub.
+// NewZMQ returns a ZeroMQ server for the messages of hub.
 func NewZMQ(hub *Hub, logger *slog.Logger) *ZMQ {
 	return &ZMQ{hub: hub, logger: logger, crowd: newCrowd(), outside: complaints{logger: logger}}
 }
 
-// Serve lets clients in through ln until ctx ends, and closes ln. It returns nil then, the error of ln if that fails before, and in
-// both cases when all clients are gone. It is called once.
+// Serve accepts clients on ln until ctx is done or ln fails, closes ln, and waits for all clients to
+// disconnect. It returns nil if ctx is done. It must be called only once.
 func (d *ZMQ) Serve(ctx context.Context, ln net.Listener) error {
 	open, shut := context.WithCancel(ctx)
 	defer shut()
@@ -74,7 +74,7 @@ func (d *ZMQ) accept(open context.Context, ln net.Listener) error {
 	}
 }
 
-// admit does the handshake and serves the client until it is gone.
+// serveClient performs the handshake and serves the client until it disconnects.
 func (d *ZMQ) admit(open context.Context, conn net.Conn) {
 	defer d.crowd.leave(conn)
 	defer conn.Close()
@@ -99,8 +99,8 @@ func (d *ZMQ) admit(open context.Context, conn net.Conn) {
 	newZMQClient(d.hub, logger, conn, speaks).run(open)
 }
 
-// zmqClient is a ZeroMQ client. One goroutine reads, one writes: the queue is closed when the client or the door is, and the
-// connection when the queue has been written.
+// zmqClient is one ZeroMQ connection, with a reading and a writing goroutine. The queue is closed when the
+// client disconnects or the server stops. The writer closes the connection after it has drained the queue.
 type zmqClient struct {
 	hub      *Hub
 	logger   *slog.Logger
@@ -108,7 +108,7 @@ type zmqClient struct {
 	read     func(io.Reader) (frame, error)
 	sub      *subscriber
 	prefixes prefixes
-	silence  time.Duration // how long the client may be silent; 0: for ever
+	silence  time.Duration // time to live from the last PING; 0 means no timeout
 }
 
 func newZMQClient(hub *Hub, logger *slog.Logger, conn net.Conn, speaks dialect) *zmqClient {
@@ -132,7 +132,7 @@ func (c *zmqClient) run(open context.Context) {
 	writer.Wait()
 }
 
-// listen obeys the client until it closes the connection or says something wrong.
+// readLoop handles incoming frames until the client disconnects or violates the protocol.
 func (c *zmqClient) listen() error {
 	r := bufio.NewReader(c.conn)
 	for {
@@ -149,8 +149,8 @@ func (c *zmqClient) listen() error {
 	}
 }
 
-// obey does what a frame says. Subscriptions come as messages, or since ZMTP 3.1 as commands; other messages and commands mean
-// nothing to a PUB socket.
+// handleFrame handles one incoming frame. Subscriptions arrive as messages or, since ZMTP 3.1, as commands.
+// Unknown messages and commands are ignored.
 func (c *zmqClient) obey(f frame) error {
 	switch {
 	case f.command == "SUBSCRIBE":
@@ -172,7 +172,7 @@ func (c *zmqClient) obey(f frame) error {
 	return nil
 }
 
-// pong answers a PING: the time that the client may be silent from now on, and a context to be sent back.
+// pong responds to a PING, whose data holds the new idle timeout and a context to echo.
 func (c *zmqClient) pong(data []byte) error {
 	if len(data) < 2 || len(data) > 2+pingContextMax {
 		return errFrame
@@ -184,15 +184,16 @@ func (c *zmqClient) pong(data []byte) error {
 	return c.write(net.Buffers{appendCommand(nil, "PONG", data[2:])})
 }
 
-// write sends whole frames: a connection takes one write after the other, so those of listen and tell do not mix.
+// write sends complete frames. The connection serializes writes, so frames from readLoop and writeQueue do not
+// interleave.
 func (c *zmqClient) write(frames net.Buffers) error {
 	c.conn.SetWriteDeadline(time.Now().Add(writeTimeout))
 	_, err := frames.WriteTo(c.conn)
 	return err
 }
 
-// writeQueue writes the queue until it is closed, then closes the connection. It reports what was lost once the client has caught up, and
-// every minute if it never does.
+// writeQueue sends queued messages until the queue is closed, then closes the connection. It logs dropped
+// messages once the client has caught up, or every minute until then.
 func (c *zmqClient) writeQueue() {
 	defer c.conn.Close()
 	reported := time.Now()
@@ -214,7 +215,8 @@ func (c *zmqClient) writeQueue() {
 	}
 }
 
-// take waits for a message, and appends it and those behind it to batch until that is full. Nothing comes after the queue is closed.
+// take waits for a message and appends queued messages to batch, up to its capacity. It appends nothing once
+// the queue is closed and empty.
 func (s *subscriber) take(batch [][]byte) [][]byte {
 	wire, ok := <-s.queue
 	for ok {
@@ -231,9 +233,9 @@ func (s *subscriber) take(batch [][]byte) [][]byte {
 	return batch
 }
 
-// prefixes are the subscriptions of a client. They do not count: libzmq's sockets tell each subscription, also one that they have told
-// before, but cancel only when their user has canceled all. A prefix that no header begins with would never matter and is not kept, so
-// there are few, whatever the client sends.
+// prefixes is the set of a client's subscriptions. They are not reference-counted, because libzmq sends every
+// duplicate subscription but cancels only once. Prefixes that match no header are not stored, which bounds the
+// size of the set.
 type prefixes map[string]struct{}
 
 func (p prefixes) add(prefix string) {

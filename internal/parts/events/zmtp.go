@@ -9,10 +9,10 @@ import (
 	"strings"
 )
 
-// The wire of ZeroMQ: ZMTP 3.0 (ZeroMQ RFC 23) with the NULL mechanism, and what 3.1 (RFC 37) adds for subscriptions and heartbeats.
-// The versions before are in old.go.
+// This file implements the ZeroMQ wire protocol ZMTP 3.0 (RFC 23) with the NULL mechanism, plus the
+// subscriptions and heartbeats of 3.1 (RFC 37). Older versions are in old.go.
 
-// maxFrame is the most that a client may send at once: a READY with its properties, or a subscription.
+// maxFrame is the maximum size of an incoming frame, which is a READY command or a subscription.
 const maxFrame = 8 << 10
 
 const (
@@ -61,7 +61,7 @@ func appendCommand(b []byte, name string, data []byte) []byte {
 	return appendFrame(b, flagCommand, append(body, data...))
 }
 
-// frame is a frame from a client. A command has a name.
+// frame is a frame received from a client. The field command is empty for a message frame.
 type frame struct {
 	command string
 	data    []byte
@@ -99,7 +99,7 @@ func readFrame(r io.Reader) (frame, error) {
 	return frame{command: string(name), data: data}, nil
 }
 
-// unexpected is for an end of file that is in the middle of something.
+// unexpectedEOF converts io.EOF to io.ErrUnexpectedEOF, for reads in the middle of a frame or handshake.
 func unexpected(err error) error {
 	if err == io.EOF {
 		return io.ErrUnexpectedEOF
@@ -107,7 +107,7 @@ func unexpected(err error) error {
 	return err
 }
 
-// cutShort cuts what begins with its length in one byte off b.
+// cutShort splits a field with a one-byte length prefix off the start of b.
 func cutShort(b []byte) (short, rest []byte, ok bool) {
 	if len(b) == 0 || len(b) < 1+int(b[0]) {
 		return nil, nil, false
@@ -116,15 +116,15 @@ func cutShort(b []byte) (short, rest []byte, ok bool) {
 	return b[1:n], b[n:], true
 }
 
-// dialect is how a client wants to be spoken to.
+// dialect describes the ZMTP version that was negotiated with a client.
 type dialect struct {
 	form       form
 	read       func(io.Reader) (frame, error)
-	everything bool // the client sends no subscriptions
+	everything bool // set if the client sends no subscriptions and gets all messages
 }
 
-// shake does the handshake of a PUB socket. Errors other than those of conn mean a client that we do not serve. Older clients send less and
-// wait, so each part of our greeting goes out when they have sent the part before it.
+// handshake performs the handshake of a PUB socket. Any error other than an I/O error means an unsupported
+// client. Older clients send a shorter greeting and then wait, so the greeting is exchanged in stages.
 func shake(conn io.ReadWriter) (dialect, error) {
 	ours := greeting()
 	if _, err := conn.Write(ours[:signatureSize]); err != nil {
@@ -165,8 +165,8 @@ func shake(conn io.ReadWriter) (dialect, error) {
 	return dialect{form: pub, read: readFrame}, exchangeReady(conn)
 }
 
-// greeting returns ours: signature, version 3.0, mechanism, no server, filler. Minor version 0 keeps libzmq to the older form of
-// subscriptions, which all versions know.
+// greeting returns the server's greeting: signature, version 3.0, mechanism, as-server flag (0) and padding.
+// Minor version 0 makes libzmq use the older subscription format, which all versions support.
 func greeting() []byte {
 	b := make([]byte, greetingSize)
 	b[0], b[8], b[9], b[signatureSize] = 0xff, 1, 0x7f, revision
@@ -174,7 +174,7 @@ func greeting() []byte {
 	return b
 }
 
-// exchangeReady ends the handshake of ZMTP 3.
+// exchangeReady completes a ZMTP 3 handshake by exchanging READY commands.
 func exchangeReady(conn io.ReadWriter) error {
 	if _, err := conn.Write(appendCommand(nil, "READY", property("Socket-Type", "PUB"))); err != nil {
 		return err
@@ -191,7 +191,8 @@ func exchangeReady(conn io.ReadWriter) error {
 	return nil
 }
 
-// checkReady tells what is wrong with the first command of a client. Its texts fit into an ERROR, which holds 255 bytes.
+// checkReady validates the first command of a client. Its error texts must fit into the 255 bytes of an ERROR
+// command.
 func checkReady(f frame) error {
 	switch f.command {
 	case "READY":
@@ -216,7 +217,8 @@ func property(name, value string) []byte {
 	return append(b, value...)
 }
 
-// findProperty returns a property of a READY, empty if it is not there. Names have no case. It is false when b is not properties.
+// findProperty returns a property of a READY command, or "" if it is absent. Names are case-insensitive. The
+// result ok is false if b is malformed.
 func findProperty(b []byte, wanted string) (value string, ok bool) {
 	for len(b) > 0 {
 		name, rest, ok := cutShort(b)

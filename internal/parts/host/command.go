@@ -12,13 +12,14 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// commandTimeout bounds a command.
+// commandTimeout is the maximum run time of a host command.
 const commandTimeout = 30 * time.Second
 
-// SearchPath returns PATH, or where commands are looked for without one (as Supervisor).
+// SearchPath returns $PATH or, if that is empty, Supervisor's default search path.
 func SearchPath() string { return cmp.Or(os.Getenv("PATH"), "/bin:/usr/bin:/usr/local/bin") }
 
-// runCommand runs a program to its end, which is that of ctx at the latest.
+// runCommand runs a program and logs its output. The program is killed when ctx is done or commandTimeout
+// expires.
 func runCommand(ctx context.Context, spawner child.Spawner, argv []string, log *slog.Logger) error {
 	if spawner == nil {
 		return fmt.Errorf("run %s: commands are not run here", argv[0])

@@ -10,14 +10,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Bounds of emptying: each level of directories holds a descriptor open.
+// These are the limits of emptyDir. The depth is limited because each directory level holds a file descriptor
+// open.
 const (
 	maxDepth  = 100
 	nameBlock = 16 << 10 // bytes of directory entries read at a time
 )
 
-// empty removes everything in a directory, which itself stays as it is. No symbolic link is followed, neither in the path nor below; what
-// is mounted below is left alone and is an error. It goes on after an error, so that as much as possible is removed, and ends with ctx.
+// emptyDir removes the contents of dir, but not dir itself. It never follows symbolic links, and reports mount
+// points as errors without entering them. It continues after errors to remove as much as possible, until ctx is
+// done.
 func empty(ctx context.Context, dir string) error {
 	fd, err := openPath(dir)
 	if err != nil {
@@ -31,7 +33,7 @@ func empty(ctx context.Context, dir string) error {
 	return clean(ctx, fd, dir, st.Dev, 0)
 }
 
-// openPath opens a directory one name after the other, so that none of them is a link.
+// openPath opens a directory component by component, rejecting symbolic links.
 func openPath(dir string) (int, error) {
 	fd, err := unix.Open("/", unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 	if err != nil {
@@ -48,7 +50,7 @@ func openPath(dir string) (int, error) {
 	return fd, nil
 }
 
-// clean removes what is in an open directory.
+// removeEntries recursively removes the contents of the open directory fd.
 func clean(ctx context.Context, fd int, path string, device uint64, depth int) error {
 	if depth > maxDepth {
 		return fmt.Errorf("empty %s: too many levels of directories", path)
@@ -70,13 +72,13 @@ func clean(ctx context.Context, fd int, path string, device uint64, depth int) e
 			failed = append(failed, fmt.Errorf("remove %s: %w", filepath.Join(path, name), err))
 		}
 		if len(failed) >= 10 {
-			break // the rest fails as well
+			break // the remaining entries would probably fail too
 		}
 	}
 	return errors.Join(failed...)
 }
 
-// removeDir removes a directory with what is in it.
+// removeDir removes a directory and its contents.
 func removeDir(ctx context.Context, at int, name, path string, device uint64, depth int) error {
 	fd, err := openBelow(at, name)
 	if err != nil {
@@ -96,8 +98,8 @@ func removeDir(ctx context.Context, at int, name, path string, device uint64, de
 	return unix.Unlinkat(at, name, unix.AT_REMOVEDIR)
 }
 
-// openBelow opens a directory that is neither a link nor mounted. A kernel without openat2 cannot tell what is mounted from the same
-// device; the caller compares devices.
+// openBelow opens a subdirectory that is neither a symbolic link nor a mount point. Without openat2, only the
+// caller's device comparison detects mounts, which misses those from the same device.
 func openBelow(at int, name string) (int, error) {
 	how := unix.OpenHow{
 		Flags:   unix.O_RDONLY | unix.O_DIRECTORY | unix.O_NOFOLLOW | unix.O_CLOEXEC,
@@ -110,7 +112,7 @@ func openBelow(at int, name string) (int, error) {
 	return fd, err
 }
 
-// namesIn reads the names in an open directory, all of them before the first is removed.
+// namesIn returns all entry names of an open directory, so that removal does not interfere with reading.
 func namesIn(fd int) (names []string, err error) {
 	buffer := make([]byte, nameBlock)
 	for {

@@ -10,10 +10,11 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// virtual are the names of interfaces that no one else reaches the host by.
+// virtualPrefixes are the name prefixes of virtual interfaces, through which other machines cannot reach the
+// host.
 var virtual = []string{"docker", "br-", "veth", "tun", "tap", "virbr", "cni", "balena", "resin-vpn", "supervisor0"}
 
-// Addresses returns those of the interfaces that are up: IPv4 without loopback, and hardware.
+// Addresses returns the IPv4 and MAC addresses of the interfaces that are up, except loopback and virtual ones.
 func Addresses() (ip, hardware []string) {
 	all, err := net.Interfaces()
 	if err != nil {
@@ -40,10 +41,10 @@ func Addresses() (ip, hardware []string) {
 	return ip, hardware
 }
 
-// OSVersion returns the name of the operating system with its version, "" when it does not tell.
+// OSVersion returns the name and version of the operating system, or "" if they are unknown.
 func OSVersion() string { return prettyName("/etc/os-release") }
 
-// prettyName returns PRETTY_NAME of an os-release file, "" without.
+// prettyName returns PRETTY_NAME from an os-release file, or "" if it is missing.
 func prettyName(path string) string {
 	f, err := os.Open(path)
 	if err != nil {
@@ -52,7 +53,7 @@ func prettyName(path string) string {
 	defer f.Close()
 	for lines := bufio.NewScanner(f); lines.Scan(); {
 		if value, ok := strings.CutPrefix(lines.Text(), "PRETTY_NAME="); ok {
-			if words, err := process.SplitCommand(value); err == nil { // the quotes are those of a shell
+			if words, err := process.SplitCommand(value); err == nil { // the value uses shell quoting
 				return strings.Join(words, " ")
 			}
 			return value

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// MayEmpty returns why a directory may not be emptied: for where it is, or for what is in it and has to be kept. It must be below root,
-// unless that is "". The error of a directory that does not exist is fs.ErrNotExist.
+// CheckSafeToEmpty returns an error if dir must not be emptied, because of its location or because it contains
+// a protected path. If root is not empty, dir must be below it. A missing directory yields fs.ErrNotExist.
 func MayEmpty(dir, root string, kept []string) error {
 	switch {
 	case !filepath.IsAbs(dir) || filepath.Clean(dir) != dir:
@@ -44,7 +44,7 @@ func contains(dir, path string) bool {
 	return strings.HasPrefix(path, strings.TrimSuffix(dir, "/")+"/")
 }
 
-// resolved returns where a path leads, as far as it exists; "" for one that is relative.
+// resolvePath resolves the symbolic links in the existing part of path. It returns "" for a relative path.
 func resolved(path string) string {
 	if !filepath.IsAbs(path) {
 		return ""

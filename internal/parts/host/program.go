@@ -11,7 +11,8 @@ import (
 	"github.com/supvisors/supvisors/internal/secret"
 )
 
-// Program returns the absolute path of the program of a process, or its first word when there is none of that name.
+// Program returns the path of a process's executable, or the first word of its command if no executable is
+// found.
 func Program(s *process.Spec) string {
 	words, err := process.SplitCommand(s.Command)
 	if err != nil || len(words) == 0 {

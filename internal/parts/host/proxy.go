@@ -7,17 +7,18 @@ import (
 	"strings"
 )
 
-// Proxy is what redsocks leads the connections of the host to.
+// Proxy is the upstream proxy to which redsocks redirects the host's connections.
 type Proxy struct {
 	Type     string   `json:"type"`
 	IP       string   `json:"ip"`
 	Port     int      `json:"port"`
 	Login    string   `json:"login"`
 	Password string   `json:"password"`
-	NoProxy  []string `json:"no_proxy"` // what goes without it
+	NoProxy  []string `json:"no_proxy"` // destinations that bypass the proxy
 }
 
-// WriteProxy writes the file of a proxy that was checked, and no_proxy beside it; nil removes both.
+// WriteProxy writes the redsocks configuration for p, which must be validated, and a no_proxy file next to it.
+// A nil p removes both files.
 func WriteProxy(s System, file string, p *Proxy) error {
 	var conf, direct []byte
 	if p != nil {

@@ -1,5 +1,3 @@
-// Package host is the machine that the daemon runs on: what is done to it, and what it tells of itself. It knows neither applications nor
-// locks.
 package host
 
 import (
@@ -14,18 +12,18 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// System is what is done to a host.
+// System performs operations on the host machine.
 type System interface {
 	Hostname() (string, error)
-	// CanEnd returns why this host cannot be rebooted or shut down from here, nil when it can.
+	// CheckPowerControl returns an error if the daemon cannot reboot or shut down this host.
 	CanEnd() error
 	// Run runs a command without a shell, for at most 30 s.
 	Run(ctx context.Context, argv []string) error
-	// Replace makes data the content of a file that only its owner reads; nil removes it.
+	// Replace writes data to a file that only its owner can read. Nil data removes the file.
 	Replace(path string, data []byte) error
-	// Light writes to the brightness file of a LED and returns what it said before.
+	// SetLED writes value to the brightness file of an LED and returns the previous value.
 	Light(path, value string) (before string, err error)
-	// Empty removes what is in a directory, until ctx ends.
+	// Empty removes the contents of a directory. It stops early when ctx is done.
 	Empty(ctx context.Context, dir string) error
 }
 
@@ -35,14 +33,14 @@ type machine struct {
 	log     *slog.Logger
 }
 
-// New returns this host. The spawner runs its commands. It must be the spawner of the daemon, because only its reaper may wait for children. nil runs none.
-// What they write goes to log.
+// New returns the System of the local machine. The spawner runs commands, whose output goes to log. It must be
+// the daemon's spawner, because only its reaper may wait for child processes. With a nil spawner, Run fails.
 func New(spawner child.Spawner, log *slog.Logger) System { return machine{spawner: spawner, log: log} }
 
 // Hostname implements System.
 func (machine) Hostname() (string, error) { return os.Hostname() }
 
-// CanEnd implements System. The host of a container is not ours.
+// CheckPowerControl implements System. It fails inside a container, which does not control its host.
 func (machine) CanEnd() error {
 	for _, mark := range []string{"/.dockerenv", "/run/.containerenv", "/run/systemd/container"} {
 		if _, err := os.Stat(mark); err == nil {
@@ -68,7 +66,7 @@ func (machine) Replace(path string, data []byte) error {
 	return disk.Replace(path, data, 0o600)
 }
 
-// Light implements System.
+// SetLED implements System.
 func (machine) Light(path, value string) (string, error) {
 	before, err := os.ReadFile(path)
 	if err == nil {
@@ -86,10 +84,10 @@ type dryRun struct {
 	tell func(what string)
 }
 
-// DryRun returns a System to which nothing is done: tell is told what would be.
+// DryRun returns a System that passes a description of each change to report instead of making it.
 func DryRun(s System, tell func(what string)) System { return dryRun{System: s, tell: tell} }
 
-// CanEnd implements System.
+// CheckPowerControl implements System.
 func (dryRun) CanEnd() error { return nil }
 
 // Run implements System.
@@ -108,7 +106,7 @@ func (s dryRun) Replace(path string, data []byte) error {
 	return nil
 }
 
-// Light implements System.
+// SetLED implements System.
 func (s dryRun) Light(path, value string) (string, error) {
 	s.tell("light " + path)
 	return "0", nil

@@ -13,9 +13,10 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// action is what the links of the status page do. Its message tells what came of it, in Supervisor's words.
+// action is an operation that a link on the status page triggers. It returns a result message in Supervisor's
+// wording.
 type action struct {
-	one bool // about one process, whose name it gets
+	one bool // set if the action requires a process name
 	run func(ctx context.Context, t Table, name string) (message string)
 }
 
@@ -29,8 +30,8 @@ var actions = map[string]action{
 	"clearlog":   {one: true, run: clearLog},
 }
 
-// act does the action that is asked for and sends the browser back to the page, which shows the message. That is also what keeps a
-// reload from doing it again.
+// runAction runs the requested action and redirects to the status page, which shows the result. The redirect
+// keeps a reload from repeating the action.
 func (p *Pages) act(w http.ResponseWriter, r *http.Request, word string) {
 	a, known := actions[word]
 	name := field(r, "processname")
@@ -71,7 +72,8 @@ func (p *Pages) act(w http.ResponseWriter, r *http.Request, word string) {
 	p.fail(w, http.StatusMovedPermanently, http.StatusText(http.StatusMovedPermanently))
 }
 
-// missing is the message for a name that is not that of one process; the methods would take group:* too.
+// checkProcessName returns an error message unless name is a single process. The RPC methods would also accept
+// "group:*".
 func (p *Pages) missing(ctx context.Context, name string) string {
 	_, err := p.Table.Call(ctx, "supervisor.getProcessInfo", []any{name})
 	switch {
@@ -92,7 +94,8 @@ func stopAll(ctx context.Context, t Table, _ string) string {
 	return "All stopped at " + ctime()
 }
 
-// restartAll starts what it has stopped even if the client has gone. If the daemon is upgraded meanwhile, its next image does.
+// restartAll restarts all processes, even if the client disconnects. If the daemon is upgraded meanwhile, the
+// new binary completes the starts.
 func restartAll(ctx context.Context, t Table, _ string) string {
 	ctx, done := supervisor.ForRestart(rpc.Whole(ctx))
 	defer done()
@@ -126,7 +129,8 @@ func stop(ctx context.Context, t Table, name string) string {
 	return fmt.Sprintf("Process %s stopped", name)
 }
 
-// restart starts a process that did not run, too, and one that it has stopped as restartAll does.
+// restart restarts a process, or starts it if it is not running. Like restartAll, it continues if the client
+// disconnects.
 func restart(ctx context.Context, t Table, name string) string {
 	if refusal := refuseSecondCopy(ctx, t, name); refusal != "" {
 		return refusal
@@ -150,7 +154,7 @@ func clearLog(ctx context.Context, t Table, name string) string {
 	return fmt.Sprintf("Log for %s cleared", name)
 }
 
-// startFaults are the faults for which the page has words of its own.
+// startFaults maps RPC fault codes to the messages that the page shows for a failed start.
 var startFaults = map[int]string{
 	rpc.NoFile:              "no such file",
 	rpc.NotExecutable:       "file not executable",
@@ -172,11 +176,11 @@ func unexpected(err error) string {
 	return fmt.Sprintf("unexpected rpc fault [%d] %s", fault.Code, fault.Text)
 }
 
-// ctime is the local time as C writes it.
+// ctime returns the local time in the format of C's ctime.
 func ctime() string { return time.Now().Format(time.ANSIC) }
 
-// quoting makes of Go's form of a query what Python's quote makes.
+// quoting converts the output of url.QueryEscape to that of Python's urllib.parse.quote.
 var quoting = strings.NewReplacer("+", "%20", "%2F", "/")
 
-// quote writes a text so that it can be part of an address.
+// quote escapes s for use in a URL, as Supervisor does.
 func quote(s string) string { return quoting.Replace(url.QueryEscape(s)) }

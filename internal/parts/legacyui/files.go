@@ -19,7 +19,7 @@ import (
 //go:embed static
 var static embed.FS
 
-// file is what pages are drawn with.
+// file is a static file, such as a style sheet or an image.
 type file struct {
 	contentType string
 	etag        string
@@ -27,7 +27,8 @@ type file struct {
 	data        []byte
 }
 
-// readFiles returns the embedded files by their path. They have no time of their own: for clients they are as old as the daemon.
+// readFiles returns the embedded files by path. Embedded files have no modification time, so the caller
+// supplies one.
 func readFiles(modified time.Time) map[string]file {
 	files := map[string]file{}
 	root, err := fs.Sub(static, "static")
@@ -42,12 +43,13 @@ func readFiles(modified time.Time) map[string]file {
 		})
 	}
 	if err != nil {
-		panic("embedded files: " + err.Error()) // the compiler has put them in
+		panic("embedded files: " + err.Error()) // reading embedded files cannot fail
 	}
 	return files
 }
 
-// mediaTypes are those of the embedded files: to ask package mime is to have it read the files of the system.
+// mediaTypes lists the types of the embedded files, because package mime would first read the system's MIME
+// tables.
 var mediaTypes = map[string]string{".css": "text/css; charset=utf-8", ".gif": "image/gif", ".png": "image/png"}
 
 func newFile(name string, data []byte, modified time.Time) file {
@@ -59,26 +61,27 @@ func newFile(name string, data []byte, modified time.Time) file {
 	return file{contentType: kind, etag: `"` + hex.EncodeToString(sum[:8]) + `"`, modified: modified, data: data}
 }
 
-// serve answers with the file, or with 304 when the client has it.
+// serve responds with the file, or with 304 if the client has it cached.
 func (f file) serve(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("Content-Type", f.contentType)
 	h.Set("ETag", f.etag)
-	h.Set("Cache-Control", "no-cache") // may be kept, but another version of the daemon has others
+	h.Set("Cache-Control", "no-cache") // revalidate, since an upgrade may change the file
 	http.ServeContent(w, r, "", f.modified, bytes.NewReader(f.data))
 }
 
-// maxLook bounds a file that users add to the pages, in bytes.
+// maxThemeFile is the maximum size in bytes of a custom icon or style sheet.
 const maxLook = 1 << 20
 
-// frame is what users have added to all pages. The paths are relative.
+// frame holds the custom name, icon and style sheets of all pages. The paths are relative URLs.
 type frame struct {
 	Software string
-	Icon     string // "" without one
+	Icon     string // empty if there is no custom icon
 	Styles   []string
 }
 
-// dress reads the files of the look, once, and gives them places among ours. One that cannot be read is left out.
+// loadTheme reads the custom icon and style sheets and adds them to the static files. It skips unreadable
+// files.
 func (p *Pages) dress(look Look) frame {
 	f := frame{Software: look.SoftwareName}
 	if look.SoftwareIcon != "" {

@@ -12,8 +12,9 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// findStartObstacles returns the managed processes whose start on this node could make a second copy, each with the
-// reason. With onlyOwn, it also returns those that this node did not run last: another node may be restarting them.
+// findStartObstacles returns the managed processes that must not start on this node because they could then run
+// twice, each with the reason. With onlyOwn, it also returns processes that last ran on another node, which may
+// be restarting them.
 func findStartObstacles(ctx context.Context, t Table, onlyOwn bool) (map[process.Namespec]string, error) {
 	value, err := t.Call(ctx, "ops.locate", nil)
 	if err != nil && rpc.AsFault(err).Code == rpc.UnknownMethod {

@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// moved returns where a page of Supvisors is now, "" for what is no such page. Actions are not followed: they are buttons of the new pages.
+// redirectTarget maps the URL of a Supvisors page to the corresponding dashboard URL, or returns "" for any
+// other URL. Action parameters are dropped.
 func moved(r *http.Request, self string) string {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		return ""
@@ -20,7 +21,7 @@ func moved(r *http.Request, self string) string {
 	switch strings.TrimLeft(r.URL.Path, "/") {
 	case "", "index.html":
 		if q.Has("action") || q.Has("message") || q.Has("processname") {
-			return "" // Supervisor's page
+			return "" // these parameters belong to Supervisor's status page
 		}
 		return "ui/"
 	case "proc_instance.html":

@@ -8,16 +8,16 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 )
 
-// verdict is what is known of the page that asks for an action, from good to bad.
+// originKind classifies the origin of an action request, from most to least trusted.
 type verdict int
 
 const (
-	own     verdict = iota // one of ours, the user's own typing, or no browser
-	unknown                // a browser, and it does not tell, or nobody looks at it yet
-	foreign                // of another site
+	own     verdict = iota // a page of this site, a typed URL, or a non-browser client
+	unknown                // a browser that hides the origin, or a prefetch
+	foreign                // a page of another site
 )
 
-// judge is the verdict on a request for an action, as legacy_get_actions wants it for a GET.
+// checkOrigin classifies an action request. For a GET request it applies the option legacy_get_actions.
 func (p *Pages) judge(r *http.Request) verdict {
 	if r.Method == http.MethodPost {
 		return judge(r)
@@ -31,13 +31,15 @@ func (p *Pages) judge(r *http.Request) verdict {
 	return judge(r)
 }
 
-// judge tells where a request for an action comes from. Supervisor's actions are plain links, which any page anywhere may put into
-// an image: only the browser knows whose page that is. Newer ones tell it in Sec-Fetch-Site, but over plain http only to this
-// machine; all tell it in Origin when they post, and most in Referer else. A browser that tells nothing may be on a page that makes
-// it silent. Other programs follow nobody's links.
+// classifyOrigin determines where an action request comes from, to prevent CSRF. Supervisor's actions are plain
+// links, which any site can embed as an image.
+//
+// Modern browsers report the origin in Sec-Fetch-Site, but over plain HTTP only to localhost. All browsers send
+// Origin with a POST, and most send Referer otherwise. A browser that sends none of them may be on a page that
+// suppresses them. Non-browser clients are trusted.
 func judge(r *http.Request) verdict {
 	if r.Header.Get("Sec-Purpose") != "" {
-		return unknown // fetched in case the user goes there
+		return unknown // the browser is prefetching the link
 	}
 	switch r.Header.Get("Sec-Fetch-Site") {
 	case "same-origin", "none":
@@ -51,7 +53,7 @@ func judge(r *http.Request) verdict {
 		if source == "" {
 			continue
 		}
-		// an origin that is to be hidden is the word null, which has no host
+		// A hidden origin is sent as "null", which has no host and counts as foreign.
 		if u, err := url.Parse(source); err == nil && u.Host != "" && strings.EqualFold(u.Host, r.Host) {
 			return own
 		}

@@ -6,13 +6,13 @@ import (
 	"github.com/supvisors/supvisors/internal/parts/markup"
 )
 
-// content is what a page has to show.
+// content is the page-specific part of an HTML page.
 type content interface {
 	title() string
 	body(*markup.Page, frame)
 }
 
-// write writes a whole page.
+// write renders a complete HTML page.
 func write(p *markup.Page, f frame, c content) {
 	p.Add("<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n"+
 		"<title>{}</title>\n<link rel=\"stylesheet\" href=\"stylesheets/supervisor.css\">\n", c.title())
@@ -24,7 +24,7 @@ func write(p *markup.Page, f frame, c content) {
 	p.Add("</body>\n</html>\n")
 }
 
-// header is the top of a page, with what users have added.
+// header renders the page heading with the custom icon and software name.
 func header(p *markup.Page, f frame, title string) {
 	p.Add("<header>")
 	if f.Icon != "" || f.Software != "" {
@@ -67,7 +67,8 @@ func (s statusPage) body(p *markup.Page, f frame) {
 		}
 		p.Add("</tbody>\n</table>")
 	}
-	// Scripts may count the links before: this one is last, and drawn at the top.
+	// The dashboard link comes last in the markup, because scripts may count the links before it. CSS moves it
+	// to the top.
 	p.Add("\n</main>\n<p class=\"action-button dashboard\"><a href=\"ui/\">Dashboard</a></p>\n<footer><a href=\"http://supervisord.org\">Supervisor</a> <span>{}</span>, served by Supvisors, <span>{}</span></footer>\n",
 		s.Version, strconv.Itoa(s.Year))
 }
@@ -100,7 +101,7 @@ func (t tailPage) body(p *markup.Page, _ frame) {
 	p.Add("</main>\n")
 }
 
-// confirmPage asks whether an action is wanted that came as a link.
+// confirmPage asks the user to confirm an action that was requested by a plain link.
 type confirmPage struct{ action, name string }
 
 func (confirmPage) title() string { return "Supervisor: please confirm" }

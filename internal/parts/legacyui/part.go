@@ -8,10 +8,11 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 )
 
-// Part serves Supervisor's pages. In a cluster, they and the addresses of Supvisors' pages lead to the dashboard.
+// Part serves Supervisor's web pages. In a cluster, it redirects the start page and the URLs of Supvisors'
+// pages to the dashboard.
 type Part struct{}
 
-// Open implements daemon.Part.
+// Open implements base.Part.
 func (Part) Open(b *base.Base) error {
 	cfg := Config{
 		Table:     b.Table,
@@ -38,7 +39,7 @@ func (Part) Open(b *base.Base) error {
 		self := b.Cluster.Options.Self
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if to := moved(r, self); to != "" {
-				w.Header().Set("Location", to) // relative: a proxy may add a prefix
+				w.Header().Set("Location", to) // relative, because a proxy may add a path prefix
 				w.WriteHeader(http.StatusFound)
 				return
 			}
@@ -48,8 +49,8 @@ func (Part) Open(b *base.Base) error {
 	return nil
 }
 
-// Run implements daemon.Part.
+// Run implements base.Part.
 func (Part) Run(context.Context) {}
 
-// Close implements daemon.Part.
+// Close implements base.Part.
 func (Part) Close() error { return nil }

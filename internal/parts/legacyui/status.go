@@ -18,7 +18,7 @@ type statusPage struct {
 	Year    int
 }
 
-// row is one process. Its links are relative: the page may be behind a proxy that adds a prefix.
+// row is one process in the status table. Its links are relative, because a proxy may add a path prefix.
 type row struct {
 	Shade       bool
 	State       string
@@ -29,17 +29,17 @@ type row struct {
 	Links       []link
 }
 
-// link is an action that is offered; without a name it keeps the place of one that is not.
+// link is an action link in a row. A link without a name is a hidden placeholder.
 type link struct {
 	Name string
 	Href string
 	New  bool // opens another tab
 }
 
-// rowSize is about what a process takes while the page is made and read, in bytes.
+// rowSize estimates the bytes of memory per process that rendering and sending the page takes.
 const rowSize = 4 << 10
 
-// status serves the table of processes, and does what its links ask for. HEAD does nothing.
+// status serves the process table and runs the actions of its links. A HEAD request never runs an action.
 func (p *Pages) status(w http.ResponseWriter, r *http.Request) {
 	if word := field(r, "action"); word != "" && r.Method != http.MethodHead {
 		p.act(w, r, word)
@@ -73,7 +73,8 @@ func newRow(i process.Info, now time.Time, shade bool) row {
 		Links:       links(name, i.State, !i.NextRun.IsZero()),
 	}
 	for _, problem := range doctor.Process(&i, now) {
-		if problem.Check == doctor.Flapping || problem.Check == doctor.Unhealthy { // its state alone looks well
+		// A flapping or unhealthy process may be RUNNING, so mark it as an error explicitly.
+		if problem.Check == doctor.Flapping || problem.Check == doctor.Unhealthy {
 			r.Class = class(process.Fatal)
 			r.Description = string(problem.Check) + ", " + r.Description
 		}
@@ -81,7 +82,7 @@ func newRow(i process.Info, now time.Time, shade bool) row {
 	return r
 }
 
-// class is the name under which the style sheet knows a state.
+// class returns the CSS class for a process state.
 func class(s process.State) string {
 	switch s {
 	case process.Running:
@@ -92,7 +93,7 @@ func class(s process.State) string {
 	return "statusnominal"
 }
 
-// links are the actions on a process in the order of the page: two places for what its state allows, then its logs.
+// links returns the links of a process: two slots for state-dependent actions, followed by the log links.
 func links(name string, s process.State, scheduled bool) []link {
 	quoted := quote(name)
 	do := func(text, word string) link {

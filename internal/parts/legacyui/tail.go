@@ -9,18 +9,18 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// How much of a log the tail page shows, in bytes: at least, which is also what it shows when it is not told; and at most, since
-// the whole page is held in memory.
+// minTail and maxTail bound the number of log bytes on the tail page. There is a maximum because the page is
+// built in memory.
 const (
 	minTail = 1024
 	maxTail = 4 << 20
 )
 
-// tailPage is the end of a log.
+// tailPage shows the end of a log.
 type tailPage struct {
 	Name    string
 	Text    string
-	Refresh string // none without a name
+	Refresh string // URL of the refresh link; empty if no process was named
 }
 
 // tail serves the end of the stdout log of a process.
@@ -32,7 +32,7 @@ func (p *Pages) tail(w http.ResponseWriter, r *http.Request) {
 	}
 	limit := p.TailLimit
 	if text := field(r, "limit"); text != "" {
-		limit, _ = strconv.Atoi(text) // what is no number is 0, and what is too large for one the largest
+		limit, _ = strconv.Atoi(text) // invalid input yields 0; overflow yields the largest int
 	}
 	limit = max(limit, minTail)
 	text, err := p.logEnd(r, name, min(limit, maxTail))
@@ -50,7 +50,8 @@ func (p *Pages) tail(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// logEnd is the end of the log, or what is said in its place. The error is that there is no room for it, or that the user may not see it.
+// readLogTail returns the end of the log, or a message to show instead. It fails if the daemon is busy or the
+// user lacks permission.
 func (p *Pages) logEnd(r *http.Request, name string, limit int) (string, error) {
 	value, err := p.Table.Call(r.Context(), "supervisor.readProcessStdoutLog", []any{name, -limit, 0})
 	switch {

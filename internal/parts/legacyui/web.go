@@ -18,39 +18,39 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Limits of a request to a page: the size of its body in bytes, and how long that may take to arrive.
+// maxBody limits the size of a request body in bytes, and bodyTimeout limits the time to read it.
 const (
 	maxBody     = 64 << 10
 	bodyTimeout = 30 * time.Second
 )
 
-// Table is the method table, as the pages need it: an *rpc.Table.
+// Table dispatches RPC calls by method name. It is implemented by *rpc.Table.
 type Table interface {
 	Call(ctx context.Context, name string, params []any) (any, error)
-	Reserve(ctx context.Context, n int64) error // waits until the request may hold n bytes more
+	Reserve(ctx context.Context, n int64) error // waits until the request may use n more bytes of memory
 }
 
-// Config is what the pages show and work with. All of it is needed.
+// Config holds the dependencies and settings of the pages. Table, Processes and Log must not be nil.
 type Config struct {
 	Table     Table
-	Processes func() []supervisor.Process // in the order of the rows
-	Version   string                      // of the Supervisor whose pages these are
+	Processes func() []supervisor.Process // returns the processes in display order
+	Version   string                      // the Supervisor version shown in the footer
 	Log       *slog.Logger
-	// GetActions tells what a GET may do that asks for an action.
+	// GetActions controls whether a GET request may run an action.
 	GetActions config.GetActions
-	// TailLimit is how much of a log a page shows that is not told, in bytes (tail_limit).
+	// TailLimit is the default number of log bytes on the tail page (tail_limit).
 	TailLimit int
 	Look      Look
 }
 
-// Look is what users may add to the pages.
+// Theme is the custom name, icon and style sheets of the pages.
 type Look struct {
-	SoftwareName string   // "" for none
-	SoftwareIcon string   // path of an image; "" for none
-	CSSFiles     []string // paths of style sheets, applied in their order after ours
+	SoftwareName string   // optional
+	SoftwareIcon string   // optional path of an image file
+	CSSFiles     []string // style sheet paths, applied in order after the built-in one
 }
 
-// New returns the handler of all pages. What it does not know is 404.
+// New returns the handler for all pages. It responds to unknown paths with 404.
 func New(c Config) *Pages {
 	p := &Pages{Config: c}
 	p.views = map[string]http.HandlerFunc{"": p.status, "index.html": p.status, "tail.html": p.tail, "ok.html": p.ok}
@@ -59,20 +59,22 @@ func New(c Config) *Pages {
 	return p
 }
 
-// Pages are the handler of all pages.
+// Pages is the HTTP handler for Supervisor's web pages.
 type Pages struct {
 	Config
 	views map[string]http.HandlerFunc // by path, without leading slashes
-	files map[string]file             // likewise
+	files map[string]file             // by path, without leading slashes
 	frame frame
 
 	warnings loglimit.Limiter
 }
 
-// Looks returns the paths of the icon, "" for none, and of the style sheets that users have added, for other pages of the site.
+// ThemePaths returns the URL paths of the custom icon, if any, and of the custom style sheets, for use by the
+// dashboard.
 func (p *Pages) Looks() (icon string, styles []string) { return p.frame.Icon, p.frame.Styles }
 
-// ServeHTTP finds the page. As in Supervisor leading slashes do not count, and a method that no page has is 400.
+// ServeHTTP serves a page or a static file. Like Supervisor, it ignores leading slashes and responds to
+// unsupported methods with 400.
 func (p *Pages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	for name, value := range safety {
 		w.Header().Set(name, value)
@@ -93,7 +95,7 @@ func (p *Pages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case r.Method != http.MethodGet && r.Method != http.MethodHead:
 		p.fail(w, http.StatusBadRequest, http.StatusText(http.StatusBadRequest))
 	case isView:
-		r.ParseForm() // an error drops the parameters that cannot be read
+		r.ParseForm() // malformed parameters are ignored
 		view(w, r)
 	case isFile:
 		file.serve(w, r)
@@ -102,28 +104,29 @@ func (p *Pages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// safety are the headers of each answer: a page has nothing but text, and the style and images of this site.
+// securityHeaders are set on every response. They allow only style sheets and images from this site, and no
+// scripts.
 var safety = map[string]string{
 	"Content-Security-Policy": "default-src 'none'; style-src 'self'; img-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
 	"X-Frame-Options":         "DENY", // for browsers that do not know frame-ancestors
 	"X-Content-Type-Options":  "nosniff",
-	"Referrer-Policy":         "same-origin", // judge needs the Referer of our own pages
+	"Referrer-Policy":         "same-origin", // classifyOrigin needs the Referer of this site's pages
 }
 
-// readForm reads the parameters of a POST, in which those of the body go before those of the query. It returns the HTTP status that
-// refuses the request, or 0.
+// readForm parses the parameters of a POST; body values take precedence over the query. It returns an HTTP
+// error status, or 0 on success.
 func readForm(w http.ResponseWriter, r *http.Request) (status int) {
 	if r.ProtoMajor < 2 && r.Header.Get("Content-Length") == "" && len(r.TransferEncoding) == 0 {
 		return http.StatusLengthRequired
 	}
-	deadline := http.NewResponseController(w) // the recorder of a test has none
+	deadline := http.NewResponseController(w) // errors are ignored: test recorders have no deadlines
 	deadline.SetReadDeadline(time.Now().Add(bodyTimeout))
 	r.Body = http.MaxBytesReader(w, r.Body, maxBody)
 	err := r.ParseForm()
 	var tooLarge *http.MaxBytesError
 	switch {
 	case err == nil:
-		deadline.SetReadDeadline(time.Time{}) // the action may take its time
+		deadline.SetReadDeadline(time.Time{}) // the action itself has no time limit
 		return 0
 	case errors.As(err, &tooLarge):
 		return http.StatusRequestEntityTooLarge
@@ -133,7 +136,7 @@ func readForm(w http.ResponseWriter, r *http.Request) (status int) {
 	return http.StatusBadRequest
 }
 
-// field returns a parameter of the request: its first value that is not empty.
+// field returns the first non-empty value of a request parameter.
 func field(r *http.Request, name string) string {
 	for _, value := range r.Form[name] {
 		if value != "" {
@@ -143,12 +146,12 @@ func field(r *http.Request, name string) string {
 	return ""
 }
 
-// ok is for monitors that want to know whether somebody answers.
+// ok serves ok.html, which monitoring tools use as a liveness check.
 func (p *Pages) ok(w http.ResponseWriter, r *http.Request) {
 	p.send(w, http.StatusOK, "text/plain", []byte("OK"))
 }
 
-// show answers with a page.
+// show renders a page and sends it.
 func (p *Pages) show(w http.ResponseWriter, status int, page content) {
 	var text markup.Page
 	write(&text, p.frame, page)
@@ -163,7 +166,7 @@ func (p *Pages) sendPage(w http.ResponseWriter, status int, text []byte) {
 	p.send(w, status, "text/html;charset=utf-8", text)
 }
 
-// fail answers with Supervisor's page for what is no page.
+// fail responds with Supervisor's error page.
 func (p *Pages) fail(w http.ResponseWriter, status int, text string) {
 	var page markup.Page
 	page.Add(`<!DOCTYPE html>
@@ -179,16 +182,16 @@ func (p *Pages) fail(w http.ResponseWriter, status int, text string) {
 	p.sendPage(w, status, page.Bytes())
 }
 
-// busy answers who cannot have a page for lack of memory, and tells when to come again.
+// sendBusy responds with 503 and Retry-After when there is not enough memory for the page.
 func (p *Pages) busy(w http.ResponseWriter, err error) {
 	w.Header().Set("Retry-After", "5")
 	p.fail(w, http.StatusServiceUnavailable, rpc.AsFault(err).Text)
 }
 
-// send writes an answer that is complete.
+// send writes a complete response with a Content-Length.
 func (p *Pages) send(w http.ResponseWriter, status int, contentType string, body []byte) {
 	w.Header().Set("Content-Type", contentType)
 	w.Header().Set("Content-Length", strconv.Itoa(len(body)))
 	w.WriteHeader(status)
-	_ = rpc.Write(w, body) // an error means that the client has gone: nobody is left to be told
+	_ = rpc.Write(w, body) // fails only if the client has disconnected
 }

@@ -1,4 +1,3 @@
-// Package markup writes the HTML of the daemon's own pages. html/template would do it as well, but it makes the binary larger and each page slower.
 package markup
 
 import (
@@ -7,11 +6,11 @@ import (
 	"strings"
 )
 
-// Page is the text of a page that is being written.
+// Page is a buffer in which an HTML page is built.
 type Page struct{ bytes.Buffer }
 
-// Add writes HTML in which each {} stands for the next of the values. They are shown as they are, whatever is in them: in a text, or in an attribute
-// with quotes around it. An address is for the caller to escape, and to begin with something that makes it one of this site.
+// Add appends the HTML text, replacing each {} with the next value. Values are HTML-escaped, so they are safe
+// in text and in quoted attributes. The caller must URL-escape links and ensure that they point to this site.
 func (p *Page) Add(text string, values ...string) {
 	for _, value := range values {
 		before, after, _ := strings.Cut(text, "{}")
@@ -22,7 +21,7 @@ func (p *Page) Add(text string, values ...string) {
 	p.WriteString(text)
 }
 
-// If returns text when it is wanted, "" when not.
+// If returns text if wanted is true, and "" otherwise.
 func If(wanted bool, text string) string {
 	if wanted {
 		return text

@@ -6,7 +6,7 @@ import (
 	"github.com/supvisors/supvisors/internal/node/gossip"
 )
 
-// percent is the unit of the loads in rules files and statistics.
+// percent converts the loads in rules files and statistics to ratios.
 const percent = 100
 
 func (s sink) cluster(v *cluster.View) {
@@ -42,7 +42,7 @@ func (s sink) applications(v *cluster.View) {
 	}
 }
 
-// health shows how this node stands with each of the others.
+// health reports the state of this node's connections to the other nodes.
 func (s sink) health(v *cluster.View, h node.Health) {
 	s.put(orders, float64(h.Orders))
 	s.put(gossipHealth, float64(h.Score))
@@ -60,7 +60,8 @@ func (s sink) health(v *cluster.View, h node.Health) {
 		s.flag(streamUp, members[i.Identifier].StreamUp, i.Identifier)
 	}
 	for _, r := range h.Readers {
-		if known[r.Name] { // a new one is known to gossip first
+		// Gossip learns of a new node before the View does, so skip unknown nodes.
+		if known[r.Name] {
 			s.put(streamLag, float64(r.Behind), r.Name)
 		}
 	}

@@ -7,17 +7,17 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// collector turns the facts of the moment into constants.
+// collector converts a snapshot of the daemon into constant Prometheus metrics.
 type collector struct {
 	read  func() facts
-	descs [families]*prometheus.Desc // nil for what is not a constant
+	descs [families]*prometheus.Desc // nil for families that have their own collector
 }
 
 func newCollector(read func() facts) *collector {
 	c := &collector{read: read}
 	for s, row := range table {
 		switch series(s) {
-		case rpcDuration, rpcFaults: // vectors of their own
+		case rpcDuration, rpcFaults: // these are collected by their own metric vectors
 		default:
 			c.descs[s] = prometheus.NewDesc(row.name, row.help, row.labels, nil)
 		}
@@ -56,13 +56,14 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 	out.usage(f.usage)
 }
 
-// sink is where the constants of one scrape go.
+// sink receives the metrics of one scrape.
 type sink struct {
 	descs *[families]*prometheus.Desc
 	ch    chan<- prometheus.Metric
 }
 
-// put shows a value. Names in configurations may be any bytes, those of Prometheus may not.
+// put emits one sample. It repairs label values, because configured names may be arbitrary bytes and Prometheus
+// requires UTF-8.
 func (s sink) put(family series, value float64, labels ...string) {
 	for i := range labels {
 		labels[i] = strings.ToValidUTF8(labels[i], "\uFFFD")
@@ -74,7 +75,7 @@ func (s sink) put(family series, value float64, labels ...string) {
 	s.ch <- m
 }
 
-// flag shows whether something is so.
+// flag emits a boolean as 1 or 0.
 func (s sink) flag(family series, on bool, labels ...string) {
 	value := 0.0
 	if on {

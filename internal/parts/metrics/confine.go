@@ -13,7 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// only returns the series that are not about processes which somebody does not have.
+// filteredGatherer returns a Gatherer that omits the series of processes that the user may not access.
 func only(all prometheus.Gatherer, who caller.Caller) prometheus.Gatherer {
 	return prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
 		families, err := all.Gather()
@@ -24,7 +24,7 @@ func only(all prometheus.Gatherer, who caller.Caller) prometheus.Gatherer {
 	})
 }
 
-// may looks at the labels of a series.
+// maySeeSeries reports whether the user may see a series, based on its labels.
 func may(who caller.Caller, m *dto.Metric) bool {
 	labels := map[string]string{}
 	for _, l := range m.Label {
@@ -34,7 +34,7 @@ func may(who caller.Caller, m *dto.Metric) bool {
 		return who.May(process.Namespec{Group: group, Process: labels["name"]}.String())
 	}
 	switch labels["kind"] {
-	case rollout.Set: // A set may have any program.
+	case rollout.Set: // a deployment set can contain any program
 		return false
 	case rollout.Release:
 		return who.MayAll(labels["name"])
@@ -47,7 +47,7 @@ func may(who caller.Caller, m *dto.Metric) bool {
 	return true
 }
 
-// serveOnly answers who has only some processes.
+// serveFiltered serves a scrape for a user who may access only some processes.
 func (m *Metrics) serveOnly(w http.ResponseWriter, r *http.Request, who caller.Caller) {
 	select {
 	case m.confined <- struct{}{}:

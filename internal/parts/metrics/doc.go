@@ -1,6 +1,8 @@
-// Package metrics shows the daemon to Prometheus: what docs/metrics.md lists, on a registry of its own.
+// Package metrics exposes the Prometheus metrics listed in docs/metrics.md, using a private registry. Start
+// reading at table.go, which defines the metrics, and collector.go.
 //
-// Guarantees: a scrape reads what the process manager and the cluster have published anyway, so it waits for no process and no peer and
-// is never waited for. Labels carry names from the configuration, the cluster and the host, never what a client sends; what is
-// not there any more is not shown any more. Only the calls of clients are counted here, everything else by its owner.
+// A scrape reads only state that the process manager and the cluster have already published, so it neither
+// waits for nor delays a process or peer. Label values come from the configuration, the cluster and the host,
+// never from clients. A series disappears with its object. This package counts only RPC calls; other counters
+// belong to their components.
 package metrics

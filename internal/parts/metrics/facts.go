@@ -10,21 +10,21 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 )
 
-// facts is the daemon at the moment of a scrape.
+// snapshot is the state of the daemon at the time of a scrape.
 type facts struct {
 	version   string
 	state     supervisor.State
 	checks    []health.Check
 	processes []supervisor.Counted
 	pools     []supervisor.Pool
-	view      *cluster.View // nil for a plain Supervisor
+	view      *cluster.View // nil for a standalone supervisor
 	health    node.Health
 	versions  []api.LocalVersion
-	host      *stats.HostSample                // nil when there is none
-	usage     map[process.Namespec]stats.Point // of the processes that were measured
+	host      *stats.HostSample                // nil if there is no sample
+	usage     map[process.Namespec]stats.Point // only processes that have a sample
 }
 
-// read looks at what has been published.
+// read collects the published state of the daemon.
 func (c Config) read() facts {
 	f := facts{
 		version:   c.Version,
@@ -47,7 +47,7 @@ func (c Config) read() facts {
 	return f
 }
 
-// measured adds the last samples of the host and of the processes that are up.
+// addSamples adds the latest samples of the host and of the running processes to f.
 func (c Config) measured(f *facts) {
 	if history := c.Statistics.HostHistory(c.Period); len(history) > 0 {
 		f.host = &history[len(history)-1]
@@ -56,7 +56,7 @@ func (c Config) measured(f *facts) {
 	for i := range f.processes {
 		info := &f.processes[i].Info
 		ns := info.Namespec()
-		// a process that was just started again has no sample yet
+		// Compare the PIDs, because a process that has just restarted has no sample yet.
 		if h, up := c.Statistics.ProcessHistory(ns.String(), c.Period); up && h.PID == info.PID && len(h.Points) > 0 {
 			f.usage[ns] = h.Points[len(h.Points)-1]
 		}

@@ -21,41 +21,43 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 )
 
-// maxScrapes is how many scrapes may be under way; more are answered with 503.
+// maxScrapes is the maximum number of concurrent scrapes. Further requests get a 503 response.
 const maxScrapes = 8
 
-// unknownMethod stands for all methods that do not exist.
+// unknownMethod is the label value for calls of methods that do not exist.
 const unknownMethod = "unknown"
 
-// buckets are upper bounds of the time that a call takes, in seconds: most are answered from memory, some wait for a program.
+// buckets are the histogram bounds for RPC durations, in seconds. Most calls are served from memory, but some
+// wait for a process.
 var buckets = []float64{.0005, .001, .005, .01, .05, .1, .5, 1, 5, 10, 60}
 
-// Config is what there is to be shown.
+// Config holds the data sources of the metrics.
 type Config struct {
 	Supervisor *supervisor.Supervisor
-	Node       *node.Node                // nil for a plain Supervisor
-	Statistics *stats.Collector          // nil when nothing can be measured
-	Period     time.Duration             // the integration period of Statistics that is shown, the shortest one as a rule
-	Health     func() []health.Check     // nil if there are no health checks
-	Versions   func() []api.LocalVersion // nil if there are no roll-outs
-	More       []prometheus.Collector    // series of other parts
-	Version    string                    // of the daemon
-	Log        *slog.Logger
+	Node       *node.Node       // nil for a standalone supervisor
+	Statistics *stats.Collector // nil if statistics are unavailable
+	// Period selects the integration period of Statistics to export, normally the shortest.
+	Period   time.Duration
+	Health   func() []health.Check     // nil if there are no health checks
+	Versions func() []api.LocalVersion // nil if there are no roll-outs
+	More     []prometheus.Collector    // collectors of other daemon components
+	Version  string                    // the daemon's version
+	Log      *slog.Logger
 }
 
-// Metrics is the daemon as Prometheus sees it. Its methods may be called from any goroutine.
+// Metrics collects and serves the daemon's Prometheus metrics. It is safe for concurrent use.
 type Metrics struct {
-	registry  func() *prometheus.Registry // made for the first scrape
+	registry  func() *prometheus.Registry // created lazily by the first scrape
 	log       *slog.Logger
 	durations *prometheus.HistogramVec
 	faults    *prometheus.CounterVec
-	confined  chan struct{} // one for each scrape of who has only some processes
+	confined  chan struct{} // semaphore for scrapes by restricted users
 }
 
 // New returns the metrics of a daemon.
 func New(cfg Config) *Metrics { return show(cfg.read, cfg.Log, cfg.More...) }
 
-// show returns the metrics of what read tells at each scrape.
+// newMetrics returns Metrics that call read on each scrape.
 func show(read func() facts, log *slog.Logger, more ...prometheus.Collector) *Metrics {
 	m := &Metrics{log: log, confined: make(chan struct{}, maxScrapes)}
 	row := table[rpcDuration]
@@ -76,9 +78,9 @@ func show(read func() facts, log *slog.Logger, more ...prometheus.Collector) *Me
 // Gather implements prometheus.Gatherer.
 func (m *Metrics) Gather() ([]*dto.MetricFamily, error) { return m.registry().Gather() }
 
-// Handler serves GET /metrics, whatever the path is.
+// Handler returns the handler for /metrics. It ignores the request path.
 func (m *Metrics) Handler() http.Handler {
-	// one bad series must not hide all others
+	// Continue on errors, so that one invalid series does not hide all others.
 	scrape := promhttp.HandlerFor(m, promhttp.HandlerOpts{
 		ErrorLog:            errorLog{m.log},
 		ErrorHandling:       promhttp.ContinueOnError,
@@ -98,8 +100,8 @@ func (m *Metrics) Handler() http.Handler {
 	})
 }
 
-// ObserveRPC counts a call that came through a door ("xmlrpc", "rest"): the method, empty for one that does not exist, how long it
-// took, and the code of its fault, 0 for none.
+// ObserveRPC records the duration and fault code (0 for success) of a call through an API, "xmlrpc" or "rest".
+// The method is empty if it does not exist.
 func (m *Metrics) ObserveRPC(door, method string, d time.Duration, fault int) {
 	if method == "" {
 		method = unknownMethod
@@ -110,7 +112,7 @@ func (m *Metrics) ObserveRPC(door, method string, d time.Duration, fault int) {
 	}
 }
 
-// errorLog takes what promhttp has to say.
+// errorLog forwards the errors of promhttp to the daemon's log.
 type errorLog struct{ log *slog.Logger }
 
 // Println implements promhttp.Logger.

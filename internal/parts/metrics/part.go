@@ -8,10 +8,11 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 )
 
-// Part serves /metrics, with the series of all parts that are opened before it, on the ports of the node and where a listener for REST clients has metrics=true.
+// Part serves /metrics on the node's ports and on REST listeners with metrics=true. It includes the collectors
+// of all parts that were opened before it.
 type Part struct{}
 
-// Open implements daemon.Part.
+// Open implements base.Part.
 func (Part) Open(b *base.Base) error {
 	cfg := Config{
 		Supervisor: b.Supervisor,
@@ -40,8 +41,8 @@ func (Part) Open(b *base.Base) error {
 	return nil
 }
 
-// Run implements daemon.Part.
+// Run implements base.Part.
 func (Part) Run(context.Context) {}
 
-// Close implements daemon.Part.
+// Close implements base.Part.
 func (Part) Close() error { return nil }

@@ -55,7 +55,8 @@ func (s sink) process(p *supervisor.Counted, now time.Time) {
 	}
 }
 
-// limits shows what a process may use, how near it is to memory_restart, and how often it was too large.
+// limits reports the resource limits of a process and, with memory_restart, its resident memory and restart
+// count.
 func (s sink) limits(p *supervisor.Counted) {
 	r := &p.Spec.Resources
 	for _, l := range []struct {
@@ -81,11 +82,11 @@ func (s sink) limits(p *supervisor.Counted) {
 	}
 }
 
-// checks shows a process that is more than started: what it waits for, and what its checks tell.
+// checks reports what a process is waiting for and the results of its health checks.
 func (s sink) checks(p *supervisor.Counted) {
 	info := &p.Info
 	if info.Waiting != "" {
-		reason := "command" // around its start
+		reason := "command" // a command that runs before or after the start
 		switch {
 		case info.Needy:
 			reason = "needs"
@@ -107,12 +108,12 @@ func (s sink) checks(p *supervisor.Counted) {
 	}
 }
 
-// logs shows the streams that are logged.
+// logs reports the counters of the output streams that are logged.
 func (s sink) logs(p *supervisor.Counted) {
 	for _, to := range []struct {
 		stream child.Stream
 		spec   *process.LogSpec
-		joined bool // goes where the other one goes
+		joined bool // set if stderr is redirected to stdout
 	}{
 		{stream: child.Stdout, spec: &p.Spec.Stdout, joined: false},
 		{stream: child.Stderr, spec: &p.Spec.Stderr, joined: p.Spec.RedirectStderr},

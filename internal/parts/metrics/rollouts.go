@@ -5,7 +5,8 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 )
 
-// rolloutStates are the values of the label state. Each has a series, so that an alert sees a 0 and no gap.
+// rolloutStates are the values of the label "state". Each always has a series, so that alerts see 0 rather than
+// a gap.
 var rolloutStates = []string{
 	rollout.Changing.State(), rollout.Done.State(), rollout.Degraded, rollout.Back.State(), rollout.Failed.State(),
 }

@@ -80,13 +80,13 @@ const (
 	hostWritten
 	hostFilesystem
 
-	families // how many there are
+	families // the number of families
 )
 
 const (
 	gauge     = prometheus.GaugeValue
 	counter   = prometheus.CounterValue
-	histogram = prometheus.UntypedValue // is no collection of constants
+	histogram = prometheus.UntypedValue // placeholder: histograms are not constant metrics
 )
 
 // Labels that several families have.
@@ -108,7 +108,7 @@ type row struct {
 	help   string
 }
 
-// table says what each family is. docs/metrics.md explains it to users; a test keeps the two together.
+// table defines each metric family. A test checks that it matches docs/metrics.md.
 var table = [families]row{
 	buildInfo: {
 		name:   "supvisors_build_info",

@@ -48,10 +48,11 @@ var gatewayFlags = []config.CommandFlag{
 	{Long: "help"},
 }
 
-// maxGatewayReply is how large a reply of the daemon may be, in bytes: with its value, it takes all that one request may hold.
+// maxGatewayReply is the maximum size of a daemon response in bytes. With its decoded value, such a response
+// uses the whole memory budget of a request.
 const maxGatewayReply = 72 << 20
 
-// gatewayOptions are what the command line of the gateway says.
+// gatewayOptions holds the parsed command line of the gateway.
 type gatewayOptions struct {
 	client  rpc.ClientConfig
 	address listener.Address
@@ -103,7 +104,7 @@ func parseGateway(args []string, getenv func(string) string) (gatewayOptions, er
 	return o, nil
 }
 
-// Main serves REST in front of another daemon until it is told to end, and returns the exit status.
+// Main runs a REST gateway in front of another daemon until SIGTERM or SIGINT, and returns the exit status.
 func Main(args []string, stdout, stderr io.Writer) int {
 	o, err := parseGateway(args, os.Getenv)
 	if err == nil && o.help {
@@ -122,12 +123,12 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	return 0
 }
 
-// serve lets clients in until ctx ends.
+// serve accepts REST clients until ctx is done.
 func (o gatewayOptions) serve(ctx context.Context, logger *slog.Logger) error {
 	var table *rpc.Table
 	o.client.MaxReply = maxGatewayReply
 	o.client.Reserve = func(ctx context.Context, n int64) error { return table.Reserve(ctx, n) }
-	// The gateway may run as root. The header keeps the daemon from taking the gateway's clients for root.
+	// The gateway may run as root. The Via header keeps the daemon from treating the gateway's clients as root.
 	o.client.Prepare = func(r *http.Request, _ []byte) error {
 		r.Header.Set("Via", "1.1 supvisors-rest")
 		return nil
@@ -155,7 +156,7 @@ func (o gatewayOptions) serve(ctx context.Context, logger *slog.Logger) error {
 	if !ln.Addr().(*net.TCPAddr).IP.IsLoopback() {
 		logger.Warn("every client that reaches this address may do everything that the daemon does")
 	}
-	nowhere := func(context.Context, string, string, bool) {} // there is no history
+	nowhere := func(context.Context, string, string, bool) {} // the gateway keeps no audit log
 	callers := auth.Authenticator{
 		Gate:  auth.NewGate(nowhere),
 		Hosts: &auth.KnownHosts{Names: auth.HostNames(), Allowed: []string{o.address.Host}, Log: logger},
@@ -171,7 +172,7 @@ func (o gatewayOptions) serve(ctx context.Context, logger *slog.Logger) error {
 		soon, cancel := context.WithTimeout(context.Background(), listener.Goodbye)
 		defer cancel()
 		if server.Shutdown(soon) != nil {
-			server.Close() // what waits for the daemon waits in vain
+			server.Close() // abort requests that still wait for the daemon
 		}
 	})
 	if err := server.Serve(netutil.LimitListener(ln, listener.RestClients)); !errors.Is(err, http.ErrServerClosed) {

@@ -11,10 +11,10 @@ import (
 	"github.com/supvisors/supvisors/rest"
 )
 
-// Part serves REST and its stream of events, on the ports of the node and at listeners of its own.
+// Part serves the REST API and its event stream on the node's ports and on dedicated REST listeners.
 type Part struct{}
 
-// Open implements daemon.Part.
+// Open implements base.Part.
 func (Part) Open(b *base.Base) error {
 	stream := rest.NewStream()
 	stream.Visible = func(r *http.Request) func([]byte) bool { return api.MessagesOf(caller.From(r.Context())) }
@@ -54,7 +54,8 @@ func (Part) Open(b *base.Base) error {
 	return nil
 }
 
-// alone is what a listener for REST clients serves that no other part does. Its first page is that of Swagger.
+// dedicatedHandler returns the fallback handler of a REST listener. It redirects the root path to the Swagger
+// UI.
 func alone(l *base.Listener, gateway func(*base.Listener) (http.Handler, error)) (http.Handler, error) {
 	served, err := gateway(l)
 	if err != nil {
@@ -63,7 +64,7 @@ func alone(l *base.Listener, gateway func(*base.Listener) (http.Handler, error))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/":
-			w.Header().Set("Location", "swagger/") // relative: a proxy may add a prefix
+			w.Header().Set("Location", "swagger/") // relative, because a proxy may add a path prefix
 			w.WriteHeader(http.StatusFound)
 		case "":
 			http.Redirect(w, r, l.Rest.Prefix+"/swagger/", http.StatusFound)
@@ -73,13 +74,14 @@ func alone(l *base.Listener, gateway func(*base.Listener) (http.Handler, error))
 	}), nil
 }
 
-// audience are the clients of the stream. What they may have missed is kept for them, but for statistics.
+// subscribers adapts the REST event stream for the daemon. The stream buffers all events except statistics for
+// reconnecting clients.
 type audience struct{ *rest.Stream }
 
 func (a audience) Listens(header string) bool { return a.Listening(header) }
 
-// Run implements daemon.Part.
+// Run implements base.Part.
 func (Part) Run(context.Context) {}
 
-// Close implements daemon.Part.
+// Close implements base.Part.
 func (Part) Close() error { return nil }
