@@ -17,128 +17,152 @@ import (
 
 // action describes an operation that a job can run, and what its request must contain.
 type action struct {
-	target, node, clustered bool
-	do                      func(d *Dashboard, ctx context.Context, r order) error
+	needsTarget, needsNode, needsCluster bool
+	run                                  func(d *Dashboard, ctx context.Context, r task) error
 	// predict computes the Forecast. It is nil for actions that start and stop nothing.
-	foretell func(scene) Forecast
+	predict func(scenario) Forecast
 	// isAsync is set if the RPC call returns as soon as the operation has started.
-	begins bool
+	isAsync bool
 	// needsAdmin is set if the action changes the daemon or the cluster.
-	admin bool
+	needsAdmin bool
 }
 
 func (a action) access() rpc.Access {
-	if a.admin {
+	if a.needsAdmin {
 		return rpc.Admin
 	}
 	return rpc.Act
 }
 
 // task is a job request together with its expected effects.
-type order struct {
+type task struct {
 	JobRequest
 	Forecast
 	// messages maps a namespec to the reason why that process could not start. The key "" holds the result text
 	// of the whole job.
-	said map[string]string
+	messages map[string]string
 }
 
 // actions maps the action name in a JobRequest to its implementation.
 var actions = map[string]action{
-	"start":   {target: true, do: (*Dashboard).start, foretell: scene.startOne},
-	"stop":    {target: true, do: (*Dashboard).stop, foretell: scene.stopOne},
-	"restart": {target: true, do: (*Dashboard).restart, foretell: scene.restartOne},
+	"start":   {needsTarget: true, run: (*Dashboard).start, predict: scenario.startOne},
+	"stop":    {needsTarget: true, run: (*Dashboard).stop, predict: scenario.stopOne},
+	"restart": {needsTarget: true, run: (*Dashboard).restart, predict: scenario.restartOne},
 	"signal": {
-		target: true,
-		do: func(d *Dashboard, ctx context.Context, r order) error {
-			return d.each(ctx, d.nodesOf(r.JobRequest, true), "supervisor.signalProcess", r.Target, r.Signal)
+		needsTarget: true,
+		run: func(d *Dashboard, ctx context.Context, r task) error {
+			return d.callOnNodes(ctx, d.targetNodes(r.JobRequest, true), "supervisor.signalProcess", r.Target, r.Signal)
 		},
 	},
 	"clear": {
-		target: true,
-		do: func(d *Dashboard, ctx context.Context, r order) error {
-			return d.each(ctx, d.nodesOf(r.JobRequest, false), "supervisor.clearProcessLogs", r.Target)
+		needsTarget: true,
+		run: func(d *Dashboard, ctx context.Context, r task) error {
+			return d.callOnNodes(ctx, d.targetNodes(r.JobRequest, false), "supervisor.clearProcessLogs", r.Target)
 		},
 	},
-	"start_application":   {target: true, do: (*Dashboard).startApplication, foretell: scene.startApplication},
-	"stop_application":    {target: true, do: (*Dashboard).stopApplication, foretell: scene.stopApplication},
-	"restart_application": {target: true, do: (*Dashboard).restartApplication, foretell: scene.restartApplication},
-	"start_group":         {target: true, do: (*Dashboard).startGroup, foretell: scene.startGroup},
-	"stop_group":          {target: true, do: (*Dashboard).stopGroup, foretell: scene.stopGroup},
-	"restart_group":       {target: true, do: (*Dashboard).restartGroup, foretell: scene.restartGroup},
-	"start_all":           {do: (*Dashboard).startNode, foretell: scene.startNode},
-	"stop_all":            {do: (*Dashboard).stopNode, foretell: scene.stopNode},
-	"restart_node":        {admin: true, do: plain("supervisor.restart"), foretell: scene.stopNode, begins: true},
-	"shutdown_node":       {admin: true, do: plain("supervisor.shutdown"), foretell: scene.stopNode, begins: true},
-	"drain":               {admin: true, node: true, clustered: true, do: (*Dashboard).drain},
-	"undrain":             {admin: true, node: true, clustered: true, do: (*Dashboard).undrain},
-	"update":              {admin: true, do: (*Dashboard).update},
-	"enable":              {target: true, clustered: true, do: program("supvisors.enable")},
-	"disable":             {target: true, clustered: true, do: program("supvisors.disable"), foretell: scene.disable},
-	"conciliate":          {clustered: true, do: (*Dashboard).conciliate, foretell: scene.conciliate, begins: true},
+	"start_application": {needsTarget: true, run: (*Dashboard).startApplication, predict: scenario.startApplication},
+	"stop_application":  {needsTarget: true, run: (*Dashboard).stopApplication, predict: scenario.stopApplication},
+	"restart_application": {
+		needsTarget: true,
+		run:         (*Dashboard).restartApplication,
+		predict:     scenario.restartApplication,
+	},
+	"start_group":   {needsTarget: true, run: (*Dashboard).startGroup, predict: scenario.startGroup},
+	"stop_group":    {needsTarget: true, run: (*Dashboard).stopGroup, predict: scenario.stopGroup},
+	"restart_group": {needsTarget: true, run: (*Dashboard).restartGroup, predict: scenario.restartGroup},
+	"start_all":     {run: (*Dashboard).startNode, predict: scenario.startNode},
+	"stop_all":      {run: (*Dashboard).stopNode, predict: scenario.stopNode},
+	"restart_node": {
+		needsAdmin: true,
+		run:        methodAction("supervisor.restart"),
+		predict:    scenario.stopNode,
+		isAsync:    true,
+	},
+	"shutdown_node": {
+		needsAdmin: true,
+		run:        methodAction("supervisor.shutdown"),
+		predict:    scenario.stopNode,
+		isAsync:    true,
+	},
+	"drain":   {needsAdmin: true, needsNode: true, needsCluster: true, run: (*Dashboard).drain},
+	"undrain": {needsAdmin: true, needsNode: true, needsCluster: true, run: (*Dashboard).undrain},
+	"update":  {needsAdmin: true, run: (*Dashboard).update},
+	"enable":  {needsTarget: true, needsCluster: true, run: programAction("supvisors.enable")},
+	"disable": {
+		needsTarget:  true,
+		needsCluster: true,
+		run:          programAction("supvisors.disable"),
+		predict:      scenario.disable,
+	},
+	"conciliate": {
+		needsCluster: true,
+		run:          (*Dashboard).conciliate,
+		predict:      scenario.conciliate,
+		isAsync:      true,
+	},
 	"keep": {
-		target:    true,
-		node:      true,
-		clustered: true,
-		foretell:  scene.keepOne,
-		do: func(d *Dashboard, ctx context.Context, r order) error {
+		needsTarget:  true,
+		needsNode:    true,
+		needsCluster: true,
+		predict:      scenario.keepOne,
+		run: func(d *Dashboard, ctx context.Context, r task) error {
 			return d.stopPlaces(ctx, r.Stops)
 		},
 	},
-	"stop_copy": {target: true, node: true, foretell: scene.stopOne, do: (*Dashboard).stop},
+	"stop_copy": {needsTarget: true, needsNode: true, predict: scenario.stopOne, run: (*Dashboard).stop},
 	"restart_sequence": {
-		clustered: true,
-		foretell:  scene.startCluster,
-		do: func(d *Dashboard, ctx context.Context, _ order) error {
-			return d.done(ctx, "", "supvisors.restart_sequence", true)
+		needsCluster: true,
+		predict:      scenario.startCluster,
+		run: func(d *Dashboard, ctx context.Context, _ task) error {
+			return d.callChecked(ctx, "", "supvisors.restart_sequence", true)
 		},
 	},
 	"restart_cluster": {
-		admin:     true,
-		clustered: true,
-		do:        plain("supvisors.restart"),
-		foretell:  scene.stopCluster,
-		begins:    true,
+		needsAdmin:   true,
+		needsCluster: true,
+		run:          methodAction("supvisors.restart"),
+		predict:      scenario.stopCluster,
+		isAsync:      true,
 	},
 	"shutdown_cluster": {
-		admin:     true,
-		clustered: true,
-		do:        plain("supvisors.shutdown"),
-		foretell:  scene.stopCluster,
-		begins:    true,
+		needsAdmin:   true,
+		needsCluster: true,
+		run:          methodAction("supvisors.shutdown"),
+		predict:      scenario.stopCluster,
+		isAsync:      true,
 	},
 	"end_sync": {
-		admin:     true,
-		clustered: true,
-		do: func(d *Dashboard, ctx context.Context, r order) error {
-			return d.done(ctx, "", "supvisors.end_sync", r.Node)
+		needsAdmin:   true,
+		needsCluster: true,
+		run: func(d *Dashboard, ctx context.Context, r task) error {
+			return d.callChecked(ctx, "", "supvisors.end_sync", r.Node)
 		},
 	},
 }
 
 // start starts a process. The placement rules choose the node unless the request names a node, in which case
 // the supervisor of that node starts the process directly.
-func (d *Dashboard) start(ctx context.Context, r order) error {
+func (d *Dashboard) start(ctx context.Context, r task) error {
 	switch {
 	case d.fixed.Clustered && r.Node == "":
-		return d.done(ctx, "", "supvisors.start_process", d.strategy(r.JobRequest), r.Target, r.Args, true)
+		return d.callChecked(ctx, "", "supvisors.start_process", d.strategy(r.JobRequest), r.Target, r.Args, true)
 	case d.fixed.Clustered && r.Args != "":
-		return d.done(ctx, r.Node, "supvisors.start_args", r.Target, r.Args, true)
+		return d.callChecked(ctx, r.Node, "supvisors.start_args", r.Target, r.Args, true)
 	}
-	return d.done(ctx, r.Node, "supervisor.startProcess", r.Target, true)
+	return d.callChecked(ctx, r.Node, "supervisor.startProcess", r.Target, true)
 }
 
-func (d *Dashboard) stop(ctx context.Context, r order) error {
+func (d *Dashboard) stop(ctx context.Context, r task) error {
 	if d.fixed.Clustered && r.Node == "" {
-		return d.done(ctx, "", "supvisors.stop_process", r.Target, true)
+		return d.callChecked(ctx, "", "supvisors.stop_process", r.Target, true)
 	}
-	return d.done(ctx, r.Node, "supervisor.stopProcess", r.Target, true)
+	return d.callChecked(ctx, r.Node, "supervisor.stopProcess", r.Target, true)
 }
 
 // restart restarts a process on its current node, unless the Forecast leaves the choice of node to the rules.
-func (d *Dashboard) restart(ctx context.Context, r order) error {
+func (d *Dashboard) restart(ctx context.Context, r task) error {
 	if r.Starts[0].Node == "" {
-		return d.done(ctx, "", "supvisors.restart_process", d.strategy(r.JobRequest), r.Target, r.Args, true)
+		return d.callChecked(ctx, "", "supvisors.restart_process", d.strategy(r.JobRequest), r.Target, r.Args, true)
 	}
 	ctx, done := supervisor.ForRestart(ctx)
 	defer done()
@@ -153,7 +177,7 @@ func (d *Dashboard) restart(ctx context.Context, r order) error {
 
 // targetNodes returns the nodes that a request about a process applies to. If the request names no node, these
 // are the running nodes that have the process configured or, if up is set, that run it.
-func (d *Dashboard) nodesOf(r JobRequest, up bool) (nodes []string) {
+func (d *Dashboard) targetNodes(r JobRequest, up bool) (nodes []string) {
 	if r.Node != "" {
 		return []string{r.Node}
 	}
@@ -175,22 +199,22 @@ func (d *Dashboard) nodesOf(r JobRequest, up bool) (nodes []string) {
 }
 
 // callOnNodes calls an RPC method on each node in turn and joins the errors.
-func (d *Dashboard) each(ctx context.Context, nodes []string, method string, args ...any) error {
+func (d *Dashboard) callOnNodes(ctx context.Context, nodes []string, method string, args ...any) error {
 	var failures []error
 	for _, n := range nodes {
-		failures = append(failures, d.done(ctx, n, method, args...))
+		failures = append(failures, d.callChecked(ctx, n, method, args...))
 	}
 	return errors.Join(failures...)
 }
 
-func plain(method string) func(*Dashboard, context.Context, order) error {
-	return func(d *Dashboard, ctx context.Context, r order) error { return d.done(ctx, r.Node, method) }
+func methodAction(method string) func(*Dashboard, context.Context, task) error {
+	return func(d *Dashboard, ctx context.Context, r task) error { return d.callChecked(ctx, r.Node, method) }
 }
 
 // programAction returns an action that calls method for the target program, either on the requested node or on
 // all running nodes.
-func program(method string) func(*Dashboard, context.Context, order) error {
-	return func(d *Dashboard, ctx context.Context, r order) error {
+func programAction(method string) func(*Dashboard, context.Context, task) error {
+	return func(d *Dashboard, ctx context.Context, r task) error {
 		nodes := []string{r.Node}
 		if r.Node == "" {
 			nodes = nil
@@ -200,13 +224,13 @@ func program(method string) func(*Dashboard, context.Context, order) error {
 				}
 			}
 		}
-		return d.each(ctx, nodes, method, r.Target, true)
+		return d.callOnNodes(ctx, nodes, method, r.Target, true)
 	}
 }
 
 // resultsError combines the failed entries of a multi-process RPC result into one error. It returns nil if all
 // succeeded.
-func failures(value any) error {
+func resultsError(value any) error {
 	var results []struct {
 		Name        string `xmlrpc:"name"`
 		Status      int    `xmlrpc:"status"`
@@ -228,15 +252,15 @@ func failures(value any) error {
 }
 
 // conciliate resolves conflicts with the requested strategy: all conflicts, or only that of the target process.
-func (d *Dashboard) conciliate(ctx context.Context, r order) error {
+func (d *Dashboard) conciliate(ctx context.Context, r task) error {
 	if r.Target == "" {
-		return d.done(ctx, "", "supvisors.conciliate", r.Strategy)
+		return d.callChecked(ctx, "", "supvisors.conciliate", r.Strategy)
 	}
 	switch strategy, _ := rules.ParseConciliationStrategy(r.Strategy); strategy {
 	case rules.ConciliationStop:
-		return d.done(ctx, "", "supvisors.stop_process", r.Target, true)
+		return d.callChecked(ctx, "", "supvisors.stop_process", r.Target, true)
 	case rules.ConciliationRestart:
-		return d.done(ctx, "", "supvisors.restart_process", d.strategyOf(process.ParseNamespec(r.Target).Group),
+		return d.callChecked(ctx, "", "supvisors.restart_process", d.strategyOf(process.ParseNamespec(r.Target).Group),
 			r.Target, "", true)
 	case rules.Senicide, rules.Infanticide:
 		if len(r.Stops) == 0 {
@@ -249,7 +273,7 @@ func (d *Dashboard) conciliate(ctx context.Context, r order) error {
 
 // rereadConfig makes a node reread its configuration and returns the groups that differ from the running ones.
 // It does not apply the changes.
-func (d *Dashboard) changes(ctx context.Context, node string) (added, changed, removed []string, err error) {
+func (d *Dashboard) rereadConfig(ctx context.Context, node string) (added, changed, removed []string, err error) {
 	value, err := d.call(ctx, node, "supervisor.reloadConfig")
 	if err != nil {
 		return nil, nil, nil, err
@@ -262,8 +286,8 @@ func (d *Dashboard) changes(ctx context.Context, node string) (added, changed, r
 }
 
 // forecastUpdate predicts which processes a configuration update would stop.
-func (d *Dashboard) updated(ctx context.Context, v *cluster.View, r JobRequest) (f Forecast, err error) {
-	_, changed, removed, err := d.changes(ctx, r.Node)
+func (d *Dashboard) forecastUpdate(ctx context.Context, v *cluster.View, r JobRequest) (f Forecast, err error) {
+	_, changed, removed, err := d.rereadConfig(ctx, r.Node)
 	if err != nil {
 		return f, err
 	}
@@ -281,7 +305,7 @@ func (d *Dashboard) updated(ctx context.Context, v *cluster.View, r JobRequest) 
 	} {
 		for _, name := range list.groups {
 			if app := v.Application(name); app != nil {
-				for _, p := range ups(app.Processes, cmp.Or(r.Node, v.Self.Identifier)) {
+				for _, p := range runningPlacements(app.Processes, cmp.Or(r.Node, v.Self.Identifier)) {
 					p.Why = list.why
 					if slices.Contains(stale, process.ParseNamespec(p.Process).String()) {
 						f.Stops = append(f.Stops, p)
@@ -294,8 +318,8 @@ func (d *Dashboard) updated(ctx context.Context, v *cluster.View, r JobRequest) 
 }
 
 // update rereads the configuration of a node and applies the changes.
-func (d *Dashboard) update(ctx context.Context, r order) error {
-	added, changed, removed, err := d.changes(ctx, r.Node)
+func (d *Dashboard) update(ctx context.Context, r task) error {
+	added, changed, removed, err := d.rereadConfig(ctx, r.Node)
 	if err != nil {
 		return err
 	}
@@ -313,6 +337,6 @@ func (d *Dashboard) update(ctx context.Context, r order) error {
 			parts = append(parts, list.word+strings.Join(list.groups, ", "))
 		}
 	}
-	r.said[""] = cmp.Or(strings.Join(parts, "; "), "nothing is configured otherwise")
+	r.messages[""] = cmp.Or(strings.Join(parts, "; "), "nothing is configured otherwise")
 	return nil
 }

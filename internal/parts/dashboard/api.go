@@ -24,7 +24,7 @@ const (
 )
 
 // writeJSON sends document as a JSON response.
-func answer(w http.ResponseWriter, status int, document any) {
+func writeJSON(w http.ResponseWriter, status int, document any) {
 	h := w.Header()
 	h.Set("Content-Type", "application/json")
 	h.Set("Cache-Control", "no-store")
@@ -32,8 +32,8 @@ func answer(w http.ResponseWriter, status int, document any) {
 	w.Write(encode(document)) // fails only if the client has disconnected
 }
 
-func refuse(w http.ResponseWriter, status int, message string) {
-	answer(w, status, struct {
+func writeError(w http.ResponseWriter, status int, message string) {
+	writeJSON(w, status, struct {
 		Message string `json:"message"`
 	}{message})
 }
@@ -42,7 +42,7 @@ func refuse(w http.ResponseWriter, status int, message string) {
 func readJSON(w http.ResponseWriter, r *http.Request, into any) bool {
 	if media, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || media != "application/json" {
 		// This check prevents CSRF, because a cross-site HTML form cannot send JSON.
-		refuse(w, http.StatusUnsupportedMediaType, "the body must be application/json")
+		writeError(w, http.StatusUnsupportedMediaType, "the body must be application/json")
 		return false
 	}
 	// The error is ignored because httptest.ResponseRecorder does not support deadlines.
@@ -56,22 +56,22 @@ func readJSON(w http.ResponseWriter, r *http.Request, into any) bool {
 		}
 		err = errors.New("something follows the document")
 	}
-	refuse(w, http.StatusBadRequest, "the body cannot be read: "+err.Error())
+	writeError(w, http.StatusBadRequest, "the body cannot be read: "+err.Error())
 	return false
 }
 
 // requestedNode returns the identifier of the node named in the query. If the node is unknown, it writes a 404
 // response and returns false.
-func (d *Dashboard) nodeOf(w http.ResponseWriter, q url.Values) (string, bool) {
+func (d *Dashboard) requestedNode(w http.ResponseWriter, q url.Values) (string, bool) {
 	node, ok := d.identifier(q.Get("node"))
 	if !ok {
-		refuse(w, http.StatusNotFound, "there is no node "+q.Get("node"))
+		writeError(w, http.StatusNotFound, "there is no node "+q.Get("node"))
 	}
 	return node, ok
 }
 
 func (d *Dashboard) serveSnapshot(w http.ResponseWriter, r *http.Request) {
-	answer(w, http.StatusOK, ownOf(r).snapshot(d.Snapshot()))
+	writeJSON(w, http.StatusOK, scopeOf(r).filterSnapshot(d.Snapshot()))
 }
 
 func (d *Dashboard) serveSequences(w http.ResponseWriter, r *http.Request) {
@@ -82,9 +82,9 @@ func (d *Dashboard) serveSequences(w http.ResponseWriter, r *http.Request) {
 		found = append(found, s.ordered())
 	}
 	d.mu.Unlock()
-	answer(w, http.StatusOK, struct {
+	writeJSON(w, http.StatusOK, struct {
 		Sequences []Sequence `json:"sequences"`
-	}{filter(ownOf(r), found, ownOf(r).sequence)})
+	}{filter(scopeOf(r), found, scopeOf(r).filterSequence)})
 }
 
 // decision is the effective value of a rule and the source of that value.
@@ -154,16 +154,16 @@ func (d *Dashboard) serveRules(w http.ResponseWriter, r *http.Request) {
 		files, problems = d.cfg.RulesRead()
 	}
 	problems = append(slices.Clip(problems), d.cfg.Rules().Unused(configured)...)
-	if own := ownOf(r); !own.all() {
+	if userScope := scopeOf(r); !userScope.isUnrestricted() {
 		files = nil
 		problems = nil
-		programs = filter(own, programs, func(p *ruledProcess) bool { return own.May(p.Process) })
+		programs = filter(userScope, programs, func(p *ruledProcess) bool { return userScope.May(p.Process) })
 	}
 	lines := make([]string, len(problems))
 	for i, p := range problems {
 		lines[i] = p.String()
 	}
-	answer(w, http.StatusOK, struct {
+	writeJSON(w, http.StatusOK, struct {
 		Files    []string       `json:"files"`
 		Problems []string       `json:"problems"`
 		Programs []ruledProcess `json:"programs"`
@@ -174,19 +174,19 @@ func (d *Dashboard) serveRules(w http.ResponseWriter, r *http.Request) {
 func (d *Dashboard) servePlan(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	if !d.fixed.Clustered {
-		refuse(w, http.StatusNotFound, "there is no cluster in which a place would have to be found")
+		writeError(w, http.StatusNotFound, "there is no cluster in which a place would have to be found")
 		return
 	}
-	what := cluster.WhatIf{Application: q.Get("app")}
+	query := cluster.WhatIf{Application: q.Get("app")}
 	if name := q.Get("process"); name != "" {
-		what.Processes = []string{name}
+		query.Processes = []string{name}
 	}
 	var err error
-	strategy := cmp.Or(q.Get("strategy"), d.strategyOf(cmp.Or(what.Application,
+	strategy := cmp.Or(q.Get("strategy"), d.strategyOf(cmp.Or(query.Application,
 		process.ParseNamespec(q.Get("process")).Group)))
-	what.Strategy, err = rules.ParseStartingStrategy(strategy)
+	query.Strategy, err = rules.ParseStartingStrategy(strategy)
 	if err != nil {
-		refuse(w, http.StatusBadRequest, err.Error())
+		writeError(w, http.StatusBadRequest, err.Error())
 		return
 	}
 	for name := range strings.SplitSeq(q.Get("down"), ",") {
@@ -195,14 +195,14 @@ func (d *Dashboard) servePlan(w http.ResponseWriter, r *http.Request) {
 		}
 		node, ok := d.identifier(name)
 		if !ok {
-			refuse(w, http.StatusBadRequest, "there is no node "+name)
+			writeError(w, http.StatusBadRequest, "there is no node "+name)
 			return
 		}
-		what.Down = append(what.Down, node)
+		query.Down = append(query.Down, node)
 	}
-	value, err := d.cfg.Node.Ask(r.Context(), what)
+	value, err := d.cfg.Node.Ask(r.Context(), query)
 	if err != nil {
-		refuse(w, http.StatusConflict, faultText(err))
+		writeError(w, http.StatusConflict, faultText(err))
 		return
 	}
 	plan := Plan{Steps: []PlanStep{}}
@@ -220,5 +220,5 @@ func (d *Dashboard) servePlan(w http.ResponseWriter, r *http.Request) {
 		}
 		plan.Steps = append(plan.Steps, step)
 	}
-	answer(w, http.StatusOK, plan)
+	writeJSON(w, http.StatusOK, plan)
 }

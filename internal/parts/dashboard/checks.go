@@ -17,22 +17,22 @@ type Check struct {
 // serveChecks responds with the latest health check results of a process on a node, oldest first.
 func (d *Dashboard) serveChecks(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
-	of, ok := d.nodeOf(w, q)
+	nodeID, ok := d.requestedNode(w, q)
 	if !ok {
 		return
 	}
-	if of != d.current().Self.Identifier {
-		d.forward(w, r, of, "checks", url.Values{"process": {q.Get("process")}})
+	if nodeID != d.current().Self.Identifier {
+		d.forward(w, r, nodeID, "checks", url.Values{"process": {q.Get("process")}})
 		return
 	}
 	results, err := d.cfg.Supervisor.CheckResults(process.ParseNamespec(q.Get("process")))
 	if err != nil {
-		refuse(w, http.StatusNotFound, "there is no process "+q.Get("process"))
+		writeError(w, http.StatusNotFound, "there is no process "+q.Get("process"))
 		return
 	}
 	checks := make([]Check, len(results))
 	for i, a := range results {
 		checks[i] = Check{Time: node.Wall(a.Time), Failure: a.Failure}
 	}
-	answer(w, http.StatusOK, checks)
+	writeJSON(w, http.StatusOK, checks)
 }

@@ -30,7 +30,7 @@ func (d *Dashboard) serveEditor(w http.ResponseWriter, r *http.Request) {
 	if !readJSON(w, r, &call) {
 		return
 	}
-	node, ok := d.nodeOf(w, url.Values{"node": {call.Node}})
+	node, ok := d.requestedNode(w, url.Values{"node": {call.Node}})
 	if !ok {
 		return
 	}
@@ -44,17 +44,17 @@ func (d *Dashboard) serveEditor(w http.ResponseWriter, r *http.Request) {
 		data, err = rpc.AppendJSON(nil, value)
 	}
 	if err != nil {
-		refuse(w, cmp.Or(statuses[rpc.AsFault(err).Code], http.StatusBadRequest), faultText(err))
+		writeError(w, cmp.Or(statuses[rpc.AsFault(err).Code], http.StatusBadRequest), faultText(err))
 		return
 	}
-	answer(w, http.StatusOK, json.RawMessage(data))
+	writeJSON(w, http.StatusOK, json.RawMessage(data))
 }
 
 // serveConfig responds with the configuration of a process on a node, and the rules that apply to the process
 // there.
 func (d *Dashboard) serveConfig(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
-	node, ok := d.nodeOf(w, q)
+	node, ok := d.requestedNode(w, q)
 	if !ok {
 		return
 	}
@@ -65,7 +65,7 @@ func (d *Dashboard) serveConfig(w http.ResponseWriter, r *http.Request) {
 	ns := process.ParseNamespec(q.Get("process"))
 	value, err := d.call(r.Context(), node, "supervisor.getAllConfigInfo")
 	if err != nil {
-		refuse(w, http.StatusBadGateway, faultText(err))
+		writeError(w, http.StatusBadGateway, faultText(err))
 		return
 	}
 	program := [][2]string{}
@@ -82,7 +82,7 @@ func (d *Dashboard) serveConfig(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	if len(program) == 0 {
-		refuse(w, http.StatusNotFound, ns.String()+" is not configured there")
+		writeError(w, http.StatusNotFound, ns.String()+" is not configured there")
 		return
 	}
 	if p, err := d.cfg.Supervisor.Process(ns); err == nil {
@@ -91,7 +91,7 @@ func (d *Dashboard) serveConfig(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	e := d.explainRules(ns)
-	answer(w, http.StatusOK, struct {
+	writeJSON(w, http.StatusOK, struct {
 		Program [][2]string `json:"program"`
 		File    string      `json:"file"`
 		Rules   []decision  `json:"rules"`
@@ -100,6 +100,6 @@ func (d *Dashboard) serveConfig(w http.ResponseWriter, r *http.Request) {
 		Program: program,
 		File:    d.cfg.Supervisor.Section(ns),
 		Rules:   append(decisions(e.ApplicationRules), decisions(e.ProgramRules)...),
-		Notes:   append(list(e.Notes), d.limits(r.Context(), ns)...),
+		Notes:   append(list(e.Notes), d.describeLimits(r.Context(), ns)...),
 	})
 }

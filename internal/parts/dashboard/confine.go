@@ -13,7 +13,7 @@ import (
 
 // routeAccess lists the access level that POST routes require. A POST route that is not listed requires
 // rpc.Admin.
-var needs = map[string]rpc.Access{
+var routeAccess = map[string]rpc.Access{
 	"POST /ui/api/stream/{conn}":   rpc.Read,
 	"POST /ui/api/forecast":        rpc.Read,
 	"POST /ui/api/ops/{deed}":      rpc.Read, // the RPC method authorizes, and logs rejections in the history
@@ -23,73 +23,73 @@ var needs = map[string]rpc.Access{
 
 // restrictedRoutes lists the routes that are open to users who may access only some programs, each with a check
 // of the query. All other routes are forbidden to these users.
-var partial = map[string]func(who caller.Caller, q url.Values) bool{
-	"GET /ui":                  anything,
-	"/ui/":                     anything,
-	"GET /ui/static/{name...}": anything,
+var restrictedRoutes = map[string]func(user caller.Caller, q url.Values) bool{
+	"GET /ui":                  allowAlways,
+	"/ui/":                     allowAlways,
+	"GET /ui/static/{name...}": allowAlways,
 	// The handlers of these routes filter out programs that the user may not access.
-	"GET /ui/api/snapshot":         anything,
-	"GET /ui/api/stream":           anything,
-	"POST /ui/api/stream/{conn}":   anything,
-	"GET /ui/api/jobs":             anything,
-	"POST /ui/api/jobs":            anything,
-	"GET /ui/api/moments":          anything,
-	"GET /ui/api/sequences":        anything,
-	"GET /ui/api/previews":         anything,
-	"GET /ui/api/rules":            anything,
-	"GET /ui/api/ops/{question}":   anything,
-	"POST /ui/api/ops/{deed}":      anything,
-	"GET /ui/api/signout":          anything,
-	"POST /ui/api/forecast":        anything,
-	"GET /ui/api/log":              namesOwn,
-	"GET /ui/api/log/file":         namesOwn,
-	"GET /ui/api/log/search":       namesOwn,
-	"GET /ui/api/config":           namesOwn,
-	"GET /ui/api/runs":             namesOwn,
-	"GET /ui/api/checks":           namesOwn,
-	"POST /ui/api/config/{method}": anything, // the RPC methods reject other programs
-	"GET /ui/api/stats": func(who caller.Caller, q url.Values) bool {
-		return q.Get("process") == "" || namesOwn(who, q)
+	"GET /ui/api/snapshot":         allowAlways,
+	"GET /ui/api/stream":           allowAlways,
+	"POST /ui/api/stream/{conn}":   allowAlways,
+	"GET /ui/api/jobs":             allowAlways,
+	"POST /ui/api/jobs":            allowAlways,
+	"GET /ui/api/moments":          allowAlways,
+	"GET /ui/api/sequences":        allowAlways,
+	"GET /ui/api/previews":         allowAlways,
+	"GET /ui/api/rules":            allowAlways,
+	"GET /ui/api/ops/{question}":   allowAlways,
+	"POST /ui/api/ops/{deed}":      allowAlways,
+	"GET /ui/api/signout":          allowAlways,
+	"POST /ui/api/forecast":        allowAlways,
+	"GET /ui/api/log":              allowNamedProcess,
+	"GET /ui/api/log/file":         allowNamedProcess,
+	"GET /ui/api/log/search":       allowNamedProcess,
+	"GET /ui/api/config":           allowNamedProcess,
+	"GET /ui/api/runs":             allowNamedProcess,
+	"GET /ui/api/checks":           allowNamedProcess,
+	"POST /ui/api/config/{method}": allowAlways, // the RPC methods reject other programs
+	"GET /ui/api/stats": func(user caller.Caller, q url.Values) bool {
+		return q.Get("process") == "" || allowNamedProcess(user, q)
 	},
-	"GET /ui/api/usage": func(who caller.Caller, q url.Values) bool {
+	"GET /ui/api/usage": func(user caller.Caller, q url.Values) bool {
 		return !slices.ContainsFunc(rpc.SplitList(q.Get("process")),
-			func(name string) bool { return !ownLog(who, name, "") })
+			func(name string) bool { return !mayReadLog(user, name, "") })
 	},
-	"GET /ui/api/plan": func(who caller.Caller, q url.Values) bool {
+	"GET /ui/api/plan": func(user caller.Caller, q url.Values) bool {
 		return (q.Get("process") != "" || q.Get("app") != "") &&
-			(q.Get("process") == "" || who.May(q.Get("process"))) && (q.Get("app") == "" || who.MayAll(q.Get("app")))
+			(q.Get("process") == "" || user.May(q.Get("process"))) && (q.Get("app") == "" || user.MayAll(q.Get("app")))
 	},
 }
 
-func anything(caller.Caller, url.Values) bool { return true }
+func allowAlways(caller.Caller, url.Values) bool { return true }
 
-func namesOwn(who caller.Caller, q url.Values) bool {
-	return ownLog(who, q.Get("process"), q.Get("channel"))
+func allowNamedProcess(user caller.Caller, q url.Values) bool {
+	return mayReadLog(user, q.Get("process"), q.Get("channel"))
 }
 
 // mayReadLog reports whether the user may read a log. Users restricted to some programs may never read the
 // daemon's log.
-func ownLog(who caller.Caller, name, channel string) bool {
-	return who.Programs == "" || name != "" && channel != "main" && who.May(process.ParseNamespec(name).String())
+func mayReadLog(user caller.Caller, name, channel string) bool {
+	return user.Programs == "" || name != "" && channel != "main" && user.May(process.ParseNamespec(name).String())
 }
 
 // requirePermission wraps h so that it responds with 403 to users who may not use the route.
-func permitted(pattern string, h http.HandlerFunc) http.HandlerFunc {
-	need, declared := needs[pattern]
+func requirePermission(pattern string, h http.HandlerFunc) http.HandlerFunc {
+	need, declared := routeAccess[pattern]
 	if !declared {
 		need = rpc.Read
 		if len(pattern) > 5 && pattern[:5] == "POST " {
 			need = rpc.Admin
 		}
 	}
-	allows := partial[pattern]
+	allows := restrictedRoutes[pattern]
 	return func(w http.ResponseWriter, r *http.Request) {
 		if fault := rpc.Permit(r.Context(), need); fault != nil {
-			refuse(w, http.StatusForbidden, fault.Text)
+			writeError(w, http.StatusForbidden, fault.Text)
 			return
 		}
-		if who := caller.From(r.Context()); who.Programs != "" && (allows == nil || !allows(who, r.URL.Query())) {
-			refuse(w, http.StatusForbidden, notOwn)
+		if user := caller.From(r.Context()); user.Programs != "" && (allows == nil || !allows(user, r.URL.Query())) {
+			writeError(w, http.StatusForbidden, outOfScopeText)
 			return
 		}
 		h(w, r)
@@ -98,18 +98,18 @@ func permitted(pattern string, h http.HandlerFunc) http.HandlerFunc {
 
 // outOfScopeText is the error for a program that the user may not access. The text does not reveal whether the
 // program exists.
-const notOwn = "FORBIDDEN: this user has only some programs"
+const outOfScopeText = "FORBIDDEN: this user has only some programs"
 
 // scope filters API documents down to the processes that a user may access.
-type own struct{ caller.Caller }
+type scope struct{ caller.Caller }
 
-func ownOf(r *http.Request) own { return own{caller.From(r.Context())} }
+func scopeOf(r *http.Request) scope { return scope{caller.From(r.Context())} }
 
-func (o own) all() bool { return o.Programs == "" }
+func (o scope) isUnrestricted() bool { return o.Programs == "" }
 
 // filter returns the elements for which keep returns true. For an unrestricted user it returns list unchanged.
-func filter[T any](o own, list []T, keep func(*T) bool) []T {
-	if o.all() {
+func filter[T any](o scope, list []T, keep func(*T) bool) []T {
+	if o.isUnrestricted() {
 		return list
 	}
 	kept := []T{}
@@ -121,15 +121,15 @@ func filter[T any](o own, list []T, keep func(*T) bool) []T {
 	return kept
 }
 
-func (o own) snapshot(s *Snapshot) *Snapshot {
-	if s != nil && !o.all() {
-		s.Nodes, s.Applications = filter(o, s.Nodes, o.node), filter(o, s.Applications, o.application)
-		s.Jobs, s.Moments = filter(o, s.Jobs, o.job), filter(o, s.Moments, o.moment)
+func (o scope) filterSnapshot(s *Snapshot) *Snapshot {
+	if s != nil && !o.isUnrestricted() {
+		s.Nodes, s.Applications = filter(o, s.Nodes, o.filterNode), filter(o, s.Applications, o.filterApplication)
+		s.Jobs, s.Moments = filter(o, s.Jobs, o.allowsJob), filter(o, s.Moments, o.allowsEvent)
 	}
 	return s
 }
 
-func (o own) node(n *Node) bool {
+func (o scope) filterNode(n *Node) bool {
 	n.Held = filter(o, n.Held, func(name *string) bool { return o.May(*name) })
 	n.Locks = filter(o, n.Locks, func(name *string) bool { return o.MayAll(*name) })
 	return true
@@ -137,7 +137,7 @@ func (o own) node(n *Node) bool {
 
 // filterApplication removes the processes that the user may not access, and reports whether any remain. It also
 // clears the application-wide status unless the user may access the whole application.
-func (o own) application(a *Application) bool {
+func (o scope) filterApplication(a *Application) bool {
 	if !o.MayAll(a.Name) {
 		a.Verdict = ""
 		a.Formula = ""
@@ -147,7 +147,7 @@ func (o own) application(a *Application) bool {
 	return len(a.Processes) > 0
 }
 
-func (o own) moment(m *Moment) bool {
+func (o scope) allowsEvent(m *Moment) bool {
 	switch {
 	case m.Process != "":
 		return o.May(m.Process)
@@ -158,14 +158,14 @@ func (o own) moment(m *Moment) bool {
 }
 
 // allowsJob reports whether the user requested the job or may access its target.
-func (o own) job(j *Job) bool {
-	return j.User == nameOf(o.Caller) || o.request(j.JobRequest) && j.Target != ""
+func (o scope) allowsJob(j *Job) bool {
+	return j.User == nameOf(o.Caller) || o.allowsRequest(j.JobRequest) && j.Target != ""
 }
 
 // allowsRequest reports whether the user may access the target of r. An action without a target applies only to
 // the user's own programs.
-func (o own) request(r JobRequest) bool {
-	if o.all() {
+func (o scope) allowsRequest(r JobRequest) bool {
+	if o.isUnrestricted() {
 		return true
 	}
 	if name := processOf(r); name != "" {
@@ -179,34 +179,34 @@ func (o own) request(r JobRequest) bool {
 	return appOf(r) != "" && o.MayAll(appOf(r))
 }
 
-func (o own) sequence(s *Sequence) bool {
+func (o scope) filterSequence(s *Sequence) bool {
 	s.Steps = filter(o, s.Steps, func(one *Step) bool { return o.May(one.Process) })
 	return len(s.Steps) > 0
 }
 
-func (o own) place(p *Place) bool { return o.May(p.Process) }
+func (o scope) allowsPlacement(p *Place) bool { return o.May(p.Process) }
 
 // filterMessage returns a stream event reduced to what the user may see. It returns false if the event must not
 // be sent at all.
-func (o own) message(m message) (message, bool) {
-	if o.all() {
+func (o scope) filterMessage(m message) (message, bool) {
+	if o.isUnrestricted() {
 		return m, true
 	}
 	switch m.event {
 	case "change":
-		return narrowed(m, func(c *Change) bool {
-			c.Nodes, c.Applications = filter(o, c.Nodes, o.node), filter(o, c.Applications, o.application)
+		return filterDocument(m, func(c *Change) bool {
+			c.Nodes, c.Applications = filter(o, c.Nodes, o.filterNode), filter(o, c.Applications, o.filterApplication)
 			c.Gone = filter(o, c.Gone, func(name *string) bool { return o.MaySome(*name) })
 			return true
 		})
 	case "moment":
-		return narrowed(m, o.moment)
+		return filterDocument(m, o.allowsEvent)
 	case "sequence":
-		return narrowed(m, o.sequence)
+		return filterDocument(m, o.filterSequence)
 	case "job":
-		return narrowed(m, o.job)
+		return filterDocument(m, o.allowsJob)
 	case "stats":
-		return narrowed(m, func(s *Stats) bool {
+		return filterDocument(m, func(s *Stats) bool {
 			for name := range s.Processes {
 				if !o.May(name) {
 					delete(s.Processes, name)
@@ -222,7 +222,7 @@ func (o own) message(m message) (message, bool) {
 
 // filterDocument decodes a broadcast event, applies keep to it and encodes the result. It returns false if the
 // event must be dropped.
-func narrowed[T any](m message, keep func(*T) bool) (message, bool) {
+func filterDocument[T any](m message, keep func(*T) bool) (message, bool) {
 	var document T
 	if json.Unmarshal(m.data, &document) != nil || !keep(&document) {
 		return m, false
@@ -231,6 +231,6 @@ func narrowed[T any](m message, keep func(*T) bool) (message, bool) {
 }
 
 // allowsLogs reports whether the user may follow all of the logs.
-func (o own) watching(logs []LogWatch) bool {
-	return !slices.ContainsFunc(logs, func(l LogWatch) bool { return !ownLog(o.Caller, l.Process, l.Channel) })
+func (o scope) allowsLogs(logs []LogWatch) bool {
+	return !slices.ContainsFunc(logs, func(l LogWatch) bool { return !mayReadLog(o.Caller, l.Process, l.Channel) })
 }

@@ -69,8 +69,8 @@ func uptime(v *cluster.View, p *cluster.ProcessView, identifier string, at time.
 }
 
 func (d *Dashboard) servePreviews(w http.ResponseWriter, r *http.Request) {
-	own := ownOf(r)
-	answer(w, http.StatusOK, struct {
+	userScope := scopeOf(r)
+	writeJSON(w, http.StatusOK, struct {
 		Previews []Preview `json:"previews"`
-	}{filter(own, previews(d.current(), time.Now()), func(p *Preview) bool { return own.May(p.Process) })})
+	}{filter(userScope, previews(d.current(), time.Now()), func(p *Preview) bool { return userScope.May(p.Process) })})
 }

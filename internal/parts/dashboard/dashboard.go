@@ -23,7 +23,7 @@ const (
 	// viewQueue is the number of cluster Views that may be queued for Run.
 	viewQueue = 1024
 	// batchDelay is how long changes are collected before they are published as a single event.
-	gather = 40 * time.Millisecond
+	batchDelay = 40 * time.Millisecond
 	// longSequence is the number of steps above which the updates of a sequence are batched as well.
 	longSequence = 50
 )
@@ -64,26 +64,26 @@ type Look struct {
 // Dashboard tracks the state of the cluster and serves the web pages and their API. It is safe for concurrent
 // use.
 type Dashboard struct {
-	cfg      Config
-	fixed    Cluster // the fields of Cluster that never change
-	routes   func() *http.ServeMux
-	begin    func()        // called before each request; initializes standalone mode once
-	begun    chan struct{} // closed when the first View is available
-	heard    heard         // used only for a standalone supervisor
-	searches chan struct{} // semaphore that limits concurrent log searches
+	cfg           Config
+	fixed         Cluster // the fields of Cluster that never change
+	routes        func() *http.ServeMux
+	ensureStarted func()        // called before each request; initializes standalone mode once
+	ready         chan struct{} // closed when the first View is available
+	queue         changeQueue   // used only for a standalone supervisor
+	searches      chan struct{} // semaphore that limits concurrent log searches
 
 	// mu guards past, view, published, noMajority and pendingSequences. The fields stream, jobs and stats have
 	// their own locks.
-	mu     sync.Mutex
-	past   *history
-	view   *cluster.View // the latest View that was applied
-	told   *cluster.View // the View that stream clients last received
-	stream *stream
-	jobs   *jobs
-	stats  *gauges
+	mu        sync.Mutex
+	past      *history
+	view      *cluster.View // the latest View that was applied
+	published *cluster.View // the View that stream clients last received
+	stream    *stream
+	jobs      *jobs
+	stats     *gauges
 
-	noMajority string
-	untold     []*Sequence // long sequences that the next flush publishes
+	noMajority       string
+	pendingSequences []*Sequence // long sequences that the next flush publishes
 
 	// showTimeout limits how long a job waits for its effect to appear in the View, which can lag behind the
 	// RPC response.
@@ -104,11 +104,11 @@ func New(cfg Config) *Dashboard {
 func newDashboard(cfg Config, first *cluster.View) *Dashboard {
 	d := &Dashboard{
 		cfg:         cfg,
-		heard:       heard{wake: make(chan struct{}, 1), ends: map[process.Namespec]process.Info{}},
+		queue:       changeQueue{wake: make(chan struct{}, 1), lastExits: map[process.Namespec]process.Info{}},
 		past:        newHistory(cfg.Options.Core),
 		stats:       newGauges(cfg.Irix),
 		stream:      newStream(rand.Text()[:8]),
-		begun:       make(chan struct{}),
+		ready:       make(chan struct{}),
 		showTimeout: 2 * time.Second,
 		searches:    make(chan struct{}, maxSearches),
 	}
@@ -116,14 +116,14 @@ func newDashboard(cfg Config, first *cluster.View) *Dashboard {
 	d.jobs, d.routes = newJobs(d), sync.OnceValue(d.newRoutes)
 	if first == nil {
 		launched := now()
-		d.begin = sync.OnceFunc(func() { d.beginAlone(launched) })
+		d.ensureStarted = sync.OnceFunc(func() { d.initStandalone(launched) })
 		return d
 	}
 	d.fixed.Starting, d.fixed.Conciliation = cfg.Options.Starting.String(), cfg.Options.Conciliation.String()
 	d.fixed.Failure = cfg.Options.Failure.String()
-	d.view, d.told, d.begin = first, first, func() {}
-	d.past.take(first, now())
-	close(d.begun)
+	d.view, d.published, d.ensureStarted = first, first, func() {}
+	d.past.update(first, now())
+	close(d.ready)
 	return d
 }
 
@@ -136,7 +136,7 @@ func (d *Dashboard) Run(ctx context.Context) {
 	defer d.stream.close()
 	d.jobs.open(ctx)
 	select {
-	case <-d.begun:
+	case <-d.ready:
 	case <-ctx.Done():
 		return
 	}
@@ -154,17 +154,17 @@ func (d *Dashboard) Run(ctx context.Context) {
 	for {
 		select {
 		case v := <-views:
-			d.follow(v)
-		case <-d.heard.wake:
-			if d.stream.wanted() {
-				d.followAlone()
+			d.applyView(v)
+		case <-d.queue.wake:
+			if d.stream.hasListeners() {
+				d.applyQueuedChanges()
 			} else if due == nil && d.cfg.Supervisor.State() == supervisor.Running {
 				// During shutdown the changes are skipped, because no page will be opened again.
-				due = time.After(gather)
+				due = time.After(batchDelay)
 			}
 		case <-due:
 			due = nil
-			d.followAlone()
+			d.applyQueuedChanges()
 		case <-d.stats.changed:
 		case <-flush.C:
 			pending = false
@@ -173,65 +173,65 @@ func (d *Dashboard) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		if !pending && d.stream.wanted() {
+		if !pending && d.stream.hasListeners() {
 			pending = true
-			flush.Reset(gather)
+			flush.Reset(batchDelay)
 		}
 	}
 }
 
 // applyView makes v the current View and records its changes in the history.
-func (d *Dashboard) follow(v *cluster.View) {
+func (d *Dashboard) applyView(v *cluster.View) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	news := d.past.take(v, now())
-	d.upElsewhere(d.view, v)
+	news := d.past.update(v, now())
+	d.markRemoteProcesses(d.view, v)
 	d.view = v
 	d.publish(news)
-	if !d.stream.wanted() {
-		d.tellChange() // no client listens; this only releases the old View
+	if !d.stream.hasListeners() {
+		d.publishChange() // no client listens; this only releases the old View
 	}
 }
 
 // publish sends new timeline events and changed sequences to the clients. The caller holds d.mu.
-func (d *Dashboard) publish(n news) {
+func (d *Dashboard) publish(n additions) {
 	for _, m := range n.moments {
 		d.stream.publish("moment", m)
 	}
 	for _, s := range n.sequences {
-		if !d.stream.wanted() {
-			d.stream.forget()
+		if !d.stream.hasListeners() {
+			d.stream.invalidate()
 		} else if len(s.Steps) <= longSequence {
 			d.stream.publish("sequence", s.ordered())
-		} else if !slices.Contains(d.untold, s) {
-			d.untold = append(d.untold, s)
+		} else if !slices.Contains(d.pendingSequences, s) {
+			d.pendingSequences = append(d.pendingSequences, s)
 		}
 	}
 }
 
 // addEvent adds an event to the timeline that cannot be derived from the Views.
-func (d *Dashboard) note(m Moment) {
+func (d *Dashboard) addEvent(m Moment) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	m.Time = now()
-	var n news
-	d.past.note(&n, m)
+	var n additions
+	d.past.addEvent(&n, m)
 	d.publish(n)
 }
 
 // publishMajority sends all clients the reason why the cluster has no majority. An empty reason clears the
 // warning.
-func (d *Dashboard) tellMajority(lacks string) {
+func (d *Dashboard) publishMajority(reason string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.tellChange()
-	d.noMajority = lacks
+	d.publishChange()
+	d.noMajority = reason
 	d.stream.publish("change", Change{Now: now(), Cluster: d.cluster(d.view)})
 }
 
 // cluster returns the cluster-wide state. The caller holds d.mu.
 func (d *Dashboard) cluster(v *cluster.View) *Cluster {
-	c := shower{view: v, past: d.past}.cluster(d.fixed)
+	c := renderer{view: v, past: d.past}.cluster(d.fixed)
 	c.State = d.state(c.State)
 	c.NoMajority = d.noMajority
 	return c
@@ -241,39 +241,39 @@ func (d *Dashboard) cluster(v *cluster.View) *Cluster {
 func (d *Dashboard) flush() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.tellChange()
-	for _, s := range d.untold {
+	d.publishChange()
+	for _, s := range d.pendingSequences {
 		d.stream.publish("sequence", s.ordered())
 	}
-	d.untold = nil
-	d.stream.samples(d.stats.take())
+	d.pendingSequences = nil
+	d.stream.sendSamples(d.stats.take())
 }
 
 // publishChange sends the clients the difference between the published and the current View. If a node was
 // removed from the cluster, the clients must resynchronize instead. The caller holds d.mu.
-func (d *Dashboard) tellChange() {
-	before := d.told
-	d.told = d.view
+func (d *Dashboard) publishChange() {
+	before := d.published
+	d.published = d.view
 	if before == d.view {
 		return
 	}
 	forgotten := func(n *cluster.InstanceView) bool { return d.view.Instance(n.Identifier) == nil }
-	if !d.stream.wanted() || slices.ContainsFunc(before.Instances, forgotten) {
-		d.stream.forget()
-	} else if change, changed := d.change(before, d.view); changed {
+	if !d.stream.hasListeners() || slices.ContainsFunc(before.Instances, forgotten) {
+		d.stream.invalidate()
+	} else if change, changed := d.diffViews(before, d.view); changed {
 		d.stream.publish("change", change)
 	}
 }
 
-func (d *Dashboard) change(before, v *cluster.View) (c Change, changed bool) {
-	s := shower{view: v, past: d.past}
+func (d *Dashboard) diffViews(before, v *cluster.View) (c Change, changed bool) {
+	s := renderer{view: v, past: d.past}
 	c.Now = now()
 	if is := d.cluster(v); *d.cluster(before) != *is || !d.fixed.Clustered && before != v {
 		c.Cluster = is
 	}
 	known := before.Applications
 	for i, n := range v.Instances {
-		was := earlier(before, i, n)
+		was := previousInstance(before, i, n)
 		if was != n {
 			c.Nodes = append(c.Nodes, s.node(n))
 		}
@@ -297,7 +297,7 @@ func (d *Dashboard) change(before, v *cluster.View) (c Change, changed bool) {
 
 // previousInstance returns the entry of node n in the View before. It tries index i first, since nodes rarely
 // change position.
-func earlier(before *cluster.View, i int, n *cluster.InstanceView) *cluster.InstanceView {
+func previousInstance(before *cluster.View, i int, n *cluster.InstanceView) *cluster.InstanceView {
 	if i < len(before.Instances) && (before.Instances[i] == n || before.Instances[i].Identifier == n.Identifier) {
 		return before.Instances[i]
 	}
@@ -314,8 +314,8 @@ func (d *Dashboard) state(clustered string) string {
 
 // snapshot returns the complete current state. The caller holds d.mu.
 func (d *Dashboard) snapshot() *Snapshot {
-	d.tellChange()
-	s := shower{view: d.view, past: d.past}
+	d.publishChange()
+	s := renderer{view: d.view, past: d.past}
 	all := &Snapshot{
 		Now:          now(),
 		Cluster:      *d.cluster(d.view),
@@ -352,7 +352,7 @@ func (d *Dashboard) newest() *cluster.View {
 	if d.cfg.Node != nil {
 		return d.cfg.Node.View()
 	}
-	return d.ownView(d.current())
+	return d.standaloneView(d.current())
 }
 
 // identifier resolves a node's identifier or nick to its identifier. The empty name means the local node.
@@ -370,7 +370,9 @@ func (d *Dashboard) identifier(name string) (string, bool) {
 }
 
 // nick returns the display name of a node, or "" for an empty identifier.
-func (d *Dashboard) nick(identifier string) string { return shower{view: d.current()}.nick(identifier) }
+func (d *Dashboard) nick(identifier string) string {
+	return renderer{view: d.current()}.nick(identifier)
+}
 
 // ServeHTTP serves all paths below /ui/.
 //
@@ -378,14 +380,14 @@ func (d *Dashboard) nick(identifier string) string { return shower{view: d.curre
 // cross-site only after a CORS preflight, and the dashboard never approves a preflight. This protection also
 // works if a proxy rewrites the Host header.
 func (d *Dashboard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	for name, value := range safety {
+	for name, value := range securityHeaders {
 		w.Header().Set(name, value)
 	}
 	if site := r.Header.Get("Sec-Fetch-Site"); r.Method == http.MethodPost &&
 		(site == "cross-site" || site == "same-site") {
-		refuse(w, http.StatusForbidden, "a page of another site must not do this")
+		writeError(w, http.StatusForbidden, "a page of another site must not do this")
 		return
 	}
-	d.begin()
+	d.ensureStarted()
 	d.routes().ServeHTTP(w, r)
 }

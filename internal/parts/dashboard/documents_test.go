@@ -14,7 +14,7 @@ import (
 
 var update = flag.Bool("update", false, "write the types of the documents anew")
 
-// TestDocuments keeps the types with which the scripts are checked those of the documents.
+// TestDocuments checks that the type declarations for the JavaScript code match the Go API documents.
 func TestDocuments(t *testing.T) {
 	const file = "../../../test/webui/types/documents.d.ts"
 	is := documents()
@@ -28,7 +28,7 @@ func TestDocuments(t *testing.T) {
 	}
 }
 
-// documents are the types of what the daemon sends, as Doc.Process and so on.
+// documents returns TypeScript declarations of the API documents, such as Doc.Process.
 func documents() string {
 	var text strings.Builder
 	text.WriteString("// Made by go test ./internal/parts/dashboard -run Documents -update.\ndeclare namespace Doc {\n")

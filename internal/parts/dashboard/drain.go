@@ -37,18 +37,18 @@ func (d *Dashboard) forecastDrain(ctx context.Context, v *cluster.View, r JobReq
 		return f, nil
 	}
 	for _, app := range v.Applications {
-		why := "no other node can take it"
+		reason := "no other node can take it"
 		switch {
 		case !app.Rules.Managed:
-			why = "the rules do not manage it"
+			reason = "the rules do not manage it"
 		case slices.Contains(n.Locks, app.Name):
-			why = "its application holds an update lock"
+			reason = "its application holds an update lock"
 		case v.Master() == nil:
-			why = "there is no Master"
+			reason = "there is no Master"
 		}
-		for _, p := range ups(app.Processes, r.Node) {
+		for _, p := range runningPlacements(app.Processes, r.Node) {
 			if !slices.Contains(f.Stops, p) {
-				p.Why = why
+				p.Why = reason
 				f.Stays = append(f.Stays, p)
 			}
 		}
@@ -58,7 +58,7 @@ func (d *Dashboard) forecastDrain(ctx context.Context, v *cluster.View, r JobReq
 
 // drain drains a node and waits until its processes have moved. It fails if any of them is not running
 // afterwards.
-func (d *Dashboard) drain(ctx context.Context, r order) error {
+func (d *Dashboard) drain(ctx context.Context, r task) error {
 	change, err := d.changeNode(ctx, "ops.drain", pattern.Quote(r.Node), true)
 	if err != nil {
 		return err
@@ -69,7 +69,7 @@ func (d *Dashboard) drain(ctx context.Context, r order) error {
 	}
 	text := change.Node + " is drained"
 	if len(places) > 0 {
-		text += ": " + shower{}.places(places, func(p Place) string {
+		text += ": " + renderer{}.joinPlacements(places, func(p Place) string {
 			switch p.Node {
 			case "":
 				return p.Process + " is down, " + p.Why
@@ -82,13 +82,13 @@ func (d *Dashboard) drain(ctx context.Context, r order) error {
 	if slices.ContainsFunc(places, func(p Place) bool { return p.Node == "" }) {
 		return errors.New(text)
 	}
-	r.said[""] = text
+	r.messages[""] = text
 	return nil
 }
 
-func (d *Dashboard) undrain(ctx context.Context, r order) error {
+func (d *Dashboard) undrain(ctx context.Context, r task) error {
 	change, err := d.changeNode(ctx, "ops.undrain", pattern.Quote(r.Node))
-	r.said[""] = change.Node + " takes processes again"
+	r.messages[""] = change.Node + " takes processes again"
 	return err
 }
 

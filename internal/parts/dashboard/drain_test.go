@@ -34,12 +34,12 @@ func TestDrainOutcome(t *testing.T) {
 		l.cfg.Table = rows(func(string, []any) (any, error) {
 			return []api.NodeChange{{Node: "the-n2", Processes: []api.ProcessChange{process}}}, nil
 		})
-		r := order{JobRequest: JobRequest{Node: "n2"}, said: map[string]string{}}
+		r := task{JobRequest: JobRequest{Node: "n2"}, messages: map[string]string{}}
 		if err := l.drain(t.Context(), r); err != nil {
-			r.said[""] = "failed: " + err.Error()
+			r.messages[""] = "failed: " + err.Error()
 		}
-		if r.said[""] != want {
-			t.Errorf("got %q, want %q", r.said[""], want)
+		if r.messages[""] != want {
+			t.Errorf("got %q, want %q", r.messages[""], want)
 		}
 	}
 }

@@ -81,7 +81,7 @@ func (f *entryFilter) passes(e *Entry) bool {
 
 // historyOptions returns options for ops.history that keep the nodes from sending records that cannot match the
 // filter.
-func (f *entryFilter) narrowed(until time.Time, n int) rpc.Map {
+func (f *entryFilter) historyOptions(until time.Time, n int) rpc.Map {
 	options := rpc.Map{{Name: "n", Value: n}, {Name: "by", Value: f.login}}
 	if f.names != "" || f.app != "" {
 		options = append(options, rpc.Member{
@@ -103,22 +103,22 @@ func (d *Dashboard) serveMoments(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	limit, err := strconv.Atoi(cmp.Or(q.Get("limit"), "0"))
 	if err != nil || q.Has("limit") && limit < 1 {
-		refuse(w, http.StatusBadRequest, fmt.Sprintf("limit: %q is not a number of entries", q.Get("limit")))
+		writeError(w, http.StatusBadRequest, fmt.Sprintf("limit: %q is not a number of entries", q.Get("limit")))
 		return
 	}
 	f, err := d.parseFilter(q)
 	if err != nil {
-		refuse(w, http.StatusBadRequest, err.Error())
+		writeError(w, http.StatusBadRequest, err.Error())
 		return
 	}
 	found, err := d.timeline(r.Context(), f, limit)
 	switch {
 	case err != nil:
-		refuse(w, http.StatusBadGateway, faultText(err))
+		writeError(w, http.StatusBadGateway, faultText(err))
 	case q.Get("format") == "csv":
 		sendCSV(w, found)
 	default:
-		answer(w, http.StatusOK, struct {
+		writeJSON(w, http.StatusOK, struct {
 			Moments []Entry `json:"moments"`
 		}{found})
 	}
@@ -133,13 +133,13 @@ func sendCSV(w http.ResponseWriter, entries []Entry) {
 	for _, m := range entries {
 		out.Write([]string{strconv.FormatUint(m.ID, 10),
 			time.UnixMicro(int64(m.Time * 1e6)).UTC().Format("2006-01-02T15:04:05.000Z"), m.Kind, m.Level,
-			cell(m.Text), cell(m.Node), cell(m.App), cell(m.Process), cell(m.User)})
+			csvCell(m.Text), csvCell(m.Node), csvCell(m.App), csvCell(m.Process), csvCell(m.User)})
 	}
 	out.Flush() // fails only if the client has disconnected
 }
 
 // csvCell prevents CSV injection: it prefixes text that starts like a formula with an apostrophe.
-func cell(text string) string {
+func csvCell(text string) string {
 	if strings.IndexAny(text, "=+-@\t\r") == 0 {
 		return "'" + text
 	}

@@ -18,13 +18,13 @@ import (
 
 // After reading fewer than smallChunk bytes, a log follower waits logBatchDelay before it reads again.
 const (
-	smallPiece  = 16 << 10
-	gatherLines = 100 * time.Millisecond
+	smallChunk    = 16 << 10
+	logBatchDelay = 100 * time.Millisecond
 )
 
 // followLog sends new log output to a client until ctx is done.
 func (d *Dashboard) followLog(ctx context.Context, l LogWatch, to chan<- message) {
-	tell := func(c LogChunk) error {
+	send := func(c LogChunk) error {
 		// Label the chunk with the names that the client used in its request.
 		c.Node = l.Node
 		c.Process = l.Process
@@ -36,25 +36,25 @@ func (d *Dashboard) followLog(ctx context.Context, l LogWatch, to chan<- message
 			return ctx.Err()
 		}
 	}
-	if err := d.feed(ctx, l, tell); err != nil && ctx.Err() == nil {
-		tell(LogChunk{Error: faultText(err)}) // fails only if the client has disconnected
+	if err := d.streamLog(ctx, l, send); err != nil && ctx.Err() == nil {
+		send(LogChunk{Error: faultText(err)}) // fails only if the client has disconnected
 	}
 }
 
 // streamLog calls send for each new chunk of a local or remote log.
-func (d *Dashboard) feed(ctx context.Context, l LogWatch, tell func(LogChunk) error) error {
+func (d *Dashboard) streamLog(ctx context.Context, l LogWatch, send func(LogChunk) error) error {
 	node, ok := d.identifier(l.Node)
 	if !ok {
 		return fmt.Errorf("there is no node %s", l.Node)
 	}
 	if node == d.current().Self.Identifier {
-		t, err := d.openTail(l, tell)
+		t, err := d.openTail(l, send)
 		if err != nil {
 			return err
 		}
 		return t.follow(ctx)
 	}
-	resp, err := d.remote(ctx, node, "follow", url.Values{
+	resp, err := d.getFromPeer(ctx, node, "follow", url.Values{
 		"process": {l.Process},
 		"channel": {l.Channel},
 		"offset":  {strconv.FormatInt(l.Offset, 10)},
@@ -72,23 +72,23 @@ func (d *Dashboard) feed(ctx context.Context, l LogWatch, tell func(LogChunk) er
 		} else if err != nil {
 			return err
 		}
-		if err := tell(chunk); err != nil {
+		if err := send(chunk); err != nil {
 			return err
 		}
 	}
 }
 
 // servePeerFollow streams a local log to another node as a series of JSON LogChunks.
-func (d *Dashboard) takeFollow(w http.ResponseWriter, r *http.Request) {
+func (d *Dashboard) servePeerFollow(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	offset, err := strconv.ParseInt(q.Get("offset"), 10, 64)
 	if err != nil {
-		refuse(w, http.StatusBadRequest, "offset: "+err.Error())
+		writeError(w, http.StatusBadRequest, "offset: "+err.Error())
 		return
 	}
 	since, _ := strconv.ParseFloat(q.Get("time"), 64) // nodes of older releases omit the time
 	rc := http.NewResponseController(w)
-	documents := json.NewEncoder(prompt{w: w, rc: rc})
+	documents := json.NewEncoder(flushWriter{w: w, rc: rc})
 	t, err := d.openTail(LogWatch{
 		Process: q.Get("process"),
 		Channel: q.Get("channel"),
@@ -98,7 +98,7 @@ func (d *Dashboard) takeFollow(w http.ResponseWriter, r *http.Request) {
 	},
 		func(c LogChunk) error { return documents.Encode(c) })
 	if err != nil {
-		refuse(w, http.StatusNotFound, faultText(err))
+		writeError(w, http.StatusNotFound, faultText(err))
 		return
 	}
 	rc.SetReadDeadline(time.Time{}) // fails only if deadlines are not supported
@@ -110,17 +110,17 @@ func (d *Dashboard) takeFollow(w http.ResponseWriter, r *http.Request) {
 // tail follows a log of this node.
 type tail struct {
 	log  *logfile.Follower
-	tell func(LogChunk) error
+	send func(LogChunk) error
 	rest []byte // the first bytes of an incomplete UTF-8 character
 }
 
 // openTail opens a local log for following, starting at the position in l.
-func (d *Dashboard) openTail(l LogWatch, tell func(LogChunk) error) (*tail, error) {
-	path, err := d.path(l.Process, l.Channel)
+func (d *Dashboard) openTail(l LogWatch, send func(LogChunk) error) (*tail, error) {
+	path, err := d.logPath(l.Process, l.Channel)
 	if err != nil {
 		return nil, err
 	}
-	t := &tail{tell: tell}
+	t := &tail{send: send}
 	if l.Offset < 0 {
 		t.log, err = logfile.Open(path, 0)
 	} else {
@@ -134,26 +134,26 @@ func (d *Dashboard) openTail(l LogWatch, tell func(LogChunk) error) (*tail, erro
 // follow sends new log output until ctx is done, and then closes the log.
 func (t *tail) follow(ctx context.Context) error {
 	return t.log.Each(ctx, func(p logfile.Piece) error {
-		anew := p.Anew || len(p.Data) == 0
-		if anew {
+		reset := p.Anew || len(p.Data) == 0
+		if reset {
 			t.rest = nil
 		}
 		data := append(t.rest, p.Data...)
 		// Hold back an incomplete UTF-8 character until its remaining bytes arrive.
-		text := data[:len(data)-incomplete(data)]
+		text := data[:len(data)-incompleteRuneLen(data)]
 		from := p.Offset - int64(len(t.rest))
 		t.rest = bytes.Clone(data[len(text):])
-		if len(text) == 0 && !anew {
+		if len(text) == 0 && !reset {
 			return nil
 		}
-		chunk := LogChunk{File: strconv.FormatUint(p.File, 10), Rotated: anew, Time: now()}
+		chunk := LogChunk{File: strconv.FormatUint(p.File, 10), Rotated: reset, Time: now()}
 		chunk.put(from, text)
-		if err := t.tell(chunk); err != nil || anew || len(p.Data) >= smallPiece {
+		if err := t.send(chunk); err != nil || reset || len(p.Data) >= smallChunk {
 			return err
 		}
 		// Pause, so that a program that writes line by line does not cause one event per line.
 		select {
-		case <-time.After(gatherLines):
+		case <-time.After(logBatchDelay):
 		case <-ctx.Done():
 		}
 		return nil
@@ -161,7 +161,7 @@ func (t *tail) follow(ctx context.Context) error {
 }
 
 // incompleteRuneLen returns the length of the incomplete UTF-8 character at the end of data, or 0.
-func incomplete(data []byte) int {
+func incompleteRuneLen(data []byte) int {
 	for n := 1; n < utf8.UTFMax && n <= len(data); n++ {
 		if c := data[len(data)-n]; utf8.RuneStart(c) {
 			if !utf8.FullRune(data[len(data)-n:]) {

@@ -22,7 +22,7 @@ type Forecast struct {
 	Stays  []Place `json:"stays"`  // processes that keep running on a drained node, with the reason
 	// usesSequence is set if the application is started as a whole by its start_sequence, not process by
 	// process.
-	whole bool
+	usesSequence bool
 	// resumes lists the scheduled jobs whose schedules the action resumes. They also appear in Leaves.
 	resumes []Place
 }
@@ -35,19 +35,24 @@ type Place struct {
 }
 
 // scenario is the input of a forecast: a job request and the cluster state to which it applies.
-type scene struct {
-	shower
+type scenario struct {
+	renderer
 	JobRequest
-	alone bool
-	app   *cluster.ApplicationView // the target's application; empty if there is none
-	one   []*cluster.ProcessView   // the target process, if the target is a process
+	isStandalone bool
+	app          *cluster.ApplicationView // the target's application; empty if there is none
+	one          []*cluster.ProcessView   // the target process, if the target is a process
 }
 
 // forecast predicts the effects of r in the cluster state v. A start whose node the rules choose has an empty
 // Node.
 func (d *Dashboard) forecast(v *cluster.View, r JobRequest) (f Forecast) {
-	s := scene{shower: shower{view: v}, JobRequest: r, alone: !d.fixed.Clustered, app: &cluster.ApplicationView{}}
-	if foretell := actions[r.Action].foretell; foretell != nil {
+	s := scenario{
+		renderer:     renderer{view: v},
+		JobRequest:   r,
+		isStandalone: !d.fixed.Clustered,
+		app:          &cluster.ApplicationView{},
+	}
+	if predict := actions[r.Action].predict; predict != nil {
 		ns := process.ParseNamespec(r.Target)
 		if app := v.Application(ns.Group); app != nil {
 			s.app = app
@@ -55,31 +60,31 @@ func (d *Dashboard) forecast(v *cluster.View, r JobRequest) (f Forecast) {
 				s.one = append(s.one, p)
 			}
 		}
-		if s.alone {
+		if s.isStandalone {
 			s.Node = v.Self.Identifier
 		}
-		f = foretell(s)
+		f = predict(s)
 	}
 	return f
 }
 
 // targetNode returns the requested node, which defaults to the local node.
-func (s scene) here() string { return cmp.Or(s.Node, s.view.Self.Identifier) }
+func (s scenario) targetNode() string { return cmp.Or(s.Node, s.view.Self.Identifier) }
 
-func (s scene) startOne() Forecast {
+func (s scenario) startOne() Forecast {
 	place := Place{Process: s.Target, Node: s.Node}
 	if s.app.Rules.Managed && len(s.one) > 0 && s.Node != "" {
-		place.Why = s.elsewhere(s.one[0], s.Node)
+		place.Why = s.describeOtherCopies(s.one[0], s.Node)
 	}
 	return Forecast{Starts: []Place{place}}
 }
 
-func (s scene) stopOne() Forecast { return Forecast{Stops: ups(s.one, s.Node)} }
+func (s scenario) stopOne() Forecast { return Forecast{Stops: runningPlacements(s.one, s.Node)} }
 
 // restartOne restarts a process on the same node, unless the request has a strategy or extra arguments.
-func (s scene) restartOne() Forecast {
+func (s scenario) restartOne() Forecast {
 	f := s.stopOne()
-	f.Starts = s.once(f.Stops)
+	f.Starts = s.limitToOneCopy(f.Stops)
 	if s.Strategy != "" || s.Args != "" || len(f.Stops) == 0 {
 		f.Starts = s.startOne().Starts
 	}
@@ -88,18 +93,19 @@ func (s scene) restartOne() Forecast {
 
 // limitToOneCopy keeps only the first placement if the application is managed, since its processes may run only
 // once.
-func (s scene) once(places []Place) []Place {
+func (s scenario) limitToOneCopy(places []Place) []Place {
 	if s.app.Rules.Managed && len(places) > 1 {
 		return places[:1]
 	}
 	return places
 }
 
-func (s scene) keepOne() Forecast {
-	return Forecast{Stops: slices.DeleteFunc(ups(s.one, ""), func(p Place) bool { return p.Node == s.Node })}
+func (s scenario) keepOne() Forecast {
+	return Forecast{Stops: slices.DeleteFunc(runningPlacements(s.one, ""),
+		func(p Place) bool { return p.Node == s.Node })}
 }
 
-func (s scene) conciliate() (f Forecast) {
+func (s scenario) conciliate() (f Forecast) {
 	for _, p := range previews(s.view, time.Now()) {
 		if p.Strategy == s.Strategy && (s.Target == "" || s.Target == p.Process) {
 			for _, node := range p.Stops {
@@ -111,16 +117,16 @@ func (s scene) conciliate() (f Forecast) {
 }
 
 // startApplication starts the processes that have a start_sequence, or all processes if none has one.
-func (s scene) startApplication() Forecast {
-	if s.alone {
+func (s scenario) startApplication() Forecast {
+	if s.isStandalone {
 		return s.startGroup()
 	}
-	f := Forecast{whole: sequenced(s.app) && s.app.State == cluster.ApplicationStopped}
+	f := Forecast{usesSequence: hasStartSequence(s.app) && s.app.State == cluster.ApplicationStopped}
 	for _, p := range s.app.Processes {
 		place := Place{Process: p.Namespec.String()}
 		switch {
 		case len(p.Running) > 0:
-		case sequenced(s.app) && p.Rules.StartSequence <= 0:
+		case hasStartSequence(s.app) && p.Rules.StartSequence <= 0:
 			place.Why = "it has no start_sequence"
 			f.Leaves = append(f.Leaves, place)
 		default:
@@ -132,7 +138,7 @@ func (s scene) startApplication() Forecast {
 
 // resumingJobs moves scheduled jobs from f.Starts to f.Leaves. An action that does not name a job only resumes
 // its schedule.
-func (s scene) resumingJobs(f Forecast) Forecast {
+func (s scenario) resumingJobs(f Forecast) Forecast {
 	starts := f.Starts
 	f.Starts = nil
 	for _, place := range starts {
@@ -147,62 +153,67 @@ func (s scene) resumingJobs(f Forecast) Forecast {
 	return f
 }
 
-func (s scene) stopApplication() Forecast { return Forecast{Stops: ups(s.app.Processes, "")} }
+func (s scenario) stopApplication() Forecast {
+	return Forecast{Stops: runningPlacements(s.app.Processes, "")}
+}
 
 // restartApplication runs the start_sequence again. Running processes outside of the sequence restart on their
 // current nodes.
-func (s scene) restartApplication() Forecast {
+func (s scenario) restartApplication() Forecast {
 	f := s.stopApplication()
-	f.whole = !s.alone && sequenced(s.app)
+	f.usesSequence = !s.isStandalone && hasStartSequence(s.app)
 	for _, p := range s.app.Processes {
-		if f.whole && p.Rules.StartSequence > 0 {
+		if f.usesSequence && p.Rules.StartSequence > 0 {
 			f.Starts = append(f.Starts, Place{Process: p.Namespec.String()})
 		} else {
-			f.Starts = append(f.Starts, s.once(ups([]*cluster.ProcessView{p}, ""))...)
+			f.Starts = append(f.Starts, s.limitToOneCopy(runningPlacements([]*cluster.ProcessView{p}, ""))...)
 		}
 	}
 	return s.resumingJobs(f)
 }
 
-func (s scene) startGroup() Forecast { return s.resumingJobs(s.downs(s.app)) }
+func (s scenario) startGroup() Forecast { return s.resumingJobs(s.startable(s.app)) }
 
-func (s scene) stopGroup() Forecast { return Forecast{Stops: ups(s.app.Processes, s.here())} }
+func (s scenario) stopGroup() Forecast {
+	return Forecast{Stops: runningPlacements(s.app.Processes, s.targetNode())}
+}
 
-func (s scene) restartGroup() Forecast {
+func (s scenario) restartGroup() Forecast {
 	f := s.stopGroup()
 	f.Starts = slices.Clone(f.Stops)
 	// Stopping a group also suspends the schedules of its idle jobs, so those must be resumed.
 	for _, p := range s.app.Processes {
-		if info := p.At(s.here()); info != nil && info.State.IsStopped() && info.NextRun != 0 && p.RunsOnSchedule() {
-			f.Starts = append(f.Starts, Place{Process: p.Namespec.String(), Node: s.here()})
+		if info := p.At(s.targetNode()); info != nil && info.State.IsStopped() && info.NextRun != 0 &&
+			p.RunsOnSchedule() {
+			f.Starts = append(f.Starts, Place{Process: p.Namespec.String(), Node: s.targetNode()})
 		}
 	}
 	return s.resumingJobs(f)
 }
 
-func (s scene) startNode() Forecast { return s.resumingJobs(s.downs(s.view.Applications...)) }
+func (s scenario) startNode() Forecast { return s.resumingJobs(s.startable(s.view.Applications...)) }
 
-func (s scene) stopNode() Forecast { return Forecast{Stops: s.everything(s.here())} }
+func (s scenario) stopNode() Forecast { return Forecast{Stops: s.allRunning(s.targetNode())} }
 
-func (s scene) stopCluster() Forecast { return Forecast{Stops: s.everything("")} }
+func (s scenario) stopCluster() Forecast { return Forecast{Stops: s.allRunning("")} }
 
-func (s scene) disable() Forecast {
-	return Forecast{Stops: slices.DeleteFunc(s.everything(s.Node), func(p Place) bool {
+func (s scenario) disable() Forecast {
+	return Forecast{Stops: slices.DeleteFunc(s.allRunning(s.Node), func(p Place) bool {
 		return infoAt(s.view, p).Program != s.Target
 	})}
 }
 
 // allRunning returns the processes that run on node, or on any node if node is empty.
-func (s scene) everything(node string) (places []Place) {
+func (s scenario) allRunning(node string) (places []Place) {
 	for _, app := range s.view.Applications {
-		places = append(places, ups(app.Processes, node)...)
+		places = append(places, runningPlacements(app.Processes, node)...)
 	}
 	return places
 }
 
 // startCluster starts the missing processes of automatically started applications that are stopped or have a
 // failure.
-func (s scene) startCluster() (f Forecast) {
+func (s scenario) startCluster() (f Forecast) {
 	for _, app := range s.view.Applications {
 		if app.Rules.StartSequence <= 0 || app.State != cluster.ApplicationStopped && !app.Major && !app.Minor {
 			continue
@@ -218,18 +229,18 @@ func (s scene) startCluster() (f Forecast) {
 
 // startable forecasts the start of all stopped processes of apps on the target node. A managed process that
 // runs elsewhere is left stopped, because a second copy would be a conflict.
-func (s scene) downs(apps ...*cluster.ApplicationView) (f Forecast) {
+func (s scenario) startable(apps ...*cluster.ApplicationView) (f Forecast) {
 	for _, app := range apps {
 		for _, p := range app.Processes {
-			info := p.At(s.here())
+			info := p.At(s.targetNode())
 			if info == nil || !info.State.IsStopped() {
 				continue
 			}
-			place := Place{Process: p.Namespec.String(), Node: s.here()}
+			place := Place{Process: p.Namespec.String(), Node: s.targetNode()}
 			if info.Disabled {
 				place.Why = "its program is disabled"
 			} else if app.Rules.Managed {
-				place.Why = s.elsewhere(p, s.here())
+				place.Why = s.describeOtherCopies(p, s.targetNode())
 			}
 			if place.Why == "" {
 				f.Starts = append(f.Starts, place)
@@ -243,16 +254,16 @@ func (s scene) downs(apps ...*cluster.ApplicationView) (f Forecast) {
 
 // describeOtherCopies returns a text that names the nodes other than node on which p runs, or "" if there are
 // none.
-func (s shower) elsewhere(p *cluster.ProcessView, node string) string {
+func (s renderer) describeOtherCopies(p *cluster.ProcessView, node string) string {
 	others := slices.DeleteFunc(slices.Clone(p.Running), func(id string) bool { return id == node })
 	if len(others) == 0 {
 		return ""
 	}
-	return "it is up" + s.on(others)
+	return "it is up" + s.onNodes(others)
 }
 
 // runningPlacements returns the running copies of the processes on node, or on any node if node is empty.
-func ups(list []*cluster.ProcessView, node string) (places []Place) {
+func runningPlacements(list []*cluster.ProcessView, node string) (places []Place) {
 	for _, p := range list {
 		for _, at := range p.Running {
 			if node == "" || node == at {
@@ -265,7 +276,7 @@ func ups(list []*cluster.ProcessView, node string) (places []Place) {
 
 // hasStartSequence reports whether the rules select the processes that start with the application. If not, all
 // of them start.
-func sequenced(a *cluster.ApplicationView) bool {
+func hasStartSequence(a *cluster.ApplicationView) bool {
 	return a.Rules.Managed && slices.ContainsFunc(a.Processes,
 		func(p *cluster.ProcessView) bool { return p.Rules.StartSequence > 0 })
 }
@@ -273,7 +284,7 @@ func sequenced(a *cluster.ApplicationView) bool {
 // serveForecast responds with the combined forecast of several actions, including the nodes that the rules
 // would choose now.
 func (d *Dashboard) serveForecast(w http.ResponseWriter, r *http.Request) {
-	own := ownOf(r)
+	userScope := scopeOf(r)
 	var requests []JobRequest
 	if !readJSON(w, r, &requests) {
 		return
@@ -284,26 +295,26 @@ func (d *Dashboard) serveForecast(w http.ResponseWriter, r *http.Request) {
 	type rule struct{ strategy, application string }
 	open := map[rule][]string{}
 	for _, request := range requests {
-		if err := d.resolve(&request); err != nil {
-			refuse(w, http.StatusBadRequest, err.Error())
+		if err := d.resolveNode(&request); err != nil {
+			writeError(w, http.StatusBadRequest, err.Error())
 			return
 		}
-		if !own.request(request) {
-			refuse(w, http.StatusForbidden, notOwn)
+		if !userScope.allowsRequest(request) {
+			writeError(w, http.StatusForbidden, outOfScopeText)
 			return
 		}
 		f := d.forecast(v, request)
 		var err error
 		switch request.Action {
 		case "update":
-			f, err = d.updated(r.Context(), v, request)
+			f, err = d.forecastUpdate(r.Context(), v, request)
 		case "restart_node", "shutdown_node":
-			f = d.ended(r.Context(), f, request)
+			f = d.forecastShutdown(r.Context(), f, request)
 		case "drain", "undrain":
 			f, err = d.forecastDrain(r.Context(), v, request)
 		}
 		if err != nil {
-			refuse(w, http.StatusConflict, faultText(err))
+			writeError(w, http.StatusConflict, faultText(err))
 			return
 		}
 		all.Stops = append(all.Stops, f.Stops...)
@@ -315,37 +326,37 @@ func (d *Dashboard) serveForecast(w http.ResponseWriter, r *http.Request) {
 				continue
 			}
 			by := rule{strategy: cmp.Or(request.Strategy, d.strategyOf(process.ParseNamespec(p.Process).Group))}
-			if f.whole {
+			if f.usesSequence {
 				by.application = request.Target
 			}
 			open[by] = append(open[by], p.Process)
 		}
 	}
 	for by, names := range open {
-		what := cluster.WhatIf{Application: by.application}
+		query := cluster.WhatIf{Application: by.application}
 		if by.application == "" {
-			what.Processes = names
+			query.Processes = names
 		}
-		if err := d.choose(r.Context(), &all, what, by.strategy); err != nil {
-			refuse(w, http.StatusConflict, faultText(err))
+		if err := d.addPredictedStarts(r.Context(), &all, query, by.strategy); err != nil {
+			writeError(w, http.StatusConflict, faultText(err))
 			return
 		}
 	}
-	all.Stops = filter(own, all.Stops, own.place)
-	all.Starts = filter(own, all.Starts, own.place)
-	all.Leaves = filter(own, all.Leaves, own.place)
-	all.Stays = filter(own, all.Stays, own.place)
+	all.Stops = filter(userScope, all.Stops, userScope.allowsPlacement)
+	all.Starts = filter(userScope, all.Starts, userScope.allowsPlacement)
+	all.Leaves = filter(userScope, all.Leaves, userScope.allowsPlacement)
+	all.Stays = filter(userScope, all.Stays, userScope.allowsPlacement)
 	for _, list := range [][]Place{all.Stops, all.Starts, all.Leaves} {
 		slices.SortFunc(list, func(a, b Place) int {
 			return cmp.Or(cmp.Compare(a.Process, b.Process), cmp.Compare(a.Node, b.Node))
 		})
 	}
-	answer(w, http.StatusOK, all)
+	writeJSON(w, http.StatusOK, all)
 }
 
 // forecastShutdown predicts which processes stop and start in the cluster when a node shuts down or restarts.
 // The argument f lists the processes that run on that node.
-func (d *Dashboard) ended(ctx context.Context, f Forecast, r JobRequest) Forecast {
+func (d *Dashboard) forecastShutdown(ctx context.Context, f Forecast, r JobRequest) Forecast {
 	ends := cluster.WhatIfEnds{Node: cmp.Or(r.Node, d.current().Self.Identifier), Returns: r.Action == "restart_node"}
 	if ends.Returns {
 		var names []string
@@ -372,25 +383,27 @@ func (d *Dashboard) ended(ctx context.Context, f Forecast, r JobRequest) Forecas
 
 func forecastOf(moves []cluster.Move) (f Forecast) {
 	for _, m := range moves {
-		name, why := m.Namespec.String(), m.Reason
+		name, reason := m.Namespec.String(), m.Reason
 		if m.To != "" {
-			f.Starts = append(f.Starts, Place{Process: name, Node: m.To, Why: why})
-			why = ""
+			f.Starts = append(f.Starts, Place{Process: name, Node: m.To, Why: reason})
+			reason = ""
 		}
 		if m.From != "" {
-			f.Stops = append(f.Stops, Place{Process: name, Node: m.From, Why: why})
+			f.Stops = append(f.Stops, Place{Process: name, Node: m.From, Why: reason})
 		}
 	}
 	return f
 }
 
 // addPredictedStarts asks the cluster where the rules would start the processes, and adds the result to f.
-func (d *Dashboard) choose(ctx context.Context, f *Forecast, what cluster.WhatIf, strategy string) (err error) {
-	what.Strategy, err = rules.ParseStartingStrategy(strategy)
+func (d *Dashboard) addPredictedStarts(
+	ctx context.Context, f *Forecast, query cluster.WhatIf, strategy string,
+) (err error) {
+	query.Strategy, err = rules.ParseStartingStrategy(strategy)
 	if err != nil {
 		return err
 	}
-	value, err := d.cfg.Node.Ask(ctx, what)
+	value, err := d.cfg.Node.Ask(ctx, query)
 	if err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ func fate(f Forecast) string {
 	return strings.Join(parts, "; ")
 }
 
-// What an action does to processes follows from where they are and from the rules.
+// The forecast of an action depends on where the processes run and on the rules.
 func TestForecast(t *testing.T) {
 	l := newLab(t, `<application name="shop"><programs><program name="db"><start_sequence>1</start_sequence></program>
 		<program name="web"><start_sequence>2</start_sequence></program><program name="tool"/></programs></application>
@@ -41,7 +41,7 @@ func TestForecast(t *testing.T) {
 	for _, tt := range []struct{ action, target, node, want string }{
 		{"start", "shop:web", "", "starts shop:web@"},
 		{"start", "shop:db", "n2", "starts shop:db@n2 it is up on the-n1"},
-		{"start", "free:x", "n3", "starts free:x@n3"}, // no rule wants it once
+		{"start", "free:x", "n3", "starts free:x@n3"}, // unmanaged, so a second copy is allowed
 		{"restart", "shop:db", "", "stops shop:db@n1; starts shop:db@n1"},
 		{"restart", "free:x", "", "stops free:x@n1; stops free:x@n2; starts free:x@n1; starts free:x@n2"},
 		{"restart", "set:a", "", "stops set:a@n2; stops set:a@n3; starts set:a@n2"},
@@ -64,7 +64,7 @@ func TestForecast(t *testing.T) {
 		{"shutdown_node", "", "", "stops free:x@n1; stops shop:db@n1"},
 		{"disable", "x", "", "stops free:x@n1; stops free:x@n2"},
 		{"disable", "x", "n2", "stops free:x@n2"},
-		{"start", "no:such", "", "starts no:such@"}, // the answer says that there is none
+		{"start", "no:such", "", "starts no:such@"}, // the RPC call rejects the unknown name
 		{"start_application", "no", "", ""},
 		{"clear", "set:a", "", ""},
 	} {
@@ -75,7 +75,7 @@ func TestForecast(t *testing.T) {
 	}
 }
 
-// A page gets the nodes that the rules would choose, and the job comes to the same.
+// The forecast names the nodes that the rules would choose, and the job uses the same nodes.
 func TestForecastOfRules(t *testing.T) {
 	nodes := newNodes(t, shared)
 	ask := func(requests string) (f Forecast) {

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// Whatever a page sends, the answer is a document with a status of HTTP, and a refusal says why.
+// Any request gets a JSON response with a valid HTTP status, and every error has a message.
 func FuzzRequests(f *testing.F) {
 	for _, body := range []string{`{"action":"start","target":"loose"}`,
 		`{"stats":["*"],"logs":[{"node":"n2","process":"loose","channel":"stdout","offset":-1}]}`,
@@ -22,19 +22,19 @@ func FuzzRequests(f *testing.F) {
 		l := newLab(t, "", "loose")
 		l.cfg.MainLog = func() (string, error) { return t.TempDir() + "/none", nil }
 		l.cfg.Table = rows(func(string, []any) (any, error) { return []any{}, nil })
-		c := l.stream.enter(t.Context())
+		c := l.stream.addClient(t.Context())
 		for _, request := range []string{"POST jobs", "POST stream/" + c.id, "GET moments", "GET runs", "GET log",
 			"GET log/file", "GET sequences", "GET rules", "GET plan"} {
 			verb, path, _ := strings.Cut(request, " ")
 			target := &url.URL{Path: "/ui/api/" + path, RawQuery: query}
-			if strings.HasPrefix(path, "log") { // what needs a Supervisor is for its own tests
+			if strings.HasPrefix(path, "log") { // log routes need a supervisor and are tested separately
 				q := target.Query()
 				if q.Set("channel", "main"); q.Get("node") != "" && q.Get("node") != "n1" {
 					q.Set("node", "zz")
 				}
 				target.RawQuery = q.Encode()
 			}
-			if path == "plan" { // likewise what needs the driver of a node
+			if path == "plan" { // the plan route needs a running node
 				q := target.Query()
 				q.Set("down", q.Get("down")+",zz")
 				target.RawQuery = q.Encode()
@@ -42,7 +42,7 @@ func FuzzRequests(f *testing.F) {
 			r := httptest.NewRequest(verb, "/", strings.NewReader(body))
 			r.URL = target
 			r.Header.Set("Content-Type", "application/json")
-			if strings.HasPrefix(path, "stream") && strings.Contains(body, "logs") { // nobody is to follow anything
+			if strings.HasPrefix(path, "stream") && strings.Contains(body, "logs") { // do not start log followers
 				var want Watching
 				if json.Unmarshal([]byte(body), &want) == nil {
 					want.Logs = nil

@@ -20,17 +20,17 @@ const (
 // history records what happened between cluster Views: timeline events, start and stop sequences, and the time
 // of each state change. It is guarded by Dashboard.mu.
 type history struct {
-	core   []string // core_identifiers as configured
-	begun  bool     // set once the first View has been processed
-	read   uint64   // cursor for cluster.View.UnreadFacts
-	nodes  map[string]nodePast
-	apps   map[string]appPast
-	starts map[process.Namespec]int
+	core    []string // core_identifiers as configured
+	hasView bool     // set once the first View has been processed
+	read    uint64   // cursor for cluster.View.UnreadFacts
+	nodes   map[string]nodePast
+	apps    map[string]appPast
+	starts  map[process.Namespec]int
 	// crashed holds the processes whose last exit was unexpected. An automatic restart does not clear the
 	// entry, but a requested stop or start does.
 	crashed map[process.Namespec]bool
 	// lastExits describes the last exit of each process, which its node forgets at the next start.
-	ends map[process.Namespec]string
+	lastExits map[process.Namespec]string
 
 	moments   []Moment
 	next      uint64
@@ -55,7 +55,7 @@ func newHistory(core []string) *history {
 		apps:      map[string]appPast{},
 		starts:    map[process.Namespec]int{},
 		crashed:   map[process.Namespec]bool{},
-		ends:      map[process.Namespec]string{},
+		lastExits: map[process.Namespec]string{},
 		moments:   []Moment{},
 		next:      1,
 		sequences: map[string][]*Sequence{},
@@ -72,13 +72,13 @@ func (h *history) latest(n int) []Moment {
 }
 
 // additions holds the entries that one View added to the history or changed.
-type news struct {
+type additions struct {
 	moments   []Moment
 	sequences []*Sequence // changed sequences, shared with the history
 }
 
 // addEvent assigns m an ID and appends it to the timeline and, if n is not nil, to n.
-func (h *history) note(n *news, m Moment) {
+func (h *history) addEvent(n *additions, m Moment) {
 	m.ID = h.next
 	h.next++
 	if len(h.moments) >= maxMoments {
@@ -91,16 +91,16 @@ func (h *history) note(n *news, m Moment) {
 }
 
 // update records the changes since the previous View. For the first View it only records the initial states.
-func (h *history) take(v *cluster.View, now float64) (n news) {
-	t := &taking{history: h, news: &n, view: v, now: now}
+func (h *history) update(v *cluster.View, now float64) (n additions) {
+	t := &historyUpdate{history: h, added: &n, view: v, now: now}
 	facts := v.News(&h.read)
 	for _, i := range v.Instances {
 		if past, known := h.nodes[i.Identifier]; !known || past.state != i.State {
 			h.nodes[i.Identifier] = nodePast{state: i.State, since: now}
 		}
 	}
-	if !h.begun {
-		h.begun = true
+	if !h.hasView {
+		h.hasView = true
 		for _, app := range v.Applications {
 			h.apps[app.Name] = appPast{state: app.State, since: now}
 		}
@@ -108,12 +108,12 @@ func (h *history) take(v *cluster.View, now float64) (n news) {
 	}
 	touched := map[string]bool{}
 	for _, f := range facts {
-		t.fact(f)
+		t.recordFact(f)
 		touched[f.Process.Group] = true
 	}
 	for _, name := range slices.Sorted(maps.Keys(touched)) {
 		if app := v.Application(name); app != nil {
-			t.application(app)
+			t.recordApplication(app)
 		}
 	}
 	t.closeSequences()
@@ -122,13 +122,13 @@ func (h *history) take(v *cluster.View, now float64) (n news) {
 
 // restoreProcess reconstructs the history of a process from before tracking began. The argument end is its last
 // exit, or nil.
-func (h *history) recall(is, end *cluster.ProcessInfo, starts int) {
+func (h *history) restoreProcess(is, end *cluster.ProcessInfo, starts int) {
 	ns := is.Namespec()
 	if starts > 0 {
 		h.starts[ns] = starts
 	}
 	if end != nil {
-		h.ends[ns] = ending(end)
+		h.lastExits[ns] = describeExit(end)
 	}
 	if crashed(is) || is.State.IsRunning() && is.Restarts > 0 && end != nil && crashed(end) {
 		h.crashed[ns] = true
@@ -142,20 +142,20 @@ func (h *history) recall(is, end *cluster.ProcessInfo, starts int) {
 func crashed(info *cluster.ProcessInfo) bool { return failed(info) || info.State == process.Backoff }
 
 // historyUpdate holds the state of one call of history.update.
-type taking struct {
+type historyUpdate struct {
 	*history
-	news *news
-	view *cluster.View
-	now  float64
+	added *additions
+	view  *cluster.View
+	now   float64
 }
 
-func (t *taking) addMoment(m Moment) {
+func (t *historyUpdate) addMoment(m Moment) {
 	m.Time = t.now
-	t.note(t.news, m)
+	t.addEvent(t.added, m)
 }
 
 // recordFact converts a cluster fact into timeline events.
-func (t *taking) fact(f cluster.Fact) {
+func (t *historyUpdate) recordFact(f cluster.Fact) {
 	m := Moment{Kind: "node", Level: "info", Node: f.Node.Identifier, Text: f.String()}
 	if ns := f.Process; ns.Group != "" {
 		m.App = ns.Group
@@ -165,7 +165,7 @@ func (t *taking) fact(f cluster.Fact) {
 	}
 	switch f.Kind {
 	case cluster.PartChanged:
-		m = t.part(m, f)
+		m = t.describeParticipation(m, f)
 	case cluster.StandingChanged:
 		if f.Standing != cluster.Serving {
 			m.Level = "warn"
@@ -202,14 +202,14 @@ func (t *taking) fact(f cluster.Fact) {
 	case cluster.ProcessForced:
 		m.Level = "bad"
 	case cluster.ProcessChanged:
-		t.process(m, f)
+		t.recordProcess(m, f)
 		return
 	}
 	t.addMoment(m)
 }
 
 // describeParticipation completes the event for a node that joins or leaves the cluster.
-func (t *taking) part(m Moment, f cluster.Fact) Moment {
+func (t *historyUpdate) describeParticipation(m Moment, f cluster.Fact) Moment {
 	m.User, m.login = f.Absence.By.String(), f.Absence.By.User
 	switch {
 	case f.Absence.Missed():
@@ -237,18 +237,18 @@ func levelOf(s cluster.State) string {
 }
 
 // recordApplication records when an application changed state, and updates its start or stop sequence.
-func (t *taking) application(is *cluster.ApplicationView) {
+func (t *historyUpdate) recordApplication(is *cluster.ApplicationView) {
 	was, known := t.apps[is.Name]
 	if !known || was.state != is.State {
 		t.apps[is.Name] = appPast{state: is.State, since: t.now}
 	}
 	if known {
-		t.sequence(was.state, is)
+		t.recordSequence(was.state, is)
 	}
 }
 
 // recordProcess records a change of a process on a node.
-func (t *taking) process(about Moment, f cluster.Fact) {
+func (t *historyUpdate) recordProcess(about Moment, f cluster.Fact) {
 	was, is := f.Was, f.Is
 	// If a node leaves as planned, the node's own event already lists its processes.
 	if n := t.view.Instance(f.Node.Identifier); is == nil || n != nil && n.Absence.Planned() {
@@ -264,19 +264,19 @@ func (t *taking) process(about Moment, f cluster.Fact) {
 		t.addMoment(m)
 	}
 	if was != nil && was.State == is.State && was.PID == is.PID {
-		t.health(about, f)
+		t.recordHealth(about, f)
 		return
 	}
 	if is.State == process.Running {
 		t.starts[f.Process]++
 	}
 	if is.State == process.Exited || is.State == process.Backoff {
-		t.ends[f.Process] = ending(is)
+		t.lastExits[f.Process] = describeExit(is)
 	}
 	switch {
 	case crashed(is):
 		t.crashed[f.Process] = true
-	case is.State == process.Stopping, is.State == process.Starting && !restarts(was):
+	case is.State == process.Stopping, is.State == process.Starting && !mayAutoRestart(was):
 		delete(t.crashed, f.Process)
 	}
 	flapped := was != nil && was.FlappingUntil > 0
@@ -289,12 +289,12 @@ func (t *taking) process(about Moment, f cluster.Fact) {
 	}
 	// For a flapping process, record only the exits and not each start.
 	if !flapped || is.State != process.Starting && is.State != process.Running {
-		t.addMoment(became(about, is))
+		t.addMoment(describeStateChange(about, is))
 	}
 }
 
 // recordHealth records that a running process became unhealthy or healthy again.
-func (t *taking) health(m Moment, f cluster.Fact) {
+func (t *historyUpdate) recordHealth(m Moment, f cluster.Fact) {
 	if (f.Was.Unhealthy != "") == (f.Is.Unhealthy != "") {
 		return
 	}
@@ -307,12 +307,12 @@ func (t *taking) health(m Moment, f cluster.Fact) {
 }
 
 // mayAutoRestart reports whether the supervisor may restart the process automatically from this state.
-func restarts(info *cluster.ProcessInfo) bool {
+func mayAutoRestart(info *cluster.ProcessInfo) bool {
 	return info != nil && (info.State == process.Backoff || info.State == process.Exited && !info.Expected)
 }
 
 // describeStateChange completes the event for a process that entered a new state.
-func became(m Moment, info *cluster.ProcessInfo) Moment {
+func describeStateChange(m Moment, info *cluster.ProcessInfo) Moment {
 	m.User = info.By
 	m.login = info.ByLogin
 	m.recorded = true
@@ -328,15 +328,15 @@ func became(m Moment, info *cluster.ProcessInfo) Moment {
 			m.Level = "bad"
 		}
 	}
-	var why []string
+	var reason []string
 	for _, text := range []string{spawnErr(info), howEnded(info)} {
 		if text != "" && info.State != process.Running && info.State != process.Starting &&
 			info.State != process.Stopping {
-			why = append(why, text)
+			reason = append(reason, text)
 		}
 	}
-	if len(why) > 0 {
-		m.Text += ": " + strings.Join(why, "; ")
+	if len(reason) > 0 {
+		m.Text += ": " + strings.Join(reason, "; ")
 	} else if info.PID > 0 {
 		m.Text += fmt.Sprintf(", pid %d", info.PID)
 	}

@@ -18,7 +18,7 @@ const shop = `<application name="shop"><programs>
 <program name="cache"><start_sequence>2</start_sequence></program>
 </programs></application>`
 
-// What a node held when it was lost is told, and shown until it is back.
+// The processes of a lost node are listed in its event and displayed until the node returns.
 func TestLostNode(t *testing.T) {
 	l := newLab(t, "", "shop:db", "shop:web", "loose")
 	l.process("n2", "shop:db", process.Starting, process.Running)
@@ -64,7 +64,7 @@ func TestLostNode(t *testing.T) {
 	}
 }
 
-// A node that a user shuts down is no trouble, and neither are the processes that went with it.
+// A planned shutdown is not reported as a problem for the node or its processes.
 func TestShutdown(t *testing.T) {
 	l := newLab(t, "", "loose")
 	l.process("n2", "loose", process.Starting, process.Running)
@@ -85,7 +85,7 @@ func TestShutdown(t *testing.T) {
 	}
 }
 
-// A node that is fenced out is lost for that reason; a node that left for good is no node any more.
+// A fenced node is shown as lost for that reason. A node that left permanently is removed.
 func TestNodeLeaves(t *testing.T) {
 	l := startLab(t, "", func(cfg *cluster.Config) { cfg.AutoFence = true })
 	fence := func(r *cluster.Report) { r.Consistent.AutoFence = true }
@@ -117,14 +117,14 @@ func TestNodeLeaves(t *testing.T) {
 		Kind:   cluster.NodeForgotten,
 		Node:   before.Instances[2].Identity,
 	})
-	l.follow(&without)
+	l.applyView(&without)
 	l.noted("node info: " + before.Instances[2].Nick + " has left the cluster for good")
 	if nodes := l.Snapshot().Nodes; len(nodes) != 2 || len(l.past.nodes) != 2 {
 		t.Errorf("%+v", nodes)
 	}
 }
 
-// The way of the cluster to OPERATION, with its Master, is told.
+// The timeline records each cluster state up to OPERATION, and the elected Master.
 func TestClusterMoments(t *testing.T) {
 	l := startLab(t, "", nil)
 	l.join("n2")
@@ -148,7 +148,7 @@ func TestClusterMoments(t *testing.T) {
 	l.noted("node warn: the-n2 is DRAINING")
 }
 
-// A failed start tells the error of the spawn and how the child ended; another start does not inherit that.
+// A failed start reports the spawn error and the exit status. A later start does not inherit them.
 func TestFailureMoments(t *testing.T) {
 	l := newLab(t, "", "loose")
 	l.process("n2", "loose", process.Starting)
@@ -169,13 +169,13 @@ func TestFailureMoments(t *testing.T) {
 		!slices.Equal(p.On, []string{"n2"}) {
 		t.Errorf("%+v", p)
 	}
-	l.step(cluster.PeerLeft{Identifier: "n2"}) // what the child before ended with says nothing of this one
+	l.step(cluster.PeerLeft{Identifier: "n2"}) // the earlier exit status must not be reported for this run
 	if p := l.shown("loose"); p.Why != "its node the-n2 is lost" || p.At[1].Error != "its node was lost" {
 		t.Errorf("%+v", p)
 	}
 }
 
-// A crash, a wanted end, and what is enabled and disabled.
+// The timeline records crashes, expected exits, and programs being enabled or disabled.
 func TestProcessMoments(t *testing.T) {
 	l := newLab(t, "", "loose")
 	l.process("n1", "loose", process.Starting, process.Running)
@@ -186,7 +186,7 @@ func TestProcessMoments(t *testing.T) {
 		!l.node("n1").Failure {
 		t.Errorf("%+v", p)
 	}
-	l.process("n1", "loose", process.Starting, process.Running) // by itself
+	l.process("n1", "loose", process.Starting, process.Running) // an automatic restart
 	l.moments()
 	if !l.shown("loose").Crashed {
 		t.Error("it did not crash")
@@ -210,7 +210,7 @@ func TestProcessMoments(t *testing.T) {
 	l.noted("configuration info: fresh is not configured any more")
 }
 
-// A start that no node can take is told with its reason.
+// A start that no node can accept is recorded with its reason.
 func TestForcedMoment(t *testing.T) {
 	l := newLab(t,
 		`<application name="shop"><programs><program name="db"><identifiers>n3</identifiers><expected_loading>10</expected_loading></program>
@@ -291,14 +291,16 @@ func (l *lab) sequence(want ...string) {
 	}
 }
 
-// The start of an application under another Master: its order, what failed and was tried again, and its end, which that Master tells last.
+// A start sequence run by a remote Master records the order, failures and retries, and ends when that Master is
+// idle.
 func TestSequence(t *testing.T) {
 	l := newLab(t, shop, "shop:cache", "shop:db", "shop:web")
 	l.peerModes("n2", func(m *cluster.Modes) { m.Starting = true })
 	l.process("n2", "shop:db", process.Starting)
 	l.sequence("start 1:shop:db STARTING@n2 2:shop:cache STOPPED waits 2:shop:web STOPPED waits")
 	l.process("n2", "shop:db", process.Running)
-	l.sequence("start 1:shop:db RUNNING@n2 2:shop:cache STOPPED waits 2:shop:web STOPPED waits") // it rests, and yet goes on
+	// idle between stages, but still open
+	l.sequence("start 1:shop:db RUNNING@n2 2:shop:cache STOPPED waits 2:shop:web STOPPED waits")
 	l.process("n3", "shop:web", process.Starting)
 	l.process("n2", "shop:cache", process.Starting)
 	l.sequence("start 1:shop:db RUNNING@n2 2:shop:web STARTING@n3 2:shop:cache STARTING@n2")
@@ -328,7 +330,7 @@ func TestSequence(t *testing.T) {
 	}
 }
 
-// Crashes and what comes up again by itself fill no record, nor does a start show what has failed before as waiting.
+// Crashes and automatic restarts create no sequence, and a start does not list earlier failures as waiting.
 func TestSequenceOfCrashes(t *testing.T) {
 	l := newLab(t, shop, "shop:cache", "shop:db", "shop:web")
 	l.process("n2", "shop:web", process.Starting)
@@ -346,7 +348,7 @@ func TestSequenceOfCrashes(t *testing.T) {
 	l.sequence(failed, "start 1:shop:db RUNNING@n2 ended")
 }
 
-// A start that is broken off is a stop from then on.
+// An aborted start continues as a stop sequence.
 func TestSequenceTurns(t *testing.T) {
 	l := newLab(t, shop, "shop:db", "shop:web")
 	l.peerModes("n2", func(m *cluster.Modes) { m.Starting, m.Stopping = true, true })
@@ -361,7 +363,7 @@ func TestSequenceTurns(t *testing.T) {
 		"stop 2:shop:web STOPPED@n2 1:shop:db STOPPED@n2 ended")
 }
 
-// Ten sequences are kept of each application, and told ones do not change any more.
+// Ten sequences are kept per application, and published sequences are not modified.
 func TestSequencesKept(t *testing.T) {
 	l := newLab(t, shop, "shop:db")
 	for range 8 {
@@ -382,16 +384,16 @@ func TestSequencesKept(t *testing.T) {
 	db := *app.Processes[0]
 	db.Shown = process.Starting
 	app.State, app.Processes = cluster.ApplicationStarting, []*cluster.ProcessView{&db}
-	news := l.past.take(withApp(before, &app, 1), 5)
+	news := l.past.update(withApp(before, &app, 1), 5)
 	kept := news.sequences[0].ordered()
-	told := sequenceOf(&kept)
-	l.past.take(withApp(before, before.Application("shop"), 2), 6)
-	if sequenceOf(&kept) != told {
+	lastReport := sequenceOf(&kept)
+	l.past.update(withApp(before, before.Application("shop"), 2), 6)
+	if sequenceOf(&kept) != lastReport {
 		t.Error("what was told has changed")
 	}
 }
 
-// withApp returns a View with another state of an application, and so many facts that say so.
+// withApp returns a View with a different application state and the given number of facts about the change.
 func withApp(v *cluster.View, app *cluster.ApplicationView, facts int) *cluster.View {
 	w := *v
 	for range facts {
@@ -411,14 +413,14 @@ func withApp(v *cluster.View, app *cluster.ApplicationView, facts int) *cluster.
 	return &w
 }
 
-// The timeline is bounded, its ids go on.
+// The timeline is bounded, and its IDs keep increasing.
 func TestTimelineBounds(t *testing.T) {
 	h := newHistory(nil)
 	if list := h.latest(10); list == nil || len(list) > 0 {
 		t.Errorf("%v", list)
 	}
 	for range maxMoments + 1 {
-		h.note(nil, Moment{})
+		h.addEvent(nil, Moment{})
 	}
 	if n := len(h.moments); n > maxMoments || n < maxMoments*8/10 || h.moments[n-1].ID != maxMoments+1 ||
 		h.moments[0].ID != h.moments[n-1].ID-uint64(n)+1 {
@@ -475,7 +477,7 @@ func TestVerdict(t *testing.T) {
 	}
 }
 
-// Who has stopped a process is told with it.
+// The event for a stop names the user who requested it.
 func TestWhoDidIt(t *testing.T) {
 	l := newLab(t, "", "loose")
 	l.process("n2", "loose", process.Starting, process.Running)

@@ -69,45 +69,45 @@ func (j *jobs) list() []Job {
 
 // serveJobs responds with all jobs that the user may see.
 func (d *Dashboard) serveJobs(w http.ResponseWriter, r *http.Request) {
-	answer(w, http.StatusOK, struct {
+	writeJSON(w, http.StatusOK, struct {
 		Jobs []Job `json:"jobs"`
-	}{filter(ownOf(r), d.jobs.list(), ownOf(r).job)})
+	}{filter(scopeOf(r), d.jobs.list(), scopeOf(r).allowsJob)})
 }
 
 // serveNewJob starts a job and responds without waiting for it to finish.
-func (d *Dashboard) takeJob(w http.ResponseWriter, r *http.Request) {
+func (d *Dashboard) serveNewJob(w http.ResponseWriter, r *http.Request) {
 	var request JobRequest
 	if !readJSON(w, r, &request) {
 		return
 	}
 	if fault := rpc.Permit(r.Context(), actions[request.Action].access()); fault != nil {
-		refuse(w, http.StatusForbidden, fault.Text)
+		writeError(w, http.StatusForbidden, fault.Text)
 		return
 	}
-	if !ownOf(r).request(request) {
-		refuse(w, http.StatusForbidden, notOwn)
+	if !scopeOf(r).allowsRequest(request) {
+		writeError(w, http.StatusForbidden, outOfScopeText)
 		return
 	}
-	err := d.resolve(&request)
+	err := d.resolveNode(&request)
 	if err != nil {
-		refuse(w, http.StatusBadRequest, err.Error())
+		writeError(w, http.StatusBadRequest, err.Error())
 		return
 	}
 	work, err := d.plan(request)
 	if err != nil {
-		refuse(w, http.StatusBadRequest, err.Error())
+		writeError(w, http.StatusBadRequest, err.Error())
 		return
 	}
-	job, err := d.jobs.begin(r.Context(), request, work)
+	job, err := d.jobs.start(r.Context(), request, work)
 	if err != nil {
-		refuse(w, http.StatusServiceUnavailable, err.Error())
+		writeError(w, http.StatusServiceUnavailable, err.Error())
 		return
 	}
-	answer(w, http.StatusAccepted, job)
+	writeJSON(w, http.StatusAccepted, job)
 }
 
 // resolveNode replaces a node nick in r with the node's identifier.
-func (d *Dashboard) resolve(r *JobRequest) error {
+func (d *Dashboard) resolveNode(r *JobRequest) error {
 	node, ok := d.identifier(r.Node)
 	if !ok {
 		return fmt.Errorf("there is no node %s", r.Node)
@@ -122,20 +122,20 @@ func (d *Dashboard) resolve(r *JobRequest) error {
 const anonymous = "a user"
 
 // nameOf returns the display name of a user in jobs, including the client address.
-func nameOf(who caller.Caller) string {
-	if who.Address == caller.Unix {
-		who.Address = "this machine"
+func nameOf(user caller.Caller) string {
+	if user.Address == caller.Unix {
+		user.Address = "this machine"
 	}
-	name := cmp.Or(who.User, anonymous)
-	if who.Address == "" {
+	name := cmp.Or(user.User, anonymous)
+	if user.Address == "" {
 		return name
 	}
-	return name + " from " + who.Address
+	return name + " from " + user.Address
 }
 
 // start runs work in the background as a new job. The job inherits the caller's identity from the context by,
 // but not its cancellation.
-func (j *jobs) begin(by context.Context, request JobRequest, work func(context.Context) (string, error)) (Job, error) {
+func (j *jobs) start(by context.Context, request JobRequest, work func(context.Context) (string, error)) (Job, error) {
 	user := nameOf(caller.From(by))
 	asked := "asked: " + j.d.describe(request)
 	j.mu.Lock()
@@ -156,7 +156,7 @@ func (j *jobs) begin(by context.Context, request JobRequest, work func(context.C
 	j.working.Add(1)
 	j.publishJob(first)
 	j.mu.Unlock()
-	j.d.note(Moment{
+	j.d.addEvent(Moment{
 		Kind:    "job",
 		Level:   "info",
 		Node:    request.Node,
@@ -172,23 +172,23 @@ func (j *jobs) begin(by context.Context, request JobRequest, work func(context.C
 		defer j.working.Done()
 		defer end()
 		defer stop()
-		j.do(ctx, job, work)
+		j.run(ctx, job, work)
 	}()
 	return first, nil
 }
 
-func (j *jobs) do(ctx context.Context, job *Job, work func(context.Context) (string, error)) {
-	said, err := work(ctx)
+func (j *jobs) run(ctx context.Context, job *Job, work func(context.Context) (string, error)) {
+	text, err := work(ctx)
 	tail := ""
 	if err != nil {
-		said = faultText(err)
-		var why *failure
-		if errors.As(err, &why) {
-			tail = why.tail
+		text = faultText(err)
+		var reason *failure
+		if errors.As(err, &reason) {
+			tail = reason.tail
 		}
 	}
 	j.mu.Lock()
-	job.State, job.Text, job.Ended, job.Tail = jobDone, said, now(), tail
+	job.State, job.Text, job.Ended, job.Tail = jobDone, text, now(), tail
 	if err != nil {
 		job.State = jobFailed
 	}
@@ -203,14 +203,14 @@ func (j *jobs) do(ctx context.Context, job *Job, work func(context.Context) (str
 	if err != nil {
 		level = "bad"
 	}
-	j.d.note(Moment{
+	j.d.addEvent(Moment{
 		Kind:    "job",
 		Level:   level,
 		Node:    job.Node,
 		App:     appOf(job.JobRequest),
 		Process: processOf(job.JobRequest),
 		User:    job.User,
-		Text:    j.d.describe(job.JobRequest) + ": " + said,
+		Text:    j.d.describe(job.JobRequest) + ": " + text,
 		login:   caller.From(ctx).User,
 	})
 }
@@ -256,7 +256,7 @@ func appOf(r JobRequest) string {
 var errRefused = errors.New("the node has refused it")
 
 // callChecked calls an RPC method that returns true on success, and converts false to errRefused.
-func (d *Dashboard) done(ctx context.Context, node, method string, args ...any) error {
+func (d *Dashboard) callChecked(ctx context.Context, node, method string, args ...any) error {
 	value, err := d.call(ctx, node, method, args...)
 	if err == nil && value == false {
 		return errRefused
@@ -270,11 +270,11 @@ func (d *Dashboard) plan(r JobRequest) (func(context.Context) (string, error), e
 	switch {
 	case !known:
 		return nil, fmt.Errorf("action %q is unknown", r.Action)
-	case action.clustered && !d.fixed.Clustered:
+	case action.needsCluster && !d.fixed.Clustered:
 		return nil, fmt.Errorf("%s needs a cluster", r.Action)
-	case action.target && r.Target == "":
+	case action.needsTarget && r.Target == "":
 		return nil, fmt.Errorf("%s needs a target", r.Action)
-	case action.node && r.Node == "":
+	case action.needsNode && r.Node == "":
 		return nil, fmt.Errorf("%s needs a node", r.Action)
 	}
 	if r.Strategy != "" && r.Action != "conciliate" {
@@ -289,12 +289,12 @@ func (d *Dashboard) plan(r JobRequest) (func(context.Context) (string, error), e
 	}
 	return func(ctx context.Context) (string, error) {
 		before := d.newest()
-		r := order{JobRequest: r, Forecast: d.forecast(before, r), said: map[string]string{}}
-		err := action.do(d, ctx, r)
-		if err == nil && action.begins {
+		r := task{JobRequest: r, Forecast: d.forecast(before, r), messages: map[string]string{}}
+		err := action.run(d, ctx, r)
+		if err == nil && action.isAsync {
 			return "it has begun", nil
 		}
-		return d.came(ctx, r, before, err)
+		return d.verifyOutcome(ctx, r, before, err)
 	}, nil
 }
 

@@ -31,7 +31,7 @@ startretries=0
 startsecs=5
 `
 
-// Each action calls its rows, on the right nodes and in the right order.
+// Each action calls its RPC methods on the right nodes and in the right order.
 func TestActions(t *testing.T) {
 	nodes := newNodes(t, shared)
 	one := process.ParseNamespec("app:one")
@@ -45,9 +45,9 @@ func TestActions(t *testing.T) {
 		})
 	}
 	for i, d := range nodes {
-		d.notes, d.nick = &nodes[0].calls, fmt.Sprintf("n%d", i+1) // of both nodes in their order
+		d.notes, d.nick = &nodes[0].calls, fmt.Sprintf("n%d", i+1) // record the calls of both nodes in one list
 		d.fake.Store(true)
-		d.showTimeout = time.Millisecond // nothing will show
+		d.showTimeout = time.Millisecond // the fake calls never change the View
 	}
 	n2 := nodes[1].current().Self.Identifier
 	for request, want := range map[string]string{
@@ -162,7 +162,7 @@ func TestActions(t *testing.T) {
 	}
 }
 
-// What became of starts on other nodes is told with the last lines that were written there.
+// A failed start on another node is reported with the last log lines from that node.
 func TestRemoteJobs(t *testing.T) {
 	nodes := newNodes(t, shared)
 	for _, request := range []string{`"start","target":"app:bad","node":"n2"`, `"start","target":"app:bad"`} {
@@ -196,7 +196,7 @@ func TestRemoteJobs(t *testing.T) {
 	}
 }
 
-// A process that crashes again and again flaps also where the cluster restarts it, with its whole application.
+// A process that keeps crashing is flapping even if the cluster restarts its whole application.
 func TestRepairsFlap(t *testing.T) {
 	nodes := newNodes(t, "[program:frail]\ncommand=PLAY idle\nautostart=false\nautorestart=false\nstartsecs=0\n",
 		`<application name="frail"><programs><program name="frail"><identifiers>n1</identifiers><start_sequence>1</start_sequence>
@@ -214,12 +214,12 @@ func TestRepairsFlap(t *testing.T) {
 			return p.State == "RUNNING" && p.At[0].Restarts == n+1
 		})
 	}
-	if p := nodes[1].Snapshot().Applications[0].Processes[0]; p.word(now()) != "FLAPPING" {
+	if p := nodes[1].Snapshot().Applications[0].Processes[0]; p.displayState(now()) != "FLAPPING" {
 		t.Errorf("%+v", p)
 	}
 }
 
-// The end of a job tells the truth about a Supervisor alone.
+// The result of a job matches the actual state of a standalone supervisor.
 func TestAloneJobs(t *testing.T) {
 	d := newAlone(t, `[program:bad]
 command=PLAY fail 3 "no database"
@@ -260,7 +260,7 @@ startsecs=0
 		}
 	}
 	d.done(`{"action":"stop","target":"again"}`)
-	starting := d.ask(`{"action":"start","target":"long"}`) // is answered at once
+	starting := d.ask(`{"action":"start","target":"long"}`) // returns before the start completes
 	d.shows("long", "STARTING")
 	if job := d.done(`{"action":"stop","target":"long"}`); job.State != "done" || job.Text != "long is STOPPED" {
 		t.Errorf("%+v", job)
@@ -291,7 +291,7 @@ startsecs=0
 	if d.get("/ui/api/jobs", &jobs); len(jobs.Jobs) < 10 || jobs.Jobs[0].ID != 1 {
 		t.Errorf("%+v", jobs)
 	}
-	s := d.Snapshot() // steps of the processes may be told after the job that they end
+	s := d.Snapshot() // process events may arrive after the job's result
 	if !slices.ContainsFunc(s.Moments, func(m Moment) bool {
 		return m.Kind == "job" && m.Level == "bad" && strings.HasPrefix(m.Text, "start group bad: ")
 	}) || len(s.Jobs) != len(jobs.Jobs) {
@@ -315,10 +315,10 @@ func TestUpdateJob(t *testing.T) {
 	}
 }
 
-// So many jobs run at one time, and so many are remembered: one that runs is never forgotten.
+// The numbers of running and of retained jobs are limited, and a running job is never discarded.
 func TestJobBounds(t *testing.T) {
 	l := newLab(t, "")
-	if _, err := l.jobs.begin(by(t, "u"), JobRequest{}, nil); err == nil {
+	if _, err := l.jobs.start(by(t, "u"), JobRequest{}, nil); err == nil {
 		t.Error("a job was taken before there was anybody to do it")
 	}
 	ctx, stop := context.WithCancel(t.Context())
@@ -333,11 +333,11 @@ func TestJobBounds(t *testing.T) {
 		return "done", nil
 	}
 	for range maxRunning {
-		if _, err := l.jobs.begin(by(t, "u"), JobRequest{Action: "stop"}, blocked); err != nil {
+		if _, err := l.jobs.start(by(t, "u"), JobRequest{Action: "stop"}, blocked); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if _, err := l.jobs.begin(by(t, "u"), JobRequest{Action: "stop"}, blocked); err == nil ||
+	if _, err := l.jobs.start(by(t, "u"), JobRequest{Action: "stop"}, blocked); err == nil ||
 		!strings.Contains(err.Error(), "10000 jobs") {
 		t.Error(err)
 	}
@@ -346,7 +346,7 @@ func TestJobBounds(t *testing.T) {
 		return slices.ContainsFunc(l.jobs.list(), func(j Job) bool { return j.State == "done" })
 	})
 	for i := range 2 * maxEnded {
-		job, err := l.jobs.begin(by(t, "u"), JobRequest{Action: "stop"},
+		job, err := l.jobs.start(by(t, "u"), JobRequest{Action: "stop"},
 			func(context.Context) (string, error) { return "", errors.New("it is so") })
 		if err != nil {
 			t.Fatal(i, err)
@@ -369,13 +369,13 @@ func TestJobBounds(t *testing.T) {
 		t.Errorf("%d are remembered, %d of them run", len(list), running)
 	}
 	stop()
-	l.jobs.wait() // the end of the daemon ends them
-	if _, err := l.jobs.begin(by(t, "u"), JobRequest{}, nil); err == nil {
+	l.jobs.wait() // shutting down the daemon cancels the jobs
+	if _, err := l.jobs.start(by(t, "u"), JobRequest{}, nil); err == nil {
 		t.Error("a job was taken at the end")
 	}
 }
 
-// A page hears of the states of a job in their order, and never of one that its snapshot has left behind.
+// A client receives the states of a job in order, and never a state older than its snapshot.
 func TestJobEvents(t *testing.T) {
 	l := newLab(t, "")
 	ctx, stop := context.WithCancel(t.Context())
@@ -386,7 +386,7 @@ func TestJobEvents(t *testing.T) {
 	l.jobs.open(ctx)
 	_, from, _ := l.look(t, "")
 	for range 50 {
-		if _, err := l.jobs.begin(by(t, "u"), JobRequest{Action: "stop", Target: "x"},
+		if _, err := l.jobs.start(by(t, "u"), JobRequest{Action: "stop", Target: "x"},
 			func(context.Context) (string, error) { return "fine", nil }); err != nil {
 			t.Fatal(err)
 		}
@@ -423,12 +423,12 @@ func by(t *testing.T, user string) context.Context {
 }
 
 func TestNameOf(t *testing.T) {
-	for who, want := range map[caller.Caller]string{
+	for user, want := range map[caller.Caller]string{
 		{Address: "10.0.0.7"}:               "a user from 10.0.0.7",
 		{User: "eve", Address: "::1"}:       "eve from ::1",
 		{User: "eve", Address: caller.Unix}: "eve from this machine",
 	} {
-		if got := nameOf(who); got != want {
+		if got := nameOf(user); got != want {
 			t.Errorf("%q, wanted %q", got, want)
 		}
 	}

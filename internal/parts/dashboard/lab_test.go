@@ -13,14 +13,14 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// lab is a dashboard of n1, whose Core is real; the other nodes are played by the test.
+// lab is the dashboard of node n1, with a real cluster Core. The test simulates the other nodes.
 type lab struct {
 	*Dashboard
 	t    *testing.T
 	core *cluster.Core
 	now  time.Time
 	seq  map[string]uint64
-	told uint64 // the last moment that the test has seen
+	told uint64 // ID of the last timeline event that the test has seen
 }
 
 const labWall = 1_700_000_000
@@ -86,7 +86,7 @@ func stopped(namespec string) cluster.ProcessInfo {
 	}
 }
 
-// step takes an event into account and shows the View after it. Time goes on a little, as it does.
+// step applies a cluster event, advances the clock slightly and passes the new View to the dashboard.
 func (l *lab) step(ev cluster.Event) {
 	l.t.Helper()
 	l.now = l.now.Add(10 * time.Millisecond)
@@ -95,7 +95,7 @@ func (l *lab) step(ev cluster.Event) {
 			l.t.Errorf("critical: %s", line.Message)
 		}
 	}
-	l.follow(l.core.View())
+	l.applyView(l.core.View())
 }
 
 // wait lets time pass.
@@ -147,7 +147,7 @@ func (l *lab) peerModes(nick string, change func(*cluster.Modes)) {
 	l.delta(nick, cluster.Delta{Modes: &m})
 }
 
-// info changes what a node says of a process.
+// info changes the process information that a node reports.
 func (l *lab) info(nick, namespec string, change func(*cluster.ProcessInfo)) {
 	l.t.Helper()
 	info := stopped(namespec)
@@ -181,7 +181,7 @@ func (l *lab) process(nick, namespec string, states ...process.State) {
 	}
 }
 
-// fails ends a start, for good or not.
+// fails makes a start attempt fail, either permanently or with a retry.
 func (l *lab) fails(nick, namespec string, state process.State, spawnErr, how string) {
 	l.t.Helper()
 	l.now = l.now.Add(240 * time.Millisecond)
@@ -190,7 +190,7 @@ func (l *lab) fails(nick, namespec string, state process.State, spawnErr, how st
 	})
 }
 
-// moments returns what was noted since the last time, a line each.
+// moments returns the timeline events since the last call, one per line.
 func (l *lab) moments() (lines []string) {
 	for _, m := range l.past.moments {
 		if m.ID > l.told {
@@ -201,7 +201,7 @@ func (l *lab) moments() (lines []string) {
 	return lines
 }
 
-// noted compares the moments since the last time.
+// noted asserts the timeline events since the last call.
 func (l *lab) noted(want ...string) {
 	l.t.Helper()
 	if got := l.moments(); !slices.Equal(got, want) {
@@ -209,7 +209,7 @@ func (l *lab) noted(want ...string) {
 	}
 }
 
-// node, application and shown return what pages show.
+// node, application and shown return the API documents for an object.
 func (l *lab) node(id string) Node {
 	s := l.Snapshot()
 	return s.Nodes[slices.IndexFunc(s.Nodes, func(n Node) bool { return n.ID == id })]

@@ -11,7 +11,7 @@ import (
 
 // describeLimits describes the resource limits of a local process and its current usage. It returns nil if the
 // process has no limits.
-func (d *Dashboard) limits(ctx context.Context, ns process.Namespec) []string {
+func (d *Dashboard) describeLimits(ctx context.Context, ns process.Namespec) []string {
 	p, err := d.cfg.Supervisor.Process(ns)
 	if err != nil {
 		return nil

@@ -34,7 +34,7 @@ const (
 var channels = map[string]event.Channel{"stdout": event.Stdout, "stderr": event.Stderr}
 
 // logPath returns the path of a local log. The channel "main" selects the daemon's log.
-func (d *Dashboard) path(name, channel string) (string, error) {
+func (d *Dashboard) logPath(name, channel string) (string, error) {
 	if channel == "main" {
 		return d.cfg.MainLog()
 	}
@@ -70,21 +70,21 @@ func (p logPart) query(name, channel string) url.Values {
 // readLog reads a part of a log on a node.
 func (d *Dashboard) readLog(ctx context.Context, node, name, channel string, part logPart) (LogChunk, error) {
 	if node == d.current().Self.Identifier {
-		return d.readOwnLog(name, channel, part)
+		return d.readLocalLog(name, channel, part)
 	}
-	resp, err := d.remote(ctx, node, "log", part.query(name, channel))
+	resp, err := d.getFromPeer(ctx, node, "log", part.query(name, channel))
 	if err != nil {
 		return LogChunk{}, err
 	}
 	defer resp.Body.Close()
 	var chunk LogChunk
-	return chunk, json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(&chunk)
+	return chunk, json.NewDecoder(io.LimitReader(resp.Body, maxPeerResponse)).Decode(&chunk)
 }
 
 // openLogHistory opens a local log together with its rotated files. It returns nil if nothing has been written
 // yet.
-func (d *Dashboard) history(name, channel string) (*logfile.History, error) {
-	path, err := d.path(name, channel)
+func (d *Dashboard) openLogHistory(name, channel string) (*logfile.History, error) {
+	path, err := d.logPath(name, channel)
 	var missing *supervisor.NoFileError
 	if errors.As(err, &missing) && missing.Path != "" {
 		return nil, nil
@@ -99,9 +99,9 @@ func (d *Dashboard) history(name, channel string) (*logfile.History, error) {
 	return h, err
 }
 
-func (d *Dashboard) readOwnLog(name, channel string, part logPart) (LogChunk, error) {
+func (d *Dashboard) readLocalLog(name, channel string, part logPart) (LogChunk, error) {
 	chunk := LogChunk{Node: d.current().Self.Identifier, Process: name, Channel: channel, Time: now()}
-	h, err := d.history(name, channel)
+	h, err := d.openLogHistory(name, channel)
 	if err != nil || h == nil {
 		return chunk, err
 	}
@@ -158,7 +158,7 @@ func (c *LogChunk) read(file *logfile.Content, part logPart) (more bool, err err
 	}
 	data = data[:min(int64(n), to-from)]
 	if n == len(data) || !utf8.RuneStart(data[:n][n-1]) { // the last character may be incomplete
-		data = data[:len(data)-incomplete(data)]
+		data = data[:len(data)-incompleteRuneLen(data)]
 	}
 	cut := 0
 	// Skip leading UTF-8 continuation bytes, which belong to the previous chunk.
@@ -201,14 +201,14 @@ func openLog(path string) (*os.File, int64, error) {
 
 // parseLogPart parses the log range of a query. If the range is invalid, it writes an error response and
 // returns false.
-func partOf(w http.ResponseWriter, q url.Values) (part logPart, ok bool) {
+func parseLogPart(w http.ResponseWriter, q url.Values) (part logPart, ok bool) {
 	part = lastOf(logChunk)
 	part.file, _ = strconv.ParseUint(q.Get("file"), 10, 64) // defaults to the current file
 	for name, into := range map[string]*int64{"before": &part.before, "after": &part.after, "limit": &part.limit} {
 		if value := q.Get(name); value != "" {
 			n, err := strconv.ParseInt(value, 10, 64)
 			if err != nil || n < -1 {
-				refuse(w, http.StatusBadRequest, fmt.Sprintf("%s: %q is not a number of bytes", name, value))
+				writeError(w, http.StatusBadRequest, fmt.Sprintf("%s: %q is not a number of bytes", name, value))
 				return part, false
 			}
 			*into = n
@@ -221,39 +221,39 @@ func partOf(w http.ResponseWriter, q url.Values) (part logPart, ok bool) {
 // serveLog responds with a part of a log.
 func (d *Dashboard) serveLog(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
-	part, ok := partOf(w, q)
+	part, ok := parseLogPart(w, q)
 	if !ok {
 		return
 	}
-	node, ok := d.nodeOf(w, q)
+	node, ok := d.requestedNode(w, q)
 	if !ok {
 		return
 	}
 	chunk, err := d.readLog(r.Context(), node, q.Get("process"), q.Get("channel"), part)
 	if err != nil {
-		refuse(w, http.StatusNotFound, faultText(err))
+		writeError(w, http.StatusNotFound, faultText(err))
 		return
 	}
-	answer(w, http.StatusOK, chunk)
+	writeJSON(w, http.StatusOK, chunk)
 }
 
 // serveLogFile sends a complete log file unmodified, as a download.
 func (d *Dashboard) serveLogFile(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
-	node, ok := d.nodeOf(w, q)
+	node, ok := d.requestedNode(w, q)
 	if !ok {
 		return
 	}
 	name := q.Get("process")
 	channel := q.Get("channel")
-	w.Header().Set("Content-Disposition", fmt.Sprintf("attachment; filename=%q", attachment(name, channel)))
+	w.Header().Set("Content-Disposition", fmt.Sprintf("attachment; filename=%q", attachmentName(name, channel)))
 	if node == d.current().Self.Identifier {
 		d.sendFile(w, name, channel)
 		return
 	}
-	resp, err := d.remote(r.Context(), node, "file", url.Values{"process": {name}, "channel": {channel}})
+	resp, err := d.getFromPeer(r.Context(), node, "file", url.Values{"process": {name}, "channel": {channel}})
 	if err != nil {
-		refuse(w, http.StatusNotFound, faultText(err))
+		writeError(w, http.StatusNotFound, faultText(err))
 		return
 	}
 	defer resp.Body.Close()
@@ -261,19 +261,19 @@ func (d *Dashboard) serveLogFile(w http.ResponseWriter, r *http.Request) {
 }
 
 // servePeerFile sends a complete local log file to another node.
-func (d *Dashboard) takeFile(w http.ResponseWriter, r *http.Request) {
+func (d *Dashboard) servePeerFile(w http.ResponseWriter, r *http.Request) {
 	d.sendFile(w, r.URL.Query().Get("process"), r.URL.Query().Get("channel"))
 }
 
 func (d *Dashboard) sendFile(w http.ResponseWriter, name, channel string) {
-	path, err := d.path(name, channel)
+	path, err := d.logPath(name, channel)
 	if err != nil {
-		refuse(w, http.StatusNotFound, faultText(err))
+		writeError(w, http.StatusNotFound, faultText(err))
 		return
 	}
 	file, size, err := openLog(path)
 	if err != nil {
-		refuse(w, http.StatusNotFound, err.Error())
+		writeError(w, http.StatusNotFound, err.Error())
 		return
 	}
 	defer file.Close()
@@ -287,22 +287,22 @@ func send(w http.ResponseWriter, from io.Reader, size int64) {
 	h.Set("Content-Type", "text/plain; charset=utf-8")
 	h.Set("Content-Length", strconv.FormatInt(size, 10))
 	// The error is ignored because the response has already started.
-	io.CopyN(patient{w: w, rc: http.NewResponseController(w)}, from, size)
+	io.CopyN(deadlineWriter{w: w, rc: http.NewResponseController(w)}, from, size)
 }
 
 // deadlineWriter renews the write deadline of a response before each write.
-type patient struct {
+type deadlineWriter struct {
 	w  io.Writer
 	rc *http.ResponseController
 }
 
-func (p patient) Write(data []byte) (int, error) {
+func (p deadlineWriter) Write(data []byte) (int, error) {
 	p.rc.SetWriteDeadline(time.Now().Add(writeTimeout))
 	return p.w.Write(data)
 }
 
 // attachmentName returns the download name of a log, replacing characters that are unsafe in file names.
-func attachment(name, channel string) string {
+func attachmentName(name, channel string) string {
 	safe := []rune(name)
 	for i, c := range safe {
 		if c == ':' || c == '/' || c == '\\' || c < ' ' || c == '"' {

@@ -94,7 +94,7 @@ func TestLogChunks(t *testing.T) {
 	})
 }
 
-// A character is never cut, whatever the limits are, and pieces that follow each other are the whole.
+// Chunks never split a UTF-8 character, and consecutive chunks add up to the whole log.
 func TestLogCharacters(t *testing.T) {
 	d := newAlone(t, talker)
 	text := strings.Repeat("aé€😀", 40)
@@ -107,7 +107,7 @@ func TestLogCharacters(t *testing.T) {
 		for limit := utf8.UTFMax; limit < 20; limit++ {
 			all, before := "", int64(-1)
 			for range len(text) + 1 {
-				c, err := d.readOwnLog("talk", "stdout", logPart{before: before, after: -1, limit: int64(limit)})
+				c, err := d.readLocalLog("talk", "stdout", logPart{before: before, after: -1, limit: int64(limit)})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -160,10 +160,10 @@ func (f *follower) chunk() (c LogChunk) {
 	return c
 }
 
-// reads checks what comes next, until it has come to an offset.
+// reads checks the next chunks, up to an offset.
 func (f *follower) reads(from, to int64, text string, rotated bool) {
 	f.t.Helper()
-	at, got, anew := int64(-1), "", false
+	at, got, reset := int64(-1), "", false
 	for at < to {
 		c := f.chunk()
 		if at >= 0 && c.From != at || c.Error != "" || int64(len(c.Text)) != c.To-c.From || !utf8.ValidString(c.Text) {
@@ -172,23 +172,23 @@ func (f *follower) reads(from, to int64, text string, rotated bool) {
 		if got == "" && c.From != from {
 			f.t.Fatalf("%+v, wanted from %d", c, from)
 		}
-		at, got, anew = c.To, got+c.Text, anew || c.Rotated
+		at, got, reset = c.To, got+c.Text, reset || c.Rotated
 	}
-	if got != text || anew != rotated {
-		f.t.Errorf("%q, anew %v; wanted %q", got, anew, text)
+	if got != text || reset != rotated {
+		f.t.Errorf("%q, anew %v; wanted %q", got, reset, text)
 	}
 }
 
-// rotations are what may become of a log while it is followed, here and on another node.
+// rotations checks the ways in which a log can be rotated while it is followed, locally and remotely.
 func (f *follower) rotations(d *desk) {
 	f.t.Helper()
 	d.append("logs/out", "one\n")
 	f.reads(3, 7, "one\n", false)
-	d.append("logs/out", "h\xc3") // its rest follows
+	d.append("logs/out", "h\xc3") // an incomplete UTF-8 character
 	f.reads(7, 8, "h", false)
 	d.append("logs/out", "\xa9")
 	f.reads(8, 10, "é", false)
-	d.append("logs/out", "==> File truncated <==\n") // which the program has written
+	d.append("logs/out", "==> File truncated <==\n") // ordinary program output, not a real truncation
 	f.reads(10, 33, "==> File truncated <==\n", false)
 	if err := os.Truncate(d.sup.Path("logs/out"), 0); err != nil {
 		f.t.Fatal(err)
@@ -232,7 +232,7 @@ func TestFollowLog(t *testing.T) {
 			errors["zz/"] != "there is no node zz" {
 			t.Errorf("%q", errors)
 		}
-		g.watch(LogWatch{Process: "zz", Channel: "stdout"}) // which is tried again
+		g.watch(LogWatch{Process: "zz", Channel: "stdout"}) // a failed watch can be retried
 		if c := g.chunk(); c.Process != "zz" || c.Error == "" {
 			t.Errorf("%+v", c)
 		}
@@ -246,14 +246,14 @@ func following() int {
 	return strings.Count(text.String(), "dashboard.(*tail).follow(")
 }
 
-// A log that has become shorter since the page read it has begun anew.
+// A log that has shrunk since the client read it is treated as rotated.
 func TestFollowShorter(t *testing.T) {
 	d := newAlone(t, talker)
 	d.append("logs/out", "new")
 	d.followLogs(LogWatch{Process: "talk", Channel: "stdout", Offset: 99}).reads(0, 3, "new", true)
 }
 
-// A page that comes back has what was written meanwhile, though the log was rotated, here and on another node.
+// A reconnecting client receives the output that it missed, even across a rotation, locally and remotely.
 func TestFollowOverRotations(t *testing.T) {
 	nodes := newNodes(t, talker)
 	here, there := nodes[0], nodes[1]
@@ -282,7 +282,7 @@ func TestFollowOverRotations(t *testing.T) {
 	}
 }
 
-// A page that goes away, or wants other logs, ends what followed them.
+// Log followers stop when the client disconnects or subscribes to other logs.
 func TestFollowersEnd(t *testing.T) {
 	d := newAlone(t, talker)
 	d.append("logs/out", "x")
@@ -293,7 +293,7 @@ func TestFollowersEnd(t *testing.T) {
 	supervisortest.Until(t, "one is followed", func() bool { return following() == 1 })
 	moved := watch[0]
 	moved.Offset = 1
-	f.watch(moved) // is the same log
+	f.watch(moved) // the same log at another offset
 	d.append("logs/out", "y")
 	f.reads(1, 2, "y", false)
 	if n := following(); n != 1 {
@@ -303,7 +303,7 @@ func TestFollowersEnd(t *testing.T) {
 	supervisortest.Until(t, "none is followed", func() bool { return following() == 0 })
 }
 
-// A log on another node is read, followed and fetched as one here.
+// A remote log can be read, followed and downloaded like a local one.
 func TestRemoteLogs(t *testing.T) {
 	nodes := newNodes(t, talker)
 	here, there := nodes[0], nodes[1]
@@ -368,7 +368,7 @@ func TestLogFile(t *testing.T) {
 		a.Header.Get("Content-Disposition") != `attachment; filename="supervisord.log"` {
 		t.Errorf("%d %v", a.StatusCode, a.Header)
 	}
-	if got := attachment("a:b/c\\\"\n", "stdout"); got != "a_b_c___-stdout.log" {
+	if got := attachmentName("a:b/c\\\"\n", "stdout"); got != "a_b_c___-stdout.log" {
 		t.Error(got)
 	}
 	a = handlertest.Do(t, "GET", d.site, "/ui/api/log/file?process="+url.QueryEscape("x\r\nSet-Cookie: a=b")+

@@ -158,7 +158,7 @@ type Copy struct {
 }
 
 // displayState returns the state to display. FLAPPING and UNHEALTHY take precedence over the process state.
-func (p *Process) word(now float64) string {
+func (p *Process) displayState(now float64) string {
 	for _, w := range p.Wrong {
 		if hides := w.Check == string(doctor.Flapping) ||
 			w.Check == string(doctor.Unhealthy); hides && (w.Until == 0 || w.Until > now) {

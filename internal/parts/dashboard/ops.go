@@ -13,7 +13,7 @@ import (
 
 // opsQueries maps the read-only ops.* methods that pages may call to functions that build their arguments from
 // a URL query.
-var questions = map[string]func(url.Values) []any{
+var opsQueries = map[string]func(url.Values) []any{
 	"why":        func(q url.Values) []any { return []any{q.Get("name")} },
 	"crashes":    flags,
 	"token_list": noArguments,
@@ -23,7 +23,7 @@ var questions = map[string]func(url.Values) []any{
 func noArguments(url.Values) []any { return nil }
 
 // opsCommands lists the modifying ops.* methods that pages may call. Their arguments arrive as a JSON list.
-var deeds = []string{"token_create", "token_revoke"}
+var opsCommands = []string{"token_create", "token_revoke"}
 
 // flags converts a URL query into the single options argument of an ops.* method.
 func flags(q url.Values) []any {
@@ -47,20 +47,20 @@ func flags(q url.Values) []any {
 	return []any{options}
 }
 
-func (d *Dashboard) serveQuestion(w http.ResponseWriter, r *http.Request) {
+func (d *Dashboard) serveOpsQuery(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("question")
-	arguments := questions[name]
+	arguments := opsQueries[name]
 	if arguments == nil {
-		refuse(w, http.StatusNotFound, "there is no question "+name)
+		writeError(w, http.StatusNotFound, "there is no question "+name)
 		return
 	}
-	d.serveRow(w, r, name, arguments(r.URL.Query()))
+	d.serveOpsMethod(w, r, name, arguments(r.URL.Query()))
 }
 
-func (d *Dashboard) serveDeed(w http.ResponseWriter, r *http.Request) {
+func (d *Dashboard) serveOpsCommand(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("deed")
-	if !slices.Contains(deeds, name) {
-		refuse(w, http.StatusNotFound, "there is no action "+name)
+	if !slices.Contains(opsCommands, name) {
+		writeError(w, http.StatusNotFound, "there is no action "+name)
 		return
 	}
 	var body json.RawMessage
@@ -70,10 +70,10 @@ func (d *Dashboard) serveDeed(w http.ResponseWriter, r *http.Request) {
 	value, _ := rpc.ParseJSON(body)
 	arguments, ok := value.([]any)
 	if !ok {
-		refuse(w, http.StatusBadRequest, "the body is no list of arguments")
+		writeError(w, http.StatusBadRequest, "the body is no list of arguments")
 		return
 	}
-	d.serveRow(w, r, name, arguments)
+	d.serveOpsMethod(w, r, name, arguments)
 }
 
 // statuses maps RPC fault codes to HTTP status codes. All other faults become 400.
@@ -85,14 +85,14 @@ var statuses = map[int]int{
 
 // serveOpsMethod calls an ops.* method and responds with its result, as the REST API does. The method
 // authorizes the caller.
-func (d *Dashboard) serveRow(w http.ResponseWriter, r *http.Request, name string, arguments []any) {
+func (d *Dashboard) serveOpsMethod(w http.ResponseWriter, r *http.Request, name string, arguments []any) {
 	value, err := d.cfg.Table.Call(r.Context(), "ops."+name, arguments)
 	var data []byte
 	if err == nil {
 		data, err = rpc.AppendJSON(nil, value)
 	}
 	if err != nil {
-		refuse(w, cmp.Or(statuses[rpc.AsFault(err).Code], http.StatusBadRequest), faultText(err))
+		writeError(w, cmp.Or(statuses[rpc.AsFault(err).Code], http.StatusBadRequest), faultText(err))
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")

@@ -10,12 +10,12 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// rows is a method table that does as a test says.
+// rows is a fake RPC method table.
 type rows func(name string, params []any) (any, error)
 
 func (f rows) Call(_ context.Context, name string, params []any) (any, error) { return f(name, params) }
 
-// TestQuestions asks the rows of ops.* as the pages do.
+// TestQuestions calls the ops.* methods through the dashboard API.
 func TestQuestions(t *testing.T) {
 	l := newLab(t, "", "loose")
 	l.cfg.Table = rows(func(name string, params []any) (any, error) {

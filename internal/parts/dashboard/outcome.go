@@ -32,7 +32,7 @@ var failedStarts = []int{rpc.AbnormalTermination, rpc.SpawnError, rpc.NotRunning
 
 // verifyOutcome compares the forecast of a job with the cluster state after it, and returns the result text.
 // The argument err is the error of the job's RPC calls.
-func (d *Dashboard) came(ctx context.Context, r order, before *cluster.View, err error) (string, error) {
+func (d *Dashboard) verifyOutcome(ctx context.Context, r task, before *cluster.View, err error) (string, error) {
 	var fault *rpc.Fault
 	if err != nil && (len(r.Starts) == 0 ||
 		len(r.Starts) == 1 && errors.As(err, &fault) && !slices.Contains(failedStarts, fault.Code)) {
@@ -40,14 +40,14 @@ func (d *Dashboard) came(ctx context.Context, r order, before *cluster.View, err
 	}
 	var missing, remain []Place
 	var v *cluster.View
-	look := func(now *cluster.View) bool {
+	check := func(now *cluster.View) bool {
 		v = now
 		missing = nil
 		remain = nil
 		settled := true
 		for _, p := range r.Starts {
-			up, sure, at := comes(before, now, p)
-			settled = settled && sure
+			up, isFinal, at := checkStarted(before, now, p)
+			settled = settled && isFinal
 			if !up {
 				missing = append(missing, at)
 			}
@@ -62,22 +62,22 @@ func (d *Dashboard) came(ctx context.Context, r order, before *cluster.View, err
 		}
 		return settled && len(remain) == 0
 	}
-	if !look(d.newest()) {
+	if !check(d.newest()) {
 		wait, cancel := context.WithTimeout(ctx, d.showTimeout)
-		d.see(wait, look)
+		d.waitForView(wait, check)
 		cancel()
 	}
-	s := shower{view: v}
+	s := renderer{view: v}
 	switch {
 	case len(missing) > 0:
-		return "", d.explain(ctx, s, r, missing, err)
+		return "", d.explainFailedStarts(ctx, s, r, missing, err)
 	case err != nil:
 		return "", err
 	case len(remain) > 0:
 		return "", errors.New("not everything has stopped: " +
-			s.places(remain, func(p Place) string { return p.Process + " is " + p.Why }))
+			s.joinPlacements(remain, func(p Place) string { return p.Process + " is " + p.Why }))
 	}
-	text := cmp.Or(r.said[""], s.outcome(r))
+	text := cmp.Or(r.messages[""], s.outcome(r))
 	if n := len(r.resumes); n > 0 {
 		text += "; resumed " + plural(n, "schedule", "schedules")
 	}
@@ -94,7 +94,7 @@ func infoAt(v *cluster.View, p Place) *cluster.ProcessInfo {
 // checkStarted reports whether process p has started since the View before, or has run and exited as expected.
 // isFinal reports whether the start attempt is over. The result at holds the node of the attempt and the reason
 // for a failure.
-func comes(before, now *cluster.View, p Place) (up, sure bool, at Place) {
+func checkStarted(before, now *cluster.View, p Place) (up, isFinal bool, at Place) {
 	shown := now.Process(process.ParseNamespec(p.Process))
 	if shown == nil {
 		return false, true, p
@@ -104,42 +104,42 @@ func comes(before, now *cluster.View, p Place) (up, sure bool, at Place) {
 		last = &cluster.ProcessAt{Identifier: p.Node, Info: shown.At(p.Node)}
 	}
 	if shown.Reason != "" && len(shown.Running) == 0 { // the process was not placed on any node
-		return false, true, Place{Process: p.Process, Why: shower{view: now}.why(shown, last)}
+		return false, true, Place{Process: p.Process, Why: renderer{view: now}.failureReason(shown, last)}
 	}
 	if last == nil || last.Info == nil {
 		return false, false, p
 	}
 	info := last.Info
 	was := infoAt(before, Place{Process: p.Process, Node: last.Identifier})
-	anew := was == nil || was.Start != info.Start
-	up = anew && (info.State == process.Running || info.State == process.Exited && info.Expected)
-	sure = anew && (info.State != process.Starting || info.Culprit != "") && info.State != process.Stopping
+	reset := was == nil || was.Start != info.Start
+	up = reset && (info.State == process.Running || info.State == process.Exited && info.Expected)
+	isFinal = reset && (info.State != process.Starting || info.Culprit != "") && info.State != process.Stopping
 	at = Place{Process: p.Process, Node: last.Identifier}
 	switch {
-	case !anew: // the available information is about an earlier start
+	case !reset: // the available information is about an earlier start
 	case info.State == process.Stopping || info.State == process.Stopped:
 		at.Why = "a user has stopped it"
 	default:
-		at.Why = cmp.Or(shower{view: now}.why(shown, last), "it is "+info.State.String())
+		at.Why = cmp.Or(renderer{view: now}.failureReason(shown, last), "it is "+info.State.String())
 	}
-	return up, sure, at
+	return up, isFinal, at
 }
 
 // explainFailedStarts returns an error that says why processes did not start, with the last log lines of the
 // first of them.
-func (d *Dashboard) explain(ctx context.Context, s shower, r order, missing []Place, err error) error {
+func (d *Dashboard) explainFailedStarts(ctx context.Context, s renderer, r task, missing []Place, err error) error {
 	first := missing[0]
-	why := func(p Place) string {
-		said := ""
+	reason := func(p Place) string {
+		text := ""
 		if err != nil {
-			said = faultText(err)
+			text = faultText(err)
 		}
-		return cmp.Or(p.Why, r.said[p.Process], said, "it did not come up")
+		return cmp.Or(p.Why, r.messages[p.Process], text, "it did not come up")
 	}
-	f := &failure{text: first.Process + " did not start: " + why(first)}
+	f := &failure{text: first.Process + " did not start: " + reason(first)}
 	if len(r.Starts) > 1 {
 		f.text = fmt.Sprintf("%d of %d did not start: %s", len(missing), len(r.Starts),
-			s.places(missing, func(p Place) string { return p.Process + ": " + why(p) }))
+			s.joinPlacements(missing, func(p Place) string { return p.Process + ": " + reason(p) }))
 	}
 	if first.Node == "" {
 		return f
@@ -158,16 +158,16 @@ func (d *Dashboard) explain(ctx context.Context, s shower, r order, missing []Pl
 
 // waitForView waits until a View satisfies check, and reports whether that happened before ctx was done. In
 // standalone mode the View is always current, so it checks only once.
-func (d *Dashboard) see(ctx context.Context, look func(*cluster.View) bool) bool {
+func (d *Dashboard) waitForView(ctx context.Context, check func(*cluster.View) bool) bool {
 	if d.cfg.Node == nil {
-		return look(d.newest())
+		return check(d.newest())
 	}
 	watch := d.cfg.Node.Watch(1)
 	defer watch.Close()
 	for {
 		select {
 		case v := <-watch.C:
-			if look(v) {
+			if check(v) {
 				return true
 			}
 		case <-ctx.Done():
@@ -182,7 +182,7 @@ func lastLines(text string, n int) string {
 }
 
 // joinPlacements formats up to maxNamed placements as a list and counts the rest.
-func (s shower) places(list []Place, say func(Place) string) string {
+func (s renderer) joinPlacements(list []Place, say func(Place) string) string {
 	var parts []string
 	for _, p := range list[:min(len(list), maxNamed)] {
 		parts = append(parts, say(p))
@@ -195,13 +195,13 @@ func (s shower) places(list []Place, say func(Place) string) string {
 }
 
 // outcome describes the state after a successful job.
-func (s shower) outcome(r order) string {
+func (s renderer) outcome(r task) string {
 	if name := processOf(r.JobRequest); name != "" {
 		p := s.view.Process(process.ParseNamespec(name))
 		if p == nil {
 			return "done"
 		}
-		return name + " is " + p.Shown.String() + s.on(p.Running)
+		return name + " is " + p.Shown.String() + s.onNodes(p.Running)
 	}
 	if len(r.Starts) == 0 {
 		if len(r.Stops) > 0 {
@@ -218,17 +218,17 @@ func (s shower) outcome(r order) string {
 	}
 	var parts []string
 	for _, id := range slices.Sorted(maps.Keys(at)) {
-		what := strings.Join(at[id], ", ")
+		query := strings.Join(at[id], ", ")
 		if len(at[id]) > maxNamed {
-			what = plural(len(at[id]), "process", "processes")
+			query = plural(len(at[id]), "process", "processes")
 		}
-		parts = append(parts, what+s.on([]string{id}))
+		parts = append(parts, query+s.onNodes([]string{id}))
 	}
 	return "started " + strings.Join(parts, "; ")
 }
 
 // onNodes returns a suffix such as " on a and b", or "" if nodes is empty.
-func (s shower) on(nodes []string) string {
+func (s renderer) onNodes(nodes []string) string {
 	if len(nodes) == 0 {
 		return ""
 	}

@@ -26,7 +26,7 @@ var embedded embed.FS
 
 // securityHeaders are set on every response. They forbid content from other sites and framing. The policy
 // allows base-uri 'self' because the HTML shell has a base element.
-var safety = map[string]string{
+var securityHeaders = map[string]string{
 	"Content-Security-Policy": "default-src 'self'; script-src 'self'; style-src 'self'; img-src 'self' data:; object-src 'none'; " +
 		"form-action 'self'; base-uri 'self'; frame-ancestors 'none'",
 	"X-Frame-Options":        "DENY", // for browsers that do not know frame-ancestors
@@ -172,7 +172,7 @@ func (p page) Nick(id string) string {
 func (d *Dashboard) servePage(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		w.Header().Set("Allow", "GET, HEAD")
-		refuse(w, http.StatusMethodNotAllowed, "a page can only be read")
+		writeError(w, http.StatusMethodNotAllowed, "a page can only be read")
 		return
 	}
 	where := strings.TrimPrefix(r.URL.Path, "/ui/")
@@ -183,13 +183,13 @@ func (d *Dashboard) servePage(w http.ResponseWriter, r *http.Request) {
 		Look:     d.cfg.Look,
 		Path:     parts[0],
 		Self:     strings.TrimPrefix(r.URL.RequestURI(), "/"),
-		All:      ownOf(r).snapshot(d.Snapshot()),
+		All:      scopeOf(r).filterSnapshot(d.Snapshot()),
 		Modules:  filesOf(".js"),
 		Styles:   filesOf(".css"),
 		ReadOnly: rpc.Permit(r.Context(), rpc.Act) != nil,
 	}
-	p.User, p.May = whoIs(r)
-	p.Confined = p.User != "" && !ownOf(r).all()
+	p.User, p.May = describeUser(r)
+	p.Confined = p.User != "" && !scopeOf(r).isUnrestricted()
 	status := http.StatusOK
 	switch {
 	case parts[0] == "" && len(parts) == 1:
@@ -260,7 +260,7 @@ func (d *Dashboard) newRoutes() *http.ServeMux {
 		"GET /ui/api/snapshot":       d.serveSnapshot,
 		"GET /ui/api/stream":         d.serveStream,
 		"POST /ui/api/stream/{conn}": d.serveWatching,
-		"POST /ui/api/jobs":          d.takeJob,
+		"POST /ui/api/jobs":          d.serveNewJob,
 		"GET /ui/api/jobs":           d.serveJobs,
 		"GET /ui/api/moments":        d.serveMoments,
 		"GET /ui/api/sequences":      d.serveSequences,
@@ -271,8 +271,8 @@ func (d *Dashboard) newRoutes() *http.ServeMux {
 		"GET /ui/api/runs":           d.serveRuns,
 		"GET /ui/api/checks":         d.serveChecks,
 		"GET /ui/api/usage":          d.serveUsage,
-		"GET /ui/api/ops/{question}": d.serveQuestion,
-		"POST /ui/api/ops/{deed}":    d.serveDeed,
+		"GET /ui/api/ops/{question}": d.serveOpsQuery,
+		"POST /ui/api/ops/{deed}":    d.serveOpsCommand,
 		"GET /ui/api/rules":          d.serveRules,
 		"GET /ui/api/plan":           d.servePlan,
 		"POST /ui/api/forecast":      d.serveForecast,
@@ -283,14 +283,14 @@ func (d *Dashboard) newRoutes() *http.ServeMux {
 	}
 	maps.Copy(routes, d.configRoutes())
 	for pattern, h := range routes {
-		mux.HandleFunc(pattern, permitted(pattern, h))
+		mux.HandleFunc(pattern, requirePermission(pattern, h))
 	}
 	mux.HandleFunc("GET /ui", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Location", "ui/") // relative, because a proxy may add a path prefix
 		w.WriteHeader(http.StatusFound)
 	})
 	mux.HandleFunc("/ui/api/", func(w http.ResponseWriter, r *http.Request) {
-		refuse(w, http.StatusNotFound, "there is no "+r.Method+" "+r.URL.Path)
+		writeError(w, http.StatusNotFound, "there is no "+r.Method+" "+r.URL.Path)
 	})
 	return mux
 }

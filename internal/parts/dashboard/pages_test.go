@@ -15,7 +15,7 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// Each page is the shell with its title, and its way to the root of the site; what does not exist is 404.
+// Each page is the HTML shell with its title and base URL. Unknown pages return 404.
 func TestPages(t *testing.T) {
 	l := newLab(t, shop, "shop:db", "loose")
 	l.process("n2", "shop:db", process.Starting)
@@ -108,7 +108,7 @@ func TestPages(t *testing.T) {
 	}
 }
 
-// Whatever things are called, a page shows it as text.
+// Names are HTML-escaped on all pages.
 func TestHostileNames(t *testing.T) {
 	const evil = `"><script>alert(1)</script>`
 	l := newLab(t, "", "loose")
@@ -129,7 +129,8 @@ func TestHostileNames(t *testing.T) {
 	}
 }
 
-// Everything that the shell and the scripts name is there, with its type; it is sent once, and packed to whom understands that.
+// Every referenced static file exists, has the right media type, is cacheable, and is compressed if the client
+// accepts gzip.
 func TestAssets(t *testing.T) {
 	l := newLab(t, "")
 	site := handlertest.Serve(t, l)
@@ -200,7 +201,7 @@ func TestAssets(t *testing.T) {
 	}
 }
 
-// A Supervisor alone has the same pages, without nodes and rules.
+// A standalone supervisor has the same pages, without nodes and rules.
 func TestAlonePages(t *testing.T) {
 	d := newAlone(t,
 		"[group:g]\nprograms=b,a\n[program:b]\ncommand=PLAY idle\nstartsecs=0\npriority=1\nmemory_restart=400MB\n[program:a]\ncommand=PLAY idle\nautostart=false\n"+
@@ -270,7 +271,7 @@ func TestAlonePages(t *testing.T) {
 	}
 }
 
-// The timeline can be asked for by part, as a document and as a table.
+// The timeline can be filtered and exported as JSON or CSV.
 func TestMoments(t *testing.T) {
 	l := newLab(t, "", "loose", "shop:db")
 	l.process("n2", "loose", process.Starting, process.Running)
@@ -279,7 +280,7 @@ func TestMoments(t *testing.T) {
 	for i := range l.past.moments { // these nodes have no history
 		l.past.moments[i].recorded = false
 	}
-	l.note(Moment{Kind: "job", Level: "info", Text: "somebody asked, \"please\"", User: "=some+body"})
+	l.addEvent(Moment{Kind: "job", Level: "info", Text: "somebody asked, \"please\"", User: "=some+body"})
 	d := &desk{Dashboard: l.Dashboard, t: t, site: handlertest.Serve(t, l)}
 	total := len(l.past.moments)
 	last := l.past.moments[total-1].ID

@@ -41,7 +41,7 @@ func (p *Part) Open(b *base.Base) error {
 		cfg.Period = o.StatsPeriods[0]
 		cfg.Irix = o.IrixMode
 	}
-	cfg.Usage = p.record(b)
+	cfg.Usage = p.newUsageRecorder(b)
 	cfg.Rollouts = b.Service.Rollouts
 	p.Dashboard = New(cfg)
 	b.Handle("/ui", base.Site|base.Judges, p)
@@ -52,19 +52,19 @@ func (p *Part) Open(b *base.Base) error {
 		return nil
 	}
 	b.Handle(PeerPath+"*", base.Peer, p.Peers())
-	b.OnMajority(p.tellMajority)
-	b.AddAudience(audience{p.Dashboard})
+	b.OnMajority(p.publishMajority)
+	b.AddAudience(statsSubscriber{p.Dashboard})
 	return nil
 }
 
 // statsSubscriber subscribes the dashboard to statistics messages on behalf of its open pages.
-type audience struct{ *Dashboard }
+type statsSubscriber struct{ *Dashboard }
 
-func (a audience) Listens(header string) bool { return a.Wants(header) }
+func (a statsSubscriber) Listens(header string) bool { return a.Wants(header) }
 
 // newUsageRecorder sets up the recording of program and host resource usage. It returns nil if history is
 // disabled or there is no TCP server to display it.
-func (p *Part) record(b *base.Base) *usage.Recorder {
+func (p *Part) newUsageRecorder(b *base.Base) *usage.Recorder {
 	if !b.Config.Supervisord.History || len(b.Config.Inet) == 0 {
 		return nil
 	}

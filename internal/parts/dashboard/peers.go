@@ -18,16 +18,16 @@ import (
 const PeerPath = "/cluster/dashboard/"
 
 // maxPeerResponse limits the size of a response from another node, in bytes.
-const maxAnswer = 64 << 20
+const maxPeerResponse = 64 << 20
 
 // Peers returns the handler that gives the dashboards of other nodes access to this node's RPC methods, logs
 // and statistics.
 func (d *Dashboard) Peers() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("POST "+node.CallPath, node.TakeCalls(d.cfg.Table))
-	mux.HandleFunc("GET "+PeerPath+"follow", d.takeFollow)
+	mux.HandleFunc("GET "+PeerPath+"follow", d.servePeerFollow)
 	mux.HandleFunc("GET "+PeerPath+"log", d.serveLog)
-	mux.HandleFunc("GET "+PeerPath+"file", d.takeFile)
+	mux.HandleFunc("GET "+PeerPath+"file", d.servePeerFile)
 	mux.HandleFunc("GET "+PeerPath+"search", d.serveSearch)
 	mux.HandleFunc("GET "+PeerPath+"stats", d.serveStats)
 	mux.HandleFunc("GET "+PeerPath+"checks", d.serveChecks)
@@ -55,8 +55,8 @@ func (d *Dashboard) call(ctx context.Context, identifier, method string, args ..
 }
 
 // getFromPeer sends a GET request to the dashboard of another node. Any status other than 200 becomes an error.
-func (d *Dashboard) remote(ctx context.Context, node, what string, query url.Values) (*http.Response, error) {
-	resp, err := d.cfg.Node.Request(ctx, http.MethodGet, node, PeerPath+what+"?"+query.Encode(), nil)
+func (d *Dashboard) getFromPeer(ctx context.Context, node, endpoint string, query url.Values) (*http.Response, error) {
+	resp, err := d.cfg.Node.Request(ctx, http.MethodGet, node, PeerPath+endpoint+"?"+query.Encode(), nil)
 	if err != nil {
 		return nil, err
 	}
@@ -74,16 +74,16 @@ func (d *Dashboard) remote(ctx context.Context, node, what string, query url.Val
 }
 
 // forward sends a GET request to another node and copies the response to w.
-func (d *Dashboard) forward(w http.ResponseWriter, r *http.Request, node, what string, query url.Values) {
-	resp, err := d.remote(r.Context(), node, what, query)
+func (d *Dashboard) forward(w http.ResponseWriter, r *http.Request, node, endpoint string, query url.Values) {
+	resp, err := d.getFromPeer(r.Context(), node, endpoint, query)
 	if err != nil {
-		refuse(w, http.StatusBadGateway, err.Error())
+		writeError(w, http.StatusBadGateway, err.Error())
 		return
 	}
 	defer resp.Body.Close()
 	var body bytes.Buffer
-	if _, err := io.Copy(&body, io.LimitReader(resp.Body, maxAnswer)); err != nil {
-		refuse(w, http.StatusBadGateway, err.Error())
+	if _, err := io.Copy(&body, io.LimitReader(resp.Body, maxPeerResponse)); err != nil {
+		writeError(w, http.StatusBadGateway, err.Error())
 		return
 	}
 	w.Header().Set("Content-Type", resp.Header.Get("Content-Type"))

@@ -40,7 +40,7 @@ type Run struct {
 func (d *Dashboard) serveRuns(w http.ResponseWriter, r *http.Request) {
 	p := d.current().Process(process.ParseNamespec(r.FormValue("process")))
 	if p == nil {
-		refuse(w, http.StatusNotFound, "there is no process "+r.FormValue("process"))
+		writeError(w, http.StatusNotFound, "there is no process "+r.FormValue("process"))
 		return
 	}
 	name := p.Namespec.String()
@@ -49,7 +49,7 @@ func (d *Dashboard) serveRuns(w http.ResponseWriter, r *http.Request) {
 		{Name: "n", Value: 10 * maxRuns},
 	})
 	if err != nil {
-		refuse(w, http.StatusBadGateway, faultText(err))
+		writeError(w, http.StatusBadGateway, faultText(err))
 		return
 	}
 	runs := runsOf(list)
@@ -67,7 +67,7 @@ func (d *Dashboard) serveRuns(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	reading.Wait()
-	answer(w, http.StatusOK, runs)
+	writeJSON(w, http.StatusOK, runs)
 }
 
 // runsOf extracts the latest runs from the history records of one process, which must be sorted oldest first.

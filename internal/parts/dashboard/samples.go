@@ -23,39 +23,39 @@ type Samples struct {
 // one sample that covers the host and all processes.
 func (d *Dashboard) serveStats(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
-	of, ok := d.nodeOf(w, q)
+	nodeID, ok := d.requestedNode(w, q)
 	if !ok {
 		return
 	}
 	var all Samples
 	switch {
-	case of != d.current().Self.Identifier:
-		resp, err := d.remote(r.Context(), of, "stats", url.Values{
+	case nodeID != d.current().Self.Identifier:
+		resp, err := d.getFromPeer(r.Context(), nodeID, "stats", url.Values{
 			"process": {q.Get("process")},
 			"latest":  {q.Get("latest")},
 		})
 		if err == nil {
 			defer resp.Body.Close()
-			err = json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(&all)
+			err = json.NewDecoder(io.LimitReader(resp.Body, maxPeerResponse)).Decode(&all)
 		}
 		if err != nil {
-			refuse(w, http.StatusBadGateway, err.Error())
+			writeError(w, http.StatusBadGateway, err.Error())
 			return
 		}
 	case d.cfg.Statistics == nil:
-		refuse(w, http.StatusNotFound, "there are no statistics")
+		writeError(w, http.StatusNotFound, "there are no statistics")
 		return
 	default:
-		all = d.ownSamples(q.Get("process"), q.Get("latest") != "")
+		all = d.localSamples(q.Get("process"), q.Get("latest") != "")
 	}
-	reader := ownOf(r)
+	reader := scopeOf(r)
 	for _, s := range all.Samples {
 		maps.DeleteFunc(s.Processes, func(name string, _ [2]Cell) bool { return !reader.May(name) })
 	}
-	answer(w, http.StatusOK, all)
+	writeJSON(w, http.StatusOK, all)
 }
 
-func (d *Dashboard) ownSamples(name string, latest bool) Samples {
+func (d *Dashboard) localSamples(name string, latest bool) Samples {
 	c := d.cfg.Statistics
 	period := d.cfg.Period
 	v := d.current()
@@ -67,7 +67,7 @@ func (d *Dashboard) ownSamples(name string, latest bool) Samples {
 		if hosts := c.HostHistory(period); len(hosts) > 0 {
 			s.fill(hosts[len(hosts)-1])
 		}
-		for _, p := range (scene{shower: shower{view: v}}).everything(v.Self.Identifier) {
+		for _, p := range (scenario{renderer: renderer{view: v}}).allRunning(v.Self.Identifier) {
 			if history, _ := c.ProcessHistory(p.Process, period); len(history.Points) > 0 {
 				last := history.Points[len(history.Points)-1]
 				s.Processes[p.Process] = [2]Cell{float64(last.CPU), float64(last.Mem)}
@@ -91,7 +91,7 @@ func (d *Dashboard) ownSamples(name string, latest bool) Samples {
 	if !d.cfg.Irix {
 		all.Cores = c.Cores()
 		for i := range all.Samples {
-			all.Samples[i].share(all.Cores)
+			all.Samples[i].scaleToAllCores(all.Cores)
 		}
 	}
 	return all

@@ -23,7 +23,7 @@ const (
 	// maxFoundText is the maximum number of bytes that are sent of a matching line.
 	maxFoundText = 8 << 10
 	// searchReportInterval is how often a search sends its matches and its progress.
-	searchPiece = 200 * time.Millisecond
+	searchReportInterval = 200 * time.Millisecond
 	// searchSlice is the number of bytes after which a search yields the processor and checks its time limit.
 	searchSlice = 64 << 10
 	// maxSearches is the maximum number of concurrent searches. Further searches wait.
@@ -71,23 +71,23 @@ func (d *Dashboard) serveSearch(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	s, err := newSearch(q)
 	if err != nil {
-		refuse(w, http.StatusBadRequest, err.Error())
+		writeError(w, http.StatusBadRequest, err.Error())
 		return
 	}
-	node, ok := d.nodeOf(w, q)
+	node, ok := d.requestedNode(w, q)
 	if !ok {
 		return
 	}
-	out := prompt{w: w, rc: http.NewResponseController(w)}
+	out := flushWriter{w: w, rc: http.NewResponseController(w)}
 	h := w.Header()
 	h.Set("Content-Type", "application/x-ndjson")
 	h.Set("Cache-Control", "no-store")
 	h.Set("X-Accel-Buffering", "no") // disable buffering in reverse proxies
 	if node != d.current().Self.Identifier {
 		q.Del("node")
-		resp, err := d.remote(r.Context(), node, "search", q)
+		resp, err := d.getFromPeer(r.Context(), node, "search", q)
 		if err != nil {
-			refuse(w, http.StatusBadGateway, err.Error())
+			writeError(w, http.StatusBadGateway, err.Error())
 			return
 		}
 		defer resp.Body.Close()
@@ -102,13 +102,13 @@ func (d *Dashboard) serveSearch(w http.ResponseWriter, r *http.Request) {
 }
 
 // flushWriter renews the write deadline before each write and flushes the response after it.
-type prompt struct {
+type flushWriter struct {
 	w  http.ResponseWriter
 	rc *http.ResponseController
 }
 
-func (p prompt) Write(data []byte) (int, error) {
-	n, err := patient{w: p.w, rc: p.rc}.Write(data)
+func (p flushWriter) Write(data []byte) (int, error) {
+	n, err := deadlineWriter{w: p.w, rc: p.rc}.Write(data)
 	if err == nil {
 		err = p.rc.Flush()
 	}
@@ -116,31 +116,31 @@ func (p prompt) Write(data []byte) (int, error) {
 }
 
 // search passes the matching lines of a local log to send in batches, newest first.
-func (d *Dashboard) search(ctx context.Context, s *search, tell func(Found) error) error {
+func (d *Dashboard) search(ctx context.Context, s *search, send func(Found) error) error {
 	select {
 	case d.searches <- struct{}{}:
 		defer func() { <-d.searches }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	h, err := d.history(s.process, s.channel)
+	h, err := d.openLogHistory(s.process, s.channel)
 	if err != nil {
 		return err
 	}
 	if h == nil {
-		return tell(Found{Lines: []FoundLine{}, End: true})
+		return send(Found{Lines: []FoundLine{}, End: true})
 	}
 	span, exact := h.Between(s.since, s.until)
 	if s.before.File != 0 {
 		span.To = s.before
 	}
-	began, told := time.Now(), time.Now()
+	began, lastReport := time.Now(), time.Now()
 	piece := Found{Lines: []FoundLine{}, ByFiles: !exact}
 	found, size := 0, 0
 	for line, err := range h.LinesBack(span) {
 		// Report an unreadable file and continue with the other files.
 		if err != nil {
-			if err := tell(Found{Lines: []FoundLine{}, Error: err.Error()}); err != nil {
+			if err := send(Found{Lines: []FoundLine{}, Error: err.Error()}); err != nil {
 				return err
 			}
 			continue
@@ -156,14 +156,14 @@ func (d *Dashboard) search(ctx context.Context, s *search, tell func(Found) erro
 		size = 0
 		runtime.Gosched()
 		full := found == maxFound || time.Since(began) > searchTime
-		if full || time.Since(told) > searchPiece {
+		if full || time.Since(lastReport) > searchReportInterval {
 			piece.File = strconv.FormatUint(line.File, 10)
 			piece.Offset = line.Offset
 			piece.Time = timeOf(h, line)
-			if err := tell(piece); err != nil || full {
+			if err := send(piece); err != nil || full {
 				return err
 			}
-			told = time.Now()
+			lastReport = time.Now()
 			piece.Lines = []FoundLine{}
 		}
 		if ctx.Err() != nil {
@@ -171,7 +171,7 @@ func (d *Dashboard) search(ctx context.Context, s *search, tell func(Found) erro
 		}
 	}
 	piece.End = true
-	return tell(piece)
+	return send(piece)
 }
 
 func newFoundLine(h *logfile.History, line logfile.Line) FoundLine {

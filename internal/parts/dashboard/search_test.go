@@ -17,7 +17,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 )
 
-// found searches to the end, with as many requests as that takes, and returns the lines, the first one first, and the last piece.
+// found repeats a search until it is complete, and returns the lines, oldest first, and the last batch.
 func (d *desk) found(query string) (lines []string, last Found) {
 	d.t.Helper()
 	for more := ""; !last.End; more = fmt.Sprintf("&file=%s&before=%d", last.File, last.Offset) {
@@ -107,7 +107,7 @@ func TestSearch(t *testing.T) {
 			t.Errorf("%s: %+v", q, f)
 		}
 	}
-	// Each line has its place: what is around it can be read.
+	// Each match has a position at which its context can be read.
 	var f Found
 	first, _, _ := strings.Cut(here.do("GET", "/ui/api/log/search?"+log+"&text=order+77+", "").Text, "\n")
 	decode(t, []byte(first), &f)
@@ -150,7 +150,8 @@ func TestReadHistory(t *testing.T) {
 	}
 }
 
-// A search ends with its page, here and on the other node, and two of them do not keep others from their turn for ever.
+// A search ends when its client disconnects, locally and remotely, so that two searches cannot block others
+// forever.
 func TestSearchEnds(t *testing.T) {
 	nodes := newNodes(t, talker)
 	here, there := nodes[0], nodes[1]
@@ -175,7 +176,7 @@ func TestSearchEnds(t *testing.T) {
 				here.site+"/ui/api/log/search?node=n2&process=talk&channel=stdout&text=x", nil)
 			if resp, err := http.DefaultClient.Do(r); err == nil {
 				defer resp.Body.Close()
-				bufio.NewReader(resp.Body).ReadString(0) // an error is the end
+				bufio.NewReader(resp.Body).ReadString(0) // read until the response ends
 			}
 		}()
 	}
@@ -185,7 +186,7 @@ func TestSearchEnds(t *testing.T) {
 	leave()
 	supervisortest.Until(t, "none searches", func() bool { return searching() == 0 && len(there.searches) == 0 })
 
-	// One that stays is told how far it has come, and ends.
+	// A client that stays connected receives the progress, and the search ends at its time limit.
 	a := here.do("GET", "/ui/api/log/search?node=n2&process=talk&channel=stdout&text=x", "")
 	pieces := strings.Split(strings.TrimSpace(a.Text), "\n")
 	var last Found

@@ -15,20 +15,20 @@ import (
 // takes constant time.
 type openSequence struct {
 	*Sequence
-	places map[process.Namespec]int
-	seen   []*cluster.ProcessView // the process states that the steps currently reflect
+	stepIndex map[process.Namespec]int
+	seen      []*cluster.ProcessView // the process states that the steps currently reflect
 }
 
 // recordSequence tracks the start or stop of an application. If a start turns into a stop, or the reverse, a
 // new sequence begins.
-func (t *taking) sequence(was cluster.ApplicationState, is *cluster.ApplicationView) {
+func (t *historyUpdate) recordSequence(was cluster.ApplicationState, is *cluster.ApplicationView) {
 	kind := sequenceKinds[is.State]
 	open := t.open[is.Name]
-	if open == nil && kind == "start" && !slices.ContainsFunc(is.Processes, starts) {
+	if open == nil && kind == "start" && !slices.ContainsFunc(is.Processes, isFreshStart) {
 		return // an automatic restart is not a start of the application
 	}
 	if open != nil && kind != "" && kind != open.Kind {
-		t.record(open, is)
+		t.updateSteps(open, is)
 		t.closeSequence(open)
 		open = nil
 	}
@@ -41,12 +41,12 @@ func (t *taking) sequence(was cluster.ApplicationState, is *cluster.ApplicationV
 		records := append(t.sequences[is.Name], open.Sequence)
 		t.sequences[is.Name] = records[max(0, len(records)-maxSequences):]
 	}
-	t.record(open, is)
-	t.tellSequence(open.Sequence)
+	t.updateSteps(open, is)
+	t.markChanged(open.Sequence)
 }
 
 // isFreshStart reports whether a process is starting for a reason other than an automatic restart.
-func starts(p *cluster.ProcessView) bool {
+func isFreshStart(p *cluster.ProcessView) bool {
 	last := doctor.Last(p)
 	return (p.Shown == process.Starting || p.Shown == process.Backoff) && last != nil && last.Info.Restarts == 0
 }
@@ -57,16 +57,16 @@ var sequenceKinds = map[cluster.ApplicationState]string{
 	cluster.ApplicationStopping: "stop",
 }
 
-func (t *taking) tellSequence(s *Sequence) {
-	if told := t.news.sequences; len(told) == 0 || told[len(told)-1] != s {
-		t.news.sequences = append(t.news.sequences, s)
+func (t *historyUpdate) markChanged(s *Sequence) {
+	if changed := t.added.sequences; len(changed) == 0 || changed[len(changed)-1] != s {
+		t.added.sequences = append(t.added.sequences, s)
 	}
 }
 
 // closeSequences ends the sequences of applications that are neither starting nor stopping. An application also
 // looks idle between two stages of its sequence, so nothing is closed while any node is busy.
-func (t *taking) closeSequences() {
-	if len(t.open) == 0 || t.busy() {
+func (t *historyUpdate) closeSequences() {
+	if len(t.open) == 0 || t.isClusterBusy() {
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.open)) {
@@ -78,7 +78,7 @@ func (t *taking) closeSequences() {
 
 // closeSequence ends a sequence at the time of its last step. It drops the steps that never began, except those
 // that an earlier failure blocked.
-func (t *taking) closeSequence(s *openSequence) {
+func (t *historyUpdate) closeSequence(s *openSequence) {
 	delete(t.open, s.App)
 	failed := math.MaxInt // the lowest sequence number that failed
 	for _, step := range s.Steps {
@@ -93,21 +93,21 @@ func (t *taking) closeSequence(s *openSequence) {
 	if s.Ended == 0 {
 		s.Ended = t.now
 	}
-	t.tellSequence(s.Sequence)
+	t.markChanged(s.Sequence)
 }
 
 // isClusterBusy reports whether any node has starts or stops in progress.
-func (t *taking) busy() bool {
+func (t *historyUpdate) isClusterBusy() bool {
 	return slices.ContainsFunc(t.view.Instances, func(n *cluster.InstanceView) bool {
 		return n.State == cluster.InstanceRunning && (n.Modes.Starting || n.Modes.Stopping)
 	})
 }
 
 // beginSequence creates a sequence with one step for each process that takes part in the start or stop.
-func (t *taking) beginSequence(app *cluster.ApplicationView, kind string) *openSequence {
+func (t *historyUpdate) beginSequence(app *cluster.ApplicationView, kind string) *openSequence {
 	s := &openSequence{
-		Sequence: &Sequence{App: app.Name, Kind: kind, Began: t.now, Steps: []Step{}},
-		places:   map[process.Namespec]int{},
+		Sequence:  &Sequence{App: app.Name, Kind: kind, Began: t.now, Steps: []Step{}},
+		stepIndex: map[process.Namespec]int{},
 	}
 	for _, p := range app.Processes {
 		up := p.State.IsRunning() || p.State == process.Stopping
@@ -116,15 +116,15 @@ func (t *taking) beginSequence(app *cluster.ApplicationView, kind string) *openS
 			number = p.Rules.StopSequence
 		}
 		waits := number > 0 && (p.Shown == process.Stopped || p.Shown == process.Exited && p.Expected)
-		if s.Kind == "start" && (waits || starts(p)) || s.Kind == "stop" && up {
+		if s.Kind == "start" && (waits || isFreshStart(p)) || s.Kind == "stop" && up {
 			step := Step{Process: p.Namespec.String(), Number: number, State: p.Shown.String()}
-			if moving(p) {
+			if isInTransition(p) {
 				step.Began = t.now
 				if last := doctor.Last(p); last != nil {
 					step.Node = last.Identifier
 				}
 			}
-			s.places[p.Namespec] = len(s.Steps)
+			s.stepIndex[p.Namespec] = len(s.Steps)
 			s.Steps = append(s.Steps, step)
 		}
 	}
@@ -132,19 +132,19 @@ func (t *taking) beginSequence(app *cluster.ApplicationView, kind string) *openS
 }
 
 // isInTransition reports whether a process is starting or stopping.
-func moving(p *cluster.ProcessView) bool {
+func isInTransition(p *cluster.ProcessView) bool {
 	return p.Shown == process.Starting || p.Shown == process.Backoff || p.Shown == process.Stopping
 }
 
 // updateSteps updates the steps of a sequence from the current process states.
-func (t *taking) record(s *openSequence, app *cluster.ApplicationView) {
+func (t *historyUpdate) updateSteps(s *openSequence, app *cluster.ApplicationView) {
 	before := s.seen
 	s.seen = app.Processes
 	for _, p := range cluster.Different(before, app.Processes, byProcess) {
 		if p == nil {
 			continue
 		}
-		i, known := s.places[p.Namespec]
+		i, known := s.stepIndex[p.Namespec]
 		last := doctor.Last(p)
 		if last != nil && last.Info.Restarts > 0 && (!known || s.Steps[i].Ended > 0) {
 			continue // an automatic restart is not part of the sequence
@@ -154,7 +154,7 @@ func (t *taking) record(s *openSequence, app *cluster.ApplicationView) {
 				continue
 			}
 			i = len(s.Steps)
-			s.places[p.Namespec] = i
+			s.stepIndex[p.Namespec] = i
 			s.Steps = append(s.Steps, Step{
 				Process: p.Namespec.String(),
 				Number:  p.Rules.StartSequence,
@@ -177,9 +177,9 @@ func (t *taking) record(s *openSequence, app *cluster.ApplicationView) {
 		if last != nil {
 			step.Node = last.Identifier
 		}
-		if !moving(p) {
+		if !isInTransition(p) {
 			step.Ended = t.now
-			step.Text = shower{view: t.view, past: t.history}.why(p, last)
+			step.Text = renderer{view: t.view, past: t.history}.failureReason(p, last)
 		}
 	}
 }
@@ -193,13 +193,13 @@ func (s *Sequence) ordered() Sequence {
 		if s.Kind == "stop" {
 			order = -order
 		}
-		return cmp.Or(cmp.Compare(began(a), began(b)), order)
+		return cmp.Or(cmp.Compare(startSortKey(a), startSortKey(b)), order)
 	})
 	return copied
 }
 
 // startSortKey returns the start time of a step. Steps that have not started sort last.
-func began(s Step) float64 {
+func startSortKey(s Step) float64 {
 	if s.Began == 0 {
 		return math.MaxFloat64
 	}

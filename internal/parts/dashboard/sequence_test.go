@@ -21,14 +21,15 @@ func TestLongSequenceIsGathered(t *testing.T) {
 	}
 	l.flush()
 	events, _, _ := l.stream.read(from)
-	var told []Sequence
+	var lastReport []Sequence
 	for _, m := range events {
 		if m.event == "sequence" {
-			told = append(told, Sequence{})
-			decode(t, m.data, &told[len(told)-1])
+			lastReport = append(lastReport, Sequence{})
+			decode(t, m.data, &lastReport[len(lastReport)-1])
 		}
 	}
-	if len(told) != 1 || len(told[0].Steps) != len(names) || told[0].Steps[longSequence].State != "STARTING" {
-		t.Errorf("%d sequences were told: %+v", len(told), told)
+	if len(lastReport) != 1 || len(lastReport[0].Steps) != len(names) ||
+		lastReport[0].Steps[longSequence].State != "STARTING" {
+		t.Errorf("%d sequences were told: %+v", len(lastReport), lastReport)
 	}
 }

@@ -53,8 +53,8 @@ func (p page) write(w *markup.Page) {
 		w.Add(", Master {}", p.Nick(master))
 	}
 	w.Add("</p>\n")
-	if lacks := p.All.Cluster.NoMajority; lacks != "" {
-		w.Add("<p class=\"note bad\" role=\"alert\">Nothing under QUORUM runs here: {}.</p>\n", lacks)
+	if reason := p.All.Cluster.NoMajority; reason != "" {
+		w.Add("<p class=\"note bad\" role=\"alert\">Nothing under QUORUM runs here: {}.</p>\n", reason)
 	}
 	if p.All.Cluster.Clustered && p.App == "" {
 		p.nodes(w)
@@ -98,7 +98,8 @@ func (p page) processes(w *markup.Page) {
 				continue
 			}
 			w.Add("<tr><th scope=\"row\"><a href=\"ui/processes/{}/{}\">{}</a></th><td>{}</td><td>{}</td><td>{}</td></tr>\n",
-				url.PathEscape(app.Name), url.PathEscape(one.Process), one.Name, one.word(p.All.Now), p.Nick(one.Where),
+				url.PathEscape(app.Name), url.PathEscape(one.Process), one.Name, one.displayState(p.All.Now),
+				p.Nick(one.Where),
 				one.Why)
 		}
 	}

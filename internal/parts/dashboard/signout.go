@@ -33,17 +33,17 @@ func (d *Dashboard) serveSignOut(w http.ResponseWriter, r *http.Request) {
 
 // describeUser returns the name of the logged-in user and a description of the user's role and programs. Both
 // are empty for an anonymous user.
-func whoIs(r *http.Request) (name, may string) {
-	who := ownOf(r)
-	if r.Header.Get("Authorization") == "" || who.User == "" {
+func describeUser(r *http.Request) (name, may string) {
+	user := scopeOf(r)
+	if r.Header.Get("Authorization") == "" || user.User == "" {
 		return "", ""
 	}
-	may = who.Role
+	may = user.Role
 	if may == "" {
 		may = "admin"
 	}
-	if !who.all() {
-		may += " of " + strings.ReplaceAll(who.Programs, ",", ", ")
+	if !user.isUnrestricted() {
+		may += " of " + strings.ReplaceAll(user.Programs, ",", ", ")
 	}
-	return who.User, may
+	return user.User, may
 }

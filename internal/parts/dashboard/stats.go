@@ -42,7 +42,7 @@ func (d *Dashboard) Wants(header string) bool {
 func (d *Dashboard) Demand() <-chan struct{} { return d.stats.change }
 
 // updateDemand recomputes whether any client has subscribed to statistics.
-func (g *gauges) demand(s *stream) {
+func (g *gauges) updateDemand(s *stream) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	wanted := false
@@ -50,12 +50,12 @@ func (g *gauges) demand(s *stream) {
 		wanted = wanted || c.wantsAny()
 	}
 	if g.wanted.Swap(wanted) != wanted {
-		token(g.change)
+		wakeUp(g.change)
 	}
 }
 
 // wakeUp signals a channel of capacity one without blocking.
-func token(c chan struct{}) {
+func wakeUp(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
 	default:
@@ -80,11 +80,11 @@ func (d *Dashboard) Publish(header string, body []byte) {
 			g.process(p)
 		}
 	}
-	token(g.changed)
+	wakeUp(g.changed)
 }
 
 // pendingSample returns the pending sample of a node, creating it if necessary. The caller holds g.mu.
-func (g *gauges) of(node string) *Stats {
+func (g *gauges) pendingSample(node string) *Stats {
 	s := g.pending[node]
 	if s == nil {
 		s = newStats(node, float64(time.Now().UnixMilli())/1e3)
@@ -108,7 +108,7 @@ func newStats(node string, at float64) *Stats {
 func (g *gauges) host(h stats.HostSample) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.of(h.Identifier)
+	g.pendingSample(h.Identifier)
 	g.hosts[h.Identifier] = h
 }
 
@@ -130,7 +130,7 @@ func (s *Stats) fill(h stats.HostSample) {
 }
 
 // scaleToAllCores converts the CPU load of the processes from percent of one core to percent of all cores.
-func (s *Stats) share(cores int) {
+func (s *Stats) scaleToAllCores(cores int) {
 	for name, load := range s.Processes {
 		load[0] = float64(stats.Solaris(stats.Float(load[0]), cores))
 		s.Processes[name] = load
@@ -140,7 +140,8 @@ func (s *Stats) share(cores int) {
 func (g *gauges) process(p stats.ProcessSample) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.of(p.Identifier).Processes[process.ParseNamespec(p.Namespec).String()] = [2]Cell{float64(p.CPU), float64(p.Mem)}
+	g.pendingSample(p.Identifier).Processes[process.ParseNamespec(p.Namespec).String()] = [2]Cell{float64(p.CPU),
+		float64(p.Mem)}
 }
 
 // take returns the pending samples, sorted by node, and clears them.
@@ -150,7 +151,7 @@ func (g *gauges) take() (all []Stats) {
 	for _, s := range g.pending {
 		s.fill(g.hosts[s.Node])
 		if !g.irix {
-			s.share(len(s.CPU) - 1)
+			s.scaleToAllCores(len(s.CPU) - 1)
 		}
 		all = append(all, *s)
 	}

@@ -65,15 +65,15 @@ func newStream(epoch string) *stream {
 }
 
 // hasListeners reports whether a client is connected or may reconnect soon. If not, events need not be built.
-func (s *stream) wanted() bool {
+func (s *stream) hasListeners() bool {
 	return s.clients.Load() > 0 || time.Now().UnixNano() < s.keepUntil.Load()
 }
 
 // publish appends an event. Without listeners it drops the event, and clients that reconnect later must
 // resynchronize.
 func (s *stream) publish(event string, document any) {
-	if !s.wanted() {
-		s.forget()
+	if !s.hasListeners() {
+		s.invalidate()
 		return
 	}
 	m := message{event: event, data: encode(document)}
@@ -87,7 +87,7 @@ func (s *stream) publish(event string, document any) {
 }
 
 // invalidate discards all buffered events, which forces every client to resynchronize.
-func (s *stream) forget() {
+func (s *stream) invalidate() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.ring = nil
@@ -145,7 +145,7 @@ type client struct {
 type followed struct{ stop context.CancelFunc }
 
 // addClient registers a new client. It returns nil if maxClients are already connected.
-func (s *stream) enter(ctx context.Context) *client {
+func (s *stream) addClient(ctx context.Context) *client {
 	if s.clients.Add(1) > maxClients {
 		s.clients.Add(-1)
 		return nil
@@ -157,7 +157,7 @@ func (s *stream) enter(ctx context.Context) *client {
 	return c
 }
 
-func (s *stream) leave(c *client) {
+func (s *stream) removeClient(c *client) {
 	s.keepUntil.Store(time.Now().Add(keepTime).UnixNano())
 	s.clients.Add(-1)
 	s.mu.Lock()
@@ -173,7 +173,7 @@ func (s *stream) find(id string) *client {
 }
 
 // sendSamples queues statistics for the subscribed clients. Samples for a slow client are dropped.
-func (s *stream) samples(all []Stats) {
+func (s *stream) sendSamples(all []Stats) {
 	if len(all) == 0 {
 		return
 	}
@@ -206,25 +206,25 @@ func (c *client) wantsAny() bool {
 
 // serveStream sends changes as server-sent events until the client disconnects.
 func (d *Dashboard) serveStream(w http.ResponseWriter, r *http.Request) {
-	c := d.stream.enter(r.Context())
+	c := d.stream.addClient(r.Context())
 	if c == nil {
-		refuse(w, http.StatusServiceUnavailable, "too many pages are open")
+		writeError(w, http.StatusServiceUnavailable, "too many pages are open")
 		return
 	}
-	defer d.stats.demand(d.stream)
-	defer d.stream.leave(c)
+	defer d.stats.updateDemand(d.stream)
+	defer d.stream.removeClient(c)
 	h := w.Header()
 	h.Set("Content-Type", "text/event-stream")
 	h.Set("Cache-Control", "no-store")
 	h.Set("X-Accel-Buffering", "no") // disable buffering in reverse proxies
-	out := &sender{w: w, rc: http.NewResponseController(w), own: ownOf(r)}
+	out := &sender{w: w, rc: http.NewResponseController(w), scope: scopeOf(r)}
 	out.rc.SetReadDeadline(time.Time{}) // fails only if deadlines are not supported
 	// A browser that reconnects automatically sends the last event ID in a header. A page that reopens its
 	// stream sends the ID in the query.
 	from, hello := d.hello(c, cmp.Or(r.Header.Get("Last-Event-ID"), r.FormValue("last")))
 	out.raw("retry: 2000\n\n")
 	out.event(d.stream.epoch, from-1, hello)
-	if d.cfg.Rollouts != nil && out.own.all() {
+	if d.cfg.Rollouts != nil && out.scope.isUnrestricted() {
 		go d.followSets(r.Context(), c.side)
 	}
 	beat := time.NewTicker(heartbeat)
@@ -262,7 +262,7 @@ func (d *Dashboard) serveStream(w http.ResponseWriter, r *http.Request) {
 func (d *Dashboard) hello(c *client, last string) (from uint64, m message) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.tellChange()
+	d.publishChange()
 	var all *Snapshot
 	epoch, number, _ := strings.Cut(last, "-")
 	n, err := strconv.ParseUint(number, 10, 64)
@@ -271,7 +271,7 @@ func (d *Dashboard) hello(c *client, last string) (from uint64, m message) {
 	} else {
 		// Read the head before the snapshot, so that a concurrent job update is sent twice rather than lost.
 		from = d.stream.head()
-		all = own{caller.From(c.ctx)}.snapshot(d.snapshot())
+		all = scope{caller.From(c.ctx)}.filterSnapshot(d.snapshot())
 	}
 	return from, message{
 		event: "hello",
@@ -284,10 +284,10 @@ func (d *Dashboard) hello(c *client, last string) (from uint64, m message) {
 
 // sender writes events to one client, until the first error.
 type sender struct {
-	w   http.ResponseWriter
-	rc  *http.ResponseController
-	own own
-	err error
+	w     http.ResponseWriter
+	rc    *http.ResponseController
+	scope scope
+	err   error
 }
 
 func (s *sender) raw(text string) {
@@ -299,7 +299,7 @@ func (s *sender) raw(text string) {
 
 // event writes a message if the user may see it. The message gets an event ID unless epoch is empty.
 func (s *sender) event(epoch string, n uint64, m message) {
-	m, concerns := s.own.message(m)
+	m, concerns := s.scope.filterMessage(m)
 	if !concerns {
 		return
 	}
@@ -321,7 +321,7 @@ func (s *sender) flush() bool {
 func (d *Dashboard) serveWatching(w http.ResponseWriter, r *http.Request) {
 	c := d.stream.find(r.PathValue("conn"))
 	if c == nil {
-		refuse(w, http.StatusNotFound, "this stream has ended")
+		writeError(w, http.StatusNotFound, "this stream has ended")
 		return
 	}
 	var want Watching
@@ -329,15 +329,15 @@ func (d *Dashboard) serveWatching(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if len(want.Logs) > maxLogs {
-		refuse(w, http.StatusBadRequest, fmt.Sprintf("a page can follow %d logs", maxLogs))
+		writeError(w, http.StatusBadRequest, fmt.Sprintf("a page can follow %d logs", maxLogs))
 		return
 	}
-	if !ownOf(r).watching(want.Logs) {
-		refuse(w, http.StatusForbidden, notOwn)
+	if !scopeOf(r).allowsLogs(want.Logs) {
+		writeError(w, http.StatusForbidden, outOfScopeText)
 		return
 	}
 	d.watch(c, want)
-	d.stats.demand(d.stream)
+	d.stats.updateDemand(d.stream)
 	w.WriteHeader(http.StatusNoContent)
 }
 
@@ -360,14 +360,14 @@ func (d *Dashboard) watch(c *client, want Watching) {
 			c.logs[key] = f
 			go func() {
 				d.followLog(ctx, l, c.side)
-				c.ended(key, f)
+				c.removeLog(key, f)
 			}()
 		}
 	}
 }
 
 // removeLog unregisters a log whose follower has ended, so that the client can subscribe to it again.
-func (c *client) ended(key LogWatch, f *followed) {
+func (c *client) removeLog(key LogWatch, f *followed) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	f.stop()

@@ -22,7 +22,7 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/handlertest"
 )
 
-// told is an event of the stream as a page gets it.
+// told is a stream event as a client receives it.
 type told struct{ event, id, data string }
 
 // tab is a page that reads the stream.
@@ -30,7 +30,7 @@ type tab struct {
 	t      *testing.T
 	status int
 	conn   string
-	first  *Snapshot // of hello; nil when the last event was known
+	first  *Snapshot // from the hello event; nil if the stream was resumed
 	events chan told // closed at the end of the stream
 	last   string    // id
 	close  context.CancelFunc
@@ -190,7 +190,7 @@ func decode(t *testing.T, data []byte, into any) {
 	}
 }
 
-// copied is a document as it comes over the wire.
+// copied returns a document after a JSON round trip.
 func copied(t *testing.T, s *Snapshot) *Snapshot {
 	t.Helper()
 	c := new(Snapshot)
@@ -202,14 +202,14 @@ func copied(t *testing.T, s *Snapshot) *Snapshot {
 // look opens the stream without a network, as the page of a test.
 func (d *Dashboard) look(t *testing.T, last string) (*client, uint64, *Snapshot) {
 	t.Helper()
-	c := d.stream.enter(t.Context())
+	c := d.stream.addClient(t.Context())
 	from, m := d.hello(c, last)
 	var hello struct{ Snapshot *Snapshot }
 	decode(t, m.data, &hello)
 	return c, from, hello.Snapshot
 }
 
-// Whatever changes, the first snapshot with all that is told after it is what a new snapshot shows.
+// Applying all change events to the first snapshot yields the same state as a new snapshot.
 func TestFold(t *testing.T) {
 	for seed := range uint64(12) {
 		rnd := rand.New(rand.NewPCG(seed, 7))
@@ -243,7 +243,7 @@ func TestFold(t *testing.T) {
 				l.process(node, name, []process.State{process.Starting, process.Running, process.Stopping,
 					process.Stopped, process.Backoff}[rnd.IntN(5)])
 			}
-			if rnd.IntN(9) == 0 { // a node is called otherwise
+			if rnd.IntN(9) == 0 { // change the nick of a node
 				l.rename(nodes[rnd.IntN(3)], fmt.Sprint("nick", i))
 			}
 			if rnd.IntN(3) == 0 {
@@ -281,10 +281,10 @@ func (l *lab) rename(id, nick string) {
 			}
 		}
 	}
-	l.follow(&v)
+	l.applyView(&v)
 }
 
-// A page that comes back gets what it has missed when that is known, else everything.
+// A reconnecting client receives the missed events if they are still buffered, and a snapshot otherwise.
 func TestComeBack(t *testing.T) {
 	l := newLab(t, "", "loose")
 	c, from, all := l.look(t, "")
@@ -294,7 +294,7 @@ func TestComeBack(t *testing.T) {
 	l.process("n2", "loose", process.Starting)
 	l.flush()
 	id := func(n uint64) string { return fmt.Sprintf("%s-%d", l.stream.epoch, n) }
-	l.stream.leave(c)
+	l.stream.removeClient(c)
 	l.process("n2", "loose", process.Running) // while it is away
 	c, at, all := l.look(t, id(from))         // it has seen one event
 	if all != nil || at != from+1 {
@@ -308,7 +308,7 @@ func TestComeBack(t *testing.T) {
 	if want := []string{"sequence", "change", "moment", "sequence", "change"}; !slices.Equal(kinds, want) {
 		t.Errorf("missed %q, wanted %q", kinds, want)
 	}
-	l.stream.leave(c)
+	l.stream.removeClient(c)
 	head := l.stream.head()
 	for last, known := range map[string]bool{
 		id(head - 1):                             true,
@@ -326,7 +326,7 @@ func TestComeBack(t *testing.T) {
 		if (all == nil) != known || at != head {
 			t.Errorf("%q: from %d, snapshot %v", last, at, all != nil)
 		}
-		l.stream.leave(c)
+		l.stream.removeClient(c)
 	}
 	for range ringSize + 1 {
 		l.stream.publish("moment", Moment{})
@@ -334,15 +334,14 @@ func TestComeBack(t *testing.T) {
 	if c, _, all := l.look(t, id(head-1)); all == nil {
 		t.Error("what is not kept any more was promised")
 	} else {
-		l.stream.leave(c)
+		l.stream.removeClient(c)
 	}
 }
 
-// What happens when no page is open, and none is about to come back, is not encoded; whoever comes back after that begins anew. If nothing
-// happened, it goes on.
+// Without listeners, events are not encoded, and a later client must resynchronize unless nothing has changed.
 func TestNobodyListens(t *testing.T) {
 	happens := map[string]func(l *lab){
-		"a moment":    func(l *lab) { l.note(Moment{Kind: "job"}) },
+		"a moment":    func(l *lab) { l.addEvent(Moment{Kind: "job"}) },
 		"a job":       func(l *lab) { l.jobs.publishJob(Job{}) },
 		"a View":      func(l *lab) { l.process("n2", "loose", process.Starting) },
 		"a small one": func(l *lab) { l.rename("n2", "other") }, // without a moment
@@ -359,7 +358,7 @@ func TestNobodyListens(t *testing.T) {
 			l.flush()
 		},
 	}
-	for what, happen := range happens {
+	for query, happen := range happens {
 		synctest.Test(t, func(t *testing.T) {
 			l := newLab(t, "", "loose")
 			c, _, _ := l.look(t, "")
@@ -367,22 +366,22 @@ func TestNobodyListens(t *testing.T) {
 			l.flush()
 			last := fmt.Sprintf("%s-%d", l.stream.epoch, l.stream.head()-1)
 			nick := l.view.Instance("n2").Nick
-			l.stream.leave(c)
+			l.stream.removeClient(c)
 			time.Sleep(keepTime + time.Second)
-			if l.stream.wanted() {
+			if l.stream.hasListeners() {
 				t.Fatal("it is wanted")
 			}
 			kept := len(l.stream.ring)
 			happen(l)
 			if len(l.stream.ring) > kept {
-				t.Errorf("%s: it is kept", what)
+				t.Errorf("%s: it is kept", query)
 			}
 			_, from, all := l.look(t, last)
 			renamed := l.view.Instance("n2").Nick != nick
 			events, _, _ := l.stream.read(from)
-			missed := all == nil && what != "nothing" && !(renamed && len(events) == 1 && events[0].event == "change")
-			if missed || what == "nothing" && all != nil {
-				t.Errorf("%s: snapshot %v, then %q", what, all != nil, events)
+			missed := all == nil && query != "nothing" && !(renamed && len(events) == 1 && events[0].event == "change")
+			if missed || query == "nothing" && all != nil {
+				t.Errorf("%s: snapshot %v, then %q", query, all != nil, events)
 			}
 		})
 	}
@@ -392,22 +391,22 @@ func TestNobodyListens(t *testing.T) {
 func TestUnwanted(t *testing.T) {
 	l := newLab(t, "", "loose")
 	l.process("n1", "loose", process.Starting, process.Running)
-	l.note(Moment{})
+	l.addEvent(Moment{})
 	l.flush()
 	l.stream.publish("x", func() {}) // which cannot be encoded
-	if len(l.stream.ring) != 0 || l.stream.wanted() {
+	if len(l.stream.ring) != 0 || l.stream.hasListeners() {
 		t.Error("events are kept for nobody")
 	}
 }
 
-// A node that the cluster has forgotten makes all pages begin anew: no change tells it.
+// Removing a node forces all clients to resynchronize, because Change cannot express it.
 func TestForgottenNode(t *testing.T) {
 	l := newLab(t, "")
 	site := handlertest.Serve(t, l)
 	p := open(t, site, "")
 	v := *l.view
 	v.Instances = v.Instances[:2]
-	l.follow(&v)
+	l.applyView(&v)
 	l.flush()
 	p.until("resync")
 	p.ended()
@@ -433,7 +432,7 @@ func (s *stuck) Write(p []byte) (int, error) {
 
 func (s *stuck) Flush() {}
 
-// A browser that is too slow for what happens is told to begin anew, and nobody waits for it.
+// A client that is too slow must resynchronize, and never blocks the dashboard.
 func TestSlowClient(t *testing.T) {
 	l := newLab(t, "", "loose")
 	w := &stuck{httptest.NewRecorder(), make(chan struct{}), make(chan struct{}), strings.Builder{}}
@@ -444,7 +443,7 @@ func TestSlowClient(t *testing.T) {
 	}()
 	<-w.began
 	for range ringSize + 1 {
-		l.note(Moment{Kind: "job", Text: "x"})
+		l.addEvent(Moment{Kind: "job", Text: "x"})
 	}
 	close(w.free)
 	<-done
@@ -457,7 +456,8 @@ func TestSlowClient(t *testing.T) {
 	}
 }
 
-// The stream over HTTP: everything at first, then changes, moments and comments; the statistics and logs that a page wants; its end.
+// The HTTP stream sends a snapshot, then changes, events, comments and the subscribed statistics and logs,
+// until it ends.
 func TestStream(t *testing.T) {
 	l := newLab(t, "", "loose")
 	site := handlertest.Serve(t, l)
@@ -540,7 +540,8 @@ func TestStream(t *testing.T) {
 	if p.first != nil {
 		t.Error("everything is told again")
 	}
-	for query, known := range map[string]bool{"?last=" + last: true, "?last=other": false, "": false} { // of a page that has closed its stream
+	// a page that reopens its stream
+	for query, known := range map[string]bool{"?last=" + last: true, "?last=other": false, "": false} {
 		a := openAt(t, site+"/ui/api/stream"+query, "")
 		if (a.first == nil) != known {
 			t.Errorf("%q: snapshot %v", query, a.first != nil)
@@ -580,7 +581,7 @@ func TestHeartbeat(t *testing.T) {
 func TestTooManyPages(t *testing.T) {
 	l := newLab(t, "")
 	for range maxClients {
-		if l.stream.enter(t.Context()) == nil {
+		if l.stream.addClient(t.Context()) == nil {
 			t.Fatal("refused too early")
 		}
 	}
@@ -591,10 +592,10 @@ func TestTooManyPages(t *testing.T) {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
 	for _, c := range l.stream.all {
-		l.stream.leave(c)
+		l.stream.removeClient(c)
 		break
 	}
-	if l.stream.enter(t.Context()) == nil {
+	if l.stream.addClient(t.Context()) == nil {
 		t.Error("refused after one has left")
 	}
 }

@@ -36,7 +36,7 @@ func (d *Dashboard) timeline(ctx context.Context, f *entryFilter, limit int) ([]
 		return nil, err
 	}
 	decisions := slices.DeleteFunc(slices.Clone(found), func(e Entry) bool { return e.Kind != string(records.Master) })
-	reader := own{caller.From(ctx)}
+	reader := scope{caller.From(ctx)}
 	d.mu.Lock()
 	v, moments := d.view, d.past.latest(maxMoments)
 	d.mu.Unlock()
@@ -45,7 +45,8 @@ func (d *Dashboard) timeline(ctx context.Context, f *entryFilter, limit int) ([]
 			continue
 		}
 		e := d.momentEntry(m)
-		if f.passes(&e) && (reader.all() || reader.moment(&m)) && !slices.ContainsFunc(decisions, e.repeats) {
+		if f.passes(&e) && (reader.isUnrestricted() || reader.allowsEvent(&m)) &&
+			!slices.ContainsFunc(decisions, e.repeats) {
 			found = append(found, e)
 		}
 	}
@@ -73,7 +74,7 @@ func (d *Dashboard) recordedEntries(ctx context.Context, f *entryFilter, limit i
 	seen := map[string]bool{}
 	v := d.current()
 	for n, until := firstRecords, f.until; ; n = moreRecords {
-		list, err := d.readRecords(ctx, f.narrowed(until, n))
+		list, err := d.readRecords(ctx, f.historyOptions(until, n))
 		if err != nil {
 			return nil, err
 		}

@@ -13,7 +13,8 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// story makes records of the process job, one each second, of lines such as "n1 EXITED: exit status 0".
+// story builds history records for the process "job", one per second, from lines such as "n1 EXITED: exit
+// status 0".
 func story(lines ...string) (list []records.Record) {
 	for i, line := range lines {
 		node, text, _ := strings.Cut(line, " ")
@@ -32,7 +33,7 @@ func story(lines ...string) (list []records.Record) {
 	return list
 }
 
-// The filter finds old records like new ones, an export has all of them, and a change of a process is there once.
+// The filter also finds old records, an export includes all of them, and no process change is listed twice.
 func TestTimeline(t *testing.T) {
 	const many = firstRecords + moreRecords + 500
 	all := story(append([]string{"n2 EXITED: exit status 3, not expected"},

@@ -11,11 +11,12 @@ import (
 	record "github.com/supvisors/supvisors/internal/history"
 )
 
-// TestTokens has everybody make, see and revoke tokens as the page does. Only admins can, and nobody in particular where there is no login.
+// TestTokens creates, lists and revokes tokens as each kind of user. Only admins may, and anonymous clients if
+// no login is required.
 func TestTokens(t *testing.T) {
 	d := newAlone(t, "")
 	var err error
-	if d.table, err = api.Table(api.Deps{Supervisor: d.sup.Supervisor, Log: d.sup.Log, History: &record.Log{}, // there are no such rows without one
+	if d.table, err = api.Table(api.Deps{Supervisor: d.sup.Supervisor, Log: d.sup.Log, History: &record.Log{}, // the token methods require a history
 		Tokens: auth.NewTokens(nil, func([]auth.Token) error { return nil })}); err != nil {
 		t.Fatal(err)
 	}

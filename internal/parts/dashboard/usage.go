@@ -32,7 +32,7 @@ type Usage struct {
 // serveUsage responds with the recent resource usage of a node's host and of the named programs.
 func (d *Dashboard) serveUsage(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
-	of, ok := d.nodeOf(w, q)
+	nodeID, ok := d.requestedNode(w, q)
 	if !ok {
 		return
 	}
@@ -40,16 +40,16 @@ func (d *Dashboard) serveUsage(w http.ResponseWriter, r *http.Request) {
 	seconds, err := strconv.Atoi(q.Get("seconds"))
 	switch {
 	case err != nil || seconds <= 0:
-		refuse(w, http.StatusBadRequest, fmt.Sprintf("seconds: %q is not a number of seconds", q.Get("seconds")))
+		writeError(w, http.StatusBadRequest, fmt.Sprintf("seconds: %q is not a number of seconds", q.Get("seconds")))
 		return
 	case len(names) > maxCompared:
-		refuse(w, http.StatusBadRequest, fmt.Sprintf("no more than %d processes can be compared", maxCompared))
+		writeError(w, http.StatusBadRequest, fmt.Sprintf("no more than %d processes can be compared", maxCompared))
 		return
-	case of != d.current().Self.Identifier:
-		d.forward(w, r, of, "usage", url.Values{"process": {q.Get("process")}, "seconds": {q.Get("seconds")}})
+	case nodeID != d.current().Self.Identifier:
+		d.forward(w, r, nodeID, "usage", url.Values{"process": {q.Get("process")}, "seconds": {q.Get("seconds")}})
 		return
 	case d.cfg.Usage == nil:
-		refuse(w, http.StatusNotFound, "no usage is recorded, because history=false is set in [supervisord]")
+		writeError(w, http.StatusNotFound, "no usage is recorded, because history=false is set in [supervisord]")
 		return
 	}
 	for i, name := range names {
@@ -59,15 +59,15 @@ func (d *Dashboard) serveUsage(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 	h, err := d.cfg.Usage.Read(ctx, names, time.Duration(min(seconds, 1e6))*time.Second)
 	if err != nil {
-		refuse(w, http.StatusServiceUnavailable,
+		writeError(w, http.StatusServiceUnavailable,
 			"the usage cannot be read: the disk of the state folder does not answer")
 		return
 	}
-	answer(w, http.StatusOK, d.share(h))
+	writeJSON(w, http.StatusOK, d.scaleUsage(h))
 }
 
 // scaleUsage converts CPU loads to percent of all cores, unless stats_irix_mode selects percent of one core.
-func (d *Dashboard) share(h usage.History) Usage {
+func (d *Dashboard) scaleUsage(h usage.History) Usage {
 	if d.cfg.Statistics == nil || d.cfg.Irix {
 		return Usage{History: h, Cores: 1}
 	}
@@ -84,7 +84,7 @@ func (d *Dashboard) share(h usage.History) Usage {
 
 // markRemoteProcesses informs the usage recorder of processes that run only on other nodes, so that it does not
 // count them as down.
-func (d *Dashboard) upElsewhere(before, v *cluster.View) {
+func (d *Dashboard) markRemoteProcesses(before, v *cluster.View) {
 	if d.cfg.Usage == nil {
 		return
 	}

@@ -35,7 +35,7 @@ func total(seconds []float64) (sum float64) {
 	return sum
 }
 
-// A program is missed from its failure until it is up again, here or on another node.
+// A program counts as down from its failure until it runs again on any node.
 func TestUsage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t, "", "shop:db", "loose")
@@ -90,7 +90,7 @@ func TestUsage(t *testing.T) {
 	})
 }
 
-// What another node has kept comes through any node.
+// The usage history of a node can be read through any other node.
 func TestUsageElsewhere(t *testing.T) {
 	desks := newNodes(t, "[program:one]\ncommand=PLAY idle\nautostart=false\n")
 	desks[1].cfg.Usage.State(process.Info{Group: "one", Name: "one", State: process.Running})

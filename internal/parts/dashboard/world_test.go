@@ -34,11 +34,11 @@ type desk struct {
 	local *local
 	site  string
 	calls handlertest.Notes
-	notes *handlertest.Notes // where calls are noted
+	notes *handlertest.Notes // records the RPC calls
 	nick  string
-	fake  atomic.Bool // the rows are only noted
+	fake  atomic.Bool // if set, RPC calls are recorded but not executed
 	table Table
-	end   func() // of its node
+	end   func() // stops the node
 }
 
 // local connects a Supervisor with its node, as the daemon does.
@@ -98,7 +98,7 @@ func (d *desk) Call(ctx context.Context, name string, params []any) (any, error)
 func newAlone(t *testing.T, programs string) *desk {
 	t.Helper()
 	d := newUnvisited(t, programs)
-	d.Dashboard.begin()
+	d.Dashboard.ensureStarted()
 	d.sup.Start()
 	return d
 }
@@ -259,9 +259,9 @@ func newNodes(t *testing.T, programs string, more ...string) [2]*desk {
 }
 
 // until waits until a snapshot satisfies a condition.
-func (d *desk) until(what string, met func(*Snapshot) bool) {
+func (d *desk) until(query string, met func(*Snapshot) bool) {
 	d.t.Helper()
-	supervisortest.Until(d.t, what, func() bool { return met(d.Snapshot()) })
+	supervisortest.Until(d.t, query, func() bool { return met(d.Snapshot()) })
 }
 
 // shows waits until a process is in a state.
@@ -317,7 +317,7 @@ func (d *desk) ask(request string) (job Job) {
 	return job
 }
 
-// done does a job and returns what became of it.
+// done runs a job and returns its result.
 func (d *desk) done(request string) Job {
 	d.t.Helper()
 	return d.wait(d.ask(request))

@@ -39,8 +39,8 @@ func ParseHeader(name string) (Header, error) {
 }
 
 // headerSet is a bit set of headers.
-type set uint32
+type headerSet uint32
 
-const all set = 1<<headers - 1
+const all headerSet = 1<<headers - 1
 
-func (s set) has(h Header) bool { return s&(1<<h) != 0 }
+func (s headerSet) has(h Header) bool { return s&(1<<h) != 0 }

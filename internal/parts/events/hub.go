@@ -24,7 +24,7 @@ func NewHub() *Hub {
 }
 
 // Wants reports whether any client has subscribed to header. If not, the caller need not build the message.
-func (h *Hub) Wants(header Header) bool { return set(h.wanted.Load()).has(header) }
+func (h *Hub) Wants(header Header) bool { return headerSet(h.wanted.Load()).has(header) }
 
 // Demand returns a channel that is signaled when the result of Wants changes for any header. Pending signals
 // are coalesced, and there must be only one receiver.
@@ -61,15 +61,15 @@ func (h *Hub) offer(s *subscriber, wire []byte) {
 		s.lost.Add(1)
 		return
 	}
-	s.overflown = true
+	s.overflowed = true
 	h.remove(s)
 }
 
 // join registers a new subscriber. The caller must eventually call leave.
-func (h *Hub) join(f form, wants set) *subscriber { return h.joinFor(f, wants, nil) }
+func (h *Hub) join(f wireFormat, wants headerSet) *subscriber { return h.joinFor(f, wants, nil) }
 
 // joinFor is like join, but delivers only the messages for which visible returns true.
-func (h *Hub) joinFor(f form, wants set, visible func(body []byte) bool) *subscriber {
+func (h *Hub) joinFor(f wireFormat, wants headerSet, visible func(body []byte) bool) *subscriber {
 	s := &subscriber{form: f, queue: make(chan []byte, queueLength), visible: visible}
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -79,7 +79,7 @@ func (h *Hub) joinFor(f form, wants set, visible func(body []byte) bool) *subscr
 }
 
 // subscribe replaces the subscriptions of s. It does nothing after s has left.
-func (h *Hub) subscribe(s *subscriber, wants set) {
+func (h *Hub) subscribe(s *subscriber, wants headerSet) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if _, ok := h.subscribers[s]; ok {
@@ -102,8 +102,8 @@ func (h *Hub) remove(s *subscriber) {
 	close(s.queue)
 }
 
-func (h *Hub) want(s *subscriber, wants set) {
-	var wanted set
+func (h *Hub) want(s *subscriber, wants headerSet) {
+	var wanted headerSet
 	for header := range Header(headers) {
 		if s.wants.has(header) {
 			h.counts[header]--
@@ -116,7 +116,7 @@ func (h *Hub) want(s *subscriber, wants set) {
 		}
 	}
 	s.wants = wants
-	if set(h.wanted.Swap(uint32(wanted))) == wanted {
+	if headerSet(h.wanted.Swap(uint32(wanted))) == wanted {
 		return
 	}
 	select {
@@ -127,20 +127,20 @@ func (h *Hub) want(s *subscriber, wants set) {
 
 // subscriber is the hub's state for one client.
 type subscriber struct {
-	form      form
-	wants     set                    // guarded by Hub.mu
-	queue     chan []byte            // encoded messages; filled and closed under Hub.mu
-	visible   func(body []byte) bool // filters the client's messages; nil allows all
-	overflown bool                   // the queue was closed because it was full; read only after the close
-	lost      atomic.Uint64          // dropped messages; reset when they are logged
+	form       wireFormat
+	wants      headerSet              // guarded by Hub.mu
+	queue      chan []byte            // encoded messages; filled and closed under Hub.mu
+	visible    func(body []byte) bool // filters the client's messages; nil allows all
+	overflowed bool                   // the queue was closed because it was full; read only after the close
+	lost       atomic.Uint64          // dropped messages; reset when they are logged
 }
 
 // wireFormat is the encoding of messages for a client. It also decides what happens when the queue is full:
 // ZeroMQ clients lose messages, and WebSocket clients are disconnected.
-type form int
+type wireFormat int
 
 const (
-	text form = iota
+	text wireFormat = iota
 	pub
 	oldPub // ZMTP 1.0 framing
 

@@ -24,7 +24,7 @@ func TestHeaders(t *testing.T) {
 	}
 }
 
-// TestDemand goes through the life of a few subscribers and compares what the hub wants, and whether it has told.
+// TestDemand adds and removes subscribers, and checks Wants and the Demand signal after each step.
 func TestDemand(t *testing.T) {
 	h := NewHub()
 	var a, b *subscriber
@@ -77,7 +77,7 @@ func queued(s *subscriber) (messages []string) {
 	return messages
 }
 
-// TestPublish checks who is told what, in which form and order, and that the body may be used again.
+// TestPublish checks the recipients, format and order of messages, and that the body may be reused.
 func TestPublish(t *testing.T) {
 	h := NewHub()
 	web, zero, none := h.join(text, matching("e")), h.join(pub, all), h.join(text, 0)
@@ -109,7 +109,7 @@ func TestPublishEncodesOnce(t *testing.T) {
 	for f := range forms {
 		wires[f] = map[*byte]bool{}
 		for range 3 {
-			subscribers = append(subscribers, h.join(form(f), all))
+			subscribers = append(subscribers, h.join(wireFormat(f), all))
 		}
 	}
 	h.Publish(Process, []byte(`{}`))
@@ -121,7 +121,8 @@ func TestPublishEncodesOnce(t *testing.T) {
 	}
 }
 
-// TestFullQueue: a WebSocket client gets what came before the gap and is out, a ZeroMQ client misses what does not fit.
+// TestFullQueue checks that a WebSocket client is disconnected after its queued messages, and a ZeroMQ client
+// loses the overflow.
 func TestFullQueue(t *testing.T) {
 	h := NewHub()
 	web, zero := h.join(text, all), h.join(pub, all)
@@ -132,8 +133,8 @@ func TestFullQueue(t *testing.T) {
 	for wire := range web.queue { // ends because it is closed
 		got = append(got, number(string(wire)))
 	}
-	if !slices.Equal(got, upTo(queueLength)) || !web.overflown {
-		t.Errorf("websocket: %d messages, overflown %v", len(got), web.overflown)
+	if !slices.Equal(got, upTo(queueLength)) || !web.overflowed {
+		t.Errorf("websocket: %d messages, overflown %v", len(got), web.overflowed)
 	}
 	if got := queued(zero); len(got) != queueLength || number(got[queueLength-1]) != queueLength-1 ||
 		zero.lost.Load() != 5 {
@@ -159,7 +160,7 @@ func TestManyPublishers(t *testing.T) {
 		})
 		wg.Go(func() {
 			for range messages {
-				s := h.join(form(p%forms), all)
+				s := h.join(wireFormat(p%forms), all)
 				h.subscribe(s, matching("p"))
 				h.leave(s)
 			}
@@ -188,7 +189,7 @@ func TestManyPublishers(t *testing.T) {
 	}
 }
 
-// BenchmarkPublish tells a message of a usual size to clients who take it at once.
+// BenchmarkPublish publishes a typical message to clients that read immediately.
 func BenchmarkPublish(b *testing.B) {
 	payload := body(1, 400)
 	for f, name := range []string{text: "ws", pub: "zmq"} {
@@ -197,7 +198,7 @@ func BenchmarkPublish(b *testing.B) {
 				h := NewHub()
 				subscribers := make([]*subscriber, clients)
 				for i := range subscribers {
-					subscribers[i] = h.join(form(f), all)
+					subscribers[i] = h.join(wireFormat(f), all)
 				}
 				b.ReportAllocs()
 				for b.Loop() {

@@ -16,14 +16,14 @@ import (
 	"time"
 )
 
-// patience is how long a test waits for what must come.
+// patience is the timeout for expected events in tests.
 const patience = 20 * time.Second
 
 type door interface {
 	Serve(context.Context, net.Listener) error
 }
 
-// journal is a log that can be asked what is in it.
+// journal is a searchable in-memory log.
 type journal struct {
 	mu  sync.Mutex
 	buf bytes.Buffer
@@ -45,8 +45,9 @@ func (j *journal) lines(s string) []string {
 		func(l string) bool { return !strings.Contains(l, s) })
 }
 
-// serve opens d on a port of its own. The returned function shuts it and returns what Serve has; it is called at the end in any case.
-func serve(t testing.TB, d door) (addr string, shut func() error) {
+// serve runs d on a new port. The returned function, which also runs at cleanup, stops d and returns the error
+// of Serve.
+func serve(t testing.TB, d door) (addr string, cancel func() error) {
 	t.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -103,7 +104,7 @@ func body(n, size int) []byte {
 	return []byte(head + strings.Repeat("x", max(size-len(head)-2, 0)) + `"}`)
 }
 
-// number returns what body was made of.
+// number extracts the number from a message made by body.
 func number(b string) (n int) {
 	_, object, _ := strings.Cut(b, "{")
 	if _, err := fmt.Sscanf(object, `"n": %d,`, &n); err != nil {
@@ -120,7 +121,7 @@ func upTo(n int) []int {
 	return s
 }
 
-// pipes is a listener in memory, for bubbles.
+// pipes is an in-memory listener for synctest bubbles.
 type pipes struct {
 	conns chan net.Conn
 	done  chan struct{}
@@ -156,7 +157,7 @@ func (p *pipes) dial(t testing.TB) net.Conn {
 	return here
 }
 
-// peer is a ZMTP client written from the specification alone, to check the door with.
+// peer is an independent ZMTP client, written from the specification, that tests the server.
 type peer struct {
 	t testing.TB
 	net.Conn

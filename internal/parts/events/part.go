@@ -48,7 +48,7 @@ func (p *Part) Open(b *base.Base) error {
 	if p.link == config.ZMQ && p.gate.Asks() {
 		p.log.Warn("event_link=ZMQ asks for no login: every client that reaches its port gets all events; event_link=WS asks for a login", "port", p.address.Port)
 	}
-	b.AddAudience(audience{p.hub})
+	b.AddAudience(subscribers{p.hub})
 	return nil
 }
 
@@ -63,22 +63,22 @@ func eventPort(cfg *config.Config, self string) int {
 }
 
 // subscribers adapts a Hub to the daemon's publisher, which names headers by string.
-type audience struct{ hub *Hub }
+type subscribers struct{ hub *Hub }
 
-func (a audience) Wants(header string) bool {
+func (a subscribers) Wants(header string) bool {
 	h, err := ParseHeader(header)
 	return err == nil && a.hub.Wants(h)
 }
 
-func (a audience) Listens(header string) bool { return a.Wants(header) }
+func (a subscribers) Listens(header string) bool { return a.Wants(header) }
 
-func (a audience) Publish(header string, body []byte) {
+func (a subscribers) Publish(header string, body []byte) {
 	if h, err := ParseHeader(header); err == nil {
 		a.hub.Publish(h, body)
 	}
 }
 
-func (a audience) Demand() <-chan struct{} { return a.hub.Demand() }
+func (a subscribers) Demand() <-chan struct{} { return a.hub.Demand() }
 
 // Run serves event clients until ctx is done.
 func (p *Part) Run(ctx context.Context) {

@@ -108,7 +108,7 @@ func (p *program) numbers() (int, error) {
 
 func TestPythonWebSocket(t *testing.T) {
 	h := NewHub()
-	addr, shut := serve(t, quiet(h))
+	addr, cancel := serve(t, quiet(h))
 	p := start(t, "websockets", "ws", "ws://"+addr+"/process/event")
 	everything := start(t, "websockets", "ws", "ws://"+addr+"/all")
 	await(t, h, Supvisors, Instance, Application, Process, Event, HostStatistics, ProcessStatistics)
@@ -122,7 +122,7 @@ func TestPythonWebSocket(t *testing.T) {
 	everything.expect("closed 1000")
 	await(t, h, Process, Event)
 	h.Publish(Event, []byte(`{"last": true}`))
-	shut()
+	cancel()
 	p.expect(`event {"last": true}`, "closed 1001")
 }
 
@@ -167,12 +167,12 @@ func TestPythonZMQ(t *testing.T) {
 // TestPythonZMQComesBack: a socket of ZeroMQ connects again by itself and tells its subscriptions again.
 func TestPythonZMQComesBack(t *testing.T) {
 	h := NewHub()
-	addr, shut := serve(t, NewZMQ(h, slog.New(slog.DiscardHandler)))
+	addr, cancel := serve(t, NewZMQ(h, slog.New(slog.DiscardHandler)))
 	p := start(t, "zmq", "SUB", "tcp://"+addr)
 	p.say("+event")
 	await(t, h, Event)
 	h.Publish(Event, []byte(`{"n": 1}`))
-	shut()
+	cancel()
 	await(t, h)
 	p.expect(`event {"n": 1}`)
 	ln, err := net.Listen("tcp", addr)
@@ -185,7 +185,7 @@ func TestPythonZMQComesBack(t *testing.T) {
 	p.expect(`event {"n": 2}`)
 }
 
-// TestPythonMany: four kinds of clients of both doors get everything in order, and a fifth that reads nothing disturbs nobody.
+// TestPythonMany checks that four kinds of clients receive all messages in order while a fifth reads nothing.
 func TestPythonMany(t *testing.T) {
 	h := NewHub()
 	web, _ := serve(t, quiet(h))

@@ -31,10 +31,10 @@ const (
 // to, "all" selects every header, and unknown names are ignored. Incoming messages are discarded. A browser
 // whose Origin is another host is rejected, so that foreign pages cannot read the events.
 type WebSocket struct {
-	hub     *Hub
-	logger  *slog.Logger
-	crowd   *crowd
-	outside complaints
+	hub      *Hub
+	logger   *slog.Logger
+	conns    *connSet
+	warnings warnLimiter
 
 	// Require is middleware that authenticates clients; nil admits all. Visible returns the message filter of a
 	// client; nil allows all messages.
@@ -44,7 +44,7 @@ type WebSocket struct {
 
 // NewWebSocket returns a WebSocket server for the messages of hub.
 func NewWebSocket(hub *Hub, logger *slog.Logger) *WebSocket {
-	return &WebSocket{hub: hub, logger: logger, crowd: newCrowd(), outside: complaints{logger: logger}}
+	return &WebSocket{hub: hub, logger: logger, conns: newConnSet(), warnings: warnLimiter{logger: logger}}
 }
 
 // connKey is the key of the net.Conn in the context of its requests.
@@ -53,9 +53,12 @@ type connKey struct{}
 // Serve accepts clients on ln until ctx is done or ln fails, closes ln, and waits for all clients to
 // disconnect. It returns nil if ctx is done. It must be called only once.
 func (d *WebSocket) Serve(ctx context.Context, ln net.Listener) error {
-	open, shut := context.WithCancel(ctx)
-	defer shut()
-	var admit http.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { d.admit(open, w, r) })
+	open, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var admit http.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		d.serveClient(open, w,
+			r)
+	})
 	if d.Require != nil {
 		admit = d.Require(admit)
 	}
@@ -65,7 +68,7 @@ func (d *WebSocket) Serve(ctx context.Context, ln net.Listener) error {
 		ReadTimeout:       handshakeTimeout,
 		WriteTimeout:      handshakeTimeout,
 		MaxHeaderBytes:    maxHandshakeBytes,
-		ConnState:         d.follow,
+		ConnState:         d.trackConn,
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
 			return context.WithValue(ctx, connKey{}, c)
 		},
@@ -73,8 +76,8 @@ func (d *WebSocket) Serve(ctx context.Context, ln net.Listener) error {
 	}
 	context.AfterFunc(open, func() { srv.Close() })
 	err := srv.Serve(ln)
-	shut()
-	d.crowd.disperse()
+	cancel()
+	d.conns.shutdown()
 	if ctx.Err() != nil {
 		return nil
 	}
@@ -83,21 +86,21 @@ func (d *WebSocket) Serve(ctx context.Context, ln net.Listener) error {
 
 // trackConn counts connections from the moment they are accepted. Upgraded connections are hijacked, so
 // serveClient removes those itself.
-func (d *WebSocket) follow(conn net.Conn, state http.ConnState) {
+func (d *WebSocket) trackConn(conn net.Conn, state http.ConnState) {
 	switch state {
 	case http.StateNew:
-		if !d.crowd.enter(conn, maxClients+maxRefused) {
-			d.outside.warn("too many websocket connections, one is closed", "client", conn.RemoteAddr())
+		if !d.conns.add(conn, maxClients+maxRefused) {
+			d.warnings.warn("too many websocket connections, one is closed", "client", conn.RemoteAddr())
 			conn.Close()
 		}
 	case http.StateClosed:
-		d.crowd.leave(conn)
+		d.conns.remove(conn)
 	}
 }
 
 // serveClient performs the handshake and serves the client until it disconnects.
-func (d *WebSocket) admit(open context.Context, w http.ResponseWriter, r *http.Request) {
-	if d.crowd.size() > maxClients {
+func (d *WebSocket) serveClient(open context.Context, w http.ResponseWriter, r *http.Request) {
+	if d.conns.size() > maxClients {
 		d.refuse(w, r, http.StatusServiceUnavailable, "too many websocket clients, one is refused")
 		return
 	}
@@ -116,7 +119,7 @@ func (d *WebSocket) admit(open context.Context, w http.ResponseWriter, r *http.R
 		visible = d.Visible(r)
 	}
 	conn := r.Context().Value(connKey{}).(net.Conn)
-	defer d.crowd.leave(conn)
+	defer d.conns.remove(conn)
 	ws.SetReadLimit(maxIncoming)
 	c := &wsClient{
 		hub:    d.hub,
@@ -132,7 +135,7 @@ func (d *WebSocket) admit(open context.Context, w http.ResponseWriter, r *http.R
 }
 
 func (d *WebSocket) refuse(w http.ResponseWriter, r *http.Request, status int, msg string) {
-	d.outside.warn(msg, "client", r.RemoteAddr, "origin", r.Header.Get("Origin"))
+	d.warnings.warn(msg, "client", r.RemoteAddr, "origin", r.Header.Get("Origin"))
 	w.Header().Set("Connection", "close")
 	http.Error(w, http.StatusText(status), status)
 }
@@ -150,8 +153,8 @@ func sameHost(r *http.Request) bool {
 }
 
 // requested returns the headers that a URL path subscribes to.
-func requested(path string) set {
-	var wants set
+func requested(path string) headerSet {
+	var wants headerSet
 	for name := range strings.SplitSeq(path, "/") {
 		if name == "all" {
 			return all
@@ -178,8 +181,8 @@ func (c *wsClient) run(open context.Context) {
 	stop := context.AfterFunc(open, func() { c.hub.leave(c.sub) })
 	defer stop()
 	var others sync.WaitGroup
-	others.Go(c.listen)
-	others.Go(func() { c.watch(done) })
+	others.Go(c.readLoop)
+	others.Go(func() { c.pingLoop(done) })
 	c.writeQueue(open)
 	close(done)
 	others.Wait()
@@ -196,7 +199,7 @@ func (c *wsClient) writeQueue(open context.Context) {
 		}
 	}
 	switch {
-	case c.sub.overflown:
+	case c.sub.overflowed:
 		c.logger.Warn("websocket client was too slow and is closed", "queue", queueLength)
 		c.close(websocket.StatusTryAgainLater, "too slow")
 	case open.Err() != nil:
@@ -221,7 +224,7 @@ func (c *wsClient) close(code websocket.StatusCode, reason string) {
 
 // readLoop discards incoming messages until the client disconnects or violates the protocol. Reading also
 // responds to pings.
-func (c *wsClient) listen() {
+func (c *wsClient) readLoop() {
 	defer c.hub.leave(c.sub)
 	for {
 		_, r, err := c.ws.Reader(context.Background())
@@ -236,7 +239,7 @@ func (c *wsClient) listen() {
 }
 
 // pingLoop detects dead clients by sending periodic pings.
-func (c *wsClient) watch(done <-chan struct{}) {
+func (c *wsClient) pingLoop(done <-chan struct{}) {
 	ticker := time.NewTicker(pingInterval)
 	defer ticker.Stop()
 	for {

@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// browser is a WebSocket client written from RFC 6455 alone, to check the door with.
+// browser is an independent WebSocket client, written from RFC 6455, that tests the server.
 type browser struct {
 	t testing.TB
 	net.Conn
@@ -163,7 +163,7 @@ func TestWebSocketPaths(t *testing.T) {
 	} {
 		t.Run(path, func(t *testing.T) {
 			h := NewHub()
-			addr, shut := serve(t, quiet(h))
+			addr, cancel := serve(t, quiet(h))
 			b := dialBrowser(t, addr).open(path)
 			await(t, h, want...)
 			b.say(wsPing, "it is open")
@@ -174,7 +174,7 @@ func TestWebSocketPaths(t *testing.T) {
 			for _, header := range want {
 				b.expect(wsText, `["`+header.String()+`", {}]`)
 			}
-			go shut()
+			go cancel()
 			b.goodbye(1001, "")
 			await(t, h)
 		})
@@ -215,13 +215,13 @@ func TestWebSocketOrigin(t *testing.T) {
 	} {
 		var log journal
 		h := NewHub()
-		addr, shut := serve(t, NewWebSocket(h, log.logger()))
+		addr, cancel := serve(t, NewWebSocket(h, log.logger()))
 		b := dialBrowser(t, addr)
 		if status := b.ask("/all", "Origin: "+c.origin+"\r\n"); status != c.status {
 			t.Errorf("%q: %d, want %d", c.origin, status, c.status)
 		}
 		b.Close()
-		shut()
+		cancel()
 		if lines := log.lines("page of another host"); len(lines) != (c.status-101)/302 {
 			t.Errorf("%q: log %q", c.origin, lines)
 		}
@@ -270,7 +270,8 @@ func TestWebSocketHandshakes(t *testing.T) {
 	}
 }
 
-// TestWebSocketListens: what the client says is thrown away up to a limit, and ends the client if it makes no sense.
+// TestWebSocketListens checks that client messages are discarded up to a limit, and that invalid frames
+// disconnect the client.
 func TestWebSocketListens(t *testing.T) {
 	h := NewHub()
 	addr, _ := serve(t, quiet(h))
@@ -349,7 +350,7 @@ func TestWebSocketStuckClient(t *testing.T) {
 	}
 }
 
-// TestWebSocketComeAndGo: clients leave, with or without a word, and come back while messages flow; who stays misses nothing.
+// TestWebSocketComeAndGo checks that connected clients miss nothing while others disconnect and reconnect.
 func TestWebSocketComeAndGo(t *testing.T) {
 	h := NewHub()
 	addr, _ := serve(t, quiet(h))
@@ -374,17 +375,17 @@ func TestWebSocketComeAndGo(t *testing.T) {
 	}
 }
 
-// TestWebSocketClose: what is queued is told before the end, and Serve leaves nobody behind.
+// TestWebSocketClose checks that queued messages are sent at shutdown and that Serve closes all clients.
 func TestWebSocketClose(t *testing.T) {
 	h := NewHub()
-	addr, shut := serve(t, quiet(h))
+	addr, cancel := serve(t, quiet(h))
 	b, silent := dialBrowser(t, addr).open("/supvisors"), dialBrowser(t, addr)
 	await(t, h, Supvisors)
 	for n := range 100 {
 		h.Publish(Supvisors, body(n, 0))
 	}
 	result := make(chan error)
-	go func() { result <- shut() }()
+	go func() { result <- cancel() }()
 	for n := range 100 {
 		b.expect(wsText, `["supvisors", `+string(body(n, 0))+`]`)
 	}
@@ -419,11 +420,11 @@ func TestWebSocketListenerFails(t *testing.T) {
 	}
 }
 
-// TestWebSocketTimes measures in a bubble how long a client may be silent or deaf.
+// TestWebSocketTimes uses a fake clock to check the read and write timeouts.
 func TestWebSocketTimes(t *testing.T) {
 	for _, c := range []struct {
 		name   string
-		behave func(t *testing.T, h *Hub, b *browser, shut func() error)
+		behave func(t *testing.T, h *Hub, b *browser, cancel func() error)
 		want   time.Duration
 	}{
 		{"no handshake", func(t *testing.T, _ *Hub, b *browser, _ func() error) {}, handshakeTimeout},
@@ -454,23 +455,23 @@ func TestWebSocketTimes(t *testing.T) {
 			h.Publish(Event, []byte(`{}`))
 			<-h.Demand()
 		}, writeTimeout},
-		{"deaf at the end", func(t *testing.T, h *Hub, b *browser, shut func() error) {
+		{"deaf at the end", func(t *testing.T, h *Hub, b *browser, cancel func() error) {
 			b.open("/event")
 			<-h.Demand()
 			h.Publish(Event, []byte(`{}`))
-			shut()
+			cancel()
 		}, linger},
-		{"no goodbye", func(t *testing.T, h *Hub, b *browser, shut func() error) {
+		{"no goodbye", func(t *testing.T, h *Hub, b *browser, cancel func() error) {
 			b.open("/event")
 			<-h.Demand()
-			go shut()
+			go cancel()
 			b.expect(wsClose, "\x03\xe9")
 		}, linger},
-		{"no goodbye and much to say", func(t *testing.T, h *Hub, b *browser, shut func() error) {
+		{"no goodbye and much to say", func(t *testing.T, h *Hub, b *browser, cancel func() error) {
 			b.open("/event")
 			<-h.Demand()
 			b.Write([]byte{0x82, 0xff, 0x7f, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0}) // a message of many petabytes
-			go shut()
+			go cancel()
 			b.expect(wsClose, "\x03\xe9")
 		}, linger},
 		{"too slow and no goodbye", func(t *testing.T, h *Hub, b *browser, _ func() error) {
@@ -490,22 +491,22 @@ func TestWebSocketTimes(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				h, ln := NewHub(), newPipes()
 				door := quiet(h)
-				shut := serveOn(t, door, ln)
+				cancel := serveOn(t, door, ln)
 				start := time.Now()
 				b := newBrowser(t, ln.dial(t))
-				c.behave(t, h, b, shut)
+				c.behave(t, h, b, cancel)
 				io.Copy(io.Discard, b.r)
 				synctest.Wait()
-				if got := time.Since(start); got != c.want || door.crowd.size() != 0 || wants(h) != nil {
-					t.Errorf("%v, want %v; %d clients, wanted %v", got, c.want, door.crowd.size(), wants(h))
+				if got := time.Since(start); got != c.want || door.conns.size() != 0 || wants(h) != nil {
+					t.Errorf("%v, want %v; %d clients, wanted %v", got, c.want, door.conns.size(), wants(h))
 				}
 			})
 		})
 	}
 }
 
-// TestWebSocketFullHouse: who comes when the house is full is told so, who comes when the stairs are full is not. Those who do not know
-// what they want make room by their silence.
+// TestWebSocketFullHouse checks that clients beyond maxClients get 503, and those beyond maxRefused are closed.
+// Handshake timeouts free their slots.
 func TestWebSocketFullHouse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log journal
@@ -532,7 +533,7 @@ func TestWebSocketFullHouse(t *testing.T) {
 		}
 		time.Sleep(handshakeTimeout)
 		synctest.Wait()
-		if n := door.crowd.size(); n != clients || h.Wants(Event) {
+		if n := door.conns.size(); n != clients || h.Wants(Event) {
 			t.Errorf("%d clients", n)
 		}
 		newBrowser(t, ln.dial(t)).open("/event")

@@ -26,26 +26,26 @@ const (
 // ZMQ is the server for event_link = ZMQ. It acts as a PUB socket for SUB and XSUB clients of all ZMTP
 // versions, without security. A message has two frames: the header, which subscriptions match, and the body.
 type ZMQ struct {
-	hub     *Hub
-	logger  *slog.Logger
-	crowd   *crowd
-	outside complaints
+	hub      *Hub
+	logger   *slog.Logger
+	conns    *connSet
+	warnings warnLimiter
 }
 
 // NewZMQ returns a ZeroMQ server for the messages of hub.
 func NewZMQ(hub *Hub, logger *slog.Logger) *ZMQ {
-	return &ZMQ{hub: hub, logger: logger, crowd: newCrowd(), outside: complaints{logger: logger}}
+	return &ZMQ{hub: hub, logger: logger, conns: newConnSet(), warnings: warnLimiter{logger: logger}}
 }
 
 // Serve accepts clients on ln until ctx is done or ln fails, closes ln, and waits for all clients to
 // disconnect. It returns nil if ctx is done. It must be called only once.
 func (d *ZMQ) Serve(ctx context.Context, ln net.Listener) error {
-	open, shut := context.WithCancel(ctx)
-	defer shut()
+	open, cancel := context.WithCancel(ctx)
+	defer cancel()
 	context.AfterFunc(open, func() { ln.Close() })
 	err := d.accept(open, ln)
-	shut()
-	d.crowd.disperse()
+	cancel()
+	d.conns.shutdown()
 	if ctx.Err() != nil {
 		return nil
 	}
@@ -57,13 +57,13 @@ func (d *ZMQ) accept(open context.Context, ln net.Listener) error {
 		conn, err := ln.Accept()
 		var errno syscall.Errno
 		switch {
-		case err == nil && d.crowd.enter(conn, maxClients):
-			go d.admit(open, conn)
+		case err == nil && d.conns.add(conn, maxClients):
+			go d.serveClient(open, conn)
 		case err == nil:
-			d.outside.warn("too many zmq clients, one is closed", "client", conn.RemoteAddr())
+			d.warnings.warn("too many zmq clients, one is closed", "client", conn.RemoteAddr())
 			conn.Close()
 		case errors.As(err, &errno) && errno.Temporary():
-			d.outside.warn("cannot accept zmq clients for now", "error", err)
+			d.warnings.warn("cannot accept zmq clients for now", "error", err)
 			select {
 			case <-open.Done():
 			case <-time.After(acceptRetry):
@@ -75,20 +75,20 @@ func (d *ZMQ) accept(open context.Context, ln net.Listener) error {
 }
 
 // serveClient performs the handshake and serves the client until it disconnects.
-func (d *ZMQ) admit(open context.Context, conn net.Conn) {
-	defer d.crowd.leave(conn)
+func (d *ZMQ) serveClient(open context.Context, conn net.Conn) {
+	defer d.conns.remove(conn)
 	defer conn.Close()
 	stop := context.AfterFunc(open, func() { conn.Close() })
 	defer stop()
 	conn.SetDeadline(time.Now().Add(handshakeTimeout))
 	logger := d.logger.With("client", conn.RemoteAddr())
-	speaks, err := shake(conn)
+	protocol, err := handshake(conn)
 	if err != nil {
 		var broken net.Error
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.As(err, &broken) {
 			logger.Debug("zmq handshake failed", "error", err)
 		} else {
-			d.outside.warn("zmq client is refused", "client", conn.RemoteAddr(), "reason", err)
+			d.warnings.warn("zmq client is refused", "client", conn.RemoteAddr(), "reason", err)
 		}
 		return
 	}
@@ -96,27 +96,27 @@ func (d *ZMQ) admit(open context.Context, conn net.Conn) {
 		return
 	}
 	conn.SetDeadline(time.Time{})
-	newZMQClient(d.hub, logger, conn, speaks).run(open)
+	newZMQClient(d.hub, logger, conn, protocol).run(open)
 }
 
 // zmqClient is one ZeroMQ connection, with a reading and a writing goroutine. The queue is closed when the
 // client disconnects or the server stops. The writer closes the connection after it has drained the queue.
 type zmqClient struct {
-	hub      *Hub
-	logger   *slog.Logger
-	conn     net.Conn
-	read     func(io.Reader) (frame, error)
-	sub      *subscriber
-	prefixes prefixes
-	silence  time.Duration // time to live from the last PING; 0 means no timeout
+	hub         *Hub
+	logger      *slog.Logger
+	conn        net.Conn
+	read        func(io.Reader) (frame, error)
+	sub         *subscriber
+	prefixes    prefixes
+	idleTimeout time.Duration // time to live from the last PING; 0 means no timeout
 }
 
-func newZMQClient(hub *Hub, logger *slog.Logger, conn net.Conn, speaks dialect) *zmqClient {
-	c := &zmqClient{hub: hub, logger: logger, conn: conn, read: speaks.read, prefixes: make(prefixes)}
-	if speaks.everything {
+func newZMQClient(hub *Hub, logger *slog.Logger, conn net.Conn, protocol dialect) *zmqClient {
+	c := &zmqClient{hub: hub, logger: logger, conn: conn, read: protocol.read, prefixes: make(prefixes)}
+	if protocol.everything {
 		c.prefixes.add("")
 	}
-	c.sub = hub.join(speaks.form, c.prefixes.wants())
+	c.sub = hub.join(protocol.form, c.prefixes.wants())
 	return c
 }
 
@@ -125,7 +125,7 @@ func (c *zmqClient) run(open context.Context) {
 	defer stop()
 	var writer sync.WaitGroup
 	writer.Go(c.writeQueue)
-	err := c.listen()
+	err := c.readLoop()
 	c.logger.Debug("zmq client is gone", "reason", err)
 	c.conn.Close()
 	c.hub.leave(c.sub)
@@ -133,17 +133,17 @@ func (c *zmqClient) run(open context.Context) {
 }
 
 // readLoop handles incoming frames until the client disconnects or violates the protocol.
-func (c *zmqClient) listen() error {
+func (c *zmqClient) readLoop() error {
 	r := bufio.NewReader(c.conn)
 	for {
-		if c.silence > 0 {
-			c.conn.SetReadDeadline(time.Now().Add(c.silence))
+		if c.idleTimeout > 0 {
+			c.conn.SetReadDeadline(time.Now().Add(c.idleTimeout))
 		}
 		f, err := c.read(r)
 		if err != nil {
 			return err
 		}
-		if err := c.obey(f); err != nil {
+		if err := c.handleFrame(f); err != nil {
 			return err
 		}
 	}
@@ -151,7 +151,7 @@ func (c *zmqClient) listen() error {
 
 // handleFrame handles one incoming frame. Subscriptions arrive as messages or, since ZMTP 3.1, as commands.
 // Unknown messages and commands are ignored.
-func (c *zmqClient) obey(f frame) error {
+func (c *zmqClient) handleFrame(f frame) error {
 	switch {
 	case f.command == "SUBSCRIBE":
 		c.prefixes.add(string(f.data))
@@ -177,8 +177,8 @@ func (c *zmqClient) pong(data []byte) error {
 	if len(data) < 2 || len(data) > 2+pingContextMax {
 		return errFrame
 	}
-	c.silence = time.Duration(binary.BigEndian.Uint16(data)) * pingTTLUnit
-	if c.silence == 0 {
+	c.idleTimeout = time.Duration(binary.BigEndian.Uint16(data)) * pingTTLUnit
+	if c.idleTimeout == 0 {
 		c.conn.SetReadDeadline(time.Time{})
 	}
 	return c.write(net.Buffers{appendCommand(nil, "PONG", data[2:])})
@@ -246,8 +246,8 @@ func (p prefixes) add(prefix string) {
 
 func (p prefixes) remove(prefix string) { delete(p, prefix) }
 
-func (p prefixes) wants() set {
-	var wants set
+func (p prefixes) wants() headerSet {
+	var wants headerSet
 	for prefix := range p {
 		wants |= matching(prefix)
 	}
@@ -255,8 +255,8 @@ func (p prefixes) wants() set {
 }
 
 // matching returns the headers that begin with prefix.
-func matching(prefix string) set {
-	var found set
+func matching(prefix string) headerSet {
+	var found headerSet
 	for h, name := range headerNames {
 		if strings.HasPrefix(name, prefix) {
 			found |= 1 << h

@@ -98,7 +98,8 @@ func TestZMQPing(t *testing.T) {
 	}
 }
 
-// TestZMQRefusals: what breaks the protocol ends the client, and the log tells of clients that cannot be served.
+// TestZMQRefusals checks that protocol violations disconnect the client, and that unsupported clients are
+// logged.
 func TestZMQRefusals(t *testing.T) {
 	for _, c := range []struct{ name, in, out, log string }{
 		{"wrong socket", peerGreeting + strings.Replace(readySub, "\x19\x05READY\x0bSocket-Type\x00\x00\x00\x03SUB",
@@ -110,13 +111,13 @@ func TestZMQRefusals(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var log journal
-			addr, shut := serve(t, NewZMQ(NewHub(), log.logger()))
+			addr, cancel := serve(t, NewZMQ(NewHub(), log.logger()))
 			p := dialPeer(t, addr)
 			p.send(c.in)
 			if got := p.closed(); got != string(greeting())+c.out {
 				t.Errorf("answer %q", got)
 			}
-			shut()
+			cancel()
 			lines := log.lines("zmq client is refused")
 			if c.log == "" && len(lines) != 0 ||
 				c.log != "" && (len(lines) != 1 || !strings.Contains(lines[0], c.log)) {
@@ -126,7 +127,8 @@ func TestZMQRefusals(t *testing.T) {
 	}
 }
 
-// TestZMQComplaintsAreRare: a socket of a wrong type comes back ten times a second for ever.
+// TestZMQComplaintsAreRare checks log rate limiting, since a socket of the wrong type reconnects ten times a
+// second.
 func TestZMQComplaintsAreRare(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log journal
@@ -142,7 +144,7 @@ func TestZMQComplaintsAreRare(t *testing.T) {
 				time.Sleep(100 * time.Millisecond)
 			}
 			counts = append(counts, len(log.lines("zmq client is refused")))
-			time.Sleep(complaintPeriod)
+			time.Sleep(warnInterval)
 		}
 		if lines := log.lines("left_out=9"); !slices.Equal(counts, []int{1, 2, 3}) || len(lines) != 2 {
 			t.Errorf("%v, %q", counts, lines)
@@ -210,7 +212,8 @@ const (
 	messageSize  = 1000            // so many of them fill all buffers of a socket
 )
 
-// publishMany publishes in strides that the healthy keep up with, and checks that each of them got all in order.
+// publishMany publishes in batches that healthy clients can keep up with, and checks that each received all in
+// order.
 func publishMany(t *testing.T, h *Hub, healthy []*follower) {
 	t.Helper()
 	for n := range manyMessages {
@@ -228,8 +231,8 @@ func publishMany(t *testing.T, h *Hub, healthy []*follower) {
 	}
 }
 
-// TestZMQStuckClient: one client stops reading. The others get everything meanwhile; when it reads again it gets what was queued, then
-// nothing until it has caught up, then the news again, and the log tells how much is missing.
+// TestZMQStuckClient checks that a client that stops reading affects no others. It later gets its queue and new
+// messages, and the loss is logged.
 func TestZMQStuckClient(t *testing.T) {
 	var log journal
 	h := NewHub()
@@ -265,7 +268,7 @@ func TestZMQStuckClient(t *testing.T) {
 	}
 }
 
-// TestZMQComeAndGo: clients leave and come back while messages flow; who stays misses nothing.
+// TestZMQComeAndGo checks that connected clients miss nothing while others disconnect and reconnect.
 func TestZMQComeAndGo(t *testing.T) {
 	h := NewHub()
 	addr, _ := serve(t, NewZMQ(h, slog.New(slog.DiscardHandler)))
@@ -286,17 +289,17 @@ func TestZMQComeAndGo(t *testing.T) {
 	}
 }
 
-// TestZMQClose: what is queued is told before the end, and Serve leaves nobody behind.
+// TestZMQClose checks that queued messages are sent at shutdown and that Serve closes all clients.
 func TestZMQClose(t *testing.T) {
 	h := NewHub()
-	addr, shut := serve(t, NewZMQ(h, slog.New(slog.DiscardHandler)))
+	addr, cancel := serve(t, NewZMQ(h, slog.New(slog.DiscardHandler)))
 	p, unready := dialPeer(t, addr).shake().subscribe(""), dialPeer(t, addr)
 	unready.greet()
 	await(t, h, Supvisors, Instance, Application, Process, Event, HostStatistics, ProcessStatistics)
 	for n := range 100 {
 		h.Publish(Supvisors, body(n, 0))
 	}
-	if err := shut(); err != nil {
+	if err := cancel(); err != nil {
 		t.Error(err)
 	}
 	for n := range 100 {
@@ -331,11 +334,11 @@ func TestZMQListenerFails(t *testing.T) {
 	}
 }
 
-// TestZMQTimes measures in a bubble how long a client may be silent or deaf.
+// TestZMQTimes uses a fake clock to check the read and write timeouts.
 func TestZMQTimes(t *testing.T) {
 	for _, c := range []struct {
 		name   string
-		behave func(t *testing.T, h *Hub, p *peer, shut func() error)
+		behave func(t *testing.T, h *Hub, p *peer, cancel func() error)
 		want   time.Duration
 	}{
 		{"no greeting", func(t *testing.T, _ *Hub, p *peer, _ func() error) {}, handshakeTimeout},
@@ -372,26 +375,26 @@ func TestZMQTimes(t *testing.T) {
 			h.Publish(Event, []byte(`{}`))
 			<-h.Demand()
 		}, writeTimeout},
-		{"deaf at the end", func(t *testing.T, h *Hub, p *peer, shut func() error) {
+		{"deaf at the end", func(t *testing.T, h *Hub, p *peer, cancel func() error) {
 			p.shake().subscribe("event")
 			synctest.Wait()
 			h.Publish(Event, []byte(`{}`))
-			shut()
+			cancel()
 		}, linger},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				h, ln := NewHub(), newPipes()
 				door := NewZMQ(h, slog.New(slog.DiscardHandler))
-				shut := serveOn(t, door, ln)
+				cancel := serveOn(t, door, ln)
 				start := time.Now()
 				p := newPeer(t, ln.dial(t))
 				p.SetReadDeadline(time.Time{})
-				c.behave(t, h, p, shut)
+				c.behave(t, h, p, cancel)
 				io.Copy(io.Discard, p.r)
 				synctest.Wait()
-				if got := time.Since(start); got != c.want || door.crowd.size() != 0 || wants(h) != nil {
-					t.Errorf("%v, want %v; %d clients, wanted %v", got, c.want, door.crowd.size(), wants(h))
+				if got := time.Since(start); got != c.want || door.conns.size() != 0 || wants(h) != nil {
+					t.Errorf("%v, want %v; %d clients, wanted %v", got, c.want, door.conns.size(), wants(h))
 				}
 			})
 		})
@@ -417,7 +420,7 @@ func TestZMQFullHouse(t *testing.T) {
 		clients[7].Close()
 		synctest.Wait()
 		newPeer(t, ln.dial(t)).shake()
-		if n := door.crowd.size(); n != maxClients {
+		if n := door.conns.size(); n != maxClients {
 			t.Errorf("%d clients", n)
 		}
 	})

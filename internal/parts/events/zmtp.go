@@ -10,7 +10,7 @@ import (
 )
 
 // This file implements the ZeroMQ wire protocol ZMTP 3.0 (RFC 23) with the NULL mechanism, plus the
-// subscriptions and heartbeats of 3.1 (RFC 37). Older versions are in old.go.
+// subscriptions and heartbeats of 3.1 (RFC 37). Older versions are in zmtp_old.go.
 
 // maxFrame is the maximum size of an incoming frame, which is a READY command or a subscription.
 const maxFrame = 8 << 10
@@ -78,7 +78,7 @@ func readFrame(r io.Reader) (frame, error) {
 	}
 	if flags&flagLong != 0 {
 		if _, err := io.ReadFull(r, head[2:]); err != nil {
-			return frame{}, unexpected(err)
+			return frame{}, unexpectedEOF(err)
 		}
 		size = binary.BigEndian.Uint64(head[1:])
 	}
@@ -87,7 +87,7 @@ func readFrame(r io.Reader) (frame, error) {
 	}
 	body := make([]byte, size)
 	if _, err := io.ReadFull(r, body); err != nil {
-		return frame{}, unexpected(err)
+		return frame{}, unexpectedEOF(err)
 	}
 	if flags&flagCommand == 0 {
 		return frame{data: body}, nil
@@ -100,7 +100,7 @@ func readFrame(r io.Reader) (frame, error) {
 }
 
 // unexpectedEOF converts io.EOF to io.ErrUnexpectedEOF, for reads in the middle of a frame or handshake.
-func unexpected(err error) error {
+func unexpectedEOF(err error) error {
 	if err == io.EOF {
 		return io.ErrUnexpectedEOF
 	}
@@ -118,14 +118,14 @@ func cutShort(b []byte) (short, rest []byte, ok bool) {
 
 // dialect describes the ZMTP version that was negotiated with a client.
 type dialect struct {
-	form       form
+	form       wireFormat
 	read       func(io.Reader) (frame, error)
 	everything bool // set if the client sends no subscriptions and gets all messages
 }
 
 // handshake performs the handshake of a PUB socket. Any error other than an I/O error means an unsupported
 // client. Older clients send a shorter greeting and then wait, so the greeting is exchanged in stages.
-func shake(conn io.ReadWriter) (dialect, error) {
+func handshake(conn io.ReadWriter) (dialect, error) {
 	ours := greeting()
 	if _, err := conn.Write(ours[:signatureSize]); err != nil {
 		return dialect{}, err
@@ -135,28 +135,28 @@ func shake(conn io.ReadWriter) (dialect, error) {
 		return dialect{}, err
 	}
 	if b[0] != 0xff {
-		return shake1(conn, uint64(b[0]), b[1])
+		return handshakeV1(conn, uint64(b[0]), b[1])
 	}
 	if _, err := io.ReadFull(conn, b[2:signatureSize]); err != nil {
-		return dialect{}, unexpected(err)
+		return dialect{}, unexpectedEOF(err)
 	}
 	if flags := b[signatureSize-1]; flags&1 == 0 {
-		return shake1(conn, binary.BigEndian.Uint64(b[1:]), flags)
+		return handshakeV1(conn, binary.BigEndian.Uint64(b[1:]), flags)
 	}
 	if _, err := conn.Write(ours[signatureSize : signatureSize+1]); err != nil {
 		return dialect{}, err
 	}
 	if _, err := io.ReadFull(conn, b[signatureSize:signatureSize+1]); err != nil {
-		return dialect{}, unexpected(err)
+		return dialect{}, unexpectedEOF(err)
 	}
 	if b[signatureSize] < revision {
-		return shake2(conn, b[signatureSize])
+		return handshakeV2(conn, b[signatureSize])
 	}
 	if _, err := conn.Write(ours[signatureSize+1:]); err != nil {
 		return dialect{}, err
 	}
 	if _, err := io.ReadFull(conn, b[signatureSize+1:]); err != nil {
-		return dialect{}, unexpected(err)
+		return dialect{}, unexpectedEOF(err)
 	}
 	mechanism := string(bytes.TrimRight(b[signatureSize+2:signatureSize+2+mechanismSize], "\x00"))
 	if mechanism != "NULL" {
@@ -181,7 +181,7 @@ func exchangeReady(conn io.ReadWriter) error {
 	}
 	f, err := readFrame(conn)
 	if err != nil {
-		return unexpected(err)
+		return unexpectedEOF(err)
 	}
 	if err := checkReady(f); err != nil {
 		reason := err.Error()

@@ -148,7 +148,7 @@ func TestShake(t *testing.T) {
 		{"a frame without end", peerGreeting + "\x06\x7f\xff\xff\xff\xff\xff\xff\xff", ready, "frame is too long"},
 	} {
 		s := &script{Reader: strings.NewReader(c.in)}
-		_, err := shake(s)
+		_, err := handshake(s)
 		if got := s.String(); got != c.answer {
 			t.Errorf("%s: answer %q", c.name, got)
 		}
@@ -158,8 +158,8 @@ func TestShake(t *testing.T) {
 	}
 }
 
-// FuzzZMTP lets a client say anything. Whatever it is, the server's words are well formed, and when the client ends, so does all that
-// it has asked for.
+// FuzzZMTP sends arbitrary client input. The server's output must be well formed, and subscriptions must end
+// with the client.
 func FuzzZMTP(f *testing.F) {
 	for _, seed := range []string{
 		peerGreeting + readySub + "\x00\x01\x01\x00\x08\x01process\x00\x08\x00process",
@@ -177,10 +177,10 @@ func FuzzZMTP(f *testing.F) {
 	f.Fuzz(func(t *testing.T, in []byte) {
 		h := NewHub()
 		s := &script{Reader: bytes.NewReader(in)}
-		speaks, err := shake(s)
+		protocol, err := handshake(s)
 		if err == nil {
-			c := newZMQClient(h, slog.New(slog.DiscardHandler), s, speaks)
-			err = c.listen()
+			c := newZMQClient(h, slog.New(slog.DiscardHandler), s, protocol)
+			err = c.readLoop()
 			checkPrefixes(t, c)
 			h.leave(c.sub)
 		}
@@ -191,7 +191,7 @@ func FuzzZMTP(f *testing.F) {
 			t.Fatalf("wanted afterwards: %v", got)
 		}
 		out, ok := bytes.CutPrefix(s.Bytes(), greeting())
-		if !ok { // to who is older, or says too little
+		if !ok { // the client is older or sent too little
 			if !bytes.HasPrefix(s.Bytes(), greeting()[:signatureSize]) || s.Len() > 14 {
 				t.Fatalf("said %q", s.Bytes())
 			}

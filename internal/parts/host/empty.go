@@ -20,7 +20,7 @@ const (
 // emptyDir removes the contents of dir, but not dir itself. It never follows symbolic links, and reports mount
 // points as errors without entering them. It continues after errors to remove as much as possible, until ctx is
 // done.
-func empty(ctx context.Context, dir string) error {
+func emptyDir(ctx context.Context, dir string) error {
 	fd, err := openPath(dir)
 	if err != nil {
 		return fmt.Errorf("empty %s: %w", dir, err)
@@ -30,7 +30,7 @@ func empty(ctx context.Context, dir string) error {
 	if err := unix.Fstat(fd, &st); err != nil {
 		return fmt.Errorf("empty %s: %w", dir, err)
 	}
-	return clean(ctx, fd, dir, st.Dev, 0)
+	return removeEntries(ctx, fd, dir, st.Dev, 0)
 }
 
 // openPath opens a directory component by component, rejecting symbolic links.
@@ -51,7 +51,7 @@ func openPath(dir string) (int, error) {
 }
 
 // removeEntries recursively removes the contents of the open directory fd.
-func clean(ctx context.Context, fd int, path string, device uint64, depth int) error {
+func removeEntries(ctx context.Context, fd int, path string, device uint64, depth int) error {
 	if depth > maxDepth {
 		return fmt.Errorf("empty %s: too many levels of directories", path)
 	}
@@ -92,7 +92,7 @@ func removeDir(ctx context.Context, at int, name, path string, device uint64, de
 	if st.Dev != device {
 		return unix.EXDEV
 	}
-	if err := clean(ctx, fd, path, device, depth+1); err != nil {
+	if err := removeEntries(ctx, fd, path, device, depth+1); err != nil {
 		return err
 	}
 	return unix.Unlinkat(at, name, unix.AT_REMOVEDIR)

@@ -22,7 +22,7 @@ func TestEmpty(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := empty(t.Context(), dir); err != nil {
+	if err := emptyDir(t.Context(), dir); err != nil {
 		t.Error(err)
 	}
 	wantNames(t, dir)
@@ -32,13 +32,13 @@ func TestEmpty(t *testing.T) {
 	}
 	os.WriteFile(filepath.Join(dir, "x"), nil, 0o600)
 	for _, path := range []string{link, filepath.Join(link, "x"), filepath.Join(dir, "none"), filepath.Join(dir, "x")} {
-		if err := empty(t.Context(), path); err == nil {
+		if err := emptyDir(t.Context(), path); err == nil {
 			t.Errorf("%s was emptied", path)
 		}
 	}
 	ended, end := context.WithCancel(t.Context())
 	end()
-	if err := empty(ended, dir); err != context.Canceled {
+	if err := emptyDir(ended, dir); err != context.Canceled {
 		t.Errorf("at the end of the daemon: %v", err)
 	}
 	wantNames(t, dir, "x")
@@ -57,7 +57,7 @@ func TestEmptyEndsInTheDepth(t *testing.T) {
 		t.Fatal(err)
 	}
 	os.WriteFile(filepath.Join(dir, "x"), nil, 0o600)
-	if err := empty(t.Context(), dir); err == nil || !strings.Contains(err.Error(), "too many levels") {
+	if err := emptyDir(t.Context(), dir); err == nil || !strings.Contains(err.Error(), "too many levels") {
 		t.Errorf("it ended with %v", err)
 	}
 	wantNames(t, dir, "0")
@@ -81,7 +81,7 @@ func TestEmptyStopsAtMounts(t *testing.T) {
 		t.Skip("needs root")
 	}
 	defer unix.Unmount(inner, unix.MNT_DETACH)
-	err = empty(t.Context(), filepath.Join(dir, "data"))
+	err = emptyDir(t.Context(), filepath.Join(dir, "data"))
 	if err == nil {
 		t.Error("no error")
 	}

@@ -12,7 +12,8 @@ import (
 
 // virtualPrefixes are the name prefixes of virtual interfaces, through which other machines cannot reach the
 // host.
-var virtual = []string{"docker", "br-", "veth", "tun", "tap", "virbr", "cni", "balena", "resin-vpn", "supervisor0"}
+var virtualPrefixes = []string{"docker", "br-", "veth", "tun", "tap", "virbr", "cni", "balena", "resin-vpn",
+	"supervisor0"}
 
 // Addresses returns the IPv4 and MAC addresses of the interfaces that are up, except loopback and virtual ones.
 func Addresses() (ip, hardware []string) {
@@ -22,7 +23,9 @@ func Addresses() (ip, hardware []string) {
 	}
 	for _, i := range all {
 		if i.Flags&net.FlagUp == 0 || i.Flags&net.FlagLoopback != 0 ||
-			slices.ContainsFunc(virtual, func(prefix string) bool { return strings.HasPrefix(i.Name, prefix) }) {
+			slices.ContainsFunc(virtualPrefixes, func(prefix string) bool {
+				return strings.HasPrefix(i.Name, prefix)
+			}) {
 			continue
 		}
 		if len(i.HardwareAddr) > 0 {

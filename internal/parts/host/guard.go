@@ -10,7 +10,7 @@ import (
 
 // CheckSafeToEmpty returns an error if dir must not be emptied, because of its location or because it contains
 // a protected path. If root is not empty, dir must be below it. A missing directory yields fs.ErrNotExist.
-func MayEmpty(dir, root string, kept []string) error {
+func MayEmpty(dir, root string, protected []string) error {
 	switch {
 	case !filepath.IsAbs(dir) || filepath.Clean(dir) != dir:
 		return errors.New("its path is not absolute and clean")
@@ -30,8 +30,8 @@ func MayEmpty(dir, root string, kept []string) error {
 			return errors.New(path + " is not a directory")
 		}
 	}
-	for _, path := range kept {
-		path = resolved(path)
+	for _, path := range protected {
+		path = resolvePath(path)
 		if path != "" && (path == dir || contains(dir, path)) {
 			return errors.New(path + " is in it")
 		}
@@ -45,7 +45,7 @@ func contains(dir, path string) bool {
 }
 
 // resolvePath resolves the symbolic links in the existing part of path. It returns "" for a relative path.
-func resolved(path string) string {
+func resolvePath(path string) string {
 	if !filepath.IsAbs(path) {
 		return ""
 	}

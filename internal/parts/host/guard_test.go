@@ -21,7 +21,7 @@ func TestResolvedPaths(t *testing.T) {
 		dir + "/link":     dir + "/real",
 		"/no/such/path":   "/no/such/path",
 	} {
-		if got := resolved(path); got != to {
+		if got := resolvePath(path); got != to {
 			t.Errorf("%q leads to %q, want %q", path, got, to)
 		}
 	}

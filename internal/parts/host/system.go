@@ -76,44 +76,44 @@ func (machine) Light(path, value string) (string, error) {
 }
 
 // Empty implements System.
-func (machine) Empty(ctx context.Context, dir string) error { return empty(ctx, dir) }
+func (machine) Empty(ctx context.Context, dir string) error { return emptyDir(ctx, dir) }
 
 // dryRun is a System that changes nothing.
 type dryRun struct {
 	System
-	tell func(what string)
+	report func(what string)
 }
 
 // DryRun returns a System that passes a description of each change to report instead of making it.
-func DryRun(s System, tell func(what string)) System { return dryRun{System: s, tell: tell} }
+func DryRun(s System, report func(what string)) System { return dryRun{System: s, report: report} }
 
 // CheckPowerControl implements System.
 func (dryRun) CanEnd() error { return nil }
 
 // Run implements System.
 func (s dryRun) Run(_ context.Context, argv []string) error {
-	s.tell("run " + strings.Join(argv, " "))
+	s.report("run " + strings.Join(argv, " "))
 	return nil
 }
 
 // Replace implements System.
 func (s dryRun) Replace(path string, data []byte) error {
 	if data == nil {
-		s.tell("remove " + path)
+		s.report("remove " + path)
 	} else {
-		s.tell("write " + path)
+		s.report("write " + path)
 	}
 	return nil
 }
 
 // SetLED implements System.
 func (s dryRun) Light(path, value string) (string, error) {
-	s.tell("light " + path)
+	s.report("light " + path)
 	return "0", nil
 }
 
 // Empty implements System.
 func (s dryRun) Empty(_ context.Context, dir string) error {
-	s.tell("empty " + dir)
+	s.report("empty " + dir)
 	return nil
 }

@@ -16,54 +16,54 @@ import (
 // action is an operation that a link on the status page triggers. It returns a result message in Supervisor's
 // wording.
 type action struct {
-	one bool // set if the action requires a process name
-	run func(ctx context.Context, t Table, name string) (message string)
+	needsProcess bool // set if the action requires a process name
+	run          func(ctx context.Context, t Table, name string) (message string)
 }
 
 var actions = map[string]action{
-	"refresh":    {one: false, run: refresh},
-	"stopall":    {one: false, run: stopAll},
-	"restartall": {one: false, run: restartAll},
-	"start":      {one: true, run: start},
-	"stop":       {one: true, run: stop},
-	"restart":    {one: true, run: restart},
-	"clearlog":   {one: true, run: clearLog},
+	"refresh":    {needsProcess: false, run: refresh},
+	"stopall":    {needsProcess: false, run: stopAll},
+	"restartall": {needsProcess: false, run: restartAll},
+	"start":      {needsProcess: true, run: start},
+	"stop":       {needsProcess: true, run: stop},
+	"restart":    {needsProcess: true, run: restart},
+	"clearlog":   {needsProcess: true, run: clearLog},
 }
 
 // runAction runs the requested action and redirects to the status page, which shows the result. The redirect
 // keeps a reload from repeating the action.
-func (p *Pages) act(w http.ResponseWriter, r *http.Request, word string) {
-	a, known := actions[word]
+func (p *Pages) runAction(w http.ResponseWriter, r *http.Request, actionName string) {
+	a, known := actions[actionName]
 	name := field(r, "processname")
 	switch {
 	case !known:
-		p.fail(w, http.StatusBadRequest, "unknown action "+word)
+		p.fail(w, http.StatusBadRequest, "unknown action "+actionName)
 		return
-	case a.one && name == "":
-		p.fail(w, http.StatusBadRequest, word+" needs a processname")
+	case a.needsProcess && name == "":
+		p.fail(w, http.StatusBadRequest, actionName+" needs a processname")
 		return
 	}
 	if fault := rpc.Permit(r.Context(), rpc.Act); fault != nil {
 		p.fail(w, http.StatusForbidden, fault.Text)
 		return
 	}
-	if a.one && !caller.From(r.Context()).May(name) {
+	if a.needsProcess && !caller.From(r.Context()).May(name) {
 		p.fail(w, http.StatusForbidden, rpc.NewFault(rpc.Forbidden, "this user has no "+name).Text)
 		return
 	}
-	switch p.judge(r) {
-	case foreign:
+	switch p.checkOrigin(r) {
+	case foreignOrigin:
 		p.warnings.Warn(p.Log, "action of another site refused",
 			"remote", r.RemoteAddr, "origin", r.Header.Get("Origin"), "referer", r.Referer())
 		p.fail(w, http.StatusForbidden, "a page of another site must not do this")
 		return
-	case unknown:
-		p.show(w, http.StatusOK, confirmPage{action: word, name: name})
+	case unknownOrigin:
+		p.show(w, http.StatusOK, confirmPage{action: actionName, name: name})
 		return
 	}
 	message := ""
-	if a.one {
-		message = p.missing(r.Context(), name)
+	if a.needsProcess {
+		message = p.checkProcessName(r.Context(), name)
 	}
 	if message == "" {
 		message = a.run(r.Context(), p.Table, name)
@@ -74,7 +74,7 @@ func (p *Pages) act(w http.ResponseWriter, r *http.Request, word string) {
 
 // checkProcessName returns an error message unless name is a single process. The RPC methods would also accept
 // "group:*".
-func (p *Pages) missing(ctx context.Context, name string) string {
+func (p *Pages) checkProcessName(ctx context.Context, name string) string {
 	_, err := p.Table.Call(ctx, "supervisor.getProcessInfo", []any{name})
 	switch {
 	case err == nil:
@@ -82,14 +82,14 @@ func (p *Pages) missing(ctx context.Context, name string) string {
 	case rpc.AsFault(err).Code == rpc.BadName:
 		return "No such process named " + name
 	}
-	return unexpected(err)
+	return faultMessage(err)
 }
 
 func refresh(context.Context, Table, string) string { return "Page refreshed at " + ctime() }
 
 func stopAll(ctx context.Context, t Table, _ string) string {
 	if _, err := t.Call(ctx, "supervisor.stopAllProcesses", nil); err != nil {
-		return unexpected(err)
+		return faultMessage(err)
 	}
 	return "All stopped at " + ctime()
 }
@@ -107,24 +107,24 @@ func restartAll(ctx context.Context, t Table, _ string) string {
 		err = startAllExcept(ctx, t, obstacles)
 	}
 	if err != nil && err != rpc.ErrTryAgain {
-		return unexpected(err)
+		return faultMessage(err)
 	}
 	return "All restarted at " + ctime()
 }
 
 func start(ctx context.Context, t Table, name string) string {
-	if refusal := refuseSecondCopy(ctx, t, name); refusal != "" {
-		return refusal
+	if rejection := refuseSecondCopy(ctx, t, name); rejection != "" {
+		return rejection
 	}
 	if _, err := t.Call(ctx, "supervisor.startProcess", []any{name}); err != nil {
-		return notStarted(name, err)
+		return startErrorMessage(name, err)
 	}
 	return fmt.Sprintf("Process %s started", name)
 }
 
 func stop(ctx context.Context, t Table, name string) string {
 	if _, err := t.Call(ctx, "supervisor.stopProcess", []any{name}); err != nil {
-		return unexpected(err)
+		return faultMessage(err)
 	}
 	return fmt.Sprintf("Process %s stopped", name)
 }
@@ -132,8 +132,8 @@ func stop(ctx context.Context, t Table, name string) string {
 // restart restarts a process, or starts it if it is not running. Like restartAll, it continues if the client
 // disconnects.
 func restart(ctx context.Context, t Table, name string) string {
-	if refusal := refuseSecondCopy(ctx, t, name); refusal != "" {
-		return refusal
+	if rejection := refuseSecondCopy(ctx, t, name); rejection != "" {
+		return rejection
 	}
 	ctx, done := supervisor.ForRestart(rpc.Whole(ctx))
 	defer done()
@@ -142,14 +142,14 @@ func restart(ctx context.Context, t Table, name string) string {
 		_, err = t.Call(ctx, "supervisor.startProcess", []any{name})
 	}
 	if err != nil && err != rpc.ErrTryAgain {
-		return notStarted(name, err)
+		return startErrorMessage(name, err)
 	}
 	return fmt.Sprintf("Process %s restarted", name)
 }
 
 func clearLog(ctx context.Context, t Table, name string) string {
 	if _, err := t.Call(ctx, "supervisor.clearProcessLogs", []any{name}); err != nil {
-		return unexpected(err)
+		return faultMessage(err)
 	}
 	return fmt.Sprintf("Log for %s cleared", name)
 }
@@ -163,15 +163,15 @@ var startFaults = map[int]string{
 	rpc.AbnormalTermination: "abnormal termination",
 }
 
-func notStarted(name string, err error) string {
+func startErrorMessage(name string, err error) string {
 	text, ok := startFaults[rpc.AsFault(err).Code]
 	if !ok {
-		text = unexpected(err)
+		text = faultMessage(err)
 	}
 	return fmt.Sprintf("ERROR: Process %s: %s", name, text)
 }
 
-func unexpected(err error) string {
+func faultMessage(err error) string {
 	fault := rpc.AsFault(err)
 	return fmt.Sprintf("unexpected rpc fault [%d] %s", fault.Code, fault.Text)
 }

@@ -94,7 +94,7 @@ func TestActions(t *testing.T) {
 // times are those of C's ctime.
 var times = regexp.MustCompile(`[A-Z][a-z]{2} [A-Z][a-z]{2} [ 123]\d \d\d:\d\d:\d\d \d{4}$`)
 
-// The address that an action sends to is relative, and the one Supervisor would build but for that.
+// An action redirects to the same URL as in Supervisor, except that the URL is relative.
 func TestLocation(t *testing.T) {
 	s := newSite(t)
 	for name, want := range map[string]string{

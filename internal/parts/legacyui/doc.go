@@ -1,14 +1,18 @@
-// Package legacyui serves the pages that Supervisor has: the table of processes with its actions, the end of a log, and what they are
-// drawn with. Addresses, parameters, visible texts and the markup of a row are Supervisor's, so that bookmarks, monitors and scripts
-// that read the pages go on working.
+// Package legacyui serves Supervisor's web pages: the process table with its actions, the tail of a log, and their
+// static files. URLs, parameters, visible texts and the markup of a table row match Supervisor's, so that bookmarks,
+// monitors and scripts keep working. Start reading at web.go.
 //
-// Guarantees:
-//   - Whatever a page does, it does by calling rows of the method table.
-//   - No action is done for a page of another site; see judge.
-//   - Names, messages and logs are escaped where they are shown, and no page may run a script or be framed.
-//   - A file is served if it is in the table of files; there are no directories.
+// The package guarantees the following:
+//   - Every action is performed by calling RPC methods.
+//   - Cross-site requests cannot run actions; see classifyOrigin.
+//   - Names, messages and logs are HTML-escaped, and no page may run a script or be framed.
+//   - Only known static files are served. There are no directory listings.
 //
-// Deliberate differences from Supervisor: HEAD works; an unknown action is 400 with a text instead of 500; the address of a
-// redirection is relative, so that a proxy may add a prefix; restart tells when it failed; a process that is STARTING or in BACKOFF
-// can be stopped; the page can be read while the daemon ends.
+// These differences from Supervisor are deliberate:
+//   - HEAD requests work.
+//   - An unknown action yields 400 with a message instead of 500.
+//   - Redirects are relative, so that a proxy may add a path prefix.
+//   - A failed restart is reported.
+//   - A process in STARTING or BACKOFF can be stopped.
+//   - The status page stays readable while the daemon shuts down.
 package legacyui

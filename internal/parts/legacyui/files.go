@@ -71,7 +71,7 @@ func (f file) serve(w http.ResponseWriter, r *http.Request) {
 }
 
 // maxThemeFile is the maximum size in bytes of a custom icon or style sheet.
-const maxLook = 1 << 20
+const maxThemeFile = 1 << 20
 
 // frame holds the custom name, icon and style sheets of all pages. The paths are relative URLs.
 type frame struct {
@@ -82,7 +82,7 @@ type frame struct {
 
 // loadTheme reads the custom icon and style sheets and adds them to the static files. It skips unreadable
 // files.
-func (p *Pages) dress(look Look) frame {
+func (p *Pages) loadTheme(look Look) frame {
 	f := frame{Software: look.SoftwareName}
 	if look.SoftwareIcon != "" {
 		name := "images/software" + path.Ext(look.SoftwareIcon)
@@ -115,9 +115,9 @@ func readLimited(path string) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, maxLook+1))
-	if err == nil && len(data) > maxLook {
-		err = fmt.Errorf("it is larger than %d bytes", maxLook)
+	data, err := io.ReadAll(io.LimitReader(f, maxThemeFile+1))
+	if err == nil && len(data) > maxThemeFile {
+		err = fmt.Errorf("it is larger than %d bytes", maxThemeFile)
 	}
 	return data, err
 }

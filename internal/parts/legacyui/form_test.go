@@ -20,7 +20,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// What a page is told: as in Supervisor, the body goes before the query, the first value counts, and what cannot be read is not there.
+// As in Supervisor, body parameters precede the query, the first value wins, and malformed values are ignored.
 func TestParameters(t *testing.T) {
 	s := newSite(t)
 	for _, tt := range []struct{ query, body, kind, want string }{
@@ -104,7 +104,7 @@ func (l *pipeListener) Accept() (net.Conn, error) {
 func (l *pipeListener) Close() error   { return nil }
 func (l *pipeListener) Addr() net.Addr { return &net.UnixAddr{} }
 
-// converse serves h on a connection in memory, inside a bubble.
+// converse serves h on an in-memory connection inside a synctest bubble.
 func converse(t *testing.T, h http.Handler) net.Conn {
 	t.Helper()
 	client, server := net.Pipe()
@@ -124,7 +124,7 @@ func converse(t *testing.T, h http.Handler) net.Conn {
 	return client
 }
 
-// A client that sends half a body is told so after a while; an action may take longer than that.
+// A client that sends half a body gets a timeout response. An action may take longer than that timeout.
 func TestSlowBody(t *testing.T) {
 	s := newSite(t, process.Info{Group: "p", Name: "p"})
 	synctest.Test(t, func(t *testing.T) {
@@ -174,7 +174,7 @@ func TestSlowAction(t *testing.T) {
 	}
 }
 
-// fullTable is a table that has no room for anything.
+// fullTable is a method table whose memory budget is exhausted.
 type fullTable struct{}
 
 func (fullTable) Reserve(context.Context, int64) error { return rpc.NewFault(rpc.Busy, "192 MiB") }
@@ -182,7 +182,7 @@ func (fullTable) Call(context.Context, string, []any) (any, error) {
 	return nil, rpc.NewFault(rpc.Busy, "192 MiB")
 }
 
-// Who cannot have a page for lack of memory is told when to come again.
+// A request that is rejected for lack of memory gets a Retry-After header.
 func TestNoRoomForPage(t *testing.T) {
 	pages := New(Config{Table: fullTable{}, Processes: func() []supervisor.Process { return nil }})
 	for _, path := range []string{"/", "/tail.html?processname=p"} {
@@ -216,7 +216,7 @@ func TestBodyOverHTTP2(t *testing.T) {
 	}
 }
 
-// A client that does not read its page is left.
+// A client that does not read its response is disconnected.
 func TestSlowReader(t *testing.T) {
 	s := newSite(t)
 	s.text = strings.Repeat("x", 100_000)
@@ -255,7 +255,7 @@ func TestClientGoes(t *testing.T) {
 	}
 }
 
-// What a method breaks stays in its message.
+// A failure in an RPC method appears only in the result message.
 func TestBrokenMethod(t *testing.T) {
 	table, err := rpc.NewTable(rpc.Method{Name: "supervisor.stopAllProcesses",
 		Fn: func(context.Context, rpc.Args) (any, error) { panic("on purpose") }})

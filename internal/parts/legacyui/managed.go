@@ -47,7 +47,7 @@ func findStartObstacles(ctx context.Context, t Table, onlyOwn bool) (map[process
 func refuseSecondCopy(ctx context.Context, t Table, name string) string {
 	obstacles, err := findStartObstacles(ctx, t, false)
 	if err != nil {
-		return notStarted(name, err)
+		return startErrorMessage(name, err)
 	}
 	if reason := obstacles[process.ParseNamespec(name)]; reason != "" {
 		return fmt.Sprintf("ERROR: Process %s: %s", name, reason)

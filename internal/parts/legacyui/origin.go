@@ -9,26 +9,26 @@ import (
 )
 
 // originKind classifies the origin of an action request, from most to least trusted.
-type verdict int
+type originKind int
 
 const (
-	own     verdict = iota // a page of this site, a typed URL, or a non-browser client
-	unknown                // a browser that hides the origin, or a prefetch
-	foreign                // a page of another site
+	trustedOrigin originKind = iota // a page of this site, a typed URL, or a non-browser client
+	unknownOrigin                   // a browser that hides the origin, or a prefetch
+	foreignOrigin                   // a page of another site
 )
 
 // checkOrigin classifies an action request. For a GET request it applies the option legacy_get_actions.
-func (p *Pages) judge(r *http.Request) verdict {
+func (p *Pages) checkOrigin(r *http.Request) originKind {
 	if r.Method == http.MethodPost {
-		return judge(r)
+		return classifyOrigin(r)
 	}
 	switch p.GetActions {
 	case config.AllowActions:
-		return own
+		return trustedOrigin
 	case config.DenyActions:
-		return max(judge(r), unknown)
+		return max(classifyOrigin(r), unknownOrigin)
 	}
-	return judge(r)
+	return classifyOrigin(r)
 }
 
 // classifyOrigin determines where an action request comes from, to prevent CSRF. Supervisor's actions are plain
@@ -37,16 +37,16 @@ func (p *Pages) judge(r *http.Request) verdict {
 // Modern browsers report the origin in Sec-Fetch-Site, but over plain HTTP only to localhost. All browsers send
 // Origin with a POST, and most send Referer otherwise. A browser that sends none of them may be on a page that
 // suppresses them. Non-browser clients are trusted.
-func judge(r *http.Request) verdict {
+func classifyOrigin(r *http.Request) originKind {
 	if r.Header.Get("Sec-Purpose") != "" {
-		return unknown // the browser is prefetching the link
+		return unknownOrigin // the browser is prefetching the link
 	}
 	switch r.Header.Get("Sec-Fetch-Site") {
 	case "same-origin", "none":
-		return own
+		return trustedOrigin
 	case "":
 	default:
-		return foreign
+		return foreignOrigin
 	}
 	for _, name := range []string{"Origin", "Referer"} {
 		source := r.Header.Get(name)
@@ -55,12 +55,12 @@ func judge(r *http.Request) verdict {
 		}
 		// A hidden origin is sent as "null", which has no host and counts as foreign.
 		if u, err := url.Parse(source); err == nil && u.Host != "" && strings.EqualFold(u.Host, r.Host) {
-			return own
+			return trustedOrigin
 		}
-		return foreign
+		return foreignOrigin
 	}
 	if r.Method != http.MethodPost && strings.HasPrefix(r.UserAgent(), "Mozilla/") {
-		return unknown
+		return unknownOrigin
 	}
-	return own
+	return trustedOrigin
 }

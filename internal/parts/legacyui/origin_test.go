@@ -14,7 +14,7 @@ import (
 
 const browser = "Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36"
 
-// Who may act, by what a browser or a script tells of itself. HOST is the address of the site.
+// The request headers decide whether an action is allowed. HOST stands for the address of the site.
 func TestOrigins(t *testing.T) {
 	for _, tt := range []struct {
 		name      string
@@ -72,17 +72,17 @@ func TestOrigins(t *testing.T) {
 	}
 }
 
-// An old request without a host is not of the page that has none either.
+// A request without a Host does not match an origin that has no host either.
 func TestOriginWithoutHost(t *testing.T) {
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/?action=stopall", nil)
 	r.Host = ""
 	r.Header.Set("Origin", "null")
-	if got := judge(r); got != foreign {
+	if got := classifyOrigin(r); got != foreignOrigin {
 		t.Error(got)
 	}
 }
 
-// The page that asks back does, once it is answered, what was asked for.
+// Submitting the confirmation page runs the requested action.
 func TestConfirm(t *testing.T) {
 	const name = `a"><script>alert(1)</script>`
 	for _, query := range []url.Values{
@@ -114,7 +114,7 @@ func TestConfirm(t *testing.T) {
 	}
 }
 
-// What legacy_get_actions makes of a GET, by who asks; a POST is judged as ever.
+// The option legacy_get_actions applies to GET requests from each kind of client, and does not affect POST.
 func TestGetActions(t *testing.T) {
 	script, ours := []string(nil), []string{"User-Agent", browser, "Sec-Fetch-Site", "same-origin"}
 	silent, other := []string{"User-Agent", browser}, []string{"User-Agent", browser, "Sec-Fetch-Site", "cross-site"}

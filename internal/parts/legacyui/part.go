@@ -38,7 +38,7 @@ func (Part) Open(b *base.Base) error {
 		}
 		self := b.Cluster.Options.Self
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if to := moved(r, self); to != "" {
+			if to := redirectTarget(r, self); to != "" {
 				w.Header().Set("Location", to) // relative, because a proxy may add a path prefix
 				w.WriteHeader(http.StatusFound)
 				return

@@ -41,20 +41,20 @@ const rowSize = 4 << 10
 
 // status serves the process table and runs the actions of its links. A HEAD request never runs an action.
 func (p *Pages) status(w http.ResponseWriter, r *http.Request) {
-	if word := field(r, "action"); word != "" && r.Method != http.MethodHead {
-		p.act(w, r, word)
+	if actionName := field(r, "action"); actionName != "" && r.Method != http.MethodHead {
+		p.runAction(w, r, actionName)
 		return
 	}
 	now := time.Now()
 	page := statusPage{Message: field(r, "message"), Version: p.Version, Year: now.Year()}
-	who := caller.From(r.Context())
+	user := caller.From(r.Context())
 	processes := p.Processes()
 	if err := p.Table.Reserve(r.Context(), int64(len(processes))*rowSize); err != nil {
-		p.busy(w, err)
+		p.sendBusy(w, err)
 		return
 	}
 	for _, proc := range processes {
-		if who.May(proc.Info.Namespec().String()) {
+		if user.May(proc.Info.Namespec().String()) {
 			page.Rows = append(page.Rows, newRow(proc.Info, now, len(page.Rows)%2 == 1))
 		}
 	}
@@ -96,8 +96,8 @@ func class(s process.State) string {
 // links returns the links of a process: two slots for state-dependent actions, followed by the log links.
 func links(name string, s process.State, scheduled bool) []link {
 	quoted := quote(name)
-	do := func(text, word string) link {
-		return link{Name: text, Href: "index.html?processname=" + quoted + "&action=" + word}
+	do := func(text, actionName string) link {
+		return link{Name: text, Href: "index.html?processname=" + quoted + "&action=" + actionName}
 	}
 	var first, second link
 	switch s {

@@ -61,13 +61,14 @@ func TestRows(t *testing.T) {
 				want = append(want, "hidden # # Action")
 				continue
 			}
-			word := map[string]string{
+			actionName := map[string]string{
 				"start":    "Start",
 				"restart":  "Restart",
 				"stop":     "Stop",
 				"clearlog": "Clear Log",
 			}[action]
-			want = append(want, fmt.Sprintf("index.html?processname=%s&action=%s %s %s", quoted, action, word, word))
+			want = append(want, fmt.Sprintf("index.html?processname=%s&action=%s %s %s", quoted, action, actionName,
+				actionName))
 		}
 		want = append(want, "logtail/"+quoted+" Tail -f Stdout _blank Tail -f Stdout",
 			"logtail/"+quoted+"/stderr Tail -f Stderr _blank Tail -f Stderr")

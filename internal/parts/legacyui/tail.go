@@ -35,13 +35,13 @@ func (p *Pages) tail(w http.ResponseWriter, r *http.Request) {
 		limit, _ = strconv.Atoi(text) // invalid input yields 0; overflow yields the largest int
 	}
 	limit = max(limit, minTail)
-	text, err := p.logEnd(r, name, min(limit, maxTail))
+	text, err := p.readLogTail(r, name, min(limit, maxTail))
 	switch {
 	case err != nil && rpc.AsFault(err).Code == rpc.Forbidden:
 		p.fail(w, http.StatusForbidden, rpc.AsFault(err).Text)
 		return
 	case err != nil:
-		p.busy(w, err)
+		p.sendBusy(w, err)
 		return
 	}
 	p.show(w, http.StatusOK, tailPage{
@@ -52,7 +52,7 @@ func (p *Pages) tail(w http.ResponseWriter, r *http.Request) {
 
 // readLogTail returns the end of the log, or a message to show instead. It fails if the daemon is busy or the
 // user lacks permission.
-func (p *Pages) logEnd(r *http.Request, name string, limit int) (string, error) {
+func (p *Pages) readLogTail(r *http.Request, name string, limit int) (string, error) {
 	value, err := p.Table.Call(r.Context(), "supervisor.readProcessStdoutLog", []any{name, -limit, 0})
 	switch {
 	case err == nil:
@@ -63,5 +63,5 @@ func (p *Pages) logEnd(r *http.Request, name string, limit int) (string, error) 
 	case rpc.AsFault(err).Code == rpc.Busy, rpc.AsFault(err).Code == rpc.Forbidden:
 		return "", err
 	}
-	return "ERROR: " + unexpected(err), nil
+	return "ERROR: " + faultMessage(err), nil
 }

@@ -69,7 +69,7 @@ func TestTail(t *testing.T) {
 	}
 }
 
-// Who may not see a process is refused as everywhere.
+// A user who may not access a process gets a 403 response.
 func TestTailOfOthers(t *testing.T) {
 	s := newSite(t)
 	s.faults["readProcessStdoutLog vault -1024 0"] = rpc.NewFault(rpc.Forbidden, "this user has no vault")
@@ -99,7 +99,7 @@ func TestTailText(t *testing.T) {
 	}
 }
 
-// tail_limit is for a page that is not told how much to show.
+// tail_limit applies if the request has no limit parameter.
 func TestTailLimit(t *testing.T) {
 	s := newSite(t)
 	s.handler.(*Pages).TailLimit = 3000

@@ -55,7 +55,7 @@ func New(c Config) *Pages {
 	p := &Pages{Config: c}
 	p.views = map[string]http.HandlerFunc{"": p.status, "index.html": p.status, "tail.html": p.tail, "ok.html": p.ok}
 	p.files = readFiles(time.Now())
-	p.frame = p.dress(c.Look)
+	p.frame = p.loadTheme(c.Look)
 	return p
 }
 
@@ -76,7 +76,7 @@ func (p *Pages) Looks() (icon string, styles []string) { return p.frame.Icon, p.
 // ServeHTTP serves a page or a static file. Like Supervisor, it ignores leading slashes and responds to
 // unsupported methods with 400.
 func (p *Pages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	for name, value := range safety {
+	for name, value := range securityHeaders {
 		w.Header().Set(name, value)
 	}
 	path := strings.TrimLeft(r.URL.Path, "/")
@@ -106,7 +106,7 @@ func (p *Pages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // securityHeaders are set on every response. They allow only style sheets and images from this site, and no
 // scripts.
-var safety = map[string]string{
+var securityHeaders = map[string]string{
 	"Content-Security-Policy": "default-src 'none'; style-src 'self'; img-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
 	"X-Frame-Options":         "DENY", // for browsers that do not know frame-ancestors
 	"X-Content-Type-Options":  "nosniff",
@@ -183,7 +183,7 @@ func (p *Pages) fail(w http.ResponseWriter, status int, text string) {
 }
 
 // sendBusy responds with 503 and Retry-After when there is not enough memory for the page.
-func (p *Pages) busy(w http.ResponseWriter, err error) {
+func (p *Pages) sendBusy(w http.ResponseWriter, err error) {
 	w.Header().Set("Retry-After", "5")
 	p.fail(w, http.StatusServiceUnavailable, rpc.AsFault(err).Text)
 }

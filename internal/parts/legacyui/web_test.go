@@ -23,7 +23,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// site is the pages over a method table whose rows do nothing but note that they were called.
+// site serves the pages over a fake method table that only records calls.
 type site struct {
 	t       *testing.T
 	url     string
@@ -71,7 +71,7 @@ func (s *site) rows(list []process.Info) []rpc.Method {
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				call := method
 				for _, v := range a {
-					if v != true { // who waits, as everybody does, needs no mention
+					if v != true { // omit the default, wait=true
 						call += " " + fmt.Sprint(v)
 					}
 				}
@@ -109,7 +109,7 @@ func (s *site) rows(list []process.Info) []rpc.Method {
 	}
 }
 
-// called notes a call and returns what the test wants it to answer; a call that nobody waits for fails.
+// called records a call and returns the configured result. A call whose context is canceled fails.
 func (s *site) called(ctx context.Context, call string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -133,7 +133,7 @@ func namespec(i process.Info) process.Namespec {
 	return i.Namespec()
 }
 
-// answer is what came back.
+// answer is a recorded HTTP response.
 type answer struct{ handlertest.Answer }
 
 // do sends a request; headers are names and values in turn.
@@ -269,7 +269,8 @@ func TestRoutes(t *testing.T) {
 	}
 }
 
-// No answer may be framed, sniffed or run a script; a page is never kept, a redirection least of all: it would not act twice.
+// Responses forbid framing, sniffing and scripts. They are never cached, since a cached redirect would skip a
+// repeated action.
 func TestHeaders(t *testing.T) {
 	s := newSite(t, process.Info{Group: "p", Name: "p"})
 	for path, page := range map[string]bool{
@@ -284,7 +285,7 @@ func TestHeaders(t *testing.T) {
 		w := httptest.NewRecorder() // a client would make up a Cache-Control
 		s.handler.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
 		h := w.Header()
-		for name, want := range safety {
+		for name, want := range securityHeaders {
 			if h.Get(name) != want {
 				t.Errorf("%s: %s is %q", path, name, h.Get(name))
 			}
@@ -303,7 +304,7 @@ func TestHeaders(t *testing.T) {
 			}
 		}
 	}
-	policy := safety["Content-Security-Policy"]
+	policy := securityHeaders["Content-Security-Policy"]
 	for _, want := range []string{"default-src 'none'", "frame-ancestors 'none'", "base-uri 'none'",
 		"form-action 'self'"} {
 		if !strings.Contains(policy, want) {
@@ -350,13 +351,13 @@ func TestFiles(t *testing.T) {
 	}
 }
 
-// What users add is on the pages and served as one of our files; what cannot be read is left out.
+// Custom icons and style sheets are linked and served as static files. Unreadable files are skipped.
 func TestLook(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{
 		"logo.svg":  "<svg/>",
 		"a.css":     "a{}",
-		"large.css": strings.Repeat(" ", maxLook+1),
+		"large.css": strings.Repeat(" ", maxThemeFile+1),
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)

@@ -9,11 +9,11 @@ import (
 
 // collector converts a snapshot of the daemon into constant Prometheus metrics.
 type collector struct {
-	read  func() facts
+	read  func() snapshot
 	descs [families]*prometheus.Desc // nil for families that have their own collector
 }
 
-func newCollector(read func() facts) *collector {
+func newCollector(read func() snapshot) *collector {
 	c := &collector{read: read}
 	for s, row := range table {
 		switch series(s) {

@@ -40,10 +40,10 @@ func documented(t *testing.T) map[string]family {
 	return all
 }
 
-// exposed returns the families of a node about which there is something of every kind to say.
+// exposed returns the metric families of a node that has samples of every kind.
 func exposed(t *testing.T) map[string]family {
 	t.Helper()
-	m := show(everything, silent())
+	m := newMetrics(everything, silent())
 	m.ObserveRPC("xmlrpc", "supervisor.getState", time.Millisecond, 1)
 	gathered, err := m.Gather()
 	if err != nil {
@@ -55,7 +55,7 @@ func exposed(t *testing.T) map[string]family {
 			continue
 		}
 		// the order of labels is that of the table: Prometheus sorts them
-		i := slices.IndexFunc(table[:], func(row row) bool { return row.name == f.GetName() })
+		i := slices.IndexFunc(table[:], func(row definition) bool { return row.name == f.GetName() })
 		var sorted []string
 		for _, l := range f.GetMetric()[0].GetLabel() {
 			sorted = append(sorted, l.GetName())

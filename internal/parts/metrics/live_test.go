@@ -82,7 +82,7 @@ func awaitSeries(t *testing.T, what string, m *Metrics, cond func(map[string]flo
 	return got
 }
 
-// A real daemon with real children: what becomes of them is shown, and what is measured.
+// A daemon with real child processes exports their states and resource usage.
 func TestLive(t *testing.T) {
 	pool := program("ears", "/bin/sleep 1000")
 	pool.Kind, pool.Listener = config.EventListener, &config.Listener{Events: []string{"PROCESS_STATE"}, BufferSize: 2}

@@ -47,19 +47,19 @@ type Config struct {
 
 // Metrics collects and serves the daemon's Prometheus metrics. It is safe for concurrent use.
 type Metrics struct {
-	registry  func() *prometheus.Registry // created lazily by the first scrape
-	log       *slog.Logger
-	durations *prometheus.HistogramVec
-	faults    *prometheus.CounterVec
-	confined  chan struct{} // semaphore for scrapes by restricted users
+	registry        func() *prometheus.Registry // created lazily by the first scrape
+	log             *slog.Logger
+	durations       *prometheus.HistogramVec
+	faults          *prometheus.CounterVec
+	filteredScrapes chan struct{} // semaphore for scrapes by restricted users
 }
 
 // New returns the metrics of a daemon.
-func New(cfg Config) *Metrics { return show(cfg.read, cfg.Log, cfg.More...) }
+func New(cfg Config) *Metrics { return newMetrics(cfg.read, cfg.Log, cfg.More...) }
 
 // newMetrics returns Metrics that call read on each scrape.
-func show(read func() facts, log *slog.Logger, more ...prometheus.Collector) *Metrics {
-	m := &Metrics{log: log, confined: make(chan struct{}, maxScrapes)}
+func newMetrics(read func() snapshot, log *slog.Logger, more ...prometheus.Collector) *Metrics {
+	m := &Metrics{log: log, filteredScrapes: make(chan struct{}, maxScrapes)}
 	row := table[rpcDuration]
 	m.durations = prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: row.name, Help: row.help, Buckets: buckets},
 		row.labels)
@@ -92,8 +92,8 @@ func (m *Metrics) Handler() http.Handler {
 			http.Error(w, http.StatusText(http.StatusMethodNotAllowed), http.StatusMethodNotAllowed)
 			return
 		}
-		if who := caller.From(r.Context()); who.Programs != "" {
-			m.serveOnly(w, r, who)
+		if user := caller.From(r.Context()); user.Programs != "" {
+			m.serveFiltered(w, r, user)
 			return
 		}
 		scrape.ServeHTTP(w, r)
@@ -102,13 +102,13 @@ func (m *Metrics) Handler() http.Handler {
 
 // ObserveRPC records the duration and fault code (0 for success) of a call through an API, "xmlrpc" or "rest".
 // The method is empty if it does not exist.
-func (m *Metrics) ObserveRPC(door, method string, d time.Duration, fault int) {
+func (m *Metrics) ObserveRPC(api, method string, d time.Duration, fault int) {
 	if method == "" {
 		method = unknownMethod
 	}
-	m.durations.WithLabelValues(door, method).Observe(d.Seconds())
+	m.durations.WithLabelValues(api, method).Observe(d.Seconds())
 	if fault != 0 {
-		m.faults.WithLabelValues(door, method, strconv.Itoa(fault)).Inc()
+		m.faults.WithLabelValues(api, method, strconv.Itoa(fault)).Inc()
 	}
 }
 

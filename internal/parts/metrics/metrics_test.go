@@ -37,8 +37,8 @@ func counted(name string, state process.State, change func(*supervisor.Counted))
 
 var epoch = time.Unix(1_700_000_000, 500_000_000)
 
-// everything is a daemon about which there is something of every kind to say.
-func everything() facts {
+// everything returns a daemon snapshot that produces every kind of metric.
+func everything() snapshot {
 	self := &cluster.InstanceView{
 		Identity: cluster.Identity{Identifier: "10.0.0.1:9001", Nick: "one"},
 		State:    cluster.InstanceRunning,
@@ -56,7 +56,7 @@ func everything() facts {
 		Namespec: process.Namespec{Group: "app", Process: "up"},
 		Running:  []string{"10.0.0.1:9001", "10.0.0.2:9001"},
 	}
-	return facts{
+	return snapshot{
 		version: "1.2.3", state: supervisor.Running, checks: []health.Check{{Name: "loop", OK: true}, {Name: "store"}},
 		versions: []api.LocalVersion{
 			{Subject: "release shop", State: "degraded", Takes: true, Number: 7, Behind: true},
@@ -161,13 +161,13 @@ func expect(t *testing.T, prefix string, got, want map[string]float64) {
 }
 
 func TestDaemon(t *testing.T) {
-	got := own(t, scrape(t, show(everything, silent())))
+	got := own(t, scrape(t, newMetrics(everything, silent())))
 	expect(t, "supvisors_build", got, map[string]float64{`supvisors_build_info{version="1.2.3"}`: 1})
 	expect(t, "supvisors_daemon", got, map[string]float64{`supvisors_daemon_state`: 1})
 }
 
 func TestProcesses(t *testing.T) {
-	got := own(t, scrape(t, show(everything, silent())))
+	got := own(t, scrape(t, newMetrics(everything, silent())))
 	expect(t, "supvisors_processes", got, map[string]float64{
 		`supvisors_processes{state="STOPPED"}`:  0,
 		`supvisors_processes{state="STARTING"}`: 0,
@@ -265,8 +265,8 @@ func TestChecks(t *testing.T) {
 		}},
 		{nil, process.Running, nil},
 	} {
-		f := facts{processes: []supervisor.Counted{counted("p", c.state, c.change)}}
-		got := own(t, scrape(t, show(func() facts { return f }, silent())))
+		f := snapshot{processes: []supervisor.Counted{counted("p", c.state, c.change)}}
+		got := own(t, scrape(t, newMetrics(func() snapshot { return f }, silent())))
 		for _, family := range []string{"waiting", "ready", "alive", "next_run", "last_run"} {
 			want := map[string]float64{}
 			for series, value := range c.want {
@@ -283,9 +283,9 @@ func TestChecks(t *testing.T) {
 func TestUp(t *testing.T) {
 	up := map[process.State]bool{process.Starting: true, process.Running: true, process.Stopping: true}
 	for _, state := range processStates {
-		f := facts{processes: []supervisor.Counted{counted("p", state,
+		f := snapshot{processes: []supervisor.Counted{counted("p", state,
 			func(c *supervisor.Counted) { c.Info.Start = epoch })}}
-		got := own(t, scrape(t, show(func() facts { return f }, silent())))
+		got := own(t, scrape(t, newMetrics(func() snapshot { return f }, silent())))
 		_, started := got[`supvisors_process_start_time_seconds{group="app",name="p"}`]
 		if is := got[`supvisors_process_up{group="app",name="p"}`] == 1; is != up[state] || started != up[state] {
 			t.Errorf("%v: up %v, start time %v", state, is, started)
@@ -297,7 +297,7 @@ func TestUp(t *testing.T) {
 }
 
 func TestCluster(t *testing.T) {
-	got := own(t, scrape(t, show(everything, silent())))
+	got := own(t, scrape(t, newMetrics(everything, silent())))
 	expect(t, "supvisors_node", got,
 		map[string]float64{`supvisors_node_info{identifier="10.0.0.1:9001",nick_identifier="one"}`: 1})
 	for series, value := range map[string]float64{
@@ -350,7 +350,7 @@ func TestCluster(t *testing.T) {
 }
 
 func TestHost(t *testing.T) {
-	got := own(t, scrape(t, show(everything, silent())))
+	got := own(t, scrape(t, newMetrics(everything, silent())))
 	expect(t, "supvisors_host", got, map[string]float64{
 		`supvisors_host_cpu_ratio`:                                           0.5,
 		`supvisors_host_core_ratio{core="0"}`:                                0.25,
@@ -368,7 +368,7 @@ func TestHost(t *testing.T) {
 func TestPlain(t *testing.T) {
 	plain := everything()
 	plain.view, plain.host, plain.usage = nil, nil, nil
-	for series := range own(t, scrape(t, show(func() facts { return plain }, silent()))) {
+	for series := range own(t, scrape(t, newMetrics(func() snapshot { return plain }, silent()))) {
 		for _, foreign := range []string{"fsm", "instance", "node", "gossip", "stream", "host", "application",
 			"process_cpu"} {
 			if strings.HasPrefix(series, "supvisors_"+foreign) {
@@ -378,11 +378,11 @@ func TestPlain(t *testing.T) {
 	}
 }
 
-// What has gone is not shown any more, and what is there once more than it may be hides nothing else.
+// Series of removed objects disappear, and a duplicate series does not hide the others.
 func TestOddNames(t *testing.T) {
-	f := facts{processes: []supervisor.Counted{counted("p", process.Running, nil),
+	f := snapshot{processes: []supervisor.Counted{counted("p", process.Running, nil),
 		counted("a\xffb", process.Fatal, nil), counted("\"\n\\", process.Fatal, nil)}}
-	m := show(func() facts { return f }, silent())
+	m := newMetrics(func() snapshot { return f }, silent())
 	expect(t, "supvisors_process_state", own(t, scrape(t, m)),
 		map[string]float64{
 			`supvisors_process_state{group="app",name="p"}`:                  20,
@@ -399,7 +399,7 @@ func TestOddNames(t *testing.T) {
 }
 
 func TestCalls(t *testing.T) {
-	m := show(everything, silent())
+	m := newMetrics(everything, silent())
 	m.ObserveRPC("xmlrpc", "supervisor.getState", 2*time.Millisecond, 0)
 	m.ObserveRPC("xmlrpc", "supervisor.getState", 20*time.Second, 0)
 	m.ObserveRPC("xmlrpc", "supervisor.startProcess", 30*time.Millisecond, 10)
@@ -431,7 +431,7 @@ func TestCalls(t *testing.T) {
 }
 
 func TestHandler(t *testing.T) {
-	server := httptest.NewServer(show(everything, silent()).Handler())
+	server := httptest.NewServer(newMetrics(everything, silent()).Handler())
 	defer server.Close()
 	tests := []struct {
 		method string
@@ -470,7 +470,7 @@ func TestHandler(t *testing.T) {
 // Scrapes that pile up are refused: each one costs memory.
 func TestTooManyScrapes(t *testing.T) {
 	begun, release := make(chan bool, maxScrapes), make(chan bool)
-	m := show(func() facts {
+	m := newMetrics(func() snapshot {
 		begun <- true
 		<-release
 		return everything()
@@ -504,7 +504,7 @@ func TestTooManyScrapes(t *testing.T) {
 
 // The daemon itself is shown by the usual series, and two daemons in one process have nothing in common.
 func TestOwnRegistry(t *testing.T) {
-	one, other := show(everything, silent()), show(everything, silent())
+	one, other := newMetrics(everything, silent()), newMetrics(everything, silent())
 	one.ObserveRPC("xmlrpc", "supervisor.getState", time.Millisecond, 0)
 	text := scrape(t, one)
 	for _, usual := range []string{"\ngo_goroutines ", "\nprocess_resident_memory_bytes ",
@@ -518,13 +518,13 @@ func TestOwnRegistry(t *testing.T) {
 	}
 }
 
-// Prometheus' own tool has nothing to say against names, units and texts.
+// promtool accepts the metric names, units and help texts.
 func TestPromtool(t *testing.T) {
 	promtool, err := exec.LookPath("promtool")
 	if err != nil {
 		t.Skip("needs Prometheus: sudo apt-get install prometheus")
 	}
-	m := show(everything, silent())
+	m := newMetrics(everything, silent())
 	m.ObserveRPC("xmlrpc", "supervisor.getState", time.Millisecond, 1)
 	check := exec.Command(promtool, "check", "metrics")
 	check.Stdin = strings.NewReader(scrape(t, m))

@@ -8,7 +8,7 @@ import (
 )
 
 func TestRollouts(t *testing.T) {
-	got := own(t, scrape(t, show(everything, silent())))
+	got := own(t, scrape(t, newMetrics(everything, silent())))
 	expect(t, "supvisors_rollout_version", got, map[string]float64{
 		`supvisors_rollout_version{kind="release",name="shop"}`: 7,
 	})
@@ -26,7 +26,8 @@ func TestRollouts(t *testing.T) {
 func TestRolloutsOfLimitedUser(t *testing.T) {
 	for programs, want := range map[string][]string{"shop:*": {"release"}, "other:*": nil} {
 		t.Run(programs, func(t *testing.T) {
-			families, err := only(show(everything, silent()), caller.Caller{Programs: programs}).Gather()
+			families, err := filteredGatherer(newMetrics(everything, silent()),
+				caller.Caller{Programs: programs}).Gather()
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -101,7 +101,7 @@ var (
 	ofRollout     = []string{"kind", "name"}
 )
 
-type row struct {
+type definition struct {
 	name   string
 	kind   prometheus.ValueType
 	labels []string
@@ -109,7 +109,7 @@ type row struct {
 }
 
 // table defines each metric family. A test checks that it matches docs/metrics.md.
-var table = [families]row{
+var table = [families]definition{
 	buildInfo: {
 		name:   "supvisors_build_info",
 		kind:   gauge,

@@ -1,4 +1,3 @@
-// Package restapi is the command "supvisors rest": the REST interface before a daemon that runs elsewhere.
 package restapi
 
 import (
@@ -156,9 +155,9 @@ func (o gatewayOptions) serve(ctx context.Context, logger *slog.Logger) error {
 	if !ln.Addr().(*net.TCPAddr).IP.IsLoopback() {
 		logger.Warn("every client that reaches this address may do everything that the daemon does")
 	}
-	nowhere := func(context.Context, string, string, bool) {} // the gateway keeps no audit log
+	discard := func(context.Context, string, string, bool) {} // the gateway keeps no audit log
 	callers := auth.Authenticator{
-		Gate:  auth.NewGate(nowhere),
+		Gate:  auth.NewGate(discard),
 		Hosts: &auth.KnownHosts{Names: auth.HostNames(), Allowed: []string{o.address.Host}, Log: logger},
 	}
 	server := listener.NewServer(callers.Protect(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -169,9 +168,9 @@ func (o gatewayOptions) serve(ctx context.Context, logger *slog.Logger) error {
 		handler.ServeHTTP(w, r)
 	}), auth.Route{Door: caller.REST, Judges: true}), logger)
 	context.AfterFunc(ctx, func() {
-		soon, cancel := context.WithTimeout(context.Background(), listener.Goodbye)
+		shutdownCtx, cancel := context.WithTimeout(context.Background(), listener.Goodbye)
 		defer cancel()
-		if server.Shutdown(soon) != nil {
+		if server.Shutdown(shutdownCtx) != nil {
 			server.Close() // abort requests that still wait for the daemon
 		}
 	})

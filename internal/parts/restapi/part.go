@@ -18,7 +18,7 @@ type Part struct{}
 func (Part) Open(b *base.Base) error {
 	stream := rest.NewStream()
 	stream.Visible = func(r *http.Request) func([]byte) bool { return api.MessagesOf(caller.From(r.Context())) }
-	b.AddAudience(audience{stream})
+	b.AddAudience(subscribers{stream})
 	if b.Cluster == nil {
 		b.OnChange(api.LocalEvents(b.Config.Supervisord.Identifier, stream))
 	}
@@ -49,14 +49,14 @@ func (Part) Open(b *base.Base) error {
 		if !l.Serves("supvisors") {
 			return nil, nil
 		}
-		return alone(l, gateway)
+		return dedicatedHandler(l, gateway)
 	}, "*")
 	return nil
 }
 
 // dedicatedHandler returns the fallback handler of a REST listener. It redirects the root path to the Swagger
 // UI.
-func alone(l *base.Listener, gateway func(*base.Listener) (http.Handler, error)) (http.Handler, error) {
+func dedicatedHandler(l *base.Listener, gateway func(*base.Listener) (http.Handler, error)) (http.Handler, error) {
 	served, err := gateway(l)
 	if err != nil {
 		return nil, err
@@ -76,9 +76,9 @@ func alone(l *base.Listener, gateway func(*base.Listener) (http.Handler, error))
 
 // subscribers adapts the REST event stream for the daemon. The stream buffers all events except statistics for
 // reconnecting clients.
-type audience struct{ *rest.Stream }
+type subscribers struct{ *rest.Stream }
 
-func (a audience) Listens(header string) bool { return a.Listening(header) }
+func (a subscribers) Listens(header string) bool { return a.Listening(header) }
 
 // Run implements base.Part.
 func (Part) Run(context.Context) {}

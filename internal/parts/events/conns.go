@@ -12,24 +12,24 @@ const (
 	handshakeTimeout = 10 * time.Second
 	writeTimeout     = 30 * time.Second
 	linger           = time.Second // time to flush queued messages at shutdown
-	complaintPeriod  = time.Minute
+	warnInterval     = time.Minute
 )
 
 // connSet tracks the open connections of a server.
-type crowd struct {
-	mu     sync.Mutex
-	conns  map[net.Conn]struct{}
-	closed bool
-	gone   chan struct{} // closed once the set is closed and empty
+type connSet struct {
+	mu      sync.Mutex
+	conns   map[net.Conn]struct{}
+	closed  bool
+	drained chan struct{} // closed once the set is closed and empty
 }
 
-func newCrowd() *crowd {
-	return &crowd{conns: make(map[net.Conn]struct{}), gone: make(chan struct{})}
+func newConnSet() *connSet {
+	return &connSet{conns: make(map[net.Conn]struct{}), drained: make(chan struct{})}
 }
 
 // add registers conn unless the set is closed or has reached limit. If it returns true, the caller must call
 // remove later.
-func (c *crowd) enter(conn net.Conn, limit int) bool {
+func (c *connSet) add(conn net.Conn, limit int) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed || len(c.conns) >= limit {
@@ -40,7 +40,7 @@ func (c *crowd) enter(conn net.Conn, limit int) bool {
 }
 
 // remove unregisters conn. It does nothing if conn is not registered.
-func (c *crowd) leave(conn net.Conn) {
+func (c *connSet) remove(conn net.Conn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if _, ok := c.conns[conn]; !ok {
@@ -48,11 +48,11 @@ func (c *crowd) leave(conn net.Conn) {
 	}
 	delete(c.conns, conn)
 	if c.closed && len(c.conns) == 0 {
-		close(c.gone)
+		close(c.drained)
 	}
 }
 
-func (c *crowd) size() int {
+func (c *connSet) size() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return len(c.conns)
@@ -60,17 +60,17 @@ func (c *crowd) size() int {
 
 // shutdown rejects new connections and waits for the existing ones to end, closing those that outlast linger.
 // It must be called only once.
-func (c *crowd) disperse() {
+func (c *connSet) shutdown() {
 	c.mu.Lock()
 	c.closed = true
 	if len(c.conns) == 0 {
-		close(c.gone)
+		close(c.drained)
 	}
 	c.mu.Unlock()
 	timer := time.NewTimer(linger)
 	defer timer.Stop()
 	select {
-	case <-c.gone:
+	case <-c.drained:
 		return
 	case <-timer.C:
 	}
@@ -79,49 +79,49 @@ func (c *crowd) disperse() {
 		conn.Close()
 	}
 	c.mu.Unlock()
-	<-c.gone // returns promptly, since all connections are closed
+	<-c.drained // returns promptly, since all connections are closed
 }
 
 // warnLimiter rate-limits warnings that clients can trigger at will. It logs each message once per
 // warnInterval, with the number of suppressed repeats.
-type complaints struct {
+type warnLimiter struct {
 	logger *slog.Logger
 
 	mu    sync.Mutex
-	kinds map[string]*complaint // keyed by message, which must be a constant
+	kinds map[string]*warnState // keyed by message, which must be a constant
 }
 
-type complaint struct {
-	last    time.Time
-	leftOut int
+type warnState struct {
+	last       time.Time
+	suppressed int
 }
 
-func (c *complaints) warn(msg string, args ...any) {
-	leftOut, ok := c.due(msg)
+func (c *warnLimiter) warn(msg string, args ...any) {
+	suppressed, ok := c.due(msg)
 	if !ok {
 		return
 	}
-	if leftOut > 0 {
-		args = append(args, "left_out", leftOut)
+	if suppressed > 0 {
+		args = append(args, "left_out", suppressed)
 	}
 	c.logger.Warn(msg, args...)
 }
 
-func (c *complaints) due(msg string) (leftOut int, ok bool) {
+func (c *warnLimiter) due(msg string) (suppressed int, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	k := c.kinds[msg]
 	switch {
 	case k == nil:
 		if c.kinds == nil {
-			c.kinds = make(map[string]*complaint)
+			c.kinds = make(map[string]*warnState)
 		}
-		k = &complaint{}
+		k = &warnState{}
 		c.kinds[msg] = k
-	case time.Since(k.last) < complaintPeriod:
-		k.leftOut++
+	case time.Since(k.last) < warnInterval:
+		k.suppressed++
 		return 0, false
 	}
-	leftOut, k.leftOut, k.last = k.leftOut, 0, time.Now()
-	return leftOut, true
+	suppressed, k.suppressed, k.last = k.suppressed, 0, time.Now()
+	return suppressed, true
 }

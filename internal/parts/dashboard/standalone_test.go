@@ -14,7 +14,8 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 )
 
-// What a Supervisor alone tells step by step ends in the View that one gets by looking at everything, and no step is passed over.
+// Applying a standalone supervisor's changes one by one yields the same View as a full rescan, and skips no
+// state.
 func TestAlone(t *testing.T) {
 	d := newAlone(t,
 		"[group:g]\nprograms=a,b\n[program:a]\ncommand=PLAY idle\nstartsecs=0\n[program:b]\ncommand=PLAY idle\nautostart=false\nstartsecs=0\n"+
@@ -31,7 +32,7 @@ func TestAlone(t *testing.T) {
 	d.done(`{"action":"start","target":"g:b"}`)
 	d.shows("g:b", "RUNNING")
 	supervisortest.Until(t, "the View is that of everything", func() bool {
-		return reflect.DeepEqual(d.current().Applications, d.ownView(nil).Applications)
+		return reflect.DeepEqual(d.current().Applications, d.standaloneView(nil).Applications)
 	})
 	var texts []string
 	for _, m := range d.Snapshot().Moments {
@@ -45,13 +46,13 @@ func TestAlone(t *testing.T) {
 	}
 }
 
-// A change costs what it concerns: all other processes stay the objects that they were. What is not known yet has everything looked at.
+// A change replaces only the affected process objects. A change of an unknown process forces a full rescan.
 func TestHeard(t *testing.T) {
 	d := newAlone(t,
 		"[program:a]\ncommand=PLAY idle\nautostart=false\n[program:b]\ncommand=PLAY idle\nautostart=false\n")
 	before := d.current()
 	a := process.Info{Group: "a", Name: "a", State: process.Running, PID: 7}
-	v, ok := d.changed(before, []process.Info{a})
+	v, ok := d.viewWithChanges(before, []process.Info{a})
 	if !ok || v.Applications[0].Processes[0].State != process.Running ||
 		v.Applications[0].State != cluster.ApplicationRunning {
 		t.Fatalf("%v %+v", ok, v)
@@ -59,33 +60,33 @@ func TestHeard(t *testing.T) {
 	if v.Applications[1] != before.Applications[1] || before.Applications[0].Processes[0].State != process.Stopped {
 		t.Error("more has changed than was told")
 	}
-	if _, ok := d.changed(before, []process.Info{{Group: "c", Name: "c"}}); ok {
+	if _, ok := d.viewWithChanges(before, []process.Info{{Group: "c", Name: "c"}}); ok {
 		t.Error("a process is shown that is not there")
 	}
-	alone := Dashboard{heard: heard{wake: make(chan struct{}, 1)}}
+	alone := Dashboard{queue: changeQueue{wake: make(chan struct{}, 1)}}
 	alone.Heard(event.ProcessLog{})
 	alone.Heard(event.Tick{})
-	if len(alone.heard.wake) > 0 {
+	if len(alone.queue.wake) > 0 {
 		t.Error("it wakes up for what does not show")
 	}
-	for range 2 * maxHeard {
+	for range 2 * maxQueuedChanges {
 		alone.Heard(event.StateChanged{Change: process.Change{Info: a}})
 	}
-	<-alone.heard.wake
+	<-alone.queue.wake
 	alone.Heard(event.StateChanged{Change: process.Change{Info: a}})
-	if len(alone.heard.wake) > 0 {
+	if len(alone.queue.wake) > 0 {
 		t.Error("it is woken up for each of many")
 	}
-	if changes, anew := alone.heard.take(); len(changes) > 0 || !anew {
-		t.Errorf("%d changes wait, anew %v", len(changes), anew)
+	if changes, reset := alone.queue.take(); len(changes) > 0 || !reset {
+		t.Errorf("%d changes wait, anew %v", len(changes), reset)
 	}
 	alone.Heard(event.GroupAdded{Group: "c"})
-	if changes, anew := alone.heard.take(); len(changes) > 0 || !anew {
-		t.Errorf("%d changes wait, anew %v", len(changes), anew)
+	if changes, reset := alone.queue.take(); len(changes) > 0 || !reset {
+		t.Errorf("%d changes wait, anew %v", len(changes), reset)
 	}
 }
 
-// A Supervisor alone follows nothing until the first request, and then shows what has happened before.
+// A standalone dashboard tracks nothing until the first request, and then reconstructs the earlier history.
 func TestFirstRequest(t *testing.T) {
 	d := newUnvisited(t,
 		"[program:calm]\ncommand=PLAY idle\nstartsecs=0\n[program:victim]\ncommand=PLAY idle\nstartsecs=0\n")

@@ -11,7 +11,7 @@ import (
 )
 
 // snapshot is the state of the daemon at the time of a scrape.
-type facts struct {
+type snapshot struct {
 	version   string
 	state     supervisor.State
 	checks    []health.Check
@@ -25,8 +25,8 @@ type facts struct {
 }
 
 // read collects the published state of the daemon.
-func (c Config) read() facts {
-	f := facts{
+func (c Config) read() snapshot {
+	f := snapshot{
 		version:   c.Version,
 		state:     c.Supervisor.State(),
 		processes: c.Supervisor.Counted(),
@@ -42,13 +42,13 @@ func (c Config) read() facts {
 		f.view, f.health = c.Node.View(), c.Node.Health()
 	}
 	if c.Statistics != nil {
-		c.measured(&f)
+		c.addSamples(&f)
 	}
 	return f
 }
 
 // addSamples adds the latest samples of the host and of the running processes to f.
-func (c Config) measured(f *facts) {
+func (c Config) addSamples(f *snapshot) {
 	if history := c.Statistics.HostHistory(c.Period); len(history) > 0 {
 		f.host = &history[len(history)-1]
 	}

@@ -8,7 +8,7 @@ import (
 
 // redirectTarget maps the URL of a Supvisors page to the corresponding dashboard URL, or returns "" for any
 // other URL. Action parameters are dropped.
-func moved(r *http.Request, self string) string {
+func redirectTarget(r *http.Request, self string) string {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		return ""
 	}

@@ -16,59 +16,59 @@ import (
 const maxCalls = 32
 
 // startApplication starts the processes that the Forecast lists.
-func (d *Dashboard) startApplication(ctx context.Context, r order) error {
+func (d *Dashboard) startApplication(ctx context.Context, r task) error {
 	switch {
 	case !d.fixed.Clustered:
 		return d.startGroup(ctx, r)
-	case r.whole || d.current().Application(r.Target) == nil: // the call rejects an unknown name
-		return d.done(ctx, "", "supvisors.start_application", d.strategy(r.JobRequest), r.Target, true)
+	case r.usesSequence || d.current().Application(r.Target) == nil: // the call rejects an unknown name
+		return d.callChecked(ctx, "", "supvisors.start_application", d.strategy(r.JobRequest), r.Target, true)
 	case len(r.Starts) == 0 && len(r.resumes) == 0:
 		return errors.New("all that starts with it is up")
 	}
 	return d.startPlaces(ctx, r, r.Starts)
 }
 
-func (d *Dashboard) stopApplication(ctx context.Context, r order) error {
+func (d *Dashboard) stopApplication(ctx context.Context, r task) error {
 	app := d.current().Application(r.Target)
 	switch {
 	case !d.fixed.Clustered:
 		return d.stopGroup(ctx, r)
 	case app != nil && !app.Rules.Managed:
-		return d.done(ctx, "", "supvisors.stop_process", r.Target+":*", true)
+		return d.callChecked(ctx, "", "supvisors.stop_process", r.Target+":*", true)
 	}
-	return d.done(ctx, "", "supvisors.stop_application", r.Target, true)
+	return d.callChecked(ctx, "", "supvisors.stop_application", r.Target, true)
 }
 
 // restartApplication stops an application and starts its start_sequence and all other processes that were
 // running.
-func (d *Dashboard) restartApplication(ctx context.Context, r order) error {
+func (d *Dashboard) restartApplication(ctx context.Context, r task) error {
 	ctx, done := supervisor.ForRestart(ctx)
 	defer done()
-	if !r.whole {
+	if !r.usesSequence {
 		if err := d.stopApplication(ctx, r); err != nil {
 			return err
 		}
 		return d.startPlaces(ctx, r, r.Starts)
 	}
-	err := d.done(ctx, "", "supvisors.restart_application", d.strategy(r.JobRequest), r.Target, true)
+	err := d.callChecked(ctx, "", "supvisors.restart_application", d.strategy(r.JobRequest), r.Target, true)
 	byHand := slices.DeleteFunc(slices.Clone(r.Starts), func(p Place) bool { return p.Node == "" })
 	return errors.Join(err, d.startPlaces(ctx, r, byHand))
 }
 
 // startGroup starts a group in the supervisor's priority order. If some processes must stay stopped, it starts
 // the others individually.
-func (d *Dashboard) startGroup(ctx context.Context, r order) error {
+func (d *Dashboard) startGroup(ctx context.Context, r task) error {
 	if len(r.Leaves) > len(r.resumes) {
 		return d.startPlaces(ctx, r, r.Starts)
 	}
-	return d.several(ctx, r.Node, "supervisor.startProcessGroup", r.Target, true)
+	return d.callForMany(ctx, r.Node, "supervisor.startProcessGroup", r.Target, true)
 }
 
-func (d *Dashboard) stopGroup(ctx context.Context, r order) error {
-	return d.several(ctx, r.Node, "supervisor.stopProcessGroup", r.Target, true)
+func (d *Dashboard) stopGroup(ctx context.Context, r task) error {
+	return d.callForMany(ctx, r.Node, "supervisor.stopProcessGroup", r.Target, true)
 }
 
-func (d *Dashboard) restartGroup(ctx context.Context, r order) error {
+func (d *Dashboard) restartGroup(ctx context.Context, r task) error {
 	ctx, done := supervisor.ForRestart(ctx)
 	defer done()
 	if err := d.stopGroup(ctx, r); err != nil {
@@ -77,29 +77,29 @@ func (d *Dashboard) restartGroup(ctx context.Context, r order) error {
 	return d.startPlaces(ctx, r, r.Starts)
 }
 
-func (d *Dashboard) startNode(ctx context.Context, r order) error {
+func (d *Dashboard) startNode(ctx context.Context, r task) error {
 	if len(r.Leaves) > len(r.resumes) {
 		return d.startPlaces(ctx, r, r.Starts)
 	}
-	return d.several(ctx, r.Node, "supervisor.startAllProcesses", true)
+	return d.callForMany(ctx, r.Node, "supervisor.startAllProcesses", true)
 }
 
-func (d *Dashboard) stopNode(ctx context.Context, r order) error {
-	return d.several(ctx, r.Node, "supervisor.stopAllProcesses", true)
+func (d *Dashboard) stopNode(ctx context.Context, r task) error {
+	return d.callForMany(ctx, r.Node, "supervisor.stopAllProcesses", true)
 }
 
 // callForMany calls an RPC method that returns one result per process, and combines the failures.
-func (d *Dashboard) several(ctx context.Context, node, method string, args ...any) error {
+func (d *Dashboard) callForMany(ctx context.Context, node, method string, args ...any) error {
 	value, err := d.call(ctx, node, method, args...)
 	if err != nil {
 		return err
 	}
-	return failures(value)
+	return resultsError(value)
 }
 
 // startPlaces first resumes the scheduled jobs of r and then starts the processes in start_sequence order.
 // Processes with the same number start concurrently, and the next number waits for them.
-func (d *Dashboard) startPlaces(ctx context.Context, r order, places []Place) error {
+func (d *Dashboard) startPlaces(ctx context.Context, r task, places []Place) error {
 	v := d.current()
 	number := func(p Place) int {
 		if known := v.Process(process.ParseNamespec(p.Process)); known != nil {
@@ -110,7 +110,7 @@ func (d *Dashboard) startPlaces(ctx context.Context, r order, places []Place) er
 	places = slices.SortedStableFunc(slices.Values(places), func(a, b Place) int {
 		return cmp.Compare(number(a), number(b))
 	})
-	failed := together(r.resumes, func(p Place) error {
+	failed := runConcurrently(r.resumes, func(p Place) error {
 		_, err := d.call(ctx, p.Node, "ops.resumeJob", p.Process, p.Node == "")
 		return err
 	})
@@ -119,15 +119,15 @@ func (d *Dashboard) startPlaces(ctx context.Context, r order, places []Place) er
 		for n < len(places) && number(places[n]) == number(places[0]) {
 			n++
 		}
-		errs := together(places[:n], func(p Place) error {
+		errs := runConcurrently(places[:n], func(p Place) error {
 			if p.Node == "" {
-				return d.done(ctx, "", "supvisors.start_process", d.strategy(r.JobRequest), p.Process, "", true)
+				return d.callChecked(ctx, "", "supvisors.start_process", d.strategy(r.JobRequest), p.Process, "", true)
 			}
-			return d.done(ctx, p.Node, "supervisor.startProcess", p.Process, true)
+			return d.callChecked(ctx, p.Node, "supervisor.startProcess", p.Process, true)
 		})
 		for i, err := range errs {
 			if err != nil {
-				r.said[places[i].Process] = faultText(err)
+				r.messages[places[i].Process] = faultText(err)
 			}
 		}
 		failed = append(failed, errs...)
@@ -138,9 +138,9 @@ func (d *Dashboard) startPlaces(ctx context.Context, r order, places []Place) er
 
 // stopPlaces stops each process on its node, concurrently.
 func (d *Dashboard) stopPlaces(ctx context.Context, places []Place) error {
-	return errors.Join(together(places, func(p Place) error {
+	return errors.Join(runConcurrently(places, func(p Place) error {
 		var fault *rpc.Fault
-		err := d.done(ctx, p.Node, "supervisor.stopProcess", p.Process, true)
+		err := d.callChecked(ctx, p.Node, "supervisor.stopProcess", p.Process, true)
 		if errors.As(err, &fault) && fault.Code == rpc.NotRunning {
 			return nil // the process has already exited
 		}
@@ -150,7 +150,7 @@ func (d *Dashboard) stopPlaces(ctx context.Context, places []Place) error {
 
 // runConcurrently calls do for each placement, at most maxCalls at a time, and returns the errors in the same
 // order.
-func together(places []Place, do func(Place) error) []error {
+func runConcurrently(places []Place, do func(Place) error) []error {
 	failed := make([]error, len(places))
 	free := make(chan struct{}, maxCalls)
 	var working sync.WaitGroup

@@ -17,106 +17,106 @@ import (
 
 // maxQueuedChanges limits the queue of process changes. If the queue overflows, the dashboard rescans all
 // processes.
-const maxHeard = 512
+const maxQueuedChanges = 512
 
 // changeQueue buffers the process changes of a standalone supervisor, which has no cluster to publish Views.
-type heard struct {
-	wake  chan struct{} // signaled when the queue becomes non-empty
-	facts uint64        // number of cluster facts generated so far
+type changeQueue struct {
+	wake      chan struct{} // signaled when the queue becomes non-empty
+	factCount uint64        // number of cluster facts generated so far
 
-	mu      sync.Mutex
-	changes []process.Info // in chronological order for each process
-	anew    bool           // set if all processes must be read again
+	mu          sync.Mutex
+	changes     []process.Info // in chronological order for each process
+	needsRescan bool           // set if all processes must be read again
 	// lastExits holds the last exit of each process. Until the first HTTP request, nothing else is recorded.
 	// After that request, lastExits is nil.
-	ends map[process.Namespec]process.Info
+	lastExits map[process.Namespec]process.Info
 }
 
 // HandleEvent queues an event of a standalone supervisor. It never blocks.
 func (d *Dashboard) Heard(ev event.Event) {
 	switch ev := ev.(type) {
 	case event.StateChanged:
-		d.heard.add(&ev.Info)
+		d.queue.add(&ev.Info)
 	case event.HealthChanged:
-		d.heard.add(&ev.Info)
+		d.queue.add(&ev.Info)
 	case event.ProcessLog, event.ProcessCommunication, event.RemoteCommunication, event.Tick:
 	default:
-		d.heard.add(nil)
+		d.queue.add(nil)
 	}
 }
 
 // HandleWait queues the update of a standalone process that has begun to wait for something different. It never
 // blocks.
-func (d *Dashboard) Waits(info process.Info) { d.heard.add(&info) }
+func (d *Dashboard) Waits(info process.Info) { d.queue.add(&info) }
 
 // add queues a change of a process. A nil change stands for any other event and forces a rescan.
-func (h *heard) add(change *process.Info) {
+func (h *changeQueue) add(change *process.Info) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.ends != nil {
+	if h.lastExits != nil {
 		if change != nil && (change.State == process.Exited || change.State == process.Backoff) {
-			h.ends[change.Namespec()] = *change
+			h.lastExits[change.Namespec()] = *change
 		}
 		return
 	}
-	first := len(h.changes) == 0 && !h.anew
-	if change != nil && len(h.changes) < maxHeard && !h.anew {
+	first := len(h.changes) == 0 && !h.needsRescan
+	if change != nil && len(h.changes) < maxQueuedChanges && !h.needsRescan {
 		h.changes = append(h.changes, *change)
 	} else {
 		h.changes = nil
-		h.anew = true
+		h.needsRescan = true
 	}
 	if first {
-		token(h.wake)
+		wakeUp(h.wake)
 	}
 }
 
-func (h *heard) take() (changes []process.Info, anew bool) {
+func (h *changeQueue) take() (changes []process.Info, reset bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	changes = h.changes
-	anew = h.anew
+	reset = h.needsRescan
 	h.changes = nil
-	h.anew = false
-	return changes, anew
+	h.needsRescan = false
+	return changes, reset
 }
 
 // startQueueing makes add queue all future changes. It returns the process exits that were recorded until now.
-func (h *heard) listen() (ends map[process.Namespec]process.Info) {
+func (h *changeQueue) startQueueing() (ends map[process.Namespec]process.Info) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	ends, h.ends = h.ends, nil
+	ends, h.lastExits = h.lastExits, nil
 	return ends
 }
 
 // initStandalone builds the first View of a standalone supervisor and restores the history that can be derived
 // from its processes.
-func (d *Dashboard) beginAlone(launched float64) {
-	defer close(d.begun)
-	ends := d.heard.listen()
+func (d *Dashboard) initStandalone(launched float64) {
+	defer close(d.ready)
+	ends := d.queue.startQueueing()
 	// The supervisor announces a change before the change is visible, so wait for changes that were just
 	// announced.
 	d.cfg.Supervisor.Silent(context.Background())
-	v := d.ownView(nil)
+	v := d.standaloneView(nil)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.view = v
-	d.told = v
-	d.past.take(v, launched)
+	d.published = v
+	d.past.update(v, launched)
 	for _, p := range d.cfg.Supervisor.Counted() {
 		var end *cluster.ProcessInfo
 		if info, ended := ends[p.Info.Namespec()]; ended {
-			end = ownInfo(supervisor.Process{Info: info, Spec: p.Spec})
+			end = localProcessInfo(supervisor.Process{Info: info, Spec: p.Spec})
 		}
-		d.past.recall(ownInfo(p.Process), end, int(p.Counts.Ups))
+		d.past.restoreProcess(localProcessInfo(p.Process), end, int(p.Counts.Ups))
 	}
 }
 
 // applyQueuedChanges applies the queued changes to the View in rounds: the first change of each process, then
 // the second, and so on. No state is skipped, and starting thousands of programs takes only a few rounds.
-func (d *Dashboard) followAlone() {
-	changes, anew := d.heard.take()
-	for len(changes) > 0 && !anew {
+func (d *Dashboard) applyQueuedChanges() {
+	changes, reset := d.queue.take()
+	for len(changes) > 0 && !reset {
 		var step, later []process.Info
 		seen := map[process.Namespec]bool{}
 		for _, info := range changes {
@@ -127,25 +127,25 @@ func (d *Dashboard) followAlone() {
 				later = append(later, info)
 			}
 		}
-		v, ok := d.changed(d.current(), step)
-		anew = !ok
+		v, ok := d.viewWithChanges(d.current(), step)
+		reset = !ok
 		if ok {
-			d.followOwn(v)
+			d.applyStandaloneView(v)
 		}
 		changes = later
 	}
-	if anew {
-		d.followOwn(d.ownView(d.current()))
+	if reset {
+		d.applyStandaloneView(d.standaloneView(d.current()))
 	}
 }
 
 // applyStandaloneView makes v the current View. It first generates the facts (change events) that the cluster
 // core would have produced.
-func (d *Dashboard) followOwn(v *cluster.View) {
+func (d *Dashboard) applyStandaloneView(v *cluster.View) {
 	v.Facts = nil
-	tell := func(f cluster.Fact) {
-		d.heard.facts++
-		f.Number = d.heard.facts
+	send := func(f cluster.Fact) {
+		d.queue.factCount++
+		f.Number = d.queue.factCount
 		f.Node = v.Self.Identity
 		f.State = v.Self.State
 		v.Facts = append(v.Facts, f)
@@ -154,9 +154,9 @@ func (d *Dashboard) followOwn(v *cluster.View) {
 		var before []*cluster.ProcessView
 		switch {
 		case was == nil:
-			tell(cluster.Fact{Kind: cluster.ApplicationAdded, Process: process.Namespec{Group: is.Name}})
+			send(cluster.Fact{Kind: cluster.ApplicationAdded, Process: process.Namespec{Group: is.Name}})
 		case is == nil:
-			tell(cluster.Fact{Kind: cluster.ApplicationRemoved, Process: process.Namespec{Group: was.Name}})
+			send(cluster.Fact{Kind: cluster.ApplicationRemoved, Process: process.Namespec{Group: was.Name}})
 			continue
 		default:
 			before = was.Processes
@@ -172,16 +172,16 @@ func (d *Dashboard) followOwn(v *cluster.View) {
 				f.Is = p.Infos[0].Info
 			}
 			if f.Was != nil || f.Is.State != process.Stopped {
-				tell(f)
+				send(f)
 			}
 		}
 	}
-	d.follow(v)
+	d.applyView(v)
 }
 
 // viewWithChanges returns a copy of before with the changes applied, at most one per process. Unchanged objects
 // are shared. It returns false if a changed process is not in the View yet.
-func (d *Dashboard) changed(before *cluster.View, changes []process.Info) (*cluster.View, bool) {
+func (d *Dashboard) viewWithChanges(before *cluster.View, changes []process.Info) (*cluster.View, bool) {
 	v := *before
 	v.Applications = slices.Clone(before.Applications)
 	touched := map[int]*cluster.ApplicationView{}
@@ -206,7 +206,7 @@ func (d *Dashboard) changed(before *cluster.View, changes []process.Info) (*clus
 			return nil, false
 		}
 		known.Info = info
-		app.Processes[j] = ownProcess(v.Self.Identifier, known)
+		app.Processes[j] = localProcessView(v.Self.Identifier, known)
 	}
 	for _, app := range touched {
 		app.State = stateOf(app)
@@ -216,7 +216,7 @@ func (d *Dashboard) changed(before *cluster.View, changes []process.Info) (*clus
 
 // standaloneView represents a standalone supervisor as a one-node cluster without rules. Unchanged objects are
 // shared with before, which may be nil.
-func (d *Dashboard) ownView(before *cluster.View) *cluster.View {
+func (d *Dashboard) standaloneView(before *cluster.View) *cluster.View {
 	name := d.cfg.Supervisor.Identifier()
 	v := &cluster.View{}
 	if before != nil {
@@ -234,24 +234,24 @@ func (d *Dashboard) ownView(before *cluster.View) *cluster.View {
 			app = &cluster.ApplicationView{Name: p.Info.Group, Rules: rules.Application{}}
 			v.Applications = append(v.Applications, app)
 		}
-		app.Processes = append(app.Processes, ownProcess(name, p))
+		app.Processes = append(app.Processes, localProcessView(name, p))
 	}
 	for i, app := range v.Applications {
 		app.State = stateOf(app)
 		if before != nil {
-			v.Applications[i] = reuse(before.Application(app.Name), app)
+			v.Applications[i] = reuseUnchanged(before.Application(app.Name), app)
 		}
 	}
 	return v
 }
 
 // localProcessInfo converts p to a ProcessInfo, omitting fields that change merely because time passes.
-func ownInfo(p supervisor.Process) *cluster.ProcessInfo {
+func localProcessInfo(p supervisor.Process) *cluster.ProcessInfo {
 	return new(node.Clock{}.Fact(node.LocalProcess(p), time.Time{}))
 }
 
-func ownProcess(self string, p supervisor.Process) *cluster.ProcessView {
-	info := ownInfo(p)
+func localProcessView(self string, p supervisor.Process) *cluster.ProcessView {
+	info := localProcessInfo(p)
 	ns := info.Namespec()
 	v := &cluster.ProcessView{
 		Namespec:    ns,
@@ -287,7 +287,7 @@ func stateOf(app *cluster.ApplicationView) cluster.ApplicationState {
 
 // reuseUnchanged returns old if the application has not changed. Otherwise it returns app, with its unchanged
 // processes replaced by the objects of old.
-func reuse(old, app *cluster.ApplicationView) *cluster.ApplicationView {
+func reuseUnchanged(old, app *cluster.ApplicationView) *cluster.ApplicationView {
 	if old == nil {
 		return app
 	}

@@ -21,16 +21,16 @@ const maxIdentity = 255
 
 // handshakeV1 completes a ZMTP 1.0 handshake by skipping the client's identity; size includes the flags byte.
 // These clients read our signature as an identity, and filter messages themselves.
-func shake1(conn io.Reader, size uint64, flags byte) (dialect, error) {
+func handshakeV1(conn io.Reader, size uint64, flags byte) (dialect, error) {
 	if size == 0 || size > 1+maxIdentity || flags != 0 {
 		return dialect{}, errors.New("not ZMTP")
 	}
 	_, err := io.CopyN(io.Discard, conn, int64(size)-1)
-	return dialect{form: oldPub, read: readOldFrame, everything: true}, unexpected(err)
+	return dialect{form: oldPub, read: readOldFrame, everything: true}, unexpectedEOF(err)
 }
 
 // handshakeV2 completes a ZMTP 2.0 handshake. Revision 0 uses the 2.0 greeting with 1.0 frames.
-func shake2(conn io.ReadWriter, revision byte) (dialect, error) {
+func handshakeV2(conn io.ReadWriter, revision byte) (dialect, error) {
 	d := dialect{form: pub, read: readFrame}
 	identity := []byte{0, 0}
 	if revision == 0 {
@@ -42,13 +42,13 @@ func shake2(conn io.ReadWriter, revision byte) (dialect, error) {
 	}
 	var socketType [1]byte
 	if _, err := io.ReadFull(conn, socketType[:]); err != nil {
-		return dialect{}, unexpected(err)
+		return dialect{}, unexpectedEOF(err)
 	}
 	if t := socketType[0]; t != typeSub && t != typeXSub {
 		return dialect{}, fmt.Errorf("socket type must be SUB or XSUB, not %d", t)
 	}
 	_, err := d.read(conn)
-	return d, unexpected(err)
+	return d, unexpectedEOF(err)
 }
 
 // encodeOldMessage returns a message of two frames for ZMTP 1.0.
@@ -75,7 +75,7 @@ func readOldFrame(r io.Reader) (frame, error) {
 	size := uint64(head[0])
 	if head[0] == 0xff {
 		if _, err := io.ReadFull(r, head[1:]); err != nil {
-			return frame{}, unexpected(err)
+			return frame{}, unexpectedEOF(err)
 		}
 		size = binary.BigEndian.Uint64(head[1:])
 	}
@@ -87,7 +87,7 @@ func readOldFrame(r io.Reader) (frame, error) {
 	}
 	body := make([]byte, size)
 	if _, err := io.ReadFull(r, body); err != nil {
-		return frame{}, unexpected(err)
+		return frame{}, unexpectedEOF(err)
 	}
 	return frame{data: body[1:]}, nil
 }

@@ -27,7 +27,7 @@ func TestOldSubscribers(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			h := NewHub()
 			var log journal
-			addr, shut := serve(t, NewZMQ(h, log.logger()))
+			addr, cancel := serve(t, NewZMQ(h, log.logger()))
 			p := dialPeer(t, addr)
 			hear := func(want string) {
 				t.Helper()
@@ -45,7 +45,7 @@ func TestOldSubscribers(t *testing.T) {
 			hear(c.event)
 			p.Close()
 			await(t, h)
-			shut()
+			cancel()
 			if lines := log.lines("level=WARN"); len(lines) > 0 {
 				t.Error(strings.Join(lines, "\n"))
 			}

@@ -15,12 +15,12 @@ import (
 )
 
 // renderer converts parts of a cluster View into API documents, adding data from the history.
-type shower struct {
+type renderer struct {
 	view *cluster.View
 	past *history
 }
 
-func (s shower) cluster(fixed Cluster) *Cluster {
+func (s renderer) cluster(fixed Cluster) *Cluster {
 	c := fixed
 	c.Self = s.view.Self.Identifier
 	if c.Clustered {
@@ -31,7 +31,7 @@ func (s shower) cluster(fixed Cluster) *Cluster {
 	return &c
 }
 
-func (s shower) node(n *cluster.InstanceView) Node {
+func (s renderer) node(n *cluster.InstanceView) Node {
 	held := s.past.nodes[n.Identifier]
 	return Node{
 		ID:       n.Identifier,
@@ -71,7 +71,7 @@ func planned(n *cluster.InstanceView) string {
 	return "drained by " + drainedBy(n)
 }
 
-func (s shower) application(a *cluster.ApplicationView) Application {
+func (s renderer) application(a *cluster.ApplicationView) Application {
 	app := Application{
 		Name:      a.Name,
 		Managed:   a.Rules.Managed,
@@ -97,7 +97,7 @@ func (s shower) application(a *cluster.ApplicationView) Application {
 	return app
 }
 
-func (s shower) process(a *cluster.ApplicationView, p *cluster.ProcessView) Process {
+func (s renderer) process(a *cluster.ApplicationView, p *cluster.ProcessView) Process {
 	show := Process{
 		Name:      p.Namespec.String(),
 		Process:   p.Namespec.Process,
@@ -122,7 +122,7 @@ func (s shower) process(a *cluster.ApplicationView, p *cluster.ProcessView) Proc
 	if last != nil {
 		show.Where = last.Identifier
 	}
-	show.Why, show.Wrong = s.why(p, last), s.wrong(a, p)
+	show.Why, show.Wrong = s.failureReason(p, last), s.problems(a, p)
 	for i, at := range p.Infos {
 		info := at.Info
 		show.Program = info.Program
@@ -152,7 +152,7 @@ func (s shower) process(a *cluster.ApplicationView, p *cluster.ProcessView) Proc
 }
 
 // problems returns the findings of package doctor for a process, with details from the history.
-func (s shower) wrong(a *cluster.ApplicationView, p *cluster.ProcessView) []Trouble {
+func (s renderer) problems(a *cluster.ApplicationView, p *cluster.ProcessView) []Trouble {
 	all := []Trouble{}
 	for _, problem := range doctor.Member(s.view, a, p, time.Now()) {
 		t := Trouble{
@@ -163,7 +163,7 @@ func (s shower) wrong(a *cluster.ApplicationView, p *cluster.ProcessView) []Trou
 		}
 		for i := range p.Infos {
 			if at := &p.Infos[i]; at.Identifier == problem.At {
-				t.Text = cmp.Or(s.why(p, at), t.Text)
+				t.Text = cmp.Or(s.failureReason(p, at), t.Text)
 			}
 		}
 		all = append(all, t)
@@ -172,7 +172,7 @@ func (s shower) wrong(a *cluster.ApplicationView, p *cluster.ProcessView) []Trou
 }
 
 // failureReason describes why a process failed, waits or is unhealthy. It returns "" if there is no problem.
-func (s shower) why(p *cluster.ProcessView, last *cluster.ProcessAt) string {
+func (s renderer) failureReason(p *cluster.ProcessView, last *cluster.ProcessAt) string {
 	var parts []string
 	if p.Reason != "" {
 		parts = append(parts, p.Reason)
@@ -182,7 +182,7 @@ func (s shower) why(p *cluster.ProcessView, last *cluster.ProcessAt) string {
 	case crashed(last.Info) && last.Info.SpawnErrKind == process.SpawnErrNodeLost:
 		parts = append(parts, "its node "+s.nick(last.Identifier)+" is lost")
 	case crashed(last.Info):
-		if text := ending(last.Info); text != "" {
+		if text := describeExit(last.Info); text != "" {
 			parts = append(parts, text+" on "+s.nick(last.Identifier))
 		}
 	case last.Info.State == process.Starting && last.Info.Waiting != "":
@@ -191,8 +191,8 @@ func (s shower) why(p *cluster.ProcessView, last *cluster.ProcessAt) string {
 		parts = append(parts, "unhealthy: "+last.Info.Unhealthy)
 	case last.Info.State.IsRunning() && last.Info.Restarts > 0:
 		text := "restarted by itself " + plural(last.Info.Restarts, "time", "times")
-		if s.past != nil && s.past.ends[p.Namespec] != "" {
-			text += ", the last run ended with " + s.past.ends[p.Namespec]
+		if s.past != nil && s.past.lastExits[p.Namespec] != "" {
+			text += ", the last run ended with " + s.past.lastExits[p.Namespec]
 		}
 		parts = append(parts, text)
 	}
@@ -200,7 +200,7 @@ func (s shower) why(p *cluster.ProcessView, last *cluster.ProcessAt) string {
 }
 
 // describeExit describes how the last run of a process ended, or why it could not start.
-func ending(info *cluster.ProcessInfo) string {
+func describeExit(info *cluster.ProcessInfo) string {
 	text := spawnErr(info)
 	if how := howEnded(info); how != "" {
 		text = strings.TrimPrefix(text+"; "+how, "; ")
@@ -236,7 +236,7 @@ func howEnded(info *cluster.ProcessInfo) string {
 
 func failed(info *cluster.ProcessInfo) bool { return doctor.Failed(info.State, info.Expected) }
 
-func (s shower) nick(identifier string) string {
+func (s renderer) nick(identifier string) string {
 	if n := s.view.Instance(identifier); n != nil && n.Nick != "" {
 		return n.Nick
 	}
