@@ -45,7 +45,8 @@ type Part struct {
 
 // Open implements daemon.Part.
 func (p *Part) Open(b *base.Base) error {
-	p.base, p.sealed = b, make(chan struct{}, 1)
+	p.base = b
+	p.sealed = make(chan struct{}, 1)
 	o := b.Config.Supervisord
 	if b.Cluster != nil {
 		b.Handle(sealsPath, base.Peer, http.HandlerFunc(p.serveSeals))
@@ -86,8 +87,15 @@ func (p *Part) openTrail() error {
 		return err
 	}
 	o := b.Config.Supervisord
-	p.trail, err = auditlog.Open(auditlog.Options{Path: b.State.Path(trailFile), MaxBytes: o.AuditBytes, Backups: o.AuditBackups, Node: b.History.Node(),
-		Key: key, Log: b.Log.Logger, Sealed: p.signed})
+	p.trail, err = trail.Open(trail.Options{
+		Path:     b.State.Path(trailFile),
+		MaxBytes: o.AuditBytes,
+		Backups:  o.AuditBackups,
+		Node:     b.History.Node(),
+		Key:      key,
+		Log:      b.Log.Logger,
+		Sealed:   p.signed,
+	})
 	return err
 }
 
@@ -95,7 +103,8 @@ func (p *Part) openTrail() error {
 func (p *Part) signed(s auditlog.Seal, first int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.own = s; first != p.state.First {
+	p.own = s
+	if first != p.state.First {
 		p.state.First = first
 		p.save()
 	}
@@ -120,7 +129,8 @@ func (p *Part) keep(s auditlog.Seal) {
 		if old.Node != s.Node {
 			continue
 		}
-		if of++; old.Key == s.Key {
+		of++
+		if old.Key == s.Key {
 			if old.ID < s.ID {
 				*old = s
 				p.save()

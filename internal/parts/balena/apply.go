@@ -40,7 +40,9 @@ func (u *updater) apply(ctx context.Context, force bool) error {
 		return fail(err)
 	}
 	// what is not to come back does not, also when a group of that name is added one day
-	maps.DeleteFunc(u.before, func(name string, _ []supervisor.Process) bool { return !slices.Contains(changes.Added, name) })
+	maps.DeleteFunc(u.before, func(name string, _ []supervisor.Process) bool {
+		return !slices.Contains(changes.Added, name)
+	})
 	u.daemonOptions(cfg)
 	var failed []error
 	if d.cfg.Rules != nil {
@@ -50,7 +52,8 @@ func (u *updater) apply(ctx context.Context, force bool) error {
 	}
 	u.limit(slices.Concat(changes.Changed, changes.Removed))
 	for _, name := range changes.Added {
-		failed = append(failed, u.group(ctx, name, force, func(ctx context.Context, _ *operation, _ supervisor.Group) error { return u.add(ctx, name) }))
+		failed = append(failed, u.group(ctx, name, force,
+			func(ctx context.Context, _ *operation, _ supervisor.Group) error { return u.add(ctx, name) }))
 	}
 	for _, name := range changes.Changed {
 		failed = append(failed, u.group(ctx, name, force, u.replace))
@@ -89,7 +92,9 @@ func (u *updater) restarts(ctx context.Context, force bool) error {
 var errCancelled = errors.New("cancelled")
 
 // group does something with one group, under its lock when it is active. A group that is locked, or fails, waits for the next run.
-func (u *updater) group(ctx context.Context, name string, force bool, do func(context.Context, *operation, supervisor.Group) error) error {
+func (u *updater) group(
+	ctx context.Context, name string, force bool, do func(context.Context, *operation, supervisor.Group) error,
+) error {
 	if u.cancelled() || ctx.Err() != nil {
 		return errCancelled
 	}
@@ -98,7 +103,8 @@ func (u *updater) group(ctx context.Context, name string, force bool, do func(co
 		g, err := d.sup.Group(name)
 		active := []supervisor.Group{g}
 		if err != nil { // what is not there yet, or any more, has no lock
-			g.Name, active = name, nil
+			g.Name = name
+			active = nil
 		}
 		op, err := d.begin(ctx, force, active...)
 		if err != nil {
@@ -214,8 +220,15 @@ func (u *updater) daemonOptions(cfg *config.Config) {
 
 // ownOptions returns what a configuration says of the daemon, wherever it stands in the files.
 func ownOptions(cfg *config.Config) config.Config {
-	own := config.Config{Supervisord: cfg.Supervisord, Inet: slices.Clone(cfg.Inet), Unix: slices.Clone(cfg.Unix), Supvisors: cfg.Supvisors,
-		Rest: slices.Clone(cfg.Rest), Device: cfg.Device, Agent: cfg.Agent}
+	own := config.Config{
+		Supervisord: cfg.Supervisord,
+		Inet:        slices.Clone(cfg.Inet),
+		Unix:        slices.Clone(cfg.Unix),
+		Supvisors:   cfg.Supvisors,
+		Rest:        slices.Clone(cfg.Rest),
+		Device:      cfg.Device,
+		Agent:       cfg.Agent,
+	}
 	own.Supervisord.Environment = nil // it is that of the programs
 	for i := range own.Inet {
 		own.Inet[i].Pos = ini.Position{}

@@ -78,7 +78,9 @@ func (d *Device) StopService(ctx context.Context, app, service string, force boo
 	return err
 }
 
-func (d *Device) stopSome(ctx context.Context, app string, force bool, wanted filter) (stopped device.Containers, err error) {
+func (d *Device) stopSome(
+	ctx context.Context, app string, force bool, wanted filter,
+) (stopped device.Containers, err error) {
 	if err := d.withLock(ctx, app, force, func(ctx context.Context, _ *operation, g supervisor.Group) error {
 		err := d.sup.StopList(ctx, only(g.Processes, wanted))
 		stopped = d.containers(g.Name, nil)
@@ -140,7 +142,8 @@ func (d *Device) containers(group string, elsewhere map[string]string) device.Co
 	}
 	for i, p := range g.Processes {
 		id := d.ContainerID(p.Info)
-		if c.IDs[p.Spec.Name] = id; i == 0 {
+		c.IDs[p.Spec.Name] = id
+		if i == 0 {
 			c.First = id
 		}
 	}

@@ -77,10 +77,25 @@ func TestApp(t *testing.T) {
 		want(t, "program", s.ImageID, self)
 		want(t, "pid", s.PID, w.pids()["web"])
 		want(t, "container", isHex(s.ContainerID, 64), true)
-		for name, value := range map[string]string{"FOO": "bar", "DB_PASSWORD": masked, "RESIN_APP_ID": "1002", "BALENA_APP_NAME": "web",
-			"RESIN_SUPERVISOR_ADDRESS": "http://127.0.0.1:48484/api", "BALENA": "1", "RESIN": "1", "BALENA_SERVICE_NAME": "web", "RESIN_APP_LOCK_PATH": w.locks.Path("web"),
-			"BALENA_SUPERVISOR_HOST": "127.0.0.1", "BALENA_DEVICE_NAME_AT_INIT": "n1", "BALENA_SUPERVISOR_PORT": "48484", "RESIN_DEVICE_UUID": w.uuid,
-			"SUPVISORS_UPDATE_LOCK": w.locks.Path("web"), "RESIN_API_KEY": "", "RESIN_SUPERVISOR_API_KEY": "", "BALENA_API_KEY": ""} {
+		for name, value := range map[string]string{
+			"FOO":                        "bar",
+			"DB_PASSWORD":                masked,
+			"RESIN_APP_ID":               "1002",
+			"BALENA_APP_NAME":            "web",
+			"RESIN_SUPERVISOR_ADDRESS":   "http://127.0.0.1:48484/api",
+			"BALENA":                     "1",
+			"RESIN":                      "1",
+			"BALENA_SERVICE_NAME":        "web",
+			"RESIN_APP_LOCK_PATH":        w.locks.Path("web"),
+			"BALENA_SUPERVISOR_HOST":     "127.0.0.1",
+			"BALENA_DEVICE_NAME_AT_INIT": "n1",
+			"BALENA_SUPERVISOR_PORT":     "48484",
+			"RESIN_DEVICE_UUID":          w.uuid,
+			"SUPVISORS_UPDATE_LOCK":      w.locks.Path("web"),
+			"RESIN_API_KEY":              "",
+			"RESIN_SUPERVISOR_API_KEY":   "",
+			"BALENA_API_KEY":             "",
+		} {
 			want(t, name, s.Env[name], value)
 		}
 		if _, shown := s.Env["RESIN_API_KEY"]; shown {
@@ -111,7 +126,8 @@ func TestStartAndStop(t *testing.T) {
 		t.Fatalf("already running: %+v, %v", first, err)
 	}
 	before := w.pids()
-	if again, err := w.StartApp(t.Context(), "web"); err != nil || again.First != first.First || before["web"] != w.pids()["web"] {
+	if again, err := w.StartApp(t.Context(), "web"); err != nil || again.First != first.First ||
+		before["web"] != w.pids()["web"] {
 		t.Errorf("started again: %v, %v", again, err)
 	}
 	for range 2 { // stopped already is fine
@@ -134,7 +150,10 @@ func TestStartAndStop(t *testing.T) {
 }
 
 func TestStartFails(t *testing.T) {
-	w := newWorld(t, programs+"[program:bad]\ncommand=PLAY exit 3\nautostart=false\nstartretries=0\n[program:missing]\ncommand=/no/such\nautostart=false\n", nil)
+	w := newWorld(t,
+		programs+
+
+			"[program:bad]\ncommand=PLAY exit 3\nautostart=false\nstartretries=0\n[program:missing]\ncommand=/no/such\nautostart=false\n", nil)
 	for _, name := range []string{"bad", "missing"} {
 		if _, err := w.StartApp(t.Context(), name); err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("%s: %v", name, err)
@@ -191,7 +210,8 @@ func TestRestartTellsTheTruth(t *testing.T) {
 		_, err := w.StartApp(t.Context(), "bad") // it is on its way already, again and again
 		return err
 	}()} {
-		if err == nil || !strings.Contains(err.Error(), "start bad: Exited too quickly (process log may have details), exit status 3") {
+		if err == nil || !strings.Contains(err.Error(),
+			"start bad: Exited too quickly (process log may have details), exit status 3") {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
@@ -201,7 +221,8 @@ func TestServices(t *testing.T) {
 	w := newWorld(t, programs, nil)
 	w.sup.Wait("grp:b", process.Running)
 	before := w.pids()
-	if err := errors.Join(w.StopService(t.Context(), "grp", "a", false), w.RestartService(t.Context(), "grp", "b", false),
+	if err := errors.Join(w.StopService(t.Context(), "grp", "a", false),
+		w.RestartService(t.Context(), "grp", "b", false),
 		w.StartService(t.Context(), "grp", "c")); err != nil {
 		t.Fatal(err)
 	}
@@ -285,7 +306,9 @@ func TestImpatientClient(t *testing.T) {
 	if err := w.RestartApp(ctx, "web", false); err != nil && err != context.Canceled {
 		t.Fatal(err)
 	}
-	supervisortest.Until(t, "web runs again", func() bool { return w.sup.States() != "" && w.sup.Wait("web", process.Running).PID != before })
+	supervisortest.Until(t, "web runs again", func() bool {
+		return w.sup.States() != "" && w.sup.Wait("web", process.Running).PID != before
+	})
 	supervisortest.Until(t, "the lock is free", func() bool { return !there(w.locks.Path("web")) })
 }
 

@@ -49,7 +49,11 @@ type bubble struct {
 }
 
 func groupOf(name, command string) config.Group {
-	return config.Group{Name: name, Priority: 999, Specs: []*process.Spec{{Program: name, Group: name, Name: name, Command: command, UID: -1, Umask: -1}}}
+	return config.Group{
+		Name:     name,
+		Priority: 999,
+		Specs:    []*process.Spec{{Program: name, Group: name, Name: name, Command: command, UID: -1, Umask: -1}},
+	}
 }
 
 // inBubble runs f with a device that is not Run yet.
@@ -61,7 +65,13 @@ func inBubble(t *testing.T, change func(*Config), f func(*testing.T, *bubble)) {
 	}
 	folder := newFolder(t)
 	synctest.Test(t, func(t *testing.T) {
-		b := &bubble{begin: time.Now(), cfg: &config.Config{Supervisord: config.Supervisord{Identifier: "tester"}, Groups: []config.Group{groupOf("web", "/bin/web")}}}
+		b := &bubble{
+			begin: time.Now(),
+			cfg: &config.Config{
+				Supervisord: config.Supervisord{Identifier: "tester"},
+				Groups:      []config.Group{groupOf("web", "/bin/web")},
+			},
+		}
 		load := func() (*config.Config, error) {
 			b.mu.Lock()
 			defer b.mu.Unlock()
@@ -76,8 +86,15 @@ func inBubble(t *testing.T, change func(*Config), f func(*testing.T, *bubble)) {
 		}
 		b.workers = heartbeat.New(nil)
 		manager := b.workers.Add("ProcessManager")
-		b.sup, err = supervisor.New(b.cfg, supervisor.Deps{Spawner: childless{}, Bus: bus, Log: &supervisor.ActivityLog{Logger: logger},
-			Syslog: io.Discard, Reload: load, Notify: notify, Worker: manager})
+		b.sup, err = supervisor.New(b.cfg, supervisor.Deps{
+			Spawner: childless{},
+			Bus:     bus,
+			Log:     &supervisor.ActivityLog{Logger: logger},
+			Syslog:  io.Discard,
+			Reload:  load,
+			Notify:  notify,
+			Worker:  manager,
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -85,9 +102,18 @@ func inBubble(t *testing.T, change func(*Config), f func(*testing.T, *bubble)) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c := Config{Supervisor: b.sup, Bus: bus, Started: b.cfg, Load: load, Folder: folder, Keys: keys, System: &recorder{},
-			Locks: func() (*lock.Locks, error) { return locks, nil }, Workers: b.workers,
-			Health: func() []health.Check { return append(b.watched.Checks(), b.Checks()...) }}
+		c := Config{
+			Supervisor: b.sup,
+			Bus:        bus,
+			Started:    b.cfg,
+			Load:       load,
+			Folder:     folder,
+			Keys:       keys,
+			System:     &recorder{},
+			Locks:      func() (*lock.Locks, error) { return locks, nil },
+			Workers:    b.workers,
+			Health:     func() []health.Check { return append(b.watched.Checks(), b.Checks()...) },
+		}
 		b.watched = health.Daemon{Supervisor: b.sup, Manager: manager, State: folder, Begun: time.Now()}
 		c.Tell = func(n Note) {
 			if n.Code == UpdateLocked {
@@ -136,14 +162,18 @@ func TestRetries(t *testing.T) {
 		span     time.Duration
 		want     []time.Duration
 	}{
-		{"by itself", 0, 20 * time.Second, []time.Duration{0, 500 * time.Millisecond, 1500 * time.Millisecond, 3500 * time.Millisecond,
+		{"by itself", 0, 20 * time.Second, []time.Duration{0, 500 * time.Millisecond, 1500 * time.Millisecond,
+			3500 * time.Millisecond,
 			7500 * time.Millisecond, 15500 * time.Millisecond}},
-		{"no longer than the interval", 2 * time.Second, 6 * time.Second, []time.Duration{0, 500 * time.Millisecond, 1500 * time.Millisecond,
-			2 * time.Second, 4 * time.Second, 6 * time.Second}},
+		{"no longer than the interval", 2 * time.Second, 6 * time.Second,
+			[]time.Duration{0, 500 * time.Millisecond, 1500 * time.Millisecond,
+				2 * time.Second, 4 * time.Second, 6 * time.Second}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			inBubble(t, func(c *Config) { c.Options.UpdatePollInterval = tt.interval }, func(t *testing.T, b *bubble) {
-				b.Device.update.watch = func([]lock.App) (<-chan struct{}, func(), error) { return nil, nil, errors.New("no more watches") }
+				b.Device.update.watch = func([]lock.App) (<-chan struct{}, func(), error) {
+					return nil, nil, errors.New("no more watches")
+				}
 				held, err := b.Device.locks.Acquire(false, lock.App{Name: "web"})
 				if err != nil {
 					t.Fatal(err)
@@ -167,7 +197,13 @@ func TestRetries(t *testing.T) {
 			})
 		})
 	}
-	for failures, delay := range map[int]time.Duration{1: firstRetry, 2: time.Second, 11: 512 * time.Second, 12: maxRetry, 1000: maxRetry} {
+	for failures, delay := range map[int]time.Duration{
+		1:    firstRetry,
+		2:    time.Second,
+		11:   512 * time.Second,
+		12:   maxRetry,
+		1000: maxRetry,
+	} {
 		want(t, "delay", retryDelay(failures, 0), delay)
 	}
 }
@@ -204,7 +240,8 @@ func TestOneOperationAtATime(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := mutex.lock(t.Context(), []string{"c", "b"}); err == nil || !strings.Contains(err.Error(), "another operation on b") {
+		if _, err := mutex.lock(t.Context(), []string{"c", "b"}); err == nil ||
+			!strings.Contains(err.Error(), "another operation on b") {
 			t.Errorf("taken twice: %v", err)
 		}
 		want(t, "waited", time.Since(begin), mutexTimeout)

@@ -110,8 +110,17 @@ var (
 // New returns the device. The error tells what of the options or of the state directory keeps it from working: two applications with one
 // number, for instance.
 func New(cfg Config) (*Device, error) {
-	d := &Device{cfg: cfg, options: cfg.Options, sup: cfg.Supervisor, cluster: cfg.Cluster, folder: cfg.Folder, system: cfg.System,
-		numbers: cfg.Options.Apps, mutex: appMutex{busy: map[string]chan struct{}{}}, begun: time.Now()}
+	d := &Device{
+		cfg:     cfg,
+		options: cfg.Options,
+		sup:     cfg.Supervisor,
+		cluster: cfg.Cluster,
+		folder:  cfg.Folder,
+		system:  cfg.System,
+		numbers: cfg.Options.Apps,
+		mutex:   appMutex{busy: map[string]chan struct{}{}},
+		begun:   time.Now(),
+	}
 	d.log = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	if d.options.DryRun {
 		d.system = host.DryRun(d.system, func(what string) { d.report(Note{Code: DryRun, Text: "dry run: " + what}) })

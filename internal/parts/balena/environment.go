@@ -15,7 +15,12 @@ import (
 )
 
 // private are the variables that are never shown.
-var private = map[string]bool{"RESIN_SUPERVISOR_API_KEY": true, "RESIN_API_KEY": true, "BALENA_SUPERVISOR_API_KEY": true, "BALENA_API_KEY": true}
+var private = map[string]bool{
+	"RESIN_SUPERVISOR_API_KEY":  true,
+	"RESIN_API_KEY":             true,
+	"BALENA_SUPERVISOR_API_KEY": true,
+	"BALENA_API_KEY":            true,
+}
 
 // masked stands for a value that is not told.
 const masked = "********"
@@ -35,15 +40,26 @@ func (d *Device) Environment(ns process.Namespec) []string {
 	if !d.options.Injects(ns.Group) {
 		return nil
 	}
-	lock, own := d.locks.Path(ns.Group), d.keys.Key(key.Of(ns.Group))
+	lock := d.locks.Path(ns.Group)
+	own := d.keys.Key(key.Of(ns.Group))
 	vars := [][2]string{
-		{"", "1"}, {"_APP_ID", strconv.Itoa(d.numbers.of(ns.Group))}, {"_APP_NAME", ns.Group}, {"_APP_UUID", appUUID(ns.Group)},
-		{"_SERVICE_NAME", ns.Process}, {"_APP_LOCK_PATH", lock}, {"_SUPERVISOR_API_KEY", own}, {"_API_KEY", own},
-		{"_DEVICE_UUID", d.uuid}, {"_DEVICE_NAME_AT_INIT", d.name()}, {"_DEVICE_ARCH", architecture()}, {"_DEVICE_TYPE", deviceType()},
+		{"", "1"},
+		{"_APP_ID", strconv.Itoa(d.numbers.of(ns.Group))},
+		{"_APP_NAME", ns.Group},
+		{"_APP_UUID", appUUID(ns.Group)},
+		{"_SERVICE_NAME", ns.Process},
+		{"_APP_LOCK_PATH", lock},
+		{"_SUPERVISOR_API_KEY", own},
+		{"_API_KEY", own},
+		{"_DEVICE_UUID", d.uuid},
+		{"_DEVICE_NAME_AT_INIT", d.name()},
+		{"_DEVICE_ARCH", architecture()},
+		{"_DEVICE_TYPE", deviceType()},
 		{"_HOST_OS_VERSION", host.OSVersion()},
 	}
 	if address, err := url.Parse(d.cfg.Address); err == nil && address.Host != "" {
-		vars = append(vars, [2]string{"_SUPERVISOR_ADDRESS", d.cfg.Address}, [2]string{"_SUPERVISOR_HOST", address.Hostname()},
+		vars = append(vars, [2]string{"_SUPERVISOR_ADDRESS", d.cfg.Address},
+			[2]string{"_SUPERVISOR_HOST", address.Hostname()},
 			[2]string{"_SUPERVISOR_PORT", address.Port()})
 	}
 	var env []string
@@ -54,7 +70,8 @@ func (d *Device) Environment(ns process.Namespec) []string {
 	}
 	// programs write this file when they take over from an older one, which nothing here waits for
 	handover := filepath.Join(filepath.Dir(lock), "handover-complete")
-	return append(env, "RESIN_SERVICE_KILL_ME_PATH="+handover, "BALENA_SERVICE_HANDOVER_COMPLETE_PATH="+handover, "SUPVISORS_UPDATE_LOCK="+lock)
+	return append(env, "RESIN_SERVICE_KILL_ME_PATH="+handover, "BALENA_SERVICE_HANDOVER_COMPLETE_PATH="+handover,
+		"SUPVISORS_UPDATE_LOCK="+lock)
 }
 
 // shownEnvironment returns the variables of a process that may be shown: those of the configuration and those of this API.

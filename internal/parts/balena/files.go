@@ -40,9 +40,11 @@ func (f *filesCheck) compare(d *Device) (differ, parses bool) {
 			f.cfg = d.cfg.Started
 		}
 		if now := marks(f.cfg); now != f.marks || time.Since(f.read) >= filesFresh {
-			f.marks, f.read = now, f.looked
+			f.marks = now
+			f.read = f.looked
 			var cfg *config.Config
-			if cfg, f.err = d.cfg.Load(); f.err == nil {
+			cfg, f.err = d.cfg.Load()
+			if f.err == nil {
 				f.cfg, f.marks = cfg, marks(cfg)
 			}
 		}

@@ -146,7 +146,11 @@ func (d *Device) nodes(identifiers []string) []device.Node {
 	defer d.fleet.mu.Unlock()
 	var all []device.Node
 	for _, identifier := range identifiers {
-		n := device.Node{Identifier: identifier, UUID: d.fleet.known[identifier].uuid, Local: identifier == d.identifier()}
+		n := device.Node{
+			Identifier: identifier,
+			UUID:       d.fleet.known[identifier].uuid,
+			Local:      identifier == d.identifier(),
+		}
 		if n.Local {
 			n.UUID = d.uuid
 		}
@@ -189,23 +193,27 @@ func (f *directory) put(identifier, uuid string) {
 	if f.known == nil {
 		f.known = map[string]entry{}
 	}
-	f.known[identifier] = entry{cmp.Or(uuid, f.known[identifier].uuid), time.Now()}
+	f.known[identifier] = entry{uuid: cmp.Or(uuid, f.known[identifier].uuid), asked: time.Now()}
 }
 
 // askUUID asks a peer for its uuid; "" when it does not serve this API, or not in time.
 func (d *Device) askUUID(ctx context.Context, identifier string) string {
-	answer, err := d.cfg.Call(ctx, identifier, device.Request{Method: http.MethodGet, Path: "/v1/device"}, device.Scope{Read: true})
+	answer, err := d.cfg.Call(ctx, identifier, device.Request{Method: http.MethodGet, Path: "/v1/device"},
+		device.Scope{Read: true})
 	var told struct {
 		UUID string `json:"uuid"`
 	}
-	if err != nil || answer.Status != http.StatusOK || json.Unmarshal(answer.Body, &told) != nil || !isHex(told.UUID, 32) {
+	if err != nil || answer.Status != http.StatusOK || json.Unmarshal(answer.Body, &told) != nil ||
+		!isHex(told.UUID, 32) {
 		return ""
 	}
 	return told.UUID
 }
 
 // Forward implements device.Device. Only paths of the device itself go to other nodes: what was forwarded goes no further.
-func (d *Device) Forward(ctx context.Context, n device.Node, scope device.Scope, r device.Request) (device.Answer, error) {
+func (d *Device) Forward(
+	ctx context.Context, n device.Node, scope device.Scope, r device.Request,
+) (device.Answer, error) {
 	path, err := url.PathUnescape(r.Path)
 	if err != nil || path != "/ping" && !strings.HasPrefix(path, "/v1/") && !strings.HasPrefix(path, "/v2/") {
 		return device.Answer{}, &device.BadRequest{Text: "only ping, v1/… and v2/… go to other nodes"}

@@ -26,7 +26,9 @@ type callers struct {
 	mute  map[string]bool
 }
 
-func (c *callers) call(_ context.Context, identifier string, r device.Request, scope device.Scope) (device.Answer, error) {
+func (c *callers) call(
+	_ context.Context, identifier string, r device.Request, scope device.Scope,
+) (device.Answer, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.calls = append(c.calls, identifier+" "+r.Method+" "+r.Path)
@@ -97,8 +99,12 @@ func TestResolve(t *testing.T) {
 			}
 		}
 		for what, to := range map[string]device.Target{
-			"unknown uuid": {UUID: "ffff"}, "unknown id": {DeviceID: 1}, "unknown name": {Identifier: "n9"}, "not that node": {Identifier: "n2", UUID: uuidOf("n1")},
-			"a node without it": {App: "grp", Identifier: "n1"}, "a mute node by its uuid": {UUID: uuidOf("n3")},
+			"unknown uuid":            {UUID: "ffff"},
+			"unknown id":              {DeviceID: 1},
+			"unknown name":            {Identifier: "n9"},
+			"not that node":           {Identifier: "n2", UUID: uuidOf("n1")},
+			"a node without it":       {App: "grp", Identifier: "n1"},
+			"a mute node by its uuid": {UUID: uuidOf("n3")},
 		} {
 			_, err := b.Resolve(to)
 			wantText[*device.NotFound](t, what, err, "no")
@@ -144,7 +150,11 @@ func TestForward(t *testing.T) {
 		if err != nil || a.Status != 204 {
 			t.Errorf("%+v, %v", a, err)
 		}
-		for identifier, text := range map[string]string{"n3:1": "no route to host", "n4:1": "n4:1 is STOPPED", "n9:1": "n9:1 is unknown"} {
+		for identifier, text := range map[string]string{
+			"n3:1": "no route to host",
+			"n4:1": "n4:1 is STOPPED",
+			"n9:1": "n9:1 is unknown",
+		} {
 			_, err := b.Forward(t.Context(), device.Node{Identifier: identifier}, device.Scope{Global: true}, request)
 			wantText[*device.Unreachable](t, identifier, err, text)
 		}
@@ -155,8 +165,10 @@ func TestForward(t *testing.T) {
 		if !errors.As(err, &late) || !late.Timeout {
 			t.Errorf("late: %v", err)
 		}
-		for _, path := range []string{"/supervisor/v1/device", "/%73upervisor/ping", "/supervisor/getState", "/v1", "", "/%"} {
-			_, err := b.Forward(t.Context(), device.Node{Identifier: "n2:1"}, device.Scope{Global: true}, device.Request{Method: "GET", Path: path})
+		for _, path := range []string{"/supervisor/v1/device", "/%73upervisor/ping", "/supervisor/getState", "/v1", "",
+			"/%"} {
+			_, err := b.Forward(t.Context(), device.Node{Identifier: "n2:1"}, device.Scope{Global: true},
+				device.Request{Method: "GET", Path: path})
 			wantText[*device.BadRequest](t, path, err, "")
 		}
 	})
@@ -164,7 +176,12 @@ func TestForward(t *testing.T) {
 
 func TestFleetOfOne(t *testing.T) {
 	inBubble(t, func(c *Config) { c.Options.UUID = uuidOf("n1") }, func(t *testing.T, b *bubble) {
-		for _, to := range []device.Target{{UUID: uuidOf("n1")}, {Identifier: b.identifier()}, {App: "web"}, {App: "web", UUID: uuidOf("n1")}} {
+		for _, to := range []device.Target{
+			{UUID: uuidOf("n1")},
+			{Identifier: b.identifier()},
+			{App: "web"},
+			{App: "web", UUID: uuidOf("n1")},
+		} {
 			if nodes, err := b.Resolve(to); err != nil || len(nodes) != 1 || !nodes[0].Local {
 				t.Errorf("%+v: %+v, %v", to, nodes, err)
 			}
@@ -187,7 +204,8 @@ func TestProbe(t *testing.T) {
 	}, func(t *testing.T, b *bubble) {
 		now := time.Now()
 		fleet.ticked.Store(&now)
-		fleet.health.Store(&node.Health{Health: gossip.Health{Members: []gossip.Member{{Name: "n2:1", Addr: "10.0.0.2:1"}},
+		fleet.health.Store(&node.Health{Health: gossip.Health{Members: []gossip.Member{{Name: "n2:1",
+			Addr: "10.0.0.2:1"}},
 			Readers: []gossip.Reader{{Name: "n2:1"}, {Name: "n3:1", Behind: 7}}}})
 		var mu sync.Mutex
 		dead := map[string]bool{"n4:1": true}
@@ -245,7 +263,9 @@ func TestProbe(t *testing.T) {
 }
 
 func TestProbeOfTargets(t *testing.T) {
-	inBubble(t, func(c *Config) { c.Options.ConnectivityTargets = []string{"10.0.0.9:53"} }, func(t *testing.T, b *bubble) {
+	inBubble(t, func(c *Config) {
+		c.Options.ConnectivityTargets = []string{"10.0.0.9:53"}
+	}, func(t *testing.T, b *bubble) {
 		b.probe.dial = func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("down") }
 		b.probe.round(t.Context())
 		want(t, "reach", fmt.Sprint(b.Reach().Targets), "map[10.0.0.9:53:false]")

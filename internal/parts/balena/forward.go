@@ -27,8 +27,10 @@ type envelope struct {
 }
 
 // call has another node answer a request.
-func (p *Part) call(ctx context.Context, identifier string, r device.Request, scope device.Scope) (device.Answer, error) {
-	data, err := json.Marshal(envelope{scope, r.Method, r.Path, r.Query, r.Body})
+func (p *Part) call(
+	ctx context.Context, identifier string, r device.Request, scope device.Scope,
+) (device.Answer, error) {
+	data, err := json.Marshal(envelope{Scope: scope, Method: r.Method, Path: r.Path, Query: r.Query, Body: r.Body})
 	if err != nil {
 		return device.Answer{}, err
 	}

@@ -30,7 +30,8 @@ func (d *Device) checkUpdate(now time.Time) health.Check {
 	s := d.update.status()
 	c := health.Check{Name: "update", OK: true, Detail: "no update is under way"}
 	if s.running {
-		c.Age, c.Detail = now.Sub(s.begun), "an update is under way"
+		c.Age = now.Sub(s.begun)
+		c.Detail = "an update is under way"
 		if limit := 2 * max(d.options.UpdatePollInterval, s.limit, minApply); c.Age > limit {
 			c.OK, c.Detail = false, fmt.Sprintf("an update is under way for more than %s", limit)
 		}
@@ -60,7 +61,8 @@ func (d *Device) checkReport() health.Check {
 	}
 	if len(names) > 0 {
 		slices.Sort(names)
-		c.OK, c.Detail = false, "peers that can be reached do not get the state of this node: "+strings.Join(names, ", ")
+		c.OK, c.Detail = false, "peers that can be reached do not get the state of this node: "+
+			strings.Join(names, ", ")
 	}
 	return c
 }

@@ -99,7 +99,8 @@ func (d *Device) checkHostname(name string, force bool) error {
 	now, err := d.system.Hostname()
 	self := d.cluster.View().Self
 	if err == nil && now != name && strings.EqualFold(short(self.Host), short(now)) {
-		return &device.BadRequest{Text: fmt.Sprintf("the identifier %s of this node is made of the name of the host: only force changes it",
+		return &device.BadRequest{Text: fmt.Sprintf(
+			"the identifier %s of this node is made of the name of the host: only force changes it",
 			self.Identifier)}
 	}
 	return nil

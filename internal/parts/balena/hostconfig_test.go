@@ -23,7 +23,14 @@ func networked(c *Config) {
 func hostname(name string) device.HostConfigChange { return device.HostConfigChange{Hostname: &name} }
 
 func proxy(change func(*device.Proxy)) device.HostConfigChange {
-	p := &device.Proxy{Type: "socks5", IP: "10.0.0.1", Port: 1080, Login: "me", Password: "pass word", NoProxy: []string{"10.0.0.0/8", "example.com"}}
+	p := &device.Proxy{
+		Type:     "socks5",
+		IP:       "10.0.0.1",
+		Port:     1080,
+		Login:    "me",
+		Password: "pass word",
+		NoProxy:  []string{"10.0.0.0/8", "example.com"},
+	}
 	if change != nil {
 		change(p)
 	}
@@ -42,7 +49,8 @@ func TestHostname(t *testing.T) {
 		}
 		wantList(t, name, w.host.took(), []string{"run hostnamectl set-hostname " + set})
 	}
-	for _, name := range []string{"bad name!", "-x", "x-", "a..b", ".", "x;reboot", strings.Repeat("a", 64), strings.Repeat("a.", 127) + "a", "é", "x\n"} {
+	for _, name := range []string{"bad name!", "-x", "x-", "a..b", ".", "x;reboot", strings.Repeat("a", 64),
+		strings.Repeat("a.", 127) + "a", "é", "x\n"} {
 		wantText[*device.BadRequest](t, name, w.SetHostConfig(t.Context(), hostname(name), true), "not a host name")
 	}
 	w.host.fail = errBroken
@@ -50,9 +58,11 @@ func TestHostname(t *testing.T) {
 		t.Errorf("broken: %v", err)
 	}
 	w.options.HostnameCommand = nil
-	wantText[*device.NotPossible](t, "no command", w.SetHostConfig(t.Context(), hostname("n2"), true), "hostname_command")
+	wantText[*device.NotPossible](t, "no command", w.SetHostConfig(t.Context(), hostname("n2"), true),
+		"hostname_command")
 	w.options.Allow = nil
-	wantText[*device.NotAllowed](t, "off", w.SetHostConfig(t.Context(), hostname("n2"), true), "host-config is disabled")
+	wantText[*device.NotAllowed](t, "off", w.SetHostConfig(t.Context(), hostname("n2"), true),
+		"host-config is disabled")
 }
 
 // TestHostnameOfTheNode keeps the name that the identifier is made of.
@@ -79,14 +89,16 @@ func TestProxy(t *testing.T) {
 	}
 	wantList(t, "calls", w.host.took(), []string{"replace no_proxy true", "replace redsocks.conf true", "run reload"})
 	want(t, "no_proxy", w.host.files["no_proxy"], "10.0.0.0/8\nexample.com\n")
-	for _, line := range []string{"\ttype = socks5;\n", "\tip = 10.0.0.1;\n", "\tport = 1080;\n", "\tlogin = \"me\";\n", "\tpassword = \"pass word\";\n"} {
+	for _, line := range []string{"\ttype = socks5;\n", "\tip = 10.0.0.1;\n", "\tport = 1080;\n", "\tlogin = \"me\";\n",
+		"\tpassword = \"pass word\";\n"} {
 		if !strings.Contains(w.host.files["redsocks.conf"], line) {
 			t.Errorf("no %q in:\n%s", line, w.host.files["redsocks.conf"])
 		}
 	}
 	for secrets, password := range map[bool]string{true: "pass word", false: masked} {
 		c, err := w.HostConfig(t.Context(), secrets)
-		if err != nil || c.Proxy == nil || c.Proxy.Password != password || c.Proxy.Port != 1080 || !slices.Equal(c.Proxy.NoProxy, []string{"10.0.0.0/8", "example.com"}) {
+		if err != nil || c.Proxy == nil || c.Proxy.Password != password || c.Proxy.Port != 1080 ||
+			!slices.Equal(c.Proxy.NoProxy, []string{"10.0.0.0/8", "example.com"}) {
 			t.Errorf("applied: %+v, %v", c.Proxy, err)
 		}
 	}
@@ -141,7 +153,8 @@ func TestCommandBesideChildren(t *testing.T) {
 	w := newWorld(t, programs, func(c *Config) {
 		c.Options.Allow = []string{"host-config"}
 		c.System = host.New(supervisortest.Children(t), c.Logger)
-		c.Options.HostnameCommand = []string{"/bin/sh", "-c", `echo "$0" > ` + filepath.Join(filepath.Dir(c.Options.LockDir), "name"), "{hostname}"}
+		c.Options.HostnameCommand = []string{"/bin/sh", "-c",
+			`echo "$0" > ` + filepath.Join(filepath.Dir(c.Options.LockDir), "name"), "{hostname}"}
 		c.Options.ProxyFile = filepath.Join(filepath.Dir(c.Options.LockDir), "redsocks.conf")
 	})
 	w.sup.Wait("web", process.Running)

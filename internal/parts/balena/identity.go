@@ -51,7 +51,8 @@ func loadUUID(configured, identifier string, folder Folder) (string, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return "", fmt.Errorf("identity of the device: %w", err)
 	}
-	if saved.UUID, err = newUUID(identifier); err != nil {
+	saved.UUID, err = newUUID(identifier)
+	if err != nil {
 		return "", err
 	}
 	if err := folder.Save(identityFile, saved); err != nil {

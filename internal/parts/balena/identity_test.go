@@ -50,7 +50,8 @@ func TestUUID(t *testing.T) {
 	broken := newFolder(t)
 	os.RemoveAll(broken.Path(""))
 	os.WriteFile(broken.Path(""), nil, 0o600)
-	if _, err := loadUUID("", "n1", broken); err == nil || !strings.Contains(err.Error(), "save "+broken.Path(identityFile)) {
+	if _, err := loadUUID("", "n1", broken); err == nil ||
+		!strings.Contains(err.Error(), "save "+broken.Path(identityFile)) {
 		t.Errorf("it cannot be kept: %v", err)
 	}
 	os.WriteFile(folder.Path(identityFile), []byte("{"), 0o600)
@@ -111,7 +112,8 @@ func FuzzResolveApp(f *testing.F) {
 			return // refused at start: there is nothing to resolve
 		}
 		for _, group := range groups {
-			if got, err := n.resolve(strconv.Itoa(n.of(group)), groups); err != nil || got != group && strconv.Itoa(n.of(group)) != got {
+			if got, err := n.resolve(strconv.Itoa(n.of(group)), groups); err != nil ||
+				got != group && strconv.Itoa(n.of(group)) != got {
 				t.Errorf("%d is %q, %v, want %q", n.of(group), got, err, group)
 			}
 		}
@@ -135,10 +137,12 @@ func TestContainerID(t *testing.T) {
 		}
 		seen[id] = what
 	}
-	if containerID("u1", process.Info{Group: "g", Name: "p"}) != containerID("u2", process.Info{Group: "g", Name: "p"}) {
+	if containerID("u1", process.Info{Group: "g", Name: "p"}) != containerID("u2",
+		process.Info{Group: "g", Name: "p"}) {
 		t.Error("before the first start it depends on the node")
 	}
-	if containerID("u1", process.Info{Group: "g", Name: "p", Start: at}) == containerID("u2", process.Info{Group: "g", Name: "p", Start: at}) {
+	if containerID("u1", process.Info{Group: "g", Name: "p", Start: at}) == containerID("u2",
+		process.Info{Group: "g", Name: "p", Start: at}) {
 		t.Error("two nodes have one container")
 	}
 }
@@ -200,8 +204,12 @@ func TestCollisionIsAStartUpError(t *testing.T) {
 
 func TestPrograms(t *testing.T) {
 	for _, tt := range []struct{ command, dir, path, want string }{
-		{"/bin/x y", "", "", "/bin/x"}, {"bin/x", "/srv", "", "/srv/bin/x"}, {"sh -c x", "", "/nowhere:/bin", "/bin/sh"},
-		{"no-such-program", "", "/bin", "no-such-program"}, {"'", "", "", "'"}, {"", "", "", ""},
+		{"/bin/x y", "", "", "/bin/x"},
+		{"bin/x", "/srv", "", "/srv/bin/x"},
+		{"sh -c x", "", "/nowhere:/bin", "/bin/sh"},
+		{"no-such-program", "", "/bin", "no-such-program"},
+		{"'", "", "", "'"},
+		{"", "", "", ""},
 	} {
 		s := &process.Spec{Command: tt.command, Directory: tt.dir}
 		if tt.path != "" {

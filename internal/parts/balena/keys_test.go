@@ -43,12 +43,16 @@ func TestRegenerate(t *testing.T) {
 	if !strings.Contains(strings.Join(w.Environment(process.ParseNamespec("web")), "\n"), "RESIN_API_KEY="+next) {
 		t.Error("the environment has another key")
 	}
-	supervisortest.Until(t, "the lock is met", func() bool { return strings.Contains(strings.Join(w.told(), ","), "update_locked web") })
+	supervisortest.Until(t, "the lock is met", func() bool {
+		return strings.Contains(strings.Join(w.told(), ","), "update_locked web")
+	})
 	want(t, "pid while it is locked", w.pids()["web"], before)
 	w.sup.Write("supervisord.conf", "what is being edited") // nobody asked for it
 	w.unlock("web")
 	supervisortest.Until(t, "web was restarted", func() bool { p := w.pids()["web"]; return p != 0 && p != before })
-	supervisortest.Until(t, "it is done", func() bool { return !w.Device.update.status().running && !there(w.locks.Path("web")) })
+	supervisortest.Until(t, "it is done", func() bool {
+		return !w.Device.update.status().running && !there(w.locks.Path("web"))
+	})
 	want(t, "failed", w.Device.update.status().failed, false)
 	_, err = w.RegenerateKey(t.Context(), device.Scope{Read: true})
 	wantText[*device.BadRequest](t, "no key", err, "")

@@ -33,11 +33,13 @@ func (d *Device) begin(ctx context.Context, force bool, groups ...supervisor.Gro
 		free()
 		return nil, d.locked(err)
 	}
-	return &operation{locks, free, d.log}, nil
+	return &operation{locks: locks, free: free, log: d.log}, nil
 }
 
 // withLock does something with an application when no other operation works on it and it can have its update lock.
-func (d *Device) withLock(ctx context.Context, app string, force bool, do func(context.Context, *operation, supervisor.Group) error) error {
+func (d *Device) withLock(
+	ctx context.Context, app string, force bool, do func(context.Context, *operation, supervisor.Group) error,
+) error {
 	g, err := d.group(app)
 	if err != nil {
 		return err

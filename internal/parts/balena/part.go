@@ -43,10 +43,23 @@ func (p *Part) Open(b *base.Base) (err error) {
 		return nil
 	}
 	p.cluster = b.Cluster
-	c := Config{Options: *o, Supervisor: b.Supervisor, Bus: b.Bus, Started: b.Config, Folder: b.State, Keys: b.Keys,
-		System: host.New(b.Children, b.Log.Logger), Version: build.Version, Load: b.Reread, Protected: []string{b.State.Path("")}, Workers: b.Workers,
-		Health: b.Health, Identify: func() { b.Supervisor.SendRemoteComm("identify", b.Config.Supervisord.Identifier) }, Logger: b.Log.Logger,
-		Tell: func(n Note) { b.Note(base.Note(n)) }}
+	c := Config{
+		Options:    *o,
+		Supervisor: b.Supervisor,
+		Bus:        b.Bus,
+		Started:    b.Config,
+		Folder:     b.State,
+		Keys:       b.Keys,
+		System:     host.New(b.Children, b.Log.Logger),
+		Version:    build.Version,
+		Load:       b.Reread,
+		Protected:  []string{b.State.Path("")},
+		Workers:    b.Workers,
+		Health:     b.Health,
+		Identify:   func() { b.Supervisor.SendRemoteComm("identify", b.Config.Supervisord.Identifier) },
+		Logger:     b.Log.Logger,
+		Tell:       func(n Note) { b.Note(base.Note(n)) },
+	}
 	for _, r := range b.Config.Rest {
 		if slices.Contains(r.APIs, "device") && r.Socket == "" && c.APIPort == 0 {
 			c.APIPort = r.Server.Port
@@ -54,9 +67,14 @@ func (p *Part) Open(b *base.Base) (err error) {
 		}
 	}
 	if p.cluster != nil {
-		c.Cluster, c.Rules, c.Leave, c.Rejoin, c.Call = p.cluster, p.cluster.Rules.Reload, p.leave, p.rejoin, p.call
+		c.Cluster = p.cluster
+		c.Rules = p.cluster.Rules.Reload
+		c.Leave = p.leave
+		c.Rejoin = p.rejoin
+		c.Call = p.call
 	}
-	if p.device, err = New(c); err != nil {
+	p.device, err = New(c)
+	if err != nil {
 		return err
 	}
 	b.AddEnvironment(p.device.Environment)

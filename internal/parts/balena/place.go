@@ -41,7 +41,11 @@ func (d *Device) Place(ctx context.Context, app, service string) error {
 	var all sync.WaitGroup
 	for i, namespec := range stopped {
 		all.Go(func() {
-			_, failed[i] = d.cluster.Ask(ctx, cluster.StartProcesses{Namespec: namespec, Strategy: view.Rules.StartingStrategy, Wait: true})
+			_, failed[i] = d.cluster.Ask(ctx, cluster.StartProcesses{
+				Namespec: namespec,
+				Strategy: view.Rules.StartingStrategy,
+				Wait:     true,
+			})
 		})
 	}
 	all.Wait()

@@ -29,12 +29,12 @@ type savedPower struct {
 
 // Reboot implements device.Device.
 func (d *Device) Reboot(ctx context.Context, force bool) error {
-	return d.end(ctx, ending{"reboot", Rebooted, d.options.RebootCommand}, force)
+	return d.end(ctx, ending{what: "reboot", code: Rebooted, command: d.options.RebootCommand}, force)
 }
 
 // Shutdown implements device.Device.
 func (d *Device) Shutdown(ctx context.Context, force bool) error {
-	return d.end(ctx, ending{"shutdown", ShutDown, d.options.ShutdownCommand}, force)
+	return d.end(ctx, ending{what: "shutdown", code: ShutDown, command: d.options.ShutdownCommand}, force)
 }
 
 // ending is a way to end the host.
@@ -87,7 +87,7 @@ func (d *Device) stopForEnd(ctx context.Context, e ending) error {
 	if err := d.sup.StopForHost(ctx); err != nil {
 		return err
 	}
-	d.folder.Keep(powerFile, savedPower{e.what, time.Now()})
+	d.folder.Keep(powerFile, savedPower{What: e.what, When: time.Now()})
 	d.report(Note{Code: e.code, Text: "all applications were stopped for the " + e.what + " of the host"})
 	return nil
 }
@@ -120,7 +120,11 @@ func (d *Device) finish(ctx context.Context, e ending, op *operation, before []s
 		err = errAlive
 	}
 	if err != nil {
-		d.report(Note{Code: e.code, Err: err, Text: "the " + e.what + " of the host came to nothing, the applications are started again"})
+		d.report(Note{
+			Code: e.code,
+			Err:  err,
+			Text: "the " + e.what + " of the host came to nothing, the applications are started again",
+		})
 	}
 	if err := d.goOn(ctx, op, before); err != nil {
 		d.log.Error("applications are not started again", "error", err)

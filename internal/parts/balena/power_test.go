@@ -30,7 +30,9 @@ func TestReboot(t *testing.T) {
 	if _, err := w.StartApp(t.Context(), "grp"); err != nil {
 		t.Fatal(err)
 	}
-	supervisortest.Until(t, "signals are caught", func() bool { return w.catches("a") && w.catches("b") && w.catches("c") })
+	supervisortest.Until(t, "signals are caught", func() bool {
+		return w.catches("a") && w.catches("b") && w.catches("c")
+	})
 	if err := w.Reboot(t.Context(), false); err != nil {
 		t.Fatal(err)
 	}
@@ -38,7 +40,10 @@ func TestReboot(t *testing.T) {
 	want(t, "the cluster was left", left.Load(), true)
 	wantList(t, "calls before the answer", w.host.took(), nil)
 	var calls []string
-	supervisortest.Until(t, "the command runs", func() bool { calls = append(calls, w.host.took()...); return len(calls) > 0 })
+	supervisortest.Until(t, "the command runs", func() bool {
+		calls = append(calls, w.host.took()...)
+		return len(calls) > 0
+	})
 	wantList(t, "calls", calls, []string{"run /bin/true reboot"})
 	want(t, "states", w.sup.States(), "grp:a STOPPED, grp:b STOPPED, grp:c STOPPED, web STOPPED")
 	want(t, "locks are kept", there(w.locks.Path("web")) && there(w.locks.Path("grp")), true)
@@ -70,7 +75,9 @@ startsecs=0
 `
 	w := newWorld(t, text, powerful)
 	w.sup.Wait("third", process.Running)
-	supervisortest.Until(t, "signals are caught", func() bool { return w.catches("first") && w.catches("second") && w.catches("third") })
+	supervisortest.Until(t, "signals are caught", func() bool {
+		return w.catches("first") && w.catches("second") && w.catches("third")
+	})
 	if err := w.Shutdown(t.Context(), false); err != nil {
 		t.Fatal(err)
 	}
@@ -98,7 +105,8 @@ func TestPowerRefused(t *testing.T) {
 	w.options.ShutdownCommand = nil
 	wantText[*device.NotPossible](t, "no command", w.Shutdown(t.Context(), true), "no shutdown_command is configured")
 	w.options.Allow = []string{"shutdown"}
-	wantText[*device.NotAllowed](t, "off", w.Reboot(t.Context(), true), "reboot is disabled on this node; add it to allow in [device]")
+	wantText[*device.NotAllowed](t, "off", w.Reboot(t.Context(), true),
+		"reboot is disabled on this node; add it to allow in [device]")
 	for name, pid := range w.pids() {
 		want(t, name, pid, before[name])
 	}
@@ -123,9 +131,14 @@ func TestPowerThatFails(t *testing.T) {
 		supervisortest.Until(t, "what ran runs again", func() bool {
 			return w.sup.States() == "grp:a RUNNING, grp:b RUNNING, grp:c STOPPED, web RUNNING"
 		})
-		supervisortest.Until(t, "the locks are free", func() bool { return !there(w.locks.Path("web")) && !there(w.locks.Path("grp")) })
+		supervisortest.Until(t, "the locks are free", func() bool {
+			return !there(w.locks.Path("web")) && !there(w.locks.Path("grp"))
+		})
 		want(t, "rejoined", rejoined.Load(), true)
-		wantList(t, "notes", w.told(), map[bool][]string{false: {"device_shutdown", "device_shutdown !"}, true: {"device_shutdown", "device_dry_run"}}[dry])
+		wantList(t, "notes", w.told(), map[bool][]string{
+			false: {"device_shutdown", "device_shutdown !"},
+			true:  {"device_shutdown", "device_dry_run"},
+		}[dry])
 		wantList(t, "calls", w.host.took(), map[bool][]string{false: {"run /bin/true off"}, true: nil}[dry])
 	}
 }

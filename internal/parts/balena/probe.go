@@ -39,7 +39,12 @@ type probe struct {
 }
 
 func newProbe(d *Device) *probe {
-	p := &probe{d: d, worker: d.cfg.Workers.Add("Probe"), wake: make(chan struct{}, 1), dial: (&net.Dialer{Timeout: probeTimeout}).DialContext}
+	p := &probe{
+		d:      d,
+		worker: d.cfg.Workers.Add("Probe"),
+		wake:   make(chan struct{}, 1),
+		dial:   (&net.Dialer{Timeout: probeTimeout}).DialContext,
+	}
 	p.on.Store(d.options.ConnectivityCheck)
 	p.reach.Store(&Reach{})
 	p.unread.Store(&map[string]int{})

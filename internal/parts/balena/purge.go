@@ -41,7 +41,12 @@ func (d *Device) Purge(ctx context.Context, app string, force bool) error {
 		}
 		if err == nil {
 			err = d.system.Empty(ctx, dir)
-			d.report(Note{Code: Purged, App: g.Name, Err: err, Text: "purge of the data directory " + dir + " of " + g.Name})
+			d.report(Note{
+				Code: Purged,
+				App:  g.Name,
+				Err:  err,
+				Text: "purge of the data directory " + dir + " of " + g.Name,
+			})
 		}
 		op.unlock()
 		return errors.Join(err, d.again(ctx, before))
@@ -63,7 +68,8 @@ func (d *Device) checkDataDir(dir string) error {
 // protected returns the paths that no purge may remove: what the daemon and its programs cannot do without.
 func (d *Device) protected() []string {
 	started := d.cfg.Started
-	paths := append([]string{started.Path, started.Here, started.Supervisord.Logfile, started.Supervisord.ChildLogDir, started.Supervisord.Pidfile,
+	paths := append([]string{started.Path, started.Here, started.Supervisord.Logfile, started.Supervisord.ChildLogDir,
+		started.Supervisord.Pidfile,
 		started.Supervisord.Directory, d.locks.Dir(), d.options.ProxyFile}, d.cfg.Protected...)
 	paths = append(paths, started.Included...)
 	if s := started.Supvisors; s != nil {

@@ -96,7 +96,8 @@ func TestPurgeKeepsWhatWasStopped(t *testing.T) {
 func TestPurgeRefused(t *testing.T) {
 	w, data := purgeable(t, nil)
 	wantText[*device.UnknownApp](t, "unknown", w.Purge(t.Context(), "nope", true), "nope")
-	wantText[*device.NotPossible](t, "no directory", w.Purge(t.Context(), "grp", true), "no data directory declared for grp")
+	wantText[*device.NotPossible](t, "no directory", w.Purge(t.Context(), "grp", true),
+		"no data directory declared for grp")
 	w.lock("web")
 	wantText[*device.Locked](t, "locked", w.Purge(t.Context(), "web", false), w.locks.Path("web"))
 	wantList(t, "calls", w.host.took(), nil)
@@ -121,10 +122,19 @@ func TestPurgeGuards(t *testing.T) {
 	}
 	pid := w.pids()["web"]
 	for dir, why := range map[string]string{
-		"srv/web/data": "not absolute", data + "/": "not absolute and clean", w.sup.Dir + "/srv/../srv/web/data": "not absolute and clean",
-		"/": "two levels", "/tmp": "two levels", w.sup.Path("srv/linked/data"): "symbolic link", w.sup.Path("srv/linked"): "symbolic link",
-		w.sup.Path("srv/file"): "not a directory", w.sup.Dir: "is in it", w.sup.Path("locks"): "is in it", w.sup.Path("logs"): "is in it",
-		w.sup.Path("state"): "events.jsonl is in it", filepath.Dir(w.sup.Dir): "is in it",
+		"srv/web/data":                     "not absolute",
+		data + "/":                         "not absolute and clean",
+		w.sup.Dir + "/srv/../srv/web/data": "not absolute and clean",
+		"/":                                "two levels",
+		"/tmp":                             "two levels",
+		w.sup.Path("srv/linked/data"):      "symbolic link",
+		w.sup.Path("srv/linked"):           "symbolic link",
+		w.sup.Path("srv/file"):             "not a directory",
+		w.sup.Dir:                          "is in it",
+		w.sup.Path("locks"):                "is in it",
+		w.sup.Path("logs"):                 "is in it",
+		w.sup.Path("state"):                "events.jsonl is in it",
+		filepath.Dir(w.sup.Dir):            "is in it",
 	} {
 		w.options.DataDirs = map[string]string{"web": dir}
 		wantText[*device.NotPossible](t, dir, w.Purge(t.Context(), "web", true), why)
@@ -142,7 +152,8 @@ func TestPurgeGuards(t *testing.T) {
 
 // TestPurgeOfPrograms refuses a directory with what a program runs.
 func TestPurgeOfPrograms(t *testing.T) {
-	w := newWorld(t, "[program:web]\ncommand=/bin/sh DIR/srv/app/bin/run\nautostart=false\n[program:own]\ncommand=DIR/srv/own/prog\nautostart=false\n",
+	w := newWorld(t,
+		"[program:web]\ncommand=/bin/sh DIR/srv/app/bin/run\nautostart=false\n[program:own]\ncommand=DIR/srv/own/prog\nautostart=false\n",
 		func(c *Config) { c.Options.Allow = []string{"purge"} })
 	w.sup.Write("srv/app/bin/run", "#!/bin/sh\n")
 	w.sup.Write("srv/own/prog", "#!/bin/sh\n")

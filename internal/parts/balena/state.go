@@ -18,11 +18,23 @@ func (d *Device) State(context.Context) (device.State, error) {
 	update, reach := d.update.status(), d.Reach()
 	pending, parses := d.files.compare(d)
 	s := device.State{
-		APIPort: d.cfg.APIPort, IPAddresses: addresses, MACAddresses: hardware, Commit: commit(d.sup.Active()), Status: "Idle",
-		OSVersion: host.OSVersion(), Version: d.cfg.Version,
-		UpdatePending: pending || update.waits, UpdateFailed: update.failed,
-		UUID: d.uuid, DeviceID: d.id, Name: d.name(), Identifier: d.identifier(),
-		Arch: architecture(), Type: deviceType(), Probing: reach.On, Connected: slices.Contains(slices.Collect(maps.Values(reach.Targets)), true),
+		APIPort:       d.cfg.APIPort,
+		IPAddresses:   addresses,
+		MACAddresses:  hardware,
+		Commit:        commit(d.sup.Active()),
+		Status:        "Idle",
+		OSVersion:     host.OSVersion(),
+		Version:       d.cfg.Version,
+		UpdatePending: pending || update.waits,
+		UpdateFailed:  update.failed,
+		UUID:          d.uuid,
+		DeviceID:      d.id,
+		Name:          d.name(),
+		Identifier:    d.identifier(),
+		Arch:          architecture(),
+		Type:          deviceType(),
+		Probing:       reach.On,
+		Connected:     slices.Contains(slices.Collect(maps.Values(reach.Targets)), true),
 	}
 	s.UpdateDownloaded = s.UpdatePending && parses
 	if d.cluster != nil {
@@ -81,12 +93,20 @@ func (d *Device) App(_ context.Context, app string, secrets bool) (device.App, e
 		return device.App{}, err
 	}
 	a := device.App{AppState: device.AppState{ID: d.numbers.of(g.Name), Name: g.Name, Status: status(g.Processes)}}
-	a.Commit, a.UUID = commit(slices.DeleteFunc(d.sup.Active(), func(other config.Group) bool { return other.Name != g.Name })), appUUID(g.Name)
+	a.Commit, a.UUID = commit(slices.DeleteFunc(d.sup.Active(),
+		func(other config.Group) bool { return other.Name != g.Name })), appUUID(g.Name)
 	a.Release = number(a.Commit)
 	for _, p := range g.Processes {
-		a.Services = append(a.Services, device.Service{Name: p.Spec.Name, Status: p.Info.State.String(), ContainerID: d.ContainerID(p.Info),
-			ImageID: host.Program(p.Spec), PID: p.Info.PID, Env: d.shownEnvironment(p.Spec, secrets),
-			ID: number(g.Name + ":" + p.Spec.Name), Started: p.Info.Start})
+		a.Services = append(a.Services, device.Service{
+			Name:        p.Spec.Name,
+			Status:      p.Info.State.String(),
+			ContainerID: d.ContainerID(p.Info),
+			ImageID:     host.Program(p.Spec),
+			PID:         p.Info.PID,
+			Env:         d.shownEnvironment(p.Spec, secrets),
+			ID:          number(g.Name + ":" + p.Spec.Name),
+			Started:     p.Info.Start,
+		})
 	}
 	return a, nil
 }

@@ -55,8 +55,14 @@ type updateStatus struct {
 }
 
 func newUpdater(d *Device) *updater {
-	u := &updater{d: d, worker: d.cfg.Workers.Add("ConfigUpdater"), wake: make(chan struct{}, 1), old: map[string]bool{}, waits: map[string]bool{},
-		before: map[string][]supervisor.Process{}}
+	u := &updater{
+		d:      d,
+		worker: d.cfg.Workers.Add("ConfigUpdater"),
+		wake:   make(chan struct{}, 1),
+		old:    map[string]bool{},
+		waits:  map[string]bool{},
+		before: map[string][]supervisor.Process{},
+	}
 	u.shown.Store(&updateStatus{})
 	u.watch = func(apps []lock.App) (<-chan struct{}, func(), error) {
 		w, err := d.locks.Watch(apps...)
@@ -76,10 +82,13 @@ func (d *Device) Update(force, cancel bool) {
 	u := d.update
 	u.mu.Lock()
 	if cancel {
-		u.asked, u.force, u.cancel = false, false, true
+		u.asked = false
+		u.force = false
+		u.cancel = true
 	}
 	if force || !cancel {
-		u.asked, u.force = true, u.force || force
+		u.asked = true
+		u.force = u.force || force
 	}
 	u.mu.Unlock()
 	u.kick()
@@ -129,11 +138,15 @@ func (u *updater) run(ctx context.Context) {
 		u.mu.Lock()
 		if u.cancel { // there was nothing to end but the waiting
 			clear(u.waits)
-			u.failures, u.unfinished, u.cancel, files = 0, false, false, false
+			u.failures = 0
+			u.unfinished = false
+			u.cancel = false
+			files = false
 			u.shown.Store(&updateStatus{failed: u.status().failed})
 		}
 		files, force := files || u.asked, u.force
-		u.asked, u.force = false, false
+		u.asked = false
+		u.force = false
 		restarts := len(u.old) > 0
 		u.mu.Unlock()
 		if (files || restarts) && ctx.Err() == nil {
@@ -181,7 +194,9 @@ func (u *updater) lockedApps() (apps []lock.App) {
 
 // unlocked reports whether the lock of a group that waited for it is free. Groups that failed for another reason wait for the timer.
 func (u *updater) unlocked() bool {
-	return slices.ContainsFunc(u.lockedApps(), func(app lock.App) bool { return u.waits[app.Name] && u.d.locks.Held(app) == nil })
+	return slices.ContainsFunc(u.lockedApps(), func(app lock.App) bool {
+		return u.waits[app.Name] && u.d.locks.Held(app) == nil
+	})
 }
 
 // do is one run. files tells whether the configuration is read, or only what must be restarted is.

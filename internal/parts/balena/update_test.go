@@ -80,7 +80,10 @@ func TestUpdateLocked(t *testing.T) {
 	w.lock("web")
 	w.sup.Configure(strings.NewReplacer("FOO=\"bar\"", "FOO=\"new\"", "order a", "order A").Replace(programs))
 	w.Update(false, false)
-	supervisortest.Until(t, "it waits", func() bool { s := w.Device.update.status(); return !s.running && s.failed && s.waits })
+	supervisortest.Until(t, "it waits", func() bool {
+		s := w.Device.update.status()
+		return !s.running && s.failed && s.waits
+	})
 	want(t, "pid", w.pids()["web"], before)
 	want(t, "flags", w.flags(), [3]bool{true, true, true})
 	p, err := w.sup.Process(process.ParseNamespec("grp:a"))
@@ -204,7 +207,10 @@ func TestUpdateThatHalfFails(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.Update(false, false)
-	supervisortest.Until(t, "it failed", func() bool { s := w.Device.update.status(); return !s.running && s.failed && s.waits })
+	supervisortest.Until(t, "it failed", func() bool {
+		s := w.Device.update.status()
+		return !s.running && s.failed && s.waits
+	})
 	want(t, "a", w.sup.Wait("grp:a", process.Running).PID, a)
 	if err := os.Rename(w.sup.Path("gone"), w.sup.Path("logs")); err != nil {
 		t.Fatal(err)
@@ -255,7 +261,8 @@ func TestUpdateForgets(t *testing.T) {
 func TestUpdateOfWhatIsGone(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, b *bubble) {
 		u := b.Device.update
-		if err := errors.Join(b.sup.RemoveGroup(t.Context(), "web"), u.group(t.Context(), "web", false, u.replace)); err == nil {
+		if err := errors.Join(b.sup.RemoveGroup(t.Context(), "web"),
+			u.group(t.Context(), "web", false, u.replace)); err == nil {
 			t.Error("there was nothing to replace")
 		}
 		if _, err := b.sup.Group("web"); err == nil {

@@ -48,12 +48,24 @@ type world struct {
 func newWorld(t *testing.T, programs string, change func(*Config)) *world {
 	t.Helper()
 	w := &world{t: t, folder: newFolder(t), host: &recorder{name: "n1"}, log: &supervisortest.Text{}}
-	manager := heartbeat.New(nil).Add("ProcessManager")
-	w.sup = supervisortest.New(t, programs, func(_ *supervisortest.Supervisor, deps *supervisor.Deps) { deps.Worker = manager })
+	manager := worker.New(nil).Add("ProcessManager")
+	w.sup = supervisortest.New(t, programs,
+		func(_ *supervisortest.Supervisor, deps *supervisor.Deps) { deps.Worker = manager })
 	watched := health.Daemon{Supervisor: w.sup.Supervisor, Manager: manager, State: w.folder, Begun: time.Now()}
-	c := Config{Supervisor: w.sup.Supervisor, Bus: w.sup.Bus, Started: w.sup.Started, Load: w.sup.Load, Folder: w.folder, System: w.host,
-		Version: "1.0", APIPort: 48484, Address: "http://127.0.0.1:48484/api", Tell: w.tell, Logger: slog.New(slog.NewTextHandler(w.log, nil)),
-		Health: func() []health.Check { return append(watched.Checks(), w.Checks()...) }}
+	c := Config{
+		Supervisor: w.sup.Supervisor,
+		Bus:        w.sup.Bus,
+		Started:    w.sup.Started,
+		Load:       w.sup.Load,
+		Folder:     w.folder,
+		System:     w.host,
+		Version:    "1.0",
+		APIPort:    48484,
+		Address:    "http://127.0.0.1:48484/api",
+		Tell:       w.tell,
+		Logger:     slog.New(slog.NewTextHandler(w.log, nil)),
+		Health:     func() []health.Check { return append(watched.Checks(), w.Checks()...) },
+	}
 	c.Options.LockDir = w.sup.Path("locks")
 	var err error
 	if c.Keys, err = key.Open(w.folder, w.sup.Dir); err != nil {
@@ -237,10 +249,14 @@ type team struct {
 // newTeam returns a cluster of n1, which is this node, and others that are RUNNING.
 func newTeam(others ...string) *team {
 	c := &team{}
-	self := &cluster.InstanceView{Identity: cluster.Identity{Identifier: "n1:1", Nick: "n1", Host: "n1"}, State: cluster.InstanceRunning}
+	self := &cluster.InstanceView{
+		Identity: cluster.Identity{Identifier: "n1:1", Nick: "n1", Host: "n1"},
+		State:    cluster.InstanceRunning,
+	}
 	v := &cluster.View{Self: self, Instances: []*cluster.InstanceView{self}}
 	for _, nick := range others {
-		v.Instances = append(v.Instances, &cluster.InstanceView{Identity: cluster.Identity{Identifier: nick + ":1", Nick: nick, Host: nick},
+		v.Instances = append(v.Instances, &cluster.InstanceView{Identity: cluster.Identity{Identifier: nick + ":1",
+			Nick: nick, Host: nick},
 			State: cluster.InstanceRunning})
 	}
 	c.view.Store(v)
@@ -275,7 +291,9 @@ func (c *team) application(name string, managed bool, up map[string][]string, ha
 		}
 		app.Processes = append(app.Processes, view)
 	}
-	slices.SortFunc(app.Processes, func(a, b *cluster.ProcessView) int { return strings.Compare(a.Namespec.Process, b.Namespec.Process) })
+	slices.SortFunc(app.Processes, func(a, b *cluster.ProcessView) int {
+		return strings.Compare(a.Namespec.Process, b.Namespec.Process)
+	})
 	v.Applications = append(slices.Clone(v.Applications), app)
 	slices.SortFunc(v.Applications, func(a, b *cluster.ApplicationView) int { return strings.Compare(a.Name, b.Name) })
 	c.view.Store(&v)

@@ -142,10 +142,18 @@ func New(cfg Config) (*Agent, error) {
 	cfg.Options.QuiesceTimeout = cmp.Or(cfg.Options.QuiesceTimeout, defaultQuiesce)
 	if cfg.Cluster == nil {
 		none := newAlone(cfg.Supervisor.Identifier())
-		cfg.Cluster, cfg.Membership = none, none
+		cfg.Cluster = none
+		cfg.Membership = none
 	}
-	a := &Agent{cfg: cfg, options: cfg.Options, sup: cfg.Supervisor, cluster: cfg.Cluster, joining: newTurn(), acting: newTurn(),
-		log: cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))}
+	a := &Agent{
+		cfg:     cfg,
+		options: cfg.Options,
+		sup:     cfg.Supervisor,
+		cluster: cfg.Cluster,
+		joining: newTurn(),
+		acting:  newTurn(),
+		log:     cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler)),
+	}
 	a.registry.now = cfg.Start.member
 	a.settings.edit = newTurn()
 	err := a.finishLeaving()

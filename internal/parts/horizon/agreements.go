@@ -72,12 +72,15 @@ func (a *Agent) replace(ctx context.Context, group string, avoid bool) {
 		defer a.become(func(r *registry) { r.avoiding-- })
 	}
 	if err := a.startAgain(ctx, group, ran, avoid); err != nil {
-		a.log.Warn("the cluster does not start an application whose agreement was cancelled", "application", group, "error", err)
+		a.log.Warn("the cluster does not start an application whose agreement was cancelled", "application", group,
+			"error", err)
 	}
 }
 
 // stopRunning stops the processes of a group here and returns those that ran. The caller has the turn.
-func (a *Agent) stopRunning(ctx context.Context, group string, reason int, text string) (ran []supervisor.Process, err error) {
+func (a *Agent) stopRunning(
+	ctx context.Context, group string, reason int, text string,
+) (ran []supervisor.Process, err error) {
 	g, _ := a.sup.Group(group) // of one that was removed meanwhile nothing runs
 	ran = slices.DeleteFunc(g.Processes, func(p supervisor.Process) bool { return !p.Info.State.IsRunning() })
 	a.cfg.History.Because(group, reason, text)
@@ -113,8 +116,12 @@ func (a *Agent) startAgain(ctx context.Context, group string, ran []supervisor.P
 	sort.SliceStable(ran, func(i, j int) bool { return rank(ran[i]) < rank(ran[j]) })
 	var failed error
 	for _, p := range ran {
-		_, err := a.cluster.Ask(ctx, cluster.StartProcesses{Strategy: strategy, Namespec: p.Spec.Namespec().String(),
-			ExtraArgs: p.Info.ExtraArgs, Wait: wait})
+		_, err := a.cluster.Ask(ctx, cluster.StartProcesses{
+			Strategy:  strategy,
+			Namespec:  p.Spec.Namespec().String(),
+			ExtraArgs: p.Info.ExtraArgs,
+			Wait:      wait,
+		})
 		if err != nil && !refused(err, cluster.AlreadyStarted) {
 			failed = cmp.Or(failed, err)
 		}

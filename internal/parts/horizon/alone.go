@@ -11,8 +11,11 @@ import (
 type alone struct{ view *cluster.View }
 
 func newAlone(identifier string) alone {
-	self := &cluster.InstanceView{Identity: cluster.Identity{Identifier: identifier, Nick: identifier}, State: cluster.InstanceRunning,
-		Modes: cluster.Modes{State: cluster.Operation, Master: identifier}}
+	self := &cluster.InstanceView{
+		Identity: cluster.Identity{Identifier: identifier, Nick: identifier},
+		State:    cluster.InstanceRunning,
+		Modes:    cluster.Modes{State: cluster.Operation, Master: identifier},
+	}
 	return alone{&cluster.View{Self: self, Instances: []*cluster.InstanceView{self}}}
 }
 

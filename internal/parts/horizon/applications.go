@@ -17,8 +17,12 @@ import (
 
 // application returns what is configured about an application; whether it is suspended is not.
 func (a *Agent) application(group string) agent.Application {
-	return agent.Application{Name: group, URL: a.options.ServiceURLs[group], Organization: a.options.Organization,
-		Version: cmp.Or(a.options.ServiceVersions[group], defaultVersion)}
+	return agent.Application{
+		Name:         group,
+		URL:          a.options.ServiceURLs[group],
+		Organization: a.options.Organization,
+		Version:      cmp.Or(a.options.ServiceVersions[group], defaultVersion),
+	}
 }
 
 // Application returns the application of a group, as the API calls it, for the history.
@@ -31,7 +35,8 @@ func (a *Agent) Application(group string) agent.Application {
 
 // suspended reports whether all programs of a group are disabled.
 func suspended(g supervisor.Group) bool {
-	return len(g.Processes) > 0 && !slices.ContainsFunc(g.Processes, func(p supervisor.Process) bool { return !p.Info.Disabled })
+	return len(g.Processes) > 0 && !slices.ContainsFunc(g.Processes,
+		func(p supervisor.Process) bool { return !p.Info.Disabled })
 }
 
 // Applications implements agent.Agent.
@@ -75,7 +80,8 @@ func (a *Agent) Policies(context.Context) ([]agent.Policy, error) {
 		p := agent.Policy{Application: app, Properties: properties}
 		if seen := view.Application(app.Name); seen != nil {
 			p.Exclusive = seen.Rules.Distribution != rules.AllInstances
-			if p.Rules, err = a.rulesOf(app.Name); err != nil {
+			p.Rules, err = a.rulesOf(app.Name)
+			if err != nil {
 				return nil, err
 			}
 		}
@@ -96,7 +102,10 @@ func nodeProperties(self *cluster.InstanceView) []agent.NodeProperty {
 	properties := []agent.NodeProperty{{Name: "cpus", Value: runtime.NumCPU()}}
 	var info unix.Sysinfo_t
 	if err := unix.Sysinfo(&info); err == nil { // else it is not known
-		properties = append(properties, agent.NodeProperty{Name: "ram", Value: uint64(info.Totalram) * uint64(info.Unit) >> 20})
+		properties = append(properties, agent.NodeProperty{
+			Name:  "ram",
+			Value: uint64(info.Totalram) * uint64(info.Unit) >> 20,
+		})
 	}
 	return append(properties, agent.NodeProperty{Name: "stereotypes", Value: append([]string{}, self.Stereotypes...)})
 }

@@ -109,7 +109,12 @@ func (w *world) realNodes() (nodes [2]*node.Node) {
 		}
 		at := ln.Addr().String()
 		ports = append(ports, ln)
-		ids = append(ids, cluster.Identity{Identifier: at, Nick: fmt.Sprint("n", i+1), Host: "127.0.0.1", Port: ln.Addr().(*net.TCPAddr).Port})
+		ids = append(ids, cluster.Identity{
+			Identifier: at,
+			Nick:       fmt.Sprint("n", i+1),
+			Host:       "127.0.0.1",
+			Port:       ln.Addr().(*net.TCPAddr).Port,
+		})
 		peers = append(peers, gossip.Peer{Name: at, Addr: at})
 	}
 	ctx, stop := context.WithCancel(context.Background())
@@ -117,11 +122,23 @@ func (w *world) realNodes() (nodes [2]*node.Node) {
 	for i, local := range []node.Local{supLocal{w}, easy} {
 		logger := slog.New(slog.DiscardHandler)
 		port := listener.NewSplit(ports[i], listener.Silence, logger)
-		core := cluster.Config{Self: ids[i].Identifier, Instances: ids, Rules: set, Strict: true, SyncTimeout: 15 * time.Second}
+		core := cluster.Config{
+			Self:        ids[i].Identifier,
+			Instances:   ids,
+			Rules:       set,
+			Strict:      true,
+			SyncTimeout: 15 * time.Second,
+		}
 		core.Sync[rules.SyncStrict] = true
-		n, err := node.New(node.Config{Core: core, Local: local, Logger: logger, SaveTerm: func(uint64) error { return nil }, End: func(bool) {},
+		n, err := node.New(node.Config{
+			Core:     core,
+			Local:    local,
+			Logger:   logger,
+			SaveTerm: func(uint64) error { return nil },
+			End:      func(bool) {},
 			Gossip: gossip.Config{Advertise: netip.MustParseAddrPort(ids[i].Identifier), Peers: peers, Logger: logger,
-				Trust: gossip.NewTrust("s3cret", ids[i].Identifier), Streams: port.Streams, Packets: port.Packets}})
+				Trust: gossip.NewTrust("s3cret", ids[i].Identifier), Streams: port.Streams, Packets: port.Packets},
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -175,7 +192,9 @@ func TestRealCluster(t *testing.T) {
 	}
 	placed := func(want string) {
 		t.Helper()
-		supervisortest.Until(t, "web is at "+want, func() bool { return where(nodes[1]) == want && where(nodes[0]) == want })
+		supervisortest.Until(t, "web is at "+want, func() bool {
+			return where(nodes[1]) == want && where(nodes[0]) == want
+		})
 	}
 	operation()
 	placed("a n1, b n1")
@@ -192,7 +211,8 @@ func TestRealCluster(t *testing.T) {
 		return nodes[1].View().Instances[0].Standing == cluster.Serving && !w.cancelling("1")
 	})
 	for _, p := range []string{"web:a", "web:b"} {
-		if _, err := nodes[0].Ask(ctx, cluster.RestartProcesses{Strategy: rules.Config, Namespec: p, Wait: true}); err != nil {
+		if _, err := nodes[0].Ask(ctx, cluster.RestartProcesses{Strategy: rules.Config, Namespec: p,
+			Wait: true}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -204,7 +224,9 @@ func TestRealCluster(t *testing.T) {
 	supervisortest.Until(t, "the other node has all", func() bool { return where(nodes[1]) == "a n2, b n2" })
 	want(t, "stopped here", w.sup.States(), "web:a STOPPED, web:b STOPPED")
 	want(t, "state of n1", nodes[0].View().Self.Modes.State, cluster.Off)
-	supervisortest.Until(t, "n2 sees n1 as stopped", func() bool { return nodes[1].View().Instances[0].State == cluster.InstanceStopped })
+	supervisortest.Until(t, "n2 sees n1 as stopped", func() bool {
+		return nodes[1].View().Instances[0].State == cluster.InstanceStopped
+	})
 
 	wrong := mine
 	wrong.Token = "other"
@@ -231,5 +253,7 @@ func TestRealCluster(t *testing.T) {
 	if err := w.SetState(ctx, agent.Configured); err != nil {
 		t.Fatal(err)
 	}
-	supervisortest.Until(t, "n2 sees n1 serve", func() bool { return nodes[1].View().Instances[0].Standing == cluster.Serving })
+	supervisortest.Until(t, "n2 sees n1 serve", func() bool {
+		return nodes[1].View().Instances[0].Standing == cluster.Serving
+	})
 }

@@ -118,7 +118,8 @@ func reconcile(list, now []definition) (next []definition, changed bool) {
 		}
 		return gone
 	})
-	next, changed = append(next, ended...), len(ended) > 0
+	next = append(next, ended...)
+	changed = len(ended) > 0
 	for _, d := range now {
 		if slices.ContainsFunc(next, func(old definition) bool { return !old.Archived && same(d, old) }) {
 			continue
@@ -167,7 +168,8 @@ func (a *Agent) configured() (now []definition) {
 		for _, spec := range g.Specs {
 			d.Processes = append(d.Processes, shownProcess(spec))
 		}
-		id := sha256.Sum256(slices.Concat([]byte(g.Name+"\x00"+strconv.FormatInt(d.Updated.UnixNano(), 10)+"\x00"), d.Hash))
+		id := sha256.Sum256(slices.Concat([]byte(g.Name+"\x00"+strconv.FormatInt(d.Updated.UnixNano(), 10)+"\x00"),
+			d.Hash))
 		d.ID = hex.EncodeToString(id[:16])
 		now = append(now, d)
 	}
@@ -184,7 +186,14 @@ func changeOf(file string) time.Time {
 }
 
 func shownProcess(s *process.Spec) agent.Process {
-	return agent.Process{Name: s.Name, Command: s.Command, Environment: environmentOf(s), Directory: s.Directory, User: s.User, Autostart: s.Autostart}
+	return agent.Process{
+		Name:        s.Name,
+		Command:     s.Command,
+		Environment: environmentOf(s),
+		Directory:   s.Directory,
+		User:        s.User,
+		Autostart:   s.Autostart,
+	}
 }
 
 // Definition returns the record_id of the present configuration of a group, for the history of its runs; "" when it is not
@@ -208,8 +217,16 @@ func (a *Agent) Services(context.Context) (agent.Services, error) {
 	list := a.defined()
 	var s agent.Services
 	for _, d := range list {
-		shown := agent.Definition{RecordID: d.ID, Application: a.Application(d.Group), Label: d.Group, Description: "application " + d.Group,
-			Processes: slices.Clone(d.Processes), Updated: agent.At(d.Updated), Archived: d.Archived, Hash: d.Hash}
+		shown := agent.Definition{
+			RecordID:    d.ID,
+			Application: a.Application(d.Group),
+			Label:       d.Group,
+			Description: "application " + d.Group,
+			Processes:   slices.Clone(d.Processes),
+			Updated:     agent.At(d.Updated),
+			Archived:    d.Archived,
+			Hash:        d.Hash,
+		}
 		for i := range shown.Processes {
 			p := &shown.Processes[i]
 			p.Arguments, _ = process.SplitCommand(p.Command) // one that cannot be split is not started either

@@ -49,7 +49,9 @@ func TestReconcile(t *testing.T) {
 		if strings.TrimSpace(text) != tt.want || changed != tt.changed {
 			t.Errorf("%s, then %s: %s %t", tt.list, tt.now, text, changed)
 		}
-		if !slices.EqualFunc(before, parse(tt.list), func(a, b definition) bool { return a.ID == b.ID && a.Archived == b.Archived }) {
+		if !slices.EqualFunc(before, parse(tt.list), func(a, b definition) bool {
+			return a.ID == b.ID && a.Archived == b.Archived
+		}) {
 			t.Errorf("%s, then %s: what was read is changed", tt.list, tt.now)
 		}
 	}
@@ -84,11 +86,14 @@ func TestServices(t *testing.T) {
 		t.Fatal(first)
 	}
 	d, p := first[0], first[0].Processes[0]
-	if d.Application.Name != "one" || d.Application.Version != "2.1" || d.Signature != "signed one" || d.Archived || len(d.Hash) != 32 ||
-		len(d.Requires) != 1 || d.Requires[0].URL != "two" || len(first[1].Requires) != 0 || time.Since(time.Unix(int64(d.Updated), 0)) > time.Minute {
+	if d.Application.Name != "one" || d.Application.Version != "2.1" || d.Signature != "signed one" || d.Archived ||
+		len(d.Hash) != 32 ||
+		len(d.Requires) != 1 || d.Requires[0].URL != "two" || len(first[1].Requires) != 0 ||
+		time.Since(time.Unix(int64(d.Updated), 0)) > time.Minute {
 		t.Errorf("%+v", first)
 	}
-	if p.Name != "one" || p.Environment["A"] != "1" || p.Directory != w.sup.Dir || !p.Autostart || first[1].Processes[0].Autostart {
+	if p.Name != "one" || p.Environment["A"] != "1" || p.Directory != w.sup.Dir || !p.Autostart ||
+		first[1].Processes[0].Autostart {
 		t.Errorf("%+v", p)
 	}
 	want(t, "definition of a group", w.Definition("one"), d.RecordID)
@@ -116,7 +121,8 @@ func TestServices(t *testing.T) {
 	}
 	now := all[2]
 	archived := all[slices.IndexFunc(all, func(x agent.Definition) bool { return x.RecordID == d.RecordID })]
-	if !archived.Archived || archived.Processes[0].Environment["A"] != "1" || now.Archived || now.Processes[0].Environment["A"] != "3" || bytes.Equal(now.Hash, d.Hash) {
+	if !archived.Archived || archived.Processes[0].Environment["A"] != "1" || now.Archived ||
+		now.Processes[0].Environment["A"] != "3" || bytes.Equal(now.Hash, d.Hash) {
 		t.Errorf("%+v", all)
 	}
 	s, _ := w.Services(t.Context())

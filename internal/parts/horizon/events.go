@@ -67,8 +67,12 @@ func (a *Agent) tellService(code, message, group string) {
 
 // InputRefused implements agent.Agent.
 func (a *Agent) InputRefused(input string) {
-	a.cfg.Log.Append(eventlog.Record{Severity: eventlog.Warning, Code: eventlog.CodeUserInputRefused,
-		Message: "Wrong input in a request: " + input + ".", Source: a.Source()})
+	a.cfg.Log.Append(journal.Record{
+		Severity: journal.Warning,
+		Code:     journal.CodeUserInputRefused,
+		Message:  "Wrong input in a request: " + input + ".",
+		Source:   a.Source(),
+	})
 }
 
 func parseSelection(query url.Values) (*eventlog.Selection, error) {

@@ -100,17 +100,24 @@ func TestHandler(t *testing.T) {
 	s.team.see(cluster.Operation, app)
 	key := publicKey(t)
 	s.try([][3]string{
-		{"GET /status", "", `200 .*"exchange_api":"http://n2:1/RPC2","exchange_version":"".*"connectivity":{"n2":false},"identifier":"n1:1","nick_identifier":"n1","fsm_statename":"OPERATION","master_identifier":"n2:1","uptime":\d+}`},
+		{"GET /status", "",
+			`200 .*"exchange_api":"http://n2:1/RPC2","exchange_version":"".*"connectivity":{"n2":false},"identifier":"n1:1","nick_identifier":"n1","fsm_statename":"OPERATION","master_identifier":"n2:1","uptime":\d+}`},
 		{"GET /status/workers", "", `200 .*"FSM".*`},
 		{"GET /node", "", `200 .*"pattern":"","name":"n1".*"state":"configured".*`},
 		{"POST /node", `{"organization":"supvisors","token":"t0ken"}`, `409 .*`},
-		{"POST /attribute", `{"type":"UserInputAttributes","label":"in","publishable":false,"mappings":{"FOO":"bar","N":5}}`, `201 .*"N":5.*`},
-		{"POST /attribute", `{"type":"UserInputAttributes","label":"in","publishable":false,"mappings":{"FOO":"bar","N":5}}`, `409`},
+		{"POST /attribute",
+			`{"type":"UserInputAttributes","label":"in","publishable":false,"mappings":{"FOO":"bar","N":5}}`,
+			`201 .*"N":5.*`},
+		{"POST /attribute",
+			`{"type":"UserInputAttributes","label":"in","publishable":false,"mappings":{"FOO":"bar","N":5}}`, `409`},
 		{"GET /attribute", "", `200 .*ArchitectureAttributes.*UserInputAttributes.*`},
-		{"POST /service/config", `{"url":"web","attributes":[{"type":"UserInputAttributes","label":"x","publishable":false,"mappings":{"FOO":"web"}}]}`, `201 .*`},
+		{"POST /service/config",
+			`{"url":"web","attributes":[{"type":"UserInputAttributes","label":"x","publishable":false,"mappings":{"FOO":"web"}}]}`, `201 .*`},
 		{"GET /service/config", "", `200 .*"sensor_url":"web".*"FOO":"web".*`},
-		{"GET /service", "", `200 .*"sensor_url":"web".*"attributes":\[\]}\],"definitions":{"active":\[{"record_id":"[0-9a-f]{32}".*"name":"web".*`},
-		{"GET /service/policy", "", `200 .*"Policy for supvisors_web".*"exclusiveAccess":true.*"name":"cpus".*"name":"stereotypes","value":\["rack"\].*"supvisors":{"application":"web"}.*`},
+		{"GET /service", "",
+			`200 .*"sensor_url":"web".*"attributes":\[\]}\],"definitions":{"active":\[{"record_id":"[0-9a-f]{32}".*"name":"web".*`},
+		{"GET /service/policy", "",
+			`200 .*"Policy for supvisors_web".*"exclusiveAccess":true.*"name":"cpus".*"name":"stereotypes","value":\["rack"\].*"supvisors":{"application":"web"}.*`},
 		{"POST /service/configstate", `{"url":"web","org":"supvisors","configState":"suspended"}`, `200`},
 		{"GET /service/configstate", "", `200 .*"suspended".*`},
 		{"POST /service/configstate", `{"url":"","org":"","configState":"active"}`, `200`},
@@ -125,19 +132,22 @@ func TestHandler(t *testing.T) {
 		{"PUT /node/configstate", `{"state":"later"}`, `400 .*"input":"configstate.state"}`},
 		{"GET /eventlog?limit=x", "", `400 .*"input":"selection"}`},
 		{"GET /eventlog?event_code=api_user_input_error", "", `200 \[{.*"config_state":"configured".*`},
-		{"GET /eventlog?source_type=node&message=~Trusted", "", `200 \[{.*trusted_file_written.*trusted_file_removed.*`},
-		{"GET /eventlog?source_type=node&message=~Complete", "", `200 \[{.*` + eventlog.CodeRegistered + `.*`},
+		{"GET /eventlog?source_type=node&message=~Trusted", "",
+			`200 \[{.*trusted_file_written.*trusted_file_removed.*`},
+		{"GET /eventlog?source_type=node&message=~Complete", "", `200 \[{.*` + journal.CodeRegistered + `.*`},
 		{"DELETE /eventlog?event_code=api_user_input_error", "", `200 "2"`},
 		{"DELETE /eventlog/prune", "", `204`},
 		{"DELETE /node", "", `503 the node is still being unregistered`},
 	})
 	supervisortest.Until(t, "the node has left", func() bool { return s.Node().State == agent.Unconfigured })
 	s.try([][3]string{
-		{"GET /node", "", `200 {"id":"n1","organization":null,"pattern":null,"configstate":{"state":"unconfigured","last_update_time":0}}`},
+		{"GET /node", "",
+			`200 {"id":"n1","organization":null,"pattern":null,"configstate":{"state":"unconfigured","last_update_time":0}}`},
 		{"GET /eventlog", "", `200 \[\]`},
 		{"GET /service", "", `424 .*`},
 		{"POST /node", `{"organization":"supvisors","token":"wrong"}`, `500 join the cluster: another token`},
-		{"POST /node", `{"organization":"supvisors","token":"t0ken","join":["evil:1"]}`, `403 .*"input":"device.join"}`},
+		{"POST /node", `{"organization":"supvisors","token":"t0ken","join":["evil:1"]}`,
+			`403 .*"input":"device.join"}`},
 		{"POST /node", `{"organization":"supvisors","token":"t0ken"}`, `201 .*"state":"configuring".*`},
 		{"PATCH /node", `{"token":"other"}`, `200 .*`},
 		{"PUT /node/configstate", `{"state":"configured"}`, `201 {"state":"configured".*`},
@@ -158,7 +168,8 @@ func TestStatus(t *testing.T) {
 		}
 		return s
 	}
-	if s := status(); !s.Connectivity["n2"] || len(s.Connectivity) != 1 || s.ExchangeVersion != "of n2:1" || s.Exchange != "https://n2" || s.Uptime < time.Minute || s.OldestVersion != "1.2" {
+	if s := status(); !s.Connectivity["n2"] || len(s.Connectivity) != 1 || s.ExchangeVersion != "of n2:1" ||
+		s.Exchange != "https://n2" || s.Uptime < time.Minute || s.OldestVersion != "1.2" {
 		t.Errorf("%+v", s)
 	}
 	self := *w.team.View().Self
@@ -186,5 +197,8 @@ func TestStatus(t *testing.T) {
 	if _, err := w.Events(t.Context(), url.Values{"limit": {"x"}}, true); err == nil {
 		t.Error("a limit that is none")
 	}
-	wantText[*agent.BadSelection](t, "deletion", func() error { _, err := w.DeleteEvents(t.Context(), url.Values{"limit": {"x"}}); return err }(), "limit")
+	wantText[*agent.BadSelection](t, "deletion", func() error {
+		_, err := w.DeleteEvents(t.Context(), url.Values{"limit": {"x"}})
+		return err
+	}(), "limit")
 }

@@ -28,7 +28,12 @@ func workersOf(r *heartbeat.Registry) agent.Workers {
 		all.Workers = append(all.Workers, shown)
 	}
 	for _, c := range snapshot.Changes {
-		all.Log = append(all.Log, agent.WorkerEvent{Time: c.When, Worker: c.Worker, Sub: c.Sub, Status: c.Status.String()})
+		all.Log = append(all.Log, agent.WorkerEvent{
+			Time:   c.When,
+			Worker: c.Worker,
+			Sub:    c.Sub,
+			Status: c.Status.String(),
+		})
 	}
 	return all
 }

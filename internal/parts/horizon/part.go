@@ -45,10 +45,12 @@ func (p *Part) Joining(b *base.Base) (j base.Joining, err error) {
 		return j, nil
 	}
 	p.worker = b.Workers.Add("AgreementLedger")
-	if p.trust, err = trust.Open(b.State.Path("trust")); err != nil {
+	p.trust, err = trust.Open(b.State.Path("trust"))
+	if err != nil {
 		b.Log.Error("no signature is trusted: " + base.OneLine(err.Error()))
 	}
-	if p.start, err = Initial(b.State, *b.Config.Agent); err != nil {
+	p.start, err = Initial(b.State, *b.Config.Agent)
+	if err != nil {
 		b.Log.Error("the node begins as the options say: " + base.OneLine(err.Error()))
 		p.start, err = Initial(nothing{b.State}, *b.Config.Agent)
 	}
@@ -57,7 +59,12 @@ func (p *Part) Joining(b *base.Base) (j base.Joining, err error) {
 	}
 	p.log = eventlog.Open(b.State.Path("events.jsonl"), eventlog.Limits{}, b.Log.Logger)
 	b.OnNote(p.noted)
-	return base.Joining{Standing: p.start.Standing, Secret: p.start.Secret, Peers: p.start.Join, Stereotypes: p.start.Stereotypes}, nil
+	return base.Joining{
+		Standing:    p.start.Standing,
+		Secret:      p.start.Secret,
+		Peers:       p.start.Join,
+		Stereotypes: p.start.Stereotypes,
+	}, nil
 }
 
 // nothing is a folder without files.
@@ -70,16 +77,26 @@ func (p *Part) Open(b *base.Base) (err error) {
 	if p.log == nil {
 		return nil
 	}
-	l := agreement.Config{Path: b.State.Path("ledger.jsonl"), Log: p.log, Supervisor: b.Supervisor, Node: func() eventlog.Node { return p.agent.Source() },
+	l := agreement.Config{
+		Path:        b.State.Path("ledger.jsonl"),
+		Log:         p.log,
+		Supervisor:  b.Supervisor,
+		Node:        func() journal.Node { return p.agent.Source() },
 		Application: func(group string) agent.Application { return p.agent.Application(group) },
 		Definition:  func(group string) string { return p.agent.Definition(group) },
-		Environment: environmentOf, All: b.Config.Agent.AllAgreements, Logger: b.Log.Logger, ContainerID: b.Container}
+		Environment: environmentOf,
+		All:         b.Config.Agent.AllAgreements,
+		Logger:      b.Log.Logger,
+		ContainerID: b.Container,
+	}
 	if c := b.Cluster; c != nil {
-		l.Cluster, l.Exchange = c.Node, c.MasterURL
+		l.Cluster = c.Node
+		l.Exchange = c.MasterURL
 	}
 	p.history = agreement.Open(l)
 	b.OnOrder(p.history.Ordered)
-	if p.agent, err = New(p.config(b)); err != nil {
+	p.agent, err = New(p.config(b))
+	if err != nil {
 		return err
 	}
 	b.AddEnvironment(func(ns process.Namespec) []string { return p.agent.Environment(ns.Group) })
@@ -91,8 +108,14 @@ func (p *Part) Open(b *base.Base) (err error) {
 	}
 	b.HandleAPI("agent", func(at *base.Listener) (http.Handler, error) {
 		o := b.Config.Agent
-		return agent.New(agent.Config{Agent: p.agent, Organization: o.Organization, InputNames: o.InputNames, NodeGone404: o.NodeGone404,
-			Door: at.Door(), Log: b.Log.Logger})
+		return agent.New(agent.Config{
+			Agent:        p.agent,
+			Organization: o.Organization,
+			InputNames:   o.InputNames,
+			NodeGone404:  o.NodeGone404,
+			Door:         at.Door(),
+			Log:          b.Log.Logger,
+		})
 	}, agent.Roots())
 	p.events = b.Bus.Subscribe(historyQueue, agreement.Events()...)
 	if b.Cluster != nil {
@@ -102,15 +125,32 @@ func (p *Part) Open(b *base.Base) (err error) {
 }
 
 func (p *Part) config(b *base.Base) Config {
-	c := Config{Options: *b.Config.Agent, Start: p.start, Supervisor: b.Supervisor, Bus: b.Bus, Log: p.log, Folder: b.State,
-		History: p.history, Trust: p.trust, Workers: func() agent.Workers { return workersOf(b.Workers) }, Version: build.Version, Started: time.Now(),
-		Logger: b.Log.Logger, Key: func(given string) agent.Scope { return scopeOf(b.Keys, given) }, Reach: b.Reached,
+	c := Config{
+		Options:    *b.Config.Agent,
+		Start:      p.start,
+		Supervisor: b.Supervisor,
+		Bus:        b.Bus,
+		Log:        p.log,
+		Folder:     b.State,
+		History:    p.history,
+		Trust:      p.trust,
+		Workers:    func() agent.Workers { return workersOf(b.Workers) },
+		Version:    build.Version,
+		Started:    time.Now(),
+		Logger:     b.Log.Logger,
+		Key:        func(given string) agent.Scope { return scopeOf(b.Keys, given) },
+		Reach:      b.Reached,
 		Disable: func(ctx context.Context, program string, on bool) error {
 			return errors.Join(b.Supervisor.SetDisabled(ctx, program, on), b.Disabled.Save(b.Supervisor))
-		}}
+		},
+	}
 	if n := b.Cluster; n != nil {
-		c.Cluster, c.Membership, c.Secret, c.Peers = OfNode(n.Node), n.Node, n.Secret, n.Peers
-		c.RuleSet, c.RPC = n.Rules.Set, n.URL
+		c.Cluster = OfNode(n.Node)
+		c.Membership = n.Node
+		c.Secret = n.Secret
+		c.Peers = n.Peers
+		c.RuleSet = n.Rules.Set
+		c.RPC = n.URL
 		c.Rules = func(group string) (any, error) {
 			value, ok := api.RulesOf(n.View(), group)
 			if !ok {

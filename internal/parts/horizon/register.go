@@ -33,8 +33,16 @@ func (a *Agent) Register(ctx context.Context, r agent.Registration) error {
 		if err := a.mayJoin(r.Join); err != nil {
 			return err
 		}
-		m = member{state: agent.Configuring, record: record{Name: r.Name, Pattern: r.Pattern, HA: r.HA,
-			Join: slices.DeleteFunc(slices.Clone(r.Join), a.isConfigured), Unregistered: m.Unregistered}}
+		m = member{
+			state: agent.Configuring,
+			record: record{
+				Name:         r.Name,
+				Pattern:      r.Pattern,
+				HA:           r.HA,
+				Join:         slices.DeleteFunc(slices.Clone(r.Join), a.isConfigured),
+				Unregistered: m.Unregistered,
+			},
+		}
 		m.Token = a.tokenToKeep(r.Token, m.Join)
 		if err := a.join(ctx, &m, m.Token == ""); err != nil {
 			return err
@@ -50,8 +58,10 @@ func (a *Agent) Register(ctx context.Context, r agent.Registration) error {
 func (a *Agent) mayJoin(peers []string) error {
 	for _, peer := range peers {
 		if !a.options.AllowJoin && !a.isConfigured(peer) {
-			return &agent.Forbidden{Input: "device.join",
-				Text: "the node may only join the peers of its configuration; allow_join in [agent] allows others"}
+			return &agent.Forbidden{
+				Input: "device.join",
+				Text:  "the node may only join the peers of its configuration; allow_join in [agent] allows others",
+			}
 		}
 	}
 	return nil
@@ -81,7 +91,12 @@ func (a *Agent) tokenToKeep(token string, join []string) string {
 func (a *Agent) join(ctx context.Context, m *member, proven bool) error {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
-	j := node.Joining{Secret: cmp.Or(m.Token, a.cfg.Secret), Standing: m.standing(0), Stereotypes: m.stereotypes(), Proven: proven}
+	j := node.Joining{
+		Secret:      cmp.Or(m.Token, a.cfg.Secret),
+		Standing:    m.standing(0),
+		Stereotypes: m.stereotypes(),
+		Proven:      proven,
+	}
 	for _, addr := range m.Join {
 		j.Peers = append(j.Peers, gossip.Peer{Addr: addr})
 	}
@@ -92,7 +107,8 @@ func (a *Agent) join(ctx context.Context, m *member, proven bool) error {
 	if err != nil {
 		return fmt.Errorf("join the cluster: %w", err)
 	}
-	m.valid, m.validated = true, time.Now()
+	m.valid = true
+	m.validated = time.Now()
 	return nil
 }
 
@@ -114,7 +130,8 @@ func (a *Agent) SetToken(ctx context.Context, token string) error {
 		case !old.registered():
 			return &agent.NotRegistered{}
 		case old.state != agent.Configuring:
-			return &agent.WrongState{Text: "the token can only be changed while the node is configuring; it is " + old.state.String()}
+			return &agent.WrongState{Text: "the token can only be changed while the node is configuring; it is " +
+				old.state.String()}
 		}
 		if err := a.withdraw(ctx, false); err != nil {
 			return err
@@ -132,7 +149,10 @@ func (a *Agent) SetToken(ctx context.Context, token string) error {
 			err = errors.Join(err, back)
 			old.valid = false // the next start tries it again
 		}
-		a.become(func(r *registry) { r.now.valid, r.now.validated = old.valid, old.validated })
+		a.become(func(r *registry) {
+			r.now.valid = old.valid
+			r.now.validated = old.validated
+		})
 		return err
 	})
 }

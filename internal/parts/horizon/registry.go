@@ -64,13 +64,17 @@ func Initial(folder Folder, o config.Agent) (Start, error) {
 	switch {
 	case !known && !o.AutoConfigure:
 	case !known:
-		m.auto, m.state, m.Updated = true, agent.Configured, time.Now()
+		m.auto = true
+		m.state = agent.Configured
+		m.Updated = time.Now()
 	default:
-		if m.state, err = agent.ParseState(m.State); err != nil {
+		m.state, err = agent.ParseState(m.State)
+		if err != nil {
 			return Start{}, fmt.Errorf("registration of the node: %w", err)
 		}
 		if m.state == agent.Unconfiguring {
-			m.state, m.unfinished = agent.Unconfigured, true
+			m.state = agent.Unconfigured
+			m.unfinished = true
 		}
 	}
 	s := Start{Standing: m.standing(0), member: m}
@@ -160,7 +164,8 @@ func (a *Agent) become(change func(*registry)) {
 // keep makes a record the one that the next start goes by, then the registration.
 func (a *Agent) keep(m member) error {
 	if name := m.state.String(); m.State != name {
-		m.State, m.Updated = name, time.Now()
+		m.State = name
+		m.Updated = time.Now()
 	}
 	if err := a.cfg.Folder.Save(registrationFile, m.record); err != nil {
 		return fmt.Errorf("registration of the node: %w", err)
@@ -180,11 +185,20 @@ func (a *Agent) unregistered() error {
 // Node implements agent.Agent.
 func (a *Agent) Node() agent.Node {
 	m := a.member()
-	n := agent.Node{ID: a.nick(), State: m.state, Registered: m.registered(), Updated: agent.At(m.Updated), Open: a.cfg.Secret == ""}
+	n := agent.Node{
+		ID:         a.nick(),
+		State:      m.state,
+		Registered: m.registered(),
+		Updated:    agent.At(m.Updated),
+		Open:       a.cfg.Secret == "",
+	}
 	if !n.Registered {
 		return n
 	}
-	n.Name, n.Pattern, n.HA, n.TokenValid = m.Name, m.Pattern, m.HA, m.valid
+	n.Name = m.Name
+	n.Pattern = m.Pattern
+	n.HA = m.HA
+	n.TokenValid = m.valid
 	if m.auto {
 		n.Name, n.Pattern = n.ID, a.ownPattern()
 	}

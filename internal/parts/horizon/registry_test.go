@@ -73,9 +73,12 @@ func TestStates(t *testing.T) {
 		want  [9]string // the type of the error, or the state that follows
 	}{
 		{"unconfigured", [9]string{"configuring", none, none, none, none, none, none, none, none}},
-		{"configuring", [9]string{"*agent.Conflict", "configuring", "configured", wrong, "unconfigured", "configuring", "configuring", "configuring", "configuring"}},
-		{"configured", [9]string{"*agent.Conflict", wrong, wrong, wrong, "unconfigured", "configured", "configured", "configured", "configured"}},
-		{"unconfiguring", [9]string{"*agent.BadInput", wrong, wrong, wrong, wrong, "unconfiguring", "unconfiguring", "unconfiguring", "unconfiguring"}},
+		{"configuring", [9]string{"*agent.Conflict", "configuring", "configured", wrong, "unconfigured", "configuring",
+			"configuring", "configuring", "configuring"}},
+		{"configured", [9]string{"*agent.Conflict", wrong, wrong, wrong, "unconfigured", "configured", "configured",
+			"configured", "configured"}},
+		{"unconfiguring", [9]string{"*agent.BadInput", wrong, wrong, wrong, wrong, "unconfiguring", "unconfiguring",
+			"unconfiguring", "unconfiguring"}},
 		{"alone", [9]string{"configuring", none, none, none, none, none, none, none, none}},
 	} {
 		t.Run(tt.state, func(t *testing.T) {
@@ -117,7 +120,8 @@ func TestLife(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := w.Node()
-	if !n.Registered || n.Name != "one" || n.Pattern != "rack" || !n.TokenValid || n.TokenValidated == 0 || n.Updated == 0 {
+	if !n.Registered || n.Name != "one" || n.Pattern != "rack" || !n.TokenValid || n.TokenValidated == 0 ||
+		n.Updated == 0 {
 		t.Errorf("%+v", n)
 	}
 	wantList(t, "registered", w.team.club.took(), []string{"join t0ken n3:1 as rack RESERVED", "RESERVED"})
@@ -133,7 +137,8 @@ func TestLife(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantList(t, "unregistered", w.team.club.took(), []string{"DRAINING", "withdraw true"})
-	wantList(t, "all events", w.logged(true), []string{eventlog.CodeRegistered, eventlog.CodeUnregistrationStarted, eventlog.CodeUnregistered})
+	wantList(t, "all events", w.logged(true), []string{journal.CodeRegistered, journal.CodeUnregistrationStarted,
+		journal.CodeUnregistered})
 	wantList(t, "events since", w.logged(false), nil)
 	w.into(agent.Configured)
 	wantList(t, "events of the next life", w.logged(false), []string{eventlog.CodeRegistered})
@@ -184,20 +189,24 @@ func TestStart(t *testing.T) {
 // TestFirstStart: without a word of a client the configuration counts.
 func TestFirstStart(t *testing.T) {
 	w := newWorld(t, "", func(c *Config) {
-		set, problems := rules.Parse("rules.xml", []byte(`<root><alias name="all">rack</alias><application name="web"><identifiers>all,shelf</identifiers></application></root>`))
+		set, problems := rules.Parse("rules.xml",
+			[]byte(`<root><alias name="all">rack</alias><application name="web"><identifiers>all,shelf</identifiers></application></root>`))
 		if len(problems) > 0 {
 			t.Fatal(problems)
 		}
 		c.RuleSet = func() *rules.Set { return set }
 	})
 	n := w.Node()
-	if n.State != agent.Configured || !n.Registered || n.Name != "n1" || n.Pattern != "rack" || w.cfg.Start.Standing != cluster.Serving || w.cfg.Start.Secret != "" {
+	if n.State != agent.Configured || !n.Registered || n.Name != "n1" || n.Pattern != "rack" ||
+		w.cfg.Start.Standing != cluster.Serving || w.cfg.Start.Secret != "" {
 		t.Errorf("%+v %+v", n, w.cfg.Start)
 	}
 	for pattern, known := range map[string]bool{"rack": true, "shelf": true, "all": false, "box": false} {
 		want(t, pattern, w.HasPattern(pattern), known)
 	}
-	supervisortest.Until(t, "the registration is logged", func() bool { return slices.Contains(w.logged(false), eventlog.CodeRegistered) })
+	supervisortest.Until(t, "the registration is logged", func() bool {
+		return slices.Contains(w.logged(false), journal.CodeRegistered)
+	})
 	if _, err := os.Stat(w.folder.Path(registrationFile)); !errors.Is(err, os.ErrNotExist) {
 		t.Error("the registration of the configuration is kept", err)
 	}
@@ -220,8 +229,10 @@ func TestRegisterRefused(t *testing.T) {
 		return w.Register(t.Context(), r)
 	}
 	wantText[*agent.BadInput](t, "another node", with(func(r *agent.Registration) { r.ID = "n2" }), "id of the node")
-	wantText[*agent.Forbidden](t, "a stranger", with(func(r *agent.Registration) { r.Join = []string{"n2:1", "evil:1"} }), "allow_join")
-	if err := with(func(r *agent.Registration) { r.Token = "wrong" }); err == nil || !strings.Contains(err.Error(), "another token") {
+	wantText[*agent.Forbidden](t, "a stranger",
+		with(func(r *agent.Registration) { r.Join = []string{"n2:1", "evil:1"} }), "allow_join")
+	if err := with(func(r *agent.Registration) { r.Token = "wrong" }); err == nil ||
+		!strings.Contains(err.Error(), "another token") {
 		t.Error(err)
 	}
 	wantList(t, "one attempt", w.team.club.took(), []string{"join wrong as rack RESERVED"})
@@ -251,12 +262,15 @@ func TestSetTokenBack(t *testing.T) {
 	if err := w.SetToken(t.Context(), "wrong"); err == nil || !strings.Contains(err.Error(), "another token") {
 		t.Error(err)
 	}
-	wantList(t, "back", w.team.club.took(), []string{"withdraw false", "join wrong as rack RESERVED", "join t0ken as rack proven RESERVED"})
+	wantList(t, "back", w.team.club.took(), []string{"withdraw false", "join wrong as rack RESERVED",
+		"join t0ken as rack proven RESERVED"})
 	w.folder.full.Store(true)
 	if err := w.SetToken(t.Context(), "good"); !errors.Is(err, errFull) {
 		t.Error(err)
 	}
-	wantList(t, "not kept", w.team.club.took(), []string{"withdraw false", "join good as rack RESERVED", "withdraw false", "join t0ken as rack proven RESERVED"})
+	wantList(t, "not kept", w.team.club.took(),
+		[]string{"withdraw false", "join good as rack RESERVED", "withdraw false",
+			"join t0ken as rack proven RESERVED"})
 	w.folder.full.Store(false)
 	want(t, "valid", w.Node().TokenValid, true)
 	w.team.club.refuse["t0ken"] = errors.New("gone")
@@ -279,7 +293,9 @@ func TestUnregister(t *testing.T) {
 	done := make(chan error, 1)
 	go func() { done <- w.Unregister(t.Context(), leave) }()
 	supervisortest.Until(t, "unconfiguring", func() bool { return w.Node().State == agent.Unconfiguring })
-	supervisortest.Until(t, "the Master is waited for", func() bool { return len(w.team.next) == 0 && len(w.history.why()) == 1 })
+	supervisortest.Until(t, "the Master is waited for", func() bool {
+		return len(w.team.next) == 0 && len(w.history.why()) == 1
+	})
 	want(t, "nobody else stops anything", w.sup.States(), "own RUNNING, web:a RUNNING, web:b RUNNING")
 
 	moving := instance("n2")
@@ -319,7 +335,9 @@ func TestUnregisterAlone(t *testing.T) {
 
 // TestUnregisterSlowly: who waits is told that it takes longer; the node empties itself then, and leaves.
 func TestUnregisterSlowly(t *testing.T) {
-	w := newWorld(t, web+"[program:own]\ncommand=PLAY idle\nstartsecs=0\n", func(c *Config) { c.Options.QuiesceTimeout = 100 * time.Millisecond })
+	w := newWorld(t, web+"[program:own]\ncommand=PLAY idle\nstartsecs=0\n", func(c *Config) {
+		c.Options.QuiesceTimeout = 100 * time.Millisecond
+	})
 	w.sup.Wait("web:a", 20)
 	w.sup.Wait("own", 20)
 	w.team.see(cluster.Operation, application("web", true, 1, "a", "b"))
@@ -336,7 +354,11 @@ func TestDeepClean(t *testing.T) {
 	for _, interrupted := range []bool{false, true} {
 		w := newWorld(t, web, nil)
 		note := func(s *agent.Settings) error {
-			s.Attributes = append(s.Attributes, agent.Attribute{ID: "1", Type: agent.UserInput, Mappings: agent.Mappings{"A": "b"}})
+			s.Attributes = append(s.Attributes, agent.Attribute{
+				ID:       "1",
+				Type:     agent.UserInput,
+				Mappings: agent.Mappings{"A": "b"},
+			})
 			return nil
 		}
 		if err := w.Edit(t.Context(), note); err != nil {

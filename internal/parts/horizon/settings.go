@@ -36,7 +36,8 @@ func (a *Agent) loadSettings() error {
 		return fmt.Errorf("settings: %w", err)
 	}
 	if !slices.ContainsFunc(s.Attributes, func(a agent.Attribute) bool { return a.Type == agent.Architecture }) {
-		s.Attributes = slices.Insert(s.Attributes, 0, agent.ArchitectureAttribute(architectureID(a.nick()), runtime.GOARCH))
+		s.Attributes = slices.Insert(s.Attributes, 0,
+			agent.ArchitectureAttribute(architectureID(a.nick()), runtime.GOARCH))
 	}
 	a.settings.now.Store(&s)
 	return nil
@@ -96,8 +97,10 @@ func (a *Agent) touch(before, after agent.Settings) (groups []string) {
 		a.settings.changed = map[string]time.Time{}
 	}
 	for _, name := range groupNames(a.sup.Groups()) {
-		app, inject := a.application(name), a.options.Injects(name)
-		old, now := before.Environment(app, inject), after.Environment(app, inject)
+		app := a.application(name)
+		inject := a.options.Injects(name)
+		old := before.Environment(app, inject)
+		now := after.Environment(app, inject)
 		if !maps.Equal(old, now) {
 			a.settings.changed[name] = time.Now() // after the new one is stored: processes that start later have it
 			groups = append(groups, name)
@@ -111,7 +114,9 @@ func (a *Agent) stale(g supervisor.Group) bool {
 	a.settings.mu.Lock()
 	changed := a.settings.changed[g.Name]
 	a.settings.mu.Unlock()
-	return slices.ContainsFunc(g.Processes, func(p supervisor.Process) bool { return p.Info.PID != 0 && p.Info.Start.Before(changed) })
+	return slices.ContainsFunc(g.Processes, func(p supervisor.Process) bool {
+		return p.Info.PID != 0 && p.Info.Start.Before(changed)
+	})
 }
 
 // renew restarts the processes that run in groups, so that they get the environment that is theirs now.

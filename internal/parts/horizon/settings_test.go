@@ -47,7 +47,13 @@ func TestEnvironment(t *testing.T) {
 		c.Options.InjectGroups = []string{"one"}
 	})
 	env := w.environment("one.env", "FOO", "program")
-	for name, value := range map[string]string{"HZN_NODE_ID": "n1", "HZN_DEVICE_ID": "n1", "HZN_ORGANIZATION": "supvisors", "HZN_AGREEMENTID": "of one", "HZN_PATTERN": ""} {
+	for name, value := range map[string]string{
+		"HZN_NODE_ID":      "n1",
+		"HZN_DEVICE_ID":    "n1",
+		"HZN_ORGANIZATION": "supvisors",
+		"HZN_AGREEMENTID":  "of one",
+		"HZN_PATTERN":      "",
+	} {
 		if got, given := env[name]; !given || got != value {
 			t.Errorf("%s: %q %t", name, got, given)
 		}
@@ -60,8 +66,11 @@ func TestEnvironment(t *testing.T) {
 	if !strings.Contains(env["HZN_HOST_IPS"], "127.0.0.1") || env["HZN_ARCH"] == "" {
 		t.Error(env["HZN_HOST_IPS"], env["HZN_ARCH"])
 	}
-	w.history.instances = []agent.Instance{{ID: "1", Application: w.Application("one")}, {ID: "2", Application: w.Application("two")},
-		{ID: "0", Application: w.Application("one"), Archived: true}}
+	w.history.instances = []agent.Instance{
+		{ID: "1", Application: w.Application("one")},
+		{ID: "2", Application: w.Application("two")},
+		{ID: "0", Application: w.Application("one"), Archived: true},
+	}
 	stale := func() (list []string) {
 		s, err := w.Services(t.Context())
 		if err != nil {
@@ -75,7 +84,8 @@ func TestEnvironment(t *testing.T) {
 		return list
 	}
 	wantList(t, "stale at first", stale(), nil)
-	if err := w.Edit(t.Context(), adding(input("1", "FOO", "user", "https://host/one"), input("2", "BAR", "all"), input("3", "BAR", "mine", "one"))); err != nil {
+	if err := w.Edit(t.Context(), adding(input("1", "FOO", "user", "https://host/one"), input("2", "BAR", "all"),
+		input("3", "BAR", "mine", "one"))); err != nil {
 		t.Fatal(err)
 	}
 	wantList(t, "stale after a change for all", stale(), []string{"1", "2"})
@@ -145,7 +155,8 @@ func TestEdit(t *testing.T) {
 		t.Error(err, w.Settings())
 	}
 	w.folder.full.Store(true)
-	if err := w.Edit(t.Context(), adding(input("0", "A", "b"))); !errors.Is(err, errFull) || len(w.Settings().Attributes) != 1 {
+	if err := w.Edit(t.Context(), adding(input("0", "A", "b"))); !errors.Is(err, errFull) ||
+		len(w.Settings().Attributes) != 1 {
 		t.Error(err, w.Settings())
 	}
 	w.folder.full.Store(false)

@@ -13,13 +13,19 @@ import (
 
 // Status implements agent.Agent.
 func (a *Agent) Status(context.Context) (agent.Status, error) {
-	s := agent.Status{OldestVersion: cmp.Or(a.cfg.OldestVersion, a.cfg.Version), Version: a.cfg.Version, Identifier: a.sup.Identifier(),
-		Nick: a.nick(), Uptime: time.Since(a.cfg.Started)}
+	s := agent.Status{
+		OldestVersion: cmp.Or(a.cfg.OldestVersion, a.cfg.Version),
+		Version:       a.cfg.Version,
+		Identifier:    a.sup.Identifier(),
+		Nick:          a.nick(),
+		Uptime:        time.Since(a.cfg.Started),
+	}
 	if a.isAlone() {
 		return s, nil
 	}
 	view := a.cluster.View()
-	s.Identifier, s.FSMState, s.Connectivity = view.Self.Identifier, view.Self.Modes.State.String(), a.connectivity(view)
+	s.Identifier, s.FSMState, s.Connectivity = view.Self.Identifier, view.Self.Modes.State.String(), a.connectivity(
+		view)
 	if master := view.Master(); master != nil {
 		s.Master, s.Exchange = master.Identifier, a.rpc(master.Identity)
 		switch {

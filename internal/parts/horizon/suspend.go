@@ -57,8 +57,11 @@ func (a *Agent) shared(groups []supervisor.Group, meant []string) error {
 			}
 			for _, program := range programs(g) {
 				if slices.Contains(programs(other), program) {
-					return &agent.BadInput{Input: "url", Text: fmt.Sprintf("the program %s of the application %s is one of the application %s as well",
-						program, g.Name, other.Name)}
+					return &agent.BadInput{
+						Input: "url",
+						Text: fmt.Sprintf("the program %s of the application %s is one of the application %s as well",
+							program, g.Name, other.Name),
+					}
 				}
 			}
 		}
@@ -82,7 +85,8 @@ func (a *Agent) switchTo(ctx context.Context, g supervisor.Group, suspend bool) 
 	if suspend {
 		word = "suspended"
 	}
-	a.tellService(eventlog.CodeConfigStateChanging, "Start changing the state of service "+g.Name+" to "+word+".", g.Name)
+	a.tellService(journal.CodeConfigStateChanging, "Start changing the state of service "+g.Name+" to "+word+".",
+		g.Name)
 	if suspend {
 		a.cfg.History.Because(g.Name, reasonSuspended, "service suspended")
 	}
@@ -96,7 +100,8 @@ func (a *Agent) switchTo(ctx context.Context, g supervisor.Group, suspend bool) 
 	} else if err := a.sup.StopList(ctx, g.Processes); err != nil {
 		return err
 	}
-	a.tellService(eventlog.CodeConfigStateChanged, "Complete changing the state of service "+g.Name+" to "+word+".", g.Name)
+	a.tellService(journal.CodeConfigStateChanged, "Complete changing the state of service "+g.Name+" to "+word+".",
+		g.Name)
 	return nil
 }
 

@@ -37,7 +37,8 @@ func TestSuspend(t *testing.T) {
 	if s := state(); !s["web"] || s["own"] || w.enabled["a"] || w.enabled["b"] || len(w.enabled) != 2 {
 		t.Error(s, w.enabled)
 	}
-	if err := w.sup.StartProcess(t.Context(), process.ParseNamespec("web:a"), false); !errors.Is(err, process.ErrDisabled) {
+	if err := w.sup.StartProcess(t.Context(), process.ParseNamespec("web:a"), false); !errors.Is(err,
+		process.ErrDisabled) {
 		t.Error(err)
 	}
 	w.again()
@@ -64,7 +65,8 @@ func TestSuspend(t *testing.T) {
 
 // TestShared: a program of two applications is not disabled for one of them.
 func TestShared(t *testing.T) {
-	w := newWorld(t, "[program:a]\ncommand=PLAY idle\nstartsecs=0\n[group:left]\nprograms=a\n[group:right]\nprograms=a\n", nil)
+	w := newWorld(t,
+		"[program:a]\ncommand=PLAY idle\nstartsecs=0\n[group:left]\nprograms=a\n[group:right]\nprograms=a\n", nil)
 	w.sup.Wait("left:a", process.Running)
 	w.sup.Wait("right:a", process.Running)
 	wantText[*agent.BadInput](t, "one of them", w.Suspend(t.Context(), []string{"left"}, true),
@@ -84,8 +86,12 @@ func TestCancel(t *testing.T) {
 	w.sup.Wait("web:b", process.Running)
 	w.team.see(cluster.Operation, application("web", true, 1, "a", "b"))
 	app := w.Application("web")
-	w.history.agreements = []agent.Agreement{{ID: "1", Workload: app.Workload()}, {ID: "2", Workload: app.Workload(), Terminated: 5},
-		{ID: "3", Workload: app.Workload(), Terminated: 5, Archived: true}, {ID: "4", Workload: agent.Workload{URL: "gone"}}}
+	w.history.agreements = []agent.Agreement{
+		{ID: "1", Workload: app.Workload()},
+		{ID: "2", Workload: app.Workload(), Terminated: 5},
+		{ID: "3", Workload: app.Workload(), Terminated: 5, Archived: true},
+		{ID: "4", Workload: agent.Workload{URL: "gone"}},
+	}
 	ctx := t.Context()
 	for _, id := range []string{"3", "4", "5"} {
 		wantText[*agent.NotFound](t, id, w.Cancel(ctx, id, false), "no such agreement")
@@ -127,7 +133,8 @@ func TestCancel(t *testing.T) {
 	start("web:b")
 	w.team.club.took()
 	cancel(true, "cluster.StartProcesses{Strategy:LESS_LOADED Namespec:web:b ExtraArgs: Wait:true}")
-	wantList(t, "the node is left out only meanwhile", w.team.club.took(), []string{"RESERVED", "ask cluster.StartProcesses", "SERVING"})
+	wantList(t, "the node is left out only meanwhile", w.team.club.took(),
+		[]string{"RESERVED", "ask cluster.StartProcesses", "SERVING"})
 	start("web:a", "web:b")
 	w.team.View().Application("web").Process("a").Rules.StartSequence = 2
 	w.team.answer = func(cluster.Request) error { return &cluster.RequestError{Reason: cluster.AlreadyStarted} }
@@ -165,7 +172,8 @@ func TestAvoidAndLeave(t *testing.T) {
 	}
 	close(release)
 	supervisortest.Until(t, "the start has failed", func() bool { return !w.cancelling("1") })
-	wantList(t, "calls", w.team.club.took(), []string{"RESERVED", "ask cluster.StartApplication", "DRAINING", "withdraw false"})
+	wantList(t, "calls", w.team.club.took(), []string{"RESERVED", "ask cluster.StartApplication", "DRAINING",
+		"withdraw false"})
 	w.into(agent.Configured)
 	wantList(t, "calls", w.team.club.took(), []string{"join t0ken as rack RESERVED", "RESERVED", "SERVING"})
 }
@@ -180,8 +188,9 @@ func (w *world) cancelling(id string) bool {
 
 // TestGoOn: what has ended starts again with its application, unless the cluster has it on another node.
 func TestGoOn(t *testing.T) {
-	w := newWorld(t, "[program:once]\ncommand=true\nstartsecs=0\nautorestart=false\n[program:lost]\ncommand=/no/such/file\nstartsecs=0\nstartretries=0\n"+
-		"[group:web]\nprograms=once,lost\n", nil)
+	w := newWorld(t,
+		"[program:once]\ncommand=true\nstartsecs=0\nautorestart=false\n[program:lost]\ncommand=/no/such/file\nstartsecs=0\nstartretries=0\n"+
+			"[group:web]\nprograms=once,lost\n", nil)
 	for _, tt := range []struct {
 		at    string // where the cluster has it
 		again bool

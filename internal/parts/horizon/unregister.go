@@ -62,7 +62,8 @@ func (a *Agent) beginLeaving(ctx context.Context, u agent.Unregistration) error 
 	if m.auto { // what was derived from the configuration stays as it was shown
 		m.auto, m.Name, m.Pattern = false, a.nick(), a.ownPattern()
 	}
-	m.state, m.DeepClean = agent.Unconfiguring, u.DeepClean
+	m.state = agent.Unconfiguring
+	m.DeepClean = u.DeepClean
 	if err := a.keep(m); err != nil {
 		return err
 	}
@@ -110,7 +111,8 @@ func (a *Agent) left(ctx context.Context) error {
 func (a *Agent) finishLeaving() error {
 	m := &a.registry.now
 	if !a.isAlone() && m.state == agent.Unconfigured && m.State != "" {
-		a.log.Warn("the node was unregistered and stays out of its cluster until a client registers it again", "node", a.nick())
+		a.log.Warn("the node was unregistered and stays out of its cluster until a client registers it again", "node",
+			a.nick())
 	}
 	if !m.unfinished {
 		return nil

@@ -49,7 +49,14 @@ type world struct {
 // newWorld starts the programs of a configuration. Without an AutoConfigure of its own the node is a member.
 func newWorld(t *testing.T, programs string, change func(*Config)) *world {
 	t.Helper()
-	w := &world{t: t, team: newTeam(), history: &fakeHistory{}, trust: fakeTrust{}, change: change, enabled: map[string]bool{}}
+	w := &world{
+		t:       t,
+		team:    newTeam(),
+		history: &fakeHistory{},
+		trust:   fakeTrust{},
+		change:  change,
+		enabled: map[string]bool{},
+	}
 	w.team.club.refuse = map[string]error{"wrong": errors.New("another token"), "lost": errors.New("nobody answers")}
 	w.sup = supervisortest.New(t, programs, func(_ *supervisortest.Supervisor, deps *supervisor.Deps) {
 		deps.Inject = func(ns process.Namespec) []string { return w.agent.Load().Environment(ns.Group) }
@@ -95,9 +102,22 @@ func (w *world) notify(ev event.Event) {
 // begin starts an agent on what the last one has left.
 func (w *world) begin() {
 	w.t.Helper()
-	c := Config{Options: config.Agent{AutoConfigure: true}, Supervisor: w.sup.Supervisor, Bus: w.sup.Bus, Log: w.events, Folder: w.folder,
-		History: w.history, Trust: w.trust, Disable: w.disable, Cluster: w.team, Membership: &w.team.club, Secret: "s3cret",
-		Peers: []string{"n2:1"}, Version: "1.2", Started: time.Now()}
+	c := Config{
+		Options:    config.Agent{AutoConfigure: true},
+		Supervisor: w.sup.Supervisor,
+		Bus:        w.sup.Bus,
+		Log:        w.events,
+		Folder:     w.folder,
+		History:    w.history,
+		Trust:      w.trust,
+		Disable:    w.disable,
+		Cluster:    w.team,
+		Membership: &w.team.club,
+		Secret:     "s3cret",
+		Peers:      []string{"n2:1"},
+		Version:    "1.2",
+		Started:    time.Now(),
+	}
 	if w.change != nil {
 		w.change(&c)
 	}
@@ -333,7 +353,13 @@ func newTeam() *team {
 }
 
 func instance(nick string) *cluster.InstanceView {
-	return &cluster.InstanceView{Identity: cluster.Identity{Identifier: nick + ":1", Nick: nick, Host: nick, Port: 1, Stereotypes: []string{"rack"}},
+	return &cluster.InstanceView{Identity: cluster.Identity{
+		Identifier:  nick + ":1",
+		Nick:        nick,
+		Host:        nick,
+		Port:        1,
+		Stereotypes: []string{"rack"},
+	},
 		State: cluster.InstanceRunning}
 }
 
@@ -388,11 +414,18 @@ func (c *team) took() []string {
 
 // application is one that the cluster manages, with its processes, of which up are up here.
 func application(name string, managed bool, sequence int, up ...string) *cluster.ApplicationView {
-	app := &cluster.ApplicationView{Name: name, Rules: rules.Application{Managed: managed, StartSequence: sequence, StartingStrategy: rules.LessLoaded}}
+	app := &cluster.ApplicationView{
+		Name:  name,
+		Rules: rules.Application{Managed: managed, StartSequence: sequence, StartingStrategy: rules.LessLoaded},
+	}
 	for _, p := range up {
-		app.Processes = append(app.Processes, &cluster.ProcessView{Namespec: process.Namespec{Group: name, Process: p}, Running: []string{"n1:1"},
-			Rules: rules.Program{StartSequence: 1}, Infos: []cluster.ProcessAt{{Identifier: "n1:1",
-				Info: &cluster.ProcessInfo{Group: name, Name: p, State: process.Running}}}})
+		app.Processes = append(app.Processes, &cluster.ProcessView{
+			Namespec: process.Namespec{Group: name, Process: p},
+			Running:  []string{"n1:1"},
+			Rules:    rules.Program{StartSequence: 1},
+			Infos: []cluster.ProcessAt{{Identifier: "n1:1",
+				Info: &cluster.ProcessInfo{Group: name, Name: p, State: process.Running}}},
+		})
 	}
 	return app
 }

@@ -95,7 +95,8 @@ func (b *backlog) keep(unsent batch) {
 	if unsent.count != b.failed.count { // It is another message now, of which nothing is known.
 		b.overtaken = 0
 	}
-	b.failed, b.fresh = unsent, batch{}
+	b.failed = unsent
+	b.fresh = batch{}
 }
 
 // mayBlameMessage reports whether the content of a message can be the cause of err.

@@ -31,7 +31,8 @@ type state struct {
 
 // open reads what receivers know.
 func (d *delivered) open(b *base.Base, receivers []config.Notify) {
-	if d.base = b; len(receivers) == 0 {
+	d.base = b
+	if len(receivers) == 0 {
 		return
 	}
 	if err := b.State.Load(stateFile, &d.state); err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -36,7 +36,8 @@ func newMessage(node string, b batch, clean func(string) string) message {
 			cut = cut[:len(cut)/2]
 			line = clean(string(cut)) + "…"
 		}
-		if room -= len(line) + 1; room < 0 {
+		room -= len(line) + 1
+		if room < 0 {
 			break
 		}
 		lines = append(lines, line)

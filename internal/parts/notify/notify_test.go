@@ -31,7 +31,11 @@ import (
 func TestMain(m *testing.M) { supervisortest.Main(m, nil) }
 
 func TestWants(t *testing.T) {
-	w := &watcher{when: []string{config.NotifyFatal, config.NotifyFlapping, config.NotifyRecovered, config.NotifyNodeLost}, names: []string{"web:*", "db"}, told: map[string]string{}}
+	w := &watcher{
+		when:  []string{config.NotifyFatal, config.NotifyFlapping, config.NotifyRecovered, config.NotifyNodeLost},
+		names: []string{"web:*", "db"},
+		told:  map[string]string{},
+	}
 	for i, tt := range []struct {
 		r    history.Record
 		want bool
@@ -84,9 +88,17 @@ func (n *node) run(t *testing.T, c config.Notify) (end func()) {
 	if c.Name = "ops"; c.When == nil {
 		c.When = []string{config.NotifyFatal}
 	}
-	s := supervisortest.New(t, "", func(s *supervisortest.Supervisor, _ *supervisor.Deps) { s.Started.Notify = []config.Notify{c} })
+	s := supervisortest.New(t, "",
+		func(s *supervisortest.Supervisor, _ *supervisor.Deps) { s.Started.Notify = []config.Notify{c} })
 	p := &Part{}
-	if err := p.Open(&base.Base{Config: s.Started, Supervisor: s.Supervisor, Log: s.Log, Children: supervisortest.Children(t), State: n.state, History: n.history}); err != nil {
+	if err := p.Open(&base.Base{
+		Config:     s.Started,
+		Supervisor: s.Supervisor,
+		Log:        s.Log,
+		Children:   supervisortest.Children(t),
+		State:      n.state,
+		History:    n.history,
+	}); err != nil {
 		t.Fatal(err)
 	}
 	done := make(chan struct{})
@@ -126,7 +138,13 @@ func newReceiver(t *testing.T) *webhook {
 }
 
 func fatal(name string) history.Record {
-	return history.Record{Kind: history.Process, Name: name, State: "FATAL", Alarm: config.NotifyFatal, Text: name + " is FATAL"}
+	return history.Record{
+		Kind:  history.Process,
+		Name:  name,
+		State: "FATAL",
+		Alarm: config.NotifyFatal,
+		Text:  name + " is FATAL",
+	}
 }
 
 // TestAddress: what could not be told while the receiver, or the daemon, was away is told later, all in one message. That goes for the first one, too.
@@ -208,7 +226,19 @@ func TestRefusedMessage(t *testing.T) {
 
 func TestAnswers(t *testing.T) {
 	r := newReceiver(t)
-	for status, drops := range map[int]bool{301: false, 302: false, 303: false, 307: false, 400: true, 404: true, 408: false, 413: true, 429: false, 500: false, 503: false} {
+	for status, drops := range map[int]bool{
+		301: false,
+		302: false,
+		303: false,
+		307: false,
+		400: true,
+		404: true,
+		408: false,
+		413: true,
+		429: false,
+		500: false,
+		503: false,
+	} {
 		r.status.Store(int32(status))
 		err := post(t.Context(), secret.URL(r.URL), message{Text: "a"})
 		for range len(r.refused) { // 307 is followed
@@ -317,8 +347,10 @@ func TestLongMessage(t *testing.T) {
 			}
 			lines = lines[:len(lines)-1]
 		}
-		if escaped := newMessage("n1", b, chatText).Text; len(lines) != tt.told || max(len(m.Text), len(escaped)) > maxText {
-			t.Errorf("%d of %d characters: tells %d in %d bytes, %d for a chat", tt.records, tt.length, len(lines), len(m.Text), len(escaped))
+		if escaped := newMessage("n1", b, chatText).Text; len(lines) != tt.told ||
+			max(len(m.Text), len(escaped)) > maxText {
+			t.Errorf("%d of %d characters: tells %d in %d bytes, %d for a chat", tt.records, tt.length, len(lines),
+				len(m.Text), len(escaped))
 		}
 	}
 }

@@ -31,7 +31,9 @@ type Part struct {
 
 // Open implements daemon.Part.
 func (p *Part) Open(b *base.Base) error {
-	p.base, p.log, p.reread = b, b.Log.Logger, make(chan struct{}, 1)
+	p.base = b
+	p.log = b.Log.Logger
+	p.reread = make(chan struct{}, 1)
 	p.delivered.open(b, b.Supervisor.Loaded().Notify)
 	p.receivers.Store(new([]*receiver))
 	p.setReceivers(b.Supervisor.Loaded().Notify)

@@ -88,7 +88,8 @@ type unreachableError struct{ text string }
 
 func newUnreachableError(err error, address secret.URL) *unreachableError {
 	// The cause can quote a malformed response, and that can quote the address.
-	return &unreachableError{text: fmt.Sprintf("%v: %s", address, sanitizeReason(secret.StripURL(err).Error(), address))}
+	return &unreachableError{text: fmt.Sprintf("%v: %s", address,
+		sanitizeReason(secret.StripURL(err).Error(), address))}
 }
 
 // Error implements error.

@@ -76,7 +76,8 @@ func (t *tracker) identify(problems []doctor.Problem) map[string]doctor.Problem 
 	for _, entry := range t.entries {
 		isReported[entry.reportedText] = true
 	}
-	byKey, counts := map[string]doctor.Problem{}, map[string]int{}
+	byKey := map[string]doctor.Problem{}
+	counts := map[string]int{}
 	for _, reported := range []bool{true, false} {
 		for _, p := range problems {
 			if isReported[p.Problem] == reported {

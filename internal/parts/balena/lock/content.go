@@ -31,7 +31,7 @@ func parseOwner(content string) (owner, bool) {
 	if err != nil || pid <= 0 || strconv.Itoa(pid) != words[1] {
 		return owner{}, false
 	}
-	return owner{pid, words[2]}, true
+	return owner{pid: pid, boot: words[2]}, true
 }
 
 // gone reports whether the daemon that wrote the content is no more. self asks before it has locked anything: what bears its own pid is

@@ -124,7 +124,8 @@ func TestTakeAndRelease(t *testing.T) {
 
 func TestApplicationsHold(t *testing.T) {
 	l := open(t, Exists, nil, web, grp)
-	for _, content := range []string{"", "supvisors", "my own lock", "supvisors 1", fmt.Sprintf("supvisors 0%d x", os.Getpid())} {
+	for _, content := range []string{"", "supvisors", "my own lock", "supvisors 1",
+		fmt.Sprintf("supvisors 0%d x", os.Getpid())} {
 		write(t, l.Path("grp"), content)
 		if err := l.Prepare(grp); err != nil {
 			t.Fatal(err)
@@ -214,7 +215,8 @@ func TestLegacyDirectories(t *testing.T) {
 	defer unix.Umask(old)
 	dir := t.TempDir()
 	mkdir(t, filepath.Join(dir, "resin"))
-	l := open(t, Exists, []string{filepath.Join(dir, "balena", fileName), filepath.Join(dir, "resin", "resin-updates.lock")})
+	l := open(t, Exists, []string{filepath.Join(dir, "balena", fileName),
+		filepath.Join(dir, "resin", "resin-updates.lock")})
 	if err := l.PrepareLegacy(); err != nil {
 		t.Fatal(err)
 	}
@@ -435,7 +437,10 @@ func TestWatch(t *testing.T) {
 		{"a lock goes", func() { os.Remove(l.Path("web")) }},
 		{"a lock comes", func() { write(t, l.Path("grp"), "") }},
 		{"it is renamed away", func() { os.Rename(l.Path("grp"), l.Path("grp")+".old") }},
-		{"a lock comes in a new directory of a process", func() { mkdir(t, sub); write(t, filepath.Join(sub, fileName), "") }},
+		{"a lock comes in a new directory of a process", func() {
+			mkdir(t, sub)
+			write(t, filepath.Join(sub, fileName), "")
+		}},
 		{"it goes", func() { os.Remove(filepath.Join(sub, fileName)) }},
 		{"a lock of the whole node comes", func() { mkdir(t, filepath.Dir(legacy)); write(t, legacy, "") }},
 		{"it goes too", func() { os.Remove(legacy) }},
@@ -495,7 +500,8 @@ func TestHeldIsNoChange(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer unix.Close(queue)
-	if _, err := unix.InotifyAddWatch(queue, filepath.Dir(l.Path("web")), unix.IN_CLOSE|unix.IN_CREATE|unix.IN_DELETE); err != nil {
+	if _, err := unix.InotifyAddWatch(queue, filepath.Dir(l.Path("web")),
+		unix.IN_CLOSE|unix.IN_CREATE|unix.IN_DELETE); err != nil {
 		t.Fatal(err)
 	}
 	look := func(want bool) {

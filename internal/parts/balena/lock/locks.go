@@ -101,7 +101,13 @@ func Open(cfg Config) (*Locks, error) {
 			return nil, fmt.Errorf("lock directory %s belongs to user %d", dir, st.Uid)
 		}
 	}
-	return &Locks{cfg: cfg, self: owner{os.Getpid(), boot}, contained: !leftover.HostPIDs(), mine: map[string]bool{}, tried: map[string]*os.File{}}, nil
+	return &Locks{
+		cfg:       cfg,
+		self:      owner{pid: os.Getpid(), boot: boot},
+		contained: !leftover.HostPIDs(),
+		mine:      map[string]bool{},
+		tried:     map[string]*os.File{},
+	}, nil
 }
 
 // Path returns the lock file of an application, the one that its processes are told of.
@@ -231,7 +237,7 @@ func (l *Locks) Held(app App) *Held {
 func (l *Locks) legacy() (all places) {
 	for _, path := range l.cfg.Legacy {
 		if dir, err := openDirByPath(filepath.Dir(path)); err == nil {
-			all = append(all, place{dir, filepath.Base(path), path})
+			all = append(all, place{dir: dir, name: filepath.Base(path), path: path})
 		}
 	}
 	return all
@@ -258,7 +264,7 @@ func (l *Locks) open(base int, app App) (places, error) {
 	if err != nil {
 		return nil, fmt.Errorf("lock directory of %s: %w", app.Name, err)
 	}
-	all := places{{dir, fileName, l.Path(app.Name)}}
+	all := places{{dir: dir, name: fileName, path: l.Path(app.Name)}}
 	for _, name := range app.Processes {
 		if checkName(name) != nil || name == fileName {
 			continue
@@ -266,7 +272,7 @@ func (l *Locks) open(base int, app App) (places, error) {
 		sub, err := openDir(dir, name)
 		switch {
 		case err == nil:
-			all = append(all, place{sub, fileName, filepath.Join(l.cfg.Dir, app.Name, name, fileName)})
+			all = append(all, place{dir: sub, name: fileName, path: filepath.Join(l.cfg.Dir, app.Name, name, fileName)})
 		case errors.Is(err, unix.ENOENT), errors.Is(err, unix.ENOTDIR), errors.Is(err, unix.ELOOP): // not a directory of a process
 		default:
 			all.close()

@@ -34,8 +34,15 @@ func (l *Locks) Watch(apps ...App) (*Watch, error) {
 		return nil, fmt.Errorf("watch locks: %w", err)
 	}
 	c := make(chan struct{}, 1)
-	w := &Watch{C: c, c: c, locks: l, apps: apps, queue: os.NewFile(uintptr(fd), "inotify"), last: make([]bool, len(apps)),
-		ended: make(chan struct{})}
+	w := &Watch{
+		C:     c,
+		c:     c,
+		locks: l,
+		apps:  apps,
+		queue: os.NewFile(uintptr(fd), "inotify"),
+		last:  make([]bool, len(apps)),
+		ended: make(chan struct{}),
+	}
 	if err := w.watchDirectories(); err != nil {
 		w.queue.Close()
 		return nil, fmt.Errorf("watch locks: %w", err)
@@ -117,7 +124,8 @@ func (w *Watch) watchDirectories() error {
 	err = conn.Control(func(fd uintptr) {
 		for _, dir := range dirs {
 			_, err := unix.InotifyAddWatch(int(fd), dir, mask)
-			if err != nil && !errors.Is(err, unix.ENOENT) && !errors.Is(err, unix.ENOTDIR) && !errors.Is(err, unix.ELOOP) {
+			if err != nil && !errors.Is(err, unix.ENOENT) && !errors.Is(err, unix.ENOTDIR) &&
+				!errors.Is(err, unix.ELOOP) {
 				failed = errors.Join(failed, err)
 			}
 		}

@@ -97,8 +97,14 @@ func (h *History) agree(app *application, a *accord) {
 
 // agreeAlone makes an agreement with this node itself.
 func (h *History) agreeAlone(app *application, at time.Time) {
-	a := h.propose(app.name, start{at: at, id: h.idsOf(app.name).agreement, order: cluster.Order{Strategy: rules.Local}})
-	a.Consumer, a.Counterparty, a.Proposal.Candidates = "local", "local", []string{a.Proposal.Chosen}
+	a := h.propose(app.name, start{
+		at:    at,
+		id:    h.idsOf(app.name).agreement,
+		order: cluster.Order{Strategy: rules.Local},
+	})
+	a.Consumer = "local"
+	a.Counterparty = "local"
+	a.Proposal.Candidates = []string{a.Proposal.Chosen}
 	for _, m := range app.processes {
 		if m.info.State.IsRunning() {
 			a.Proposal.Processes = append(a.Proposal.Processes, m.info.Name)
@@ -122,11 +128,21 @@ func (h *History) propose(group string, s start) *accord {
 	}
 	service := h.cfg.Application(group)
 	return &accord{Agreement: agent.Agreement{
-		Name: "Policy for " + group + " merged with " + o.Strategy.String(), ID: s.id, Consumer: self.Org + "/" + from, Counterparty: o.From,
-		Created: seconds(s.at),
-		Proposal: agent.Proposal{Strategy: o.Strategy.String(), Chosen: chosen, Trigger: triggers[o.Cause.Why],
-			Candidates: []string{}, Processes: []string{}},
-		Deployment: map[string]agent.Deployed{}, Workload: service.Workload(), Dependents: h.dependents(view, group),
+		Name:         "Policy for " + group + " merged with " + o.Strategy.String(),
+		ID:           s.id,
+		Consumer:     self.Org + "/" + from,
+		Counterparty: o.From,
+		Created:      seconds(s.at),
+		Proposal: agent.Proposal{
+			Strategy:   o.Strategy.String(),
+			Chosen:     chosen,
+			Trigger:    triggers[o.Cause.Why],
+			Candidates: []string{},
+			Processes:  []string{},
+		},
+		Deployment: map[string]agent.Deployed{},
+		Workload:   service.Workload(),
+		Dependents: h.dependents(view, group),
 	}}
 }
 
@@ -195,9 +211,12 @@ func candidates(view *cluster.View, app *cluster.ApplicationView, p *cluster.Pro
 
 // deployed returns what a process was started as.
 func (h *History) deployed(a *accord, m *member) agent.Deployed {
-	d := agent.Deployed{Program: host.Program(m.spec), Labels: map[string]string{
-		"openhorizon.anax.agreement_id": a.ID, "openhorizon.anax.service_name": a.Workload.URL,
-	}}
+	d := agent.Deployed{
+		Program: host.Program(m.spec),
+		Labels: map[string]string{
+			"openhorizon.anax.agreement_id": a.ID, "openhorizon.anax.service_name": a.Workload.URL,
+		},
+	}
 	if words, err := process.SplitCommand(m.spec.Command); err == nil {
 		d.Command = words
 	}

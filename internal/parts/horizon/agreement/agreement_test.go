@@ -29,8 +29,16 @@ func TestAgreementInFull(t *testing.T) {
 				Trigger: "start_application", Processes: []string{"a", "b"}},
 			Deployment: map[string]agent.Deployed{"a": {Command: []string{"/bin/a", "one two"}, Program: "/bin/a",
 				Environment: map[string]string{"NAME": "a"},
-				Labels:      map[string]string{"openhorizon.anax.agreement_id": id, "openhorizon.anax.service_name": "web"}}},
-			Dependents: []agent.ServiceDependency{{URL: "job", Organization: "org", VersionRange: "[0.0.0,INFINITY)", Arch: runtime.GOARCH}},
+				Labels: map[string]string{
+					"openhorizon.anax.agreement_id": id,
+					"openhorizon.anax.service_name": "web",
+				}}},
+			Dependents: []agent.ServiceDependency{{
+				URL:          "job",
+				Organization: "org",
+				VersionRange: "[0.0.0,INFINITY)",
+				Arch:         runtime.GOARCH,
+			}},
 		}}
 		if got := w.history.Agreements(); !ok || !reflect.DeepEqual(got, want) {
 			t.Errorf("got  %+v\nwant %+v", got, want)
@@ -48,7 +56,8 @@ func TestCandidates(t *testing.T) {
 		want   []string
 	}{
 		{"by the process", func(*cluster.ApplicationView, *cluster.ProcessView) {}, []string{"n1", "n3"}},
-		{"all", func(_ *cluster.ApplicationView, p *cluster.ProcessView) { p.Identifiers = []string{"*"} }, []string{"n1", "n2", "n3"}},
+		{"all", func(_ *cluster.ApplicationView, p *cluster.ProcessView) { p.Identifiers = []string{"*"} },
+			[]string{"n1", "n2", "n3"}},
 		{"none", func(_ *cluster.ApplicationView, p *cluster.ProcessView) { p.Identifiers = nil }, nil},
 		{"by the application", func(a *cluster.ApplicationView, _ *cluster.ProcessView) {
 			a.Rules.Distribution, a.Identifiers = rules.SingleInstance, []string{"n2"}
@@ -123,16 +132,41 @@ func TestInstances(t *testing.T) {
 		}
 		container := func(name, command, state string, at agent.Seconds, pid int, agreement string) agent.Container {
 			p, _ := w.Process(process.ParseNamespec(name))
-			return agent.Container{ID: w.config(nil).ContainerID(p.Info), Program: host.Program(p.Spec), Command: command, Created: at, State: state,
-				Namespec: name, PID: pid, Agreement: agreement}
+			return agent.Container{
+				ID:        w.config(nil).ContainerID(p.Info),
+				Program:   host.Program(p.Spec),
+				Command:   command,
+				Created:   at,
+				State:     state,
+				Namespec:  name,
+				PID:       pid,
+				Agreement: agreement,
+			}
 		}
 		want := []agent.Instance{
-			{Application: app("free"), Created: created + 2, Started: created + 2, Definition: "definition of free", StartRetries: 1, Retries: 1,
-				RetryStarted: created + 3, Containers: []agent.Container{
-					container("free:one", "one", "STARTING", created+2, 42, ""), container("free:two", "two", "BACKOFF", created+3, 0, "")}},
-			{Application: app("web"), Created: created, Started: created + 1, Definition: "definition of web", Managed: true, StartRetries: 1,
-				Agreements: []string{agreement}, Containers: []agent.Container{
-					container("web:a", "/bin/a 'one two'", "RUNNING", created+1, 42, agreement)}},
+			{
+				Application:  app("free"),
+				Created:      created + 2,
+				Started:      created + 2,
+				Definition:   "definition of free",
+				StartRetries: 1,
+				Retries:      1,
+				RetryStarted: created + 3,
+				Containers: []agent.Container{
+					container("free:one", "one", "STARTING", created+2, 42, ""),
+					container("free:two", "two", "BACKOFF", created+3, 0, "")},
+			},
+			{
+				Application:  app("web"),
+				Created:      created,
+				Started:      created + 1,
+				Definition:   "definition of web",
+				Managed:      true,
+				StartRetries: 1,
+				Agreements:   []string{agreement},
+				Containers: []agent.Container{
+					container("web:a", "/bin/a 'one two'", "RUNNING", created+1, 42, agreement)},
+			},
 		}
 		if !reflect.DeepEqual(all, want) {
 			t.Errorf("got  %+v\nwant %+v", all, want)
@@ -153,7 +187,8 @@ func TestInstances(t *testing.T) {
 		var ends []end
 		for _, i := range all {
 			c := i.Containers[0]
-			ends = append(ends, end{i.Application.Name, i.Archived, i.FailureCode, i.FailureText, i.Ending, c.State, seconds(c.Since)})
+			ends = append(ends, end{i.Application.Name, i.Archived, i.FailureCode, i.FailureText, i.Ending, c.State,
+				seconds(c.Since)})
 		}
 		wantEnds := []end{
 			{"web", false, 0, "", 0, "STARTING", seconds(time.Now())},

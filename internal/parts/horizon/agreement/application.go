@@ -59,7 +59,8 @@ func (m *member) outruns(shown process.Info) bool {
 // set takes over what a process is now.
 func (app *application) set(m *member, info process.Info) {
 	app.count(m, -1)
-	m.info, m.known = info, true
+	m.info = info
+	m.known = true
 	app.count(m, 1)
 }
 
@@ -132,7 +133,8 @@ func (h *History) attach(app *application, m *member, at time.Time) {
 	if app.agreement == nil && h.agrees(app.name) { // nobody ordered it: this node has started it by itself, or for its user
 		h.agreeAlone(app, at)
 	}
-	m.run, m.agreement = app.run, app.agreement
+	m.run = app.run
+	m.agreement = app.agreement
 	if a := m.agreement; a != nil {
 		c := a.change()
 		if c.Started == 0 {
@@ -205,10 +207,20 @@ func (h *History) down(app *application, m *member, from process.State) {
 		case i.State == process.Stopped && app.expected.restart: // of another process
 			return
 		case m.again, why.again:
-			h.expect(app, expectation{time.Now().Add(restartTimeout), why.reason, why.text, true})
+			h.expect(app, expectation{
+				by:      time.Now().Add(restartTimeout),
+				reason:  why.reason,
+				text:    why.text,
+				restart: true,
+			})
 			return
 		case h.sequenceGoesOn(app, m):
-			h.expect(app, expectation{time.Now().Add(startTimeout), why.reason, why.text, false})
+			h.expect(app, expectation{
+				by:      time.Now().Add(startTimeout),
+				reason:  why.reason,
+				text:    why.text,
+				restart: false,
+			})
 			return
 		case said || i.State == process.Stopped:
 			why = h.stopReason(app, why, said)
@@ -279,7 +291,8 @@ func (h *History) finish(app *application, at time.Time) {
 	h.ids.Delete(app.name)
 	if a := app.agreement; a != nil {
 		c := a.change()
-		c.ProtocolEnded, c.Archived = seconds(time.Now()), true
+		c.ProtocolEnded = seconds(time.Now())
+		c.Archived = true
 		if app.run != nil {
 			c.WorkloadEnded = seconds(at)
 		}
@@ -289,7 +302,8 @@ func (h *History) finish(app *application, at time.Time) {
 	if app.run != nil {
 		h.archiveInstance(h.endedInstance(app))
 	}
-	app.agreement, app.run = nil, nil
+	app.agreement = nil
+	app.run = nil
 	h.touch(app)
 }
 

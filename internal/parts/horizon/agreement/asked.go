@@ -50,7 +50,7 @@ func (h *History) Ordered(o cluster.Order) {
 	case cluster.StopProcess:
 		h.asked.stop(o.Namespec, ordered(o, now))
 	case cluster.StartProcess:
-		h.asked.start(start{now, h.newID(o.Namespec.Group), o})
+		h.asked.start(start{at: now, id: h.newID(o.Namespec.Group), order: o})
 	}
 }
 
@@ -118,7 +118,8 @@ func (a *asked) next(due func(start) bool) (start, bool) {
 func (a *asked) shown() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.starts, a.taken = slices.Delete(a.starts, 0, a.taken), 0
+	a.starts = slices.Delete(a.starts, 0, a.taken)
+	a.taken = 0
 }
 
 // promised returns the identifier of the agreement that an order makes which does not show yet.
@@ -138,7 +139,8 @@ func (a *asked) promised(group string) (string, bool) {
 func (a *asked) why(ns process.Namespec, start, stop time.Time) (cause, bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if c, said := a.causes[process.Namespec{Group: ns.Group}]; said && !c.at.Before(start) && (stop.IsZero() || !c.at.After(stop)) {
+	if c, said := a.causes[process.Namespec{Group: ns.Group}]; said && !c.at.Before(start) &&
+		(stop.IsZero() || !c.at.After(stop)) {
 		return c, true
 	}
 	c, said := a.causes[ns]

@@ -106,8 +106,16 @@ func Open(cfg Config) *History {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	h := &History{cfg: cfg, asked: newAsked(), book: book{apps: map[string]*application{}, overdue: map[*application]struct{}{},
-		touched: map[string]struct{}{}, past: shown{live: map[string]live{}}}}
+	h := &History{
+		cfg:   cfg,
+		asked: newAsked(),
+		book: book{
+			apps:    map[string]*application{},
+			overdue: map[*application]struct{}{},
+			touched: map[string]struct{}{},
+			past:    shown{live: map[string]live{}},
+		},
+	}
 	h.watched.gone = map[string]bool{}
 	s, agreements, instances := openStore(cfg)
 	h.store = s
@@ -141,7 +149,8 @@ func (h *History) takeUp() {
 			h.touch(app)
 			continue
 		}
-		a.ForceTerminated, a.Archived = now, true
+		a.ForceTerminated = now
+		a.Archived = true
 		if a.Terminated == 0 {
 			a.Terminated, a.Reason, a.ReasonDescription = now, NodeLost, describe(NodeLost, "")
 		}
@@ -200,7 +209,7 @@ type ids struct{ agreement, run string }
 func (h *History) idsOf(group string) ids {
 	known, ok := h.ids.Load(group)
 	if !ok {
-		known, _ = h.ids.LoadOrStore(group, ids{h.newID(group), newUUID()})
+		known, _ = h.ids.LoadOrStore(group, ids{agreement: h.newID(group), run: newUUID()})
 	}
 	return known.(ids)
 }
@@ -344,7 +353,8 @@ func (h *History) publish() {
 		next.live[name] = now
 	}
 	clear(h.touched)
-	h.changed, h.past.live = false, next.live
+	h.changed = false
+	h.past.live = next.live
 	h.shown.Store(&next)
 }
 

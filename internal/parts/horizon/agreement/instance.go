@@ -26,12 +26,20 @@ type run struct {
 // beginRun notes that an application runs from now on.
 func (h *History) beginRun(app *application, at time.Time) {
 	view := h.view().Application(app.name)
-	app.run = &run{since: at, last: at, Instance: agent.Instance{
-		ID: h.Instance(app.name), Application: h.cfg.Application(app.name), Created: seconds(at), Started: seconds(at),
-		Managed: view != nil && view.Rules.Managed,
-	}}
+	app.run = &run{
+		since: at,
+		last:  at,
+		Instance: agent.Instance{
+			ID:          h.Instance(app.name),
+			Application: h.cfg.Application(app.name),
+			Created:     seconds(at),
+			Started:     seconds(at),
+			Managed:     view != nil && view.Rules.Managed,
+		},
+	}
 	if a := app.agreement; a != nil {
-		app.run.Created, app.run.Agreements = a.Created, []string{a.ID}
+		app.run.Created = a.Created
+		app.run.Agreements = []string{a.ID}
 	}
 	if h.cfg.Definition != nil {
 		app.run.Definition = h.cfg.Definition(app.name)
@@ -57,9 +65,11 @@ func (r *run) ended(i process.Info, at time.Time) {
 	r.last = at
 	switch {
 	case i.State == process.Fatal:
-		r.FailureCode, r.FailureText = fatalCode, i.SpawnErr
+		r.FailureCode = fatalCode
+		r.FailureText = i.SpawnErr
 	case i.State == process.Exited && !i.Expected:
-		r.FailureCode, r.FailureText = i.ExitStatus, i.SpawnErr
+		r.FailureCode = i.ExitStatus
+		r.FailureText = i.SpawnErr
 	}
 }
 
@@ -118,8 +128,15 @@ func (h *History) endedInstance(app *application) *agent.Instance {
 // addContainer adds a process to its instance.
 func (h *History) addContainer(i *agent.Instance, p supervisor.Process, agreement string) {
 	c := agent.Container{
-		Program: host.Program(p.Spec), Command: p.Spec.Command, Created: seconds(p.Info.Start), State: p.Info.State.String(), Since: p.Info.Start,
-		ExitStatus: p.Info.ShellStatus, Namespec: cmp.Or(p.Info.Group, p.Spec.Group) + ":" + p.Spec.Name, PID: p.Info.PID, Agreement: agreement,
+		Program:    host.Program(p.Spec),
+		Command:    p.Spec.Command,
+		Created:    seconds(p.Info.Start),
+		State:      p.Info.State.String(),
+		Since:      p.Info.Start,
+		ExitStatus: p.Info.ShellStatus,
+		Namespec:   cmp.Or(p.Info.Group, p.Spec.Group) + ":" + p.Spec.Name,
+		PID:        p.Info.PID,
+		Agreement:  agreement,
 	}
 	if p.Info.State.IsStopped() && p.Info.Stop.After(p.Info.Start) {
 		c.Since = p.Info.Stop
@@ -129,7 +146,8 @@ func (h *History) addContainer(i *agent.Instance, p supervisor.Process, agreemen
 	}
 	i.StartRetries = max(i.StartRetries, p.Spec.StartRetries)
 	if p.Info.Backoff > i.Retries {
-		i.Retries, i.RetryStarted = p.Info.Backoff, c.Created
+		i.Retries = p.Info.Backoff
+		i.RetryStarted = c.Created
 	}
 	i.Containers = append(i.Containers, c)
 }

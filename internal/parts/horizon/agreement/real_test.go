@@ -19,9 +19,10 @@ func TestMain(m *testing.M) { supervisortest.Main(m, nil) }
 
 // TestRealChildren is the story of an application with a real Supervisor: ordered, running, killed and restarted by itself, killed for good.
 func TestRealChildren(t *testing.T) {
-	sup := supervisortest.New(t, "[program:web]\ncommand=PLAY idle\nautostart=false\nstartsecs=0\nautorestart=true\nenvironment=A=\"1\"\n"+
-		"[program:sick]\ncommand=DIR/none\nstartretries=0\n", nil)
-	log := eventlog.Open(sup.Path("journal.jsonl"), eventlog.Limits{}, slog.New(slog.DiscardHandler))
+	sup := supervisortest.New(t,
+		"[program:web]\ncommand=PLAY idle\nautostart=false\nstartsecs=0\nautorestart=true\nenvironment=A=\"1\"\n"+
+			"[program:sick]\ncommand=DIR/none\nstartretries=0\n", nil)
+	log := journal.Open(sup.Path("journal.jsonl"), journal.Limits{}, slog.New(slog.DiscardHandler))
 	view := newView()
 	view.Applications[2].Processes[0].Namespec.Process = "web"
 	l := Open(Config{Path: sup.Path("ledger.jsonl"), Log: log, Supervisor: sup.Supervisor, Cluster: fixed{view},
@@ -39,7 +40,8 @@ func TestRealChildren(t *testing.T) {
 	supervisortest.Until(t, "web runs", func() bool { a := l.Agreements(); return len(a) == 1 && a[0].Finalized != 0 })
 	supervisortest.Until(t, "the other one has failed", func() bool {
 		i := l.Instances()
-		return len(i) == 2 && i[1].Archived && i[1].FailureCode == fatalCode && strings.Contains(i[1].FailureText, "none")
+		return len(i) == 2 && i[1].Archived && i[1].FailureCode == fatalCode &&
+			strings.Contains(i[1].FailureText, "none")
 	})
 	first, err := sup.Process(web)
 	if err != nil {
@@ -56,7 +58,8 @@ func TestRealChildren(t *testing.T) {
 	if len(before) != 1 || before[0].Terminated != 0 || before[0].Deployment["web"].Command[2] != "idle" {
 		t.Fatalf("got %+v", before)
 	}
-	if i := l.Instances()[0]; len(i.Containers) != 1 || i.Containers[0].State != "RUNNING" || i.Agreements[0] != before[0].ID {
+	if i := l.Instances()[0]; len(i.Containers) != 1 || i.Containers[0].State != "RUNNING" ||
+		i.Agreements[0] != before[0].ID {
 		t.Errorf("got %+v", i)
 	}
 	if err := sup.DisableAutorestart(t.Context(), web); err != nil {
@@ -65,7 +68,10 @@ func TestRealChildren(t *testing.T) {
 	if err := sup.SignalProcess(t.Context(), web, 9); err != nil {
 		t.Fatal(err)
 	}
-	supervisortest.Until(t, "the agreement has ended", func() bool { a := l.Agreements(); return len(a) == 1 && a[0].Archived })
+	supervisortest.Until(t, "the agreement has ended", func() bool {
+		a := l.Agreements()
+		return len(a) == 1 && a[0].Archived
+	})
 	if a := l.Agreements()[0]; a.Reason != ServiceTerminated || a.ID != before[0].ID || a.WorkloadEnded == 0 {
 		t.Errorf("got %+v", a)
 	}

@@ -17,10 +17,18 @@ const (
 )
 
 var reasonTexts = map[int]string{
-	PolicyChanged: "node policy changed", ServiceTerminated: "service terminated", StartTimeout: "service start timeout",
-	UserRequested: "user requested", Requested: "agbot requested", DependencyFailed: "dependent service failed",
-	Unconfigured: "node was unconfigured", Suspended: "service suspended", InputChanged: "user input changed",
-	PatternChanged: "pattern changed", ForcedUpgrade: "forced upgrade", NodeLost: "node heartbeat",
+	PolicyChanged:     "node policy changed",
+	ServiceTerminated: "service terminated",
+	StartTimeout:      "service start timeout",
+	UserRequested:     "user requested",
+	Requested:         "agbot requested",
+	DependencyFailed:  "dependent service failed",
+	Unconfigured:      "node was unconfigured",
+	Suspended:         "service suspended",
+	InputChanged:      "user input changed",
+	PatternChanged:    "pattern changed",
+	ForcedUpgrade:     "forced upgrade",
+	NodeLost:          "node heartbeat",
 }
 
 // describe returns a reason in words, with more about it unless that is "".

@@ -16,9 +16,18 @@ func (h *History) source(app *application, m *member) eventlog.Source {
 	return h.serviceSource(app)
 }
 
-func agreementSource(a *agent.Agreement) eventlog.Source {
-	s := eventlog.Agreement{ID: a.ID, Workload: eventlog.Workload{URL: a.Workload.URL, Org: a.Workload.Organization,
-		Version: a.Workload.Version, Arch: a.Workload.Arch}, ConsumerID: a.Consumer, Protocol: "Basic"}
+func agreementSource(a *agent.Agreement) journal.Source {
+	s := journal.Agreement{
+		ID: a.ID,
+		Workload: journal.Workload{
+			URL:     a.Workload.URL,
+			Org:     a.Workload.Organization,
+			Version: a.Workload.Version,
+			Arch:    a.Workload.Arch,
+		},
+		ConsumerID: a.Consumer,
+		Protocol:   "Basic",
+	}
 	for _, d := range a.Dependents {
 		s.DependentServices = append(s.DependentServices, eventlog.ServiceRef{URL: d.URL, Org: d.Organization})
 	}
@@ -30,17 +39,24 @@ func (h *History) serviceSource(app *application) eventlog.Source {
 	w := service.Workload()
 	s := eventlog.Service{URL: w.URL, Org: w.Organization, Version: w.Version, Arch: w.Arch}
 	if app.run != nil {
-		s.InstanceID, s.AgreementIDs = app.run.ID, app.run.Agreements
+		s.InstanceID = app.run.ID
+		s.AgreementIDs = app.run.Agreements
 	}
 	return s
 }
 
-func (h *History) record(severity eventlog.Severity, code string, source eventlog.Source, format string, args ...any) {
-	h.cfg.Log.Append(eventlog.Record{Severity: severity, Code: code, Source: source, Message: fmt.Sprintf(format, args...)})
+func (h *History) record(severity journal.Severity, code string, source journal.Source, format string, args ...any) {
+	h.cfg.Log.Append(journal.Record{
+		Severity: severity,
+		Code:     code,
+		Source:   source,
+		Message:  fmt.Sprintf(format, args...),
+	})
 }
 
 func (h *History) recordProposal(a *accord, ns process.Namespec) {
-	h.record(eventlog.Info, eventlog.CodeProposalReceived, agreementSource(&a.Agreement), "%s wants %s to be started (%s).",
+	h.record(journal.Info, journal.CodeProposalReceived, agreementSource(&a.Agreement),
+		"%s wants %s to be started (%s).",
 		a.Consumer, ns, a.Proposal.Trigger)
 }
 
@@ -49,41 +65,49 @@ func (h *History) recordRejection(a *accord, ns process.Namespec, err error) {
 	if err != nil {
 		why = "is not known"
 	}
-	h.record(eventlog.Warning, eventlog.CodeProposalRejected, agreementSource(&a.Agreement), "Process %s %s here.", ns, why)
+	h.record(journal.Warning, journal.CodeProposalRejected, agreementSource(&a.Agreement), "Process %s %s here.", ns,
+		why)
 }
 
 func (h *History) recordAgreement(a *accord) {
-	h.record(eventlog.Info, eventlog.CodeAgreementReached, agreementSource(&a.Agreement), "Agreement with %s about %s is reached.",
+	h.record(journal.Info, journal.CodeAgreementReached, agreementSource(&a.Agreement),
+		"Agreement with %s about %s is reached.",
 		a.Consumer, a.Workload.URL)
 }
 
 // recordCancelled tells that an agreement begins to end.
 func (h *History) recordCancelled(a *accord) {
-	severity, code := eventlog.Info, eventlog.CodeAgreementCancelled
+	severity := journal.Info
+	code := journal.CodeAgreementCancelled
 	switch a.Reason {
 	case Suspended:
 		code = eventlog.CodeCancelledSuspended
 	case StartTimeout:
-		severity, code = eventlog.Warning, eventlog.CodeCancelledTimeout
+		severity = journal.Warning
+		code = journal.CodeCancelledTimeout
 	}
-	h.record(severity, code, agreementSource(&a.Agreement), "Agreement about %s ends: %d %s.", a.Workload.URL, a.Reason, a.ReasonDescription)
+	h.record(severity, code, agreementSource(&a.Agreement), "Agreement about %s ends: %d %s.", a.Workload.URL, a.Reason,
+		a.ReasonDescription)
 }
 
 // recordEnded tells that it has ended.
 func (h *History) recordEnded(a *agent.Agreement) {
-	h.record(eventlog.Info, eventlog.CodeAgreementEnded, agreementSource(a), "Agreement about %s has ended.", a.Workload.URL)
+	h.record(journal.Info, journal.CodeAgreementEnded, agreementSource(a), "Agreement about %s has ended.",
+		a.Workload.URL)
 }
 
 // serviceStarting, serviceCompleted and serviceFailed tell about applications that are not managed.
 func (h *History) serviceStarting(app *application) {
 	if !app.run.Managed {
-		h.record(eventlog.Info, eventlog.CodeServiceStarting, h.serviceSource(app), "Service %s is being started.", app.name)
+		h.record(journal.Info, journal.CodeServiceStarting, h.serviceSource(app), "Service %s is being started.",
+			app.name)
 	}
 }
 
 func (h *History) serviceFailed(app *application, i process.Info) {
 	if app.run != nil && !app.run.Managed {
-		h.record(eventlog.Error, eventlog.CodeServiceStartError, h.serviceSource(app), "Service %s could not be started: process %s is FATAL.",
+		h.record(journal.Error, journal.CodeServiceStartError, h.serviceSource(app),
+			"Service %s could not be started: process %s is FATAL.",
 			app.name, i.Name)
 	}
 }

@@ -33,13 +33,15 @@ func TestLostEvents(t *testing.T) {
 		}
 		w.run()
 		synctest.Wait()
-		if w.tell.Count("agreement history has missed events") != 1 || w.tell.Count(fmt.Sprintf("count=%d", 4+3*(queue/3)-queue)) != 1 {
+		if w.tell.Count("agreement history has missed events") != 1 ||
+			w.tell.Count(fmt.Sprintf("count=%d", 4+3*(queue/3)-queue)) != 1 {
 			t.Errorf("told %s", w.tell)
 		}
 		wantLines(t, "agreements", w.agreements(), []string{
 			"web [a] n2 start_application: 0 0 0 1 1; 3 3 3: 103 service terminated",
 			"job [serve] n2 start_application: 2 3 2 3 3"})
-		if all := w.history.Instances(); len(all) < 2 || all[0].Application.Name != "free" || all[1].Application.Name != "job" || all[1].Archived {
+		if all := w.history.Instances(); len(all) < 2 || all[0].Application.Name != "free" ||
+			all[1].Application.Name != "job" || all[1].Archived {
 			t.Errorf("got %+v", all)
 		}
 		w.close()
@@ -61,10 +63,12 @@ func TestFoundRunning(t *testing.T) {
 			got = append(got, fmt.Sprintln(i.Application.Name, len(i.Containers), i.Archived))
 		}
 		wantLines(t, "instances", got, []string{"free 2 false\n", "job 1 false\n", "web 1 false\n"})
-		wantLines(t, "agreements", w.agreements(), []string{"job [serve] n2 start_application: 0 1 0 - -", "web [a] local start_application: 0 1 0 1 1"})
+		wantLines(t, "agreements", w.agreements(),
+			[]string{"job [serve] n2 start_application: 0 1 0 - -", "web [a] local start_application: 0 1 0 1 1"})
 		wantLines(t, "records", w.records(), []string{"received_proposal", "agreement_reached", "agreement_reached"})
 		w.do("stop web:a; exit web:a 0; stop free:one; exit free:one 0; stop free:two")
-		wantLines(t, "records", w.records(), []string{"cancel_agreement", "container_stopped", "agreement_canceled", "container_stopped free"})
+		wantLines(t, "records", w.records(), []string{"cancel_agreement", "container_stopped", "agreement_canceled",
+			"container_stopped free"})
 		if n := len(w.history.Instances()); n != 3 || w.history.Instances()[0].FailureCode != 0 {
 			t.Errorf("got %+v", w.history.Instances())
 		}
@@ -180,7 +184,8 @@ func TestConcurrency(t *testing.T) {
 		group := process.ParseNamespec(name).Group
 		writers.Go(func() {
 			for range rounds {
-				w.doAtOnce(fmt.Sprintf("order %[1]s request; start %[1]s; because %[2]s 120; stop %[1]s; exit %[1]s 0", name, group))
+				w.doAtOnce(fmt.Sprintf("order %[1]s request; start %[1]s; because %[2]s 120; stop %[1]s; exit %[1]s 0",
+					name, group))
 				supervisortest.Until(t, "the end", func() bool { _, ok := w.history.Agreement(group); return !ok })
 			}
 		})
@@ -188,7 +193,9 @@ func TestConcurrency(t *testing.T) {
 	writers.Wait()
 	supervisortest.Until(t, "the last end", func() bool {
 		all := w.history.Agreements()
-		return len(all) == 2*rounds && !slices.ContainsFunc(all, func(a agent.Agreement) bool { return !a.Archived || a.Reason != InputChanged })
+		return len(all) == 2*rounds && !slices.ContainsFunc(all, func(a agent.Agreement) bool {
+			return !a.Archived || a.Reason != InputChanged
+		})
 	})
 	close(done)
 	readers.Wait()
@@ -202,7 +209,11 @@ func BenchmarkStateChange(b *testing.B) {
 	w.history.survey(true)
 	info := process.Info{Group: "web", Name: "b", State: process.Running, PID: 1}
 	for i := range 1000 {
-		w.history.change(process.Change{Info: process.Info{Group: fmt.Sprint("g", i), Name: "p", State: process.Starting}})
+		w.history.change(process.Change{Info: process.Info{
+			Group: fmt.Sprint("g", i),
+			Name:  "p",
+			State: process.Starting,
+		}})
 	}
 	w.history.change(process.Change{Info: process.Info{Group: "web", Name: "a", State: process.Starting}})
 	states := []process.State{process.Starting, process.Running, process.Exited, process.Backoff}
@@ -226,7 +237,8 @@ func TestStartingKnows(t *testing.T) {
 			t.Helper()
 			before, run := w.history.Starting("web"), w.history.Instance("web")
 			w.do(lines)
-			if id, ok := w.history.Agreement("web"); !ok || id != before || seen[id] || w.history.Starting("web") != id {
+			if id, ok := w.history.Agreement("web"); !ok || id != before || seen[id] ||
+				w.history.Starting("web") != id {
 				t.Errorf("%s: %q, then %q", lines, before, id)
 			}
 			if got := w.history.Instances()[0].ID; got != run || seen[run] {
@@ -265,7 +277,8 @@ func TestWithoutCluster(t *testing.T) {
 		w.run()
 		w.do("start web:a; wait 1s; up web:a")
 		all := w.history.Agreements()
-		if len(all) != 1 || all[0].Consumer != "local" || all[0].Proposal.Chosen != "n1" || all[0].Proposal.Candidates[0] != "n1" ||
+		if len(all) != 1 || all[0].Consumer != "local" || all[0].Proposal.Chosen != "n1" ||
+			all[0].Proposal.Candidates[0] != "n1" ||
 			all[0].Finalized == 0 || all[0].Name != "Policy for web merged with LOCAL" {
 			t.Errorf("got %+v", all)
 		}

@@ -49,14 +49,22 @@ type change struct {
 
 // openStore opens the file and returns what is in it, oldest first.
 func openStore(cfg Config) (s *store, agreements []*agent.Agreement, instances []*agent.Instance) {
-	s = &store{file: eventlog.OpenFile(cfg.Path, 2*(maxAgreements+maxInstances), fromDatabase, cfg.Logger), tell: cfg.Logger, pending: map[string]change{}}
+	s = &store{
+		file:    journal.OpenFile(cfg.Path, 2*(maxAgreements+maxInstances), fromDatabase, cfg.Logger),
+		tell:    cfg.Logger,
+		pending: map[string]change{},
+	}
 	s.file.Wanted = lines.NewestEntries
 	s.timer = time.AfterFunc(time.Hour, func() { _ = s.flush() })
 	s.timer.Stop()
 	if d := s.file.Damage; d != nil {
 		s.tell.Error("agreement history was damaged: a new one is begun", "kept", d.Kept, "error", d.Cause)
-		cfg.Log.Append(eventlog.Record{Severity: eventlog.Error, Code: eventlog.CodeDatabaseError, Source: eventlog.Database{},
-			Message: fmt.Sprintf("the history of agreements was damaged, its file was moved to %s", d.Kept)})
+		cfg.Log.Append(journal.Record{
+			Severity: journal.Error,
+			Code:     journal.CodeDatabaseError,
+			Source:   journal.Database{},
+			Message:  fmt.Sprintf("the history of agreements was damaged, its file was moved to %s", d.Kept),
+		})
 	}
 	if err := s.file.Unkept; err != nil {
 		s.tell.Warn("agreement history is not on disk: it is kept in memory until the daemon ends", "error", err)
@@ -116,7 +124,7 @@ func (s *store) put(key string, value any) {
 		s.timer.Reset(writeDelay)
 	}
 	s.changes++
-	s.pending[key] = change{s.changes, value}
+	s.pending[key] = change{number: s.changes, value: value}
 }
 
 // flush writes what is pending.
@@ -135,7 +143,8 @@ func (s *store) flush() error {
 // account tells about failures, once when they begin and once when they end, and has what could not be written tried again.
 func (s *store) account(err error, failed map[string]change) {
 	if s.failing != (err != nil) {
-		if s.failing = err != nil; s.failing {
+		s.failing = err != nil
+		if s.failing {
 			s.tell.Error("agreement history cannot be written", "error", err)
 		} else {
 			s.tell.Warn("agreement history is written again")
@@ -157,7 +166,9 @@ func (s *store) account(err error, failed map[string]change) {
 // write brings changes to disk.
 func (s *store) write(changes map[string]change) error {
 	var all [][]byte
-	for _, key := range slices.SortedFunc(maps.Keys(changes), func(a, b string) int { return changes[a].number - changes[b].number }) {
+	for _, key := range slices.SortedFunc(maps.Keys(changes), func(a, b string) int {
+		return changes[a].number - changes[b].number
+	}) {
 		line, err := lines.EntryOf(key, changes[key].value)
 		if err != nil {
 			return err

@@ -84,7 +84,8 @@ func TestOutlived(t *testing.T) {
 		}
 		wantLines(t, "agreements", w.agreements(), []string{before[0], before[1] + "; 2 - -: 208 node heartbeat"})
 		w.do("wait 1s; stop web:a; exit web:a 0")
-		wantLines(t, "agreements at last", w.agreements(), []string{before[0] + "; 3 3 3: 105 user requested", before[1] + "; 2 - -: 208 node heartbeat"})
+		wantLines(t, "agreements at last", w.agreements(),
+			[]string{before[0] + "; 3 3 3: 105 user requested", before[1] + "; 2 - -: 208 node heartbeat"})
 		w.close()
 	})
 }
@@ -126,7 +127,9 @@ func TestDamagedFile(t *testing.T) {
 	}{
 		{"garbage", func([]byte) []byte { return bytes.Repeat([]byte("garbage "), 5000) }},
 		{"zeros", func(d []byte) []byte { clear(d); return d }},
-		{"another database", func([]byte) []byte { return []byte("SQLite format 3\x00" + strings.Repeat("\x00\x01", 9000)) }},
+		{"another database", func([]byte) []byte {
+			return []byte("SQLite format 3\x00" + strings.Repeat("\x00\x01", 9000))
+		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -172,7 +175,8 @@ func TestUnreadableEntryIsDropped(t *testing.T) {
 		path := filepath.Join(w.dir, "ledger.jsonl")
 		data, err := os.ReadFile(path)
 		if err == nil {
-			err = os.WriteFile(path, bytes.Replace(data, []byte(`"Archived":true`), []byte(`"Archived":what`), 1), 0o600)
+			err = os.WriteFile(path, bytes.Replace(data, []byte(`"Archived":true`), []byte(`"Archived":what`), 1),
+				0o600)
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -191,7 +195,8 @@ func TestLockedByAnother(t *testing.T) {
 	w := newWorld(t)
 	var told strings.Builder
 	second := Open(w.config(slog.New(slog.NewTextHandler(&told, nil))))
-	if !strings.Contains(told.String(), "kept in memory until the daemon ends") || !strings.Contains(told.String(), "in use") {
+	if !strings.Contains(told.String(), "kept in memory until the daemon ends") ||
+		!strings.Contains(told.String(), "in use") {
 		t.Fatalf("told: %s", &told)
 	}
 	if err := second.Close(); err != nil {
@@ -268,7 +273,8 @@ func TestBounds(t *testing.T) {
 		check := func(when string) {
 			t.Helper()
 			agreements, instances := w.history.Agreements(), w.history.Instances()
-			if len(agreements) != maxAgreements || agreements[0].ID != "50" || len(instances) != maxInstances || instances[0].ID != "950" {
+			if len(agreements) != maxAgreements || agreements[0].ID != "50" || len(instances) != maxInstances ||
+				instances[0].ID != "950" {
 				t.Errorf("%s: %d agreements, %d instances", when, len(agreements), len(instances))
 			}
 		}
@@ -309,7 +315,8 @@ func TestTakenOver(t *testing.T) {
 				w := newWorld(t)
 				w.close()
 				database := filepath.Join(w.dir, "ledger.db")
-				if err := errors.Join(os.Remove(filepath.Join(w.dir, "ledger.jsonl")), os.WriteFile(database, data, 0o600)); err != nil {
+				if err := errors.Join(os.Remove(filepath.Join(w.dir, "ledger.jsonl")),
+					os.WriteFile(database, data, 0o600)); err != nil {
 					t.Fatal(err)
 				}
 				w.boot(0) // this start fails
@@ -317,7 +324,8 @@ func TestTakenOver(t *testing.T) {
 				for range 2 {
 					w.reboot()
 					agreements, instances := w.history.Agreements(), w.history.Instances()
-					if len(agreements) != 6 || len(instances) != 6 || agreements[0].Workload.URL != "bad" || instances[0].Application.Name != "bad" {
+					if len(agreements) != 6 || len(instances) != 6 || agreements[0].Workload.URL != "bad" ||
+						instances[0].Application.Name != "bad" {
 						t.Errorf("agreements: %v, instances: %v", w.agreements(), instances)
 					}
 					if _, err := os.Stat(database); err == nil {

@@ -19,17 +19,22 @@ func TestStories(t *testing.T) {
 	}{
 		{
 			name: "started by the Master, stopped by the Master",
-			lines: []string{"order web:a sequence", "wait 2s", "start web:a; wait 1s; up web:a", "order web:b sequence; start web:b; wait 1s; up web:b",
-				"wait 5s", "unorder web:b request; stop web:b; exit web:b 0", "unorder web:a request; stop web:a", "wait 3s; exit web:a 0"},
-			records:    reached + " container_running container_running container_stopped cancel_agreement container_stopped agreement_canceled",
+			lines: []string{"order web:a sequence", "wait 2s", "start web:a; wait 1s; up web:a",
+				"order web:b sequence; start web:b; wait 1s; up web:b",
+				"wait 5s", "unorder web:b request; stop web:b; exit web:b 0", "unorder web:a request; stop web:a",
+				"wait 3s; exit web:a 0"},
+			records: reached +
+
+				" container_running container_running container_stopped cancel_agreement container_stopped agreement_canceled",
 			agreements: []string{"web [a b] n2 restart_sequence: 0 0 2 3 4; 9 12 12: 106 agbot requested: request"},
 		},
 		{
 			name: "in one go, so that orders and events wait together",
 			lines: []string{"order web:a request; start web:a; wait 1s; up web:a; stop web:a; exit web:a 0; wait 1ms; order web:b failure; " +
 				"start web:b"},
-			records:    reached + " container_running cancel_agreement container_stopped agreement_canceled " + reached,
-			agreements: []string{"web [a] n2 start_application: 0 0 0 1 1; 1 1 1: 105 user requested", "web [b] n2 failure: 1 1 1 - -"},
+			records: reached + " container_running cancel_agreement container_stopped agreement_canceled " + reached,
+			agreements: []string{"web [a] n2 start_application: 0 0 0 1 1; 1 1 1: 105 user requested",
+				"web [b] n2 failure: 1 1 1 - -"},
 		},
 		{
 			name:       "stopped by the user",
@@ -38,25 +43,31 @@ func TestStories(t *testing.T) {
 			agreements: []string{"web [a] n2 start_application: 0 0 0 1 1; 1 1 1: 105 user requested"},
 		},
 		{
-			name:       "the daemon ends",
-			lines:      []string{"order web:a request; start web:a; wait 1s; up web:a", "ending; stop web:a; exit web:a 0"},
+			name: "the daemon ends",
+			lines: []string{"order web:a request; start web:a; wait 1s; up web:a",
+				"ending; stop web:a; exit web:a 0"},
 			records:    reached + " container_running cancel_agreement container_stopped agreement_canceled",
 			agreements: []string{"web [a] n2 start_application: 0 0 0 1 1; 1 1 1: 105 user requested: the daemon ends"},
 		},
 		{
 			name: "suspended",
-			lines: []string{"order web:a request; start web:a; wait 1s; up web:a", "because web 119; unorder web:a request; stop web:a; exit web:a 0",
+			lines: []string{"order web:a request; start web:a; wait 1s; up web:a",
+				"because web 119; unorder web:a request; stop web:a; exit web:a 0",
 				"wait 1s; order web:a request; start web:a; wait 1s; up web:a", "stop web:a; exit web:a 0"},
-			records: reached + " container_running cancel_agreement_service_suspended container_stopped agreement_canceled " +
+			records: reached +
+				" container_running cancel_agreement_service_suspended container_stopped agreement_canceled " +
 				reached + " container_running cancel_agreement container_stopped agreement_canceled",
 			agreements: []string{"web [a] n2 start_application: 0 0 0 1 1; 1 1 1: 119 service suspended",
 				"web [a] n2 start_application: 2 2 2 3 3; 3 3 3: 105 user requested"},
 		},
 		{
 			name: "a reason holds for one stop of the application",
-			lines: []string{"order web:a request; start web:a; wait 1s; up web:a", "because web 207; wait 1s; stop web:a; exit web:a 0; wait 1s",
+			lines: []string{"order web:a request; start web:a; wait 1s; up web:a",
+				"because web 207; wait 1s; stop web:a; exit web:a 0; wait 1s",
 				"start web:a; wait 1s; up web:a"},
-			records: reached + " container_running cancel_agreement container_stopped agreement_canceled agreement_reached container_running",
+			records: reached +
+
+				" container_running cancel_agreement container_stopped agreement_canceled agreement_reached container_running",
 			agreements: []string{"web [a] n2 start_application: 0 0 0 1 1; 2 2 2: 207 forced upgrade",
 				"web [a] local start_application: 3 3 3 4 4"},
 		},
@@ -65,19 +76,23 @@ func TestStories(t *testing.T) {
 			lines: []string{"order web:a request; order web:b request; start web:a; start web:b; wait 1s; up web:a; up web:b",
 				"restarting web; stop web:b; stop web:a; wait 2s; exit web:a 0; wait 9s; exit web:b 0; start web:a; start web:b; wait 1s; up web:a; up web:b",
 				"wait 1m; stop web:a; stop web:b; exit web:a 0; exit web:b 0"},
-			records: reached + " container_running container_running container_stopped container_stopped container_running container_running " +
+			records: reached +
+
+				" container_running container_running container_stopped container_stopped container_running container_running " +
 				"cancel_agreement container_stopped container_stopped agreement_canceled",
 			agreements: []string{"web [a b] n2 start_application: 0 0 0 1 1; 73 73 73: 105 user requested"},
 		},
 		{
-			name:       "restarted here in vain",
-			lines:      []string{"order web:a request; start web:a; wait 1s; up web:a", "restarting web; stop web:a; exit web:a 0; wait 2s", "wait 2s"},
+			name: "restarted here in vain",
+			lines: []string{"order web:a request; start web:a; wait 1s; up web:a",
+				"restarting web; stop web:a; exit web:a 0; wait 2s", "wait 2s"},
 			records:    reached + " container_running container_stopped cancel_agreement agreement_canceled",
 			agreements: []string{"web [a] n2 start_application: 0 0 0 1 1; 1 1 4: 105 user requested"},
 		},
 		{
-			name:       "moved away",
-			lines:      []string{"order web:a conciliation; start web:a; wait 1s; up web:a", "unorder web:a drain; stop web:a; exit web:a 0"},
+			name: "moved away",
+			lines: []string{"order web:a conciliation; start web:a; wait 1s; up web:a",
+				"unorder web:a drain; stop web:a; exit web:a 0"},
 			records:    reached + " container_running cancel_agreement container_stopped agreement_canceled",
 			agreements: []string{"web [a] n2 conciliation: 0 0 0 1 1; 1 1 1: 116 node was unconfigured: drain"},
 		},
@@ -85,7 +100,8 @@ func TestStories(t *testing.T) {
 			name: "its start is given up",
 			lines: []string{"order web:a re-place; order web:b request; start web:a; start web:b; wait 1s; up web:a; unorder web:a failure; " +
 				"unorder web:b failure; stop web:a; stop web:b; exit web:a 0; exit web:b 0"},
-			records:    reached + " container_running cancel_agreement container_stopped container_stopped agreement_canceled",
+			records: reached +
+				" container_running cancel_agreement container_stopped container_stopped agreement_canceled",
 			agreements: []string{"web [a b] n2 start_application: 0 0 0 1 -; 1 1 1: 108 dependent service failed: failure"},
 		},
 		{
@@ -96,8 +112,9 @@ func TestStories(t *testing.T) {
 				"web [a b] n2 re-place: 0 0 0 1 1"},
 		},
 		{
-			name:       "restarted by itself",
-			lines:      []string{"order web:a request; start web:a; wait 10s; up web:a; exit web:a 3", "wait 1s; up web:a", "wait 1m"},
+			name: "restarted by itself",
+			lines: []string{"order web:a request; start web:a; wait 10s; up web:a; exit web:a 3",
+				"wait 1s; up web:a", "wait 1m"},
 			records:    reached + " container_running container_stopped container_running",
 			agreements: []string{"web [a] n2 start_application: 0 0 0 10 10"},
 		},
@@ -111,7 +128,8 @@ func TestStories(t *testing.T) {
 			name: "the cluster restarts it its own way",
 			lines: []string{"order web:a request; start web:a; wait 1s; up web:a; leave web:a; exit web:a 3; wait 1s; order web:b failure; start " +
 				"web:b; wait 1s; up web:b"},
-			records: reached + " container_running container_stopped cancel_agreement agreement_canceled " + reached + " container_running",
+			records: reached + " container_running container_stopped cancel_agreement agreement_canceled " + reached +
+				" container_running",
 			agreements: []string{"web [a] n2 start_application: 0 0 0 1 1; 1 1 2: 103 service terminated: process web:a has exited with status 3",
 				"web [b] n2 failure: 2 2 2 3 3"},
 		},
@@ -152,8 +170,9 @@ func TestStories(t *testing.T) {
 		},
 		{
 			name: "a sequence goes on after what has to exit",
-			lines: []string{"order job:prepare request; start job:prepare; wait 3s; exit job:prepare 0", "wait 2s; order job:serve request; " +
-				"start job:serve; wait 1s; up job:serve"},
+			lines: []string{"order job:prepare request; start job:prepare; wait 3s; exit job:prepare 0",
+				"wait 2s; order job:serve request; " +
+					"start job:serve; wait 1s; up job:serve"},
 			records:    reached + " container_running container_stopped container_running",
 			agreements: []string{"job [prepare serve] n2 start_application: 0 0 0 0 6"},
 		},
@@ -166,15 +185,18 @@ func TestStories(t *testing.T) {
 		},
 		{
 			name: "started while the last of it stops",
-			lines: []string{"order web:a request; start web:a; wait 1s; up web:a", "unorder web:a request; stop web:a; wait 1s",
+			lines: []string{"order web:a request; start web:a; wait 1s; up web:a",
+				"unorder web:a request; stop web:a; wait 1s",
 				"order web:b request; start web:b; wait 1s; up web:b", "exit web:a 0"},
-			records: reached + " container_running cancel_agreement agreement_canceled " + reached + " container_running container_stopped",
+			records: reached + " container_running cancel_agreement agreement_canceled " + reached +
+				" container_running container_stopped",
 			agreements: []string{"web [a] n2 start_application: 0 0 0 1 1; 1 2 2: 106 agbot requested: request",
 				"web [b] n2 start_application: 2 2 2 3 3"},
 		},
 		{
 			name: "not managed",
-			lines: []string{"start free:one; start free:two; wait 1s; up free:one; up free:two", "start free:more; wait 1s; up free:more",
+			lines: []string{"start free:one; start free:two; wait 1s; up free:one; up free:two",
+				"start free:more; wait 1s; up free:more",
 				"stop free:one; stop free:two; stop free:more; exit free:one 0; exit free:two 0; exit free:more 0"},
 			records: "start_service free container_running free container_running free complete_service_startup free container_running free " +
 				"container_stopped free container_stopped free container_stopped free",
@@ -192,8 +214,9 @@ func TestStories(t *testing.T) {
 		{
 			name: "not managed, with agreements for all",
 			all:  true,
-			lines: []string{"wait 1s; start free:one; wait 1s; up free:one; start free:two; wait 1s; up free:two", "stop free:one; exit free:one " +
-				"0; wait 2s; stop free:two; exit free:two 0"},
+			lines: []string{"wait 1s; start free:one; wait 1s; up free:one; start free:two; wait 1s; up free:two",
+				"stop free:one; exit free:one " +
+					"0; wait 2s; stop free:two; exit free:two 0"},
 			records: "agreement_reached start_service free container_running container_running complete_service_startup free container_stopped " +
 				"cancel_agreement container_stopped agreement_canceled",
 			agreements: []string{

@@ -35,7 +35,8 @@ func (h *History) look(v *cluster.View) {
 func (h *History) tell(v *cluster.View, f cluster.Fact) {
 	switch f.Kind {
 	case cluster.StateChanged:
-		h.record(eventlog.Info, eventlog.CodeStateChanged, h.cfg.Node(), "The state of the cluster is %s, it was %s.", f.Cluster, f.Before)
+		h.record(journal.Info, journal.CodeStateChanged, h.cfg.Node(), "The state of the cluster is %s, it was %s.",
+			f.Cluster, f.Before)
 	case cluster.MasterChanged:
 		h.tellMaster(v, f.Node)
 	case cluster.PartChanged:
@@ -43,9 +44,11 @@ func (h *History) tell(v *cluster.View, f cluster.Fact) {
 			h.tellPeer(f)
 		}
 	case cluster.ConflictBegan:
-		h.record(eventlog.Warning, eventlog.CodeConflictDetected, h.serviceNamed(f.Process.Group), "Process %s runs on %s.", f.Process, strings.Join(identifiers(f.On), ", "))
+		h.record(journal.Warning, journal.CodeConflictDetected, h.serviceNamed(f.Process.Group),
+			"Process %s runs on %s.", f.Process, strings.Join(identifiers(f.On), ", "))
 	case cluster.ConflictEnded:
-		h.record(eventlog.Info, eventlog.CodeConflictResolved, h.serviceNamed(f.Process.Group), "Process %s is in conflict no more.", f.Process)
+		h.record(journal.Info, journal.CodeConflictResolved, h.serviceNamed(f.Process.Group),
+			"Process %s is in conflict no more.", f.Process)
 	}
 }
 
@@ -73,7 +76,8 @@ func (h *History) peer(n cluster.Identity) eventlog.Node {
 
 // tellPeer tells that a peer is gone, and why, or that it is back.
 func (h *History) tellPeer(f cluster.Fact) {
-	peer, gone := h.peer(f.Node), f.Absence.Kind != cluster.Present
+	peer := h.peer(f.Node)
+	gone := f.Absence.Kind != cluster.Present
 	switch {
 	case f.Absence.Missed():
 		h.record(eventlog.Warning, eventlog.CodePeerLost, peer, "Node %s.", f)
@@ -93,7 +97,8 @@ func (h *History) tellPeer(f cluster.Fact) {
 func (h *History) lookAtRules(before, v *cluster.View) {
 	for i, seen := range v.Applications {
 		app := h.apps[seen.Name]
-		if i < len(before.Applications) && before.Applications[i] == seen || app == nil || app.agreement != nil || !seen.Rules.Managed {
+		if i < len(before.Applications) && before.Applications[i] == seen || app == nil || app.agreement != nil ||
+			!seen.Rules.Managed {
 			continue
 		}
 		for _, name := range slices.Sorted(maps.Keys(app.processes)) {

@@ -46,11 +46,26 @@ type world struct {
 
 // specs are the programs: web and job are managed; in job, prepare has to exit before serve is started. free is nobody's.
 var specs = []*process.Spec{
-	{Group: "web", Name: "a", Command: "/bin/a 'one two'", StartSecs: 1, StartRetries: 1, Autorestart: process.RestartUnexpected},
+	{
+		Group:        "web",
+		Name:         "a",
+		Command:      "/bin/a 'one two'",
+		StartSecs:    1,
+		StartRetries: 1,
+		Autorestart:  process.RestartUnexpected,
+	},
 	{Group: "web", Name: "b", Command: "/bin/b", StartSecs: 1},
 	{Group: "job", Name: "prepare", Command: "prepare"},
 	{Group: "job", Name: "serve", Command: "serve", StartSecs: 1},
-	{Group: "free", Name: "one", Command: "one", StartSecs: 1, Autostart: true, StartRetries: 1, Autorestart: process.RestartUnexpected},
+	{
+		Group:        "free",
+		Name:         "one",
+		Command:      "one",
+		StartSecs:    1,
+		Autostart:    true,
+		StartRetries: 1,
+		Autorestart:  process.RestartUnexpected,
+	},
 	{Group: "free", Name: "two", Command: "two", StartSecs: 1, Autostart: true, StartRetries: 1},
 	{Group: "free", Name: "more", Command: "more", StartSecs: 1},
 }
@@ -59,7 +74,8 @@ var specs = []*process.Spec{
 func newView() *cluster.View {
 	v := &cluster.View{}
 	for _, nick := range []string{"n1", "n2", "n3"} {
-		v.Instances = append(v.Instances, &cluster.InstanceView{Identity: cluster.Identity{Identifier: nick + ":1", Nick: nick},
+		v.Instances = append(v.Instances, &cluster.InstanceView{Identity: cluster.Identity{Identifier: nick + ":1",
+			Nick: nick},
 			State: cluster.InstanceRunning})
 	}
 	v.Self = v.Instances[0]
@@ -71,7 +87,9 @@ func newView() *cluster.View {
 			app.Rules.Managed = s.Group != "free"
 			app.Rules.StartSequence = map[string]int{"web": 2, "job": 1}[s.Group]
 			v.Applications = append(v.Applications, app)
-			slices.SortFunc(v.Applications, func(a, b *cluster.ApplicationView) int { return strings.Compare(a.Name, b.Name) })
+			slices.SortFunc(v.Applications, func(a, b *cluster.ApplicationView) int {
+				return strings.Compare(a.Name, b.Name)
+			})
 		}
 		p := &cluster.ProcessView{Namespec: s.Namespec(), Identifiers: []string{"n3", "n1:1"}}
 		p.Rules.ExpectedLoad = 10
@@ -129,8 +147,13 @@ func (w *world) run() {
 
 func (w *world) config(logger *slog.Logger) Config {
 	return Config{
-		Path: filepath.Join(w.dir, "ledger.jsonl"), Log: w.log, Supervisor: w, Cluster: clusterOf{w}, All: w.all, Logger: logger,
-		Node: func() eventlog.Node { return eventlog.Node{ID: "n1", Org: "org"} },
+		Path:       filepath.Join(w.dir, "ledger.jsonl"),
+		Log:        w.log,
+		Supervisor: w,
+		Cluster:    clusterOf{w},
+		All:        w.all,
+		Logger:     logger,
+		Node:       func() journal.Node { return journal.Node{ID: "n1", Org: "org"} },
 		Application: func(group string) agent.Application {
 			return agent.Application{Name: group, Organization: "org", Version: "1.0"}
 		},
@@ -219,7 +242,8 @@ func (w *world) step(name string, ev process.Event, reason string) {
 	w.t.Fatalf("there is no process %s", name)
 }
 
-var orderCauses = []cluster.Why{cluster.ByRequest, cluster.BySequence, cluster.ByFailure, cluster.ByConflict, cluster.ByDrain}
+var orderCauses = []cluster.Why{cluster.ByRequest, cluster.BySequence, cluster.ByFailure, cluster.ByConflict,
+	cluster.ByDrain}
 
 // do does what a line says, and waits until nothing happens any more. Lines in one string follow each other at once.
 func (w *world) do(lines string) {
@@ -265,7 +289,10 @@ func (w *world) doLine(words []string) {
 	case "exit":
 		w.step(words[1], process.ChildExited{Status: syscall.WaitStatus(number << 8)}, words[3])
 	case "leave": // the restarts to the cluster
-		w.step(words[1], process.SetSpec{Spec: &process.Spec{Group: order.Namespec.Group, Name: order.Namespec.Process}}, "")
+		w.step(words[1], process.SetSpec{Spec: &process.Spec{
+			Group: order.Namespec.Group,
+			Name:  order.Namespec.Process,
+		}}, "")
 	case "disable":
 		w.step(words[1], process.SetDisabled{On: true}, "")
 	case "wait":
@@ -321,11 +348,13 @@ func (w *world) agreements() (lines []string) {
 			}
 			return fmt.Sprint(at - all[0].Created)
 		}
-		line := fmt.Sprintf("%s %v %s %s: %s %s %s %s %s", a.Workload.URL, a.Proposal.Processes, strings.TrimPrefix(a.Consumer, "org/"),
+		line := fmt.Sprintf("%s %v %s %s: %s %s %s %s %s", a.Workload.URL, a.Proposal.Processes,
+			strings.TrimPrefix(a.Consumer, "org/"),
 			a.Proposal.Trigger,
 			since(a.Created), since(a.Accepted), since(a.Started), since(a.DataReceived), since(a.Finalized))
 		if a.Terminated != 0 {
-			line += fmt.Sprintf("; %s %s %s: %d %s", since(a.Terminated), since(a.WorkloadEnded), since(a.ProtocolEnded), a.Reason,
+			line += fmt.Sprintf("; %s %s %s: %d %s", since(a.Terminated), since(a.WorkloadEnded),
+				since(a.ProtocolEnded), a.Reason,
 				a.ReasonDescription)
 		}
 		if a.Terminated != 0 && !a.Archived {
