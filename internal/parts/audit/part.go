@@ -1,5 +1,3 @@
-// Package audit is the part of the daemon that keeps the audit trail (audit=true), and what the other nodes of a cluster keep of it: their copies of
-// the seals show when a past was rewritten as a whole.
 package audit
 
 import (
@@ -19,31 +17,37 @@ import (
 const (
 	trailFile = "audit.jsonl"
 	stateFile = "audit.json"
-	keyFile   = "node.key" // that of the node's certificate, if it has one
+	// keyFile holds the signing key. It is also the key of the node's certificate, if the node has one.
+	keyFile = "node.key"
 )
 
-// maxSeals is how many seals are kept of one node: it has another key when it was made anew.
+// maxSeals is how many seals are stored per node. A node has several if it was reinstalled with a new key.
 const maxSeals = 8
 
-// state is what the state folder keeps beside the trail.
+// state is the content of stateFile.
 type state struct {
-	First int             `json:"first"` // the number of the oldest line
-	Keys  []string        `json:"keys"`  // that this node has signed with
-	Seals []auditlog.Seal `json:"seals"` // the newest of each node and key
+	// First is the number of the oldest line that the audit log still has.
+	First int `json:"first"`
+	// Keys are the public keys that this node has signed with.
+	Keys []string `json:"keys"`
+	// Seals has the newest seal for each peer and key.
+	Seals []trail.Seal `json:"seals"`
 }
 
-// Part keeps the audit trail.
+// Part writes the audit log and exchanges its seals with the other nodes.
 type Part struct {
-	base   *base.Base
-	trail  *auditlog.Trail // nil without audit=true
+	base *base.Base
+	// trail is the audit log. It is nil unless audit=true.
+	trail  *trail.Trail
 	sealed chan struct{}
 
 	mu    sync.Mutex
 	state state
-	own   auditlog.Seal // the newest one of this node
+	// latestSeal is the newest seal of this node's audit log.
+	latestSeal trail.Seal
 }
 
-// Open implements daemon.Part.
+// Open implements base.Part.
 func (p *Part) Open(b *base.Base) error {
 	p.base = b
 	p.sealed = make(chan struct{}, 1)
@@ -94,16 +98,17 @@ func (p *Part) openTrail() error {
 		Node:     b.History.Node(),
 		Key:      key,
 		Log:      b.Log.Logger,
-		Sealed:   p.signed,
+		Sealed:   p.handleNewSeal,
 	})
 	return err
 }
 
-// signed is told of each seal of this node.
-func (p *Part) signed(s auditlog.Seal, first int) {
+// handleNewSeal is called for each new seal of the local audit log. first is the number of the log's oldest
+// line.
+func (p *Part) handleNewSeal(s trail.Seal, first int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.own = s
+	p.latestSeal = s
 	if first != p.state.First {
 		p.state.First = first
 		p.save()
@@ -114,22 +119,22 @@ func (p *Part) signed(s auditlog.Seal, first int) {
 	}
 }
 
-// save keeps the state. The caller holds mu.
+// save writes the state file. The caller must hold mu.
 func (p *Part) save() {
 	p.base.State.Keep(stateFile, p.state)
 }
 
-// keep keeps the seal of another node.
-func (p *Part) keep(s auditlog.Seal) {
+// storePeerSeal stores the seal of another node, unless a seal with the same key is at least as new.
+func (p *Part) storePeerSeal(s trail.Seal) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	of := 0
+	count := 0
 	for i := range p.state.Seals {
 		old := &p.state.Seals[i]
 		if old.Node != s.Node {
 			continue
 		}
-		of++
+		count++
 		if old.Key == s.Key {
 			if old.ID < s.ID {
 				*old = s
@@ -138,15 +143,15 @@ func (p *Part) keep(s auditlog.Seal) {
 			return
 		}
 	}
-	if of == maxSeals {
-		i := slices.IndexFunc(p.state.Seals, func(old auditlog.Seal) bool { return old.Node == s.Node })
+	if count == maxSeals {
+		i := slices.IndexFunc(p.state.Seals, func(old trail.Seal) bool { return old.Node == s.Node })
 		p.state.Seals = slices.Delete(p.state.Seals, i, i+1)
 	}
 	p.state.Seals = append(p.state.Seals, s)
 	p.save()
 }
 
-// Run sends the newest seal to each node that has not got it, until ctx ends.
+// Run sends the newest seal to each running node that lacks it, until ctx ends.
 func (p *Part) Run(ctx context.Context) {
 	if p.trail == nil || p.base.Cluster == nil {
 		return
@@ -162,15 +167,16 @@ func (p *Part) Run(ctx context.Context) {
 			return
 		}
 		if view != nil {
-			p.send(ctx, view, sent)
+			p.sendSeal(ctx, view, sent)
 		}
 	}
 }
 
-// send sends the newest seal. sent has the number of the one that each node got last.
-func (p *Part) send(ctx context.Context, v *cluster.View, sent map[string]int) {
+// sendSeal sends the newest seal to the running peers. sent has the ID of the last seal that each peer
+// received.
+func (p *Part) sendSeal(ctx context.Context, v *cluster.View, sent map[string]int) {
 	p.mu.Lock()
-	seal := p.own
+	seal := p.latestSeal
 	p.mu.Unlock()
 	if seal.ID == 0 {
 		return
@@ -179,15 +185,15 @@ func (p *Part) send(ctx context.Context, v *cluster.View, sent map[string]int) {
 		if i == v.Self || i.State != cluster.InstanceRunning || sent[i.Identifier] >= seal.ID {
 			continue
 		}
-		telling, cancel := context.WithTimeout(ctx, peerPatience)
-		if p.base.Cluster.Tell(telling, i.Identifier, sealsPath, seal) == nil {
+		sendCtx, cancel := context.WithTimeout(ctx, peerTimeout)
+		if p.base.Cluster.Tell(sendCtx, i.Identifier, sealsPath, seal) == nil {
 			sent[i.Identifier] = seal.ID
 		}
 		cancel()
 	}
 }
 
-// Close implements daemon.Part.
+// Close implements base.Part.
 func (p *Part) Close() error {
 	if p.trail == nil {
 		return nil

@@ -16,33 +16,37 @@ import (
 )
 
 const (
-	trailPath = "/ops/audit"       // the lines of the trail; ?since=…&until=…
-	knownPath = "/ops/audit/known" // what verifies them; ?node=… for lines of another node
-	sealsPath = "/cluster/seals"   // where nodes bring their seals (POST), and ask for those of theirs (GET ?node=…)
+	// trailPath serves the lines of the audit log. The parameters since and until limit the time range.
+	trailPath = "/ops/audit"
+	// knownPath serves the keys and seals that verify the audit log. The parameter node selects another node's
+	// log.
+	knownPath = "/ops/audit/known"
+	// sealsPath is where peers store their seals (POST) and fetch them again (GET with the parameter node).
+	sealsPath = "/cluster/seals"
 )
 
 const (
-	peerPatience = 5 * time.Second
-	maxSeal      = 16 << 10
+	peerTimeout  = 5 * time.Second
+	maxSealBytes = 16 << 10
 )
 
-// refuse answers what cannot be done, with a text that the user gets to see.
-func refuse(w http.ResponseWriter, status int, text string) {
+// writeError sends a JSON error response with a message for the user.
+func writeError(w http.ResponseWriter, status int, text string) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(map[string]string{"message": text}) // an error means that nobody is left to be told
+	_ = json.NewEncoder(w).Encode(map[string]string{"message": text}) // An error means that the client is gone.
 }
 
-// there reports whether there is a trail, and answers when there is none.
-func (p *Part) there(w http.ResponseWriter) bool {
+// requireTrail reports whether the audit log is enabled. If it is not, requireTrail responds with 404.
+func (p *Part) requireTrail(w http.ResponseWriter) bool {
 	if p.trail == nil {
-		refuse(w, http.StatusNotFound, "no audit trail is kept: it takes audit=true in [supervisord]")
+		writeError(w, http.StatusNotFound, "no audit trail is kept: it takes audit=true in [supervisord]")
 	}
 	return p.trail != nil
 }
 
 func (p *Part) serveTrail(w http.ResponseWriter, r *http.Request) {
-	if !p.there(w) {
+	if !p.requireTrail(w) {
 		return
 	}
 	var span [2]string
@@ -51,7 +55,7 @@ func (p *Part) serveTrail(w http.ResponseWriter, r *http.Request) {
 		if text := r.URL.Query().Get(name); text != "" {
 			at, err := timespec.End(text, since, time.Now())
 			if err != nil {
-				refuse(w, http.StatusBadRequest, name+": "+err.Error())
+				writeError(w, http.StatusBadRequest, name+": "+err.Error())
 				return
 			}
 			span[i], since = history.At(at), at
@@ -60,11 +64,13 @@ func (p *Part) serveTrail(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	w.Header().Set("Cache-Control", "no-store")
 	if err := p.trail.Export(w, span[0], span[1]); err != nil {
-		panic(http.ErrAbortHandler) // the client sees that the lines are not complete
+		// Abort the connection, so that the client notices that the response is incomplete.
+		panic(http.ErrAbortHandler)
 	}
 }
 
-// serveKnown tells what the trail is to be verified with, also what the other nodes have kept of it. For lines of another node, that is what is kept here.
+// serveKnown responds with the keys and seals that verify the local audit log, including the seals that peers
+// have stored. For another node's log, it responds with the seals stored here.
 func (p *Part) serveKnown(w http.ResponseWriter, r *http.Request) {
 	node := r.URL.Query().Get("node")
 	if seals := p.sealsOf(node); node != p.base.History.Node() && len(seals) > 0 {
@@ -73,10 +79,10 @@ func (p *Part) serveKnown(w http.ResponseWriter, r *http.Request) {
 			others.Keys = append(others.Keys, s.Key)
 		}
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(others) // as above
+		_ = json.NewEncoder(w).Encode(others) // An error means that the client is gone.
 		return
 	}
-	if !p.there(w) {
+	if !p.requireTrail(w) {
 		return
 	}
 	p.mu.Lock()
@@ -88,20 +94,21 @@ func (p *Part) serveKnown(w http.ResponseWriter, r *http.Request) {
 			if i == v.Self || i.State != cluster.InstanceRunning {
 				continue
 			}
-			var seals []auditlog.Seal
-			answer, err := p.ask(r.Context(), i.Identifier, sealsPath+"?node="+url.QueryEscape(v.Self.Nick))
-			if err == nil && json.Unmarshal(answer, &seals) == nil { // else the others know too
+			var seals []trail.Seal
+			body, err := p.getFromPeer(r.Context(), i.Identifier, sealsPath+"?node="+url.QueryEscape(v.Self.Nick))
+			// A peer that fails is skipped, because the other peers have the seals too.
+			if err == nil && json.Unmarshal(body, &seals) == nil {
 				known.Seals = append(known.Seals, seals...)
 			}
 		}
 	}
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(known) // as above
+	_ = json.NewEncoder(w).Encode(known) // An error means that the client is gone.
 }
 
-// sealsOf returns the seals of a node that are kept here.
-func (p *Part) sealsOf(node string) []auditlog.Seal {
-	seals := []auditlog.Seal{}
+// sealsOf returns the locally stored seals of a node.
+func (p *Part) sealsOf(node string) []trail.Seal {
+	seals := []trail.Seal{}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, s := range p.state.Seals {
@@ -112,25 +119,26 @@ func (p *Part) sealsOf(node string) []auditlog.Seal {
 	return seals
 }
 
-// serveSeals is for the other nodes.
+// serveSeals stores the seal that a peer posts, or responds with the stored seals of a node.
 func (p *Part) serveSeals(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodPost {
-		var s auditlog.Seal
-		if json.NewDecoder(http.MaxBytesReader(w, r.Body, maxSeal)).Decode(&s) != nil || s.ID <= 0 || s.Node == "" {
+		var s trail.Seal
+		if json.NewDecoder(http.MaxBytesReader(w, r.Body, maxSealBytes)).Decode(&s) != nil || s.ID <= 0 || s.Node == "" {
 			http.Error(w, "this is no seal", http.StatusBadRequest)
 			return
 		}
-		p.keep(s)
+		p.storePeerSeal(s)
 		w.WriteHeader(http.StatusNoContent)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(p.sealsOf(r.URL.Query().Get("node"))) // as above
+	// An encoding error means that the client is gone.
+	_ = json.NewEncoder(w).Encode(p.sealsOf(r.URL.Query().Get("node")))
 }
 
-// ask returns the answer of another node.
-func (p *Part) ask(ctx context.Context, identifier, path string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, peerPatience)
+// getFromPeer sends a GET request to another node and returns the response body.
+func (p *Part) getFromPeer(ctx context.Context, identifier, path string) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	resp, err := p.base.Cluster.Request(ctx, http.MethodGet, identifier, path, nil)
 	if err != nil {
@@ -140,5 +148,5 @@ func (p *Part) ask(ctx context.Context, identifier, path string) ([]byte, error)
 	if resp.StatusCode >= http.StatusBadRequest {
 		return nil, errors.New(resp.Status)
 	}
-	return io.ReadAll(io.LimitReader(resp.Body, 2*maxSeals*maxSeal))
+	return io.ReadAll(io.LimitReader(resp.Body, 2*maxSeals*maxSealBytes))
 }

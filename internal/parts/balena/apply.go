@@ -17,7 +17,7 @@ import (
 	"github.com/supvisors/supvisors/rest/device"
 )
 
-// apply reads the configuration and applies it. A configuration that cannot be read touches nothing.
+// apply reads the configuration files and applies them. If they cannot be read, nothing changes.
 func (u *updater) apply(ctx context.Context, force bool) error {
 	d := u.d
 	fail := func(err error) error {
@@ -32,55 +32,57 @@ func (u *updater) apply(ctx context.Context, force bool) error {
 	for _, g := range cfg.Groups {
 		names = append(names, g.Name)
 	}
-	if err := d.numbers.check(names); err != nil {
+	if err := d.appIDs.check(names); err != nil {
 		return fail(err)
 	}
 	changes, err := d.sup.Reread()
 	if err != nil {
 		return fail(err)
 	}
-	// what is not to come back does not, also when a group of that name is added one day
-	maps.DeleteFunc(u.before, func(name string, _ []supervisor.Process) bool {
+	// Forget the stopped processes of groups that are not about to be added, so that a later group with the
+	// same name does not start them.
+	maps.DeleteFunc(u.wasRunning, func(name string, _ []supervisor.Process) bool {
 		return !slices.Contains(changes.Added, name)
 	})
-	u.daemonOptions(cfg)
+	u.warnIfDaemonOptionsChanged(cfg)
 	var failed []error
 	if d.cfg.Rules != nil {
 		if err := d.cfg.Rules(); err != nil {
 			failed = append(failed, fail(fmt.Errorf("rules: %w", err)))
 		}
 	}
-	u.limit(slices.Concat(changes.Changed, changes.Removed))
+	u.publishStopTimeout(slices.Concat(changes.Changed, changes.Removed))
 	for _, name := range changes.Added {
-		failed = append(failed, u.group(ctx, name, force,
+		failed = append(failed, u.updateGroup(ctx, name, force,
 			func(ctx context.Context, _ *operation, _ supervisor.Group) error { return u.add(ctx, name) }))
 	}
 	for _, name := range changes.Changed {
-		failed = append(failed, u.group(ctx, name, force, u.replace))
+		failed = append(failed, u.updateGroup(ctx, name, force, u.replace))
 	}
 	for _, name := range changes.Removed {
-		failed = append(failed, u.group(ctx, name, force, u.remove))
+		failed = append(failed, u.updateGroup(ctx, name, force, u.remove))
 	}
 	return errors.Join(failed...)
 }
 
-// restarts starts the processes anew that hold an old key.
-func (u *updater) restarts(ctx context.Context, force bool) error {
+// restartStaleGroups restarts the processes that still have an old API key in their environment.
+func (u *updater) restartStaleGroups(ctx context.Context, force bool) error {
 	u.mu.Lock()
-	names := slices.Sorted(maps.Keys(u.old))
+	names := slices.Sorted(maps.Keys(u.staleGroups))
 	u.mu.Unlock()
 	var failed []error
 	for _, name := range names {
-		err := u.group(ctx, name, force, func(ctx context.Context, op *operation, g supervisor.Group) error {
-			if before := only(g.Processes, running); len(before) > 0 {
+		err := u.updateGroup(ctx, name, force, func(ctx context.Context, op *operation, g supervisor.Group) error {
+			if before := filterProcesses(g.Processes, isRunning); len(before) > 0 {
 				return u.d.restart(ctx, op, name, anyProcess)
 			}
 			return nil
 		})
-		if !u.waits[name] { // what fails to start would fail again
-			delete(u.waits, name)
+		// Only a locked group is retried. A process that failed to start would fail again.
+		if !u.pending[name] {
+			delete(u.pending, name)
 			u.mu.Lock()
-			delete(u.old, name)
+			delete(u.staleGroups, name)
 			u.mu.Unlock()
 		}
 		failed = append(failed, err)
@@ -88,25 +90,27 @@ func (u *updater) restarts(ctx context.Context, force bool) error {
 	return errors.Join(failed...)
 }
 
-// errCancelled is why a group is left out of a run that was cancelled.
+// errCancelled is the error for a group that is skipped because the update was canceled.
 var errCancelled = errors.New("cancelled")
 
-// group does something with one group, under its lock when it is active. A group that is locked, or fails, waits for the next run.
-func (u *updater) group(
+// updateGroup calls do for one group, with the group's update lock if the group is active. If the group is
+// locked or do fails, the group is marked for the next update run.
+func (u *updater) updateGroup(
 	ctx context.Context, name string, force bool, do func(context.Context, *operation, supervisor.Group) error,
 ) error {
-	if u.cancelled() || ctx.Err() != nil {
+	if u.isCanceled() || ctx.Err() != nil {
 		return errCancelled
 	}
 	d := u.d
 	err := d.operations.Do(ctx, func(ctx context.Context) error {
 		g, err := d.sup.Group(name)
 		active := []supervisor.Group{g}
-		if err != nil { // what is not there yet, or any more, has no lock
+		// A group that is not active has no update lock.
+		if err != nil {
 			g.Name = name
 			active = nil
 		}
-		op, err := d.begin(ctx, force, active...)
+		op, err := d.beginOperation(ctx, force, active...)
 		if err != nil {
 			return err
 		}
@@ -122,20 +126,22 @@ func (u *updater) group(
 		return nil
 	}
 	var locked *device.Locked
-	u.waits[name] = errors.As(err, &locked)
-	if !u.waits[name] {
+	u.pending[name] = errors.As(err, &locked)
+	if !u.pending[name] {
 		d.report(Note{Code: UpdateFailed, App: name, Err: err, Text: "update of " + name})
 	}
 	return err
 }
 
-// renew makes an active group what the configuration says, be it nothing. stopped is called before anything is started. If its processes cannot be stopped in
-// time the group stays as it was; if it is gone and does not come back, the next run finds it among those to add.
-func (u *updater) renew(ctx context.Context, op *operation, g supervisor.Group, stopped func() error) error {
-	if _, err := u.d.sup.Group(g.Name); err != nil { // it was removed, and an update would bring it back
+// reloadGroup makes an active group match the configuration, which may remove the group. It calls stopped
+// before any process starts. If the processes do not stop in time, the group stays unchanged. If the group is
+// removed but cannot be added again, the next update run adds it.
+func (u *updater) reloadGroup(ctx context.Context, op *operation, g supervisor.Group, stopped func() error) error {
+	// The group was removed in the meantime, and UpdateGroup would add it again.
+	if _, err := u.d.sup.Group(g.Name); err != nil {
 		return err
 	}
-	u.before[g.Name] = only(g.Processes, running)
+	u.wasRunning[g.Name] = filterProcesses(g.Processes, isRunning)
 	stopping, cancel := context.WithTimeout(ctx, supervisor.StopTime(g.Processes)+time.Minute)
 	defer cancel()
 	var prepared error
@@ -146,48 +152,53 @@ func (u *updater) renew(ctx context.Context, op *operation, g supervisor.Group, 
 	if _, gone := u.d.sup.Group(g.Name); gone != nil {
 		return err
 	}
-	return errors.Join(err, prepared, u.back(ctx, g.Name))
+	return errors.Join(err, prepared, u.restoreProcesses(ctx, g.Name))
 }
 
-// remove removes a group for good.
+// remove stops and removes a group that is not in the configuration any more.
 func (u *updater) remove(ctx context.Context, op *operation, g supervisor.Group) error {
-	err := u.renew(ctx, op, g, func() error { return nil })
-	delete(u.before, g.Name)
+	err := u.reloadGroup(ctx, op, g, func() error { return nil })
+	delete(u.wasRunning, g.Name)
 	return err
 }
 
 // replace restarts those processes of a group that are new or changed.
 func (u *updater) replace(ctx context.Context, op *operation, g supervisor.Group) error {
-	return u.renew(ctx, op, g, func() error { return u.d.locks.Prepare(lock.App{Name: g.Name}) }) // its processes may want it at once
+	// Create the lock directory first, because the new processes may take their lock at once.
+	return u.reloadGroup(ctx, op, g, func() error { return u.d.locks.Prepare(lock.App{Name: g.Name}) })
 }
 
-// add makes a group active, and starts what ran of it if an earlier run could not bring it back.
+// add activates a group. If an earlier update stopped the group and failed to restart it, add starts the
+// processes that were running then.
 func (u *updater) add(ctx context.Context, name string) error {
-	if err := u.d.locks.Prepare(lock.App{Name: name}); err != nil { // its processes may want it at once
+	// Create the lock directory first, because the new processes may take their lock at once.
+	if err := u.d.locks.Prepare(lock.App{Name: name}); err != nil {
 		return err
 	}
 	if err := u.d.sup.AddGroup(ctx, name); err != nil && !errors.Is(err, supervisor.ErrAlreadyAdded) {
 		return err
 	}
-	return u.back(ctx, name)
+	return u.restoreProcesses(ctx, name)
 }
 
-// back starts what ran of a group before it was replaced, as it is configured now, and prepares its lock. It does not wait until the
-// processes are RUNNING: what they make of their start is no matter of the update.
-func (u *updater) back(ctx context.Context, name string) error {
+// restoreProcesses prepares the update lock of a replaced group and starts the processes that ran before, with
+// their new configuration. It does not wait for RUNNING: a process that fails to start does not fail the
+// update.
+func (u *updater) restoreProcesses(ctx context.Context, name string) error {
 	d := u.d
 	g, err := d.sup.Group(name)
 	if err != nil {
 		return err
 	}
-	before := map[string]string{} // extra arguments by process
-	for _, p := range u.before[name] {
+	// before maps the names of the processes that were running to their extra arguments.
+	before := map[string]string{}
+	for _, p := range u.wasRunning[name] {
 		before[p.Spec.Name] = p.Info.ExtraArgs
 	}
-	delete(u.before, name)
-	list, _ := d.here(only(g.Processes, func(p supervisor.Process) bool {
+	delete(u.wasRunning, name)
+	list, _ := d.splitByLocation(filterProcesses(g.Processes, func(p supervisor.Process) bool {
 		_, ran := before[p.Spec.Name]
-		return ran && !running(p) && !p.Spec.RunsOnSchedule() // A job has its schedule.
+		return ran && !isRunning(p) && !p.Spec.RunsOnSchedule() // Scheduled jobs are started by their schedule.
 	}))
 	failed := []error{d.locks.Prepare(lockOf(g))}
 	for _, p := range list {
@@ -199,27 +210,28 @@ func (u *updater) back(ctx context.Context, name string) error {
 	return errors.Join(failed...)
 }
 
-// limit publishes how long the stops of a run may take.
-func (u *updater) limit(groups []string) {
+// publishStopTimeout publishes how long stopping the groups may take, for the health check.
+func (u *updater) publishStopTimeout(groups []string) {
 	s := u.status()
-	s.limit = 0
+	s.stopTimeout = 0
 	for _, name := range groups {
 		if g, err := u.d.sup.Group(name); err == nil {
-			s.limit += supervisor.StopTime(g.Processes)
+			s.stopTimeout += supervisor.StopTime(g.Processes)
 		}
 	}
-	u.shown.Store(&s)
+	u.published.Store(&s)
 }
 
-// daemonOptions logs that options of the daemon itself have changed.
-func (u *updater) daemonOptions(cfg *config.Config) {
-	if !reflect.DeepEqual(ownOptions(u.d.cfg.Started), ownOptions(cfg)) {
+// warnIfDaemonOptionsChanged logs a warning if options of the daemon itself have changed, which needs a
+// restart.
+func (u *updater) warnIfDaemonOptionsChanged(cfg *config.Config) {
+	if !reflect.DeepEqual(daemonOptionsOf(u.d.cfg.Started), daemonOptionsOf(cfg)) {
 		u.d.log.Warn("options of the daemon have changed; they count from its next restart on")
 	}
 }
 
-// ownOptions returns what a configuration says of the daemon, wherever it stands in the files.
-func ownOptions(cfg *config.Config) config.Config {
+// daemonOptionsOf returns the options of the daemon itself without their file positions, for comparison.
+func daemonOptionsOf(cfg *config.Config) config.Config {
 	own := config.Config{
 		Supervisord: cfg.Supervisord,
 		Inet:        slices.Clone(cfg.Inet),
@@ -229,7 +241,8 @@ func ownOptions(cfg *config.Config) config.Config {
 		Device:      cfg.Device,
 		Agent:       cfg.Agent,
 	}
-	own.Supervisord.Environment = nil // it is that of the programs
+	// This environment belongs to the programs, and an update applies it.
+	own.Supervisord.Environment = nil
 	for i := range own.Inet {
 		own.Inet[i].Pos = ini.Position{}
 	}

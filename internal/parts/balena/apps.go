@@ -11,29 +11,29 @@ import (
 	"github.com/supvisors/supvisors/rest/device"
 )
 
-// filter tells which processes of an application an operation is about.
-type filter func(supervisor.Process) bool
+// processFilter selects the processes of an application that an operation affects.
+type processFilter func(supervisor.Process) bool
 
-// anyProcess is every one.
+// anyProcess is the filter that selects every process.
 func anyProcess(supervisor.Process) bool { return true }
 
-// called returns the processes of a name.
-func called(service string) filter {
+// hasName returns a filter that selects the process with the given name.
+func hasName(service string) processFilter {
 	return func(p supervisor.Process) bool { return p.Spec.Name == service }
 }
 
-// StartApp implements device.Device. It takes no lock: nothing is stopped.
+// StartApp implements device.Device. It takes no update lock, because it stops nothing.
 func (d *Device) StartApp(ctx context.Context, app string) (device.Containers, error) {
 	return d.startSome(ctx, app, anyProcess)
 }
 
 // StartService implements device.Services.
 func (d *Device) StartService(ctx context.Context, app, service string) error {
-	_, err := d.startSome(supervisor.NamingJobs(ctx), app, called(service))
+	_, err := d.startSome(supervisor.NamingJobs(ctx), app, hasName(service))
 	return err
 }
 
-func (d *Device) startSome(ctx context.Context, app string, wanted filter) (started device.Containers, err error) {
+func (d *Device) startSome(ctx context.Context, app string, wanted processFilter) (started device.Containers, err error) {
 	g, err := d.group(app)
 	if err != nil {
 		return started, err
@@ -48,10 +48,10 @@ func (d *Device) startSome(ctx context.Context, app string, wanted filter) (star
 		if err != nil {
 			return &device.UnknownApp{App: app}
 		}
-		list := only(now.Processes, wanted)
-		here, elsewhere := d.here(only(list, func(p supervisor.Process) bool { return !up(p) }))
+		list := filterProcesses(now.Processes, wanted)
+		here, elsewhere := d.splitByLocation(filterProcesses(list, func(p supervisor.Process) bool { return !isUp(p) }))
 		if len(elsewhere) == len(list) && len(elsewhere) > 0 {
-			return &device.BadRequest{Text: g.Name + " runs on " + places(elsewhere)}
+			return &device.BadRequest{Text: g.Name + " runs on " + joinNodeNames(elsewhere)}
 		}
 		err = d.sup.StartList(ctx, here)
 		started = d.containers(g.Name, elsewhere)
@@ -62,8 +62,8 @@ func (d *Device) startSome(ctx context.Context, app string, wanted filter) (star
 	return started, nil
 }
 
-// places lists nodes, each once.
-func places(elsewhere map[string]string) string {
+// joinNodeNames returns the distinct values of elsewhere as a sorted, comma-separated list.
+func joinNodeNames(elsewhere map[string]string) string {
 	return strings.Join(slices.Compact(slices.Sorted(maps.Values(elsewhere))), ", ")
 }
 
@@ -74,15 +74,15 @@ func (d *Device) StopApp(ctx context.Context, app string, force bool) (device.Co
 
 // StopService implements device.Services.
 func (d *Device) StopService(ctx context.Context, app, service string, force bool) error {
-	_, err := d.stopSome(ctx, app, force, called(service))
+	_, err := d.stopSome(ctx, app, force, hasName(service))
 	return err
 }
 
 func (d *Device) stopSome(
-	ctx context.Context, app string, force bool, wanted filter,
+	ctx context.Context, app string, force bool, wanted processFilter,
 ) (stopped device.Containers, err error) {
 	if err := d.withLock(ctx, app, force, func(ctx context.Context, _ *operation, g supervisor.Group) error {
-		err := d.sup.StopList(ctx, only(g.Processes, wanted))
+		err := d.sup.StopList(ctx, filterProcesses(g.Processes, wanted))
 		stopped = d.containers(g.Name, nil)
 		return err
 	}); err != nil {
@@ -98,47 +98,48 @@ func (d *Device) RestartApp(ctx context.Context, app string, force bool) error {
 
 // RestartService implements device.Services.
 func (d *Device) RestartService(ctx context.Context, app, service string, force bool) error {
-	return d.restartSome(supervisor.NamingJobs(ctx), app, force, called(service))
+	return d.restartSome(supervisor.NamingJobs(ctx), app, force, hasName(service))
 }
 
-func (d *Device) restartSome(ctx context.Context, app string, force bool, wanted filter) error {
+func (d *Device) restartSome(ctx context.Context, app string, force bool, wanted processFilter) error {
 	return d.withLock(ctx, app, force, func(ctx context.Context, op *operation, g supervisor.Group) error {
 		return d.restart(ctx, op, g.Name, wanted)
 	})
 }
 
-// restart starts anew what runs. When nothing does, it starts what starts by itself, and everything if that is nothing.
-func (d *Device) restart(ctx context.Context, op *operation, name string, wanted filter) error {
+// restart restarts the selected processes that are running. If none is running, it starts those with autostart,
+// or all selected processes if none has autostart.
+func (d *Device) restart(ctx context.Context, op *operation, name string, wanted processFilter) error {
 	g, err := d.sup.Group(name)
 	if err != nil {
 		return &device.UnknownApp{App: name}
 	}
 	d.report(Note{Code: Restarting, App: name, Text: "application " + name + " is restarted"})
-	list := only(g.Processes, wanted)
-	before := only(list, running)
+	list := filterProcesses(g.Processes, wanted)
+	before := filterProcesses(list, isRunning)
 	ctx, done := supervisor.ForRestart(ctx)
 	defer done()
 	err = d.sup.StopList(ctx, before)
 	op.unlock()
 	if err != nil || len(before) > 0 {
-		return errors.Join(err, d.again(ctx, before))
+		return errors.Join(err, d.startAgain(ctx, before))
 	}
-	if auto := only(list, func(p supervisor.Process) bool { return p.Spec.Autostart }); len(auto) > 0 {
+	if auto := filterProcesses(list, func(p supervisor.Process) bool { return p.Spec.Autostart }); len(auto) > 0 {
 		list = auto
 	}
-	here, elsewhere := d.here(list)
+	here, elsewhere := d.splitByLocation(list)
 	if len(here) == 0 && len(elsewhere) > 0 {
-		return &device.BadRequest{Text: name + " runs on " + places(elsewhere)}
+		return &device.BadRequest{Text: name + " runs on " + joinNodeNames(elsewhere)}
 	}
 	return d.sup.StartList(ctx, here)
 }
 
-// containers describes the processes of a group as they are now.
+// containers returns the current container IDs of the processes of a group.
 func (d *Device) containers(group string, elsewhere map[string]string) device.Containers {
 	c := device.Containers{IDs: map[string]string{}, Elsewhere: elsewhere}
 	g, err := d.sup.Group(group)
 	if err != nil {
-		return c // it was removed meanwhile
+		return c // The group was removed in the meantime.
 	}
 	for i, p := range g.Processes {
 		id := d.ContainerID(p.Info)

@@ -50,14 +50,14 @@ func TestState(t *testing.T) {
 	want(t, "status", s.Status, "Idle")
 	want(t, "uuid", isHex(s.UUID, 32), true)
 	want(t, "commit", isHex(s.Commit, 40), true)
-	want(t, "device id", s.DeviceID, number(s.UUID))
+	want(t, "device id", s.DeviceID, numericID(s.UUID))
 	want(t, "name", s.Name, "n1")
 	want(t, "identifier", s.Identifier, "tester")
 	want(t, "port", s.APIPort, 48484)
 	want(t, "pending", s.UpdatePending || s.UpdateDownloaded || s.UpdateFailed, false)
 	want(t, "apps", len(s.Apps), 2)
-	want(t, "web", s.Apps[0], device.AppState{ID: number("web"), Name: "web", Status: "RUNNING"})
-	want(t, "grp", s.Apps[1], device.AppState{ID: number("grp"), Name: "grp", Status: "RUNNING"})
+	want(t, "web", s.Apps[0], device.AppState{ID: numericID("web"), Name: "web", Status: "RUNNING"})
+	want(t, "grp", s.Apps[1], device.AppState{ID: numericID("grp"), Name: "grp", Status: "RUNNING"})
 }
 
 func TestApp(t *testing.T) {

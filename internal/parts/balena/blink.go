@@ -5,38 +5,39 @@ import (
 	"time"
 )
 
-// The light of a blinking device: how long it shows, and how long it is on and off.
+// The LED blinks for blinkTime, and is switched on or off every blinkHalf.
 const (
 	blinkTime = 15 * time.Second
 	blinkHalf = 250 * time.Millisecond
 )
 
-// Blink implements device.Device. A device that blinks already goes on, and none without a light is wrong.
+// Blink implements device.Device. It starts no second blinking while one is in progress. A device without an
+// LED is not an error.
 func (d *Device) Blink() {
 	if d.cfg.Identify != nil {
 		d.cfg.Identify()
 	}
-	if len(d.options.BlinkCommand) == 0 && d.options.LEDPath == "" || !d.blinks.CompareAndSwap(false, true) {
+	if len(d.options.BlinkCommand) == 0 && d.options.LEDPath == "" || !d.isBlinking.CompareAndSwap(false, true) {
 		return
 	}
 	started := d.operations.Go(func(ctx context.Context) {
-		defer d.blinks.Store(false)
+		defer d.isBlinking.Store(false)
 		if len(d.options.BlinkCommand) > 0 {
 			if err := d.system.Run(ctx, d.options.BlinkCommand); err != nil {
 				d.log.Warn("device does not blink", "error", err)
 			}
 		}
 		if d.options.LEDPath != "" {
-			d.light(ctx)
+			d.blinkLED(ctx)
 		}
 	})
 	if !started {
-		d.blinks.Store(false)
+		d.isBlinking.Store(false)
 	}
 }
 
-// light switches the LED on and off and leaves it as it was.
-func (d *Device) light(ctx context.Context) {
+// blinkLED switches the LED on and off for blinkTime, and then restores its previous state.
+func (d *Device) blinkLED(ctx context.Context) {
 	before := ""
 	for i := range int(blinkTime / blinkHalf) {
 		was, err := d.system.Light(d.options.LEDPath, []string{"1", "0"}[i%2])

@@ -272,7 +272,7 @@ func TestRebootThatDoesNotCome(t *testing.T) {
 		synctest.Wait()
 		wantList(t, "calls", host.took(), []string{"run /bin/true reboot"})
 		wantText[*device.Locked](t, "meanwhile", b.RestartApp(t.Context(), "web", true), "")
-		time.Sleep(powerLimit)
+		time.Sleep(powerTimeout)
 		synctest.Wait()
 		if held := b.Device.locks.Held(lock.App{Name: "web"}); held != nil {
 			t.Errorf("it goes on: %v", held)
@@ -380,7 +380,7 @@ func TestHealthOfTheRest(t *testing.T) {
 		}
 		want(t, "the store works again", b.unhealthy(), "")
 
-		b.Device.update.shown.Store(&updateStatus{running: true, begun: time.Now(), limit: 40 * time.Second})
+		b.Device.update.published.Store(&updateStatus{running: true, startedAt: time.Now(), stopTimeout: 40 * time.Second})
 		time.Sleep(10 * time.Second)
 		s.sampled = time.Now()
 		want(t, "an update", b.unhealthy(), "")

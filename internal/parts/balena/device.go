@@ -23,60 +23,73 @@ import (
 	"github.com/supvisors/supvisors/rest/device"
 )
 
-// Config is what a Device works with. Options, Supervisor, Health, Bus, Started, Load, Folder, Keys and System are needed.
+// Config holds the options and dependencies of a [Device]. Options, Supervisor, Health, Bus, Started, Load,
+// Folder, Keys and System are required.
 type Config struct {
 	Options    config.Device
 	Supervisor *supervisor.Supervisor
 	Bus        *event.Bus
-	Started    *config.Config                 // what the daemon was started with
-	Load       func() (*config.Config, error) // reads the configuration files, as Supervisor's Reread does
-	Rules      func() error                   // reads the rules files again and applies them; nil when only a restart does
-	Cluster    Cluster                        // nil without a cluster
-	Folder     Folder
-	Keys       *key.Keys
-	System     host.System
-	Locks      func() (*lock.Locks, error) // nil opens those of the options
+	// Started is the configuration that the daemon was started with.
+	Started *config.Config
+	// Load reads the configuration files, like Supervisor's reread command.
+	Load func() (*config.Config, error)
+	// Rules reloads and applies the rules files. It is nil if only a restart can do that.
+	Rules func() error
+	// Cluster is nil on a standalone node.
+	Cluster Cluster
+	Folder  Folder
+	Keys    *key.Keys
+	System  host.System
+	// Locks opens the update locks. If it is nil, they are opened as Options specifies.
+	Locks func() (*lock.Locks, error)
 
-	Version string // of the daemon
-	APIPort int    // where this API is served; 0 when on a Unix socket
-	// Address is the URL by which the processes of this host reach the API, "" when they cannot; see Environment.
+	// Version is the version of the daemon.
+	Version string
+	// APIPort is the TCP port of the device API, or 0 if the API is served on a Unix socket.
+	APIPort int
+	// Address is the URL at which local processes reach the API, or "" if there is none. See
+	// [Device.Environment].
 	Address string
-	// Protected are paths that no purge may touch nor contain, beside those of the configuration: state and event log.
+	// Protected lists paths that a purge must not remove, such as the state directory and the event log. Paths
+	// named in the configuration are always protected.
 	Protected []string
 
-	// Workers is where the updates and the probe are registered; nil for nowhere.
-	Workers *heartbeat.Registry
-	// Health has all checks of the daemon, also those of this device: [Device.Checks].
+	// Workers is the registry to which the update and probe loops report their status. It may be nil.
+	Workers *worker.Registry
+	// Health returns all health checks of the daemon, including those of [Device.Checks].
 	Health func() []health.Check
 
-	// Leave takes this node out of its cluster before its processes are stopped for the end of the host, so that they are started elsewhere
-	// at once; Rejoin takes that back. Either may be nil.
+	// Leave drains this node before a reboot or shutdown stops its processes, so that other nodes start them at
+	// once. Rejoin undoes Leave. Either may be nil.
 	Leave, Rejoin func(context.Context) error
-	// Call has another node answer a request, over the port between nodes. It returns the error of the way there.
+	// Call forwards a request to another node over the cluster port. It returns an error only if the transport
+	// fails.
 	Call func(ctx context.Context, identifier string, r device.Request, scope device.Scope) (device.Answer, error)
-	// Tell is told what the device does, for the event log. It must not wait. nil drops it.
+	// Tell receives the device's actions for the event log. It must not block, and may be nil.
 	Tell func(Note)
-	// Identify marks the node on the dashboard for 15 s. It must not wait. nil marks nothing.
+	// Identify highlights the node on the dashboard for 15 s. It must not block, and may be nil.
 	Identify func()
 	Logger   *slog.Logger
 }
 
-// Cluster is what a Device wants of the node: *node.Node.
+// Cluster is the subset of *node.Node that a Device uses.
 type Cluster interface {
 	View() *cluster.View
 	Health() node.Health
 	Ask(context.Context, cluster.Request) (any, error)
 }
 
-// Folder keeps JSON objects over restarts: *journal.Folder. A file that does not exist is an error that is fs.ErrNotExist.
+// Folder persists JSON objects across restarts; *journal.Folder implements it. Load returns an error that
+// matches fs.ErrNotExist for a missing file.
 type Folder interface {
 	Load(name string, into any) error
 	Save(name string, from any) error
 	Keep(name string, from any)
-	Failed() error // of the last Save, nil when it was done
+	// Failed returns the error of the last Save, or nil if it succeeded.
+	Failed() error
 }
 
-// Device is this node. Its methods may be called from any goroutine.
+// Device implements balena's device API for this node. Its methods are safe for concurrent use.
 type Device struct {
 	cfg     Config
 	options config.Device
@@ -88,15 +101,16 @@ type Device struct {
 	log     *slog.Logger
 	uuid    string
 	id      int
-	numbers numbers
+	appIDs  appIDs
 	keys    *key.Keys
 	mutex   appMutex
 	update  *updater
 	probe   *probe
 	files   filesCheck
-	fleet   directory
+	fleet   uuidCache
 	begun   time.Time
-	blinks  atomic.Bool // one is under way
+	// isBlinking is true while the blink command runs or the LED blinks.
+	isBlinking atomic.Bool
 
 	operations *heartbeat.Operations
 }
@@ -107,8 +121,8 @@ var (
 	_ device.Placer   = (*Device)(nil)
 )
 
-// New returns the device. The error tells what of the options or of the state directory keeps it from working: two applications with one
-// number, for instance.
+// New returns a Device. It fails if the options or the state directory are unusable, for example if two
+// applications have the same numeric ID.
 func New(cfg Config) (*Device, error) {
 	d := &Device{
 		cfg:     cfg,
@@ -117,7 +131,7 @@ func New(cfg Config) (*Device, error) {
 		cluster: cfg.Cluster,
 		folder:  cfg.Folder,
 		system:  cfg.System,
-		numbers: cfg.Options.Apps,
+		appIDs:  cfg.Options.Apps,
 		mutex:   appMutex{busy: map[string]chan struct{}{}},
 		begun:   time.Now(),
 	}
@@ -129,12 +143,12 @@ func New(cfg Config) (*Device, error) {
 	for _, g := range cfg.Started.Groups {
 		groups = append(groups, g.Name)
 	}
-	err := d.numbers.check(groups)
+	err := d.appIDs.check(groups)
 	if err == nil {
 		d.uuid, err = loadUUID(d.options.UUID, d.identifier(), d.folder)
 	}
 	if err == nil {
-		d.id = number(d.uuid)
+		d.id = numericID(d.uuid)
 		d.keys = cfg.Keys
 	}
 	if err == nil {
@@ -149,7 +163,7 @@ func New(cfg Config) (*Device, error) {
 	return d, nil
 }
 
-// openLocks opens the locks and makes the directories of all groups.
+// openLocks opens the update locks and creates the lock directories of all groups.
 func (d *Device) openLocks() (err error) {
 	if d.cfg.Locks != nil {
 		d.locks, err = d.cfg.Locks()
@@ -164,7 +178,8 @@ func (d *Device) openLocks() (err error) {
 		d.locks, err = lock.Open(c)
 	}
 	if err == nil {
-		if err := d.locks.PrepareLegacy(); err != nil { // the rest works without these locks
+		// A failure is not fatal, because the other locks work without the legacy directories.
+		if err := d.locks.PrepareLegacy(); err != nil {
 			d.log.Warn("device: there are no directories for legacy locks", "error", err)
 		}
 		if err := d.locks.Pin(); err != nil {
@@ -179,8 +194,8 @@ func (d *Device) openLocks() (err error) {
 	return err
 }
 
-// Run does what the device does by itself, updates and probes, until ctx ends; then it waits for the operations that are under way,
-// whose waiting has ended too.
+// Run runs the update and probe loops until ctx ends. It then cancels the operations in progress and waits for
+// them.
 func (d *Device) Run(ctx context.Context) {
 	var loops sync.WaitGroup
 	loops.Go(func() { d.update.worker.Supervise(ctx, d.update.run) })
@@ -189,7 +204,7 @@ func (d *Device) Run(ctx context.Context) {
 	d.Close()
 }
 
-// Close ends the waiting of all operations and waits until they are over. It is for a Device that was not Run.
+// Close cancels the operations in progress and waits for them. It is needed only if Run was not called.
 func (d *Device) Close() {
 	d.operations.Close()
 	d.locks.Close()
@@ -198,15 +213,15 @@ func (d *Device) Close() {
 // Allows implements device.Device.
 func (d *Device) Allows(what string) bool { return slices.Contains(d.options.Allow, what) }
 
-// allowed returns the error of what is off.
-func (d *Device) allowed(what string) error {
+// checkAllowed returns a *device.NotAllowed error unless the option allow lists the action.
+func (d *Device) checkAllowed(what string) error {
 	if d.Allows(what) {
 		return nil
 	}
 	return &device.NotAllowed{What: what}
 }
 
-// identifier is that of the node in its cluster, else that of the daemon.
+// identifier returns the node's identifier in the cluster, or the daemon's identifier on a standalone node.
 func (d *Device) identifier() string {
 	if d.cluster != nil {
 		return d.cluster.View().Self.Identifier
@@ -223,21 +238,21 @@ func (d *Device) groups() []string {
 	return names
 }
 
-// group returns the group that a client means, or *device.UnknownApp.
+// group returns the group with the given name or numeric ID, or a *device.UnknownApp error.
 func (d *Device) group(app string) (supervisor.Group, error) {
 	name, err := d.AppName(app)
 	if err != nil {
 		return supervisor.Group{}, err
 	}
 	g, err := d.sup.Group(name)
-	if err != nil { // it was removed meanwhile
+	if err != nil { // The group was removed in the meantime.
 		return supervisor.Group{}, &device.UnknownApp{App: app}
 	}
 	return g, nil
 }
 
 // AppName implements device.Device.
-func (d *Device) AppName(app string) (string, error) { return d.numbers.resolve(app, d.groups()) }
+func (d *Device) AppName(app string) (string, error) { return d.appIDs.resolve(app, d.groups()) }
 
 // Scope implements device.Device.
 func (d *Device) Scope(given string) (device.Scope, bool) {
@@ -253,8 +268,8 @@ func (d *Device) Scope(given string) (device.Scope, bool) {
 	return device.Scope{App: found.Group()}, true
 }
 
-// RegenerateKey implements device.Device. The processes of an application hold the old key in their environment: they are restarted at
-// the next update, at once where there is none by itself.
+// RegenerateKey implements device.Device. The processes of an application have the old key in their
+// environment, so the next update run restarts them. Without update_poll_interval, that run starts at once.
 func (d *Device) RegenerateKey(_ context.Context, scope device.Scope) (string, error) {
 	switch {
 	case scope.Global:
@@ -265,12 +280,12 @@ func (d *Device) RegenerateKey(_ context.Context, scope device.Scope) (string, e
 		next, err := d.keys.Regenerate(key.Of(scope.App))
 		d.report(Note{Code: KeyRegenerated, App: scope.App, Err: err, Text: "regeneration of the key of " + scope.App})
 		if err == nil && d.options.Injects(scope.App) {
-			d.update.stale(scope.App)
+			d.update.markStale(scope.App)
 		}
 		return next, err
 	}
 	return "", &device.BadRequest{Text: "only keys can be regenerated"}
 }
 
-// GlobalKey returns the key that opens everything.
+// GlobalKey returns the API key that grants full access.
 func (d *Device) GlobalKey() string { return d.keys.Key(key.Global) }

@@ -14,28 +14,29 @@ import (
 	"github.com/supvisors/supvisors/internal/secret"
 )
 
-// private are the variables that are never shown.
-var private = map[string]bool{
+// hiddenVariables are the environment variables that the API never returns.
+var hiddenVariables = map[string]bool{
 	"RESIN_SUPERVISOR_API_KEY":  true,
 	"RESIN_API_KEY":             true,
 	"BALENA_SUPERVISOR_API_KEY": true,
 	"BALENA_API_KEY":            true,
 }
 
-// masked stands for a value that is not told.
+// masked replaces a secret value in responses.
 const masked = "********"
 
-// architecture is that of this program, as balena calls it.
+// architecture returns balena's name for the CPU architecture of this binary.
 func architecture() string {
 	names := map[string]string{"arm64": "aarch64", "arm": "armv7hf", "386": "i386"}
 	return cmp.Or(names[runtime.GOARCH], runtime.GOARCH)
 }
 
-// deviceType is that of the image for any hardware.
+// deviceType returns balena's device type for generic hardware of this architecture.
 func deviceType() string { return "generic-" + architecture() }
 
-// Environment returns the variables that a process gets beside its own, "NAME=value" (inject_env): those of a service on a device of
-// balena, each with its older twin. They must be asked for at each start: the key may have changed. nil for a group that gets none.
+// Environment returns the variables that inject_env adds to a process, as "NAME=value", or nil if the group
+// gets none. They are the BALENA_ variables of a balena service and their older RESIN_ equivalents. Call it for
+// each start, because the API key may have changed.
 func (d *Device) Environment(ns process.Namespec) []string {
 	if !d.options.Injects(ns.Group) {
 		return nil
@@ -44,7 +45,7 @@ func (d *Device) Environment(ns process.Namespec) []string {
 	own := d.keys.Key(key.Of(ns.Group))
 	vars := [][2]string{
 		{"", "1"},
-		{"_APP_ID", strconv.Itoa(d.numbers.of(ns.Group))},
+		{"_APP_ID", strconv.Itoa(d.appIDs.of(ns.Group))},
 		{"_APP_NAME", ns.Group},
 		{"_APP_UUID", appUUID(ns.Group)},
 		{"_SERVICE_NAME", ns.Process},
@@ -68,14 +69,16 @@ func (d *Device) Environment(ns process.Namespec) []string {
 			env = append(env, prefix+v[0]+"="+v[1])
 		}
 	}
-	// programs write this file when they take over from an older one, which nothing here waits for
+	// On balena, a program writes this file when it has taken over from its predecessor. This daemon does not
+	// wait for the file.
 	handover := filepath.Join(filepath.Dir(lock), "handover-complete")
 	return append(env, "RESIN_SERVICE_KILL_ME_PATH="+handover, "BALENA_SERVICE_HANDOVER_COMPLETE_PATH="+handover,
 		"SUPVISORS_UPDATE_LOCK="+lock)
 }
 
-// shownEnvironment returns the variables of a process that may be shown: those of the configuration and those of this API.
-func (d *Device) shownEnvironment(s *process.Spec, secrets bool) map[string]string {
+// redactedEnvironment returns the configured and injected variables of a process, without API keys. Values that
+// look secret are masked unless secrets is true.
+func (d *Device) redactedEnvironment(s *process.Spec, secrets bool) map[string]string {
 	env := map[string]string{}
 	for _, v := range d.Environment(s.Namespec()) {
 		name, value, _ := strings.Cut(v, "=")
@@ -86,7 +89,7 @@ func (d *Device) shownEnvironment(s *process.Spec, secrets bool) map[string]stri
 	}
 	for name, value := range env {
 		switch {
-		case private[name]:
+		case hiddenVariables[name]:
 			delete(env, name)
 		case !secrets && (secret.IsSuspectName(name) || secret.HasURLPassword(value)):
 			env[name] = masked

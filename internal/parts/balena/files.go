@@ -14,38 +14,41 @@ import (
 )
 
 const (
-	// filesPause is how long what was found out about the files holds without looking at them.
-	filesPause = time.Second
-	// filesFresh is how long it holds as long as they look unchanged: a pattern of [include] may match files in new places.
-	filesFresh = 10 * time.Second
+	// minStatInterval is how long the cached result is used without checking the files for changes.
+	minStatInterval = time.Second
+	// maxCacheAge is how long the cached result is used while the files look unchanged. The limit is needed
+	// because an [include] pattern may match files in new directories.
+	maxCacheAge = 10 * time.Second
 )
 
-// filesCheck knows whether the configuration files say something else than what runs.
+// filesCheck finds out whether the configuration files differ from the running configuration, and caches the
+// parsed files.
 type filesCheck struct {
-	mu     sync.Mutex
-	looked time.Time
-	read   time.Time
-	marks  string // of the files when they were read
-	cfg    *config.Config
-	err    error
+	mu        sync.Mutex
+	checkedAt time.Time
+	read      time.Time
+	// fingerprint describes the files at the time when they were last read.
+	fingerprint string
+	cfg         *config.Config
+	err         error
 }
 
-// compare reports whether the files differ from what runs, and whether they can be read.
+// compare reports whether the files differ from the running configuration, and whether they can be parsed.
 func (f *filesCheck) compare(d *Device) (differ, parses bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.looked.IsZero() || time.Since(f.looked) >= filesPause {
-		f.looked = time.Now()
+	if f.checkedAt.IsZero() || time.Since(f.checkedAt) >= minStatInterval {
+		f.checkedAt = time.Now()
 		if f.cfg == nil {
 			f.cfg = d.cfg.Started
 		}
-		if now := marks(f.cfg); now != f.marks || time.Since(f.read) >= filesFresh {
-			f.marks = now
-			f.read = f.looked
+		if now := fingerprintFiles(f.cfg); now != f.fingerprint || time.Since(f.read) >= maxCacheAge {
+			f.fingerprint = now
+			f.read = f.checkedAt
 			var cfg *config.Config
 			cfg, f.err = d.cfg.Load()
 			if f.err == nil {
-				f.cfg, f.marks = cfg, marks(cfg)
+				f.cfg, f.fingerprint = cfg, fingerprintFiles(cfg)
 			}
 		}
 	}
@@ -56,8 +59,9 @@ func (f *filesCheck) compare(d *Device) (differ, parses bool) {
 	return len(c.Added)+len(c.Changed)+len(c.Removed) > 0, true
 }
 
-// marks describes the files of a configuration and the directories that they are in, by their times and sizes.
-func marks(cfg *config.Config) string {
+// fingerprintFiles returns the modification times and sizes of the configuration files and of their
+// directories.
+func fingerprintFiles(cfg *config.Config) string {
 	paths := map[string]bool{}
 	for _, file := range append([]string{cfg.Path}, cfg.Included...) {
 		if file != "" {

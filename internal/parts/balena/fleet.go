@@ -17,20 +17,25 @@ import (
 )
 
 const (
-	askTimeout = 5 * time.Second  // for the uuid of a peer
-	askPause   = time.Minute      // until a peer that has not told is asked again
-	askFresh   = 10 * time.Minute // until one that has is: it may have lost its state
+	// uuidTimeout limits a request for the UUID of a peer.
+	uuidTimeout = 5 * time.Second
+	// uuidRetryInterval is the delay before a peer that returned no UUID is asked again.
+	uuidRetryInterval = time.Minute
+	// uuidMaxAge is how long a UUID is cached. A peer may get a new UUID if it loses its state.
+	uuidMaxAge = 10 * time.Minute
 )
 
-// directory knows the uuids of the peers, which only they can tell.
-type directory struct {
-	mu    sync.Mutex
-	known map[string]entry // by identifier
+// uuidCache caches the UUIDs of the peers, each of which has to be requested from the peer itself.
+type uuidCache struct {
+	mu sync.Mutex
+	// known is keyed by node identifier.
+	known map[string]uuidEntry
 }
 
-// entry is what a peer has told.
-type entry struct {
-	uuid  string // "" when it has not
+// uuidEntry is the cached UUID of one peer, with the time of the last request.
+type uuidEntry struct {
+	// uuid is empty if the peer has never returned a UUID.
+	uuid  string
 	asked time.Time
 }
 
@@ -41,7 +46,7 @@ func (d *Device) Resolve(to device.Target) ([]device.Node, error) {
 	case to.UUID == "" && to.DeviceID == 0 && to.Identifier == "" && to.App == "":
 		return nil, &device.BadRequest{Text: "no target"}
 	case to.Identifier != "":
-		one, err := d.named(to.Identifier)
+		one, err := d.resolveNodeName(to.Identifier)
 		if err != nil {
 			return nil, err
 		}
@@ -60,7 +65,7 @@ func (d *Device) Resolve(to device.Target) ([]device.Node, error) {
 		return nil, &device.BadRequest{Text: "this is the id of several nodes"}
 	}
 	if to.App != "" {
-		having, err := d.having(to.App)
+		having, err := d.nodesWithApp(to.App)
 		if err != nil {
 			return nil, err
 		}
@@ -85,8 +90,8 @@ func (d *Device) members() []string {
 	return all
 }
 
-// named returns the identifier of the node of that identifier or nick.
-func (d *Device) named(name string) (string, error) {
+// resolveNodeName returns the identifier of the node with the given identifier or nickname.
+func (d *Device) resolveNodeName(name string) (string, error) {
 	if d.cluster == nil {
 		if name != d.identifier() {
 			return "", &device.NotFound{Text: "no node " + name + " in the fleet"}
@@ -102,8 +107,8 @@ func (d *Device) named(name string) (string, error) {
 	return "", &device.BadRequest{Text: name + " stands for several nodes"}
 }
 
-// having returns the identifiers of the nodes that are known to have an application.
-func (d *Device) having(app string) ([]string, error) {
+// nodesWithApp returns the identifiers of the nodes that are known to have an application.
+func (d *Device) nodesWithApp(app string) ([]string, error) {
 	name, view, err := d.application(app)
 	if err != nil {
 		return nil, err
@@ -120,7 +125,8 @@ func (d *Device) having(app string) ([]string, error) {
 	return having, nil
 }
 
-// application returns the name of an application of any node, and what the cluster knows of it.
+// application resolves the name or numeric ID of an application on any node. It returns the name and the
+// cluster's view of the application.
 func (d *Device) application(app string) (string, cluster.ApplicationView, error) {
 	names := d.groups()
 	var all []*cluster.ApplicationView
@@ -130,7 +136,7 @@ func (d *Device) application(app string) (string, cluster.ApplicationView, error
 	for _, a := range all {
 		names = append(names, a.Name)
 	}
-	name, err := d.numbers.resolve(app, names)
+	name, err := d.appIDs.resolve(app, names)
 	for _, a := range all {
 		if a.Name == name {
 			return name, *a, err
@@ -139,9 +145,9 @@ func (d *Device) application(app string) (string, cluster.ApplicationView, error
 	return name, cluster.ApplicationView{}, err
 }
 
-// nodes describes nodes; of those that do not tell their uuid only the identifier is known.
+// nodes describes the given nodes. The UUID and device ID stay empty for a peer that has not returned its UUID.
 func (d *Device) nodes(identifiers []string) []device.Node {
-	d.learn(identifiers)
+	d.refreshUUIDs(identifiers)
 	d.fleet.mu.Lock()
 	defer d.fleet.mu.Unlock()
 	var all []device.Node
@@ -155,62 +161,64 @@ func (d *Device) nodes(identifiers []string) []device.Node {
 			n.UUID = d.uuid
 		}
 		if n.UUID != "" {
-			n.DeviceID = number(n.UUID)
+			n.DeviceID = numericID(n.UUID)
 		}
 		all = append(all, n)
 	}
 	return all
 }
 
-// learn asks the peers that are RUNNING and whose uuids are not known for them, all at once.
-func (d *Device) learn(identifiers []string) {
+// refreshUUIDs requests, in parallel, the missing or expired UUIDs of those given peers that are RUNNING.
+func (d *Device) refreshUUIDs(identifiers []string) {
 	if d.cfg.Call == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(d.operations.Context(), askTimeout)
+	ctx, cancel := context.WithTimeout(d.operations.Context(), uuidTimeout)
 	defer cancel()
 	var all sync.WaitGroup
 	for identifier := range d.peers() {
-		if slices.Contains(identifiers, identifier) && d.fleet.toAsk(identifier) {
-			all.Go(func() { d.fleet.put(identifier, d.askUUID(ctx, identifier)) })
+		if slices.Contains(identifiers, identifier) && d.fleet.needsRefresh(identifier) {
+			all.Go(func() { d.fleet.put(identifier, d.requestUUID(ctx, identifier)) })
 		}
 	}
 	all.Wait()
 }
 
-// toAsk reports whether it is time to ask a peer for its uuid.
-func (f *directory) toAsk(identifier string) bool {
+// needsRefresh reports whether it is time to request the UUID of a peer.
+func (f *uuidCache) needsRefresh(identifier string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	e, known := f.known[identifier]
-	return !known || time.Since(e.asked) > askFresh || e.uuid == "" && time.Since(e.asked) > askPause
+	return !known || time.Since(e.asked) > uuidMaxAge || e.uuid == "" && time.Since(e.asked) > uuidRetryInterval
 }
 
-// put keeps the uuid that a peer has told. A peer that tells none keeps the one it had.
-func (f *directory) put(identifier, uuid string) {
+// put caches the UUID of a peer. An empty uuid leaves the previous value in place.
+func (f *uuidCache) put(identifier, uuid string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.known == nil {
-		f.known = map[string]entry{}
+		f.known = map[string]uuidEntry{}
 	}
-	f.known[identifier] = entry{uuid: cmp.Or(uuid, f.known[identifier].uuid), asked: time.Now()}
+	f.known[identifier] = uuidEntry{uuid: cmp.Or(uuid, f.known[identifier].uuid), asked: time.Now()}
 }
 
-// askUUID asks a peer for its uuid; "" when it does not serve this API, or not in time.
-func (d *Device) askUUID(ctx context.Context, identifier string) string {
-	answer, err := d.cfg.Call(ctx, identifier, device.Request{Method: http.MethodGet, Path: "/v1/device"},
+// requestUUID returns the UUID of a peer, or "" if the peer does not serve the device API or does not respond
+// in time.
+func (d *Device) requestUUID(ctx context.Context, identifier string) string {
+	response, err := d.cfg.Call(ctx, identifier, device.Request{Method: http.MethodGet, Path: "/v1/device"},
 		device.Scope{Read: true})
-	var told struct {
+	var body struct {
 		UUID string `json:"uuid"`
 	}
-	if err != nil || answer.Status != http.StatusOK || json.Unmarshal(answer.Body, &told) != nil ||
-		!isHex(told.UUID, 32) {
+	if err != nil || response.Status != http.StatusOK || json.Unmarshal(response.Body, &body) != nil ||
+		!isHex(body.UUID, 32) {
 		return ""
 	}
-	return told.UUID
+	return body.UUID
 }
 
-// Forward implements device.Device. Only paths of the device itself go to other nodes: what was forwarded goes no further.
+// Forward implements device.Device. It forwards only the paths that a node serves locally, so a request is
+// never forwarded twice.
 func (d *Device) Forward(
 	ctx context.Context, n device.Node, scope device.Scope, r device.Request,
 ) (device.Answer, error) {
@@ -229,10 +237,10 @@ func (d *Device) Forward(
 		}
 		return device.Answer{}, &device.Unreachable{Text: fmt.Sprintf("%s is %s", n.Identifier, state)}
 	}
-	answer, err := d.cfg.Call(ctx, n.Identifier, r, scope)
+	response, err := d.cfg.Call(ctx, n.Identifier, r, scope)
 	if err != nil {
 		timeout := ctx.Err() == context.DeadlineExceeded
 		return device.Answer{}, &device.Unreachable{Text: fmt.Sprintf("%s: %v", n.Identifier, err), Timeout: timeout}
 	}
-	return answer, nil
+	return response, nil
 }

@@ -75,10 +75,10 @@ func TestResolve(t *testing.T) {
 			{device.Target{Identifier: "n1"}, "n1:1 (here)"}, {device.Target{Identifier: "n2:1"}, "n2:1"},
 			{device.Target{Identifier: "n4"}, "n4:1"}, // whether it answers is found out later
 			{device.Target{UUID: uuidOf("n2")}, "n2:1"}, {device.Target{UUID: uuidOf("n1")}, "n1:1 (here)"},
-			{device.Target{DeviceID: number(uuidOf("n2"))}, "n2:1"},
-			{device.Target{DeviceID: number(uuidOf("n2")), Identifier: "n2", UUID: uuidOf("n2")}, "n2:1"},
+			{device.Target{DeviceID: numericID(uuidOf("n2"))}, "n2:1"},
+			{device.Target{DeviceID: numericID(uuidOf("n2")), Identifier: "n2", UUID: uuidOf("n2")}, "n2:1"},
 			{device.Target{App: "web"}, "n1:1 (here) n2:1"}, {device.Target{App: "1002"}, "n1:1 (here) n2:1"},
-			{device.Target{App: "grp"}, "n2:1 n3:1"}, {device.Target{App: fmt.Sprint(number("grp"))}, "n2:1 n3:1"},
+			{device.Target{App: "grp"}, "n2:1 n3:1"}, {device.Target{App: fmt.Sprint(numericID("grp"))}, "n2:1 n3:1"},
 			{device.Target{App: "grp", Identifier: "n2"}, "n2:1"},
 		} {
 			nodes, err := b.Resolve(tt.to)
@@ -89,7 +89,7 @@ func TestResolve(t *testing.T) {
 					text += " (here)"
 				}
 				nick, _, _ := strings.Cut(n.Identifier, ":")
-				if (nick == "n1" || nick == "n2") && (n.UUID != uuidOf(nick) || n.DeviceID != number(n.UUID)) {
+				if (nick == "n1" || nick == "n2") && (n.UUID != uuidOf(nick) || n.DeviceID != numericID(n.UUID)) {
 					t.Errorf("%+v: %+v", tt.to, n)
 				}
 				got = append(got, text)
@@ -125,17 +125,17 @@ func TestLearning(t *testing.T) {
 			b.Resolve(device.Target{UUID: "ffff"})
 		}
 		want(t, "calls", c.took(), 2)
-		time.Sleep(askPause + time.Second)
+		time.Sleep(uuidRetryInterval + time.Second)
 		b.Resolve(device.Target{UUID: "ffff"})
 		want(t, "calls to the mute one", c.took(), 1)
 		c.mute = nil
-		time.Sleep(askPause + time.Second)
+		time.Sleep(uuidRetryInterval + time.Second)
 		if nodes, err := b.Resolve(device.Target{UUID: uuidOf("n3")}); err != nil || nodes[0].Identifier != "n3:1" {
 			t.Errorf("%v, %v", nodes, err)
 		}
 		c.took()
 		c.mute = map[string]bool{"n2:1": true}
-		time.Sleep(askFresh + time.Second)
+		time.Sleep(uuidMaxAge + time.Second)
 		if nodes, err := b.Resolve(device.Target{UUID: uuidOf("n2")}); err != nil || nodes[0].Identifier != "n2:1" {
 			t.Errorf("one that does not answer is who it was: %v, %v", nodes, err)
 		}
@@ -267,7 +267,7 @@ func TestProbeOfTargets(t *testing.T) {
 		c.Options.ConnectivityTargets = []string{"10.0.0.9:53"}
 	}, func(t *testing.T, b *bubble) {
 		b.probe.dial = func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("down") }
-		b.probe.round(t.Context())
+		b.probe.probeTargets(t.Context())
 		want(t, "reach", fmt.Sprint(b.Reach().Targets), "map[10.0.0.9:53:false]")
 		want(t, "healthy", b.checkReport().OK, true)
 	})

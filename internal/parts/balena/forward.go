@@ -11,13 +11,13 @@ import (
 )
 
 const (
-	// fleetPath is where a node takes requests of the device API that another node has taken for it.
+	// fleetPath is the endpoint at which a node receives device API requests that another node forwards.
 	fleetPath = "/cluster/device"
-	// maxFleetAnswer bounds the answer of another node, in bytes.
-	maxFleetAnswer = 16 << 20
+	// maxFleetResponse limits the size of another node's response, in bytes.
+	maxFleetResponse = 16 << 20
 )
 
-// envelope carries a request of the device API, and the scope of its sender, to another node. All of it is signed.
+// envelope carries a device API request and the caller's scope to another node. The whole envelope is signed.
 type envelope struct {
 	Scope  device.Scope `json:"Scope"`
 	Method string       `json:"Method"`
@@ -26,7 +26,7 @@ type envelope struct {
 	Body   []byte       `json:"Body"`
 }
 
-// call has another node answer a request.
+// call forwards a request to another node and returns the response.
 func (p *Part) call(
 	ctx context.Context, identifier string, r device.Request, scope device.Scope,
 ) (device.Answer, error) {
@@ -39,11 +39,11 @@ func (p *Part) call(
 		return device.Answer{}, err
 	}
 	defer resp.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxFleetAnswer))
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxFleetResponse))
 	return device.Answer{Status: resp.StatusCode, Header: resp.Header, Body: body}, err
 }
 
-// serveForwarded answers what another node asks for one of its clients.
+// serveForwarded returns the handler for requests that other nodes forward on behalf of their clients.
 func serveForwarded(h *device.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var e envelope

@@ -10,8 +10,9 @@ import (
 	"github.com/supvisors/supvisors/rest/device"
 )
 
-// minApply is what is allowed at least to an apply.
-const minApply = 30 * time.Second
+// minUpdateTimeout is the minimum time allowed for an update. The health check fails after twice the allowed
+// time.
+const minUpdateTimeout = 30 * time.Second
 
 // Health implements device.Device.
 func (d *Device) Health() (h device.Health) {
@@ -21,7 +22,7 @@ func (d *Device) Health() (h device.Health) {
 	return h
 }
 
-// Checks are those of the device itself: update and report.
+// Checks returns the two health checks of the device API, "update" and "report".
 func (d *Device) Checks() []health.Check {
 	return []health.Check{d.checkUpdate(time.Now()), d.checkReport()}
 }
@@ -30,16 +31,17 @@ func (d *Device) checkUpdate(now time.Time) health.Check {
 	s := d.update.status()
 	c := health.Check{Name: "update", OK: true, Detail: "no update is under way"}
 	if s.running {
-		c.Age = now.Sub(s.begun)
+		c.Age = now.Sub(s.startedAt)
 		c.Detail = "an update is under way"
-		if limit := 2 * max(d.options.UpdatePollInterval, s.limit, minApply); c.Age > limit {
+		if limit := 2 * max(d.options.UpdatePollInterval, s.stopTimeout, minUpdateTimeout); c.Age > limit {
 			c.OK, c.Detail = false, fmt.Sprintf("an update is under way for more than %s", limit)
 		}
 	}
 	return c
 }
 
-// checkReport looks at peers that could have the state of this node and do not take it. That the network is bad is no illness of the node.
+// checkReport fails if reachable peers do not replicate the state of this node. Unreachable peers are ignored,
+// because a bad network does not make this node unhealthy.
 func (d *Device) checkReport() health.Check {
 	c := health.Check{Name: "report", OK: true, Detail: "the peers that can be reached know the state of this node"}
 	reach := d.Reach()
@@ -54,8 +56,8 @@ func (d *Device) checkReport() health.Check {
 		c.Age = time.Since(reach.When)
 	}
 	var names []string
-	for name, rounds := range *d.probe.unread.Load() {
-		if rounds > maxUnread {
+	for name, rounds := range *d.probe.laggingRounds.Load() {
+		if rounds > maxLaggingRounds {
 			names = append(names, name)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/supvisors/supvisors/rest/device"
 )
 
-// hostFile keeps the proxy that was applied last.
+// hostFile is the state file that stores the proxy settings that were applied last.
 const hostFile = "host.json"
 
 type savedHost struct {
@@ -42,9 +42,9 @@ func (d *Device) HostConfig(_ context.Context, secrets bool) (device.HostConfig,
 	return c, nil
 }
 
-// SetHostConfig implements device.Device. Everything is checked before anything is changed.
+// SetHostConfig implements device.Device. It validates the whole request before it changes anything.
 func (d *Device) SetHostConfig(ctx context.Context, change device.HostConfigChange, force bool) error {
-	if err := d.allowed("host-config"); err != nil {
+	if err := d.checkAllowed("host-config"); err != nil {
 		return err
 	}
 	if change.Hostname != nil {
@@ -60,7 +60,7 @@ func (d *Device) SetHostConfig(ctx context.Context, change device.HostConfigChan
 		}
 	}
 	return d.operations.Do(ctx, func(ctx context.Context) error {
-		op, err := d.begin(ctx, force, d.sup.Groups()...)
+		op, err := d.beginOperation(ctx, force, d.sup.Groups()...)
 		if err != nil {
 			return err
 		}
@@ -85,7 +85,8 @@ func withHostname(command []string, name string) []string {
 	return command
 }
 
-// checkHostname refuses a name that is none, and one that would take its identity from this node.
+// checkHostname rejects an invalid host name. Unless force is set, it also rejects a change that would alter
+// the identifier of this node in the cluster.
 func (d *Device) checkHostname(name string, force bool) error {
 	if !device.IsHostName(name) {
 		return &device.BadRequest{Text: fmt.Sprintf("%q is not a host name", name)}
@@ -98,7 +99,7 @@ func (d *Device) checkHostname(name string, force bool) error {
 	}
 	now, err := d.system.Hostname()
 	self := d.cluster.View().Self
-	if err == nil && now != name && strings.EqualFold(short(self.Host), short(now)) {
+	if err == nil && now != name && strings.EqualFold(shortHostname(self.Host), shortHostname(now)) {
 		return &device.BadRequest{Text: fmt.Sprintf(
 			"the identifier %s of this node is made of the name of the host: only force changes it",
 			self.Identifier)}
@@ -106,8 +107,8 @@ func (d *Device) checkHostname(name string, force bool) error {
 	return nil
 }
 
-// short returns the first label of a host name.
-func short(name string) string {
+// shortHostname returns the first label of a host name. It returns an IP address unchanged.
+func shortHostname(name string) string {
 	if _, err := netip.ParseAddr(name); err == nil {
 		return name
 	}
@@ -115,7 +116,7 @@ func short(name string) string {
 	return label
 }
 
-// checkProxy refuses what is no proxy, or has no place.
+// checkProxy returns an error if the proxy settings are invalid or no proxy_file is configured.
 func (d *Device) checkProxy(p *device.Proxy) error {
 	if d.options.ProxyFile == "" {
 		return &device.NotPossible{Text: "no proxy_file is configured"}
@@ -126,7 +127,7 @@ func (d *Device) checkProxy(p *device.Proxy) error {
 	return p.Check()
 }
 
-// setProxy writes the files of the proxy, or removes them, and has them read.
+// setProxy writes or removes the proxy files, and then runs proxy_command if there is one.
 func (d *Device) setProxy(ctx context.Context, p *device.Proxy) error {
 	var saved savedHost
 	if p.Type != "" {
@@ -141,6 +142,7 @@ func (d *Device) setProxy(ctx context.Context, p *device.Proxy) error {
 			return err
 		}
 	}
-	d.folder.Keep(hostFile, saved) // it is in force
+	// The proxy is already in effect, so a failure to save it does not fail the request.
+	d.folder.Keep(hostFile, saved)
 	return nil
 }

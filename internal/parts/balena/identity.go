@@ -18,15 +18,15 @@ import (
 	"github.com/supvisors/supvisors/rest/device"
 )
 
-// identityFile keeps the uuid.
+// identityFile is the state file that stores the UUID of the device.
 const identityFile = "device.json"
 
 type savedIdentity struct {
 	UUID string `json:"uuid"`
 }
 
-// number returns the number that stands for a name on every node: the low 31 bits of FNV-1a-32, never 0.
-func number(name string) int {
+// numericID derives an ID from a name, the same on every node: the low 31 bits of FNV-1a-32, but never 0.
+func numericID(name string) int {
 	h := fnv.New32a()
 	h.Write([]byte(name)) // never fails
 	if n := int(h.Sum32() & math.MaxInt32); n != 0 {
@@ -35,7 +35,7 @@ func number(name string) int {
 	return 1
 }
 
-// loadUUID returns the configured uuid, or the one that was made once.
+// loadUUID returns the configured UUID, or else the saved UUID, which it generates on first use.
 func loadUUID(configured, identifier string, folder Folder) (string, error) {
 	if configured != "" {
 		if !isHex(configured, 32) {
@@ -61,7 +61,8 @@ func loadUUID(configured, identifier string, folder Folder) (string, error) {
 	return saved.UUID, nil
 }
 
-// newUUID makes a uuid of the machine and the identifier of the node; by chance on a machine without an id.
+// newUUID derives a UUID from /etc/machine-id and the node identifier. Without a machine ID, the UUID is
+// random.
 func newUUID(identifier string) (string, error) {
 	machine, err := os.ReadFile("/etc/machine-id")
 	if err != nil || len(strings.TrimSpace(string(machine))) == 0 {
@@ -84,18 +85,18 @@ func appUUID(group string) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// numbers are the configured numbers of groups.
-type numbers map[string]int
+// appIDs maps group names to the numeric IDs that the option app_ids assigns.
+type appIDs map[string]int
 
-func (n numbers) of(group string) int {
+func (n appIDs) of(group string) int {
 	if id, ok := n[group]; ok {
 		return id
 	}
-	return number(group)
+	return numericID(group)
 }
 
-// check refuses two groups with one number.
-func (n numbers) check(groups []string) error {
+// check returns an error if an ID is out of range or two groups have the same ID.
+func (n appIDs) check(groups []string) error {
 	seen := map[int]string{}
 	for _, group := range groups {
 		id := n.of(group)
@@ -110,8 +111,8 @@ func (n numbers) check(groups []string) error {
 	return nil
 }
 
-// resolve returns the group that a client means: by its name, by a configured number, or by a computed one, in this order.
-func (n numbers) resolve(app string, groups []string) (string, error) {
+// resolve finds the group that app refers to. It tries names first, then configured IDs, then derived IDs.
+func (n appIDs) resolve(app string, groups []string) (string, error) {
 	if slices.Contains(groups, app) {
 		return app, nil
 	}
@@ -125,17 +126,17 @@ func (n numbers) resolve(app string, groups []string) (string, error) {
 		}
 	}
 	for _, group := range groups {
-		if _, configured := n[group]; !configured && number(group) == id {
+		if _, configured := n[group]; !configured && numericID(group) == id {
 			return group, nil
 		}
 	}
 	return "", &device.UnknownApp{App: app}
 }
 
-// ContainerID returns what stands for the container of a process.
+// ContainerID returns the ID that the API reports as the container ID of a process.
 func (d *Device) ContainerID(info process.Info) string { return containerID(d.uuid, info) }
 
-// containerID returns what stands for the container of a process on a node: another one after each start.
+// containerID derives a container ID for a process on a node. The ID changes with each start of the process.
 func containerID(node string, info process.Info) string {
 	text := info.Group + ":" + info.Name
 	if !info.Start.IsZero() {

@@ -21,9 +21,9 @@ func TestNumber(t *testing.T) {
 	for _, name := range []string{"", "web", "grp", "é"} {
 		h := fnv.New32a()
 		h.Write([]byte(name))
-		want(t, name, number(name), int(h.Sum32()&math.MaxInt32))
+		want(t, name, numericID(name), int(h.Sum32()&math.MaxInt32))
 	}
-	want(t, "web, on every node and in every release", number("web"), 265927825)
+	want(t, "web, on every node and in every release", numericID("web"), 265927825)
 }
 
 func TestUUID(t *testing.T) {
@@ -62,13 +62,13 @@ func TestUUID(t *testing.T) {
 
 func TestResolveApp(t *testing.T) {
 	groups := []string{"web", "grp", "7", "other"}
-	n := numbers{"web": 1002, "grp": 7}
+	n := appIDs{"web": 1002, "grp": 7}
 	for app, want := range map[string]string{
 		"web": "web", "grp": "grp", "1002": "web",
-		"7":                           "7", // names first
-		strconv.Itoa(number("other")): "other",
-		strconv.Itoa(number("web")):   "", // it has another number
-		"0":                           "", "-7": "", "+1002": "", "1002 ": "", "0x3ea": "", "Web": "", "": "",
+		"7":                              "7", // names first
+		strconv.Itoa(numericID("other")): "other",
+		strconv.Itoa(numericID("web")):   "", // it has another number
+		"0":                              "", "-7": "", "+1002": "", "1002 ": "", "0x3ea": "", "Web": "", "": "",
 		"99999999999999999999999999999999": "",
 	} {
 		got, err := n.resolve(app, groups)
@@ -83,30 +83,30 @@ func TestResolveApp(t *testing.T) {
 }
 
 func TestSameNumber(t *testing.T) {
-	if err := (numbers{}).check([]string{"web", "grp"}); err != nil {
+	if err := (appIDs{}).check([]string{"web", "grp"}); err != nil {
 		t.Error(err)
 	}
-	err := numbers{"web": number("grp")}.check([]string{"web", "grp"})
+	err := appIDs{"web": numericID("grp")}.check([]string{"web", "grp"})
 	if err == nil || !strings.Contains(err.Error(), "app_ids") || !strings.Contains(err.Error(), "web and grp") {
 		t.Errorf("two with one number: %v", err)
 	}
 	for _, id := range []int64{0, -1, math.MaxInt32 + 1} {
-		if err := (numbers{"web": int(id)}).check([]string{"web"}); err == nil {
+		if err := (appIDs{"web": int(id)}).check([]string{"web"}); err == nil {
 			t.Errorf("%d is a number", id)
 		}
 	}
-	if err := (numbers{"gone": number("web")}).check([]string{"web"}); err != nil {
+	if err := (appIDs{"gone": numericID("web")}).check([]string{"web"}); err != nil {
 		t.Errorf("a number of no group: %v", err)
 	}
 }
 
 // FuzzResolveApp finds for every text one of the groups, or none; never two texts of one number.
 func FuzzResolveApp(f *testing.F) {
-	for _, app := range []string{"web", "1002", "", "01002", strconv.Itoa(number("grp")), "9223372036854775808"} {
+	for _, app := range []string{"web", "1002", "", "01002", strconv.Itoa(numericID("grp")), "9223372036854775808"} {
 		f.Add(app, "web", 1002)
 	}
 	f.Fuzz(func(t *testing.T, app, name string, id int) {
-		n := numbers{name: id}
+		n := appIDs{name: id}
 		groups := []string{name, "grp", "other"}
 		if n.check(groups) != nil {
 			return // refused at start: there is nothing to resolve
@@ -196,7 +196,7 @@ func TestCommitOfWhatRuns(t *testing.T) {
 func TestCollisionIsAStartUpError(t *testing.T) {
 	w := newWorld(t, programs, nil)
 	c := w.cfg
-	c.Options.Apps = map[string]int{"web": number("grp")}
+	c.Options.Apps = map[string]int{"web": numericID("grp")}
 	if _, err := New(c); err == nil || !strings.Contains(err.Error(), "app_ids") {
 		t.Errorf("started: %v", err)
 	}

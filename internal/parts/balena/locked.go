@@ -8,20 +8,22 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
-// FollowLocks tells which applications hold their update lock themselves, and tells it again after each change, until ctx ends. tell must not wait. Locks
-// of the daemon itself do not count: the code that takes one knows what happens to the application.
-func (d *Device) FollowLocks(ctx context.Context, tell func(applications []string)) {
+// FollowLocks calls report with the applications that hold their own update lock, once at first and again after
+// each change, until ctx ends. report must not block. Locks that the daemon holds are left out, because the
+// code that takes them knows what happens to the application.
+func (d *Device) FollowLocks(ctx context.Context, report func(applications []string)) {
 	groups := d.cfg.Bus.Subscribe(1, event.TypeProcessGroup)
 	defer groups.Close()
 	for ctx.Err() == nil {
-		if !d.followLocks(ctx, groups.C, tell) {
+		if !d.followLocks(ctx, groups.C, report) {
 			return
 		}
 	}
 }
 
-// followLocks does so for the groups of the moment, until there are others; false when the locks cannot be watched.
-func (d *Device) followLocks(ctx context.Context, others <-chan event.Notice, tell func([]string)) bool {
+// followLocks watches the locks of the current groups until the set of groups changes. It returns false if the
+// locks cannot be watched or the subscription is closed.
+func (d *Device) followLocks(ctx context.Context, others <-chan event.Notice, report func([]string)) bool {
 	var apps []lock.App
 	for _, g := range d.sup.Groups() {
 		apps = append(apps, lockOf(g))
@@ -40,7 +42,7 @@ func (d *Device) followLocks(ctx context.Context, others <-chan event.Notice, te
 			}
 		}
 		slices.Sort(held)
-		tell(held)
+		report(held)
 		select {
 		case <-changes.C:
 		case _, more := <-others:

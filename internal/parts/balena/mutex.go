@@ -9,18 +9,21 @@ import (
 	"github.com/supvisors/supvisors/rest/device"
 )
 
-// mutexTimeout is how long an operation waits for another one on the same application, as the balena supervisor does.
+// mutexTimeout is how long an operation waits for another operation on the same application. The balena
+// supervisor uses the same value.
 const mutexTimeout = 10 * time.Second
 
 // appMutex lets one operation at a time work on an application.
 type appMutex struct {
-	mu   sync.Mutex
-	busy map[string]chan struct{} // closed when the operation ends
+	mu sync.Mutex
+	// busy has a channel for each locked application, which is closed when the operation ends.
+	busy map[string]chan struct{}
 }
 
-// lock waits until no operation works on any of the applications. The error is a *device.Locked when that takes too long, or that of ctx.
+// lock locks all the applications. It returns a *device.Locked error after mutexTimeout, or the error of ctx.
 func (m *appMutex) lock(ctx context.Context, apps []string) (unlock func(), err error) {
-	apps = slices.Sorted(slices.Values(apps)) // in one order for all, so that no two wait for each other
+	// Locking in sorted order prevents deadlocks.
+	apps = slices.Sorted(slices.Values(apps))
 	deadline := time.NewTimer(mutexTimeout)
 	defer deadline.Stop()
 	var locked []string
@@ -35,7 +38,7 @@ func (m *appMutex) lock(ctx context.Context, apps []string) (unlock func(), err 
 	}
 	for _, app := range slices.Compact(apps) {
 		for {
-			other := m.try(app)
+			other := m.tryLock(app)
 			if other == nil {
 				locked = append(locked, app)
 				break
@@ -55,8 +58,9 @@ func (m *appMutex) lock(ctx context.Context, apps []string) (unlock func(), err 
 	return unlock, nil
 }
 
-// try locks one application, or returns what is closed when it may be free.
-func (m *appMutex) try(app string) <-chan struct{} {
+// tryLock locks one application and returns nil. If the application is busy, it returns a channel that is
+// closed on unlock.
+func (m *appMutex) tryLock(app string) <-chan struct{} {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if other := m.busy[app]; other != nil {

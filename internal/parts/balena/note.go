@@ -1,14 +1,18 @@
 package balena
 
-// Note is something for the event log.
+// Note is an entry for the event log.
 type Note struct {
-	Code string // one of the codes below
-	App  string // what it is about; "" is the node
-	Err  error  // what went wrong; nil when nothing did
-	Text string // what was done, or tried, one line
+	// Code is one of the event codes below.
+	Code string
+	// App is the affected application, or "" if the entry is about the node.
+	App string
+	// Err is nil if the action succeeded.
+	Err error
+	// Text describes the action in one line.
+	Text string
 }
 
-// The codes of notes: those of the event log for the same things.
+// These are the values of Note.Code. They equal the event log's codes for the same events.
 const (
 	Restarting        = "restart_service"
 	UpdateLocked      = "update_locked"
@@ -23,7 +27,7 @@ const (
 	DryRun            = "device_dry_run"
 )
 
-// report logs a note and passes it on.
+// report writes a note to the daemon's log and to the event log.
 func (d *Device) report(n Note) {
 	if n.Err != nil {
 		d.log.Error("device: "+n.Text, "error", n.Err)

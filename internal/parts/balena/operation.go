@@ -10,15 +10,17 @@ import (
 	"github.com/supvisors/supvisors/rest/device"
 )
 
-// operation has applications for itself: no other operation works on them, and while something is stopped their update locks are taken.
+// operation represents exclusive access to some applications. It excludes other operations until it ends, and
+// holds the update locks while processes are being stopped.
 type operation struct {
 	locks *lock.Hold
-	free  func() // lets other operations work on the applications
-	log   *slog.Logger
+	// unlockApps lets other operations work on the applications again.
+	unlockApps func()
+	log        *slog.Logger
 }
 
-// begin begins an operation on groups when it can have the update locks of all of them.
-func (d *Device) begin(ctx context.Context, force bool, groups ...supervisor.Group) (*operation, error) {
+// beginOperation starts an operation on groups. It fails unless it gets the update locks of all groups.
+func (d *Device) beginOperation(ctx context.Context, force bool, groups ...supervisor.Group) (*operation, error) {
 	var names []string
 	var apps []lock.App
 	for _, g := range groups {
@@ -31,12 +33,12 @@ func (d *Device) begin(ctx context.Context, force bool, groups ...supervisor.Gro
 	locks, err := d.locks.Acquire(force || d.options.OverrideLock, apps...)
 	if err != nil {
 		free()
-		return nil, d.locked(err)
+		return nil, d.reportLockError(err)
 	}
-	return &operation{locks: locks, free: free, log: d.log}, nil
+	return &operation{locks: locks, unlockApps: free, log: d.log}, nil
 }
 
-// withLock does something with an application when no other operation works on it and it can have its update lock.
+// withLock calls do with exclusive access to an application and with its update lock held.
 func (d *Device) withLock(
 	ctx context.Context, app string, force bool, do func(context.Context, *operation, supervisor.Group) error,
 ) error {
@@ -45,7 +47,7 @@ func (d *Device) withLock(
 		return err
 	}
 	return d.operations.Do(ctx, func(ctx context.Context) error {
-		op, err := d.begin(ctx, force, g)
+		op, err := d.beginOperation(ctx, force, g)
 		if err != nil {
 			return err
 		}
@@ -54,21 +56,23 @@ func (d *Device) withLock(
 	})
 }
 
-// unlock gives the update locks back. It is called before anything is started: a program may take its lock as soon as it runs.
+// unlock releases the update locks. Call it before starting processes, because a program may take its lock as
+// soon as it runs.
 func (o *operation) unlock() {
 	if err := o.locks.Release(); err != nil {
 		o.log.Error("update lock is left behind", "error", err)
 	}
 }
 
-// end ends the operation.
+// end releases the update locks and lets other operations proceed.
 func (o *operation) end() {
 	o.unlock()
-	o.free()
+	o.unlockApps()
 }
 
-// locked turns the refusal of a lock into that of the API.
-func (d *Device) locked(err error) error {
+// reportLockError logs a *lock.Held error and converts it to the API's error type. It returns other errors
+// unchanged.
+func (d *Device) reportLockError(err error) error {
 	var held *lock.Held
 	if !errors.As(err, &held) {
 		return err

@@ -21,17 +21,20 @@ import (
 	"github.com/supvisors/supvisors/rest/device"
 )
 
-// emptyLimit is how long the end of the host waits for the cluster to move what is managed to other nodes.
-const emptyLimit = time.Minute
+// drainTimeout is how long a reboot or shutdown waits for the cluster to move managed applications to other
+// nodes.
+const drainTimeout = time.Minute
 
-// Part serves the device API where a listener asks for it.
+// Part serves the device API on the listeners that enable it.
 type Part struct {
-	device   *Device // nil when none does
-	cluster  *base.Cluster
-	standing cluster.Standing // before the end of the host
+	// device is nil if no listener serves the device API.
+	device  *Device
+	cluster *base.Cluster
+	// savedAvailability is the node's availability before leave drained it.
+	savedAvailability cluster.Standing
 }
 
-// Open implements daemon.Part.
+// Open implements base.Part.
 func (p *Part) Open(b *base.Base) (err error) {
 	o := b.Config.Device
 	if o == nil {
@@ -39,7 +42,8 @@ func (p *Part) Open(b *base.Base) (err error) {
 		if b.Cluster != nil {
 			identifier = b.Cluster.View().Self.Identifier
 		}
-		b.Container = func(i process.Info) string { return containerID(identifier, i) } // the agent API shows them too
+		// The Open Horizon API reports container IDs too, even if the device API is off.
+		b.Container = func(i process.Info) string { return containerID(identifier, i) }
 		return nil
 	}
 	p.cluster = b.Cluster
@@ -63,7 +67,7 @@ func (p *Part) Open(b *base.Base) (err error) {
 	for _, r := range b.Config.Rest {
 		if slices.Contains(r.APIs, "device") && r.Socket == "" && c.APIPort == 0 {
 			c.APIPort = r.Server.Port
-			c.Address = addressOf(r)
+			c.Address = localURL(r)
 		}
 	}
 	if p.cluster != nil {
@@ -91,8 +95,8 @@ func (p *Part) Open(b *base.Base) (err error) {
 	return err
 }
 
-// addressOf returns the URL by which programs on this host reach a port.
-func addressOf(r config.Rest) string {
+// localURL returns the URL at which programs on this host reach a REST listener.
+func localURL(r config.Rest) string {
 	u := url.URL{Scheme: "http", Path: r.Prefix}
 	if r.Server.CertFile != "" {
 		u.Scheme = "https"
@@ -108,7 +112,7 @@ func addressOf(r config.Rest) string {
 	return u.String()
 }
 
-// Run implements daemon.Part.
+// Run implements base.Part.
 func (p *Part) Run(ctx context.Context) {
 	if p.device == nil {
 		return
@@ -121,7 +125,7 @@ func (p *Part) Run(ctx context.Context) {
 	p.device.Run(ctx)
 }
 
-// Close implements daemon.Part.
+// Close implements base.Part.
 func (p *Part) Close() error {
 	if p.device != nil {
 		p.device.Close()
@@ -129,10 +133,11 @@ func (p *Part) Close() error {
 	return nil
 }
 
-// leave has the cluster move what is managed to other nodes, as long as it can; rejoin takes that back.
+// leave drains this node and waits up to drainTimeout for managed applications to move. rejoin undoes the
+// drain.
 func (p *Part) leave(ctx context.Context) error {
-	p.standing = p.cluster.Standing()
-	ctx, cancel := context.WithTimeout(ctx, emptyLimit)
+	p.savedAvailability = p.cluster.Standing()
+	ctx, cancel := context.WithTimeout(ctx, drainTimeout)
 	defer cancel()
 	watch := p.cluster.Watch(1)
 	defer watch.Close()
@@ -141,6 +146,6 @@ func (p *Part) leave(ctx context.Context) error {
 }
 
 func (p *Part) rejoin(context.Context) error {
-	p.cluster.SetStanding(p.standing)
+	p.cluster.SetStanding(p.savedAvailability)
 	return nil
 }

@@ -17,6 +17,6 @@ func TestAddress(t *testing.T) {
 		},
 		"http://device.example.com:80": {Server: config.InetServer{Host: "device.example.com", Port: 80}},
 	} {
-		want(t, "address", addressOf(r), address)
+		want(t, "address", localURL(r), address)
 	}
 }

@@ -22,7 +22,8 @@ func (d *Device) Placed(app, service string) (on []string, managed bool) {
 	return slices.Compact(on), err == nil && view.Rules.Managed
 }
 
-// Place implements device.Placer. Of an application that is stopped, the processes start in the order of its rules.
+// Place implements device.Placer. If the whole application is stopped, its processes start in the order of its
+// rules.
 func (d *Device) Place(ctx context.Context, app, service string) error {
 	name, view, err := d.application(app)
 	if err != nil {

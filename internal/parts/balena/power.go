@@ -13,13 +13,13 @@ import (
 )
 
 const (
-	// powerDelay is between the answer to a client and the end of the host.
+	// powerDelay is the time between the response to the client and the reboot or shutdown command.
 	powerDelay = time.Second
-	// powerLimit is how long the host may live on after that.
-	powerLimit = 5 * time.Minute
+	// powerTimeout is how long the host may keep running after the command before that counts as a failure.
+	powerTimeout = 5 * time.Minute
 )
 
-// powerFile keeps what was last done to the host.
+// powerFile is the state file that records the last reboot or shutdown.
 const powerFile = "power.json"
 
 type savedPower struct {
@@ -29,47 +29,49 @@ type savedPower struct {
 
 // Reboot implements device.Device.
 func (d *Device) Reboot(ctx context.Context, force bool) error {
-	return d.end(ctx, ending{what: "reboot", code: Rebooted, command: d.options.RebootCommand}, force)
+	return d.beginPowerAction(ctx, powerAction{name: "reboot", code: Rebooted, command: d.options.RebootCommand}, force)
 }
 
 // Shutdown implements device.Device.
 func (d *Device) Shutdown(ctx context.Context, force bool) error {
-	return d.end(ctx, ending{what: "shutdown", code: ShutDown, command: d.options.ShutdownCommand}, force)
+	return d.beginPowerAction(ctx, powerAction{name: "shutdown", code: ShutDown, command: d.options.ShutdownCommand}, force)
 }
 
-// ending is a way to end the host.
-type ending struct {
-	what    string // its word in allow
-	code    string // of its notes
+// powerAction describes a reboot or a shutdown of the host.
+type powerAction struct {
+	// name is the word for this action in the option allow.
+	name string
+	// code is the event log code for this action.
+	code    string
 	command []string
 }
 
-// end stops all applications under their locks. The command runs a while after it has returned; if it fails, or if that was a dry run, the
-// applications run again.
-func (d *Device) end(ctx context.Context, e ending, force bool) error {
-	if err := d.allowed(e.what); err != nil {
+// beginPowerAction takes all update locks and stops all applications. The action's command runs in the
+// background after powerDelay. If the command fails, or in a dry run, the applications are started again.
+func (d *Device) beginPowerAction(ctx context.Context, e powerAction, force bool) error {
+	if err := d.checkAllowed(e.name); err != nil {
 		return err
 	}
 	if len(e.command) == 0 {
-		return &device.NotPossible{Text: fmt.Sprintf("no %s_command is configured", e.what)}
+		return &device.NotPossible{Text: fmt.Sprintf("no %s_command is configured", e.name)}
 	}
 	if _, err := exec.LookPath(e.command[0]); err != nil {
-		return &device.NotPossible{Text: fmt.Sprintf("%s_command: %v", e.what, err)}
+		return &device.NotPossible{Text: fmt.Sprintf("%s_command: %v", e.name, err)}
 	}
 	if err := d.system.CanEnd(); err != nil {
 		return &device.NotPossible{Text: err.Error()}
 	}
 	return d.operations.Do(ctx, func(ctx context.Context) error {
-		op, err := d.begin(ctx, force, d.sup.Groups()...)
+		op, err := d.beginOperation(ctx, force, d.sup.Groups()...)
 		if err != nil {
 			return err
 		}
-		before := only(d.processes(), running)
-		if err := d.stopForEnd(ctx, e); err != nil {
+		before := filterProcesses(d.processes(), isRunning)
+		if err := d.stopForPowerAction(ctx, e); err != nil {
 			defer op.end()
-			return errors.Join(err, d.goOn(ctx, op, before))
+			return errors.Join(err, d.undoPowerAction(ctx, op, before))
 		}
-		if !d.operations.Go(func(ctx context.Context) { d.finish(ctx, e, op, before) }) {
+		if !d.operations.Go(func(ctx context.Context) { d.runPowerCommand(ctx, e, op, before) }) {
 			op.end()
 			return heartbeat.ErrEnding
 		}
@@ -77,62 +79,66 @@ func (d *Device) end(ctx context.Context, e ending, force bool) error {
 	})
 }
 
-// stopForEnd takes leave of the cluster, so that what stops here is started elsewhere at once, stops all processes and writes down why.
-func (d *Device) stopForEnd(ctx context.Context, e ending) error {
+// stopForPowerAction drains the node so that other nodes take over its applications at once. It then stops all
+// processes and records the reason.
+func (d *Device) stopForPowerAction(ctx context.Context, e powerAction) error {
 	if d.cfg.Leave != nil {
 		if err := d.cfg.Leave(ctx); err != nil {
-			d.log.Warn("the cluster was not left", "error", err) // it will find out
+			// The peers will notice on their own that this node is gone.
+			d.log.Warn("the cluster was not left", "error", err)
 		}
 	}
 	if err := d.sup.StopForHost(ctx); err != nil {
 		return err
 	}
-	d.folder.Keep(powerFile, savedPower{What: e.what, When: time.Now()})
-	d.report(Note{Code: e.code, Text: "all applications were stopped for the " + e.what + " of the host"})
+	d.folder.Keep(powerFile, savedPower{What: e.name, When: time.Now()})
+	d.report(Note{Code: e.code, Text: "all applications were stopped for the " + e.name + " of the host"})
 	return nil
 }
 
-// goOn takes back what was done for the end of the host.
-func (d *Device) goOn(ctx context.Context, op *operation, before []supervisor.Process) error {
+// undoPowerAction rejoins the cluster and restarts the processes after a reboot or shutdown that did not
+// happen.
+func (d *Device) undoPowerAction(ctx context.Context, op *operation, before []supervisor.Process) error {
 	if d.cfg.Rejoin != nil {
 		if err := d.cfg.Rejoin(ctx); err != nil {
 			d.log.Error("the cluster is not joined again", "error", err)
 		}
 	}
 	op.unlock()
-	return d.again(ctx, before)
+	return d.startAgain(ctx, before)
 }
 
-// errAlive is why the applications are started again after a command that has told no error.
-var errAlive = errors.New("the host lives on")
+// errHostStillUp means that the reboot or shutdown command succeeded, but the host is still running.
+var errHostStillUp = errors.New("the host lives on")
 
-// finish ends the host. It keeps the locks meanwhile: no other operation may start or stop anything.
-func (d *Device) finish(ctx context.Context, e ending, op *operation, before []supervisor.Process) {
+// runPowerCommand reboots or shuts down the host. It holds the locks meanwhile, so that no other operation
+// starts or stops a process.
+func (d *Device) runPowerCommand(ctx context.Context, e powerAction, op *operation, before []supervisor.Process) {
 	defer op.end()
-	if !pause(ctx, powerDelay) {
+	if !sleep(ctx, powerDelay) {
 		return
 	}
 	err := d.system.Run(ctx, e.command)
 	if err == nil && !d.options.DryRun {
-		if !pause(ctx, powerLimit) {
-			return // this is the end
+		if !sleep(ctx, powerTimeout) {
+			return // The daemon is exiting, as expected.
 		}
-		err = errAlive
+		err = errHostStillUp
 	}
 	if err != nil {
 		d.report(Note{
 			Code: e.code,
 			Err:  err,
-			Text: "the " + e.what + " of the host came to nothing, the applications are started again",
+			Text: "the " + e.name + " of the host came to nothing, the applications are started again",
 		})
 	}
-	if err := d.goOn(ctx, op, before); err != nil {
+	if err := d.undoPowerAction(ctx, op, before); err != nil {
 		d.log.Error("applications are not started again", "error", err)
 	}
 }
 
-// pause waits; false when ctx ends before.
-func pause(ctx context.Context, d time.Duration) bool {
+// sleep waits for d. It returns false if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {

@@ -13,29 +13,38 @@ import (
 )
 
 const (
-	probeTimeout  = 2 * time.Second // of one connection
-	probeInterval = time.Minute     // when connectivity_interval says nothing
-	maxProbes     = 16              // at a time
-	// maxUnread is how many rounds in a row a peer may answer the probe and not take over the state of this node.
-	maxUnread = 3
+	// probeTimeout limits one connection attempt.
+	probeTimeout = 2 * time.Second
+	// probeInterval is the default of connectivity_interval.
+	probeInterval = time.Minute
+	// maxProbes limits the number of concurrent connection attempts.
+	maxProbes = 16
+	// maxLaggingRounds is for how many consecutive probe rounds a reachable peer may lag behind this node's
+	// state before the health check fails.
+	maxLaggingRounds = 3
 )
 
-// Reach is what a round of the reachability probe has found out.
+// Reach is the result of one round of the reachability probe.
 type Reach struct {
-	On      bool            // the probe is on
-	When    time.Time       // of the round; zero before the first
-	Targets map[string]bool // whether each answers, by host:port or identifier of a peer
+	// On reports whether the probe is enabled.
+	On bool
+	// When is the time of the round. It is zero before the first round.
+	When time.Time
+	// Targets records whether each target accepted a connection. The key is host:port or a peer's identifier.
+	Targets map[string]bool
 }
 
-// probe connects to the peers, or to what connectivity_targets names, from time to time.
+// probe periodically connects to the peers, or to the addresses in connectivity_targets.
 type probe struct {
 	d      *Device
 	worker *heartbeat.Worker
 	on     atomic.Bool
 	wake   chan struct{}
 	reach  atomic.Pointer[Reach]
-	unread atomic.Pointer[map[string]int] // rounds in a row, by peer
-	dial   func(ctx context.Context, network, address string) (net.Conn, error)
+	// laggingRounds counts, for each peer, the consecutive rounds in which it was reachable but lacked this
+	// node's latest state.
+	laggingRounds atomic.Pointer[map[string]int]
+	dial          func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 func newProbe(d *Device) *probe {
@@ -47,7 +56,7 @@ func newProbe(d *Device) *probe {
 	}
 	p.on.Store(d.options.ConnectivityCheck)
 	p.reach.Store(&Reach{})
-	p.unread.Store(&map[string]int{})
+	p.laggingRounds.Store(&map[string]int{})
 	return p
 }
 
@@ -60,7 +69,7 @@ func (d *Device) SetProbe(on bool) {
 	}
 }
 
-// Reach returns what the last round of the reachability probe has found out. The map is shared and not to be changed.
+// Reach returns the result of the last probe round. The caller must not modify the map, which is shared.
 func (d *Device) Reach() Reach {
 	r := *d.probe.reach.Load()
 	r.On = d.probe.on.Load()
@@ -80,19 +89,19 @@ func (p *probe) run(ctx context.Context) {
 		}
 		timer.Stop()
 		if p.on.Load() {
-			p.worker.Set(heartbeat.Started)
-			p.round(ctx)
-			p.worker.Set(heartbeat.Initialized)
+			p.worker.Set(worker.Started)
+			p.probeTargets(ctx)
+			p.worker.Set(worker.Initialized)
 			timer.Reset(cmp.Or(p.d.options.ConnectivityInterval, probeInterval))
 		} else {
-			p.worker.Set(heartbeat.Terminated)
-			p.unread.Store(&map[string]int{})
+			p.worker.Set(worker.Terminated)
+			p.laggingRounds.Store(&map[string]int{})
 		}
 	}
 }
 
-// round tries all targets and looks whether the peers that answer take over the state of this node.
-func (p *probe) round(ctx context.Context) {
+// probeTargets connects to all targets, and checks whether the reachable peers replicate this node's state.
+func (p *probe) probeTargets(ctx context.Context) {
 	targets := p.d.peers()
 	if list := p.d.options.ConnectivityTargets; len(list) > 0 {
 		targets = map[string]string{}
@@ -108,7 +117,7 @@ func (p *probe) round(ctx context.Context) {
 		slots <- struct{}{}
 		all.Go(func() {
 			defer func() { <-slots }()
-			ok := p.answers(ctx, address)
+			ok := p.isReachable(ctx, address)
 			mu.Lock()
 			defer mu.Unlock()
 			answers[name] = ok
@@ -119,10 +128,10 @@ func (p *probe) round(ctx context.Context) {
 		return
 	}
 	p.reach.Store(&Reach{When: time.Now(), Targets: answers})
-	p.count(answers)
+	p.countLaggingPeers(answers)
 }
 
-func (p *probe) answers(ctx context.Context, address string) bool {
+func (p *probe) isReachable(ctx context.Context, address string) bool {
 	conn, err := p.dial(ctx, "tcp", address)
 	if err != nil {
 		return false
@@ -131,11 +140,11 @@ func (p *probe) answers(ctx context.Context, address string) bool {
 	return true
 }
 
-// count counts the rounds in which a peer could be reached and did not take over what this node tells of itself.
-func (p *probe) count(answers map[string]bool) {
+// countLaggingPeers updates laggingRounds from the results of one probe round.
+func (p *probe) countLaggingPeers(answers map[string]bool) {
 	unread := map[string]int{}
 	if p.d.cluster != nil {
-		before := *p.unread.Load()
+		before := *p.laggingRounds.Load()
 		behind := map[string]bool{}
 		for name := range p.d.peers() {
 			behind[name] = answers[name]
@@ -151,11 +160,11 @@ func (p *probe) count(answers map[string]bool) {
 			}
 		}
 	}
-	p.unread.Store(&unread)
+	p.laggingRounds.Store(&unread)
 }
 
-// peers returns the addresses of the other nodes that are RUNNING, by identifier. Gossip knows better than a name that only the peer itself
-// may be able to resolve.
+// peers returns the addresses of the other RUNNING nodes, by identifier. It prefers the gossip address, because
+// the host name in an identifier may resolve only on that peer.
 func (d *Device) peers() map[string]string {
 	peers := map[string]string{}
 	if d.cluster == nil {

@@ -9,12 +9,13 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
-func running(p supervisor.Process) bool { return p.Info.State.IsRunning() }
+func isRunning(p supervisor.Process) bool { return p.Info.State.IsRunning() }
 
-// up is stricter than running: a start that is under way may still fail.
-func up(p supervisor.Process) bool { return p.Info.State == process.Running }
+// isUp reports whether a process is in the state RUNNING. Unlike isRunning, it excludes a start that may still
+// fail.
+func isUp(p supervisor.Process) bool { return p.Info.State == process.Running }
 
-// lockOf returns the group as its lock knows it.
+// lockOf returns the description of a group that package lock needs.
 func lockOf(g supervisor.Group) lock.App {
 	app := lock.App{Name: g.Name}
 	for _, p := range g.Processes {
@@ -23,8 +24,8 @@ func lockOf(g supervisor.Group) lock.App {
 	return app
 }
 
-// only returns the processes for which keep is true.
-func only(list []supervisor.Process, keep func(supervisor.Process) bool) []supervisor.Process {
+// filterProcesses returns the processes for which keep is true.
+func filterProcesses(list []supervisor.Process, keep func(supervisor.Process) bool) []supervisor.Process {
 	return slices.DeleteFunc(slices.Clone(list), func(p supervisor.Process) bool { return !keep(p) })
 }
 
@@ -36,8 +37,9 @@ func (d *Device) processes() (all []supervisor.Process) {
 	return all
 }
 
-// here divides processes into those that may be started on this node and those that run on another one, by name.
-func (d *Device) here(list []supervisor.Process) (here []supervisor.Process, elsewhere map[string]string) {
+// splitByLocation separates the processes that may start on this node from those that run on another node.
+// elsewhere maps the names of the latter to their nodes.
+func (d *Device) splitByLocation(list []supervisor.Process) (here []supervisor.Process, elsewhere map[string]string) {
 	elsewhere = map[string]string{}
 	for _, p := range list {
 		if d.cluster != nil {
@@ -51,11 +53,11 @@ func (d *Device) here(list []supervisor.Process) (here []supervisor.Process, els
 	return here, elsewhere
 }
 
-// again starts what ran before and does not run now, with the arguments that it had.
-func (d *Device) again(ctx context.Context, before []supervisor.Process) error {
-	list, _ := d.here(only(before, func(p supervisor.Process) bool {
+// startAgain starts the processes in before that are not RUNNING, with their previous arguments.
+func (d *Device) startAgain(ctx context.Context, before []supervisor.Process) error {
+	list, _ := d.splitByLocation(filterProcesses(before, func(p supervisor.Process) bool {
 		now, err := d.sup.Process(p.Spec.Namespec())
-		return err == nil && !up(now)
+		return err == nil && !isUp(now)
 	}))
 	return d.sup.StartList(ctx, list)
 }

@@ -15,9 +15,10 @@ import (
 	"github.com/supvisors/supvisors/rest/device"
 )
 
-// Purge implements device.Device. What ran of the application runs again afterwards, also when the directory could not be emptied.
+// Purge implements device.Device. It restarts the processes that were running, even if the directory could not
+// be emptied.
 func (d *Device) Purge(ctx context.Context, app string, force bool) error {
-	if err := d.allowed("purge"); err != nil {
+	if err := d.checkAllowed("purge"); err != nil {
 		return err
 	}
 	g, err := d.group(app)
@@ -32,12 +33,13 @@ func (d *Device) Purge(ctx context.Context, app string, force bool) error {
 		return err
 	}
 	return d.withLock(ctx, app, force, func(ctx context.Context, op *operation, g supervisor.Group) error {
-		before := only(g.Processes, running)
+		before := filterProcesses(g.Processes, isRunning)
 		ctx, done := supervisor.ForRestart(ctx)
 		defer done()
 		err := d.sup.StopList(ctx, g.Processes)
 		if err == nil {
-			err = d.checkDataDir(dir) // the application may have changed it until now
+			// Check again, because the application could change the directory until it stopped.
+			err = d.checkDataDir(dir)
 		}
 		if err == nil {
 			err = d.system.Empty(ctx, dir)
@@ -49,13 +51,13 @@ func (d *Device) Purge(ctx context.Context, app string, force bool) error {
 			})
 		}
 		op.unlock()
-		return errors.Join(err, d.again(ctx, before))
+		return errors.Join(err, d.startAgain(ctx, before))
 	})
 }
 
-// checkDataDir returns why a directory may not be emptied.
+// checkDataDir returns an error if a purge must not empty the directory.
 func (d *Device) checkDataDir(dir string) error {
-	err := host.MayEmpty(dir, d.options.DataRoot, d.protected())
+	err := host.MayEmpty(dir, d.options.DataRoot, d.protectedPaths())
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return &device.NotFound{Text: "there is no data directory " + dir}
@@ -65,8 +67,8 @@ func (d *Device) checkDataDir(dir string) error {
 	return nil
 }
 
-// protected returns the paths that no purge may remove: what the daemon and its programs cannot do without.
-func (d *Device) protected() []string {
+// protectedPaths returns the paths that a purge must not remove, because the daemon or its programs need them.
+func (d *Device) protectedPaths() []string {
 	started := d.cfg.Started
 	paths := append([]string{started.Path, started.Here, started.Supervisord.Logfile, started.Supervisord.ChildLogDir,
 		started.Supervisord.Pidfile,
@@ -85,15 +87,16 @@ func (d *Device) protected() []string {
 		for _, g := range groups {
 			for _, s := range g.Specs {
 				paths = append(paths, host.Program(s), s.Stdout.File, s.Stderr.File)
-				paths = append(paths, scripts(s)...)
+				paths = append(paths, scriptPaths(s)...)
 			}
 		}
 	}
 	return paths
 }
 
-// scripts returns the arguments of a program that are files, such as what an interpreter runs.
-func scripts(s *process.Spec) (paths []string) {
+// scriptPaths returns the words of a program's command that name executable files, such as an interpreter's
+// script.
+func scriptPaths(s *process.Spec) (paths []string) {
 	words, err := process.SplitCommand(s.Command)
 	if err != nil {
 		return nil

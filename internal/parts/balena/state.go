@@ -25,7 +25,7 @@ func (d *Device) State(context.Context) (device.State, error) {
 		Status:        "Idle",
 		OSVersion:     host.OSVersion(),
 		Version:       d.cfg.Version,
-		UpdatePending: pending || update.waits,
+		UpdatePending: pending || update.willRetry,
 		UpdateFailed:  update.failed,
 		UUID:          d.uuid,
 		DeviceID:      d.id,
@@ -44,7 +44,7 @@ func (d *Device) State(context.Context) (device.State, error) {
 		s.Status = "Installing"
 	}
 	for _, g := range d.sup.Groups() {
-		app := device.AppState{ID: d.numbers.of(g.Name), Name: g.Name, Status: status(g.Processes)}
+		app := device.AppState{ID: d.appIDs.of(g.Name), Name: g.Name, Status: applicationState(g.Processes)}
 		s.Apps = append(s.Apps, app)
 	}
 	if all := d.processes(); anyIn(all, process.Stopping) {
@@ -55,12 +55,12 @@ func (d *Device) State(context.Context) (device.State, error) {
 	return s, nil
 }
 
-// name returns the name of the device, that of the host unless it has one of its own.
+// name returns the configured name of the device, or else the host name.
 func (d *Device) name() string {
 	if d.options.Name != "" {
 		return d.options.Name
 	}
-	name, _ := d.system.Hostname() // it stays empty on a host without one
+	name, _ := d.system.Hostname() // On error, the name stays empty.
 	return name
 }
 
@@ -68,8 +68,9 @@ func anyIn(list []supervisor.Process, state process.State) bool {
 	return slices.ContainsFunc(list, func(p supervisor.Process) bool { return p.Info.State == state })
 }
 
-// status returns the state of an application here, by the rules and in the words of Supvisors.
-func status(list []supervisor.Process) string {
+// applicationState computes the state of an application from its local processes, with the rules and state
+// names of Supvisors.
+func applicationState(list []supervisor.Process) string {
 	word := "STOPPED"
 	for _, p := range list {
 		switch p.Info.State {
@@ -92,10 +93,10 @@ func (d *Device) App(_ context.Context, app string, secrets bool) (device.App, e
 	if err != nil {
 		return device.App{}, err
 	}
-	a := device.App{AppState: device.AppState{ID: d.numbers.of(g.Name), Name: g.Name, Status: status(g.Processes)}}
+	a := device.App{AppState: device.AppState{ID: d.appIDs.of(g.Name), Name: g.Name, Status: applicationState(g.Processes)}}
 	a.Commit, a.UUID = commit(slices.DeleteFunc(d.sup.Active(),
 		func(other config.Group) bool { return other.Name != g.Name })), appUUID(g.Name)
-	a.Release = number(a.Commit)
+	a.Release = numericID(a.Commit)
 	for _, p := range g.Processes {
 		a.Services = append(a.Services, device.Service{
 			Name:        p.Spec.Name,
@@ -103,8 +104,8 @@ func (d *Device) App(_ context.Context, app string, secrets bool) (device.App, e
 			ContainerID: d.ContainerID(p.Info),
 			ImageID:     host.Program(p.Spec),
 			PID:         p.Info.PID,
-			Env:         d.shownEnvironment(p.Spec, secrets),
-			ID:          number(g.Name + ":" + p.Spec.Name),
+			Env:         d.redactedEnvironment(p.Spec, secrets),
+			ID:          numericID(g.Name + ":" + p.Spec.Name),
 			Started:     p.Info.Start,
 		})
 	}

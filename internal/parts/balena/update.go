@@ -15,55 +15,67 @@ import (
 )
 
 const (
-	// firstRetry is after the first attempt that came to nothing; each further one is after twice the time.
+	// firstRetry is the delay after the first failed update. The delay doubles with each further failure.
 	firstRetry = 500 * time.Millisecond
-	// maxRetry bounds it where no update_poll_interval does.
+	// maxRetry limits the retry delay if update_poll_interval is not set.
 	maxRetry = 15 * time.Minute
 )
 
-// updater applies what the configuration files say, one run at a time and one group after the other.
+// updater applies changes of the configuration files. It performs one update run at a time, group by group.
 type updater struct {
 	d      *Device
 	worker *heartbeat.Worker
 	wake   chan struct{}
-	// watch brings news of locks until end is called
+	// watch returns a channel that signals changes of the update locks until end is called.
 	watch func(apps []lock.App) (news <-chan struct{}, end func(), err error)
 
-	mu     sync.Mutex // of what is asked for:
-	asked  bool
-	force  bool
-	cancel bool
-	old    map[string]bool // groups whose processes must be started anew, for their key
+	// mu guards the pending request: the four fields below.
+	mu          sync.Mutex
+	isRequested bool
+	force       bool
+	cancel      bool
+	// staleGroups are the groups whose processes need a restart to get a new API key.
+	staleGroups map[string]bool
 
-	shown atomic.Pointer[updateStatus]
+	published atomic.Pointer[updateStatus]
 
-	// of the loop:
-	failures int // runs in a row that left something to do
+	// Only the goroutine of run uses the remaining fields.
+	// failures counts the consecutive update runs that left work undone.
+	failures int
 
-	unfinished bool                            // the last run of the files left something to do
-	waits      map[string]bool                 // groups that were locked or failed in the last run
-	before     map[string][]supervisor.Process // what ran of groups that were stopped and are not back
+	// unfinished is true if the last run that read the configuration files left work undone.
+	unfinished bool
+	// pending has the groups that the last run could not update: true if the group was locked, false if it
+	// failed.
+	pending map[string]bool
+	// wasRunning has, for each group that an update stopped and has not restored yet, the processes that were
+	// running.
+	wasRunning map[string][]supervisor.Process
 }
 
-// updateStatus is what others see of the updater.
+// updateStatus is a snapshot of the updater's state for other goroutines.
 type updateStatus struct {
 	running bool
-	begun   time.Time     // of the run
-	limit   time.Duration // of the stops of the run, by stopwaitsecs
-	failed  bool          // the last run left something out
-	waits   bool          // a run will follow for that
+	// startedAt is when the current update run began.
+	startedAt time.Time
+	// stopTimeout is how long the current run may take to stop processes, according to stopwaitsecs.
+	stopTimeout time.Duration
+	// failed is true if the last update run did not apply everything.
+	failed bool
+	// willRetry is true if another run will retry the groups that were not updated.
+	willRetry bool
 }
 
 func newUpdater(d *Device) *updater {
 	u := &updater{
-		d:      d,
-		worker: d.cfg.Workers.Add("ConfigUpdater"),
-		wake:   make(chan struct{}, 1),
-		old:    map[string]bool{},
-		waits:  map[string]bool{},
-		before: map[string][]supervisor.Process{},
+		d:           d,
+		worker:      d.cfg.Workers.Add("ConfigUpdater"),
+		wake:        make(chan struct{}, 1),
+		staleGroups: map[string]bool{},
+		pending:     map[string]bool{},
+		wasRunning:  map[string][]supervisor.Process{},
 	}
-	u.shown.Store(&updateStatus{})
+	u.published.Store(&updateStatus{})
 	u.watch = func(apps []lock.App) (<-chan struct{}, func(), error) {
 		w, err := d.locks.Watch(apps...)
 		if err != nil {
@@ -74,30 +86,31 @@ func newUpdater(d *Device) *updater {
 	return u
 }
 
-func (u *updater) status() updateStatus { return *u.shown.Load() }
+func (u *updater) status() updateStatus { return *u.published.Load() }
 
-// Update implements device.Device. What is asked for while a run is under way is done after it. cancel takes back what was asked for and
-// the wait for locks too; with force a new run follows.
+// Update implements device.Device. A request that arrives during an update run is carried out afterwards.
+// cancel discards pending requests and ends the wait for locks; if force is also set, a new run follows.
 func (d *Device) Update(force, cancel bool) {
 	u := d.update
 	u.mu.Lock()
 	if cancel {
-		u.asked = false
+		u.isRequested = false
 		u.force = false
 		u.cancel = true
 	}
 	if force || !cancel {
-		u.asked = true
+		u.isRequested = true
 		u.force = u.force || force
 	}
 	u.mu.Unlock()
 	u.kick()
 }
 
-// stale has the processes of a group started anew at the next run, at once when none comes by itself.
-func (u *updater) stale(group string) {
+// markStale schedules a restart of a group's processes for the next update run. Without update_poll_interval,
+// it triggers that run at once.
+func (u *updater) markStale(group string) {
 	u.mu.Lock()
-	u.old[group] = true
+	u.staleGroups[group] = true
 	u.mu.Unlock()
 	if u.d.options.UpdatePollInterval == 0 {
 		u.kick()
@@ -111,8 +124,8 @@ func (u *updater) kick() {
 	}
 }
 
-// run waits for something to do, until ctx ends: a wish, the update_poll_interval, the end of a pause after a failure, or a lock that
-// goes.
+// run performs updates until ctx ends. An update is triggered by a request, by update_poll_interval, by the
+// retry timer, or by the release of a lock.
 func (u *updater) run(ctx context.Context) {
 	poll := make(<-chan time.Time)
 	if interval := u.d.options.UpdatePollInterval; interval > 0 {
@@ -122,57 +135,59 @@ func (u *updater) run(ctx context.Context) {
 	}
 	u.worker.Set(heartbeat.Initialized)
 	for ctx.Err() == nil {
-		retry, locks, end := u.pause()
-		var files bool
+		retry, locks, end := u.retryTriggers()
+		var readFiles bool
 		select {
 		case <-ctx.Done():
 		case <-u.wake:
 		case <-poll:
-			files = true
+			readFiles = true
 		case <-retry:
-			files = u.unfinished
+			readFiles = u.unfinished
 		case <-locks:
-			files = u.unfinished && u.unlocked()
+			readFiles = u.unfinished && u.isAnyLockReleased()
 		}
 		end()
 		u.mu.Lock()
-		if u.cancel { // there was nothing to end but the waiting
-			clear(u.waits)
+		// No update is in progress here, so canceling only discards the pending retry.
+		if u.cancel {
+			clear(u.pending)
 			u.failures = 0
 			u.unfinished = false
 			u.cancel = false
-			files = false
-			u.shown.Store(&updateStatus{failed: u.status().failed})
+			readFiles = false
+			u.published.Store(&updateStatus{failed: u.status().failed})
 		}
-		files, force := files || u.asked, u.force
-		u.asked = false
+		readFiles, force := readFiles || u.isRequested, u.force
+		u.isRequested = false
 		u.force = false
-		restarts := len(u.old) > 0
+		restarts := len(u.staleGroups) > 0
 		u.mu.Unlock()
-		if (files || restarts) && ctx.Err() == nil {
-			u.do(ctx, files, force)
+		if (readFiles || restarts) && ctx.Err() == nil {
+			u.runOnce(ctx, readFiles, force)
 		}
 	}
 }
 
-// pause returns what ends the pause after a run that has left something to do: a timer, and news of the locks. end is called after it.
-func (u *updater) pause() (retry <-chan time.Time, locks <-chan struct{}, end func()) {
-	if len(u.waits) == 0 {
+// retryTriggers returns the retry timer and a channel for lock changes, or nil channels if no group is pending.
+// The caller must call end after waiting.
+func (u *updater) retryTriggers() (retry <-chan time.Time, locks <-chan struct{}, end func()) {
+	if len(u.pending) == 0 {
 		return nil, nil, func() {}
 	}
 	delay := retryDelay(u.failures, u.d.options.UpdatePollInterval)
-	news, unwatch, err := u.watch(u.lockedApps())
+	news, unwatch, err := u.watch(u.pendingApps())
 	if err != nil {
 		u.d.log.Warn("update locks are not watched", "error", err)
 		unwatch = func() {}
-	} else if u.unlocked() { // before it was watched
+	} else if u.isAnyLockReleased() { // The lock was released before the watch began.
 		delay = min(delay, firstRetry)
 	}
 	timer := time.NewTimer(delay)
 	return timer.C, news, func() { timer.Stop(); unwatch() }
 }
 
-// retryDelay returns the pause after so many failures in a row: it doubles, up to the update_poll_interval.
+// retryDelay returns the delay after a number of consecutive failures. It doubles up to update_poll_interval.
 func retryDelay(failures int, interval time.Duration) time.Duration {
 	if interval == 0 {
 		interval = maxRetry
@@ -180,9 +195,9 @@ func retryDelay(failures int, interval time.Duration) time.Duration {
 	return min(firstRetry<<min(failures-1, 20), interval)
 }
 
-// lockedApps returns the groups that wait, as their locks know them.
-func (u *updater) lockedApps() (apps []lock.App) {
-	for _, name := range slices.Sorted(maps.Keys(u.waits)) {
+// pendingApps returns the groups that wait for a retry, in the form that package lock needs.
+func (u *updater) pendingApps() (apps []lock.App) {
+	for _, name := range slices.Sorted(maps.Keys(u.pending)) {
 		app := lock.App{Name: name}
 		if g, err := u.d.sup.Group(name); err == nil {
 			app = lockOf(g)
@@ -192,26 +207,29 @@ func (u *updater) lockedApps() (apps []lock.App) {
 	return apps
 }
 
-// unlocked reports whether the lock of a group that waited for it is free. Groups that failed for another reason wait for the timer.
-func (u *updater) unlocked() bool {
-	return slices.ContainsFunc(u.lockedApps(), func(app lock.App) bool {
-		return u.waits[app.Name] && u.d.locks.Held(app) == nil
+// isAnyLockReleased reports whether a group that was blocked by its lock is free again. Groups that failed for
+// another reason wait for the retry timer.
+func (u *updater) isAnyLockReleased() bool {
+	return slices.ContainsFunc(u.pendingApps(), func(app lock.App) bool {
+		return u.pending[app.Name] && u.d.locks.Held(app) == nil
 	})
 }
 
-// do is one run. files tells whether the configuration is read, or only what must be restarted is.
-func (u *updater) do(ctx context.Context, files, force bool) {
-	u.shown.Store(&updateStatus{running: true, begun: time.Now(), failed: u.status().failed, waits: len(u.waits) > 0})
-	failed := true // unless it comes to its end
-	defer func() { u.shown.Store(&updateStatus{failed: failed, waits: len(u.waits) > 0}) }()
-	clear(u.waits)
-	err := u.restarts(ctx, force)
-	if files {
-		before := len(u.waits)
+// runOnce performs one update run. It restarts the groups with an old API key, and applies the configuration if
+// readFiles is true.
+func (u *updater) runOnce(ctx context.Context, readFiles, force bool) {
+	u.published.Store(&updateStatus{running: true, startedAt: time.Now(), failed: u.status().failed, willRetry: len(u.pending) > 0})
+	// The run counts as failed if it panics.
+	failed := true
+	defer func() { u.published.Store(&updateStatus{failed: failed, willRetry: len(u.pending) > 0}) }()
+	clear(u.pending)
+	err := u.restartStaleGroups(ctx, force)
+	if readFiles {
+		before := len(u.pending)
 		err = errors.Join(err, u.apply(ctx, force))
-		u.unfinished = len(u.waits) > before
+		u.unfinished = len(u.pending) > before
 	}
-	if len(u.waits) > 0 {
+	if len(u.pending) > 0 {
 		u.failures++
 	} else {
 		u.failures = 0
@@ -219,8 +237,8 @@ func (u *updater) do(ctx context.Context, files, force bool) {
 	failed = err != nil
 }
 
-// cancelled reports whether the run is to end.
-func (u *updater) cancelled() bool {
+// isCanceled reports whether a client has canceled the current update run.
+func (u *updater) isCanceled() bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	return u.cancel

@@ -21,7 +21,7 @@ func (w *world) idle() updateStatus {
 	supervisortest.Until(w.t, "no update is under way", func() bool {
 		u.mu.Lock()
 		defer u.mu.Unlock()
-		return !u.asked && !u.cancel && len(u.wake) == 0 && !u.status().running
+		return !u.isRequested && !u.cancel && len(u.wake) == 0 && !u.status().running
 	})
 	return u.status()
 }
@@ -39,7 +39,7 @@ func (w *world) flags() [3]bool {
 func (w *world) renew() {
 	w.files.mu.Lock()
 	defer w.files.mu.Unlock()
-	w.files.looked = time.Time{}
+	w.files.checkedAt = time.Time{}
 }
 
 func TestUpdate(t *testing.T) {
@@ -82,7 +82,7 @@ func TestUpdateLocked(t *testing.T) {
 	w.Update(false, false)
 	supervisortest.Until(t, "it waits", func() bool {
 		s := w.Device.update.status()
-		return !s.running && s.failed && s.waits
+		return !s.running && s.failed && s.willRetry
 	})
 	want(t, "pid", w.pids()["web"], before)
 	want(t, "flags", w.flags(), [3]bool{true, true, true})
@@ -105,7 +105,7 @@ func TestUpdateForced(t *testing.T) {
 	w.lock("web")
 	w.sup.Configure(strings.Replace(programs, "FOO=\"bar\"", "FOO=\"new\"", 1))
 	w.Update(false, false)
-	supervisortest.Until(t, "it waits", func() bool { s := w.Device.update.status(); return !s.running && s.waits })
+	supervisortest.Until(t, "it waits", func() bool { s := w.Device.update.status(); return !s.running && s.willRetry })
 	w.Update(true, false)
 	supervisortest.Until(t, "web is updated", func() bool { p := w.pids()["web"]; return p != 0 && p != before })
 	want(t, "status", w.idle(), updateStatus{})
@@ -118,7 +118,7 @@ func TestUpdateCancelled(t *testing.T) {
 	w.lock("web")
 	w.sup.Configure(strings.Replace(programs, "FOO=\"bar\"", "FOO=\"new\"", 1))
 	w.Update(false, false)
-	supervisortest.Until(t, "it waits", func() bool { s := w.Device.update.status(); return !s.running && s.waits })
+	supervisortest.Until(t, "it waits", func() bool { s := w.Device.update.status(); return !s.running && s.willRetry })
 	w.Update(false, true)
 	want(t, "status", w.idle(), updateStatus{failed: true})
 	w.unlock("web")
@@ -156,7 +156,7 @@ func TestBadFilesTouchNothing(t *testing.T) {
 
 // TestUpdateWithOneNumber has a new group with the number of an old one.
 func TestUpdateWithOneNumber(t *testing.T) {
-	w := newWorld(t, programs, func(c *Config) { c.Options.Apps = map[string]int{"web": number("new")} })
+	w := newWorld(t, programs, func(c *Config) { c.Options.Apps = map[string]int{"web": numericID("new")} })
 	w.sup.Configure(programs + "[program:new]\ncommand=PLAY idle\n")
 	w.Update(false, false)
 	supervisortest.Until(t, "it failed", func() bool { return w.Device.update.status().failed })
@@ -171,7 +171,7 @@ func TestUpdateOfRules(t *testing.T) {
 	w.Update(false, false)
 	<-read
 	supervisortest.Until(t, "it failed", func() bool { return w.Device.update.status().failed })
-	want(t, "waits", w.idle().waits, false)
+	want(t, "waits", w.idle().willRetry, false)
 	wantList(t, "notes", w.told(), []string{"error_service_configuration !"})
 }
 
@@ -209,7 +209,7 @@ func TestUpdateThatHalfFails(t *testing.T) {
 	w.Update(false, false)
 	supervisortest.Until(t, "it failed", func() bool {
 		s := w.Device.update.status()
-		return !s.running && s.failed && s.waits
+		return !s.running && s.failed && s.willRetry
 	})
 	want(t, "a", w.sup.Wait("grp:a", process.Running).PID, a)
 	if err := os.Rename(w.sup.Path("gone"), w.sup.Path("logs")); err != nil {
@@ -243,7 +243,7 @@ func TestUpdateForgets(t *testing.T) {
 	}
 	elsewhere(strings.Replace(programs, "order c", "order C", 1))
 	w.Update(false, false)
-	supervisortest.Until(t, "it failed", func() bool { s := w.Device.update.status(); return !s.running && s.waits })
+	supervisortest.Until(t, "it failed", func() bool { s := w.Device.update.status(); return !s.running && s.willRetry })
 	elsewhere(programs[:strings.Index(programs, "[group:grp]")])
 	w.Update(false, false)
 	supervisortest.Until(t, "it was given up", func() bool { return w.idle() == updateStatus{} })
@@ -262,7 +262,7 @@ func TestUpdateOfWhatIsGone(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, b *bubble) {
 		u := b.Device.update
 		if err := errors.Join(b.sup.RemoveGroup(t.Context(), "web"),
-			u.group(t.Context(), "web", false, u.replace)); err == nil {
+			u.updateGroup(t.Context(), "web", false, u.replace)); err == nil {
 			t.Error("there was nothing to replace")
 		}
 		if _, err := b.sup.Group("web"); err == nil {
@@ -290,7 +290,7 @@ func TestUpdateAndFlock(t *testing.T) {
 	}
 	w.sup.Configure(strings.Replace(programs, "FOO=\"bar\"", "FOO=\"new\"", 1))
 	w.Update(false, false)
-	supervisortest.Until(t, "it waits", func() bool { s := w.Device.update.status(); return !s.running && s.waits })
+	supervisortest.Until(t, "it waits", func() bool { s := w.Device.update.status(); return !s.running && s.willRetry })
 	want(t, "pid", w.pids()["web"], before)
 	f.Close() // the file stays
 	supervisortest.Until(t, "web is updated", func() bool { p := w.pids()["web"]; return p != 0 && p != before })
@@ -309,7 +309,7 @@ func TestUpdateAndLocksOfTheNode(t *testing.T) {
 	w.sup.Write("locks.balena/updates.lock", "")
 	w.sup.Configure(strings.NewReplacer("FOO=\"bar\"", "FOO=\"new\"", "order a", "order A").Replace(programs))
 	w.Update(false, false)
-	supervisortest.Until(t, "it waits", func() bool { s := w.Device.update.status(); return !s.running && s.waits })
+	supervisortest.Until(t, "it waits", func() bool { s := w.Device.update.status(); return !s.running && s.willRetry })
 	want(t, "pid", w.pids()["web"], before)
 	if err := os.Remove(legacy); err != nil {
 		t.Fatal(err)

@@ -8,16 +8,19 @@ import (
 	"github.com/supvisors/supvisors/internal/history"
 )
 
-// maxEvents is how many records a message has at most. The others are counted.
+// maxEvents is the maximum number of records in a message. Further records are only counted.
 const maxEvents = 50
 
-// batch is what one message tells.
+// batch holds the events of one message.
 type batch struct {
-	records []history.Record // the first ones
-	count   int              // of all
+	// records has at most maxEvents of the events.
+	records []history.Record
+	// count is the number of all events, including those that records has no room for.
+	count int
 }
 
-// add puts refusals behind all other records, so that a stranger cannot push a failure out of the message.
+// add appends a record, but keeps rejected requests last, so that an attacker cannot push a failure out of the
+// message.
 func (b *batch) add(r history.Record) {
 	b.count++
 	at := len(b.records)
@@ -30,7 +33,7 @@ func (b *batch) add(r history.Record) {
 	}
 }
 
-// followedBy returns both as one.
+// followedBy returns a new batch with the events of b and then those of later.
 func (b batch) followedBy(later batch) batch {
 	all := batch{records: slices.Clone(b.records), count: b.count + later.count - len(later.records)}
 	for _, r := range later.records {
@@ -44,12 +47,16 @@ const maxOvertaken = 3
 
 // backlog holds the events that a receiver has not accepted yet.
 type backlog struct {
-	failed    batch // was sent, and did not arrive
-	fresh     batch // has not been sent yet
-	overtaken int   // how often the receiver has accepted a newer message between two failures of failed
+	// failed has the events whose delivery was attempted and failed.
+	failed batch
+	// fresh has the events that have not been sent yet.
+	fresh batch
+	// overtaken counts how often the receiver accepted newer events and then rejected the failed batch again.
+	overtaken int
 
 	deliver func(batch) error
-	drop    func(batch, error) // is called for a message that will never arrive
+	// drop is called for a message that is given up.
+	drop func(batch, error)
 }
 
 func (b *backlog) empty() bool { return b.failed.count+b.fresh.count == 0 }
@@ -90,9 +97,10 @@ func (b *backlog) settle(sent batch, err error) error {
 	return nil
 }
 
-// keep makes unsent the whole backlog.
+// keep replaces the whole backlog with unsent, which becomes the failed batch.
 func (b *backlog) keep(unsent batch) {
-	if unsent.count != b.failed.count { // It is another message now, of which nothing is known.
+	// The failed batch has changed, so its earlier failures do not count.
+	if unsent.count != b.failed.count {
 		b.overtaken = 0
 	}
 	b.failed = unsent

@@ -17,12 +17,14 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// patience is how long a receiver may take for one message.
-const patience = 30 * time.Second
+// deliveryTimeout is how long a receiver may take for one message.
+const deliveryTimeout = 30 * time.Second
 
-// client follows a redirect only if that repeats the POST. After 301, 302 and 303 Go would ask with GET, and take the page that comes for a success.
+// client follows only redirects that repeat the POST. After 301, 302 and 303, net/http would send a GET, and
+// the resulting page would look like a successful delivery.
 var client = &http.Client{CheckRedirect: func(r *http.Request, before []*http.Request) error {
-	r.Header.Del("Referer") // It would reveal the secret address to the next server.
+	// The Referer header would reveal the secret URL to the next server.
+	r.Header.Del("Referer")
 	if r.Method != http.MethodPost || len(before) == maxRedirects {
 		return http.ErrUseLastResponse
 	}
@@ -33,7 +35,7 @@ const maxRedirects = 10
 
 // post sends a message to an address. The error is a [*statusError] or an [*unreachableError].
 func post(ctx context.Context, address secret.URL, m message) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, deliveryTimeout)
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, address.Reveal(), bytes.NewReader(m.json()))
 	if err != nil {
@@ -48,16 +50,17 @@ func post(ctx context.Context, address secret.URL, m message) error {
 	if resp.StatusCode/100 != 2 {
 		return newStatusError(resp, address)
 	}
-	_, _ = io.CopyN(io.Discard, resp.Body, maxBodyBytes) // The connection can then be used again.
+	// Drain the body so that the connection can be reused.
+	_, _ = io.CopyN(io.Discard, resp.Body, maxBodyBytes)
 	return nil
 }
 
-// run gives a message to the command of a receiver, on its standard input.
-func run(ctx context.Context, children *child.System, n config.Notify, m message) error {
+// runCommand runs the command of a receiver with the message on its standard input.
+func runCommand(ctx context.Context, children *child.System, n config.Notify, m message) error {
 	if refusal, ok := errors.AsType[*child.FeatureError](child.CheckFeature(ctx, children, child.Memfd)); ok {
 		return refusal
 	}
-	stdin, err := memory(m.Text + "\n")
+	stdin, err := newMemoryFile(m.Text + "\n")
 	if err != nil {
 		return err
 	}
@@ -68,7 +71,7 @@ func run(ctx context.Context, children *child.System, n config.Notify, m message
 		Line:    n.Command,
 		Env:     []string{"SUPVISORS_NODE=" + m.Node},
 		Stdin:   stdin,
-		Limit:   patience,
+		Limit:   deliveryTimeout,
 	})
 	if err != nil { // The error ends with output of the command, which may quote the address of a webhook.
 		return errors.New(secret.RedactCommand(sanitizeReason(err.Error(), addressesIn(n.Command)...)))
@@ -84,8 +87,8 @@ func addressesIn(command string) (addresses []secret.URL) {
 	return addresses
 }
 
-// memory returns a file that holds a text and no disk knows of.
-func memory(text string) (*os.File, error) {
+// newMemoryFile returns an anonymous in-memory file that contains text.
+func newMemoryFile(text string) (*os.File, error) {
 	fd, err := unix.MemfdCreate("notification", unix.MFD_CLOEXEC)
 	if err != nil {
 		return nil, os.NewSyscallError("memfd_create", err)

@@ -10,11 +10,12 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 )
 
-// stateFile keeps what each receiver knows.
+// stateFile stores how far each receiver has been notified.
 const stateFile = "notify.json"
 
-// delivered is what receivers know, by their names. It is on disk, so that the next daemon goes on from there.
-type delivered struct {
+// progress tracks which records and alarms each receiver has been sent. It is persisted, so that a restarted
+// daemon continues where the previous one stopped.
+type progress struct {
 	base *base.Base
 
 	mu    sync.Mutex
@@ -22,15 +23,18 @@ type delivered struct {
 }
 
 type state struct {
-	Told   map[string]int               `json:"told"`   // the number of the last record that was looked at
-	Alarms map[string]map[string]string `json:"alarms"` // by process: what was told of it last, until it runs again; missing in files of earlier releases
+	// Told has the ID of the last history record that was processed, by receiver name.
+	Told map[string]int `json:"told"`
+	// Alarms has, by receiver and process, the last alarm that was sent, until the process recovers. Files of
+	// earlier releases lack it.
+	Alarms map[string]map[string]string `json:"alarms"`
 
 	// Problems has the result of tracker.reported for the events conflict and problem. Earlier releases lack it.
 	Problems map[string]map[string]string `json:"problems"`
 }
 
-// open reads what receivers know.
-func (d *delivered) open(b *base.Base, receivers []config.Notify) {
+// open loads the state file, unless there are no receivers.
+func (d *progress) open(b *base.Base, receivers []config.Notify) {
 	d.base = b
 	if len(receivers) == 0 {
 		return
@@ -41,27 +45,29 @@ func (d *delivered) open(b *base.Base, receivers []config.Notify) {
 	d.keepOnly(receivers)
 }
 
-// keepOnly forgets all other receivers. A new one is told of what happens from now on, also by a later daemon. No receiver is served meanwhile.
-func (d *delivered) keepOnly(receivers []config.Notify) {
+// keepOnly forgets all receivers except the given ones. A new receiver starts at the current end of the
+// history, and that position is saved. No receiver may be served during the call.
+func (d *progress) keepOnly(receivers []config.Notify) {
 	before := d.state
 	d.state = state{Told: map[string]int{}, Alarms: map[string]map[string]string{}, Problems: before.Problems}
 	maps.DeleteFunc(d.state.Problems, func(event string, _ map[string]string) bool {
 		return !isWatched(receivers, event)
 	})
 	for _, n := range receivers {
-		told, known := before.Told[n.Name]
-		if last := d.base.History.Last(); !known || told > last { // the history was lost
-			told = last
+		position, known := before.Told[n.Name]
+		// A position beyond the last record means that the history was lost.
+		if last := d.base.History.Last(); !known || position > last {
+			position = last
 		}
-		d.state.Told[n.Name], d.state.Alarms[n.Name] = told, before.Alarms[n.Name]
+		d.state.Told[n.Name], d.state.Alarms[n.Name] = position, before.Alarms[n.Name]
 	}
 	if !maps.Equal(before.Told, d.state.Told) {
 		d.save()
 	}
 }
 
-// to returns what a receiver knows: up to which record, and of which processes it was told.
-func (d *delivered) to(name string) (last int, alarms map[string]string) {
+// position returns the ID of the last record processed for a receiver, and a copy of its active alarms.
+func (d *progress) position(name string) (last int, alarms map[string]string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	alarms = map[string]string{}
@@ -69,8 +75,9 @@ func (d *delivered) to(name string) (last int, alarms map[string]string) {
 	return d.state.Told[name], alarms
 }
 
-// keep notes that a receiver knows all up to a record. Without a message, it is written only if an alarm is over.
-func (d *delivered) keep(name string, last int, alarms map[string]string, sent bool) {
+// advance records that a receiver is up to date until record last. It writes the state file only if a message
+// was sent or the alarms have changed.
+func (d *progress) advance(name string, last int, alarms map[string]string, sent bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.state.Told[name] = last
@@ -82,14 +89,14 @@ func (d *delivered) keep(name string, last int, alarms map[string]string, sent b
 }
 
 // problems returns the problems that were reported for an event and still exist.
-func (d *delivered) problems(event string) map[string]string {
+func (d *progress) problems(event string) map[string]string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.state.Problems[event]
 }
 
 // keepProblems stores the reported problems of an event if they have changed. It takes ownership of the map.
-func (d *delivered) keepProblems(event string, reported map[string]string) {
+func (d *progress) keepProblems(event string, reported map[string]string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if maps.Equal(d.state.Problems[event], reported) {
@@ -102,6 +109,6 @@ func (d *delivered) keepProblems(event string, reported map[string]string) {
 	d.save()
 }
 
-func (d *delivered) save() {
+func (d *progress) save() {
 	d.base.State.Keep(stateFile, d.state)
 }

@@ -14,14 +14,15 @@ import (
 // maxText bounds the text of a message, in bytes: Discord refuses more than 2,000 characters, Telegram more than 4,096.
 const maxText = 1900
 
-// message is what a receiver gets. Chats show its text.
+// message is the JSON body that a receiver gets. Chat services display its Text.
 type message struct {
 	Text   string           `json:"text"`
 	Node   string           `json:"node"`
 	Events []history.Record `json:"events"`
 }
 
-// newMessage tells as many events as its text has room for, and counts the others. clean makes the text of an event one line.
+// newMessage lists as many events as fit into maxText, and counts the rest. clean must turn the text of an
+// event into a single line.
 func newMessage(node string, b batch, clean func(string) string) message {
 	text := clean(node) + ": "
 	if b.count > 1 {
@@ -49,11 +50,12 @@ func newMessage(node string, b batch, clean func(string) string) message {
 }
 
 func (m message) json() []byte {
-	data, _ := json.Marshal(m) // texts and numbers always have a form
+	data, _ := json.Marshal(m) // Strings and numbers always marshal.
 	return data
 }
 
-// plainText keeps a text in its line: a login name may hold anything.
+// plainText replaces control characters and line separators with spaces. Events can contain untrusted text,
+// such as a login name.
 func plainText(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) || r == '\u2028' || r == '\u2029' {
@@ -64,11 +66,12 @@ func plainText(text string) string {
 }
 
 var (
-	entities = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;") // as Slack wants them
+	// entities escapes the characters that Slack treats as markup.
+	entities = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 	everyone = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)@(everyone|here|channel|all)\b`) })
 )
 
-// chatText is plainText in which a chat finds no markup, and no word that calls all its members.
+// chatText is like plainText, but also escapes chat markup and defuses mentions such as @everyone.
 func chatText(text string) string {
 	return entities.Replace(everyone().ReplaceAllString(plainText(text), "@\u200b$1"))
 }

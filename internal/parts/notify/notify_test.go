@@ -31,10 +31,10 @@ import (
 func TestMain(m *testing.M) { supervisortest.Main(m, nil) }
 
 func TestWants(t *testing.T) {
-	w := &watcher{
-		when:  []string{config.NotifyFatal, config.NotifyFlapping, config.NotifyRecovered, config.NotifyNodeLost},
-		names: []string{"web:*", "db"},
-		told:  map[string]string{},
+	w := &recordFilter{
+		when:         []string{config.NotifyFatal, config.NotifyFlapping, config.NotifyRecovered, config.NotifyNodeLost},
+		names:        []string{"web:*", "db"},
+		activeAlarms: map[string]string{},
 	}
 	for i, tt := range []struct {
 		r    history.Record

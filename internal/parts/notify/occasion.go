@@ -8,21 +8,23 @@ import (
 	"github.com/supvisors/supvisors/internal/process/pattern"
 )
 
-// watcher finds what one receiver wants to know among the records of the history.
-type watcher struct {
+// recordFilter selects the history records that one receiver has subscribed to.
+type recordFilter struct {
 	when  []string
 	names pattern.List
-	told  map[string]string // by the name of a process: the alarm that was told of it, until it is well again
+	// activeAlarms has the last alarm that was sent for each process name, until the process recovers.
+	activeAlarms map[string]string
 }
 
-// lasting are the alarms that several records have before they are over.
-var lasting = []string{config.NotifyFlapping, config.NotifyUnhealthy}
+// ongoingAlarms are the alarms that repeat in several records while the condition lasts. They are sent only
+// once.
+var ongoingAlarms = []string{config.NotifyFlapping, config.NotifyUnhealthy}
 
-// maxAlarms bounds told: a process may be removed that never ran again.
+// maxAlarms limits the size of activeAlarms, because a process may be removed without ever recovering.
 const maxAlarms = 10_000
 
-// wants reports whether a record is to be told. Records come in their order.
-func (w *watcher) wants(r *history.Record) bool {
+// wants reports whether a record should be sent, and updates activeAlarms. Records must be passed in order.
+func (w *recordFilter) wants(r *history.Record) bool {
 	if r.Kind == history.Problem {
 		return w.wantsProblem(r)
 	}
@@ -32,7 +34,7 @@ func (w *watcher) wants(r *history.Record) bool {
 	if !w.names.Has(r.Name) {
 		return false
 	}
-	before := w.told[r.Name]
+	before := w.activeAlarms[r.Name]
 	recoveredState := "RUNNING"
 	if r.Job && before == config.NotifyExited { // The next run of a job may fail too.
 		recoveredState = "EXITED"
@@ -41,33 +43,34 @@ func (w *watcher) wants(r *history.Record) bool {
 	isSelected := w.selects(r.Alarm) || isFailedRun && w.selects(config.NotifyJobFailed)
 	switch {
 	case r.Alarm == "" && r.State == recoveredState:
-		delete(w.told, r.Name)
+		delete(w.activeAlarms, r.Name)
 		return before != "" && w.selects(config.NotifyRecovered)
-	case !isSelected || before == r.Alarm && slices.Contains(lasting, r.Alarm):
+	case !isSelected || before == r.Alarm && slices.Contains(ongoingAlarms, r.Alarm):
 		return false
 	}
-	for name := range w.told {
-		if len(w.told) < maxAlarms {
+	for name := range w.activeAlarms {
+		if len(w.activeAlarms) < maxAlarms {
 			break
 		}
-		delete(w.told, name)
+		delete(w.activeAlarms, name)
 	}
-	w.told[r.Name] = r.Alarm
+	w.activeAlarms[r.Name] = r.Alarm
 	return true
 }
 
-// wantsProblem reports whether an error of doctor is to be sent. It is not if the receiver has got it as another event.
-func (w *watcher) wantsProblem(r *history.Record) bool {
+// wantsProblem reports whether an error found by the doctor command should be sent. It returns false if the
+// receiver already got the same problem as another event.
+func (w *recordFilter) wantsProblem(r *history.Record) bool {
 	switch {
 	case r.Name != "" && !w.names.Has(r.Name):
 		return false
 	case r.Repeats == config.NotifyNodeLost && w.selects(config.NotifyNodeLost):
 		return false
-	case r.Repeats != "" && w.told[r.Name] == r.Repeats:
+	case r.Repeats != "" && w.activeAlarms[r.Name] == r.Repeats:
 		return false
 	}
 	return w.selects(r.Alarm) || w.selects(config.NotifyProblem)
 }
 
-// selects reports whether the option when has an event.
-func (w *watcher) selects(event string) bool { return slices.Contains(w.when, event) }
+// selects reports whether the receiver's option "when" lists the event.
+func (w *recordFilter) selects(event string) bool { return slices.Contains(w.when, event) }

@@ -14,27 +14,29 @@ import (
 	"github.com/supvisors/supvisors/internal/history"
 )
 
-// lookPause is how long records may come together before they are looked at.
-const lookPause = 100 * time.Millisecond
+// batchDelay is how long new history records accumulate before they are read.
+const batchDelay = 100 * time.Millisecond
 
 // The pauses between attempts to reach a receiver double from the first to the last.
 const firstRetry, lastRetry = 5 * time.Second, 10 * time.Minute
 
-// Part tells the receivers of [notify:x].
+// Part sends notifications to the receivers that the [notify:x] sections configure.
 type Part struct {
-	base      *base.Base
-	log       *slog.Logger
-	delivered delivered
-	receivers atomic.Pointer[[]*receiver] // those that are being served
-	reread    chan struct{}               // has a token after the daemon has read its configuration again
+	base     *base.Base
+	log      *slog.Logger
+	progress progress
+	// receivers has the receivers of the current configuration.
+	receivers atomic.Pointer[[]*receiver]
+	// reread is signaled after the daemon has read its configuration again.
+	reread chan struct{}
 }
 
-// Open implements daemon.Part.
+// Open implements base.Part.
 func (p *Part) Open(b *base.Base) error {
 	p.base = b
 	p.log = b.Log.Logger
 	p.reread = make(chan struct{}, 1)
-	p.delivered.open(b, b.Supervisor.Loaded().Notify)
+	p.progress.open(b, b.Supervisor.Loaded().Notify)
 	p.receivers.Store(new([]*receiver))
 	p.setReceivers(b.Supervisor.Loaded().Notify)
 	b.OnReread(func(cfg *config.Config) {
@@ -59,7 +61,8 @@ func (p *Part) setReceivers(sections []config.Notify) {
 	p.receivers.Store(&receivers)
 }
 
-// Run implements daemon.Part. If a reread changes the receivers, all of them go on as after a restart of the daemon.
+// Run implements base.Part. If a reread changes the receivers, Run restarts all of them from their saved
+// positions.
 func (p *Part) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		receivers := *p.receivers.Load()
@@ -67,7 +70,7 @@ func (p *Part) Run(ctx context.Context) {
 		for i, r := range receivers {
 			sections[i] = r.Notify
 		}
-		p.delivered.keepOnly(sections)
+		p.progress.keepOnly(sections)
 
 		serving, stop := context.WithCancel(ctx)
 		var all sync.WaitGroup
@@ -98,22 +101,23 @@ func isWatched(sections []config.Notify, event string) bool {
 	})
 }
 
-// Close implements daemon.Part.
+// Close implements base.Part.
 func (p *Part) Close() error { return nil }
 
-// serve tells one receiver until ctx ends. What it was not told by then is for the next daemon.
+// serve sends notifications to one receiver until ctx ends. Unsent records are delivered after the next start.
 func (p *Part) serve(ctx context.Context, n *receiver) {
 	h := p.base.History
-	seen, told := p.delivered.to(n.Name)
-	w := &watcher{when: n.When, names: n.Names, told: told}
+	seen, alarms := p.progress.position(n.Name)
+	w := &recordFilter{when: n.When, names: n.Names, activeAlarms: alarms}
 	waiting := &backlog{
 		deliver: func(b batch) error { return p.deliver(ctx, n, b) },
 		drop: func(b batch, err error) {
 			p.log.Error("notify:"+n.Name+" refuses a message, which is dropped", "error", err, "events", b.count)
 		},
 	}
-	look := func() {
-		last := h.Last() // a record that cannot be read is not waited for
+	readNewRecords := func() {
+		// Advance to the last record even if some records cannot be read.
+		last := h.Last()
 		for _, r := range h.Select(history.Query{After: seen}) {
 			last = max(last, r.ID)
 			if w.wants(&r) {
@@ -122,14 +126,14 @@ func (p *Part) serve(ctx context.Context, n *receiver) {
 		}
 		seen = last
 	}
-	for h.Wait(ctx, seen) == nil && rest(ctx, lookPause) {
-		look()
+	for h.Wait(ctx, seen) == nil && sleep(ctx, batchDelay) {
+		readNewRecords()
 		sent := !waiting.empty()
 		if sent {
-			if !rest(ctx, n.Gather) {
+			if !sleep(ctx, n.Gather) {
 				return
 			}
-			look()
+			readNewRecords()
 		}
 		for pause := firstRetry; !waiting.empty(); pause = min(2*pause, lastRetry) {
 			err := waiting.send()
@@ -147,13 +151,13 @@ func (p *Part) serve(ctx context.Context, n *receiver) {
 			case <-ctx.Done():
 				return
 			}
-			look()
+			readNewRecords()
 		}
-		p.delivered.keep(n.Name, seen, w.told, sent)
+		p.progress.advance(n.Name, seen, w.activeAlarms, sent)
 	}
 }
 
-// signal leaves a token in c, unless c has one already.
+// signal sends on c without blocking. It does nothing if a signal is already pending.
 func signal(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:
@@ -161,8 +165,8 @@ func signal(c chan<- struct{}) {
 	}
 }
 
-// rest waits, and reports whether ctx goes on.
-func rest(ctx context.Context, d time.Duration) bool {
+// sleep waits for d. It returns false if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()
 	select {

@@ -35,7 +35,7 @@ var (
 // watchConflicts records the conflicts of the cluster in the history until ctx ends. It wakes only when the view of
 // the cluster changes or a conflict is due.
 func (p *Part) watchConflicts(ctx context.Context) {
-	t := newTracker(conflictDelay, p.delivered.problems(config.NotifyConflict), time.Now())
+	t := newTracker(conflictDelay, p.progress.problems(config.NotifyConflict), time.Now())
 	watch := p.base.Cluster.Watch(1)
 	defer watch.Close()
 	for {
@@ -79,7 +79,7 @@ func openConflicts(view *cluster.View) []doctor.Problem {
 
 // watchErrors records the other errors of doctor in the history until ctx ends.
 func (p *Part) watchErrors(ctx context.Context) {
-	t := newTracker(problemDelay, p.delivered.problems(config.NotifyProblem), time.Now())
+	t := newTracker(problemDelay, p.progress.problems(config.NotifyProblem), time.Now())
 	for {
 		lastRecord := p.base.History.Last()
 		result := make(chan []doctor.Problem, 1)
@@ -97,7 +97,7 @@ func (p *Part) watchErrors(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		if !rest(ctx, minScanInterval) {
+		if !sleep(ctx, minScanInterval) {
 			return
 		}
 		if t.nextDeadline().IsZero() {
@@ -142,7 +142,7 @@ func (p *Part) recordProblems(t *tracker, event string, found []doctor.Problem, 
 	for _, problem := range t.observe(found, time.Now()) {
 		p.base.History.Add(problemRecord(problem, event, view))
 	}
-	p.delivered.keepProblems(event, t.reported())
+	p.progress.keepProblems(event, t.reported())
 }
 
 // problemRecord returns the history record of a problem. The view is nil on a standalone node.

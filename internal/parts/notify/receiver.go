@@ -24,8 +24,10 @@ const probeTimeout = 3 * time.Second
 // receiver is one [notify:x] section with the outcome of its last delivery.
 type receiver struct {
 	config.Notify
-	lastError atomic.Pointer[error] // nil unless the last delivery failed
-	retryNow  chan struct{}         // has a token after a test message has ended a failure
+	// lastError is nil unless the last delivery failed.
+	lastError atomic.Pointer[error]
+	// retryNow is signaled when a test message reaches a receiver that was failing.
+	retryNow chan struct{}
 }
 
 // deliver sends one message and records the outcome.
@@ -35,7 +37,7 @@ func (p *Part) deliver(ctx context.Context, r *receiver, b batch) error {
 	if r.URL != "" {
 		err = post(ctx, r.URL, newMessage(node, b, chatText))
 	} else {
-		err = run(ctx, p.base.Children, r.Notify, newMessage(node, b, plainText))
+		err = runCommand(ctx, p.base.Children, r.Notify, newMessage(node, b, plainText))
 	}
 	switch {
 	case err == nil:

@@ -57,7 +57,7 @@ func TestTemporaryErrorDropsNoMessage(t *testing.T) {
 // newBubblePart returns a part without a supervisor, for a test in a synctest bubble.
 func newBubblePart(n *node, section config.Notify) *Part {
 	p := &Part{base: &base.Base{State: n.state, History: n.history}, log: slog.New(slog.DiscardHandler)}
-	p.delivered.open(p.base, []config.Notify{section})
+	p.progress.open(p.base, []config.Notify{section})
 	p.receivers.Store(new([]*receiver))
 	p.setReceivers([]config.Notify{section})
 	return p

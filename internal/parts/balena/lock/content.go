@@ -9,19 +9,20 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// maxContent bounds what is read of a lock file, in bytes.
+// maxContent limits how much of a lock file is read, in bytes.
 const maxContent = 256
 
-// owner is what a daemon writes into its own lock files.
+// owner identifies the daemon that created a lock file. The daemon writes it into the file.
 type owner struct {
-	pid  int
-	boot string // id of the boot of the host
+	pid int
+	// boot is the kernel's boot ID, which changes with each reboot.
+	boot string
 }
 
 // String returns the content of a lock file of the owner.
 func (o owner) String() string { return fmt.Sprintf("supvisors %d %s\n", o.pid, o.boot) }
 
-// parseOwner reads the content of a lock file; false for one that no daemon wrote.
+// parseOwner parses the content of a lock file. It returns false if no daemon wrote the content.
 func parseOwner(content string) (owner, bool) {
 	words := strings.Split(strings.TrimSuffix(content, "\n"), " ")
 	if len(words) != 3 || words[0] != "supvisors" || words[2] == "" || strings.ContainsAny(words[2], "\n\r\t") {
@@ -34,9 +35,9 @@ func parseOwner(content string) (owner, bool) {
 	return owner{pid: pid, boot: words[2]}, true
 }
 
-// gone reports whether the daemon that wrote the content is no more. self asks before it has locked anything: what bears its own pid is
-// from a former life.
-func (o owner) gone(self owner) bool {
+// isDead reports whether the daemon o has exited. It is called only for locks that self does not hold, so a
+// lock with the pid of self was left by an earlier daemon.
+func (o owner) isDead(self owner) bool {
 	if o.boot != self.boot || o.pid == self.pid {
 		return true
 	}

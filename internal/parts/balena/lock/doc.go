@@ -1,8 +1,13 @@
-// Package lock keeps the update locks of a node as files: while an application holds its lock, nothing stops it for an update.
+// Package lock implements balena's update locks as files. While an application holds its lock, the daemon does
+// not stop the application for an update. Start reading at [Locks] and [Locks.Acquire].
 //
-// It guarantees that a lock is taken exclusively or not at all, that several locks are taken all together or not at all, that a lock which an
-// application took is never removed unless that is forced, and that what a dead daemon left behind does not lock for ever. It follows no
-// symbolic link below its directory and never waits: neither for a lock nor for what an application puts in the place of one (a pipe, say).
+// The package guarantees that:
 //
-// Everything may be called from any goroutine. Noticing a change costs nothing while nothing changes: the kernel tells.
+//   - Locks are exclusive, and a set of locks is acquired completely or not at all.
+//   - A lock that an application holds is removed only by force.
+//   - A lock file left by a dead daemon does not block forever.
+//   - Symbolic links below the lock directory are not followed.
+//   - No call blocks on a lock, or on something that an application puts in its place, such as a pipe.
+//
+// All functions are safe for concurrent use. [Watch] uses inotify, so it costs nothing while no lock changes.
 package lock

@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// held reports whether a lock is held. One that cannot be examined counts as held.
-func (l *Locks) held(p place, mode Mode) bool {
+// isHeld reports whether a lock is held. A lock that cannot be examined counts as held.
+func (l *Locks) isHeld(p location, mode Mode) bool {
 	st, err := p.stat()
 	switch {
 	case errors.Is(err, unix.ENOENT):
@@ -18,13 +18,14 @@ func (l *Locks) held(p place, mode Mode) bool {
 	case err != nil || mode == Exists || st.Mode&unix.S_IFMT != unix.S_IFREG:
 		return true
 	}
-	// In a container the kernel lists only flocks that a process of the container has taken and still lives: not that of
-	// "exec 9>file; flock 9" in a shell, nor those of other containers.
-	return listed(st) || l.contained && l.refused(p, st)
+	// In a container, /proc/locks lists only the flocks of living processes of that container. It misses those
+	// of other containers, and the flock of "exec 9>file; flock 9" in a shell.
+	return isInProcLocks(st) || l.inContainer && l.isFlockBusy(p, st)
 }
 
-// listed reports whether the kernel lists a flock of a file.
-func listed(st unix.Stat_t) bool {
+// isInProcLocks reports whether /proc/locks lists a flock on the file. It returns true if /proc/locks is
+// unreadable.
+func isInProcLocks(st unix.Stat_t) bool {
 	table, err := os.ReadFile("/proc/locks")
 	if err != nil {
 		return true
@@ -39,20 +40,20 @@ func listed(st unix.Stat_t) bool {
 	return false
 }
 
-// refused tries to share a flock for a moment, and reports whether that is refused. It keeps the file open for the next time, because
-// inotify would report each close to Watch, which then looks again.
-func (l *Locks) refused(p place, st unix.Stat_t) bool {
-	file := l.tried[p.path]
+// isFlockBusy briefly tries to take a shared flock, and reports whether that fails. It keeps the file open for
+// the next call, because closing it would wake Watch through inotify, which would call isFlockBusy again.
+func (l *Locks) isFlockBusy(p location, st unix.Stat_t) bool {
+	file := l.probeFiles[p.path]
 	var now unix.Stat_t
 	if file == nil || unix.Fstat(int(file.Fd()), &now) != nil || now.Ino != st.Ino || now.Dev != st.Dev {
 		file.Close()
-		delete(l.tried, p.path)
+		delete(l.probeFiles, p.path)
 		fd, err := unix.Openat(p.dir, p.name, unix.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
 		if err != nil {
 			return true
 		}
 		file = os.NewFile(uintptr(fd), p.path)
-		l.tried[p.path] = file
+		l.probeFiles[p.path] = file
 	}
 	if unix.Flock(int(file.Fd()), unix.LOCK_SH|unix.LOCK_NB) != nil {
 		return true

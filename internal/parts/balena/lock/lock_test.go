@@ -494,7 +494,7 @@ func TestHeldIsNoChange(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l.mine, l.contained = map[string]bool{}, true // as if a program had it
+	l.ownPaths, l.inContainer = map[string]bool{}, true // as if a program had it
 	queue, err := unix.InotifyInit1(unix.IN_CLOEXEC | unix.IN_NONBLOCK)
 	if err != nil {
 		t.Fatal(err)
@@ -519,7 +519,7 @@ func TestHeldIsNoChange(t *testing.T) {
 	}
 	unix.Read(queue, make([]byte, 4096)) // the release is a change
 	look(false)
-	if err := unix.Flock(int(l.tried[l.Path("web")].Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
+	if err := unix.Flock(int(l.probeFiles[l.Path("web")].Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
 		t.Errorf("looking has left a lock: %v", err)
 	}
 }

@@ -18,40 +18,50 @@ import (
 // fileName is the name of every lock file.
 const fileName = "updates.lock"
 
-// LegacyFiles are the lock files of Resin and balena: here, where applications share /tmp, they lock all of them.
+// LegacyFiles are the lock file paths of Resin and balena. Applications share /tmp here, so these files lock
+// all applications.
 var LegacyFiles = []string{"/tmp/balena/updates.lock", "/tmp/resin/resin-updates.lock"}
 
-// Config says where the locks are.
+// Config specifies where the lock files are and how they work.
 type Config struct {
-	Dir    string   // lock_dir, with a directory for each application; "" is DefaultDir
-	Mode   Mode     // lock_mode
-	Legacy []string // files that lock all applications while they exist, such as LegacyFiles; this package makes only their directories
+	// Dir is the option lock_dir, which gets a subdirectory for each application. If empty, DefaultDir is used.
+	Dir string
+	// Mode is the option lock_mode.
+	Mode Mode
+	// Legacy lists files that lock all applications while they exist, such as LegacyFiles. This package creates
+	// only their directories.
+	Legacy []string
 }
 
-// Mode says when a lock file is held.
+// Mode specifies when a lock file counts as held.
 type Mode int
 
 // The values of lock_mode.
 const (
-	Exists Mode = iota // as long as the file exists
-	Flock              // while a process holds a flock(2) on it, as the command flock does, which leaves the file behind
+	// Exists means that the lock is held while the file exists.
+	Exists Mode = iota
+	// Flock means that the lock is held while a process has a flock(2) on the file. This suits the flock
+	// command, which leaves the file behind.
+	Flock
 )
 
-// App is an application and its processes. Each process may have a directory of its own, with its name, inside the directory of the application: a lock in
-// there locks the application as well.
+// App names an application and its processes. Each process may have a subdirectory of its name in the
+// application's lock directory. A lock file there also locks the application.
 type App struct {
 	Name      string
 	Processes []string
 }
 
-// Held tells that an application is locked.
+// Held is the error for an application that is locked.
 type Held struct {
-	App  string
-	Path string // of the file
-	Own  bool   // the lock is this daemon's, or another daemon's
+	App string
+	// Path is the path of the lock file.
+	Path string
+	// Own is true if this daemon or another daemon holds the lock, rather than the application.
+	Own bool
 }
 
-// Error says which file locks what.
+// Error names the application and its lock file.
 func (e *Held) Error() string {
 	if e.Own {
 		return fmt.Sprintf("%s is being updated (%s)", e.App, e.Path)
@@ -59,19 +69,25 @@ func (e *Held) Error() string {
 	return fmt.Sprintf("%s holds %s", e.App, e.Path)
 }
 
-// Locks are the update locks of a node.
+// Locks manages the update locks of a node.
 type Locks struct {
-	cfg       Config
-	self      owner
-	contained bool // it has the pids of a container
+	cfg  Config
+	self owner
+	// inContainer is true if the daemon runs in the PID namespace of a container.
+	inContainer bool
 
-	mu    sync.Mutex          // so that the daemon does not come across itself, and of:
-	mine  map[string]bool     // paths of the locks that are taken here
-	tried map[string]*os.File // by path, see refused
-	pins  []*os.File          // see Pin
+	// mu guards the fields below, and keeps the daemon's own lock operations from interfering with each other.
+	mu sync.Mutex
+	// ownPaths has the paths of the locks that this daemon holds.
+	ownPaths map[string]bool
+	// probeFiles has the files that isFlockBusy keeps open, by path.
+	probeFiles map[string]*os.File
+	// pins are the handles that Pin holds until Close.
+	pins []*os.File
 }
 
-// DefaultDir returns where the locks are without lock_dir: below /run for root, below the directory of temporary files for others.
+// DefaultDir returns the default of lock_dir: below /run for root, and below the temporary directory for other
+// users.
 func DefaultDir() string {
 	if uid := os.Geteuid(); uid != 0 {
 		return filepath.Join(os.TempDir(), fmt.Sprintf("supvisors-%d", uid), "locks")
@@ -79,8 +95,8 @@ func DefaultDir() string {
 	return "/run/supvisors/locks"
 }
 
-// Open makes the directory of the locks. The error tells why it cannot be used: its owner, and the owner of its parent, must be root or the user of the
-// daemon.
+// Open creates the lock directory. It fails unless the directory and its parent belong to root or to the
+// daemon's user.
 func Open(cfg Config) (*Locks, error) {
 	if cfg.Dir == "" {
 		cfg.Dir = DefaultDir()
@@ -102,21 +118,22 @@ func Open(cfg Config) (*Locks, error) {
 		}
 	}
 	return &Locks{
-		cfg:       cfg,
-		self:      owner{pid: os.Getpid(), boot: boot},
-		contained: !leftover.HostPIDs(),
-		mine:      map[string]bool{},
-		tried:     map[string]*os.File{},
+		cfg:         cfg,
+		self:        owner{pid: os.Getpid(), boot: boot},
+		inContainer: !leftover.HostPIDs(),
+		ownPaths:    map[string]bool{},
+		probeFiles:  map[string]*os.File{},
 	}, nil
 }
 
-// Path returns the lock file of an application, the one that its processes are told of.
+// Path returns the path of an application's lock file, which its processes get in their environment.
 func (l *Locks) Path(app string) string { return filepath.Join(l.cfg.Dir, app, fileName) }
 
 // Dir returns the directory of the locks.
 func (l *Locks) Dir() string { return l.cfg.Dir }
 
-// Prepare makes the directory of an application, where every user may make a lock, and removes what a dead daemon left there.
+// Prepare creates the world-writable lock directory of an application, and removes the lock files of dead
+// daemons.
 func (l *Locks) Prepare(app App) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -128,7 +145,7 @@ func (l *Locks) Prepare(app App) error {
 		return fmt.Errorf("lock directory %s: %w", l.cfg.Dir, err)
 	}
 	defer unix.Close(base)
-	if err := makeOpen(base, app.Name); err != nil {
+	if err := mkdirShared(base, app.Name); err != nil {
 		return fmt.Errorf("lock directory of %s: %w", app.Name, err)
 	}
 	places, err := l.open(base, app)
@@ -137,7 +154,7 @@ func (l *Locks) Prepare(app App) error {
 	}
 	defer places.close()
 	for _, p := range places {
-		if o, ours := p.owner(); ours && !l.mine[p.path] && o.gone(l.self) {
+		if o, ours := p.owner(); ours && !l.ownPaths[p.path] && o.isDead(l.self) {
 			if err := p.remove(); err != nil {
 				return err
 			}
@@ -146,11 +163,11 @@ func (l *Locks) Prepare(app App) error {
 	return nil
 }
 
-// PrepareLegacy makes the directories of the files that lock all applications: programs expect them.
+// PrepareLegacy creates the directories of the legacy lock files, because programs expect them to exist.
 func (l *Locks) PrepareLegacy() error {
 	var failed []error
 	for _, path := range l.cfg.Legacy {
-		if err := safepath.At(filepath.Dir(path), makeOpen); err != nil {
+		if err := safepath.At(filepath.Dir(path), mkdirShared); err != nil {
 			failed = append(failed, fmt.Errorf("lock directory %s: %w", filepath.Dir(path), err))
 		}
 	}
@@ -188,15 +205,15 @@ func (l *Locks) Close() {
 	l.pins = nil
 }
 
-// makeOpen makes a directory where every user may make a file, and leaves one that is there as it is.
-func makeOpen(base int, name string) error {
+// mkdirShared creates a world-writable, sticky directory. It leaves an existing directory unchanged.
+func mkdirShared(base int, name string) error {
 	if err := unix.Mkdirat(base, name, 0o1777); err != nil {
 		if errors.Is(err, unix.EEXIST) {
 			return nil
 		}
 		return err
 	}
-	// the umask may have kept some of the mode from it
+	// Set the mode again, because the umask may have cleared some bits.
 	fd, err := unix.Openat(base, name, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return err
@@ -205,25 +222,26 @@ func makeOpen(base int, name string) error {
 	return unix.Fchmod(fd, 0o1777)
 }
 
-// Held returns what locks an application, nil when nothing does. It takes nothing.
+// Held returns the lock that blocks an application, or nil if there is none. It does not acquire the lock.
 func (l *Locks) Held(app App) *Held {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	legacy := l.legacy()
+	legacy := l.openLegacyLocations()
 	defer legacy.close()
 	for _, p := range legacy {
-		if l.held(p, Exists) {
+		if l.isHeld(p, Exists) {
 			return &Held{App: app.Name, Path: p.path}
 		}
 	}
-	places, err := l.places(app)
+	places, err := l.openLocations(app)
 	if err != nil {
-		return &Held{App: app.Name, Path: l.Path(app.Name)} // what cannot be seen cannot be taken
+		// A lock that cannot be examined cannot be acquired either.
+		return &Held{App: app.Name, Path: l.Path(app.Name)}
 	}
 	defer places.close()
 	for _, p := range places {
-		if l.held(p, l.cfg.Mode) {
-			own := l.mine[p.path]
+		if l.isHeld(p, l.cfg.Mode) {
+			own := l.ownPaths[p.path]
 			if l.cfg.Mode == Exists && !own {
 				_, own = p.owner()
 			}
@@ -233,18 +251,19 @@ func (l *Locks) Held(app App) *Held {
 	return nil
 }
 
-// legacy opens the directories of the files that lock all applications, where there are any.
-func (l *Locks) legacy() (all places) {
+// openLegacyLocations opens the directories of the legacy lock files, skipping those that cannot be opened.
+func (l *Locks) openLegacyLocations() (all locations) {
 	for _, path := range l.cfg.Legacy {
 		if dir, err := openDirByPath(filepath.Dir(path)); err == nil {
-			all = append(all, place{dir: dir, name: filepath.Base(path), path: path})
+			all = append(all, location{dir: dir, name: filepath.Base(path), path: path})
 		}
 	}
 	return all
 }
 
-// places opens the directories where there may be locks of an application. An application without a directory has none.
-func (l *Locks) places(app App) (places, error) {
+// openLocations opens the directories that may contain locks of an application. It returns none if the
+// application has no lock directory.
+func (l *Locks) openLocations(app App) (locations, error) {
 	if err := checkName(app.Name); err != nil {
 		return nil, err
 	}
@@ -256,7 +275,7 @@ func (l *Locks) places(app App) (places, error) {
 	return l.open(base, app)
 }
 
-func (l *Locks) open(base int, app App) (places, error) {
+func (l *Locks) open(base int, app App) (locations, error) {
 	dir, err := openDir(base, app.Name)
 	if errors.Is(err, unix.ENOENT) {
 		return nil, nil
@@ -264,7 +283,7 @@ func (l *Locks) open(base int, app App) (places, error) {
 	if err != nil {
 		return nil, fmt.Errorf("lock directory of %s: %w", app.Name, err)
 	}
-	all := places{{dir: dir, name: fileName, path: l.Path(app.Name)}}
+	all := locations{{dir: dir, name: fileName, path: l.Path(app.Name)}}
 	for _, name := range app.Processes {
 		if checkName(name) != nil || name == fileName {
 			continue
@@ -272,8 +291,9 @@ func (l *Locks) open(base int, app App) (places, error) {
 		sub, err := openDir(dir, name)
 		switch {
 		case err == nil:
-			all = append(all, place{dir: sub, name: fileName, path: filepath.Join(l.cfg.Dir, app.Name, name, fileName)})
-		case errors.Is(err, unix.ENOENT), errors.Is(err, unix.ENOTDIR), errors.Is(err, unix.ELOOP): // not a directory of a process
+			all = append(all, location{dir: sub, name: fileName, path: filepath.Join(l.cfg.Dir, app.Name, name, fileName)})
+		// The process has no lock directory of its own.
+		case errors.Is(err, unix.ENOENT), errors.Is(err, unix.ENOTDIR), errors.Is(err, unix.ELOOP):
 		default:
 			all.close()
 			return nil, fmt.Errorf("lock directory of %s: %w", name, err)
@@ -282,7 +302,7 @@ func (l *Locks) open(base int, app App) (places, error) {
 	return all, nil
 }
 
-// openDir opens a directory for the calls that are relative to it. A symbolic link is none.
+// openDir opens a directory for use with the *at system calls. It does not follow a symbolic link.
 func openDir(at int, name string) (int, error) {
 	return unix.Openat(at, name, unix.O_PATH|unix.O_DIRECTORY|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)
 }
@@ -296,7 +316,7 @@ func openDirByPath(path string) (fd int, err error) {
 	return fd, err
 }
 
-// checkName refuses names that are no names of one directory.
+// checkName returns an error unless name is valid as a single path element.
 func checkName(name string) error {
 	if name == "" || name == "." || name == ".." || len(name) > 255 || strings.ContainsAny(name, "/\x00") {
 		return fmt.Errorf("lock of %q: not a name of a directory", name)

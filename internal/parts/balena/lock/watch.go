@@ -10,24 +10,27 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// settle is how long after the kernel has told of a close the flock of the file is looked at once more: it goes a moment later.
-const settle = 50 * time.Millisecond
+// recheckDelay is the time after an inotify event at which the flocks are checked again. The kernel releases a
+// flock slightly after it reports the close.
+const recheckDelay = 50 * time.Millisecond
 
-// Watch tells when locks appear or go.
+// Watch signals when update locks are taken or released.
 type Watch struct {
-	// C gets a value after any of the applications got locked or unlocked. Several changes may give one value.
+	// C receives a value after an application was locked or unlocked. Several changes may be coalesced into one
+	// value.
 	C <-chan struct{}
 
-	c     chan struct{}
-	locks *Locks
-	apps  []App
-	queue *os.File // of inotify
-	last  []bool   // which applications were locked; of run
-	ended chan struct{}
+	c       chan struct{}
+	locks   *Locks
+	apps    []App
+	inotify *os.File
+	// wasLocked has the last known state of each element of apps. After the start, only run uses it.
+	wasLocked []bool
+	ended     chan struct{}
 }
 
-// Watch begins to watch the locks of the applications. In the mode Flock a lock that goes is noticed when its file is closed. An error comes from the
-// system, which limits the number of watches.
+// Watch starts watching the locks of the applications. In mode Flock, a release is noticed when the file is
+// closed. Watch can fail because the system limits the number of inotify watches.
 func (l *Locks) Watch(apps ...App) (*Watch, error) {
 	fd, err := unix.InotifyInit1(unix.IN_CLOEXEC | unix.IN_NONBLOCK)
 	if err != nil {
@@ -35,26 +38,27 @@ func (l *Locks) Watch(apps ...App) (*Watch, error) {
 	}
 	c := make(chan struct{}, 1)
 	w := &Watch{
-		C:     c,
-		c:     c,
-		locks: l,
-		apps:  apps,
-		queue: os.NewFile(uintptr(fd), "inotify"),
-		last:  make([]bool, len(apps)),
-		ended: make(chan struct{}),
+		C:         c,
+		c:         c,
+		locks:     l,
+		apps:      apps,
+		inotify:   os.NewFile(uintptr(fd), "inotify"),
+		wasLocked: make([]bool, len(apps)),
+		ended:     make(chan struct{}),
 	}
 	if err := w.watchDirectories(); err != nil {
-		w.queue.Close()
+		w.inotify.Close()
 		return nil, fmt.Errorf("watch locks: %w", err)
 	}
-	w.compare() // what was before is no change
+	// Record the initial state, so that it is not reported as a change.
+	w.refresh()
 	go w.run()
 	return w, nil
 }
 
-// Close ends it.
+// Close stops the watch and waits for its goroutine to exit.
 func (w *Watch) Close() {
-	w.queue.Close()
+	w.inotify.Close()
 	<-w.ended
 }
 
@@ -62,19 +66,20 @@ func (w *Watch) run() {
 	defer close(w.ended)
 	buffer := make([]byte, 4096)
 	for {
-		_, err := w.queue.Read(buffer)
+		_, err := w.inotify.Read(buffer)
 		again := errors.Is(err, os.ErrDeadlineExceeded)
 		if err != nil && !again {
 			return
 		}
 		var until time.Time
 		if !again && w.locks.cfg.Mode == Flock {
-			until = time.Now().Add(settle)
+			until = time.Now().Add(recheckDelay)
 		}
-		// without a way to look once more there is still the next event
-		_ = w.queue.SetReadDeadline(until)
-		_ = w.watchDirectories() // a new directory that cannot be watched is no reason to stop watching the others
-		if w.compare() {
+		// If the deadline cannot be set, the next inotify event triggers the check.
+		_ = w.inotify.SetReadDeadline(until)
+		// If a new directory cannot be watched, keep watching the others.
+		_ = w.watchDirectories()
+		if w.refresh() {
 			select {
 			case w.c <- struct{}{}:
 			default:
@@ -83,17 +88,18 @@ func (w *Watch) run() {
 	}
 }
 
-// compare takes note of which applications are locked, and reports whether that is news.
-func (w *Watch) compare() (news bool) {
+// refresh records which applications are locked, and reports whether that has changed.
+func (w *Watch) refresh() (changed bool) {
 	for i, app := range w.apps {
 		held := w.locks.Held(app) != nil
-		news = news || held != w.last[i]
-		w.last[i] = held
+		changed = changed || held != w.wasLocked[i]
+		w.wasLocked[i] = held
 	}
-	return news
+	return changed
 }
 
-// watchDirectories watches every directory where a lock may be or may come to be. To watch one again is nothing new.
+// watchDirectories adds an inotify watch for each directory in which a lock may appear. Adding a watch twice is
+// harmless.
 func (w *Watch) watchDirectories() error {
 	dirs := []string{w.locks.cfg.Dir}
 	for _, app := range w.apps {
@@ -109,14 +115,14 @@ func (w *Watch) watchDirectories() error {
 		}
 	}
 	for _, path := range w.locks.cfg.Legacy {
-		dirs = append(dirs, nearest(filepath.Dir(path)))
+		dirs = append(dirs, nearestExistingDir(filepath.Dir(path)))
 	}
 	const changes = unix.IN_CREATE | unix.IN_DELETE | unix.IN_MOVED_FROM | unix.IN_MOVED_TO | unix.IN_CLOSE
 	var mask uint32 = changes | unix.IN_ONLYDIR | unix.IN_DONT_FOLLOW
 	if w.locks.cfg.Mode == Exists {
 		mask &^= unix.IN_CLOSE
 	}
-	conn, err := w.queue.SyscallConn()
+	conn, err := w.inotify.SyscallConn()
 	if err != nil {
 		return err
 	}
@@ -133,8 +139,8 @@ func (w *Watch) watchDirectories() error {
 	return errors.Join(err, failed)
 }
 
-// nearest returns the directory, or the nearest one above it that exists.
-func nearest(dir string) string {
+// nearestExistingDir returns dir if it exists, and otherwise its nearest existing ancestor.
+func nearestExistingDir(dir string) string {
 	for {
 		if _, err := os.Lstat(dir); err == nil || dir == filepath.Dir(dir) {
 			return dir
