@@ -19,69 +19,83 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// Config is what an Agent works with. Supervisor, Bus, Log, Folder, History, Trust and Disable are needed, and in a cluster Cluster and
-// Membership.
+// Config holds the options and dependencies of an [Agent]. Supervisor, Bus, Log, Folder, History, Trust and
+// Disable are required. In a cluster, Cluster and Membership are required too.
 type Config struct {
-	Options    config.Agent
-	Start      Start // what Initial has returned
+	Options config.Agent
+	// Start is the result of [Initial].
+	Start      Start
 	Supervisor *supervisor.Supervisor
 	Bus        *event.Bus
 	Log        *eventlog.Log
 	Folder     Folder
 	History    History
 	Trust      Trust
-	// Disable forbids the starts of a program or allows them again, and has that survive the daemon.
+	// Disable disables or re-enables a program, and persists that across restarts of the daemon.
 	Disable func(ctx context.Context, program string, on bool) error
 
-	Cluster    Cluster // nil without
+	// Cluster is nil on a standalone node.
+	Cluster    Cluster
 	Membership Membership
-	Secret     string   // the secret in the configuration
-	Peers      []string // host:port of those of the configuration
-	// RuleSet returns the rules that are in force, nil for none. Rules returns those of an application and of its processes, as a value of the
-	// RPC interface. Both may be nil.
+	// Secret is the cluster secret from the configuration.
+	Secret string
+	// Peers has the host:port addresses of the configured peers.
+	Peers []string
+	// RuleSet returns the current placement rules, or nil if there are none. Rules returns the rules of one
+	// application and its processes in the format of the RPC interface. Both fields may be nil.
 	RuleSet func() *rules.Set
 	Rules   func(group string) (any, error)
 
-	Workers func() agent.Workers // nil knows none
-	// Reach returns by identifier which peers the last reachability probe has reached; nil, or a nil map, when there was none.
+	// Workers returns the status of the daemon's background loops. It may be nil.
+	Workers func() agent.Workers
+	// Reach returns which peers the last reachability probe reached, by identifier. The function or its result
+	// is nil if there was no probe.
 	Reach func() map[string]bool
-	// Key returns what a key opens, after the same time for any key. nil opens nothing.
+	// Key returns the scope that an API key grants, in constant time. If Key is nil, no key grants access.
 	Key func(key string) agent.Scope
-	// Signature returns the signature of the configuration of an application, base64; nil knows none.
+	// Signature returns the base64 signature of an application's configuration. It may be nil.
 	Signature func(group string) string
-	// RPC returns the URL of the RPC interface of a node; nil is http on its port.
+	// RPC returns the URL of a node's RPC interface. If RPC is nil, plain HTTP on the node's port is assumed.
 	RPC func(cluster.Identity) string
-	// VersionOf returns the version of a peer, "" when it is not known; nil knows none.
+	// VersionOf returns the version of a peer, or "" if it is unknown. VersionOf may be nil.
 	VersionOf func(identifier string) string
 
-	Version       string    // of the daemon
-	OldestVersion string    // of the node protocol that it understands; "" is Version
-	Started       time.Time // when the daemon was
-	Logger        *slog.Logger
+	// Version is the version of the daemon.
+	Version string
+	// OldestVersion is the oldest version whose cluster protocol this daemon supports. It defaults to Version.
+	OldestVersion string
+	// Started is the start time of the daemon.
+	Started time.Time
+	Logger  *slog.Logger
 }
 
-// Folder keeps JSON objects over restarts: *eventlog.Folder. A file that does not exist is an error that is fs.ErrNotExist.
+// Folder persists JSON objects across restarts; *journal.Folder implements it. Load returns an error that
+// matches fs.ErrNotExist for a missing file.
 type Folder interface {
 	Load(name string, into any) error
 	Save(name string, from any) error
 	Path(name string) string
 }
 
-// History has the agreements of this node. None of its methods waits.
+// History records the agreements and service instances of this node. None of its methods blocks.
 type History interface {
 	Agreements() []agent.Agreement
-	// Instances are the runs of the applications. Definition and StaleEnv of those that have not ended are up to the Agent.
+	// Instances returns the runs of the applications. The Agent fills in Definition and StaleEnv of the active
+	// runs.
 	Instances() []agent.Instance
-	// Because tells why the processes of a group are about to be stopped.
+	// Because records the reason for an imminent stop of a group's processes.
 	Because(group string, reason int, text string)
-	// Agreement returns the one that a group runs for, and Starting the one that it will run for when it is started now; "" for none.
+	// Agreement returns the ID of the agreement under which a group runs. Starting returns the ID under which
+	// the group would run if it started now. Both return "" if there is none.
 	Agreement(group string) (id string, ok bool)
 	Starting(group string) string
-	// Instance returns the one that runs of a group, or that will run when it is started now.
+	// Instance returns the ID of a group's current run, or of the run that would begin if the group started
+	// now.
 	Instance(group string) string
 }
 
-// Trust is the store of trusted files. A name that is not there is an error that is fs.ErrNotExist.
+// Trust stores the trusted certificates and keys. For an unknown name, its methods return an error that matches
+// fs.ErrNotExist.
 type Trust interface {
 	Names() ([]string, error)
 	Read(name string) ([]byte, error)
@@ -89,21 +103,24 @@ type Trust interface {
 	Remove(name string) error
 }
 
-// Cluster is what an Agent wants of the node: see OfNode.
+// Cluster is the subset of the cluster node that an Agent uses. [OfNode] adapts a *node.Node to it.
 type Cluster interface {
 	View() *cluster.View
 	Ask(ctx context.Context, r cluster.Request) (any, error)
-	// Watch brings the Views from now on, of which size may wait, until end is called.
+	// Watch delivers new views of the cluster until end is called. size is the capacity of the channel.
 	Watch(size int) (views <-chan *cluster.View, end func())
 }
 
-// Membership makes the node a member of its cluster, or ends that.
+// Membership lets the node join and leave its cluster.
 type Membership interface {
-	// Join makes a member of a node that is none. After an error, which may be that the others have another secret, the node still is none.
+	// Join adds the node to the cluster. On error, for example if the peers have a different secret, the node
+	// stays outside.
 	Join(context.Context, node.Joining) error
-	// Withdraw takes leave of the peers, which forget the node if it is to be forgotten. That it is no member is node.ErrNoMember.
+	// Withdraw leaves the cluster, and makes the peers forget the node if forget is true. It returns
+	// node.ErrNoMember if the node is not a member.
 	Withdraw(ctx context.Context, forget bool) error
-	// SetStanding changes what part a member takes. It does not wait, and what is asked of the cluster later comes after it.
+	// SetStanding changes the availability of the node. It does not block, but takes effect before later
+	// requests to the cluster.
 	SetStanding(s cluster.Standing)
 }
 
@@ -114,10 +131,10 @@ func (n nodeCluster) Watch(size int) (<-chan *cluster.View, func()) {
 	return w.C, w.Close
 }
 
-// OfNode returns the Cluster of a node.
+// OfNode adapts a cluster node to the [Cluster] interface.
 func OfNode(n *node.Node) Cluster { return nodeCluster{n} }
 
-// Agent is this node. Its methods may be called from any goroutine.
+// Agent implements Open Horizon's agent API for this node. Its methods are safe for concurrent use.
 type Agent struct {
 	cfg         Config
 	options     config.Agent
@@ -126,36 +143,38 @@ type Agent struct {
 	log         *slog.Logger
 	settings    settings
 	definitions definitions
-	joining     turn // of what changes the registration
-	acting      turn // of what stops and starts processes
-	registry    registry
-	pattern     atomic.Pointer[foundPattern]
+	// registrationMu serializes changes of the registration.
+	registrationMu ctxMutex
+	// processMu serializes operations that stop or start processes.
+	processMu ctxMutex
+	registry  registry
+	pattern   atomic.Pointer[foundPattern]
 
 	operations *heartbeat.Operations
 }
 
 var _ agent.Agent = (*Agent)(nil)
 
-// New returns the agent. The error tells what of its state keeps it from working.
+// New returns an Agent. It fails if the saved state cannot be loaded or updated.
 func New(cfg Config) (*Agent, error) {
 	cfg.Options.Organization = cmp.Or(cfg.Options.Organization, defaultOrganization)
 	cfg.Options.QuiesceTimeout = cmp.Or(cfg.Options.QuiesceTimeout, defaultQuiesce)
 	if cfg.Cluster == nil {
-		none := newAlone(cfg.Supervisor.Identifier())
+		none := newStandalone(cfg.Supervisor.Identifier())
 		cfg.Cluster = none
 		cfg.Membership = none
 	}
 	a := &Agent{
-		cfg:     cfg,
-		options: cfg.Options,
-		sup:     cfg.Supervisor,
-		cluster: cfg.Cluster,
-		joining: newTurn(),
-		acting:  newTurn(),
-		log:     cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler)),
+		cfg:            cfg,
+		options:        cfg.Options,
+		sup:            cfg.Supervisor,
+		cluster:        cfg.Cluster,
+		registrationMu: newCtxMutex(),
+		processMu:      newCtxMutex(),
+		log:            cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler)),
 	}
-	a.registry.now = cfg.Start.member
-	a.settings.edit = newTurn()
+	a.registry.now = cfg.Start.registration
+	a.settings.edit = newCtxMutex()
 	err := a.finishLeaving()
 	if err == nil {
 		err = a.loadSettings()
@@ -170,23 +189,24 @@ func New(cfg Config) (*Agent, error) {
 	return a, nil
 }
 
-// Run does what the agent does by itself until ctx ends; then it waits for the operations that are under way, whose waiting has ended too.
+// Run keeps the service definitions up to date until ctx ends. It then cancels the operations in progress and
+// waits for them.
 func (a *Agent) Run(ctx context.Context) {
-	a.tellStart(ctx)
+	a.logStartup(ctx)
 	a.followGroups(ctx)
 	a.Close()
 }
 
-// Close ends the waiting of all operations and waits until they are over. It is for an Agent that was not Run.
+// Close cancels the operations in progress and waits for them. It is needed only if Run was not called.
 func (a *Agent) Close() { a.operations.Close() }
 
-// turn lets one at a time do something.
-type turn chan struct{}
+// ctxMutex is a mutex whose lock method can be canceled through a context.
+type ctxMutex chan struct{}
 
-func newTurn() turn { return make(turn, 1) }
+func newCtxMutex() ctxMutex { return make(ctxMutex, 1) }
 
-// take waits for the turn; give ends it.
-func (t turn) take(ctx context.Context) (give func(), err error) {
+// lock acquires the mutex and returns the function that releases it. It fails if ctx ends first.
+func (t ctxMutex) lock(ctx context.Context) (unlock func(), err error) {
 	select {
 	case t <- struct{}{}:
 		return func() { <-t }, nil
@@ -195,17 +215,17 @@ func (t turn) take(ctx context.Context) (give func(), err error) {
 	}
 }
 
-// inTurn does an operation to its end when it is its turn.
-func (a *Agent) inTurn(ctx context.Context, t turn, op func(context.Context) error) error {
+// runLocked runs op while holding the mutex t. The operation continues even if the client disconnects.
+func (a *Agent) runLocked(ctx context.Context, t ctxMutex, op func(context.Context) error) error {
 	return a.operations.Do(ctx, func(work context.Context) error {
-		give, err := t.take(work)
+		unlock, err := t.lock(work)
 		if err != nil {
 			return heartbeat.ErrEnding
 		}
-		defer give()
+		defer unlock()
 		return op(work)
 	})
 }
 
-// nick is what the node is called.
+// nick returns the nickname of this node, which the API uses as the node ID.
 func (a *Agent) nick() string { return a.cluster.View().Self.Nick }

@@ -18,29 +18,30 @@ func (a *Agent) Agreements(context.Context) ([]agent.Agreement, error) {
 	return a.cfg.History.Agreements(), nil
 }
 
-// Cancel implements agent.Agent: the application is stopped here, and started again where its rules have it, which may be here.
+// Cancel implements agent.Agent. It stops the application on this node and lets the cluster place it again
+// according to its rules, possibly on this node.
 func (a *Agent) Cancel(_ context.Context, id string, avoid bool) error {
-	group, ended, err := a.agreed(id)
+	group, ended, err := a.findAgreement(id)
 	if err != nil || ended {
 		return err
 	}
-	if a.cluster.View().Self.Modes.State != cluster.Operation || a.member().state == agent.Unconfiguring {
+	if a.cluster.View().Self.Modes.State != cluster.Operation || a.currentRegistration().state == agent.Unconfiguring {
 		return &agent.Conflict{Text: "an agreement can only be cancelled while the cluster is in OPERATION"}
 	}
-	if !a.registry.begin(id) { // it is under way
+	if !a.registry.beginCancel(id) { // The agreement is already being canceled.
 		return nil
 	}
 	if !a.operations.Go(func(ctx context.Context) {
-		defer a.registry.end(id)
-		a.replace(ctx, group, avoid)
+		defer a.registry.endCancel(id)
+		a.relocateGroup(ctx, group, avoid)
 	}) {
 		return heartbeat.ErrEnding
 	}
 	return nil
 }
 
-// agreed returns the group of an agreement, and whether it is ending already.
-func (a *Agent) agreed(id string) (group string, ended bool, err error) {
+// findAgreement returns the group of an agreement, and whether the agreement is already terminating.
+func (a *Agent) findAgreement(id string) (group string, ended bool, err error) {
 	unknown := &agent.NotFound{Input: "agreement", Text: "there is no such agreement"}
 	all := a.cfg.History.Agreements()
 	i := slices.IndexFunc(all, func(one agent.Agreement) bool { return one.ID == id && !one.Archived })
@@ -55,21 +56,22 @@ func (a *Agent) agreed(id string) (group string, ended bool, err error) {
 	return "", false, unknown
 }
 
-// replace stops what runs of a group here and asks the cluster to start it again.
-func (a *Agent) replace(ctx context.Context, group string, avoid bool) {
+// relocateGroup stops the local processes of a group and asks the cluster to start them again. If avoid is
+// true, the cluster must choose another node.
+func (a *Agent) relocateGroup(ctx context.Context, group string, avoid bool) {
 	var ran []supervisor.Process
-	give, err := a.acting.take(ctx)
+	unlock, err := a.processMu.lock(ctx)
 	if err == nil {
 		ran, err = a.stopRunning(ctx, group, reasonUser, "user requested")
-		give()
+		unlock()
 	}
 	if err != nil {
 		a.log.Error("an agreement is not cancelled", "application", group, "error", err)
 		return
 	}
 	if avoid {
-		a.become(func(r *registry) { r.avoiding++ })
-		defer a.become(func(r *registry) { r.avoiding-- })
+		a.updateRegistry(func(r *registry) { r.avoiding++ })
+		defer a.updateRegistry(func(r *registry) { r.avoiding-- })
 	}
 	if err := a.startAgain(ctx, group, ran, avoid); err != nil {
 		a.log.Warn("the cluster does not start an application whose agreement was cancelled", "application", group,
@@ -77,33 +79,37 @@ func (a *Agent) replace(ctx context.Context, group string, avoid bool) {
 	}
 }
 
-// stopRunning stops the processes of a group here and returns those that ran. The caller has the turn.
+// stopRunning stops the local processes of a group and returns those that were running. The caller must hold
+// processMu.
 func (a *Agent) stopRunning(
 	ctx context.Context, group string, reason int, text string,
 ) (ran []supervisor.Process, err error) {
-	g, _ := a.sup.Group(group) // of one that was removed meanwhile nothing runs
+	// A group that was removed in the meantime has no processes.
+	g, _ := a.sup.Group(group)
 	ran = slices.DeleteFunc(g.Processes, func(p supervisor.Process) bool { return !p.Info.State.IsRunning() })
 	a.cfg.History.Because(group, reason, text)
 	return ran, a.stopGroups(ctx, group)
 }
 
-// startAgain asks the cluster for what ran, in the order of its start, and waits until it is placed if it should. What the cluster does not
-// manage is not for it to place.
+// startAgain asks the cluster to start the processes in ran, in the order of their start sequence. If wait is
+// true, it waits until they are placed. It does nothing for an unmanaged application.
 func (a *Agent) startAgain(ctx context.Context, group string, ran []supervisor.Process, wait bool) error {
 	app := a.cluster.View().Application(group)
 	if app == nil || !app.Rules.Managed || len(ran) == 0 {
 		return nil
 	}
-	limit := time.Minute // beside what the programs ask for
+	// The timeout is one minute plus the start times of the programs.
+	limit := time.Minute
 	for _, p := range ran {
 		limit += p.Spec.StartTime()
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	strategy := app.Rules.StartingStrategy
-	if wholly(app, ran) {
+	if isWholeStartSequence(app, ran) {
 		_, err := a.cluster.Ask(ctx, cluster.StartApplication{Strategy: strategy, Name: group, Wait: wait})
-		if !refused(err, cluster.AlreadyStarted) { // a part of it still runs elsewhere
+		// If part of the application still runs on another node, start the processes one by one below.
+		if !isRejectedFor(err, cluster.AlreadyStarted) {
 			return err
 		}
 	}
@@ -122,15 +128,16 @@ func (a *Agent) startAgain(ctx context.Context, group string, ran []supervisor.P
 			ExtraArgs: p.Info.ExtraArgs,
 			Wait:      wait,
 		})
-		if err != nil && !refused(err, cluster.AlreadyStarted) {
+		if err != nil && !isRejectedFor(err, cluster.AlreadyStarted) {
 			failed = cmp.Or(failed, err)
 		}
 	}
 	return failed
 }
 
-// wholly reports whether what ran is what a start of the application starts.
-func wholly(app *cluster.ApplicationView, ran []supervisor.Process) bool {
+// isWholeStartSequence reports whether ran consists of exactly the processes in the application's start
+// sequence.
+func isWholeStartSequence(app *cluster.ApplicationView, ran []supervisor.Process) bool {
 	sequenced := 0
 	for _, p := range app.Processes {
 		if p.Rules.StartSequence > 0 {

@@ -7,43 +7,44 @@ import (
 	"github.com/supvisors/supvisors/internal/node"
 )
 
-// alone stands for the cluster of a plain Supervisor: the node sees itself, is its own Master and has no peers. Nothing is managed.
-type alone struct{ view *cluster.View }
+// standalone implements Cluster and Membership for a daemon without a cluster. The node is its own Master, and
+// has no peers and no managed applications.
+type standalone struct{ view *cluster.View }
 
-func newAlone(identifier string) alone {
+func newStandalone(identifier string) standalone {
 	self := &cluster.InstanceView{
 		Identity: cluster.Identity{Identifier: identifier, Nick: identifier},
 		State:    cluster.InstanceRunning,
 		Modes:    cluster.Modes{State: cluster.Operation, Master: identifier},
 	}
-	return alone{&cluster.View{Self: self, Instances: []*cluster.InstanceView{self}}}
+	return standalone{&cluster.View{Self: self, Instances: []*cluster.InstanceView{self}}}
 }
 
-func (a *Agent) isAlone() bool {
-	_, none := a.cluster.(alone)
+func (a *Agent) isStandalone() bool {
+	_, none := a.cluster.(standalone)
 	return none
 }
 
-func (a alone) View() *cluster.View { return a.view }
+func (a standalone) View() *cluster.View { return a.view }
 
-func (alone) Ask(context.Context, cluster.Request) (any, error) {
+func (standalone) Ask(context.Context, cluster.Request) (any, error) {
 	return nil, &cluster.RequestError{Reason: cluster.BadState, Text: "there is no cluster"}
 }
 
-func (a alone) Watch(int) (<-chan *cluster.View, func()) {
+func (a standalone) Watch(int) (<-chan *cluster.View, func()) {
 	views := make(chan *cluster.View, 1)
 	views <- a.view
 	return views, func() {}
 }
 
-// Join takes the token of the configuration only: no peer could know another one.
-func (alone) Join(_ context.Context, j node.Joining) error {
+// Join accepts only the configured token, because there is no peer that could verify another token.
+func (standalone) Join(_ context.Context, j node.Joining) error {
 	if !j.Proven {
 		return node.ErrUnproven
 	}
 	return nil
 }
 
-func (alone) Withdraw(context.Context, bool) error { return nil }
+func (standalone) Withdraw(context.Context, bool) error { return nil }
 
-func (alone) SetStanding(cluster.Standing) {}
+func (standalone) SetStanding(cluster.Standing) {}

@@ -15,7 +15,7 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// application returns what is configured about an application; whether it is suspended is not.
+// application describes a group from the configuration alone. It does not set the field Suspended.
 func (a *Agent) application(group string) agent.Application {
 	return agent.Application{
 		Name:         group,
@@ -25,16 +25,16 @@ func (a *Agent) application(group string) agent.Application {
 	}
 }
 
-// Application returns the application of a group, as the API calls it, for the history.
+// Application returns the API's description of a group, including whether it is suspended.
 func (a *Agent) Application(group string) agent.Application {
 	app := a.application(group)
 	g, err := a.sup.Group(group)
-	app.Suspended = err == nil && suspended(g)
+	app.Suspended = err == nil && isSuspended(g)
 	return app
 }
 
-// suspended reports whether all programs of a group are disabled.
-func suspended(g supervisor.Group) bool {
+// isSuspended reports whether all programs of a group are disabled.
+func isSuspended(g supervisor.Group) bool {
 	return len(g.Processes) > 0 && !slices.ContainsFunc(g.Processes,
 		func(p supervisor.Process) bool { return !p.Info.Disabled })
 }
@@ -44,15 +44,15 @@ func (a *Agent) Applications() []agent.Application {
 	var all []agent.Application
 	for _, g := range a.sup.Groups() {
 		app := a.application(g.Name)
-		app.Suspended = suspended(g)
+		app.Suspended = isSuspended(g)
 		all = append(all, app)
 	}
 	sort.Slice(all, func(i, j int) bool { return all[i].Name < all[j].Name })
 	return all
 }
 
-// required are the managed applications that the rules have started before this one.
-func (a *Agent) required(group string) (before []agent.ServiceDependency) {
+// dependenciesOf returns the managed applications that come before group in the start sequence.
+func (a *Agent) dependenciesOf(group string) (before []agent.ServiceDependency) {
 	view := a.cluster.View()
 	app := view.Application(group)
 	if app == nil {
@@ -69,7 +69,7 @@ func (a *Agent) required(group string) (before []agent.ServiceDependency) {
 
 // Policies implements agent.Agent.
 func (a *Agent) Policies(context.Context) ([]agent.Policy, error) {
-	err := a.unregistered()
+	err := a.requireRegistered()
 	if err != nil {
 		return nil, err
 	}
@@ -97,11 +97,11 @@ func (a *Agent) rulesOf(group string) (any, error) {
 	return a.cfg.Rules(group)
 }
 
-// nodeProperties are what a placement may go by; the memory is in MB.
+// nodeProperties returns the node properties that placement can use. The memory size is in MB.
 func nodeProperties(self *cluster.InstanceView) []agent.NodeProperty {
 	properties := []agent.NodeProperty{{Name: "cpus", Value: runtime.NumCPU()}}
 	var info unix.Sysinfo_t
-	if err := unix.Sysinfo(&info); err == nil { // else it is not known
+	if err := unix.Sysinfo(&info); err == nil { // On error, the memory size is left out.
 		properties = append(properties, agent.NodeProperty{
 			Name:  "ram",
 			Value: uint64(info.Totalram) * uint64(info.Unit) >> 20,

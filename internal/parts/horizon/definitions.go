@@ -22,34 +22,39 @@ import (
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
-// definitionsFile keeps what the applications are and were configured as.
+// definitionsFile is the state file with the current and earlier configurations of the applications.
 const definitionsFile = "definitions.json"
 
-// keptDefinitions is how many earlier ones of an application are kept.
-const keptDefinitions = 20
+// maxArchivedDefinitions is how many earlier definitions are retained per application.
+const maxArchivedDefinitions = 20
 
-// groupQueue is how many changes of groups may wait to be looked at. None that is lost matters: all groups are looked at for any.
+// groupQueue is the buffer size for group change events. Lost events are harmless, because each event causes a
+// scan of all groups.
 const groupQueue = 100
 
 // definition is the configuration of a group at one time.
 type definition struct {
-	ID        string          `json:"record_id"`
-	Group     string          `json:"group"`
-	Updated   time.Time       `json:"updated"` // the configuration file was
+	ID    string `json:"record_id"`
+	Group string `json:"group"`
+	// Updated is the modification time of the configuration file.
+	Updated   time.Time       `json:"updated"`
 	Archived  bool            `json:"archived"`
 	Hash      []byte          `json:"hash"`
 	Processes []agent.Process `json:"processes"`
 }
 
-// definitions are those of this node, archived ones in the order in which they were.
+// definitions holds the service definitions of this node. Archived definitions are in the order of their
+// archival.
 type definitions struct {
-	mu  sync.Mutex // held by each change
+	// mu serializes changes. Readers load the field now without the lock.
+	mu  sync.Mutex
 	now atomic.Pointer[[]definition]
 
-	unsaved bool // of mu
+	// unsaved is true if the last write of the file failed. It is guarded by mu.
+	unsaved bool
 }
 
-// savedDefinitions is the file.
+// savedDefinitions is the content of definitionsFile.
 type savedDefinitions struct {
 	List []definition `json:"definitions"`
 }
@@ -63,7 +68,7 @@ func (a *Agent) loadDefinitions() error {
 	return nil
 }
 
-// forgetDefinitions drops all definitions; those of the present will be found again.
+// forgetDefinitions deletes all definitions. The next scan recreates those of the active groups.
 func (a *Agent) forgetDefinitions() error {
 	a.definitions.mu.Lock()
 	defer a.definitions.mu.Unlock()
@@ -76,7 +81,7 @@ func (a *Agent) followGroups(ctx context.Context) {
 	changes := a.cfg.Bus.Subscribe(groupQueue, event.TypeProcessGroup, event.TypeProcessAdded, event.TypeProcessRemoved)
 	defer changes.Close()
 	for {
-		a.defined()
+		a.refreshDefinitions()
 		select {
 		case _, open := <-changes.C:
 			if !open {
@@ -88,12 +93,12 @@ func (a *Agent) followGroups(ctx context.Context) {
 	}
 }
 
-// defined returns the definitions after it has archived those that are none any more, and added those that are new.
-func (a *Agent) defined() []definition {
+// refreshDefinitions archives the outdated definitions, adds the new ones, and returns the full list.
+func (a *Agent) refreshDefinitions() []definition {
 	d := &a.definitions
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	list, changed := reconcile(*d.now.Load(), a.configured())
+	list, changed := reconcile(*d.now.Load(), a.activeDefinitions())
 	if changed || d.unsaved {
 		d.now.Store(&list)
 		err := a.cfg.Folder.Save(definitionsFile, savedDefinitions{list})
@@ -105,7 +110,7 @@ func (a *Agent) defined() []definition {
 	return list
 }
 
-// reconcile returns the definitions when the active ones are these.
+// reconcile updates list so that its active definitions are those in now, and archives the others.
 func reconcile(list, now []definition) (next []definition, changed bool) {
 	list = slices.Clone(list)
 	same := func(a, b definition) bool { return a.Group == b.Group && slices.Equal(a.Hash, b.Hash) }
@@ -125,17 +130,18 @@ func reconcile(list, now []definition) (next []definition, changed bool) {
 			continue
 		}
 		changed = true
-		if i := last(next, d.Group); i >= 0 && same(next[i], d) { // it was away for a while
+		// The group has returned with the configuration that it had last, so its definition is reactivated.
+		if i := lastArchivedIndex(next, d.Group); i >= 0 && same(next[i], d) {
 			next[i].Archived = false
 			continue
 		}
 		next = append(next, d)
 	}
-	return trim(next), changed
+	return trimArchived(next), changed
 }
 
-// last returns the place of the newest archived definition of a group, -1 for none.
-func last(list []definition, group string) int {
+// lastArchivedIndex returns the index of the newest archived definition of a group, or -1.
+func lastArchivedIndex(list []definition, group string) int {
 	for i, d := range slices.Backward(list) {
 		if d.Group == group && d.Archived {
 			return i
@@ -144,8 +150,8 @@ func last(list []definition, group string) int {
 	return -1
 }
 
-// trim drops the oldest of too many.
-func trim(list []definition) []definition {
+// trimArchived drops the oldest archived definitions of groups that have more than maxArchivedDefinitions.
+func trimArchived(list []definition) []definition {
 	archived := map[string]int{}
 	for _, d := range list {
 		if d.Archived {
@@ -153,7 +159,7 @@ func trim(list []definition) []definition {
 		}
 	}
 	return slices.DeleteFunc(list, func(d definition) bool {
-		if !d.Archived || archived[d.Group] <= keptDefinitions {
+		if !d.Archived || archived[d.Group] <= maxArchivedDefinitions {
 			return false
 		}
 		archived[d.Group]--
@@ -161,12 +167,12 @@ func trim(list []definition) []definition {
 	})
 }
 
-// configured returns the definitions of the active groups, by name.
-func (a *Agent) configured() (now []definition) {
+// activeDefinitions returns the definitions of the active groups, sorted by name.
+func (a *Agent) activeDefinitions() (now []definition) {
 	for _, g := range a.sup.Active() {
-		d := definition{Group: g.Name, Updated: changeOf(g.Pos.File), Hash: config.HashGroup(g)}
+		d := definition{Group: g.Name, Updated: modTimeOrNow(g.Pos.File), Hash: config.HashGroup(g)}
 		for _, spec := range g.Specs {
-			d.Processes = append(d.Processes, shownProcess(spec))
+			d.Processes = append(d.Processes, describeProcess(spec))
 		}
 		id := sha256.Sum256(slices.Concat([]byte(g.Name+"\x00"+strconv.FormatInt(d.Updated.UnixNano(), 10)+"\x00"),
 			d.Hash))
@@ -177,15 +183,15 @@ func (a *Agent) configured() (now []definition) {
 	return now
 }
 
-// changeOf returns when a file was changed, now when that cannot be told.
-func changeOf(file string) time.Time {
+// modTimeOrNow returns the modification time of a file, or the current time if the file cannot be examined.
+func modTimeOrNow(file string) time.Time {
 	if info, err := os.Stat(file); err == nil {
 		return info.ModTime()
 	}
 	return time.Now()
 }
 
-func shownProcess(s *process.Spec) agent.Process {
+func describeProcess(s *process.Spec) agent.Process {
 	return agent.Process{
 		Name:        s.Name,
 		Command:     s.Command,
@@ -196,11 +202,13 @@ func shownProcess(s *process.Spec) agent.Process {
 	}
 }
 
-// Definition returns the record_id of the present configuration of a group, for the history of its runs; "" when it is not
-// known. It does not wait.
-func (a *Agent) Definition(group string) string { return current(*a.definitions.now.Load(), group) }
+// Definition returns the record_id of a group's current configuration, or "" if it is unknown. It does not
+// block.
+func (a *Agent) Definition(group string) string {
+	return activeDefinitionID(*a.definitions.now.Load(), group)
+}
 
-func current(list []definition, group string) string {
+func activeDefinitionID(list []definition, group string) string {
 	for _, d := range list {
 		if d.Group == group && !d.Archived {
 			return d.ID
@@ -211,10 +219,10 @@ func current(list []definition, group string) string {
 
 // Services implements agent.Agent.
 func (a *Agent) Services(context.Context) (agent.Services, error) {
-	if err := a.unregistered(); err != nil {
+	if err := a.requireRegistered(); err != nil {
 		return agent.Services{}, err
 	}
-	list := a.defined()
+	list := a.refreshDefinitions()
 	var s agent.Services
 	for _, d := range list {
 		shown := agent.Definition{
@@ -229,10 +237,11 @@ func (a *Agent) Services(context.Context) (agent.Services, error) {
 		}
 		for i := range shown.Processes {
 			p := &shown.Processes[i]
-			p.Arguments, _ = process.SplitCommand(p.Command) // one that cannot be split is not started either
+			// Ignore the error: a command that cannot be split cannot be started either.
+			p.Arguments, _ = process.SplitCommand(p.Command)
 		}
 		if !d.Archived {
-			shown.Requires = a.required(d.Group)
+			shown.Requires = a.dependenciesOf(d.Group)
 			if a.cfg.Signature != nil {
 				shown.Signature = a.cfg.Signature(d.Group)
 			}
@@ -245,9 +254,9 @@ func (a *Agent) Services(context.Context) (agent.Services, error) {
 		if run.Archived {
 			continue
 		}
-		run.Definition = cmp.Or(run.Definition, current(list, run.Application.Name))
+		run.Definition = cmp.Or(run.Definition, activeDefinitionID(list, run.Application.Name))
 		if g, err := a.sup.Group(run.Application.Name); err == nil {
-			run.StaleEnv = a.stale(g)
+			run.StaleEnv = a.hasStaleEnv(g)
 		}
 	}
 	return s, nil

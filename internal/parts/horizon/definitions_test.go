@@ -59,7 +59,7 @@ func TestReconcile(t *testing.T) {
 	for i := range 50 {
 		list, _ = reconcile(list, parse(fmt.Sprint("a", i, " b0")))
 	}
-	want(t, "kept", len(list), keptDefinitions+2)
+	want(t, "kept", len(list), maxArchivedDefinitions+2)
 	want(t, "the oldest that is kept", list[1].ID, "a29")
 }
 

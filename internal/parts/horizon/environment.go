@@ -9,8 +9,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Environment returns the variables that the processes of a group get after their own, "NAME=value". They must be asked for at each start.
-// It never waits.
+// Environment returns the variables to add to the processes of a group, as "NAME=value". Call it for each
+// start, because the values change. It never blocks.
 func (a *Agent) Environment(group string) []string {
 	variables := map[string]string{}
 	inject := a.options.Injects(group)
@@ -30,7 +30,8 @@ func (a *Agent) Environment(group string) []string {
 	return env
 }
 
-// SyslogName returns what begins the lines of a process in the syslog: where it gets the HZN_ variables, what hzn looks for there.
+// SyslogName returns the syslog tag of a process. If the process gets the HZN_ variables, the tag has the
+// format that Open Horizon's hzn command searches for.
 func (a *Agent) SyslogName(ns process.Namespec) string {
 	if !a.options.Injects(ns.Group) {
 		return ns.Process
@@ -38,10 +39,10 @@ func (a *Agent) SyslogName(ns process.Namespec) string {
 	return "workload-" + a.cfg.History.Instance(ns.Group) + "_" + ns.Process
 }
 
-// hostAddresses are the IPv4 addresses of the host.
+// hostAddresses returns the IPv4 addresses of the host, or nil if they cannot be listed.
 func hostAddresses() (addresses []string) {
 	all, err := net.InterfaceAddrs()
-	if err != nil { // there is no network to tell of
+	if err != nil {
 		return nil
 	}
 	for _, one := range all {

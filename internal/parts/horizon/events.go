@@ -11,17 +11,17 @@ import (
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
-// Codes of the event log beside those of package journal, in their style.
+// These event codes complement those of package journal. The source of both events is the node.
 const (
-	CodeTrustedWritten = "trusted_file_written" // node
-	CodeTrustedRemoved = "trusted_file_removed" // node
+	CodeTrustedWritten = "trusted_file_written"
+	CodeTrustedRemoved = "trusted_file_removed"
 )
 
-// eventPatience is how long an event may take to the disk.
-const eventPatience = 10 * time.Second
+// eventWriteTimeout limits the wait for an event to reach the disk.
+const eventWriteTimeout = 10 * time.Second
 
-// Source is the node as the event log names it.
-func (a *Agent) Source() eventlog.Node {
+// Source returns this node as the source of an event log record.
+func (a *Agent) Source() journal.Node {
 	n := a.Node()
 	return eventlog.Node{ID: n.ID, Org: a.options.Organization, Pattern: n.Pattern, ConfigState: n.State.String()}
 }
@@ -31,31 +31,32 @@ func (a *Agent) record(ctx context.Context, code, message string) {
 	a.append(ctx, eventlog.Record{Code: code, Message: message, Source: a.Source()})
 }
 
-func (a *Agent) append(ctx context.Context, r eventlog.Record) {
-	ctx, cancel := context.WithTimeout(ctx, eventPatience)
+func (a *Agent) append(ctx context.Context, r journal.Record) {
+	ctx, cancel := context.WithTimeout(ctx, eventWriteTimeout)
 	defer cancel()
 	if _, err := a.cfg.Log.AppendSync(ctx, r); err != nil {
 		a.log.Error("an event is not in the event log", "event_code", r.Code, "error", err)
 	}
 }
 
-// tellConfigured logs that the node is a full member.
-func (a *Agent) tellConfigured(ctx context.Context) {
-	a.record(ctx, eventlog.CodeRegistered, "Complete node configuration/registration for node "+a.nick()+".")
+// logConfigured records in the event log that the node's registration is complete.
+func (a *Agent) logConfigured(ctx context.Context) {
+	a.record(ctx, journal.CodeRegistered, "Complete node configuration/registration for node "+a.nick()+".")
 }
 
-// tellStart logs what the start of the daemon has made of the node.
-func (a *Agent) tellStart(ctx context.Context) {
-	switch m := a.cfg.Start.member; {
-	case m.auto:
-		a.tellConfigured(ctx)
+// logStartup records in the event log that the node registered itself or completed an unregistration at
+// startup.
+func (a *Agent) logStartup(ctx context.Context) {
+	switch m := a.cfg.Start.registration; {
+	case m.isAutomatic:
+		a.logConfigured(ctx)
 	case m.unfinished:
 		a.record(ctx, eventlog.CodeUnregistered, "Node unregistration complete for node "+a.nick()+".")
 	}
 }
 
-// tellService logs an event of an application, without waiting.
-func (a *Agent) tellService(code, message, group string) {
+// logServiceEvent adds an event about an application to the event log, without waiting for the disk.
+func (a *Agent) logServiceEvent(code, message, group string) {
 	app := a.application(group)
 	work := app.Workload()
 	s := eventlog.Service{URL: work.URL, Org: work.Organization, Version: work.Version, Arch: work.Arch}
@@ -83,18 +84,20 @@ func parseSelection(query url.Values) (*eventlog.Selection, error) {
 	return selection, nil
 }
 
-// Events implements agent.Agent. A client that was told that something is done finds it in the log.
+// Events implements agent.Agent. It flushes the log first, so that a client finds the events of its completed
+// requests.
 func (a *Agent) Events(ctx context.Context, query url.Values, all bool) (iter.Seq2[json.Marshaler, error], error) {
 	selection, err := parseSelection(query)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, eventPatience)
+	ctx, cancel := context.WithTimeout(ctx, eventWriteTimeout)
 	defer cancel()
-	_ = a.cfg.Log.Flush(ctx) // the log tells itself what it cannot write; the rest can be read
+	// The event log reports its own write errors, and the records that were written can still be read.
+	_ = a.cfg.Log.Flush(ctx)
 	var since time.Time
 	if !all {
-		since = a.member().Unregistered
+		since = a.currentRegistration().Unregistered
 	}
 	return func(yield func(json.Marshaler, error) bool) {
 		for r := range a.cfg.Log.Select(selection, since) {
@@ -116,7 +119,7 @@ func (a *Agent) DeleteEvents(ctx context.Context, query url.Values) (int, error)
 
 // PruneEvents implements agent.Agent. A node that was never unregistered has nothing to remove.
 func (a *Agent) PruneEvents(ctx context.Context) (int, error) {
-	before := a.member().Unregistered
+	before := a.currentRegistration().Unregistered
 	if before.IsZero() {
 		return 0, nil
 	}

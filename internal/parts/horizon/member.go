@@ -6,7 +6,7 @@ import (
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
-// scopeOf is what a key opens: those of applications open nothing.
+// scopeOf returns the scope that an API key grants. The key of a single application grants nothing in this API.
 func scopeOf(keys *key.Keys, given string) agent.Scope {
 	switch scope, _ := keys.Find(given, nil); scope {
 	case key.Global:

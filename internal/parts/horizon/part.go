@@ -22,24 +22,29 @@ import (
 )
 
 const (
-	// historyQueue is how many events may wait for the history of agreements, and viewQueue how many Views.
+	// historyQueue and viewQueue are the buffer sizes for the events and cluster views that the agreement
+	// history consumes.
 	historyQueue = 1024
 	viewQueue    = 1024
 )
 
 // Part serves the agent API where a listener asks for it, and keeps the event log and the history of agreements.
 type Part struct {
-	agent   *Agent
-	log     *eventlog.Log // nil when no listener serves the API
+	agent *Agent
+	// log is the event log. It is nil if no listener serves the API.
+	log     *journal.Log
 	history *agreement.History
 	trust   *trust.Store
 	start   Start
-	worker  *heartbeat.Worker // of the history
-	events  *event.Subscription
-	watch   *node.Watch // nil for a plain Supervisor
+	// worker reports the status of the history's goroutine.
+	worker *worker.Worker
+	events *event.Subscription
+	// watch is nil on a standalone node.
+	watch *node.Watch
 }
 
-// Joining implements daemon.Member: what a client has last told the node counts.
+// Joining returns the parameters with which the node joins its cluster. A registration that a client saved
+// overrides the configuration.
 func (p *Part) Joining(b *base.Base) (j base.Joining, err error) {
 	if b.Config.Agent == nil {
 		return j, nil
@@ -52,13 +57,13 @@ func (p *Part) Joining(b *base.Base) (j base.Joining, err error) {
 	p.start, err = Initial(b.State, *b.Config.Agent)
 	if err != nil {
 		b.Log.Error("the node begins as the options say: " + base.OneLine(err.Error()))
-		p.start, err = Initial(nothing{b.State}, *b.Config.Agent)
+		p.start, err = Initial(emptyFolder{b.State}, *b.Config.Agent)
 	}
 	if err != nil {
 		return j, err
 	}
-	p.log = eventlog.Open(b.State.Path("events.jsonl"), eventlog.Limits{}, b.Log.Logger)
-	b.OnNote(p.noted)
+	p.log = journal.Open(b.State.Path("events.jsonl"), journal.Limits{}, b.Log.Logger)
+	b.OnNote(p.handleNote)
 	return base.Joining{
 		Standing:    p.start.Standing,
 		Secret:      p.start.Secret,
@@ -67,12 +72,12 @@ func (p *Part) Joining(b *base.Base) (j base.Joining, err error) {
 	}, nil
 }
 
-// nothing is a folder without files.
-type nothing struct{ Folder }
+// emptyFolder is a Folder in which Load finds no file.
+type emptyFolder struct{ Folder }
 
-func (nothing) Load(string, any) error { return fs.ErrNotExist }
+func (emptyFolder) Load(string, any) error { return fs.ErrNotExist }
 
-// Open implements daemon.Part.
+// Open implements base.Part.
 func (p *Part) Open(b *base.Base) (err error) {
 	if p.log == nil {
 		return nil
@@ -170,7 +175,7 @@ func (p *Part) config(b *base.Base) Config {
 	return c
 }
 
-// environmentOf is what a process has in its environment by the configuration.
+// environmentOf returns the configured environment variables of a process.
 func environmentOf(s *process.Spec) map[string]string {
 	env := map[string]string{}
 	for _, v := range s.Environment {
@@ -193,7 +198,7 @@ func (p *Part) Run(ctx context.Context) {
 	p.agent.Run(ctx)
 }
 
-// Close ends what Run has not ended, and writes what is pending.
+// Close releases all resources and writes pending records to disk.
 func (p *Part) Close() error {
 	var failed []error
 	if p.events != nil {
@@ -214,16 +219,16 @@ func (p *Part) Close() error {
 	return errors.Join(failed...)
 }
 
-// noted keeps what the parts of the daemon tell in the event log.
-func (p *Part) noted(n base.Note) {
-	r := eventlog.Record{Code: n.Code, Message: n.Text, Source: eventlog.Node{}}
+// handleNote adds a note from any part of the daemon to the event log.
+func (p *Part) handleNote(n base.Note) {
+	r := journal.Record{Code: n.Code, Message: n.Text, Source: journal.Node{}}
 	switch {
 	case n.Err != nil && n.Text == "":
 		r.Severity, r.Message = eventlog.Error, n.Err.Error()
 	case n.Err != nil:
 		r.Severity, r.Message = eventlog.Error, n.Text+": "+n.Err.Error()
 	}
-	if p.agent != nil { // not as long as the daemon starts
+	if p.agent != nil { // The agent is nil during startup.
 		r.Source = p.agent.Source()
 		if n.App != "" {
 			app := p.agent.Application(n.App)

@@ -15,13 +15,13 @@ import (
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
-// joinTimeout is how long the peers have to accept the node, or to let it go.
+// joinTimeout limits how long joining or leaving the cluster may take.
 const joinTimeout = time.Minute
 
-// Register implements agent.Agent. A node that is to join a cluster with another token stays what it is.
+// Register implements agent.Agent. If the cluster rejects the token, the state of the node does not change.
 func (a *Agent) Register(ctx context.Context, r agent.Registration) error {
-	return a.inTurn(ctx, a.joining, func(ctx context.Context) error {
-		m := a.member()
+	return a.runLocked(ctx, a.registrationMu, func(ctx context.Context) error {
+		m := a.currentRegistration()
 		switch {
 		case m.state == agent.Unconfiguring:
 			return &agent.BadInput{Input: "node", Text: "the node is being unregistered"}
@@ -30,10 +30,10 @@ func (a *Agent) Register(ctx context.Context, r agent.Registration) error {
 		case r.ID != a.nick():
 			return &agent.BadInput{Input: "device.id", Text: "this is not the id of the node, which is " + a.nick()}
 		}
-		if err := a.mayJoin(r.Join); err != nil {
+		if err := a.checkJoinPeers(r.Join); err != nil {
 			return err
 		}
-		m = member{
+		m = registration{
 			state: agent.Configuring,
 			record: record{
 				Name:         r.Name,
@@ -43,19 +43,19 @@ func (a *Agent) Register(ctx context.Context, r agent.Registration) error {
 				Unregistered: m.Unregistered,
 			},
 		}
-		m.Token = a.tokenToKeep(r.Token, m.Join)
+		m.Token = a.tokenToSave(r.Token, m.Join)
 		if err := a.join(ctx, &m, m.Token == ""); err != nil {
 			return err
 		}
-		if err := a.keep(m); err != nil {
+		if err := a.saveRegistration(m); err != nil {
 			return errors.Join(err, a.withdraw(ctx, false))
 		}
 		return nil
 	})
 }
 
-// mayJoin refuses peers that a client must not name.
-func (a *Agent) mayJoin(peers []string) error {
+// checkJoinPeers rejects peers that are not in the configuration, unless allow_join is set.
+func (a *Agent) checkJoinPeers(peers []string) error {
 	for _, peer := range peers {
 		if !a.options.AllowJoin && !a.isConfigured(peer) {
 			return &agent.Forbidden{
@@ -71,29 +71,30 @@ func (a *Agent) isConfigured(peer string) bool {
 	return slices.ContainsFunc(a.cfg.Peers, func(known string) bool { return samePeer(known, peer) })
 }
 
-// samePeer compares two host:port.
+// samePeer reports whether two host:port addresses are equal, ignoring the case of the host.
 func samePeer(a, b string) bool {
 	hostA, portA, errA := net.SplitHostPort(a)
 	hostB, portB, errB := net.SplitHostPort(b)
 	return errA == nil && errB == nil && strings.EqualFold(hostA, hostB) && portA == portB
 }
 
-// tokenToKeep returns what stands for a token in the file: the configuration may go on having its own. Its cluster has no use for a token if it
-// has no secret, but clients of Horizon agents always send one.
-func (a *Agent) tokenToKeep(token string, join []string) string {
+// tokenToSave returns the token to store in the registration file, or "" if the configured secret applies. A
+// configured cluster without a secret ignores the token, because Open Horizon clients always send one.
+func (a *Agent) tokenToSave(token string, join []string) string {
 	if token == a.cfg.Secret || a.cfg.Secret == "" && len(join) == 0 {
 		return ""
 	}
 	return token
 }
 
-// join makes the node a member with the token and the peers of a registration. A token that is not proven needs a peer that has it.
-func (a *Agent) join(ctx context.Context, m *member, proven bool) error {
+// join joins the cluster with the token and peers of a registration. Unless proven is true, a peer must confirm
+// the token.
+func (a *Agent) join(ctx context.Context, m *registration, proven bool) error {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	j := node.Joining{
 		Secret:      cmp.Or(m.Token, a.cfg.Secret),
-		Standing:    m.standing(0),
+		Standing:    m.availability(0),
 		Stereotypes: m.stereotypes(),
 		Proven:      proven,
 	}
@@ -107,7 +108,7 @@ func (a *Agent) join(ctx context.Context, m *member, proven bool) error {
 	if err != nil {
 		return fmt.Errorf("join the cluster: %w", err)
 	}
-	m.valid = true
+	m.isTokenValid = true
 	m.validated = time.Now()
 	return nil
 }
@@ -116,18 +117,19 @@ func (a *Agent) withdraw(ctx context.Context, forget bool) error {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	err := a.cfg.Membership.Withdraw(ctx, forget)
-	if err != nil && !errors.Is(err, node.ErrNoMember) { // a token that was refused has left it outside
+	// The node is not a member if its token was rejected earlier, which is no error here.
+	if err != nil && !errors.Is(err, node.ErrNoMember) {
 		return fmt.Errorf("leave the cluster: %w", err)
 	}
 	return nil
 }
 
-// SetToken implements agent.Agent. When the cluster does not take the other token, the node goes back with the one it had.
+// SetToken implements agent.Agent. If the cluster rejects the new token, the node rejoins with the old token.
 func (a *Agent) SetToken(ctx context.Context, token string) error {
-	return a.inTurn(ctx, a.joining, func(ctx context.Context) error {
-		old := a.member()
+	return a.runLocked(ctx, a.registrationMu, func(ctx context.Context) error {
+		old := a.currentRegistration()
 		switch {
-		case !old.registered():
+		case !old.isRegistered():
 			return &agent.NotRegistered{}
 		case old.state != agent.Configuring:
 			return &agent.WrongState{Text: "the token can only be changed while the node is configuring; it is " +
@@ -137,20 +139,20 @@ func (a *Agent) SetToken(ctx context.Context, token string) error {
 			return err
 		}
 		m := old
-		m.Token = a.tokenToKeep(token, m.Join)
+		m.Token = a.tokenToSave(token, m.Join)
 		err := a.join(ctx, &m, m.Token == "")
 		if err == nil {
-			if err = a.keep(m); err == nil {
+			if err = a.saveRegistration(m); err == nil {
 				return nil
 			}
 			err = errors.Join(err, a.withdraw(ctx, false))
 		}
 		if back := a.join(ctx, &old, true); back != nil {
 			err = errors.Join(err, back)
-			old.valid = false // the next start tries it again
+			old.isTokenValid = false // The next start of the daemon tries again.
 		}
-		a.become(func(r *registry) {
-			r.now.valid = old.valid
+		a.updateRegistry(func(r *registry) {
+			r.now.isTokenValid = old.isTokenValid
 			r.now.validated = old.validated
 		})
 		return err
@@ -159,21 +161,21 @@ func (a *Agent) SetToken(ctx context.Context, token string) error {
 
 // SetState implements agent.Agent.
 func (a *Agent) SetState(ctx context.Context, state agent.State) error {
-	return a.inTurn(ctx, a.joining, func(ctx context.Context) error {
-		m := a.member()
+	return a.runLocked(ctx, a.registrationMu, func(ctx context.Context) error {
+		m := a.currentRegistration()
 		switch {
-		case !m.registered():
+		case !m.isRegistered():
 			return &agent.NotRegistered{}
 		case m.state != agent.Configuring || state != agent.Configured:
 			return &agent.WrongState{Text: "the node cannot become " + state.String() + ": it is " + m.state.String()}
-		case !m.valid:
+		case !m.isTokenValid:
 			return &agent.WrongState{Text: "the node cannot become configured: the cluster does not take its token"}
 		}
 		m.state = agent.Configured
-		if err := a.keep(m); err != nil {
+		if err := a.saveRegistration(m); err != nil {
 			return err
 		}
-		a.tellConfigured(ctx)
+		a.logConfigured(ctx)
 		return nil
 	})
 }

@@ -14,48 +14,58 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// registrationFile keeps what clients have made of the registration. There is none as long as no client has.
+// registrationFile stores the node's registration. It exists only after a client has changed the registration.
 const registrationFile = "agent.json"
 
-// record is that file.
+// record is the content of registrationFile.
 type record struct {
-	State        string    `json:"state"`
-	Updated      time.Time `json:"updated"`
-	Name         string    `json:"name"`
-	Pattern      string    `json:"pattern"`
-	HA           bool      `json:"ha"`
-	Token        string    `json:"token"` // "" is the secret of the configuration
-	Join         []string  `json:"join"`  // peers beside those of the configuration
-	DeepClean    bool      `json:"deep_clean"`
-	Unregistered time.Time `json:"unregistered_at"` // the last time; zero for never
+	State   string    `json:"state"`
+	Updated time.Time `json:"updated"`
+	Name    string    `json:"name"`
+	Pattern string    `json:"pattern"`
+	HA      bool      `json:"ha"`
+	// Token is the cluster secret. If it is empty, the configured secret applies.
+	Token string `json:"token"`
+	// Join lists peers in addition to the configured peers.
+	Join      []string `json:"join"`
+	DeepClean bool     `json:"deep_clean"`
+	// Unregistered is the time of the last unregistration, or zero if there was none.
+	Unregistered time.Time `json:"unregistered_at"`
 }
 
-// member is the registration.
-type member struct {
+// registration is the registration state of this node: the saved record plus fields that exist only in memory.
+type registration struct {
 	record
-	state     agent.State
-	auto      bool // it is that of the configuration
-	gone      bool // Unconfiguring has left the cluster
-	valid     bool // peers have accepted the token, as far as is known
-	validated time.Time
-	// unfinished tells that the daemon has ended while the node was Unconfiguring.
+	state agent.State
+	// isAutomatic is true if the node registered itself from its configuration.
+	isAutomatic bool
+	// hasLeft is true once a node in the state Unconfiguring has left the cluster.
+	hasLeft bool
+	// isTokenValid is true unless the peers are known to have rejected the token.
+	isTokenValid bool
+	validated    time.Time
+	// unfinished is true if the previous daemon exited while the node was in the state Unconfiguring.
 	unfinished bool
 }
 
-// Start is how a node begins.
+// Start holds the parameters with which a node joins its cluster at startup.
 type Start struct {
-	Standing    cluster.Standing // Serving, Reserved or Withdrawn; a Withdrawn node is not to join
-	Secret      string           // "" means the secret in the configuration
-	Join        []string         // host:port beside those of the configuration
-	Stereotypes []string         // beside those of the configuration
+	// Standing is Serving, Reserved or Withdrawn. A Withdrawn node must not join.
+	Standing cluster.Standing
+	// Secret overrides the configured cluster secret, unless it is empty.
+	Secret string
+	// Join lists host:port addresses in addition to the configured peers.
+	Join []string
+	// Stereotypes lists node labels in addition to the configured stereotypes.
+	Stereotypes []string
 
-	member
+	registration
 }
 
-// Initial finds out whether a node is a member of its cluster from its start, before it is made. What a client has last told it counts, else
-// the options.
+// Initial determines whether and how the node joins its cluster at startup. It is called before the node is
+// created. A saved registration takes precedence over the options.
 func Initial(folder Folder, o config.Agent) (Start, error) {
-	m := member{valid: true, validated: time.Now()}
+	m := registration{isTokenValid: true, validated: time.Now()}
 	err := folder.Load(registrationFile, &m.record)
 	known := err == nil
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -64,7 +74,7 @@ func Initial(folder Folder, o config.Agent) (Start, error) {
 	switch {
 	case !known && !o.AutoConfigure:
 	case !known:
-		m.auto = true
+		m.isAutomatic = true
 		m.state = agent.Configured
 		m.Updated = time.Now()
 	default:
@@ -77,15 +87,16 @@ func Initial(folder Folder, o config.Agent) (Start, error) {
 			m.unfinished = true
 		}
 	}
-	s := Start{Standing: m.standing(0), member: m}
+	s := Start{Standing: m.availability(0), registration: m}
 	if s.Standing != cluster.Withdrawn {
 		s.Secret, s.Join, s.Stereotypes = m.Token, slices.Clone(m.record.Join), m.stereotypes()
 	}
 	return s, nil
 }
 
-// standing is what part the node takes in its state, with so many starts under way that must avoid it.
-func (m *member) standing(avoiding int) cluster.Standing {
+// availability returns the cluster availability that matches the registration state. avoiding is the number of
+// starts in progress that must not choose this node.
+func (m *registration) availability(avoiding int) cluster.Standing {
 	switch m.state {
 	case agent.Configuring:
 		return cluster.Reserved
@@ -95,14 +106,14 @@ func (m *member) standing(avoiding int) cluster.Standing {
 		}
 		return cluster.Serving
 	case agent.Unconfiguring:
-		if !m.gone {
+		if !m.hasLeft {
 			return cluster.Draining
 		}
 	}
 	return cluster.Withdrawn
 }
 
-// stereotypes are what the pattern of a client has made of the node.
+// stereotypes returns the registered pattern as a list of stereotypes (node labels), or nil without a pattern.
 func (r *record) stereotypes() []string {
 	if r.Pattern == "" {
 		return nil
@@ -110,59 +121,63 @@ func (r *record) stereotypes() []string {
 	return []string{r.Pattern}
 }
 
-// registered reports whether the node is a member.
-func (m *member) registered() bool { return m.state != agent.Unconfigured && !m.gone }
+// isRegistered reports whether the node is registered and has not left the cluster.
+func (m *registration) isRegistered() bool { return m.state != agent.Unconfigured && !m.hasLeft }
 
-// registry holds the registration, and what goes on about it.
+// registry holds the current registration and the agreement cancellations in progress. mu guards all fields.
 type registry struct {
-	mu       sync.Mutex
-	now      member
-	avoiding int             // starts under way that must not choose this node
-	ending   map[string]bool // agreements that are being cancelled
+	mu  sync.Mutex
+	now registration
+	// avoiding counts the starts in progress that must not choose this node.
+	avoiding int
+	// canceling has the IDs of the agreements that are being canceled.
+	canceling map[string]bool
 }
 
-// begin reports whether the cancellation of an agreement is not under way yet; end is called when it is over.
-func (r *registry) begin(id string) bool {
+// beginCancel marks an agreement as being canceled, and returns false if it already is. Call endCancel
+// afterwards.
+func (r *registry) beginCancel(id string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.ending[id] {
+	if r.canceling[id] {
 		return false
 	}
-	if r.ending == nil {
-		r.ending = map[string]bool{}
+	if r.canceling == nil {
+		r.canceling = map[string]bool{}
 	}
-	r.ending[id] = true
+	r.canceling[id] = true
 	return true
 }
 
-func (r *registry) end(id string) {
+func (r *registry) endCancel(id string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	delete(r.ending, id)
+	delete(r.canceling, id)
 }
 
-// member returns the registration.
-func (a *Agent) member() member {
+// currentRegistration returns a copy of the node's registration.
+func (a *Agent) currentRegistration() registration {
 	a.registry.mu.Lock()
 	defer a.registry.mu.Unlock()
 	return a.registry.now
 }
 
-// become changes the registration, and what part the node takes with it. Only this tells the cluster of its standing, so that it is told in
-// the order of the changes; whoever joins or withdraws comes before.
-func (a *Agent) become(change func(*registry)) {
+// updateRegistry applies change under the lock, and passes a resulting change of availability to the cluster.
+// No other function does that, so the cluster sees the changes in order. Callers join or withdraw before they
+// call it.
+func (a *Agent) updateRegistry(change func(*registry)) {
 	r := &a.registry
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	before := r.now.standing(r.avoiding)
+	before := r.now.availability(r.avoiding)
 	change(r)
-	if after := r.now.standing(r.avoiding); after != before && after != cluster.Withdrawn {
+	if after := r.now.availability(r.avoiding); after != before && after != cluster.Withdrawn {
 		a.cfg.Membership.SetStanding(after)
 	}
 }
 
-// keep makes a record the one that the next start goes by, then the registration.
-func (a *Agent) keep(m member) error {
+// saveRegistration writes m to disk and then makes it the current registration.
+func (a *Agent) saveRegistration(m registration) error {
 	if name := m.state.String(); m.State != name {
 		m.State = name
 		m.Updated = time.Now()
@@ -170,13 +185,13 @@ func (a *Agent) keep(m member) error {
 	if err := a.cfg.Folder.Save(registrationFile, m.record); err != nil {
 		return fmt.Errorf("registration of the node: %w", err)
 	}
-	a.become(func(r *registry) { r.now = m })
+	a.updateRegistry(func(r *registry) { r.now = m })
 	return nil
 }
 
-// unregistered returns the error of what needs a node that is registered.
-func (a *Agent) unregistered() error {
-	if m := a.member(); !m.registered() {
+// requireRegistered returns an *agent.NotRegistered error unless the node is registered.
+func (a *Agent) requireRegistered() error {
+	if m := a.currentRegistration(); !m.isRegistered() {
 		return &agent.NotRegistered{}
 	}
 	return nil
@@ -184,11 +199,11 @@ func (a *Agent) unregistered() error {
 
 // Node implements agent.Agent.
 func (a *Agent) Node() agent.Node {
-	m := a.member()
+	m := a.currentRegistration()
 	n := agent.Node{
 		ID:         a.nick(),
 		State:      m.state,
-		Registered: m.registered(),
+		Registered: m.isRegistered(),
 		Updated:    agent.At(m.Updated),
 		Open:       a.cfg.Secret == "",
 	}
@@ -198,33 +213,34 @@ func (a *Agent) Node() agent.Node {
 	n.Name = m.Name
 	n.Pattern = m.Pattern
 	n.HA = m.HA
-	n.TokenValid = m.valid
-	if m.auto {
-		n.Name, n.Pattern = n.ID, a.ownPattern()
+	n.TokenValid = m.isTokenValid
+	if m.isAutomatic {
+		n.Name, n.Pattern = n.ID, a.defaultPattern()
 	}
-	if a.meetsPeers() {
+	if a.hasRunningPeer() {
 		m.validated = time.Now()
 	}
 	n.TokenValidated = agent.At(m.validated)
 	return n
 }
 
-// meetsPeers reports whether any peer answers, which it does only if it has the same token.
-func (a *Agent) meetsPeers() bool {
+// hasRunningPeer reports whether any peer is RUNNING, which proves that the peer has the same token.
+func (a *Agent) hasRunningPeer() bool {
 	view := a.cluster.View()
 	return slices.ContainsFunc(view.Instances, func(n *cluster.InstanceView) bool {
 		return n.Identifier != view.Self.Identifier && n.State == cluster.InstanceRunning
 	})
 }
 
-// foundPattern is the pattern of a node that has registered itself, by the rules it was found in.
+// foundPattern caches the result of defaultPattern for one set of rules.
 type foundPattern struct {
 	set     *rules.Set
 	pattern string
 }
 
-// ownPattern is the first stereotype of the node that a rule mentions. It is asked for with every event.
-func (a *Agent) ownPattern() string {
+// defaultPattern returns the first stereotype of the node that a rule mentions. The result is cached, because
+// every event needs it.
+func (a *Agent) defaultPattern() string {
 	set := a.rules()
 	if found := a.pattern.Load(); found != nil && found.set == set {
 		return found.pattern
@@ -238,7 +254,7 @@ func (a *Agent) ownPattern() string {
 	return found.pattern
 }
 
-// rules returns the rules that are in force, nil for none.
+// rules returns the current placement rules, or nil if there are none.
 func (a *Agent) rules() *rules.Set {
 	if a.cfg.RuleSet == nil {
 		return nil

@@ -17,19 +17,21 @@ import (
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
-// settingsFile keeps the settings.
+// settingsFile is the state file that stores the attributes that clients have set.
 const settingsFile = "settings.json"
 
-// settings are those of this node.
+// settings holds the attributes of this node. Writers hold the mutex edit; readers load the field now without a
+// lock.
 type settings struct {
-	edit turn
+	edit ctxMutex
 	now  atomic.Pointer[agent.Settings]
 
-	mu      sync.Mutex
-	changed map[string]time.Time // when the environment of a group has become another one
+	mu sync.Mutex
+	// changed has the time of the last change of each group's environment. It is guarded by mu.
+	changed map[string]time.Time
 }
 
-// loadSettings reads the settings; a node that has none begins with its architecture.
+// loadSettings reads settingsFile, and adds the attribute for the CPU architecture if it is missing.
 func (a *Agent) loadSettings() error {
 	var s agent.Settings
 	if err := a.cfg.Folder.Load(settingsFile, &s); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -43,13 +45,13 @@ func (a *Agent) loadSettings() error {
 	return nil
 }
 
-// forgetSettings makes the settings those of the first start.
+// forgetSettings deletes the saved settings and restores the defaults.
 func (a *Agent) forgetSettings(ctx context.Context) error {
-	give, err := a.settings.edit.take(ctx)
+	unlock, err := a.settings.edit.lock(ctx)
 	if err != nil {
 		return err
 	}
-	defer give()
+	defer unlock()
 	return errors.Join(a.remove(settingsFile), a.loadSettings())
 }
 
@@ -63,14 +65,14 @@ func architectureID(nick string) string {
 // Settings implements agent.Agent.
 func (a *Agent) Settings() agent.Settings { return *a.settings.now.Load() }
 
-// Edit implements agent.Agent. What the change means for processes is done in the background.
+// Edit implements agent.Agent. If the change requires restarts of processes, they happen in the background.
 func (a *Agent) Edit(ctx context.Context, change func(*agent.Settings) error) error {
-	give, err := a.settings.edit.take(ctx)
+	unlock, err := a.settings.edit.lock(ctx)
 	if err != nil {
 		return err
 	}
-	defer give()
-	if err := a.unregistered(); err != nil {
+	defer unlock()
+	if err := a.requireRegistered(); err != nil {
 		return err
 	}
 	before := a.Settings()
@@ -82,15 +84,15 @@ func (a *Agent) Edit(ctx context.Context, change func(*agent.Settings) error) er
 		return fmt.Errorf("settings: %w", err)
 	}
 	a.settings.now.Store(&after)
-	groups := a.touch(before, after)
+	groups := a.markChangedGroups(before, after)
 	if a.options.RestartOnInput && len(groups) > 0 {
-		a.operations.Go(func(ctx context.Context) { a.renew(ctx, groups) })
+		a.operations.Go(func(ctx context.Context) { a.restartStaleGroups(ctx, groups) })
 	}
 	return nil
 }
 
-// touch remembers which groups get another environment than before, and returns them.
-func (a *Agent) touch(before, after agent.Settings) (groups []string) {
+// markChangedGroups records and returns the groups whose environment differs between the two settings.
+func (a *Agent) markChangedGroups(before, after agent.Settings) (groups []string) {
 	a.settings.mu.Lock()
 	defer a.settings.mu.Unlock()
 	if a.settings.changed == nil {
@@ -102,15 +104,16 @@ func (a *Agent) touch(before, after agent.Settings) (groups []string) {
 		old := before.Environment(app, inject)
 		now := after.Environment(app, inject)
 		if !maps.Equal(old, now) {
-			a.settings.changed[name] = time.Now() // after the new one is stored: processes that start later have it
+			// The new settings are already stored, so a process that starts after this time has them.
+			a.settings.changed[name] = time.Now()
 			groups = append(groups, name)
 		}
 	}
 	return groups
 }
 
-// stale reports whether a process of the group runs that was started with another environment.
-func (a *Agent) stale(g supervisor.Group) bool {
+// hasStaleEnv reports whether a running process of the group was started before its environment changed.
+func (a *Agent) hasStaleEnv(g supervisor.Group) bool {
 	a.settings.mu.Lock()
 	changed := a.settings.changed[g.Name]
 	a.settings.mu.Unlock()
@@ -119,15 +122,16 @@ func (a *Agent) stale(g supervisor.Group) bool {
 	})
 }
 
-// renew restarts the processes that run in groups, so that they get the environment that is theirs now.
-func (a *Agent) renew(ctx context.Context, groups []string) {
-	give, err := a.acting.take(ctx)
-	if err != nil { // the daemon ends
+// restartStaleGroups restarts the running processes of the groups, so that they get their new environment.
+func (a *Agent) restartStaleGroups(ctx context.Context, groups []string) {
+	unlock, err := a.processMu.lock(ctx)
+	if err != nil { // The daemon is shutting down.
 		return
 	}
-	defer give()
+	defer unlock()
 	for _, name := range groups {
-		if g, err := a.sup.Group(name); err != nil || !a.stale(g) { // another change was faster
+		// Skip a group that was removed, or that another change has already restarted.
+		if g, err := a.sup.Group(name); err != nil || !a.hasStaleEnv(g) {
 			continue
 		}
 		ran, err := a.stopRunning(ctx, name, reasonInput, "user input changed")
@@ -135,7 +139,8 @@ func (a *Agent) renew(ctx context.Context, groups []string) {
 			a.log.Error("an application keeps its old environment", "application", name, "error", err)
 			continue
 		}
-		if a.member().state == agent.Unconfiguring { // it has to stay stopped
+		// The processes of a node that is being unregistered must stay stopped.
+		if a.currentRegistration().state == agent.Unconfiguring {
 			return
 		}
 		a.start(ctx, ran)

@@ -20,7 +20,7 @@ func (a *Agent) Status(context.Context) (agent.Status, error) {
 		Nick:          a.nick(),
 		Uptime:        time.Since(a.cfg.Started),
 	}
-	if a.isAlone() {
+	if a.isStandalone() {
 		return s, nil
 	}
 	view := a.cluster.View()
@@ -46,7 +46,8 @@ func (a *Agent) rpc(n cluster.Identity) string {
 	return "http://" + net.JoinHostPort(n.Host, strconv.Itoa(n.Port)) + "/RPC2"
 }
 
-// connectivity tells by nick which peers could be reached: at the last probe, else as gossip knows.
+// connectivity reports, by nickname, which peers are reachable. It uses the last probe, or the gossip state for
+// a peer that was not probed.
 func (a *Agent) connectivity(view *cluster.View) map[string]bool {
 	var reached map[string]bool
 	if a.cfg.Reach != nil {

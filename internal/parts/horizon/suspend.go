@@ -13,7 +13,7 @@ import (
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
-// Why processes are stopped, in the numbers of the Horizon agent.
+// These are Open Horizon's reason codes for terminating an agreement.
 const (
 	reasonUser         = 105
 	reasonUnconfigured = 116
@@ -21,10 +21,11 @@ const (
 	reasonInput        = 120
 )
 
-// Suspend implements agent.Agent. A program that other applications have as well is refused unless all of these are meant, too.
+// Suspend implements agent.Agent. If a program belongs to several applications, the request must name all of
+// them.
 func (a *Agent) Suspend(ctx context.Context, applications []string, suspend bool) error {
-	return a.inTurn(ctx, a.acting, func(ctx context.Context) error {
-		if err := a.unregistered(); err != nil {
+	return a.runLocked(ctx, a.processMu, func(ctx context.Context) error {
+		if err := a.requireRegistered(); err != nil {
 			return err
 		}
 		var groups []supervisor.Group
@@ -33,26 +34,27 @@ func (a *Agent) Suspend(ctx context.Context, applications []string, suspend bool
 			if err != nil {
 				return &agent.BadInput{Input: "url", Text: "there is no application " + name + " on this node any more"}
 			}
-			if suspended(g) != suspend {
+			if isSuspended(g) != suspend {
 				groups = append(groups, g)
 			}
 		}
-		if err := a.shared(groups, applications); err != nil {
+		if err := a.checkSharedPrograms(groups, applications); err != nil {
 			return err
 		}
 		var errs []error
 		for _, g := range groups {
-			errs = append(errs, a.switchTo(ctx, g, suspend))
+			errs = append(errs, a.setSuspended(ctx, g, suspend))
 		}
 		return errors.Join(errs...)
 	})
 }
 
-// shared refuses groups with programs that groups have which are not meant.
-func (a *Agent) shared(groups []supervisor.Group, meant []string) error {
+// checkSharedPrograms returns an error if one of the groups shares a program with a group that is not in
+// requested.
+func (a *Agent) checkSharedPrograms(groups []supervisor.Group, requested []string) error {
 	for _, g := range groups {
 		for _, other := range a.sup.Groups() {
-			if slices.Contains(meant, other.Name) {
+			if slices.Contains(requested, other.Name) {
 				continue
 			}
 			for _, program := range programs(g) {
@@ -69,7 +71,7 @@ func (a *Agent) shared(groups []supervisor.Group, meant []string) error {
 	return nil
 }
 
-// programs are those of a group, in the order of their processes.
+// programs returns the distinct program names of a group, in the order of its processes.
 func programs(g supervisor.Group) (names []string) {
 	for _, p := range g.Processes {
 		if !slices.Contains(names, p.Spec.Program) {
@@ -79,13 +81,13 @@ func programs(g supervisor.Group) (names []string) {
 	return names
 }
 
-// switchTo suspends an application or has it go on.
-func (a *Agent) switchTo(ctx context.Context, g supervisor.Group, suspend bool) error {
+// setSuspended suspends or resumes an application.
+func (a *Agent) setSuspended(ctx context.Context, g supervisor.Group, suspend bool) error {
 	word := "active"
 	if suspend {
 		word = "suspended"
 	}
-	a.tellService(journal.CodeConfigStateChanging, "Start changing the state of service "+g.Name+" to "+word+".",
+	a.logServiceEvent(journal.CodeConfigStateChanging, "Start changing the state of service "+g.Name+" to "+word+".",
 		g.Name)
 	if suspend {
 		a.cfg.History.Because(g.Name, reasonSuspended, "service suspended")
@@ -100,12 +102,13 @@ func (a *Agent) switchTo(ctx context.Context, g supervisor.Group, suspend bool) 
 	} else if err := a.sup.StopList(ctx, g.Processes); err != nil {
 		return err
 	}
-	a.tellService(journal.CodeConfigStateChanged, "Complete changing the state of service "+g.Name+" to "+word+".",
+	a.logServiceEvent(journal.CodeConfigStateChanged, "Complete changing the state of service "+g.Name+" to "+word+".",
 		g.Name)
 	return nil
 }
 
-// resume starts the processes of an application that start by themselves, and has the cluster place it when it has to run somewhere.
+// resume starts the autostart processes of an application. If the application is managed and in the start
+// sequence, it also asks the cluster to start the application.
 func (a *Agent) resume(ctx context.Context, g supervisor.Group) {
 	a.start(ctx, slices.DeleteFunc(slices.Clone(g.Processes), func(p supervisor.Process) bool {
 		return !p.Spec.Autostart || a.cluster.View().Elsewhere(p.Spec.Namespec()) != ""
@@ -115,13 +118,14 @@ func (a *Agent) resume(ctx context.Context, g supervisor.Group) {
 		return
 	}
 	_, err := a.cluster.Ask(ctx, cluster.StartApplication{Strategy: app.Rules.StartingStrategy, Name: g.Name})
-	if err != nil && !refused(err, cluster.AlreadyStarted) { // it may be started, which is what was asked for
+	// An application that is already started is not an error.
+	if err != nil && !isRejectedFor(err, cluster.AlreadyStarted) {
 		a.log.Warn("the cluster does not start an application that goes on", "application", g.Name, "error", err)
 	}
 }
 
-// start starts processes that do not run, and resumes the schedules of jobs.
-// Trouble with one of them is told by its state.
+// start starts processes that are not running, and resumes the schedules of jobs. It only logs failures,
+// because the state of each process shows them.
 func (a *Agent) start(ctx context.Context, list []supervisor.Process) {
 	for _, p := range list {
 		var err error
@@ -136,8 +140,8 @@ func (a *Agent) start(ctx context.Context, list []supervisor.Process) {
 	}
 }
 
-// refused reports whether the cluster has refused a request for this reason.
-func refused(err error, reason cluster.Reason) bool {
+// isRejectedFor reports whether err is a rejection by the cluster with the given reason.
+func isRejectedFor(err error, reason cluster.Reason) bool {
 	e, ok := errors.AsType[*cluster.RequestError](err)
 	return ok && e.Reason == reason
 }

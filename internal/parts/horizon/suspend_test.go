@@ -183,7 +183,7 @@ func (w *world) cancelling(id string) bool {
 	r := &w.registry
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.ending[id]
+	return r.canceling[id]
 }
 
 // TestGoOn: what has ended starts again with its application, unless the cluster has it on another node.

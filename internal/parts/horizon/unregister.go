@@ -14,13 +14,15 @@ import (
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
-// errSlow answers a client whose unregistration takes longer than quiesce_timeout.
-var errSlow = errors.New("the node is still being unregistered")
+// errStillUnregistering is returned to a waiting client if the unregistration takes longer than
+// quiesce_timeout.
+var errStillUnregistering = errors.New("the node is still being unregistered")
 
-// Unregister implements agent.Agent. The Master has quiesce_timeout to move what is managed here to other nodes; what is left is stopped then.
+// Unregister implements agent.Agent. The Master has quiesce_timeout to move the managed applications to other
+// nodes. Those that remain are then stopped.
 func (a *Agent) Unregister(ctx context.Context, u agent.Unregistration) error {
 	left := make(chan error, 1)
-	err := a.inTurn(ctx, a.joining, func(ctx context.Context) error {
+	err := a.runLocked(ctx, a.registrationMu, func(ctx context.Context) error {
 		if err := a.beginLeaving(ctx, u); err != nil {
 			return err
 		}
@@ -44,73 +46,77 @@ func (a *Agent) Unregister(ctx context.Context, u agent.Unregistration) error {
 	case err := <-left:
 		return err
 	case <-limit.C:
-		return errSlow
+		return errStillUnregistering
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 }
 
-// beginLeaving makes the node Unconfiguring: from now on it ends as Unconfigured, whatever happens.
+// beginLeaving saves the state Unconfiguring. After that, the node always reaches Unconfigured, even across a
+// restart.
 func (a *Agent) beginLeaving(ctx context.Context, u agent.Unregistration) error {
-	m := a.member()
+	m := a.currentRegistration()
 	switch {
-	case !m.registered():
+	case !m.isRegistered():
 		return &agent.NotRegistered{}
 	case m.state != agent.Configuring && m.state != agent.Configured:
 		return &agent.WrongState{Text: "the node cannot be unregistered while it is " + m.state.String()}
 	}
-	if m.auto { // what was derived from the configuration stays as it was shown
-		m.auto, m.Name, m.Pattern = false, a.nick(), a.ownPattern()
+	// Save the name and pattern that were derived from the configuration, so that clients see no change.
+	if m.isAutomatic {
+		m.isAutomatic, m.Name, m.Pattern = false, a.nick(), a.defaultPattern()
 	}
 	m.state = agent.Unconfiguring
 	m.DeepClean = u.DeepClean
-	if err := a.keep(m); err != nil {
+	if err := a.saveRegistration(m); err != nil {
 		return err
 	}
 	a.record(ctx, eventlog.CodeUnregistrationStarted, "Start node unregistration for node "+a.nick()+".")
 	return nil
 }
 
-// leave empties the node and takes it out of its cluster. When the daemon ends meanwhile, its next start finishes that.
+// leave drains the node and removes it from its cluster. If the daemon exits meanwhile, finishLeaving completes
+// the work at the next start.
 func (a *Agent) leave(ctx context.Context, u agent.Unregistration) error {
-	for _, group := range slices.DeleteFunc(a.managed(), a.idle) {
+	for _, group := range slices.DeleteFunc(a.managedGroups(), a.isStopped) {
 		a.cfg.History.Because(group, reasonUnconfigured, "node was unconfigured")
 	}
 	a.drain(ctx)
-	groups := a.managed()
+	groups := a.managedGroups()
 	if u.StopAll {
 		groups = groupNames(a.sup.Groups())
 	}
-	err := a.empty(ctx, groups)
+	err := a.lockAndStopGroups(ctx, groups)
 	if ctx.Err() == nil {
 		err = errors.Join(err, a.withdraw(ctx, u.RemoveNode))
 	}
 	if ctx.Err() != nil {
 		return heartbeat.ErrEnding
 	}
-	a.become(func(r *registry) { r.now.gone = true })
+	a.updateRegistry(func(r *registry) { r.now.hasLeft = true })
 	if u.DeepClean {
-		err = errors.Join(err, a.clean(ctx))
+		err = errors.Join(err, a.deepClean(ctx))
 	}
-	return errors.Join(err, a.left(ctx))
+	return errors.Join(err, a.markUnregistered(ctx))
 }
 
-// left makes the node Unconfigured.
-func (a *Agent) left(ctx context.Context) error {
-	a.record(ctx, eventlog.CodeUnregistered, "Node unregistration complete for node "+a.nick()+".")
-	// the event above belongs to what is over
-	m := member{state: agent.Unconfigured, record: record{Unregistered: time.Now()}}
-	err := a.keep(m)
-	if err != nil { // the file says Unconfiguring, and the next start will say this
-		a.become(func(r *registry) { r.now = m })
+// markUnregistered logs the end of the unregistration and sets the state to Unconfigured.
+func (a *Agent) markUnregistered(ctx context.Context) error {
+	a.record(ctx, journal.CodeUnregistered, "Node unregistration complete for node "+a.nick()+".")
+	// Take the time after logging, so that the event above counts as part of the old registration.
+	m := registration{state: agent.Unconfigured, record: record{Unregistered: time.Now()}}
+	err := a.saveRegistration(m)
+	// The file still says Unconfiguring, which the next start also turns into Unconfigured.
+	if err != nil {
+		a.updateRegistry(func(r *registry) { r.now = m })
 	}
 	return err
 }
 
-// finishLeaving does at the start what an end of the daemon has kept leave from.
+// finishLeaving completes, at startup, an unregistration that the exit of the previous daemon interrupted.
 func (a *Agent) finishLeaving() error {
 	m := &a.registry.now
-	if !a.isAlone() && m.state == agent.Unconfigured && m.State != "" {
+	if !a.isStandalone() && m.state == agent.Unconfigured && m.State != "" {
 		a.log.Warn("the node was unregistered and stays out of its cluster until a client registers it again", "node",
 			a.nick())
 	}
@@ -118,14 +124,15 @@ func (a *Agent) finishLeaving() error {
 		return nil
 	}
 	if m.DeepClean {
-		if err := a.clean(context.Background()); err != nil {
+		if err := a.deepClean(context.Background()); err != nil {
 			return err
 		}
 	}
-	return a.keep(member{state: agent.Unconfigured, unfinished: true, record: record{Unregistered: time.Now()}})
+	return a.saveRegistration(registration{state: agent.Unconfigured, unfinished: true, record: record{Unregistered: time.Now()}})
 }
 
-// drain waits until the Master has moved what is managed here, as long as there is hope for that.
+// drain waits until the Master has moved the managed applications away, until that proves impossible, or until
+// quiesce_timeout has passed.
 func (a *Agent) drain(ctx context.Context) {
 	limited, cancel := context.WithTimeout(ctx, a.options.QuiesceTimeout)
 	defer cancel()
@@ -136,8 +143,8 @@ func (a *Agent) drain(ctx context.Context) {
 	}
 }
 
-// managed returns the groups of this node that the cluster manages.
-func (a *Agent) managed() []string {
+// managedGroups returns the local groups that the cluster manages.
+func (a *Agent) managedGroups() []string {
 	view := a.cluster.View()
 	return slices.DeleteFunc(groupNames(a.sup.Groups()), func(name string) bool {
 		app := view.Application(name)
@@ -145,8 +152,8 @@ func (a *Agent) managed() []string {
 	})
 }
 
-// idle reports whether nothing of a group is up here.
-func (a *Agent) idle(group string) bool {
+// isStopped reports whether all local processes of a group are stopped.
+func (a *Agent) isStopped(group string) bool {
 	g, _ := a.sup.Group(group)
 	return !slices.ContainsFunc(g.Processes, func(p supervisor.Process) bool { return !p.Info.State.IsStopped() })
 }
@@ -158,32 +165,33 @@ func groupNames(groups []supervisor.Group) (names []string) {
 	return names
 }
 
-// empty stops groups when no other operation stops or starts processes.
-func (a *Agent) empty(ctx context.Context, groups []string) error {
-	give, err := a.acting.take(ctx)
+// lockAndStopGroups calls stopGroups while holding processMu.
+func (a *Agent) lockAndStopGroups(ctx context.Context, groups []string) error {
+	unlock, err := a.processMu.lock(ctx)
 	if err != nil {
 		return err
 	}
-	defer give()
+	defer unlock()
 	return a.stopGroups(ctx, groups...)
 }
 
-// stopGroups stops the processes of groups here and waits until they have stopped.
+// stopGroups stops the local processes of the groups and waits until they have stopped.
 func (a *Agent) stopGroups(ctx context.Context, names ...string) error {
 	var all []supervisor.Process
 	for _, name := range names {
-		g, _ := a.sup.Group(name) // of one that was removed meanwhile there is nothing to stop
+		// A group that was removed in the meantime has no processes.
+		g, _ := a.sup.Group(name)
 		all = append(all, g.Processes...)
 	}
 	return a.sup.StopList(ctx, all)
 }
 
-// clean removes what clients have made of the agent, and its memory of earlier configurations.
-func (a *Agent) clean(ctx context.Context) error {
+// deepClean deletes the settings that clients have made and the saved service definitions.
+func (a *Agent) deepClean(ctx context.Context) error {
 	return errors.Join(a.forgetSettings(ctx), a.forgetDefinitions())
 }
 
-// remove removes a file, if it is there.
+// remove deletes a file from the state directory. A missing file is not an error.
 func (a *Agent) remove(name string) error {
 	if err := os.Remove(a.cfg.Folder.Path(name)); !errors.Is(err, os.ErrNotExist) {
 		return err

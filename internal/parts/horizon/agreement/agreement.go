@@ -12,52 +12,56 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// accord is an agreement that is open or ending.
-type accord struct {
+// liveAgreement is an agreement that is active or terminating. It is copied on write, because readers share its
+// maps and slices.
+type liveAgreement struct {
 	agent.Agreement
-	shown *agent.Agreement // what readers see of it; nil after a change
+	// published is the snapshot that readers see. It is nil after a change, until the next publish.
+	published *agent.Agreement
 }
 
-// change returns the agreement to be changed.
-func (a *accord) change() *agent.Agreement {
-	if a.shown != nil { // readers have these
+// edit returns the agreement for modification, after cloning the data that readers share.
+func (a *liveAgreement) edit() *agent.Agreement {
+	if a.published != nil {
 		a.Deployment = maps.Clone(a.Deployment)
 		a.Proposal.Processes = slices.Clone(a.Proposal.Processes)
 		a.Proposal.Candidates = slices.Clone(a.Proposal.Candidates)
-		a.shown = nil
+		a.published = nil
 	}
 	return &a.Agreement
 }
 
-func (a *accord) copy() *agent.Agreement {
+func (a *liveAgreement) copy() *agent.Agreement {
 	c := a.Agreement
 	return &c
 }
 
 func seconds(at time.Time) agent.Seconds { return agent.At(at) }
 
-// beginUntil takes the orders into account that are due.
-func (h *History) beginUntil(due func(start) bool) {
+// applyStartsWhile applies the queued start commands in order, as long as due returns true.
+func (h *History) applyStartsWhile(due func(start) bool) {
 	for {
-		s, ok := h.asked.next(due)
+		s, ok := h.inbox.next(due)
 		if !ok {
 			return
 		}
-		h.order(s)
+		h.applyStart(s)
 	}
 }
 
-// order takes an order to start a process into account.
-func (h *History) order(s start) {
+// applyStart records a command of the cluster to start a process, and creates an agreement if there is none.
+func (h *History) applyStart(s start) {
 	ns := s.order.Namespec
-	if !h.agrees(ns.Group) {
+	if !h.needsAgreement(ns.Group) {
 		return
 	}
 	app := h.application(ns.Group)
-	if app.expected.restart { // which did not come: the cluster had it its own way
+	// The cluster's start command supersedes the automatic restart that was expected.
+	if app.expected.restart {
 		h.giveUp(app)
 	}
-	if a := app.agreement; a != nil && a.Terminated != 0 { // the last of it is still stopping
+	// Close the previous agreement, whose last processes are still stopping.
+	if a := app.agreement; a != nil && a.Terminated != 0 {
 		h.finish(app, s.at)
 	}
 	a := app.agreement
@@ -68,21 +72,21 @@ func (h *History) order(s start) {
 	}
 	if p, err := h.cfg.Supervisor.Process(ns); err != nil || p.Info.Disabled {
 		h.recordRejection(a, ns, err)
-		if len(app.processes) == 0 { // there is no such group
+		if len(app.processes) == 0 { // The group does not exist on this node.
 			delete(h.apps, app.name)
 		}
 		return
 	}
-	app.begun = s.at
-	h.join(a, ns, s)
+	app.lastStart = s.at
+	h.addProcess(a, ns, s)
 	if isNew {
 		h.agree(app, a)
 	}
-	h.touch(app)
+	h.markDirty(app)
 }
 
-// agree makes an agreement the one of its application.
-func (h *History) agree(app *application, a *accord) {
+// agree accepts an agreement and makes it the current agreement of its application.
+func (h *History) agree(app *application, a *liveAgreement) {
 	a.Accepted = seconds(time.Now())
 	app.agreement = a
 	if app.up == 0 {
@@ -92,11 +96,11 @@ func (h *History) agree(app *application, a *accord) {
 		app.run.Agreements = append(slices.Clone(app.run.Agreements), a.ID)
 	}
 	h.recordAgreement(a)
-	h.touch(app)
+	h.markDirty(app)
 }
 
-// agreeAlone makes an agreement with this node itself.
-func (h *History) agreeAlone(app *application, at time.Time) {
+// agreeLocally creates an agreement for an application that was started without a command of the cluster.
+func (h *History) agreeLocally(app *application, at time.Time) {
 	a := h.propose(app.name, start{
 		at:    at,
 		id:    h.idsOf(app.name).agreement,
@@ -114,8 +118,8 @@ func (h *History) agreeAlone(app *application, at time.Time) {
 	h.agree(app, a)
 }
 
-// propose returns the agreement that an order asks for.
-func (h *History) propose(group string, s start) *accord {
+// propose builds a new agreement from a start command.
+func (h *History) propose(group string, s start) *liveAgreement {
 	view := h.view()
 	o := s.order
 	from, chosen := o.From, view.Self.Nick
@@ -127,7 +131,7 @@ func (h *History) propose(group string, s start) *accord {
 		chosen = self.ID
 	}
 	service := h.cfg.Application(group)
-	return &accord{Agreement: agent.Agreement{
+	return &liveAgreement{Agreement: agent.Agreement{
 		Name:         "Policy for " + group + " merged with " + o.Strategy.String(),
 		ID:           s.id,
 		Consumer:     self.Org + "/" + from,
@@ -146,13 +150,13 @@ func (h *History) propose(group string, s start) *accord {
 	}}
 }
 
-// triggers are the causes of orders in the words of the agent API.
+// triggers maps the cause of a start command to its name in the agent API.
 var triggers = map[cluster.Why]string{
 	cluster.ByRequest: "start_application", cluster.BySequence: "restart_sequence", cluster.ByFailure: "failure",
 	cluster.ByConflict: "conciliation", cluster.ByDrain: "re-place", cluster.ByRollout: "start_application",
 }
 
-// dependents returns the applications that the sequence starts before this one.
+// dependents returns the applications that come before group in the start sequence.
 func (h *History) dependents(view *cluster.View, group string) (list []agent.ServiceDependency) {
 	app := view.Application(group)
 	if app == nil {
@@ -167,9 +171,9 @@ func (h *History) dependents(view *cluster.View, group string) (list []agent.Ser
 	return list
 }
 
-// join adds a process to what an agreement is about.
-func (h *History) join(a *accord, ns process.Namespec, s start) {
-	c := a.change()
+// addProcess adds a process, its expected load and its candidate nodes to an agreement's proposal.
+func (h *History) addProcess(a *liveAgreement, ns process.Namespec, s start) {
+	c := a.edit()
 	c.Finalized = 0
 	if slices.Contains(c.Proposal.Processes, ns.Process) {
 		return
@@ -192,7 +196,7 @@ func (h *History) join(a *accord, ns process.Namespec, s start) {
 	}
 }
 
-// candidates are the nodes that the rules allow for a process and that know it, by nick name.
+// candidates returns the nicknames of the nodes that the rules allow for a process and on which it is enabled.
 func candidates(view *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessView) (nicks []string) {
 	names := p.Identifiers
 	if app.Rules.Distribution != rules.AllInstances {
@@ -209,8 +213,8 @@ func candidates(view *cluster.View, app *cluster.ApplicationView, p *cluster.Pro
 	return nicks
 }
 
-// deployed returns what a process was started as.
-func (h *History) deployed(a *accord, m *member) agent.Deployed {
+// describeDeployment returns the command, labels and environment with which a process was started.
+func (h *History) describeDeployment(a *liveAgreement, m *member) agent.Deployed {
 	d := agent.Deployed{
 		Program: host.Program(m.spec),
 		Labels: map[string]string{
@@ -230,15 +234,16 @@ func (h *History) deployed(a *accord, m *member) agent.Deployed {
 	return d
 }
 
-// completed notes that all that was to be started of an application has been.
-func (h *History) completed(app *application) {
+// finalizeIfStarted marks the agreement as finalized once all its processes are running or have exited as
+// planned.
+func (h *History) finalizeIfStarted(app *application) {
 	if a := app.agreement; a != nil && a.Finalized == 0 && a.Terminated == 0 && a.DataReceived != 0 {
 		if !slices.ContainsFunc(a.Proposal.Processes, func(name string) bool {
 			m := app.processes[name]
-			return m == nil || m.info.State != process.Running && !h.hasDone(app, m)
+			return m == nil || m.info.State != process.Running && !h.hasExitedAsPlanned(app, m)
 		}) {
-			a.change().Finalized = seconds(time.Now())
-			h.touch(app)
+			a.edit().Finalized = seconds(time.Now())
+			h.markDirty(app)
 		}
 	}
 	h.serviceCompleted(app)

@@ -8,28 +8,39 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// application is what this node does of one.
+// application is the state of one application on this node.
 type application struct {
 	name      string
 	processes map[string]*member
-	up        int       // processes that are STARTING, RUNNING or in BACKOFF
-	stopping  int       // STOPPING
-	begun     time.Time // the last start that somebody wished; what was said about stops of all of it before does not count
-	agreement *accord   // open or ending; nil without
-	run       *run      // nil when nothing runs
-	expected  expectation
+	// up counts the processes in the states STARTING, RUNNING and BACKOFF.
+	up int
+	// stopping counts the processes in the state STOPPING.
+	stopping int
+	// lastStart is the time of the last requested start. Older stop reasons for the whole application are
+	// ignored.
+	lastStart time.Time
+	// agreement is the active or terminating agreement, or nil.
+	agreement *liveAgreement
+	// run is nil if no process of the application is running.
+	run      *run
+	expected expectation
 }
 
 // member is a process of an application.
 type member struct {
-	info      process.Info
-	spec      *process.Spec
-	known     bool    // info is of this run of the daemon
-	again     bool    // it will be started again by itself
-	agreement *accord // that it was started for
-	run       *run    // that it was started in
+	info process.Info
+	spec *process.Spec
+	// known is true once info has been set since the daemon started.
+	known bool
+	// willRestart is true if the process has exited and will be restarted automatically.
+	willRestart bool
+	// agreement is the agreement under which the process was started.
+	agreement *liveAgreement
+	// run is the application run in which the process was started.
+	run *run
 
-	environment map[string]string // that it was started with last, which many agreements share
+	// environment is the environment of the last start. Agreements share this map to save memory.
+	environment map[string]string
 }
 
 func (h *History) application(group string) *application {
@@ -44,19 +55,21 @@ func (h *History) application(group string) *application {
 func (app *application) member(name string) *member {
 	m := app.processes[name]
 	if m == nil {
-		m = &member{spec: &process.Spec{}} // until it is known
+		// The empty Spec is a placeholder until the real one is known.
+		m = &member{spec: &process.Spec{}}
 		app.processes[name] = m
 	}
 	return m
 }
 
-// outruns reports whether what events told about a process is newer than what it shows: processes tell first, and then show.
-func (m *member) outruns(shown process.Info) bool {
+// isNewerThan reports whether the state known from events is newer than a snapshot of the process. That can
+// happen because a process sends its event before it updates its snapshot.
+func (m *member) isNewerThan(shown process.Info) bool {
 	return m.known && (shown.Start.Before(m.info.Start) || shown.Stop.Before(m.info.Stop) ||
 		shown.Start.Equal(m.info.Start) && m.info.State.IsStopped())
 }
 
-// set takes over what a process is now.
+// set stores the new state of a process and updates the counters.
 func (app *application) set(m *member, info process.Info) {
 	app.count(m, -1)
 	m.info = info
@@ -81,41 +94,43 @@ func (app *application) drop(name string) {
 	}
 }
 
-// change takes the change of a process into account.
-func (h *History) change(c process.Change) {
+// handleChange records a state change of a process.
+func (h *History) handleChange(c process.Change) {
 	app := h.application(c.Info.Group)
 	m := app.member(c.Info.Name)
 	app.set(m, c.Info)
 	if c.Info.State == process.Starting {
-		h.starting(app, m, c)
+		h.handleStarting(app, m, c)
 	}
 	if r, ok := eventlog.ProcessRecord(c, h.source(app, m)); ok {
 		h.cfg.Log.Append(r)
 	}
 	switch {
 	case c.Info.State == process.Running:
-		h.running(app, m)
+		h.handleRunning(app, m)
 	case c.Info.State == process.Stopping:
-		h.ending(app, m)
+		h.handleStopping(app, m)
 	case c.Info.State.IsStopped():
-		h.down(app, m, c.From)
+		h.handleStopped(app, m, c.From)
 	}
 }
 
-func (h *History) starting(app *application, m *member, c process.Change) {
+func (h *History) handleStarting(app *application, m *member, c process.Change) {
 	at := c.Info.Start
-	if c.From != process.Backoff && !m.again {
-		app.begun = at
+	if c.From != process.Backoff && !m.willRestart {
+		app.lastStart = at
 	}
-	m.again = false
-	h.asked.forget(namespec(c.Info), at)
-	if app.run != nil && app.run.Ending != 0 { // what was last of it is still stopping
+	m.willRestart = false
+	h.inbox.forget(namespec(c.Info), at)
+	// Close the previous run, whose last processes are still stopping.
+	if app.run != nil && app.run.Ending != 0 {
 		h.finish(app, at)
 	}
 	if p, err := h.cfg.Supervisor.Process(namespec(c.Info)); err == nil {
 		m.spec = p.Spec
 	}
-	ahead := app.run != nil && app.run.found && !at.After(app.run.since) // the survey was faster than this event
+	// The scan at startup may have found this process before its event arrived.
+	ahead := app.run != nil && app.run.found && !at.After(app.run.since)
 	first := app.run == nil
 	h.attach(app, m, at)
 	if first || ahead {
@@ -124,115 +139,119 @@ func (h *History) starting(app *application, m *member, c process.Change) {
 	}
 }
 
-// attach makes a process part of what its application does here.
+// attach adds a process to the current run and agreement of its application, and creates them if needed.
 func (h *History) attach(app *application, m *member, at time.Time) {
 	h.expect(app, expectation{})
 	if app.run == nil {
 		h.beginRun(app, at)
 	}
-	if app.agreement == nil && h.agrees(app.name) { // nobody ordered it: this node has started it by itself, or for its user
-		h.agreeAlone(app, at)
+	// The cluster sent no start command: the process was started by autostart or by a local user.
+	if app.agreement == nil && h.needsAgreement(app.name) {
+		h.agreeLocally(app, at)
 	}
 	m.run = app.run
 	m.agreement = app.agreement
 	if a := m.agreement; a != nil {
-		c := a.change()
+		c := a.edit()
 		if c.Started == 0 {
 			c.Started = seconds(at)
 		}
-		c.Deployment[m.info.Name] = h.deployed(a, m)
-		h.touch(app)
+		c.Deployment[m.info.Name] = h.describeDeployment(a, m)
+		h.markDirty(app)
 	}
 }
 
-func (h *History) running(app *application, m *member) {
+func (h *History) handleRunning(app *application, m *member) {
 	if a := m.agreement; a != nil && a.DataReceived == 0 {
-		a.change().DataReceived = seconds(time.Now())
-		h.touch(app)
+		a.edit().DataReceived = seconds(time.Now())
+		h.markDirty(app)
 	}
-	h.completed(app)
+	h.finalizeIfStarted(app)
 }
 
-// ending decides the end of an application when its last process is being stopped.
-func (h *History) ending(app *application, m *member) {
+// handleStopping terminates the agreement when the last running process of an application begins to stop.
+func (h *History) handleStopping(app *application, m *member) {
 	if app.up > 0 {
 		return
 	}
-	why, said := h.asked.why(namespec(m.info), app.begun, time.Time{})
-	if !why.again {
-		h.decide(app, h.stopReason(app, why, said), time.Now())
+	stopCause, found := h.inbox.causeOf(namespec(m.info), app.lastStart, time.Time{})
+	if !stopCause.willRestart {
+		h.terminate(app, h.stopReason(app, stopCause, found), time.Now())
 	}
 }
 
-// stopReason returns why a process stops that something was said about, or nothing.
-func (h *History) stopReason(app *application, why cause, said bool) cause {
+// stopReason returns the reason for a stop. found reports whether the cause was recorded beforehand; if not,
+// the stop counts as requested by the user.
+func (h *History) stopReason(app *application, stopCause cause, found bool) cause {
 	switch {
-	case !said && h.stopping:
+	case !found && h.stopping:
 		return cause{reason: UserRequested, text: "the daemon ends"}
-	case !said:
+	case !found:
 		return cause{reason: UserRequested}
-	case why.early != 0 && app.agreement != nil && app.agreement.Finalized == 0:
-		why.reason = why.early
+	case stopCause.earlyReason != 0 && app.agreement != nil && app.agreement.Finalized == 0:
+		stopCause.reason = stopCause.earlyReason
 	}
-	return why
+	return stopCause
 }
 
-// down takes a process into account that has ended, or could not be started.
-func (h *History) down(app *application, m *member, from process.State) {
+// handleStopped records that a process has ended or failed to start.
+func (h *History) handleStopped(app *application, m *member, from process.State) {
 	i, at := m.info, time.Now()
 	if i.Stop.After(i.Start) && from != process.Backoff {
 		at = i.Stop
 	}
-	m.again = i.State == process.Exited && m.spec.Restarts(i.ExitStatus) && !i.Disabled && !h.stopping
-	why, said := h.asked.why(namespec(i), app.begun, at)
-	h.asked.forget(namespec(i), at)
+	m.willRestart = i.State == process.Exited && m.spec.Restarts(i.ExitStatus) && !i.Disabled && !h.stopping
+	stopCause, found := h.inbox.causeOf(namespec(i), app.lastStart, at)
+	h.inbox.forget(namespec(i), at)
 	if m.run != nil && m.run == app.run {
-		app.run.ended(i, at)
-		h.touch(app)
+		app.run.recordExit(i, at)
+		h.markDirty(app)
 	}
 	if i.State == process.Fatal {
 		h.serviceFailed(app, i)
 	}
-	h.completed(app)
+	h.finalizeIfStarted(app)
 	if app.up > 0 || app.run == nil {
 		return
 	}
 	if app.run.Ending == 0 {
-		if !said {
-			why = cause{reason: ServiceTerminated, text: fmt.Sprintf("process %s %s", namespec(i), endingText(i))}
+		if !found {
+			stopCause = cause{reason: ServiceTerminated, text: fmt.Sprintf("process %s %s", namespec(i), exitText(i))}
 		}
 		switch {
-		case why.again && app.stopping > 0: // a restart begins when all have stopped
+		// A restart begins only after all processes have stopped.
+		case stopCause.willRestart && app.stopping > 0:
 			return
-		case i.State == process.Stopped && app.expected.restart: // of another process
+		// Another process of the application is about to be restarted.
+		case i.State == process.Stopped && app.expected.restart:
 			return
-		case m.again, why.again:
+		case m.willRestart, stopCause.willRestart:
 			h.expect(app, expectation{
 				by:      time.Now().Add(restartTimeout),
-				reason:  why.reason,
-				text:    why.text,
+				reason:  stopCause.reason,
+				text:    stopCause.text,
 				restart: true,
 			})
 			return
-		case h.sequenceGoesOn(app, m):
+		case h.sequenceContinues(app, m):
 			h.expect(app, expectation{
 				by:      time.Now().Add(startTimeout),
-				reason:  why.reason,
-				text:    why.text,
+				reason:  stopCause.reason,
+				text:    stopCause.text,
 				restart: false,
 			})
 			return
-		case said || i.State == process.Stopped:
-			why = h.stopReason(app, why, said)
+		case found || i.State == process.Stopped:
+			stopCause = h.stopReason(app, stopCause, found)
 		}
-		h.decide(app, why, at)
+		h.terminate(app, stopCause, at)
 	}
 	if app.stopping == 0 {
 		h.finish(app, at)
 	}
 }
 
-func endingText(i process.Info) string {
+func exitText(i process.Info) string {
 	switch {
 	case i.State == process.Fatal:
 		return "could not be started"
@@ -242,10 +261,11 @@ func endingText(i process.Info) string {
 	return fmt.Sprintf("has exited with status %d", i.ExitStatus)
 }
 
-// sequenceGoesOn reports whether a process has done its part of the start of an application, and others come after it.
-func (h *History) sequenceGoesOn(app *application, m *member) bool {
+// sequenceContinues reports whether a process has exited as planned and other processes follow it in the start
+// sequence.
+func (h *History) sequenceContinues(app *application, m *member) bool {
 	view := h.view().Application(app.name)
-	if view == nil || app.agreement == nil || !h.hasDone(app, m) {
+	if view == nil || app.agreement == nil || !h.hasExitedAsPlanned(app, m) {
 		return false
 	}
 	p := view.Process(m.info.Name)
@@ -257,8 +277,8 @@ func (h *History) sequenceGoesOn(app *application, m *member) bool {
 	return false
 }
 
-// hasDone reports whether a process has exited as the start of its application wants it to.
-func (h *History) hasDone(app *application, m *member) bool {
+// hasExitedAsPlanned reports whether a process with the rule wait_exit has exited with an expected status.
+func (h *History) hasExitedAsPlanned(app *application, m *member) bool {
 	if m.info.State != process.Exited || !m.info.Expected {
 		return false
 	}
@@ -270,27 +290,27 @@ func (h *History) hasDone(app *application, m *member) bool {
 	return p != nil && p.Rules.WaitExit
 }
 
-// decide notes that an application ends here, and why.
-func (h *History) decide(app *application, why cause, at time.Time) {
+// terminate records that the run and the agreement of an application are ending, and the reason.
+func (h *History) terminate(app *application, stopCause cause, at time.Time) {
 	if r := app.run; r != nil && r.Ending == 0 {
 		r.Ending = seconds(at)
-		h.touch(app)
+		h.markDirty(app)
 	}
 	if a := app.agreement; a != nil && a.Terminated == 0 {
-		c := a.change()
-		c.Terminated, c.Reason, c.ReasonDescription = seconds(at), why.reason, describe(why.reason, why.text)
+		c := a.edit()
+		c.Terminated, c.Reason, c.ReasonDescription = seconds(at), stopCause.reason, describe(stopCause.reason, stopCause.text)
 		h.recordCancelled(a)
-		h.touch(app)
+		h.markDirty(app)
 	}
 }
 
-// finish notes that nothing of an application runs here any more.
+// finish archives the agreement and the run of an application whose processes have all stopped.
 func (h *History) finish(app *application, at time.Time) {
 	h.expect(app, expectation{})
-	h.asked.forget(process.Namespec{Group: app.name}, at)
+	h.inbox.forget(process.Namespec{Group: app.name}, at)
 	h.ids.Delete(app.name)
 	if a := app.agreement; a != nil {
-		c := a.change()
+		c := a.edit()
 		c.ProtocolEnded = seconds(time.Now())
 		c.Archived = true
 		if app.run != nil {
@@ -304,31 +324,31 @@ func (h *History) finish(app *application, at time.Time) {
 	}
 	app.agreement = nil
 	app.run = nil
-	h.touch(app)
+	h.markDirty(app)
 }
 
-// remove drops a group that is not configured any more; its processes have stopped before.
+// remove forgets a group that was removed from the configuration. Its processes have already stopped.
 func (h *History) remove(group string) {
 	app := h.apps[group]
 	if app == nil {
 		return
 	}
 	if app.run != nil || app.agreement != nil {
-		h.decide(app, cause{reason: ForcedUpgrade, text: "it is not configured any more"}, time.Now())
+		h.terminate(app, cause{reason: ForcedUpgrade, text: "it is not configured any more"}, time.Now())
 		h.finish(app, time.Now())
 	}
 	delete(h.apps, group)
 }
 
-// survey takes over what the processes are, at the beginning and when events were missed.
-func (h *History) survey(first bool) {
+// scanProcesses reads the state of all processes. It runs at startup and after events were lost.
+func (h *History) scanProcesses(first bool) {
 	there := map[process.Namespec]bool{}
 	for _, p := range h.cfg.Supervisor.Processes() {
 		ns := namespec(p.Info)
 		there[ns] = true
 		app := h.application(ns.Group)
 		m := app.member(ns.Process)
-		if m.outruns(p.Info) {
+		if m.isNewerThan(p.Info) {
 			continue
 		}
 		app.set(m, p.Info)
@@ -336,14 +356,14 @@ func (h *History) survey(first bool) {
 		if !p.Info.State.IsRunning() && p.Info.State != process.Stopping || m.run != nil && m.run == app.run {
 			continue
 		}
-		h.beginUntil(func(s start) bool { return !s.at.After(p.Info.Start) })
+		h.applyStartsWhile(func(s start) bool { return !s.at.After(p.Info.Start) })
 		fresh := app.run == nil
 		h.attach(app, m, p.Info.Start)
 		if fresh {
 			app.run.found = first
 		}
 		if p.Info.State == process.Running {
-			h.running(app, m)
+			h.handleRunning(app, m)
 		}
 	}
 	for name, app := range h.apps {
@@ -353,7 +373,7 @@ func (h *History) survey(first bool) {
 			}
 		}
 		if app.run != nil && app.up == 0 && app.stopping == 0 && app.expected.by.IsZero() {
-			h.decide(app, cause{reason: ServiceTerminated}, time.Now())
+			h.terminate(app, cause{reason: ServiceTerminated}, time.Now())
 			h.finish(app, time.Now())
 		}
 	}

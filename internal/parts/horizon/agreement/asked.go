@@ -12,69 +12,77 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// asked is what was asked of this node and does not show yet in what happens. It has its times, since it comes on another way than the
-// events: these times, and those of the processes, tell what came first.
-type asked struct {
-	wake chan struct{} // holds a token after something was added to starts
+// inbox holds start commands and stop reasons until the history has processed them. They arrive separately from
+// the process events, so timestamps determine the order between the two.
+type inbox struct {
+	// wake is signaled after a command was added to starts.
+	wake chan struct{}
 
 	mu     sync.Mutex
 	starts []start
-	taken  int                        // of starts: they were taken into account, but do not show yet
-	causes map[process.Namespec]cause // of stops; of a whole group where no process is named
+	// applied counts the leading elements of starts that were processed but are not published yet.
+	applied int
+	// causes has the reasons for imminent stops. A key without a process name stands for the whole group.
+	causes map[process.Namespec]cause
 }
 
-// start is an order to start a process, under the identifier of the agreement that it makes unless there is one.
+// start is a command of the cluster to start a process. id becomes the ID of the agreement, if the command
+// creates one.
 type start struct {
 	at    time.Time
 	id    string
 	order cluster.Order
 }
 
-// cause is why something stops.
+// cause is the reason why a process or an application stops.
 type cause struct {
 	at     time.Time
 	reason int
 	text   string
-	early  int  // the reason while the application is not completely started
-	again  bool // it is started again here at once, which ends nothing
+	// earlyReason, if not zero, replaces reason while the application has not completely started.
+	earlyReason int
+	// willRestart is true if the application restarts on this node at once, so that its agreement continues.
+	willRestart bool
 }
 
-func newAsked() asked {
-	return asked{wake: make(chan struct{}, 1), causes: map[process.Namespec]cause{}}
+func newInbox() inbox {
+	return inbox{wake: make(chan struct{}, 1), causes: map[process.Namespec]cause{}}
 }
 
-// Ordered takes note of an order of the cluster that is about to be carried out here. It does not wait.
+// Ordered records a command of the cluster that this node is about to execute. It does not block.
 func (h *History) Ordered(o cluster.Order) {
 	now := time.Now()
 	switch o.Action {
 	case cluster.StopProcess:
-		h.asked.stop(o.Namespec, ordered(o, now))
+		h.inbox.stop(o.Namespec, causeOfOrder(o, now))
 	case cluster.StartProcess:
-		h.asked.start(start{at: now, id: h.newID(o.Namespec.Group), order: o})
+		h.inbox.start(start{at: now, id: h.newID(o.Namespec.Group), order: o})
 	}
 }
 
-// ordered returns why a process stops that the cluster wants to be stopped.
-func ordered(o cluster.Order, now time.Time) cause {
+// causeOfOrder returns the stop reason for a stop command of the cluster.
+func causeOfOrder(o cluster.Order, now time.Time) cause {
 	c := cause{at: now, reason: Requested, text: o.Cause.String()}
 	switch o.Cause.Why {
 	case cluster.ByDrain:
 		c.reason = Unconfigured
 	case cluster.ByFailure:
-		c.early = DependencyFailed
+		c.earlyReason = DependencyFailed
 	}
 	return c
 }
 
-// Because tells why processes of an application are about to be stopped: one of the reasons of this package, and more about it, which may be
-// "". It holds until the application has stopped or is started again. It does not wait.
+// Because records why the processes of an application are about to be stopped. reason is one of the reason
+// codes of this package, and text is optional detail. The reason applies until the application has stopped or
+// starts again. Because does not block.
 func (h *History) Because(group string, reason int, text string) {
-	h.asked.stop(process.Namespec{Group: group}, cause{at: time.Now(), reason: reason, text: text})
+	h.inbox.stop(process.Namespec{Group: group}, cause{at: time.Now(), reason: reason, text: text})
 }
 
-// Restarting tells that an application is about to be stopped and started again here. Its agreement goes on. It does not wait.
+// Restarting records that an application is about to be restarted on this node, so that its agreement
+// continues. It does not block.
 func (h *History) Restarting(group string) {
-	h.asked.stop(process.Namespec{Group: group}, cause{at: time.Now(), reason: UserRequested, again: true})
+	h.inbox.stop(process.Namespec{Group: group}, cause{at: time.Now(), reason: UserRequested, willRestart: true})
 }
 
 // newID returns the identifier of a new agreement.
@@ -87,13 +95,13 @@ func (h *History) newID(group string) string {
 	return hex.EncodeToString(sum.Sum(nil))
 }
 
-func (a *asked) stop(ns process.Namespec, c cause) {
+func (a *inbox) stop(ns process.Namespec, c cause) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.causes[ns] = c
 }
 
-func (a *asked) start(s start) {
+func (a *inbox) start(s start) {
 	a.mu.Lock()
 	a.starts = append(a.starts, s)
 	a.mu.Unlock()
@@ -103,27 +111,27 @@ func (a *asked) start(s start) {
 	}
 }
 
-// next returns the oldest start for which due is true.
-func (a *asked) next(due func(start) bool) (start, bool) {
+// next returns the oldest unprocessed start command, if due returns true for it.
+func (a *inbox) next(due func(start) bool) (start, bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.taken == len(a.starts) || !due(a.starts[a.taken]) {
+	if a.applied == len(a.starts) || !due(a.starts[a.applied]) {
 		return start{}, false
 	}
-	a.taken++
-	return a.starts[a.taken-1], true
+	a.applied++
+	return a.starts[a.applied-1], true
 }
 
-// shown drops what was taken, since readers see now what came of it.
-func (a *asked) shown() {
+// dropApplied removes the start commands whose effects have been published.
+func (a *inbox) dropApplied() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.starts = slices.Delete(a.starts, 0, a.taken)
-	a.taken = 0
+	a.starts = slices.Delete(a.starts, 0, a.applied)
+	a.applied = 0
 }
 
-// promised returns the identifier of the agreement that an order makes which does not show yet.
-func (a *asked) promised(group string) (string, bool) {
+// pendingAgreementID returns the agreement ID of an unpublished start command for the group.
+func (a *inbox) pendingAgreementID(group string) (string, bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, s := range a.starts {
@@ -134,21 +142,21 @@ func (a *asked) promised(group string) (string, bool) {
 	return "", false
 }
 
-// why returns why a process has stopped at a moment: because of what was said before about its group, since its start, else about itself.
-// The zero time is now.
-func (a *asked) why(ns process.Namespec, start, stop time.Time) (cause, bool) {
+// causeOf returns the recorded reason why a process stopped at the time stop; the zero time means now. A reason
+// recorded for the whole group since start takes precedence over a reason for the process.
+func (a *inbox) causeOf(ns process.Namespec, start, stop time.Time) (cause, bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if c, said := a.causes[process.Namespec{Group: ns.Group}]; said && !c.at.Before(start) &&
+	if c, found := a.causes[process.Namespec{Group: ns.Group}]; found && !c.at.Before(start) &&
 		(stop.IsZero() || !c.at.After(stop)) {
 		return c, true
 	}
-	c, said := a.causes[ns]
-	return c, said && (stop.IsZero() || !c.at.After(stop))
+	c, found := a.causes[ns]
+	return c, found && (stop.IsZero() || !c.at.After(stop))
 }
 
-// forget drops what was said about a process or a group up to a moment.
-func (a *asked) forget(ns process.Namespec, until time.Time) {
+// forget drops the stop reason of a process or group, unless it was recorded after until.
+func (a *inbox) forget(ns process.Namespec, until time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if !a.causes[ns].at.After(until) {
@@ -156,8 +164,8 @@ func (a *asked) forget(ns process.Namespec, until time.Time) {
 	}
 }
 
-// before reports whether an order came before a change, of which it may be the cause. Not all changes have a time of their own; those that
-// have not come between a start and an end that do.
+// before reports whether the start command preceded a state change, and so may have caused it. Changes without
+// a timestamp of their own are dated by the start of the process.
 func (s start) before(c process.Change) bool {
 	at := c.Info.Start
 	if (c.Info.State.IsStopped() || c.Info.State == process.Backoff) && c.Info.Stop.After(at) {

@@ -1,9 +1,15 @@
-// Package agreement is the history of a node as the agent API tells it: agreements, which are decisions of the cluster that an application runs
-// here, and instances, which are runs of applications. It is projected from what happens: orders of the cluster, changes of processes and
-// Views. What it sees is also written to the event log.
+// Package agreement records the history of a node in the terms of Open Horizon's agent API. An agreement is a
+// decision of the cluster that an application runs on this node. An instance is one run of an application. Both
+// are derived from cluster commands, process state changes and cluster views, and are also written to the event
+// log.
 //
-// It guarantees that nothing waits for it: Ordered and Because only note something down, readers get what was published last, and the one
-// goroutine of Run, which owns all else, never waits for the disk. What was noted down is on disk within a second. Everything is bounded.
+// Start reading at [History] in history.go. application.go follows the processes, agreement.go creates
+// agreements, and store.go persists them.
 //
-// No agreement ever decides anything. Losing the file loses history only: one that is damaged is moved aside and a new one begun.
+// No caller ever blocks on the history. Ordered and Because only queue their input, and readers get the last
+// published snapshot. The goroutine of Run owns all other state and never waits for the disk. Changes reach the
+// disk within a second, and memory and file size are bounded.
+//
+// Agreements never influence what runs, so losing the file loses only history. A damaged file is moved aside
+// and replaced.
 package agreement

@@ -19,101 +19,115 @@ import (
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
-// What is kept of the past.
+// These constants limit how many archived agreements and instances are retained.
 const (
 	maxAgreements = 1000
 	maxInstances  = 100
 )
 
-// Config is what a History works with. Path, Log, Supervisor, Node and Application are needed. The functions are called from any goroutine
-// and must not wait.
+// Config holds the dependencies of a [History]. Path, Log, Supervisor, Node and Application are required. The
+// functions are called from any goroutine and must not block.
 type Config struct {
-	Path        string // of the file; its directory exists
-	Log         *eventlog.Log
-	Supervisor  Supervisor
-	Cluster     Cluster // nil without a cluster
-	Node        func() eventlog.Node
+	// Path is the history file. Its directory must exist.
+	Path       string
+	Log        *journal.Log
+	Supervisor Supervisor
+	// Cluster is nil on a standalone node.
+	Cluster     Cluster
+	Node        func() journal.Node
 	Application func(group string) agent.Application
-	// Definition returns the RecordID of the present configuration of a group. nil knows none.
+	// Definition returns the RecordID of a group's current configuration. It may be nil.
 	Definition func(group string) string
-	// Exchange returns the URL by which the Master is asked, "" without one. nil is a node without cluster.
+	// Exchange returns the URL of the Master, or "" if there is no Master. It is nil on a standalone node.
 	Exchange func() string
-	// Environment returns what a process is started with, for the record. nil records nothing.
+	// Environment returns the environment of a process. If it is nil, agreements record no environment.
 	Environment func(*process.Spec) map[string]string
-	// ContainerID returns what stands for the container of a process. nil leaves it empty.
+	// ContainerID returns the container ID to report for a process. If it is nil, the ID stays empty.
 	ContainerID func(process.Info) string
-	// All has agreements made with this node itself about what the cluster did not order.
+	// All enables agreements for all applications, not only for those that the cluster manages.
 	All    bool
 	Logger *slog.Logger
 }
 
-// Supervisor is what a History wants to know of the process manager: *supervisor.Supervisor.
+// Supervisor is the subset of *supervisor.Supervisor that a History uses.
 type Supervisor interface {
 	Process(process.Namespec) (supervisor.Process, error)
 	Group(name string) (supervisor.Group, error)
 	Processes() []supervisor.Process
 }
 
-// Cluster is what it wants to know of the cluster: *node.Node.
+// Cluster is the subset of *node.Node that a History uses.
 type Cluster interface{ View() *cluster.View }
 
-// Events are the types of events that the subscription given to Run brings.
+// Events returns the event types that the subscription passed to Run must deliver.
 func Events() []event.Type {
 	return []event.Type{event.TypeProcessState, event.TypeProcessGroupRemoved, event.TypeProcessRemoved,
 		event.TypeSupervisorStateChangeStopping}
 }
 
-// History is the history of a node. Its methods may be called from any goroutine.
+// History records the agreements and instances of a node. Its methods are safe for concurrent use.
 type History struct {
 	cfg   Config
-	asked asked
-	ids   sync.Map // ids by group, of what runs or is being started
-	shown atomic.Pointer[shown]
-	store *store
-	book  // of Run
+	inbox inbox
+	// ids maps the name of each running or starting group to its value of type ids.
+	ids       sync.Map
+	published atomic.Pointer[snapshot]
+	store     *store
+	loopState
 }
 
-// book is what only the goroutine of Run knows.
-type book struct {
-	apps     map[string]*application
-	overdue  map[*application]struct{} // those that something is expected of
-	watched  watched
-	past     shown // what is to be shown next, but for the live part of what was touched
-	touched  map[string]struct{}
-	left     []*agent.Agreement // that the last run of the daemon has not closed
-	lost     uint64             // events that the bus has dropped
-	missed   uint64             // of those it was told
-	stopping bool               // the daemon is
-	changed  bool               // past is not what is shown, even without what was touched
+// loopState is the state that only the goroutine of Run accesses.
+type loopState struct {
+	apps map[string]*application
+	// deadlines has the applications with a pending expectation.
+	deadlines map[*application]struct{}
+	watched   watched
+	// draft is the next snapshot. Its live entries are outdated for the applications in dirty.
+	draft snapshot
+	dirty map[string]struct{}
+	// unclosed has the agreements that the previous daemon left open.
+	unclosed []*agent.Agreement
+	// lost counts the events that the event bus has dropped.
+	lost uint64
+	// lostHandled is the value of lost at the last rescan.
+	lostHandled uint64
+	// stopping is true once the daemon is shutting down.
+	stopping bool
+	// changed is true if the archive in draft differs from the published snapshot.
+	changed bool
 }
 
-// shown is what readers see. It is never changed.
-type shown struct {
-	live     map[string]live    // by group
-	archived []*agent.Agreement // oldest first
+// snapshot is the state that readers see. A published snapshot is immutable.
+type snapshot struct {
+	// live is keyed by group name.
+	live map[string]live
+	// archived has the closed agreements, oldest first.
+	archived []*agent.Agreement
 	ended    []*agent.Instance
 }
 
-// live is what is under way of an application.
+// live is the current agreement and run of an application.
 type live struct {
-	agreement *agent.Agreement // may be ending; nil for none
-	run       *run             // nil when nothing runs
+	// agreement is active or terminating, or nil.
+	agreement *agent.Agreement
+	// run is nil if no process of the application is running.
+	run *run
 }
 
-// Open opens the history, made if there is none. A file that the disk or another process withholds is in memory until Close, which is logged. Run
-// or Close must follow.
+// Open opens the history file, and creates it if necessary. If the file is unavailable, Open logs that and
+// keeps the history in memory. The caller must call Run or Close.
 func Open(cfg Config) *History {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	h := &History{
 		cfg:   cfg,
-		asked: newAsked(),
-		book: book{
-			apps:    map[string]*application{},
-			overdue: map[*application]struct{}{},
-			touched: map[string]struct{}{},
-			past:    shown{live: map[string]live{}},
+		inbox: newInbox(),
+		loopState: loopState{
+			apps:      map[string]*application{},
+			deadlines: map[*application]struct{}{},
+			dirty:     map[string]struct{}{},
+			draft:     snapshot{live: map[string]live{}},
 		},
 	}
 	h.watched.gone = map[string]bool{}
@@ -121,23 +135,24 @@ func Open(cfg Config) *History {
 	h.store = s
 	for _, a := range agreements {
 		if a.Archived {
-			h.past.archived = append(h.past.archived, a)
+			h.draft.archived = append(h.draft.archived, a)
 		} else {
-			h.left = append(h.left, a)
+			h.unclosed = append(h.unclosed, a)
 		}
 	}
-	archived := h.past.archived
+	archived := h.draft.archived
 	sort.SliceStable(archived, func(i, j int) bool { return archived[i].Terminated < archived[j].Terminated })
-	h.past.ended = instances
+	h.draft.ended = instances
 	h.trim()
 	h.publish()
 	return h
 }
 
-// takeUp goes on with the agreements that the daemon was left with whose applications have outlived its last image, and closes the others.
-func (h *History) takeUp() {
+// resumeAgreements continues the open agreements of the previous daemon whose applications are still running,
+// as after an upgrade. It closes the others.
+func (h *History) resumeAgreements() {
 	all := h.cfg.Supervisor.Processes()
-	for _, a := range h.left {
+	for _, a := range h.unclosed {
 		now := seconds(time.Now())
 		i := slices.IndexFunc(all, func(p supervisor.Process) bool {
 			app := h.cfg.Application(p.Info.Group)
@@ -145,8 +160,8 @@ func (h *History) takeUp() {
 		})
 		if i >= 0 {
 			app := h.application(all[i].Info.Group)
-			app.agreement = &accord{Agreement: *a}
-			h.touch(app)
+			app.agreement = &liveAgreement{Agreement: *a}
+			h.markDirty(app)
 			continue
 		}
 		a.ForceTerminated = now
@@ -157,15 +172,15 @@ func (h *History) takeUp() {
 		h.recordEnded(a)
 		h.archiveAgreement(a)
 	}
-	h.left = nil
+	h.unclosed = nil
 }
 
-// Close writes what is pending. Run must have ended.
+// Close writes pending changes and closes the file. Run must have returned.
 func (h *History) Close() error { return h.store.close() }
 
-// Agreements returns all agreements: those that are open by group, then those of the past, oldest first.
+// Agreements returns the open agreements sorted by group, followed by the archived agreements, oldest first.
 func (h *History) Agreements() []agent.Agreement {
-	s := h.shown.Load()
+	s := h.published.Load()
 	var all []agent.Agreement
 	for _, group := range slices.Sorted(maps.Keys(s.live)) {
 		if a := s.live[group].agreement; a != nil {
@@ -178,34 +193,38 @@ func (h *History) Agreements() []agent.Agreement {
 	return all
 }
 
-// Agreement returns the identifier of the agreement by which an application runs here, also of one that was ordered a moment ago.
+// Agreement returns the ID of the agreement under which an application runs on this node. It also covers a
+// start command that is still queued.
 func (h *History) Agreement(group string) (id string, ok bool) {
-	if a := h.shown.Load().live[group].agreement; a != nil && a.Terminated == 0 {
+	if a := h.published.Load().live[group].agreement; a != nil && a.Terminated == 0 {
 		return a.ID, true
 	}
-	if h.agrees(group) {
-		return h.asked.promised(group)
+	if h.needsAgreement(group) {
+		return h.inbox.pendingAgreementID(group)
 	}
 	return "", false
 }
 
-// Starting returns the identifier of the agreement by which an application will run that is being started here; "" for none. It does not wait.
+// Starting returns the ID of the agreement under which a starting application will run, or "" if there is none.
+// It does not block.
 func (h *History) Starting(group string) string {
 	id, ok := h.Agreement(group)
-	if !ok && h.agrees(group) { // nobody ordered it
+	// The cluster sent no start command, so the agreement will be a local one.
+	if !ok && h.needsAgreement(group) {
 		return h.idsOf(group).agreement
 	}
 	return id
 }
 
-// Instance returns the identifier of the run of an application that runs here or is being started. It does not wait.
+// Instance returns the ID of the run of an application that is running or starting on this node. It does not
+// block.
 func (h *History) Instance(group string) string { return h.idsOf(group).run }
 
-// ids are the identifiers of a run, and of the agreement that this node makes with itself about it.
+// ids holds the ID of a run, and the ID that its agreement gets if the start was local.
 type ids struct{ agreement, run string }
 
-// idsOf returns those of an application that runs here or is being started. They are the same for the process that is started and for the
-// history, whoever asks first.
+// idsOf returns the IDs of a running or starting application, and generates them on first use. The process
+// environment and the history thus get the same IDs, whichever needs them first.
 func (h *History) idsOf(group string) ids {
 	known, ok := h.ids.Load(group)
 	if !ok {
@@ -214,8 +233,8 @@ func (h *History) idsOf(group string) ids {
 	return known.(ids)
 }
 
-// agrees reports whether an application runs here by an agreement.
-func (h *History) agrees(group string) bool {
+// needsAgreement reports whether agreements are recorded for an application.
+func (h *History) needsAgreement(group string) bool {
 	app := h.view().Application(group)
 	return h.cfg.All || app != nil && app.Rules.Managed
 }
@@ -227,7 +246,7 @@ func (h *History) view() *cluster.View {
 	return h.cfg.Cluster.View()
 }
 
-// Run writes the history until ctx ends or the bus of sub is closed. watch may be nil.
+// Run records the history until ctx ends or sub is closed. watch may be nil.
 func (h *History) Run(ctx context.Context, sub *event.Subscription, watch *node.Watch) {
 	var views <-chan *cluster.View
 	if watch != nil {
@@ -237,28 +256,29 @@ func (h *History) Run(ctx context.Context, sub *event.Subscription, watch *node.
 	defer timer.Stop()
 	defer h.publish()
 	h.store.file.Settle()
-	h.takeUp()
+	h.resumeAgreements()
 	if !h.drain(sub) {
 		return
 	}
-	h.survey(true)
+	h.scanProcesses(true)
 	for {
 		h.catchUp()
 		h.publish()
 		timer.Reset(h.nextDeadline())
 		select {
 		case n, open := <-sub.C:
-			if !open || !h.take(n, sub) {
+			if !open || !h.handleAndDrain(n, sub) {
 				return
 			}
-		case <-h.asked.wake:
-			until := time.Now() // what has happened up to now is queued
+		case <-h.inbox.wake:
+			// All events that happened before this time are already in the subscription's queue.
+			until := time.Now()
 			if !h.drain(sub) {
 				return
 			}
-			h.beginUntil(func(s start) bool { return !s.at.After(until) })
+			h.applyStartsWhile(func(s start) bool { return !s.at.After(until) })
 		case v := <-views:
-			h.look(v)
+			h.handleView(v)
 		case <-timer.C:
 			h.expire(time.Now())
 		case <-ctx.Done():
@@ -268,16 +288,16 @@ func (h *History) Run(ctx context.Context, sub *event.Subscription, watch *node.
 	}
 }
 
-// batch is after how many events what readers see is brought up to date at least.
-const batch = 256
+// publishEvery is the maximum number of events between two published snapshots.
+const publishEvery = 256
 
-// take takes an event into account, and those that wait behind it.
-func (h *History) take(n event.Notice, sub *event.Subscription) (open bool) {
-	h.notice(n)
+// handleAndDrain processes one event and then all queued events. It returns false if sub is closed.
+func (h *History) handleAndDrain(n event.Notice, sub *event.Subscription) (open bool) {
+	h.handleEvent(n)
 	return h.drain(sub)
 }
 
-// drain takes into account what waits. It reports false when nothing will come any more.
+// drain processes all queued events. It returns false if sub is closed.
 func (h *History) drain(sub *event.Subscription) (open bool) {
 	for taken := 1; ; taken++ {
 		select {
@@ -285,21 +305,21 @@ func (h *History) drain(sub *event.Subscription) (open bool) {
 			if !open {
 				return false
 			}
-			h.notice(n)
+			h.handleEvent(n)
 		default:
 			return true
 		}
-		if taken%batch == 0 {
+		if taken%publishEvery == 0 {
 			h.publish()
 		}
 	}
 }
 
-func (h *History) notice(n event.Notice) {
+func (h *History) handleEvent(n event.Notice) {
 	switch ev := n.Event.(type) {
 	case event.StateChanged:
-		h.beginUntil(func(s start) bool { return s.before(ev.Change) })
-		h.change(ev.Change)
+		h.applyStartsWhile(func(s start) bool { return s.before(ev.Change) })
+		h.handleChange(ev.Change)
 	case event.GroupRemoved:
 		h.remove(ev.Group)
 	case event.ProcessRemoved:
@@ -312,27 +332,27 @@ func (h *History) notice(n event.Notice) {
 	h.lost = n.Lost
 }
 
-// catchUp makes up for events that the bus has dropped.
+// catchUp rescans the processes if the event bus has dropped events.
 func (h *History) catchUp() {
-	if h.lost > h.missed {
-		h.cfg.Logger.Warn("agreement history has missed events", "count", h.lost-h.missed)
-		h.missed = h.lost
-		h.survey(false)
+	if h.lost > h.lostHandled {
+		h.cfg.Logger.Warn("agreement history has missed events", "count", h.lost-h.lostHandled)
+		h.lostHandled = h.lost
+		h.scanProcesses(false)
 	}
 }
 
-// touch has an application shown anew.
-func (h *History) touch(app *application) { h.touched[app.name] = struct{}{} }
+// markDirty marks an application for the next publish.
+func (h *History) markDirty(app *application) { h.dirty[app.name] = struct{}{} }
 
-// publish shows readers what has changed, and has it written.
+// publish makes the changes visible to readers, and queues them for writing.
 func (h *History) publish() {
-	defer h.asked.shown()
-	if len(h.touched) == 0 && !h.changed {
+	defer h.inbox.dropApplied()
+	if len(h.dirty) == 0 && !h.changed {
 		return
 	}
-	next := h.past
-	next.live = maps.Clone(h.past.live)
-	for name := range h.touched {
+	next := h.draft
+	next.live = maps.Clone(h.draft.live)
+	for name := range h.dirty {
 		app := h.apps[name]
 		if app == nil || app.agreement == nil && app.run == nil {
 			delete(next.live, name)
@@ -340,11 +360,11 @@ func (h *History) publish() {
 		}
 		now := live{}
 		if a := app.agreement; a != nil {
-			if a.shown == nil {
-				a.shown = a.copy()
-				h.store.put(agreementKey+a.ID, a.shown)
+			if a.published == nil {
+				a.published = a.copy()
+				h.store.put(agreementKey+a.ID, a.published)
 			}
-			now.agreement = a.shown
+			now.agreement = a.published
 		}
 		if app.run != nil {
 			r := *app.run
@@ -352,32 +372,32 @@ func (h *History) publish() {
 		}
 		next.live[name] = now
 	}
-	clear(h.touched)
+	clear(h.dirty)
 	h.changed = false
-	h.past.live = next.live
-	h.shown.Store(&next)
+	h.draft.live = next.live
+	h.published.Store(&next)
 }
 
-// archiveAgreement and archiveInstance add to what is past.
+// archiveAgreement adds a closed agreement to the archive and to the file.
 func (h *History) archiveAgreement(a *agent.Agreement) {
-	h.past.archived = append(h.past.archived, a)
+	h.draft.archived = append(h.draft.archived, a)
 	h.store.put(agreementKey+a.ID, a)
 	h.trim()
 }
 
 func (h *History) archiveInstance(i *agent.Instance) {
-	h.past.ended = append(h.past.ended, i)
+	h.draft.ended = append(h.draft.ended, i)
 	h.store.put(instanceKey+i.ID, i)
 	h.trim()
 }
 
-// trim keeps the past in its bounds.
+// trim deletes the oldest archived agreements and instances that exceed the limits.
 func (h *History) trim() {
-	for ; len(h.past.archived) > maxAgreements; h.past.archived = h.past.archived[1:] {
-		h.store.put(agreementKey+h.past.archived[0].ID, nil)
+	for ; len(h.draft.archived) > maxAgreements; h.draft.archived = h.draft.archived[1:] {
+		h.store.put(agreementKey+h.draft.archived[0].ID, nil)
 	}
-	for ; len(h.past.ended) > maxInstances; h.past.ended = h.past.ended[1:] {
-		h.store.put(instanceKey+h.past.ended[0].ID, nil)
+	for ; len(h.draft.ended) > maxInstances; h.draft.ended = h.draft.ended[1:] {
+		h.store.put(instanceKey+h.draft.ended[0].ID, nil)
 	}
 	h.changed = true
 }

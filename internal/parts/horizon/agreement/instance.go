@@ -14,16 +14,20 @@ import (
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
-// run is a run of an application, without its processes.
+// run is one run of an application, which the API calls an instance. It does not list the processes.
 type run struct {
 	agent.Instance
-	since    time.Time // its first process
-	last     time.Time // the end of the last process that ended
-	found    bool      // it was there already when the history began to look
-	complete bool      // all that is started with it runs
+	// since is the start time of the run's first process.
+	since time.Time
+	// last is the time at which a process of the run last ended.
+	last time.Time
+	// found is true if the application was already running when the history started.
+	found bool
+	// complete is true once all processes of the run have started.
+	complete bool
 }
 
-// beginRun notes that an application runs from now on.
+// beginRun creates a new run for an application.
 func (h *History) beginRun(app *application, at time.Time) {
 	view := h.view().Application(app.name)
 	app.run = &run{
@@ -49,7 +53,7 @@ func (h *History) beginRun(app *application, at time.Time) {
 			app.member(p.Spec.Name).spec = p.Spec
 		}
 	}
-	h.touch(app)
+	h.markDirty(app)
 }
 
 // newUUID returns a random identifier (RFC 9562, version 4).
@@ -60,8 +64,8 @@ func newUUID() string {
 	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }
 
-// ended notes how a process has ended.
-func (r *run) ended(i process.Info, at time.Time) {
+// recordExit records the end of a process, including its failure code if it failed.
+func (r *run) recordExit(i process.Info, at time.Time) {
 	r.last = at
 	switch {
 	case i.State == process.Fatal:
@@ -73,13 +77,13 @@ func (r *run) ended(i process.Info, at time.Time) {
 	}
 }
 
-// fatalCode is the failure code of an instance of which a process is FATAL.
+// fatalCode is the failure code of an instance that has a process in the state FATAL.
 const fatalCode = 200
 
-// Instances returns the runs of applications: those that are under way by group, with their processes as they are now, then those that have
-// ended, oldest first.
+// Instances returns the active runs sorted by group, with the current state of their processes, followed by the
+// ended runs, oldest first.
 func (h *History) Instances() []agent.Instance {
-	s := h.shown.Load()
+	s := h.published.Load()
 	var all []agent.Instance
 	for _, group := range slices.Sorted(maps.Keys(s.live)) {
 		r, agreement := s.live[group].run, ""
@@ -90,7 +94,7 @@ func (h *History) Instances() []agent.Instance {
 			agreement = a.ID
 		}
 		g, err := h.cfg.Supervisor.Group(group)
-		if err != nil { // it is being removed
+		if err != nil { // The group is being removed.
 			g.Processes = nil
 		}
 		i := r.Instance
@@ -107,7 +111,7 @@ func (h *History) Instances() []agent.Instance {
 	return all
 }
 
-// endedInstance returns the run of an application that has come to its end.
+// endedInstance returns the archive entry for the run of an application that has just ended.
 func (h *History) endedInstance(app *application) *agent.Instance {
 	i := app.run.Instance
 	i.Archived = true
@@ -125,7 +129,7 @@ func (h *History) endedInstance(app *application) *agent.Instance {
 	return &i
 }
 
-// addContainer adds a process to its instance.
+// addContainer adds a process to an instance, in the form of a container.
 func (h *History) addContainer(i *agent.Instance, p supervisor.Process, agreement string) {
 	c := agent.Container{
 		Program:    host.Program(p.Spec),

@@ -1,18 +1,18 @@
 package agreement
 
-// Why agreements end, in the numbers of the Horizon agent.
+// These are Open Horizon's reason codes for terminating an agreement.
 const (
-	PolicyChanged     = 101 // the rules were read anew
+	PolicyChanged     = 101 // The rules were reloaded.
 	ServiceTerminated = 103
 	StartTimeout      = 104
-	UserRequested     = 105 // here
-	Requested         = 106 // by the cluster
-	DependencyFailed  = 108 // the start of the application was given up
-	Unconfigured      = 116 // the node leaves the cluster
+	UserRequested     = 105 // The stop was requested on this node.
+	Requested         = 106 // The cluster requested the stop.
+	DependencyFailed  = 108 // The start of the application was aborted.
+	Unconfigured      = 116 // The node is leaving the cluster.
 	Suspended         = 119
 	InputChanged      = 120
 	PatternChanged    = 121
-	ForcedUpgrade     = 207 // an update of the configuration
+	ForcedUpgrade     = 207 // The configuration was updated.
 	NodeLost          = 208
 )
 
@@ -31,7 +31,7 @@ var reasonTexts = map[int]string{
 	NodeLost:          "node heartbeat",
 }
 
-// describe returns a reason in words, with more about it unless that is "".
+// describe returns the description of a reason code, followed by text unless text is empty.
 func describe(reason int, text string) string {
 	if known := reasonTexts[reason]; text == "" {
 		return known

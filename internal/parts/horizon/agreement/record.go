@@ -8,8 +8,9 @@ import (
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
-// source returns what a process of an application belongs to: the agreement that it was started for, else the application itself.
-func (h *History) source(app *application, m *member) eventlog.Source {
+// source returns the event log source for a process: its agreement if it has one, and otherwise its
+// application.
+func (h *History) source(app *application, m *member) journal.Source {
 	if m.agreement != nil {
 		return agreementSource(&m.agreement.Agreement)
 	}
@@ -54,29 +55,29 @@ func (h *History) record(severity journal.Severity, code string, source journal.
 	})
 }
 
-func (h *History) recordProposal(a *accord, ns process.Namespec) {
+func (h *History) recordProposal(a *liveAgreement, ns process.Namespec) {
 	h.record(journal.Info, journal.CodeProposalReceived, agreementSource(&a.Agreement),
 		"%s wants %s to be started (%s).",
 		a.Consumer, ns, a.Proposal.Trigger)
 }
 
-func (h *History) recordRejection(a *accord, ns process.Namespec, err error) {
-	why := "is disabled"
+func (h *History) recordRejection(a *liveAgreement, ns process.Namespec, err error) {
+	problem := "is disabled"
 	if err != nil {
-		why = "is not known"
+		problem = "is not known"
 	}
 	h.record(journal.Warning, journal.CodeProposalRejected, agreementSource(&a.Agreement), "Process %s %s here.", ns,
-		why)
+		problem)
 }
 
-func (h *History) recordAgreement(a *accord) {
+func (h *History) recordAgreement(a *liveAgreement) {
 	h.record(journal.Info, journal.CodeAgreementReached, agreementSource(&a.Agreement),
 		"Agreement with %s about %s is reached.",
 		a.Consumer, a.Workload.URL)
 }
 
-// recordCancelled tells that an agreement begins to end.
-func (h *History) recordCancelled(a *accord) {
+// recordCancelled logs that an agreement is terminating.
+func (h *History) recordCancelled(a *liveAgreement) {
 	severity := journal.Info
 	code := journal.CodeAgreementCancelled
 	switch a.Reason {
@@ -90,13 +91,14 @@ func (h *History) recordCancelled(a *accord) {
 		a.ReasonDescription)
 }
 
-// recordEnded tells that it has ended.
+// recordEnded logs that an agreement has ended.
 func (h *History) recordEnded(a *agent.Agreement) {
 	h.record(journal.Info, journal.CodeAgreementEnded, agreementSource(a), "Agreement about %s has ended.",
 		a.Workload.URL)
 }
 
-// serviceStarting, serviceCompleted and serviceFailed tell about applications that are not managed.
+// serviceStarting logs the start of an unmanaged application. serviceCompleted and serviceFailed log the
+// outcome.
 func (h *History) serviceStarting(app *application) {
 	if !app.run.Managed {
 		h.record(journal.Info, journal.CodeServiceStarting, h.serviceSource(app), "Service %s is being started.",

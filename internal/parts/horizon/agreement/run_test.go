@@ -95,7 +95,7 @@ func TestSurveyIsLate(t *testing.T) {
 		{"a start was missed", info(process.Stopped, 2, 3), info(process.Running, 4, 3), false},
 	} {
 		m := member{info: c.told, known: true}
-		if got := m.outruns(c.shown); got != c.want {
+		if got := m.isNewerThan(c.shown); got != c.want {
 			t.Errorf("%s: got %v", c.what, got)
 		}
 	}
@@ -206,21 +206,21 @@ func TestConcurrency(t *testing.T) {
 func BenchmarkStateChange(b *testing.B) {
 	w := newWorld(b)
 	w.stop()
-	w.history.survey(true)
+	w.history.scanProcesses(true)
 	info := process.Info{Group: "web", Name: "b", State: process.Running, PID: 1}
 	for i := range 1000 {
-		w.history.change(process.Change{Info: process.Info{
+		w.history.handleChange(process.Change{Info: process.Info{
 			Group: fmt.Sprint("g", i),
 			Name:  "p",
 			State: process.Starting,
 		}})
 	}
-	w.history.change(process.Change{Info: process.Info{Group: "web", Name: "a", State: process.Starting}})
+	w.history.handleChange(process.Change{Info: process.Info{Group: "web", Name: "a", State: process.Starting}})
 	states := []process.State{process.Starting, process.Running, process.Exited, process.Backoff}
 	b.ReportAllocs()
 	for n := 0; b.Loop(); n++ {
 		info.State = states[n%len(states)]
-		w.history.change(process.Change{Info: info})
+		w.history.handleChange(process.Change{Info: info})
 		w.history.publish()
 	}
 	b.StopTimer()

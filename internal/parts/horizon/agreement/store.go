@@ -17,48 +17,56 @@ import (
 )
 
 const (
-	writeDelay = 100 * time.Millisecond // how long changes wait for others
-	retryDelay = time.Second            // after a failure
+	// writeDelay is how long changes are collected before they are written together.
+	writeDelay = 100 * time.Millisecond
+	// retryDelay is the delay before a failed write is repeated.
+	retryDelay = time.Second
 )
 
-// The keys in the file are the identifiers of agreements and instances behind these.
+// A key in the history file is one of these prefixes followed by the ID of the agreement or instance.
 const (
 	agreementKey = "agreement/"
 	instanceKey  = "instance/"
 )
 
-// store is the file. What waits for the disk is only what it is to hold in the end, so that a slow one costs no memory.
+// store writes the history file in the background. It queues only the latest value of each key, so a slow disk
+// does not make the queue grow without bound.
 type store struct {
-	tell *slog.Logger
+	log *slog.Logger
 
-	writing sync.Mutex // taken before mu, for:
-	file    *eventlog.File
-	failing bool // the last write went wrong
+	// writing guards file and failing. It is locked before mu.
+	writing sync.Mutex
+	file    *journal.File
+	// failing is true if the last write failed.
+	failing bool
 
 	mu      sync.Mutex
-	pending map[string]change // by key
-	changes int               // so far
-	timer   *time.Timer       // writes when changes have waited
+	pending map[string]change
+	// changes counts the calls of put, to number the changes.
+	changes int
+	// timer calls flush after writeDelay or retryDelay.
+	timer *time.Timer
 }
 
-// change is what a key is to have. The values come to the file in the order of their numbers.
+// change is a pending value for a key. Changes are written in the order of their numbers.
 type change struct {
 	number int
-	value  any // nil is to be removed
+	// value is nil if the key is to be deleted.
+	value any
 }
 
-// openStore opens the file and returns what is in it, oldest first.
+// openStore opens the history file and returns its entries, oldest first.
 func openStore(cfg Config) (s *store, agreements []*agent.Agreement, instances []*agent.Instance) {
 	s = &store{
 		file:    journal.OpenFile(cfg.Path, 2*(maxAgreements+maxInstances), fromDatabase, cfg.Logger),
-		tell:    cfg.Logger,
+		log:     cfg.Logger,
 		pending: map[string]change{},
 	}
 	s.file.Wanted = lines.NewestEntries
 	s.timer = time.AfterFunc(time.Hour, func() { _ = s.flush() })
 	s.timer.Stop()
 	if d := s.file.Damage; d != nil {
-		s.tell.Error("agreement history was damaged: a new one is begun", "kept", d.Kept, "error", d.Cause)
+		s.log.Error("agreement history was damaged: a new one is begun", "kept", d.Kept, "error", d.Cause)
 		cfg.Log.Append(journal.Record{
 			Severity: journal.Error,
 			Code:     journal.CodeDatabaseError,
@@ -67,10 +75,11 @@ func openStore(cfg Config) (s *store, agreements []*agent.Agreement, instances [
 		})
 	}
 	if err := s.file.Unkept; err != nil {
-		s.tell.Warn("agreement history is not on disk: it is kept in memory until the daemon ends", "error", err)
+		s.log.Warn("agreement history is not on disk: it is kept in memory until the daemon ends", "error", err)
 	}
 	unreadable, newest := 0, lines.Newest()
-	_ = s.file.Keep(func(line []byte) bool { // a disk that takes nothing has all the same been read
+	// Keep reads the entries even if it cannot write the file, so its error is ignored.
+	_ = s.file.Keep(func(line []byte) bool {
 		if !lines.Sound(line) {
 			unreadable++
 		}
@@ -86,7 +95,7 @@ func openStore(cfg Config) (s *store, agreements []*agent.Agreement, instances [
 		return true
 	})
 	if unreadable > 0 {
-		s.tell.Warn("agreement history: entries that cannot be read were dropped", "count", unreadable)
+		s.log.Warn("agreement history: entries that cannot be read were dropped", "count", unreadable)
 	}
 	slices.Reverse(agreements)
 	slices.Reverse(instances)
@@ -95,13 +104,15 @@ func openStore(cfg Config) (s *store, agreements []*agent.Agreement, instances [
 
 func appendRead[T any](list []*T, data []byte) []*T {
 	value := new(T)
-	if json.Unmarshal(data, value) != nil { // it is of a later release
+	// Skip an entry that cannot be decoded, since a later release may have written it.
+	if json.Unmarshal(data, value) != nil {
 		return list
 	}
 	return append(list, value)
 }
 
-// fromDatabase makes lines of the entries in the database of an earlier release, which had numbers as keys.
+// fromDatabase converts an entry in the database of an earlier release, which had numeric keys, to a line of
+// the file.
 func fromDatabase(bucket string, _, value []byte) []byte {
 	var named struct {
 		ID string `json:"ID"`
@@ -116,7 +127,8 @@ func fromDatabase(bucket string, _, value []byte) []byte {
 	return line
 }
 
-// put has a value written, or removed when it is nil. The value is not changed any more.
+// put queues a value for writing, or the deletion of the key if value is nil. The caller must not modify value
+// afterwards.
 func (s *store) put(key string, value any) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -127,7 +139,7 @@ func (s *store) put(key string, value any) {
 	s.pending[key] = change{number: s.changes, value: value}
 }
 
-// flush writes what is pending.
+// flush writes the pending changes.
 func (s *store) flush() error {
 	s.writing.Lock()
 	defer s.writing.Unlock()
@@ -136,18 +148,18 @@ func (s *store) flush() error {
 	s.pending = map[string]change{}
 	s.mu.Unlock()
 	err := s.write(pending)
-	s.account(err, pending)
+	s.handleWriteResult(err, pending)
 	return err
 }
 
-// account tells about failures, once when they begin and once when they end, and has what could not be written tried again.
-func (s *store) account(err error, failed map[string]change) {
+// handleWriteResult logs when writes begin to fail and when they recover. It queues failed changes for a retry.
+func (s *store) handleWriteResult(err error, failed map[string]change) {
 	if s.failing != (err != nil) {
 		s.failing = err != nil
 		if s.failing {
-			s.tell.Error("agreement history cannot be written", "error", err)
+			s.log.Error("agreement history cannot be written", "error", err)
 		} else {
-			s.tell.Warn("agreement history is written again")
+			s.log.Warn("agreement history is written again")
 		}
 	}
 	if err == nil {
@@ -163,7 +175,7 @@ func (s *store) account(err error, failed map[string]change) {
 	s.timer.Reset(retryDelay)
 }
 
-// write brings changes to disk.
+// write writes changes to the file in the order in which they were made.
 func (s *store) write(changes map[string]change) error {
 	var all [][]byte
 	for _, key := range slices.SortedFunc(maps.Keys(changes), func(a, b string) int {
@@ -181,7 +193,7 @@ func (s *store) write(changes map[string]change) error {
 	return s.file.Write(all...)
 }
 
-// close writes what is pending and closes the file.
+// close writes the pending changes and closes the file.
 func (s *store) close() error {
 	err := s.flush()
 	s.timer.Stop()

@@ -282,7 +282,7 @@ func TestBounds(t *testing.T) {
 		w.close()
 		w.reboot()
 		check("after a restart")
-		for _, a := range w.history.past.archived[:10] { // as if the file had more than it should
+		for _, a := range w.history.draft.archived[:10] { // as if the file had more than it should
 			w.history.store.put(agreementKey+"more "+a.ID, a)
 		}
 		w.close()

@@ -10,38 +10,40 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// watched is what was seen of the cluster last.
+// watched is the state of the cluster that the history saw last.
 type watched struct {
 	view *cluster.View
-	read uint64          // see View.News
-	gone map[string]bool // peers of which it was told that they are gone
+	// read is the position up to which the facts of the cluster view have been consumed.
+	read uint64
+	// gone has the identifiers of the peers whose departure was logged.
+	gone map[string]bool
 }
 
-// look writes down what has changed in the cluster. The first View is where it begins.
-func (h *History) look(v *cluster.View) {
+// handleView logs the changes in the cluster since the previous view. The first view only sets the baseline.
+func (h *History) handleView(v *cluster.View) {
 	before := h.watched.view
 	h.watched.view = v
-	news := v.News(&h.watched.read)
+	facts := v.News(&h.watched.read)
 	if before == nil || before == v {
 		return
 	}
-	for _, f := range news {
-		h.tell(v, f)
+	for _, f := range facts {
+		h.logFact(v, f)
 	}
-	h.lookAtRules(before, v)
+	h.adoptManagedApps(before, v)
 }
 
-// tell writes down what has happened in the cluster.
-func (h *History) tell(v *cluster.View, f cluster.Fact) {
+// logFact adds an event of the cluster to the event log.
+func (h *History) logFact(v *cluster.View, f cluster.Fact) {
 	switch f.Kind {
 	case cluster.StateChanged:
 		h.record(journal.Info, journal.CodeStateChanged, h.cfg.Node(), "The state of the cluster is %s, it was %s.",
 			f.Cluster, f.Before)
 	case cluster.MasterChanged:
-		h.tellMaster(v, f.Node)
+		h.logMasterChange(v, f.Node)
 	case cluster.PartChanged:
 		if f.Node.Identifier != v.Self.Identifier {
-			h.tellPeer(f)
+			h.logPeerChange(f)
 		}
 	case cluster.ConflictBegan:
 		h.record(journal.Warning, journal.CodeConflictDetected, h.serviceNamed(f.Process.Group),
@@ -52,11 +54,12 @@ func (h *History) tell(v *cluster.View, f cluster.Fact) {
 	}
 }
 
-func (h *History) tellMaster(v *cluster.View, master cluster.Identity) {
+func (h *History) logMasterChange(v *cluster.View, master cluster.Identity) {
 	switch {
 	case master.Identifier != "":
-		h.record(eventlog.Info, eventlog.CodeMasterElected, h.peer(master), "%s is the Master.", master.Nick)
-	case v.Self.Standing < cluster.Withdrawn: // else it is in no cluster
+		h.record(journal.Info, journal.CodeMasterElected, h.peer(master), "%s is the Master.", master.Nick)
+	// A missing Master is not an error for a node that has left the cluster.
+	case v.Self.Standing < cluster.Withdrawn:
 		url := ""
 		if h.cfg.Exchange != nil {
 			url = h.cfg.Exchange()
@@ -65,8 +68,8 @@ func (h *History) tellMaster(v *cluster.View, master cluster.Identity) {
 	}
 }
 
-// peer returns another node as records name it.
-func (h *History) peer(n cluster.Identity) eventlog.Node {
+// peer returns a node of the cluster as the source of an event log record.
+func (h *History) peer(n cluster.Identity) journal.Node {
 	self := h.cfg.Node()
 	if n.Nick == self.ID {
 		return self
@@ -74,8 +77,8 @@ func (h *History) peer(n cluster.Identity) eventlog.Node {
 	return eventlog.Node{ID: n.Nick, Org: self.Org, Pattern: strings.Join(n.Stereotypes, ",")}
 }
 
-// tellPeer tells that a peer is gone, and why, or that it is back.
-func (h *History) tellPeer(f cluster.Fact) {
+// logPeerChange logs that a peer has left, with the reason, or that it has returned.
+func (h *History) logPeerChange(f cluster.Fact) {
 	peer := h.peer(f.Node)
 	gone := f.Absence.Kind != cluster.Present
 	switch {
@@ -93,8 +96,9 @@ func (h *History) tellPeer(f cluster.Fact) {
 	}
 }
 
-// lookAtRules makes agreements about what ran here before the rules had the cluster manage it, or before the cluster knew of it.
-func (h *History) lookAtRules(before, v *cluster.View) {
+// adoptManagedApps creates agreements for applications that were already running when the cluster began to
+// manage them.
+func (h *History) adoptManagedApps(before, v *cluster.View) {
 	for i, seen := range v.Applications {
 		app := h.apps[seen.Name]
 		if i < len(before.Applications) && before.Applications[i] == seen || app == nil || app.agreement != nil ||
@@ -109,14 +113,15 @@ func (h *History) lookAtRules(before, v *cluster.View) {
 			h.attach(app, m, m.info.Start)
 			app.run.Managed = true
 			if m.info.State == process.Running {
-				h.running(app, m)
+				h.handleRunning(app, m)
 			}
 		}
 	}
 }
 
-// serviceNamed returns an application as records name it; it need not be one of this node.
-func (h *History) serviceNamed(group string) eventlog.Source {
+// serviceNamed returns an application as the source of an event log record. The application need not exist on
+// this node.
+func (h *History) serviceNamed(group string) journal.Source {
 	if app := h.apps[group]; app != nil {
 		return h.serviceSource(app)
 	}

@@ -119,10 +119,10 @@ func TestLook(t *testing.T) {
 				w := newWorld(t)
 				w.stop() // the test is the owner now
 				v := newView()
-				w.history.look(v)
+				w.history.handleView(v)
 				for _, change := range c.views {
 					v = changed(v, change)
-					w.history.look(v)
+					w.history.handleView(v)
 				}
 				wantLines(t, "records", w.records(), c.want)
 				w.close()
@@ -139,14 +139,14 @@ func TestManagedLater(t *testing.T) {
 		w.do("start free:one; wait 1s; up free:one; start free:two")
 		w.stop()
 		v := newView()
-		w.history.look(v)
+		w.history.handleView(v)
 		v = changed(v, upOn("free", "n1:1"))
-		w.history.look(v)
+		w.history.handleView(v)
 		wantLines(t, "agreements before", w.agreements(), nil)
 		v = changed(v, upOn("free", "n1:1"))
 		v.Application("free").Rules.Managed = true
 		w.view.Store(v)
-		w.history.look(v)
+		w.history.handleView(v)
 		w.history.publish()
 		wantLines(t, "agreements", w.agreements(), []string{"free [one two] local start_application: 0 1 0 1 -"})
 		w.stop = func() {}
