@@ -31,20 +31,20 @@ type state struct {
 	// Keys are the public keys that this node has signed with.
 	Keys []string `json:"keys"`
 	// Seals has the newest seal for each peer and key.
-	Seals []trail.Seal `json:"seals"`
+	Seals []auditlog.Seal `json:"seals"`
 }
 
 // Part writes the audit log and exchanges its seals with the other nodes.
 type Part struct {
 	base *base.Base
 	// trail is the audit log. It is nil unless audit=true.
-	trail  *trail.Trail
+	trail  *auditlog.Trail
 	sealed chan struct{}
 
 	mu    sync.Mutex
 	state state
 	// latestSeal is the newest seal of this node's audit log.
-	latestSeal trail.Seal
+	latestSeal auditlog.Seal
 }
 
 // Open implements base.Part.
@@ -91,7 +91,7 @@ func (p *Part) openTrail() error {
 		return err
 	}
 	o := b.Config.Supervisord
-	p.trail, err = trail.Open(trail.Options{
+	p.trail, err = auditlog.Open(auditlog.Options{
 		Path:     b.State.Path(trailFile),
 		MaxBytes: o.AuditBytes,
 		Backups:  o.AuditBackups,
@@ -105,7 +105,7 @@ func (p *Part) openTrail() error {
 
 // handleNewSeal is called for each new seal of the local audit log. first is the number of the log's oldest
 // line.
-func (p *Part) handleNewSeal(s trail.Seal, first int) {
+func (p *Part) handleNewSeal(s auditlog.Seal, first int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.latestSeal = s
@@ -125,7 +125,7 @@ func (p *Part) save() {
 }
 
 // storePeerSeal stores the seal of another node, unless a seal with the same key is at least as new.
-func (p *Part) storePeerSeal(s trail.Seal) {
+func (p *Part) storePeerSeal(s auditlog.Seal) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	count := 0
@@ -144,7 +144,7 @@ func (p *Part) storePeerSeal(s trail.Seal) {
 		}
 	}
 	if count == maxSeals {
-		i := slices.IndexFunc(p.state.Seals, func(old trail.Seal) bool { return old.Node == s.Node })
+		i := slices.IndexFunc(p.state.Seals, func(old auditlog.Seal) bool { return old.Node == s.Node })
 		p.state.Seals = slices.Delete(p.state.Seals, i, i+1)
 	}
 	p.state.Seals = append(p.state.Seals, s)

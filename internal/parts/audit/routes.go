@@ -94,7 +94,7 @@ func (p *Part) serveKnown(w http.ResponseWriter, r *http.Request) {
 			if i == v.Self || i.State != cluster.InstanceRunning {
 				continue
 			}
-			var seals []trail.Seal
+			var seals []auditlog.Seal
 			body, err := p.getFromPeer(r.Context(), i.Identifier, sealsPath+"?node="+url.QueryEscape(v.Self.Nick))
 			// A peer that fails is skipped, because the other peers have the seals too.
 			if err == nil && json.Unmarshal(body, &seals) == nil {
@@ -107,8 +107,8 @@ func (p *Part) serveKnown(w http.ResponseWriter, r *http.Request) {
 }
 
 // sealsOf returns the locally stored seals of a node.
-func (p *Part) sealsOf(node string) []trail.Seal {
-	seals := []trail.Seal{}
+func (p *Part) sealsOf(node string) []auditlog.Seal {
+	seals := []auditlog.Seal{}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, s := range p.state.Seals {
@@ -122,8 +122,9 @@ func (p *Part) sealsOf(node string) []trail.Seal {
 // serveSeals stores the seal that a peer posts, or responds with the stored seals of a node.
 func (p *Part) serveSeals(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodPost {
-		var s trail.Seal
-		if json.NewDecoder(http.MaxBytesReader(w, r.Body, maxSealBytes)).Decode(&s) != nil || s.ID <= 0 || s.Node == "" {
+		var s auditlog.Seal
+		if json.NewDecoder(http.MaxBytesReader(w, r.Body, maxSealBytes)).Decode(&s) != nil || s.ID <= 0 ||
+			s.Node == "" {
 			http.Error(w, "this is no seal", http.StatusBadRequest)
 			return
 		}

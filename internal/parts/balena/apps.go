@@ -33,7 +33,9 @@ func (d *Device) StartService(ctx context.Context, app, service string) error {
 	return err
 }
 
-func (d *Device) startSome(ctx context.Context, app string, wanted processFilter) (started device.Containers, err error) {
+func (d *Device) startSome(
+	ctx context.Context, app string, wanted processFilter,
+) (started device.Containers, err error) {
 	g, err := d.group(app)
 	if err != nil {
 		return started, err

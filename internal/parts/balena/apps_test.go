@@ -15,7 +15,7 @@ import (
 	"github.com/supvisors/supvisors/rest/device"
 )
 
-// programs are an application of one process and one of three.
+// programs configures one application with one process and another with three.
 const programs = `[program:web]
 command=PLAY idle
 environment=FOO="bar",DB_PASSWORD="x",RESIN_API_KEY="mine"
@@ -130,7 +130,7 @@ func TestStartAndStop(t *testing.T) {
 		before["web"] != w.pids()["web"] {
 		t.Errorf("started again: %v, %v", again, err)
 	}
-	for range 2 { // stopped already is fine
+	for range 2 { // Stopping a stopped application succeeds.
 		c, err := w.StopApp(t.Context(), "grp", false)
 		if err != nil || len(c.IDs) != 3 || c.First != c.IDs["a"] {
 			t.Errorf("stop: %+v, %v", c, err)
@@ -174,7 +174,7 @@ func TestRestart(t *testing.T) {
 	if err := w.RestartApp(t.Context(), "grp", false); err != nil {
 		t.Fatal(err)
 	}
-	want(t, "states", w.sup.States(), "grp:a RUNNING, grp:b STOPPED, grp:c RUNNING, web RUNNING") // the same set
+	want(t, "states", w.sup.States(), "grp:a RUNNING, grp:b STOPPED, grp:c RUNNING, web RUNNING")
 	now := w.pids()
 	if now["a"] == before["a"] || now["c"] == before["c"] || now["web"] != before["web"] {
 		t.Errorf("pids %v, then %v", before, now)
@@ -185,17 +185,19 @@ func TestRestart(t *testing.T) {
 	if _, err := w.StopApp(t.Context(), "grp", false); err != nil {
 		t.Fatal(err)
 	}
-	if err := w.RestartApp(t.Context(), "grp", false); err != nil { // what starts by itself
+	// Only the autostart processes are started.
+	if err := w.RestartApp(t.Context(), "grp", false); err != nil {
 		t.Fatal(err)
 	}
 	want(t, "states", w.sup.States(), "grp:a RUNNING, grp:b RUNNING, grp:c STOPPED, web RUNNING")
 }
 
-// TestRestartTellsTheTruth: who is told that an application was restarted finds it running.
+// TestRestartTellsTheTruth checks that an application is running when its restart reports success.
 func TestRestartTellsTheTruth(t *testing.T) {
 	w := newWorld(t, programs+"[program:manual]\ncommand=PLAY idle\nautostart=false\nstartsecs=0\n"+
 		"[program:bad]\ncommand=PLAY exit 3\nstartsecs=1\nstartretries=100\n", nil)
-	if err := w.RestartApp(t.Context(), "manual", false); err != nil { // although nothing of it starts by itself
+	// The restart starts the application although none of its processes has autostart.
+	if err := w.RestartApp(t.Context(), "manual", false); err != nil {
 		t.Fatal(err)
 	}
 	p, err := w.sup.Process(process.ParseNamespec("manual"))
@@ -203,11 +205,13 @@ func TestRestartTellsTheTruth(t *testing.T) {
 	want(t, "error", err, nil)
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
-	if err := w.sup.StartList(ctx, []supervisor.Process{p}); err != nil { // somebody else was faster
+	// Another client starts the process first.
+	if err := w.sup.StartList(ctx, []supervisor.Process{p}); err != nil {
 		t.Error(err)
 	}
 	for what, err := range map[string]error{"restart": w.RestartApp(t.Context(), "bad", false), "start": func() error {
-		_, err := w.StartApp(t.Context(), "bad") // it is on its way already, again and again
+		// The process is already starting, and keeps failing.
+		_, err := w.StartApp(t.Context(), "bad")
 		return err
 	}()} {
 		if err == nil || !strings.Contains(err.Error(),
@@ -236,7 +240,8 @@ func TestServices(t *testing.T) {
 		t.Error(err)
 	}
 	want(t, "states", w.sup.States(), "grp:a STOPPED, grp:b STOPPED, grp:c RUNNING, web RUNNING")
-	if err := w.RestartService(t.Context(), "grp", "a", false); err != nil { // what does not run is started
+	// Restarting a stopped service starts it.
+	if err := w.RestartService(t.Context(), "grp", "a", false); err != nil {
 		t.Error(err)
 	}
 	want(t, "states", w.sup.States(), "grp:a RUNNING, grp:b STOPPED, grp:c RUNNING, web RUNNING")
@@ -291,13 +296,14 @@ func TestElsewhere(t *testing.T) {
 	if err != nil || len(started.Elsewhere) != 1 || started.Elsewhere["a"] != "n2:1" {
 		t.Errorf("start: %+v, %v", started, err)
 	}
-	if _, err := w.StartApp(t.Context(), "free"); err != nil { // nobody manages it
+	// The cluster does not manage this application.
+	if _, err := w.StartApp(t.Context(), "free"); err != nil {
 		t.Error(err)
 	}
 	want(t, "states", w.sup.States(), "free RUNNING, grp:a STOPPED, grp:b RUNNING, grp:c RUNNING, web STOPPED")
 }
 
-// TestImpatientClient has a client leave in the middle of a restart.
+// TestImpatientClient disconnects a client in the middle of a restart.
 func TestImpatientClient(t *testing.T) {
 	w := newWorld(t, programs, nil)
 	before := w.sup.Wait("web", process.Running).PID
@@ -312,7 +318,7 @@ func TestImpatientClient(t *testing.T) {
 	supervisortest.Until(t, "the lock is free", func() bool { return !there(w.locks.Path("web")) })
 }
 
-// TestOneAtATime has many operations on one application.
+// TestOneAtATime runs many concurrent operations on one application.
 func TestOneAtATime(t *testing.T) {
 	w := newWorld(t, programs, nil)
 	w.sup.Wait("grp:b", process.Running)

@@ -34,16 +34,18 @@ type childless struct{ child.Spawner }
 
 func (childless) Go(work func()) { go work() }
 
-// bubble is a device in a synctest bubble, with groups of which nothing runs.
+// bubble is a Device in a synctest bubble. None of its processes runs.
 type bubble struct {
 	watched health.Daemon
 	*Device
-	sup    *supervisor.Supervisor
-	notify func(event.Event) // is told what happens
+	sup *supervisor.Supervisor
+	// notify receives the events of the Supervisor.
+	notify func(event.Event)
 	mu     sync.Mutex
-	cfg    *config.Config // what the files say
-	locks  []time.Duration
-	begin  time.Time
+	// cfg is the simulated content of the configuration files.
+	cfg   *config.Config
+	locks []time.Duration
+	begin time.Time
 
 	workers *heartbeat.Registry
 }
@@ -56,7 +58,7 @@ func groupOf(name, command string) config.Group {
 	}
 }
 
-// inBubble runs f with a device that is not Run yet.
+// inBubble calls f with a Device whose Run method has not been called.
 func inBubble(t *testing.T, change func(*Config), f func(*testing.T, *bubble)) {
 	t.Helper()
 	locks, err := lock.Open(lock.Config{Dir: filepath.Join(t.TempDir(), "locks")})
@@ -139,14 +141,14 @@ func inBubble(t *testing.T, change func(*Config), f func(*testing.T, *bubble)) {
 	})
 }
 
-// says has the files say something else.
+// says replaces the groups in the simulated configuration files.
 func (b *bubble) says(groups ...config.Group) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.cfg = &config.Config{Groups: groups}
 }
 
-// met returns when an update has met a lock.
+// met returns the times at which an update was blocked by a lock.
 func (b *bubble) met() []time.Duration {
 	synctest.Wait()
 	b.mu.Lock()
@@ -154,7 +156,7 @@ func (b *bubble) met() []time.Duration {
 	return slices.Clone(b.locks)
 }
 
-// TestRetries measures the pauses between the attempts at a locked application, without news of its lock.
+// TestRetries measures the delays between update attempts on a locked application when no lock events arrive.
 func TestRetries(t *testing.T) {
 	for _, tt := range []struct {
 		name     string
@@ -182,7 +184,8 @@ func TestRetries(t *testing.T) {
 				b.says(groupOf("web", "/bin/new"))
 				b.Update(false, false)
 				time.Sleep(tt.span)
-				got := slices.Compact(b.met()) // a retry and the interval may come together
+				// A retry and the poll interval may coincide.
+				got := slices.Compact(b.met())
 				if len(got) < len(tt.want) || !slices.Equal(got[:len(tt.want)], tt.want) {
 					t.Errorf("met the lock after %v, want %v", got, tt.want)
 				}
@@ -208,7 +211,7 @@ func TestRetries(t *testing.T) {
 	}
 }
 
-// TestNewsOfLocks has an update go on when its lock goes, and not when another one does.
+// TestNewsOfLocks checks that an update continues when its own lock is released, but not for another lock.
 func TestNewsOfLocks(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, b *bubble) {
 		news := make(chan struct{})
@@ -246,7 +249,7 @@ func TestOneOperationAtATime(t *testing.T) {
 		}
 		want(t, "waited", time.Since(begin), mutexTimeout)
 		time.AfterFunc(3*time.Second, unlock)
-		unlock, err = mutex.lock(t.Context(), []string{"c", "b", "a"}) // c was free again
+		unlock, err = mutex.lock(t.Context(), []string{"c", "b", "a"}) // c was unlocked again.
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -256,7 +259,7 @@ func TestOneOperationAtATime(t *testing.T) {
 	})
 }
 
-// TestRebootThatDoesNotCome has a command that tells no error and ends nothing.
+// TestRebootThatDoesNotCome uses a reboot command that succeeds but does not reboot.
 func TestRebootThatDoesNotCome(t *testing.T) {
 	host := &recorder{}
 	inBubble(t, func(c *Config) {
@@ -288,7 +291,7 @@ type statistics struct {
 func (s *statistics) Status() stats.Status { return s.status }
 func (s *statistics) Turned() time.Time    { return s.sampled }
 
-// unhealthy returns the names of the checks that are not fine.
+// unhealthy returns the names of the failing health checks.
 func (d *Device) unhealthy() string {
 	var names []string
 	for _, c := range d.Health().Checks {
@@ -331,7 +334,7 @@ func TestHealthOfTheLoops(t *testing.T) {
 			}
 		}()
 		b.sup.Start()
-		time.Sleep(time.Hour + time.Second) // it has turned a second ago
+		time.Sleep(time.Hour + time.Second) // The loop last ran a second ago.
 		want(t, "all turns", b.unhealthy(), "")
 		want(t, "checks", len(b.Health().Checks), 5)
 		frozen.Store(true)
@@ -380,7 +383,11 @@ func TestHealthOfTheRest(t *testing.T) {
 		}
 		want(t, "the store works again", b.unhealthy(), "")
 
-		b.Device.update.published.Store(&updateStatus{running: true, startedAt: time.Now(), stopTimeout: 40 * time.Second})
+		b.Device.update.published.Store(&updateStatus{
+			running:     true,
+			startedAt:   time.Now(),
+			stopTimeout: 40 * time.Second,
+		})
 		time.Sleep(10 * time.Second)
 		s.sampled = time.Now()
 		want(t, "an update", b.unhealthy(), "")
@@ -390,7 +397,7 @@ func TestHealthOfTheRest(t *testing.T) {
 	})
 }
 
-// TestHealthAtTheEnd has no loops any more and is no illness.
+// TestHealthAtTheEnd checks that loops which have ended at shutdown do not count as unhealthy.
 func TestHealthAtTheEnd(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, b *bubble) {
 		b.sup.Start()
@@ -404,10 +411,10 @@ func TestHealthAtTheEnd(t *testing.T) {
 	})
 }
 
-// TestHealthWaitsForNobody asks while an operation holds everything that can be held.
+// TestHealthWaitsForNobody calls Health while an operation holds every lock.
 func TestHealthWaitsForNobody(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, b *bubble) {
-		b.mu.Lock() // of the loader
+		b.mu.Lock() // This blocks the loading of the configuration.
 		defer b.mu.Unlock()
 		b.Device.update.mu.Lock()
 		defer b.Device.update.mu.Unlock()
@@ -417,7 +424,7 @@ func TestHealthWaitsForNobody(t *testing.T) {
 	})
 }
 
-// statusOf returns where a worker stands.
+// statusOf returns the status of a background loop.
 func (b *bubble) statusOf(name string) string {
 	synctest.Wait()
 	for _, w := range b.workers.Snapshot().Workers {
@@ -428,7 +435,7 @@ func (b *bubble) statusOf(name string) string {
 	return "unknown"
 }
 
-// TestWorkers switches the probe, has an update panic, and ends.
+// TestWorkers checks the status of the loops when the probe is toggled, when an update panics, and at shutdown.
 func TestWorkers(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, b *bubble) {
 		ctx, stop := context.WithCancel(t.Context())

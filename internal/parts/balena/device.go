@@ -55,7 +55,7 @@ type Config struct {
 	Protected []string
 
 	// Workers is the registry to which the update and probe loops report their status. It may be nil.
-	Workers *worker.Registry
+	Workers *heartbeat.Registry
 	// Health returns all health checks of the daemon, including those of [Device.Checks].
 	Health func() []health.Check
 
@@ -65,7 +65,7 @@ type Config struct {
 	// Call forwards a request to another node over the cluster port. It returns an error only if the transport
 	// fails.
 	Call func(ctx context.Context, identifier string, r device.Request, scope device.Scope) (device.Answer, error)
-	// Tell receives the device's actions for the event log. It must not block, and may be nil.
+	// LogEvent receives the device's actions for the event log. It must not block, and may be nil.
 	Tell func(Note)
 	// Identify highlights the node on the dashboard for 15 s. It must not block, and may be nil.
 	Identify func()
@@ -79,7 +79,7 @@ type Cluster interface {
 	Ask(context.Context, cluster.Request) (any, error)
 }
 
-// Folder persists JSON objects across restarts; *journal.Folder implements it. Load returns an error that
+// Folder persists JSON objects across restarts; *eventlog.Folder implements it. Load returns an error that
 // matches fs.ErrNotExist for a missing file.
 type Folder interface {
 	Load(name string, into any) error

@@ -19,7 +19,7 @@ import (
 
 func uuidOf(nick string) string { return fmt.Sprintf("%032x", nick) }
 
-// callers records what is asked of other nodes, which tell their uuid when they have one.
+// callers records the requests to other nodes, and responds with the node's UUID if it has one.
 type callers struct {
 	mu    sync.Mutex
 	calls []string
@@ -50,7 +50,7 @@ func (c *callers) took() int {
 	return n
 }
 
-// inFleet is a bubble with a cluster of four nodes: n4 is not RUNNING, n3 is mute.
+// inFleet runs f in a cluster of four nodes, in which n4 is not RUNNING and n3 returns no UUID.
 func inFleet(t *testing.T, f func(*testing.T, *bubble, *callers)) {
 	c := &callers{mute: map[string]bool{"n3:1": true}}
 	inBubble(t, func(cfg *Config) {
@@ -69,11 +69,13 @@ func inFleet(t *testing.T, f func(*testing.T, *bubble, *callers)) {
 func TestResolve(t *testing.T) {
 	inFleet(t, func(t *testing.T, b *bubble, c *callers) {
 		for _, tt := range []struct {
-			to    device.Target
-			nodes string // identifiers
+			to device.Target
+			// nodes lists the identifiers of the expected nodes.
+			nodes string
 		}{
 			{device.Target{Identifier: "n1"}, "n1:1 (here)"}, {device.Target{Identifier: "n2:1"}, "n2:1"},
-			{device.Target{Identifier: "n4"}, "n4:1"}, // whether it answers is found out later
+			// Resolving a node does not check whether it responds.
+			{device.Target{Identifier: "n4"}, "n4:1"},
 			{device.Target{UUID: uuidOf("n2")}, "n2:1"}, {device.Target{UUID: uuidOf("n1")}, "n1:1 (here)"},
 			{device.Target{DeviceID: numericID(uuidOf("n2"))}, "n2:1"},
 			{device.Target{DeviceID: numericID(uuidOf("n2")), Identifier: "n2", UUID: uuidOf("n2")}, "n2:1"},
@@ -118,7 +120,7 @@ func TestResolve(t *testing.T) {
 	})
 }
 
-// TestLearning asks each peer once, and those that do not tell again after a while.
+// TestLearning checks that each peer is asked for its UUID once, and again later if it returned none.
 func TestLearning(t *testing.T) {
 	inFleet(t, func(t *testing.T, b *bubble, c *callers) {
 		for range 3 {
@@ -195,7 +197,7 @@ func TestFleetOfOne(t *testing.T) {
 	})
 }
 
-// TestProbe has peers that answer, that do not, and that answer and do not want to know.
+// TestProbe covers peers that are reachable, unreachable, and reachable but lagging.
 func TestProbe(t *testing.T) {
 	fleet := newTeam("n2", "n3", "n4")
 	inBubble(t, func(c *Config) {
@@ -224,7 +226,8 @@ func TestProbe(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
 		go b.probe.run(ctx)
-		dials := func() int { // since the last call
+		// dials returns the number of connection attempts since its last call.
+		dials := func() int {
 			mu.Lock()
 			defer mu.Unlock()
 			n := len(dialled)
@@ -281,7 +284,7 @@ func TestBlink(t *testing.T) {
 		c.Options.BlinkCommand, c.Options.LEDPath = []string{"blink"}, "/sys/led"
 	}, func(t *testing.T, b *bubble) {
 		b.Blink()
-		b.Blink() // it does
+		b.Blink() // The device is already blinking.
 		time.Sleep(blinkTime + time.Second)
 		synctest.Wait()
 		want(t, "shown", shown, 2)
@@ -291,11 +294,11 @@ func TestBlink(t *testing.T) {
 		want(t, "end", calls[len(calls)-1], "light 7")
 		b.Blink()
 		time.Sleep(time.Second)
-		b.Close() // the LED is as it was also when the daemon ends
+		b.Close() // The LED is restored at shutdown too.
 		calls = host.took()
 		want(t, "end", calls[len(calls)-1], "light 7")
 		b.Blink()
 		want(t, "after the end", len(host.took()), 0)
 	})
-	inBubble(t, nil, func(t *testing.T, b *bubble) { b.Blink() }) // nothing to blink with
+	inBubble(t, nil, func(t *testing.T, b *bubble) { b.Blink() }) // The device has no LED.
 }

@@ -65,7 +65,7 @@ func TestHostname(t *testing.T) {
 		"host-config is disabled")
 }
 
-// TestHostnameOfTheNode keeps the name that the identifier is made of.
+// TestHostnameOfTheNode checks that a host name on which the node identifier depends is protected from changes.
 func TestHostnameOfTheNode(t *testing.T) {
 	w := newWorld(t, programs, func(c *Config) { networked(c); c.Cluster = newTeam("n2") })
 	w.host.name = "N1.example.com"
@@ -148,7 +148,7 @@ func TestHostConfigLocked(t *testing.T) {
 	want(t, "pid", w.pids()["web"], before)
 }
 
-// TestCommandBesideChildren runs commands in a daemon with children, whose exits somebody else collects.
+// TestCommandBesideChildren runs commands in a daemon whose reaper collects the exits of all child processes.
 func TestCommandBesideChildren(t *testing.T) {
 	w := newWorld(t, programs, func(c *Config) {
 		c.Options.Allow = []string{"host-config"}

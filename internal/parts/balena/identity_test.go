@@ -65,9 +65,9 @@ func TestResolveApp(t *testing.T) {
 	n := appIDs{"web": 1002, "grp": 7}
 	for app, want := range map[string]string{
 		"web": "web", "grp": "grp", "1002": "web",
-		"7":                              "7", // names first
+		"7":                              "7", // Names take precedence.
 		strconv.Itoa(numericID("other")): "other",
-		strconv.Itoa(numericID("web")):   "", // it has another number
+		strconv.Itoa(numericID("web")):   "", // web has a configured ID.
 		"0":                              "", "-7": "", "+1002": "", "1002 ": "", "0x3ea": "", "Web": "", "": "",
 		"99999999999999999999999999999999": "",
 	} {
@@ -100,7 +100,8 @@ func TestSameNumber(t *testing.T) {
 	}
 }
 
-// FuzzResolveApp finds for every text one of the groups, or none; never two texts of one number.
+// FuzzResolveApp checks that any input resolves to an existing group or fails, and that each ID has only one
+// spelling.
 func FuzzResolveApp(f *testing.F) {
 	for _, app := range []string{"web", "1002", "", "01002", strconv.Itoa(numericID("grp")), "9223372036854775808"} {
 		f.Add(app, "web", 1002)
@@ -109,7 +110,7 @@ func FuzzResolveApp(f *testing.F) {
 		n := appIDs{name: id}
 		groups := []string{name, "grp", "other"}
 		if n.check(groups) != nil {
-			return // refused at start: there is nothing to resolve
+			return // The daemon would reject these groups at startup.
 		}
 		for _, group := range groups {
 			if got, err := n.resolve(strconv.Itoa(n.of(group)), groups); err != nil ||
@@ -147,7 +148,7 @@ func TestContainerID(t *testing.T) {
 	}
 }
 
-// TestCommit compares files that mean the same, and that do not.
+// TestCommit compares the hashes of equivalent and of different configuration files.
 func TestCommit(t *testing.T) {
 	w := newWorld(t, "", nil)
 	of := func(text string) string {
@@ -175,7 +176,7 @@ func TestCommit(t *testing.T) {
 	}
 }
 
-// TestCommitOfWhatRuns is that of the file that it runs by.
+// TestCommitOfWhatRuns checks that the reported commit matches the configuration that is running.
 func TestCommitOfWhatRuns(t *testing.T) {
 	w := newWorld(t, programs, nil)
 	cfg, err := w.sup.Load()

@@ -26,7 +26,7 @@ func TestRegenerate(t *testing.T) {
 	}
 	file, _ = os.ReadFile(w.sup.Path("global.key"))
 	want(t, "file", string(file), next+"\n")
-	want(t, "pid", w.pids()["web"], before) // nobody holds the global key
+	want(t, "pid", w.pids()["web"], before) // No process has the global key, so none restarts.
 
 	old := w.keys.Key(key.Of("web"))
 	w.lock("web")
@@ -47,7 +47,8 @@ func TestRegenerate(t *testing.T) {
 		return strings.Contains(strings.Join(w.told(), ","), "update_locked web")
 	})
 	want(t, "pid while it is locked", w.pids()["web"], before)
-	w.sup.Write("supervisord.conf", "what is being edited") // nobody asked for it
+	// The invalid file must not matter, because no update was requested.
+	w.sup.Write("supervisord.conf", "what is being edited")
 	w.unlock("web")
 	supervisortest.Until(t, "web was restarted", func() bool { p := w.pids()["web"]; return p != 0 && p != before })
 	supervisortest.Until(t, "it is done", func() bool {

@@ -12,7 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/fakeprog"
 )
 
-// locks is the child that takes a lock as soon as it runs, says so, and gives it back.
+// locks is a child process that takes a lock as soon as it starts, logs that, and releases the lock.
 func locks(path, log string) {
 	word := "took"
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL, 0o600)
@@ -29,7 +29,7 @@ func locks(path, log string) {
 	fakeprog.Idle()
 }
 
-// TestLockAtStart has a program that takes its lock right after each of its starts, whatever it was stopped for.
+// TestLockAtStart checks that a program can take its lock right after a start, whichever operation stopped it.
 func TestLockAtStart(t *testing.T) {
 	const program = "[program:web]\ncommand=PLAY locks DIR/locks/web/updates.lock DIR/log\nstartsecs=1\n"
 	w := newWorld(t, program, func(c *Config) {

@@ -9,7 +9,7 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// TestPlace has the cluster start what runs nowhere, and only that.
+// TestPlace checks that Place starts only the processes that run on no node.
 func TestPlace(t *testing.T) {
 	c := newTeam("n2")
 	c.application("all", true, map[string][]string{"a": nil, "b": nil}, "n1:1", "n2:1")

@@ -34,7 +34,11 @@ func (d *Device) Reboot(ctx context.Context, force bool) error {
 
 // Shutdown implements device.Device.
 func (d *Device) Shutdown(ctx context.Context, force bool) error {
-	return d.beginPowerAction(ctx, powerAction{name: "shutdown", code: ShutDown, command: d.options.ShutdownCommand}, force)
+	return d.beginPowerAction(ctx, powerAction{
+		name:    "shutdown",
+		code:    ShutDown,
+		command: d.options.ShutdownCommand,
+	}, force)
 }
 
 // powerAction describes a reboot or a shutdown of the host.

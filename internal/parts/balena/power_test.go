@@ -58,7 +58,7 @@ func TestReboot(t *testing.T) {
 	wantList(t, "notes", w.told(), []string{"device_reboot"})
 }
 
-// TestOrderOfTheEnd has groups of several priorities, which end one after the other.
+// TestOrderOfTheEnd checks that groups stop one after the other by priority before a reboot or shutdown.
 func TestOrderOfTheEnd(t *testing.T) {
 	const text = `[program:first]
 command=PLAY last DIR/order first
@@ -87,7 +87,7 @@ startsecs=0
 	}
 }
 
-// catches reports whether a process is ready to be ended.
+// catches reports whether a process has installed its signal handler.
 func (w *world) catches(name string) bool { return there(w.sup.Path("order." + name)) }
 
 func TestPowerRefused(t *testing.T) {

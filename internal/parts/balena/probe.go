@@ -89,12 +89,12 @@ func (p *probe) run(ctx context.Context) {
 		}
 		timer.Stop()
 		if p.on.Load() {
-			p.worker.Set(worker.Started)
+			p.worker.Set(heartbeat.Started)
 			p.probeTargets(ctx)
-			p.worker.Set(worker.Initialized)
+			p.worker.Set(heartbeat.Initialized)
 			timer.Reset(cmp.Or(p.d.options.ConnectivityInterval, probeInterval))
 		} else {
-			p.worker.Set(worker.Terminated)
+			p.worker.Set(heartbeat.Terminated)
 			p.laggingRounds.Store(&map[string]int{})
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/supvisors/supvisors/rest/device"
 )
 
-// purgeable is a world whose application web has a data directory, srv/web/data below the one of the test, with something in it.
+// purgeable returns a world whose application web has the non-empty data directory srv/web/data.
 func purgeable(t *testing.T, change func(*Config)) (w *world, data string) {
 	t.Helper()
 	w = newWorld(t, programs, func(c *Config) {
@@ -150,7 +150,7 @@ func TestPurgeGuards(t *testing.T) {
 	}
 }
 
-// TestPurgeOfPrograms refuses a directory with what a program runs.
+// TestPurgeOfPrograms checks that a directory with a program's executable cannot be purged.
 func TestPurgeOfPrograms(t *testing.T) {
 	w := newWorld(t,
 		"[program:web]\ncommand=/bin/sh DIR/srv/app/bin/run\nautostart=false\n[program:own]\ncommand=DIR/srv/own/prog\nautostart=false\n",
@@ -164,7 +164,7 @@ func TestPurgeOfPrograms(t *testing.T) {
 	}
 }
 
-// TestPurgeThatFails starts the processes again all the same.
+// TestPurgeThatFails checks that the processes are restarted even if the purge fails.
 func TestPurgeThatFails(t *testing.T) {
 	w, _ := purgeable(t, nil)
 	before := w.pids()["web"]

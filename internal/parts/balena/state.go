@@ -93,7 +93,11 @@ func (d *Device) App(_ context.Context, app string, secrets bool) (device.App, e
 	if err != nil {
 		return device.App{}, err
 	}
-	a := device.App{AppState: device.AppState{ID: d.appIDs.of(g.Name), Name: g.Name, Status: applicationState(g.Processes)}}
+	a := device.App{AppState: device.AppState{
+		ID:     d.appIDs.of(g.Name),
+		Name:   g.Name,
+		Status: applicationState(g.Processes),
+	}}
 	a.Commit, a.UUID = commit(slices.DeleteFunc(d.sup.Active(),
 		func(other config.Group) bool { return other.Name != g.Name })), appUUID(g.Name)
 	a.Release = numericID(a.Commit)

@@ -218,7 +218,12 @@ func (u *updater) isAnyLockReleased() bool {
 // runOnce performs one update run. It restarts the groups with an old API key, and applies the configuration if
 // readFiles is true.
 func (u *updater) runOnce(ctx context.Context, readFiles, force bool) {
-	u.published.Store(&updateStatus{running: true, startedAt: time.Now(), failed: u.status().failed, willRetry: len(u.pending) > 0})
+	u.published.Store(&updateStatus{
+		running:   true,
+		startedAt: time.Now(),
+		failed:    u.status().failed,
+		willRetry: len(u.pending) > 0,
+	})
 	// The run counts as failed if it panics.
 	failed := true
 	defer func() { u.published.Store(&updateStatus{failed: failed, willRetry: len(u.pending) > 0}) }()

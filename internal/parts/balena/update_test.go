@@ -14,7 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 )
 
-// idle waits until no update is under way and none was asked for.
+// idle waits until no update is in progress or requested.
 func (w *world) idle() updateStatus {
 	w.t.Helper()
 	u := w.Device.update
@@ -35,7 +35,7 @@ func (w *world) flags() [3]bool {
 	return [3]bool{s.UpdatePending, s.UpdateDownloaded, s.UpdateFailed}
 }
 
-// renew forgets when the files were looked at.
+// renew invalidates the cached check of the configuration files.
 func (w *world) renew() {
 	w.files.mu.Lock()
 	defer w.files.mu.Unlock()
@@ -45,7 +45,8 @@ func (w *world) renew() {
 func TestUpdate(t *testing.T) {
 	w := newWorld(t, programs, nil)
 	w.sup.Wait("grp:b", process.Running)
-	if err := w.sup.StartProcess(t.Context(), process.ParseNamespec("grp:c"), true); err != nil { // it does not start by itself
+	// grp:c has no autostart, so the test starts it.
+	if err := w.sup.StartProcess(t.Context(), process.ParseNamespec("grp:c"), true); err != nil {
 		t.Fatal(err)
 	}
 	before := w.pids()
@@ -122,7 +123,7 @@ func TestUpdateCancelled(t *testing.T) {
 	w.Update(false, true)
 	want(t, "status", w.idle(), updateStatus{failed: true})
 	w.unlock("web")
-	w.Update(false, true) // what follows it is done after it
+	w.Update(false, true) // A request after the cancellation is still carried out.
 	w.idle()
 	want(t, "pid", w.pids()["web"], before)
 	w.Update(true, true)
@@ -154,7 +155,7 @@ func TestBadFilesTouchNothing(t *testing.T) {
 	wantList(t, "groups", w.groups(), groups)
 }
 
-// TestUpdateWithOneNumber has a new group with the number of an old one.
+// TestUpdateWithOneNumber adds a group with the same numeric ID as an existing group.
 func TestUpdateWithOneNumber(t *testing.T) {
 	w := newWorld(t, programs, func(c *Config) { c.Options.Apps = map[string]int{"web": numericID("new")} })
 	w.sup.Configure(programs + "[program:new]\ncommand=PLAY idle\n")
@@ -189,7 +190,8 @@ func TestUpdateOfTheDaemonItself(t *testing.T) {
 	supervisortest.Until(t, "it is told", func() bool { return w.log.Count("options of the daemon have changed") > 0 })
 }
 
-// TestUpdateThatHalfFails has a process that cannot be replaced at once: the others run on, and it runs again when it can.
+// TestUpdateThatHalfFails checks that other processes keep running if one cannot be replaced, and that a later
+// update restores it.
 func TestUpdateThatHalfFails(t *testing.T) {
 	w := newWorld(t, programs, nil)
 	w.sup.Wait("grp:b", process.Running)
@@ -202,7 +204,8 @@ func TestUpdateThatHalfFails(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.sup.Write("supervisord.conf", strings.Replace(string(data), w.sup.Path("logs"), w.sup.Dir, 1)) // the daemon still has the old one
+	// The daemon still uses the old log directory.
+	w.sup.Write("supervisord.conf", strings.Replace(string(data), w.sup.Path("logs"), w.sup.Dir, 1))
 	if err := os.Rename(w.sup.Path("logs"), w.sup.Path("gone")); err != nil {
 		t.Fatal(err)
 	}
@@ -222,7 +225,8 @@ func TestUpdateThatHalfFails(t *testing.T) {
 	want(t, "states", w.sup.States(), "grp:a RUNNING, grp:b RUNNING, grp:c RUNNING, web RUNNING")
 }
 
-// TestUpdateForgets has a group that could not be brought back and was given up: when it is added anew, only what starts by itself does.
+// TestUpdateForgets gives up a group that could not be restored. When the group is added again, only its
+// autostart processes start.
 func TestUpdateForgets(t *testing.T) {
 	w := newWorld(t, programs, nil)
 	w.sup.Wait("grp:b", process.Running)
@@ -243,7 +247,10 @@ func TestUpdateForgets(t *testing.T) {
 	}
 	elsewhere(strings.Replace(programs, "order c", "order C", 1))
 	w.Update(false, false)
-	supervisortest.Until(t, "it failed", func() bool { s := w.Device.update.status(); return !s.running && s.willRetry })
+	supervisortest.Until(t, "it failed", func() bool {
+		s := w.Device.update.status()
+		return !s.running && s.willRetry
+	})
 	elsewhere(programs[:strings.Index(programs, "[group:grp]")])
 	w.Update(false, false)
 	supervisortest.Until(t, "it was given up", func() bool { return w.idle() == updateStatus{} })
@@ -257,7 +264,7 @@ func TestUpdateForgets(t *testing.T) {
 	want(t, "states", w.sup.States(), "grp:a RUNNING, grp:b RUNNING, grp:c STOPPED, web RUNNING")
 }
 
-// TestUpdateOfWhatIsGone: somebody else has removed a group since the files were read.
+// TestUpdateOfWhatIsGone covers a group that another client removed after the files were read.
 func TestUpdateOfWhatIsGone(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, b *bubble) {
 		u := b.Device.update
@@ -292,12 +299,12 @@ func TestUpdateAndFlock(t *testing.T) {
 	w.Update(false, false)
 	supervisortest.Until(t, "it waits", func() bool { s := w.Device.update.status(); return !s.running && s.willRetry })
 	want(t, "pid", w.pids()["web"], before)
-	f.Close() // the file stays
+	f.Close() // The lock is released, but the file remains.
 	supervisortest.Until(t, "web is updated", func() bool { p := w.pids()["web"]; return p != 0 && p != before })
 	want(t, "status", w.idle(), updateStatus{})
 }
 
-// TestUpdateAndLocksOfTheNode waits for all applications.
+// TestUpdateAndLocksOfTheNode checks that a node-wide lock delays the update of all applications.
 func TestUpdateAndLocksOfTheNode(t *testing.T) {
 	var legacy string
 	w := newWorld(t, programs, func(c *Config) {

@@ -26,12 +26,12 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/fakeprog"
 )
 
-// TestMain makes the test binary also the child that tests start.
+// TestMain lets the test binary also act as the child process that tests start.
 func TestMain(m *testing.M) {
 	supervisortest.Main(m, map[string]fakeprog.Role{"locks": func(args []string) { locks(args[0], args[1]) }})
 }
 
-// world is a device over a Supervisor with real children, on a host that only records.
+// world is a Device with a real Supervisor and child processes, and a fake host that records calls.
 type world struct {
 	*Device
 	t      *testing.T
@@ -48,7 +48,7 @@ type world struct {
 func newWorld(t *testing.T, programs string, change func(*Config)) *world {
 	t.Helper()
 	w := &world{t: t, folder: newFolder(t), host: &recorder{name: "n1"}, log: &supervisortest.Text{}}
-	manager := worker.New(nil).Add("ProcessManager")
+	manager := heartbeat.New(nil).Add("ProcessManager")
 	w.sup = supervisortest.New(t, programs,
 		func(_ *supervisortest.Supervisor, deps *supervisor.Deps) { deps.Worker = manager })
 	watched := health.Daemon{Supervisor: w.sup.Supervisor, Manager: manager, State: w.folder, Begun: time.Now()}
@@ -153,7 +153,7 @@ func wantList(t *testing.T, what string, got, want []string) {
 	}
 }
 
-// wantText demands an error of a type with a text.
+// wantText fails the test unless the error has the type E and the given text.
 func wantText[E error](t *testing.T, what string, err error, text string) {
 	t.Helper()
 	var e E
@@ -172,15 +172,17 @@ func newFolder(t *testing.T) *eventlog.Folder {
 	return f
 }
 
-// recorder is a host to which nothing happens.
+// recorder is a fake host.System that records its calls.
 type recorder struct {
-	mu     sync.Mutex
-	name   string
-	calls  []string
-	files  map[string]string
-	fail   error // of commands, and of emptying when that is not real
+	mu    sync.Mutex
+	name  string
+	calls []string
+	files map[string]string
+	// fail is the error that Run returns. Empty returns it too, unless real is set.
+	fail   error
 	cannot error
-	real   bool // directories are emptied
+	// real makes Empty really delete the contents of directories.
+	real   bool
 	before func(call string)
 }
 
@@ -194,7 +196,7 @@ func (r *recorder) record(format string, args ...any) {
 	r.calls = append(r.calls, call)
 }
 
-// took returns the calls since the last time.
+// took returns and clears the recorded calls.
 func (r *recorder) took() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -235,13 +237,14 @@ func (r *recorder) Empty(ctx context.Context, dir string) error {
 	return r.fail
 }
 
-// team is a cluster as this node sees it.
+// team is a fake Cluster.
 type team struct {
 	view   atomic.Pointer[cluster.View]
 	health atomic.Pointer[node.Health]
 	ticked atomic.Pointer[time.Time]
 
-	mu      sync.Mutex // of what it is asked for, and how it answers:
+	// mu guards the recorded requests and the preset response.
+	mu      sync.Mutex
 	asked   []cluster.Request
 	refusal error
 }
@@ -269,7 +272,7 @@ func newTeam(others ...string) *team {
 func (c *team) View() *cluster.View { return c.view.Load() }
 func (c *team) Health() node.Health { return *c.health.Load() }
 
-// Ask notes what the cluster is asked for.
+// Ask records a request to the cluster.
 func (c *team) Ask(_ context.Context, r cluster.Request) (any, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -23,7 +23,7 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// supLocal is the process manager of a world, for its node.
+// supLocal adapts the Supervisor of a world to the interface that a cluster node needs.
 type supLocal struct{ *world }
 
 func (l supLocal) All() (all []node.LocalProcess) {
@@ -45,7 +45,7 @@ func (l supLocal) UseArgs(process.Namespec, string)    {}
 func (l supLocal) DisableAutorestart(process.Namespec) {}
 func (l supLocal) EnableAutorestart(process.Namespec)  {}
 
-// easyLocal is a process manager whose processes do at once what they should.
+// easyLocal is a fake process manager whose processes start and stop instantly.
 type easyLocal struct {
 	mu    sync.Mutex
 	procs []node.LocalProcess
@@ -87,7 +87,7 @@ func (l *easyLocal) EnableAutorestart(process.Namespec)  {}
 const webRules = `<root><application name="web"><start_sequence>1</start_sequence><identifiers>*</identifiers><programs>
 <program pattern=""><identifiers>*</identifiers><start_sequence>1</start_sequence></program></programs></application></root>`
 
-// realNodes runs a cluster of n1, which has the processes of the world, and of n2.
+// realNodes runs a cluster of two nodes: n1, which has the processes of the world, and n2.
 func (w *world) realNodes() (nodes [2]*node.Node) {
 	t := w.t
 	set, problems := rules.Parse("rules.xml", []byte(webRules))
@@ -159,7 +159,7 @@ func (w *world) realNodes() (nodes [2]*node.Node) {
 	return nodes
 }
 
-// where returns "a n1, b n2" of the processes of web, as n2 sees them.
+// where lists the nodes on which the processes of web run, in the form "a n1, b n2".
 func where(n *node.Node) string {
 	view := n.View()
 	app := view.Application("web")
@@ -175,7 +175,7 @@ func where(n *node.Node) string {
 	return strings.Join(all, ", ")
 }
 
-// TestRealCluster goes from one end of a membership to the other with real nodes.
+// TestRealCluster covers a whole membership, from registration to unregistration, with real nodes.
 func TestRealCluster(t *testing.T) {
 	w := newWorld(t, strings.ReplaceAll(web, "startsecs=0", "startsecs=0\nautostart=false"), nil)
 	nodes := w.realNodes()

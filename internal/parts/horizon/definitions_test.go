@@ -14,9 +14,10 @@ import (
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
-// TestReconcile: which definitions are present and which are past, and how many of these are kept.
+// TestReconcile checks which definitions are active or archived, and how many archived definitions are
+// retained.
 func TestReconcile(t *testing.T) {
-	// "a1" is the configuration 1 of group a, "-a1" a former one
+	// "a1" means configuration 1 of group a, and "-a1" is its archived form.
 	parse := func(text string) (list []definition) {
 		for word := range strings.FieldsSeq(text) {
 			name, archived := strings.CutPrefix(word, "-")
@@ -63,7 +64,7 @@ func TestReconcile(t *testing.T) {
 	want(t, "the oldest that is kept", list[1].ID, "a29")
 }
 
-// TestServices: what the applications are configured as, and what an update has changed.
+// TestServices checks the service definitions before and after an update of the configuration.
 func TestServices(t *testing.T) {
 	program := func(value string) string {
 		return "[program:one]\ncommand=PLAY idle\nstartsecs=0\ndirectory=DIR\nenvironment=A=\"" + value + "\",B=\"2\"\n"

@@ -1,11 +1,20 @@
-// Package horizon is this node as the agent API shows it: its registration with the cluster, the settings of its applications and what these
-// were configured as, its agreements, its event log and its trusted certificates.
+// Package horizon implements Open Horizon's agent API for this node. Package rest/agent serves it over HTTP.
 //
-// It guarantees that a registration or an unregistration that a client was told of holds after a restart, whatever the configuration says;
-// that an operation goes on to its end when its caller has left, and an unregistration also when the daemon has ended meanwhile; that the
-// node is kept from being chosen for no longer than the state it shows, or a start that must avoid it, demands; and that methods
-// which only read never wait, because each start of a process calls some.
+// Start reading at [Part] in part.go and [Agent] in agent.go. The other files cover:
 //
-// What is placed where is up to the cluster, what becomes of agreements to internal/parts/horizon/agreement. Processes are acted on through internal/supervisor,
-// as for any local command.
+//   - registry.go, register.go, unregister.go: the node's registration with the cluster
+//   - settings.go, environment.go: attributes and the environment variables that they produce
+//   - applications.go, definitions.go, suspend.go: services, their configurations, and suspending them
+//   - agreements.go: listing and canceling agreements, which the subpackage agreement records
+//   - events.go, status.go, trust.go: the event log, the node's status, and trusted certificates
+//
+// The package guarantees that:
+//
+//   - An acknowledged registration or unregistration survives a restart, regardless of the configuration.
+//   - An operation runs to completion even if its client disconnects. An unregistration also survives a restart.
+//   - The node is excluded from placement only while its state, or a start that must avoid it, requires that.
+//   - Read-only methods never block, because each start of a process calls some of them.
+//
+// The cluster decides where applications run. Local processes are started and stopped through internal/supervisor,
+// like for any local command.
 package horizon

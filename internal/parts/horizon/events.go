@@ -11,7 +11,7 @@ import (
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
-// These event codes complement those of package journal. The source of both events is the node.
+// These event codes complement those of package eventlog. The source of both events is the node.
 const (
 	CodeTrustedWritten = "trusted_file_written"
 	CodeTrustedRemoved = "trusted_file_removed"
@@ -21,7 +21,7 @@ const (
 const eventWriteTimeout = 10 * time.Second
 
 // Source returns this node as the source of an event log record.
-func (a *Agent) Source() journal.Node {
+func (a *Agent) Source() eventlog.Node {
 	n := a.Node()
 	return eventlog.Node{ID: n.ID, Org: a.options.Organization, Pattern: n.Pattern, ConfigState: n.State.String()}
 }
@@ -31,7 +31,7 @@ func (a *Agent) record(ctx context.Context, code, message string) {
 	a.append(ctx, eventlog.Record{Code: code, Message: message, Source: a.Source()})
 }
 
-func (a *Agent) append(ctx context.Context, r journal.Record) {
+func (a *Agent) append(ctx context.Context, r eventlog.Record) {
 	ctx, cancel := context.WithTimeout(ctx, eventWriteTimeout)
 	defer cancel()
 	if _, err := a.cfg.Log.AppendSync(ctx, r); err != nil {
@@ -41,7 +41,7 @@ func (a *Agent) append(ctx context.Context, r journal.Record) {
 
 // logConfigured records in the event log that the node's registration is complete.
 func (a *Agent) logConfigured(ctx context.Context) {
-	a.record(ctx, journal.CodeRegistered, "Complete node configuration/registration for node "+a.nick()+".")
+	a.record(ctx, eventlog.CodeRegistered, "Complete node configuration/registration for node "+a.nick()+".")
 }
 
 // logStartup records in the event log that the node registered itself or completed an unregistration at
@@ -68,9 +68,9 @@ func (a *Agent) logServiceEvent(code, message, group string) {
 
 // InputRefused implements agent.Agent.
 func (a *Agent) InputRefused(input string) {
-	a.cfg.Log.Append(journal.Record{
-		Severity: journal.Warning,
-		Code:     journal.CodeUserInputRefused,
+	a.cfg.Log.Append(eventlog.Record{
+		Severity: eventlog.Warning,
+		Code:     eventlog.CodeUserInputRefused,
 		Message:  "Wrong input in a request: " + input + ".",
 		Source:   a.Source(),
 	})

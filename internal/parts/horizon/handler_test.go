@@ -21,7 +21,7 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// site is the API over the agent of a world.
+// site serves the HTTP API for the agent of a world.
 type site struct {
 	*world
 	url string
@@ -58,7 +58,7 @@ func (s *site) do(verb, target, body string) string {
 	return strings.TrimSpace(resp.Status[:3] + " " + string(data))
 }
 
-// try sends requests in turn; the answers must match the expressions.
+// try sends requests in order. Each response must match its regular expression.
 func (s *site) try(examples [][3]string) {
 	s.t.Helper()
 	for _, e := range examples {
@@ -81,7 +81,7 @@ func publicKey(t *testing.T) string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: data}))
 }
 
-// TestHandler: the API as its clients see it, over a node with real children.
+// TestHandler tests the HTTP API on a node with real child processes.
 func TestHandler(t *testing.T) {
 	s := newSite(t, web, func(c *Config) {
 		c.Options.QuiesceTimeout = 50 * time.Millisecond
@@ -134,7 +134,7 @@ func TestHandler(t *testing.T) {
 		{"GET /eventlog?event_code=api_user_input_error", "", `200 \[{.*"config_state":"configured".*`},
 		{"GET /eventlog?source_type=node&message=~Trusted", "",
 			`200 \[{.*trusted_file_written.*trusted_file_removed.*`},
-		{"GET /eventlog?source_type=node&message=~Complete", "", `200 \[{.*` + journal.CodeRegistered + `.*`},
+		{"GET /eventlog?source_type=node&message=~Complete", "", `200 \[{.*` + eventlog.CodeRegistered + `.*`},
 		{"DELETE /eventlog?event_code=api_user_input_error", "", `200 "2"`},
 		{"DELETE /eventlog/prune", "", `204`},
 		{"DELETE /node", "", `503 the node is still being unregistered`},
@@ -154,7 +154,7 @@ func TestHandler(t *testing.T) {
 	})
 }
 
-// TestStatus: what is shown without a cluster, without a probe, and of a Master that is this node.
+// TestStatus checks the status without a cluster, without a probe, and when this node is the Master.
 func TestStatus(t *testing.T) {
 	w := newWorld(t, "", func(c *Config) {
 		c.Started = time.Now().Add(-time.Minute)

@@ -32,12 +32,12 @@ const (
 type Part struct {
 	agent *Agent
 	// log is the event log. It is nil if no listener serves the API.
-	log     *journal.Log
+	log     *eventlog.Log
 	history *agreement.History
 	trust   *trust.Store
 	start   Start
 	// worker reports the status of the history's goroutine.
-	worker *worker.Worker
+	worker *heartbeat.Worker
 	events *event.Subscription
 	// watch is nil on a standalone node.
 	watch *node.Watch
@@ -62,7 +62,7 @@ func (p *Part) Joining(b *base.Base) (j base.Joining, err error) {
 	if err != nil {
 		return j, err
 	}
-	p.log = journal.Open(b.State.Path("events.jsonl"), journal.Limits{}, b.Log.Logger)
+	p.log = eventlog.Open(b.State.Path("events.jsonl"), eventlog.Limits{}, b.Log.Logger)
 	b.OnNote(p.handleNote)
 	return base.Joining{
 		Standing:    p.start.Standing,
@@ -86,7 +86,7 @@ func (p *Part) Open(b *base.Base) (err error) {
 		Path:        b.State.Path("ledger.jsonl"),
 		Log:         p.log,
 		Supervisor:  b.Supervisor,
-		Node:        func() journal.Node { return p.agent.Source() },
+		Node:        func() eventlog.Node { return p.agent.Source() },
 		Application: func(group string) agent.Application { return p.agent.Application(group) },
 		Definition:  func(group string) string { return p.agent.Definition(group) },
 		Environment: environmentOf,
@@ -221,7 +221,7 @@ func (p *Part) Close() error {
 
 // handleNote adds a note from any part of the daemon to the event log.
 func (p *Part) handleNote(n base.Note) {
-	r := journal.Record{Code: n.Code, Message: n.Text, Source: journal.Node{}}
+	r := eventlog.Record{Code: n.Code, Message: n.Text, Source: eventlog.Node{}}
 	switch {
 	case n.Err != nil && n.Text == "":
 		r.Severity, r.Message = eventlog.Error, n.Err.Error()

@@ -23,7 +23,8 @@ var (
 	noAuto = func(c *Config) { c.Options.AutoConfigure = false }
 )
 
-// into brings a node, which is not registered, into a state. An Unconfiguring one stays so until its View says that web is down.
+// into moves an unregistered node into a state. The node stays Unconfiguring until its view shows web as
+// stopped.
 func (w *world) into(s agent.State) {
 	w.t.Helper()
 	ctx := w.t.Context()
@@ -70,7 +71,8 @@ func TestStates(t *testing.T) {
 	const none, wrong = "*agent.NotRegistered", "*agent.WrongState"
 	for _, tt := range []struct {
 		state string
-		want  [9]string // the type of the error, or the state that follows
+		// want has the type of the error, or the resulting state.
+		want [9]string
 	}{
 		{"unconfigured", [9]string{"configuring", none, none, none, none, none, none, none, none}},
 		{"configuring", [9]string{"*agent.Conflict", "configuring", "configured", wrong, "unconfigured", "configuring",
@@ -106,7 +108,7 @@ func TestStates(t *testing.T) {
 	}
 }
 
-// TestLife: what the cluster is told, what clients are shown, and what is logged, from the registration to its end.
+// TestLife checks the cluster calls, responses and log records from registration to unregistration.
 func TestLife(t *testing.T) {
 	w := newWorld(t, "", func(c *Config) {
 		noAuto(c)
@@ -137,8 +139,8 @@ func TestLife(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantList(t, "unregistered", w.team.club.took(), []string{"DRAINING", "withdraw true"})
-	wantList(t, "all events", w.logged(true), []string{journal.CodeRegistered, journal.CodeUnregistrationStarted,
-		journal.CodeUnregistered})
+	wantList(t, "all events", w.logged(true), []string{eventlog.CodeRegistered, eventlog.CodeUnregistrationStarted,
+		eventlog.CodeUnregistered})
 	wantList(t, "events since", w.logged(false), nil)
 	w.into(agent.Configured)
 	wantList(t, "events of the next life", w.logged(false), []string{eventlog.CodeRegistered})
@@ -148,7 +150,7 @@ func TestLife(t *testing.T) {
 	wantList(t, "events that are left", w.logged(true), []string{eventlog.CodeRegistered})
 }
 
-// TestStart: what a client has said counts more than the configuration, at each start.
+// TestStart checks that a client's registration overrides the configuration at each start.
 func TestStart(t *testing.T) {
 	for _, auto := range []bool{false, true} {
 		for _, tt := range []struct {
@@ -176,7 +178,7 @@ func TestStart(t *testing.T) {
 				if tt.want != agent.Unconfigured {
 					want(t, "name", w.Node().Name, "one")
 				}
-				w.again() // and it is so for good
+				w.again() // The state survives another restart.
 				want(t, "state after one more start", w.Node().State, tt.want)
 				if tt.state == agent.Unconfiguring && !slices.Contains(w.logged(true), eventlog.CodeUnregistered) {
 					t.Error("the end of the unregistration is not logged")
@@ -186,7 +188,7 @@ func TestStart(t *testing.T) {
 	}
 }
 
-// TestFirstStart: without a word of a client the configuration counts.
+// TestFirstStart checks that the configuration applies if no client has changed the registration.
 func TestFirstStart(t *testing.T) {
 	w := newWorld(t, "", func(c *Config) {
 		set, problems := rules.Parse("rules.xml",
@@ -205,7 +207,7 @@ func TestFirstStart(t *testing.T) {
 		want(t, pattern, w.HasPattern(pattern), known)
 	}
 	supervisortest.Until(t, "the registration is logged", func() bool {
-		return slices.Contains(w.logged(false), journal.CodeRegistered)
+		return slices.Contains(w.logged(false), eventlog.CodeRegistered)
 	})
 	if _, err := os.Stat(w.folder.Path(registrationFile)); !errors.Is(err, os.ErrNotExist) {
 		t.Error("the registration of the configuration is kept", err)
@@ -220,7 +222,7 @@ func TestFirstStart(t *testing.T) {
 	}
 }
 
-// TestRegisterRefused: a node that cannot join stays what it was.
+// TestRegisterRefused checks that a failed join does not change the state of the node.
 func TestRegisterRefused(t *testing.T) {
 	w := newWorld(t, "", noAuto)
 	with := func(change func(*agent.Registration)) error {
@@ -254,7 +256,7 @@ func TestRegisterRefused(t *testing.T) {
 	}
 }
 
-// TestSetTokenBack: a token that is not taken costs the node nothing but the attempt.
+// TestSetTokenBack checks that the node rejoins with its old token if the new token is rejected.
 func TestSetTokenBack(t *testing.T) {
 	w := newWorld(t, "", noAuto)
 	w.into(agent.Configuring)
@@ -283,7 +285,8 @@ func TestSetTokenBack(t *testing.T) {
 	want(t, "secret of the next start", w.cfg.Start.Secret, "t0ken")
 }
 
-// TestUnregister: the Master has the time to move what is managed; the rest of the node goes on.
+// TestUnregister checks that the Master gets time to move managed applications, and that the others keep
+// running.
 func TestUnregister(t *testing.T) {
 	w := newWorld(t, web+"[program:own]\ncommand=PLAY idle\nstartsecs=0\n", nil)
 	for _, name := range []string{"web:a", "web:b", "own"} {
@@ -301,7 +304,8 @@ func TestUnregister(t *testing.T) {
 	moving := instance("n2")
 	moving.Modes.Starting = true
 	self := w.team.View().Self
-	for range 2 { // the second one is read by who was kept by the first
+	// The second view is received only after the first has been processed.
+	for range 2 {
 		w.team.show(&cluster.View{Self: self, Instances: []*cluster.InstanceView{self, moving}})
 		supervisortest.Until(t, "the View is read", func() bool { return len(w.team.next) == 0 })
 	}
@@ -316,7 +320,7 @@ func TestUnregister(t *testing.T) {
 	want(t, "after", w.Node().Registered, false)
 }
 
-// TestUnregisterAlone: without a Master that could move anything the node empties itself at once.
+// TestUnregisterAlone checks that the node stops its applications at once if no Master can move them.
 func TestUnregisterAlone(t *testing.T) {
 	for _, state := range []cluster.State{cluster.Synchronization, cluster.Operation} {
 		w := newWorld(t, web, nil)
@@ -333,7 +337,8 @@ func TestUnregisterAlone(t *testing.T) {
 	}
 }
 
-// TestUnregisterSlowly: who waits is told that it takes longer; the node empties itself then, and leaves.
+// TestUnregisterSlowly checks that a waiting client gets a timeout error, and that the node then stops its
+// applications and leaves.
 func TestUnregisterSlowly(t *testing.T) {
 	w := newWorld(t, web+"[program:own]\ncommand=PLAY idle\nstartsecs=0\n", func(c *Config) {
 		c.Options.QuiesceTimeout = 100 * time.Millisecond
@@ -349,7 +354,7 @@ func TestUnregisterSlowly(t *testing.T) {
 	want(t, "stopped", w.sup.States(), "own STOPPED, web:a STOPPED, web:b STOPPED")
 }
 
-// TestDeepClean: nothing is left of what clients have said but that the node was unregistered.
+// TestDeepClean checks that only the record of the unregistration remains of the clients' changes.
 func TestDeepClean(t *testing.T) {
 	for _, interrupted := range []bool{false, true} {
 		w := newWorld(t, web, nil)
@@ -382,7 +387,7 @@ func TestDeepClean(t *testing.T) {
 	}
 }
 
-// TestCallerLeaves: an operation goes on without its caller.
+// TestCallerLeaves checks that an operation continues after its client disconnects.
 func TestCallerLeaves(t *testing.T) {
 	w := newWorld(t, web, nil)
 	w.sup.Wait("web:a", 20)

@@ -13,7 +13,7 @@ import (
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
-// input is an attribute with one variable, of some applications or of all.
+// input returns an attribute with one variable, for the given applications or for all.
 func input(id, name, value string, applications ...string) agent.Attribute {
 	a := agent.Attribute{ID: id, Type: agent.UserInput, Label: id, Mappings: agent.Mappings{name: value}}
 	for _, app := range applications {
@@ -22,7 +22,7 @@ func input(id, name, value string, applications ...string) agent.Attribute {
 	return a
 }
 
-// adding is a change that adds attributes.
+// adding returns an edit function that adds attributes.
 func adding(attributes ...agent.Attribute) func(*agent.Settings) error {
 	return func(s *agent.Settings) error {
 		s.Attributes = append(s.Attributes, attributes...)
@@ -39,7 +39,8 @@ command=PLAY env DIR/two.env
 startsecs=0
 `
 
-// TestEnvironment: a child is started with the variables that are set now, before its own, and which ones have older ones is shown.
+// TestEnvironment checks that a child starts with the current variables, and that outdated environments are
+// reported.
 func TestEnvironment(t *testing.T) {
 	t.Setenv("FOO", "daemon")
 	w := newWorld(t, two, func(c *Config) {
@@ -58,7 +59,8 @@ func TestEnvironment(t *testing.T) {
 			t.Errorf("%s: %q %t", name, got, given)
 		}
 	}
-	for group, want := range map[string]string{"one": "workload-run of one_p", "two": "p"} { // hzn service log looks for the first
+	// The command "hzn service log" searches for the first form.
+	for group, want := range map[string]string{"one": "workload-run of one_p", "two": "p"} {
 		if got := w.SyslogName(process.Namespec{Group: group, Process: "p"}); got != want {
 			t.Errorf("lines of %s begin with %s, want %s", group, got, want)
 		}
@@ -116,7 +118,7 @@ func TestEnvironment(t *testing.T) {
 	want(t, "processes", len(w.sup.Processes()), 2)
 }
 
-// TestRestartOnInput: only what has another environment is restarted.
+// TestRestartOnInput checks that only applications with a changed environment are restarted.
 func TestRestartOnInput(t *testing.T) {
 	w := newWorld(t, two, func(c *Config) { c.Options.RestartOnInput = true })
 	w.sup.Wait("one", process.Running)
@@ -137,7 +139,8 @@ func TestRestartOnInput(t *testing.T) {
 	want(t, "what was stopped stays so", w.sup.States(), "one STOPPED, two RUNNING")
 }
 
-// TestEdit: settings are kept before they are shown, one change after the other, and an error changes nothing.
+// TestEdit checks that edits are serialized and saved before they are visible, and that a failed edit changes
+// nothing.
 func TestEdit(t *testing.T) {
 	w := newWorld(t, "", nil)
 	arch := w.Settings().Attributes
@@ -187,7 +190,8 @@ func TestEdit(t *testing.T) {
 	if err := w.Edit(ctx, adding()); !errors.Is(err, context.Canceled) {
 		t.Error("a caller has waited for another one for ever", err)
 	}
-	if len(w.Environment("x")) != 8 { // who reads does not wait
+	// Readers do not block during an edit.
+	if len(w.Environment("x")) != 8 {
 		t.Error(w.Environment("x"))
 	}
 	close(release)

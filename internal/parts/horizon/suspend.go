@@ -87,7 +87,7 @@ func (a *Agent) setSuspended(ctx context.Context, g supervisor.Group, suspend bo
 	if suspend {
 		word = "suspended"
 	}
-	a.logServiceEvent(journal.CodeConfigStateChanging, "Start changing the state of service "+g.Name+" to "+word+".",
+	a.logServiceEvent(eventlog.CodeConfigStateChanging, "Start changing the state of service "+g.Name+" to "+word+".",
 		g.Name)
 	if suspend {
 		a.cfg.History.Because(g.Name, reasonSuspended, "service suspended")
@@ -102,7 +102,7 @@ func (a *Agent) setSuspended(ctx context.Context, g supervisor.Group, suspend bo
 	} else if err := a.sup.StopList(ctx, g.Processes); err != nil {
 		return err
 	}
-	a.logServiceEvent(journal.CodeConfigStateChanged, "Complete changing the state of service "+g.Name+" to "+word+".",
+	a.logServiceEvent(eventlog.CodeConfigStateChanged, "Complete changing the state of service "+g.Name+" to "+word+".",
 		g.Name)
 	return nil
 }

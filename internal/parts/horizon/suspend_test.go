@@ -12,7 +12,8 @@ import (
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
-// TestSuspend: a suspended application is disabled and stopped here; when it goes on, what starts by itself does, and the cluster places it.
+// TestSuspend checks that suspending disables and stops an application. Resuming starts its autostart processes
+// and lets the cluster place it.
 func TestSuspend(t *testing.T) {
 	w := newWorld(t, web+"[program:own]\ncommand=PLAY idle\nstartsecs=0\n", nil)
 	for _, name := range []string{"web:a", "web:b", "own"} {
@@ -42,7 +43,7 @@ func TestSuspend(t *testing.T) {
 		t.Error(err)
 	}
 	w.again()
-	suspend(true, "web") // once more
+	suspend(true, "web") // Suspending twice is allowed.
 	wantList(t, "reasons", w.history.why(), []string{"web 119 service suspended"})
 	wantList(t, "asked", w.team.took(), nil)
 
@@ -63,7 +64,7 @@ func TestSuspend(t *testing.T) {
 	want(t, "events", len(codes), 12)
 }
 
-// TestShared: a program of two applications is not disabled for one of them.
+// TestShared checks that a program of two applications cannot be suspended for only one of them.
 func TestShared(t *testing.T) {
 	w := newWorld(t,
 		"[program:a]\ncommand=PLAY idle\nstartsecs=0\n[group:left]\nprograms=a\n[group:right]\nprograms=a\n", nil)
@@ -79,7 +80,7 @@ func TestShared(t *testing.T) {
 	want(t, "both", w.sup.States(), "left:a STOPPED, right:a STOPPED")
 }
 
-// TestCancel: what an agreement was about is stopped here and placed again.
+// TestCancel checks that canceling an agreement stops its application and places it again.
 func TestCancel(t *testing.T) {
 	w := newWorld(t, web, nil)
 	w.sup.Wait("web:a", process.Running)
@@ -119,7 +120,7 @@ func TestCancel(t *testing.T) {
 	cancel(false, "cluster.StartApplication{Strategy:LESS_LOADED Name:web Wait:false}")
 	want(t, "stopped", w.sup.States(), "web:a STOPPED, web:b STOPPED")
 	wantList(t, "reasons", w.history.why(), []string{"web 105 user requested"})
-	cancel(false) // nothing has run
+	cancel(false) // No process is running.
 
 	start := func(names ...string) {
 		t.Helper()
@@ -145,7 +146,8 @@ func TestCancel(t *testing.T) {
 	want(t, "the last word of the node", calls[len(calls)-1], "SERVING")
 }
 
-// TestAvoidAndLeave: a start that avoids the node does not keep it from leaving, and leaves no trace in what the node is.
+// TestAvoidAndLeave checks that a start that avoids this node neither blocks its unregistration nor changes its
+// state.
 func TestAvoidAndLeave(t *testing.T) {
 	w := newWorld(t, web, nil)
 	w.sup.Wait("web:a", process.Running)
@@ -163,7 +165,8 @@ func TestAvoidAndLeave(t *testing.T) {
 		t.Fatal(err)
 	}
 	<-asked
-	if err := w.Cancel(t.Context(), "1", true); err != nil { // it is under way
+	// The cancellation is already in progress.
+	if err := w.Cancel(t.Context(), "1", true); err != nil {
 		t.Error(err)
 	}
 	w.team.see(cluster.Operation)
@@ -186,13 +189,15 @@ func (w *world) cancelling(id string) bool {
 	return r.canceling[id]
 }
 
-// TestGoOn: what has ended starts again with its application, unless the cluster has it on another node.
+// TestGoOn checks that resuming an application restarts an exited process, unless the process runs on another
+// node.
 func TestGoOn(t *testing.T) {
 	w := newWorld(t,
 		"[program:once]\ncommand=true\nstartsecs=0\nautorestart=false\n[program:lost]\ncommand=/no/such/file\nstartsecs=0\nstartretries=0\n"+
 			"[group:web]\nprograms=once,lost\n", nil)
 	for _, tt := range []struct {
-		at    string // where the cluster has it
+		// at is the node on which the cluster runs the process.
+		at    string
 		again bool
 	}{{"n1:1", true}, {"n2:1", false}} {
 		first := w.sup.Wait("web:once", process.Exited)

@@ -102,7 +102,7 @@ func (a *Agent) leave(ctx context.Context, u agent.Unregistration) error {
 
 // markUnregistered logs the end of the unregistration and sets the state to Unconfigured.
 func (a *Agent) markUnregistered(ctx context.Context) error {
-	a.record(ctx, journal.CodeUnregistered, "Node unregistration complete for node "+a.nick()+".")
+	a.record(ctx, eventlog.CodeUnregistered, "Node unregistration complete for node "+a.nick()+".")
 	// Take the time after logging, so that the event above counts as part of the old registration.
 	m := registration{state: agent.Unconfigured, record: record{Unregistered: time.Now()}}
 	err := a.saveRegistration(m)
@@ -128,7 +128,11 @@ func (a *Agent) finishLeaving() error {
 			return err
 		}
 	}
-	return a.saveRegistration(registration{state: agent.Unconfigured, unfinished: true, record: record{Unregistered: time.Now()}})
+	return a.saveRegistration(registration{
+		state:      agent.Unconfigured,
+		unfinished: true,
+		record:     record{Unregistered: time.Now()},
+	})
 }
 
 // drain waits until the Master has moved the managed applications away, until that proves impossible, or until

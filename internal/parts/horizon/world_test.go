@@ -26,10 +26,10 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// TestMain makes the test binary also the child that tests start.
+// TestMain lets the test binary also act as the child process that tests start.
 func TestMain(m *testing.M) { supervisortest.Main(m, nil) }
 
-// world is an agent over a Supervisor with real children, in a cluster that only records.
+// world is an Agent with a real Supervisor and child processes, and a fake cluster that records calls.
 type world struct {
 	*Agent
 	t       *testing.T
@@ -41,12 +41,15 @@ type world struct {
 	trust   fakeTrust
 	change  func(*Config)
 	agent   atomic.Pointer[Agent]
-	node    atomic.Pointer[node.Node] // a real one that is told of the processes; nil for none
-	end     func()
-	enabled map[string]bool // what Disable was told
+	// node is a real cluster node that receives the process events, or nil.
+	node atomic.Pointer[node.Node]
+	end  func()
+	// enabled records the calls of Config.Disable, by program.
+	enabled map[string]bool
 }
 
-// newWorld starts the programs of a configuration. Without an AutoConfigure of its own the node is a member.
+// newWorld starts the programs of a configuration. The node is registered unless the test changes
+// AutoConfigure.
 func newWorld(t *testing.T, programs string, change func(*Config)) *world {
 	t.Helper()
 	w := &world{
@@ -77,7 +80,7 @@ func newWorld(t *testing.T, programs string, change func(*Config)) *world {
 	return w
 }
 
-// notify tells the node what becomes of the processes.
+// notify passes process events to the cluster node.
 func (w *world) notify(ev event.Event) {
 	n := w.node.Load()
 	if n == nil {
@@ -99,7 +102,7 @@ func (w *world) notify(ev event.Event) {
 	}
 }
 
-// begin starts an agent on what the last one has left.
+// begin starts an Agent from the state that the previous Agent saved.
 func (w *world) begin() {
 	w.t.Helper()
 	c := Config{
@@ -135,7 +138,7 @@ func (w *world) begin() {
 	w.end = func() { stop(); <-ran }
 }
 
-// again ends the agent and starts another one.
+// again restarts the Agent.
 func (w *world) again() {
 	w.t.Helper()
 	w.end()
@@ -143,7 +146,8 @@ func (w *world) again() {
 }
 
 func (w *world) disable(ctx context.Context, program string, on bool) error {
-	w.enabled[program] = !on // operations on processes come one by one
+	// No lock is needed, because operations on processes are serialized.
+	w.enabled[program] = !on
 	return w.sup.SetDisabled(ctx, program, on)
 }
 
@@ -166,7 +170,8 @@ func (w *world) logged(all bool) (codes []string) {
 	return codes
 }
 
-// environment waits for the file of a child in which a variable has a value, and returns all of them.
+// environment waits until a child has written an environment in which the variable has the value, and returns
+// that environment.
 func (w *world) environment(file, name, value string) map[string]string {
 	w.t.Helper()
 	var env map[string]string
@@ -196,7 +201,7 @@ func wantList(t *testing.T, what string, got, want []string) {
 	}
 }
 
-// wantText demands an error of a type with a text.
+// wantText fails the test unless the error has the type E and the given text.
 func wantText[E error](t *testing.T, what string, err error, text string) {
 	t.Helper()
 	var e E
@@ -220,7 +225,7 @@ func (f *folder) Save(name string, from any) error {
 	return f.Folder.Save(name, from)
 }
 
-// fakeHistory is a History that says what it is told to, and remembers why.
+// fakeHistory is a History with preset results that records the stop reasons.
 type fakeHistory struct {
 	mu         sync.Mutex
 	agreements []agent.Agreement
@@ -289,12 +294,14 @@ func (s fakeTrust) Remove(name string) error {
 	return err
 }
 
-// club is the membership of the node: it records.
+// club is a fake Membership that records its calls.
 type club struct {
-	mu     sync.Mutex
-	calls  []string
-	refuse map[string]error // by secret
-	stuck  error            // of withdrawals
+	mu    sync.Mutex
+	calls []string
+	// refuse has the error that Join returns for each secret.
+	refuse map[string]error
+	// stuck is the error that Withdraw returns.
+	stuck error
 }
 
 func (c *club) note(format string, args ...any) {
@@ -303,7 +310,7 @@ func (c *club) note(format string, args ...any) {
 	c.calls = append(c.calls, fmt.Sprintf(format, args...))
 }
 
-// took returns the calls since the last time.
+// took returns and clears the recorded calls.
 func (c *club) took() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -334,15 +341,17 @@ func (c *club) Withdraw(_ context.Context, forget bool) error {
 
 func (c *club) SetStanding(s cluster.Standing) { c.note("%s", s) }
 
-// team is the cluster as this node sees it.
+// team is a fake Cluster.
 type team struct {
 	club club
 	view atomic.Pointer[cluster.View]
-	next chan *cluster.View // for the one who watches
+	// next delivers views to the caller of Watch.
+	next chan *cluster.View
 
-	mu     sync.Mutex
-	asked  []string
-	answer func(cluster.Request) error // nil is done
+	mu    sync.Mutex
+	asked []string
+	// answer returns the result of a request. If it is nil, all requests succeed.
+	answer func(cluster.Request) error
 }
 
 // newTeam returns a cluster in OPERATION of n1, which is this node and the Master, and n2.
@@ -363,7 +372,7 @@ func instance(nick string) *cluster.InstanceView {
 		State: cluster.InstanceRunning}
 }
 
-// see makes the View another one: the state, and the applications.
+// see publishes a new view with the given cluster state and applications.
 func (c *team) see(state cluster.State, applications ...*cluster.ApplicationView) *cluster.View {
 	self, other := instance("n1"), instance("n2")
 	self.Modes.State = state
@@ -384,7 +393,7 @@ func (c *team) show(v *cluster.View) {
 func (c *team) View() *cluster.View { return c.view.Load() }
 
 func (c *team) Watch(int) (<-chan *cluster.View, func()) {
-	for len(c.next) > 0 { // they were before
+	for len(c.next) > 0 { // Discard the views from before this call.
 		<-c.next
 	}
 	c.next <- c.View()
@@ -403,7 +412,7 @@ func (c *team) Ask(_ context.Context, r cluster.Request) (any, error) {
 	return nil, answer(r)
 }
 
-// took returns what was asked since the last time.
+// took returns and clears the recorded requests.
 func (c *team) took() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -412,7 +421,8 @@ func (c *team) took() []string {
 	return asked
 }
 
-// application is one that the cluster manages, with its processes, of which up are up here.
+// application builds the cluster's view of an application. The argument up selects the processes that run on
+// this node.
 func application(name string, managed bool, sequence int, up ...string) *cluster.ApplicationView {
 	app := &cluster.ApplicationView{
 		Name:  name,

@@ -32,7 +32,8 @@ func TestMain(m *testing.M) { supervisortest.Main(m, nil) }
 
 func TestWants(t *testing.T) {
 	w := &recordFilter{
-		when:         []string{config.NotifyFatal, config.NotifyFlapping, config.NotifyRecovered, config.NotifyNodeLost},
+		when: []string{config.NotifyFatal, config.NotifyFlapping, config.NotifyRecovered,
+			config.NotifyNodeLost},
 		names:        []string{"web:*", "db"},
 		activeAlarms: map[string]string{},
 	}
@@ -60,13 +61,13 @@ func TestWants(t *testing.T) {
 	}
 }
 
-// node is what survives a restart of the daemon.
+// node holds the state that survives a restart of the daemon.
 type node struct {
 	history *history.Log
 	state   *eventlog.Folder
 }
 
-// newNode returns a node n1 with its history in a folder, "" for memory.
+// newNode returns a node n1 whose history is stored in dir, or in memory if dir is "".
 func newNode(t *testing.T, dir string) *node {
 	t.Helper()
 	h, err := history.Open(dir, history.Limits{}, slog.New(slog.DiscardHandler))
@@ -82,7 +83,7 @@ func newNode(t *testing.T, dir string) *node {
 	return &node{h, state}
 }
 
-// run runs the part with one receiver, and returns what ends it.
+// run runs the Part with one receiver, and returns a function that stops it.
 func (n *node) run(t *testing.T, c config.Notify) (end func()) {
 	t.Helper()
 	if c.Name = "ops"; c.When == nil {
@@ -110,7 +111,7 @@ func (n *node) run(t *testing.T, c config.Notify) (end func()) {
 	}
 }
 
-// webhook is a receiver. It answers with a status while that is set.
+// webhook is a fake HTTP receiver. It can be set to respond with an error status.
 type webhook struct {
 	*httptest.Server
 	status  atomic.Int32
@@ -147,7 +148,8 @@ func fatal(name string) history.Record {
 	}
 }
 
-// TestAddress: what could not be told while the receiver, or the daemon, was away is told later, all in one message. That goes for the first one, too.
+// TestAddress checks that events which occur while the receiver or the daemon is down are sent later in one
+// message, even before the first delivery.
 func TestAddress(t *testing.T) {
 	n, r := newNode(t, filepath.Join(t.TempDir(), "history")), newReceiver(t)
 	r.status.Store(http.StatusServiceUnavailable)
@@ -168,7 +170,8 @@ func TestAddress(t *testing.T) {
 	}
 }
 
-// TestRecoveredLater: a daemon knows what an earlier one has told. The state file of an earlier release does not have all of it.
+// TestRecoveredLater checks that a restarted daemon remembers the alarms it has sent. State files of earlier
+// releases lack them.
 func TestRecoveredLater(t *testing.T) {
 	n, r := newNode(t, filepath.Join(t.TempDir(), "history")), newReceiver(t)
 	n.history.Add(fatal("old"))
@@ -200,7 +203,7 @@ func TestRecoveredLater(t *testing.T) {
 	}
 }
 
-// TestMemory: no disk is needed for what happens while the daemon runs.
+// TestMemory checks that notifications work without a state directory on disk.
 func TestMemory(t *testing.T) {
 	n, r := newNode(t, ""), newReceiver(t)
 	defer n.run(t, config.Notify{URL: secret.URL(r.URL)})()
@@ -210,7 +213,7 @@ func TestMemory(t *testing.T) {
 	}
 }
 
-// TestRefusedMessage: a message that the receiver will never take does not hold up the next one.
+// TestRefusedMessage checks that a permanently rejected message does not block the next message.
 func TestRefusedMessage(t *testing.T) {
 	n, r := newNode(t, filepath.Join(t.TempDir(), "history")), newReceiver(t)
 	defer n.run(t, config.Notify{URL: secret.URL(r.URL)})()
@@ -241,7 +244,7 @@ func TestAnswers(t *testing.T) {
 	} {
 		r.status.Store(int32(status))
 		err := post(t.Context(), secret.URL(r.URL), message{Text: "a"})
-		for range len(r.refused) { // 307 is followed
+		for range len(r.refused) { // A 307 redirect is followed.
 			<-r.refused
 		}
 		if err == nil || isRefusal(err) != drops || !strings.Contains(err.Error(), fmt.Sprint("it answers ", status)) {
@@ -256,7 +259,8 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-// TestBacklog: each step adds a record and tries to send. The receiver is away, or fails whenever it reads "poison".
+// TestBacklog adds a record and tries to send in each step. The receiver is either down, or fails for messages
+// that contain "poison".
 func TestBacklog(t *testing.T) {
 	var told []string
 	away := false
@@ -288,7 +292,8 @@ func TestBacklog(t *testing.T) {
 		{"d", false, "b+c+d"},
 		{"poison", false, ""},
 		{"", false, ""},
-		{"e", true, ""}, // whether the message or the receiver is at fault is not known
+		// It is still unknown whether the message or the receiver causes the failure.
+		{"e", true, ""},
 		{"f", false, "f"},
 		{"g", false, "g"},
 		{"h", false, "h, dropped poison+e"},
@@ -324,7 +329,8 @@ func TestCommand(t *testing.T) {
 	}
 }
 
-// TestLongMessage: a message tells what fits, and counts the rest. Chats refuse long texts.
+// TestLongMessage checks that a message lists the events that fit and counts the rest, because chat services
+// reject long texts.
 func TestLongMessage(t *testing.T) {
 	for _, tt := range []struct {
 		records, length, told int
@@ -355,7 +361,7 @@ func TestLongMessage(t *testing.T) {
 	}
 }
 
-// TestChatText: a login name calls nobody, and adds no line.
+// TestChatText checks that a login name can neither mention chat users nor add a line.
 func TestChatText(t *testing.T) {
 	for text, want := range map[string]string{
 		"by <!channel> & co":         "by &lt;!channel&gt; &amp; co",

@@ -183,7 +183,11 @@ func TestSelectionOfJobsAndProblems(t *testing.T) {
 		{when: "problem exited node_lost", want: "crash run1 run2 twice disk"},
 	} {
 		t.Run(tt.when+" "+tt.names, func(t *testing.T) {
-			w := &recordFilter{when: strings.Fields(tt.when), names: strings.Fields(tt.names), activeAlarms: map[string]string{}}
+			w := &recordFilter{
+				when:         strings.Fields(tt.when),
+				names:        strings.Fields(tt.names),
+				activeAlarms: map[string]string{},
+			}
 			var selected []string
 			for _, r := range records {
 				if w.wants(&r) {

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// open returns the locks of a directory of the test, with the directories of the applications.
+// open returns Locks in a temporary directory, prepared for the given applications.
 func open(t *testing.T, mode Mode, legacy []string, apps ...App) *Locks {
 	t.Helper()
 	l, err := Open(Config{Dir: filepath.Join(t.TempDir(), "locks"), Mode: mode, Legacy: legacy})
@@ -49,7 +49,7 @@ func there(path string) bool {
 	return err == nil
 }
 
-// wantHeld demands the error of a lock that is held.
+// wantHeld fails the test unless err is the expected *Held.
 func wantHeld(t *testing.T, err error, want Held) {
 	t.Helper()
 	var held *Held
@@ -99,7 +99,8 @@ func TestTakeAndRelease(t *testing.T) {
 			own := Held{App: "web", Path: l.Path("web"), Own: true}
 			wantHeld(t, l.Held(web), own)
 			wantFree(t, l, grp)
-			for _, force := range []bool{false, true} { // force is for the locks of applications, not for those of another operation
+			// Force overrides the locks of applications, but not those of another operation.
+			for _, force := range []bool{false, true} {
 				_, err = l.Acquire(force, web)
 				wantHeld(t, err, own)
 			}
@@ -132,7 +133,7 @@ func TestApplicationsHold(t *testing.T) {
 		}
 		_, err := l.Acquire(false, web, grp)
 		wantHeld(t, err, Held{App: "grp", Path: l.Path("grp")})
-		wantFree(t, l, web) // all or none
+		wantFree(t, l, web) // A failed Acquire holds none of the locks.
 	}
 	h, err := l.Acquire(true, web, grp)
 	if err != nil {
@@ -141,7 +142,7 @@ func TestApplicationsHold(t *testing.T) {
 	if data, _ := os.ReadFile(l.Path("grp")); string(data) != l.self.String() {
 		t.Errorf("the lock that was forced says %q", data)
 	}
-	// an application that makes its lock anew, against the rules, keeps it
+	// An application that replaces the daemon's lock file keeps its own file after the release.
 	os.Remove(l.Path("grp"))
 	write(t, l.Path("grp"), "again")
 	if err := h.Release(); err != nil {
@@ -197,7 +198,7 @@ func TestLegacy(t *testing.T) {
 		t.Fatalf("forced: %v, the file is there: %v", err, there(legacy[1]))
 	}
 	h.Release()
-	// a directory that is a link elsewhere is none of ours
+	// A directory that is a symbolic link is ignored.
 	elsewhere := t.TempDir()
 	write(t, filepath.Join(elsewhere, fileName), "")
 	if err := os.Symlink(elsewhere, filepath.Dir(legacy[0])); err != nil {
@@ -209,7 +210,7 @@ func TestLegacy(t *testing.T) {
 	h.Release()
 }
 
-// TestLegacyDirectories: every user may make the files in them.
+// TestLegacyDirectories checks that every user may create files in the legacy lock directories.
 func TestLegacyDirectories(t *testing.T) {
 	old := unix.Umask(0o077)
 	defer unix.Umask(old)
@@ -220,7 +221,8 @@ func TestLegacyDirectories(t *testing.T) {
 	if err := l.PrepareLegacy(); err != nil {
 		t.Fatal(err)
 	}
-	for name, mode := range map[string]os.FileMode{"balena": os.ModeSticky | 0o777, "resin": 0o700} { // what was there stays
+	// An existing directory keeps its mode.
+	for name, mode := range map[string]os.FileMode{"balena": os.ModeSticky | 0o777, "resin": 0o700} {
 		if info, err := os.Stat(filepath.Join(dir, name)); err != nil || info.Mode() != os.ModeDir|mode {
 			t.Errorf("%s: %v, %v", name, info, err)
 		}
@@ -279,7 +281,7 @@ func TestLeftOvers(t *testing.T) {
 	h.Release()
 }
 
-// TestStrangeFiles puts what is no file in the place of a lock.
+// TestStrangeFiles puts objects other than regular files at the path of a lock.
 func TestStrangeFiles(t *testing.T) {
 	for _, mode := range []Mode{Exists, Flock} {
 		t.Run(fmt.Sprint("mode ", mode), func(t *testing.T) {
@@ -290,7 +292,8 @@ func TestStrangeFiles(t *testing.T) {
 				"link":          func() error { return os.Symlink(target, l.Path("web")) },
 				"dangling link": func() error { return os.Symlink(target+"x", l.Path("web")) },
 				"pipe":          func() error { return unix.Mkfifo(l.Path("web"), 0o666) },
-				"directory":     func() error { return os.Mkdir(l.Path("web"), 0o777) }, // as proper-lockfile makes
+				// The npm package proper-lockfile creates a directory as its lock.
+				"directory": func() error { return os.Mkdir(l.Path("web"), 0o777) },
 			} {
 				if err := put(); err != nil {
 					t.Fatal(err)
@@ -316,7 +319,7 @@ func TestStrangeFiles(t *testing.T) {
 	}
 }
 
-// TestStrangeDirectories has an application put a link in the place of its directory.
+// TestStrangeDirectories replaces the lock directory of an application with a symbolic link.
 func TestStrangeDirectories(t *testing.T) {
 	l := open(t, Exists, nil, grp)
 	elsewhere := t.TempDir()
@@ -358,7 +361,7 @@ func TestFlockOfAnApplication(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantFree(t, l, web) // a file alone is no lock
+	wantFree(t, l, web) // Without a flock, the file is not a lock.
 	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX); err != nil {
 		t.Fatal(err)
 	}
@@ -380,7 +383,8 @@ func TestFlockOfAnApplication(t *testing.T) {
 func TestOneWinner(t *testing.T) {
 	for _, mode := range []Mode{Exists, Flock} {
 		l := open(t, mode, nil, web)
-		other, err := Open(l.cfg) // another daemon with the same directory
+		// This simulates another daemon with the same directory.
+		other, err := Open(l.cfg)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -409,7 +413,7 @@ func TestOneWinner(t *testing.T) {
 	}
 }
 
-// signalled waits for a value.
+// signalled waits until the Watch reports a change.
 func signalled(t *testing.T, w *Watch, what string) {
 	t.Helper()
 	select {
@@ -487,14 +491,15 @@ func TestWatchFlock(t *testing.T) {
 	wantFree(t, l, web)
 }
 
-// To look at a flock must not look like a change to those who watch it: the daemon would look again and again.
+// Checking a flock must not cause an inotify event, or the daemon would check it in an endless loop.
 func TestHeldIsNoChange(t *testing.T) {
 	l := open(t, Flock, nil, web)
 	hold, err := l.Acquire(false, web)
 	if err != nil {
 		t.Fatal(err)
 	}
-	l.ownPaths, l.inContainer = map[string]bool{}, true // as if a program had it
+	// Pretend that a program holds the lock.
+	l.ownPaths, l.inContainer = map[string]bool{}, true
 	queue, err := unix.InotifyInit1(unix.IN_CLOEXEC | unix.IN_NONBLOCK)
 	if err != nil {
 		t.Fatal(err)
@@ -517,7 +522,8 @@ func TestHeldIsNoChange(t *testing.T) {
 	if err := hold.Release(); err != nil {
 		t.Fatal(err)
 	}
-	unix.Read(queue, make([]byte, 4096)) // the release is a change
+	// Discard the inotify event of the release.
+	unix.Read(queue, make([]byte, 4096))
 	look(false)
 	if err := unix.Flock(int(l.probeFiles[l.Path("web")].Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
 		t.Errorf("looking has left a lock: %v", err)

@@ -291,7 +291,11 @@ func (l *Locks) open(base int, app App) (locations, error) {
 		sub, err := openDir(dir, name)
 		switch {
 		case err == nil:
-			all = append(all, location{dir: sub, name: fileName, path: filepath.Join(l.cfg.Dir, app.Name, name, fileName)})
+			all = append(all, location{
+				dir:  sub,
+				name: fileName,
+				path: filepath.Join(l.cfg.Dir, app.Name, name, fileName),
+			})
 		// The process has no lock directory of its own.
 		case errors.Is(err, unix.ENOENT), errors.Is(err, unix.ENOTDIR), errors.Is(err, unix.ELOOP):
 		default:

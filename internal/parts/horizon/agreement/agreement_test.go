@@ -75,7 +75,8 @@ func TestCandidates(t *testing.T) {
 	}
 }
 
-// The environment of the first process names the agreement, whoever is faster.
+// The first process gets the ID of its agreement, whether or not the history has processed the start command
+// yet.
 func TestAgreementIsPromised(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -205,7 +206,7 @@ func TestInstances(t *testing.T) {
 	})
 }
 
-// Supervisor tells no exit status of a start that went wrong; Docker does.
+// Supervisor reports no exit status for a failed start, but Docker does.
 func TestExitStatusOfFailedStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

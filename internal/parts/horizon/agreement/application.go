@@ -298,7 +298,8 @@ func (h *History) terminate(app *application, stopCause cause, at time.Time) {
 	}
 	if a := app.agreement; a != nil && a.Terminated == 0 {
 		c := a.edit()
-		c.Terminated, c.Reason, c.ReasonDescription = seconds(at), stopCause.reason, describe(stopCause.reason, stopCause.text)
+		c.Terminated, c.Reason, c.ReasonDescription = seconds(at), stopCause.reason, describe(stopCause.reason,
+			stopCause.text)
 		h.recordCancelled(a)
 		h.markDirty(app)
 	}

@@ -30,11 +30,11 @@ const (
 type Config struct {
 	// Path is the history file. Its directory must exist.
 	Path       string
-	Log        *journal.Log
+	Log        *eventlog.Log
 	Supervisor Supervisor
 	// Cluster is nil on a standalone node.
 	Cluster     Cluster
-	Node        func() journal.Node
+	Node        func() eventlog.Node
 	Application func(group string) agent.Application
 	// Definition returns the RecordID of a group's current configuration. It may be nil.
 	Definition func(group string) string

@@ -14,15 +14,16 @@ import (
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
-// TestMain makes the test binary also the child that tests start.
+// TestMain lets the test binary also act as the child process that tests start.
 func TestMain(m *testing.M) { supervisortest.Main(m, nil) }
 
-// TestRealChildren is the story of an application with a real Supervisor: ordered, running, killed and restarted by itself, killed for good.
+// TestRealChildren follows an application under a real Supervisor through a start, an automatic restart and a
+// final kill.
 func TestRealChildren(t *testing.T) {
 	sup := supervisortest.New(t,
 		"[program:web]\ncommand=PLAY idle\nautostart=false\nstartsecs=0\nautorestart=true\nenvironment=A=\"1\"\n"+
 			"[program:sick]\ncommand=DIR/none\nstartretries=0\n", nil)
-	log := journal.Open(sup.Path("journal.jsonl"), journal.Limits{}, slog.New(slog.DiscardHandler))
+	log := eventlog.Open(sup.Path("journal.jsonl"), eventlog.Limits{}, slog.New(slog.DiscardHandler))
 	view := newView()
 	view.Applications[2].Processes[0].Namespec.Process = "web"
 	l := Open(Config{Path: sup.Path("ledger.jsonl"), Log: log, Supervisor: sup.Supervisor, Cluster: fixed{view},

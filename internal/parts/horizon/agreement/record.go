@@ -10,17 +10,17 @@ import (
 
 // source returns the event log source for a process: its agreement if it has one, and otherwise its
 // application.
-func (h *History) source(app *application, m *member) journal.Source {
+func (h *History) source(app *application, m *member) eventlog.Source {
 	if m.agreement != nil {
 		return agreementSource(&m.agreement.Agreement)
 	}
 	return h.serviceSource(app)
 }
 
-func agreementSource(a *agent.Agreement) journal.Source {
-	s := journal.Agreement{
+func agreementSource(a *agent.Agreement) eventlog.Source {
+	s := eventlog.Agreement{
 		ID: a.ID,
-		Workload: journal.Workload{
+		Workload: eventlog.Workload{
 			URL:     a.Workload.URL,
 			Org:     a.Workload.Organization,
 			Version: a.Workload.Version,
@@ -46,8 +46,8 @@ func (h *History) serviceSource(app *application) eventlog.Source {
 	return s
 }
 
-func (h *History) record(severity journal.Severity, code string, source journal.Source, format string, args ...any) {
-	h.cfg.Log.Append(journal.Record{
+func (h *History) record(severity eventlog.Severity, code string, source eventlog.Source, format string, args ...any) {
+	h.cfg.Log.Append(eventlog.Record{
 		Severity: severity,
 		Code:     code,
 		Source:   source,
@@ -56,7 +56,7 @@ func (h *History) record(severity journal.Severity, code string, source journal.
 }
 
 func (h *History) recordProposal(a *liveAgreement, ns process.Namespec) {
-	h.record(journal.Info, journal.CodeProposalReceived, agreementSource(&a.Agreement),
+	h.record(eventlog.Info, eventlog.CodeProposalReceived, agreementSource(&a.Agreement),
 		"%s wants %s to be started (%s).",
 		a.Consumer, ns, a.Proposal.Trigger)
 }
@@ -66,26 +66,26 @@ func (h *History) recordRejection(a *liveAgreement, ns process.Namespec, err err
 	if err != nil {
 		problem = "is not known"
 	}
-	h.record(journal.Warning, journal.CodeProposalRejected, agreementSource(&a.Agreement), "Process %s %s here.", ns,
+	h.record(eventlog.Warning, eventlog.CodeProposalRejected, agreementSource(&a.Agreement), "Process %s %s here.", ns,
 		problem)
 }
 
 func (h *History) recordAgreement(a *liveAgreement) {
-	h.record(journal.Info, journal.CodeAgreementReached, agreementSource(&a.Agreement),
+	h.record(eventlog.Info, eventlog.CodeAgreementReached, agreementSource(&a.Agreement),
 		"Agreement with %s about %s is reached.",
 		a.Consumer, a.Workload.URL)
 }
 
 // recordCancelled logs that an agreement is terminating.
 func (h *History) recordCancelled(a *liveAgreement) {
-	severity := journal.Info
-	code := journal.CodeAgreementCancelled
+	severity := eventlog.Info
+	code := eventlog.CodeAgreementCancelled
 	switch a.Reason {
 	case Suspended:
 		code = eventlog.CodeCancelledSuspended
 	case StartTimeout:
-		severity = journal.Warning
-		code = journal.CodeCancelledTimeout
+		severity = eventlog.Warning
+		code = eventlog.CodeCancelledTimeout
 	}
 	h.record(severity, code, agreementSource(&a.Agreement), "Agreement about %s ends: %d %s.", a.Workload.URL, a.Reason,
 		a.ReasonDescription)
@@ -93,7 +93,7 @@ func (h *History) recordCancelled(a *liveAgreement) {
 
 // recordEnded logs that an agreement has ended.
 func (h *History) recordEnded(a *agent.Agreement) {
-	h.record(journal.Info, journal.CodeAgreementEnded, agreementSource(a), "Agreement about %s has ended.",
+	h.record(eventlog.Info, eventlog.CodeAgreementEnded, agreementSource(a), "Agreement about %s has ended.",
 		a.Workload.URL)
 }
 
@@ -101,14 +101,14 @@ func (h *History) recordEnded(a *agent.Agreement) {
 // outcome.
 func (h *History) serviceStarting(app *application) {
 	if !app.run.Managed {
-		h.record(journal.Info, journal.CodeServiceStarting, h.serviceSource(app), "Service %s is being started.",
+		h.record(eventlog.Info, eventlog.CodeServiceStarting, h.serviceSource(app), "Service %s is being started.",
 			app.name)
 	}
 }
 
 func (h *History) serviceFailed(app *application, i process.Info) {
 	if app.run != nil && !app.run.Managed {
-		h.record(journal.Error, journal.CodeServiceStartError, h.serviceSource(app),
+		h.record(eventlog.Error, eventlog.CodeServiceStartError, h.serviceSource(app),
 			"Service %s could not be started: process %s is FATAL.",
 			app.name, i.Name)
 	}

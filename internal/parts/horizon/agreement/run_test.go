@@ -21,7 +21,7 @@ import (
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
-// What the bus had to drop is told by number, and made up for by what the processes are.
+// The history logs how many events the bus dropped, and recovers by scanning the processes.
 func TestLostEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -76,7 +76,7 @@ func TestFoundRunning(t *testing.T) {
 	})
 }
 
-// Processes tell first, and then show: what was told is not taken back by what they still show.
+// A process sends its event before it updates its snapshot. The outdated snapshot must not undo the event.
 func TestSurveyIsLate(t *testing.T) {
 	at := time.Now()
 	info := func(s process.State, start, stop int) process.Info {
@@ -104,7 +104,7 @@ func TestSurveyIsLate(t *testing.T) {
 func TestGroupsComeAndGo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
-		synctest.Wait() // the processes of the beginning are surveyed
+		synctest.Wait() // Wait for the initial scan of the processes.
 		w.do("order web:a request; start web:a; start free:one; stop free:one; exit free:one 0; remove free")
 		p, _ := w.Process(process.Namespec{Group: "web", Process: "b"})
 		w.bus.Publish(event.ProcessRemoved{Info: p.Info})
@@ -140,7 +140,7 @@ func TestRunWatches(t *testing.T) {
 	})
 }
 
-// Run ends when its bus does, with all that was queued taken into account.
+// Run returns when its bus is closed, after processing all queued events.
 func TestBusCloses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -156,7 +156,7 @@ func TestBusCloses(t *testing.T) {
 	})
 }
 
-// Everybody at once: for the race detector, and all must be accounted for in the end.
+// All methods are called concurrently for the race detector, and no change may be lost.
 func TestConcurrency(t *testing.T) {
 	const rounds = 200
 	w := newWorld(t)
@@ -202,7 +202,8 @@ func TestConcurrency(t *testing.T) {
 	w.close()
 }
 
-// BenchmarkStateChange is what each change of a process costs the owner, among a thousand applications; an eighth of them begins or ends a run.
+// BenchmarkStateChange measures the cost of one process state change among a thousand applications. An eighth
+// of the changes begin or end a run.
 func BenchmarkStateChange(b *testing.B) {
 	w := newWorld(b)
 	w.stop()
@@ -227,7 +228,7 @@ func BenchmarkStateChange(b *testing.B) {
 	w.close()
 }
 
-// A process knows its agreement from its start on, whether the history has heard of the start or not.
+// A process knows its agreement ID from its start, even before the history has received the start event.
 func TestStartingKnows(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

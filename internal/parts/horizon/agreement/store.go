@@ -36,7 +36,7 @@ type store struct {
 
 	// writing guards file and failing. It is locked before mu.
 	writing sync.Mutex
-	file    *journal.File
+	file    *eventlog.File
 	// failing is true if the last write failed.
 	failing bool
 
@@ -58,7 +58,7 @@ type change struct {
 // openStore opens the history file and returns its entries, oldest first.
 func openStore(cfg Config) (s *store, agreements []*agent.Agreement, instances []*agent.Instance) {
 	s = &store{
-		file:    journal.OpenFile(cfg.Path, 2*(maxAgreements+maxInstances), fromDatabase, cfg.Logger),
+		file:    eventlog.OpenFile(cfg.Path, 2*(maxAgreements+maxInstances), fromDatabase, cfg.Logger),
 		log:     cfg.Logger,
 		pending: map[string]change{},
 	}
@@ -67,10 +67,10 @@ func openStore(cfg Config) (s *store, agreements []*agent.Agreement, instances [
 	s.timer.Stop()
 	if d := s.file.Damage; d != nil {
 		s.log.Error("agreement history was damaged: a new one is begun", "kept", d.Kept, "error", d.Cause)
-		cfg.Log.Append(journal.Record{
-			Severity: journal.Error,
-			Code:     journal.CodeDatabaseError,
-			Source:   journal.Database{},
+		cfg.Log.Append(eventlog.Record{
+			Severity: eventlog.Error,
+			Code:     eventlog.CodeDatabaseError,
+			Source:   eventlog.Database{},
 			Message:  fmt.Sprintf("the history of agreements was damaged, its file was moved to %s", d.Kept),
 		})
 	}

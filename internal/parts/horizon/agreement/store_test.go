@@ -20,10 +20,10 @@ import (
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
-// lived is a history with an agreement that has ended and one that is open.
+// lived is a script that leaves one ended agreement and one open agreement.
 const lived = "order web:a request; start web:a; wait 1s; up web:a; stop web:a; exit web:a 0; wait 1s; order job:serve request; start job:serve"
 
-// reboot begins anew with the files that there are.
+// reboot simulates a restart of the daemon with the existing files.
 func (w *world) reboot() {
 	w.t.Helper()
 	w.boot(0)
@@ -57,7 +57,7 @@ func TestReopen(t *testing.T) {
 		}
 		w.close()
 		time.Sleep(10 * time.Second)
-		w.reboot() // what was closed stays as it is
+		w.reboot() // Closed agreements do not change.
 		if again := w.history.Agreements(); len(again) != 2 || again[1].ForceTerminated != after[1].ForceTerminated {
 			t.Errorf("got %+v", again)
 		}
@@ -65,7 +65,7 @@ func TestReopen(t *testing.T) {
 	})
 }
 
-// An agreement goes on when its application has outlived the daemon, which was replaced in place.
+// An agreement continues if its application keeps running during an upgrade of the daemon.
 func TestOutlived(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -90,7 +90,7 @@ func TestOutlived(t *testing.T) {
 	})
 }
 
-// What was noted down is there a second later, whatever becomes of the daemon.
+// Changes reach the disk within a second, even without Close.
 func TestCrash(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -166,7 +166,7 @@ func TestDamagedFile(t *testing.T) {
 	}
 }
 
-// Of an agreement whose last line is damaged, the line before counts.
+// If the last line of an agreement is damaged, its previous line applies.
 func TestUnreadableEntryIsDropped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -205,7 +205,7 @@ func TestLockedByAnother(t *testing.T) {
 	w.close()
 }
 
-// A disk that does not answer holds up nobody.
+// A hanging disk blocks no caller.
 func TestSlowDisk(t *testing.T) {
 	w := newWorld(t)
 	w.history.store.put("x", nil)
@@ -237,11 +237,11 @@ func TestSlowDisk(t *testing.T) {
 	w.close()
 }
 
-// What cannot be written is tried again, with what has come since, and told once.
+// A failed write is logged once, and retried together with later changes.
 func TestFailingWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
-		w.history.store.put("agreement/100", math.NaN()) // which JSON does not know
+		w.history.store.put("agreement/100", math.NaN()) // JSON cannot encode NaN.
 		w.do("order web:a request; wait 5s")
 		if w.tell.Count("cannot be written") != 1 || w.tell.Count("is written again") != 0 {
 			t.Errorf("told %s", w.tell)
@@ -282,7 +282,8 @@ func TestBounds(t *testing.T) {
 		w.close()
 		w.reboot()
 		check("after a restart")
-		for _, a := range w.history.draft.archived[:10] { // as if the file had more than it should
+		// Simulate a file with more entries than the limit.
+		for _, a := range w.history.draft.archived[:10] {
 			w.history.store.put(agreementKey+"more "+a.ID, a)
 		}
 		w.close()
@@ -294,7 +295,7 @@ func TestBounds(t *testing.T) {
 	})
 }
 
-// TestTakenOver opens what earlier releases have left, and goes on with it.
+// TestTakenOver checks that files of earlier releases can be opened and extended.
 func TestTakenOver(t *testing.T) {
 	for _, release := range []string{"03eda14", "acf45e1"} {
 		t.Run(release, func(t *testing.T) {
@@ -319,7 +320,7 @@ func TestTakenOver(t *testing.T) {
 					os.WriteFile(database, data, 0o600)); err != nil {
 					t.Fatal(err)
 				}
-				w.boot(0) // this start fails
+				w.boot(0) // This start fails.
 				w.close()
 				for range 2 {
 					w.reboot()

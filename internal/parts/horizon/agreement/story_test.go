@@ -6,13 +6,14 @@ import (
 	"testing/synctest"
 )
 
-// what an agreement begins with.
+// reached lists the event codes with which every agreement begins.
 const reached = "received_proposal agreement_reached"
 
 func TestStories(t *testing.T) {
 	for _, c := range []struct {
-		name       string
-		all        bool // agreements with oneself as well
+		name string
+		// all enables agreements for unmanaged applications too.
+		all        bool
 		lines      []string
 		records    string
 		agreements []string
@@ -232,7 +233,7 @@ func TestStories(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := newWorld(t)
-				synctest.Wait() // the processes of the beginning are surveyed
+				synctest.Wait() // Wait for the initial scan of the processes.
 				if c.all {
 					w.close()
 					w.all = true
@@ -263,7 +264,7 @@ func withSources(records string) string {
 	return strings.Join(all, "|")
 }
 
-// Orders and events come on two ways. That the history is late does not change what came first.
+// Commands and events arrive on separate channels. Their order is preserved even if the history lags behind.
 func TestLateLooksTheSame(t *testing.T) {
 	for range 20 {
 		synctest.Test(t, func(t *testing.T) {

@@ -37,7 +37,7 @@ func (h *History) handleView(v *cluster.View) {
 func (h *History) logFact(v *cluster.View, f cluster.Fact) {
 	switch f.Kind {
 	case cluster.StateChanged:
-		h.record(journal.Info, journal.CodeStateChanged, h.cfg.Node(), "The state of the cluster is %s, it was %s.",
+		h.record(eventlog.Info, eventlog.CodeStateChanged, h.cfg.Node(), "The state of the cluster is %s, it was %s.",
 			f.Cluster, f.Before)
 	case cluster.MasterChanged:
 		h.logMasterChange(v, f.Node)
@@ -46,10 +46,10 @@ func (h *History) logFact(v *cluster.View, f cluster.Fact) {
 			h.logPeerChange(f)
 		}
 	case cluster.ConflictBegan:
-		h.record(journal.Warning, journal.CodeConflictDetected, h.serviceNamed(f.Process.Group),
+		h.record(eventlog.Warning, eventlog.CodeConflictDetected, h.serviceNamed(f.Process.Group),
 			"Process %s runs on %s.", f.Process, strings.Join(identifiers(f.On), ", "))
 	case cluster.ConflictEnded:
-		h.record(journal.Info, journal.CodeConflictResolved, h.serviceNamed(f.Process.Group),
+		h.record(eventlog.Info, eventlog.CodeConflictResolved, h.serviceNamed(f.Process.Group),
 			"Process %s is in conflict no more.", f.Process)
 	}
 }
@@ -57,7 +57,7 @@ func (h *History) logFact(v *cluster.View, f cluster.Fact) {
 func (h *History) logMasterChange(v *cluster.View, master cluster.Identity) {
 	switch {
 	case master.Identifier != "":
-		h.record(journal.Info, journal.CodeMasterElected, h.peer(master), "%s is the Master.", master.Nick)
+		h.record(eventlog.Info, eventlog.CodeMasterElected, h.peer(master), "%s is the Master.", master.Nick)
 	// A missing Master is not an error for a node that has left the cluster.
 	case v.Self.Standing < cluster.Withdrawn:
 		url := ""
@@ -69,7 +69,7 @@ func (h *History) logMasterChange(v *cluster.View, master cluster.Identity) {
 }
 
 // peer returns a node of the cluster as the source of an event log record.
-func (h *History) peer(n cluster.Identity) journal.Node {
+func (h *History) peer(n cluster.Identity) eventlog.Node {
 	self := h.cfg.Node()
 	if n.Nick == self.ID {
 		return self
@@ -121,7 +121,7 @@ func (h *History) adoptManagedApps(before, v *cluster.View) {
 
 // serviceNamed returns an application as the source of an event log record. The application need not exist on
 // this node.
-func (h *History) serviceNamed(group string) journal.Source {
+func (h *History) serviceNamed(group string) eventlog.Source {
 	if app := h.apps[group]; app != nil {
 		return h.serviceSource(app)
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
-// changed returns a View with another one of its parts, as the Core makes it: what does not change is shared.
+// changed returns a modified copy of a view. As in the cluster's Core, the unchanged parts are shared.
 func changed(v *cluster.View, change func(*cluster.View)) *cluster.View {
 	n := *v
 	n.Instances, n.Applications = slices.Clone(v.Instances), slices.Clone(v.Applications)
@@ -29,7 +29,7 @@ func state(i int, s cluster.InstanceState) func(*cluster.View) {
 	return instance(i, func(n *cluster.InstanceView) { n.State = s })
 }
 
-// happens adds a fact.
+// happens returns a change that adds a fact to a view.
 func happens(f cluster.Fact) func(*cluster.View) {
 	return func(v *cluster.View) {
 		f.Number = uint64(len(v.Facts) + 1)
@@ -37,7 +37,7 @@ func happens(f cluster.Fact) func(*cluster.View) {
 	}
 }
 
-// becomes has a node enter a state, for a reason if it takes no part any more.
+// becomes returns a change that moves a node to a state, with a reason if the node is down.
 func becomes(i int, s cluster.InstanceState, why cluster.Absence) func(*cluster.View) {
 	return func(v *cluster.View) {
 		state(i, s)(v)
@@ -66,7 +66,7 @@ func modes(master string, s cluster.State) func(*cluster.View) {
 	}
 }
 
-// upOn has the first process of an application up on these nodes.
+// upOn returns a change that makes the first process of an application run on the given nodes.
 func upOn(name string, on ...string) func(*cluster.View) {
 	return func(v *cluster.View) {
 		i := slices.IndexFunc(v.Applications, func(a *cluster.ApplicationView) bool { return a.Name == name })
@@ -117,7 +117,7 @@ func TestLook(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := newWorld(t)
-				w.stop() // the test is the owner now
+				w.stop() // After this, the test may access the history's state.
 				v := newView()
 				w.history.handleView(v)
 				for _, change := range c.views {
@@ -131,7 +131,7 @@ func TestLook(t *testing.T) {
 	}
 }
 
-// What runs when the cluster begins to manage it gets an agreement then.
+// A running application gets an agreement when the cluster begins to manage it.
 func TestManagedLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

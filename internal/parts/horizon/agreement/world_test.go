@@ -25,7 +25,7 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// world is a history in a synctest bubble over real state machines of processes, whose children are only told.
+// world is a History in a synctest bubble, with real process state machines but simulated child processes.
 type world struct {
 	t       testing.TB
 	dir     string
@@ -34,17 +34,19 @@ type world struct {
 	tell    *supervisortest.Text
 	history *History
 	sub     *event.Subscription
-	stop    func() // Run
+	stop    func() // stop ends History.Run.
 
 	mu       sync.Mutex
 	machines []*process.Machine
-	specs    []*process.Spec // as configured
+	specs    []*process.Spec
 	view     atomic.Pointer[cluster.View]
 	all      bool
-	read     uint64 // the number of the last record that was looked at
+	// read is the number of the last event log record that the test has read.
+	read uint64
 }
 
-// specs are the programs: web and job are managed; in job, prepare has to exit before serve is started. free is nobody's.
+// specs are the test programs. The applications web and job are managed, and free is not. In job, prepare must
+// exit before serve starts.
 var specs = []*process.Spec{
 	{
 		Group:        "web",
@@ -115,7 +117,7 @@ func newWorld(t testing.TB) *world {
 	return w
 }
 
-// boot opens the files of a daemon that begins, with more programs than the usual ones.
+// boot opens the files like a starting daemon. more is the number of additional programs.
 func (w *world) boot(more int) {
 	w.t.Helper()
 	w.bus, w.tell, w.machines = event.NewBus(), &supervisortest.Text{}, nil
@@ -137,7 +139,7 @@ func (w *world) boot(more int) {
 // queue is how many events may wait for the history.
 const queue = 100
 
-// run begins to look at what happens.
+// run starts History.Run in the background.
 func (w *world) run() {
 	ctx, cancel := context.WithCancel(context.Background())
 	ran := make(chan struct{})
@@ -153,7 +155,7 @@ func (w *world) config(logger *slog.Logger) Config {
 		Cluster:    clusterOf{w},
 		All:        w.all,
 		Logger:     logger,
-		Node:       func() journal.Node { return journal.Node{ID: "n1", Org: "org"} },
+		Node:       func() eventlog.Node { return eventlog.Node{ID: "n1", Org: "org"} },
 		Application: func(group string) agent.Application {
 			return agent.Application{Name: group, Organization: "org", Version: "1.0"}
 		},
@@ -178,7 +180,7 @@ type clusterOf struct{ w *world }
 
 func (c clusterOf) View() *cluster.View { return c.w.view.Load() }
 
-// Process, Group and Processes are those of a Supervisor.
+// Process, Group and Processes implement Supervisor.
 func (w *world) Process(ns process.Namespec) (supervisor.Process, error) {
 	for _, p := range w.Processes() {
 		if namespec(p.Info) == ns {
@@ -209,7 +211,8 @@ func (w *world) Processes() (all []supervisor.Process) {
 	return all
 }
 
-// step lets something happen to a process and publishes what becomes of it. A child that is wanted runs, or is reason not to.
+// step applies an event to a process and publishes the resulting changes. A requested spawn succeeds unless
+// reason is set.
 func (w *world) step(name string, ev process.Event, reason string) {
 	w.t.Helper()
 	ns := process.ParseNamespec(name)
@@ -245,14 +248,14 @@ func (w *world) step(name string, ev process.Event, reason string) {
 var orderCauses = []cluster.Why{cluster.ByRequest, cluster.BySequence, cluster.ByFailure, cluster.ByConflict,
 	cluster.ByDrain}
 
-// do does what a line says, and waits until nothing happens any more. Lines in one string follow each other at once.
+// do executes a script and waits until the history is idle. The lines of one script run without pauses.
 func (w *world) do(lines string) {
 	w.t.Helper()
 	w.doAtOnce(lines)
 	synctest.Wait()
 }
 
-// doAtOnce waits for nothing.
+// doAtOnce executes a script without waiting for the history.
 func (w *world) doAtOnce(lines string) {
 	w.t.Helper()
 	for line := range strings.SplitSeq(lines, ";") {
@@ -288,7 +291,7 @@ func (w *world) doLine(words []string) {
 		w.step(words[1], process.DoStop{}, "")
 	case "exit":
 		w.step(words[1], process.ChildExited{Status: syscall.WaitStatus(number << 8)}, words[3])
-	case "leave": // the restarts to the cluster
+	case "leave": // Leave restarts to the cluster.
 		w.step(words[1], process.SetSpec{Spec: &process.Spec{
 			Group: order.Namespec.Group,
 			Name:  order.Namespec.Process,
@@ -310,7 +313,8 @@ func (w *world) doLine(words []string) {
 	}
 }
 
-// told returns "code" of the records since the last call, with the application for those of a service.
+// records returns the codes of the records since the last call. Records of a service include the application
+// name.
 func (w *world) records() (codes []string) {
 	w.t.Helper()
 	if err := w.log.Flush(context.Background()); err != nil {
@@ -337,7 +341,8 @@ func (w *world) records() (codes []string) {
 	return codes
 }
 
-// agreements returns each agreement in a line: what it is about, how far it got, with times in seconds since the first one, and why it ended.
+// agreements describes each agreement in one line: its subject, its timestamps in seconds since the first, and
+// the reason for its end.
 func (w *world) agreements() (lines []string) {
 	all := w.history.Agreements()
 	slices.SortStableFunc(all, func(a, b agent.Agreement) int { return int(a.Created) - int(b.Created) })

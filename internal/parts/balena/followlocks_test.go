@@ -60,7 +60,7 @@ func TestFollowLocks(t *testing.T) {
 	}
 }
 
-// TestRestartOfTheDaemon keeps identity and keys, and removes what it left behind.
+// TestRestartOfTheDaemon checks that a restart preserves the UUID and keys, and removes the old daemon's locks.
 func TestRestartOfTheDaemon(t *testing.T) {
 	w := newWorld(t, programs, nil)
 	w.sup.Wait("web", process.Running)
@@ -72,7 +72,8 @@ func TestRestartOfTheDaemon(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := w.locks.Acquire(false, lockOf(web)); err != nil { // and it dies
+	// Simulate a daemon that dies while it holds a lock.
+	if _, err := w.locks.Acquire(false, lockOf(web)); err != nil {
 		t.Fatal(err)
 	}
 	c := w.cfg

@@ -23,7 +23,7 @@ type progress struct {
 }
 
 type state struct {
-	// Told has the ID of the last history record that was processed, by receiver name.
+	// LastRecord has the ID of the last history record that was processed, by receiver name.
 	Told map[string]int `json:"told"`
 	// Alarms has, by receiver and process, the last alarm that was sent, until the process recovers. Files of
 	// earlier releases lack it.
