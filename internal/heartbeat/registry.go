@@ -81,7 +81,7 @@ func (r *Registry) changed(w *Worker) {
 	if len(r.changes) == maxChanges {
 		r.changes = slices.Delete(r.changes, 0, 1)
 	}
-	r.changes = append(r.changes, Change{time.Now(), w.name, w.sub, w.status})
+	r.changes = append(r.changes, Change{When: time.Now(), Worker: w.name, Sub: w.sub, Status: w.status})
 }
 
 // Snapshot returns what there is to know now, as a copy.

@@ -52,7 +52,8 @@ func (w *Worker) panics(ctx context.Context, what func(context.Context)) (panick
 	defer func() {
 		if v := recover(); v != nil {
 			panicked = true
-			w.registry.logger.Error("worker has panicked", "worker", w.label(), "panic", fmt.Sprint(v), "stack", string(debug.Stack()))
+			w.registry.logger.Error("worker has panicked", "worker", w.label(), "panic", fmt.Sprint(v), "stack",
+				string(debug.Stack()))
 		}
 	}()
 	what(ctx)

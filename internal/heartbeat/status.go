@@ -20,12 +20,15 @@ var statuses = [...]struct {
 	text string
 	next []Status
 }{
-	Added:                {"added", []Status{Started, Initialized, InitializationFailed, Terminating, Terminated}},
-	Started:              {"started", []Status{Initialized, InitializationFailed, Terminating, Terminated}},
-	Initialized:          {"initialized", []Status{Terminating, Terminated}},
-	InitializationFailed: {"initialization failed", []Status{Initialized, Terminating, Terminated}},
-	Terminating:          {"terminating", []Status{Terminated}},
-	Terminated:           {"terminated", []Status{Added, Started}},
+	Added: {
+		text: "added",
+		next: []Status{Started, Initialized, InitializationFailed, Terminating, Terminated},
+	},
+	Started:              {text: "started", next: []Status{Initialized, InitializationFailed, Terminating, Terminated}},
+	Initialized:          {text: "initialized", next: []Status{Terminating, Terminated}},
+	InitializationFailed: {text: "initialization failed", next: []Status{Initialized, Terminating, Terminated}},
+	Terminating:          {text: "terminating", next: []Status{Terminated}},
+	Terminated:           {text: "terminated", next: []Status{Added, Started}},
 }
 
 // String returns the text for clients.

@@ -79,7 +79,8 @@ func TestEndWithoutBeingTold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := New(nil)
 		Run(t.Context(), func(context.Context) { time.Sleep(time.Second) }, r.Add("Reaper"))
-		wantLines(t, r, "00:00 Worker Reaper: added.", "00:00 Worker Reaper: started.", "00:00 Worker Reaper: initialized.",
+		wantLines(t, r, "00:00 Worker Reaper: added.", "00:00 Worker Reaper: started.",
+			"00:00 Worker Reaper: initialized.",
 			"00:01 Worker Reaper: terminated.")
 	})
 }
@@ -116,7 +117,8 @@ func TestStatuses(t *testing.T) {
 		}
 	}
 	names := []string{a.String(), s.String(), i.String(), f.String(), g.String(), e.String()}
-	if got := strings.Join(names, ", "); got != "added, started, initialized, initialization failed, terminating, terminated" {
+	if got := strings.Join(names,
+		", "); got != "added, started, initialized, initialization failed, terminating, terminated" {
 		t.Error(got)
 	}
 }
@@ -130,7 +132,8 @@ func TestLogIsBounded(t *testing.T) {
 	}
 	w.Set(Started)
 	changes := r.Snapshot().Changes
-	if len(changes) != 1000 || changes[999].Status != Started || changes[998].Status != Added || changes[0].Status != Added {
+	if len(changes) != 1000 || changes[999].Status != Started || changes[998].Status != Added ||
+		changes[0].Status != Added {
 		t.Errorf("%d changes from %+v to %+v", len(changes), changes[0], changes[len(changes)-1])
 	}
 	for i := 1; i < len(changes); i++ {
@@ -216,8 +219,10 @@ func TestSupervise(t *testing.T) {
 		}()
 		time.Sleep(1500 * time.Millisecond)
 		wantLines(t, r,
-			"00:00 Worker Probe: added.", "00:00 Worker Probe: started.", "00:00 Worker Probe: initialized.", "00:00 Worker Probe: terminated.",
-			"00:01 Worker Probe: added.", "00:01 Worker Probe: started.", "00:01 Worker Probe: initialized.", "00:01 Worker Probe: terminated.")
+			"00:00 Worker Probe: added.", "00:00 Worker Probe: started.", "00:00 Worker Probe: initialized.",
+			"00:00 Worker Probe: terminated.",
+			"00:01 Worker Probe: added.", "00:01 Worker Probe: started.", "00:01 Worker Probe: initialized.",
+			"00:01 Worker Probe: terminated.")
 		time.Sleep(time.Hour)
 		stop()
 		<-done
@@ -228,12 +233,14 @@ func TestSupervise(t *testing.T) {
 		if !slices.Equal(begins, seconds) {
 			t.Errorf("begun at %v, want %v", begins, seconds)
 		}
-		if all := lines(r); !strings.HasSuffix(strings.Join(all, "\n"), "02:03 Worker Probe: added.\n02:03 Worker Probe: started.\n"+
-			"02:03 Worker Probe: initialized.\n00:01 Worker Probe: terminating.\n00:01 Worker Probe: terminated.") {
+		if all := lines(r); !strings.HasSuffix(strings.Join(all, "\n"),
+			"02:03 Worker Probe: added.\n02:03 Worker Probe: started.\n"+
+				"02:03 Worker Probe: initialized.\n00:01 Worker Probe: terminating.\n00:01 Worker Probe: terminated.") {
 			t.Errorf("the log is\n%s", strings.Join(all, "\n"))
 		}
 		log := text.String()
-		for _, part := range []string{`level=ERROR msg="worker has panicked" worker=Probe panic="defect `, "TestSupervise.func"} {
+		for _, part := range []string{`level=ERROR msg="worker has panicked" worker=Probe panic="defect `,
+			"TestSupervise.func"} {
 			if n := strings.Count(log, part); n < 8 {
 				t.Errorf("%q is logged %d times, want 8:\n%s", part, n, log)
 			}
@@ -247,7 +254,8 @@ func TestSuperviseAtTheEnd(t *testing.T) {
 		r := New(nil)
 		ctx, stop := context.WithCancel(t.Context())
 		r.Add("A").Supervise(ctx, func(context.Context) { stop(); panic("end") })
-		wantLines(t, r, "00:00 Worker A: added.", "00:00 Worker A: started.", "00:00 Worker A: terminating.", "00:00 Worker A: terminated.")
+		wantLines(t, r, "00:00 Worker A: added.", "00:00 Worker A: started.", "00:00 Worker A: terminating.",
+			"00:00 Worker A: terminated.")
 
 		r = New(nil)
 		ctx, stop = context.WithTimeout(t.Context(), 500*time.Millisecond)
@@ -264,7 +272,10 @@ func TestChangesAreLoggedForDebugging(t *testing.T) {
 	w.Sub("rest:device").Set(Started)
 	w.Sub("rest:device").Set(Started)
 	w.Set(InitializationFailed)
-	for part, n := range map[string]int{`worker=Rest/rest:device status=started`: 1, `worker=Rest status="initialization failed"`: 1} {
+	for part, n := range map[string]int{
+		`worker=Rest/rest:device status=started`:     1,
+		`worker=Rest status="initialization failed"`: 1,
+	} {
 		if got := strings.Count(text.String(), part); got != n {
 			t.Errorf("%q is logged %d times:\n%s", part, got, &text)
 		}

@@ -51,15 +51,20 @@ func parseAddress(item string) (Address, error) {
 	p, err := netip.ParsePrefix(text)
 	switch {
 	case err != nil || p.Bits() == 0 || p.Addr().Is4In6():
-		return Address{}, fmt.Errorf("%q is no IP address with a prefix length: write 10.0.0.50/24 or fd00::50/64@eth0, and commas between addresses", item)
+		return Address{},
+			fmt.Errorf("%q is no IP address with a prefix length: write 10.0.0.50/24 or fd00::50/64@eth0, and commas between addresses", item)
 	case !p.Addr().IsGlobalUnicast():
-		return Address{}, fmt.Errorf("%s cannot move between hosts: use a unicast address that is neither loopback nor link-local", p.Addr())
+		return Address{},
+			fmt.Errorf("%s cannot move between hosts: use a unicast address that is neither loopback nor link-local",
+				p.Addr())
 	case isReserved(p):
-		return Address{}, fmt.Errorf("%s is the network or broadcast address of %s: use the address of a host", p.Addr(), p.Masked())
+		return Address{}, fmt.Errorf("%s is the network or broadcast address of %s: use the address of a host",
+			p.Addr(), p.Masked())
 	case named && (name == "" || len(name) > maxInterfaceName || strings.ContainsAny(name, "/:@ \t")):
-		return Address{}, fmt.Errorf("%q is no name of an interface: write one such as eth0 after the @, and commas between addresses", name)
+		return Address{},
+			fmt.Errorf("%q is no name of an interface: write one such as eth0 after the @, and commas between addresses", name)
 	}
-	return Address{p.Addr().String(), p.Bits(), name}, nil
+	return Address{IP: p.Addr().String(), Bits: p.Bits(), Interface: name}, nil
 }
 
 // isReserved reports whether an IPv4 address is the first or the last one of its network. Networks of one or two addresses reserve none.

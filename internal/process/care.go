@@ -80,7 +80,8 @@ func parseSeconds(s string, least float64) (time.Duration, error) {
 // list returns what stands between the commas of a value, without blanks and empty items.
 func list(s string) (items []string) {
 	for item := range strings.SplitSeq(s, ",") {
-		if item = strings.TrimSpace(item); item != "" {
+		item = strings.TrimSpace(item)
+		if item != "" {
 			items = append(items, item)
 		}
 	}
@@ -117,7 +118,8 @@ type Need struct {
 // Means reports whether the need names a process of a program.
 func (n Need) Means(program string, ns Namespec) bool {
 	group, name, long := strings.Cut(n.Name, ":")
-	return n.Name == program || group == ns.Group && (long && (name == "*" || name == ns.Process) || !long && group == ns.Process)
+	return n.Name == program || group == ns.Group &&
+		(long && (name == "*" || name == ns.Process) || !long && group == ns.Process)
 }
 
 // String returns the need as it is written.
@@ -159,7 +161,7 @@ func ParseRestartLimit(s string) (RestartLimit, error) {
 	if err != nil || bad != nil || n < 1 {
 		return RestartLimit{}, fmt.Errorf("%q is not a number of restarts and of seconds, such as 5/600", s)
 	}
-	return RestartLimit{n, d}, nil
+	return RestartLimit{Count: n, Within: d}, nil
 }
 
 // Hook is a command around the life of a process.
@@ -190,10 +192,11 @@ type EnvFile struct {
 func ParseEnvFiles(s string) (files []EnvFile, err error) {
 	for _, path := range list(s) {
 		path, optional := strings.CutPrefix(path, "-")
-		if path = strings.TrimSpace(path); path == "" {
+		path = strings.TrimSpace(path)
+		if path == "" {
 			return nil, fmt.Errorf("there is no path after the minus sign")
 		}
-		files = append(files, EnvFile{path, optional})
+		files = append(files, EnvFile{Path: path, Optional: optional})
 	}
 	return files, nil
 }
@@ -212,7 +215,7 @@ func ParseSecrets(s string) (secrets []Secret, err error) {
 		if name == "" || path == "" || strings.ContainsAny(name, "= \t\n") {
 			return nil, fmt.Errorf("%q is not NAME:PATH", item)
 		}
-		secrets = append(secrets, Secret{name, path})
+		secrets = append(secrets, Secret{Name: name, Path: path})
 	}
 	return secrets, nil
 }

@@ -25,13 +25,58 @@ var phases = []struct {
 	{"STARTING, waits for db", []any{DoStart{}}},
 	{"STARTING, waits for pre_start", []any{DoStart{}, NeedsChecked{}}},
 	{"STARTING, waits until it is ready", []any{DoStart{}, NeedsChecked{}, HookEnded{PreStart, ""}, ChildSpawned{12}}},
-	{"STARTING, was not ready in time", []any{DoStart{}, NeedsChecked{}, HookEnded{PreStart, ""}, ChildSpawned{12}, time.Minute, TimerFired{}}},
+	{"STARTING, was not ready in time", []any{
+		DoStart{},
+		NeedsChecked{},
+		HookEnded{PreStart, ""},
+		ChildSpawned{12},
+		time.Minute,
+		TimerFired{},
+	}},
 	{"RUNNING", []any{DoStart{}, NeedsChecked{}, HookEnded{PreStart, ""}, ChildSpawned{12}, ReadyChecked{}}},
-	{"STOPPING, waits for those who need it", []any{DoStart{}, NeedsChecked{}, HookEnded{PreStart, ""}, ChildSpawned{12}, ReadyChecked{}, DoStop{Hold: true}}},
-	{"STOPPING, waits for pre_stop", []any{DoStart{}, NeedsChecked{}, HookEnded{PreStart, ""}, ChildSpawned{12}, ReadyChecked{}, DoStop{}}},
-	{"STOPPING, stop_command runs", []any{DoStart{}, NeedsChecked{}, HookEnded{PreStart, ""}, ChildSpawned{12}, ReadyChecked{}, DoStop{}, HookEnded{PreStop, ""}}},
-	{"STOPPED, post_stop runs", []any{DoStart{}, NeedsChecked{}, HookEnded{PreStart, ""}, ChildSpawned{12}, ReadyChecked{}, DoStop{}, exit(0)}},
-	{"STARTING, waits for post_stop", []any{DoStart{}, NeedsChecked{}, HookEnded{PreStart, ""}, ChildSpawned{12}, ReadyChecked{}, time.Second, exit(3)}},
+	{"STOPPING, waits for those who need it", []any{
+		DoStart{},
+		NeedsChecked{},
+		HookEnded{PreStart, ""},
+		ChildSpawned{12},
+		ReadyChecked{},
+		DoStop{Hold: true},
+	}},
+	{"STOPPING, waits for pre_stop", []any{
+		DoStart{},
+		NeedsChecked{},
+		HookEnded{PreStart, ""},
+		ChildSpawned{12},
+		ReadyChecked{},
+		DoStop{},
+	}},
+	{"STOPPING, stop_command runs", []any{
+		DoStart{},
+		NeedsChecked{},
+		HookEnded{PreStart, ""},
+		ChildSpawned{12},
+		ReadyChecked{},
+		DoStop{},
+		HookEnded{PreStop, ""},
+	}},
+	{"STOPPED, post_stop runs", []any{
+		DoStart{},
+		NeedsChecked{},
+		HookEnded{PreStart, ""},
+		ChildSpawned{12},
+		ReadyChecked{},
+		DoStop{},
+		exit(0),
+	}},
+	{"STARTING, waits for post_stop", []any{
+		DoStart{},
+		NeedsChecked{},
+		HookEnded{PreStart, ""},
+		ChildSpawned{12},
+		ReadyChecked{},
+		time.Second,
+		exit(3),
+	}},
 }
 
 // TestEveryPhase plays every event in every phase and compares with testdata/phases.txt.
@@ -58,9 +103,14 @@ func TestWaiting(t *testing.T) {
 		ev            Event
 		want, culprit string
 	}{
-		{DoStart{}, "", ""}, {NeedsChecked{Missing: "db (FATAL)", Culprit: "db"}, "waiting for db (FATAL)", "db"}, {NeedsChecked{Missing: "db (STARTING)", Culprit: ""}, "waiting for db (STARTING)", ""},
-		{NeedsChecked{}, "waiting for pre_start", ""}, {HookEnded{PreStart, ""}, "", ""}, {ChildSpawned{12}, "waiting for tcp://127.0.0.1:80", ""},
-		{SetStatus{"loading"}, "waiting for tcp://127.0.0.1:80 (loading)", ""}, {ReadyChecked{"refused"}, "waiting for tcp://127.0.0.1:80 (loading)", ""},
+		{DoStart{}, "", ""},
+		{NeedsChecked{Missing: "db (FATAL)", Culprit: "db"}, "waiting for db (FATAL)", "db"},
+		{NeedsChecked{Missing: "db (STARTING)", Culprit: ""}, "waiting for db (STARTING)", ""},
+		{NeedsChecked{}, "waiting for pre_start", ""},
+		{HookEnded{PreStart, ""}, "", ""},
+		{ChildSpawned{12}, "waiting for tcp://127.0.0.1:80", ""},
+		{SetStatus{"loading"}, "waiting for tcp://127.0.0.1:80 (loading)", ""},
+		{ReadyChecked{"refused"}, "waiting for tcp://127.0.0.1:80 (loading)", ""},
 		{ReadyChecked{}, "pid 12, uptime 0:00:00", ""},
 	} {
 		s.step(step.ev, false)
@@ -99,7 +149,8 @@ func TestAgain(t *testing.T) {
 
 func TestRestartLimit(t *testing.T) {
 	s := newStage(t, func(s *Spec) {
-		s.StartSecs, s.Autorestart, s.RestartLimit, s.RetryFatal = 0, RestartAlways, RestartLimit{2, time.Minute}, time.Hour
+		s.StartSecs, s.Autorestart, s.RestartLimit, s.RetryFatal = 0, RestartAlways, RestartLimit{2,
+			time.Minute}, time.Hour
 	})
 	lives := func() (n int) {
 		for s.m.State() == Starting {
@@ -116,7 +167,8 @@ func TestRestartLimit(t *testing.T) {
 	if n := lives(); n != 3 || s.m.State() != Fatal {
 		t.Errorf("%d starts after retry_fatal, then %s", n, s.m.State())
 	}
-	s.play(DoStart{}, ChildSpawned{12}, time.Minute, exit(1), ChildSpawned{12}, time.Minute, exit(1), ChildSpawned{12}, time.Minute, exit(1))
+	s.play(DoStart{}, ChildSpawned{12}, time.Minute, exit(1), ChildSpawned{12}, time.Minute, exit(1), ChildSpawned{12},
+		time.Minute, exit(1))
 	if s.m.State() != Starting {
 		t.Errorf("restarts that are far apart: %s", s.m.State())
 	}
@@ -153,7 +205,11 @@ func TestExitDuringHooks(t *testing.T) {
 		{"post_start", nil, PostStart, Exited},
 		{"pre_stop", []any{DoStop{}}, PreStop, Stopped},
 		{"pre_stop of time_limit", []any{time.Hour, TimerFired{}}, PreStop, Exited},
-		{"pre_stop, and a signal was refused", []any{DoStop{}, DoSignal{syscall.SIGHUP}, SignalRefused{"EPERM"}}, PreStop, Exited},
+		{"pre_stop, and a signal was refused", []any{
+			DoStop{},
+			DoSignal{syscall.SIGHUP},
+			SignalRefused{"EPERM"},
+		}, PreStop, Exited},
 		{"stop_command", []any{DoStop{}, HookEnded{PreStop, ""}}, StopCommand, Stopped},
 		{"stop_command of time_limit", []any{time.Hour, TimerFired{}, HookEnded{PreStop, ""}}, StopCommand, Exited},
 	} {
@@ -193,7 +249,8 @@ func TestStartAfterStop(t *testing.T) {
 		moved := &stage{t, Restore(s.m.Spec(), s.m.Save(s.now), s.now), s.now}
 		for _, s := range []*stage{s, moved} {
 			s.play(exit(0))
-			if i := s.m.Info(); i.State != c.state || i.Again || i.State == Starting && (i.Cause != user || i.NextRun.IsZero()) {
+			if i := s.m.Info(); i.State != c.state || i.Again ||
+				i.State == Starting && (i.Cause != user || i.NextRun.IsZero()) {
 				t.Errorf("%s: %s for %+v, next run %v", c.name, i.State, i.Cause, i.NextRun)
 			}
 		}
@@ -209,7 +266,8 @@ func TestStartAfterStop(t *testing.T) {
 func TestCallOff(t *testing.T) {
 	for _, p := range phases[:2] {
 		s := newStage(t, careful)
-		s.play(DoStart{}, NeedsChecked{}, HookEnded{PreStart, "x"}, time.Second, TimerFired{}, NeedsChecked{}, HookEnded{PreStart, "x"}, 2*time.Second, TimerFired{})
+		s.play(DoStart{}, NeedsChecked{}, HookEnded{PreStart, "x"}, time.Second, TimerFired{}, NeedsChecked{},
+			HookEnded{PreStart, "x"}, 2*time.Second, TimerFired{})
 		s.play(p.road[1:]...)
 		if s.play(DoStop{}); s.m.State() != Stopped || s.m.Info().Backoff != 0 {
 			t.Errorf("%s: %s after %d failures", p.name, s.m.State(), s.m.Info().Backoff)

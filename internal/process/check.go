@@ -55,20 +55,22 @@ func ParseCheck(s string) (Check, error) {
 	case s == "":
 		return Check{}, nil
 	case strings.EqualFold(s, notifyWord):
-		return Check{CheckNotify, notifyWord}, nil
-	case len(s) >= len(logScheme) && strings.EqualFold(s[:len(logScheme)], logScheme) && !strings.EqualFold(scheme, "log"):
+		return Check{Kind: CheckNotify, Target: notifyWord}, nil
+	case len(s) >= len(logScheme) && strings.EqualFold(s[:len(logScheme)], logScheme) &&
+		!strings.EqualFold(scheme, "log"):
 		return parseLogCheck(s[len(logScheme):])
 	case !isURL || strings.ContainsAny(scheme, " \t\r\n/"):
 		if isAddress(s) {
 			return Check{}, fmt.Errorf("%q is no command: write tcp://%s", s, s)
 		}
 		command, err := ParseCommand(s)
-		return Check{CheckCommand, command}, err
+		return Check{Kind: CheckCommand, Target: command}, err
 	}
 	scheme = strings.ToLower(scheme)
 	c := Check{Target: scheme + "://" + rest}
 	if strings.ContainsAny(rest, " \t\r\n") && scheme != "unix" {
-		return c, fmt.Errorf("%q is an address with something after it: what needs more than an address is a command, such as curl", s)
+		return c,
+			fmt.Errorf("%q is an address with something after it: what needs more than an address is a command, such as curl", s)
 	}
 	switch scheme {
 	case "tcp":
@@ -100,7 +102,7 @@ func isAddress(s string) bool {
 }
 
 func parseLogCheck(expr string) (Check, error) {
-	c := Check{CheckLog, strings.TrimSpace(expr)}
+	c := Check{Kind: CheckLog, Target: strings.TrimSpace(expr)}
 	if c.Target == "" {
 		return c, fmt.Errorf("%s says nothing to look for: write log:REGEX", logScheme)
 	}

@@ -16,7 +16,9 @@ func (s *step) claimAddresses() {
 		s.preStart()
 		return
 	}
-	s.m.Phase, s.m.RetryAt, s.m.Addresses = AwaitAddresses, time.Time{}, s.spec.Addresses
+	s.m.Phase = AwaitAddresses
+	s.m.RetryAt = time.Time{}
+	s.m.Addresses = s.spec.Addresses
 	s.do(ClaimAddresses{s.m.Addresses})
 }
 

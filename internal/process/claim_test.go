@@ -20,21 +20,34 @@ func TestClaims(t *testing.T) {
 		road, events []any
 		want         string
 	}{
-		{"start", careful, nil, []any{DoStart{}, NeedsChecked{}, AddressesClaimed{}}, "→STARTING, check needs, claim, run pre_start"},
+		{"start", careful, nil, []any{DoStart{}, NeedsChecked{}, AddressesClaimed{}},
+			"→STARTING, check needs, claim, run pre_start"},
 		{"stop", nil, running, []any{DoStop{}, exit(0)}, "→STOPPING, kill SIGTERM, release, →STOPPED"},
 		{"final exit", nil, running, []any{exit(0)}, "release, →EXITED"},
 		{"autorestart", nil, running, []any{exit(1)}, "→EXITED, crash, →STARTING, claim"},
 		{"restart", nil, running, []any{DoRestart{}, exit(0)}, "→STOPPING, kill SIGTERM, →STOPPED, →STARTING, claim"},
 		{"exit during shutdown", nil, running, []any{SetHeld{true}, exit(1)}, "release, →EXITED, crash"},
-		{"exit in UNKNOWN", nil, running, []any{DoStop{}, SignalRefused{}, exit(1)}, "→STOPPING, kill SIGTERM, →UNKNOWN, release, →EXITED"},
-		{"stop before a restart", delayed, running, []any{exit(1), DoStop{}}, "→EXITED, crash, release, refused: not running"},
+		{"exit in UNKNOWN", nil, running, []any{DoStop{}, SignalRefused{}, exit(1)},
+			"→STOPPING, kill SIGTERM, →UNKNOWN, release, →EXITED"},
+		{"stop before a restart", delayed, running, []any{exit(1), DoStop{}},
+			"→EXITED, crash, release, refused: not running"},
 		{"disabled before a restart", delayed, running, []any{exit(1), SetDisabled{true}}, "→EXITED, crash, release"},
 		{"gives up", nil, running[:3], []any{exit(1), DoGiveUp{}}, "→BACKOFF, crash, release, →FATAL"},
 		{"in use", nil, nil, []any{DoStart{}, inUse}, "→STARTING, claim, release, →BACKOFF"},
-		{"moved, without interface", nil, nil, []any{DoStart{Moved: true}, AddressesClaimed{Err: "no"}}, "→STARTING, claim, release, →BACKOFF"},
-		{"moved", nil, waiting, []any{TimerFired{}, time.Second, TimerFired{}, inUse, time.Hour, TimerFired{}, AddressesClaimed{}}, "claim, release, claim, spawn"},
+		{"moved, without interface", nil, nil, []any{DoStart{Moved: true}, AddressesClaimed{Err: "no"}},
+			"→STARTING, claim, release, →BACKOFF"},
+		{"moved", nil, waiting, []any{
+			TimerFired{},
+			time.Second,
+			TimerFired{},
+			inUse,
+			time.Hour,
+			TimerFired{},
+			AddressesClaimed{},
+		}, "claim, release, claim, spawn"},
 		{"stop of a wait", nil, waiting, []any{DoStop{}, time.Second, TimerFired{}}, "→STOPPED"},
-		{"stop of a claim", nil, nil, []any{DoStart{}, DoStop{}, AddressesClaimed{}}, "→STARTING, claim, release, →STOPPED"},
+		{"stop of a claim", nil, nil, []any{DoStart{}, DoStop{}, AddressesClaimed{}},
+			"→STARTING, claim, release, →STOPPED"},
 	} {
 		s := newStage(t, addressed)
 		if c.change != nil {

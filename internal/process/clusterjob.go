@@ -26,7 +26,8 @@ func (s *step) followClusterJob() {
 	switch {
 	case s.plan == nil:
 	case job.Stopped && !s.m.NextRun.IsZero():
-		s.m.NextRun, s.m.RunWaits = time.Time{}, false
+		s.m.NextRun = time.Time{}
+		s.m.RunWaits = false
 		s.log(slog.LevelInfo, "the schedule of '%s' has ended in the whole cluster until it is started", s.spec.Name)
 	case !job.Stopped && job.Request != 0 && job.Request != followed.Request && !s.m.Disabled:
 		s.beginSchedule()

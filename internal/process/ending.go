@@ -18,14 +18,17 @@ func leave(s *step, ev Event) (pid int, how string) {
 	pid = s.m.PID
 	s.m.PID, s.m.Stop, s.m.Phase = 0, s.aliveUntil(ev), NoPhase
 	s.m.ExitStatus, how = ExitText(ev.(ChildExited).Status)
-	s.m.Expected, s.m.How = s.spec.Expects(s.m.ExitStatus), how
+	s.m.Expected = s.spec.Expects(s.m.ExitStatus)
+	s.m.How = how
 	s.m.ShellStatus = shellStatus(ev.(ChildExited).Status)
 	if s.m.Killing && s.m.ExitStatus < 0 {
 		s.m.How += fmt.Sprintf(", as it did not end within %d s (stopwaitsecs)", s.spec.StopWaitSecs)
 	}
 	late := s.m.Overtime && s.m.State == Running
-	if s.m.Overtime = false; late {
-		s.m.Killing, s.m.Expected = false, false
+	s.m.Overtime = false
+	if late {
+		s.m.Killing = false
+		s.m.Expected = false
 		s.setSpawnErr(SpawnErrTimeLimit, s.timeLimitText())
 		if s.spec.Expects(s.m.ExitStatus) {
 			s.m.ExitStatus = -1 // that is no success
@@ -45,7 +48,8 @@ func leave(s *step, ev Event) (pid int, how string) {
 
 func exited(s *step, ev Event) error {
 	pid := s.m.PID
-	if ended(s, ev); !s.m.Expected {
+	ended(s, ev)
+	if !s.m.Expected {
 		s.crashed(pid, ev)
 	}
 	s.postStop(ev, s.m.Expected)
@@ -74,20 +78,22 @@ func exitedUnknown(s *step, ev Event) error {
 func ended(s *step, ev Event) {
 	pid, how := leave(s, ev)
 	s.m.RestartAt = time.Time{}
-	s.m.Backoff, s.m.Killing = 0, false
+	s.m.Backoff = 0
+	s.m.Killing = false
 	level, verdict := slog.LevelInfo, "expected"
 	if !s.m.Expected {
 		if s.m.SpawnErr == "" {
 			s.setSpawnErr(SpawnErrBadExit, fmt.Sprintf("Bad exit code %d", s.m.ExitStatus))
 		}
-		level, verdict = slog.LevelWarn, "not expected"
+		level = slog.LevelWarn
+		verdict = "not expected"
 	}
 	s.change(Exited, pid)
 	s.log(level, "exited: %s (%s; %s)", s.spec.Name, how, verdict)
 }
 
 func (s *step) crashed(pid int, ev Event) {
-	s.do(Crashed{s.Info(), pid, ev.(ChildExited).Status})
+	s.do(Crashed{Info: s.Info(), PID: pid, Status: ev.(ChildExited).Status})
 }
 
 func restart(s *step, ev Event) error {
@@ -119,7 +125,8 @@ func (s *step) mayRestart() bool {
 			counted = append(counted, at)
 		}
 	}
-	if s.m.Counted = counted; len(counted) < limit.Count {
+	s.m.Counted = counted
+	if len(counted) < limit.Count {
 		s.m.Counted = append(counted, s.now)
 		return true
 	}
@@ -135,7 +142,9 @@ func stayDown(s *step, _ Event) error {
 	if s.AwaitsLink() {
 		s.m.SpawnErrKind = SpawnErrOther
 	}
-	s.m.RestartAt, s.m.RetryAt, s.m.Restarts.Latest = time.Time{}, time.Time{}, [flappingRestarts]time.Time{}
+	s.m.RestartAt = time.Time{}
+	s.m.RetryAt = time.Time{}
+	s.m.Restarts.Latest = [flappingRestarts]time.Time{}
 	return ErrNotRunning
 }
 
@@ -164,7 +173,8 @@ func startAfterStop(s *step, ev Event) error {
 
 // stayStopped is a stop of a process that stops already. It may not come back then.
 func stayStopped(s *step, _ Event) error {
-	s.m.Again, s.m.Wish = false, nil
+	s.m.Again = false
+	s.m.Wish = nil
 	return ErrNotRunning
 }
 
@@ -178,7 +188,9 @@ func stop(s *step, ev Event) error {
 
 // stopChild begins the stop of the child. With hold, it first waits for the processes that need it; with again, a start follows.
 func (s *step) stopChild(hold, again bool) {
-	s.m.Again, s.m.Wish, s.m.Hung = again, nil, false
+	s.m.Again = again
+	s.m.Wish = nil
+	s.m.Hung = false
 	if s.m.Overtime { // it has been told
 		s.m.Overtime = false
 		s.change(Stopping, s.m.PID)
@@ -201,7 +213,9 @@ func callOff(s *step) error {
 	if s.m.Commands[PreStart] {
 		s.do(KillHook{PreStart})
 	}
-	s.m.Phase, s.m.Stop, s.m.Backoff = NoPhase, s.now, 0
+	s.m.Phase = NoPhase
+	s.m.Stop = s.now
+	s.m.Backoff = 0
 	s.change(Stopped, 0)
 	s.log(slog.LevelInfo, "start of %s was called off", s.spec.Name)
 	return nil
@@ -246,7 +260,7 @@ func (s *step) signalStop() {
 		s.run(RunHook{Hook: StopCommand})
 		return
 	}
-	k := Kill{s.spec.StopSignal, s.spec.StopAsGroup, true}
+	k := Kill{Signal: s.spec.StopSignal, Group: s.spec.StopAsGroup, Wake: true}
 	s.logKill(k)
 	s.stopping()
 	s.do(k)
@@ -291,7 +305,8 @@ func insist(s *step, _ Event) error {
 func stopped(s *step, ev Event) error {
 	next, cause := s.successor()
 	pid, how := leave(s, ev)
-	s.m.Backoff, s.m.Killing = 0, false
+	s.m.Backoff = 0
+	s.m.Killing = false
 	s.change(Stopped, pid)
 	level := slog.LevelInfo
 	if !s.m.Expected {
@@ -300,7 +315,9 @@ func stopped(s *step, ev Event) error {
 	s.log(level, "stopped: %s (%s)", s.spec.Name, how)
 	s.postStop(ev, true)
 	if s.m.Again {
-		s.m.Again, s.m.Wish, s.cause = false, nil, cause
+		s.m.Again = false
+		s.m.Wish = nil
+		s.cause = cause
 		_ = begin(s, next) // a refusal means that it is not to come back
 	}
 	return nil
@@ -332,7 +349,8 @@ func stopRetrying(s *step, _ Event) error {
 
 func lost(s *step, ev Event) error {
 	s.log(LevelCritical, "unknown problem killing %s (%d): %s", s.spec.Name, s.m.PID, ev.(SignalRefused).Reason)
-	s.m.Again, s.m.Wish = false, nil
+	s.m.Again = false
+	s.m.Wish = nil
 	s.change(Unknown, s.m.PID)
 	return nil
 }

@@ -15,7 +15,8 @@ func (s *stage) crash(after time.Duration) {
 func (s *stage) expect(what string, restarts int, flapping bool) {
 	s.t.Helper()
 	if i := s.m.Info(); i.Restarts != restarts || i.Flapping(s.now) != flapping {
-		s.t.Errorf("%s: %s, %d restarts, flapping %v; want %d, %v", what, i.State, i.Restarts, i.Flapping(s.now), restarts, flapping)
+		s.t.Errorf("%s: %s, %d restarts, flapping %v; want %d, %v", what, i.State, i.Restarts, i.Flapping(s.now),
+			restarts, flapping)
 	}
 }
 
@@ -111,7 +112,8 @@ func TestFlappingRepairs(t *testing.T) {
 	s.play(DoStart{For: Cause{By: caller.Caller{Door: caller.Repair}}}, ChildSpawned{12}, time.Second, TimerFired{})
 	s.expect("a first start on another node", 0, false)
 	for range 3 {
-		s.play(time.Minute, exit(1), DoStart{For: Cause{By: caller.Caller{Door: caller.Repair}}}, ChildSpawned{12}, time.Second, TimerFired{})
+		s.play(time.Minute, exit(1), DoStart{For: Cause{By: caller.Caller{Door: caller.Repair}}}, ChildSpawned{12},
+			time.Second, TimerFired{})
 	}
 	s.expect("three repairs", 3, true)
 	s.play(DoStop{}, exit(0), DoStart{}, ChildSpawned{12}, time.Second, TimerFired{})

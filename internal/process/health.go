@@ -41,7 +41,8 @@ func notAlive(s *step, ev Event) error {
 	if s.m.Overtime {
 		return nil
 	}
-	action, failed := s.spec.AliveAction, ev.(NotAlive)
+	action := s.spec.AliveAction
+	failed := ev.(NotAlive)
 	if action == AliveNone && s.Lacks(failed.Sign) { // the log has it
 		s.m.Unhealthy[failed.Sign].Reason = failed.Why
 		return nil

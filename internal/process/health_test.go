@@ -20,13 +20,25 @@ func TestUnhealthy(t *testing.T) {
 		last string
 		is   Unhealthy
 	}{
-		{NotAlive{AliveCheck, "refused"}, `WARN "p is not alive: refused (alive_action=none)", unhealthy "refused"`, since("refused", time.Second)},
+		{
+			NotAlive{AliveCheck, "refused"},
+			`WARN "p is not alive: refused (alive_action=none)", unhealthy "refused"`,
+			since("refused", time.Second),
+		},
 		{NotAlive{AliveCheck, "no answer"}, `-`, since("no answer", time.Second)},
-		{NotAlive{Watchdog, "silent"}, `WARN "p is not alive: silent (alive_action=none)", unhealthy "no answer"`, since("no answer", time.Second)},
+		{
+			NotAlive{Watchdog, "silent"},
+			`WARN "p is not alive: silent (alive_action=none)", unhealthy "no answer"`,
+			since("no answer", time.Second),
+		},
 		{Alive{AliveCheck}, `unhealthy "silent"`, since("silent", 3*time.Second)},
 		{Alive{AliveCheck}, `-`, since("silent", 3*time.Second)},
 		{Alive{Watchdog}, `INFO "p is alive again", unhealthy ""`, Unhealthy{}},
-		{NotAlive{Watchdog, "silent"}, `WARN "p is not alive: silent (alive_action=none)", unhealthy "silent"`, since("silent", 7*time.Second)},
+		{
+			NotAlive{Watchdog, "silent"},
+			`WARN "p is not alive: silent (alive_action=none)", unhealthy "silent"`,
+			since("silent", 7*time.Second),
+		},
 	} {
 		s.now = s.now.Add(time.Second)
 		if last := s.step(step.ev, true); last != step.last || s.m.Info().Unhealthy != step.is {
@@ -42,7 +54,8 @@ func TestUnhealthy(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if next := Restore(s.m.Spec(), saved, s.now).Info().Unhealthy; next.Reason != "silent" || !next.Since.Equal(s.m.Info().Unhealthy.Since) {
+	if next := Restore(s.m.Spec(), saved, s.now).Info().Unhealthy; next.Reason != "silent" ||
+		!next.Since.Equal(s.m.Info().Unhealthy.Since) {
 		t.Errorf("after an upgrade: %+v", next)
 	}
 	for _, end := range []Event{DoStop{}, death(syscall.SIGKILL)} {

@@ -105,4 +105,4 @@ type Change struct {
 }
 
 // Namespec returns the name of the process.
-func (i *Info) Namespec() Namespec { return Namespec{i.Group, i.Name} }
+func (i *Info) Namespec() Namespec { return Namespec{Group: i.Group, Process: i.Name} }

@@ -52,7 +52,8 @@ func (s *step) leaseChecked(answer LeaseChecked) error {
 	case answer.Refusal != "":
 		s.setSpawnErr(SpawnErrRefused, why)
 		s.setMissing("", "", "")
-		s.m.Culprit, s.cause = "", Cause{Why: why, Kind: caller.ReasonOther}
+		s.m.Culprit = ""
+		s.cause = Cause{Why: why, Kind: caller.ReasonOther}
 		return callOff(s)
 	case why == "":
 		s.setMissing("", "", "")
@@ -75,7 +76,8 @@ func (s *step) leaseChecked(answer LeaseChecked) error {
 func (s *step) failTakeover(why string) {
 	s.setSpawnErr(SpawnErrTakeoverCheck, TakeoverCheckOption+" failed: "+why)
 	s.setMissing("", "", "")
-	s.m.Phase, s.m.Culprit = NoPhase, ""
+	s.m.Phase = NoPhase
+	s.m.Culprit = ""
 	s.m.State = Backoff // Event listeners expect FATAL to follow BACKOFF.
 	_ = fail(s, nil)
 	s.log(slog.LevelWarn, "gave up: %s entered FATAL state, %s", s.spec.Name, s.m.SpawnErr)

@@ -21,7 +21,8 @@ func TestLeases(t *testing.T) {
 		{"stop of a wait", []any{DoStart{}, missing}, []any{DoStop{}, granted}, "→STOPPED"},
 		{"renewal", running, []any{granted}, ""},
 		{"crash", running, []any{exit(1), granted}, "→EXITED, crash, →STARTING, ask for the lease, spawn"},
-		{"end of the lease", running, []any{missing, exit(0), missing}, "→STOPPING, kill SIGTERM, →STOPPED, →STARTING, ask for the lease"},
+		{"end of the lease", running, []any{missing, exit(0), missing},
+			"→STOPPING, kill SIGTERM, →STOPPED, →STARTING, ask for the lease"},
 	} {
 		s := newStage(t, nil)
 		s.m.SetOwnership(Ownership{Leased: true})

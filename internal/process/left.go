@@ -20,13 +20,26 @@ type StopRules struct {
 
 // StopRules returns those of the configuration.
 func (s *Spec) StopRules() StopRules {
-	return StopRules{s.StopSignal, s.StopWaitSecs, s.StopAsGroup, s.KillAsGroup, s.KillTree, s.Hooks[PreStop], s.Hooks[StopCommand], s.HookTimeout}
+	return StopRules{
+		Signal:      s.StopSignal,
+		WaitSecs:    s.StopWaitSecs,
+		AsGroup:     s.StopAsGroup,
+		KillAsGroup: s.KillAsGroup,
+		KillTree:    s.KillTree,
+		PreStop:     s.Hooks[PreStop],
+		Command:     s.Hooks[StopCommand],
+		HookTimeout: s.HookTimeout,
+	}
 }
 
 // With returns a configuration with these rules in place of its own.
 func (r StopRules) With(spec *Spec) *Spec {
 	s := *spec
-	s.StopSignal, s.StopWaitSecs, s.StopAsGroup, s.KillAsGroup, s.KillTree = r.Signal, r.WaitSecs, r.AsGroup, r.KillAsGroup, r.KillTree
+	s.StopSignal = r.Signal
+	s.StopWaitSecs = r.WaitSecs
+	s.StopAsGroup = r.AsGroup
+	s.KillAsGroup = r.KillAsGroup
+	s.KillTree = r.KillTree
 	s.Hooks[PreStop], s.Hooks[StopCommand], s.HookTimeout = r.PreStop, r.Command, r.HookTimeout
 	return &s
 }
@@ -36,7 +49,10 @@ func (r StopRules) With(spec *Spec) *Spec {
 func LeftMemory(pid int, start time.Time, rules StopRules, keep, again bool) Memory {
 	m := Memory{State: Running, PID: pid, Start: start, Left: &rules}
 	if !keep {
-		m.State, m.Phase, m.Again, m.ReportAt = Stopping, AwaitUsers, again, start // that is: at once
+		m.State = Stopping
+		m.Phase = AwaitUsers
+		m.Again = again
+		m.ReportAt = start // that is: at once
 	}
 	return m
 }

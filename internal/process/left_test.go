@@ -20,12 +20,21 @@ func TestLeft(t *testing.T) {
 		want   string
 	}{
 		{"it is stopped by its own rules", false, true, []any{UsersStopped{}}, "kill SIGINT"},
-		{"also when the configuration has changed", false, true, []any{SetSpec{testSpec()}, UsersStopped{}}, "kill SIGINT"},
-		{"it is killed", false, true, []any{UsersStopped{}, 2 * time.Second, TimerFired{}}, "kill group SIGKILL, timer 2s"},
+		{"also when the configuration has changed", false, true, []any{SetSpec{testSpec()}, UsersStopped{}},
+			"kill SIGINT"},
+		{"it is killed", false, true, []any{UsersStopped{}, 2 * time.Second, TimerFired{}},
+			"kill group SIGKILL, timer 2s"},
 		{"the next one follows it", false, true, []any{UsersStopped{}, left}, "→STOPPED, →STARTING, spawn, timer off"},
 		{"no next one is wanted", false, false, []any{UsersStopped{}, left}, "→STOPPED, timer off"},
 		{"it was stopped by hand meanwhile", false, true, []any{UsersStopped{}, DoStop{}, left}, "→STOPPED, timer off"},
-		{"the next one has the rules of the configuration", false, true, []any{UsersStopped{}, left, ChildSpawned{8}, time.Second, TimerFired{}, DoStop{}},
+		{"the next one has the rules of the configuration", false, true, []any{
+			UsersStopped{},
+			left,
+			ChildSpawned{8},
+			time.Second,
+			TimerFired{},
+			DoStop{},
+		},
 			"→STOPPING, kill SIGTERM, timer 2s"},
 		{"it is kept and stopped", true, false, []any{DoStop{}}, "→STOPPING, kill SIGINT, timer 2s"},
 		{"it is kept and ends", true, false, []any{left}, "→EXITED, crash, →STARTING, spawn"},
@@ -52,7 +61,8 @@ func TestLeft(t *testing.T) {
 			if info := s.m.Info(); info.PID != 7 && (info.Left || info.Restarts > 0 && !c.keep || info.ExitStatus > 0) {
 				t.Errorf("%+v", info)
 			}
-			if text := (&Info{State: Stopping, Left: true}).Description(epoch, time.UTC); !strings.Contains(text, "killed") {
+			if text := (&Info{State: Stopping, Left: true}).Description(epoch, time.UTC); !strings.Contains(text,
+				"killed") {
 				t.Errorf("it is described as %q", text)
 			}
 		})

@@ -19,7 +19,11 @@ type infoKinds struct {
 
 func kindsOf(i Info) infoKinds {
 	return infoKinds{
-		SpawnErr: i.SpawnErrKind, ShellStatus: i.ShellStatus, Wait: i.WaitKind, Awaited: i.Awaited, Reason: i.Cause.Kind,
+		SpawnErr:    i.SpawnErrKind,
+		ShellStatus: i.ShellStatus,
+		Wait:        i.WaitKind,
+		Awaited:     i.Awaited,
+		Reason:      i.Cause.Kind,
 	}
 }
 
@@ -33,11 +37,15 @@ func TestRestoreDerivesKindsOfEarlierReleases(t *testing.T) {
 		{"nothing", Memory{}, infoKinds{}},
 		{"bad exit", Memory{SpawnErr: "Bad exit code 3", How: "exit status 3"},
 			infoKinds{SpawnErr: SpawnErrBadExit, ShellStatus: 3}},
-		{"time limit", Memory{SpawnErr: "time_limit: stopped after 60 seconds"}, infoKinds{SpawnErr: SpawnErrTimeLimit}},
+		{"time limit", Memory{SpawnErr: "time_limit: stopped after 60 seconds"},
+			infoKinds{SpawnErr: SpawnErrTimeLimit}},
 		{"restart limit", Memory{SpawnErr: "restart_limit: restarted 2 times within 60 seconds"},
 			infoKinds{SpawnErr: SpawnErrRestartLimit}},
 		{"other error", Memory{SpawnErr: "can't find command 'x'"}, infoKinds{SpawnErr: SpawnErrOther}},
-		{"kind wins", Memory{SpawnErr: "Bad exit code 3", SpawnErrKind: SpawnErrOther}, infoKinds{SpawnErr: SpawnErrOther}},
+		{"kind wins", Memory{
+			SpawnErr:     "Bad exit code 3",
+			SpawnErrKind: SpawnErrOther,
+		}, infoKinds{SpawnErr: SpawnErrOther}},
 		{"killed", Memory{How: "terminated by SIGKILL, as it did not end within 1 s (stopwaitsecs)"},
 			infoKinds{ShellStatus: 137}},
 		{"core dump", Memory{How: "terminated by SIGSEGV (core dumped)"}, infoKinds{ShellStatus: 139}},
@@ -46,7 +54,8 @@ func TestRestoreDerivesKindsOfEarlierReleases(t *testing.T) {
 			infoKinds{Wait: WaitForDependencies, Awaited: "shop:db gone"}},
 		{"lease", waiting(AwaitLease, "the lease of n1, 3 s"), infoKinds{Wait: WaitForLease}},
 		{"majority", waiting(AwaitLease, "a majority of the voters"), infoKinds{Wait: WaitForMajority}},
-		{"earlier leases", waiting(AwaitLease, "the end of earlier leases, 3 s"), infoKinds{Wait: WaitForEarlierLeases}},
+		{"earlier leases", waiting(AwaitLease, "the end of earlier leases, 3 s"),
+			infoKinds{Wait: WaitForEarlierLeases}},
 		{"address", waiting(AwaitAddresses, "10.0.0.50, in use by 52:54:00:12:34:56"), infoKinds{Wait: WaitForAddress}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -90,7 +99,8 @@ func TestMachineSetsKinds(t *testing.T) {
 		{"bad exit", func(s *Spec) { s.Autorestart = RestartNever },
 			[]any{DoStart{}, ChildSpawned{PID: 12}, time.Minute, TimerFired{}, exit(3)},
 			infoKinds{SpawnErr: SpawnErrBadExit, ShellStatus: 3}},
-		{"failed spawn", nil, []any{DoStart{}, ChildNotSpawned{Reason: "Bad exit code 3"}}, infoKinds{SpawnErr: SpawnErrOther}},
+		{"failed spawn", nil, []any{DoStart{}, ChildNotSpawned{Reason: "Bad exit code 3"}},
+			infoKinds{SpawnErr: SpawnErrOther}},
 		{"next attempt", nil, []any{DoStart{}, ChildSpawned{PID: 12}, exit(3), time.Minute, TimerFired{}}, infoKinds{}},
 		{"waiting", careful, []any{DoStart{}, waits}, infoKinds{Wait: WaitForDependencies, Awaited: "db cache"}},
 		{"end of waiting", careful, []any{DoStart{}, waits, NeedsChecked{}}, infoKinds{}},

@@ -71,7 +71,8 @@ func ParseLogFormat(s string) (LogFormat, error) { return parseWord[LogFormat](l
 // ParseRotateAt reads a value of log_rotate_at: daily, hourly, or five fields of cron.
 func ParseRotateAt(s string) (string, error) {
 	at := strings.ToLower(strings.TrimSpace(s))
-	switch at = strings.TrimPrefix(at, "@"); {
+	at = strings.TrimPrefix(at, "@")
+	switch {
 	case at == "":
 		return "", nil
 	case at == "daily", at == "hourly":
@@ -127,13 +128,15 @@ func ParseSyslogServer(target string) (string, error) {
 		return "", fmt.Errorf("%q is not syslog@[udp:|tcp:]HOST[:PORT]: %s", target, why)
 	}
 	network := "udp"
-	if before, after, ok := strings.Cut(address, ":"); ok && (strings.EqualFold(before, "udp") || strings.EqualFold(before, "tcp")) {
+	if before, after, ok := strings.Cut(address, ":"); ok &&
+		(strings.EqualFold(before, "udp") || strings.EqualFold(before, "tcp")) {
 		network, address = strings.ToLower(before), strings.TrimPrefix(after, "//")
 	}
 	host, port := address, "514"
 	if net.ParseIP(strings.Trim(address, "[]")) == nil && strings.Contains(address, ":") {
 		var err error
-		if host, port, err = net.SplitHostPort(address); err != nil {
+		host, port, err = net.SplitHostPort(address)
+		if err != nil {
 			return wrong("an IPv6 address with a port is written [::1]:514")
 		}
 	}

@@ -128,7 +128,8 @@ func Restore(spec *Spec, saved Memory, now time.Time) *Machine {
 		}
 	}
 	if saved.Phase == notReadyBefore {
-		saved.Phase, saved.Overtime = NoPhase, true
+		saved.Phase = NoPhase
+		saved.Overtime = true
 	}
 	saved.fillLegacyKinds()
 	m := &Machine{m: saved}
@@ -141,7 +142,9 @@ func (m *Machine) use(spec *Spec) {
 	if m.spec == nil || m.spec.Schedule != spec.Schedule || m.spec.Timezone != spec.Timezone {
 		m.plan = spec.plan()
 	}
-	if m.spec, m.next = spec, nil; m.m.Left != nil {
+	m.spec = spec
+	m.next = nil
+	if m.m.Left != nil {
 		m.spec, m.next = m.m.Left.With(spec), spec
 	}
 }
@@ -210,13 +213,33 @@ func (m *Machine) Spec() *Spec { return m.spec }
 // Info returns the process as clients see it. The paths of the log files are not known here.
 func (m *Machine) Info() Info {
 	info := Info{
-		Group: m.spec.Group, Name: m.spec.Name, Program: m.spec.Program, Index: m.spec.Index,
-		State: m.m.State, PID: m.m.PID, Start: m.m.Start, Stop: m.m.Stop,
-		ExitStatus: m.m.ExitStatus, Expected: m.m.Expected, SpawnErr: m.m.SpawnErr, How: m.m.How,
-		Backoff: m.m.Backoff, Killing: m.m.Killing, ShellStatus: m.m.ShellStatus, SpawnErrKind: m.m.SpawnErrKind,
-		Left: m.m.Left != nil, Cause: m.m.Cause, Waiting: m.waiting(), Restarts: m.m.Restarts.Count, ExtraArgs: m.m.ExtraArgs, Disabled: m.m.Disabled,
-		NextRun: m.m.NextRun, RunsOn: m.ownership.RunsOn, LastRun: m.m.LastRun, Unhealthy: m.unhealthy(),
-		Rollout: m.m.Rollout,
+		Group:        m.spec.Group,
+		Name:         m.spec.Name,
+		Program:      m.spec.Program,
+		Index:        m.spec.Index,
+		State:        m.m.State,
+		PID:          m.m.PID,
+		Start:        m.m.Start,
+		Stop:         m.m.Stop,
+		ExitStatus:   m.m.ExitStatus,
+		Expected:     m.m.Expected,
+		SpawnErr:     m.m.SpawnErr,
+		How:          m.m.How,
+		Backoff:      m.m.Backoff,
+		Killing:      m.m.Killing,
+		ShellStatus:  m.m.ShellStatus,
+		SpawnErrKind: m.m.SpawnErrKind,
+		Left:         m.m.Left != nil,
+		Cause:        m.m.Cause,
+		Waiting:      m.waiting(),
+		Restarts:     m.m.Restarts.Count,
+		ExtraArgs:    m.m.ExtraArgs,
+		Disabled:     m.m.Disabled,
+		NextRun:      m.m.NextRun,
+		RunsOn:       m.ownership.RunsOn,
+		LastRun:      m.m.LastRun,
+		Unhealthy:    m.unhealthy(),
+		Rollout:      m.m.Rollout,
 	}
 	isRestarting := m.m.Again && m.m.Wish == nil
 	if info.State.IsRunning() || isRestarting || info.ComesBack(m.spec) {
@@ -229,12 +252,14 @@ func (m *Machine) Info() Info {
 	info.PendingRun = m.m.PendingRun
 	info.PostStop = m.m.Commands[PostStop]
 	info.Again = m.m.Again || m.startExpected && (info.State == Stopping || info.State == Stopped)
-	info.Needy = m.m.Phase == AwaitNeeds || m.m.Phase == AwaitUsers || (m.m.Phase == AwaitAddresses || m.m.Phase == AwaitLease) && m.m.Missing != ""
+	info.Needy = m.m.Phase == AwaitNeeds || m.m.Phase == AwaitUsers ||
+		(m.m.Phase == AwaitAddresses || m.m.Phase == AwaitLease) && m.m.Missing != ""
 	if m.m.Phase == AwaitNeeds || m.m.Phase == AwaitLease {
 		info.Culprit = m.m.Culprit
 	}
 	if info.Needy && info.State == Starting {
-		info.WaitKind, info.Awaited = m.m.MissingKind, m.m.MissingNames
+		info.WaitKind = m.m.MissingKind
+		info.Awaited = m.m.MissingNames
 	}
 	if info.State == Backoff {
 		info.NextRetry = m.m.RetryAt
@@ -379,12 +404,13 @@ type step struct {
 func (s *step) do(e Effect) { s.effects = append(s.effects, e) }
 
 func (s *step) log(level slog.Level, format string, args ...any) {
-	s.do(Log{level, fmt.Sprintf(format, args...)})
+	s.do(Log{Level: level, Text: fmt.Sprintf(format, args...)})
 }
 
 // setSpawnErr records why a start or a run has failed.
 func (s *step) setSpawnErr(kind SpawnErrKind, text string) {
-	s.m.SpawnErr, s.m.SpawnErrKind = text, kind
+	s.m.SpawnErr = text
+	s.m.SpawnErrKind = kind
 	if text == "" {
 		s.m.SpawnErrKind = ""
 	}
@@ -392,7 +418,9 @@ func (s *step) setSpawnErr(kind SpawnErrKind, text string) {
 
 // setMissing records what a start waits for. An empty text means that it waits for nothing.
 func (s *step) setMissing(kind WaitKind, text string, names NameList) {
-	s.m.Missing, s.m.MissingKind, s.m.MissingNames = text, kind, names
+	s.m.Missing = text
+	s.m.MissingKind = kind
+	s.m.MissingNames = names
 	if text == "" {
 		s.m.MissingKind = ""
 	}
@@ -404,9 +432,15 @@ func (s *step) change(to State, pid int) {
 	if s.cause != (Cause{}) || from == Running || from.IsStopped() { // else the wish is still being carried out
 		s.m.Cause = s.cause
 	}
-	s.m.State, s.m.Unhealthy, s.m.Extended = to, [signs]Unhealthy{}, time.Time{}
+	s.m.State = to
+	s.m.Unhealthy = [signs]Unhealthy{}
+	s.m.Extended = time.Time{}
 	if to.IsStopped() && s.plan != nil {
-		s.m.LastRun = Run{End: s.now.Round(0), Took: max(0, s.m.Stop.Sub(s.m.Start)), Failed: to != Exited || !s.m.Expected}
+		s.m.LastRun = Run{
+			End:    s.now.Round(0),
+			Took:   max(0, s.m.Stop.Sub(s.m.Start)),
+			Failed: to != Exited || !s.m.Expected,
+		}
 	}
 	s.releaseUnused(from != Unknown && s.spec.Restarts(s.m.ExitStatus))
 	s.do(Changed{Change{From: from, Info: s.Info(), Tries: s.m.Backoff, PID: pid}})

@@ -235,11 +235,14 @@ func TestStories(t *testing.T) {
 		state  State
 		last   string
 	}{
-		{"startsecs 0 is RUNNING at once", func(s *Spec) { s.StartSecs = 0 }, []any{DoStart{}, ChildSpawned{12}}, Running,
+		{"startsecs 0 is RUNNING at once", func(s *Spec) { s.StartSecs = 0 }, []any{DoStart{}, ChildSpawned{12}},
+			Running,
 			`INFO "spawned: 'p' with pid 12", →RUNNING, INFO "success: p entered RUNNING state, process has stayed up for > than 0 seconds (startsecs)"`},
-		{"the timer of startsecs counts from the start", nil, []any{DoStart{}, 300 * time.Millisecond, ChildSpawned{12}}, Starting,
+		{"the timer of startsecs counts from the start", nil,
+			[]any{DoStart{}, 300 * time.Millisecond, ChildSpawned{12}}, Starting,
 			`INFO "spawned: 'p' with pid 12", timer 700ms`},
-		{"an exit on the dot of startsecs is a success", nil, []any{DoStart{}, ChildSpawned{12}, time.Second, exit(0)}, Exited,
+		{"an exit on the dot of startsecs is a success", nil, []any{DoStart{}, ChildSpawned{12}, time.Second, exit(0)},
+			Exited,
 			`→RUNNING, INFO "success: p entered RUNNING state, process has stayed up for > than 1 seconds (startsecs)", →EXITED, INFO "exited: p (exit status 0; expected)", timer off`},
 		{"an exit just before is not", nil, []any{DoStart{}, ChildSpawned{12}, time.Second - 1, exit(0)}, Backoff,
 			`→BACKOFF, WARN "exited: p (exit status 0; not expected)", crash, timer 1s`},
@@ -249,8 +252,19 @@ func TestStories(t *testing.T) {
 			[]any{DoStart{}, ChildNotSpawned{"a"}, time.Second, TimerFired{}, ChildNotSpawned{"b"}}, Backoff,
 			`INFO "spawnerr: b", →BACKOFF, timer 2s`},
 		{"a success forgets the failures", nil,
-			[]any{DoStart{}, ChildNotSpawned{"a"}, time.Second, TimerFired{}, ChildSpawned{12}, time.Second, TimerFired{},
-				time.Second, exit(0), DoStart{}, ChildNotSpawned{"b"}}, Backoff,
+			[]any{
+				DoStart{},
+				ChildNotSpawned{"a"},
+				time.Second,
+				TimerFired{},
+				ChildSpawned{12},
+				time.Second,
+				TimerFired{},
+				time.Second,
+				exit(0),
+				DoStart{},
+				ChildNotSpawned{"b"},
+			}, Backoff,
 			`INFO "spawnerr: b", →BACKOFF, timer 1s`},
 		{"a stop forgets the failures", nil,
 			[]any{DoStart{}, ChildNotSpawned{"a"}, DoStop{}, DoStart{}, ChildNotSpawned{"b"}}, Backoff,
@@ -272,28 +286,63 @@ func TestStories(t *testing.T) {
 			`timer off, refused: not running`},
 		{"SetSpec may cancel it", func(s *Spec) { s.StartSecs = 0 },
 			[]any{DoStart{}, ChildSpawned{12}, exit(1), SetSpec{&Spec{Name: "p"}}}, Exited, `timer off`},
-		{"disabling stops the retries", nil, []any{DoStart{}, ChildNotSpawned{"a"}, SetDisabled{true}, time.Hour, TimerFired{}}, Backoff, `-`},
+		{"disabling stops the retries", nil, []any{
+			DoStart{},
+			ChildNotSpawned{"a"},
+			SetDisabled{true},
+			time.Hour,
+			TimerFired{},
+		}, Backoff, `-`},
 		{"enabling resumes them", nil,
-			[]any{DoStart{}, ChildNotSpawned{"a"}, SetDisabled{true}, time.Hour, SetDisabled{false}}, Backoff, `timer -59m59s`},
+			[]any{
+				DoStart{},
+				ChildNotSpawned{"a"},
+				SetDisabled{true},
+				time.Hour,
+				SetDisabled{false},
+			}, Backoff, `timer -59m59s`},
 		{"holding stops restarts", nil,
-			[]any{SetHeld{false}, DoStart{}, ChildSpawned{12}, time.Second, TimerFired{}, SetHeld{true}, exit(1)}, Exited,
+			[]any{
+				SetHeld{false},
+				DoStart{},
+				ChildSpawned{12},
+				time.Second,
+				TimerFired{},
+				SetHeld{true},
+				exit(1),
+			}, Exited,
 			`→EXITED, WARN "exited: p (exit status 1; not expected)", crash`},
 		{"no start while disabled", nil, []any{SetDisabled{true}, DoStart{}}, Stopped, `refused: disabled`},
 		{"no start while held", nil, []any{SetHeld{true}, DoStart{}}, Stopped, `refused: starts are held back`},
-		{"autostart only once", nil, []any{DoAutoStart{}, ChildSpawned{12}, DoStop{}, exit(0), DoAutoStart{}}, Stopped, `-`},
+		{"autostart only once", nil, []any{
+			DoAutoStart{},
+			ChildSpawned{12},
+			DoStop{},
+			exit(0),
+			DoAutoStart{},
+		}, Stopped, `-`},
 		{"stopasgroup", func(s *Spec) { s.StopAsGroup = true }, []any{DoStart{}, ChildSpawned{12}, DoStop{}}, Stopping,
 			`DEBUG "killing p (pid 12) process group with signal SIGTERM", →STOPPING, kill group SIGTERM, INFO "waiting for p to stop", timer 2s`},
 		{"killasgroup", func(s *Spec) { s.KillAsGroup, s.StopWaitSecs = true, 1 },
 			[]any{DoStart{}, ChildSpawned{12}, DoStop{}, time.Second, TimerFired{}}, Stopping,
 			`WARN "killing 'p' (12) with SIGKILL", DEBUG "killing p (pid 12) process group with signal SIGKILL", kill group SIGKILL, timer 1s`},
 		{"the wait is reported every two seconds", nil,
-			[]any{DoStart{}, ChildSpawned{12}, DoStop{}, 2 * time.Second, TimerFired{}}, Stopping, `INFO "waiting for p to stop", timer 2s`},
-		{"a stop with an expected code is no warning", nil, []any{DoStart{}, ChildSpawned{12}, DoStop{}, exit(0)}, Stopped,
+			[]any{
+				DoStart{},
+				ChildSpawned{12},
+				DoStop{},
+				2 * time.Second,
+				TimerFired{},
+			}, Stopping, `INFO "waiting for p to stop", timer 2s`},
+		{"a stop with an expected code is no warning", nil, []any{DoStart{}, ChildSpawned{12}, DoStop{}, exit(0)},
+			Stopped,
 			`→STOPPED, INFO "stopped: p (exit status 0)", timer off`},
 		{"a stop by signal is one", nil, []any{DoStart{}, ChildSpawned{12}, DoStop{}, death(syscall.SIGTERM)}, Stopped,
 			`→STOPPED, WARN "stopped: p (terminated by SIGTERM)", timer off`},
-		{"a stop before there is a child", nil, []any{DoStart{}, DoStop{}}, Stopped, `→STOPPED, INFO "start of p was called off"`},
-		{"no signal before there is a child", nil, []any{DoStart{}, DoSignal{syscall.SIGHUP}}, Starting, `refused: not running`},
+		{"a stop before there is a child", nil, []any{DoStart{}, DoStop{}}, Stopped,
+			`→STOPPED, INFO "start of p was called off"`},
+		{"no signal before there is a child", nil, []any{DoStart{}, DoSignal{syscall.SIGHUP}}, Starting,
+			`refused: not running`},
 		{"no exit before there is a child", nil, []any{DoStart{}, exit(0)}, Starting,
 			`ERROR+4 "stray event process.ChildExited{Status:0x0, Why:\"\", Ago:0} for 'p' in state STARTING"`},
 	}
@@ -313,8 +362,21 @@ func TestChanges(t *testing.T) {
 	s := newStage(t, func(s *Spec) { s.StartRetries = 1 })
 	var got []string
 	for _, ev := range []Event{
-		DoStart{}, ChildSpawned{7}, exit(1), TimerFired{}, ChildSpawned{8}, TimerFired{}, exit(2), ChildSpawned{9}, TimerFired{},
-		DoStop{}, exit(0), DoStart{}, ChildNotSpawned{"x"}, TimerFired{}, ChildNotSpawned{"y"},
+		DoStart{},
+		ChildSpawned{7},
+		exit(1),
+		TimerFired{},
+		ChildSpawned{8},
+		TimerFired{},
+		exit(2),
+		ChildSpawned{9},
+		TimerFired{},
+		DoStop{},
+		exit(0),
+		DoStart{},
+		ChildNotSpawned{"x"},
+		TimerFired{},
+		ChildNotSpawned{"y"},
 	} {
 		if _, timer := ev.(TimerFired); timer {
 			s.now = s.now.Add(time.Second)
@@ -323,7 +385,8 @@ func TestChanges(t *testing.T) {
 		for _, e := range effects {
 			if c, ok := e.(Changed); ok {
 				c := c.Change
-				got = append(got, fmt.Sprintf("%s→%s pid:%d tries:%d expected:%v now:%d", c.From, c.Info.State, c.PID, c.Tries, c.Info.Expected, c.Info.PID))
+				got = append(got, fmt.Sprintf("%s→%s pid:%d tries:%d expected:%v now:%d", c.From, c.Info.State, c.PID,
+					c.Tries, c.Info.Expected, c.Info.PID))
 			}
 		}
 	}
@@ -352,15 +415,32 @@ func TestInfo(t *testing.T) {
 	s := newStage(t, nil)
 	s.play(SetExtraArgs{"-x"}, DoStart{}, ChildNotSpawned{"why"})
 	want := Info{
-		Group: "g", Name: "p", Program: "prog", State: Backoff, Start: epoch, SpawnErr: "why", SpawnErrKind: SpawnErrOther, Backoff: 1,
-		NextRetry: epoch.Add(time.Second), ExtraArgs: "-x",
+		Group:        "g",
+		Name:         "p",
+		Program:      "prog",
+		State:        Backoff,
+		Start:        epoch,
+		SpawnErr:     "why",
+		SpawnErrKind: SpawnErrOther,
+		Backoff:      1,
+		NextRetry:    epoch.Add(time.Second),
+		ExtraArgs:    "-x",
 	}
 	if got := s.m.Info(); got != want {
 		t.Errorf("in BACKOFF\n got %+v\nwant %+v", got, want)
 	}
-	s.play(time.Second, TimerFired{}, ChildSpawned{5}, time.Second, TimerFired{}, time.Second, DoStop{}, 10*time.Second, TimerFired{})
+	s.play(time.Second, TimerFired{}, ChildSpawned{5}, time.Second, TimerFired{}, time.Second, DoStop{}, 10*time.Second,
+		TimerFired{})
 	want = Info{
-		Group: "g", Name: "p", Program: "prog", State: Stopping, PID: 5, Start: epoch.Add(time.Second), Killing: true, Restarts: 1, ExtraArgs: "-x",
+		Group:     "g",
+		Name:      "p",
+		Program:   "prog",
+		State:     Stopping,
+		PID:       5,
+		Start:     epoch.Add(time.Second),
+		Killing:   true,
+		Restarts:  1,
+		ExtraArgs: "-x",
 	}
 	if got := s.m.Info(); got != want {
 		t.Errorf("in STOPPING\n got %+v\nwant %+v", got, want)

@@ -48,11 +48,20 @@ func TestResumeSetsTheTimer(t *testing.T) {
 // A former release has a phase for a child that was not ready in time.
 func TestRestoreOfOneThatWasNotReady(t *testing.T) {
 	s := newStage(t, careful)
-	s.m = Restore(s.m.Spec(), Memory{State: Starting, PID: 12, Start: epoch, Phase: notReadyBefore, SpawnErr: "not ready", KillAt: epoch.Add(time.Second), ReportAt: epoch.Add(time.Hour)}, epoch)
+	s.m = Restore(s.m.Spec(), Memory{
+		State:    Starting,
+		PID:      12,
+		Start:    epoch,
+		Phase:    notReadyBefore,
+		SpawnErr: "not ready",
+		KillAt:   epoch.Add(time.Second),
+		ReportAt: epoch.Add(time.Hour),
+	}, epoch)
 	if got := s.step(ReadyChecked{}, false); got != "timer 1s" {
 		t.Errorf("it is ready after all: %s", got)
 	}
-	if got := s.step(exit(0), false); got != "→BACKOFF, crash, run post_stop (0, false)" || s.m.Info().SpawnErr != "not ready" {
+	if got := s.step(exit(0), false); got != "→BACKOFF, crash, run post_stop (0, false)" ||
+		s.m.Info().SpawnErr != "not ready" {
 		t.Errorf("its end: %s, %s", got, s.m.Info().SpawnErr)
 	}
 }

@@ -12,12 +12,12 @@ type Namespec struct {
 func ParseNamespec(s string) Namespec {
 	group, proc, ok := strings.Cut(s, ":")
 	if !ok {
-		return Namespec{s, s}
+		return Namespec{Group: s, Process: s}
 	}
 	if proc == "*" {
 		proc = ""
 	}
-	return Namespec{group, proc}
+	return Namespec{Group: group, Process: proc}
 }
 
 // WholeGroup reports whether the namespec names all processes of its group.

@@ -99,8 +99,16 @@ func (s *step) skipRun(why string) {
 
 // describeRun returns the part of RunChanged.Run that all news of a run have in common.
 func (s *step) describeRun(state State, run ParallelRun) Info {
-	return Info{Group: s.spec.Group, Name: s.spec.Name, Program: s.spec.Program, Index: s.spec.Index,
-		State: state, PID: run.PID, Start: run.Start, NextRun: s.m.NextRun}
+	return Info{
+		Group:   s.spec.Group,
+		Name:    s.spec.Name,
+		Program: s.spec.Program,
+		Index:   s.spec.Index,
+		State:   state,
+		PID:     run.PID,
+		Start:   run.Start,
+		NextRun: s.m.NextRun,
+	}
 }
 
 func (s *step) parallelSpawned(ev ParallelSpawned) {
@@ -108,7 +116,9 @@ func (s *step) parallelSpawned(ev ParallelSpawned) {
 	info := s.describeRun(Running, run)
 	info.Cause = causeOf(DoRun{})
 	if ev.PID == 0 {
-		info.State, info.SpawnErr, info.SpawnErrKind = Fatal, ev.Failure, SpawnErrOther
+		info.State = Fatal
+		info.SpawnErr = ev.Failure
+		info.SpawnErrKind = SpawnErrOther
 		s.m.LastRun = Run{End: s.now.Round(0), Failed: true}
 		s.log(slog.LevelWarn, "a run of '%s' could not start: %s", s.spec.Name, ev.Failure)
 	} else {
@@ -136,9 +146,13 @@ func orPromote(last action) action {
 		if len(s.m.Parallel) == 0 {
 			return last(s, ev)
 		}
-		ended, next := ParallelRun{PID: s.m.PID, Start: s.m.Start, Overtime: s.m.Overtime}, s.m.Parallel[0]
+		ended := ParallelRun{PID: s.m.PID, Start: s.m.Start, Overtime: s.m.Overtime}
+		next := s.m.Parallel[0]
 		s.m.Parallel = slices.Delete(s.m.Parallel, 0, 1)
-		s.m.PID, s.m.Start, s.m.KillAt, s.m.Killing = next.PID, next.Start, next.KillAt, next.Killing
+		s.m.PID = next.PID
+		s.m.Start = next.Start
+		s.m.KillAt = next.KillAt
+		s.m.Killing = next.Killing
 		if s.m.State == Running {
 			s.m.Overtime, s.m.ReportAt = next.Overtime, s.now.Add(reportPeriod)
 		}
@@ -156,13 +170,15 @@ func (s *step) reportRunEnd(run ParallelRun, status syscall.WaitStatus) {
 	info.Expected = s.spec.Expects(info.ExitStatus) && !run.Overtime
 	switch {
 	case s.m.State != Running && !run.Overtime:
-		info.State, info.Cause = Stopped, s.m.Cause
+		info.State = Stopped
+		info.Cause = s.m.Cause
 		s.log(slog.LevelInfo, "stopped: a run of %s with pid %d (%s)", s.spec.Name, run.PID, info.How)
 	case info.Expected:
 		s.log(slog.LevelInfo, "exited: a run of %s with pid %d (%s; expected)", s.spec.Name, run.PID, info.How)
 	default:
 		if run.Overtime {
-			info.SpawnErr, info.SpawnErrKind = s.timeLimitText(), SpawnErrTimeLimit
+			info.SpawnErr = s.timeLimitText()
+			info.SpawnErrKind = SpawnErrTimeLimit
 		}
 		s.log(slog.LevelWarn, "exited: a run of %s with pid %d (%s; not expected)", s.spec.Name, run.PID, info.How)
 	}
@@ -190,7 +206,8 @@ func (s *step) superviseParallel() {
 			s.log(slog.LevelWarn, "killing '%s' (%d) with SIGKILL", s.spec.Name, run.PID)
 			s.do(KillParallel{PID: run.PID, Kill: Kill{Signal: syscall.SIGKILL, Group: s.spec.KillAsGroup}})
 		case run.KillAt.IsZero() && (isStopping || s.due(s.parallelDeadline(*run))):
-			run.KillAt, run.Overtime = s.now.Add(stopWait), !isStopping
+			run.KillAt = s.now.Add(stopWait)
+			run.Overtime = !isStopping
 			if run.Overtime {
 				s.log(slog.LevelWarn, "%s (%d) has run for %v seconds, and is stopped (time_limit)",
 					s.spec.Name, run.PID, s.spec.TimeLimit.Seconds())

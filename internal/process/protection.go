@@ -26,9 +26,17 @@ func (p *Protection) Options() (names []string) {
 	for _, o := range []struct {
 		name string
 		set  bool
-	}{{"protect", p.Protect}, {"no_new_privileges", p.NoNewPrivileges}, {"capabilities", p.Capabilities != nil}, {"groups", p.Groups != nil},
-		{"writable", p.Writable != nil}, {"readable", p.Readable != nil}, {"private_tmp", p.PrivateTmp},
-		{"state_directory", p.State != nil}, {"runtime_directory", p.Runtime != nil}} {
+	}{
+		{name: "protect", set: p.Protect},
+		{name: "no_new_privileges", set: p.NoNewPrivileges},
+		{name: "capabilities", set: p.Capabilities != nil},
+		{name: "groups", set: p.Groups != nil},
+		{name: "writable", set: p.Writable != nil},
+		{name: "readable", set: p.Readable != nil},
+		{name: "private_tmp", set: p.PrivateTmp},
+		{name: "state_directory", set: p.State != nil},
+		{name: "runtime_directory", set: p.Runtime != nil},
+	} {
 		if o.set {
 			names = append(names, o.name)
 		}
@@ -38,7 +46,9 @@ func (p *Protection) Options() (names []string) {
 
 // capabilityNames are those of capabilities(7), in the order of their numbers.
 const capabilityNames = "chown dac_override dac_read_search fowner fsetid kill setgid setuid setpcap linux_immutable net_bind_service net_broadcast net_admin " +
+
 	"net_raw ipc_lock ipc_owner sys_module sys_rawio sys_chroot sys_ptrace sys_pacct sys_admin sys_boot sys_nice sys_resource sys_time sys_tty_config mknod " +
+
 	"lease audit_write audit_control setfcap mac_override mac_admin syslog wake_alarm block_suspend audit_read perfmon bpf checkpoint_restore"
 
 // CapabilityName returns the name of a capability by its number.
@@ -59,7 +69,9 @@ func ParseCapabilities(text string) (*uint64, error) {
 	for _, name := range names {
 		number := slices.Index(strings.Fields(capabilityNames), strings.TrimPrefix(name, "cap_"))
 		if number < 0 {
-			return nil, fmt.Errorf("%q is no capability: use names of capabilities(7), such as net_bind_service, or none alone", name)
+			return nil,
+				fmt.Errorf("%q is no capability: use names of capabilities(7), such as net_bind_service, or none alone",
+					name)
 		}
 		bits |= 1 << number
 	}
@@ -69,7 +81,8 @@ func ParseCapabilities(text string) (*uint64, error) {
 // items splits a list at commas and line ends.
 func items(text string) (list []string) {
 	for item := range strings.SplitSeq(strings.ReplaceAll(text, "\n", ","), ",") {
-		if item = strings.TrimSpace(item); item != "" {
+		item = strings.TrimSpace(item)
+		if item != "" {
 			list = append(list, item)
 		}
 	}
@@ -94,8 +107,10 @@ func ParsePaths(text string) ([]string, error) {
 func ParseFolderNames(text string) ([]string, error) {
 	names := items(text)
 	for i, name := range names {
-		if names[i] = filepath.Clean(name); !filepath.IsLocal(name) || names[i] == "." || strings.ContainsAny(name, ": \t") {
-			return nil, fmt.Errorf("%q is no name of a folder: write it as shop or shop/cache, and several with commas", name)
+		names[i] = filepath.Clean(name)
+		if !filepath.IsLocal(name) || names[i] == "." || strings.ContainsAny(name, ": \t") {
+			return nil, fmt.Errorf("%q is no name of a folder: write it as shop or shop/cache, and several with commas",
+				name)
 		}
 	}
 	return names, nil

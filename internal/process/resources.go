@@ -34,8 +34,14 @@ var limits = []struct {
 	name     string
 	resource int
 }{
-	{"nofile", unix.RLIMIT_NOFILE}, {"nproc", unix.RLIMIT_NPROC}, {"core", unix.RLIMIT_CORE}, {"memlock", unix.RLIMIT_MEMLOCK},
-	{"stack", unix.RLIMIT_STACK}, {"as", unix.RLIMIT_AS}, {"cpu", unix.RLIMIT_CPU}, {"fsize", unix.RLIMIT_FSIZE},
+	{name: "nofile", resource: unix.RLIMIT_NOFILE},
+	{name: "nproc", resource: unix.RLIMIT_NPROC},
+	{name: "core", resource: unix.RLIMIT_CORE},
+	{name: "memlock", resource: unix.RLIMIT_MEMLOCK},
+	{name: "stack", resource: unix.RLIMIT_STACK},
+	{name: "as", resource: unix.RLIMIT_AS},
+	{name: "cpu", resource: unix.RLIMIT_CPU},
+	{name: "fsize", resource: unix.RLIMIT_FSIZE},
 }
 
 // Unlimited is the value of a Limit that is none.

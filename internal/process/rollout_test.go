@@ -20,7 +20,10 @@ func TestRolloutIsRemembered(t *testing.T) {
 		"after a user's restart": {then: []any{DoStop{}, exit(0), byUser}, want: release},
 		"not after a long run":   {then: []any{2 * time.Hour, exit(1)}},
 		"not after a long pause": {then: []any{DoStop{}, exit(0), time.Hour, byUser}},
-		"not after the rollback": {then: []any{DoStop{}, exit(0), byRollback}, want: Rollout{Name: "release 1 of shop"}},
+		"not after the rollback": {
+			then: []any{DoStop{}, exit(0), byRollback},
+			want: Rollout{Name: "release 1 of shop"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newStage(t, nil)

@@ -77,7 +77,8 @@ func (s *step) tellMissed(due time.Time) {
 		missed = !next.IsZero() && !next.After(s.now)
 	}
 	if missed {
-		s.log(slog.LevelWarn, "a run of '%s' comes %v late; those that were due since are left out", s.spec.Name, late.Round(time.Millisecond))
+		s.log(slog.LevelWarn, "a run of '%s' comes %v late; those that were due since are left out", s.spec.Name,
+			late.Round(time.Millisecond))
 	}
 }
 
@@ -125,7 +126,8 @@ func endSchedule(stop action) action {
 		}
 		ended := !s.m.NextRun.IsZero() && !s.m.Held
 		if ended {
-			s.m.NextRun, s.m.RunWaits = time.Time{}, false
+			s.m.NextRun = time.Time{}
+			s.m.RunWaits = false
 		}
 		if err := stop(s, ev); !ended || err != ErrNotRunning {
 			return err

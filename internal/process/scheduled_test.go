@@ -38,57 +38,192 @@ func TestJobStories(t *testing.T) {
 		want   string
 		next   string
 	}{
-		{"each hour", nil, []any{DoSchedule{}, at("05:30:00"), exit(0), at("06:10:00")}, "05:00 RUNNING, 05:30 EXITED, 06:00 RUNNING", "07:00"},
-		{"each ten minutes, from the begin on", every, []any{DoSchedule{}, at("05:08:00"), exit(0), at("05:18:00")}, "05:07 RUNNING, 05:08 EXITED, 05:17 RUNNING", "05:27"},
-		{"also at once", every, []any{DoSchedule{}, DoAutoStart{}, at("04:58:00"), exit(0), at("05:08:00")}, "04:57 RUNNING, 04:58 EXITED, 05:07 RUNNING", "05:17"},
+		{"each hour", nil, []any{DoSchedule{}, at("05:30:00"), exit(0), at("06:10:00")},
+			"05:00 RUNNING, 05:30 EXITED, 06:00 RUNNING", "07:00"},
+		{"each ten minutes, from the begin on", every, []any{DoSchedule{}, at("05:08:00"), exit(0), at("05:18:00")},
+			"05:07 RUNNING, 05:08 EXITED, 05:17 RUNNING", "05:27"},
+		{"also at once", every, []any{
+			DoSchedule{},
+			DoAutoStart{},
+			at("04:58:00"),
+			exit(0),
+			at("05:08:00"),
+		}, "04:57 RUNNING, 04:58 EXITED, 05:07 RUNNING", "05:17"},
 		{"nobody has begun the schedule", nil, []any{at("06:00:00")}, "", ""},
-		{"a failed run", nil, []any{DoSchedule{}, at("05:00:00"), exit(3), at("06:00:00")}, "05:00 RUNNING, 05:00 EXITED, 06:00 RUNNING", "07:00"},
-		{"FATAL", func(s *Spec) { s.StartSecs, s.StartRetries = 1, 0 }, []any{DoSchedule{}, at("05:00:00"), exit(1), at("06:00:00")},
+		{"a failed run", nil, []any{DoSchedule{}, at("05:00:00"), exit(3), at("06:00:00")},
+			"05:00 RUNNING, 05:00 EXITED, 06:00 RUNNING", "07:00"},
+		{"FATAL", func(s *Spec) { s.StartSecs, s.StartRetries = 1, 0 },
+			[]any{DoSchedule{}, at("05:00:00"), exit(1), at("06:00:00")},
 			"05:00 STARTING, 05:00 FATAL, 06:00 STARTING", "07:00"},
 
-		{"stopped between runs", nil, []any{DoSchedule{}, at("05:00:00"), exit(0), DoStop{}, at("09:00:00")}, "05:00 RUNNING, 05:00 EXITED", ""},
+		{"stopped between runs", nil, []any{
+			DoSchedule{},
+			at("05:00:00"),
+			exit(0),
+			DoStop{},
+			at("09:00:00"),
+		}, "05:00 RUNNING, 05:00 EXITED", ""},
 		{"stopped before the first run", nil, []any{DoSchedule{}, DoStop{}, at("09:00:00")}, "", ""},
-		{"stopped in a run", nil, []any{DoSchedule{}, at("05:00:00"), DoStop{}, exit(0), at("09:00:00")}, "05:00 RUNNING, 05:00 STOPPING, 05:00 STOPPED", ""},
-		{"stopped and started", nil, []any{DoSchedule{}, DoStop{}, at("05:10:00"), DoStart{}, exit(0), at("06:00:00")}, "05:10 RUNNING, 05:10 EXITED, 06:00 RUNNING", "07:00"},
-		{"started while it runs for another process", nil, []any{DoStart{Needed: true}, at("04:58:00"), DoStart{}, exit(0), at("05:00:00")}, "04:57 RUNNING, 04:58 EXITED, 05:00 RUNNING", "06:00"},
-		{"started while it stops, also for another process", nil, []any{DoSchedule{}, at("05:00:00"), DoStop{}, DoStart{}, DoStart{Needed: true}, exit(0), at("05:10:00"), exit(0)},
+		{"stopped in a run", nil, []any{
+			DoSchedule{},
+			at("05:00:00"),
+			DoStop{},
+			exit(0),
+			at("09:00:00"),
+		}, "05:00 RUNNING, 05:00 STOPPING, 05:00 STOPPED", ""},
+		{"stopped and started", nil, []any{
+			DoSchedule{},
+			DoStop{},
+			at("05:10:00"),
+			DoStart{},
+			exit(0),
+			at("06:00:00"),
+		}, "05:10 RUNNING, 05:10 EXITED, 06:00 RUNNING", "07:00"},
+		{"started while it runs for another process", nil, []any{
+			DoStart{Needed: true},
+			at("04:58:00"),
+			DoStart{},
+			exit(0),
+			at("05:00:00"),
+		}, "04:57 RUNNING, 04:58 EXITED, 05:00 RUNNING", "06:00"},
+		{"started while it stops, also for another process", nil, []any{
+			DoSchedule{},
+			at("05:00:00"),
+			DoStop{},
+			DoStart{},
+			DoStart{Needed: true},
+			exit(0),
+			at("05:10:00"),
+			exit(0),
+		},
 			"05:00 RUNNING, 05:00 STOPPING, 05:00 STOPPED, 05:00 RUNNING, 05:10 EXITED", "06:00"},
-		{"started between runs", every, []any{DoSchedule{}, at("05:00:00"), DoStart{}, exit(0), at("05:07:00")}, "05:00 RUNNING, 05:00 EXITED, 05:07 RUNNING", "05:17"},
-		{"stopped by alive_action", func(s *Spec) { s.AliveAction = AliveStop }, []any{DoSchedule{}, at("05:00:00"), NotAlive{}, exit(0), at("06:00:00")},
+		{"started between runs", every, []any{
+			DoSchedule{},
+			at("05:00:00"),
+			DoStart{},
+			exit(0),
+			at("05:07:00"),
+		}, "05:00 RUNNING, 05:00 EXITED, 05:07 RUNNING", "05:17"},
+		{"stopped by alive_action", func(s *Spec) { s.AliveAction = AliveStop }, []any{
+			DoSchedule{},
+			at("05:00:00"),
+			NotAlive{},
+			exit(0),
+			at("06:00:00"),
+		},
 			"05:00 RUNNING, 05:00 STOPPING, 05:00 STOPPED, 06:00 RUNNING", "07:00"},
-		{"disabled", nil, []any{DoSchedule{}, SetDisabled{true}, at("06:30:00"), SetDisabled{false}, at("07:00:00")}, "07:00 RUNNING", "08:00"},
+		{"disabled", nil, []any{
+			DoSchedule{},
+			SetDisabled{true},
+			at("06:30:00"),
+			SetDisabled{false},
+			at("07:00:00"),
+		}, "07:00 RUNNING", "08:00"},
 		{"disabled before it began", nil, []any{SetDisabled{true}, DoSchedule{}, at("06:30:00")}, "", ""},
 		{"the daemon ends", nil, []any{DoSchedule{}, SetHeld{true}, at("06:30:00"), DoStop{}}, "", "05:00"},
-		{"it did not end", nil, []any{DoSchedule{}, SetHeld{true}, at("06:30:00"), SetHeld{false}}, "06:30 RUNNING", "07:00"},
-		{"another schedule", nil, []any{DoSchedule{}, SetSpec{&Spec{Name: "p", Job: Job{Schedule: "30 * * * *", Timezone: "UTC"}}}, at("05:30:00")}, "05:30 RUNNING", "06:30"},
+		{"it did not end", nil, []any{
+			DoSchedule{},
+			SetHeld{true},
+			at("06:30:00"),
+			SetHeld{false},
+		}, "06:30 RUNNING", "07:00"},
+		{"another schedule", nil, []any{
+			DoSchedule{},
+			SetSpec{&Spec{Name: "p", Job: Job{Schedule: "30 * * * *", Timezone: "UTC"}}},
+			at("05:30:00"),
+		}, "05:30 RUNNING", "06:30"},
 		{"no schedule any more", nil, []any{DoSchedule{}, SetSpec{&Spec{Name: "p"}}, at("05:30:00")}, "", ""},
 
-		{"skip", overlaps(OverlapSkip), []any{DoSchedule{}, at("06:10:00"), exit(0), at("07:00:00")}, "05:00 RUNNING, 06:10 EXITED, 07:00 RUNNING", "08:00"},
-		{"wait, once", overlaps(OverlapWait), []any{DoSchedule{}, at("07:10:00"), exit(0), at("07:20:00"), exit(0), at("07:30:00")},
+		{"skip", overlaps(OverlapSkip), []any{DoSchedule{}, at("06:10:00"), exit(0), at("07:00:00")},
+			"05:00 RUNNING, 06:10 EXITED, 07:00 RUNNING", "08:00"},
+		{"wait, once", overlaps(OverlapWait), []any{
+			DoSchedule{},
+			at("07:10:00"),
+			exit(0),
+			at("07:20:00"),
+			exit(0),
+			at("07:30:00"),
+		},
 			"05:00 RUNNING, 07:10 EXITED, 07:10 RUNNING, 07:20 EXITED", "08:00"},
-		{"stopped while one waits", overlaps(OverlapWait), []any{DoSchedule{}, at("06:10:00"), DoStop{}, exit(0), at("07:00:00")},
+		{"stopped while one waits", overlaps(OverlapWait), []any{
+			DoSchedule{},
+			at("06:10:00"),
+			DoStop{},
+			exit(0),
+			at("07:00:00"),
+		},
 			"05:00 RUNNING, 06:10 STOPPING, 06:10 STOPPED", ""},
-		{"replace", overlaps(OverlapReplace), []any{DoSchedule{}, at("06:00:00"), minute / 10, death(syscall.SIGTERM), at("06:30:00")},
+		{"replace", overlaps(OverlapReplace), []any{
+			DoSchedule{},
+			at("06:00:00"),
+			minute / 10,
+			death(syscall.SIGTERM),
+			at("06:30:00"),
+		},
 			"05:00 RUNNING, 06:00 STOPPING, 06:00 STOPPED, 06:00 RUNNING", "07:00"},
-		{"stopped while it is replaced", overlaps(OverlapReplace), []any{DoSchedule{}, at("06:00:00"), DoStop{}, exit(0), at("07:00:00")},
+		{"stopped while it is replaced", overlaps(OverlapReplace), []any{
+			DoSchedule{},
+			at("06:00:00"),
+			DoStop{},
+			exit(0),
+			at("07:00:00"),
+		},
 			"05:00 RUNNING, 06:00 STOPPING, 06:00 STOPPED", ""},
 
-		{"the daemon starts later", nil, []any{PlanSchedule{}, at("05:10:00"), DoSchedule{}, exit(0), at("05:20:00")}, "05:10 RUNNING, 05:10 EXITED", "06:00"},
-		{"started before the daemon has", nil, []any{PlanSchedule{}, DoStart{}, exit(0), at("05:10:00")}, "04:57 RUNNING, 04:57 EXITED, 05:00 RUNNING", "06:00"},
+		{"the daemon starts later", nil, []any{
+			PlanSchedule{},
+			at("05:10:00"),
+			DoSchedule{},
+			exit(0),
+			at("05:20:00"),
+		}, "05:10 RUNNING, 05:10 EXITED", "06:00"},
+		{"started before the daemon has", nil, []any{PlanSchedule{}, DoStart{}, exit(0), at("05:10:00")},
+			"04:57 RUNNING, 04:57 EXITED, 05:00 RUNNING", "06:00"},
 		{"the daemon does not start", nil, []any{PlanSchedule{}, at("06:10:00")}, "", "05:00"},
 		{"missed", nil, []any{DoSchedule{at("04:00:00")}, at("04:58:00")}, "", "05:00"},
-		{"missed, and caught up", func(s *Spec) { s.CatchUp = true }, []any{DoSchedule{at("01:00:00")}, exit(0), at("05:00:00")},
+		{"missed, and caught up", func(s *Spec) { s.CatchUp = true },
+			[]any{DoSchedule{at("01:00:00")}, exit(0), at("05:00:00")},
 			"04:57 RUNNING, 04:57 EXITED, 05:00 RUNNING", "06:00"},
-		{"nothing was missed", func(s *Spec) { s.CatchUp = true }, []any{DoSchedule{at("05:00:00")}, at("04:58:00")}, "", "05:00"},
-		{"an interval goes on", func(s *Spec) { s.Schedule, s.CatchUp = "@every 10m", true }, []any{DoSchedule{at("04:59:00")}, at("05:01:00")}, "04:59 RUNNING", "05:09"},
+		{"nothing was missed", func(s *Spec) { s.CatchUp = true }, []any{DoSchedule{at("05:00:00")}, at("04:58:00")},
+			"", "05:00"},
+		{"an interval goes on", func(s *Spec) {
+			s.Schedule, s.CatchUp = "@every 10m", true
+		}, []any{DoSchedule{at("04:59:00")}, at("05:01:00")}, "04:59 RUNNING", "05:09"},
 
-		{"the clock jumps over a time", nil, []any{DoSchedule{}, 2 * time.Hour, ClockSet{2 * time.Hour}}, "06:57 RUNNING", "07:00"},
-		{"the clock is set back before a run", nil, []any{DoSchedule{}, -minute, ClockSet{-minute}, at("05:00:00")}, "05:00 RUNNING", "06:00"},
-		{"the clock is set back after a run", nil, []any{DoSchedule{}, at("05:01:00"), exit(0), -2 * minute, ClockSet{-2 * minute}, at("05:30:00")},
+		{"the clock jumps over a time", nil, []any{DoSchedule{}, 2 * time.Hour, ClockSet{2 * time.Hour}},
+			"06:57 RUNNING", "07:00"},
+		{"the clock is set back before a run", nil, []any{
+			DoSchedule{},
+			-minute,
+			ClockSet{-minute},
+			at("05:00:00"),
+		}, "05:00 RUNNING", "06:00"},
+		{"the clock is set back after a run", nil, []any{
+			DoSchedule{},
+			at("05:01:00"),
+			exit(0),
+			-2 * minute,
+			ClockSet{-2 * minute},
+			at("05:30:00"),
+		},
 			"05:00 RUNNING, 05:01 EXITED", "06:00"},
-		{"the clock was days ahead", nil, []any{DoSchedule{}, at("05:00:00"), exit(0), -72 * time.Hour, ClockSet{-72 * time.Hour}},
+		{"the clock was days ahead", nil, []any{
+			DoSchedule{},
+			at("05:00:00"),
+			exit(0),
+			-72 * time.Hour,
+			ClockSet{-72 * time.Hour},
+		},
 			"05:00 RUNNING, 05:00 EXITED", "06:00"},
-		{"an interval and a clock that is set", every, []any{DoSchedule{}, time.Hour, ClockSet{time.Hour}, -2 * time.Hour, ClockSet{-2 * time.Hour}, 10 * minute, TimerFired{}},
+		{"an interval and a clock that is set", every, []any{
+			DoSchedule{},
+			time.Hour,
+			ClockSet{time.Hour},
+			-2 * time.Hour,
+			ClockSet{-2 * time.Hour},
+			10 * minute,
+			TimerFired{},
+		},
 			"04:07 RUNNING", "04:17"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -102,7 +237,8 @@ func TestJobStories(t *testing.T) {
 						case Spawn:
 							events = append(events, ChildSpawned{12})
 						case Changed:
-							if to := e.Change.Info.State; to != Starting && to != Backoff || to == Starting && s.m.spec.StartSecs > 0 {
+							if to := e.Change.Info.State; to != Starting && to != Backoff ||
+								to == Starting && s.m.spec.StartSecs > 0 {
 								got = append(got, s.now.Format("15:04 ")+to.String())
 							}
 						}
@@ -170,24 +306,32 @@ func TestTimeLimit(t *testing.T) {
 	}{
 		{"it is told to end", nil, nil, Running,
 			`WARN "p has run for 60 seconds, and is stopped (time_limit)", DEBUG "killing p (pid 12) with signal SIGTERM", kill SIGTERM, timer 2s`},
-		{"it does", nil, []any{exit(0)}, Exited, `→EXITED, WARN "exited: p (exit status 0; not expected)", crash, timer off`},
+		{"it does", nil, []any{exit(0)}, Exited,
+			`→EXITED, WARN "exited: p (exit status 0; not expected)", crash, timer off`},
 		{"it does not", nil, []any{5 * time.Second, TimerFired{}}, Running,
 			`WARN "killing 'p' (12) with SIGKILL", DEBUG "killing p (pid 12) with signal SIGKILL", kill SIGKILL, INFO "waiting for p to stop", timer 2s`},
-		{"commands stop it", func(s *Spec) { s.Hooks = [HookKinds]string{PreStop: "a", StopCommand: "b"} }, []any{HookEnded{PreStop, ""}}, Running, `run stop_command`},
-		{"a command does not", func(s *Spec) { s.Hooks = [HookKinds]string{StopCommand: "b"} }, []any{HookEnded{StopCommand, "x"}}, Running,
+		{"commands stop it", func(s *Spec) {
+			s.Hooks = [HookKinds]string{PreStop: "a", StopCommand: "b"}
+		}, []any{HookEnded{PreStop, ""}}, Running, `run stop_command`},
+		{"a command does not", func(s *Spec) {
+			s.Hooks = [HookKinds]string{StopCommand: "b"}
+		}, []any{HookEnded{StopCommand, "x"}}, Running,
 			`WARN "stop_command of 'p' failed: x", DEBUG "killing p (pid 12) with signal SIGTERM", kill SIGTERM`},
 		{"a user stops it, too", nil, []any{DoStop{}}, Stopping, `→STOPPING`},
-		{"and it has ended", nil, []any{DoStop{}, death(syscall.SIGTERM)}, Stopped, `→STOPPED, WARN "stopped: p (terminated by SIGTERM)", timer off`},
+		{"and it has ended", nil, []any{DoStop{}, death(syscall.SIGTERM)}, Stopped,
+			`→STOPPED, WARN "stopped: p (terminated by SIGTERM)", timer off`},
 		{"nobody answers for it any more", nil, []any{NotAlive{AliveCheck, "x"}}, Running, `-`},
 		{"it is started again", func(s *Spec) { s.Autorestart = RestartUnexpected }, []any{exit(0)}, Starting,
 			`→EXITED, WARN "exited: p (exit status 0; not expected)", crash, →STARTING, spawn, timer off`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			s := newStage(t, limited(tt.change))
-			if last := s.play(append(begin[:len(begin):len(begin)], tt.events...)...); s.m.State() != tt.state || last != tt.last {
+			if last := s.play(append(begin[:len(begin):len(begin)], tt.events...)...); s.m.State() != tt.state ||
+				last != tt.last {
 				t.Errorf("in %s\n got %s\nwant %s (in %s)", s.m.State(), last, tt.last, tt.state)
 			}
-			if info := s.m.Info(); info.State == Exited && (info.SpawnErr != "time_limit: stopped after 60 seconds" || info.Expected || info.ExitStatus != -1) {
+			if info := s.m.Info(); info.State == Exited &&
+				(info.SpawnErr != "time_limit: stopped after 60 seconds" || info.Expected || info.ExitStatus != -1) {
 				t.Errorf("%+v", info)
 			}
 		})
@@ -202,7 +346,8 @@ func TestTimeLimit(t *testing.T) {
 func TestLastRun(t *testing.T) {
 	s := newStage(t, job(nil))
 	s.play(DoStart{}, ChildSpawned{12}, time.Minute, exit(3), time.Minute, DoStart{}, ChildSpawned{13})
-	if got, want := fmt.Sprint(s.m.Info().LastRun), fmt.Sprint(Run{epoch.Add(time.Minute), time.Minute, true}); got != want {
+	if got, want := fmt.Sprint(s.m.Info().LastRun), fmt.Sprint(Run{epoch.Add(time.Minute), time.Minute,
+		true}); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 	if s.play(time.Second, exit(0)); s.m.Info().LastRun.Failed {
@@ -213,8 +358,10 @@ func TestLastRun(t *testing.T) {
 // TestJobIsSaved moves jobs to another image of the daemon: between runs, with one that waits, and with one that takes too long.
 func TestJobIsSaved(t *testing.T) {
 	for _, events := range [][]any{
-		{DoSchedule{}}, {DoSchedule{}, DoStart{}, ChildSpawned{12}, time.Minute, exit(3)},
-		{DoSchedule{}, DoStart{}, ChildSpawned{12}, 4 * time.Minute, TimerFired{}}, {DoStart{}, ChildSpawned{12}, time.Hour, TimerFired{}},
+		{DoSchedule{}},
+		{DoSchedule{}, DoStart{}, ChildSpawned{12}, time.Minute, exit(3)},
+		{DoSchedule{}, DoStart{}, ChildSpawned{12}, 4 * time.Minute, TimerFired{}},
+		{DoStart{}, ChildSpawned{12}, time.Hour, TimerFired{}},
 	} {
 		kept := newStage(t, job(func(s *Spec) { s.Overlap, s.TimeLimit = OverlapWait, time.Hour }))
 		kept.play(events...)

@@ -19,21 +19,26 @@ const maxServiceName = 63
 // ParseServices reads NAME:PORT, several with commas between them. A name without a port gets the given one, unless that is 0.
 func ParseServices(text string, port int) (all []Service, err error) {
 	for item := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == ',' || r == '\n' }) {
-		if item = strings.TrimSpace(item); item == "" {
+		item = strings.TrimSpace(item)
+		if item == "" {
 			continue
 		}
 		name, digits, given := strings.Cut(item, ":")
-		s := Service{name, port}
+		s := Service{Name: name, Port: port}
 		if !isServiceName(name) {
-			return nil, fmt.Errorf("%q is no name of a service: use 1 to %d lower-case letters, digits and hyphens, and begin with a letter", name, maxServiceName)
+			return nil,
+				fmt.Errorf("%q is no name of a service: use 1 to %d lower-case letters, digits and hyphens, and begin with a letter", name, maxServiceName)
 		}
 		if given {
 			n, err := strconv.ParseUint(digits, 10, 16)
-			if s.Port = int(n); err != nil || n == 0 {
-				return nil, fmt.Errorf("%q is no port: use a number from 1 to 65535, and commas between services", digits)
+			s.Port = int(n)
+			if err != nil || n == 0 {
+				return nil, fmt.Errorf("%q is no port: use a number from 1 to 65535, and commas between services",
+					digits)
 			}
 		} else if port == 0 {
-			return nil, fmt.Errorf("%s has no port: write %[1]s:PORT, or give the program a tcp:// address in sockets", name)
+			return nil, fmt.Errorf("%s has no port: write %[1]s:PORT, or give the program a tcp:// address in sockets",
+				name)
 		}
 		if !slices.Contains(all, s) {
 			all = append(all, s)
@@ -44,7 +49,8 @@ func ParseServices(text string, port int) (all []Service, err error) {
 
 func isServiceName(name string) bool {
 	const letters = "abcdefghijklmnopqrstuvwxyz"
-	return name != "" && len(name) <= maxServiceName && strings.Contains(letters, name[:1]) && strings.Trim(name, letters+"0123456789-") == ""
+	return name != "" && len(name) <= maxServiceName && strings.Contains(letters, name[:1]) &&
+		strings.Trim(name, letters+"0123456789-") == ""
 }
 
 // JoinServices writes services as ParseServices reads them.

@@ -24,7 +24,8 @@ func TestParseServices(t *testing.T) {
 		{text: "web:", port: 8000, wrong: "is no port"},
 	} {
 		all, err := ParseServices(c.text, c.port)
-		if (err != nil) != (c.wrong != "") || err != nil && !strings.Contains(err.Error(), c.wrong) || JoinServices(all) != c.want {
+		if (err != nil) != (c.wrong != "") || err != nil && !strings.Contains(err.Error(), c.wrong) ||
+			JoinServices(all) != c.want {
 			t.Errorf("%q: %v, %v", c.text, all, err)
 		}
 	}

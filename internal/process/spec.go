@@ -118,7 +118,7 @@ type Spec struct {
 }
 
 // Namespec returns the name of the process.
-func (s *Spec) Namespec() Namespec { return Namespec{s.Group, s.Name} }
+func (s *Spec) Namespec() Namespec { return Namespec{Group: s.Group, Process: s.Name} }
 
 // StartTime is how long a start may take, from the wish to RUNNING or a failure. What the process waits for does not count.
 func (s *Spec) StartTime() time.Duration {
@@ -155,14 +155,17 @@ func (s *Spec) EndsDaemon(i Info) bool {
 	if !i.NextRun.IsZero() {
 		return false
 	}
-	return s.EndDaemon != EndNever && i.State == Fatal && s.RetryFatal == 0 || s.EndDaemon == EndOnExited && i.State == Exited && !s.Restarts(i.ExitStatus)
+	return s.EndDaemon != EndNever && i.State == Fatal && s.RetryFatal == 0 ||
+		s.EndDaemon == EndOnExited && i.State == Exited && !s.Restarts(i.ExitStatus)
 }
 
 // Equal reports whether two Specs configure the same process the same way.
 func (s Spec) Equal(o Spec) bool {
 	same := slices.Equal(s.ExitCodes, o.ExitCodes) && slices.Equal(s.Environment, o.Environment) &&
 		slices.Equal(s.Limits, o.Limits)
-	s.ExitCodes, s.Environment, s.Limits = o.ExitCodes, o.Environment, o.Limits // nil and empty are the same
+	s.ExitCodes = o.ExitCodes
+	s.Environment = o.Environment
+	s.Limits = o.Limits // nil and empty are the same
 	return same && reflect.DeepEqual(s, o)
 }
 
@@ -189,7 +192,8 @@ func SplitCommand(line string) ([]string, error) {
 			}
 			continue
 		case '\\':
-			if i++; i == len(line) {
+			i++
+			if i == len(line) {
 				return nil, errors.New("No escaped character") //nolint:staticcheck // Python's words, shown to users
 			}
 			word.WriteByte(line[i])
@@ -223,7 +227,8 @@ func quoted(s string, quote byte, word *strings.Builder) (int, error) {
 		case c == quote:
 			return i + 1, nil
 		case c == '\\' && quote == '"':
-			if i++; i == len(s) {
+			i++
+			if i == len(s) {
 				return 0, errors.New("No escaped character") //nolint:staticcheck // Python's words, shown to users
 			}
 			if s[i] != '"' && s[i] != '\\' {

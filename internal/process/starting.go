@@ -31,18 +31,23 @@ func begin(s *step, ev Event) error {
 	}
 	wish, _ := ev.(DoStart)
 	repair := wish.For.By.Door == caller.Repair && !s.m.Start.IsZero()
-	switch s.m.Asked = !repair; {
+	s.m.Asked = !repair
+	switch {
 	case repair:
 		s.m.Restarts.add(s.now)
 	case ev.kind() == onStart || ev.kind() == onAutoStart || ev.kind() == onRun:
 		run, _ := ev.(DoRun)
-		s.m.Restarts, s.m.Counted, s.m.Delay, s.m.Due = Restarts{}, nil, 0, run.Due
+		s.m.Restarts = Restarts{}
+		s.m.Counted = nil
+		s.m.Delay = 0
+		s.m.Due = run.Due
 	case ev.kind() == onRestart && s.cause.Kind.IsAutomaticRestart(): // restart_limit only counts failures.
 		s.m.Asked = false
 		s.m.Restarts.add(s.now)
 	case ev.kind() == onRestart: // the process has not failed
 	default:
-		if s.m.Asked = false; !s.mayRestart() {
+		s.m.Asked = false
+		if !s.mayRestart() {
 			return nil
 		}
 		s.m.Restarts.add(s.now)
@@ -50,13 +55,21 @@ func begin(s *step, ev Event) error {
 	if ev.kind() == onStart && !wish.Needed {
 		s.beginSchedule()
 	}
-	s.m.Start, s.startExpected = s.now, false
+	s.m.Start = s.now
+	s.startExpected = false
 	s.noteRollout()
 	s.setSpawnErr("", "")
 	s.setMissing("", "", "")
-	s.m.How, s.m.ExitStatus, s.m.ShellStatus, s.m.Expected, s.m.Killing = "", 0, 0, false, false
-	s.m.Answer, s.m.Status, s.m.Culprit = "", "", ""
-	s.m.Phase, s.m.Moved = NoPhase, wish.Moved
+	s.m.How = ""
+	s.m.ExitStatus = 0
+	s.m.ShellStatus = 0
+	s.m.Expected = false
+	s.m.Killing = false
+	s.m.Answer = ""
+	s.m.Status = ""
+	s.m.Culprit = ""
+	s.m.Phase = NoPhase
+	s.m.Moved = wish.Moved
 	if s.cleaning() {
 		s.m.Phase = AwaitCommands
 	} else if len(s.spec.Needs) > 0 {
@@ -140,7 +153,8 @@ func (s *step) preStart() {
 }
 
 func (s *step) spawn() {
-	s.m.Phase, s.m.Start = NoPhase, s.now
+	s.m.Phase = NoPhase
+	s.m.Start = s.now
 	s.do(Spawn{s.m.Asked})
 }
 
@@ -166,8 +180,9 @@ func hookEnded(s *step, ev Event) error {
 		return notSpawned(s, ChildNotSpawned{"pre_start failed: " + ended.Err})
 	case phase == AwaitPreStop && ended.Hook == PreStop:
 		s.signalStop()
-	case ended.Hook == StopCommand && ended.Err != "" && (s.m.State == Stopping || s.m.Overtime) && phase == NoPhase && !s.m.Killing:
-		s.kill(Kill{s.spec.StopSignal, s.spec.StopAsGroup, true})
+	case ended.Hook == StopCommand && ended.Err != "" && (s.m.State == Stopping || s.m.Overtime) && phase == NoPhase &&
+		!s.m.Killing:
+		s.kill(Kill{Signal: s.spec.StopSignal, Group: s.spec.StopAsGroup, Wake: true})
 	}
 	return nil
 }
@@ -180,7 +195,8 @@ func spawned(s *step, ev Event) error {
 	case ChildSpawned:
 		s.m.PID = ev.PID
 	case ChildSpawnedLate:
-		s.m.PID, s.m.Start = ev.PID, ev.At
+		s.m.PID = ev.PID
+		s.m.Start = ev.At
 	}
 	s.log(slog.LevelInfo, "spawned: '%s' with pid %d", s.spec.Name, s.m.PID)
 	if s.spec.StartSecs > 0 {
@@ -227,7 +243,8 @@ func readyChecked(s *step, ev Event) error {
 	if s.m.PID == 0 || s.m.Overtime || s.spec.Ready.Kind == NoCheck {
 		return nil // an answer that comes late
 	}
-	if s.m.Answer = ev.(ReadyChecked).Err; s.m.Answer == "" {
+	s.m.Answer = ev.(ReadyChecked).Err
+	if s.m.Answer == "" {
 		s.succeed("it is ready (%s)", s.spec.Ready)
 	}
 	return nil
@@ -235,7 +252,8 @@ func readyChecked(s *step, ev Event) error {
 
 // notReady ends a start that took too long.
 func (s *step) notReady() {
-	s.setSpawnErr(SpawnErrOther, fmt.Sprintf("not ready after %v seconds: %s", s.spec.ReadyTimeout.Seconds(), s.spec.Ready))
+	s.setSpawnErr(SpawnErrOther, fmt.Sprintf("not ready after %v seconds: %s", s.spec.ReadyTimeout.Seconds(),
+		s.spec.Ready))
 	if s.m.Answer != "" {
 		s.m.SpawnErr += ": " + s.m.Answer
 	}
@@ -265,7 +283,8 @@ func exitedEarly(s *step, ev Event) error {
 	}
 	late := s.m.Overtime
 	pid, how := leave(s, ev)
-	s.m.ExitStatus, s.m.Expected = 0, false // Supervisor tells no exit status of a start that went wrong
+	s.m.ExitStatus = 0
+	s.m.Expected = false // Supervisor tells no exit status of a start that went wrong
 	if !late {
 		s.setSpawnErr(SpawnErrOther, "Exited too quickly"+LogHint)
 		if why := ev.(ChildExited).Why; why != "" {
@@ -300,7 +319,8 @@ func giveUp(s *step) {
 }
 
 func fail(s *step, _ Event) error {
-	s.m.Backoff, s.m.RetryAt = 0, time.Time{}
+	s.m.Backoff = 0
+	s.m.RetryAt = time.Time{}
 	if s.spec.RetryFatal > 0 {
 		s.m.RetryAt = s.now.Add(s.spec.RetryFatal)
 	}
@@ -320,7 +340,8 @@ func failAtOnce(s *step, ev Event) error {
 func retryFatal(s *step, ev Event) error {
 	_, hasLink := ev.(LinkReturned)
 	if s.due(s.m.RetryAt) || hasLink && s.AwaitsLink() {
-		s.m.Counted, s.m.Delay = nil, 0
+		s.m.Counted = nil
+		s.m.Delay = 0
 		_ = begin(s, ev)
 		s.m.Counted = nil // this one does not count
 	}

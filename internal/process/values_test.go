@@ -19,7 +19,11 @@ func TestDescription(t *testing.T) {
 	}{
 		{Info{State: Running, PID: 12, Start: epoch}, 5 * time.Second, "pid 12, uptime 0:00:05"},
 		{Info{State: Running, PID: 12, Start: epoch}, 5*time.Second + 999*time.Millisecond, "pid 12, uptime 0:00:05"},
-		{Info{State: Running, PID: 12, Start: epoch.Add(900 * time.Millisecond)}, 5 * time.Second, "pid 12, uptime 0:00:05"},
+		{
+			Info{State: Running, PID: 12, Start: epoch.Add(900 * time.Millisecond)},
+			5 * time.Second,
+			"pid 12, uptime 0:00:05",
+		},
 		{Info{State: Running, PID: 12, Start: epoch}, 59*time.Minute + 59*time.Second, "pid 12, uptime 0:59:59"},
 		{Info{State: Running, PID: 12, Start: epoch}, 23*time.Hour + time.Second, "pid 12, uptime 23:00:01"},
 		{Info{State: Running, PID: 12, Start: epoch}, 24 * time.Hour, "pid 12, uptime 1 day, 0:00:00"},
@@ -47,7 +51,15 @@ func TestDescription(t *testing.T) {
 }
 
 func TestShellStatus(t *testing.T) {
-	for status, want := range map[syscall.WaitStatus]int{0: 0, 3 << 8: 3, 255 << 8: 255, 9: 137, 11 | 0x80: 139, 40: 168, Unwatched: 0} {
+	for status, want := range map[syscall.WaitStatus]int{
+		0:         0,
+		3 << 8:    3,
+		255 << 8:  255,
+		9:         137,
+		11 | 0x80: 139,
+		40:        168,
+		Unwatched: 0,
+	} {
 		_, how := ExitText(status)
 		if got := shellStatus(status); got != want {
 			t.Errorf("%s: %d, want %d", how, got, want)
@@ -181,8 +193,12 @@ func TestSpecRestarts(t *testing.T) {
 		code int
 		want bool
 	}{
-		{RestartNever, 1, false}, {RestartAlways, 0, true}, {RestartUnexpected, 0, false}, {RestartUnexpected, 2, false},
-		{RestartUnexpected, 1, true}, {RestartUnexpected, -1, true},
+		{RestartNever, 1, false},
+		{RestartAlways, 0, true},
+		{RestartUnexpected, 0, false},
+		{RestartUnexpected, 2, false},
+		{RestartUnexpected, 1, true},
+		{RestartUnexpected, -1, true},
 	} {
 		s := &Spec{Autorestart: tt.when, ExitCodes: []int{0, 2}}
 		if got := s.Restarts(tt.code); got != tt.want {

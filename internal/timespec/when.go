@@ -11,9 +11,12 @@ import (
 )
 
 // layouts are the ways to write a date, in local time but for the first.
-var layouts = []string{time.RFC3339, "2006-01-02 15:04:05", "2006-01-02 15:04", "2006-01-02T15:04:05", "2006-01-02T15:04", time.DateOnly}
+var layouts = []string{time.RFC3339, "2006-01-02 15:04:05", "2006-01-02 15:04", "2006-01-02T15:04:05",
+	"2006-01-02T15:04", time.DateOnly}
 
-var ago = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(?:(\d+)d)?(?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?$`) })
+var ago = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(?:(\d+)d)?(?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?$`)
+})
 
 // Parse reads how long ago it was (90s, 10m, 1h30m, 2d), RFC 3339, a date with or without a time, or a time of day: the last time it was that.
 func Parse(text string, now time.Time) (time.Time, error) {
@@ -45,14 +48,16 @@ func Parse(text string, now time.Time) (time.Time, error) {
 		}
 		return t, nil
 	}
-	return time.Time{}, fmt.Errorf("%q is no time: write how long ago it was (90s, 1h30m, 2d), 2026-12-18 10:32, 2026-12-18, 10:32 or RFC 3339", text)
+	return time.Time{},
+		fmt.Errorf("%q is no time: write how long ago it was (90s, 1h30m, 2d), 2026-12-18 10:32, 2026-12-18, 10:32 or RFC 3339", text)
 }
 
 // clock reads a time of day, on the day of another time.
 func clock(text string, day time.Time) (t time.Time, ok bool) {
 	for _, layout := range []string{"15:04:05", "15:04"} {
 		if c, err := time.ParseInLocation(layout, strings.TrimSpace(text), day.Location()); err == nil {
-			return time.Date(day.Year(), day.Month(), day.Day(), c.Hour(), c.Minute(), c.Second(), 0, day.Location()), true
+			return time.Date(day.Year(), day.Month(), day.Day(), c.Hour(), c.Minute(), c.Second(), 0, day.Location()),
+				true
 		}
 	}
 	return t, false

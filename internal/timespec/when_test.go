@@ -65,7 +65,15 @@ func TestEnd(t *testing.T) {
 }
 
 func TestSpan(t *testing.T) {
-	for text, want := range map[string]time.Duration{"90s": 90 * time.Second, "1d12h": 36 * time.Hour, "0s": 0, "2026-12-18": 0, "10:32": 0, "": 0, "soon": 0} {
+	for text, want := range map[string]time.Duration{
+		"90s":        90 * time.Second,
+		"1d12h":      36 * time.Hour,
+		"0s":         0,
+		"2026-12-18": 0,
+		"10:32":      0,
+		"":           0,
+		"soon":       0,
+	} {
 		if got, err := Span(text); got != want || (err == nil) != (want > 0) {
 			t.Errorf("%q: %v, %v", text, got, err)
 		}

@@ -28,9 +28,14 @@ type Machine struct {
 // ThisMachine is the one on which the check runs.
 func ThisMachine() Machine {
 	name, _ := os.Hostname()
-	return Machine{name, os.Environ(), os.DirFS("/"), func(ctx context.Context, host string) ([]net.IP, error) {
-		return net.DefaultResolver.LookupIP(ctx, "ip", host)
-	}}
+	return Machine{
+		Name:    name,
+		Environ: os.Environ(),
+		Files:   os.DirFS("/"),
+		Lookup: func(ctx context.Context, host string) ([]net.IP, error) {
+			return net.DefaultResolver.LookupIP(ctx, "ip", host)
+		},
+	}
 }
 
 // Finding is one thing that is wrong or doubtful. Its text says what is wrong and, after a colon, the cure.
@@ -40,7 +45,8 @@ type Finding struct {
 }
 
 // programChecks look at one process of a program, event listener or FastCGI program.
-var programChecks = []func(*program){checkCommand, checkDirectory, checkLogs, checkEnvironment, checkAround, checkCompanions, checkFiles, checkPython, checkHome, checkKept,
+var programChecks = []func(*program){checkCommand, checkDirectory, checkLogs, checkEnvironment, checkAround,
+	checkCompanions, checkFiles, checkPython, checkHome, checkKept,
 	checkAddress, checkProtection, checkEnvFiles, checkSocketFolders}
 
 // fileChecks look at the configuration as a whole.

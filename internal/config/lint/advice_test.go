@@ -40,7 +40,8 @@ func machine(files map[string]string) Machine {
 
 		"srv/modules/supervisor/__init__.py": {Mode: 0o644},
 	}
-	for _, name := range strings.Fields("sh bash env cat echo python3 nginx apachectl redis-server fetchmail php8.2 gunicorn sshd php-fpm docker tool supervisord ssh rsync su sudo java service") {
+	for _, name := range strings.Fields(
+		"sh bash env cat echo python3 nginx apachectl redis-server fetchmail php8.2 gunicorn sshd php-fpm docker tool supervisord ssh rsync su sudo java service") {
 		all["usr/bin/"+name] = &fstest.MapFile{Mode: 0o755, Data: []byte("\x7fELF\x02\x01")}
 	}
 	all["bin/sh"], all["bin/cat"] = all["usr/bin/sh"], all["usr/bin/cat"]
@@ -66,7 +67,9 @@ const file = "/etc/sup.conf"
 // found returns what is found in a configuration, as "line: text", but for ports without a login, which are in many of them.
 func found(t *testing.T, m Machine, text string) []string {
 	t.Helper()
-	return slices.DeleteFunc(foundAll(t, m, text), func(line string) bool { return strings.Contains(line, "every client that reaches this port") })
+	return slices.DeleteFunc(foundAll(t, m, text), func(line string) bool {
+		return strings.Contains(line, "every client that reaches this port")
+	})
 }
 
 func foundAll(t *testing.T, m Machine, text string) (lines []string) {
@@ -97,37 +100,94 @@ func wantEach(t *testing.T, got []string, want ...string) {
 func TestCommands(t *testing.T) {
 	tests := map[string]string{
 		// as they should be
-		`/bin/cat`: "", `cat ; the program (relative uses PATH)`: "", `/srv/app/own # ours`: "",
-		`tool ; python worker`: "", `tool ;sleep mode`: "", `tool --x ; node 1 of 3`: "", `tool #-v`: "", `tool ; echo server`: "",
-		`sh -c "cd /srv && exec tool --x > /dev/null | cat"`: "", `bash -lc 'a || b; c $HOME'`: "", `env A=1 tool`: "",
-		`nginx -g "daemon off;"`: "", `nginx -c /etc/quiet.conf`: "", `apachectl -DFOREGROUND`: "", `sshd -D -e`: "",
-		`redis-server --daemonize no`: "", `gunicorn -b :80 app`: "", `php-fpm`: "", `docker run --rm image -d`: "", `tool -d --verbose`: "",
-		`tool --url http://a/?x=1&y=2`: "", `tool --password a$b`: "", `tool --daemon --foreground`: "", `php8.2 artisan queue:work --daemon`: "", `fetchmail --nodetach --daemon 300`: "", `ssh host "a && b"`: "",
-		`python3 -c "print(1); print(2)"`: "", `tool %(program_name)s %(process_num)d %(ENV_DISK)s`: "", `supervisord -n`: "", `tool --exclude=*.tmp`: "",
+		`/bin/cat`:                               "",
+		`cat ; the program (relative uses PATH)`: "",
+		`/srv/app/own # ours`:                    "",
+		`tool ; python worker`:                   "",
+		`tool ;sleep mode`:                       "",
+		`tool --x ; node 1 of 3`:                 "",
+		`tool #-v`:                               "",
+		`tool ; echo server`:                     "",
+		`sh -c "cd /srv && exec tool --x > /dev/null | cat"`: "",
+		`bash -lc 'a || b; c $HOME'`:                         "",
+		`env A=1 tool`:                                       "",
+		`nginx -g "daemon off;"`:                             "",
+		`nginx -c /etc/quiet.conf`:                           "",
+		`apachectl -DFOREGROUND`:                             "",
+		`sshd -D -e`:                                         "",
+		`redis-server --daemonize no`:                        "",
+		`gunicorn -b :80 app`:                                "",
+		`php-fpm`:                                            "",
+		`docker run --rm image -d`:                           "",
+		`tool -d --verbose`:                                  "",
+		`tool --url http://a/?x=1&y=2`:                       "",
+		`tool --password a$b`:                                "",
+		`tool --daemon --foreground`:                         "",
+		`php8.2 artisan queue:work --daemon`:                 "",
+		`fetchmail --nodetach --daemon 300`:                  "",
+		`ssh host "a && b"`:                                  "",
+		`python3 -c "print(1); print(2)"`:                    "",
+		`tool %(program_name)s %(process_num)d %(ENV_DISK)s`: "",
+		`supervisord -n`:                                     "",
+		`tool --exclude=*.tmp`:                               "",
 		// what cannot start
-		`/opt/none/tool`: "/opt/none/tool is not on this machine: install", `gone`: "no program gone on this machine, in /bin:/usr/bin: install it",
-		`plain`: "/usr/bin/plain is not executable: run chmod +x", `/srv/app`: "is a directory", `dos`: "Windows line ends",
-		`nobang`: "add it, or write the interpreter", `lost`: "needs the interpreter /opt/ruby", `lostenv`: "needs the interpreter ruby",
-		`sh dos.sh`: "Windows line ends", `python3 /srv/gone.py`: "/srv/gone.py is not on this machine: install the script",
-		`./own`: "not in directory: write /srv/app/own", `echo "open`: "a quote is not closed: close it", `echo a\`: "ends with a backslash",
-		`"'/bin/cat'"`: "leave out the inner quotes", ``: "the command is empty", `tool “a b”`: "typographic quotes", `tool –v`: "long dash",
+		`/opt/none/tool`:       "/opt/none/tool is not on this machine: install",
+		`gone`:                 "no program gone on this machine, in /bin:/usr/bin: install it",
+		`plain`:                "/usr/bin/plain is not executable: run chmod +x",
+		`/srv/app`:             "is a directory",
+		`dos`:                  "Windows line ends",
+		`nobang`:               "add it, or write the interpreter",
+		`lost`:                 "needs the interpreter /opt/ruby",
+		`lostenv`:              "needs the interpreter ruby",
+		`sh dos.sh`:            "Windows line ends",
+		`python3 /srv/gone.py`: "/srv/gone.py is not on this machine: install the script",
+		`./own`:                "not in directory: write /srv/app/own",
+		`echo "open`:           "a quote is not closed: close it",
+		`echo a\`:              "ends with a backslash",
+		`"'/bin/cat'"`:         "leave out the inner quotes",
+		``:                     "the command is empty",
+		`tool “a b”`:           "typographic quotes",
+		`tool –v`:              "long dash",
 		// comments
-		`sh -c "cat ; exit 1"`: "a ; after a blank begins a comment", `cd /srv ; ./own`: "the command ends before ; ./own",
-		`echo a ; echo b`: "ends before ; echo b", `tool ; python3 app.py`: "ends before ;", `tool ; cat x 2>&1`: "ends before ;",
+		`sh -c "cat ; exit 1"`:  "a ; after a blank begins a comment",
+		`cd /srv ; ./own`:       "the command ends before ; ./own",
+		`echo a ; echo b`:       "ends before ; echo b",
+		`tool ; python3 app.py`: "ends before ;",
+		`tool ; cat x 2>&1`:     "ends before ;",
 		`tool http://a/ #/path`: "the command ends before #/path",
 		// the background
-		`tool &`: "leave it out, the program has to stay in the foreground", `sh -c "tool &"`: "leave out the & at the end",
-		`nginx`: `add -g "daemon off;"`, `/usr/bin/nginx -c /etc/nginx.conf`: "daemon off", `apachectl start`: "apachectl start puts",
-		`redis-server --daemonize yes`: "--daemonize no", `redis-server /etc/redis.conf`: "configuration file of redis-server",
-		`gunicorn -D app`: "gunicorn -D puts", `gunicorn --daemon app`: "gunicorn --daemon puts", `sshd`: "add -D", `docker run -d image`: "docker run -d",
-		`tool --daemon`: "tool --daemon puts", `service cron start`: "write the program of the service itself", `sudo nginx`: "daemon off",
-		`sh -c "cd /srv && sshd"`: "add -D", `supervisord`: "add -n",
+		`tool &`:                            "leave it out, the program has to stay in the foreground",
+		`sh -c "tool &"`:                    "leave out the & at the end",
+		`nginx`:                             `add -g "daemon off;"`,
+		`/usr/bin/nginx -c /etc/nginx.conf`: "daemon off",
+		`apachectl start`:                   "apachectl start puts",
+		`redis-server --daemonize yes`:      "--daemonize no",
+		`redis-server /etc/redis.conf`:      "configuration file of redis-server",
+		`gunicorn -D app`:                   "gunicorn -D puts",
+		`gunicorn --daemon app`:             "gunicorn --daemon puts",
+		`sshd`:                              "add -D",
+		`docker run -d image`:               "docker run -d",
+		`tool --daemon`:                     "tool --daemon puts",
+		`service cron start`:                "write the program of the service itself",
+		`sudo nginx`:                        "daemon off",
+		`sh -c "cd /srv && sshd"`:           "add -D",
+		`supervisord`:                       "add -n",
 		// syntax of shells
-		`tool && cat`: "&& is given to the program", `tool || cat`: "|| is given", `tool | cat`: "| is given", `tool > /tmp/log`: "set stdout_logfile",
-		`tool 2>&1`: "redirect_stderr", `tool $HOME/x`: "write %(ENV_HOME)s", "tool `date`": "is not replaced by its output",
-		`cd /srv; tool`: `write /bin/sh -c "..."`, `cd /srv && tool`: `write /bin/sh -c "..."`, `A=1 tool`: `set environment=A="1"`,
-		`sh -c tool --x`: "only the first word after -c", `tool ~/x`: "~ is not expanded", `nginx -g daemon off;`: `-g "daemon off;"`,
-		`cat /srv/*.log`: "*.log is not expanded", `exec tool`: "exec is a command of shells",
+		`tool && cat`:          "&& is given to the program",
+		`tool || cat`:          "|| is given",
+		`tool | cat`:           "| is given",
+		`tool > /tmp/log`:      "set stdout_logfile",
+		`tool 2>&1`:            "redirect_stderr",
+		`tool $HOME/x`:         "write %(ENV_HOME)s",
+		"tool `date`":          "is not replaced by its output",
+		`cd /srv; tool`:        `write /bin/sh -c "..."`,
+		`cd /srv && tool`:      `write /bin/sh -c "..."`,
+		`A=1 tool`:             `set environment=A="1"`,
+		`sh -c tool --x`:       "only the first word after -c",
+		`tool ~/x`:             "~ is not expanded",
+		`nginx -g daemon off;`: `-g "daemon off;"`,
+		`cat /srv/*.log`:       "*.log is not expanded",
+		`exec tool`:            "exec is a command of shells",
 	}
 	for command, want := range tests {
 		t.Run(command, func(t *testing.T) {
@@ -149,39 +209,66 @@ func TestOptions(t *testing.T) {
 		want       []string
 	}{
 		{"directory", "[program:a]\ncommand=cat\ndirectory=/srv/app ; here", nil},
-		{"directory that is missing", "[program:a]\ncommand=cat\ndirectory=/srv/none", []string{"WARN 3: [program:a] directory: /srv/none is not on this machine"}},
-		{"directory of home", "[program:a]\ncommand=cat\ndirectory=~/none", []string{"~ is not expanded here: write /"}},
+		{"directory that is missing", "[program:a]\ncommand=cat\ndirectory=/srv/none",
+			[]string{"WARN 3: [program:a] directory: /srv/none is not on this machine"}},
+		{"directory of home", "[program:a]\ncommand=cat\ndirectory=~/none",
+			[]string{"~ is not expanded here: write /"}},
 		{"directory in quotes", "[program:a]\ncommand=cat\ndirectory=\"/srv/app\"", []string{"leave them out"}},
 		{"directory of a variable", "[program:a]\ncommand=cat\ndirectory=$DISK/app", []string{"write %(ENV_DISK)s"}},
-		{"directory with a comment", "[program:a]\ncommand=cat\ndirectory=/srv/app;here", []string{";here is taken for a part of the path, as a comment begins after a blank: write /srv/app ;"}},
+		{"directory with a comment", "[program:a]\ncommand=cat\ndirectory=/srv/app;here",
+			[]string{";here is taken for a part of the path, as a comment begins after a blank: write /srv/app ;"}},
 		{"directory that is a file", "[program:a]\ncommand=cat\ndirectory=/srv/app/own", []string{"is a file"}},
-		{"directory of each process", "[program:a]\ncommand=cat\nnumprocs=3\nnumprocs_start=1\ndirectory=%(ENV_DISK)s/%(process_num)s", []string{"/srv/2 is not", "/srv/3 is not"}},
+		{"directory of each process",
+			"[program:a]\ncommand=cat\nnumprocs=3\nnumprocs_start=1\ndirectory=%(ENV_DISK)s/%(process_num)s",
+			[]string{"/srv/2 is not", "/srv/3 is not"}},
 		{"directory of a user", "[program:a]\ncommand=/srv/closed/run\nuser=nobody\ndirectory=/srv/closed",
-			[]string{"user nobody may not execute /srv/closed/run, because of the permissions of /srv/closed", "user nobody may not enter it", "INFO 3: [program:a] user: the program keeps HOME=/root of the daemon: set environment=HOME="}},
-		{"PATH of the program", "[program:a]\ncommand=own\nenvironment=PATH=\"/srv/app\"\n[program:b]\ncommand=cat\nenvironment=PATH=\"/srv/app\"",
+			[]string{"user nobody may not execute /srv/closed/run, because of the permissions of /srv/closed",
+				"user nobody may not enter it",
+				"INFO 3: [program:a] user: the program keeps HOME=/root of the daemon: set environment=HOME="}},
+		{"PATH of the program",
+			"[program:a]\ncommand=own\nenvironment=PATH=\"/srv/app\"\n[program:b]\ncommand=cat\nenvironment=PATH=\"/srv/app\"",
 			[]string{"5: [program:b] command: there is no program cat on this machine, in /srv/app"}},
 		{"PATH of the daemon", "[supervisord]\nenvironment=PATH=/srv/app\n[program:a]\ncommand=own", nil},
-		{"PATH that builds on itself", "[program:a]\ncommand=/bin/cat\nenvironment=PATH=\"/srv/app:$PATH\"", []string{"write %(ENV_PATH)s"}},
-		{"log files", "[program:a]\ncommand=cat\nstdout_logfile=/var/log/a.log#1\nstderr_logfile=/var/log/existing", nil},
-		{"log file with a comment", "[program:a]\ncommand=cat\nstdout_logfile=/var/log/a.log;mine", []string{"write /var/log/a.log ;"}},
+		{"PATH that builds on itself", "[program:a]\ncommand=/bin/cat\nenvironment=PATH=\"/srv/app:$PATH\"",
+			[]string{"write %(ENV_PATH)s"}},
+		{"log files", "[program:a]\ncommand=cat\nstdout_logfile=/var/log/a.log#1\nstderr_logfile=/var/log/existing",
+			nil},
+		{"log file with a comment", "[program:a]\ncommand=cat\nstdout_logfile=/var/log/a.log;mine",
+			[]string{"write /var/log/a.log ;"}},
 		{"log file in quotes", "[program:a]\ncommand=cat\nstderr_logfile=\"/var/log/a.log\"", nil}, // the configuration itself tells
-		{"log file that is a directory", "[program:a]\ncommand=cat\nstdout_logfile=/var/log", []string{"write the name of a file in it"}},
-		{"commands around it", "[program:a]\ncommand=cat\npre_start=cat && cat\npre_stop=nginx -s quit\npost_stop=gone\nstop_command=sh -c \"kill $SUPERVISOR_PID\"\nalive_check=sh dos.sh\ndirectory=/srv/app", []string{
-			"WARN 3: [program:a] pre_start: && is given", "WARN 5: [program:a] post_stop: there is no program gone", "WARN 7: [program:a] alive_check: /srv/app/dos.sh has Windows line ends"}},
-		{"variable of a command around it", "[program:a]\ncommand=cat\nstop_command=cat $SUPERVISOR_PID", []string{`$SUPERVISOR_PID is not expanded, as no shell reads the command: write /bin/sh -c "..."`}},
+		{"log file that is a directory", "[program:a]\ncommand=cat\nstdout_logfile=/var/log",
+			[]string{"write the name of a file in it"}},
+		{"commands around it",
+			"[program:a]\ncommand=cat\npre_start=cat && cat\npre_stop=nginx -s quit\npost_stop=gone\nstop_command=sh -c \"kill $SUPERVISOR_PID\"\nalive_check=sh dos.sh\ndirectory=/srv/app", []string{
+				"WARN 3: [program:a] pre_start: && is given", "WARN 5: [program:a] post_stop: there is no program gone",
+				"WARN 7: [program:a] alive_check: /srv/app/dos.sh has Windows line ends"}},
+		{"variable of a command around it", "[program:a]\ncommand=cat\nstop_command=cat $SUPERVISOR_PID",
+			[]string{`$SUPERVISOR_PID is not expanded, as no shell reads the command: write /bin/sh -c "..."`}},
 		{"checks without a command", "[program:a]\ncommand=cat\nready_check=log:a && b\nalive_check=http://gone/", nil},
-		{"files of variables", "[program:a]\ncommand=cat\nenv_files=/srv/gone, -/srv/lost, here, /var/log/existing\nsecret_env=A:/srv/key", []string{
-			"WARN 3: [program:a] env_files: /srv/gone is not on this machine, and each start fails without it: create it, or write -/srv/gone", "WARN 4: [program:a] secret_env: /srv/key is not"}},
-		{"files of variables for later", "[program:a]\ncommand=cat\nautostart=false\nenv_files=/srv/gone", []string{"INFO 4: [program:a] env_files: /srv/gone is not"}},
-		{"options without effect", "[program-default]\nalive_period=5\n[program:a]\ncommand=cat\nready_timeout=5\nrestart_delay_max=5\n[program:b]\ncommand=cat\nready_check=notify\nready_timeout=5\nalive_timeout=1\nrestart_delay=1\nrestart_delay_max=5", []string{
-			"WARN 5: [program:a] ready_timeout: it has no effect without ready_check: add that, or leave it out", "WARN 6: [program:a] restart_delay_max: it has no effect without restart_delay", "INFO 1:"}},
-		{"defaults", "[program-default]\ndirectory=/srv/none\nenvironment=PATH=/srv/app,A=1\n[program:a]\ncommand=own\nenvironment=A=2\n[program:b]\ncommand=own", []string{
-			"WARN 2: [program-default] directory: /srv/none is not", "INFO 1: [program-default]: Supervisor passes over this section"}},
-		{"Python that keeps its output", "[program:a]\ncommand=python3 /srv/print.py\n[program:b]\ncommand=/srv/run.py\n[program:c]\ncommand=python3 print.py\ndirectory=/srv",
-			[]string{"INFO 2: [program:a] command: Python writes to a log only when 8 KB are full", "INFO 4: [program:b] command: Python", "INFO 6: [program:c] command: Python"}},
-		{"Python that does not", "[program:a]\ncommand=python3 -u /srv/print.py\n[program:b]\ncommand=python3 /srv/flush.py\n[program:c]\ncommand=python3 /srv/print.py\nenvironment=PYTHONUNBUFFERED=1\n" +
-			"[program:d]\ncommand=env PYTHONUNBUFFERED=1 cat\n[program:e]\ncommand=python3 /srv/print.py\nstdout_logfile=NONE\n[program:f]\ncommand=python3 -m print", nil},
-		{"module of Supervisor", "[eventlistener:a]\ncommand=python3 /srv/listen.py\nevents=TICK_5\n[eventlistener:b]\ncommand=/srv/memmon -a 1\nevents=TICK_5\n[eventlistener:c]\ncommand=python3 /srv/listen.py\nevents=TICK_5\nenvironment=PYTHONPATH=/srv/modules",
+		{"files of variables",
+			"[program:a]\ncommand=cat\nenv_files=/srv/gone, -/srv/lost, here, /var/log/existing\nsecret_env=A:/srv/key",
+			[]string{
+				"WARN 3: [program:a] env_files: /srv/gone is not on this machine, and each start fails without it: create it, or write -/srv/gone", "WARN 4: [program:a] secret_env: /srv/key is not"}},
+		{"files of variables for later", "[program:a]\ncommand=cat\nautostart=false\nenv_files=/srv/gone",
+			[]string{"INFO 4: [program:a] env_files: /srv/gone is not"}},
+		{"options without effect",
+			"[program-default]\nalive_period=5\n[program:a]\ncommand=cat\nready_timeout=5\nrestart_delay_max=5\n[program:b]\ncommand=cat\nready_check=notify\nready_timeout=5\nalive_timeout=1\nrestart_delay=1\nrestart_delay_max=5", []string{
+				"WARN 5: [program:a] ready_timeout: it has no effect without ready_check: add that, or leave it out",
+				"WARN 6: [program:a] restart_delay_max: it has no effect without restart_delay", "INFO 1:"}},
+		{"defaults",
+			"[program-default]\ndirectory=/srv/none\nenvironment=PATH=/srv/app,A=1\n[program:a]\ncommand=own\nenvironment=A=2\n[program:b]\ncommand=own", []string{
+				"WARN 2: [program-default] directory: /srv/none is not",
+				"INFO 1: [program-default]: Supervisor passes over this section"}},
+		{"Python that keeps its output",
+			"[program:a]\ncommand=python3 /srv/print.py\n[program:b]\ncommand=/srv/run.py\n[program:c]\ncommand=python3 print.py\ndirectory=/srv",
+			[]string{"INFO 2: [program:a] command: Python writes to a log only when 8 KB are full",
+				"INFO 4: [program:b] command: Python", "INFO 6: [program:c] command: Python"}},
+		{"Python that does not",
+			"[program:a]\ncommand=python3 -u /srv/print.py\n[program:b]\ncommand=python3 /srv/flush.py\n[program:c]\ncommand=python3 /srv/print.py\nenvironment=PYTHONUNBUFFERED=1\n" +
+
+				"[program:d]\ncommand=env PYTHONUNBUFFERED=1 cat\n[program:e]\ncommand=python3 /srv/print.py\nstdout_logfile=NONE\n[program:f]\ncommand=python3 -m print", nil},
+		{"module of Supervisor",
+			"[eventlistener:a]\ncommand=python3 /srv/listen.py\nevents=TICK_5\n[eventlistener:b]\ncommand=/srv/memmon -a 1\nevents=TICK_5\n[eventlistener:c]\ncommand=python3 /srv/listen.py\nevents=TICK_5\nenvironment=PYTHONPATH=/srv/modules",
 			[]string{"WARN 2: [eventlistener:a] command: /srv/listen.py imports the Python module supervisor, which is not on this machine: install it", "WARN 5: [eventlistener:b] command: /srv/memmon imports the Python module superlance"}},
 		{"one that is meant to end", "[program:a]\ncommand=sshd\nautorestart=false\nstartsecs=0", nil},
 	}
@@ -237,7 +324,9 @@ func TestInheritedVariables(t *testing.T) {
 func TestAddress(t *testing.T) {
 	for user, want := range map[string]bool{"": false, "user=root": false, "user=nobody": true} {
 		lines := found(t, machine(nil), "[supervisord]\n"+user+"\n[program:a]\ncommand=cat\naddress=10.0.0.50/24\n")
-		if slices.ContainsFunc(lines, func(line string) bool { return strings.Contains(line, "CAP_NET_ADMIN") }) != want {
+		if slices.ContainsFunc(lines, func(line string) bool {
+			return strings.Contains(line, "CAP_NET_ADMIN")
+		}) != want {
 			t.Errorf("%q: %q", user, lines)
 		}
 	}
@@ -258,7 +347,9 @@ func TestKept(t *testing.T) {
 		{"/usr/lib/other", "keep", "memory_max=1GB", 0},
 	} {
 		lines := found(t, machine(map[string]string{c.library: ""}), fmt.Sprintf(conf, c.leftovers, c.option))
-		lines = slices.DeleteFunc(lines, func(line string) bool { return !strings.Contains(line, "leftovers=keep does not go with ") })
+		lines = slices.DeleteFunc(lines, func(line string) bool {
+			return !strings.Contains(line, "leftovers=keep does not go with ")
+		})
 		if len(lines) != c.want {
 			t.Errorf("%+v: %q", c, lines)
 		}
@@ -277,20 +368,30 @@ func TestControl(t *testing.T) {
 	}{
 		{"no section", socket, nil},
 		{"same socket", socket + "[supervisorctl]\nserverurl=unix:///run/sup.sock", nil},
-		{"other socket", socket + "[supervisorctl]\nserverurl=unix:///run/other.sock", []string{"WARN 4: [supervisorctl] serverurl: supervisorctl calls unix:///run/other.sock, where this daemon does not listen: write serverurl=unix:///run/sup.sock"}},
+		{"other socket", socket + "[supervisorctl]\nserverurl=unix:///run/other.sock",
+			[]string{"WARN 4: [supervisorctl] serverurl: supervisorctl calls unix:///run/other.sock, where this daemon does not listen: write serverurl=unix:///run/sup.sock"}},
 		{"default port", port + "[supervisorctl]", nil},
-		{"without a port", socket + "[supervisorctl]", []string{"without serverurl supervisorctl calls http://localhost:9001"}},
-		{"other port", port + "[supervisorctl]\nserverurl=http://localhost:9002", []string{"write serverurl=http://127.0.0.1:9001"}},
+		{"without a port", socket + "[supervisorctl]",
+			[]string{"without serverurl supervisorctl calls http://localhost:9001"}},
+		{"other port", port + "[supervisorctl]\nserverurl=http://localhost:9002",
+			[]string{"write serverurl=http://127.0.0.1:9001"}},
 		{"this host", strings.Replace(port, "127.0.0.1", "*", 1) + "[supervisorctl]\nserverurl=http://here:9001", nil},
 		{"other host", port + "[supervisorctl]\nserverurl=http://peer.test:9002", nil},
-		{"TLS", port + "[supervisorctl]\nserverurl=https://localhost:9001", []string{"does not speak HTTPS: write serverurl=http://"}},
-		{"no server", "[supervisorctl]\nserverurl=unix:///run/sup.sock", []string{"INFO 2: [supervisorctl] serverurl: supervisorctl cannot reach the daemon"}},
+		{"TLS", port + "[supervisorctl]\nserverurl=https://localhost:9001",
+			[]string{"does not speak HTTPS: write serverurl=http://"}},
+		{"no server", "[supervisorctl]\nserverurl=unix:///run/sup.sock",
+			[]string{"INFO 2: [supervisorctl] serverurl: supervisorctl cannot reach the daemon"}},
 		{"login", port + login + "[supervisorctl]\nusername=joe\npassword=test", nil},
-		{"other user", port + login + "[supervisorctl]\nusername=jim\npassword=test", []string{"WARN 6: [supervisorctl] username: [inet_http_server] has another user: write username=joe"}},
-		{"other password", port + login + "[supervisorctl]\nusername=joe\npassword=tset", []string{"WARN 7: [supervisorctl] password: [inet_http_server] has another password"}},
-		{"no login", port + login + "[supervisorctl]\n", []string{"INFO 5: [supervisorctl]: supervisorctl asks for the password"}},
-		{"socket without a directory", "[unix_http_server]\nfile=/run/none/sock\n", []string{"ERROR 2: [unix_http_server] file: /run/none is not on this machine"}},
-		{"socket in quotes", "[unix_http_server]\nfile=\"/run/sock\"\n", []string{"ERROR 2: [unix_http_server] file: the quotes"}},
+		{"other user", port + login + "[supervisorctl]\nusername=jim\npassword=test",
+			[]string{"WARN 6: [supervisorctl] username: [inet_http_server] has another user: write username=joe"}},
+		{"other password", port + login + "[supervisorctl]\nusername=joe\npassword=tset",
+			[]string{"WARN 7: [supervisorctl] password: [inet_http_server] has another password"}},
+		{"no login", port + login + "[supervisorctl]\n",
+			[]string{"INFO 5: [supervisorctl]: supervisorctl asks for the password"}},
+		{"socket without a directory", "[unix_http_server]\nfile=/run/none/sock\n",
+			[]string{"ERROR 2: [unix_http_server] file: /run/none is not on this machine"}},
+		{"socket in quotes", "[unix_http_server]\nfile=\"/run/sock\"\n",
+			[]string{"ERROR 2: [unix_http_server] file: the quotes"}},
 		{"socket that is a file", "[unix_http_server]\nfile=/etc/quiet.conf\n", []string{"is there and no socket"}},
 	}
 	for _, test := range tests {
@@ -306,11 +407,15 @@ func TestCluster(t *testing.T) {
 		want       []string
 	}{
 		{"alone", loopback, nil},
-		{"nodes of this host", loopback + "supvisors_list=127.0.0.1:9001,<b>localhost:9002,self.test:9003,here:9004", nil},
-		{"other host", loopback + "supvisors_list=<a>here,<b>peer.test", []string{unreached + "peer.test: write port=*:9001"}},
+		{"nodes of this host", loopback + "supvisors_list=127.0.0.1:9001,<b>localhost:9002,self.test:9003,here:9004",
+			nil},
+		{"other host", loopback + "supvisors_list=<a>here,<b>peer.test",
+			[]string{unreached + "peer.test: write port=*:9001"}},
 		{"other address", loopback + "join=192.0.2.7:9001", []string{unreached + "192.0.2.7"}},
-		{"all addresses", strings.Replace(loopback, "127.0.0.1", "*", 1) + "supvisors_list=here,peer.test,slow.test", nil},
-		{"unknown host", strings.Replace(loopback, "127.0.0.1:", "", 1) + "supvisors_list=here,\n peer.test,\n typo.test",
+		{"all addresses", strings.Replace(loopback, "127.0.0.1", "*", 1) + "supvisors_list=here,peer.test,slow.test",
+			nil},
+		{"unknown host", strings.Replace(loopback, "127.0.0.1:", "", 1) +
+			"supvisors_list=here,\n peer.test,\n typo.test",
 			[]string{"WARN 4: [rpcinterface:supvisors] supvisors_list: typo.test does not resolve on this machine: correct the name"}},
 	}
 	for _, test := range tests {

@@ -17,7 +17,8 @@ func (p *program) background() bool {
 	if i := scriptOf(words); i >= 0 {
 		words = lastCommand(words[i].text)
 		if n := len(words); n > 0 && strings.HasSuffix(words[n-1].bare, "&") {
-			return p.warn(p.key, "the shell leaves its last command in the background and ends, so the daemon does not supervise it: leave out the & at the end")
+			return p.warn(p.key,
+				"the shell leaves its last command in the background and ends, so the daemon does not supervise it: leave out the & at the end")
 		}
 	}
 	words = unwrap(words)
@@ -32,7 +33,8 @@ func (p *program) background() bool {
 	if what == "" {
 		return false
 	}
-	return p.warn(p.key, "%s puts the program into the background, where the daemon does not supervise it: %s", what, cure)
+	return p.warn(p.key, "%s puts the program into the background, where the daemon does not supervise it: %s", what,
+		cure)
 }
 
 // leaving returns what puts a program into the background, and the cure; "" when it stays or is not known.
@@ -81,7 +83,9 @@ func (m Machine) leaving(program string, args []string) (what, cure string) {
 	return name + ", unless its own configuration says otherwise,", d.cure
 }
 
-var interpreter = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(php|python|node|ruby|perl|java)[\d.]*$`) })
+var interpreter = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(php|python|node|ruby|perl|java)[\d.]*$`)
+})
 
 // daemonOption returns the option that sends a program into the background which is not in daemons.
 func daemonOption(args []string) string {
@@ -89,7 +93,8 @@ func daemonOption(args []string) string {
 		return ""
 	}
 	for i, arg := range args {
-		if (arg == "--daemon" || arg == "--daemonize") && (i+1 == len(args) || !slices.Contains([]string{"no", "false", "off", "0"}, args[i+1])) {
+		if (arg == "--daemon" || arg == "--daemonize") &&
+			(i+1 == len(args) || !slices.Contains([]string{"no", "false", "off", "0"}, args[i+1])) {
 			return arg
 		}
 	}
@@ -100,7 +105,8 @@ func daemonOption(args []string) string {
 func has(args []string, options string) bool {
 	return slices.ContainsFunc(args, func(arg string) bool {
 		for option := range strings.FieldsSeq(options) {
-			letter := len(option) == 2 && len(arg) <= 4 && strings.HasPrefix(arg, "-") && !strings.HasPrefix(arg, "--") && strings.Contains(arg, option[1:])
+			letter := len(option) == 2 && len(arg) <= 4 && strings.HasPrefix(arg, "-") &&
+				!strings.HasPrefix(arg, "--") && strings.Contains(arg, option[1:])
 			if arg == option || letter || option[0] != '-' && strings.Contains(arg, option) {
 				return true
 			}
@@ -146,11 +152,13 @@ func detached(args []string) string {
 	for i := 1; i < len(args); i++ {
 		arg := args[i]
 		switch {
-		case arg == "--detach" || strings.HasPrefix(arg, "-") && len(arg) <= 4 && strings.Trim(arg[1:], "dit") == "" && strings.Contains(arg, "d"):
+		case arg == "--detach" || strings.HasPrefix(arg, "-") && len(arg) <= 4 && strings.Trim(arg[1:], "dit") == "" &&
+			strings.Contains(arg, "d"):
 			return arg
 		case !strings.HasPrefix(arg, "-"):
 			return ""
-		case strings.Contains(arg, "=") || slices.Contains([]string{"-i", "-t", "-it", "-ti", "--rm", "--init", "--privileged", "-P", "--read-only"}, arg):
+		case strings.Contains(arg, "=") || slices.Contains([]string{"-i", "-t", "-it", "-ti", "--rm", "--init",
+			"--privileged", "-P", "--read-only"}, arg):
 		default:
 			i++ // its value
 		}

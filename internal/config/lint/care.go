@@ -71,8 +71,9 @@ func checkAddress(p *program) {
 		return
 	}
 	if daemon := findAccount(user.Text); daemon != nil && daemon.uid != 0 {
-		p.warn("address", "a daemon that changes from root to user %s loses CAP_NET_ADMIN and CAP_NET_RAW, and cannot add the address: "+
-			"move user from [supervisord] to the programs", user.Text)
+		p.warn("address",
+			"a daemon that changes from root to user %s loses CAP_NET_ADMIN and CAP_NET_RAW, and cannot add the address: "+
+				"move user from [supervisord] to the programs", user.Text)
 	}
 }
 

@@ -31,19 +31,24 @@ func (s *section) certificate() bool {
 	if certPEM == nil || keyPEM == nil {
 		key, file := "certfile", certFile
 		if certPEM != nil {
-			key, file = "keyfile", keyFile
+			key = "keyfile"
+			file = keyFile
 		}
 		if file == "" || !s.lacks(file) {
 			return false // loading the configuration reports it, or the file may exist
 		}
-		return s.fail(key, "%s is not on this machine, and the daemon does not start without it: create it, or correct the path", file)
+		return s.fail(key,
+			"%s is not on this machine, and the daemon does not start without it: create it, or correct the path", file)
 	}
 	cert, err := leaf(certPEM)
 	if err != nil {
-		return s.fail("certfile", "the daemon does not start, as %s has no certificate in PEM form: write the file that begins with BEGIN CERTIFICATE", certFile)
+		return s.fail("certfile",
+			"the daemon does not start, as %s has no certificate in PEM form: write the file that begins with BEGIN CERTIFICATE", certFile)
 	}
 	if _, err := tls.X509KeyPair(certPEM, keyPEM); err != nil {
-		return s.fail("keyfile", "the daemon does not start, as %s is not the key of %s: write the key with which the certificate was made", keyFile, certFile)
+		return s.fail("keyfile",
+			"the daemon does not start, as %s is not the key of %s: write the key with which the certificate was made",
+			keyFile, certFile)
 	}
 	switch left := time.Until(cert.NotAfter); {
 	case left <= 0:
@@ -54,7 +59,8 @@ func (s *section) certificate() bool {
 	if _, authority := s.content("ca_certs"); authority == nil || !s.doc.Has(clusterSection) {
 		return false // no node shows it to another one
 	}
-	if len(cert.ExtKeyUsage)+len(cert.UnknownExtKeyUsage) == 0 || slices.Contains(cert.ExtKeyUsage, x509.ExtKeyUsageAny) {
+	if len(cert.ExtKeyUsage)+len(cert.UnknownExtKeyUsage) == 0 ||
+		slices.Contains(cert.ExtKeyUsage, x509.ExtKeyUsageAny) {
 		return false
 	}
 	lacks := func(usage x509.ExtKeyUsage) bool { return !slices.Contains(cert.ExtKeyUsage, usage) }
@@ -74,7 +80,8 @@ func (s *section) content(key string) (file string, data []byte) {
 	if !ok || v.Text == "" {
 		return "", nil
 	}
-	if file = ini.ExpandUser(v.Text); !filepath.IsAbs(file) {
+	file = ini.ExpandUser(v.Text)
+	if !filepath.IsAbs(file) {
 		file = filepath.Join(s.here, file)
 	}
 	return file, s.read(file, maxFile)

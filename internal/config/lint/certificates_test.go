@@ -27,7 +27,8 @@ func certificate(t *testing.T, until time.Duration, usages ...x509.ExtKeyUsage) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})), string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: secret}))
+	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})),
+		string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: secret}))
 }
 
 func TestCertificates(t *testing.T) {
@@ -46,18 +47,23 @@ func TestCertificates(t *testing.T) {
 		want                  []string
 	}{
 		{"for both", cluster, both, bothKey, nil},
-		{"for servers", cluster, web, webKey, []string{"WARN 3: [inet_http_server] certfile: the other nodes refuse the certificate, as its extended key usage lacks clientAuth: make it"}},
+		{"for servers", cluster, web, webKey,
+			[]string{"WARN 3: [inet_http_server] certfile: the other nodes refuse the certificate, as its extended key usage lacks clientAuth: make it"}},
 		{"for servers, without a cluster", conf, web, webKey, nil},
 		{"expired", conf, old, oldKey, []string{"the certificate expired on "}},
-		{"other key", conf, both, webKey, []string{"ERROR 4: [inet_http_server] keyfile: the daemon does not start, as /etc/key.pem is not the key of /etc/cert.pem"}},
+		{"other key", conf, both, webKey,
+			[]string{"ERROR 4: [inet_http_server] keyfile: the daemon does not start, as /etc/key.pem is not the key of /etc/cert.pem"}},
 		{"ends soon", conf, soon, soonKey, []string{"WARN 3: [inet_http_server] certfile: the certificate expires on " +
 			time.Now().Add(24*time.Hour).Format(time.DateOnly) + ": renew it"}},
-		{"no certificate", conf, webKey, webKey, []string{"ERROR 3: [inet_http_server] certfile: the daemon does not start, as /etc/cert.pem has no certificate"}},
+		{"no certificate", conf, webKey, webKey,
+			[]string{"ERROR 3: [inet_http_server] certfile: the daemon does not start, as /etc/cert.pem has no certificate"}},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			wantEach(t, found(t, machine(map[string]string{"/etc/cert.pem": test.cert, "/etc/key.pem": test.key}), test.conf), test.want...)
+			wantEach(t, found(t, machine(map[string]string{"/etc/cert.pem": test.cert, "/etc/key.pem": test.key}),
+				test.conf), test.want...)
 		})
 	}
-	wantEach(t, found(t, machine(nil), conf), "ERROR 3: [inet_http_server] certfile: /etc/cert.pem is not on this machine")
+	wantEach(t, found(t, machine(nil), conf),
+		"ERROR 3: [inet_http_server] certfile: /etc/cert.pem is not on this machine")
 }

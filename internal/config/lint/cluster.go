@@ -36,9 +36,11 @@ func checkCluster(ctx context.Context, s *source) {
 	other := ""
 	for _, p := range peers {
 		if p.unknown {
-			cluster.warn(p.key, "%s does not resolve on this machine: correct the name, or add it to the DNS or /etc/hosts", p.host)
+			cluster.warn(p.key,
+				"%s does not resolve on this machine: correct the name, or add it to the DNS or /etc/hosts", p.host)
 		}
-		local := isLoopback(p.host) || len(p.addresses) > 0 && !slices.ContainsFunc(p.addresses, func(ip net.IP) bool { return !ip.IsLoopback() })
+		local := isLoopback(p.host) || len(p.addresses) > 0 &&
+			!slices.ContainsFunc(p.addresses, func(ip net.IP) bool { return !ip.IsLoopback() })
 		if !local && !strings.EqualFold(p.host, s.Name) && other == "" {
 			other = p.host
 		}
@@ -48,7 +50,8 @@ func checkCluster(ctx context.Context, s *source) {
 			continue
 		}
 		if isLoopback(e.host) && other != "" {
-			e.warn("port", "only this machine reaches it, but the cluster has other hosts, such as %s: write port=*:%d, or the address of this host",
+			e.warn("port",
+				"only this machine reaches it, but the cluster has other hosts, such as %s: write port=*:%d, or the address of this host",
 				other, e.port)
 		}
 		break // the cluster uses the first one

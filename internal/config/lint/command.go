@@ -26,7 +26,8 @@ func checkCommand(p *program) {
 		}
 		return
 	}
-	for _, check := range []func(*program) bool{(*program).commented, (*program).typography, (*program).shellWord, (*program).shellSyntax, (*program).scriptWords} {
+	for _, check := range []func(*program) bool{(*program).commented, (*program).typography, (*program).shellWord,
+		(*program).shellSyntax, (*program).scriptWords} {
 		if check(p) {
 			return // the rest of the command cannot be judged
 		}
@@ -40,13 +41,16 @@ func checkCommand(p *program) {
 // unclosed says why a command cannot be split into words.
 func (p *program) unclosed(err error) bool {
 	if errors.Is(err, ini.ErrNoEscapedCharacter) {
-		return p.warn(p.key, "the command cannot start, it ends with a backslash that escapes nothing: leave it out, an indented line continues the command")
+		return p.warn(p.key,
+			"the command cannot start, it ends with a backslash that escapes nothing: leave it out, an indented line continues the command")
 	}
 	if sign := p.unclosedBy(p.key); sign != "" {
-		return p.warn(p.key, "the command cannot start, its quote is not closed: a %s after a blank begins a comment, between quotes too, "+
-			"so leave out the blank before it", sign)
+		return p.warn(p.key,
+			"the command cannot start, its quote is not closed: a %s after a blank begins a comment, between quotes too, "+
+				"so leave out the blank before it", sign)
 	}
-	return p.warn(p.key, "the command cannot start, a quote is not closed: close it, or write a backslash before a quote that is part of the text")
+	return p.warn(p.key,
+		"the command cannot start, a quote is not closed: close it, or write a backslash before a quote that is part of the text")
 }
 
 // typography finds characters that an editor or a web page has put in the place of plain ones.
@@ -61,8 +65,9 @@ func (p *program) typography() bool {
 		case first == '–' || first == '—':
 			return p.warn(p.key, "%s begins with a long dash, which is no option: write - or --", w.text)
 		case strings.HasPrefix(w.text, "\n") && !w.quoted():
-			return p.warn(p.key, "a backslash at the end of a line gives the program a line end as part of the next argument: leave it out, "+
-				"an indented line continues the command")
+			return p.warn(p.key,
+				"a backslash at the end of a line gives the program a line end as part of the next argument: leave it out, "+
+					"an indented line continues the command")
 		}
 	}
 	return false
@@ -70,8 +75,23 @@ func (p *program) typography() bool {
 
 // shellWords are commands that only shells have, with the cure.
 var shellWords = map[string]string{
-	"cd": "set directory instead", "export": "set environment instead", "exec": "leave it out", "ulimit": "", "umask": "set umask instead",
-	"source": "", ".": "", "set": "", "unset": "", "eval": "", "trap": "", "alias": "", "if": "", "while": "", "for": "", "until": "", "case": "",
+	"cd":     "set directory instead",
+	"export": "set environment instead",
+	"exec":   "leave it out",
+	"ulimit": "",
+	"umask":  "set umask instead",
+	"source": "",
+	".":      "",
+	"set":    "",
+	"unset":  "",
+	"eval":   "",
+	"trap":   "",
+	"alias":  "",
+	"if":     "",
+	"while":  "",
+	"for":    "",
+	"until":  "",
+	"case":   "",
 }
 
 const inShell = `write /bin/sh -c "..." around the whole`
@@ -81,7 +101,8 @@ func (p *program) shellWord() bool {
 	first := p.words[0]
 	if name, _, ok := strings.Cut(first.bare, "="); ok && isName(name) {
 		_, value, _ := strings.Cut(first.text, "=")
-		return p.warn(p.key, `%s is taken for the program, as no shell reads the command: set environment=%s="%s" instead, or write env before it`,
+		return p.warn(p.key,
+			`%s is taken for the program, as no shell reads the command: set environment=%s="%s" instead, or write env before it`,
 			first.text, name, value)
 	}
 	cure, ok := shellWords[first.bare]
@@ -118,15 +139,19 @@ func (p *program) shellSyntax() bool {
 		switch {
 		case i == script:
 		case op != "" && script >= 0 && i > script:
-			return p.warn(p.key, `the shell reads only the first word after -c, and %s is not in it: write quotes around all that follows -c`, op)
+			return p.warn(p.key,
+				`the shell reads only the first word after -c, and %s is not in it: write quotes around all that follows -c`, op)
 		case op == ";" && path.Base(p.words[0].text) == "nginx":
 			return p.warn(p.key, `nginx takes only the first word after -g for its directive: write -g "daemon off;"`)
 		case op == "&":
-			return p.warn(p.key, "& is given to the program as an argument, as no shell reads the command: leave it out, the program has to stay in the foreground")
+			return p.warn(p.key,
+				"& is given to the program as an argument, as no shell reads the command: leave it out, the program has to stay in the foreground")
 		case op == ">" || op == "<":
-			return p.warn(p.key, "%s redirects nothing, as no shell reads the command: set stdout_logfile or redirect_stderr instead, or %s", w.text, inShell)
+			return p.warn(p.key,
+				"%s redirects nothing, as no shell reads the command: set stdout_logfile or redirect_stderr instead, or %s", w.text, inShell)
 		case op != "":
-			return p.warn(p.key, "%s is given to the program as an argument, as no shell reads the command: %s", op, inShell)
+			return p.warn(p.key, "%s is given to the program as an argument, as no shell reads the command: %s", op,
+				inShell)
 		}
 		if p.expansion(i, script) {
 			return true
@@ -146,20 +171,23 @@ func (p *program) expansion(i, script int) bool {
 	case strings.HasPrefix(name, "SUPERVISOR_"): // only the program and the commands around it have it
 		return p.warn(p.key, "$%s is not expanded, as no shell reads the command: %s", name, inShell)
 	case name != "":
-		return p.warn(p.key, "$%s is not expanded, as no shell reads the command: write %%(ENV_%s)s, or %s", name, name, inShell)
+		return p.warn(p.key, "$%s is not expanded, as no shell reads the command: write %%(ENV_%s)s, or %s", name, name,
+			inShell)
 	}
 	if strings.HasPrefix(w.bare, "~") && (w.bare == "~" || strings.Contains(w.bare, "/")) {
 		return p.warn(p.key, "~ is not expanded, as no shell reads the command: write the path in full")
 	}
 	globs := slices.Contains(literal, path.Base(p.words[0].text)) || i > 0 && p.words[i-1].text == "-jar"
 	if i > 0 && globs && !strings.HasPrefix(w.bare, "-") && strings.ContainsAny(w.bare, "*?") {
-		return p.warn(p.key, "%s is not expanded, as no shell reads the command: write the names in full, or %s", w.text, inShell)
+		return p.warn(p.key, "%s is not expanded, as no shell reads the command: write the names in full, or %s",
+			w.text, inShell)
 	}
 	return false
 }
 
 // readers hand their arguments to a shell, or have a use of their own for what looks like its syntax.
-var readers = []string{"ssh", "autossh", "sshpass", "rsh", "watch", "parallel", "tmux", "screen", "eval", "expr", "test", "["}
+var readers = []string{"ssh", "autossh", "sshpass", "rsh", "watch", "parallel", "tmux", "screen", "eval", "expr",
+	"test", "["}
 
 // literal are programs that take a file name as it is.
 var literal = []string{"cat", "tail", "head", "ls", "rm", "cp", "mv", "chmod", "chown", "touch", "sh", "bash"}
@@ -170,7 +198,9 @@ func (p *program) scriptWords() bool {
 	if i < 0 || i+1 >= len(p.words) || strings.ContainsRune(p.words[i].bare, veil) {
 		return false
 	}
-	return p.warn(p.key, `the shell reads only the first word after -c, which is %s: write quotes around all that follows -c`, p.words[i].text)
+	return p.warn(p.key,
+		`the shell reads only the first word after -c, which is %s: write quotes around all that follows -c`,
+		p.words[i].text)
 }
 
 var shells = []string{"sh", "bash", "dash", "ash", "zsh", "ksh"}
@@ -238,7 +268,8 @@ func variable(text string) string {
 		}
 		name := rest[:n]
 		after := strings.TrimPrefix(rest[n:], "}")
-		element := (i == 0 || strings.IndexByte("/=:", text[i-1]) >= 0) && (after == "" || strings.IndexByte("/:", after[0]) >= 0)
+		element := (i == 0 || strings.IndexByte("/=:", text[i-1]) >= 0) &&
+			(after == "" || strings.IndexByte("/:", after[0]) >= 0)
 		if n > 1 && name == strings.ToUpper(name) || n > 0 && element {
 			return name
 		}
@@ -248,14 +279,16 @@ func variable(text string) string {
 
 // isCode reports whether an option is followed by a text in some language.
 func isCode(option string) bool {
-	return len(option) > 1 && option[0] == '-' && (strings.ContainsAny(option[len(option)-1:], "cer") && option[1] != '-' ||
-		option == "--eval" || option == "--command" || option == "--execute")
+	return len(option) > 1 && option[0] == '-' &&
+		(strings.ContainsAny(option[len(option)-1:], "cer") && option[1] != '-' ||
+			option == "--eval" || option == "--command" || option == "--execute")
 }
 
 // checkEnvironment finds values that refer to $PATH and the like, which are not expanded.
 func checkEnvironment(p *program) {
 	for _, v := range p.environment() {
-		if name := variable(v.Value); name != "" && (name == v.Key || slices.Contains([]string{"PATH", "HOME", "PWD", "USER"}, name)) {
+		if name := variable(v.Value); name != "" &&
+			(name == v.Key || slices.Contains([]string{"PATH", "HOME", "PWD", "USER"}, name)) {
 			p.warn("environment", "$%s in %s is not expanded here: write %%(ENV_%s)s", name, v.Key, name)
 			return
 		}

@@ -56,7 +56,7 @@ func cutOf(line string) (cut, bool) {
 	if rest == "" {
 		return cut{}, false
 	}
-	return cut{v.Text, rest[:1], rest[1:]}, true
+	return cut{kept: v.Text, sign: rest[:1], text: rest[1:]}, true
 }
 
 // unclosedBy returns the sign of a comment that begins between the quotes of a value, "" for none.
@@ -87,8 +87,10 @@ func (p *program) commented() bool {
 		}
 		address := strings.Contains(kept[len(kept)-1], "://") && !strings.ContainsAny(c.text, " \t") && c.text != ""
 		echo := path.Base(kept[0]) == "echo" && strings.HasPrefix(strings.TrimSpace(c.text), "echo ")
-		if c.sign == ";" && (echo || furtherCommand().MatchString(c.text)) || c.sign == "#" && (address || fragment().MatchString(c.text)) {
-			return p.warn(p.key, "the command ends before %s, as a %s after a blank begins a comment: leave out the blank, or put the line into a script",
+		if c.sign == ";" && (echo || furtherCommand().MatchString(c.text)) ||
+			c.sign == "#" && (address || fragment().MatchString(c.text)) {
+			return p.warn(p.key,
+				"the command ends before %s, as a %s after a blank begins a comment: leave out the blank, or put the line into a script",
 				strings.TrimSpace(c.sign+c.text), c.sign)
 		}
 	}

@@ -25,34 +25,42 @@ func checkControl(_ context.Context, s *source) {
 	case len(servers) == 0 && s.hasServer():
 		return // its address is wrong, which loading the configuration reports
 	case len(servers) == 0:
-		ctl.note("serverurl", "supervisorctl cannot reach the daemon, because the configuration has no server: add [unix_http_server] with file=")
+		ctl.note("serverurl",
+			"supervisorctl cannot reach the daemon, because the configuration has no server: add [unix_http_server] with file=")
 		return
 	}
 	missing := ""
 	if !given {
-		where.Text, missing = "http://localhost:9001", "without serverurl "
+		where.Text = "http://localhost:9001"
+		missing = "without serverurl "
 	}
 	e, other := s.reached(where.Text, servers)
 	switch {
 	case other:
 	case e == nil:
-		ctl.warn("serverurl", "%ssupervisorctl calls %s, where this daemon does not listen: write serverurl=%s", missing, where.Text, servers[0].url())
+		ctl.warn("serverurl", "%ssupervisorctl calls %s, where this daemon does not listen: write serverurl=%s",
+			missing, where.Text, servers[0].url())
 	case e.path == "" && strings.HasPrefix(where.Text, "https") != e.isSecure():
-		ctl.warn("serverurl", "[%s] does not speak %s: write serverurl=%s", e.name, strings.ToUpper(strings.SplitN(where.Text, ":", 2)[0]), e.url())
+		ctl.warn("serverurl", "[%s] does not speak %s: write serverurl=%s", e.name,
+			strings.ToUpper(strings.SplitN(where.Text, ":", 2)[0]), e.url())
 	default:
 		ctl.login(e)
 	}
 }
 
 func (s *source) hasServer() bool {
-	return slices.ContainsFunc(s.doc.Sections(), func(name string) bool { return strings.Contains(name, "_http_server") })
+	return slices.ContainsFunc(s.doc.Sections(), func(name string) bool {
+		return strings.Contains(name, "_http_server")
+	})
 }
 
 // reached returns the server that an address leads to; other is true when it is none of this machine, or cannot be read.
 func (s *source) reached(address string, servers []server) (e *server, other bool) {
 	if path, isSocket := strings.CutPrefix(address, "unix://"); isSocket {
 		path, _ = ini.Normalize(path)
-		i := slices.IndexFunc(servers, func(e server) bool { return e.path != "" && resolved(e.path) == resolved(path) })
+		i := slices.IndexFunc(servers, func(e server) bool {
+			return e.path != "" && resolved(e.path) == resolved(path)
+		})
 		if i < 0 {
 			return nil, false
 		}
@@ -91,7 +99,8 @@ func (s *section) login(e *server) bool {
 	case !protected:
 		return false
 	case !given:
-		return s.note("username", "supervisorctl asks for the password, as [%s] has one: write username and password here, where scripts use it",
+		return s.note("username",
+			"supervisorctl asks for the password, as [%s] has one: write username and password here, where scripts use it",
 			e.name)
 	}
 	for _, prefix := range []string{"", "read_only_"} {

@@ -18,7 +18,8 @@ func (p *program) executable() {
 	directory, _ := p.option("directory")
 	switch beside := filepath.Join(directory.Text, name); {
 	case info == nil && !strings.Contains(name, "/"):
-		p.warn(p.key, "there is no program %s on this machine, in %s: install it, or write its path", name, strings.Join(p.searchPath(), ":"))
+		p.warn(p.key, "there is no program %s on this machine, in %s: install it, or write its path", name,
+			strings.Join(p.searchPath(), ":"))
 	case info == nil && !p.lacks(name):
 		// the check may not look there
 	case info == nil && !filepath.IsAbs(name) && p.isFile(beside):
@@ -26,7 +27,8 @@ func (p *program) executable() {
 	case info == nil && isQuoted(name):
 		p.warn(p.key, "there is no program %s: leave out the inner quotes", name)
 	case info == nil && !filepath.IsAbs(name):
-		p.warn(p.key, "there is no %s where the check was started, and a relative path counts from where the daemon is: write the path in full", name)
+		p.warn(p.key,
+			"there is no %s where the check was started, and a relative path counts from where the daemon is: write the path in full", name)
 	case info == nil:
 		p.warn(p.key, "%s is not on this machine: install the program, or correct the path", name)
 	case info.IsDir():
@@ -34,7 +36,8 @@ func (p *program) executable() {
 	case info.Mode()&0o111 == 0:
 		p.warn(p.key, "%s is not executable: run chmod +x %s, or write its interpreter before it", file, file)
 	case p.barred(file) != "":
-		p.warn(p.key, "user %s may not execute %s, because of the permissions of %s: change them, or the user", p.user.name, file, p.barred(file))
+		p.warn(p.key, "user %s may not execute %s, because of the permissions of %s: change them, or the user",
+			p.user.name, file, p.barred(file))
 	case p.script(file) != "":
 		p.warn(p.key, "%s", p.script(file))
 	default:
@@ -89,10 +92,13 @@ func (p *program) script(file string) string {
 	case bytes.HasPrefix(begin, []byte("\xef\xbb\xbf")):
 		return file + " begins with a byte-order mark, so the system does not know its interpreter: save it without one"
 	case !isScript && isText(begin):
-		return file + " is a script without a first line like #!/bin/sh, which the system needs: add it, or write the interpreter before the command"
+		return file +
+
+			" is a script without a first line like #!/bin/sh, which the system needs: add it, or write the interpreter before the command"
 	case !isScript:
 		if loader := p.loader(file); loader != "" && p.lacks(loader) {
-			return file + " was built for another system, as its loader " + loader + " is not on this machine: install the build for this one"
+			return file + " was built for another system, as its loader " + loader +
+				" is not on this machine: install the build for this one"
 		}
 		return ""
 	}
@@ -101,17 +107,21 @@ func (p *program) script(file string) string {
 	case len(words) == 0:
 		return ""
 	case p.lacks(words[0]):
-		return file + " needs the interpreter " + words[0] + ", which is not on this machine: install it, or correct the first line of the script"
+		return file + " needs the interpreter " + words[0] +
+			", which is not on this machine: install it, or correct the first line of the script"
 	case path.Base(words[0]) == "env" && len(words) == 2 && !strings.ContainsAny(words[1], "-="):
 		if found, _ := p.find(words[1]); found == "" {
-			return file + " needs the interpreter " + words[1] + ", which is not in the PATH of the program: install it, or set PATH in environment"
+			return file + " needs the interpreter " + words[1] +
+				", which is not in the PATH of the program: install it, or set PATH in environment"
 		}
 	}
 	return ""
 }
 
 func isText(data []byte) bool {
-	return !bytes.ContainsFunc(data, func(r rune) bool { return r < ' ' && r != '\n' && r != '\t' && r != '\r' || r == '\uFFFD' })
+	return !bytes.ContainsFunc(data, func(r rune) bool {
+		return r < ' ' && r != '\n' && r != '\t' && r != '\r' || r == '\uFFFD'
+	})
 }
 
 // loader returns the loader that an ELF file asks for.

@@ -11,15 +11,19 @@ import (
 
 // Explain takes what the configuration itself says of its errors and warnings, leaves out warnings that are there because of an error, and
 // says the cure of the rest. Supervisor's words stay at the beginning.
-func Explain(doc *ini.Document, here string, m Machine, errors, warnings []config.Problem) (clearErrors, clearWarnings []config.Problem) {
+func Explain(
+	doc *ini.Document, here string, m Machine, errors, warnings []config.Problem,
+) (clearErrors, clearWarnings []config.Problem) {
 	s := newSource(doc, here, m)
 	for _, p := range errors {
-		p.Text, p.Brief = s.explain(p), ""
+		p.Text = s.explain(p)
+		p.Brief = ""
 		clearErrors = append(clearErrors, p)
 	}
 	for _, p := range warnings {
 		if !s.usual(p, errors) {
-			p.Text, p.Brief = s.explain(p), ""
+			p.Text = s.explain(p)
+			p.Brief = ""
 			clearWarnings = append(clearWarnings, p)
 		}
 	}
@@ -32,7 +36,9 @@ func (s *source) usual(p config.Problem, errors []config.Problem) bool {
 	switch {
 	case p.Kind == ini.KindDuplicateProcess && p.Subject == "": // their name is wrong
 		return true
-	case slices.ContainsFunc(errors, func(e config.Problem) bool { return e.Pos == p.Pos && e.Key == p.Key && e.Text == p.Text }):
+	case slices.ContainsFunc(errors, func(e config.Problem) bool {
+		return e.Pos == p.Pos && e.Key == p.Key && e.Text == p.Text
+	}):
 		return true
 	case p.Key == "synchro_options":
 		return !given // the default
@@ -67,7 +73,8 @@ func (s *source) cure(p config.Problem) string {
 	case p.Kind == ini.KindUnknownVariable:
 		return ""
 	case p.Kind == ini.KindUnclosedQuote && sec.unclosedBy(p.Key) != "":
-		return "a " + sec.unclosedBy(p.Key) + " after a blank begins a comment, between quotes too, so leave out the blank before it"
+		return "a " + sec.unclosedBy(p.Key) +
+			" after a blank begins a comment, between quotes too, so leave out the blank before it"
 	case plain && isQuoted(v.Text):
 		return "leave out the quotes, they are taken for a part of the value"
 	case plain && sign != "":

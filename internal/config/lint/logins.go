@@ -21,7 +21,8 @@ func checkLogins(_ context.Context, s *source) {
 		users = true
 		sec := s.section(name)
 		if v, ok := sec.option("password"); ok && v.Text != "" && !strings.HasPrefix(v.Text, "$2") {
-			sec.note("password", "the password of %s can be read here: write the line that supervisorctl passwd makes of it", user)
+			sec.note("password",
+				"the password of %s can be read here: write the line that supervisorctl passwd makes of it", user)
 		}
 	}
 	for _, e := range s.servers() {
@@ -30,7 +31,9 @@ func checkLogins(_ context.Context, s *source) {
 		}
 		v, _ := s.section("supervisord").option("edit_programs")
 		if on, _ := ini.Bool(v.Text); on {
-			s.section("supervisord").report(slog.LevelWarn, "edit_programs", "editing stays off, because [%s] has no login: add username and password, or a section [user:NAME]", e.name)
+			s.section("supervisord").report(slog.LevelWarn, "edit_programs",
+				"editing stays off, because [%s] has no login: add username and password, or a section [user:NAME]",
+				e.name)
 		}
 		if isLoopback(e.host) {
 			continue
@@ -39,7 +42,8 @@ func checkLogins(_ context.Context, s *source) {
 		if ip := net.ParseIP(e.host); ip == nil || ip.IsPrivate() || ip.IsLinkLocalUnicast() { // a firewall may stand in front
 			level = slog.LevelInfo
 		}
-		e.report(level, "port", "every client that reaches this port may do everything: add username and password, or a section [user:NAME]")
+		e.report(level, "port",
+			"every client that reaches this port may do everything: add username and password, or a section [user:NAME]")
 	}
 	s.readable()
 }

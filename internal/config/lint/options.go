@@ -11,19 +11,60 @@ import (
 
 // otherNames maps names that other supervisors, older versions and users have for options of a program.
 var otherNames = map[string]string{
-	"logfile": "stdout_logfile", "log_stdout": "stdout_logfile", "stdout": "stdout_logfile", "log_file": "stdout_logfile", "stdout_log": "stdout_logfile",
-	"log_stderr": "stderr_logfile", "stderr": "stderr_logfile", "stderr_log": "stderr_logfile",
-	"logfile_maxbytes": "stdout_logfile_maxbytes", "logfile_backups": "stdout_logfile_backups", "redirect_stdout": "redirect_stderr",
-	"logfile_mode": "log_mode", "stdout_logfile_mode": "log_mode", "log_chmod": "log_mode",
-	"logfile_owner": "log_owner", "stdout_logfile_owner": "log_owner", "log_chown": "log_owner", "log_user": "log_owner",
-	"cwd": "directory", "chdir": "directory", "workdir": "directory", "working_directory": "directory", "working_dir": "directory",
-	"env": "environment", "cmd": "command", "exec": "command", "username": "user", "retries": "startretries", "restart": "autorestart",
-	"process_num": "numprocs", "instances": "numprocs", "stop_signal": "stopsignal", "killsignal": "stopsignal", "stoptimeout": "stopwaitsecs",
-	"healthcheck": "alive_check", "health_check": "alive_check", "restartpause": "restart_delay", "timezone": "schedule_timezone", "timeout": "time_limit", "max_runtime": "time_limit",
-	"depend": "depends_on", "depends": "depends_on", "dependency": "depends_on", "dependencies": "depends_on", "require": "depends_on", "requires": "depends_on",
-	"needs": "depends_on", "after": "depends_on", "start_after": "depends_on", "wait_for": "depends_on", "dependent_startup": "depends_on",
+	"logfile":                            "stdout_logfile",
+	"log_stdout":                         "stdout_logfile",
+	"stdout":                             "stdout_logfile",
+	"log_file":                           "stdout_logfile",
+	"stdout_log":                         "stdout_logfile",
+	"log_stderr":                         "stderr_logfile",
+	"stderr":                             "stderr_logfile",
+	"stderr_log":                         "stderr_logfile",
+	"logfile_maxbytes":                   "stdout_logfile_maxbytes",
+	"logfile_backups":                    "stdout_logfile_backups",
+	"redirect_stdout":                    "redirect_stderr",
+	"logfile_mode":                       "log_mode",
+	"stdout_logfile_mode":                "log_mode",
+	"log_chmod":                          "log_mode",
+	"logfile_owner":                      "log_owner",
+	"stdout_logfile_owner":               "log_owner",
+	"log_chown":                          "log_owner",
+	"log_user":                           "log_owner",
+	"cwd":                                "directory",
+	"chdir":                              "directory",
+	"workdir":                            "directory",
+	"working_directory":                  "directory",
+	"working_dir":                        "directory",
+	"env":                                "environment",
+	"cmd":                                "command",
+	"exec":                               "command",
+	"username":                           "user",
+	"retries":                            "startretries",
+	"restart":                            "autorestart",
+	"process_num":                        "numprocs",
+	"instances":                          "numprocs",
+	"stop_signal":                        "stopsignal",
+	"killsignal":                         "stopsignal",
+	"stoptimeout":                        "stopwaitsecs",
+	"healthcheck":                        "alive_check",
+	"health_check":                       "alive_check",
+	"restartpause":                       "restart_delay",
+	"timezone":                           "schedule_timezone",
+	"timeout":                            "time_limit",
+	"max_runtime":                        "time_limit",
+	"depend":                             "depends_on",
+	"depends":                            "depends_on",
+	"dependency":                         "depends_on",
+	"dependencies":                       "depends_on",
+	"require":                            "depends_on",
+	"requires":                           "depends_on",
+	"needs":                              "depends_on",
+	"after":                              "depends_on",
+	"start_after":                        "depends_on",
+	"wait_for":                           "depends_on",
+	"dependent_startup":                  "depends_on",
 	"dependent_startup_wait_for":         "depends_on",
-	"restart_signal_when_binary_changed": "restart_on_change_signal", "restart_signal_when_file_changed": "restart_on_change_signal",
+	"restart_signal_when_binary_changed": "restart_on_change_signal",
+	"restart_signal_when_file_changed":   "restart_on_change_signal",
 }
 
 // isProgram reports whether sections of this kind have a command.
@@ -33,12 +74,15 @@ func isProgram(kind string) bool {
 
 // without explains options that a program cannot have.
 var without = map[string]string{
-	"group": "the program has the groups of its user", "gid": "the program has the groups of its user", "groups": "the program has the groups of its user",
+	"group":  "the program has the groups of its user",
+	"gid":    "the program has the groups of its user",
+	"groups": "the program has the groups of its user",
 }
 
 // meant returns the most likely correction of an unknown option, as the end of a sentence; "" for none.
 func meant(section, key string) string {
-	kind, known := config.SectionKind(section), config.KnownOptions()
+	kind := config.SectionKind(section)
+	known := config.KnownOptions()
 	key = strings.ReplaceAll(key, "-", "_")
 	if isProgram(kind) || kind == config.ProgramDefault {
 		if name := otherNames[key]; name != "" {
@@ -69,7 +113,14 @@ func meant(section, key string) string {
 }
 
 // named are the kinds of sections that have a name of their own after a colon.
-var named = map[string]bool{"program": true, "eventlistener": true, "fcgi-program": true, "group": true, "user": true, "notify": true}
+var named = map[string]bool{
+	"program":       true,
+	"eventlistener": true,
+	"fcgi-program":  true,
+	"group":         true,
+	"user":          true,
+	"notify":        true,
+}
 
 // nearest returns the name that a word is a slip of, "" for none.
 func nearest(word string, names []string) string {

@@ -18,9 +18,16 @@ func Passwords(doc *ini.Document, set config.Set) (all []config.Problem) {
 		}
 		pairs, _ := ini.Pairs(v.Text) // the load has reported the error
 		for _, p := range pairs {
-			if p.Value != "" && !strings.Contains(p.Value, "%(ENV_") && (secret.IsPasswordName(p.Key) || secret.HasURLPassword(p.Value)) {
-				all = append(all, config.Problem{Pos: v.Pos, Section: section, Key: "environment",
-					Text: p.Key + " looks like a password, and every node keeps the whole set: put it into a file on the node, and name the file in secret_env"})
+			if p.Value != "" && !strings.Contains(p.Value, "%(ENV_") &&
+				(secret.IsPasswordName(p.Key) || secret.HasURLPassword(p.Value)) {
+				all = append(all, config.Problem{
+					Pos:     v.Pos,
+					Section: section,
+					Key:     "environment",
+					Text: p.Key +
+
+						" looks like a password, and every node keeps the whole set: put it into a file on the node, and name the file in secret_env",
+				})
 			}
 		}
 	}

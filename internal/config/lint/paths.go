@@ -24,7 +24,8 @@ func checkDirectory(p *program) {
 	path, sign := comment(dir.Text)
 	switch part := p.barred(dir.Text); {
 	case p.isDir(dir.Text) && part != "":
-		p.warn("directory", "user %s may not enter it, because of the permissions of %s: change them, or the user", p.user.name, part)
+		p.warn("directory", "user %s may not enter it, because of the permissions of %s: change them, or the user",
+			p.user.name, part)
 	case p.isDir(dir.Text):
 	case isQuoted(dir.Text):
 		p.warn("directory", "the quotes are taken for a part of the path: leave them out")
@@ -33,11 +34,14 @@ func checkDirectory(p *program) {
 	case variable(dir.Text) != "":
 		p.warn("directory", "$%s is not expanded here: write %%(ENV_%s)s", variable(dir.Text), variable(dir.Text))
 	case sign != "":
-		p.warn("directory", "%s is taken for a part of the path, as a comment begins after a blank: write %s %s", dir.Text[len(path):], path, sign)
+		p.warn("directory", "%s is taken for a part of the path, as a comment begins after a blank: write %s %s",
+			dir.Text[len(path):], path, sign)
 	case p.lacks(dir.Text) && p.is("autostart", false):
 		p.note("directory", "%s is not on this machine: create it before the program starts", dir.Text)
 	case p.lacks(dir.Text):
-		p.warn("directory", "%s is not on this machine, and the program cannot run without it: create it, or correct the path", dir.Text)
+		p.warn("directory",
+			"%s is not on this machine, and the program cannot run without it: create it, or correct the path",
+			dir.Text)
 	case p.isFile(dir.Text):
 		p.warn("directory", "%s is a file, and the program cannot run in it: write the directory", dir.Text)
 	}
@@ -91,7 +95,8 @@ func (s *section) logPath(key, written string) {
 		s.warn(key, "%s is a directory: write the name of a file in it", written)
 	case !s.isDir(filepath.Dir(path)) || s.isFile(path):
 	case sign != "":
-		s.warn(key, "%s is taken for a part of the name, as a comment begins after a blank: write %s %s", written[len(text):], text, sign)
+		s.warn(key, "%s is taken for a part of the name, as a comment begins after a blank: write %s %s",
+			written[len(text):], text, sign)
 	case isQuoted(written):
 		s.warn(key, "the quotes are taken for a part of the name: leave them out")
 	}
@@ -112,9 +117,12 @@ func checkSockets(_ context.Context, s *source) {
 		case isQuoted(v.Text):
 			e.fail("file", "the quotes are taken for a part of the path: leave them out")
 		case s.lacks(dir):
-			e.fail("file", "%s is not on this machine, and the daemon does not start without it: create it, or correct the path", dir)
+			e.fail("file",
+				"%s is not on this machine, and the daemon does not start without it: create it, or correct the path",
+				dir)
 		case err == nil && info.Mode()&fs.ModeSocket == 0:
-			e.fail("file", "%s is there and no socket, so the daemon does not start: remove it, or correct the path", e.path)
+			e.fail("file", "%s is there and no socket, so the daemon does not start: remove it, or correct the path",
+				e.path)
 		}
 	}
 }

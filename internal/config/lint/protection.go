@@ -15,7 +15,8 @@ import (
 func checkProtection(p *program) {
 	for _, option := range []string{"protect", "capabilities", "groups", "writable", "readable", "private_tmp"} {
 		v, _ := p.option(option)
-		if on, err := ini.Bool(v.Text); v.Text == "" || err == nil && !on && (option == "protect" || option == "private_tmp") {
+		if on, err := ini.Bool(v.Text); v.Text == "" ||
+			err == nil && !on && (option == "protect" || option == "private_tmp") {
 			continue
 		}
 		if why := p.system().Refusal(option); why != "" {
@@ -174,7 +175,8 @@ func (s *source) system() sandbox.System {
 	system := sandbox.ThisSystem()
 	if user, _ := s.section("supervisord").option("user"); user.Text != "" {
 		if daemon := findAccount(user.Text); daemon != nil && daemon.uid != 0 {
-			system.Root, system.Mounts = false, false
+			system.Root = false
+			system.Mounts = false
 		}
 	}
 	return system

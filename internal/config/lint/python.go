@@ -42,12 +42,15 @@ func (p *program) python() (found python, ok bool) {
 	if len(words) < 2 || !isPython(words[0]) {
 		return found, false
 	}
-	found.interpreter, words = words[0], words[1:]
+	found.interpreter = words[0]
+	words = words[1:]
 	for len(words) > 0 && strings.HasPrefix(words[0], "-") {
-		if flag := words[0]; strings.HasPrefix(flag, "-m") || strings.HasPrefix(flag, "-c") || flag == "-W" || flag == "-X" {
+		if flag := words[0]; strings.HasPrefix(flag, "-m") || strings.HasPrefix(flag, "-c") || flag == "-W" ||
+			flag == "-X" {
 			return found, false
 		}
-		found.flags, words = append(found.flags, words[0]), words[1:]
+		found.flags = append(found.flags, words[0])
+		words = words[1:]
 	}
 	if len(words) == 0 {
 		return found, false
@@ -91,11 +94,15 @@ func checkPython(p *program) {
 	log, _ := p.option("stdout_logfile")
 	unbuffered, _ := p.getenv("PYTHONUNBUFFERED")
 	switch {
-	case config.SectionKind(p.name) == "eventlistener" || slices.Contains([]string{"none", "off"}, strings.ToLower(log.Text)):
+	case config.SectionKind(p.name) == "eventlistener" ||
+		slices.Contains([]string{"none", "off"}, strings.ToLower(log.Text)):
 	case unbuffered != "":
-	case slices.ContainsFunc(run.flags, func(f string) bool { return !strings.HasPrefix(f, "--") && strings.Contains(f, "u") }):
+	case slices.ContainsFunc(run.flags, func(f string) bool {
+		return !strings.HasPrefix(f, "--") && strings.Contains(f, "u")
+	}):
 	case prints().MatchString(text) && !flushes().MatchString(text):
-		p.note("command", `Python writes to a log only when 8 KB are full: set environment=PYTHONUNBUFFERED="1", or run python3 -u`)
+		p.note("command",
+			`Python writes to a log only when 8 KB are full: set environment=PYTHONUNBUFFERED="1", or run python3 -u`)
 	}
 }
 
@@ -107,9 +114,11 @@ func (p *program) module(run python, name string) {
 	const cure = "install it in a folder of its own with pip install --target FOLDER %[1]s, and set environment=PYTHONPATH=\"FOLDER\""
 	switch folder := p.moduleFolder(run, name); folder {
 	case "":
-		p.warn("command", "%[2]s imports the Python module %[1]s, which is not on this machine: "+cure, name, run.script)
+		p.warn("command", "%[2]s imports the Python module %[1]s, which is not on this machine: "+cure, name,
+			run.script)
 	case debianModules:
-		p.note("command", "%[2]s imports the Python module %[1]s of Debian's package: if you replace the package, keep a copy of %[3]s/%[1]s in /usr/local/lib/python3.*/dist-packages", name, run.script, debianModules)
+		p.note("command",
+			"%[2]s imports the Python module %[1]s of Debian's package: if you replace the package, keep a copy of %[3]s/%[1]s in /usr/local/lib/python3.*/dist-packages", name, run.script, debianModules)
 	}
 }
 
@@ -124,7 +133,8 @@ func (p *program) moduleFolder(run python, name string) string {
 	}
 	for _, file := range []string{interpreter, real} {
 		prefix := filepath.Dir(filepath.Dir(file))
-		for _, pattern := range []string{"lib/python3*/site-packages", "lib/python3*/dist-packages", "local/lib/python3*/dist-packages", "versions/*/lib/python3*/site-packages"} {
+		for _, pattern := range []string{"lib/python3*/site-packages", "lib/python3*/dist-packages",
+			"local/lib/python3*/dist-packages", "versions/*/lib/python3*/site-packages"} {
 			folders = append(folders, p.glob(filepath.Join(prefix, pattern))...)
 		}
 	}
@@ -141,6 +151,7 @@ func checkHome(p *program) {
 	user, _, given := config.Lookup(p.doc, p.name, "user")
 	home, set := p.getenv("HOME")
 	if given && !set && p.user != nil && home != "" && p.user.home != "" && p.user.home != home {
-		p.note("user", `the program keeps HOME=%s of the daemon: set environment=HOME="%s",USER="%s" if it needs the home directory of its user`, home, p.user.home, user.Text)
+		p.note("user",
+			`the program keeps HOME=%s of the daemon: set environment=HOME="%s",USER="%s" if it needs the home directory of its user`, home, p.user.home, user.Text)
 	}
 }

@@ -27,7 +27,8 @@ func (s *source) servers() (all []server) {
 			if !ok {
 				continue
 			}
-			e.host, e.port = host, port
+			e.host = host
+			e.port = port
 		case "unix_http_server":
 			v, ok := e.option("file")
 			if !ok || v.Text == "" {

@@ -67,7 +67,8 @@ func (s *source) section(name string) *section { return &section{source: s, name
 
 // option returns an expanded option. ok is false if it is not given or cannot be expanded. Loading the configuration reports the latter.
 func (s *section) option(key string) (v ini.Value, ok bool) {
-	if v, _, ok = config.Lookup(s.doc, s.name, key); !ok {
+	v, _, ok = config.Lookup(s.doc, s.name, key)
+	if !ok {
 		return v, false
 	}
 	text, err := ini.Expand(v.Text, key, s.own, s.vars)
@@ -120,13 +121,15 @@ func (s *section) fail(key, format string, args ...any) bool {
 func (s *section) report(level slog.Level, key, format string, args ...any) bool {
 	v, in, ok := config.Lookup(s.doc, s.name, key)
 	if !ok {
-		v.Pos, key = s.doc.Header(s.name), ""
+		v.Pos = s.doc.Header(s.name)
+		key = ""
 	}
 	text := strings.Join(strings.Fields(fmt.Sprintf(format, args...)), " ") // a value may have several lines
 	if level == slog.LevelWarn && s.awaitsRelease(key) {
-		level, text = slog.LevelInfo, "it is in a release that was not deployed yet"
+		level = slog.LevelInfo
+		text = "it is in a release that was not deployed yet"
 	}
-	f := Finding{config.Problem{Pos: v.Pos, Section: in, Key: key, Text: text}, level}
+	f := Finding{Problem: config.Problem{Pos: v.Pos, Section: in, Key: key, Text: text}, Level: level}
 	if !slices.Contains(s.found, f) { // the processes of a program have the same mistakes
 		s.found = append(s.found, f)
 	}
@@ -142,7 +145,8 @@ func (s *section) awaitsRelease(key string) bool {
 		}
 		path, _ := s.section(name).option("path")
 		link := strings.TrimSuffix(path.Text, "/") + "/current"
-		if _, err := fs.Stat(s.Files, strings.TrimPrefix(filepath.Clean(link), "/")); err != nil && strings.Contains(v.Text, link) {
+		if _, err := fs.Stat(s.Files, strings.TrimPrefix(filepath.Clean(link), "/")); err != nil &&
+			strings.Contains(v.Text, link) {
 			return true
 		}
 	}
@@ -164,11 +168,15 @@ const maxProcesses = 100
 
 // processes adds the processes of a program.
 func (s *source) processes(name string, own ini.Vars, daemon []ini.Pair) {
-	sec := section{s, name, own}
-	first, count := sec.number("numprocs_start", 0), sec.number("numprocs", 1)
+	sec := section{source: s, name: name, own: own}
+	first := sec.number("numprocs_start", 0)
+	count := sec.number("numprocs", 1)
 	own["numprocs"] = count
 	for i := range min(count, maxProcesses) {
-		p := &program{section: section{s, name, ini.Vars{"process_num": first + i}}, env: map[string]string{}}
+		p := &program{
+			section: section{source: s, name: name, own: ini.Vars{"process_num": first + i}},
+			env:     map[string]string{},
+		}
 		for key, value := range own {
 			p.own[key] = value
 		}
@@ -198,7 +206,8 @@ func (p *program) take(key string) {
 
 // getenv returns a variable of the program, and whether the configuration sets it. Otherwise the program inherits it from the daemon.
 func (p *program) getenv(name string) (value string, set bool) {
-	if value, set = p.env[name]; !set {
+	value, set = p.env[name]
+	if !set {
 		value, _ = p.vars["ENV_"+name].(string)
 	}
 	return value, set

@@ -24,10 +24,11 @@ func split(command string) ([]word, error) {
 	if err != nil {
 		return nil, err
 	}
-	bare, expands := fields(command, false), fields(command, true)
+	bare := fields(command, false)
+	expands := fields(command, true)
 	words := make([]word, len(texts))
 	for i, text := range texts {
-		words[i] = word{text, bare[i], expands[i]}
+		words[i] = word{text: text, bare: bare[i], expands: expands[i]}
 	}
 	return words, nil
 }
@@ -39,13 +40,16 @@ func fields(command string, double bool) []string {
 	for _, c := range command {
 		switch {
 		case escaped:
-			c, escaped = veil, false
+			c = veil
+			escaped = false
 		case c == '\\' && quote != '\'':
-			c, escaped = veil, true
+			c = veil
+			escaped = true
 		case quote == 0 && (c == '\'' || c == '"'):
 			c, quote = veil, c
 		case quote != 0 && c == quote:
-			c, quote = veil, 0
+			c = veil
+			quote = 0
 		case quote == '\'' || quote == '"' && (!double || strings.ContainsRune(" \t\r\n", c)):
 			c = veil
 		}

@@ -55,8 +55,10 @@ func (d *Daemon) Loops() Check {
 	}
 	look := func(what string, l Loop) {
 		age := d.age(now, l)
-		if c.Age = max(c.Age, age); age > maxLoop {
-			c.OK, c.Detail = false, fmt.Sprintf("the loop of the %s has not turned for %s", what, age.Round(time.Second))
+		c.Age = max(c.Age, age)
+		if age > maxLoop {
+			c.OK, c.Detail = false, fmt.Sprintf("the loop of the %s has not turned for %s", what,
+				age.Round(time.Second))
 		}
 	}
 	look("process manager", d.Manager)
@@ -87,7 +89,8 @@ func (d *Daemon) collector(now time.Time) Check {
 		c.Detail = "statistics begin with their first reader"
 		return c
 	}
-	c.Age, c.Detail = d.age(now, d.Collector), "statistics are collected"
+	c.Age = d.age(now, d.Collector)
+	c.Detail = "statistics are collected"
 	if c.Age > max(3*status.Period, minCollector) {
 		c.OK, c.Detail = false, fmt.Sprintf("no sample for %s", c.Age.Round(time.Second))
 	}

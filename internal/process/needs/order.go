@@ -27,7 +27,12 @@ type Edge struct {
 
 // New resolves the names of all needs.
 func New(specs []*process.Spec) *Graph {
-	g := &Graph{specs: specs, needs: make([][]Edge, len(specs)), users: make([][]Edge, len(specs)), Unknown: map[int][]process.Need{}}
+	g := &Graph{
+		specs:   specs,
+		needs:   make([][]Edge, len(specs)),
+		users:   make([][]Edge, len(specs)),
+		Unknown: map[int][]process.Need{},
+	}
 	var names map[string][]int
 	for i, s := range specs {
 		for _, need := range s.Needs {
@@ -39,8 +44,8 @@ func New(specs []*process.Spec) *Graph {
 				g.Unknown[i] = append(g.Unknown[i], need)
 			}
 			for _, to := range found {
-				g.needs[i] = append(g.needs[i], Edge{to, need.Exited, need.Along})
-				g.users[to] = append(g.users[to], Edge{i, need.Exited, need.Along})
+				g.needs[i] = append(g.needs[i], Edge{To: to, Exited: need.Exited, Along: need.Along})
+				g.users[to] = append(g.users[to], Edge{To: i, Exited: need.Exited, Along: need.Along})
 			}
 		}
 	}

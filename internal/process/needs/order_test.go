@@ -16,7 +16,13 @@ func graph(t *testing.T, text string) *Graph {
 	for line := range strings.Lines(strings.TrimSpace(text)) {
 		words := strings.Fields(line)
 		ns := process.ParseNamespec(words[0])
-		s := &process.Spec{Group: ns.Group, Name: ns.Process, Program: ns.Process, Autorestart: process.RestartUnexpected, ExitCodes: []int{0}}
+		s := &process.Spec{
+			Group:       ns.Group,
+			Name:        ns.Process,
+			Program:     ns.Process,
+			Autorestart: process.RestartUnexpected,
+			ExitCodes:   []int{0},
+		}
 		for i, word := range words[1:] {
 			if i == 0 && word != "-" {
 				s.Program = word
@@ -47,7 +53,9 @@ func names(g *Graph, list []int) string {
 // indexes returns the processes of these names, in this order.
 func indexes(g *Graph, text string) (list []int) {
 	for _, name := range strings.Fields(text) {
-		list = append(list, slices.IndexFunc(g.specs, func(s *process.Spec) bool { return g.Name(slices.Index(g.specs, s)) == name }))
+		list = append(list, slices.IndexFunc(g.specs, func(s *process.Spec) bool {
+			return g.Name(slices.Index(g.specs, s)) == name
+		}))
 	}
 	return list
 }
@@ -192,7 +200,8 @@ func TestMissing(t *testing.T) {
 	} {
 		m := missing(g, 0, look(t, g, c.now))
 		if m.String() != c.missing || m.Culprit != c.culprit {
-			t.Errorf("%s: waits for %q because of %q, want %q because of %q", c.now, m.String(), m.Culprit, c.missing, c.culprit)
+			t.Errorf("%s: waits for %q because of %q, want %q because of %q", c.now, m.String(), m.Culprit, c.missing,
+				c.culprit)
 		}
 	}
 }
@@ -204,7 +213,8 @@ func TestMissingNames(t *testing.T) {
 	for _, need := range g.Unknown[0] {
 		m.AddUnknown(need)
 	}
-	if got, want := fmt.Sprintf("%s because of %s", &m, m.Culprit), "shop:db (BACKOFF), gone(exited) (unknown) because of gone"; got != want {
+	if got, want := fmt.Sprintf("%s because of %s", &m,
+		m.Culprit), "shop:db (BACKOFF), gone(exited) (unknown) because of gone"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 	if got := m.Names().Names(); !slices.Equal(got, []string{"shop:db", "gone"}) || new(Missing).Names() != "" {

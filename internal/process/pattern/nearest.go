@@ -10,7 +10,8 @@ func Nearest(word string, names []string) string {
 			found = nil
 		}
 		if d <= limit {
-			found, limit = append(found, name), d
+			found = append(found, name)
+			limit = d
 		}
 	}
 	if len(found) != 1 {
@@ -21,7 +22,9 @@ func Nearest(word string, names []string) string {
 
 // distance counts the letters to be inserted, left out, replaced or swapped with their neighbour.
 func distance(a, b string) int {
-	row, last, before := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
+	row := make([]int, len(b)+1)
+	last := make([]int, len(b)+1)
+	before := make([]int, len(b)+1)
 	for j := range row {
 		row[j] = j
 	}

@@ -5,8 +5,18 @@ import "testing"
 func TestNearest(t *testing.T) {
 	names := []string{"status", "start", "stop", "restart", "history", "join-token", "logs", "fg"}
 	for word, want := range map[string]string{
-		"statsu": "status", "histroy": "history", "satrt": "start", "stopp": "stop", "join-tokens": "join-token", "join_token": "join-token",
-		"log": "logs", "stat": "start", "foo": "", "": "", "f": "fg", "stop": "stop",
+		"statsu":      "status",
+		"histroy":     "history",
+		"satrt":       "start",
+		"stopp":       "stop",
+		"join-tokens": "join-token",
+		"join_token":  "join-token",
+		"log":         "logs",
+		"stat":        "start",
+		"foo":         "",
+		"":            "",
+		"f":           "fg",
+		"stop":        "stop",
 	} {
 		if got := Nearest(word, names); got != want {
 			t.Errorf("%q: %q, want %q", word, got, want)

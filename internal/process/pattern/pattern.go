@@ -20,7 +20,9 @@ func Quote(name string) string { return quoter.Replace(name) }
 // beginning stays as it is.
 func Exact(name string) string {
 	quoted := Quote(name)
-	if first := strings.IndexFunc(name, func(r rune) bool { return 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' }); first != 0 || Is(quoted) {
+	if first := strings.IndexFunc(name, func(r rune) bool {
+		return 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9'
+	}); first != 0 || Is(quoted) {
 		return quoted
 	}
 	return "[" + name[:1] + "]" + quoted[1:]

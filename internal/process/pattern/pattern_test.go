@@ -31,9 +31,29 @@ func TestHas(t *testing.T) {
 
 func TestHasAll(t *testing.T) {
 	for patterns, want := range map[string]bool{
-		"": true, "*": true, "shop:*": true, "sh*": true, "s?op:*": true, "*:*": true, "cat shop:*": true, "!cat": true, "* !shopping:web": true,
-		"shop": false, "shop:web": false, "shop:?": false, "shop:w*": false, "shop*:w*": false, `shop:\*`: false, "[odd*": false,
-		"!shop": false, "!shop:web": false, "shop:* !shop:db": false, "* !*-secret": false, "* !sho*": false, "* !s?op:web": false, "shop:* !shop:*": false,
+		"":                true,
+		"*":               true,
+		"shop:*":          true,
+		"sh*":             true,
+		"s?op:*":          true,
+		"*:*":             true,
+		"cat shop:*":      true,
+		"!cat":            true,
+		"* !shopping:web": true,
+		"shop":            false,
+		"shop:web":        false,
+		"shop:?":          false,
+		"shop:w*":         false,
+		"shop*:w*":        false,
+		`shop:\*`:         false,
+		"[odd*":           false,
+		"!shop":           false,
+		"!shop:web":       false,
+		"shop:* !shop:db": false,
+		"* !*-secret":     false,
+		"* !sho*":         false,
+		"* !s?op:web":     false,
+		"shop:* !shop:*":  false,
 	} {
 		if got := List(strings.Fields(patterns)).HasAll("shop"); got != want {
 			t.Errorf("%q: %v", patterns, got)

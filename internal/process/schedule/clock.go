@@ -12,7 +12,7 @@ type Clock struct {
 const least = time.Second
 
 // NewClock returns a clock that is right now.
-func NewClock(now time.Time) Clock { return Clock{now, now.Round(0)} }
+func NewClock(now time.Time) Clock { return Clock{passed: now, wall: now.Round(0)} }
 
 // Set returns by how much the wall clock was set since that was last told, 0 for not at all.
 func (c *Clock) Set(now time.Time) time.Duration { return c.set(now, now.Round(0)) }
@@ -22,6 +22,7 @@ func (c *Clock) set(passed, wall time.Time) time.Duration {
 	if by.Abs() < least {
 		return 0
 	}
-	c.passed, c.wall = passed, wall
+	c.passed = passed
+	c.wall = wall
 	return by
 }

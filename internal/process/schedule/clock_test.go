@@ -10,8 +10,13 @@ func TestClock(t *testing.T) {
 	c := NewClock(begin)
 	passed, wall := begin, begin.Round(0)
 	for _, step := range []struct{ passes, set, told time.Duration }{
-		{time.Hour, 0, 0}, {time.Hour, -time.Hour, -time.Hour}, {time.Minute, 0, 0}, {0, 600 * time.Millisecond, 0}, {0, 600 * time.Millisecond, 1200 * time.Millisecond},
-		{time.Minute, 24 * time.Hour, 24 * time.Hour}, {time.Second, 0, 0},
+		{time.Hour, 0, 0},
+		{time.Hour, -time.Hour, -time.Hour},
+		{time.Minute, 0, 0},
+		{0, 600 * time.Millisecond, 0},
+		{0, 600 * time.Millisecond, 1200 * time.Millisecond},
+		{time.Minute, 24 * time.Hour, 24 * time.Hour},
+		{time.Second, 0, 0},
 	} {
 		passed, wall = passed.Add(step.passes), wall.Add(step.passes+step.set)
 		if by := c.set(passed, wall); by != step.told {

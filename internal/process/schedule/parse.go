@@ -25,7 +25,8 @@ func Parse(text string, zone *time.Location) (*Schedule, error) {
 		if rest, given := strings.CutPrefix(text, prefix); given {
 			name, fields, _ := strings.Cut(rest, " ")
 			var err error
-			if zone, err = Zone(name); err != nil {
+			zone, err = Zone(name)
+			if err != nil {
 				return nil, err
 			}
 			text = strings.TrimSpace(fields)
@@ -121,7 +122,8 @@ func weekdays(field string) string {
 		begin, err := strconv.Atoi(first)
 		for day, name := range []string{"sun", "mon", "tue", "wed", "thu", "fri", "sat"} {
 			if first == name {
-				begin, err = day, nil
+				begin = day
+				err = nil
 			}
 		}
 		every := 1

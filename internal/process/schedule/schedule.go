@@ -40,7 +40,8 @@ func (s *Schedule) Next(after time.Time) time.Time {
 			if fixed && next.Before(end.Add(jump(end))) {
 				return end.In(s.zone)
 			}
-			after, period = end.Add(-time.Second), end
+			after = end.Add(-time.Second)
+			period = end
 		case fixed && !s.isWild && !begin.IsZero() && next.Before(begin.Add(-jump(begin))):
 			after = begin.Add(-jump(begin) - time.Second)
 		default:
