@@ -8,14 +8,17 @@ import (
 	"strings"
 )
 
-// Address is an IP address that the node has while it runs a process.
+// Address is a virtual IP address that a node holds while it runs a process.
 type Address struct {
-	IP        string `json:"ip"` // in its canonical form
-	Bits      int    `json:"bits"`
-	Interface string `json:"interface,omitempty"` // "" for the interface with an address in the same network
+	// IP is the address in canonical form.
+	IP   string `json:"ip"`
+	Bits int    `json:"bits"`
+	// Interface names the network interface. If it is empty, the interface with an address in the same network
+	// is used.
+	Interface string `json:"interface,omitempty"`
 }
 
-// String returns the address as it is written.
+// String returns the address in configuration syntax: IP/BITS or IP/BITS@INTERFACE.
 func (a Address) String() string {
 	return strings.TrimSuffix(fmt.Sprintf("%s/%d@%s", a.IP, a.Bits, a.Interface), "@")
 }
@@ -28,12 +31,12 @@ func IPs(addresses []Address) (ips []string) {
 	return ips
 }
 
-// maxInterfaceName is the limit of Linux, in bytes.
+// maxInterfaceName is the maximum length of a network interface name on Linux, in bytes.
 const maxInterfaceName = 15
 
-// ParseAddresses reads a value of address: IP/BITS or IP/BITS@INTERFACE, several with commas between them.
+// ParseAddresses parses the address option: a comma-separated list of IP/BITS or IP/BITS@INTERFACE.
 func ParseAddresses(text string) (all []Address, err error) {
-	for _, item := range list(strings.ReplaceAll(text, "\n", ",")) {
+	for _, item := range splitList(strings.ReplaceAll(text, "\n", ",")) {
 		a, err := parseAddress(item)
 		if err != nil {
 			return nil, err
@@ -52,7 +55,8 @@ func parseAddress(item string) (Address, error) {
 	switch {
 	case err != nil || p.Bits() == 0 || p.Addr().Is4In6():
 		return Address{},
-			fmt.Errorf("%q is no IP address with a prefix length: write 10.0.0.50/24 or fd00::50/64@eth0, and commas between addresses", item)
+			fmt.Errorf("%q is no IP address with a prefix length: write 10.0.0.50/24 or fd00::50/64@eth0, "+
+				"and commas between addresses", item)
 	case !p.Addr().IsGlobalUnicast():
 		return Address{},
 			fmt.Errorf("%s cannot move between hosts: use a unicast address that is neither loopback nor link-local",
@@ -62,12 +66,14 @@ func parseAddress(item string) (Address, error) {
 			p.Addr(), p.Masked())
 	case named && (name == "" || len(name) > maxInterfaceName || strings.ContainsAny(name, "/:@ \t")):
 		return Address{},
-			fmt.Errorf("%q is no name of an interface: write one such as eth0 after the @, and commas between addresses", name)
+			fmt.Errorf("%q is no name of an interface: write one such as eth0 after the @, "+
+				"and commas between addresses", name)
 	}
 	return Address{IP: p.Addr().String(), Bits: p.Bits(), Interface: name}, nil
 }
 
-// isReserved reports whether an IPv4 address is the first or the last one of its network. Networks of one or two addresses reserve none.
+// isReserved reports whether an IPv4 address is the first or the last one of its network.
+// Networks of one or two addresses reserve none.
 func isReserved(p netip.Prefix) bool {
 	if !p.Addr().Is4() || p.Bits() > 30 {
 		return false

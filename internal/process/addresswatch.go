@@ -10,10 +10,11 @@ import (
 const SpawnErrNoLink SpawnErrKind = "no_link"
 
 type (
-	// LinkMissing answers the effect ClaimAddresses if an address has no working interface.
+	// LinkMissing is the response to the ClaimAddresses effect if an IP address has no working network
+	// interface.
 	LinkMissing struct{ Err string }
-	// LinkReturned reports that the addresses of a process that failed with LinkMissing have interfaces again.
-	// It makes the retry of the FATAL process due.
+	// LinkReturned reports that the network interfaces work again after a start failed with LinkMissing. The
+	// FATAL process is then started again immediately.
 	LinkReturned struct{}
 	// AddressesChecked reports why an address of a running process does not work. Fault is "" if all work.
 	// IsLasting is true if the fault has outlasted a short interruption.
@@ -32,8 +33,9 @@ func (m *Machine) AwaitsLink() bool {
 	return m.m.State == Fatal && m.m.SpawnErrKind == SpawnErrNoLink
 }
 
-// linkMissing fails a start. A process under QUORUM does not retry, because it would keep the lease from other nodes.
-func (s *step) linkMissing(ev LinkMissing) {
+// handleLinkMissing fails a start because a network interface is down. A process with the QUORUM partition
+// policy is not retried, because retrying would keep other nodes from taking its lease.
+func (s *step) handleLinkMissing(ev LinkMissing) {
 	s.releaseAddresses()
 	s.m.Phase = NoPhase
 	s.setSpawnErr(SpawnErrNoLink, ev.Err)
@@ -42,12 +44,13 @@ func (s *step) linkMissing(ev LinkMissing) {
 		s.m.Backoff = max(s.m.Backoff, s.spec.StartRetries)
 	}
 	backOff(s)
-	giveUp(s)
+	giveUpIfExhausted(s)
 }
 
-// addressesChecked makes a process unhealthy while an address does not work. Under QUORUM, a lasting fault restarts the
-// process. If that start fails, the process is FATAL and gives up its lease.
-func (s *step) addressesChecked(ev AddressesChecked) {
+// handleAddressesChecked marks a process unhealthy while one of its IP addresses does not work. With the QUORUM
+// partition policy, a lasting fault restarts the process. If that start fails, the process becomes FATAL and
+// gives up its lease.
+func (s *step) handleAddressesChecked(ev AddressesChecked) {
 	if s.m.Overtime {
 		return
 	}
@@ -67,5 +70,5 @@ func (s *step) addressesChecked(ev AddressesChecked) {
 		s.m.Unhealthy[Addressed] = Unhealthy{Reason: ev.Fault, Since: s.now, IsAddress: true}
 		s.log(slog.LevelWarn, "%s is unhealthy: %s", s.spec.Name, ev.Fault)
 	}
-	s.do(HealthChanged{Info: s.Info()})
+	s.emit(HealthChanged{Info: s.Info()})
 }

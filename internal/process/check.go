@@ -11,24 +11,25 @@ import (
 	"github.com/supvisors/supvisors/internal/secret"
 )
 
-// Check is a question to a program: whether it is ready, or alive.
+// Check describes a readiness or liveness probe (ready_check or alive_check).
 type Check struct {
-	Kind   CheckKind `json:"Kind"`
-	Target string    `json:"Target"` // as it is written, with the scheme in lower case and without "log:"
+	Kind CheckKind `json:"Kind"`
+	// Target is the configured text, with the scheme in lower case and without the prefix "log:".
+	Target string `json:"Target"`
 }
 
-// CheckKind is how a Check is asked.
+// CheckKind selects how a Check probes the program.
 type CheckKind int
 
-// The kinds of checks. Only a program that is asked whether it is ready may answer by CheckNotify and CheckLog.
+// The values of CheckKind. CheckNotify and CheckLog are only valid for ready_check.
 const (
 	NoCheck      CheckKind = 0
-	CheckTCP     CheckKind = 1 // tcp://HOST:PORT: a connection opens
-	CheckUnix    CheckKind = 2 // unix:///PATH: a connection opens
-	CheckHTTP    CheckKind = 3 // http:// or https://: the status is 200 to 399
-	CheckCommand CheckKind = 4 // the exit status is 0
-	CheckNotify  CheckKind = 5 // the program sends READY=1 to NOTIFY_SOCKET
-	CheckLog     CheckKind = 6 // log:REGEX is found in a line of its output
+	CheckTCP     CheckKind = 1 // CheckTCP passes if a connection to tcp://HOST:PORT opens.
+	CheckUnix    CheckKind = 2 // CheckUnix passes if a connection to unix:///PATH opens.
+	CheckHTTP    CheckKind = 3 // CheckHTTP passes if the HTTP or HTTPS status is 200 to 399.
+	CheckCommand CheckKind = 4 // CheckCommand passes if the command exits with status 0.
+	CheckNotify  CheckKind = 5 // CheckNotify passes when the program sends READY=1 to NOTIFY_SOCKET.
+	CheckLog     CheckKind = 6 // CheckLog passes when an output line matches log:REGEX.
 )
 
 const (
@@ -48,7 +49,7 @@ func (c Check) String() string {
 	return secret.RedactURLs(secret.RedactIndented(c.Target))
 }
 
-// ParseCheck reads a value of ready_check. An empty one is no check.
+// ParseCheck parses the ready_check option. An empty value means no check.
 func ParseCheck(s string) (Check, error) {
 	scheme, rest, isURL := strings.Cut(s, "://")
 	switch {
@@ -70,7 +71,8 @@ func ParseCheck(s string) (Check, error) {
 	c := Check{Target: scheme + "://" + rest}
 	if strings.ContainsAny(rest, " \t\r\n") && scheme != "unix" {
 		return c,
-			fmt.Errorf("%q is an address with something after it: what needs more than an address is a command, such as curl", s)
+			fmt.Errorf("%q is an address with something after it: what needs more than an address is a command, "+
+				"such as curl", s)
 	}
 	switch scheme {
 	case "tcp":
@@ -97,8 +99,8 @@ func ParseCheck(s string) (Check, error) {
 // isAddress reports whether a text is HOST:PORT.
 func isAddress(s string) bool {
 	host, port, err := net.SplitHostPort(s)
-	n, bad := strconv.ParseUint(port, 10, 16)
-	return err == nil && bad == nil && n > 0 && !strings.ContainsAny(host, " \t\r\n/")
+	n, parseErr := strconv.ParseUint(port, 10, 16)
+	return err == nil && parseErr == nil && n > 0 && !strings.ContainsAny(host, " \t\r\n/")
 }
 
 func parseLogCheck(expr string) (Check, error) {
@@ -110,7 +112,8 @@ func parseLogCheck(expr string) (Check, error) {
 	return c, err
 }
 
-// ParseAliveCheck reads a value of alive_check: a program that hangs does not say so by itself.
+// ParseAliveCheck parses the alive_check option. It rejects notify and log checks, because a program that hangs
+// cannot report its own failure.
 func ParseAliveCheck(s string) (Check, error) {
 	c, err := ParseCheck(s)
 	if err == nil && (c.Kind == CheckNotify || c.Kind == CheckLog) {

@@ -9,7 +9,7 @@ func addressed(s *Spec) { s.Addresses = []Address{{IP: "10.0.0.50", Bits: 24}} }
 
 var inUse = AddressesClaimed{Err: "no", InUse: "10.0.0.50, in use by x"}
 
-// TestClaims compares the order of claims, releases and states after a road.
+// TestClaims checks the order of address claims, releases and state changes for several event sequences.
 func TestClaims(t *testing.T) {
 	running := []any{DoStart{}, AddressesClaimed{}, ChildSpawned{12}, time.Second, TimerFired{}}
 	waiting := []any{DoStart{Moved: true}, inUse}

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// A job under QUORUM belongs to the cluster. Every node follows its schedule, but only the chosen node starts the runs.
-// With catch_up, every node also remembers the latest time that has come until the cluster has finished that run, so
-// whichever node is chosen next can make up for it.
+// A scheduled job with the QUORUM partition policy belongs to the whole cluster. Every node follows the
+// schedule, but only the chosen node starts the runs. With catch_up, every node also remembers the latest due
+// time until the cluster has finished that run, so that the next chosen node can make up for a missed run.
 
-// ClusterJob is what the cluster knows of a job under QUORUM.
+// ClusterJob is the cluster-wide state of a scheduled job with the QUORUM partition policy.
 type ClusterJob struct {
 	// LastDue is the scheduled time of the last finished run, in seconds since the Epoch, or 0.
 	LastDue int64
@@ -19,7 +19,7 @@ type ClusterJob struct {
 	Request int64
 }
 
-// followClusterJob applies to the schedule what has happened to the job on other nodes.
+// followClusterJob updates the local schedule with the stops, starts and runs of the job on other nodes.
 func (s *step) followClusterJob() {
 	job, followed := s.ownership.Job, s.followedJob
 	s.followedJob = job
@@ -30,9 +30,10 @@ func (s *step) followClusterJob() {
 		s.m.RunWaits = false
 		s.log(slog.LevelInfo, "the schedule of '%s' has ended in the whole cluster until it is started", s.spec.Name)
 	case !job.Stopped && job.Request != 0 && job.Request != followed.Request && !s.m.Disabled:
-		s.beginSchedule()
+		s.startSchedule()
 	}
-	// Each daemon begins an interval at its own start, so the nodes continue from the last run instead.
+	// Each daemon counts an interval from its own start. To keep the nodes in step, count from the last run
+	// instead.
 	isNewRun := job.LastDue != 0 && job.LastDue != followed.LastDue && job.LastDue != s.m.Due
 	if isNewRun && s.m.NextRun.After(s.now) && s.plan.Interval() > 0 {
 		s.m.NextRun = s.runAfter(time.Unix(min(job.LastDue, s.now.Unix()), 0))
@@ -42,7 +43,7 @@ func (s *step) followClusterJob() {
 	}
 }
 
-// runClusterJob handles a time of the schedule that has come. NextRun is already the time after now.
+// runClusterJob handles a due run of a cluster-wide job. The caller has already advanced NextRun.
 func (s *step) runClusterJob(due time.Time) {
 	isLate := s.now.Round(0).Sub(due) >= time.Second
 	latest := s.latestDue(due).Unix()
@@ -54,9 +55,10 @@ func (s *step) runClusterJob(due time.Time) {
 		s.m.PendingRun = latest
 	}
 	switch {
-	case s.m.Phase == AwaitLease && s.m.Due != 0: // The start that waits stands for the latest time.
+	// A start that is still waiting for its lease takes over the latest due time.
+	case s.m.Phase == AwaitLease && s.m.Due != 0:
 		s.m.Due = latest
-		s.do(ClaimLease{})
+		s.emit(ClaimLease{})
 	case isLate && s.m.PendingRun == latest:
 		// A daemon that has just started does not know yet whether the run was missed, or which node is chosen.
 	case isChosen:
@@ -73,8 +75,8 @@ func (s *step) isFinished(due int64) bool {
 	return due < last+max(1, int64(s.plan.Interval()/time.Second))
 }
 
-// latestDue returns the last time of the schedule that has come, given an earlier or equal one. All nodes name a missed
-// run by that time, however long each of them was down.
+// latestDue returns the most recent scheduled time that is not in the future, searching from due. All nodes
+// identify a missed run by that time, however long each node was down.
 func (s *step) latestDue(due time.Time) time.Time {
 	if interval := s.plan.Interval(); interval > 0 {
 		return s.m.NextRun.Add(-interval)

@@ -6,12 +6,12 @@ import (
 	"time"
 )
 
-// dayTime is how Supervisor writes a time.
-const dayTime = "Jan 02 03:04 PM"
+// supervisorTimeLayout is the time format of Supervisor's status output.
+const supervisorTimeLayout = "Jan 02 03:04 PM"
 
-// Description returns the free text of getProcessInfo and supervisorctl status: "pid 12, uptime 0:00:05", the reason of a
-// start that went wrong, or when the process stopped or runs next, in the time zone loc. Like Supervisor it counts whole seconds of the
-// wall clock, so that it agrees with the fields start and now.
+// Description returns the description shown by getProcessInfo and supervisorctl status: "pid 12, uptime
+// 0:00:05", the reason for a failed start, or the time of the last stop or next run in the time zone loc. Like
+// Supervisor, it counts whole wall-clock seconds, so that the uptime agrees with the fields "start" and "now".
 func (i *Info) Description(now time.Time, loc *time.Location) string {
 	switch i.State {
 	case Running:
@@ -30,14 +30,14 @@ func (i *Info) Description(now time.Time, loc *time.Location) string {
 			return "left by a daemon that was killed"
 		}
 	case Fatal, Backoff:
-		why := i.SpawnErr
-		if why == "" {
-			why = fmt.Sprintf(`unknown error (try "tail %s")`, i.Name)
+		reason := i.SpawnErr
+		if reason == "" {
+			reason = fmt.Sprintf(`unknown error (try "tail %s")`, i.Name)
 		}
 		if i.State == Fatal && !i.NextRun.IsZero() {
-			why += ", " + i.nextRun(loc)
+			reason += ", " + i.nextRun(loc)
 		}
-		return why
+		return reason
 	case Stopped, Exited:
 		if !i.NextRun.IsZero() {
 			return i.nextRun(loc)
@@ -45,13 +45,13 @@ func (i *Info) Description(now time.Time, loc *time.Location) string {
 		if i.Start.IsZero() {
 			return "Not started"
 		}
-		return i.Stop.In(loc).Format(dayTime)
+		return i.Stop.In(loc).Format(supervisorTimeLayout)
 	}
 	return ""
 }
 
 func (i *Info) nextRun(loc *time.Location) string {
-	text := "next run " + i.NextRun.In(loc).Format(dayTime)
+	text := "next run " + i.NextRun.In(loc).Format(supervisorTimeLayout)
 	if i.RunsOn != "" {
 		text += " on " + i.RunsOn
 	}

@@ -9,52 +9,56 @@ import (
 // LevelCritical is Supervisor's log level CRIT.
 const LevelCritical = slog.Level(12)
 
-// Effect is what the owner of a Machine has to do after a step, in order.
+// Effect is an action that Machine.Step returns. The owner of the Machine must execute the effects in order.
 type Effect interface{ effect() }
 
 type (
-	// Spawn asks for a child. The answer, ChildSpawned or ChildNotSpawned, is the next event of the machine. Asked tells whether the start was requested.
-	// Otherwise it is an automatic restart.
+	// Spawn requests a new child process. The next event must be the response, ChildSpawned or ChildNotSpawned.
+	// Asked is true for a requested start, and false for an automatic restart.
 	Spawn struct{ Asked bool }
-	// CheckNeeds asks whether all is there that the process needs. The answer is NeedsChecked, and another one whenever it changes, until nothing
-	// is missing or the process does not wait any more.
+	// CheckNeeds requests the status of the dependencies of the process. The owner responds with NeedsChecked,
+	// and repeats that event on every change until all dependencies are satisfied or the process stops waiting.
 	CheckNeeds struct{}
-	// StartNeeds has what the process needs started, as far as it does not run.
+	// StartNeeds requests a start of all dependencies of the process that are not running.
 	StartNeeds struct{}
-	// ClaimLease asks for the right to run the process on this node. The answer is LeaseChecked.
+	// ClaimLease requests the exclusive right to run the process on this node. The response is LeaseChecked.
 	ClaimLease struct{}
-	// ClaimAddresses asks for IP addresses on this node. The answer is AddressesClaimed, unless ReleaseAddresses comes first.
+	// ClaimAddresses requests that IP addresses be assigned to this node. The response is AddressesClaimed,
+	// unless ReleaseAddresses cancels the request first.
 	ClaimAddresses struct{ Addresses []Address }
-	// ReleaseAddresses gives up the claim. The addresses must be gone before the next effect.
+	// ReleaseAddresses removes the claimed IP addresses. The removal must finish before the next effect is
+	// executed.
 	ReleaseAddresses struct{}
-	// RunHook has a command run; its end is HookEnded. Status and Expected are about the end of the child, for PostStop: the exit code, or 128 and
-	// the number of the signal.
+	// RunHook runs a hook command. The response is HookEnded. For PostStop, Status is the exit code of the
+	// child, or 128 plus the signal number, and Expected says whether that exit was expected.
 	RunHook struct {
 		Hook     Hook
 		Status   int
 		Expected bool
 	}
-	// KillHook ends a command, which is then told as one that has failed.
+	// KillHook kills a running hook command, which is then reported as failed.
 	KillHook struct{ Hook Hook }
 	// Kill sends a signal to the child, or to its process group.
 	Kill struct {
 		Signal syscall.Signal
 		Group  bool
-		Wake   bool // a suspended process must go on to see it
+		Wake   bool // Wake also resumes a suspended process, so that it receives the signal.
 	}
-	// SetTimer replaces the one timer: TimerFired is wanted at this moment, never when it is zero.
+	// SetTimer replaces the machine's only timer. The owner sends TimerFired at the time At. A zero At cancels
+	// the timer.
 	SetTimer struct{ At time.Time }
 	// Changed announces a new state.
 	Changed struct{ Change Change }
-	// HealthChanged announces that a RUNNING process is unhealthy, for another reason than before, or healthy again.
+	// HealthChanged announces that a RUNNING process became unhealthy, is unhealthy for a new reason, or has
+	// recovered.
 	HealthChanged struct{ Info Info }
-	// Crashed tells that the child has ended unexpectedly. It follows the change.
+	// Crashed reports that the child exited unexpectedly. It follows the Changed effect for that exit.
 	Crashed struct {
-		Info   Info // after it
+		Info   Info // Info is the status after the exit.
 		PID    int
 		Status syscall.WaitStatus
 	}
-	// Log is a line for the activity log, in Supervisor's words.
+	// Log writes a line to the daemon's activity log. Lines that Supervisor also logs use Supervisor's wording.
 	Log struct {
 		Level slog.Level
 		Text  string

@@ -7,125 +7,141 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 )
 
-// Event is something that happens to a process: a request, news of its child, the timer, or a changed setting.
+// Event is an input of a Machine: a request, a report about the child process, the timer, or a changed setting.
 type Event interface{ kind() kind }
 
 type (
-	// DoStart is the wish of a user or of the cluster to start the process. One that is being stopped is started after
-	// that. With Needed, it is wanted for another one that is started.
+	// DoStart is a start request from a user or the cluster. A process that is STOPPING is started after it has
+	// stopped. Needed is true if the process is only started as a dependency of another process.
 	DoStart struct {
 		For    Cause `json:"for,omitzero"`
 		Needed bool  `json:"needed,omitempty"`
-		Moved  bool  `json:"moved,omitempty"` // from a lost node, which may still have its addresses
+		// Moved is true for a failover from a lost node, which may still hold the IP addresses of the process.
+		Moved bool `json:"moved,omitempty"`
 	}
-	// DoAutoStart is the start of the daemon: it starts a process that was never started and is not held back.
+	// DoAutoStart is sent when the daemon starts. It starts a process that was never started, if starts are
+	// allowed.
 	DoAutoStart struct{}
-	// DoSchedule has the process run by its schedule from now on, if it has one. Due is when a daemon before this one would have run it next, or zero if
-	// that is unknown.
+	// DoSchedule activates the schedule of the process, if it has one. Due is the next run that the previous
+	// daemon had planned, or zero if that is unknown.
 	DoSchedule struct{ Due time.Time }
-	// PlanSchedule shows the next run before the daemon has started: nothing runs by the schedule until DoSchedule, or a start.
+	// PlanSchedule computes the next run for display while the daemon is still starting. No run starts until
+	// DoSchedule or DoStart activates the schedule.
 	PlanSchedule struct{ Due time.Time }
-	// DoRun is the wish of the schedule to start the process. It comes from the machine itself, or for a run that a lost node has not finished. Due is its Unix time.
+	// DoRun starts a scheduled run. The machine generates this event itself; the cluster also sends it to
+	// repeat a run that a lost node did not finish. Due is the scheduled time in Unix seconds.
 	DoRun struct{ Due int64 }
-	// ClockSet tells that the wall clock was set, by how much; back if that is negative.
+	// ClockSet reports that the wall clock jumped. By is negative if the clock was set back.
 	ClockSet struct{ By time.Duration }
-	// DoStop is the wish to stop the process. With Hold, it is not signalled before UsersStopped: its dependents are stopped first.
+	// DoStop is a stop request. If Hold is true, the child is not signalled until UsersStopped reports that the
+	// dependent processes have stopped.
 	DoStop struct {
 		Hold bool
 		For  Cause
 		// KeepSchedule limits the stop of a job to its current run.
 		KeepSchedule bool
 	}
-	// DoRestart has the process stop and be started again, for this reason. One that has no child is left alone.
+	// DoRestart stops the process and starts it again, for the reason in Why. It is ignored if there is no
+	// child.
 	DoRestart struct {
 		Why  string
-		Hold bool // see DoStop.Hold
+		Hold bool // Hold waits for dependent processes to stop first, as in DoStop.
 		By   caller.Caller
-		Kind caller.ReasonKind // classifies Why; the default is ReasonOther, which does not count as a restart
+		// Kind classifies Why. The default is ReasonOther, which does not count as an automatic restart.
+		Kind caller.ReasonKind
 	}
 	// DoGiveUp ends the attempts to start a process in BACKOFF, when the daemon shuts down.
 	DoGiveUp struct{}
-	// DoFail tells that a start was asked for which cannot even be tried, for this reason: a process that is down becomes FATAL
-	// (Supvisors' start_args of a program that is not there).
+	// DoFail makes a stopped process FATAL because a requested start cannot even be attempted. An example is a
+	// call of Supvisors' start_args for a program whose executable is missing.
 	DoFail struct{ Reason string }
-	// DoSignal is the wish to send the child a signal that is not meant to stop it.
+	// DoSignal is a request to send the child a signal without stopping the process.
 	DoSignal struct{ Signal syscall.Signal }
 
-	// ChildSpawned answers the effect Spawn: the child runs.
+	// ChildSpawned is the response to the Spawn effect if the child process was created.
 	ChildSpawned struct{ PID int }
-	// ChildSpawnedLate replaces ChildSpawned if the files of the start were slow. The run counts from At.
+	// ChildSpawnedLate replaces ChildSpawned if slow file I/O delayed the spawn. At becomes the start time of
+	// the process.
 	ChildSpawnedLate struct {
 		PID int
 		At  time.Time
 	}
-	// ChildNotSpawned answers the effect Spawn: there is no child, for this reason (in Supervisor's words).
+	// ChildNotSpawned is the response to the Spawn effect if the spawn failed. Reason uses Supervisor's
+	// wording.
 	ChildNotSpawned struct{ Reason string }
-	// ChildExited tells that the child was reaped.
+	// ChildExited reports that the child process has exited and was reaped.
 	ChildExited struct {
 		Status syscall.WaitStatus
-		Why    string // it never became its program; "" when it did, or if that is unknown
+		// Why explains why exec failed. It is empty if exec succeeded or the result is unknown.
+		Why string
 		// Ago is the time since the child was reaped.
 		Ago time.Duration
 	}
-	// SignalRefused tells that the kernel refused the signal of the effect Kill, for another reason than that the child has
-	// just gone.
+	// SignalRefused reports that the kernel rejected the signal of a Kill effect. It is not sent if the child
+	// had merely exited.
 	SignalRefused struct{ Reason string }
 
-	// NeedsChecked answers the effect CheckNeeds: what is missing, "db (BACKOFF)", or "" when nothing is. Culprit is what will not get there by
-	// itself, "" for nothing.
+	// NeedsChecked is the response to the CheckNeeds effect. Missing lists the unsatisfied dependencies, as in
+	// "db (BACKOFF)", and is empty if there are none. Culprit names a dependency that will not become ready
+	// without user action, if there is one.
 	NeedsChecked struct {
 		Missing, Culprit string
-		Names            NameList // the dependencies that Missing lists
+		Names            NameList // Names holds the names of the dependencies in Missing.
 	}
-	// LeaseChecked answers the effect ClaimLease, and comes again when the answer changes. The zero value lets the process run. Missing is what it has to
-	// wait for, and Culprit is set if that may take long. Refusal says why it must not run here.
+	// LeaseChecked is the response to the ClaimLease effect, and is sent again whenever the lease status
+	// changes. The zero value lets the process run. Missing says what the process must wait for, and Culprit is
+	// set if the wait may be long. Refusal says why the process must not run on this node.
 	LeaseChecked struct {
 		Missing, Culprit, Refusal string
-		Kind                      WaitKind // classifies Missing; the default is WaitForLease
+		Kind                      WaitKind // Kind classifies Missing. The default is WaitForLease.
 		// CheckFailure says why the takeover_check has failed. The other fields are then empty.
 		CheckFailure string
 	}
-	// AddressesClaimed answers the effect ClaimAddresses. Err is "" if the node has all addresses. If another host has one, InUse names both:
-	// "10.0.0.50, in use by 52:54:00:12:34:56".
+	// AddressesClaimed is the response to the ClaimAddresses effect. Err is empty if the node holds all
+	// addresses. If another host uses an address, InUse names the address and the host: "10.0.0.50, in use by
+	// 52:54:00:12:34:56".
 	AddressesClaimed struct{ Err, InUse string }
 	// UsersStopped reports that the dependents of the process have stopped.
 	UsersStopped struct{}
-	// HookEnded tells that the command of the effect RunHook has ended; Err is "" when it has done its work.
+	// HookEnded reports that the command of a RunHook effect has exited. Err is empty if the command succeeded.
 	HookEnded struct {
 		Hook Hook
 		Err  string
 	}
-	// ReadyChecked is an answer to the ready check; Err is "" when the process is ready.
+	// ReadyChecked reports the result of the ready check. Err is empty if the process is ready.
 	ReadyChecked struct{ Err string }
-	// NotAlive tells that the process has failed its alive check too often, or has been silent for longer than watchdog_secs.
+	// NotAlive reports that the process failed its alive check too often, or sent no watchdog message within
+	// watchdog_secs.
 	NotAlive struct {
 		Sign Sign
 		Why  string
 	}
-	// Alive tells that the process shows this sign of life.
+	// Alive reports that the process passed the health check identified by Sign.
 	Alive struct{ Sign Sign }
 
-	// TimerFired tells that the time of the last SetTimer has come. One that comes too early, or late, is harmless.
+	// TimerFired reports that the time of the last SetTimer effect has come. An early or late event is
+	// harmless.
 	TimerFired struct{}
 
 	// SetDisabled forbids or allows starts (Supvisors' disable and enable).
 	SetDisabled struct{ On bool }
 	// SetHeld forbids or allows starts while the daemon shuts down.
 	SetHeld struct{ On bool }
-	// ExpectStart says whether the owner of the machine will start the process, or one that replaces it, after a stop.
-	// It only sets Info.Again. The next start clears it, and it is not saved.
+	// ExpectStart says whether the owner of the machine plans to start the process, or its replacement, after a
+	// stop. The flag only affects Info.Again. The next start clears the flag, and snapshots do not include it.
 	ExpectStart struct{ On bool }
 	// SetExtraArgs replaces the arguments that are added to the command line (Supvisors' start_args).
 	SetExtraArgs struct{ Args string }
-	// SetStatus is what the process says of itself (STATUS= of sd_notify).
+	// SetStatus stores the status text that the program reports through sd_notify (STATUS=).
 	SetStatus struct{ Text string }
-	// ExtendTime is the wish of the process for more time, from now on: to get ready, to run, or to stop (EXTEND_TIMEOUT_USEC= of sd_notify).
+	// ExtendTime extends the current start, run or stop timeout to at least By from now. The program requests
+	// this through sd_notify (EXTEND_TIMEOUT_USEC=).
 	ExtendTime struct{ By time.Duration }
-	// SetSpec replaces the configuration; what is under way goes on with the new values.
+	// SetSpec replaces the configuration. A start or stop in progress continues with the new values.
 	SetSpec struct{ Spec *Spec }
 )
 
-// kind is the column of an event in the table.
+// kind selects the column of the transition table that handles an event.
 type kind int
 
 const (
@@ -139,9 +155,9 @@ const (
 	onNotSpawned
 	onExited
 	onRefused
-	onNeeds
+	onDependencies
 	onAddresses
-	onUsers
+	onDependents
 	onHook
 	onReady
 	onNotAlive
@@ -150,7 +166,7 @@ const (
 	onTimer
 	onRun
 	onSetting
-	kinds // how many there are
+	kindCount // kindCount is the number of event kinds.
 )
 
 func (DoStart) kind() kind          { return onStart }
@@ -164,10 +180,10 @@ func (ChildSpawnedLate) kind() kind { return onSpawned }
 func (ChildNotSpawned) kind() kind  { return onNotSpawned }
 func (ChildExited) kind() kind      { return onExited }
 func (SignalRefused) kind() kind    { return onRefused }
-func (NeedsChecked) kind() kind     { return onNeeds }
-func (LeaseChecked) kind() kind     { return onNeeds }
+func (NeedsChecked) kind() kind     { return onDependencies }
+func (LeaseChecked) kind() kind     { return onDependencies }
 func (AddressesClaimed) kind() kind { return onAddresses }
-func (UsersStopped) kind() kind     { return onUsers }
+func (UsersStopped) kind() kind     { return onDependents }
 func (HookEnded) kind() kind        { return onHook }
 func (ReadyChecked) kind() kind     { return onReady }
 func (NotAlive) kind() kind         { return onNotAlive }

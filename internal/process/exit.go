@@ -7,11 +7,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Unwatched is the status of a process that was no child of this daemon: the daemon cannot learn how it ended.
+// Unwatched is the wait status of a process that was not a child of this daemon, so that its real exit status
+// is unknown.
 const Unwatched = ^syscall.WaitStatus(0)
 
-// ExitText returns the exit status that clients see, -1 for a death by signal, and how Supervisor's log words it:
-// "exit status 3", "terminated by SIGSEGV (core dumped)".
+// ExitText returns the exit code that clients see, which is -1 if a signal killed the process, and the text for
+// Supervisor's log: "exit status 3" or "terminated by SIGSEGV (core dumped)".
 func ExitText(status syscall.WaitStatus) (code int, text string) {
 	switch {
 	case status == Unwatched:
@@ -28,8 +29,9 @@ func ExitText(status syscall.WaitStatus) (code int, text string) {
 	return -1, fmt.Sprintf("unknown termination cause 0x%04x", uint32(status))
 }
 
-// shellSignal and the number of a signal are how a shell tells a death by it.
-const shellSignal = 128
+// shellSignalBase is added to a signal number to form the exit status that a shell reports for a killed
+// process.
+const shellSignalBase = 128
 
 // shellStatus returns the exit code, or 128 plus the number of the signal. It returns 0 if the status is unknown.
 func shellStatus(status syscall.WaitStatus) int {
@@ -37,7 +39,7 @@ func shellStatus(status syscall.WaitStatus) int {
 	case status == Unwatched:
 		return 0
 	case status.Signaled():
-		return shellSignal + int(status.Signal())
+		return shellSignalBase + int(status.Signal())
 	}
 	return max(0, status.ExitStatus())
 }

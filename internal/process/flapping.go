@@ -2,17 +2,18 @@ package process
 
 import "time"
 
-// A process flaps when it was restarted by itself flappingRestarts times within flappingPeriod.
+// A process is flapping if it was restarted automatically flappingRestarts times within flappingPeriod.
 const (
 	flappingRestarts = 3
 	flappingPeriod   = 10 * time.Minute
 )
 
-// Restarts are the starts that the daemon has decided on by itself since the last requested start: after an exit or a
-// failed start, and after a stop of its own, such as for memory_restart.
+// Restarts tracks the automatic restarts since the last requested start. These follow an exit, a failed start,
+// or a stop that the daemon initiated, for example because of memory_restart.
 type Restarts struct {
-	Count  int                         `json:"count"`
-	Latest [flappingRestarts]time.Time `json:"latest"` // oldest first, zero for none
+	Count int `json:"count"`
+	// Latest holds the times of the most recent restarts, oldest first. Unused entries are zero.
+	Latest [flappingRestarts]time.Time `json:"latest"`
 }
 
 func (r *Restarts) add(now time.Time) {
@@ -21,7 +22,8 @@ func (r *Restarts) add(now time.Time) {
 	r.Latest[flappingRestarts-1] = now
 }
 
-// flappingUntil returns when the process will not flap any more if it stays up; zero when it has not been restarted often enough.
+// flappingUntil returns the time at which the process stops counting as flapping if it stays up. It returns
+// zero if there were too few restarts.
 func (r *Restarts) flappingUntil() time.Time {
 	oldest := r.Latest[0]
 	if oldest.IsZero() || r.Latest[flappingRestarts-1].Sub(oldest) > flappingPeriod {
@@ -30,26 +32,27 @@ func (r *Restarts) flappingUntil() time.Time {
 	return oldest.Add(flappingPeriod)
 }
 
-// calmAt returns when a process that has flapped will have been up for long enough to count as well; zero when it has not.
-func (r *Restarts) calmAt() time.Time {
+// stableAt returns the time at which a flapping process will have stayed up for a whole flappingPeriod. It
+// returns zero if the process has not been flapping.
+func (r *Restarts) stableAt() time.Time {
 	if r.flappingUntil().IsZero() {
 		return time.Time{}
 	}
 	return r.Latest[flappingRestarts-1].Add(flappingPeriod)
 }
 
-// calmDown announces that a process does not flap any more.
-func (s *step) calmDown() {
-	if s.due(s.m.Restarts.calmAt()) {
+// clearFlapping forgets the recent restarts once the process is stable, and announces the change of health.
+func (s *step) clearFlapping() {
+	if s.isDue(s.m.Restarts.stableAt()) {
 		s.m.Restarts.Latest = [flappingRestarts]time.Time{}
-		s.do(HealthChanged{s.Info()})
+		s.emit(HealthChanged{Info: s.Info()})
 	}
 }
 
-// Flapping reports whether the process comes up again and again: three automatic restarts within ten minutes.
+// Flapping reports whether the process is in a restart loop: three automatic restarts within ten minutes.
 func (i *Info) Flapping(now time.Time) bool { return now.Before(i.FlappingUntil) }
 
-// ComesBack reports whether a process that is down will be started again automatically.
+// WillRestart reports whether a process that is down will be started again automatically.
 func (i *Info) ComesBack(s *Spec) bool {
 	return i.Again || i.State == Exited && !i.Disabled && s.Restarts(i.ExitStatus)
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 )
 
-// crash ends a program that was up for a while; autorestart brings it back.
+// crash makes the child exit after the given time, so that autorestart restarts it.
 func (s *stage) crash(after time.Duration) {
 	s.play(after, exit(1), ChildSpawned{12}, time.Second, TimerFired{})
 }
@@ -47,7 +47,7 @@ func TestFlapping(t *testing.T) {
 	s.expect("somebody starts it", 0, false)
 }
 
-// TestCalm: ten minutes after its last restart, a program that has flapped is announced as well.
+// TestCalm checks that a flapping program is announced as healthy ten minutes after its last restart.
 func TestCalm(t *testing.T) {
 	s := newStage(t, nil)
 	s.play(DoStart{}, ChildSpawned{12}, time.Second, TimerFired{})
@@ -55,7 +55,7 @@ func TestCalm(t *testing.T) {
 		s.crash(4 * time.Minute)
 	}
 	s.now = s.now.Add(9 * time.Minute)
-	if got := s.step(TimerFired{}, true); got != "timer 59s" { // one second was startsecs
+	if got := s.step(TimerFired{}, true); got != "timer 59s" { // One second has already passed for startsecs.
 		t.Errorf("nine minutes after it came up: %s", got)
 	}
 	s.now = s.now.Add(59 * time.Second)
@@ -64,7 +64,7 @@ func TestCalm(t *testing.T) {
 	}
 }
 
-// A program that ends at once waits in EXITED for its restart: all the time it flaps.
+// A program that exits immediately counts as flapping even while it waits in EXITED for its restart.
 func TestFlappingBetweenRuns(t *testing.T) {
 	s := newStage(t, func(s *Spec) { s.StartSecs = 0 })
 	s.play(DoStart{}, ChildSpawned{12}, exit(1))
@@ -76,7 +76,7 @@ func TestFlappingBetweenRuns(t *testing.T) {
 	s.expect("told to stay down", 3, false)
 }
 
-// Retries after a failed start count too, until they are given up.
+// Retries after a failed start count towards flapping, until the process becomes FATAL.
 func TestFlappingStarts(t *testing.T) {
 	s := newStage(t, func(s *Spec) { s.StartRetries = 3 })
 	s.play(DoStart{}, ChildSpawned{12}, exit(1))
@@ -93,7 +93,7 @@ func TestFlappingStarts(t *testing.T) {
 	}
 }
 
-// What flaps goes on so after an upgrade in place.
+// The flapping status survives an in-place upgrade.
 func TestFlappingIsRemembered(t *testing.T) {
 	s := newStage(t, nil)
 	s.play(DoStart{}, ChildSpawned{12}, time.Second, TimerFired{})
@@ -106,7 +106,7 @@ func TestFlappingIsRemembered(t *testing.T) {
 	moved.expect("ten minutes later", 3, false)
 }
 
-// A program that the cluster has back after each failure flaps like one that restarts by itself.
+// Restarts by the cluster after a failure count towards flapping, like local automatic restarts.
 func TestFlappingRepairs(t *testing.T) {
 	s := newStage(t, func(s *Spec) { s.Autorestart = RestartNever })
 	s.play(DoStart{For: Cause{By: caller.Caller{Door: caller.Repair}}}, ChildSpawned{12}, time.Second, TimerFired{})
@@ -120,7 +120,8 @@ func TestFlappingRepairs(t *testing.T) {
 	s.expect("somebody starts it", 0, false)
 }
 
-// TestAutomaticRestartsFlap checks that restarts count if the daemon has decided on them, but not for restart_limit.
+// TestAutomaticRestartsFlap checks that restarts initiated by the daemon count towards flapping, but not
+// towards restart_limit.
 func TestAutomaticRestartsFlap(t *testing.T) {
 	for _, kind := range []caller.ReasonKind{caller.ReasonMemory, caller.ReasonRestart} {
 		s := newStage(t, func(s *Spec) { s.RestartLimit = RestartLimit{Count: 1, Within: time.Hour} })

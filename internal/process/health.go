@@ -5,29 +5,30 @@ import (
 	"time"
 )
 
-// Unhealthy is about a process that is RUNNING and does not do its work (alive_action=none). The zero value is a healthy process.
+// Unhealthy describes a RUNNING process that fails a health check but is left running (alive_action=none). The
+// zero value means healthy.
 type Unhealthy struct {
-	Reason string    `json:"reason,omitempty"` // of the last failure
+	Reason string    `json:"reason,omitempty"` // Reason describes the latest failure.
 	Since  time.Time `json:"since,omitzero"`
 	// IsAddress is true if an address of the process does not work.
 	IsAddress bool `json:"is_address,omitempty"`
 }
 
-// Sign is how a process shows that it is alive.
+// Sign identifies one of the health checks of a process (a sign of life).
 type Sign int
 
-// The signs of life.
+// The values of Sign.
 const (
-	AliveCheck Sign = iota // it answers its alive_check
-	Watchdog               // it sends WATCHDOG=1
-	Addressed              // its addresses work
-	signs                  // how many there are
+	AliveCheck Sign = iota // The process passes its alive_check.
+	Watchdog               // The process sends WATCHDOG=1 in time.
+	Addressed              // The virtual IP addresses of the process work.
+	signCount              // signCount is the number of health checks.
 )
 
-// Lacks reports whether the process is unhealthy because this sign is missing.
+// Lacks reports whether the process is unhealthy because it fails the given health check.
 func (m *Machine) Lacks(sign Sign) bool { return m.m.Unhealthy[sign] != Unhealthy{} }
 
-// unhealthy returns the trouble that began first.
+// unhealthy returns the oldest current health problem, or the zero value if there is none.
 func (m *Machine) unhealthy() (first Unhealthy) {
 	for _, u := range m.m.Unhealthy {
 		if u != (Unhealthy{}) && (first == Unhealthy{} || u.Since.Before(first.Since)) {
@@ -37,13 +38,14 @@ func (m *Machine) unhealthy() (first Unhealthy) {
 	return first
 }
 
-func notAlive(s *step, ev Event) error {
+func handleNotAlive(s *step, ev Event) error {
 	if s.m.Overtime {
 		return nil
 	}
 	action := s.spec.AliveAction
 	failed := ev.(NotAlive)
-	if action == AliveNone && s.Lacks(failed.Sign) { // the log has it
+	// The failure has already been logged, so only the reason is updated.
+	if action == AliveNone && s.Lacks(failed.Sign) {
 		s.m.Unhealthy[failed.Sign].Reason = failed.Why
 		return nil
 	}
@@ -57,13 +59,13 @@ func notAlive(s *step, ev Event) error {
 		return stop(s, DoStop{})
 	}
 	s.m.Unhealthy[failed.Sign] = Unhealthy{Reason: failed.Why, Since: s.now}
-	s.do(HealthChanged{s.Info()})
+	s.emit(HealthChanged{Info: s.Info()})
 	return nil
 }
 
-func alive(s *step, ev Event) error {
+func handleAlive(s *step, ev Event) error {
 	if checked, ok := ev.(AddressesChecked); ok {
-		s.addressesChecked(checked)
+		s.handleAddressesChecked(checked)
 		return nil
 	}
 	sign := ev.(Alive).Sign
@@ -74,6 +76,6 @@ func alive(s *step, ev Event) error {
 	if s.unhealthy() == (Unhealthy{}) {
 		s.log(slog.LevelInfo, "%s is alive again", s.spec.Name)
 	}
-	s.do(HealthChanged{s.Info()})
+	s.emit(HealthChanged{Info: s.Info()})
 	return nil
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// TestUnhealthy follows a process whose checks fail and which goes on (alive_action=none).
+// TestUnhealthy checks a process that fails its health checks but keeps running (alive_action=none).
 func TestUnhealthy(t *testing.T) {
 	s := newStage(t, func(s *Spec) { s.StartSecs, s.AliveAction = 0, AliveNone })
 	s.play(DoStart{}, ChildSpawned{12}, time.Minute)
@@ -65,7 +65,7 @@ func TestUnhealthy(t *testing.T) {
 	}
 }
 
-// TestExtendTime has a process ask for more time while it starts, runs and stops. What is left of the old limit counts if it is more.
+// TestExtendTime extends the start, run and stop timeouts. An extension never shortens the remaining time.
 func TestExtendTime(t *testing.T) {
 	s := newStage(t, func(s *Spec) {
 		s.Ready, s.ReadyTimeout, s.TimeLimit, s.StopWaitSecs = Check{Kind: CheckNotify}, time.Minute, time.Hour, 10

@@ -13,68 +13,86 @@ type Info struct {
 	Program     string
 	Index       int
 
-	State      State
-	PID        int // 0 when there is no child
-	Start      time.Time
-	Stop       time.Time
-	ExitStatus int       // exit code; -1 when the child died of a signal
-	How        string    // how the last child ended, as ExitText words it; "" when it did not
-	Expected   bool      // whether the last exit was expected
-	SpawnErr   string    // why the last start failed, in Supervisor's words
-	Backoff    int       // failed starts in a row
-	NextRetry  time.Time // when a process in BACKOFF is started again
-	Killing    bool      // SIGKILL was sent after stopwaitsecs
-	Left       bool      // the child was left by a daemon that was killed
-	Again      bool      // STOPPING, STOPPED: it is being started again
-	PostStop   bool      // the command runs that follows the last child
-	Cause      Cause     // why it entered its state
-	Rollout    Rollout   // that has started it, unless a long run has followed
-	Unhealthy  Unhealthy // RUNNING: it does not do its work
-	Leased     bool      // it has a child, and runs under the rule QUORUM
+	State State
+	// PID is 0 if there is no child process.
+	PID   int
+	Start time.Time
+	Stop  time.Time
+	// ExitStatus is the exit code of the last child, or -1 if a signal killed the child.
+	ExitStatus int
+	// How describes the last exit in the format of ExitText. It is empty if no child has exited since the last
+	// start.
+	How       string
+	Expected  bool      // Expected is true if the last exit was expected.
+	SpawnErr  string    // SpawnErr says why the last start failed, in Supervisor's wording.
+	Backoff   int       // Backoff counts consecutive failed starts.
+	NextRetry time.Time // NextRetry is the time of the next start of a process in BACKOFF.
+	Killing   bool      // Killing is true if SIGKILL was sent after stopwaitsecs.
+	Left      bool      // Left is true if the child was adopted from a daemon that was killed.
+	Again     bool      // Again is true if a STOPPING or STOPPED process is being restarted.
+	PostStop  bool      // PostStop is true while the post_stop hook runs.
+	Cause     Cause     // Cause says why the process entered its state.
+	// Rollout is the deployment that started the process. It is cleared after a long run.
+	Rollout   Rollout
+	Unhealthy Unhealthy // Unhealthy is set if a RUNNING process fails a health check.
+	// Leased is true if the process has a child and needs a cluster lease to run (partition policy QUORUM).
+	Leased bool
 
 	// ShellStatus is how a shell would report the end of the last child: its exit code, or 128 plus the number of the
 	// signal. It is 0 if no child has ended.
 	ShellStatus  int
 	SpawnErrKind SpawnErrKind
 	WaitKind     WaitKind
-	Awaited      NameList // the dependencies that Waiting lists
+	Awaited      NameList // Awaited holds the names of the dependencies in Waiting.
 
-	Waiting string // STARTING: what the process waits for, "" when only time has to pass
-	Needy   bool   // STARTING: it waits for other processes, or for an address that another host has; STOPPING: its dependents stop first
-	Culprit string // STARTING: the dependency that will not become ready unless a user acts
+	// Waiting says what a STARTING process waits for. It is empty if the process only waits for startsecs.
+	Waiting string
+	// Needy is true if a STARTING process waits for dependencies, a lease or an IP address that another host
+	// uses, or if a STOPPING process waits for its dependents to stop.
+	Needy bool
+	// Culprit names the dependency that blocks a STARTING process until a user intervenes.
+	Culprit string
 
-	NextRun time.Time // by its schedule; zero while that does not hold
-	RunsOn  string    // the other node that has these runs; "" for this one
-	LastRun Run       // of a process with a schedule
+	// NextRun is the time of the next scheduled run. It is zero if no schedule is active.
+	NextRun time.Time
+	// RunsOn names the node that executes the scheduled runs. It is empty for the local node.
+	RunsOn string
+	// LastRun is the result of the last run of a scheduled process.
+	LastRun Run
 	// Runs counts the runs of a job with overlap=allow if there are several, and is 0 otherwise. PID and Start then
 	// describe the oldest run.
 	Runs int
-	// PendingRun is the latest scheduled time that has come and whose run the cluster has not finished, in seconds since
-	// the Epoch. It is 0 except for a job with catch_up under QUORUM.
+	// PendingRun is the latest due time, in Unix seconds, whose run the cluster has not finished. It is only
+	// set for a job with catch_up and the QUORUM partition policy.
 	PendingRun int64
 
-	Restarts      int       // automatic restarts since the last requested start
-	FlappingUntil time.Time // see Flapping; zero when it does not flap
+	Restarts int // Restarts counts automatic restarts since the last requested start.
+	// FlappingUntil is the time until which the process counts as being in a restart loop, or zero.
+	FlappingUntil time.Time
 
-	StdoutLog, StderrLog string // paths of the log files, "" when there are none
-	ExtraArgs            string // arguments added by supvisors.start_args and the like
-	Disabled             bool   // refused to start (Supvisors' disabilities)
+	// StdoutLog and StderrLog are the paths of the log files. They are empty if there is no file.
+	StdoutLog, StderrLog string
+	// ExtraArgs holds command-line arguments added by calls such as supvisors.start_args.
+	ExtraArgs string
+	// Disabled is true if Supvisors' disable command forbids starting the process.
+	Disabled bool
 }
 
-// Cause is why a process has entered a state, and for whom. The zero value is that it did so by itself.
+// Cause records why a process entered a state, and on whose behalf. The zero value means that the process
+// changed state by itself.
 type Cause struct {
 	By   caller.Caller     `json:"by,omitzero"`
-	Why  string            `json:"why,omitempty"`  // "" for a plain request
-	Kind caller.ReasonKind `json:"kind,omitempty"` // classifies Why
+	Why  string            `json:"why,omitempty"`  // Why is empty for a plain start or stop request.
+	Kind caller.ReasonKind `json:"kind,omitempty"` // Kind classifies Why.
 }
 
-// Autostarted is why processes are started with the daemon, or with their group.
+// Autostarted is the reason given for processes that start together with the daemon or their group.
 const Autostarted = "autostart"
 
-// DaemonEnds is why processes are stopped when the daemon ends.
+// DaemonEnds is the reason given for processes that are stopped because the daemon shuts down.
 const DaemonEnds = "supervisord ends"
 
-// causeOf returns the cause that an event brings with it.
+// causeOf returns the Cause of the state changes that an event triggers.
 func causeOf(ev Event) Cause {
 	switch ev := ev.(type) {
 	case DoStart:
@@ -96,12 +114,15 @@ func causeOf(ev Event) Cause {
 	return Cause{}
 }
 
-// Change is one step of a process: what became of it and what it was before. Changes of one process are delivered in order.
+// Change describes one state transition of a process. The changes of a process are delivered in order.
 type Change struct {
-	From  State
-	Info  Info // the process after the change; Info.State is the new state
-	PID   int  // the child the change is about: for STOPPED and EXITED the one that has gone, 0 when there was none
-	Tries int  // for STARTING and BACKOFF: retries so far, as the event payload carries it
+	From State
+	Info Info // Info is the status after the transition. Info.State is the new state.
+	// PID is the affected child, or 0 if there was none. For STOPPED and EXITED, it is the child that has
+	// exited.
+	PID int
+	// Tries is the number of retries so far, for the payload of STARTING and BACKOFF events.
+	Tries int
 }
 
 // Namespec returns the name of the process.

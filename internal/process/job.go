@@ -6,23 +6,28 @@ import (
 	"github.com/supvisors/supvisors/internal/process/schedule"
 )
 
-// Job is what a program section says about when its processes run, and for how long. Without any of it nothing starts them but Supervisor's rules.
+// Job holds the program options that schedule a process and limit its run time. The zero value means no
+// schedule and no limit.
 type Job struct {
-	Schedule  string        `json:"Schedule"` // as written, "" for none
-	Timezone  string        `json:"Timezone"` // of the tz database, "" for the time zone of the daemon
-	Overlap   Overlap       `json:"Overlap"`
-	TimeLimit time.Duration `json:"TimeLimit"` // from the spawn; 0 for none
-	CatchUp   bool          `json:"CatchUp"`   // one run after the start of the daemon, when a time was missed
+	// Schedule is the schedule as configured, or "" if there is none.
+	Schedule string `json:"Schedule"`
+	// Timezone is a name from the tz database, or "" for the time zone of the daemon.
+	Timezone string  `json:"Timezone"`
+	Overlap  Overlap `json:"Overlap"`
+	// TimeLimit is the maximum run time, counted from the spawn. Zero means no limit.
+	TimeLimit time.Duration `json:"TimeLimit"`
+	// CatchUp runs the job once when the daemon starts, if a scheduled run was missed.
+	CatchUp bool `json:"CatchUp"`
 }
 
-// Overlap is what becomes of a run whose time comes while the one before goes on.
+// Overlap selects what happens when a scheduled run is due while the previous run is still active.
 type Overlap int
 
 // The values of Overlap.
 const (
 	OverlapSkip    Overlap = 0
-	OverlapWait    Overlap = 1 // it follows, once however many there were
-	OverlapReplace Overlap = 2 // it follows, and the one before is stopped
+	OverlapWait    Overlap = 1 // The new run starts after the previous run. At most one run is queued.
+	OverlapReplace Overlap = 2 // The previous run is stopped, and then the new run starts.
 	OverlapAllow   Overlap = 3 // The new run starts at once, in parallel.
 )
 
@@ -31,28 +36,28 @@ var overlapNames = []string{"skip", "wait", "replace", "allow"}
 // String returns the value of overlap.
 func (o Overlap) String() string { return overlapNames[o] }
 
-// ParseOverlap reads a value of overlap, in any case.
+// ParseOverlap parses the overlap option, ignoring case.
 func ParseOverlap(s string) (Overlap, error) { return parseWord[Overlap](overlapNames, s) }
 
-// ParseSchedule returns a value of schedule if it is one.
+// ParseSchedule validates the schedule option and returns it unchanged.
 func ParseSchedule(s string) (string, error) {
 	_, err := schedule.Parse(s, time.UTC)
 	return s, err
 }
 
-// ParseTimezone returns a value of schedule_timezone if there is such a zone.
+// ParseTimezone validates the schedule_timezone option and returns it unchanged.
 func ParseTimezone(s string) (string, error) {
 	_, err := schedule.Zone(s)
 	return s, err
 }
 
-// plan returns when the process runs, nil without a schedule.
-func (j Job) plan() *schedule.Schedule {
+// parseSchedule returns the parsed schedule of the job, or nil if it has none.
+func (j Job) parseSchedule() *schedule.Schedule {
 	if j.Schedule == "" {
 		return nil
 	}
 	zone, err := schedule.Zone(j.Timezone)
-	if err != nil { // it was there when the configuration was read
+	if err != nil { // The zone has disappeared since the configuration was validated.
 		zone = time.Local
 	}
 	plan, _ := schedule.Parse(j.Schedule, zone)
@@ -63,7 +68,7 @@ func (j Job) plan() *schedule.Schedule {
 // schedule and autorestart=true is not: it is a server that its schedule restarts.
 func (s *Spec) RunsOnSchedule() bool { return s.Schedule != "" && s.Autorestart != RestartAlways }
 
-// Run is what became of the last run of a job.
+// Run is the result of one run of a scheduled job.
 type Run struct {
 	End    time.Time     `json:"end,omitzero"`
 	Took   time.Duration `json:"took,omitempty"`

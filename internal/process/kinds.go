@@ -2,15 +2,15 @@ package process
 
 import "strings"
 
-// The types in this file stand beside texts that are written for people. Code decides by them, never by the text.
-// Their values are stored and sent to peers, so they must not change.
+// The types in this file classify human-readable messages. Code must branch on these types, never on the
+// message text. Their values are stored and sent to other nodes, so they must not change.
 
 // SpawnErrKind classifies the text in SpawnErr. It is empty if there is no text.
 type SpawnErrKind string
 
 // The values of SpawnErrKind.
 const (
-	SpawnErrBadExit       SpawnErrKind = "bad_exit"       // The exit code was unexpected. How says the same.
+	SpawnErrBadExit       SpawnErrKind = "bad_exit"       // The process exited with an unexpected code.
 	SpawnErrTimeLimit     SpawnErrKind = "time_limit"     // The daemon stopped the run at its time_limit.
 	SpawnErrRestartLimit  SpawnErrKind = "restart_limit"  // The process has used up its restart_limit.
 	SpawnErrNodeLost      SpawnErrKind = "node_lost"      // The cluster lost the node on which the process ran.

@@ -7,55 +7,59 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 )
 
-// Ownership is what the rules of the cluster say of a process.
+// Ownership holds the cluster's decisions about where a process may run.
 type Ownership struct {
-	Leased bool   // it runs only while this node has its lease
-	RunsOn string // the other node that has the runs of its schedule; "" for this one
+	// Leased is true if the process may only run while this node holds its lease.
+	Leased bool
+	// RunsOn names the node that executes the scheduled runs. It is empty for the local node.
+	RunsOn string
 	// Unplaced is true if no node may run the job at the moment. RunsOn is then empty.
 	Unplaced bool
 	Job      ClusterJob
 }
 
-// SetOwnership holds from the next start on.
+// SetOwnership stores the cluster's decisions about the process. A lease is required from the next start on.
 func (m *Machine) SetOwnership(o Ownership) { m.ownership = o }
 
-// Due returns the Unix time at which the schedule wanted the present run, 0 if a user did.
+// Due returns the scheduled time of the current run in Unix seconds, or 0 if a user started the run.
 func (m *Machine) Due() int64 { return m.m.Due }
 
-// claimLease is the step of a start between the dependencies and the addresses.
+// claimLease requests the cluster lease for a starting process, if it needs one. This step follows the
+// dependency check and precedes the claim of IP addresses.
 func (s *step) claimLease() {
 	if !s.ownership.Leased && s.spec.TakeoverCheck != "" && s.m.Asked {
 		s.log(slog.LevelWarn, "takeover_check of '%s' is ignored: it needs the partition_policy QUORUM", s.spec.Name)
 	}
-	if !s.ownership.Leased || s.forbidden() != nil {
+	if !s.ownership.Leased || s.checkStartAllowed() != nil {
 		s.claimAddresses()
 		return
 	}
 	s.m.Phase = AwaitLease
-	s.do(ClaimLease{})
+	s.emit(ClaimLease{})
 }
 
-// leaseChecked lets a start go on, wait or end. A child whose lease ends is stopped, and the process then waits for a new lease.
-func (s *step) leaseChecked(answer LeaseChecked) error {
-	why := cmp.Or(answer.Refusal, answer.Missing)
+// handleLeaseChecked continues, delays or cancels a start according to the lease status. If a running process
+// loses its lease, the child is stopped and the process waits for a new lease.
+func (s *step) handleLeaseChecked(response LeaseChecked) error {
+	reason := cmp.Or(response.Refusal, response.Missing)
 	switch {
-	case s.m.PID != 0 && why != "":
-		if answer.Refusal == "" {
-			why = "it has no lease: it waits for " + why
+	case s.m.PID != 0 && reason != "":
+		if response.Refusal == "" {
+			reason = "it has no lease: it waits for " + reason
 		}
-		s.cause = Cause{Why: why, Kind: caller.ReasonNoLease}
-		s.log(slog.LevelWarn, "stopping %s: %s", s.spec.Name, why)
+		s.cause = Cause{Why: reason, Kind: caller.ReasonNoLease}
+		s.log(slog.LevelWarn, "stopping %s: %s", s.spec.Name, reason)
 		s.stopChild(false, true)
 	case s.m.Phase != AwaitLease:
-	case answer.CheckFailure != "":
-		s.failTakeover(answer.CheckFailure)
-	case answer.Refusal != "":
-		s.setSpawnErr(SpawnErrRefused, why)
+	case response.CheckFailure != "":
+		s.failTakeover(response.CheckFailure)
+	case response.Refusal != "":
+		s.setSpawnErr(SpawnErrRefused, reason)
 		s.setMissing("", "", "")
 		s.m.Culprit = ""
-		s.cause = Cause{Why: why, Kind: caller.ReasonOther}
-		return callOff(s)
-	case why == "":
+		s.cause = Cause{Why: reason, Kind: caller.ReasonOther}
+		return cancelStart(s)
+	case reason == "":
 		s.setMissing("", "", "")
 		s.m.Culprit = ""
 		if s.m.Cause.Kind == caller.ReasonNoLease { // The reason for the stop is no longer true.
@@ -63,8 +67,8 @@ func (s *step) leaseChecked(answer LeaseChecked) error {
 		}
 		s.claimAddresses()
 	default:
-		s.setMissing(cmp.Or(answer.Kind, WaitForLease), why, "")
-		s.m.Culprit = answer.Culprit
+		s.setMissing(cmp.Or(response.Kind, WaitForLease), reason, "")
+		s.m.Culprit = response.Culprit
 		if s.m.Addresses != nil {
 			s.releaseAddresses()
 		}
@@ -73,15 +77,16 @@ func (s *step) leaseChecked(answer LeaseChecked) error {
 }
 
 // failTakeover makes the process FATAL without retries, because the cluster tries the other nodes first.
-func (s *step) failTakeover(why string) {
-	s.setSpawnErr(SpawnErrTakeoverCheck, TakeoverCheckOption+" failed: "+why)
+func (s *step) failTakeover(reason string) {
+	s.setSpawnErr(SpawnErrTakeoverCheck, TakeoverCheckOption+" failed: "+reason)
 	s.setMissing("", "", "")
 	s.m.Phase = NoPhase
 	s.m.Culprit = ""
 	s.m.State = Backoff // Event listeners expect FATAL to follow BACKOFF.
-	_ = fail(s, nil)
+	_ = enterFatal(s, nil)
 	s.log(slog.LevelWarn, "gave up: %s entered FATAL state, %s", s.spec.Name, s.m.SpawnErr)
 }
 
-// Majority is the Culprit of a start that waits for a lease in a part without a majority.
+// Majority is the value of Info.Culprit while a start waits for a lease in a network partition without a
+// majority.
 const Majority = "a majority of the voters"

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// TestLeases compares what a process under QUORUM does with the answers to its claims.
+// TestLeases checks how a process with the QUORUM partition policy reacts to each lease response.
 func TestLeases(t *testing.T) {
 	granted, missing, refused := LeaseChecked{}, LeaseChecked{Missing: "the lease of n1, 3 s"}, LeaseChecked{Refusal: "n1 owns it"}
 	running := []any{DoStart{}, granted, ChildSpawned{12}, time.Second, TimerFired{}}
@@ -69,10 +69,10 @@ func TestCauseAfterLeaseReturns(t *testing.T) {
 	granted, missing := LeaseChecked{}, LeaseChecked{Missing: "the lease"}
 	s := newStage(t, nil)
 	s.m.SetOwnership(Ownership{Leased: true})
-	check := func(state State, why string) {
+	check := func(state State, reason string) {
 		t.Helper()
-		if info := s.m.Info(); info.State != state || info.Cause.Why != why {
-			t.Errorf("got %s because %q, want %s because %q", info.State, info.Cause.Why, state, why)
+		if info := s.m.Info(); info.State != state || info.Cause.Why != reason {
+			t.Errorf("got %s because %q, want %s because %q", info.State, info.Cause.Why, state, reason)
 		}
 	}
 	s.play(DoStart{}, granted, ChildSpawned{PID: 12}, time.Second, TimerFired{}, missing, exit(0), missing)

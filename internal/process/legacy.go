@@ -76,7 +76,7 @@ func legacyShellStatus(how string) int {
 		if _, err := fmt.Sscanf(name, "signal %d", &code); err != nil {
 			code = int(unix.SignalNum(name))
 		}
-		return shellSignal + code
+		return shellSignalBase + code
 	}
 	_, _ = fmt.Sscanf(how, "exit status %d", &code) // Other texts have no status.
 	return code
@@ -94,8 +94,8 @@ func (c *Cause) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-func legacyReasonKind(why string) caller.ReasonKind {
-	switch why {
+func legacyReasonKind(reason string) caller.ReasonKind {
+	switch reason {
 	case "":
 		return ""
 	case "supervisord ends":
@@ -106,7 +106,7 @@ func legacyReasonKind(why string) caller.ReasonKind {
 		"its node is being drained":
 		return caller.ReasonCluster
 	}
-	if strings.HasPrefix(why, "it was not alive: ") {
+	if strings.HasPrefix(reason, "it was not alive: ") {
 		return caller.ReasonNotAlive
 	}
 	return caller.ReasonOther

@@ -8,7 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 )
 
-// infoKinds are the fields of Info that stand beside its texts.
+// infoKinds holds the fields of Info that classify its human-readable messages.
 type infoKinds struct {
 	SpawnErr    SpawnErrKind
 	ShellStatus int

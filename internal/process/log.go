@@ -13,30 +13,42 @@ import (
 	"github.com/supvisors/supvisors/internal/process/schedule"
 )
 
-// LogSpec is what a program section says about one of its two output streams.
+// LogSpec holds the logging options for the stdout or stderr of a process.
 type LogSpec struct {
-	File   string `json:"File"`           // path; "" for none (NONE), "AUTO" for a file in childlogdir
-	Syslog bool   `json:"Syslog"`         // also or only to syslog
-	Auto   bool   `json:"Auto,omitempty"` // File stands for AUTO; never in a configuration
+	// File is the path of the log file, "" for none (NONE), or "AUTO" for a generated file in childlogdir.
+	File string `json:"File"`
+	// Syslog sends the output to syslog, in addition to any file.
+	Syslog bool `json:"Syslog"`
+	// Auto is true if File was generated for the value AUTO. It is never set in a parsed configuration.
+	Auto bool `json:"Auto,omitempty"`
 	// Printed sends each line to the stdout of the daemon, after the process name. No configuration sets it.
-	Printed       bool  `json:"Printed"`
-	MaxBytes      int64 `json:"MaxBytes"`      // size that triggers a rotation, 0 never
-	Backups       int   `json:"Backups"`       // old files kept
-	CaptureBytes  int64 `json:"CaptureBytes"`  // stdout_capture_maxbytes, 0 switches capture mode off
-	EventsEnabled bool  `json:"EventsEnabled"` // PROCESS_LOG events
+	Printed bool `json:"Printed"`
+	// MaxBytes is the file size that triggers a rotation. Zero disables rotation by size.
+	MaxBytes int64 `json:"MaxBytes"`
+	// Backups is the number of rotated files to keep.
+	Backups int `json:"Backups"`
+	// CaptureBytes is the value of stdout_capture_maxbytes. Zero disables capture mode.
+	CaptureBytes int64 `json:"CaptureBytes"`
+	// EventsEnabled emits PROCESS_LOG events for the output.
+	EventsEnabled bool `json:"EventsEnabled"`
 
-	Copies   []string  `json:"Copies,omitempty"`   // files that get the same as File
-	Servers  []string  `json:"Servers,omitempty"`  // syslog servers, each as udp:HOST:PORT or tcp:HOST:PORT
-	Format   LogFormat `json:"Format,omitempty"`   // of lines in files
-	Compress bool      `json:"Compress,omitempty"` // old files
-	RotateAt string    `json:"RotateAt,omitempty"` // a schedule; "" for none
+	// Copies lists additional files that receive the same output as File.
+	Copies []string `json:"Copies,omitempty"`
+	// Servers lists syslog servers, each as udp:HOST:PORT or tcp:HOST:PORT.
+	Servers []string `json:"Servers,omitempty"`
+	// Format is the format of the lines in log files.
+	Format LogFormat `json:"Format,omitempty"`
+	// Compress enables compression of rotated files.
+	Compress bool `json:"Compress,omitempty"`
+	// RotateAt is a cron schedule for rotation, or "" for none.
+	RotateAt string `json:"RotateAt,omitempty"`
 	// Owner owns new files. Nil means the owner of the previous file, and at first the user of the daemon.
 	Owner *Owner `json:"Owner,omitempty"`
 	// Mode has the permissions of new files. 0 means those of the previous file, and at first what the umask leaves.
 	Mode int `json:"Mode,omitempty"`
 }
 
-// Owner is a user and a group; -1 stands for those of the daemon.
+// Owner is the user and group of a file. An ID of -1 selects the daemon's user or group.
 type Owner struct {
 	UID int `json:"UID"`
 	GID int `json:"GID"`
@@ -55,9 +67,9 @@ type LogFormat int
 
 // The values of LogFormat.
 const (
-	FormatRaw  LogFormat = 0 // as the program writes them
-	FormatTime LogFormat = 1 // each after its time
-	FormatJSON LogFormat = 2 // each as an object
+	FormatRaw  LogFormat = 0 // Lines are written unchanged.
+	FormatTime LogFormat = 1 // Each line is prefixed with a timestamp.
+	FormatJSON LogFormat = 2 // Each line is written as a JSON object.
 )
 
 var logFormatNames = []string{"raw", "time", "json"}
@@ -65,10 +77,10 @@ var logFormatNames = []string{"raw", "time", "json"}
 // String returns the value of log_format.
 func (f LogFormat) String() string { return logFormatNames[f] }
 
-// ParseLogFormat reads a value of log_format, in any case.
+// ParseLogFormat parses the log_format option, ignoring case.
 func ParseLogFormat(s string) (LogFormat, error) { return parseWord[LogFormat](logFormatNames, s) }
 
-// ParseRotateAt reads a value of log_rotate_at: daily, hourly, or five fields of cron.
+// ParseRotateAt parses the log_rotate_at option: daily, hourly, or five fields of cron.
 func ParseRotateAt(s string) (string, error) {
 	at := strings.ToLower(strings.TrimSpace(s))
 	at = strings.TrimPrefix(at, "@")
@@ -86,22 +98,22 @@ func ParseRotateAt(s string) (string, error) {
 	return at, nil
 }
 
-// NextRotation returns the first time after another one at which the log is rotated, zero without log_rotate_at.
+// NextRotation returns the first scheduled rotation after the given time, or zero if log_rotate_at is not set.
 func (l *LogSpec) NextRotation(after time.Time) time.Time {
 	if l.RotateAt == "" {
 		return time.Time{}
 	}
 	at, err := schedule.Parse(l.RotateAt, time.Local)
-	if err != nil { // it was one when the configuration was read
+	if err != nil { // The schedule was validated when the configuration was read.
 		return time.Time{}
 	}
 	return at.Next(after)
 }
 
-// SyslogTarget is the target of a log that stands for the syslog of the host. With @ and a server behind it, it is that server.
+// SyslogTarget is the log target for the local syslog. The form syslog@SERVER selects a remote server.
 const SyslogTarget = "syslog"
 
-// logTargets finds the commas that separate targets: others belong to the name of a file.
+// logTargets matches the commas that separate log targets. Any other comma is part of a file name.
 var logTargets = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`\s*,\s*(/|(?i:syslog)\s*(?:[,@]|$))`)
 })
@@ -118,14 +130,15 @@ func SplitLogTargets(text string) (targets []string) {
 	}
 }
 
-// ParseSyslogServer reads syslog@[udp:|tcp:]HOST[:PORT]. It returns "" for a target that is none, else the server as in LogSpec.
+// ParseSyslogServer parses syslog@[udp:|tcp:]HOST[:PORT] into the format of LogSpec.Servers. It returns "" if
+// the target is not a syslog server.
 func ParseSyslogServer(target string) (string, error) {
 	word, address, isServer := strings.Cut(target, "@")
 	if !isServer || !strings.EqualFold(strings.TrimSpace(word), SyslogTarget) {
 		return "", nil
 	}
-	wrong := func(why string) (string, error) {
-		return "", fmt.Errorf("%q is not syslog@[udp:|tcp:]HOST[:PORT]: %s", target, why)
+	invalid := func(reason string) (string, error) {
+		return "", fmt.Errorf("%q is not syslog@[udp:|tcp:]HOST[:PORT]: %s", target, reason)
 	}
 	network := "udp"
 	if before, after, ok := strings.Cut(address, ":"); ok &&
@@ -137,15 +150,15 @@ func ParseSyslogServer(target string) (string, error) {
 		var err error
 		host, port, err = net.SplitHostPort(address)
 		if err != nil {
-			return wrong("an IPv6 address with a port is written [::1]:514")
+			return invalid("an IPv6 address with a port is written [::1]:514")
 		}
 	}
 	host = strings.Trim(host, "[]")
 	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
-		return wrong(strconv.Quote(port) + " is no port")
+		return invalid(strconv.Quote(port) + " is no port")
 	}
 	if host == "" || strings.ContainsAny(host, " \t/@,") {
-		return wrong("there is no host")
+		return invalid("there is no host")
 	}
 	return network + ":" + net.JoinHostPort(host, port), nil
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process/schedule"
 )
 
-// Reasons why a machine refuses a wish. A refused wish changes nothing, with two exceptions: DoStop in EXITED cancels a pending restart, and DoStart begins
-// the schedule again.
+// These errors are returned by Machine.Step for a rejected request. A rejected request does not change the
+// state, but DoStop still cancels a pending start or restart, and DoStart still reactivates the schedule.
 var (
 	ErrAlreadyStarted = errors.New("already started")
 	ErrNotRunning     = errors.New("not running")
@@ -21,21 +21,23 @@ var (
 	ErrHeld           = errors.New("starts are held back")
 )
 
-// A program that ran shorter than quickRun is started again at the earliest restartPause after its last start. Only programs
-// with startsecs=0 are affected. Supervisor, which looks once per second, behaves alike; without this a program that ends at
-// once would be forked as fast as the machine can.
+// A program that ran for less than quickRun is restarted no sooner than restartPause after its last start. This
+// only affects programs with startsecs=0, which could otherwise be forked in a tight loop. Supervisor behaves
+// similarly, because it polls once per second.
 const (
 	quickRun     = 250 * time.Millisecond
 	restartPause = time.Second
 )
 
-// reportPeriod separates the lines "waiting for p to stop"; forcedPause is the least time between two SIGKILLs.
+// reportPeriod is the interval between "waiting for p to stop" log lines. minKillInterval is the minimum time
+// between two SIGKILLs.
 const (
-	reportPeriod = 2 * time.Second
-	forcedPause  = time.Second
+	reportPeriod    = 2 * time.Second
+	minKillInterval = time.Second
 )
 
-// Memory is all that a Machine remembers. It can be written down as JSON and given to Restore in another daemon process.
+// Snapshot is the persistent state of a Machine. It can be encoded as JSON and passed to Restore in another
+// daemon process. Fields that also exist in Info are documented there.
 type Memory struct {
 	State      State     `json:"state"`
 	PID        int       `json:"pid,omitempty"`
@@ -48,48 +50,79 @@ type Memory struct {
 	Backoff    int       `json:"backoff,omitempty"`
 	Killing    bool      `json:"killing,omitempty"`
 
-	// These fields classify How, SpawnErr and Missing. Restore derives them if an earlier release has saved the state.
+	// These fields classify ExitText, SpawnErr and Missing. Restore derives them for state saved by an earlier
+	// release.
 	ShellStatus  int          `json:"shell_status,omitempty"`
 	SpawnErrKind SpawnErrKind `json:"spawn_err_kind,omitempty"`
 	MissingKind  WaitKind     `json:"missing_kind,omitempty"`
 	MissingNames NameList     `json:"missing_names,omitempty"`
 
-	Phase    Phase           `json:"phase,omitempty"`
-	Asked    bool            `json:"asked,omitempty"`   // the present start was requested
-	Again    bool            `json:"again,omitempty"`   // STOPPING: it is to be started again
-	Wish     *DoStart        `json:"wish,omitempty"`    // STOPPING: a user has asked for that
-	Hung     bool            `json:"hung,omitempty"`    // STOPPING: it was not alive
-	Missing  string          `json:"missing,omitempty"` // AwaitNeeds, AwaitAddresses: what is not there yet
-	Culprit  string          `json:"culprit,omitempty"` // AwaitNeeds: what will not get there by itself
-	Answer   string          `json:"answer,omitempty"`  // the last one to the ready check
-	Status   string          `json:"status,omitempty"`  // what the process says of itself
-	Commands [HookKinds]bool `json:"commands"`          // run at the moment
-	Delay    time.Duration   `json:"delay,omitempty"`   // the last one of restart_delay
-	Counted  []time.Time     `json:"counted,omitempty"` // automatic restarts that restart_limit counts
+	Phase Phase `json:"phase,omitempty"`
+	// IsRequested is true if the current start was requested, and false for an automatic restart.
+	Asked bool `json:"asked,omitempty"`
+	// StartAgain is true if a STOPPING process will be started again after its child exits.
+	Again bool `json:"again,omitempty"`
+	// PendingStart is the start request that arrived while the process was STOPPING, or nil.
+	Wish *DoStart `json:"wish,omitempty"`
+	// Hung is true if the process is being restarted because it failed a health check.
+	Hung bool `json:"hung,omitempty"`
+	// Missing describes the dependencies, lease or IP address that a STARTING process waits for.
+	Missing string `json:"missing,omitempty"`
+	// BlockedBy names the dependency that will not become ready without user action.
+	Culprit string `json:"culprit,omitempty"`
+	// ReadyError is the error of the latest ready check, or "" if the check passed.
+	Answer string `json:"answer,omitempty"`
+	// Status is the text that the program reported through sd_notify (STATUS=).
+	Status string `json:"status,omitempty"`
+	// RunningHooks records which hook commands are currently running.
+	Commands [HookKinds]bool `json:"commands"`
+	// Delay is the latest restart delay, without jitter.
+	Delay time.Duration `json:"delay,omitempty"`
+	// CountedRestarts holds the times of the automatic restarts that count towards restart_limit.
+	Counted []time.Time `json:"counted,omitempty"`
 
-	RetryAt   time.Time `json:"retry_at,omitzero"`   // BACKOFF, FATAL, AwaitAddresses: the next attempt
-	RestartAt time.Time `json:"restart_at,omitzero"` // EXITED: the automatic restart, zero for none
-	KillAt    time.Time `json:"kill_at,omitzero"`    // STOPPING: the (next) SIGKILL
-	ReportAt  time.Time `json:"report_at,omitzero"`  // STOPPING: the next line in the log
+	// RetryAt is the time of the next attempt in BACKOFF, in FATAL, or while an IP address is in use.
+	RetryAt time.Time `json:"retry_at,omitzero"`
+	// RestartAt is the time of the automatic restart of an EXITED process, or zero if there is none.
+	RestartAt time.Time `json:"restart_at,omitzero"`
+	// KillAt is the time of the next SIGKILL for a child that is being stopped.
+	KillAt time.Time `json:"kill_at,omitzero"`
+	// ReportAt is the time of the next "waiting for p to stop" log line.
+	ReportAt time.Time `json:"report_at,omitzero"`
 
-	NextRun  time.Time `json:"next_run,omitzero"`   // by the schedule and the wall clock; zero while there is none
-	Due      int64     `json:"due,omitempty"`       // see Machine.Due
-	Planned  bool      `json:"planned,omitempty"`   // NextRun is shown, and waits for the start of the daemon
-	RunWaits bool      `json:"run_waits,omitempty"` // one is to follow the present one
-	LastRun  Run       `json:"last_run,omitzero"`   // of a process with a schedule
-	Extended time.Time `json:"extended,omitzero"`   // the process has asked for time until then
-	Overtime bool      `json:"overtime,omitempty"`  // it is being stopped: STARTING because of ready_timeout, RUNNING because of time_limit
+	// NextRun is the wall-clock time of the next scheduled run, or zero if no schedule is active.
+	NextRun time.Time `json:"next_run,omitzero"`
+	// Due is the scheduled time of the current run in Unix seconds, or 0 if a user started the run.
+	Due int64 `json:"due,omitempty"`
+	// Planned is true while NextRun is only displayed, because the daemon has not finished starting.
+	Planned bool `json:"planned,omitempty"`
+	// RunQueued is true if another scheduled run starts as soon as the current run ends.
+	RunWaits bool `json:"run_waits,omitempty"`
+	// LastRun is the result of the last run of a scheduled process.
+	LastRun Run `json:"last_run,omitzero"`
+	// Extended is the deadline that the program requested through sd_notify (EXTEND_TIMEOUT_USEC=).
+	Extended time.Time `json:"extended,omitzero"`
+	// Overtime is true while the child is being stopped because of ready_timeout (in STARTING) or time_limit
+	// (in RUNNING).
+	Overtime bool `json:"overtime,omitempty"`
 
-	PendingRun int64 `json:"pending_run,omitempty"` // see Info.PendingRun
+	// PendingRun is the latest due time, in Unix seconds, whose run the cluster has not finished.
+	PendingRun int64 `json:"pending_run,omitempty"`
 
-	Parallel []ParallelRun `json:"parallel,omitempty"` // with overlap=allow, the runs beside the child, oldest first
+	// Parallel lists the additional runs of a job with overlap=allow, oldest first.
+	Parallel []ParallelRun `json:"parallel,omitempty"`
 
-	Unhealthy [signs]Unhealthy `json:"unhealthy,omitzero"` // RUNNING, by the sign of life that is missing
+	// Unhealthy holds the current failure of each health check of a RUNNING process, indexed by Sign.
+	Unhealthy [signCount]Unhealthy `json:"unhealthy,omitzero"`
 
-	Left *StopRules `json:"left,omitempty"` // of the child, if a daemon that was killed has left it
+	// AdoptedRules holds the stop options of a child adopted from a killed daemon. It is nil for other
+	// children.
+	Left *StopRules `json:"left,omitempty"`
 
-	Addresses []Address `json:"addresses,omitempty"` // claimed and not released
-	Moved     bool      `json:"moved,omitempty"`     // of the present start, see DoStart
+	// Addresses lists the IP addresses that the process has claimed and not yet released.
+	Addresses []Address `json:"addresses,omitempty"`
+	// Moved is true if the current start is a failover from a lost node.
+	Moved bool `json:"moved,omitempty"`
 
 	Disabled  bool   `json:"disabled,omitempty"`
 	Held      bool   `json:"held,omitempty"`
@@ -100,66 +133,93 @@ type Memory struct {
 	Rollout  Rollout  `json:"rollout,omitzero"`
 }
 
-// Machine is the life of one process by Supervisor's rules. It belongs to one goroutine.
+// Machine is the state machine of one process. It follows Supervisor's rules and is not safe for concurrent
+// use.
+//
+// A Machine never reads the clock or acts on the system. Its owner passes each event to Step and executes the
+// returned effects in order. The time passed to Step must never decrease.
+//
+// These invariants hold between steps:
+//
+//   - A process has at most one child. Further runs of a job with overlap=allow are tracked separately, and the
+//     process only reaches a stopped state after all of them have exited.
+//   - RUNNING and STOPPING always have a child; STOPPED, BACKOFF, EXITED and FATAL never do. STARTING has no
+//     child
+//     until the spawn, and UNKNOWN keeps the child that could not be signalled.
+//   - The phase is NoPhase unless a start or a stop is waiting for something.
+//   - There is one timer. Step emits SetTimer whenever the earliest deadline changes.
+//   - No new start begins while the process is disabled or the daemon is shutting down.
+//   - A new start does not proceed until the hooks of the previous run have exited.
+//   - Every step that changes the state emits a Changed effect.
 type Machine struct {
-	spec      *Spec              // with the StopRules of a child that was left
-	next      *Spec              // after that child, nil without one
-	plan      *schedule.Schedule // nil without one
+	// spec is the configuration in effect. For an adopted child, it includes the stop options saved with that
+	// child.
+	spec *Spec
+	// specAfterAdopted replaces spec when the adopted child exits. It is nil if there is no adopted child.
+	specAfterAdopted *Spec
+	// plan is the parsed schedule, or nil if the process has none.
+	plan      *schedule.Schedule
 	m         Memory
 	ownership Ownership
-	timer     time.Time // of the last SetTimer
+	timer     time.Time // timer is the time of the last SetTimer effect.
 
-	startExpected bool       // see ExpectStart
-	followedJob   ClusterJob // the cluster's state of the job at the last call of followClusterJob
+	// startExpected is the value of the last ExpectStart event. The next start clears it.
+	startExpected bool
+	// followedJob is the cluster-wide job state that followClusterJob saw last.
+	followedJob ClusterJob
 }
 
 // NewMachine returns the machine of a process that was never started.
 func NewMachine(spec *Spec) *Machine {
 	m := &Machine{}
-	m.use(spec)
+	m.setSpec(spec)
 	return m
 }
 
-// Restore returns a machine that goes on where another one was saved. Its timer has to be set with Resume.
+// Restore returns a machine that continues from a saved snapshot. The caller must then call Resume to set the
+// timer.
 func Restore(spec *Spec, saved Memory, now time.Time) *Machine {
 	for _, t := range saved.times() {
 		if !t.IsZero() {
-			*t = now.Add(t.Sub(now)) // gives it the monotonic reading of this process
+			*t = now.Add(t.Sub(now)) // Attach a monotonic clock reading of this daemon process.
 		}
 	}
-	if saved.Phase == notReadyBefore {
+	if saved.Phase == legacyNotReady {
 		saved.Phase = NoPhase
 		saved.Overtime = true
 	}
 	saved.fillLegacyKinds()
 	m := &Machine{m: saved}
-	m.use(spec)
+	m.setSpec(spec)
 	return m
 }
 
-// use sets the configuration. The child that was left is stopped by the rules of its own start.
-func (m *Machine) use(spec *Spec) {
+// setSpec sets the configuration. An adopted child keeps the stop options that it was started with.
+func (m *Machine) setSpec(spec *Spec) {
 	if m.spec == nil || m.spec.Schedule != spec.Schedule || m.spec.Timezone != spec.Timezone {
-		m.plan = spec.plan()
+		m.plan = spec.parseSchedule()
 	}
 	m.spec = spec
-	m.next = nil
+	m.specAfterAdopted = nil
 	if m.m.Left != nil {
-		m.spec, m.next = m.m.Left.With(spec), spec
+		m.spec, m.specAfterAdopted = m.m.Left.With(spec), spec
 	}
 }
 
-// Save returns what the machine remembers, with times that another process understands.
+// Save returns a snapshot of the machine. Its times are converted to wall-clock times, which are valid in
+// another daemon process.
 func (m *Machine) Save(now time.Time) Memory {
 	saved := m.m
 	for _, t := range saved.times() {
 		if !t.IsZero() {
-			*t = now.Round(0).Add(t.Sub(now)) // the wall clock may have been set since
+			*t = now.Round(0).Add(t.Sub(now)) // The wall clock may have jumped since t was recorded.
 		}
 	}
 	return saved
 }
 
+// times returns pointers to the times that Save and Restore convert. It clones the slices first, so that writes
+// through the pointers do not affect other copies of the snapshot.
 func (m *Memory) times() []*time.Time {
 	all := []*time.Time{&m.Start, &m.Stop, &m.RetryAt, &m.RestartAt, &m.KillAt, &m.ReportAt, &m.Extended}
 	for i := range m.Restarts.Latest {
@@ -179,18 +239,19 @@ func (m *Memory) times() []*time.Time {
 	return all
 }
 
-// Resume returns the effects that have a restored machine go on: its timer is set, and a start that was under way begins anew.
+// Resume returns the effects that a restored machine needs to continue: it sets the timer and repeats any
+// spawn, lease or address request that was in progress.
 func (m *Machine) Resume() []Effect {
 	m.timer = m.deadline()
-	effects := []Effect{SetTimer{m.timer}}
+	effects := []Effect{SetTimer{At: m.timer}}
 	if m.m.State == Starting && m.m.Phase == NoPhase && m.m.PID == 0 {
-		effects = append(effects, Spawn{m.m.Asked})
+		effects = append(effects, Spawn{Asked: m.m.Asked})
 	}
 	if m.m.Phase == AwaitLease {
 		effects = append(effects, ClaimLease{})
 	}
 	if m.m.Phase == AwaitAddresses && m.m.RetryAt.IsZero() {
-		effects = append(effects, ClaimAddresses{m.m.Addresses})
+		effects = append(effects, ClaimAddresses{Addresses: m.m.Addresses})
 	}
 	return effects
 }
@@ -201,11 +262,11 @@ func (m *Machine) State() State { return m.m.State }
 // PID returns the pid of the child, 0 when there is none.
 func (m *Machine) PID() int { return m.m.PID }
 
-// Ending reports whether the child has been told to end, or is about to be told.
+// IsStopping reports whether the child is being stopped, on request or because of a timeout.
 func (m *Machine) Ending() bool { return m.m.State == Stopping || m.m.Overtime }
 
 // WillRestart reports whether an automatic restart is planned.
-func (m *Machine) WillRestart() bool { return !m.m.RestartAt.IsZero() && m.forbidden() == nil }
+func (m *Machine) WillRestart() bool { return !m.m.RestartAt.IsZero() && m.checkStartAllowed() == nil }
 
 // Spec returns the configuration in force.
 func (m *Machine) Spec() *Spec { return m.spec }
@@ -231,7 +292,7 @@ func (m *Machine) Info() Info {
 		SpawnErrKind: m.m.SpawnErrKind,
 		Left:         m.m.Left != nil,
 		Cause:        m.m.Cause,
-		Waiting:      m.waiting(),
+		Waiting:      m.waitingFor(),
 		Restarts:     m.m.Restarts.Count,
 		ExtraArgs:    m.m.ExtraArgs,
 		Disabled:     m.m.Disabled,
@@ -267,27 +328,29 @@ func (m *Machine) Info() Info {
 	return info
 }
 
-// Step applies one event at the moment now and returns what has to be done. The error, one of the Err… above, tells why a
-// wish was refused. Time must never go backwards from step to step (a time.Time with its monotonic part does not).
+// Step applies one event at the time now, and returns the effects that the owner must execute. The error, such
+// as ErrAlreadyStarted, says why a request was rejected. The time must never decrease between calls; values
+// from time.Now guarantee that.
 func (m *Machine) Step(now time.Time, ev Event) ([]Effect, error) {
 	s := &step{Machine: m, now: now, cause: causeOf(ev)}
 	if ev.kind() == onTimer {
-		m.timer = time.Time{} // it has fired: if it was too early it is set again
+		// Forget the timer that has fired, so that it is set again if it fired too early.
+		m.timer = time.Time{}
 	}
 	err := table[m.m.State][ev.kind()](s, ev)
-	s.keepSchedule()
+	s.runDueSchedule()
 	s.superviseParallel()
 	s.releaseUnused(!m.m.RestartAt.IsZero())
 	if at := m.deadline(); !at.Equal(m.timer) {
 		m.timer = at
-		s.do(SetTimer{at})
+		s.emit(SetTimer{At: at})
 	}
 	return s.effects, err
 }
 
-// deadline returns the moment at which TimerFired has something to do, zero when only other events can.
+// deadline returns the next time at which the machine needs a TimerFired event, or zero if it needs none.
 func (m *Machine) deadline() time.Time {
-	at := m.withParallelDeadlines(m.stateEnds())
+	at := m.withParallelDeadlines(m.stateDeadline())
 	if m.m.Held || m.m.Planned || at.IsZero() && m.m.NextRun.IsZero() {
 		return at
 	}
@@ -297,8 +360,8 @@ func (m *Machine) deadline() time.Time {
 	return earlier(m.m.NextRun, at)
 }
 
-// stateEnds returns the moment at which time alone changes something about the state.
-func (m *Machine) stateEnds() time.Time {
+// stateDeadline returns the next timeout of the current state, or zero if there is none.
+func (m *Machine) stateDeadline() time.Time {
 	idle := m.m.Disabled || m.m.Held
 	switch m.m.State {
 	case Starting:
@@ -309,7 +372,7 @@ func (m *Machine) stateEnds() time.Time {
 		case m.m.Overtime:
 			return earlier(m.m.KillAt, m.m.ReportAt)
 		case m.spec.Ready.Kind != NoCheck:
-			return m.ends(m.spec.ReadyTimeout)
+			return m.extendedDeadline(m.spec.ReadyTimeout)
 		default:
 			return m.m.Start.Add(Seconds(m.spec.StartSecs))
 		}
@@ -317,9 +380,9 @@ func (m *Machine) stateEnds() time.Time {
 		if m.m.Overtime {
 			return earlier(m.m.KillAt, m.m.ReportAt)
 		}
-		calm := m.m.Restarts.calmAt()
+		calm := m.m.Restarts.stableAt()
 		if m.spec.TimeLimit > 0 {
-			return earlier(calm, m.ends(m.spec.TimeLimit))
+			return earlier(calm, m.extendedDeadline(m.spec.TimeLimit))
 		}
 		return calm
 	case Backoff, Fatal:
@@ -336,15 +399,16 @@ func (m *Machine) stateEnds() time.Time {
 	return time.Time{}
 }
 
-// ends returns the moment at which a start or a run has taken too long.
-func (m *Machine) ends(limit time.Duration) time.Time {
+// extendedDeadline returns the start time plus limit, or the later deadline that the program has requested.
+func (m *Machine) extendedDeadline(limit time.Duration) time.Time {
 	if end := m.m.Start.Add(limit); end.After(m.m.Extended) {
 		return end
 	}
 	return m.m.Extended
 }
 
-// extend gives the process time until then, if it had less. Once it gets SIGKILL, it has none.
+// extend postpones the start, run and stop deadlines to until, if they are earlier. It cannot postpone SIGKILL
+// once one was sent.
 func (m *Machine) extend(until time.Time) {
 	if !m.m.KillAt.IsZero() && !m.m.Killing && until.After(m.m.KillAt) {
 		m.m.KillAt = until
@@ -354,7 +418,7 @@ func (m *Machine) extend(until time.Time) {
 	}
 }
 
-// earlier returns the first of two moments, of which a may not have been set.
+// earlier returns the earlier of two times. If a is zero, it returns b.
 func earlier(a, b time.Time) time.Time {
 	if !a.IsZero() && a.Before(b) {
 		return a
@@ -362,7 +426,8 @@ func earlier(a, b time.Time) time.Time {
 	return b
 }
 
-// Question returns what the process is to be asked in its present state, and whether that is about being alive or, before, about being ready.
+// CurrentCheck returns the check to run in the current state: the alive check in RUNNING, or the ready check in
+// STARTING. The result alive is true for the alive check.
 func (m *Machine) Question() (c Check, alive bool) {
 	switch {
 	case m.m.State == Running && !m.m.Overtime:
@@ -373,8 +438,9 @@ func (m *Machine) Question() (c Check, alive bool) {
 	return Check{}, false
 }
 
-// waiting tells what a process waits for that is STARTING, "" when only time has to pass.
-func (m *Machine) waiting() string {
+// waitingFor describes what a STARTING process waits for. It returns "" if the process only waits for
+// startsecs.
+func (m *Machine) waitingFor() string {
 	switch {
 	case m.m.State != Starting:
 	case m.m.Phase == AwaitCommands:
@@ -393,18 +459,18 @@ func (m *Machine) waiting() string {
 	return ""
 }
 
-// step is one event being applied.
+// step holds the context of one call of Machine.Step and collects its effects.
 type step struct {
 	*Machine
 	now     time.Time
-	cause   Cause // of the changes; zero when nobody has one
+	cause   Cause // cause is recorded with the state changes of this step. It may be zero.
 	effects []Effect
 }
 
-func (s *step) do(e Effect) { s.effects = append(s.effects, e) }
+func (s *step) emit(e Effect) { s.effects = append(s.effects, e) }
 
 func (s *step) log(level slog.Level, format string, args ...any) {
-	s.do(Log{Level: level, Text: fmt.Sprintf(format, args...)})
+	s.emit(Log{Level: level, Text: fmt.Sprintf(format, args...)})
 }
 
 // setSpawnErr records why a start or a run has failed.
@@ -426,14 +492,15 @@ func (s *step) setMissing(kind WaitKind, text string, names NameList) {
 	}
 }
 
-// change enters a state; pid is the child the change is about.
-func (s *step) change(to State, pid int) {
+// changeState enters a state and announces the transition. pid is the affected child, or 0.
+func (s *step) changeState(to State, pid int) {
 	from := s.m.State
-	if s.cause != (Cause{}) || from == Running || from.IsStopped() { // else the wish is still being carried out
+	// While a start or stop is in progress, an event without a cause keeps the cause of the original request.
+	if s.cause != (Cause{}) || from == Running || from.IsStopped() {
 		s.m.Cause = s.cause
 	}
 	s.m.State = to
-	s.m.Unhealthy = [signs]Unhealthy{}
+	s.m.Unhealthy = [signCount]Unhealthy{}
 	s.m.Extended = time.Time{}
 	if to.IsStopped() && s.plan != nil {
 		s.m.LastRun = Run{
@@ -443,16 +510,16 @@ func (s *step) change(to State, pid int) {
 		}
 	}
 	s.releaseUnused(from != Unknown && s.spec.Restarts(s.m.ExitStatus))
-	s.do(Changed{Change{From: from, Info: s.Info(), Tries: s.m.Backoff, PID: pid}})
+	s.emit(Changed{Change: Change{From: from, Info: s.Info(), Tries: s.m.Backoff, PID: pid}})
 }
 
-// due reports whether a moment was set and has come.
-func (s *step) due(t time.Time) bool { return !t.IsZero() && !s.now.Before(t) }
+// isDue reports whether t is set and not in the future.
+func (s *step) isDue(t time.Time) bool { return !t.IsZero() && !s.now.Before(t) }
 
-// longest is what a larger number of seconds from a configuration counts as: a hundred years, with which time can still be reckoned.
-const longest = 100 * 365 * 24 * 3600
+// maxSeconds caps configured durations at 100 years, so that time arithmetic cannot overflow.
+const maxSeconds = 100 * 365 * 24 * 3600
 
-// Seconds returns a number of seconds of a configuration as a duration, which has an end.
+// Seconds converts a configured number of seconds to a duration between zero and 100 years.
 func Seconds(n int) time.Duration {
-	return time.Duration(max(0, min(int64(n), longest))) * time.Second // an int of 32 bits is shorter
+	return time.Duration(max(0, min(int64(n), maxSeconds))) * time.Second // maxSeconds does not fit a 32-bit int.
 }

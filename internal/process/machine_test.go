@@ -14,10 +14,11 @@ import (
 
 var update = flag.Bool("update", false, "rewrite testdata")
 
-// epoch is when the tests begin; a Date has no monotonic part, which the machine must not need.
+// epoch is the start time of the tests. It has no monotonic clock reading, which the machine must not depend
+// on.
 var epoch = time.Date(2026, 11, 21, 4, 57, 0, 0, time.UTC)
 
-// exit and death are wait statuses.
+// exit and death return the ChildExited events for an exit code and for a fatal signal.
 func exit(code int) ChildExited            { return ChildExited{Status: syscall.WaitStatus(code << 8)} }
 func death(sig syscall.Signal) ChildExited { return ChildExited{Status: syscall.WaitStatus(sig)} }
 func dumped(sig syscall.Signal) ChildExited {
@@ -31,7 +32,7 @@ func testSpec() *Spec {
 	}
 }
 
-// stage is a machine in the hands of a test, with a clock.
+// stage is a test harness that holds a Machine and a fake clock.
 type stage struct {
 	t   *testing.T
 	m   *Machine
@@ -46,7 +47,8 @@ func newStage(t *testing.T, change func(*Spec)) *stage {
 	return &stage{t, NewMachine(spec), epoch}
 }
 
-// step applies an event and returns what comes of it in one line, log lines in quotes if wanted.
+// step applies an event and returns its effects as one line. If logs is true, the line includes quoted log
+// messages.
 func (s *stage) step(ev Event, logs bool) string {
 	effects, err := s.m.Step(s.now, ev)
 	var out []string
@@ -105,7 +107,8 @@ func (s *stage) step(ev Event, logs bool) string {
 	return strings.Join(out, ", ")
 }
 
-// play applies events, each after its time; it returns what came of the last.
+// play applies events, advancing the clock by any durations between them. It returns the effects of the last
+// event.
 func (s *stage) play(events ...any) (last string) {
 	for _, ev := range events {
 		switch ev := ev.(type) {
@@ -118,7 +121,8 @@ func (s *stage) play(events ...any) (last string) {
 	return last
 }
 
-// roads lead a new machine to each state; in BACKOFF, EXITED and STOPPING the timer is still to come.
+// roads lists the events that lead a new machine to each state. In BACKOFF, EXITED and STOPPING, the timer is
+// still pending.
 var roads = []struct {
 	state State
 	road  []any
@@ -133,7 +137,7 @@ var roads = []struct {
 	{Unknown, []any{DoStart{}, ChildSpawned{12}, time.Second, TimerFired{}, DoStop{}, SignalRefused{"EPERM"}}},
 }
 
-// columns are all events; TimerFired comes on time and too early.
+// columns lists the events to try in each state. TimerFired is tried both on time and too early.
 var columns = []struct {
 	name   string
 	events []any
@@ -193,13 +197,13 @@ func TestEveryCell(t *testing.T) {
 			covered[c.events[len(c.events)-1].(Event).kind()] = true
 		}
 	}
-	if len(roads) != len(stateNames) || len(covered) != int(kinds) {
-		t.Errorf("%d of %d states and %d of %d events are played", len(roads), len(stateNames), len(covered), kinds)
+	if len(roads) != len(stateNames) || len(covered) != int(kindCount) {
+		t.Errorf("%d of %d states and %d of %d events are played", len(roads), len(stateNames), len(covered), kindCount)
 	}
 	golden(t, "testdata/table.txt", got.String())
 }
 
-// golden compares with a file, or writes it.
+// golden compares got with a golden file, or updates the file.
 func golden(t *testing.T, file, got string) {
 	t.Helper()
 	if *update {
@@ -226,7 +230,7 @@ func TestTableIsFull(t *testing.T) {
 	}
 }
 
-// TestStories follows whole lives; each line is an event, after a time, and what comes of it.
+// TestStories checks complete process lifecycles. Each line has a delay, an event and the expected effects.
 func TestStories(t *testing.T) {
 	tests := []struct {
 		name   string
@@ -357,7 +361,7 @@ func TestStories(t *testing.T) {
 	}
 }
 
-// TestChanges compares what listeners get to know: the pid of a child that has gone, and the retries so far.
+// TestChanges checks the data for event listeners: the pid of an exited child, and the number of retries.
 func TestChanges(t *testing.T) {
 	s := newStage(t, func(s *Spec) { s.StartRetries = 1 })
 	var got []string
@@ -453,7 +457,7 @@ func TestInfo(t *testing.T) {
 	}
 }
 
-// TestHugeAndNegativeSeconds has numbers that a Duration does not hold, or that make no sense.
+// TestHugeAndNegativeSeconds uses timeouts that are negative or would overflow a time.Duration.
 func TestHugeAndNegativeSeconds(t *testing.T) {
 	for _, large := range []int64{10_000_000_000, 1 << 62, math.MaxInt64} {
 		n := int(min(large, math.MaxInt))

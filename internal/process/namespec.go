@@ -8,7 +8,7 @@ type Namespec struct {
 	Process string `json:"Process"`
 }
 
-// ParseNamespec reads "group:process", "group:*", "group:" and the short form "name", which stands for "name:name".
+// ParseNamespec parses "group:process", "group:*", "group:" and the short form "name", which stands for "name:name".
 func ParseNamespec(s string) Namespec {
 	group, proc, ok := strings.Cut(s, ":")
 	if !ok {
@@ -34,7 +34,7 @@ func (n Namespec) String() string {
 	return n.Group + ":" + n.Process
 }
 
-// Names returns the names of processes, an empty list for none.
+// Names converts namespecs to strings. The result is never nil.
 func Names(list []Namespec) []string {
 	names := make([]string, len(list))
 	for i, ns := range list {

@@ -17,18 +17,20 @@ import (
 // MaxParallelRuns is how many runs a job with overlap=allow can have at once, the oldest included.
 const MaxParallelRuns = 16
 
-// ParallelRun is a run of a job beside an older one.
+// ParallelRun is a run of a job that started while an older run was still active.
 type ParallelRun struct {
-	PID      int       `json:"pid"`
-	Start    time.Time `json:"start"`
-	KillAt   time.Time `json:"kill_at,omitzero"`   // the next SIGKILL; zero until the run has got the stop signal
-	Killing  bool      `json:"killing,omitempty"`  // The run has got SIGKILL.
+	PID   int       `json:"pid"`
+	Start time.Time `json:"start"`
+	// KillAt is the time of the next SIGKILL. It is zero until the stop signal was sent.
+	KillAt   time.Time `json:"kill_at,omitzero"`
+	Killing  bool      `json:"killing,omitempty"`  // Killing is true once SIGKILL was sent.
 	Overtime bool      `json:"overtime,omitempty"` // The run is being stopped because of time_limit.
 }
 
-// The events of parallel runs.
+// These events report on the parallel runs of a job with overlap=allow.
 type (
-	// ParallelSpawned answers the effect SpawnParallel. If PID is 0, Failure says why there is no child.
+	// ParallelSpawned is the response to the SpawnParallel effect. If PID is 0, Failure says why the spawn
+	// failed.
 	ParallelSpawned struct {
 		PID     int
 		Failure string
@@ -43,9 +45,10 @@ type (
 func (ParallelSpawned) kind() kind { return onSetting }
 func (ParallelExited) kind() kind  { return onSetting }
 
-// The effects of parallel runs.
+// These effects control the parallel runs of a job with overlap=allow.
 type (
-	// SpawnParallel asks for the child of a parallel run. The owner must not report an exit before it has answered.
+	// SpawnParallel requests a child process for a parallel run. The owner must respond before it reports any
+	// exit.
 	SpawnParallel struct{}
 	// KillParallel sends a signal to a parallel run.
 	KillParallel struct {
@@ -54,9 +57,10 @@ type (
 	}
 	// PromoteParallel makes a parallel run the child of the process.
 	PromoteParallel struct{ PID int }
-	// RunChanged announces news of one run that does not change the state of the process.
+	// RunChanged announces that one run started, ended or was skipped, while the state of the process stayed
+	// the same.
 	RunChanged struct {
-		Info Info // the process
+		Info Info // Info is the status of the process as a whole.
 		// Run describes the run as if it were a process. Its state is RUNNING when the run begins, EXITED or STOPPED
 		// when it ends, and FATAL if it could not start. PID is also set after the end.
 		Run Info
@@ -88,16 +92,16 @@ func (s *step) runInParallel() {
 		s.skipRun(fmt.Sprintf("%d runs have not ended, which is the limit: set time_limit to end runs that hang",
 			MaxParallelRuns))
 	default:
-		s.do(SpawnParallel{})
+		s.emit(SpawnParallel{})
 	}
 }
 
-func (s *step) skipRun(why string) {
-	s.log(slog.LevelWarn, "a run of '%s' is skipped: %s", s.spec.Name, why)
-	s.do(RunChanged{Info: s.Info(), Skipped: why})
+func (s *step) skipRun(reason string) {
+	s.log(slog.LevelWarn, "a run of '%s' is skipped: %s", s.spec.Name, reason)
+	s.emit(RunChanged{Info: s.Info(), Skipped: reason})
 }
 
-// describeRun returns the part of RunChanged.Run that all news of a run have in common.
+// describeRun returns the fields of RunChanged.Run that are the same for the start and the end of a run.
 func (s *step) describeRun(state State, run ParallelRun) Info {
 	return Info{
 		Group:   s.spec.Group,
@@ -125,13 +129,13 @@ func (s *step) parallelSpawned(ev ParallelSpawned) {
 		s.m.Parallel = append(s.m.Parallel, run)
 		s.log(slog.LevelInfo, "spawned: '%s' with pid %d", s.spec.Name, ev.PID)
 	}
-	s.do(RunChanged{Info: s.Info(), Run: info})
+	s.emit(RunChanged{Info: s.Info(), Run: info})
 }
 
 func (s *step) parallelExited(ev ParallelExited) {
 	i := slices.IndexFunc(s.m.Parallel, func(r ParallelRun) bool { return r.PID == ev.PID })
 	if i < 0 {
-		_ = stray(s, ev)
+		_ = logUnexpectedEvent(s, ev)
 		return
 	}
 	run := s.m.Parallel[i]
@@ -139,8 +143,8 @@ func (s *step) parallelExited(ev ParallelExited) {
 	s.reportRunEnd(run, ev.Status)
 }
 
-// orPromote returns the action for the exit of the child. If there are parallel runs, the oldest one becomes the child
-// and the state stays. Otherwise the action is last.
+// orPromote returns an action for the exit of the child. If there are parallel runs, the action makes the
+// oldest run the new child and keeps the state. Otherwise it calls last.
 func orPromote(last action) action {
 	return func(s *step, ev Event) error {
 		if len(s.m.Parallel) == 0 {
@@ -156,7 +160,7 @@ func orPromote(last action) action {
 		if s.m.State == Running {
 			s.m.Overtime, s.m.ReportAt = next.Overtime, s.now.Add(reportPeriod)
 		}
-		s.do(PromoteParallel{PID: next.PID})
+		s.emit(PromoteParallel{PID: next.PID})
 		s.reportRunEnd(ended, ev.(ChildExited).Status)
 		return nil
 	}
@@ -183,15 +187,17 @@ func (s *step) reportRunEnd(run ParallelRun, status syscall.WaitStatus) {
 		s.log(slog.LevelWarn, "exited: a run of %s with pid %d (%s; not expected)", s.spec.Name, run.PID, info.How)
 	}
 	s.m.LastRun = Run{End: s.now.Round(0), Took: s.now.Sub(run.Start), Failed: info.State != Exited || !info.Expected}
-	s.do(RunChanged{Info: s.Info(), Run: info})
+	s.emit(RunChanged{Info: s.Info(), Run: info})
 	if info.State == Exited && !info.Expected {
-		s.do(Crashed{Info: info, PID: run.PID, Status: status})
+		s.emit(Crashed{Info: info, PID: run.PID, Status: status})
 	}
 }
 
 // superviseParallel applies time_limit and the stop of the process to the parallel runs. It follows every event.
 func (s *step) superviseParallel() {
-	if len(s.m.Parallel) > 0 && s.ownership.Leased && s.m.State == Running { // The rules have changed.
+	// The cluster rules may have started to require a lease while several runs were active. A lease covers only
+	// one run.
+	if len(s.m.Parallel) > 0 && s.ownership.Leased && s.m.State == Running {
 		s.cause = Cause{Why: "it has several runs, and a lease covers only one", Kind: caller.ReasonOther}
 		s.log(slog.LevelWarn, "stopping %s: %s", s.spec.Name, s.cause.Why)
 		s.stopChild(false, false)
@@ -201,11 +207,11 @@ func (s *step) superviseParallel() {
 	for i := range s.m.Parallel {
 		run := &s.m.Parallel[i]
 		switch {
-		case s.due(run.KillAt):
-			run.Killing, run.KillAt = true, s.now.Add(max(stopWait, forcedPause))
+		case s.isDue(run.KillAt):
+			run.Killing, run.KillAt = true, s.now.Add(max(stopWait, minKillInterval))
 			s.log(slog.LevelWarn, "killing '%s' (%d) with SIGKILL", s.spec.Name, run.PID)
-			s.do(KillParallel{PID: run.PID, Kill: Kill{Signal: syscall.SIGKILL, Group: s.spec.KillAsGroup}})
-		case run.KillAt.IsZero() && (isStopping || s.due(s.parallelDeadline(*run))):
+			s.emit(KillParallel{PID: run.PID, Kill: Kill{Signal: syscall.SIGKILL, Group: s.spec.KillAsGroup}})
+		case run.KillAt.IsZero() && (isStopping || s.isDue(s.parallelDeadline(*run))):
 			run.KillAt = s.now.Add(stopWait)
 			run.Overtime = !isStopping
 			if run.Overtime {
@@ -213,7 +219,7 @@ func (s *step) superviseParallel() {
 					s.spec.Name, run.PID, s.spec.TimeLimit.Seconds())
 			}
 			stop := Kill{Signal: s.spec.StopSignal, Group: s.spec.StopAsGroup, Wake: true}
-			s.do(KillParallel{PID: run.PID, Kill: stop})
+			s.emit(KillParallel{PID: run.PID, Kill: stop})
 		}
 	}
 }

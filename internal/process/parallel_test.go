@@ -10,7 +10,8 @@ func hasEffect[E Effect](effects []Effect) bool {
 	return slices.ContainsFunc(effects, func(e Effect) bool { _, ok := e.(E); return ok })
 }
 
-// A lease covers one run, so QUORUM allows no parallel runs, and ends those from before the rule.
+// A lease covers only one run, so the QUORUM partition policy forbids parallel runs and stops any that already
+// exist.
 func TestNoParallelRunsUnderQuorum(t *testing.T) {
 	spec := &Spec{Name: "p", Job: Job{Schedule: "@every 1m", Overlap: OverlapAllow}}
 	running := Memory{State: Running, PID: 1, Start: epoch}

@@ -8,17 +8,22 @@ import (
 	"strings"
 )
 
-// Protection limits what a process and the commands around it may touch. The zero value limits nothing.
+// Protection holds the sandboxing options for a process and its hooks. The zero value restricts nothing.
 type Protection struct {
-	Protect         bool     `json:"Protect"`
-	NoNewPrivileges bool     `json:"NoNewPrivileges"`
-	PrivateTmp      bool     `json:"PrivateTmp"`
-	Capabilities    *uint64  `json:"Capabilities"` // a bit for each that it has; nil keeps those of its user
-	Groups          []int    `json:"Groups"`       // beside those of its user
-	Writable        []string `json:"Writable"`     // absolute paths; one that begins with "-" may be missing
-	Readable        []string `json:"Readable"`
-	State           []string `json:"State"`   // names of folders, relative
-	Runtime         []string `json:"Runtime"` // names of folders, relative
+	Protect         bool `json:"Protect"`
+	NoNewPrivileges bool `json:"NoNewPrivileges"`
+	PrivateTmp      bool `json:"PrivateTmp"`
+	// Capabilities is a bit mask of Linux capabilities. Nil keeps the capabilities of the user.
+	Capabilities *uint64 `json:"Capabilities"`
+	// Groups lists supplementary group IDs, in addition to those of the user.
+	Groups []int `json:"Groups"`
+	// Writable lists absolute paths. A path with the prefix "-" may be missing.
+	Writable []string `json:"Writable"`
+	Readable []string `json:"Readable"`
+	// State lists the relative directory names of state_directory.
+	State []string `json:"State"`
+	// Runtime lists the relative directory names of runtime_directory.
+	Runtime []string `json:"Runtime"`
 }
 
 // Options returns the names of the options that are set.
@@ -44,12 +49,13 @@ func (p *Protection) Options() (names []string) {
 	return names
 }
 
-// capabilityNames are those of capabilities(7), in the order of their numbers.
-const capabilityNames = "chown dac_override dac_read_search fowner fsetid kill setgid setuid setpcap linux_immutable net_bind_service net_broadcast net_admin " +
-
-	"net_raw ipc_lock ipc_owner sys_module sys_rawio sys_chroot sys_ptrace sys_pacct sys_admin sys_boot sys_nice sys_resource sys_time sys_tty_config mknod " +
-
-	"lease audit_write audit_control setfcap mac_override mac_admin syslog wake_alarm block_suspend audit_read perfmon bpf checkpoint_restore"
+// capabilityNames lists the names from capabilities(7), ordered by capability number.
+const capabilityNames = "chown dac_override dac_read_search fowner fsetid kill setgid setuid setpcap " +
+	"linux_immutable net_bind_service net_broadcast net_admin " +
+	"net_raw ipc_lock ipc_owner sys_module sys_rawio sys_chroot sys_ptrace sys_pacct sys_admin sys_boot " +
+	"sys_nice sys_resource sys_time sys_tty_config mknod " +
+	"lease audit_write audit_control setfcap mac_override mac_admin syslog wake_alarm block_suspend " +
+	"audit_read perfmon bpf checkpoint_restore"
 
 // CapabilityName returns the name of a capability by its number.
 func CapabilityName(number int) string {
@@ -59,7 +65,7 @@ func CapabilityName(number int) string {
 	return strconv.Itoa(number)
 }
 
-// ParseCapabilities reads names such as net_bind_service or CAP_NET_RAW, or none.
+// ParseCapabilities parses names such as net_bind_service or CAP_NET_RAW, or none.
 func ParseCapabilities(text string) (*uint64, error) {
 	var bits uint64
 	names := strings.Fields(strings.ReplaceAll(strings.ToLower(text), ",", " "))
@@ -78,8 +84,8 @@ func ParseCapabilities(text string) (*uint64, error) {
 	return &bits, nil
 }
 
-// items splits a list at commas and line ends.
-func items(text string) (list []string) {
+// splitLines splits a list at commas and newlines. It trims white space and drops empty items.
+func splitLines(text string) (list []string) {
 	for item := range strings.SplitSeq(strings.ReplaceAll(text, "\n", ","), ",") {
 		item = strings.TrimSpace(item)
 		if item != "" {
@@ -89,23 +95,23 @@ func items(text string) (list []string) {
 	return list
 }
 
-// ParsePaths reads absolute paths. A "-" before one stays.
+// ParsePaths parses a list of absolute paths. It keeps the "-" prefix that marks a path as optional.
 func ParsePaths(text string) ([]string, error) {
-	paths := items(text)
+	paths := splitLines(text)
 	for _, path := range paths {
 		if !filepath.IsAbs(strings.TrimPrefix(path, "-")) {
 			return nil, fmt.Errorf("%q is no absolute path: begin it with / or %%(here)s", path)
 		}
 	}
-	if paths == nil { // it would limit nothing
+	if paths == nil { // A nil list would mean no restriction at all.
 		return nil, fmt.Errorf("%q names no path: name /dev/null to allow none", text)
 	}
 	return paths, nil
 }
 
-// ParseFolderNames reads the names of state_directory and runtime_directory.
+// ParseFolderNames parses the names of state_directory and runtime_directory.
 func ParseFolderNames(text string) ([]string, error) {
-	names := items(text)
+	names := splitLines(text)
 	for i, name := range names {
 		names[i] = filepath.Clean(name)
 		if !filepath.IsLocal(name) || names[i] == "." || strings.ContainsAny(name, ": \t") {

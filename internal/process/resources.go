@@ -9,27 +9,28 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Resources is what a program section says about the share of the machine that its processes get, beside Spec.Limits. Nil and zero keep what the daemon has.
+// Resources holds the CPU and memory options of a program, other than Spec.Limits. For nil and zero values, the
+// process inherits the settings of the daemon.
 type Resources struct {
 	Nice        *int  `json:"Nice"`
 	OOMScoreAdj *int  `json:"OOMScoreAdj"`
-	CPUs        []int `json:"CPUs"` // cpu_affinity, in order
+	CPUs        []int `json:"CPUs"` // CPUs is the sorted value of cpu_affinity.
 
 	Cgroup Cgroup `json:"Cgroup"`
 	// MemoryRestart is the resident size of the process tree, in bytes, above which the process is restarted.
 	MemoryRestart int64 `json:"MemoryRestart"`
-	KillTree      bool  `json:"KillTree"` // nothing that descends from the process outlives it
+	KillTree      bool  `json:"KillTree"` // KillTree kills all descendants when the process exits.
 }
 
-// Cgroup is what a process may use together with all its descendants. Zero is no limit.
+// Cgroup holds the resource limits for a process and all its descendants. Zero means no limit.
 type Cgroup struct {
-	MemoryMax  int64 `json:"MemoryMax"`  // bytes
-	MemoryHigh int64 `json:"MemoryHigh"` // bytes
-	CPUMax     int   `json:"CPUMax"`     // percent of one CPU
+	MemoryMax  int64 `json:"MemoryMax"`  // MemoryMax is in bytes.
+	MemoryHigh int64 `json:"MemoryHigh"` // MemoryHigh is in bytes.
+	CPUMax     int   `json:"CPUMax"`     // CPUMax is in percent of one CPU.
 	PidsMax    int   `json:"PidsMax"`
 }
 
-// limits are the options that set a Limit, without rlimit_.
+// limits maps the names of the rlimit_* options, without the prefix, to their resources.
 var limits = []struct {
 	name     string
 	resource int
@@ -44,7 +45,7 @@ var limits = []struct {
 	{name: "fsize", resource: unix.RLIMIT_FSIZE},
 }
 
-// Unlimited is the value of a Limit that is none.
+// Unlimited is the value of Limit.Soft or Limit.Hard that means no limit.
 const Unlimited = ^uint64(0)
 
 // String returns the option that sets the limit.
@@ -57,12 +58,12 @@ func (l Limit) String() string {
 	return fmt.Sprintf("limit %d", l.Resource)
 }
 
-// maxCPUs is how many CPUs a set of the kernel's interface has.
+// maxCPUs is the number of CPUs that fit into the kernel's CPU affinity mask.
 const maxCPUs = 1024
 
-// ParseCPUs reads a value of cpu_affinity: numbers and ranges of them.
+// ParseCPUs parses the cpu_affinity option: numbers and ranges of them.
 func ParseCPUs(s string) (cpus []int, err error) {
-	for _, item := range list(s) {
+	for _, item := range splitList(s) {
 		from, to, isRange := strings.Cut(item, "-")
 		first, err := strconv.ParseUint(strings.TrimSpace(from), 10, 32)
 		last := first
@@ -80,7 +81,7 @@ func ParseCPUs(s string) (cpus []int, err error) {
 	return slices.Compact(cpus), nil
 }
 
-// ParseCPUMax reads a value of cpu_max: percent of one CPU.
+// ParseCPUMax parses the cpu_max option: percent of one CPU.
 func ParseCPUMax(s string) (int, error) {
 	number, found := strings.CutSuffix(s, "%")
 	n, err := strconv.Atoi(strings.TrimSpace(number))

@@ -2,19 +2,23 @@ package process
 
 import "time"
 
-// provenAfter is how long one run of a process must last to prove the version that a roll-out has brought. Later
-// failures are not put down to that roll-out.
+// provenAfter is how long a process must run before its newly deployed version counts as stable. Later failures
+// are not attributed to the deployment.
 const provenAfter = time.Hour
 
-// Rollout is the release or set that has started a process, as long as no run has proven it. The zero value is none.
+// Rollout identifies the deployment that started a process, until the new version has proven stable. The zero
+// value means no deployment.
 type Rollout struct {
-	Name     string `json:"name,omitempty"`     // see caller.Caller.Rollout
-	Rollback string `json:"rollback,omitempty"` // see caller.Caller.Rollback
+	// Name describes the deployment, as in caller.Caller.Rollout.
+	Name string `json:"name,omitempty"`
+	// Rollback holds the supervisorctl arguments that undo the deployment.
+	Rollback string `json:"rollback,omitempty"`
 }
 
-// noteRollout remembers the roll-out that causes a start. A restart keeps the last roll-out. A requested start after
-// a longer pause does not, because other versions may have come while the process was down.
-func (s *step) noteRollout() {
+// recordRollout remembers the deployment that causes a start. A restart keeps the last deployment. A requested
+// start after more than a minute of downtime clears it, because other versions may have been installed in the
+// meantime.
+func (s *step) recordRollout() {
 	switch by := s.cause.By; {
 	case by.Rollout != "":
 		s.m.Rollout = Rollout{Name: by.Rollout, Rollback: by.Rollback}
@@ -23,7 +27,8 @@ func (s *step) noteRollout() {
 	}
 }
 
-// forgetProvenRollout drops the roll-out at the end of a run that was long enough, or that a job has completed.
+// forgetProvenRollout clears the recorded deployment after a run that lasted at least provenAfter, or after a
+// successful run of a scheduled job.
 func (s *step) forgetProvenRollout() {
 	if s.now.Sub(s.m.Start) >= provenAfter || s.plan != nil && s.m.Expected {
 		s.m.Rollout = Rollout{}

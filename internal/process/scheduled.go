@@ -8,36 +8,38 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 )
 
-// A schedule wishes starts by the wall clock. What comes of such a wish, the event DoRun, is decided by the table as for all others.
+// A schedule generates DoRun events by the wall clock. The transition table handles them like all other events.
 
-// beginSchedule has the process run by its schedule from now on, if it has one.
-func (s *step) beginSchedule() {
+// startSchedule activates the schedule of the process, if it has one.
+func (s *step) startSchedule() {
 	s.m.Planned = false
 	if s.plan != nil && s.m.NextRun.IsZero() {
 		s.m.NextRun = s.plan.Next(s.now.Round(0))
 	}
 }
 
-// resumeSchedule begins the schedule where a daemon before this one has left it: with catch_up, what came due since is done now.
+// resumeSchedule activates the schedule after a daemon restart. due is the next run that the previous daemon
+// had planned. With catch_up, a run that was missed in the meantime becomes due immediately.
 func (s *step) resumeSchedule(due time.Time) {
-	s.beginSchedule()
-	missed := s.spec.CatchUp && s.due(due)
-	sooner := s.spec.CatchUp && due.Before(s.m.NextRun) // an interval goes on
+	s.startSchedule()
+	missed := s.spec.CatchUp && s.isDue(due)
+	// With catch_up, an interval continues across the restart instead of starting over.
+	sooner := s.spec.CatchUp && due.Before(s.m.NextRun)
 	if !due.IsZero() && (missed || sooner) && !s.m.NextRun.IsZero() {
 		s.m.NextRun = due
 	}
 }
 
-// keepSchedule does what the schedule wants by now. A daemon that ends leaves that to the next one.
-func (s *step) keepSchedule() {
+// runDueSchedule starts any scheduled run that is due. During shutdown, it leaves the run to the next daemon.
+func (s *step) runDueSchedule() {
 	if s.m.Held || s.m.Planned {
 		return
 	}
 	s.followClusterJob()
-	if s.due(s.m.NextRun) {
+	if s.isDue(s.m.NextRun) {
 		due := s.m.NextRun
 		s.m.NextRun = s.runAfter(due)
-		s.tellMissed(due)
+		s.logMissedRuns(due)
 		if s.ownership.Leased {
 			s.runClusterJob(due)
 		} else {
@@ -50,13 +52,15 @@ func (s *step) keepSchedule() {
 	}
 }
 
-// runNow has the table decide on a run. Nobody hears of a refusal.
+// runNow applies a DoRun event through the transition table. Errors are dropped, because no caller waits for
+// the result.
 func (s *step) runNow(due int64) {
 	s.cause = causeOf(DoRun{})
-	_ = table[s.m.State][onRun](s, DoRun{due})
+	_ = table[s.m.State][onRun](s, DoRun{Due: due})
 }
 
-// runAfter returns the time of the run after one that was due by now. Those that were missed in between are not made up for.
+// runAfter returns the time of the next run after the run that was due. It skips runs that were missed in
+// between.
 func (s *step) runAfter(due time.Time) time.Time {
 	now := s.now.Round(0)
 	if interval := s.plan.Interval(); interval > 0 {
@@ -65,10 +69,11 @@ func (s *step) runAfter(due time.Time) time.Time {
 	return s.plan.Next(now)
 }
 
-// tellMissed says that a run which was due comes so late that others were missed: the machine is busy, it slept, or the daemon was down.
-func (s *step) tellMissed(due time.Time) {
+// logMissedRuns logs a warning if a run is so late that later runs were missed. This happens if the host was
+// overloaded or suspended, or if the daemon was down.
+func (s *step) logMissedRuns(due time.Time) {
 	late := s.now.Round(0).Sub(due)
-	if late < time.Second { // there is no schedule with shorter pauses
+	if late < time.Second { // No schedule runs more often than once per second.
 		return
 	}
 	missed := late >= s.plan.Interval()
@@ -82,9 +87,10 @@ func (s *step) tellMissed(due time.Time) {
 	}
 }
 
-// clockSet goes on by a wall clock that was set. A time that it has jumped over is due. One that is further away then is replaced by that one which is
-// nearest to when the run would have come, so that what was done already is not done again.
-func (s *step) clockSet(by time.Duration) {
+// handleClockJump adjusts the next run after the wall clock was set. After a forward jump, a skipped run is due
+// immediately. After a backward jump, the next run is the scheduled time closest to the originally planned
+// moment, so that finished runs are not repeated. An interval keeps its remaining time.
+func (s *step) handleClockJump(by time.Duration) {
 	planned := s.m.NextRun.Add(by)
 	switch {
 	case s.m.NextRun.IsZero():
@@ -95,8 +101,8 @@ func (s *step) clockSet(by time.Duration) {
 	}
 }
 
-// overlap is a run whose time comes while the one before has not ended.
-func overlap(s *step, ev Event) error {
+// handleOverlap applies the overlap option to a run that is due while the previous run is still active.
+func handleOverlap(s *step, ev Event) error {
 	if due := ev.(DoRun).Due; s.ownership.Leased && due != 0 && due == s.m.Due {
 		return nil // The timer and the catch-up have asked for the same run.
 	}
@@ -104,7 +110,8 @@ func overlap(s *step, ev Event) error {
 		s.runInParallel()
 		return nil
 	}
-	if s.spec.Overlap == OverlapSkip || s.m.PID == 0 { // one that waits for its begin is as good
+	// A run that has not spawned its child yet also serves as the new run.
+	if s.spec.Overlap == OverlapSkip || s.m.PID == 0 {
 		s.log(slog.LevelInfo, "a run of '%s' is skipped: the one before has not ended", s.spec.Name)
 		return nil
 	}
@@ -117,7 +124,8 @@ func overlap(s *step, ev Event) error {
 	return nil
 }
 
-// endSchedule makes a stop by somebody that of the schedule, too. Between two runs, that is all there is to be stopped.
+// endSchedule wraps a stop action so that it also deactivates the schedule. Between two runs, deactivating the
+// schedule counts as a successful stop.
 func endSchedule(stop action) action {
 	return func(s *step, ev Event) error {
 		if ev.(DoStop).KeepSchedule {
@@ -141,15 +149,15 @@ func (m *Machine) timeLimitText() string {
 	return fmt.Sprintf("time_limit: stopped after %v seconds", m.spec.TimeLimit.Seconds())
 }
 
-// runTimer looks at a run that takes its time.
-func runTimer(s *step, ev Event) error {
-	s.calmDown()
+// handleRunningTimer handles the timer in RUNNING: it clears the flapping status and enforces time_limit.
+func handleRunningTimer(s *step, ev Event) error {
+	s.clearFlapping()
 	switch limit := s.spec.TimeLimit; {
 	case s.m.Overtime:
-		return insist(s, ev)
-	case limit > 0 && s.due(s.ends(limit)):
+		return escalateStop(s, ev)
+	case limit > 0 && s.isDue(s.extendedDeadline(limit)):
 		s.log(slog.LevelWarn, "%s has run for %v seconds, and is stopped (time_limit)", s.spec.Name, limit.Seconds())
-		s.endOvertime()
+		s.stopForTimeout()
 	}
 	return nil
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// job is a process that runs each hour, at the full hour; the tests begin three minutes before one.
+// job configures a process that runs at the start of every hour. The tests begin three minutes before a run.
 func job(change func(*Spec)) func(*Spec) {
 	return func(s *Spec) {
 		s.Schedule, s.Timezone, s.StartSecs, s.Autorestart = "0 * * * *", "UTC", 0, RestartNever
@@ -19,7 +19,7 @@ func job(change func(*Spec)) func(*Spec) {
 	}
 }
 
-// TestJobStories has whole lives of jobs: each state that one goes through, at its time, and when it runs next.
+// TestJobStories checks complete job lifecycles: each state with its time, and the time of the next run.
 func TestJobStories(t *testing.T) {
 	every := func(s *Spec) { s.Schedule = "@every 10m" }
 	overlaps := func(o Overlap) func(*Spec) { return func(s *Spec) { s.Overlap = o } }
@@ -34,7 +34,8 @@ func TestJobStories(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		change func(*Spec)
-		events []any // after a time; a time.Time lets it pass until then, with the timer
+		// events may include a time.Time, which advances the clock to that time and fires any due timers.
+		events []any
 		want   string
 		next   string
 	}{
@@ -275,7 +276,7 @@ func TestJobStories(t *testing.T) {
 	}
 }
 
-// TestStopOfAJob has what a stop answers: between two runs it has something to do, if only once.
+// TestStopOfAJob checks that the first stop between two runs succeeds, because it deactivates the schedule.
 func TestStopOfAJob(t *testing.T) {
 	s := newStage(t, job(nil))
 	s.play(DoSchedule{})
@@ -286,7 +287,7 @@ func TestStopOfAJob(t *testing.T) {
 	}
 }
 
-// TestTimeLimit ends runs that take too long, whatever they do about it.
+// TestTimeLimit checks that runs are stopped at time_limit, however they react to the stop signal.
 func TestTimeLimit(t *testing.T) {
 	limited := func(change func(*Spec)) func(*Spec) {
 		return func(s *Spec) {
@@ -342,7 +343,7 @@ func TestTimeLimit(t *testing.T) {
 	}
 }
 
-// TestLastRun has what is known of the last run of a job while the next one goes on.
+// TestLastRun checks that the result of the last run stays available during the next run.
 func TestLastRun(t *testing.T) {
 	s := newStage(t, job(nil))
 	s.play(DoStart{}, ChildSpawned{12}, time.Minute, exit(3), time.Minute, DoStart{}, ChildSpawned{13})
@@ -355,7 +356,8 @@ func TestLastRun(t *testing.T) {
 	}
 }
 
-// TestJobIsSaved moves jobs to another image of the daemon: between runs, with one that waits, and with one that takes too long.
+// TestJobIsSaved saves and restores jobs as in an upgrade: between runs, with a queued run, and with a run over
+// its time limit.
 func TestJobIsSaved(t *testing.T) {
 	for _, events := range [][]any{
 		{DoSchedule{}},
@@ -386,7 +388,7 @@ func TestJobIsSaved(t *testing.T) {
 	}
 }
 
-// TestMissedRuns has runs that come late: only who misses others by that is told of.
+// TestMissedRuns checks that a late run is only logged if it causes other runs to be missed.
 func TestMissedRuns(t *testing.T) {
 	const text = "a run of 'p' comes %s late; those that were due since are left out"
 	for _, c := range []struct {
@@ -417,7 +419,8 @@ func TestMissedRuns(t *testing.T) {
 	}
 }
 
-// TestScheduleIsTheCause: the history names the schedule where nobody has asked for a start or a stop.
+// TestScheduleIsTheCause checks that the schedule is recorded as the cause of starts and stops that no user
+// requested.
 func TestScheduleIsTheCause(t *testing.T) {
 	s := newStage(t, func(s *Spec) { s.Schedule, s.Overlap, s.StartSecs = "@every 1m", OverlapReplace, 0 })
 	s.play(DoSchedule{}, time.Minute, TimerFired{}, ChildSpawned{12})

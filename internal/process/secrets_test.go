@@ -12,7 +12,7 @@ func TestEnvVarIsMaskedInTextButNotInJSON(t *testing.T) {
 	if got := fmt.Sprintf("%+v", Spec{Environment: []EnvVar{variable}}); strings.Contains(got, "hunter2") {
 		t.Errorf("got %s, want no password", got)
 	}
-	const stored = `{"Name":"PASSWORD","Value":"hunter2"}` // as the first release hands it over
+	const stored = `{"Name":"PASSWORD","Value":"hunter2"}` // The first release saved this format.
 	if got, err := json.Marshal(variable); err != nil || string(got) != stored {
 		t.Errorf("got %s, %v, want %s", got, err, stored)
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Service is what a RUNNING process offers to clients: a name by which they ask for it, and its port.
+// Service is a name and a port under which clients can discover a RUNNING process.
 type Service struct {
 	Name string `json:"Name"`
 	Port int    `json:"Port"`
@@ -16,7 +16,8 @@ type Service struct {
 // maxServiceName is the length of the longest label in DNS.
 const maxServiceName = 63
 
-// ParseServices reads NAME:PORT, several with commas between them. A name without a port gets the given one, unless that is 0.
+// ParseServices parses a comma-separated list of NAME:PORT. An entry without a port uses the port argument, and
+// is an error if that is 0.
 func ParseServices(text string, port int) (all []Service, err error) {
 	for item := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == ',' || r == '\n' }) {
 		item = strings.TrimSpace(item)
@@ -27,7 +28,8 @@ func ParseServices(text string, port int) (all []Service, err error) {
 		s := Service{Name: name, Port: port}
 		if !isServiceName(name) {
 			return nil,
-				fmt.Errorf("%q is no name of a service: use 1 to %d lower-case letters, digits and hyphens, and begin with a letter", name, maxServiceName)
+				fmt.Errorf("%q is no name of a service: use 1 to %d lower-case letters, digits and hyphens, "+
+					"and begin with a letter", name, maxServiceName)
 		}
 		if given {
 			n, err := strconv.ParseUint(digits, 10, 16)

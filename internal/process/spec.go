@@ -19,18 +19,19 @@ type Autorestart int
 // The values of Autorestart.
 const (
 	RestartNever      Autorestart = 0 // autorestart=false
-	RestartUnexpected Autorestart = 1 // autorestart=unexpected: when the exit code is not in ExitCodes
+	RestartUnexpected Autorestart = 1 // autorestart=unexpected restarts if the exit code is not in ExitCodes.
 	RestartAlways     Autorestart = 2 // autorestart=true
 )
 
-// EndDaemon says when the end of a process also ends the daemon (end_daemon), for containers.
+// EndDaemon selects when the exit of a process also shuts down the daemon (end_daemon). It is meant for
+// containers.
 type EndDaemon int
 
 // The values of EndDaemon.
 const (
 	EndNever    EndDaemon = 0
-	EndOnFatal  EndDaemon = 1 // when it is FATAL
-	EndOnExited EndDaemon = 2 // when it is FATAL, or EXITED and not started again
+	EndOnFatal  EndDaemon = 1 // The daemon shuts down when the process is FATAL.
+	EndOnExited EndDaemon = 2 // The daemon also shuts down when the process is EXITED and will not restart.
 )
 
 var endDaemonNames = []string{"never", "fatal", "exited"}
@@ -38,12 +39,12 @@ var endDaemonNames = []string{"never", "fatal", "exited"}
 // String returns the value of end_daemon.
 func (e EndDaemon) String() string { return endDaemonNames[e] }
 
-// ParseEndDaemon reads a value of end_daemon, in any case.
+// ParseEndDaemon parses the end_daemon option, ignoring case.
 func ParseEndDaemon(s string) (EndDaemon, error) {
 	return parseWord[EndDaemon](endDaemonNames, s)
 }
 
-// parseWord returns which of some words s is, in any case.
+// parseWord returns the index of s in words, ignoring case.
 func parseWord[T ~int](words []string, s string) (T, error) {
 	i := slices.Index(words, strings.ToLower(s))
 	if i < 0 {
@@ -69,47 +70,61 @@ func (v EnvVar) MarshalJSON() ([]byte, error) {
 
 // Limit is one resource limit of a child, as setrlimit(2) takes it.
 type Limit struct {
-	Resource int    `json:"Resource"` // RLIMIT_…
+	Resource int    `json:"Resource"` // Resource is an RLIMIT_* constant.
 	Soft     uint64 `json:"Soft"`
 	Hard     uint64 `json:"Hard"`
 }
 
-// Spec is everything the configuration says about one process: options of the program section after expansion,
-// one Spec for each of its numprocs. It is a value; two Specs are compared with Equal to find changed programs.
+// Spec is the complete configuration of one process, after string expansion. A program has one Spec for each of
+// its numprocs. Use Equal to detect changes.
+//
+// The JSON names of the fields are hashed to detect configuration changes (see config/hashlayout.go), so they
+// must not change.
 type Spec struct {
-	Program string `json:"Program"` // name of the [program:x] section
-	Group   string `json:"Group"`   // group the process lives in
-	Name    string `json:"Name"`    // expanded process_name
-	Index   int    `json:"Index"`   // process_num - numprocs_start
+	Program string `json:"Program"` // Program is the name of the [program:x] section.
+	Group   string `json:"Group"`   // Group is the name of the process group.
+	Name    string `json:"Name"`    // Name is the expanded process_name.
+	Index   int    `json:"Index"`   // Index is process_num minus numprocs_start.
 
-	Command      string         `json:"Command"`   // expanded, split by shlex only when the process is spawned
-	Directory    string         `json:"Directory"` // "" keeps the directory of the daemon
-	User         string         `json:"User"`      // as written; "" keeps the user of the daemon
-	UID          int            `json:"UID"`       // resolved user, -1 when User is ""
-	Umask        int            `json:"Umask"`     // -1 keeps the umask of the daemon
-	Limits       []Limit        `json:"Limits"`    // resource limits of the child; none keeps those of the daemon
+	// Command is the expanded command line. It is only split into words when the process is spawned.
+	Command string `json:"Command"`
+	// Directory is the working directory, or "" to inherit that of the daemon.
+	Directory string `json:"Directory"`
+	// User is the user as configured, or "" to run as the daemon's user.
+	User string `json:"User"`
+	// UID is the numeric ID of User, or -1 if User is empty.
+	UID int `json:"UID"`
+	// Umask is -1 to inherit the umask of the daemon.
+	Umask int `json:"Umask"`
+	// Limits lists the resource limits of the child. Other limits are inherited from the daemon.
+	Limits       []Limit        `json:"Limits"`
 	Priority     int            `json:"Priority"`
 	Autostart    bool           `json:"Autostart"`
 	Autorestart  Autorestart    `json:"Autorestart"`
-	StartSecs    int            `json:"StartSecs"` // seconds
+	StartSecs    int            `json:"StartSecs"`
 	StartRetries int            `json:"StartRetries"`
 	ExitCodes    []int          `json:"ExitCodes"`
 	StopSignal   syscall.Signal `json:"StopSignal"`
-	StopWaitSecs int            `json:"StopWaitSecs"` // seconds between the stop signal and SIGKILL
-	StopAsGroup  bool           `json:"StopAsGroup"`
-	KillAsGroup  bool           `json:"KillAsGroup"`
-	EndDaemon    EndDaemon      `json:"EndDaemon"`
+	// StopWaitSecs is the time between the stop signal and SIGKILL.
+	StopWaitSecs int       `json:"StopWaitSecs"`
+	StopAsGroup  bool      `json:"StopAsGroup"`
+	KillAsGroup  bool      `json:"KillAsGroup"`
+	EndDaemon    EndDaemon `json:"EndDaemon"`
 	Care
 	Resources
 	Job
 	Protection Protection `json:"Protection,omitzero"`
 
-	RedirectStderr bool     `json:"RedirectStderr"`
-	Stdout         LogSpec  `json:"Stdout"`
-	Stderr         LogSpec  `json:"Stderr"`
-	Environment    []EnvVar `json:"Environment"`   // of [supervisord], then of the section; each name once
-	ServerURL      string   `json:"ServerURL"`     // value of SUPERVISOR_SERVER_URL, "" when AUTO found no server
-	AutoServerURL  bool     `json:"AutoServerURL"` // ServerURL was found by AUTO; getAllConfigInfo then shows "none"
+	RedirectStderr bool    `json:"RedirectStderr"`
+	Stdout         LogSpec `json:"Stdout"`
+	Stderr         LogSpec `json:"Stderr"`
+	// Environment holds the variables of [supervisord], then those of the program section. Each name occurs
+	// once.
+	Environment []EnvVar `json:"Environment"`
+	// ServerURL is the value of SUPERVISOR_SERVER_URL. It is empty if serverurl=AUTO found no server.
+	ServerURL string `json:"ServerURL"`
+	// AutoServerURL is true if ServerURL comes from serverurl=AUTO. getAllConfigInfo then shows "none".
+	AutoServerURL bool `json:"AutoServerURL"`
 
 	// Listener marks a process of an [eventlistener:x]: its stdin and stdout carry the listener protocol.
 	Listener bool `json:"Listener"`
@@ -120,19 +135,22 @@ type Spec struct {
 // Namespec returns the name of the process.
 func (s *Spec) Namespec() Namespec { return Namespec{Group: s.Group, Process: s.Name} }
 
-// StartTime is how long a start may take, from the wish to RUNNING or a failure. What the process waits for does not count.
+// StartTimeout returns the longest time from a start request until the process is RUNNING or the attempt fails.
+// It excludes time spent waiting for dependencies, leases or addresses.
 func (s *Spec) StartTime() time.Duration {
 	d := Seconds(s.StartSecs)
 	if s.Ready.Kind != NoCheck {
 		d = s.ReadyTimeout
 	}
-	for _, h := range []Hook{PreStart, PostStop} { // that of the run before may go on
+	// A start may have to wait for the post_stop hook of the previous run.
+	for _, h := range []Hook{PreStart, PostStop} {
 		d += s.hookTime(h)
 	}
 	return d
 }
 
-// StopTime is how long a stop may take before SIGKILL. It does not include the time for the dependents, which stop first.
+// StopTimeout returns how long a stop may take before SIGKILL. It excludes the time for dependent processes,
+// which stop first.
 func (s *Spec) StopTime() time.Duration { return Seconds(s.StopWaitSecs) + s.hookTime(PreStop) }
 
 func (s *Spec) hookTime(h Hook) time.Duration {
@@ -145,12 +163,13 @@ func (s *Spec) hookTime(h Hook) time.Duration {
 // Expects reports whether an exit with this code is an expected one. Death by a signal has the code -1.
 func (s *Spec) Expects(code int) bool { return slices.Contains(s.ExitCodes, code) }
 
-// Restarts reports whether autorestart wants the process back after it exited from RUNNING with this code.
+// Restarts reports whether autorestart restarts a RUNNING process that exits with this code.
 func (s *Spec) Restarts(code int) bool {
 	return s.Autorestart == RestartAlways || s.Autorestart == RestartUnexpected && !s.Expects(code)
 }
 
-// EndsDaemon reports whether the daemon ends with this process, which is as it is for good.
+// EndsDaemon reports whether end_daemon requires a shutdown, given the status i. That is only the case if the
+// process will not be started again automatically.
 func (s *Spec) EndsDaemon(i Info) bool {
 	if !i.NextRun.IsZero() {
 		return false
@@ -163,13 +182,14 @@ func (s *Spec) EndsDaemon(i Info) bool {
 func (s Spec) Equal(o Spec) bool {
 	same := slices.Equal(s.ExitCodes, o.ExitCodes) && slices.Equal(s.Environment, o.Environment) &&
 		slices.Equal(s.Limits, o.Limits)
+	// These slices were compared above, where nil equals empty. Copy them so that DeepEqual ignores them.
 	s.ExitCodes = o.ExitCodes
 	s.Environment = o.Environment
-	s.Limits = o.Limits // nil and empty are the same
+	s.Limits = o.Limits
 	return same && reflect.DeepEqual(s, o)
 }
 
-// DefaultPath is where commands are looked for when there is no PATH, as by Supervisor.
+// DefaultPath is the search path for commands if PATH is not set. Supervisor uses the same default.
 const DefaultPath = "/bin:/usr/bin:/usr/local/bin"
 
 // ErrNoClosingQuotation is the error for a command line with a quote that is never closed.
@@ -181,7 +201,7 @@ var ErrNoClosingQuotation = errors.New("No closing quotation") //nolint:staticch
 func SplitCommand(line string) ([]string, error) {
 	var words []string
 	var word strings.Builder
-	started := false // '' is a word, nothing is not
+	started := false // The flag distinguishes an empty quoted word from no word.
 	for i := 0; i < len(line); i++ {
 		switch c := line[i]; c {
 		case ' ', '\t', '\r', '\n':
@@ -198,7 +218,7 @@ func SplitCommand(line string) ([]string, error) {
 			}
 			word.WriteByte(line[i])
 		case '\'', '"':
-			n, err := quoted(line[i+1:], c, &word)
+			n, err := readQuoted(line[i+1:], c, &word)
 			if err != nil {
 				return nil, err
 			}
@@ -214,14 +234,16 @@ func SplitCommand(line string) ([]string, error) {
 	return words, nil
 }
 
-// ParseCommand returns a command line that can be split. It may be empty.
+// ParseCommand checks that a command line can be split into words, and returns it unchanged. The line may be
+// empty.
 func ParseCommand(line string) (string, error) {
 	_, err := SplitCommand(line)
 	return line, err
 }
 
-// quoted appends the text up to the closing quote to word and returns how many bytes it took, the quote included.
-func quoted(s string, quote byte, word *strings.Builder) (int, error) {
+// readQuoted appends the text up to the closing quote to word. It returns the number of bytes consumed,
+// including the quote.
+func readQuoted(s string, quote byte, word *strings.Builder) (int, error) {
 	for i := 0; i < len(s); i++ {
 		switch c := s[i]; {
 		case c == quote:

@@ -8,29 +8,32 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 )
 
-// Phase is what a process waits for that is STARTING without a pid, or STOPPING without having been told. A process by Supervisor's rules has none.
+// Phase says what a start waits for before the spawn, or what a stop waits for before the stop signal. A
+// process that only uses Supervisor's options is always in NoPhase.
 type Phase int
 
-// The phases, in the order in which a start and a stop go through them.
+// The values of Phase. The numbers are saved in snapshots and must not change. A start waits for hooks,
+// dependencies, the lease, IP addresses and pre_start, in that order.
 const (
 	NoPhase        Phase = 0
-	AwaitCommands  Phase = 1 // STARTING: commands around the last run must have ended
-	AwaitNeeds     Phase = 2 // STARTING: what the process needs
-	AwaitPreStart  Phase = 3 // STARTING
-	notReadyBefore Phase = 4 // in the memory of a former release: see Memory.Overtime
-	AwaitUsers     Phase = 5 // STOPPING: its dependents are stopped first
-	AwaitPreStop   Phase = 6 // STOPPING
-	AwaitAddresses Phase = 7 // STARTING, between AwaitNeeds and AwaitPreStart
-	AwaitLease     Phase = 8 // STARTING, between AwaitNeeds and AwaitAddresses
+	AwaitCommands  Phase = 1 // The start waits for the hooks of the previous run to exit.
+	AwaitNeeds     Phase = 2 // The start waits for the dependencies of the process.
+	AwaitPreStart  Phase = 3 // The start waits for the pre_start hook.
+	legacyNotReady Phase = 4 // Earlier releases saved this phase instead of Snapshot.Overtime.
+	AwaitUsers     Phase = 5 // The stop waits for dependent processes to stop.
+	AwaitPreStop   Phase = 6 // The stop waits for the pre_stop hook.
+	AwaitAddresses Phase = 7 // The start waits for its virtual IP addresses.
+	AwaitLease     Phase = 8 // The start waits for the cluster lease.
 )
 
-// begin starts the process, unless starts are forbidden.
-func begin(s *step, ev Event) error {
-	if err := s.forbidden(); err != nil {
+// startProcess moves the process to STARTING and updates its restart counters. It returns an error if starts
+// are not allowed.
+func startProcess(s *step, ev Event) error {
+	if err := s.checkStartAllowed(); err != nil {
 		return err
 	}
-	wish, _ := ev.(DoStart)
-	repair := wish.For.By.Door == caller.Repair && !s.m.Start.IsZero()
+	request, _ := ev.(DoStart)
+	repair := request.For.By.Door == caller.Repair && !s.m.Start.IsZero()
 	s.m.Asked = !repair
 	switch {
 	case repair:
@@ -44,20 +47,20 @@ func begin(s *step, ev Event) error {
 	case ev.kind() == onRestart && s.cause.Kind.IsAutomaticRestart(): // restart_limit only counts failures.
 		s.m.Asked = false
 		s.m.Restarts.add(s.now)
-	case ev.kind() == onRestart: // the process has not failed
+	case ev.kind() == onRestart: // A requested restart is not a failure.
 	default:
 		s.m.Asked = false
-		if !s.mayRestart() {
+		if !s.countRestart() {
 			return nil
 		}
 		s.m.Restarts.add(s.now)
 	}
-	if ev.kind() == onStart && !wish.Needed {
-		s.beginSchedule()
+	if ev.kind() == onStart && !request.Needed {
+		s.startSchedule()
 	}
 	s.m.Start = s.now
 	s.startExpected = false
-	s.noteRollout()
+	s.recordRollout()
 	s.setSpawnErr("", "")
 	s.setMissing("", "", "")
 	s.m.How = ""
@@ -69,24 +72,24 @@ func begin(s *step, ev Event) error {
 	s.m.Status = ""
 	s.m.Culprit = ""
 	s.m.Phase = NoPhase
-	s.m.Moved = wish.Moved
-	if s.cleaning() {
+	s.m.Moved = request.Moved
+	if s.hasRunningHooks() {
 		s.m.Phase = AwaitCommands
 	} else if len(s.spec.Needs) > 0 {
 		s.m.Phase = AwaitNeeds
 	}
-	s.change(Starting, 0)
+	s.changeState(Starting, 0)
 	if ev.kind() == onRun && len(s.spec.Needs) > 0 {
-		s.do(StartNeeds{})
+		s.emit(StartNeeds{})
 	}
 	if s.m.Phase != AwaitCommands {
-		s.prepare()
+		s.checkDependencies()
 	}
 	return nil
 }
 
-// forbidden returns why the process may not be started, nil if it may.
-func (m *Machine) forbidden() error {
+// checkStartAllowed returns an error if the process is disabled or the daemon is shutting down.
+func (m *Machine) checkStartAllowed() error {
 	switch {
 	case m.m.Disabled:
 		return ErrDisabled
@@ -96,36 +99,38 @@ func (m *Machine) forbidden() error {
 	return nil
 }
 
-func beginFirst(s *step, ev Event) error {
+func autostart(s *step, ev Event) error {
 	if s.m.Start.IsZero() {
-		_ = begin(s, ev) // a daemon that starts has nobody to refuse it to
+		_ = startProcess(s, ev) // No caller waits for the result of an autostart.
 	}
 	return nil
 }
 
-func retry(s *step, ev Event) error {
-	if s.due(s.m.RetryAt) {
-		_ = begin(s, ev)
+func retryIfDue(s *step, ev Event) error {
+	if s.isDue(s.m.RetryAt) {
+		_ = startProcess(s, ev)
 	}
 	return nil
 }
 
-// cleaning reports whether commands around the last run go on, which must have ended before the next start.
-func (m *Machine) cleaning() bool { return m.m.Commands != [HookKinds]bool{} }
+// hasRunningHooks reports whether a hook command is still running. Hooks must exit before the next start
+// proceeds.
+func (m *Machine) hasRunningHooks() bool { return m.m.Commands != [HookKinds]bool{} }
 
-// prepare takes a process that has no child one step further: to what it needs, its lease, its addresses, its pre_start, the spawn.
-func (s *step) prepare() {
+// checkDependencies is the first step of a start. The steps that follow are the lease, the IP addresses,
+// pre_start and the spawn.
+func (s *step) checkDependencies() {
 	if len(s.spec.Needs) > 0 {
 		s.m.Phase = AwaitNeeds
-		s.do(CheckNeeds{})
+		s.emit(CheckNeeds{})
 		return
 	}
 	s.claimLease()
 }
 
-func needsChecked(s *step, ev Event) error {
-	if answer, ok := ev.(LeaseChecked); ok {
-		return s.leaseChecked(answer)
+func handleDependenciesChecked(s *step, ev Event) error {
+	if response, ok := ev.(LeaseChecked); ok {
+		return s.handleLeaseChecked(response)
 	}
 	if s.m.Phase != AwaitNeeds {
 		return nil
@@ -140,8 +145,9 @@ func needsChecked(s *step, ev Event) error {
 }
 
 func (s *step) preStart() {
-	if s.m.Disabled || s.m.Held { // since the start was asked for
-		_ = callOff(s)
+	// Starts may have been forbidden while this start was waiting.
+	if s.m.Disabled || s.m.Held {
+		_ = cancelStart(s)
 		return
 	}
 	if s.spec.Hooks[PreStart] == "" {
@@ -149,35 +155,35 @@ func (s *step) preStart() {
 		return
 	}
 	s.m.Phase = AwaitPreStart
-	s.run(RunHook{Hook: PreStart})
+	s.runHook(RunHook{Hook: PreStart})
 }
 
 func (s *step) spawn() {
 	s.m.Phase = NoPhase
 	s.m.Start = s.now
-	s.do(Spawn{s.m.Asked})
+	s.emit(Spawn{Asked: s.m.Asked})
 }
 
-// run has a command run around the process.
-func (s *step) run(h RunHook) {
+// runHook marks a hook as running and requests its execution.
+func (s *step) runHook(h RunHook) {
 	s.m.Commands[h.Hook] = true
-	s.do(h)
+	s.emit(h)
 }
 
-func hookEnded(s *step, ev Event) error {
+func handleHookEnded(s *step, ev Event) error {
 	ended := ev.(HookEnded)
 	s.m.Commands[ended.Hook] = false
 	if ended.Err != "" {
 		s.log(slog.LevelWarn, "%s of '%s' failed: %s", ended.Hook, s.spec.Name, ended.Err)
 	}
 	switch phase := s.m.Phase; {
-	case phase == AwaitCommands && !s.cleaning():
-		s.prepare()
+	case phase == AwaitCommands && !s.hasRunningHooks():
+		s.checkDependencies()
 	case phase == AwaitPreStart && ended.Hook == PreStart && ended.Err == "":
 		s.spawn()
 	case phase == AwaitPreStart && ended.Hook == PreStart:
 		s.m.Phase = NoPhase
-		return notSpawned(s, ChildNotSpawned{"pre_start failed: " + ended.Err})
+		return handleSpawnFailure(s, ChildNotSpawned{Reason: "pre_start failed: " + ended.Err})
 	case phase == AwaitPreStop && ended.Hook == PreStop:
 		s.signalStop()
 	case ended.Hook == StopCommand && ended.Err != "" && (s.m.State == Stopping || s.m.Overtime) && phase == NoPhase &&
@@ -187,9 +193,9 @@ func hookEnded(s *step, ev Event) error {
 	return nil
 }
 
-func spawned(s *step, ev Event) error {
+func handleSpawned(s *step, ev Event) error {
 	if s.m.PID != 0 || s.m.Phase != NoPhase {
-		return stray(s, ev)
+		return logUnexpectedEvent(s, ev)
 	}
 	switch ev := ev.(type) {
 	case ChildSpawned:
@@ -202,153 +208,157 @@ func spawned(s *step, ev Event) error {
 	if s.spec.StartSecs > 0 {
 		return nil // Even if the timer is due, the owner must first report an exit that it knows of.
 	}
-	return startTimer(s, ev)
+	return handleStartingTimer(s, ev)
 }
 
-// startTimer looks at a start that takes its time.
-func startTimer(s *step, ev Event) error {
+// handleStartingTimer handles the timer in STARTING: address retries, startsecs and ready_timeout.
+func handleStartingTimer(s *step, ev Event) error {
 	switch {
-	case s.m.Phase == AwaitAddresses && s.due(s.m.RetryAt):
+	case s.m.Phase == AwaitAddresses && s.isDue(s.m.RetryAt):
 		s.claimAddresses()
 	case s.m.PID == 0:
 		return nil
 	case s.m.Overtime:
-		return insist(s, ev)
+		return escalateStop(s, ev)
 	case s.spec.Ready.Kind == NoCheck:
-		return stayedUp(s, ev)
-	case s.due(s.ends(s.spec.ReadyTimeout)):
-		s.notReady()
+		return checkStartSecs(s, ev)
+	case s.isDue(s.extendedDeadline(s.spec.ReadyTimeout)):
+		s.handleReadyTimeout()
 	}
 	return nil
 }
 
-// stayedUp makes a process RUNNING that has lived for startsecs.
-func stayedUp(s *step, ev Event) error {
+// checkStartSecs moves the process to RUNNING if its child has been alive for startsecs.
+func checkStartSecs(s *step, ev Event) error {
 	if s.aliveUntil(ev).Sub(s.m.Start) >= Seconds(s.spec.StartSecs) {
-		s.succeed("process has stayed up for > than %d seconds (startsecs)", s.spec.StartSecs)
+		s.enterRunning("process has stayed up for > than %d seconds (startsecs)", s.spec.StartSecs)
 	}
 	return nil
 }
 
-func (s *step) succeed(why string, args ...any) {
+func (s *step) enterRunning(reason string, args ...any) {
 	s.m.Backoff = 0
-	s.change(Running, s.m.PID)
-	s.log(slog.LevelInfo, "success: %s entered RUNNING state, "+why, append([]any{s.spec.Name}, args...)...)
+	s.changeState(Running, s.m.PID)
+	s.log(slog.LevelInfo, "success: %s entered RUNNING state, "+reason, append([]any{s.spec.Name}, args...)...)
 	if s.spec.Hooks[PostStart] != "" {
-		s.run(RunHook{Hook: PostStart})
+		s.runHook(RunHook{Hook: PostStart})
 	}
 }
 
-func readyChecked(s *step, ev Event) error {
+func handleReadyChecked(s *step, ev Event) error {
 	if s.m.PID == 0 || s.m.Overtime || s.spec.Ready.Kind == NoCheck {
-		return nil // an answer that comes late
+		return nil // Ignore a result that arrives after the start has ended.
 	}
 	s.m.Answer = ev.(ReadyChecked).Err
 	if s.m.Answer == "" {
-		s.succeed("it is ready (%s)", s.spec.Ready)
+		s.enterRunning("it is ready (%s)", s.spec.Ready)
 	}
 	return nil
 }
 
-// notReady ends a start that took too long.
-func (s *step) notReady() {
+// handleReadyTimeout fails a start that did not pass its ready check within ready_timeout.
+func (s *step) handleReadyTimeout() {
 	s.setSpawnErr(SpawnErrOther, fmt.Sprintf("not ready after %v seconds: %s", s.spec.ReadyTimeout.Seconds(),
 		s.spec.Ready))
 	if s.m.Answer != "" {
 		s.m.SpawnErr += ": " + s.m.Answer
 	}
 	s.log(slog.LevelInfo, "spawnerr: %s", s.m.SpawnErr)
-	s.endOvertime()
+	s.stopForTimeout()
 }
 
-func notSpawned(s *step, ev Event) error {
+func handleSpawnFailure(s *step, ev Event) error {
 	if s.m.PID != 0 || s.m.Phase != NoPhase {
-		return stray(s, ev)
+		return logUnexpectedEvent(s, ev)
 	}
 	s.setSpawnErr(SpawnErrOther, ev.(ChildNotSpawned).Reason)
 	s.log(slog.LevelInfo, "spawnerr: %s", s.m.SpawnErr)
 	backOff(s)
-	giveUp(s)
+	giveUpIfExhausted(s)
 	return nil
 }
 
-func exitedEarly(s *step, ev Event) error {
+func handleEarlyExit(s *step, ev Event) error {
 	if s.m.PID == 0 {
-		return stray(s, ev)
+		return logUnexpectedEvent(s, ev)
 	}
 	if s.spec.Ready.Kind == NoCheck {
-		if _ = stayedUp(s, ev); s.m.State == Running {
-			return exited(s, ev)
+		_ = checkStartSecs(s, ev)
+		if s.m.State == Running {
+			return handleExit(s, ev)
 		}
 	}
-	late := s.m.Overtime
-	pid, how := leave(s, ev)
+	timedOut := s.m.Overtime
+	pid, how := recordExit(s, ev)
+	// Supervisor reports no exit status for a failed start.
 	s.m.ExitStatus = 0
-	s.m.Expected = false // Supervisor tells no exit status of a start that went wrong
-	if !late {
+	s.m.Expected = false
+	if !timedOut {
 		s.setSpawnErr(SpawnErrOther, "Exited too quickly"+LogHint)
-		if why := ev.(ChildExited).Why; why != "" {
-			s.m.SpawnErr += "; " + why
+		if reason := ev.(ChildExited).Why; reason != "" {
+			s.m.SpawnErr += "; " + reason
 		}
 	}
 	backOff(s)
 	s.log(slog.LevelWarn, "exited: %s (%s; not expected)", s.spec.Name, how)
-	s.crashed(pid, ev)
+	s.reportCrash(pid, ev)
 	s.postStop(ev, false)
-	giveUp(s)
+	giveUpIfExhausted(s)
 	return nil
 }
 
-// backOff counts a start that went wrong. By Supervisor's rules, each one makes the wait for the next a second longer.
+// backOff counts a failed start and enters BACKOFF. As in Supervisor, each failure adds one second to the
+// delay, unless restart_delay is set.
 func backOff(s *step) {
 	s.m.Backoff++
 	s.m.RetryAt = s.now.Add(Seconds(s.m.Backoff))
 	if s.spec.RestartDelay > 0 {
-		s.m.RetryAt = s.now.Add(s.delay())
+		s.m.RetryAt = s.now.Add(s.nextRestartDelay())
 	}
-	s.change(Backoff, 0)
+	s.changeState(Backoff, 0)
 }
 
-// giveUp ends the attempts when startretries of them went wrong.
-func giveUp(s *step) {
+// giveUpIfExhausted makes the process FATAL if the number of failed starts exceeds startretries.
+func giveUpIfExhausted(s *step) {
 	if s.m.Backoff <= s.spec.StartRetries {
 		return
 	}
-	_ = fail(s, nil)
+	_ = enterFatal(s, nil)
 	s.log(slog.LevelInfo, "gave up: %s entered FATAL state, too many start retries too quickly", s.spec.Name)
 }
 
-func fail(s *step, _ Event) error {
+func enterFatal(s *step, _ Event) error {
 	s.m.Backoff = 0
 	s.m.RetryAt = time.Time{}
 	if s.spec.RetryFatal > 0 {
 		s.m.RetryAt = s.now.Add(s.spec.RetryFatal)
 	}
-	s.change(Fatal, 0)
+	s.changeState(Fatal, 0)
 	return nil
 }
 
-// failAtOnce shows a start that could not even be tried. For event listeners it comes from BACKOFF, as with Supvisors.
-func failAtOnce(s *step, ev Event) error {
+// failImmediately makes a process FATAL whose start could not even be attempted. As in Supvisors, event
+// listeners see a transition from BACKOFF.
+func failImmediately(s *step, ev Event) error {
 	s.setSpawnErr(SpawnErrOther, ev.(DoFail).Reason)
 	s.m.RestartAt = time.Time{}
 	s.m.State = Backoff
-	return fail(s, ev)
+	return enterFatal(s, ev)
 }
 
 // retryFatal starts a FATAL process again with all its retries.
 func retryFatal(s *step, ev Event) error {
 	_, hasLink := ev.(LinkReturned)
-	if s.due(s.m.RetryAt) || hasLink && s.AwaitsLink() {
+	if s.isDue(s.m.RetryAt) || hasLink && s.AwaitsLink() {
 		s.m.Counted = nil
 		s.m.Delay = 0
-		_ = begin(s, ev)
-		s.m.Counted = nil // this one does not count
+		_ = startProcess(s, ev)
+		s.m.Counted = nil // This start does not count towards restart_limit.
 	}
 	return nil
 }
 
-// postStop runs the command that follows every end of a child.
+// postStop runs the post_stop hook, if there is one, with the exit status of the child.
 func (s *step) postStop(ev Event, expected bool) {
 	if s.spec.Hooks[PostStop] == "" {
 		return
@@ -356,7 +366,7 @@ func (s *step) postStop(ev Event, expected bool) {
 	status := ev.(ChildExited).Status
 	code := status.ExitStatus()
 	if status.Signaled() {
-		code = shellSignal + int(status.Signal())
+		code = shellSignalBase + int(status.Signal())
 	}
-	s.run(RunHook{Hook: PostStop, Status: code, Expected: expected})
+	s.runHook(RunHook{Hook: PostStop, Status: code, Expected: expected})
 }

@@ -1,6 +1,6 @@
 package process
 
-// Stdin is the value of the option stdin: what a program reads as its standard input.
+// Stdin selects the standard input of a program (the stdin option).
 type Stdin int
 
 // The values of Stdin.
@@ -8,11 +8,11 @@ const (
 	// StdinDefault is StdinNull for a job with a schedule, and StdinPipe for other programs. It is zero in both cases,
 	// so that the hashes of a configuration without the option stay the same.
 	StdinDefault Stdin = 0
-	StdinPipe    Stdin = 1 // a pipe that the daemon keeps open, for sendProcessStdin
-	StdinNull    Stdin = 2 // /dev/null
+	StdinPipe    Stdin = 1 // StdinPipe is a pipe that the daemon keeps open for sendProcessStdin.
+	StdinNull    Stdin = 2 // StdinNull is /dev/null.
 )
 
-// ParseStdin reads a value of stdin, in any case.
+// ParseStdin parses the stdin option, ignoring case.
 func ParseStdin(s string) (Stdin, error) {
 	i, err := parseWord[Stdin]([]string{"pipe", "null"}, s)
 	if err != nil {

@@ -5,237 +5,241 @@ import (
 	"time"
 )
 
-// action is the cell of the table: what an event does in a state.
+// action is an entry of the transition table. It handles one kind of event in one state.
 type action func(*step, Event) error
 
-// table decides every event in every state. The rules are those of Supervisor's documentation (subprocess); where it polls,
-// a timer is set. A process is STARTING without a pid as long as it waits for what it needs, for its addresses, for its pre_start, or for its files.
-var table = map[State][kinds]action{
+// table is the transition table, with an action for every state and kind of event. It implements the rules in
+// the "Subprocesses" chapter of Supervisor's documentation, but uses a timer where Supervisor polls. A process
+// is STARTING without a pid while it waits for dependencies, a lease, IP addresses, pre_start or file I/O.
+var table = map[State][kindCount]action{
 	Stopped: {
-		onStart:      begin,
-		onAutoStart:  beginFirst,
-		onStop:       endSchedule(notRunning),
-		onGiveUp:     nothing,
-		onFail:       failAtOnce,
-		onSignal:     notRunning,
-		onSpawned:    stray,
-		onNotSpawned: stray,
-		onExited:     stray,
-		onRefused:    nothing,
-		onTimer:      nothing,
-		onSetting:    set,
-		onAddresses:  nothing,
-		onNeeds:      nothing,
-		onUsers:      nothing,
-		onHook:       hookEnded,
-		onReady:      nothing,
-		onNotAlive:   nothing,
-		onAlive:      nothing,
-		onRestart:    nothing,
-		onRun:        begin,
+		onStart:        startProcess,
+		onAutoStart:    autostart,
+		onStop:         endSchedule(notRunning),
+		onGiveUp:       ignore,
+		onFail:         failImmediately,
+		onSignal:       notRunning,
+		onSpawned:      logUnexpectedEvent,
+		onNotSpawned:   logUnexpectedEvent,
+		onExited:       logUnexpectedEvent,
+		onRefused:      ignore,
+		onTimer:        ignore,
+		onSetting:      applySetting,
+		onAddresses:    ignore,
+		onDependencies: ignore,
+		onDependents:   ignore,
+		onHook:         handleHookEnded,
+		onReady:        ignore,
+		onNotAlive:     ignore,
+		onAlive:        ignore,
+		onRestart:      ignore,
+		onRun:          startProcess,
 	},
 	Starting: {
-		onStart:      alreadyStarted,
-		onAutoStart:  nothing,
-		onStop:       endSchedule(stop),
-		onGiveUp:     nothing,
-		onFail:       nothing,
-		onSignal:     send,
-		onSpawned:    spawned,
-		onNotSpawned: notSpawned,
-		onExited:     exitedEarly,
-		onRefused:    refused,
-		onTimer:      startTimer,
-		onSetting:    set,
-		onAddresses:  addressesClaimed,
-		onNeeds:      needsChecked,
-		onUsers:      nothing,
-		onHook:       hookEnded,
-		onReady:      readyChecked,
-		onNotAlive:   nothing,
-		onAlive:      nothing,
-		onRestart:    stopAndStart,
-		onRun:        overlap,
+		onStart:        alreadyStarted,
+		onAutoStart:    ignore,
+		onStop:         endSchedule(stop),
+		onGiveUp:       ignore,
+		onFail:         ignore,
+		onSignal:       sendSignal,
+		onSpawned:      handleSpawned,
+		onNotSpawned:   handleSpawnFailure,
+		onExited:       handleEarlyExit,
+		onRefused:      logRefusedSignal,
+		onTimer:        handleStartingTimer,
+		onSetting:      applySetting,
+		onAddresses:    handleAddressesClaimed,
+		onDependencies: handleDependenciesChecked,
+		onDependents:   ignore,
+		onHook:         handleHookEnded,
+		onReady:        handleReadyChecked,
+		onNotAlive:     ignore,
+		onAlive:        ignore,
+		onRestart:      stopAndStart,
+		onRun:          handleOverlap,
 	},
 	Running: {
-		onStart:      alreadyStarted,
-		onAutoStart:  nothing,
-		onStop:       endSchedule(stop),
-		onGiveUp:     nothing,
-		onFail:       nothing,
-		onSignal:     send,
-		onSpawned:    stray,
-		onNotSpawned: stray,
-		onExited:     orPromote(exited),
-		onRefused:    refused,
-		onTimer:      runTimer,
-		onSetting:    set,
-		onAddresses:  nothing,
-		onNeeds:      needsChecked,
-		onUsers:      nothing,
-		onHook:       hookEnded,
-		onReady:      nothing,
-		onNotAlive:   notAlive,
-		onAlive:      alive,
-		onRestart:    stopAndStart,
-		onRun:        overlap,
+		onStart:        alreadyStarted,
+		onAutoStart:    ignore,
+		onStop:         endSchedule(stop),
+		onGiveUp:       ignore,
+		onFail:         ignore,
+		onSignal:       sendSignal,
+		onSpawned:      logUnexpectedEvent,
+		onNotSpawned:   logUnexpectedEvent,
+		onExited:       orPromote(handleExit),
+		onRefused:      logRefusedSignal,
+		onTimer:        handleRunningTimer,
+		onSetting:      applySetting,
+		onAddresses:    ignore,
+		onDependencies: handleDependenciesChecked,
+		onDependents:   ignore,
+		onHook:         handleHookEnded,
+		onReady:        ignore,
+		onNotAlive:     handleNotAlive,
+		onAlive:        handleAlive,
+		onRestart:      stopAndStart,
+		onRun:          handleOverlap,
 	},
 	Backoff: {
-		onStart:      alreadyStarted,
-		onAutoStart:  nothing,
-		onStop:       endSchedule(stopRetrying),
-		onGiveUp:     fail,
-		onFail:       nothing,
-		onSignal:     notRunning,
-		onSpawned:    stray,
-		onNotSpawned: stray,
-		onExited:     stray,
-		onRefused:    nothing,
-		onTimer:      retry,
-		onSetting:    set,
-		onAddresses:  nothing,
-		onNeeds:      nothing,
-		onUsers:      nothing,
-		onHook:       hookEnded,
-		onReady:      nothing,
-		onNotAlive:   nothing,
-		onAlive:      nothing,
-		onRestart:    nothing,
-		onRun:        overlap,
+		onStart:        alreadyStarted,
+		onAutoStart:    ignore,
+		onStop:         endSchedule(stopRetrying),
+		onGiveUp:       enterFatal,
+		onFail:         ignore,
+		onSignal:       notRunning,
+		onSpawned:      logUnexpectedEvent,
+		onNotSpawned:   logUnexpectedEvent,
+		onExited:       logUnexpectedEvent,
+		onRefused:      ignore,
+		onTimer:        retryIfDue,
+		onSetting:      applySetting,
+		onAddresses:    ignore,
+		onDependencies: ignore,
+		onDependents:   ignore,
+		onHook:         handleHookEnded,
+		onReady:        ignore,
+		onNotAlive:     ignore,
+		onAlive:        ignore,
+		onRestart:      ignore,
+		onRun:          handleOverlap,
 	},
 	Stopping: {
-		onStart:      startAfterStop,
-		onAutoStart:  nothing,
-		onStop:       endSchedule(stayStopped),
-		onGiveUp:     nothing,
-		onFail:       nothing,
-		onSignal:     send,
-		onSpawned:    stray,
-		onNotSpawned: stray,
-		onExited:     orPromote(stopped),
-		onRefused:    lost,
-		onTimer:      insist,
-		onSetting:    set,
-		onAddresses:  nothing,
-		onNeeds:      nothing,
-		onUsers:      usersStopped,
-		onHook:       hookEnded,
-		onReady:      nothing,
-		onNotAlive:   nothing,
-		onAlive:      nothing,
-		onRestart:    nothing,
-		onRun:        overlap,
+		onStart:        startAfterStop,
+		onAutoStart:    ignore,
+		onStop:         endSchedule(cancelStartAfterStop),
+		onGiveUp:       ignore,
+		onFail:         ignore,
+		onSignal:       sendSignal,
+		onSpawned:      logUnexpectedEvent,
+		onNotSpawned:   logUnexpectedEvent,
+		onExited:       orPromote(enterStopped),
+		onRefused:      enterUnknown,
+		onTimer:        escalateStop,
+		onSetting:      applySetting,
+		onAddresses:    ignore,
+		onDependencies: ignore,
+		onDependents:   handleDependentsStopped,
+		onHook:         handleHookEnded,
+		onReady:        ignore,
+		onNotAlive:     ignore,
+		onAlive:        ignore,
+		onRestart:      ignore,
+		onRun:          handleOverlap,
 	},
 	Exited: {
-		onStart:      begin,
-		onAutoStart:  nothing,
-		onStop:       endSchedule(stayDown),
-		onGiveUp:     nothing,
-		onFail:       failAtOnce,
-		onSignal:     notRunning,
-		onSpawned:    stray,
-		onNotSpawned: stray,
-		onExited:     stray,
-		onRefused:    nothing,
-		onTimer:      restart,
-		onSetting:    set,
-		onAddresses:  nothing,
-		onNeeds:      nothing,
-		onUsers:      nothing,
-		onHook:       hookEnded,
-		onReady:      nothing,
-		onNotAlive:   nothing,
-		onAlive:      nothing,
-		onRestart:    nothing,
-		onRun:        begin,
+		onStart:        startProcess,
+		onAutoStart:    ignore,
+		onStop:         endSchedule(cancelRestart),
+		onGiveUp:       ignore,
+		onFail:         failImmediately,
+		onSignal:       notRunning,
+		onSpawned:      logUnexpectedEvent,
+		onNotSpawned:   logUnexpectedEvent,
+		onExited:       logUnexpectedEvent,
+		onRefused:      ignore,
+		onTimer:        restartIfDue,
+		onSetting:      applySetting,
+		onAddresses:    ignore,
+		onDependencies: ignore,
+		onDependents:   ignore,
+		onHook:         handleHookEnded,
+		onReady:        ignore,
+		onNotAlive:     ignore,
+		onAlive:        ignore,
+		onRestart:      ignore,
+		onRun:          startProcess,
 	},
 	Fatal: {
-		onStart:      begin,
-		onAutoStart:  nothing,
-		onStop:       endSchedule(stayDown),
-		onGiveUp:     nothing,
-		onFail:       failAtOnce,
-		onSignal:     notRunning,
-		onSpawned:    stray,
-		onNotSpawned: stray,
-		onExited:     stray,
-		onRefused:    nothing,
-		onTimer:      retryFatal,
-		onSetting:    set,
-		onAddresses:  nothing,
-		onNeeds:      nothing,
-		onUsers:      nothing,
-		onHook:       hookEnded,
-		onReady:      nothing,
-		onNotAlive:   nothing,
-		onAlive:      nothing,
-		onRestart:    nothing,
-		onRun:        begin,
+		onStart:        startProcess,
+		onAutoStart:    ignore,
+		onStop:         endSchedule(cancelRestart),
+		onGiveUp:       ignore,
+		onFail:         failImmediately,
+		onSignal:       notRunning,
+		onSpawned:      logUnexpectedEvent,
+		onNotSpawned:   logUnexpectedEvent,
+		onExited:       logUnexpectedEvent,
+		onRefused:      ignore,
+		onTimer:        retryFatal,
+		onSetting:      applySetting,
+		onAddresses:    ignore,
+		onDependencies: ignore,
+		onDependents:   ignore,
+		onHook:         handleHookEnded,
+		onReady:        ignore,
+		onNotAlive:     ignore,
+		onAlive:        ignore,
+		onRestart:      ignore,
+		onRun:          startProcess,
 	},
 	Unknown: {
-		onStart:      unknown,
-		onAutoStart:  nothing,
-		onStop:       endSchedule(notRunning),
-		onGiveUp:     nothing,
-		onFail:       nothing,
-		onSignal:     notRunning,
-		onSpawned:    stray,
-		onNotSpawned: stray,
-		onExited:     orPromote(exitedUnknown),
-		onRefused:    nothing,
-		onTimer:      nothing,
-		onSetting:    set,
-		onAddresses:  nothing,
-		onNeeds:      nothing,
-		onUsers:      nothing,
-		onHook:       hookEnded,
-		onReady:      nothing,
-		onNotAlive:   nothing,
-		onAlive:      nothing,
-		onRestart:    nothing,
-		onRun:        nothing,
+		onStart:        rejectUnknownState,
+		onAutoStart:    ignore,
+		onStop:         endSchedule(notRunning),
+		onGiveUp:       ignore,
+		onFail:         ignore,
+		onSignal:       notRunning,
+		onSpawned:      logUnexpectedEvent,
+		onNotSpawned:   logUnexpectedEvent,
+		onExited:       orPromote(handleExitInUnknown),
+		onRefused:      ignore,
+		onTimer:        ignore,
+		onSetting:      applySetting,
+		onAddresses:    ignore,
+		onDependencies: ignore,
+		onDependents:   ignore,
+		onHook:         handleHookEnded,
+		onReady:        ignore,
+		onNotAlive:     ignore,
+		onAlive:        ignore,
+		onRestart:      ignore,
+		onRun:          ignore,
 	},
 }
 
-func nothing(*step, Event) error    { return nil }
-func notRunning(*step, Event) error { return ErrNotRunning }
-func unknown(*step, Event) error    { return ErrUnknownState }
+func ignore(*step, Event) error             { return nil }
+func notRunning(*step, Event) error         { return ErrNotRunning }
+func rejectUnknownState(*step, Event) error { return ErrUnknownState }
 
-// alreadyStarted refuses a start. The schedule of the process may have ended before another one needed it: then it begins again.
+// alreadyStarted rejects a start request, but reactivates the schedule. The schedule may be inactive if the
+// process was stopped and then started only as a dependency.
 func alreadyStarted(s *step, ev Event) error {
 	if !ev.(DoStart).Needed {
-		s.beginSchedule()
+		s.startSchedule()
 	}
 	return ErrAlreadyStarted
 }
 
-// stray is the cell of news about a child that cannot be. The owner has broken the contract; the process is left alone.
-func stray(s *step, ev Event) error {
+// logUnexpectedEvent logs an event about a child that is impossible in the current state. Such an event is a
+// bug in the owner of the machine, and does not change the state.
+func logUnexpectedEvent(s *step, ev Event) error {
 	s.log(LevelCritical, "stray event %#v for '%s' in state %s", ev, s.spec.Name, s.m.State)
 	return nil
 }
 
-func send(s *step, ev Event) error {
+func sendSignal(s *step, ev Event) error {
 	if s.m.PID == 0 {
 		return ErrNotRunning
 	}
 	sig := ev.(DoSignal).Signal
 	s.log(slog.LevelDebug, "sending %s (pid %d) sig %s", s.spec.Name, s.m.PID, SignalName(sig))
-	s.do(Kill{Signal: sig})
+	s.emit(Kill{Signal: sig})
 	for _, run := range s.m.Parallel {
-		s.do(KillParallel{PID: run.PID, Kill: Kill{Signal: sig}})
+		s.emit(KillParallel{PID: run.PID, Kill: Kill{Signal: sig}})
 	}
 	return nil
 }
 
-// refused leaves a running process alone whose child may not be signalled; Supervisor loses it from sight (UNKNOWN).
-func refused(s *step, ev Event) error {
+// logRefusedSignal logs that the child could not be signalled, and keeps the state. Supervisor would enter
+// UNKNOWN instead.
+func logRefusedSignal(s *step, ev Event) error {
 	s.log(LevelCritical, "unknown problem sending a signal to %s (%d): %s", s.spec.Name, s.m.PID,
 		ev.(SignalRefused).Reason)
 	return nil
 }
 
-func set(s *step, ev Event) error {
+func applySetting(s *step, ev Event) error {
 	switch ev := ev.(type) {
 	case SetDisabled:
 		was := s.m.Disabled
@@ -244,7 +248,7 @@ func set(s *step, ev Event) error {
 			s.m.NextRun = time.Time{}
 			s.m.RunWaits = false
 		} else if was {
-			s.beginSchedule()
+			s.startSchedule()
 		}
 	case DoSchedule:
 		if !s.m.Disabled {
@@ -262,7 +266,7 @@ func set(s *step, ev Event) error {
 	case EndedUnwatched:
 		s.catchUpPostStop()
 	case ClockSet:
-		s.clockSet(ev.By)
+		s.handleClockJump(ev.By)
 	case ExpectStart:
 		s.startExpected = ev.On
 	case SetHeld:
@@ -275,13 +279,13 @@ func set(s *step, ev Event) error {
 		s.extend(s.now.Add(ev.By))
 	case SetSpec:
 		before := s.plan
-		s.use(ev.Spec)
+		s.setSpec(ev.Spec)
 		if s.plan != before && !s.m.NextRun.IsZero() {
 			s.m.NextRun = time.Time{}
-			s.beginSchedule()
+			s.startSchedule()
 		}
 		if s.m.State == Exited && !s.spec.Restarts(s.m.ExitStatus) {
-			_ = stayDown(s, ev)
+			_ = cancelRestart(s, ev)
 		}
 	}
 	return nil

@@ -5,12 +5,13 @@ import (
 	"time"
 )
 
-// EndedUnwatched tells a new machine that the child of a killed daemon has ended, and that its post_stop has not run.
+// EndedUnwatched reports to a new machine that the child of a killed daemon has exited, and that its post_stop
+// hook has not run.
 type EndedUnwatched struct{}
 
 func (EndedUnwatched) kind() kind { return onSetting }
 
-// catchUpPostStop runs the post_stop that a killed daemon has left out.
+// catchUpPostStop runs the post_stop hook that the previous daemon missed because it was killed.
 func (s *step) catchUpPostStop() {
 	if s.spec.Hooks[PostStop] == "" || s.m.PID != 0 || s.m.Commands[PostStop] {
 		return

@@ -14,7 +14,7 @@ func TestDescription(t *testing.T) {
 	stop := epoch.Add(time.Minute)
 	tests := []struct {
 		info  Info
-		after time.Duration // between Start and now
+		after time.Duration // after is the time between Start and now.
 		want  string
 	}{
 		{Info{State: Running, PID: 12, Start: epoch}, 5 * time.Second, "pid 12, uptime 0:00:05"},
@@ -76,7 +76,8 @@ func TestEndsDaemon(t *testing.T) {
 	}{
 		{"never", Info{State: Fatal}, false}, {"never", Info{State: Exited}, false},
 		{"fatal", Info{State: Fatal}, true}, {"fatal", Info{State: Exited}, false},
-		{"EXITED", Info{State: Fatal}, true}, {"exited", Info{State: Exited}, true}, {"exited", failed, false}, // which is started again
+		// The failed process will be restarted.
+		{"EXITED", Info{State: Fatal}, true}, {"exited", Info{State: Exited}, true}, {"exited", failed, false},
 		{"exited", Info{State: Stopped}, false}, {"exited", Info{State: Backoff}, false},
 	} {
 		end, err := ParseEndDaemon(c.value)
@@ -102,7 +103,8 @@ func TestExitText(t *testing.T) {
 		{9, -1, "terminated by SIGKILL"},
 		{11 | 0x80, -1, "terminated by SIGSEGV (core dumped)"},
 		{40, -1, "terminated by signal 40"},
-		{0x137f, -1, "unknown termination cause 0x137f"}, // stopped, which wait4 never tells us
+		// This status means "suspended", which the daemon never waits for.
+		{0x137f, -1, "unknown termination cause 0x137f"},
 	} {
 		if code, text := ExitText(tt.status); code != tt.code || text != tt.text {
 			t.Errorf("%#x: %d %q, want %d %q", int(tt.status), code, text, tt.code, tt.text)
@@ -143,7 +145,7 @@ func TestSplitCommand(t *testing.T) {
 	}
 }
 
-// What is quoted comes back as it was.
+// Splitting a quoted command line must return the original words.
 func FuzzSplitCommand(f *testing.F) {
 	f.Add(`a "b c" 'd e' \f`)
 	f.Add(`it's`)

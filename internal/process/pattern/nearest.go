@@ -1,6 +1,7 @@
 package pattern
 
-// Nearest returns the name that differs from a word by a slip of the keyboard, "" when there is none or more than one.
+// Nearest returns the name of which word is most likely a misspelling. It returns "" if no name is close
+// enough, or if several are equally close.
 func Nearest(word string, names []string) string {
 	limit := 1 + len(word)/7
 	var found []string
@@ -20,7 +21,8 @@ func Nearest(word string, names []string) string {
 	return found[0]
 }
 
-// distance counts the letters to be inserted, left out, replaced or swapped with their neighbour.
+// distance returns the edit distance between a and b, counting insertions, deletions, substitutions and swaps
+// of adjacent letters.
 func distance(a, b string) int {
 	row := make([]int, len(b)+1)
 	last := make([]int, len(b)+1)

@@ -1,4 +1,3 @@
-// Package pattern chooses names as a shell does: with *, ? and […], and with ! before what is to be left out.
 package pattern
 
 import (
@@ -7,17 +6,17 @@ import (
 	"strings"
 )
 
-// List are the patterns of a user. None of them is all names.
+// List is a list of include and exclude patterns. An empty list matches all names.
 type List []string
 
 // Is reports whether a text is a pattern rather than a name.
 func Is(text string) bool { return strings.HasPrefix(text, "!") || strings.ContainsAny(text, "*?[") }
 
-// Quote returns the pattern that fits a name alone.
+// Quote escapes the wildcards in name, and returns a pattern that matches only that name.
 func Quote(name string) string { return quoter.Replace(name) }
 
-// Exact returns a pattern that matches only this name, and that [Is] reports as a pattern: so it is no error if it matches nothing. A name with an unusual
-// beginning stays as it is.
+// Exact returns a pattern that matches only name, and that [Is] recognizes as a pattern, so that callers do not
+// treat a missing match as an error. A name that does not start with an ASCII letter or digit is only quoted.
 func Exact(name string) string {
 	quoted := Quote(name)
 	if first := strings.IndexFunc(name, func(r rune) bool {
@@ -28,7 +27,8 @@ func Exact(name string) string {
 	return "[" + name[:1] + "]" + quoted[1:]
 }
 
-// Whole returns the patterns that stand for what one does in Supervisor: group:* is also the process that has the name of its group, and is shown by that alone.
+// ExpandGroup returns the patterns that give "group:*" its meaning in Supervisor. It adds the bare group name,
+// because a process with the same name as its group is displayed without the group prefix.
 func Whole(pattern string) List {
 	group, whole := strings.CutSuffix(pattern, ":*")
 	if !whole || strings.ContainsAny(group, `*?[:\`) {
@@ -39,17 +39,18 @@ func Whole(pattern string) List {
 
 var quoter = strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`)
 
-// Match reports whether one pattern fits a whole name. A pattern that cannot be read is a name.
+// Match reports whether pattern matches the whole name. A malformed pattern only matches itself.
 func Match(pattern, name string) bool {
 	if pattern == name {
 		return true
 	}
-	// what a shell would take for a folder is part of a name here
+	// Replace slashes, because path.Match would not let wildcards match them.
 	fits, err := path.Match(strings.ReplaceAll(pattern, "/", "\x00"), strings.ReplaceAll(name, "/", "\x00"))
 	return err == nil && fits
 }
 
-// Has reports whether the list chooses something that has these names.
+// Has reports whether the list selects an item that is known by any of the given names. Exclusions take
+// precedence.
 func (l List) Has(names ...string) bool {
 	chosen := !slices.ContainsFunc(l, func(p string) bool { return !strings.HasPrefix(p, "!") })
 	for _, p := range l {
@@ -63,7 +64,8 @@ func (l List) Has(names ...string) bool {
 	return chosen
 }
 
-// HasAll reports whether the list chooses all processes that a group has or may get: group:name, whatever the name. In doubt it does not.
+// HasAll reports whether the list matches every possible process name in the group. If that cannot be
+// determined, it returns false.
 func (l List) HasAll(group string) bool {
 	prefix := group + ":"
 	all := !slices.ContainsFunc(l, func(p string) bool { return !strings.HasPrefix(p, "!") })
@@ -89,7 +91,8 @@ func (l List) HasAll(group string) bool {
 	return all
 }
 
-// HasSome reports whether the list may choose something of a group. In doubt it does.
+// HasSome reports whether the list could match a process in the group. If that cannot be determined, it returns
+// true.
 func (l List) HasSome(group string) bool {
 	some := true
 	for _, p := range l {

@@ -2,27 +2,28 @@ package schedule
 
 import "time"
 
-// Clock notices that the wall clock was set: it has moved on by another time than has passed.
+// Clock detects jumps of the wall clock by comparing it with the monotonic clock.
 type Clock struct {
-	passed time.Time
-	wall   time.Time
+	monotonic time.Time
+	wall      time.Time
 }
 
-// least is the smallest step that is told. The two clocks are not read at one moment, and less makes no difference to a schedule.
-const least = time.Second
+// minJump is the smallest clock jump that is reported. The two clocks are not read at exactly the same time,
+// and smaller jumps do not affect a schedule.
+const minJump = time.Second
 
-// NewClock returns a clock that is right now.
-func NewClock(now time.Time) Clock { return Clock{passed: now, wall: now.Round(0)} }
+// NewClock returns a Clock that measures jumps relative to now.
+func NewClock(now time.Time) Clock { return Clock{monotonic: now, wall: now.Round(0)} }
 
-// Set returns by how much the wall clock was set since that was last told, 0 for not at all.
-func (c *Clock) Set(now time.Time) time.Duration { return c.set(now, now.Round(0)) }
+// DetectJump returns how far the wall clock has jumped since the last reported jump, or 0 if it has not jumped.
+func (c *Clock) Set(now time.Time) time.Duration { return c.detectJump(now, now.Round(0)) }
 
-func (c *Clock) set(passed, wall time.Time) time.Duration {
-	by := wall.Sub(c.wall) - passed.Sub(c.passed)
-	if by.Abs() < least {
+func (c *Clock) detectJump(monotonic, wall time.Time) time.Duration {
+	by := wall.Sub(c.wall) - monotonic.Sub(c.monotonic)
+	if by.Abs() < minJump {
 		return 0
 	}
-	c.passed = passed
+	c.monotonic = monotonic
 	c.wall = wall
 	return by
 }

@@ -8,7 +8,7 @@ import (
 func TestClock(t *testing.T) {
 	begin := time.Now()
 	c := NewClock(begin)
-	passed, wall := begin, begin.Round(0)
+	monotonic, wall := begin, begin.Round(0)
 	for _, step := range []struct{ passes, set, told time.Duration }{
 		{time.Hour, 0, 0},
 		{time.Hour, -time.Hour, -time.Hour},
@@ -18,8 +18,8 @@ func TestClock(t *testing.T) {
 		{time.Minute, 24 * time.Hour, 24 * time.Hour},
 		{time.Second, 0, 0},
 	} {
-		passed, wall = passed.Add(step.passes), wall.Add(step.passes+step.set)
-		if by := c.set(passed, wall); by != step.told {
+		monotonic, wall = monotonic.Add(step.passes), wall.Add(step.passes+step.set)
+		if by := c.detectJump(monotonic, wall); by != step.told {
 			t.Errorf("set by %v after %v: told %v, want %v", step.set, step.passes, by, step.told)
 		}
 	}

@@ -1,2 +1,3 @@
-// Package schedule tells when something comes that is planned as cron does it. It decides nothing else, and has no goroutine and no timer.
+// Package schedule parses cron expressions and intervals, and computes when they are due. It has no goroutines
+// or timers. Start reading at [Parse] and [Schedule.Next].
 package schedule

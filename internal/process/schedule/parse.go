@@ -11,14 +11,15 @@ import (
 	"github.com/robfig/cron/v3"
 )
 
-// shortest is the least time between two runs, as in a table of cron with seconds.
-const shortest = time.Second
+// minInterval is the shortest time between two runs. It equals the resolution of a cron expression with
+// seconds.
+const minInterval = time.Second
 
-// longest bounds the days of an interval, so that they fit into a time.Duration.
-const longest = 100 * 365 * 24 * time.Hour
+// maxInterval limits the days of an interval, so that they fit into a time.Duration.
+const maxInterval = 100 * 365 * 24 * time.Hour
 
-// Parse reads five fields of cron, or six with the seconds first, a word such as @daily, or @every with a duration. A CRON_TZ= before it names another
-// time zone.
+// Parse parses a schedule: five cron fields, six fields with the seconds first, a descriptor such as @daily, or
+// @every with a duration. The prefix CRON_TZ= or TZ= overrides zone.
 func Parse(text string, zone *time.Location) (*Schedule, error) {
 	text = strings.TrimSpace(text)
 	for _, prefix := range []string{"CRON_TZ=", "TZ="} {
@@ -69,14 +70,14 @@ func parseInterval(text string) (time.Duration, error) {
 	rest := text
 	if count, after, found := strings.Cut(text, "d"); found { // time.ParseDuration knows no days.
 		hours, err := time.ParseDuration(count + "h")
-		if _, bad := strconv.ParseFloat(count, 64); err != nil || bad != nil || hours < 0 || hours > longest/24 {
+		if _, bad := strconv.ParseFloat(count, 64); err != nil || bad != nil || hours < 0 || hours > maxInterval/24 {
 			return 0, fmt.Errorf("%q is no number of days", count)
 		}
 		days, rest = 24*hours, cmp.Or(after, "0")
 	}
 	interval, err := time.ParseDuration(rest)
 	interval += days
-	if err == nil && interval < shortest {
+	if err == nil && interval < minInterval {
 		err = fmt.Errorf("%s is less than a second", text)
 	}
 	return interval, err
@@ -85,19 +86,23 @@ func parseInterval(text string) (time.Duration, error) {
 func (s *Schedule) parseTable(fields []string) error {
 	last := len(fields) - 1
 	if last >= 4 {
-		fields[last] = weekdays(fields[last])
+		fields[last] = normalizeWeekdays(fields[last])
 	}
-	parser := cron.NewParser(cron.SecondOptional | cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow | cron.Descriptor)
+	parser := cron.NewParser(
+		cron.SecondOptional | cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow | cron.Descriptor)
 	parsed, err := parser.Parse(strings.Join(fields, " "))
 	if err != nil {
 		return err
 	}
-	s.table = parsed.(*cron.SpecSchedule) // only @every gives another one
-	s.table.Location = time.Local         // that is: of the times it is asked for
-	if last >= 4 {                        // both days must match if one of them begins with a star, be it with a step
-		s.table.Dom |= star(fields[last-2])
-		s.table.Dow |= star(fields[last])
-		s.isWild = star(fields[last-4])|star(fields[last-3]) != 0
+	s.table = parsed.(*cron.SpecSchedule) // Only @every yields another type.
+	// With time.Local, the cron library uses the zone of the time that is passed to Next.
+	s.table.Location = time.Local
+	// As in cron, day of month and day of week must both match if either field starts with "*", even with a
+	// step.
+	if last >= 4 {
+		s.table.Dom |= starBit(fields[last-2])
+		s.table.Dow |= starBit(fields[last])
+		s.isWild = starBit(fields[last-4])|starBit(fields[last-3]) != 0
 	}
 	if s.table.Next(time.Unix(0, 0)).IsZero() {
 		return errors.New("that time never comes")
@@ -105,16 +110,18 @@ func (s *Schedule) parseTable(fields []string) error {
 	return nil
 }
 
-// star returns the bit by which the table knows a field that begins with a star.
-func star(field string) uint64 {
+// starBit returns the bit with which the cron library marks a wildcard field, or 0 if field does not start with
+// "*".
+func starBit(field string) uint64 {
 	if strings.HasPrefix(field, "*") {
 		return 1 << 63
 	}
 	return 0
 }
 
-// weekdays has Sunday as 0 in a field with days of the week, where it may be 7, or the end of a range.
-func weekdays(field string) string {
+// normalizeWeekdays rewrites a day-of-week field so that Sunday is always 0. The input may use 7 for Sunday, or
+// end a range with Sunday.
+func normalizeWeekdays(field string) string {
 	items := strings.Split(field, ",")
 	for i, item := range items {
 		days, step, stepped := strings.Cut(item, "/")

@@ -6,29 +6,31 @@ import (
 	"github.com/robfig/cron/v3"
 )
 
-// Schedule is a plan: by the clock of a time zone, or one time in each interval.
+// Schedule is either a cron expression in a time zone, or a fixed interval.
 type Schedule struct {
-	interval time.Duration // 0 with a table
+	interval time.Duration // interval is 0 for a cron expression.
 	table    *cron.SpecSchedule
 	zone     *time.Location
 	isWild   bool // The minute or the hour begins with a star.
 }
 
-// Interval returns the time from one run to the next, 0 when the clock tells the times.
+// Interval returns the time between two runs, or 0 for a cron expression.
 func (s *Schedule) Interval() time.Duration { return s.interval }
 
-// everyHour is the hour field of a table that leaves none out.
+// everyHour is the bit mask of an hour field that matches all 24 hours.
 const everyHour = 1<<24 - 1
 
-// Next returns the first time after another one, zero when there is none. What summer time does to a fixed time is cron's way: one that is skipped comes
-// right after the jump, one that comes twice counts the first time. A plan for every hour goes on by the time that passes.
-// A plan whose minute or hour begins with a star runs again in an hour that comes twice.
+// Next returns the first scheduled time after the given time, or zero if there is none.
+//
+// Daylight saving time is handled as in cron. A skipped time runs right after the jump, and a repeated time
+// runs only the first time. A schedule for every hour follows elapsed time. A schedule whose minute or hour
+// starts with "*" runs again in a repeated hour.
 func (s *Schedule) Next(after time.Time) time.Time {
 	if s.interval > 0 {
 		return after.Add(s.interval)
 	}
 	fixed := s.table.Hour&everyHour != everyHour
-	// From one change of the zone's clock to the next its hours are plain: only there the table is asked.
+	// Evaluate the cron expression separately for each period in which the zone has a constant UTC offset.
 	for period := after.In(s.zone); ; {
 		_, offset := period.Zone()
 		begin, end := period.ZoneBounds()
@@ -37,27 +39,27 @@ func (s *Schedule) Next(after time.Time) time.Time {
 		case next.IsZero():
 			return next
 		case !end.IsZero() && !next.Before(end):
-			if fixed && next.Before(end.Add(jump(end))) {
+			if fixed && next.Before(end.Add(offsetChange(end))) {
 				return end.In(s.zone)
 			}
 			after = end.Add(-time.Second)
 			period = end
-		case fixed && !s.isWild && !begin.IsZero() && next.Before(begin.Add(-jump(begin))):
-			after = begin.Add(-jump(begin) - time.Second)
+		case fixed && !s.isWild && !begin.IsZero() && next.Before(begin.Add(-offsetChange(begin))):
+			after = begin.Add(-offsetChange(begin) - time.Second)
 		default:
 			return next.In(s.zone)
 		}
 	}
 }
 
-// jump returns by how much the zone sets its clock forward at that time.
-func jump(at time.Time) time.Duration {
+// offsetChange returns how far the time zone moves its clock forward at the given time.
+func offsetChange(at time.Time) time.Duration {
 	_, before := at.Add(-time.Second).Zone()
 	_, then := at.Zone()
 	return time.Duration(then-before) * time.Second
 }
 
-// Nearest returns that time after now which is nearest to another one.
+// Nearest returns the scheduled time after now that is closest to the time to.
 func (s *Schedule) Nearest(now, to time.Time) time.Time {
 	next := s.Next(now)
 	for {

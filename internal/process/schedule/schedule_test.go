@@ -28,12 +28,12 @@ func at(t *testing.T, text string) time.Time {
 	return when
 }
 
-// TestNext has the times that follow one, by the clock of their zone, with what it is ahead of UTC.
+// TestNext checks sequences of scheduled times, written in local time with their UTC offset.
 func TestNext(t *testing.T) {
 	const berlin, newYork, lordHowe, cairo, apia = "Europe/Berlin", "America/New_York", "Australia/Lord_Howe", "Africa/Cairo", "Pacific/Apia"
 	tests := []struct {
 		name, zone, schedule, after string
-		want                        string // without the date where it is that of the one before
+		want                        string // want omits a date that equals the previous date.
 	}{
 		{"five fields", "UTC", "30 3 * * *", "2026-12-23T03:30:00Z", "2026-12-24T03:30:00Z 2026-12-25T03:30:00Z"},
 		{"six fields", "UTC", "*/20 59 23 * * *", "2026-12-31T23:59:15Z",
@@ -109,7 +109,8 @@ func TestNext(t *testing.T) {
 	}
 }
 
-// TestEveryJump follows a fixed time, and one in each hour, through the years in zones with all kinds of summer time: a day has one run, and an hour has one.
+// TestEveryJump runs a daily and an hourly schedule for years, in zones with unusual daylight saving rules.
+// Each day or hour must have exactly one run.
 func TestEveryJump(t *testing.T) {
 	for _, zone := range []string{"Europe/London", "America/Sao_Paulo", "America/Havana", "Asia/Beirut", "Asia/Tehran",
 		"Australia/Lord_Howe",
@@ -138,8 +139,9 @@ func TestEveryJump(t *testing.T) {
 
 func TestNearest(t *testing.T) {
 	tests := []struct{ schedule, now, to, want string }{
-		{"0 3 * * *", "2026-12-23T02:10:00Z", "2026-12-24T02:00:00Z", "2026-12-24T03:00:00Z"}, // set back by an hour, after the run
-		{"0 3 * * *", "2026-12-23T01:55:00Z", "2026-12-23T02:00:00Z", "2026-12-23T03:00:00Z"}, // and before it
+		// The clock is set back by an hour, first after the run and then before the run.
+		{"0 3 * * *", "2026-12-23T02:10:00Z", "2026-12-24T02:00:00Z", "2026-12-24T03:00:00Z"},
+		{"0 3 * * *", "2026-12-23T01:55:00Z", "2026-12-23T02:00:00Z", "2026-12-23T03:00:00Z"},
 		{"0 * * * *", "2026-12-23T11:55:00Z", "2026-12-23T12:50:00Z", "2026-12-23T13:00:00Z"},
 		{"0 3 29 2 *", "2026-12-23T00:00:00Z", "2026-12-24T00:00:00Z", "2028-02-29T03:00:00Z"},
 	}
@@ -186,7 +188,8 @@ func TestWrongSchedules(t *testing.T) {
 	}
 }
 
-// FuzzParse looks for schedules that crash or hang: each that is accepted has a next time, which is later.
+// FuzzParse looks for schedules that crash or hang. Every accepted schedule must have a next time in the
+// future.
 func FuzzParse(f *testing.F) {
 	for _, text := range []string{"*/5 1-7/2 * feb-dec Mon-Sun", "0 30 3 1,15 * ?", "@every 1h5s",
 		"CRON_TZ=Europe/Berlin @daily", "0 0 29 2 7"} {

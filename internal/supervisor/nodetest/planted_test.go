@@ -12,7 +12,7 @@ func TestPlanted(t *testing.T) {
 	planttest.Find(t, []planttest.Bug{
 		{
 			Fault:     "a program that ends during pre_stop of its time_limit stays STOPPING",
-			File:      "internal/process/ending.go",
+			File:      "internal/process/stopping.go",
 			Cure:      "s.m.Stop, s.m.Phase = 0, s.aliveUntil(ev), NoPhase",
 			Without:   "s.m.Stop = 0, s.aliveUntil(ev)",
 			Violation: "is STOPPING for|has no answer to",
@@ -24,7 +24,7 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault: "a start of a program that is stopping is refused",
-			File:  "internal/process/table.go", Cure: "onStart: startAfterStop,", Without: "onStart: alreadyStarted,",
+			File:  "internal/process/table.go", Cure: "startAfterStop,", Without: "alreadyStarted,",
 			Violation: "is STOPPED, and was to be up",
 		},
 		{
@@ -50,9 +50,9 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault:     "a stop during pre_start does not give back startretries",
-			File:      "internal/process/ending.go",
-			Cure:      "s.m.Stop, s.m.Backoff = NoPhase, s.now, 0",
-			Without:   "s.m.Stop = NoPhase, s.now",
+			File:      "internal/process/stopping.go",
+			Cure:      "s.m.Stop = s.now\n\ts.m.Backoff = 0\n",
+			Without:   "s.m.Stop = s.now\n",
 			Violation: "is FATAL after . of . tries",
 		},
 		{
@@ -89,7 +89,7 @@ func TestPlanted(t *testing.T) {
 		{
 			Fault:     "restart_limit counts restarts that users cause",
 			File:      "internal/process/starting.go",
-			Cure:      "\tcase ev.kind() == onRestart: // the process has not failed\n",
+			Cure:      "\tcase ev.kind() == onRestart: // A requested restart is not a failure.\n",
 			Violation: "is FATAL by restart_limit",
 		},
 		{

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// StopRules is how a process is stopped. The daemon writes them down with each child, for the case that it is killed: the next one stops the child as
-// this one would have.
+// StopRules holds the options that control how a process is stopped. The daemon saves them with each child. If
+// the daemon is killed, the next daemon uses them to stop the orphaned child in the same way.
 type StopRules struct {
 	Signal      syscall.Signal `json:"signal"`
 	WaitSecs    int            `json:"wait_secs"`
@@ -18,7 +18,7 @@ type StopRules struct {
 	HookTimeout time.Duration  `json:"hook_timeout,omitempty"`
 }
 
-// StopRules returns those of the configuration.
+// StopRules returns the stop options of the configuration.
 func (s *Spec) StopRules() StopRules {
 	return StopRules{
 		Signal:      s.StopSignal,
@@ -32,7 +32,7 @@ func (s *Spec) StopRules() StopRules {
 	}
 }
 
-// With returns a configuration with these rules in place of its own.
+// With returns a copy of spec whose stop options are replaced by r.
 func (r StopRules) With(spec *Spec) *Spec {
 	s := *spec
 	s.StopSignal = r.Signal
@@ -44,15 +44,16 @@ func (r StopRules) With(spec *Spec) *Spec {
 	return &s
 }
 
-// LeftMemory returns the Memory of a process whose child was left by a daemon that was killed. It is RUNNING, or STOPPING if it is not kept; then it is
-// told so by UsersStopped, and started again after that if that is wanted.
+// AdoptedSnapshot returns the Snapshot for a child that was orphaned by a killed daemon. If keep is true, the
+// process is RUNNING. Otherwise it is STOPPING, and the stop sequence begins with the UsersStopped event; again
+// then starts the process again afterwards.
 func LeftMemory(pid int, start time.Time, rules StopRules, keep, again bool) Memory {
 	m := Memory{State: Running, PID: pid, Start: start, Left: &rules}
 	if !keep {
 		m.State = Stopping
 		m.Phase = AwaitUsers
 		m.Again = again
-		m.ReportAt = start // that is: at once
+		m.ReportAt = start // A time in the past makes the first log line due immediately.
 	}
 	return m
 }

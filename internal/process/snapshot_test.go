@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// TestSaveAndRestore freezes a machine in every state, moves it through JSON into another process whose monotonic clock
-// began elsewhere, and plays all events there: it must go on like the one that was never frozen.
+// TestSaveAndRestore saves a machine in every state and restores it from JSON with a different monotonic clock.
+// The restored machine must react to every event like the original.
 func TestSaveAndRestore(t *testing.T) {
 	for _, r := range roads {
 		for _, c := range columns {
@@ -45,14 +45,14 @@ func TestResumeSetsTheTimer(t *testing.T) {
 	}
 }
 
-// A former release has a phase for a child that was not ready in time.
+// Earlier releases saved a separate phase for a child that exceeded ready_timeout.
 func TestRestoreOfOneThatWasNotReady(t *testing.T) {
 	s := newStage(t, careful)
 	s.m = Restore(s.m.Spec(), Memory{
 		State:    Starting,
 		PID:      12,
 		Start:    epoch,
-		Phase:    notReadyBefore,
+		Phase:    legacyNotReady,
 		SpawnErr: "not ready",
 		KillAt:   epoch.Add(time.Second),
 		ReportAt: epoch.Add(time.Hour),
@@ -66,13 +66,13 @@ func TestRestoreOfOneThatWasNotReady(t *testing.T) {
 	}
 }
 
-// The wall clock is set back by an hour while the program runs: what was running for a minute still is.
+// Setting the wall clock back by an hour must not change the uptime of a saved process.
 func TestSaveFollowsTheWallClock(t *testing.T) {
 	start := time.Now()
 	m := NewMachine(testSpec())
 	m.Step(start, DoStart{})
 	m.Step(start, ChildSpawned{12})
-	later := start.Add(time.Minute) // with its monotonic part, as time.Now gives it
+	later := start.Add(time.Minute) // Like time.Now, the value has a monotonic clock reading.
 
 	saved := m.Save(later)
 	if up := later.Round(0).Sub(saved.Start); up != time.Minute {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// TestLeft plays what becomes of a child that a daemon which was killed has left, after one more upgrade in place.
+// TestLeft checks the handling of a child adopted from a killed daemon, after a further in-place upgrade.
 func TestLeft(t *testing.T) {
 	rules := StopRules{Signal: syscall.SIGINT, WaitSecs: 2, KillAsGroup: true}
 	left := ChildExited{Status: Unwatched}
@@ -69,7 +69,7 @@ func TestLeft(t *testing.T) {
 	}
 }
 
-// TestLeftJobStarted: a start that comes while a left job is being stopped begins its schedule.
+// TestLeftJobStarted checks that a start request activates the schedule while an adopted job is being stopped.
 func TestLeftJobStarted(t *testing.T) {
 	spec := testSpec()
 	job(nil)(spec)

@@ -9,7 +9,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// graph reads one process a line, "group:name program needs", where restart_with needs follow a +.
+// graph builds a Graph from lines of the form "group:name program dependencies". A "+" marks a restart_with
+// dependency.
 func graph(t *testing.T, text string) *Graph {
 	t.Helper()
 	var specs []*process.Spec
@@ -69,13 +70,13 @@ func TestNames(t *testing.T) {
 		pay:pay charge
 		tool:db`
 	for need, want := range map[string]string{
-		"db":         "db tool:db", // all processes of the program
+		"db":         "db tool:db", // A program name matches all its processes.
 		"db:db":      "db",
 		"db:*":       "db",
 		"cart":       "shop:cart0 shop:cart1",
 		"shop:cart1": "shop:cart1",
 		"shop:*":     "shop:cart0 shop:cart1 shop:pay",
-		"pay":        "shop:pay", // the program, not the process pay of the group pay
+		"pay":        "shop:pay", // The program "pay" takes precedence over the process pay:pay.
 		"charge":     "pay",
 		"cart1":      "",
 		"shop:nope":  "",
@@ -99,7 +100,7 @@ func TestNames(t *testing.T) {
 	}
 }
 
-// A process that is alone in its group is known by its own name too, unless a program has it.
+// A process that has the name of its group can be referred to by that name, unless a program has the same name.
 func TestNameOfProcess(t *testing.T) {
 	g := graph(t, `
 		web - front
@@ -125,8 +126,8 @@ func TestCycle(t *testing.T) {
 		{"top - left right\nleft - base\nright - base\nbase", ""},
 		{"a - a", "a"},
 		{"a - b\nb - a", "a b"},
-		{"x - a\na - b\nb - +c\nc - a", "a b c"}, // x only waits for them
-		{"g:a - g:*\ng:b", "g:a"},                // a group with its own process
+		{"x - a\na - b\nb - +c\nc - a", "a b c"}, // x depends on the cycle, but is not part of it.
+		{"g:a - g:*\ng:b", "g:a"},                // A process depends on its own group.
 		{"g:a\ng:b - h:*\nh:c - g:*", "g:b h:c"},
 	} {
 		g := graph(t, c.text)
@@ -136,7 +137,7 @@ func TestCycle(t *testing.T) {
 	}
 }
 
-// look reads how processes are: "db RUNNING, job EXITED expected, …". A process that is left out is STOPPED.
+// look builds a StatusFunc from text such as "db RUNNING, job EXITED expected". Unlisted processes are STOPPED.
 func look(t *testing.T, g *Graph, text string) Look {
 	t.Helper()
 	found := map[string]Status{}
@@ -165,10 +166,10 @@ func look(t *testing.T, g *Graph, text string) Look {
 	return func(i int) Status { return found[g.Name(i)] }
 }
 
-// missing is what a process waits for.
-func missing(g *Graph, i int, look Look) (m Missing) {
+// missing returns the unsatisfied dependencies of process i.
+func missing(g *Graph, i int, statusOf Look) (m Missing) {
 	for _, e := range g.Needs(i) {
-		m.Add(g.Name(e.To), e.Exited, look(e.To))
+		m.Add(g.Name(e.To), e.Exited, statusOf(e.To))
 	}
 	return m
 }
@@ -186,8 +187,8 @@ func TestMissing(t *testing.T) {
 		{"db RUNNING, migrate EXITED returns", "migrate (EXITED)", ""},
 		{"db RUNNING", "migrate (STOPPED)", "migrate"},
 		{"db STARTING" + done, "db (STARTING)", ""},
-		{"db STARTING disk" + done, "db (STARTING)", "disk"}, // who waits for something else that is down
-		{"db STARTING db" + done, "db (STARTING)", ""},       // it was down when those that it waits for have looked
+		{"db STARTING disk" + done, "db (STARTING)", "disk"}, // db is itself blocked by disk.
+		{"db STARTING db" + done, "db (STARTING)", ""},       // db reports itself as the blocker, which is stale.
 		{"db BACKOFF" + done, "db (BACKOFF)", ""},
 		{"db STOPPING" + done, "db (STOPPING)", ""},
 		{"db STOPPED" + done, "db (STOPPED)", "db"},
@@ -206,7 +207,7 @@ func TestMissing(t *testing.T) {
 	}
 }
 
-// What is needed by two names is told once, and what nobody has can only come with somebody's help.
+// A dependency that matches by two names is listed once, and an unknown dependency counts as a blocker.
 func TestMissingNames(t *testing.T) {
 	g := graph(t, "shop:web - db shop:db gone(exited)\nshop:db")
 	m := missing(g, 0, look(t, g, "shop:db BACKOFF"))
@@ -233,7 +234,7 @@ func TestToStart(t *testing.T) {
 		other`)
 	for _, c := range []struct{ now, want string }{
 		{"", "disk db cache api migrate"},
-		{"db RUNNING", "cache api migrate"}, // what was needed for its start may have gone
+		{"db RUNNING", "cache api migrate"}, // db is running, so its own dependencies are not started.
 		{"db STARTING", "disk cache api migrate"},
 		{"db BACKOFF, cache STOPPING", "disk cache api migrate"},
 		{"api RUNNING, migrate EXITED expected", ""},

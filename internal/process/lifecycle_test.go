@@ -10,14 +10,14 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 )
 
-// careful is a process with everything that may be said about its life.
+// careful configures a process with dependencies, health checks and hooks.
 func careful(s *Spec) {
 	s.Needs = []Need{{Name: "db"}}
 	s.Ready, s.ReadyTimeout = Check{CheckTCP, "tcp://127.0.0.1:80"}, time.Minute
 	s.Hooks = [HookKinds]string{"a", "b", "c", "d", "e"}
 }
 
-// phases lead a careful process to each thing that it may wait for.
+// phases lists the events that lead a fully configured process into each waiting phase.
 var phases = []struct {
 	name string
 	road []any
@@ -96,7 +96,7 @@ func TestEveryPhase(t *testing.T) {
 	golden(t, "testdata/phases.txt", got.String())
 }
 
-// TestWaiting follows what a start says that it waits for.
+// TestWaiting checks Info.Waiting at each step of a start.
 func TestWaiting(t *testing.T) {
 	s := newStage(t, careful)
 	for _, step := range []struct {
@@ -126,7 +126,7 @@ func TestWaiting(t *testing.T) {
 	}
 }
 
-// TestAgain follows the times between automatic restarts.
+// TestAgain checks the delays between automatic restarts.
 func TestAgain(t *testing.T) {
 	second := func(s *stage) time.Duration { return s.m.deadline().Sub(s.now).Round(200 * time.Millisecond) }
 	s := newStage(t, func(s *Spec) {
@@ -174,7 +174,8 @@ func TestRestartLimit(t *testing.T) {
 	}
 }
 
-// TestRestartForOthers restarts a process for reasons that are no failures of its own: they do not count.
+// TestRestartForOthers checks that restarts which are not caused by a failure do not count towards
+// restart_limit.
 func TestRestartForOthers(t *testing.T) {
 	change := func(s *Spec) { s.StartSecs, s.RestartLimit = 0, RestartLimit{2, time.Hour} }
 	again := func(ev Event) []any { return []any{time.Second, ev, death(syscall.SIGTERM), ChildSpawned{12}} }
@@ -193,7 +194,8 @@ func TestRestartForOthers(t *testing.T) {
 	}
 }
 
-// TestExitDuringHooks ends the child while a command runs, then the command: nothing is left to be done, and it can be started again.
+// TestExitDuringHooks lets the child exit while a hook runs. After the hook exits, nothing may be pending, and
+// a new start must work.
 func TestExitDuringHooks(t *testing.T) {
 	running := []any{DoStart{}, ChildSpawned{12}, time.Second}
 	for _, c := range []struct {
@@ -262,7 +264,7 @@ func TestStartAfterStop(t *testing.T) {
 	}
 }
 
-// TestCallOff has all retries again after a start was called off, whatever it waited for.
+// TestCallOff checks that cancelling a start in any phase resets the retry count.
 func TestCallOff(t *testing.T) {
 	for _, p := range phases[:2] {
 		s := newStage(t, careful)
@@ -275,7 +277,7 @@ func TestCallOff(t *testing.T) {
 	}
 }
 
-// TestNotAlive has each action, and a stop by a user while the restart is under way.
+// TestNotAlive checks each alive_action, and a user's stop request during the resulting restart.
 func TestNotAlive(t *testing.T) {
 	for action, want := range map[AliveAction]State{AliveRestart: Starting, AliveStop: Stopped, AliveNone: Running} {
 		s := newStage(t, func(s *Spec) { s.StartSecs, s.AliveAction, s.Autorestart = 0, action, RestartNever })

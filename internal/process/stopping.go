@@ -7,14 +7,15 @@ import (
 	"time"
 )
 
-// aliveUntil returns the last moment at which the child is known to have lived. The news of an exit may come late.
+// aliveUntil returns the last time at which the child is known to have been alive. An exit event may arrive
+// late.
 func (s *step) aliveUntil(ev Event) time.Time {
 	exit, _ := ev.(ChildExited)
 	return s.now.Add(-min(exit.Ago, s.now.Sub(s.m.Start)))
 }
 
-// leave notes that the child is gone and returns its pid and how it ended.
-func leave(s *step, ev Event) (pid int, how string) {
+// recordExit records that the child has exited. It returns the pid and a description of the exit.
+func recordExit(s *step, ev Event) (pid int, how string) {
 	pid = s.m.PID
 	s.m.PID, s.m.Stop, s.m.Phase = 0, s.aliveUntil(ev), NoPhase
 	s.m.ExitStatus, how = ExitText(ev.(ChildExited).Status)
@@ -24,33 +25,34 @@ func leave(s *step, ev Event) (pid int, how string) {
 	if s.m.Killing && s.m.ExitStatus < 0 {
 		s.m.How += fmt.Sprintf(", as it did not end within %d s (stopwaitsecs)", s.spec.StopWaitSecs)
 	}
-	late := s.m.Overtime && s.m.State == Running
+	timedOut := s.m.Overtime && s.m.State == Running
 	s.m.Overtime = false
-	if late {
+	if timedOut {
 		s.m.Killing = false
 		s.m.Expected = false
 		s.setSpawnErr(SpawnErrTimeLimit, s.timeLimitText())
 		if s.spec.Expects(s.m.ExitStatus) {
-			s.m.ExitStatus = -1 // that is no success
+			s.m.ExitStatus = -1 // A run that exceeded time_limit must not look successful.
 		}
 	}
 	s.forgetProvenRollout()
 	if s.m.Left != nil {
 		s.m.Left = nil
-		s.use(s.next)
+		s.setSpec(s.specAfterAdopted)
 	}
 	if s.m.Commands[PostStart] {
-		s.do(KillHook{PostStart})
+		s.emit(KillHook{Hook: PostStart})
 	}
-	s.m.Commands[PostStop] = s.spec.Hooks[PostStop] != "" // before anybody sees the end
+	// Mark post_stop as running before the exit is announced, so that observers know to wait for the hook.
+	s.m.Commands[PostStop] = s.spec.Hooks[PostStop] != ""
 	return pid, how
 }
 
-func exited(s *step, ev Event) error {
+func handleExit(s *step, ev Event) error {
 	pid := s.m.PID
-	ended(s, ev)
+	enterExited(s, ev)
 	if !s.m.Expected {
-		s.crashed(pid, ev)
+		s.reportCrash(pid, ev)
 	}
 	s.postStop(ev, s.m.Expected)
 	if !s.spec.Restarts(s.m.ExitStatus) {
@@ -61,22 +63,22 @@ func exited(s *step, ev Event) error {
 		if s.now.Sub(s.m.Start) >= s.spec.RestartDelayMax {
 			s.m.Delay = 0
 		}
-		s.m.RestartAt = s.now.Add(s.delay())
+		s.m.RestartAt = s.now.Add(s.nextRestartDelay())
 	} else if s.now.Sub(s.m.Start) < quickRun {
 		s.m.RestartAt = s.m.Start.Add(restartPause)
 	}
-	return restart(s, ev)
+	return restartIfDue(s, ev)
 }
 
-// exitedUnknown ends the life of a child whose stop went wrong; it is not started again.
-func exitedUnknown(s *step, ev Event) error {
-	ended(s, ev)
+// handleExitInUnknown handles the exit of a child that could not be signalled. The process is not restarted.
+func handleExitInUnknown(s *step, ev Event) error {
+	enterExited(s, ev)
 	s.postStop(ev, s.m.Expected)
 	return nil
 }
 
-func ended(s *step, ev Event) {
-	pid, how := leave(s, ev)
+func enterExited(s *step, ev Event) {
+	pid, how := recordExit(s, ev)
 	s.m.RestartAt = time.Time{}
 	s.m.Backoff = 0
 	s.m.Killing = false
@@ -88,33 +90,35 @@ func ended(s *step, ev Event) {
 		level = slog.LevelWarn
 		verdict = "not expected"
 	}
-	s.change(Exited, pid)
+	s.changeState(Exited, pid)
 	s.log(level, "exited: %s (%s; %s)", s.spec.Name, how, verdict)
 }
 
-func (s *step) crashed(pid int, ev Event) {
-	s.do(Crashed{Info: s.Info(), PID: pid, Status: ev.(ChildExited).Status})
+func (s *step) reportCrash(pid int, ev Event) {
+	s.emit(Crashed{Info: s.Info(), PID: pid, Status: ev.(ChildExited).Status})
 }
 
-func restart(s *step, ev Event) error {
-	if s.due(s.m.RestartAt) {
-		_ = begin(s, ev)
+func restartIfDue(s *step, ev Event) error {
+	if s.isDue(s.m.RestartAt) {
+		_ = startProcess(s, ev)
 	}
 	return nil
 }
 
-// delay returns the time until the next automatic restart with restart_delay: twice the one before, up to restart_delay_max, give or take a tenth, so
-// that programs that have failed together do not come back together.
-func (s *step) delay() time.Duration {
+// nextRestartDelay doubles the restart delay, within restart_delay and restart_delay_max. It returns the delay
+// with up to 10% jitter, so that programs that failed together do not restart together.
+func (s *step) nextRestartDelay() time.Duration {
 	s.m.Delay = min(2*s.m.Delay, s.spec.RestartDelayMax)
 	s.m.Delay = max(s.m.Delay, s.spec.RestartDelay)
 	const steps = 1000
-	shift := time.Duration(s.now.Nanosecond()/1000%(2*steps+1) - steps) // chance enough
+	// The microseconds of the current time are random enough for jitter.
+	shift := time.Duration(s.now.Nanosecond()/1000%(2*steps+1) - steps)
 	return s.m.Delay + s.m.Delay*shift/(10*steps)
 }
 
-// mayRestart counts an automatic restart. One that restart_limit does not allow makes the process FATAL.
-func (s *step) mayRestart() bool {
+// countRestart counts an automatic restart and reports whether restart_limit allows it. If not, the process
+// becomes FATAL.
+func (s *step) countRestart() bool {
 	limit := s.spec.RestartLimit
 	if limit.Count == 0 {
 		return true
@@ -132,13 +136,13 @@ func (s *step) mayRestart() bool {
 	}
 	s.setSpawnErr(SpawnErrRestartLimit,
 		fmt.Sprintf("restart_limit: restarted %d times within %v seconds", limit.Count, limit.Within.Seconds()))
-	_ = fail(s, nil)
+	_ = enterFatal(s, nil)
 	s.log(slog.LevelWarn, "gave up: %s entered FATAL state, %s", s.spec.Name, s.m.SpawnErr)
 	return false
 }
 
-// stayDown calls off the restart that a process is waiting for.
-func stayDown(s *step, _ Event) error {
+// cancelRestart cancels the pending automatic restart of an EXITED or FATAL process.
+func cancelRestart(s *step, _ Event) error {
 	if s.AwaitsLink() {
 		s.m.SpawnErrKind = SpawnErrOther
 	}
@@ -148,31 +152,35 @@ func stayDown(s *step, _ Event) error {
 	return ErrNotRunning
 }
 
-// stopAndStart stops a child as if somebody had asked for it, and has the process started again when it has ended.
+// stopAndStart stops the child gracefully and starts the process again after the child has exited.
 func stopAndStart(s *step, ev Event) error {
 	if s.m.PID == 0 {
 		return nil
 	}
-	wish := ev.(DoRestart)
-	s.log(slog.LevelInfo, "restarting %s: %s", s.spec.Name, wish.Why)
-	s.stopChild(wish.Hold, true)
+	request := ev.(DoRestart)
+	s.log(slog.LevelInfo, "restarting %s: %s", s.spec.Name, request.Why)
+	s.stopChild(request.Hold, true)
 	return nil
 }
 
-// startAfterStop has a process started that is being stopped, as soon as it has ended.
+// startAfterStop queues a start for a process that is STOPPING. The start happens as soon as the child has
+// exited.
 func startAfterStop(s *step, ev Event) error {
-	if err := s.forbidden(); err != nil {
+	if err := s.checkStartAllowed(); err != nil {
 		return err
 	}
-	if wish := ev.(DoStart); s.m.Wish == nil || !wish.Needed { // a start by a user begins the schedule, too
-		s.m.Wish = &wish
+	// A direct start request replaces a queued start as a dependency, because only a direct start activates the
+	// schedule.
+	if request := ev.(DoStart); s.m.Wish == nil || !request.Needed {
+		s.m.Wish = &request
 	}
 	s.m.Again = true
 	return nil
 }
 
-// stayStopped is a stop of a process that stops already. It may not come back then.
-func stayStopped(s *step, _ Event) error {
+// cancelStartAfterStop handles a stop request for a process that is already STOPPING: it cancels any queued
+// start.
+func cancelStartAfterStop(s *step, _ Event) error {
 	s.m.Again = false
 	s.m.Wish = nil
 	return ErrNotRunning
@@ -180,20 +188,22 @@ func stayStopped(s *step, _ Event) error {
 
 func stop(s *step, ev Event) error {
 	if s.m.PID == 0 {
-		return callOff(s)
+		return cancelStart(s)
 	}
 	s.stopChild(ev.(DoStop).Hold, false)
 	return nil
 }
 
-// stopChild begins the stop of the child. With hold, it first waits for the processes that need it; with again, a start follows.
+// stopChild begins to stop the child. If hold is true, it first waits for the dependent processes to stop. If
+// again is true, the process is started again afterwards.
 func (s *step) stopChild(hold, again bool) {
 	s.m.Again = again
 	s.m.Wish = nil
 	s.m.Hung = false
-	if s.m.Overtime { // it has been told
+	// After a timeout, the stop sequence is already in progress, so only the state changes.
+	if s.m.Overtime {
 		s.m.Overtime = false
-		s.change(Stopping, s.m.PID)
+		s.changeState(Stopping, s.m.PID)
 		return
 	}
 	s.m.KillAt = time.Time{}
@@ -201,27 +211,27 @@ func (s *step) stopChild(hold, again bool) {
 	switch {
 	case hold:
 		s.m.Phase = AwaitUsers
-		s.change(Stopping, s.m.PID)
+		s.changeState(Stopping, s.m.PID)
 	default:
 		s.preStop()
 	}
 	s.logWaiting()
 }
 
-// callOff ends a start that has no child yet.
-func callOff(s *step) error {
+// cancelStart aborts a start that has not spawned a child yet.
+func cancelStart(s *step) error {
 	if s.m.Commands[PreStart] {
-		s.do(KillHook{PreStart})
+		s.emit(KillHook{Hook: PreStart})
 	}
 	s.m.Phase = NoPhase
 	s.m.Stop = s.now
 	s.m.Backoff = 0
-	s.change(Stopped, 0)
+	s.changeState(Stopped, 0)
 	s.log(slog.LevelInfo, "start of %s was called off", s.spec.Name)
 	return nil
 }
 
-func usersStopped(s *step, _ Event) error {
+func handleDependentsStopped(s *step, _ Event) error {
 	if s.m.Phase == AwaitUsers {
 		s.preStop()
 	}
@@ -234,49 +244,51 @@ func (s *step) preStop() {
 		return
 	}
 	s.m.Phase = AwaitPreStop
-	s.stopping()
-	s.run(RunHook{Hook: PreStop})
+	s.enterStopping()
+	s.runHook(RunHook{Hook: PreStop})
 }
 
-// endOvertime stops a child that took too long, as a start or as a run. The state stays as it is to its end, which is then that of a start or of a run.
-func (s *step) endOvertime() {
+// stopForTimeout stops a child that exceeded ready_timeout or time_limit. The state stays STARTING or RUNNING
+// until the child exits, so that the exit counts as a failed start or a failed run.
+func (s *step) stopForTimeout() {
 	s.m.Overtime, s.m.KillAt, s.m.ReportAt = true, time.Time{}, s.now.Add(reportPeriod)
 	s.preStop()
 }
 
-// stopping enters STOPPING if that was not done.
-func (s *step) stopping() {
+// enterStopping changes the state to STOPPING, unless the child is being stopped because of a timeout.
+func (s *step) enterStopping() {
 	if s.m.State != Stopping && !s.m.Overtime {
-		s.change(Stopping, s.m.PID)
+		s.changeState(Stopping, s.m.PID)
 	}
 }
 
-// signalStop tells the child to end: by stop_command, else by stopsignal.
+// signalStop asks the child to exit: it runs stop_command if there is one, and otherwise sends stopsignal.
 func (s *step) signalStop() {
 	s.m.Phase = NoPhase
 	s.m.KillAt = s.now.Add(Seconds(s.spec.StopWaitSecs))
 	if s.spec.Hooks[StopCommand] != "" {
-		s.stopping()
-		s.run(RunHook{Hook: StopCommand})
+		s.enterStopping()
+		s.runHook(RunHook{Hook: StopCommand})
 		return
 	}
 	k := Kill{Signal: s.spec.StopSignal, Group: s.spec.StopAsGroup, Wake: true}
 	s.logKill(k)
-	s.stopping()
-	s.do(k)
+	s.enterStopping()
+	s.emit(k)
 }
 
-// logWaiting is silent about a process that is not to come back: who shuts down tells of all in one line.
+// logWaiting logs that the daemon is waiting for the process to stop. It logs nothing during shutdown, when the
+// daemon lists all such processes in one line.
 func (s *step) logWaiting() {
 	if !s.m.Held {
 		s.log(slog.LevelInfo, "waiting for %s to stop", s.spec.Name)
 	}
 }
 
-// kill signals the child, and says so.
+// kill logs a signal and sends it to the child.
 func (s *step) kill(k Kill) {
 	s.logKill(k)
-	s.do(k)
+	s.emit(k)
 }
 
 func (s *step) logKill(k Kill) {
@@ -287,27 +299,28 @@ func (s *step) logKill(k Kill) {
 	s.log(slog.LevelDebug, "killing %s (pid %d) %swith signal %s", s.spec.Name, s.m.PID, as, SignalName(k.Signal))
 }
 
-// insist sends SIGKILL to a child that takes longer than stopwaitsecs, again and again, and says what is waited for.
-func insist(s *step, _ Event) error {
-	if s.due(s.m.KillAt) {
+// escalateStop sends SIGKILL repeatedly to a child that outlives stopwaitsecs, and periodically logs that the
+// daemon is still waiting.
+func escalateStop(s *step, _ Event) error {
+	if s.isDue(s.m.KillAt) {
 		s.m.Killing = true
-		s.m.KillAt = s.now.Add(max(Seconds(s.spec.StopWaitSecs), forcedPause))
+		s.m.KillAt = s.now.Add(max(Seconds(s.spec.StopWaitSecs), minKillInterval))
 		s.log(slog.LevelWarn, "killing '%s' (%d) with SIGKILL", s.spec.Name, s.m.PID)
 		s.kill(Kill{Signal: syscall.SIGKILL, Group: s.spec.KillAsGroup})
 	}
-	if s.due(s.m.ReportAt) {
+	if s.isDue(s.m.ReportAt) {
 		s.m.ReportAt = s.now.Add(reportPeriod)
 		s.logWaiting()
 	}
 	return nil
 }
 
-func stopped(s *step, ev Event) error {
-	next, cause := s.successor()
-	pid, how := leave(s, ev)
+func enterStopped(s *step, ev Event) error {
+	next, cause := s.nextStart()
+	pid, how := recordExit(s, ev)
 	s.m.Backoff = 0
 	s.m.Killing = false
-	s.change(Stopped, pid)
+	s.changeState(Stopped, pid)
 	level := slog.LevelInfo
 	if !s.m.Expected {
 		level = slog.LevelWarn
@@ -318,39 +331,42 @@ func stopped(s *step, ev Event) error {
 		s.m.Again = false
 		s.m.Wish = nil
 		s.cause = cause
-		_ = begin(s, next) // a refusal means that it is not to come back
+		// An error means that starts are not allowed, so the process stays stopped.
+		_ = startProcess(s, next)
 	}
 	return nil
 }
 
-// successor returns the event that starts a process again which is being stopped, and its cause.
-func (s *step) successor() (Event, Cause) {
+// nextStart returns the event and the cause with which a STOPPING process will be started again.
+func (s *step) nextStart() (Event, Cause) {
 	switch {
 	case s.m.Wish != nil:
 		return *s.m.Wish, s.m.Wish.For
 	case s.m.Hung:
 		return NotAlive{}, s.m.Cause
 	case s.m.Left != nil && !s.m.Cause.Kind.IsAutomaticRestart():
-		return DoAutoStart{}, s.m.Cause // it is the first start of this daemon
+		// For a child adopted from a killed daemon, the next start counts as this daemon's autostart.
+		return DoAutoStart{}, s.m.Cause
 	}
 	return DoRestart{}, s.m.Cause
 }
 
-// stopRetrying ends the attempts to start. The next start begins with all its retries again, where Supervisor keeps counting.
+// stopRetrying stops a process in BACKOFF. Unlike Supervisor, it resets the retry count for the next start.
 func stopRetrying(s *step, _ Event) error {
 	s.log(slog.LevelDebug, "Attempted to kill %s, which is in BACKOFF state.", s.spec.Name)
 	if s.m.Stop.Before(s.m.Start) {
-		s.m.Stop = s.now // there was no child, so this is when it ended
+		// No child was spawned, so the stop request determines the stop time.
+		s.m.Stop = s.now
 	}
 	s.m.Backoff = 0
-	s.change(Stopped, 0)
+	s.changeState(Stopped, 0)
 	return nil
 }
 
-func lost(s *step, ev Event) error {
+func enterUnknown(s *step, ev Event) error {
 	s.log(LevelCritical, "unknown problem killing %s (%d): %s", s.spec.Name, s.m.PID, ev.(SignalRefused).Reason)
 	s.m.Again = false
 	s.m.Wish = nil
-	s.change(Unknown, s.m.PID)
+	s.changeState(Unknown, s.m.PID)
 	return nil
 }

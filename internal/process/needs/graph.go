@@ -1,0 +1,222 @@
+package needs
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// Graph is the immutable dependency graph of a set of processes. A process is identified by its index in the
+// specs passed to New.
+type Graph struct {
+	specs        []*process.Spec
+	dependencies [][]Edge // dependencies is indexed by process.
+	dependents   [][]Edge // dependents holds the reverse edges, indexed by process.
+	// Unknown lists the dependencies that match no process, by the index of the process that declares them.
+	Unknown map[int][]process.Need
+}
+
+// Edge points to a dependency or a dependent of a process.
+type Edge struct {
+	To            int
+	Exited, Along bool
+}
+
+// New builds the graph by resolving the dependency names in specs.
+func New(specs []*process.Spec) *Graph {
+	g := &Graph{
+		specs:        specs,
+		dependencies: make([][]Edge, len(specs)),
+		dependents:   make([][]Edge, len(specs)),
+		Unknown:      map[int][]process.Need{},
+	}
+	var names map[string][]int
+	for i, s := range specs {
+		for _, need := range s.Needs {
+			if names == nil { // Build the index lazily, because most configurations have no dependencies.
+				names = indexByName(specs)
+			}
+			found := names[need.Name]
+			if len(found) == 0 {
+				g.Unknown[i] = append(g.Unknown[i], need)
+			}
+			for _, to := range found {
+				g.dependencies[i] = append(g.dependencies[i], Edge{To: to, Exited: need.Exited, Along: need.Along})
+				g.dependents[to] = append(g.dependents[to], Edge{To: i, Exited: need.Exited, Along: need.Along})
+			}
+		}
+	}
+	return g
+}
+
+// indexByName maps each name that a dependency may use to the matching processes. A program name takes
+// precedence over a process of the same name.
+func indexByName(specs []*process.Spec) map[string][]int {
+	names := map[string][]int{}
+	for i, s := range specs {
+		names[s.Program] = append(names[s.Program], i)
+		names[s.Group+":*"] = append(names[s.Group+":*"], i)
+		names[s.Group+":"+s.Name] = []int{i}
+	}
+	for i, s := range specs {
+		if _, taken := names[s.Name]; !taken && s.Group == s.Name {
+			names[s.Name] = []int{i}
+		}
+	}
+	return names
+}
+
+// Dependencies returns the direct dependencies of process i.
+func (g *Graph) Needs(i int) []Edge { return g.dependencies[i] }
+
+// Dependents returns the processes that depend directly on process i.
+func (g *Graph) Users(i int) []Edge { return g.dependents[i] }
+
+// Cycle returns a dependency cycle, or nil if there is none. Each process depends on the next, and the last
+// depends on the first.
+func (g *Graph) Cycle() []int {
+	const entered, left = 1, 2
+	seen := make([]int, len(g.specs))
+	var path []int
+	var visit func(int) []int
+	visit = func(i int) []int {
+		switch seen[i] {
+		case left:
+			return nil
+		case entered:
+			return slices.Clone(path[slices.Index(path, i):])
+		}
+		seen[i] = entered
+		path = append(path, i)
+		for _, e := range g.dependencies[i] {
+			if cycle := visit(e.To); cycle != nil {
+				return cycle
+			}
+		}
+		path = path[:len(path)-1]
+		seen[i] = left
+		return nil
+	}
+	for i := range g.specs {
+		if cycle := visit(i); cycle != nil {
+			return cycle
+		}
+	}
+	return nil
+}
+
+// Status is the part of a process's status that matters to its dependents.
+type Status struct {
+	State    process.State
+	Expected bool   // Expected is true if an EXITED process had an expected exit status.
+	Returns  bool   // WillRestart is true if an EXITED process will restart automatically.
+	Culprit  string // BlockedBy names the dependency that blocks a STARTING process until a user acts.
+}
+
+// StatusFunc returns the current status of process i.
+type Look func(i int) Status
+
+// satisfies reports whether the status satisfies a dependency: an expected exit if exited is true, and RUNNING
+// otherwise.
+func (s Status) satisfies(exited bool) bool {
+	if exited {
+		return s.State == process.Exited && s.Expected
+	}
+	return s.State == process.Running
+}
+
+// Missing collects the unsatisfied dependencies of a process. The zero value is an empty list.
+type Missing struct {
+	list  []string
+	names []string
+	// BlockedBy is the first direct or indirect dependency that will not become ready without user action.
+	Culprit string
+	// HasEnded is true if one of the missing processes has ended by itself, and not because it was stopped.
+	HasEnded bool
+}
+
+// String returns a comma-separated list such as "db (BACKOFF), cache (STOPPED)".
+func (m *Missing) String() string { return strings.Join(m.list, ", ") }
+
+// Names returns the names of the missing dependencies.
+func (m *Missing) Names() process.NameList { return process.NewNameList(m.names...) }
+
+// Add adds the named dependency to the list, unless its status s already satisfies it.
+func (m *Missing) Add(name string, exited bool, s Status) {
+	if s.satisfies(exited) {
+		return
+	}
+	blockedBy := s.Culprit
+	switch {
+	case s.State.IsStopped() && !s.Returns:
+		blockedBy = name
+	// The dependency reports that it is blocked by itself, which is stale information from a dependency cycle.
+	// Drop the name so that it does not circulate forever.
+	case blockedBy == name:
+		blockedBy = ""
+	}
+	m.HasEnded = m.HasEnded || s.State == process.Exited || s.State == process.Backoff || s.State == process.Fatal
+	m.add(name, name+" ("+s.State.String()+")", blockedBy)
+}
+
+// AddUnknown adds a dependency that matches no known process.
+func (m *Missing) AddUnknown(need process.Need) {
+	m.add(need.Name, need.String()+" (unknown)", need.Name)
+}
+
+func (m *Missing) add(name, text, blockedBy string) {
+	if !slices.Contains(m.list, text) { // A process may be listed both by its name and through its group.
+		m.list = append(m.list, text)
+		m.names = append(m.names, name)
+	}
+	m.Culprit = cmp.Or(m.Culprit, blockedBy)
+}
+
+// Name returns the short name of a process.
+func (g *Graph) Name(i int) string {
+	s := g.specs[i]
+	return s.Namespec().String()
+}
+
+// ToStart returns the direct and indirect dependencies that must be started for process i, in start order. It
+// omits those that are already starting or running, or have exited as required.
+func (g *Graph) ToStart(i int, statusOf Look) []int {
+	var list []int
+	seen := map[int]bool{i: true}
+	var visit func(int)
+	visit = func(i int) {
+		for _, e := range g.dependencies[i] {
+			now := statusOf(e.To)
+			if seen[e.To] || now.State == process.Running || now.satisfies(e.Exited) {
+				continue
+			}
+			seen[e.To] = true
+			visit(e.To)
+			if !now.State.IsRunning() {
+				list = append(list, e.To)
+			}
+		}
+	}
+	visit(i)
+	return list
+}
+
+// WithDependents returns the given processes and all their direct and indirect dependents.
+func (g *Graph) WithUsers(list []int) []int {
+	all := slices.Clone(list)
+	seen := map[int]bool{}
+	for _, i := range list {
+		seen[i] = true
+	}
+	for next := 0; next < len(all); next++ {
+		for _, e := range g.dependents[all[next]] {
+			if !seen[e.To] {
+				seen[e.To] = true
+				all = append(all, e.To)
+			}
+		}
+	}
+	return all
+}
