@@ -1,5 +1,3 @@
-// Package caller tells on whose behalf something is done: it is settled where a request comes in, and goes with its context, with what the
-// cluster is asked, and with its orders to other nodes.
 package caller
 
 import (
@@ -13,22 +11,28 @@ import (
 
 // Caller identifies the source of a request. The zero value is the daemon itself.
 type Caller struct {
-	User    string `json:"user,omitempty"`    // the login; "" without one
-	Address string `json:"address,omitempty"` // the IP address, or Unix
+	// User is the login name, or "" if the caller has not logged in.
+	User string `json:"user,omitempty"`
+	// Address is the IP address of the client, or the constant Unix.
+	Address string `json:"address,omitempty"`
 	Door    Door   `json:"door,omitempty"`
-	Program string `json:"program,omitempty"` // the process of this daemon that has called by itself, such as an event listener; "" for none
-	// Role and Programs bound what the caller may do, and which processes there are for him: patterns with commas between them. "" is no bound.
+	// Program names the supervised process that sent the request, such as an event listener. It is empty for
+	// other callers.
+	Program string `json:"program,omitempty"`
+	// Role limits the operations that the caller may perform. Programs is a comma-separated list of patterns
+	// that limits the processes that the caller can access. An empty value means no limit.
 	Role     string `json:"role,omitempty"`
 	Programs string `json:"programs,omitempty"`
-	// Nodes lists the nicks of the nodes on which the caller may act, separated by commas. It is empty for all nodes.
+	// Nodes lists the nicknames of the nodes on which the caller may act, separated by commas. It is empty for
+	// all nodes.
 	Nodes string `json:"nodes,omitempty"`
-	// Anonymous is true if the request came to a TCP port that asks for no login.
+	// Anonymous is true if the request arrived on a TCP port that requires no login.
 	Anonymous bool `json:"anonymous,omitempty"`
 	// Rollout names the release or set whose roll-out acts on the caller's behalf, such as
 	// "release 2 of shop (shop-1.5.0.tgz)". It is empty for everything else.
 	Rollout string `json:"rollout,omitempty"`
-	// Rollback holds the arguments of supervisorctl that undo that roll-out, such as "deploy shop --back". It is empty
-	// if there is nothing to return to, or if the roll-out is itself going back.
+	// Rollback holds the supervisorctl arguments that undo the roll-out, such as "deploy shop --back". It is
+	// empty if there is no earlier version, or if the roll-out is itself a rollback.
 	Rollback string `json:"rollback,omitempty"`
 }
 
@@ -37,7 +41,8 @@ func (c Caller) MayUseNode(nick string) bool {
 	return c.Nodes == "" || slices.Contains(strings.Split(c.Nodes, ","), nick)
 }
 
-// May reports whether there is a process for the caller, by its name as status shows it: group:name, or the one name that both have.
+// MayAccess reports whether the caller may access a process. The name has the form that status displays:
+// "group:name", or just "name" if the group has the same name.
 func (c Caller) May(name string) bool {
 	if c.Programs == "" {
 		return true
@@ -51,35 +56,37 @@ func (c Caller) May(name string) bool {
 	return c.programs().Has(name)
 }
 
-// MayAll reports whether all processes of a group are there for the caller, those too that it may get.
+// MayAccessAll reports whether the caller may access all processes of a group, including any that are added
+// later.
 func (c Caller) MayAll(group string) bool { return c.Programs == "" || c.programs().HasAll(group) }
 
-// MaySome reports whether there may be a process of a group for the caller.
+// MayAccessSome reports whether the caller might have access to at least one process of a group.
 func (c Caller) MaySome(group string) bool { return c.Programs == "" || c.programs().HasSome(group) }
 
 func (c Caller) programs() pattern.List { return strings.Split(c.Programs, ",") }
 
-// Unix is the address of a client that calls by a Unix socket.
+// Unix is the value of Caller.Address for a client that connects through a Unix socket.
 const Unix = "unix"
 
-// Door is the interface that was used.
+// API identifies the interface through which a request arrived.
 type Door string
 
-// The doors.
+// The values of API.
 const (
 	XMLRPC Door = "xmlrpc"
 	REST   Door = "rest"
 	Page   Door = "page"
-	MCP    Door = "mcp" // an assistant, through supervisorctl
+	MCP    Door = "mcp" // MCP is an AI assistant that connects through supervisorctl.
 	Signal Door = "signal"
-	Repair Door = "repair" // the cluster itself, when it handles a failure
+	Repair Door = "repair" // Repair is the cluster itself, when it recovers from a failure.
 )
 
-// MCPAgent is the User-Agent of the door MCP.
+// MCPAgent is the User-Agent header of requests that arrive through the MCP server.
 const MCPAgent = "supervisorctl-mcp"
 
-// String returns "ops from 10.0.0.7", "ops (mcp) from unix" or "memmon (root from unix)" as far as it is known, and "" for the daemon itself.
-// A roll-out comes before its user: "release 2 of shop (shop-1.5.0.tgz), ops from 10.0.0.7".
+// String describes the caller for logs: "ops from 10.0.0.7", "ops (mcp) from unix" or "memmon (root from
+// unix)". It returns "" for the daemon itself. A roll-out precedes its user: "release 2 of shop
+// (shop-1.5.0.tgz), ops from 10.0.0.7".
 func (c Caller) String() string {
 	client := c.client()
 	if c.Rollout != "" && client != "" {
@@ -92,14 +99,14 @@ func (c Caller) client() string {
 	if c.Door == MCP {
 		c.User = strings.TrimSpace(c.User + " (mcp)")
 	}
-	who := c.User + c.Address
+	client := c.User + c.Address
 	if c.User != "" && c.Address != "" {
-		who = c.User + " from " + c.Address
+		client = c.User + " from " + c.Address
 	}
 	if c.Program != "" {
-		return c.Program + " (" + who + ")"
+		return c.Program + " (" + client + ")"
 	}
-	return who
+	return client
 }
 
 type key struct{}
@@ -107,15 +114,16 @@ type key struct{}
 // With returns a context in which c is the caller.
 func With(ctx context.Context, c Caller) context.Context { return context.WithValue(ctx, key{}, &c) }
 
-type notedKey struct{}
+type auditedKey struct{}
 
-// Noting is With for a request: the context also remembers whether the history has something of what is done in it.
+// WithRequest is like With, but the context also tracks whether the request has been recorded in the history.
+// See MarkAudited.
 func Noting(ctx context.Context, c Caller) context.Context { return &request{Context: ctx, caller: c} }
 
 type request struct {
 	context.Context
-	caller Caller
-	noted  atomic.Bool
+	caller  Caller
+	audited atomic.Bool
 }
 
 // Value implements context.Context.
@@ -123,27 +131,27 @@ func (r *request) Value(k any) any {
 	switch k.(type) {
 	case key:
 		return &r.caller
-	case notedKey:
-		return &r.noted
+	case auditedKey:
+		return &r.audited
 	}
 	return r.Context.Value(k)
 }
 
-// Note tells that the history has something, and returns whether it had before.
+// MarkAudited marks the request in ctx as recorded in the history, and reports whether it was already marked.
 func Note(ctx context.Context) (before bool) {
-	noted, ok := ctx.Value(notedKey{}).(*atomic.Bool)
-	return ok && noted.Swap(true)
+	audited, ok := ctx.Value(auditedKey{}).(*atomic.Bool)
+	return ok && audited.Swap(true)
 }
 
-type movedKey struct{}
+type failoverKey struct{}
 
-// Moving returns a context for the start of a process that ran on a node which is lost.
-func Moving(ctx context.Context) context.Context { return context.WithValue(ctx, movedKey{}, true) }
+// WithFailover returns a context for starting a process that was running on a lost node.
+func Moving(ctx context.Context) context.Context { return context.WithValue(ctx, failoverKey{}, true) }
 
-// Moved reports whether a context comes from Moving.
-func Moved(ctx context.Context) bool { return ctx.Value(movedKey{}) != nil }
+// IsFailover reports whether ctx is derived from WithFailover.
+func Moved(ctx context.Context) bool { return ctx.Value(failoverKey{}) != nil }
 
-// From returns the caller of a context.
+// From returns the caller stored in ctx, or the zero Caller if there is none.
 func From(ctx context.Context) Caller {
 	if c, ok := ctx.Value(key{}).(*Caller); ok {
 		return *c

@@ -15,7 +15,7 @@ const (
 	ReasonNoLease    ReasonKind = "no_lease"    // The node has no lease for the process.
 	ReasonUpdate     ReasonKind = "update"      // The configuration of the process is replaced or removed.
 	ReasonMemory     ReasonKind = "memory"      // The process has exceeded memory_restart.
-	ReasonRestart    ReasonKind = "restart"     // The daemon restarts the process for a reason without a kind of its own.
+	ReasonRestart    ReasonKind = "restart"     // The daemon restarts the process for any other reason.
 	ReasonOther      ReasonKind = "other"
 )
 
@@ -32,14 +32,15 @@ type reason struct {
 	text string
 }
 
-// Because returns a context in which something is done for a reason, and not just because the caller has asked for it.
-// The text explains the reason to users.
+// WithReason returns a context that carries the reason for an action that is not a plain user request. The text
+// explains the reason to users.
 func Because(ctx context.Context, kind ReasonKind, text string) context.Context {
 	return context.WithValue(ctx, reasonKey{}, reason{kind: kind, text: text})
 }
 
-// Updating returns a context for stops that make room for a new configuration. The cluster does not take them for a
-// user's decision that the processes should stay down. A reason that ctx already has is kept.
+// WithUpdateReason returns a context for stopping processes whose configuration is being replaced. The cluster
+// does not treat such a stop as a user's decision to keep the processes down. An existing reason in ctx is
+// kept.
 func Updating(ctx context.Context) context.Context {
 	if kind, _ := Reason(ctx); kind != "" {
 		return ctx
@@ -47,7 +48,7 @@ func Updating(ctx context.Context) context.Context {
 	return Because(ctx, ReasonUpdate, "")
 }
 
-// Reason returns the values that were given to Because. Both are empty if the context has no reason.
+// Reason returns the values that were passed to WithReason. Both are empty if the context has no reason.
 func Reason(ctx context.Context) (kind ReasonKind, text string) {
 	r, _ := ctx.Value(reasonKey{}).(reason)
 	return r.kind, r.text
