@@ -1,4 +1,3 @@
-// Package timespec reads moments as people write them on a command line.
 package timespec
 
 import (
@@ -10,31 +9,33 @@ import (
 	"time"
 )
 
-// layouts are the ways to write a date, in local time but for the first.
+// layouts lists the accepted date formats. All except RFC 3339 are interpreted in local time.
 var layouts = []string{time.RFC3339, "2006-01-02 15:04:05", "2006-01-02 15:04", "2006-01-02T15:04:05",
 	"2006-01-02T15:04", time.DateOnly}
 
-var ago = sync.OnceValue(func() *regexp.Regexp {
+var durationPattern = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^(?:(\d+)d)?(?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?$`)
 })
 
-// Parse reads how long ago it was (90s, 10m, 1h30m, 2d), RFC 3339, a date with or without a time, or a time of day: the last time it was that.
+// Parse parses a point in time: a duration before now (90s, 10m, 1h30m, 2d), an RFC 3339 timestamp, a date with
+// an optional time, or a time of day. A time of day means its most recent occurrence.
 func Parse(text string, now time.Time) (time.Time, error) {
 	text = strings.TrimSpace(text)
-	if parts := ago().FindStringSubmatch(strings.ToLower(text)); parts != nil && text != "" {
+	if parts := durationPattern().FindStringSubmatch(strings.ToLower(text)); parts != nil && text != "" {
 		total := 0.0
 		for i, unit := range []float64{24 * 3600, 3600, 60, 1} {
 			if parts[i+1] != "" {
-				n, _ := strconv.ParseFloat(parts[i+1], 64) // digits
+				n, _ := strconv.ParseFloat(parts[i+1], 64) // The pattern only matches digits.
 				total += n * unit
 			}
 		}
-		if total > 200*365*24*3600 { // a Duration holds no more
+		if total > 200*365*24*3600 { // A time.Duration overflows at about 292 years.
 			return time.Time{}, fmt.Errorf("%s is too long ago", text)
 		}
 		return now.Add(-time.Duration(total * float64(time.Second))), nil
 	}
-	if moment, zone, spaced := strings.Cut(text, " "); spaced && strings.Contains(moment, "T") { // the + of RFC 3339 is a blank in the query of a URL
+	// In a URL query, the "+" of an RFC 3339 zone offset is decoded as a space, so restore it.
+	if moment, zone, spaced := strings.Cut(text, " "); spaced && strings.Contains(moment, "T") {
 		text = moment + "+" + zone
 	}
 	for _, layout := range layouts {
@@ -42,18 +43,19 @@ func Parse(text string, now time.Time) (time.Time, error) {
 			return t, nil
 		}
 	}
-	if t, ok := clock(text, now); ok {
+	if t, ok := parseTimeOfDay(text, now); ok {
 		if t.After(now) {
 			t = t.AddDate(0, 0, -1)
 		}
 		return t, nil
 	}
 	return time.Time{},
-		fmt.Errorf("%q is no time: write how long ago it was (90s, 1h30m, 2d), 2026-12-18 10:32, 2026-12-18, 10:32 or RFC 3339", text)
+		fmt.Errorf("%q is no time: write how long ago it was (90s, 1h30m, 2d), 2026-12-18 10:32, 2026-12-18, "+
+			"10:32 or RFC 3339", text)
 }
 
-// clock reads a time of day, on the day of another time.
-func clock(text string, day time.Time) (t time.Time, ok bool) {
+// parseTimeOfDay parses HH:MM or HH:MM:SS, and returns that time on the given day.
+func parseTimeOfDay(text string, day time.Time) (t time.Time, ok bool) {
 	for _, layout := range []string{"15:04:05", "15:04"} {
 		if c, err := time.ParseInLocation(layout, strings.TrimSpace(text), day.Location()); err == nil {
 			return time.Date(day.Year(), day.Month(), day.Day(), c.Hour(), c.Minute(), c.Second(), 0, day.Location()),
@@ -63,13 +65,14 @@ func clock(text string, day time.Time) (t time.Time, ok bool) {
 	return t, false
 }
 
-// End is Parse for the end of a period: a time of day that was last before its beginning is the next one after it.
+// ParseEnd is like Parse, but for the end of a period. A time of day that would fall before beginning means its
+// first occurrence after beginning instead.
 func End(text string, beginning, now time.Time) (time.Time, error) {
 	end, err := Parse(text, now)
 	if err != nil || !end.Before(beginning) {
 		return end, err
 	}
-	if next, ok := clock(text, beginning.In(now.Location())); ok {
+	if next, ok := parseTimeOfDay(text, beginning.In(now.Location())); ok {
 		if next.Before(beginning) {
 			next = next.AddDate(0, 0, 1)
 		}
@@ -78,11 +81,12 @@ func End(text string, beginning, now time.Time) (time.Time, error) {
 	return end, nil
 }
 
-// Span reads how long something is to hold: 90s, 12h, 30d.
+// ParseDuration parses a positive duration such as 90s, 12h or 30d.
 func Span(text string) (time.Duration, error) {
 	now := time.Now()
 	before, err := Parse(text, now)
-	if err != nil || !before.Before(now) || strings.ContainsAny(text, "-:") { // a date
+	// Parse also accepts dates and times of day, which contain "-" or ":".
+	if err != nil || !before.Before(now) || strings.ContainsAny(text, "-:") {
 		return 0, fmt.Errorf("%q is no time such as 90s, 12h or 30d", text)
 	}
 	return now.Sub(before), nil

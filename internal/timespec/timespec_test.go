@@ -35,7 +35,7 @@ func TestEnd(t *testing.T) {
 	zone := time.FixedZone("here", 3600)
 	now := time.Date(2026, 12, 18, 10, 30, 0, 0, zone)
 	for _, tt := range []struct{ since, until, from, to string }{
-		{"10:00", "11:00", "18 10:00", "18 11:00"}, // which is not over
+		{"10:00", "11:00", "18 10:00", "18 11:00"}, // The period has not ended yet.
 		{"09:00", "10:00", "18 09:00", "18 10:00"},
 		{"11:00", "12:00", "17 11:00", "17 12:00"},
 		{"23:00", "01:00", "17 23:00", "18 01:00"},
