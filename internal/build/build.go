@@ -1,4 +1,3 @@
-// Package build tells which build of Supvisors a program is.
 package build
 
 import (
@@ -44,7 +43,8 @@ func commitOf(info *debug.BuildInfo) string {
 	return ""
 }
 
-// String returns the version, then the commit in parentheses as far as the Go toolchain knows it: "0.1.0 (commit 1a2b3c4d5e6f, modified)".
+// String returns the version, followed by the commit if the Go toolchain recorded it: "0.1.0 (commit
+// 1a2b3c4d5e6f, modified)".
 func String() string {
 	info, _ := debug.ReadBuildInfo()
 	if from := origin(info); from != "" {
@@ -53,10 +53,13 @@ func String() string {
 	return Version
 }
 
-// pseudoVersion is how the toolchain calls a commit without a tag, as "go install" of a branch gets it.
-var pseudoVersion = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\d{14}-([0-9a-f]{12})(\+|$)`) })
+// pseudoVersion matches the commit hash in a Go module pseudo-version, which "go install" records for an
+// untagged commit.
+var pseudoVersion = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`\d{14}-([0-9a-f]{12})(\+|$)`)
+})
 
-// origin names the source of a build: its commit; of a tag that "go install" has fetched only the name is known.
+// origin describes the source of a build: its commit, or the tag if "go install" fetched a tagged version.
 func origin(info *debug.BuildInfo) string {
 	if info == nil {
 		return ""
