@@ -1,9 +1,11 @@
-// Package heartbeat knows the long-lived parts of the daemon: where each stands in its life, what became of it, and whether its loop still
-// turns.
+// Package heartbeat tracks the long-running components of the daemon, called workers. It records the status of
+// each worker and the last time that its loop made progress. Start reading at [Registry] and [Worker].
 //
-// It guarantees that a heartbeat, and the question about the last one, is an atomic access to one number that allocates nothing and never blocks; that the
-// log has the changes in the order in which they came about, the last 1,000 of them; and that a status never goes back to what it was by news that come
-// late. All methods may be called from any goroutine. Those of a nil Registry and of a nil Worker do nothing, so that tests and tools need none.
+// Recording or reading a heartbeat is one atomic operation that never allocates or blocks. The registry keeps
+// the last 1,000 status changes in order, and ignores late updates that would revert a status. All methods are
+// safe for concurrent use. The methods of a nil Registry or Worker do nothing, so tests and tools can omit
+// them.
 //
-// It never decides what a part does, except for Supervise, which starts one again after a panic.
+// The package only observes workers, except that [Worker.Supervise] restarts a worker after a panic.
+// [Operations] tracks client operations that must finish before the daemon exits.
 package heartbeat

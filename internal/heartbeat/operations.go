@@ -7,60 +7,62 @@ import (
 	"sync"
 )
 
-// ErrEnding answers operations when the daemon ends.
+// ErrShuttingDown is returned for operations that are requested after the daemon has begun to shut down.
 var ErrEnding = errors.New("the daemon is ending")
 
-// Operations are what clients have asked for. Each is done to its end, also when its client waits no longer.
+// Operations tracks running client operations. Each operation runs to completion, even if its client stops
+// waiting.
 type Operations struct {
-	log   *slog.Logger
-	work  context.Context
-	stop  context.CancelFunc
-	mu    sync.Mutex // of:
-	ended bool
-	all   sync.WaitGroup
+	log      *slog.Logger
+	ctx      context.Context
+	stop     context.CancelFunc
+	mu       sync.Mutex // mu guards isClosed.
+	isClosed bool
+	running  sync.WaitGroup
 }
 
-// NewOperations returns an empty set.
+// NewOperations returns an empty set of operations.
 func NewOperations(log *slog.Logger) *Operations {
 	o := &Operations{log: log}
-	o.work, o.stop = context.WithCancel(context.Background())
+	o.ctx, o.stop = context.WithCancel(context.Background())
 	return o
 }
 
-// Context ends with the daemon.
-func (o *Operations) Context() context.Context { return o.work }
+// Context returns a context that is canceled when the daemon shuts down.
+func (o *Operations) Context() context.Context { return o.ctx }
 
-// Go does something that Close waits for; false when the daemon ends.
+// Go runs f in a goroutine that Close waits for. After Close, it returns false and does not run f.
 func (o *Operations) Go(f func(context.Context)) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.ended {
+	if o.isClosed {
 		return false
 	}
-	o.all.Go(func() { f(o.work) })
+	o.running.Go(func() { f(o.ctx) })
 	return true
 }
 
-// Close ends the waiting of all operations and returns when they are over. No other begins.
+// Close rejects new operations, cancels the context of running operations, and waits for them to return.
 func (o *Operations) Close() {
 	o.mu.Lock()
-	o.ended = true
+	o.isClosed = true
 	o.mu.Unlock()
 	o.stop()
-	o.all.Wait()
+	o.running.Wait()
 }
 
-// Do does an operation and waits for it. When its client leaves before, Do returns the error of ctx, and what the operation has found must not be looked
-// at.
+// Do runs op and waits for its result. If ctx is canceled first, Do returns ctx.Err() while op keeps running,
+// so the caller must not read any variables that op writes.
 func (o *Operations) Do(ctx context.Context, op func(context.Context) error) error {
 	done := make(chan error, 1)
-	if !o.Go(func(work context.Context) {
+	accepted := o.Go(func(work context.Context) {
 		err := op(work)
 		if err != nil && ctx.Err() != nil {
 			o.log.Warn("an operation has failed after its caller had left", "error", err)
 		}
 		done <- err
-	}) {
+	})
+	if !accepted {
 		return ErrEnding
 	}
 	select {

@@ -7,55 +7,57 @@ import (
 	"time"
 )
 
-// maxChanges is how many changes the log keeps.
+// maxChanges is the number of status changes that a Registry retains.
 const maxChanges = 1000
 
-// Registry has the workers of a daemon.
+// Registry tracks the workers of a daemon and their recent status changes.
 type Registry struct {
-	logger *slog.Logger
-	begun  time.Time // what heartbeats are counted from
+	logger    *slog.Logger
+	createdAt time.Time // createdAt is the reference time for heartbeats.
 
-	mu      sync.Mutex // never held while anything waits; of all statuses, and of:
+	// mu guards the fields below and the status of every worker. It is never held during a blocking call.
+	mu      sync.Mutex
 	workers []*Worker
 	changes []Change
 }
 
-// Snapshot is what a Registry knows at one time.
+// Snapshot is a copy of the contents of a Registry.
 type Snapshot struct {
-	Workers []State  // in the order in which they were added
-	Changes []Change // oldest first, the last 1,000
+	Workers []State  // Workers is in registration order.
+	Changes []Change // Changes holds the last 1,000 status changes, oldest first.
 }
 
-// State is a worker, or one of its parts.
+// State is the name and status of a worker or a sub-worker.
 type State struct {
 	Name   string
 	Status Status
-	Subs   []State // in the order in which they were added
+	Subs   []State // Subs lists the sub-workers in registration order.
 }
 
-// Change is a new status of a worker, or of its part Sub.
+// Change records a status change of a worker or a sub-worker.
 type Change struct {
 	When   time.Time
 	Worker string
-	Sub    string // "" for the worker itself
+	Sub    string // Sub names the sub-worker, or is empty for the worker itself.
 	Status Status
 }
 
-// New returns a Registry without workers. It logs each panic, and each change for debugging. A nil logger logs nothing.
+// New returns an empty Registry. It logs panics as errors and status changes at debug level. A nil logger logs
+// nothing.
 func New(logger *slog.Logger) *Registry {
 	if logger == nil {
 		logger = slog.New(slog.DiscardHandler)
 	}
-	return &Registry{logger: logger, begun: time.Now()}
+	return &Registry{logger: logger, createdAt: time.Now()}
 }
 
-// Add returns the worker of that name, with these parts. What does not exist yet is added.
+// Add returns the named worker. It registers the worker and the given sub-workers if they do not exist yet.
 func (r *Registry) Add(name string, subs ...string) *Worker {
 	if r == nil {
 		return nil
 	}
 	r.mu.Lock()
-	w := r.find(&r.workers, name, "")
+	w := r.findOrAdd(&r.workers, name, "")
 	r.mu.Unlock()
 	for _, sub := range subs {
 		w.Sub(sub)
@@ -63,8 +65,8 @@ func (r *Registry) Add(name string, subs ...string) *Worker {
 	return w
 }
 
-// find returns a worker of the list, or adds it. The caller holds mu.
-func (r *Registry) find(list *[]*Worker, name, sub string) *Worker {
+// findOrAdd returns the matching worker in list, adding it if necessary. The caller must hold r.mu.
+func (r *Registry) findOrAdd(list *[]*Worker, name, sub string) *Worker {
 	for _, w := range *list {
 		if w.name == name && w.sub == sub {
 			return w
@@ -72,19 +74,19 @@ func (r *Registry) find(list *[]*Worker, name, sub string) *Worker {
 	}
 	w := &Worker{registry: r, name: name, sub: sub}
 	*list = append(*list, w)
-	r.changed(w)
+	r.recordChange(w)
 	return w
 }
 
-// changed keeps the status of a worker in the log. The caller holds mu.
-func (r *Registry) changed(w *Worker) {
+// recordChange appends the worker's current status to the change log. The caller must hold r.mu.
+func (r *Registry) recordChange(w *Worker) {
 	if len(r.changes) == maxChanges {
 		r.changes = slices.Delete(r.changes, 0, 1)
 	}
 	r.changes = append(r.changes, Change{When: time.Now(), Worker: w.name, Sub: w.sub, Status: w.status})
 }
 
-// Snapshot returns what there is to know now, as a copy.
+// Snapshot returns a copy of the current worker statuses and the change log.
 func (r *Registry) Snapshot() Snapshot {
 	if r == nil {
 		return Snapshot{}

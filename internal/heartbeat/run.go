@@ -7,33 +7,36 @@ import (
 	"time"
 )
 
-// The pauses after one panic and the next double from the first to the last. A worker that has done its work for longer than the last one
-// begins with the first again.
+// The delay before a worker is restarted after a panic doubles from firstPause to lastPause. It resets to
+// firstPause if the worker ran for longer than lastPause.
 const firstPause, lastPause = time.Second, 30 * time.Second
 
-// Run does the work of workers that begin and end together, and have nothing to prepare: they are started and initialized before it, terminating when ctx
-// ends, and terminated after it. A panic propagates to the caller.
-func Run(ctx context.Context, what func(context.Context), workers ...*Worker) {
-	end := begin(ctx, workers...)
+// Run calls work on behalf of workers that need no initialization. The workers are marked Started and
+// Initialized before the call, Terminating when ctx is canceled, and Terminated when work returns. A panic
+// propagates to the caller.
+func Run(ctx context.Context, work func(context.Context), workers ...*Worker) {
+	end := markStarted(ctx, workers...)
 	setAll(workers, Initialized)
-	what(ctx)
+	work(ctx)
 	end()
 }
 
-// Supervise does the work of a worker: it is started before it, terminating when ctx ends, and terminated after it. When it is initialized is for the work
-// to say. After a panic, which is logged, it is done again, unless ctx has ended: only for work whose state is whole whenever it begins. A nil Worker does
-// it once, and a panic propagates to the caller.
-func (w *Worker) Supervise(ctx context.Context, what func(context.Context)) {
+// Supervise calls work and restarts it after a panic, until ctx is canceled. Use it only for work that is safe
+// to restart. The worker is marked Started before each call, Terminating when ctx is canceled, and Terminated
+// afterwards; work itself must set Initialized.
+//
+// On a nil Worker, Supervise calls work once, and a panic propagates to the caller.
+func (w *Worker) Supervise(ctx context.Context, work func(context.Context)) {
 	if w == nil {
-		what(ctx)
+		work(ctx)
 		return
 	}
 	for pause := firstPause; ; pause = min(2*pause, lastPause) {
-		begun := time.Now()
-		if !w.panics(ctx, what) {
+		startedAt := time.Now()
+		if !w.runAndRecover(ctx, work) {
 			return
 		}
-		if time.Since(begun) > lastPause {
+		if time.Since(startedAt) > lastPause {
 			pause = firstPause
 		}
 		select {
@@ -45,9 +48,9 @@ func (w *Worker) Supervise(ctx context.Context, what func(context.Context)) {
 	}
 }
 
-// panics does the work once and tells whether it has ended with a panic.
-func (w *Worker) panics(ctx context.Context, what func(context.Context)) (panicked bool) {
-	end := begin(ctx, w)
+// runAndRecover calls work once. It logs a panic and reports whether one occurred.
+func (w *Worker) runAndRecover(ctx context.Context, work func(context.Context)) (panicked bool) {
+	end := markStarted(ctx, w)
 	defer end()
 	defer func() {
 		if v := recover(); v != nil {
@@ -56,22 +59,23 @@ func (w *Worker) panics(ctx context.Context, what func(context.Context)) (panick
 				string(debug.Stack()))
 		}
 	}()
-	what(ctx)
+	work(ctx)
 	return false
 }
 
-// begin starts workers, which are terminating when ctx ends; end terminates them.
-func begin(ctx context.Context, workers ...*Worker) (end func()) {
+// markStarted marks the workers Started, and Terminating when ctx is canceled. The returned function marks them
+// Terminated.
+func markStarted(ctx context.Context, workers ...*Worker) (end func()) {
 	setAll(workers, Started)
-	told := make(chan struct{})
+	notified := make(chan struct{})
 	stop := context.AfterFunc(ctx, func() {
-		defer close(told)
+		defer close(notified)
 		setAll(workers, Terminating)
 	})
 	return func() {
 		if !stop() {
-			<-told
-		} else if ctx.Err() != nil { // the work was faster than the call
+			<-notified
+		} else if ctx.Err() != nil { // The work returned before the AfterFunc callback started.
 			setAll(workers, Terminating)
 		}
 		setAll(workers, Terminated)

@@ -2,20 +2,21 @@ package heartbeat
 
 import "slices"
 
-// Status is where a worker stands in its life.
+// Status is the lifecycle stage of a worker.
 type Status uint8
 
-// The statuses, with the names of the agent API.
+// The values of Status. Their names match the agent API.
 const (
-	Added                Status = iota // it is known
-	Started                            // it has begun
-	Initialized                        // it does its work
-	InitializationFailed               // it cannot do its work yet, and goes on trying
-	Terminating                        // it is to end
-	Terminated                         // it has ended, or is switched off
+	Added                Status = iota // The worker is registered.
+	Started                            // The worker has started.
+	Initialized                        // The worker is operating normally.
+	InitializationFailed               // The worker cannot operate yet, and keeps retrying.
+	Terminating                        // The worker was asked to stop.
+	Terminated                         // The worker has stopped or is disabled.
 )
 
-// statuses has the text of each status, and what may come after it: anything else is late news of one that has moved on.
+// statuses holds the name of each status and the statuses that may follow it. Any other transition is a stale
+// update and is ignored.
 var statuses = [...]struct {
 	text string
 	next []Status
@@ -34,5 +35,5 @@ var statuses = [...]struct {
 // String returns the text for clients.
 func (s Status) String() string { return statuses[s].text }
 
-// mayBecome tells whether another status may come after this one.
+// mayBecome reports whether the transition from s to other is valid.
 func (s Status) mayBecome(other Status) bool { return slices.Contains(statuses[s].next, other) }

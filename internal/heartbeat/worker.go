@@ -5,29 +5,33 @@ import (
 	"time"
 )
 
-// Worker is a long-lived part of the daemon, or a part of one.
+// Worker represents a long-running component of the daemon, or a sub-worker of such a component.
 type Worker struct {
 	registry *Registry
 	name     string
-	sub      string       // "" unless it is this part of the worker
-	beat     atomic.Int64 // nanoseconds from registry.begun to the last heartbeat, plus 1; 0 before the first
+	// sub is the name of the sub-worker, or "" for a top-level worker.
+	sub string
+	// beat is the time of the last heartbeat, in nanoseconds since registry.createdAt plus 1. Zero means no
+	// heartbeat yet.
+	beat atomic.Int64
 
-	status Status    // under registry.mu
-	subs   []*Worker // likewise
+	// status and subs are guarded by registry.mu.
+	status Status
+	subs   []*Worker
 }
 
-// Sub returns the part of that name, which is added if there is none. Parts have no parts of their own.
+// Sub returns the named sub-worker, registering it if necessary. Sub-workers cannot be nested.
 func (w *Worker) Sub(name string) *Worker {
 	if w == nil {
 		return nil
 	}
 	w.registry.mu.Lock()
 	defer w.registry.mu.Unlock()
-	return w.registry.find(&w.subs, w.name, name)
+	return w.registry.findOrAdd(&w.subs, w.name, name)
 }
 
-// Set tells where the worker stands from now on. Nothing happens when it stands there already, and when that can not come after where it
-// stands: one that is terminating only becomes terminated, for instance, and one that is terminated must be started first.
+// Set changes the status of the worker. It ignores the current status and invalid transitions; for example, a
+// Terminating worker can only become Terminated.
 func (w *Worker) Set(s Status) {
 	if w == nil || !w.set(s) {
 		return
@@ -42,7 +46,7 @@ func (w *Worker) set(s Status) bool {
 		return false
 	}
 	w.status = s
-	w.registry.changed(w)
+	w.registry.recordChange(w)
 	return true
 }
 
@@ -54,14 +58,14 @@ func (w *Worker) label() string {
 	return w.name
 }
 
-// Beat tells that the loop of the worker has turned.
+// Beat records a heartbeat. The worker's loop calls it on each iteration.
 func (w *Worker) Beat() {
 	if w != nil {
-		w.beat.Store(int64(time.Since(w.registry.begun)) + 1)
+		w.beat.Store(int64(time.Since(w.registry.createdAt)) + 1)
 	}
 }
 
-// Turned returns when the loop of the worker has turned last, for health checks; zero before the first time. It is a time of the monotonic clock.
+// LastBeat returns the time of the last heartbeat, with a monotonic clock reading, or zero if there was none.
 func (w *Worker) Turned() time.Time {
 	if w == nil {
 		return time.Time{}
@@ -70,5 +74,5 @@ func (w *Worker) Turned() time.Time {
 	if beat == 0 {
 		return time.Time{}
 	}
-	return w.registry.begun.Add(time.Duration(beat - 1))
+	return w.registry.createdAt.Add(time.Duration(beat - 1))
 }

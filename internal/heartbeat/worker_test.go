@@ -15,7 +15,8 @@ import (
 	"github.com/supvisors/supvisors/rest/agent"
 )
 
-// lines returns the log as clients see it, with minutes and seconds of UTC for the time: a bubble begins with the year 2000.
+// lines formats the change log, with times as minutes and seconds in UTC. The fake clock of synctest starts in
+// the year 2000.
 func lines(r *Registry) []string {
 	var all []string
 	for _, c := range r.Snapshot().Changes {
@@ -74,7 +75,7 @@ func TestLifeOfAWorker(t *testing.T) {
 	})
 }
 
-// A worker that ends by itself was never terminating.
+// A worker that returns by itself never passes through the Terminating status.
 func TestEndWithoutBeingTold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := New(nil)
@@ -85,7 +86,7 @@ func TestEndWithoutBeingTold(t *testing.T) {
 	})
 }
 
-// TestStatuses has a row for each status and a column for each that it is told: what it is then.
+// TestStatuses checks every transition: rows are the current status, and columns are the status passed to Set.
 func TestStatuses(t *testing.T) {
 	const (
 		a, s, i, f, g, e = Added, Started, Initialized, InitializationFailed, Terminating, Terminated
@@ -143,7 +144,7 @@ func TestLogIsBounded(t *testing.T) {
 	}
 }
 
-// A snapshot is nobody else's.
+// A snapshot must not share memory with the registry.
 func TestSnapshotIsACopy(t *testing.T) {
 	r := New(nil)
 	w := r.Add("W", "S")
@@ -164,7 +165,7 @@ func TestHeartbeat(t *testing.T) {
 		if at := w.Turned(); !at.IsZero() {
 			t.Errorf("it has turned at %v", at)
 		}
-		w.Beat() // in the moment in which the registry was made
+		w.Beat() // This heartbeat has the same time as the creation of the registry.
 		if age := time.Since(w.Turned()); age != 0 {
 			t.Errorf("it has turned %v ago", age)
 		}
@@ -181,7 +182,7 @@ func TestHeartbeat(t *testing.T) {
 	}
 }
 
-// TestHeartbeatWaitsForNobody beats, and looks, while the lock of the registry is held.
+// TestHeartbeatWaitsForNobody records and reads a heartbeat while the registry's lock is held.
 func TestHeartbeatWaitsForNobody(t *testing.T) {
 	r := New(nil)
 	w := r.Add("W")
@@ -193,7 +194,8 @@ func TestHeartbeatWaitsForNobody(t *testing.T) {
 	}
 }
 
-// TestSupervise has a worker that panics again and again, then works for long, then panics, and is told to end.
+// TestSupervise runs a worker that panics repeatedly, works for a long time, panics again, and is then
+// canceled.
 func TestSupervise(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var text bytes.Buffer
@@ -248,7 +250,7 @@ func TestSupervise(t *testing.T) {
 	})
 }
 
-// A worker that panics because all ends, or ends while it waits to be started again, is not started again.
+// A worker is not restarted if its context is canceled before the panic or during the restart delay.
 func TestSuperviseAtTheEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := New(nil)
@@ -282,7 +284,7 @@ func TestChangesAreLoggedForDebugging(t *testing.T) {
 	}
 }
 
-// Tests and tools have no workers.
+// The methods of a nil Registry and a nil Worker must do nothing.
 func TestNothingAtAll(t *testing.T) {
 	var r *Registry
 	w := r.Add("W", "S")
@@ -328,7 +330,7 @@ func TestManyGoroutines(t *testing.T) {
 	}
 }
 
-// BenchmarkBeat is one sign of life.
+// BenchmarkBeat measures the cost of one heartbeat.
 func BenchmarkBeat(b *testing.B) {
 	w := New(nil).Add("W")
 	for b.Loop() {
@@ -336,7 +338,7 @@ func BenchmarkBeat(b *testing.B) {
 	}
 }
 
-// BenchmarkSnapshot is of a daemon with all its parts and a full log.
+// BenchmarkSnapshot measures a snapshot with a realistic number of workers and a full change log.
 func BenchmarkSnapshot(b *testing.B) {
 	r := New(nil)
 	for i := range 14 {
@@ -351,12 +353,13 @@ func BenchmarkSnapshot(b *testing.B) {
 	}
 }
 
-// slowNews is a context that has ended, and has not got to telling that.
+// slowNews is a canceled context that has not yet run its AfterFunc callbacks.
 type slowNews struct{ context.Context }
 
 func (slowNews) AfterFunc(func()) (stop func() bool) { return func() bool { return true } }
 
-// TestEndBeforeItIsTold has work end between the end of its context and the call that tells of it.
+// TestEndBeforeItIsTold lets the work return after its context is canceled, but before the AfterFunc callback
+// runs.
 func TestEndBeforeItIsTold(t *testing.T) {
 	r := New(nil)
 	ctx, cancel := context.WithCancel(t.Context())

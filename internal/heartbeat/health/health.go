@@ -1,5 +1,3 @@
-// Package health tells whether a daemon does its work. It only reads what others have published and never blocks; ages are those of the monotonic clock,
-// which stands still while the host is suspended.
 package health
 
 import (
@@ -11,67 +9,72 @@ import (
 )
 
 const (
-	maxLoop      = 10 * time.Second // since a loop has turned, which it does every five seconds
-	minCollector = 30 * time.Second // what is allowed at least to the collector of statistics
+	// maxLoopAge is the longest healthy gap between two heartbeats. The loops send a heartbeat every five
+	// seconds.
+	maxLoopAge = 10 * time.Second
+	// minCollectorTimeout is the lower bound of the heartbeat timeout for the statistics collector.
+	minCollectorTimeout = 30 * time.Second
 )
 
-// Check is one thing that was looked at.
+// Check is the result of one health check.
 type Check struct {
 	Name   string
 	OK     bool
 	Detail string
-	Age    time.Duration // of what it looked at
+	Age    time.Duration // Age is the time since the last heartbeat of the checked component.
 }
 
-// Loop is a part of the daemon that does something at least now and then: *worker.Worker.
+// Loop is a component of the daemon that sends periodic heartbeats. *heartbeat.Worker implements it.
 type Loop interface {
-	Turned() time.Time // when it has done so last; zero before the first time
+	// LastBeat returns the time of the last heartbeat, or zero if there was none.
+	Turned() time.Time
 }
 
-// Daemon is what every daemon has to be looked at.
+// Daemon holds the components that the health checks inspect.
 type Daemon struct {
 	Supervisor interface{ State() supervisor.State }
-	Manager    Loop // of the process manager
-	Cluster    Loop // nil for a Supervisor alone
-	Collector  Loop // of the Statistics
+	Manager    Loop // Manager is the loop of the process manager.
+	Cluster    Loop // Cluster is nil for a standalone daemon.
+	Collector  Loop // Collector is the loop that collects statistics.
 	Statistics interface{ Status() stats.Status }
-	State      interface{ Failed() error } // where state is written
+	State      interface{ Failed() error } // State reports failed writes to the state directory.
 	Begun      time.Time
 }
 
-// Checks are loop, collector and store.
+// Checks runs the health checks named "loop", "collector" and "store".
 func (d *Daemon) Checks() []Check {
 	now := time.Now()
 	return []Check{d.Loops(), d.collector(now), d.store()}
 }
 
-// Loops tells whether the loops turn that everything else waits for.
+// CheckLoops checks that the loops of the process manager and the cluster have sent a recent heartbeat.
 func (d *Daemon) Loops() Check {
 	now := time.Now()
 	c := Check{Name: "loop", OK: true, Detail: "the loops turn"}
-	if d.Supervisor.State() != supervisor.Running { // they end while processes may still take their time to stop
+	// During shutdown, the loops exit while processes may still be stopping.
+	if d.Supervisor.State() != supervisor.Running {
 		c.Detail = "the daemon is ending"
 		return c
 	}
-	look := func(what string, l Loop) {
+	checkLoop := func(name string, l Loop) {
 		age := d.age(now, l)
 		c.Age = max(c.Age, age)
-		if age > maxLoop {
-			c.OK, c.Detail = false, fmt.Sprintf("the loop of the %s has not turned for %s", what,
+		if age > maxLoopAge {
+			c.OK, c.Detail = false, fmt.Sprintf("the loop of the %s has not turned for %s", name,
 				age.Round(time.Second))
 		}
 	}
-	look("process manager", d.Manager)
+	checkLoop("process manager", d.Manager)
 	if d.Cluster != nil {
-		look("cluster", d.Cluster)
+		checkLoop("cluster", d.Cluster)
 	}
 	return c
 }
 
-// age is how long ago a loop has turned, or the daemon begun.
+// age returns the time since the loop's last heartbeat, or since the daemon started if there was none.
 func (d *Daemon) age(now time.Time, l Loop) time.Duration {
-	if turned := l.Turned(); !turned.IsZero() {
-		return now.Sub(turned)
+	if lastBeat := l.Turned(); !lastBeat.IsZero() {
+		return now.Sub(lastBeat)
 	}
 	return now.Sub(d.Begun)
 }
@@ -91,7 +94,7 @@ func (d *Daemon) collector(now time.Time) Check {
 	}
 	c.Age = d.age(now, d.Collector)
 	c.Detail = "statistics are collected"
-	if c.Age > max(3*status.Period, minCollector) {
+	if c.Age > max(3*status.Period, minCollectorTimeout) {
 		c.OK, c.Detail = false, fmt.Sprintf("no sample for %s", c.Age.Round(time.Second))
 	}
 	return c
