@@ -41,9 +41,9 @@ func findAccount(name string) *account {
 	return a
 }
 
-// barred returns the first part of an absolute path that the user of the program may not pass through, or not execute; "" when it may, and
-// when it is not certain. Links are followed.
-func (p *program) barred(path string) string {
+// findInaccessible returns the first prefix of an absolute path for which the program's user lacks execute
+// permission. It follows symbolic links. It returns "" if access is allowed or cannot be determined.
+func (p *program) findInaccessible(path string) string {
 	if p.user == nil || p.user.uid == 0 || !filepath.IsAbs(path) {
 		return ""
 	}
@@ -68,7 +68,7 @@ func (p *program) mayExecute(path string) bool {
 	a := p.user
 	info, err := p.stat(path)
 	if err != nil {
-		return true // it cannot be read, so this is not certain
+		return true // The permissions are unknown, so report no problem.
 	}
 	owner, ok := info.Sys().(*syscall.Stat_t)
 	if !ok {
@@ -85,20 +85,22 @@ func (p *program) mayExecute(path string) bool {
 		return true
 	}
 	size, err := unix.Getxattr(path, "system.posix_acl_access", nil)
-	return err == nil && size > 0 // an access list may say otherwise
+	return err == nil && size > 0 // An ACL may grant access despite the mode bits.
 }
 
-// searchPath returns the directories in which the daemon looks for the command: the PATH of the program, or else of the daemon.
+// searchPath returns the directories in which the daemon looks for the command: the program's PATH, or else the
+// daemon's PATH.
 func (p *program) searchPath() []string {
 	path, set := p.getenv("PATH")
 	if path == "" && !set {
-		path = "/bin:/usr/bin:/usr/local/bin" // as Supervisor
+		path = "/bin:/usr/bin:/usr/local/bin" // Supervisor uses the same default.
 	}
 	return strings.Split(path, ":")
 }
 
-// find returns the file that a name stands for: the first one in the path counts, whatever it is.
-func (p *program) find(name string) (string, fs.FileInfo) {
+// lookPath resolves a command name through the search path. The first existing entry wins, even if it is not
+// executable.
+func (p *program) lookPath(name string) (string, fs.FileInfo) {
 	path := p.searchPath()
 	if strings.Contains(name, "/") {
 		path = []string{""}

@@ -8,17 +8,19 @@ import (
 	"sync"
 )
 
-// background finds a program that leaves for the background: it counts as ended, so it is started again and again and cannot be stopped.
-func (p *program) background() bool {
+// warnIfDaemonizes warns about a program that forks into the background. The daemon would see such a program as
+// exited, restart it repeatedly, and be unable to stop it.
+func (p *program) warnIfDaemonizes() bool {
 	if p.is("autorestart", false) && p.number("startsecs", 1) == 0 {
-		return false // it is meant to end
+		return false // The program is a one-shot command that is expected to exit.
 	}
 	words := p.words
 	if i := scriptOf(words); i >= 0 {
 		words = lastCommand(words[i].text)
 		if n := len(words); n > 0 && strings.HasSuffix(words[n-1].bare, "&") {
 			return p.warn(p.key,
-				"the shell leaves its last command in the background and ends, so the daemon does not supervise it: leave out the & at the end")
+				"the shell leaves its last command in the background and ends, "+
+					"so the daemon does not supervise it: leave out the & at the end")
 		}
 	}
 	words = unwrap(words)
@@ -29,67 +31,73 @@ func (p *program) background() bool {
 	for i, w := range words[1:] {
 		args[i] = w.text
 	}
-	what, cure := p.leaving(words[0].text, args)
-	if what == "" {
+	cause, hint := p.findDaemonizeCause(words[0].text, args)
+	if cause == "" {
 		return false
 	}
-	return p.warn(p.key, "%s puts the program into the background, where the daemon does not supervise it: %s", what,
-		cure)
+	return p.warn(p.key, "%s puts the program into the background, where the daemon does not supervise it: %s", cause,
+		hint)
 }
 
-// leaving returns what puts a program into the background, and the cure; "" when it stays or is not known.
-func (m Machine) leaving(program string, args []string) (what, cure string) {
+// findDaemonizeCause returns the option or setting that makes a program fork into the background, and a hint
+// for the fix. Both are empty if the program stays in the foreground or is unknown.
+func (m Machine) findDaemonizeCause(program string, args []string) (cause, hint string) {
 	name := path.Base(program)
 	d, ok := daemons[name]
 	if !ok {
-		d, ok = daemons[strings.TrimRight(name, "0123456789.")] // php-fpm8.2
+		d, ok = daemons[strings.TrimRight(name, "0123456789.")] // Ignore a version suffix, as in php-fpm8.2.
 	}
 	switch {
 	case strings.HasPrefix(program, "/etc/init.d/"):
 		d = service
 	case name == "docker" || name == "podman":
-		if option := detached(args); option != "" {
+		if option := findDetachOption(args); option != "" {
 			return name + " run " + option, "leave it out"
 		}
 		return "", ""
 	case !ok:
-		if interpreter().MatchString(name) { // the options are those of a script: artisan queue:work --daemon stays
+		// The options of an interpreter belong to its script. For example, "php artisan queue:work --daemon"
+		// does not fork.
+		if interpreter().MatchString(name) {
 			return "", ""
 		}
 		if option := daemonOption(args); option != "" {
 			return name + " " + option, "leave it out"
 		}
 		return "", ""
-	case d.stays != "" && has(args, d.stays), name == "httpd" && slices.Contains(args, "-h"): // busybox
+	// BusyBox httpd, recognized by its -h option, is not Apache.
+	case d.foregroundArgs != "" && hasAnyOption(args, d.foregroundArgs), name == "httpd" && slices.Contains(args, "-h"):
 		return "", ""
 	}
-	if d.leaves != "" {
-		for option := range strings.FieldsSeq(d.leaves) {
-			if given(args, option) {
-				return name + " " + strings.Replace(option, "=", " ", 1), d.cure
+	if d.forkArgs != "" {
+		for option := range strings.FieldsSeq(d.forkArgs) {
+			if hasOption(args, option) {
+				return name + " " + strings.Replace(option, "=", " ", 1), d.hint
 			}
 		}
-		if d.line != "" && m.decided(d, args) {
-			return "the configuration file of " + name, d.cure
+		if d.line != "" && m.hasOverride(d, args) {
+			return "the configuration file of " + name, d.hint
 		}
 		return "", ""
 	}
 	if d.line == "" {
-		return name + " without an option", d.cure
+		return name + " without an option", d.hint
 	}
-	if m.decided(d, args) {
+	if m.hasOverride(d, args) {
 		return "", ""
 	}
-	return name + ", unless its own configuration says otherwise,", d.cure
+	return name + ", unless its own configuration says otherwise,", d.hint
 }
 
 var interpreter = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^(php|python|node|ruby|perl|java)[\d.]*$`)
 })
 
-// daemonOption returns the option that sends a program into the background which is not in daemons.
+// daemonOption returns the --daemon or --daemonize argument of a program that the daemons table does not list,
+// or "".
 func daemonOption(args []string) string {
-	if has(args, "--foreground --no-fork --nofork --no-detach --nodetach --no-daemon --nodaemon --do-not-daemonize") {
+	if hasAnyOption(args, "--foreground --no-fork --nofork --no-detach --nodetach --no-daemon --nodaemon "+
+		"--do-not-daemonize") {
 		return ""
 	}
 	for i, arg := range args {
@@ -101,8 +109,9 @@ func daemonOption(args []string) string {
 	return ""
 }
 
-// has reports whether one of the options is among the arguments, also as one letter of several or as part of a definition.
-func has(args []string, options string) bool {
+// hasAnyOption reports whether args contains one of the space-separated options. It also finds combined short
+// flags (-fn) and words inside an argument (-DFOREGROUND).
+func hasAnyOption(args []string, options string) bool {
 	return slices.ContainsFunc(args, func(arg string) bool {
 		for option := range strings.FieldsSeq(options) {
 			letter := len(option) == 2 && len(arg) <= 4 && strings.HasPrefix(arg, "-") &&
@@ -115,8 +124,9 @@ func has(args []string, options string) bool {
 	})
 }
 
-// given reports whether an option is among the arguments, with its value behind = or in the next one.
-func given(args []string, option string) bool {
+// hasOption reports whether args contains the option. An option NAME=VALUE also matches the two arguments NAME
+// VALUE.
+func hasOption(args []string, option string) bool {
 	name, value, valued := strings.Cut(option, "=")
 	for i, arg := range args {
 		switch {
@@ -129,10 +139,11 @@ func given(args []string, option string) bool {
 	return false
 }
 
-// decided reports whether the program's own configuration has the line that decides.
-func (m Machine) decided(d daemon, args []string) bool {
+// hasOverride reports whether the program's own configuration contains the line that overrides its default of
+// forking or not forking.
+func (m Machine) hasOverride(d daemon, args []string) bool {
 	line := regexp.MustCompile("(?m)" + d.line)
-	files := slices.Clone(args) // a directive among the arguments counts too
+	files := slices.Clone(args) // A directive may also be passed as an argument.
 	for pattern := range strings.FieldsSeq(d.files) {
 		files = append(files, m.glob(pattern)...)
 	}
@@ -144,8 +155,9 @@ func (m Machine) decided(d daemon, args []string) bool {
 	})
 }
 
-// detached returns the option with which docker run leaves the container alone. What follows the image belongs to the container.
-func detached(args []string) string {
+// findDetachOption returns the detach option of a "docker run" command, or "". It ignores arguments after the
+// image name, which belong to the container.
+func findDetachOption(args []string) string {
 	for len(args) > 0 && args[0] != "run" {
 		args = args[1:]
 	}
@@ -160,13 +172,14 @@ func detached(args []string) string {
 		case strings.Contains(arg, "=") || slices.Contains([]string{"-i", "-t", "-it", "-ti", "--rm", "--init",
 			"--privileged", "-P", "--read-only"}, arg):
 		default:
-			i++ // its value
+			i++ // Skip the value of the option.
 		}
 	}
 	return ""
 }
 
-// lastCommand returns the words of the last simple command of a script: the shell waits for it, and ends with it.
+// lastCommand returns the words of the last simple command in a shell script. The shell exits when that command
+// does.
 func lastCommand(script string) []word {
 	words, _ := split(script)
 	for i := len(words) - 1; i >= 0; i-- {
@@ -179,7 +192,7 @@ func lastCommand(script string) []word {
 	return words
 }
 
-// unwrap takes away programs that become the one they are given: exec, env, nice and the like, with their options.
+// unwrap removes leading wrapper commands, such as exec, env and sudo, together with their options.
 func unwrap(words []word) []word {
 	for len(words) > 0 {
 		switch path.Base(words[0].text) {

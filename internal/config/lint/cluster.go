@@ -15,17 +15,18 @@ import (
 
 const clusterSection = "rpcinterface:supvisors"
 
-// lookupTimeout bounds all look-ups together.
+// lookupTimeout limits the total time for all DNS lookups.
 const lookupTimeout = 2 * time.Second
 
 // peer is a host that the configuration names as a node.
 type peer struct {
 	key, host string
 	addresses []net.IP
-	unknown   bool // certainly: the DNS has said so
+	unknown   bool // unknown is true only if DNS answered that the name does not exist.
 }
 
-// checkCluster looks at the names of the nodes, and whether they can reach this one.
+// checkCluster checks that the host names of the nodes resolve, and that other nodes can reach this node's
+// port.
 func checkCluster(ctx context.Context, s *source) {
 	if !s.doc.Has(clusterSection) {
 		return
@@ -51,10 +52,11 @@ func checkCluster(ctx context.Context, s *source) {
 		}
 		if isLoopback(e.host) && other != "" {
 			e.warn("port",
-				"only this machine reaches it, but the cluster has other hosts, such as %s: write port=*:%d, or the address of this host",
+				"only this machine reaches it, but the cluster has other hosts, such as %s: write port=*:%d, "+
+					"or the address of this host",
 				other, e.port)
 		}
-		break // the cluster uses the first one
+		break // The cluster only uses the first TCP server.
 	}
 }
 
@@ -82,22 +84,22 @@ func (s *section) peers() (all []peer) {
 	return all
 }
 
-// resolve looks up the names of the nodes, all at once. Addresses and the name of this host need none.
+// resolve looks up the host names of the peers concurrently. It skips IP addresses and the local host.
 func (s *source) resolve(ctx context.Context, peers []peer) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	var asked sync.WaitGroup
+	var lookups sync.WaitGroup
 	for i := range peers {
 		p := &peers[i]
 		if net.ParseIP(p.host) != nil || p.host == "localhost" || strings.EqualFold(p.host, s.Name) {
 			continue
 		}
-		asked.Go(func() {
+		lookups.Go(func() {
 			var err error
 			p.addresses, err = s.Lookup(ctx, p.host)
 			var dns *net.DNSError
 			p.unknown = errors.As(err, &dns) && dns.IsNotFound
 		})
 	}
-	asked.Wait()
+	lookups.Wait()
 }

@@ -10,14 +10,15 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// checkCommand looks for what keeps a command from starting or from staying.
+// checkCommand looks for mistakes that keep a command from starting or from staying in the foreground.
 func checkCommand(p *program) {
 	text := p.command.Text
-	if strings.Contains(text, "{{") || strings.Contains(text, "{%") { // a template, before it is filled in
+	// The command is a template that has not been rendered yet.
+	if strings.Contains(text, "{{") || strings.Contains(text, "{%") {
 		return
 	}
 	if _, err := split(text); err != nil {
-		p.unclosed(err)
+		p.warnUnsplittable(err)
 		return
 	}
 	if len(p.words) == 0 {
@@ -26,35 +27,40 @@ func checkCommand(p *program) {
 		}
 		return
 	}
-	for _, check := range []func(*program) bool{(*program).commented, (*program).typography, (*program).shellWord,
-		(*program).shellSyntax, (*program).scriptWords} {
+	for _, check := range []func(*program) bool{(*program).checkTruncatedByComment, (*program).checkTypography,
+		(*program).checkShellBuiltin,
+		(*program).checkShellSyntax, (*program).checkUnquotedScript} {
 		if check(p) {
-			return // the rest of the command cannot be judged
+			return // After one syntax problem, further checks would be unreliable.
 		}
 	}
-	p.executable()
+	p.checkExecutable()
 	if p.key == "command" {
-		p.background()
+		p.warnIfDaemonizes()
 	}
 }
 
-// unclosed says why a command cannot be split into words.
-func (p *program) unclosed(err error) bool {
+// warnUnsplittable explains why a command cannot be split into words.
+func (p *program) warnUnsplittable(err error) bool {
 	if errors.Is(err, ini.ErrNoEscapedCharacter) {
 		return p.warn(p.key,
-			"the command cannot start, it ends with a backslash that escapes nothing: leave it out, an indented line continues the command")
+			"the command cannot start, it ends with a backslash that escapes nothing: leave it out, "+
+				"an indented line continues the command")
 	}
 	if sign := p.unclosedBy(p.key); sign != "" {
 		return p.warn(p.key,
-			"the command cannot start, its quote is not closed: a %s after a blank begins a comment, between quotes too, "+
+			"the command cannot start, its quote is not closed: a %s after a blank begins a comment, "+
+				"between quotes too, "+
 				"so leave out the blank before it", sign)
 	}
 	return p.warn(p.key,
-		"the command cannot start, a quote is not closed: close it, or write a backslash before a quote that is part of the text")
+		"the command cannot start, a quote is not closed: close it, "+
+			"or write a backslash before a quote that is part of the text")
 }
 
-// typography finds characters that an editor or a web page has put in the place of plain ones.
-func (p *program) typography() bool {
+// checkTypography finds curly quotes, long dashes and no-break spaces, which often come from copied text. It
+// also finds a backslash at the end of a line.
+func (p *program) checkTypography() bool {
 	for _, w := range p.words {
 		first, _ := utf8.DecodeRuneInString(w.bare)
 		switch {
@@ -66,15 +72,17 @@ func (p *program) typography() bool {
 			return p.warn(p.key, "%s begins with a long dash, which is no option: write - or --", w.text)
 		case strings.HasPrefix(w.text, "\n") && !w.quoted():
 			return p.warn(p.key,
-				"a backslash at the end of a line gives the program a line end as part of the next argument: leave it out, "+
+				"a backslash at the end of a line gives the program a line end as part of the next argument: "+
+					"leave it out, "+
 					"an indented line continues the command")
 		}
 	}
 	return false
 }
 
-// shellWords are commands that only shells have, with the cure.
-var shellWords = map[string]string{
+// shellBuiltins maps shell builtins and keywords to a hint for the fix. An empty hint means that the command
+// needs a shell.
+var shellBuiltins = map[string]string{
 	"cd":     "set directory instead",
 	"export": "set environment instead",
 	"exec":   "leave it out",
@@ -96,8 +104,8 @@ var shellWords = map[string]string{
 
 const inShell = `write /bin/sh -c "..." around the whole`
 
-// shellWord finds a command that begins with what only a shell knows.
-func (p *program) shellWord() bool {
+// checkShellBuiltin warns about a command that starts with a shell builtin, a keyword or a variable assignment.
+func (p *program) checkShellBuiltin() bool {
 	first := p.words[0]
 	if name, _, ok := strings.Cut(first.bare, "="); ok && isName(name) {
 		_, value, _ := strings.Cut(first.text, "=")
@@ -105,17 +113,17 @@ func (p *program) shellWord() bool {
 			`%s is taken for the program, as no shell reads the command: set environment=%s="%s" instead, or write env before it`,
 			first.text, name, value)
 	}
-	cure, ok := shellWords[first.bare]
+	hint, ok := shellBuiltins[first.bare]
 	if !ok {
 		return false
 	}
-	if cure == "" || slices.ContainsFunc(p.words, func(w word) bool { return operator(w) != "" }) {
-		cure = inShell
+	if hint == "" || slices.ContainsFunc(p.words, func(w word) bool { return operator(w) != "" }) {
+		hint = inShell
 	}
-	return p.warn(p.key, "%s is a command of shells, and no shell reads this one: %s", first.text, cure)
+	return p.warn(p.key, "%s is a command of shells, and no shell reads this one: %s", first.text, hint)
 }
 
-// isName reports whether a shell takes the text for the name of a variable.
+// isName reports whether s is a valid shell variable name.
 func isName(s string) bool {
 	for i, c := range []byte(s) {
 		if c != '_' && (c|0x20 < 'a' || c|0x20 > 'z') && (i == 0 || c < '0' || c > '9') {
@@ -125,9 +133,9 @@ func isName(s string) bool {
 	return s != ""
 }
 
-// shellSyntax finds what a program gets as a plain argument although it is meant for a shell.
-func (p *program) shellSyntax() bool {
-	if slices.Contains(readers, path.Base(p.words[0].text)) {
+// checkShellSyntax finds shell operators that the program would receive as plain arguments.
+func (p *program) checkShellSyntax() bool {
+	if slices.Contains(shellLikePrograms, path.Base(p.words[0].text)) {
 		return false
 	}
 	script := scriptOf(p.words)
@@ -145,30 +153,34 @@ func (p *program) shellSyntax() bool {
 			return p.warn(p.key, `nginx takes only the first word after -g for its directive: write -g "daemon off;"`)
 		case op == "&":
 			return p.warn(p.key,
-				"& is given to the program as an argument, as no shell reads the command: leave it out, the program has to stay in the foreground")
+				"& is given to the program as an argument, as no shell reads the command: leave it out, "+
+					"the program has to stay in the foreground")
 		case op == ">" || op == "<":
 			return p.warn(p.key,
-				"%s redirects nothing, as no shell reads the command: set stdout_logfile or redirect_stderr instead, or %s", w.text, inShell)
+				"%s redirects nothing, as no shell reads the command: "+
+					"set stdout_logfile or redirect_stderr instead, or %s", w.text, inShell)
 		case op != "":
 			return p.warn(p.key, "%s is given to the program as an argument, as no shell reads the command: %s", op,
 				inShell)
 		}
-		if p.expansion(i, script) {
+		if p.checkExpansion(i, script) {
 			return true
 		}
 	}
 	return false
 }
 
-// expansion finds a variable, a home directory or a pattern that only a shell would expand.
-func (p *program) expansion(i, script int) bool {
+// checkExpansion warns if word i contains a variable, a tilde or a glob that only a shell would expand.
+func (p *program) checkExpansion(i, script int) bool {
 	w := p.words[i]
 	code := i == script || i > 0 && w.quoted() && isCode(p.words[i-1].text)
-	switch name := variable(w.expands); {
+	switch name := findVariable(w.expands); {
 	case code:
 	case name == "(":
 		return p.warn(p.key, "%s is not replaced by its output, as no shell reads the command: %s", w.text, inShell)
-	case strings.HasPrefix(name, "SUPERVISOR_"): // only the program and the commands around it have it
+	// SUPERVISOR_* variables only exist in the environment of the program and its hooks, so %(ENV_x)s cannot
+	// expand them.
+	case strings.HasPrefix(name, "SUPERVISOR_"):
 		return p.warn(p.key, "$%s is not expanded, as no shell reads the command: %s", name, inShell)
 	case name != "":
 		return p.warn(p.key, "$%s is not expanded, as no shell reads the command: write %%(ENV_%s)s, or %s", name, name,
@@ -177,7 +189,7 @@ func (p *program) expansion(i, script int) bool {
 	if strings.HasPrefix(w.bare, "~") && (w.bare == "~" || strings.Contains(w.bare, "/")) {
 		return p.warn(p.key, "~ is not expanded, as no shell reads the command: write the path in full")
 	}
-	globs := slices.Contains(literal, path.Base(p.words[0].text)) || i > 0 && p.words[i-1].text == "-jar"
+	globs := slices.Contains(nonGlobbingPrograms, path.Base(p.words[0].text)) || i > 0 && p.words[i-1].text == "-jar"
 	if i > 0 && globs && !strings.HasPrefix(w.bare, "-") && strings.ContainsAny(w.bare, "*?") {
 		return p.warn(p.key, "%s is not expanded, as no shell reads the command: write the names in full, or %s",
 			w.text, inShell)
@@ -185,17 +197,20 @@ func (p *program) expansion(i, script int) bool {
 	return false
 }
 
-// readers hand their arguments to a shell, or have a use of their own for what looks like its syntax.
-var readers = []string{"ssh", "autossh", "sshpass", "rsh", "watch", "parallel", "tmux", "screen", "eval", "expr",
+// shellLikePrograms pass their arguments to a shell, or have their own syntax that resembles shell syntax.
+var shellLikePrograms = []string{"ssh", "autossh", "sshpass", "rsh", "watch", "parallel", "tmux", "screen", "eval",
+	"expr",
 	"test", "["}
 
-// literal are programs that take a file name as it is.
-var literal = []string{"cat", "tail", "head", "ls", "rm", "cp", "mv", "chmod", "chown", "touch", "sh", "bash"}
+// nonGlobbingPrograms do not expand wildcards in file names themselves.
+var nonGlobbingPrograms = []string{"cat", "tail", "head", "ls", "rm", "cp", "mv", "chmod", "chown", "touch", "sh",
+	"bash"}
 
-// scriptWords finds a script after -c that is not in quotes, so that the shell runs its first word only.
-func (p *program) scriptWords() bool {
+// checkUnquotedScript warns about an unquoted script after "sh -c", of which the shell would run only the first
+// word.
+func (p *program) checkUnquotedScript() bool {
 	i := scriptOf(p.words)
-	if i < 0 || i+1 >= len(p.words) || strings.ContainsRune(p.words[i].bare, veil) {
+	if i < 0 || i+1 >= len(p.words) || strings.ContainsRune(p.words[i].bare, maskChar) {
 		return false
 	}
 	return p.warn(p.key,
@@ -205,7 +220,7 @@ func (p *program) scriptWords() bool {
 
 var shells = []string{"sh", "bash", "dash", "ash", "zsh", "ksh"}
 
-// scriptOf returns which word a shell takes for its script, -1 when there is none.
+// scriptOf returns the index of the word that a shell runs as its -c script, or -1 if there is none.
 func scriptOf(words []word) int {
 	shell, user := false, false
 	for i, w := range words {
@@ -213,7 +228,8 @@ func scriptOf(words []word) int {
 		switch {
 		case slices.Contains(shells, base):
 			shell = true
-		case base == "su" || base == "runuser" || base == "flock" || base == "script": // -c may come anywhere after them
+		// These programs accept -c anywhere among their arguments.
+		case base == "su" || base == "runuser" || base == "flock" || base == "script":
 			user = true
 		case strings.HasPrefix(w.text, "--"):
 		case (shell || user) && strings.HasPrefix(w.text, "-") && strings.Contains(w.text, "c"):
@@ -227,7 +243,8 @@ func scriptOf(words []word) int {
 	return -1
 }
 
-// operator returns the operator of a shell that a word is, "" for none. Redirections are > or <.
+// operator returns the shell operator in a word, or "" if there is none. It returns ">" or "<" for any
+// redirection.
 func operator(w word) string {
 	switch w.bare {
 	case "&&", "||", "|", ";", "&", "|&":
@@ -247,9 +264,10 @@ func operator(w word) string {
 	return rest[:1]
 }
 
-// variable returns the name of the first variable that a shell would expand in the text, "(" for the output of a command, "" for none. What
-// may be part of a password or a pattern is none: a name has to be in capitals, or an element of a path.
-func variable(text string) string {
+// findVariable returns the name of the first variable that a shell would expand in text, "(" for a command
+// substitution, or "". To avoid false alarms in passwords and patterns, a name must be in upper case or be a
+// whole path element.
+func findVariable(text string) string {
 	if strings.Count(text, "`") > 1 {
 		return "("
 	}
@@ -277,7 +295,7 @@ func variable(text string) string {
 	return ""
 }
 
-// isCode reports whether an option is followed by a text in some language.
+// isCode reports whether an option, such as -c or --eval, takes source code as its value.
 func isCode(option string) bool {
 	return len(option) > 1 && option[0] == '-' &&
 		(strings.ContainsAny(option[len(option)-1:], "cer") && option[1] != '-' ||
@@ -287,7 +305,7 @@ func isCode(option string) bool {
 // checkEnvironment finds values that refer to $PATH and the like, which are not expanded.
 func checkEnvironment(p *program) {
 	for _, v := range p.environment() {
-		if name := variable(v.Value); name != "" &&
+		if name := findVariable(v.Value); name != "" &&
 			(name == v.Key || slices.Contains([]string{"PATH", "HOME", "PWD", "USER"}, name)) {
 			p.warn("environment", "$%s in %s is not expanded here: write %%(ENV_%s)s", name, v.Key, name)
 			return

@@ -13,20 +13,23 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// checkControl finds out whether supervisorctl reaches the daemon with what [supervisorctl] says.
+// checkControl checks that the settings in [supervisorctl] let supervisorctl connect to the daemon.
 func checkControl(_ context.Context, s *source) {
 	ctl := s.section("supervisorctl")
 	where, given := ctl.option("serverurl")
 	_, written := s.doc.Lookup(ctl.name, "serverurl")
 	servers := s.servers()
 	switch {
-	case !s.doc.Has(ctl.name), written && !given: // supervisorctl gets the address by -s or is not used; or the option is wrong
+	// Without the section, supervisorctl is unused or gets its address from -s. The loader reports an invalid
+	// serverurl.
+	case !s.doc.Has(ctl.name), written && !given:
 		return
 	case len(servers) == 0 && s.hasServer():
-		return // its address is wrong, which loading the configuration reports
+		return // The server's address is invalid, which the loader reports.
 	case len(servers) == 0:
 		ctl.note("serverurl",
-			"supervisorctl cannot reach the daemon, because the configuration has no server: add [unix_http_server] with file=")
+			"supervisorctl cannot reach the daemon, because the configuration has no server: "+
+				"add [unix_http_server] with file=")
 		return
 	}
 	missing := ""
@@ -34,7 +37,7 @@ func checkControl(_ context.Context, s *source) {
 		where.Text = "http://localhost:9001"
 		missing = "without serverurl "
 	}
-	e, other := s.reached(where.Text, servers)
+	e, other := s.findServer(where.Text, servers)
 	switch {
 	case other:
 	case e == nil:
@@ -44,7 +47,7 @@ func checkControl(_ context.Context, s *source) {
 		ctl.warn("serverurl", "[%s] does not speak %s: write serverurl=%s", e.name,
 			strings.ToUpper(strings.SplitN(where.Text, ":", 2)[0]), e.url())
 	default:
-		ctl.login(e)
+		ctl.checkCredentials(e)
 	}
 }
 
@@ -54,12 +57,13 @@ func (s *source) hasServer() bool {
 	})
 }
 
-// reached returns the server that an address leads to; other is true when it is none of this machine, or cannot be read.
-func (s *source) reached(address string, servers []server) (e *server, other bool) {
+// findServer returns the configured server that a URL connects to, or nil. other is true if the URL names
+// another host or cannot be parsed.
+func (s *source) findServer(address string, servers []server) (e *server, other bool) {
 	if path, isSocket := strings.CutPrefix(address, "unix://"); isSocket {
 		path, _ = ini.Normalize(path)
 		i := slices.IndexFunc(servers, func(e server) bool {
-			return e.path != "" && resolved(e.path) == resolved(path)
+			return e.path != "" && resolveDirLinks(e.path) == resolveDirLinks(path)
 		})
 		if i < 0 {
 			return nil, false
@@ -82,16 +86,16 @@ func (s *source) reached(address string, servers []server) (e *server, other boo
 	return nil, !known
 }
 
-// resolved follows the links in the directory of a socket: /var/run is /run.
-func resolved(path string) string {
+// resolveDirLinks resolves symbolic links in the directory of a path, so that /var/run equals /run.
+func resolveDirLinks(path string) string {
 	if dir, err := filepath.EvalSymlinks(filepath.Dir(path)); err == nil {
 		return filepath.Join(dir, filepath.Base(path))
 	}
 	return path
 }
 
-// login compares the user and the password of [supervisorctl] with those of the server.
-func (s *section) login(e *server) bool {
+// checkCredentials compares the user and password in [supervisorctl] with those of the server.
+func (s *section) checkCredentials(e *server) bool {
 	wanted, protected := e.option("username")
 	user, given := s.option("username")
 	password, _ := s.option("password")
@@ -100,7 +104,8 @@ func (s *section) login(e *server) bool {
 		return false
 	case !given:
 		return s.note("username",
-			"supervisorctl asks for the password, as [%s] has one: write username and password here, where scripts use it",
+			"supervisorctl asks for the password, as [%s] has one: write username and password here, "+
+				"where scripts use it",
 			e.name)
 	}
 	for _, prefix := range []string{"", "read_only_"} {
@@ -108,7 +113,7 @@ func (s *section) login(e *server) bool {
 		secret, ok := e.option(prefix + "password")
 		switch {
 		case !ok || name.Text != user.Text:
-		case fits(password.Text, secret.Text):
+		case passwordMatches(password.Text, secret.Text):
 			return false
 		default:
 			return s.warn("password", "[%s] has another password for %s: write the same", e.name, user.Text)
@@ -117,8 +122,8 @@ func (s *section) login(e *server) bool {
 	return s.warn("username", "[%s] has another user: write username=%s, with the same password", e.name, wanted.Text)
 }
 
-// fits reports whether a server with this password takes the one that is given.
-func fits(given, wanted string) bool {
+// passwordMatches reports whether the given password matches the server's password, which may be a {SHA} hash.
+func passwordMatches(given, wanted string) bool {
 	hash, ok := strings.CutPrefix(wanted, "{SHA}")
 	if !ok {
 		return given == wanted

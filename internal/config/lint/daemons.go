@@ -1,103 +1,115 @@
 package lint
 
-// daemon is a program that can leave for the background. Lists are separated by blanks.
+// daemon describes a well-known program that can fork into the background. Its lists are separated by spaces.
 type daemon struct {
-	leaves string // the arguments with which it leaves; "" when it does so without any
-	stays  string // the arguments with which it stays, and those with which it only tells something and ends
-	cure   string
+	// forkArgs lists the arguments that make the program fork. If it is empty, the program forks by default.
+	forkArgs string
+	// foregroundArgs lists the arguments that keep the program in the foreground, or make it print something
+	// and exit.
+	foregroundArgs string
+	hint           string
 
-	// line is what in its own configuration decides against the arguments, as a regular expression; files are where that may be, beside the
-	// files among the arguments. shipped says that most packages come with that line, so that nothing is certain without the files.
+	// line is a regular expression for the line in the program's own configuration that overrides its default.
+	// files lists where to look for that line, in addition to files named in the arguments. shipped is true if
+	// most packages include the line, so that it is assumed to exist when no file is found.
 	line, files string
 	shipped     bool
 }
 
-// What several names have in common.
+// These entries are shared by several program names.
 var (
-	apache    = daemon{stays: "FOREGROUND NO_DETACH -X -t -v -V -l -L -M -S", cure: "add -DFOREGROUND"}
+	apache    = daemon{foregroundArgs: "FOREGROUND NO_DETACH -X -t -v -V -l -L -M -S", hint: "add -DFOREGROUND"}
 	apachectl = daemon{
-		leaves: "start restart graceful",
-		stays:  "FOREGROUND NO_DETACH",
-		cure:   "write -DFOREGROUND in place of it",
+		forkArgs:       "start restart graceful",
+		foregroundArgs: "FOREGROUND NO_DETACH",
+		hint:           "write -DFOREGROUND in place of it",
 	}
-	cron    = daemon{stays: "-f -n -x -d -V -T", cure: "add -f"}
-	redis   = daemon{leaves: "--daemonize=yes", cure: "write --daemonize no", line: `^\s*daemonize\s+yes\b`}
+	cron    = daemon{foregroundArgs: "-f -n -x -d -V -T", hint: "add -f"}
+	redis   = daemon{forkArgs: "--daemonize=yes", hint: "write --daemonize no", line: `^\s*daemonize\s+yes\b`}
 	service = daemon{
-		leaves: "start restart",
-		cure:   "write the program of the service itself, with the option that keeps it in the foreground",
+		forkArgs: "start restart",
+		hint:     "write the program of the service itself, with the option that keeps it in the foreground",
 	}
-	samba   = daemon{stays: "-F --foreground -i --interactive -b -V", cure: "add --foreground --no-process-group"}
-	compose = daemon{leaves: "-d --detach", cure: "leave it out"}
+	samba = daemon{
+		foregroundArgs: "-F --foreground -i --interactive -b -V",
+		hint:           "add --foreground --no-process-group",
+	}
+	compose = daemon{forkArgs: "-d --detach", hint: "leave it out"}
 )
 
-// daemons are programs that can go into the background. Digits at the end of a name do not count.
+// daemons lists well-known programs that can fork into the background. Lookups ignore a version suffix in the
+// name.
 var daemons = map[string]daemon{
 	"apache2": apache, "httpd": apache, "apachectl": apachectl, "apache2ctl": apachectl,
-	"caddy":       {leaves: "start", cure: "write caddy run"},
-	"catalina.sh": {leaves: "start", cure: "write catalina.sh run"},
-	"celery":      {leaves: "-D --detach multi", cure: "write celery worker without it"},
+	"caddy":       {forkArgs: "start", hint: "write caddy run"},
+	"catalina.sh": {forkArgs: "start", hint: "write catalina.sh run"},
+	"celery":      {forkArgs: "-D --detach multi", hint: "write celery worker without it"},
 	"cron":        cron,
 	"crond":       cron,
 	"dnsmasq": {
-		stays: "-k -d --keep-in-foreground --no-daemon --test -v --version -w --help",
-		cure:  "add --keep-in-foreground",
+		foregroundArgs: "-k -d --keep-in-foreground --no-daemon --test -v --version -w --help",
+		hint:           "add --keep-in-foreground",
 	},
 	"docker-compose":        compose,
-	"elasticsearch":         {leaves: "-d --daemonize", cure: "leave it out"},
-	"gunicorn":              {leaves: "-D --daemon", cure: "leave it out"},
-	"haproxy":               {leaves: "-D", stays: "-db", cure: "write -db in place of it"},
+	"elasticsearch":         {forkArgs: "-d --daemonize", hint: "leave it out"},
+	"gunicorn":              {forkArgs: "-D --daemon", hint: "leave it out"},
+	"haproxy":               {forkArgs: "-D", foregroundArgs: "-db", hint: "write -db in place of it"},
 	"invoke-rc.d":           service,
-	"kafka-server-start.sh": {leaves: "-daemon", cure: "leave it out"},
-	"keepalived":            {stays: "-n --dont-fork -t --config-test -v --version -h", cure: "add --dont-fork"},
-	"lighttpd":              {stays: "-D -t -tt -p -v -V -h", cure: "add -D"},
-	"memcached":             {leaves: "-d --daemon", cure: "leave it out"},
-	"mongod":                {leaves: "--fork", cure: "leave it out"},
-	"mosquitto":             {leaves: "-d --daemon", cure: "leave it out"},
-	"mysqld":                {leaves: "-D --daemonize", cure: "leave it out"},
+	"kafka-server-start.sh": {forkArgs: "-daemon", hint: "leave it out"},
+	"keepalived": {
+		foregroundArgs: "-n --dont-fork -t --config-test -v --version -h",
+		hint:           "add --dont-fork",
+	},
+	"lighttpd":  {foregroundArgs: "-D -t -tt -p -v -V -h", hint: "add -D"},
+	"memcached": {forkArgs: "-d --daemon", hint: "leave it out"},
+	"mongod":    {forkArgs: "--fork", hint: "leave it out"},
+	"mosquitto": {forkArgs: "-d --daemon", hint: "leave it out"},
+	"mysqld":    {forkArgs: "-D --daemonize", hint: "leave it out"},
 	"nginx": {
-		stays: "-t -T -v -V -s -h -?",
-		cure:  `add -g "daemon off;"`,
-		line:  `^[^#]*\bdaemon\s+off\s*;`,
-		files: "/etc/nginx/nginx.conf /usr/local/nginx/conf/nginx.conf /etc/nginx/modules-enabled/*.conf",
+		foregroundArgs: "-t -T -v -V -s -h -?",
+		hint:           `add -g "daemon off;"`,
+		line:           `^[^#]*\bdaemon\s+off\s*;`,
+		files:          "/etc/nginx/nginx.conf /usr/local/nginx/conf/nginx.conf /etc/nginx/modules-enabled/*.conf",
 	},
-	"named":   {stays: "-f -g -v -V -C", cure: "add -f"},
+	"named":   {foregroundArgs: "-f -g -v -V -C", hint: "add -f"},
 	"nmbd":    samba,
-	"openvpn": {leaves: "--daemon", cure: "leave it out"},
-	"pg_ctl":  {leaves: "start restart", cure: "write postgres itself"},
+	"openvpn": {forkArgs: "--daemon", hint: "leave it out"},
+	"pg_ctl":  {forkArgs: "start restart", hint: "write postgres itself"},
 	"php-fpm": {
-		stays:   "-F --nodaemonize -t --test -v --version -i -m -h --help",
-		cure:    "add -F",
-		line:    `^\s*daemonize\s*=\s*(no|false|off|0)\b`,
-		shipped: true,
-		files:   "/usr/local/etc/php-fpm.conf /usr/local/etc/php-fpm.d/*.conf /etc/php-fpm.conf /etc/php*/php-fpm.conf /etc/php/*/fpm/php-fpm.conf",
+		foregroundArgs: "-F --nodaemonize -t --test -v --version -i -m -h --help",
+		hint:           "add -F",
+		line:           `^\s*daemonize\s*=\s*(no|false|off|0)\b`,
+		shipped:        true,
+		files: "/usr/local/etc/php-fpm.conf /usr/local/etc/php-fpm.d/*.conf /etc/php-fpm.conf " +
+			"/etc/php*/php-fpm.conf /etc/php/*/fpm/php-fpm.conf",
 	},
-	"pgbouncer":       {leaves: "-d --daemon", cure: "leave it out"},
-	"pm2":             {leaves: "start restart", stays: "--no-daemon", cure: "write pm2-runtime start"},
-	"postfix":         {leaves: "start", cure: "write postfix start-fg"},
-	"proftpd":         {stays: "-n --nodaemon -t --configtest -v -V -vv -l -h", cure: "add --nodaemon"},
-	"rabbitmq-server": {leaves: "-detached", cure: "leave it out"},
+	"pgbouncer":       {forkArgs: "-d --daemon", hint: "leave it out"},
+	"pm2":             {forkArgs: "start restart", foregroundArgs: "--no-daemon", hint: "write pm2-runtime start"},
+	"postfix":         {forkArgs: "start", hint: "write postfix start-fg"},
+	"proftpd":         {foregroundArgs: "-n --nodaemon -t --configtest -v -V -vv -l -h", hint: "add --nodaemon"},
+	"rabbitmq-server": {forkArgs: "-detached", hint: "leave it out"},
 	"redis-server":    redis,
-	"rsync":           {leaves: "--daemon", stays: "--no-detach", cure: "add --no-detach"},
-	"rsyslogd":        {stays: "-n -v -N", cure: "add -n"},
+	"rsync":           {forkArgs: "--daemon", foregroundArgs: "--no-detach", hint: "add --no-detach"},
+	"rsyslogd":        {foregroundArgs: "-n -v -N", hint: "add -n"},
 	"service":         service,
 	"smbd":            samba,
-	"squid":           {stays: "-N --foreground -k -z -v -h --version --help", cure: "add --foreground"},
-	"sshd":            {stays: "-D -d -i -t -T -V -G", cure: "add -D"},
+	"squid":           {foregroundArgs: "-N --foreground -k -z -v -h --version --help", hint: "add --foreground"},
+	"sshd":            {foregroundArgs: "-D -d -i -t -T -V -G", hint: "add -D"},
 	"supervisord": {
-		stays: "-n --nodaemon -v --version -h --help",
-		cure:  "add -n",
-		line:  `^\s*nodaemon\s*=\s*(true|yes|on|1)\b`,
-		files: "/etc/supervisord.conf /etc/supervisor/supervisord.conf",
+		foregroundArgs: "-n --nodaemon -v --version -h --help",
+		hint:           "add -n",
+		line:           `^\s*nodaemon\s*=\s*(true|yes|on|1)\b`,
+		files:          "/etc/supervisord.conf /etc/supervisor/supervisord.conf",
 	},
 	"systemctl": service,
 	"transmission-daemon": {
-		stays: "-f --foreground -V --version -d --dump-settings -h --help",
-		cure:  "add --foreground",
+		foregroundArgs: "-f --foreground -V --version -d --dump-settings -h --help",
+		hint:           "add --foreground",
 	},
-	"unicorn":       {leaves: "-D --daemonize", cure: "leave it out"},
-	"uwsgi":         {leaves: "-d --daemonize --daemonize2", cure: "write --logto in place of it"},
+	"unicorn":       {forkArgs: "-D --daemonize", hint: "leave it out"},
+	"uwsgi":         {forkArgs: "-d --daemonize --daemonize2", hint: "write --logto in place of it"},
 	"valkey-server": redis,
-	"varnishd":      {stays: "-F -d -C -V -x -I -?", cure: "add -F"},
-	"vncserver":     {stays: "-fg -kill -list -help", cure: "add -fg"},
-	"zkServer.sh":   {leaves: "start restart", cure: "write zkServer.sh start-foreground"},
+	"varnishd":      {foregroundArgs: "-F -d -C -V -x -I -?", hint: "add -F"},
+	"vncserver":     {foregroundArgs: "-fg -kill -list -help", hint: "add -fg"},
+	"zkServer.sh":   {forkArgs: "start restart", hint: "write zkServer.sh start-foreground"},
 }

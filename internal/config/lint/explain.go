@@ -9,8 +9,8 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// Explain takes what the configuration itself says of its errors and warnings, leaves out warnings that are there because of an error, and
-// says the cure of the rest. Supervisor's words stay at the beginning.
+// Explain appends hints to the errors and warnings of the configuration loader. It drops warnings that are
+// harmless or only repeat an error. Each message still starts with Supervisor's wording.
 func Explain(
 	doc *ini.Document, here string, m Machine, errors, warnings []config.Problem,
 ) (clearErrors, clearWarnings []config.Problem) {
@@ -21,7 +21,7 @@ func Explain(
 		clearErrors = append(clearErrors, p)
 	}
 	for _, p := range warnings {
-		if !s.usual(p, errors) {
+		if !s.isIgnorable(p, errors) {
 			p.Text = s.explain(p)
 			p.Brief = ""
 			clearWarnings = append(clearWarnings, p)
@@ -30,46 +30,48 @@ func Explain(
 	return clearErrors, clearWarnings
 }
 
-// usual reports whether a warning does not concern the author of the file.
-func (s *source) usual(p config.Problem, errors []config.Problem) bool {
+// isIgnorable reports whether a warning is harmless or only the consequence of an error.
+func (s *source) isIgnorable(p config.Problem, errors []config.Problem) bool {
 	_, given := s.doc.Lookup(p.Section, p.Key)
 	switch {
-	case p.Kind == ini.KindDuplicateProcess && p.Subject == "": // their name is wrong
+	// The process name is invalid, which is reported as an error.
+	case p.Kind == ini.KindDuplicateProcess && p.Subject == "":
 		return true
 	case slices.ContainsFunc(errors, func(e config.Problem) bool {
 		return e.Pos == p.Pos && e.Key == p.Key && e.Text == p.Text
 	}):
 		return true
 	case p.Key == "synchro_options":
-		return !given // the default
+		return !given // The warning is about the default value.
 	case p.Kind == ini.KindNoIncludeMatch:
-		// Debian includes a directory that is empty at first
+		// Debian's default configuration includes a directory that starts out empty.
 		return strings.ContainsAny(filepath.Base(p.Subject), "*?[") && s.isDir(filepath.Dir(p.Subject))
 	}
 	return false
 }
 
-// explain returns the text of a problem with the cure.
+// explain returns the text of a problem, followed by a hint if there is one.
 func (s *source) explain(p config.Problem) string {
 	text := p.BriefText()
-	if cure := s.cure(p); cure != "" {
-		return text + ": " + cure
+	if hint := s.findHint(p); hint != "" {
+		return text + ": " + hint
 	}
 	return text
 }
 
-// cure returns what to do about a problem if the file gives a hint that the problem lacks.
-func (s *source) cure(p config.Problem) string {
+// findHint derives a suggested fix for a problem from the configuration text. It returns "" if it has none.
+func (s *source) findHint(p config.Problem) string {
 	v, _ := s.doc.Lookup(p.Section, p.Key)
 	sec := s.section(p.Section)
-	plain := p.Key != "environment" && p.Key != "" && p.Key != "command" // their quotes and signs mean something
-	switch name, sign := comment(v.Text); {
+	// In environment and command, quotes and special characters are legitimate.
+	plain := p.Key != "environment" && p.Key != "" && p.Key != "command"
+	switch name, sign := splitAttachedComment(v.Text); {
 	case p.Kind == ini.KindUnknownOption:
-		return meant(p.Section, p.Key)
+		return suggestOption(p.Section, p.Key)
 	case p.Kind == ini.KindUnknownExtension:
-		return instead(p.Section)
+		return pluginHint(p.Section)
 	case p.Kind == ini.KindUnknownSection:
-		return s.meantSection(p.Section)
+		return s.suggestSection(p.Section)
 	case p.Kind == ini.KindUnknownVariable:
 		return ""
 	case p.Kind == ini.KindUnclosedQuote && sec.unclosedBy(p.Key) != "":
@@ -79,14 +81,14 @@ func (s *source) cure(p config.Problem) string {
 		return "leave out the quotes, they are taken for a part of the value"
 	case plain && sign != "":
 		return "a comment begins after a blank, so write " + name + " " + sign
-	case plain && variable(v.Text) != "":
-		return "$" + variable(v.Text) + " is not expanded, write %(ENV_" + variable(v.Text) + ")s"
+	case plain && findVariable(v.Text) != "":
+		return "$" + findVariable(v.Text) + " is not expanded, write %(ENV_" + findVariable(v.Text) + ")s"
 	}
 	return ""
 }
 
-// instead says why a plugin has no effect, and what replaces it.
-func instead(section string) string {
+// pluginHint explains that a Python plugin has no effect, and names its built-in replacement.
+func pluginHint(section string) string {
 	text := "plugins in Python cannot be loaded"
 	for _, p := range config.Plugins {
 		if strings.Contains(strings.ToLower(section), p.Name) {
@@ -96,8 +98,8 @@ func instead(section string) string {
 	return text
 }
 
-// meantSection returns the most likely correction of an unknown section.
-func (s *source) meantSection(section string) string {
+// suggestSection returns the most likely correction of an unknown section name, or "".
+func (s *source) suggestSection(section string) string {
 	kind, name, hasName := strings.Cut(section, ":")
 	var kinds []string
 	for known := range config.KnownOptions() {

@@ -11,7 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// explained loads a configuration and returns its errors and warnings with their cures.
+// explained loads a configuration and returns its errors and warnings with their hints.
 func explained(t *testing.T, text string) (lines []string) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "conf")
@@ -97,7 +97,7 @@ func TestExplain(t *testing.T) {
 	}
 }
 
-// TestOptionsAreKnown: what is proposed in place of an unknown option has to be one.
+// TestOptionsAreKnown checks that every suggested replacement for an unknown option is a real option.
 func TestOptionsAreKnown(t *testing.T) {
 	text := "[supervisord]\n[program-default]\n"
 	for _, key := range config.KnownOptions()[config.ProgramDefault] {

@@ -39,26 +39,28 @@ func checkLogins(_ context.Context, s *source) {
 			continue
 		}
 		level := slog.LevelWarn
-		if ip := net.ParseIP(e.host); ip == nil || ip.IsPrivate() || ip.IsLinkLocalUnicast() { // a firewall may stand in front
+		// A private address or a host name is probably behind a firewall.
+		if ip := net.ParseIP(e.host); ip == nil || ip.IsPrivate() || ip.IsLinkLocalUnicast() {
 			level = slog.LevelInfo
 		}
 		e.report(level, "port",
-			"every client that reaches this port may do everything: add username and password, or a section [user:NAME]")
+			"every client that reaches this port may do everything: add username and password, "+
+				"or a section [user:NAME]")
 	}
-	s.readable()
+	s.checkReadableSecrets()
 }
 
-// secrets are the options that have one.
+// secrets lists the options whose values are secret.
 var secrets = []string{"password", "read_only_password", "cluster_secret"}
 
-// readable finds secrets in files that every user of the machine can read, one for each file.
-func (s *source) readable() {
-	told := map[string]bool{}
+// checkReadableSecrets reports world-readable configuration files that contain a secret, once per file.
+func (s *source) checkReadableSecrets() {
+	reported := map[string]bool{}
 	for _, name := range s.doc.Sections() {
 		sec := s.section(name)
 		for _, key := range secrets {
 			v, ok := sec.option(key)
-			if !ok || v.Text == "" || strings.HasPrefix(v.Text, "$2") || told[v.Pos.File] {
+			if !ok || v.Text == "" || strings.HasPrefix(v.Text, "$2") || reported[v.Pos.File] {
 				continue
 			}
 			file := v.Pos.File
@@ -66,7 +68,7 @@ func (s *source) readable() {
 				file = filepath.Join(s.here, file)
 			}
 			if info, err := s.stat(file); err == nil && info.Mode()&0o004 != 0 {
-				told[v.Pos.File] = true
+				reported[v.Pos.File] = true
 				sec.note(key, "every user of this machine can read it: run chmod o-r %s", file)
 			}
 		}

@@ -9,8 +9,8 @@ import (
 	"syscall"
 )
 
-// inside returns the name that a path has in Machine.Files.
-func inside(path string) string {
+// fsPath converts a path to the corresponding name in Machine.Files.
+func fsPath(path string) string {
 	abs, err := filepath.Abs(path)
 	if err != nil || abs == "/" {
 		return "."
@@ -18,10 +18,11 @@ func inside(path string) string {
 	return strings.TrimPrefix(abs, "/")
 }
 
-func (m Machine) stat(path string) (fs.FileInfo, error) { return fs.Stat(m.Files, inside(path)) }
+func (m Machine) stat(path string) (fs.FileInfo, error) { return fs.Stat(m.Files, fsPath(path)) }
 
-// lacks reports whether there is certainly no such file. Who may not look does not know.
-func (m Machine) lacks(path string) bool {
+// isMissing reports whether a file certainly does not exist. It returns false for other errors, such as a
+// permission error.
+func (m Machine) isMissing(path string) bool {
 	_, err := m.stat(path)
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
 }
@@ -36,21 +37,21 @@ func (m Machine) isDir(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-// maxFile is as much of a file as is read.
+// maxFile is the maximum number of bytes that a check reads from a file.
 const maxFile = 1 << 20
 
-// read returns the beginning of a regular file, nothing when it cannot be read.
+// read returns up to limit bytes of a regular file, or nil if the file cannot be read.
 func (m Machine) read(path string, limit int64) []byte {
 	if !m.isFile(path) {
 		return nil
 	}
-	f, err := m.Files.Open(inside(path))
+	f, err := m.Files.Open(fsPath(path))
 	if err != nil {
 		return nil
 	}
 	defer f.Close()
-	begin, _ := io.ReadAll(io.LimitReader(f, limit))
-	return begin
+	head, _ := io.ReadAll(io.LimitReader(f, limit))
+	return head
 }
 
 // glob returns the files that match an absolute pattern.

@@ -9,7 +9,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process/pattern"
 )
 
-// otherNames maps names that other supervisors, older versions and users have for options of a program.
+// otherNames maps option names from other process managers, older versions and common guesses to the correct
+// program option.
 var otherNames = map[string]string{
 	"logfile":                            "stdout_logfile",
 	"log_stdout":                         "stdout_logfile",
@@ -72,15 +73,15 @@ func isProgram(kind string) bool {
 	return kind == "program" || kind == "eventlistener" || kind == "fcgi-program"
 }
 
-// without explains options that a program cannot have.
-var without = map[string]string{
+// unsupportedOptions maps options that a program cannot have to an explanation.
+var unsupportedOptions = map[string]string{
 	"group":  "the program has the groups of its user",
 	"gid":    "the program has the groups of its user",
 	"groups": "the program has the groups of its user",
 }
 
-// meant returns the most likely correction of an unknown option, as the end of a sentence; "" for none.
-func meant(section, key string) string {
+// suggestOption returns a hint with the most likely correction of an unknown option, or "" if there is none.
+func suggestOption(section, key string) string {
 	kind := config.SectionKind(section)
 	known := config.KnownOptions()
 	key = strings.ReplaceAll(key, "-", "_")
@@ -88,7 +89,7 @@ func meant(section, key string) string {
 		if name := otherNames[key]; name != "" {
 			return "write " + name
 		}
-		if text := without[key]; text != "" {
+		if text := unsupportedOptions[key]; text != "" {
 			return text
 		}
 		for _, other := range []string{"fcgi-program", "eventlistener"} {
@@ -100,7 +101,8 @@ func meant(section, key string) string {
 	if name := nearest(key, known[kind]); name != "" {
 		return "write " + name
 	}
-	for _, other := range append([]string{"supervisord"}, slices.Sorted(maps.Keys(known))...) { // most likely the daemon's
+	// Try [supervisord] first, because a misplaced option most likely belongs there.
+	for _, other := range append([]string{"supervisord"}, slices.Sorted(maps.Keys(known))...) {
 		if other == config.ProgramDefault || !slices.Contains(known[other], key) {
 			continue
 		}
@@ -112,7 +114,7 @@ func meant(section, key string) string {
 	return ""
 }
 
-// named are the kinds of sections that have a name of their own after a colon.
+// named lists the section kinds that take a name after a colon, as in [program:x].
 var named = map[string]bool{
 	"program":       true,
 	"eventlistener": true,
@@ -122,7 +124,7 @@ var named = map[string]bool{
 	"notify":        true,
 }
 
-// nearest returns the name that a word is a slip of, "" for none.
+// nearest returns the name of which word is most likely a misspelling, or "".
 func nearest(word string, names []string) string {
 	return pattern.Nearest(strings.ReplaceAll(word, "-", "_"), names)
 }

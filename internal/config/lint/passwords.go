@@ -9,14 +9,15 @@ import (
 	"github.com/supvisors/supvisors/internal/secret"
 )
 
-// Passwords warns of variables in the files of a set that look like passwords. Every node keeps these files. It never quotes a value.
+// Passwords warns about environment variables that look like passwords in a configuration set, because every
+// node stores a copy of the set. The warnings never quote a value.
 func Passwords(doc *ini.Document, set config.Set) (all []config.Problem) {
 	for _, section := range doc.Sections() {
 		v, _ := doc.Lookup(section, "environment")
 		if filepath.Dir(v.Pos.File) != set.Dir {
 			continue
 		}
-		pairs, _ := ini.Pairs(v.Text) // the load has reported the error
+		pairs, _ := ini.Pairs(v.Text) // The loader has already reported any error.
 		for _, p := range pairs {
 			if p.Value != "" && !strings.Contains(p.Value, "%(ENV_") &&
 				(secret.IsPasswordName(p.Key) || secret.HasURLPassword(p.Value)) {
@@ -25,8 +26,8 @@ func Passwords(doc *ini.Document, set config.Set) (all []config.Problem) {
 					Section: section,
 					Key:     "environment",
 					Text: p.Key +
-
-						" looks like a password, and every node keeps the whole set: put it into a file on the node, and name the file in secret_env",
+						" looks like a password, and every node keeps the whole set: " +
+						"put it into a file on the node, and name the file in secret_env",
 				})
 			}
 		}

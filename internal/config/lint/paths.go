@@ -10,19 +10,19 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// isQuoted reports whether a value begins and ends with a quote, which is a character like any other in a path.
+// isQuoted reports whether a value is enclosed in quotes. In a path, the quotes would be literal characters.
 func isQuoted(s string) bool {
 	return len(s) > 1 && (s[0] == '"' || s[0] == '\'') && s[len(s)-1] == s[0]
 }
 
-// checkDirectory looks at the directory in which the program runs.
+// checkDirectory checks the working directory of the program.
 func checkDirectory(p *program) {
 	dir, ok := p.option("directory")
 	if !ok || dir.Text == "" {
 		return
 	}
-	path, sign := comment(dir.Text)
-	switch part := p.barred(dir.Text); {
+	path, sign := splitAttachedComment(dir.Text)
+	switch part := p.findInaccessible(dir.Text); {
 	case p.isDir(dir.Text) && part != "":
 		p.warn("directory", "user %s may not enter it, because of the permissions of %s: change them, or the user",
 			p.user.name, part)
@@ -30,15 +30,16 @@ func checkDirectory(p *program) {
 	case isQuoted(dir.Text):
 		p.warn("directory", "the quotes are taken for a part of the path: leave them out")
 	case strings.HasPrefix(dir.Text, "~"):
-		p.warn("directory", "~ is not expanded here: write %s", full(dir.Text))
-	case variable(dir.Text) != "":
-		p.warn("directory", "$%s is not expanded here: write %%(ENV_%s)s", variable(dir.Text), variable(dir.Text))
+		p.warn("directory", "~ is not expanded here: write %s", suggestFullPath(dir.Text))
+	case findVariable(dir.Text) != "":
+		p.warn("directory", "$%s is not expanded here: write %%(ENV_%s)s", findVariable(dir.Text),
+			findVariable(dir.Text))
 	case sign != "":
 		p.warn("directory", "%s is taken for a part of the path, as a comment begins after a blank: write %s %s",
 			dir.Text[len(path):], path, sign)
-	case p.lacks(dir.Text) && p.is("autostart", false):
+	case p.isMissing(dir.Text) && p.is("autostart", false):
 		p.note("directory", "%s is not on this machine: create it before the program starts", dir.Text)
-	case p.lacks(dir.Text):
+	case p.isMissing(dir.Text):
 		p.warn("directory",
 			"%s is not on this machine, and the program cannot run without it: create it, or correct the path",
 			dir.Text)
@@ -47,17 +48,17 @@ func checkDirectory(p *program) {
 	}
 }
 
-// full returns a path with the home directory in place of ~, or a hint at it.
-func full(path string) string {
+// suggestFullPath returns path with "~" expanded, or the words "the path in full" if it cannot be expanded.
+func suggestFullPath(path string) string {
 	if expanded := ini.ExpandUser(path); expanded != path {
 		return expanded
 	}
 	return "the path in full"
 }
 
-// comment splits a path from a comment that has become part of it, because there is no blank before the sign. Names with these signs in
-// them exist, so the text after # must have a blank.
-func comment(text string) (path, sign string) {
+// splitAttachedComment detects a comment that became part of a path because no space precedes its ";" or "#".
+// Since file names may contain "#", the text after "#" must contain a space to count as a comment.
+func splitAttachedComment(text string) (path, sign string) {
 	i := strings.IndexAny(text, ";#")
 	if i < 1 || text[i] == '#' && !strings.Contains(text[i:], " ") {
 		return text, ""
@@ -65,32 +66,32 @@ func comment(text string) (path, sign string) {
 	return strings.TrimSpace(text[:i]), text[i : i+1]
 }
 
-// checkLogs looks at the log files of the program.
+// checkLogs checks the paths of the program's log files.
 func checkLogs(p *program) {
 	for _, key := range []string{"stdout_logfile", "stderr_logfile"} {
 		if key == "stdout_logfile" || !p.is("redirect_stderr", true) {
 			v, _ := p.option(key)
 			for _, target := range process.SplitLogTargets(v.Text) {
-				p.logPath(key, target)
+				p.checkLogPath(key, target)
 			}
 		}
 	}
 }
 
-// logFile judges the path of a log file.
-func (s *section) logFile(key string) {
+// checkFileOption checks the path in an option such as logfile or pidfile.
+func (s *section) checkFileOption(key string) {
 	v, _ := s.option(key)
-	s.logPath(key, v.Text)
+	s.checkLogPath(key, v.Text)
 }
 
-// logPath judges a path whose directory is there; the configuration itself tells when it is not.
-func (s *section) logPath(key, written string) {
+// checkLogPath checks the path of a log file. The loader, not this check, reports a missing directory.
+func (s *section) checkLogPath(key, written string) {
 	switch strings.ToLower(written) {
 	case "", "none", "off", "auto", "syslog":
 		return
 	}
 	path := ini.ExpandUser(written)
-	switch text, sign := comment(written); {
+	switch text, sign := splitAttachedComment(written); {
 	case s.isDir(path):
 		s.warn(key, "%s is a directory: write the name of a file in it", written)
 	case !s.isDir(filepath.Dir(path)) || s.isFile(path):
@@ -102,11 +103,11 @@ func (s *section) logPath(key, written string) {
 	}
 }
 
-// checkSockets looks at the files of the daemon itself.
+// checkSockets checks the paths of the daemon's log file, pid file and Unix sockets.
 func checkSockets(_ context.Context, s *source) {
 	daemon := s.section("supervisord")
-	daemon.logFile("logfile")
-	daemon.logFile("pidfile")
+	daemon.checkFileOption("logfile")
+	daemon.checkFileOption("pidfile")
 	for _, e := range s.servers() {
 		if e.path == "" {
 			continue
@@ -116,7 +117,7 @@ func checkSockets(_ context.Context, s *source) {
 		switch dir := filepath.Dir(e.path); {
 		case isQuoted(v.Text):
 			e.fail("file", "the quotes are taken for a part of the path: leave them out")
-		case s.lacks(dir):
+		case s.isMissing(dir):
 			e.fail("file",
 				"%s is not on this machine, and the daemon does not start without it: create it, or correct the path",
 				dir)

@@ -11,7 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
-// checkProtection warns of options that keep the program from starting on this machine.
+// checkProtection warns about sandboxing options that keep the program from starting on this machine.
 func checkProtection(p *program) {
 	for _, option := range []string{"protect", "capabilities", "groups", "writable", "readable", "private_tmp"} {
 		v, _ := p.option(option)
@@ -19,8 +19,8 @@ func checkProtection(p *program) {
 			err == nil && !on && (option == "protect" || option == "private_tmp") {
 			continue
 		}
-		if why := p.system().Refusal(option); why != "" {
-			p.warn(option, "the program cannot start: %s", why)
+		if reason := p.system().Refusal(option); reason != "" {
+			p.warn(option, "the program cannot start: %s", reason)
 		}
 	}
 	checkGrants(p)
@@ -29,7 +29,7 @@ func checkProtection(p *program) {
 	}
 }
 
-// checkGrants looks at the paths in writable and readable.
+// checkGrants checks the paths in the options "writable" and "readable".
 func checkGrants(p *program) {
 	protection := p.protection()
 	for _, option := range []string{"writable", "readable"} {
@@ -59,14 +59,15 @@ func checkPrivateTmp(p *program) {
 		p.warn("directory", "the program has a /tmp and /var/tmp of its own, in which %s is missing: "+
 			"move it elsewhere", v.Text)
 	}
-	// A file that exists on the host is meant. A missing one is probably written by the program or its pre_start.
+	// If the file exists on the host, the option probably refers to that file. A missing file is probably
+	// written by the program or its pre_start hook.
 	warnIfMissing := func(option, pattern string) {
 		if sandbox.IsInTmp(pattern) && len(p.glob(pattern)) == 0 {
 			p.warn(option, "the daemon looks for %s on the host, and not in the private /tmp of the program: "+
 				"move it elsewhere, such as to a runtime_directory", pattern)
 		}
 	}
-	// The load has reported the errors of these options.
+	// The loader has already reported syntax errors in these options.
 	v, _ := p.option("env_files")
 	files, _ := process.ParseEnvFiles(v.Text)
 	for _, file := range files {
@@ -97,11 +98,11 @@ func checkSocketFolders(p *program) {
 	for _, item := range ini.List(v.Text) {
 		_, path, isUnix := strings.Cut(item, "unix://")
 		dir := filepath.Dir(path)
-		if !isUnix || !filepath.IsAbs(dir) || !p.lacks(dir) || p.system().Root || p.isInOwnFolder(dir) {
+		if !isUnix || !filepath.IsAbs(dir) || !p.isMissing(dir) || p.system().Root || p.isInOwnFolder(dir) {
 			continue
 		}
 		above := filepath.Dir(dir)
-		for above != "/" && p.lacks(above) {
+		for above != "/" && p.isMissing(above) {
 			above = filepath.Dir(above)
 		}
 		if p.isWritableOnlyByRoot(above) {
@@ -120,7 +121,8 @@ func (m Machine) isWritableOnlyByRoot(path string) bool {
 	return ok && stat.Uid == 0 && info.Mode()&0o022 == 0
 }
 
-// protection returns the options that decide which files the program may use. The load has reported their errors.
+// protection returns the options that control which files the program may access. It ignores errors, which the
+// loader reports.
 func (p *program) protection() process.Protection {
 	names := func(option string) []string {
 		v, _ := p.option(option)
@@ -147,8 +149,9 @@ func (p *program) hasPrivateTmp() bool {
 	return p.is("private_tmp", true) || p.is("protect", true) && p.system().Mounts
 }
 
-// ownFolders returns the state and runtime folders of the program that path could refer to. Without root they are in
-// the state folder, which only a loaded configuration knows, so every folder above path counts as the state folder.
+// ownFolders returns the program's state and runtime directories that path could refer to. Without root, they
+// are inside the daemon's state directory, which is unknown here, so every ancestor of path is tried as the
+// state directory.
 func (p *program) ownFolders(path string) (folders []string) {
 	protection, system := p.protection(), p.system()
 	if system.Root {
@@ -170,7 +173,8 @@ func (p *program) isInOwnFolder(path string) bool {
 	return slices.ContainsFunc(p.ownFolders(path), func(own string) bool { return sandbox.Contains(own, path) })
 }
 
-// system returns what the daemon may do once it has become its user.
+// system returns the sandboxing features that are available to the daemon after it has switched to its
+// configured user.
 func (s *source) system() sandbox.System {
 	system := sandbox.ThisSystem()
 	if user, _ := s.section("supervisord").option("user"); user.Text != "" {

@@ -6,7 +6,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
-// useSystem sets what the daemon may do, until the test ends.
+// useSystem fakes the available sandboxing features until the test ends.
 func useSystem(t *testing.T, system sandbox.System) {
 	realSystem := sandbox.ThisSystem
 	t.Cleanup(func() { sandbox.ThisSystem = realSystem })

@@ -13,9 +13,9 @@ import (
 
 // python is a command that runs a Python script.
 type python struct {
-	interpreter string // as written
+	interpreter string // interpreter is the name or path as written in the command.
 	flags       []string
-	script      string // absolute
+	script      string // script is an absolute path.
 }
 
 // python returns the script that the command runs, if that is certain.
@@ -27,8 +27,9 @@ func (p *program) python() (found python, ok bool) {
 	if len(words) == 0 {
 		return found, false
 	}
-	if !isPython(words[0]) { // the first line of the script may name the interpreter
-		file, _ := p.find(words[0])
+	// The command may be a script whose shebang line names Python.
+	if !isPython(words[0]) {
+		file, _ := p.lookPath(words[0])
 		line, _, _ := strings.Cut(string(p.read(file, maxHead)), "\n")
 		first, isScript := strings.CutPrefix(line, "#!")
 		if !isScript {
@@ -75,7 +76,7 @@ var (
 	prints = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`(?m)^[^#\n]*(\bprint\s*\(|\bsys\.stdout\.write\s*\()`)
 	})
-	// flushes are signs of a script that knows of the buffer.
+	// flushes matches code which shows that a script already handles output buffering.
 	flushes = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`flush|line_buffering|PYTHONUNBUFFERED|write_through`)
 	})
@@ -89,7 +90,7 @@ func checkPython(p *program) {
 	}
 	text := string(p.read(run.script, maxFile))
 	if module := importsSupervisor().FindStringSubmatch(text); module != nil {
-		p.module(run, module[1])
+		p.checkModule(run, module[1])
 	}
 	log, _ := p.option("stdout_logfile")
 	unbuffered, _ := p.getenv("PYTHONUNBUFFERED")
@@ -106,19 +107,22 @@ func checkPython(p *program) {
 	}
 }
 
-// debianModules is where Debian's package supervisor has its module.
+// debianModules is the directory in which Debian's supervisor package installs its Python module.
 const debianModules = "/usr/lib/python3/dist-packages"
 
-// module reports a module that is missing or will be removed with Debian's package.
-func (p *program) module(run python, name string) {
-	const cure = "install it in a folder of its own with pip install --target FOLDER %[1]s, and set environment=PYTHONPATH=\"FOLDER\""
+// checkModule reports a Python module that is missing, or that would be removed together with Debian's
+// supervisor package.
+func (p *program) checkModule(run python, name string) {
+	const hint = "install it in a folder of its own with pip install --target FOLDER %[1]s, " +
+		"and set environment=PYTHONPATH=\"FOLDER\""
 	switch folder := p.moduleFolder(run, name); folder {
 	case "":
-		p.warn("command", "%[2]s imports the Python module %[1]s, which is not on this machine: "+cure, name,
+		p.warn("command", "%[2]s imports the Python module %[1]s, which is not on this machine: "+hint, name,
 			run.script)
 	case debianModules:
 		p.note("command",
-			"%[2]s imports the Python module %[1]s of Debian's package: if you replace the package, keep a copy of %[3]s/%[1]s in /usr/local/lib/python3.*/dist-packages", name, run.script, debianModules)
+			"%[2]s imports the Python module %[1]s of Debian's package: if you replace the package, "+
+				"keep a copy of %[3]s/%[1]s in /usr/local/lib/python3.*/dist-packages", name, run.script, debianModules)
 	}
 }
 
@@ -126,7 +130,7 @@ func (p *program) module(run python, name string) {
 func (p *program) moduleFolder(run python, name string) string {
 	path, _ := p.getenv("PYTHONPATH")
 	folders := append(filepath.SplitList(path), filepath.Dir(run.script))
-	interpreter, _ := p.find(run.interpreter)
+	interpreter, _ := p.lookPath(run.interpreter)
 	real, err := filepath.EvalSymlinks(interpreter)
 	if err != nil {
 		real = interpreter
@@ -146,7 +150,7 @@ func (p *program) moduleFolder(run python, name string) string {
 	return ""
 }
 
-// checkHome notes that a program of another user keeps HOME of the daemon, as with Supervisor.
+// checkHome notes that a program running as another user still inherits the daemon's HOME, as in Supervisor.
 func checkHome(p *program) {
 	user, _, given := config.Lookup(p.doc, p.name, "user")
 	home, set := p.getenv("HOME")

@@ -8,22 +8,22 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// server is where the daemon listens for supervisorctl and other nodes.
+// server is an address on which the daemon listens for supervisorctl and other nodes.
 type server struct {
 	*section
-	path string // of a Unix socket, absolute; "" for TCP
-	host string // "" for all addresses
+	path string // path is the absolute path of a Unix socket, or "" for TCP.
+	host string // host is empty if the server listens on all addresses.
 	port int
 }
 
-// servers returns the servers of the configuration, as far as their place can be read.
+// servers returns the configured HTTP servers, except those whose address cannot be parsed.
 func (s *source) servers() (all []server) {
 	for _, name := range s.doc.Sections() {
 		e := server{section: s.section(name)}
 		switch kind, _, _ := strings.Cut(name, ":"); kind {
 		case "inet_http_server":
 			v, _ := e.option("port")
-			host, port, ok := address(v.Text)
+			host, port, ok := parseAddress(v.Text)
 			if !ok {
 				continue
 			}
@@ -43,8 +43,8 @@ func (s *source) servers() (all []server) {
 	return all
 }
 
-// address reads port, host:port or *:port. Host "" stands for all addresses.
-func address(text string) (host string, port int, ok bool) {
+// parseAddress parses "port", "host:port" or "*:port". An empty host means all addresses.
+func parseAddress(text string) (host string, port int, ok bool) {
 	i := strings.LastIndexByte(text, ':')
 	port, err := strconv.Atoi(text[i+1:])
 	host = strings.ToLower(strings.Trim(text[:max(i, 0)], "[]"))
@@ -60,7 +60,7 @@ func isLoopback(host string) bool {
 	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
-// reaches reports whether a client of one host reaches a server that listens on the other one.
+// reaches reports whether a connection to the host client reaches a server that is bound to the host listening.
 func reaches(client, listening string) bool {
 	local := func(host string) bool { return host == "localhost" || host == "127.0.0.1" }
 	return listening == "" || client == listening || local(client) && local(listening)

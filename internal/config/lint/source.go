@@ -12,15 +12,15 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// source is a configuration as its author wrote it. A loaded config.Config would not do: it does not exist if one option is wrong, and it lacks the
-// positions of the values.
+// source is the unvalidated text of a configuration. The checks cannot use config.Config, which does not exist
+// if any option is invalid, and which lacks the positions of the values.
 type source struct {
 	Machine
 	doc      *ini.Document
 	here     string
-	vars     ini.Vars // of all sections: here, host_node_name and ENV_x
+	vars     ini.Vars // vars holds the expansions for all sections: here, host_node_name and ENV_x.
 	programs []*program
-	files    map[string][]string // lines of the files that were looked at
+	files    map[string][]string // files caches the lines of the files that were read.
 	found    []Finding
 }
 
@@ -36,7 +36,7 @@ func newSource(doc *ini.Document, here string, m Machine) *source {
 // addPrograms reads the sections with a command.
 func (s *source) addPrograms() {
 	daemon := s.section("supervisord").environment()
-	groups := map[string]string{} // of programs that are in a [group:x]
+	groups := map[string]string{} // groups maps a program name to its [group:x] name.
 	for _, name := range s.doc.Sections() {
 		if group, ok := strings.CutPrefix(name, "group:"); ok {
 			members, _ := s.section(name).option("programs")
@@ -51,7 +51,7 @@ func (s *source) addPrograms() {
 			if group == "" {
 				group = short
 			}
-			s.processes(name, ini.Vars{"program_name": short, "group_name": group}, daemon)
+			s.addProcesses(name, ini.Vars{"program_name": short, "group_name": group}, daemon)
 		}
 	}
 }
@@ -60,18 +60,20 @@ func (s *source) addPrograms() {
 type section struct {
 	*source
 	name string
-	own  ini.Vars // expansions of this section
+	// localVars holds the expansions that are specific to this section, such as program_name.
+	localVars ini.Vars
 }
 
 func (s *source) section(name string) *section { return &section{source: s, name: name} }
 
-// option returns an expanded option. ok is false if it is not given or cannot be expanded. Loading the configuration reports the latter.
+// option returns an expanded option. ok is false if it is not given or cannot be expanded.
+// Loading the configuration reports the latter.
 func (s *section) option(key string) (v ini.Value, ok bool) {
 	v, _, ok = config.Lookup(s.doc, s.name, key)
 	if !ok {
 		return v, false
 	}
-	text, err := ini.Expand(v.Text, key, s.own, s.vars)
+	text, err := ini.Expand(v.Text, key, s.localVars, s.vars)
 	v.Text = strings.TrimSpace(text)
 	return v, err == nil
 }
@@ -93,27 +95,29 @@ func (s *section) number(key string, value int) int {
 	return value
 }
 
-// environment returns the variables of the section, none when they are wrong. A later one of the same name counts.
+// environment returns the environment variables of the section, skipping invalid values. A later entry
+// overrides an earlier entry of the same name.
 func (s *section) environment() (all []ini.Pair) {
 	for _, v := range config.Environment(s.doc, s.name) {
-		text, _ := ini.Expand(v.Text, "environment", s.own, s.vars)
+		text, _ := ini.Expand(v.Text, "environment", s.localVars, s.vars)
 		pairs, _ := ini.Pairs(text)
 		all = append(all, pairs...)
 	}
 	return all
 }
 
-// warn adds a warning about an option of the section, or about the section if the option is not given. It returns true, so that a check can end with it.
+// warn adds a warning about an option, or about the section if the option is not set. It always returns true,
+// so that a check can return its result.
 func (s *section) warn(key, format string, args ...any) bool {
 	return s.report(slog.LevelWarn, key, format, args...)
 }
 
-// note adds what needs no change in every case.
+// note adds an informational finding, which may not require a change.
 func (s *section) note(key, format string, args ...any) bool {
 	return s.report(slog.LevelInfo, key, format, args...)
 }
 
-// fail adds what keeps the daemon from starting.
+// fail adds an error finding for a problem that keeps the daemon from starting.
 func (s *section) fail(key, format string, args ...any) bool {
 	return s.report(slog.LevelError, key, format, args...)
 }
@@ -124,19 +128,20 @@ func (s *section) report(level slog.Level, key, format string, args ...any) bool
 		v.Pos = s.doc.Header(s.name)
 		key = ""
 	}
-	text := strings.Join(strings.Fields(fmt.Sprintf(format, args...)), " ") // a value may have several lines
+	text := strings.Join(strings.Fields(fmt.Sprintf(format, args...)), " ") // Join the lines of a multi-line value.
 	if level == slog.LevelWarn && s.awaitsRelease(key) {
 		level = slog.LevelInfo
 		text = "it is in a release that was not deployed yet"
 	}
 	f := Finding{Problem: config.Problem{Pos: v.Pos, Section: in, Key: key, Text: text}, Level: level}
-	if !slices.Contains(s.found, f) { // the processes of a program have the same mistakes
+	if !slices.Contains(s.found, f) { // All processes of a program produce the same findings.
 		s.found = append(s.found, f)
 	}
 	return true
 }
 
-// awaitsRelease reports whether an option names a path below the link of a release, and the link is not there yet.
+// awaitsRelease reports whether an option refers to the "current" link of a release that has not been deployed
+// yet.
 func (s *section) awaitsRelease(key string) bool {
 	v, _ := s.option(key)
 	for _, name := range s.doc.Sections() {
@@ -156,38 +161,38 @@ func (s *section) awaitsRelease(key string) bool {
 // program is one process of a section with a command.
 type program struct {
 	section
-	key     string // the option with the command, such as command or pre_start
+	key     string // key names the option that holds the command, such as command or pre_start.
 	command ini.Value
-	words   []word            // of the command; nil when it cannot be split
-	env     map[string]string // of [supervisord] and the program
-	user    *account          // nil when the program has the user of the daemon
+	words   []word            // words is the split command, or nil if it cannot be split.
+	env     map[string]string // env holds the variables from [supervisord] and the program section.
+	user    *account          // user is nil if no user is configured or the user does not exist.
 }
 
-// maxProcesses of one program stand for all of them.
+// maxProcesses limits how many processes of one program are checked.
 const maxProcesses = 100
 
-// processes adds the processes of a program.
-func (s *source) processes(name string, own ini.Vars, daemon []ini.Pair) {
-	sec := section{source: s, name: name, own: own}
+// addProcesses adds an entry to s.programs for each process of a program section.
+func (s *source) addProcesses(name string, own ini.Vars, daemon []ini.Pair) {
+	sec := section{source: s, name: name, localVars: own}
 	first := sec.number("numprocs_start", 0)
 	count := sec.number("numprocs", 1)
 	own["numprocs"] = count
 	for i := range min(count, maxProcesses) {
 		p := &program{
-			section: section{source: s, name: name, own: ini.Vars{"process_num": first + i}},
+			section: section{source: s, name: name, localVars: ini.Vars{"process_num": first + i}},
 			env:     map[string]string{},
 		}
 		for key, value := range own {
-			p.own[key] = value
+			p.localVars[key] = value
 		}
 		pairs := p.environment()
 		for _, v := range slices.Concat(daemon, pairs) {
 			p.env[v.Key] = v.Value
 		}
 		for _, v := range pairs {
-			p.own["ENV_"+v.Key] = v.Value
+			p.localVars["ENV_"+v.Key] = v.Value
 		}
-		p.take("command")
+		p.selectCommand("command")
 		if user, ok := p.option("user"); ok {
 			p.user = findAccount(user.Text)
 		} else if user, ok := s.section("supervisord").option("user"); ok {
@@ -197,14 +202,15 @@ func (s *source) processes(name string, own ini.Vars, daemon []ini.Pair) {
 	}
 }
 
-// take reads the command of an option.
-func (p *program) take(key string) {
+// selectCommand makes the command in the given option the subject of the following checks.
+func (p *program) selectCommand(key string) {
 	p.key = key
 	p.command, _ = p.option(key)
 	p.words, _ = split(p.command.Text)
 }
 
-// getenv returns a variable of the program, and whether the configuration sets it. Otherwise the program inherits it from the daemon.
+// getenv returns a variable of the program, and whether the configuration sets it.
+// Otherwise the program inherits it from the daemon.
 func (p *program) getenv(name string) (value string, set bool) {
 	value, set = p.env[name]
 	if !set {

@@ -6,26 +6,27 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// word is one word of a command, with copies in which a veil hides the characters that a shell would take as they are.
+// word is one word of a command. Its masked copies replace the characters that a shell would treat literally
+// with maskChar.
 type word struct {
 	text    string
-	bare    string // without what is quoted or escaped: here a shell finds its operators
-	expands string // without what is in single quotes or escaped: here it expands variables
+	bare    string // bare masks all quoted and escaped text. It is searched for shell operators.
+	expands string // expands masks single-quoted and escaped text. It is searched for variables.
 }
 
-const veil = '\x00'
+const maskChar = '\x00'
 
-// quoted reports whether the word is in quotes as a whole.
-func (w word) quoted() bool { return w.bare != "" && strings.Trim(w.bare, string(veil)) == "" }
+// quoted reports whether the whole word is quoted.
+func (w word) quoted() bool { return w.bare != "" && strings.Trim(w.bare, string(maskChar)) == "" }
 
-// split cuts a command into words as the daemon does.
+// split splits a command into words in the same way as the daemon.
 func split(command string) ([]word, error) {
 	texts, err := ini.Split(command)
 	if err != nil {
 		return nil, err
 	}
-	bare := fields(command, false)
-	expands := fields(command, true)
+	bare := maskedFields(command, false)
+	expands := maskedFields(command, true)
 	words := make([]word, len(texts))
 	for i, text := range texts {
 		words[i] = word{text: text, bare: bare[i], expands: expands[i]}
@@ -33,25 +34,26 @@ func split(command string) ([]word, error) {
 	return words, nil
 }
 
-// fields returns the words of a command that can be split, veiled. What is in double quotes stays if it is wanted.
-func fields(command string, double bool) []string {
+// maskedFields splits a valid command into words and masks quoted and escaped characters. If double is true,
+// text in double quotes stays visible.
+func maskedFields(command string, double bool) []string {
 	var b strings.Builder
 	quote, escaped := rune(0), false
 	for _, c := range command {
 		switch {
 		case escaped:
-			c = veil
+			c = maskChar
 			escaped = false
 		case c == '\\' && quote != '\'':
-			c = veil
+			c = maskChar
 			escaped = true
 		case quote == 0 && (c == '\'' || c == '"'):
-			c, quote = veil, c
+			c, quote = maskChar, c
 		case quote != 0 && c == quote:
-			c = veil
+			c = maskChar
 			quote = 0
 		case quote == '\'' || quote == '"' && (!double || strings.ContainsRune(" \t\r\n", c)):
-			c = veil
+			c = maskChar
 		}
 		b.WriteRune(c)
 	}

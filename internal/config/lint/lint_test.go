@@ -14,7 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// machine has a few programs and files. No name of a host leaves the test.
+// machine returns a fake host with a few programs and files. It makes no real DNS lookups.
 func machine(files map[string]string) Machine {
 	all := fstest.MapFS{
 		"srv/app":          {Mode: fs.ModeDir | 0o755},
@@ -64,7 +64,8 @@ func machine(files map[string]string) Machine {
 
 const file = "/etc/sup.conf"
 
-// found returns what is found in a configuration, as "line: text", but for ports without a login, which are in many of them.
+// found returns the findings for a configuration as "line: text". It omits the common finding about ports
+// without a login.
 func found(t *testing.T, m Machine, text string) []string {
 	t.Helper()
 	return slices.DeleteFunc(foundAll(t, m, text), func(line string) bool {
@@ -84,7 +85,7 @@ func foundAll(t *testing.T, m Machine, text string) (lines []string) {
 	return lines
 }
 
-// wantEach wants one finding for each text, with the text in it.
+// wantEach checks that there is one finding for each wanted text, and that the finding contains that text.
 func wantEach(t *testing.T, got []string, want ...string) {
 	t.Helper()
 	ok := len(got) == len(want)
@@ -96,10 +97,10 @@ func wantEach(t *testing.T, got []string, want ...string) {
 	}
 }
 
-// TestCommands has one command a line, and what is said of it.
+// TestCommands maps each command line to the expected finding.
 func TestCommands(t *testing.T) {
 	tests := map[string]string{
-		// as they should be
+		// These commands are valid.
 		`/bin/cat`:                               "",
 		`cat ; the program (relative uses PATH)`: "",
 		`/srv/app/own # ours`:                    "",
@@ -130,7 +131,7 @@ func TestCommands(t *testing.T) {
 		`tool %(program_name)s %(process_num)d %(ENV_DISK)s`: "",
 		`supervisord -n`:                                     "",
 		`tool --exclude=*.tmp`:                               "",
-		// what cannot start
+		// These commands cannot start.
 		`/opt/none/tool`:       "/opt/none/tool is not on this machine: install",
 		`gone`:                 "no program gone on this machine, in /bin:/usr/bin: install it",
 		`plain`:                "/usr/bin/plain is not executable: run chmod +x",
@@ -148,14 +149,14 @@ func TestCommands(t *testing.T) {
 		``:                     "the command is empty",
 		`tool “a b”`:           "typographic quotes",
 		`tool –v`:              "long dash",
-		// comments
+		// These commands contain comment characters.
 		`sh -c "cat ; exit 1"`:  "a ; after a blank begins a comment",
 		`cd /srv ; ./own`:       "the command ends before ; ./own",
 		`echo a ; echo b`:       "ends before ; echo b",
 		`tool ; python3 app.py`: "ends before ;",
 		`tool ; cat x 2>&1`:     "ends before ;",
 		`tool http://a/ #/path`: "the command ends before #/path",
-		// the background
+		// These commands fork into the background.
 		`tool &`:                            "leave it out, the program has to stay in the foreground",
 		`sh -c "tool &"`:                    "leave out the & at the end",
 		`nginx`:                             `add -g "daemon off;"`,
@@ -172,7 +173,7 @@ func TestCommands(t *testing.T) {
 		`sudo nginx`:                        "daemon off",
 		`sh -c "cd /srv && sshd"`:           "add -D",
 		`supervisord`:                       "add -n",
-		// syntax of shells
+		// These commands use shell syntax.
 		`tool && cat`:          "&& is given to the program",
 		`tool || cat`:          "|| is given",
 		`tool | cat`:           "| is given",
@@ -235,7 +236,8 @@ func TestOptions(t *testing.T) {
 			nil},
 		{"log file with a comment", "[program:a]\ncommand=cat\nstdout_logfile=/var/log/a.log;mine",
 			[]string{"write /var/log/a.log ;"}},
-		{"log file in quotes", "[program:a]\ncommand=cat\nstderr_logfile=\"/var/log/a.log\"", nil}, // the configuration itself tells
+		// The loader reports this mistake.
+		{"log file in quotes", "[program:a]\ncommand=cat\nstderr_logfile=\"/var/log/a.log\"", nil},
 		{"log file that is a directory", "[program:a]\ncommand=cat\nstdout_logfile=/var/log",
 			[]string{"write the name of a file in it"}},
 		{"commands around it",
@@ -280,7 +282,6 @@ func TestOptions(t *testing.T) {
 	}
 }
 
-// TestInheritedVariables: a program has a variable of the daemon unless the configuration sets it, be it to nothing.
 func TestImportsOfSupervisor(t *testing.T) {
 	for script, want := range map[string]bool{
 		"import time, xmlrpc.client, supervisor.xmlrpc": true,
@@ -332,7 +333,7 @@ func TestAddress(t *testing.T) {
 	}
 }
 
-// TestKept: only systemd before 254 cannot start a daemon beside programs with limits that run on.
+// TestKept checks that the warning about leftovers=keep with cgroup limits only appears for systemd before 254.
 func TestKept(t *testing.T) {
 	const conf = "[supervisord]\nleftovers=%s\n[program:a]\ncommand=cat\n%s\n"
 	for _, c := range []struct {
@@ -360,7 +361,7 @@ func TestControl(t *testing.T) {
 	const (
 		socket = "[unix_http_server]\nfile=/run/sup.sock\n"
 		port   = "[inet_http_server]\nport=127.0.0.1:9001\n"
-		login  = "username=joe\npassword={SHA}a94a8fe5ccb19ba61c4c0873d391e987982fbbd3\n" // test
+		login  = "username=joe\npassword={SHA}a94a8fe5ccb19ba61c4c0873d391e987982fbbd3\n" // The password is "test".
 	)
 	tests := []struct {
 		name, conf string
@@ -423,7 +424,7 @@ func TestCluster(t *testing.T) {
 	}
 }
 
-// TestFindingsOnce has as many processes as anybody can write, with the same trouble.
+// TestFindingsOnce checks that a mistake is reported once, even with a huge numprocs.
 func TestFindingsOnce(t *testing.T) {
 	got := found(t, machine(nil), "[program:a]\ncommand=gone\nnumprocs=1000000000\n")
 	wantEach(t, got, "2: [program:a] command: there is no program gone")

@@ -11,24 +11,26 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// checkAround looks at the commands that run around the program: those that have one of the two time limits. Checks may also have an address.
-func checkAround(p *program) {
+// checkHooks lints the commands of hooks and health checks, which are the options that hook_timeout or
+// alive_timeout applies to. A health check may be a URL instead of a command.
+func checkHooks(p *program) {
 	for _, key := range slices.Concat(config.Needs(p.name, "hook_timeout"), config.Needs(p.name, "alive_timeout")) {
-		around := *p
-		around.take(key)
+		hook := *p
+		hook.selectCommand(key)
 		if strings.Contains(key, "check") {
 			p.checkLogin(key)
-			if check, err := process.ParseCheck(around.command.Text); err != nil || check.Kind != process.CheckCommand {
-				continue // the configuration itself tells what is wrong
+			if check, err := process.ParseCheck(hook.command.Text); err != nil || check.Kind != process.CheckCommand {
+				continue // The check is not a command, or the loader reports it as invalid.
 			}
 		}
-		if around.words != nil {
-			checkCommand(&around)
+		if hook.words != nil {
+			checkCommand(&hook)
 		}
 	}
 }
 
-// checkCompanions looks for options that have no effect alone. In [program-default] they are for those programs that have the rest.
+// checkCompanions warns about options that have no effect without another option. It skips options inherited
+// from [program-default], which may be meant for other programs.
 func checkCompanions(p *program) {
 	for _, key := range p.doc.Keys(p.name) {
 		needs := config.Needs(p.name, key)
@@ -38,17 +40,17 @@ func checkCompanions(p *program) {
 	}
 }
 
-// checkFiles looks for the files that each start reads.
+// checkFiles reports missing files in env_files and secret_env, which the daemon reads at each start.
 func checkFiles(p *program) {
-	missing := func(key, path, cure string) {
-		if !filepath.IsAbs(path) || !p.lacks(path) {
+	missing := func(key, path, hint string) {
+		if !filepath.IsAbs(path) || !p.isMissing(path) {
 			return
 		}
 		level := slog.LevelWarn
 		if p.is("autostart", false) {
 			level = slog.LevelInfo
 		}
-		p.report(level, key, "%s is not on this machine, and each start fails without it: %s", path, cure)
+		p.report(level, key, "%s is not on this machine, and each start fails without it: %s", path, hint)
 	}
 	v, _ := p.option("env_files")
 	files, _ := process.ParseEnvFiles(v.Text)
@@ -64,7 +66,8 @@ func checkFiles(p *program) {
 	}
 }
 
-// checkAddress warns of a daemon that gives up the capabilities which address needs. Root loses all of them when it becomes another user.
+// checkAddress warns if the daemon switches from root to another user, because it then loses the capabilities
+// that the address option needs.
 func checkAddress(p *program) {
 	user, _ := p.section.source.section("supervisord").option("user")
 	if v, _ := p.option("address"); v.Text == "" || user.Text == "" {
@@ -72,12 +75,13 @@ func checkAddress(p *program) {
 	}
 	if daemon := findAccount(user.Text); daemon != nil && daemon.uid != 0 {
 		p.warn("address",
-			"a daemon that changes from root to user %s loses CAP_NET_ADMIN and CAP_NET_RAW, and cannot add the address: "+
+			"a daemon that changes from root to user %s loses CAP_NET_ADMIN and CAP_NET_RAW, "+
+				"and cannot add the address: "+
 				"move user from [supervisord] to the programs", user.Text)
 	}
 }
 
-// checkDefaults says what a file with [program-default] is for Supervisor.
+// checkDefaults notes that Supervisor ignores a [program-default] section.
 func checkDefaults(_ context.Context, s *source) {
 	if s.doc.Has(config.ProgramDefault) {
 		s.section(config.ProgramDefault).note("", "Supervisor passes over this section")

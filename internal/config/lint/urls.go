@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/secret"
 )
 
-// checkWebhooks looks at the addresses of notifications.
+// checkWebhooks checks the URL of each [notify:x] section.
 func checkWebhooks(_ context.Context, s *source) {
 	for _, name := range s.doc.Sections() {
 		if strings.HasPrefix(name, "notify:") {
@@ -16,7 +16,8 @@ func checkWebhooks(_ context.Context, s *source) {
 	}
 }
 
-// checkLogin warns if the login in a web address ends early, so that requests go to a host with the name of the user.
+// checkLogin warns about unescaped characters in the credentials of a URL, which would make the user name be
+// parsed as the host.
 func (s *section) checkLogin(key string) {
 	v, _ := s.option(key)
 	scheme, rest, _ := strings.Cut(strings.ToLower(v.Text), "://")

@@ -1,8 +1,3 @@
-// Package lint finds mistakes in a configuration that the daemon accepts: commands that cannot start, shell syntax without a shell, programs that
-// go into the background, a wrong address for supervisorctl, and the like.
-//
-// Each check is a function in one of two tables. A check that is not certain reports nothing, because a false alarm is worse. The checks read the machine
-// through a Machine, which starts, writes and connects to nothing.
 package lint
 
 import (
@@ -17,15 +12,15 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// Machine is where the daemon is to run.
+// Machine gives the checks read-only access to the host on which the daemon will run.
 type Machine struct {
-	Name    string   // its host name
-	Environ []string // of the daemon, each NAME=value
-	Files   fs.FS    // all of them, from the root
+	Name    string   // Name is the host name.
+	Environ []string // Environ is the daemon's environment, as NAME=value entries.
+	Files   fs.FS    // Files is the root file system.
 	Lookup  func(ctx context.Context, host string) ([]net.IP, error)
 }
 
-// ThisMachine is the one on which the check runs.
+// ThisMachine returns the Machine for the local host.
 func ThisMachine() Machine {
 	name, _ := os.Hostname()
 	return Machine{
@@ -38,24 +33,25 @@ func ThisMachine() Machine {
 	}
 }
 
-// Finding is one thing that is wrong or doubtful. Its text says what is wrong and, after a colon, the cure.
+// Finding is one problem or doubt. Its text describes the problem and, after a colon, how to fix it.
 type Finding struct {
 	config.Problem
-	Level slog.Level // an error when the daemon would not start, info for a note
+	Level slog.Level // Level is error if the daemon would not start, and info for a mere note.
 }
 
-// programChecks look at one process of a program, event listener or FastCGI program.
-var programChecks = []func(*program){checkCommand, checkDirectory, checkLogs, checkEnvironment, checkAround,
-	checkCompanions, checkFiles, checkPython, checkHome, checkKept,
+// programChecks run once for each process of a program, event listener or FastCGI program.
+var programChecks = []func(*program){checkCommand, checkDirectory, checkLogs, checkEnvironment, checkHooks,
+	checkCompanions, checkFiles, checkPython, checkHome, checkLeftovers,
 	checkAddress, checkProtection, checkEnvFiles, checkSocketFolders}
 
-// fileChecks look at the configuration as a whole.
+// fileChecks run once for the whole configuration.
 var fileChecks = []func(context.Context, *source){
 	checkSockets, checkControl, checkCertificates, checkLogins, checkCluster, checkDefaults, checkIndentation,
 	checkWebhooks,
 }
 
-// Check returns all findings for a configuration; here is the directory of its main file, absolute.
+// Check returns all findings for a configuration. here is the absolute directory of the main configuration
+// file.
 func Check(ctx context.Context, doc *ini.Document, here string, m Machine) []Finding {
 	s := newSource(doc, here, m)
 	s.checkPrograms(func(string) bool { return true })
@@ -65,7 +61,8 @@ func Check(ctx context.Context, doc *ini.Document, here string, m Machine) []Fin
 	return s.found
 }
 
-// CheckSection returns the findings for the program of one section. The document has the draft in place of the files on the disk.
+// CheckSection returns the findings for one program section. doc must have been parsed with the contents of
+// draft in place of the files on disk.
 func CheckSection(doc *ini.Document, here string, m Machine, draft ini.Draft, section string) []Finding {
 	s := newSource(doc, here, m)
 	for file, data := range draft {
