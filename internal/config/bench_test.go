@@ -16,8 +16,10 @@ func BenchmarkLoad(b *testing.B) {
 	var text strings.Builder
 	text.WriteString("[supervisord]\n")
 	for i := range 1000 {
-		fmt.Fprintf(&text, "[program:worker_%04d]\ncommand=/usr/bin/worker --port %d --name %%(program_name)s\ndirectory=/srv\nstartsecs=2\n"+
-			"environment=LANG=C.UTF-8\nredirect_stderr=true\nstdout_logfile=/tmp/%%(program_name)s.log\n\n", i, 20000+i)
+		fmt.Fprintf(&text,
+			"[program:worker_%04d]\ncommand=/usr/bin/worker --port %d --name %%(program_name)s\ndirectory=/srv\nstartsecs=2\n"+
+				"environment=LANG=C.UTF-8\nredirect_stderr=true\nstdout_logfile=/tmp/%%(program_name)s.log\n\n", i,
+			20000+i)
 	}
 	path := filepath.Join(b.TempDir(), "supervisord.conf")
 	if err := os.WriteFile(path, []byte(text.String()), 0o600); err != nil {
@@ -35,7 +37,8 @@ func included(tb testing.TB, n int) (path string) {
 	tb.Helper()
 	files := map[string]string{conf: "[supervisord]\n[include]\nfiles=conf.d/*\n"}
 	for i := range n {
-		files[fmt.Sprintf("conf.d/%05d.conf", i)] = fmt.Sprintf("[program:p%d]\ncommand=%%(here)s/x\nstdout_logfile=NONE\n", i)
+		files[fmt.Sprintf("conf.d/%05d.conf",
+			i)] = fmt.Sprintf("[program:p%d]\ncommand=%%(here)s/x\nstdout_logfile=NONE\n", i)
 	}
 	return filepath.Join(folder(tb, files), conf)
 }

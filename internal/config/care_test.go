@@ -20,37 +20,109 @@ func TestCare(t *testing.T) {
 		want          process.Care
 	}{
 		{"nothing", "", process.Care{}},
-		{"defaults without effect", "ready_timeout=60\nalive_period=10\nalive_timeout=3\nalive_failures=3\nalive_action=restart\nhook_timeout=30\nrestart_delay_max=0\nrestart_file_pattern=*.x\n", process.Care{}},
-		{"empty", "ready_check=\nalive_check=\ndepends_on=\npre_start=\nenv_files=\nsecret_env=\nrestart_on_change=\n", process.Care{}},
-		{"ready", "ready_check=tcp://127.0.0.1:80\n", process.Care{Ready: process.Check{Kind: process.CheckTCP, Target: "tcp://127.0.0.1:80"}, ReadyTimeout: time.Minute, AliveTimeout: 3 * time.Second}},
-		{"not ready in time", "ready_check=notify\nready_timeout=0.25\nalive_timeout=1\n", process.Care{Ready: process.Check{Kind: process.CheckNotify, Target: "notify"}, ReadyTimeout: 250 * time.Millisecond, AliveTimeout: time.Second}},
-		{"alive", "alive_check=/bin/test -e %(here)s/%(program_name)s\n", process.Care{Alive: process.Check{Kind: process.CheckCommand, Target: "/bin/test -e @DIR@/p"},
+		{"defaults without effect",
+			"ready_timeout=60\nalive_period=10\nalive_timeout=3\nalive_failures=3\nalive_action=restart\nhook_timeout=30\nrestart_delay_max=0\nrestart_file_pattern=*.x\n", process.Care{}},
+		{"empty", "ready_check=\nalive_check=\ndepends_on=\npre_start=\nenv_files=\nsecret_env=\nrestart_on_change=\n",
+			process.Care{}},
+		{"ready", "ready_check=tcp://127.0.0.1:80\n", process.Care{
+			Ready:        process.Check{Kind: process.CheckTCP, Target: "tcp://127.0.0.1:80"},
+			ReadyTimeout: time.Minute,
+			AliveTimeout: 3 * time.Second,
+		}},
+		{"not ready in time", "ready_check=notify\nready_timeout=0.25\nalive_timeout=1\n", process.Care{
+			Ready:        process.Check{Kind: process.CheckNotify, Target: "notify"},
+			ReadyTimeout: 250 * time.Millisecond,
+			AliveTimeout: time.Second,
+		}},
+		{"alive", "alive_check=/bin/test -e %(here)s/%(program_name)s\n", process.Care{Alive: process.Check{
+			Kind:   process.CheckCommand,
+			Target: "/bin/test -e @DIR@/p",
+		},
 			AlivePeriod: 10 * time.Second, AliveTimeout: 3 * time.Second, AliveFailures: 3}},
-		{"alive by other names", "liveness_check_script=script:///x.sh\nliveness_check_period=1\nliveness_check_timeout=2\nliveness_check_failure_threshold=4\nliveness_check_failure_action=Stop\n",
-			process.Care{Alive: process.Check{Kind: process.CheckCommand, Target: "/x.sh"}, AlivePeriod: time.Second, AliveTimeout: 2 * time.Second, AliveFailures: 4, AliveAction: process.AliveStop}},
-		{"watchdog", "watchdog_secs=5\nalive_action=none\n", process.Care{Watchdog: 5 * time.Second, AliveAction: process.AliveNone}},
+		{"alive by other names",
+			"liveness_check_script=script:///x.sh\nliveness_check_period=1\nliveness_check_timeout=2\nliveness_check_failure_threshold=4\nliveness_check_failure_action=Stop\n",
+			process.Care{
+				Alive:         process.Check{Kind: process.CheckCommand, Target: "/x.sh"},
+				AlivePeriod:   time.Second,
+				AliveTimeout:  2 * time.Second,
+				AliveFailures: 4,
+				AliveAction:   process.AliveStop,
+			}},
+		{"watchdog", "watchdog_secs=5\nalive_action=none\n", process.Care{
+			Watchdog:    5 * time.Second,
+			AliveAction: process.AliveNone,
+		}},
 		{"restarts", "restart_delay=0.5\nrestart_limit=5/600\nretry_fatal=60\n",
-			process.Care{RestartDelay: time.Second / 2, RestartDelayMax: time.Second / 2, RestartLimit: process.RestartLimit{Count: 5, Within: 10 * time.Minute}, RetryFatal: time.Minute}},
-		{"growing delay", "restart_delay=1\nrestart_delay_max=60\n", process.Care{RestartDelay: time.Second, RestartDelayMax: time.Minute}},
-		{"delay that cannot grow", "restart_delay=9\nrestart_delay_max=8\n", process.Care{RestartDelay: 9 * time.Second, RestartDelayMax: 9 * time.Second}},
+			process.Care{
+				RestartDelay:    time.Second / 2,
+				RestartDelayMax: time.Second / 2,
+				RestartLimit:    process.RestartLimit{Count: 5, Within: 10 * time.Minute},
+				RetryFatal:      time.Minute,
+			}},
+		{"growing delay", "restart_delay=1\nrestart_delay_max=60\n", process.Care{
+			RestartDelay:    time.Second,
+			RestartDelayMax: time.Minute,
+		}},
+		{"delay that cannot grow", "restart_delay=9\nrestart_delay_max=8\n", process.Care{
+			RestartDelay:    9 * time.Second,
+			RestartDelayMax: 9 * time.Second,
+		}},
 		{"hooks", "pre_start=a 1\npost_start=b\npre_stop=c\npost_stop=d\nstop_command=e\n",
 			process.Care{Hooks: [process.HookKinds]string{"a 1", "b", "c", "d", "e"}, HookTimeout: 30 * time.Second}},
-		{"hooks by other names", "pre_start_hook=a\npre_stop_hook=c\nhook_timeout=2\n", process.Care{Hooks: [process.HookKinds]string{process.PreStart: "a", process.PreStop: "c"}, HookTimeout: 2 * time.Second}},
-		{"variables from files", "env_files=~/a.env, -b.env\nsecret_env=KEY:/run/key, PASS : ~/pass\n", process.Care{EnvFiles: []process.EnvFile{{Path: "/home/joe/a.env"}, {Path: "b.env", Optional: true}},
-			Secrets: []process.Secret{{Name: "KEY", Path: "/run/key"}, {Name: "PASS", Path: "/home/joe/pass"}}}},
-		{"variables by another name", "envFiles=a.env,/b.env\n", process.Care{EnvFiles: []process.EnvFile{{Path: "a.env", Optional: true}, {Path: "/b.env", Optional: true}}}},
-		{"files that restart it", "restart_on_change=~/etc/, /x/*.conf\nrestart_on_change_signal=HUP\n", process.Care{OnChange: []string{"/home/joe/etc/*", "/x/*.conf"}, ChangeSig: 1}},
+		{"hooks by other names", "pre_start_hook=a\npre_stop_hook=c\nhook_timeout=2\n", process.Care{
+			Hooks:       [process.HookKinds]string{process.PreStart: "a", process.PreStop: "c"},
+			HookTimeout: 2 * time.Second,
+		}},
+		{"variables from files", "env_files=~/a.env, -b.env\nsecret_env=KEY:/run/key, PASS : ~/pass\n",
+			process.Care{EnvFiles: []process.EnvFile{
+				{Path: "/home/joe/a.env"},
+				{Path: "b.env", Optional: true},
+			},
+				Secrets: []process.Secret{{Name: "KEY", Path: "/run/key"}, {Name: "PASS", Path: "/home/joe/pass"}}}},
+		{"variables by another name", "envFiles=a.env,/b.env\n", process.Care{EnvFiles: []process.EnvFile{
+			{Path: "a.env", Optional: true},
+			{Path: "/b.env", Optional: true},
+		}}},
+		{"files that restart it", "restart_on_change=~/etc/, /x/*.conf\nrestart_on_change_signal=HUP\n", process.Care{
+			OnChange:  []string{"/home/joe/etc/*", "/x/*.conf"},
+			ChangeSig: 1,
+		}},
 		{"folder", "restart_directory_monitor=/etc/app\n", process.Care{OnChange: []string{"/etc/app/*"}}},
-		{"folder and pattern", "restart_directory_monitor=/etc/app\nrestart_file_pattern=*.conf\n", process.Care{OnChange: []string{"/etc/app/*.conf"}}},
+		{"folder and pattern", "restart_directory_monitor=/etc/app\nrestart_file_pattern=*.conf\n",
+			process.Care{OnChange: []string{"/etc/app/*.conf"}}},
 		{"binary", "restart_when_binary_changed=true\n", process.Care{OnChange: []string{"/bin/true"}}},
-		{"binary in PATH", "command=true 1\nrestart_when_binary_changed=true\n", process.Care{OnChange: []string{"/usr/bin/true", "/bin/true"}}},
-		{"binary in a PATH of its own", "command=true\nenvironment=PATH=/x\nrestart_when_binary_changed=true\n", process.Care{OnChange: []string{"/x/true"}}},
-		{"sockets", "numprocs=1\nsockets=tcp://H:80, admin=unix:///run/%(program_name)s%(process_num)d.sock,tcp://[::1]:81,\nsocket_mode=0600\nsocket_backlog=5\n", process.Care{Sockets: []process.Socket{
-			{Name: "p", URL: "tcp://h:80", Network: "tcp4", Address: "h:80", UID: -1, GID: -1, Backlog: 5},
-			{Name: "admin", URL: "unix:///run/p0.sock", Network: "unix", Address: "/run/p0.sock", Mode: 0o600, UID: -1, GID: -1, Backlog: 5},
-			{Name: "p", URL: "tcp://[::1]:81", Network: "tcp", Address: "[::1]:81", UID: -1, GID: -1, Backlog: 5}}}},
-		{"addresses", "address=10.0.0.5%(process_num)d/24, FD00:0::50/64@eth0\n  10.0.0.0/31\n", process.Care{Addresses: []process.Address{
-			{IP: "10.0.0.50", Bits: 24}, {IP: "fd00::50", Bits: 64, Interface: "eth0"}, {IP: "10.0.0.0", Bits: 31}}}},
+		{"binary in PATH", "command=true 1\nrestart_when_binary_changed=true\n",
+			process.Care{OnChange: []string{"/usr/bin/true", "/bin/true"}}},
+		{"binary in a PATH of its own", "command=true\nenvironment=PATH=/x\nrestart_when_binary_changed=true\n",
+			process.Care{OnChange: []string{"/x/true"}}},
+		{"sockets",
+			"numprocs=1\nsockets=tcp://H:80, admin=unix:///run/%(program_name)s%(process_num)d.sock,tcp://[::1]:81,\nsocket_mode=0600\nsocket_backlog=5\n", process.Care{Sockets: []process.Socket{
+				{Name: "p", URL: "tcp://h:80", Network: "tcp4", Address: "h:80", UID: -1, GID: -1, Backlog: 5},
+				{
+					Name:    "admin",
+					URL:     "unix:///run/p0.sock",
+					Network: "unix",
+					Address: "/run/p0.sock",
+					Mode:    0o600,
+					UID:     -1,
+					GID:     -1,
+					Backlog: 5,
+				},
+				{
+					Name:    "p",
+					URL:     "tcp://[::1]:81",
+					Network: "tcp",
+					Address: "[::1]:81",
+					UID:     -1,
+					GID:     -1,
+					Backlog: 5,
+				}}}},
+		{"addresses", "address=10.0.0.5%(process_num)d/24, FD00:0::50/64@eth0\n  10.0.0.0/31\n",
+			process.Care{Addresses: []process.Address{
+				{IP: "10.0.0.50", Bits: 24},
+				{IP: "fd00::50", Bits: 64, Interface: "eth0"},
+				{IP: "10.0.0.0", Bits: 31},
+			}}},
 		{"binary that may change", "restart_when_binary_changed=false\n", process.Care{}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -74,8 +146,11 @@ func TestCare(t *testing.T) {
 
 // TestCareOfEach has values that differ between the processes of a program, and sections other than [program:x].
 func TestCareOfEach(t *testing.T) {
-	c := mustLoad(t, daemon+"[eventlistener:l]\ncommand=x\nevents=TICK_5\npre_start=%(program_name)s%(process_num)d\nnumprocs=2\nprocess_name=%(process_num)d\n"+
-		"[fcgi-program:f]\ncommand=x\nsocket=tcp://h:9\nenvironment=A=1\npre_start=f%(ENV_A)s\n")
+	c := mustLoad(t,
+		daemon+
+
+			"[eventlistener:l]\ncommand=x\nevents=TICK_5\npre_start=%(program_name)s%(process_num)d\nnumprocs=2\nprocess_name=%(process_num)d\n"+
+			"[fcgi-program:f]\ncommand=x\nsocket=tcp://h:9\nenvironment=A=1\npre_start=f%(ENV_A)s\n")
 	var got []string
 	for _, g := range c.Groups {
 		for _, s := range g.Specs {
@@ -158,22 +233,27 @@ func TestCareFault(t *testing.T) {
 func TestCareFaultOfEndDaemon(t *testing.T) {
 	_, dir, err := loadText(t, daemon+program+"end_daemon=true\n", Flags{})
 	var bad *Error
-	if want := dir + "/supervisord.conf:4: [program:p] end_daemon)"; !errors.As(err, &bad) || !strings.HasSuffix(bad.Explained(), want) {
+	if want := dir + "/supervisord.conf:4: [program:p] end_daemon)"; !errors.As(err, &bad) ||
+		!strings.HasSuffix(bad.Explained(), want) {
 		t.Errorf("got %v, want %s", err, want)
 	}
 }
 
 // TestDefaultThatNobodyHas: a mistake is told also when each program says otherwise.
 func TestDefaultThatNobodyHas(t *testing.T) {
-	wrong, warnings := problems(t, daemon+program+"ready_timeout=5\n["+ProgramDefault+"]\nready_timeout=soon\nrestart_delay=%(ENV_OF_A_PROGRAM)s\n[program:q]\ncommand=x\nready_timeout=5\nrestart_delay=1\n[program:p]\nrestart_delay=1\n")
+	wrong, warnings := problems(t, daemon+program+"ready_timeout=5\n["+ProgramDefault+
+
+		"]\nready_timeout=soon\nrestart_delay=%(ENV_OF_A_PROGRAM)s\n[program:q]\ncommand=x\nready_timeout=5\nrestart_delay=1\n[program:p]\nrestart_delay=1\n")
 	same(t, "errors", wrong, nil)
-	same(t, "warnings", warnings, []string{`6: [program-default] ready_timeout: "soon" is not 0.1 or more seconds, such as 90 or 0.5`})
+	same(t, "warnings", warnings,
+		[]string{`6: [program-default] ready_timeout: "soon" is not 0.1 or more seconds, such as 90 or 0.5`})
 }
 
 // TestTwoNames has an option under its own name and another one.
 func TestTwoNames(t *testing.T) {
 	_, warnings := problems(t, daemon+program+"alive_period=5\nliveness_check_period=6\nalive_check=a\n")
-	same(t, "warnings", warnings, []string{"5: [program:p] liveness_check_period: it is ignored, as alive_period is given too"})
+	same(t, "warnings", warnings,
+		[]string{"5: [program:p] liveness_check_period: it is ignored, as alive_period is given too"})
 }
 
 // TestNeeds has names that nobody has and processes that wait for each other, besides those that are fine.
@@ -184,21 +264,36 @@ func TestNeeds(t *testing.T) {
 		wrong, warnings []string
 	}{
 		{"all kinds of names", two + "[program:web]\ndepends_on=db, shop:db1, shop:*, cache\n", nil, nil},
-		{"program", two + "[program:web]\ndepends_on=nope\n", []string{"13: [program:web] depends_on: there is no program, process or group nope"}, nil},
-		{"group by its name alone", two + "[program:web]\ndepends_on=shop\n", []string{"13: [program:web] depends_on: there is no program, process or group shop: write shop:* for the processes of the group"}, nil},
-		{"process by its name alone", two + "[program:web]\ndepends_on=db1\n", []string{"13: [program:web] depends_on: there is no program, process or group db1: write shop:db1 for the process"}, nil},
-		{"group", two + "[program:web]\nrestart_with=nope:*\n", []string{"13: [program:web] restart_with: there is no program, process or group nope:*"}, nil},
-		{"process", two + "[program:web]\ndepends_on=shop:db2\n", []string{"13: [program:web] depends_on: there is no program, process or group shop:db2"}, nil},
-		{"once for all processes", two + "[program:db]\ndepends_on=nope\n", []string{"13: [program:db] depends_on: there is no program, process or group nope"}, nil},
-		{"a program without processes", two + "[program:db]\nnumprocs=0\n[program:web]\ndepends_on=db\n", nil, []string{"13: [program:db] numprocs: it replaces the value in line 6: leave one of the two out"}},
-		{"a program with a mistake", two + "[program:cache]\nstartsecs=x\n[program:web]\ndepends_on=db,shop:db1\n", []string{
-			"13: [program:cache] startsecs: invalid literal for int() with base 10: 'x' in section 'program:cache' (file: '@DIR@/supervisord.conf')"}, nil},
-		{"in a cluster", two + "[program:web]\ndepends_on=nope\n[inet_http_server]\nport=9001\n[rpcinterface:supvisors]\n", nil, []string{
-			"13: [program:web] depends_on: nope is not known here, so another node must have it"}},
-		{"itself", two + "[program:db]\ndepends_on=db\n", []string{"13: [program:db] depends_on: processes wait for each other: shop:db0 -> shop:db0"}, nil},
-		{"each other", two + "[program:web]\ndepends_on=cache\n[program:cache]\nrestart_with=web\n[program:a]\ncommand=x\ndepends_on=a\n", []string{
-			"18: [program:a] depends_on: processes wait for each other: a -> a",
-			"15: [program:cache] restart_with: processes wait for each other: shop:cache -> web -> shop:cache"}, nil},
+		{"program", two + "[program:web]\ndepends_on=nope\n",
+			[]string{"13: [program:web] depends_on: there is no program, process or group nope"}, nil},
+		{"group by its name alone", two + "[program:web]\ndepends_on=shop\n",
+			[]string{"13: [program:web] depends_on: there is no program, process or group shop: write shop:* for the processes of the group"}, nil},
+		{"process by its name alone", two + "[program:web]\ndepends_on=db1\n",
+			[]string{"13: [program:web] depends_on: there is no program, process or group db1: write shop:db1 for the process"}, nil},
+		{"group", two + "[program:web]\nrestart_with=nope:*\n",
+			[]string{"13: [program:web] restart_with: there is no program, process or group nope:*"}, nil},
+		{"process", two + "[program:web]\ndepends_on=shop:db2\n",
+			[]string{"13: [program:web] depends_on: there is no program, process or group shop:db2"}, nil},
+		{"once for all processes", two + "[program:db]\ndepends_on=nope\n",
+			[]string{"13: [program:db] depends_on: there is no program, process or group nope"}, nil},
+		{"a program without processes", two + "[program:db]\nnumprocs=0\n[program:web]\ndepends_on=db\n", nil,
+			[]string{"13: [program:db] numprocs: it replaces the value in line 6: leave one of the two out"}},
+		{"a program with a mistake", two + "[program:cache]\nstartsecs=x\n[program:web]\ndepends_on=db,shop:db1\n",
+			[]string{
+				"13: [program:cache] startsecs: invalid literal for int() with base 10: 'x' in section 'program:cache' (file: '@DIR@/supervisord.conf')"}, nil},
+		{"in a cluster",
+			two + "[program:web]\ndepends_on=nope\n[inet_http_server]\nport=9001\n[rpcinterface:supvisors]\n", nil,
+			[]string{
+				"13: [program:web] depends_on: nope is not known here, so another node must have it"}},
+		{"itself", two + "[program:db]\ndepends_on=db\n",
+			[]string{"13: [program:db] depends_on: processes wait for each other: shop:db0 -> shop:db0"}, nil},
+		{"each other",
+			two +
+
+				"[program:web]\ndepends_on=cache\n[program:cache]\nrestart_with=web\n[program:a]\ncommand=x\ndepends_on=a\n", []string{
+				"18: [program:a] depends_on: processes wait for each other: a -> a",
+				"15: [program:cache] restart_with: processes wait for each other: shop:cache -> web -> shop:cache"},
+			nil},
 		{"a job", two + "[program:web]\ndepends_on=cache(exited)\n", nil, []string{
 			"13: [program:web] depends_on: a start of cache that ends within startsecs=1 has failed: set startsecs=0 there"}},
 		{"a quick job", two + "[program:web]\ndepends_on=cache(exited)\n[program:cache]\nstartsecs=0\n", nil, nil},
@@ -222,13 +317,20 @@ func TestSocketsOfTwo(t *testing.T) {
 		{"tcp://127.0.0.1:80", "tcp://127.0.0.2:80", ""},
 		{"unix:///a", "unix:///b", ""},
 		{"tcp://*:80", "tcp://[::1]:80", ""},
-		{"tcp://h:80,unix:///a", "x=tcp://H:080", "4: [program:p] sockets: q has the socket tcp://h:80, too\n7: [program:q] sockets: p has the socket tcp://h:80, too"},
-		{"tcp://*:80", "tcp://h:80", "4: [program:p] sockets: q has the socket tcp://h:80, too\n7: [program:q] sockets: p has the socket tcp://*:80, too"},
-		{"tcp://localhost:80", "tcp://127.0.0.1:80", "4: [program:p] sockets: q has the socket tcp://127.0.0.1:80, too\n7: [program:q] sockets: p has the socket tcp://localhost:80, too"},
+		{"tcp://h:80,unix:///a", "x=tcp://H:080",
+			"4: [program:p] sockets: q has the socket tcp://h:80, too\n7: [program:q] sockets: p has the socket tcp://h:80, too"},
+		{"tcp://*:80", "tcp://h:80",
+			"4: [program:p] sockets: q has the socket tcp://h:80, too\n7: [program:q] sockets: p has the socket tcp://*:80, too"},
+		{"tcp://localhost:80", "tcp://127.0.0.1:80",
+			"4: [program:p] sockets: q has the socket tcp://127.0.0.1:80, too\n7: [program:q] sockets: p has the socket tcp://localhost:80, too"},
 	} {
-		wrong, _ := problems(t, daemon+program+"sockets="+c.one+"\n[program:q]\ncommand=x\nsockets="+c.two+"\nnumprocs=2\nprocess_name=%(process_num)d\n")
+		wrong, _ := problems(t, daemon+program+"sockets="+c.one+"\n[program:q]\ncommand=x\nsockets="+c.two+
+			"\nnumprocs=2\nprocess_name=%(process_num)d\n")
 		same(t, c.one+" and "+c.two, wrong, []string{c.wrong})
 	}
-	wrong, _ := problems(t, daemon+"[fcgi-program:f]\ncommand=x\nsocket=unix:///a\n[fcgi-program:g]\ncommand=x\nsocket=unix:///a\n[program:p]\ncommand=x\nsockets=unix:///a\n")
+	wrong, _ := problems(t,
+		daemon+
+
+			"[fcgi-program:f]\ncommand=x\nsocket=unix:///a\n[fcgi-program:g]\ncommand=x\nsocket=unix:///a\n[program:p]\ncommand=x\nsockets=unix:///a\n")
 	same(t, "FastCGI", wrong, []string{"10: [program:p] sockets: f has the socket unix:///a, too"})
 }

@@ -17,18 +17,21 @@ const unset = "(none)"
 // ChangedValues describes how the options of a process differ between two configurations of its group, in lines such as
 // "startsecs: 1 -> 5". It masks secrets, and leaves out the options whose values have no short text.
 func ChangedValues(old, new Group, name string) (lines []string) {
-	before, after := old.program(name), new.program(name)
+	before := old.program(name)
+	after := new.program(name)
 	if before == nil || after == nil {
 		return nil
 	}
 	before.ignoreEffects(after)
-	oldOptions, newOptions := before.options(blankSection()), after.options(blankSection())
+	oldOptions := before.options(blankSection())
+	newOptions := after.options(blankSection())
 	changed := differing(oldOptions, newOptions)
 	for i, o := range oldOptions {
 		if !slices.Contains(changed, o.name) {
 			continue
 		}
-		oldValue, newValue := o.get().Interface(), newOptions[i].get().Interface()
+		oldValue := o.get().Interface()
+		newValue := newOptions[i].get().Interface()
 		if variables, ok := oldValue.([]process.EnvVar); ok {
 			lines = append(lines, changedVariables(o.name, variables, newValue.([]process.EnvVar))...)
 		} else if oldText, ok := formatValue(o.name, oldValue); ok {
@@ -58,7 +61,8 @@ func formatValue(option string, value any) (text string, ok bool) {
 
 // changedVariables names the variables that differ. Any of their values may be a secret, so all are masked.
 func changedVariables(option string, old, new []process.EnvVar) (lines []string) {
-	oldValues, newValues := valuesByName(old), valuesByName(new)
+	oldValues := valuesByName(old)
+	newValues := valuesByName(new)
 	all := maps.Clone(oldValues)
 	maps.Copy(all, newValues)
 	show := map[bool]string{true: secret.Mask, false: unset}

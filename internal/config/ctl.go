@@ -57,7 +57,8 @@ func LoadCtl(path string) (*Ctl, error) {
 
 func (c *Ctl) options(*section) []option {
 	return []option{
-		row("serverurl", "unix:///tmp/supervisor.sock", "e.g. the server; without it, "+ctlServerURL, &c.ServerURL, normalizeURL),
+		row("serverurl", "unix:///tmp/supervisor.sock", "e.g. the server; without it, "+ctlServerURL, &c.ServerURL,
+			normalizeURL),
 		row("username", "ops", "e.g. the login of the server", &c.Username, plain),
 		row("password", "secret", "e.g. its password, in clear text", &c.Password, secret.Parse),
 		row("token_file", "~/.supvisors_token", "e.g. a file with a token, which replaces username and password",
@@ -65,7 +66,8 @@ func (c *Ctl) options(*section) []option {
 		row("ca_certs", "tls/ca.crt", "e.g. the authorities to trust for https; without it, those of the system",
 			&c.CACerts, parseOptionalPath),
 		row("prompt", ctlPrompt, "the prompt of the shell", &c.Prompt, plain),
-		row("history_file", "~/.sc_history", "e.g. the file for the commands that were typed", &c.HistoryFile, parseOptionalPath),
+		row("history_file", "~/.sc_history", "e.g. the file for the commands that were typed", &c.HistoryFile,
+			parseOptionalPath),
 	}
 }
 
@@ -90,7 +92,8 @@ func (l *loader) ofServers(c *Ctl) {
 	}
 	c.ServerURL = serverURL(inet, unix)
 	if !strings.HasPrefix(login.Password.Reveal(), "{SHA}") { // else only its user knows it
-		c.Username, c.Password = login.Username, login.Password
+		c.Username = login.Username
+		c.Password = login.Password
 	}
 }
 

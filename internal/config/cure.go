@@ -64,7 +64,8 @@ func (p Problem) letter() string {
 	}
 	for _, found := range expansion().FindAllStringSubmatch(p.Subject, -1) {
 		name, kind := found[1], found[2]
-		if number := strings.HasSuffix(name, "process_num") || name == "numprocs"; kind == "" || !number && strings.HasSuffix(kind, "d") {
+		if number := strings.HasSuffix(name, "process_num") || name == "numprocs"; kind == "" ||
+			!number && strings.HasSuffix(kind, "d") {
 			return "a letter for the kind of value follows the bracket: write %(" + name + ")s"
 		}
 	}
@@ -89,7 +90,18 @@ func (p Problem) unit() string {
 		}
 		return ""
 	}
-	seconds := map[string]int{"s": 1, "sec": 1, "secs": 1, "seconds": 1, "m": 60, "min": 60, "mins": 60, "minutes": 60, "h": 3600, "hours": 3600}[unit]
+	seconds := map[string]int{
+		"s":       1,
+		"sec":     1,
+		"secs":    1,
+		"seconds": 1,
+		"m":       60,
+		"min":     60,
+		"mins":    60,
+		"minutes": 60,
+		"h":       3600,
+		"hours":   3600,
+	}[unit]
 	if n, err := strconv.Atoi(count); err == nil && seconds > 0 && strings.HasSuffix(p.Key, "secs") {
 		return "the unit is seconds: write " + strconv.Itoa(n*seconds)
 	}

@@ -24,7 +24,8 @@ func TestCures(t *testing.T) {
 		"umask=99": {
 			"@F@:2: [supervisord] umask: 99 can not be converted to an octal type (expected digits of 0 to 7, as in 022)",
 			"99 can not be converted to an octal type (@F@:2: umask: expected digits of 0 to 7, as in 022)"},
-		"[rest]\nprefix=api": {"@F@:3: [rest] prefix: 'api' is not a path like /api", "'api' is not a path like /api (@F@:3: prefix)"},
+		"[rest]\nprefix=api": {"@F@:3: [rest] prefix: 'api' is not a path like /api",
+			"'api' is not a path like /api (@F@:3: prefix)"},
 	} {
 		_, dir, err := loadText(t, daemon+text+"\n", Flags{})
 		var bad *Error

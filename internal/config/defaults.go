@@ -30,7 +30,8 @@ func Environment(doc *ini.Document, section string) (all []ini.Value) {
 	if !ok {
 		return nil
 	}
-	if common, given := commonOption(doc, "environment"); given && in != ProgramDefault && strings.HasPrefix(section, "program:") {
+	if common, given := commonOption(doc, "environment"); given && in != ProgramDefault &&
+		strings.HasPrefix(section, "program:") {
 		all = append(all, common)
 	}
 	return append(all, v)
@@ -56,7 +57,10 @@ func (l *loader) knowDefaults() []Problem {
 		return nil
 	}
 	alone := *l
-	alone.problems, alone.warnings, alone.reported, alone.warned = nil, nil, nil, map[Problem]bool{}
+	alone.problems = nil
+	alone.warnings = nil
+	alone.reported = nil
+	alone.warned = map[Problem]bool{}
 	alone.specs(ProgramDefault, "", nil)
 	return slices.DeleteFunc(alone.problems, func(p Problem) bool {
 		v, ok := commonOption(l.doc, p.Key)

@@ -65,9 +65,11 @@ type Device struct {
 // options returns the options of [device].
 func (d *Device) options(s *section) []option {
 	return []option{
-		row("uuid", "0123456789abcdef0123456789abcdef", "e.g. the identity of the device; without it, the daemon creates one", &d.UUID, parseUUID),
+		row("uuid", "0123456789abcdef0123456789abcdef",
+			"e.g. the identity of the device; without it, the daemon creates one", &d.UUID, parseUUID),
 		row("device_name", "press", "e.g. the name of the device; without it, the host name", &d.Name, plain),
-		row("app_ids", "site:1001", "e.g. numbers of applications; without it, they are derived from the names", &d.Apps, pairs(parseApp)),
+		row("app_ids", "site:1001", "e.g. numbers of applications; without it, they are derived from the names",
+			&d.Apps, pairs(parseApp)),
 		row("data_dirs", "site:/var/lib/site", "e.g. directories that a purge empties", &d.DataDirs, pairs(absolute)),
 		row("data_root", "/var/lib", "e.g. the directory that must contain all data_dirs", &d.DataRoot, absolute),
 		row("lock_dir", "/run/supvisors/locks", "e.g. the directory for update locks", &d.LockDir, s.ownFile),
@@ -75,18 +77,24 @@ func (d *Device) options(s *section) []option {
 		row("legacy_locks", "false", "balena's lock files lock the whole node", &d.LegacyLocks, ini.Bool),
 		row("override_lock", "false", "ignore update locks", &d.OverrideLock, ini.Bool),
 		row("inject_env", "false", injected, &d.Injection, parseInjection),
-		row("update_poll_interval", "0", "seconds between scheduled updates; 0 for none", &d.UpdatePollInterval, parseSeconds),
-		row("allow", "purge,reboot", "e.g. what clients can do: purge, reboot, shutdown, host-config and fleet", &d.Allow, oneOrMore(deviceAllow)),
+		row("update_poll_interval", "0", "seconds between scheduled updates; 0 for none", &d.UpdatePollInterval,
+			parseSeconds),
+		row("allow", "purge,reboot", "e.g. what clients can do: purge, reboot, shutdown, host-config and fleet",
+			&d.Allow, oneOrMore(deviceAllow)),
 		row("dry_run", "false", "log actions on the host instead of carrying them out", &d.DryRun, ini.Bool),
 		row("reboot_command", "systemctl reboot", "e.g. restarts the host", &d.RebootCommand, process.SplitCommand),
 		row("shutdown_command", "systemctl poweroff", "e.g. stops the host", &d.ShutdownCommand, process.SplitCommand),
 		row("blink_command", "/bin/true", "e.g. makes the host identify itself", &d.BlinkCommand, process.SplitCommand),
 		row("led_path", "/sys/class/leds/led0/brightness", "e.g. a LED that blinks for it", &d.LEDPath, absolute),
-		row("hostname_command", "hostnamectl set-hostname {hostname}", "e.g. sets the host name", &d.HostnameCommand, process.SplitCommand),
+		row("hostname_command", "hostnamectl set-hostname {hostname}", "e.g. sets the host name", &d.HostnameCommand,
+			process.SplitCommand),
 		row("proxy_file", "/etc/proxy.json", "e.g. the file for the proxy settings", &d.ProxyFile, absolute),
-		row("proxy_command", "/bin/true", "e.g. runs when the proxy settings have changed", &d.ProxyCommand, process.SplitCommand),
-		row("connectivity_check", "true", "probe from the start whether other hosts can be reached", &d.ConnectivityCheck, ini.Bool),
-		row("connectivity_targets", "127.0.0.1:443", "e.g. the addresses for the probe; without it, the other nodes", &d.ConnectivityTargets, parseTargets),
+		row("proxy_command", "/bin/true", "e.g. runs when the proxy settings have changed", &d.ProxyCommand,
+			process.SplitCommand),
+		row("connectivity_check", "true", "probe from the start whether other hosts can be reached",
+			&d.ConnectivityCheck, ini.Bool),
+		row("connectivity_targets", "127.0.0.1:443", "e.g. the addresses for the probe; without it, the other nodes",
+			&d.ConnectivityTargets, parseTargets),
 		row("connectivity_interval", "60", "seconds between two probes", &d.ConnectivityInterval, parseSeconds),
 	}
 }
@@ -122,7 +130,8 @@ func parseTargets(text string) ([]string, error) {
 
 // parseInjection reads inject_env: a boolean for all groups, or the names of some.
 func parseInjection(text string) (i Injection, err error) {
-	if i.InjectAll, err = ini.Bool(text); err != nil {
+	i.InjectAll, err = ini.Bool(text)
+	if err != nil {
 		i.InjectGroups, _ = parseNames(text)
 	}
 	return i, nil

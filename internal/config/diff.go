@@ -23,7 +23,8 @@ type Changes struct {
 // whose programs moved into a broken one, are as they were.
 func Diff(old, new *Config) Changes {
 	var c Changes
-	before, now := byName(old.Groups), byName(new.Groups)
+	before := byName(old.Groups)
+	now := byName(new.Groups)
 	for _, g := range new.Groups {
 		switch o, known := before[g.Name]; {
 		case !known:
@@ -60,7 +61,9 @@ func sameGroup(old, new Group) bool {
 	if !slices.EqualFunc(old.Specs, new.Specs, sameSpec) || !sameSocket(old.Socket, new.Socket) {
 		return false
 	}
-	old.Specs, old.Socket, old.Pos = new.Specs, new.Socket, new.Pos
+	old.Specs = new.Specs
+	old.Socket = new.Socket
+	old.Pos = new.Pos
 	return reflect.DeepEqual(old, new)
 }
 
@@ -102,11 +105,17 @@ func liken(old, new *process.Spec) process.Spec {
 	if slices.Equal(old.Environment, new.Environment) || maps.Equal(environment(old), environment(new)) {
 		o.Environment = new.Environment
 	}
-	o.Program, o.Group, o.Index, o.User = new.Program, new.Group, new.Index, new.User
+	o.Program = new.Program
+	o.Group = new.Group
+	o.Index = new.Index
+	o.User = new.User
 	if o.AutoServerURL && new.AutoServerURL {
 		o.ServerURL = new.ServerURL
 	}
-	for _, log := range []struct{ old, new *process.LogSpec }{{&o.Stdout, &new.Stdout}, {&o.Stderr, &new.Stderr}} {
+	for _, log := range []struct{ old, new *process.LogSpec }{
+		{old: &o.Stdout, new: &new.Stdout},
+		{old: &o.Stderr, new: &new.Stderr},
+	} {
 		if log.new.File == autoLog {
 			log.old.File = autoLog
 		}

@@ -11,7 +11,8 @@ import (
 // eventNames are the types that an events= option may name: Supervisor's and those that Supvisors adds.
 var eventNames = []string{
 	"EVENT",
-	"PROCESS_STATE", "PROCESS_STATE_STOPPED", "PROCESS_STATE_EXITED", "PROCESS_STATE_STARTING", "PROCESS_STATE_STOPPING",
+	"PROCESS_STATE", "PROCESS_STATE_STOPPED", "PROCESS_STATE_EXITED", "PROCESS_STATE_STARTING",
+	"PROCESS_STATE_STOPPING",
 	"PROCESS_STATE_BACKOFF", "PROCESS_STATE_FATAL", "PROCESS_STATE_RUNNING", "PROCESS_STATE_UNKNOWN",
 	"PROCESS_COMMUNICATION", "PROCESS_COMMUNICATION_STDOUT", "PROCESS_COMMUNICATION_STDERR",
 	"PROCESS_LOG", "PROCESS_LOG_STDOUT", "PROCESS_LOG_STDERR",
@@ -44,13 +45,25 @@ func (g *Listener) options(s *section) []option {
 	var ignore bool
 	return []option{
 		row("buffer_size", "10", "how many events can wait for the listener", &g.BufferSize, s.bufferSize),
-		row("ignore_result_handler", "false", "use the default instead of an unknown result_handler", &ignore, ini.Bool),
-		row("result_handler", defaultHandler, "or supervisor_stdout:event_handler, which prints the answers", &g.ResultHandler, func(handler string) (string, error) {
-			return s.resultHandler(handler, ignore)
-		}),
+		row("ignore_result_handler", "false", "use the default instead of an unknown result_handler", &ignore,
+			ini.Bool),
+		row("result_handler", defaultHandler, "or supervisor_stdout:event_handler, which prints the answers",
+			&g.ResultHandler, func(handler string) (string, error) {
+				return s.resultHandler(handler, ignore)
+			}),
 		row("events", "PROCESS_STATE_FATAL", "e.g. needed; event types, separated by commas", &g.Events, s.events),
-		{name: "priority", value: listenerPriority, text: "e.g. without it too, listeners start before all programs", apart: true},
-		{name: "command", value: "/bin/cat", text: "e.g. needed; the command uses the event listener protocol of Supervisor", apart: true},
+		{
+			name:  "priority",
+			value: listenerPriority,
+			text:  "e.g. without it too, listeners start before all programs",
+			apart: true,
+		},
+		{
+			name:  "command",
+			value: "/bin/cat",
+			text:  "e.g. needed; the command uses the event listener protocol of Supervisor",
+			apart: true,
+		},
 	}
 }
 
@@ -73,5 +86,6 @@ func (s *section) resultHandler(handler string, ignore bool) (string, error) {
 		s.warnAt(v.Pos, "result_handler", handler+" is not run: "+known+"; the first is used instead")
 		return defaultHandler, nil
 	}
-	return "", fmt.Errorf("%s cannot be resolved within [%s]: it is Python code, and %s. With ignore_result_handler=true the first is used instead", handler, s.name, known)
+	return "",
+		fmt.Errorf("%s cannot be resolved within [%s]: it is Python code, and %s. With ignore_result_handler=true the first is used instead", handler, s.name, known)
 }

@@ -15,10 +15,13 @@ func TestResultHandler(t *testing.T) {
 		{"none", "", defaultHandler, nil, nil},
 		{"default", "result_handler=supervisor.dispatchers:default_handler", defaultHandler, nil, nil},
 		{"stdout", "result_handler=supervisor_stdout:event_handler", StdoutHandler, nil, nil},
-		{"other", "result_handler=mine:handler", defaultHandler, []string{"s.conf:2: [eventlistener:e] result_handler: mine:handler cannot be resolved within " +
-			"[eventlistener:e]: it is Python code, and " + known + ". With ignore_result_handler=true the first is used instead"}, nil},
+		{"other", "result_handler=mine:handler", defaultHandler,
+			[]string{"s.conf:2: [eventlistener:e] result_handler: mine:handler cannot be resolved within " +
+				"[eventlistener:e]: it is Python code, and " + known +
+				". With ignore_result_handler=true the first is used instead"}, nil},
 		{"ignored", "result_handler=mine:handler\nignore_result_handler=true", defaultHandler, nil,
-			[]string{"s.conf:2: [eventlistener:e] result_handler: mine:handler is not run: " + known + "; the first is used instead"}},
+			[]string{"s.conf:2: [eventlistener:e] result_handler: mine:handler is not run: " + known +
+				"; the first is used instead"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			doc, err := ini.Parse("s.conf", "[eventlistener:e]\n"+c.options+"\n")

@@ -32,6 +32,7 @@ func Find(flags Flags) (string, error) {
 			return path, nil
 		}
 	}
-	return "", fmt.Errorf("No config file found at default paths (%s); use the -c option to specify a config file at a different path",
-		strings.Join(paths, ", "))
+	return "",
+		fmt.Errorf("No config file found at default paths (%s); use the -c option to specify a config file at a different path",
+			strings.Join(paths, ", "))
 }

@@ -17,10 +17,27 @@ type Flags struct {
 
 // daemonFlags is the command line of supervisord. Flags without a case in ParseFlags are options of [supervisord].
 var daemonFlags = []CommandFlag{
-	{"c", "configuration", true}, {"n", "nodaemon", false}, {"s", "silent", false}, {"h", "help", false}, {"?", "", false}, {"v", "version", false},
-	{"u", "user", true}, {"m", "umask", true}, {"d", "directory", true}, {"l", "logfile", true}, {"y", "logfile_maxbytes", true}, {"z", "logfile_backups", true},
-	{"e", "loglevel", true}, {"j", "pidfile", true}, {"i", "identifier", true}, {"q", "childlogdir", true}, {"k", "nocleanup", false}, {"a", "minfds", true},
-	{"t", "strip_ansi", false}, {"", "minprocs", true}, {"", "profile_options", true},
+	{Short: "c", Long: "configuration", Arg: true},
+	{Short: "n", Long: "nodaemon", Arg: false},
+	{Short: "s", Long: "silent", Arg: false},
+	{Short: "h", Long: "help", Arg: false},
+	{Short: "?", Long: "", Arg: false},
+	{Short: "v", Long: "version", Arg: false},
+	{Short: "u", Long: "user", Arg: true},
+	{Short: "m", Long: "umask", Arg: true},
+	{Short: "d", Long: "directory", Arg: true},
+	{Short: "l", Long: "logfile", Arg: true},
+	{Short: "y", Long: "logfile_maxbytes", Arg: true},
+	{Short: "z", Long: "logfile_backups", Arg: true},
+	{Short: "e", Long: "loglevel", Arg: true},
+	{Short: "j", Long: "pidfile", Arg: true},
+	{Short: "i", Long: "identifier", Arg: true},
+	{Short: "q", Long: "childlogdir", Arg: true},
+	{Short: "k", Long: "nocleanup", Arg: false},
+	{Short: "a", Long: "minfds", Arg: true},
+	{Short: "t", Long: "strip_ansi", Arg: false},
+	{Short: "", Long: "minprocs", Arg: true},
+	{Short: "", Long: "profile_options", Arg: true},
 }
 
 // ParseFlags reads the command line without the name of the program. The text of an error is what Supervisor prints after
@@ -49,7 +66,8 @@ func ParseFlags(args []string) (Flags, error) {
 			return f, nil
 		case "profile_options": // of the Python interpreter
 		case "configuration":
-			given, f.Configuration = f.Configuration != "", w.Arg
+			given = f.Configuration != ""
+			f.Configuration = w.Arg
 		default:
 			if !daemonFlags[w.Index].Arg {
 				w.Arg = "true"

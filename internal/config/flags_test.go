@@ -19,11 +19,35 @@ func TestParseFlags(t *testing.T) {
 	}{
 		{nil, Flags{}},
 		{[]string{"-n", "-c", "x.conf"}, Flags{Configuration: "x.conf", Values: map[string]string{"nodaemon": "true"}}},
-		{[]string{"-nskt", "-cx"}, Flags{Configuration: "x", Values: map[string]string{"nodaemon": "true", "silent": "true", "nocleanup": "true", "strip_ansi": "true"}}},
-		{[]string{"-nsc", "x"}, Flags{Configuration: "x", Values: map[string]string{"nodaemon": "true", "silent": "true"}}},
-		{[]string{"--nodaemon", "--conf=x", "--ident", "me"}, Flags{Configuration: "x", Values: map[string]string{"nodaemon": "true", "identifier": "me"}}},
+		{
+			[]string{"-nskt", "-cx"},
+			Flags{
+				Configuration: "x",
+				Values: map[string]string{
+					"nodaemon":   "true",
+					"silent":     "true",
+					"nocleanup":  "true",
+					"strip_ansi": "true",
+				},
+			},
+		},
+		{
+			[]string{"-nsc", "x"},
+			Flags{Configuration: "x", Values: map[string]string{"nodaemon": "true", "silent": "true"}},
+		},
+		{
+			[]string{"--nodaemon", "--conf=x", "--ident", "me"},
+			Flags{Configuration: "x", Values: map[string]string{"nodaemon": "true", "identifier": "me"}},
+		},
 		{[]string{"-u", "root", "-m", "077", "-d", dir, "-z", "0", "-e", "DEBUG", "--minprocs", "8"},
-			Flags{Values: map[string]string{"user": "root", "umask": "077", "directory": dir, "logfile_backups": "0", "loglevel": "DEBUG", "minprocs": "8"}}},
+			Flags{Values: map[string]string{
+				"user":            "root",
+				"umask":           "077",
+				"directory":       dir,
+				"logfile_backups": "0",
+				"loglevel":        "DEBUG",
+				"minprocs":        "8",
+			}}},
 		{[]string{"-h"}, Flags{Help: true}},
 		{[]string{"-?"}, Flags{Help: true}},
 		{[]string{"--version"}, Flags{Version: true}},
@@ -61,7 +85,10 @@ func TestParseFlagsErrors(t *testing.T) {
 		{[]string{"--loglevel=foo"}, "invalid value for --loglevel 'foo': bad logging level name 'foo'"},
 		{[]string{"-m", "9"}, "invalid value for -m '9': 9 can not be converted to an octal type"},
 		{[]string{"-d", "/nope"}, "invalid value for -d '/nope': /nope is not an existing directory"},
-		{[]string{"-l", "/nope/x"}, "invalid value for -l '/nope/x': The directory named as part of the path /nope/x does not exist"},
+		{
+			[]string{"-l", "/nope/x"},
+			"invalid value for -l '/nope/x': The directory named as part of the path /nope/x does not exist",
+		},
 		{[]string{"-a", "x"}, "invalid value for -a 'x': invalid literal for int() with base 10: 'x'"},
 		{[]string{"-n", "-n"}, "conflicting command line option '-n'"},
 		{[]string{"-c", "a", "--configuration", "b"}, "conflicting command line option '--configuration'"},
@@ -89,7 +116,8 @@ json.dump([read(a) for a in json.load(sys.stdin)], sys.stdout)
 
 func TestGetoptIsPythons(t *testing.T) {
 	r := rand.New(rand.NewPCG(7, 0))
-	pieces := []string{"-n", "-c", "-nc", "-cx", "-nsv", "-x", "--", "-", "--log", "--logfile", "--logfile=", "--logfile=a=b", "--nod", "--nodaemon=1", "--no", "--min", "--minp", "--p",
+	pieces := []string{"-n", "-c", "-nc", "-cx", "-nsv", "-x", "--", "-", "--log", "--logfile", "--logfile=",
+		"--logfile=a=b", "--nod", "--nodaemon=1", "--no", "--min", "--minp", "--p",
 		"--user", "--us=r", "word", "", "-?", "-u", "--=", "--h", "-hé"}
 	all := make([][]string, 3000)
 	for i := range all {
@@ -132,7 +160,8 @@ func TestGetoptIsPythons(t *testing.T) {
 func TestFlagsOverrideTheFile(t *testing.T) {
 	dir := t.TempDir()
 	const file = "[supervisord]\nlogfile=a.log\npidfile=a.pid\nidentifier=a\nloglevel=error\nlogfile_backups=4\nlogfile_maxbytes=5\numask=011\nminfds=6\nminprocs=7\nuser=root\n"
-	flags, err := ParseFlags([]string{"-n", "-s", "-k", "-t", "-l", dir + "/b.log", "-j", dir + "/b.pid", "-i", "b", "-e", "info", "-z", "0", "-y", "0", "-m", "0",
+	flags, err := ParseFlags([]string{"-n", "-s", "-k", "-t", "-l", dir + "/b.log", "-j", dir + "/b.pid", "-i", "b",
+		"-e", "info", "-z", "0", "-y", "0", "-m", "0",
 		"-a", "0", "--minprocs=0", "-d", dir, "-q", dir, "-u", "0"})
 	if err != nil {
 		t.Fatal(err)
@@ -141,8 +170,25 @@ func TestFlagsOverrideTheFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := Supervisord{NoDaemon: true, Silent: true, NoCleanup: true, StripANSI: true, User: "0", UID: 0, GID: 0, Directory: dir, ChildLogDir: dir,
-		Logfile: dir + "/b.log", Pidfile: dir + "/b.pid", Identifier: "b", History: true, HistoryBytes: 10 << 20, HistoryDays: 30, AuditBytes: 50 << 20, AuditBackups: 10}
+	want := Supervisord{
+		NoDaemon:     true,
+		Silent:       true,
+		NoCleanup:    true,
+		StripANSI:    true,
+		User:         "0",
+		UID:          0,
+		GID:          0,
+		Directory:    dir,
+		ChildLogDir:  dir,
+		Logfile:      dir + "/b.log",
+		Pidfile:      dir + "/b.pid",
+		Identifier:   "b",
+		History:      true,
+		HistoryBytes: 10 << 20,
+		HistoryDays:  30,
+		AuditBytes:   50 << 20,
+		AuditBackups: 10,
+	}
 	if !reflect.DeepEqual(c.Supervisord, want) {
 		t.Errorf("got  %+v\nwant %+v", c.Supervisord, want)
 	}
@@ -150,7 +196,8 @@ func TestFlagsOverrideTheFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d := c.Supervisord; d.Identifier != "a" || d.LogLevel != 8 || d.LogBackups != 4 || d.Umask != 0o11 || d.MinFDs != 6 || filepath.Base(d.Logfile) != "a.log" || !filepath.IsAbs(d.Pidfile) {
+	if d := c.Supervisord; d.Identifier != "a" || d.LogLevel != 8 || d.LogBackups != 4 || d.Umask != 0o11 ||
+		d.MinFDs != 6 || filepath.Base(d.Logfile) != "a.log" || !filepath.IsAbs(d.Pidfile) {
 		t.Errorf("without flags the section is %+v", d)
 	}
 }
@@ -183,7 +230,8 @@ func TestFind(t *testing.T) {
 	if got, err := Find(Flags{Configuration: "/any"}); err != nil || got != "/any" {
 		t.Errorf("got %s, %v", got, err)
 	}
-	want := []string{"/opt/etc/supervisord.conf", "/opt/supervisord.conf", "supervisord.conf", "etc/supervisord.conf", "/etc/supervisord.conf", "/etc/supervisor/supervisord.conf"}
+	want := []string{"/opt/etc/supervisord.conf", "/opt/supervisord.conf", "supervisord.conf", "etc/supervisord.conf",
+		"/etc/supervisord.conf", "/etc/supervisor/supervisord.conf"}
 	if got := SearchPaths("/opt/bin/supervisord"); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %q", got)
 	}

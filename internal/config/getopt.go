@@ -62,9 +62,11 @@ func shortOptions(letters string, args []string, flags []CommandFlag) ([]GivenFl
 				if len(args) == 0 {
 					return nil, nil, fmt.Errorf("option %s %w", g.Name, ErrMissingArgument)
 				}
-				letters, args = args[0], args[1:]
+				letters = args[0]
+				args = args[1:]
 			}
-			g.Arg, letters = letters, ""
+			g.Arg = letters
+			letters = ""
 		}
 		given = append(given, g)
 	}
@@ -85,7 +87,8 @@ func longOption(text string, args []string, flags []CommandFlag) ([]GivenFlag, [
 	case f.Arg && !hasArg && len(args) == 0:
 		return nil, nil, fmt.Errorf("option %s %w", g.Name, ErrMissingArgument)
 	case f.Arg && !hasArg:
-		g.Arg, args = args[0], args[1:]
+		g.Arg = args[0]
+		args = args[1:]
 	}
 	return []GivenFlag{g}, args, nil
 }

@@ -42,7 +42,11 @@ func (l *loader) groups(env []process.EnvVar) (groups []Group, broken []Broken) 
 	for _, kind := range []struct {
 		Kind
 		read func(string, []process.EnvVar) Group
-	}{{Programs, l.programGroup}, {EventListener, l.listenerGroup}, {FastCGI, l.fastCGIGroup}} {
+	}{
+		{Kind: Programs, read: l.programGroup},
+		{Kind: EventListener, read: l.listenerGroup},
+		{Kind: FastCGI, read: l.fastCGIGroup},
+	} {
 		for _, name := range l.named(kind.String() + ":") {
 			if _, member := taken[name]; !member {
 				add(name, kind.read)
@@ -76,10 +80,12 @@ func (l *loader) groups(env []process.EnvVar) (groups []Group, broken []Broken) 
 // alone reads a group and returns its problems apart from those of others.
 func (l *loader) alone(read func() Group) (Group, []Problem) {
 	problems, reported := l.problems, l.reported
-	l.problems, l.reported = nil, nil
+	l.problems = nil
+	l.reported = nil
 	g := read()
 	wrong := l.problems
-	l.problems, l.reported = problems, reported
+	l.problems = problems
+	l.reported = reported
 	return g, wrong
 }
 
@@ -108,7 +114,8 @@ type members struct{ names []string }
 
 func (m *members) options(*section) []option {
 	return []option{
-		row("programs", "web", "e.g. needed; names of programs, separated by commas", &m.names, func(s string) ([]string, error) { return ini.List(s), nil }),
+		row("programs", "web", "e.g. needed; names of programs, separated by commas", &m.names,
+			func(s string) ([]string, error) { return ini.List(s), nil }),
 		{name: "priority", value: defaultPriority, text: "lower numbers start first and stop last", apart: true},
 	}
 }
@@ -124,10 +131,12 @@ func (l *loader) checkName(section string) {
 
 // member finds the section of a program that a group names.
 func (l *loader) member(group, program string) (section string, err error) {
-	plain, fcgi := Programs.String()+":"+program, FastCGI.String()+":"+program
+	plain := Programs.String() + ":" + program
+	fcgi := FastCGI.String() + ":" + program
 	switch {
 	case l.doc.Has(plain) && l.doc.Has(fcgi):
-		return "", ini.Errorf(ini.KindAmbiguousProgram, "[%s] name %s is ambiguous (exists as program and fcgi-program)", group, program)
+		return "", ini.Errorf(ini.KindAmbiguousProgram,
+			"[%s] name %s is ambiguous (exists as program and fcgi-program)", group, program)
 	case l.doc.Has(plain):
 		return plain, nil
 	case l.doc.Has(fcgi):
@@ -165,10 +174,12 @@ func (l *loader) listenerGroup(name string, env []process.EnvVar) Group {
 		s.fail(fmt.Sprintf(`[%s] section requires an "events" line`, name))
 	}
 	redirects := false
-	if s.read([]option{row("redirect_stderr", "false", "", &redirects, ini.Bool)}); redirects {
+	s.read([]option{row("redirect_stderr", "false", "", &redirects, ini.Bool)})
+	if redirects {
 		v, _ := s.lookup("redirect_stderr")
-		s.failAt(v.Pos, "redirect_stderr", fmt.Sprintf("[%s] section sets redirect_stderr=true but this is not allowed because it "+
-			"will interfere with the eventlistener protocol", name))
+		s.failAt(v.Pos, "redirect_stderr",
+			fmt.Sprintf("[%s] section sets redirect_stderr=true but this is not allowed because it "+
+				"will interfere with the eventlistener protocol", name))
 	}
 	if pos, ok := s.nullStdinPosition(); ok {
 		s.failAt(pos, "stdin", "an event listener reads its events from its standard input: remove stdin=null")
@@ -207,7 +218,10 @@ func (l *loader) unique(groups []Group, broken []Broken) []Group {
 			continue
 		}
 		if known[g.Name] {
-			l.warn(Problem{Pos: g.Pos, Text: fmt.Sprintf("group %s is defined more than once, this one is ignored", g.Name)})
+			l.warn(Problem{
+				Pos:  g.Pos,
+				Text: fmt.Sprintf("group %s is defined more than once, this one is ignored", g.Name),
+			})
 			continue
 		}
 		known[g.Name] = true
@@ -220,8 +234,13 @@ func (l *loader) unique(groups []Group, broken []Broken) []Group {
 			if last[spec.Name] == i {
 				specs = append(specs, spec)
 			} else {
-				l.warn(Problem{Pos: g.Pos, Kind: ini.KindDuplicateProcess, Subject: spec.Name,
-					Text: fmt.Sprintf("group %s has more than one process named %s, the last one is kept", g.Name, spec.Name)})
+				l.warn(Problem{
+					Pos:     g.Pos,
+					Kind:    ini.KindDuplicateProcess,
+					Subject: spec.Name,
+					Text: fmt.Sprintf("group %s has more than one process named %s, the last one is kept", g.Name,
+						spec.Name),
+				})
 			}
 		}
 		g.Specs = specs

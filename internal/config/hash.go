@@ -23,7 +23,10 @@ import (
 // Fingerprint returns a text that two processes share if Diff finds no difference between them.
 func Fingerprint(spec *process.Spec) string {
 	s := *Canonical([]*process.Spec{spec})[0]
-	s.Program, s.Group, s.Index, s.User = "", "", 0, ""
+	s.Program = ""
+	s.Group = ""
+	s.Index = 0
+	s.User = ""
 	if s.AutoServerURL {
 		s.ServerURL = ""
 	}

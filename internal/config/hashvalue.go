@@ -30,7 +30,8 @@ func (h hashValue) members() []hashValue {
 	if h.value.Kind() == reflect.Map {
 		return h.entries()
 	}
-	fields, standard := fieldsOf(h.value.Type()), h.defaults()
+	fields := fieldsOf(h.value.Type())
+	standard := h.defaults()
 	member := func(l *layout) hashValue {
 		m := hashValue{value: h.value.FieldByIndex(fields[l.name]), layout: l}
 		if standard.IsValid() {

@@ -69,7 +69,8 @@ func ParseInstance(item string, port, eventPort int) (Instance, error) {
 func checkPeer(s string) error {
 	host, port, err := net.SplitHostPort(s)
 	if err != nil {
-		host, port = s, "1"
+		host = s
+		port = "1"
 	}
 	n, err := strconv.Atoi(port)
 	if host == "" || err != nil || n < 1 || n > 65535 {

@@ -22,7 +22,13 @@ func TestJob(t *testing.T) {
 		{"limit", "time_limit=1.5\n", process.Job{TimeLimit: 1500 * time.Millisecond}, true},
 		{"schedule", "schedule=30 3 * * Mon-Sun ; each night\n", process.Job{Schedule: "30 3 * * Mon-Sun"}, false},
 		{"all", "schedule=@every 90s\nschedule_timezone=Europe/Paris\noverlap=Replace\ncatch_up=yes\ntime_limit=60\n",
-			process.Job{Schedule: "@every 90s", Timezone: "Europe/Paris", Overlap: process.OverlapReplace, CatchUp: true, TimeLimit: time.Minute}, false},
+			process.Job{
+				Schedule:  "@every 90s",
+				Timezone:  "Europe/Paris",
+				Overlap:   process.OverlapReplace,
+				CatchUp:   true,
+				TimeLimit: time.Minute,
+			}, false},
 		{"by another name", "cron=*/10 * * * * *\n", process.Job{Schedule: "*/10 * * * * *"}, false},
 		{"by its number", "schedule=%(process_num)d 3 * * *\n", process.Job{Schedule: "0 3 * * *"}, false},
 	} {
@@ -31,10 +37,12 @@ func TestJob(t *testing.T) {
 			if !reflect.DeepEqual(spec.Job, c.want) {
 				t.Errorf("got  %+v\nwant %+v", spec.Job, c.want)
 			}
-			if bare := spec.Autostart && spec.Autorestart == process.RestartUnexpected && spec.StartSecs == 1; bare != c.bare {
+			if bare := spec.Autostart && spec.Autorestart == process.RestartUnexpected &&
+				spec.StartSecs == 1; bare != c.bare {
 				t.Errorf("Supervisor's defaults: %v", bare)
 			}
-			spec = only(t, mustLoad(t, daemon+program+c.options+"autostart=true\nautorestart=unexpected\nstartsecs=1\n"))
+			spec = only(t, mustLoad(t, daemon+program+c.options+
+				"autostart=true\nautorestart=unexpected\nstartsecs=1\n"))
 			if !spec.Autostart || spec.Autorestart != process.RestartUnexpected || spec.StartSecs != 1 {
 				t.Error("what is set does not count")
 			}

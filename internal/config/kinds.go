@@ -27,44 +27,172 @@ func of[T any](options func(*T, *section) []option) table {
 
 // kinds are all kinds of sections, in the order of the sample.
 var kinds = []kind{
-	{"unix_http_server", "", "file", false, []table{of((*UnixServer).options), of((*UnixServer).permissions), of((*Login).options)}},
-	{"inet_http_server", "Every client of this port can run any command as the user of the daemon. Set a login, or restrict the port to this machine.",
-		"", false, []table{of((*InetServer).options), of((*Login).options)}},
-	{"supervisord", "", "logfile pidfile", false, []table{of((*Supervisord).options)}},
-	{"supervisorctl", "supervisorctl needs this section to reach the daemon. It also reads serverurl, username and password from its command line.",
-		"serverurl", true, []table{of((*Ctl).options)}},
-	{supervisorSection, "Supervisor itself does not answer supervisorctl without this section. Here it may be left out.", factoryKey, true, []table{factory}},
-	{"notify:ops", "A recipient of notifications.", "", true, []table{of((*Notify).options)}},
-	{dnsSection, "Answers DNS questions about services.", "", false, []table{of((*DNS).options)}},
-	{"template:upstreams", "A file that follows the endpoints of services.", "", true, []table{of((*Template).options)}},
-	{"release:shop", "A program that supervisorctl deploy brings to all nodes in versions.", "", true, []table{of((*Release).options)}},
-	{"user:ann", "A user that can log in at all ports.", "", true, []table{of((*User).options)}},
-	{"program:web", `A program, which has its own name in place of "web".`, "", true, []table{of((*programSpec).options)}},
-	{ProgramDefault, "Defaults for all [program:x]. Supervisor ignores this section.", "", true, nil},
-	{"eventlistener:mail", "A program that receives events. It also has the options of [program:x], redirect_stderr excepted.", "", true, []table{of((*Listener).options)}},
-	{"fcgi-program:php", "A program whose processes share a socket. It also has the options of [program:x].", "", true, []table{fastCGI, of((*socketOptions).options)}},
-	{"group:site", "Programs that are started and stopped together. Their names become site:web and so on.", "", true, []table{of((*members).options)}},
-	{"include", "More files, with blanks between the patterns. A relative one begins at this file.", "", true, []table{includes}},
-	{supvisorsSection, "This section makes the node a member of a cluster. It needs [inet_http_server]. All nodes should have the same values.", "", false,
-		[]table{of((*Supvisors).options), of((*Supvisors).added), of((*SupvisorsLog).options)}},
-	{"rest", "REST on a separate port. The port of the node also serves it.", "", false, []table{of((*Rest).options), of((*Login).options)}},
-	{"device", "The device API, if a [rest] section serves it.", "", false, []table{of((*Device).options)}},
-	{"agent", "The agent API, if a [rest] section serves it.", "", false, []table{of((*Agent).options)}},
+	{
+		header: "unix_http_server",
+		text:   "",
+		set:    "file",
+		live:   false,
+		tables: []table{of((*UnixServer).options), of((*UnixServer).permissions), of((*Login).options)},
+	},
+	{
+		header: "inet_http_server",
+		text:   "Every client of this port can run any command as the user of the daemon. Set a login, or restrict the port to this machine.",
+		set:    "",
+		live:   false,
+		tables: []table{of((*InetServer).options), of((*Login).options)},
+	},
+	{header: "supervisord", text: "", set: "logfile pidfile", live: false, tables: []table{of((*Supervisord).options)}},
+	{
+		header: "supervisorctl",
+		text:   "supervisorctl needs this section to reach the daemon. It also reads serverurl, username and password from its command line.",
+		set:    "serverurl",
+		live:   true,
+		tables: []table{of((*Ctl).options)},
+	},
+	{
+		header: supervisorSection,
+		text:   "Supervisor itself does not answer supervisorctl without this section. Here it may be left out.",
+		set:    factoryKey,
+		live:   true,
+		tables: []table{factory},
+	},
+	{
+		header: "notify:ops",
+		text:   "A recipient of notifications.",
+		set:    "",
+		live:   true,
+		tables: []table{of((*Notify).options)},
+	},
+	{
+		header: dnsSection,
+		text:   "Answers DNS questions about services.",
+		set:    "",
+		live:   false,
+		tables: []table{of((*DNS).options)},
+	},
+	{
+		header: "template:upstreams",
+		text:   "A file that follows the endpoints of services.",
+		set:    "",
+		live:   true,
+		tables: []table{of((*Template).options)},
+	},
+	{
+		header: "release:shop",
+		text:   "A program that supervisorctl deploy brings to all nodes in versions.",
+		set:    "",
+		live:   true,
+		tables: []table{of((*Release).options)},
+	},
+	{
+		header: "user:ann",
+		text:   "A user that can log in at all ports.",
+		set:    "",
+		live:   true,
+		tables: []table{of((*User).options)},
+	},
+	{
+		header: "program:web",
+		text:   `A program, which has its own name in place of "web".`,
+		set:    "",
+		live:   true,
+		tables: []table{of((*programSpec).options)},
+	},
+	{
+		header: ProgramDefault,
+		text:   "Defaults for all [program:x]. Supervisor ignores this section.",
+		set:    "",
+		live:   true,
+		tables: nil,
+	},
+	{
+		header: "eventlistener:mail",
+		text:   "A program that receives events. It also has the options of [program:x], redirect_stderr excepted.",
+		set:    "",
+		live:   true,
+		tables: []table{of((*Listener).options)},
+	},
+	{
+		header: "fcgi-program:php",
+		text:   "A program whose processes share a socket. It also has the options of [program:x].",
+		set:    "",
+		live:   true,
+		tables: []table{fastCGI, of((*socketOptions).options)},
+	},
+	{
+		header: "group:site",
+		text:   "Programs that are started and stopped together. Their names become site:web and so on.",
+		set:    "",
+		live:   true,
+		tables: []table{of((*members).options)},
+	},
+	{
+		header: "include",
+		text:   "More files, with blanks between the patterns. A relative one begins at this file.",
+		set:    "",
+		live:   true,
+		tables: []table{includes},
+	},
+	{
+		header: supvisorsSection,
+		text:   "This section makes the node a member of a cluster. It needs [inet_http_server]. All nodes should have the same values.",
+		set:    "",
+		live:   false,
+		tables: []table{of((*Supvisors).options), of((*Supvisors).added), of((*SupvisorsLog).options)},
+	},
+	{
+		header: "rest",
+		text:   "REST on a separate port. The port of the node also serves it.",
+		set:    "",
+		live:   false,
+		tables: []table{of((*Rest).options), of((*Login).options)},
+	},
+	{
+		header: "device",
+		text:   "The device API, if a [rest] section serves it.",
+		set:    "",
+		live:   false,
+		tables: []table{of((*Device).options)},
+	},
+	{
+		header: "agent",
+		text:   "The agent API, if a [rest] section serves it.",
+		set:    "",
+		live:   false,
+		tables: []table{of((*Agent).options)},
+	},
 }
 
 const supervisorSection = "rpcinterface:supervisor"
 
 func factory(*section) []option {
-	return []option{{name: factoryKey, value: "supervisor.rpcinterface:make_main_rpcinterface", text: "e.g. needed by Supervisor", apart: true}}
+	return []option{{
+		name:  factoryKey,
+		value: "supervisor.rpcinterface:make_main_rpcinterface",
+		text:  "e.g. needed by Supervisor",
+		apart: true,
+	}}
 }
 
 func fastCGI(*section) []option {
-	return []option{{name: "command", value: "/bin/cat", text: "e.g. needed", apart: true},
-		{name: "socket", value: "unix:///tmp/%(program_name)s.sock", text: "e.g. needed; or tcp://host:port", apart: true}}
+	return []option{
+		{name: "command", value: "/bin/cat", text: "e.g. needed", apart: true},
+		{
+			name:  "socket",
+			value: "unix:///tmp/%(program_name)s.sock",
+			text:  "e.g. needed; or tcp://host:port",
+			apart: true,
+		},
+	}
 }
 
 func includes(*section) []option {
-	return []option{{name: "files", value: "conf.d/*.conf", text: "e.g. needed; patterns, separated by blanks", apart: true}}
+	return []option{{
+		name:  "files",
+		value: "conf.d/*.conf",
+		text:  "e.g. needed; patterns, separated by blanks",
+		apart: true,
+	}}
 }
 
 // SectionKind returns what is before the colon of a section. Only plugins are kinds of their own.
@@ -119,7 +247,12 @@ func (k kind) options(s *section) (all []option) {
 		all = append(all, t(s)...)
 	}
 	if kind := SectionKind(k.header); isLimited(kind) && kind != ProgramDefault {
-		all = append(all, option{name: ini.NodesKey, value: "web*,n3", text: "e.g. the section exists only on these nodes: nicks, patterns or stereotypes", apart: true})
+		all = append(all, option{
+			name:  ini.NodesKey,
+			value: "web*,n3",
+			text:  "e.g. the section exists only on these nodes: nicks, patterns or stereotypes",
+			apart: true,
+		})
 	}
 	return all
 }

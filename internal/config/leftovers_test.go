@@ -9,7 +9,13 @@ import (
 
 // TestFingerprint tells what Diff tells.
 func TestFingerprint(t *testing.T) {
-	one := process.Spec{Program: "p", Name: "p", Command: "x", Environment: []process.EnvVar{{Name: "A", Value: "1"}, {Name: "B"}}, ExitCodes: []int{0, 2}}
+	one := process.Spec{
+		Program:     "p",
+		Name:        "p",
+		Command:     "x",
+		Environment: []process.EnvVar{{Name: "A", Value: "1"}, {Name: "B"}},
+		ExitCodes:   []int{0, 2},
+	}
 	one.Stdout.MaxBytes = 5
 	number := func(n int) *int { return &n }
 	one.Nice = number(5)

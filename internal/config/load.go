@@ -63,12 +63,22 @@ func newLoader(path string, flags Flags) (*loader, error) {
 
 // load makes a Config of the document, section by section in the order in which Supervisor looks at them.
 func (l *loader) load() (*Config, error) {
-	c := &Config{Path: l.path, Here: l.here, Included: l.doc.Included, Sets: l.sets, Limits: l.limits, source: l.source()}
+	c := &Config{
+		Path:     l.path,
+		Here:     l.here,
+		Included: l.doc.Included,
+		Sets:     l.sets,
+		Limits:   l.limits,
+		source:   l.source(),
+	}
 	l.skipped()
 	l.replaced()
 	if !l.doc.Has("supervisord") {
-		l.fail(Problem{Pos: ini.Position{File: l.path}, Kind: ini.KindMissingSupervisord,
-			Text: ".ini file does not include supervisord section"})
+		l.fail(Problem{
+			Pos:  ini.Position{File: l.path},
+			Kind: ini.KindMissingSupervisord,
+			Text: ".ini file does not include supervisord section",
+		})
 	}
 	c.Supervisord = l.supervisord()
 	c.Groups, c.Broken = l.groups(c.Supervisord.Environment)
@@ -104,7 +114,8 @@ func (l *loader) load() (*Config, error) {
 // skipped warns of files of [include] that are missing, in Supervisor's words.
 func (l *loader) skipped() {
 	for _, s := range l.doc.Skipped {
-		kind, text := ini.KindNoIncludeMatch, fmt.Sprintf(`No file matches via include "%s"`, s.Path)
+		kind := ini.KindNoIncludeMatch
+		text := fmt.Sprintf(`No file matches via include "%s"`, s.Path)
 		if s.Err != nil {
 			kind, text = ini.KindOther, fmt.Sprintf(`Included file "%s" cannot be read: %v`, s.Path, s.Err)
 		}
@@ -118,10 +129,20 @@ func (l *loader) replaced() {
 	for _, r := range l.doc.Replaced {
 		switch {
 		case r.Pos.File == r.By.File && !r.Same:
-			l.warn(Problem{Pos: r.By, Section: r.Section, Key: r.Key,
-				Text: fmt.Sprintf("it replaces the value in line %d: leave one of the two out", r.Pos.Line)})
-		case r.Pos.File != r.By.File && strings.Contains(r.Section, ":") && slices.Contains([]string{"command", "programs", "password", "url"}, r.Key):
-			l.warn(Problem{Pos: r.By, Section: r.Section, Text: fmt.Sprintf("%s has this section too, and its %s= is lost: rename one of the two sections", r.Pos, r.Key)})
+			l.warn(Problem{
+				Pos:     r.By,
+				Section: r.Section,
+				Key:     r.Key,
+				Text:    fmt.Sprintf("it replaces the value in line %d: leave one of the two out", r.Pos.Line),
+			})
+		case r.Pos.File != r.By.File && strings.Contains(r.Section, ":") &&
+			slices.Contains([]string{"command", "programs", "password", "url"}, r.Key):
+			l.warn(Problem{
+				Pos:     r.By,
+				Section: r.Section,
+				Text: fmt.Sprintf("%s has this section too, and its %s= is lost: rename one of the two sections",
+					r.Pos, r.Key),
+			})
 		}
 	}
 }
@@ -139,14 +160,20 @@ func fileProblems(path string, err error) []Problem {
 	if errors.As(err, &syntax) {
 		var all []Problem
 		for i, bad := range syntax.Lines {
-			kind, text := ini.KindOther, "not a section and not an option: "+ini.Repr(strings.TrimRight(bad.Text, "\n"))
+			kind := ini.KindOther
+			text := "not a section and not an option: " + ini.Repr(strings.TrimRight(bad.Text, "\n"))
 			if i == 0 {
 				kind, text = ini.KindBadLine, syntax.Error()
 			}
 			if syntax.NoHeader {
 				kind = ini.KindMissingSectionHeader
 			}
-			all = append(all, Problem{Pos: ini.Position{File: syntax.File, Line: bad.Line}, Kind: kind, Text: text, Sensitive: true})
+			all = append(all, Problem{
+				Pos:       ini.Position{File: syntax.File, Line: bad.Line},
+				Kind:      kind,
+				Text:      text,
+				Sensitive: true,
+			})
 		}
 		return all
 	}

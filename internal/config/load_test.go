@@ -18,9 +18,23 @@ import (
 
 func TestDefaultsOfAProgram(t *testing.T) {
 	want := &process.Spec{
-		Program: "p", Group: "p", Name: "p", Command: "/bin/true", UID: -1, Umask: -1, Priority: 999, Autostart: true, Autorestart: process.RestartUnexpected,
-		StartSecs: 1, StartRetries: 3, ExitCodes: []int{0}, StopSignal: 15, StopWaitSecs: 10, AutoServerURL: true,
-		Stdout: process.LogSpec{File: "AUTO", MaxBytes: 50 << 20, Backups: 10}, Stderr: process.LogSpec{File: "AUTO", MaxBytes: 50 << 20, Backups: 10},
+		Program:       "p",
+		Group:         "p",
+		Name:          "p",
+		Command:       "/bin/true",
+		UID:           -1,
+		Umask:         -1,
+		Priority:      999,
+		Autostart:     true,
+		Autorestart:   process.RestartUnexpected,
+		StartSecs:     1,
+		StartRetries:  3,
+		ExitCodes:     []int{0},
+		StopSignal:    15,
+		StopWaitSecs:  10,
+		AutoServerURL: true,
+		Stdout:        process.LogSpec{File: "AUTO", MaxBytes: 50 << 20, Backups: 10},
+		Stderr:        process.LogSpec{File: "AUTO", MaxBytes: 50 << 20, Backups: 10},
 	}
 	if got := only(t, mustLoad(t, daemon+program)); !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
@@ -33,8 +47,24 @@ func TestDefaultsOfTheDaemon(t *testing.T) {
 	t.Setenv("TMP", "")
 	dir := t.TempDir()
 	t.Chdir(dir)
-	want := Supervisord{UID: -1, GID: -1, Umask: 0o22, Logfile: dir + "/supervisord.log", LogMaxBytes: 50 << 20, LogBackups: 10, Pidfile: dir + "/supervisord.pid",
-		Identifier: "supervisor", ChildLogDir: "/tmp", MinFDs: 1024, MinProcs: 200, History: true, HistoryBytes: 10 << 20, HistoryDays: 30, AuditBytes: 50 << 20, AuditBackups: 10}
+	want := Supervisord{
+		UID:          -1,
+		GID:          -1,
+		Umask:        0o22,
+		Logfile:      dir + "/supervisord.log",
+		LogMaxBytes:  50 << 20,
+		LogBackups:   10,
+		Pidfile:      dir + "/supervisord.pid",
+		Identifier:   "supervisor",
+		ChildLogDir:  "/tmp",
+		MinFDs:       1024,
+		MinProcs:     200,
+		History:      true,
+		HistoryBytes: 10 << 20,
+		HistoryDays:  30,
+		AuditBytes:   50 << 20,
+		AuditBackups: 10,
+	}
 	if got := mustLoad(t, daemon).Supervisord; !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
@@ -54,17 +84,22 @@ func TestHostName(t *testing.T) {
 		t.Fatal(err)
 	}
 	const name = "%(host_node_name)s"
-	c := mustLoad(t, "[supervisord]\nidentifier="+name+"\nlogfile=/tmp/"+name+".log\nstate_dir=/tmp/"+name+"\n[unix_http_server]\nfile=/tmp/"+name+".sock\n"+
+	c := mustLoad(t, "[supervisord]\nidentifier="+name+"\nlogfile=/tmp/"+name+".log\nstate_dir=/tmp/"+name+
+		"\n[unix_http_server]\nfile=/tmp/"+name+".sock\n"+
 		"[inet_http_server]\nport="+name+":9001\n[user:a]\npassword=p\nnodes="+name+"\n")
 	d := c.Supervisord
 	got := []string{d.Identifier, d.Logfile, c.StateDir(), c.Unix[0].File, c.Inet[0].Host, c.Users[0].Nodes[0]}
-	if want := []string{host, "/tmp/" + host + ".log", "/tmp/" + host, "/tmp/" + host + ".sock", strings.ToLower(host), host}; !slices.Equal(got, want) {
+	if want := []string{host, "/tmp/" + host + ".log", "/tmp/" + host, "/tmp/" + host + ".sock", strings.ToLower(host),
+		host}; !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
 }
 
 func TestProcessNumbers(t *testing.T) {
-	c := mustLoad(t, daemon+program+"numprocs=3\nnumprocs_start=9\nprocess_name=%(program_name)s_%(process_num)02d\npriority=4\n[group:g]\nprograms=p\n")
+	c := mustLoad(t,
+		daemon+program+
+
+			"numprocs=3\nnumprocs_start=9\nprocess_name=%(program_name)s_%(process_num)02d\npriority=4\n[group:g]\nprograms=p\n")
 	g, ok := c.Group("g")
 	if !ok || len(g.Specs) != 3 {
 		t.Fatalf("groups are %+v", c.Groups)
@@ -90,10 +125,16 @@ func revealed(vars []process.EnvVar) (pairs []ini.Pair) {
 func TestEnvironment(t *testing.T) {
 	t.Setenv("OUTER", "out 100%")
 	c := mustLoad(t, daemon+"environment=A=\"1\",OWN=\"%(ENV_OUTER)s\",PATH=\"/x:%(ENV_PATH)s\"\n"+
+
 		"[program:p]\ncommand=/bin/echo %(ENV_A)s %(ENV_B)s\nenvironment=B=\"b %(ENV_A)s\",A=2\ndirectory=/tmp/%(ENV_A)s\n")
 	s := only(t, c)
 	path := "/x:" + os.Getenv("PATH")
-	want := []process.EnvVar{{Name: "A", Value: "2"}, {Name: "OWN", Value: "out 100%"}, {Name: "PATH", Value: secret.String(path)}, {Name: "B", Value: "b 1"}}
+	want := []process.EnvVar{
+		{Name: "A", Value: "2"},
+		{Name: "OWN", Value: "out 100%"},
+		{Name: "PATH", Value: secret.String(path)},
+		{Name: "B", Value: "b 1"},
+	}
 	if !slices.Equal(s.Environment, want) {
 		t.Errorf("got %q", s.Environment)
 	}
@@ -129,30 +170,47 @@ func TestServerURL(t *testing.T) {
 			}
 		})
 	}
-	if got := only(t, mustLoad(t, daemon+program+"serverurl=http://own:1\n"+unix)); got.ServerURL != "http://own:1" || got.AutoServerURL {
+	if got := only(t, mustLoad(t, daemon+program+"serverurl=http://own:1\n"+unix)); got.ServerURL != "http://own:1" ||
+		got.AutoServerURL {
 		t.Errorf("got %+v", got)
 	}
 }
 
 func TestServers(t *testing.T) {
-	c, dir, err := loadText(t, daemon+"[inet_http_server]\nport=Host:1\ncertfile=c.pem\nkeyfile=/k.pem\nca_certs=ca.pem\nallowed_hosts=A.example, *.b.example\nlegacy_get_actions=Deny\n[unix_http_server]\nfile=s\nusername=u\npassword=%%p\n", Flags{})
+	c, dir, err := loadText(t,
+		daemon+
+
+			"[inet_http_server]\nport=Host:1\ncertfile=c.pem\nkeyfile=/k.pem\nca_certs=ca.pem\nallowed_hosts=A.example, *.b.example\nlegacy_get_actions=Deny\n[unix_http_server]\nfile=s\nusername=u\npassword=%%p\n", Flags{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	inet := c.Inet[0]
-	if want := (InetServer{Section: "inet_http_server", Host: "host", Port: 1, CertFile: dir + "/c.pem", KeyFile: "/k.pem", CACerts: dir + "/ca.pem",
-		AllowedHosts: []string{"a.example", "*.b.example"}, GetActions: DenyActions, Pos: inet.Pos}); !reflect.DeepEqual(inet, want) {
+	if want := (InetServer{
+		Section:      "inet_http_server",
+		Host:         "host",
+		Port:         1,
+		CertFile:     dir + "/c.pem",
+		KeyFile:      "/k.pem",
+		CACerts:      dir + "/ca.pem",
+		AllowedHosts: []string{"a.example", "*.b.example"},
+		GetActions:   DenyActions,
+		Pos:          inet.Pos,
+	}); !reflect.DeepEqual(inet, want) {
 		t.Errorf("got %+v", inet)
 	}
 	unix := c.Unix[0]
-	if unix.Username != "u" || unix.Password != "%p" || !filepath.IsAbs(unix.File) || unix.Mode != 0o700 || unix.UID != -1 || unix.Pos.Line != 9 {
+	if unix.Username != "u" || unix.Password != "%p" || !filepath.IsAbs(unix.File) || unix.Mode != 0o700 ||
+		unix.UID != -1 || unix.Pos.Line != 9 {
 		t.Errorf("got %+v", unix)
 	}
 }
 
 func TestListenersAndSockets(t *testing.T) {
-	c := mustLoad(t, daemon+"[eventlistener:e]\ncommand=x\nevents=TICK_60,process_state,TICK_60\n[fcgi-program:f]\ncommand=x\nsocket=tcp://h:9\n"+
-		"[fcgi-program:u]\ncommand=x\nuser=root\nsocket=unix:///tmp/%(program_name)s\n")
+	c := mustLoad(t,
+		daemon+
+
+			"[eventlistener:e]\ncommand=x\nevents=TICK_60,process_state,TICK_60\n[fcgi-program:f]\ncommand=x\nsocket=tcp://h:9\n"+
+			"[fcgi-program:u]\ncommand=x\nuser=root\nsocket=unix:///tmp/%(program_name)s\n")
 	var names []string
 	for _, g := range c.Groups {
 		names = append(names, g.Name)
@@ -161,7 +219,11 @@ func TestListenersAndSockets(t *testing.T) {
 		t.Errorf("groups are %q", names)
 	}
 	e, f, u := c.Groups[0], c.Groups[1], c.Groups[2]
-	if e.Priority != -1 || !reflect.DeepEqual(e.Listener, &Listener{[]string{"PROCESS_STATE", "TICK_60"}, 10, "supervisor.dispatchers:default_handler"}) || !e.Specs[0].Listener {
+	if e.Priority != -1 || !reflect.DeepEqual(e.Listener, &Listener{
+		[]string{"PROCESS_STATE", "TICK_60"},
+		10,
+		"supervisor.dispatchers:default_handler",
+	}) || !e.Specs[0].Listener {
 		t.Errorf("got %+v", e)
 	}
 	if f.Specs[0].FastCGI != "tcp://h:9" || f.Socket.Address != "h:9" || f.Socket.UID != -1 || f.Specs[0].Listener {
@@ -177,7 +239,8 @@ func TestListenersAndSockets(t *testing.T) {
 
 func TestEventsOfSupvisors(t *testing.T) {
 	for _, name := range eventNames {
-		if c := mustLoad(t, daemon+"[eventlistener:e]\ncommand=x\nevents="+name+"\n"); !slices.Equal(c.Groups[0].Listener.Events, []string{name}) {
+		if c := mustLoad(t, daemon+"[eventlistener:e]\ncommand=x\nevents="+name+
+			"\n"); !slices.Equal(c.Groups[0].Listener.Events, []string{name}) {
 			t.Errorf("got %q", c.Groups[0].Listener.Events)
 		}
 	}
@@ -208,19 +271,43 @@ port=/run/rest.sock
 		t.Fatalf("got %+v, warnings %v", c.Rest, c.Warnings)
 	}
 	plain, wide, file := c.Rest[0], c.Rest[1], c.Rest[2]
-	want := Rest{Server: InetServer{Section: "rest", Host: "127.0.0.1", Port: 5000, Login: Login{Username: "u", Password: "p"}, Pos: plain.Server.Pos}, APIs: []string{"supvisors"}}
+	want := Rest{
+		Server: InetServer{
+			Section: "rest",
+			Host:    "127.0.0.1",
+			Port:    5000,
+			Login:   Login{Username: "u", Password: "p"},
+			Pos:     plain.Server.Pos,
+		},
+		APIs: []string{"supvisors"},
+	}
 	if !reflect.DeepEqual(plain, want) {
 		t.Errorf("got %+v", plain)
 	}
-	want = Rest{Server: InetServer{Section: "rest:wide", Port: 5001, Login: Login{Username: "r", Password: "q", ReadOnlyUsername: "guest", ReadOnlyPassword: "g"}, AllowedHosts: []string{"ops.example.com"}, Pos: wide.Server.Pos},
-		APIs: []string{"supvisors"}, Prefix: "/api/v1", Rich: true, Origins: []string{"https://ops.example.com", "http://h:8080"}, Metrics: true}
+	want = Rest{
+		Server: InetServer{
+			Section:      "rest:wide",
+			Port:         5001,
+			Login:        Login{Username: "r", Password: "q", ReadOnlyUsername: "guest", ReadOnlyPassword: "g"},
+			AllowedHosts: []string{"ops.example.com"},
+			Pos:          wide.Server.Pos,
+		},
+		APIs:    []string{"supvisors"},
+		Prefix:  "/api/v1",
+		Rich:    true,
+		Origins: []string{"https://ops.example.com", "http://h:8080"},
+		Metrics: true,
+	}
 	if !reflect.DeepEqual(wide, want) {
 		t.Errorf("got %+v", wide)
 	}
 	if file.Socket != "/run/rest.sock" || file.Server.Port != 0 || file.Server.Username != "" {
 		t.Errorf("got %+v", file)
 	}
-	if c := mustLoad(t, daemon+"[rest]\nport=0.0.0.0:5000\ninsecure=true\n[rest:b]\nport=[::1]:1\n"); c.Rest[0].Server.Host != "0.0.0.0" || c.Rest[0].Guarded {
+	if c := mustLoad(t,
+		daemon+
+
+			"[rest]\nport=0.0.0.0:5000\ninsecure=true\n[rest:b]\nport=[::1]:1\n"); c.Rest[0].Server.Host != "0.0.0.0" || c.Rest[0].Guarded {
 		t.Errorf("got %+v", c.Rest)
 	}
 	if c := mustLoad(t, daemon+"[rest]\nport=*:5000\n[user:a]\npassword=$20 a month\n"); !c.Rest[0].Guarded { // a user is a login
@@ -229,20 +316,26 @@ port=/run/rest.sock
 }
 
 func TestWithNumprocs(t *testing.T) {
-	c := mustLoad(t, daemon+program+"process_name=%(program_name)s_%(process_num)d\n[program:q]\ncommand=y\n[group:g]\nprograms=p,q\n[group:h]\nprograms=p\n")
+	c := mustLoad(t,
+		daemon+program+
+
+			"process_name=%(program_name)s_%(process_num)d\n[program:q]\ncommand=y\n[group:g]\nprograms=p,q\n[group:h]\nprograms=p\n")
 	more, err := c.WithNumprocs("p", 3)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(more.Groups[0].Specs) != 4 || len(more.Groups[1].Specs) != 3 || len(c.Groups[0].Specs) != 2 {
-		t.Errorf("got %d and %d, the original has %d", len(more.Groups[0].Specs), len(more.Groups[1].Specs), len(c.Groups[0].Specs))
+		t.Errorf("got %d and %d, the original has %d", len(more.Groups[0].Specs), len(more.Groups[1].Specs),
+			len(c.Groups[0].Specs))
 	}
 	fewer, err := more.WithNumprocs("p", 1)
 	if err != nil || len(Diff(c, fewer).Changed) != 0 {
 		t.Errorf("back again differs in %v, %v", Diff(c, fewer), err)
 	}
 	var bad *Error
-	if _, err := c.WithNumprocs("q", 2); !errors.As(err, &bad) || !strings.HasPrefix(bad.Text(), "%(process_num) must be present within process_name when numprocs > 1 in section 'program:q'") {
+	if _, err := c.WithNumprocs("q", 2); !errors.As(err, &bad) ||
+		!strings.HasPrefix(bad.Text(),
+			"%(process_num) must be present within process_name when numprocs > 1 in section 'program:q'") {
 		t.Errorf("got %v", err)
 	}
 	if _, err := c.WithNumprocs("nope", 2); err == nil || errors.As(err, &bad) && bad == nil {
@@ -267,10 +360,22 @@ func TestConcurrentUse(t *testing.T) {
 func TestCtl(t *testing.T) {
 	t.Setenv("WHO", "joe")
 	const section = "[supervisorctl]\nserverurl=unix://%(here)s/../s.sock\nusername=%(ENV_WHO)s\npassword=a%%b\nprompt=mine\nhistory_file=~/.h\n"
-	dir := folder(t, map[string]string{conf: daemon + section, "ctl.conf": "[include]\nfiles=*\n" + section + "[program:x]\nnonsense=%(\n", "none.conf": "[supervisord]\n",
-		"bad.conf": "[supervisorctl]\nserverurl=%(nope)s\nprompt=%\n", "broken.conf": "x\n", "bare.conf": "[supervisorctl]\n"})
+	dir := folder(t, map[string]string{
+		conf:          daemon + section,
+		"ctl.conf":    "[include]\nfiles=*\n" + section + "[program:x]\nnonsense=%(\n",
+		"none.conf":   "[supervisord]\n",
+		"bad.conf":    "[supervisorctl]\nserverurl=%(nope)s\nprompt=%\n",
+		"broken.conf": "x\n",
+		"bare.conf":   "[supervisorctl]\n",
+	})
 	t.Setenv("HOME", dir)
-	want := &Ctl{ServerURL: "unix://" + filepath.Dir(dir) + "/s.sock", Username: "joe", Password: "a%b", Prompt: "mine", HistoryFile: dir + "/.h"}
+	want := &Ctl{
+		ServerURL:   "unix://" + filepath.Dir(dir) + "/s.sock",
+		Username:    "joe",
+		Password:    "a%b",
+		Prompt:      "mine",
+		HistoryFile: dir + "/.h",
+	}
 	c, err := Load(filepath.Join(dir, conf), Flags{})
 	if err != nil || !reflect.DeepEqual(c.Ctl, want) {
 		t.Errorf("got %+v, %v", c, err)
@@ -279,15 +384,22 @@ func TestCtl(t *testing.T) {
 		t.Errorf("got %+v, %v", got, err)
 	}
 	for _, path := range []string{"", dir + "/bare.conf"} {
-		if got, err := LoadCtl(path); err != nil || !reflect.DeepEqual(got, &Ctl{ServerURL: "http://localhost:9001", Prompt: "supervisor"}) {
+		if got, err := LoadCtl(path); err != nil || !reflect.DeepEqual(got, &Ctl{
+			ServerURL: "http://localhost:9001",
+			Prompt:    "supervisor",
+		}) {
 			t.Errorf("%q gives %+v, %v", path, got, err)
 		}
 	}
 	for text, want := range map[string]Ctl{
 		"[inet_http_server]\nport=9001\n": {ServerURL: "http://localhost:9001"},
 		"[inet_http_server]\nport=127.0.0.1:9001\nusername=joe\npassword=secret\n[unix_http_server]\nfile=/s.sock\n": {ServerURL: "unix:///s.sock"},
-		"[inet_http_server]\nport=127.0.0.1:9001\nusername=joe\npassword=secret\n":                                   {ServerURL: "http://127.0.0.1:9001", Username: "joe", Password: "secret"},
-		"[inet_http_server]\nport=127.0.0.1:9001\nusername=joe\npassword={SHA}0\n":                                   {ServerURL: "http://127.0.0.1:9001"},
+		"[inet_http_server]\nport=127.0.0.1:9001\nusername=joe\npassword=secret\n": {
+			ServerURL: "http://127.0.0.1:9001",
+			Username:  "joe",
+			Password:  "secret",
+		},
+		"[inet_http_server]\nport=127.0.0.1:9001\nusername=joe\npassword={SHA}0\n": {ServerURL: "http://127.0.0.1:9001"},
 	} {
 		want.Prompt = "supervisor"
 		got, err := LoadCtl(filepath.Join(folder(t, map[string]string{conf: text}), conf))
@@ -306,7 +418,8 @@ func TestCtl(t *testing.T) {
 		}
 	}
 	var bad *Error
-	if _, err := LoadCtl(dir + "/bad.conf"); !errors.As(err, &bad) || len(bad.Problems) != 2 || bad.Problems[1].Pos.Line != 3 {
+	if _, err := LoadCtl(dir + "/bad.conf"); !errors.As(err, &bad) || len(bad.Problems) != 2 ||
+		bad.Problems[1].Pos.Line != 3 {
 		t.Errorf("got %v", err)
 	}
 }
@@ -366,15 +479,34 @@ connectivity_check=false
 connectivity_targets=10.0.0.1:80
 connectivity_interval=30
 `)
-	want := Device{UUID: "0123456789abcdef0123456789abcdef", Name: "edge", Apps: map[string]int{"web": 1002, "api": 7},
-		DataDirs: map[string]string{"web": "/var/lib/web/data"}, DataRoot: "/var/lib", LockDir: c.Here + "/locks", Flock: true, LegacyLocks: true,
-		OverrideLock: true, Injection: Injection{InjectGroups: []string{"web", "api"}}, UpdatePollInterval: time.Minute, Allow: []string{"purge", "reboot"}, DryRun: true,
-		RebootCommand: []string{"systemctl", "re boot"}, LEDPath: "/sys/led", ConnectivityTargets: []string{"10.0.0.1:80"}, ConnectivityInterval: 30 * time.Second}
+	want := Device{
+		UUID:                 "0123456789abcdef0123456789abcdef",
+		Name:                 "edge",
+		Apps:                 map[string]int{"web": 1002, "api": 7},
+		DataDirs:             map[string]string{"web": "/var/lib/web/data"},
+		DataRoot:             "/var/lib",
+		LockDir:              c.Here + "/locks",
+		Flock:                true,
+		LegacyLocks:          true,
+		OverrideLock:         true,
+		Injection:            Injection{InjectGroups: []string{"web", "api"}},
+		UpdatePollInterval:   time.Minute,
+		Allow:                []string{"purge", "reboot"},
+		DryRun:               true,
+		RebootCommand:        []string{"systemctl", "re boot"},
+		LEDPath:              "/sys/led",
+		ConnectivityTargets:  []string{"10.0.0.1:80"},
+		ConnectivityInterval: 30 * time.Second,
+	}
 	if !reflect.DeepEqual(*c.Device, want) || len(c.Warnings) != 0 || !c.Rest[0].TrustLoopback {
 		t.Errorf("got %+v, warnings %v", *c.Device, c.Warnings)
 	}
 	c = mustLoad(t, daemon+"[rest]\napis=supvisors,device\nstate_dir=state\n[device]\ninject_env=true\n")
-	if want := (Device{Injection: Injection{InjectAll: true}, ConnectivityCheck: true, ConnectivityInterval: time.Minute}); !reflect.DeepEqual(*c.Device, want) {
+	if want := (Device{
+		Injection:            Injection{InjectAll: true},
+		ConnectivityCheck:    true,
+		ConnectivityInterval: time.Minute,
+	}); !reflect.DeepEqual(*c.Device, want) {
 		t.Errorf("got %+v", *c.Device)
 	}
 	if c.Rest[0].StateDir != c.Here+"/state" {
@@ -404,20 +536,45 @@ agreements=All
 require_signed=Config, rules
 allow_join=true
 `)
-	want := Agent{Organization: "Acme (test)", ServiceURLs: map[string]string{"web": "https://host:8443/services/web", "api": "speed"},
-		ServiceVersions: map[string]string{"web": "2.1.0"}, NodeGone404: true, QuiesceTimeout: 20 * time.Second, InputNames: []string{"PATH", "LD_PRELOAD"},
-		RestartOnInput: true, Injection: Injection{InjectGroups: []string{"web", "api"}}, AllAgreements: true, SignedRules: true, SignedConfig: true, AllowJoin: true}
-	if !reflect.DeepEqual(*c.Agent, want) || len(c.Warnings) != 0 || !c.Rest[0].TrustLoopback || !slices.Equal(c.Rest[0].APIs, []string{"agent"}) || c.Device != nil {
+	want := Agent{
+		Organization:    "Acme (test)",
+		ServiceURLs:     map[string]string{"web": "https://host:8443/services/web", "api": "speed"},
+		ServiceVersions: map[string]string{"web": "2.1.0"},
+		NodeGone404:     true,
+		QuiesceTimeout:  20 * time.Second,
+		InputNames:      []string{"PATH", "LD_PRELOAD"},
+		RestartOnInput:  true,
+		Injection:       Injection{InjectGroups: []string{"web", "api"}},
+		AllAgreements:   true,
+		SignedRules:     true,
+		SignedConfig:    true,
+		AllowJoin:       true,
+	}
+	if !reflect.DeepEqual(*c.Agent, want) || len(c.Warnings) != 0 || !c.Rest[0].TrustLoopback ||
+		!slices.Equal(c.Rest[0].APIs, []string{"agent"}) || c.Device != nil {
 		t.Errorf("got %+v, warnings %v", *c.Agent, c.Warnings)
 	}
-	c = mustLoad(t, daemon+"[rest]\n[rest:two]\nport=1\ninsecure=true\napis=device,agent\n[agent]\nrequire_signed=config\ninject_env=on\n")
-	if want := (Agent{Organization: "supvisors", AutoConfigure: true, QuiesceTimeout: 5 * time.Minute, Injection: Injection{InjectAll: true}, SignedConfig: true}); !reflect.DeepEqual(*c.Agent, want) {
+	c = mustLoad(t,
+		daemon+
+
+			"[rest]\n[rest:two]\nport=1\ninsecure=true\napis=device,agent\n[agent]\nrequire_signed=config\ninject_env=on\n")
+	if want := (Agent{
+		Organization:   "supvisors",
+		AutoConfigure:  true,
+		QuiesceTimeout: 5 * time.Minute,
+		Injection:      Injection{InjectAll: true},
+		SignedConfig:   true,
+	}); !reflect.DeepEqual(*c.Agent, want) {
 		t.Errorf("got %+v", *c.Agent)
 	}
 	if c.Device == nil {
 		t.Error("the device is left out")
 	}
-	if c := mustLoad(t, daemon+"[rest]\napis=agent\n"); !reflect.DeepEqual(*c.Agent, Agent{Organization: "supvisors", AutoConfigure: true, QuiesceTimeout: 5 * time.Minute}) {
+	if c := mustLoad(t, daemon+"[rest]\napis=agent\n"); !reflect.DeepEqual(*c.Agent, Agent{
+		Organization:   "supvisors",
+		AutoConfigure:  true,
+		QuiesceTimeout: 5 * time.Minute,
+	}) {
 		t.Errorf("got %+v", *c.Agent)
 	}
 	if c := mustLoad(t, daemon+"[rest]\napis=supvisors,device\n[agent]\nallow_join=true\n"); c.Agent != nil {

@@ -45,7 +45,10 @@ type source struct {
 
 // source returns what again needs.
 func (l *loader) source() *source {
-	return &source{loader{path: l.path, here: l.here, host: l.host, flags: l.flags, partly: l.partly, environ: l.environ}, l.doc.Pack()}
+	return &source{
+		loader: loader{path: l.path, here: l.here, host: l.host, flags: l.flags, partly: l.partly, environ: l.environ},
+		packed: l.doc.Pack(),
+	}
 }
 
 // again returns a loader that has not found anything yet.
@@ -59,8 +62,10 @@ func (s *source) again() *loader {
 // begin forgets what a former reading found.
 func (l *loader) begin() {
 	l.env = maps.Clone(l.environ)
-	l.problems, l.warnings = nil, nil
-	l.reported, l.warned = nil, map[Problem]bool{}
+	l.problems = nil
+	l.warnings = nil
+	l.reported = nil
+	l.warned = map[Problem]bool{}
 	l.known = map[string]bool{}
 	l.needy, l.listens = map[*process.Spec]*section{}, map[*process.Spec]*section{}
 }
@@ -141,7 +146,8 @@ func (s *section) expand(text, option string) (string, error) {
 
 // expanded returns the text of an option, expanded; ok is false when it is not given or wrong.
 func (s *section) expanded(key string) (v ini.Value, ok bool) {
-	if v, ok = s.lookup(key); !ok {
+	v, ok = s.lookup(key)
+	if !ok {
 		return v, false
 	}
 	if key == "cpu_max" && !strings.Contains(v.Text, "%(") { // 150% needs no second sign

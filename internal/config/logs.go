@@ -17,22 +17,35 @@ const autoLog = "AUTO"
 func (s *section) log(stream string, spec *process.LogSpec) []option {
 	key := stream + "_logfile"
 	return []option{
-		{name: key, value: autoLog, text: "a file, NONE, or AUTO for a file in childlogdir; several targets with commas, also syslog@udp:HOST:514",
-			field: part{func(text string) error { return s.setLogFiles(key, text, spec) }, func() any { return [...]any{spec.File, spec.Copies, spec.Servers} }}},
+		{
+			name:  key,
+			value: autoLog,
+			text:  "a file, NONE, or AUTO for a file in childlogdir; several targets with commas, also syslog@udp:HOST:514",
+			field: part{
+				write: func(text string) error { return s.setLogFiles(key, text, spec) },
+				read:  func() any { return [...]any{spec.File, spec.Copies, spec.Servers} },
+			},
+		},
 		row(key+"_backups", "10", "how many rotated logs are kept", &spec.Backups, ini.Int),
-		row(key+"_maxbytes", "50MB", "the size at which the log is rotated; Supervisor needs 0 for /dev/stdout", &spec.MaxBytes, func(text string) (int64, error) {
-			n, err := ini.ByteSize(text)
-			if err == nil && n == 0 && spec.File == autoLog {
-				s.warn(Problem{Pos: s.pos(), Section: s.name, Key: key,
-					Text: fmt.Sprintf("For [%s], AUTO logging used for %s without rollover, "+
-						"set maxbytes > 0 to avoid filling up filesystem unintentionally", s.name, key)})
-			}
-			return n, err
-		}),
-		row(stream+"_syslog", "false", "also write the output to syslog", &spec.Syslog, func(text string) (bool, error) {
-			also, err := ini.Bool(text)
-			return also || spec.Syslog, err
-		}),
+		row(key+"_maxbytes", "50MB", "the size at which the log is rotated; Supervisor needs 0 for /dev/stdout",
+			&spec.MaxBytes, func(text string) (int64, error) {
+				n, err := ini.ByteSize(text)
+				if err == nil && n == 0 && spec.File == autoLog {
+					s.warn(Problem{
+						Pos:     s.pos(),
+						Section: s.name,
+						Key:     key,
+						Text: fmt.Sprintf("For [%s], AUTO logging used for %s without rollover, "+
+							"set maxbytes > 0 to avoid filling up filesystem unintentionally", s.name, key),
+					})
+				}
+				return n, err
+			}),
+		row(stream+"_syslog", "false", "also write the output to syslog", &spec.Syslog,
+			func(text string) (bool, error) {
+				also, err := ini.Bool(text)
+				return also || spec.Syslog, err
+			}),
 	}
 }
 
@@ -59,7 +72,8 @@ func (s *section) setLogFiles(key, text string, spec *process.LogSpec) error {
 		return err
 	}
 	var files, servers []string
-	toSyslog, all := false, process.SplitLogTargets(text)
+	toSyslog := false
+	all := process.SplitLogTargets(text)
 	for _, target := range all {
 		server, err := process.ParseSyslogServer(target)
 		if err != nil {
@@ -78,7 +92,9 @@ func (s *section) setLogFiles(key, text string, spec *process.LogSpec) error {
 		case file == syslogFile:
 			toSyslog = true
 		case file == "":
-		case slices.ContainsFunc(files, func(other string) bool { return filepath.Clean(other) == filepath.Clean(file) }):
+		case slices.ContainsFunc(files, func(other string) bool {
+			return filepath.Clean(other) == filepath.Clean(file)
+		}):
 			return fmt.Errorf("%s is there twice", target)
 		default:
 			files = append(files, file)
@@ -89,9 +105,14 @@ func (s *section) setLogFiles(key, text string, spec *process.LogSpec) error {
 		s.warnAt(v.Pos, key, fmt.Sprintf("For [%s], %s=syslog but this is deprecated and will be removed.  "+
 			"Use %s_syslog=true to enable syslog instead.", s.in(key, v.Pos), key, strings.TrimSuffix(key, "_logfile")))
 	}
-	spec.File, spec.Copies, spec.Servers, spec.Syslog = "", nil, servers, toSyslog
+	spec.File = ""
+	spec.Copies = nil
+	spec.Servers = servers
+	spec.Syslog = toSyslog
 	// Log calls read the first file, and nothing can be read again from a stream such as /dev/stdout.
-	first := slices.IndexFunc(files, func(path string) bool { return !strings.HasPrefix(path, "/dev/") && !strings.HasPrefix(path, "/proc/") })
+	first := slices.IndexFunc(files, func(path string) bool {
+		return !strings.HasPrefix(path, "/dev/") && !strings.HasPrefix(path, "/proc/")
+	})
 	if len(files) > 0 {
 		spec.File = files[max(first, 0)]
 	}

@@ -12,12 +12,16 @@ import (
 func TestLogs(t *testing.T) {
 	t.Setenv("HOME", "/tmp")
 	for options, want := range map[string]process.LogSpec{
-		"log_format=\nlog_compress=\n":               {File: "AUTO"},
-		"log_format=JSON\nlog_compress=on\n":         {File: "AUTO", Format: process.FormatJSON, Compress: true},
-		"log_rotate_at=Daily\n":                      {File: "AUTO", RotateAt: "@daily"},
-		"log_rotate_at=@hourly\n":                    {File: "AUTO", RotateAt: "@hourly"},
-		"log_rotate_at=30 3 * * Mon\n":               {File: "AUTO", RotateAt: "30 3 * * mon"},
-		"log_mode=0640\nlog_owner=12:34\n":           {File: "AUTO", Mode: 0o640, Owner: &process.Owner{UID: 12, GID: 34}},
+		"log_format=\nlog_compress=\n":       {File: "AUTO"},
+		"log_format=JSON\nlog_compress=on\n": {File: "AUTO", Format: process.FormatJSON, Compress: true},
+		"log_rotate_at=Daily\n":              {File: "AUTO", RotateAt: "@daily"},
+		"log_rotate_at=@hourly\n":            {File: "AUTO", RotateAt: "@hourly"},
+		"log_rotate_at=30 3 * * Mon\n":       {File: "AUTO", RotateAt: "30 3 * * mon"},
+		"log_mode=0640\nlog_owner=12:34\n": {
+			File:  "AUTO",
+			Mode:  0o640,
+			Owner: &process.Owner{UID: 12, GID: 34},
+		},
 		"log_mode=600\nlog_owner=0\n":                {File: "AUTO", Mode: 0o600, Owner: &process.Owner{GID: -1}},
 		"stdout_logfile=/tmp/a,b , c\n":              {File: "/tmp/a,b , c"},
 		"stdout_logfile=/tmp/a,syslog.txt\n":         {File: "/tmp/a,syslog.txt"},
@@ -60,7 +64,8 @@ func TestLogProblems(t *testing.T) {
 	} {
 		key, _, _ := strings.Cut(option, "=")
 		_, _, err := loadText(t, daemon+program+option+"\n", Flags{})
-		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "program:p") || !strings.Contains(err.Error(), key) {
+		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "program:p") ||
+			!strings.Contains(err.Error(), key) {
 			t.Errorf("%s: %v", option, err)
 		}
 	}

@@ -110,7 +110,8 @@ func TestDefaultsOfManual(t *testing.T) {
 					return strings.Contains(strings.ToLower(cells[column]), strings.ToLower(standard))
 				}
 				if all := standards[m[1]]; all != nil && !slices.ContainsFunc(all, said) {
-					t.Errorf("%s has %q for %s, and the table %q", filepath.Base(page), strings.TrimSpace(cells[column]), m[1], all)
+					t.Errorf("%s has %q for %s, and the table %q", filepath.Base(page),
+						strings.TrimSpace(cells[column]), m[1], all)
 				}
 				found++
 			}

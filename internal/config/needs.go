@@ -45,7 +45,9 @@ func (l *loader) checkNeeds(groups []Group, wrong mistakes) {
 		}
 		for _, e := range graph.Needs(i) {
 			if job := n.specs[e.To]; e.Exited && job.StartSecs > 0 && job.Ready.Kind == process.NoCheck {
-				l.warn(n.problem(spec, e.Along, fmt.Sprintf("a start of %s that ends within startsecs=%d has failed: set startsecs=0 there", job.Program, job.StartSecs)))
+				l.warn(n.problem(spec, e.Along,
+					fmt.Sprintf("a start of %s that ends within startsecs=%d has failed: set startsecs=0 there",
+						job.Program, job.StartSecs)))
 			}
 		}
 	}
@@ -66,7 +68,8 @@ func (n *needsCheck) problem(spec *process.Spec, along bool, text string) Proble
 // unknown tells of a name that no process has. In a cluster another node may have it, and a group with mistakes or without processes has its names too.
 func (n *needsCheck) unknown(spec *process.Spec, need process.Need) {
 	if n.doc.Has(supvisorsSection) {
-		n.warn(n.problem(spec, need.Along, fmt.Sprintf("%s is not known here, so another node must have it", need.Name)))
+		n.warn(n.problem(spec, need.Along, fmt.Sprintf("%s is not known here, so another node must have it",
+			need.Name)))
 		return
 	}
 	name, _, _ := strings.Cut(need.Name, ":")
@@ -74,7 +77,8 @@ func (n *needsCheck) unknown(spec *process.Spec, need process.Need) {
 		n.empty[name] = n.isEmpty(name)
 	}
 	if !n.empty[name] {
-		n.wrong.add(spec.Group, n.problem(spec, need.Along, fmt.Sprintf("there is no program, process or group %s%s", need.Name, n.meant(need.Name))))
+		n.wrong.add(spec.Group, n.problem(spec, need.Along,
+			fmt.Sprintf("there is no program, process or group %s%s", need.Name, n.meant(need.Name))))
 	}
 }
 
@@ -106,7 +110,8 @@ func (n *needsCheck) cycles(graph *needs.Graph) {
 		if cycle == nil {
 			return
 		}
-		first, text := n.specs[cycle[0]], graph.Name(cycle[0])
+		first := n.specs[cycle[0]]
+		text := graph.Name(cycle[0])
 		for _, i := range append(cycle[1:], cycle[0]) {
 			text += " -> " + graph.Name(i)
 		}

@@ -30,8 +30,12 @@ type Limit struct {
 func Unfit(limits []Limit, names []string) (all []Problem) {
 	for _, l := range limits {
 		if !(pattern.List{strings.TrimPrefix(l.Value, "!")}).Has(names...) {
-			all = append(all, Problem{Pos: l.Pos, Section: l.Section, Key: ini.NodesKey,
-				Text: ini.Repr(l.Value) + " fits no node: use a nick, a pattern of nicks or a stereotype"})
+			all = append(all, Problem{
+				Pos:     l.Pos,
+				Section: l.Section,
+				Key:     ini.NodesKey,
+				Text:    ini.Repr(l.Value) + " fits no node: use a nick, a pattern of nicks or a stereotype",
+			})
 		}
 	}
 	return all
@@ -56,7 +60,8 @@ func (l *loader) fitToNode(files ini.Loader) (err error) {
 		return here
 	}
 	if limited {
-		if l.doc, err = files.Load(l.path, l.global()); err != nil {
+		l.doc, err = files.Load(l.path, l.global())
+		if err != nil {
 			return err
 		}
 	}
@@ -106,7 +111,7 @@ func (l *loader) limit(section string, nodes ini.Value) pattern.List {
 		l.fail(problemOf(err).at(nodes.Pos, section, ini.NodesKey))
 	}
 	for _, value := range values {
-		l.limits = append(l.limits, Limit{nodes.Pos, section, value})
+		l.limits = append(l.limits, Limit{Pos: nodes.Pos, Section: section, Value: value})
 	}
 	return values
 }

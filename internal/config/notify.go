@@ -28,7 +28,8 @@ const (
 )
 
 var notifyOccasions = []string{NotifyFatal, NotifyExited, NotifyFlapping, NotifyUnhealthy, NotifyRecovered,
-	NotifyNodeLost, NotifyRefused, NotifyJobFailed, NotifyConflict, NotifyProblem, NotifyRolloutFailed, NotifyRolloutDone}
+	NotifyNodeLost, NotifyRefused, NotifyJobFailed, NotifyConflict, NotifyProblem, NotifyRolloutFailed,
+	NotifyRolloutDone}
 
 // Notify is a recipient of notifications: a section [notify:name].
 type Notify struct {
@@ -46,10 +47,12 @@ func (n *Notify) options(*section) []option {
 			"the events; also exited, recovered, rollout_done, refused (a wrong login) and problem (any error of doctor)",
 			&n.When, oneOrMore(notifyOccasions)),
 		row("names", "web:*", "e.g. patterns of processes; without it, all processes count", &n.Names, parseNames),
-		row("command", `mail -s "%(host_node_name)s" ops@example.com`, "e.g. a command that gets the text on its standard input. Either command or url is needed",
+		row("command", `mail -s "%(host_node_name)s" ops@example.com`,
+			"e.g. a command that gets the text on its standard input. Either command or url is needed",
 			&n.Command, process.ParseCommand),
 		row("url", "https://example.com/hook", "e.g. an address that gets the text as JSON, by POST", &n.URL, httpURL),
-		row("gather", "10", "seconds for which further occasions are collected into one message", &n.Gather, process.ParseSeconds),
+		row("gather", "10", "seconds for which further occasions are collected into one message", &n.Gather,
+			process.ParseSeconds),
 	}
 }
 

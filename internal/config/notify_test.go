@@ -8,10 +8,24 @@ import (
 )
 
 func TestNotify(t *testing.T) {
-	got := mustLoad(t, daemon+"[notify:ops]\nwhen=Fatal, refused\nnames=web:*,db\nurl=https://h/x%%20y\ngather=300\n[notify:mail]\ncommand=mail -s \"a b\" x\n").Notify
-	want := []Notify{{Name: "ops", When: []string{"fatal", "refused"}, Names: []string{"web:*", "db"}, URL: "https://h/x%20y", Gather: 5 * time.Minute},
-		{Name: "mail", When: []string{"fatal", "flapping", "unhealthy", "node_lost", "job_failed", "conflict", "rollout_failed"},
-			Command: `mail -s "a b" x`, Gather: 10 * time.Second}}
+	got := mustLoad(t,
+		daemon+
+
+			"[notify:ops]\nwhen=Fatal, refused\nnames=web:*,db\nurl=https://h/x%%20y\ngather=300\n[notify:mail]\ncommand=mail -s \"a b\" x\n").Notify
+	want := []Notify{{
+		Name:   "ops",
+		When:   []string{"fatal", "refused"},
+		Names:  []string{"web:*", "db"},
+		URL:    "https://h/x%20y",
+		Gather: 5 * time.Minute,
+	},
+		{
+			Name: "mail",
+			When: []string{"fatal", "flapping", "unhealthy", "node_lost", "job_failed", "conflict",
+				"rollout_failed"},
+			Command: `mail -s "a b" x`,
+			Gather:  10 * time.Second,
+		}}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
@@ -20,10 +34,14 @@ func TestNotify(t *testing.T) {
 		t.Errorf("got %v, want an error that does not quote the address", err)
 	}
 	for text, want := range map[string]string{
-		"url=ftp://x": "is no address that begins with", "command=mail 'x": "No closing quotation", "when=always\nurl=http://h": "is not one of fatal,",
-		"": "one of command and url is needed", "url=http://h\ncommand=x": "one of command and url is needed",
+		"url=ftp://x":               "is no address that begins with",
+		"command=mail 'x":           "No closing quotation",
+		"when=always\nurl=http://h": "is not one of fatal,",
+		"":                          "one of command and url is needed",
+		"url=http://h\ncommand=x":   "one of command and url is needed",
 	} {
-		if _, _, err := loadText(t, daemon+"[notify:ops]\n"+text+"\n", Flags{}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, _, err := loadText(t, daemon+"[notify:ops]\n"+text+"\n", Flags{}); err == nil ||
+			!strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", text, err)
 		}
 	}

@@ -28,7 +28,7 @@ type field interface {
 
 // row returns an option that a parser reads into a variable.
 func row[T any](name, value, text string, at *T, parse func(string) (T, error)) option {
-	return option{name: name, value: value, text: text, field: variable[T]{at, parse}}
+	return option{name: name, value: value, text: text, field: variable[T]{at: at, parse: parse}}
 }
 
 type variable[T any] struct {
@@ -137,7 +137,8 @@ func (o *option) isIdle(table []option) bool {
 func (o *option) leaveOut() {
 	value := o.get()
 	given := reflect.ValueOf(value.Interface())
-	if o.reset(); o.standard() != "" && value.Equal(given) {
+	o.reset()
+	if o.standard() != "" && value.Equal(given) {
 		value.SetZero()
 	} else {
 		value.Set(given)

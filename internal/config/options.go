@@ -9,7 +9,8 @@ import (
 
 // Options returns the names of the options, sorted, in which a process differs that two configurations of a group have.
 func Options(old, new Group, name string) []string {
-	before, after := old.program(name), new.program(name)
+	before := old.program(name)
+	after := new.program(name)
 	names := []string{}
 	if before != nil && after != nil {
 		before.ignoreEffects(after)
@@ -59,7 +60,8 @@ func differing(old, new []option) (names []string) {
 			}
 		}
 		a, b := o.get(), new[i].get()
-		if empty := a.Kind() == reflect.Slice && a.Len()+b.Len() == 0; !empty && !reflect.DeepEqual(a.Interface(), b.Interface()) {
+		if empty := a.Kind() == reflect.Slice && a.Len()+b.Len() == 0; !empty &&
+			!reflect.DeepEqual(a.Interface(), b.Interface()) {
 			names = append(names, o.name)
 		}
 	}

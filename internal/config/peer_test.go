@@ -62,15 +62,39 @@ func values(t *testing.T, v *Supvisors, dir string) map[string]any {
 		group = []any{host, n}
 	}
 	sorted := func(names []string) []string { return append([]string{}, slices.Sorted(slices.Values(names))...) }
-	all := map[string]any{"software_name": v.SoftwareName, "software_icon": orNil(v.SoftwareIcon), "stereotypes": sorted(v.Stereotypes),
-		"multicast_group": group, "multicast_interface": orNil(v.MulticastInterface), "multicast_ttl": v.MulticastTTL, "rules_files": v.RulesFiles,
-		"css_files": v.CSSFiles, "event_link": v.EventLink.String(), "event_port": v.EventPort, "auto_fence": v.AutoFence, "synchro_options": synchro,
-		"synchro_timeout": v.SynchroTimeout.Seconds(), "inactivity_ticks": v.InactivityTicks, "core_identifiers": sorted(v.CoreIdentifiers),
-		"disabilities_file": orNil(v.DisabilitiesFile), "conciliation_strategy": v.Conciliation.String(), "starting_strategy": v.Starting.String(),
-		"supvisors_failure_strategy": v.FailureStrategy.String(), "host_stats_enabled": v.HostStats, "process_stats_enabled": v.ProcessStats,
-		"collecting_period": v.CollectingPeriod.Seconds(), "stats_periods": seconds, "stats_histo": v.StatsHisto, "stats_irix_mode": v.IrixMode,
-		"tail_limit": v.TailLimit, "tailf_limit": v.TailfLimit, "logfile": logfile, "logfile_maxbytes": v.Log.MaxBytes,
-		"logfile_backups": v.Log.Backups, "loglevel": pythonLevels[v.Log.Level]}
+	all := map[string]any{
+		"software_name":              v.SoftwareName,
+		"software_icon":              orNil(v.SoftwareIcon),
+		"stereotypes":                sorted(v.Stereotypes),
+		"multicast_group":            group,
+		"multicast_interface":        orNil(v.MulticastInterface),
+		"multicast_ttl":              v.MulticastTTL,
+		"rules_files":                v.RulesFiles,
+		"css_files":                  v.CSSFiles,
+		"event_link":                 v.EventLink.String(),
+		"event_port":                 v.EventPort,
+		"auto_fence":                 v.AutoFence,
+		"synchro_options":            synchro,
+		"synchro_timeout":            v.SynchroTimeout.Seconds(),
+		"inactivity_ticks":           v.InactivityTicks,
+		"core_identifiers":           sorted(v.CoreIdentifiers),
+		"disabilities_file":          orNil(v.DisabilitiesFile),
+		"conciliation_strategy":      v.Conciliation.String(),
+		"starting_strategy":          v.Starting.String(),
+		"supvisors_failure_strategy": v.FailureStrategy.String(),
+		"host_stats_enabled":         v.HostStats,
+		"process_stats_enabled":      v.ProcessStats,
+		"collecting_period":          v.CollectingPeriod.Seconds(),
+		"stats_periods":              seconds,
+		"stats_histo":                v.StatsHisto,
+		"stats_irix_mode":            v.IrixMode,
+		"tail_limit":                 v.TailLimit,
+		"tailf_limit":                v.TailfLimit,
+		"logfile":                    logfile,
+		"logfile_maxbytes":           v.Log.MaxBytes,
+		"logfile_backups":            v.Log.Backups,
+		"loglevel":                   pythonLevels[v.Log.Level],
+	}
 	text, err := json.Marshal(all)
 	if err != nil {
 		t.Fatal(err)
@@ -95,8 +119,16 @@ func orNil(s string) any {
 // readOptions has this package read what Supvisors has read, in a folder with the same files.
 func readOptions(t *testing.T, text string) reading {
 	t.Helper()
-	dir, err := filepath.EvalSymlinks(folder(t, map[string]string{"a.xml": "", "b.xml": "", "sub/c.xml": "", "icon.png": "", "icon2.png": "", "x.css": "",
-		"dir.d/keep": "", conf: "[supervisord]\n[inet_http_server]\nport=*:60000\n[rpcinterface:supvisors]\nsupervisor.rpcinterface_factory=fake:factory\n" + text}))
+	dir, err := filepath.EvalSymlinks(folder(t, map[string]string{
+		"a.xml":      "",
+		"b.xml":      "",
+		"sub/c.xml":  "",
+		"icon.png":   "",
+		"icon2.png":  "",
+		"x.css":      "",
+		"dir.d/keep": "",
+		conf:         "[supervisord]\n[inet_http_server]\nport=*:60000\n[rpcinterface:supvisors]\nsupervisor.rpcinterface_factory=fake:factory\n" + text,
+	}))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,20 +6,48 @@ var Plugins = []struct {
 	Instead  string
 	Commands map[string]string // of its shell, each with one of ours
 }{
-	{"serialrestart", "supervisorctl restart --rolling NAME... restarts one process after the other",
-		map[string]string{"serialrestart": "restart --rolling 'web*'"}},
-	{"mightyreload", "supervisorctl restart --rolling NAME... restarts one process after the other",
-		map[string]string{"mightyreload": "restart --rolling 'web*'"}},
-	{"wildcard", "all commands take patterns, as in supervisorctl stop 'web*'",
-		map[string]string{"mstart": "start 'web*'", "mstop": "stop 'web*'", "mrestart": "restart 'web*'"}},
-	{"match", "all commands take patterns, as in supervisorctl stop 'web*'", nil},
-	{"quick", "start and stop take several names and patterns, and wait only for these",
-		map[string]string{"quickstart": "start 'web*'", "quickstop": "stop 'web*'", "quickrestart": "restart 'web*'"}},
-	{"laforge", "supervisorctl signal sends any signal to programs", map[string]string{"kill": "signal TERM web"}},
-	{"multivisor", "multivisor can follow this node by its event listener; the dashboard at /ui/ shows all nodes of a cluster", nil},
-	{"twiddler", "change the files, then supervisorctl reread and update add and remove programs while others run", nil},
-	{"ordered", "depends_on starts a program when those that it needs are ready", nil},
-	{"dependent", "depends_on starts a program when those that it needs are ready", nil},
-	{"cluster", "[rpcinterface:supvisors] makes the node a member of a cluster", nil},
-	{"cache", "there is no replacement: scripts can use files or a database", nil},
+	{
+		Name:     "serialrestart",
+		Instead:  "supervisorctl restart --rolling NAME... restarts one process after the other",
+		Commands: map[string]string{"serialrestart": "restart --rolling 'web*'"},
+	},
+	{
+		Name:     "mightyreload",
+		Instead:  "supervisorctl restart --rolling NAME... restarts one process after the other",
+		Commands: map[string]string{"mightyreload": "restart --rolling 'web*'"},
+	},
+	{
+		Name:     "wildcard",
+		Instead:  "all commands take patterns, as in supervisorctl stop 'web*'",
+		Commands: map[string]string{"mstart": "start 'web*'", "mstop": "stop 'web*'", "mrestart": "restart 'web*'"},
+	},
+	{Name: "match", Instead: "all commands take patterns, as in supervisorctl stop 'web*'", Commands: nil},
+	{
+		Name:    "quick",
+		Instead: "start and stop take several names and patterns, and wait only for these",
+		Commands: map[string]string{
+			"quickstart":   "start 'web*'",
+			"quickstop":    "stop 'web*'",
+			"quickrestart": "restart 'web*'",
+		},
+	},
+	{
+		Name:     "laforge",
+		Instead:  "supervisorctl signal sends any signal to programs",
+		Commands: map[string]string{"kill": "signal TERM web"},
+	},
+	{
+		Name:     "multivisor",
+		Instead:  "multivisor can follow this node by its event listener; the dashboard at /ui/ shows all nodes of a cluster",
+		Commands: nil,
+	},
+	{
+		Name:     "twiddler",
+		Instead:  "change the files, then supervisorctl reread and update add and remove programs while others run",
+		Commands: nil,
+	},
+	{Name: "ordered", Instead: "depends_on starts a program when those that it needs are ready", Commands: nil},
+	{Name: "dependent", Instead: "depends_on starts a program when those that it needs are ready", Commands: nil},
+	{Name: "cluster", Instead: "[rpcinterface:supvisors] makes the node a member of a cluster", Commands: nil},
+	{Name: "cache", Instead: "there is no replacement: scripts can use files or a database", Commands: nil},
 }

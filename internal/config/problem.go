@@ -31,12 +31,14 @@ type Problem struct {
 func problemOf(err error) Problem {
 	p := Problem{Text: err.Error()}
 	if e, ok := errors.AsType[*ini.Error](err); ok {
-		p.Kind, p.Subject = e.Kind, e.Subject
+		p.Kind = e.Kind
+		p.Subject = e.Subject
 		if e.Brief != "" {
 			p.Brief = strings.Replace(p.Text, e.Text, e.Brief, 1) // Other errors may wrap e.
 		}
 	} else if e, ok := errors.AsType[*listener.PortSyntaxError](err); ok {
-		p.Kind, p.Subject = ini.KindBadInt, e.Port
+		p.Kind = ini.KindBadInt
+		p.Subject = e.Port
 	} else if _, ok := errors.AsType[*listener.AddressError](err); ok {
 		p.Kind = ini.KindBadAddress
 	} else if errors.Is(err, process.ErrNoClosingQuotation) {
@@ -47,7 +49,9 @@ func problemOf(err error) Problem {
 
 // at returns the problem with the given place.
 func (p Problem) at(pos ini.Position, section, key string) Problem {
-	p.Pos, p.Section, p.Key = pos, section, key
+	p.Pos = pos
+	p.Section = section
+	p.Key = key
 	return p
 }
 

@@ -31,26 +31,40 @@ func (p *programSpec) shared() []option {
 	return []option{
 		row("priority", "999", "lower numbers start first and stop last", &p.Priority, ini.Int),
 		row("autostart", "true", "start with the daemon", &p.Autostart, ini.Bool),
-		row("autorestart", "unexpected", "restart after an end: true, false, or unexpected, for statuses that exitcodes does not list", &p.Autorestart, parseAutorestart),
+		row("autorestart", "unexpected",
+			"restart after an end: true, false, or unexpected, for statuses that exitcodes does not list",
+			&p.Autorestart, parseAutorestart),
 		row("startsecs", "1", "seconds that the program must run to count as started", &p.StartSecs, ini.Int),
 		row("startretries", "3", "how many starts may fail before the program is FATAL", &p.StartRetries, ini.Int),
-		row("stopsignal", "TERM", "the signal that stops the program: TERM, HUP, INT, QUIT, KILL, USR1 or USR2", &p.StopSignal, ini.Signal),
+		row("stopsignal", "TERM", "the signal that stops the program: TERM, HUP, INT, QUIT, KILL, USR1 or USR2",
+			&p.StopSignal, ini.Signal),
 		row("stopwaitsecs", "10", "seconds between the stop signal and SIGKILL", &p.StopWaitSecs, ini.Int),
 		row("stopasgroup", "false", "send the stop signal to the whole process group", &p.StopAsGroup, ini.Bool),
-		row("killasgroup", "false", "send SIGKILL to the whole process group; always true with stopasgroup", &p.KillAsGroup, ini.Bool),
+		row("killasgroup", "false", "send SIGKILL to the whole process group; always true with stopasgroup",
+			&p.KillAsGroup, ini.Bool),
 		row("exitcodes", "0", "exit statuses that are no failure, separated by commas", &p.ExitCodes, ini.ExitCodes),
-		row("redirect_stderr", "false", "write standard error to the log of standard output", &p.RedirectStderr, ini.Bool),
+		row("redirect_stderr", "false", "write standard error to the log of standard output", &p.RedirectStderr,
+			ini.Bool),
 		row("numprocs", "1", "how many processes the program has", &p.count, parseNumprocs),
 		row("numprocs_start", "0", "the number of the first process", &p.from, ini.Int),
 		row("stdout_capture_maxbytes", "0", captured, &p.Stdout.CaptureBytes, ini.ByteSize),
 		row("stdout_events_enabled", "false", "send all output as events", &p.Stdout.EventsEnabled, ini.Bool),
 		row("stderr_capture_maxbytes", "0", captured, &p.Stderr.CaptureBytes, ini.ByteSize),
 		row("stderr_events_enabled", "false", "send all output as events", &p.Stderr.EventsEnabled, ini.Bool),
-		{name: "serverurl", value: "AUTO", text: "the value of SUPERVISOR_SERVER_URL; AUTO is the address of this daemon", field: part{p.setServerURL,
-			func() any { return [...]any{p.ServerURL, p.AutoServerURL} }}},
-		row("user", "nobody", "e.g. the user that runs the program, if the daemon is root", &p.UID, func(name string) (int, error) { p.User = name; return ini.UID(name) }),
+		{
+			name:  "serverurl",
+			value: "AUTO",
+			text:  "the value of SUPERVISOR_SERVER_URL; AUTO is the address of this daemon",
+			field: part{
+				write: p.setServerURL,
+				read:  func() any { return [...]any{p.ServerURL, p.AutoServerURL} },
+			},
+		},
+		row("user", "nobody", "e.g. the user that runs the program, if the daemon is root", &p.UID,
+			func(name string) (int, error) { p.User = name; return ini.UID(name) }),
 		row("umask", "022", "e.g. the umask of the program; without it, the umask of the daemon", &p.Umask, ini.Octal),
-		apart("process_name", "%(program_name)s", "the name of each process; with numprocs above 1 it must contain %(process_num)d", &p.Name),
+		apart("process_name", "%(program_name)s",
+			"the name of each process; with numprocs above 1 it must contain %(process_num)d", &p.Name),
 	}
 }
 
@@ -62,7 +76,8 @@ func (p *programSpec) each(s *section) []option {
 		apart("environment", `A="1",B="2"`, "e.g. variables for the program", &p.Environment),
 		row("directory", "/tmp", "e.g. the working directory of the program", &p.Directory, plain),
 	}, s.log("stdout", &p.Stdout), s.log("stderr", &p.Stderr), []option{
-		row("command", "/bin/cat", `e.g. needed; runs without a shell; a name without "/" is looked for in PATH`, &p.Command, plain),
+		row("command", "/bin/cat", `e.g. needed; runs without a shell; a name without "/" is looked for in PATH`,
+			&p.Command, plain),
 	})
 }
 
@@ -77,9 +92,12 @@ func (l *loader) specs(name, group string, env []process.EnvVar) []*process.Spec
 	before := len(l.problems)
 	r := l.programs()
 	r.programSpec, r.section = r.fresh, *s
-	r.Program, r.Group = short, group
+	r.Program = short
+	r.Group = group
 	if s.isScheduled() {
-		r.Autostart, r.Autorestart, r.StartSecs = false, process.RestartNever, 0
+		r.Autostart = false
+		r.Autorestart = process.RestartNever
+		r.StartSecs = 0
 	}
 	s.readGiven(r.shared)
 	all := r.programSpec
@@ -119,8 +137,10 @@ type programReader struct {
 func (l *loader) programs() *programReader {
 	if l.reader == nil {
 		r := &programReader{section: *blankSection()}
-		r.UID, r.Umask = -1, -1
-		r.shared, r.each, r.added = r.programSpec.shared(), r.programSpec.each(&r.section), r.programSpec.added(&r.section)
+		r.UID = -1
+		r.Umask = -1
+		r.shared, r.each, r.added = r.programSpec.shared(), r.programSpec.each(
+			&r.section), r.programSpec.added(&r.section)
 		for _, o := range slices.Concat(r.shared, r.each, r.added) {
 			o.reset()
 		}
@@ -139,7 +159,8 @@ func parseNumprocs(s string) (int, error) {
 
 func (p *programSpec) setServerURL(text string) error {
 	url := strings.TrimSpace(text)
-	if p.AutoServerURL = url == "" || strings.EqualFold(url, "auto"); p.AutoServerURL {
+	p.AutoServerURL = url == "" || strings.EqualFold(url, "auto")
+	if p.AutoServerURL {
 		text = ""
 	}
 	p.ServerURL = text
@@ -155,7 +176,8 @@ func (s *section) processName(p *programSpec) {
 	var err error
 	p.names, err = groupName(v.Text)
 	if err == nil && p.count > 1 && !strings.Contains(p.names, "%(process_num)") {
-		err = ini.Errorf(ini.KindMissingProcessNum, "%%(process_num) must be present within process_name when numprocs > 1")
+		err = ini.Errorf(ini.KindMissingProcessNum,
+			"%%(process_num) must be present within process_name when numprocs > 1")
 	}
 	if err != nil {
 		s.failWith(v.Pos, "process_name", err)
@@ -178,14 +200,17 @@ func (s *section) process(p *programReader, env []process.EnvVar) *process.Spec 
 			s.warnAt(at, "stderr_logfile", fmt.Sprintf("For [%s], redirect_stderr=true but stderr_logfile "+
 				"has also been set to a filename, the filename has been ignored", s.in("stderr_logfile", at)))
 		}
-		p.Stderr.File, p.Stderr.Copies = "", nil
+		p.Stderr.File = ""
+		p.Stderr.Copies = nil
 	}
 	if _, given := s.lookup("command"); !given {
-		s.failWith(s.pos(), "", ini.Errorf(ini.KindMissingCommand, "program section %s does not specify a command", s.name))
+		s.failWith(s.pos(), "", ini.Errorf(ini.KindMissingCommand, "program section %s does not specify a command",
+			s.name))
 	}
 	spec := s.beyond(p)
 	var err error
-	if spec.Name, err = s.expand(p.names, "process_name"); err != nil {
+	spec.Name, err = s.expand(p.names, "process_name")
+	if err != nil {
 		v, _ := s.lookup("process_name")
 		s.failWith(v.Pos, "process_name", err)
 	}

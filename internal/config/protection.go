@@ -11,15 +11,26 @@ import (
 func (p *programSpec) protection() []option {
 	o := &p.Protection
 	return []option{
-		row("protect", "false", "no_new_privileges, private_tmp if the daemon may mount, and writable with directory, state_directory, /tmp and /var/tmp", &o.Protect, ini.Bool),
-		row("no_new_privileges", "false", "setuid files give no rights to the program and its children", &o.NoNewPrivileges, ini.Bool),
-		row("capabilities", "net_bind_service", "e.g. the only Linux capabilities of the program, or none; the daemon must be root", &o.Capabilities, process.ParseCapabilities),
+		row("protect", "false",
+			"no_new_privileges, private_tmp if the daemon may mount, and writable with directory, state_directory, /tmp and /var/tmp", &o.Protect, ini.Bool),
+		row("no_new_privileges", "false", "setuid files give no rights to the program and its children",
+			&o.NoNewPrivileges, ini.Bool),
+		row("capabilities", "net_bind_service",
+			"e.g. the only Linux capabilities of the program, or none; the daemon must be root", &o.Capabilities,
+			process.ParseCapabilities),
 		row("groups", "tty", "e.g. more groups than those of user; the daemon must be root", &o.Groups, parseGroups),
-		row("writable", "/srv/data,-/srv/new", "e.g. the only files and folders that the program can write; one with a - before it may be missing", &o.Writable, process.ParsePaths),
-		row("readable", "/srv/web", "e.g. the only files and folders that it can open, beside writable, its command and the system", &o.Readable, process.ParsePaths),
-		row("private_tmp", "false", "give each run an empty /tmp and /var/tmp; the daemon must be root", &o.PrivateTmp, ini.Bool),
-		row("state_directory", "web", "e.g. a folder below /var/lib that belongs to user; STATE_DIRECTORY names it", &o.State, process.ParseFolderNames),
-		row("runtime_directory", "web", "e.g. the same below /run, removed after the run; RUNTIME_DIRECTORY names it", &o.Runtime, process.ParseFolderNames),
+		row("writable", "/srv/data,-/srv/new",
+			"e.g. the only files and folders that the program can write; one with a - before it may be missing",
+			&o.Writable, process.ParsePaths),
+		row("readable", "/srv/web",
+			"e.g. the only files and folders that it can open, beside writable, its command and the system",
+			&o.Readable, process.ParsePaths),
+		row("private_tmp", "false", "give each run an empty /tmp and /var/tmp; the daemon must be root", &o.PrivateTmp,
+			ini.Bool),
+		row("state_directory", "web", "e.g. a folder below /var/lib that belongs to user; STATE_DIRECTORY names it",
+			&o.State, process.ParseFolderNames),
+		row("runtime_directory", "web", "e.g. the same below /run, removed after the run; RUNTIME_DIRECTORY names it",
+			&o.Runtime, process.ParseFolderNames),
 	}
 }
 
@@ -39,9 +50,10 @@ func (s *section) warnOfProtect(p process.Protection) {
 	for _, o := range []struct {
 		key string
 		set bool
-	}{{"no_new_privileges", p.NoNewPrivileges}, {"private_tmp", p.PrivateTmp}} {
+	}{{key: "no_new_privileges", set: p.NoNewPrivileges}, {key: "private_tmp", set: p.PrivateTmp}} {
 		if v, given := s.lookup(o.key); given && !o.set {
-			s.warnAt(v.Pos, o.key, "it has no effect, because protect includes it: leave protect out, and set the options that you want")
+			s.warnAt(v.Pos, o.key,
+				"it has no effect, because protect includes it: leave protect out, and set the options that you want")
 		}
 	}
 }

@@ -27,18 +27,28 @@ type Release struct {
 func (r *Release) options(s *section) []option {
 	return []option{
 		row("path", "/srv/shop", "e.g. needed; the folder with releases/N/ and the link current", &r.Path, s.ownFile),
-		row("programs", "shop:*,worker", "e.g. patterns of the processes to restart; without it, the group of the same name", &r.Programs, someNames),
-		row("user", "www-data", "e.g. the user that owns the files and runs the commands; without it, the user of the daemon", &r.User, r.setUser),
-		row("prepare", "./bin/prepare", "e.g. a command that each node runs in the new folder", &r.Prepare, process.ParseCommand),
-		row("prepare_once", "./bin/migrate", "e.g. a command that runs after that, on the first node that has it; nothing undoes it", &r.PrepareOnce, process.ParseCommand),
+		row("programs", "shop:*,worker",
+			"e.g. patterns of the processes to restart; without it, the group of the same name", &r.Programs,
+			someNames),
+		row("user", "www-data",
+			"e.g. the user that owns the files and runs the commands; without it, the user of the daemon", &r.User,
+			r.setUser),
+		row("prepare", "./bin/prepare", "e.g. a command that each node runs in the new folder", &r.Prepare,
+			process.ParseCommand),
+		row("prepare_once", "./bin/migrate",
+			"e.g. a command that runs after that, on the first node that has it; nothing undoes it", &r.PrepareOnce,
+			process.ParseCommand),
 		row("prepare_timeout", "600", "seconds for each of the two commands", &r.PrepareTimeout, parseCount),
-		row("keep", "3", "releases that stay on the disk besides the one in use and the one it replaced", &r.Keep, between("keep", 0, 1000)),
-		row("maxbytes", "10GB", "the largest size of a release, packed or unpacked", &r.MaxBytes, atLeast(1<<10, ini.ByteSize)),
+		row("keep", "3", "releases that stay on the disk besides the one in use and the one it replaced", &r.Keep,
+			between("keep", 0, 1000)),
+		row("maxbytes", "10GB", "the largest size of a release, packed or unpacked", &r.MaxBytes,
+			atLeast(1<<10, ini.ByteSize)),
 	}
 }
 
 func (r *Release) setUser(user string) (_ string, err error) {
-	if r.UID, err = ini.UID(user); err == nil {
+	r.UID, err = ini.UID(user)
+	if err == nil {
 		r.GID, err = ini.GIDOf(r.UID)
 	}
 	return user, err
@@ -70,10 +80,12 @@ func (l *loader) releases(c *Config) (all []Release) {
 			s.warnAt(s.place("path"), "path", r.Path+" is no folder, so deploy will fail: make it")
 		}
 		if _, given := s.lookup("user"); !given && os.Geteuid() == 0 && c.Supervisord.UID <= 0 {
-			s.warnAt(s.pos(), "user", "a daemon that runs as root needs it: without it, root runs the commands of each release, and only admins may deploy")
+			s.warnAt(s.pos(), "user",
+				"a daemon that runs as root needs it: without it, root runs the commands of each release, and only admins may deploy")
 		}
 		if !c.restartsAny(r) {
-			s.warnAt(s.place("programs"), "programs", "no process fits "+cmp.Or(strings.Join(r.Programs, ","), r.Name+":*")+", so deploy restarts nothing")
+			s.warnAt(s.place("programs"), "programs",
+				"no process fits "+cmp.Or(strings.Join(r.Programs, ","), r.Name+":*")+", so deploy restarts nothing")
 		}
 		owners[r.Path] = section
 		all = append(all, r)

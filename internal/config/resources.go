@@ -18,7 +18,8 @@ func parseLimit(text string) (l process.Limit, err error) {
 		return uint64(n), err
 	}
 	soft, hard, two := strings.Cut(text, ":")
-	if l.Soft, err = one(soft); err == nil && two {
+	l.Soft, err = one(soft)
+	if err == nil && two {
 		l.Hard, err = one(hard)
 	} else {
 		l.Hard = l.Soft

@@ -46,7 +46,8 @@ func TestResources(t *testing.T) {
 	} {
 		t.Run(options, func(t *testing.T) {
 			cfg := mustLoad(t, daemon+program+options+"\n")
-			if got := only(t, cfg); !reflect.DeepEqual(got.Limits, want.Limits) || !reflect.DeepEqual(got.Resources, want.Resources) {
+			if got := only(t, cfg); !reflect.DeepEqual(got.Limits, want.Limits) ||
+				!reflect.DeepEqual(got.Resources, want.Resources) {
 				t.Errorf("got  %+v %+v\nwant %+v %+v", got.Limits, got.Resources, want.Limits, want.Resources)
 			}
 		})

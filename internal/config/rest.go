@@ -70,9 +70,13 @@ func (l *loader) oneStateDir(all []Rest, dir string) {
 		if r.StateDir != "" && r.StateDir != counts.StateDir {
 			name := r.Server.Section
 			v, _ := l.doc.Lookup(name, "state_dir")
-			l.warn(Problem{Pos: v.Pos, Section: name, Key: "state_dir",
+			l.warn(Problem{
+				Pos:     v.Pos,
+				Section: name,
+				Key:     "state_dir",
 				Text: fmt.Sprintf("%s is ignored: a node has one state_dir, and the one of [%s] is %s", r.StateDir,
-					counts.Server.Section, counts.StateDir)})
+					counts.Server.Section, counts.StateDir),
+			})
 		}
 	}
 }
@@ -80,24 +84,38 @@ func (l *loader) oneStateDir(all []Rest, dir string) {
 // options returns the options of a [rest] section beside those of its login.
 func (r *Rest) options(s *section) []option {
 	return slices.Concat([]option{
-		{name: "port", value: defaultRest, text: "host:port, or the path of a Unix socket", field: part{func(text string) (err error) {
-			if strings.HasPrefix(text, "/") || strings.HasPrefix(text, "~") {
-				r.Server.Host, r.Server.Port = "", 0
-				r.Socket, err = s.ownFile(text)
-				return err
-			}
-			return r.Server.setAddress(text)
-		}, func() any { return r.Server.Port }}},
+		{
+			name:  "port",
+			value: defaultRest,
+			text:  "host:port, or the path of a Unix socket",
+			field: part{
+				write: func(text string) (err error) {
+					if strings.HasPrefix(text, "/") || strings.HasPrefix(text, "~") {
+						r.Server.Host = ""
+						r.Server.Port = 0
+						r.Socket, err = s.ownFile(text)
+						return err
+					}
+					return r.Server.setAddress(text)
+				},
+				read: func() any { return r.Server.Port },
+			},
+		},
 	}, r.Server.protection(s), []option{
 		row("insecure", "false", "let other machines use the port without a login", &r.insecure, ini.Bool),
-		row("apis", "supvisors", "the interfaces that the port serves: supvisors, device and agent", &r.APIs, oneOrMore(restAPIs)),
+		row("apis", "supvisors", "the interfaces that the port serves: supvisors, device and agent", &r.APIs,
+			oneOrMore(restAPIs)),
 		row("prefix", "/api", "e.g. the prefix of all paths, for a proxy", &r.Prefix, parsePrefix),
-		row("fault_status", "compat", "compat, or rich, which answers faults with specific HTTP statuses", &r.Rich, either("compat", "rich")),
-		row("cors_origins", "https://ops.example.com", "e.g. sites whose web pages can call the port", &r.Origins, parseOrigins),
+		row("fault_status", "compat", "compat, or rich, which answers faults with specific HTTP statuses", &r.Rich,
+			either("compat", "rich")),
+		row("cors_origins", "https://ops.example.com", "e.g. sites whose web pages can call the port", &r.Origins,
+			parseOrigins),
 		row("metrics", "false", "also serve /metrics", &r.Metrics, ini.Bool),
-		row("trust_loopback", "false", "e.g. root and the user of the daemon need no key for device and agent; true by default for a local port without a login",
+		row("trust_loopback", "false",
+			"e.g. root and the user of the daemon need no key for device and agent; true by default for a local port without a login",
 			&r.TrustLoopback, ini.Bool),
-		row("state_dir", "/var/lib/supvisors", "e.g. as in [supervisord], which is the better place", &r.StateDir, s.ownFile),
+		row("state_dir", "/var/lib/supvisors", "e.g. as in [supervisord], which is the better place", &r.StateDir,
+			s.ownFile),
 	})
 }
 
@@ -111,10 +129,13 @@ func (l *loader) restServer(name string, inet []InetServer) Rest {
 		r.Server.Login = inet[0].Login
 	}
 	open := r.Socket == "" && r.Server.Username == ""
-	if r.Guarded = open && !r.insecure && !isLoopback(r.Server.Host); r.Guarded && len(l.named("user:")) == 0 {
-		s.failAt(s.place("port"), "port", "others than this machine can reach it, so it needs a username and a password, or insecure=true")
+	r.Guarded = open && !r.insecure && !isLoopback(r.Server.Host)
+	if r.Guarded && len(l.named("user:")) == 0 {
+		s.failAt(s.place("port"), "port",
+			"others than this machine can reach it, so it needs a username and a password, or insecure=true")
 	}
-	if _, r.TrustAsked = s.lookup("trust_loopback"); !r.TrustAsked {
+	_, r.TrustAsked = s.lookup("trust_loopback")
+	if !r.TrustAsked {
 		r.TrustLoopback = open && isLoopback(r.Server.Host)
 	}
 	return r

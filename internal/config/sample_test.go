@@ -26,13 +26,15 @@ func sampleWith(wanted func(line string) bool) string {
 }
 
 // ofThisHost matches the warnings about a release that this host does not have.
-var ofThisHost = regexp.MustCompile(`\[release:shop\] (path: .* is no folder|user: a daemon that runs as root|programs: no process fits)`)
+var ofThisHost = regexp.MustCompile(
+	`\[release:shop\] (path: .* is no folder|user: a daemon that runs as root|programs: no process fits)`)
 
 // loadSample reads a sample in a directory with the files that it names.
 func loadSample(t *testing.T, dir, text string) *Config {
 	t.Helper()
 	for _, name := range []string{"rules/r.xml", "conf.d/a.conf", "plant.png", "plant.css"} {
-		if err := errors.Join(os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o700), os.WriteFile(filepath.Join(dir, name), nil, 0o600)); err != nil {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o700),
+			os.WriteFile(filepath.Join(dir, name), nil, 0o600)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -67,7 +69,9 @@ func TestSampleDefaults(t *testing.T) {
 	needed := func(line string) bool { return others.MatchString(line) }
 	dir := t.TempDir()
 	bare := loadSample(t, dir, sampleWith(needed))
-	full := loadSample(t, dir, sampleWith(func(line string) bool { return needed(line) || !strings.Contains(line, "; e.g.") }))
+	full := loadSample(t, dir, sampleWith(func(line string) bool {
+		return needed(line) || !strings.Contains(line, "; e.g.")
+	}))
 	for i, of := 0, reflect.TypeFor[Config](); i < of.NumField(); i++ {
 		if !of.Field(i).IsExported() {
 			continue

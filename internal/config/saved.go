@@ -9,7 +9,9 @@ type Saved struct {
 }
 
 // Save writes a configuration down that was read.
-func (c *Config) Save() Saved { return Saved{c.source.packed, c.source.loader.partly} }
+func (c *Config) Save() Saved {
+	return Saved{Document: c.source.packed, Partly: c.source.loader.partly}
+}
 
 // Restore reads a saved configuration by the rules of this release. path and flags are those by which it was read.
 func Restore(s Saved, path string, flags Flags) (*Config, error) {

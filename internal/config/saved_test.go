@@ -42,7 +42,9 @@ func TestSave(t *testing.T) {
 	if c := Diff(read, restored); len(c.Added)+len(c.Changed)+len(c.Removed) > 0 {
 		t.Errorf("differs: %+v", c)
 	}
-	if !reflect.DeepEqual(read.Groups, restored.Groups) || !reflect.DeepEqual(read.Supervisord, restored.Supervisord) || !reflect.DeepEqual(read.Included, restored.Included) {
+	if !reflect.DeepEqual(read.Groups, restored.Groups) ||
+		!reflect.DeepEqual(read.Supervisord, restored.Supervisord) ||
+		!reflect.DeepEqual(read.Included, restored.Included) {
 		t.Errorf("got\n%+v\nwant\n%+v", restored, read)
 	}
 	if more, err := restored.WithNumprocs("a", 3); err != nil || len(more.Groups) != 3 {

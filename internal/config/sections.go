@@ -17,20 +17,39 @@ func (l *loader) unknown() {
 		}
 		switch known := l.known[name]; {
 		case (strings.HasPrefix(name, "rpcinterface:") || strings.HasPrefix(name, "ctlplugin:")) && !known:
-			l.warn(Problem{Pos: l.doc.Header(name), Section: name, Kind: ini.KindUnknownExtension,
-				Text: "this extension is not known and ignored"})
+			l.warn(Problem{
+				Pos:     l.doc.Header(name),
+				Section: name,
+				Kind:    ini.KindUnknownExtension,
+				Text:    "this extension is not known and ignored",
+			})
 			continue
 		case (name == "device" || name == "agent") && !known:
-			l.warn(Problem{Pos: l.doc.Header(name), Section: name, Text: "no [rest] section has " + name + " in its apis: the section has no effect"})
+			l.warn(Problem{
+				Pos:     l.doc.Header(name),
+				Section: name,
+				Text:    "no [rest] section has " + name + " in its apis: the section has no effect",
+			})
 			continue
 		case !known:
-			l.warn(Problem{Pos: l.doc.Header(name), Section: name, Kind: ini.KindUnknownSection, Text: "unknown section"})
+			l.warn(Problem{
+				Pos:     l.doc.Header(name),
+				Section: name,
+				Kind:    ini.KindUnknownSection,
+				Text:    "unknown section",
+			})
 			continue
 		}
 		for _, key := range l.doc.Keys(name) {
 			v, _ := l.doc.Lookup(name, key)
 			if !IsOption(name, key) && !fromDefault(l.doc, key, v.Pos) {
-				l.warn(Problem{Pos: v.Pos, Section: name, Key: key, Kind: ini.KindUnknownOption, Text: "unknown option"})
+				l.warn(Problem{
+					Pos:     v.Pos,
+					Section: name,
+					Key:     key,
+					Kind:    ini.KindUnknownOption,
+					Text:    "unknown option",
+				})
 			}
 		}
 	}

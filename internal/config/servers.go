@@ -27,9 +27,16 @@ func (l *loader) servers() (inet []InetServer, unix []UnixServer) {
 // options returns the options of an [inet_http_server] in the order in which Supervisor reads them, those of its login before.
 func (i *InetServer) options(s *section) []option {
 	return append([]option{
-		{name: "port", value: "127.0.0.1:9001", text: "e.g. needed; host:port, or *:port for all addresses", field: part{i.setAddress, func() any { return i.Port }}},
+		{
+			name:  "port",
+			value: "127.0.0.1:9001",
+			text:  "e.g. needed; host:port, or *:port for all addresses",
+			field: part{write: i.setAddress, read: func() any { return i.Port }},
+		},
 		row("plain_http", "false", "with cluster_identity, other hosts need no TLS", &i.PlainHTTP, ini.Bool),
-		row("legacy_get_actions", "confirm", "what a link such as ?action=stop does: confirm asks the user first, allow acts, deny refuses", &i.GetActions, parseGetActions),
+		row("legacy_get_actions", "confirm",
+			"what a link such as ?action=stop does: confirm asks the user first, allow acts, deny refuses",
+			&i.GetActions, parseGetActions),
 	}, i.protection(s)...)
 }
 
@@ -39,7 +46,8 @@ func (i *InetServer) protection(s *section) []option {
 		row("certfile", "tls/node.crt", "e.g. the certificate; the port then uses TLS", &i.CertFile, s.ownFile),
 		row("keyfile", "tls/node.key", "e.g. the private key of the certificate", &i.KeyFile, s.ownFile),
 		row("ca_certs", "tls/ca.crt", "e.g. clients need a certificate of this authority", &i.CACerts, s.ownFile),
-		row("allowed_hosts", "*.example.com", "e.g. further names by which browsers can call a port without a login", &i.AllowedHosts, allowedHosts),
+		row("allowed_hosts", "*.example.com", "e.g. further names by which browsers can call a port without a login",
+			&i.AllowedHosts, allowedHosts),
 	}
 }
 
@@ -74,26 +82,40 @@ func (l *loader) plainHTTP(c *Config) {
 	for _, i := range c.Inet {
 		if i.PlainHTTP && (c.Supvisors == nil || !c.Supvisors.Identity) {
 			value, _ := l.doc.Lookup(i.Section, "plain_http")
-			l.warn(Problem{Pos: value.Pos, Section: i.Section, Key: "plain_http",
-				Text: "it changes nothing without cluster_identity in [rpcinterface:supvisors]"})
+			l.warn(Problem{
+				Pos:     value.Pos,
+				Section: i.Section,
+				Key:     "plain_http",
+				Text:    "it changes nothing without cluster_identity in [rpcinterface:supvisors]",
+			})
 		}
 	}
 }
 
 // options returns the options of a [unix_http_server] that Supervisor reads before those of its login.
 func (u *UnixServer) options(*section) []option {
-	return []option{row("file", "/tmp/supervisor.sock", "e.g. needed; the socket that supervisorctl uses", &u.File, func(path string) (string, error) {
-		return ini.Normalize(strings.TrimSpace(path))
-	})}
+	return []option{row("file", "/tmp/supervisor.sock", "e.g. needed; the socket that supervisorctl uses", &u.File,
+		func(path string) (string, error) {
+			return ini.Normalize(strings.TrimSpace(path))
+		})}
 }
 
 func (u *UnixServer) permissions(*section) []option {
 	return []option{
-		{name: "chown", value: "nobody", text: "e.g. the owner of the socket, user or user:group; without it, the user of the daemon", field: part{func(text string) error {
-			owner, err := parseOwner("sockchown")(text)
-			u.UID, u.GID = owner.UID, owner.GID
-			return err
-		}, func() any { return [...]int{u.UID, u.GID} }}},
+		{
+			name:  "chown",
+			value: "nobody",
+			text:  "e.g. the owner of the socket, user or user:group; without it, the user of the daemon",
+			field: part{
+				write: func(text string) error {
+					owner, err := parseOwner("sockchown")(text)
+					u.UID = owner.UID
+					u.GID = owner.GID
+					return err
+				},
+				read: func() any { return [...]int{u.UID, u.GID} },
+			},
+		},
 		row("chmod", "0700", "the permissions of the socket", &u.Mode, parseMode("chmod")),
 	}
 }
@@ -113,10 +135,14 @@ func (l *loader) unixServer(name string) UnixServer {
 // options returns the options for the users of a server.
 func (l *Login) options(*section) []option {
 	return []option{
-		row("username", "ops", "e.g. the login for all calls; without it, [rest] has the login of [inet_http_server], and the others have none", &l.Username, plain),
-		row("password", "secret", "e.g. in clear text, or {SHA} and the SHA-1 in hexadecimal digits", &l.Password, secret.Parse),
-		row("read_only_username", "guest", "e.g. a second login, which can read everything and change nothing", &l.ReadOnlyUsername, plain),
-		row("read_only_password", "guest", "e.g. the password of read_only_username", &l.ReadOnlyPassword, secret.Parse),
+		row("username", "ops",
+			"e.g. the login for all calls; without it, [rest] has the login of [inet_http_server], and the others have none", &l.Username, plain),
+		row("password", "secret", "e.g. in clear text, or {SHA} and the SHA-1 in hexadecimal digits", &l.Password,
+			secret.Parse),
+		row("read_only_username", "guest", "e.g. a second login, which can read everything and change nothing",
+			&l.ReadOnlyUsername, plain),
+		row("read_only_password", "guest", "e.g. the password of read_only_username", &l.ReadOnlyPassword,
+			secret.Parse),
 	}
 }
 
@@ -133,7 +159,8 @@ func (s *section) login(l *Login) {
 	switch {
 	case l.ReadOnlyUsername == "":
 	case l.Username == "":
-		s.fail(fmt.Sprintf("section [%s] has a read_only_username, but without a username everybody may do everything", s.name))
+		s.fail(fmt.Sprintf("section [%s] has a read_only_username, but without a username everybody may do everything",
+			s.name))
 	case l.ReadOnlyUsername == l.Username:
 		s.fail(fmt.Sprintf("section [%s] has the same username and read_only_username", s.name))
 	}

@@ -54,7 +54,12 @@ func (d *DNS) options(*section) []option {
 		return err
 	}
 	return []option{
-		{name: "port", value: "127.0.0.1:8600", text: "host:port for UDP and TCP, or *:port for all addresses", field: part{setAddress, func() any { return d.Port }}},
+		{
+			name:  "port",
+			value: "127.0.0.1:8600",
+			text:  "host:port for UDP and TCP, or *:port for all addresses",
+			field: part{write: setAddress, read: func() any { return d.Port }},
+		},
 		row("domain", "service.supvisors", "the service web is web.DOMAIN", &d.Domain, parseDomain),
 		row("ttl", "0", "seconds for which a resolver may keep an answer", &d.TTL, parseTTL),
 	}
@@ -86,8 +91,10 @@ const maxDomain = 120
 func parseDomain(text string) (string, error) {
 	domain := strings.ToLower(strings.Trim(text, "."))
 	for label := range strings.SplitSeq(domain, ".") {
-		if label == "" || len(label) > 63 || len(domain) > maxDomain || strings.Trim(label, "abcdefghijklmnopqrstuvwxyz0123456789-") != "" {
-			return "", fmt.Errorf("%s is no domain: use at most %d letters, digits, hyphens and dots", ini.Repr(text), maxDomain)
+		if label == "" || len(label) > 63 || len(domain) > maxDomain ||
+			strings.Trim(label, "abcdefghijklmnopqrstuvwxyz0123456789-") != "" {
+			return "", fmt.Errorf("%s is no domain: use at most %d letters, digits, hyphens and dots", ini.Repr(text),
+				maxDomain)
 		}
 	}
 	return domain, nil
@@ -103,9 +110,12 @@ type Template struct {
 
 func (t *Template) options(s *section) []option {
 	return []option{
-		row("source", "upstreams.tmpl", "e.g. needed; the template, in the language of Go's text/template", &t.Source, s.ownFile),
+		row("source", "upstreams.tmpl", "e.g. needed; the template, in the language of Go's text/template", &t.Source,
+			s.ownFile),
 		row("target", "/etc/nginx/conf.d/upstreams.conf", "e.g. needed; the file to write", &t.Target, s.ownFile),
-		row("check", "/usr/sbin/nginx -t", "e.g. a command that judges the new file; if it fails, the former file comes back", &t.Check, process.ParseCommand),
+		row("check", "/usr/sbin/nginx -t",
+			"e.g. a command that judges the new file; if it fails, the former file comes back", &t.Check,
+			process.ParseCommand),
 	}
 }
 
@@ -114,7 +124,8 @@ func (l *loader) templates() (all []Template) {
 	for _, section := range l.named("template:") {
 		s := l.section(section)
 		t := Template{Name: sectionName(section), Pos: s.pos()}
-		switch s.read(t.options(s)); {
+		s.read(t.options(s))
+		switch {
 		case t.Source == "" || t.Target == "":
 			s.fail("source and target are needed in " + section)
 		case t.Source == t.Target:

@@ -32,7 +32,8 @@ func CheckSet(files map[string][]byte) error {
 	size, configures := 0, false
 	for name, data := range files {
 		if !IsSetFile(name) {
-			return fmt.Errorf("%s cannot be in a set, which has files named *.conf, *.ini, *.xml and *.tmpl", ini.Repr(name))
+			return fmt.Errorf("%s cannot be in a set, which has files named *.conf, *.ini, *.xml and *.tmpl",
+				ini.Repr(name))
 		}
 		size, configures = size+len(data), configures || filepath.Ext(name) != TemplateEnding
 	}
@@ -56,8 +57,11 @@ func CheckName(name string) error {
 
 // IsSetFile reports whether a file of that name belongs to a set.
 func IsSetFile(name string) bool {
-	return slices.Contains([]string{ConfEnding, IniEnding, RulesEnding, TemplateEnding}, filepath.Ext(name)) && name[0] != '.' &&
-		utf8.ValidString(name) && !strings.ContainsFunc(name, func(r rune) bool { return r == '/' || unicode.IsControl(r) })
+	return slices.Contains([]string{ConfEnding, IniEnding, RulesEnding, TemplateEnding}, filepath.Ext(name)) &&
+		name[0] != '.' &&
+		utf8.ValidString(name) && !strings.ContainsFunc(name, func(r rune) bool {
+		return r == '/' || unicode.IsControl(r)
+	})
 }
 
 // Set is a folder of files that supervisorctl apply has brought.
@@ -115,7 +119,13 @@ func (l *loader) addSet(set Set, admits ini.Filter) error {
 	}
 	for _, key := range doc.Keys(ProgramDefault) {
 		if v, _ := doc.Lookup(ProgramDefault, key); !IsOption(ProgramDefault, key) {
-			l.warn(Problem{Pos: v.Pos, Section: ProgramDefault, Key: key, Kind: ini.KindUnknownOption, Text: "unknown option"})
+			l.warn(Problem{
+				Pos:     v.Pos,
+				Section: ProgramDefault,
+				Key:     key,
+				Kind:    ini.KindUnknownOption,
+				Text:    "unknown option",
+			})
 		}
 	}
 	l.doc.Replaced = append(l.doc.Replaced, doc.Replaced...)

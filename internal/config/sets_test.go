@@ -64,12 +64,23 @@ func TestMistakesInSets(t *testing.T) {
 		{main: "[DEFAULT]\numask=077\n", want: "sets/main/a.conf:1: [DEFAULT]" + refused},
 		{main: "[user:ann]\npassword=x\nnodes=other\n", want: "sets/main/a.conf:1: [user:ann]" + refused},
 		{own: web, main: web, want: "sets/main/a.conf:1: [program:web]: supervisord.conf:3 has this section too"},
-		{main: "\n" + web, shop: web, want: "sets/shop/a.conf:1: [program:web]: sets/main/a.conf:2 has this section too"},
+		{
+			main: "\n" + web,
+			shop: web,
+			want: "sets/shop/a.conf:1: [program:web]: sets/main/a.conf:2 has this section too",
+		},
 		{main: web + "nodes=,\n", want: "sets/main/a.conf:3: [program:web] nodes: it names no node"},
 		{main: "[program-default]\nstartsecs=soon\n" + web, want: "sets/main/a.conf:2: "},
-		{main: "[program-default]\nstartsec=1\n" + web, want: "sets/main/a.conf:2: [program-default] startsec: unknown option"},
+		{
+			main: "[program-default]\nstartsec=1\n" + web,
+			want: "sets/main/a.conf:2: [program-default] startsec: unknown option",
+		},
 	} {
-		_, got := loadAt(t, "n1", map[string]string{conf: takesSets + tt.own, "sets/main/a.conf": tt.main, "sets/shop/a.conf": tt.shop})
+		_, got := loadAt(t, "n1", map[string]string{
+			conf:               takesSets + tt.own,
+			"sets/main/a.conf": tt.main,
+			"sets/shop/a.conf": tt.shop,
+		})
 		if len(got) != 1 || !strings.HasPrefix(got[0], tt.want) {
 			t.Errorf("got %q, want %q", got, tt.want)
 		}
@@ -77,13 +88,17 @@ func TestMistakesInSets(t *testing.T) {
 }
 
 func TestSetsNeedFleet(t *testing.T) {
-	same(t, "programs", commandsAt(t, "n1", map[string]string{conf: "[supervisord]\nfleet=false\n", "sets/main/a.conf": program}), nil)
+	same(t, "programs", commandsAt(t, "n1", map[string]string{
+		conf:               "[supervisord]\nfleet=false\n",
+		"sets/main/a.conf": program,
+	}), nil)
 }
 
 // TestDefaultsOfSet: the defaults of a node reach all programs, those of a set only its own.
 func TestDefaultsOfSet(t *testing.T) {
 	c, remarks := loadAt(t, "n1", map[string]string{
-		conf:                      takesSets + "[program-default]\nstartsecs=2\nenvironment=A=node,B=node\n[program:own]\ncommand=x\n",
+		conf: takesSets +
+			"[program-default]\nstartsecs=2\nenvironment=A=node,B=node\n[program:own]\ncommand=x\n",
 		"sets/main/defaults.conf": "[program-default]\nstartsecs=3\nenvironment=B=set,C=set,\n",
 		"sets/main/a.conf":        "[program:plain]\ncommand=x\n[program:special]\ncommand=x\nstartsecs=4\nenvironment=C=program\n",
 		"sets/shop/a.conf":        "[program:shop]\ncommand=x\n",
@@ -95,18 +110,29 @@ func TestDefaultsOfSet(t *testing.T) {
 	for _, g := range c.Groups {
 		got = append(got, fmt.Sprintf("%s %d %v", g.Name, g.Specs[0].StartSecs, revealed(g.Specs[0].Environment)))
 	}
-	same(t, "programs", got, []string{"own 2 [{A node} {B node}]", "plain 3 [{A node} {B set} {C set}]", "shop 2 [{A node} {B node}]",
+	same(t, "programs", got, []string{"own 2 [{A node} {B node}]", "plain 3 [{A node} {B set} {C set}]",
+		"shop 2 [{A node} {B node}]",
 		"special 4 [{A node} {B set} {C program}]"})
 }
 
 func TestTemplatesOfSet(t *testing.T) {
-	for source, want := range map[string]string{"a.tmpl": "sets/100%/a.tmpl", "%(here)s/a.tmpl": "a.tmpl", "%(here)s/b.tmpl": "b.tmpl"} {
-		c, remarks := loadAt(t, "n1", map[string]string{conf: takesSets, "a.tmpl": "", "b.tmpl": "", "sets/100%/a.tmpl": "",
-			"sets/100%/a.conf": "[template:t]\ntarget=%(here)s/out\nsource=" + source})
+	for source, want := range map[string]string{
+		"a.tmpl":          "sets/100%/a.tmpl",
+		"%(here)s/a.tmpl": "a.tmpl",
+		"%(here)s/b.tmpl": "b.tmpl",
+	} {
+		c, remarks := loadAt(t, "n1", map[string]string{
+			conf:               takesSets,
+			"a.tmpl":           "",
+			"b.tmpl":           "",
+			"sets/100%/a.tmpl": "",
+			"sets/100%/a.conf": "[template:t]\ntarget=%(here)s/out\nsource=" + source,
+		})
 		if remarks != nil {
 			t.Fatal(remarks)
 		}
-		if got := c.Templates[0]; got.Source != filepath.Join(c.Here, want) || got.Target != filepath.Join(c.Here, "out") {
+		if got := c.Templates[0]; got.Source != filepath.Join(c.Here, want) ||
+			got.Target != filepath.Join(c.Here, "out") {
 			t.Errorf("%s: %+v", source, got)
 		}
 	}
@@ -118,14 +144,21 @@ func TestEncodingsOfSet(t *testing.T) {
 	for _, unit := range utf16.Encode([]rune("\ufeff" + text)) {
 		wide = append(wide, byte(unit), byte(unit>>8))
 	}
-	for name, file := range map[string]string{"CR LF": strings.ReplaceAll(text, "\n", "\r\n"), "CR": strings.ReplaceAll(text, "\n", "\r"),
-		"byte order mark": "\ufeff" + text, "UTF-16": string(wide)} {
-		same(t, name, commandsAt(t, "n1", map[string]string{conf: takesSets, "sets/main/a.conf": file}), []string{"p café"})
+	for name, file := range map[string]string{
+		"CR LF":           strings.ReplaceAll(text, "\n", "\r\n"),
+		"CR":              strings.ReplaceAll(text, "\n", "\r"),
+		"byte order mark": "\ufeff" + text,
+		"UTF-16":          string(wide),
+	} {
+		same(t, name, commandsAt(t, "n1", map[string]string{conf: takesSets, "sets/main/a.conf": file}),
+			[]string{"p café"})
 	}
 }
 
 func TestNodes(t *testing.T) {
-	const node = takesSets + "[inet_http_server]\nport=127.0.0.1:9001\n[rpcinterface:supvisors]\nsynchro_options=TIMEOUT\nstereotypes=%s\n[include]\nfiles=own*.conf\n"
+	const node = takesSets +
+
+		"[inet_http_server]\nport=127.0.0.1:9001\n[rpcinterface:supvisors]\nsynchro_options=TIMEOUT\nstereotypes=%s\n[include]\nfiles=own*.conf\n"
 	const sections = `[program:web]
 command=large
 nodes=web*, n3
@@ -150,7 +183,11 @@ command=all
 			{"n4", "small", []string{"all all", "shop:web small"}},
 			{"n5", "any", []string{"all all"}},
 		} {
-			got := commandsAt(t, tt.nick, map[string]string{conf: fmt.Sprintf(node, tt.stereotype), "own0.conf": "", file: sections})
+			got := commandsAt(t, tt.nick, map[string]string{
+				conf:        fmt.Sprintf(node, tt.stereotype),
+				"own0.conf": "",
+				file:        sections,
+			})
 			same(t, file+" on "+tt.nick, got, tt.want)
 		}
 	}
@@ -158,11 +195,13 @@ command=all
 
 // TestNodesWithoutCluster: the nick is the identifier, and the main file needs no fleet=true.
 func TestNodesWithoutCluster(t *testing.T) {
-	c := mustLoad(t, "[supervisord]\nidentifier=n1\n"+program+"nodes=n1,typo*\n[program:other]\nnodes=n2\n[notify:ops]\nnodes=n2\n")
+	c := mustLoad(t, "[supervisord]\nidentifier=n1\n"+program+
+		"nodes=n1,typo*\n[program:other]\nnodes=n2\n[notify:ops]\nnodes=n2\n")
 	if only(t, c).Name != "p" || len(c.Notify) > 0 {
 		t.Errorf("%+v", c)
 	}
-	if unfit := Unfit(c.Limits, []string{"n1", "n2"}); len(unfit) != 1 || !strings.Contains(unfit[0].String(), ":5: [program:p] nodes: 'typo*' fits no node") {
+	if unfit := Unfit(c.Limits, []string{"n1", "n2"}); len(unfit) != 1 ||
+		!strings.Contains(unfit[0].String(), ":5: [program:p] nodes: 'typo*' fits no node") {
 		t.Error(unfit)
 	}
 }

@@ -87,16 +87,23 @@ func (l *loader) checkSockets(groups []Group, wrong mistakes) {
 			if other.spec.Program == spec.Program || !sameAddress(other.socket, socket) {
 				continue
 			}
-			for _, pair := range [][2]user{{{socket, spec}, other}, {other, {socket, spec}}} {
+			for _, pair := range [][2]user{
+				{{socket: socket, spec: spec}, other},
+				{other, {socket: socket, spec: spec}},
+			} {
 				own, also := pair[0].spec, pair[1]
 				if s := l.listens[own]; s != nil { // else it is a FastCGI program, which Supervisor lets share
 					v, _ := s.lookup("sockets")
-					wrong.add(own.Group, Problem{Pos: v.Pos, Section: s.in("sockets", v.Pos), Key: "sockets",
-						Text: fmt.Sprintf("%s has the socket %s, too", also.spec.Program, also.socket.URL)})
+					wrong.add(own.Group, Problem{
+						Pos:     v.Pos,
+						Section: s.in("sockets", v.Pos),
+						Key:     "sockets",
+						Text:    fmt.Sprintf("%s has the socket %s, too", also.spec.Program, also.socket.URL),
+					})
 				}
 			}
 		}
-		users[place] = append(users[place], user{socket, spec})
+		users[place] = append(users[place], user{socket: socket, spec: spec})
 	}
 	for _, g := range groups {
 		for _, spec := range g.Specs {
@@ -117,7 +124,8 @@ func sameAddress(a, b process.Socket) bool {
 	}
 	hostA, portA, _ := net.SplitHostPort(a.Address)
 	hostB, portB, _ := net.SplitHostPort(b.Address)
-	return portA == portB && (hostA == hostB || covers(hostA, hostB) || covers(hostB, hostA) || loopback(hostA) && loopback(hostB))
+	return portA == portB && (hostA == hostB || covers(hostA, hostB) || covers(hostB, hostA) ||
+		loopback(hostA) && loopback(hostB))
 }
 
 // covers reports whether a stands for all addresses, among them b.
@@ -142,9 +150,13 @@ func newSocketOptions(user int) *socketOptions {
 func (o *socketOptions) options(*section) []option {
 	const needs = "sockets socket"
 	return []option{
-		row("socket_backlog", "128", "e.g. how many connections can wait; without it, what the system allows", &o.backlog, parseBacklog).needing(needs),
-		row("socket_owner", "nobody", "e.g. the owner of Unix sockets, user or user:group; without it, the user of the program", &o.owner, parseOwner("socket_owner")).needing(needs),
-		row("socket_mode", "0700", "e.g. the permissions of Unix sockets; without it, 0700", &o.mode, parseMode("socket_mode")).needing(needs),
+		row("socket_backlog", "128", "e.g. how many connections can wait; without it, what the system allows",
+			&o.backlog, parseBacklog).needing(needs),
+		row("socket_owner", "nobody",
+			"e.g. the owner of Unix sockets, user or user:group; without it, the user of the program", &o.owner,
+			parseOwner("socket_owner")).needing(needs),
+		row("socket_mode", "0700", "e.g. the permissions of Unix sockets; without it, 0700", &o.mode,
+			parseMode("socket_mode")).needing(needs),
 	}
 }
 
@@ -164,15 +176,22 @@ func parseBacklog(s string) (int, error) {
 // parseNamed reads an address, with the name of the socket and = before it if it has another one than its program.
 func (o *socketOptions) parseNamed(text, program string) (process.Socket, error) {
 	name, address, named := strings.Cut(text, "=")
-	if name = strings.TrimSpace(name); !named || strings.Contains(name, "/") {
-		name, address = program, text
+	name = strings.TrimSpace(name)
+	if !named || strings.Contains(name, "/") {
+		name = program
+		address = text
 	}
-	if name == "" || len(name) > maxSocketName || strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r == ':' || r > '~' }) {
-		return process.Socket{}, fmt.Errorf("%s is no name for a socket: it has 1 to %d ASCII characters, without blanks and colons", ini.Repr(name), maxSocketName)
+	if name == "" || len(name) > maxSocketName || strings.ContainsFunc(name, func(r rune) bool {
+		return r <= ' ' || r == ':' || r > '~'
+	}) {
+		return process.Socket{},
+			fmt.Errorf("%s is no name for a socket: it has 1 to %d ASCII characters, without blanks and colons",
+				ini.Repr(name), maxSocketName)
 	}
 	socket, err := o.parse(strings.TrimSpace(address))
 	if err == nil && socket.Network == "unix" && len(socket.Address) > listener.MaxUnixPath {
-		err = fmt.Errorf("the path %s has %d bytes, and the system takes %d", socket.Address, len(socket.Address), listener.MaxUnixPath)
+		err = fmt.Errorf("the path %s has %d bytes, and the system takes %d", socket.Address, len(socket.Address),
+			listener.MaxUnixPath)
 	}
 	socket.Name = name
 	return socket, err
@@ -203,7 +222,14 @@ func (o *socketOptions) parse(text string) (process.Socket, error) {
 		network = "tcp"
 	}
 	address := strings.ToLower(m[1]) + ":" + strconv.Itoa(port)
-	return process.Socket{URL: "tcp://" + address, Network: network, Address: address, UID: -1, GID: -1, Backlog: o.backlog}, nil
+	return process.Socket{
+		URL:     "tcp://" + address,
+		Network: network,
+		Address: address,
+		UID:     -1,
+		GID:     -1,
+		Backlog: o.backlog,
+	}, nil
 }
 
 // unix gives the socket to the user of the program when no owner is named.
@@ -226,5 +252,13 @@ func (o *socketOptions) unix(path string) (process.Socket, error) {
 	if mode < 0 {
 		mode = 0o700
 	}
-	return process.Socket{URL: "unix://" + path, Network: "unix", Address: path, Mode: mode, UID: owner.UID, GID: owner.GID, Backlog: o.backlog}, nil
+	return process.Socket{
+		URL:     "unix://" + path,
+		Network: "unix",
+		Address: path,
+		Mode:    mode,
+		UID:     owner.UID,
+		GID:     owner.GID,
+		Backlog: o.backlog,
+	}, nil
 }

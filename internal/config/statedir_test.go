@@ -16,15 +16,18 @@ func TestStateDir(t *testing.T) {
 		{"another listener", daemon + rest + second + with("/a"), "/a", ""},
 		{"all the same", daemon + with("/a") + rest + with("/a") + second + with("/a"), "/a", ""},
 		{"an empty one says nothing", daemon + with("") + rest + with("/a"), "/a", ""},
-		{"two", daemon + with("/a") + rest + with("/b"), "/a", "[rest] state_dir: /b is ignored: a node has one state_dir, and the one of [supervisord] is /a"},
-		{"two listeners", daemon + second + with("/b") + rest + with("/a"), "/a", "[rest:x] state_dir: /b is ignored: a node has one state_dir, and the one of [rest] is /a"},
+		{"two", daemon + with("/a") + rest + with("/b"), "/a",
+			"[rest] state_dir: /b is ignored: a node has one state_dir, and the one of [supervisord] is /a"},
+		{"two listeners", daemon + second + with("/b") + rest + with("/a"), "/a",
+			"[rest:x] state_dir: /b is ignored: a node has one state_dir, and the one of [rest] is /a"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			cfg := mustLoad(t, c.text)
 			if got := cfg.StateDir(); got != c.want {
 				t.Errorf("it is %q, want %q", got, c.want)
 			}
-			if (len(cfg.Warnings) > 0) != (c.warns != "") || len(cfg.Warnings) > 0 && !strings.Contains(cfg.Warnings[0].String(), c.warns) {
+			if (len(cfg.Warnings) > 0) != (c.warns != "") ||
+				len(cfg.Warnings) > 0 && !strings.Contains(cfg.Warnings[0].String(), c.warns) {
 				t.Errorf("warnings: %v", cfg.Warnings)
 			}
 		})

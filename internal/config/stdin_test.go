@@ -33,7 +33,10 @@ func TestStdin(t *testing.T) {
 
 // Writing the default into a section must not make update restart the program.
 func TestDefaultStdinIsNoChange(t *testing.T) {
-	for section, option := range map[string]string{program: "stdin=pipe\n", program + "schedule=@daily\n": "stdin=null\n"} {
+	for section, option := range map[string]string{
+		program:                       "stdin=pipe\n",
+		program + "schedule=@daily\n": "stdin=null\n",
+	} {
 		changes := Diff(mustLoad(t, daemon+section), mustLoad(t, daemon+section+option))
 		if len(changes.Changed) > 0 {
 			t.Errorf("%q changes %q", option, section)

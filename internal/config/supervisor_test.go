@@ -93,10 +93,12 @@ func shown(c *Config) map[string]any {
 	}
 	servers := []any{}
 	for _, s := range c.Inet {
-		servers = append(servers, []any{s.Section, s.Host, s.Port, nil, noneIfEmpty(s.Username), noneIfEmpty(s.Password.Reveal()), nil, nil})
+		servers = append(servers, []any{s.Section, s.Host, s.Port, nil, noneIfEmpty(s.Username),
+			noneIfEmpty(s.Password.Reveal()), nil, nil})
 	}
 	for _, s := range c.Unix {
-		servers = append(servers, []any{s.Section, nil, nil, s.File, noneIfEmpty(s.Username), noneIfEmpty(s.Password.Reveal()), s.Mode, []any{s.UID, s.GID}})
+		servers = append(servers, []any{s.Section, nil, nil, s.File, noneIfEmpty(s.Username),
+			noneIfEmpty(s.Password.Reveal()), s.Mode, []any{s.UID, s.GID}})
 	}
 	d := c.Supervisord
 	warnings, infos := []string{}, []string{}
@@ -108,12 +110,30 @@ func shown(c *Config) map[string]any {
 	for _, file := range c.Included {
 		infos = append(infos, `Included extra file "`+file+`" during parsing`)
 	}
-	return map[string]any{"groups": groups, "servers": servers, "warnings": warnings, "infos": infos, "top": map[string]any{
-		"minfds": d.MinFDs, "minprocs": d.MinProcs, "directory": noneIfEmpty(d.Directory), "umask": d.Umask, "logfile": filepath.Base(d.Logfile),
-		"logfile_maxbytes": d.LogMaxBytes, "logfile_backups": d.LogBackups, "loglevel": map[int]int{12: 50, 8: 40, 4: 30, 0: 20, -4: 10, -8: 5, -12: 3}[int(d.LogLevel)],
-		"pidfile": filepath.Base(d.Pidfile), "identifier": d.Identifier, "nodaemon": d.NoDaemon, "silent": d.Silent, "childlogdir": d.ChildLogDir,
-		"nocleanup": d.NoCleanup, "strip_ansi": d.StripANSI, "environment": shownEnvironment(d.Environment),
-	}}
+	return map[string]any{
+		"groups":   groups,
+		"servers":  servers,
+		"warnings": warnings,
+		"infos":    infos,
+		"top": map[string]any{
+			"minfds":           d.MinFDs,
+			"minprocs":         d.MinProcs,
+			"directory":        noneIfEmpty(d.Directory),
+			"umask":            d.Umask,
+			"logfile":          filepath.Base(d.Logfile),
+			"logfile_maxbytes": d.LogMaxBytes,
+			"logfile_backups":  d.LogBackups,
+			"loglevel":         map[int]int{12: 50, 8: 40, 4: 30, 0: 20, -4: 10, -8: 5, -12: 3}[int(d.LogLevel)],
+			"pidfile":          filepath.Base(d.Pidfile),
+			"identifier":       d.Identifier,
+			"nodaemon":         d.NoDaemon,
+			"silent":           d.Silent,
+			"childlogdir":      d.ChildLogDir,
+			"nocleanup":        d.NoCleanup,
+			"strip_ansi":       d.StripANSI,
+			"environment":      shownEnvironment(d.Environment),
+		},
+	}
 }
 
 func shownGroup(g Group) map[string]any {
@@ -151,14 +171,30 @@ func shownSpec(s *process.Spec) map[string]any {
 		restart = false
 	}
 	d := map[string]any{
-		"name": s.Name, "command": s.Command, "directory": noneIfEmpty(s.Directory), "uid": noneIf(s.UID), "umask": noneIf(s.Umask), "priority": s.Priority,
-		"autostart": s.Autostart, "autorestart": restart, "startsecs": s.StartSecs, "startretries": s.StartRetries, "exitcodes": s.ExitCodes,
-		"stopsignal": int(s.StopSignal), "stopwaitsecs": s.StopWaitSecs, "stopasgroup": s.StopAsGroup, "killasgroup": s.KillAsGroup,
-		"redirect_stderr": s.RedirectStderr, "environment": shownEnvironment(s.Environment), "serverurl": noneIfEmpty(url),
+		"name":            s.Name,
+		"command":         s.Command,
+		"directory":       noneIfEmpty(s.Directory),
+		"uid":             noneIf(s.UID),
+		"umask":           noneIf(s.Umask),
+		"priority":        s.Priority,
+		"autostart":       s.Autostart,
+		"autorestart":     restart,
+		"startsecs":       s.StartSecs,
+		"startretries":    s.StartRetries,
+		"exitcodes":       s.ExitCodes,
+		"stopsignal":      int(s.StopSignal),
+		"stopwaitsecs":    s.StopWaitSecs,
+		"stopasgroup":     s.StopAsGroup,
+		"killasgroup":     s.KillAsGroup,
+		"redirect_stderr": s.RedirectStderr,
+		"environment":     shownEnvironment(s.Environment),
+		"serverurl":       noneIfEmpty(url),
 	}
 	for stream, l := range map[string]process.LogSpec{"stdout": s.Stdout, "stderr": s.Stderr} {
-		d[stream+"_logfile"], d[stream+"_logfile_backups"], d[stream+"_logfile_maxbytes"] = noneIfEmpty(l.File), l.Backups, l.MaxBytes
-		d[stream+"_syslog"], d[stream+"_capture_maxbytes"], d[stream+"_events_enabled"] = l.Syslog, l.CaptureBytes, l.EventsEnabled
+		d[stream+"_logfile"], d[stream+"_logfile_backups"], d[stream+
+			"_logfile_maxbytes"] = noneIfEmpty(l.File), l.Backups, l.MaxBytes
+		d[stream+"_syslog"], d[stream+"_capture_maxbytes"], d[stream+
+			"_events_enabled"] = l.Syslog, l.CaptureBytes, l.EventsEnabled
 	}
 	return d
 }
@@ -190,16 +226,22 @@ var compared = []string{
 	"[supervisord]\n",
 	"[supervisord]\n[program:p]\ncommand=/bin/cat\n",
 	"[supervisord]\nminfds=5\nminprocs=6\ndirectory=/tmp\numask=077\nlogfile=x.log\nlogfile_maxbytes=1MB\nlogfile_backups=2\nloglevel=blather\npidfile=x.pid\n" +
+
 		"identifier=me\nnodaemon=true\nsilent=yes\nchildlogdir=/tmp\nnocleanup=1\nstrip_ansi=on\nenvironment=A=\"1\",B='%(here)s'\n[program:p]\ncommand=x %(ENV_A)s\nenvironment=A=2,C=3\n",
 	"[supervisord]\n[program:p]\ncommand=/bin/sleep 9\nautostart=no\npriority=12\nautorestart=true\nstartsecs=4\nstartretries=9\nexitcodes=0,2,3\nstopsignal=HUP\nstopwaitsecs=44\n" +
+
 		"stopasgroup=true\nredirect_stderr=true\nstdout_logfile_backups=3\nstdout_capture_maxbytes=1MB\nstdout_events_enabled=true\nstderr_events_enabled=true\n" +
+
 		"directory=%(here)s\nserverurl=http://x:1\nstderr_capture_maxbytes=5\nstderr_logfile_backups=0\numask=022\nuser=root\nstdout_syslog=true\nstderr_syslog=0\n",
 	"[supervisord]\n[program:p]\ncommand=/bin/echo %(program_name)s %(group_name)s %(process_num)03d %(numprocs)d %(here)s %(host_node_name)s %(ENV_HOME)s 100%%\n" +
+
 		"process_name=%(program_name)s_%(process_num)d\nnumprocs=12\nnumprocs_start=8\nstdout_logfile=/tmp/%(program_name)s%(process_num)02d.log\nstderr_logfile=NONE\n" +
 		"environment=N=%(process_num)d,K=\"%(ENV_HOME)s\"\ndirectory=/tmp/%(ENV_N)s\nserverurl=auto\n",
 	"[supervisord]\n[program:b]\ncommand=x\n[program:a]\ncommand=x\n[program:c]\ncommand=x\npriority=1\n[eventlistener:l]\ncommand=y\nevents=tick_5,PROCESS_STATE\n" +
+
 		"[group:g]\nprograms=b,a\npriority=999\n[eventlistener:m]\ncommand=y\nevents=EVENT\nbuffer_size=33\npriority=2000\nnumprocs=2\nprocess_name=%(group_name)s%(process_num)s\n",
 	"[supervisord]\n[fcgi-program:f]\ncommand=x\nsocket=unix:///tmp/%(program_name)s.sock\nsocket_mode=0750\nsocket_owner=root:root\nsocket_backlog=7\npriority=3\n" +
+
 		"[fcgi-program:g]\ncommand=x\nsocket=tcp://LOCALHOST:9000\nnumprocs=2\nprocess_name=g%(process_num)d\n[fcgi-program:h]\ncommand=x\nsocket=unix:///tmp/../tmp/h\n[group:x]\nprograms=h\n",
 	"[supervisord]\n[inet_http_server]\nport=*:9001\nusername=u\npassword=p%%w\n[inet_http_server:two]\nport=LocalHost:9002\n[unix_http_server]\nfile=/tmp//x.sock\nchmod=0770\nchown=root:root\n" +
 		"[unix_http_server:two]\nfile=%(here)s/y.sock\n[inet_http_server:three]\nport=9003\n",
@@ -212,22 +254,31 @@ var compared = []string{
 	"[supervisord]\n[program:p]\ncommand=x\nnumprocs=0\n[program:q]\ncommand=x\nnumprocs=-1\nexitcodes=\n",
 	"[supervisord]\n[group:g]\nprograms=\n[group:h]\nprograms=a , b\n[program:a]\ncommand=1\npriority=9\n[program:b]\ncommand=2\npriority=1\n",
 	"[supervisord]\n[program:p]\ncommand=x\nkillasgroup=true\nautorestart=off\nstopsignal=9\n[program:q]\ncommand=x\nautorestart=UNEXPECTED\nstopsignal=sigusr1\n",
-	"[supervisord]\nnodaemon=2\n[program:p]\n", "[supervisord]\n[program:p]\ncommand=x\nautostart=2\npriority=x\n", "[group:g]\n", "x\n", "[supervisord]\n[include]\n",
-	"[supervisord]\n[program:p]\ncommand=x\nuser=nobody-here\n", "[supervisord]\n[inet_http_server]\nport=x\n", "[supervisord]\n[unix_http_server]\nfile=/x\nusername=1\n",
+	"[supervisord]\nnodaemon=2\n[program:p]\n", "[supervisord]\n[program:p]\ncommand=x\nautostart=2\npriority=x\n",
+	"[group:g]\n", "x\n", "[supervisord]\n[include]\n",
+	"[supervisord]\n[program:p]\ncommand=x\nuser=nobody-here\n", "[supervisord]\n[inet_http_server]\nport=x\n",
+	"[supervisord]\n[unix_http_server]\nfile=/x\nusername=1\n",
 	// numbers, users and directories as people write them
 	"[supervisord]\numask=0o27\nlogfile_maxbytes=50 MB\nminfds=1_000\ndirectory=~\n[program:p]\ncommand=x\numask=0O22\nstdout_logfile_maxbytes=1gb\nstderr_logfile_maxbytes=10 kb\n" +
+
 		"directory=~/x\nuser=0\npriority=+5\nstartsecs=007\n[program:q]\ncommand=x\ndirectory=/no such/%(program_name)s/\nuser=00\nstopwaitsecs=-1\n",
-	"[supervisord]\numask=0x1F\n", "[supervisord]\n[program:p]\ncommand=x\nstdout_logfile_maxbytes=0x1F\n", "[supervisord]\n[program:p]\ncommand=x\nstdout_logfile_maxbytes=50M\n",
+	"[supervisord]\numask=0x1F\n", "[supervisord]\n[program:p]\ncommand=x\nstdout_logfile_maxbytes=0x1F\n",
+	"[supervisord]\n[program:p]\ncommand=x\nstdout_logfile_maxbytes=50M\n",
 	"[supervisord]\n[program:p]\ncommand=x\nuser=\n", "[supervisord]\n[program:p]\ncommand=x\nuser=root:root\n",
-	"[supervisord]\n[program:p]\ncommand=x\nstartsecs=1.5\n", "[supervisord]\n[program:p]\ncommand=x\nstartsecs=5s\n", "[supervisord]\ndirectory=/none\n", "[supervisord]\numask=u=rwx\n",
-	"[supervisord]\n[eventlistener:x]\ncommand=x\nevents=TICK_5,\n", "[supervisord]\n[program:x]\ncommand=%(process_num)d\npriority=%(process_num)d\n", "[supervisord]\nx\ny=1\nz\n",
+	"[supervisord]\n[program:p]\ncommand=x\nstartsecs=1.5\n", "[supervisord]\n[program:p]\ncommand=x\nstartsecs=5s\n",
+	"[supervisord]\ndirectory=/none\n", "[supervisord]\numask=u=rwx\n",
+	"[supervisord]\n[eventlistener:x]\ncommand=x\nevents=TICK_5,\n",
+	"[supervisord]\n[program:x]\ncommand=%(process_num)d\npriority=%(process_num)d\n", "[supervisord]\nx\ny=1\nz\n",
 }
 
 func TestConfigIsSupervisors(t *testing.T) {
 	var paths []string
 	for _, text := range compared {
-		paths = append(paths, filepath.Join(folder(t, map[string]string{conf: text,
-			"inc/1.conf": "[program:b]\ncommand=%(here)s/b\n[program:a]\npriority=7\n", "inc/2.conf": "[include]\nfiles=x\n[program:b]\nautostart=false\n", "other": "[supervisord]\nminfds=3\n",
+		paths = append(paths, filepath.Join(folder(t, map[string]string{
+			conf:         text,
+			"inc/1.conf": "[program:b]\ncommand=%(here)s/b\n[program:a]\npriority=7\n",
+			"inc/2.conf": "[include]\nfiles=x\n[program:b]\nautostart=false\n",
+			"other":      "[supervisord]\nminfds=3\n",
 		}), conf))
 	}
 	for i, want := range askPeer(t, paths) {

@@ -15,34 +15,55 @@ func (d *Supervisord) options(s *section) []option {
 	return []option{
 		row("minfds", "1024", "the daemon raises its limit of open files to this number", &d.MinFDs, ini.Int),
 		row("minprocs", "200", "the daemon raises its limit of processes to this number", &d.MinProcs, ini.Int),
-		row("directory", "/tmp", "e.g. the working directory of a daemon that has left the foreground", &d.Directory, ini.ExistingDirectory),
+		row("directory", "/tmp", "e.g. the working directory of a daemon that has left the foreground", &d.Directory,
+			ini.ExistingDirectory),
 		row("user", "nobody", "e.g. the user that the daemon becomes if root starts it", &d.User, plain),
 		row("umask", "022", "the umask of the daemon and its programs", &d.Umask, ini.Octal),
-		row("logfile", "/tmp/supervisord.log", "e.g. the log of the daemon; by default supervisord.log in the current directory", &d.Logfile, ini.ExistingDirPath),
-		row("logfile_maxbytes", "50MB", "the size at which the log is rotated; 0 never rotates it", &d.LogMaxBytes, ini.ByteSize),
+		row("logfile", "/tmp/supervisord.log",
+			"e.g. the log of the daemon; by default supervisord.log in the current directory", &d.Logfile,
+			ini.ExistingDirPath),
+		row("logfile_maxbytes", "50MB", "the size at which the log is rotated; 0 never rotates it", &d.LogMaxBytes,
+			ini.ByteSize),
 		row("logfile_backups", "10", "how many rotated logs are kept", &d.LogBackups, ini.Int),
 		row("loglevel", "info", "critical, error, warn, info, debug, trace or blather", &d.LogLevel, ini.Level),
-		row("pidfile", "/tmp/supervisord.pid", "e.g. the file with the process id; by default supervisord.pid in the current directory", &d.Pidfile, ini.ExistingDirPath),
-		row("identifier", defaultIdentifier, "the name of this daemon, in file names and for event listeners", &d.Identifier, plain),
+		row("pidfile", "/tmp/supervisord.pid",
+			"e.g. the file with the process id; by default supervisord.pid in the current directory", &d.Pidfile,
+			ini.ExistingDirPath),
+		row("identifier", defaultIdentifier, "the name of this daemon, in file names and for event listeners",
+			&d.Identifier, plain),
 		row("nodaemon", "false", "stay in the foreground and print the log", &d.NoDaemon, ini.Bool),
 		row("silent", "false", "print no log in the foreground", &d.Silent, ini.Bool),
-		row("childlogdir", "/tmp", "e.g. the directory for automatic logs; by default the one for temporary files", &d.ChildLogDir, ini.ExistingDirectory),
+		row("childlogdir", "/tmp", "e.g. the directory for automatic logs; by default the one for temporary files",
+			&d.ChildLogDir, ini.ExistingDirectory),
 		row("nocleanup", "false", "keep the automatic logs of the last run", &d.NoCleanup, ini.Bool),
-		row("strip_ansi", "false", "remove ANSI escape sequences, such as colours, from the logs of programs", &d.StripANSI, ini.Bool),
+		row("strip_ansi", "false", "remove ANSI escape sequences, such as colours, from the logs of programs",
+			&d.StripANSI, ini.Bool),
 		apart("environment", `A="1",B="2"`, "e.g. variables for all programs", &d.Environment),
 		{name: "profile_options", apart: true}, // a profile of the Python interpreter: nothing to do
-		row("print_output", "false", "in the foreground, print the output of programs with their names instead of writing automatic logs", &d.PrintOutput, ini.Bool),
-		row("state_dir", "/var/lib/supvisors", "e.g. the directory for the state of the node; without it, the one of the pidfile", &d.StateDir, s.ownFile),
-		row("restore_state", "false", "at the start, start what users had started, and leave what they had stopped", &d.RestoreState, ini.Bool),
-		row("leftovers", "stop", "what to do with programs that still run after the daemon was killed: stop, keep or ignore", &d.Leftovers, ParseLeftovers),
+		row("print_output", "false",
+			"in the foreground, print the output of programs with their names instead of writing automatic logs",
+			&d.PrintOutput, ini.Bool),
+		row("state_dir", "/var/lib/supvisors",
+			"e.g. the directory for the state of the node; without it, the one of the pidfile", &d.StateDir, s.ownFile),
+		row("restore_state", "false", "at the start, start what users had started, and leave what they had stopped",
+			&d.RestoreState, ini.Bool),
+		row("leftovers", "stop",
+			"what to do with programs that still run after the daemon was killed: stop, keep or ignore", &d.Leftovers,
+			ParseLeftovers),
 		row("history", "true", "record what happens, and which user did it", &d.History, ini.Bool),
-		row("history_maxbytes", "10MB", "the largest size of the history", &d.HistoryBytes, atLeast(64<<10, ini.ByteSize)),
+		row("history_maxbytes", "10MB", "the largest size of the history", &d.HistoryBytes,
+			atLeast(64<<10, ini.ByteSize)),
 		row("history_days", "30", "days for which the history is kept", &d.HistoryDays, parseCount),
-		row("audit", "false", "also record each call that changes something in a file that reveals later edits", &d.Audit, ini.Bool),
+		row("audit", "false", "also record each call that changes something in a file that reveals later edits",
+			&d.Audit, ini.Bool),
 		row("audit_maxbytes", "50MB", "the size at which the audit trail is rotated", &d.AuditBytes, ini.ByteSize),
 		row("audit_backups", "10", "how many rotated audit files are kept", &d.AuditBackups, parseCount),
-		row("edit_programs", "false", "let admins edit programs in the dashboard, and so run any command as the user of the daemon", &d.EditPrograms, ini.Bool),
-		row("fleet", "false", "take the sets of supervisorctl apply, with which an admin of any node can run any command here", &d.Fleet, ini.Bool),
+		row("edit_programs", "false",
+			"let admins edit programs in the dashboard, and so run any command as the user of the daemon",
+			&d.EditPrograms, ini.Bool),
+		row("fleet", "false",
+			"take the sets of supervisorctl apply, with which an admin of any node can run any command here", &d.Fleet,
+			ini.Bool),
 	}
 }
 
@@ -91,7 +112,8 @@ func (s *section) environment(expand func(string) (string, error)) (vars []proce
 	ok = true
 	for _, v := range Environment(s.doc, s.name) {
 		more, fine := s.variables(v, expand)
-		vars, ok = merge(vars, more), ok && fine
+		vars = merge(vars, more)
+		ok = ok && fine
 	}
 	return vars, ok
 }
@@ -109,7 +131,13 @@ func (s *section) variables(v ini.Value, expand func(string) (string, error)) ([
 	}
 	for _, token := range lost {
 		text := ini.Repr(token) + ` is ignored: a value with such characters needs quotes, as in A="x y"`
-		s.warn(Problem{Pos: v.Pos, Section: s.in("environment", v.Pos), Key: "environment", Text: text, Sensitive: true})
+		s.warn(Problem{
+			Pos:       v.Pos,
+			Section:   s.in("environment", v.Pos),
+			Key:       "environment",
+			Text:      text,
+			Sensitive: true,
+		})
 	}
 	vars := make([]process.EnvVar, len(pairs))
 	for i, p := range pairs {

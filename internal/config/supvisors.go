@@ -86,7 +86,8 @@ func (c *Config) UnknownCoreIdentifiers(known func(name string) bool) []Problem 
 	var found []Problem
 	for _, name := range c.Supvisors.CoreIdentifiers {
 		if !known(name) {
-			found = append(found, c.SupvisorsProblem("core_identifiers", name+" is no node or stereotype that is known here"))
+			found = append(found, c.SupvisorsProblem("core_identifiers",
+				name+" is no node or stereotype that is known here"))
 		}
 	}
 	return found

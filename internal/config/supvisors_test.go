@@ -18,10 +18,23 @@ const alone = "synchro_options=TIMEOUT\n" // what a section without nodes needs 
 func TestSupvisorsDefaults(t *testing.T) {
 	c := mustLoad(t, node)
 	want := &Supvisors{
-		MulticastTTL: 1, InactivityTicks: 2, SynchroOptions: []rules.SyncOption{rules.SyncTimeout}, SynchroTimeout: 15 * time.Second,
-		Starting: rules.Config, Conciliation: rules.ConciliationUser, StrictRules: true, StrictConsistency: true, HostStats: true, ProcessStats: true,
-		CollectingPeriod: 5 * time.Second, StatsPeriods: []time.Duration{10 * time.Second}, StatsHisto: 200, TailLimit: 1024, TailfLimit: 1024,
-		Log: SupvisorsLog{MaxBytes: 50 << 20, Backups: 10}, OwnershipLease: 5 * time.Second,
+		MulticastTTL:      1,
+		InactivityTicks:   2,
+		SynchroOptions:    []rules.SyncOption{rules.SyncTimeout},
+		SynchroTimeout:    15 * time.Second,
+		Starting:          rules.Config,
+		Conciliation:      rules.ConciliationUser,
+		StrictRules:       true,
+		StrictConsistency: true,
+		HostStats:         true,
+		ProcessStats:      true,
+		CollectingPeriod:  5 * time.Second,
+		StatsPeriods:      []time.Duration{10 * time.Second},
+		StatsHisto:        200,
+		TailLimit:         1024,
+		TailfLimit:        1024,
+		Log:               SupvisorsLog{MaxBytes: 50 << 20, Backups: 10},
+		OwnershipLease:    5 * time.Second,
 	}
 	if !reflect.DeepEqual(c.Supvisors, want) {
 		t.Errorf("got  %+v\nwant %+v", c.Supvisors, want)
@@ -77,18 +90,44 @@ wait_exit_limit = 90
 		t.Fatal(err)
 	}
 	want := &Supvisors{
-		SoftwareName: "My Software", SoftwareIcon: dir + "/icons/a.png",
-		Instances: []Instance{{"n1", "127.0.0.1", 60001, 60100}, {"n2", "n2", 60000, 60100}, {"n3", "n3.org", 60003, 60009},
-			{"10.0.0.1:60004", "10.0.0.1", 60004, 60100}, {"n5:60005", "n5", 60005, 60100}},
-		Join: []string{"seed1", "seed2:60000"}, MulticastGroup: "239.0.0.1:1234", MulticastInterface: "192.168.1.1", MulticastTTL: 2,
-		Stereotypes: []string{"a", "b"}, RulesFiles: []string{dir + "/r1.xml", dir + "/r2.xml", dir + "/sub/a.xml"}, CSSFiles: []string{dir + "/x.css"},
-		AutoFence: true, InactivityTicks: 720, EventLink: WebSocket, EventPort: 60100, OwnershipLease: time.Minute,
-		SynchroOptions: []rules.SyncOption{rules.SyncList, rules.SyncCore, rules.SyncUser}, SynchroTimeout: 20 * time.Minute, CoreIdentifiers: []string{"n1", "n2"},
-		FailureStrategy: rules.FailureResync, Starting: rules.LessLoadedNode, Conciliation: rules.ConciliationRunningFailure, WaitExitLimit: 90 * time.Second,
-		ClusterSecret: "s3cret", DisabilitiesFile: dir + "/new/disabilities.json", HostStats: true,
-		CollectingPeriod: 2500 * time.Millisecond, StatsPeriods: []time.Duration{1500 * time.Millisecond, 5 * time.Second, time.Minute},
-		StatsHisto: 1500, IrixMode: true, TailLimit: 2048, TailfLimit: 1 << 20,
-		Log: SupvisorsLog{Own: true, File: dir + "/sv.log", MaxBytes: 1024, Level: -4},
+		SoftwareName: "My Software",
+		SoftwareIcon: dir + "/icons/a.png",
+		Instances: []Instance{
+			{"n1", "127.0.0.1", 60001, 60100},
+			{"n2", "n2", 60000, 60100},
+			{"n3", "n3.org", 60003, 60009},
+			{"10.0.0.1:60004", "10.0.0.1", 60004, 60100},
+			{"n5:60005", "n5", 60005, 60100},
+		},
+		Join:               []string{"seed1", "seed2:60000"},
+		MulticastGroup:     "239.0.0.1:1234",
+		MulticastInterface: "192.168.1.1",
+		MulticastTTL:       2,
+		Stereotypes:        []string{"a", "b"},
+		RulesFiles:         []string{dir + "/r1.xml", dir + "/r2.xml", dir + "/sub/a.xml"},
+		CSSFiles:           []string{dir + "/x.css"},
+		AutoFence:          true,
+		InactivityTicks:    720,
+		EventLink:          WebSocket,
+		EventPort:          60100,
+		OwnershipLease:     time.Minute,
+		SynchroOptions:     []rules.SyncOption{rules.SyncList, rules.SyncCore, rules.SyncUser},
+		SynchroTimeout:     20 * time.Minute,
+		CoreIdentifiers:    []string{"n1", "n2"},
+		FailureStrategy:    rules.FailureResync,
+		Starting:           rules.LessLoadedNode,
+		Conciliation:       rules.ConciliationRunningFailure,
+		WaitExitLimit:      90 * time.Second,
+		ClusterSecret:      "s3cret",
+		DisabilitiesFile:   dir + "/new/disabilities.json",
+		HostStats:          true,
+		CollectingPeriod:   2500 * time.Millisecond,
+		StatsPeriods:       []time.Duration{1500 * time.Millisecond, 5 * time.Second, time.Minute},
+		StatsHisto:         1500,
+		IrixMode:           true,
+		TailLimit:          2048,
+		TailfLimit:         1 << 20,
+		Log:                SupvisorsLog{Own: true, File: dir + "/sv.log", MaxBytes: 1024, Level: -4},
 	}
 	if !reflect.DeepEqual(c.Supvisors, want) {
 		t.Errorf("got  %+v\nwant %+v", c.Supvisors, want)
@@ -102,9 +141,12 @@ wait_exit_limit = 90
 func TestSupvisorsWarnings(t *testing.T) {
 	defaults := mustLoad(t, node+alone).Supvisors
 	for _, c := range []struct{ option, want string }{
-		{"multicast_group=239.0.0.1", `multicast_group: invalid value for multicast_group: "239.0.0.1". "ip_address:port" expected`},
-		{"multicast_group=1.2.3.4:5", `multicast_group: invalid value for multicast address: "1.2.3.4". IP address expected from 224.0.0.0 to 239.255.255.255`},
-		{"multicast_group=239.0.0.0:5", `multicast_group: reserved multicast address: "239.0.0.0". reserved addresses are ['224.0.0.0', '232.0.0.0', '233.0.0.0', '239.0.0.0']`},
+		{"multicast_group=239.0.0.1",
+			`multicast_group: invalid value for multicast_group: "239.0.0.1". "ip_address:port" expected`},
+		{"multicast_group=1.2.3.4:5",
+			`multicast_group: invalid value for multicast address: "1.2.3.4". IP address expected from 224.0.0.0 to 239.255.255.255`},
+		{"multicast_group=239.0.0.0:5",
+			`multicast_group: reserved multicast address: "239.0.0.0". reserved addresses are ['224.0.0.0', '232.0.0.0', '233.0.0.0', '239.0.0.0']`},
 		{"multicast_group=239.0.0.1:0", `multicast_group: invalid value for port: "0". integer expected in (1, 65535)`},
 		{"multicast_interface=1.2.3", `multicast_interface: invalid value for IP address: "1.2.3"`},
 		{"multicast_interface=1.2.3.256", `multicast_interface: invalid value for IP address: "1.2.3.256"`},
@@ -112,18 +154,27 @@ func TestSupvisorsWarnings(t *testing.T) {
 		{"event_link=tcp", `event_link: invalid value for event_link: "tcp". expected in ['NONE', 'ZMQ', 'WS']`},
 		{"event_port=0", `event_port: invalid value for port: "0". integer expected in (1, 65535)`},
 		{"auto_fence=maybe", "auto_fence: not a valid boolean value: 'maybe'"},
-		{"synchro_timeout=14", `synchro_timeout: invalid value for synchro_timeout: "14". integer expected in [15;1200] (seconds)`},
-		{"inactivity_ticks=721", `inactivity_ticks: invalid value for inactivity_ticks: "721". integer expected in [2;720]`},
-		{"supvisors_failure_strategy=x", `supvisors_failure_strategy: invalid value for supvisors_failure_strategy: "x". expected in ['CONTINUE', 'RESYNC', 'SHUTDOWN']`},
-		{"supvisors_failure_strategy=SHUTDOWN", "supvisors_failure_strategy: force supvisors_failure_strategy=CONTINUE because it is incompatible with synchro_options=TIMEOUT"},
-		{"starting_strategy=x", `starting_strategy: invalid value for starting_strategy: "x". expected in ['CONFIG', 'LESS_LOADED', 'MOST_LOADED', 'LOCAL', 'LESS_LOADED_NODE', 'MOST_LOADED_NODE']`},
-		{"conciliation_strategy=x", `conciliation_strategy: invalid value for conciliation_strategy: "x". expected in ['SENICIDE', 'INFANTICIDE', 'USER', 'STOP', 'RESTART', 'RUNNING_FAILURE']`},
+		{"synchro_timeout=14",
+			`synchro_timeout: invalid value for synchro_timeout: "14". integer expected in [15;1200] (seconds)`},
+		{"inactivity_ticks=721",
+			`inactivity_ticks: invalid value for inactivity_ticks: "721". integer expected in [2;720]`},
+		{"supvisors_failure_strategy=x",
+			`supvisors_failure_strategy: invalid value for supvisors_failure_strategy: "x". expected in ['CONTINUE', 'RESYNC', 'SHUTDOWN']`},
+		{"supvisors_failure_strategy=SHUTDOWN",
+			"supvisors_failure_strategy: force supvisors_failure_strategy=CONTINUE because it is incompatible with synchro_options=TIMEOUT"},
+		{"starting_strategy=x",
+			`starting_strategy: invalid value for starting_strategy: "x". expected in ['CONFIG', 'LESS_LOADED', 'MOST_LOADED', 'LOCAL', 'LESS_LOADED_NODE', 'MOST_LOADED_NODE']`},
+		{"conciliation_strategy=x",
+			`conciliation_strategy: invalid value for conciliation_strategy: "x". expected in ['SENICIDE', 'INFANTICIDE', 'USER', 'STOP', 'RESTART', 'RUNNING_FAILURE']`},
 		{"stats_enabled=", "stats_enabled: invalid value for stats_enabled: <empty>"},
-		{"stats_enabled=most", `stats_enabled: invalid value for stats_enabled: "most". expected in ['OFF', 'HOST', 'PROCESS', 'ALL']`},
-		{"stats_collecting_period=0.9", `stats_collecting_period: invalid value for stats_collecting_period: "0.9". float expected in [1.0;3600.0] (seconds)`},
+		{"stats_enabled=most",
+			`stats_enabled: invalid value for stats_enabled: "most". expected in ['OFF', 'HOST', 'PROCESS', 'ALL']`},
+		{"stats_collecting_period=0.9",
+			`stats_collecting_period: invalid value for stats_collecting_period: "0.9". float expected in [1.0;3600.0] (seconds)`},
 		{"stats_periods=", "stats_periods: unexpected number of stats_periods: 0. minimum is 1"},
 		{"stats_periods=1,2,3,4", "stats_periods: unexpected number of stats_periods: 4. maximum is 3"},
-		{"stats_periods=1,nan", `stats_periods: invalid value for stats_periods: "nan". float expected in [1.0;3600.0] (seconds)`},
+		{"stats_periods=1,nan",
+			`stats_periods: invalid value for stats_periods: "nan". float expected in [1.0;3600.0] (seconds)`},
 		{"stats_histo=9", `stats_histo: invalid value for stats_histo: "9". integer expected in [10;1500] (seconds)`},
 		{"tail_limit=big", "tail_limit: invalid literal for int() with base 10: 'big'"},
 		{"rules_files=none*.xml", "rules_files: no file found matching none*.xml"},
@@ -151,14 +202,16 @@ func TestSynchronizationThatCannotWork(t *testing.T) {
 		left    []rules.SyncOption
 		want    []string
 	}{
-		{"supvisors_list=a,b\ncore_identifiers=a\n", []rules.SyncOption{rules.SyncStrict, rules.SyncTimeout, rules.SyncCore}, nil},
+		{"supvisors_list=a,b\ncore_identifiers=a\n",
+			[]rules.SyncOption{rules.SyncStrict, rules.SyncTimeout, rules.SyncCore}, nil},
 		{"supvisors_list=a\nsynchro_options=STRICT,CORE\n", []rules.SyncOption{rules.SyncStrict},
 			[]string{"6: [rpcinterface:supvisors] synchro_options: cancellation of synchro_options CORE with no core_identifiers"}},
 		{"", []rules.SyncOption{rules.SyncTimeout}, []string{
 			"4: [rpcinterface:supvisors] synchro_options: cancellation of synchro_options CORE with no core_identifiers",
 			"4: [rpcinterface:supvisors] synchro_options: cancellation of synchro_options STRICT with no supvisors_list"}},
 		{"synchro_options=USER\nsupvisors_failure_strategy=RESYNC\n", []rules.SyncOption{rules.SyncUser}, nil},
-		{"synchro_options=FOO\nsupvisors_list=a\ncore_identifiers=a\n", []rules.SyncOption{rules.SyncStrict, rules.SyncTimeout, rules.SyncCore},
+		{"synchro_options=FOO\nsupvisors_list=a\ncore_identifiers=a\n",
+			[]rules.SyncOption{rules.SyncStrict, rules.SyncTimeout, rules.SyncCore},
 			[]string{`5: [rpcinterface:supvisors] synchro_options: invalid value for synchro_options: "FOO". expected in ['STRICT', 'LIST', 'TIMEOUT', 'CORE', 'USER']`}},
 	} {
 		wrong, warnings := problems(t, node+c.options)
@@ -174,19 +227,33 @@ func TestSynchronizationThatCannotWork(t *testing.T) {
 func TestSupvisorsProblems(t *testing.T) {
 	const begin = "Could not make supvisors rpc interface: "
 	for _, c := range []struct{ text, want string }{
-		{daemon + "[rpcinterface:supvisors]\n", "2: [rpcinterface:supvisors]: " + begin + "Supervisor MUST be configured using inet_http_server: @DIR@/supervisord.conf"},
-		{node + alone + "supvisors_list=a,b c,<x>d\n", "6: [rpcinterface:supvisors]: " + begin + `could not define a Supvisors identification from "b c"`},
-		{node + "synchro_options=CORE\n", "5: [rpcinterface:supvisors] synchro_options: " + begin + "synchro_options shall not be empty"},
-		{node + alone + "loglevel=loud\n", "6: [rpcinterface:supvisors] loglevel: " + begin + "bad logging level name 'loud'"},
-		{node + alone + "logfile=/no/such/x\n", "6: [rpcinterface:supvisors] logfile: " + begin + "The directory named as part of the path /no/such/x does not exist"},
-		{node + alone + "strict_consistency=x\n", "6: [rpcinterface:supvisors] strict_consistency: not a valid boolean value: 'x'"},
-		{node + alone + "wait_exit_limit=-1\n", `6: [rpcinterface:supvisors] wait_exit_limit: invalid value for seconds: "-1". integer expected in (0, 31536000)`},
-		{node + alone + "join=a:0\n", `6: [rpcinterface:supvisors] join: invalid value for join: "a:0". host or host:port expected`},
+		{daemon + "[rpcinterface:supvisors]\n",
+			"2: [rpcinterface:supvisors]: " + begin +
+				"Supervisor MUST be configured using inet_http_server: @DIR@/supervisord.conf"},
+		{node + alone + "supvisors_list=a,b c,<x>d\n",
+			"6: [rpcinterface:supvisors]: " + begin + `could not define a Supvisors identification from "b c"`},
+		{node + "synchro_options=CORE\n", "5: [rpcinterface:supvisors] synchro_options: " + begin +
+			"synchro_options shall not be empty"},
+		{node + alone + "loglevel=loud\n", "6: [rpcinterface:supvisors] loglevel: " + begin +
+			"bad logging level name 'loud'"},
+		{node + alone + "logfile=/no/such/x\n",
+			"6: [rpcinterface:supvisors] logfile: " + begin +
+				"The directory named as part of the path /no/such/x does not exist"},
+		{node + alone + "strict_consistency=x\n",
+			"6: [rpcinterface:supvisors] strict_consistency: not a valid boolean value: 'x'"},
+		{node + alone + "wait_exit_limit=-1\n",
+			`6: [rpcinterface:supvisors] wait_exit_limit: invalid value for seconds: "-1". integer expected in (0, 31536000)`},
+		{node + alone + "join=a:0\n",
+			`6: [rpcinterface:supvisors] join: invalid value for join: "a:0". host or host:port expected`},
 		{node + alone + "cluster_secret=\n", "6: [rpcinterface:supvisors] cluster_secret: the secret is empty"},
-		{node + alone + "cluster_secret_file=none\n", "6: [rpcinterface:supvisors] cluster_secret_file: read the secret: stat @DIR@/none: no such file or directory"},
-		{node + alone + "cluster_secret_file=/dev/zero\n", "6: [rpcinterface:supvisors] cluster_secret_file: read the secret: /dev/zero is no file of at most 65536 bytes"},
-		{node + alone + "cluster_secret=a\ncluster_secret_file=b\n", "7: [rpcinterface:supvisors] cluster_secret_file: cluster_secret is given too, and only one of them can hold"},
-		{node + alone + "software_name=100%\n", "6: [rpcinterface:supvisors] software_name: Format string '100%' for 'rpcinterface:supvisors.software_name' is badly formatted: incomplete format"},
+		{node + alone + "cluster_secret_file=none\n",
+			"6: [rpcinterface:supvisors] cluster_secret_file: read the secret: stat @DIR@/none: no such file or directory"},
+		{node + alone + "cluster_secret_file=/dev/zero\n",
+			"6: [rpcinterface:supvisors] cluster_secret_file: read the secret: /dev/zero is no file of at most 65536 bytes"},
+		{node + alone + "cluster_secret=a\ncluster_secret_file=b\n",
+			"7: [rpcinterface:supvisors] cluster_secret_file: cluster_secret is given too, and only one of them can hold"},
+		{node + alone + "software_name=100%\n",
+			"6: [rpcinterface:supvisors] software_name: Format string '100%' for 'rpcinterface:supvisors.software_name' is badly formatted: incomplete format"},
 	} {
 		wrong, _ := problems(t, c.text)
 		same(t, c.text, wrong, []string{c.want})
@@ -215,9 +282,11 @@ func TestParseInstance(t *testing.T) {
 			t.Errorf("%s gives %+v, %v; want %+v", item, got, err, want)
 		}
 	}
-	for _, item := range []string{"", "<n>", "host:", "host:0", "host:65536", "host:1:0", "<>host", "<a b>host", "ho st", "host:1:2:3", "[::1]:5", "host\n"} {
+	for _, item := range []string{"", "<n>", "host:", "host:0", "host:65536", "host:1:0", "<>host", "<a b>host",
+		"ho st", "host:1:2:3", "[::1]:5", "host\n"} {
 		_, err := ParseInstance(item, 9001, 0)
-		if want := `could not define a Supvisors identification from "` + item + `"`; err == nil || err.Error() != want {
+		if want := `could not define a Supvisors identification from "` + item + `"`; err == nil ||
+			err.Error() != want {
 			t.Errorf("%q gives %v", item, err)
 		}
 	}
@@ -246,7 +315,15 @@ func FuzzParseInstance(f *testing.F) {
 }
 
 func TestStatistics(t *testing.T) {
-	for text, want := range map[string]statistics{"ALL": {true, true}, "off": {}, "host,process": {true, true}, "Process": {false, true}, "true": {true, true}, "no": {}, "off,host": {true, false}} {
+	for text, want := range map[string]statistics{
+		"ALL":          {true, true},
+		"off":          {},
+		"host,process": {true, true},
+		"Process":      {false, true},
+		"true":         {true, true},
+		"no":           {},
+		"off,host":     {true, false},
+	} {
 		if got, err := parseStatistics(text); err != nil || got != want {
 			t.Errorf("%s gives %+v, %v", text, got, err)
 		}
@@ -305,9 +382,11 @@ func TestUnknownCoreIdentifiers(t *testing.T) {
 	for _, p := range c.UnknownCoreIdentifiers(func(name string) bool { return name == "a" || name == "b" }) {
 		got = append(got, strings.TrimPrefix(p.String(), c.Path+":"))
 	}
-	same(t, "unknown", got, []string{"6: [rpcinterface:supvisors] core_identifiers: x is no node or stereotype that is known here",
-		"6: [rpcinterface:supvisors] core_identifiers: y is no node or stereotype that is known here"})
-	if p := c.SupvisorsProblem("join", "text"); strings.TrimPrefix(p.String(), c.Path+":") != "4: [rpcinterface:supvisors] join: text" {
+	same(t, "unknown", got,
+		[]string{"6: [rpcinterface:supvisors] core_identifiers: x is no node or stereotype that is known here",
+			"6: [rpcinterface:supvisors] core_identifiers: y is no node or stereotype that is known here"})
+	if p := c.SupvisorsProblem("join", "text"); strings.TrimPrefix(p.String(),
+		c.Path+":") != "4: [rpcinterface:supvisors] join: text" {
 		t.Errorf("an option that is not given is placed at %s", p)
 	}
 }

@@ -65,11 +65,13 @@ func parseMulticastGroup(s string) (string, error) {
 		return "", fmt.Errorf(`invalid value for multicast_group: "%s". "ip_address:port" expected`, s)
 	}
 	if slices.Contains(reservedGroups, address) {
-		return "", fmt.Errorf(`reserved multicast address: "%s". reserved addresses are %s`, address, ini.ReprList(reservedGroups))
+		return "", fmt.Errorf(`reserved multicast address: "%s". reserved addresses are %s`, address,
+			ini.ReprList(reservedGroups))
 	}
 	first, ok := ipv4(address)
 	if !ok || first < 224 || first > 239 {
-		return "", fmt.Errorf(`invalid value for multicast address: "%s". IP address expected from 224.0.0.0 to 239.255.255.255`, address)
+		return "",
+			fmt.Errorf(`invalid value for multicast address: "%s". IP address expected from 224.0.0.0 to 239.255.255.255`, address)
 	}
 	number, err := between("port", 1, 65535)(port)
 	if err != nil {
@@ -143,13 +145,15 @@ func parseStatistics(s string) (statistics, error) {
 		case "PROCESS":
 			kinds.process = true
 		case "ALL":
-			kinds = statistics{true, true}
+			kinds = statistics{host: true, process: true}
 		default:
 			all, err := ini.Bool(item)
 			if err != nil {
-				return statistics{}, fmt.Errorf(`invalid value for stats_enabled: "%s". expected in %s`, s, ini.ReprList(statisticsNames))
+				return statistics{}, fmt.Errorf(`invalid value for stats_enabled: "%s". expected in %s`, s,
+					ini.ReprList(statisticsNames))
 			}
-			kinds.host, kinds.process = kinds.host || all, kinds.process || all
+			kinds.host = kinds.host || all
+			kinds.process = kinds.process || all
 		}
 	}
 	return kinds, nil

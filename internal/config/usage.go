@@ -20,22 +20,32 @@ type Command struct{ Name, Arguments, Does string }
 
 // Commands has all of them, in the order of the help text.
 var Commands = []Command{
-	{"check", "", "find mistakes in a configuration and its rules files"},
-	{"import", "FILE...", "translate Procfiles, systemd units, crontabs and others into a configuration"},
-	{"cluster", "init", "make this host the first node of a cluster"},
-	{"join", "TOKEN", "make this host a node of a cluster"},
-	{"restore", "FILE", "put a backup of the state of a node back"},
-	{"rest", "-u URL", "serve the REST interface of a daemon that runs elsewhere"},
-	{"echo_supervisord_conf", "", "print a configuration with comments"},
-	{"pidproxy", "PIDFILE COMMAND", "run a command that goes into the background, and pass signals on to it"},
-	{"version", "", "print the version and the commit"},
-	{"help", "", "print this text"},
+	{Name: "check", Arguments: "", Does: "find mistakes in a configuration and its rules files"},
+	{
+		Name:      "import",
+		Arguments: "FILE...",
+		Does:      "translate Procfiles, systemd units, crontabs and others into a configuration",
+	},
+	{Name: "cluster", Arguments: "init", Does: "make this host the first node of a cluster"},
+	{Name: "join", Arguments: "TOKEN", Does: "make this host a node of a cluster"},
+	{Name: "restore", Arguments: "FILE", Does: "put a backup of the state of a node back"},
+	{Name: "rest", Arguments: "-u URL", Does: "serve the REST interface of a daemon that runs elsewhere"},
+	{Name: "echo_supervisord_conf", Arguments: "", Does: "print a configuration with comments"},
+	{
+		Name:      "pidproxy",
+		Arguments: "PIDFILE COMMAND",
+		Does:      "run a command that goes into the background, and pass signals on to it",
+	},
+	{Name: "version", Arguments: "", Does: "print the version and the commit"},
+	{Name: "help", Arguments: "", Does: "print this text"},
 }
 
 // flagTexts explain the flags that are no options of [supervisord].
 var flagTexts = map[string]string{
-	"configuration": "the configuration file (looked for in well-known places if not given)", "help": "print this text and exit",
-	"version": "print the version and exit", "profile_options": "accepted for compatibility, without effect",
+	"configuration":   "the configuration file (looked for in well-known places if not given)",
+	"help":            "print this text and exit",
+	"version":         "print the version and exit",
+	"profile_options": "accepted for compatibility, without effect",
 }
 
 // Usage returns the help text of the daemon under the name it was called by.
@@ -52,7 +62,8 @@ func Usage(program string) string {
 		if f.Arg {
 			flags.WriteString(" VALUE")
 		}
-		fmt.Fprintf(&flags, " -- %s\n", cmp.Or(flagTexts[f.Long], strings.TrimPrefix(cmp.Or(optionsOf("supervisord")[f.Long], &option{}).text, "e.g. ")))
+		fmt.Fprintf(&flags, " -- %s\n", cmp.Or(flagTexts[f.Long],
+			strings.TrimPrefix(cmp.Or(optionsOf("supervisord")[f.Long], &option{}).text, "e.g. ")))
 	}
 	var commands strings.Builder
 	for _, c := range Commands {

@@ -86,8 +86,10 @@ func someNames(s string) ([]string, error) {
 func (u *User) options(*section) []option {
 	return []option{
 		row("password", "secret", "e.g. needed; supervisorctl passwd makes the line", &u.Password, parsePassword),
-		row("role", Roles[0], "read can only read, operate can start and stop programs, admin can do everything", &u.Role, oneOf(Roles...)),
-		row("programs", "web,site:*", "e.g. patterns of the processes that the user can see; without it, all", &u.Programs, someNames),
+		row("role", Roles[0], "read can only read, operate can start and stop programs, admin can do everything",
+			&u.Role, oneOf(Roles...)),
+		row("programs", "web,site:*", "e.g. patterns of the processes that the user can see; without it, all",
+			&u.Programs, someNames),
 		row("nodes", "one", "e.g. the nodes where the user can log in and act; without it, all", &u.Nodes, someNames),
 	}
 }

@@ -31,8 +31,12 @@ func Waiting(running, fresh *Config) (all []Problem) {
 			if after.Pos == (ini.Position{}) {
 				after.Pos = now.Header(section)
 			}
-			all = append(all, Problem{Pos: after.Pos, Section: section, Key: key,
-				Text: "it holds after a restart of the daemon"})
+			all = append(all, Problem{
+				Pos:     after.Pos,
+				Section: section,
+				Key:     key,
+				Text:    "it holds after a restart of the daemon",
+			})
 		}
 	}
 	return all

@@ -66,7 +66,8 @@ func Parse(text string) ([]Variable, []Warning) {
 			v := Variable{Name: name, Line: number}
 			warning = v.readValue(rest, valueStart)
 			v.LastLine = number + strings.Count(v.Statement, "\n")
-			variables, assigned[name] = append(variables, v), true
+			variables = append(variables, v)
+			assigned[name] = true
 			statement = v.Statement
 		case isExport && assigned[exportedName]: // Shell scripts assign a variable, and export it in another line.
 		default:
@@ -145,7 +146,9 @@ func (v *Variable) readValue(text string, start int) string {
 		v.Value = trimQuotes(v.Literal)
 		return textBadQuotes
 	}
-	v.Value, v.Literal, v.Statement = value, text[start:end], text[:end+len(trailer)]
+	v.Value = value
+	v.Literal = text[start:end]
+	v.Statement = text[:end+len(trailer)]
 	return ""
 }
 

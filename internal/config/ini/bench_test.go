@@ -50,9 +50,17 @@ func BenchmarkPack(b *testing.B) {
 
 // BenchmarkExpand puts the variables into one command.
 func BenchmarkExpand(b *testing.B) {
-	vars := Vars{"program_name": "worker", "group_name": "workers", "process_num": 7, "numprocs": 10, "here": "/etc", "ENV_HOME": "/root"}
+	vars := Vars{
+		"program_name": "worker",
+		"group_name":   "workers",
+		"process_num":  7,
+		"numprocs":     10,
+		"here":         "/etc",
+		"ENV_HOME":     "/root",
+	}
 	for b.Loop() {
-		if _, err := Expand(`%(ENV_HOME)s/bin/%(program_name)s --port 80%(process_num)02d -c "%(here)s/a.conf"`, "command", vars); err != nil {
+		if _, err := Expand(`%(ENV_HOME)s/bin/%(program_name)s --port 80%(process_num)02d -c "%(here)s/a.conf"`,
+			"command", vars); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -65,7 +65,8 @@ func ByteSize(s string) (int64, error) {
 	text, unit := strings.ToLower(s), int64(1)
 	if n := len(text) - 2; n >= 0 {
 		if u, ok := sizeUnits[text[n:]]; ok {
-			text, unit = text[:n], u
+			text = text[:n]
+			unit = u
 		}
 	}
 	n, err := parseInt(text, 64)

@@ -18,25 +18,70 @@ var conversions = []struct {
 }{
 	{"int", func(s string) (any, error) { return Int(s) },
 		map[string]any{"0": 0, " 42\n": 42, "-3": -3, "+7": 7, "1_000": 1000, "007": 7},
-		map[string]string{"abc": "invalid literal for int() with base 10: 'abc'", "": "invalid literal for int() with base 10: ''", "1.5": "invalid literal for int() with base 10: '1.5'",
-			"1__0": "invalid literal for int() with base 10: '1__0'", "0x10": "invalid literal for int() with base 10: '0x10'",
-			"99999999999999999999": "number out of range: '99999999999999999999'"}},
+		map[string]string{
+			"abc":                  "invalid literal for int() with base 10: 'abc'",
+			"":                     "invalid literal for int() with base 10: ''",
+			"1.5":                  "invalid literal for int() with base 10: '1.5'",
+			"1__0":                 "invalid literal for int() with base 10: '1__0'",
+			"0x10":                 "invalid literal for int() with base 10: '0x10'",
+			"99999999999999999999": "number out of range: '99999999999999999999'",
+		}},
 	{"bool", func(s string) (any, error) { return Bool(s) },
-		map[string]any{"yes": true, "TrUe": true, "ON": true, "1": true, "no": false, "false": false, "Off": false, "0": false},
-		map[string]string{"maybe": "not a valid boolean value: 'maybe'", "": "not a valid boolean value: ''", "t": "not a valid boolean value: 't'", "it's": `not a valid boolean value: "it's"`}},
+		map[string]any{
+			"yes":   true,
+			"TrUe":  true,
+			"ON":    true,
+			"1":     true,
+			"no":    false,
+			"false": false,
+			"Off":   false,
+			"0":     false,
+		},
+		map[string]string{
+			"maybe": "not a valid boolean value: 'maybe'",
+			"":      "not a valid boolean value: ''",
+			"t":     "not a valid boolean value: 't'",
+			"it's":  `not a valid boolean value: "it's"`,
+		}},
 	{"size", func(s string) (any, error) { return ByteSize(s) },
-		map[string]any{"0": int64(0), "77": int64(77), "1KB": int64(1024), "2mb": int64(2 << 20), "1Gb": int64(1 << 30), "10 kb": int64(10240)},
-		map[string]string{"10XB": "invalid literal for int() with base 10: '10xb'", "kb": "invalid literal for int() with base 10: ''", "1.5MB": "invalid literal for int() with base 10: '1.5'",
-			"9999999999GB": "number out of range: '9999999999GB'"}},
+		map[string]any{
+			"0":     int64(0),
+			"77":    int64(77),
+			"1KB":   int64(1024),
+			"2mb":   int64(2 << 20),
+			"1Gb":   int64(1 << 30),
+			"10 kb": int64(10240),
+		},
+		map[string]string{
+			"10XB":         "invalid literal for int() with base 10: '10xb'",
+			"kb":           "invalid literal for int() with base 10: ''",
+			"1.5MB":        "invalid literal for int() with base 10: '1.5'",
+			"9999999999GB": "number out of range: '9999999999GB'",
+		}},
 	{"exit codes", func(s string) (any, error) { v, err := ExitCodes(s); return fmt.Sprint(v), err },
 		map[string]any{"0": "[0]", "0,2, 3": "[0 2 3]", "": "[]", "255": "[255]"},
-		map[string]string{"300": "not a valid list of exit codes: '300'", "-1": "not a valid list of exit codes: '-1'", "0,": "not a valid list of exit codes: '0,'", "a": "not a valid list of exit codes: 'a'"}},
+		map[string]string{
+			"300": "not a valid list of exit codes: '300'",
+			"-1":  "not a valid list of exit codes: '-1'",
+			"0,":  "not a valid list of exit codes: '0,'",
+			"a":   "not a valid list of exit codes: 'a'",
+		}},
 	{"octal", func(s string) (any, error) { return Octal(s) },
 		map[string]any{"022": 0o22, "0o700": 0o700, "7": 7, "777": 0o777},
-		map[string]string{"9": "9 can not be converted to an octal type", "xyz": "xyz can not be converted to an octal type", "": " can not be converted to an octal type", "77777": "77777 can not be converted to an octal type"}},
+		map[string]string{
+			"9":     "9 can not be converted to an octal type",
+			"xyz":   "xyz can not be converted to an octal type",
+			"":      " can not be converted to an octal type",
+			"77777": "77777 can not be converted to an octal type",
+		}},
 	{"signal", func(s string) (any, error) { v, err := Signal(s); return int(v), err },
 		map[string]any{"HUP": 1, "SIGINT": 2, "quit": 3, " term ": 15, "9": 9, "cld": 17, "34": 34, "RTMAX": 64},
-		map[string]string{"FOO": "value 'FOO' is not a valid signal name", "99": "value '99' is not a valid signal number", "40": "value '40' is not a valid signal number", "-1": "value '-1' is not a valid signal number"}},
+		map[string]string{
+			"FOO": "value 'FOO' is not a valid signal name",
+			"99":  "value '99' is not a valid signal number",
+			"40":  "value '40' is not a valid signal number",
+			"-1":  "value '-1' is not a valid signal number",
+		}},
 	{"level", func(s string) (any, error) { v, err := Level(s); return int(v), err },
 		map[string]any{"critical": 12, "ERROR": 8, "Warn": 4, "info": 0, "debug": -4, "trace": -8, "blather": -12},
 		map[string]string{"foo": "bad logging level name 'foo'", "warning": "bad logging level name 'warning'"}},
@@ -50,12 +95,25 @@ var conversions = []struct {
 		map[string]string{"nosuchgroup": "Invalid group name nosuchgroup", "-1": "Invalid group id -1"}},
 	{"owner", func(s string) (any, error) { u, g, err := Owner(s); return fmt.Sprint(u, " ", g), err },
 		map[string]any{"root": "0 -1", "root:root": "0 0", "0:0": "0 0"},
-		map[string]string{"nosuch:user": "Invalid user:group definition nosuch:user", "root:nosuch": "Invalid user:group definition root:nosuch", "": "Invalid user:group definition "}},
+		map[string]string{
+			"nosuch:user": "Invalid user:group definition nosuch:user",
+			"root:nosuch": "Invalid user:group definition root:nosuch",
+			"":            "Invalid user:group definition ",
+		}},
 	{"directory", func(s string) (any, error) { return ExistingDirectory(s) },
 		map[string]any{"/tmp": "/tmp", "/": "/"},
-		map[string]string{"/nope": "/nope is not an existing directory", "/etc/passwd": "/etc/passwd is not an existing directory"}},
+		map[string]string{
+			"/nope":       "/nope is not an existing directory",
+			"/etc/passwd": "/etc/passwd is not an existing directory",
+		}},
 	{"path", func(s string) (any, error) { return ExistingDirPath(s) },
-		map[string]any{"x.log": "x.log", "/tmp/x.log": "/tmp/x.log", "/x.log": "/x.log", "./x": "./x", "/dev/stdout": "/dev/stdout"},
+		map[string]any{
+			"x.log":       "x.log",
+			"/tmp/x.log":  "/tmp/x.log",
+			"/x.log":      "/x.log",
+			"./x":         "./x",
+			"/dev/stdout": "/dev/stdout",
+		},
 		map[string]string{"/no/such/x.log": "The directory named as part of the path /no/such/x.log does not exist"}},
 }
 
@@ -128,7 +186,8 @@ func TestNormalize(t *testing.T) {
 }
 
 func TestReprIsPythons(t *testing.T) {
-	texts := randomTexts(4, 1000, 8, []string{"a", "'", "\"", "\\", "\n", "\r", "\t", "\x00", "\x7f", "\u0085", "é", "日", "\u00a0", "\u200b", "\u2028", "😀", "\U000e0001"})
+	texts := randomTexts(4, 1000, 8, []string{"a", "'", "\"", "\\", "\n", "\r", "\t", "\x00", "\x7f", "\u0085", "é",
+		"日", "\u00a0", "\u200b", "\u2028", "😀", "\U000e0001"})
 	var want []string
 	python(t, "import json, sys\njson.dump([repr(s) for s in json.load(sys.stdin)], sys.stdout)", texts, &want)
 	for i, text := range texts {
@@ -166,11 +225,14 @@ json.dump([[attempt(int, s), attempt(size, s), attempt(octal, s)] for s in json.
 `
 
 // written are numbers as they stand in configurations.
-var written = []string{"50MB", "50 MB", "50 mb", "1gb", "1GB ", "50M", "50MiB", "1.5GB", "10 KB", "1_000", "0x1F", "0o22", "0O22", "022", "22", "0022", "0b1", "1e3", "-1", "+022", "0_22",
+var written = []string{"50MB", "50 MB", "50 mb", "1gb", "1GB ", "50M", "50MiB", "1.5GB", "10 KB", "1_000", "0x1F",
+	"0o22", "0O22", "022", "22", "0022", "0b1", "1e3", "-1", "+022", "0_22",
 	"0o_22", "_22", "-022", "777", "1777", "8", "", " ", "0", "0o", "u=rwx", "10%", "5s", "1,000", "0777777"}
 
 func TestNumbersArePythons(t *testing.T) {
-	texts := append(written, randomTexts(5, 2000, 6, []string{"1", "0", "23", "8", "0o", "0O", "_", "+", "-", " ", "\n", "k", "KB", "mB", "gb", ".", "x", "\u00a0"})...)
+	texts := append(written, randomTexts(5, 2000, 6,
+		[]string{"1", "0", "23", "8", "0o", "0O", "_", "+", "-", " ", "\n", "k", "KB", "mB", "gb", ".", "x",
+			"\u00a0"})...)
 	var want [][3]string
 	python(t, numbers, texts, &want)
 	show := func(n any, err error) string {
@@ -198,7 +260,13 @@ func TestNumbersArePythons(t *testing.T) {
 
 func TestRepr(t *testing.T) {
 	for in, want := range map[string]string{
-		"a b": `'a b'`, "it's": `"it's"`, `"x"`: `'"x"'`, `it's "x"`: `'it\'s "x"'`, "a\nb\t\x01": `'a\nb\t\x01'`, `a\b`: `'a\\b'`, "é": `'é'`,
+		"a b":        `'a b'`,
+		"it's":       `"it's"`,
+		`"x"`:        `'"x"'`,
+		`it's "x"`:   `'it\'s "x"'`,
+		"a\nb\t\x01": `'a\nb\t\x01'`,
+		`a\b`:        `'a\\b'`,
+		"é":          `'é'`,
 	} {
 		if got := Repr(in); got != want {
 			t.Errorf("%q: %s, want %s", in, got, want)

@@ -95,7 +95,7 @@ func (d *Document) set(section, key, text string, pos Position) {
 	if _, err := d.file.Section(section).NewKey(key, text); err != nil {
 		panic(err) // only for an empty key, which is a bad line
 	}
-	d.places[place{section, key}], d.keys[key] = pos, true
+	d.places[place{section: section, key: key}], d.keys[key] = pos, true
 }
 
 // Mentions reports whether any section may have an option. Most options are in none, and this is the quickest way to know.
@@ -124,8 +124,8 @@ func (d *Document) Keys(section string) []string {
 // Lookup returns the value of an option, which may come from [DEFAULT].
 func (d *Document) Lookup(section, key string) (Value, bool) {
 	for _, name := range []string{section, defaultSection} {
-		if pos, ok := d.places[place{name, key}]; ok && d.Has(section) {
-			return Value{d.file.Section(name).Key(key).Value(), pos}, true
+		if pos, ok := d.places[place{section: name, key: key}]; ok && d.Has(section) {
+			return Value{Text: d.file.Section(name).Key(key).Value(), Pos: pos}, true
 		}
 	}
 	return Value{}, false
@@ -133,11 +133,11 @@ func (d *Document) Lookup(section, key string) (Value, bool) {
 
 // Default returns the value of an option of [DEFAULT] itself.
 func (d *Document) Default(key string) Value {
-	pos, ok := d.places[place{defaultSection, key}]
+	pos, ok := d.places[place{section: defaultSection, key: key}]
 	if !ok {
 		return Value{}
 	}
-	return Value{d.file.Section(defaultSection).Key(key).Value(), pos}
+	return Value{Text: d.file.Section(defaultSection).Key(key).Value(), Pos: pos}
 }
 
 // With returns a copy of the document in which one option of an existing section has another value.

@@ -31,7 +31,10 @@ func decode(file, text string) (string, error) {
 	if order, wide := utf16Order(text); wide {
 		decoded, err := utf.UTF16(order, utf.UseBOM).NewDecoder().String(text)
 		if err != nil || strings.ContainsRune(decoded, utf8.RuneError) {
-			return "", &EncodingError{Position{File: file}, fmt.Sprintf("%s begins as UTF-16, but is damaged: save it as UTF-8", Repr(file))}
+			return "", &EncodingError{
+				Pos:  Position{File: file},
+				text: fmt.Sprintf("%s begins as UTF-16, but is damaged: save it as UTF-8", Repr(file)),
+			}
 		}
 		return decoded, nil
 	}
@@ -49,8 +52,11 @@ func decode(file, text string) (string, error) {
 			body = line[:comment]
 		}
 		if bad := invalid(body); bad >= 0 {
-			return "", &EncodingError{Position{file, number}, fmt.Sprintf("'utf-8' codec can't decode byte 0x%02x in position %d (file: %s, line: %d)%s",
-				body[bad], at+bad, Repr(file), number, writtenIn(file, text, strip(body)))}
+			return "", &EncodingError{
+				Pos: Position{File: file, Line: number},
+				text: fmt.Sprintf("'utf-8' codec can't decode byte 0x%02x in position %d (file: %s, line: %d)%s",
+					body[bad], at+bad, Repr(file), number, writtenIn(file, text, strip(body))),
+			}
 		}
 		at += len(line)
 	}
@@ -83,12 +89,17 @@ type codePage struct {
 }
 
 var codePages = []codePage{
-	{"cp932", japanese.ShiftJIS, []*unicode.RangeTable{unicode.Hiragana, unicode.Katakana, unicode.Han}, 99},
-	{"windows-1252", charmap.Windows1252, []*unicode.RangeTable{unicode.Latin}, 2},
-	{"windows-1250", charmap.Windows1250, []*unicode.RangeTable{unicode.Latin}, 3},
-	{"windows-1251", charmap.Windows1251, []*unicode.RangeTable{unicode.Cyrillic}, 99},
-	{"cp949", korean.EUCKR, []*unicode.RangeTable{unicode.Hangul}, 99},
-	{"gbk", simplifiedchinese.GBK, []*unicode.RangeTable{unicode.Han}, 99},
+	{
+		name:    "cp932",
+		page:    japanese.ShiftJIS,
+		letters: []*unicode.RangeTable{unicode.Hiragana, unicode.Katakana, unicode.Han},
+		row:     99,
+	},
+	{name: "windows-1252", page: charmap.Windows1252, letters: []*unicode.RangeTable{unicode.Latin}, row: 2},
+	{name: "windows-1250", page: charmap.Windows1250, letters: []*unicode.RangeTable{unicode.Latin}, row: 3},
+	{name: "windows-1251", page: charmap.Windows1251, letters: []*unicode.RangeTable{unicode.Cyrillic}, row: 99},
+	{name: "cp949", page: korean.EUCKR, letters: []*unicode.RangeTable{unicode.Hangul}, row: 99},
+	{name: "gbk", page: simplifiedchinese.GBK, letters: []*unicode.RangeTable{unicode.Han}, row: 99},
 }
 
 // writtenIn says what a line of the text is in the first code page in which all of the text looks written, and how the file becomes UTF-8.
@@ -99,7 +110,8 @@ func writtenIn(file, text, line string) string {
 			continue
 		}
 		if shown, err := decoder.String(line); err == nil {
-			return fmt.Sprintf(": in %s the line is %s; if that is right, use the output of: iconv -f %s -t utf-8 %s", c.name, Repr(shown), c.name, file)
+			return fmt.Sprintf(": in %s the line is %s; if that is right, use the output of: iconv -f %s -t utf-8 %s",
+				c.name, Repr(shown), c.name, file)
 		}
 	}
 	return ": save the file as UTF-8"
@@ -108,7 +120,10 @@ func writtenIn(file, text, line string) string {
 // looksWritten reports whether a text is as people write: with the letters of the code page alone, a capital only at the start of a word, and no sign
 // within one.
 func (c codePage) looksWritten(text string) bool {
-	found, row, before, last := false, 0, ' ', ' '
+	found := false
+	row := 0
+	before := ' '
+	last := ' '
 	for _, r := range text {
 		special := r > unicode.MaxASCII && unicode.IsLetter(r)
 		row++
@@ -122,10 +137,12 @@ func (c codePage) looksWritten(text string) bool {
 			special && (!unicode.IsOneOf(c.letters, r) && r != 'ー' || r >= 0xff00), // half width
 			special && unicode.IsUpper(r) && unicode.IsLower(last),
 			sign && unicode.IsLetter(r) && (unicode.IsLetter(before) || unicode.IsNumber(last)),
-			c.page == charmap.Windows1251 && unicode.IsLetter(r) && unicode.IsLetter(last) && special != (last > unicode.MaxASCII):
+			c.page == charmap.Windows1251 && unicode.IsLetter(r) && unicode.IsLetter(last) &&
+				special != (last > unicode.MaxASCII):
 			return false
 		}
-		before, last = last, r
+		before = last
+		last = r
 	}
 	return found
 }

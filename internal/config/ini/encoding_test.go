@@ -73,8 +73,10 @@ func TestCodePages(t *testing.T) {
 			t.Errorf("%s: %v", c.text, err)
 			continue
 		}
-		want := ": in " + c.name + " the line is 'x=" + c.text + "'; if that is right, use the output of: iconv -f " + c.name + " -t utf-8 dir/f.conf"
-		if !strings.HasPrefix(err.Error(), "'utf-8' codec can't decode byte 0x") || !strings.HasSuffix(err.Error(), want) {
+		want := ": in " + c.name + " the line is 'x=" + c.text + "'; if that is right, use the output of: iconv -f " +
+			c.name + " -t utf-8 dir/f.conf"
+		if !strings.HasPrefix(err.Error(), "'utf-8' codec can't decode byte 0x") ||
+			!strings.HasSuffix(err.Error(), want) {
 			t.Errorf("got %v\nwant …%s", err, want)
 		}
 	}

@@ -51,7 +51,7 @@ func pairsOf(s string, tokens []string) (pairs []Pair, lost []string, err error)
 			continue
 		}
 		place[key] = len(pairs)
-		pairs = append(pairs, Pair{key, value})
+		pairs = append(pairs, Pair{Key: key, Value: value})
 	}
 	return pairs, lost, nil
 }
@@ -79,10 +79,12 @@ func oldTokens(s string) ([]string, error) {
 			if end < 0 {
 				return nil, ErrNoClosingQuotation
 			}
-			tokens, s = append(tokens, s[:end+2]), s[end+2:]
+			tokens = append(tokens, s[:end+2])
+			s = s[end+2:]
 		default:
 			word, rest := oldWord(s)
-			tokens, s = append(tokens, word), rest
+			tokens = append(tokens, word)
+			s = rest
 		}
 	}
 }

@@ -70,27 +70,38 @@ func checkEnviron(t *testing.T, wanted []environ) {
 
 // environments are values as they stand in configurations, and the odd ones beside them; Supervisor alone says what they mean.
 var environments = []string{
-	"", " ", "A=1", "A=1,B=2", "A=1, B=2,", "A = 1 , B = 2", "A=\"1\",\n  B=\"2\"", "A=1,B=2,A=3", `KEY="val",KEY2="val2"`, "PATH=/usr/bin:/bin", `PATH="/opt/x/bin:/usr/bin"`,
-	"LANG=en_US.UTF-8,LC_ALL=C.UTF-8", `HOME="/home/x",USER="x"`, "PYTHONUNBUFFERED=1", `JAVA_OPTS="-Xmx512m -Dfile.encoding=UTF-8"`, `URL="postgres://u:p@h:5432/d?x=y&z=1"`,
-	"URL=http://h:80/x", "URL=redis://h/0", `HOSTS="a,b,c"`, `HOSTS='a,b,c'`, "HOSTS=a b", "A=a@b", "A=a;b", "A=50%", `A="50%"`, "A=$HOME", `A="$HOME/x"`, "A=~/x", `A="~/x"`,
+	"", " ", "A=1", "A=1,B=2", "A=1, B=2,", "A = 1 , B = 2", "A=\"1\",\n  B=\"2\"", "A=1,B=2,A=3",
+	`KEY="val",KEY2="val2"`, "PATH=/usr/bin:/bin", `PATH="/opt/x/bin:/usr/bin"`,
+	"LANG=en_US.UTF-8,LC_ALL=C.UTF-8", `HOME="/home/x",USER="x"`, "PYTHONUNBUFFERED=1",
+	`JAVA_OPTS="-Xmx512m -Dfile.encoding=UTF-8"`, `URL="postgres://u:p@h:5432/d?x=y&z=1"`,
+	"URL=http://h:80/x", "URL=redis://h/0", `HOSTS="a,b,c"`, `HOSTS='a,b,c'`, "HOSTS=a b", "A=a@b", "A=a;b", "A=50%",
+	`A="50%"`, "A=$HOME", `A="$HOME/x"`, "A=~/x", `A="~/x"`,
 	// backslashes
-	`V="^a\\.example$"`, `V="a\b"`, `V="C:\data\"`, `V="C:\data\",W="rw"`, `V='C:\data\',W='rw'`, `V="\\server\share"`, `V=\d`, `V=a\b`, `V="\n"`, `V="a\\"`, `V="\\"`, `V="\"`,
+	`V="^a\\.example$"`, `V="a\b"`, `V="C:\data\"`, `V="C:\data\",W="rw"`, `V='C:\data\',W='rw'`, `V="\\server\share"`,
+	`V=\d`, `V=a\b`, `V="\n"`, `V="a\\"`, `V="\\"`, `V="\"`,
 	`V='\'`, `V="\d+",W="\w+"`, `V=a\ b`, `V=a\,b`, `V="a\,b"`, `\V=1`, `V=\`,
 	// quotes in quotes
-	`V='"x"'`, `V="'x'"`, `V='"x'`, `V="'"`, `V='"'`, `V='{"a": 1, "b": [2]}'`, `V="{'a': 1}"`, `V="{\"a\": 1}"`, `V="{\"a\": \"b\"}"`, `V="a\"b"`, `V="a\"b",W="c"`,
-	`V="say \"hi\""`, `V="say \"hi\"",W="\"x\""`, `V='it''s'`, `V='it\'s'`, `V="it's"`, `V='a "b" c'`, `V="a 'b' c"`, `V="'a' 'b'"`, `V="\"x\""`, `V='"x" y'`,
-	`V=""`, `V=''`, `V="",W=''`, `V='""'`, `V="''"`, `V="""`, `V=""x""`, `V="x"y`, `V=x"y"`, `V=x"y z"`, `V=x"y,z"`, `V="x""y"`, `V="x" "y"`, `V=x'y'z`, `V=x"`, `V="x`,
+	`V='"x"'`, `V="'x'"`, `V='"x'`, `V="'"`, `V='"'`, `V='{"a": 1, "b": [2]}'`, `V="{'a': 1}"`, `V="{\"a\": 1}"`,
+	`V="{\"a\": \"b\"}"`, `V="a\"b"`, `V="a\"b",W="c"`,
+	`V="say \"hi\""`, `V="say \"hi\"",W="\"x\""`, `V='it''s'`, `V='it\'s'`, `V="it's"`, `V='a "b" c'`, `V="a 'b' c"`,
+	`V="'a' 'b'"`, `V="\"x\""`, `V='"x" y'`,
+	`V=""`, `V=''`, `V="",W=''`, `V='""'`, `V="''"`, `V="""`, `V=""x""`, `V="x"y`, `V=x"y"`, `V=x"y z"`, `V=x"y,z"`,
+	`V="x""y"`, `V="x" "y"`, `V=x'y'z`, `V=x"`, `V="x`,
 	`"V"=1`, `'V'=1`, `"V W"=1`, `V="a=b"`, "V=a=b", "V=a=b,W=c",
 	// comments, lines, letters, signs
-	"A=1 # c", "A=1# c", "A=1# c\nB=2", "A=1#\n2", "A=1#\n,B=2", "A=#c\n1", "A=1,# c\nB=2", "A=1,\n# c\nB=2", `A="#",B=1`, "A=a#b", "A=#", "#", "# A=1\nB=2", "A=1\nB=2", "A=1;B=2", "A=1 B=2",
-	"A=1,B", "A", "A=", "A=,B=1", "=", "=1", ",", ",A=1", "A,B", "A==1", "A=1,,B=2", "A=1,B=2 C=3", "A-B=1", "A.B=1", "1=A", "A:B=1", "A(B)=1", "A B=1", "export A=1", "A=é", "A=éa", "A=aé", "é=1",
-	`A="é"`, "A=ÿ,B=ß", "A=日本", `A="日本"`, "A=a\u00a0b", "A=“x”", "A=‘x’", "A=x…", "A=*", "A=[x]", "A={x}", "A=<x>", "A=a!b", "A=a|b", "A=`x`", "A=$(x)", "A=a&b", "A=a?b", "A=a+b-c(d):e/f.g_h",
+	"A=1 # c", "A=1# c", "A=1# c\nB=2", "A=1#\n2", "A=1#\n,B=2", "A=#c\n1", "A=1,# c\nB=2", "A=1,\n# c\nB=2",
+	`A="#",B=1`, "A=a#b", "A=#", "#", "# A=1\nB=2", "A=1\nB=2", "A=1;B=2", "A=1 B=2",
+	"A=1,B", "A", "A=", "A=,B=1", "=", "=1", ",", ",A=1", "A,B", "A==1", "A=1,,B=2", "A=1,B=2 C=3", "A-B=1", "A.B=1",
+	"1=A", "A:B=1", "A(B)=1", "A B=1", "export A=1", "A=é", "A=éa", "A=aé", "é=1",
+	`A="é"`, "A=ÿ,B=ß", "A=日本", `A="日本"`, "A=a\u00a0b", "A=“x”", "A=‘x’", "A=x…", "A=*", "A=[x]", "A={x}", "A=<x>",
+	"A=a!b", "A=a|b", "A=`x`", "A=$(x)", "A=a&b", "A=a?b", "A=a+b-c(d):e/f.g_h",
 	"A=1\t,\tB=2", "A=1\r\n,B=2", "A=1\v,B=2", "A=1\x00", "\u00a0A=1",
 }
 
 func environTexts(random int) []string {
 	return append(slices.Clone(environments), randomTexts(5, random, 14, []string{
-		"a", "B", " ", "\n", "'", "\"", "\\", "#", ",", "=", "%", "/", ":", "é", "V=", "V=\"", "\",", "',W='", "x", ",W=1",
+		"a", "B", " ", "\n", "'", "\"", "\\", "#", ",", "=", "%", "/", ":", "é", "V=", "V=\"", "\",", "',W='", "x",
+		",W=1",
 	})...)
 }
 
@@ -104,7 +115,13 @@ func TestRecordedEnvironments(t *testing.T) {
 }
 
 func TestReadPairsTellsWhatIsLost(t *testing.T) {
-	for text, want := range map[string][]string{"A=1,B=2": nil, "A=100%": {"%"}, "A=a b,B=1": nil, "A=x y": {"y"}, `A="x"y`: {"y"}} {
+	for text, want := range map[string][]string{
+		"A=1,B=2":   nil,
+		"A=100%":    {"%"},
+		"A=a b,B=1": nil,
+		"A=x y":     {"y"},
+		`A="x"y`:    {"y"},
+	} {
 		if _, lost, _ := ReadPairs(text); !slices.Equal(lost, want) {
 			t.Errorf("%s loses %q, want %q", text, lost, want)
 		}

@@ -41,11 +41,18 @@ func Expand(text, option string, vars ...Vars) (string, error) {
 			if missing, ok := err.(missingName); ok {
 				brief := fmt.Sprintf("Format string %s for %s contains names (%s) which cannot be expanded",
 					Repr(text), Repr(option), Repr(string(missing)))
-				return "", &Error{Kind: KindUnknownVariable, Subject: string(missing), Brief: brief,
-					Text: brief + ". Available names: " + strings.Join(names(vars), ", ")}
+				return "", &Error{
+					Kind:    KindUnknownVariable,
+					Subject: string(missing),
+					Brief:   brief,
+					Text:    brief + ". Available names: " + strings.Join(names(vars), ", "),
+				}
 			}
-			return "", &Error{Kind: KindBadFormat, Subject: text,
-				Text: fmt.Sprintf("Format string %s for %s is badly formatted: %v", Repr(text), Repr(option), err)}
+			return "", &Error{
+				Kind:    KindBadFormat,
+				Subject: text,
+				Text:    fmt.Sprintf("Format string %s for %s is badly formatted: %v", Repr(text), Repr(option), err),
+			}
 		}
 	}
 	return e.out.String(), nil
@@ -99,14 +106,16 @@ func (e *expander) take() (rune, error) {
 func (e *expander) takeWhile(set string) string {
 	n := len(e.rest) - len(strings.TrimLeft(e.rest, set))
 	s := e.rest[:n]
-	e.rest, e.at = e.rest[n:], e.at+n
+	e.rest = e.rest[n:]
+	e.at += n
 	return s
 }
 
 // conversion does what follows a '%': (name), flags, width, precision, a length that means nothing, and the letter.
 func (e *expander) conversion() error {
 	if strings.HasPrefix(e.rest, "%") {
-		e.rest, e.at = e.rest[1:], e.at+1
+		e.rest = e.rest[1:]
+		e.at += 1
 		e.out.WriteByte('%')
 		return nil
 	}
@@ -119,7 +128,8 @@ func (e *expander) conversion() error {
 	width := e.takeWhile("0123456789")
 	precision := ""
 	if strings.HasPrefix(e.rest, ".") {
-		e.rest, e.at = e.rest[1:], e.at+1
+		e.rest = e.rest[1:]
+		e.at += 1
 		precision = "." + e.takeWhile("0123456789")
 	}
 	for _, n := range []string{width, strings.TrimLeft(precision, ".")} {
@@ -128,7 +138,8 @@ func (e *expander) conversion() error {
 		}
 	}
 	if e.rest != "" && strings.IndexByte("hlL", e.rest[0]) >= 0 {
-		e.rest, e.at = e.rest[1:], e.at+1
+		e.rest = e.rest[1:]
+		e.at += 1
 	}
 	letter, err := e.take()
 	if err != nil {
@@ -178,7 +189,8 @@ func (e *expander) named() (value any, ok bool, err error) {
 			e.at += utf8.RuneCountInString(name) + 2
 			e.rest = e.rest[i+1:]
 			for _, vars := range e.vars {
-				if value, ok = vars[name]; ok {
+				value, ok = vars[name]
+				if ok {
 					return value, true, nil
 				}
 			}

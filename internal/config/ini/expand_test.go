@@ -36,20 +36,31 @@ func TestExpand(t *testing.T) {
 func TestExpandErrors(t *testing.T) {
 	const names = "Available names: , ENV_P, a, c, here, n, p(q)"
 	for _, c := range []struct{ text, want string }{
-		{"/bin/echo %(nope)s", "Format string '/bin/echo %(nope)s' for 'program:p.command' contains names ('nope') which cannot be expanded. " + names},
-		{"%(a)s %(it's)s", `Format string "%(a)s %(it's)s" for 'program:p.command' contains names ("it's") which cannot be expanded. ` + names},
+		{"/bin/echo %(nope)s",
+			"Format string '/bin/echo %(nope)s' for 'program:p.command' contains names ('nope') which cannot be expanded. " + names},
+		{"%(a)s %(it's)s",
+			`Format string "%(a)s %(it's)s" for 'program:p.command' contains names ("it's") which cannot be expanded. ` + names},
 		{"100%", "Format string '100%' for 'program:p.command' is badly formatted: incomplete format"},
 		{"%(a", "Format string '%(a' for 'program:p.command' is badly formatted: incomplete format key"},
-		{"50% of", "Format string '50% of' for 'program:p.command' is badly formatted: %o format: an integer is required, not dict"},
-		{"é%(a)y", "Format string 'é%(a)y' for 'program:p.command' is badly formatted: unsupported format character 'y' (0x79) at index 5"},
-		{"%(a)d", "Format string '%(a)d' for 'program:p.command' is badly formatted: %d format: a real number is required, not str"},
-		{"%(a)x", "Format string '%(a)x' for 'program:p.command' is badly formatted: %x format: an integer is required, not str"},
-		{"%(n)99999999999d", "Format string '%(n)99999999999d' for 'program:p.command' is badly formatted: width too big"},
+		{"50% of",
+			"Format string '50% of' for 'program:p.command' is badly formatted: %o format: an integer is required, not dict"},
+		{"é%(a)y",
+			"Format string 'é%(a)y' for 'program:p.command' is badly formatted: unsupported format character 'y' (0x79) at index 5"},
+		{"%(a)d",
+			"Format string '%(a)d' for 'program:p.command' is badly formatted: %d format: a real number is required, not str"},
+		{"%(a)x",
+			"Format string '%(a)x' for 'program:p.command' is badly formatted: %x format: an integer is required, not str"},
+		{"%(n)99999999999d",
+			"Format string '%(n)99999999999d' for 'program:p.command' is badly formatted: width too big"},
 		{"%(n).5000d", "Format string '%(n).5000d' for 'program:p.command' is badly formatted: width too big"},
-		{"date +%d", "Format string 'date +%d' for 'program:p.command' is badly formatted: %d format: a real number is required, not dict"},
-		{"date +%Y-%m", "Format string 'date +%Y-%m' for 'program:p.command' is badly formatted: unsupported format character 'Y' (0x59) at index 7"},
-		{"printf '%s %s'", `Format string "printf '%s %s'" for 'program:p.command' is badly formatted: not enough arguments for format string`},
-		{"%(a)s %s", "Format string '%(a)s %s' for 'program:p.command' is badly formatted: not enough arguments for format string"},
+		{"date +%d",
+			"Format string 'date +%d' for 'program:p.command' is badly formatted: %d format: a real number is required, not dict"},
+		{"date +%Y-%m",
+			"Format string 'date +%Y-%m' for 'program:p.command' is badly formatted: unsupported format character 'Y' (0x59) at index 7"},
+		{"printf '%s %s'",
+			`Format string "printf '%s %s'" for 'program:p.command' is badly formatted: not enough arguments for format string`},
+		{"%(a)s %s",
+			"Format string '%(a)s %s' for 'program:p.command' is badly formatted: not enough arguments for format string"},
 	} {
 		got, err := Expand(c.text, "program:p.command", expandVars)
 		if err == nil || err.Error() != c.want {
@@ -85,7 +96,8 @@ json.dump([expand(s) for s in data['texts']], sys.stdout)
 `
 
 func TestExpandIsPythons(t *testing.T) {
-	texts := randomTexts(2, 4000, 9, []string{"%(a)", "%(n)", "%(here)s", "%(nope)s", "%%", "%(", ")", "s", "d", "i", "x", "o", "X", "r", "c",
+	texts := randomTexts(2, 4000, 9, []string{"%(a)", "%(n)", "%(here)s", "%(nope)s", "%%", "%(", ")", "s", "d", "i",
+		"x", "o", "X", "r", "c",
 		"0", "2", "3", ".", "-", "+", " ", "#", "l", "y", "é", "f", "g", "%(a)s", "%(n)02d"})
 	var want []string
 	python(t, percent, map[string]any{"texts": texts, "vars": expandVars}, &want)
@@ -96,10 +108,12 @@ func TestExpandIsPythons(t *testing.T) {
 			continue
 		case err != nil:
 			got = "error: " + err.Error()
-			if strings.HasPrefix(want[i], "error: missing ") && strings.Contains(got, "("+strings.TrimPrefix(want[i], "error: missing ")+")") {
+			if strings.HasPrefix(want[i], "error: missing ") &&
+				strings.Contains(got, "("+strings.TrimPrefix(want[i], "error: missing ")+")") {
 				continue
 			}
-			got = "error: " + strings.TrimPrefix(got, "error: Format string "+Repr(text)+" for 'o' is badly formatted: ")
+			got = "error: " + strings.TrimPrefix(got,
+				"error: Format string "+Repr(text)+" for 'o' is badly formatted: ")
 		}
 		if got != want[i] {
 			t.Errorf("%q gives %q, in Python %q", text, got, want[i])

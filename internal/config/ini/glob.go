@@ -82,13 +82,15 @@ func match(pattern, name []rune) bool {
 	star, resume := -1, 0
 	for n < len(name) {
 		if p < len(pattern) && pattern[p] == '*' {
-			star, resume = p, n
+			star = p
+			resume = n
 			p++
 			continue
 		}
 		if p < len(pattern) {
 			if ok, width := matchOne(pattern[p:], name[n]); ok {
-				p, n = p+width, n+1
+				p += width
+				n += 1
 				continue
 			}
 		}
@@ -96,7 +98,8 @@ func match(pattern, name []rune) bool {
 			return false
 		}
 		resume++
-		p, n = star+1, resume
+		p = star + 1
+		n = resume
 	}
 	for p < len(pattern) && pattern[p] == '*' {
 		p++

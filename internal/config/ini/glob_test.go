@@ -25,10 +25,13 @@ func tree(t *testing.T, files ...string) string {
 	return dir
 }
 
-var globFiles = []string{"a.conf", "b.conf", "c.txt", ".hidden.conf", "d/a.conf", "d/e/x.conf", "f/a.conf", "[x].conf", "a]b", "^", "é.conf", ".git/a.conf"}
+var globFiles = []string{"a.conf", "b.conf", "c.txt", ".hidden.conf", "d/a.conf", "d/e/x.conf", "f/a.conf", "[x].conf",
+	"a]b", "^", "é.conf", ".git/a.conf"}
 
-var globPatterns = []string{"*.conf", "a.conf", "nope.conf", "?.conf", "[ab].conf", "[!a].conf", "[a-b].conf", "*/*.conf", "*/a.conf", "d/**/x.conf",
-	"**", ".*", ".*.conf", "[[]x].conf", "[x].conf", "a[]]b", "[^]", "[!]", "[", "d", "d/*", "*/", "d/*/", "./*.conf", "nope/*.conf", "a.conf/*", "é.*", "[b-a].conf", "*a*"}
+var globPatterns = []string{"*.conf", "a.conf", "nope.conf", "?.conf", "[ab].conf", "[!a].conf", "[a-b].conf",
+	"*/*.conf", "*/a.conf", "d/**/x.conf",
+	"**", ".*", ".*.conf", "[[]x].conf", "[x].conf", "a[]]b", "[^]", "[!]", "[", "d", "d/*", "*/", "d/*/", "./*.conf",
+	"nope/*.conf", "a.conf/*", "é.*", "[b-a].conf", "*a*"}
 
 func TestGlob(t *testing.T) {
 	dir := tree(t, globFiles...)
@@ -89,10 +92,12 @@ func FuzzMatch(f *testing.F) {
 		f.Add(pattern, "a.conf")
 	}
 	f.Fuzz(func(t *testing.T, pattern, name string) {
-		if !hasMagic(pattern) && match([]rune(pattern), []rune(name)) != (string([]rune(pattern)) == string([]rune(name))) {
+		if !hasMagic(pattern) && match([]rune(pattern),
+			[]rune(name)) != (string([]rune(pattern)) == string([]rune(name))) {
 			t.Errorf("%q and %q", pattern, name)
 		}
-		if !match([]rune(pattern+"*"), []rune(name)) && match([]rune(pattern), []rune(name)) && !strings.Contains(pattern, "[") {
+		if !match([]rune(pattern+"*"), []rune(name)) && match([]rune(pattern), []rune(name)) &&
+			!strings.Contains(pattern, "[") {
 			t.Errorf("a star more in %q loses %q", pattern, name)
 		}
 	})

@@ -64,11 +64,14 @@ func (l Loader) Load(path string, vars Vars) (*Document, error) {
 func (d *Document) Patterns(base string, vars Vars) (patterns []string, pos Position, err error) {
 	files, ok := d.Lookup("include", "files")
 	if !ok {
-		return nil, pos, &IncludeError{d.Header("include"), errors.New(".ini file has [include] section, but no files setting")}
+		return nil, pos, &IncludeError{
+			Pos: d.Header("include"),
+			Err: errors.New(".ini file has [include] section, but no files setting"),
+		}
 	}
 	text, err := Expand(files.Text, "include.files", vars)
 	if err != nil {
-		return nil, pos, &IncludeError{files.Pos, err}
+		return nil, pos, &IncludeError{Pos: files.Pos, Err: err}
 	}
 	for _, pattern := range strings.FieldsFunc(text, isSpace) {
 		patterns = append(patterns, join(base, pattern))
@@ -105,7 +108,8 @@ func (l Loader) loadOne(path string, only func(section string) bool) (*Document,
 		return nil, err
 	}
 	d := newDocument()
-	d.only, d.admits = only, l.Admits
+	d.only = only
+	d.admits = l.Admits
 	if err := d.add(path, string(text)); err != nil {
 		return nil, err
 	}
@@ -140,10 +144,10 @@ func (d *Document) include(pattern string, files []string, pos Position, read fu
 		text, err := read(file)
 		switch {
 		case isSystem(err):
-			d.Skipped = append(d.Skipped, Skipped{file, pos, err})
+			d.Skipped = append(d.Skipped, Skipped{Path: file, Pos: pos, Err: err})
 			continue
 		case err != nil:
-			errs = append(errs, &IncludeError{pos, err})
+			errs = append(errs, &IncludeError{Pos: pos, Err: err})
 			continue
 		}
 		d.Included = append(d.Included, file)

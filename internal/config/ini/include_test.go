@@ -28,9 +28,13 @@ func write(t *testing.T, files map[string]string) string {
 
 func TestInclude(t *testing.T) {
 	dir := write(t, map[string]string{
-		"main.conf":     "[include]\nfiles=conf.d/*.conf %(host_node_name)s.ini @DIR@/abs.conf none/*.x\n[a]\nx=main\nh=%(here)s\n[DEFAULT]\ndh=%(here)s\n",
-		"conf.d/2.conf": "[a]\nx=two\nk=%(here)s/k\n[c]\n", "conf.d/1.conf": "[a]\nx=one\n[b]\ny=%(here)s\n[include]\nfiles=more.conf\n",
-		"conf.d/more.conf.off": "", "conf.d/.3.conf": "[hidden]\n", "node.ini": "[n]\n", "abs.conf": "[abs]\n",
+		"main.conf":            "[include]\nfiles=conf.d/*.conf %(host_node_name)s.ini @DIR@/abs.conf none/*.x\n[a]\nx=main\nh=%(here)s\n[DEFAULT]\ndh=%(here)s\n",
+		"conf.d/2.conf":        "[a]\nx=two\nk=%(here)s/k\n[c]\n",
+		"conf.d/1.conf":        "[a]\nx=one\n[b]\ny=%(here)s\n[include]\nfiles=more.conf\n",
+		"conf.d/more.conf.off": "",
+		"conf.d/.3.conf":       "[hidden]\n",
+		"node.ini":             "[n]\n",
+		"abs.conf":             "[abs]\n",
 	})
 	main := filepath.Join(dir, "main.conf")
 	d, err := Load(main, Vars{"here": dir, "host_node_name": "node"})
@@ -106,7 +110,8 @@ func TestOtherReader(t *testing.T) {
 		return os.ReadFile(path)
 	}
 	var include *IncludeError
-	if d, err := (Loader{Read: read}).Load(dir+"/main.conf", nil); d != nil || !errors.Is(err, refused) || !errors.As(err, &include) || include.Pos.Line != 2 {
+	if d, err := (Loader{Read: read}).Load(dir+"/main.conf", nil); d != nil || !errors.Is(err, refused) ||
+		!errors.As(err, &include) || include.Pos.Line != 2 {
 		t.Errorf("got %v, %v", d, err)
 	}
 	if err := os.Remove(dir + "/p3"); err != nil {
@@ -156,7 +161,8 @@ func TestWith(t *testing.T) {
 	if got, want := dump(d.With("a", "numprocs", "5")), "[DEFAULT] d=1|[a] x=1| numprocs=5|[b] y=1|"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if got, want := dump(d.With("b", "numprocs", "5")), "[DEFAULT] d=1|[a] x=1| numprocs=2|[b] y=1| numprocs=5|"; got != want {
+	if got, want := dump(d.With("b", "numprocs",
+		"5")), "[DEFAULT] d=1|[a] x=1| numprocs=2|[b] y=1| numprocs=5|"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	if v, _ := d.Lookup("a", "numprocs"); v.Text != "2" {

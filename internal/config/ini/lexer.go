@@ -44,12 +44,18 @@ func lex(doc *Document, file, text string) error {
 	}
 	for _, o := range l.options {
 		text := o.text()
-		if before, given := doc.places[place{o.section, o.key}]; given && before != o.pos { // a file may be included twice
-			doc.Replaced = append(doc.Replaced, Replaced{o.section, o.key, before, o.pos, doc.file.Section(o.section).Key(o.key).Value() == text})
+		if before, given := doc.places[place{section: o.section, key: o.key}]; given && before != o.pos { // a file may be included twice
+			doc.Replaced = append(doc.Replaced, Replaced{
+				Section: o.section,
+				Key:     o.key,
+				Pos:     before,
+				By:      o.pos,
+				Same:    doc.file.Section(o.section).Key(o.key).Value() == text,
+			})
 		}
 		doc.set(o.section, o.key, text, o.pos)
 		if strings.Contains(text, formatHere) {
-			doc.here = append(doc.here, place{o.section, o.key})
+			doc.here = append(doc.here, place{section: o.section, key: o.key})
 		}
 	}
 	if l.bad != nil {
@@ -63,7 +69,7 @@ func (l *lexer) lines(text string) error {
 	for text := range strings.Lines(universalNewlines(text)) {
 		line++
 		if !l.line(text, line) {
-			return &SyntaxError{File: l.file, NoHeader: true, Lines: []BadLine{{line, text}}}
+			return &SyntaxError{File: l.file, NoHeader: true, Lines: []BadLine{{Line: line, Text: text}}}
 		}
 	}
 	return nil
@@ -90,7 +96,7 @@ func (l *lexer) line(line string, number int) bool {
 		return true
 	}
 	l.indent = indent
-	pos := Position{l.file, number}
+	pos := Position{File: l.file, Line: number}
 	if name, ok := header(text); ok {
 		l.section, l.header, l.current, l.kept = name, number, nil, l.doc.keeps(name) && !l.absent[number]
 		if l.kept {
@@ -107,7 +113,7 @@ func (l *lexer) line(line string, number int) bool {
 		key = strings.ToLower(strip(text[:at]))
 	}
 	if key == "" {
-		l.bad = append(l.bad, BadLine{number, line})
+		l.bad = append(l.bad, BadLine{Line: number, Text: line})
 		if at >= 0 {
 			l.current = nil // Python takes it as an option without a name, which no line continues
 		}
@@ -118,7 +124,7 @@ func (l *lexer) line(line string, number int) bool {
 		l.current = &l.passed
 		return true
 	}
-	l.current = &option{l.section, key, []string{strip(text[at+1:])}, pos, l.header}
+	l.current = &option{section: l.section, key: key, lines: []string{strip(text[at+1:])}, pos: pos, header: l.header}
 	l.options = append(l.options, l.current)
 	return true
 }
@@ -144,7 +150,7 @@ func commentStart(line string) int {
 	signs := [...]struct {
 		char byte
 		next int // where the search goes on, beyond the end when there is none left
-	}{{';', 0}, {'#', 0}}
+	}{{char: ';', next: 0}, {char: '#', next: 0}}
 	for {
 		start, found := -1, false
 		for i := range signs {
@@ -158,7 +164,8 @@ func commentStart(line string) int {
 				continue
 			}
 			at := s.next + offset
-			s.next, found = at+1, true
+			s.next = at + 1
+			found = true
 			if afterBlank(line, at) && (start < 0 || at < start) {
 				start = at
 			}

@@ -67,7 +67,8 @@ var dialect = []struct{ name, text, want string }{
 	{"ASCII separators are blanks", "[a]\nx=\x1c1\x1f\n", "[a] x=1|"},
 	{"no break space", "[a]\nx=1\u00a0;c\n\u00a0y\n", "[a] x=1\ny|"},
 	{"no line end", "[a]\nx=1", "[a] x=1|"},
-	{"long value", "[a]\nx=" + strings.Repeat("v\n  ", 3000) + "end\ny=1\n", "[a] x=" + strings.Repeat("v\n", 3000) + "end| y=1|"},
+	{"long value", "[a]\nx=" + strings.Repeat("v\n  ", 3000) + "end\ny=1\n",
+		"[a] x=" + strings.Repeat("v\n", 3000) + "end| y=1|"},
 	{"dotted name inherits nothing", "[program:x]\na=1\n[program:x.y]\nb=2\n", "[program:x] a=1|[program:x.y] b=2|"},
 	{"header of blanks", "[ ]\nx=1\n", "[ ] x=1|"},
 	{"header of a bracket", "[]]\nx=1\n", "[]] x=1|"},
@@ -94,8 +95,11 @@ var broken = []struct {
 	name, text, message string
 	lines               []int
 }{
-	{"not ini", "[supervisord]\nthis is not ini\n", "Source contains parsing errors: 'f'\n\t[line  2]: 'this is not ini\\n'", []int{2}},
-	{"all bad lines", "[a]\nx\ny=1\n=2\n: 3", "Source contains parsing errors: 'f'\n\t[line  2]: 'x\\n'\n\t[line  4]: '=2\\n'\n\t[line  5]: ': 3'", []int{2, 4, 5}},
+	{"not ini", "[supervisord]\nthis is not ini\n",
+		"Source contains parsing errors: 'f'\n\t[line  2]: 'this is not ini\\n'", []int{2}},
+	{"all bad lines", "[a]\nx\ny=1\n=2\n: 3",
+		"Source contains parsing errors: 'f'\n\t[line  2]: 'x\\n'\n\t[line  4]: '=2\\n'\n\t[line  5]: ': 3'",
+		[]int{2, 4, 5}},
 	{"no header", "\na=b\n[c]\n", "File contains no section headers.\nfile: 'f', line: 2\n'a=b\\n'", []int{2}},
 	{"unclosed header", "[a\nx=1\n", "File contains no section headers.\nfile: 'f', line: 1\n'[a\\n'", []int{1}},
 	{"empty header", "[]\n", "File contains no section headers.\nfile: 'f', line: 1\n'[]\\n'", []int{1}},

@@ -19,7 +19,7 @@ func (f Filter) absent(file, text string) map[int]bool {
 	lines := map[int]bool{}
 	for _, o := range l.options {
 		if o.key == NodesKey {
-			lines[o.header] = !f(o.section, Value{o.text(), o.pos})
+			lines[o.header] = !f(o.section, Value{Text: o.text(), Pos: o.pos})
 		}
 	}
 	return lines
@@ -43,7 +43,7 @@ func (l Loader) LoadFiles(paths []string) (*Document, error) {
 // HasOption reports whether any section has an option of that name.
 func (d *Document) HasOption(key string) bool {
 	return slices.ContainsFunc(d.names, func(section string) bool {
-		_, ok := d.places[place{section, key}]
+		_, ok := d.places[place{section: section, key: key}]
 		return ok
 	})
 }
@@ -63,7 +63,7 @@ func (d *Document) Copy(from *Document, section string) {
 // Remove takes a section out.
 func (d *Document) Remove(section string) {
 	for _, key := range d.Keys(section) {
-		delete(d.places, place{section, key})
+		delete(d.places, place{section: section, key: key})
 	}
 	delete(d.headers, section)
 	d.names = slices.DeleteFunc(d.names, func(name string) bool { return name == section })

@@ -35,7 +35,7 @@ func (d *Document) Pack() *Packed {
 		}
 		p.add("", name, pos)
 		for _, k := range d.file.Section(name).Keys() {
-			p.add(k.Name(), k.Value(), d.places[place{name, k.Name()}])
+			p.add(k.Name(), k.Value(), d.places[place{section: name, key: k.Name()}])
 		}
 	}
 	return p
@@ -45,7 +45,7 @@ func (p *Packed) add(key, text string, pos Position) {
 	if len(p.files) == 0 || p.files[len(p.files)-1] != pos.File {
 		p.files = append(p.files, pos.File)
 	}
-	p.rows = append(p.rows, packedRow{key, text, int32(len(p.files) - 1), int32(pos.Line)})
+	p.rows = append(p.rows, packedRow{key: key, text: text, file: int32(len(p.files) - 1), line: int32(pos.Line)})
 }
 
 // lines yields them in order.
@@ -53,9 +53,15 @@ func (p *Packed) lines(yield func(packedLine) bool) {
 	section := ""
 	for _, r := range p.rows {
 		if r.key == "" {
-			section, r.text = r.text, ""
+			section = r.text
+			r.text = ""
 		}
-		if !yield(packedLine{section, r.key, r.text, Position{p.files[r.file], int(r.line)}}) {
+		if !yield(packedLine{
+			section: section,
+			key:     r.key,
+			text:    r.text,
+			pos:     Position{File: p.files[r.file], Line: int(r.line)},
+		}) {
 			return
 		}
 	}
@@ -74,7 +80,8 @@ func (p *Packed) Header(section string) Position {
 // Unpack returns the Document.
 func (p *Packed) Unpack() *Document {
 	d := newDocument()
-	d.Included, d.Skipped = p.included, p.skipped
+	d.Included = p.included
+	d.Skipped = p.skipped
 	for l := range p.lines {
 		if l.key == "" {
 			d.addSection(l.section, l.pos)
@@ -104,9 +111,10 @@ func (p *Packed) Differ(q *Packed) []string {
 
 // byPlace returns the lines, and adds those to set that are in no file: they have the position of the header.
 func (p *Packed) byPlace(set map[place]bool) map[place]packedLine {
-	lines, header := make(map[place]packedLine, len(p.rows)), Position{}
+	lines := make(map[place]packedLine, len(p.rows))
+	header := Position{}
 	for l := range p.lines {
-		at := place{l.section, l.key}
+		at := place{section: l.section, key: l.key}
 		lines[at] = l
 		if l.key == "" {
 			header = l.pos

@@ -15,7 +15,8 @@ func ExpandUser(path string) string {
 	}
 	name, rest := path[1:], ""
 	if i := strings.IndexByte(path, '/'); i >= 0 {
-		name, rest = path[1:i], path[i:]
+		name = path[1:i]
+		rest = path[i:]
 	}
 	home := ""
 	if name == "" {

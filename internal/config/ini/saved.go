@@ -52,7 +52,7 @@ func (p *Packed) UnmarshalJSON(data []byte) error {
 		if r.File >= 0 && r.File < len(d.Files) {
 			file = d.Files[r.File]
 		}
-		p.add(r.Key, r.Text, Position{file, r.Line})
+		p.add(r.Key, r.Text, Position{File: file, Line: r.Line})
 	}
 	return nil
 }

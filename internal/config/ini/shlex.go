@@ -59,15 +59,18 @@ func (l *shlex) next() (token string, ok bool, err error) {
 				return "", false, ErrNoEscapedCharacter
 			}
 			b.WriteRune(l.rest[1])
-			l.rest, ok = l.rest[2:], true
+			l.rest = l.rest[2:]
+			ok = true
 		case c == '\'' || c == '"':
-			l.rest, ok = l.rest[1:], true
+			l.rest = l.rest[1:]
+			ok = true
 			if err := l.quoted(c, &b); err != nil {
 				return "", false, err
 			}
 		case l.word(c):
 			b.WriteRune(c)
-			l.rest, ok = l.rest[1:], true
+			l.rest = l.rest[1:]
+			ok = true
 		case ok:
 			return b.String(), true, nil
 		default:

@@ -26,7 +26,12 @@ func TestSplit(t *testing.T) {
 			t.Errorf("%q gives %q, %v; want %q", c.text, got, err, c.want)
 		}
 	}
-	for text, want := range map[string]error{`a "b`: ErrNoClosingQuotation, `'`: ErrNoClosingQuotation, `a\`: ErrNoEscapedCharacter, `"a\`: ErrNoEscapedCharacter} {
+	for text, want := range map[string]error{
+		`a "b`: ErrNoClosingQuotation,
+		`'`:    ErrNoClosingQuotation,
+		`a\`:   ErrNoEscapedCharacter,
+		`"a\`:  ErrNoEscapedCharacter,
+	} {
 		if _, err := Split(text); err != want {
 			t.Errorf("%q gives %v, want %v", text, err, want)
 		}
@@ -41,7 +46,13 @@ func TestPairs(t *testing.T) {
 		{"", nil},
 		{"A=1", []Pair{{"A", "1"}}},
 		{`KEY="a,b",B='c'`, []Pair{{"KEY", "a,b"}, {"B", "c"}}},
-		{`A="x y",B='it, has a comma',C=plain,D="a=b",E=/usr/bin:/x.y-z`, []Pair{{"A", "x y"}, {"B", "it, has a comma"}, {"C", "plain"}, {"D", "a=b"}, {"E", "/usr/bin:/x.y-z"}}},
+		{`A="x y",B='it, has a comma',C=plain,D="a=b",E=/usr/bin:/x.y-z`, []Pair{
+			{"A", "x y"},
+			{"B", "it, has a comma"},
+			{"C", "plain"},
+			{"D", "a=b"},
+			{"E", "/usr/bin:/x.y-z"},
+		}},
 		{"A=\"1\",\n    B=\"2\"", []Pair{{"A", "1"}, {"B", "2"}}},
 		{"A=1,", []Pair{{"A", "1"}}},
 		{"A=1,B=2,A=3", []Pair{{"A", "3"}, {"B", "2"}}},
@@ -72,7 +83,8 @@ func FuzzShlex(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		blank := func(r rune) bool { return strings.ContainsRune(" \t\r\n", r) }
 		words, err := Split(text)
-		if !strings.ContainsAny(text, "'\"\\") && utf8.ValidString(text) && (err != nil || !slices.Equal(words, strings.FieldsFunc(text, blank))) {
+		if !strings.ContainsAny(text, "'\"\\") && utf8.ValidString(text) &&
+			(err != nil || !slices.Equal(words, strings.FieldsFunc(text, blank))) {
 			t.Errorf("%q gives %q, %v", text, words, err)
 		}
 		pairs, err := Pairs(text)

@@ -21,7 +21,8 @@ type BadLine struct {
 // Error implements error.
 func (e *SyntaxError) Error() string {
 	if e.NoHeader {
-		return fmt.Sprintf("File contains no section headers.\nfile: %s, line: %d\n%s", Repr(e.File), e.Lines[0].Line, Repr(e.Lines[0].Text))
+		return fmt.Sprintf("File contains no section headers.\nfile: %s, line: %d\n%s", Repr(e.File), e.Lines[0].Line,
+			Repr(e.Lines[0].Text))
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "Source contains parsing errors: %s", Repr(e.File))

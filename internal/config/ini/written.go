@@ -43,7 +43,8 @@ func ReadWritten(data []byte) (*Written, error) {
 	if order, wide := utf16Order(text); wide {
 		w.wide = utf.UTF16(order, utf.IgnoreBOM)
 		var err error
-		if text, err = w.wide.NewDecoder().String(text); err != nil || strings.ContainsRune(text, utf8.RuneError) {
+		text, err = w.wide.NewDecoder().String(text)
+		if err != nil || strings.ContainsRune(text, utf8.RuneError) {
 			return nil, errors.New("it begins as UTF-16, but is damaged: save it as UTF-8")
 		}
 	}
@@ -82,11 +83,13 @@ func likelyPage(text string) encoding.Encoding {
 
 func (w *Written) cutLine(text string) (line Line, rest string) {
 	if strings.HasPrefix(text, byteOrderMark) {
-		line.mark, text = byteOrderMark, text[len(byteOrderMark):]
+		line.mark = byteOrderMark
+		text = text[len(byteOrderMark):]
 	}
 	line.raw = text
 	if at := strings.IndexAny(text, "\r\n"); at >= 0 {
-		line.raw, line.end = text[:at], text[at:at+1]
+		line.raw = text[:at]
+		line.end = text[at : at+1]
 		if strings.HasPrefix(text[at:], "\r\n") {
 			line.end = "\r\n"
 		}
@@ -118,9 +121,11 @@ func (w *Written) classify(l *lexer) {
 	line.Continues = l.current != nil && indentation(line.raw) > l.indent
 	bad := len(l.bad)
 	name, isHeader := header(text)
-	switch line.Header = isHeader && !line.Continues; {
+	line.Header = isHeader && !line.Continues
+	switch {
 	case line.Header:
-		l.section, l.current = name, nil
+		l.section = name
+		l.current = nil
 		w.Sections = append(w.Sections, Span{Name: name, From: n - 1})
 	case !l.line(line.Code+line.Comment, n): // not raw: in a code page, "]" can be the second byte of a character
 		return
@@ -159,7 +164,8 @@ func (w *Written) Replace(s Span, text string) ([]byte, error) {
 	for shown := range strings.Lines(universalNewlines(text)) {
 		shown = strings.TrimSuffix(shown, "\n")
 		if same := old[shown]; len(same) > 0 {
-			fresh, old[shown] = append(fresh, same[0]), same[1:]
+			fresh = append(fresh, same[0])
+			old[shown] = same[1:]
 		} else {
 			fresh = append(fresh, Line{raw: w.encode(shown), end: end})
 		}

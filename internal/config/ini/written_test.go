@@ -9,12 +9,15 @@ import (
 func TestReplaceKeepsOtherBytes(t *testing.T) {
 	wide := func(text string) string { return "\xff\xfe" + strings.Join(strings.Split(text, ""), "\x00") + "\x00" }
 	for _, tt := range []struct{ name, file, shown, text, want string }{
-		{"comments", "; top\n[a]\nx=1\n;y=2\n\n; of b\n[b]\n", "[a]\nx=1\n;y=2\n", "[a]\nx=2\n", "; top\n[a]\nx=2\n\n; of b\n[b]\n"},
+		{"comments", "; top\n[a]\nx=1\n;y=2\n\n; of b\n[b]\n", "[a]\nx=1\n;y=2\n", "[a]\nx=2\n",
+			"; top\n[a]\nx=2\n\n; of b\n[b]\n"},
 		{"a comment above the next header", "[a]\nx=1\n; of b\n[b]\n", "[a]\nx=1\n", "", "; of b\n[b]\n"},
 		{"a value that looks like a header", "[a]\nx=1\n\n  [b]\n[c]", "[a]\nx=1\n\n  [b]\n", "[a]\n", "[a]\n[c]"},
-		{"mixed line ends", "[a]\r\nx=1\ny=1\r[b]\r\n", "[a]\nx=1\ny=1\n", "[a]\nx=1\nz=1\ny=1\n", "[a]\r\nx=1\nz=1\r\ny=1\r[b]\r\n"},
+		{"mixed line ends", "[a]\r\nx=1\ny=1\r[b]\r\n", "[a]\nx=1\ny=1\n", "[a]\nx=1\nz=1\ny=1\n",
+			"[a]\r\nx=1\nz=1\r\ny=1\r[b]\r\n"},
 		{"no last line end", "\ufeff[a]\nx=1", "[a]\nx=1\n", "[a]\nx=1\ny=2\n", "\ufeff[a]\nx=1\ny=2"},
-		{"Latin-1", "[a]\nx=1 ; f\xfcr\n[b]\n;\xe4", "[a]\nx=1 ; für\n", "[a]\nx=é ; für\n", "[a]\nx=é ; f\xfcr\n[b]\n;\xe4"},
+		{"Latin-1", "[a]\nx=1 ; f\xfcr\n[b]\n;\xe4", "[a]\nx=1 ; für\n", "[a]\nx=é ; für\n",
+			"[a]\nx=é ; f\xfcr\n[b]\n;\xe4"},
 		{"Latin-1 in a value", "[a]\nx=f\xfcr\n", "[a]\nx=für\n", "[a]\nx=für\n", "[a]\nx=für\n"},
 		{"UTF-16", wide("[a]\r\nx=1\r\n[b]"), "[a]\nx=1\n", "[a]\nx=2\n", wide("[a]\r\nx=2\r\n[b]")},
 		{"bad lines", "oops\n[a]\noops\n=1\n", "[a]\noops\n=1\n", "[a]\n", "oops\n[a]\n"},

@@ -114,7 +114,8 @@ func archived(path, name string) bool {
 	if _, err := file.ReadAt(header, 0); err != nil {
 		return false
 	}
-	begin, size := binary.NativeEndian.Uint32(header[20:]), binary.NativeEndian.Uint32(header[24:])
+	begin := binary.NativeEndian.Uint32(header[20:])
+	size := binary.NativeEndian.Uint32(header[24:])
 	names := make([]byte, min(size, 1<<20))
 	if _, err := file.ReadAt(names, int64(begin)); err != nil {
 		return false

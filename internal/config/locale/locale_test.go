@@ -23,7 +23,8 @@ func TestCoercedLocale(t *testing.T) {
 	empty := t.TempDir()
 	for _, env := range []string{
 		"", "LANG=C", "LANG=POSIX", "LANG=C.UTF-8", "LANG=xx_XX.UTF-8", "LANG=", "LC_ALL=C", "LC_ALL=", "LC_CTYPE=C",
-		"LC_CTYPE=C LANG=C.UTF-8", "LC_CTYPE=C.UTF-8 LANG=C", "LC_CTYPE= LANG=C.UTF-8", "PYTHONCOERCECLOCALE=0", "PYTHONCOERCECLOCALE=1",
+		"LC_CTYPE=C LANG=C.UTF-8", "LC_CTYPE=C.UTF-8 LANG=C", "LC_CTYPE= LANG=C.UTF-8", "PYTHONCOERCECLOCALE=0",
+		"PYTHONCOERCECLOCALE=1",
 		"LANG=C.UTF8", "LANG=c.utf-8", "LANG=../../usr", "LOCPATH=" + empty, "LANG=C.UTF-8 LOCPATH=" + empty,
 	} {
 		run := func(name string, args ...string) string {
@@ -55,7 +56,13 @@ func TestInstalledLocales(t *testing.T) {
 		t.Fatal(err)
 	}
 	l := locales{root: root}
-	for name, want := range map[string]bool{"en_US.UTF-8": true, "en_US.utf8": true, "de_DE.8859-1@euro": true, "S.utf8": false, "C.UTF-8": false} {
+	for name, want := range map[string]bool{
+		"en_US.UTF-8":       true,
+		"en_US.utf8":        true,
+		"de_DE.8859-1@euro": true,
+		"S.utf8":            false,
+		"C.UTF-8":           false,
+	} {
 		if l.has(name) != want {
 			t.Errorf("%s: %v", name, !want)
 		}
