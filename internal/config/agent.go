@@ -10,24 +10,33 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// Agent are the options of [agent].
+// Agent holds the options of the [agent] section.
 type Agent struct {
-	Organization    string            // "supvisors" by default
-	ServiceURLs     map[string]string // aliases of applications
-	ServiceVersions map[string]string // of applications
-	AutoConfigure   bool              // the node registers itself at the start at start
-	NodeGone404     bool
-	QuiesceTimeout  time.Duration // at least a second
-	InputNames      []string      // variables that users may set although they are refused otherwise
-	RestartOnInput  bool
-	Injection            // of the HZN_ variables
-	AllAgreements   bool // agreements = all
-	SignedRules     bool // require_signed has rules
-	SignedConfig    bool // require_signed has config
-	AllowJoin       bool
+	Organization string
+	// ServiceURLs maps application names to their aliases.
+	ServiceURLs map[string]string
+	// ServiceVersions maps application names to their versions.
+	ServiceVersions map[string]string
+	// AutoConfigure makes the node register itself when the daemon starts.
+	AutoConfigure bool
+	NodeGone404   bool
+	// QuiesceTimeout limits the time to empty a node that is unregistered. It is at least one second.
+	QuiesceTimeout time.Duration
+	// InputNames lists environment variables that users may set although they are normally rejected.
+	InputNames     []string
+	RestartOnInput bool
+	// Injection selects the groups that receive the HZN_ environment variables.
+	Injection
+	// AllAgreements is true for agreements=all, which includes applications without rules.
+	AllAgreements bool
+	// SignedRules is true if the require_signed option lists "rules".
+	SignedRules bool
+	// SignedConfig is true if the require_signed option lists "config".
+	SignedConfig bool
+	AllowJoin    bool
 }
 
-// agentName is what the agent API takes as a name.
+// agentName matches the names that the agent API accepts.
 var agentName = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^[A-Za-z0-9 \-*+()?&!_.@,:/\\]+$`)
 })
@@ -39,31 +48,34 @@ func (a *Agent) options(*section) []option {
 			name:  "require_signed",
 			value: "rules,config",
 			text:  "e.g. the kinds of files that need a signature",
-			field: part{
+			field: funcField{
 				write: func(text string) error {
-					signed, err := oneOrMore([]string{"rules", "config"})(text)
+					signed, err := wordListParser([]string{"rules", "config"})(text)
 					a.SignedRules, a.SignedConfig = slices.Contains(signed, "rules"), slices.Contains(signed, "config")
 					return err
 				},
 				read: func() any { return [...]bool{a.SignedRules, a.SignedConfig} },
 			},
 		},
-		row("organization", "supvisors", "the organization of the node", &a.Organization, parseAgentName),
-		row("service_urls", "site:shop", "e.g. aliases of applications", &a.ServiceURLs, pairs(parseAgentName)),
-		row("service_versions", "site:1.0.0", "e.g. versions of applications", &a.ServiceVersions,
-			pairs(parseAgentName)),
-		row("auto_configure", "true", "the node registers itself at the start", &a.AutoConfigure, ini.Bool),
-		row("node_gone_404", "false", "answer GET /node with 404 while the node is not registered", &a.NodeGone404,
-			ini.Bool),
-		row("quiesce_timeout", "300", "seconds for emptying a node that is unregistered", &a.QuiesceTimeout,
-			parseTimeout),
-		row("input_names", "TOKEN", "e.g. variables that clients can set although they are normally refused",
+		newOption("organization", "supvisors", "the organization of the node", &a.Organization, parseAgentName),
+		newOption("service_urls", "site:shop", "e.g. aliases of applications",
+			&a.ServiceURLs, pairsParser(parseAgentName)),
+		newOption("service_versions", "site:1.0.0", "e.g. versions of applications",
+			&a.ServiceVersions, pairsParser(parseAgentName)),
+		newOption("auto_configure", "true", "the node registers itself at the start", &a.AutoConfigure, ini.Bool),
+		newOption("node_gone_404", "false", "answer GET /node with 404 while the node is not registered",
+			&a.NodeGone404, ini.Bool),
+		newOption("quiesce_timeout", "300", "seconds for emptying a node that is unregistered",
+			&a.QuiesceTimeout, parseTimeout),
+		newOption("input_names", "TOKEN", "e.g. variables that clients can set although they are normally refused",
 			&a.InputNames, parseInputs),
-		row("restart_on_input", "false", "restart processes whose variables have changed", &a.RestartOnInput, ini.Bool),
-		row("agreements", "managed", "managed, or all, which includes applications without rules", &a.AllAgreements,
-			either("managed", "all")),
-		row("allow_join", "false", "let POST /node name nodes that this file does not name", &a.AllowJoin, ini.Bool),
-		row("inject_env", "false", injected, &a.Injection, parseInjection),
+		newOption("restart_on_input", "false", "restart processes whose variables have changed",
+			&a.RestartOnInput, ini.Bool),
+		newOption("agreements", "managed", "managed, or all, which includes applications without rules",
+			&a.AllAgreements, eitherParser("managed", "all")),
+		newOption("allow_join", "false", "let POST /node name nodes that this file does not name",
+			&a.AllowJoin, ini.Bool),
+		newOption("inject_env", "false", injectEnvHelp, &a.Injection, parseInjection),
 	}
 }
 
@@ -85,7 +97,7 @@ func parseAgentName(s string) (string, error) {
 	return s, nil
 }
 
-// parseTimeout reads a number of seconds, at least 1: every wait has a deadline.
+// parseTimeout parses a number of seconds. It rejects 0, because every wait must have a deadline.
 func parseTimeout(s string) (time.Duration, error) {
 	d, err := parseSeconds(s)
 	if err == nil && d == 0 {

@@ -43,7 +43,8 @@ func included(tb testing.TB, n int) (path string) {
 	return filepath.Join(folder(tb, files), conf)
 }
 
-// BenchmarkInclude reads a configuration of many files. Ten times as many take ten times as long.
+// BenchmarkInclude loads a configuration with many included files. The time should grow linearly with their
+// number.
 func BenchmarkInclude(b *testing.B) {
 	for _, n := range []int{1000, 10000} {
 		path := included(b, n)
@@ -57,7 +58,7 @@ func BenchmarkInclude(b *testing.B) {
 	}
 }
 
-// TestIncludeIsLinear counts what is allocated: ten times as many files take about ten times as much work.
+// TestIncludeIsLinear checks that allocations grow linearly with the number of included files.
 func TestIncludeIsLinear(t *testing.T) {
 	work := func(n int) float64 {
 		path := included(t, n)
@@ -72,7 +73,8 @@ func TestIncludeIsLinear(t *testing.T) {
 	}
 }
 
-// BenchmarkDiff compares configurations whose groups all differ. Ten times as many groups take ten times as long.
+// BenchmarkDiff compares configurations whose groups all differ. The time should grow linearly with the number
+// of groups.
 func BenchmarkDiff(b *testing.B) {
 	for _, n := range []int{1000, 10000} {
 		groups := func(command string) *Config {

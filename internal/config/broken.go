@@ -2,32 +2,37 @@ package config
 
 import "slices"
 
-// Broken is a group that cannot be used because of mistakes in its own sections.
+// Broken describes a process group that cannot be used because its own sections contain errors.
 type Broken struct {
-	Name     string
-	Programs []string  // of a [group:x]: they are in no other group because of it
-	Problems []Problem // at least one, in the order in which Supervisor would meet them
+	Name string
+	// Programs lists the members of a [group:x] section. They do not form groups of their own, although the
+	// group is broken.
+	Programs []string
+	// Problems holds at least one error, in the order in which Supervisor would find them.
+	Problems []Problem
 }
 
-// Mistakes returns the *Error that Load has where LoadPartly finds broken groups, nil when there are none.
-func (c *Config) Mistakes() error { return c.mistakes(func(Broken) bool { return true }) }
+// BrokenError returns an *Error with the problems of all broken groups, or nil if no group is broken.
+func (c *Config) Mistakes() error { return c.brokenGroupsError(func(Broken) bool { return true }) }
 
-// MistakesOf returns the mistakes that keep a group from being used, also one whose program a [group:x] has taken.
+// GroupError returns the errors that make the named group unusable, or nil. The name may also be that of a
+// program inside a broken [group:x].
 func (c *Config) MistakesOf(group string) error {
-	return c.mistakes(func(b Broken) bool { return b.Name == group || slices.Contains(b.Programs, group) })
+	return c.brokenGroupsError(func(b Broken) bool { return b.Name == group || slices.Contains(b.Programs, group) })
 }
 
-// mistakes returns the problems of some broken groups, each once, because two groups may have the same program.
-func (c *Config) mistakes(of func(Broken) bool) error {
+// brokenGroupsError returns the problems of the selected broken groups as an *Error, or nil. It removes
+// duplicates, which arise when two groups contain the same program.
+func (c *Config) brokenGroupsError(isSelected func(Broken) bool) error {
 	var all []Problem
 	seen := map[Problem]bool{}
 	for _, b := range c.Broken {
-		if !of(b) {
+		if !isSelected(b) {
 			continue
 		}
 		for _, p := range b.Problems {
-			if !seen[p.place()] {
-				seen[p.place()] = true
+			if !seen[p.dedupKey()] {
+				seen[p.dedupKey()] = true
 				all = append(all, p)
 			}
 		}
@@ -38,7 +43,7 @@ func (c *Config) mistakes(of func(Broken) bool) error {
 	return &Error{Problems: all, Warnings: c.Warnings}
 }
 
-// concerns reports whether something is wrong with a section.
-func (b Broken) concerns(section string) bool {
+// hasProblemIn reports whether any problem of the group lies in the given section.
+func (b Broken) hasProblemIn(section string) bool {
 	return slices.ContainsFunc(b.Problems, func(p Problem) bool { return p.Section == section })
 }

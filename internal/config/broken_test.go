@@ -10,7 +10,8 @@ import (
 
 const twoPrograms = "[supervisord]\n[program:a]\ncommand=x\n[program:b]\ncommand=y\n"
 
-// TestLoadPartly has mistakes of one group, what is left of the others, and what a reread of the sound configuration then finds.
+// TestLoadPartly checks that an error in one group leaves the other groups usable, and checks the resulting
+// Diff.
 func TestLoadPartly(t *testing.T) {
 	for _, c := range []struct{ name, text, groups, broken, changes string }{
 		{"nothing", "", "a b", "", "added [] changed [] removed []"},
@@ -56,7 +57,7 @@ func TestLoadPartly(t *testing.T) {
 	}
 }
 
-// TestLoadPartlyIsStrictElsewhere has mistakes that are everybody's.
+// TestLoadPartlyIsStrictElsewhere checks that errors outside of programs and groups still fail the load.
 func TestLoadPartlyIsStrictElsewhere(t *testing.T) {
 	for _, text := range []string{"[supervisord]\numask=9\n", "[inet_http_server]\nport=x\n", "[include]\n"} {
 		path := filepath.Join(folder(t, map[string]string{conf: twoPrograms + text}), conf)
@@ -67,7 +68,7 @@ func TestLoadPartlyIsStrictElsewhere(t *testing.T) {
 	}
 }
 
-// TestNumprocsBesideBrokenGroups changes the number of processes while another group has a mistake.
+// TestNumprocsBesideBrokenGroups changes the number of processes while another group is broken.
 func TestNumprocsBesideBrokenGroups(t *testing.T) {
 	text := twoPrograms + "process_name=%(process_num)d\n[program:c]\nstartsecs=x\n"
 	cfg, err := LoadPartly(filepath.Join(folder(t, map[string]string{conf: text}), conf), Flags{}, nil)

@@ -22,10 +22,10 @@ func ChangedValues(old, new Group, name string) (lines []string) {
 	if before == nil || after == nil {
 		return nil
 	}
-	before.ignoreEffects(after)
+	before.ignoreSideEffects(after)
 	oldOptions := before.options(blankSection())
 	newOptions := after.options(blankSection())
-	changed := differing(oldOptions, newOptions)
+	changed := differingOptions(oldOptions, newOptions)
 	for i, o := range oldOptions {
 		if !slices.Contains(changed, o.name) {
 			continue

@@ -11,104 +11,159 @@ import (
 	"github.com/supvisors/supvisors/internal/secret"
 )
 
-// Config is everything that the configuration files and the command line say. It is read-only.
+// Config holds all settings from the configuration files and the command line. It is read-only after loading,
+// so it is safe for concurrent use.
 type Config struct {
-	Path     string   // the configuration file as it was given
-	Here     string   // its directory, absolute; what %(here)s stands for
-	Included []string // files read because of [include], in order
-	Sets     []Set    // read after them. It is empty in a restored configuration, like Limits
-	Limits   []Limit  // the values of all options nodes, also of sections that do not exist on this node
+	// Path is the path of the main configuration file, as the user gave it.
+	Path string
+	// Here is the absolute path of the main file's directory. It is the value of %(here)s.
+	Here string
+	// Included lists the files that were read because of [include], in order.
+	Included []string
+	// Sets lists the configuration sets that were read after the included files. It is empty after Restore.
+	Sets []Set
+	// Limits holds the values of all "nodes" options, including those of sections meant for other nodes. It is
+	// empty after Restore.
+	Limits []Limit
 
 	Supervisord Supervisord
-	Inet        []InetServer // [inet_http_server] and [inet_http_server:x], in order of the file
-	Unix        []UnixServer // [unix_http_server] and [unix_http_server:x], in order of the file
-	ServerURL   string       // what serverurl=AUTO stands for; "" without a server
-	Ctl         *Ctl         // [supervisorctl]; nil when there is none or it is not valid
-	Groups      []Group      // by priority, then name
-	Broken      []Broken     // groups with mistakes, of LoadPartly alone
-	Supvisors   *Supvisors   // [rpcinterface:supvisors]; nil makes a plain Supervisor
-	Users       []User       // [user:x]
-	Notify      []Notify
-	DNS         *DNS // [dns_server]; nil for none
-	Templates   []Template
-	Releases    []Release
-	Rest        []Rest  // [rest] and [rest:x], in order of the file
-	Device      *Device // [device]; nil when no listener of Rest serves the device API
-	Agent       *Agent  // [agent]; nil when no listener of Rest serves the agent API
+	// Inet holds the [inet_http_server] and [inet_http_server:x] sections in file order.
+	Inet []InetServer
+	// Unix holds the [unix_http_server] and [unix_http_server:x] sections in file order.
+	Unix []UnixServer
+	// ServerURL is the URL that programs with serverurl=AUTO receive. It is empty if no server is configured.
+	ServerURL string
+	// Ctl is the [supervisorctl] section, or nil if that section is missing or invalid.
+	Ctl *Ctl
+	// Groups holds the valid process groups, sorted by priority and then by name.
+	Groups []Group
+	// Broken holds the groups with configuration errors. Only a partial load, such as LoadPartly, fills it.
+	Broken []Broken
+	// Supvisors is the [rpcinterface:supvisors] section. If it is nil, the daemon runs standalone, like
+	// Supervisor.
+	Supvisors *Supvisors
+	Users     []User
+	Notify    []Notify
+	// DNS is the [dns_server] section, or nil if there is none.
+	DNS       *DNS
+	Templates []Template
+	Releases  []Release
+	// Rest holds the [rest] and [rest:x] sections in file order.
+	Rest []Rest
+	// Device is the [device] section, or nil if no REST listener serves the device API.
+	Device *Device
+	// Agent is the [agent] section, or nil if no REST listener serves the agent API.
+	Agent *Agent
 
-	// Warnings are what does not stop the daemon: unknown sections and options, values that are ignored or replaced.
+	// Warnings holds the problems that do not stop the daemon, such as unknown options and ignored or replaced
+	// values.
 	Warnings []Problem
 
-	source *source // to load again with another numprocs
+	// source keeps the parsed files, so that the configuration can be evaluated again, for example with another
+	// numprocs.
+	source *source
 }
 
-// Supervisord is the [supervisord] section, with the command line's flags over it.
+// Supervisord holds the options of the [supervisord] section, overridden by the command-line flags.
 type Supervisord struct {
-	NoDaemon     bool
-	Silent       bool
-	User         string // "" keeps the user
-	UID, GID     int    // of User; -1 without
-	Umask        int
-	Directory    string // to change to when the daemon detaches; "" stays
-	Logfile      string // absolute, or "syslog"
-	LogMaxBytes  int64  // size that triggers a rotation, 0 never
-	LogBackups   int
-	LogLevel     slog.Level // Supervisor's critical is 12, trace -8, blather -12
-	Pidfile      string     // absolute
-	Identifier   string
-	ChildLogDir  string
-	MinFDs       int
-	MinProcs     int
-	NoCleanup    bool // keep the automatic log files of former runs
-	StripANSI    bool
-	PrintOutput  bool             // print what would go to automatic logs; only in the foreground
-	StateDir     string           // see Config.StateDir
-	RestoreState bool             // the next start restores which programs users have started and stopped
-	History      bool             // record what happens
-	HistoryBytes int64            // the largest size of the history
-	HistoryDays  int              // days for which the history is kept
-	Audit        bool             // also record calls that change something in the audit trail
-	AuditBytes   int64            // the size at which the audit trail is rotated
-	AuditBackups int              // old files that are kept
-	EditPrograms bool             // admins may change the sections of programs
-	Fleet        bool             // take sets
-	Leftovers    Leftovers        // what to do with the children of a daemon that was killed
-	Environment  []process.EnvVar // also in the Environment of each Spec
+	NoDaemon bool
+	Silent   bool
+	// User is the account that the daemon switches to. If it is empty, the daemon keeps its user.
+	User string
+	// UID and GID are the numeric IDs of User, or -1 if User is empty.
+	UID, GID int
+	Umask    int
+	// Directory is the working directory after the daemon detaches. If it is empty, the directory does not
+	// change.
+	Directory string
+	// Logfile is the absolute path of the daemon's log, or "syslog".
+	Logfile string
+	// LogMaxBytes is the size at which the log is rotated. Zero disables rotation.
+	LogMaxBytes int64
+	LogBackups  int
+	// LogLevel also covers Supervisor's extra levels: critical is 12, trace is -8 and blather is -12.
+	LogLevel slog.Level
+	// Pidfile is an absolute path.
+	Pidfile     string
+	Identifier  string
+	ChildLogDir string
+	MinFDs      int
+	MinProcs    int
+	// NoCleanup keeps the automatically named log files of earlier runs.
+	NoCleanup bool
+	StripANSI bool
+	// PrintOutput prints program output instead of writing it to automatically named logs. It requires
+	// NoDaemon.
+	PrintOutput bool
+	// StateDir is the state_dir option of this section. Use Config.StateDir for the effective directory.
+	StateDir string
+	// RestoreState makes the daemon remember across restarts which programs users started and stopped.
+	RestoreState bool
+	// History enables the recording of events and user actions.
+	History bool
+	// HistoryBytes is the maximum size of the recorded history.
+	HistoryBytes int64
+	// HistoryDays is the number of days for which the history is kept.
+	HistoryDays int
+	// Audit enables the audit log, which records API calls that change something.
+	Audit bool
+	// AuditBytes is the size at which the audit log is rotated.
+	AuditBytes int64
+	// AuditBackups is the number of rotated audit logs to keep.
+	AuditBackups int
+	// EditPrograms allows admins to edit program sections in the dashboard.
+	EditPrograms bool
+	// Fleet makes the node accept configuration sets from "supervisorctl apply".
+	Fleet bool
+	// Leftovers is the policy for orphaned processes that survived when an earlier daemon was killed.
+	Leftovers Leftovers
+	// Environment holds variables for all programs. They are already merged into each process.Spec.
+	Environment []process.EnvVar
 }
 
-// Login has the users of a server. A password is in clear text, or {SHA} and its SHA-1 in hexadecimal digits.
+// Login holds the credentials of a server. A password is either clear text or "{SHA}" followed by its
+// hexadecimal SHA-1.
 type Login struct {
-	Username string // "" if no client needs a login
+	// Username is empty if the server requires no login.
+	Username string
 	Password secret.String
-	// ReadOnlyUsername can read everything and change nothing; "" for no such user.
+	// ReadOnlyUsername names a second user with read-only access. It is empty if there is no such user.
 	ReadOnlyUsername string
 	ReadOnlyPassword secret.String
 }
 
-// InetServer is a TCP server. Host "" stands for all addresses.
+// InetServer describes an HTTP server on a TCP port. An empty Host means all addresses.
 type InetServer struct {
 	Section string
 	Host    string
 	Port    int
 	Login
-	CertFile, KeyFile string // absolute; "" without TLS
-	CACerts           string // absolute; "" does not ask clients for a certificate
-	PlainHTTP         bool   // other hosts need no TLS although the cluster has an identity of its own
-	// AllowedHosts are names by which browsers may call the server beside those that are known to be its own: a name, *.name for
-	// all below it, or * for any.
+	// CertFile and KeyFile are absolute paths. They are empty if the server does not use TLS.
+	CertFile, KeyFile string
+	// CACerts is the absolute path of the CA certificates that verify clients. If it is empty, clients need no
+	// certificate.
+	CACerts string
+	// PlainHTTP lets remote clients connect without TLS even if cluster_identity is enabled.
+	PlainHTTP bool
+	// AllowedHosts lists additional host names under which browsers may reach the server. An entry is a name,
+	// "*.name" for all subdomains, or "*" for any host.
 	AllowedHosts []string
 	GetActions   GetActions
 	Pos          ini.Position
 }
 
-// GetActions says what a GET request does that asks for an action of Supervisor's status page.
+// GetActions is the policy for GET requests that trigger an action of Supervisor's status page, such as
+// ?action=stop.
 type GetActions int
 
-// The values of legacy_get_actions.
+// These are the values of the legacy_get_actions option.
 const (
-	ConfirmActions GetActions = iota // acts; asks the user first if the browser does not say which page the link is on
-	AllowActions                     // always acts, as Supervisor does
-	DenyActions                      // never acts
+	// ConfirmActions runs the action, but asks the user first if the browser does not name the referring page.
+	ConfirmActions GetActions = iota
+	// AllowActions always runs the action, as Supervisor does.
+	AllowActions
+	// DenyActions never runs the action.
+	DenyActions
 )
 
 var getActionsNames = []string{"confirm", "allow", "deny"}
@@ -126,15 +181,18 @@ func parseGetActions(s string) (GetActions, error) {
 
 // UnixServer is a server on a Unix domain socket.
 type UnixServer struct {
-	Section  string
-	File     string // absolute
-	Mode     int    // permission bits, 0700 by default
-	UID, GID int    // owner, -1 leaves it
+	Section string
+	// File is the absolute path of the socket.
+	File string
+	// Mode holds the permission bits of the socket. The default is 0700.
+	Mode int
+	// UID and GID set the owner of the socket. The value -1 leaves the owner unchanged.
+	UID, GID int
 	Login
 	Pos ini.Position
 }
 
-// Group returns the group of that name.
+// Group returns the group with the given name, and whether it exists.
 func (c *Config) Group(name string) (Group, bool) {
 	for _, g := range c.Groups {
 		if g.Name == name {
@@ -144,7 +202,7 @@ func (c *Config) Group(name string) (Group, bool) {
 	return Group{}, false
 }
 
-// HasJobs reports whether a schedule starts a process.
+// HasJobs reports whether any process has a schedule.
 func (c *Config) HasJobs() bool {
 	return slices.ContainsFunc(c.Groups, func(g Group) bool {
 		return slices.ContainsFunc(g.Specs, func(spec *process.Spec) bool { return spec.Schedule != "" })

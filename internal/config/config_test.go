@@ -10,7 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// folder makes files in a new directory and returns it; @DIR@ in a text stands for that directory.
+// folder creates the files in a new directory and returns its path. @DIR@ in a file is replaced with that path.
 func folder(t testing.TB, files map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -39,7 +39,7 @@ func loadText(t *testing.T, text string, flags Flags) (*Config, string, error) {
 	return c, dir, err
 }
 
-// mustLoad loads a configuration that is well.
+// mustLoad loads a configuration that must be valid.
 func mustLoad(t *testing.T, text string) *Config {
 	t.Helper()
 	c, _, err := loadText(t, text, Flags{})
@@ -58,14 +58,14 @@ func only(t *testing.T, c *Config) *process.Spec {
 	return c.Groups[0].Specs[0]
 }
 
-// problems returns what is wrong with a configuration, one "line: [section] key: text" each, and the warnings likewise.
+// problems returns the errors and warnings of a configuration, each formatted as "line: [section] key: text".
 func problems(t *testing.T, text string) (wrong, warnings []string) {
 	t.Helper()
 	c, dir, err := loadText(t, text, Flags{})
 	show := func(all []Problem) (lines []string) {
 		for _, p := range all {
 			p = p.Reveal()
-			line := strings.TrimSuffix(p.String(), " ("+p.cure()+")") // see TestCures
+			line := strings.TrimSuffix(p.String(), " ("+p.hint()+")") // TestCures checks the hints.
 			line = strings.TrimLeft(strings.TrimPrefix(line, filepath.Join(dir, conf)), ": ")
 			lines = append(lines, strings.ReplaceAll(line, dir, "@DIR@"))
 		}

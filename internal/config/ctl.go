@@ -13,24 +13,29 @@ const (
 	ctlPrompt    = "supervisor"
 )
 
-// ctlPlugin is the section that brings the commands for a cluster.
+// ctlPlugin names the section that enables the cluster commands of supervisorctl.
 const ctlPlugin = "ctlplugin:supvisors"
 
 // Ctl is the [supervisorctl] section.
 type Ctl struct {
-	ServerURL   string
-	Username    string // "" when not given
-	Password    secret.String
-	Prompt      string
-	HistoryFile string // absolute; "" keeps no history
-	CACerts     string // absolute path of the authorities for https; "" for those of the system
-	TokenFile   string // absolute path of a file with a token; "" for none
-	Supvisors   bool   // there is a [ctlplugin:supvisors]; of LoadCtl alone
+	ServerURL string
+	// Username is empty if the option is not set.
+	Username string
+	Password secret.String
+	Prompt   string
+	// HistoryFile is the absolute path of the shell history. If it is empty, no history is saved.
+	HistoryFile string
+	// CACerts is the absolute path of the CA certificates for HTTPS. If it is empty, the system's are used.
+	CACerts string
+	// TokenFile is the absolute path of a file with an API token, or empty.
+	TokenFile string
+	// Supvisors is true if the file has a [ctlplugin:supvisors] section. Only LoadCtl sets it.
+	Supvisors bool
 }
 
-// LoadCtl reads what supervisorctl wants of a configuration file. Nothing but the [supervisorctl] section is looked at, and
-// [include] is not followed, as in Supervisor. Where that refuses a file without the section, the servers of the file tell how to reach
-// them. Without a path the result is the defaults. The error is an *Error.
+// LoadCtl reads the settings of supervisorctl from a configuration file. Like Supervisor, it does not follow
+// [include]. Unlike Supervisor, it accepts a file without a [supervisorctl] section, and then takes the address
+// and login from the server sections. An empty path yields the defaults. Errors have type *Error.
 func LoadCtl(path string) (*Ctl, error) {
 	if path == "" {
 		return &Ctl{ServerURL: ctlServerURL, Prompt: ctlPrompt}, nil
@@ -46,7 +51,7 @@ func LoadCtl(path string) (*Ctl, error) {
 	}
 	c := l.readCtl()
 	if !l.doc.Has(ctlSection) {
-		l.ofServers(c)
+		l.fillCtlFromServers(c)
 	}
 	c.Supvisors = l.doc.Has(ctlPlugin)
 	if l.problems != nil {
@@ -57,17 +62,17 @@ func LoadCtl(path string) (*Ctl, error) {
 
 func (c *Ctl) options(*section) []option {
 	return []option{
-		row("serverurl", "unix:///tmp/supervisor.sock", "e.g. the server; without it, "+ctlServerURL, &c.ServerURL,
-			normalizeURL),
-		row("username", "ops", "e.g. the login of the server", &c.Username, plain),
-		row("password", "secret", "e.g. its password, in clear text", &c.Password, secret.Parse),
-		row("token_file", "~/.supvisors_token", "e.g. a file with a token, which replaces username and password",
+		newOption("serverurl", "unix:///tmp/supervisor.sock", "e.g. the server; without it, "+ctlServerURL,
+			&c.ServerURL, normalizeURL),
+		newOption("username", "ops", "e.g. the login of the server", &c.Username, parseString),
+		newOption("password", "secret", "e.g. its password, in clear text", &c.Password, secret.Parse),
+		newOption("token_file", "~/.supvisors_token", "e.g. a file with a token, which replaces username and password",
 			&c.TokenFile, parseOptionalPath),
-		row("ca_certs", "tls/ca.crt", "e.g. the authorities to trust for https; without it, those of the system",
+		newOption("ca_certs", "tls/ca.crt", "e.g. the authorities to trust for https; without it, those of the system",
 			&c.CACerts, parseOptionalPath),
-		row("prompt", ctlPrompt, "the prompt of the shell", &c.Prompt, plain),
-		row("history_file", "~/.sc_history", "e.g. the file for the commands that were typed", &c.HistoryFile,
-			parseOptionalPath),
+		newOption("prompt", ctlPrompt, "the prompt of the shell", &c.Prompt, parseString),
+		newOption("history_file", "~/.sc_history", "e.g. the file for the commands that were typed",
+			&c.HistoryFile, parseOptionalPath),
 	}
 }
 
@@ -78,9 +83,9 @@ func (l *loader) readCtl() *Ctl {
 	return &c
 }
 
-// ofServers takes the address and the login from the server that children are told of.
-func (l *loader) ofServers(c *Ctl) {
-	inet, unix := l.servers()
+// fillCtlFromServers sets the URL and login of c from the server that serverurl=AUTO selects.
+func (l *loader) fillCtlFromServers(c *Ctl) {
+	inet, unix := l.readServers()
 	var login Login
 	switch {
 	case len(unix) > 0:
@@ -91,14 +96,16 @@ func (l *loader) ofServers(c *Ctl) {
 		l.fail(Problem{Pos: ini.Position{File: l.path}, Text: ".ini file does not include supervisorctl section"})
 	}
 	c.ServerURL = serverURL(inet, unix)
-	if !strings.HasPrefix(login.Password.Reveal(), "{SHA}") { // else only its user knows it
+	// A hashed password cannot be used to log in, so the user has to supply the credentials.
+	if !strings.HasPrefix(login.Password.Reveal(), "{SHA}") {
 		c.Username = login.Username
 		c.Password = login.Password
 	}
 }
 
-// ctl reads the section for the daemon, which starts whatever is in it.
-func (l *loader) ctl() *Ctl {
+// readOptionalCtl reads [supervisorctl] for the daemon. Errors in that section must not stop the daemon, so
+// they become warnings and the result is nil.
+func (l *loader) readOptionalCtl() *Ctl {
 	if !l.doc.Has(ctlSection) {
 		return nil
 	}

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-const defaults = "[program-default]\nstartsecs=7\npriority=5\nenvironment=A=all,B=all\ndirectory=/srv/%(program_name)s\n" // lines 2 to 6 after daemon
+// After the [supervisord] header, this section occupies lines 2 to 6.
+const defaults = "[program-default]\nstartsecs=7\npriority=5\nenvironment=A=all,B=all\ndirectory=/srv/%(program_name)s\n"
 
 func TestProgramDefault(t *testing.T) {
 	c := mustLoad(t, "[DEFAULT]\nstartsecs=1\numask=077\n"+daemon+defaults+program+
@@ -31,7 +32,7 @@ func TestProgramDefault(t *testing.T) {
 	same(t, "changed", changes.Changed, []string{"p"})
 }
 
-// TestNone: an empty value takes an option that Supervisor does not have away from a program.
+// TestNone checks that an empty value clears an inherited option that Supervisor does not have.
 func TestNone(t *testing.T) {
 	const all = daemon + program +
 
@@ -55,9 +56,10 @@ func TestNone(t *testing.T) {
 	}
 }
 
-// TestProgramDefaultProblems has mistakes that all programs share: each is told once, where it is.
+// TestProgramDefaultProblems checks that an error in [program-default] is reported once, at its own line.
 func TestProgramDefaultProblems(t *testing.T) {
-	const two = "[program:a]\ncommand=x\n[program:b]\ncommand=x\nenvironment=OWN=1\n[program-default]\n" // lines 2 to 7
+	// These sections occupy lines 2 to 7.
+	const two = "[program:a]\ncommand=x\n[program:b]\ncommand=x\nenvironment=OWN=1\n[program-default]\n"
 	inDefault := " in section 'program-default' (file: '@DIR@/supervisord.conf')"
 	for _, c := range []struct {
 		name, text      string

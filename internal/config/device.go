@@ -14,92 +14,125 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// deviceAllow are the words of the option allow.
+// deviceAllow lists the valid values of the "allow" option of [device].
 var deviceAllow = []string{"purge", "reboot", "shutdown", "host-config", "fleet"}
 
-// Injection says which groups get variables into the environment of their processes (inject_env).
+// Injection is the inject_env option. It selects the groups whose processes receive an API's environment
+// variables.
 type Injection struct {
-	InjectAll    bool
-	InjectGroups []string // unless all do
+	InjectAll bool
+	// InjectGroups lists the selected groups if InjectAll is false.
+	InjectGroups []string
 }
 
-// Injects reports whether a group gets them.
+// Injects reports whether the processes of the group receive the API's environment variables.
 func (i Injection) Injects(group string) bool {
 	return i.InjectAll || slices.Contains(i.InjectGroups, group)
 }
 
-// Device are the options of [device].
+// Device holds the options of the [device] section.
 type Device struct {
-	UUID string         // 32 lower-case hex digits; "" is made of the machine and the identifier, and kept
-	Name string         // device_name; "" is the name of the host
-	Apps map[string]int // app_ids: numbers of groups in place of the computed ones, 1 to 2^31-1
+	// UUID consists of 32 lower-case hex digits. If it is empty, the daemon derives one from the machine and
+	// its identifier, and stores it.
+	UUID string
+	// Name is the device_name option. If it is empty, the host name is used.
+	Name string
+	// Apps maps group names to application IDs, from 1 to 2^31-1, that replace the computed IDs.
+	Apps map[string]int
 
-	DataDirs map[string]string // data_dirs: absolute path by group, what a purge empties
-	DataRoot string            // absolute path that all of them must be below; "" for none
+	// DataDirs maps each group to the absolute path of the directory that a purge empties.
+	DataDirs map[string]string
+	// DataRoot, if not empty, is the absolute path of a directory that must contain all DataDirs.
+	DataRoot string
 
-	LockDir      string // absolute; "" is the usual one
-	Flock        bool   // lock_mode = flock; else a lock is a file that exists
-	LegacyLocks  bool   // the files of balena lock the whole node
-	OverrideLock bool   // every operation is forced
-	Injection           // of the variables that tell of the API
+	// LockDir is the absolute path of the directory for update locks, or empty for the default.
+	LockDir string
+	// Flock is true for lock_mode=flock. Otherwise a lock is held as long as its file exists.
+	Flock bool
+	// LegacyLocks makes balena's lock files lock the whole node.
+	LegacyLocks bool
+	// OverrideLock makes every operation ignore update locks.
+	OverrideLock bool
+	// Injection selects the groups that receive the environment variables of the device API.
+	Injection
 
-	UpdatePollInterval time.Duration // update_poll_interval, whole seconds; 0 updates on demand only
+	// UpdatePollInterval is the time between scheduled updates, in whole seconds. Zero means updates on demand
+	// only.
+	UpdatePollInterval time.Duration
 
-	Allow  []string // of purge, reboot, shutdown, host-config and fleet
-	DryRun bool     // actions on the host are logged instead of carried out
+	// Allow lists the actions that clients may request: purge, reboot, shutdown, host-config and fleet.
+	Allow []string
+	// DryRun makes the daemon log actions on the host instead of running them.
+	DryRun bool
 
-	// Commands are words without a shell; none is nil. In the one of the host name, {hostname} stands for it.
+	// The following commands are argument lists that run without a shell. They are nil if not configured. In
+	// HostnameCommand, "{hostname}" is replaced with the new host name.
 	RebootCommand   []string
 	ShutdownCommand []string
 	BlinkCommand    []string
 	HostnameCommand []string
-	ProxyCommand    []string // after the proxy file was written or removed
-	LEDPath         string   // brightness file of a LED (sysfs); "" for none
-	ProxyFile       string   // absolute, for redsocks; the addresses that go without a proxy are in no_proxy beside it
+	// ProxyCommand runs after ProxyFile was written or removed.
+	ProxyCommand []string
+	// LEDPath is the sysfs brightness file of an LED, or empty.
+	LEDPath string
+	// ProxyFile is the absolute path of the redsocks settings. The file no_proxy in the same directory lists
+	// the addresses that bypass the proxy.
+	ProxyFile string
 
-	ConnectivityCheck    bool          // the reachability probe is on from the beginning
-	ConnectivityTargets  []string      // host:port; none are the peers
-	ConnectivityInterval time.Duration // between two probes; 0 is 60 s
+	// ConnectivityCheck enables the network reachability probe at startup.
+	ConnectivityCheck bool
+	// ConnectivityTargets lists the host:port addresses to probe. If it is empty, the other nodes are probed.
+	ConnectivityTargets []string
+	// ConnectivityInterval is the time between two probes. Zero means 60 seconds.
+	ConnectivityInterval time.Duration
 }
 
 // options returns the options of [device].
 func (d *Device) options(s *section) []option {
 	return []option{
-		row("uuid", "0123456789abcdef0123456789abcdef",
+		newOption("uuid", "0123456789abcdef0123456789abcdef",
 			"e.g. the identity of the device; without it, the daemon creates one", &d.UUID, parseUUID),
-		row("device_name", "press", "e.g. the name of the device; without it, the host name", &d.Name, plain),
-		row("app_ids", "site:1001", "e.g. numbers of applications; without it, they are derived from the names",
-			&d.Apps, pairs(parseApp)),
-		row("data_dirs", "site:/var/lib/site", "e.g. directories that a purge empties", &d.DataDirs, pairs(absolute)),
-		row("data_root", "/var/lib", "e.g. the directory that must contain all data_dirs", &d.DataRoot, absolute),
-		row("lock_dir", "/run/supvisors/locks", "e.g. the directory for update locks", &d.LockDir, s.ownFile),
-		row("lock_mode", "exists", "exists or flock", &d.Flock, either("exists", "flock")),
-		row("legacy_locks", "false", "balena's lock files lock the whole node", &d.LegacyLocks, ini.Bool),
-		row("override_lock", "false", "ignore update locks", &d.OverrideLock, ini.Bool),
-		row("inject_env", "false", injected, &d.Injection, parseInjection),
-		row("update_poll_interval", "0", "seconds between scheduled updates; 0 for none", &d.UpdatePollInterval,
-			parseSeconds),
-		row("allow", "purge,reboot", "e.g. what clients can do: purge, reboot, shutdown, host-config and fleet",
-			&d.Allow, oneOrMore(deviceAllow)),
-		row("dry_run", "false", "log actions on the host instead of carrying them out", &d.DryRun, ini.Bool),
-		row("reboot_command", "systemctl reboot", "e.g. restarts the host", &d.RebootCommand, process.SplitCommand),
-		row("shutdown_command", "systemctl poweroff", "e.g. stops the host", &d.ShutdownCommand, process.SplitCommand),
-		row("blink_command", "/bin/true", "e.g. makes the host identify itself", &d.BlinkCommand, process.SplitCommand),
-		row("led_path", "/sys/class/leds/led0/brightness", "e.g. a LED that blinks for it", &d.LEDPath, absolute),
-		row("hostname_command", "hostnamectl set-hostname {hostname}", "e.g. sets the host name", &d.HostnameCommand,
-			process.SplitCommand),
-		row("proxy_file", "/etc/proxy.json", "e.g. the file for the proxy settings", &d.ProxyFile, absolute),
-		row("proxy_command", "/bin/true", "e.g. runs when the proxy settings have changed", &d.ProxyCommand,
-			process.SplitCommand),
-		row("connectivity_check", "true", "probe from the start whether other hosts can be reached",
+		newOption("device_name", "press", "e.g. the name of the device; without it, the host name",
+			&d.Name, parseString),
+		newOption("app_ids", "site:1001", "e.g. numbers of applications; without it, they are derived from the names",
+			&d.Apps, pairsParser(parseApp)),
+		newOption("data_dirs", "site:/var/lib/site", "e.g. directories that a purge empties",
+			&d.DataDirs, pairsParser(parseAbsolutePath)),
+		newOption("data_root", "/var/lib", "e.g. the directory that must contain all data_dirs",
+			&d.DataRoot, parseAbsolutePath),
+		newOption("lock_dir", "/run/supvisors/locks", "e.g. the directory for update locks", &d.LockDir, s.resolvePath),
+		newOption("lock_mode", "exists", "exists or flock", &d.Flock, eitherParser("exists", "flock")),
+		newOption("legacy_locks", "false", "balena's lock files lock the whole node", &d.LegacyLocks, ini.Bool),
+		newOption("override_lock", "false", "ignore update locks", &d.OverrideLock, ini.Bool),
+		newOption("inject_env", "false", injectEnvHelp, &d.Injection, parseInjection),
+		newOption("update_poll_interval", "0", "seconds between scheduled updates; 0 for none",
+			&d.UpdatePollInterval, parseSeconds),
+		newOption("allow", "purge,reboot", "e.g. what clients can do: purge, reboot, shutdown, host-config and fleet",
+			&d.Allow, wordListParser(deviceAllow)),
+		newOption("dry_run", "false", "log actions on the host instead of carrying them out", &d.DryRun, ini.Bool),
+		newOption("reboot_command", "systemctl reboot", "e.g. restarts the host",
+			&d.RebootCommand, process.SplitCommand),
+		newOption("shutdown_command", "systemctl poweroff", "e.g. stops the host",
+			&d.ShutdownCommand, process.SplitCommand),
+		newOption("blink_command", "/bin/true", "e.g. makes the host identify itself",
+			&d.BlinkCommand, process.SplitCommand),
+		newOption("led_path", "/sys/class/leds/led0/brightness", "e.g. a LED that blinks for it",
+			&d.LEDPath, parseAbsolutePath),
+		newOption("hostname_command", "hostnamectl set-hostname {hostname}", "e.g. sets the host name",
+			&d.HostnameCommand, process.SplitCommand),
+		newOption("proxy_file", "/etc/proxy.json", "e.g. the file for the proxy settings",
+			&d.ProxyFile, parseAbsolutePath),
+		newOption("proxy_command", "/bin/true", "e.g. runs when the proxy settings have changed",
+			&d.ProxyCommand, process.SplitCommand),
+		newOption("connectivity_check", "true", "probe from the start whether other hosts can be reached",
 			&d.ConnectivityCheck, ini.Bool),
-		row("connectivity_targets", "127.0.0.1:443", "e.g. the addresses for the probe; without it, the other nodes",
-			&d.ConnectivityTargets, parseTargets),
-		row("connectivity_interval", "60", "seconds between two probes", &d.ConnectivityInterval, parseSeconds),
+		newOption("connectivity_targets", "127.0.0.1:443",
+			"e.g. the addresses for the probe; without it, the other nodes", &d.ConnectivityTargets, parseTargets),
+		newOption("connectivity_interval", "60", "seconds between two probes", &d.ConnectivityInterval, parseSeconds),
 	}
 }
 
-const injected = "true, false, or the applications whose processes get the variables of the API"
+const injectEnvHelp = "true, false, or the applications whose processes get the variables of the API"
 
 var deviceUUID = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[0-9a-f]{32}$`) })
 
@@ -121,14 +154,14 @@ func parseApp(text string) (int, error) {
 func parseTargets(text string) ([]string, error) {
 	list, _ := parseNames(text)
 	for _, target := range list {
-		if host, _, err := inetAddress(target); err != nil || host == "" {
+		if host, _, err := parseInetAddress(target); err != nil || host == "" {
 			return nil, fmt.Errorf("%s is not host:port", ini.Repr(target))
 		}
 	}
 	return list, nil
 }
 
-// parseInjection reads inject_env: a boolean for all groups, or the names of some.
+// parseInjection parses inject_env, which is either a boolean for all groups or a list of group names.
 func parseInjection(text string) (i Injection, err error) {
 	i.InjectAll, err = ini.Bool(text)
 	if err != nil {
@@ -137,8 +170,8 @@ func parseInjection(text string) (i Injection, err error) {
 	return i, nil
 }
 
-// pairs reads a list of name:value.
-func pairs[T any](parse func(string) (T, error)) func(string) (map[string]T, error) {
+// pairsParser returns a parser for a comma-separated list of name:value pairs.
+func pairsParser[T any](parse func(string) (T, error)) func(string) (map[string]T, error) {
 	return func(text string) (map[string]T, error) {
 		all := map[string]T{}
 		items, _ := parseNames(text)
@@ -158,7 +191,7 @@ func pairs[T any](parse func(string) (T, error)) func(string) (map[string]T, err
 	}
 }
 
-func absolute(path string) (string, error) {
+func parseAbsolutePath(path string) (string, error) {
 	if !filepath.IsAbs(path) || filepath.Clean(path) != path {
 		return "", fmt.Errorf("%s is not an absolute path without detours", ini.Repr(path))
 	}

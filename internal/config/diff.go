@@ -14,13 +14,15 @@ import (
 
 // Changes are the names of the groups that differ between two configurations.
 type Changes struct {
-	Added, Changed []string // in the order of the new configuration
-	Removed        []string // in the order of the old one
+	// Added and Changed are in the order of the new configuration.
+	Added, Changed []string
+	// Removed is in the order of the old configuration.
+	Removed []string
 }
 
-// Diff compares the groups of two configurations as Supervisor's reread does. An automatic log file in the new configuration
-// equals whatever was there before, and sockets of FastCGI groups are compared by their address only. Groups that are broken in the new one, and those
-// whose programs moved into a broken one, are as they were.
+// Diff compares the groups of two configurations as Supervisor's reread command does. A log file set to AUTO in
+// the new configuration equals any earlier value, and FastCGI sockets are compared by address only. A group
+// counts as unchanged if it is broken in the new configuration, or if its program moved into a broken group.
 func Diff(old, new *Config) Changes {
 	var c Changes
 	before := byName(old.Groups)
@@ -56,7 +58,7 @@ func byName(groups []Group) map[string]*Group {
 	return all
 }
 
-// sameGroup compares all of two groups but the places of their sections.
+// sameGroup reports whether two groups are equal, ignoring where their sections are in the files.
 func sameGroup(old, new Group) bool {
 	if !slices.EqualFunc(old.Specs, new.Specs, sameSpec) || !sameSocket(old.Socket, new.Socket) {
 		return false
@@ -67,9 +69,9 @@ func sameGroup(old, new Group) bool {
 	return reflect.DeepEqual(old, new)
 }
 
-// Unchanged returns the names of the processes that are the same in two configurations of a group. other reports that the group itself differs in its kind,
-// its socket or the events of its listeners.
-func Unchanged(old, new Group) (same map[string]bool, other bool) {
+// Unchanged returns the names of the processes that are equal in two versions of a group. groupDiffers is true,
+// and the map is nil, if the group's kind, socket or event listener settings changed.
+func Unchanged(old, new Group) (same map[string]bool, groupDiffers bool) {
 	if old.Kind != new.Kind || !sameSocket(old.Socket, new.Socket) || !reflect.DeepEqual(old.Listener, new.Listener) {
 		return nil, true
 	}
@@ -93,16 +95,16 @@ func sameSocket(old, new *process.Socket) bool {
 	return old.URL == new.URL
 }
 
-// sameSpec compares two specs as Supervisor does. It ignores the names of the sections, the spelling of the user, the order of the environment and the
-// address of the daemon itself.
+// sameSpec compares two specs as Supervisor does. It ignores the section names, the spelling of the user, the
+// order of the environment variables and the daemon's own URL.
 func sameSpec(old, new *process.Spec) bool {
-	return old == new || liken(old, new).Equal(*new)
+	return old == new || copyIgnoredFields(old, new).Equal(*new)
 }
 
-// liken returns old with the values of new that sameSpec ignores.
-func liken(old, new *process.Spec) process.Spec {
+// copyIgnoredFields returns a copy of old in which the fields that sameSpec ignores have their values from new.
+func copyIgnoredFields(old, new *process.Spec) process.Spec {
 	o := *old
-	if slices.Equal(old.Environment, new.Environment) || maps.Equal(environment(old), environment(new)) {
+	if slices.Equal(old.Environment, new.Environment) || maps.Equal(environmentByName(old), environmentByName(new)) {
 		o.Environment = new.Environment
 	}
 	o.Program = new.Program
@@ -123,7 +125,8 @@ func liken(old, new *process.Spec) process.Spec {
 	return o
 }
 
-// Canonical returns copies of specs by name, with their environments by name: the order in which options are written does not show.
+// Canonical returns copies of the specs sorted by name, each with its environment sorted by name. The result
+// does not depend on the order in the configuration file.
 func Canonical(specs []*process.Spec) []*process.Spec {
 	all := make([]*process.Spec, len(specs))
 	for i, s := range specs {
@@ -136,7 +139,7 @@ func Canonical(specs []*process.Spec) []*process.Spec {
 	return all
 }
 
-func environment(s *process.Spec) map[string]secret.String {
+func environmentByName(s *process.Spec) map[string]secret.String {
 	vars := make(map[string]secret.String, len(s.Environment))
 	for _, e := range s.Environment {
 		vars[e.Name] = e.Value
@@ -144,8 +147,8 @@ func environment(s *process.Spec) map[string]secret.String {
 	return vars
 }
 
-// ChangedFiles returns the absolute paths of the files with other options in a second reading of a configuration. One of the readings may have used a
-// relative path.
+// ChangedFiles returns the absolute paths of the files whose options differ between two loads of a
+// configuration. One of the two loads may have used a relative path.
 func ChangedFiles(old, new *Config) []string {
 	relative := old
 	if filepath.IsAbs(old.Path) {

@@ -97,9 +97,9 @@ func TestDiffSeesEveryOption(t *testing.T) {
 	}
 }
 
-// TestDiffSeesEveryField changes each field of a Spec, those to come too.
+// TestDiffSeesEveryField changes each field of a Spec by reflection, so it also covers future fields.
 func TestDiffSeesEveryField(t *testing.T) {
-	excepted := []string{"Program", "Group", "Index", "User"} // Supervisor does not compare them
+	excepted := []string{"Program", "Group", "Index", "User"} // Supervisor does not compare these fields.
 	old := only(t,
 		mustLoad(t,
 			"[supervisord]\n[program:a]\ncommand=x\nserverurl=http://x:1\nstdout_logfile=NONE\nstderr_logfile=NONE\n"))
@@ -140,7 +140,7 @@ func TestDiffSeesEveryField(t *testing.T) {
 	}
 }
 
-// TestOptionsOfAGroup: what all its processes have in common.
+// TestOptionsOfAGroup checks that changes to group-wide options are detected.
 func TestOptionsOfAGroup(t *testing.T) {
 	const text = "[supervisord]\n[eventlistener:l]\ncommand=x\nevents=%s\nbuffer_size=%d\n[fcgi-program:f]\ncommand=x\nsocket=unix:///tmp/%s\n"
 	old, new := mustLoad(t, fmt.Sprintf(text, "TICK_5", 1, "a")), mustLoad(t, fmt.Sprintf(text, "TICK_60", 2, "b"))
@@ -156,7 +156,8 @@ func TestOptionsOfAGroup(t *testing.T) {
 	}
 }
 
-// Files have changed that say something else: not by a comment, nor by a number that was set here.
+// TestChangedFiles checks that only changed options count as a change, not comments or a numprocs set at run
+// time.
 func TestChangedFiles(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, text string) string {

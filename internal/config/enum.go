@@ -15,7 +15,7 @@ func nameOf[E ~int](names []string, e E) string {
 	return names[e]
 }
 
-// parseEnum finds the name in any case. The error text is Supvisors' for the option.
+// parseEnum returns the index of s in names, ignoring case. The error message matches that of Supvisors.
 func parseEnum[E ~int](option string, names []string, s string) (E, error) {
 	i := slices.Index(names, strings.ToUpper(s))
 	if i < 0 {
@@ -24,8 +24,9 @@ func parseEnum[E ~int](option string, names []string, s string) (E, error) {
 	return E(i), nil
 }
 
-// enum reads an option that is an enumeration of package rules, in any case; 0 to last are all its values.
-func enum[E interface {
+// enumParser returns a case-insensitive parser for an enumeration of package rules whose values run from 0 to
+// last.
+func enumParser[E interface {
 	~int
 	fmt.Stringer
 }](option string, last E) func(string) (E, error) {

@@ -17,7 +17,7 @@ const (
 	inP     = " in section 'program:p' (file: '@DIR@/supervisord.conf')"
 )
 
-// TestProblems has every way a configuration can be wrong, with Supervisor's text.
+// TestProblems checks that invalid configurations produce Supervisor's error messages.
 func TestProblems(t *testing.T) {
 	for _, c := range []struct{ name, text, want string }{
 		{"boolean", program + "autostart=maybe", "4: [program:p] autostart: not a valid boolean value: 'maybe'" + inP},
@@ -253,7 +253,7 @@ events=NO
 	same(t, "warnings", warnings, []string{"13: [program:c] comand: unknown option"})
 }
 
-// TestFileProblems has what keeps a file from being read at all.
+// TestFileProblems checks the errors for files that cannot be read or parsed.
 func TestFileProblems(t *testing.T) {
 	for _, c := range []struct {
 		name, text string
@@ -311,7 +311,7 @@ func TestProblemsOfIncludedFiles(t *testing.T) {
 	}
 }
 
-// TestOtherReader has a reader that refuses files.
+// TestOtherReader uses a custom read function that rejects files.
 func TestOtherReader(t *testing.T) {
 	dir := folder(t, map[string]string{
 		conf:       daemon + "[include]\nfiles=d/*\n",
@@ -321,7 +321,7 @@ func TestOtherReader(t *testing.T) {
 	})
 	path := filepath.Join(dir, conf)
 	var seen []string
-	refuse := func(which string) func(string) ([]byte, error) {
+	reject := func(which string) func(string) ([]byte, error) {
 		return func(path string) ([]byte, error) {
 			seen = append(seen, strings.TrimPrefix(path, dir+"/"))
 			if strings.HasSuffix(path, which) {
@@ -330,7 +330,7 @@ func TestOtherReader(t *testing.T) {
 			return os.ReadFile(path)
 		}
 	}
-	c, err := LoadWith(path, Flags{}, refuse("none"))
+	c, err := LoadWith(path, Flags{}, reject("none"))
 	if err != nil || len(c.Groups) != 2 || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0].String(), "d/sub") {
 		t.Errorf("got %+v, %v", c, err)
 	}
@@ -339,7 +339,7 @@ func TestOtherReader(t *testing.T) {
 		conf:       path + ": " + path + ": not signed",
 		"d/2.conf": path + ":3: [include]: " + dir + "/d/2.conf: not signed",
 	} {
-		if c, err := LoadWith(path, Flags{}, refuse(which)); c != nil || err == nil || err.Error() != want {
+		if c, err := LoadWith(path, Flags{}, reject(which)); c != nil || err == nil || err.Error() != want {
 			t.Errorf("%s is refused: got %v\nwant %s", which, err, want)
 		}
 	}

@@ -8,7 +8,8 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// eventNames are the types that an events= option may name: Supervisor's and those that Supvisors adds.
+// eventNames lists the event types that the "events" option accepts: those of Supervisor and those that
+// Supvisors adds.
 var eventNames = []string{
 	"EVENT",
 	"PROCESS_STATE", "PROCESS_STATE_STOPPED", "PROCESS_STATE_EXITED", "PROCESS_STATE_STARTING",
@@ -23,8 +24,8 @@ var eventNames = []string{
 	"PROCESS", "PROCESS_ADDED", "PROCESS_REMOVED", "PROCESS_ENABLED", "PROCESS_DISABLED",
 }
 
-// events reads the types that a listener wants.
-func (s *section) events(text string) ([]string, error) {
+// parseEvents parses the event types that a listener subscribes to. The result is sorted and has no duplicates.
+func (s *section) parseEvents(text string) ([]string, error) {
 	var names []string
 	for _, item := range ini.List(text) {
 		name := strings.ToUpper(item)
@@ -37,37 +38,39 @@ func (s *section) events(text string) ([]string, error) {
 	return slices.Compact(names), nil
 }
 
-// StdoutHandler is the result handler of the package supervisor-stdout, which is built in: it prints what the listener answers.
+// StdoutHandler names the result handler of the Python package supervisor-stdout, which prints the listener's
+// responses. The daemon has it built in.
 const StdoutHandler = "supervisor_stdout:event_handler"
 
-// options returns the options of an [eventlistener:x] beside the options of a program.
+// options returns the options that an [eventlistener:x] section has in addition to the program options.
 func (g *Listener) options(s *section) []option {
 	var ignore bool
 	return []option{
-		row("buffer_size", "10", "how many events can wait for the listener", &g.BufferSize, s.bufferSize),
-		row("ignore_result_handler", "false", "use the default instead of an unknown result_handler", &ignore,
-			ini.Bool),
-		row("result_handler", defaultHandler, "or supervisor_stdout:event_handler, which prints the answers",
+		newOption("buffer_size", "10", "how many events can wait for the listener", &g.BufferSize, s.parseBufferSize),
+		newOption("ignore_result_handler", "false", "use the default instead of an unknown result_handler",
+			&ignore, ini.Bool),
+		newOption("result_handler", defaultHandler, "or supervisor_stdout:event_handler, which prints the answers",
 			&g.ResultHandler, func(handler string) (string, error) {
-				return s.resultHandler(handler, ignore)
+				return s.parseResultHandler(handler, ignore)
 			}),
-		row("events", "PROCESS_STATE_FATAL", "e.g. needed; event types, separated by commas", &g.Events, s.events),
+		newOption("events", "PROCESS_STATE_FATAL", "e.g. needed; event types, separated by commas",
+			&g.Events, s.parseEvents),
 		{
-			name:  "priority",
-			value: listenerPriority,
-			text:  "e.g. without it too, listeners start before all programs",
-			apart: true,
+			name:            "priority",
+			value:           listenerPriority,
+			text:            "e.g. without it too, listeners start before all programs",
+			isReadElsewhere: true,
 		},
 		{
-			name:  "command",
-			value: "/bin/cat",
-			text:  "e.g. needed; the command uses the event listener protocol of Supervisor",
-			apart: true,
+			name:            "command",
+			value:           "/bin/cat",
+			text:            "e.g. needed; the command uses the event listener protocol of Supervisor",
+			isReadElsewhere: true,
 		},
 	}
 }
 
-func (s *section) bufferSize(text string) (int, error) {
+func (s *section) parseBufferSize(text string) (int, error) {
 	n, err := ini.Int(text)
 	if err == nil && n < 1 {
 		err = fmt.Errorf("[%s] section sets invalid buffer_size (%d)", s.name, n)
@@ -75,8 +78,9 @@ func (s *section) bufferSize(text string) (int, error) {
 	return n, err
 }
 
-// resultHandler refuses handlers other than the two that are built in, which are Python code. ignore has the default in their place.
-func (s *section) resultHandler(handler string, ignore bool) (string, error) {
+// parseResultHandler accepts only the two built-in result handlers, because the daemon cannot run Python code.
+// If ignore is true, an unknown handler is replaced with the default and causes only a warning.
+func (s *section) parseResultHandler(handler string, ignore bool) (string, error) {
 	const known = "only " + defaultHandler + " and " + StdoutHandler + " are built in"
 	switch {
 	case handler == defaultHandler || handler == StdoutHandler:

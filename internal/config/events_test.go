@@ -29,7 +29,7 @@ func TestResultHandler(t *testing.T) {
 				t.Fatal(err)
 			}
 			l := &loader{doc: doc}
-			l.begin()
+			l.reset()
 			var got Listener
 			s := l.section("eventlistener:e")
 			if s.read(got.options(s)); got.ResultHandler != c.want {

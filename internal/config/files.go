@@ -2,9 +2,9 @@ package config
 
 import "slices"
 
-// SourceFiles returns the files from which the node reads its configuration: the main file, the included files (also
-// those that could not be read), the rules, the sources of templates, the secret of the cluster, and the files of the
-// web pages. The files of sets are not among them.
+// SourceFiles returns the files from which the node reads its configuration: the main file, the included files
+// (even unreadable ones), rules files, template sources, the cluster secret, and the styles and icon of the web
+// pages. Files of configuration sets are not included.
 func (c *Config) SourceFiles() []string {
 	files := append([]string{c.Path}, c.Included...)
 	for _, skipped := range c.Document().Skipped {
@@ -51,11 +51,11 @@ func (c *Config) EnvironmentFiles() (files []string) {
 
 // clusterSecretFile returns the path in cluster_secret_file, or "". A Config keeps only the content of that file.
 func (c *Config) clusterSecretFile() (path string) {
-	l := c.source.again()
-	l.supervisord() // The path may use its variables.
+	l := c.source.newLoader()
+	l.readSupervisord() // The path may use variables from [supervisord] environment.
 	s := l.section(supvisorsSection)
 	if _, given := s.lookup("cluster_secret_file"); given {
-		s.read([]option{row("cluster_secret_file", "", "", &path, s.ownFile)})
+		s.read([]option{newOption("cluster_secret_file", "", "", &path, s.resolvePath)})
 	}
 	return path
 }

@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// SearchPaths returns where a configuration file is looked for, in order, by a program that was called by that name.
+// SearchPaths returns the default locations of the configuration file, in search order. program is the path of
+// the executable.
 func SearchPaths(program string) []string {
 	here := filepath.Dir(filepath.Dir(program))
 	return []string{
@@ -20,8 +21,8 @@ func SearchPaths(program string) []string {
 	}
 }
 
-// Find returns the configuration file that the flags name, or the first one of the search paths that exists. The error has
-// Supervisor's text.
+// Find returns the configuration file named by the flags, or else the first of SearchPaths that exists. The
+// error message matches Supervisor's.
 func Find(flags Flags) (string, error) {
 	if flags.Configuration != "" {
 		return flags.Configuration, nil

@@ -10,12 +10,17 @@ import (
 // Flags are the options of the daemon's command line.
 type Flags struct {
 	Configuration string
-	Values        map[string]string // replace options of [supervisord]
-	Help, Version bool              // print the text and do nothing else; flags after it were not looked at
-	Site          Site              // no flag: the daemon and its commands add it. Without it, no sets are read and the nick is the identifier
+	// Values maps option names of [supervisord] to the values that override them.
+	Values map[string]string
+	// Help and Version ask the caller to print that text and exit. ParseFlags ignores all later flags.
+	Help, Version bool
+	// Site is set by the caller, not by a flag. If it is nil, no configuration sets are read and the node's
+	// nickname is the identifier from [supervisord].
+	Site Site
 }
 
-// daemonFlags is the command line of supervisord. Flags without a case in ParseFlags are options of [supervisord].
+// daemonFlags lists the flags of supervisord. A flag without its own case in ParseFlags overrides the
+// [supervisord] option of the same name.
 var daemonFlags = []CommandFlag{
 	{Short: "c", Long: "configuration", Arg: true},
 	{Short: "n", Long: "nodaemon", Arg: false},
@@ -40,8 +45,8 @@ var daemonFlags = []CommandFlag{
 	{Short: "", Long: "profile_options", Arg: true},
 }
 
-// ParseFlags reads the command line without the name of the program. The text of an error is what Supervisor prints after
-// "Error: "; the line after it is "For help, use NAME -h" and the exit status 2.
+// ParseFlags parses the command-line arguments, without the program name. An error has the text that Supervisor
+// prints after "Error: ". Supervisor then prints "For help, use NAME -h" and exits with status 2.
 func ParseFlags(args []string) (Flags, error) {
 	f := Flags{Values: map[string]string{}}
 	words, rest, err := Getopt(args, daemonFlags)
@@ -64,7 +69,7 @@ func ParseFlags(args []string) (Flags, error) {
 		case "version":
 			f.Version = true
 			return f, nil
-		case "profile_options": // of the Python interpreter
+		case "profile_options": // This flag configures Python's profiler and is ignored.
 		case "configuration":
 			given = f.Configuration != ""
 			f.Configuration = w.Arg

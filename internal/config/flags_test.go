@@ -156,7 +156,7 @@ func TestGetoptIsPythons(t *testing.T) {
 	}
 }
 
-// TestFlagsOverrideTheFile has a file that says something else for each flag.
+// TestFlagsOverrideTheFile checks that each flag wins over a different value in the file.
 func TestFlagsOverrideTheFile(t *testing.T) {
 	dir := t.TempDir()
 	const file = "[supervisord]\nlogfile=a.log\npidfile=a.pid\nidentifier=a\nloglevel=error\nlogfile_backups=4\nlogfile_maxbytes=5\numask=011\nminfds=6\nminprocs=7\nuser=root\n"

@@ -12,20 +12,26 @@ var ErrMissingArgument = errors.New("requires argument")
 
 // CommandFlag is one option of a command line.
 type CommandFlag struct {
-	Short string // one letter, "" for none
-	Long  string // "" for none
-	Arg   bool   // an argument follows
+	// Short is the one-letter name of the flag, or empty.
+	Short string
+	// Long is the name that follows "--", or empty.
+	Long string
+	// Arg is true if the flag takes an argument.
+	Arg bool
 }
 
 // GivenFlag is an option as it was found on the command line.
 type GivenFlag struct {
-	Index int    // in the table of flags
-	Name  string // -x or --long
-	Arg   string
+	// Index is the position of the flag in the table passed to Getopt.
+	Index int
+	// Name is the flag with its dashes, such as "-x" or "--long".
+	Name string
+	Arg  string
 }
 
-// Getopt splits a command line as Python's getopt does: short options may be combined, long ones shortened while they stay
-// unique, and the first word that is no option begins the rest. The error texts are Python's.
+// Getopt parses a command line as Python's getopt does, with the same error messages. Short flags may be
+// combined, long flags may be abbreviated to a unique prefix, and parsing stops at the first argument that is
+// not a flag.
 func Getopt(args []string, flags []CommandFlag) (given []GivenFlag, rest []string, err error) {
 	for len(args) > 0 && strings.HasPrefix(args[0], "-") && args[0] != "-" {
 		first := args[0]
@@ -93,7 +99,8 @@ func longOption(text string, args []string, flags []CommandFlag) ([]GivenFlag, [
 	return []GivenFlag{g}, args, nil
 }
 
-// findLong finds the option of that name, or the only one whose name begins so.
+// findLong returns the index of the long flag with the given name, or of the only flag that has the name as a
+// prefix.
 func findLong(name string, flags []CommandFlag) (int, error) {
 	var found []int
 	for i, f := range flags {

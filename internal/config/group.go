@@ -5,37 +5,47 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Kind says which section made a group.
+// Kind identifies the type of section that defines a process group.
 type Kind int
 
 // The kinds of groups.
 const (
-	Programs      Kind = 0 // [program:x], or [group:x] of several programs
-	EventListener Kind = 1 // [eventlistener:x]
-	FastCGI       Kind = 2 // [fcgi-program:x] that is in no [group:x]
+	// Programs is a group from a [program:x] or [group:x] section.
+	Programs Kind = 0
+	// EventListener is a group from an [eventlistener:x] section.
+	EventListener Kind = 1
+	// FastCGI is a group from an [fcgi-program:x] section that no [group:x] lists.
+	FastCGI Kind = 2
 )
 
-// kindNames are the section prefixes.
+// kindNames maps each Kind to its section prefix.
 var kindNames = [...]string{"program", "eventlistener", "fcgi-program"}
 
 // String returns the section prefix of the kind.
 func (k Kind) String() string { return kindNames[k] }
 
-// Group is a process group as the configuration wants it.
+// Group is the configuration of a process group.
 type Group struct {
 	Name     string `json:"Name"`
 	Kind     Kind   `json:"Kind"`
 	Priority int    `json:"Priority"`
-	// Specs is read-only. It is sorted by priority and name in each program; a [group:x] orders its programs.
-	Specs    []*process.Spec `json:"Specs"`
-	Listener *Listener       `json:"Listener"` // only for EventListener
-	Socket   *process.Socket `json:"Socket"`   // that the processes share; only for FastCGI
-	Pos      ini.Position    `json:"Pos"`      // of its section
+	// Specs holds the processes and is read-only. Programs are in the order in which [group:x] lists them, and
+	// the processes of one program are sorted by name.
+	Specs []*process.Spec `json:"Specs"`
+	// Listener is nil unless Kind is EventListener.
+	Listener *Listener `json:"Listener"`
+	// Socket is the socket that the processes share. It is nil unless Kind is FastCGI.
+	Socket *process.Socket `json:"Socket"`
+	// Pos is the position of the group's section header.
+	Pos ini.Position `json:"Pos"`
 }
 
-// Listener is what an event listener pool adds to a group.
+// Listener holds the additional settings of a group of event listeners.
 type Listener struct {
-	Events        []string `json:"Events"`        // names of event types in upper case, sorted, each once
-	BufferSize    int      `json:"BufferSize"`    // events kept while no listener is ready, at least 1
-	ResultHandler string   `json:"ResultHandler"` // Supervisor's default handler or StdoutHandler
+	// Events lists the subscribed event types in upper case, sorted and without duplicates.
+	Events []string `json:"Events"`
+	// BufferSize is the number of events that are queued while no listener is ready. It is at least 1.
+	BufferSize int `json:"BufferSize"`
+	// ResultHandler names Supervisor's default handler or StdoutHandler.
+	ResultHandler string `json:"ResultHandler"`
 }

@@ -12,42 +12,45 @@ import (
 
 const (
 	defaultPriority  = "999"
-	listenerPriority = "-1" // listeners start first and stop last
+	listenerPriority = "-1" // Event listeners start first and stop last.
 	defaultHandler   = "supervisor.dispatchers:default_handler"
 )
 
-// groups reads all sections with programs, in Supervisor's order: groups, programs that are in none, listeners, FastCGI programs.
-func (l *loader) groups(env []process.EnvVar) (groups []Group, broken []Broken) {
-	taken := map[string]string{} // sections of programs and the group that has them
-	refuse := func(g Group, wrong []Problem) {
-		if l.partly && wrong != nil {
-			broken = append(broken, Broken{Name: g.Name, Problems: wrong})
+// readGroups reads all sections that define processes, in Supervisor's order: groups, ungrouped programs, event
+// listeners and FastCGI programs.
+func (l *loader) readGroups(env []process.EnvVar) (groups []Group, broken []Broken) {
+	// taken maps each program section to the [group:x] that lists it.
+	taken := map[string]string{}
+	reject := func(g Group, invalid []Problem) {
+		if l.isPartial && invalid != nil {
+			broken = append(broken, Broken{Name: g.Name, Problems: invalid})
 			return
 		}
-		for _, p := range wrong { // two groups may have the same program
+		// fail drops duplicates, which arise when two groups contain the same program.
+		for _, p := range invalid {
 			l.fail(p)
 		}
 	}
 	add := func(section string, read func(string, []process.EnvVar) Group) {
-		g, wrong := l.alone(func() Group { return read(section, env) })
-		if wrong == nil {
+		g, invalid := l.readIsolated(func() Group { return read(section, env) })
+		if invalid == nil {
 			groups = append(groups, g)
 		}
-		refuse(g, wrong)
+		reject(g, invalid)
 	}
-	mistaken := l.knowDefaults()
-	for _, name := range l.named("group:") {
-		add(name, func(section string, env []process.EnvVar) Group { return l.group(section, env, taken) })
+	defaultProblems := l.checkProgramDefaults()
+	for _, name := range l.sectionsWithPrefix("group:") {
+		add(name, func(section string, env []process.EnvVar) Group { return l.readGroup(section, env, taken) })
 	}
 	for _, kind := range []struct {
 		Kind
 		read func(string, []process.EnvVar) Group
 	}{
-		{Kind: Programs, read: l.programGroup},
-		{Kind: EventListener, read: l.listenerGroup},
-		{Kind: FastCGI, read: l.fastCGIGroup},
+		{Kind: Programs, read: l.readProgramGroup},
+		{Kind: EventListener, read: l.readListenerGroup},
+		{Kind: FastCGI, read: l.readFastCGIGroup},
 	} {
-		for _, name := range l.named(kind.String() + ":") {
+		for _, name := range l.sectionsWithPrefix(kind.String() + ":") {
 			if _, member := taken[name]; !member {
 				add(name, kind.read)
 			}
@@ -57,14 +60,14 @@ func (l *loader) groups(env []process.EnvVar) (groups []Group, broken []Broken) 
 		a, b := &groups[i], &groups[j]
 		return cmp.Or(cmp.Compare(a.Priority, b.Priority), cmp.Compare(a.Name, b.Name)) < 0
 	})
-	groups = l.unique(groups, broken)
-	wrong := mistakes{}
-	l.checkNeeds(groups, wrong)
-	l.checkSockets(groups, wrong)
+	groups = l.removeDuplicates(groups, broken)
+	invalid := groupProblems{}
+	l.checkDependencies(groups, invalid)
+	l.checkSockets(groups, invalid)
 	for _, g := range groups {
-		refuse(g, wrong[g.Name])
+		reject(g, invalid[g.Name])
 	}
-	groups = slices.DeleteFunc(groups, func(g Group) bool { return wrong[g.Name] != nil })
+	groups = slices.DeleteFunc(groups, func(g Group) bool { return invalid[g.Name] != nil })
 	for i, b := range broken {
 		for section, group := range taken {
 			if group == b.Name {
@@ -73,30 +76,31 @@ func (l *loader) groups(env []process.EnvVar) (groups []Group, broken []Broken) 
 		}
 		slices.Sort(broken[i].Programs)
 	}
-	l.warnOfDefaults(mistaken, broken)
+	l.warnAboutDefaults(defaultProblems, broken)
 	return groups, broken
 }
 
-// alone reads a group and returns its problems apart from those of others.
-func (l *loader) alone(read func() Group) (Group, []Problem) {
+// readIsolated calls read and returns the group with its problems, instead of adding them to the loader's
+// problems.
+func (l *loader) readIsolated(read func() Group) (Group, []Problem) {
 	problems, reported := l.problems, l.reported
 	l.problems = nil
 	l.reported = nil
 	g := read()
-	wrong := l.problems
+	invalid := l.problems
 	l.problems = problems
 	l.reported = reported
-	return g, wrong
+	return g, invalid
 }
 
-// group reads a [group:x] and marks its programs as taken.
-func (l *loader) group(name string, env []process.EnvVar, taken map[string]string) Group {
+// readGroup reads a [group:x] section and records its programs in taken.
+func (l *loader) readGroup(name string, env []process.EnvVar, taken map[string]string) Group {
 	s := l.section(name)
-	g := s.header(defaultPriority)
-	var m members
+	g := s.readGroupHeader(defaultPriority)
+	var m memberList
 	s.read(m.options(s))
 	for _, program := range m.names {
-		section, err := l.member(name, program)
+		section, err := l.findMemberSection(name, program)
 		if err != nil {
 			v, _ := s.lookup("programs")
 			s.failWith(v.Pos, "", err)
@@ -104,33 +108,38 @@ func (l *loader) group(name string, env []process.EnvVar, taken map[string]strin
 		}
 		taken[section] = g.Name
 		l.checkName(section)
-		g.Specs = append(g.Specs, l.specs(section, g.Name, env)...)
+		g.Specs = append(g.Specs, l.readSpecs(section, g.Name, env)...)
 	}
 	return g
 }
 
-// members are the programs of a [group:x].
-type members struct{ names []string }
+// memberList holds the names of the programs that a [group:x] section lists.
+type memberList struct{ names []string }
 
-func (m *members) options(*section) []option {
+func (m *memberList) options(*section) []option {
 	return []option{
-		row("programs", "web", "e.g. needed; names of programs, separated by commas", &m.names,
+		newOption("programs", "web", "e.g. needed; names of programs, separated by commas", &m.names,
 			func(s string) ([]string, error) { return ini.List(s), nil }),
-		{name: "priority", value: defaultPriority, text: "lower numbers start first and stop last", apart: true},
+		{
+			name:            "priority",
+			value:           defaultPriority,
+			text:            "lower numbers start first and stop last",
+			isReadElsewhere: true,
+		},
 	}
 }
 
-// checkName reports a bad name of a program that no group is named after.
+// checkName reports an invalid name of a program that belongs to a [group:x].
 func (l *loader) checkName(section string) {
-	if _, err := groupName(sectionName(section)); err != nil {
+	if _, err := parseGroupName(sectionName(section)); err != nil {
 		s := l.section(section)
-		s.tells = true
+		s.appendsLocation = true
 		s.failWith(s.pos(), "", err)
 	}
 }
 
-// member finds the section of a program that a group names.
-func (l *loader) member(group, program string) (section string, err error) {
+// findMemberSection returns the name of the section that defines a program listed in a group.
+func (l *loader) findMemberSection(group, program string) (section string, err error) {
 	plain := Programs.String() + ":" + program
 	fcgi := FastCGI.String() + ":" + program
 	switch {
@@ -145,28 +154,29 @@ func (l *loader) member(group, program string) (section string, err error) {
 	return "", ini.Errorf(ini.KindUnknownProgram, "[%s] names unknown program or fcgi-program %s", group, program)
 }
 
-func (l *loader) programGroup(name string, env []process.EnvVar) Group {
-	g := l.section(name).header(defaultPriority)
-	g.Specs = l.specs(name, g.Name, env)
+func (l *loader) readProgramGroup(name string, env []process.EnvVar) Group {
+	g := l.section(name).readGroupHeader(defaultPriority)
+	g.Specs = l.readSpecs(name, g.Name, env)
 	return g
 }
 
-// header begins a group with the name and priority of its section, where Supervisor does not expand the name of the host.
-func (s *section) header(priority string) Group {
-	name, err := groupName(sectionName(s.name))
+// readGroupHeader returns a Group with the name and priority from the section. As in Supervisor,
+// %(host_node_name)s is not available in these options.
+func (s *section) readGroupHeader(priority string) Group {
+	name, err := parseGroupName(sectionName(s.name))
 	if err != nil {
 		s.failWith(s.pos(), "", err)
 	}
 	delete(s.vars, "host_node_name")
 	g := Group{Name: name, Pos: s.pos()}
-	s.read([]option{row("priority", priority, "", &g.Priority, ini.Int)})
+	s.read([]option{newOption("priority", priority, "", &g.Priority, ini.Int)})
 	return g
 }
 
-// listenerGroup reads an [eventlistener:x].
-func (l *loader) listenerGroup(name string, env []process.EnvVar) Group {
+// readListenerGroup reads an [eventlistener:x] section.
+func (l *loader) readListenerGroup(name string, env []process.EnvVar) Group {
 	s := l.section(name)
-	g := s.header(listenerPriority)
+	g := s.readGroupHeader(listenerPriority)
 	g.Kind = EventListener
 	g.Listener = &Listener{}
 	s.read(g.Listener.options(s))
@@ -174,7 +184,7 @@ func (l *loader) listenerGroup(name string, env []process.EnvVar) Group {
 		s.fail(fmt.Sprintf(`[%s] section requires an "events" line`, name))
 	}
 	redirects := false
-	s.read([]option{row("redirect_stderr", "false", "", &redirects, ini.Bool)})
+	s.read([]option{newOption("redirect_stderr", "false", "", &redirects, ini.Bool)})
 	if redirects {
 		v, _ := s.lookup("redirect_stderr")
 		s.failAt(v.Pos, "redirect_stderr",
@@ -184,33 +194,34 @@ func (l *loader) listenerGroup(name string, env []process.EnvVar) Group {
 	if pos, ok := s.nullStdinPosition(); ok {
 		s.failAt(pos, "stdin", "an event listener reads its events from its standard input: remove stdin=null")
 	}
-	for _, spec := range l.specs(name, g.Name, env) {
+	for _, spec := range l.readSpecs(name, g.Name, env) {
 		spec.Listener = true
 		g.Specs = append(g.Specs, spec)
 	}
 	return g
 }
 
-// fastCGIGroup reads a [fcgi-program:x] that is in no group.
-func (l *loader) fastCGIGroup(name string, env []process.EnvVar) Group {
+// readFastCGIGroup reads an [fcgi-program:x] section that no [group:x] lists.
+func (l *loader) readFastCGIGroup(name string, env []process.EnvVar) Group {
 	s := l.section(name)
-	g := s.header(defaultPriority)
+	g := s.readGroupHeader(defaultPriority)
 	g.Kind = FastCGI
 	s.vars["program_name"] = g.Name
-	g.Socket = s.fastCGISocket()
+	g.Socket = s.readFastCGISocket()
 	if pos, ok := s.nullStdinPosition(); ok {
 		s.warnAt(pos, "stdin", "it is ignored, as the standard input of a FastCGI program is its socket")
 	}
-	for _, spec := range l.specs(name, g.Name, env) {
+	for _, spec := range l.readSpecs(name, g.Name, env) {
 		spec.FastCGI = g.Socket.URL
 		g.Specs = append(g.Specs, spec)
 	}
 	return g
 }
 
-// unique keeps the first group of each name and the last process of each name in a group, as Supervisor does. It drops groups with the name of a broken
-// group, which may be the first one.
-func (l *loader) unique(groups []Group, broken []Broken) []Group {
+// removeDuplicates keeps the first group of each name and, within a group, the last process of each name, as
+// Supervisor does. It also drops groups that share the name of a broken group, because the broken group may
+// have come first.
+func (l *loader) removeDuplicates(groups []Group, broken []Broken) []Group {
 	kept := make([]Group, 0, len(groups))
 	known := make(map[string]bool, len(groups))
 	for _, g := range groups {

@@ -20,7 +20,8 @@ import (
 // This file computes the hashes of a configuration. Daemons store them and clients compare them, so every release
 // must compute the same hashes for the same file. The layouts in hashlayout.go define what is hashed.
 
-// Fingerprint returns a text that two processes share if Diff finds no difference between them.
+// Fingerprint returns a hash of a process spec. Two specs have the same fingerprint if Diff finds no difference
+// between them.
 func Fingerprint(spec *process.Spec) string {
 	s := *Canonical([]*process.Spec{spec})[0]
 	s.Program = ""
@@ -98,7 +99,8 @@ func writeCompact(w *bytes.Buffer, h hashValue) {
 	}
 }
 
-// switchSection closes the section from and opens the section to, which it returns. An empty name is no section.
+// switchSection closes the section named from, opens the section named to, and returns to. An empty name means
+// no section.
 func switchSection(w *bytes.Buffer, from, to string) string {
 	if from != "" {
 		w.WriteString("}")

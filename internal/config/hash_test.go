@@ -69,7 +69,7 @@ func TestHashIgnoresGoDeclarations(t *testing.T) {
 			value := later{Retries: 3, Hooks: [3]string{"a"}, Moved: Moved{Renamed: "cat"}, Priority: 1}
 			tc.change(&value)
 			h := hashValue{value: reflect.ValueOf(value), layout: &layout{members: members}}
-			h.standard = reflect.ValueOf(standard)
+			h.defaultValue = reflect.ValueOf(standard)
 			var gotCompact, gotJSON bytes.Buffer
 			writeCompact(&gotCompact, h)
 			writeJSON(&gotJSON, h)

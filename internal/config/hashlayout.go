@@ -7,14 +7,21 @@ import "slices"
 // The layouts below are frozen: any edit changes the hashes. A new option needs no entry. A member that no layout
 // lists is hashed after the listed ones, in the order of the names, and only if it differs from its default.
 type layout struct {
-	name    string
-	members []layout // of a struct, or of the elements of a list
+	name string
+	// members describes the fields of a struct, or the fields of each element of a list.
+	members []layout
 
-	isOptional  bool   // The JSON notation leaves the member out if it is empty.
-	isUnlisted  bool   // The member is newer than the layouts.
-	section     string // The compact notation wraps adjacent members of a section in that name.
-	compactName string // The compact notation uses this name instead, unless it is empty.
-	length      int    // Later elements of an array are left out if they are zero.
+	// isOptional omits the member from the hashed JSON if it is empty.
+	isOptional bool
+	// isUnlisted marks a member that was added after the layouts were frozen.
+	isUnlisted bool
+	// section names a wrapper that writeCompact puts around adjacent members with the same section.
+	section string
+	// compactName, if not empty, replaces name in the output of writeCompact.
+	compactName string
+	// length is the number of array elements that are always hashed. Trailing zero elements beyond it are
+	// omitted.
+	length int
 }
 
 var groupMembers = slices.Concat(

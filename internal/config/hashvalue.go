@@ -12,12 +12,14 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// hashValue is a part of a configuration as the hashes see it: without the names and the order of the Go fields.
+// hashValue is a configuration value prepared for hashing. Its layout makes the hash independent of the names
+// and order of Go fields.
 type hashValue struct {
 	value  reflect.Value
 	layout *layout
-	// standard is the value if no option sets it. The invalid Value stands for the zero value of the type.
-	standard reflect.Value
+	// defaultValue is the value when no option sets it. An invalid reflect.Value stands for the zero value of
+	// the type.
+	defaultValue reflect.Value
 }
 
 func (h hashValue) dereference() hashValue {
@@ -35,7 +37,7 @@ func (h hashValue) members() []hashValue {
 	member := func(l *layout) hashValue {
 		m := hashValue{value: h.value.FieldByIndex(fields[l.name]), layout: l}
 		if standard.IsValid() {
-			m.standard = standard.FieldByIndex(fields[l.name])
+			m.defaultValue = standard.FieldByIndex(fields[l.name])
 		}
 		return m
 	}
@@ -79,7 +81,7 @@ func (h hashValue) defaults() reflect.Value {
 	case reflect.TypeFor[Listener]():
 		return reflect.ValueOf(defaultListener())
 	}
-	return h.standard
+	return h.defaultValue
 }
 
 // elements returns the elements of a slice or array.
@@ -116,10 +118,10 @@ func (h hashValue) isDefault() bool {
 	if h.value.Kind() == reflect.Struct {
 		return len(h.members()) == 0
 	}
-	if !h.standard.IsValid() || h.standard.IsZero() {
+	if !h.defaultValue.IsValid() || h.defaultValue.IsZero() {
 		return h.isEmpty()
 	}
-	return reflect.DeepEqual(h.value.Interface(), h.standard.Interface())
+	return reflect.DeepEqual(h.value.Interface(), h.defaultValue.Interface())
 }
 
 // isZero reports whether h is zero, apart from unlisted members that have their defaults.
@@ -159,8 +161,8 @@ func fieldsOf(t reflect.Type) map[string][]int {
 	return fields
 }
 
-// programReaders saves defaultSpec from building the tables of options for each process.
-var programReaders = sync.Pool{New: func() any { return new(loader).programs() }}
+// programReaders is a pool that spares defaultSpec from rebuilding the option tables for each process.
+var programReaders = sync.Pool{New: func() any { return new(loader).programReader() }}
 
 // defaultSpec returns the values that the options of spec have if they are not given. An option without effect, such
 // as ready_timeout without ready_check, is zero.
@@ -169,16 +171,16 @@ func defaultSpec(spec *process.Spec) process.Spec {
 	defer programReaders.Put(r)
 	r.Spec = *spec
 	var idle []*option
-	for _, table := range [][]option{r.shared, r.each, r.added} {
+	for _, table := range [][]option{r.shared, r.perProcess, r.extensions} {
 		for i := range table {
-			if o := &table[i]; o.needs != nil && o.isIdle(table) {
+			if o := &table[i]; o.prerequisites != nil && o.isIneffective(table) {
 				idle = append(idle, o)
 			}
 		}
 	}
-	r.programSpec = r.fresh
+	r.programSpec = r.defaults
 	for _, o := range idle {
-		o.leaveOut()
+		o.clearDefault()
 	}
 	r.copyLogOptions()
 	return r.Spec

@@ -8,18 +8,23 @@ import (
 	"sync"
 )
 
-// Instance is one element of supvisors_list: <nick>host:http_port:event_port, of which only the host is needed.
+// Instance is a cluster node from supvisors_list, written <nick>host:http_port:event_port. Only the host is
+// required.
 type Instance struct {
-	Nick      string // unique name; by default Host when no port was written, else Identifier
-	Host      string // name or address
-	Port      int    // HTTP port
-	EventPort int    // port of the event interface
+	// Nick is the unique nickname of the node. It defaults to Host, or to host:port if a port was given.
+	Nick string
+	// Host is a host name or an IP address.
+	Host string
+	// Port is the HTTP port of the node.
+	Port int
+	// EventPort is the port on which the node publishes events.
+	EventPort int
 }
 
-// Identifier returns host:port, the name that nodes use between them.
+// Identifier returns host:port, the name by which nodes refer to each other.
 func (i Instance) Identifier() string { return i.Host + ":" + strconv.Itoa(i.Port) }
 
-// String returns the element in its full form, without a nick that is the identifier.
+// String returns "<nick>host:port", or only "host:port" if the nickname is the same.
 func (i Instance) String() string {
 	if i.Nick == i.Identifier() {
 		return i.Nick
@@ -27,15 +32,16 @@ func (i Instance) String() string {
 	return "<" + i.Nick + ">" + i.Identifier()
 }
 
-// defaultIdentifier is the name of a Supervisor that was given none; it makes no good nick.
+// defaultIdentifier is Supervisor's default for the identifier option. It is not unique, so it is never used as
+// a nickname.
 const defaultIdentifier = "supervisor"
 
 var instanceText = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^(?:<([\pL\pN_\-:.]+)>)?([\pL\pN_\-.]+)(?::(\d{1,5}))?(?::(\d{1,5}))?$`)
 })
 
-// ParseInstance reads an element of supvisors_list. port is the HTTP port that is meant when none is written, eventPort the
-// event_port option, 0 for the HTTP port + 1.
+// ParseInstance parses an element of supvisors_list. port and eventPort are the defaults for ports that the
+// element omits. An eventPort of 0 means the HTTP port plus 1.
 func ParseInstance(item string, port, eventPort int) (Instance, error) {
 	bad := fmt.Errorf(`could not define a Supvisors identification from "%s"`, item)
 	m := instanceText().FindStringSubmatch(item)
@@ -65,7 +71,7 @@ func ParseInstance(item string, port, eventPort int) (Instance, error) {
 	return i, nil
 }
 
-// checkPeer says what is wrong with an element of the join option: a host, or host:port.
+// checkPeer returns an error unless s, an element of the join option, has the form host or host:port.
 func checkPeer(s string) error {
 	host, port, err := net.SplitHostPort(s)
 	if err != nil {

@@ -9,12 +9,13 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// TestJob has the options of jobs, and what they become.
+// TestJob checks the parsed values of the options for scheduled programs.
 func TestJob(t *testing.T) {
 	for _, c := range []struct {
 		name, options string
 		want          process.Job
-		bare          bool // other options have Supervisor's defaults
+		// bare is true if the other options keep Supervisor's defaults.
+		bare bool
 	}{
 		{"nothing", "", process.Job{}, true},
 		{"no effect by itself", "schedule_timezone=UTC\noverlap=wait\ncatch_up=true\n", process.Job{}, true},

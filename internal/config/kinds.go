@@ -9,193 +9,208 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// kind is a kind of section.
-type kind struct {
-	header string // as the sample has it: after a colon is a name that users choose
-	text   string // the comment before it
-	set    string // options that the sample sets, with blanks; the others are comments
-	live   bool   // an update applies them, or they do not concern the daemon
-	tables []table
+// sectionType describes one kind of configuration section and its options.
+type sectionType struct {
+	// header is the section name in the sample configuration. The part after a colon is an example of a user's
+	// name for it.
+	header string
+	// text is the comment above the section in the sample configuration.
+	text string
+	// enabledInSample lists, separated by spaces, the options that the sample configuration does not comment
+	// out.
+	enabledInSample string
+	// isReloadable is true if changes to the section take effect without a restart of the daemon.
+	isReloadable bool
+	tables       []optionTable
 }
 
-// table returns the options of a new value.
-type table func(*section) []option
+// optionTable returns a list of options that are bound to a newly allocated struct.
+type optionTable func(*section) []option
 
-func of[T any](options func(*T, *section) []option) table {
+func tableOf[T any](options func(*T, *section) []option) optionTable {
 	return func(s *section) []option { return options(new(T), s) }
 }
 
-// kinds are all kinds of sections, in the order of the sample.
-var kinds = []kind{
+// sectionTypes lists all kinds of sections, in the order of the sample configuration.
+var sectionTypes = []sectionType{
 	{
-		header: "unix_http_server",
-		text:   "",
-		set:    "file",
-		live:   false,
-		tables: []table{of((*UnixServer).options), of((*UnixServer).permissions), of((*Login).options)},
+		header:          "unix_http_server",
+		text:            "",
+		enabledInSample: "file",
+		isReloadable:    false,
+		tables: []optionTable{tableOf((*UnixServer).options), tableOf((*UnixServer).permissions),
+			tableOf((*Login).options)},
 	},
 	{
-		header: "inet_http_server",
-		text:   "Every client of this port can run any command as the user of the daemon. Set a login, or restrict the port to this machine.",
-		set:    "",
-		live:   false,
-		tables: []table{of((*InetServer).options), of((*Login).options)},
-	},
-	{header: "supervisord", text: "", set: "logfile pidfile", live: false, tables: []table{of((*Supervisord).options)}},
-	{
-		header: "supervisorctl",
-		text:   "supervisorctl needs this section to reach the daemon. It also reads serverurl, username and password from its command line.",
-		set:    "serverurl",
-		live:   true,
-		tables: []table{of((*Ctl).options)},
+		header:          "inet_http_server",
+		text:            "Every client of this port can run any command as the user of the daemon. Set a login, or restrict the port to this machine.",
+		enabledInSample: "",
+		isReloadable:    false,
+		tables:          []optionTable{tableOf((*InetServer).options), tableOf((*Login).options)},
 	},
 	{
-		header: supervisorSection,
-		text:   "Supervisor itself does not answer supervisorctl without this section. Here it may be left out.",
-		set:    factoryKey,
-		live:   true,
-		tables: []table{factory},
+		header:          "supervisord",
+		text:            "",
+		enabledInSample: "logfile pidfile",
+		isReloadable:    false,
+		tables:          []optionTable{tableOf((*Supervisord).options)},
 	},
 	{
-		header: "notify:ops",
-		text:   "A recipient of notifications.",
-		set:    "",
-		live:   true,
-		tables: []table{of((*Notify).options)},
+		header:          "supervisorctl",
+		text:            "supervisorctl needs this section to reach the daemon. It also reads serverurl, username and password from its command line.",
+		enabledInSample: "serverurl",
+		isReloadable:    true,
+		tables:          []optionTable{tableOf((*Ctl).options)},
 	},
 	{
-		header: dnsSection,
-		text:   "Answers DNS questions about services.",
-		set:    "",
-		live:   false,
-		tables: []table{of((*DNS).options)},
+		header:          supervisorSection,
+		text:            "Supervisor itself does not answer supervisorctl without this section. Here it may be left out.",
+		enabledInSample: factoryKey,
+		isReloadable:    true,
+		tables:          []optionTable{factoryOptions},
 	},
 	{
-		header: "template:upstreams",
-		text:   "A file that follows the endpoints of services.",
-		set:    "",
-		live:   true,
-		tables: []table{of((*Template).options)},
+		header:          "notify:ops",
+		text:            "A recipient of notifications.",
+		enabledInSample: "",
+		isReloadable:    true,
+		tables:          []optionTable{tableOf((*Notify).options)},
 	},
 	{
-		header: "release:shop",
-		text:   "A program that supervisorctl deploy brings to all nodes in versions.",
-		set:    "",
-		live:   true,
-		tables: []table{of((*Release).options)},
+		header:          dnsSection,
+		text:            "Answers DNS questions about services.",
+		enabledInSample: "",
+		isReloadable:    false,
+		tables:          []optionTable{tableOf((*DNS).options)},
 	},
 	{
-		header: "user:ann",
-		text:   "A user that can log in at all ports.",
-		set:    "",
-		live:   true,
-		tables: []table{of((*User).options)},
+		header:          "template:upstreams",
+		text:            "A file that follows the endpoints of services.",
+		enabledInSample: "",
+		isReloadable:    true,
+		tables:          []optionTable{tableOf((*Template).options)},
 	},
 	{
-		header: "program:web",
-		text:   `A program, which has its own name in place of "web".`,
-		set:    "",
-		live:   true,
-		tables: []table{of((*programSpec).options)},
+		header:          "release:shop",
+		text:            "A program that supervisorctl deploy brings to all nodes in versions.",
+		enabledInSample: "",
+		isReloadable:    true,
+		tables:          []optionTable{tableOf((*Release).options)},
 	},
 	{
-		header: ProgramDefault,
-		text:   "Defaults for all [program:x]. Supervisor ignores this section.",
-		set:    "",
-		live:   true,
-		tables: nil,
+		header:          "user:ann",
+		text:            "A user that can log in at all ports.",
+		enabledInSample: "",
+		isReloadable:    true,
+		tables:          []optionTable{tableOf((*User).options)},
 	},
 	{
-		header: "eventlistener:mail",
-		text:   "A program that receives events. It also has the options of [program:x], redirect_stderr excepted.",
-		set:    "",
-		live:   true,
-		tables: []table{of((*Listener).options)},
+		header:          "program:web",
+		text:            `A program, which has its own name in place of "web".`,
+		enabledInSample: "",
+		isReloadable:    true,
+		tables:          []optionTable{tableOf((*programSpec).options)},
 	},
 	{
-		header: "fcgi-program:php",
-		text:   "A program whose processes share a socket. It also has the options of [program:x].",
-		set:    "",
-		live:   true,
-		tables: []table{fastCGI, of((*socketOptions).options)},
+		header:          ProgramDefault,
+		text:            "Defaults for all [program:x]. Supervisor ignores this section.",
+		enabledInSample: "",
+		isReloadable:    true,
+		tables:          nil,
 	},
 	{
-		header: "group:site",
-		text:   "Programs that are started and stopped together. Their names become site:web and so on.",
-		set:    "",
-		live:   true,
-		tables: []table{of((*members).options)},
+		header:          "eventlistener:mail",
+		text:            "A program that receives events. It also has the options of [program:x], redirect_stderr excepted.",
+		enabledInSample: "",
+		isReloadable:    true,
+		tables:          []optionTable{tableOf((*Listener).options)},
 	},
 	{
-		header: "include",
-		text:   "More files, with blanks between the patterns. A relative one begins at this file.",
-		set:    "",
-		live:   true,
-		tables: []table{includes},
+		header:          "fcgi-program:php",
+		text:            "A program whose processes share a socket. It also has the options of [program:x].",
+		enabledInSample: "",
+		isReloadable:    true,
+		tables:          []optionTable{fastCGIOptions, tableOf((*socketOptions).options)},
 	},
 	{
-		header: supvisorsSection,
-		text:   "This section makes the node a member of a cluster. It needs [inet_http_server]. All nodes should have the same values.",
-		set:    "",
-		live:   false,
-		tables: []table{of((*Supvisors).options), of((*Supvisors).added), of((*SupvisorsLog).options)},
+		header:          "group:site",
+		text:            "Programs that are started and stopped together. Their names become site:web and so on.",
+		enabledInSample: "",
+		isReloadable:    true,
+		tables:          []optionTable{tableOf((*memberList).options)},
 	},
 	{
-		header: "rest",
-		text:   "REST on a separate port. The port of the node also serves it.",
-		set:    "",
-		live:   false,
-		tables: []table{of((*Rest).options), of((*Login).options)},
+		header:          "include",
+		text:            "More files, with blanks between the patterns. A relative one begins at this file.",
+		enabledInSample: "",
+		isReloadable:    true,
+		tables:          []optionTable{includeOptions},
 	},
 	{
-		header: "device",
-		text:   "The device API, if a [rest] section serves it.",
-		set:    "",
-		live:   false,
-		tables: []table{of((*Device).options)},
+		header:          supvisorsSection,
+		text:            "This section makes the node a member of a cluster. It needs [inet_http_server]. All nodes should have the same values.",
+		enabledInSample: "",
+		isReloadable:    false,
+		tables: []optionTable{tableOf((*Supvisors).options), tableOf((*Supvisors).extensionOptions),
+			tableOf((*SupvisorsLog).options)},
 	},
 	{
-		header: "agent",
-		text:   "The agent API, if a [rest] section serves it.",
-		set:    "",
-		live:   false,
-		tables: []table{of((*Agent).options)},
+		header:          "rest",
+		text:            "REST on a separate port. The port of the node also serves it.",
+		enabledInSample: "",
+		isReloadable:    false,
+		tables:          []optionTable{tableOf((*Rest).options), tableOf((*Login).options)},
+	},
+	{
+		header:          "device",
+		text:            "The device API, if a [rest] section serves it.",
+		enabledInSample: "",
+		isReloadable:    false,
+		tables:          []optionTable{tableOf((*Device).options)},
+	},
+	{
+		header:          "agent",
+		text:            "The agent API, if a [rest] section serves it.",
+		enabledInSample: "",
+		isReloadable:    false,
+		tables:          []optionTable{tableOf((*Agent).options)},
 	},
 }
 
 const supervisorSection = "rpcinterface:supervisor"
 
-func factory(*section) []option {
+func factoryOptions(*section) []option {
 	return []option{{
-		name:  factoryKey,
-		value: "supervisor.rpcinterface:make_main_rpcinterface",
-		text:  "e.g. needed by Supervisor",
-		apart: true,
+		name:            factoryKey,
+		value:           "supervisor.rpcinterface:make_main_rpcinterface",
+		text:            "e.g. needed by Supervisor",
+		isReadElsewhere: true,
 	}}
 }
 
-func fastCGI(*section) []option {
+func fastCGIOptions(*section) []option {
 	return []option{
-		{name: "command", value: "/bin/cat", text: "e.g. needed", apart: true},
+		{name: "command", value: "/bin/cat", text: "e.g. needed", isReadElsewhere: true},
 		{
-			name:  "socket",
-			value: "unix:///tmp/%(program_name)s.sock",
-			text:  "e.g. needed; or tcp://host:port",
-			apart: true,
+			name:            "socket",
+			value:           "unix:///tmp/%(program_name)s.sock",
+			text:            "e.g. needed; or tcp://host:port",
+			isReadElsewhere: true,
 		},
 	}
 }
 
-func includes(*section) []option {
+func includeOptions(*section) []option {
 	return []option{{
-		name:  "files",
-		value: "conf.d/*.conf",
-		text:  "e.g. needed; patterns, separated by blanks",
-		apart: true,
+		name:            "files",
+		value:           "conf.d/*.conf",
+		text:            "e.g. needed; patterns, separated by blanks",
+		isReadElsewhere: true,
 	}}
 }
 
-// SectionKind returns what is before the colon of a section. Only plugins are kinds of their own.
+// SectionKind returns the part of a section name before the colon. For [rpcinterface:supervisor] and
+// [rpcinterface:supvisors] it returns the whole name.
 func SectionKind(section string) string {
 	if section == supvisorsSection || section == supervisorSection {
 		return section
@@ -204,10 +219,11 @@ func SectionKind(section string) string {
 	return kind
 }
 
-// known returns the options of each kind of section by their names. A daemon needs only a few of these maps, and makes no others.
-var known = sync.OnceValue(func() map[string]func() map[string]*option {
+// optionsByKind maps each kind of section to a function that returns its options by name. The inner maps are
+// built lazily, because a daemon needs only a few of them.
+var optionsByKind = sync.OnceValue(func() map[string]func() map[string]*option {
 	all := map[string]func() map[string]*option{}
-	for _, k := range kinds {
+	for _, k := range sectionTypes {
 		name := SectionKind(k.header)
 		all[name] = sync.OnceValue(func() map[string]*option {
 			options := map[string]*option{}
@@ -229,38 +245,38 @@ var known = sync.OnceValue(func() map[string]func() map[string]*option {
 
 // optionsOf returns the options that a section can have, by their names.
 func optionsOf(section string) map[string]*option {
-	if options := known()[SectionKind(section)]; options != nil {
+	if options := optionsByKind()[SectionKind(section)]; options != nil {
 		return options()
 	}
 	return nil
 }
 
-// blankSection returns a section without options, for tables that are not read.
+// blankSection returns an empty section. It serves callers that need an option table but read no file.
 func blankSection() *section {
 	l := &loader{doc: new(ini.Document)}
-	l.begin()
+	l.reset()
 	return l.section("")
 }
 
-func (k kind) options(s *section) (all []option) {
+func (k sectionType) options(s *section) (all []option) {
 	for _, t := range k.tables {
 		all = append(all, t(s)...)
 	}
-	if kind := SectionKind(k.header); isLimited(kind) && kind != ProgramDefault {
+	if kind := SectionKind(k.header); supportsNodesOption(kind) && kind != ProgramDefault {
 		all = append(all, option{
-			name:  ini.NodesKey,
-			value: "web*,n3",
-			text:  "e.g. the section exists only on these nodes: nicks, patterns or stereotypes",
-			apart: true,
+			name:            ini.NodesKey,
+			value:           "web*,n3",
+			text:            "e.g. the section exists only on these nodes: nicks, patterns or stereotypes",
+			isReadElsewhere: true,
 		})
 	}
 	return all
 }
 
-// KnownOptions returns the names of all options, sorted, by the kind of their section.
+// KnownOptions maps each kind of section to the sorted names of its options.
 func KnownOptions() map[string][]string {
 	names := map[string][]string{}
-	for kind, options := range known() {
+	for kind, options := range optionsByKind() {
 		names[kind] = slices.Sorted(maps.Keys(options()))
 	}
 	return names
@@ -269,15 +285,16 @@ func KnownOptions() map[string][]string {
 // IsOption reports whether a section can have an option.
 func IsOption(section, key string) bool { return optionsOf(section)[key] != nil }
 
-// Needs returns the options without any of which this one has no effect.
+// Prerequisites returns the options, including aliases, of which at least one must be set for key to have an
+// effect.
 func Needs(section, key string) (needs []string) {
 	options := optionsOf(section)
 	if options[key] == nil {
 		return nil
 	}
-	needs = slices.Clone(options[key].needs)
+	needs = slices.Clone(options[key].prerequisites)
 	for _, name := range slices.Sorted(maps.Keys(options)) {
-		if slices.Contains(needs, options[name].other) {
+		if slices.Contains(needs, options[name].canonicalName) {
 			needs = append(needs, name)
 		}
 	}

@@ -1,7 +1,7 @@
 package config
 
-// Launch has the options of [supervisord] that the daemon applies once, when its process starts. Neither a reload nor
-// an upgrade in place applies them again.
+// Launch holds the options of [supervisord] that the daemon applies only once, when its process starts. Neither
+// a reload nor an in-place upgrade applies them again.
 type Launch struct {
 	Directory string `json:"directory"`
 	MinFDs    int    `json:"minfds"`
@@ -11,7 +11,7 @@ type Launch struct {
 	User      string `json:"user"`
 }
 
-// Launch returns the options that only a start of the daemon's process applies.
+// Launch returns the options that take effect only when the daemon's process starts.
 func (c *Config) Launch() Launch {
 	o := &c.Supervisord
 	return Launch{
@@ -24,7 +24,7 @@ func (c *Config) Launch() Launch {
 	}
 }
 
-// Compare maps the name of each option of a Launch to whether other has another value for it.
+// Compare returns, for each option name, whether the value differs between l and other.
 func (l Launch) Compare(other Launch) (differs map[string]bool) {
 	return map[string]bool{
 		"directory": l.Directory != other.Directory,

@@ -6,22 +6,25 @@ import (
 	"strings"
 )
 
-// Leftovers is what a daemon does with the children of one before it that was killed.
+// Leftovers is the policy for orphaned processes that survived when an earlier daemon was killed.
 type Leftovers int
 
-// The values of leftovers.
+// These are the values of the leftovers option.
 const (
-	StopLeftovers   Leftovers = iota // they are stopped, and started again after that
-	KeepLeftovers                    // they go on, if their configuration is as it was
-	IgnoreLeftovers                  // Supervisor's way
+	// StopLeftovers stops the orphaned processes before their programs start again.
+	StopLeftovers Leftovers = iota
+	// KeepLeftovers adopts the orphaned processes whose configuration has not changed.
+	KeepLeftovers
+	// IgnoreLeftovers leaves the orphaned processes alone, as Supervisor does.
+	IgnoreLeftovers
 )
 
 var leftoversNames = []string{"stop", "keep", "ignore"}
 
-// String returns the value of leftovers.
+// String returns the policy as it is written in the configuration file.
 func (l Leftovers) String() string { return leftoversNames[l] }
 
-// ParseLeftovers reads a value of leftovers, in any case.
+// ParseLeftovers parses the value of the leftovers option, ignoring case.
 func ParseLeftovers(s string) (Leftovers, error) {
 	i := slices.Index(leftoversNames, strings.ToLower(s))
 	if i < 0 {

@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// TestFingerprint tells what Diff tells.
+// TestFingerprint checks that fingerprints differ exactly when Diff reports a change.
 func TestFingerprint(t *testing.T) {
 	one := process.Spec{
 		Program:     "p",

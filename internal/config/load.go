@@ -11,35 +11,36 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// Load reads the configuration file and what it includes. The flags override the file. The error is an *Error with every
-// problem.
+// Load reads the configuration file and the files that it includes. The flags override the files. If the
+// configuration is invalid, the error is an *Error that lists every problem.
 func Load(path string, flags Flags) (*Config, error) { return LoadWith(path, flags, nil) }
 
-// LoadWith is Load with another function that reads files, if one is given, such as one that refuses files without a signature. If it returns an
-// *fs.PathError, an included file is left out with a warning. Any other error is a problem.
+// LoadWith is like Load, but reads files with the read function unless it is nil. Callers use this to verify
+// signatures. If read returns an *fs.PathError for an included file, that file is skipped with a warning. Any
+// other error fails the load.
 func LoadWith(path string, flags Flags, read func(path string) ([]byte, error)) (*Config, error) {
 	return load(path, flags, ini.Loader{Read: read}, false)
 }
 
-// LoadPartly is LoadWith for callers that can use a part of the configuration. A mistake in a program or group moves that group from Groups to Broken. Any
-// other mistake is an error.
+// LoadPartly is like LoadWith, but tolerates errors in programs and groups: such a group appears in
+// Config.Broken instead of Config.Groups. Any other error fails the load.
 func LoadPartly(path string, flags Flags, read func(path string) ([]byte, error)) (*Config, error) {
 	return load(path, flags, ini.Loader{Read: read}, true)
 }
 
-// LoadDraft is LoadPartly for the configuration as it will be once the draft is on the disk.
+// LoadDraft is like LoadPartly, but reads the files as if the draft had already been written to disk.
 func LoadDraft(path string, flags Flags, draft ini.Draft) (*Config, error) {
 	return load(path, flags, ini.Loader{Draft: draft}, true)
 }
 
-func load(path string, flags Flags, files ini.Loader, partly bool) (*Config, error) {
+func load(path string, flags Flags, files ini.Loader, isPartial bool) (*Config, error) {
 	l, err := newLoader(path, flags)
 	if err == nil {
-		l.partly = partly
-		l.doc, err = files.Load(path, l.global())
+		l.isPartial = isPartial
+		l.doc, err = files.Load(path, l.globalVars())
 	}
 	if err == nil {
-		err = l.fitToNode(files)
+		err = l.adaptToNode(files)
 	}
 	if err != nil {
 		return nil, &Error{Problems: fileProblems(path, err)}
@@ -57,11 +58,11 @@ func newLoader(path string, flags Flags) (*loader, error) {
 		return nil, fmt.Errorf("find the name of the host: %w", err)
 	}
 	l := &loader{path: path, here: here, host: host, environ: ini.EnvVars(os.Environ()), flags: flags}
-	l.begin()
+	l.reset()
 	return l, nil
 }
 
-// load makes a Config of the document, section by section in the order in which Supervisor looks at them.
+// load builds a Config from the parsed document. It reads the sections in the same order as Supervisor.
 func (l *loader) load() (*Config, error) {
 	c := &Config{
 		Path:     l.path,
@@ -69,10 +70,10 @@ func (l *loader) load() (*Config, error) {
 		Included: l.doc.Included,
 		Sets:     l.sets,
 		Limits:   l.limits,
-		source:   l.source(),
+		source:   l.saveSource(),
 	}
-	l.skipped()
-	l.replaced()
+	l.warnAboutSkippedFiles()
+	l.warnAboutReplacedOptions()
 	if !l.doc.Has("supervisord") {
 		l.fail(Problem{
 			Pos:  ini.Position{File: l.path},
@@ -80,30 +81,32 @@ func (l *loader) load() (*Config, error) {
 			Text: ".ini file does not include supervisord section",
 		})
 	}
-	c.Supervisord = l.supervisord()
-	c.Groups, c.Broken = l.groups(c.Supervisord.Environment)
-	c.Inet, c.Unix = l.servers()
+	c.Supervisord = l.readSupervisord()
+	c.Groups, c.Broken = l.readGroups(c.Supervisord.Environment)
+	c.Inet, c.Unix = l.readServers()
 	l.applyFlags(&c.Supervisord)
 	c.ServerURL = serverURL(c.Inet, c.Unix)
 	resolveServerURL(c.Groups, c.ServerURL)
-	c.Ctl = l.ctl()
-	c.Supvisors = l.supvisors(c.Inet)
-	l.plainHTTP(c)
-	c.Rest = l.rest(c)
-	if serves(c.Rest, "device") {
+	c.Ctl = l.readOptionalCtl()
+	c.Supvisors = l.readSupvisors(c.Inet)
+	l.warnAboutPlainHTTP(c)
+	c.Rest = l.readRestServers(c)
+	if servesAPI(c.Rest, "device") {
 		s := l.section("device")
 		c.Device = new(Device)
 		s.read(c.Device.options(s))
 	}
-	if serves(c.Rest, "agent") {
+	if servesAPI(c.Rest, "agent") {
 		s := l.section("agent")
 		c.Agent = new(Agent)
 		s.read(c.Agent.options(s))
 	}
-	c.Notify = l.notify()
-	c.DNS, c.Templates, c.Releases = l.dns(), l.templates(), l.releases(c)
-	c.Users = l.users(c)
-	l.unknown()
+	c.Notify = l.readNotifySections()
+	c.DNS = l.readDNS()
+	c.Templates = l.readTemplates()
+	c.Releases = l.readReleases(c)
+	c.Users = l.readUsers(c)
+	l.warnAboutUnknown()
 	if l.problems != nil {
 		return nil, &Error{Problems: l.problems, Warnings: l.warnings, Document: l.doc}
 	}
@@ -111,8 +114,8 @@ func (l *loader) load() (*Config, error) {
 	return c, nil
 }
 
-// skipped warns of files of [include] that are missing, in Supervisor's words.
-func (l *loader) skipped() {
+// warnAboutSkippedFiles warns about [include] files that are missing or unreadable, using Supervisor's message.
+func (l *loader) warnAboutSkippedFiles() {
 	for _, s := range l.doc.Skipped {
 		kind := ini.KindNoIncludeMatch
 		text := fmt.Sprintf(`No file matches via include "%s"`, s.Path)
@@ -123,9 +126,9 @@ func (l *loader) skipped() {
 	}
 }
 
-// replaced warns if two files use the same section for different programs, and if one file sets an option twice. A second file can add options to a section
-// and replace some.
-func (l *loader) replaced() {
+// warnAboutReplacedOptions warns if one file sets an option twice, or if two files appear to use the same
+// section name for different things. Otherwise a later file may add to a section and override its options.
+func (l *loader) warnAboutReplacedOptions() {
 	for _, r := range l.doc.Replaced {
 		switch {
 		case r.Pos.File == r.By.File && !r.Same:
@@ -147,7 +150,8 @@ func (l *loader) replaced() {
 	}
 }
 
-// fileProblems returns a problem for each file that could not be read and each line that could not be parsed. The first one has the text of Python's parser.
+// fileProblems converts err into one problem for each unreadable file and each line with a syntax error. The
+// first syntax error of a file has the message of Python's parser.
 func fileProblems(path string, err error) []Problem {
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		var all []Problem
@@ -188,12 +192,12 @@ func fileProblems(path string, err error) []Problem {
 	return []Problem{problemOf(err).at(ini.Position{File: path}, "", "")}
 }
 
-// Document returns the text that the configuration was read from, with the place of each option. Each call makes a new one.
+// Document returns a new copy of the parsed files, with the raw value and position of each option.
 func (c *Config) Document() *ini.Document { return c.source.packed.Unpack() }
 
-// ProgramSection returns where the section of a program is; the zero value when there is none.
+// ProgramSection returns the position of the program's section header, or the zero value if there is none.
 func (c *Config) ProgramSection(program string) ini.Position {
-	if c.source == nil { // it was not read
+	if c.source == nil { // The Config was not loaded from files.
 		return ini.Position{}
 	}
 	for _, kind := range kindNames {
@@ -206,12 +210,13 @@ func (c *Config) ProgramSection(program string) ini.Position {
 
 // IncludePatterns returns the absolute patterns of [include].
 func (c *Config) IncludePatterns() []string {
-	l := c.source.again()
-	patterns, _, _ := l.doc.Patterns(l.here, l.global()) // an error means that there is no [include]: the load has refused all others
+	l := c.source.newLoader()
+	// The only possible error is a missing [include] section, because the load would have failed on any other.
+	patterns, _, _ := l.doc.Patterns(l.here, l.globalVars())
 	return patterns
 }
 
-// ProgramOf returns the program that a section defines, "" for a section of another kind.
+// ProgramOf returns the name of the program that a section defines, or "" for other kinds of sections.
 func ProgramOf(section string) string {
 	if kind, name, _ := strings.Cut(section, ":"); slices.Contains(kindNames[:], kind) {
 		return name
@@ -219,15 +224,16 @@ func ProgramOf(section string) string {
 	return ""
 }
 
-// WithNumprocs returns the configuration as it is when the program's section says numprocs=n.
+// WithNumprocs returns a new Config in which the program has numprocs=n. It does not read the configuration
+// files again.
 func (c *Config) WithNumprocs(program string, n int) (*Config, error) {
-	l := c.source.again()
+	l := c.source.newLoader()
 	for _, kind := range kindNames {
 		if section := kind + ":" + program; l.doc.Has(section) {
 			l.doc = l.doc.With(section, "numprocs", fmt.Sprint(n))
 			fresh, err := l.load()
 			if err == nil {
-				err = fresh.mistakes(func(b Broken) bool { return b.concerns(section) })
+				err = fresh.brokenGroupsError(func(b Broken) bool { return b.hasProblemIn(section) })
 			}
 			if err != nil {
 				return nil, err

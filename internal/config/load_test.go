@@ -77,7 +77,7 @@ func TestDefaultsOfTheDaemon(t *testing.T) {
 	}
 }
 
-// TestHostName has one file for all hosts of a cluster.
+// TestHostName checks that the host name placeholder lets all hosts of a cluster share one file.
 func TestHostName(t *testing.T) {
 	host, err := os.Hostname()
 	if err != nil {
@@ -310,7 +310,8 @@ port=/run/rest.sock
 			"[rest]\nport=0.0.0.0:5000\ninsecure=true\n[rest:b]\nport=[::1]:1\n"); c.Rest[0].Server.Host != "0.0.0.0" || c.Rest[0].Guarded {
 		t.Errorf("got %+v", c.Rest)
 	}
-	if c := mustLoad(t, daemon+"[rest]\nport=*:5000\n[user:a]\npassword=$20 a month\n"); !c.Rest[0].Guarded { // a user is a login
+	// A [user:x] section counts as a login for the port.
+	if c := mustLoad(t, daemon+"[rest]\nport=*:5000\n[user:a]\npassword=$20 a month\n"); !c.Rest[0].Guarded {
 		t.Errorf("got %+v", c.Rest)
 	}
 }
@@ -424,7 +425,7 @@ func TestCtl(t *testing.T) {
 	}
 }
 
-// FuzzLoad looks for a text that makes the loader fail other than by an error.
+// FuzzLoad checks that no input makes the loader panic.
 func FuzzLoad(f *testing.F) {
 	for _, text := range compared {
 		f.Add(text)
@@ -433,7 +434,7 @@ func FuzzLoad(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		doc, err := ini.Parse("f", text)
 		if err != nil || strings.Contains(text, "*/*") {
-			return // a pattern over the whole file system takes its time
+			return // An include pattern could scan the whole file system, which is too slow.
 		}
 		l, err := newLoader("f", Flags{})
 		if err != nil {
@@ -582,7 +583,7 @@ allow_join=true
 	}
 }
 
-// TestTrustLoopback: a port that only this machine reaches needs no key unless there is a login.
+// TestTrustLoopback checks that a loopback port needs no API key unless it has a login.
 func TestTrustLoopback(t *testing.T) {
 	for options, want := range map[string]bool{
 		"":                             true,
@@ -590,7 +591,7 @@ func TestTrustLoopback(t *testing.T) {
 		"port=localhost:5001\n":        true,
 		"port=*:5001\ninsecure=true\n": false,
 		"username=u\npassword=p\n":     false,
-		"port=/run/rest.sock\n":        false, // a socket has rights of its own
+		"port=/run/rest.sock\n":        false, // File permissions protect a Unix socket.
 		"trust_loopback=false\n":       false,
 		"username=u\npassword=p\ntrust_loopback=true\n": true,
 	} {

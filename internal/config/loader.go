@@ -11,67 +11,84 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// loader is one reading of a configuration. It collects problems instead of stopping at the first one.
+// loader holds the state of one load of a configuration. It collects all problems instead of stopping at the
+// first. A loader is used by a single goroutine.
 type loader struct {
-	doc   *ini.Document
-	path  string
-	here  string
-	host  string // host_node_name
+	doc  *ini.Document
+	path string
+	here string
+	// host is the value of %(host_node_name)s.
+	host  string
 	flags Flags
-	// partly keeps a mistake in a program or group from failing the whole load.
-	partly bool
+	// isPartial keeps an error in a program or group from failing the whole load.
+	isPartial bool
 
 	sets   []Set
 	limits []Limit
 
-	environ ini.Vars // ENV_x of the daemon
-	env     ini.Vars // and of [supervisord] environment once that is read
+	// environ holds the daemon's environment variables, with ENV_ before each name.
+	environ ini.Vars
+	// env is environ plus the variables from [supervisord] environment, once that section has been read.
+	env ini.Vars
 
 	problems []Problem
 	warnings []Problem
-	reported map[Problem]bool // by place: several sections may read one option
+	// reported holds the dedupKey of each problem, because several sections may read the same option.
+	reported map[Problem]bool
 	warned   map[Problem]bool
-	known    map[string]bool            // sections that were read
-	needy    map[*process.Spec]*section // processes with depends_on or restart_with, and their sections
-	reader   *programReader
-	listens  map[*process.Spec]*section // processes with sockets, and their sections
+	// visited holds the names of the sections that were read. All others are reported as unknown.
+	visited map[string]bool
+	// dependents maps each process with depends_on or restart_with to its section.
+	dependents map[*process.Spec]*section
+	reader     *programReader
+	// socketUsers maps each process with the sockets option to its section.
+	socketUsers map[*process.Spec]*section
 }
 
-// source is what a configuration was read from.
+// source holds the input of a load, so that the configuration can be evaluated again without reading the files.
 type source struct {
-	loader loader // without its document and without what it found
+	// loader holds only the settings of the original loader, without its document and results.
+	loader loader
 	packed *ini.Packed
 }
 
-// source returns what again needs.
-func (l *loader) source() *source {
+// saveSource returns a compact copy of the loader's input.
+func (l *loader) saveSource() *source {
 	return &source{
-		loader: loader{path: l.path, here: l.here, host: l.host, flags: l.flags, partly: l.partly, environ: l.environ},
+		loader: loader{
+			path:      l.path,
+			here:      l.here,
+			host:      l.host,
+			flags:     l.flags,
+			isPartial: l.isPartial,
+			environ:   l.environ,
+		},
 		packed: l.doc.Pack(),
 	}
 }
 
-// again returns a loader that has not found anything yet.
-func (s *source) again() *loader {
+// newLoader returns a fresh loader for the saved input.
+func (s *source) newLoader() *loader {
 	l := s.loader
 	l.doc = s.packed.Unpack()
-	l.begin()
+	l.reset()
 	return &l
 }
 
-// begin forgets what a former reading found.
-func (l *loader) begin() {
+// reset discards the results of an earlier load.
+func (l *loader) reset() {
 	l.env = maps.Clone(l.environ)
 	l.problems = nil
 	l.warnings = nil
 	l.reported = nil
 	l.warned = map[Problem]bool{}
-	l.known = map[string]bool{}
-	l.needy, l.listens = map[*process.Spec]*section{}, map[*process.Spec]*section{}
+	l.visited = map[string]bool{}
+	l.dependents = map[*process.Spec]*section{}
+	l.socketUsers = map[*process.Spec]*section{}
 }
 
-// global returns the expansions of [include] and of environments.
-func (l *loader) global() ini.Vars {
+// globalVars returns the variables for %(name)s placeholders that do not depend on a section.
+func (l *loader) globalVars() ini.Vars {
 	vars := ini.Vars{"here": l.here, "host_node_name": l.host}
 	maps.Copy(vars, l.env)
 	return vars
@@ -79,7 +96,7 @@ func (l *loader) global() ini.Vars {
 
 func (l *loader) fail(p Problem) {
 	p.Sensitive = p.Sensitive || l.mayHoldSecret(p.Section, p.Key)
-	place := p.place()
+	place := p.dedupKey()
 	if l.reported[place] {
 		return
 	}
@@ -98,29 +115,33 @@ func (l *loader) warn(p Problem) {
 	}
 }
 
-// section returns a reader of one section.
+// section returns a reader for the named section and marks the section as visited.
 func (l *loader) section(name string) *section {
 	s := &section{loader: l, name: name, vars: ini.Vars{"here": l.here, "host_node_name": l.host}}
-	l.known[name] = true
+	l.visited[name] = true
 	return s
 }
 
-// named returns the sections whose names begin with the prefix, in the order of the file.
-func (l *loader) named(prefix string) []string {
+// sectionsWithPrefix returns the section names that begin with prefix, in file order.
+func (l *loader) sectionsWithPrefix(prefix string) []string {
 	return slices.DeleteFunc(l.doc.Sections(), func(name string) bool { return !strings.HasPrefix(name, prefix) })
 }
 
-// section reads the options of one section. An option that is wrong becomes a problem and counts as not given.
+// section reads the options of one section. An invalid option is recorded as a problem and treated as unset.
 type section struct {
 	*loader
-	name  string
-	vars  ini.Vars // beside env
-	tells bool     // problems name the section and its file, as Supervisor's do for programs
-	none  bool     // an empty option counts as not given
-	// lenient has a bad value cost a warning only, as in Supvisors.
+	name string
+	// vars holds the section's own placeholder variables, in addition to loader.env.
+	vars ini.Vars
+	// appendsLocation adds the section and file names to error messages, as Supervisor does for programs.
+	appendsLocation bool
+	// ignoresEmpty treats an option with an empty value as unset.
+	ignoresEmpty bool
+	// lenient turns invalid values into warnings instead of errors, as Supvisors does.
 	lenient bool
-	// noEnviron says that the environment option is wrong, so that problems with its variables are not reported.
-	noEnviron bool
+	// hasBadEnvironment is true if the environment option is invalid. It suppresses follow-up errors about
+	// missing ENV_ variables.
+	hasBadEnvironment bool
 }
 
 func (s *section) pos() ini.Position { return s.doc.Header(s.name) }
@@ -131,30 +152,32 @@ func (s *section) lookup(key string) (ini.Value, bool) {
 	return v, ok
 }
 
-// place returns where an option is, or its section if it is not given.
-func (s *section) place(key string) ini.Position {
+// optionPos returns the position of an option, or of the section header if the option is not set.
+func (s *section) optionPos(key string) ini.Position {
 	if v, ok := s.lookup(key); ok {
 		return v.Pos
 	}
 	return s.pos()
 }
 
-// expand replaces the expansions in the text of an option.
+// expand replaces the %(name)s placeholders in the value of an option.
 func (s *section) expand(text, option string) (string, error) {
 	return ini.Expand(text, option, s.vars, s.env)
 }
 
-// expanded returns the text of an option, expanded; ok is false when it is not given or wrong.
-func (s *section) expanded(key string) (v ini.Value, ok bool) {
+// lookupExpanded returns the value of an option with its placeholders replaced. ok is false if the option is
+// unset or the expansion fails.
+func (s *section) lookupExpanded(key string) (v ini.Value, ok bool) {
 	v, ok = s.lookup(key)
 	if !ok {
 		return v, false
 	}
-	if key == "cpu_max" && !strings.Contains(v.Text, "%(") { // 150% needs no second sign
+	// As an exception, cpu_max=150% may be written without doubling the percent sign.
+	if key == "cpu_max" && !strings.Contains(v.Text, "%(") {
 		v.Text = strings.ReplaceAll(v.Text, "%%", "%")
 		return v, true
 	}
-	text, err := s.expand(v.Text, s.in(key, v.Pos)+"."+key)
+	text, err := s.expand(v.Text, s.definingSection(key, v.Pos)+"."+key)
 	if err != nil {
 		s.failWith(v.Pos, key, err)
 		return v, false
@@ -167,20 +190,21 @@ func (s *section) failAt(pos ini.Position, key, text string) { s.failWith(pos, k
 
 // failWith reports an error in an option, or in the whole section if key is empty.
 func (s *section) failWith(pos ini.Position, key string, err error) {
-	in := s.in(key, pos)
+	in := s.definingSection(key, pos)
 	p := problemOf(err).at(pos, in, key)
-	if s.noEnviron && p.lacksEnvironmentVariable() {
+	if s.hasBadEnvironment && p.lacksEnvironmentVariable() {
 		return
 	}
-	if s.tells {
+	if s.appendsLocation {
 		p.Brief = p.BriefText()
 		p.Text += fmt.Sprintf(" in section %s (file: %s)", ini.Repr(in), ini.Repr(s.doc.Header(in).File))
 	}
 	s.loader.fail(p)
 }
 
-// wrong reports a value that cannot be read.
-func (s *section) wrong(pos ini.Position, key string, err error) {
+// reportInvalid reports a value that cannot be parsed: as a warning in a lenient section, otherwise as an
+// error.
+func (s *section) reportInvalid(pos ini.Position, key string, err error) {
 	if !s.lenient {
 		s.failWith(pos, key, err)
 		return
@@ -191,10 +215,10 @@ func (s *section) wrong(pos ini.Position, key string, err error) {
 }
 
 func (s *section) warnAt(pos ini.Position, key, text string) {
-	s.loader.warn(Problem{Pos: pos, Section: s.in(key, pos), Key: key, Text: text})
+	s.loader.warn(Problem{Pos: pos, Section: s.definingSection(key, pos), Key: key, Text: text})
 }
 
-// fail reports what is wrong with the section as a whole.
+// fail reports an error that concerns the whole section.
 func (s *section) fail(text string) { s.failAt(s.pos(), "", text) }
 
-func plain(s string) (string, error) { return s, nil }
+func parseString(s string) (string, error) { return s, nil }

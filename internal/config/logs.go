@@ -10,24 +10,24 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// autoLog is what LogSpec.File says for a file in childlogdir.
+// autoLog is the value of LogSpec.File for an automatically named log file in childlogdir.
 const autoLog = "AUTO"
 
-// log returns the options of an output stream, in the order in which Supervisor reads them.
-func (s *section) log(stream string, spec *process.LogSpec) []option {
+// logOptions returns the log options of stdout or stderr, in the order in which Supervisor reads them.
+func (s *section) logOptions(stream string, spec *process.LogSpec) []option {
 	key := stream + "_logfile"
 	return []option{
 		{
 			name:  key,
 			value: autoLog,
 			text:  "a file, NONE, or AUTO for a file in childlogdir; several targets with commas, also syslog@udp:HOST:514",
-			field: part{
+			field: funcField{
 				write: func(text string) error { return s.setLogFiles(key, text, spec) },
 				read:  func() any { return [...]any{spec.File, spec.Copies, spec.Servers} },
 			},
 		},
-		row(key+"_backups", "10", "how many rotated logs are kept", &spec.Backups, ini.Int),
-		row(key+"_maxbytes", "50MB", "the size at which the log is rotated; Supervisor needs 0 for /dev/stdout",
+		newOption(key+"_backups", "10", "how many rotated logs are kept", &spec.Backups, ini.Int),
+		newOption(key+"_maxbytes", "50MB", "the size at which the log is rotated; Supervisor needs 0 for /dev/stdout",
 			&spec.MaxBytes, func(text string) (int64, error) {
 				n, err := ini.ByteSize(text)
 				if err == nil && n == 0 && spec.File == autoLog {
@@ -41,7 +41,7 @@ func (s *section) log(stream string, spec *process.LogSpec) []option {
 				}
 				return n, err
 			}),
-		row(stream+"_syslog", "false", "also write the output to syslog", &spec.Syslog,
+		newOption(stream+"_syslog", "false", "also write the output to syslog", &spec.Syslog,
 			func(text string) (bool, error) {
 				also, err := ini.Bool(text)
 				return also || spec.Syslog, err
@@ -50,12 +50,12 @@ func (s *section) log(stream string, spec *process.LogSpec) []option {
 }
 
 func parseLogOwner(text string) (*process.Owner, error) {
-	owner, err := parseOwner("log_owner")(text)
+	owner, err := ownerParser("log_owner")(text)
 	return &owner, err
 }
 
 func parseLogMode(s string) (int, error) {
-	mode, err := parseMode("log_mode")(s)
+	mode, err := modeParser("log_mode")(s)
 	switch {
 	case err == nil && mode > 0o777:
 		err = ini.Errorf(ini.KindBadMode, "Invalid log_mode value %s", s)
@@ -65,7 +65,8 @@ func parseLogMode(s string) (int, error) {
 	return mode, err
 }
 
-// setLogFiles reads the places that a log goes to. They are expanded for the second time, as Supervisor does, so that a percent sign is written %%%%.
+// setLogFiles parses the destinations of a log into spec. Like Supervisor, it expands placeholders a second
+// time, so a literal percent sign is written %%%%.
 func (s *section) setLogFiles(key, text string, spec *process.LogSpec) error {
 	text, err := s.expand(text, key)
 	if err != nil {
@@ -103,13 +104,14 @@ func (s *section) setLogFiles(key, text string, spec *process.LogSpec) error {
 	if toSyslog && len(all) == 1 {
 		v, _ := s.lookup(key)
 		s.warnAt(v.Pos, key, fmt.Sprintf("For [%s], %s=syslog but this is deprecated and will be removed.  "+
-			"Use %s_syslog=true to enable syslog instead.", s.in(key, v.Pos), key, strings.TrimSuffix(key, "_logfile")))
+			"Use %s_syslog=true to enable syslog instead.", s.definingSection(key, v.Pos), key,
+			strings.TrimSuffix(key, "_logfile")))
 	}
 	spec.File = ""
 	spec.Copies = nil
 	spec.Servers = servers
 	spec.Syslog = toSyslog
-	// Log calls read the first file, and nothing can be read again from a stream such as /dev/stdout.
+	// API calls that read the log use spec.File, so prefer a regular file to a stream such as /dev/stdout.
 	first := slices.IndexFunc(files, func(path string) bool {
 		return !strings.HasPrefix(path, "/dev/") && !strings.HasPrefix(path, "/proc/")
 	})
@@ -125,7 +127,8 @@ func (s *section) setLogFiles(key, text string, spec *process.LogSpec) error {
 // syslogFile is the file name that stands for syslog.
 const syslogFile = process.SyslogTarget
 
-// parseLogFile reads a path, NONE, AUTO or syslog: the result is the path, "", autoLog or syslogFile.
+// parseLogFile parses a log destination. It returns "" for NONE, autoLog for AUTO, syslogFile for syslog, and
+// otherwise the path.
 func parseLogFile(s string) (string, error) {
 	switch strings.ToLower(s) {
 	case "none", "off":

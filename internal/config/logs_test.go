@@ -8,7 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// TestLogs has what may be said of the logs of a program beyond Supervisor, and what it becomes.
+// TestLogs checks the parsed values of the log options that Supervisor does not have.
 func TestLogs(t *testing.T) {
 	t.Setenv("HOME", "/tmp")
 	for options, want := range map[string]process.LogSpec{

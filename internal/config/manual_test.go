@@ -25,7 +25,7 @@ func manual() string {
 	b.WriteString(manualHead)
 	names := regexp.MustCompile(`\[[a-z_:-]+\]|[a-z]+(_[a-z]+)+`)
 	escape := strings.NewReplacer("<", `\<`, "*", `\*`)
-	for _, k := range kinds {
+	for _, k := range sectionTypes {
 		fmt.Fprintf(&b, "\n## `[%s]`\n", k.header)
 		if k.text != "" {
 			fmt.Fprintf(&b, "\n%s\n", escape.Replace(k.text))
@@ -33,12 +33,12 @@ func manual() string {
 		if k.tables != nil {
 			b.WriteString("\n| option | means | default |\n|---|---|---|\n")
 		}
-		for _, o := range k.shown() {
+		for _, o := range k.documentedOptions() {
 			text, value := strings.TrimPrefix(o.text, "e.g. "), "`"+o.value+"`"
 			switch rest, needed := strings.CutPrefix(text, "needed"); {
 			case needed:
 				text, value = strings.TrimPrefix(rest, "; "), "needed, such as "+value
-			case o.standard() == "":
+			case o.defaultText() == "":
 				value = "none; such as " + value
 			}
 			fmt.Fprintf(&b, "| `%s` | %s | %s |\n", o.name, names.ReplaceAllString(escape.Replace(text), "`$0`"), value)
@@ -49,7 +49,7 @@ func manual() string {
 
 const docs = "../../docs"
 
-// TestManual: the page has each option as it is.
+// TestManual checks that docs/options.md matches the option tables.
 func TestManual(t *testing.T) {
 	path := filepath.Join(docs, "options.md")
 	if *update {
@@ -66,16 +66,18 @@ func TestManual(t *testing.T) {
 	}
 }
 
-// TestDefaultsOfManual: other pages explain only options that exist, with the defaults of the table.
+// TestDefaultsOfManual checks that the other manual pages describe only existing options, with the correct
+// defaults.
 func TestDefaultsOfManual(t *testing.T) {
 	pages, err := filepath.Glob(filepath.Join(docs, "*.md"))
 	if err != nil || len(pages) == 0 {
 		t.Fatal(err)
 	}
-	standards := map[string][]string{} // several sections may have an option of one name
-	for _, options := range known() {
+	// Options in different sections may share a name, so a name can have several defaults.
+	standards := map[string][]string{}
+	for _, options := range optionsByKind() {
 		for name, o := range options() {
-			standards[name] = append(standards[name], o.standard())
+			standards[name] = append(standards[name], o.defaultText())
 		}
 	}
 	row, code, found := regexp.MustCompile("^\\| `[a-z_]+`"), regexp.MustCompile("`([a-z_]+)`"), 0
@@ -84,7 +86,8 @@ func TestDefaultsOfManual(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		column, options := 0, false // where this table has its defaults, and whether it is about options
+		// column is the index of the table's default column, and options is true if the table lists options.
+		column, options := 0, false
 		for line := range strings.Lines(string(text)) {
 			cells := strings.Split(strings.ReplaceAll(line, `\|`, ""), "|")
 			if !strings.HasPrefix(line, "|") {

@@ -11,22 +11,25 @@ import (
 	"github.com/supvisors/supvisors/internal/process/pattern"
 )
 
-// Site answers what the files cannot say. It gets a configuration that has only the sections of the daemon and its servers.
+// Site supplies facts about the local node that are not in the configuration files. Its methods receive a
+// partial Config that holds only the sections of the daemon and its servers.
 type Site interface {
-	// Nick returns the name of the node.
+	// Nick returns the nickname of the local node.
 	Nick(head *Config) string
-	// Sets returns the sets that the node uses, by name.
+	// Sets returns the configuration sets that the node uses, sorted by name.
 	Sets(head *Config) []Set
 }
 
-// Limit is one nick, pattern or stereotype in an option nodes.
+// NodeSelector is one element of a "nodes" option: a node's nickname, a pattern, or a stereotype (a node
+// label).
 type Limit struct {
 	Pos     ini.Position `json:"Pos"`
 	Section string       `json:"Section"`
 	Value   string       `json:"Value"`
 }
 
-// Unfit returns a warning for each limit that fits none of these nicks and stereotypes.
+// UnmatchedSelectors returns a warning for each selector that matches none of the given node names and
+// stereotypes.
 func Unfit(limits []Limit, names []string) (all []Problem) {
 	for _, l := range limits {
 		if !(pattern.List{strings.TrimPrefix(l.Value, "!")}).Has(names...) {
@@ -41,26 +44,30 @@ func Unfit(limits []Limit, names []string) (all []Problem) {
 	return all
 }
 
-// isLimited reports whether a kind of section may have the option nodes.
-func isLimited(kind string) bool { return slices.Contains(setKinds, kind) || kind == "release" }
+// supportsNodesOption reports whether the "nodes" option can restrict this kind of section to some nodes.
+func supportsNodesOption(kind string) bool {
+	return slices.Contains(setKinds, kind) || kind == "release"
+}
 
-// fitToNode makes the document what it is on this node: without the sections for other nodes, and with its sets.
-func (l *loader) fitToNode(files ini.Loader) (err error) {
+// adaptToNode removes the sections that are meant for other nodes from the document, and adds the node's
+// configuration sets.
+func (l *loader) adaptToNode(files ini.Loader) (err error) {
 	limited := l.doc.HasOption(ini.NodesKey)
 	if _, fleet := l.doc.Lookup("supervisord", "fleet"); !fleet && !limited {
 		return nil
 	}
-	head, absent := l.head(), map[string]bool{}
-	names := sync.OnceValue(func() []string { return l.namesOf(head) })
+	head := l.loadDaemonSections()
+	absent := map[string]bool{}
+	names := sync.OnceValue(func() []string { return l.nodeNames(head) })
 	files.Admits = func(section string, nodes ini.Value) bool {
-		here := !isLimited(SectionKind(section)) || l.limit(section, nodes).Has(names()...)
+		here := !supportsNodesOption(SectionKind(section)) || l.parseNodesOption(section, nodes).Has(names()...)
 		if !here {
 			absent[ProgramOf(section)] = true
 		}
 		return here
 	}
 	if limited {
-		l.doc, err = files.Load(l.path, l.global())
+		l.doc, err = files.Load(l.path, l.globalVars())
 		if err != nil {
 			return err
 		}
@@ -76,20 +83,22 @@ func (l *loader) fitToNode(files ini.Loader) (err error) {
 	return errors.Join(errs...)
 }
 
-// head reads the sections that say where the state lies and what the node is called. The whole reading reports their mistakes.
-func (l *loader) head() *Config {
-	alone := *l
-	alone.begin()
-	c := &Config{Path: l.path, Here: l.here, Supervisord: alone.supervisord()}
-	c.Inet, c.Unix = alone.servers()
-	alone.applyFlags(&c.Supervisord)
-	c.Supvisors = alone.supvisors(c.Inet)
-	c.Rest, c.source = alone.rest(c), alone.source()
+// loadDaemonSections reads only the sections that determine the node's name and state directory. It discards
+// their problems, which the full load reports later.
+func (l *loader) loadDaemonSections() *Config {
+	scratch := *l
+	scratch.reset()
+	c := &Config{Path: l.path, Here: l.here, Supervisord: scratch.readSupervisord()}
+	c.Inet, c.Unix = scratch.readServers()
+	scratch.applyFlags(&c.Supervisord)
+	c.Supvisors = scratch.readSupvisors(c.Inet)
+	c.Rest = scratch.readRestServers(c)
+	c.source = scratch.saveSource()
 	return c
 }
 
-// namesOf returns the nick and the stereotypes of the node.
-func (l *loader) namesOf(head *Config) []string {
+// nodeNames returns the names that a "nodes" option can match: the local node's nickname and its stereotypes.
+func (l *loader) nodeNames(head *Config) []string {
 	names := []string{head.Supervisord.Identifier}
 	if head.Supvisors == nil || len(head.Inet) == 0 {
 		return names
@@ -100,9 +109,9 @@ func (l *loader) namesOf(head *Config) []string {
 	return append(names, head.Supvisors.Stereotypes...)
 }
 
-// limit reads an option nodes.
-func (l *loader) limit(section string, nodes ini.Value) pattern.List {
-	text, err := ini.Expand(nodes.Text, section+"."+ini.NodesKey, l.global())
+// parseNodesOption parses a "nodes" option and records its elements in the loader.
+func (l *loader) parseNodesOption(section string, nodes ini.Value) pattern.List {
+	text, err := ini.Expand(nodes.Text, section+"."+ini.NodesKey, l.globalVars())
 	values := strings.FieldsFunc(text, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
 	if err == nil && len(values) == 0 {
 		err = errors.New("it names no node: name some, or leave it out for all nodes")
@@ -116,13 +125,14 @@ func (l *loader) limit(section string, nodes ini.Value) pattern.List {
 	return values
 }
 
-// trimGroups takes the programs of other nodes out of the groups. A group that has only such programs does not exist here.
+// trimGroups removes programs that are meant for other nodes from each [group:x]. It drops groups that become
+// empty.
 func (l *loader) trimGroups(absent map[string]bool) {
-	for _, section := range l.named("group:") {
+	for _, section := range l.sectionsWithPrefix("group:") {
 		v, _ := l.doc.Lookup(section, "programs")
 		all := ini.List(v.Text)
 		here := slices.DeleteFunc(slices.Clone(all), func(program string) bool {
-			_, err := l.member(section, program)
+			_, err := l.findMemberSection(section, program)
 			return program != "" && absent[program] && err != nil
 		})
 		switch {

@@ -9,13 +9,14 @@ import (
 
 const (
 	defaultInactivityTicks = 2
-	// The range of node_timeout, in seconds. The upper end is that of inactivity_ticks.
+	// These constants bound node_timeout, in seconds. The maximum equals the longest time that inactivity_ticks
+	// allows.
 	minNodeTimeout, maxNodeTimeout = 0.5, 3600.0
 )
 
 func parseNodeTimeout(text string) (time.Duration, error) {
 	seconds, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
-	isInRange := seconds >= minNodeTimeout && seconds <= maxNodeTimeout // false for NaN
+	isInRange := seconds >= minNodeTimeout && seconds <= maxNodeTimeout // This is false for NaN.
 	if err != nil || !isInRange {
 		return 0, fmt.Errorf("%q is not a valid timeout. Use a number of seconds from %g to %g, such as 1.5",
 			text, minNodeTimeout, maxNodeTimeout)
@@ -28,7 +29,7 @@ func (s *section) preferNodeTimeout(v *Supvisors) {
 	if v.NodeTimeout == 0 || v.InactivityTicks == defaultInactivityTicks {
 		return
 	}
-	s.warnAt(s.place("inactivity_ticks"), "inactivity_ticks",
+	s.warnAt(s.optionPos("inactivity_ticks"), "inactivity_ticks",
 		"it has no effect, because node_timeout is set. Remove one of the two")
 	v.InactivityTicks = defaultInactivityTicks
 }

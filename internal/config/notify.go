@@ -9,55 +9,75 @@ import (
 	"github.com/supvisors/supvisors/internal/secret"
 )
 
-// The occasions for a notification.
+// These are the events that can trigger a notification.
 const (
-	NotifyFatal     = "fatal"     // a process is FATAL
-	NotifyExited    = "exited"    // it has ended in a way that was not expected
-	NotifyFlapping  = "flapping"  // it is started again and again
-	NotifyUnhealthy = "unhealthy" // it runs, and does not answer its alive_check
-	NotifyRecovered = "recovered" // it runs again, after something was told of it
-	NotifyNodeLost  = "node_lost" // a node of the cluster is gone; the Master tells
-	NotifyRefused   = "refused"   // a wrong login, or a call that was not allowed
+	// NotifyFatal means that a process entered the FATAL state.
+	NotifyFatal = "fatal"
+	// NotifyExited means that a process exited unexpectedly.
+	NotifyExited = "exited"
+	// NotifyFlapping means that a process keeps being restarted.
+	NotifyFlapping = "flapping"
+	// NotifyUnhealthy means that a running process fails its alive_check.
+	NotifyUnhealthy = "unhealthy"
+	// NotifyRecovered means that a process runs again after a notification about its failure.
+	NotifyRecovered = "recovered"
+	// NotifyNodeLost means that a cluster node became unreachable. The master node sends this notification.
+	NotifyNodeLost = "node_lost"
+	// NotifyRefused means that a login failed or that an API call was denied.
+	NotifyRefused = "refused"
 
-	NotifyJobFailed = "job_failed" // a run of a program with a schedule has failed
-	NotifyConflict  = "conflict"   // a managed process runs on several nodes
-	NotifyProblem   = "problem"    // doctor reports an error of any kind
+	// NotifyJobFailed means that a run of a scheduled program failed.
+	NotifyJobFailed = "job_failed"
+	// NotifyConflict means that a process managed by the cluster runs on several nodes at once.
+	NotifyConflict = "conflict"
+	// NotifyProblem means that the "doctor" diagnostics found an error.
+	NotifyProblem = "problem"
 
-	NotifyRolloutFailed = "rollout_failed" // a set or a release is withdrawn, or is in use while processes fail
-	NotifyRolloutDone   = "rollout_done"   // a set or a release is in use
+	// NotifyRolloutFailed means that a configuration set or release was rolled back, or is active while
+	// processes fail.
+	NotifyRolloutFailed = "rollout_failed"
+	// NotifyRolloutDone means that a configuration set or release became active.
+	NotifyRolloutDone = "rollout_done"
 )
 
-var notifyOccasions = []string{NotifyFatal, NotifyExited, NotifyFlapping, NotifyUnhealthy, NotifyRecovered,
+var notifyEvents = []string{NotifyFatal, NotifyExited, NotifyFlapping, NotifyUnhealthy, NotifyRecovered,
 	NotifyNodeLost, NotifyRefused, NotifyJobFailed, NotifyConflict, NotifyProblem, NotifyRolloutFailed,
 	NotifyRolloutDone}
 
-// Notify is a recipient of notifications: a section [notify:name].
+// Notify is a [notify:name] section, which describes a recipient of notifications.
 type Notify struct {
-	Name    string
-	When    []string      // occasions
-	Names   []string      // patterns of processes, nil for all
-	Command string        // gets the text on its stdin; "" for none
-	URL     secret.URL    // gets it as JSON by POST; "" for none
-	Gather  time.Duration // in which further occasions come into the same message
+	Name string
+	// When lists the events that trigger a notification, such as NotifyFatal.
+	When []string
+	// Names holds patterns that select processes. Nil selects all processes.
+	Names []string
+	// Command, if not empty, receives the message on its standard input.
+	Command string
+	// URL, if not empty, receives the message as a JSON POST request.
+	URL secret.URL
+	// Gather is the time window in which further events are batched into the same message.
+	Gather time.Duration
 }
 
 func (n *Notify) options(*section) []option {
 	return []option{
-		row("when", "fatal,flapping,unhealthy,node_lost,job_failed,conflict,rollout_failed",
+		newOption("when", "fatal,flapping,unhealthy,node_lost,job_failed,conflict,rollout_failed",
 			"the events; also exited, recovered, rollout_done, refused (a wrong login) and problem (any error of doctor)",
-			&n.When, oneOrMore(notifyOccasions)),
-		row("names", "web:*", "e.g. patterns of processes; without it, all processes count", &n.Names, parseNames),
-		row("command", `mail -s "%(host_node_name)s" ops@example.com`,
+			&n.When, wordListParser(notifyEvents)),
+		newOption("names", "web:*", "e.g. patterns of processes; without it, all processes count",
+			&n.Names, parseNames),
+		newOption("command", `mail -s "%(host_node_name)s" ops@example.com`,
 			"e.g. a command that gets the text on its standard input. Either command or url is needed",
 			&n.Command, process.ParseCommand),
-		row("url", "https://example.com/hook", "e.g. an address that gets the text as JSON, by POST", &n.URL, httpURL),
-		row("gather", "10", "seconds for which further occasions are collected into one message", &n.Gather,
-			process.ParseSeconds),
+		newOption("url", "https://example.com/hook", "e.g. an address that gets the text as JSON, by POST",
+			&n.URL, parseWebhookURL),
+		newOption("gather", "10", "seconds for which further occasions are collected into one message",
+			&n.Gather, process.ParseSeconds),
 	}
 }
 
-func (l *loader) notify() (all []Notify) {
-	for _, section := range l.named("notify:") {
+func (l *loader) readNotifySections() (all []Notify) {
+	for _, section := range l.sectionsWithPrefix("notify:") {
 		s := l.section(section)
 		n := Notify{Name: sectionName(section)}
 		s.read(n.options(s))
@@ -69,8 +89,9 @@ func (l *loader) notify() (all []Notify) {
 	return all
 }
 
-// httpURL parses the address of a webhook. The error does not quote it, because a mistyped address is still a secret.
-func httpURL(text string) (secret.URL, error) {
+// parseWebhookURL parses the URL of a webhook. The error does not quote the URL, because even a mistyped one is
+// a secret.
+func parseWebhookURL(text string) (secret.URL, error) {
 	u, err := url.Parse(text)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
 		return "", errors.New("the value is no address that begins with http:// or https://")

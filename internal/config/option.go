@@ -6,79 +6,98 @@ import (
 	"strings"
 )
 
-// option is a row of a table, and all that the product knows of an option. The row reads the value, and is the source of the sample, of docs/options.md, of
-// the suggestions of `supvisors check`, and of the names that plan prints. To add an option, add a row, and use its field.
+// option defines one configuration option. The definition drives parsing, the sample configuration,
+// docs/options.md, the suggestions of "supvisors check" and the option names that "supervisorctl plan" prints.
+// To add an option, add a newOption call to the table of its section.
 type option struct {
 	name string
-	// value is the default as it is written in a file. If the text begins with "e.g.", it is an example, and there is no default.
+	// value is the default, written as in a file. If text begins with "e.g.", value is only an example and the
+	// option has no default.
 	value string
-	text  string // what the option does; "" hides it from the sample and the manual
+	// text is the help sentence. If it is empty, the sample configuration and the manual omit the option.
+	text string
 	field
-	needs  []string // options without any of which this one has no effect
-	needed []field  // their fields, once they were looked up
-	other  string   // the option that this one is another name for
-	apart  bool     // other code reads the value
+	// prerequisites lists other options. If it is not nil, this option has an effect only when one of them is
+	// set.
+	prerequisites []string
+	// prerequisiteFields caches the fields of the prerequisites.
+	prerequisiteFields []field
+	// canonicalName is set for an alias, and names the option that the alias stands for.
+	canonicalName string
+	// isReadElsewhere is true if dedicated code parses the value, so that section.read skips the option.
+	isReadElsewhere bool
 }
 
-// field is where the value of an option goes.
+// field stores the parsed value of an option.
 type field interface {
-	set(text string) error // an error changes nothing
+	// set parses text and stores the result.
+	set(text string) error
 	get() reflect.Value
 }
 
-// row returns an option that a parser reads into a variable.
-func row[T any](name, value, text string, at *T, parse func(string) (T, error)) option {
-	return option{name: name, value: value, text: text, field: variable[T]{at: at, parse: parse}}
+// newOption returns an option whose value is converted by parse and stored in *target. An invalid value leaves
+// *target unchanged.
+func newOption[T any](name, value, text string, target *T, parse func(string) (T, error)) option {
+	return option{name: name, value: value, text: text, field: variable[T]{target: target, parse: parse}}
 }
 
 type variable[T any] struct {
-	at    *T
-	parse func(string) (T, error)
+	target *T
+	parse  func(string) (T, error)
 }
 
-func (v variable[T]) get() reflect.Value { return reflect.ValueOf(v.at).Elem() }
+func (v variable[T]) get() reflect.Value { return reflect.ValueOf(v.target).Elem() }
 
 func (v variable[T]) set(text string) error {
 	value, err := v.parse(text)
 	if err == nil {
-		*v.at = value
+		*v.target = value
 	}
 	return err
 }
 
-// part is a field that shares its variables with others.
-type part struct {
+// funcField is a field with custom accessors, for options that do not map to exactly one variable.
+type funcField struct {
 	write func(text string) error
 	read  func() any
 }
 
-func (p part) get() reflect.Value    { return reflect.ValueOf(p.read()) }
-func (p part) set(text string) error { return p.write(text) }
+func (p funcField) get() reflect.Value    { return reflect.ValueOf(p.read()) }
+func (p funcField) set(text string) error { return p.write(text) }
 
-// apart returns an option that other code reads into a variable.
-func apart[T any](name, value, text string, at *T) option {
-	return option{name: name, value: value, text: text, field: variable[T]{at: at}, apart: true}
+// manualOption returns an option that is documented and compared like any other, but parsed by dedicated code.
+func manualOption[T any](name, value, text string, target *T) option {
+	return option{name: name, value: value, text: text, field: variable[T]{target: target}, isReadElsewhere: true}
 }
 
-func (o option) needing(options string) option { o.needs = strings.Fields(options); return o }
-func (o option) insteadOf(name string) option  { o.other = name; return o }
+// requiring returns a copy of o that has an effect only if one of the space-separated options is set.
+func (o option) requiring(options string) option {
+	o.prerequisites = strings.Fields(options)
+	return o
+}
 
-// standard returns the default, "" for none.
-func (o option) standard() string {
+// aliasOf returns a copy of o that is an alias of the named option.
+func (o option) aliasOf(name string) option {
+	o.canonicalName = name
+	return o
+}
+
+// defaultText returns the default value as it is written in a file, or "" if the option has no default.
+func (o option) defaultText() string {
 	if strings.HasPrefix(o.text, "e.g.") {
 		return ""
 	}
 	return o.value
 }
 
-// reset gives the field the default, if there is one.
+// reset sets the field to the option's default, if there is one.
 func (o option) reset() {
-	if value := o.standard(); value != "" && !o.apart {
-		_ = o.set(value) // TestSample reads all defaults
+	if value := o.defaultText(); value != "" && !o.isReadElsewhere {
+		_ = o.set(value) // TestSample checks that every default is valid.
 	}
 }
 
-// read gives the fields of a table what the section says, or their defaults.
+// read sets each option in the table to its value from the section, or to its default.
 func (s *section) read(table []option) {
 	for _, o := range table {
 		o.reset()
@@ -86,59 +105,61 @@ func (s *section) read(table []option) {
 	s.readGiven(table)
 }
 
-// readGiven sets the fields that the section has options for. An option that is wrong becomes a problem and changes nothing.
+// readGiven sets only the options that appear in the section. An invalid value is recorded as a problem.
 func (s *section) readGiven(table []option) {
 	for i := range table {
 		o := &table[i]
-		if o.apart || o.other != "" && !s.counts(o) {
+		if o.isReadElsewhere || o.canonicalName != "" && !s.shouldReadAlias(o) {
 			continue
 		}
-		v, ok := s.expanded(o.name)
-		if !ok || s.none && strings.TrimSpace(v.Text) == "" {
+		v, ok := s.lookupExpanded(o.name)
+		if !ok || s.ignoresEmpty && strings.TrimSpace(v.Text) == "" {
 			continue
 		}
 		if err := o.set(v.Text); err != nil {
-			s.wrong(v.Pos, o.name, err)
+			s.reportInvalid(v.Pos, o.name, err)
 		}
 	}
 	for i := range table {
-		if o := &table[i]; o.needs != nil && o.isIdle(table) {
-			o.leaveOut()
+		if o := &table[i]; o.prerequisites != nil && o.isIneffective(table) {
+			o.clearDefault()
 		}
 	}
 }
 
-// counts reports whether an option is given by its other name alone. Beside the usual name, the other one is ignored.
-func (s *section) counts(o *option) bool {
+// shouldReadAlias reports whether the section sets the alias o but not its canonical option. If both are set,
+// it warns that the alias is ignored.
+func (s *section) shouldReadAlias(o *option) bool {
 	v, given := s.lookup(o.name)
 	if !given {
 		return false
 	}
-	_, both := s.lookup(o.other)
+	_, both := s.lookup(o.canonicalName)
 	if both {
-		s.warnAt(v.Pos, o.name, "it is ignored, as "+o.other+" is given too")
+		s.warnAt(v.Pos, o.name, "it is ignored, as "+o.canonicalName+" is given too")
 	}
 	return !both
 }
 
-// isIdle reports whether the option has no effect, because none of those that it needs is given.
-func (o *option) isIdle(table []option) bool {
-	if o.needed == nil {
+// isIneffective reports whether the option has no effect because none of its prerequisites is set.
+func (o *option) isIneffective(table []option) bool {
+	if o.prerequisiteFields == nil {
 		for _, other := range table {
-			if slices.Contains(o.needs, other.name) {
-				o.needed = append(o.needed, other.field)
+			if slices.Contains(o.prerequisites, other.name) {
+				o.prerequisiteFields = append(o.prerequisiteFields, other.field)
 			}
 		}
 	}
-	return !slices.ContainsFunc(o.needed, func(f field) bool { return !f.get().IsZero() })
+	return !slices.ContainsFunc(o.prerequisiteFields, func(f field) bool { return !f.get().IsZero() })
 }
 
-// leaveOut makes a default zero that has no effect, so that it does not count as a difference between two programs.
-func (o *option) leaveOut() {
+// clearDefault zeroes the field if it holds the default, so that an unused default does not make two programs
+// differ.
+func (o *option) clearDefault() {
 	value := o.get()
 	given := reflect.ValueOf(value.Interface())
 	o.reset()
-	if o.standard() != "" && value.Equal(given) {
+	if o.defaultText() != "" && value.Equal(given) {
 		value.SetZero()
 	} else {
 		value.Set(given)

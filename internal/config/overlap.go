@@ -6,7 +6,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// checkParallelRuns refuses overlap=allow beside options that assume a single run.
+// checkParallelRuns rejects overlap=allow in combination with options that assume only one run at a time.
 func (s *section) checkParallelRuns(spec *process.Spec) {
 	if spec.Overlap != process.OverlapAllow {
 		return

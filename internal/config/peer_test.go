@@ -15,7 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// readData reads a file of testdata: the answers of Supvisors 0.19 with Supervisor 4.3 and Python 3.11.
+// readData reads a testdata file with results recorded from Supvisors 0.19, Supervisor 4.3 and Python 3.11.
 func readData(t *testing.T, name string, into any) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join("testdata", name))
@@ -27,15 +27,18 @@ func readData(t *testing.T, name string, into any) {
 	}
 }
 
-// reading is what Supvisors makes of the options of [rpcinterface:supvisors].
+// reading is the result of parsing the options of [rpcinterface:supvisors].
 type reading struct {
-	Text   string
-	Values map[string]any // in the first reading all, in the others what differs from it
-	Log    []string       // what it warns of
-	Error  string         // what keeps it from starting
+	Text string
+	// Values holds all options in the first reading, and only the differences from it in later readings.
+	Values map[string]any
+	// Log holds the logged warnings.
+	Log []string
+	// Error is the message of the error that prevents the start, if any.
+	Error string
 }
 
-// values are the options under the names that Supvisors has for them.
+// values returns the options keyed by the names that Supvisors uses.
 func values(t *testing.T, v *Supvisors, dir string) map[string]any {
 	t.Helper()
 	seconds := []float64{}
@@ -116,7 +119,8 @@ func orNil(s string) any {
 	return s
 }
 
-// readOptions has this package read what Supvisors has read, in a folder with the same files.
+// readOptions parses text with this package, in a directory with the same files as in the recording of
+// Supvisors.
 func readOptions(t *testing.T, text string) reading {
 	t.Helper()
 	dir, err := filepath.EvalSymlinks(folder(t, map[string]string{
@@ -158,7 +162,8 @@ func readOptions(t *testing.T, text string) reading {
 	return r
 }
 
-// unlikeSupvisors are options that another reading is meant for, with the reason.
+// unlikeSupvisors lists the options that are deliberately parsed differently than in Supvisors, with the
+// reason.
 var unlikeSupvisors = map[string]string{
 	"software_icon=%%(here)s/icon.png\n":    "%(here)s has no special way of its own",
 	"software_icon=%(host_node_name)s\n":    "%(host_node_name)s works without doubling the %",
@@ -186,14 +191,14 @@ var unlikeSupvisors = map[string]string{
 	"stats_collecting_periods=5\n":          "likewise",
 }
 
-// comparable takes out of a reading what is the same in other words.
+// comparable normalizes a reading, removing differences that are only in the wording.
 func (r reading) comparable(defaults map[string]any) reading {
 	if r.Error == "" {
 		all := map[string]any{}
 		maps.Copy(all, defaults)
 		maps.Copy(all, r.Values)
 		r.Values = all
-		delete(all, "supvisors_list") // see TestInstancesAsSupvisors
+		delete(all, "supvisors_list") // TestInstancesAsSupvisors covers this option.
 		for _, list := range []string{"rules_files", "css_files"} {
 			if all[list] == nil {
 				all[list] = []any{}
@@ -220,7 +225,7 @@ func (r reading) comparable(defaults map[string]any) reading {
 	return r
 }
 
-// TestOptionsAsSupvisors has for each text what Supvisors makes of it: values, warnings, and the error that keeps it from starting.
+// TestOptionsAsSupvisors compares values, warnings and startup errors with those recorded from Supvisors.
 func TestOptionsAsSupvisors(t *testing.T) {
 	var data []reading
 	readData(t, "supvisors.json", &data)
@@ -235,7 +240,7 @@ func TestOptionsAsSupvisors(t *testing.T) {
 	}
 }
 
-// wider are elements of supvisors_list that mean something here alone, with the reason.
+// wider lists elements of supvisors_list that this package accepts but Supvisors does not, with the reason.
 var wider = map[string]string{
 	"host:80":             "ports may have any number of digits",
 	"<n>host:60001:60002": "the event port of a node, as in former versions and in the examples of Supvisors' documentation",
@@ -245,7 +250,8 @@ var wider = map[string]string{
 	"host\n":              "an end of line is no part of a host",
 }
 
-// TestInstancesAsSupvisors has for each element of supvisors_list what Supvisors makes of it when its own port is 60000.
+// TestInstancesAsSupvisors compares the parsing of supvisors_list elements with that of Supvisors on port
+// 60000.
 func TestInstancesAsSupvisors(t *testing.T) {
 	var data []struct {
 		Item      string

@@ -1,10 +1,13 @@
 package config
 
-// Plugins are known plugins of Supervisor, none of which can be loaded, with what replaces them.
+// Plugins lists well-known Supervisor plugins and their built-in replacements. The daemon cannot load Python
+// plugins.
 var Plugins = []struct {
-	Name     string // a part of the names of its sections
-	Instead  string
-	Commands map[string]string // of its shell, each with one of ours
+	// Name is a substring of the plugin's section names.
+	Name    string
+	Instead string
+	// Commands maps each supervisorctl command of the plugin to an equivalent built-in command.
+	Commands map[string]string
 }{
 	{
 		Name:     "serialrestart",

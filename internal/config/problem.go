@@ -12,22 +12,26 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Problem is one thing that is wrong in a configuration.
+// Problem is one error or warning in a configuration.
 type Problem struct {
-	Pos     ini.Position
-	Section string // "" when it is not in a section
-	Key     string // "" when it is not in an option
-	Text    string // Supervisor's own text where it has one
-	// Kind classifies Text. Subject is what the problem is about, for the kinds that say so.
+	Pos ini.Position
+	// Section is empty if the problem does not concern a section.
+	Section string
+	// Key is the name of the option, or empty if the problem does not concern an option.
+	Key string
+	// Text is the message. It matches Supervisor's message if Supervisor reports the same problem.
+	Text string
+	// Kind classifies the problem. For some kinds, Subject holds the offending name or value.
 	Kind    ini.Kind
 	Subject string
-	// Brief is Text without the place and the list of names that Supervisor appends. It is "" if Text has neither.
+	// Brief is Text without the location and the list of names that Supervisor appends. It is empty if Text has
+	// neither.
 	Brief string
 	// Sensitive means that Text may quote a secret. The methods of Problem and Error then leave Text out.
 	Sensitive bool
 }
 
-// problemOf returns the problem that an error describes, without a place.
+// problemOf converts an error into a Problem that has no position yet.
 func problemOf(err error) Problem {
 	p := Problem{Text: err.Error()}
 	if e, ok := errors.AsType[*ini.Error](err); ok {
@@ -47,7 +51,7 @@ func problemOf(err error) Problem {
 	return p
 }
 
-// at returns the problem with the given place.
+// at returns a copy of the problem with the given position, section and option.
 func (p Problem) at(pos ini.Position, section, key string) Problem {
 	p.Pos = pos
 	p.Section = section
@@ -63,8 +67,8 @@ func (p Problem) lacksEnvironmentVariable() bool {
 	return p.Kind == ini.KindUnknownVariable && strings.HasPrefix(p.Subject, "ENV_")
 }
 
-// namesLine reports whether Text already has the number of the line.
-func (p Problem) namesLine() bool {
+// hasLineNumber reports whether Text already contains the line number.
+func (p Problem) hasLineNumber() bool {
 	return p.Kind == ini.KindMissingSectionHeader || p.Kind == ini.KindBadLine || p.Kind == ini.KindBadEncoding
 }
 
@@ -77,23 +81,23 @@ func (p Problem) Reveal() Problem {
 	return p
 }
 
-// shownText returns Text, unless the problem is sensitive.
-func (p Problem) shownText() string {
+// redactedText returns Text, or a placeholder if the problem is sensitive.
+func (p Problem) redactedText() string {
 	if p.Sensitive {
 		return withheldText
 	}
 	return p.Text
 }
 
-// place identifies the option of a problem. One problem for each option is reported.
-func (p Problem) place() Problem {
+// dedupKey returns a map key that is equal for all problems of one option, so that only the first is reported.
+func (p Problem) dedupKey() Problem {
 	if p.Key != "" {
 		return Problem{Pos: p.Pos, Section: p.Section, Key: p.Key, Sensitive: p.Sensitive}
 	}
 	return p
 }
 
-// String returns "file:line: [section] key: text (what to do)", without what is empty.
+// String formats the problem as "file:line: [section] key: text (hint)". It omits empty parts.
 func (p Problem) String() string {
 	where := ""
 	if p.Pos.File != "" {
@@ -105,17 +109,20 @@ func (p Problem) String() string {
 	case p.Section != "":
 		where += "[" + p.Section + "]: "
 	}
-	if cure := p.cure(); cure != "" {
-		return where + p.shownText() + " (" + cure + ")"
+	if hint := p.hint(); hint != "" {
+		return where + p.redactedText() + " (" + hint + ")"
 	}
-	return where + p.shownText()
+	return where + p.redactedText()
 }
 
-// Error is all that keeps a configuration from being used.
+// Error holds all problems that make a configuration unusable.
 type Error struct {
-	Problems []Problem     // at least one, in the order in which Supervisor would meet them
-	Warnings []Problem     // as in Config
-	Document *ini.Document // what the files say; nil if one cannot be read
+	// Problems holds at least one error, in the order in which Supervisor would find them.
+	Problems []Problem
+	// Warnings holds the problems that would not have stopped the daemon.
+	Warnings []Problem
+	// Document holds the parsed files. It is nil if a file could not be read.
+	Document *ini.Document
 }
 
 // Reveal returns a copy of the error that prints the whole text of its problems. Never log or record that copy.
@@ -128,7 +135,7 @@ func (e *Error) Reveal() *Error {
 	return &revealed
 }
 
-// Error lists all problems, one per line with its place.
+// Error lists all problems with their positions, one per line.
 func (e *Error) Error() string {
 	lines := make([]string, len(e.Problems))
 	for i, p := range e.Problems {
@@ -137,10 +144,12 @@ func (e *Error) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// Text returns the first problem in Supervisor's words alone: what is on standard error after "Error: ".
-func (e *Error) Text() string { return e.Problems[0].shownText() }
+// Text returns only the message of the first problem, which Supervisor prints on standard error after "Error:
+// ".
+func (e *Error) Text() string { return e.Problems[0].redactedText() }
 
-// Explained returns the first problem in one line, for the CANT_REREAD fault: Supervisor's words, then the place and the cure if the words lack them.
+// Explained returns the first problem on one line, for the CANT_REREAD fault of the RPC API. It appends the
+// position and a hint to Supervisor's message.
 func (e *Error) Explained() string {
 	p := e.Problems[0]
 	if p.Sensitive {
@@ -149,7 +158,7 @@ func (e *Error) Explained() string {
 	var more []string
 	switch named := strings.Contains(p.Text, ini.Repr(p.Pos.File)); {
 	case p.Pos.Line == 0:
-	case named && !p.namesLine():
+	case named && !p.hasLineNumber():
 		more = append(more, fmt.Sprintf("line %d", p.Pos.Line))
 	case !named:
 		more = append(more, p.Pos.String())
@@ -161,8 +170,8 @@ func (e *Error) Explained() string {
 	case !strings.Contains(p.Text, p.Key):
 		more = append(more, p.Key)
 	}
-	if cure := p.cure(); cure != "" {
-		more = append(more, cure)
+	if hint := p.hint(); hint != "" {
+		more = append(more, hint)
 	}
 	if more == nil {
 		return p.Text

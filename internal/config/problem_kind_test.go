@@ -19,7 +19,7 @@ func TestCureFollowsKindAndNotText(t *testing.T) {
 		{"quoted value", errors.New("the command 'echo not a valid signal' is too long"), ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			if got := problemOf(tt.err).cure(); got != tt.want {
+			if got := problemOf(tt.err).hint(); got != tt.want {
 				t.Errorf("got %q, want %q", got, tt.want)
 			}
 		})

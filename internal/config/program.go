@@ -10,88 +10,98 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// maxProcs bounds numprocs, so that a slip of the keyboard does not fill the memory.
+// maxProcs limits numprocs, so that a typo cannot exhaust the memory.
 const maxProcs = 10000
 
-// programSpec is what a section with a command says of one of its processes.
+// programSpec holds the options of one process, including those that process.Spec has no field for.
 type programSpec struct {
 	process.Spec
-	names       string // process_name, unexpanded
-	count, from int    // numprocs and numprocs_start
-	pattern     string // restart_file_pattern
+	// nameTemplate is the process_name option before its placeholders are expanded.
+	nameTemplate            string
+	numprocs, numprocsStart int
+	// pattern is the restart_file_pattern option.
+	pattern string
 }
 
 // options returns all options of a [program:x].
 func (p *programSpec) options(s *section) []option {
-	return slices.Concat(p.shared(), p.each(s), p.added(s), new(socketOptions).options(s))
+	return slices.Concat(p.sharedOptions(), p.perProcessOptions(s), p.extensionOptions(s),
+		new(socketOptions).options(s))
 }
 
-// shared returns the options that all processes of a section have in common, in the order in which Supervisor reads them.
-func (p *programSpec) shared() []option {
+// sharedOptions returns the options that all processes of a section have in common, in the order in which
+// Supervisor reads them.
+func (p *programSpec) sharedOptions() []option {
 	return []option{
-		row("priority", "999", "lower numbers start first and stop last", &p.Priority, ini.Int),
-		row("autostart", "true", "start with the daemon", &p.Autostart, ini.Bool),
-		row("autorestart", "unexpected",
+		newOption("priority", "999", "lower numbers start first and stop last", &p.Priority, ini.Int),
+		newOption("autostart", "true", "start with the daemon", &p.Autostart, ini.Bool),
+		newOption("autorestart", "unexpected",
 			"restart after an end: true, false, or unexpected, for statuses that exitcodes does not list",
 			&p.Autorestart, parseAutorestart),
-		row("startsecs", "1", "seconds that the program must run to count as started", &p.StartSecs, ini.Int),
-		row("startretries", "3", "how many starts may fail before the program is FATAL", &p.StartRetries, ini.Int),
-		row("stopsignal", "TERM", "the signal that stops the program: TERM, HUP, INT, QUIT, KILL, USR1 or USR2",
+		newOption("startsecs", "1", "seconds that the program must run to count as started", &p.StartSecs, ini.Int),
+		newOption("startretries", "3", "how many starts may fail before the program is FATAL",
+			&p.StartRetries, ini.Int),
+		newOption("stopsignal", "TERM", "the signal that stops the program: TERM, HUP, INT, QUIT, KILL, USR1 or USR2",
 			&p.StopSignal, ini.Signal),
-		row("stopwaitsecs", "10", "seconds between the stop signal and SIGKILL", &p.StopWaitSecs, ini.Int),
-		row("stopasgroup", "false", "send the stop signal to the whole process group", &p.StopAsGroup, ini.Bool),
-		row("killasgroup", "false", "send SIGKILL to the whole process group; always true with stopasgroup",
+		newOption("stopwaitsecs", "10", "seconds between the stop signal and SIGKILL", &p.StopWaitSecs, ini.Int),
+		newOption("stopasgroup", "false", "send the stop signal to the whole process group", &p.StopAsGroup, ini.Bool),
+		newOption("killasgroup", "false", "send SIGKILL to the whole process group; always true with stopasgroup",
 			&p.KillAsGroup, ini.Bool),
-		row("exitcodes", "0", "exit statuses that are no failure, separated by commas", &p.ExitCodes, ini.ExitCodes),
-		row("redirect_stderr", "false", "write standard error to the log of standard output", &p.RedirectStderr,
-			ini.Bool),
-		row("numprocs", "1", "how many processes the program has", &p.count, parseNumprocs),
-		row("numprocs_start", "0", "the number of the first process", &p.from, ini.Int),
-		row("stdout_capture_maxbytes", "0", captured, &p.Stdout.CaptureBytes, ini.ByteSize),
-		row("stdout_events_enabled", "false", "send all output as events", &p.Stdout.EventsEnabled, ini.Bool),
-		row("stderr_capture_maxbytes", "0", captured, &p.Stderr.CaptureBytes, ini.ByteSize),
-		row("stderr_events_enabled", "false", "send all output as events", &p.Stderr.EventsEnabled, ini.Bool),
+		newOption("exitcodes", "0", "exit statuses that are no failure, separated by commas",
+			&p.ExitCodes, ini.ExitCodes),
+		newOption("redirect_stderr", "false", "write standard error to the log of standard output",
+			&p.RedirectStderr, ini.Bool),
+		newOption("numprocs", "1", "how many processes the program has", &p.numprocs, parseNumprocs),
+		newOption("numprocs_start", "0", "the number of the first process", &p.numprocsStart, ini.Int),
+		newOption("stdout_capture_maxbytes", "0", captureHelp, &p.Stdout.CaptureBytes, ini.ByteSize),
+		newOption("stdout_events_enabled", "false", "send all output as events", &p.Stdout.EventsEnabled, ini.Bool),
+		newOption("stderr_capture_maxbytes", "0", captureHelp, &p.Stderr.CaptureBytes, ini.ByteSize),
+		newOption("stderr_events_enabled", "false", "send all output as events", &p.Stderr.EventsEnabled, ini.Bool),
 		{
 			name:  "serverurl",
 			value: "AUTO",
 			text:  "the value of SUPERVISOR_SERVER_URL; AUTO is the address of this daemon",
-			field: part{
+			field: funcField{
 				write: p.setServerURL,
 				read:  func() any { return [...]any{p.ServerURL, p.AutoServerURL} },
 			},
 		},
-		row("user", "nobody", "e.g. the user that runs the program, if the daemon is root", &p.UID,
+		newOption("user", "nobody", "e.g. the user that runs the program, if the daemon is root", &p.UID,
 			func(name string) (int, error) { p.User = name; return ini.UID(name) }),
-		row("umask", "022", "e.g. the umask of the program; without it, the umask of the daemon", &p.Umask, ini.Octal),
-		apart("process_name", "%(program_name)s",
+		newOption("umask", "022", "e.g. the umask of the program; without it, the umask of the daemon",
+			&p.Umask, ini.Octal),
+		manualOption("process_name", "%(program_name)s",
 			"the name of each process; with numprocs above 1 it must contain %(process_num)d", &p.Name),
 	}
 }
 
-const captured = "bytes between <!--XSUPERVISOR:BEGIN--> and END that become an event; 0 for none"
+const captureHelp = "bytes between <!--XSUPERVISOR:BEGIN--> and END that become an event; 0 for none"
 
-// each returns Supervisor's options that may differ between the processes of a section.
-func (p *programSpec) each(s *section) []option {
+// perProcessOptions returns the Supervisor options that may differ between the processes of a section.
+func (p *programSpec) perProcessOptions(s *section) []option {
 	return slices.Concat([]option{
-		apart("environment", `A="1",B="2"`, "e.g. variables for the program", &p.Environment),
-		row("directory", "/tmp", "e.g. the working directory of the program", &p.Directory, plain),
-	}, s.log("stdout", &p.Stdout), s.log("stderr", &p.Stderr), []option{
-		row("command", "/bin/cat", `e.g. needed; runs without a shell; a name without "/" is looked for in PATH`,
-			&p.Command, plain),
+		manualOption("environment", `A="1",B="2"`, "e.g. variables for the program", &p.Environment),
+		newOption("directory", "/tmp", "e.g. the working directory of the program", &p.Directory, parseString),
+	}, s.logOptions("stdout", &p.Stdout), s.logOptions("stderr", &p.Stderr), []option{
+		newOption("command", "/bin/cat", `e.g. needed; runs without a shell; a name without "/" is looked for in PATH`,
+			&p.Command, parseString),
 	})
 }
 
-// specs reads a program, eventlistener or fcgi-program section: one Spec for each of its numprocs, by priority and name. env is
-// the environment of [supervisord].
-func (l *loader) specs(name, group string, env []process.EnvVar) []*process.Spec {
+// readSpecs reads a program, eventlistener or fcgi-program section. It returns one Spec per process, sorted by
+// name. env holds the variables from [supervisord] environment.
+func (l *loader) readSpecs(name, group string, env []process.EnvVar) []*process.Spec {
 	s := l.section(name)
-	s.tells = true
-	short, _ := groupName(sectionName(name)) // the reader of the group has checked it
-	s.vars["program_name"], s.vars["group_name"], s.vars["host_node_name"] = short, group, l.host
+	s.appendsLocation = true
+	short, _ := parseGroupName(sectionName(name)) // The caller has already reported an invalid name.
+	s.vars["program_name"] = short
+	s.vars["group_name"] = group
+	s.vars["host_node_name"] = l.host
 
 	before := len(l.problems)
-	r := l.programs()
-	r.programSpec, r.section = r.fresh, *s
+	r := l.programReader()
+	r.programSpec = r.defaults
+	r.section = *s
 	r.Program = short
 	r.Group = group
 	if s.isScheduled() {
@@ -104,21 +114,22 @@ func (l *loader) specs(name, group string, env []process.EnvVar) []*process.Spec
 	if _, given := s.lookup("killasgroup"); !given {
 		all.KillAsGroup = all.StopAsGroup
 	}
-	s.processName(&all)
+	s.readProcessName(&all)
 	if all.StopAsGroup && !all.KillAsGroup {
 		s.failWith(s.pos(), "",
 			ini.Errorf(ini.KindStopWithoutKillAsGroup, "Cannot set stopasgroup=true and killasgroup=false"))
 	}
 	var specs []*process.Spec
-	for i := range all.count {
+	for i := range all.numprocs {
 		one := *s
 		one.vars = maps.Clone(s.vars)
-		one.vars["process_num"], one.vars["numprocs"] = all.from+i, all.count
+		one.vars["process_num"] = all.numprocsStart + i
+		one.vars["numprocs"] = all.numprocs
 		r.programSpec = all
 		r.Index = i
-		spec := one.process(r, env)
+		spec := one.readProcess(r, env)
 		if len(l.problems) > before {
-			return nil // the other processes have the same problems
+			return nil // The remaining processes would have the same problems.
 		}
 		specs = append(specs, spec)
 	}
@@ -126,25 +137,29 @@ func (l *loader) specs(name, group string, env []process.EnvVar) []*process.Spec
 	return specs
 }
 
-// programReader reads one process after the other into the same variable, so that its tables are made once: there may be thousands.
+// programReader reads all processes, one at a time, into the same programSpec. The option tables point into
+// that spec, so they are built only once, even for thousands of processes.
 type programReader struct {
 	programSpec
-	section             section // whose options are read
-	fresh               programSpec
-	shared, each, added []option
+	// section is the section that is currently being read.
+	section                        section
+	defaults                       programSpec
+	shared, perProcess, extensions []option
 }
 
-func (l *loader) programs() *programReader {
+func (l *loader) programReader() *programReader {
 	if l.reader == nil {
 		r := &programReader{section: *blankSection()}
 		r.UID = -1
 		r.Umask = -1
-		r.shared, r.each, r.added = r.programSpec.shared(), r.programSpec.each(
-			&r.section), r.programSpec.added(&r.section)
-		for _, o := range slices.Concat(r.shared, r.each, r.added) {
+		r.shared = r.programSpec.sharedOptions()
+		r.perProcess = r.programSpec.perProcessOptions(&r.section)
+		r.extensions = r.programSpec.extensionOptions(&r.section)
+		for _, o := range slices.Concat(r.shared, r.perProcess, r.extensions) {
 			o.reset()
 		}
-		r.fresh, l.reader = r.programSpec, r
+		r.defaults = r.programSpec
+		l.reader = r
 	}
 	return l.reader
 }
@@ -167,15 +182,15 @@ func (p *programSpec) setServerURL(text string) error {
 	return nil
 }
 
-// processName reads the expression of the processes' names, which stays unexpanded.
-func (s *section) processName(p *programSpec) {
+// readProcessName reads and validates the process_name option without expanding its placeholders.
+func (s *section) readProcessName(p *programSpec) {
 	v, ok := s.lookup("process_name")
 	if !ok {
 		v = ini.Value{Text: "%(program_name)s", Pos: s.pos()}
 	}
 	var err error
-	p.names, err = groupName(v.Text)
-	if err == nil && p.count > 1 && !strings.Contains(p.names, "%(process_num)") {
+	p.nameTemplate, err = parseGroupName(v.Text)
+	if err == nil && p.numprocs > 1 && !strings.Contains(p.nameTemplate, "%(process_num)") {
 		err = ini.Errorf(ini.KindMissingProcessNum,
 			"%%(process_num) must be present within process_name when numprocs > 1")
 	}
@@ -184,21 +199,22 @@ func (s *section) processName(p *programSpec) {
 	}
 }
 
-// process reads what depends on the number of the process.
-func (s *section) process(p *programReader, env []process.EnvVar) *process.Spec {
-	own, ok := s.environment(s.expandOnce)
-	s.noEnviron = !ok
+// readProcess reads the options that may depend on %(process_num)d, and returns the finished spec.
+func (s *section) readProcess(p *programReader, env []process.EnvVar) *process.Spec {
+	own, ok := s.readEnvironment(s.expandOnce)
+	s.hasBadEnvironment = !ok
 	for _, e := range own {
 		s.vars["ENV_"+e.Name] = e.Value.Reveal()
 	}
-	p.Environment = merge(env, own)
+	p.Environment = mergeEnv(env, own)
 	p.section = *s
-	s.readGiven(p.each)
+	s.readGiven(p.perProcess)
 	if p.RedirectStderr {
 		if p.Stderr.File != "" && p.Stderr.File != autoLog {
-			at := s.place("stderr_logfile")
+			at := s.optionPos("stderr_logfile")
 			s.warnAt(at, "stderr_logfile", fmt.Sprintf("For [%s], redirect_stderr=true but stderr_logfile "+
-				"has also been set to a filename, the filename has been ignored", s.in("stderr_logfile", at)))
+				"has also been set to a filename, the filename has been ignored",
+				s.definingSection("stderr_logfile", at)))
 		}
 		p.Stderr.File = ""
 		p.Stderr.Copies = nil
@@ -207,9 +223,9 @@ func (s *section) process(p *programReader, env []process.EnvVar) *process.Spec 
 		s.failWith(s.pos(), "", ini.Errorf(ini.KindMissingCommand, "program section %s does not specify a command",
 			s.name))
 	}
-	spec := s.beyond(p)
+	spec := s.readExtensions(p)
 	var err error
-	spec.Name, err = s.expand(p.names, "process_name")
+	spec.Name, err = s.expand(p.nameTemplate, "process_name")
 	if err != nil {
 		v, _ := s.lookup("process_name")
 		s.failWith(v.Pos, "process_name", err)
@@ -232,9 +248,9 @@ func parseAutorestart(s string) (process.Autorestart, error) {
 	return process.RestartNever, nil
 }
 
-// groupName returns the name of a group or process without the blanks around it. The error says that it cannot be used: the listener protocol and the
-// web pages give a blank, ':' and '/' a meaning.
-func groupName(s string) (string, error) {
+// parseGroupName trims and validates the name of a group or process. Spaces, colons and slashes are invalid,
+// because they are separators in the event listener protocol and in the web pages.
+func parseGroupName(s string) (string, error) {
 	name := strings.TrimSpace(s)
 	for _, char := range []string{" ", ":", "/"} {
 		if strings.Contains(name, char) {
@@ -244,14 +260,15 @@ func groupName(s string) (string, error) {
 	return name, nil
 }
 
-// sectionName returns what follows the prefix of a section's name.
+// sectionName returns the part of a section header after the first colon, such as "web" for "program:web".
 func sectionName(section string) string {
 	_, name, _ := strings.Cut(section, ":")
 	return name
 }
 
-// merge lays the later variables over the earlier ones; a name keeps its first place.
-func merge(earlier, later []process.EnvVar) []process.EnvVar {
+// mergeEnv merges two lists of environment variables. Later values win, but a variable keeps its original
+// position.
+func mergeEnv(earlier, later []process.EnvVar) []process.EnvVar {
 	all := slices.Clone(earlier)
 	if len(later) == 0 {
 		return all

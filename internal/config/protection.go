@@ -7,29 +7,33 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// protection returns the options that limit what a program may touch.
-func (p *programSpec) protection() []option {
+// sandboxOptions returns the options that restrict the privileges and file access of a program.
+func (p *programSpec) sandboxOptions() []option {
 	o := &p.Protection
 	return []option{
-		row("protect", "false",
-			"no_new_privileges, private_tmp if the daemon may mount, and writable with directory, state_directory, /tmp and /var/tmp", &o.Protect, ini.Bool),
-		row("no_new_privileges", "false", "setuid files give no rights to the program and its children",
+		newOption("protect", "false",
+			"no_new_privileges, private_tmp if the daemon may mount, and writable with directory, state_directory, /tmp and /var/tmp",
+			&o.Protect, ini.Bool),
+		newOption("no_new_privileges", "false", "setuid files give no rights to the program and its children",
 			&o.NoNewPrivileges, ini.Bool),
-		row("capabilities", "net_bind_service",
-			"e.g. the only Linux capabilities of the program, or none; the daemon must be root", &o.Capabilities,
-			process.ParseCapabilities),
-		row("groups", "tty", "e.g. more groups than those of user; the daemon must be root", &o.Groups, parseGroups),
-		row("writable", "/srv/data,-/srv/new",
+		newOption("capabilities", "net_bind_service",
+			"e.g. the only Linux capabilities of the program, or none; the daemon must be root",
+			&o.Capabilities, process.ParseCapabilities),
+		newOption("groups", "tty", "e.g. more groups than those of user; the daemon must be root",
+			&o.Groups, parseGroups),
+		newOption("writable", "/srv/data,-/srv/new",
 			"e.g. the only files and folders that the program can write; one with a - before it may be missing",
 			&o.Writable, process.ParsePaths),
-		row("readable", "/srv/web",
+		newOption("readable", "/srv/web",
 			"e.g. the only files and folders that it can open, beside writable, its command and the system",
 			&o.Readable, process.ParsePaths),
-		row("private_tmp", "false", "give each run an empty /tmp and /var/tmp; the daemon must be root", &o.PrivateTmp,
-			ini.Bool),
-		row("state_directory", "web", "e.g. a folder below /var/lib that belongs to user; STATE_DIRECTORY names it",
+		newOption("private_tmp", "false", "give each run an empty /tmp and /var/tmp; the daemon must be root",
+			&o.PrivateTmp, ini.Bool),
+		newOption("state_directory", "web",
+			"e.g. a folder below /var/lib that belongs to user; STATE_DIRECTORY names it",
 			&o.State, process.ParseFolderNames),
-		row("runtime_directory", "web", "e.g. the same below /run, removed after the run; RUNTIME_DIRECTORY names it",
+		newOption("runtime_directory", "web",
+			"e.g. the same below /run, removed after the run; RUNTIME_DIRECTORY names it",
 			&o.Runtime, process.ParseFolderNames),
 	}
 }
@@ -45,8 +49,8 @@ func parseGroups(text string) (gids []int, err error) {
 	return gids, nil
 }
 
-// warnOfProtect warns of options that try to take a part of protect back.
-func (s *section) warnOfProtect(p process.Protection) {
+// warnAboutProtect warns about options that are set to false although protect=true implies them.
+func (s *section) warnAboutProtect(p process.Protection) {
 	for _, o := range []struct {
 		key string
 		set bool

@@ -11,38 +11,46 @@ import (
 	"github.com/supvisors/supvisors/internal/process/pattern"
 )
 
-// Release is a program that supervisorctl deploy brings in versions: a section [release:name].
+// Release is a [release:name] section. It describes an application whose versions "supervisorctl deploy"
+// installs.
 type Release struct {
-	Name                 string
-	Path                 string   // absolute
-	Programs             []string // patterns of processes; nil for the group of the same name
-	User                 string   // "" for the user of the daemon
-	UID, GID             int      // of User; -1 without
-	Prepare, PrepareOnce string   // command lines; "" for none
-	PrepareTimeout       int      // seconds
-	Keep                 int
-	MaxBytes             int64
+	Name string
+	// Path is the absolute path of the directory that holds the installed versions.
+	Path string
+	// Programs holds patterns of the processes to restart. Nil selects the group with the release's name.
+	Programs []string
+	// User owns the files and runs the commands. If it is empty, the daemon's user is used.
+	User string
+	// UID and GID are the numeric IDs of User, or -1 if User is empty.
+	UID, GID int
+	// Prepare and PrepareOnce are optional commands that run in a new version, on every node and on one node.
+	Prepare, PrepareOnce string
+	// PrepareTimeout limits each of the two prepare commands, in seconds.
+	PrepareTimeout int
+	Keep           int
+	MaxBytes       int64
 }
 
 func (r *Release) options(s *section) []option {
 	return []option{
-		row("path", "/srv/shop", "e.g. needed; the folder with releases/N/ and the link current", &r.Path, s.ownFile),
-		row("programs", "shop:*,worker",
-			"e.g. patterns of the processes to restart; without it, the group of the same name", &r.Programs,
-			someNames),
-		row("user", "www-data",
-			"e.g. the user that owns the files and runs the commands; without it, the user of the daemon", &r.User,
-			r.setUser),
-		row("prepare", "./bin/prepare", "e.g. a command that each node runs in the new folder", &r.Prepare,
-			process.ParseCommand),
-		row("prepare_once", "./bin/migrate",
-			"e.g. a command that runs after that, on the first node that has it; nothing undoes it", &r.PrepareOnce,
-			process.ParseCommand),
-		row("prepare_timeout", "600", "seconds for each of the two commands", &r.PrepareTimeout, parseCount),
-		row("keep", "3", "releases that stay on the disk besides the one in use and the one it replaced", &r.Keep,
-			between("keep", 0, 1000)),
-		row("maxbytes", "10GB", "the largest size of a release, packed or unpacked", &r.MaxBytes,
-			atLeast(1<<10, ini.ByteSize)),
+		newOption("path", "/srv/shop", "e.g. needed; the folder with releases/N/ and the link current",
+			&r.Path, s.resolvePath),
+		newOption("programs", "shop:*,worker",
+			"e.g. patterns of the processes to restart; without it, the group of the same name",
+			&r.Programs, parseNonEmptyNames),
+		newOption("user", "www-data",
+			"e.g. the user that owns the files and runs the commands; without it, the user of the daemon",
+			&r.User, r.setUser),
+		newOption("prepare", "./bin/prepare", "e.g. a command that each node runs in the new folder",
+			&r.Prepare, process.ParseCommand),
+		newOption("prepare_once", "./bin/migrate",
+			"e.g. a command that runs after that, on the first node that has it; nothing undoes it",
+			&r.PrepareOnce, process.ParseCommand),
+		newOption("prepare_timeout", "600", "seconds for each of the two commands", &r.PrepareTimeout, parseCount),
+		newOption("keep", "3", "releases that stay on the disk besides the one in use and the one it replaced",
+			&r.Keep, rangeParser("keep", 0, 1000)),
+		newOption("maxbytes", "10GB", "the largest size of a release, packed or unpacked",
+			&r.MaxBytes, minSizeParser(1<<10, ini.ByteSize)),
 	}
 }
 
@@ -54,7 +62,8 @@ func (r *Release) setUser(user string) (_ string, err error) {
 	return user, err
 }
 
-// Restarts reports whether a new release restarts a process. A pattern may fit the name of the process, with its group, or the name of its program.
+// Restarts reports whether deploying the release restarts the process. A pattern may match the group-qualified
+// process name or the program name.
 func (r Release) Restarts(spec *process.Spec) bool {
 	if r.Programs == nil {
 		return spec.Group == r.Name
@@ -62,9 +71,9 @@ func (r Release) Restarts(spec *process.Spec) bool {
 	return pattern.List(r.Programs).Has(spec.Group+":"+spec.Name, spec.Namespec().String(), spec.Program)
 }
 
-func (l *loader) releases(c *Config) (all []Release) {
+func (l *loader) readReleases(c *Config) (all []Release) {
 	owners := map[string]string{}
-	for _, section := range l.named("release:") {
+	for _, section := range l.sectionsWithPrefix("release:") {
 		s := l.section(section)
 		r := Release{Name: sectionName(section), UID: -1, GID: -1}
 		s.read(r.options(s))
@@ -77,14 +86,14 @@ func (l *loader) releases(c *Config) (all []Release) {
 		case owners[r.Path] != "":
 			s.fail(fmt.Sprintf("%s and %s have the same path: give each its own", owners[r.Path], section))
 		case err != nil || !info.IsDir():
-			s.warnAt(s.place("path"), "path", r.Path+" is no folder, so deploy will fail: make it")
+			s.warnAt(s.optionPos("path"), "path", r.Path+" is no folder, so deploy will fail: make it")
 		}
 		if _, given := s.lookup("user"); !given && os.Geteuid() == 0 && c.Supervisord.UID <= 0 {
 			s.warnAt(s.pos(), "user",
 				"a daemon that runs as root needs it: without it, root runs the commands of each release, and only admins may deploy")
 		}
 		if !c.restartsAny(r) {
-			s.warnAt(s.place("programs"), "programs",
+			s.warnAt(s.optionPos("programs"), "programs",
 				"no process fits "+cmp.Or(strings.Join(r.Programs, ","), r.Name+":*")+", so deploy restarts nothing")
 		}
 		owners[r.Path] = section
@@ -101,5 +110,6 @@ func (c *Config) restartsAny(r Release) bool {
 			}
 		}
 	}
-	return c.Supervisord.Fleet || c.Broken != nil // a set may bring it
+	// A configuration set or a broken group may contain a matching process.
+	return c.Supervisord.Fleet || c.Broken != nil
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// parseLimit reads SOFT[:HARD]. One value is both.
+// parseLimit parses a resource limit, written SOFT[:HARD]. A single value sets both limits.
 func parseLimit(text string) (l process.Limit, err error) {
 	one := func(text string) (uint64, error) {
 		if strings.EqualFold(strings.TrimSpace(text), "unlimited") {
@@ -33,7 +33,7 @@ func parseLimit(text string) (l process.Limit, err error) {
 	return l, err
 }
 
-// parseMemory reads a number of bytes that a program can live with.
+// parseMemory parses a memory size such as 512MB. The size must be positive.
 func parseMemory(text string) (int64, error) {
 	n, err := parseSize(text)
 	if err != nil || n == 0 {
@@ -42,7 +42,7 @@ func parseMemory(text string) (int64, error) {
 	return n, nil
 }
 
-// parseSize is ini.ByteSize that also takes 64M, as others write it, and nothing below 0.
+// parseSize is like ini.ByteSize, but also accepts suffixes without "B", as in 64M, and rejects negative sizes.
 func parseSize(text string) (int64, error) {
 	text = strings.ToUpper(strings.TrimSpace(text))
 	if strings.HasSuffix(text, "K") || strings.HasSuffix(text, "M") || strings.HasSuffix(text, "G") {
@@ -55,7 +55,7 @@ func parseSize(text string) (int64, error) {
 	return n, err
 }
 
-// numberParser reads a whole number of a range.
+// numberParser returns a parser for integers within an inclusive range.
 func numberParser(least, most int) func(string) (*int, error) {
 	return func(text string) (*int, error) {
 		n, err := ini.Int(text)

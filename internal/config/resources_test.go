@@ -12,7 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// TestResources has every option about the share of the machine that a program gets, and what it becomes.
+// TestResources checks the parsed value of every resource limit option.
 func TestResources(t *testing.T) {
 	number := func(n int) *int { return &n }
 	limit := func(resource int, soft, hard uint64) process.Spec {
@@ -54,7 +54,7 @@ func TestResources(t *testing.T) {
 	}
 }
 
-// TestResourcesProblems has every way to write them wrongly.
+// TestResourcesProblems checks the errors for invalid resource limit options.
 func TestResourcesProblems(t *testing.T) {
 	const noLimit = `@ is not SOFT or SOFT:HARD, each a number, a size such as 64MB, or unlimited`
 	for _, c := range []struct{ key, value, want string }{

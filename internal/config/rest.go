@@ -11,47 +11,61 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// defaultRest is where REST is served when its section does not say.
+// defaultRest is the listen address of a [rest] section without a port option.
 const defaultRest = "127.0.0.1:5000"
 
-// restAPIs are the interfaces that a listener of REST may serve.
+// restAPIs lists the APIs that a REST listener can serve.
 var restAPIs = []string{"supvisors", "device", "agent"}
 
-// Rest is a listener for REST clients: a section [rest] or [rest:name].
+// Rest is a [rest] or [rest:name] section, which describes a listener for REST clients.
 type Rest struct {
-	// Server is its address, its credentials, those of the first [inet_http_server] when it has none of its own, and its TLS files.
-	Server  InetServer
-	Socket  string   // absolute path of a Unix socket, in place of the address; "" for none
-	APIs    []string // what it serves
-	Prefix  string   // of all paths, such as /api; "" for none
-	Rich    bool     // faults have statuses of their own (fault_status = rich)
-	Origins []string // of other sites whose pages may act (cors_origins)
-	Metrics bool     // serves /metrics
+	// Server holds the address, TLS files and credentials. A TCP listener without credentials inherits those of
+	// the first [inet_http_server].
+	Server InetServer
+	// Socket, if not empty, is the absolute path of a Unix socket that replaces the TCP address.
+	Socket string
+	// APIs lists the APIs that the listener serves: supvisors, device or agent.
+	APIs []string
+	// Prefix is an optional prefix of all URL paths, such as /api.
+	Prefix string
+	// Rich is true for fault_status=rich, which maps RPC faults to specific HTTP status codes.
+	Rich bool
+	// Origins lists the origins that may send cross-origin (CORS) requests.
+	Origins []string
+	// Metrics makes the listener serve /metrics.
+	Metrics bool
 	// TrustLoopback lets clients on this machine use the device and agent APIs without a key.
 	TrustLoopback bool
-	TrustAsked    bool   // it was asked for, and holds when there are users too
-	StateDir      string // see Config.StateDir
-	// Guarded says that other machines can reach the port and that it has no login: only users with a name can use it.
+	// TrustAsked is true if trust_loopback is set explicitly. TrustLoopback then applies even if user accounts
+	// exist.
+	TrustAsked bool
+	// StateDir is the state_dir option of this section. Use Config.StateDir for the effective directory.
+	StateDir string
+	// Guarded is true if other machines can reach the port and it has no credentials of its own. Only named
+	// user accounts can then use it.
 	Guarded  bool
 	insecure bool
 }
 
-// rest reads the sections of REST.
-func (l *loader) rest(c *Config) (all []Rest) {
+// readRestServers reads all [rest] and [rest:name] sections.
+func (l *loader) readRestServers(c *Config) (all []Rest) {
 	for _, name := range l.doc.Sections() {
 		if name == "rest" || strings.HasPrefix(name, "rest:") {
-			all = append(all, l.restServer(name, c.Inet))
+			all = append(all, l.readRestServer(name, c.Inet))
 		}
 	}
-	l.oneStateDir(all, c.Supervisord.StateDir)
+	l.warnAboutExtraStateDirs(all, c.Supervisord.StateDir)
 	return all
 }
 
-// StateDir is where what must survive a restart is kept: an absolute path, "" when no section says.
-func (c *Config) StateDir() string { return cmp.Or(c.Supervisord.StateDir, stateDir(c.Rest).StateDir) }
+// StateDir returns the absolute path of the directory for persistent state, or "" if no section sets state_dir.
+func (c *Config) StateDir() string {
+	return cmp.Or(c.Supervisord.StateDir, restWithStateDir(c.Rest).StateDir)
+}
 
-// stateDir returns the listener whose state_dir counts: [rest], or else the first one with a state_dir.
-func stateDir(all []Rest) (r Rest) {
+// restWithStateDir returns the REST listener whose state_dir applies: [rest] if it sets one, otherwise the
+// first that does.
+func restWithStateDir(all []Rest) (r Rest) {
 	for _, other := range all {
 		if other.StateDir != "" && (r.StateDir == "" || other.Server.Section == "rest") {
 			r = other
@@ -60,14 +74,15 @@ func stateDir(all []Rest) (r Rest) {
 	return r
 }
 
-// oneStateDir warns of several state directories: a node has one.
-func (l *loader) oneStateDir(all []Rest, dir string) {
-	counts := stateDir(all)
+// warnAboutExtraStateDirs warns about state_dir options that are ignored, because a node has only one state
+// directory.
+func (l *loader) warnAboutExtraStateDirs(all []Rest, dir string) {
+	effective := restWithStateDir(all)
 	if dir != "" {
-		counts = Rest{Server: InetServer{Section: "supervisord"}, StateDir: dir}
+		effective = Rest{Server: InetServer{Section: "supervisord"}, StateDir: dir}
 	}
 	for _, r := range all {
-		if r.StateDir != "" && r.StateDir != counts.StateDir {
+		if r.StateDir != "" && r.StateDir != effective.StateDir {
 			name := r.Server.Section
 			v, _ := l.doc.Lookup(name, "state_dir")
 			l.warn(Problem{
@@ -75,25 +90,25 @@ func (l *loader) oneStateDir(all []Rest, dir string) {
 				Section: name,
 				Key:     "state_dir",
 				Text: fmt.Sprintf("%s is ignored: a node has one state_dir, and the one of [%s] is %s", r.StateDir,
-					counts.Server.Section, counts.StateDir),
+					effective.Server.Section, effective.StateDir),
 			})
 		}
 	}
 }
 
-// options returns the options of a [rest] section beside those of its login.
+// options returns the options of a [rest] section, except for the login options.
 func (r *Rest) options(s *section) []option {
 	return slices.Concat([]option{
 		{
 			name:  "port",
 			value: defaultRest,
 			text:  "host:port, or the path of a Unix socket",
-			field: part{
+			field: funcField{
 				write: func(text string) (err error) {
 					if strings.HasPrefix(text, "/") || strings.HasPrefix(text, "~") {
 						r.Server.Host = ""
 						r.Server.Port = 0
-						r.Socket, err = s.ownFile(text)
+						r.Socket, err = s.resolvePath(text)
 						return err
 					}
 					return r.Server.setAddress(text)
@@ -101,28 +116,28 @@ func (r *Rest) options(s *section) []option {
 				read: func() any { return r.Server.Port },
 			},
 		},
-	}, r.Server.protection(s), []option{
-		row("insecure", "false", "let other machines use the port without a login", &r.insecure, ini.Bool),
-		row("apis", "supvisors", "the interfaces that the port serves: supvisors, device and agent", &r.APIs,
-			oneOrMore(restAPIs)),
-		row("prefix", "/api", "e.g. the prefix of all paths, for a proxy", &r.Prefix, parsePrefix),
-		row("fault_status", "compat", "compat, or rich, which answers faults with specific HTTP statuses", &r.Rich,
-			either("compat", "rich")),
-		row("cors_origins", "https://ops.example.com", "e.g. sites whose web pages can call the port", &r.Origins,
-			parseOrigins),
-		row("metrics", "false", "also serve /metrics", &r.Metrics, ini.Bool),
-		row("trust_loopback", "false",
+	}, r.Server.securityOptions(s), []option{
+		newOption("insecure", "false", "let other machines use the port without a login", &r.insecure, ini.Bool),
+		newOption("apis", "supvisors", "the interfaces that the port serves: supvisors, device and agent",
+			&r.APIs, wordListParser(restAPIs)),
+		newOption("prefix", "/api", "e.g. the prefix of all paths, for a proxy", &r.Prefix, parsePrefix),
+		newOption("fault_status", "compat", "compat, or rich, which answers faults with specific HTTP statuses",
+			&r.Rich, eitherParser("compat", "rich")),
+		newOption("cors_origins", "https://ops.example.com", "e.g. sites whose web pages can call the port",
+			&r.Origins, parseOrigins),
+		newOption("metrics", "false", "also serve /metrics", &r.Metrics, ini.Bool),
+		newOption("trust_loopback", "false",
 			"e.g. root and the user of the daemon need no key for device and agent; true by default for a local port without a login",
 			&r.TrustLoopback, ini.Bool),
-		row("state_dir", "/var/lib/supvisors", "e.g. as in [supervisord], which is the better place", &r.StateDir,
-			s.ownFile),
+		newOption("state_dir", "/var/lib/supvisors", "e.g. as in [supervisord], which is the better place",
+			&r.StateDir, s.resolvePath),
 	})
 }
 
-func (l *loader) restServer(name string, inet []InetServer) Rest {
+func (l *loader) readRestServer(name string, inet []InetServer) Rest {
 	s := l.section(name)
 	r := Rest{Server: InetServer{Section: name, Pos: s.pos()}}
-	s.login(&r.Server.Login)
+	s.readLogin(&r.Server.Login)
 	s.read(r.options(s))
 	s.checkTLS(&r.Server)
 	if r.Server.Username == "" && len(inet) > 0 && r.Socket == "" {
@@ -130,8 +145,8 @@ func (l *loader) restServer(name string, inet []InetServer) Rest {
 	}
 	open := r.Socket == "" && r.Server.Username == ""
 	r.Guarded = open && !r.insecure && !isLoopback(r.Server.Host)
-	if r.Guarded && len(l.named("user:")) == 0 {
-		s.failAt(s.place("port"), "port",
+	if r.Guarded && len(l.sectionsWithPrefix("user:")) == 0 {
+		s.failAt(s.optionPos("port"), "port",
 			"others than this machine can reach it, so it needs a username and a password, or insecure=true")
 	}
 	_, r.TrustAsked = s.lookup("trust_loopback")
@@ -141,8 +156,8 @@ func (l *loader) restServer(name string, inet []InetServer) Rest {
 	return r
 }
 
-// serves reports whether any listener has an API.
-func serves(rest []Rest, api string) bool {
+// servesAPI reports whether any REST listener serves the named API.
+func servesAPI(rest []Rest, api string) bool {
 	return slices.ContainsFunc(rest, func(r Rest) bool { return slices.Contains(r.APIs, api) })
 }
 
@@ -155,7 +170,7 @@ func isLoopback(host string) bool {
 	return err == nil && addr.Unmap().IsLoopback()
 }
 
-func oneOf(words ...string) func(string) (string, error) {
+func wordParser(words ...string) func(string) (string, error) {
 	return func(s string) (string, error) {
 		if word := strings.ToLower(s); slices.Contains(words, word) {
 			return word, nil
@@ -164,18 +179,18 @@ func oneOf(words ...string) func(string) (string, error) {
 	}
 }
 
-// either reads one of two words, and reports whether it is the second.
-func either(no, yes string) func(string) (bool, error) {
-	parse := oneOf(no, yes)
+// eitherParser returns a parser that accepts two words, and yields false for the first and true for the second.
+func eitherParser(no, yes string) func(string) (bool, error) {
+	parse := wordParser(no, yes)
 	return func(s string) (bool, error) {
 		word, err := parse(s)
 		return word == yes, err
 	}
 }
 
-// oneOrMore reads a list of words.
-func oneOrMore(words []string) func(string) ([]string, error) {
-	one := oneOf(words...)
+// wordListParser returns a parser for a comma-separated list of the given words. The parser removes duplicates.
+func wordListParser(words []string) func(string) ([]string, error) {
+	one := wordParser(words...)
 	return func(s string) (list []string, err error) {
 		for item := range strings.SplitSeq(s, ",") {
 			word, err := one(strings.TrimSpace(item))

@@ -17,26 +17,27 @@ const sampleHead = `; A configuration for supvisors, which reads the files of Su
 ; - Some systems empty /tmp from time to time. Choose other places for the socket and the files there before you rely on them.
 `
 
-// Sample returns a configuration with every option, those that are not needed behind a ";".
+// Sample returns a sample configuration file with every option. Options that are not needed are commented out.
 func Sample() string {
 	var b strings.Builder
 	b.WriteString(sampleHead)
-	for _, k := range kinds {
+	for _, k := range sectionTypes {
 		b.WriteByte('\n')
 		if k.text != "" {
 			fmt.Fprintf(&b, "; %s\n", k.text)
 		}
-		fmt.Fprintf(&b, "%s[%s]\n", unless(k.set != ""), k.header)
-		for _, o := range k.shown() {
-			line := unless(slices.Contains(strings.Fields(k.set), o.name)) + o.name + "=" + o.value
+		fmt.Fprintf(&b, "%s[%s]\n", commentUnless(k.enabledInSample != ""), k.header)
+		for _, o := range k.documentedOptions() {
+			line := commentUnless(slices.Contains(strings.Fields(k.enabledInSample), o.name)) + o.name + "=" + o.value
 			fmt.Fprintf(&b, "%-32s ; %s\n", line, o.text)
 		}
 	}
 	return b.String()
 }
 
-// shown returns the options that the sample and the manual have, the needed ones first.
-func (k kind) shown() []option {
+// documentedOptions returns the options that appear in the sample configuration and the manual, required
+// options first.
+func (k sectionType) documentedOptions() []option {
 	all := slices.DeleteFunc(k.options(blankSection()), func(o option) bool { return o.text == "" })
 	order := func(o option) int {
 		if strings.HasPrefix(o.text, "e.g. needed") {
@@ -48,9 +49,9 @@ func (k kind) shown() []option {
 	return all
 }
 
-// unless returns the sign of a comment unless a line is meant to hold.
-func unless(holds bool) string {
-	if holds {
+// commentUnless returns the comment character ";", or "" if the line is enabled.
+func commentUnless(isEnabled bool) string {
+	if isEnabled {
 		return ""
 	}
 	return ";"

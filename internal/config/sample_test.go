@@ -11,10 +11,10 @@ import (
 	"testing"
 )
 
-// sampleLine is a line of the sample that can be used as it is, or when the ";" before it is gone.
+// sampleLine matches a section header or option in the sample configuration, even if it is commented out.
 var sampleLine = regexp.MustCompile(`(?m)^;?(\[.+\]$|[a-z_.]+ ?=.*)`)
 
-// sampleWith returns the sample with those of its options that may be used.
+// sampleWith returns the sample configuration with the selected lines enabled.
 func sampleWith(wanted func(line string) bool) string {
 	all := strings.Replace(Sample(), "apis=supvisors ", "apis=supvisors,device,agent ", 1)
 	return sampleLine.ReplaceAllStringFunc(all, func(line string) string {
@@ -58,11 +58,12 @@ func loadSample(t *testing.T, dir, text string) *Config {
 // Every option of the sample is known and has a value that is valid.
 func TestSample(t *testing.T) {
 	loadSample(t, t.TempDir(), Sample())
-	one := regexp.MustCompile(`^(url|cluster_secret_file)=`) // another option says the same
+	// These options conflict with command and cluster_secret.
+	one := regexp.MustCompile(`^(url|cluster_secret_file)=`)
 	loadSample(t, t.TempDir(), sampleWith(func(line string) bool { return !one.MatchString(line) }))
 }
 
-// What the sample says is a default makes no difference.
+// TestSampleDefaults checks that setting an option to its documented default changes nothing.
 func TestSampleDefaults(t *testing.T) {
 	t.Setenv("TMPDIR", "/tmp")
 	others := regexp.MustCompile(`^(\[|port=|apis=|supvisors_list=|core_identifiers=)|needed`)
@@ -92,7 +93,7 @@ func TestSampleDefaults(t *testing.T) {
 	}
 }
 
-// Nothing is missing that Supervisor's own sample has.
+// TestSampleIsComplete checks that the sample has every option of Supervisor's own sample.
 func TestSampleIsComplete(t *testing.T) {
 	theirs, err := os.ReadFile("/usr/lib/python3/dist-packages/supervisor/skel/sample.conf")
 	if errors.Is(err, fs.ErrNotExist) {

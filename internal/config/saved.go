@@ -2,23 +2,27 @@ package config
 
 import "github.com/supvisors/supvisors/internal/config/ini"
 
-// Saved is a configuration as it was read, for another image of the daemon: the files may have changed since.
+// Saved is a serializable snapshot of the parsed configuration files. An in-place upgrade passes it to the new
+// binary, because the files on disk may have changed.
 type Saved struct {
 	Document *ini.Packed `json:"document"`
-	Partly   bool        `json:"partly,omitempty"` // as by LoadPartly
+	// Partly is true if the load tolerated broken groups, as LoadPartly does.
+	Partly bool `json:"partly,omitempty"`
 }
 
-// Save writes a configuration down that was read.
+// Save returns a snapshot of the files from which c was loaded.
 func (c *Config) Save() Saved {
-	return Saved{Document: c.source.packed, Partly: c.source.loader.partly}
+	return Saved{Document: c.source.packed, Partly: c.source.loader.isPartial}
 }
 
-// Restore reads a saved configuration by the rules of this release. path and flags are those by which it was read.
+// Restore builds a Config from a snapshot, which an older version of the daemon may have saved. path and flags
+// must be those of the original load.
 func Restore(s Saved, path string, flags Flags) (*Config, error) {
 	l, err := newLoader(path, flags)
 	if err != nil {
 		return nil, err
 	}
-	l.partly, l.doc = s.Partly, s.Document.Unpack()
+	l.isPartial = s.Partly
+	l.doc = s.Document.Unpack()
 	return l.load()
 }

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestSave: a configuration that went through JSON is the one that was read, whatever has become of the files.
+// TestSave checks that a configuration survives a JSON round trip, even if its files change in between.
 func TestSave(t *testing.T) {
 	dir := t.TempDir()
 	path, other := filepath.Join(dir, "main.conf"), filepath.Join(dir, "more.conf")

@@ -9,7 +9,7 @@ import (
 // TestSecretOptions checks that the list has every option whose field has a type of package secret.
 var secretOptions = []string{"cluster_secret", "environment", "password", "read_only_password", "url"}
 
-// IsSecretOption reports whether the value of an option is a secret, in whichever section it stands.
+// IsSecretOption reports whether the value of an option is a secret, regardless of its section.
 func IsSecretOption(key string) bool { return slices.Contains(secretOptions, key) }
 
 // mayHoldSecret reports whether an error must not quote the value of an option. That is so for secret options, and for

@@ -15,7 +15,7 @@ func TestSecretOptions(t *testing.T) {
 	secretTypes := []reflect.Type{
 		reflect.TypeFor[secret.String](), reflect.TypeFor[secret.URL](), reflect.TypeFor[[]process.EnvVar](),
 	}
-	for kind, options := range known() {
+	for kind, options := range optionsByKind() {
 		for key, o := range options() {
 			isPath := strings.HasSuffix(key, "_file") // The secret is the content of the file.
 			if o.field != nil && slices.Contains(secretTypes, o.get().Type()) && !isPath && !IsSecretOption(key) {
@@ -30,7 +30,8 @@ func TestErrorsWithholdSecrets(t *testing.T) {
 	const program = daemon + "[program:p]\ncommand=/bin/cat\n"
 	tests := []struct {
 		name, text string
-		want       string // what the redacted error still says
+		// want is text that the redacted error must still contain.
+		want string
 	}{
 		{name: "percent sign", text: program + "environment=A=hunter2%zz\n", want: "a percent sign is written %%"},
 		{name: "cure with a name", text: program + "environment=A=%(hunter2)\n", want: "[program:p] environment: "},

@@ -13,53 +13,56 @@ import (
 	"github.com/supvisors/supvisors/internal/secret"
 )
 
-// servers reads the sections of both kinds of servers.
-func (l *loader) servers() (inet []InetServer, unix []UnixServer) {
-	for _, name := range l.named("inet_http_server") {
-		inet = append(inet, l.inetServer(name))
+// readServers reads all [inet_http_server] and [unix_http_server] sections.
+func (l *loader) readServers() (inet []InetServer, unix []UnixServer) {
+	for _, name := range l.sectionsWithPrefix("inet_http_server") {
+		inet = append(inet, l.readInetServer(name))
 	}
-	for _, name := range l.named("unix_http_server") {
-		unix = append(unix, l.unixServer(name))
+	for _, name := range l.sectionsWithPrefix("unix_http_server") {
+		unix = append(unix, l.readUnixServer(name))
 	}
 	return inet, unix
 }
 
-// options returns the options of an [inet_http_server] in the order in which Supervisor reads them, those of its login before.
+// options returns the options of [inet_http_server] in the order in which Supervisor reads them. The login
+// options are separate and are read first.
 func (i *InetServer) options(s *section) []option {
 	return append([]option{
 		{
 			name:  "port",
 			value: "127.0.0.1:9001",
 			text:  "e.g. needed; host:port, or *:port for all addresses",
-			field: part{write: i.setAddress, read: func() any { return i.Port }},
+			field: funcField{write: i.setAddress, read: func() any { return i.Port }},
 		},
-		row("plain_http", "false", "with cluster_identity, other hosts need no TLS", &i.PlainHTTP, ini.Bool),
-		row("legacy_get_actions", "confirm",
+		newOption("plain_http", "false", "with cluster_identity, other hosts need no TLS", &i.PlainHTTP, ini.Bool),
+		newOption("legacy_get_actions", "confirm",
 			"what a link such as ?action=stop does: confirm asks the user first, allow acts, deny refuses",
 			&i.GetActions, parseGetActions),
-	}, i.protection(s)...)
+	}, i.securityOptions(s)...)
 }
 
-// protection returns the options that all TCP servers have.
-func (i *InetServer) protection(s *section) []option {
+// securityOptions returns the TLS and host name options that all TCP servers share.
+func (i *InetServer) securityOptions(s *section) []option {
 	return []option{
-		row("certfile", "tls/node.crt", "e.g. the certificate; the port then uses TLS", &i.CertFile, s.ownFile),
-		row("keyfile", "tls/node.key", "e.g. the private key of the certificate", &i.KeyFile, s.ownFile),
-		row("ca_certs", "tls/ca.crt", "e.g. clients need a certificate of this authority", &i.CACerts, s.ownFile),
-		row("allowed_hosts", "*.example.com", "e.g. further names by which browsers can call a port without a login",
-			&i.AllowedHosts, allowedHosts),
+		newOption("certfile", "tls/node.crt", "e.g. the certificate; the port then uses TLS",
+			&i.CertFile, s.resolvePath),
+		newOption("keyfile", "tls/node.key", "e.g. the private key of the certificate", &i.KeyFile, s.resolvePath),
+		newOption("ca_certs", "tls/ca.crt", "e.g. clients need a certificate of this authority",
+			&i.CACerts, s.resolvePath),
+		newOption("allowed_hosts", "*.example.com",
+			"e.g. further names by which browsers can call a port without a login", &i.AllowedHosts, parseAllowedHosts),
 	}
 }
 
 func (i *InetServer) setAddress(text string) (err error) {
-	i.Host, i.Port, err = inetAddress(text)
+	i.Host, i.Port, err = parseInetAddress(text)
 	return err
 }
 
-func (l *loader) inetServer(name string) InetServer {
+func (l *loader) readInetServer(name string) InetServer {
 	s := l.section(name)
 	server := InetServer{Section: name, Pos: s.pos()}
-	s.login(&server.Login)
+	s.readLogin(&server.Login)
 	if _, given := s.lookup("port"); !given {
 		s.fail(fmt.Sprintf("section [%s] has no port value", name))
 	}
@@ -77,8 +80,8 @@ func (s *section) checkTLS(server *InetServer) {
 	}
 }
 
-// plainHTTP warns of the option where it changes nothing.
-func (l *loader) plainHTTP(c *Config) {
+// warnAboutPlainHTTP warns if plain_http is set without cluster_identity, where it has no effect.
+func (l *loader) warnAboutPlainHTTP(c *Config) {
 	for _, i := range c.Inet {
 		if i.PlainHTTP && (c.Supvisors == nil || !c.Supvisors.Identity) {
 			value, _ := l.doc.Lookup(i.Section, "plain_http")
@@ -92,9 +95,10 @@ func (l *loader) plainHTTP(c *Config) {
 	}
 }
 
-// options returns the options of a [unix_http_server] that Supervisor reads before those of its login.
+// options returns the options of [unix_http_server] that Supervisor reads before the login options.
 func (u *UnixServer) options(*section) []option {
-	return []option{row("file", "/tmp/supervisor.sock", "e.g. needed; the socket that supervisorctl uses", &u.File,
+	return []option{newOption("file", "/tmp/supervisor.sock", "e.g. needed; the socket that supervisorctl uses",
+		&u.File,
 		func(path string) (string, error) {
 			return ini.Normalize(strings.TrimSpace(path))
 		})}
@@ -106,9 +110,9 @@ func (u *UnixServer) permissions(*section) []option {
 			name:  "chown",
 			value: "nobody",
 			text:  "e.g. the owner of the socket, user or user:group; without it, the user of the daemon",
-			field: part{
+			field: funcField{
 				write: func(text string) error {
-					owner, err := parseOwner("sockchown")(text)
+					owner, err := ownerParser("sockchown")(text)
 					u.UID = owner.UID
 					u.GID = owner.GID
 					return err
@@ -116,38 +120,39 @@ func (u *UnixServer) permissions(*section) []option {
 				read: func() any { return [...]int{u.UID, u.GID} },
 			},
 		},
-		row("chmod", "0700", "the permissions of the socket", &u.Mode, parseMode("chmod")),
+		newOption("chmod", "0700", "the permissions of the socket", &u.Mode, modeParser("chmod")),
 	}
 }
 
-func (l *loader) unixServer(name string) UnixServer {
+func (l *loader) readUnixServer(name string) UnixServer {
 	s := l.section(name)
 	server := UnixServer{Section: name, Pos: s.pos(), UID: -1, GID: -1}
 	if _, given := s.lookup("file"); !given {
 		s.fail(fmt.Sprintf("section [%s] has no file value", name))
 	}
 	s.read(server.options(s))
-	s.login(&server.Login)
+	s.readLogin(&server.Login)
 	s.read(server.permissions(s))
 	return server
 }
 
-// options returns the options for the users of a server.
+// options returns the user name and password options of a server.
 func (l *Login) options(*section) []option {
 	return []option{
-		row("username", "ops",
-			"e.g. the login for all calls; without it, [rest] has the login of [inet_http_server], and the others have none", &l.Username, plain),
-		row("password", "secret", "e.g. in clear text, or {SHA} and the SHA-1 in hexadecimal digits", &l.Password,
-			secret.Parse),
-		row("read_only_username", "guest", "e.g. a second login, which can read everything and change nothing",
-			&l.ReadOnlyUsername, plain),
-		row("read_only_password", "guest", "e.g. the password of read_only_username", &l.ReadOnlyPassword,
-			secret.Parse),
+		newOption("username", "ops",
+			"e.g. the login for all calls; without it, [rest] has the login of [inet_http_server], and the others have none",
+			&l.Username, parseString),
+		newOption("password", "secret", "e.g. in clear text, or {SHA} and the SHA-1 in hexadecimal digits",
+			&l.Password, secret.Parse),
+		newOption("read_only_username", "guest", "e.g. a second login, which can read everything and change nothing",
+			&l.ReadOnlyUsername, parseString),
+		newOption("read_only_password", "guest", "e.g. the password of read_only_username",
+			&l.ReadOnlyPassword, secret.Parse),
 	}
 }
 
-// login reads the users of a server.
-func (s *section) login(l *Login) {
+// readLogin reads and validates the credentials of a server.
+func (s *section) readLogin(l *Login) {
 	s.read(l.options(s))
 	for _, prefix := range []string{"", "read_only_"} {
 		_, hasUser := s.lookup(prefix + "username")
@@ -166,8 +171,8 @@ func (s *section) login(l *Login) {
 	}
 }
 
-// ownFile makes the path of a file absolute, from the directory of the configuration file.
-func (l *loader) ownFile(path string) (string, error) {
+// resolvePath expands "~" and resolves a relative path against the directory of the main configuration file.
+func (l *loader) resolvePath(path string) (string, error) {
 	path = ini.ExpandUser(path)
 	if path == "" || filepath.IsAbs(path) {
 		return path, nil
@@ -175,8 +180,9 @@ func (l *loader) ownFile(path string) (string, error) {
 	return filepath.Join(l.here, path), nil
 }
 
-// allowedHosts reads a list of host names, each possibly with a leading *. for all names below it, or * for any host.
-func allowedHosts(s string) ([]string, error) {
+// parseAllowedHosts parses a comma-separated list of host names. "*.name" matches all subdomains, and "*"
+// matches any host.
+func parseAllowedHosts(s string) ([]string, error) {
 	var hosts []string
 	for host := range strings.SplitSeq(s, ",") {
 		host = strings.ToLower(strings.TrimSpace(host))
@@ -188,8 +194,8 @@ func allowedHosts(s string) ([]string, error) {
 	return hosts, nil
 }
 
-// parseOwner reads user or user:group; the option's name is for the error text.
-func parseOwner(option string) func(string) (process.Owner, error) {
+// ownerParser returns a parser for "user" or "user:group". The option name appears in its error message.
+func ownerParser(option string) func(string) (process.Owner, error) {
 	return func(s string) (process.Owner, error) {
 		uid, gid, err := ini.Owner(s)
 		if err != nil {
@@ -199,8 +205,8 @@ func parseOwner(option string) func(string) (process.Owner, error) {
 	}
 }
 
-// parseMode reads permission bits; the option's name is for the error text.
-func parseMode(option string) func(string) (int, error) {
+// modeParser returns a parser for octal permission bits. The option name appears in its error message.
+func modeParser(option string) func(string) (int, error) {
 	return func(s string) (int, error) {
 		mode, err := ini.Octal(s)
 		if err != nil {
@@ -210,13 +216,14 @@ func parseMode(option string) func(string) (int, error) {
 	}
 }
 
-// inetAddress reads port, host:port or *:port. Host "" stands for all addresses.
-func inetAddress(s string) (host string, port int, err error) {
+// parseInetAddress parses "port", "host:port" or "*:port". An empty host in the result means all addresses.
+func parseInetAddress(s string) (host string, port int, err error) {
 	a, err := listener.ParseAddress(s)
 	return a.Host, a.Port, err
 }
 
-// serverURL returns the address that children are told: the first Unix socket, else the last TCP server, as Supervisor.
+// serverURL returns the daemon's URL for child processes. Like Supervisor, it picks the first Unix socket, or
+// else the last TCP server.
 func serverURL(inet []InetServer, unix []UnixServer) string {
 	if len(unix) > 0 {
 		return "unix://" + unix[0].File

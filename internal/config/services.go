@@ -11,25 +11,26 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// services reads what a process offers, after its sockets.
-func (s *section) services(spec *process.Spec) {
-	s.readGiven([]option{row("service", "", "", &spec.Services, func(text string) ([]process.Service, error) {
+// readServices reads the service option. It must run after readSockets, because the first TCP socket supplies
+// the default port.
+func (s *section) readServices(spec *process.Spec) {
+	s.readGiven([]option{newOption("service", "", "", &spec.Services, func(text string) ([]process.Service, error) {
 		return process.ParseServices(text, firstPort(spec.Sockets))
 	})})
 }
 
-// firstPort returns the port of the first TCP socket, 0 for none.
+// firstPort returns the port of the first TCP socket, or 0 if there is none.
 func firstPort(sockets []process.Socket) (port int) {
 	for _, s := range sockets {
 		if _, digits, err := net.SplitHostPort(s.Address); err == nil && s.Network != "unix" {
-			port, _ = strconv.Atoi(digits) // it was written as a number
+			port, _ = strconv.Atoi(digits) // The port was validated when the socket was parsed.
 			break
 		}
 	}
 	return port
 }
 
-// parseServiceAddress reads the IP address that a node tells the clients of its services.
+// parseServiceAddress parses the IP address that a node advertises to the clients of its services.
 func parseServiceAddress(text string) (string, error) {
 	addr, err := netip.ParseAddr(strings.Trim(text, "[]"))
 	if err != nil || addr.IsUnspecified() || addr.Zone() != "" {
@@ -38,19 +39,21 @@ func parseServiceAddress(text string) (string, error) {
 	return addr.Unmap().String(), nil
 }
 
-// DNS is the section [dns_server]. Host "" stands for all addresses.
+// DNS is the [dns_server] section. An empty Host means all addresses.
 type DNS struct {
-	Host   string
-	Port   int
-	Domain string // in lower case, without a dot at either end
-	TTL    int    // in seconds
+	Host string
+	Port int
+	// Domain is in lower case and has no leading or trailing dot.
+	Domain string
+	// TTL is the time for which resolvers may cache a response, in seconds.
+	TTL int
 }
 
 const dnsSection = "dns_server"
 
 func (d *DNS) options(*section) []option {
 	setAddress := func(text string) (err error) {
-		d.Host, d.Port, err = inetAddress(text)
+		d.Host, d.Port, err = parseInetAddress(text)
 		return err
 	}
 	return []option{
@@ -58,14 +61,14 @@ func (d *DNS) options(*section) []option {
 			name:  "port",
 			value: "127.0.0.1:8600",
 			text:  "host:port for UDP and TCP, or *:port for all addresses",
-			field: part{write: setAddress, read: func() any { return d.Port }},
+			field: funcField{write: setAddress, read: func() any { return d.Port }},
 		},
-		row("domain", "service.supvisors", "the service web is web.DOMAIN", &d.Domain, parseDomain),
-		row("ttl", "0", "seconds for which a resolver may keep an answer", &d.TTL, parseTTL),
+		newOption("domain", "service.supvisors", "the service web is web.DOMAIN", &d.Domain, parseDomain),
+		newOption("ttl", "0", "seconds for which a resolver may keep an answer", &d.TTL, parseTTL),
 	}
 }
 
-func (l *loader) dns() *DNS {
+func (l *loader) readDNS() *DNS {
 	if !l.doc.Has(dnsSection) {
 		return nil
 	}
@@ -85,7 +88,7 @@ func parseTTL(text string) (int, error) {
 	return seconds, nil
 }
 
-// maxDomain leaves room for the longest name of an endpoint below it.
+// maxDomain limits the length of the DNS domain, so that the longest endpoint name still fits in front of it.
 const maxDomain = 120
 
 func parseDomain(text string) (string, error) {
@@ -100,28 +103,31 @@ func parseDomain(text string) (string, error) {
 	return domain, nil
 }
 
-// Template is a file that the daemon writes from the endpoints of services: a section [template:name].
+// Template is a [template:name] section. It describes a file that the daemon generates from service endpoints.
 type Template struct {
-	Name           string
-	Source, Target string // absolute
-	Check          string // a command line; "" for none
-	Pos            ini.Position
+	Name string
+	// Source and Target are the absolute paths of the template and of the generated file.
+	Source, Target string
+	// Check is an optional command that validates the generated file.
+	Check string
+	Pos   ini.Position
 }
 
 func (t *Template) options(s *section) []option {
 	return []option{
-		row("source", "upstreams.tmpl", "e.g. needed; the template, in the language of Go's text/template", &t.Source,
-			s.ownFile),
-		row("target", "/etc/nginx/conf.d/upstreams.conf", "e.g. needed; the file to write", &t.Target, s.ownFile),
-		row("check", "/usr/sbin/nginx -t",
-			"e.g. a command that judges the new file; if it fails, the former file comes back", &t.Check,
-			process.ParseCommand),
+		newOption("source", "upstreams.tmpl", "e.g. needed; the template, in the language of Go's text/template",
+			&t.Source, s.resolvePath),
+		newOption("target", "/etc/nginx/conf.d/upstreams.conf", "e.g. needed; the file to write",
+			&t.Target, s.resolvePath),
+		newOption("check", "/usr/sbin/nginx -t",
+			"e.g. a command that judges the new file; if it fails, the former file comes back",
+			&t.Check, process.ParseCommand),
 	}
 }
 
-func (l *loader) templates() (all []Template) {
+func (l *loader) readTemplates() (all []Template) {
 	writers := map[string]string{}
-	for _, section := range l.named("template:") {
+	for _, section := range l.sectionsWithPrefix("template:") {
 		s := l.section(section)
 		t := Template{Name: sectionName(section), Pos: s.pos()}
 		s.read(t.options(s))

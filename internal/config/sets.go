@@ -13,21 +13,21 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// The endings of the files of a set.
+// These are the file name extensions that a configuration set may contain.
 const (
 	ConfEnding     = ".conf"
-	IniEnding      = ".ini" // counts like ConfEnding
+	IniEnding      = ".ini" // These files are treated like .conf files.
 	RulesEnding    = ".xml"
 	TemplateEnding = ".tmpl"
 )
 
-// MaxSetBytes and maxSetFiles bound a set.
+// MaxSetBytes and maxSetFiles limit the total size and the number of files of a configuration set.
 const MaxSetBytes, maxSetFiles = 10 << 20, 5000
 
-// ErrSetTooLarge refuses a set beyond these bounds.
+// ErrSetTooLarge is returned for a configuration set that has too many bytes or files.
 var ErrSetTooLarge = fmt.Errorf("a set has at most %d MB and %d files", MaxSetBytes>>20, maxSetFiles)
 
-// CheckSet returns why files cannot be a set.
+// CheckSet returns an error if the files, keyed by name, do not form a valid configuration set.
 func CheckSet(files map[string][]byte) error {
 	size, configures := 0, false
 	for name, data := range files {
@@ -35,7 +35,8 @@ func CheckSet(files map[string][]byte) error {
 			return fmt.Errorf("%s cannot be in a set, which has files named *.conf, *.ini, *.xml and *.tmpl",
 				ini.Repr(name))
 		}
-		size, configures = size+len(data), configures || filepath.Ext(name) != TemplateEnding
+		size += len(data)
+		configures = configures || filepath.Ext(name) != TemplateEnding
 	}
 	switch {
 	case size > MaxSetBytes || len(files) > maxSetFiles:
@@ -46,7 +47,7 @@ func CheckSet(files map[string][]byte) error {
 	return nil
 }
 
-// CheckName returns why a text cannot be the name of a set or a release. It becomes the name of a folder.
+// CheckName validates the name of a configuration set or a release. The name is used as a directory name.
 func CheckName(name string) error {
 	const allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-"
 	if name == "" || len(name) > 64 || name[0] == '-' || strings.Trim(name, allowed) != "" {
@@ -55,19 +56,17 @@ func CheckName(name string) error {
 	return nil
 }
 
-// IsSetFile reports whether a file of that name belongs to a set.
+// IsSetFile reports whether name is a valid file name in a configuration set.
 func IsSetFile(name string) bool {
+	isForbidden := func(r rune) bool { return r == '/' || unicode.IsControl(r) }
 	return slices.Contains([]string{ConfEnding, IniEnding, RulesEnding, TemplateEnding}, filepath.Ext(name)) &&
-		name[0] != '.' &&
-		utf8.ValidString(name) && !strings.ContainsFunc(name, func(r rune) bool {
-		return r == '/' || unicode.IsControl(r)
-	})
+		name[0] != '.' && utf8.ValidString(name) && !strings.ContainsFunc(name, isForbidden)
 }
 
-// Set is a folder of files that supervisorctl apply has brought.
+// Set is a configuration set: a named directory of configuration files that "supervisorctl apply" installed.
 type Set struct{ Name, Dir string }
 
-// Files returns the paths of the files with an ending, sorted.
+// Files returns the sorted paths of the set's files that have the given suffix.
 func (s Set) Files(ending string) (paths []string, err error) {
 	entries, err := os.ReadDir(s.Dir)
 	for _, e := range entries {
@@ -78,7 +77,7 @@ func (s Set) Files(ending string) (paths []string, err error) {
 	return paths, err
 }
 
-// ConfigFiles returns the paths of the files with sections, sorted.
+// ConfigFiles returns the sorted paths of the set's .conf and .ini files.
 func (s Set) ConfigFiles() ([]string, error) {
 	paths, err := s.Files("")
 	return slices.DeleteFunc(paths, func(path string) bool {
@@ -86,10 +85,10 @@ func (s Set) ConfigFiles() ([]string, error) {
 	}), err
 }
 
-// setKinds are the kinds of sections that a set may have.
+// setKinds lists the kinds of sections that a configuration set may contain.
 var setKinds = []string{"program", "fcgi-program", "eventlistener", "group", ProgramDefault, "template", "notify"}
 
-// addSet adds the sections of a set to the document.
+// addSet adds the sections of a configuration set to the loader's document.
 func (l *loader) addSet(set Set, admits ini.Filter) error {
 	paths, err := set.ConfigFiles()
 	if err != nil {
@@ -105,13 +104,13 @@ func (l *loader) addSet(set Set, admits ini.Filter) error {
 		sections = append(sections, "DEFAULT")
 	}
 	for _, section := range sections {
-		refuse := func(text string) { l.fail(Problem{Pos: doc.Header(section), Section: section, Text: text}) }
+		reject := func(text string) { l.fail(Problem{Pos: doc.Header(section), Section: section, Text: text}) }
 		switch kind := SectionKind(section); {
 		case !slices.Contains(setKinds, kind):
-			refuse("a set cannot have this section: it may have " + strings.Join(setKinds, ", "))
+			reject("a set cannot have this section: it may have " + strings.Join(setKinds, ", "))
 		case section == ProgramDefault:
 		case l.doc.Has(section):
-			refuse(fmt.Sprintf("%s has this section too: remove one of the two", l.doc.Header(section)))
+			reject(fmt.Sprintf("%s has this section too: remove one of the two", l.doc.Header(section)))
 		default:
 			l.doc.Copy(doc, section)
 			l.completeSection(set, doc, section)
@@ -132,7 +131,8 @@ func (l *loader) addSet(set Set, admits ini.Filter) error {
 	return nil
 }
 
-// completeSection gives a section what it takes from the rest of its set: the defaults of a program, and the source of a template.
+// completeSection resolves what a section takes from its configuration set. A program inherits the set's
+// [program-default], and a template's source may name a file in the set.
 func (l *loader) completeSection(set Set, doc *ini.Document, section string) {
 	switch SectionKind(section) {
 	case "template":

@@ -11,7 +11,7 @@ import (
 
 const takesSets = "[supervisord]\nfleet=true\n"
 
-// folderSite is a node whose sets are the folders beside its configuration.
+// folderSite is a Site whose configuration sets are the directories next to the configuration file.
 type folderSite struct{ nick string }
 
 func (s folderSite) Nick(*Config) string { return s.nick }
@@ -94,7 +94,7 @@ func TestSetsNeedFleet(t *testing.T) {
 	}), nil)
 }
 
-// TestDefaultsOfSet: the defaults of a node reach all programs, those of a set only its own.
+// TestDefaultsOfSet checks that a node's defaults apply to all programs, and a set's defaults only to that set.
 func TestDefaultsOfSet(t *testing.T) {
 	c, remarks := loadAt(t, "n1", map[string]string{
 		conf: takesSets +
@@ -193,7 +193,7 @@ command=all
 	}
 }
 
-// TestNodesWithoutCluster: the nick is the identifier, and the main file needs no fleet=true.
+// TestNodesWithoutCluster checks that a standalone node matches "nodes" by its identifier, without fleet=true.
 func TestNodesWithoutCluster(t *testing.T) {
 	c := mustLoad(t, "[supervisord]\nidentifier=n1\n"+program+
 		"nodes=n1,typo*\n[program:other]\nnodes=n2\n[notify:ops]\nnodes=n2\n")

@@ -16,11 +16,12 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// fastCGISocket reads the socket options of a FastCGI group. The result is empty when they are wrong.
-func (s *section) fastCGISocket() *process.Socket {
-	how := newSocketOptions(-1)
-	s.read(append(how.options(s), row("user", "", "", &how.user, ini.UID)))
-	v, ok := s.expanded("socket")
+// readFastCGISocket reads the socket options of a FastCGI group. It returns an empty Socket if they are
+// invalid.
+func (s *section) readFastCGISocket() *process.Socket {
+	settings := newSocketOptions(-1)
+	s.read(append(settings.options(s), newOption("user", "", "", &settings.user, ini.UID)))
+	v, ok := s.lookupExpanded("socket")
 	if _, given := s.lookup("socket"); !given || ok && v.Text == "" {
 		s.fail(fmt.Sprintf(`[%s] section requires a "socket" line`, s.name))
 		return &process.Socket{}
@@ -28,9 +29,9 @@ func (s *section) fastCGISocket() *process.Socket {
 	if !ok {
 		return &process.Socket{}
 	}
-	socket, err := how.parse(v.Text)
-	if how.forFile() && !strings.HasPrefix(v.Text, "unix://") {
-		err = errForFile
+	socket, err := settings.parse(v.Text)
+	if settings.hasUnixOptions() && !strings.HasPrefix(v.Text, "unix://") {
+		err = errUnixOnlyOptions
 	}
 	if err != nil {
 		s.failWith(v.Pos, "socket", fmt.Errorf("%w in [%s] socket", err, s.name))
@@ -39,52 +40,56 @@ func (s *section) fastCGISocket() *process.Socket {
 	return &socket
 }
 
-// sockets reads the sockets that the daemon holds for a process.
-func (s *section) sockets(spec *process.Spec) {
-	if _, given := s.lookup("sockets"); !given { // Supervisor does not read the other options in a [program:x]
+// readSockets reads the sockets option, which lists listening sockets that the daemon keeps open for a process.
+func (s *section) readSockets(spec *process.Spec) {
+	// Without the sockets option, socket_mode and its relatives are ignored in a [program:x], as in Supervisor.
+	if _, given := s.lookup("sockets"); !given {
 		return
 	}
-	how := newSocketOptions(spec.UID)
-	s.read(how.options(s))
-	s.listens[spec] = s
-	s.read([]option{row("sockets", "", "", &spec.Sockets, func(text string) (all []process.Socket, err error) {
+	settings := newSocketOptions(spec.UID)
+	s.read(settings.options(s))
+	s.socketUsers[spec] = s
+	s.read([]option{newOption("sockets", "", "", &spec.Sockets, func(text string) (all []process.Socket, err error) {
 		for _, item := range ini.List(text) {
 			if item == "" {
 				continue
 			}
-			one, err := how.parseNamed(item, spec.Program)
+			one, err := settings.parseNamed(item, spec.Program)
 			if err != nil {
 				return nil, err
 			}
-			if slices.ContainsFunc(all, func(o process.Socket) bool { return sameAddress(o, one) }) {
+			if slices.ContainsFunc(all, func(o process.Socket) bool { return addressesConflict(o, one) }) {
 				return nil, fmt.Errorf("%s is there twice", one.URL)
 			}
 			all = append(all, one)
 		}
-		if how.forFile() && !slices.ContainsFunc(all, func(o process.Socket) bool { return o.Network == "unix" }) {
-			return nil, errForFile
+		if settings.hasUnixOptions() && !slices.ContainsFunc(all,
+			func(o process.Socket) bool { return o.Network == "unix" }) {
+			return nil, errUnixOnlyOptions
 		}
 		return all, nil
 	})})
 }
 
-// checkSockets reports programs that use the same address. Each of them has the mistake, as either can be the wrong one.
-func (l *loader) checkSockets(groups []Group, wrong mistakes) {
-	if len(l.listens) == 0 {
+// checkSockets reports programs whose socket addresses conflict. Both programs get the error, because either
+// may be wrong.
+func (l *loader) checkSockets(groups []Group, invalid groupProblems) {
+	if len(l.socketUsers) == 0 {
 		return
 	}
 	type user struct {
 		socket process.Socket
 		spec   *process.Spec
 	}
-	users := map[string][]user{} // by path or port, of which only few can be the same
+	// Sockets are indexed by path or port, so that each is compared with only a few others.
+	users := map[string][]user{}
 	visit := func(spec *process.Spec, socket process.Socket) {
 		place := socket.Address
 		if socket.Network != "unix" {
 			_, place, _ = net.SplitHostPort(place)
 		}
 		for _, other := range users[place] {
-			if other.spec.Program == spec.Program || !sameAddress(other.socket, socket) {
+			if other.spec.Program == spec.Program || !addressesConflict(other.socket, socket) {
 				continue
 			}
 			for _, pair := range [][2]user{
@@ -92,11 +97,13 @@ func (l *loader) checkSockets(groups []Group, wrong mistakes) {
 				{other, {socket: socket, spec: spec}},
 			} {
 				own, also := pair[0].spec, pair[1]
-				if s := l.listens[own]; s != nil { // else it is a FastCGI program, which Supervisor lets share
+				// FastCGI programs are not in this map. They get no error, because Supervisor lets them share a
+				// socket.
+				if s := l.socketUsers[own]; s != nil {
 					v, _ := s.lookup("sockets")
-					wrong.add(own.Group, Problem{
+					invalid.add(own.Group, Problem{
 						Pos:     v.Pos,
-						Section: s.in("sockets", v.Pos),
+						Section: s.definingSection("sockets", v.Pos),
 						Key:     "sockets",
 						Text:    fmt.Sprintf("%s has the socket %s, too", also.spec.Program, also.socket.URL),
 					})
@@ -117,29 +124,32 @@ func (l *loader) checkSockets(groups []Group, wrong mistakes) {
 	}
 }
 
-// sameAddress reports whether the system refuses to open two sockets at once, such as one for all addresses of the host and one for a single address.
-func sameAddress(a, b process.Socket) bool {
+// addressesConflict reports whether two sockets cannot be bound at the same time, such as a wildcard address
+// and a specific address with the same port.
+func addressesConflict(a, b process.Socket) bool {
 	if a.Network == "unix" || b.Network == "unix" {
 		return a.Network == b.Network && a.Address == b.Address
 	}
 	hostA, portA, _ := net.SplitHostPort(a.Address)
 	hostB, portB, _ := net.SplitHostPort(b.Address)
-	return portA == portB && (hostA == hostB || covers(hostA, hostB) || covers(hostB, hostA) ||
-		loopback(hostA) && loopback(hostB))
+	return portA == portB && (hostA == hostB || wildcardCovers(hostA, hostB) || wildcardCovers(hostB, hostA) ||
+		isLocalhost(hostA) && isLocalhost(hostB))
 }
 
-// covers reports whether a stands for all addresses, among them b.
-func covers(a, b string) bool {
+// wildcardCovers reports whether host a is a wildcard address that includes host b.
+func wildcardCovers(a, b string) bool {
 	return a == "::" || (a == "*" || a == "0.0.0.0") && !strings.Contains(b, ":")
 }
 
-func loopback(host string) bool { return host == "localhost" || host == "127.0.0.1" }
+func isLocalhost(host string) bool { return host == "localhost" || host == "127.0.0.1" }
 
-// socketOptions are what a section says of its sockets beside their addresses.
+// socketOptions holds the settings that apply to all sockets of a section.
 type socketOptions struct {
-	user    int // of the program, -1 when it has none
-	owner   process.Owner
-	mode    int // -1 when it is not given, like the owner
+	// user is the UID of the program, or -1 if the program has no user option.
+	user  int
+	owner process.Owner
+	// mode holds the permission bits, or -1 if socket_mode is not set. An unset owner also has IDs of -1.
+	mode    int
 	backlog int
 }
 
@@ -150,20 +160,20 @@ func newSocketOptions(user int) *socketOptions {
 func (o *socketOptions) options(*section) []option {
 	const needs = "sockets socket"
 	return []option{
-		row("socket_backlog", "128", "e.g. how many connections can wait; without it, what the system allows",
-			&o.backlog, parseBacklog).needing(needs),
-		row("socket_owner", "nobody",
-			"e.g. the owner of Unix sockets, user or user:group; without it, the user of the program", &o.owner,
-			parseOwner("socket_owner")).needing(needs),
-		row("socket_mode", "0700", "e.g. the permissions of Unix sockets; without it, 0700", &o.mode,
-			parseMode("socket_mode")).needing(needs),
+		newOption("socket_backlog", "128", "e.g. how many connections can wait; without it, what the system allows",
+			&o.backlog, parseBacklog).requiring(needs),
+		newOption("socket_owner", "nobody",
+			"e.g. the owner of Unix sockets, user or user:group; without it, the user of the program",
+			&o.owner, ownerParser("socket_owner")).requiring(needs),
+		newOption("socket_mode", "0700", "e.g. the permissions of Unix sockets; without it, 0700",
+			&o.mode, modeParser("socket_mode")).requiring(needs),
 	}
 }
 
-var errForFile = errors.New("socket_owner and socket_mode params should only be used with a Unix domain socket")
+var errUnixOnlyOptions = errors.New("socket_owner and socket_mode params should only be used with a Unix domain socket")
 
-// forFile reports whether there are options that only a Unix socket can have.
-func (o *socketOptions) forFile() bool { return o.owner.UID >= 0 || o.mode >= 0 }
+// hasUnixOptions reports whether socket_owner or socket_mode is set. Both apply only to Unix sockets.
+func (o *socketOptions) hasUnixOptions() bool { return o.owner.UID >= 0 || o.mode >= 0 }
 
 func parseBacklog(s string) (int, error) {
 	n, err := ini.Int(s)
@@ -173,7 +183,7 @@ func parseBacklog(s string) (int, error) {
 	return n, err
 }
 
-// parseNamed reads an address, with the name of the socket and = before it if it has another one than its program.
+// parseNamed parses a socket written as "[name=]address". The name defaults to the program name.
 func (o *socketOptions) parseNamed(text, program string) (process.Socket, error) {
 	name, address, named := strings.Cut(text, "=")
 	name = strings.TrimSpace(name)
@@ -197,17 +207,17 @@ func (o *socketOptions) parseNamed(text, program string) (process.Socket, error)
 	return socket, err
 }
 
-// maxSocketName is the longest name that systemd takes.
+// maxSocketName is the maximum length of a socket name, the same as in systemd.
 const maxSocketName = 255
 
 var tcpSocket = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^tcp://([^\s:]+|\[[^\s\]]+\]):(\d+)$`)
 })
 
-// parse reads unix:///path or tcp://host:port.
+// parse parses a socket address of the form unix:///path or tcp://host:port.
 func (o *socketOptions) parse(text string) (process.Socket, error) {
 	if path, ok := strings.CutPrefix(text, "unix://"); ok {
-		return o.unix(path)
+		return o.newUnixSocket(path)
 	}
 	m := tcpSocket().FindStringSubmatch(text)
 	if m == nil {
@@ -232,8 +242,9 @@ func (o *socketOptions) parse(text string) (process.Socket, error) {
 	}, nil
 }
 
-// unix gives the socket to the user of the program when no owner is named.
-func (o *socketOptions) unix(path string) (process.Socket, error) {
+// newUnixSocket returns the settings of a Unix socket at path. Without socket_owner, the program's user owns
+// the socket.
+func (o *socketOptions) newUnixSocket(path string) (process.Socket, error) {
 	if !strings.HasPrefix(path, "/") {
 		return process.Socket{}, fmt.Errorf("Unix socket path %s is not an absolute path", path)
 	}

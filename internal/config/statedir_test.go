@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestStateDir: a node has one state directory, whichever section names it.
+// TestStateDir checks that a node has one state directory, whichever section sets it.
 func TestStateDir(t *testing.T) {
 	const rest, second = "[rest]\nport=127.0.0.1:5001\n", "[rest:x]\nport=127.0.0.1:5002\n"
 	with := func(dir string) string { return "state_dir=" + dir + "\n" }

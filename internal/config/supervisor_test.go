@@ -85,7 +85,7 @@ func askPeer(t *testing.T, paths []string) []map[string]any {
 	return answers
 }
 
-// shown is a configuration in the form of the peer's answer.
+// shown converts a configuration into the format that the Python script prints.
 func shown(c *Config) map[string]any {
 	groups := []any{}
 	for _, g := range c.Groups {
@@ -221,7 +221,7 @@ func shownEnvironment(vars []process.EnvVar) map[string]string {
 	return shown
 }
 
-// compared are configurations that Supervisor and we must understand alike.
+// compared lists configurations that Supervisor and this package must parse identically.
 var compared = []string{
 	"[supervisord]\n",
 	"[supervisord]\n[program:p]\ncommand=/bin/cat\n",
@@ -258,7 +258,7 @@ var compared = []string{
 	"[group:g]\n", "x\n", "[supervisord]\n[include]\n",
 	"[supervisord]\n[program:p]\ncommand=x\nuser=nobody-here\n", "[supervisord]\n[inet_http_server]\nport=x\n",
 	"[supervisord]\n[unix_http_server]\nfile=/x\nusername=1\n",
-	// numbers, users and directories as people write them
+	// These cases have numbers, users and directories in the spellings that occur in real files.
 	"[supervisord]\numask=0o27\nlogfile_maxbytes=50 MB\nminfds=1_000\ndirectory=~\n[program:p]\ncommand=x\numask=0O22\nstdout_logfile_maxbytes=1gb\nstderr_logfile_maxbytes=10 kb\n" +
 
 		"directory=~/x\nuser=0\npriority=+5\nstartsecs=007\n[program:q]\ncommand=x\ndirectory=/no such/%(program_name)s/\nuser=00\nstopwaitsecs=-1\n",
@@ -288,7 +288,7 @@ func TestConfigIsSupervisors(t *testing.T) {
 		if errors.As(err, &bad) {
 			got["error"] = bad.Problems[0].Text
 		} else {
-			// through JSON, so that both sides have the same types
+			// A JSON round trip gives both sides the same Go types.
 			text, err := json.Marshal(shown(c))
 			if err != nil {
 				t.Fatal(err)

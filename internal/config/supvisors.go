@@ -11,67 +11,102 @@ import (
 // Supvisors is the [rpcinterface:supvisors] section.
 type Supvisors struct {
 	SoftwareName string
-	SoftwareIcon string // absolute path of an existing file; "" without
+	// SoftwareIcon is the absolute path of an existing icon file, or empty.
+	SoftwareIcon string
 
-	Instances          []Instance // supvisors_list, in order; empty for a node alone or with discovery only
-	Join               []string   // further peers, host or host:port
-	MulticastGroup     string     // address:port; "" without discovery
-	MulticastInterface string     // IPv4 address; "" for all
+	// Instances holds the nodes from supvisors_list, in order. It is empty for a single node or with discovery
+	// only.
+	Instances []Instance
+	// Join lists additional peers as host or host:port.
+	Join []string
+	// MulticastGroup is the address:port for node discovery. If it is empty, discovery is off.
+	MulticastGroup string
+	// MulticastInterface is the IPv4 address of the interface for discovery. Empty means all interfaces.
+	MulticastInterface string
 	MulticastTTL       int
 	Stereotypes        []string
 
-	RulesFiles []string // absolute paths of existing files, sorted
-	CSSFiles   []string // absolute paths of existing files, sorted
+	// RulesFiles holds the sorted absolute paths of the existing files that match rules_files.
+	RulesFiles []string
+	// CSSFiles holds the sorted absolute paths of the existing files that match css_files.
+	CSSFiles []string
 
-	AutoFence       bool
-	InactivityTicks int // ticks of 5 s without news before a node is lost, 2 to 720
+	AutoFence bool
+	// InactivityTicks is the number of 5-second ticks, from 2 to 720, after which a silent node is considered
+	// lost.
+	InactivityTicks int
 	// NodeTimeout is how long a node may be silent before it is lost, from 0.5 s to an hour. It is 0 if it is not set.
 	NodeTimeout time.Duration
 
 	EventLink EventLink
-	EventPort int // 0 for the HTTP port + 1
+	// EventPort is the port on which the node publishes events. Zero means the HTTP port plus 1.
+	EventPort int
 
-	SynchroOptions    []rules.SyncOption // at least one
-	SynchroTimeout    time.Duration      // 15 s to 20 min
-	CoreIdentifiers   []string
-	FailureStrategy   rules.FailureStrategy
-	Starting          rules.StartingStrategy
-	Conciliation      rules.ConciliationStrategy
-	StrictRules       bool          // a mistake in any rules file refuses them all
-	StrictConsistency bool          // isolate nodes with other strategy options
-	WaitExitLimit     time.Duration // longest wait for a wait_exit program, 0 without limit
-	OwnershipLease    time.Duration // of a process under QUORUM, 2 to 60 s
+	// SynchroOptions holds at least one condition that ends the cluster's initial synchronization.
+	SynchroOptions []rules.SyncOption
+	// SynchroTimeout is between 15 seconds and 20 minutes.
+	SynchroTimeout  time.Duration
+	CoreIdentifiers []string
+	FailureStrategy rules.FailureStrategy
+	Starting        rules.StartingStrategy
+	Conciliation    rules.ConciliationStrategy
+	// StrictRules rejects all rules files if any of them contains an error.
+	StrictRules bool
+	// StrictConsistency isolates nodes whose strategy options differ from those of this node.
+	StrictConsistency bool
+	// WaitExitLimit is the longest wait for a program with wait_exit to exit. Zero means no limit.
+	WaitExitLimit time.Duration
+	// OwnershipLease is the lease duration, from 2 to 60 seconds, of a process with the QUORUM partition
+	// policy.
+	OwnershipLease time.Duration
 
-	Identity         bool          // the nodes know each other by certificates of the cluster's own, which are with their state
-	ServiceAddress   string        // an IP address; "" for the one of the node
-	ClusterSecret    secret.String // as written or read from ClusterSecretFile; "" derives it from the server's user and password
-	DisabilitiesFile string        // absolute; "" keeps nothing; its directory may be missing
+	// Identity makes nodes authenticate each other with certificates that the cluster issues. Each node stores
+	// them in its state directory.
+	Identity bool
+	// ServiceAddress is the IP address advertised for services. If it is empty, the node's address is used.
+	ServiceAddress string
+	// ClusterSecret comes from cluster_secret or cluster_secret_file. If it is empty, the secret is derived
+	// from the server's user name and password.
+	ClusterSecret secret.String
+	// DisabilitiesFile is the absolute path of the file that records disabled programs. Its directory need not
+	// exist. If it is empty, nothing is saved.
+	DisabilitiesFile string
 
 	HostStats        bool
 	ProcessStats     bool
 	CollectingPeriod time.Duration
-	StatsPeriods     []time.Duration // 1 to 3, sorted
-	StatsHisto       int             // samples kept, 10 to 1500
-	IrixMode         bool            // CPU of a process relative to one core, not to all
-	TailLimit        int64           // bytes of a log page
-	TailfLimit       int64           // bytes a log page that follows begins with
+	// StatsPeriods holds one to three sampling periods, sorted.
+	StatsPeriods []time.Duration
+	// StatsHisto is the number of statistics samples to keep, from 10 to 1500.
+	StatsHisto int
+	// IrixMode reports the CPU load of a process relative to one core instead of all cores.
+	IrixMode bool
+	// TailLimit is the number of bytes of a log that a web page shows.
+	TailLimit int64
+	// TailfLimit is the number of bytes that a web page shows initially when it follows a log.
+	TailfLimit int64
 
 	Log SupvisorsLog
 }
 
-// LeaseStopTime returns the longest stop that fits into a lease: pre_stop, stop_command and stopwaitsecs together.
+// LeaseStopTime returns the longest time that stopping a process may take within an ownership lease. It covers
+// pre_stop, stop_command and stopwaitsecs together.
 func (v *Supvisors) LeaseStopTime() time.Duration { return v.OwnershipLease * 2 / 5 }
 
-// SupvisorsLog is where the cluster's messages go.
+// SupvisorsLog configures the log for cluster messages.
 type SupvisorsLog struct {
-	Own      bool   // a log of its own; false (AUTO) shares the daemon's
-	File     string // absolute, "syslog", or "" for none
+	// Own is true if the cluster has a separate log. With logfile=AUTO it is false, and the daemon's log is
+	// used.
+	Own bool
+	// File is an absolute path, "syslog", or empty for no log file.
+	File     string
 	MaxBytes int64
 	Backups  int
 	Level    slog.Level
 }
 
-// SupvisorsProblem returns a problem with an option of [rpcinterface:supvisors], at the line of the option or of the section.
+// SupvisorsProblem returns a Problem for an option of [rpcinterface:supvisors]. Its position is that of the
+// option, or of the section header if the option is not set.
 func (c *Config) SupvisorsProblem(key, text string) Problem {
 	doc := c.Document()
 	value, ok := doc.Lookup(supvisorsSection, key)
@@ -81,7 +116,8 @@ func (c *Config) SupvisorsProblem(key, text string) Problem {
 	return Problem{Pos: value.Pos, Section: supvisorsSection, Key: key, Text: text}
 }
 
-// UnknownCoreIdentifiers returns a warning for each of core_identifiers that is not known, as a node or a stereotype.
+// UnknownCoreIdentifiers returns a warning for each name in core_identifiers that is neither a known node nor a
+// known stereotype.
 func (c *Config) UnknownCoreIdentifiers(known func(name string) bool) []Problem {
 	var found []Problem
 	for _, name := range c.Supvisors.CoreIdentifiers {
@@ -96,7 +132,7 @@ func (c *Config) UnknownCoreIdentifiers(known func(name string) bool) []Problem 
 // EventLink is the protocol of the event interface for clients.
 type EventLink int
 
-// The event links. The numbers are Supvisors'.
+// These are the values of the event_link option. The numbers match those of Supvisors.
 const (
 	NoEventLink EventLink = iota
 	ZMQ
@@ -105,10 +141,10 @@ const (
 
 var eventLinks = []string{"NONE", "ZMQ", "WS"}
 
-// String returns the name used in files.
+// String returns the protocol name as it is written in the configuration file.
 func (l EventLink) String() string { return nameOf(eventLinks, l) }
 
-// ParseEventLink returns the event link of that name, in any case.
+// ParseEventLink parses the value of the event_link option, ignoring case.
 func ParseEventLink(s string) (EventLink, error) {
 	return parseEnum[EventLink]("event_link", eventLinks, s)
 }

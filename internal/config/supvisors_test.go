@@ -13,7 +13,8 @@ import (
 // node is a configuration with a TCP server; the options of [rpcinterface:supvisors] begin at line 5.
 const node = "[supervisord]\n[inet_http_server]\nport=*:60000\n[rpcinterface:supvisors]\n"
 
-const alone = "synchro_options=TIMEOUT\n" // what a section without nodes needs so that nothing is dropped
+// alone avoids warnings about dropped synchro_options in a section that lists no nodes.
+const alone = "synchro_options=TIMEOUT\n"
 
 func TestSupvisorsDefaults(t *testing.T) {
 	c := mustLoad(t, node)
@@ -137,7 +138,7 @@ wait_exit_limit = 90
 	}
 }
 
-// TestSupvisorsWarnings has the values that Supvisors only logs, after which the default holds.
+// TestSupvisorsWarnings checks invalid values that cause a warning and fall back to the default.
 func TestSupvisorsWarnings(t *testing.T) {
 	defaults := mustLoad(t, node+alone).Supvisors
 	for _, c := range []struct{ option, want string }{
@@ -223,7 +224,7 @@ func TestSynchronizationThatCannotWork(t *testing.T) {
 	}
 }
 
-// TestSupvisorsProblems has what keeps Supvisors, and with it the daemon, from starting.
+// TestSupvisorsProblems checks invalid values that prevent the daemon from starting.
 func TestSupvisorsProblems(t *testing.T) {
 	const begin = "Could not make supvisors rpc interface: "
 	for _, c := range []struct{ text, want string }{
@@ -344,7 +345,8 @@ func TestSupvisorsLogs(t *testing.T) {
 	}
 }
 
-// TestFilesInTheWorkingDirectory is about relative patterns, which Supvisors takes from there.
+// TestFilesInTheWorkingDirectory checks that relative patterns also match in the working directory, as in
+// Supvisors.
 func TestFilesInTheWorkingDirectory(t *testing.T) {
 	cwd := folder(t, map[string]string{"r.xml": "", "both.xml": ""})
 	dir := folder(t, map[string]string{conf: node + alone + "rules_files=r.xml both.xml\n", "both.xml": ""})

@@ -19,15 +19,15 @@ const (
 	supvisorsFailure = "Could not make supvisors rpc interface: "
 )
 
-// supvisors reads [rpcinterface:supvisors].
-func (l *loader) supvisors(inet []InetServer) *Supvisors {
+// readSupvisors reads the [rpcinterface:supvisors] section. It returns nil if the section is missing.
+func (l *loader) readSupvisors(inet []InetServer) *Supvisors {
 	if !l.doc.Has(supvisorsSection) {
 		return nil
 	}
 	s := l.section(supvisorsSection)
 	v := &Supvisors{}
 	s.read(v.Log.options(s))
-	v.Log.settle(s)
+	v.Log.resolveFile(s)
 	s.lenient = true
 	s.read(v.options(s))
 	s.lenient = false
@@ -35,49 +35,51 @@ func (l *loader) supvisors(inet []InetServer) *Supvisors {
 	if file, both := s.lookup("cluster_secret_file"); secret && both {
 		s.failAt(file.Pos, "cluster_secret_file", "cluster_secret is given too, and only one of them can hold")
 	}
-	s.read(v.added(s))
-	s.instances(v, inet)
-	s.identity(v, inet)
-	s.synchronization(v)
+	s.read(v.extensionOptions(s))
+	s.readInstances(v, inet)
+	s.checkIdentityConflicts(v, inet)
+	s.checkSynchroOptions(v)
 	s.preferNodeTimeout(v)
 	return v
 }
 
-// options returns those of Supvisors. As there, a bad value is a warning and the default holds.
+// options returns the options that the original Supvisors has. As in Supvisors, an invalid value causes a
+// warning and the default applies.
 func (v *Supvisors) options(s *section) []option {
 	return []option{
-		{name: factoryKey, apart: true},
-		apart("supvisors_list", "<one>127.0.0.1:9001,<two>127.0.0.1:9002",
+		{name: factoryKey, isReadElsewhere: true},
+		manualOption("supvisors_list", "<one>127.0.0.1:9001,<two>127.0.0.1:9002",
 			"e.g. all nodes; without it, this node alone", &v.Instances),
-		row("software_name", "Plant", "e.g. the title of the web pages", &v.SoftwareName, plain),
-		row("software_icon", "plant.png", "e.g. the icon of the web pages", &v.SoftwareIcon,
-			s.firstFile("software_icon")),
-		row("stereotypes", "edge", "e.g. names that rules can use for this node", &v.Stereotypes, parseNames),
-		row("multicast_group", "239.0.0.1:7777", "e.g. the address at which nodes without a list find each other",
+		newOption("software_name", "Plant", "e.g. the title of the web pages", &v.SoftwareName, parseString),
+		newOption("software_icon", "plant.png", "e.g. the icon of the web pages",
+			&v.SoftwareIcon, s.firstFileParser("software_icon")),
+		newOption("stereotypes", "edge", "e.g. names that rules can use for this node", &v.Stereotypes, parseNames),
+		newOption("multicast_group", "239.0.0.1:7777", "e.g. the address at which nodes without a list find each other",
 			&v.MulticastGroup, parseMulticastGroup),
-		row("multicast_interface", "127.0.0.1",
-			"e.g. the address of the interface for it; without it, the system chooses", &v.MulticastInterface,
-			parseInterface),
-		row("multicast_ttl", "1", "how many routers these messages can pass", &v.MulticastTTL,
-			between("multicast_ttl", 0, 255)),
-		row("rules_files", "rules/*.xml", "e.g. the rules files of the applications", &v.RulesFiles,
-			s.files("rules_files")),
-		row("css_files", "plant.css", "e.g. styles of the pages", &v.CSSFiles, s.files("css_files")),
-		row("event_link", "NONE", "the protocol of the event interface: NONE, ZMQ or WS", &v.EventLink, ParseEventLink),
-		row("event_port", "9003",
-			"e.g. the port of the event interface; without it, the port of [inet_http_server] plus 1", &v.EventPort,
-			between("port", 1, 65535)),
-		row("auto_fence", "false", "isolate a lost node until it is restarted", &v.AutoFence, ini.Bool),
-		row("disabilities_file", "/tmp/disabled.json", "e.g. the file that remembers disabled programs",
+		newOption("multicast_interface", "127.0.0.1",
+			"e.g. the address of the interface for it; without it, the system chooses",
+			&v.MulticastInterface, parseInterface),
+		newOption("multicast_ttl", "1", "how many routers these messages can pass",
+			&v.MulticastTTL, rangeParser("multicast_ttl", 0, 255)),
+		newOption("rules_files", "rules/*.xml", "e.g. the rules files of the applications",
+			&v.RulesFiles, s.filesParser("rules_files")),
+		newOption("css_files", "plant.css", "e.g. styles of the pages", &v.CSSFiles, s.filesParser("css_files")),
+		newOption("event_link", "NONE", "the protocol of the event interface: NONE, ZMQ or WS",
+			&v.EventLink, ParseEventLink),
+		newOption("event_port", "9003",
+			"e.g. the port of the event interface; without it, the port of [inet_http_server] plus 1",
+			&v.EventPort, rangeParser("port", 1, 65535)),
+		newOption("auto_fence", "false", "isolate a lost node until it is restarted", &v.AutoFence, ini.Bool),
+		newOption("disabilities_file", "/tmp/disabled.json", "e.g. the file that remembers disabled programs",
 			&v.DisabilitiesFile, parseOptionalPath),
-		row("tail_limit", "1KB", "how much of a log a web page shows", &v.TailLimit, ini.ByteSize),
-		row("tailf_limit", "1KB", "how much of a log a web page shows at first if it follows the log", &v.TailfLimit,
-			ini.ByteSize),
+		newOption("tail_limit", "1KB", "how much of a log a web page shows", &v.TailLimit, ini.ByteSize),
+		newOption("tailf_limit", "1KB", "how much of a log a web page shows at first if it follows the log",
+			&v.TailfLimit, ini.ByteSize),
 		{
 			name:  "stats_enabled",
 			value: "ALL",
 			text:  "which statistics are collected: ALL, HOST, PROCESS or OFF",
-			field: part{
+			field: funcField{
 				write: func(text string) error {
 					kinds, err := parseStatistics(text)
 					if err == nil {
@@ -89,87 +91,92 @@ func (v *Supvisors) options(s *section) []option {
 				read: func() any { return [...]bool{v.HostStats, v.ProcessStats} },
 			},
 		},
-		row("stats_collecting_period", "5", "seconds between two samples", &v.CollectingPeriod,
-			parsePeriod("stats_collecting_period")),
-		row("stats_periods", "10", "up to three periods in seconds, separated by commas", &v.StatsPeriods,
-			parsePeriods),
-		row("stats_histo", "200", "how many samples are kept", &v.StatsHisto,
-			limited("stats_histo", 10, 1500, " (seconds)")),
-		row("stats_irix_mode", "false", "show the CPU load of a process relative to one core instead of all",
+		newOption("stats_collecting_period", "5", "seconds between two samples",
+			&v.CollectingPeriod, periodParser("stats_collecting_period")),
+		newOption("stats_periods", "10", "up to three periods in seconds, separated by commas",
+			&v.StatsPeriods, parsePeriods),
+		newOption("stats_histo", "200", "how many samples are kept",
+			&v.StatsHisto, rangeParserWithUnit("stats_histo", 10, 1500, " (seconds)")),
+		newOption("stats_irix_mode", "false", "show the CPU load of a process relative to one core instead of all",
 			&v.IrixMode, ini.Bool),
-		row("supvisors_failure_strategy", "CONTINUE",
+		newOption("supvisors_failure_strategy", "CONTINUE",
 			"what to do when a required node is lost: CONTINUE, RESYNC or SHUTDOWN",
-			&v.FailureStrategy, enum("supvisors_failure_strategy", rules.FailureShutdown)),
-		row("starting_strategy", "CONFIG",
+			&v.FailureStrategy, enumParser("supvisors_failure_strategy", rules.FailureShutdown)),
+		newOption("starting_strategy", "CONFIG",
 			"where processes start: CONFIG, LESS_LOADED, MOST_LOADED, LOCAL, LESS_LOADED_NODE or MOST_LOADED_NODE",
-			&v.Starting, enum("starting_strategy", rules.MostLoadedNode)),
-		row("conciliation_strategy", "USER",
+			&v.Starting, enumParser("starting_strategy", rules.MostLoadedNode)),
+		newOption("conciliation_strategy", "USER",
 			"what to do if a process runs twice: SENICIDE, INFANTICIDE, USER, STOP, RESTART or RUNNING_FAILURE",
-			&v.Conciliation, enum("conciliation_strategy", rules.ConciliationRunningFailure)),
-		row("synchro_options", "STRICT,TIMEOUT,CORE",
-			"what ends the synchronization of a new cluster: STRICT, LIST, TIMEOUT, CORE or USER", &v.SynchroOptions,
-			parseSynchroOptions),
-		row("synchro_timeout", "15", "seconds for TIMEOUT", &v.SynchroTimeout,
-			seconds(limited("synchro_timeout", 15, 1200, " (seconds)"))),
-		row("inactivity_ticks", strconv.Itoa(defaultInactivityTicks),
-			"ticks of 5 seconds without news after which a node counts as lost", &v.InactivityTicks,
-			limited("inactivity_ticks", 2, 720, "")),
-		row("core_identifiers", "one", "e.g. the nodes that the cluster needs to begin", &v.CoreIdentifiers,
-			parseNames),
+			&v.Conciliation, enumParser("conciliation_strategy", rules.ConciliationRunningFailure)),
+		newOption("synchro_options", "STRICT,TIMEOUT,CORE",
+			"what ends the synchronization of a new cluster: STRICT, LIST, TIMEOUT, CORE or USER",
+			&v.SynchroOptions, parseSynchroOptions),
+		newOption("synchro_timeout", "15", "seconds for TIMEOUT",
+			&v.SynchroTimeout, secondsParser(rangeParserWithUnit("synchro_timeout", 15, 1200, " (seconds)"))),
+		newOption("inactivity_ticks", strconv.Itoa(defaultInactivityTicks),
+			"ticks of 5 seconds without news after which a node counts as lost",
+			&v.InactivityTicks, rangeParserWithUnit("inactivity_ticks", 2, 720, "")),
+		newOption("core_identifiers", "one", "e.g. the nodes that the cluster needs to begin",
+			&v.CoreIdentifiers, parseNames),
 	}
 }
 
-// added returns the options that Supvisors does not have. A bad one is an error.
-func (v *Supvisors) added(s *section) []option {
+// extensionOptions returns the cluster options that the original Supvisors does not have. An invalid value is
+// an error.
+func (v *Supvisors) extensionOptions(s *section) []option {
 	return []option{
-		row("join", "127.0.0.1:9002", "e.g. nodes of the cluster that this node joins", &v.Join, parseJoin),
-		row("strict_consistency", "true", "isolate a node with other strategies", &v.StrictConsistency, ini.Bool),
-		row("strict_rules", "true", "refuse all rules files if one has a mistake", &v.StrictRules, ini.Bool),
-		row("wait_exit_limit", "0", "seconds that a start sequence waits for a program with wait_exit; 0 for no limit",
+		newOption("join", "127.0.0.1:9002", "e.g. nodes of the cluster that this node joins", &v.Join, parseJoin),
+		newOption("strict_consistency", "true", "isolate a node with other strategies", &v.StrictConsistency, ini.Bool),
+		newOption("strict_rules", "true", "refuse all rules files if one has a mistake", &v.StrictRules, ini.Bool),
+		newOption("wait_exit_limit", "0",
+			"seconds that a start sequence waits for a program with wait_exit; 0 for no limit",
 			&v.WaitExitLimit, parseSeconds),
-		row("ownership_lease", "5", "seconds that the lease of a process with the partition_policy QUORUM lasts",
-			&v.OwnershipLease,
-			seconds(limited("ownership_lease", 2, 60, " (seconds)"))),
-		row("node_timeout", "1", "e.g. seconds of silence after which a node counts as lost; replaces inactivity_ticks",
+		newOption("ownership_lease", "5", "seconds that the lease of a process with the partition_policy QUORUM lasts",
+			&v.OwnershipLease, secondsParser(rangeParserWithUnit("ownership_lease", 2, 60, " (seconds)"))),
+		newOption("node_timeout", "1",
+			"e.g. seconds of silence after which a node counts as lost; replaces inactivity_ticks",
 			&v.NodeTimeout, parseNodeTimeout),
-		row("service_address", "192.0.2.7",
+		newOption("service_address", "192.0.2.7",
 			"e.g. the IP address of the services of this node; without it, the one by which other nodes reach it",
 			&v.ServiceAddress, parseServiceAddress),
-		row("cluster_identity", "false",
+		newOption("cluster_identity", "false",
 			"nodes identify each other by certificates; supvisors cluster init and supvisors join set this up",
 			&v.Identity, ini.Bool),
-		row("cluster_secret", "secret",
+		newOption("cluster_secret", "secret",
 			"e.g. encrypts the messages between nodes; without it, the login of [inet_http_server] does",
 			&v.ClusterSecret, parseSecret),
-		row("cluster_secret_file", "cluster.secret", "e.g. a file with the cluster_secret", &v.ClusterSecret,
-			s.readSecret),
+		newOption("cluster_secret_file", "cluster.secret", "e.g. a file with the cluster_secret",
+			&v.ClusterSecret, s.readSecret),
 	}
 }
 
-// options returns those of the log. Supvisors does not start with bad ones.
+// options returns the options of the cluster log. As in Supvisors, an invalid value prevents the start.
 func (log *SupvisorsLog) options(*section) []option {
 	return []option{
-		row("logfile", autoLog, "the log of the cluster; AUTO is the log of the daemon", &log.File,
-			fatal(parseLogFile)),
-		row("logfile_maxbytes", "50MB", "the size at which this log is rotated", &log.MaxBytes, fatal(ini.ByteSize)),
-		row("logfile_backups", "10", "how many rotated logs are kept", &log.Backups, fatal(ini.Int)),
-		row("loglevel", "info", "critical, error, warn, info, debug, trace or blather", &log.Level, fatal(ini.Level)),
+		newOption("logfile", autoLog, "the log of the cluster; AUTO is the log of the daemon",
+			&log.File, withStartupError(parseLogFile)),
+		newOption("logfile_maxbytes", "50MB", "the size at which this log is rotated",
+			&log.MaxBytes, withStartupError(ini.ByteSize)),
+		newOption("logfile_backups", "10", "how many rotated logs are kept", &log.Backups, withStartupError(ini.Int)),
+		newOption("loglevel", "info", "critical, error, warn, info, debug, trace or blather",
+			&log.Level, withStartupError(ini.Level)),
 	}
 }
 
-func (log *SupvisorsLog) settle(s *section) {
+func (log *SupvisorsLog) resolveFile(s *section) {
 	log.Own = log.File != autoLog
 	switch log.File {
 	case autoLog:
 		log.File = ""
 	case "", syslogFile:
 	default:
-		s.normalize("logfile", &log.File)
+		s.normalizePath("logfile", &log.File)
 	}
 }
 
-// fatal gives the errors of a value that stops Supvisors the text that Supervisor then ends with.
-func fatal[T any](parse func(string) (T, error)) func(string) (T, error) {
+// withStartupError wraps a parser so that its errors have the prefix that Supervisor prints when Supvisors
+// fails to start.
+func withStartupError[T any](parse func(string) (T, error)) func(string) (T, error) {
 	return func(text string) (T, error) {
 		value, err := parse(text)
 		if err != nil {
@@ -179,12 +186,15 @@ func fatal[T any](parse func(string) (T, error)) func(string) (T, error) {
 	}
 }
 
-// byHand are the options by which users make a cluster whose nodes do not find and know each other by certificates.
-var byHand = []string{"supvisors_list", "join", "multicast_group", "cluster_secret", "cluster_secret_file"}
+// manualClusterOptions lists the options that configure a cluster manually. They conflict with
+// cluster_identity.
+var manualClusterOptions = []string{"supvisors_list", "join", "multicast_group", "cluster_secret",
+	"cluster_secret_file"}
 
-// ByHand returns the first option by which the cluster is configured by hand, and its section; "" for none.
+// ManualClusterOption returns the section and name of the first option that conflicts with cluster_identity, or
+// empty strings if there is none.
 func (c *Config) ByHand() (section, key string) {
-	for _, key := range byHand {
+	for _, key := range manualClusterOptions {
 		if _, given := c.Document().Lookup(supvisorsSection, key); given {
 			return supvisorsSection, key
 		}
@@ -197,12 +207,12 @@ func (c *Config) ByHand() (section, key string) {
 	return "", ""
 }
 
-// identity refuses what cannot be together with an identity of the cluster's own.
-func (s *section) identity(v *Supvisors, inet []InetServer) {
+// checkIdentityConflicts reports the options that cannot be combined with cluster_identity.
+func (s *section) checkIdentityConflicts(v *Supvisors, inet []InetServer) {
 	if !v.Identity {
 		return
 	}
-	for _, key := range byHand {
+	for _, key := range manualClusterOptions {
 		if value, given := s.lookup(key); given {
 			s.failAt(value.Pos, key,
 				"with cluster_identity the nodes know each other by their certificates: leave one of both out")
@@ -223,12 +233,12 @@ func parseSecret(s string) (secret.String, error) {
 	return secret.String(s), nil
 }
 
-// maxSecret bounds the file of a secret, in bytes.
+// maxSecret is the maximum size of cluster_secret_file, in bytes.
 const maxSecret = 64 << 10
 
-// readSecret returns the content of the file without the blanks around it.
+// readSecret returns the content of a secret file, without leading and trailing white space.
 func (l *loader) readSecret(path string) (secret.String, error) {
-	path, err := l.ownFile(path)
+	path, err := l.resolvePath(path)
 	if err != nil {
 		return "", err
 	}
@@ -246,13 +256,14 @@ func (l *loader) readSecret(path string) (secret.String, error) {
 	return parseSecret(strings.TrimSpace(string(text)))
 }
 
-// instances reads supvisors_list. Supvisors needs a TCP server, and takes each node for one identifier.
-func (s *section) instances(v *Supvisors, inet []InetServer) {
+// readInstances reads supvisors_list and drops duplicate nodes with a warning. It also checks that a TCP server
+// is configured.
+func (s *section) readInstances(v *Supvisors, inet []InetServer) {
 	if len(inet) == 0 {
 		s.fail(supvisorsFailure + "Supervisor MUST be configured using inet_http_server: " + s.path)
 		return
 	}
-	list, ok := s.expanded("supvisors_list")
+	list, ok := s.lookupExpanded("supvisors_list")
 	if !ok {
 		return
 	}
@@ -279,9 +290,10 @@ func (s *section) instances(v *Supvisors, inet []InetServer) {
 	}
 }
 
-// synchronization drops the options of the synchronization phase that cannot work, with Supvisors' words.
-func (s *section) synchronization(v *Supvisors) {
-	at := s.place("synchro_options")
+// checkSynchroOptions removes the synchro_options that cannot work with the other settings. The warnings match
+// those of Supvisors.
+func (s *section) checkSynchroOptions(v *Supvisors) {
+	at := s.optionPos("synchro_options")
 	drop := func(option rules.SyncOption, empty bool, needs string) {
 		if i := slices.Index(v.SynchroOptions, option); i >= 0 && empty {
 			s.warn(Problem{
@@ -301,7 +313,7 @@ func (s *section) synchronization(v *Supvisors) {
 	}
 	if slices.Contains(v.SynchroOptions, rules.SyncTimeout) && v.FailureStrategy != rules.FailureContinue {
 		s.warn(Problem{
-			Pos:     s.place("supvisors_failure_strategy"),
+			Pos:     s.optionPos("supvisors_failure_strategy"),
 			Section: s.name,
 			Key:     "supvisors_failure_strategy",
 			Text:    "force supvisors_failure_strategy=CONTINUE because it is incompatible with synchro_options=TIMEOUT",
@@ -310,9 +322,10 @@ func (s *section) synchronization(v *Supvisors) {
 	}
 }
 
-// files reads blank-separated patterns, expanded once more as Supvisors does. A relative one is looked for beside the
-// configuration file, then in the working directory, where Supvisors looks.
-func (s *section) files(key string) func(string) ([]string, error) {
+// filesParser returns a parser for space-separated glob patterns, whose placeholders are expanded a second time
+// as in Supvisors. A relative pattern is tried in the directory of the configuration file first, and then in
+// the working directory, where Supvisors looks.
+func (s *section) filesParser(key string) func(string) ([]string, error) {
 	return func(text string) ([]string, error) {
 		patterns, err := s.expand(text, "rpcinterface.supvisors")
 		if err != nil {
@@ -343,10 +356,10 @@ func (s *section) files(key string) func(string) ([]string, error) {
 	}
 }
 
-// firstFile reads patterns of which one file is wanted.
-func (s *section) firstFile(key string) func(string) (string, error) {
+// firstFileParser is like filesParser, but yields only the first regular file. It warns if several files match.
+func (s *section) firstFileParser(key string) func(string) (string, error) {
 	return func(text string) (string, error) {
-		files, err := s.files(key)(text)
+		files, err := s.filesParser(key)(text)
 		if err != nil {
 			return "", err
 		}
@@ -370,10 +383,10 @@ func (s *section) firstFile(key string) func(string) (string, error) {
 	}
 }
 
-// FindRulesFiles returns the files that rules_files matches now.
+// FindRulesFiles evaluates the patterns of rules_files again and returns the files that currently match.
 func (c *Config) FindRulesFiles() []string {
-	l := c.source.again()
-	l.supervisord() // for its variables
+	l := c.source.newLoader()
+	l.readSupervisord() // The patterns may use variables from [supervisord] environment.
 	s, v := l.section(supvisorsSection), &Supvisors{}
 	s.read(slices.DeleteFunc(v.options(s), func(o option) bool { return o.name != "rules_files" }))
 	return v.RulesFiles

@@ -11,9 +11,10 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// The values of [rpcinterface:supvisors]. The error texts are Supvisors'.
+// This file holds the parsers for values in [rpcinterface:supvisors]. Their error messages match those of
+// Supvisors.
 
-// parseNames reads a list of names, each kept once.
+// parseNames parses a comma-separated list of names and removes duplicates.
 func parseNames(s string) ([]string, error) {
 	var names []string
 	for _, name := range ini.List(s) {
@@ -34,8 +35,8 @@ func parseJoin(s string) ([]string, error) {
 	return peers, nil
 }
 
-// between reads a number with both bounds allowed.
-func between(what string, low, high int) func(string) (int, error) {
+// rangeParser returns a parser for integers from low to high, inclusive.
+func rangeParser(what string, low, high int) func(string) (int, error) {
 	return func(s string) (int, error) {
 		n, err := ini.Int(s)
 		if err != nil || n < low || n > high {
@@ -45,8 +46,9 @@ func between(what string, low, high int) func(string) (int, error) {
 	}
 }
 
-// limited is between with the other error text that Supvisors has.
-func limited(what string, low, high int, unit string) func(string) (int, error) {
+// rangeParserWithUnit is like rangeParser, but uses the second error format of Supvisors, which ends with a
+// unit.
+func rangeParserWithUnit(what string, low, high int, unit string) func(string) (int, error) {
 	return func(s string) (int, error) {
 		n, err := ini.Int(s)
 		if err != nil || n < low || n > high {
@@ -56,7 +58,7 @@ func limited(what string, low, high int, unit string) func(string) (int, error) 
 	}
 }
 
-// reservedGroups are addresses that no application may use.
+// reservedGroups lists the multicast addresses that applications must not use.
 var reservedGroups = []string{"224.0.0.0", "232.0.0.0", "233.0.0.0", "239.0.0.0"}
 
 func parseMulticastGroup(s string) (string, error) {
@@ -68,31 +70,32 @@ func parseMulticastGroup(s string) (string, error) {
 		return "", fmt.Errorf(`reserved multicast address: "%s". reserved addresses are %s`, address,
 			ini.ReprList(reservedGroups))
 	}
-	first, ok := ipv4(address)
+	first, ok := parseIPv4FirstByte(address)
 	if !ok || first < 224 || first > 239 {
 		return "",
 			fmt.Errorf(`invalid value for multicast address: "%s". IP address expected from 224.0.0.0 to 239.255.255.255`, address)
 	}
-	number, err := between("port", 1, 65535)(port)
+	number, err := rangeParser("port", 1, 65535)(port)
 	if err != nil {
 		return "", err
 	}
 	return address + ":" + strconv.Itoa(number), nil
 }
 
-// parseInterface reads the address of an interface; "" stands for all of them.
+// parseInterface parses the IPv4 address of a network interface. For ANY it returns "", which means all
+// interfaces.
 func parseInterface(s string) (string, error) {
 	if s == "ANY" || s == "INADDR_ANY" {
 		return "", nil
 	}
-	if _, ok := ipv4(s); !ok {
+	if _, ok := parseIPv4FirstByte(s); !ok {
 		return "", fmt.Errorf(`invalid value for IP address: "%s"`, s)
 	}
 	return s, nil
 }
 
-// ipv4 reports whether the text is an IPv4 address, and returns its first byte.
-func ipv4(s string) (first int, ok bool) {
+// parseIPv4FirstByte returns the first byte of an IPv4 address, and whether s is such an address.
+func parseIPv4FirstByte(s string) (first int, ok bool) {
 	parts := strings.Split(s, ".")
 	if len(parts) != 4 {
 		return 0, false
@@ -111,7 +114,7 @@ func ipv4(s string) (first int, ok bool) {
 
 func parseSynchroOptions(s string) ([]rules.SyncOption, error) {
 	names, _ := parseNames(s)
-	parse := enum("synchro_options", rules.SyncUser)
+	parse := enumParser("synchro_options", rules.SyncUser)
 	var options []rules.SyncOption
 	for _, name := range names {
 		option, err := parse(name)
@@ -125,12 +128,12 @@ func parseSynchroOptions(s string) ([]rules.SyncOption, error) {
 	return options, nil
 }
 
-// statistics says which samples are taken.
+// statistics selects which kinds of statistics are collected.
 type statistics struct{ host, process bool }
 
 var statisticsNames = []string{"OFF", "HOST", "PROCESS", "ALL"}
 
-// parseStatistics reads a list of OFF, HOST, PROCESS and ALL; a boolean stands for ALL or OFF.
+// parseStatistics parses a list of OFF, HOST, PROCESS and ALL. The booleans true and false mean ALL and OFF.
 func parseStatistics(s string) (statistics, error) {
 	items := ini.List(s)
 	if len(items) == 0 {
@@ -159,8 +162,8 @@ func parseStatistics(s string) (statistics, error) {
 	return kinds, nil
 }
 
-// parsePeriod reads seconds from 1 to 3600, also with a fraction.
-func parsePeriod(option string) func(string) (time.Duration, error) {
+// periodParser returns a parser for a number of seconds from 1 to 3600. Fractions are allowed.
+func periodParser(option string) func(string) (time.Duration, error) {
 	return func(s string) (time.Duration, error) {
 		seconds, err := strconv.ParseFloat(strings.TrimSpace(s), 64)
 		if err != nil || !(seconds >= 1 && seconds <= 3600) {
@@ -180,7 +183,7 @@ func parsePeriods(s string) ([]time.Duration, error) {
 	}
 	var periods []time.Duration
 	for _, item := range items {
-		period, err := parsePeriod("stats_periods")(item)
+		period, err := periodParser("stats_periods")(item)
 		if err != nil {
 			return nil, err
 		}
@@ -190,7 +193,7 @@ func parsePeriods(s string) ([]time.Duration, error) {
 	return periods, nil
 }
 
-// parseOptionalPath makes a path absolute; an empty one stands for none.
+// parseOptionalPath makes a path absolute. An empty path stays empty.
 func parseOptionalPath(s string) (string, error) {
 	if s == "" {
 		return "", nil
@@ -200,10 +203,10 @@ func parseOptionalPath(s string) (string, error) {
 
 // parseSeconds reads a whole number of seconds, 0 or more.
 func parseSeconds(s string) (time.Duration, error) {
-	return seconds(between("seconds", 0, 365*24*3600))(s)
+	return secondsParser(rangeParser("seconds", 0, 365*24*3600))(s)
 }
 
-func seconds(parse func(string) (int, error)) func(string) (time.Duration, error) {
+func secondsParser(parse func(string) (int, error)) func(string) (time.Duration, error) {
 	return func(s string) (time.Duration, error) {
 		n, err := parse(s)
 		return time.Duration(n) * time.Second, err

@@ -15,10 +15,10 @@ Options:
 Commands (%[1]s COMMAND --help explains some of them):
 %[3]s`
 
-// Command is a command of supvisors that is not the daemon.
+// Command describes a subcommand of the supvisors binary for the help text.
 type Command struct{ Name, Arguments, Does string }
 
-// Commands has all of them, in the order of the help text.
+// Commands lists all subcommands, in the order of the help text.
 var Commands = []Command{
 	{Name: "check", Arguments: "", Does: "find mistakes in a configuration and its rules files"},
 	{
@@ -40,7 +40,7 @@ var Commands = []Command{
 	{Name: "help", Arguments: "", Does: "print this text"},
 }
 
-// flagTexts explain the flags that are no options of [supervisord].
+// flagTexts holds the help texts of the flags that do not correspond to an option of [supervisord].
 var flagTexts = map[string]string{
 	"configuration":   "the configuration file (looked for in well-known places if not given)",
 	"help":            "print this text and exit",
@@ -48,7 +48,7 @@ var flagTexts = map[string]string{
 	"profile_options": "accepted for compatibility, without effect",
 }
 
-// Usage returns the help text of the daemon under the name it was called by.
+// Usage returns the daemon's help text. program is the name under which the binary was invoked.
 func Usage(program string) string {
 	var flags strings.Builder
 	for _, f := range daemonFlags {

@@ -12,13 +12,17 @@ import (
 	"github.com/supvisors/supvisors/internal/secret"
 )
 
-// User can log in at every listener: a section [user:name].
+// User is a [user:name] section, which defines an account that can log in at every listener.
 type User struct {
-	Name     string
-	Password secret.String // as it is, {SHA} and hexadecimal digits, or a hash of bcrypt
-	Role     string        // one of Roles
-	Programs []string      // patterns of the processes that the user can see; nil for all
-	Nodes    []string      // nicks of the nodes that accept the login; nil for all
+	Name string
+	// Password is clear text, "{SHA}" followed by hexadecimal digits, or a bcrypt hash.
+	Password secret.String
+	// Role is one of the values in Roles.
+	Role string
+	// Programs holds patterns of the processes that the user can see. Nil means all processes.
+	Programs []string
+	// Nodes lists the nicknames of the nodes that accept the login. Nil means all nodes.
+	Nodes []string
 }
 
 // AppliesTo reports whether the user can log in at the node with this nick.
@@ -35,7 +39,7 @@ func (c *Config) PortsWithoutLogin() []InetServer {
 	return slices.DeleteFunc(ports, func(port InetServer) bool { return port.Username != "" })
 }
 
-// Roles are those of users and tokens, the smallest first.
+// Roles lists the roles of users and tokens, from least to most privileged.
 var Roles = []string{"read", "operate", "admin"}
 
 // TokenUser is the user name for logins with a token. No user can have this name.
@@ -43,7 +47,7 @@ const TokenUser = "token"
 
 var accountName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9._@-]{1,64}$`) })
 
-// CheckAccount refuses a name that neither a user nor a token can have.
+// CheckAccount returns an error if name is not a valid name for a user or a token.
 func CheckAccount(name string) error {
 	if !accountName().MatchString(name) {
 		return fmt.Errorf("%q is no name: 1 to 64 letters, digits and . _ - @ make one", name)
@@ -52,13 +56,13 @@ func CheckAccount(name string) error {
 }
 
 var (
-	bcryptHash = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\$2[abxy]?\$`) })
-	wholeHash  = sync.OnceValue(func() *regexp.Regexp {
+	bcryptHash   = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\$2[abxy]?\$`) })
+	completeHash = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`^(\$2[abxy]?\$\d\d\$[./A-Za-z0-9]{53}|\{SHA\}[0-9A-Fa-f]{40})$`)
 	})
 )
 
-// IsBcrypt reports whether a password is written as a hash of bcrypt.
+// IsBcrypt reports whether a password has the prefix of a bcrypt hash.
 func IsBcrypt(password string) bool { return bcryptHash().MatchString(password) }
 
 const noPassword = "there is no password: supervisorctl passwd makes the line"
@@ -68,14 +72,14 @@ func parsePassword(s string) (secret.String, error) {
 	switch {
 	case s == "":
 		return "", errors.New(noPassword)
-	case (IsBcrypt(s) || strings.HasPrefix(s, "{SHA}")) && !wholeHash().MatchString(s):
+	case (IsBcrypt(s) || strings.HasPrefix(s, "{SHA}")) && !completeHash().MatchString(s):
 		return "", errors.New("no password fits this hash, which is not whole: supervisorctl passwd makes the line")
 	}
 	return secret.String(s), nil
 }
 
-// someNames reads a list of names that must not be empty, because an empty one would mean all.
-func someNames(s string) ([]string, error) {
+// parseNonEmptyNames parses a list of names and rejects an empty list, which would otherwise mean "all".
+func parseNonEmptyNames(s string) ([]string, error) {
 	names, err := parseNames(s)
 	if err == nil && names == nil {
 		err = errors.New("it names nothing: without the option, all are meant")
@@ -85,16 +89,17 @@ func someNames(s string) ([]string, error) {
 
 func (u *User) options(*section) []option {
 	return []option{
-		row("password", "secret", "e.g. needed; supervisorctl passwd makes the line", &u.Password, parsePassword),
-		row("role", Roles[0], "read can only read, operate can start and stop programs, admin can do everything",
-			&u.Role, oneOf(Roles...)),
-		row("programs", "web,site:*", "e.g. patterns of the processes that the user can see; without it, all",
-			&u.Programs, someNames),
-		row("nodes", "one", "e.g. the nodes where the user can log in and act; without it, all", &u.Nodes, someNames),
+		newOption("password", "secret", "e.g. needed; supervisorctl passwd makes the line", &u.Password, parsePassword),
+		newOption("role", Roles[0], "read can only read, operate can start and stop programs, admin can do everything",
+			&u.Role, wordParser(Roles...)),
+		newOption("programs", "web,site:*", "e.g. patterns of the processes that the user can see; without it, all",
+			&u.Programs, parseNonEmptyNames),
+		newOption("nodes", "one", "e.g. the nodes where the user can log in and act; without it, all",
+			&u.Nodes, parseNonEmptyNames),
 	}
 }
 
-func (l *loader) users(c *Config) (all []User) {
+func (l *loader) readUsers(c *Config) (all []User) {
 	taken := map[string]bool{TokenUser: true}
 	take := func(login Login) { taken[login.Username], taken[login.ReadOnlyUsername] = true, true }
 	for _, s := range c.Inet {
@@ -106,7 +111,7 @@ func (l *loader) users(c *Config) (all []User) {
 	for _, r := range c.Rest {
 		take(r.Server.Login)
 	}
-	for _, section := range l.named("user:") {
+	for _, section := range l.sectionsWithPrefix("user:") {
 		s := l.section(section)
 		u := User{Name: sectionName(section)}
 		s.read(u.options(s))
@@ -119,11 +124,12 @@ func (l *loader) users(c *Config) (all []User) {
 			s.fail(noPassword)
 		}
 		if u.Role == "admin" && u.Programs != nil {
-			s.failAt(s.place("programs"), "programs", "an admin has all of them")
+			s.failAt(s.optionPos("programs"), "programs", "an admin has all of them")
 		}
-		for _, key := range l.doc.Keys(section) { // a slip of the keyboard must not give more than was meant
+		// An unknown option is an error here, because a typo must not grant more access than intended.
+		for _, key := range l.doc.Keys(section) {
 			if !IsOption(section, key) {
-				s.failWith(s.place(key), key, ini.Errorf(ini.KindUnknownOption, "unknown option"))
+				s.failWith(s.optionPos(key), key, ini.Errorf(ini.KindUnknownOption, "unknown option"))
 			}
 		}
 		taken[u.Name] = true

@@ -9,8 +9,10 @@ import (
 var parseTests = []struct {
 	name, text string
 	want       []string
-	warned     []int // lines with a warning of Parse
-	changed    []int // lines with a warning of Changes
+	// warned lists the line numbers for which Parse warns.
+	warned []int
+	// changed lists the line numbers for which Changes warns.
+	changed []int
 }{
 	{name: "empty"},
 	{name: "plain", text: "A=1\n\n # B=2\n C = two words \nD=\nE=e=e\nf.g-h=1",

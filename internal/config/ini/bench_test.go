@@ -37,7 +37,7 @@ func BenchmarkParse(b *testing.B) {
 	}
 }
 
-// BenchmarkPack makes the small form of a configuration of 1,000 programs, and the Document of it again.
+// BenchmarkPack packs and unpacks a configuration of 1,000 programs.
 func BenchmarkPack(b *testing.B) {
 	d, err := Parse("supervisord.conf", benchText())
 	if err != nil {

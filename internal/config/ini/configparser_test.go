@@ -6,10 +6,10 @@ import (
 	"testing"
 )
 
-// reading is a text and what a parser makes of it.
+// reading is an input text together with the result of parsing it.
 type reading struct {
 	Text     string     `json:"text"`
-	Sections [][]string `json:"sections,omitzero"` // as contents lists them
+	Sections [][]string `json:"sections,omitzero"` // The format is that of the contents function.
 	Error    string     `json:"error,omitzero"`
 }
 
@@ -27,7 +27,7 @@ def read(text):
 json.dump([read(t) for t in json.load(sys.stdin)], sys.stdout)
 `
 
-// askConfigparser returns what Python makes of the texts with the settings of Supervisor.
+// askConfigparser parses the texts with Python's configparser, configured as in Supervisor.
 func askConfigparser(t *testing.T, texts []string) []reading {
 	t.Helper()
 	var readings []reading
@@ -35,7 +35,7 @@ func askConfigparser(t *testing.T, texts []string) []reading {
 	return readings
 }
 
-// readingOf is what this package makes of a text.
+// readingOf parses a text with this package.
 func readingOf(text string) reading {
 	d, err := Parse("f", text)
 	if err != nil {
@@ -54,7 +54,7 @@ func checkReadings(t *testing.T, wanted []reading) {
 	}
 }
 
-// edges are texts near the borders of the dialect's rules; Python alone says what they mean.
+// edges lists edge cases of the INI syntax. The expected results come from Python.
 var edges = []string{
 	// comments
 	"[a]\nx=1;c\n", "[a]\nx=1#c\n", "[a]\nx=;c\n", "[a]\nx=#c\n", "[a]\nx;=1\n", "[a]\nx ;=1\n",

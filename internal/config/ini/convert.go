@@ -11,10 +11,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// intText is what Python's int takes, without the digits of other scripts.
+// intText matches the syntax that Python's int function accepts, except for non-ASCII digits.
 var intText = regexp.MustCompile(`^[+-]?[0-9]+(_[0-9]+)*$`)
 
-// Int reads a whole number as Python's int does.
+// Int parses a decimal integer as Python's int function does.
 func Int(s string) (int, error) {
 	n, err := parseInt(s, strconv.IntSize)
 	return int(n), err
@@ -33,7 +33,7 @@ func parseInt(s string, bitSize int) (int64, error) {
 	return n, nil
 }
 
-// Bool reads yes, true, on, 1 and no, false, off, 0 in any case.
+// Bool parses yes, true, on and 1 as true, and no, false, off and 0 as false. It ignores case.
 func Bool(s string) (bool, error) {
 	switch strings.ToLower(s) {
 	case "yes", "true", "on", "1":
@@ -45,7 +45,7 @@ func Bool(s string) (bool, error) {
 	}
 }
 
-// List splits at commas and strips each item. Items may be empty; an empty text is an empty list.
+// List splits s at commas and trims white space from each item. Items may be empty. An empty string yields nil.
 func List(s string) []string {
 	if s == "" {
 		return nil
@@ -57,10 +57,10 @@ func List(s string) []string {
 	return items
 }
 
-// sizeUnits are the suffixes of byte sizes.
+// sizeUnits maps each suffix of a byte size to its multiplier.
 var sizeUnits = map[string]int64{"kb": 1 << 10, "mb": 1 << 20, "gb": 1 << 30}
 
-// ByteSize reads a number of bytes, which may end in KB, MB or GB of 1024 steps.
+// ByteSize parses a number of bytes with an optional suffix KB, MB or GB. The suffixes are powers of 1024.
 func ByteSize(s string) (int64, error) {
 	text, unit := strings.ToLower(s), int64(1)
 	if n := len(text) - 2; n >= 0 {
@@ -80,7 +80,7 @@ func ByteSize(s string) (int64, error) {
 	return size, nil
 }
 
-// ExitCodes reads a list of exit codes, each of 0 to 255.
+// ExitCodes parses a comma-separated list of exit codes from 0 to 255.
 func ExitCodes(s string) ([]int, error) {
 	codes := []int{}
 	if s == "" {
@@ -96,31 +96,32 @@ func ExitCodes(s string) ([]int, error) {
 	return codes, nil
 }
 
-// Octal reads a file mode or umask as Python's int does with base 8: octal digits, also with the prefix 0o.
+// Octal parses a file mode or umask as Python's int(s, 8) does. The prefix 0o is optional.
 func Octal(s string) (int, error) {
 	text := strings.TrimPrefix(strings.ToLower(strip(s)), "+")
 	if !strings.HasPrefix(text, "0o") && !strings.HasPrefix(text, "_") {
 		text = "0o" + text
 	}
-	n, err := strconv.ParseUint(text, 0, 16) // the underscores of Go are Python's
+	// With base 0, Go accepts underscores between digits just as Python does.
+	n, err := strconv.ParseUint(text, 0, 16)
 	if err != nil || n > 0o7777 {
 		return 0, Errorf(KindBadOctal, "%s can not be converted to an octal type", s)
 	}
 	return int(n), nil
 }
 
-// signalAliases are the names that Python knows beside the one that the system prints.
+// signalAliases holds the signal names that Python accepts but unix.SignalNum does not know.
 var signalAliases = map[string]syscall.Signal{
 	"SIGCLD": unix.SIGCHLD, "SIGIOT": unix.SIGABRT, "SIGPOLL": unix.SIGIO, "SIGRTMIN": sigRTMin, "SIGRTMAX": sigRTMax,
 }
 
-// The real-time signals that Python has names for, and so takes as numbers.
+// Python has names for these two real-time signals, so Supervisor also accepts their numbers.
 const (
 	sigRTMin = syscall.Signal(34)
 	sigRTMax = syscall.Signal(64)
 )
 
-// Signal reads a signal's name, with or without SIG and in any case, or its number.
+// Signal parses a signal number or name. The name is case-insensitive, and the prefix SIG is optional.
 func Signal(s string) (syscall.Signal, error) {
 	if n, err := Int(s); err == nil {
 		sig := syscall.Signal(n)
@@ -142,7 +143,7 @@ func Signal(s string) (syscall.Signal, error) {
 	return 0, Errorf(KindBadSignal, "value %s is not a valid signal name", Repr(s))
 }
 
-// levels are Supervisor's logging levels on the scale of slog: critical above error, trace and blather below debug.
+// levels maps Supervisor's log level names to slog levels.
 var levels = map[string]slog.Level{
 	"critical": slog.LevelError + 4,
 	"error":    slog.LevelError,
@@ -153,7 +154,7 @@ var levels = map[string]slog.Level{
 	"blather":  slog.LevelDebug - 8,
 }
 
-// Level reads a logging level of Supervisor, in any case.
+// Level parses the name of a Supervisor log level, ignoring case.
 func Level(s string) (slog.Level, error) {
 	level, ok := levels[strings.ToLower(s)]
 	if !ok {

@@ -224,7 +224,7 @@ def octal(s):
 json.dump([[attempt(int, s), attempt(size, s), attempt(octal, s)] for s in json.load(sys.stdin)], sys.stdout)
 `
 
-// written are numbers as they stand in configurations.
+// written lists numbers in the spellings that occur in real configurations.
 var written = []string{"50MB", "50 MB", "50 mb", "1gb", "1GB ", "50M", "50MiB", "1.5GB", "10 KB", "1_000", "0x1F",
 	"0o22", "0O22", "022", "22", "0022", "0b1", "1e3", "-1", "+022", "0_22",
 	"0o_22", "_22", "-022", "777", "1777", "8", "", " ", "0", "0o", "u=rwx", "10%", "5s", "1,000", "0777777"}
@@ -251,7 +251,7 @@ func TestNumbersArePythons(t *testing.T) {
 			t.Errorf("ByteSize(%q) is %s, in Python %s", text, got, want[i][1])
 		}
 		mode, err := Octal(text)
-		odd, _ := strconv.Atoi(want[i][2]) // no mode of a file has such a number
+		odd, _ := strconv.Atoi(want[i][2]) // Values above 0o7777 are not valid file modes.
 		if got := show(mode, err); got != want[i][2] && odd <= 0o7777 && !strings.Contains(text, "-") {
 			t.Errorf("Octal(%q) is %s, in Python %s", text, got, want[i][2])
 		}

@@ -7,56 +7,73 @@ import (
 	"gopkg.in/ini.v1"
 )
 
-// defaultSection is the section whose options show through in all others.
+// defaultSection names the section whose options all other sections inherit.
 const defaultSection = "DEFAULT"
 
-// Document is what one configuration file and those it includes say. Later files add to the sections of earlier ones and
-// replace their options.
+// Document holds the sections and options of a configuration file and its included files. Later files add to
+// the sections of earlier files and override their options.
 type Document struct {
-	file     *ini.File // read with Key.Value() only: its other readers expand by themselves and can loop
-	names    []string  // of the sections, in the order of their first headers
-	headers  map[string]Position
-	places   map[place]Position
-	keys     map[string]bool           // that any section has or had
-	here     []place                   // options with %(here)s that expandHere has not seen
-	defaults []string                  // options of [DEFAULT] with %(here)s, which expandHere gives to each section
-	given    int                       // sections that have them
-	only     func(section string) bool // what is kept; nil for everything
-	admits   Filter                    // nil for every section
-	Included []string                  // files read because of [include], in order
-	Skipped  []Skipped                 // include patterns without a file, files that could not be read
-	Replaced []Replaced                // options that are given more than once
+	// file stores the values. Read them only with Key.Value, because the other accessors do their own
+	// expansion, which can loop forever.
+	file *ini.File
+	// names lists the sections in the order of their first headers.
+	names     []string
+	headers   map[string]Position
+	positions map[optionID]Position
+	// keys holds every option name that has ever been set in any section.
+	keys map[string]bool
+	// pendingHere lists the options with %(here)s that expandHere has not yet processed.
+	pendingHere []optionID
+	// defaultsWithHere lists the options of [DEFAULT] that contain %(here)s. expandHere copies them into each
+	// section.
+	defaultsWithHere []string
+	// sectionsWithDefaults counts the leading entries of names that have received defaultsWithHere.
+	sectionsWithDefaults int
+	// only selects the sections to keep. Nil keeps all sections.
+	only func(section string) bool
+	// admits filters the sections that have a "nodes" option. Nil keeps all of them.
+	admits Filter
+	// Included lists the files that were read because of [include], in order.
+	Included []string
+	// Skipped lists the include patterns that matched no file, and the files that could not be read.
+	Skipped []Skipped
+	// Replaced lists the options that are set more than once.
+	Replaced []Replaced
 }
 
-// Replaced is an option that a later line gives again.
+// Replaced describes an option at Pos that a later line, at By, overrides.
 type Replaced struct {
 	Section, Key string
 	Pos, By      Position
-	Same         bool // both lines have the same value
+	// Same is true if both lines have the same value.
+	Same bool
 }
 
-type place struct{ section, key string }
+type optionID struct{ section, key string }
 
-// Skipped is something [include] names that was not read.
+// Skipped describes a pattern or file from [include] that was not read.
 type Skipped struct {
-	Path string   // the pattern or the file
-	Pos  Position // of the files= option
-	Err  error    // why the file could not be read; nil when the pattern matches no file
+	// Path is the pattern that matched nothing, or the unreadable file.
+	Path string
+	// Pos is the position of the "files" option.
+	Pos Position
+	// Err is the read error. It is nil if the pattern matched no file.
+	Err error
 }
 
 func newDocument() *Document {
-	// No section name contains a NUL, so no section inherits from another one whose name is its prefix. addSection sees to it that
-	// sections are unique; ini.v1 would compare each new name with all others.
+	// No section name contains NUL, so that delimiter disables the child sections of the ini.v1 library.
+	// AllowNonUniqueSections skips its slow check for duplicates, which addSection performs instead.
 	return &Document{
-		file:    ini.Empty(ini.LoadOptions{ChildSectionDelimiter: "\x00", AllowNonUniqueSections: true}),
-		headers: map[string]Position{},
-		places:  map[place]Position{},
-		keys:    map[string]bool{},
+		file:      ini.Empty(ini.LoadOptions{ChildSectionDelimiter: "\x00", AllowNonUniqueSections: true}),
+		headers:   map[string]Position{},
+		positions: map[optionID]Position{},
+		keys:      map[string]bool{},
 	}
 }
 
-// Parse reads one text; [include] is not followed. The name stands for the file in positions and errors. A text with bad lines
-// gives a *SyntaxError.
+// Parse parses the text of one file without following [include]. name is the file name for positions and
+// errors. Invalid lines result in a *SyntaxError.
 func Parse(name, text string) (*Document, error) {
 	d := newDocument()
 	if err := d.add(name, text); err != nil {
@@ -82,29 +99,31 @@ func (d *Document) addSection(name string, pos Position) {
 		d.names = append(d.names, name)
 	}
 	if _, err := d.file.NewSection(name); err != nil {
-		panic(err) // only for an empty name, which is no header
+		panic(err) // NewSection fails only for an empty name, which the lexer rejects.
 	}
 }
 
-// keeps reports whether a section is wanted. [DEFAULT] always is.
-func (d *Document) keeps(section string) bool {
+// keepsSection reports whether the document stores the section. [DEFAULT] is always stored.
+func (d *Document) keepsSection(section string) bool {
 	return d.only == nil || section == defaultSection || d.only(section)
 }
 
 func (d *Document) set(section, key, text string, pos Position) {
 	if _, err := d.file.Section(section).NewKey(key, text); err != nil {
-		panic(err) // only for an empty key, which is a bad line
+		panic(err) // NewKey fails only for an empty key, which the lexer rejects.
 	}
-	d.places[place{section: section, key: key}], d.keys[key] = pos, true
+	d.positions[optionID{section: section, key: key}] = pos
+	d.keys[key] = true
 }
 
-// Mentions reports whether any section may have an option. Most options are in none, and this is the quickest way to know.
+// Mentions reports whether any section may contain the option. It is a fast check before Lookup, because most
+// options are not set anywhere.
 func (d *Document) Mentions(key string) bool { return d.keys[key] }
 
 // Sections returns the names of the sections in the order of their first headers, without [DEFAULT].
 func (d *Document) Sections() []string { return slices.Clone(d.names) }
 
-// Has reports whether there is a section of that name. [DEFAULT] is none.
+// Has reports whether the section exists. It returns false for [DEFAULT].
 func (d *Document) Has(section string) bool {
 	_, ok := d.headers[section]
 	return ok && section != defaultSection
@@ -113,7 +132,7 @@ func (d *Document) Has(section string) bool {
 // Header returns the position of the first header of the section.
 func (d *Document) Header(section string) Position { return d.headers[section] }
 
-// Keys returns the options of the section itself, in the order of the file, with those of [DEFAULT] left out.
+// Keys returns the names of the section's own options in file order, without those inherited from [DEFAULT].
 func (d *Document) Keys(section string) []string {
 	if _, ok := d.headers[section]; !ok {
 		return nil
@@ -124,16 +143,16 @@ func (d *Document) Keys(section string) []string {
 // Lookup returns the value of an option, which may come from [DEFAULT].
 func (d *Document) Lookup(section, key string) (Value, bool) {
 	for _, name := range []string{section, defaultSection} {
-		if pos, ok := d.places[place{section: name, key: key}]; ok && d.Has(section) {
+		if pos, ok := d.positions[optionID{section: name, key: key}]; ok && d.Has(section) {
 			return Value{Text: d.file.Section(name).Key(key).Value(), Pos: pos}, true
 		}
 	}
 	return Value{}, false
 }
 
-// Default returns the value of an option of [DEFAULT] itself.
+// Default returns the value of an option in [DEFAULT], or the zero Value if it is not set.
 func (d *Document) Default(key string) Value {
-	pos, ok := d.places[place{section: defaultSection, key: key}]
+	pos, ok := d.positions[optionID{section: defaultSection, key: key}]
 	if !ok {
 		return Value{}
 	}
@@ -147,33 +166,33 @@ func (d *Document) With(section, key, text string) *Document {
 	return clone
 }
 
-// formatHere is the directory of the file that a value is in.
+// formatHere is the placeholder for the directory of the file that contains the value.
 const formatHere = "%(here)s"
 
-// expandHere replaces %(here)s in all values that are known so far. Supervisor does it after each file it includes, with the
-// directory of that file, and so gives %(here)s of a value the directory of its own file. An option of [DEFAULT] becomes one of
-// each section in the course of it. Each value is looked at once, however many files there are.
+// expandHere replaces %(here)s in all values read so far. Like Supervisor, the loader calls it after each
+// included file, so the placeholder refers to the file that contains the value. An affected option of [DEFAULT]
+// is copied into each section. Each value is processed only once, regardless of the number of files.
 func (d *Document) expandHere(here string) {
 	expand := func(section string, v Value, key string) {
 		d.set(section, key, strings.ReplaceAll(v.Text, formatHere, here), v.Pos)
 	}
-	for _, p := range d.here {
+	for _, p := range d.pendingHere {
 		if p.section == defaultSection {
-			d.given = 0
-			if !slices.Contains(d.defaults, p.key) {
-				d.defaults = append(d.defaults, p.key)
+			d.sectionsWithDefaults = 0
+			if !slices.Contains(d.defaultsWithHere, p.key) {
+				d.defaultsWithHere = append(d.defaultsWithHere, p.key)
 			}
 		} else if v, _ := d.Lookup(p.section, p.key); strings.Contains(v.Text, formatHere) {
 			expand(p.section, v, p.key)
 		}
 	}
-	d.here = nil
-	for _, section := range d.names[d.given:] {
-		for _, key := range d.defaults {
+	d.pendingHere = nil
+	for _, section := range d.names[d.sectionsWithDefaults:] {
+		for _, key := range d.defaultsWithHere {
 			if v, _ := d.Lookup(section, key); strings.Contains(v.Text, formatHere) {
 				expand(section, v, key)
 			}
 		}
 	}
-	d.given = len(d.names)
+	d.sectionsWithDefaults = len(d.names)
 }

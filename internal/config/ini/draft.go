@@ -6,10 +6,12 @@ import (
 	"strings"
 )
 
-// Draft has the content of files that are not on the disk yet, by their absolute paths. nil stands for a file that is to be removed.
+// Draft maps absolute paths to file contents that are not yet written to disk. A nil content marks a file to be
+// removed.
 type Draft map[string][]byte
 
-// glob finds a new file only by a pattern without wildcards in its directory.
+// glob is like Glob, but takes the draft into account. A new file matches only if the directory part of the
+// pattern has no wildcards.
 func (d Draft) glob(pattern string) []string {
 	files := Glob(pattern)
 	if len(d) == 0 {
@@ -28,8 +30,8 @@ func (d Draft) glob(pattern string) []string {
 	return files
 }
 
-// NewFile returns the path that a pattern matches with the name in place of its star. It is "" unless the pattern has exactly one wildcard, a star in
-// its last element.
+// NewFile returns the path that results from replacing the "*" in pattern with name. It returns "" unless the
+// pattern's only wildcard is one "*" in its last element.
 func NewFile(pattern, name string) string {
 	dir, base := splitPath(pattern)
 	if !strings.Contains(base, "*") || hasMagic(strings.Replace(pattern, "*", "", 1)) {

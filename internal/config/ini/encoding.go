@@ -14,7 +14,8 @@ import (
 	utf "golang.org/x/text/encoding/unicode"
 )
 
-// EncodingError says that a file is not in UTF-8. Supervisor's text comes first, then what the line may mean.
+// EncodingError reports a file that is not valid UTF-8. The message starts with Supervisor's text and may
+// suggest the actual encoding.
 type EncodingError struct {
 	Pos  Position
 	text string
@@ -25,8 +26,8 @@ func (e *EncodingError) Error() string { return e.text }
 
 const byteOrderMark = "\ufeff"
 
-// decode returns the text of a file in UTF-8. UTF-16 is known by its byte-order mark, or by the zeros beside the first letter. A file in a code page
-// is good as long as only its comments have letters of it.
+// decode returns the content of a file as UTF-8. It detects UTF-16 by a byte-order mark or by a zero byte in
+// the first character. Invalid UTF-8 is tolerated inside comments.
 func decode(file, text string) (string, error) {
 	if order, wide := utf16Order(text); wide {
 		decoded, err := utf.UTF16(order, utf.UseBOM).NewDecoder().String(text)
@@ -38,7 +39,8 @@ func decode(file, text string) (string, error) {
 		}
 		return decoded, nil
 	}
-	if strings.Contains(text, byteOrderMark) { // also within: somebody has put files together
+	// Concatenated files can also have byte-order marks at the start of later lines.
+	if strings.Contains(text, byteOrderMark) {
 		text = strings.ReplaceAll(strings.TrimPrefix(text, byteOrderMark), "\n"+byteOrderMark, "\n")
 	}
 	if utf8.ValidString(text) {
@@ -51,11 +53,11 @@ func decode(file, text string) (string, error) {
 		if comment := commentStart(line); comment >= 0 {
 			body = line[:comment]
 		}
-		if bad := invalid(body); bad >= 0 {
+		if bad := indexInvalidUTF8(body); bad >= 0 {
 			return "", &EncodingError{
 				Pos: Position{File: file, Line: number},
 				text: fmt.Sprintf("'utf-8' codec can't decode byte 0x%02x in position %d (file: %s, line: %d)%s",
-					body[bad], at+bad, Repr(file), number, writtenIn(file, text, strip(body))),
+					body[bad], at+bad, Repr(file), number, encodingHint(file, text, strip(body))),
 			}
 		}
 		at += len(line)
@@ -70,8 +72,8 @@ func utf16Order(text string) (order utf.Endianness, wide bool) {
 	return utf.BigEndian, strings.HasPrefix(text, "\xfe\xff") || len(text) > 3 && text[0] == 0 && text[1] != 0
 }
 
-// invalid returns where the text is not UTF-8, -1 when it is.
-func invalid(text string) int {
+// indexInvalidUTF8 returns the offset of the first byte that is not valid UTF-8, or -1.
+func indexInvalidUTF8(text string) int {
 	for at, r := range text {
 		if r == utf8.RuneError && !strings.HasPrefix(text[at:], string(utf8.RuneError)) {
 			return at
@@ -80,12 +82,14 @@ func invalid(text string) int {
 	return -1
 }
 
-// codePage is an encoding in which configurations are found.
+// codePage is a legacy encoding that occurs in real configuration files.
 type codePage struct {
-	name    string
-	page    encoding.Encoding
-	letters []*unicode.RangeTable // that people write in it
-	row     int                   // how many of them may follow each other
+	name string
+	page encoding.Encoding
+	// letters lists the scripts that are expected in this encoding.
+	letters []*unicode.RangeTable
+	// maxRun is the longest plausible run of consecutive non-ASCII letters.
+	maxRun int
 }
 
 var codePages = []codePage{
@@ -93,20 +97,21 @@ var codePages = []codePage{
 		name:    "cp932",
 		page:    japanese.ShiftJIS,
 		letters: []*unicode.RangeTable{unicode.Hiragana, unicode.Katakana, unicode.Han},
-		row:     99,
+		maxRun:  99,
 	},
-	{name: "windows-1252", page: charmap.Windows1252, letters: []*unicode.RangeTable{unicode.Latin}, row: 2},
-	{name: "windows-1250", page: charmap.Windows1250, letters: []*unicode.RangeTable{unicode.Latin}, row: 3},
-	{name: "windows-1251", page: charmap.Windows1251, letters: []*unicode.RangeTable{unicode.Cyrillic}, row: 99},
-	{name: "cp949", page: korean.EUCKR, letters: []*unicode.RangeTable{unicode.Hangul}, row: 99},
-	{name: "gbk", page: simplifiedchinese.GBK, letters: []*unicode.RangeTable{unicode.Han}, row: 99},
+	{name: "windows-1252", page: charmap.Windows1252, letters: []*unicode.RangeTable{unicode.Latin}, maxRun: 2},
+	{name: "windows-1250", page: charmap.Windows1250, letters: []*unicode.RangeTable{unicode.Latin}, maxRun: 3},
+	{name: "windows-1251", page: charmap.Windows1251, letters: []*unicode.RangeTable{unicode.Cyrillic}, maxRun: 99},
+	{name: "cp949", page: korean.EUCKR, letters: []*unicode.RangeTable{unicode.Hangul}, maxRun: 99},
+	{name: "gbk", page: simplifiedchinese.GBK, letters: []*unicode.RangeTable{unicode.Han}, maxRun: 99},
 }
 
-// writtenIn says what a line of the text is in the first code page in which all of the text looks written, and how the file becomes UTF-8.
-func writtenIn(file, text, line string) string {
+// encodingHint returns advice on converting the file to UTF-8. If the text is plausible in a known code page,
+// the advice shows the line decoded and an iconv command.
+func encodingHint(file, text, line string) string {
 	for _, c := range codePages {
 		decoder := c.page.NewDecoder()
-		if all, err := decoder.String(text); err != nil || !c.looksWritten(all) {
+		if all, err := decoder.String(text); err != nil || !c.isPlausible(all) {
 			continue
 		}
 		if shown, err := decoder.String(line); err == nil {
@@ -117,24 +122,25 @@ func writtenIn(file, text, line string) string {
 	return ": save the file as UTF-8"
 }
 
-// looksWritten reports whether a text is as people write: with the letters of the code page alone, a capital only at the start of a word, and no sign
-// within one.
-func (c codePage) looksWritten(text string) bool {
+// isPlausible reports whether decoded text looks like natural language: it uses only the code page's scripts,
+// and has no capital letters or symbols inside words.
+func (c codePage) isPlausible(text string) bool {
 	found := false
-	row := 0
+	run := 0
 	before := ' '
 	last := ' '
 	for _, r := range text {
 		special := r > unicode.MaxASCII && unicode.IsLetter(r)
-		row++
+		run++
 		if !special {
-			row = 0
+			run = 0
 		}
 		found = found || special
 		sign := last > unicode.MaxASCII && !unicode.IsLetter(last) && last != '’'
 		switch {
-		case r == utf8.RuneError, row > c.row,
-			special && (!unicode.IsOneOf(c.letters, r) && r != 'ー' || r >= 0xff00), // half width
+		case r == utf8.RuneError, run > c.maxRun,
+			// Half-width forms, from U+FF00 on, are a sign of the wrong code page.
+			special && (!unicode.IsOneOf(c.letters, r) && r != 'ー' || r >= 0xff00),
 			special && unicode.IsUpper(r) && unicode.IsLower(last),
 			sign && unicode.IsLetter(r) && (unicode.IsLetter(before) || unicode.IsNumber(last)),
 			c.page == charmap.Windows1251 && unicode.IsLetter(r) && unicode.IsLetter(last) &&

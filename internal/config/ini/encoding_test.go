@@ -22,7 +22,7 @@ func encode(t *testing.T, e encoding.Encoding, text string) string {
 	return encoded
 }
 
-// TestCertainEncodings has texts that can be read in one way only.
+// TestCertainEncodings checks files whose encoding is unambiguous.
 func TestCertainEncodings(t *testing.T) {
 	const text = "; café\n[a]\nx=Grüße, привет\n y\n"
 	for name, file := range map[string]string{
@@ -48,7 +48,7 @@ func TestCertainEncodings(t *testing.T) {
 	}
 }
 
-// TestCodePages names the code page of what people write.
+// TestCodePages checks that the error message names the correct code page.
 func TestCodePages(t *testing.T) {
 	for _, c := range []struct {
 		name string

@@ -8,27 +8,29 @@ import (
 // Pair is one KEY=value of an environment option.
 type Pair struct{ Key, Value string }
 
-// Pairs reads KEY="a,b",B='c' as Supervisor reads the environment option. An option given twice keeps its first place and its
-// last value. What follows a value up to the next comma is lost when it is one token, as in Supervisor.
+// Pairs parses KEY="a,b",B='c' as Supervisor parses the environment option. A repeated key keeps its first
+// position and its last value. As in Supervisor, a single stray token in place of a comma is dropped.
 func Pairs(s string) ([]Pair, error) {
 	pairs, _, err := ReadPairs(s)
 	return pairs, err
 }
 
-// ReadPairs is like Pairs, and also returns what was lost: each token that stood where a comma is expected.
+// ReadPairs is like Pairs, but also returns the tokens that were dropped because they stood in place of a
+// comma.
 //
-// Supervisor up to 4.3 takes a backslash for any other character, and all quotes from the ends of a value; those to come let it escape quotes. Such a
-// value is an error in 4.3, nearly always, so it is read in the new way when the old one finds no sense in the text.
+// Supervisor up to 4.3 treats a backslash as an ordinary character and trims all quotes from both ends of a
+// value. Later versions allow escaped quotes, which are almost always an error in 4.3. ReadPairs therefore
+// tries the 4.3 syntax first, and falls back to the newer syntax.
 func ReadPairs(s string) (pairs []Pair, lost []string, err error) {
-	tokens, err := oldTokens(s)
+	tokens, err := legacyTokens(s)
 	if err == nil {
 		pairs, lost, err = pairsOf(s, tokens)
 	}
 	if err == nil {
 		return trimQuotes(pairs), lost, nil
 	}
-	l := shlex{rest: []rune(s), word: envWord, comments: true}
-	if tokens, newErr := l.all(); newErr == nil {
+	l := shlex{rest: []rune(s), word: isEnvWordChar, comments: true}
+	if tokens, newErr := l.readTokens(); newErr == nil {
 		if pairs, lost, newErr := pairsOf(s, tokens); newErr == nil {
 			return pairs, lost, nil
 		}
@@ -37,7 +39,7 @@ func ReadPairs(s string) (pairs []Pair, lost []string, err error) {
 }
 
 func pairsOf(s string, tokens []string) (pairs []Pair, lost []string, err error) {
-	place := map[string]int{}
+	indexByKey := map[string]int{}
 	for i := 0; i < len(tokens); i += 4 {
 		if i+3 > len(tokens) || tokens[i+1] != "=" {
 			return nil, nil, Errorf(KindBadEnvironment, "Unexpected end of key/value pairs in value '%s'", s)
@@ -46,11 +48,11 @@ func pairsOf(s string, tokens []string) (pairs []Pair, lost []string, err error)
 			lost = append(lost, tokens[i+3])
 		}
 		key, value := tokens[i], tokens[i+2]
-		if at, known := place[key]; known {
+		if at, known := indexByKey[key]; known {
 			pairs[at].Value = value
 			continue
 		}
-		place[key] = len(pairs)
+		indexByKey[key] = len(pairs)
 		pairs = append(pairs, Pair{Key: key, Value: value})
 	}
 	return pairs, lost, nil
@@ -63,8 +65,9 @@ func trimQuotes(pairs []Pair) []Pair {
 	return pairs
 }
 
-// oldTokens splits an environment option as Python's shlex does in its old mode: quotes stay, and begin a token only where a word does not go on.
-func oldTokens(s string) ([]string, error) {
+// legacyTokens splits an environment option like Python's shlex in non-POSIX mode. Quotes are kept, and a quote
+// inside a word does not start a new token.
+func legacyTokens(s string) ([]string, error) {
 	var tokens []string
 	for {
 		s = strings.TrimLeft(s, " \t\r\n")
@@ -82,16 +85,17 @@ func oldTokens(s string) ([]string, error) {
 			tokens = append(tokens, s[:end+2])
 			s = s[end+2:]
 		default:
-			word, rest := oldWord(s)
+			word, rest := cutLegacyWord(s)
 			tokens = append(tokens, word)
 			s = rest
 		}
 	}
 }
 
-// oldWord takes the word or sign that begins the text. A comment does not end a word: it goes on in the next line.
-func oldWord(s string) (word, rest string) {
-	if r, size := utf8.DecodeRuneInString(s); !oldLetter(r) {
+// cutLegacyWord splits off the word or symbol at the start of s. A comment does not end a word, which continues
+// on the next line.
+func cutLegacyWord(s string) (word, rest string) {
+	if r, size := utf8.DecodeRuneInString(s); !isLegacyWordChar(r) {
 		return s[:size], s[size:]
 	}
 	var b strings.Builder
@@ -99,7 +103,7 @@ func oldWord(s string) (word, rest string) {
 		switch c := s[0]; {
 		case c == '#':
 			s = afterLine(s)
-		case c == '\'' || c == '"' || oldLetter(rune(c)):
+		case c == '\'' || c == '"' || isLegacyWordChar(rune(c)):
 			b.WriteByte(c)
 			s = s[1:]
 		default:
@@ -114,12 +118,14 @@ func afterLine(s string) string {
 	return rest
 }
 
-// oldLetter reports whether a character belongs to an unquoted word in an environment option; any other one is a token of its own.
-func oldLetter(r rune) bool {
+// isLegacyWordChar reports whether r may appear in an unquoted word in Supervisor 4.3. Any other character is a
+// separate token.
+func isLegacyWordChar(r rune) bool {
 	return 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' || strings.ContainsRune("_/.+-():", r)
 }
 
-// envWord is oldLetter for Supervisor versions to come, which know the letters of Latin-1 too.
-func envWord(r rune) bool {
-	return oldLetter(r) || 0xc0 <= r && r <= 0xff && r != 0xd7 && r != 0xf7 // but the signs of multiplication and division
+// isEnvWordChar is like isLegacyWordChar for Supervisor versions after 4.3, which also accept Latin-1 letters.
+func isEnvWordChar(r rune) bool {
+	// 0xd7 and 0xf7 are the multiplication and division signs.
+	return isLegacyWordChar(r) || 0xc0 <= r && r <= 0xff && r != 0xd7 && r != 0xf7
 }

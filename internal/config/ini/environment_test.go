@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// environ is an environment option and what Supervisor 4.2.5 and 4.3, which do not differ, make of it, and those to come.
+// environ is an environment option with the results of parsing it in Supervisor 4.2.5 and 4.3, which agree, and
+// in later versions.
 type environ struct {
 	Text string `json:"text"`
 	Now  dict   `json:"now"`
@@ -68,7 +69,7 @@ func checkEnviron(t *testing.T, wanted []environ) {
 	}
 }
 
-// environments are values as they stand in configurations, and the odd ones beside them; Supervisor alone says what they mean.
+// environments lists typical and unusual environment options. The expected results come from Supervisor.
 var environments = []string{
 	"", " ", "A=1", "A=1,B=2", "A=1, B=2,", "A = 1 , B = 2", "A=\"1\",\n  B=\"2\"", "A=1,B=2,A=3",
 	`KEY="val",KEY2="val2"`, "PATH=/usr/bin:/bin", `PATH="/opt/x/bin:/usr/bin"`,

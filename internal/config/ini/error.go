@@ -2,22 +2,26 @@ package ini
 
 import "fmt"
 
-// Kind classifies a mistake in a configuration, so that code need not search its message. Kinds are never stored or
-// sent.
+// Kind classifies a configuration error, so that code does not have to inspect the message. Kinds are never
+// stored or sent.
 type Kind int
 
-// The kinds of mistakes. A mistake needs a kind of its own only if code reacts to it, for example with a hint.
+// These are the kinds of configuration errors. An error needs its own kind only if code reacts to it, for
+// example with a hint.
 const (
-	KindOther           Kind = iota
-	KindBadFormat            // A % does not begin a valid expansion. The subject is the whole text.
-	KindUnknownVariable      // The subject is the name of the variable.
+	KindOther Kind = iota
+	// KindBadFormat means that a % does not begin a valid placeholder. Error.Subject is the whole value.
+	KindBadFormat
+	// KindUnknownVariable means that a placeholder names an undefined variable, which is in Error.Subject.
+	KindUnknownVariable
 	KindBadEnvironment
 	KindUnclosedQuote
 	KindUnknownProgram
 	KindAmbiguousProgram
 	KindBadBool
 	KindBadAutorestart
-	KindBadInt // The subject is the value.
+	// KindBadInt means that the value in Error.Subject is not an integer.
+	KindBadInt
 	KindBadExitCodes
 	KindBadSignal
 	KindBadLogLevel
@@ -34,19 +38,24 @@ const (
 	KindBadLine
 	KindBadEncoding
 	KindStopWithoutKillAsGroup
-	KindDuplicateProcess // The subject is the name of the process.
-	KindNoIncludeMatch   // The subject is the pattern.
+	// KindDuplicateProcess means that a group has several processes with the name in Error.Subject.
+	KindDuplicateProcess
+	// KindNoIncludeMatch means that the [include] pattern in Error.Subject matches no file.
+	KindNoIncludeMatch
 	KindUnknownOption
 	KindUnknownSection
 	KindUnknownExtension
 )
 
-// Error is a mistake in a configuration, with its kind.
+// Error is a configuration error with a machine-readable kind.
 type Error struct {
-	Kind    Kind
-	Subject string // what the mistake is about, for the kinds that say so
-	Text    string // the message, in Supervisor's words if Supervisor has the same error
-	Brief   string // a shorter form of Text, or "" if there is none
+	Kind Kind
+	// Subject is the offending name or value. Only some kinds set it.
+	Subject string
+	// Text is the message. It matches Supervisor's message if Supervisor reports the same error.
+	Text string
+	// Brief is a shorter form of Text, or empty if there is none.
+	Brief string
 }
 
 // Error implements error.

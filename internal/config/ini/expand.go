@@ -9,11 +9,11 @@ import (
 	"unicode/utf8"
 )
 
-// Vars are the names that %(name)s may use; a value is a string or an int (process_num and numprocs, so that %(process_num)02d
-// works).
+// Vars holds the variables for %(name)s placeholders. A value is a string or an int. Ints allow formats such as
+// %(process_num)02d.
 type Vars map[string]any
 
-// EnvVars returns the expansions ENV_X for the environment variables, each given as NAME=value.
+// EnvVars converts NAME=value strings into variables named ENV_NAME.
 func EnvVars(environ []string) Vars {
 	vars := Vars{}
 	for _, pair := range environ {
@@ -27,12 +27,14 @@ func EnvVars(environ []string) Vars {
 // maxWidth bounds the width and precision of a conversion, so that one line cannot fill the memory.
 const maxWidth = 4096
 
-// Expand replaces %(name)s and Python's other conversions in the text, once: what comes out of a variable is not expanded
-// again. Of several vars the first that have a name count. option is the name shown in errors, whose texts are Supervisor's.
+// Expand replaces %(name)s and Python's other format conversions in text. The values of variables are not
+// expanded again. If several maps define a name, the first wins. option is the name to show in errors, whose
+// messages match Supervisor's.
 //
-// A single %s without a name, as in "date +%s", stays as it is. Supervisor takes it too, but puts all that it knows in its place.
+// A single %s without a name, as in "date +%s", is left unchanged. Supervisor also accepts it, but substitutes
+// its whole dictionary of variables.
 func Expand(text, option string, vars ...Vars) (string, error) {
-	if !strings.Contains(text, "%") { // most have nothing to expand
+	if !strings.Contains(text, "%") {
 		return text, nil
 	}
 	e := expander{rest: text, vars: vars}
@@ -45,7 +47,7 @@ func Expand(text, option string, vars ...Vars) (string, error) {
 					Kind:    KindUnknownVariable,
 					Subject: string(missing),
 					Brief:   brief,
-					Text:    brief + ". Available names: " + strings.Join(names(vars), ", "),
+					Text:    brief + ". Available names: " + strings.Join(variableNames(vars), ", "),
 				}
 			}
 			return "", &Error{
@@ -58,8 +60,8 @@ func Expand(text, option string, vars ...Vars) (string, error) {
 	return e.out.String(), nil
 }
 
-// names returns what there is to be used, in order.
-func names(vars []Vars) []string {
+// variableNames returns the sorted names of all variables.
+func variableNames(vars []Vars) []string {
 	all := Vars{}
 	for _, v := range vars {
 		maps.Copy(all, v)
@@ -74,13 +76,15 @@ func (m missingName) Error() string { return string(m) }
 
 type expander struct {
 	rest string
-	at   int // characters already taken, for Python's error texts
+	// at counts the characters consumed so far, for the index in Python's error messages.
+	at   int
 	vars []Vars
 	out  strings.Builder
-	used bool // a conversion has had its value; one without a name finds nothing after it
+	// used is true after the first conversion. As in Python, a later conversion without a name is an error.
+	used bool
 }
 
-// next copies the text up to the next '%' and does the conversion that begins there.
+// next copies the text up to the next '%' and expands the conversion that begins there.
 func (e *expander) next() error {
 	plain, rest, found := strings.Cut(e.rest, "%")
 	e.out.WriteString(plain)
@@ -90,7 +94,7 @@ func (e *expander) next() error {
 		return nil
 	}
 	e.at++
-	return e.conversion()
+	return e.expandConversion()
 }
 
 func (e *expander) take() (rune, error) {
@@ -111,8 +115,9 @@ func (e *expander) takeWhile(set string) string {
 	return s
 }
 
-// conversion does what follows a '%': (name), flags, width, precision, a length that means nothing, and the letter.
-func (e *expander) conversion() error {
+// expandConversion expands the part after a '%': name, flags, width, precision, an ignored length modifier and
+// the verb.
+func (e *expander) expandConversion() error {
 	if strings.HasPrefix(e.rest, "%") {
 		e.rest = e.rest[1:]
 		e.at += 1
@@ -120,7 +125,7 @@ func (e *expander) conversion() error {
 		return nil
 	}
 	start := e.rest
-	value, named, err := e.named()
+	value, named, err := e.readVariable()
 	if err != nil {
 		return err
 	}
@@ -133,7 +138,8 @@ func (e *expander) conversion() error {
 		precision = "." + e.takeWhile("0123456789")
 	}
 	for _, n := range []string{width, strings.TrimLeft(precision, ".")} {
-		if i, err := strconv.Atoi("0" + n); err != nil || i > maxWidth { // none is 0
+		// The prefix "0" makes a missing number parse as zero.
+		if i, err := strconv.Atoi("0" + n); err != nil || i > maxWidth {
 			return fmt.Errorf("width too big")
 		}
 	}
@@ -141,7 +147,7 @@ func (e *expander) conversion() error {
 		e.rest = e.rest[1:]
 		e.at += 1
 	}
-	letter, err := e.take()
+	verb, err := e.take()
 	if err != nil {
 		return err
 	}
@@ -152,27 +158,30 @@ func (e *expander) conversion() error {
 		value = nameless("%" + start[:len(start)-len(e.rest)])
 	}
 	e.used = true
-	text, err := convert(value, letter, flags, width, precision)
-	if err == errLetter {
-		return fmt.Errorf("unsupported format character %s (0x%x) at index %d", quoted(letter), letter, e.at-1)
+	text, err := convert(value, verb, flags, width, precision)
+	if err == errUnknownVerb {
+		return fmt.Errorf("unsupported format character %s (0x%x) at index %d", quoteVerb(verb), verb, e.at-1)
 	}
 	e.out.WriteString(text)
 	return err
 }
 
-// nameless is the value of a conversion without a name: the conversion as it is written. For Python it is the dictionary of all names.
+// nameless is the value of a conversion without a name. It holds the conversion's own text, where Python would
+// use the whole dictionary.
 type nameless string
 
-// quoted shows the letter of a conversion as Python does: one it cannot print in ASCII becomes a question mark.
-func quoted(letter rune) string {
-	if letter < 0x20 || letter > 0x7e {
-		letter = '?'
+// quoteVerb quotes a format verb for an error message. As in Python, a character outside printable ASCII
+// becomes "?".
+func quoteVerb(verb rune) string {
+	if verb < 0x20 || verb > 0x7e {
+		verb = '?'
 	}
-	return "'" + string(letter) + "'"
+	return "'" + string(verb) + "'"
 }
 
-// named takes the (name) of a conversion, which may hold balanced parentheses, and looks it up.
-func (e *expander) named() (value any, ok bool, err error) {
+// readVariable consumes the "(name)" of a conversion and returns the variable's value. The name may contain
+// balanced parentheses.
+func (e *expander) readVariable() (value any, ok bool, err error) {
 	if !strings.HasPrefix(e.rest, "(") {
 		return nil, false, nil
 	}
@@ -200,50 +209,50 @@ func (e *expander) named() (value any, ok bool, err error) {
 	return nil, false, fmt.Errorf("incomplete format key")
 }
 
-// errLetter says that the letter is no conversion at all.
-var errLetter = fmt.Errorf("unsupported format character")
+// errUnknownVerb reports an unsupported format verb.
+var errUnknownVerb = fmt.Errorf("unsupported format character")
 
-func convert(value any, letter rune, flags, width, precision string) (string, error) {
+func convert(value any, verb rune, flags, width, precision string) (string, error) {
 	number, isNumber := value.(int)
 	written, isNameless := value.(nameless)
 	kind := "str"
 	if isNameless {
 		kind = "dict"
 	}
-	switch letter {
+	switch verb {
 	case 's', 'r', 'a':
 		if isNameless {
 			return string(written), nil
 		}
 		text := fmt.Sprint(value)
-		if letter != 's' && !isNumber {
+		if verb != 's' && !isNumber {
 			text = Repr(text)
 		}
-		return fmt.Sprintf("%"+keep(flags, "-")+width+precision+"s", text), nil
+		return fmt.Sprintf("%"+filterFlags(flags, "-")+width+precision+"s", text), nil
 	case 'd', 'i', 'u':
 		if !isNumber {
-			return "", fmt.Errorf("%%%c format: a real number is required, not %s", letter, kind)
+			return "", fmt.Errorf("%%%c format: a real number is required, not %s", verb, kind)
 		}
-		return fmt.Sprintf("%"+keep(flags, "-+ 0")+width+precision+"d", number), nil
+		return fmt.Sprintf("%"+filterFlags(flags, "-+ 0")+width+precision+"d", number), nil
 	case 'x', 'X', 'o':
 		if !isNumber {
-			return "", fmt.Errorf("%%%c format: an integer is required, not %s", letter, kind)
+			return "", fmt.Errorf("%%%c format: an integer is required, not %s", verb, kind)
 		}
-		if letter == 'o' && strings.Contains(flags, "#") {
-			letter, flags = 'O', strings.ReplaceAll(flags, "#", "")
+		if verb == 'o' && strings.Contains(flags, "#") {
+			verb, flags = 'O', strings.ReplaceAll(flags, "#", "")
 		}
-		return fmt.Sprintf("%"+flags+width+precision+string(letter), number), nil
+		return fmt.Sprintf("%"+flags+width+precision+string(verb), number), nil
 	case 'e', 'E', 'f', 'F', 'g', 'G':
 		if !isNumber {
 			return "", fmt.Errorf("must be real number, not %s", kind)
 		}
-		if letter == 'g' || letter == 'G' {
+		if verb == 'g' || verb == 'G' {
 			flags = strings.ReplaceAll(flags, "#", "")
 			if precision == "" {
 				precision = ".6"
 			}
 		}
-		return fmt.Sprintf("%"+flags+width+precision+string(letter), float64(number)), nil
+		return fmt.Sprintf("%"+flags+width+precision+string(verb), float64(number)), nil
 	case 'c':
 		text, isText := value.(string)
 		switch {
@@ -254,14 +263,14 @@ func convert(value any, letter rune, flags, width, precision string) (string, er
 		case !isText || utf8.RuneCountInString(text) != 1:
 			return "", fmt.Errorf("%%c requires int or char")
 		}
-		return fmt.Sprintf("%"+keep(flags, "-")+width+"s", text), nil
+		return fmt.Sprintf("%"+filterFlags(flags, "-")+width+"s", text), nil
 	default:
-		return "", errLetter
+		return "", errUnknownVerb
 	}
 }
 
-// keep returns the flags of the set that occur.
-func keep(flags, set string) string {
+// filterFlags returns the characters of flags that are also in set.
+func filterFlags(flags, set string) string {
 	return strings.Map(func(r rune) rune {
 		if strings.ContainsRune(set, r) {
 			return r

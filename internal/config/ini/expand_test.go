@@ -14,7 +14,7 @@ func TestExpand(t *testing.T) {
 		{"%(here)s/log", "/etc/log"},
 		{"%(n)02d-%(n)d-%(n)s-%(n)i-%(n)u", "07-7-7-7-7"},
 		{"100%%", "100%"},
-		{"%(ENV_P)s", "100%(n)s"}, // what comes out is not expanded again
+		{"%(ENV_P)s", "100%(n)s"}, // The value of a variable is not expanded again.
 		{"%(a)5s|%(a)-5s|%(a).1s", "  x y|x y  |x"},
 		{"%(n)x %(n)#o %(n)+d %(n)3d", "7 0o7 +7   7"},
 		{"%(p(q))s", "par"},
@@ -121,8 +121,8 @@ func TestExpandIsPythons(t *testing.T) {
 	}
 }
 
-// unlike reports whether Python put the whole dictionary in the place of a conversion, which is of no use to anybody, or
-// padded a number in a way that only Python does.
+// unlike reports whether Python's result deliberately differs: Python substituted its whole dictionary, or
+// padded a number in a way that Go does not.
 func unlike(text, result string) bool {
 	return strings.Contains(result, "{'") || strings.Contains(text, ".") && !strings.Contains(text, ").")
 }

@@ -7,8 +7,9 @@ import (
 	"strings"
 )
 
-// Glob returns the sorted paths that match a pattern, by the rules of Python's glob: '*', '?', '[a-z]' and '[!a-z]' within one
-// path element, and a file whose name begins with a dot only for a pattern that does.
+// Glob returns the sorted paths that match a pattern, by the rules of Python's glob. '*', '?', '[a-z]' and
+// '[!a-z]' match within one path element. A name that begins with a dot matches only if the pattern element
+// also does.
 func Glob(pattern string) []string {
 	files := glob(pattern)
 	slices.Sort(files)
@@ -49,7 +50,7 @@ func namesIn(dir, base string) []string {
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return nil // as Python: what cannot be listed matches nothing
+		return nil // As in Python, an unreadable directory matches nothing.
 	}
 	var names []string
 	for _, e := range entries {
@@ -60,7 +61,7 @@ func namesIn(dir, base string) []string {
 	return names
 }
 
-// matches reports whether the last element of a pattern finds a name.
+// matches reports whether a file name matches base, the last element of a pattern.
 func matches(base, name string) bool {
 	hidden := strings.HasPrefix(name, ".") && !strings.HasPrefix(base, ".")
 	return !hidden && match([]rune(base), []rune(name))
@@ -76,7 +77,8 @@ func splitPath(p string) (dir, base string) {
 
 func hasMagic(pattern string) bool { return strings.ContainsAny(pattern, "*?[") }
 
-// match is Python's fnmatch. It goes back to the last star only, so its time is bounded by the product of the two lengths.
+// match implements Python's fnmatch. It backtracks only to the last star, so its time is bounded by the product
+// of the two lengths.
 func match(pattern, name []rune) bool {
 	p, n := 0, 0
 	star, resume := -1, 0
@@ -107,7 +109,7 @@ func match(pattern, name []rune) bool {
 	return p == len(pattern)
 }
 
-// matchOne compares a character with the element that begins the pattern, and returns how long that element is.
+// matchOne reports whether c matches the first element of the pattern, and returns the length of that element.
 func matchOne(pattern []rune, c rune) (ok bool, width int) {
 	switch pattern[0] {
 	case '?':
@@ -115,7 +117,7 @@ func matchOne(pattern []rune, c rune) (ok bool, width int) {
 	case '[':
 		end := classEnd(pattern)
 		if end < 0 {
-			return c == '[', 1 // no closing bracket: an ordinary character
+			return c == '[', 1 // An unclosed bracket is an ordinary character.
 		}
 		set := pattern[1:end]
 		negated := set[0] == '!'
@@ -128,7 +130,8 @@ func matchOne(pattern []rune, c rune) (ok bool, width int) {
 	}
 }
 
-// classEnd returns where the bracket of a character class closes, -1 if it does not. A bracket that comes first belongs to it.
+// classEnd returns the index of the ']' that closes a character class, or -1. A ']' at the start of the class
+// is a literal.
 func classEnd(pattern []rune) int {
 	first := 1
 	if first < len(pattern) && pattern[first] == '!' {

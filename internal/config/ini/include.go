@@ -9,19 +9,21 @@ import (
 	"strings"
 )
 
-// Load reads a configuration file and the files that its [include] section names. A pattern is relative to the directory of
-// the file; each pattern's files are read in the order of their names. Files included by an included file are not read.
+// Load reads a configuration file and the files that its [include] section names. Patterns are relative to the
+// directory of the main file, and the matches of each pattern are read in name order. Nested includes are not
+// followed.
 //
-// vars are the expansions of the files= option; here and host_node_name belong to them. The error joins one error per file
-// that is no configuration text.
+// vars supplies the placeholders of the "files" option, and should define here and host_node_name. The returned
+// error joins the errors of all invalid files.
 func Load(path string, vars Vars) (*Document, error) { return Loader{}.Load(path, vars) }
 
-// Loader says how files are read. The zero value reads them from the disk as they are.
+// Loader controls how configuration files are read. The zero value reads them from disk.
 type Loader struct {
-	// Read replaces os.ReadFile. Its *fs.PathError is treated like an error of the file system; any other error refuses a file, an included one too, and
-	// with it the whole configuration.
-	Read   func(path string) ([]byte, error)
-	Draft  Draft // counts in place of the disk
+	// Read, if not nil, replaces os.ReadFile. An *fs.PathError is treated as a file system error. Any other
+	// error fails the whole load, even for an included file.
+	Read func(path string) ([]byte, error)
+	// Draft holds file contents that take precedence over the files on disk.
+	Draft  Draft
 	Admits Filter
 }
 
@@ -35,7 +37,7 @@ func (l Loader) read(path string) ([]byte, error) {
 	return os.ReadFile(path)
 }
 
-// Load is the function Load with this way to read files.
+// Load is like the package-level Load, but reads files as l specifies.
 func (l Loader) Load(path string, vars Vars) (*Document, error) {
 	d, err := l.loadOne(path, nil)
 	if err != nil || !d.Has("include") {
@@ -60,7 +62,8 @@ func (l Loader) Load(path string, vars Vars) (*Document, error) {
 	return d, nil
 }
 
-// Patterns returns the absolute patterns of [include], and the position of their option. base is the directory of the main file.
+// Patterns returns the absolute patterns of [include], and the position of its "files" option. base is the
+// directory of the main file.
 func (d *Document) Patterns(base string, vars Vars) (patterns []string, pos Position, err error) {
 	files, ok := d.Lookup("include", "files")
 	if !ok {
@@ -79,7 +82,7 @@ func (d *Document) Patterns(base string, vars Vars) (patterns []string, pos Posi
 	return patterns, files.Pos, nil
 }
 
-// IncludeError is a fault of the [include] section itself, or that a file it names was refused.
+// IncludeError reports an invalid [include] section, or an included file that Loader.Read rejected.
 type IncludeError struct {
 	Pos Position
 	Err error
@@ -91,8 +94,8 @@ func (e *IncludeError) Error() string { return e.Err.Error() }
 // Unwrap returns the cause.
 func (e *IncludeError) Unwrap() error { return e.Err }
 
-// LoadOne reads some sections of one file without what it includes, as supervisorctl does. A line that cannot be understood is an error
-// wherever it is. The texts of the errors are Supervisor's.
+// LoadOne reads the selected sections of one file without following [include], as supervisorctl does. A syntax
+// error in any section fails the load. The error messages match Supervisor's.
 func LoadOne(path string, only func(section string) bool) (*Document, error) {
 	return Loader{}.loadOne(path, only)
 }
@@ -102,7 +105,7 @@ func (l Loader) loadOne(path string, only func(section string) bool) (*Document,
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, &FileError{Path: path, Verb: "find", Err: err}
-	case isSystem(err):
+	case isPathError(err):
 		return nil, &FileError{Path: path, Verb: "read", Err: err}
 	case err != nil:
 		return nil, err
@@ -116,21 +119,22 @@ func (l Loader) loadOne(path string, only func(section string) bool) (*Document,
 	return d, nil
 }
 
-// FileError says that the configuration file is not there or cannot be read.
+// FileError reports that the configuration file is missing or unreadable.
 type FileError struct {
 	Path string
-	Verb string // "find" or "read"
+	// Verb names the operation that failed: "find" or "read".
+	Verb string
 	Err  error
 }
 
 // Error implements error with Supervisor's text.
 func (e *FileError) Error() string { return fmt.Sprintf("could not %s config file %s", e.Verb, e.Path) }
 
-// Unwrap returns the error of the system.
+// Unwrap returns the underlying file system error.
 func (e *FileError) Unwrap() error { return e.Err }
 
-// isSystem reports whether an error is one of the system about a file, of which Supervisor has its own opinion.
-func isSystem(err error) bool {
+// isPathError reports whether err is a file system error, as opposed to a rejection by Loader.Read.
+func isPathError(err error) bool {
 	var system *fs.PathError
 	return errors.As(err, &system)
 }
@@ -143,7 +147,7 @@ func (d *Document) include(pattern string, files []string, pos Position, read fu
 	for _, file := range files {
 		text, err := read(file)
 		switch {
-		case isSystem(err):
+		case isPathError(err):
 			d.Skipped = append(d.Skipped, Skipped{Path: file, Pos: pos, Err: err})
 			continue
 		case err != nil:
@@ -157,7 +161,7 @@ func (d *Document) include(pattern string, files []string, pos Position, read fu
 	return errors.Join(errs...)
 }
 
-// join is Python's os.path.join: an absolute pattern replaces the base, and nothing is cleaned away.
+// join works like Python's os.path.join: an absolute pattern replaces the base, and the result is not cleaned.
 func join(base, pattern string) string {
 	if strings.HasPrefix(pattern, "/") {
 		return pattern

@@ -50,7 +50,7 @@ func TestInclude(t *testing.T) {
 		{"a", "k", dir + "/conf.d/k", "conf.d/2.conf"},
 		{"b", "y", dir + "/conf.d", "conf.d/1.conf"},
 		{"a", "dh", dir, "main.conf"},
-		{"b", "dh", dir + "/conf.d", "main.conf"}, // the default became an option of b when its file was read
+		{"b", "dh", dir + "/conf.d", "main.conf"}, // The default was copied into b when b's file was read.
 	} {
 		v, ok := d.Lookup(c.section, c.key)
 		if !ok || v.Text != c.text || v.Pos.File != filepath.Join(dir, c.file) {
@@ -94,7 +94,7 @@ func TestDirectoryAmongIncludedFiles(t *testing.T) {
 	}
 }
 
-// TestOtherReader has a reader that changes, refuses and misses files.
+// TestOtherReader uses a custom read function that modifies files, rejects them or reports them missing.
 func TestOtherReader(t *testing.T) {
 	dir := write(t, map[string]string{"main.conf": "[include]\nfiles=p*\n", "p1": "", "p2": "", "p3": ""})
 	refused := errors.New("refused")

@@ -6,20 +6,27 @@ import (
 	"unicode/utf8"
 )
 
-// lexer turns the text of one file into sections and options of a Document. Its rules are those of RawConfigParser with the
-// inline comment prefixes ';' and '#', duplicate sections and options allowed, and empty lines allowed inside values.
+// lexer parses the text of one file into a Document. It follows the rules of Python's RawConfigParser with the
+// inline comment prefixes ';' and '#', and allows duplicate sections, duplicate options and empty lines inside
+// values.
 type lexer struct {
-	doc     *Document
-	file    string
-	section string // "" before the first header
-	kept    bool   // the section is wanted
-	passed  option // the last one of a section that is not
-	current *option
-	indent  int // of the line that began the current option or section
+	doc  *Document
+	file string
+	// section is the name of the current section. It is empty before the first header.
+	section string
+	// kept is true if the document stores the current section.
+	kept bool
+	// discarded is a placeholder for the current option in a section that is not stored.
+	discarded option
+	current   *option
+	// indent is the indentation of the line that began the current option or section.
+	indent  int
 	options []*option
 	bad     []BadLine
-	header  int          // the line of the current section
-	absent  map[int]bool // the lines of the headers that are passed over with their options
+	// header is the line number of the current section header.
+	header int
+	// absent marks, by line number, the section headers that the Filter rejected.
+	absent map[int]bool
 }
 
 // option is an option whose value may still grow by continuation lines.
@@ -27,24 +34,26 @@ type option struct {
 	section, key string
 	lines        []string
 	pos          Position
-	header       int // the line of its section
+	// header is the line number of the option's section header.
+	header int
 }
 
 func (o *option) text() string { return strings.TrimRightFunc(strings.Join(o.lines, "\n"), isSpace) }
 
-// lex adds the text to the document. When a line cannot be understood the document keeps what was good and the error is a
-// *SyntaxError with all bad lines.
+// lex parses text and adds it to the document. If some lines are invalid, the document keeps the valid options
+// and the error is a *SyntaxError that lists the invalid lines.
 func lex(doc *Document, file, text string) error {
 	l := &lexer{doc: doc, file: file}
 	if doc.admits != nil {
-		l.absent = doc.admits.absent(file, text)
+		l.absent = doc.admits.rejectedHeaders(file, text)
 	}
-	if err := l.lines(text); err != nil {
+	if err := l.parseLines(text); err != nil {
 		return err
 	}
 	for _, o := range l.options {
 		text := o.text()
-		if before, given := doc.places[place{section: o.section, key: o.key}]; given && before != o.pos { // a file may be included twice
+		// Equal positions mean that the same file was included twice, which overrides nothing.
+		if before, given := doc.positions[optionID{section: o.section, key: o.key}]; given && before != o.pos {
 			doc.Replaced = append(doc.Replaced, Replaced{
 				Section: o.section,
 				Key:     o.key,
@@ -55,7 +64,7 @@ func lex(doc *Document, file, text string) error {
 		}
 		doc.set(o.section, o.key, text, o.pos)
 		if strings.Contains(text, formatHere) {
-			doc.here = append(doc.here, place{section: o.section, key: o.key})
+			doc.pendingHere = append(doc.pendingHere, optionID{section: o.section, key: o.key})
 		}
 	}
 	if l.bad != nil {
@@ -64,19 +73,20 @@ func lex(doc *Document, file, text string) error {
 	return nil
 }
 
-func (l *lexer) lines(text string) error {
+func (l *lexer) parseLines(text string) error {
 	line := 0
 	for text := range strings.Lines(universalNewlines(text)) {
 		line++
-		if !l.line(text, line) {
+		if !l.parseLine(text, line) {
 			return &SyntaxError{File: l.file, NoHeader: true, Lines: []BadLine{{Line: line, Text: text}}}
 		}
 	}
 	return nil
 }
 
-// line takes the next line and reports whether reading can go on: it cannot after text outside any section.
-func (l *lexer) line(line string, number int) bool {
+// parseLine processes one line and reports whether parsing can continue. Text before the first section header
+// stops it.
+func (l *lexer) parseLine(line string, number int) bool {
 	comment := commentStart(line)
 	body := line
 	if comment >= 0 {
@@ -97,8 +107,11 @@ func (l *lexer) line(line string, number int) bool {
 	}
 	l.indent = indent
 	pos := Position{File: l.file, Line: number}
-	if name, ok := header(text); ok {
-		l.section, l.header, l.current, l.kept = name, number, nil, l.doc.keeps(name) && !l.absent[number]
+	if name, ok := parseHeader(text); ok {
+		l.section = name
+		l.header = number
+		l.current = nil
+		l.kept = l.doc.keepsSection(name) && !l.absent[number]
 		if l.kept {
 			l.doc.addSection(name, pos)
 		}
@@ -115,13 +128,14 @@ func (l *lexer) line(line string, number int) bool {
 	if key == "" {
 		l.bad = append(l.bad, BadLine{Line: number, Text: line})
 		if at >= 0 {
-			l.current = nil // Python takes it as an option without a name, which no line continues
+			l.current = nil // Python treats this as a nameless option that cannot have continuation lines.
 		}
 		return true
 	}
-	if !l.kept { // it only matters what continues it
-		l.passed.lines = l.passed.lines[:0]
-		l.current = &l.passed
+	// The option is discarded, but its continuation lines must still be recognized.
+	if !l.kept {
+		l.discarded.lines = l.discarded.lines[:0]
+		l.current = &l.discarded
 		return true
 	}
 	l.current = &option{section: l.section, key: key, lines: []string{strip(text[at+1:])}, pos: pos, header: l.header}
@@ -129,8 +143,9 @@ func (l *lexer) line(line string, number int) bool {
 	return true
 }
 
-// header returns the name in a section header: all up to the last bracket. What follows that bracket is ignored.
-func header(text string) (string, bool) {
+// parseHeader returns the name in a section header. The name extends to the last ']', and any text after it is
+// ignored.
+func parseHeader(text string) (string, bool) {
 	end := strings.LastIndexByte(text, ']')
 	if text[0] != '[' || end < 2 {
 		return "", false
@@ -138,10 +153,12 @@ func header(text string) (string, bool) {
 	return text[1:end], true
 }
 
-// commentStart returns where a comment begins in the line, -1 for none. Python looks for the next ';' and the next '#' in
-// rounds and stops at the first round in which one of them follows a blank, so the first comment sign does not always win.
+// commentStart returns the offset of the comment in a line, or -1. Like Python, it searches in rounds for the
+// next ';' and the next '#', and stops at the first round in which either follows white space. The leftmost
+// comment character therefore does not always win.
 func commentStart(line string) int {
-	if strings.IndexByte(line, ';') < 0 && strings.IndexByte(line, '#') < 0 { // nearly always
+	// Most lines contain no comment character.
+	if strings.IndexByte(line, ';') < 0 && strings.IndexByte(line, '#') < 0 {
 		return -1
 	}
 	if first := strings.TrimLeftFunc(line, isSpace); first != "" && (first[0] == ';' || first[0] == '#') {
@@ -149,7 +166,9 @@ func commentStart(line string) int {
 	}
 	signs := [...]struct {
 		char byte
-		next int // where the search goes on, beyond the end when there is none left
+		// next is the offset at which the search continues. It exceeds the line length when no occurrence is
+		// left.
+		next int
 	}{{char: ';', next: 0}, {char: '#', next: 0}}
 	for {
 		start, found := -1, false
@@ -191,7 +210,7 @@ func universalNewlines(text string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(text, "\r\n", "\n"), "\r", "\n")
 }
 
-// isSpace is Python's str.isspace: Unicode white space and the four separators of ASCII.
+// isSpace matches Python's str.isspace: Unicode white space and the four ASCII separator characters.
 func isSpace(r rune) bool { return unicode.IsSpace(r) || 0x1c <= r && r <= 0x1f }
 
 func strip(s string) string { return strings.TrimFunc(s, isSpace) }

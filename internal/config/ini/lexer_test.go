@@ -41,7 +41,7 @@ func dump(d *Document) string {
 	return b.String()
 }
 
-// dialect are texts whose meaning is easily got wrong.
+// dialect lists inputs that a parser can easily misinterpret.
 var dialect = []struct{ name, text, want string }{
 	{"plain", "[a]\nx=1\ny: 2\n", "[a] x=1| y=2|"},
 	{"blanks and case", "[a]\n  \nFoo Bar  =  1  \n", "[a] foo bar=1|"},
@@ -90,7 +90,7 @@ func TestDialect(t *testing.T) {
 	}
 }
 
-// broken are texts that are refused, with the text and the lines of the error.
+// broken lists invalid inputs with the expected error message and line numbers.
 var broken = []struct {
 	name, text, message string
 	lines               []int

@@ -5,17 +5,17 @@ import (
 	"slices"
 )
 
-// NodesKey is the option that limits a section to some nodes.
+// NodesKey is the name of the option that restricts a section to some cluster nodes.
 const NodesKey = "nodes"
 
-// Filter reports whether a section with the option nodes exists on this node. It is asked for each header, so a file may have a section once for each
-// kind of node.
+// Filter reports whether a section with a "nodes" option applies to the local node. It is called for each
+// header, so a file may repeat a section with different "nodes" values.
 type Filter func(section string, nodes Value) bool
 
-// absent returns the lines of the headers that the filter refuses.
-func (f Filter) absent(file, text string) map[int]bool {
+// rejectedHeaders marks the line numbers of the section headers that the filter rejects.
+func (f Filter) rejectedHeaders(file, text string) map[int]bool {
 	l := &lexer{doc: newDocument(), file: file}
-	_ = l.lines(text) // the second reading reports it
+	_ = l.parseLines(text) // The caller parses the text again and reports any error.
 	lines := map[int]bool{}
 	for _, o := range l.options {
 		if o.key == NodesKey {
@@ -25,7 +25,8 @@ func (f Filter) absent(file, text string) map[int]bool {
 	return lines
 }
 
-// LoadFiles reads files into one document as [include] does, but leaves %(here)s as it is. Each file must be there.
+// LoadFiles reads files into one document as [include] does, but does not expand %(here)s. A missing file is an
+// error.
 func (l Loader) LoadFiles(paths []string) (*Document, error) {
 	d := newDocument()
 	d.admits = l.Admits
@@ -43,15 +44,15 @@ func (l Loader) LoadFiles(paths []string) (*Document, error) {
 // HasOption reports whether any section has an option of that name.
 func (d *Document) HasOption(key string) bool {
 	return slices.ContainsFunc(d.names, func(section string) bool {
-		_, ok := d.places[place{section: section, key: key}]
+		_, ok := d.positions[optionID{section: section, key: key}]
 		return ok
 	})
 }
 
-// Set gives an option of an existing section a value.
+// Set sets an option in an existing section.
 func (d *Document) Set(section, key string, v Value) { d.set(section, key, v.Text, v.Pos) }
 
-// Copy adds a section of another document.
+// Copy copies a section from another document into d.
 func (d *Document) Copy(from *Document, section string) {
 	d.addSection(section, from.Header(section))
 	for _, key := range from.Keys(section) {
@@ -60,10 +61,10 @@ func (d *Document) Copy(from *Document, section string) {
 	}
 }
 
-// Remove takes a section out.
+// Remove deletes a section and its options.
 func (d *Document) Remove(section string) {
 	for _, key := range d.Keys(section) {
-		delete(d.places, place{section: section, key: key})
+		delete(d.positions, optionID{section: section, key: key})
 	}
 	delete(d.headers, section)
 	d.names = slices.DeleteFunc(d.names, func(name string) bool { return name == section })

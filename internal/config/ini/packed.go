@@ -5,15 +5,17 @@ import (
 	"slices"
 )
 
-// Packed is a Document that is not in use, stored in a fraction of its memory.
+// Packed is a compact, read-only form of a Document, for keeping it in memory while it is not needed.
 type Packed struct {
 	included []string
 	skipped  []Skipped
 	rows     []packedRow
-	files    []string // of the rows
+	// files holds the file names that packedRow.file indexes.
+	files []string
 }
 
-// packedRow is a packedLine in half of its memory. A header has the name of its section as its text.
+// packedRow is the compact storage form of a packedLine. A section header has an empty key and the section name
+// as its text.
 type packedRow struct {
 	key, text  string
 	file, line int32
@@ -25,9 +27,9 @@ type packedLine struct {
 	pos                Position
 }
 
-// Pack returns what Unpack makes the same Document of.
+// Pack returns the compact form of the document. Unpack reverses it.
 func (d *Document) Pack() *Packed {
-	p := &Packed{included: d.Included, skipped: d.Skipped, rows: make([]packedRow, 0, len(d.headers)+len(d.places))}
+	p := &Packed{included: d.Included, skipped: d.Skipped, rows: make([]packedRow, 0, len(d.headers)+len(d.positions))}
 	for _, name := range d.file.SectionStrings() {
 		pos, written := d.headers[name]
 		if !written {
@@ -35,7 +37,7 @@ func (d *Document) Pack() *Packed {
 		}
 		p.add("", name, pos)
 		for _, k := range d.file.Section(name).Keys() {
-			p.add(k.Name(), k.Value(), d.places[place{section: name, key: k.Name()}])
+			p.add(k.Name(), k.Value(), d.positions[optionID{section: name, key: k.Name()}])
 		}
 	}
 	return p
@@ -48,7 +50,7 @@ func (p *Packed) add(key, text string, pos Position) {
 	p.rows = append(p.rows, packedRow{key: key, text: text, file: int32(len(p.files) - 1), line: int32(pos.Line)})
 }
 
-// lines yields them in order.
+// lines iterates over the section headers and options in order.
 func (p *Packed) lines(yield func(packedLine) bool) {
 	section := ""
 	for _, r := range p.rows {
@@ -77,7 +79,7 @@ func (p *Packed) Header(section string) Position {
 	return Position{}
 }
 
-// Unpack returns the Document.
+// Unpack returns a new Document with the packed contents.
 func (p *Packed) Unpack() *Document {
 	d := newDocument()
 	d.Included = p.included
@@ -92,29 +94,32 @@ func (p *Packed) Unpack() *Document {
 	return d
 }
 
-// Differ returns the files, sorted, with what one of two documents has and the other has not, or otherwise. What [Document.With] has set does not count.
+// Differ returns the sorted names of the files whose sections or options differ between p and q. Values set by
+// [Document.With] are ignored.
 func (p *Packed) Differ(q *Packed) []string {
-	set := map[place]bool{}
-	mine, theirs := p.byPlace(set), q.byPlace(set)
+	set := map[optionID]bool{}
+	mine := p.linesByOption(set)
+	theirs := q.linesByOption(set)
 	files := map[string]bool{}
-	look := func(these, others map[place]packedLine) {
+	markDifferences := func(these, others map[optionID]packedLine) {
 		for at, l := range these {
 			if o, there := others[at]; (!there || o.text != l.text) && !set[at] {
 				files[l.pos.File] = true
 			}
 		}
 	}
-	look(mine, theirs)
-	look(theirs, mine)
+	markDifferences(mine, theirs)
+	markDifferences(theirs, mine)
 	return slices.Sorted(maps.Keys(files))
 }
 
-// byPlace returns the lines, and adds those to set that are in no file: they have the position of the header.
-func (p *Packed) byPlace(set map[place]bool) map[place]packedLine {
-	lines := make(map[place]packedLine, len(p.rows))
+// linesByOption indexes the lines by section and key. It marks in set the options that came from Document.With,
+// which it recognizes because they have the position of their section header.
+func (p *Packed) linesByOption(set map[optionID]bool) map[optionID]packedLine {
+	lines := make(map[optionID]packedLine, len(p.rows))
 	header := Position{}
 	for l := range p.lines {
-		at := place{section: l.section, key: l.key}
+		at := optionID{section: l.section, key: l.key}
 		lines[at] = l
 		if l.key == "" {
 			header = l.pos

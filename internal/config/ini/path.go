@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// ExpandUser replaces a leading ~ or ~name by that home directory; a name that does not exist stays as it is.
+// ExpandUser replaces a leading ~ or ~name with the user's home directory. For an unknown user it returns the
+// path unchanged.
 func ExpandUser(path string) string {
 	if !strings.HasPrefix(path, "~") {
 		return path
@@ -23,7 +24,7 @@ func ExpandUser(path string) string {
 		home = os.Getenv("HOME")
 	}
 	if home == "" {
-		u, err := lookup(name)
+		u, err := lookupUser(name)
 		if err != nil {
 			return path
 		}
@@ -35,14 +36,14 @@ func ExpandUser(path string) string {
 	return "/"
 }
 
-func lookup(name string) (*user.User, error) {
+func lookupUser(name string) (*user.User, error) {
 	if name == "" {
 		return user.Current()
 	}
 	return user.Lookup(name)
 }
 
-// ExistingDirectory expands ~ and demands that the directory exists.
+// ExistingDirectory expands ~ in s and returns an error unless the result is an existing directory.
 func ExistingDirectory(s string) (string, error) {
 	path := ExpandUser(s)
 	if !isDir(path) {
@@ -51,7 +52,7 @@ func ExistingDirectory(s string) (string, error) {
 	return path, nil
 }
 
-// ExistingDirPath expands ~ and demands that the directory part of the path exists, if there is one.
+// ExistingDirPath expands ~ in s and returns an error if the parent directory of the path does not exist.
 func ExistingDirPath(s string) (string, error) {
 	path := ExpandUser(s)
 	if i := strings.LastIndexByte(path, '/'); i >= 0 && !isDir(path[:i+1]) {
@@ -65,7 +66,8 @@ func isDir(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-// Normalize expands ~ and makes the path absolute, from the working directory, and clean.
+// Normalize expands ~ and returns a clean absolute path. A relative path is resolved against the working
+// directory.
 func Normalize(path string) (string, error) {
 	abs, err := filepath.Abs(ExpandUser(path))
 	if err != nil {

@@ -2,7 +2,7 @@ package ini
 
 import "strconv"
 
-// Position is a place in a configuration file. Line counts from 1; 0 stands for the file as a whole.
+// Position is a location in a configuration file. Lines count from 1, and line 0 means the whole file.
 type Position struct {
 	File string `json:"File"`
 	Line int    `json:"Line"`
@@ -16,7 +16,7 @@ func (p Position) String() string {
 	return p.File + ":" + strconv.Itoa(p.Line)
 }
 
-// Value is the text of an option as it stands in the file, unexpanded, and where it stands.
+// Value is the unexpanded text of an option, together with its position.
 type Value struct {
 	Text string
 	Pos  Position

@@ -52,7 +52,8 @@ func python(t *testing.T, script string, in, out any) {
 //	go test ./internal/config/ini -run Recorded -record
 var record = flag.Bool("record", false, "rewrite testdata with the results of python3")
 
-// recorded returns the cases in a file of testdata, after writing what ask returns to it when that is wanted.
+// recorded returns the test cases from a testdata file. In record mode it first regenerates the file by calling
+// ask.
 func recorded[C any](t *testing.T, name string, ask func() []C) []C {
 	t.Helper()
 	path := filepath.Join("testdata", name)

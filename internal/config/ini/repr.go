@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 )
 
-// Repr returns the text as Python's repr shows a string; Supervisor's messages are full of them.
+// Repr quotes s as Python's repr function does. Supervisor's error messages use this format.
 func Repr(s string) string {
 	quote := '\''
 	if strings.Contains(s, "'") && !strings.Contains(s, `"`) {
@@ -44,7 +44,7 @@ func Repr(s string) string {
 	return b.String()
 }
 
-// ReprList returns the texts as Python's repr shows a list of strings.
+// ReprList formats items as Python's repr function formats a list of strings.
 func ReprList(items []string) string {
 	quoted := make([]string, len(items))
 	for i, s := range items {

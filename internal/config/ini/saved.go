@@ -2,7 +2,7 @@ package ini
 
 import "encoding/json"
 
-// savedDocument is a Packed as JSON has it. Each section is a row without a key, followed by its options.
+// savedDocument is the JSON form of a Packed. Each section is a row without a key, followed by its options.
 type savedDocument struct {
 	Included []string   `json:"included,omitempty"`
 	Files    []string   `json:"files"`
@@ -13,11 +13,12 @@ type savedRow struct {
 	Section string `json:"s,omitempty"`
 	Key     string `json:"k,omitempty"`
 	Text    string `json:"t,omitempty"`
-	File    int    `json:"f,omitempty"` // in Files
+	File    int    `json:"f,omitempty"` // File is an index into savedDocument.Files.
 	Line    int    `json:"l,omitempty"`
 }
 
-// MarshalJSON writes a document down, so that another image of the daemon reads what this one has read. What [include] named in vain is left out.
+// MarshalJSON encodes the document, so that the new binary sees the same configuration after an in-place
+// upgrade. Skipped includes are omitted.
 func (p *Packed) MarshalJSON() ([]byte, error) {
 	d := savedDocument{Included: p.included}
 	index := map[string]int{}

@@ -5,26 +5,29 @@ import (
 	"strings"
 )
 
-// The two errors of Python's shlex, which Supervisor shows when a command or an environment cannot be split.
+// These errors have the messages of Python's shlex, which Supervisor shows if it cannot split a command or an
+// environment option.
 var (
 	ErrNoClosingQuotation = Errorf(KindUnclosedQuote, "No closing quotation")
 	ErrNoEscapedCharacter = errors.New("No escaped character")
 )
 
-// Split cuts a command line into words as Python's shlex.split does: blanks separate, quotes group, a backslash escapes.
+// Split splits a command line into words as Python's shlex.split does, honoring quotes and backslash escapes.
 func Split(s string) ([]string, error) {
 	l := shlex{rest: []rune(s), word: func(rune) bool { return true }}
-	return l.all()
+	return l.readTokens()
 }
 
-// shlex is Python's lexer of that name in its posix mode.
+// shlex implements Python's shlex lexer in POSIX mode.
 type shlex struct {
-	rest     []rune
-	word     func(rune) bool // may stand in a word
-	comments bool            // '#' begins a comment up to the end of the line
+	rest []rune
+	// word reports whether a character may be part of an unquoted word.
+	word func(rune) bool
+	// comments makes '#' start a comment that extends to the end of the line.
+	comments bool
 }
 
-func (l *shlex) all() ([]string, error) {
+func (l *shlex) readTokens() ([]string, error) {
 	var tokens []string
 	for {
 		token, ok, err := l.next()
@@ -64,7 +67,7 @@ func (l *shlex) next() (token string, ok bool, err error) {
 		case c == '\'' || c == '"':
 			l.rest = l.rest[1:]
 			ok = true
-			if err := l.quoted(c, &b); err != nil {
+			if err := l.readQuoted(c, &b); err != nil {
 				return "", false, err
 			}
 		case l.word(c):
@@ -81,8 +84,9 @@ func (l *shlex) next() (token string, ok bool, err error) {
 	return b.String(), ok, nil
 }
 
-// quoted copies the text up to the closing quote. Only between double quotes a backslash escapes, and only itself and them.
-func (l *shlex) quoted(quote rune, b *strings.Builder) error {
+// readQuoted copies the text up to the closing quote into b. A backslash escapes only inside double quotes, and
+// only a backslash or a double quote.
+func (l *shlex) readQuoted(quote rune, b *strings.Builder) error {
 	for len(l.rest) > 0 {
 		c := l.rest[0]
 		l.rest = l.rest[1:]

@@ -57,7 +57,7 @@ func TestPairs(t *testing.T) {
 		{"A=1,", []Pair{{"A", "1"}}},
 		{"A=1,B=2,A=3", []Pair{{"A", "3"}, {"B", "2"}}},
 		{`A=""`, []Pair{{"A", ""}}},
-		{"A=100%", []Pair{{"A", "100"}}}, // the odd token is taken for the comma
+		{"A=100%", []Pair{{"A", "100"}}}, // The stray % takes the place of the comma.
 		{"A=1 # c", []Pair{{"A", "1"}}},
 		{"A=é", []Pair{{"A", "é"}}},
 	} {

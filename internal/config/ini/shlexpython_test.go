@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// splitting is a line and the tokens of it: those of a command line, and those of an environment option.
+// splitting is an input line with its tokens, both as a command line and as an environment option.
 type splitting struct {
 	Line    string `json:"line"`
 	Command tokens `json:"command"`
@@ -50,15 +50,15 @@ func tokensOf(words []string, err error) tokens {
 func checkSplittings(t *testing.T, wanted []splitting) {
 	t.Helper()
 	for _, want := range wanted {
-		env := shlex{rest: []rune(want.Line), word: envWord, comments: true}
-		got := splitting{want.Line, tokensOf(Split(want.Line)), tokensOf(env.all())}
+		env := shlex{rest: []rune(want.Line), word: isEnvWordChar, comments: true}
+		got := splitting{want.Line, tokensOf(Split(want.Line)), tokensOf(env.readTokens())}
 		if !reflect.DeepEqual(got, want) {
 			t.Errorf("line   %q\ngot    %+q\npython %+q", want.Line, got, want)
 		}
 	}
 }
 
-// commandLines are values as they stand in configurations, and the odd ones beside them; Python alone says what they mean.
+// commandLines lists typical and unusual command lines. The expected results come from Python.
 var commandLines = []string{
 	"/bin/cat", "/bin/cat -n /etc/motd", " /bin/cat ", "/usr/bin/python3 -c \"import time; time.sleep(1)\"",
 	`bash -c 'trap "" TERM; sleep 10'`,

@@ -5,14 +5,17 @@ import (
 	"strings"
 )
 
-// SyntaxError says which lines of a file are no configuration text. It has the same text as the error of Python's configparser.
+// SyntaxError lists the lines of a file that cannot be parsed. Its message matches that of Python's
+// configparser.
 type SyntaxError struct {
-	File     string
-	NoHeader bool // the one line stands before any section, and reading stopped there
+	File string
+	// NoHeader is true if parsing stopped at a line before the first section header. Lines then holds only that
+	// line.
+	NoHeader bool
 	Lines    []BadLine
 }
 
-// BadLine is a line that is neither a section nor an option, with its line end.
+// BadLine is a line that is neither a section header nor an option. Text includes the line terminator.
 type BadLine struct {
 	Line int
 	Text string

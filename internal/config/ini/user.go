@@ -11,9 +11,10 @@ import (
 	"strings"
 )
 
-// Root and numbers need no list of users or groups: an image of a container may have none, or one without the user that the container runs as.
+// The functions in this file accept "root" and numeric IDs without consulting the user database. A container
+// image may have no such database, or may not list the user that the container runs as.
 
-// UID reads the name of a user that exists, or a number.
+// UID parses the name of an existing user, or a numeric user ID.
 func UID(s string) (int, error) {
 	if n, err := Int(s); err == nil {
 		if !isID(n) {
@@ -31,7 +32,7 @@ func UID(s string) (int, error) {
 	return 0, Errorf(KindUnknownUser, "Invalid user name %s", s)
 }
 
-// GID reads the name of a group that exists, or a number.
+// GID parses the name of an existing group, or a numeric group ID.
 func GID(s string) (int, error) {
 	if n, err := Int(s); err == nil {
 		if !isID(n) {
@@ -49,7 +50,8 @@ func GID(s string) (int, error) {
 	return 0, fmt.Errorf("Invalid group name %s", s)
 }
 
-// isID reports whether the kernel takes a number for a user or a group; it has 32 bits, and the highest one stands for none.
+// isID reports whether n is a valid user or group ID. IDs have 32 bits, and the kernel reserves the highest
+// value.
 func isID(n int) bool { return n >= 0 && uint64(n) < math.MaxUint32 }
 
 // GIDOf returns the primary group of a user.
@@ -61,8 +63,8 @@ func GIDOf(uid int) (int, error) {
 	return groups[0], nil
 }
 
-// GroupsOf returns the groups of a user, each once: its primary one, then those that list it. A user that is in no list has the group of its own
-// number, and so none in common with root.
+// GroupsOf returns the group IDs of a user without duplicates, the primary group first. A user that is not in
+// the user database gets a group ID equal to the UID, and so shares no group with root.
 func GroupsOf(uid int) ([]int, error) {
 	u, err := user.LookupId(strconv.Itoa(uid))
 	var unknown user.UnknownUserIdError
@@ -89,7 +91,7 @@ func GroupsOf(uid int) ([]int, error) {
 	return groups, nil
 }
 
-// Owner reads user or user:group; the group is -1 when it is not given.
+// Owner parses "user" or "user:group". The returned gid is -1 if no group is given.
 func Owner(s string) (uid, gid int, err error) {
 	name, group, both := strings.Cut(s, ":")
 	uid, err = UID(name)

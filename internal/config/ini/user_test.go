@@ -50,7 +50,8 @@ root:root 0 0 <nil>
 	}
 }
 
-// Each group comes once, also when it lists those whose primary group it is.
+// TestGroupsOfUser checks that each group appears once, even if the primary group also lists the user as a
+// member.
 func TestGroupsOfUser(t *testing.T) {
 	passwd, err := os.ReadFile("/etc/passwd")
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// LocalTime returns the time zone of this process as libc has it, for time.Local. Package time knows only zones that have a file, not the form
-// of POSIX: JST-9.
+// LocalTime returns the time zone that libc would use for this process, for assignment to time.Local. Unlike
+// package time, it supports TZDIR and POSIX zone strings such as JST-9.
 func LocalTime() *time.Location {
 	name := strings.TrimPrefix(os.Getenv("TZ"), ":")
 	if name == "" {
@@ -22,22 +22,27 @@ func LocalTime() *time.Location {
 			}
 		}
 	}
-	if time.Local.String() == "UTC" { // it is that, or not found
+	// Package time also falls back to UTC if it finds no zone file for TZ.
+	if time.Local.String() == "UTC" {
 		return posixZone(name)
 	}
 	return time.Local
 }
 
-// posixZone returns the zone that a text like EST5EDT,M3.2.0,M11.1.0 describes, UTC when it makes no sense. Zone files end with such a text
-// for the times after their last entry: this is one that has only UTC, for all times before, and the text.
+// posixZone returns the zone for a POSIX TZ string such as EST5EDT,M3.2.0,M11.1.0, or UTC if the string is
+// invalid. A TZif file ends with such a string for the times after its last transition, so posixZone builds a
+// TZif file without transitions and parses that.
 func posixZone(rules string) *time.Location {
 	header := make([]byte, 20+6*4)
 	copy(header, "TZif2")
-	file := append([]byte{}, header...)        // the part for programs that know no other version is empty
-	binary.BigEndian.PutUint32(header[36:], 1) // zone
-	binary.BigEndian.PutUint32(header[40:], 4) // characters of its name
+	// The version 1 data block is empty.
+	file := append([]byte{}, header...)
+	// The version 2 block has one local time type, whose abbreviation takes four bytes.
+	binary.BigEndian.PutUint32(header[36:], 1)
+	binary.BigEndian.PutUint32(header[40:], 4)
 	file = append(file, header...)
-	file = append(file, 0, 0, 0, 0, 0, 0) // offset, no summer time, where the name begins
+	// The local time type has UTC offset 0, no daylight saving time, and abbreviation index 0.
+	file = append(file, 0, 0, 0, 0, 0, 0)
 	file = append(file, "UTC\x00\n"+rules+"\n"...)
 	zone, err := time.LoadLocationFromTZData(rules, file)
 	if err != nil {

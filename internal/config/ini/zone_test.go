@@ -9,9 +9,10 @@ import (
 	"time"
 )
 
-// Local time is that of libc, summer and winter, whatever TZ holds.
+// TestLocalTime checks that local time matches libc in summer and winter for various values of TZ.
 func TestLocalTime(t *testing.T) {
-	if name := os.Getenv("INI_TEST_ZONE"); name != "" { // package time reads TZ once
+	// Package time reads TZ only once, so each case runs in a child process.
+	if name := os.Getenv("INI_TEST_ZONE"); name != "" {
 		time.Local = LocalTime()
 		for _, at := range []int64{1_700_000_000, 1_720_000_000} {
 			fmt.Println(time.Unix(at, 0).Format(time.DateTime))
@@ -24,7 +25,8 @@ func TestLocalTime(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, c := range [][3]string{ // TZ, or - for none, and what libc says
+	// Each case has the value of TZ, or "-" if it is unset, and the two times that libc prints.
+	for _, c := range [][3]string{
 		{"JST-9", "2023-11-15 07:13:20", "2024-07-03 18:46:40"},
 		{":JST-9", "2023-11-15 07:13:20", "2024-07-03 18:46:40"},
 		{"EST5EDT,M3.2.0,M11.1.0", "2023-11-14 17:13:20", "2024-07-03 05:46:40"},

@@ -1,4 +1,3 @@
-// Package locale gives the daemon the locale that Python would give to Supervisor.
 package locale
 
 import (
@@ -10,8 +9,9 @@ import (
 	"strings"
 )
 
-// Coerce sets LC_CTYPE for a daemon without a locale, and so for its children, when and as Python does it for Supervisor (PEP 538): a
-// program under a bare init writes UTF-8 all the same.
+// Coerce sets LC_CTYPE to a UTF-8 locale if the daemon has no usable locale, as Python does for Supervisor (PEP
+// 538). Child processes inherit the variable, so they write UTF-8 even under an init system that sets no
+// locale.
 func Coerce() {
 	if os.Getenv("PYTHONCOERCECLOCALE") == "0" || os.Getenv("LC_ALL") != "" {
 		return
@@ -19,7 +19,7 @@ func Coerce() {
 	files := locales{root: "/", path: os.Getenv("LOCPATH")}
 	name := cmp.Or(os.Getenv("LC_CTYPE"), os.Getenv("LANG"))
 	if name == "" {
-		name = files.standard()
+		name = files.defaultLocale()
 	}
 	if name != "C" && name != "POSIX" && files.has(name) {
 		return
@@ -35,21 +35,22 @@ func Coerce() {
 // Installed reports whether the C library of this system knows a locale.
 func Installed(name string) bool { return locales{root: "/"}.has(name) }
 
-// locales are those that the C library of this system knows.
+// locales looks up the locales that are installed for the system's C library.
 type locales struct {
 	root string
-	path string // LOCPATH, folders before the usual one
+	// path is the value of LOCPATH: directories that are searched before the default directory.
+	path string
 }
 
-// musl reports whether the C library is musl, which takes every name for a locale in UTF-8.
-func (l locales) musl() bool {
+// isMusl reports whether the C library is musl, which accepts any name as a UTF-8 locale.
+func (l locales) isMusl() bool {
 	found, _ := filepath.Glob(filepath.Join(l.root, "lib/ld-musl-*"))
 	return len(found) > 0
 }
 
-// standard is the locale without any variable.
-func (l locales) standard() string {
-	if l.musl() {
+// defaultLocale returns the locale that applies when no locale variable is set.
+func (l locales) defaultLocale() string {
+	if l.isMusl() {
 		return "C.UTF-8"
 	}
 	return "C"
@@ -59,23 +60,24 @@ func (l locales) has(name string) bool {
 	if strings.Contains(name, "/") {
 		return false
 	}
-	names := []string{name, normalLocale(name)}
-	usual := filepath.Join(l.root, "usr/lib/locale")
-	if l.path == "" && archived(filepath.Join(usual, "locale-archive"), names[1]) {
+	names := []string{name, normalizeLocale(name)}
+	defaultDir := filepath.Join(l.root, "usr/lib/locale")
+	if l.path == "" && isInArchive(filepath.Join(defaultDir, "locale-archive"), names[1]) {
 		return true
 	}
-	for _, folder := range append(filepath.SplitList(l.path), usual) {
+	for _, folder := range append(filepath.SplitList(l.path), defaultDir) {
 		for _, name := range names {
 			if _, err := os.Stat(filepath.Join(folder, name, "LC_CTYPE")); err == nil {
 				return true
 			}
 		}
 	}
-	return l.musl()
+	return l.isMusl()
 }
 
-// normalLocale writes the character set of a locale as the files have it: en_US.UTF-8 is en_US.utf8, de_DE.8859-1@euro de_DE.iso88591@euro.
-func normalLocale(name string) string {
+// normalizeLocale normalizes the character set in a locale name as glibc does for file names. For example,
+// en_US.UTF-8 becomes en_US.utf8, and de_DE.8859-1@euro becomes de_DE.iso88591@euro.
+func normalizeLocale(name string) string {
 	language, set, found := strings.Cut(name, ".")
 	if !found {
 		return name
@@ -103,21 +105,23 @@ func normalLocale(name string) string {
 	return language + "." + set
 }
 
-// archived reports whether glibc's archive of locales has a name. Its names lie together; the header tells where.
-func archived(path, name string) bool {
+// isInArchive reports whether glibc's locale archive contains the name. It searches the archive's string table.
+func isInArchive(path, name string) bool {
 	file, err := os.Open(path)
 	if err != nil {
 		return false
 	}
 	defer file.Close()
-	header := make([]byte, 8*4) // magic, serial; offset, use and size of the table; offset, use and size of the names
+	// The header has eight 32-bit words: magic number, serial number, and then offset, used size and total size
+	// of the hash table and of the string table.
+	header := make([]byte, 8*4)
 	if _, err := file.ReadAt(header, 0); err != nil {
 		return false
 	}
-	begin := binary.NativeEndian.Uint32(header[20:])
+	offset := binary.NativeEndian.Uint32(header[20:])
 	size := binary.NativeEndian.Uint32(header[24:])
 	names := make([]byte, min(size, 1<<20))
-	if _, err := file.ReadAt(names, int64(begin)); err != nil {
+	if _, err := file.ReadAt(names, int64(offset)); err != nil {
 		return false
 	}
 	return bytes.Contains(append([]byte{0}, names...), []byte("\x00"+name+"\x00"))

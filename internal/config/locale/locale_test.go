@@ -9,14 +9,15 @@ import (
 	"testing"
 )
 
-// The locale that children see is that under Python, whatever the environment of the daemon.
+// TestCoercedLocale checks that child processes get the same locale as under Python, in various environments.
 func TestCoercedLocale(t *testing.T) {
 	if os.Getenv("LOCALE_TEST") != "" {
 		Coerce()
 		os.Stdout.WriteString(os.Getenv("LC_CTYPE") + "\n")
 		os.Exit(0)
 	}
-	python, err := exec.Command("python3", "-c", "import sys; print(sys.executable)").Output() // and not a script that looks for it each time
+	// Resolve the real interpreter once, because python3 may be a slow wrapper script.
+	python, err := exec.Command("python3", "-c", "import sys; print(sys.executable)").Output()
 	if err != nil {
 		t.Skip("needs python3: sudo apt-get install python3")
 	}
@@ -43,7 +44,7 @@ func TestCoercedLocale(t *testing.T) {
 	}
 }
 
-// A locale may be in the archive of glibc, and musl takes every name.
+// TestInstalledLocales checks the lookup in glibc's locale archive, and that musl accepts every name.
 func TestInstalledLocales(t *testing.T) {
 	root := t.TempDir()
 	folder := filepath.Join(root, "usr/lib/locale")
@@ -67,12 +68,12 @@ func TestInstalledLocales(t *testing.T) {
 			t.Errorf("%s: %v", name, !want)
 		}
 	}
-	if l.standard() != "C" {
-		t.Error("glibc begins in", l.standard())
+	if l.defaultLocale() != "C" {
+		t.Error("glibc begins in", l.defaultLocale())
 	}
 	os.Mkdir(filepath.Join(root, "lib"), 0o755)
 	os.WriteFile(filepath.Join(root, "lib/ld-musl-x86_64.so.1"), nil, 0o600)
-	if !l.has("C.UTF-8") || l.standard() != "C.UTF-8" {
+	if !l.has("C.UTF-8") || l.defaultLocale() != "C.UTF-8" {
 		t.Error("musl is not known")
 	}
 }

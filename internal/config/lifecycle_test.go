@@ -11,7 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// TestCare has every option about the life of a program, and what it becomes.
+// TestCare checks the parsed value of every lifecycle option.
 func TestCare(t *testing.T) {
 	t.Setenv("HOME", "/home/joe")
 	t.Setenv("PATH", "/usr/bin:/bin")
@@ -144,7 +144,8 @@ func TestCare(t *testing.T) {
 	}
 }
 
-// TestCareOfEach has values that differ between the processes of a program, and sections other than [program:x].
+// TestCareOfEach checks lifecycle options that differ between processes, and in sections other than
+// [program:x].
 func TestCareOfEach(t *testing.T) {
 	c := mustLoad(t,
 		daemon+
@@ -160,7 +161,7 @@ func TestCareOfEach(t *testing.T) {
 	same(t, "hooks", got, []string{"l0", "l1", "f1"})
 }
 
-// TestCareProblems has every way to write these options wrongly.
+// TestCareProblems checks the errors for invalid lifecycle options.
 func TestCareProblems(t *testing.T) {
 	long := strings.Repeat("x", 110)
 	for option, want := range map[string]string{
@@ -214,7 +215,7 @@ func TestCareProblems(t *testing.T) {
 	}
 }
 
-// TestCareFault has the text of reread, which names file, line, section and key.
+// TestCareFault checks that the error message of reread names the file, line, section and option.
 func TestCareFault(t *testing.T) {
 	for _, section := range []string{"program:p", ProgramDefault} {
 		_, dir, err := loadText(t, daemon+program+"["+section+"]\nready_timeout=soon\n", Flags{})
@@ -229,7 +230,7 @@ func TestCareFault(t *testing.T) {
 	}
 }
 
-// TestCareFaultOfEndDaemon: it is no option of Supervisor, either.
+// TestCareFaultOfEndDaemon checks the error message for end_daemon, an option that Supervisor does not have.
 func TestCareFaultOfEndDaemon(t *testing.T) {
 	_, dir, err := loadText(t, daemon+program+"end_daemon=true\n", Flags{})
 	var bad *Error
@@ -239,7 +240,7 @@ func TestCareFaultOfEndDaemon(t *testing.T) {
 	}
 }
 
-// TestDefaultThatNobodyHas: a mistake is told also when each program says otherwise.
+// TestDefaultThatNobodyHas checks that an invalid default is reported even if every program overrides it.
 func TestDefaultThatNobodyHas(t *testing.T) {
 	wrong, warnings := problems(t, daemon+program+"ready_timeout=5\n["+ProgramDefault+
 
@@ -249,16 +250,17 @@ func TestDefaultThatNobodyHas(t *testing.T) {
 		[]string{`6: [program-default] ready_timeout: "soon" is not 0.1 or more seconds, such as 90 or 0.5`})
 }
 
-// TestTwoNames has an option under its own name and another one.
+// TestTwoNames sets an option under both its own name and an alias.
 func TestTwoNames(t *testing.T) {
 	_, warnings := problems(t, daemon+program+"alive_period=5\nliveness_check_period=6\nalive_check=a\n")
 	same(t, "warnings", warnings,
 		[]string{"5: [program:p] liveness_check_period: it is ignored, as alive_period is given too"})
 }
 
-// TestNeeds has names that nobody has and processes that wait for each other, besides those that are fine.
+// TestNeeds checks valid dependencies, unknown names and dependency cycles.
 func TestNeeds(t *testing.T) {
-	const two = "[program:web]\ncommand=x\n[program:db]\ncommand=x\nnumprocs=2\nprocess_name=db%(process_num)d\n[group:shop]\nprograms=db,cache\n[program:cache]\ncommand=x\n" // lines 2 to 11
+	// These sections occupy lines 2 to 11.
+	const two = "[program:web]\ncommand=x\n[program:db]\ncommand=x\nnumprocs=2\nprocess_name=db%(process_num)d\n[group:shop]\nprograms=db,cache\n[program:cache]\ncommand=x\n"
 	for _, c := range []struct {
 		name, text      string
 		wrong, warnings []string
@@ -310,7 +312,7 @@ func TestNeeds(t *testing.T) {
 	}
 }
 
-// TestSocketsOfTwo has addresses that two programs want. Neither is read as if nothing were wrong.
+// TestSocketsOfTwo checks that both programs get an error if their socket addresses conflict.
 func TestSocketsOfTwo(t *testing.T) {
 	for _, c := range []struct{ one, two, wrong string }{
 		{"tcp://127.0.0.1:80", "tcp://127.0.0.1:81", ""},

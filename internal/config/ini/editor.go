@@ -12,32 +12,38 @@ import (
 	utf "golang.org/x/text/encoding/unicode"
 )
 
-// Written is a file as its author wrote it. It keeps what a Document drops: comments, layout, encoding and line ends.
+// Written is a lossless representation of a configuration file, for editing. Unlike a Document, it preserves
+// comments, layout, encoding and line endings.
 type Written struct {
 	Lines    []Line
 	Sections []Span
 
-	wide encoding.Encoding // nil unless the file is in UTF-16
-	page encoding.Encoding // of the comments; nil for UTF-8
+	// wide is the UTF-16 encoding of the file, or nil if the file is not in UTF-16.
+	wide encoding.Encoding
+	// page is the legacy code page of the file's comments, or nil for UTF-8.
+	page encoding.Encoding
 }
 
 // Line is one line of a file. Code and Comment together are its text, in UTF-8.
 type Line struct {
 	Code, Comment string
 	Header        bool
-	Key           string // the option that the line begins or continues; "" for none
-	Continues     bool
+	// Key is the name of the option that the line begins or continues, or empty.
+	Key       string
+	Continues bool
 
-	mark, raw, end string // its bytes: a byte-order mark, the text, the line end
+	// mark, raw and end hold the original bytes of the line: its byte-order mark, text and line ending.
+	mark, raw, end string
 }
 
-// Span is the place of one section, Lines[From:To]. It includes the comments directly below the last option, unless they touch the next header.
+// Span is the range Lines[From:To] that one section occupies. It includes the comments directly below the last
+// option, unless the next header follows them immediately.
 type Span struct {
 	Name     string
 	From, To int
 }
 
-// ReadWritten splits a file into lines and sections. Lines with mistakes are no error.
+// ReadWritten splits a file into lines and sections. It tolerates lines with syntax errors.
 func ReadWritten(data []byte) (*Written, error) {
 	w, text := &Written{}, string(data)
 	if order, wide := utf16Order(text); wide {
@@ -71,10 +77,11 @@ func ReadWritten(data []byte) (*Written, error) {
 	return w, nil
 }
 
-// likelyPage returns the code page of a text that is not in UTF-8. Latin-1 can show any bytes.
+// likelyPage guesses the code page of a text that is not UTF-8. It falls back to Latin-1, which can decode any
+// bytes.
 func likelyPage(text string) encoding.Encoding {
 	for _, c := range codePages {
-		if all, err := c.page.NewDecoder().String(text); err == nil && c.looksWritten(all) {
+		if all, err := c.page.NewDecoder().String(text); err == nil && c.isPlausible(all) {
 			return c.page
 		}
 	}
@@ -97,7 +104,8 @@ func (w *Written) cutLine(text string) (line Line, rest string) {
 	line.Code, line.Comment = cutComment(line.raw)
 	for _, part := range []*string{&line.Code, &line.Comment} {
 		if !utf8.ValidString(*part) {
-			*part, _ = w.page.NewDecoder().String(*part) // a decoder replaces what it cannot read
+			// The decoder replaces invalid bytes instead of failing.
+			*part, _ = w.page.NewDecoder().String(*part)
 		}
 	}
 	return line, text[len(line.raw)+len(line.end):]
@@ -110,7 +118,8 @@ func cutComment(line string) (code, comment string) {
 	return line, ""
 }
 
-// classify gives the last line to the lexer, and notes what the lexer takes it for.
+// classify passes the most recent line to the lexer, and records whether it is a header, an option or a
+// continuation.
 func (w *Written) classify(l *lexer) {
 	n := len(w.Lines)
 	line := &w.Lines[n-1]
@@ -120,14 +129,15 @@ func (w *Written) classify(l *lexer) {
 	}
 	line.Continues = l.current != nil && indentation(line.raw) > l.indent
 	bad := len(l.bad)
-	name, isHeader := header(text)
+	name, isHeader := parseHeader(text)
 	line.Header = isHeader && !line.Continues
 	switch {
 	case line.Header:
 		l.section = name
 		l.current = nil
 		w.Sections = append(w.Sections, Span{Name: name, From: n - 1})
-	case !l.line(line.Code+line.Comment, n): // not raw: in a code page, "]" can be the second byte of a character
+	// The lexer gets the decoded text, because in some code pages "]" can be the second byte of a character.
+	case !l.parseLine(line.Code+line.Comment, n):
 		return
 	case len(l.bad) == bad:
 		if !line.Continues {
@@ -147,8 +157,9 @@ func (w *Written) Text(s Span) string {
 	return b.String()
 }
 
-// Replace returns the bytes of the file with a text in place of a span. Lines that stay the same keep their bytes. New lines get the line end of the
-// first line of the file, and new comments its code page if they fit into it.
+// Replace returns the file's bytes with the span replaced by text. Unchanged lines keep their original bytes.
+// New lines use the line ending of the file's first line, and new comments use the file's code page if it can
+// encode them.
 func (w *Written) Replace(s Span, text string) ([]byte, error) {
 	end := "\n"
 	if len(w.Lines) > 0 {
@@ -156,7 +167,9 @@ func (w *Written) Replace(s Span, text string) ([]byte, error) {
 	}
 	old := map[string][]Line{}
 	for _, line := range w.Lines[s.From:s.To] {
-		if shown := line.Code + line.Comment; strings.HasPrefix(line.raw, line.Code) { // else the daemon refuses its bytes
+		// Original bytes are reused only if the part before the comment is valid UTF-8, which the daemon
+		// requires.
+		if shown := line.Code + line.Comment; strings.HasPrefix(line.raw, line.Code) {
 			old[shown] = append(old[shown], Line{raw: line.raw, end: cmp.Or(line.end, end)})
 		}
 	}
@@ -186,7 +199,7 @@ func (w *Written) Replace(s Span, text string) ([]byte, error) {
 	return data, nil
 }
 
-// encode returns the bytes of a new line. Only a comment may be in a code page.
+// encode returns the bytes of a new line. Only its comment is converted to the file's code page.
 func (w *Written) encode(line string) string {
 	if w.page != nil {
 		code, comment := cutComment(line)

@@ -6,21 +6,26 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// Waiting returns the options that have changed since the daemon started and need a restart to take effect, with the positions of the new values.
+// PendingRestart returns a problem for each changed option that takes effect only after the daemon restarts.
+// The positions refer to the new configuration.
 func Waiting(running, fresh *Config) (all []Problem) {
 	old, now := running.Document(), fresh.Document()
 	live := map[string]bool{}
-	for _, k := range kinds {
-		live[SectionKind(k.header)] = k.live
+	for _, k := range sectionTypes {
+		live[SectionKind(k.header)] = k.isReloadable
 	}
 	known := KnownOptions()
-	for _, section := range slices.Compact(slices.Sorted(slices.Values(append(old.Sections(), now.Sections()...)))) {
+	sections := append(old.Sections(), now.Sections()...)
+	slices.Sort(sections)
+	for _, section := range slices.Compact(sections) {
 		kind := SectionKind(section)
 		if live[kind] {
 			continue
 		}
 		for _, key := range known[kind] {
-			if section == "supervisord" && key == "environment" { // programs get it by an update
+			// Programs receive a changed environment with "supervisorctl update", without a restart of the
+			// daemon.
+			if section == "supervisord" && key == "environment" {
 				continue
 			}
 			before, had := old.Lookup(section, key)

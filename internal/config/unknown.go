@@ -6,16 +6,18 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// unknown warns of sections and options that do not exist. Supervisor ignores them without a word, spelling mistakes too.
-func (l *loader) unknown() {
+// warnAboutUnknown warns about unknown sections and options. Supervisor ignores them silently, which hides
+// typos.
+func (l *loader) warnAboutUnknown() {
 	if l.doc.Has("include") {
-		l.known["include"] = true
+		l.visited["include"] = true
 	}
 	for _, name := range l.doc.Sections() {
-		if name == "rpcinterface:supervisor" || name == "ctlplugin:supvisors" { // their options are not ours to judge
+		// The options of these two sections configure Python plugins and are not validated.
+		if name == "rpcinterface:supervisor" || name == "ctlplugin:supvisors" {
 			continue
 		}
-		switch known := l.known[name]; {
+		switch known := l.visited[name]; {
 		case (strings.HasPrefix(name, "rpcinterface:") || strings.HasPrefix(name, "ctlplugin:")) && !known:
 			l.warn(Problem{
 				Pos:     l.doc.Header(name),
@@ -42,7 +44,7 @@ func (l *loader) unknown() {
 		}
 		for _, key := range l.doc.Keys(name) {
 			v, _ := l.doc.Lookup(name, key)
-			if !IsOption(name, key) && !fromDefault(l.doc, key, v.Pos) {
+			if !IsOption(name, key) && !isFromDefaultSection(l.doc, key, v.Pos) {
 				l.warn(Problem{
 					Pos:     v.Pos,
 					Section: name,

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestWaiting: what an update cannot apply is named, and nothing else.
+// TestWaiting checks that exactly the changes that need a daemon restart are reported.
 func TestWaiting(t *testing.T) {
 	const before = daemon + "[inet_http_server]\nport=9001\n[rpcinterface:supvisors]\n[program:a]\ncommand=x\n"
 	load := func(text string) *Config {
@@ -27,7 +27,7 @@ func TestWaiting(t *testing.T) {
 		{"port=9001", "port=9002", "[inet_http_server] port"},
 		{"port=9001", "port=9001\nusername=a\npassword=b", "[inet_http_server] password, [inet_http_server] username"},
 		{"supvisors]\n", "supvisors]\nrules_files=x.xml\n", "[rpcinterface:supvisors] rules_files"},
-		{"[rpcinterface:supvisors]\n", "", ""}, // it has no options
+		{"[rpcinterface:supvisors]\n", "", ""}, // This section has no options.
 	} {
 		var got []string
 		for _, p := range Waiting(running, load(strings.Replace(before, c.old, c.new, 1))) {
@@ -39,7 +39,8 @@ func TestWaiting(t *testing.T) {
 	}
 }
 
-// TestGivenTwice: a value that a later line replaces is named with both places. A second file may change single options.
+// TestGivenTwice checks that the warning about an overridden value names both positions, and that a second file
+// may override single options.
 func TestGivenTwice(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{

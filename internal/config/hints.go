@@ -10,8 +10,9 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// cures say what to do about Supervisor's messages, whose words stay as they are because scripts read them.
-var cures = map[ini.Kind]string{
+// hints holds advice to append to Supervisor's error messages. The messages themselves must not change, because
+// scripts parse them.
+var hints = map[ini.Kind]string{
 	ini.KindBadFormat:              "a percent sign is written %%",
 	ini.KindBadEnvironment:         `expected KEY="value",KEY2="value"`,
 	ini.KindUnclosedQuote:          "a quote is never closed",
@@ -37,11 +38,11 @@ var cures = map[ini.Kind]string{
 	ini.KindStopWithoutKillAsGroup: "remove killasgroup",
 }
 
-// cure returns what to do about a problem, "" when its text says it.
-func (p Problem) cure() string {
-	// These two cures repeat a part of the value.
-	if cure := cmp.Or(p.letter(), p.unit()); cure != "" && !p.Sensitive {
-		return cure
+// hint returns advice on how to fix the problem, or "" if there is none.
+func (p Problem) hint() string {
+	// These two hints quote part of the value, so sensitive problems do not get them.
+	if hint := cmp.Or(p.formatVerbHint(), p.unitHint()); hint != "" && !p.Sensitive {
+		return hint
 	}
 	switch {
 	case p.Kind == ini.KindBadFormat && strings.HasSuffix(p.Key, "_logfile"): // Supervisor expands these options twice.
@@ -51,35 +52,37 @@ func (p Problem) cure() string {
 	case p.lacksEnvironmentVariable():
 		return "the environment of the daemon has no such variable; [supervisord] environment= can set it"
 	}
-	return cures[p.Kind]
+	return hints[p.Kind]
 }
 
-// expansion is a variable, with what says how it is printed: s for a text, d with or without a width for a number.
+// expansion matches a placeholder such as %(name)s or %(process_num)02d. It captures the name and the optional
+// format verb.
 var expansion = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`%\((\w+)\)([sd]|0?[0-9]+[sd])?`) })
 
-// letter finds a variable without a letter after its bracket. Python's message does not name it.
-func (p Problem) letter() string {
+// formatVerbHint returns a hint for a placeholder whose format verb is missing or wrong, as in "%(here)/log".
+// Python's error message does not name the placeholder.
+func (p Problem) formatVerbHint() string {
 	if p.Kind != ini.KindBadFormat {
 		return ""
 	}
 	for _, found := range expansion().FindAllStringSubmatch(p.Subject, -1) {
 		name, kind := found[1], found[2]
-		if number := strings.HasSuffix(name, "process_num") || name == "numprocs"; kind == "" ||
-			!number && strings.HasSuffix(kind, "d") {
+		isNumber := strings.HasSuffix(name, "process_num") || name == "numprocs"
+		if kind == "" || !isNumber && strings.HasSuffix(kind, "d") {
 			return "a letter for the kind of value follows the bracket: write %(" + name + ")s"
 		}
 	}
 	return ""
 }
 
-// number matches a number with a unit.
-var number = sync.OnceValue(func() *regexp.Regexp {
+// numberWithUnit matches a number followed by a unit, such as "10s" or "5 MiB".
+var numberWithUnit = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(?i)^([0-9]+) *([a-z]+)$`)
 })
 
-// unit returns the cure for a number with a unit that the option does not take.
-func (p Problem) unit() string {
-	found := number().FindStringSubmatch(p.Subject)
+// unitHint returns a hint for a number with a unit that the option does not accept, or "".
+func (p Problem) unitHint() string {
+	found := numberWithUnit().FindStringSubmatch(p.Subject)
 	if p.Kind != ini.KindBadInt || found == nil {
 		return ""
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestCures has messages whole: Supervisor's words, then the place and what to do, as far as those words do not tell.
+// TestCures checks complete error messages: Supervisor's text, followed by the position and a hint.
 func TestCures(t *testing.T) {
 	for text, want := range map[string][2]string{
 		"[program:p]\ncommand=x\nautostart=maybe": {

@@ -1,0 +1,343 @@
+package config
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// extensionOptions returns the program options that Supervisor does not have. Some are followed by aliases,
+// which are the names that ochinchina/supervisord uses for them.
+func (p *programSpec) extensionOptions(s *section) []option {
+	return append([]option{
+		newOption("ready_check", "tcp://127.0.0.1:80",
+			"e.g. makes the program RUNNING instead of startsecs: an address, log:REGEX, notify or a command",
+			&p.Ready, process.ParseCheck),
+		newOption("ready_timeout", "60", "seconds after which a start without an answer has failed",
+			&p.ReadyTimeout, process.ParsePeriod).requiring("ready_check"),
+		newOption("alive_check", "tcp://127.0.0.1:80", "e.g. checks a RUNNING program: an address or a command",
+			&p.Alive, process.ParseAliveCheck),
+		newOption("liveness_check_script", "", "", &p.Alive, parseLivenessScript).aliasOf("alive_check"),
+		newOption("alive_period", "10", "seconds between two checks",
+			&p.AlivePeriod, process.ParsePeriod).requiring("alive_check"),
+		newOption("liveness_check_period", "", "", &p.AlivePeriod, process.ParsePeriod).aliasOf("alive_period"),
+		newOption("alive_timeout", "3", "seconds for one try, also of ready_check",
+			&p.AliveTimeout, process.ParsePeriod).requiring("alive_check ready_check"),
+		newOption("liveness_check_timeout", "", "", &p.AliveTimeout, process.ParsePeriod).aliasOf("alive_timeout"),
+		newOption("alive_failures", "3", "how many failures in a row make the program unhealthy",
+			&p.AliveFailures, parseCount).requiring("alive_check"),
+		newOption("liveness_check_failure_threshold", "", "", &p.AliveFailures, parseCount).aliasOf("alive_failures"),
+		newOption("alive_action", "restart", "what to do with an unhealthy program: restart, stop or none",
+			&p.AliveAction, process.ParseAliveAction).requiring("alive_check watchdog_secs"),
+		newOption("liveness_check_failure_action", "", "",
+			&p.AliveAction, process.ParseAliveAction).aliasOf("alive_action"),
+		newOption("watchdog_secs", "0",
+			"seconds within which the program must send WATCHDOG=1 to NOTIFY_SOCKET; 0 expects none",
+			&p.Watchdog, process.ParseSeconds),
+		p.dependencyOption("restart_with", "php", "e.g. as depends_on; the program also restarts when one of them does",
+			true),
+		p.dependencyOption("depends_on", "php",
+			"e.g. programs, GROUP:PROCESS or GROUP:* that must be RUNNING before each start, and JOB(exited)", false),
+		newOption("restart_delay", "0", "seconds before each automatic restart; 0 is Supervisor's way",
+			&p.RestartDelay, process.ParseSeconds),
+		newOption("restart_delay_max", "60", "e.g. the delay doubles with each restart up to this",
+			&p.RestartDelayMax, process.ParseSeconds).requiring("restart_delay"),
+		newOption("restart_limit", "5/600",
+			"e.g. instead of the sixth restart after a failure within 600 seconds, the program becomes FATAL",
+			&p.RestartLimit, process.ParseRestartLimit),
+		newOption("retry_fatal", "0", "seconds after which a FATAL program is started again; 0 for never",
+			&p.RetryFatal, process.ParseSeconds),
+		newOption("end_daemon", "never",
+			"end the daemon with the program: fatal, or exited, which also counts a normal end",
+			&p.EndDaemon, process.ParseEndDaemon),
+		newOption("allow_extra_args", "false",
+			"let the role operate start the program with extra arguments; admins always may",
+			&p.AllowExtraArgs, ini.Bool),
+		newOption("pre_start", "/bin/true", "e.g. a command before each start; if it fails, the start has failed",
+			&p.Hooks[process.PreStart], process.ParseCommand),
+		newOption("pre_start_hook", "", "", &p.Hooks[process.PreStart], process.ParseCommand).aliasOf("pre_start"),
+		newOption("post_start", "/bin/true", "e.g. a command that runs once the program is RUNNING",
+			&p.Hooks[process.PostStart], process.ParseCommand),
+		newOption("pre_stop", "/bin/true", "e.g. a command before the stop signal",
+			&p.Hooks[process.PreStop], process.ParseCommand),
+		newOption("pre_stop_hook", "", "", &p.Hooks[process.PreStop], process.ParseCommand).aliasOf("pre_stop"),
+		newOption("post_stop", "/bin/true", "e.g. a command after every end",
+			&p.Hooks[process.PostStop], process.ParseCommand),
+		newOption("stop_command", "/bin/true", "e.g. a command instead of the stop signal",
+			&p.Hooks[process.StopCommand], process.ParseCommand),
+		newOption("hook_timeout", "30", "seconds for each of these commands",
+			&p.HookTimeout, process.ParsePeriod).requiring("pre_start post_start pre_stop post_stop stop_command"),
+		newOption("takeover_check", "/bin/true",
+			"e.g. under QUORUM, a command that must succeed before the node asks for the lease",
+			&p.TakeoverCheck, process.ParseCommand),
+		newOption("takeover_timeout", "30", "seconds after which that command has failed",
+			&p.TakeoverTimeout, process.ParsePeriod).requiring("takeover_check"),
+		newOption("env_files", "-/etc/default/web",
+			"e.g. files with lines NAME=value; a file with a - before its path may be missing",
+			&p.EnvFiles, envFilesParser(false)),
+		newOption("envfiles", "", "", &p.EnvFiles, envFilesParser(true)).aliasOf("env_files"),
+		newOption("env_files_override", "false",
+			"the variables of env_files override those of environment, as under systemd",
+			&p.EnvFilesOverride, ini.Bool).requiring("env_files"),
+		newOption("secret_env", "PASSWORD:/run/secrets/web",
+			"e.g. variables with the content of a file, which no call, page or log shows", &p.Secrets, parseSecrets),
+		newOption("stdin", "null",
+			"e.g. the standard input: null, the default with schedule, or pipe, the default without",
+			&p.Stdin, process.ParseStdin),
+		newOption("restart_on_change", "/etc/web/*.conf",
+			"e.g. files, patterns and FOLDER/ whose changes restart the program",
+			&p.OnChange, p.watchedFilesParser(process.ParsePatterns)),
+		newOption("restart_file_pattern", "*", "", &p.pattern, parseString),
+		newOption("restart_directory_monitor", "", "",
+			&p.OnChange, p.watchedFilesParser(func(dir string) ([]string, error) {
+				return process.ParsePatterns(dir + "/" + p.pattern)
+			})).aliasOf("restart_on_change"),
+		newOption("restart_when_binary_changed", "", "", &p.OnChange,
+			p.watchedFilesParser(func(text string) ([]string, error) {
+				wanted, err := ini.Bool(text)
+				if !wanted {
+					return nil, err
+				}
+				return s.executablePaths(&p.Spec), nil
+			})).aliasOf("restart_on_change"),
+		newOption("restart_on_change_signal", "HUP", "e.g. a signal instead of the restart",
+			&p.ChangeSig, ini.Signal).requiring("restart_on_change"),
+		newOption("schedule", "30 3 * * *",
+			"e.g. start times: minute, hour, day, month and weekday, or @every 90s; autostart is then false by default",
+			&p.Schedule, process.ParseSchedule),
+		newOption("cron", "", "", &p.Schedule, process.ParseSchedule).aliasOf("schedule"),
+		newOption("schedule_timezone", "UTC", "e.g. the time zone of schedule; without it, the time zone of the daemon",
+			&p.Timezone, process.ParseTimezone).requiring("schedule"),
+		newOption("overlap", "skip",
+			"what to do if the program still runs at its next time: skip, wait, replace or allow",
+			&p.Overlap, process.ParseOverlap).requiring("schedule"),
+		newOption("catch_up", "false", "run the program after the start of the daemon if it missed a time",
+			&p.CatchUp, ini.Bool).requiring("schedule"),
+		newOption("time_limit", "0", "seconds after which a run is stopped, also without schedule; 0 for no limit",
+			&p.TimeLimit, process.ParseSeconds),
+		newOption("log_format", "raw",
+			"raw, time, which begins each line with its time, or json, which writes an object for each line",
+			&p.Stdout.Format, process.ParseLogFormat),
+		newOption("log_compress", "false", "compress rotated logs with gzip", &p.Stdout.Compress, ini.Bool),
+		newOption("log_rotate_at", "daily", "e.g. also rotate at a time: hourly, daily, or 30 3 * * *",
+			&p.Stdout.RotateAt, process.ParseRotateAt),
+		newOption("log_owner", "nobody:adm", "e.g. the owner of new logs; only root can set another user",
+			&p.Stdout.Owner, parseLogOwner),
+		newOption("log_mode", "0640", "e.g. the permissions of new logs", &p.Stdout.Mode, parseLogMode),
+		p.rlimitOption("rlimit_nofile", unix.RLIMIT_NOFILE, "1024:4096", "open files"),
+		p.rlimitOption("rlimit_nproc", unix.RLIMIT_NPROC, "100", "the processes of the user"),
+		p.rlimitOption("rlimit_core", unix.RLIMIT_CORE, "0", "the size of a core dump"),
+		p.rlimitOption("rlimit_memlock", unix.RLIMIT_MEMLOCK, "64KB", "locked memory"),
+		p.rlimitOption("rlimit_stack", unix.RLIMIT_STACK, "8MB", "the stack"),
+		p.rlimitOption("rlimit_as", unix.RLIMIT_AS, "unlimited", "the address space"),
+		p.rlimitOption("rlimit_cpu", unix.RLIMIT_CPU, "unlimited", "the CPU time in seconds"),
+		p.rlimitOption("rlimit_fsize", unix.RLIMIT_FSIZE, "unlimited", "the size of written files"),
+		newOption("nice", "10", "e.g. the CPU priority, from -20 (first) to 19", &p.Nice, numberParser(-20, 19)),
+		newOption("oom_score_adj", "500",
+			"e.g. from -1000 to 1000; the kernel kills the highest first when memory runs out",
+			&p.OOMScoreAdj, numberParser(-1000, 1000)),
+		newOption("cpu_affinity", "0", "e.g. the CPUs for the program, such as 0,2-3", &p.CPUs, process.ParseCPUs),
+		newOption("memory_max", "512MB",
+			"e.g. memory of the program and its descendants; this option and the next three need a cgroup, such as with Delegate=yes",
+			&p.Cgroup.MemoryMax, parseMemory),
+		newOption("memory_high", "400MB", "e.g. memory above which the kernel slows the program down",
+			&p.Cgroup.MemoryHigh, parseMemory),
+		newOption("cpu_max", "150%", "e.g. CPU time; 100% is one CPU", &p.Cgroup.CPUMax, process.ParseCPUMax),
+		newOption("pids_max", "100", "e.g. the number of processes and threads", &p.Cgroup.PidsMax, parseCount),
+		newOption("memory_restart", "1GB", "e.g. memory above which the program is restarted",
+			&p.MemoryRestart, parseMemory),
+		newOption("kill_tree", "false", "kill all descendants that are left when the program ends",
+			&p.KillTree, ini.Bool),
+		manualOption("sockets", "unix:///tmp/web.sock",
+			"e.g. the daemon keeps these sockets open for the program while it restarts; also tcp://host:port, with commas",
+			&p.Sockets),
+		manualOption("service", "web:8000",
+			"e.g. NAME:PORT by which clients find the program while it is RUNNING; several with commas", &p.Services),
+		newOption("address", "10.0.0.50/24",
+			"e.g. an IP address that the node has while it runs the program; 10.0.0.50/24@eth0 names the interface; several with commas",
+			&p.Addresses, process.ParseAddresses),
+	}, p.sandboxOptions()...)
+}
+
+// readExtensions reads the program options that Supervisor does not have, and returns the resulting process
+// spec.
+func (s section) readExtensions(p *programReader) *process.Spec {
+	s.appendsLocation = false
+	s.ignoresEmpty = true
+	p.section = s
+	s.readGiven(p.extensions)
+	p.RestartDelayMax = max(p.RestartDelayMax, p.RestartDelay)
+	if p.Schedule == "" {
+		p.Job = process.Job{TimeLimit: p.TimeLimit}
+	}
+	if p.Stdin == p.DefaultStdin() {
+		p.Stdin = process.StdinDefault
+	}
+	p.copyLogOptions()
+	spec := p.Spec
+	if spec.Needs != nil {
+		s.dependents[&spec] = &s
+	}
+	if spec.Protection.Protect {
+		s.warnAboutProtect(spec.Protection)
+	}
+	s.checkParallelRuns(&spec)
+	s.readSockets(&spec)
+	s.readServices(&spec)
+	return &spec
+}
+
+// copyLogOptions copies the options that apply to both logs from Stdout, where the option table stores them, to
+// Stderr.
+func (p *programSpec) copyLogOptions() {
+	out, err := &p.Stdout, &p.Stderr
+	err.Format = out.Format
+	err.Compress = out.Compress
+	err.RotateAt = out.RotateAt
+	err.Owner = out.Owner
+	err.Mode = out.Mode
+}
+
+// isScheduled reports whether the section has a schedule. Scheduled programs have different defaults for
+// autostart, autorestart and startsecs.
+func (s *section) isScheduled() bool {
+	for _, key := range []string{"schedule", "cron"} {
+		if v, given := s.lookup(key); given {
+			return v.Text != ""
+		}
+	}
+	return false
+}
+
+// nullStdinPosition returns the position of the stdin option, and whether its value is "null".
+func (s *section) nullStdinPosition() (pos ini.Position, ok bool) {
+	v, _ := s.lookup("stdin")
+	stdin, _ := process.ParseStdin(v.Text) // An invalid value is reported when the option table is read.
+	return v.Pos, stdin == process.StdinNull
+}
+
+// dependencyOption returns the depends_on or restart_with option. If both list the same process, restart_with
+// wins.
+func (p *programSpec) dependencyOption(name, value, text string, restartsWith bool) option {
+	return option{
+		name:  name,
+		value: value,
+		text:  text,
+		field: funcField{
+			write: func(text string) error {
+				needs, err := process.ParseNeeds(text)
+				for _, n := range needs {
+					n.Along = true
+					if !slices.Contains(p.Needs, n) {
+						n.Along = restartsWith
+						p.Needs = append(p.Needs, n)
+					}
+				}
+				return err
+			},
+			read: func() any {
+				return slices.DeleteFunc(slices.Clone(p.Needs),
+					func(n process.Need) bool { return n.Along != restartsWith })
+			},
+		},
+	}
+}
+
+// rlimitOption returns an option for a resource limit, written SOFT:HARD. A single value sets both limits.
+func (p *programSpec) rlimitOption(name string, resource int, value, text string) option {
+	return option{
+		name:  name,
+		value: value,
+		text:  "e.g. SOFT:HARD limit of " + text,
+		field: funcField{
+			write: func(text string) error {
+				l, err := parseLimit(text)
+				l.Resource = resource
+				if err == nil {
+					p.Limits = append(p.Limits, l)
+				}
+				return err
+			},
+			read: func() any {
+				return slices.DeleteFunc(slices.Clone(p.Limits),
+					func(l process.Limit) bool { return l.Resource != resource })
+			},
+		},
+	}
+}
+
+func envFilesParser(optional bool) func(string) ([]process.EnvFile, error) {
+	return func(text string) ([]process.EnvFile, error) {
+		files, err := process.ParseEnvFiles(text)
+		for i := range files {
+			files[i].Path = ini.ExpandUser(files[i].Path)
+			files[i].Optional = files[i].Optional || optional
+		}
+		return files, err
+	}
+}
+
+func parseSecrets(text string) ([]process.Secret, error) {
+	secrets, err := process.ParseSecrets(text)
+	for i := range secrets {
+		secrets[i].Path = ini.ExpandUser(secrets[i].Path)
+	}
+	return secrets, err
+}
+
+// watchedFilesParser returns a parser that appends the files from parse to those whose changes restart the
+// process.
+func (p *programSpec) watchedFilesParser(parse func(string) ([]string, error)) func(string) ([]string, error) {
+	return func(text string) ([]string, error) {
+		files, err := parse(text)
+		for i, file := range files {
+			files[i] = ini.ExpandUser(file)
+		}
+		return append(p.OnChange, files...), err
+	}
+}
+
+// executablePaths returns the possible locations of the command's executable. For a name without a slash, it
+// returns one path for each directory in PATH.
+func (s *section) executablePaths(spec *process.Spec) (files []string) {
+	words, err := process.SplitCommand(spec.Command)
+	if err != nil || len(words) == 0 {
+		return nil
+	}
+	if strings.Contains(words[0], "/") {
+		return []string{words[0]}
+	}
+	path := process.DefaultPath
+	if own, _ := s.env["ENV_PATH"].(string); own != "" {
+		path = own
+	}
+	for _, v := range spec.Environment {
+		if v.Name == "PATH" {
+			path = v.Value.Reveal()
+		}
+	}
+	for _, dir := range filepath.SplitList(path) {
+		files = append(files, filepath.Join(dir, words[0]))
+	}
+	return files
+}
+
+// parseLivenessScript parses liveness_check_script, the alias of alive_check from ochinchina/supervisord. The
+// value may begin with "script://".
+func parseLivenessScript(s string) (process.Check, error) {
+	return process.ParseAliveCheck(strings.TrimPrefix(s, "script://"))
+}
+
+func parseCount(s string) (int, error) {
+	n, err := ini.Int(s)
+	if err == nil && n < 1 {
+		err = fmt.Errorf("%s is not 1 or more", s)
+	}
+	return n, err
+}
