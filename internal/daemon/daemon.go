@@ -58,9 +58,20 @@ func Main(args []string, stdout, stderr io.Writer, parts func() []base.Part) int
 		fmt.Fprintln(stdout, base.SupervisorVersion)
 		return 0
 	}
-	d := &daemonProcess{flags: flags, ready: ready, console: stdout, bus: event.NewBus(), signals: signals.Caught, upgrades: make(chan string, 1),
-		notify: notify, parts: parts, image: firstImage(args[0]), sockets: supervisor.NewSockets()}
-	if d.path, err = config.Find(flags); err != nil {
+	d := &daemonProcess{
+		flags:    flags,
+		ready:    ready,
+		console:  stdout,
+		bus:      event.NewBus(),
+		signals:  signals.Caught,
+		upgrades: make(chan string, 1),
+		notify:   notify,
+		parts:    parts,
+		image:    firstImage(args[0]),
+		sockets:  supervisor.NewSockets(),
+	}
+	d.path, err = config.Find(flags)
+	if err != nil {
 		return fail(err)
 	}
 	if saved != nil {
@@ -73,12 +84,14 @@ func Main(args []string, stdout, stderr io.Writer, parts func() []base.Part) int
 	if err != nil {
 		return fail(err)
 	}
-	if d.path, err = filepath.Abs(d.path); err != nil { // a detached daemon may change the directory before it reads the file again
+	d.path, err = filepath.Abs(d.path)
+	if err != nil { // a detached daemon may change the directory before it reads the file again
 		return fail(err)
 	}
 	if !cfg.Supervisord.NoDaemon && ready == nil {
 		var pid int
-		if pid, err = detach(args, notify); err == nil {
+		pid, err = detach(args, notify)
+		if err == nil {
 			greet(stdout, cfg, flags, pid)
 		}
 	} else {
@@ -160,8 +173,11 @@ func (p *daemonProcess) sessions(cfg *config.Config) error {
 		cfg, err = p.session(cfg)
 		switch {
 		case err != nil && len(p.former) > 0:
-			p.note(supervisor.LevelCritical, "supervisord goes on with the configuration that it had before: correct the files, then reload it")
-			cfg, p.former, err = p.former[0], p.former[1:], nil
+			p.note(supervisor.LevelCritical,
+				"supervisord goes on with the configuration that it had before: correct the files, then reload it")
+			cfg = p.former[0]
+			p.former = p.former[1:]
+			err = nil
 		case err == nil && p.saved != nil:
 			cfg, err = p.upgrade()
 		}
@@ -176,7 +192,7 @@ type note struct {
 }
 
 func (p *daemonProcess) note(level slog.Level, text string) {
-	p.notes = append(p.notes, note{level, text})
+	p.notes = append(p.notes, note{level: level, text: text})
 }
 
 // prepare drops privileges, raises limits and sets what children inherit.
@@ -220,8 +236,10 @@ func (p *daemonProcess) dropPrivileges(o config.Supervisord) error {
 	root := os.Getuid() == 0
 	switch {
 	case o.User == "" && root:
-		p.note(supervisor.LevelCritical, "Supervisor is running as root.  Privileges were not dropped because no user is specified "+
-			"in the config file.  If you intend to run as root, you can set user=root in the config file to avoid this message.")
+		p.note(supervisor.LevelCritical,
+			"Supervisor is running as root.  Privileges were not dropped because no user is specified "+
+
+				"in the config file.  If you intend to run as root, you can set user=root in the config file to avoid this message.")
 		return nil
 	case o.User == "":
 		return nil
@@ -278,7 +296,8 @@ func (s *session) act(ctx context.Context, sig os.Signal) {
 			if err != nil && s.yielding.Load() {
 				return // the next image is asked, as this one had no time to look
 			}
-			if s.asked.Add(-1); err != nil {
+			s.asked.Add(-1)
+			if err != nil {
 				s.Log.Error("upgrade refused: " + base.OneLine(err.Error()))
 			}
 		}()

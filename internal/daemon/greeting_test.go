@@ -18,9 +18,20 @@ func TestGreeting(t *testing.T) {
 		want  string
 	}{
 		{port, nil, config.Flags{}, ", http://127.0.0.1:9001. Next: supervisorctl status"},
-		{[]config.InetServer{{Port: 9001, CertFile: "/c"}}, nil, config.Flags{}, ", https://localhost:9001. Next: supervisorctl status"},
-		{[]config.InetServer{{Host: "::", Port: 9001}}, nil, config.Flags{}, ", http://localhost:9001. Next: supervisorctl status"},
-		{nil, []config.UnixServer{{File: "/run/s"}}, config.Flags{Configuration: "x.conf"}, ", /run/s. Next: supervisorctl -c x.conf status"},
+		{
+			[]config.InetServer{{Port: 9001, CertFile: "/c"}},
+			nil,
+			config.Flags{},
+			", https://localhost:9001. Next: supervisorctl status",
+		},
+		{
+			[]config.InetServer{{Host: "::", Port: 9001}},
+			nil,
+			config.Flags{},
+			", http://localhost:9001. Next: supervisorctl status",
+		},
+		{nil, []config.UnixServer{{File: "/run/s"}}, config.Flags{Configuration: "x.conf"},
+			", /run/s. Next: supervisorctl -c x.conf status"},
 		{nil, nil, config.Flags{}, ""},
 	} {
 		cfg := &config.Config{Inet: c.inet, Unix: c.unix}

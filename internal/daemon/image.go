@@ -206,8 +206,14 @@ func (s *session) checkUpgrade(ctx context.Context, path string) error {
 	defer file.Close()
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
-	out, err := child.Output(ctx, s.Children, child.Command{Path: path, Args: append([]string{path, "check", UpgradeFlag}, os.Args[1:]...), Env: os.Environ(),
-		UID: -1, Umask: -1, Stdin: file})
+	out, err := child.Output(ctx, s.Children, child.Command{
+		Path:  path,
+		Args:  append([]string{path, "check", UpgradeFlag}, os.Args[1:]...),
+		Env:   os.Environ(),
+		UID:   -1,
+		Umask: -1,
+		Stdin: file,
+	})
 	if err == nil {
 		return s.canReopen(ctx)
 	}
@@ -309,7 +315,8 @@ func (p *daemonProcess) become(path string, s *savedState) error {
 	signal.Ignore(syscall.SIGHUP, syscall.SIGINT) // until the next image catches signals, these two can at least be kept from ending it
 	defer signal.Notify(p.signals, signals.All...)
 	defer fork.LowerFileLimit()() // The next image gives its programs the limit that it inherits.
-	return os.NewSyscallError("exec", syscall.Exec(path, os.Args, append(env, fmt.Sprintf("%s=%d", signals.StateVariable, fd))))
+	return os.NewSyscallError("exec", syscall.Exec(path, os.Args,
+		append(env, fmt.Sprintf("%s=%d", signals.StateVariable, fd))))
 }
 
 // keepChildren keeps open what the next image needs of the children.
@@ -348,7 +355,8 @@ func (s *savedState) noWayBack() {
 func (p *daemonProcess) goOn(s *savedState) error {
 	p.image = s.Image
 	p.image.Since = time.Now()
-	p.saved, p.path = s, s.Path
+	p.saved = s
+	p.path = s.Path
 	cfg, err := config.Restore(s.Config, p.path, p.flags)
 	if err == nil {
 		p.takeUp(s)
@@ -356,7 +364,9 @@ func (p *daemonProcess) goOn(s *savedState) error {
 	}
 	if err != nil && s.Former > 0 && !s.Back { // else neither can, and the next start finds what is left
 		s.Back = true
-		s.Image.LastError, s.Image.Upgrades, s.Image.Path = err.Error(), s.Image.Upgrades-1, s.Image.Before
+		s.Image.LastError = err.Error()
+		s.Image.Upgrades -= 1
+		s.Image.Path = s.Image.Before
 		return errors.Join(err, p.become(fmt.Sprintf("/proc/self/fd/%d", s.Former), s))
 	}
 	return err
@@ -375,14 +385,18 @@ func (p *daemonProcess) takeUp(s *savedState) {
 	if s.Upgrade != "" {
 		p.upgrades <- s.Upgrade
 	}
-	s.Signals, s.Upgrade = nil, ""
+	s.Signals = nil
+	s.Upgrade = ""
 }
 
 // upgrade becomes the binary that was asked for. If that goes wrong, it returns the configuration of the session that goes on here.
 func (p *daemonProcess) upgrade() (*config.Config, error) {
 	s := p.saved
 	s.Image = p.image
-	s.Image.Before, s.Image.Path, s.Image.Version, s.Image.LastError = p.image.Path, p.next, build.Version, ""
+	s.Image.Before = p.image.Path
+	s.Image.Path = p.next
+	s.Image.Version = build.Version
+	s.Image.LastError = ""
 	s.Image.Upgrades++
 	err := p.become(p.next, s)
 	p.takeUp(s)

@@ -56,11 +56,16 @@ func TestStateOfBefore(t *testing.T) {
 		t.Errorf("%d groups are configured, and %d were active", len(cfg.Groups), len(sup.Groups))
 	}
 	self := node.Node.Core.Nodes[0].Identity
-	core, err := cluster.Restore(time.Now(), cluster.Config{Self: self.Identifier, Epoch: node.Node.Epoch, Instances: []cluster.Identity{self}}, node.Node.Core)
+	core, err := cluster.Restore(time.Now(), cluster.Config{
+		Self:      self.Identifier,
+		Epoch:     node.Node.Epoch,
+		Instances: []cluster.Identity{self},
+	}, node.Node.Core)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if v := core.View(); v.Self.Modes.State != cluster.Operation || v.Master() != v.Self || len(v.Applications) != len(cfg.Groups) {
+	if v := core.View(); v.Self.Modes.State != cluster.Operation || v.Master() != v.Self ||
+		len(v.Applications) != len(cfg.Groups) {
 		t.Errorf("the cluster is in %s with %d applications", v.Self.Modes.State, len(v.Applications))
 	}
 }

@@ -43,8 +43,11 @@ func managedSession(t *testing.T, dir string) (*net.UnixConn, *session) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { sup.Shutdown(context.Background()) })
-	return manager, &session{Base: base.Base{Config: cfg, Log: log, Supervisor: sup, Sockets: listener.NewSockets(nil)}, yields: make(chan bool, 2),
-		process: &daemonProcess{notify: &notifier{socket: filepath.Join(dir, "notify"), news: make(chan struct{}, 1)}}}
+	return manager, &session{
+		Base:    base.Base{Config: cfg, Log: log, Supervisor: sup, Sockets: listener.NewSockets(nil)},
+		yields:  make(chan bool, 2),
+		process: &daemonProcess{notify: &notifier{socket: filepath.Join(dir, "notify"), news: make(chan struct{}, 1)}},
+	}
 }
 
 // A change that is announced during a pause may not show yet at its end.
@@ -67,7 +70,12 @@ func TestUpgradeThatCannotBegin(t *testing.T) {
 	dir := t.TempDir()
 	manager, s := managedSession(t, dir)
 	for _, name := range []string{"a", "b"} {
-		ln, err := listener.Unix{Path: filepath.Join(dir, name), Mode: 0o700, UID: -1, GID: -1}.Listen(s.Sockets.With(t.Context()), s.Log.Logger)
+		ln, err := listener.Unix{
+			Path: filepath.Join(dir, name),
+			Mode: 0o700,
+			UID:  -1,
+			GID:  -1,
+		}.Listen(s.Sockets.With(t.Context()), s.Log.Logger)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -106,12 +114,17 @@ func TestSummary(t *testing.T) {
 		return all
 	}
 	for want, all := range map[string][]process.Info{
-		"0 of 0 processes run":                                                        nil,
-		"2 of 3 processes run":                                                        slices.Concat(in(process.Running, "a", "b"), in(process.Stopped, "c")),
-		"0 of 2 processes run, 2 are starting":                                        slices.Concat(in(process.Starting, "a"), in(process.Backoff, "b")),
-		"1 of 2 processes run; FATAL: web":                                            slices.Concat(in(process.Running, "a"), in(process.Fatal, "web")),
-		"0 of 5 processes run; FATAL: " + "web:a, web:b, web:c, web:d, web:e":         in(process.Fatal, "a", "b", "c", "d", "e"),
-		"0 of 7 processes run; FATAL: " + "web:a, web:b, web:c, web:d, web:e, 2 more": in(process.Fatal, "a", "b", "c", "d", "e", "f", "g"),
+		"0 of 0 processes run": nil,
+		"2 of 3 processes run": slices.Concat(in(process.Running,
+			"a", "b"), in(process.Stopped, "c")),
+		"0 of 2 processes run, 2 are starting": slices.Concat(
+			in(process.Starting, "a"), in(process.Backoff, "b")),
+		"1 of 2 processes run; FATAL: web": slices.Concat(in(process.Running,
+			"a"), in(process.Fatal, "web")),
+		"0 of 5 processes run; FATAL: " + "web:a, web:b, web:c, web:d, web:e": in(process.Fatal, "a", "b", "c",
+			"d", "e"),
+		"0 of 7 processes run; FATAL: " + "web:a, web:b, web:c, web:d, web:e, 2 more": in(process.Fatal, "a", "b", "c",
+			"d", "e", "f", "g"),
 	} {
 		if got := summarize(all); got != want {
 			t.Errorf("%q, want %q", got, want)

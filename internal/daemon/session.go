@@ -41,13 +41,19 @@ type session struct {
 func (p *daemonProcess) session(cfg *config.Config) (next *config.Config, err error) {
 	saved := p.saved
 	p.saved = nil
-	s := &session{Base: base.Base{Config: cfg, Path: p.path, Flags: p.flags, Bus: p.bus, Programs: p.sockets}, process: p, yields: make(chan bool), tick: make(chan struct{}, 1)}
+	s := &session{
+		Base:    base.Base{Config: cfg, Path: p.path, Flags: p.flags, Bus: p.bus, Programs: p.sockets},
+		process: p,
+		yields:  make(chan bool),
+		tick:    make(chan struct{}, 1),
+	}
 	s.Launch = *p.image.Launch
 	var console io.Writer
 	if cfg.Supervisord.NoDaemon && !cfg.Supervisord.Silent {
 		console = p.console
 	}
-	if s.Log, err = supervisor.OpenActivityLog(cfg.Supervisord, console); err != nil {
+	s.Log, err = supervisor.OpenActivityLog(cfg.Supervisord, console)
+	if err != nil {
 		return nil, fmt.Errorf("%w; [supervisord] logfile= names another one, or /dev/null", err)
 	}
 	defer s.Log.Close()
@@ -80,7 +86,8 @@ func (s *session) open(saved *savedState) error {
 	s.Begin(saved.Sockets)
 	s.OnChange(s.changed)
 	s.OnRestart(func(_ context.Context, next *config.Config) error { return base.CheckLog(next.Supervisord.Logfile) })
-	s.Service.Image, s.Service.Upgrade = s.showImage, s.askUpgrade
+	s.Service.Image = s.showImage
+	s.Service.Upgrade = s.askUpgrade
 	s.parts = s.process.parts()
 	for _, part := range s.parts {
 		if m, ok := part.(base.Member); ok {
@@ -119,7 +126,8 @@ func (s *session) run(ctx context.Context) (again bool) {
 		case sig := <-signals: // at the end, too: it may last, and a shutdown overrides a restart
 			s.act(ctx, sig)
 		case yields := <-s.yields:
-			if signals = p.signals; yields { // what comes now is for the next image, which finds it there
+			signals = p.signals
+			if yields { // what comes now is for the next image, which finds it there
 				signals = nil
 			}
 		case <-ended:

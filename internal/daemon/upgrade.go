@@ -24,8 +24,15 @@ func (s *session) showImage() api.Image {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return api.Image{Version: build.Version, Commit: build.Commit(), Path: p.image.Path, Since: p.image.Since, Upgrades: p.image.Upgrades,
-		LastError: p.image.LastError, Rules: rules}
+	return api.Image{
+		Version:   build.Version,
+		Commit:    build.Commit(),
+		Path:      p.image.Path,
+		Since:     p.image.Since,
+		Upgrades:  p.image.Upgrades,
+		LastError: p.image.LastError,
+		Rules:     rules,
+	}
 }
 
 // askUpgrade checks a binary, "" for the one by which the daemon was started, and has the session end for it.
@@ -121,7 +128,13 @@ func (s *session) yield(ctx context.Context, path string, leave func()) bool {
 		return false
 	}
 	p.next = path
-	s.frozen = &savedState{Format: stateFormat, Path: p.path, Config: s.Config.Save(), Sockets: sockets, parts: map[string]json.RawMessage{}}
+	s.frozen = &savedState{
+		Format:  stateFormat,
+		Path:    p.path,
+		Config:  s.Config.Save(),
+		Sockets: sockets,
+		parts:   map[string]json.RawMessage{},
+	}
 	for _, part := range s.parts {
 		if y, ok := part.(base.Yielder); ok {
 			y.Yield(ctx)

@@ -27,7 +27,14 @@ func TestProgramOf(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = other.Process.Kill() }()
-	for pid, want := range map[int]string{pid: "memmon", below[0].PID: "memmon", other.Process.Pid: "", os.Getpid(): "", 1: "", 0: ""} {
+	for pid, want := range map[int]string{
+		pid:               "memmon",
+		below[0].PID:      "memmon",
+		other.Process.Pid: "",
+		os.Getpid():       "",
+		1:                 "",
+		0:                 "",
+	} {
 		if got := a.programOf(pid); got != want {
 			t.Errorf("pid %d is of %q, want %q", pid, got, want)
 		}

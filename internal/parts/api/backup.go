@@ -79,7 +79,7 @@ func (m *Part) serveBackup(w http.ResponseWriter, r *http.Request) {
 		b.Log.Warn("backup lacks files of the configuration",
 			"count", len(missing), "first", missing[0].Path, "error", missing[0].Reason)
 	}
-	if err := state.Write(&patientWriter{w, r}, about); err != nil {
+	if err := state.Write(&patientWriter{w: w, r: r}, about); err != nil {
 		m.recordBackup(r.Context(), "not complete: "+err.Error())
 		panic(http.ErrAbortHandler) // the client sees that it is not complete
 	}

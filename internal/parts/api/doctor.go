@@ -45,7 +45,8 @@ func (m *Part) findErrors(ctx context.Context) []doctor.Problem {
 // withWarnings, it skips costly checks that yield only warnings.
 func (m *Part) findProblems(ctx context.Context, withWarnings bool) []doctor.Problem {
 	b := m.base
-	now, processes := time.Now(), b.Supervisor.Counted()
+	now := time.Now()
+	processes := b.Supervisor.Counted()
 	o := b.Config.Supervisord
 	paths := []string{b.Config.StateDir(), o.Logfile, o.ChildLogDir}
 	for _, one := range processes {
@@ -54,7 +55,9 @@ func (m *Part) findProblems(ctx context.Context, withWarnings bool) []doctor.Pro
 	slices.Sort(paths)
 	paths = slices.DeleteFunc(slices.Compact(paths), func(path string) bool { return path == "" || path[0] != '/' })
 	disks, missing := doctor.Disks(paths)
-	found := slices.Concat(doctor.Survivors(b.Supervisor.Survivors()), doctor.Silent(b.Supervisor.Silent(ctx)), doctor.Outputs(processes, missing), disks, doctor.Files(), m.unwritten(), m.changedFiles(withWarnings), b.Problems())
+	found := slices.Concat(doctor.Survivors(b.Supervisor.Survivors()), doctor.Silent(b.Supervisor.Silent(ctx)),
+		doctor.Outputs(processes, missing), disks, doctor.Files(), m.unwritten(), m.changedFiles(withWarnings),
+		b.Problems())
 	for i := range processes {
 		spec := processes[i].Spec
 		found = append(found, doctor.Protection(spec)...)
@@ -71,7 +74,8 @@ func (m *Part) findProblems(ctx context.Context, withWarnings bool) []doctor.Pro
 		found = append(found, doctor.Used(used)...)
 	}
 	if b.Cluster != nil {
-		return slices.Concat(found, doctor.Programs(b.Cluster.View(), now), examineCluster(ctx, b.Cluster, withWarnings))
+		return slices.Concat(found, doctor.Programs(b.Cluster.View(), now),
+			examineCluster(ctx, b.Cluster, withWarnings))
 	}
 	for i := range processes {
 		found = append(found, doctor.Process(&processes[i].Info, now)...)
@@ -83,12 +87,20 @@ func (m *Part) findProblems(ctx context.Context, withWarnings bool) []doctor.Pro
 func (m *Part) unwritten() (found []doctor.Problem) {
 	b := m.base
 	if err := b.Log.Failed(); err != nil {
-		found = append(found, doctor.Problem{Severity: doctor.Error, Check: doctor.Log, Problem: "the log of supervisord cannot be written: " + err.Error(),
-			Cure: "make room, or give logfile= of [supervisord] another place"})
+		found = append(found, doctor.Problem{
+			Severity: doctor.Error,
+			Check:    doctor.Log,
+			Problem:  "the log of supervisord cannot be written: " + err.Error(),
+			Cure:     "make room, or give logfile= of [supervisord] another place",
+		})
 	}
 	if err := b.State.Failed(); err != nil {
-		found = append(found, doctor.Problem{Severity: doctor.Error, Check: doctor.Disk, Problem: "state is not kept: " + err.Error(),
-			Cure: "make room, or give state_dir= of [supervisord] another place"})
+		found = append(found, doctor.Problem{
+			Severity: doctor.Error,
+			Check:    doctor.Disk,
+			Problem:  "state is not kept: " + err.Error(),
+			Cure:     "make room, or give state_dir= of [supervisord] another place",
+		})
 	}
 	return found
 }
@@ -98,15 +110,22 @@ func (m *Part) unwritten() (found []doctor.Problem) {
 func (m *Part) changedFiles(withWarnings bool) (found []doctor.Problem) {
 	b := m.base
 	changed := func(severity doctor.Severity, cure, format string, args ...any) {
-		found = append(found, doctor.Problem{Severity: severity, Check: doctor.Changed, Problem: fmt.Sprintf(format, args...), Cure: cure})
+		found = append(found, doctor.Problem{
+			Severity: severity,
+			Check:    doctor.Changed,
+			Problem:  fmt.Sprintf(format, args...),
+			Cure:     cure,
+		})
 	}
 	fresh, err := b.RereadPartly()
 	var wrong *config.Error
 	switch {
 	case errors.As(err, &wrong):
-		changed(doctor.Error, "correct it: supervisord would not start again", "the configuration was changed, and cannot be read: %s", wrong.Problems[0])
+		changed(doctor.Error, "correct it: supervisord would not start again",
+			"the configuration was changed, and cannot be read: %s", wrong.Problems[0])
 	case err != nil:
-		changed(doctor.Error, "correct it: supervisord would not start again", "the configuration cannot be read: %v", err)
+		changed(doctor.Error, "correct it: supervisord would not start again", "the configuration cannot be read: %v",
+			err)
 	default:
 		for _, file := range config.ChangedFiles(b.Supervisor.Loaded(), fresh) {
 			changed(doctor.Warning, "supervisorctl plan shows what update would do; supervisorctl update applies it",
@@ -128,7 +147,12 @@ func (m *Part) changedFiles(withWarnings bool) (found []doctor.Problem) {
 		if problem.Warning {
 			severity = doctor.Warning
 		}
-		found = append(found, doctor.Problem{Severity: severity, Check: doctor.Rules, Problem: problem.String(), Cure: "correct it, then supervisorctl reread_rules"})
+		found = append(found, doctor.Problem{
+			Severity: severity,
+			Check:    doctor.Rules,
+			Problem:  problem.String(),
+			Cure:     "correct it, then supervisorctl reread_rules",
+		})
 	}
 	return found
 }

@@ -27,7 +27,8 @@ func (m *Part) editingLocked() string {
 	}
 	for _, s := range servers {
 		if s.Username == "" && !b.Gate.Asks() {
-			return "Editing is off, because [" + s.Section + "] has no login. Add username and password, or a section [user:NAME]."
+			return "Editing is off, because [" + s.Section +
+				"] has no login. Add username and password, or a section [user:NAME]."
 		}
 	}
 	return ""

@@ -14,7 +14,8 @@ func TestCallsAfterStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &base.Base{Begun: make(chan struct{})}
 		yes := func(context.Context, rpc.Args) (any, error) { return true, nil }
-		table, err := rpc.NewTable(rpc.Method{Name: "supervisor.getState", Fn: yes}, rpc.Method{Name: "supervisor.getAllProcessInfo", Fn: yes})
+		table, err := rpc.NewTable(rpc.Method{Name: "supervisor.getState", Fn: yes},
+			rpc.Method{Name: "supervisor.getAllProcessInfo", Fn: yes})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -33,9 +33,17 @@ func (m *Part) Open(b *base.Base) (err error) {
 	m.base = b
 	watched := health.Daemon{Supervisor: b.Supervisor, Manager: b.Manager, State: b.State, Begun: time.Now()}
 	d := &b.Service
-	d.Supervisor, d.History, d.Crashes, d.Marks, d.Tokens, d.Running, d.Log = b.Supervisor, b.History, b.Crashes, b.Marks, b.Gate.Tokens, b.Config, b.Log
-	d.SupervisorVersion, d.PID = base.SupervisorVersion, os.Getpid()
-	d.Examine, d.CheckRestart = m.examine, b.CheckRestart
+	d.Supervisor = b.Supervisor
+	d.History = b.History
+	d.Crashes = b.Crashes
+	d.Marks = b.Marks
+	d.Tokens = b.Gate.Tokens
+	d.Running = b.Config
+	d.Log = b.Log
+	d.SupervisorVersion = base.SupervisorVersion
+	d.PID = os.Getpid()
+	d.Examine = m.examine
+	d.CheckRestart = b.CheckRestart
 	b.FindErrors = m.findErrors
 	d.ReadConfig = func(file string) (*config.Config, error) {
 		if file == "" {
@@ -43,19 +51,34 @@ func (m *Part) Open(b *base.Base) (err error) {
 		}
 		return b.Read(file, config.LoadPartly)
 	}
-	d.Editor = edit.New(edit.Config{Supervisor: b.Supervisor, Flags: b.Flags, Locked: m.editingLocked, WriteFile: disk.Write, SyncDir: disk.SyncDir})
+	d.Editor = edit.New(edit.Config{
+		Supervisor: b.Supervisor,
+		Flags:      b.Flags,
+		Locked:     m.editingLocked,
+		WriteFile:  disk.Write,
+		SyncDir:    disk.SyncDir,
+	})
 	var others discovery.Cluster
 	if c := b.Cluster; c != nil {
-		watched.Cluster, watched.Collector, watched.Statistics = driver{c.Node}, c.Collector, c.Statistics
-		d.Cluster, d.Options, d.Level, d.Statistics, d.Disabilities = c.Node, c.Options, &c.Log.Level, c.Statistics, b.Disabled
+		watched.Cluster = driver{c.Node}
+		watched.Collector = c.Collector
+		watched.Statistics = c.Statistics
+		d.Cluster = c.Node
+		d.Options = c.Options
+		d.Level = &c.Log.Level
+		d.Statistics = c.Statistics
+		d.Disabilities = b.Disabled
 		others = c.Node
-		d.TailfLimit, d.ReloadRules, d.RulesProblems = b.Config.Supvisors.TailfLimit, c.Rules.Reload, c.Rules.Problems
+		d.TailfLimit = b.Config.Supvisors.TailfLimit
+		d.ReloadRules = c.Rules.Reload
+		d.RulesProblems = c.Rules.Problems
 	}
 	d.Directory = discovery.New(b.NodeName(), b.Supervisor.Processes, others)
 	b.OnChange(d.Directory.Heard)
 	b.Loops = watched.Loops
 	b.AddHealth(watched.Checks)
-	if b.Table, err = api.Table(*d); err != nil {
+	b.Table, err = api.Table(*d)
+	if err != nil {
 		return err
 	}
 	b.Table.Done = m.called
@@ -88,7 +111,8 @@ func (m *Part) called(ctx context.Context, of *rpc.Method, args rpc.Args, err er
 		fault := api.RedactedFault(err)
 		r.Result = fault.Text
 		if fault.Code == rpc.Forbidden {
-			r.Kind, r.Alarm = history.Refused, config.NotifyRefused
+			r.Kind = history.Refused
+			r.Alarm = config.NotifyRefused
 		}
 	}
 	if (of.Access == rpc.Read || of.Looks) && r.Kind != history.Refused {
@@ -111,7 +135,8 @@ func (m *Part) called(ctx context.Context, of *rpc.Method, args rpc.Args, err er
 }
 
 // ofDaemon are the methods that tell of the daemon alone: they wait for nobody.
-var ofDaemon = []string{"supervisor.getState", "supervisor.getPID", "supervisor.getIdentification", "supervisor.getAPIVersion", "supervisor.getVersion",
+var ofDaemon = []string{"supervisor.getState", "supervisor.getPID", "supervisor.getIdentification",
+	"supervisor.getAPIVersion", "supervisor.getVersion",
 	"supervisor.getSupervisorVersion"}
 
 // callsAfterStart is awaitStart for the methods of XML-RPC, as one request may have several.

@@ -57,9 +57,10 @@ func (l *localNode) isEssential(o cluster.Order) bool {
 		return true
 	}
 	p := view.Process(o.Namespec)
-	runsOnListedPeer := p != nil && slices.ContainsFunc(l.base.Cluster.Options.Instances, func(id cluster.Identity) bool {
-		return id.Identifier != view.Self.Identifier && slices.Contains(p.Running, id.Identifier)
-	})
+	runsOnListedPeer := p != nil && slices.ContainsFunc(l.base.Cluster.Options.Instances,
+		func(id cluster.Identity) bool {
+			return id.Identifier != view.Self.Identifier && slices.Contains(p.Running, id.Identifier)
+		})
 	return o.Cause.Why == cluster.ByConflict && runsOnListedPeer
 }
 

@@ -23,9 +23,19 @@ func (b *broadcast) newStatistics(base *base.Base) {
 	b.base = base
 	cfg, c := base.Config.Supvisors, base.Cluster
 	c.Collector = b.base.Workers.Add("Statistics")
-	c.Statistics = stats.New(stats.Config{Identifier: c.Options.Self, Host: cfg.HostStats, Process: cfg.ProcessStats, OnDemand: true,
-		Period: cfg.CollectingPeriod, Periods: cfg.StatsPeriods, Depth: cfg.StatsHisto,
-		Processes: b.base.Targets, Publish: b.sample, Logger: c.Log.Logger, Worker: c.Collector})
+	c.Statistics = stats.New(stats.Config{
+		Identifier: c.Options.Self,
+		Host:       cfg.HostStats,
+		Process:    cfg.ProcessStats,
+		OnDemand:   true,
+		Period:     cfg.CollectingPeriod,
+		Periods:    cfg.StatsPeriods,
+		Depth:      cfg.StatsHisto,
+		Processes:  b.base.Targets,
+		Publish:    b.sample,
+		Logger:     c.Log.Logger,
+		Worker:     c.Collector,
+	})
 }
 
 // Wants implements api.Audience.
@@ -88,5 +98,7 @@ func (b *broadcast) demand(ctx context.Context, wanted bool) bool {
 }
 
 func (b *broadcast) statisticsWanted() bool {
-	return slices.ContainsFunc(b.base.Audiences, func(a base.Audience) bool { return a.Listens("hstats") || a.Listens("pstats") })
+	return slices.ContainsFunc(b.base.Audiences, func(a base.Audience) bool {
+		return a.Listens("hstats") || a.Listens("pstats")
+	})
 }

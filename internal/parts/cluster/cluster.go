@@ -57,7 +57,8 @@ func (p *clusterPlan) Open(b *base.Base) (err error) {
 	p.base = b
 	b.OnRestart(checkCluster)
 	for _, m := range b.Members {
-		if b.Joining, err = m.Joining(b); err != nil {
+		b.Joining, err = m.Joining(b)
+		if err != nil {
 			return err
 		}
 	}
@@ -65,20 +66,29 @@ func (p *clusterPlan) Open(b *base.Base) (err error) {
 		return nil
 	}
 	c := &base.Cluster{Secret: base.ClusterSecret(b.Config), Secure: b.Config.Inet[0].CertFile != ""}
-	if c.Log, err = openClusterLog(b.Config, b.Log); err != nil {
+	c.Log, err = openClusterLog(b.Config, b.Log)
+	if err != nil {
 		return err
 	}
 	b.Cluster = c // Close closes the log, also if the rest fails
-	c.Rules = &base.RulesFiles{Cfg: b.Config, Log: c.Log.Logger, Note: b.Noting, Apply: func(set *rules.Set) { c.SetRules(set) }}
+	c.Rules = &base.RulesFiles{
+		Cfg:   b.Config,
+		Log:   c.Log.Logger,
+		Note:  b.Noting,
+		Apply: func(set *rules.Set) { c.SetRules(set) },
+	}
 	var before base.Reader
 	var paths []string
 	if p.frozen != nil {
-		p.saved, before, paths = &p.frozen.Node, p.frozen.readRules, p.frozen.Paths
+		p.saved = &p.frozen.Node
+		before = p.frozen.readRules
+		paths = p.frozen.Paths
 	}
 	if err = c.Rules.Begin(paths, before); err != nil {
 		return err
 	}
-	if c.Options, err = base.ClusterOptions(b.Sockets.With(context.Background()), b.Config, c.Rules.Set(), c.Log.Logger); err != nil {
+	c.Options, err = base.ClusterOptions(b.Sockets.With(context.Background()), b.Config, c.Rules.Set(), c.Log.Logger)
+	if err != nil {
 		return err
 	}
 	p.local = &localNode{base: b}
@@ -97,7 +107,11 @@ func (p *clusterPlan) Freeze(context.Context) (json.RawMessage, error) {
 	if c == nil {
 		return nil, nil
 	}
-	frozen, err := json.Marshal(SavedCluster{Node: *p.saved, Rules: c.Rules.Texts, Paths: append([]string{}, c.Rules.Paths()...)}) // which nobody reads again any more
+	frozen, err := json.Marshal(SavedCluster{
+		Node:  *p.saved,
+		Rules: c.Rules.Texts,
+		Paths: append([]string{}, c.Rules.Paths()...),
+	}) // which nobody reads again any more
 	return frozen, errors.Join(err, p.Close())
 }
 
@@ -131,6 +145,10 @@ func openClusterLog(cfg *config.Config, own *supervisor.ActivityLog) (*superviso
 	if !o.Own {
 		return own, nil
 	}
-	return supervisor.OpenActivityLog(config.Supervisord{Logfile: o.File, LogMaxBytes: o.MaxBytes, LogBackups: o.Backups,
-		LogLevel: o.Level}, nil)
+	return supervisor.OpenActivityLog(config.Supervisord{
+		Logfile:     o.File,
+		LogMaxBytes: o.MaxBytes,
+		LogBackups:  o.Backups,
+		LogLevel:    o.Level,
+	}, nil)
 }

@@ -22,7 +22,8 @@ func TestNodesInHistory(t *testing.T) {
 	d := newDecisions(&base.Base{History: log})
 	v := &cluster.View{}
 	for _, nick := range []string{"n1", "n2", "n3", "n4"} {
-		v.Instances = append(v.Instances, &cluster.InstanceView{Identity: cluster.Identity{Identifier: nick, Nick: nick}})
+		v.Instances = append(v.Instances, &cluster.InstanceView{Identity: cluster.Identity{Identifier: nick,
+			Nick: nick}})
 	}
 	look := func(master string, node int, why cluster.Absence) {
 		next := *v
@@ -51,7 +52,8 @@ func TestNodesInHistory(t *testing.T) {
 	for _, r := range log.Select(history.Query{Most: 10}) {
 		got = append(got, r.Text+" "+r.User+" "+r.Alarm)
 	}
-	if want := []string{"n2 was shut down by alice alice ", "n1 is the Master, after n2  ", "n3 is lost: it does not answer  " + config.NotifyNodeLost}; !slices.Equal(got, want) {
+	if want := []string{"n2 was shut down by alice alice ", "n1 is the Master, after n2  ",
+		"n3 is lost: it does not answer  " + config.NotifyNodeLost}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

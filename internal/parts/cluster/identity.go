@@ -45,7 +45,8 @@ func (p *identity) Open(b *base.Base) error {
 		err = fmt.Errorf("it has no certificate in %s, supvisors join gets one: %w", b.State.Path(""), err)
 	}
 	if err != nil {
-		b.Cluster.Log.Log(context.Background(), supervisor.LevelCritical, "this node takes no part in its cluster: "+base.OneLine(err.Error()))
+		b.Cluster.Log.Log(context.Background(), supervisor.LevelCritical,
+			"this node takes no part in its cluster: "+base.OneLine(err.Error()))
 		b.Joining.Standing = cluster.Withdrawn
 	}
 	if k == nil {
@@ -93,10 +94,15 @@ func (k keeping) Save(name string, from any) error {
 
 // secure returns how ports speak TLS with the certificate of the node.
 func secure(k *enroll.Keeper) *listener.Secure {
-	return &listener.Secure{TLS: k.Node.Server(), Streams: certs.StreamProtocol, Packets: certs.PacketProtocol, Peer: func(c tls.ConnectionState) error {
-		_, err := k.Node.Peer(&c)
-		return err
-	}}
+	return &listener.Secure{
+		TLS:     k.Node.Server(),
+		Streams: certs.StreamProtocol,
+		Packets: certs.PacketProtocol,
+		Peer: func(c tls.ConnectionState) error {
+			_, err := k.Node.Peer(&c)
+			return err
+		},
+	}
 }
 
 // certify has the nodes of a cluster gossip with each other by their certificates.
@@ -107,7 +113,8 @@ func certify(g *gossip.Config, k *enroll.Keeper) {
 		g.Secure.Meet = func(context.Context, string) error { return certs.ErrNone }
 		return
 	}
-	g.TLS, g.Secure.Meet = k.Node.Client(), k.Meet
+	g.TLS = k.Node.Client()
+	g.Secure.Meet = k.Meet
 	g.Trust.Certified = func(r *http.Request, from string) error { return k.Certified(r.TLS, from) }
 	for _, m := range k.Others() {
 		g.Peers = append(g.Peers, gossip.Peer{Name: m.Identifier, Addr: m.Address})
@@ -169,9 +176,11 @@ func (f members) keeper() (*enroll.Keeper, error) {
 	section, key := cfg.ByHand()
 	switch {
 	case cfg.Supvisors == nil:
-		return nil, errors.New("this node is in no cluster: supvisors cluster init makes one, and supvisors join takes it into another one")
+		return nil,
+			errors.New("this node is in no cluster: supvisors cluster init makes one, and supvisors join takes it into another one")
 	case !cfg.Supvisors.Identity && key != "":
-		return nil, fmt.Errorf("this cluster is configured by hand: %s in [%s] decides which nodes belong to it", key, section)
+		return nil, fmt.Errorf("this cluster is configured by hand: %s in [%s] decides which nodes belong to it", key,
+			section)
 	case !cfg.Supvisors.Identity:
 		return nil, errors.New("this cluster has no identity of its own: supvisors cluster init gives it one")
 	case f.Identity == nil:

@@ -42,7 +42,8 @@ func (c *clusterNode) Open(b *base.Base) error {
 	c.decisions = newDecisions(b)
 	b.Handle(decisionsPath, base.Peer, c.decisions)
 	b.History.SetNode(b.Cluster.Nick())
-	b.Service.Place, b.Service.CheckRestarts = place{b}, c.checkRestarts
+	b.Service.Place = place{b}
+	b.Service.CheckRestarts = c.checkRestarts
 	c.broadcast.newStatistics(b)
 	if err := c.newNode(); err != nil {
 		return err
@@ -62,7 +63,9 @@ func (c *clusterNode) Open(b *base.Base) error {
 
 // newNode makes the cluster side of the daemon on its open port.
 func (c *clusterNode) newNode() error {
-	b, cfg, options := c.base, c.base.Config, c.base.Cluster.Options
+	b := c.base
+	cfg := c.base.Config
+	options := c.base.Cluster.Options
 	port, inet := b.Port, cfg.Inet[0]
 	advertise, err := gossip.ResolveAdvertise(context.Background(), options.Self, port.Addr())
 	if err != nil {
@@ -71,7 +74,8 @@ func (c *clusterNode) newNode() error {
 	files := listener.TLSFiles{Cert: inet.CertFile, Key: inet.KeyFile, CA: inet.CACerts}
 	var client *tls.Config
 	if files.Enabled() {
-		if client, err = files.Client(); err != nil {
+		client, err = files.Client()
+		if err != nil {
 			return err
 		}
 	}
@@ -90,17 +94,42 @@ func (c *clusterNode) newNode() error {
 		return err
 	}
 	meta := gossip.Meta{Version: build.Version, Commit: build.ShortCommit(), HTTPPort: inet.Port}
-	g := gossip.Config{Advertise: advertise, Host: gossip.ThisHost(options.Self, port.Addr()), Meta: meta, Peers: peers,
-		Discovery: options.Discovery, Multicast: multicast, Trust: trust, Streams: port.Streams, Packets: port.Packets, TLS: client, Logger: b.Cluster.Log.Logger,
-		InactivityTicks: cfg.Supvisors.InactivityTicks, NodeTimeout: cfg.Supvisors.NodeTimeout}
+	g := gossip.Config{
+		Advertise:       advertise,
+		Host:            gossip.ThisHost(options.Self, port.Addr()),
+		Meta:            meta,
+		Peers:           peers,
+		Discovery:       options.Discovery,
+		Multicast:       multicast,
+		Trust:           trust,
+		Streams:         port.Streams,
+		Packets:         port.Packets,
+		TLS:             client,
+		Logger:          b.Cluster.Log.Logger,
+		InactivityTicks: cfg.Supvisors.InactivityTicks,
+		NodeTimeout:     cfg.Supvisors.NodeTimeout,
+	}
 	if cfg.Supvisors.Identity {
 		certify(&g, b.Identity)
 	}
 	place := place{b}.read()
 	n, err := node.New(node.Config{
-		Core: options, Withdrawn: b.Joining.Standing == cluster.Withdrawn || place.Removed, Stereotypes: b.Joining.Stereotypes, Ordered: b.Ordered,
-		Sent: c.decisions.sent, Forced: c.decisions.forced, Saved: c.saved, Gossip: g, Token: b.Cluster.Secret, Local: c.local, TLS: g.TLS,
-		End: c.end, Logger: b.Cluster.Log.Logger, Moved: c.moved, SaveTerm: c.saveTerm, ReadRules: b.Cluster.Rules.Reload,
+		Core:           options,
+		Withdrawn:      b.Joining.Standing == cluster.Withdrawn || place.Removed,
+		Stereotypes:    b.Joining.Stereotypes,
+		Ordered:        b.Ordered,
+		Sent:           c.decisions.sent,
+		Forced:         c.decisions.forced,
+		Saved:          c.saved,
+		Gossip:         g,
+		Token:          b.Cluster.Secret,
+		Local:          c.local,
+		TLS:            g.TLS,
+		End:            c.end,
+		Logger:         b.Cluster.Log.Logger,
+		Moved:          c.moved,
+		SaveTerm:       c.saveTerm,
+		ReadRules:      b.Cluster.Rules.Reload,
 		SamplesAsked:   func() { b.Cluster.Statistics.Wake() },
 		HasSecret:      cmp.Or(b.Joining.Secret, b.Cluster.Secret) != "" || cfg.Supvisors.Identity,
 		SaveFrozen:     c.saveFrozen,
@@ -139,11 +168,13 @@ func multicastOf(o *config.Supvisors) (m *gossip.Multicast, err error) {
 		return nil, nil
 	}
 	m = &gossip.Multicast{TTL: o.MulticastTTL}
-	if m.Group, err = netip.ParseAddrPort(o.MulticastGroup); err != nil {
+	m.Group, err = netip.ParseAddrPort(o.MulticastGroup)
+	if err != nil {
 		return nil, fmt.Errorf("multicast_group: %w", err)
 	}
 	if o.MulticastInterface != "" {
-		if m.Interface, err = netip.ParseAddr(o.MulticastInterface); err != nil {
+		m.Interface, err = netip.ParseAddr(o.MulticastInterface)
+		if err != nil {
 			return nil, fmt.Errorf("multicast_interface: %w", err)
 		}
 	}
@@ -184,7 +215,8 @@ func (c *clusterNode) loadTerm() uint64 {
 		return err == nil
 	}
 	read(termFile)
-	if former := base.BesidePidfile(c.base.Config, ".term"); read(former) && c.saveTerm(term) == nil && c.base.State.Failed() == nil {
+	if former := base.BesidePidfile(c.base.Config, ".term"); read(former) && c.saveTerm(term) == nil &&
+		c.base.State.Failed() == nil {
 		os.Remove(former) // if it stays, it is read again
 	}
 	if damaged && term == 0 {
@@ -211,7 +243,8 @@ func (m *membershipPart) Open(b *base.Base) error {
 	}
 	m.broadcast.feed = api.NewFeed(b.Service, &m.broadcast)
 	gossip := b.Workers.Add("Gossip", "Membership", "Sync")
-	m.driver = []*heartbeat.Worker{gossip, gossip.Sub("Membership"), gossip.Sub("Sync"), b.Workers.Add("FSM"), b.Workers.Add("Starter"), b.Workers.Add("Stopper"),
+	m.driver = []*heartbeat.Worker{gossip, gossip.Sub("Membership"), gossip.Sub("Sync"), b.Workers.Add("FSM"),
+		b.Workers.Add("Starter"), b.Workers.Add("Stopper"),
 		b.Workers.Add("Conciliator")}
 	err := b.Cluster.Start()
 	m.begun = err == nil

@@ -59,7 +59,8 @@ func (p place) Drain(ctx context.Context) ([]string, error) {
 	for _, app := range v.Applications {
 		for _, one := range app.Processes {
 			name := one.Namespec.String()
-			if app.Rules.Managed && slices.Contains(one.Running, v.Self.Identifier) && !slices.Contains(r.Processes, name) {
+			if app.Rules.Managed && slices.Contains(one.Running, v.Self.Identifier) &&
+				!slices.Contains(r.Processes, name) {
 				r.Processes = append(r.Processes, name)
 			}
 		}
@@ -101,7 +102,10 @@ func (p place) startAgain(ctx context.Context, names []string) error {
 			continue
 		}
 		app := v.Application(one.Namespec.Group)
-		if _, err := p.Cluster.Ask(ctx, cluster.StartProcesses{Strategy: app.Rules.StartingStrategy, Namespec: name}); err != nil {
+		if _, err := p.Cluster.Ask(ctx, cluster.StartProcesses{
+			Strategy: app.Rules.StartingStrategy,
+			Namespec: name,
+		}); err != nil {
 			return fmt.Errorf("it serves again, but %s does not start: %w", name, err)
 		}
 	}

@@ -38,7 +38,8 @@ func (c *clusterNode) checkRestarts(ctx context.Context) error {
 		})
 	}
 	asking.Wait()
-	if wrong = slices.DeleteFunc(wrong, func(text string) bool { return text == "" }); len(wrong) > 0 {
+	wrong = slices.DeleteFunc(wrong, func(text string) bool { return text == "" })
+	if len(wrong) > 0 {
 		return base.Unusable(strings.Join(wrong, "; "))
 	}
 	return nil

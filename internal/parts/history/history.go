@@ -35,13 +35,16 @@ type Part struct{ base *base.Base }
 // Open implements Part.
 func (h *Part) Open(b *base.Base) (err error) {
 	h.base = b
-	o, dir, crashes := b.Config.Supervisord, "", ""
+	o := b.Config.Supervisord
+	dir := ""
+	crashes := ""
 	if o.History && base.HasPlace(b.Config) && b.State.Claim() == nil {
 		dir = b.State.Path(historyFolder)
 		crashes = filepath.Join(dir, crashesFile)
 		b.Marks = logfile.OpenMarks(b.State.Path("times"), b.Log.Logger)
 	}
-	if b.History, err = history.Open(dir, history.Limits{Bytes: o.HistoryBytes, Days: o.HistoryDays}, b.Log.Logger); err != nil {
+	b.History, err = history.Open(dir, history.Limits{Bytes: o.HistoryBytes, Days: o.HistoryDays}, b.Log.Logger)
+	if err != nil {
 		b.Log.Warn("history cannot be kept: " + err.Error())
 	}
 	b.History.SetNode(o.Identifier)
@@ -52,7 +55,10 @@ func (h *Part) Open(b *base.Base) (err error) {
 	} else {
 		b.Crashes.SkipOldKills()
 	}
-	b.History.Add(history.Record{Kind: history.Daemon, Text: fmt.Sprintf("supervisord %s %s, with pid %d", build.Version, verb, os.Getpid())})
+	b.History.Add(history.Record{
+		Kind: history.Daemon,
+		Text: fmt.Sprintf("supervisord %s %s, with pid %d", build.Version, verb, os.Getpid()),
+	})
 	b.OnChange(h.recorded)
 	return nil
 }
@@ -99,20 +105,37 @@ func (h *Part) recorded(ev event.Event) {
 	switch ev := ev.(type) {
 	case event.StateChanged:
 		i := &ev.Change.Info
-		h.base.History.Add(base.CausedBy(i.Cause.By, history.Record{Kind: history.Process, Name: i.Namespec().String(), State: i.State.String(), Text: changeText(i), Alarm: alarm(i),
-			Event: changeEvent(i), Outcome: outcome(i), PID: ev.Change.PID,
-			Job:   !i.NextRun.IsZero(),
-			First: i.State == process.Starting && i.Cause != (process.Cause{}) && i.Cause.By.Door != caller.Repair || i.State == process.Stopping}))
+		h.base.History.Add(base.CausedBy(i.Cause.By, history.Record{
+			Kind:    history.Process,
+			Name:    i.Namespec().String(),
+			State:   i.State.String(),
+			Text:    changeText(i),
+			Alarm:   alarm(i),
+			Event:   changeEvent(i),
+			Outcome: outcome(i),
+			PID:     ev.Change.PID,
+			Job:     !i.NextRun.IsZero(),
+			First: i.State == process.Starting && i.Cause != (process.Cause{}) && i.Cause.By.Door != caller.Repair ||
+				i.State == process.Stopping,
+		}))
 	case event.RunChanged:
 		h.base.History.Add(base.CausedBy(ev.Run.Cause.By, runRecord(&ev.RunChanged)))
 	case event.HealthChanged:
 		i := &ev.Info
-		text, what := i.Namespec().String()+" is healthy again", history.EventOther
+		text := i.Namespec().String() + " is healthy again"
+		what := history.EventOther
 		if i.Unhealthy.Reason != "" {
-			text, what = i.Namespec().String()+" is unhealthy: "+i.Unhealthy.Reason, history.EventUnhealthy
+			text = i.Namespec().String() + " is unhealthy: " + i.Unhealthy.Reason
+			what = history.EventUnhealthy
 		}
-		h.base.History.Add(history.Record{Kind: history.Process, Name: i.Namespec().String(), State: i.State.String(), Text: text,
-			Alarm: alarm(i), Event: what})
+		h.base.History.Add(history.Record{
+			Kind:  history.Process,
+			Name:  i.Namespec().String(),
+			State: i.State.String(),
+			Text:  text,
+			Alarm: alarm(i),
+			Event: what,
+		})
 	case event.GroupAdded:
 		if h.base.Supervisor != nil { // else it is the start of the daemon
 			h.configured(ev.Group+":*", "group "+ev.Group+" was added: "+h.programsOf(ev.Group), ev.By)

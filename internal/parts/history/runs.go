@@ -13,7 +13,8 @@ func runRecord(c *process.RunChanged) history.Record {
 	name, run := c.Info.Namespec().String(), &c.Run
 	r := history.Record{Kind: history.Process, Name: name, Job: true}
 	if c.Skipped != "" {
-		r.Event, r.Text = history.EventSkippedRun, "a run of "+name+" is skipped: "+c.Skipped
+		r.Event = history.EventSkippedRun
+		r.Text = "a run of " + name + " is skipped: " + c.Skipped
 		return r
 	}
 	r.State, r.PID, r.Alarm, r.Outcome = run.State.String(), run.PID, alarm(run), outcome(run)
@@ -22,7 +23,8 @@ func runRecord(c *process.RunChanged) history.Record {
 		r.Event = history.EventParallelStart
 		r.Text = fmt.Sprintf("%s has %d runs: pid %d, %s", name, c.Info.Runs, run.PID, run.Cause.Why)
 	case process.Fatal:
-		r.Event, r.Text = history.EventParallelStart, "a run of "+name+" could not start: "+run.SpawnErr
+		r.Event = history.EventParallelStart
+		r.Text = "a run of " + name + " could not start: " + run.SpawnErr
 	default:
 		r.Event = changeEvent(run)
 		r.Text = fmt.Sprintf("a run of %s has ended: pid %d, %s", name, run.PID, doctor.Ending(run))

@@ -17,8 +17,11 @@ func TestPlainFromHere(t *testing.T) {
 		tls      bool
 		want     int
 	}{
-		{"127.0.0.1:5", "127.0.0.1:1", false, http.StatusOK}, {"[::1]:5", "[::1]:1", false, http.StatusOK}, {"192.0.2.1:5", "192.0.2.1:1", false, http.StatusOK},
-		{"203.0.113.7:5", "192.0.2.1:1", false, http.StatusForbidden}, {"203.0.113.7:5", "192.0.2.1:1", true, http.StatusOK},
+		{"127.0.0.1:5", "127.0.0.1:1", false, http.StatusOK},
+		{"[::1]:5", "[::1]:1", false, http.StatusOK},
+		{"192.0.2.1:5", "192.0.2.1:1", false, http.StatusOK},
+		{"203.0.113.7:5", "192.0.2.1:1", false, http.StatusForbidden},
+		{"203.0.113.7:5", "192.0.2.1:1", true, http.StatusOK},
 	} {
 		at, err := net.ResolveTCPAddr("tcp", c.at)
 		if err != nil {

@@ -54,9 +54,11 @@ type router struct {
 }
 
 func newRouter(handlers map[string]http.Handler) router {
-	starred := slices.DeleteFunc(slices.Collect(maps.Keys(handlers)), func(pattern string) bool { return !strings.HasSuffix(pattern, "*") })
+	starred := slices.DeleteFunc(slices.Collect(maps.Keys(handlers)), func(pattern string) bool {
+		return !strings.HasSuffix(pattern, "*")
+	})
 	slices.SortFunc(starred, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
-	return router{handlers, starred}
+	return router{handlers: handlers, starred: starred}
 }
 
 func (ro router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -99,7 +101,9 @@ func (o *openListener) protect(h http.Handler, a base.Access) http.Handler {
 func plainFromHere(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.TLS == nil && !fromHere(r) {
-			http.Error(w, "this port speaks TLS: call it by https://, or set plain_http=true in its [inet_http_server] section", http.StatusForbidden)
+			http.Error(w,
+				"this port speaks TLS: call it by https://, or set plain_http=true in its [inet_http_server] section",
+				http.StatusForbidden)
 			return
 		}
 		h.ServeHTTP(w, r)
@@ -113,7 +117,8 @@ func fromHere(r *http.Request) bool {
 	if err != nil || ip == nil {
 		return false
 	}
-	if local, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr); ip.IsLoopback() || ok && local.IP.Equal(ip) {
+	if local, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr); ip.IsLoopback() ||
+		ok && local.IP.Equal(ip) {
 		return true
 	}
 	own, err := net.InterfaceAddrs()

@@ -53,7 +53,8 @@ func Parts() (opened, served base.Part) {
 // Open implements Part.
 func (p *port) Open(b *base.Base) (err error) {
 	p.base = b
-	if p.listeners, err = openListeners(b); err != nil {
+	p.listeners, err = openListeners(b)
+	if err != nil {
 		return err
 	}
 	b.Port = p.listeners.split
@@ -167,7 +168,9 @@ func openListeners(b *base.Base) (*listeners, error) {
 
 // nobody is a peer of a node without a cluster.
 func nobody(http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "Unauthorized", http.StatusUnauthorized) })
+	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, "Unauthorized", http.StatusUnauthorized)
+	})
 }
 
 func (l *listeners) open(cfg *config.Config) error {
@@ -177,7 +180,10 @@ func (l *listeners) open(cfg *config.Config) error {
 		if err != nil {
 			return err
 		}
-		l.add(base.Listener{InetServer: config.InetServer{Section: u.Section, Login: u.Login, GetActions: config.ConfirmActions}, Rest: own}, listener.WithHost(peercred.Listener(ln)))
+		l.add(base.Listener{
+			InetServer: config.InetServer{Section: u.Section, Login: u.Login, GetActions: config.ConfirmActions},
+			Rest:       own,
+		}, listener.WithHost(peercred.Listener(ln)))
 	}
 	for _, i := range cfg.Inet {
 		ln, err := l.openPort(i)
@@ -283,7 +289,7 @@ func (l *listeners) openPort(i config.InetServer) (net.Listener, error) {
 		split.Streams.Close()
 		split.Packets.Close()
 	}
-	web := &portListener{split.HTTP, split}
+	web := &portListener{Listener: split.HTTP, split: split}
 	if secure != nil {
 		return tls.NewListener(web, secure), nil
 	}
@@ -317,7 +323,11 @@ func (l *listeners) authenticatorOf(at *base.Listener) auth.Authenticator {
 	a := auth.Authenticator{Gate: l.Gate, Login: at.Login, Unix: at.Names == nil || socket, Optional: socket}
 	if at.Username == "" && !a.Unix {
 		a.Guarded = at.Alone && at.Rest.Guarded
-		a.Hosts = &auth.KnownHosts{Names: append(slices.Clone(at.Names), at.Host), Allowed: at.AllowedHosts, Log: l.Log.Logger}
+		a.Hosts = &auth.KnownHosts{
+			Names:   append(slices.Clone(at.Names), at.Host),
+			Allowed: at.AllowedHosts,
+			Log:     l.Log.Logger,
+		}
 	}
 	return a
 }
@@ -441,7 +451,8 @@ func checkAddresses(ctx context.Context, now, next *config.Config) error {
 		switch {
 		case err == nil:
 			ln.Close()
-		case errors.Is(err, syscall.EADDRINUSE) && slices.ContainsFunc(ourPorts, func(own listener.Address) bool { return own.Port == a.Port }):
+		case errors.Is(err, syscall.EADDRINUSE) &&
+			slices.ContainsFunc(ourPorts, func(own listener.Address) bool { return own.Port == a.Port }):
 			// this daemon has it, at another address
 		default:
 			return err

@@ -35,11 +35,13 @@ func (s *Part) Thaw(held json.RawMessage) error { return json.Unmarshal(held, &s
 func (s *Part) Open(b *base.Base) (err error) {
 	s.base = b
 	where := base.StateFolder(b.Config)
-	where.Logger, where.Held = b.Log.Logger, s.held
+	where.Logger = b.Log.Logger
+	where.Held = s.held
 	b.State = eventlog.NewFolder(where)
 	if b.Config.Device != nil || b.Config.Agent != nil {
 		s.store = b.Workers.Add("Store")
-		if b.Keys, err = key.Open(b.State, b.State.Path("")); err != nil {
+		b.Keys, err = key.Open(b.State, b.State.Path(""))
+		if err != nil {
 			b.Log.Warn("the files with the keys cannot be written: " + base.OneLine(err.Error()))
 		}
 		s.store.Set(heartbeat.Started)
@@ -68,7 +70,8 @@ func (s *Part) findLeft() {
 		b.Records, b.Left.Children, err = leftover.Open(b.State.Path(base.RecordsFile), b.Log.Logger)
 	}
 	if err != nil {
-		b.Log.Warn("children are not written down: if the daemon is killed, the next one will not find them", "error", err)
+		b.Log.Warn("children are not written down: if the daemon is killed, the next one will not find them", "error",
+			err)
 		b.Left.Alone = !errors.Is(err, eventlog.ErrInUse) && !errors.Is(err, leftover.ErrInUse)
 	}
 }

@@ -36,7 +36,8 @@ func (m *Part) Open(b *base.Base) (err error) {
 	if err = m.openChildren(); err != nil {
 		return err
 	}
-	if b.Disabled, err = api.OpenDisabilities(b.State, base.DisabilitiesFile(b.Config)); err != nil {
+	b.Disabled, err = api.OpenDisabilities(b.State, base.DisabilitiesFile(b.Config))
+	if err != nil {
 		return err
 	}
 	o := b.Config.Supervisord
@@ -45,11 +46,34 @@ func (m *Part) Open(b *base.Base) (err error) {
 			b.Log.Warn(err.Error())
 		}
 	}
-	m.sandbox = sandbox.NewKeeper(sandbox.Config{Daemon: b.Config.Here + "\x00" + b.State.Path("") + "\x00" + o.Identifier, Log: b.Log.Logger,
-		State: func() (string, error) { return b.State.Path(""), b.State.Claim() }})
-	deps := supervisor.Deps{Leases: b.Leases, Sandbox: m.sandbox, Spawner: b.Children, Log: b.Log, Bus: b.Bus, Env: os.Environ(), Worker: b.Manager, Disabled: b.Disabled.Disabled(),
-		Inject: b.Inject, SyslogName: b.NameInSyslog, Left: b.Left.Children, Records: b.Records, Marks: b.Marks, Jobs: memory{b.State}, Sockets: b.Programs,
-		Notify: b.Changed, Waits: b.Waited, Reload: b.RereadPartly, Reloaded: b.Reloaded, Node: b.NodeName(), Elsewhere: b.Elsewhere}
+	m.sandbox = sandbox.NewKeeper(sandbox.Config{
+		Daemon: b.Config.Here + "\x00" + b.State.Path("") + "\x00" + o.Identifier,
+		Log:    b.Log.Logger,
+		State:  func() (string, error) { return b.State.Path(""), b.State.Claim() },
+	})
+	deps := supervisor.Deps{
+		Leases:     b.Leases,
+		Sandbox:    m.sandbox,
+		Spawner:    b.Children,
+		Log:        b.Log,
+		Bus:        b.Bus,
+		Env:        os.Environ(),
+		Worker:     b.Manager,
+		Disabled:   b.Disabled.Disabled(),
+		Inject:     b.Inject,
+		SyslogName: b.NameInSyslog,
+		Left:       b.Left.Children,
+		Records:    b.Records,
+		Marks:      b.Marks,
+		Jobs:       memory{b.State},
+		Sockets:    b.Programs,
+		Notify:     b.Changed,
+		Waits:      b.Waited,
+		Reload:     b.RereadPartly,
+		Reloaded:   b.Reloaded,
+		Node:       b.NodeName(),
+		Elsewhere:  b.Elsewhere,
+	}
 	if o.RestoreState {
 		deps.Wishes = memory{b.State}
 	}
@@ -58,13 +82,16 @@ func (m *Part) Open(b *base.Base) (err error) {
 	}
 	loaded := b.Config
 	if m.saved != nil {
-		if loaded, err = config.Restore(m.saved.Loaded, b.Path, b.Flags); err != nil {
+		loaded, err = config.Restore(m.saved.Loaded, b.Path, b.Flags)
+		if err != nil {
 			return err
 		}
-		deps.Saved, deps.Loaded = m.saved, loaded
+		deps.Saved = m.saved
+		deps.Loaded = loaded
 	}
 	b.UseUsers(loaded)
-	if b.Supervisor, err = supervisor.New(b.Config, deps); err != nil {
+	b.Supervisor, err = supervisor.New(b.Config, deps)
+	if err != nil {
 		return err
 	}
 	return b.Disabled.Save(b.Supervisor)
@@ -73,7 +100,8 @@ func (m *Part) Open(b *base.Base) (err error) {
 // openChildren prepares to reap. Children of the image before must be known when it begins.
 func (m *Part) openChildren() (err error) {
 	b := m.base
-	if b.Children, err = child.NewSystem(b.Log.Logger); err != nil {
+	b.Children, err = child.NewSystem(b.Log.Logger)
+	if err != nil {
 		return err
 	}
 	if err := b.Children.Subreaper(); err != nil {
@@ -109,7 +137,8 @@ func (m *Part) Run(context.Context) {
 		m.watch()
 	}
 	private := func(p supervisor.Process) bool { return p.Spec.Protection.Protect || p.Spec.Protection.PrivateTmp }
-	if b := m.base; b.Left.Alone && (len(b.Left.Children) > 0 || slices.ContainsFunc(b.Supervisor.Processes(), private)) {
+	if b := m.base; b.Left.Alone && (len(b.Left.Children) > 0 ||
+		slices.ContainsFunc(b.Supervisor.Processes(), private)) {
 		m.sandbox.Sweep()
 	}
 }
