@@ -1,4 +1,3 @@
-// Package daemon is the daemon: the process that supervisord is, and its sessions from one reading of the configuration to the next.
 package daemon
 
 import (
@@ -26,22 +25,25 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/signals"
 )
 
-// Main is supervisord: it reads the flags and the configuration, and runs until it is told to stop. The exit status is 2 for what
-// keeps it from running, with Supervisor's text on standard error; a detached daemon has the command that started it print it.
+// Main runs supervisord: it reads the flags and the configuration, and runs until a shutdown is requested. If
+// the daemon cannot start, Main prints Supervisor's error text on stderr and returns the exit status 2. A
+// detached daemon passes the error to the command that started it, which prints it.
 func Main(args []string, stdout, stderr io.Writer, parts func() []base.Part) int {
 	saved, err := takeState()
 	if err != nil {
 		fmt.Fprintf(stderr, "Error: %s\n", err)
 		return 2
 	}
-	ready := takeReadyPipe() // first, so that nobody sees its variable
+	// The pipe and the notifier are taken first, so that no other code sees their environment variables.
+	ready := takeReadyPipe()
 	if ready != nil {
-		takeName(args[0])
+		setProcessName(args[0])
 	}
-	notify := takeNotifier() // likewise
-	locale.Coerce()          // before %(ENV_…)s are read
+	notify := takeNotifier()
+	// The locale variables must be set before the configuration expands %(ENV_…)s.
+	locale.Coerce()
 	fail := func(err error) int {
-		if !ready.failed(err) {
+		if !ready.reportFailure(err) {
 			fmt.Fprintf(stderr, "Error: %s\nFor help, use %s -h\n", err, args[0])
 		}
 		return 2
@@ -66,8 +68,8 @@ func Main(args []string, stdout, stderr io.Writer, parts func() []base.Part) int
 		signals:  signals.Caught,
 		upgrades: make(chan string, 1),
 		notify:   notify,
-		parts:    parts,
-		image:    firstImage(args[0]),
+		newParts: parts,
+		binary:   initialBinary(args[0]),
 		sockets:  supervisor.NewSockets(),
 	}
 	d.path, err = config.Find(flags)
@@ -75,17 +77,18 @@ func Main(args []string, stdout, stderr io.Writer, parts func() []base.Part) int
 		return fail(err)
 	}
 	if saved != nil {
-		if err = d.goOn(saved); err != nil {
+		if err = d.resumeAfterUpgrade(saved); err != nil {
 			return fail(err)
 		}
-		return d.status
+		return d.exitStatus
 	}
-	cfg, err := d.load()
+	cfg, err := d.loadConfig()
 	if err != nil {
 		return fail(err)
 	}
+	// The path must be absolute, because a detached daemon may change its directory before it rereads the file.
 	d.path, err = filepath.Abs(d.path)
-	if err != nil { // a detached daemon may change the directory before it reads the file again
+	if err != nil {
 		return fail(err)
 	}
 	if !cfg.Supervisord.NoDaemon && ready == nil {
@@ -100,35 +103,49 @@ func Main(args []string, stdout, stderr io.Writer, parts func() []base.Part) int
 	if err != nil {
 		return fail(err)
 	}
-	return d.status
+	return d.exitStatus
 }
 
-// daemonProcess is the daemon as an operating system process: what lasts over the restarts of its sessions.
+// daemonProcess holds the state of the operating system process, which outlives the sessions. Each restart of
+// the daemon ends one session and starts the next.
 type daemonProcess struct {
 	flags   config.Flags
 	path    string
-	ready   *readyPipe // nil unless detached
+	ready   *readyPipe // nil unless the daemon is detached
 	console io.Writer
-	bus     *event.Bus     // its serial numbers go on over a restart
-	signals chan os.Signal // those that come between two sessions are for the next one
-	// upgrades has the path of the binary to become. One that is asked for while the daemon becomes another is carried out after that.
+	// bus is shared by all sessions, so that event serial numbers continue after a restart.
+	bus *event.Bus
+	// signals buffers the signals that arrive between two sessions, for the next session to handle.
+	signals chan os.Signal
+	// upgrades receives the path of the binary to upgrade to. An upgrade that is requested during another
+	// upgrade is carried out afterwards.
 	upgrades chan string
-	notes    []note             // for the first log that is opened
-	status   int                // that the daemon ends with
-	parts    func() []base.Part // of a session
+	// earlyLogs holds log lines until the first activity log is open.
+	earlyLogs []earlyLogLine
+	// exitStatus is the status that the process exits with.
+	exitStatus int
+	// newParts creates the parts for a new session.
+	newParts func() []base.Part
 	sockets  *supervisor.Sockets
-	notify   *notifier // nil without a service manager that wants to know
-	mu       sync.Mutex
-	image    imageInfo   // its LastError of mu
-	saved    *savedState // of the session before, which another image was to go on with, or of the image before
-	next     string      // the binary of that other image
-	// former has the configurations of the session before. They are tried in turn if the daemon cannot start again with its files.
-	former  []*config.Config
-	pidfile string // the path that has the pid of this daemon, "" for none
+	// notify is nil if no service manager asked for sd_notify messages.
+	notify *notifier
+	mu     sync.Mutex
+	// binary describes the running executable. mu guards its LastError field.
+	binary binaryInfo
+	// saved is the state that the next session resumes from, or nil. It comes from the previous binary, or from
+	// a session that was frozen for an upgrade.
+	saved *savedState
+	// nextBinary is the path of the executable that the pending upgrade runs.
+	nextBinary string
+	// fallbackConfigs holds the configurations of the previous session. The daemon tries them in order if it
+	// cannot restart with the configuration files.
+	fallbackConfigs []*config.Config
+	// pidfile is the path of the pid file that the daemon has written, or "" if there is none.
+	pidfile string
 }
 
-// load reads the configuration. The error may quote secrets, so it is only for the standard error of the daemon.
-func (p *daemonProcess) load() (*config.Config, error) {
+// loadConfig reads the configuration. The error may quote secrets, so it must go only to the daemon's stderr.
+func (p *daemonProcess) loadConfig() (*config.Config, error) {
 	cfg, err := base.LoadConfig(config.LoadWith, p.path, p.flags)
 	if bad, ok := errors.AsType[*config.Error](err); ok {
 		return nil, startError(bad.Reveal())
@@ -136,8 +153,8 @@ func (p *daemonProcess) load() (*config.Config, error) {
 	return cfg, err
 }
 
-// startError returns Supervisor's text of the first problem, as its users know it, then the place of each problem for
-// which that text names none.
+// startError formats a configuration error. The first line is Supervisor's familiar text for the first problem.
+// Further lines give the location of each problem for which that text has none.
 func startError(bad *config.Error) error {
 	text := bad.Text()
 	for _, problem := range bad.Problems {
@@ -148,35 +165,36 @@ func startError(bad *config.Error) error {
 	return errors.New(text)
 }
 
-// run has another thread than the main one do the work.
+// run runs the sessions on a new goroutine, which keeps the work off the main thread, and waits until they end.
 func (p *daemonProcess) run(cfg *config.Config) error {
 	over := make(chan error)
-	go func() { over <- p.sessions(cfg) }()
+	go func() { over <- p.runSessions(cfg) }()
 	return <-over
 }
 
-// sessions is the loop of the restarts.
-func (p *daemonProcess) sessions(cfg *config.Config) error {
-	signal.Notify(p.signals, signals.All...) // until the process has ended: a user may press Ctrl-C once more when all is over
-	// A reader of the standard output that goes away must not end the daemon, nor may a log that grows to its limit. Children inherit it, as those
-	// of Python do.
+// runSessions runs one session after another, until the daemon shuts down, upgrades or fails to restart.
+func (p *daemonProcess) runSessions(cfg *config.Config) error {
+	// Signals stay caught until the process exits, because a user may press Ctrl-C again at the very end.
+	signal.Notify(p.signals, signals.All...)
+	// The daemon must survive a closed stdout pipe, and a log file that reaches its size limit. Children
+	// inherit the ignored signals, as they do from Python in Supervisor.
 	signal.Ignore(child.Ignored...)
 	defer p.removePIDFile()
-	if p.image.Launch == nil {
-		p.image.Launch = new(cfg.Launch())
+	if p.binary.Launch == nil {
+		p.binary.Launch = new(cfg.Launch())
 	}
 	var err error
 	if p.saved == nil {
 		err = p.prepare(cfg)
 	}
 	for err == nil && cfg != nil {
-		cfg, err = p.session(cfg)
+		cfg, err = p.runSession(cfg)
 		switch {
-		case err != nil && len(p.former) > 0:
-			p.note(supervisor.LevelCritical,
+		case err != nil && len(p.fallbackConfigs) > 0:
+			p.logEarly(supervisor.LevelCritical,
 				"supervisord goes on with the configuration that it had before: correct the files, then reload it")
-			cfg = p.former[0]
-			p.former = p.former[1:]
+			cfg = p.fallbackConfigs[0]
+			p.fallbackConfigs = p.fallbackConfigs[1:]
 			err = nil
 		case err == nil && p.saved != nil:
 			cfg, err = p.upgrade()
@@ -185,22 +203,22 @@ func (p *daemonProcess) sessions(cfg *config.Config) error {
 	return err
 }
 
-// note is a log line from before there is a log.
-type note struct {
+// earlyLogLine is a log line that was produced before the activity log was open.
+type earlyLogLine struct {
 	level slog.Level
 	text  string
 }
 
-func (p *daemonProcess) note(level slog.Level, text string) {
-	p.notes = append(p.notes, note{level: level, text: text})
+func (p *daemonProcess) logEarly(level slog.Level, text string) {
+	p.earlyLogs = append(p.earlyLogs, earlyLogLine{level: level, text: text})
 }
 
-// prepare drops privileges, raises limits and sets what children inherit.
+// prepare drops privileges, raises the resource limits, and sets the directory and umask that children inherit.
 func (p *daemonProcess) prepare(cfg *config.Config) error {
 	o := cfg.Supervisord
 	if os.Getuid() == 0 && o.User != "" && o.UID != 0 {
 		if err := base.MakeStateFolder(cfg); err != nil {
-			p.note(slog.LevelWarn, "state directory cannot be made: "+err.Error())
+			p.logEarly(slog.LevelWarn, "state directory cannot be made: "+err.Error())
 		}
 	}
 	if err := p.dropPrivileges(o); err != nil {
@@ -211,19 +229,20 @@ func (p *daemonProcess) prepare(cfg *config.Config) error {
 		return err
 	}
 	for _, text := range notes {
-		p.note(slog.LevelInfo, text)
+		p.logEarly(slog.LevelInfo, text)
 	}
 	if p.ready != nil {
-		if o.Logfile != "" && o.Logfile != "syslog" { // Supervisor opens its log before it detaches, so that the umask is not for it
+		// Supervisor opens its log before it detaches, so the configured umask must not apply to the log file.
+		if o.Logfile != "" && o.Logfile != "syslog" {
 			if log, err := supervisor.OpenActivityLog(o, nil); err == nil {
 				log.Close()
 			}
 		}
 		if o.Directory != "" {
 			if err := os.Chdir(o.Directory); err != nil {
-				p.note(supervisor.LevelCritical, fmt.Sprintf("can't chdir into '%s': %v", o.Directory, err))
+				p.logEarly(supervisor.LevelCritical, fmt.Sprintf("can't chdir into '%s': %v", o.Directory, err))
 			} else {
-				p.note(slog.LevelInfo, fmt.Sprintf("set current directory: '%s'", o.Directory))
+				p.logEarly(slog.LevelInfo, fmt.Sprintf("set current directory: '%s'", o.Directory))
 			}
 		}
 		unix.Umask(o.Umask)
@@ -231,12 +250,12 @@ func (p *daemonProcess) prepare(cfg *config.Config) error {
 	return nil
 }
 
-// dropPrivileges becomes the user of the configuration; the notes have Supervisor's words.
+// dropPrivileges switches to the configured user. The log lines have the same text as Supervisor's.
 func (p *daemonProcess) dropPrivileges(o config.Supervisord) error {
 	root := os.Getuid() == 0
 	switch {
 	case o.User == "" && root:
-		p.note(supervisor.LevelCritical,
+		p.logEarly(supervisor.LevelCritical,
 			"Supervisor is running as root.  Privileges were not dropped because no user is specified "+
 
 				"in the config file.  If you intend to run as root, you can set user=root in the config file to avoid this message.")
@@ -251,16 +270,16 @@ func (p *daemonProcess) dropPrivileges(o config.Supervisord) error {
 			return err
 		}
 	}
-	p.note(slog.LevelInfo, fmt.Sprintf("Set uid to user %d succeeded", o.UID))
+	p.logEarly(slog.LevelInfo, fmt.Sprintf("Set uid to user %d succeeded", o.UID))
 	return nil
 }
 
-// tellNotes logs what came up before there was a log, and the problems of the configuration.
-func (p *daemonProcess) tellNotes(s *session) {
-	for _, n := range p.notes {
+// flushEarlyLogs writes the buffered log lines, the configuration's warnings and the included files to the log.
+func (p *daemonProcess) flushEarlyLogs(s *session) {
+	for _, n := range p.earlyLogs {
 		s.Log.Log(context.Background(), n.level, n.text)
 	}
-	p.notes = nil
+	p.earlyLogs = nil
 	for _, w := range s.Config.Warnings {
 		s.Log.Warn(base.OneLine(w.String()))
 	}
@@ -269,7 +288,7 @@ func (p *daemonProcess) tellNotes(s *session) {
 	}
 }
 
-// reopenLogs opens the logs again, for programs that rotate them.
+// reopenLogs closes and reopens all log files, to support tools such as logrotate.
 func (s *session) reopenLogs(ctx context.Context) {
 	failed := []error{s.Log.Reopen(), s.Supervisor.ReopenLogs(ctx)}
 	if c := s.Cluster; c != nil && c.Log != s.Log {
@@ -280,8 +299,8 @@ func (s *session) reopenLogs(ctx context.Context) {
 	}
 }
 
-// act does what a signal asks for.
-func (s *session) act(ctx context.Context, sig os.Signal) {
+// handleSignal carries out the upgrade, log reopening, restart or shutdown that a signal requests.
+func (s *session) handleSignal(ctx context.Context, sig os.Signal) {
 	name := unix.SignalName(sig.(syscall.Signal))
 	by := caller.With(ctx, caller.Caller{Door: caller.Signal})
 	s.Acted(by, name, "ok", false)
@@ -290,13 +309,14 @@ func (s *session) act(ctx context.Context, sig os.Signal) {
 		s.Log.Warn(fmt.Sprintf("ignored %s indicating upgrade request (shutdown in progress)", name))
 	case sig == syscall.SIGUSR1:
 		s.Log.Info(fmt.Sprintf("received %s indicating upgrade request", name))
-		s.asked.Add(1)
+		s.pendingUpgrades.Add(1)
 		go func() {
 			err := s.Service.Upgrade(ctx, "")
-			if err != nil && s.yielding.Load() {
-				return // the next image is asked, as this one had no time to look
+			if err != nil && s.isHandingOver.Load() {
+				// The request stays pending, so that leaveRequests passes it to the new binary.
+				return
 			}
-			s.asked.Add(-1)
+			s.pendingUpgrades.Add(-1)
 			if err != nil {
 				s.Log.Error("upgrade refused: " + base.OneLine(err.Error()))
 			}
@@ -304,8 +324,9 @@ func (s *session) act(ctx context.Context, sig os.Signal) {
 	case sig == syscall.SIGUSR2:
 		s.Log.Info(fmt.Sprintf("received %s indicating log reopen request", name))
 		s.Log.Info("supervisord logreopen")
-		go s.reopenLogs(ctx) // a log may have to wait for its reader
-	case sig == syscall.SIGINT && s.again():
+		// Reopening runs in the background, because a log that is a pipe may block until it has a reader.
+		go s.reopenLogs(ctx)
+	case sig == syscall.SIGINT && s.isRepeatedInterrupt():
 		s.Log.Warn("received " + name + " again: all programs that have not stopped are killed")
 		go s.Supervisor.KillAll()
 	case sig != syscall.SIGHUP:
@@ -315,9 +336,10 @@ func (s *session) act(ctx context.Context, sig os.Signal) {
 		s.Log.Warn(fmt.Sprintf("ignored %s indicating restart request (shutdown in progress)", name))
 	default:
 		s.Log.Warn(fmt.Sprintf("received %s indicating restart request", name))
-		s.restarts.Add(1)
-		go func() { // a shutdown must not wait for slow files
-			defer s.restarts.Add(-1)
+		s.pendingRestarts.Add(1)
+		// The configuration is checked in the background, so that slow file I/O cannot delay a shutdown.
+		go func() {
+			defer s.pendingRestarts.Add(-1)
 			if err := s.CheckRestart(); err != nil {
 				s.Log.Error("restart refused: " + base.OneLine(err.Error()))
 				return
@@ -327,13 +349,15 @@ func (s *session) act(ctx context.Context, sig os.Signal) {
 	}
 }
 
-// impatience is the least time between two SIGINTs that mean more than one. The terminal sends it to a whole process group, and some parents pass theirs on.
-const impatience = 500 * time.Millisecond
+// minInterruptGap is the minimum time between two SIGINTs that count separately. One Ctrl-C can arrive twice:
+// the terminal signals the whole process group, and some parent processes forward the signal as well.
+const minInterruptGap = 500 * time.Millisecond
 
-// again takes note of a SIGINT, and reports whether the user presses Ctrl-C once more because the end takes its time.
-func (s *session) again() bool {
-	if s.interrupted.IsZero() {
-		s.interrupted = time.Now()
+// isRepeatedInterrupt records a SIGINT, and reports whether the user pressed Ctrl-C again during a slow
+// shutdown.
+func (s *session) isRepeatedInterrupt() bool {
+	if s.firstInterrupt.IsZero() {
+		s.firstInterrupt = time.Now()
 	}
-	return time.Since(s.interrupted) > impatience && s.Supervisor.State() == supervisor.Shutdown
+	return time.Since(s.firstInterrupt) > minInterruptGap && s.Supervisor.State() == supervisor.Shutdown
 }

@@ -13,17 +13,19 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// readyVariable tells a detached daemon the descriptor on which it reports how its start went.
+// readyVariable is the environment variable that names the descriptor on which a detached daemon reports the
+// result of its startup.
 const readyVariable = "SUPVISORS_READY_FD"
 
-// up is what a daemon reports that has started; anything else is the reason why it has not.
-const up = "up"
+// startedReport is the message that a daemon sends after a successful startup. Any other message is an error
+// text.
+const startedReport = "up"
 
-// readyPipe is the line between a detached daemon and the command that started it, which waits for one report. Afterwards, and as
-// nil, it reaches nobody.
+// readyPipe connects a detached daemon to the command that started it, which waits for a single report. Further
+// reports, and reports on a nil readyPipe, are dropped.
 type readyPipe struct{ file *os.File }
 
-// takeReadyPipe returns the pipe when this process was started by detach, else nil.
+// takeReadyPipe returns the pipe if detach started this process, and nil otherwise.
 func takeReadyPipe() *readyPipe {
 	fd, err := strconv.Atoi(os.Getenv(readyVariable))
 	os.Unsetenv(readyVariable)
@@ -34,22 +36,22 @@ func takeReadyPipe() *readyPipe {
 	return &readyPipe{os.NewFile(uintptr(fd), "ready")}
 }
 
-// takeName gives a detached daemon, which was executed as /proc/self/exe, the name it was called by: ps, pgrep and pidof look for that. The
-// kernel keeps one for each thread, and 15 characters of it. An error leaves the name as it is.
-func takeName(called string) {
+// setProcessName restores the command name of a detached daemon, which was executed as /proc/self/exe, so that
+// ps, pgrep and pidof find it. The kernel keeps a name of 15 characters for each thread. Errors are ignored.
+func setProcessName(argv0 string) {
 	threads, _ := filepath.Glob("/proc/self/task/*/comm")
 	for _, thread := range threads {
-		_ = os.WriteFile(thread, []byte(filepath.Base(called)), 0)
+		_ = os.WriteFile(thread, []byte(filepath.Base(argv0)), 0)
 	}
 }
 
-// started reports that the daemon is up.
-func (r *readyPipe) started() { r.tell(up) }
+// reportStarted notifies the waiting command that the daemon has started.
+func (r *readyPipe) reportStarted() { r.send(startedReport) }
 
-// failed reports why the daemon is not up. It returns whether somebody has waited for that.
-func (r *readyPipe) failed(err error) bool { return r.tell(err.Error()) }
+// reportFailure sends a startup error to the waiting command. It reports whether the error was delivered.
+func (r *readyPipe) reportFailure(err error) bool { return r.send(err.Error()) }
 
-func (r *readyPipe) tell(report string) bool {
+func (r *readyPipe) send(report string) bool {
 	if r == nil || r.file == nil {
 		return false
 	}
@@ -59,10 +61,10 @@ func (r *readyPipe) tell(report string) bool {
 	return err == nil
 }
 
-// detach starts this program again in a session of its own, without a terminal, and waits until it is up or has said why it is not. It returns its pid.
-// Go cannot fork: a new process image is what is left of daemonizing.
+// detach runs this executable again in a new process session without a terminal, because Go cannot fork. It
+// waits until the new daemon reports success or an error, and returns the daemon's pid.
 func detach(args []string, notify *notifier) (pid int, err error) {
-	// a lock or a pipe of a script must not live as long as the daemon
+	// The daemon must not keep a lock or a pipe open that it inherited from the calling script.
 	if err := child.KeepDescriptors(); err != nil {
 		return 0, fmt.Errorf("detach: %w", err)
 	}
@@ -81,12 +83,15 @@ func detach(args []string, notify *notifier) (pid int, err error) {
 	if err != nil {
 		return 0, fmt.Errorf("detach: %w", err)
 	}
-	notify.send(fmt.Sprintf("MAINPID=%d", cmd.Process.Pid)) // now: the service manager takes messages from the main process alone
+	// The new pid is announced at once, because the service manager accepts messages only from the main
+	// process.
+	notify.send(fmt.Sprintf("MAINPID=%d", cmd.Process.Pid))
 	report, err := io.ReadAll(r)
-	if err == nil && string(report) == up {
+	if err == nil && string(report) == startedReport {
 		return cmd.Process.Pid, nil
 	}
-	end := cmd.Wait() // nothing of it is left when the reason is told
+	// The failed daemon must have exited before its error is printed.
+	end := cmd.Wait()
 	switch {
 	case err != nil:
 		return 0, fmt.Errorf("detach: %w", err)

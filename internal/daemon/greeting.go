@@ -12,7 +12,8 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 )
 
-// greet tells a user at a terminal that the daemon is up in the background, and what to type next. Scripts see nothing that Supervisor does not print.
+// greet prints that the daemon runs in the background, and suggests the next command. It prints only to a
+// terminal, so that scripts see the same output as with Supervisor.
 func greet(stdout io.Writer, cfg *config.Config, flags config.Flags, pid int) {
 	if file, ok := stdout.(*os.File); ok && !cfg.Supervisord.Silent {
 		if _, err := unix.IoctlGetTermios(int(file.Fd()), unix.TCGETS); err == nil {

@@ -42,7 +42,7 @@ func TestGreeting(t *testing.T) {
 	}
 }
 
-// Only a user at a terminal is greeted, and not with silent=true.
+// TestGreet checks that the greeting is printed only to a terminal, and not with silent=true.
 func TestGreet(t *testing.T) {
 	var script bytes.Buffer
 	greet(&script, &config.Config{}, config.Flags{}, 7)
@@ -59,7 +59,8 @@ func TestGreet(t *testing.T) {
 	greet(terminal, silent, config.Flags{}, 8)
 	greet(terminal, &config.Config{}, config.Flags{}, 7)
 	shown := make([]byte, 200)
-	n, err := terminal.Read(shown) // the terminal echoes what is written here
+	// The terminal echoes the text that greet wrote to it.
+	n, err := terminal.Read(shown)
 	if err != nil || !strings.HasPrefix(string(shown[:n]), "supvisors is running: pid 7, ") {
 		t.Errorf("a user reads %q, %v", shown[:n], err)
 	}

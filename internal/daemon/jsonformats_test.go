@@ -7,7 +7,8 @@ import (
 )
 
 func TestJSONFormats(t *testing.T) {
-	// The methods of savedState would keep unknown fields, as members of the parts.
+	// The JSON methods of savedState are bypassed, because they would keep unknown fields as the state of
+	// parts.
 	type ownFields savedState
 	formattest.Check[ownFields](t, "handover")
 }

@@ -15,22 +15,27 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
-// statusPause is the least time between two sentences about the processes: at a start they change all the time.
-const statusPause = time.Second
+// statusInterval is the minimum time between two STATUS messages. Process states change rapidly during startup.
+const statusInterval = time.Second
 
-// notifier tells the service manager that started the daemon, systemd for instance, how it is: the protocol of sd_notify(3). nil has nobody
-// to tell.
+// notifier reports the daemon's status to a service manager such as systemd, by the sd_notify(3) protocol. A
+// nil notifier sends nothing.
 type notifier struct {
-	socket   string
-	watchdog time.Duration // the manager restarts a daemon that was silent for so long; 0 when it does not
-	news     chan struct{} // has a token when a process has changed
+	socket string
+	// watchdog is the time without a keep-alive after which the manager restarts the daemon. 0 means no
+	// watchdog.
+	watchdog time.Duration
+	// changes holds a value when a process has changed its state since the last STATUS message.
+	changes chan struct{}
 }
 
-// takeNotifier returns nil when no service manager wants to know. Children do not see the variables: they must not speak for the daemon.
+// takeNotifier returns a notifier, or nil if NOTIFY_SOCKET is not set. It removes the service manager's
+// variables from the environment, so that child processes cannot send notifications in the daemon's name.
 func takeNotifier() *notifier {
-	n := &notifier{socket: os.Getenv("NOTIFY_SOCKET"), news: make(chan struct{}, 1)}
+	n := &notifier{socket: os.Getenv("NOTIFY_SOCKET"), changes: make(chan struct{}, 1)}
 	if pid := os.Getenv("WATCHDOG_PID"); pid == "" || pid == strconv.Itoa(os.Getpid()) {
-		usec, _ := strconv.ParseInt(os.Getenv("WATCHDOG_USEC"), 10, 64) // 0 when there is none
+		// A missing or invalid value yields 0, which disables the watchdog.
+		usec, _ := strconv.ParseInt(os.Getenv("WATCHDOG_USEC"), 10, 64)
 		n.watchdog = time.Duration(usec) * time.Microsecond
 	}
 	for _, name := range []string{"NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID", "LISTEN_FDS", "LISTEN_PID",
@@ -43,7 +48,7 @@ func takeNotifier() *notifier {
 	return n
 }
 
-// environment is what hands the service manager over to a daemon that detaches.
+// environment returns the variables that let a detached or upgraded daemon reach the service manager.
 func (n *notifier) environment() []string {
 	if n == nil {
 		return nil
@@ -51,12 +56,13 @@ func (n *notifier) environment() []string {
 	return []string{"NOTIFY_SOCKET=" + n.socket, "WATCHDOG_USEC=" + strconv.FormatInt(n.watchdog.Microseconds(), 10)}
 }
 
-// send sends one message. A service manager that does not take it is no reason to do anything else.
+// send sends one sd_notify message. Errors are ignored, because the daemon must keep running regardless.
 func (n *notifier) send(lines ...string) {
 	if n == nil {
 		return
 	}
-	conn, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: n.socket, Net: "unixgram"}) // which knows the @ of an abstract socket
+	// Package net treats a leading @ as the name of an abstract socket.
+	conn, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: n.socket, Net: "unixgram"})
 	if err != nil {
 		return
 	}
@@ -65,95 +71,101 @@ func (n *notifier) send(lines ...string) {
 	conn.Write([]byte(strings.Join(lines, "\n")))
 }
 
-// ready tells that a session is up: its ports are open, and what starts by itself was started. The manager has counted the time since the last
-// WATCHDOG=1 through the restart or the upgrade, and follow begins with a whole period.
-func (n *notifier) ready(s *session) {
+// sendReady reports that the session's ports are open and its autostart programs were started. It also feeds
+// the watchdog, whose timer kept running during a restart or upgrade, because run waits a full period first.
+func (n *notifier) sendReady(s *session) {
 	if n == nil {
 		return
 	}
 	n.send("READY=1", "STATUS="+summary(s.Supervisor))
-	n.alive(s)
+	n.feedWatchdog(s)
 }
 
-// alive feeds the watchdog while the loops of the daemon work.
-func (n *notifier) alive(s *session) {
+// feedWatchdog sends a keep-alive to the service manager if the daemon's internal loops are healthy.
+func (n *notifier) feedWatchdog(s *session) {
 	if n != nil && n.watchdog > 0 && s.Loops().OK {
 		n.send("WATCHDOG=1")
 	}
 }
 
-// ending tells that a session ends, for good or to begin again.
-func (n *notifier) ending(s *session) {
+// sendStopping reports to the service manager that the daemon is shutting down or restarting.
+func (n *notifier) sendStopping(s *session) {
 	if s.Supervisor.State() != supervisor.Restarting {
 		n.send("STOPPING=1", "STATUS=Stopping all processes")
 		return
 	}
-	n.reloading("Restarting all processes")
+	n.sendReloading("Restarting all processes")
 }
 
-// reloading tells that the daemon is not itself for a moment.
-func (n *notifier) reloading(status string) {
+// sendReloading reports to the service manager that the daemon is restarting or upgrading.
+func (n *notifier) sendReloading(status string) {
 	var now unix.Timespec
 	_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &now) // every kernel has that clock
 	n.send("RELOADING=1", fmt.Sprintf("MONOTONIC_USEC=%d", now.Nano()/1000), "STATUS="+status)
 }
 
-// changed says that a process has changed. It never waits.
-func (n *notifier) changed() {
+// markChanged schedules a STATUS message after a process has changed its state. It never blocks.
+func (n *notifier) markChanged() {
 	if n != nil {
 		select {
-		case n.news <- struct{}{}:
+		case n.changes <- struct{}{}:
 		default:
 		}
 	}
 }
 
-// follow keeps the service manager informed until ctx ends. Nothing wakes it but changes of processes, and the watchdog if there is one.
-func (n *notifier) follow(ctx context.Context, s *session) {
+// run sends status updates and watchdog keep-alives until ctx is done. Only process state changes and the
+// watchdog timer wake it.
+func (n *notifier) run(ctx context.Context, s *session) {
 	if n == nil {
 		return
 	}
-	var patrol, pause <-chan time.Time
+	var watchdogTicks, pause <-chan time.Time
 	if n.watchdog > 0 {
 		ticker := time.NewTicker(n.watchdog / 2)
 		defer ticker.Stop()
-		patrol = ticker.C
+		watchdogTicks = ticker.C
 	}
-	for news := n.news; ; {
+	for changes := n.changes; ; {
 		select {
 		case <-ctx.Done():
-			n.alive(s) // the next session, or the next image, begins with a whole period
+			// A last keep-alive gives the next session, or the new binary, a full watchdog period.
+			n.feedWatchdog(s)
 			return
-		case <-patrol:
-			n.alive(s)
-		case <-news: // later news waits for a pause of its own, because it comes a moment before the process shows the change
-			news, pause = nil, time.After(statusPause)
+		case <-watchdogTicks:
+			n.feedWatchdog(s)
+		// A change is announced shortly before the process shows it, so each change is followed by a full
+		// pause.
+		case <-changes:
+			changes, pause = nil, time.After(statusInterval)
 		case <-pause:
-			news = n.news
-			n.send(append(needsTime(s.Supervisor), "STATUS="+summary(s.Supervisor))...)
+			changes = n.changes
+			n.send(append(timeoutExtension(s.Supervisor), "STATUS="+summary(s.Supervisor))...)
 		}
 	}
 }
 
-// stopMargin is what a stop may take beyond the times of its processes.
+// stopMargin is the time that a shutdown may take in addition to the stop timeouts of its processes.
 const stopMargin = 30 * time.Second
 
-// needsTime asks the manager to wait for processes that are being stopped at the end of a session. It limits a reload by TimeoutStartSec, and a stop
-// by TimeoutStopSec, whatever their stopwaitsecs are. Only a change asks again, so a process that SIGKILL does not end is not waited for in all eternity.
-func needsTime(sup *supervisor.Supervisor) []string {
+// timeoutExtension returns the message that asks systemd to wait for stopping processes at the end of a
+// session. Without it, systemd would apply TimeoutStartSec to a reload and TimeoutStopSec to a stop, regardless
+// of stopwaitsecs. Only a state change renews the extension, so a process that survives SIGKILL cannot delay
+// systemd forever.
+func timeoutExtension(sup *supervisor.Supervisor) []string {
 	if sup.State() == supervisor.Running {
 		return nil
 	}
-	var most time.Duration
+	var longest time.Duration
 	for _, p := range sup.Processes() {
 		if p.Info.State == process.Stopping || p.Info.PostStop {
-			most = max(most, p.Spec.StopTime()+p.Spec.HookTimeout)
+			longest = max(longest, p.Spec.StopTime()+p.Spec.HookTimeout)
 		}
 	}
-	return []string{fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", (most + stopMargin).Microseconds())}
+	return []string{fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", (longest + stopMargin).Microseconds())}
 }
 
-// summary says in one sentence how the processes are.
+// summary returns a one-line summary of the process states, for the STATUS message.
 func summary(sup *supervisor.Supervisor) string {
 	var infos []process.Info
 	for _, p := range sup.Processes() {
@@ -162,8 +174,8 @@ func summary(sup *supervisor.Supervisor) string {
 	return summarize(infos)
 }
 
-// mostFatal is how many FATAL processes are named.
-const mostFatal = 5
+// maxFatalNames is the maximum number of FATAL processes that the summary lists by name.
+const maxFatalNames = 5
 
 func summarize(all []process.Info) string {
 	running, starting := 0, 0
@@ -182,8 +194,8 @@ func summarize(all []process.Info) string {
 	if starting > 0 {
 		text += fmt.Sprintf(", %d are starting", starting)
 	}
-	if more := len(fatal) - mostFatal; more > 0 {
-		fatal = append(fatal[:mostFatal], fmt.Sprintf("%d more", more))
+	if more := len(fatal) - maxFatalNames; more > 0 {
+		fatal = append(fatal[:maxFatalNames], fmt.Sprintf("%d more", more))
 	}
 	if fatal != nil {
 		text += "; FATAL: " + strings.Join(fatal, ", ")

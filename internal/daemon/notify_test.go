@@ -44,19 +44,23 @@ func managedSession(t *testing.T, dir string) (*net.UnixConn, *session) {
 	}
 	t.Cleanup(func() { sup.Shutdown(context.Background()) })
 	return manager, &session{
-		Base:    base.Base{Config: cfg, Log: log, Supervisor: sup, Sockets: listener.NewSockets(nil)},
-		yields:  make(chan bool, 2),
-		process: &daemonProcess{notify: &notifier{socket: filepath.Join(dir, "notify"), news: make(chan struct{}, 1)}},
+		Base:      base.Base{Config: cfg, Log: log, Supervisor: sup, Sockets: listener.NewSockets(nil)},
+		handovers: make(chan bool, 2),
+		process: &daemonProcess{notify: &notifier{
+			socket:  filepath.Join(dir, "notify"),
+			changes: make(chan struct{}, 1),
+		}},
 	}
 }
 
-// A change that is announced during a pause may not show yet at its end.
+// TestStatusFollowsLateNews checks that a change announced during the pause causes a second STATUS message.
 func TestStatusFollowsLateNews(t *testing.T) {
 	manager, s := managedSession(t, t.TempDir())
 	n := s.process.notify
-	go n.follow(t.Context(), s)
-	n.news <- struct{}{}
-	n.news <- struct{}{} // waits until the first one has begun the pause
+	go n.run(t.Context(), s)
+	n.changes <- struct{}{}
+	// This send blocks until the first change has started the pause.
+	n.changes <- struct{}{}
 	manager.SetReadDeadline(time.Now().Add(time.Minute))
 	for i := range 2 {
 		if _, err := manager.Read(make([]byte, 1000)); err != nil {
@@ -65,7 +69,8 @@ func TestStatusFollowsLateNews(t *testing.T) {
 	}
 }
 
-// TestUpgradeThatCannotBegin lacks a descriptor for a second socket. The service manager must not take the daemon to be reloading for good.
+// TestUpgradeThatCannotBegin makes an upgrade fail for lack of file descriptors. The service manager must then
+// learn that the daemon is no longer reloading.
 func TestUpgradeThatCannotBegin(t *testing.T) {
 	dir := t.TempDir()
 	manager, s := managedSession(t, dir)
@@ -90,7 +95,7 @@ func TestUpgradeThatCannotBegin(t *testing.T) {
 	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: uint64(next) + 1, Max: usual.Max}); err != nil {
 		t.Fatal(err)
 	}
-	yielded := s.yield(t.Context(), "/new", nil)
+	yielded := s.handOver(t.Context(), "/new", nil)
 	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &usual); err != nil {
 		t.Fatal(err)
 	}

@@ -18,36 +18,46 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
-// session is the daemon from one reading of its configuration to the next: a list of parts.
+// session is one run of the daemon with one configuration, from a start or restart until the next restart,
+// upgrade or shutdown. It opens its parts in order, runs them concurrently, and closes them in reverse order.
 type session struct {
 	base.Base
 	process *daemonProcess
 	parts   []base.Part
-	opened  int // how many of them
+	opened  int // number of parts that open has reached, including one that failed
 
-	settler     *settler
-	tick        chan struct{} // see tend
-	interrupted time.Time     // when the first SIGINT came
-	asked       atomic.Int32  // upgrades by a signal that are not answered yet
-	restarts    atomic.Int32  // restarts by a signal whose files are still being checked
-	yields      chan bool     // tells run that another image is to go on with the session, or that it has come to nothing
-	yielding    atomic.Bool   // likewise for those who were asked before
-	frozen      *savedState   // what it has left to the next image
-	resumes     []func()      // end the pauses of parts for an upgrade; process.mu guards them
+	trimmer *memoryTrimmer
+	// tick wakes maintainFiles every 5 seconds.
+	tick chan struct{}
+	// firstInterrupt is the time at which the first SIGINT arrived.
+	firstInterrupt time.Time
+	// pendingUpgrades counts the upgrades requested by SIGUSR1 that are not yet accepted or refused.
+	pendingUpgrades atomic.Int32
+	// pendingRestarts counts the restarts requested by SIGHUP whose configuration is still being checked.
+	pendingRestarts atomic.Int32
+	// handovers sends true to run when a handover to a new binary starts, and false if the handover is aborted.
+	handovers chan bool
+	// isHandingOver has the last value sent on handovers, for upgrade checks that are still in progress.
+	isHandingOver atomic.Bool
+	// frozen is the state saved for the new binary. It is nil unless the session ends in an upgrade.
+	frozen *savedState
+	// resumes holds the functions that resume the parts paused for an upgrade. process.mu guards it.
+	resumes []func()
 }
 
-// session runs the daemon with a configuration until it is told to end. It returns the configuration to start again with, nil for
-// none. An error tells what keeps the daemon from starting, or from starting again; nothing is left behind then.
-func (p *daemonProcess) session(cfg *config.Config) (next *config.Config, err error) {
+// runSession runs the daemon with cfg until a shutdown, restart or upgrade. After a restart request it returns
+// the next configuration, and otherwise nil. An error means that the session could not start, or that the next
+// configuration could not be read.
+func (p *daemonProcess) runSession(cfg *config.Config) (next *config.Config, err error) {
 	saved := p.saved
 	p.saved = nil
 	s := &session{
-		Base:    base.Base{Config: cfg, Path: p.path, Flags: p.flags, Bus: p.bus, Programs: p.sockets},
-		process: p,
-		yields:  make(chan bool),
-		tick:    make(chan struct{}, 1),
+		Base:      base.Base{Config: cfg, Path: p.path, Flags: p.flags, Bus: p.bus, Programs: p.sockets},
+		process:   p,
+		handovers: make(chan bool),
+		tick:      make(chan struct{}, 1),
 	}
-	s.Launch = *p.image.Launch
+	s.Launch = *p.binary.Launch
 	var console io.Writer
 	if cfg.Supervisord.NoDaemon && !cfg.Supervisord.Silent {
 		console = p.console
@@ -57,26 +67,27 @@ func (p *daemonProcess) session(cfg *config.Config) (next *config.Config, err er
 		return nil, fmt.Errorf("%w; [supervisord] logfile= names another one, or /dev/null", err)
 	}
 	defer s.Log.Close()
-	p.tellNotes(s)
+	p.flushEarlyLogs(s)
 	if err := s.open(saved); err != nil {
-		s.Log.Log(context.Background(), supervisor.LevelCritical, base.OneLine(err.Error())) // a daemon that has detached has nowhere else to say it
+		// The error is logged too, because a detached daemon has no stderr.
+		s.Log.Log(context.Background(), supervisor.LevelCritical, base.OneLine(err.Error()))
 		if saved == nil {
 			s.close(context.Background())
 		}
 		return nil, err
 	}
-	p.former = nil
+	p.fallbackConfigs = nil
 	if !s.run(context.Background()) {
 		p.saved = s.frozen
 		return nil, nil
 	}
-	p.former = []*config.Config{s.Supervisor.Loaded(), s.Config}
-	return p.load()
+	p.fallbackConfigs = []*config.Config{s.Supervisor.Loaded(), s.Config}
+	return p.loadConfig()
 }
 
-// open opens all parts. Nothing is started before, so that whatever keeps the daemon from running costs no program.
+// open opens all parts. No program starts before that has succeeded, so a startup error affects no program.
 func (s *session) open(saved *savedState) error {
-	s.settler = newSettler()
+	s.trimmer = newMemoryTrimmer()
 	if saved == nil {
 		saved = &savedState{}
 	} else {
@@ -84,11 +95,11 @@ func (s *session) open(saved *savedState) error {
 		s.Bus.Resume(saved.Serial)
 	}
 	s.Begin(saved.Sockets)
-	s.OnChange(s.changed)
+	s.OnChange(s.handleEvent)
 	s.OnRestart(func(_ context.Context, next *config.Config) error { return base.CheckLog(next.Supervisord.Logfile) })
-	s.Service.Image = s.showImage
-	s.Service.Upgrade = s.askUpgrade
-	s.parts = s.process.parts()
+	s.Service.Image = s.describeBinary
+	s.Service.Upgrade = s.requestUpgrade
+	s.parts = s.process.newParts()
 	for _, part := range s.parts {
 		if m, ok := part.(base.Member); ok {
 			s.Members = append(s.Members, m)
@@ -106,28 +117,33 @@ func (s *session) open(saved *savedState) error {
 		}
 	}
 	s.Sockets.Release()
-	saved.noWayBack()
+	saved.commitUpgrade()
 	return nil
 }
 
-// run works until the end is asked for, by a signal, a client or the cluster. It reports whether the daemon is to start again.
+// run runs the session and handles signals until a signal, a client or the cluster ends the session. It reports
+// whether the daemon should restart.
 func (s *session) run(ctx context.Context) (again bool) {
 	p := s.process
 	p.writePIDFile(s)
-	p.ready.started()
+	p.ready.reportStarted()
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		s.live(ctx)
+		s.runParts(ctx)
 	}()
 	signals := p.signals
 	for {
 		select {
-		case sig := <-signals: // at the end, too: it may last, and a shutdown overrides a restart
-			s.act(ctx, sig)
-		case yields := <-s.yields:
+		// Signals are also handled while the session ends: that can take long, and a shutdown overrides a
+		// restart.
+		case sig := <-signals:
+			s.handleSignal(ctx, sig)
+		case isHandingOver := <-s.handovers:
 			signals = p.signals
-			if yields { // what comes now is for the next image, which finds it there
+			// During a handover, signals stay in the channel, from which execBinary passes them to the new
+			// binary.
+			if isHandingOver {
 				signals = nil
 			}
 		case <-ended:
@@ -135,61 +151,65 @@ func (s *session) run(ctx context.Context) (again bool) {
 				s.leaveRequests()
 				return false
 			}
-			p.status = s.Supervisor.ExitStatus()
+			p.exitStatus = s.Supervisor.ExitStatus()
 			return s.Supervisor.State() == supervisor.Restarting
 		}
 	}
 }
 
-// leaveRequests leaves to the next image what was asked for while this one made place for it.
+// leaveRequests saves the restart, shutdown and upgrade requests that arrived during the handover, as signals
+// for the new binary to handle.
 func (s *session) leaveRequests() {
 	leave := func(sig syscall.Signal) { s.frozen.Signals = append(s.frozen.Signals, sig) }
-	checked := s.restarts.Load() == 0 // before the state, which changes first
+	// The counter is read before the state, because a restart changes the state before it decrements the
+	// counter.
+	checked := s.pendingRestarts.Load() == 0
 	switch state := s.Supervisor.State(); {
 	case state == supervisor.Restarting, state == supervisor.Running && !checked:
 		leave(syscall.SIGHUP)
 	case state == supervisor.Shutdown:
 		leave(syscall.SIGTERM)
 	}
-	if s.asked.Load() > 0 {
+	if s.pendingUpgrades.Load() > 0 {
 		leave(syscall.SIGUSR1)
 	}
 }
 
-// startPatience is how long clients wait at most for the start of the programs.
-const startPatience = time.Second
+// maxStartWait is the longest time that client requests are held back while the programs are being started.
+const maxStartWait = time.Second
 
-// live runs the parts and starts the programs, until the end is asked for. Then it stops the programs, and ends the parts.
-func (s *session) live(ctx context.Context) {
+// runParts runs the parts and starts the programs. On a shutdown or restart request, it stops the programs and
+// closes the parts. On an upgrade request, it freezes the session instead.
+func (s *session) runParts(ctx context.Context) {
 	p := s.process
 	working, leave := context.WithCancel(ctx)
 	var work sync.WaitGroup
 	for _, part := range s.parts {
 		work.Go(func() { part.Run(working) })
 	}
-	work.Go(func() { s.tend(working) })
-	patience := time.AfterFunc(startPatience, s.LetIn)
-	ready := sync.OnceFunc(func() { p.notify.ready(s) })
+	work.Go(func() { s.maintainFiles(working) })
+	admitTimer := time.AfterFunc(maxStartWait, s.LetIn)
+	ready := sync.OnceFunc(func() { p.notify.sendReady(s) })
 	if s.awaitCatchUp(ready) {
 		s.Supervisor.Start()
 	}
-	patience.Stop()
+	admitTimer.Stop()
 	s.LetIn()
 	close(s.Started)
 	ready()
-	work.Go(func() { p.notify.follow(working, s) })
+	work.Go(func() { p.notify.run(working, s) })
 	for ending := false; !ending; {
 		select {
 		case <-s.Supervisor.Ending():
 			ending = true
 		case path := <-p.upgrades:
-			if s.yield(ctx, path, func() { leave(); work.Wait() }) {
+			if s.handOver(ctx, path, func() { leave(); work.Wait() }) {
 				return
 			}
 		}
 	}
 	s.Log.Hurry()
-	p.notify.ending(s)
+	p.notify.sendStopping(s)
 	if c := s.Cluster; c != nil {
 		c.Ends(s.Supervisor.State() == supervisor.Restarting, s.Supervisor.EndedBy())
 	}
@@ -201,17 +221,19 @@ func (s *session) live(ctx context.Context) {
 	s.close(ctx)
 }
 
-// catchUpPatience is how long a service manager waits at most for a node that catches up. The commands of a release may take minutes.
-const catchUpPatience = 15 * time.Second
+// maxCatchUpWait is the longest time that READY=1 is delayed while the node fetches missed deployments. The
+// commands of a release may take minutes.
+const maxCatchUpWait = 15 * time.Second
 
-// awaitCatchUp waits until the programs may start, and reports whether they still should.
+// awaitCatchUp waits until the node has caught up with the deployments of its cluster. It returns false if the
+// daemon begins to shut down or restart first.
 func (s *session) awaitCatchUp(ready func()) bool {
 	select {
 	case <-s.CaughtUp:
 		return true
 	default:
 	}
-	defer time.AfterFunc(catchUpPatience, ready).Stop()
+	defer time.AfterFunc(maxCatchUpWait, ready).Stop()
 	select {
 	case <-s.CaughtUp:
 		return true
@@ -220,11 +242,11 @@ func (s *session) awaitCatchUp(ready func()) bool {
 	}
 }
 
-// close closes the parts in reverse, or freezes those that the next image goes on with.
+// close closes the parts in reverse order. In an upgrade, it freezes the parts that have state to hand over.
 func (s *session) close(ctx context.Context) {
-	s.settler.stop()
+	s.trimmer.stop()
 	for i, part := range slices.Backward(s.parts) {
-		if _, asked := part.(base.Member); i >= s.opened && !asked {
+		if _, isMember := part.(base.Member); i >= s.opened && !isMember {
 			continue
 		}
 		var err error
@@ -239,12 +261,12 @@ func (s *session) close(ctx context.Context) {
 	}
 }
 
-// changed is told of what happens to the processes, and never waits.
-func (s *session) changed(ev event.Event) {
+// handleEvent receives the events of the process manager. It never blocks.
+func (s *session) handleEvent(ev event.Event) {
 	switch ev := ev.(type) {
 	case event.StateChanged:
-		s.settler.heard()
-		s.process.notify.changed()
+		s.trimmer.postpone()
+		s.process.notify.markChanged()
 	case event.Tick:
 		if ev.Period == event.Every5 {
 			select {

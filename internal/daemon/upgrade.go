@@ -12,11 +12,11 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 )
 
-// errUpgrading is the answer to a second upgrade before the first one has begun.
+// errUpgrading rejects an upgrade request while another one is still queued.
 var errUpgrading = errors.New("an upgrade is under way")
 
-// showImage returns what ops.info tells.
-func (s *session) showImage() api.Image {
+// describeBinary returns the version and upgrade history of the running binary, for the ops.info method.
+func (s *session) describeBinary() api.Image {
 	p := s.process
 	rules := ""
 	if s.Cluster != nil {
@@ -27,19 +27,20 @@ func (s *session) showImage() api.Image {
 	return api.Image{
 		Version:   build.Version,
 		Commit:    build.Commit(),
-		Path:      p.image.Path,
-		Since:     p.image.Since,
-		Upgrades:  p.image.Upgrades,
-		LastError: p.image.LastError,
+		Path:      p.binary.Path,
+		Since:     p.binary.Since,
+		Upgrades:  p.binary.Upgrades,
+		LastError: p.binary.LastError,
 		Rules:     rules,
 	}
 }
 
-// askUpgrade checks a binary, "" for the one by which the daemon was started, and has the session end for it.
-func (s *session) askUpgrade(ctx context.Context, path string) error {
+// requestUpgrade checks the binary at path and queues an upgrade to it. An empty path means the path that the
+// daemon was started with.
+func (s *session) requestUpgrade(ctx context.Context, path string) error {
 	p := s.process
 	if path == "" {
-		path = p.image.First
+		path = p.binary.First
 	}
 	err := s.checkUpgrade(ctx, path)
 	if err == nil {
@@ -49,20 +50,20 @@ func (s *session) askUpgrade(ctx context.Context, path string) error {
 		select {
 		case p.upgrades <- path:
 		default:
-			err = errUpgrading // The pause ends with that other upgrade.
+			err = errUpgrading // The queued upgrade resumes the paused parts.
 		}
 	}
 	p.setLastError(err)
 	return err
 }
 
-// setLastError stores for ops.info why the last upgrade failed, or that it did not.
+// setLastError records the error of the last upgrade for ops.info. A nil error clears it.
 func (p *daemonProcess) setLastError(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.image.LastError = ""
+	p.binary.LastError = ""
 	if err != nil {
-		p.image.LastError = err.Error()
+		p.binary.LastError = err.Error()
 	}
 }
 
@@ -105,29 +106,31 @@ func (s *session) resumeParts() {
 	}
 }
 
-// yield has another image go on with the session. leave ends what runs. It returns false if that could not begin: the session goes on here.
-func (s *session) yield(ctx context.Context, path string, leave func()) bool {
+// handOver freezes the session for the new binary at path. It calls stopParts to stop the running parts. It
+// returns false if the handover could not start, in which case the session continues.
+func (s *session) handOver(ctx context.Context, path string, stopParts func()) bool {
 	p := s.process
-	if err := s.pauseParts(ctx); err != nil { // The request may have come to the image before, which paused nothing here.
+	// The parts are paused again, because the request may have been queued by the previous binary.
+	if err := s.pauseParts(ctx); err != nil {
 		s.Log.Error("upgrade refused: " + err.Error())
 		p.setLastError(err)
 		s.resumeParts()
 		return false
 	}
-	p.notify.reloading("Upgrading")
-	s.yielding.Store(true)
-	s.yields <- true
+	p.notify.sendReloading("Upgrading")
+	s.isHandingOver.Store(true)
+	s.handovers <- true
 	s.Log.Info("upgrading to " + path)
 	sockets, err := s.Sockets.Freeze()
 	if err != nil {
 		s.Log.Error("upgrade: " + err.Error())
 		s.resumeParts()
-		s.yields <- false
-		s.yielding.Store(false)
-		p.notify.ready(s)
+		s.handovers <- false
+		s.isHandingOver.Store(false)
+		p.notify.sendReady(s)
 		return false
 	}
-	p.next = path
+	p.nextBinary = path
 	s.frozen = &savedState{
 		Format:  stateFormat,
 		Path:    p.path,
@@ -140,7 +143,7 @@ func (s *session) yield(ctx context.Context, path string, leave func()) bool {
 			y.Yield(ctx)
 		}
 	}
-	leave()
+	stopParts()
 	s.close(ctx)
 	s.frozen.Serial = s.Bus.Next()
 	return true

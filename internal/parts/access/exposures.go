@@ -12,12 +12,12 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
-// exposures reports to doctor and to the log how the configuration leaves the node open.
+// exposures reports insecure settings of the configuration to the doctor command and to the log.
 type exposures struct {
 	base *base.Base
 
 	mu       sync.Mutex
-	logged   []doctor.Exposure // those of the last configuration, which the log has already
+	logged   []doctor.Exposure // exposures of the last configuration, which are already logged
 	hadUsers bool
 }
 
@@ -34,7 +34,8 @@ func (e *exposures) problems() (found []doctor.Problem) {
 	return found
 }
 
-// logNew logs the exposures that a configuration adds, and each port that it opens by removing the last user.
+// logNew logs the insecure settings that a newly loaded configuration adds. If the last user was removed, it
+// also logs each port that is left without authentication.
 func (e *exposures) logNew(loaded *config.Config) {
 	b := e.base
 	e.mu.Lock()

@@ -1,4 +1,3 @@
-// Package access decides which clients may use the node, on all nodes of a cluster.
 package access
 
 import (
@@ -19,31 +18,33 @@ import (
 )
 
 const (
-	// tokensFile keeps the hashes of the tokens, and tokensPath is where peers tell theirs.
+	// tokensFile stores the hashes of the API tokens. tokensPath is the URL path at which peers push their
+	// tokens.
 	tokensFile = "tokens.json"
 	tokensPath = "/cluster/tokens"
 	maxTokens  = 4 << 20
-	// shareTimeout is how long a peer may take to learn of a token, and sharePatience how long who makes one waits for that.
-	shareTimeout, sharePatience = 5 * time.Second, time.Second
+	// shareTimeout limits one request that sends tokens to a peer. maxShareWait limits how long a client that
+	// changes a token waits for those requests.
+	shareTimeout, maxShareWait = 5 * time.Second, time.Second
 )
 
-type keptTokens struct {
+type tokenList struct {
 	Tokens []auth.Token `json:"tokens"`
 }
 
-// Part knows the users, and shares the tokens with the other nodes.
+// Part sets up authentication for the node, and replicates the API tokens to the other nodes.
 type Part struct {
-	base   *base.Base
-	untold sync.Map // identifiers of peers that could not be told of tokens
+	base       *base.Base
+	stalePeers sync.Map // identifiers of the peers to which sending the tokens failed
 
 	exposures exposures
 }
 
-// Open implements Part.
+// Open implements base.Part.
 func (a *Part) Open(b *base.Base) error {
 	a.base = b
-	var kept keptTokens
-	if err := b.State.Load(tokensFile, &kept); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	var stored tokenList
+	if err := b.State.Load(tokensFile, &stored); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		b.Log.Warn("tokens cannot be read: " + base.OneLine(err.Error()))
 	}
 	b.Gate = auth.NewGate(b.Acted)
@@ -52,8 +53,9 @@ func (a *Part) Open(b *base.Base) error {
 	a.exposures.base = b
 	b.AddProblems(a.exposures.problems)
 	b.OnReread(a.exposures.logNew)
-	b.Gate.Tokens = auth.NewTokens(kept.Tokens, func(all []auth.Token) error {
-		b.State.Keep(tokensFile, keptTokens{all}) // what was revoked stays revoked
+	b.Gate.Tokens = auth.NewTokens(stored.Tokens, func(all []auth.Token) error {
+		// Keep never fails, so a revocation takes effect even if the file cannot be written.
+		b.State.Keep(tokensFile, tokenList{all})
 		return nil
 	})
 	b.OnTick(func(clockSet bool) {
@@ -63,38 +65,39 @@ func (a *Part) Open(b *base.Base) error {
 	})
 	if b.Config.Supvisors != nil {
 		b.Gate.Tokens.Share = a.share
-		b.Handle(tokensPath, base.Peer|base.Essential, http.HandlerFunc(a.take))
+		b.Handle(tokensPath, base.Peer|base.Essential, http.HandlerFunc(a.receiveTokens))
 	}
 	return nil
 }
 
-// Run tells each node that comes into the cluster of all tokens.
+// Run sends all tokens to each node that joins the cluster, and retries the peers for which sending failed.
 func (a *Part) Run(ctx context.Context) {
 	a.exposures.logNew(a.base.Supervisor.Loaded())
 	if a.base.Cluster == nil {
 		return
 	}
 	a.base.Cluster.MeetNodes(ctx, func(i *cluster.InstanceView, fresh bool) {
-		if _, untold := a.untold.LoadAndDelete(i.Identifier); fresh || untold {
+		if _, isStale := a.stalePeers.LoadAndDelete(i.Identifier); fresh || isStale {
 			if all := a.base.Gate.Tokens.All(); len(all) > 0 {
-				go a.tell(i.Identifier, all)
+				go a.syncPeer(i.Identifier, all)
 			}
 		}
 	})
 }
 
-// Close implements Part.
+// Close implements base.Part.
 func (a *Part) Close() error { return nil }
 
-// tell tells a peer of all tokens. It is told again when it could not be.
-func (a *Part) tell(identifier string, all []auth.Token) {
+// syncPeer sends all tokens to a peer. On failure it marks the peer, so that Run tries again.
+func (a *Part) syncPeer(identifier string, all []auth.Token) {
 	err := a.sendTokens(identifier, a.shareable(all))
-	if status, ok := errors.AsType[*rpc.StatusError](err); ok && status.Code == http.StatusNotFound { // an earlier release
+	// A peer that runs an earlier release has no endpoint for tokens.
+	if status, ok := errors.AsType[*rpc.StatusError](err); ok && status.Code == http.StatusNotFound {
 		return
 	}
 	if err != nil {
 		a.base.Log.Warn("node does not know of the newest tokens yet", "node", identifier, "error", err)
-		a.untold.Store(identifier, true)
+		a.stalePeers.Store(identifier, true)
 	}
 }
 
@@ -102,7 +105,7 @@ func (a *Part) tell(identifier string, all []auth.Token) {
 func (a *Part) sendTokens(identifier string, tokens []auth.Token) error {
 	for _, batch := range auth.Batches(tokens) {
 		ctx, cancel := context.WithTimeout(context.Background(), shareTimeout)
-		err := a.base.Cluster.Tell(ctx, identifier, tokensPath, keptTokens{Tokens: batch})
+		err := a.base.Cluster.Tell(ctx, identifier, tokensPath, tokenList{Tokens: batch})
 		cancel()
 		if err != nil {
 			return err
@@ -120,30 +123,30 @@ func (a *Part) shareable(all []auth.Token) []auth.Token {
 	return slices.DeleteFunc(slices.Clone(all), func(t auth.Token) bool { return t.Sum != "" })
 }
 
-// share tells all peers, and waits a moment for them.
+// share sends the tokens to all running peers, and waits at most maxShareWait for the requests to finish.
 func (a *Part) share(all []auth.Token) {
 	view := a.base.Cluster.View()
-	var asking sync.WaitGroup
+	var requests sync.WaitGroup
 	for _, i := range view.Instances {
 		if i != view.Self && i.State == cluster.InstanceRunning {
-			asking.Go(func() { a.tell(i.Identifier, all) })
+			requests.Go(func() { a.syncPeer(i.Identifier, all) })
 		}
 	}
-	told := make(chan struct{})
+	done := make(chan struct{})
 	go func() {
-		asking.Wait()
-		close(told)
+		requests.Wait()
+		close(done)
 	}()
 	select {
-	case <-told:
-	case <-time.After(sharePatience):
+	case <-done:
+	case <-time.After(maxShareWait):
 	}
 }
 
-// take takes those of a peer.
-func (a *Part) take(w http.ResponseWriter, r *http.Request) {
+// receiveTokens handles a peer's request with tokens, and merges them into the local ones.
+func (a *Part) receiveTokens(w http.ResponseWriter, r *http.Request) {
 	data, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxTokens))
-	var got keptTokens
+	var got tokenList
 	if err == nil {
 		err = json.Unmarshal(data, &got)
 	}

@@ -7,5 +7,5 @@ import (
 )
 
 func TestJSONFormats(t *testing.T) {
-	formattest.Check[keptTokens](t, "tokens")
+	formattest.Check[tokenList](t, "tokens")
 }

@@ -6,10 +6,11 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
-// maxDepth is how far above a caller its program is looked for.
+// maxDepth is the maximum number of ancestors that programOf examines.
 const maxDepth = 20
 
-// programOf returns the name of the process that a pid is, or descends from; "" for none of this daemon.
+// programOf returns the name of the supervised process that has the given pid or is an ancestor of it. It
+// returns "" if this daemon supervises no such process.
 func (a *Part) programOf(pid int) string {
 	for range maxDepth {
 		_, parent, ok := leftover.Look(pid)

@@ -11,7 +11,8 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 )
 
-// TestProgramOf: a process below a program counts as the program. Other children of the daemon are none.
+// TestProgramOf checks that a program's descendants count as that program, and other children of the daemon do
+// not.
 func TestProgramOf(t *testing.T) {
 	sup := supervisortest.New(t, "[program:memmon]\ncommand=sh -c 'cat; true'\nstartsecs=0\n", nil)
 	sup.Start()

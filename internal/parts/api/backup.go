@@ -19,11 +19,12 @@ import (
 	"github.com/supvisors/supvisors/internal/state/backup"
 )
 
-// backupPath is where admins get the state of the node. It is a POST, as all may look that have a login.
+// backupPath is the URL path from which admins download a backup of the node. It requires POST, because every
+// authenticated user may send GET requests.
 const backupPath = "/ops/backup"
 
-// backupPatience is how long a client may take for one piece of it.
-const backupPatience = time.Minute
+// backupWriteTimeout is how long a client may take to accept one chunk of a backup.
+const backupWriteTimeout = time.Minute
 
 // Each missingHeader of the response names one file that the backup lacks, encoded as in a query.
 const (
@@ -31,13 +32,14 @@ const (
 	maxReportedMissing = 10
 )
 
-// serveBackup sends the state as it is at this moment, while the daemon goes on.
+// serveBackup streams a snapshot of the node's state and configuration, while the daemon keeps running.
 func (m *Part) serveBackup(w http.ResponseWriter, r *http.Request) {
 	b := m.base
 	refuse := func(status int, text string) {
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(status)
-		_ = json.NewEncoder(w).Encode(map[string]string{"message": text}) // an error means that nobody is left to be told
+		// A write error means that the client has disconnected.
+		_ = json.NewEncoder(w).Encode(map[string]string{"message": text})
 	}
 	if r.Method != http.MethodPost {
 		w.Header().Set("Allow", http.MethodPost)
@@ -73,26 +75,28 @@ func (m *Part) serveBackup(w http.ResponseWriter, r *http.Request) {
 		Configuration:    b.Path,
 		EnvironmentFiles: environmentFiles,
 	}
-	// The first record precedes the first byte: a client has the keys long before the archive is complete.
+	// The backup is recorded before the first byte is sent, because even an aborted download may reveal the
+	// keys.
 	m.recordBackup(r.Context(), "begun")
 	if len(missing) > 0 {
 		b.Log.Warn("backup lacks files of the configuration",
 			"count", len(missing), "first", missing[0].Path, "error", missing[0].Reason)
 	}
-	if err := state.Write(&patientWriter{w: w, r: r}, about); err != nil {
+	if err := state.Write(&deadlineWriter{w: w, r: r}, about); err != nil {
 		m.recordBackup(r.Context(), "not complete: "+err.Error())
-		panic(http.ErrAbortHandler) // the client sees that it is not complete
+		// Aborting the connection shows the client that the archive is incomplete.
+		panic(http.ErrAbortHandler)
 	}
 	m.recordBackup(r.Context(), "ok")
 }
 
-// recordBackup names the caller of a backup in the log, the history and the audit trail.
+// recordBackup writes the caller and the result of a backup to the log, the history and the audit log.
 func (m *Part) recordBackup(ctx context.Context, result string) {
 	m.base.Log.Info("backup", "by", caller.From(ctx).String(), "result", result)
 	m.base.Acted(ctx, "backup", result, false)
 }
 
-// reportMissing tells the client which files the backup lacks.
+// reportMissing adds response headers that list the files missing from the backup.
 func reportMissing(h http.Header, missing []backup.MissingFile) {
 	for _, file := range missing[:min(len(missing), maxReportedMissing)] {
 		h.Add(missingHeader, url.QueryEscape(file.Path+": "+file.Reason))
@@ -102,20 +106,22 @@ func reportMissing(h http.Header, missing []backup.MissingFile) {
 	}
 }
 
-// configFiles returns the files of the configuration that a backup saves, and the environment files that it only names.
-// The configuration that was read last counts, and so does the one that a restart would read.
+// configFiles returns the configuration files that a backup saves, and the environment files that it only
+// lists. It covers both the loaded configuration and the one on disk, which a restart would read.
 func configFiles(b *base.Base) (files, environmentFiles []string) {
 	configs := []*config.Config{b.Supervisor.Loaded()}
 	if onDisk, err := b.RereadPartly(); err == nil {
 		configs = append(configs, onDisk)
 	}
-	files = append(b.Config.TLSFiles(), b.Path) // The ports keep the options that they were opened with.
+	// The open ports still use the TLS files of the configuration that the session started with.
+	files = append(b.Config.TLSFiles(), b.Path)
 	for _, cfg := range configs {
 		sources := cfg.SourceFiles()
 		files = slices.Concat(files, sources, cfg.TLSFiles(), signaturesOf(sources))
 		environmentFiles = append(environmentFiles, cfg.EnvironmentFiles()...)
 	}
-	sets := b.State.Path(base.SetsFolder) + "/" // The backup has these with the state.
+	// The files of deployed sets are skipped, because the backup contains them as part of the state folder.
+	sets := b.State.Path(base.SetsFolder) + "/"
 	files = slices.DeleteFunc(files, func(path string) bool {
 		return !filepath.IsAbs(path) || strings.HasPrefix(path, sets)
 	})
@@ -134,17 +140,19 @@ func signaturesOf(files []string) (signatures []string) {
 	return signatures
 }
 
-// patientWriter waits for the client, but not for ever, and ends when the daemon becomes another image.
-type patientWriter struct {
+// deadlineWriter writes a response with a timeout for each write. It fails once the request is canceled, for
+// example by an upgrade of the daemon.
+type deadlineWriter struct {
 	w http.ResponseWriter
 	r *http.Request
 }
 
 // Write implements io.Writer.
-func (p *patientWriter) Write(data []byte) (int, error) {
+func (p *deadlineWriter) Write(data []byte) (int, error) {
 	if err := p.r.Context().Err(); err != nil {
 		return 0, err
 	}
-	_ = http.NewResponseController(p.w).SetWriteDeadline(time.Now().Add(backupPatience)) // an error means that there is none
+	// An error means that the connection does not support deadlines.
+	_ = http.NewResponseController(p.w).SetWriteDeadline(time.Now().Add(backupWriteTimeout))
 	return p.w.Write(data)
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// peersWait is how long other nodes are waited for when somebody asks what is wrong.
-const peersWait = 3 * time.Second
+// peerTimeout is how long the doctor command waits for responses from other nodes.
+const peerTimeout = 3 * time.Second
 
 // examine returns all problems for a user who runs doctor.
 func (m *Part) examine(ctx context.Context) []doctor.Problem {
@@ -41,8 +41,8 @@ func (m *Part) findErrors(ctx context.Context) []doctor.Problem {
 	return slices.DeleteFunc(found, func(p doctor.Problem) bool { return p.Severity != doctor.Error })
 }
 
-// findProblems looks for all that is wrong on this node, and with what it knows of the others. Without
-// withWarnings, it skips costly checks that yield only warnings.
+// findProblems runs the doctor checks for this node and for its view of the cluster. Unless withWarnings is
+// set, it skips expensive checks that yield only warnings.
 func (m *Part) findProblems(ctx context.Context, withWarnings bool) []doctor.Problem {
 	b := m.base
 	now := time.Now()
@@ -56,7 +56,7 @@ func (m *Part) findProblems(ctx context.Context, withWarnings bool) []doctor.Pro
 	paths = slices.DeleteFunc(slices.Compact(paths), func(path string) bool { return path == "" || path[0] != '/' })
 	disks, missing := doctor.Disks(paths)
 	found := slices.Concat(doctor.Survivors(b.Supervisor.Survivors()), doctor.Silent(b.Supervisor.Silent(ctx)),
-		doctor.Outputs(processes, missing), disks, doctor.Files(), m.unwritten(), m.changedFiles(withWarnings),
+		doctor.Outputs(processes, missing), disks, doctor.Files(), m.writeFailures(), m.changedFiles(withWarnings),
 		b.Problems())
 	for i := range processes {
 		spec := processes[i].Spec
@@ -83,8 +83,8 @@ func (m *Part) findProblems(ctx context.Context, withWarnings bool) []doctor.Pro
 	return found
 }
 
-// unwritten tells of what the daemon itself cannot write.
-func (m *Part) unwritten() (found []doctor.Problem) {
+// writeFailures reports a problem if the daemon cannot write its activity log or its state folder.
+func (m *Part) writeFailures() (found []doctor.Problem) {
 	b := m.base
 	if err := b.Log.Failed(); err != nil {
 		found = append(found, doctor.Problem{
@@ -105,24 +105,24 @@ func (m *Part) unwritten() (found []doctor.Problem) {
 	return found
 }
 
-// changedFiles reports the files that have changed since they were read. With withWarnings, it also reports the options
-// that are not in force.
+// changedFiles reports the configuration and rules files that have changed since they were read. With
+// withWarnings, it also reports configured options that are not applied yet.
 func (m *Part) changedFiles(withWarnings bool) (found []doctor.Problem) {
 	b := m.base
-	changed := func(severity doctor.Severity, cure, format string, args ...any) {
+	changed := func(severity doctor.Severity, hint, format string, args ...any) {
 		found = append(found, doctor.Problem{
 			Severity: severity,
 			Check:    doctor.Changed,
 			Problem:  fmt.Sprintf(format, args...),
-			Cure:     cure,
+			Cure:     hint,
 		})
 	}
 	fresh, err := b.RereadPartly()
-	var wrong *config.Error
+	var invalid *config.Error
 	switch {
-	case errors.As(err, &wrong):
+	case errors.As(err, &invalid):
 		changed(doctor.Error, "correct it: supervisord would not start again",
-			"the configuration was changed, and cannot be read: %s", wrong.Problems[0])
+			"the configuration was changed, and cannot be read: %s", invalid.Problems[0])
 	case err != nil:
 		changed(doctor.Error, "correct it: supervisord would not start again", "the configuration cannot be read: %v",
 			err)
@@ -157,13 +157,15 @@ func (m *Part) changedFiles(withWarnings bool) (found []doctor.Problem) {
 	return found
 }
 
-// unappliedGroups reports the groups that run with other options than both the last reading and fresh have. That is so
-// after a reread without an update, and after an upgrade in place from a release that ignored an option. A group that
-// equals the last reading is left out: either its file is reported as changed, or a user has set its numprocs.
+// unappliedGroups reports the groups whose running options differ from both the loaded configuration and fresh.
+// This happens after a reread without an update, and after an upgrade from a release that ignored an option. A
+// group that matches the loaded configuration is skipped: either its file is already reported as changed, or a
+// user has set its numprocs.
 func (m *Part) unappliedGroups(fresh *config.Config) []doctor.Problem {
 	sup := m.base.Supervisor
 	loaded := sup.Loaded()
-	// PlanGroups fails only for a group with mistakes, or for one that an update is removing at this moment.
+	// PlanGroups fails only for a group with configuration errors, or for a group that an update is just
+	// removing.
 	plan, _ := sup.PlanGroups(loaded, func(group string) bool { return loaded.MistakesOf(group) == nil })
 	isUnapplied := map[string]bool{}
 	for _, step := range plan {
@@ -175,9 +177,10 @@ func (m *Part) unappliedGroups(fresh *config.Config) []doctor.Problem {
 	return doctor.UnappliedGroups(plan)
 }
 
-// examineCluster asks the other nodes what only they know, and looks at the cluster.
+// examineCluster runs the doctor checks for the cluster. It probes the nodes that are not running, and if
+// compareRules is set, it fetches the rules checksum of the running nodes.
 func examineCluster(ctx context.Context, c *base.Cluster, compareRules bool) []doctor.Problem {
-	ctx, end := context.WithTimeout(ctx, peersWait)
+	ctx, end := context.WithTimeout(ctx, peerTimeout)
 	defer end()
 	v := c.View()
 	peers := doctor.Peers{Rules: map[string]string{v.Self.Identifier: c.Rules.Sum()}, Reached: map[string]error{}}
@@ -199,7 +202,8 @@ func examineCluster(ctx context.Context, c *base.Cluster, compareRules bool) []d
 			}
 			value, err := c.Call(ctx, i.Identifier, "ops.info")
 			if info, ok := value.(rpc.Map); ok && err == nil {
-				if sum, known := info.Get("rules"); known { // earlier releases do not tell
+				// Earlier releases do not report the checksum of their rules.
+				if sum, known := info.Get("rules"); known {
 					mu.Lock()
 					defer mu.Unlock()
 					peers.Rules[i.Identifier], _ = sum.(string)

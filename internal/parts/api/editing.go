@@ -6,8 +6,9 @@ import (
 	"github.com/supvisors/supvisors/internal/api/edit"
 )
 
-// editingLocked returns why this node lets no client edit programs, "" if admins may. A client of a port without a login could create an admin's token,
-// and a cluster without a secret accepts calls from any host. So one open interface locks editing on all of them.
+// editingLocked returns the reason why clients may not edit programs on this node, or "" if admins may. One
+// unauthenticated interface disables editing on all interfaces: a client of a port without a login could create
+// an admin token, and a cluster without a secret accepts calls from any host.
 func (m *Part) editingLocked() string {
 	b := m.base
 	cfg := b.Config

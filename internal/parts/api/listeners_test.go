@@ -9,7 +9,8 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// TestCallsAfterStart: what tells of the daemon is answered while the programs are being started, the rest after it.
+// TestCallsAfterStart checks that only methods about the daemon itself respond while the programs are being
+// started.
 func TestCallsAfterStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &base.Base{Begun: make(chan struct{})}

@@ -1,4 +1,3 @@
-// Package api serves the methods of the node.
 package api
 
 import (
@@ -22,13 +21,13 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Part has the table of all methods, and the interfaces that every daemon has.
+// Part builds the table of RPC methods, and registers the XML-RPC, log and backup endpoints.
 type Part struct {
 	base.Idle
 	base *base.Base
 }
 
-// Open implements Part.
+// Open implements base.Part.
 func (m *Part) Open(b *base.Base) (err error) {
 	m.base = b
 	watched := health.Daemon{Supervisor: b.Supervisor, Manager: b.Manager, State: b.State, Begun: time.Now()}
@@ -60,7 +59,7 @@ func (m *Part) Open(b *base.Base) (err error) {
 	})
 	var others discovery.Cluster
 	if c := b.Cluster; c != nil {
-		watched.Cluster = driver{c.Node}
+		watched.Cluster = clusterLoop{c.Node}
 		watched.Collector = c.Collector
 		watched.Statistics = c.Statistics
 		d.Cluster = c.Node
@@ -81,7 +80,7 @@ func (m *Part) Open(b *base.Base) (err error) {
 	if err != nil {
 		return err
 	}
-	b.Table.Done = m.called
+	b.Table.Done = m.recordCall
 	callsAfterStart(b.Table, b.AwaitStart)
 	b.Handle(rpc.Path+"*", base.XMLRPC|base.Judges, &rpc.Handler{Table: b.Table, Observe: b.Observe("xmlrpc")})
 	logs := api.Logs(b.Table, *d)
@@ -95,18 +94,18 @@ func (m *Part) Open(b *base.Base) (err error) {
 	return nil
 }
 
-// driver is the loop of the cluster, which keeps its own time.
-type driver struct{ *node.Node }
+// clusterLoop adapts the event loop of the cluster node to health.Loop.
+type clusterLoop struct{ *node.Node }
 
 // Turned implements health.Loop.
-func (d driver) Turned() time.Time { return d.Ticked() }
+func (d clusterLoop) Turned() time.Time { return d.Ticked() }
 
-// naming are the parameters that say what a method acts on.
-var naming = []string{"name", "namespec", "application_name", "program_name", "identifier"}
+// targetParams lists the RPC parameters that name the target of a call, in order of preference.
+var targetParams = []string{"name", "namespec", "application_name", "program_name", "identifier"}
 
-// called puts a call that acts, or that was refused, into the history.
-func (m *Part) called(ctx context.Context, of *rpc.Method, args rpc.Args, err error) {
-	r := history.Record{Kind: history.Command, Method: of.Name, Result: "ok"}
+// recordCall adds an RPC call to the history, unless it is a read-only call that was permitted.
+func (m *Part) recordCall(ctx context.Context, method *rpc.Method, args rpc.Args, err error) {
+	r := history.Record{Kind: history.Command, Method: method.Name, Result: "ok"}
 	if err != nil {
 		fault := api.RedactedFault(err)
 		r.Result = fault.Text
@@ -115,35 +114,38 @@ func (m *Part) called(ctx context.Context, of *rpc.Method, args rpc.Args, err er
 			r.Alarm = config.NotifyRefused
 		}
 	}
-	if (of.Access == rpc.Read || of.Looks) && r.Kind != history.Refused {
+	if (method.Access == rpc.Read || method.Looks) && r.Kind != history.Refused {
 		return
 	}
-	for _, name := range naming {
-		for i := range of.Params {
+	for _, name := range targetParams {
+		for i := range method.Params {
 			if i >= len(args) {
 				break
 			}
-			if text, ok := args[i].(string); ok && r.Name == "" && of.Params[i].Name == name {
+			if text, ok := args[i].(string); ok && r.Name == "" && method.Params[i].Name == name {
 				r.Name = text
 				if name == "name" || name == "namespec" {
-					r.Name = process.ParseNamespec(text).String() // as status shows it
+					// The name is normalized to the form that the status command shows.
+					r.Name = process.ParseNamespec(text).String()
 				}
 			}
 		}
 	}
-	m.base.Did(ctx, r, of, args)
+	m.base.Did(ctx, r, method, args)
 }
 
-// ofDaemon are the methods that tell of the daemon alone: they wait for nobody.
-var ofDaemon = []string{"supervisor.getState", "supervisor.getPID", "supervisor.getIdentification",
+// daemonInfoMethods lists the methods that describe only the daemon itself. They do not wait for programs to
+// start.
+var daemonInfoMethods = []string{"supervisor.getState", "supervisor.getPID", "supervisor.getIdentification",
 	"supervisor.getAPIVersion", "supervisor.getVersion",
 	"supervisor.getSupervisorVersion"}
 
-// callsAfterStart is awaitStart for the methods of XML-RPC, as one request may have several.
+// callsAfterStart makes RPC calls wait until the programs have been started. The wait is per method and not per
+// HTTP request, because one XML-RPC request may contain several calls.
 func callsAfterStart(t *rpc.Table, await func(context.Context)) {
 	guard := t.Guard
 	t.Guard = func(ctx context.Context, m *rpc.Method) error {
-		if !strings.HasPrefix(m.Name, "system.") && !slices.Contains(ofDaemon, m.Name) {
+		if !strings.HasPrefix(m.Name, "system.") && !slices.Contains(daemonInfoMethods, m.Name) {
 			await(ctx)
 		}
 		return guard(ctx, m)

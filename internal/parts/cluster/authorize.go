@@ -12,7 +12,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// authorizeOrder decides whether this node carries out the order of a peer, and records a refusal.
+// authorizeOrder decides whether this node executes a peer's command, and records a rejection in the audit log.
 func (l *localNode) authorizeOrder(o cluster.Order) error {
 	ctx := caller.With(context.Background(), o.Cause.By)
 	err := l.checkOrder(ctx, o)
@@ -31,7 +31,8 @@ func (l *localNode) checkOrder(ctx context.Context, o cluster.Order) error {
 	if err != nil {
 		return err
 	}
-	// The action names no process, because a user's start may include dependencies that the user does not have.
+	// Only the role is checked, because a user's start may include dependencies outside that user's
+	// permissions.
 	if err := api.Authorize(ctx, l.base.Supervisor, api.Action{Role: rpc.Act.Role()}); err != nil {
 		return err
 	}
@@ -41,8 +42,9 @@ func (l *localNode) checkOrder(ctx context.Context, o cluster.Order) error {
 	return nil
 }
 
-// isEssential reports whether a node that distrusts its peers carries an order out all the same, because the order
-// keeps a managed process running exactly once. The node confirms the reason for a stop from its own state.
+// isEssential reports whether a command is needed to keep a managed process running exactly once. A node
+// executes such commands even if it distrusts its peers. It verifies the reason for a stop against its own
+// state.
 func (l *localNode) isEssential(o cluster.Order) bool {
 	if !l.Managed(o.Namespec.Group) {
 		return false
@@ -66,7 +68,7 @@ func (l *localNode) isEssential(o cluster.Order) bool {
 
 // extraArgs returns the extra arguments that a process has on this node.
 func (l *localNode) extraArgs(ns process.Namespec) string {
-	p, _ := l.base.Supervisor.Process(ns) // An unknown process has none.
+	p, _ := l.base.Supervisor.Process(ns) // An unknown process has no extra arguments.
 	return p.Info.ExtraArgs
 }
 

@@ -12,14 +12,15 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 )
 
-// broadcast tells the audiences what happens in the cluster, and the statistics of all nodes.
+// broadcast publishes cluster events and the statistics of all nodes to the subscribers in Base.Audiences.
 type broadcast struct {
 	base *base.Base
 	feed *api.Feed
 }
 
-// newStatistics measures a node for its broadcast. Nothing is measured yet.
-func (b *broadcast) newStatistics(base *base.Base) {
+// initStatistics creates the statistics collector of this node. The collector does not start until run is
+// called.
+func (b *broadcast) initStatistics(base *base.Base) {
 	b.base = base
 	cfg, c := base.Config.Supvisors, base.Cluster
 	c.Collector = b.base.Workers.Add("Statistics")
@@ -32,7 +33,7 @@ func (b *broadcast) newStatistics(base *base.Base) {
 		Periods:    cfg.StatsPeriods,
 		Depth:      cfg.StatsHisto,
 		Processes:  b.base.Targets,
-		Publish:    b.sample,
+		Publish:    b.publishSample,
 		Logger:     c.Log.Logger,
 		Worker:     c.Collector,
 	})
@@ -50,8 +51,8 @@ func (b *broadcast) Publish(header string, body []byte) {
 	}
 }
 
-// sample passes statistics of this node on to its clients and to the peers that ask for them.
-func (b *broadcast) sample(s stats.Sample) {
+// publishSample sends a statistics sample of this node to local subscribers and to the peers that requested it.
+func (b *broadcast) publishSample(s stats.Sample) {
 	header, c := s.Header(), b.base.Cluster
 	if !b.Wants(header) && !c.SamplesWanted() {
 		return
@@ -65,26 +66,27 @@ func (b *broadcast) sample(s stats.Sample) {
 	c.PublishSample(header, body)
 }
 
-// run measures and tells until ctx ends.
+// run publishes events until ctx is done. It follows the statistics of peers only while a client subscribes to
+// them.
 func (b *broadcast) run(ctx context.Context) {
 	c := b.base.Cluster
 	var group sync.WaitGroup
 	defer group.Wait()
 	group.Go(func() { c.Collector.Supervise(ctx, c.Statistics.Run) })
 	group.Go(func() { b.feed.Run(ctx, c.Watch(base.ViewQueue)) })
-	for b.demand(ctx, true) {
+	for b.awaitDemand(ctx, true) {
 		c.Statistics.Wake()
 		peers, stop := context.WithCancel(ctx)
 		var following sync.WaitGroup
 		following.Go(func() { c.FollowSamples(peers, b.Publish) })
-		b.demand(ctx, false)
+		b.awaitDemand(ctx, false)
 		stop()
 		following.Wait()
 	}
 }
 
-// demand waits until statistics are listened to, or not any more. It returns false when ctx ends first.
-func (b *broadcast) demand(ctx context.Context, wanted bool) bool {
+// awaitDemand waits until statisticsWanted equals wanted. It returns false if ctx is done first.
+func (b *broadcast) awaitDemand(ctx context.Context, wanted bool) bool {
 	cases := []reflect.SelectCase{{Dir: reflect.SelectRecv, Chan: reflect.ValueOf(ctx.Done())}}
 	for _, a := range b.base.Audiences {
 		cases = append(cases, reflect.SelectCase{Dir: reflect.SelectRecv, Chan: reflect.ValueOf(a.Demand())})

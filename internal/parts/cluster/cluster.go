@@ -1,4 +1,3 @@
-// Package cluster makes the daemon a node of its cluster.
 package cluster
 
 import (
@@ -14,37 +13,39 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// clustered is what the parts of the cluster share.
-type clustered struct {
+// sharedState holds the state that the parts of this package share.
+type sharedState struct {
 	base      *base.Base
 	local     *localNode
 	decisions *decisions
 	broadcast broadcast
-	saved     *node.Saved // what the node goes on with, or what it leaves to the next image
+	// saved is the node's state in an upgrade: either received from the old binary, or frozen for the new one.
+	saved *node.Saved
 }
 
-// Parts returns the parts of the cluster, in their order.
+// Parts returns the four cluster parts, in the order in which they must be opened.
 func Parts() (plan, certificates, node, membership base.Part) {
-	c := &clustered{}
-	return &clusterPlan{clustered: c}, &identity{}, &clusterNode{clustered: c}, &membershipPart{clustered: c}
+	c := &sharedState{}
+	return &configPart{sharedState: c}, &identityPart{}, &clusterNode{sharedState: c}, &membershipPart{sharedState: c}
 }
 
-// clusterPlan is the part that reads what the configuration and the rules files say of the cluster. The node itself comes later: it needs the port and the
-// process manager.
-type clusterPlan struct {
+// configPart is the part that reads the cluster options and the rules files. The node itself is created by a
+// later part, because it needs the open port and the process manager.
+type configPart struct {
 	base.Idle
-	*clustered
-	frozen *SavedCluster // by the image before; nil for a daemon that begins
+	*sharedState
+	frozen *SavedCluster // state from the previous binary; nil unless the daemon was upgraded
 }
 
-// SavedCluster is the part that a node takes in its cluster.
+// SavedCluster is the cluster state that a node hands over to the new binary in an upgrade.
 type SavedCluster struct {
 	Node  node.Saved        `json:"node"`
-	Rules map[string][]byte `json:"rules,omitempty"` // the files as they were read
-	Paths []string          `json:"paths,omitzero"`  // of the rules files, in order; missing in the state of earlier releases
+	Rules map[string][]byte `json:"rules,omitempty"` // contents of the rules files, by path
+	// Paths lists the rules files in order. It is missing in the state of earlier releases.
+	Paths []string `json:"paths,omitzero"`
 }
 
-// readRules returns a file as the image before has read it.
+// readRules returns the contents of a rules file as the previous binary read it.
 func (c *SavedCluster) readRules(path string) ([]byte, error) {
 	if text, read := c.Rules[path]; read {
 		return text, nil
@@ -52,8 +53,8 @@ func (c *SavedCluster) readRules(path string) ([]byte, error) {
 	return nil, errors.New("the file could not be read before the upgrade")
 }
 
-// Open implements Part.
-func (p *clusterPlan) Open(b *base.Base) (err error) {
+// Open implements base.Part.
+func (p *configPart) Open(b *base.Base) (err error) {
 	p.base = b
 	b.OnRestart(checkCluster)
 	for _, m := range b.Members {
@@ -70,7 +71,8 @@ func (p *clusterPlan) Open(b *base.Base) (err error) {
 	if err != nil {
 		return err
 	}
-	b.Cluster = c // Close closes the log, also if the rest fails
+	// The field is set early, so that Close closes the log even if the rest of Open fails.
+	b.Cluster = c
 	c.Rules = &base.RulesFiles{
 		Cfg:   b.Config,
 		Log:   c.Log.Logger,
@@ -92,41 +94,43 @@ func (p *clusterPlan) Open(b *base.Base) (err error) {
 		return err
 	}
 	p.local = &localNode{base: b}
-	b.OnChange(p.local.heard)
-	b.OnWait(p.local.waits)
+	b.OnChange(p.local.forwardEvent)
+	b.OnWait(p.local.forwardWait)
 	b.Elsewhere = p.local
 	return nil
 }
 
-// FrozenAs implements Freezer.
-func (p *clusterPlan) FrozenAs() string { return "cluster" }
+// FrozenAs implements base.Freezer.
+func (p *configPart) FrozenAs() string { return "cluster" }
 
-// Freeze implements Freezer.
-func (p *clusterPlan) Freeze(context.Context) (json.RawMessage, error) {
+// Freeze implements base.Freezer.
+func (p *configPart) Freeze(context.Context) (json.RawMessage, error) {
 	c := p.base.Cluster
 	if c == nil {
 		return nil, nil
 	}
+	// The rules can be read safely here, because nothing reloads them during the handover.
 	frozen, err := json.Marshal(SavedCluster{
 		Node:  *p.saved,
 		Rules: c.Rules.Texts,
 		Paths: append([]string{}, c.Rules.Paths()...),
-	}) // which nobody reads again any more
+	})
 	return frozen, errors.Join(err, p.Close())
 }
 
-// Thaw implements Freezer.
-func (p *clusterPlan) Thaw(frozen json.RawMessage) error { return json.Unmarshal(frozen, &p.frozen) }
+// Thaw implements base.Freezer.
+func (p *configPart) Thaw(frozen json.RawMessage) error { return json.Unmarshal(frozen, &p.frozen) }
 
-// Close implements Part.
-func (p *clusterPlan) Close() error {
+// Close implements base.Part.
+func (p *configPart) Close() error {
 	if c := p.base.Cluster; c != nil && c.Log != p.base.Log {
 		return c.Log.Close()
 	}
 	return nil
 }
 
-// checkCluster looks at the options of the cluster in the next configuration, and whether it could be logged.
+// checkCluster validates the cluster options of the next configuration, and checks that its log file is
+// writable.
 func checkCluster(ctx context.Context, next *config.Config) error {
 	c := next.Supvisors
 	if c == nil {
@@ -139,11 +143,11 @@ func checkCluster(ctx context.Context, next *config.Config) error {
 	return err
 }
 
-// openClusterLog opens the log of [rpcinterface:supvisors]; AUTO is the log of the daemon.
-func openClusterLog(cfg *config.Config, own *supervisor.ActivityLog) (*supervisor.ActivityLog, error) {
+// openClusterLog opens the log file of [rpcinterface:supvisors]. For logfile=AUTO it returns the daemon's log.
+func openClusterLog(cfg *config.Config, daemonLog *supervisor.ActivityLog) (*supervisor.ActivityLog, error) {
 	o := cfg.Supvisors.Log
 	if !o.Own {
-		return own, nil
+		return daemonLog, nil
 	}
 	return supervisor.OpenActivityLog(config.Supervisord{
 		Logfile:     o.File,

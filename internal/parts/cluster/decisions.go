@@ -17,7 +17,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// decisionsPath is where the Master takes what others have decided.
+// decisionsPath is the URL path at which the Master receives history records from other nodes.
 const decisionsPath = "/cluster/decisions"
 
 const (
@@ -26,21 +26,21 @@ const (
 	maxDecision     = 64 << 10
 )
 
-// decisions brings what is decided for the cluster into the history of the Master, whichever node was asked: there it is looked for. What cannot get
-// there stays in the history of this node.
+// decisions records cluster decisions in the Master's history, where users look for them, regardless of which
+// node made them. A record that cannot be delivered to the Master goes into the local history.
 type decisions struct {
 	base   *base.Base
 	queue  chan history.Record
-	master string // the nick of the last one that this node knew; "" before the first one
-	read   uint64 // see View.News
+	master string // nickname of the last known Master, or ""
+	cursor uint64 // cursor position for View.News
 }
 
 func newDecisions(b *base.Base) *decisions {
 	return &decisions{base: b, queue: make(chan history.Record, decisionQueue)}
 }
 
-// sent tells of an order to a node.
-func (d *decisions) sent(o cluster.Order) {
+// recordOrder records that this node has sent a start or stop command to a node.
+func (d *decisions) recordOrder(o cluster.Order) {
 	verb := map[cluster.Action]string{cluster.StartProcess: "started", cluster.StopProcess: "stopped"}[o.Action]
 	if verb == "" {
 		return
@@ -53,16 +53,17 @@ func (d *decisions) sent(o cluster.Order) {
 	if o.Cause.Why == cluster.ByFailure {
 		by.Door = caller.Repair
 	}
-	d.decided(base.CausedBy(by, history.Record{Name: o.Namespec.String(), Text: text}))
+	d.enqueue(base.CausedBy(by, history.Record{Name: o.Namespec.String(), Text: text}))
 }
 
-// forced tells of a process that the cluster could not start or stop.
-func (d *decisions) forced(f cluster.Forced) {
-	if f.State == process.Unknown { // it is taken back
+// recordForced records that the cluster forced the state of a process, because it could not start or stop it.
+func (d *decisions) recordForced(f cluster.Forced) {
+	// The state UNKNOWN means that an earlier forced state is being cleared.
+	if f.State == process.Unknown {
 		return
 	}
 	text := fmt.Sprintf("%s is %s: %s", f.Namespec, f.State, f.Explanation())
-	d.decided(history.Record{Name: f.Namespec.String(), State: f.State.String(), Text: text})
+	d.enqueue(history.Record{Name: f.Namespec.String(), State: f.State.String(), Text: text})
 }
 
 func (d *decisions) nick(identifier string) string {
@@ -72,7 +73,7 @@ func (d *decisions) nick(identifier string) string {
 	return identifier
 }
 
-func (d *decisions) decided(r history.Record) {
+func (d *decisions) enqueue(r history.Record) {
 	r.Kind = history.Master
 	select {
 	case d.queue <- r:
@@ -81,24 +82,24 @@ func (d *decisions) decided(r history.Record) {
 	}
 }
 
-// run passes decisions on until ctx ends, and tells what becomes of the nodes while this one is the Master.
+// run forwards decisions to the Master until ctx is done. On the Master, it also records node state changes.
 func (d *decisions) run(ctx context.Context) {
 	watch := d.base.Cluster.Watch(base.ViewQueue)
 	defer watch.Close()
 	for {
 		select {
 		case r := <-d.queue:
-			d.pass(ctx, r)
+			d.forwardToMaster(ctx, r)
 		case v := <-watch.C:
-			d.look(v)
+			d.recordNodeChanges(v)
 		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-// pass brings a decision to the Master.
-func (d *decisions) pass(ctx context.Context, r history.Record) {
+// forwardToMaster sends a record to the Master. If that fails or this node is the Master, it is stored locally.
+func (d *decisions) forwardToMaster(ctx context.Context, r history.Record) {
 	c := d.base.Cluster
 	v := c.View()
 	if m := v.Master(); m != nil && m != v.Self {
@@ -111,7 +112,7 @@ func (d *decisions) pass(ctx context.Context, r history.Record) {
 	d.base.History.Add(r)
 }
 
-// ServeHTTP takes the decision of a peer.
+// ServeHTTP receives a decision record from a peer and adds it to the local history.
 func (d *decisions) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, req.Body, maxDecision))
 	var r history.Record
@@ -126,13 +127,14 @@ func (d *decisions) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// look tells what the Master sees happen to nodes. While there is no Master, the next one tells it.
-func (d *decisions) look(v *cluster.View) {
+// recordNodeChanges adds node state changes and Master changes to the history if this node is the Master. While
+// there is no Master, the changes stay unread, so that the next Master records them.
+func (d *decisions) recordNodeChanges(v *cluster.View) {
 	master := v.Master()
 	if master == nil {
 		return
 	}
-	for _, f := range v.News(&d.read) {
+	for _, f := range v.News(&d.cursor) {
 		r := history.Record{Kind: history.Master, Name: f.Node.Nick, Text: f.String()}
 		switch {
 		case f.Kind == cluster.PartChanged:

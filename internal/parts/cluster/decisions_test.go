@@ -11,8 +11,8 @@ import (
 	"github.com/supvisors/supvisors/internal/history"
 )
 
-// TestNodesInHistory: the Master tells what becomes of nodes, with the reason, and only what no user wanted is an alarm. The end of a Master is told by
-// the next one.
+// TestNodesInHistory checks that the Master records node state changes with their reason, and raises an alarm
+// only for changes that no user requested. The next Master records the departure of the previous one.
 func TestNodesInHistory(t *testing.T) {
 	log, err := history.Open("", history.Limits{Bytes: 1 << 20, Days: 1}, nil)
 	if err != nil {
@@ -41,10 +41,11 @@ func TestNodesInHistory(t *testing.T) {
 			happens(cluster.Fact{Kind: cluster.MasterChanged, Node: cluster.Identity{Identifier: master, Nick: master}})
 		}
 		v = &next
-		d.look(v)
+		d.recordNodeChanges(v)
 	}
 	alice := caller.Caller{User: "alice"}
-	look("n2", 3, cluster.Absence{Kind: cluster.WasLost}) // the matter of n2
+	// While n2 is the Master, this node records nothing.
+	look("n2", 3, cluster.Absence{Kind: cluster.WasLost})
 	look("", 1, cluster.Absence{Kind: cluster.WasShutDown, By: alice})
 	look("n1", 0, cluster.Absence{})
 	look("n1", 2, cluster.Absence{Kind: cluster.WasLost, Reason: "it does not answer"})

@@ -7,10 +7,10 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
-// frozenFile keeps a frozenRecords.
+// frozenFile is the file in the state folder that stores frozenRecords.
 const frozenFile = "frozen.json"
 
-// frozenRecords says which peers may run the processes under the partition_policy FREEZE.
+// frozenRecords lists the unreachable peers that may still run processes with partition_policy=FREEZE.
 type frozenRecords struct {
 	Frozen []cluster.Frozen `json:"frozen"`
 }

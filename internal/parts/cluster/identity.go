@@ -26,18 +26,18 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// identity is the part that has the nodes of a cluster know this one by its certificate, with identity=true. Without one the programs start, and the node
-// takes no part.
-type identity struct{ base *base.Base }
+// identityPart is the part that loads the node's certificate if identity=true is set. Without a valid
+// certificate, the local programs still start, but the node does not join the cluster.
+type identityPart struct{ base *base.Base }
 
-// Open implements Part.
-func (p *identity) Open(b *base.Base) error {
+// Open implements base.Part.
+func (p *identityPart) Open(b *base.Base) error {
 	p.base = b
 	b.Service.Members = members{b}
 	if b.Config.Supvisors == nil || !b.Config.Supvisors.Identity {
 		return nil
 	}
-	k, err := enroll.Open(keeping{b.State}, b.Cluster.Log.Logger)
+	k, err := enroll.Open(bestEffortFolder{b.State}, b.Cluster.Log.Logger)
 	if err == nil {
 		err = k.Refused()
 	}
@@ -54,7 +54,7 @@ func (p *identity) Open(b *base.Base) error {
 		return nil
 	}
 	b.AddProblems(func() []doctor.Problem { return doctor.Excluded(k.Refused()) })
-	b.Identity, b.Secure, b.Cluster.Secure = k, secure(k), true
+	b.Identity, b.Secure, b.Cluster.Secure = k, tlsSettings(k), true
 	b.Handle(enroll.Path, base.Key, k)
 	b.Handle(enroll.JoinPath, base.Key, k.Joins())
 	b.OnTick(func(clockSet bool) {
@@ -66,7 +66,7 @@ func (p *identity) Open(b *base.Base) error {
 }
 
 // Run renews the certificate, and exchanges the list of members with each node that joins the cluster.
-func (p *identity) Run(ctx context.Context) {
+func (p *identityPart) Run(ctx context.Context) {
 	k := p.base.Identity
 	if k == nil {
 		return
@@ -81,19 +81,20 @@ func (p *identity) Run(ctx context.Context) {
 	})
 }
 
-// Close implements Part.
-func (p *identity) Close() error { return nil }
+// Close implements base.Part.
+func (p *identityPart) Close() error { return nil }
 
-// keeping is a state folder for what counts already, whatever the disk does.
-type keeping struct{ *eventlog.Folder }
+// bestEffortFolder wraps the state folder so that Save never fails: a value applies even if it cannot be
+// written.
+type bestEffortFolder struct{ *eventlog.Folder }
 
-func (k keeping) Save(name string, from any) error {
+func (k bestEffortFolder) Save(name string, from any) error {
 	k.Keep(name, from)
 	return nil
 }
 
-// secure returns how ports speak TLS with the certificate of the node.
-func secure(k *enroll.Keeper) *listener.Secure {
+// tlsSettings returns the TLS settings with which the ports present the node's certificate and verify peers.
+func tlsSettings(k *enroll.Keeper) *listener.Secure {
 	return &listener.Secure{
 		TLS:     k.Node.Server(),
 		Streams: certs.StreamProtocol,
@@ -105,8 +106,9 @@ func secure(k *enroll.Keeper) *listener.Secure {
 	}
 }
 
-// certify has the nodes of a cluster gossip with each other by their certificates.
-func certify(g *gossip.Config, k *enroll.Keeper) {
+// useCertificates configures gossip to authenticate nodes by their certificates. If k is nil, the node has no
+// certificate, and every attempt to contact a peer fails.
+func useCertificates(g *gossip.Config, k *enroll.Keeper) {
 	g.Secure = &gossip.Secure{Streams: certs.StreamProtocol, Packets: certs.PacketProtocol}
 	if k == nil {
 		g.TLS = &tls.Config{MinVersion: tls.VersionTLS13}
@@ -121,11 +123,12 @@ func certify(g *gossip.Config, k *enroll.Keeper) {
 	}
 }
 
-// introduce tells who this node is, and has the cluster go by what is known of all.
-func (c *clusterNode) introduce(trust *gossip.Trust, address string) {
+// startIdentity announces this node in the shared member list, and applies changes of that list: new cluster
+// secrets and revoked nodes. If this node is revoked, it withdraws from the cluster.
+func (c *clusterNode) startIdentity(trust *gossip.Trust, address string) {
 	n, k := c.base.Cluster, c.base.Identity
-	out := k.Refused() != nil
-	if out {
+	isExcluded := k.Refused() != nil
+	if isExcluded {
 		c.base.Gate.Detach(time.Now())
 		n.Refuse(k.Refused().Error())
 	}
@@ -134,26 +137,27 @@ func (c *clusterNode) introduce(trust *gossip.Trust, address string) {
 		if err := trust.SetSecrets(known.Secrets.List); err != nil {
 			n.Log.Error("the secret of the cluster is not changed: " + err.Error())
 		}
-		n.ShutOut(revoked(known))
-		if !out && k.Refused() != nil {
-			out = true
+		n.ShutOut(revokedNodes(known))
+		if !isExcluded && k.Refused() != nil {
+			isExcluded = true
 			c.base.Gate.Detach(time.Now())
 			go func() {
-				_ = n.Withdraw(context.Background(), false) // an error means that it has ended
+				// An error means that the node has already stopped.
+				_ = n.Withdraw(context.Background(), false)
 				n.Refuse(k.Refused().Error())
 			}()
 		}
 	})
 }
 
-// moved tells the nodes that have certificates where this one is now.
-func (c *clusterNode) moved(address string) {
+// announceAddress publishes this node's new address in the member list, if the cluster uses certificates.
+func (c *clusterNode) announceAddress(address string) {
 	if k := c.base.Identity; k != nil {
 		k.Move(address)
 	}
 }
 
-func revoked(known certs.Shared) []cluster.Identity {
+func revokedNodes(known certs.Shared) []cluster.Identity {
 	var list []cluster.Identity
 	for _, m := range known.Out() {
 		id := cluster.Identity{Identifier: m.Identifier, Nick: m.Nick}
@@ -167,10 +171,11 @@ func revoked(known certs.Shared) []cluster.Identity {
 	return list
 }
 
-// members implements service.Members.
+// members implements api.Members.
 type members struct{ *base.Base }
 
-// keeper returns the identity of this node, or why there is none to be changed.
+// keeper returns the manager of this node's certificate, or an error that explains why membership cannot be
+// managed.
 func (f members) keeper() (*enroll.Keeper, error) {
 	cfg := f.Config
 	section, key := cfg.ByHand()
@@ -189,7 +194,7 @@ func (f members) keeper() (*enroll.Keeper, error) {
 	return f.Identity, f.Identity.Refused()
 }
 
-// JoinToken implements service.Members.
+// JoinToken implements api.Members.
 func (f members) JoinToken(expires time.Duration, uses int) (string, error) {
 	k, err := f.keeper()
 	if err != nil {
@@ -198,7 +203,7 @@ func (f members) JoinToken(expires time.Duration, uses int) (string, error) {
 	return k.JoinToken(expires, uses)
 }
 
-// Revoke implements service.Members.
+// Revoke implements api.Members.
 func (f members) Revoke(ctx context.Context, name string) error {
 	k, err := f.keeper()
 	if err != nil {
@@ -210,7 +215,7 @@ func (f members) Revoke(ctx context.Context, name string) error {
 	return err
 }
 
-// RotateSecret implements service.Members.
+// RotateSecret implements api.Members.
 func (f members) RotateSecret(ctx context.Context) error {
 	k, err := f.keeper()
 	if err != nil {

@@ -19,7 +19,7 @@ func TestDoctorReportsExcludedNode(t *testing.T) {
 	tests := []struct {
 		name            string
 		joined, revoked bool
-		want            string // a part of the error; "" for none
+		want            string // substring of the expected error, or "" for no error
 	}{
 		{name: "member", joined: true},
 		{name: "revoked", joined: true, revoked: true, want: "was revoked"},
@@ -39,7 +39,7 @@ func TestDoctorReportsExcludedNode(t *testing.T) {
 				State:   state,
 				Cluster: &base.Cluster{Log: &supervisor.ActivityLog{Logger: slog.New(slog.DiscardHandler)}},
 			}
-			if err := new(identity).Open(b); err != nil {
+			if err := new(identityPart).Open(b); err != nil {
 				t.Fatal(err)
 			}
 			got := b.Problems()

@@ -7,7 +7,7 @@ import (
 )
 
 func TestJSONFormats(t *testing.T) {
-	formattest.Check[placeRecord](t, "place")
+	formattest.Check[availabilityRecord](t, "place")
 	formattest.Check[frozenRecords](t, "frozen")
 	formattest.Check[SavedCluster](t, "handover")
 }

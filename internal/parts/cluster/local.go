@@ -14,23 +14,23 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
-// startTimeout bounds a start that the cluster ordered: the actor of a process answers at once.
+// startTimeout limits a request from the cluster to the local process manager, which normally responds at once.
 const startTimeout = 10 * time.Second
 
-// localNode connects the process manager of this node with its cluster side, both ways.
+// localNode is the adapter between the local process manager and the cluster node. Calls go in both directions.
 type localNode struct {
 	base *base.Base
 	node atomic.Pointer[node.Node] // nil before attach and after detach
 }
 
-// attach lets the cluster know of changes from now on. What changed before is in the Node already.
+// attach starts to forward process changes to n. The node has already read the earlier state.
 func (l *localNode) attach(n *node.Node) { l.node.Store(n) }
 
-// detach ends what the cluster hears of the processes.
+// detach stops forwarding process changes to the cluster node.
 func (l *localNode) detach() { l.node.Store(nil) }
 
-// heard passes on what concerns the cluster of what happens on this node.
-func (l *localNode) heard(ev event.Event) {
+// forwardEvent passes a change of a local process or group to the cluster node.
+func (l *localNode) forwardEvent(ev event.Event) {
 	n := l.node.Load()
 	if n == nil {
 		return
@@ -63,14 +63,14 @@ func (l *localNode) heard(ev event.Event) {
 	}
 }
 
-// waits passes on what a process waits for.
-func (l *localNode) waits(info process.Info, spec *process.Spec) {
+// forwardWait notifies the cluster node that the dependency that a process waits for has changed.
+func (l *localNode) forwardWait(info process.Info, spec *process.Spec) {
 	if n := l.node.Load(); n != nil {
 		n.Changed(node.LocalProcess{Info: info, Spec: spec})
 	}
 }
 
-// Status implements supervisor.Elsewhere.
+// Status implements supervisor.RemoteStates.
 func (l *localNode) Status(ns process.Namespec) (needs.Status, bool) {
 	n := l.node.Load()
 	if n == nil {
@@ -87,13 +87,13 @@ func (l *localNode) Status(ns process.Namespec) (needs.Status, bool) {
 	return p.Status(), true
 }
 
-// Add implements supervisor.Elsewhere.
+// Add implements supervisor.RemoteStates.
 func (l *localNode) Add(missing *needs.Missing, need process.Need) bool {
 	n := l.node.Load()
 	return n != nil && n.View().AddMissing(missing, need)
 }
 
-// Managed implements supervisor.Elsewhere.
+// Managed implements supervisor.RemoteStates.
 func (l *localNode) Managed(group string) bool {
 	n := l.node.Load()
 	if n == nil {
@@ -103,7 +103,7 @@ func (l *localNode) Managed(group string) bool {
 	return app != nil && app.Rules.Managed
 }
 
-// Sequence implements supervisor.Elsewhere.
+// Sequence implements supervisor.RemoteStates.
 func (l *localNode) Sequence(ns process.Namespec) int {
 	if n := l.node.Load(); n != nil {
 		if p := n.View().Process(ns); p != nil {
@@ -113,8 +113,8 @@ func (l *localNode) Sequence(ns process.Namespec) int {
 	return 0
 }
 
-// follow has processes look at the cluster again that wait for others, whenever it has changed.
-func (l *localNode) follow(ctx context.Context, n *node.Node) {
+// watchDependencies rechecks the dependencies of waiting processes whenever the cluster view changes.
+func (l *localNode) watchDependencies(ctx context.Context, n *node.Node) {
 	select {
 	case <-l.base.Supervisor.HasNeeds():
 	case <-ctx.Done():
@@ -162,7 +162,8 @@ func (l *localNode) Stop(ctx context.Context, ns process.Namespec) error {
 		return err
 	}
 	if p, _ := l.base.Supervisor.Process(ns); p.Info.State == process.Stopping {
-		return nil // it was stopping already, and now stays down
+		// The process was already stopping, and this request keeps it from being restarted.
+		return nil
 	}
 	return err
 }
@@ -174,7 +175,7 @@ func (l *localNode) UseArgs(ns process.Namespec, extraArgs string) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()
-	// an error means that the process is gone
+	// An error means that the process has been removed.
 	_ = l.base.Supervisor.SetExtraArgs(ctx, ns, extraArgs)
 }
 
@@ -182,7 +183,7 @@ func (l *localNode) UseArgs(ns process.Namespec, extraArgs string) {
 func (l *localNode) DisableAutorestart(ns process.Namespec) {
 	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()
-	// an error means that the process is gone
+	// An error means that the process has been removed.
 	_ = l.base.Supervisor.DisableAutorestart(ctx, ns)
 }
 
@@ -190,6 +191,6 @@ func (l *localNode) DisableAutorestart(ns process.Namespec) {
 func (l *localNode) EnableAutorestart(ns process.Namespec) {
 	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()
-	// an error means that the process is gone
+	// An error means that the process has been removed.
 	_ = l.base.Supervisor.EnableAutorestart(ctx, ns)
 }

@@ -27,13 +27,14 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
-// clusterNode is the part that makes the node of the cluster, on the port and with the process manager of the parts before.
+// clusterNode is the part that creates the cluster node, using the port and the process manager of earlier
+// parts.
 type clusterNode struct {
 	base.Idle
-	*clustered
+	*sharedState
 }
 
-// Open implements Part.
+// Open implements base.Part.
 func (c *clusterNode) Open(b *base.Base) error {
 	if b.Cluster == nil {
 		b.Handle("/cluster/*", base.Peer, http.NotFoundHandler())
@@ -42,9 +43,9 @@ func (c *clusterNode) Open(b *base.Base) error {
 	c.decisions = newDecisions(b)
 	b.Handle(decisionsPath, base.Peer, c.decisions)
 	b.History.SetNode(b.Cluster.Nick())
-	b.Service.Place = place{b}
+	b.Service.Place = drainer{b}
 	b.Service.CheckRestarts = c.checkRestarts
-	c.broadcast.newStatistics(b)
+	c.broadcast.initStatistics(b)
 	if err := c.newNode(); err != nil {
 		return err
 	}
@@ -57,11 +58,11 @@ func (c *clusterNode) Open(b *base.Base) error {
 	b.Handle(node.SamplesPath, base.Peer, peers)
 	b.Handle(node.AuthorizePath, base.Peer, api.AuthorizeHandler(b.Supervisor))
 	b.Service.AuthorizeOnPeer = b.Cluster.Authorize
-	b.Handle(base.RestartPath, base.Peer, http.HandlerFunc(c.answerRestart))
+	b.Handle(base.RestartPath, base.Peer, http.HandlerFunc(c.serveRestartCheck))
 	return nil
 }
 
-// newNode makes the cluster side of the daemon on its open port.
+// newNode creates the cluster node on the daemon's open port, and restores its drained or removed state.
 func (c *clusterNode) newNode() error {
 	b := c.base
 	cfg := c.base.Config
@@ -81,7 +82,7 @@ func (c *clusterNode) newNode() error {
 	}
 	trust := gossip.NewTrust(cmp.Or(b.Joining.Secret, b.Cluster.Secret), options.Self)
 	trust.RequireCert = files.Enabled() && files.CA != ""
-	peers := peersOf(cfg, options)
+	peers := seedPeers(cfg, options)
 	for _, p := range peers {
 		b.Cluster.Peers = append(b.Cluster.Peers, p.Addr)
 	}
@@ -110,24 +111,24 @@ func (c *clusterNode) newNode() error {
 		NodeTimeout:     cfg.Supvisors.NodeTimeout,
 	}
 	if cfg.Supvisors.Identity {
-		certify(&g, b.Identity)
+		useCertificates(&g, b.Identity)
 	}
-	place := place{b}.read()
+	availability := drainer{b}.load()
 	n, err := node.New(node.Config{
 		Core:           options,
-		Withdrawn:      b.Joining.Standing == cluster.Withdrawn || place.Removed,
+		Withdrawn:      b.Joining.Standing == cluster.Withdrawn || availability.Removed,
 		Stereotypes:    b.Joining.Stereotypes,
 		Ordered:        b.Ordered,
-		Sent:           c.decisions.sent,
-		Forced:         c.decisions.forced,
+		Sent:           c.decisions.recordOrder,
+		Forced:         c.decisions.recordForced,
 		Saved:          c.saved,
 		Gossip:         g,
 		Token:          b.Cluster.Secret,
 		Local:          c.local,
 		TLS:            g.TLS,
-		End:            c.end,
+		End:            c.endDaemon,
 		Logger:         b.Cluster.Log.Logger,
-		Moved:          c.moved,
+		Moved:          c.announceAddress,
 		SaveTerm:       c.saveTerm,
 		ReadRules:      b.Cluster.Rules.Reload,
 		SamplesAsked:   func() { b.Cluster.Statistics.Wake() },
@@ -142,20 +143,20 @@ func (c *clusterNode) newNode() error {
 	if b.Joining.Standing == cluster.Reserved && b.Before == "" {
 		n.SetStanding(cluster.Reserved)
 	}
-	if place.Removed {
-		b.Gate.Detach(place.Since)
+	if availability.Removed {
+		b.Gate.Detach(availability.Since)
 	}
-	if place.Drained {
-		n.SetDrained(place.drain())
+	if availability.Drained {
+		n.SetDrained(availability.drain())
 	}
 	if b.Identity != nil {
-		c.introduce(trust, advertise.String())
+		c.startIdentity(trust, advertise.String())
 	}
 	return nil
 }
 
-// end ends or restarts this node because the cluster does.
-func (c *clusterNode) end(restart bool) {
+// endDaemon shuts down or restarts this daemon at the request of the cluster.
+func (c *clusterNode) endDaemon(restart bool) {
 	state := supervisor.Shutdown
 	if restart {
 		state = supervisor.Restarting
@@ -181,8 +182,8 @@ func multicastOf(o *config.Supvisors) (m *gossip.Multicast, err error) {
 	return m, nil
 }
 
-// peersOf are the nodes to be met first.
-func peersOf(cfg *config.Config, options cluster.Config) (peers []gossip.Peer) {
+// seedPeers returns the nodes to contact first: the configured instances and the join addresses.
+func seedPeers(cfg *config.Config, options cluster.Config) (peers []gossip.Peer) {
 	for _, id := range options.Instances {
 		peers = append(peers, gossip.Peer{Name: id.Identifier, Addr: id.Identifier})
 	}
@@ -195,10 +196,12 @@ func peersOf(cfg *config.Config, options cluster.Config) (peers []gossip.Peer) {
 	return peers
 }
 
-// termFile keeps the term of the cluster, a number; earlier releases had it beside the pid file.
+// termFile is the file in the state folder that stores the election term. Earlier releases kept it beside the
+// pid file.
 const termFile = "term"
 
-// loadTerm returns the latest term that this node knows of. It never goes back: where both places tell one, the later counts.
+// loadTerm returns the highest election term stored in termFile or in the file of earlier releases, so that the
+// term never decreases.
 func (c *clusterNode) loadTerm() uint64 {
 	var term uint64
 	damaged := false
@@ -217,7 +220,8 @@ func (c *clusterNode) loadTerm() uint64 {
 	read(termFile)
 	if former := base.BesidePidfile(c.base.Config, ".term"); read(former) && c.saveTerm(term) == nil &&
 		c.base.State.Failed() == nil {
-		os.Remove(former) // if it stays, it is read again
+		// If the removal fails, the old file is simply read again at the next start.
+		os.Remove(former)
 	}
 	if damaged && term == 0 {
 		c.base.Cluster.Log.Warn("the term of the cluster was lost with its file: it is learned from the other nodes")
@@ -229,44 +233,48 @@ func (c *clusterNode) saveTerm(term uint64) error {
 	return c.base.State.Write(termFile, []byte(strconv.FormatUint(term, 10)+"\n"))
 }
 
-// membershipPart is the part that takes part in the cluster. It begins last, as only Run can end that.
+// membershipPart is the part that starts and runs the cluster node. It opens last, because only Run can stop a
+// node that was started.
 type membershipPart struct {
-	*clustered
-	driver []*heartbeat.Worker // most of what runs with the node does so on the goroutine of the driver
-	begun  bool                // Run has yet to come
+	*sharedState
+	// workers are the heartbeat entries of the components that run on the node's event loop.
+	workers []*heartbeat.Worker
+	// needsRun is set between a successful start of the node and the call of Run.
+	needsRun bool
 }
 
-// Open implements Part.
+// Open implements base.Part.
 func (m *membershipPart) Open(b *base.Base) error {
 	if b.Cluster == nil {
 		return nil
 	}
 	m.broadcast.feed = api.NewFeed(b.Service, &m.broadcast)
 	gossip := b.Workers.Add("Gossip", "Membership", "Sync")
-	m.driver = []*heartbeat.Worker{gossip, gossip.Sub("Membership"), gossip.Sub("Sync"), b.Workers.Add("FSM"),
+	m.workers = []*heartbeat.Worker{gossip, gossip.Sub("Membership"), gossip.Sub("Sync"), b.Workers.Add("FSM"),
 		b.Workers.Add("Starter"), b.Workers.Add("Stopper"),
 		b.Workers.Add("Conciliator")}
 	err := b.Cluster.Start()
-	m.begun = err == nil
+	m.needsRun = err == nil
 	return err
 }
 
-// Run implements Part.
+// Run implements base.Part.
 func (m *membershipPart) Run(ctx context.Context) {
 	c := m.base.Cluster
 	if c == nil {
 		return
 	}
-	m.begun = false
+	m.needsRun = false
 	var work sync.WaitGroup
 	defer work.Wait()
-	work.Go(func() { heartbeat.Run(ctx, c.Run, m.driver...) }) // a panic there ends the daemon
+	// A panic in the node's event loop terminates the daemon.
+	work.Go(func() { heartbeat.Run(ctx, c.Run, m.workers...) })
 	work.Go(func() { m.broadcast.run(ctx) })
-	work.Go(func() { m.local.follow(ctx, c.Node) })
+	work.Go(func() { m.local.watchDependencies(ctx, c.Node) })
 	work.Go(func() { m.decisions.run(ctx) })
 }
 
-// Yield implements Yielder.
+// Yield implements base.Yielder.
 func (m *membershipPart) Yield(ctx context.Context) {
 	c := m.base.Cluster
 	if c == nil {
@@ -280,9 +288,10 @@ func (m *membershipPart) Yield(ctx context.Context) {
 	m.local.detach()
 }
 
-// Close implements Part.
+// Close implements base.Part.
 func (m *membershipPart) Close() error {
-	if m.begun { // only Run ends what Start has begun
+	// Only Run can stop a started node, so Run is called with a context that is already canceled.
+	if m.needsRun {
 		over, end := context.WithCancel(context.Background())
 		end()
 		m.base.Cluster.Run(over)

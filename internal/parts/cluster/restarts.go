@@ -13,63 +13,65 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 )
 
-// checkRestarts is checkRestart for all nodes that run. One that could not start again would be missing in the cluster after its restart.
+// checkRestarts checks that every running node could restart with its configuration files. A node that fails
+// the check would be missing from the cluster after a restart.
 func (c *clusterNode) checkRestarts(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*base.RestartTimeout)
 	defer cancel()
 	running := c.base.Cluster.Others()
 	instances := c.base.Cluster.View().Instances
-	wrong := make([]string, len(instances)) // by instance
-	var asking sync.WaitGroup
+	failures := make([]string, len(instances)) // indexed like instances
+	var requests sync.WaitGroup
 	for i, instance := range instances {
-		asking.Go(func() {
+		requests.Go(func() {
 			var err error
 			switch {
 			case instance.Identifier == c.base.Cluster.Options.Self:
 				err = c.base.CheckRestart()
 			case running[instance.Identifier]:
-				err = c.askRestart(ctx, instance.Identifier)
+				err = c.checkPeerRestart(ctx, instance.Identifier)
 			}
 			if explained, ok := errors.AsType[*config.Error](err); ok {
-				wrong[i] = instance.Nick + ": " + explained.Explained()
+				failures[i] = instance.Nick + ": " + explained.Explained()
 			} else if err != nil {
-				wrong[i] = instance.Nick + " does not say whether it could start again: " + err.Error()
+				failures[i] = instance.Nick + " does not say whether it could start again: " + err.Error()
 			}
 		})
 	}
-	asking.Wait()
-	wrong = slices.DeleteFunc(wrong, func(text string) bool { return text == "" })
-	if len(wrong) > 0 {
-		return base.Unusable(strings.Join(wrong, "; "))
+	requests.Wait()
+	failures = slices.DeleteFunc(failures, func(text string) bool { return text == "" })
+	if len(failures) > 0 {
+		return base.Unusable(strings.Join(failures, "; "))
 	}
 	return nil
 }
 
-// maxReason bounds what a peer may say, in bytes.
+// maxReason is the maximum size in bytes of the error text that is read from a peer.
 const maxReason = 4 << 10
 
-// askRestart asks a peer for its checkRestart. One of an earlier release does not know the question, and is taken to be fine.
-func (c *clusterNode) askRestart(ctx context.Context, identifier string) error {
-	answer, err := c.base.Cluster.Request(ctx, http.MethodGet, identifier, base.RestartPath, nil)
+// checkPeerRestart asks a peer whether it could restart. A peer with an earlier release responds with 404,
+// which counts as success.
+func (c *clusterNode) checkPeerRestart(ctx context.Context, identifier string) error {
+	response, err := c.base.Cluster.Request(ctx, http.MethodGet, identifier, base.RestartPath, nil)
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close()
-	switch answer.StatusCode {
+	defer response.Body.Close()
+	switch response.StatusCode {
 	case http.StatusNoContent, http.StatusNotFound:
 		return nil
 	case http.StatusConflict:
-		text, err := io.ReadAll(io.LimitReader(answer.Body, maxReason))
+		text, err := io.ReadAll(io.LimitReader(response.Body, maxReason))
 		if err != nil {
 			return err
 		}
 		return base.Unusable(strings.TrimSpace(string(text)))
 	}
-	return errors.New(answer.Status)
+	return errors.New(response.Status)
 }
 
-// answerRestart answers askRestart.
-func (c *clusterNode) answerRestart(w http.ResponseWriter, _ *http.Request) {
+// serveRestartCheck handles the request that checkPeerRestart sends.
+func (c *clusterNode) serveRestartCheck(w http.ResponseWriter, _ *http.Request) {
 	if explained, ok := errors.AsType[*config.Error](c.base.CheckRestart()); ok {
 		http.Error(w, explained.Explained(), http.StatusConflict)
 		return

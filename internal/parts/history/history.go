@@ -1,4 +1,3 @@
-// Package history writes down what happens to the programs of the node.
 package history
 
 import (
@@ -23,16 +22,17 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
 
-// historyFolder is where the state folder has the history.
+// historyFolder is the subfolder of the state folder that holds the history.
 const historyFolder = "history"
 
-// crashesFile has the crash reports, beside the history.
+// crashesFile is the file in historyFolder that holds the crash reports.
 const crashesFile = "crashes.jsonl"
 
-// Part keeps the history. Without a place for it, or with history=false, the history is in memory.
+// Part records the history of the node. Without a state folder, or with history=false, the history is kept in
+// memory.
 type Part struct{ base *base.Base }
 
-// Open implements Part.
+// Open implements base.Part.
 func (h *Part) Open(b *base.Base) (err error) {
 	h.base = b
 	o := b.Config.Supervisord
@@ -59,21 +59,21 @@ func (h *Part) Open(b *base.Base) (err error) {
 		Kind: history.Daemon,
 		Text: fmt.Sprintf("supervisord %s %s, with pid %d", build.Version, verb, os.Getpid()),
 	})
-	b.OnChange(h.recorded)
+	b.OnChange(h.recordEvent)
 	return nil
 }
 
-// Run implements Part.
+// Run implements base.Part.
 func (h *Part) Run(context.Context) {}
 
-// Close implements Part.
+// Close implements base.Part.
 func (h *Part) Close() error {
 	r := history.Record{Kind: history.Daemon, Text: "supervisord ended"}
 	if h.base.Supervisor != nil {
 		by := h.base.Supervisor.EndedBy()
 		r = base.CausedBy(by, r)
-		if who := by.String(); who != "" {
-			r.Text += " by " + who
+		if callerName := by.String(); callerName != "" {
+			r.Text += " by " + callerName
 		}
 	}
 	h.base.History.Add(r)
@@ -91,17 +91,18 @@ func (h *Part) close() error {
 	})
 }
 
-// FrozenAs implements Freezer.
+// FrozenAs implements base.Freezer.
 func (h *Part) FrozenAs() string { return "history" }
 
-// Freeze implements Freezer. The next image has the files, and the daemon has not ended.
+// Freeze implements base.Freezer. It closes the files for the new binary, without recording that the daemon
+// ended.
 func (h *Part) Freeze(context.Context) (json.RawMessage, error) { return nil, h.close() }
 
-// Thaw implements Freezer.
+// Thaw implements base.Freezer.
 func (h *Part) Thaw(json.RawMessage) error { return nil }
 
-// recorded puts what has happened to a process or a group into the history.
-func (h *Part) recorded(ev event.Event) {
+// recordEvent adds a change of a process or group to the history.
+func (h *Part) recordEvent(ev event.Event) {
 	switch ev := ev.(type) {
 	case event.StateChanged:
 		i := &ev.Change.Info
@@ -123,10 +124,10 @@ func (h *Part) recorded(ev event.Event) {
 	case event.HealthChanged:
 		i := &ev.Info
 		text := i.Namespec().String() + " is healthy again"
-		what := history.EventOther
+		kind := history.EventOther
 		if i.Unhealthy.Reason != "" {
 			text = i.Namespec().String() + " is unhealthy: " + i.Unhealthy.Reason
-			what = history.EventUnhealthy
+			kind = history.EventUnhealthy
 		}
 		h.base.History.Add(history.Record{
 			Kind:  history.Process,
@@ -134,24 +135,25 @@ func (h *Part) recorded(ev event.Event) {
 			State: i.State.String(),
 			Text:  text,
 			Alarm: alarm(i),
-			Event: what,
+			Event: kind,
 		})
 	case event.GroupAdded:
-		if h.base.Supervisor != nil { // else it is the start of the daemon
-			h.configured(ev.Group+":*", "group "+ev.Group+" was added: "+h.programsOf(ev.Group), ev.By)
+		// The groups that are added while the daemon starts are not recorded. Supervisor is still nil then.
+		if h.base.Supervisor != nil {
+			h.recordConfigChange(ev.Group+":*", "group "+ev.Group+" was added: "+h.programsOf(ev.Group), ev.By)
 		}
 	case event.GroupRemoved:
-		h.configured(ev.Group+":*", "group "+ev.Group+" was removed", ev.By)
+		h.recordConfigChange(ev.Group+":*", "group "+ev.Group+" was removed", ev.By)
 	case event.ProcessAdded:
 		name := ev.Info.Namespec().String()
-		h.configured(name, name+" was added", ev.By)
+		h.recordConfigChange(name, name+" was added", ev.By)
 	case event.ProcessRemoved:
 		name := ev.Info.Namespec().String()
-		h.configured(name, name+" was removed", ev.Info.Cause.By)
+		h.recordConfigChange(name, name+" was removed", ev.Info.Cause.By)
 	}
 }
 
-// alarm returns what is wrong with a process, in the words of [notify:x] when=.
+// alarm returns the problem of a process as a value of the when= option of [notify:x], or "" if there is none.
 func alarm(i *process.Info) string {
 	if found := doctor.Process(i, time.Now()); len(found) > 0 {
 		return string(found[0].Check)
@@ -162,17 +164,18 @@ func alarm(i *process.Info) string {
 	return ""
 }
 
-// configured puts a change of the configuration into the history.
-func (h *Part) configured(name, text string, by caller.Caller) {
-	if who := by.String(); who != "" {
-		text += ", by " + who
+// recordConfigChange adds a configuration change to the history.
+func (h *Part) recordConfigChange(name, text string, by caller.Caller) {
+	if callerName := by.String(); callerName != "" {
+		text += ", by " + callerName
 	}
 	h.base.History.Add(base.CausedBy(by, history.Record{Kind: history.Config, Name: name, Text: text}))
 }
 
 func (h *Part) programsOf(group string) string {
 	g, err := h.base.Supervisor.Group(group)
-	if err != nil { // it was removed again
+	// The group may have been removed again in the meantime.
+	if err != nil {
 		return ""
 	}
 	var names []string
@@ -182,7 +185,7 @@ func (h *Part) programsOf(group string) string {
 	return strings.Join(names, ", ")
 }
 
-// changeEvent classifies the sentence of changeText.
+// changeEvent returns the kind of history event for the state that a process has just entered.
 func changeEvent(i *process.Info) history.Event {
 	switch {
 	case i.State == process.Starting && i.Cause == (process.Cause{}):
@@ -195,7 +198,7 @@ func changeEvent(i *process.Info) history.Event {
 	return history.EventOther
 }
 
-// outcome says how a run has ended, and who ended it. It returns "" if the process is not in a stopped state.
+// outcome describes how a run ended and which caller stopped it. It returns "" if the process is not stopped.
 func outcome(i *process.Info) string {
 	if !i.State.IsStopped() {
 		return ""
@@ -216,40 +219,40 @@ func outcome(i *process.Info) string {
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), ", ")
 }
 
-// changeText says in a sentence what has become of a process, and why.
+// changeText returns a sentence with the new state of a process and the reasons for it.
 func changeText(i *process.Info) string {
-	var why []string
-	say := func(text string) {
+	var reasons []string
+	addReason := func(text string) {
 		if text != "" {
-			why = append(why, text)
+			reasons = append(reasons, text)
 		}
 	}
 	switch i.State {
 	case process.Starting:
 		if i.Cause == (process.Cause{}) {
-			say("started again by itself")
+			addReason("started again by itself")
 		}
 		if i.Waiting != "" {
-			say("waits for " + i.Waiting)
+			addReason("waits for " + i.Waiting)
 		}
 	case process.Running:
-		say(fmt.Sprintf("pid %d", i.PID))
+		addReason(fmt.Sprintf("pid %d", i.PID))
 	case process.Backoff, process.Fatal:
-		say(i.SpawnErr)
-		say(i.How)
+		addReason(i.SpawnErr)
+		addReason(i.How)
 	case process.Stopped, process.Exited:
-		say(i.How)
+		addReason(i.How)
 		if i.State == process.Exited && !i.Expected {
-			say("not expected")
+			addReason("not expected")
 		}
 	}
-	say(i.Cause.Why)
+	addReason(i.Cause.Why)
 	if by := i.Cause.By.String(); by != "" {
-		say("by " + by)
+		addReason("by " + by)
 	}
 	text := i.Namespec().String() + " is " + i.State.String()
-	if len(why) > 0 {
-		text += ": " + strings.Join(why, ", ")
+	if len(reasons) > 0 {
+		text += ": " + strings.Join(reasons, ", ")
 	}
 	return text
 }

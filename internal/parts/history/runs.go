@@ -8,7 +8,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// runRecord returns the record for news of one of the parallel runs of a job. Its state is that of the run.
+// runRecord returns the history record for a change in one of a job's parallel runs. The record has the run's
+// state.
 func runRecord(c *process.RunChanged) history.Record {
 	name, run := c.Info.Namespec().String(), &c.Run
 	r := history.Record{Kind: history.Process, Name: name, Job: true}

@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// TestPlainFromHere: HTTP without TLS is for this host alone.
+// TestPlainFromHere checks that only clients on the same host may use HTTP without TLS.
 func TestPlainFromHere(t *testing.T) {
-	h := plainFromHere(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	h := requireTLSForRemote(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	for _, c := range []struct {
 		from, at string
 		tls      bool

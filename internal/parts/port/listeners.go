@@ -1,4 +1,3 @@
-// Package port opens the ports and sockets of the daemon, and lets clients in.
 package port
 
 import (
@@ -32,25 +31,27 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// port is the part that opens the ports and sockets. A second daemon with the same configuration ends here, before it touches what the first one uses.
+// port is the part that opens the TCP ports and Unix sockets. A second daemon with the same configuration fails
+// here, before it touches any file that the first daemon uses.
 type port struct {
 	base.Idle
 	*ports
 }
 
-// ports are what port and server share.
+// ports holds the state that the port and server parts share.
 type ports struct {
 	base      *base.Base
 	listeners *listeners
 }
 
-// Parts returns the parts that open the ports, before others, and let clients in, after them.
+// Parts returns two parts. The first opens the ports early in startup. The second serves HTTP on them, after
+// the other parts have registered their routes.
 func Parts() (opened, served base.Part) {
 	p := &ports{}
 	return &port{ports: p}, &server{ports: p}
 }
 
-// Open implements Part.
+// Open implements base.Part.
 func (p *port) Open(b *base.Base) (err error) {
 	p.base = b
 	p.listeners, err = openListeners(b)
@@ -71,7 +72,7 @@ func (p *port) Open(b *base.Base) (err error) {
 	return nil
 }
 
-// Close implements Part.
+// Close implements base.Part.
 func (p *port) Close() error {
 	if p.listeners != nil {
 		p.listeners.close()
@@ -79,11 +80,12 @@ func (p *port) Close() error {
 	return nil
 }
 
-// otherDaemon returns the pid of a daemon that runs with the same pid file, 0 for none. Usually its port or socket keeps a second one from starting, but
-// programs that clean up remove sockets.
+// otherDaemon returns the pid of a running daemon with the same pid file, or 0. A port or socket in use
+// normally stops a second daemon, but a /tmp cleaner may have removed the socket.
 func otherDaemon(b *base.Base) int {
 	other := leftover.Daemon(b.State.Path(base.RecordsFile))
-	if b.Config.StateDir() != "" { // several may name the same one
+	// Several daemons may name the same state_dir, so the pid file must match as well.
+	if b.Config.StateDir() != "" {
 		text, _ := os.ReadFile(b.Config.Supervisord.Pidfile)
 		if pid, err := strconv.Atoi(strings.TrimSpace(string(text))); err != nil || pid != other {
 			return 0
@@ -92,16 +94,16 @@ func otherDaemon(b *base.Base) int {
 	return other
 }
 
-// server is the part that lets clients in, to all that the parts before serve.
+// server is the part that serves the HTTP routes that earlier parts have registered.
 type server struct {
 	base.Idle
 	*ports
 }
 
-// Open implements Part.
+// Open implements base.Part.
 func (s *server) Open(b *base.Base) error {
 	if b.Cluster != nil {
-		s.listeners.verified = b.Cluster.Verified
+		s.listeners.verifyPeer = b.Cluster.Verified
 	}
 	s.listeners.logMissingLogins()
 	b.Log.Info("RPC interface 'supervisor' initialized")
@@ -112,7 +114,7 @@ func (s *server) Open(b *base.Base) error {
 	return s.listeners.serve(b.Routes)
 }
 
-// Yield implements Yielder.
+// Yield implements base.Yielder.
 func (s *server) Yield(context.Context) {
 	s.base.Supervisor.Yield()
 	endStreams := func() {}
@@ -122,43 +124,48 @@ func (s *server) Yield(context.Context) {
 	s.listeners.freeze(endStreams)
 }
 
-// Close implements Part.
+// Close implements base.Part.
 func (s *server) Close() error {
 	s.listeners.close()
 	return nil
 }
 
-// listeners are the open ports and sockets of a session, and the servers behind them.
+// listeners holds the open ports and sockets of a session, and their HTTP servers.
 type listeners struct {
 	*base.Base
-	ctx      context.Context // of all requests
-	stop     context.CancelCauseFunc
-	list     []*openListener
-	split    *listener.Split // of the first TCP port; nil without one
-	ports    []*listener.Split
-	verified func(http.Handler) http.Handler // lets through the peers
-	close    func()                          // see end
+	ctx   context.Context // base context of all requests
+	stop  context.CancelCauseFunc
+	list  []*openListener
+	split *listener.Split // the first TCP port, or nil
+	ports []*listener.Split
+	// verifyPeer is the middleware that admits only requests from cluster peers.
+	verifyPeer func(http.Handler) http.Handler
+	// close calls shutDown, at most once.
+	close func()
 
-	xmlrpc  *heartbeat.Worker // nil when no listener has it
-	rest    *heartbeat.Worker // with a part for each listener: all have it
+	// xmlrpc is the heartbeat entry of XML-RPC. It is nil if no listener serves XML-RPC.
+	xmlrpc *heartbeat.Worker
+	// rest is the heartbeat entry of the REST API, with a sub-entry for each listener.
+	rest    *heartbeat.Worker
 	serving sync.WaitGroup
 }
 
 type openListener struct {
 	base.Listener
-	port          *listeners // to which it belongs
+	port          *listeners // the set that this listener belongs to
 	authenticator auth.Authenticator
 	ln            net.Listener
 	server        *http.Server
 	arrivals      *listener.Arrivals
-	leaving       atomic.Bool // ln was closed, and the server still answers
+	// isClosing is set when ln is closed for an upgrade, while the server still finishes its requests.
+	isClosing atomic.Bool
 }
 
-// openListeners opens all ports and sockets of the configuration, or none.
+// openListeners opens all configured ports and sockets. If one fails, it closes the others.
 func openListeners(b *base.Base) (*listeners, error) {
-	l := &listeners{Base: b, verified: nobody}
+	l := &listeners{Base: b, verifyPeer: rejectAll}
 	l.ctx, l.stop = context.WithCancelCause(b.Sockets.With(context.Background()))
-	l.close = sync.OnceFunc(l.end)
+	l.close = sync.OnceFunc(l.shutDown)
 	if err := l.open(b.Config); err != nil {
 		l.close()
 		return nil, err
@@ -166,21 +173,21 @@ func openListeners(b *base.Base) (*listeners, error) {
 	return l, nil
 }
 
-// nobody is a peer of a node without a cluster.
-func nobody(http.Handler) http.Handler {
+// rejectAll is the peer middleware of a standalone node. It responds with 401 to every request.
+func rejectAll(http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, "Unauthorized", http.StatusUnauthorized)
 	})
 }
 
 func (l *listeners) open(cfg *config.Config) error {
-	names, own := auth.HostsOf(cfg), ownRest(cfg)
+	names, own := auth.HostsOf(cfg), mainPortRest(cfg)
 	for _, u := range cfg.Unix {
 		ln, err := socketOf(u).Listen(l.ctx, l.Log.Logger)
 		if err != nil {
 			return err
 		}
-		l.add(base.Listener{
+		l.addFull(base.Listener{
 			InetServer: config.InetServer{Section: u.Section, Login: u.Login, GetActions: config.ConfirmActions},
 			Rest:       own,
 		}, listener.WithHost(peercred.Listener(ln)))
@@ -190,7 +197,7 @@ func (l *listeners) open(cfg *config.Config) error {
 		if err != nil {
 			return err
 		}
-		l.add(base.Listener{InetServer: i, Rest: own, Names: names}, ln)
+		l.addFull(base.Listener{InetServer: i, Rest: own, Names: names}, ln)
 	}
 	for i := range cfg.Rest {
 		r := &cfg.Rest[i]
@@ -237,8 +244,9 @@ func restAddress(r *config.Rest) listener.Address {
 	return listener.Address{Host: r.Server.Host, Port: r.Server.Port, IPv6: true}
 }
 
-// ownRest are the options of REST on the node's own port: those of [rest], nil without it.
-func ownRest(cfg *config.Config) *config.Rest {
+// mainPortRest returns the REST options for the node's main listeners: the [rest] section, or nil if there is
+// none.
+func mainPortRest(cfg *config.Config) *config.Rest {
 	for i := range cfg.Rest {
 		if cfg.Rest[i].Server.Section == "rest" {
 			return &cfg.Rest[i]
@@ -271,7 +279,7 @@ func (l *listeners) openRest(r *config.Rest) (net.Listener, error) {
 	return ln, nil
 }
 
-// openPort opens a TCP port; the first one is shared with gossip.
+// openPort opens a TCP port. The first port is shared between HTTP and the gossip protocol.
 func (l *listeners) openPort(i config.InetServer) (net.Listener, error) {
 	secure, err := base.ServerTLS(i)
 	if err != nil {
@@ -285,7 +293,8 @@ func (l *listeners) openPort(i config.InetServer) (net.Listener, error) {
 	l.ports = append(l.ports, split)
 	if l.split == nil {
 		l.split = split
-	} else { // gossip has no business there
+	} else {
+		// Only the first port accepts gossip traffic.
 		split.Streams.Close()
 		split.Packets.Close()
 	}
@@ -296,7 +305,7 @@ func (l *listeners) openPort(i config.InetServer) (net.Listener, error) {
 	return listener.WithHost(web), nil
 }
 
-// portListener closes the whole port with its HTTP side.
+// portListener is the HTTP side of a shared port. Closing it closes the whole port.
 type portListener struct {
 	net.Listener
 	split *listener.Split
@@ -304,8 +313,8 @@ type portListener struct {
 
 func (p *portListener) Close() error { return p.split.Close() }
 
-// add adds a listener for everything.
-func (l *listeners) add(at base.Listener, ln net.Listener) {
+// addFull adds a listener that serves all interfaces, including XML-RPC.
+func (l *listeners) addFull(at base.Listener, ln net.Listener) {
 	l.xmlrpc = l.Workers.Add("XmlRpc")
 	l.append(at, ln)
 }
@@ -316,8 +325,9 @@ func (l *listeners) append(at base.Listener, ln net.Listener) {
 	l.list = append(l.list, &openListener{Listener: at, port: l, authenticator: l.authenticatorOf(&at), ln: ln})
 }
 
-// authenticatorOf returns what settles the callers of a listener. Without a login, browsers must call a port by one of its names or those of allowed_hosts: a
-// login is enough, for a page of another name has none.
+// authenticatorOf returns the authenticator for a listener. On a port without a login, browsers must use one of
+// the node's host names or a name in allowed_hosts, which prevents DNS rebinding. A port with a login needs no
+// such check, because a page from another origin has no credentials.
 func (l *listeners) authenticatorOf(at *base.Listener) auth.Authenticator {
 	socket := at.Alone && at.Rest.Socket != ""
 	a := auth.Authenticator{Gate: l.Gate, Login: at.Login, Unix: at.Names == nil || socket, Optional: socket}
@@ -342,22 +352,23 @@ func (l *listeners) logMissingLogins() {
 	}
 }
 
-// serve lets clients in.
+// serve starts an HTTP server on each listener.
 func (l *listeners) serve(routes []base.Route) error {
-	tlsOnly := l.Config.Supvisors != nil && l.Config.Supvisors.Identity // for other hosts
+	// With node certificates, clients on other hosts must use TLS.
+	tlsOnly := l.Config.Supvisors != nil && l.Config.Supvisors.Identity
 	for _, open := range l.list {
 		h, err := open.handler(routes)
 		if err != nil {
 			return err
 		}
 		if tlsOnly && open.Port > 0 && !open.Alone && !open.PlainHTTP {
-			h = plainFromHere(h)
+			h = requireTLSForRemote(h)
 		}
-		open.server = listener.NewServer(open.lastAnswers(h), l.Log.Logger)
+		open.server = listener.NewServer(open.withConnectionClose(h), l.Log.Logger)
 		open.arrivals = listener.Track(open.server)
 		open.server.BaseContext = func(net.Listener) context.Context { return l.ctx }
 		serve := func(context.Context) {
-			if err := open.server.Serve(open.ln); !errors.Is(err, http.ErrServerClosed) && !open.leaving.Load() {
+			if err := open.server.Serve(open.ln); !errors.Is(err, http.ErrServerClosed) && !open.isClosing.Load() {
 				l.Log.Error("server ended: " + err.Error())
 			}
 		}
@@ -367,18 +378,18 @@ func (l *listeners) serve(routes []base.Route) error {
 	return nil
 }
 
-// lastAnswers tells clients that the listener is closed, and that they have to connect anew: to close a connection on which the next request is on its way
-// would lose that.
-func (o *openListener) lastAnswers(h http.Handler) http.Handler {
+// withConnectionClose adds "Connection: close" to responses once the listener is closing, so that clients
+// reconnect. If the server simply closed the connection, a request already in transit would be lost.
+func (o *openListener) withConnectionClose(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if o.leaving.Load() {
+		if o.isClosing.Load() {
 			w.Header().Set("Connection", "close")
 		}
 		h.ServeHTTP(w, r)
 	})
 }
 
-// publishStatus tells where all listeners together stand.
+// publishStatus sets the heartbeat status of the XML-RPC and REST servers.
 func (l *listeners) publishStatus(statuses ...heartbeat.Status) {
 	for _, s := range statuses {
 		l.xmlrpc.Set(s)
@@ -386,52 +397,56 @@ func (l *listeners) publishStatus(statuses ...heartbeat.Status) {
 	}
 }
 
-// freeze has new clients wait for the next image of the daemon, finishes the answers that are under way, and tells those who wait longer to ask again.
-// endStreams ends those that need no patience.
+// freeze stops serving for an upgrade. New connections queue for the new binary, requests in progress finish,
+// and long-running calls fail with rpc.ErrTryAgain. It calls endStreams to end the streams that can be closed
+// at once.
 func (l *listeners) freeze(endStreams func()) {
 	for _, port := range l.ports {
-		port.Drain(freezePatience)
+		port.Drain(freezeTimeout)
 	}
 	for _, open := range l.list {
-		open.leaving.Store(true)
+		open.isClosing.Store(true)
 		open.ln.Close()
 	}
-	l.serving.Wait() // until then, a connection may have been accepted and not be known
+	// Until Serve has returned, a connection may be accepted but not yet tracked.
+	l.serving.Wait()
 	for _, open := range l.list {
-		open.arrivals.Wait(freezePatience)
+		open.arrivals.Wait(freezeTimeout)
 	}
 	endStreams()
 	<-time.After(requestPause)
-	end := func(patience time.Duration) {
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+	end := func(timeout time.Duration) {
+		ctx, cancel := context.WithTimeout(context.Background(), timeout)
 		defer cancel()
 		var all sync.WaitGroup
 		for _, open := range l.list {
-			all.Go(func() { _ = open.server.Shutdown(ctx) }) // an error means that some go on
+			// An error means that some requests are still running.
+			all.Go(func() { _ = open.server.Shutdown(ctx) })
 		}
 		all.Wait()
 	}
-	end(freezePatience)
+	end(freezeTimeout)
 	l.stop(rpc.ErrTryAgain)
 	end(listener.Goodbye)
 	l.close()
 }
 
-// freezePatience is how long calls may take that an upgrade does not cut short.
-const freezePatience = 100 * time.Millisecond
+// freezeTimeout is how long an upgrade waits for calls in progress before it cancels them.
+const freezeTimeout = 100 * time.Millisecond
 
-// requestPause is how long a client that asks without pause may take for its next request on the same connection.
+// requestPause is the time that a busy client gets to send its next request on an open connection.
 const requestPause = 10 * time.Millisecond
 
-// end shuts all clients out: streams and calls that wait end, the other answers are finished.
-func (l *listeners) end() {
+// shutDown closes all listeners. It cancels streams and blocking calls, and lets other responses finish.
+func (l *listeners) shutDown() {
 	l.publishStatus(heartbeat.Terminating)
 	l.stop(nil)
 	ctx, cancel := context.WithTimeout(context.Background(), listener.Goodbye)
 	defer cancel()
 	for _, open := range l.list {
 		if open.server != nil && open.server.Shutdown(ctx) != nil {
-			open.server.Close() // an error concerns a connection that is being thrown away
+			// An error is ignored, because the connections are being discarded anyway.
+			open.server.Close()
 		}
 		open.ln.Close()
 	}
@@ -439,7 +454,7 @@ func (l *listeners) end() {
 	l.publishStatus(heartbeat.Terminated)
 }
 
-// checkAddresses opens, for a moment, the ports and sockets that the next configuration needs beside those of this one.
+// checkAddresses verifies that the additional ports and sockets of the next configuration can be opened.
 func checkAddresses(ctx context.Context, now, next *config.Config) error {
 	ourPorts, ourSockets := addressesOf(now)
 	ports, sockets := addressesOf(next)
@@ -453,7 +468,7 @@ func checkAddresses(ctx context.Context, now, next *config.Config) error {
 			ln.Close()
 		case errors.Is(err, syscall.EADDRINUSE) &&
 			slices.ContainsFunc(ourPorts, func(own listener.Address) bool { return own.Port == a.Port }):
-			// this daemon has it, at another address
+			// This daemon itself holds the port, on another address, and releases it in the restart.
 		default:
 			return err
 		}

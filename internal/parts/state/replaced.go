@@ -8,11 +8,11 @@ import (
 	"github.com/supvisors/supvisors/internal/state/backup"
 )
 
-// replacedStateAge is how long doctor stays silent about a state folder that restore has set aside.
+// replacedStateAge is the age from which the doctor command warns about an old state folder left by a restore.
 const replacedStateAge = 30 * 24 * time.Hour
 
-// replacedStates returns a check for the folders in which restores have kept earlier states of dir. It lists them once,
-// because no restore can happen while the daemon runs.
+// replacedStates returns a doctor check for the old copies of dir that restores have left. It lists the copies
+// only once, because no restore can happen while the daemon runs.
 func replacedStates(dir string) func() []doctor.Problem {
 	folders := backup.Replaced(dir)
 	return func() (found []doctor.Problem) {

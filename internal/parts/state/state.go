@@ -1,4 +1,3 @@
-// Package state keeps what must survive a restart of the daemon.
 package state
 
 import (
@@ -15,28 +14,29 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
-const ()
-
-// Part keeps the state of the node. Nothing that is wrong with it keeps the programs from running.
+// Part opens the state folder of the node. A problem with the folder never prevents the programs from running.
 type Part struct {
-	base    *base.Base
-	store   *heartbeat.Worker // of the keys
-	held    map[string][]byte // by name: what the image before could not write
-	passing bool              // the folder is not there for longer than what is in it
+	base *base.Base
+	// store is the heartbeat entry of the API key store.
+	store *heartbeat.Worker
+	// unwritten holds the contents of the files that the previous binary could not write, by file name.
+	unwritten map[string][]byte
+	// isTemporary is set if Close should remove the state folder when it is empty.
+	isTemporary bool
 }
 
-// FrozenAs implements Freezer.
+// FrozenAs implements base.Freezer.
 func (s *Part) FrozenAs() string { return "held" }
 
-// Thaw implements Freezer.
-func (s *Part) Thaw(held json.RawMessage) error { return json.Unmarshal(held, &s.held) }
+// Thaw implements base.Freezer.
+func (s *Part) Thaw(held json.RawMessage) error { return json.Unmarshal(held, &s.unwritten) }
 
-// Open implements Part.
+// Open implements base.Part.
 func (s *Part) Open(b *base.Base) (err error) {
 	s.base = b
 	where := base.StateFolder(b.Config)
 	where.Logger = b.Log.Logger
-	where.Held = s.held
+	where.Held = s.unwritten
 	b.State = eventlog.NewFolder(where)
 	if b.Config.Device != nil || b.Config.Agent != nil {
 		s.store = b.Workers.Add("Store")
@@ -47,7 +47,7 @@ func (s *Part) Open(b *base.Base) (err error) {
 		s.store.Set(heartbeat.Started)
 		s.store.Set(heartbeat.Initialized)
 	}
-	s.findLeft()
+	s.findOrphans()
 	b.AddProblems(replacedStates(b.State.Path("")))
 	b.OnTick(func(bool) {
 		b.State.Retry()
@@ -56,15 +56,16 @@ func (s *Part) Open(b *base.Base) (err error) {
 	return nil
 }
 
-// findLeft finds what a daemon that was killed has left running, and has the children of this one written down.
-func (s *Part) findLeft() {
+// findOrphans finds the processes that a killed daemon left running, and opens the file in which this daemon
+// records its own children.
+func (s *Part) findOrphans() {
 	b := s.base
 	b.Left.Alone = true
 	if b.Config.Supervisord.Leftovers == config.IgnoreLeftovers || !base.HasPlace(b.Config) {
 		return
 	}
-	_, there := os.Stat(b.State.Path(""))
-	s.passing = there != nil || b.Config.StateDir() == ""
+	_, statErr := os.Stat(b.State.Path(""))
+	s.isTemporary = statErr != nil || b.Config.StateDir() == ""
 	err := b.State.Claim()
 	if err == nil {
 		b.Records, b.Left.Children, err = leftover.Open(b.State.Path(base.RecordsFile), b.Log.Logger)
@@ -76,24 +77,26 @@ func (s *Part) findLeft() {
 	}
 }
 
-// Freeze implements Freezer.
+// Freeze implements base.Freezer.
 func (s *Part) Freeze(context.Context) (json.RawMessage, error) {
 	err := s.Close()
-	held, failed := json.Marshal(s.base.State.Held())
-	return held, errors.Join(err, failed)
+	held, marshalErr := json.Marshal(s.base.State.Held())
+	return held, errors.Join(err, marshalErr)
 }
 
-// Run implements Part.
+// Run implements base.Part.
 func (s *Part) Run(context.Context) {}
 
-// Close leaves no trace of a daemon that has ended in order, unless it keeps more than that.
+// Close closes the state folder. It removes a temporary folder that is empty, so that a clean exit leaves no
+// files.
 func (s *Part) Close() error {
 	defer s.store.Set(heartbeat.Terminated)
 	return s.base.InTime(func() {
 		if s.base.Records != nil {
 			s.base.Records.Close()
-			if s.passing {
-				os.Remove(s.base.State.Path("")) // which is refused if there is anything in it
+			if s.isTemporary {
+				// Remove fails if the folder is not empty, which is intended.
+				os.Remove(s.base.State.Path(""))
 			}
 		}
 		s.base.State.Close()

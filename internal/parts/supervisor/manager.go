@@ -1,4 +1,3 @@
-// Package supervisor runs the process manager of the node.
 package supervisor
 
 import (
@@ -20,18 +19,18 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
-// Part has the process manager and its children.
+// Part owns the process manager and the reaper of its child processes.
 type Part struct {
-	base    *base.Base
-	saved   *supervisor.Saved // by the image before; nil for a daemon that begins
-	watch   func()            // begins to reap children
-	sandbox *sandbox.Keeper
-	unwatch func() // ends it
+	base        *base.Base
+	saved       *supervisor.Saved // state from the previous binary; nil unless the daemon was upgraded
+	startReaper func()
+	sandbox     *sandbox.Keeper
+	stopReaper  func()
 }
 
-// Open implements Part.
+// Open implements base.Part.
 func (m *Part) Open(b *base.Base) (err error) {
-	m.base, m.unwatch = b, func() {}
+	m.base, m.stopReaper = b, func() {}
 	b.Flags.Site = base.LocalSite{Name: b.NodeName()}
 	if err = m.openChildren(); err != nil {
 		return err
@@ -65,7 +64,7 @@ func (m *Part) Open(b *base.Base) (err error) {
 		Left:       b.Left.Children,
 		Records:    b.Records,
 		Marks:      b.Marks,
-		Jobs:       memory{b.State},
+		Jobs:       stateStore{b.State},
 		Sockets:    b.Programs,
 		Notify:     b.Changed,
 		Waits:      b.Waited,
@@ -75,7 +74,7 @@ func (m *Part) Open(b *base.Base) (err error) {
 		Elsewhere:  b.Elsewhere,
 	}
 	if o.RestoreState {
-		deps.Wishes = memory{b.State}
+		deps.Wishes = stateStore{b.State}
 	}
 	if o.History {
 		deps.Crashed = func(c child.Crash) { b.Crashes.Add(crash.Of(c)) }
@@ -97,7 +96,8 @@ func (m *Part) Open(b *base.Base) (err error) {
 	return b.Disabled.Save(b.Supervisor)
 }
 
-// openChildren prepares to reap. Children of the image before must be known when it begins.
+// openChildren sets up the reaper of child processes. After an upgrade, the reaper is not started until Run,
+// because the inherited children must be registered first.
 func (m *Part) openChildren() (err error) {
 	b := m.base
 	b.Children, err = child.NewSystem(b.Log.Logger)
@@ -117,24 +117,25 @@ func (m *Part) openChildren() (err error) {
 			b.Log.Error("children are not watched any more", "error", err)
 		}
 	}
-	m.watch = func() {
+	m.startReaper = func() {
 		watching.Go(func() { heartbeat.Run(ctx, reap, b.Manager.Sub("Reaper"), b.Manager.Sub("LogPump")) })
 	}
-	m.unwatch = sync.OnceFunc(func() {
+	m.stopReaper = sync.OnceFunc(func() {
 		stop()
-		b.Children.Close() // an error leaves a descriptor open, no more
+		// An error is ignored, because it only leaves a descriptor open.
+		b.Children.Close()
 		watching.Wait()
 	})
 	if m.saved == nil {
-		m.watch()
+		m.startReaper()
 	}
 	return nil
 }
 
-// Run begins to reap what the image before could not know, and removes what a killed daemon has left in /tmp.
+// Run starts the reaper after an upgrade, and removes the private folders that a killed daemon left in /tmp.
 func (m *Part) Run(context.Context) {
 	if m.saved != nil {
-		m.watch()
+		m.startReaper()
 	}
 	private := func(p supervisor.Process) bool { return p.Spec.Protection.Protect || p.Spec.Protection.PrivateTmp }
 	if b := m.base; b.Left.Alone && (len(b.Left.Children) > 0 ||
@@ -143,27 +144,28 @@ func (m *Part) Run(context.Context) {
 	}
 }
 
-// removalTime is how long the end of the daemon waits for the removal of the folders of programs.
-const removalTime = 10 * time.Second
+// removalTimeout is how long Close waits for the programs' sandbox folders to be removed.
+const removalTimeout = 10 * time.Second
 
-// Close implements Part.
+// Close implements base.Part.
 func (m *Part) Close() error {
-	defer m.unwatch()
+	defer m.stopReaper()
 	if m.sandbox != nil {
-		defer m.sandbox.Wait(removalTime)
+		defer m.sandbox.Wait(removalTimeout)
 	}
-	if m.base.Supervisor != nil && m.base.Supervisor.State() == supervisor.Running { // the daemon could not start: nothing runs
+	// The state is still Running only if the daemon failed to start. No program runs in that case.
+	if m.base.Supervisor != nil && m.base.Supervisor.State() == supervisor.Running {
 		return m.base.Supervisor.Shutdown(context.Background())
 	}
 	return nil
 }
 
-// FrozenAs implements Freezer.
+// FrozenAs implements base.Freezer.
 func (m *Part) FrozenAs() string { return base.FrozenSupervisor }
 
-// Freeze implements Freezer. What ends from now on, the next image reaps.
+// Freeze implements base.Freezer. Children that exit after this call are reaped by the new binary.
 func (m *Part) Freeze(ctx context.Context) (json.RawMessage, error) {
-	m.unwatch()
+	m.stopReaper()
 	saved, err := m.base.Supervisor.Freeze(ctx)
 	if err != nil {
 		m.base.Log.Error("upgrade: " + err.Error())
@@ -171,32 +173,34 @@ func (m *Part) Freeze(ctx context.Context) (json.RawMessage, error) {
 	return json.Marshal(saved)
 }
 
-// Thaw implements Freezer.
+// Thaw implements base.Freezer.
 func (m *Part) Thaw(saved json.RawMessage) error { return json.Unmarshal(saved, &m.saved) }
 
-// wishesFile is where it is kept what users have asked for, with restore_state.
-const wishesFile = "wishes.json"
+// desiredStateFile stores which processes users have started or stopped, for the restore_state option.
+const desiredStateFile = "wishes.json"
 
-// memory is that of the wishes, and of schedules.
-type memory struct{ *eventlog.Folder }
+// stateStore persists the desired state of processes and the state of scheduled jobs in the state folder.
+type stateStore struct{ *eventlog.Folder }
 
-// jobsFile is where it is kept what schedules need after a restart.
+// jobsFile stores the state of scheduled jobs across restarts.
 const jobsFile = "jobs.json"
 
-// LoadJobs implements supervisor.JobMemory.
-func (m memory) LoadJobs() (j supervisor.Jobs) {
-	_ = m.Folder.Load(jobsFile, &j) // as below
+// LoadJobs implements supervisor.JobStore.
+func (m stateStore) LoadJobs() (j supervisor.Jobs) {
+	// A missing file means that there is no saved state. The folder itself logs a damaged file.
+	_ = m.Folder.Load(jobsFile, &j)
 	return j
 }
 
-// SaveJobs implements supervisor.JobMemory.
-func (m memory) SaveJobs(j supervisor.Jobs) { m.Folder.Keep(jobsFile, j) }
+// SaveJobs implements supervisor.JobStore.
+func (m stateStore) SaveJobs(j supervisor.Jobs) { m.Folder.Keep(jobsFile, j) }
 
-// Load implements supervisor.Memory.
-func (m memory) Load() (w supervisor.Wishes) {
-	_ = m.Folder.Load(wishesFile, &w) // without a file there are none, and a damaged one is logged
+// Load implements supervisor.DesiredStore.
+func (m stateStore) Load() (w supervisor.Wishes) {
+	// A missing file means that there is no saved state. The folder itself logs a damaged file.
+	_ = m.Folder.Load(desiredStateFile, &w)
 	return w
 }
 
-// Save implements supervisor.Memory.
-func (m memory) Save(w supervisor.Wishes) { m.Folder.Keep(wishesFile, w) }
+// Save implements supervisor.DesiredStore.
+func (m stateStore) Save(w supervisor.Wishes) { m.Folder.Keep(desiredStateFile, w) }

@@ -6,39 +6,39 @@ import (
 	"time"
 )
 
-// A start is over when it is quiet, or after a minute when it never is.
+// TestSettler checks that memory is trimmed after a quiet period, or after a minute of constant state changes.
 func TestSettler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		is := func(s *settler, over bool) {
+		is := func(s *memoryTrimmer, over bool) {
 			t.Helper()
-			if s.over.Load() != over {
-				t.Errorf("over: %v, wanted %v", s.over.Load(), over)
+			if s.isDone.Load() != over {
+				t.Errorf("over: %v, wanted %v", s.isDone.Load(), over)
 			}
 		}
-		quiet := newSettler()
+		quiet := newMemoryTrimmer()
 		for range 5 {
 			time.Sleep(quietTime - time.Millisecond)
-			quiet.heard()
+			quiet.postpone()
 		}
 		is(quiet, false)
 		time.Sleep(quietTime)
 		synctest.Wait()
 		is(quiet, true)
-		quiet.heard()
+		quiet.postpone()
 		quiet.stop()
 		is(quiet, true)
 
-		restless := newSettler()
+		restless := newMemoryTrimmer()
 		for begin := time.Now(); time.Since(begin) < startLimit-quietTime/2; {
 			time.Sleep(quietTime / 2)
-			restless.heard()
+			restless.postpone()
 		}
 		is(restless, false)
 		time.Sleep(quietTime)
 		synctest.Wait()
 		is(restless, true)
 
-		stopped := newSettler()
+		stopped := newMemoryTrimmer()
 		stopped.stop()
 		time.Sleep(quietTime)
 		is(stopped, false)

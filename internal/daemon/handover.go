@@ -33,33 +33,38 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/signals"
 )
 
-// An upgrade in place: the daemon writes down all that it knows, becomes the image of another binary by exec, and goes on there. Its children, its pid
-// and its sockets stay.
+// This file implements the handover of an in-place upgrade. The daemon saves its state and executes the new
+// binary, which resumes from that state. The pid, the child processes and the sockets are preserved.
 
 const (
-	// stateFormat numbers what one image leaves to the next. Members may be added to it, which the other does not know; whoever changes the meaning of
-	// one gives it another number, and reads the one before as well.
+	// stateFormat is the version number of savedState. Fields may be added without a new number, because
+	// readers ignore unknown fields. If the meaning of a field changes, increase the number and keep reading
+	// the old format.
 	stateFormat = 1
-	// checkTimeout bounds what the new binary takes to look at the state and the configuration.
+	// checkTimeout limits how long the new binary may take to check the state and the configuration.
 	checkTimeout = 10 * time.Second
-	// badState and badConfig are the exit statuses of that look: it says no, and it does because of the configuration.
+	// badState and badConfig are the exit statuses with which CheckUpgrade rejects the state or the
+	// configuration.
 	badState, badConfig = 1, 2
 )
 
-// savedState is what one image leaves to the next.
+// savedState is the state that the old binary hands over to the new binary in an upgrade.
 type savedState struct {
 	Format  int              `json:"format"`
-	Image   imageInfo        `json:"image"`
-	Path    string           `json:"path"`   // of the configuration
-	Config  config.Saved     `json:"config"` // of the session
+	Image   binaryInfo       `json:"image"`
+	Path    string           `json:"path"`   // path of the configuration file
+	Config  config.Saved     `json:"config"` // configuration of the running session
 	Sockets map[string]int   `json:"sockets"`
-	Serial  uint64           `json:"serial"`  // of the next event
-	Signals []syscall.Signal `json:"signals"` // that came amid the change
-	Upgrade string           `json:"upgrade"` // the binary to become next, "" for none
-	Back    bool             `json:"back"`    // the image before could not go on
-	Former  int              `json:"former"`  // a descriptor of the binary before, for who cannot go on; 0 when there is none
+	Serial  uint64           `json:"serial"`  // serial number of the next event
+	Signals []syscall.Signal `json:"signals"` // signals that arrived during the upgrade
+	Upgrade string           `json:"upgrade"` // path of a further requested upgrade, or ""
+	Back    bool             `json:"back"`    // set if the state returns to the old binary in a rollback
+	// Former is a file descriptor of the old binary, which a rollback executes. It is 0 if there is none.
+	Former int `json:"former"`
 
-	parts map[string]json.RawMessage // by Freezer.FrozenAs. They are members of the same object
+	// parts holds the state of each part, keyed by Freezer.FrozenAs. In JSON, the entries are top-level members
+	// of the same object as the other fields.
+	parts map[string]json.RawMessage
 }
 
 // MarshalJSON implements json.Marshaler.
@@ -82,35 +87,35 @@ func (s *savedState) UnmarshalJSON(data []byte) error {
 	return errors.Join(json.Unmarshal(data, (*own)(s)), json.Unmarshal(data, &s.parts))
 }
 
-// imageInfo is what is known of the binary that runs.
-type imageInfo struct {
-	First     string    `json:"first"` // by which the daemon was started
+// binaryInfo describes the executable that the daemon runs, and its upgrade history.
+type binaryInfo struct {
+	First     string    `json:"first"` // path of the executable that the daemon was started with
 	Path      string    `json:"path"`
 	Since     time.Time `json:"since"`
 	Upgrades  int       `json:"upgrades"`
 	LastError string    `json:"last_error"`
-	Version   string    `json:"version"` // of the one before
-	Before    string    `json:"before"`  // path of the one before
+	Version   string    `json:"version"` // version of the previous binary
+	Before    string    `json:"before"`  // path of the previous binary
 
 	// Launch has the options with which the process was started. It is nil in the handover of an earlier release.
 	Launch *config.Launch `json:"launch,omitempty"`
 }
 
-// firstImage is the one that the daemon is started with.
-func firstImage(called string) imageInfo {
-	path := called
-	if !strings.Contains(called, "/") {
-		if found, err := exec.LookPath(called); err == nil {
+// initialBinary describes the executable that the daemon was started with, given its argv[0].
+func initialBinary(argv0 string) binaryInfo {
+	path := argv0
+	if !strings.Contains(argv0, "/") {
+		if found, err := exec.LookPath(argv0); err == nil {
 			path = found
 		}
 	}
 	if absolute, err := filepath.Abs(path); err == nil {
 		path = absolute
 	}
-	return imageInfo{First: path, Path: path, Since: time.Now()}
+	return binaryInfo{First: path, Path: path, Since: time.Now()}
 }
 
-// takeState returns what the image before has left, nil when this one was started as any program.
+// takeState returns the state that the previous binary handed over, or nil if this is a normal start.
 func takeState() (*savedState, error) {
 	fd, err := strconv.Atoi(os.Getenv(signals.StateVariable))
 	os.Unsetenv(signals.StateVariable)
@@ -129,7 +134,7 @@ func takeState() (*savedState, error) {
 	return &s, nil
 }
 
-// stateFile puts a state where the next image, or a program that looks at it, finds it. It is in memory alone.
+// stateFile writes the state to an in-memory file, from which the new binary or its upgrade check reads it.
 func stateFile(s *savedState) (*os.File, error) {
 	fd, err := unix.MemfdCreate("supvisors-state", unix.MFD_CLOEXEC)
 	if err != nil {
@@ -147,7 +152,7 @@ func stateFile(s *savedState) (*os.File, error) {
 	return file, nil
 }
 
-// checkBinary returns why a binary must not become the next image.
+// checkBinary returns an error if the file at path is not a safe executable of this daemon to upgrade to.
 func checkBinary(path string) error {
 	if !filepath.IsAbs(path) {
 		return &api.UpgradeError{Kind: api.BadPath, Text: path + " is not an absolute path"}
@@ -173,8 +178,8 @@ func checkBinary(path string) error {
 	return nil
 }
 
-// isBuiltFrom reports whether the build information of a binary names a main package. It searches for that line, because debug/buildinfo would bring
-// the readers of all executable formats into the daemon.
+// isBuiltFrom reports whether a binary's build information names the given main package. It searches the file
+// for that line, because debug/buildinfo would link the parsers of all executable formats into the daemon.
 func isBuiltFrom(path, mainPackage string) bool {
 	file, err := os.Open(path)
 	if err != nil {
@@ -187,11 +192,12 @@ func isBuiltFrom(path, mainPackage string) bool {
 		if found := bytes.Contains(window, line); found || err != nil {
 			return found
 		}
-		_, _ = r.Discard(len(window) - len(line)) // they are in the buffer
+		// Discard cannot fail, because the bytes are already buffered.
+		_, _ = r.Discard(len(window) - len(line))
 	}
 }
 
-// checkUpgrade asks a binary whether it can go on with the state and the configuration.
+// checkUpgrade runs the new binary to check that it accepts the saved state and the configuration.
 func (s *session) checkUpgrade(ctx context.Context, path string) error {
 	if err := checkBinary(path); err != nil {
 		return err
@@ -215,7 +221,7 @@ func (s *session) checkUpgrade(ctx context.Context, path string) error {
 		Stdin: file,
 	})
 	if err == nil {
-		return s.canReopen(ctx)
+		return s.checkReopen(ctx)
 	}
 	text := strings.TrimSpace(string(out))
 	if text == "" {
@@ -227,8 +233,9 @@ func (s *session) checkUpgrade(ctx context.Context, path string) error {
 	return fmt.Errorf("%s cannot take over: %s", path, text)
 }
 
-// canReopen tells what has become of the files that are in use, if another image could not open them.
-func (s *session) canReopen(ctx context.Context) error {
+// checkReopen returns an error if the new binary could not open the TLS files, the state folder or the log
+// files.
+func (s *session) checkReopen(ctx context.Context) error {
 	if err := base.CheckTLS(s.Config); err != nil {
 		return &api.UpgradeError{Kind: api.BadConfig, Text: err.Error()}
 	}
@@ -238,10 +245,11 @@ func (s *session) canReopen(ctx context.Context) error {
 	return s.Supervisor.CheckLogs(ctx)
 }
 
-// UpgradeFlag has "supvisors check" answer the daemon that wants to become that binary.
+// UpgradeFlag is the flag with which the daemon runs "supvisors check" in the new binary before an upgrade.
 const UpgradeFlag = "--upgrade"
 
-// CheckUpgrade looks at the state on in, and at the configuration that the arguments of the daemon name. It returns the exit status for the daemon.
+// CheckUpgrade checks that this binary can take over from a running daemon. It reads the saved state from in,
+// loads the configuration that the daemon's args name, and returns the exit status for the daemon to read.
 func CheckUpgrade(args []string, in io.Reader, out io.Writer) int {
 	var s savedState
 	if err := json.NewDecoder(in).Decode(&s); err != nil {
@@ -273,9 +281,11 @@ func CheckUpgrade(args []string, in io.Reader, out io.Writer) int {
 	return 0
 }
 
-// become replaces the image of this process. It returns only if that goes wrong: then all is as it was before.
-func (p *daemonProcess) become(path string, s *savedState) error {
-	if old, err := os.Open(child.Self()); err == nil { // without it there is no way back
+// execBinary replaces this process with the binary at path, and hands s over to it. It returns only on failure,
+// in which case the current binary can continue to run.
+func (p *daemonProcess) execBinary(path string, s *savedState) error {
+	// Keep a descriptor of the current binary open, so that the new binary can roll back to it.
+	if old, err := os.Open(child.Self()); err == nil {
 		defer old.Close()
 		if fd, err := unix.Dup(int(old.Fd())); err == nil {
 			defer unix.Close(fd)
@@ -296,9 +306,10 @@ func (p *daemonProcess) become(path string, s *savedState) error {
 		}
 	}
 	env := append(os.Environ(), p.notify.environment()...)
-	s.Signals = append(s.Signals, p.pending()...)
+	s.Signals = append(s.Signals, p.drainSignals()...)
 	file, err := stateFile(s)
-	for late := p.pending(); err == nil && len(late) > 0; late = p.pending() { // while it was written
+	// If more signals arrived while the state was being written, write the state again with those signals.
+	for late := p.drainSignals(); err == nil && len(late) > 0; late = p.drainSignals() {
 		file.Close()
 		s.Signals = append(s.Signals, late...)
 		file, err = stateFile(s)
@@ -312,14 +323,17 @@ func (p *daemonProcess) become(path string, s *savedState) error {
 		return os.NewSyscallError("dup", err)
 	}
 	defer unix.Close(fd)
-	signal.Ignore(syscall.SIGHUP, syscall.SIGINT) // until the next image catches signals, these two can at least be kept from ending it
+	// Ignored signals survive exec, so these two cannot kill the new binary before it installs its handlers.
+	signal.Ignore(syscall.SIGHUP, syscall.SIGINT)
 	defer signal.Notify(p.signals, signals.All...)
-	defer fork.LowerFileLimit()() // The next image gives its programs the limit that it inherits.
+	// The original file limit is restored, because the new binary passes the limit that it inherits to its
+	// programs.
+	defer fork.LowerFileLimit()()
 	return os.NewSyscallError("exec", syscall.Exec(path, os.Args,
 		append(env, fmt.Sprintf("%s=%d", signals.StateVariable, fd))))
 }
 
-// keepChildren keeps open what the next image needs of the children.
+// keepChildren keeps the file descriptors of the child processes, such as their pipes, open across exec.
 func (s *savedState) keepChildren() error {
 	var saved supervisor.Saved
 	if err := json.Unmarshal(s.parts[base.FrozenSupervisor], &saved); err != nil {
@@ -328,11 +342,13 @@ func (s *savedState) keepChildren() error {
 	return saved.KeepOpen()
 }
 
-// pending returns the signals that nobody has acted on yet, once none is caught any more.
-func (p *daemonProcess) pending() (list []syscall.Signal) {
+// drainSignals waits for signal deliveries in progress, and returns the caught signals that are not handled
+// yet.
+func (p *daemonProcess) drainSignals() (list []syscall.Signal) {
 	last := make(chan os.Signal, 1)
 	signal.Notify(last, signals.All...)
-	signal.Stop(last) // it waits until all have their signals
+	// signal.Stop waits until pending signals have been delivered to all channels.
+	signal.Stop(last)
 	for {
 		select {
 		case sig := <-p.signals:
@@ -343,42 +359,47 @@ func (p *daemonProcess) pending() (list []syscall.Signal) {
 	}
 }
 
-// noWayBack tells that this image has gone on. After this point a failure must not start the previous image again: its view of the children is out of date.
-func (s *savedState) noWayBack() {
+// commitUpgrade disables the rollback. After this point a failure must not start the previous binary again,
+// because its view of the child processes is out of date.
+func (s *savedState) commitUpgrade() {
 	if s.Former > 0 {
-		unix.Close(s.Former) // an error leaves a descriptor open, no more
+		// An error is ignored, because it only leaves a descriptor open.
+		unix.Close(s.Former)
 		s.Former = 0
 	}
 }
 
-// goOn is the life of an image that goes on where another one was. If it cannot, the one before does.
-func (p *daemonProcess) goOn(s *savedState) error {
-	p.image = s.Image
-	p.image.Since = time.Now()
+// resumeAfterUpgrade runs the daemon from the state that the previous binary handed over. If that fails before
+// the upgrade is committed, it rolls back by executing the previous binary.
+func (p *daemonProcess) resumeAfterUpgrade(s *savedState) error {
+	p.binary = s.Image
+	p.binary.Since = time.Now()
 	p.saved = s
 	p.path = s.Path
 	cfg, err := config.Restore(s.Config, p.path, p.flags)
 	if err == nil {
-		p.takeUp(s)
+		p.replayRequests(s)
 		err = p.run(cfg)
 	}
-	if err != nil && s.Former > 0 && !s.Back { // else neither can, and the next start finds what is left
+	// A rollback is tried only once. If it fails too, the daemon exits, and the next start finds the orphans.
+	if err != nil && s.Former > 0 && !s.Back {
 		s.Back = true
 		s.Image.LastError = err.Error()
 		s.Image.Upgrades -= 1
 		s.Image.Path = s.Image.Before
-		return errors.Join(err, p.become(fmt.Sprintf("/proc/self/fd/%d", s.Former), s))
+		return errors.Join(err, p.execBinary(fmt.Sprintf("/proc/self/fd/%d", s.Former), s))
 	}
 	return err
 }
 
-// takeUp has done what was asked for amid the change.
-func (p *daemonProcess) takeUp(s *savedState) {
+// replayRequests queues the signals and the upgrade request that arrived during the upgrade.
+func (p *daemonProcess) replayRequests(s *savedState) {
 	for i, sig := range s.Signals {
-		if !slices.Contains(s.Signals[:i], sig) { // the kernel does not count them either
+		// Duplicates are dropped, just as the kernel merges pending signals of the same kind.
+		if !slices.Contains(s.Signals[:i], sig) {
 			select {
 			case p.signals <- sig:
-			default: // it is full of the same ones
+			default: // The channel is full, so it already holds such signals.
 			}
 		}
 	}
@@ -389,18 +410,19 @@ func (p *daemonProcess) takeUp(s *savedState) {
 	s.Upgrade = ""
 }
 
-// upgrade becomes the binary that was asked for. If that goes wrong, it returns the configuration of the session that goes on here.
+// upgrade executes the requested binary. If exec fails, it returns the configuration with which the frozen
+// session resumes in the current binary.
 func (p *daemonProcess) upgrade() (*config.Config, error) {
 	s := p.saved
-	s.Image = p.image
-	s.Image.Before = p.image.Path
-	s.Image.Path = p.next
+	s.Image = p.binary
+	s.Image.Before = p.binary.Path
+	s.Image.Path = p.nextBinary
 	s.Image.Version = build.Version
 	s.Image.LastError = ""
 	s.Image.Upgrades++
-	err := p.become(p.next, s)
-	p.takeUp(s)
-	p.image.LastError = err.Error()
-	p.note(slog.LevelError, "upgrade: "+err.Error())
+	err := p.execBinary(p.nextBinary, s)
+	p.replayRequests(s)
+	p.binary.LastError = err.Error()
+	p.logEarly(slog.LevelError, "upgrade: "+err.Error())
 	return config.Restore(s.Config, p.path, p.flags)
 }

@@ -13,14 +13,15 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
-// TestStateOfBefore reads what the first daemon with upgrades in place has left to the next image, with a member for all that there was to tell. Who renames or
-// drops one gives the state another format, and reads this one as well.
+// TestStateOfBefore reads a state with every field set, as saved by the first release that had in-place
+// upgrades. A change that renames or drops a field needs a new stateFormat, and must still read this file.
 func TestStateOfBefore(t *testing.T) {
 	text, err := os.ReadFile("testdata/state-1.json")
 	if err != nil {
 		t.Fatal(err)
 	}
-	text = bytes.ReplaceAll(text, []byte("/srv/demo"), []byte(t.TempDir())) // folders that a configuration names must exist
+	// The folders that a configuration names must exist.
+	text = bytes.ReplaceAll(text, []byte("/srv/demo"), []byte(t.TempDir()))
 	strictly := func(data []byte, into any) {
 		in := json.NewDecoder(bytes.NewReader(data))
 		in.DisallowUnknownFields()

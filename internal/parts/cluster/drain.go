@@ -15,29 +15,30 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// placeFile keeps that users have drained the node, or taken it out of its cluster. There is none as long as nobody has.
-const placeFile = "place.json"
+// availabilityFile records that a user has drained the node or removed it from its cluster. The file does not
+// exist until that first happens.
+const availabilityFile = "place.json"
 
-// place implements service.Place.
-type place struct{ *base.Base }
+// drainer implements api.Place: it drains and undrains the node, and removes it from the cluster.
+type drainer struct{ *base.Base }
 
-// placeRecord is the content of placeFile.
-type placeRecord struct {
+// availabilityRecord is the content of availabilityFile.
+type availabilityRecord struct {
 	Drained   bool      `json:"drained"`
 	Removed   bool      `json:"removed"`
 	Since     time.Time `json:"since"`
-	Processes []string  `json:"processes"` // that were up when the drain began
+	Processes []string  `json:"processes"` // processes that were running when the drain started
 	By        string    `json:"by,omitempty"`
 	ByLogin   string    `json:"by_login,omitempty"` // the user in By; earlier releases did not write it
 }
 
-func (r placeRecord) drain() *cluster.Drain {
+func (r availabilityRecord) drain() *cluster.Drain {
 	return &cluster.Drain{By: r.By, ByLogin: r.ByLogin, Held: r.Processes}
 }
 
-// read reads which place the node has. One that users have removed stays out of its cluster.
-func (p place) read() (r placeRecord) {
-	if err := p.State.Load(placeFile, &r); err != nil && !errors.Is(err, fs.ErrNotExist) {
+// load reads availabilityFile. It logs a warning if a user has removed the node from its cluster.
+func (p drainer) load() (r availabilityRecord) {
+	if err := p.State.Load(availabilityFile, &r); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		p.Cluster.Log.Warn("it is not known whether this node is drained: " + base.OneLine(err.Error()))
 	}
 	if r.Removed {
@@ -46,33 +47,38 @@ func (p place) read() (r placeRecord) {
 	return r
 }
 
-// Drain implements service.Place.
-func (p place) Drain(ctx context.Context) ([]string, error) {
+// Drain implements api.Place.
+func (p drainer) Drain(ctx context.Context) ([]string, error) {
 	v := p.Cluster.View()
 	if v.Self.Standing >= cluster.Withdrawn {
 		return nil, node.ErrNoMember
 	}
-	r := p.read()
+	r := p.load()
 	if !r.Drained {
-		r = placeRecord{Drained: true, Since: time.Now(), By: caller.From(ctx).String(), ByLogin: caller.From(ctx).User}
+		r = availabilityRecord{
+			Drained: true,
+			Since:   time.Now(),
+			By:      caller.From(ctx).String(),
+			ByLogin: caller.From(ctx).User,
+		}
 	}
 	for _, app := range v.Applications {
-		for _, one := range app.Processes {
-			name := one.Namespec.String()
-			if app.Rules.Managed && slices.Contains(one.Running, v.Self.Identifier) &&
+		for _, proc := range app.Processes {
+			name := proc.Namespec.String()
+			if app.Rules.Managed && slices.Contains(proc.Running, v.Self.Identifier) &&
 				!slices.Contains(r.Processes, name) {
 				r.Processes = append(r.Processes, name)
 			}
 		}
 	}
-	p.State.Keep(placeFile, r)
+	p.State.Keep(availabilityFile, r)
 	p.Cluster.SetDrained(r.drain())
 	return r.Processes, nil
 }
 
-// Undrain implements service.Place.
-func (p place) Undrain(ctx context.Context) error {
-	r := p.read()
+// Undrain implements api.Place.
+func (p drainer) Undrain(ctx context.Context) error {
+	r := p.load()
 	if r.Removed {
 		err := p.Cluster.Join(ctx, node.Joining{Secret: p.Cluster.Secret, Standing: cluster.Serving, Proven: true})
 		if err != nil && !errors.Is(err, node.ErrMember) {
@@ -85,23 +91,25 @@ func (p place) Undrain(ctx context.Context) error {
 	if p.Identity != nil {
 		p.Identity.SetRemoved(p.Cluster.Nick(), false)
 	}
-	p.State.Keep(placeFile, placeRecord{})
+	p.State.Keep(availabilityFile, availabilityRecord{})
 	p.Cluster.SetDrained(nil)
 	return p.startAgain(ctx, r.Processes)
 }
 
-// startAgain starts what no other node could take when the daemon of this one, or its host, was restarted for maintenance.
-func (p place) startAgain(ctx context.Context, names []string) error {
+// startAgain starts the named processes that no other node took over, and that went down because this daemon or
+// its host was restarted for maintenance.
+func (p drainer) startAgain(ctx context.Context, names []string) error {
 	v := p.Cluster.View()
 	for _, name := range names {
-		one := v.Process(process.ParseNamespec(name))
-		if one == nil || one.Rules.StartSequence == 0 || len(one.Running) > 0 {
+		proc := v.Process(process.ParseNamespec(name))
+		if proc == nil || proc.Rules.StartSequence == 0 || len(proc.Running) > 0 {
 			continue
 		}
-		if here := one.At(v.Self.Identifier); here == nil || here.Start > 0 { // users may have stopped it
+		// A process that has run since the daemon started is skipped, because a user may have stopped it.
+		if here := proc.At(v.Self.Identifier); here == nil || here.Start > 0 {
 			continue
 		}
-		app := v.Application(one.Namespec.Group)
+		app := v.Application(proc.Namespec.Group)
 		if _, err := p.Cluster.Ask(ctx, cluster.StartProcesses{
 			Strategy: app.Rules.StartingStrategy,
 			Namespec: name,
@@ -112,8 +120,8 @@ func (p place) startAgain(ctx context.Context, names []string) error {
 	return nil
 }
 
-// Leave implements service.Place. A part that keeps a registration of its own ends that.
-func (p place) Leave(ctx context.Context) error {
+// Leave implements api.Place. If another part has set Base.Unregister, Leave delegates the removal to it.
+func (p drainer) Leave(ctx context.Context) error {
 	leave := p.Unregister
 	if leave == nil {
 		leave = func(ctx context.Context) error { return p.Cluster.Withdraw(ctx, true) }
@@ -121,7 +129,7 @@ func (p place) Leave(ctx context.Context) error {
 	if err := leave(ctx); err != nil && !errors.Is(err, node.ErrNoMember) {
 		return err
 	}
-	p.State.Keep(placeFile, placeRecord{Removed: p.Unregister == nil, Since: time.Now()})
+	p.State.Keep(availabilityFile, availabilityRecord{Removed: p.Unregister == nil, Since: time.Now()})
 	if p.Unregister == nil {
 		p.Gate.Detach(time.Now())
 	}
@@ -129,8 +137,8 @@ func (p place) Leave(ctx context.Context) error {
 	return nil
 }
 
-// Watch implements service.Place.
-func (p place) Watch() (<-chan *cluster.View, func()) {
+// Watch implements api.Place.
+func (p drainer) Watch() (<-chan *cluster.View, func()) {
 	w := p.Cluster.Watch(1)
 	return w.C, w.Close
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/supvisors/supvisors/rest"
 )
 
-// callers are what the routes of each access say about theirs.
-var callers = map[base.Access]auth.Route{
+// authRoutes maps each kind of access to the authentication settings of its routes.
+var authRoutes = map[base.Access]auth.Route{
 	base.Login:  {Door: caller.Page, SameSite: true},
 	base.Site:   {Door: caller.Page},
 	base.XMLRPC: {Door: caller.XMLRPC, SameSite: true},
@@ -23,7 +23,7 @@ var callers = map[base.Access]auth.Route{
 	base.Key:    {Door: caller.REST, JSON: true, Keys: true},
 }
 
-// handler lays out all routes that there are at a listener.
+// handler builds the HTTP handler with all routes that are served on this listener.
 func (o *openListener) handler(routes []base.Route) (http.Handler, error) {
 	handlers := map[string]http.Handler{}
 	for _, r := range routes {
@@ -46,11 +46,11 @@ func (o *openListener) handler(routes []base.Route) (http.Handler, error) {
 	return router, nil
 }
 
-// router finds the handler of a whole path, else that of the longest pattern that ends with a star. gorilla/mux would try a regular expression for each
-// route, and copy the request twice.
+// router matches the exact path first, and then the longest prefix pattern, which ends with "*". gorilla/mux is
+// not used, because it tries a regular expression for each route and copies the request twice.
 type router struct {
 	handlers map[string]http.Handler // by pattern
-	starred  []string                // the longest first
+	starred  []string                // patterns that end with "*", longest first
 }
 
 func newRouter(handlers map[string]http.Handler) router {
@@ -75,19 +75,21 @@ func (ro router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	http.NotFound(w, r)
 }
 
-// protect has the callers of h settled before it gets their requests.
+// protect wraps h with the authentication that the given kind of access requires.
 func (o *openListener) protect(h http.Handler, a base.Access) http.Handler {
 	if a.Kind() == base.Peer {
-		return o.port.verified(o.port.Gate.ProtectPeer(h, a&base.Essential != 0))
+		return o.port.verifyPeer(o.port.Gate.ProtectPeer(h, a&base.Essential != 0))
 	}
-	route := callers[a.Kind()]
+	route := authRoutes[a.Kind()]
 	route.Judges = a&base.Judges != 0
 	route.Verified = a&base.Verified != 0
 	if a.Kind() == base.REST && o.Rest != nil {
 		route.Origins = o.Rest.Origins
 	}
 	route.JSON = route.JSON || o.Alone
-	if route.Door != caller.XMLRPC { // its calls wait one by one, see callsAfterStart
+	// XML-RPC requests are not held back during startup here, because each call waits separately
+	// (callsAfterStart).
+	if route.Door != caller.XMLRPC {
 		route.Wait = o.port.AwaitStart
 	}
 	h = o.authenticator.Protect(h, route)
@@ -97,10 +99,10 @@ func (o *openListener) protect(h http.Handler, a base.Access) http.Handler {
 	return h
 }
 
-// plainFromHere refuses other hosts that do not speak TLS.
-func plainFromHere(h http.Handler) http.Handler {
+// requireTLSForRemote rejects requests from other hosts that do not use TLS.
+func requireTLSForRemote(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.TLS == nil && !fromHere(r) {
+		if r.TLS == nil && !isLocalRequest(r) {
 			http.Error(w,
 				"this port speaks TLS: call it by https://, or set plain_http=true in its [inet_http_server] section",
 				http.StatusForbidden)
@@ -110,8 +112,8 @@ func plainFromHere(h http.Handler) http.Handler {
 	})
 }
 
-// fromHere reports whether a request comes from this host.
-func fromHere(r *http.Request) bool {
+// isLocalRequest reports whether a request comes from this host.
+func isLocalRequest(r *http.Request) bool {
 	host, _, err := net.SplitHostPort(r.RemoteAddr)
 	ip := net.ParseIP(host)
 	if err != nil || ip == nil {

@@ -9,7 +9,8 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
-// writePIDFile writes the pid file of the session. That of the one before stays until then: a monitor that misses it would start a second daemon.
+// writePIDFile writes the pid file for a session. The previous session's file is kept until this point, because
+// a monitor that finds no pid file would start a second daemon.
 func (p *daemonProcess) writePIDFile(s *session) {
 	path := s.Config.Supervisord.Pidfile
 	if p.pidfile != path {
@@ -27,17 +28,18 @@ func (p *daemonProcess) writePIDFile(s *session) {
 	}
 }
 
-// removePIDFile leaves alone what is no file: containers are started with /dev/null.
+// removePIDFile removes the pid file only if it is a regular file. Containers often set pidfile=/dev/null.
 func (p *daemonProcess) removePIDFile() {
 	if info, err := os.Stat(p.pidfile); err == nil && info.Mode().IsRegular() {
-		os.Remove(p.pidfile) // an error means that another program was faster
+		// An error means that another program has already removed the file.
+		os.Remove(p.pidfile)
 	}
 	p.pidfile = ""
 }
 
-// tend looks after the pid file until ctx ends, and has the parts look after their files, at each tick that wakes the daemon anyway. Programs that clean up
-// /tmp remove such files.
-func (s *session) tend(ctx context.Context) {
+// maintainFiles recreates the pid file if a /tmp cleaner has removed it, and lets the parts check their own
+// files. It runs at each 5-second tick, which wakes the daemon anyway, until ctx is done.
+func (s *session) maintainFiles(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
