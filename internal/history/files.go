@@ -92,8 +92,10 @@ func (f *files) open(dir string, limits Limits, logger *slog.Logger) (next int, 
 	f.limits = Limits{Bytes: cmp.Or(limits.Bytes, math.MaxInt64), Days: cmp.Or(limits.Days, 100*365)}
 	for i, spec := range layout {
 		p := &f.partitions[i]
-		p.prefix, p.maxBytes = spec.prefix, f.limits.Bytes/16*spec.sixteenths
-		p.last.Hold, p.last.Log = maxHeld, logger
+		p.prefix = spec.prefix
+		p.maxBytes = f.limits.Bytes / 16 * spec.sixteenths
+		p.last.Hold = maxHeld
+		p.last.Log = logger
 	}
 	if dir == "" {
 		return 1, nil
@@ -209,7 +211,8 @@ func (f *files) appendTo(p *partition, first int, fresh [][]byte) error {
 
 // prune removes the oldest files: those that are too many, and those that nothing was written to for too long.
 func (f *files) prune(p *partition, most int64) {
-	size, age := int64(0), time.Duration(f.limits.Days)*24*time.Hour
+	size := int64(0)
+	age := time.Duration(f.limits.Days) * 24 * time.Hour
 	for _, one := range p.list {
 		size += one.size
 	}

@@ -86,7 +86,8 @@ func TestDamage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(path, []byte(strings.Replace(string(data), `{"id":1`, `{"id":!`, 1)+`{"id":3,"te`), 0o600); err != nil {
+	if err := os.WriteFile(path, []byte(strings.Replace(string(data), `{"id":1`, `{"id":!`, 1)+`{"id":3,"te`),
+		0o600); err != nil {
 		t.Fatal(err)
 	}
 	l = open(t, dir, usual)
@@ -224,9 +225,11 @@ func BenchmarkAdd(b *testing.B) {
 func TestLongPast(t *testing.T) {
 	dir := t.TempDir()
 	const size = 32 << 20
-	line := `{"id":1,"time":"2000-01-01T00:00:00.000000Z","kind":"command","text":"` + strings.Repeat("x", 1000) + "\"}\n"
+	line := `{"id":1,"time":"2000-01-01T00:00:00.000000Z","kind":"command","text":"` + strings.Repeat("x", 1000) +
+		"\"}\n"
 	for _, name := range []string{"process-000000000001.jsonl", "other-000000000001.jsonl"} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(strings.Repeat(line, size/len(line))), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(strings.Repeat(line, size/len(line))),
+			0o600); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -17,7 +17,8 @@ func (r *Record) fillLegacyEvent() {
 		return
 	}
 	r.Event = legacyEvent(r)
-	if r.Kind == Process && (r.State == "EXITED" || r.State == "FATAL" || r.State == "UNKNOWN" || r.State == "STOPPED") {
+	if r.Kind == Process && (r.State == "EXITED" || r.State == "FATAL" || r.State == "UNKNOWN" ||
+		r.State == "STOPPED") {
 		_, outcome, _ := strings.Cut(r.Text, r.State+": ")
 		outcome = strings.Replace(outcome, ", not expected", "", 1)
 		r.Outcome, _, _ = strings.Cut(outcome, ", started by")

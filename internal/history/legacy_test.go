@@ -28,11 +28,18 @@ func TestRecordOfEarlierReleaseGetsEvent(t *testing.T) {
 	} {
 		t.Run(tt.text, func(t *testing.T) {
 			dir := t.TempDir()
-			line, err := json.Marshal(Record{ID: 1, Time: At(time.Now()), Kind: tt.kind, State: tt.state, Text: tt.text})
+			line, err := json.Marshal(Record{
+				ID:    1,
+				Time:  At(time.Now()),
+				Kind:  tt.kind,
+				State: tt.state,
+				Text:  tt.text,
+			})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := os.WriteFile(filepath.Join(dir, "other-000000000001.jsonl"), append(line, '\n'), 0o600); err != nil {
+			if err := os.WriteFile(filepath.Join(dir, "other-000000000001.jsonl"), append(line, '\n'),
+				0o600); err != nil {
 				t.Fatal(err)
 			}
 			log, err := Open(dir, Limits{}, slog.New(slog.DiscardHandler))
@@ -47,7 +54,8 @@ func TestRecordOfEarlierReleaseGetsEvent(t *testing.T) {
 				t.Fatalf("got %d records, want 2", len(got))
 			}
 			if got[0].Event != tt.event || got[0].Outcome != tt.outcome {
-				t.Errorf("old record: got %q and %q, want %q and %q", got[0].Event, got[0].Outcome, tt.event, tt.outcome)
+				t.Errorf("old record: got %q and %q, want %q and %q", got[0].Event, got[0].Outcome, tt.event,
+					tt.outcome)
 			}
 			if got[1].Event != EventOther {
 				t.Errorf("new record: got %q, want %q, because its text does not count", got[1].Event, EventOther)

@@ -95,7 +95,8 @@ func (l *Log) Add(r Record) Record {
 func (l *Log) write() error {
 	l.mu.Lock()
 	records, lost := l.pending, l.lost
-	l.pending, l.lost = nil, 0
+	l.pending = nil
+	l.lost = 0
 	l.mu.Unlock()
 	err := l.files.append(records)
 	if err != nil && !l.files.failing {

@@ -82,7 +82,8 @@ func (c *RefusalCounter) count(r *Record, now time.Time) {
 		if now.Sub(c.lastSummary) >= refusalPeriod {
 			c.step = 0
 		}
-		c.common, c.since = *r, now
+		c.common = *r
+		c.since = now
 		c.timer = time.AfterFunc(summaryDelays[c.step], c.Flush)
 	}
 	c.total++
@@ -121,9 +122,11 @@ func (c *RefusalCounter) takeSummary() (summary Record, ok bool) {
 	summary = c.common
 	summary.Text = c.summaryText()
 	c.timer.Stop()
-	c.total, c.timer = 0, nil
+	c.total = 0
+	c.timer = nil
 	clear(c.tally)
-	c.lastSummary, c.step = time.Now(), min(c.step+1, len(summaryDelays)-1)
+	c.lastSummary = time.Now()
+	c.step = min(c.step+1, len(summaryDelays)-1)
 	return summary, true
 }
 

@@ -45,7 +45,9 @@ func (l *Log) Backward(q Query) iter.Seq[Record] {
 			until = At(q.Until)
 		}
 		for count := 0; q.Most == 0 || count < q.Most; {
-			newest := slices.MaxFunc(cursors[:], func(a, b *cursor) int { return cmp.Compare(a.record.ID, b.record.ID) })
+			newest := slices.MaxFunc(cursors[:], func(a, b *cursor) int {
+				return cmp.Compare(a.record.ID, b.record.ID)
+			})
 			r := newest.record
 			if r.ID <= q.After { // which is 0 at the end of all partitions
 				return

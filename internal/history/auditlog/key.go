@@ -51,7 +51,7 @@ func OpenKey(path string) (*Key, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	return &Key{signer, base64.StdEncoding.EncodeToString(public)}, nil
+	return &Key{private: signer, Public: base64.StdEncoding.EncodeToString(public)}, nil
 }
 
 func makeKey(path string) ([]byte, error) {

@@ -35,8 +35,20 @@ const SealKind history.Kind = "seal"
 
 // New makes a Record of one of the history, and of the arguments of the call.
 func New(r history.Record, args json.RawMessage) Record {
-	return Record{Time: r.Time, Node: r.Node, Kind: r.Kind, Name: r.Name, State: r.State, User: r.User, Address: r.Address, Door: r.Door,
-		Method: r.Method, Result: r.Result, Text: r.Text, Args: args}
+	return Record{
+		Time:    r.Time,
+		Node:    r.Node,
+		Kind:    r.Kind,
+		Name:    r.Name,
+		State:   r.State,
+		User:    r.User,
+		Address: r.Address,
+		Door:    r.Door,
+		Method:  r.Method,
+		Result:  r.Result,
+		Text:    r.Text,
+		Args:    args,
+	}
 }
 
 // line returns the form that the Record has in the file.

@@ -70,7 +70,8 @@ func Open(o Options) (*Trail, error) {
 		return nil, fmt.Errorf("audit trail: %w", err)
 	}
 	var err error
-	if t.file, err = logfile.New(o.Path, o.MaxBytes, o.Backups); err != nil {
+	t.file, err = logfile.New(o.Path, o.MaxBytes, o.Backups)
+	if err != nil {
 		return nil, fmt.Errorf("audit trail: %w", err)
 	}
 	t.file.OnRotate(func() { // by a Write, which holds mu
@@ -174,9 +175,15 @@ func (t *Trail) write() (err error) {
 		var r Record
 		switch {
 		case len(next) > 0:
-			r, lost = next[0], 0
+			r = next[0]
+			lost = 0
 		case lost > 0:
-			r = Record{Time: history.At(time.Now()), Node: t.options.Node, Kind: history.Daemon, Text: fmt.Sprintf("%d records are missing here: they could not be written", lost)}
+			r = Record{
+				Time: history.At(time.Now()),
+				Node: t.options.Node,
+				Kind: history.Daemon,
+				Text: fmt.Sprintf("%d records are missing here: they could not be written", lost),
+			}
 		default:
 			return nil
 		}
@@ -184,14 +191,16 @@ func (t *Trail) write() (err error) {
 			return err
 		}
 		t.waiting.Lock()
-		t.pending, t.lost = t.pending[min(1, len(next)):], t.lost-lost
+		t.pending = t.pending[min(1, len(next)):]
+		t.lost -= lost
 		t.waiting.Unlock()
 	}
 }
 
 // append writes a line.
 func (t *Trail) append(r *Record) error {
-	r.ID, r.Prev = t.last+1, t.hash
+	r.ID = t.last + 1
+	r.Prev = t.hash
 	if r.Kind == SealKind {
 		if err := t.options.Key.seal(r); err != nil {
 			return err
@@ -256,7 +265,7 @@ func (t *Trail) seal() error {
 	if t.rotated {
 		t.rotated, t.first = false, t.oldest()
 	}
-	t.options.Sealed(Seal{t.options.Node, t.last, t.hash, t.options.Key.Public}, t.first)
+	t.options.Sealed(Seal{Node: t.options.Node, ID: t.last, Hash: t.hash, Key: t.options.Key.Public}, t.first)
 	return nil
 }
 
@@ -319,7 +328,8 @@ func (e *export) copy(r io.Reader) error {
 		if one.Time < e.since {
 			continue
 		}
-		if e.over = e.sealed && e.until != "" && one.Time > e.until; e.over {
+		e.over = e.sealed && e.until != "" && one.Time > e.until
+		if e.over {
 			return nil
 		}
 		if _, err := e.w.Write(append(lines.Bytes(), '\n')); err != nil {

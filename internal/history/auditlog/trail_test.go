@@ -33,8 +33,15 @@ func open(t *testing.T, dir string, maxBytes int64) *opened {
 		t.Fatal(err)
 	}
 	o := &opened{t: t, known: Known{Keys: []string{key.Public}}}
-	o.Trail, err = Open(Options{Path: filepath.Join(dir, "audit.jsonl"), MaxBytes: maxBytes, Backups: 2, Node: "box", Key: key, Log: slog.New(slog.DiscardHandler),
-		Sealed: func(s Seal, first int) { o.seals, o.known.First = append(o.seals, s), first }})
+	o.Trail, err = Open(Options{
+		Path:     filepath.Join(dir, "audit.jsonl"),
+		MaxBytes: maxBytes,
+		Backups:  2,
+		Node:     "box",
+		Key:      key,
+		Log:      slog.New(slog.DiscardHandler),
+		Sealed:   func(s Seal, first int) { o.seals, o.known.First = append(o.seals, s), first },
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +50,13 @@ func open(t *testing.T, dir string, maxBytes int64) *opened {
 
 func (o *opened) acts(n int) {
 	for i := range n {
-		o.Add(New(history.Record{Time: history.At(time.Now()), Node: "box", Kind: history.Command, User: "<b>&\x1b", Text: fmt.Sprint(i)}, json.RawMessage(`["web"]`)))
+		o.Add(New(history.Record{
+			Time: history.At(time.Now()),
+			Node: "box",
+			Kind: history.Command,
+			User: "<b>&\x1b",
+			Text: fmt.Sprint(i),
+		}, json.RawMessage(`["web"]`)))
 	}
 }
 
@@ -65,7 +78,8 @@ func (o *opened) export() []string {
 
 func problems(t *testing.T, lines []string, known Known) (found []string) {
 	t.Helper()
-	if err := Verify(strings.NewReader(strings.Join(lines, "\r\n")+"\r\n"), known, func(p Problem) { found = append(found, p.String()) }); err != nil {
+	if err := Verify(strings.NewReader(strings.Join(lines, "\r\n")+"\r\n"), known,
+		func(p Problem) { found = append(found, p.String()) }); err != nil {
 		t.Fatal(err)
 	}
 	return found
@@ -108,38 +122,49 @@ func TestVerify(t *testing.T) {
 		with func([]string) []string
 		want string
 	}{
-		"as it is":         {func(l []string) []string { return l }, ""},
-		"a part":           {func(l []string) []string { return l[5:] }, ""},
-		"a text":           {change(2, `"web"`, `"shop"`), "changed 3"},
-		"two texts":        {func(l []string) []string { return change(7, "web", "shop")(change(2, "web", "shop")(l)) }, "changed 3, changed 8"},
-		"a number":         {change(2, `"id":3`, `"id":7`), "changed 3"},
-		"a seal":           {change(4, `"box"`, `"cat"`), "changed 5"},
-		"the last seal":    {change(9, `"box"`, `"cat"`), "changed 10"},
-		"the text of it":   {change(9, "sealed", "opened"), "changed 10"},
-		"no JSON":          {change(2, "{", ""), "changed 3"},
-		"a line away":      {func(l []string) []string { return slices.Delete(l, 2, 3) }, "missing 3"},
-		"three lines away": {func(l []string) []string { return slices.Delete(l, 2, 5) }, "missing 3, missing 4, missing 5"},
-		"a line twice":     {func(l []string) []string { return slices.Insert(l, 3, l[2]) }, "extra 3"},
-		"the end away":     {func(l []string) []string { return l[:7] }, "missing 8"},
-		"a new chain":      {func(l []string) []string { return rechain(t, change(6, "web", "shop")(l), 7) }, "changed 10"},
+		"as it is": {func(l []string) []string { return l }, ""},
+		"a part":   {func(l []string) []string { return l[5:] }, ""},
+		"a text":   {change(2, `"web"`, `"shop"`), "changed 3"},
+		"two texts": {func(l []string) []string {
+			return change(7, "web", "shop")(change(2, "web", "shop")(l))
+		}, "changed 3, changed 8"},
+		"a number":       {change(2, `"id":3`, `"id":7`), "changed 3"},
+		"a seal":         {change(4, `"box"`, `"cat"`), "changed 5"},
+		"the last seal":  {change(9, `"box"`, `"cat"`), "changed 10"},
+		"the text of it": {change(9, "sealed", "opened"), "changed 10"},
+		"no JSON":        {change(2, "{", ""), "changed 3"},
+		"a line away":    {func(l []string) []string { return slices.Delete(l, 2, 3) }, "missing 3"},
+		"three lines away": {func(l []string) []string { return slices.Delete(l, 2, 5) },
+			"missing 3, missing 4, missing 5"},
+		"a line twice": {func(l []string) []string { return slices.Insert(l, 3, l[2]) }, "extra 3"},
+		"the end away": {func(l []string) []string { return l[:7] }, "missing 8"},
+		"a new chain": {func(l []string) []string {
+			return rechain(t, change(6, "web", "shop")(l), 7)
+		}, "changed 10"},
 		"a line of another": {func(l []string) []string {
 			return rechain(t, slices.Insert(l, 7, strings.Replace(l[6], `"id":7`, `"id":8`, 1)), 7)
 		}, "changed 9, changed 10, changed 11"},
 	} {
-		if got := strings.Join(problems(t, test.with(slices.Clone(whole)), Known{Keys: o.known.Keys}), ", "); got != test.want {
+		if got := strings.Join(problems(t, test.with(slices.Clone(whole)), Known{Keys: o.known.Keys}),
+			", "); got != test.want {
 			t.Errorf("%s: %q, wanted %q", name, got, test.want)
 		}
 	}
 	if got := problems(t, whole, Known{Keys: o.known.Keys, Seals: []Seal{{ID: 12}}}); got != nil {
 		t.Errorf("an old part, while others have newer seals: %q", got)
 	}
-	if got := problems(t, whole, Known{Keys: []string{"other"}}); !slices.Equal(got, []string{"changed 5", "changed 10"}) {
+	if got := problems(t, whole, Known{Keys: []string{"other"}}); !slices.Equal(got,
+		[]string{"changed 5", "changed 10"}) {
 		t.Errorf("signed by somebody else: %q", got)
 	}
 	if got := problems(t, whole[1:], o.known); !slices.Equal(got, []string{"missing 1"}) {
 		t.Errorf("without its beginning: %q", got)
 	}
-	if got := problems(t, whole, Known{Keys: o.known.Keys, First: 1, Seals: []Seal{{ID: 5, Hash: "another"}, {ID: 12}}}); !slices.Equal(got, []string{"changed 5", "missing 12"}) {
+	if got := problems(t, whole, Known{
+		Keys:  o.known.Keys,
+		First: 1,
+		Seals: []Seal{{ID: 5, Hash: "another"}, {ID: 12}},
+	}); !slices.Equal(got, []string{"changed 5", "missing 12"}) {
 		t.Errorf("others have kept another past: %q", got)
 	}
 }
@@ -164,7 +189,8 @@ printf %s "$SIGNATURE" | base64 -d > signature
 printf '%s %s %s %s' "$ID" "$TIME" "$NODE" "$PREV" > signed
 openssl dgst -sha256 -verify key.der -keyform DER -signature signature signed`)
 	cmd.Dir = t.TempDir()
-	cmd.Env = append(os.Environ(), "LINE="+lines[1], "PREV="+seal.Prev, "SIGNATURE="+args[0], "KEY="+args[1], fmt.Sprint("ID=", seal.ID), "TIME="+seal.Time, "NODE="+seal.Node)
+	cmd.Env = append(os.Environ(), "LINE="+lines[1], "PREV="+seal.Prev, "SIGNATURE="+args[0], "KEY="+args[1],
+		fmt.Sprint("ID=", seal.ID), "TIME="+seal.Time, "NODE="+seal.Node)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v: %s", err, out)
 	}
@@ -250,7 +276,8 @@ func TestSealedAfterAMinute(t *testing.T) {
 		}
 		o.acts(3)
 		var out bytes.Buffer
-		if err := o.Export(&out, "", history.At(time.Now().Add(-time.Minute))); err != nil || strings.Count(out.String(), "\n") != 3 {
+		if err := o.Export(&out, "", history.At(time.Now().Add(-time.Minute))); err != nil ||
+			strings.Count(out.String(), "\n") != 3 {
 			t.Errorf("%v: %s", err, out.String())
 		}
 		if err := o.Close(); err != nil {
@@ -275,7 +302,8 @@ func TestFullDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	lines := o.export()
-	if got := problems(t, lines, o.known); got != nil || len(lines) != maxPending+3 || !strings.Contains(lines[len(lines)-2], "5 records are missing here") {
+	if got := problems(t, lines, o.known); got != nil || len(lines) != maxPending+3 ||
+		!strings.Contains(lines[len(lines)-2], "5 records are missing here") {
 		t.Errorf("%d lines, %q, %s", len(lines), got, lines[len(lines)-2])
 	}
 }

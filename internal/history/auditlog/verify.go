@@ -73,7 +73,7 @@ func (v *verifier) tell(what string, id int) {
 		return
 	}
 	v.told = max(v.told, id)
-	v.found(Problem{what, id})
+	v.found(Problem{What: what, ID: id})
 }
 
 func (v *verifier) line(line []byte) {
@@ -114,7 +114,8 @@ func (v *verifier) line(line []byte) {
 // isWhole reports whether a seal has nothing but what follows from what it signs: no line behind the last one tells of a change.
 func isWhole(r *Record, line []byte) bool {
 	seal := sealOf(r.ID, r.Time, r.Node)
-	seal.Args, seal.Prev = r.Args, r.Prev
+	seal.Args = r.Args
+	seal.Prev = r.Prev
 	was, err := seal.line()
 	return err == nil && bytes.Equal(bytes.TrimRight(was, "\n"), bytes.TrimRight(line, "\r\n"))
 }

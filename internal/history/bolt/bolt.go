@@ -80,12 +80,15 @@ func (r *reader) root(size int64) (root uint64, err error) {
 		m := page[headerSize:]
 		sum := fnv.New64a()
 		sum.Write(m[:56])
-		pageSize, transaction := int64(native.Uint32(m[8:])), native.Uint64(m[48:])
-		if native.Uint32(m) != magic || native.Uint32(m[4:]) != version || native.Uint64(m[56:]) != sum.Sum64() || pageSize < minPageSize ||
+		pageSize := int64(native.Uint32(m[8:]))
+		transaction := native.Uint64(m[48:])
+		if native.Uint32(m) != magic || native.Uint32(m[4:]) != version || native.Uint64(m[56:]) != sum.Sum64() ||
+			pageSize < minPageSize ||
 			pageSize > maxPageSize || found && transaction < latest {
 			return
 		}
-		latest, found = transaction, true
+		latest = transaction
+		found = true
 		root, r.pageSize, r.pages = native.Uint64(m[16:]), pageSize, uint64(size/pageSize)
 	}
 	look(0)
@@ -130,7 +133,8 @@ func (r *reader) page(id uint64) ([]byte, error) {
 
 // elements goes through a page of a tree.
 func (r *reader) elements(id uint64, page []byte, leaf func(id uint64, key, value []byte, flags uint32)) {
-	kind, count := native.Uint16(page[8:]), int(native.Uint16(page[10:]))
+	kind := native.Uint16(page[8:])
+	count := int(native.Uint16(page[10:]))
 	if kind != branchPage && kind != leafPage || headerSize+count*elementSize > len(page) {
 		r.fail("page %d is no part of a tree", id)
 		return
@@ -142,7 +146,9 @@ func (r *reader) elements(id uint64, page []byte, leaf func(id uint64, key, valu
 			continue
 		}
 		// The key begins at an offset from the element itself, and the value follows it.
-		begin, keySize, valueSize := uint64(native.Uint32(element[4:])), uint64(native.Uint32(element[8:])), uint64(native.Uint32(element[12:]))
+		begin := uint64(native.Uint32(element[4:]))
+		keySize := uint64(native.Uint32(element[8:]))
+		valueSize := uint64(native.Uint32(element[12:]))
 		if begin+keySize+valueSize > uint64(len(element)) {
 			r.fail("page %d: element %d is beyond its end", id, i)
 			continue

@@ -98,7 +98,8 @@ func FuzzRead(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		size := 0
-		_ = Read(bytes.NewReader(data), int64(len(data)), func(bucket string, key, value []byte) { size += len(key) + len(value) })
+		_ = Read(bytes.NewReader(data), int64(len(data)),
+			func(bucket string, key, value []byte) { size += len(key) + len(value) })
 		if size > len(data)*1000 {
 			t.Errorf("%d bytes in a file of %d", size, len(data))
 		}

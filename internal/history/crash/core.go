@@ -44,7 +44,8 @@ func (d *dump) among(pattern string, usesPID bool) string {
 	}
 	found, _ := filepath.Glob(d.glob(pattern)) // it is a good one
 	for _, file := range found {
-		if info, err := safepath.Stat(file); err == nil && info.Mode().IsRegular() && !info.ModTime().Before(d.since.Truncate(time.Second)) {
+		if info, err := safepath.Stat(file); err == nil && info.Mode().IsRegular() &&
+			!info.ModTime().Before(d.since.Truncate(time.Second)) {
 			return file
 		}
 	}

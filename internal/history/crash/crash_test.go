@@ -97,7 +97,8 @@ func TestFileIsBounded(t *testing.T) {
 	if err != nil || info.Size() > 1<<20 {
 		t.Errorf("the file has %d bytes, %v", info.Size(), err)
 	}
-	if got := show(s.Select(all)); !strings.HasPrefix(got, "a 1: 79, ") || !strings.HasSuffix(got, "a 10: 70, quiet 1: 7") {
+	if got := show(s.Select(all)); !strings.HasPrefix(got, "a 1: 79, ") ||
+		!strings.HasSuffix(got, "a 10: 70, quiet 1: 7") {
 		t.Errorf("found %s", got)
 	}
 }
@@ -129,7 +130,13 @@ func TestDiskRefuses(t *testing.T) {
 
 func TestOf(t *testing.T) {
 	begun := time.Now()
-	info := process.Info{Group: "shop", Name: "web", State: process.Exited, Start: begun, Stop: begun.Add(1234 * time.Millisecond)}
+	info := process.Info{
+		Group: "shop",
+		Name:  "web",
+		State: process.Exited,
+		Start: begun,
+		Stop:  begun.Add(1234 * time.Millisecond),
+	}
 	early := info
 	early.State, early.SpawnErr = process.Backoff, "Exited too quickly"
 	deployed := info
@@ -141,13 +148,25 @@ func TestOf(t *testing.T) {
 		crash child.Crash
 		want  string
 	}{
-		"status": {child.Crash{Info: bad, Status: 3 << 8, Output: []string{"a", "why", " "}}, "3 : shop:web crashed after 1.2s: exit status 3, last output: why"},
-		"signal": {child.Crash{Info: info, Status: syscall.WaitStatus(syscall.SIGSEGV)}, "-1 SIGSEGV: shop:web crashed after 1.2s: terminated by SIGSEGV"},
+		"status": {
+			child.Crash{Info: bad, Status: 3 << 8, Output: []string{"a", "why", " "}},
+			"3 : shop:web crashed after 1.2s: exit status 3, last output: why",
+		},
+		"signal": {
+			child.Crash{Info: info, Status: syscall.WaitStatus(syscall.SIGSEGV)},
+			"-1 SIGSEGV: shop:web crashed after 1.2s: terminated by SIGSEGV",
+		},
 		"roll-out": {child.Crash{Info: deployed, Status: 1 << 8},
 			"1 : shop:web crashed after 1.2s: exit status 1, started by release 2 of shop"},
 		"early": {child.Crash{Info: early}, "0 : shop:web crashed after 1.2s: Exited too quickly, exit status 0"},
-		"late":  {child.Crash{Info: late, Status: syscall.WaitStatus(syscall.SIGTERM)}, "-1 SIGTERM: shop:web crashed after 1.2s: time_limit: stopped after 60 seconds, terminated by SIGTERM"},
-		"left":  {child.Crash{Info: info, Status: process.Unwatched}, "-1 : shop:web crashed after 1.2s: exit status unknown"},
+		"late": {
+			child.Crash{Info: late, Status: syscall.WaitStatus(syscall.SIGTERM)},
+			"-1 SIGTERM: shop:web crashed after 1.2s: time_limit: stopped after 60 seconds, terminated by SIGTERM",
+		},
+		"left": {
+			child.Crash{Info: info, Status: process.Unwatched},
+			"-1 : shop:web crashed after 1.2s: exit status unknown",
+		},
 	} {
 		r := Of(c.crash)
 		if got := fmt.Sprintf("%d %s: %s", r.Status, r.Signal, r.Text); got != c.want {
@@ -211,7 +230,10 @@ func TestOutOfMemory(t *testing.T) {
 		}
 	}
 	ended := time.Now()
-	for at, want := range map[time.Duration]string{-time.Second: "x; " + outOfMemory, -100 * 365 * 24 * time.Hour: "x"} {
+	for at, want := range map[time.Duration]string{
+		-time.Second:                "x; " + outOfMemory,
+		-100 * 365 * 24 * time.Hour: "x",
+	} {
 		r := Report{PID: 7, Text: "x", ended: ended}
 		if r.complete(func() map[int]time.Time { return map[int]time.Time{7: ended.Add(at)} }); r.Text != want {
 			t.Errorf("%s from its end: %s", at, r.Text)
@@ -221,7 +243,13 @@ func TestOutOfMemory(t *testing.T) {
 	for _, tt := range []struct {
 		apart, up time.Duration
 		want      bool
-	}{{time.Second, time.Minute, true}, {-time.Minute, time.Hour, false}, {time.Hour, year, true}, {-time.Hour, year, true}, {24 * time.Hour, year, false}} {
+	}{
+		{time.Second, time.Minute, true},
+		{-time.Minute, time.Hour, false},
+		{time.Hour, year, true},
+		{-time.Hour, year, true},
+		{24 * time.Hour, year, false},
+	} {
 		if got := together(ended.Add(tt.apart), ended, tt.up); got != tt.want {
 			t.Errorf("%s apart after %s: %v", tt.apart, tt.up, got)
 		}
@@ -241,7 +269,8 @@ func TestKernelLogRemembersKills(t *testing.T) {
 	log := kernelLog{fd: ends[0], opened: true}
 	defer log.close()
 	kill := func(pid int) map[int]time.Time {
-		if _, err := unix.Write(ends[1], fmt.Appendf(nil, "3,412,5140900,-;Out of memory: Killed process %d (a)", pid)); err != nil {
+		if _, err := unix.Write(ends[1], fmt.Appendf(nil, "3,412,5140900,-;Out of memory: Killed process %d (a)",
+			pid)); err != nil {
 			t.Fatal(err)
 		}
 		return log.killedForMemory()

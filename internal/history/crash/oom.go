@@ -95,7 +95,8 @@ func (k *kernelLog) close() {
 	if k.fd > 0 {
 		unix.Close(k.fd)
 	}
-	k.fd, k.opened = 0, true
+	k.fd = 0
+	k.opened = true
 }
 
 // killed understands a message like

@@ -36,7 +36,8 @@ type Report struct {
 // complete adds what takes its time. kills are the processes that the kernel has killed.
 func (r *Report) complete(kills func() map[int]time.Time) {
 	if r.dump != nil {
-		r.Core, r.dump = r.dump.find(), nil
+		r.Core = r.dump.find()
+		r.dump = nil
 	}
 	if r.ended.IsZero() {
 		return
@@ -69,7 +70,15 @@ func Of(c child.Crash) Report {
 	i := &c.Info
 	uptime := i.Stop.Sub(i.Start)
 	status, how := process.ExitText(c.Status)
-	r := Report{Name: i.Namespec().String(), PID: c.PID, Status: status, Uptime: uptime.Seconds(), CPU: c.CPU.Seconds(), Memory: float64(c.Memory), Output: c.Output}
+	r := Report{
+		Name:   i.Namespec().String(),
+		PID:    c.PID,
+		Status: status,
+		Uptime: uptime.Seconds(),
+		CPU:    c.CPU.Seconds(),
+		Memory: float64(c.Memory),
+		Output: c.Output,
+	}
 	if c.Status != process.Unwatched && c.Status.Signaled() {
 		r.Signal = process.SignalName(c.Status.Signal())
 		if c.Status.Signal() == syscall.SIGKILL {

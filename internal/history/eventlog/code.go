@@ -55,7 +55,15 @@ const (
 )
 
 var auditCodes = map[string]bool{
-	CodeMasterElected: true, CodeStateChanged: true, CodePeerEnded: true, CodeConflictDetected: true, CodeConflictResolved: true,
-	CodeUpdateLocked: true, CodeDeviceReboot: true, CodeDeviceShutdown: true, CodeDevicePurge: true,
-	CodeDeviceHostConfig: true, CodeAPIKeyRegenerated: true,
+	CodeMasterElected:     true,
+	CodeStateChanged:      true,
+	CodePeerEnded:         true,
+	CodeConflictDetected:  true,
+	CodeConflictResolved:  true,
+	CodeUpdateLocked:      true,
+	CodeDeviceReboot:      true,
+	CodeDeviceShutdown:    true,
+	CodeDevicePurge:       true,
+	CodeDeviceHostConfig:  true,
+	CodeAPIKeyRegenerated: true,
 }

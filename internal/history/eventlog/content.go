@@ -135,7 +135,8 @@ func (f *Folder) refused(name string, data []byte, keep bool, why error) error {
 		return why
 	}
 	if _, known := f.held[name]; !known && f.told == "" {
-		f.logger.Warn("state is not on disk: it is kept in memory until the disk takes it", "file", f.Path(name), "error", why)
+		f.logger.Warn("state is not on disk: it is kept in memory until the disk takes it", "file", f.Path(name),
+			"error", why)
 	}
 	f.held[name] = data
 	if f.starting {

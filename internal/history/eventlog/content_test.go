@@ -38,7 +38,8 @@ func TestDamageIsMended(t *testing.T) {
 	for n := range len(sound) - 2 { // the last brace and the line end
 		harms = append(harms, string(sound[:n]))
 	}
-	harms = append(harms, strings.Repeat("\x00", len(sound)), strings.Repeat("\x00", 4096), string(sound[:20])+strings.Repeat("\x00", 30))
+	harms = append(harms, strings.Repeat("\x00", len(sound)), strings.Repeat("\x00", 4096),
+		string(sound[:20])+strings.Repeat("\x00", 30))
 	for _, harm := range harms {
 		put(t, f.Path("node.json"), harm)
 		f, log := starting(t, dir)
@@ -58,7 +59,8 @@ func TestDamageIsMended(t *testing.T) {
 	put(t, f.Path("node.json"), "")
 	put(t, f.copyOf("node.json"), "")
 	f, log := starting(t, dir)
-	if err := f.Load("node.json", &registration{}); !errors.Is(err, fs.ErrNotExist) || log.count("what it held is lost") != 1 {
+	if err := f.Load("node.json", &registration{}); !errors.Is(err, fs.ErrNotExist) ||
+		log.count("what it held is lost") != 1 {
 		t.Errorf("got %v, told: %s", err, log.all.String())
 	}
 }
@@ -126,7 +128,8 @@ func TestFolderOfAnother(t *testing.T) {
 	}
 	second.Close()
 	var r registration
-	if err := first.Load("node.json", &r); err != nil || r.State != "first" || log.count("in use by another process") == 0 {
+	if err := first.Load("node.json", &r); err != nil || r.State != "first" ||
+		log.count("in use by another process") == 0 {
 		t.Errorf("got %+v, %v, told: %s", r, err, log.all.String())
 	}
 }
@@ -142,7 +145,8 @@ func TestFolderIsMadeWhenNeeded(t *testing.T) {
 	if _, err := os.Stat(filepath.Dir(dir)); !errors.Is(err, fs.ErrNotExist) || log.all.Len() > 0 {
 		t.Errorf("it is there: %v, told: %s", err, log.all.String())
 	}
-	if err := f.Write("term", []byte("7\n")); err != nil || mode(t, dir) != fs.ModeDir|0o700 || mode(t, filepath.Dir(dir)) != fs.ModeDir|0o755 {
+	if err := f.Write("term", []byte("7\n")); err != nil || mode(t, dir) != fs.ModeDir|0o700 ||
+		mode(t, filepath.Dir(dir)) != fs.ModeDir|0o755 {
 		t.Errorf("got %v", err)
 	}
 }
@@ -160,14 +164,16 @@ func TestFileOfTheUser(t *testing.T) {
 		if err := f.Write(link, []byte(content)); err != nil {
 			t.Fatal(err)
 		}
-		if now, _ := os.ReadFile(target); string(now) != content || mode(t, target) != 0o640 || mode(t, link)&fs.ModeSymlink == 0 {
+		if now, _ := os.ReadFile(target); string(now) != content || mode(t, target) != 0o640 ||
+			mode(t, link)&fs.ModeSymlink == 0 {
 			t.Errorf("the file is %q", now)
 		}
 	}
 	if err := f.Write("/dev/null", []byte("{}")); err != nil || mode(t, "/dev/null")&fs.ModeDevice == 0 {
 		t.Errorf("/dev/null: %v", err)
 	}
-	if _, err := f.Read("/dev/null", func([]byte) error { return errors.New("read") }); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := f.Read("/dev/null", func([]byte) error { return errors.New("read") }); !errors.Is(err,
+		fs.ErrNotExist) {
 		t.Errorf("/dev/null: %v", err)
 	}
 }
@@ -177,7 +183,8 @@ func TestDirectoryOfTheUser(t *testing.T) {
 	f, log := starting(t, filepath.Join(t.TempDir(), "state"))
 	dir := t.TempDir()
 	put(t, filepath.Join(dir, "passwd"), "root")
-	if _, err := f.Read(dir, func([]byte) error { return nil }); !errors.Is(err, fs.ErrNotExist) || log.count("left alone") != 1 {
+	if _, err := f.Read(dir, func([]byte) error { return nil }); !errors.Is(err, fs.ErrNotExist) ||
+		log.count("left alone") != 1 {
 		t.Errorf("got %v, told: %s", err, log.all.String())
 	}
 	f.Started()

@@ -38,7 +38,8 @@ func headOf(line []byte) (h head, ok bool) {
 func number(line []byte, text string) (n uint64, rest []byte, ok bool) {
 	rest, ok = bytes.CutPrefix(line, []byte(text))
 	for len(rest) > 0 && rest[0] >= '0' && rest[0] <= '9' {
-		n, rest = 10*n+uint64(rest[0]-'0'), rest[1:]
+		n = 10*n + uint64(rest[0]-'0')
+		rest = rest[1:]
 	}
 	return n, rest, ok
 }
@@ -85,9 +86,11 @@ func lastNumber(path string) uint64 {
 func fromDatabase(after uint64) func(bucket string, key, value []byte) []byte {
 	return func(bucket string, key, value []byte) []byte {
 		switch {
-		case bucket == "state" && string(key) == "reserved" && len(value) == 8 && binary.BigEndian.Uint64(value) > after:
+		case bucket == "state" && string(key) == "reserved" && len(value) == 8 &&
+			binary.BigEndian.Uint64(value) > after:
 			return closingLine(binary.BigEndian.Uint64(value))
-		case bucket != "records" || len(key) != 8 || len(value) < 6 || binary.BigEndian.Uint32(value) != crc32.Checksum(value[4:], crc32.MakeTable(crc32.Castagnoli)):
+		case bucket != "records" || len(key) != 8 || len(value) < 6 ||
+			binary.BigEndian.Uint32(value) != crc32.Checksum(value[4:], crc32.MakeTable(crc32.Castagnoli)):
 			return nil
 		case binary.BigEndian.Uint64(key) <= after:
 			return nil

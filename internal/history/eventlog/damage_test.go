@@ -56,7 +56,9 @@ func TestDamagedFileIsMovedAside(t *testing.T) {
 		{"a few bytes", func(d []byte) []byte { return []byte("x") }},
 		{"zeros", func(d []byte) []byte { clear(d); return d }},
 		{"lines of others", func(d []byte) []byte { return bytes.ReplaceAll(d, []byte(`"crc"`), []byte(`"sum"`)) }},
-		{"another database", func([]byte) []byte { return []byte("SQLite format 3\x00" + strings.Repeat("\x00\x01", 9000)) }},
+		{"another database", func([]byte) []byte {
+			return []byte("SQLite format 3\x00" + strings.Repeat("\x00\x01", 9000))
+		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			path := filled(t, records)
@@ -71,7 +73,8 @@ func TestDamagedFileIsMovedAside(t *testing.T) {
 			}
 			id, err := l.AppendSync(t.Context(), numbered(0))
 			if err != nil || id != records+2 {
-				t.Errorf("the next number is %d (%v), want %d after the one that tells of the damage", id, err, records+2)
+				t.Errorf("the next number is %d (%v), want %d after the one that tells of the damage", id, err,
+					records+2)
 			}
 			got := read(t, l, nil)
 			if len(got) != 2 || got[0].Code != CodeDatabaseError || !strings.Contains(got[0].Message, kept[0]) {

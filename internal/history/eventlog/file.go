@@ -41,8 +41,10 @@ type Damage struct {
 func OpenFile(path string, hold int, convert func(bucket string, key, value []byte) []byte, logger *slog.Logger) *File {
 	f := &File{File: lines.File{Path: path, Hold: hold, Log: logger}}
 	f.former = findFormer(path)
-	if f.Unkept = f.claim(); errors.Is(f.Unkept, ErrInUse) || errors.Is(f.Unkept, errOthers) {
-		f.Path, f.former = "", nil // what others write is neither read nor written over
+	f.Unkept = f.claim()
+	if errors.Is(f.Unkept, ErrInUse) || errors.Is(f.Unkept, errOthers) {
+		f.Path = ""
+		f.former = nil // what others write is neither read nor written over
 	}
 	if f.former != nil {
 		if err := f.former.takeOver(&f.File, convert); err != nil && f.Unkept == nil {
@@ -190,10 +192,12 @@ func (o *former) takeOver(to *lines.File, convert func(bucket string, key, value
 func (o *former) settle(logger *slog.Logger) {
 	if o.damaged != nil {
 		kept, err := moveAside(o.path)
-		logger.Error("file of an earlier release was damaged: what can be read of it is used", "file", o.path, "kept", kept, "error", errors.Join(o.damaged, err))
+		logger.Error("file of an earlier release was damaged: what can be read of it is used", "file", o.path, "kept",
+			kept, "error", errors.Join(o.damaged, err))
 		return
 	}
 	if err := disk.Remove(o.path); err != nil {
-		logger.Warn("file of an earlier release is not needed any more, but cannot be removed", "file", o.path, "error", err)
+		logger.Warn("file of an earlier release is not needed any more, but cannot be removed", "file", o.path, "error",
+			err)
 	}
 }

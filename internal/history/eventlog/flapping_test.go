@@ -47,7 +47,8 @@ func TestFlapping(t *testing.T) {
 	if got := messages(f.expired(at(59.9), false)); got != nil {
 		t.Errorf("a summary too early: %q", got)
 	}
-	if got := messages(f.expired(at(75), false)); !slices.Equal(got, []string{"3 more times within 60 seconds: a at 59.9"}) {
+	if got := messages(f.expired(at(75), false)); !slices.Equal(got,
+		[]string{"3 more times within 60 seconds: a at 59.9"}) {
 		t.Errorf("summaries %q", got)
 	}
 	for n := range flapLimit - 1 { // the new window goes on after the old one was taken
@@ -58,7 +59,8 @@ func TestFlapping(t *testing.T) {
 	if got := admit("a", 78); got != "counted" {
 		t.Errorf("event %d of the second minute is %s", flapLimit+1, got)
 	}
-	if got := messages(f.expired(at(78), true)); !slices.Equal(got, []string{"1 more times within 60 seconds: a at 78"}) {
+	if got := messages(f.expired(at(78), true)); !slices.Equal(got,
+		[]string{"1 more times within 60 seconds: a at 78"}) {
 		t.Errorf("summaries at the end %q", got)
 	}
 	if !f.empty() || len(f.windows) > 0 {
@@ -136,10 +138,12 @@ func TestFlappingAtTheEnd(t *testing.T) {
 	}
 	l, _ = open(t, path, Limits{})
 	got := read(t, l, nil)
-	if len(got) != flapLimit+2 || got[flapLimit].Message != "again" || got[flapLimit+1].Message != "15 more times within 60 seconds: again" {
+	if len(got) != flapLimit+2 || got[flapLimit].Message != "again" ||
+		got[flapLimit+1].Message != "15 more times within 60 seconds: again" {
 		t.Errorf("got %+v", got)
 	}
-	if last := got[len(got)-1]; last.Code != event.Code || last.Source != event.Source || last.ID != uint64(flapLimit+2) {
+	if last := got[len(got)-1]; last.Code != event.Code || last.Source != event.Source ||
+		last.ID != uint64(flapLimit+2) {
 		t.Errorf("the summary is %+v", last)
 	}
 }

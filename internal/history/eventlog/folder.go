@@ -76,7 +76,14 @@ var (
 // NewFolder returns the state directory of a daemon that starts. Nothing that is wrong with it keeps the daemon from starting: until
 // Started is called, what cannot be written is held in memory, for this run, and logged.
 func NewFolder(c FolderConfig) *Folder {
-	f := &Folder{dir: c.Dir, logger: c.Logger, config: c, starting: true, held: map[string][]byte{}, alone: map[string]error{}}
+	f := &Folder{
+		dir:      c.Dir,
+		logger:   c.Logger,
+		config:   c,
+		starting: true,
+		held:     map[string][]byte{},
+		alone:    map[string]error{},
+	}
 	maps.Copy(f.held, c.Held)
 	f.takeAlong()
 	return f
@@ -112,7 +119,8 @@ func (f *Folder) use(make bool) error {
 		f.tellLasting()
 	case !errors.Is(err, fs.ErrNotExist) && f.told != err.Error():
 		f.told = err.Error()
-		f.logger.Error("state directory cannot be used: nothing is kept; [supervisord] state_dir= names another one", "error", err)
+		f.logger.Error("state directory cannot be used: nothing is kept; [supervisord] state_dir= names another one",
+			"error", err)
 	}
 	return err
 }
@@ -203,10 +211,12 @@ func ownOnly(dir string) error {
 		return fmt.Errorf("%s is %w", dir, syscall.ENOTDIR)
 	}
 	if mode := info.Mode().Perm(); mode&0o022 != 0 {
-		return fmt.Errorf("%s may be written by others (mode %04o), %w: take that away with chmod 700", dir, mode, errOthers)
+		return fmt.Errorf("%s may be written by others (mode %04o), %w: take that away with chmod 700", dir, mode,
+			errOthers)
 	}
 	if owner, ok := info.Sys().(*syscall.Stat_t); ok && int(owner.Uid) != os.Geteuid() {
-		return fmt.Errorf("%s belongs to user %d, not to user %d of the daemon, %w: change that with chown", dir, owner.Uid, os.Geteuid(), errOthers)
+		return fmt.Errorf("%s belongs to user %d, not to user %d of the daemon, %w: change that with chown", dir,
+			owner.Uid, os.Geteuid(), errOthers)
 	}
 	return nil
 }
@@ -383,7 +393,8 @@ func parseObject(data []byte) (object map[string]json.RawMessage, err error) {
 		return nil, errors.New("it has no version")
 	}
 	if version > FormatVersion {
-		return nil, fmt.Errorf("it is of version %d, and %w: it reads up to version %d", version, errLater, FormatVersion)
+		return nil, fmt.Errorf("it is of version %d, and %w: it reads up to version %d", version, errLater,
+			FormatVersion)
 	}
 	return object, nil
 }

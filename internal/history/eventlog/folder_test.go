@@ -117,7 +117,10 @@ func TestLaterVersionIsLeftAlone(t *testing.T) {
 	f := newFolder(t)
 	const content = `{"version":2,"state":"of the future"}`
 	put(t, f.Path("node.json"), content)
-	for what, err := range map[string]error{"load": f.Load("node.json", &registration{}), "save": f.Save("node.json", registration{})} {
+	for what, err := range map[string]error{
+		"load": f.Load("node.json", &registration{}),
+		"save": f.Save("node.json", registration{}),
+	} {
 		if err == nil || !strings.Contains(err.Error(), "version 2") {
 			t.Errorf("%s: %v", what, err)
 		}
@@ -129,8 +132,15 @@ func TestLaterVersionIsLeftAlone(t *testing.T) {
 
 func TestDamagedStateFile(t *testing.T) {
 	for name, content := range map[string]string{
-		"empty": "", "zeros": strings.Repeat("\x00", 100), "cut": `{"version":1,"state":"conf`, "null": "null", "list": "[1]",
-		"no version": `{"state":"a"}`, "version of text": `{"version":"1"}`, "other type": `{"version":1,"state":[1]}`, "two": `{"version":1}{}`,
+		"empty":           "",
+		"zeros":           strings.Repeat("\x00", 100),
+		"cut":             `{"version":1,"state":"conf`,
+		"null":            "null",
+		"list":            "[1]",
+		"no version":      `{"state":"a"}`,
+		"version of text": `{"version":"1"}`,
+		"other type":      `{"version":1,"state":[1]}`,
+		"two":             `{"version":1}{}`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFolder(t)
@@ -141,7 +151,8 @@ func TestDamagedStateFile(t *testing.T) {
 			if !errors.As(err, &damaged) || into.State != "as before" {
 				t.Fatalf("got %v, %+v", err, into)
 			}
-			if kept, _ := os.ReadFile(damaged.Kept); string(kept) != content || !strings.Contains(err.Error(), damaged.Kept) {
+			if kept, _ := os.ReadFile(damaged.Kept); string(kept) != content ||
+				!strings.Contains(err.Error(), damaged.Kept) {
 				t.Errorf("kept is %q, the error %v", kept, err)
 			}
 			if err := f.Load("node.json", &into); !errors.Is(err, fs.ErrNotExist) {
@@ -197,7 +208,8 @@ func TestInterruptedSave(t *testing.T) {
 			if err := f.Save("node.json", registration{State: "later"}); err != nil {
 				t.Fatal(err)
 			}
-			if err := f.Load("node.json", &r); err != nil || r.State != "later" || mode(t, f.Path("node.json")) != 0o600 {
+			if err := f.Load("node.json", &r); err != nil || r.State != "later" ||
+				mode(t, f.Path("node.json")) != 0o600 {
 				t.Errorf("after the next save: %+v, %v, mode %v", r, err, mode(t, f.Path("node.json")))
 			}
 			if left, _ := os.ReadDir(f.Path("")); len(left) != 2 { // with that of the copies

@@ -47,12 +47,15 @@ func (c FolderConfig) left() string {
 func (c FolderConfig) vacant(dir string) bool {
 	entries, err := os.ReadDir(dir)
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) ||
-		err == nil && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return !c.passes(filepath.Join(dir, e.Name())) })
+		err == nil && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
+			return !c.passes(filepath.Join(dir, e.Name()))
+		})
 }
 
 // passes reports whether a file is none of the state: a new volume has one, and a former place may lie in the new one.
 func (c FolderConfig) passes(path string) bool {
-	return filepath.Base(path) == "lost+found" || slices.ContainsFunc(c.Former, func(from string) bool { return within(from, path) })
+	return filepath.Base(path) == "lost+found" ||
+		slices.ContainsFunc(c.Former, func(from string) bool { return within(from, path) })
 }
 
 // within reports whether a path is a directory or leads below it.
@@ -64,7 +67,8 @@ func (f *Folder) takeAlong() {
 	from := f.config.pending()
 	if from == "" {
 		if old := f.config.left(); old != "" {
-			f.logger.Warn("state in a former place is not used, as there are files in the new one: remove one of them", "former", old, "new", f.dir)
+			f.logger.Warn("state in a former place is not used, as there are files in the new one: remove one of them",
+				"former", old, "new", f.dir)
 		}
 		return
 	}
@@ -130,7 +134,8 @@ func (f *Folder) leaveFormer() {
 		err = os.RemoveAll(from)
 	}
 	if err != nil {
-		f.logger.Warn("state was taken along, but is still in its former place: remove it", "from", from, "to", f.dir, "error", err)
+		f.logger.Warn("state was taken along, but is still in its former place: remove it", "from", from, "to", f.dir,
+			"error", err)
 		return
 	}
 	f.logger.Info("state was taken along", "from", from, "to", f.dir)
@@ -163,7 +168,8 @@ func copyTree(from, to string) error {
 		if e.Name() == takenFrom || e.Name() == "lost+found" {
 			continue
 		}
-		source, target := filepath.Join(from, e.Name()), filepath.Join(to, e.Name())
+		source := filepath.Join(from, e.Name())
+		target := filepath.Join(to, e.Name())
 		info, err := e.Info()
 		if err != nil {
 			return err
@@ -178,7 +184,8 @@ func copyTree(from, to string) error {
 			err = copyFile(source, target, info)
 		case info.Mode()&fs.ModeSymlink != 0:
 			var link string
-			if link, err = os.Readlink(source); err == nil {
+			link, err = os.Readlink(source)
+			if err == nil {
 				err = os.Symlink(link, target)
 			}
 		}
@@ -200,5 +207,6 @@ func copyFile(source, target string, info fs.FileInfo) error {
 		return err
 	}
 	_, err = io.Copy(out, in)
-	return errors.Join(err, out.Chmod(info.Mode().Perm()), out.Sync(), out.Close(), os.Chtimes(target, info.ModTime(), info.ModTime()))
+	return errors.Join(err, out.Chmod(info.Mode().Perm()), out.Sync(), out.Close(),
+		os.Chtimes(target, info.ModTime(), info.ModTime()))
 }

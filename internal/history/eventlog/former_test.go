@@ -63,9 +63,18 @@ func TestTakenAlong(t *testing.T) {
 		{name: "no directory", taken: true},
 		{name: "an empty one", before: map[string]string{"./": ""}, taken: true},
 		{name: "a new volume", before: map[string]string{"lost+found/": ""}, taken: true},
-		{name: "a copy that was cut", before: map[string]string{takenFrom: "x", "keys.json": "ke", "half/of/it": "x"}, taken: true},
+		{
+			name:   "a copy that was cut",
+			before: map[string]string{takenFrom: "x", "keys.json": "ke", "half/of/it": "x"},
+			taken:  true,
+		},
 		{name: "a newer one", before: map[string]string{"keys.json": "newer"}, says: "in a former place is not used"},
-		{name: "no place", harm: func(t *testing.T, dir string) { put(t, filepath.Join(dir, "new"), "") }, stays: true, says: "state stays where it is"},
+		{
+			name:  "no place",
+			harm:  func(t *testing.T, dir string) { put(t, filepath.Join(dir, "new"), "") },
+			stays: true,
+			says:  "state stays where it is",
+		},
 		{name: "in use", harm: func(t *testing.T, dir string) {
 			file, err := os.Open(filepath.Join(dir, "old/events.db"))
 			if err != nil {
@@ -84,8 +93,11 @@ func TestTakenAlong(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir, log := t.TempDir(), &told{}
-			cfg := FolderConfig{Dir: filepath.Join(dir, "new/state"), Former: []string{filepath.Join(dir, "none"), filepath.Join(dir, "old")},
-				Logger: slog.New(slog.NewTextHandler(log, nil))}
+			cfg := FolderConfig{
+				Dir:    filepath.Join(dir, "new/state"),
+				Former: []string{filepath.Join(dir, "none"), filepath.Join(dir, "old")},
+				Logger: slog.New(slog.NewTextHandler(log, nil)),
+			}
 			layout(t, cfg.Former[1], old)
 			if c.before != nil {
 				layout(t, cfg.Dir, c.before)
@@ -103,7 +115,8 @@ func TestTakenAlong(t *testing.T) {
 			for range 2 { // the first start fails
 				f := NewFolder(cfg)
 				if c.taken {
-					if got := contentsOf(t, cfg.Dir); got["keys.json"] != "keys" || got["trust/ops.pem"] != "pem" || got["events.db"] != "events" || len(got) != 4 {
+					if got := contentsOf(t, cfg.Dir); got["keys.json"] != "keys" || got["trust/ops.pem"] != "pem" ||
+						got["events.db"] != "events" || len(got) != 4 {
 						t.Errorf("taken are %v", got)
 					}
 				}
@@ -138,13 +151,18 @@ func TestPlacesWithinEachOther(t *testing.T) {
 		{"lib/new", "lib", "lib"}, // taken along, it would be removed with its former place
 	} {
 		dir := t.TempDir()
-		cfg := FolderConfig{Dir: filepath.Join(dir, c.dir), Former: []string{filepath.Join(dir, c.former)}, Logger: slog.New(slog.DiscardHandler)}
+		cfg := FolderConfig{
+			Dir:    filepath.Join(dir, c.dir),
+			Former: []string{filepath.Join(dir, c.former)},
+			Logger: slog.New(slog.DiscardHandler),
+		}
 		layout(t, cfg.Former[0], map[string]string{"keys.json": "keys", "trust/ops.pem": "pem"})
 		for range 2 {
 			f := NewFolder(cfg)
 			f.Started()
 			f.Close()
-			if got := contentsOf(t, filepath.Join(dir, c.now)); len(got) != 2 || got["keys.json"] != "keys" || got["trust/ops.pem"] != "pem" {
+			if got := contentsOf(t, filepath.Join(dir, c.now)); len(got) != 2 || got["keys.json"] != "keys" ||
+				got["trust/ops.pem"] != "pem" {
 				t.Errorf("%s: %v", c.dir, got)
 			}
 		}

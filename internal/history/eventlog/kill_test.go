@@ -36,7 +36,11 @@ func writeUntilKilled(path string) {
 				if id := l.Append(Record{Code: "given", Source: Node{ID: name}}); id != 0 {
 					fmt.Println("gave", id, name)
 				}
-				id, err := l.AppendSync(context.Background(), Record{Code: "acknowledged", Message: name, Source: Node{ID: name}})
+				id, err := l.AppendSync(context.Background(), Record{
+					Code:    "acknowledged",
+					Message: name,
+					Source:  Node{ID: name},
+				})
 				if err != nil {
 					fmt.Println("failed", err)
 				}

@@ -115,7 +115,8 @@ func (l *Log) begin() {
 		l.logger.Warn("event log: damaged records were dropped", "count", found.unreadable)
 	}
 	if found.closed == 0 && mark > 0 && l.file.Damage == nil {
-		l.logger.Warn("event log was not closed: what was not acknowledged after the last record is dropped", "last", found.last, "next", l.next)
+		l.logger.Warn("event log was not closed: what was not acknowledged after the last record is dropped", "last",
+			found.last, "next", l.next)
 	}
 }
 

@@ -438,7 +438,8 @@ func TestWithheld(t *testing.T) {
 			}
 		}, "may be written by others", 0},
 		{"the mark cannot be written", func(t *testing.T, path string) {
-			if err := errors.Join(os.Remove(markPath(path)), os.MkdirAll(markPath(path)+".tmp/in the way", 0o700)); err != nil {
+			if err := errors.Join(os.Remove(markPath(path)),
+				os.MkdirAll(markPath(path)+".tmp/in the way", 0o700)); err != nil {
 				t.Fatal(err)
 			}
 		}, "directory not empty", 10},

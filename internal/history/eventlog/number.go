@@ -46,7 +46,7 @@ func readMark(log string) (uint64, error) {
 }
 
 func writeMark(log string, reserved uint64) error {
-	data, err := json.Marshal(mark{FormatVersion, reserved})
+	data, err := json.Marshal(mark{Version: FormatVersion, Reserved: reserved})
 	if err != nil {
 		return err
 	}
@@ -57,7 +57,8 @@ func writeMark(log string, reserved uint64) error {
 // went, it is taken from the clock: milliseconds since the epoch run ahead of any log.
 func firstNumber(found contents, damaged bool, mark uint64, markErr error) uint64 {
 	next := max(found.last, found.closed, mark) + 1
-	sure := found.closed > 0 || markErr == nil && mark >= found.last || errors.Is(markErr, fs.ErrNotExist) && found.last == 0 && !damaged
+	sure := found.closed > 0 || markErr == nil && mark >= found.last ||
+		errors.Is(markErr, fs.ErrNotExist) && found.last == 0 && !damaged
 	if !sure {
 		next = max(next, uint64(time.Now().UnixMilli()))
 	}

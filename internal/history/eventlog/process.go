@@ -20,10 +20,16 @@ func ProcessRecord(c process.Change, source Source) (Record, bool) {
 		}
 		r = Record{Code: CodeContainerStopped, Message: fmt.Sprintf("Process %s was stopped.", name)}
 	case process.Exited:
-		r = Record{Code: CodeContainerStopped, Message: fmt.Sprintf("Process %s has exited (%s).", name, ending(c.Info))}
+		r = Record{
+			Code:    CodeContainerStopped,
+			Message: fmt.Sprintf("Process %s has exited (%s).", name, ending(c.Info)),
+		}
 	case process.Fatal:
-		r = Record{Severity: Error, Code: CodeContainerStartError,
-			Message: fmt.Sprintf("Process %s could not be started: %s.", name, whyFatal(c.Info))}
+		r = Record{
+			Severity: Error,
+			Code:     CodeContainerStartError,
+			Message:  fmt.Sprintf("Process %s could not be started: %s.", name, whyFatal(c.Info)),
+		}
 	default:
 		return Record{}, false
 	}

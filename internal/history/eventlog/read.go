@@ -17,7 +17,9 @@ func (l *Log) Select(sel *Selection, since time.Time) iter.Seq[Record] {
 			r, err := decode(line)
 			if err != nil {
 				if !lines.Sound(line) {
-					l.harm.Do(func() { l.logger.Error("event log was damaged while it was in use: what cannot be read is left out") })
+					l.harm.Do(func() {
+						l.logger.Error("event log was damaged while it was in use: what cannot be read is left out")
+					})
 				}
 				return false, true
 			}
@@ -69,7 +71,8 @@ func (l *Log) remove(ctx context.Context, sel *Selection, doomed func(*Record) b
 			return true
 		}
 		var take bool
-		if take, more = wanted(&r); !take || auditCodes[r.Code] {
+		take, more = wanted(&r)
+		if !take || auditCodes[r.Code] {
 			return true
 		}
 		removed++

@@ -136,7 +136,8 @@ func TestDeleteSelected(t *testing.T) {
 	} {
 		removed, err := l.DeleteSelected(t.Context(), parse(t, c.query))
 		if left := len(read(t, l, nil)); err != nil || removed != c.removed || left != c.left {
-			t.Errorf("delete %q: %d removed and %d left (%v), want %d and %d", c.query, removed, left, err, c.removed, c.left)
+			t.Errorf("delete %q: %d removed and %d left (%v), want %d and %d", c.query, removed, left, err, c.removed,
+				c.left)
 		}
 	}
 	for _, r := range read(t, l, nil) {
@@ -211,8 +212,17 @@ func TestFileIsBounded(t *testing.T) {
 	l, _ := open(t, path, Limits{})
 	var largest int64
 	for n := range total {
-		for l.Append(Record{Code: CodeContainerRunning, Message: fmt.Sprintf("Process web:web_%06d is running (pid %d).", n, n),
-			Source: Service{InstanceID: fmt.Sprint(n), URL: "web", Org: "supvisors", Version: "1.0.0", Arch: "amd64"}}) == 0 {
+		for l.Append(Record{
+			Code:    CodeContainerRunning,
+			Message: fmt.Sprintf("Process web:web_%06d is running (pid %d).", n, n),
+			Source: Service{
+				InstanceID: fmt.Sprint(n),
+				URL:        "web",
+				Org:        "supvisors",
+				Version:    "1.0.0",
+				Arch:       "amd64",
+			},
+		}) == 0 {
 			flush(t, l) // faster than the disk
 		}
 		if n%10_000 == 0 {
@@ -237,7 +247,11 @@ func TestFileIsBounded(t *testing.T) {
 // BenchmarkAppend queues one record; lost are those for which there was no room.
 func BenchmarkAppend(b *testing.B) {
 	l, _ := open(b, newPath(b), Limits{})
-	r := Record{Code: CodeContainerRunning, Message: "Process web:web_1 is running (pid 4711).", Source: Service{URL: "web", Org: "supvisors"}}
+	r := Record{
+		Code:    CodeContainerRunning,
+		Message: "Process web:web_1 is running (pid 4711).",
+		Source:  Service{URL: "web", Org: "supvisors"},
+	}
 	n := 0
 	for b.Loop() {
 		n++

@@ -62,7 +62,15 @@ func (r Record) MarshalJSON() ([]byte, error) {
 		Code       string `json:"event_code"`
 		SourceType string `json:"source_type"`
 		Source     Source `json:"event_source"`
-	}{strconv.FormatUint(r.ID, 10), r.Time.Unix(), r.Severity.String(), r.Message, r.Code, r.Source.Type(), r.Source})
+	}{
+		ID:         strconv.FormatUint(r.ID, 10),
+		Timestamp:  r.Time.Unix(),
+		Severity:   r.Severity.String(),
+		Message:    r.Message,
+		Code:       r.Code,
+		SourceType: r.Source.Type(),
+		Source:     r.Source,
+	})
 }
 
 // The bounds of one record. A longer message is cut; a record that is still longer than maxRecord is refused.
@@ -126,7 +134,14 @@ func decode(line []byte) (Record, error) {
 	if err != nil {
 		return Record{}, fmt.Errorf("record %d: %w", s.ID, err)
 	}
-	return Record{s.ID, time.Unix(0, s.Time), severity, s.Code, s.Message, source}, nil
+	return Record{
+		ID:       s.ID,
+		Time:     time.Unix(0, s.Time),
+		Severity: severity,
+		Code:     s.Code,
+		Message:  s.Message,
+		Source:   source,
+	}, nil
 }
 
 // cut returns at most that many bytes of s, whole characters.

@@ -19,7 +19,12 @@ func TestRecordAsClientsSeeIt(t *testing.T) {
 		want   string
 	}{
 		{
-			Agreement{ID: "f1", Workload: Workload{"web", "supvisors", "1.0.0", "amd64"}, ConsumerID: "supvisors/sup01", Protocol: "Basic"},
+			Agreement{
+				ID:         "f1",
+				Workload:   Workload{"web", "supvisors", "1.0.0", "amd64"},
+				ConsumerID: "supvisors/sup01",
+				Protocol:   "Basic",
+			},
 			`"source_type":"agreement","event_source":{"agreement_id":"f1","workload_to_run":{"url":"web","org":"supvisors","version":"1.0.0",` +
 				`"arch":"amd64"},"dependent_services":[],"consumer_id":"supvisors/sup01","agreement_protocol":"Basic"}`,
 		},
@@ -111,7 +116,8 @@ func TestBoundsOfARecord(t *testing.T) {
 		t.Fatal(err)
 	}
 	r, err := decode(lineOf(1, body))
-	if err != nil || len(r.Message) > maxMessage || len(r.Message) < maxMessage-utf8.UTFMax || !utf8.ValidString(r.Message) {
+	if err != nil || len(r.Message) > maxMessage || len(r.Message) < maxMessage-utf8.UTFMax ||
+		!utf8.ValidString(r.Message) {
 		t.Errorf("the message has %d bytes, %v", len(r.Message), err)
 	}
 	large := Record{Source: Service{AgreementIDs: []string{strings.Repeat("x", maxRecord)}}}

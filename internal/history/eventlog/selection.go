@@ -152,7 +152,8 @@ func parseCondition(value string) condition {
 		return c
 	}
 	if n, err := strconv.ParseFloat(c.text, 64); err == nil {
-		c.numeric, c.number = true, n
+		c.numeric = true
+		c.number = n
 	}
 	return c
 }
@@ -163,7 +164,8 @@ func negation(value string) condition {
 	if rest, ok := strings.CutPrefix(value, "~"); ok && rest != "" {
 		c = condition{op: contains, text: rest}
 	} else if n, err := strconv.ParseFloat(value, 64); err == nil {
-		c.numeric, c.number = true, n
+		c.numeric = true
+		c.number = n
 	}
 	c.negated = true
 	return c

@@ -14,15 +14,29 @@ var now = time.Unix(1_536_900_000, 0)
 // samples has one record of each source.
 var samples = map[string]Record{
 	"agreement": {
-		ID: 271, Time: now.Add(-90 * time.Minute), Severity: Info, Code: "container_running", Message: "Workload abc started, true enough",
+		ID:       271,
+		Time:     now.Add(-90 * time.Minute),
+		Severity: Info,
+		Code:     "container_running",
+		Message:  "Workload abc started, true enough",
 		Source: Agreement{
-			ID: "f1", Workload: Workload{"netspeed", "supvisors", "1.0.0", "amd64"}, ConsumerID: "supvisors/sup01", Protocol: "Basic",
+			ID:                "f1",
+			Workload:          Workload{"netspeed", "supvisors", "1.0.0", "amd64"},
+			ConsumerID:        "supvisors/sup01",
+			Protocol:          "Basic",
 			DependentServices: []ServiceRef{{"gps", "e2e"}, {"cpu", "IBM"}, {"bare", ""}},
 		},
 	},
 	"service": {
 		ID: 1000, Time: now.Add(-24 * time.Hour), Severity: Error, Code: "error_start_service", Message: "abc",
-		Source: Service{InstanceID: "12", URL: "web", Org: "supvisors", Version: "2.5", Arch: "arm64", AgreementIDs: []string{"a10", "b20"}},
+		Source: Service{
+			InstanceID:   "12",
+			URL:          "web",
+			Org:          "supvisors",
+			Version:      "2.5",
+			Arch:         "arm64",
+			AgreementIDs: []string{"a10", "b20"},
+		},
 	},
 	"node": {
 		ID: 5, Time: now.Add(-59 * time.Minute), Severity: Warning, Code: "node_heartbeat_failed", Message: "",
@@ -130,7 +144,8 @@ func TestSelection(t *testing.T) {
 		{"list: each condition by another element", "agreement_id=~a&agreement_id=~20", ""},
 		{"list: dependent services", "dependent_services=e2e/gps", "agreement"},
 		{"list: dependent services without organization", "dependent_services=bare", "agreement"},
-		{"list: dependent services, both of one element", "dependent_services=~IBM&dependent_services=~cpu", "agreement"},
+		{"list: dependent services, both of one element", "dependent_services=~IBM&dependent_services=~cpu",
+			"agreement"},
 		{"list: dependent services, of two elements", "dependent_services=~IBM&dependent_services=~gps", ""},
 		{"list: url", "dependent_services.url=cpu", "agreement"},
 		{"list: organization", "dependent_services.organization=IBM", "agreement"},
@@ -227,8 +242,10 @@ func TestLimit(t *testing.T) {
 // attribute, conditions only ever take away, and what the start number leaves out does not match.
 func FuzzSelection(f *testing.F) {
 	for _, seed := range []string{
-		"severity=error", "message=~~", "record_id=>1e3&record_id=<0271", "record_id=nan", "a!=~b", "limit=3", "message=!~", "=", "time_since=",
-		"agreement_id=~a&agreement_id=>10", "record_id=>18446744073709551615", "record_id=>-1", "timestamp=>inf", "message=%ff",
+		"severity=error", "message=~~", "record_id=>1e3&record_id=<0271", "record_id=nan", "a!=~b", "limit=3",
+		"message=!~", "=", "time_since=",
+		"agreement_id=~a&agreement_id=>10", "record_id=>18446744073709551615", "record_id=>-1", "timestamp=>inf",
+		"message=%ff",
 	} {
 		f.Add(seed)
 	}

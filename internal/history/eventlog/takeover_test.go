@@ -117,7 +117,8 @@ func TestTakenOverDamaged(t *testing.T) {
 				t.Errorf("the number %d comes again", id)
 			}
 			l.Settle()
-			if kept := damagedFiles(t, database); !c.whole && (len(kept) != 1 || w.count(kept[0]) != 1 || w.count("level=ERROR") != 1) {
+			if kept := damagedFiles(t, database); !c.whole &&
+				(len(kept) != 1 || w.count(kept[0]) != 1 || w.count("level=ERROR") != 1) {
 				t.Errorf("kept %v, told: %s", kept, &w.all)
 			}
 		})

@@ -27,7 +27,8 @@ func mergeUnknown(object, old map[string]json.RawMessage, t reflect.Type) {
 			continue
 		}
 		var inner, oldInner map[string]json.RawMessage
-		if json.Unmarshal(object[field.name], &inner) == nil && inner != nil && json.Unmarshal(value, &oldInner) == nil {
+		if json.Unmarshal(object[field.name], &inner) == nil && inner != nil &&
+			json.Unmarshal(value, &oldInner) == nil {
 			mergeUnknown(inner, oldInner, field.kind)
 			if merged, err := json.Marshal(inner); err == nil {
 				object[field.name] = merged
@@ -52,7 +53,7 @@ func knownFields(t reflect.Type) map[string]knownField {
 		if name == "" {
 			name = f.Name
 		}
-		known[strings.ToLower(name)] = knownField{name, f.Type}
+		known[strings.ToLower(name)] = knownField{name: name, kind: f.Type}
 	}
 	return known
 }

@@ -72,7 +72,8 @@ func (l *Log) commit(b *batch, reserve uint64) error {
 		if err != nil && !w.starving {
 			l.logger.Error("event log cannot reserve numbers", "error", err)
 		}
-		if w.starving = err != nil; w.starving {
+		w.starving = err != nil
+		if w.starving {
 			l.timer.Reset(retryDelay) // when the numbers have run out, nothing else brings the writer here
 		} else {
 			l.mu.Lock()
@@ -115,10 +116,14 @@ func (l *Log) account(err error, entries int) {
 		l.logger.Error("event log loses events", "count", lost-w.told, "error", err)
 	case !more && w.losing && err == nil && !w.starving:
 		n := lost - w.told
-		w.losing, w.told = false, lost
+		w.losing = false
+		w.told = lost
 		l.logger.Warn("event log has lost events", "count", n)
 		l.Append(Record{
-			Severity: Error, Code: CodeDatabaseError, Source: Database{}, Message: fmt.Sprintf("%d events could not be logged", n),
+			Severity: Error,
+			Code:     CodeDatabaseError,
+			Source:   Database{},
+			Message:  fmt.Sprintf("%d events could not be logged", n),
 		})
 	}
 }

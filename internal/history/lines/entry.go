@@ -34,7 +34,8 @@ func Newest() func(line []byte) (Entry, bool) {
 		}
 		rest, ok := bytes.CutPrefix(line[:len(line)-sumSize], []byte(`{"key":"`))
 		key, rest, ends := bytes.Cut(rest, []byte(`"`))
-		if e.Key = string(key); !ok || !ends || seen[e.Key] {
+		e.Key = string(key)
+		if !ok || !ends || seen[e.Key] {
 			return e, false
 		}
 		seen[e.Key] = true

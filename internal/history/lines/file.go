@@ -41,7 +41,9 @@ type File struct {
 func (f *File) become(file *os.File, size int64, held [][]byte) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.file, f.size, f.held = file, size, held
+	f.file = file
+	f.size = size
+	f.held = held
 }
 
 // leastGrowth is by how much a file grows at least until lines are removed.
@@ -104,7 +106,8 @@ func (f *File) open() error {
 	var info fs.FileInfo
 	if f.file != nil {
 		var err error
-		if info, err = f.file.Stat(); err != nil || info.Sys().(*syscall.Stat_t).Nlink == 0 { // what is written to a removed file is lost
+		info, err = f.file.Stat()
+		if err != nil || info.Sys().(*syscall.Stat_t).Nlink == 0 { // what is written to a removed file is lost
 			f.close()
 		}
 	}
@@ -162,7 +165,8 @@ func (f *File) Continue(path string) (leave func()) {
 	before := File{file: f.file}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.Path, f.file = path, nil
+	f.Path = path
+	f.file = nil
 	return before.close
 }
 

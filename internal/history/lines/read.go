@@ -88,10 +88,12 @@ func (s *selection) close() { s.file.Close() }
 func (f *File) selected(wanted func([]byte) (take, more bool)) *selection {
 	s, more := &selection{}, true
 	file, size, held := f.content()
-	s.file, s.size = file, size
+	s.file = file
+	s.size = size
 	for _, line := range slices.Backward(held) {
 		var take bool
-		if take, more = wanted(line); take {
+		take, more = wanted(line)
+		if take {
 			s.held = append(s.held, line)
 		}
 		if !more {
@@ -104,13 +106,15 @@ func (f *File) selected(wanted func([]byte) (take, more bool)) *selection {
 			break
 		}
 		var take bool
-		if take, more = wanted(line); !take {
+		take, more = wanted(line)
+		if !take {
 			continue
 		}
-		if last := len(s.parts) - 1; last >= 0 && s.parts[last].at == at+int64(len(line)) && s.parts[last].size < chunk {
-			s.parts[last] = part{at, s.parts[last].size + int64(len(line))}
+		if last := len(s.parts) - 1; last >= 0 && s.parts[last].at == at+int64(len(line)) &&
+			s.parts[last].size < chunk {
+			s.parts[last] = part{at: at, size: s.parts[last].size + int64(len(line))}
 		} else {
-			s.parts = append(s.parts, part{at, int64(len(line))})
+			s.parts = append(s.parts, part{at: at, size: int64(len(line))})
 		}
 	}
 	return s
@@ -156,7 +160,8 @@ func backward(file io.ReaderAt, size int64) iter.Seq2[int64, []byte] {
 					return
 				}
 				copy(next[more:], data)
-				data, at = next, at-int64(more)
+				data = next
+				at -= int64(more)
 				continue
 			}
 			line := data[begin:]

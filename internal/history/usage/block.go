@@ -24,7 +24,8 @@ func (s *slot) add(o slot, step uint32) {
 	s.up = min(s.up+o.up, step)
 	s.missed = min(s.missed+o.missed, step-s.up)
 	if o.cpu > 0 {
-		s.cpu, s.memory = o.cpu, o.memory
+		s.cpu = o.cpu
+		s.memory = o.memory
 	}
 }
 
@@ -32,14 +33,17 @@ func (s *slot) add(o slot, step uint32) {
 func together(steps []slot) (all slot) {
 	var cpu, memory, measured uint64
 	for _, s := range steps {
-		all.up, all.missed = all.up+s.up, all.missed+s.missed
+		all.up += s.up
+		all.missed += s.missed
 		if s.cpu > 0 {
 			measured++
-			cpu, memory = cpu+uint64(s.cpu), memory+uint64(s.memory)
+			cpu += uint64(s.cpu)
+			memory += uint64(s.memory)
 		}
 	}
 	if measured > 0 {
-		all.cpu, all.memory = uint32(cpu/measured), uint32(memory/measured)
+		all.cpu = uint32(cpu / measured)
+		all.memory = uint32(memory / measured)
 	}
 	return all
 }
@@ -84,7 +88,8 @@ func (b block) encode() ([]byte, error) {
 			last := int64(0)
 			for i := range b[name] {
 				v := int64(*column(&b[name][i]))
-				data, last = binary.AppendVarint(data, v-last), v
+				data = binary.AppendVarint(data, v-last)
+				last = v
 			}
 		}
 		line = append(binary.AppendUvarint(line[:0], uint64(len(name))), name...)
@@ -135,7 +140,8 @@ func decode(packed []byte, wanted func(name string) bool) (block, error) {
 				if size <= 0 {
 					return nil, errDamaged
 				}
-				values, last = values[size:], last+v
+				values = values[size:]
+				last += v
 				*column(&steps[i]) = uint32(last)
 			}
 		}

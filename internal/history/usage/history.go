@@ -45,7 +45,12 @@ func (r *Recorder) Read(ctx context.Context, names []string, during time.Duratio
 		r.openStore()
 	}
 	programs := r.store.read(l, first, last, names, r.unwritten(names))
-	h := History{Step: float64(step) / 1000, From: float64(first*step) / 1000, Known: make([]float64, last-first+1), Programs: map[string]Series{}}
+	h := History{
+		Step:     float64(step) / 1000,
+		From:     float64(first*step) / 1000,
+		Known:    make([]float64, last-first+1),
+		Programs: map[string]Series{},
+	}
 	h.Host = newHostSeries(programs, len(h.Known))
 	for name, steps := range programs {
 		if isHostSeries(name) {
@@ -63,8 +68,10 @@ func (r *Recorder) Read(ctx context.Context, names []string, during time.Duratio
 			if v.cpu > 0 {
 				memory = math.Round(float64(v.memory)/102.4) / 10
 			}
-			s.CPU, s.Memory = append(s.CPU, cpu), append(s.Memory, memory)
-			s.Up, s.Missed = append(s.Up, float64(v.up)/1000), append(s.Missed, float64(v.missed)/1000)
+			s.CPU = append(s.CPU, cpu)
+			s.Memory = append(s.Memory, memory)
+			s.Up = append(s.Up, float64(v.up)/1000)
+			s.Missed = append(s.Missed, float64(v.missed)/1000)
 		}
 		h.Programs[name] = s
 	}

@@ -65,8 +65,14 @@ type program struct {
 // New returns a Recorder. It opens its file when there is something to write or to read.
 func New(cfg Config) *Recorder {
 	now := time.Now()
-	return &Recorder{cfg: cfg, ticked: make(chan struct{}, 1), disk: make(chan struct{}, 1), store: store{cfg: cfg},
-		programs: map[string]*program{self: {since: now}}, recent: map[int64]news{}}
+	return &Recorder{
+		cfg:      cfg,
+		ticked:   make(chan struct{}, 1),
+		disk:     make(chan struct{}, 1),
+		store:    store{cfg: cfg},
+		programs: map[string]*program{self: {since: now}},
+		recent:   map[int64]news{},
+	}
 }
 
 // Heard takes an event of the process manager over.
@@ -105,7 +111,8 @@ func (r *Recorder) State(info process.Info) {
 	case info.State == process.Starting: // after a failure it is still missed, else nobody has missed it yet
 	case info.State == process.Running && info.Unhealthy.Reason == "":
 		r.programs[name] = &program{since: now}
-	case info.State == process.Stopping, info.State == process.Stopped, info.State == process.Exited && info.Expected, rests:
+	case info.State == process.Stopping, info.State == process.Stopped, info.State == process.Exited && info.Expected,
+		rests:
 		delete(r.programs, name)
 	case p == nil || !p.missed:
 		r.programs[name] = &program{missed: true, since: now}
@@ -146,7 +153,8 @@ func (r *Recorder) count(name string, p *program, now time.Time) {
 			s = slot{missed: uint32(n)}
 		}
 		r.note(name, (end-1)/minute, s)
-		left, end = left-n, end-n
+		left -= n
+		end -= n
 	}
 	p.since = p.since.Add(now.Sub(p.since).Truncate(time.Millisecond))
 }

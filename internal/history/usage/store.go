@@ -17,7 +17,7 @@ import (
 var levels = [...]struct {
 	per  int64
 	keep time.Duration
-}{{1, 6 * time.Hour}, {portion, 7 * 24 * time.Hour}}
+}{{per: 1, keep: 6 * time.Hour}, {per: portion, keep: 7 * 24 * time.Hour}}
 
 // maxHeld is how many blocks are in memory if there is no file. Each is written anew until it is full: there are those of a week among them.
 const maxHeld = 5000
@@ -45,10 +45,12 @@ func (s *store) open() {
 	s.file = eventlog.OpenFile(s.cfg.Path, maxHeld, fromDatabase, s.cfg.Logger)
 	s.file.Wanted = lines.NewestEntries
 	if d := s.file.Damage; d != nil {
-		s.cfg.Logger.Warn("usage of the programs: the file was damaged, a new one is begun", "kept", d.Kept, "error", d.Cause)
+		s.cfg.Logger.Warn("usage of the programs: the file was damaged, a new one is begun", "kept", d.Kept, "error",
+			d.Cause)
 	}
 	if s.file.Unkept != nil && !errors.Is(claimed, fs.ErrNotExist) {
-		s.cfg.Logger.Warn("usage of the programs is not on disk: it is kept in memory until the daemon ends", "error", errors.Join(claimed, s.file.Unkept))
+		s.cfg.Logger.Warn("usage of the programs is not on disk: it is kept in memory until the daemon ends", "error",
+			errors.Join(claimed, s.file.Unkept))
 	}
 }
 
@@ -67,8 +69,8 @@ type place struct {
 }
 
 // fine and coarse return the blocks that a portion is in.
-func fine(number int64) place   { return place{0, number * portion / slots} }
-func coarse(number int64) place { return place{1, number / slots} }
+func fine(number int64) place   { return place{level: 0, number: number * portion / slots} }
+func coarse(number int64) place { return place{level: 1, number: number / slots} }
 
 func (p place) key() string { return fmt.Sprintf("%d/%d", p.level, p.number) }
 
@@ -86,7 +88,7 @@ func fromDatabase(bucket string, key, value []byte) []byte {
 	if bucket != "1" || len(key) != 9 {
 		return nil
 	}
-	line, err := lines.EntryOf(place{int(key[0]), int64(binary.BigEndian.Uint64(key[1:]))}.key(), value)
+	line, err := lines.EntryOf(place{level: int(key[0]), number: int64(binary.BigEndian.Uint64(key[1:]))}.key(), value)
 	if err != nil {
 		return nil
 	}
@@ -132,7 +134,8 @@ func (p *past) at(at place) block {
 // add takes over what is new. Another daemon may have written the begin of a portion before it ended.
 func (p *past) add(recent map[int64]news) {
 	for number, programs := range recent {
-		minutes, portions := p.at(fine(number)), p.at(coarse(number))
+		minutes := p.at(fine(number))
+		portions := p.at(coarse(number))
 		from := number * portion % slots
 		for name, fresh := range programs {
 			steps := minutes.of(name)[from : from+portion]
@@ -151,7 +154,11 @@ func (s *store) write(recent map[int64]news, now time.Time) error {
 	for number := range recent {
 		touched[fine(number)], touched[coarse(number)] = true, true
 	}
-	p := past{s.packed(func(at place) bool { return touched[at] }), func(string) bool { return true }, map[place]block{}}
+	p := past{
+		packed: s.packed(func(at place) bool { return touched[at] }),
+		wanted: func(string) bool { return true },
+		blocks: map[place]block{},
+	}
 	p.add(recent)
 	var changed [][]byte
 	for at, programs := range p.blocks {
@@ -213,7 +220,7 @@ func (s *store) read(level int, first, last int64, names []string, recent map[in
 	p.add(recent)
 	steps := map[string][]slot{}
 	for i := first; i <= last; i++ {
-		for name, known := range p.at(place{level, i / slots}) {
+		for name, known := range p.at(place{level: level, number: i / slots}) {
 			if steps[name] == nil {
 				steps[name] = make([]slot, last-first+1)
 			}

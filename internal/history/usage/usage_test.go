@@ -36,8 +36,13 @@ const memory = 100 << 20 // of each program
 // start begins a daemon that keeps its state in a directory. It is for a bubble of synctest.
 func start(t *testing.T, dir string) *node {
 	n := &node{t: t, work: map[string]float64{}}
-	n.Recorder = New(Config{Path: filepath.Join(dir, "usage.jsonl"), Claim: func() error { return os.MkdirAll(dir, 0o700) }, Measure: n.measured,
-		MeasureHost: measureHost, Logger: slog.New(slog.NewTextHandler(&n.log, nil))})
+	n.Recorder = New(Config{
+		Path:        filepath.Join(dir, "usage.jsonl"),
+		Claim:       func() error { return os.MkdirAll(dir, 0o700) },
+		Measure:     n.measured,
+		MeasureHost: measureHost,
+		Logger:      slog.New(slog.NewTextHandler(&n.log, nil)),
+	})
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan struct{})
 	go func() {
@@ -84,7 +89,12 @@ func (n *node) ends() {
 
 func (n *node) is(name string, state process.State) {
 	ns := process.ParseNamespec(name)
-	n.Heard(event.StateChanged{Change: process.Change{Info: process.Info{Group: ns.Group, Name: ns.Process, State: state, Expected: state != process.Exited}}})
+	n.Heard(event.StateChanged{Change: process.Change{Info: process.Info{
+		Group:    ns.Group,
+		Name:     ns.Process,
+		State:    state,
+		Expected: state != process.Exited,
+	}}})
 }
 
 func (n *node) read(during time.Duration, names ...string) History {
@@ -123,7 +133,12 @@ func TestExpected(t *testing.T) {
 		becomes("job", process.Backoff, planned)
 		becomes("job", process.Running, planned)
 		becomes("web", process.Running, nil)
-		sick := process.Info{Group: "web", Name: "web", State: process.Running, Unhealthy: process.Unhealthy{Reason: "no answer"}}
+		sick := process.Info{
+			Group:     "web",
+			Name:      "web",
+			State:     process.Running,
+			Unhealthy: process.Unhealthy{Reason: "no answer"},
+		}
 		n.Heard(event.HealthChanged{Info: sick})
 		time.Sleep(10 * time.Second)
 		sick.Unhealthy = process.Unhealthy{}
@@ -170,7 +185,8 @@ func TestAvailability(t *testing.T) {
 				t.Errorf("%v: up for %v s, missed for %v s, %d programs", during, up, missed, len(h.Programs))
 			}
 			steps, now := int(during.Seconds()/h.Step), float64(time.Now().Unix())
-			if begin := h.From + h.Step*float64(steps-1); len(h.Known) != steps || len(web.Up) != steps || begin > now || begin+h.Step <= now {
+			if begin := h.From + h.Step*float64(steps-1); len(h.Known) != steps || len(web.Up) != steps ||
+				begin > now || begin+h.Step <= now {
 				t.Errorf("%v: %d steps of %v s from %v", during, len(web.Up), h.Step, h.From)
 			}
 		}
@@ -208,7 +224,8 @@ func TestRestart(t *testing.T) {
 			if web.CPU[first] != 12.5 || web.Memory[first] != 100 {
 				t.Errorf("%v: at first %v %%, %v MB", during, web.CPU[first], web.Memory[first])
 			}
-			if most := slices.Max(web.CPU); during == 6*time.Hour && most != 150 || during > 6*time.Hour && (most <= 12.5 || most >= 150) {
+			if most := slices.Max(web.CPU); during == 6*time.Hour && most != 150 ||
+				during > 6*time.Hour && (most <= 12.5 || most >= 150) {
 				t.Errorf("%v: at most %v %%", during, most)
 			}
 		}
@@ -261,9 +278,11 @@ func opens(t *testing.T, name string) {
 	for _, during := range []time.Duration{6 * time.Hour, 24 * time.Hour} {
 		h := n.read(during, "shop:web", "mail")
 		web, mail := h.Programs["shop:web"], h.Programs["mail"]
-		if sum(h.Known) != 7201.5 || sum(web.Up) != 7201.5 || sum(mail.Up) != 6000 || sum(mail.Missed) != 1201.5 || slices.Max(web.CPU) != 50 || slices.Max(mail.CPU) != 1.23 ||
+		if sum(h.Known) != 7201.5 || sum(web.Up) != 7201.5 || sum(mail.Up) != 6000 || sum(mail.Missed) != 1201.5 ||
+			slices.Max(web.CPU) != 50 || slices.Max(mail.CPU) != 1.23 ||
 			slices.Max(mail.Memory) != 100 {
-			t.Errorf("%v: known for %v s, shop:web up for %v s, mail for %v s and missed for %v s, %v %% and %v %%", during, sum(h.Known), sum(web.Up), sum(mail.Up),
+			t.Errorf("%v: known for %v s, shop:web up for %v s, mail for %v s and missed for %v s, %v %% and %v %%",
+				during, sum(h.Known), sum(web.Up), sum(mail.Up),
 				sum(mail.Missed), slices.Max(web.CPU), slices.Max(mail.CPU))
 		}
 	}
@@ -387,7 +406,8 @@ func TestDamage(t *testing.T) {
 			t.Errorf("up for %v s", up)
 		}
 		n.ends()
-		if kept, _ := filepath.Glob(file + ".damaged-*"); len(kept) != 1 || bytes.Count(n.log.Bytes(), []byte("level=WARN")) != 1 {
+		if kept, _ := filepath.Glob(file + ".damaged-*"); len(kept) != 1 ||
+			bytes.Count(n.log.Bytes(), []byte("level=WARN")) != 1 {
 			t.Errorf("%q, %s", kept, &n.log)
 		}
 	})
@@ -396,7 +416,11 @@ func TestDamage(t *testing.T) {
 // TestClock has the clock be wrong at the start, as on a host that has none of its own, and far ahead for a while.
 func TestClock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &store{cfg: Config{Path: filepath.Join(t.TempDir(), "usage.jsonl"), Claim: func() error { return nil }, Logger: slog.New(slog.DiscardHandler)}}
+		s := &store{cfg: Config{
+			Path:   filepath.Join(t.TempDir(), "usage.jsonl"),
+			Claim:  func() error { return nil },
+			Logger: slog.New(slog.DiscardHandler),
+		}}
 		write := func(from time.Time, portions int64) {
 			t.Helper()
 			recent, first := map[int64]news{}, from.Unix()/60/portion
@@ -441,7 +465,12 @@ func TestBlocks(t *testing.T) {
 	b := block{}
 	for i, name := range []string{"", "shop:web", "a b\n\"c\""} {
 		for j := range slots {
-			b.of(name)[j] = slot{cpu: uint32(i * j * 99999), memory: math.MaxUint32 - uint32(j*i), up: uint32(j), missed: uint32(1000 - j)}
+			b.of(name)[j] = slot{
+				cpu:    uint32(i * j * 99999),
+				memory: math.MaxUint32 - uint32(j*i),
+				up:     uint32(j),
+				missed: uint32(1000 - j),
+			}
 		}
 	}
 	data, err := b.encode()
@@ -452,7 +481,8 @@ func TestBlocks(t *testing.T) {
 	if err != nil || !maps.EqualFunc(all, b, func(x, y *[slots]slot) bool { return *x == *y }) {
 		t.Fatalf("%v, %v", all, err)
 	}
-	if one, err := decode(data, func(name string) bool { return name == "shop:web" }); err != nil || len(one) != 1 || *one["shop:web"] != *b["shop:web"] {
+	if one, err := decode(data, func(name string) bool { return name == "shop:web" }); err != nil || len(one) != 1 ||
+		*one["shop:web"] != *b["shop:web"] {
 		t.Errorf("%v, %v", one, err)
 	}
 	for _, data := range []string{"", "x", "\x00\x01\x02"} {

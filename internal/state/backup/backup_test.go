@@ -22,7 +22,8 @@ func write(t *testing.T, dir string, files map[string]string) {
 	t.Helper()
 	for name, text := range files {
 		path := filepath.Join(dir, name)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700),
+			os.WriteFile(path, []byte(text), 0o600)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -61,13 +62,25 @@ func archive(t *testing.T, dir string, held map[string][]byte) []byte {
 	return b.Bytes()
 }
 
-var state = map[string]string{"node.key": "secret\n", "keys.json": "{}\n", "history/process-1.jsonl": "{}\n{}\n", "times/a.times": "\x00", "trust/a.pub": "key"}
+var state = map[string]string{
+	"node.key":                "secret\n",
+	"keys.json":               "{}\n",
+	"history/process-1.jsonl": "{}\n{}\n",
+	"times/a.times":           "\x00",
+	"trust/a.pub":             "key",
+}
 
 // TestRoundTrip: the state comes back as it was, and what was there instead is kept.
 func TestRoundTrip(t *testing.T) {
 	from := t.TempDir()
 	write(t, from, state)
-	write(t, from, map[string]string{"children": "x", "copies/node.key": "x", "a.json.tmp": "x", "a.json.damaged-1": "x", "history/process-1.jsonl": "{}\n{}\n{\"cut"})
+	write(t, from, map[string]string{
+		"children":                "x",
+		"copies/node.key":         "x",
+		"a.json.tmp":              "x",
+		"a.json.damaged-1":        "x",
+		"history/process-1.jsonl": "{}\n{}\n{\"cut",
+	})
 	held := map[string][]byte{"keys.json": []byte("newer\n")}
 	packed := archive(t, from, held)
 	want := maps.Clone(state)
@@ -98,14 +111,24 @@ func TestRoundTrip(t *testing.T) {
 // TestVolume: where the folder itself cannot be replaced, as a mounted one, its content is.
 func TestVolume(t *testing.T) {
 	dir, fresh := t.TempDir(), ""
-	write(t, dir, map[string]string{"old": "x", "history/1": "x", asideMark + "1/new": "y", asideMark + "1/history/2": "y"})
+	write(t, dir, map[string]string{
+		"old":                     "x",
+		"history/1":               "x",
+		asideMark + "1/new":       "y",
+		asideMark + "1/history/2": "y",
+	})
 	fresh = filepath.Join(dir, asideMark+"1")
 	kept, err := within(dir, fresh, "now")
 	if err != nil {
 		t.Fatal(err)
 	}
 	name := filepath.Base(kept)
-	if got := read(t, dir); !maps.Equal(got, map[string]string{"new": "y", "history/2": "y", name + "/old": "x", name + "/history/1": "x"}) {
+	if got := read(t, dir); !maps.Equal(got, map[string]string{
+		"new":               "y",
+		"history/2":         "y",
+		name + "/old":       "x",
+		name + "/history/1": "x",
+	}) {
 		t.Errorf("%q", got)
 	}
 }
@@ -155,18 +178,20 @@ func TestRefused(t *testing.T) {
 		data []byte
 		want string
 	}{
-		"empty":              {nil, "no backup"},
-		"text":               {[]byte("no archive"), "no backup"},
-		"another archive":    {pack(t, [2]string{"etc/passwd", "x"}), "no backup"},
-		"a later format":     {pack(t, [2]string{manifestName, `{"format": 2, "version": "9.0"}`}), "later release (9.0)"},
+		"empty":           {nil, "no backup"},
+		"text":            {[]byte("no archive"), "no backup"},
+		"another archive": {pack(t, [2]string{"etc/passwd", "x"}), "no backup"},
+		"a later format": {pack(t, [2]string{manifestName, `{"format": 2, "version": "9.0"}`}),
+			"later release (9.0)"},
 		"a path upwards":     {pack(t, about, [2]string{"../evil", "x"}), "no file of a state folder"},
 		"hidden in the name": {pack(t, about, [2]string{"state/../../evil", "x"}), "no file of a state folder"},
 		"beside the state":   {pack(t, about, [2]string{"state/../evil", "x"}), "leads out"},
 		"an absolute path":   {pack(t, about, [2]string{"/evil", "x"}), "no file of a state folder"},
-		"a link":             {pack(t, about, [2]string{"state/a", "->/etc"}, [2]string{"state/a/evil", "x"}), "no file of a state folder"},
-		"no checksums":       {pack(t, about, [2]string{"state/a", "x"}), "was cut"},
-		"wrong checksums":    {pack(t, about, [2]string{"state/a", "x"}, [2]string{sumsName, "x"}), "was cut"},
-		"more behind it":     {append(bytes.Clone(good), "more"...), "was cut"},
+		"a link": {pack(t, about, [2]string{"state/a", "->/etc"}, [2]string{"state/a/evil", "x"}),
+			"no file of a state folder"},
+		"no checksums":    {pack(t, about, [2]string{"state/a", "x"}), "was cut"},
+		"wrong checksums": {pack(t, about, [2]string{"state/a", "x"}, [2]string{sumsName, "x"}), "was cut"},
+		"more behind it":  {append(bytes.Clone(good), "more"...), "was cut"},
 	}
 	for n := 1; n < len(good); n += 7 {
 		damaged := bytes.Clone(good)

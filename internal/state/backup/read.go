@@ -51,7 +51,8 @@ func extract(from io.Reader, to string) (m Manifest, err error) {
 		content := io.TeeReader(archive, sum)
 		switch name, state := strings.CutPrefix(header.Name, "state/"); {
 		case n == 0:
-			if m, err = readManifest(content); err != nil {
+			m, err = readManifest(content)
+			if err != nil {
 				return m, err
 			}
 		case state && !filepath.IsLocal(name):
@@ -76,7 +77,8 @@ func readManifest(from io.Reader) (m Manifest, err error) {
 	case json.Unmarshal(data, &m) != nil || m.Format < 1:
 		return m, errForeign
 	case m.Format > format:
-		return m, fmt.Errorf("its format %d is of a later release (%s), and this one reads up to %d: restore it with that release", m.Format, m.Version, format)
+		return m,
+			fmt.Errorf("its format %d is of a later release (%s), and this one reads up to %d: restore it with that release", m.Format, m.Version, format)
 	}
 	return m, nil
 }

@@ -55,8 +55,10 @@ const asideMark = ".backup-"
 // processes that run now, which another host has not.
 func leftOut(path string) bool {
 	name := filepath.Base(path)
-	return path == "children" || path == "copies" || path == "taken-from" || path == sandbox.StateFolder || path == sandbox.RuntimeFolder ||
-		strings.HasSuffix(name, ".archive") || strings.HasPrefix(path, "releases/") && strings.HasSuffix(name, ".log") ||
+	return path == "children" || path == "copies" || path == "taken-from" || path == sandbox.StateFolder ||
+		path == sandbox.RuntimeFolder ||
+		strings.HasSuffix(name, ".archive") ||
+		strings.HasPrefix(path, "releases/") && strings.HasSuffix(name, ".log") ||
 		strings.HasPrefix(name, asideMark) || strings.HasPrefix(name, keptMark) ||
 		strings.HasSuffix(name, ".tmp") || strings.HasSuffix(name, ".new") || strings.Contains(name, ".damaged-")
 }
@@ -126,7 +128,8 @@ func (s *Snapshot) addState(name, path string) error {
 
 // AddOutside adds a file of the state that lies elsewhere, as users want it. held is what the disk has not taken yet, nil for nothing.
 func (s *Snapshot) AddOutside(name, path string, held []byte) error {
-	f, err := inMemory("state/"+name, held), error(nil)
+	f := inMemory("state/"+name, held)
+	err := error(nil)
 	if held == nil {
 		f, err = open("state/"+name, path)
 	}
@@ -190,7 +193,8 @@ func open(name, path string) (file, error) {
 // growsByLines reports whether the daemon appends lines to the file with this name in the archive.
 func growsByLines(name string) bool {
 	name, inState := strings.CutPrefix(name, "state/")
-	return inState && (strings.HasPrefix(name, "history/") || filepath.Dir(name) == "." && strings.Contains(name, ".jsonl"))
+	return inState && (strings.HasPrefix(name, "history/") ||
+		filepath.Dir(name) == "." && strings.Contains(name, ".jsonl"))
 }
 
 // wholeLines returns the size of a file without a line that is being written.

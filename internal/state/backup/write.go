@@ -39,7 +39,8 @@ type Manifest struct {
 
 // Write writes the archive. It needs the same memory for any size.
 func (s *Snapshot) Write(to io.Writer, m Manifest) error {
-	m.Format, m.Missing = format, s.missing
+	m.Format = format
+	m.Missing = s.missing
 	about, err := json.MarshalIndent(m, "", "  ")
 	if err != nil {
 		return err
@@ -71,7 +72,8 @@ func (s *Snapshot) Write(to io.Writer, m Manifest) error {
 			f = opened
 		}
 		err := add(f)
-		if f.close(); err != nil { // it was only read
+		f.close()
+		if err != nil { // it was only read
 			return err
 		}
 	}
