@@ -1,7 +1,16 @@
-// Package history keeps what has happened on a node, why, and which user did it.
+// Package history records what happened on a node, why it happened, and which user caused it.
 //
-// Guarantees of the [Log]: Add never waits for the disk; a record that a client has seen survives the end of the daemon, whatever ends it, and each is on
-// disk within a second; numbers grow by one, over restarts too; the files are bounded, half of them for changes of processes and half for the rest, so that
-// a flapping program cannot push out user actions. What cannot be read in a file is left out. While there is no disk, or it takes nothing, the newest
-// records stay in memory: the log never keeps a daemon from working.
+// A [Log] gives these guarantees:
+//
+//   - Add never waits for the disk.
+//   - A record that a client has seen survives any exit of the daemon. Each record is written within a second.
+//   - Record IDs increase by one, also across restarts.
+//   - The total size of the files is bounded. Process changes get one half and all other records get the other
+//     half, so that a flapping program cannot evict user actions.
+//   - Unreadable lines are skipped. If there is no disk or writes fail, the newest records stay in memory, so
+//     the
+//     log never prevents the daemon from working.
+//
+// Start with record.go and log.go. Queries are in select.go, storage is in files.go, and refusals.go limits the
+// number of records that refused requests cause.
 package history

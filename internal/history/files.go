@@ -21,26 +21,31 @@ import (
 )
 
 const (
-	// share is the number of files in a full partition. The oldest file is removed to make room.
-	share = 8
-	// largest bounds a file where the partition has no limit. Its records would never be old enough to go.
-	largest = 16 << 20
-	// maxHeld is how many records of each partition stay in memory while no file takes them. The newest stay.
-	maxHeld = 500
-	// syncPause is the least time between two times that the disk is asked: a program that crashes all the time must not wear it out.
-	syncPause = 5 * time.Second
+	// filesPerPartition is the number of files in a full partition. The oldest file is removed to make room.
+	filesPerPartition = 8
+	// maxFileSize bounds each file in bytes. Without it, a partition with no size limit would have a single
+	// file, which would never become old enough to be removed.
+	maxFileSize = 16 << 20
+	// maxBuffered is the number of newest records that each partition keeps in memory while writes fail.
+	maxBuffered = 500
+	// minSyncInterval is the minimum time between two fsync calls, so that a crash loop does not wear out the
+	// disk.
+	minSyncInterval = 5 * time.Second
 )
 
 // The history has three partitions, each with its own files and its own part of the size limit. A flood of records of
 // one sort therefore evicts only older records of the same sort.
 const (
-	processPartition = iota // changes of processes, and the repairs that follow them
-	otherPartition          // actions of users, and all that has no partition of its own
-	refusedPartition        // refused logins and calls
+	// processPartition holds process state changes and the automatic repairs that follow them.
+	processPartition = iota
+	// otherPartition holds user actions and all records that belong to no other partition.
+	otherPartition
+	// refusedPartition holds refused logins and API calls.
+	refusedPartition
 	partitionCount
 )
 
-// layout has the prefix of each partition's file names, and its part of the size limit.
+// layout defines each partition's file name prefix and its share of the size limit.
 var layout = [partitionCount]struct {
 	prefix     string
 	sixteenths int64
@@ -60,33 +65,41 @@ func partitionOf(r *Record) int {
 	return otherPartition
 }
 
-// files are the files of a Log. A file's name has the number of its first record. One call at a time writes to them.
+// files manages the files of a Log. Each file is named after the ID of its first record. Only one goroutine at
+// a time may write.
 type files struct {
-	dir     string
-	limits  Limits
-	failing bool // the last records could not be written
-	syncing *lines.Background
+	dir    string
+	limits Limits
+	// isFailing is true if the most recent write failed.
+	isFailing bool
+	syncing   *lines.Background
 
-	mu         sync.Mutex                // held for a moment, to read or to change:
-	synced     time.Time                 // when the disk was last asked to keep what was written
-	partitions [partitionCount]partition // but for what only the writer uses
+	// mu guards lastSync and the partitions' file lists. It is only held briefly. Fields that only the writer
+	// uses need no lock.
+	mu sync.Mutex
+	// lastSync is the time at which the most recent fsync started.
+	lastSync   time.Time
+	partitions [partitionCount]partition
 }
 
-// A partition is the files that hold one sort of records.
+// A partition is the set of files that hold one category of records.
 type partition struct {
 	prefix   string
 	maxBytes int64
-	list     []file     // oldest first
-	last     lines.File // the last of them
+	// list holds the partition's files, oldest first.
+	list []file
+	// last is the newest file, to which records are appended.
+	last lines.File
 }
 
 type file struct {
-	path  string
-	first int // the number of its first record
+	path string
+	// first is the ID of the first record in the file.
+	first int
 	size  int64
 }
 
-// open finds what there is, and returns the next number.
+// open scans dir for existing history files and returns the next unused record ID.
 func (f *files) open(dir string, limits Limits, logger *slog.Logger) (next int, err error) {
 	f.dir, f.syncing = dir, lines.NewBackground(f.sync)
 	f.limits = Limits{Bytes: cmp.Or(limits.Bytes, math.MaxInt64), Days: cmp.Or(limits.Days, 100*365)}
@@ -94,7 +107,7 @@ func (f *files) open(dir string, limits Limits, logger *slog.Logger) (next int, 
 		p := &f.partitions[i]
 		p.prefix = spec.prefix
 		p.maxBytes = f.limits.Bytes / 16 * spec.sixteenths
-		p.last.Hold = maxHeld
+		p.last.Hold = maxBuffered
 		p.last.Log = logger
 	}
 	if dir == "" {
@@ -103,29 +116,31 @@ func (f *files) open(dir string, limits Limits, logger *slog.Logger) (next int, 
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return 1, fmt.Errorf("history: %w", err)
 	}
-	names, err := os.ReadDir(dir) // sorted
+	// ReadDir sorts by name, which puts the files of each partition in order of age.
+	names, err := os.ReadDir(dir)
 	if err != nil {
 		return 1, fmt.Errorf("history: %w", err)
 	}
 	for i := range f.partitions {
 		p := &f.partitions[i]
 		for _, name := range names {
-			number, ours := strings.CutPrefix(name.Name(), p.prefix)
-			one := file{path: filepath.Join(dir, name.Name())}
-			if n, _ := fmt.Sscanf(number, "%d.jsonl", &one.first); !ours || n != 1 {
+			number, hasPrefix := strings.CutPrefix(name.Name(), p.prefix)
+			entry := file{path: filepath.Join(dir, name.Name())}
+			if n, _ := fmt.Sscanf(number, "%d.jsonl", &entry.first); !hasPrefix || n != 1 {
 				continue
 			}
 			if info, err := name.Info(); err == nil {
-				one.size = info.Size()
+				entry.size = info.Size()
 			}
-			p.list = append(p.list, one)
+			p.list = append(p.list, entry)
 		}
 		if len(p.list) == 0 {
 			continue
 		}
 		newest := p.list[len(p.list)-1]
 		p.last.Path = newest.path
-		next = max(next, newest.first) // none of its records may be readable
+		// The file name gives a lower bound for the ID, in case none of the file's records is readable.
+		next = max(next, newest.first)
 		for r := range p.records(time.Time{}) {
 			next = max(next, r.ID)
 			break
@@ -134,11 +149,11 @@ func (f *files) open(dir string, limits Limits, logger *slog.Logger) (next int, 
 	return next + 1, nil
 }
 
-// records returns those of the files that were written to since a moment, the newest first.
+// records returns the partition's records, newest first. It skips files that were last modified before since.
 func (p *partition) records(since time.Time) iter.Seq[Record] {
 	older := slices.Clone(p.list[:max(0, len(p.list)-1)])
 	return func(yield func(Record) bool) {
-		pass := func(all iter.Seq[[]byte]) bool {
+		yieldAll := func(all iter.Seq[[]byte]) bool {
 			for line := range all {
 				var r Record
 				if json.Unmarshal(line, &r) != nil || r.ID <= 0 {
@@ -151,74 +166,78 @@ func (p *partition) records(since time.Time) iter.Seq[Record] {
 			}
 			return true
 		}
-		if !pass(p.last.Backward()) {
+		if !yieldAll(p.last.Backward()) {
 			return
 		}
-		for _, one := range slices.Backward(older) {
-			info, err := os.Stat(one.path)
-			if err == nil && info.ModTime().Before(since) || !pass(lines.Backward(one.path)) { // one that was removed meanwhile has nothing any more
+		for _, entry := range slices.Backward(older) {
+			info, err := os.Stat(entry.path)
+			// A file that was removed in the meantime yields no lines.
+			if err == nil && info.ModTime().Before(since) || !yieldAll(lines.Backward(entry.path)) {
 				return
 			}
 		}
 	}
 }
 
-// append writes records, in order, and those before them that are not on disk yet. The error says why some still are not.
+// append writes the records in order, after any that are still buffered from a failed write. It returns an
+// error if some records are still not on disk.
 func (f *files) append(records []Record) (failed error) {
-	var fresh [partitionCount][][]byte
+	var newLines [partitionCount][][]byte
 	var first [partitionCount]int
 	for i := range records {
 		r := &records[i]
 		at := partitionOf(r)
 		line, err := json.Marshal(r)
-		if err != nil { // texts always have a form
+		// Marshaling a Record cannot fail in practice, because it has only plain fields.
+		if err != nil {
 			return err
 		}
-		fresh[at], first[at] = append(fresh[at], append(line, '\n')), cmp.Or(first[at], r.ID)
+		newLines[at], first[at] = append(newLines[at], append(line, '\n')), cmp.Or(first[at], r.ID)
 	}
 	for i := range f.partitions {
-		failed = errors.Join(failed, f.appendTo(&f.partitions[i], first[i], fresh[i]))
+		failed = errors.Join(failed, f.appendTo(&f.partitions[i], first[i], newLines[i]))
 	}
 	if len(records) > 0 {
 		f.mu.Lock()
-		wait := syncPause - time.Since(f.synced)
+		wait := minSyncInterval - time.Since(f.lastSync)
 		f.mu.Unlock()
 		f.syncing.Soon(max(0, wait))
 	}
 	return failed
 }
 
-// appendTo writes lines to the last file of a partition, or to a new one when that is full.
-func (f *files) appendTo(p *partition, first int, fresh [][]byte) error {
+// appendTo writes lines to the last file of a partition. It starts a new file if the last one is full.
+func (f *files) appendTo(p *partition, first int, newLines [][]byte) error {
 	size := int64(0)
-	for _, line := range fresh {
+	for _, line := range newLines {
 		size += int64(len(line))
 	}
-	if n := len(p.list); f.dir != "" && size > 0 && (n == 0 || p.list[n-1].size >= min(p.maxBytes/share, largest)) {
+	if n := len(p.list); f.dir != "" && size > 0 && (n == 0 || p.list[n-1].size >= min(p.maxBytes/filesPerPartition, maxFileSize)) {
 		path := filepath.Join(f.dir, fmt.Sprintf("%s%012d.jsonl", p.prefix, first))
 		f.mu.Lock()
-		leave := p.last.Continue(path)
+		closePrevious := p.last.Continue(path)
 		p.list = append(p.list, file{path: path, first: first})
 		f.mu.Unlock()
-		leave()
+		closePrevious()
 		f.prune(p, p.maxBytes-size)
 	}
 	if n := len(p.list); n > 0 {
 		p.list[n-1].size += size
 	}
-	return p.last.Append(fresh...)
+	return p.last.Append(newLines...)
 }
 
-// prune removes the oldest files: those that are too many, and those that nothing was written to for too long.
-func (f *files) prune(p *partition, most int64) {
+// prune removes the oldest files of a partition while their total size exceeds maxBytes or they have not been
+// modified within the age limit. The newest file always stays.
+func (f *files) prune(p *partition, maxBytes int64) {
 	size := int64(0)
 	age := time.Duration(f.limits.Days) * 24 * time.Hour
-	for _, one := range p.list {
-		size += one.size
+	for _, entry := range p.list {
+		size += entry.size
 	}
 	for len(p.list) > 1 {
 		info, err := os.Stat(p.list[0].path)
-		if size <= most && err == nil && time.Since(info.ModTime()) < age {
+		if size <= maxBytes && err == nil && time.Since(info.ModTime()) < age {
 			return
 		}
 		size -= p.list[0].size
@@ -231,10 +250,10 @@ func (f *files) prune(p *partition, most int64) {
 	}
 }
 
-// sync has the disk keep what was written.
+// sync calls fsync on the newest file of each partition.
 func (f *files) sync() (err error) {
 	f.mu.Lock()
-	f.synced = time.Now()
+	f.lastSync = time.Now()
 	f.mu.Unlock()
 	for i := range f.partitions {
 		err = errors.Join(err, f.partitions[i].last.Sync())
@@ -244,6 +263,7 @@ func (f *files) sync() (err error) {
 
 func (f *files) close() {
 	for i := range f.partitions {
-		_ = f.partitions[i].last.Close() // an error was told when it was written
+		// A write error was already logged when it first occurred.
+		_ = f.partitions[i].last.Close()
 	}
 }

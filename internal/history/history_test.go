@@ -27,7 +27,7 @@ func open(t *testing.T, dir string, limits Limits) *Log {
 	return l
 }
 
-// written waits until all is in the files, or the disk has refused it.
+// written waits until all pending records are written or the write has failed.
 func written(t testing.TB, l *Log) { _ = l.writing.Now(t.Context()) }
 
 func texts(records []Record) string {
@@ -38,7 +38,8 @@ func texts(records []Record) string {
 	return strings.Join(all, " ")
 }
 
-// TestKeptOverRestarts: all partitions are one list, and the numbers go on, whether the daemon ended in order or was killed.
+// TestKeptOverRestarts checks that all partitions read as one list and that IDs continue after a clean shutdown
+// or a kill.
 func TestKeptOverRestarts(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "history")
 	l := open(t, dir, usual)
@@ -49,7 +50,8 @@ func TestKeptOverRestarts(t *testing.T) {
 	if got := l.Select(Query{}); texts(got) != "1a 2b 3c" || got[0].Node != "n1" || got[1].Time < got[0].Time {
 		t.Fatalf("%+v", got)
 	}
-	second := open(t, dir, usual) // the first one was killed
+	// The first log is not closed, as if its daemon had been killed.
+	second := open(t, dir, usual)
 	second.Add(Record{Kind: Process, Text: "d"})
 	second.Close()
 	second.Add(Record{Text: "too late"})
@@ -74,7 +76,7 @@ func TestKeptOverRestarts(t *testing.T) {
 	l.Close()
 }
 
-// TestDamage: what cannot be read is left out, and a line that was not written to its end is written over.
+// TestDamage checks that unreadable lines are skipped and that a partial last line is overwritten.
 func TestDamage(t *testing.T) {
 	dir := t.TempDir()
 	l := open(t, dir, usual)
@@ -98,7 +100,8 @@ func TestDamage(t *testing.T) {
 	}
 }
 
-// TestBounds: programs that flap push out their own past, and nobody's deeds, also where the cluster starts them again.
+// TestBounds checks that flapping programs evict only process records and never user actions, even if the
+// cluster restarts them.
 func TestBounds(t *testing.T) {
 	dir := t.TempDir()
 	const least = 64 << 10
@@ -135,7 +138,8 @@ func TestBounds(t *testing.T) {
 	}
 }
 
-// TestFullDisk: what the disk does not take is logged once, can be read meanwhile, and gets to the disk with the next record that does.
+// TestFullDisk checks that a write failure is logged once, and that the records stay readable and are written
+// with the next successful write.
 func TestFullDisk(t *testing.T) {
 	var said strings.Builder
 	dir := filepath.Join(t.TempDir(), "h")
@@ -171,16 +175,17 @@ func TestFullDisk(t *testing.T) {
 	}
 }
 
-// TestMemory: without a place on disk, the newest records can be read. A program that flaps does not push out the others.
+// TestMemory checks that a log without a directory keeps the newest records, and that a flapping program does
+// not evict other records.
 func TestMemory(t *testing.T) {
 	l := open(t, "", usual)
 	defer l.Close()
 	l.Add(Record{Kind: Command, Text: "stop"})
-	for range 3 * maxHeld {
+	for range 3 * maxBuffered {
 		l.Add(Record{Kind: Process})
 		written(t, l)
 	}
-	if got := l.Select(Query{}); len(got) != maxHeld+1 || got[0].Text != "stop" || got[maxHeld].ID != 3*maxHeld+1 {
+	if got := l.Select(Query{}); len(got) != maxBuffered+1 || got[0].Text != "stop" || got[maxBuffered].ID != 3*maxBuffered+1 {
 		t.Errorf("%d records, from %+v to %+v", len(got), got[0], got[len(got)-1])
 	}
 }
@@ -221,7 +226,7 @@ func BenchmarkAdd(b *testing.B) {
 	}
 }
 
-// TestLongPast: however long the past is, a start reads its end alone.
+// TestLongPast checks that Open reads only the end of the history, regardless of its length.
 func TestLongPast(t *testing.T) {
 	dir := t.TempDir()
 	const size = 32 << 20

@@ -26,21 +26,21 @@ func (r *Record) fillLegacyEvent() {
 }
 
 func legacyEvent(r *Record) Event {
-	says := func(text string) bool { return strings.Contains(r.Text, text) }
+	contains := func(text string) bool { return strings.Contains(r.Text, text) }
 	switch {
-	case r.Kind == Master && says(" is lost"):
+	case r.Kind == Master && contains(" is lost"):
 		return EventNodeLost
-	case r.Kind == Master && says(" is the Master"):
+	case r.Kind == Master && contains(" is the Master"):
 		return EventMasterChanged
 	case r.Kind != Process:
 		return EventOther
-	case r.State == "STARTING" && says("started again by itself"):
+	case r.State == "STARTING" && contains("started again by itself"):
 		return EventRestart
-	case r.State == "STARTING" && says("by its schedule"):
+	case r.State == "STARTING" && contains("by its schedule"):
 		return EventScheduledStart
-	case r.State == "EXITED" && says("not expected"):
+	case r.State == "EXITED" && contains("not expected"):
 		return EventUnexpectedExit
-	case r.State == "RUNNING" && says(" is unhealthy: "):
+	case r.State == "RUNNING" && contains(" is unhealthy: "):
 		return EventUnhealthy
 	}
 	return EventOther

@@ -10,36 +10,43 @@ import (
 	"github.com/supvisors/supvisors/internal/history/lines"
 )
 
-// Limits bound the log.
+// Limits bounds the size and the age of the history.
 type Limits struct {
-	Bytes int64 // of all files together; 0 is no limit
-	Days  int   // how long a record is kept; 0 is for ever
+	// Bytes is the maximum total size of all files. Zero means no limit.
+	Bytes int64
+	// Days is how long a record is retained. Zero means forever.
+	Days int
 }
 
 const (
-	// writeDelay is how long records may wait to be written together.
+	// writeDelay is how long records are collected so that they can be written in one batch.
 	writeDelay = 200 * time.Millisecond
-	// maxPending is how many may wait for a disk that is slow. Further ones are lost, and counted.
+	// maxPending is the number of records that may queue up for a slow disk. Further records are dropped and
+	// counted.
 	maxPending = 50_000
 )
 
-// Log is the history of a node.
+// Log is the history of a node. It is safe for concurrent use.
 type Log struct {
 	logger  *slog.Logger
 	writing *lines.Background
 
-	mu      sync.Mutex
-	node    string
-	next    int // the number of the next record
+	mu   sync.Mutex
+	node string
+	// next is the ID that the next record will get.
+	next    int
 	pending []Record
 	lost    int
-	closed  bool          // nothing is written any more
-	added   chan struct{} // closed with the next record; nil when nobody waits
+	// closed is true after Close. Records that are added later are dropped.
+	closed bool
+	// added is closed when the next record is added. It is nil if no goroutine is waiting.
+	added chan struct{}
 
 	files files
 }
 
-// Open opens the history in a directory, which is made if there is none. "" keeps the newest records in memory alone.
+// Open opens the history in dir and creates the directory if necessary. If dir is empty, the log keeps only the
+// newest records, in memory.
 func Open(dir string, limits Limits, logger *slog.Logger) (*Log, error) {
 	l := &Log{logger: logger}
 	l.writing = lines.NewBackground(l.write)
@@ -48,7 +55,7 @@ func Open(dir string, limits Limits, logger *slog.Logger) (*Log, error) {
 	return l, err
 }
 
-// SetNode sets the name of the node, which all records get that are shown.
+// SetNode sets the node name that the log fills into every record it returns.
 func (l *Log) SetNode(name string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -62,7 +69,7 @@ func (l *Log) Node() string {
 	return l.node
 }
 
-// Add gives the record its number, its time and its node, keeps it, and returns it.
+// Add assigns the record its ID, time and node name, queues it for writing, and returns the completed record.
 func (l *Log) Add(r Record) Record {
 	r.Time = At(time.Now())
 	r.Event = cmp.Or(r.Event, EventOther)
@@ -91,7 +98,7 @@ func (l *Log) Add(r Record) Record {
 	return r
 }
 
-// write brings what is pending to the files, from where a process that is killed cannot take it back.
+// write appends the pending records to the files, where they survive even if the daemon is killed.
 func (l *Log) write() error {
 	l.mu.Lock()
 	records, lost := l.pending, l.lost
@@ -99,17 +106,17 @@ func (l *Log) write() error {
 	l.lost = 0
 	l.mu.Unlock()
 	err := l.files.append(records)
-	if err != nil && !l.files.failing {
+	if err != nil && !l.files.isFailing {
 		l.logger.Error("history is not complete", "error", err)
 	}
-	l.files.failing = err != nil
+	l.files.isFailing = err != nil
 	if lost > 0 {
 		l.logger.Error("history has lost records, as the disk could not keep up", "count", lost)
 	}
 	return err
 }
 
-// Wait returns when there is a record behind the one of that number, or ctx has ended.
+// Wait blocks until the log has a record with an ID greater than after, or until ctx is done.
 func (l *Log) Wait(ctx context.Context, after int) error {
 	l.mu.Lock()
 	if l.next > after+1 {
@@ -129,18 +136,19 @@ func (l *Log) Wait(ctx context.Context, after int) error {
 	}
 }
 
-// Last returns the number of the newest record.
+// Last returns the ID of the newest record.
 func (l *Log) Last() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.next - 1
 }
 
-// Close writes what is pending.
+// Close writes the pending records and closes the files.
 func (l *Log) Close() {
 	l.mu.Lock()
 	l.closed = true
 	l.mu.Unlock()
-	_ = l.writing.Now(context.Background()) // an error was logged
+	// The write method has already logged any error.
+	_ = l.writing.Now(context.Background())
 	l.files.close()
 }

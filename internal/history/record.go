@@ -2,28 +2,39 @@ package history
 
 import "time"
 
-// Record is one thing that has happened. Members without anything to say are "".
+// A Record describes one event in the history of a node. Fields that do not apply are empty.
 type Record struct {
-	ID      int    `json:"id" xmlrpc:"id"`
-	Time    string `json:"time" xmlrpc:"time"` // in TimeFormat
-	Node    string `json:"node,omitempty" xmlrpc:"node"`
-	Kind    Kind   `json:"kind" xmlrpc:"kind"`
-	Name    string `json:"name,omitempty" xmlrpc:"name"`       // the process, or what a call named
-	State   string `json:"state,omitempty" xmlrpc:"state"`     // that the process entered
-	User    string `json:"user,omitempty" xmlrpc:"user"`       // the user that caused it
-	Address string `json:"address,omitempty" xmlrpc:"address"` // from where: an IP address, or "unix"
-	Door    string `json:"door,omitempty" xmlrpc:"door"`       // by which interface
-	Method  string `json:"method,omitempty" xmlrpc:"method"`   // that was called
-	Result  string `json:"result,omitempty" xmlrpc:"result"`   // "ok" or the fault
-	Text    string `json:"text" xmlrpc:"text"`                 // all of it in one sentence
-	Alarm   string `json:"alarm,omitempty" xmlrpc:"-"`         // the event of [notify:x] that this record triggers; "" for none
-	First   bool   `json:"first,omitempty" xmlrpc:"-"`         // nothing that has happened before to the process is a cause of it
+	ID int `json:"id" xmlrpc:"id"`
+	// Time is when the record was added, in TimeFormat.
+	Time string `json:"time" xmlrpc:"time"`
+	Node string `json:"node,omitempty" xmlrpc:"node"`
+	Kind Kind   `json:"kind" xmlrpc:"kind"`
+	// Name is the affected process, or the target that an API call named.
+	Name string `json:"name,omitempty" xmlrpc:"name"`
+	// State is the state that the process entered.
+	State string `json:"state,omitempty" xmlrpc:"state"`
+	// User is the user who caused the event.
+	User string `json:"user,omitempty" xmlrpc:"user"`
+	// Address is the client's IP address, or "unix" for a Unix socket.
+	Address string `json:"address,omitempty" xmlrpc:"address"`
+	// Door names the API through which the request arrived.
+	Door string `json:"door,omitempty" xmlrpc:"door"`
+	// Method is the API method that was called.
+	Method string `json:"method,omitempty" xmlrpc:"method"`
+	// Result is "ok" or the fault that the call returned.
+	Result string `json:"result,omitempty" xmlrpc:"result"`
+	// Text describes the whole event in one sentence.
+	Text string `json:"text" xmlrpc:"text"`
+	// Alarm is the notification event that this record triggers in [notify:x] sections, or "" for none.
+	Alarm string `json:"alarm,omitempty" xmlrpc:"-"`
+	// First is true if no earlier record of the process is a cause of this one.
+	First bool `json:"first,omitempty" xmlrpc:"-"`
 
 	// Event classifies Text. Log.Add replaces an empty value with EventOther.
 	Event Event `json:"event,omitempty" xmlrpc:"event"`
 	// Outcome says how a run has ended, as in "exit status 3". It is set if a process has entered a stopped state.
 	Outcome string `json:"outcome,omitempty" xmlrpc:"outcome"`
-	// PID is the child that a record of the kind Process is about, or 0. It tells the parallel runs of a job apart.
+	// PID is the process ID in a record of the kind Process, or 0. It distinguishes the parallel runs of a job.
 	PID int `json:"pid,omitempty" xmlrpc:"pid"`
 
 	// Job is set in a record of the kind Process if the process has a schedule.
@@ -33,18 +44,20 @@ type Record struct {
 	Repeats string `json:"repeats,omitempty" xmlrpc:"-"`
 }
 
-// Kind is what a Record is about.
+// Kind is the category of a Record.
 type Kind string
 
-// The kinds.
+// These are the values of Kind.
 const (
-	Process Kind = "process" // a change of a process
-	Command Kind = "command" // a call that acts
-	Refused Kind = "refused" // a call or a login that was refused
-	Master  Kind = "master"  // a decision of the Master
-	Config  Kind = "config"  // a change of the configuration
-	Daemon  Kind = "daemon"  // its start and end
-	Problem Kind = "problem" // an error of doctor that has lasted; recorded only while a [notify:x] asks for it
+	Process Kind = "process" // A process changed its state.
+	Command Kind = "command" // An API call changed something.
+	Refused Kind = "refused" // An API call or a login was refused.
+	Master  Kind = "master"  // The cluster's Master made a decision.
+	Config  Kind = "config"  // The configuration changed.
+	Daemon  Kind = "daemon"  // The daemon started or exited.
+	// Problem marks a persistent error that the doctor checks have found. It is recorded only if a [notify:x]
+	// section subscribes to it.
+	Problem Kind = "problem"
 )
 
 // Event says what has happened, for code that must not depend on the wording of a record's Text. The values are stored
@@ -53,10 +66,11 @@ type Event string
 
 // The values of Event.
 const (
-	EventRestart        Event = "restart"         // The daemon has started a process again by itself.
-	EventScheduledStart Event = "scheduled_start" // A run of a schedule has begun.
-	EventParallelStart  Event = "parallel_start"  // A run of a job has begun beside others, or has failed to.
-	EventSkippedRun     Event = "skipped_run"     // A job with overlap=allow has left out a run.
+	EventRestart        Event = "restart"         // The daemon restarted a process automatically.
+	EventScheduledStart Event = "scheduled_start" // A scheduled run of a job started.
+	// EventParallelStart means that a run of a job started, or failed to start, while other runs were active.
+	EventParallelStart  Event = "parallel_start"
+	EventSkippedRun     Event = "skipped_run" // A job with overlap=allow skipped a run.
 	EventUnexpectedExit Event = "unexpected_exit"
 	EventUnhealthy      Event = "unhealthy"
 	EventNodeLost       Event = "node_lost"
@@ -67,14 +81,15 @@ const (
 // TimeFormat is the layout of times. They are in UTC, so they sort as text.
 const TimeFormat = "2006-01-02T15:04:05.000000Z"
 
-// At returns a moment as records have it.
+// FormatTime formats t in UTC with TimeFormat, as it appears in Record.Time.
 func At(t time.Time) string { return t.UTC().Format(TimeFormat) }
 
-// When returns the moment of the record.
+// When returns the record's Time as a time.Time.
 func (r *Record) When() time.Time {
-	t, _ := time.Parse(TimeFormat, r.Time) // the log wrote it
+	// Parsing does not fail, because the log itself formatted the time.
+	t, _ := time.Parse(TimeFormat, r.Time)
 	return t
 }
 
-// maxText bounds the longest member, in bytes.
+// maxText is the length in bytes at which Log.Add truncates the text fields of a record.
 const maxText = 2000

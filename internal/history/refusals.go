@@ -11,7 +11,8 @@ import (
 )
 
 const (
-	// refusalPeriod is the time in which a RefusalCounter admits maxAdmitted different refusals, and each of them once.
+	// refusalPeriod is the period in which a RefusalCounter admits up to maxAdmitted distinct refusals, once
+	// each.
 	refusalPeriod = time.Hour
 	maxAdmitted   = 20
 	// maxTallied is the number of different refusals that are counted separately. The others only add to the total.
@@ -35,16 +36,23 @@ type RefusalCounter struct {
 	// writing is held while a summary is written, so that Flush also waits for a summary that the timer has begun.
 	writing sync.Mutex
 
-	mu          sync.Mutex
-	periodEnd   time.Time
-	admitted    map[string]bool // the texts that were admitted in this period
-	total       int             // refusals that wait for a summary
-	tally       map[string]int  // the same by text, for at most maxTallied texts
-	common      Record          // the fields that all waiting refusals share
-	since       time.Time       // when the first waiting refusal came
-	timer       *time.Timer     // writes the summary; nil if no refusal waits
+	mu        sync.Mutex
+	periodEnd time.Time
+	// admitted holds the API name and text of each refusal that was admitted in the current period.
+	admitted map[string]bool
+	// total is the number of refusals that the next summary will report.
+	total int
+	// tally counts the refusals of the next summary by text, for at most maxTallied texts.
+	tally map[string]int
+	// common holds the field values that all refusals of the next summary share.
+	common Record
+	// since is the time of the first refusal in the next summary.
+	since time.Time
+	// timer writes the next summary. It is nil if there are no refusals to report.
+	timer       *time.Timer
 	lastSummary time.Time
-	step        int // the index in summaryDelays
+	// step is the current index into summaryDelays.
+	step int
 }
 
 // NewRefusalCounter returns a counter that passes its summaries to write. The noun, such as "login", says in a summary

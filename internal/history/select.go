@@ -9,16 +9,22 @@ import (
 	"time"
 )
 
-// Query says which records are wanted.
+// A Query selects records from the history.
 type Query struct {
-	Most  int                // the newest so many; 0 is all
-	After int                // behind the one of that number
-	Since time.Time          // not before; zero is from the beginning
-	Until time.Time          // not after; zero is to the end
-	Keep  func(*Record) bool // nil keeps all
+	// Limit restricts the result to this many of the newest matching records. Zero means no limit.
+	Most int
+	// After selects only records with a greater ID.
+	After int
+	// Since excludes earlier records. The zero value means no lower bound.
+	Since time.Time
+	// Until excludes later records. The zero value means no upper bound.
+	Until time.Time
+	// Filter reports whether to include a record. If it is nil, all records are included.
+	Keep func(*Record) bool
 }
 
-// Select returns records, oldest first. It holds all of them in memory, so a query without Most should use Backward.
+// Select returns the matching records, oldest first. It holds all of them in memory, so use Backward for a
+// query without a Limit.
 func (l *Log) Select(q Query) []Record {
 	found := slices.Collect(l.Backward(q))
 	slices.Reverse(found)
@@ -49,11 +55,13 @@ func (l *Log) Backward(q Query) iter.Seq[Record] {
 				return cmp.Compare(a.record.ID, b.record.ID)
 			})
 			r := newest.record
-			if r.ID <= q.After { // which is 0 at the end of all partitions
+			// The ID is 0 once all partitions are exhausted, which also ends the loop.
+			if r.ID <= q.After {
 				return
 			}
-			newest.move()
-			// a clock that was set back makes times that are out of order, so the numbers alone say where to end
+			newest.advance()
+			// Times can be out of order if the system clock was set back, so an old time skips the record but
+			// does not end the search.
 			if r.Time < since || until != "" && r.Time > until {
 				continue
 			}
@@ -115,19 +123,21 @@ func (r *Record) size() int64 {
 	return size
 }
 
-// cursor goes through a partition from the newest record to the oldest.
+// A cursor iterates over a partition from the newest record to the oldest.
 type cursor struct {
-	record Record // the present one; its number is 0 at the end
+	// record is the current record. Its ID is 0 once the cursor is exhausted.
+	record Record
 	next   func() (Record, bool)
 	stop   func()
 }
 
-// newCursor returns a cursor at the newest record. What comes to the partition from now on is not for it.
+// newCursor returns a cursor positioned at the newest record. The cursor does not see records that are added
+// later.
 func newCursor(all iter.Seq[Record]) *cursor {
 	c := &cursor{}
 	c.next, c.stop = iter.Pull(all)
-	c.move()
+	c.advance()
 	return c
 }
 
-func (c *cursor) move() { c.record, _ = c.next() }
+func (c *cursor) advance() { c.record, _ = c.next() }

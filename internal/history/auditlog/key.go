@@ -18,13 +18,15 @@ import (
 	"os"
 )
 
-// Key is what a node signs with.
+// Key is the key pair with which a node signs its audit log.
 type Key struct {
 	private crypto.Signer
-	Public  string // in base64, as x509.MarshalPKIXPublicKey has it
+	// Public is the public key in PKIX DER form, encoded in base64.
+	Public string
 }
 
-// OpenKey reads a private key in PEM, or makes one when there is no file.
+// OpenKey reads a PEM-encoded private key. If the file does not exist, OpenKey generates a key and saves it
+// there.
 func OpenKey(path string) (*Key, error) {
 	data, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -67,16 +69,16 @@ func makeKey(path string) ([]byte, error) {
 	return data, os.WriteFile(path, data, 0o600)
 }
 
-// seal signs a Record.
+// seal signs r and stores the signature and the public key in r.Args.
 func (k *Key) seal(r *Record) error {
-	message, how := r.signed(), crypto.SHA256
-	if _, whole := k.private.(ed25519.PrivateKey); whole {
-		how = 0
+	message, hash := r.signedData(), crypto.SHA256
+	if _, isEd25519 := k.private.(ed25519.PrivateKey); isEd25519 {
+		hash = 0
 	} else {
 		sum := sha256.Sum256(message)
 		message = sum[:]
 	}
-	signature, err := k.private.Sign(rand.Reader, message, how)
+	signature, err := k.private.Sign(rand.Reader, message, hash)
 	if err != nil {
 		return err
 	}
@@ -84,8 +86,8 @@ func (k *Key) seal(r *Record) error {
 	return err
 }
 
-// sealedBy returns the public key that has signed a seal, "" when it is not as it was then.
-func sealedBy(r *Record) string {
+// verifiedSigner returns the public key that signed the seal r, or "" if the signature is invalid.
+func verifiedSigner(r *Record) string {
 	var args []string
 	if json.Unmarshal(r.Args, &args) != nil || len(args) != 2 {
 		return ""
@@ -96,7 +98,7 @@ func sealedBy(r *Record) string {
 	if errors.Join(err, err2, err3) != nil {
 		return ""
 	}
-	message := r.signed()
+	message := r.signedData()
 	sum := sha256.Sum256(message)
 	ok := false
 	switch public := public.(type) {

@@ -1,5 +1,3 @@
-// Package auditlog records the actions of users in a file that reveals later changes. Each line has the hash of the one before it, and a seal, which is a line
-// of its own, signs all up to it. sha256sum and openssl are enough to check that.
 package auditlog
 
 import (
@@ -12,28 +10,33 @@ import (
 	"github.com/supvisors/supvisors/internal/history"
 )
 
-// Record is a line of the file.
+// Record is one line of the audit log. Most fields are copied from a [history.Record].
 type Record struct {
-	ID      int             `json:"id"`   // grows by one
-	Time    string          `json:"time"` // in history.TimeFormat
-	Node    string          `json:"node"`
-	Kind    history.Kind    `json:"kind"`
-	Name    string          `json:"name"`
-	State   string          `json:"state"`
-	User    string          `json:"user"`
-	Address string          `json:"address"`
-	Door    string          `json:"door"`
-	Method  string          `json:"method"`
-	Result  string          `json:"result"`
-	Text    string          `json:"text"`
-	Args    json.RawMessage `json:"args"` // a list; those of a seal are its signature and the public key, both in base64
-	Prev    string          `json:"prev"` // hash of the line before, "" for the first one
+	// ID increases by one with each line.
+	ID int `json:"id"`
+	// Time is formatted with history.TimeFormat.
+	Time    string       `json:"time"`
+	Node    string       `json:"node"`
+	Kind    history.Kind `json:"kind"`
+	Name    string       `json:"name"`
+	State   string       `json:"state"`
+	User    string       `json:"user"`
+	Address string       `json:"address"`
+	Door    string       `json:"door"`
+	Method  string       `json:"method"`
+	Result  string       `json:"result"`
+	Text    string       `json:"text"`
+	// Args is the JSON list of the call's arguments. For a seal, it holds the signature and the public key in
+	// base64.
+	Args json.RawMessage `json:"args"`
+	// Prev is the hash of the previous line, or "" for the first line.
+	Prev string `json:"prev"`
 }
 
-// SealKind is the kind of a Record that signs all before it.
+// SealKind is the kind of a seal: a Record whose signature covers all earlier lines.
 const SealKind history.Kind = "seal"
 
-// New makes a Record of one of the history, and of the arguments of the call.
+// New returns the audit record for a history record and the arguments of its API call.
 func New(r history.Record, args json.RawMessage) Record {
 	return Record{
 		Time:    r.Time,
@@ -51,7 +54,7 @@ func New(r history.Record, args json.RawMessage) Record {
 	}
 }
 
-// line returns the form that the Record has in the file.
+// line encodes the Record as a line of the file.
 func (r *Record) line() ([]byte, error) {
 	if r.Args == nil {
 		r.Args = json.RawMessage("[]")
@@ -63,18 +66,20 @@ func (r *Record) line() ([]byte, error) {
 	return line.Bytes(), err
 }
 
-// sealOf returns a seal with all that it has but what signs it, and the hash of the line before. It is the same in all releases.
-func sealOf(id int, at, node string) Record {
+// newSeal returns a seal without its signature and without the hash of the previous line. Verification rebuilds
+// seals with it, so the content must stay the same in all releases.
+func newSeal(id int, at, node string) Record {
 	return Record{ID: id, Time: at, Node: node, Kind: SealKind, Text: fmt.Sprintf("the trail is sealed up to %d", id-1)}
 }
 
-// signed returns what a seal signs: with the hash of the line before, all that was written until then.
-func (r *Record) signed() []byte {
+// signedData returns the bytes that a seal signs. They include the hash of the previous line, and so cover all
+// earlier lines.
+func (r *Record) signedData() []byte {
 	return fmt.Appendf(nil, "%d %s %s %s", r.ID, r.Time, r.Node, r.Prev)
 }
 
-// hashOf returns the hash of a line, without its end.
-func hashOf(line []byte) string {
+// hashLine returns the SHA-256 hash of a line without its line ending, in hex.
+func hashLine(line []byte) string {
 	sum := sha256.Sum256(bytes.TrimRight(line, "\r\n"))
 	return hex.EncodeToString(sum[:])
 }

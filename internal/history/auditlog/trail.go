@@ -20,49 +20,54 @@ import (
 )
 
 const (
-	// sealDelay is how long a line may wait for the seal behind it.
+	// sealDelay is the maximum time until a new line is covered by a seal.
 	sealDelay = time.Minute
-	// syncDelay is how long lines may wait to be brought to the disk together.
+	// syncDelay is how long an fsync is postponed so that it covers several lines.
 	syncDelay = 200 * time.Millisecond
-	// maxPending is how many records may wait for a disk that takes none. Further ones are counted.
+	// maxPending is the number of records that may queue up while writes fail. Further records are dropped and
+	// counted.
 	maxPending = 10_000
 )
 
-// Options are those of a Trail.
+// Options configures a Log.
 type Options struct {
 	Path     string
-	MaxBytes int64 // the file is rotated at this size
-	Backups  int   // old files that are kept
+	MaxBytes int64 // MaxBytes is the size at which the file is rotated.
+	Backups  int   // Backups is the number of rotated files to retain.
 	Node     string
 	Key      *Key
 	Log      *slog.Logger
-	// Sealed is told of each new seal, and of the number of the oldest line that is kept. It must not wait.
+	// OnSeal is called with each new seal and the ID of the oldest retained line. It must not block.
 	Sealed func(s Seal, first int)
 }
 
-// Trail is a file that grows by one line for each Record.
+// Log is an audit log: a rotated file with one hash-chained line per Record. It is safe for concurrent use.
 type Trail struct {
 	options Options
-	writing *lines.Background // writes what is pending
+	// writing writes the pending records in the background.
+	writing *lines.Background
 
-	mu      sync.Mutex // held while the file is used, and before waiting
+	// mu guards the file and the fields below it. It is acquired before queueMu.
+	mu      sync.Mutex
 	file    *logfile.Writer
-	last    int    // the number of the newest line
-	hash    string // its hash
-	sealed  bool   // it is a seal
-	syncing bool   // its timer runs
+	last    int    // last is the ID of the newest line.
+	hash    string // hash is the hash of the newest line.
+	sealed  bool   // sealed is true if the newest line is a seal.
+	syncing bool   // syncing is true if an fsync is scheduled.
 	sealing *time.Timer
-	rotated bool // since the last seal
-	first   int  // the number of the oldest line
-	failing bool // the last record could not be written
+	rotated bool // rotated is true if the file was rotated since the last seal.
+	first   int  // first is the ID of the oldest retained line.
+	failing bool // failing is true if the most recent write failed.
 
-	waiting sync.Mutex // held for a moment
-	pending []Record   // that are not written yet
-	lost    int        // and those that will not be
-	closed  bool       // changed with mu held too
+	// queueMu guards the fields below. It is never held during I/O.
+	queueMu sync.Mutex
+	pending []Record // pending holds the records that are not written yet.
+	lost    int      // lost counts the dropped records that the log does not mention yet.
+	closed  bool     // closed is set while holding both mutexes, so either one suffices to read it.
 }
 
-// Open opens a trail, or begins one. What follows its last whole line, which a full disk or the end of the host has left, goes.
+// Open opens or creates an audit log. It truncates a partial last line that a full disk or a host crash has
+// left.
 func Open(o Options) (*Trail, error) {
 	t := &Trail{options: o}
 	t.writing = lines.NewBackground(t.flush)
@@ -74,27 +79,30 @@ func Open(o Options) (*Trail, error) {
 	if err != nil {
 		return nil, fmt.Errorf("audit trail: %w", err)
 	}
-	t.file.OnRotate(func() { // by a Write, which holds mu
+	// The callback runs inside Write, so t.mu is already held.
+	t.file.OnRotate(func() {
 		t.rotated = true
-		_ = os.Chmod(o.Path, 0o600) // the folder is closed to others, too
+		// An error is harmless, because other users cannot access the directory either.
+		_ = os.Chmod(o.Path, 0o600)
 	})
-	t.first = t.oldest()
+	t.first = t.readOldestID()
 	return t, os.Chmod(o.Path, 0o600)
 }
 
-// oldest returns the number of the first line of all, 1 without one.
-func (t *Trail) oldest() int {
+// readOldestID returns the ID of the first line of the oldest file, or 1 if there is no such line.
+func (t *Trail) readOldestID() int {
 	r := Record{ID: 1}
 	if h, err := logfile.OpenHistory(t.options.Path); err == nil {
 		if content, err := h.Open(h.Files()[len(h.Files())-1]); err == nil {
-			_ = json.NewDecoder(io.NewSectionReader(content, 0, content.Size)).Decode(&r) // it may be empty
+			// Decoding fails if the file is empty, which leaves the default ID.
+			_ = json.NewDecoder(io.NewSectionReader(content, 0, content.Size)).Decode(&r)
 			content.Close()
 		}
 	}
 	return r.ID
 }
 
-// findEnd reads the last line.
+// findEnd truncates a partial last line, and loads the ID and hash of the last complete line.
 func (t *Trail) findEnd() error {
 	h, err := logfile.OpenHistory(t.options.Path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -115,36 +123,37 @@ func (t *Trail) findEnd() error {
 		if err != nil && !errors.Is(err, io.EOF) {
 			return err
 		}
-		whole := bytes.LastIndexByte(tail, '\n') + 1
-		if i == 0 && whole < len(tail) {
-			if err := os.Truncate(t.options.Path, from+int64(whole)); err != nil {
+		lineEnd := bytes.LastIndexByte(tail, '\n') + 1
+		if i == 0 && lineEnd < len(tail) {
+			if err := os.Truncate(t.options.Path, from+int64(lineEnd)); err != nil {
 				return err
 			}
 		}
-		if whole == 0 {
+		if lineEnd == 0 {
 			continue
 		}
-		line := tail[bytes.LastIndexByte(tail[:whole-1], '\n')+1 : whole]
+		line := tail[bytes.LastIndexByte(tail[:lineEnd-1], '\n')+1 : lineEnd]
 		var r Record
 		if err := json.Unmarshal(line, &r); err != nil {
 			t.options.Log.Error("the last line of the audit trail was changed: verify tells more", "error", err)
 		}
-		t.last, t.hash, t.sealed = r.ID, hashOf(line), r.Kind == SealKind
+		t.last, t.hash, t.sealed = r.ID, hashLine(line), r.Kind == SealKind
 		return nil
 	}
 	return nil
 }
 
-// Add writes a Record, which gets its number here. It does not wait long for a disk that stands.
+// Add queues a Record, which gets its ID when it is written. Add waits for the write, but only for a few
+// seconds if the disk hangs.
 func (t *Trail) Add(r Record) {
-	t.waiting.Lock()
+	t.queueMu.Lock()
 	full := t.closed || len(t.pending) == maxPending
 	if full {
 		t.lost++
 	} else {
 		t.pending = append(t.pending, r)
 	}
-	t.waiting.Unlock()
+	t.queueMu.Unlock()
 	if !full {
 		t.writing.Try()
 	}
@@ -155,12 +164,14 @@ func (t *Trail) flush() error {
 	defer t.mu.Unlock()
 	err := t.write()
 	if err == nil && !t.sealed && t.sealing == nil && !t.closed {
-		t.sealing = time.AfterFunc(sealDelay, func() { _ = t.Seal() }) // an error was logged
+		// Seal logs its own errors.
+		t.sealing = time.AfterFunc(sealDelay, func() { _ = t.Seal() })
 	}
 	return err
 }
 
-// write writes what is pending, in order.
+// write writes the pending records in order, followed by a record that reports any dropped ones. The caller
+// holds t.mu.
 func (t *Trail) write() (err error) {
 	defer func() {
 		if err != nil && !t.failing {
@@ -169,9 +180,9 @@ func (t *Trail) write() (err error) {
 		t.failing = err != nil
 	}()
 	for {
-		t.waiting.Lock()
+		t.queueMu.Lock()
 		next, lost := t.pending, t.lost
-		t.waiting.Unlock()
+		t.queueMu.Unlock()
 		var r Record
 		switch {
 		case len(next) > 0:
@@ -190,14 +201,14 @@ func (t *Trail) write() (err error) {
 		if err := t.append(&r); err != nil {
 			return err
 		}
-		t.waiting.Lock()
+		t.queueMu.Lock()
 		t.pending = t.pending[min(1, len(next)):]
 		t.lost -= lost
-		t.waiting.Unlock()
+		t.queueMu.Unlock()
 	}
 }
 
-// append writes a line.
+// append links r to the previous line, signs it if it is a seal, and writes it. The caller holds t.mu.
 func (t *Trail) append(r *Record) error {
 	r.ID = t.last + 1
 	r.Prev = t.hash
@@ -213,14 +224,15 @@ func (t *Trail) append(r *Record) error {
 	n, err := t.file.Write(line)
 	if n < len(line) {
 		if info, err := os.Stat(t.options.Path); err == nil && n > 0 {
-			_ = os.Truncate(t.options.Path, info.Size()-int64(n)) // else it shows as a line that was changed
+			// Remove the partial line, which verification would otherwise report as tampering.
+			_ = os.Truncate(t.options.Path, info.Size()-int64(n))
 		}
 		return err
 	}
 	if err != nil {
 		t.options.Log.Warn("audit trail", "error", err)
 	}
-	t.last, t.hash, t.sealed = r.ID, hashOf(line), r.Kind == SealKind
+	t.last, t.hash, t.sealed = r.ID, hashLine(line), r.Kind == SealKind
 	if !t.syncing {
 		t.syncing = true
 		time.AfterFunc(syncDelay, t.sync)
@@ -228,18 +240,19 @@ func (t *Trail) append(r *Record) error {
 	return nil
 }
 
-// sync has the disk keep what was written.
+// sync commits the written lines to stable storage.
 func (t *Trail) sync() {
 	t.mu.Lock()
 	t.syncing = false
 	t.mu.Unlock()
 	if f, err := os.Open(t.options.Path); err == nil {
-		_ = f.Sync() // the error is that of later writes too
+		// A disk error is ignored here, because later writes will report it too.
+		_ = f.Sync()
 		f.Close()
 	}
 }
 
-// Seal signs what was written since the last seal.
+// Seal appends a signature that covers the lines written since the last seal.
 func (t *Trail) Seal() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -257,21 +270,22 @@ func (t *Trail) seal() error {
 	if err := t.write(); err != nil || t.sealed {
 		return err
 	}
-	r := sealOf(t.last+1, history.At(time.Now()), t.options.Node)
+	r := newSeal(t.last+1, history.At(time.Now()), t.options.Node)
 	if err := t.append(&r); err != nil {
 		t.options.Log.Error("audit trail cannot be sealed", "error", err)
 		return err
 	}
 	if t.rotated {
-		t.rotated, t.first = false, t.oldest()
+		t.rotated, t.first = false, t.readOldestID()
 	}
 	t.options.Sealed(Seal{Node: t.options.Node, ID: t.last, Hash: t.hash, Key: t.options.Key.Public}, t.first)
 	return nil
 }
 
-// Export seals the trail and writes the lines of a time, in history.TimeFormat, and those up to the next seal: so they can be verified. "" is no limit.
+// Export seals the log and writes the lines between since and until to w. It continues up to the next seal so
+// that the output can be verified. The times are in history.TimeFormat, and "" means no limit.
 func (t *Trail) Export(w io.Writer, since, until string) error {
-	files, err := t.open()
+	files, err := t.openSealed()
 	defer func() {
 		for _, f := range files {
 			f.Close()
@@ -282,15 +296,16 @@ func (t *Trail) Export(w io.Writer, since, until string) error {
 	}
 	e := export{w: w, since: since, until: until, sealed: true}
 	for _, f := range files {
-		if err := e.copy(io.NewSectionReader(f, 0, f.Size)); err != nil || e.over {
+		if err := e.copy(io.NewSectionReader(f, 0, f.Size)); err != nil || e.isDone {
 			return err
 		}
 	}
 	return nil
 }
 
-// open seals the trail and returns its files up to there, the oldest first: what is written and rotated meanwhile is for the next export.
-func (t *Trail) open() (files []*logfile.Content, err error) {
+// openSealed seals the log and opens its files, oldest first. Later writes and rotations do not affect the
+// returned files.
+func (t *Trail) openSealed() (files []*logfile.Content, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if !t.closed {
@@ -315,8 +330,8 @@ func (t *Trail) open() (files []*logfile.Content, err error) {
 type export struct {
 	w            io.Writer
 	since, until string
-	sealed       bool // nothing was written behind the last seal
-	over         bool
+	sealed       bool // sealed is true if no line was exported after the last seal.
+	isDone       bool
 }
 
 func (e *export) copy(r io.Reader) error {
@@ -324,12 +339,13 @@ func (e *export) copy(r io.Reader) error {
 	lines.Buffer(nil, maxLine)
 	for lines.Scan() {
 		var one Record
-		_ = json.Unmarshal(lines.Bytes(), &one) // whoever verifies it sees what is wrong with it
+		// An invalid line is not an error here, because verifying the export reveals the damage.
+		_ = json.Unmarshal(lines.Bytes(), &one)
 		if one.Time < e.since {
 			continue
 		}
-		e.over = e.sealed && e.until != "" && one.Time > e.until
-		if e.over {
+		e.isDone = e.sealed && e.until != "" && one.Time > e.until
+		if e.isDone {
 			return nil
 		}
 		if _, err := e.w.Write(append(lines.Bytes(), '\n')); err != nil {
@@ -340,13 +356,13 @@ func (e *export) copy(r io.Reader) error {
 	return lines.Err()
 }
 
-// Close seals the trail. Later records are lost.
+// Close seals the log and closes the file. Records that are added later are dropped.
 func (t *Trail) Close() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	err := t.seal()
-	t.waiting.Lock()
+	t.queueMu.Lock()
 	t.closed = true
-	t.waiting.Unlock()
+	t.queueMu.Unlock()
 	return errors.Join(err, t.file.Close())
 }

@@ -18,12 +18,12 @@ import (
 	"github.com/supvisors/supvisors/internal/history"
 )
 
-// opened is a Trail that is looked at.
+// opened wraps a Log under test and collects its seals.
 type opened struct {
 	*Trail
 	t     *testing.T
 	known Known
-	seals []Seal // guarded by mu
+	seals []Seal // The Log's mutex guards seals.
 }
 
 func open(t *testing.T, dir string, maxBytes int64) *opened {
@@ -60,9 +60,10 @@ func (o *opened) acts(n int) {
 	}
 }
 
-// sealed returns the seals that there are.
+// sealed returns the seals reported so far.
 func (o *opened) sealed() []Seal {
-	o.mu.Lock() // as who tells of one has it
+	// The seal callback runs with this mutex held.
+	o.mu.Lock()
 	defer o.mu.Unlock()
 	return slices.Clone(o.seals)
 }
@@ -85,7 +86,7 @@ func problems(t *testing.T, lines []string, known Known) (found []string) {
 	return found
 }
 
-// rechain gives all lines from one on the hash of the line before.
+// rechain recomputes the Prev hash of each line, starting at the index from.
 func rechain(t *testing.T, lines []string, from int) []string {
 	t.Helper()
 	for i := from; i < len(lines); i++ {
@@ -93,7 +94,7 @@ func rechain(t *testing.T, lines []string, from int) []string {
 		if err := json.Unmarshal([]byte(lines[i]), &r); err != nil {
 			t.Fatal(err)
 		}
-		r.Prev = hashOf([]byte(lines[i-1]))
+		r.Prev = hashLine([]byte(lines[i-1]))
 		line, err := r.line()
 		if err != nil {
 			t.Fatal(err)
@@ -106,9 +107,9 @@ func rechain(t *testing.T, lines []string, from int) []string {
 func TestVerify(t *testing.T) {
 	o := open(t, t.TempDir(), 0)
 	o.acts(4)
-	o.export() // seals it: 5
+	o.export() // The export appends a seal as line 5.
 	o.acts(4)
-	whole := o.export() // 10 lines
+	whole := o.export() // The log has 10 lines after this export.
 	if err := o.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -169,7 +170,7 @@ func TestVerify(t *testing.T) {
 	}
 }
 
-// TestStandardTools checks a trail without any code of ours.
+// TestStandardTools verifies an audit log with standard command-line tools only.
 func TestStandardTools(t *testing.T) {
 	o := open(t, t.TempDir(), 0)
 	o.acts(2)
@@ -210,7 +211,7 @@ func TestRotation(t *testing.T) {
 	if info, err := os.Stat(filepath.Join(dir, "audit.jsonl")); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("%v, %v", info.Mode(), err)
 	}
-	// the end of the host leaves half a line
+	// Simulate a host crash that leaves a partial line.
 	f, err := os.OpenFile(filepath.Join(dir, "audit.jsonl"), os.O_APPEND|os.O_WRONLY, 0)
 	if err == nil {
 		_, err = f.WriteString(`{"id":62,"ti`)
@@ -226,7 +227,8 @@ func TestRotation(t *testing.T) {
 	}
 }
 
-// TestExportWhileWriting: an export is whole and ends with its seal, whatever is written and rotated meanwhile.
+// TestExportWhileWriting checks that an export is complete and ends with its seal despite concurrent writes and
+// rotations.
 func TestExportWhileWriting(t *testing.T) {
 	o := open(t, t.TempDir(), 3000)
 	o.acts(1)
@@ -255,7 +257,7 @@ func TestExportWhileWriting(t *testing.T) {
 	}
 }
 
-// TestSealedAfterAMinute waits for the seal that nobody asks for, and for the span of an export.
+// TestSealedAfterAMinute checks the automatic seal and the time range of an export.
 func TestSealedAfterAMinute(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
@@ -286,12 +288,13 @@ func TestSealedAfterAMinute(t *testing.T) {
 	})
 }
 
-// TestFullDisk keeps what cannot be written until it can.
+// TestFullDisk checks that records stay queued until they can be written.
 func TestFullDisk(t *testing.T) {
 	dir := t.TempDir()
 	o := open(t, dir, 0)
 	o.acts(1)
-	if err := o.file.Close(); err != nil { // nothing can be written
+	// Closing the file makes all writes fail.
+	if err := o.file.Close(); err != nil {
 		t.Fatal(err)
 	}
 	o.acts(maxPending + 5)

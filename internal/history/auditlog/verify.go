@@ -9,133 +9,138 @@ import (
 	"slices"
 )
 
-// Problem is a line that is not as it was written.
+// A Problem identifies a line of the audit log that was changed, removed or inserted.
 type Problem struct {
-	What string // "changed", "missing" or "extra"
+	What string // What is "changed", "missing" or "extra".
 	ID   int
 }
 
-// String returns what is said of it.
+// String returns the kind of problem and the line's ID, as in "missing 12".
 func (p Problem) String() string { return fmt.Sprintf("%s %d", p.What, p.ID) }
 
-// Known is what is known of a trail from elsewhere.
+// Known holds the facts from outside an audit log against which Verify checks it.
 type Known struct {
-	Keys []string `json:"Keys"` // that its node has signed with
-	// First is the number of its oldest line; 0 for a part, which may begin anywhere and end at any seal.
-	First int    `json:"First"`
-	Seals []Seal `json:"Seals"` // that others have kept
+	// Keys lists the public keys that the node has signed with.
+	Keys []string `json:"Keys"`
+	// First is the ID of the oldest retained line. It is 0 for an excerpt, which may start anywhere and end at
+	// any seal.
+	First int `json:"First"`
+	// Seals lists the seals of this log that other nodes have stored.
+	Seals []Seal `json:"Seals"`
 }
 
-// Seal is the signed line that others keep.
+// Seal identifies a signed line. Other nodes store it so that a rewritten or truncated log can be detected.
 type Seal struct {
 	Node string `json:"node" xmlrpc:"node"`
 	ID   int    `json:"id" xmlrpc:"id"`
-	Hash string `json:"hash" xmlrpc:"hash"` // of the line
+	Hash string `json:"hash" xmlrpc:"hash"` // Hash is the SHA-256 hash of the line.
 	Key  string `json:"key" xmlrpc:"key"`
 }
 
 const (
-	// maxLine is more than any line has.
+	// maxLine is an upper bound for the length of a line in bytes.
 	maxLine = 1 << 20
-	// maxGap is how many missing lines are told of one gap.
+	// maxGap is the maximum number of missing lines that are reported for one gap.
 	maxGap = 10_000
 )
 
-// Verify reads a trail and calls found for each line that is not as it was written. It returns only read errors.
+// Verify reads an audit log and calls found for each changed, missing or extra line. It returns only read
+// errors.
 func Verify(r io.Reader, known Known, found func(Problem)) error {
 	v := verifier{known: known, found: found}
 	lines := bufio.NewScanner(r)
 	lines.Buffer(nil, maxLine)
 	for lines.Scan() {
 		if len(lines.Bytes()) > 0 {
-			v.line(lines.Bytes())
+			v.checkLine(lines.Bytes())
 		}
 	}
 	if err := lines.Err(); err != nil {
 		return fmt.Errorf("after line %d: %w", v.last, err)
 	}
-	v.end()
+	v.checkEnd()
 	return nil
 }
 
-// verifier follows a trail from line to line.
+// verifier checks an audit log line by line.
 type verifier struct {
-	known  Known
-	found  func(Problem)
-	last   int    // the number of the line before; 0 at the beginning
-	hash   string // its hash
-	told   int    // the newest line that a problem was told of
-	sealed bool   // the line before was a seal
+	known    Known
+	found    func(Problem)
+	last     int    // last is the ID of the previous line, or 0 at the start.
+	hash     string // hash is the hash of the previous line.
+	reported int    // reported is the highest ID for which a problem was reported.
+	sealed   bool   // sealed is true if the previous line was a seal.
 }
 
-func (v *verifier) tell(what string, id int) {
-	if what == "changed" && id <= v.told {
+func (v *verifier) report(what string, id int) {
+	if what == "changed" && id <= v.reported {
 		return
 	}
-	v.told = max(v.told, id)
+	v.reported = max(v.reported, id)
 	v.found(Problem{What: what, ID: id})
 }
 
-func (v *verifier) line(line []byte) {
+func (v *verifier) checkLine(line []byte) {
 	var r Record
 	next := v.last + 1
 	switch err := json.Unmarshal(line, &r); {
 	case err != nil:
-		v.tell("changed", next)
+		v.report("changed", next)
 		r = Record{ID: next}
 	case v.last == 0:
 		if v.known.First > 0 {
-			v.gap(v.known.First, r.ID)
+			v.reportGap(v.known.First, r.ID)
 		}
 	case r.Prev == v.hash:
 		if r.ID != next {
-			v.tell("changed", next)
+			v.report("changed", next)
 			r.ID = next
 		}
 	case r.ID < next:
-		v.tell("extra", r.ID)
+		v.report("extra", r.ID)
 		return
 	case r.ID > next:
-		v.gap(next, r.ID)
+		v.reportGap(next, r.ID)
 	default:
-		v.tell("changed", v.last)
+		v.report("changed", v.last)
 	}
-	v.last, v.hash, v.sealed = r.ID, hashOf(line), r.Kind == SealKind
-	if v.sealed && !(slices.Contains(v.known.Keys, sealedBy(&r)) && isWhole(&r, line)) {
-		v.tell("changed", r.ID)
+	v.last, v.hash, v.sealed = r.ID, hashLine(line), r.Kind == SealKind
+	if v.sealed && !(slices.Contains(v.known.Keys, verifiedSigner(&r)) && isCanonicalSeal(&r, line)) {
+		v.report("changed", r.ID)
 	}
 	for _, s := range v.known.Seals {
 		if s.ID == r.ID && s.Hash != v.hash {
-			v.tell("changed", r.ID)
+			v.report("changed", r.ID)
 		}
 	}
 }
 
-// isWhole reports whether a seal has nothing but what follows from what it signs: no line behind the last one tells of a change.
-func isWhole(r *Record, line []byte) bool {
-	seal := sealOf(r.ID, r.Time, r.Node)
+// isCanonicalSeal reports whether line is exactly the seal that its signed fields imply. The last seal needs
+// this check, because no later hash protects its unsigned fields.
+func isCanonicalSeal(r *Record, line []byte) bool {
+	seal := newSeal(r.ID, r.Time, r.Node)
 	seal.Args = r.Args
 	seal.Prev = r.Prev
 	was, err := seal.line()
 	return err == nil && bytes.Equal(bytes.TrimRight(was, "\n"), bytes.TrimRight(line, "\r\n"))
 }
 
-// gap tells of the lines that are missing before one.
-func (v *verifier) gap(from, to int) {
+// reportGap reports the IDs in the range [from, to) as missing, but at most maxGap of them.
+func (v *verifier) reportGap(from, to int) {
 	for id := from; id < min(to, from+maxGap); id++ {
-		v.tell("missing", id)
+		v.report("missing", id)
 	}
 }
 
-// end looks for what should follow the last line.
-func (v *verifier) end() {
+// checkEnd reports a missing line if the log ends before a known seal or does not end with a seal.
+func (v *verifier) checkEnd() {
 	kept := 0
 	for _, s := range v.known.Seals {
 		kept = max(kept, s.ID)
 	}
 	if kept > v.last && v.known.First > 0 {
-		v.tell("missing", kept)
+		v.report("missing", kept)
 	} else if !v.sealed {
-		v.tell("missing", v.last+1)
+		v.report("missing", v.last+1)
 	}
 }

@@ -1,8 +1,3 @@
-// Package bolt reads the databases in which earlier releases kept the event log, the agreements and the usage of the programs. It trusts no byte of them: a
-// damaged file gives what can be read of it.
-//
-// A file is an array of pages. Pages 0 and 1 are metas, written in turn: the valid one of the later transaction counts. It names the root of a tree of branch
-// and leaf pages. The leaves have the buckets, each of which is such a tree, or a single page in the place of its value.
 package bolt
 
 import (
@@ -14,65 +9,73 @@ import (
 )
 
 const (
-	headerSize  = 16 // of a page: id uint64, kind uint16, count uint16, overflow uint32, the number of pages that continue it
+	// headerSize is the size of a page header: id uint64, kind uint16, count uint16, and overflow uint32, which
+	// is the number of continuation pages.
+	headerSize  = 16
 	elementSize = 16
 	metaSize    = 64
 
 	branchPage = 1
 	leafPage   = 2
-	isBucket   = 1 // flag of an element of a leaf
+	// isBucket is the flag that marks a leaf element as a bucket.
+	isBucket = 1
 
 	magic   = 0xED0CDAED
 	version = 2
 
 	minPageSize, maxPageSize = 1 << 10, 1 << 16
-	// largest bounds a page with all that continue it, in bytes. The largest value that was ever written is the usage of 10,000 programs.
-	largest = 16 << 20
-	// deepest bounds a tree. One with more levels than that has more pages than any disk.
-	deepest = 20
+	// maxPageBytes bounds the size of a page including its overflow pages. The largest value that earlier
+	// releases wrote is the usage data of 10,000 programs.
+	maxPageBytes = 16 << 20
+	// maxDepth bounds the depth of a tree. A deeper valid tree would not fit on any disk.
+	maxDepth = 20
 )
 
 var native = binary.NativeEndian
 
-// reader goes through a file.
+// reader holds the state of one pass over a database file.
 type reader struct {
 	file     io.ReaderAt
 	pageSize int64
-	pages    uint64              // in the file
-	met      map[uint64]struct{} // each page is read once
-	depth    int                 // of the page that is read
-	found    func(bucket string, key, value []byte)
-	failed   []error
+	// pages is the number of pages in the file.
+	pages uint64
+	// visited holds the IDs of the pages already read, so that a corrupt file cannot cause a cycle.
+	visited map[uint64]struct{}
+	// depth is the tree depth of the current page.
+	depth int
+	found func(bucket string, key, value []byte)
+	errs  []error
 }
 
-// Read calls found with all that is in the buckets of the file, in the order of their keys, which are valid during the call. The error tells what of it cannot be read.
+// Read calls found for each key and value in the buckets of the file, in key order. The slices are only valid
+// during the call. The returned error describes the parts that could not be read.
 func Read(file io.ReaderAt, size int64, found func(bucket string, key, value []byte)) error {
-	r := &reader{file: file, met: map[uint64]struct{}{}, found: found}
-	root, err := r.root(size)
+	r := &reader{file: file, visited: map[uint64]struct{}{}, found: found}
+	root, err := r.findRoot(size)
 	if err != nil {
 		return err
 	}
-	r.tree(root, func(id uint64, key, value []byte, flags uint32) {
+	r.walkTree(root, func(id uint64, key, value []byte, flags uint32) {
 		if flags&isBucket == 0 {
 			r.fail("page %d has a value beside the buckets", id)
 			return
 		}
-		r.bucket(id, string(key), value)
+		r.walkBucket(id, string(key), value)
 	})
-	return errors.Join(r.failed...)
+	return errors.Join(r.errs...)
 }
 
-// fail notes what is wrong. Many errors of one file say no more than some.
+// fail records an error. Only the first five errors of a file are kept.
 func (r *reader) fail(format string, args ...any) {
-	if len(r.failed) < 5 {
-		r.failed = append(r.failed, fmt.Errorf(format, args...))
+	if len(r.errs) < 5 {
+		r.errs = append(r.errs, fmt.Errorf(format, args...))
 	}
 }
 
-// root returns the root page of the latest transaction.
-func (r *reader) root(size int64) (root uint64, err error) {
+// findRoot returns the root page of the latest transaction.
+func (r *reader) findRoot(size int64) (root uint64, err error) {
 	latest, found := uint64(0), false
-	look := func(at int64) {
+	tryMetaPage := func(at int64) {
 		page := make([]byte, headerSize+metaSize)
 		if _, err := r.file.ReadAt(page, at); err != nil {
 			return
@@ -91,9 +94,11 @@ func (r *reader) root(size int64) (root uint64, err error) {
 		found = true
 		root, r.pageSize, r.pages = native.Uint64(m[16:]), pageSize, uint64(size/pageSize)
 	}
-	look(0)
-	for at := int64(minPageSize); at <= maxPageSize; at *= 2 { // how long the first page is, only a valid one tells
-		look(at)
+	tryMetaPage(0)
+	// The offset of the second meta page depends on the page size. The first meta page may be corrupt, so try
+	// every possible size.
+	for at := int64(minPageSize); at <= maxPageSize; at *= 2 {
+		tryMetaPage(at)
 	}
 	if !found {
 		return 0, errors.New("it has no valid head")
@@ -101,29 +106,29 @@ func (r *reader) root(size int64) (root uint64, err error) {
 	return root, nil
 }
 
-// tree calls leaf with each element of the leaves below a page.
-func (r *reader) tree(id uint64, leaf func(id uint64, key, value []byte, flags uint32)) {
-	page, err := r.page(id)
+// walkTree calls leaf for each leaf element of the tree whose root is the page id.
+func (r *reader) walkTree(id uint64, leaf func(id uint64, key, value []byte, flags uint32)) {
+	page, err := r.readPage(id)
 	if err != nil {
 		r.fail("page %d: %w", id, err)
 		return
 	}
 	r.depth++
-	r.elements(id, page, leaf)
+	r.walkPage(id, page, leaf)
 	r.depth--
 }
 
-func (r *reader) page(id uint64) ([]byte, error) {
-	if _, again := r.met[id]; again || id >= r.pages || r.depth > deepest {
+func (r *reader) readPage(id uint64) ([]byte, error) {
+	if _, again := r.visited[id]; again || id >= r.pages || r.depth > maxDepth {
 		return nil, errors.New("it cannot be here")
 	}
-	r.met[id] = struct{}{}
+	r.visited[id] = struct{}{}
 	head := make([]byte, headerSize)
 	if _, err := r.file.ReadAt(head, int64(id)*r.pageSize); err != nil {
 		return nil, err
 	}
 	more := uint64(native.Uint32(head[12:]))
-	if native.Uint64(head) != id || more >= r.pages-id || int64(more+1)*r.pageSize > largest {
+	if native.Uint64(head) != id || more >= r.pages-id || int64(more+1)*r.pageSize > maxPageBytes {
 		return nil, errors.New("it is something else")
 	}
 	page := make([]byte, int64(more+1)*r.pageSize)
@@ -131,8 +136,8 @@ func (r *reader) page(id uint64) ([]byte, error) {
 	return page, err
 }
 
-// elements goes through a page of a tree.
-func (r *reader) elements(id uint64, page []byte, leaf func(id uint64, key, value []byte, flags uint32)) {
+// walkPage calls leaf for each element of a leaf page, or descends into each child of a branch page.
+func (r *reader) walkPage(id uint64, page []byte, leaf func(id uint64, key, value []byte, flags uint32)) {
 	kind := native.Uint16(page[8:])
 	count := int(native.Uint16(page[10:]))
 	if kind != branchPage && kind != leafPage || headerSize+count*elementSize > len(page) {
@@ -142,7 +147,7 @@ func (r *reader) elements(id uint64, page []byte, leaf func(id uint64, key, valu
 	for i := range count {
 		element := page[headerSize+i*elementSize:]
 		if kind == branchPage {
-			r.tree(native.Uint64(element[8:]), leaf)
+			r.walkTree(native.Uint64(element[8:]), leaf)
 			continue
 		}
 		// The key begins at an offset from the element itself, and the value follows it.
@@ -158,9 +163,11 @@ func (r *reader) elements(id uint64, page []byte, leaf func(id uint64, key, valu
 	}
 }
 
-// bucket goes through a bucket: its value tells the root of its tree, or is followed by its only page.
-func (r *reader) bucket(id uint64, name string, value []byte) {
-	const head = 16 // root uint64, sequence uint64
+// walkBucket reports the entries of a bucket. The bucket's value either names the root page of its tree or
+// contains its only page inline.
+func (r *reader) walkBucket(id uint64, name string, value []byte) {
+	// The bucket header consists of root uint64 and sequence uint64.
+	const head = 16
 	leaf := func(id uint64, key, value []byte, flags uint32) {
 		if flags&isBucket == 0 {
 			r.found(name, key, value)
@@ -170,10 +177,10 @@ func (r *reader) bucket(id uint64, name string, value []byte) {
 	case len(value) < head:
 		r.fail("page %d has half a bucket", id)
 	case native.Uint64(value) != 0:
-		r.tree(native.Uint64(value), leaf)
+		r.walkTree(native.Uint64(value), leaf)
 	case len(value) < head+headerSize || native.Uint16(value[head+8:]) != leafPage:
 		r.fail("page %d has a bucket without a page", id)
 	default:
-		r.elements(id, value[head:], leaf)
+		r.walkPage(id, value[head:], leaf)
 	}
 }

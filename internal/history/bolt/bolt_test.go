@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// samples returns the databases that the tests of their users have, by name.
+// samples returns the sample databases from the testdata of the packages that import them, by name.
 func samples(t testing.TB) map[string][]byte {
 	t.Helper()
 	found := map[string][]byte{}
@@ -57,7 +57,8 @@ func TestRead(t *testing.T) {
 	}
 }
 
-// TestDamage writes garbage to random places: what is read is what was there, and an error tells what is missing.
+// TestDamage writes garbage at random offsets. It checks that Read returns only original data and reports an
+// error if data is missing.
 func TestDamage(t *testing.T) {
 	for name, sound := range samples(t) {
 		whole, err := entries(sound)
@@ -91,7 +92,7 @@ func TestDamage(t *testing.T) {
 	}
 }
 
-// FuzzRead must neither fault, nor follow pages in a circle, nor ask for more memory than the file has.
+// FuzzRead checks that Read does not panic, loop forever, or allocate more memory than the size of the file.
 func FuzzRead(f *testing.F) {
 	for _, data := range samples(f) {
 		f.Add(data)

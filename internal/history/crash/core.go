@@ -10,25 +10,27 @@ import (
 	"github.com/supvisors/supvisors/internal/safepath"
 )
 
-// dump is the memory of a process that the kernel has written somewhere.
-type dump struct {
-	dir   string // of the process
+// coreDump holds the information needed to locate the core dump of a process.
+type coreDump struct {
+	dir   string // dir is the working directory of the process.
 	pid   int
-	since time.Time // when the process was started
+	since time.Time // since is when the process was started.
 }
 
-// find returns the file, "" when a program has got it instead, or it is not there.
-func (d *dump) find() string {
+// find returns the path of the core file. It returns "" if there is none or the kernel piped the dump to a
+// program.
+func (d *coreDump) find() string {
 	pattern, err := os.ReadFile("/proc/sys/kernel/core_pattern")
 	if err != nil {
 		return ""
 	}
-	uses, _ := os.ReadFile("/proc/sys/kernel/core_uses_pid") // without it none is added
-	return d.among(strings.TrimSpace(string(pattern)), strings.TrimSpace(string(uses)) == "1")
+	// If this setting is unreadable, assume that the kernel does not append the pid.
+	uses, _ := os.ReadFile("/proc/sys/kernel/core_uses_pid")
+	return d.findByPattern(strings.TrimSpace(string(pattern)), strings.TrimSpace(string(uses)) == "1")
 }
 
-// among finds the file by core_pattern, see core(5).
-func (d *dump) among(pattern string, usesPID bool) string {
+// findByPattern returns the core file that matches a core_pattern value, or "". See core(5).
+func (d *coreDump) findByPattern(pattern string, usesPID bool) string {
 	if pattern == "" || pattern[0] == '|' {
 		return ""
 	}
@@ -42,7 +44,8 @@ func (d *dump) among(pattern string, usesPID bool) string {
 		}
 		pattern = filepath.Join(strings.ReplaceAll(dir, "%", "%%"), pattern)
 	}
-	found, _ := filepath.Glob(d.glob(pattern)) // it is a good one
+	// Glob cannot fail, because d.glob escapes the pattern.
+	found, _ := filepath.Glob(d.glob(pattern))
 	for _, file := range found {
 		if info, err := safepath.Stat(file); err == nil && info.Mode().IsRegular() &&
 			!info.ModTime().Before(d.since.Truncate(time.Second)) {
@@ -52,8 +55,9 @@ func (d *dump) among(pattern string, usesPID bool) string {
 	return ""
 }
 
-// glob makes a pattern of the kernel one for file names, in which only the pid is known.
-func (d *dump) glob(pattern string) string {
+// glob converts a kernel core_pattern to a glob. It substitutes the pid and turns all other specifiers into
+// wildcards.
+func (d *coreDump) glob(pattern string) string {
 	var b strings.Builder
 	for i := 0; i < len(pattern); i++ {
 		switch c := pattern[i]; {

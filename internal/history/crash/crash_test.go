@@ -64,7 +64,8 @@ func TestReports(t *testing.T) {
 	}
 }
 
-// What a kill or a full disk has left in part is left out, and costs no other report.
+// TestDamage checks that a partial line left by a kill or a full disk is skipped without affecting other
+// reports.
 func TestDamage(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "crashes")
 	text := `{"name":"a","pid":1,"later":{"x":[1]}}` + "\nnoise\n" + `{"name":"a","pid":2}` + "\n" + `{"name":"a","pi`
@@ -103,7 +104,8 @@ func TestFileIsBounded(t *testing.T) {
 	}
 }
 
-// A disk that takes nothing is told of once; the reports are there all the same, and go to the disk when it does.
+// TestDiskRefuses checks that a write failure is logged once, and that the reports stay readable and are
+// written when the disk recovers.
 func TestDiskRefuses(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "gone")
 	var said bytes.Buffer
@@ -183,7 +185,7 @@ func TestCore(t *testing.T) {
 	for name, c := range map[string]struct {
 		pattern string
 		uses    bool
-		file    string // that there is
+		file    string // file is the core file that the test creates.
 		found   bool
 	}{
 		"plain":          {"core", false, "core", true},
@@ -204,18 +206,18 @@ func TestCore(t *testing.T) {
 			if c.found {
 				want = path
 			}
-			d := dump{dir: dir, pid: 42, since: time.Now()}
-			if got := d.among(c.pattern, c.uses); got != want {
+			d := coreDump{dir: dir, pid: 42, since: time.Now()}
+			if got := d.findByPattern(c.pattern, c.uses); got != want {
 				t.Errorf("found %q, want %q", got, want)
 			}
-			if d.since = time.Now().Add(time.Hour); d.among(c.pattern, c.uses) != "" {
+			if d.since = time.Now().Add(time.Hour); d.findByPattern(c.pattern, c.uses) != "" {
 				t.Error("found one of a run before")
 			}
 		})
 	}
 }
 
-// The kernel tells whom it has killed when there was no memory left, by a pid that others had before.
+// TestOutOfMemory checks the detection of OOM kills from kernel messages, including a pid that was reused.
 func TestOutOfMemory(t *testing.T) {
 	for message, want := range map[string]int{
 		"3,412,5140900,-;Out of memory: Killed process 123 (python3) total-vm:25, anon-rss:24\n SUBSYSTEM=x": 123,
@@ -224,7 +226,7 @@ func TestOutOfMemory(t *testing.T) {
 		"3,412;Killed process 7 (a)": 0,
 		"":                           0,
 	} {
-		pid, at, ok := killed(message)
+		pid, at, ok := parseOOMKill(message)
 		if ok != (want > 0) || ok && (pid != want || at != 5140900*time.Microsecond) {
 			t.Errorf("%q: %d, %s, %v", message, pid, at, ok)
 		}
@@ -234,7 +236,7 @@ func TestOutOfMemory(t *testing.T) {
 		-time.Second:                "x; " + outOfMemory,
 		-100 * 365 * 24 * time.Hour: "x",
 	} {
-		r := Report{PID: 7, Text: "x", ended: ended}
+		r := Report{PID: 7, Text: "x", killedAt: ended}
 		if r.complete(func() map[int]time.Time { return map[int]time.Time{7: ended.Add(at)} }); r.Text != want {
 			t.Errorf("%s from its end: %s", at, r.Text)
 		}
@@ -250,13 +252,13 @@ func TestOutOfMemory(t *testing.T) {
 		{-time.Hour, year, true},
 		{24 * time.Hour, year, false},
 	} {
-		if got := together(ended.Add(tt.apart), ended, tt.up); got != tt.want {
+		if got := isSameEvent(ended.Add(tt.apart), ended, tt.up); got != tt.want {
 			t.Errorf("%s apart after %s: %v", tt.apart, tt.up, got)
 		}
 	}
 	var host kernelLog
 	defer host.close()
-	host.killedForMemory() // it must not wait for messages to come
+	host.readOOMKills() // The call must not block waiting for new messages.
 }
 
 // The report of a kill may come after another report has read the kernel's message.
@@ -273,14 +275,14 @@ func TestKernelLogRemembersKills(t *testing.T) {
 			pid)); err != nil {
 			t.Fatal(err)
 		}
-		return log.killedForMemory()
+		return log.readOOMKills()
 	}
 	kill(7)
 	if got := slices.Sorted(maps.Keys(kill(8))); !slices.Equal(got, []int{7, 8}) {
 		t.Errorf("killed: %v, want 7 and 8", got)
 	}
-	for pid := range 3 * maxHeld {
-		if kills := kill(pid); kills[pid].IsZero() || len(kills) > maxHeld+1 {
+	for pid := range 3 * maxBuffered {
+		if kills := kill(pid); kills[pid].IsZero() || len(kills) > maxBuffered+1 {
 			t.Fatalf("after %d kills it knows %d, the last at %v", pid+1, len(kills), kills[pid])
 		}
 	}

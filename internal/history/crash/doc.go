@@ -1,5 +1,6 @@
-// Package crash keeps reports of processes that have ended unexpectedly.
+// Package crash stores reports about processes that exited unexpectedly.
 //
-// Add never waits for the disk. Reports are in one file, a JSON object a line: the last ones of each process, over restarts of the daemon. A line that is
-// cut is left out, and what a full disk does not take is held in memory for a while. Members may be added to a report by later releases.
+// A [Store] keeps the latest reports of each process in one file, one JSON object per line, across daemon
+// restarts. Add never waits for the disk. Truncated lines are skipped, and a limited number of reports stay in
+// memory while the disk is full. Later releases may add fields to a [Report].
 package crash

@@ -13,39 +13,44 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
-// maxMessage is the longest message of the kernel, in bytes.
+// maxMessage is the maximum length of a kernel log message in bytes.
 const maxMessage = 8 << 10
 
-// outOfMemory is what is told of such a process.
+// outOfMemory is the cause reported for a process that the kernel's OOM killer terminated.
 const outOfMemory = "the kernel has killed it, as there was no memory left"
 
 // killDelay is how long a process may take to end after the kernel has killed it.
 const killDelay = 10 * time.Second
 
-// together reports whether a kill and an end are the same event on a host that is up for so long. NTP corrects the clock of the daemon by up to 500 ppm, and
-// not that of the messages, so they drift apart.
-func together(killed, ended time.Time, up time.Duration) bool {
+// isSameEvent reports whether an OOM kill and a process exit are close enough in time to be the same event. The
+// tolerance grows with the host's uptime, because NTP slews the daemon's clock by up to 500 ppm but not the
+// kernel log's clock.
+func isSameEvent(killed, ended time.Time, up time.Duration) bool {
 	return killed.Sub(ended).Abs() < killDelay+up/2000
 }
 
-// sinceBoot returns how long the host is up, without the time for which it slept.
+// sinceBoot returns the uptime of the host, excluding time spent suspended.
 func sinceBoot() time.Duration {
 	var up unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &up) // each Linux has it
+	// The call cannot fail, because every Linux kernel has CLOCK_MONOTONIC.
+	_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &up)
 	return time.Duration(up.Nano())
 }
 
-// kernelLog follows the messages of the kernel. It stays open, so a crash reads only those that are new. Its zero value begins with the oldest.
+// kernelLog reads /dev/kmsg. The file stays open, so that each crash only reads the new messages. The zero
+// value starts at the oldest message.
 type kernelLog struct {
-	mu     sync.Mutex
-	fd     int // 0 for a daemon that may not read it, or is in a container
+	mu sync.Mutex
+	// fd is 0 if the daemon may not read the kernel log or runs in a container.
+	fd     int
 	opened bool
 	kills  map[int]time.Time
 }
 
-// open reports whether the log can be read; mu is held.
+// open opens the kernel log on first use and reports whether it is readable. The caller holds k.mu.
 func (k *kernelLog) open() bool {
-	if !k.opened && leftover.HostPIDs() { // the messages have the pids of the host
+	// Kernel messages contain host pids, which are useless in another pid namespace.
+	if !k.opened && leftover.HostPIDs() {
 		if fd, err := unix.Open("/dev/kmsg", unix.O_RDONLY|unix.O_NONBLOCK|unix.O_CLOEXEC, 0); err == nil {
 			k.fd = fd
 		}
@@ -54,35 +59,38 @@ func (k *kernelLog) open() bool {
 	return k.fd > 0
 }
 
-// skip leaves out the messages that the log has now.
+// skip discards the messages that are currently in the kernel log.
 func (k *kernelLog) skip() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.open() {
-		_, _ = unix.Seek(k.fd, 0, io.SeekEnd) // after an error they are read once
+		// If the seek fails, the old messages are merely read once.
+		_, _ = unix.Seek(k.fd, 0, io.SeekEnd)
 	}
 }
 
-// killedForMemory returns the pids that the kernel has killed because there was no memory left, and when.
-func (k *kernelLog) killedForMemory() map[int]time.Time {
+// readOOMKills returns the time of each OOM kill in the kernel log, by pid.
+func (k *kernelLog) readOOMKills() map[int]time.Time {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if !k.open() {
 		return nil
 	}
-	if k.kills == nil || len(k.kills) > maxHeld {
+	if k.kills == nil || len(k.kills) > maxBuffered {
 		k.kills = map[int]time.Time{}
 	}
 	booted := time.Now().Add(-sinceBoot())
 	var message [maxMessage]byte
 	for {
-		n, err := unix.Read(k.fd, message[:]) // one message at a time
+		// Each read returns exactly one message.
+		n, err := unix.Read(k.fd, message[:])
 		switch {
-		case err == unix.EPIPE || err == unix.EINTR: // it was written over meanwhile
+		// Retry. EPIPE means that the kernel overwrote the next message in its ring buffer.
+		case err == unix.EPIPE || err == unix.EINTR:
 		case err != nil || n <= 0:
 			return k.kills
 		default:
-			if pid, at, ok := killed(string(message[:n])); ok {
+			if pid, at, ok := parseOOMKill(string(message[:n])); ok {
 				k.kills[pid] = booted.Add(at)
 			}
 		}
@@ -99,14 +107,13 @@ func (k *kernelLog) close() {
 	k.opened = true
 }
 
-// killed understands a message like
+// parseOOMKill returns the pid and the time since boot from a kernel message such as the following, whose third
+// field is in microseconds:
 //
 //	3,412,5140900,-;Out of memory: Killed process 123 (python3) total-vm:…
-//
-// with the time in microseconds since the kernel began.
-func killed(message string) (pid int, at time.Duration, ok bool) {
+func parseOOMKill(message string) (pid int, at time.Duration, ok bool) {
 	head, text, _ := strings.Cut(message, ";")
-	_, who, found := strings.Cut(text, "Killed process ")
+	_, victim, found := strings.Cut(text, "Killed process ")
 	fields := strings.Split(head, ",")
 	if !found || len(fields) < 3 {
 		return 0, 0, false
@@ -115,6 +122,6 @@ func killed(message string) (pid int, at time.Duration, ok bool) {
 	if err != nil {
 		return 0, 0, false
 	}
-	n, _ := fmt.Sscanf(who, "%d ", &pid)
+	n, _ := fmt.Sscanf(victim, "%d ", &pid)
 	return pid, time.Duration(micros) * time.Microsecond, n == 1
 }

@@ -11,51 +11,63 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// Report describes the unexpected end of a process.
+// Report describes the unexpected exit of a process.
 type Report struct {
-	Number int              `json:"-" xmlrpc:"number"` // 1 is the newest of the process
-	Time   string           `json:"time" xmlrpc:"time"`
-	Node   string           `json:"-" xmlrpc:"node"`
-	Name   string           `json:"name" xmlrpc:"name"`
-	PID    int              `json:"pid" xmlrpc:"pid"`
-	Status int              `json:"status" xmlrpc:"status"` // -1 after a signal
-	Signal string           `json:"signal,omitempty" xmlrpc:"signal"`
-	Core   string           `json:"core,omitempty" xmlrpc:"core"`
-	Uptime float64          `json:"uptime" xmlrpc:"uptime"` // seconds
-	CPU    float64          `json:"cpu" xmlrpc:"cpu"`       // seconds
-	Memory float64          `json:"memory" xmlrpc:"memory"` // the most that it had, in bytes
-	Output []string         `json:"output,omitempty" xmlrpc:"output"`
-	Around []history.Record `json:"-" xmlrpc:"around"` // what else has happened then
+	// Number ranks the reports of one process, starting with 1 for the newest.
+	Number int    `json:"-" xmlrpc:"number"`
+	Time   string `json:"time" xmlrpc:"time"`
+	Node   string `json:"-" xmlrpc:"node"`
+	Name   string `json:"name" xmlrpc:"name"`
+	PID    int    `json:"pid" xmlrpc:"pid"`
+	// Status is the exit status, or -1 if a signal terminated the process.
+	Status int    `json:"status" xmlrpc:"status"`
+	Signal string `json:"signal,omitempty" xmlrpc:"signal"`
+	Core   string `json:"core,omitempty" xmlrpc:"core"`
+	// Uptime is how long the process ran, in seconds.
+	Uptime float64 `json:"uptime" xmlrpc:"uptime"`
+	// CPU is the processor time that the process used, in seconds.
+	CPU float64 `json:"cpu" xmlrpc:"cpu"`
+	// Memory is the peak memory use in bytes.
+	Memory float64  `json:"memory" xmlrpc:"memory"`
+	Output []string `json:"output,omitempty" xmlrpc:"output"`
+	// Around holds the history records from around the time of the crash.
+	Around []history.Record `json:"-" xmlrpc:"around"`
 	Text   string           `json:"text" xmlrpc:"text"`
-	Cause  string           `json:"cause,omitempty" xmlrpc:"-"` // what the system says to a signal, "" for nothing
+	// Cause explains the signal, as in an OOM kill. It is empty if no explanation is known.
+	Cause string `json:"cause,omitempty" xmlrpc:"-"`
 
-	dump  *dump     // to be found before the report is written; nil for none
-	ended time.Time // of a process that was killed: the kernel may have done it. Zero for others
+	// dump describes the core file to locate before the report is written. It is nil if there is none.
+	dump *coreDump
+	// killedAt is the exit time of a process that received SIGKILL, possibly from the OOM killer. It is zero
+	// otherwise.
+	killedAt time.Time
 }
 
-// complete adds what takes its time. kills are the processes that the kernel has killed.
+// complete adds the details that are slow to find: the core file and an OOM kill. The kills function returns
+// the times of OOM kills by pid.
 func (r *Report) complete(kills func() map[int]time.Time) {
 	if r.dump != nil {
 		r.Core = r.dump.find()
 		r.dump = nil
 	}
-	if r.ended.IsZero() {
+	if r.killedAt.IsZero() {
 		return
 	}
-	if at, is := kills()[r.PID]; is && together(at, r.ended, sinceBoot()) {
+	if at, found := kills()[r.PID]; found && isSameEvent(at, r.killedAt, sinceBoot()) {
 		r.Cause = outOfMemory
 		r.Text += "; " + r.Cause
 	}
-	r.ended = time.Time{}
+	r.killedAt = time.Time{}
 }
 
-// When returns the moment of the end.
+// When returns the report's Time as a time.Time.
 func (r *Report) When() time.Time {
-	t, _ := time.Parse(history.TimeFormat, r.Time) // the store wrote it
+	// Parsing does not fail, because the store itself formatted the time.
+	t, _ := time.Parse(history.TimeFormat, r.Time)
 	return t
 }
 
-// LastLine returns the last line of the output that says something.
+// LastLine returns the last non-blank line of output, or "" if there is none.
 func LastLine(output []string) string {
 	for i := len(output) - 1; i >= 0; i-- {
 		if strings.TrimSpace(output[i]) != "" {
@@ -65,11 +77,11 @@ func LastLine(output []string) string {
 	return ""
 }
 
-// Of returns the report of a crash.
+// NewReport returns the report for a crash.
 func Of(c child.Crash) Report {
 	i := &c.Info
 	uptime := i.Stop.Sub(i.Start)
-	status, how := process.ExitText(c.Status)
+	status, exitText := process.ExitText(c.Status)
 	r := Report{
 		Name:   i.Namespec().String(),
 		PID:    c.PID,
@@ -82,16 +94,17 @@ func Of(c child.Crash) Report {
 	if c.Status != process.Unwatched && c.Status.Signaled() {
 		r.Signal = process.SignalName(c.Status.Signal())
 		if c.Status.Signal() == syscall.SIGKILL {
-			r.ended = i.Stop
+			r.killedAt = i.Stop
 		}
 		if c.Status.CoreDump() {
-			r.dump = &dump{dir: c.Dir, pid: c.PID, since: i.Start}
+			r.dump = &coreDump{dir: c.Dir, pid: c.PID, since: i.Start}
 		}
 	}
-	if i.SpawnErr != "" && i.SpawnErrKind != process.SpawnErrBadExit { // which how tells
-		how = i.SpawnErr + ", " + how
+	// For SpawnErrBadExit, the exit text already contains the same information.
+	if i.SpawnErr != "" && i.SpawnErrKind != process.SpawnErrBadExit {
+		exitText = i.SpawnErr + ", " + exitText
 	}
-	r.Text = fmt.Sprintf("%s crashed after %s: %s", r.Name, lasted(uptime), how)
+	r.Text = fmt.Sprintf("%s crashed after %s: %s", r.Name, formatUptime(uptime), exitText)
 	if i.Rollout.Name != "" {
 		r.Text += ", started by " + i.Rollout.Name
 	}
@@ -101,8 +114,8 @@ func Of(c child.Crash) Report {
 	return r
 }
 
-// lasted shows a time with the figures that matter.
-func lasted(d time.Duration) string {
+// formatUptime formats a duration, rounded more coarsely the longer it is.
+func formatUptime(d time.Duration) string {
 	switch {
 	case d >= time.Minute:
 		return d.Round(time.Second).String()

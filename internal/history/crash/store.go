@@ -14,41 +14,47 @@ import (
 )
 
 const (
-	// Kept is how many reports there are of each process.
+	// MaxPerProcess is the number of reports that are retained for each process.
 	Kept = 10
-	// maxBytes is the size of all that are kept: the oldest go when they are more.
+	// maxBytes bounds the total size of the retained reports. The oldest reports are removed first.
 	maxBytes = 16 << 20
-	// maxHeld is how many reports wait in memory for a disk that does not take them.
-	maxHeld = 1000
-	// writeDelay is how long a report waits for its completion, which would delay the next start of the program.
+	// maxBuffered is the number of reports that stay in memory while writes fail.
+	maxBuffered = 1000
+	// writeDelay postpones completing and writing a report, so that this work does not delay the restart of the
+	// program.
 	writeDelay = 200 * time.Millisecond
 )
 
-// Store has the reports of a node.
+// Store holds the crash reports of a node. It is safe for concurrent use.
 type Store struct {
 	logger  *slog.Logger
 	file    lines.File
 	writing *lines.Background
 	kernel  kernelLog
-	failing bool // the last reports could not be written
+	// isFailing is true if the most recent write failed.
+	isFailing bool
 
-	mu     sync.Mutex
-	fresh  []Report // not yet complete
-	closed bool
+	mu sync.Mutex
+	// pending holds the reports that are not yet completed and written.
+	pending []Report
+	closed  bool
 }
 
-// Open returns the reports in a file, which is made with the first one. "" holds them in memory.
+// Open returns a Store for the file at path, which is created with the first report. If path is empty, the
+// reports are kept in memory only.
 func Open(path string, logger *slog.Logger) *Store {
-	s := &Store{logger: logger, file: lines.File{Path: path, Hold: maxHeld, Log: logger, Wanted: wanted}}
+	s := &Store{logger: logger, file: lines.File{Path: path, Hold: maxBuffered, Log: logger, Wanted: newRetentionFilter}}
 	s.writing = lines.NewBackground(s.write)
 	return s
 }
 
-// SkipOldKills spares the first report the thousands of messages that the kernel has logged so far. It is for a daemon that has no children yet.
+// SkipOldKills skips the existing kernel messages, so that the first report does not have to read thousands of
+// them. Call it only while the daemon has no children.
 func (s *Store) SkipOldKills() { s.kernel.skip() }
 
-// wanted returns a function that is asked for lines, from the newest to the oldest, which of them are kept.
-func wanted() func(line []byte) bool {
+// newRetentionFilter returns a compaction filter that keeps the newest reports within MaxPerProcess and
+// maxBytes. It must be called with lines from the newest to the oldest.
+func newRetentionFilter() func(line []byte) bool {
 	size, numbers := 0, map[string]int{}
 	return func(line []byte) bool {
 		var r struct {
@@ -63,7 +69,7 @@ func wanted() func(line []byte) bool {
 	}
 }
 
-// Add gives a report its time, and keeps it.
+// Add sets the time of a report and queues it for writing.
 func (s *Store) Add(r Report) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -71,27 +77,28 @@ func (s *Store) Add(r Report) {
 		return
 	}
 	r.Time = history.At(time.Now())
-	s.fresh = append(s.fresh, r)
-	s.fresh = s.fresh[max(0, len(s.fresh)-maxHeld):]
+	s.pending = append(s.pending, r)
+	s.pending = s.pending[max(0, len(s.pending)-maxBuffered):]
 	s.writing.Soon(writeDelay)
 }
 
-// Close writes what is held.
+// Close writes the pending reports and closes the file.
 func (s *Store) Close() {
 	s.mu.Lock()
 	s.closed = true
 	s.mu.Unlock()
-	_ = s.writing.Now(context.Background()) // errors were logged
+	// The write method has already logged any error.
+	_ = s.writing.Now(context.Background())
 	_ = s.file.Close()
 	s.kernel.close()
 }
 
-// Select returns the reports of the processes that are wanted, newest first.
+// Select returns the reports of the processes whose names wanted accepts, newest first.
 func (s *Store) Select(wanted func(name string) bool) []Report {
 	return s.SelectNewest(math.MaxInt, wanted)
 }
 
-// SelectNewest is Select for at most limit reports.
+// SelectNewest is like Select but returns at most limit reports.
 func (s *Store) SelectNewest(limit int, wanted func(name string) bool) []Report {
 	s.writing.Try()
 	found, numbers := []Report{}, map[string]int{}
@@ -110,28 +117,29 @@ func (s *Store) SelectNewest(limit int, wanted func(name string) bool) []Report 
 	return found
 }
 
-// write completes what is fresh and writes it. What the disk does not take is tried again with the next report, or when a client asks. There is no sync: a
-// program that crashes all the time must not wear out the disk.
+// write completes the pending reports and appends them to the file. A failed write is retried with the next
+// report or query. The file is not synced, so that a crash loop does not wear out the disk.
 func (s *Store) write() error {
 	s.mu.Lock()
-	fresh := s.fresh
-	s.fresh = nil
+	pending := s.pending
+	s.pending = nil
 	s.mu.Unlock()
-	kills := sync.OnceValue(s.kernel.killedForMemory)
+	kills := sync.OnceValue(s.kernel.readOOMKills)
 	var all [][]byte
-	for i := range fresh {
-		fresh[i].complete(kills)
+	for i := range pending {
+		pending[i].complete(kills)
 		var line bytes.Buffer
 		to := json.NewEncoder(&line)
 		to.SetEscapeHTML(false)
-		if to.Encode(fresh[i]) == nil { // numbers and texts always have a form
+		// Encoding cannot fail in practice, because a report has only numbers and strings.
+		if to.Encode(pending[i]) == nil {
 			all = append(all, line.Bytes())
 		}
 	}
 	err := s.file.Append(all...)
-	if err != nil && !s.failing {
+	if err != nil && !s.isFailing {
 		s.logger.Error("crash reports cannot be written, they are held in memory", "error", err)
 	}
-	s.failing = err != nil
+	s.isFailing = err != nil
 	return err
 }

@@ -9,28 +9,30 @@ import (
 	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
-// replaceFile makes data the content of a file that only its owner may read.
-func replaceFile(path string, data []byte) error {
-	if info, err := os.Lstat(path); err == nil && info.IsDir() { // nothing can be renamed to it
-		_, _ = moveAside(path) // the error is that of the rename
+// ReplaceFile atomically replaces the file at path with data. Only the owner may read the new file.
+func ReplaceFile(path string, data []byte) error {
+	// A file cannot be renamed over a directory, so move the directory away first.
+	if info, err := os.Lstat(path); err == nil && info.IsDir() {
+		// If this fails, the rename in disk.Replace reports the error.
+		_, _ = MoveAside(path)
 	}
 	return disk.Replace(path, data, 0o600)
 }
 
-// moveAside renames a damaged file to one of its own that says when it was found, and returns that name.
-func moveAside(path string) (string, error) {
+// MoveAside renames a damaged file to a unique name that contains the current time, and returns the new path.
+func MoveAside(path string) (string, error) {
 	stamp := time.Now().UTC().Format("20060102T150405Z")
 	for n := 0; ; n++ {
-		kept := fmt.Sprintf("%s.damaged-%s", path, stamp)
+		movedTo := fmt.Sprintf("%s.damaged-%s", path, stamp)
 		if n > 0 {
-			kept = fmt.Sprintf("%s.%d", kept, n)
+			movedTo = fmt.Sprintf("%s.%d", movedTo, n)
 		}
-		if _, err := os.Lstat(kept); err == nil {
+		if _, err := os.Lstat(movedTo); err == nil {
 			continue
 		}
-		if err := os.Rename(path, kept); err != nil {
+		if err := os.Rename(path, movedTo); err != nil {
 			return "", err
 		}
-		return kept, disk.SyncDir(filepath.Dir(path))
+		return movedTo, disk.SyncDir(filepath.Dir(path))
 	}
 }

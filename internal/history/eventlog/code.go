@@ -1,49 +1,59 @@
 package eventlog
 
-// The codes of the Horizon agent that this system writes, with the source and severity that go with them.
+// These are the event codes of the Open Horizon agent that the daemon logs. The comments give the source type,
+// and the severity if it is not Info.
 const (
-	CodeRegistered            = "node_configuration_registration_complete" // node
-	CodeUnregistrationStarted = "start_node_unregistration"                // node
-	CodeUnregistered          = "node_unregistration_complete"             // node
-	CodePeerLost              = "node_heartbeat_failed"                    // node (the peer), warning
-	CodePeerBack              = "node_heartbeat_restored"                  // node (the peer)
-	CodeUserInputRefused      = "api_user_input_error"                     // node, warning
+	CodeRegistered            = "node_configuration_registration_complete" // The source is a Node.
+	CodeUnregistrationStarted = "start_node_unregistration"                // The source is a Node.
+	CodeUnregistered          = "node_unregistration_complete"             // The source is a Node.
+	CodePeerLost              = "node_heartbeat_failed"                    // This warning has the peer Node as source.
+	CodePeerBack              = "node_heartbeat_restored"                  // The source is the peer Node.
+	CodeUserInputRefused      = "api_user_input_error"                     // This warning has a Node as source.
 
-	CodeProposalReceived   = "received_proposal"                  // agreement
-	CodeProposalRejected   = "reject_proposal"                    // agreement, warning
-	CodeAgreementReached   = "agreement_reached"                  // agreement
-	CodeAgreementCancelled = "cancel_agreement"                   // agreement
-	CodeAgreementEnded     = "agreement_canceled"                 // agreement
-	CodeCancelledSuspended = "cancel_agreement_service_suspended" // agreement
-	CodeCancelledTimeout   = "cancel_agreement_execution_timeout" // agreement, warning
+	CodeProposalReceived   = "received_proposal"                  // The source is an Agreement.
+	CodeProposalRejected   = "reject_proposal"                    // This warning has an Agreement as source.
+	CodeAgreementReached   = "agreement_reached"                  // The source is an Agreement.
+	CodeAgreementCancelled = "cancel_agreement"                   // The source is an Agreement.
+	CodeAgreementEnded     = "agreement_canceled"                 // The source is an Agreement.
+	CodeCancelledSuspended = "cancel_agreement_service_suspended" // The source is an Agreement.
+	CodeCancelledTimeout   = "cancel_agreement_execution_timeout" // This warning has an Agreement as source.
 
-	// Of an agreement when the application is managed, else of a service.
+	// The source of the container events is an Agreement if the cluster manages the application, and a Service
+	// otherwise.
 	CodeContainerRunning    = "container_running"
 	CodeContainerStopped    = "container_stopped"
-	CodeContainerStartError = "error_start_container" // error
+	CodeContainerStartError = "error_start_container" // The severity is Error.
 
-	CodeDeploymentConfigurationError = "error_in_deployment_configuration" // node, error: a signature does not fit
+	// CodeDeploymentConfigurationError reports an invalid signature. The source is a Node and the severity is
+	// Error.
+	CodeDeploymentConfigurationError = "error_in_deployment_configuration"
 
-	CodeServiceStarting       = "start_service"                  // service
-	CodeServiceStarted        = "complete_service_startup"       // service
-	CodeServiceStartError     = "error_start_service"            // service, error
-	CodeServiceRestarting     = "restart_service"                // service: it is stopped and started again here, for a client
-	CodeConfigurationStarted  = "start_service_configuration"    // service: an update begins
-	CodeConfigurationComplete = "service_configuration_complete" // service
-	CodeConfigurationError    = "error_service_configuration"    // service, error
+	CodeServiceStarting   = "start_service"            // The source is a Service.
+	CodeServiceStarted    = "complete_service_startup" // The source is a Service.
+	CodeServiceStartError = "error_start_service"      // This error has a Service as source.
+	// CodeServiceRestarting means that a Service is restarted on this node at a client's request.
+	CodeServiceRestarting = "restart_service"
+	// CodeConfigurationStarted means that an update of a Service begins.
+	CodeConfigurationStarted  = "start_service_configuration"
+	CodeConfigurationComplete = "service_configuration_complete" // The source is a Service.
+	CodeConfigurationError    = "error_service_configuration"    // This error has a Service as source.
 
-	CodeConfigStateChanging = "start_changing_service_configuration_state"    // service
-	CodeConfigStateChanged  = "changing_service_configuration_state_complete" // service
+	CodeConfigStateChanging = "start_changing_service_configuration_state"    // The source is a Service.
+	CodeConfigStateChanged  = "changing_service_configuration_state_complete" // The source is a Service.
 
-	CodeDatabaseError = "database_error" // database, error
-	CodeExchangeError = "exchange_error" // exchange, error: no Master, or an election under way
+	// CodeDatabaseError reports a storage failure. The source is Database and the severity is Error.
+	CodeDatabaseError = "database_error"
+	// CodeExchangeError means that the cluster has no Master or is electing one. The source is an Exchange and
+	// the severity is Error.
+	CodeExchangeError = "exchange_error"
 )
 
-// Codes of this system, in the style of the agent's. They are the audit trail: [Log.DeleteSelected] and [Log.Prune] leave them.
+// These event codes are extensions in the style of the Horizon agent. Their records form an audit trail, so
+// [Log.DeleteSelected] and [Log.Prune] never remove them.
 const (
 	CodeMasterElected     = "master_elected"
 	CodeStateChanged      = "fsm_state_changed"
-	CodePeerEnded         = "node_ended" // as its user wanted
+	CodePeerEnded         = "node_ended" // A peer was shut down on purpose.
 	CodeConflictDetected  = "conflict_detected"
 	CodeConflictResolved  = "conflict_resolved"
 	CodeUpdateLocked      = "update_locked"

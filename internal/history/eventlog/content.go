@@ -14,20 +14,20 @@ import (
 	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
-// copies is the directory with a second copy of each file. It holds what was last written, not what was before: an earlier key must not
-// open the node again.
-const copies = "copies"
+// copiesDir is the subdirectory that holds a second copy of each state file. A copy has the latest content,
+// never the previous one, so that recovery cannot bring back a replaced key.
+const copiesDir = "copies"
 
-// Read returns the content of a file, which check has accepted. What there is not, or cannot be used, is an error that is [fs.ErrNotExist]. The
-// name of a file that belongs to the user, outside of the folder, is its absolute path.
+// Read returns the content of a state file, which must pass check. If the file is missing or unusable, the
+// error matches [fs.ErrNotExist]. For a user-configured file outside the folder, name is the absolute path.
 func (f *Folder) Read(name string, check func([]byte) error) ([]byte, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.read(name, check)
 }
 
-// Write makes data the content of a file, durably and as a whole. The name is as in Read. If the error tells that the disk does not take it, the folder
-// keeps the data as Keep does.
+// Write replaces a state file with data, atomically and durably. The name is interpreted as in Read. If the
+// write fails, Write returns the error and keeps the data in memory for a retry, as Keep does.
 func (f *Folder) Write(name string, data []byte) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -35,44 +35,48 @@ func (f *Folder) Write(name string, data []byte) error {
 }
 
 func (f *Folder) read(name string, check func([]byte) error) ([]byte, error) {
-	if data, ok := f.held[name]; ok {
+	if data, ok := f.unwritten[name]; ok {
 		return data, check(data)
 	}
-	path, usable := f.Path(name), f.use(false)
-	if f.alone[name] != nil || errors.Is(usable, errOthers) && !filepath.IsAbs(name) {
+	path, dirErr := f.Path(name), f.prepare(false)
+	if f.ignored[name] != nil || errors.Is(dirErr, ErrUntrusted) && !filepath.IsAbs(name) {
 		return nil, &fs.PathError{Op: "read", Path: path, Err: fs.ErrNotExist}
 	}
 	data, err := readRegular(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		if usable == nil {
-			disk.Remove(f.copyOf(name)) // who removes a file means it
+		if dirErr == nil {
+			// The file was deleted on purpose, so its copy must not bring it back.
+			disk.Remove(f.copyPath(name))
 		}
 		return nil, err
 	}
 	if err == nil {
 		if err = check(data); err == nil {
-			if usable == nil && !filepath.IsAbs(name) {
-				f.copy(name, data) // it may be of an earlier release
+			if dirErr == nil && !filepath.IsAbs(name) {
+				// Refresh the copy, because an earlier release may have written the file without one.
+				f.writeCopy(name, data)
 			}
 			return data, nil
 		}
 	}
-	if errors.Is(err, errLater) || withheld(name, err) || usable != nil && !filepath.IsAbs(name) {
-		f.alone[name] = err
+	if errors.Is(err, errNewerVersion) || isInaccessible(name, err) || dirErr != nil && !filepath.IsAbs(name) {
+		f.ignored[name] = err
 		f.logger.Error("state file is left alone and not used", "file", path, "error", err)
 		return nil, fmt.Errorf("%s: %w (%w)", path, err, fs.ErrNotExist)
 	}
 	return f.restore(name, check, err)
 }
 
-// withheld reports whether a file cannot be read for a reason that is not its content: it stays as it is. So does a directory of the user.
-func withheld(name string, err error) bool {
+// isInaccessible reports whether a read failed for a reason other than corruption, such as missing permission,
+// or because a user-configured path is a directory. Such a file must not be moved aside.
+func isInaccessible(name string, err error) bool {
 	var system syscall.Errno
-	return errors.As(err, &system) && (!spoilt(system) || filepath.IsAbs(name) && system == syscall.EISDIR)
+	return errors.As(err, &system) && (!indicatesDamage(system) || filepath.IsAbs(name) && system == syscall.EISDIR)
 }
 
-// spoilt reports whether an error of the system is about this very file: it lies on a bad block, or is none.
-func spoilt(err syscall.Errno) bool {
+// indicatesDamage reports whether a system error means that the file itself is corrupt or is not a regular
+// file.
+func indicatesDamage(err syscall.Errno) bool {
 	switch err {
 	case syscall.EIO, syscall.EUCLEAN, syscall.EBADMSG, syscall.EISDIR, syscall.ELOOP, syscall.ENXIO:
 		return true
@@ -80,7 +84,7 @@ func spoilt(err syscall.Errno) bool {
 	return false
 }
 
-// readRegular reads a file. A device or a pipe has no content, and is not waited for.
+// readRegular reads a regular file. It treats a device or a pipe as missing and does not block on it.
 func readRegular(path string) ([]byte, error) {
 	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if errors.Is(err, syscall.ENOTDIR) {
@@ -100,105 +104,110 @@ func readRegular(path string) ([]byte, error) {
 	return io.ReadAll(file)
 }
 
-// restore moves a damaged file aside and returns its copy, which takes its place.
-func (f *Folder) restore(name string, check func([]byte) error, why error) ([]byte, error) {
+// restore moves a damaged file aside, replaces it with its second copy, and returns the content of the copy.
+func (f *Folder) restore(name string, check func([]byte) error, cause error) ([]byte, error) {
 	path := f.Path(name)
-	kept, err := moveAside(path)
-	damaged := &DamagedError{Path: path, Kept: kept, Err: errors.Join(why, err)}
-	data, err := readRegular(f.copyOf(name))
+	movedTo, err := MoveAside(path)
+	damaged := &DamagedError{Path: path, Kept: movedTo, Err: errors.Join(cause, err)}
+	data, err := readRegular(f.copyPath(name))
 	if err == nil {
 		err = check(data)
 	}
 	if err != nil {
-		f.logger.Error("state file was damaged: what it held is lost", "file", path, "kept", kept, "error", damaged.Err)
+		f.logger.Error("state file was damaged: what it held is lost", "file", path, "kept", movedTo, "error", damaged.Err)
 		return nil, damaged
 	}
-	f.logger.Error("state file was damaged: its copy is used", "file", path, "kept", kept, "error", damaged.Err)
-	f.write(name, data, false) // an error is logged, or comes again with what is written next
+	f.logger.Error("state file was damaged: its copy is used", "file", path, "kept", movedTo, "error", damaged.Err)
+	// A write error is either logged or occurs again on the next write.
+	f.write(name, data, false)
 	return data, nil
 }
 
 func (f *Folder) write(name string, data []byte, keep bool) error {
 	if err := f.replace(name, data); err != nil {
-		return f.refused(name, data, keep, fmt.Errorf("save %s: %w", f.Path(name), err))
+		return f.handleWriteError(name, data, keep, fmt.Errorf("save %s: %w", f.Path(name), err))
 	}
 	f.failed.Store(nil)
-	f.written(name)
-	f.bringHeld()
+	f.markWritten(name)
+	f.flushUnwritten()
 	return nil
 }
 
-// refused returns why something was not written. It is held if the caller wants that, and always while the daemon starts, when it is no error.
-func (f *Folder) refused(name string, data []byte, keep bool, why error) error {
-	f.failed.Store(&why)
-	if !f.starting && !keep {
-		return why
+// handleWriteError records a failed write. It keeps the data in memory if keep is true or the daemon is still
+// starting. During startup it returns nil, and otherwise it returns cause.
+func (f *Folder) handleWriteError(name string, data []byte, keep bool, cause error) error {
+	f.failed.Store(&cause)
+	if !f.isStarting && !keep {
+		return cause
 	}
-	if _, known := f.held[name]; !known && f.told == "" {
+	if _, known := f.unwritten[name]; !known && f.loggedErr == "" {
 		f.logger.Warn("state is not on disk: it is kept in memory until the disk takes it", "file", f.Path(name),
-			"error", why)
+			"error", cause)
 	}
-	f.held[name] = data
-	if f.starting {
+	f.unwritten[name] = data
+	if f.isStarting {
 		return nil
 	}
-	return why
+	return cause
 }
 
-// bringHeld writes what is held, as far as that is possible.
-func (f *Folder) bringHeld() {
-	if len(f.held) == 0 {
+// flushUnwritten tries to write the files whose latest content is only in memory.
+func (f *Folder) flushUnwritten() {
+	if len(f.unwritten) == 0 {
 		return
 	}
-	for name, data := range f.held {
+	for name, data := range f.unwritten {
 		if err := f.replace(name, data); err != nil {
 			f.failed.Store(&err)
 			continue
 		}
-		f.written(name)
+		f.markWritten(name)
 	}
-	if len(f.held) == 0 {
+	if len(f.unwritten) == 0 {
 		f.failed.Store(nil)
 	}
 }
 
-// written notes that the newest content of a file is on disk.
-func (f *Folder) written(name string) {
-	if _, held := f.held[name]; held {
-		delete(f.held, name)
+// markWritten records that the latest content of a file is on disk.
+func (f *Folder) markWritten(name string) {
+	if _, held := f.unwritten[name]; held {
+		delete(f.unwritten, name)
 		f.logger.Info("state is on disk again", "file", f.Path(name))
 	}
 }
 
-// replace writes a file and its copy. What is there already, a full disk need not take again.
+// replace writes a file and its second copy. It skips the write if the content is unchanged, so that saving the
+// same state succeeds even on a full disk.
 func (f *Folder) replace(name string, data []byte) error {
-	path, usable := f.Path(name), f.use(true)
-	now, err := readRegular(path)
-	same := err == nil && bytes.Equal(now, data)
-	switch err = f.alone[name]; {
+	path, dirErr := f.Path(name), f.prepare(true)
+	current, err := readRegular(path)
+	same := err == nil && bytes.Equal(current, data)
+	switch err = f.ignored[name]; {
 	case err != nil:
-	case !filepath.IsAbs(name) && usable != nil:
-		err = usable
+	case !filepath.IsAbs(name) && dirErr != nil:
+		err = dirErr
 	case same:
 	case filepath.IsAbs(name):
 		err = replaceOutside(path, data)
 	default:
-		err = replaceFile(path, data)
+		err = ReplaceFile(path, data)
 	}
-	if err == nil && usable == nil {
-		f.copy(name, data)
+	if err == nil && dirErr == nil {
+		f.writeCopy(name, data)
 	}
 	return err
 }
 
-func (f *Folder) copyOf(name string) string {
-	return filepath.Join(f.dir, copies, strings.ReplaceAll(name, "/", "_")) // "_etc_off.json" for a file of the user
+func (f *Folder) copyPath(name string) string {
+	// For example, the copy of the outside file /etc/off.json is named "_etc_off.json".
+	return filepath.Join(f.dir, copiesDir, strings.ReplaceAll(name, "/", "_"))
 }
 
-// copy writes the second copy. One that is out of date is worse than none.
-func (f *Folder) copy(name string, data []byte) {
-	path := f.copyOf(name)
-	if now, err := readRegular(path); err == nil && bytes.Equal(now, data) {
+// writeCopy writes the second copy of a file. If that fails, it removes the old copy, because a stale copy is
+// worse than none.
+func (f *Folder) writeCopy(name string, data []byte) {
+	path := f.copyPath(name)
+	if current, err := readRegular(path); err == nil && bytes.Equal(current, data) {
 		return
 	}
 	made, err := makeDir(filepath.Dir(path))
@@ -206,15 +215,16 @@ func (f *Folder) copy(name string, data []byte) {
 		err = disk.SyncDir(f.dir)
 	}
 	if err == nil {
-		err = replaceFile(path, data)
+		err = ReplaceFile(path, data)
 	}
 	if err != nil {
 		disk.Remove(path)
 	}
 }
 
-// replaceOutside writes a file that belongs to the user. Its mode and owner stay, and a link is followed. Where nothing can be put beside it, as
-// with a single file that is mounted into a container, and what is no file at all, is written in place.
+// replaceOutside writes a user-configured file outside the state folder. It follows symbolic links and
+// preserves the mode and owner. It writes in place if the file is not regular or cannot be replaced by a
+// rename, as with a single file mounted into a container.
 func replaceOutside(path string, data []byte) error {
 	if real, err := filepath.EvalSymlinks(path); err == nil {
 		path = real
@@ -234,8 +244,8 @@ func replaceOutside(path string, data []byte) error {
 		return disk.Replace(path, data, 0o644)
 	}
 	err = disk.Rewrite(path, data, info)
-	for _, beside := range []error{syscall.EBUSY, syscall.EACCES, syscall.EPERM, syscall.EROFS} {
-		if errors.Is(err, beside) {
+	for _, renameErr := range []error{syscall.EBUSY, syscall.EACCES, syscall.EPERM, syscall.EROFS} {
+		if errors.Is(err, renameErr) {
 			return writeInPlace(path, data)
 		}
 	}
@@ -257,5 +267,5 @@ func writeInPlace(path string, data []byte) error {
 // Locations returns the paths of a file in a state folder and of its second copy, for readers without a Folder.
 func Locations(dir, name string) []string {
 	f := Folder{dir: dir}
-	return []string{f.Path(name), f.copyOf(name)}
+	return []string{f.Path(name), f.copyPath(name)}
 }

@@ -11,16 +11,17 @@ import (
 	"testing"
 )
 
-// starting returns the folder of a daemon that starts.
-func starting(t testing.TB, dir string) (*Folder, *told) {
+// starting returns a Folder as a starting daemon has it, and its captured log output.
+func starting(t testing.TB, dir string) (*Folder, *logCapture) {
 	t.Helper()
-	log := &told{}
+	log := &logCapture{}
 	f := NewFolder(FolderConfig{Dir: dir, Logger: slog.New(slog.NewTextHandler(log, nil))})
 	t.Cleanup(f.Close)
 	return f, log
 }
 
-// TestDamageIsMended spoils a file in every way that a power cut, a full disk or a bad block leaves it: what was last written is still there.
+// TestDamageIsMended corrupts a file as a power failure, a full disk or a bad block would, and checks that the
+// last saved content is recovered.
 func TestDamageIsMended(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "state")
 	f, _ := starting(t, dir)
@@ -35,7 +36,8 @@ func TestDamageIsMended(t *testing.T) {
 		t.Fatal(err)
 	}
 	var harms []string
-	for n := range len(sound) - 2 { // the last brace and the line end
+	// The last two bytes are the closing brace and the newline.
+	for n := range len(sound) - 2 {
 		harms = append(harms, string(sound[:n]))
 	}
 	harms = append(harms, strings.Repeat("\x00", len(sound)), strings.Repeat("\x00", 4096),
@@ -55,9 +57,9 @@ func TestDamageIsMended(t *testing.T) {
 		}
 		f.Close()
 	}
-	// both are damaged
+	// Damage both the file and its second copy.
 	put(t, f.Path("node.json"), "")
-	put(t, f.copyOf("node.json"), "")
+	put(t, f.copyPath("node.json"), "")
 	f, log := starting(t, dir)
 	if err := f.Load("node.json", &registration{}); !errors.Is(err, fs.ErrNotExist) ||
 		log.count("what it held is lost") != 1 {
@@ -65,7 +67,7 @@ func TestDamageIsMended(t *testing.T) {
 	}
 }
 
-// Who removes a file means it: nothing brings it back.
+// TestRemovedFileStaysAway checks that a deleted file is not restored from its copy.
 func TestRemovedFileStaysAway(t *testing.T) {
 	f := newFolder(t)
 	if err := f.Save("node.json", registration{State: "old"}); err != nil {
@@ -84,7 +86,8 @@ func TestRemovedFileStaysAway(t *testing.T) {
 	}
 }
 
-// TestHeld has a disk that takes nothing: what is saved at the start holds, later saves tell it, and the end writes what it can.
+// TestHeld checks a failing disk: saves during startup are kept in memory, later saves return the error, and
+// Close retries.
 func TestHeld(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "state")
 	f, log := starting(t, dir)
@@ -115,7 +118,8 @@ func TestHeld(t *testing.T) {
 	}
 }
 
-// TestFolderOfAnother: two daemons that were given one directory do not write over each other's state.
+// TestFolderOfAnother checks that two daemons with the same state directory do not overwrite each other's
+// state.
 func TestFolderOfAnother(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "state")
 	first, _ := starting(t, dir)
@@ -134,7 +138,7 @@ func TestFolderOfAnother(t *testing.T) {
 	}
 }
 
-// A folder that is not needed is not made.
+// TestFolderIsMadeWhenNeeded checks that the directory is not created before it is needed.
 func TestFolderIsMadeWhenNeeded(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "lib/state")
 	f, log := starting(t, dir)
@@ -151,7 +155,7 @@ func TestFolderIsMadeWhenNeeded(t *testing.T) {
 	}
 }
 
-// TestFileOfTheUser writes a file outside of the folder, as it is found there.
+// TestFileOfTheUser checks that writing a file outside the folder preserves how the user has set it up.
 func TestFileOfTheUser(t *testing.T) {
 	f := newFolder(t)
 	dir := t.TempDir()
@@ -178,7 +182,7 @@ func TestFileOfTheUser(t *testing.T) {
 	}
 }
 
-// TestDirectoryOfTheUser: a wrong disabilities_file=/etc must not rename what others need.
+// TestDirectoryOfTheUser checks that a mistake such as disabilities_file=/etc does not rename the directory.
 func TestDirectoryOfTheUser(t *testing.T) {
 	f, log := starting(t, filepath.Join(t.TempDir(), "state"))
 	dir := t.TempDir()
@@ -196,7 +200,8 @@ func TestDirectoryOfTheUser(t *testing.T) {
 	}
 }
 
-// TestMendedMeanwhile: who follows the advice in the log while the daemon runs has his own state again after the next start.
+// TestMendedMeanwhile checks that fixing the directory while the daemon runs, as the log advises, brings back
+// the original state at the next start.
 func TestMendedMeanwhile(t *testing.T) {
 	path := filled(t, 10)
 	dir := filepath.Dir(path)
@@ -220,7 +225,7 @@ func TestMendedMeanwhile(t *testing.T) {
 	if err := os.Chmod(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := f.Save("node.json", registration{State: "newer"}); !errors.Is(err, errOthers) {
+	if err := f.Save("node.json", registration{State: "newer"}); !errors.Is(err, ErrUntrusted) {
 		t.Errorf("got %v", err)
 	}
 	f.Close()
@@ -235,7 +240,8 @@ func TestMendedMeanwhile(t *testing.T) {
 	}
 }
 
-// TestKeep has a disk that refuses state which counts already. Once it takes it again, or with the next image of the daemon, the newest content is there.
+// TestKeep checks that content from a failed Keep is written once the disk recovers, also after an upgrade of
+// the daemon.
 func TestKeep(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "state")
 	f, log := starting(t, dir)

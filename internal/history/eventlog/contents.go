@@ -10,32 +10,36 @@ import (
 	"github.com/supvisors/supvisors/internal/history/lines"
 )
 
-// contents is what was found in the file of the log.
-type contents struct {
-	count      int
-	last       uint64 // the highest number, 0 for none
-	closed     uint64 // the last number that was given out, if the log was closed in order
+// scanResult summarizes a scan of the event log file.
+type scanResult struct {
+	count int
+	// last is the highest record ID, or 0 if there are no records.
+	last uint64
+	// closed is the last ID that was assigned before a clean shutdown, or 0 if the log was not closed cleanly.
+	closed     uint64
 	unreadable int
 }
 
-// head is how a line begins: with the number and the time of a record, or with the last number that was given out before an orderly end.
-type head struct {
+// lineHeader holds the leading fields of a line. A record has an ID and a time. The line written at a clean
+// shutdown has only closed, the last assigned ID.
+type lineHeader struct {
 	id, closed uint64
-	time       int64 // nanoseconds since the epoch
+	time       int64 // The unit is nanoseconds since the Unix epoch.
 }
 
-// headOf reads no more than that, as there are many lines.
-func headOf(line []byte) (h head, ok bool) {
-	if closed, _, ok := number(line, `{"closed":`); ok {
-		return head{closed: closed}, lines.Sound(line)
+// parseHeader parses only the leading fields of a line, which is much faster than decoding the JSON.
+func parseHeader(line []byte) (h lineHeader, ok bool) {
+	if closed, _, ok := cutNumber(line, `{"closed":`); ok {
+		return lineHeader{closed: closed}, lines.Sound(line)
 	}
-	id, rest, numbered := number(line, `{"id":`)
-	at, _, timed := number(rest, `,"time":`)
-	return head{id: id, time: int64(at)}, numbered && timed && lines.Sound(line)
+	id, rest, numbered := cutNumber(line, `{"id":`)
+	at, _, timed := cutNumber(rest, `,"time":`)
+	return lineHeader{id: id, time: int64(at)}, numbered && timed && lines.Sound(line)
 }
 
-// number returns the number behind a text with which a line begins, and the rest of the line.
-func number(line []byte, text string) (n uint64, rest []byte, ok bool) {
+// cutNumber parses the decimal number that follows the prefix text at the start of line. It also returns the
+// rest of the line.
+func cutNumber(line []byte, text string) (n uint64, rest []byte, ok bool) {
 	rest, ok = bytes.CutPrefix(line, []byte(text))
 	for len(rest) > 0 && rest[0] >= '0' && rest[0] <= '9' {
 		n = 10*n + uint64(rest[0]-'0')
@@ -44,11 +48,12 @@ func number(line []byte, text string) (n uint64, rest []byte, ok bool) {
 	return n, rest, ok
 }
 
-// tidy applies the limits, and returns what there is then. What cannot be read goes too. After an error the file is as it was.
-func (l *Log) tidy() (found contents, err error) {
+// compact removes the records that exceed the limits or are unreadable, and summarizes the file. After an
+// error, the file is unchanged.
+func (l *Log) compact() (found scanResult, err error) {
 	oldest := time.Now().Add(-l.limits.Age).UnixNano()
 	err = l.file.Keep(func(line []byte) bool {
-		h, ok := headOf(line)
+		h, ok := parseHeader(line)
 		if !ok {
 			found.unreadable++
 			return false
@@ -71,18 +76,19 @@ func (l *Log) tidy() (found contents, err error) {
 
 func closingLine(last uint64) []byte { return lines.Seal(fmt.Appendf(nil, `{"closed":%d}`, last)) }
 
-// lastNumber returns the number of the newest record in a file, 0 for none.
-func lastNumber(path string) uint64 {
+// lastRecordID returns the ID of the newest record in a file, or 0 if there is none.
+func lastRecordID(path string) uint64 {
 	for line := range lines.Backward(path) {
-		if h, _ := headOf(line); h.id > 0 {
+		if h, _ := parseHeader(line); h.id > 0 {
 			return h.id
 		}
 	}
 	return 0
 }
 
-// fromDatabase makes lines of the entries in the database of an earlier release that are newer than a number. Its buckets were records, whose keys are their
-// numbers and whose values are the JSON behind its checksum, and state, with the last number that may have been given out.
+// fromDatabase returns a function that converts the entries of a legacy bbolt database to lines, skipping IDs
+// up to after. In the bucket "records", each key is an ID and each value is a checksum followed by JSON. The
+// bucket "state" holds the highest reserved ID.
 func fromDatabase(after uint64) func(bucket string, key, value []byte) []byte {
 	return func(bucket string, key, value []byte) []byte {
 		switch {
@@ -95,6 +101,6 @@ func fromDatabase(after uint64) func(bucket string, key, value []byte) []byte {
 		case binary.BigEndian.Uint64(key) <= after:
 			return nil
 		}
-		return lineOf(binary.BigEndian.Uint64(key), value[4:])
+		return formatLine(binary.BigEndian.Uint64(key), value[4:])
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// filled returns the path of a closed log of that many records, numbered from 1 on.
+// filled returns the path of a closed log with the given number of records, whose IDs start at 1.
 func filled(t testing.TB, records int) string {
 	t.Helper()
 	path := newPath(t)
@@ -84,7 +84,7 @@ func TestDamagedFileIsMovedAside(t *testing.T) {
 	}
 }
 
-// TestNumbersWithoutTheFileBeside takes away, one after the other, what tells how far the numbers went.
+// TestNumbersWithoutTheFileBeside removes, in turn, each source from which the log learns the last assigned ID.
 func TestNumbersWithoutTheFileBeside(t *testing.T) {
 	log := func(path string) string { return path }
 	spoil := func(name func(string) string) func(*testing.T, string) {
@@ -103,9 +103,10 @@ func TestNumbersWithoutTheFileBeside(t *testing.T) {
 	}
 	clock := uint64(time.Now().UnixMilli())
 	for _, c := range []struct {
-		name  string
-		harm  []func(*testing.T, string)
-		least uint64 // the next number is this or, with clock, more
+		name string
+		harm []func(*testing.T, string)
+		// least is the expected next ID, or its lower bound if the ID comes from the clock.
+		least uint64
 	}{
 		{"nothing is wrong", nil, 11},
 		{"no mark", []func(*testing.T, string){remove(markPath)}, 11},
@@ -130,7 +131,8 @@ func TestNumbersWithoutTheFileBeside(t *testing.T) {
 	}
 }
 
-// TestDamageAnywhere writes garbage to random places: whatever is hit, the log opens, works, and what it reads is what was written.
+// TestDamageAnywhere writes garbage at random offsets and checks that the log still opens, works, and returns
+// only records that were written.
 func TestDamageAnywhere(t *testing.T) {
 	path := filled(t, 500)
 	sound, err := os.ReadFile(path)
@@ -166,7 +168,8 @@ func TestDamageAnywhere(t *testing.T) {
 				t.Errorf("seed %d: record %d is %+v", seed, r.ID, r)
 			}
 		}
-		if len(got) < 501-4*3 { // each place is in one line, or in two
+		// Each corruption affects at most two lines.
+		if len(got) < 501-4*3 {
 			t.Errorf("seed %d: %d records", seed, len(got))
 		}
 		if w.count("damaged records were dropped") == 0 {
@@ -176,12 +179,14 @@ func TestDamageAnywhere(t *testing.T) {
 			t.Errorf("seed %d: %v", seed, err)
 		}
 	}
-	if untold > rounds/10 { // what hits the last line alone shows as one that was not written to its end
+	// Damage to only the last line looks like a partial write and is not reported.
+	if untold > rounds/10 {
 		t.Errorf("%d of %d damages are not told", untold, rounds)
 	}
 }
 
-// TestTornTail cuts the last record, as a power loss does while it is written: that one is dropped, and its number does not come again.
+// TestTornTail truncates the last record, as a power failure would, and checks that it is dropped and its ID is
+// not reused.
 func TestTornTail(t *testing.T) {
 	path := newPath(t)
 	l, _ := open(t, path, Limits{})
@@ -232,7 +237,8 @@ func TestUnreadableRecordIsDropped(t *testing.T) {
 	}
 }
 
-// TestDamageWhileItRuns spoils the file under an open log. The next batch is saved in a new file; nothing crashes or hangs.
+// TestDamageWhileItRuns corrupts the file of an open log and checks that the next batch is saved without a
+// crash or a hang.
 func TestDamageWhileItRuns(t *testing.T) {
 	for _, c := range []struct {
 		name   string
@@ -267,7 +273,8 @@ func TestDamageWhileItRuns(t *testing.T) {
 			}
 			flush(t, l)
 			c.change(t, path)
-			for range 10 { // a reader may find it first; it gets an error or what is still there
+			// A reader may hit the damage first, and then gets the records that are still intact.
+			for range 10 {
 				read(t, l, nil)
 			}
 			id, err := l.AppendSync(t.Context(), numbered(2000))

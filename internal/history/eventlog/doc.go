@@ -1,15 +1,18 @@
-// Package eventlog keeps what a node must not forget: the event log, and small state files.
+// Package eventlog implements the persistent event log that the Horizon agent API exposes.
 //
-// Guarantees of the [Log]: Append never waits for the disk; a record that AppendSync returned for is on disk and survives
-// SIGKILL and power loss; numbers grow, and none that was given out is ever given out again, not after a crash, not after
-// everything was pruned, not after the file was damaged; the log is bounded by age and count, and so is its file. Of a damaged file, what
-// can be read is used: the log never keeps a node from starting. No writer waits for a reader, however slowly that takes what it reads.
+// A [Log] gives these guarantees:
 //
-// Guarantees of the [Folder]: a state file is either the old one or the new one, whatever happens in between; fields of a later release
-// survive an earlier one; a damaged file is kept for inspection and named in the log, and its copy is used. Nothing that is wrong with it keeps
-// a daemon from starting, and what could not be read is not written over.
+//   - Append never waits for the disk. After AppendSync succeeds, the record survives SIGKILL and power loss.
+//   - Record IDs increase and are never reused, even after a crash, after all records were pruned, or after
+//     the
+//     file was damaged.
+//   - The log and its file are bounded by record age and count.
+//   - The readable part of a damaged file is used, so the log never prevents a node from starting.
+//   - Writers never wait for readers, however slow the readers are.
 //
-// A [File] is what the log, the agreements and the usage of the programs stand on. It takes over what earlier releases have kept in databases.
+// A [File] is the storage below the event log, the agreements and the usage statistics. It imports the bbolt
+// databases of earlier releases.
 //
-// All methods may be called from any goroutine. The package knows nothing of clusters, of REST, or of its readers.
+// Start with record.go and log.go. Batched writing is in writer.go, ID reservation in ids.go, and queries in
+// read.go and selection.go. A Log is safe for concurrent use.
 package eventlog

@@ -15,39 +15,45 @@ import (
 	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
-// ErrInUse tells that another process works with a file or a folder.
+// ErrInUse means that another process has locked a file or directory.
 var ErrInUse = lines.ErrInUse
 
-// File is a file of sealed lines that one process at a time works with.
+// File is a file of checksummed lines that only one process at a time may use.
 type File struct {
 	lines.File
-	Unkept error   // why it is in memory only; nil for one on disk
-	Damage *Damage // nil if nothing was moved aside
-	former *former // nil if there is none
+	// PersistErr is the reason why the lines are kept in memory only. It is nil if they are written to disk.
+	Unkept error
+	// Damage is set if OpenFile moved a damaged file aside.
+	Damage *Damage
+	// legacy is the bbolt database of an earlier release, or nil if there is none.
+	legacy *legacyDB
 }
 
-// Damage is a file that was moved aside.
+// Damage describes a damaged file that was moved aside.
 type Damage struct {
-	Kept  string // its name now
+	Kept  string // MovedTo is the new path of the file.
 	Cause error
 }
 
-// OpenFile opens the file, made if there is none. One without a line that can be read is moved aside, and a new one begun.
+// OpenFile opens or creates the file at path. A file without any readable line is moved aside and replaced with
+// an empty one.
 //
-// If the disk or another process withholds the file, the caller can continue: up to hold new lines stay in memory. Close brings them to disk, if the disk
-// takes them by then.
+// If the file cannot be written or another process has locked it, the File still works and keeps up to
+// maxBuffered new lines in memory. Close makes a last attempt to write them after a disk error.
 //
-// Earlier releases had a database in the place of the file. convert makes lines of its entries, nil of those that the file has.
-func OpenFile(path string, hold int, convert func(bucket string, key, value []byte) []byte, logger *slog.Logger) *File {
-	f := &File{File: lines.File{Path: path, Hold: hold, Log: logger}}
-	f.former = findFormer(path)
+// Earlier releases used a bbolt database instead of the file. OpenFile imports it by calling convert for each
+// entry. The convert function returns the line to append, or nil to skip the entry.
+func OpenFile(path string, maxBuffered int, convert func(bucket string, key, value []byte) []byte, logger *slog.Logger) *File {
+	f := &File{File: lines.File{Path: path, Hold: maxBuffered, Log: logger}}
+	f.legacy = findLegacyDB(path)
 	f.Unkept = f.claim()
-	if errors.Is(f.Unkept, ErrInUse) || errors.Is(f.Unkept, errOthers) {
+	if errors.Is(f.Unkept, ErrInUse) || errors.Is(f.Unkept, ErrUntrusted) {
 		f.Path = ""
-		f.former = nil // what others write is neither read nor written over
+		// Data that other users or processes control is neither read nor overwritten.
+		f.legacy = nil
 	}
-	if f.former != nil {
-		if err := f.former.takeOver(&f.File, convert); err != nil && f.Unkept == nil {
+	if f.legacy != nil {
+		if err := f.legacy.importInto(&f.File, convert); err != nil && f.Unkept == nil {
 			f.Unkept = err
 		}
 	}
@@ -57,18 +63,18 @@ func OpenFile(path string, hold int, convert func(bucket string, key, value []by
 	return f
 }
 
-// FileExists reports whether OpenFile would find something.
+// FileExists reports whether the file at path, or the legacy database that it replaces, exists.
 func FileExists(path string) bool {
 	_, err := os.Lstat(path)
-	return err == nil || findFormer(path) != nil
+	return err == nil || findLegacyDB(path) != nil
 }
 
 func (f *File) claim() error {
-	if err := ownOnly(filepath.Dir(f.Path)); err != nil {
+	if err := CheckPrivate(filepath.Dir(f.Path)); err != nil {
 		return err
 	}
-	if f.former != nil && f.former.inUse() {
-		return fmt.Errorf("%s is %w", f.former.path, ErrInUse)
+	if f.legacy != nil && f.legacy.isLocked() {
+		return fmt.Errorf("%s is %w", f.legacy.path, ErrInUse)
 	}
 	info, err := os.Lstat(f.Path)
 	if err == nil && !info.Mode().IsRegular() {
@@ -94,15 +100,15 @@ func (f *File) claim() error {
 	return err
 }
 
-func (f *File) moveAside(why error) error {
-	kept, err := moveAside(f.Path)
+func (f *File) moveAside(cause error) error {
+	movedTo, err := MoveAside(f.Path)
 	if err == nil {
-		f.Damage = &Damage{Kept: kept, Cause: why}
+		f.Damage = &Damage{Kept: movedTo, Cause: cause}
 	}
 	return err
 }
 
-// Write adds lines. They are on disk when it returns no error, unless the file is in memory only.
+// Write appends lines and syncs them to disk. For a File that is in memory only, it always returns nil.
 func (f *File) Write(lines ...[]byte) error {
 	err := f.Append(lines...)
 	if err == nil {
@@ -114,7 +120,8 @@ func (f *File) Write(lines ...[]byte) error {
 	return err
 }
 
-// Close brings to disk what is in memory, if the disk takes it by now. That it does not was told at the start.
+// Close tries to write the buffered lines and closes the file. For a File that is in memory only, it returns
+// nil, because PersistErr has already reported the problem.
 func (f *File) Close() error {
 	err := f.File.Close()
 	if f.Unkept != nil {
@@ -123,31 +130,33 @@ func (f *File) Close() error {
 	return err
 }
 
-// Settle tells that the daemon runs: the database of an earlier release is not needed any more.
+// RemoveLegacyDB removes the imported database of an earlier release. Call it once the daemon has started
+// successfully.
 func (f *File) Settle() {
-	if f.former != nil && f.Unkept == nil {
-		f.former.settle(f.Log)
-		f.former = nil
+	if f.legacy != nil && f.Unkept == nil {
+		f.legacy.remove(f.Log)
+		f.legacy = nil
 	}
 }
 
-// former is the database of an earlier release. It stays until the daemon runs, as the image before may have to go on. If it does, it is taken over again.
-type former struct {
+// legacyDB is the bbolt database of an earlier release. It stays on disk until the daemon has started, because
+// a failed upgrade rolls back to the binary that needs it. The next upgrade then imports it again.
+type legacyDB struct {
 	path    string
 	damaged error
 }
 
-// findFormer returns the database that a file replaces, nil for none.
-func findFormer(path string) *former {
+// findLegacyDB returns the database that the file at path replaces, or nil if there is none.
+func findLegacyDB(path string) *legacyDB {
 	old := strings.TrimSuffix(path, filepath.Ext(path)) + ".db"
 	if _, err := os.Lstat(old); err != nil {
 		return nil
 	}
-	return &former{path: old}
+	return &legacyDB{path: old}
 }
 
-// inUse reports whether an earlier release works with the database.
-func (o *former) inUse() bool {
+// isLocked reports whether a daemon of an earlier release is using the database.
+func (o *legacyDB) isLocked() bool {
 	file, err := os.OpenFile(o.path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return false
@@ -156,8 +165,9 @@ func (o *former) inUse() bool {
 	return syscall.Flock(int(file.Fd()), syscall.LOCK_SH|syscall.LOCK_NB) == syscall.EWOULDBLOCK
 }
 
-// takeOver appends what is in the database, and returns why that is not on disk.
-func (o *former) takeOver(to *lines.File, convert func(bucket string, key, value []byte) []byte) error {
+// importInto appends the converted entries of the database to a file. It returns an error if they are not
+// safely on disk.
+func (o *legacyDB) importInto(to *lines.File, convert func(bucket string, key, value []byte) []byte) error {
 	file, err := os.OpenFile(o.path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return err
@@ -177,7 +187,8 @@ func (o *former) takeOver(to *lines.File, convert func(bucket string, key, value
 			batch = append(batch, line)
 		}
 		if len(batch) == batchSize {
-			_ = to.Append(batch...) // what the disk does not take is tried again with the next ones
+			// Lines that fail to be written stay buffered and are retried with the next batch.
+			_ = to.Append(batch...)
 			batch = nil
 		}
 	})
@@ -188,12 +199,12 @@ func (o *former) takeOver(to *lines.File, convert func(bucket string, key, value
 	return failed
 }
 
-// settle removes the database, or puts a damaged one aside.
-func (o *former) settle(logger *slog.Logger) {
+// remove deletes the database, or moves it aside if it is damaged.
+func (o *legacyDB) remove(logger *slog.Logger) {
 	if o.damaged != nil {
-		kept, err := moveAside(o.path)
+		movedTo, err := MoveAside(o.path)
 		logger.Error("file of an earlier release was damaged: what can be read of it is used", "file", o.path, "kept",
-			kept, "error", errors.Join(o.damaged, err))
+			movedTo, "error", errors.Join(o.damaged, err))
 		return
 	}
 	if err := disk.Remove(o.path); err != nil {

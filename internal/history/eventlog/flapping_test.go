@@ -29,13 +29,14 @@ func TestFlapping(t *testing.T) {
 		want    string
 	}{
 		{"a", 10, "counted"}, {"b", 10, "logged"}, {"a", 11, "counted"}, {"a", 59.9, "counted"},
-		{"a", 60, "logged"}, // the next minute has begun, though the summary of the last one is not taken yet
+		// A new window has begun, although the summary of the previous one has not been collected.
+		{"a", 60, "logged"},
 	} {
 		if got := admit(c.key, c.seconds); got != c.want {
 			t.Errorf("%s at %v is %s, want %s", c.key, c.seconds, got, c.want)
 		}
 	}
-	if end, ok := f.next(); !ok || !end.Equal(at(60)) {
+	if end, ok := f.nextExpiry(); !ok || !end.Equal(at(60)) {
 		t.Errorf("the oldest window ends at %v, %v", end, ok)
 	}
 	messages := func(rs []Record) (out []string) {
@@ -44,14 +45,15 @@ func TestFlapping(t *testing.T) {
 		}
 		return out
 	}
-	if got := messages(f.expired(at(59.9), false)); got != nil {
+	if got := messages(f.takeExpired(at(59.9), false)); got != nil {
 		t.Errorf("a summary too early: %q", got)
 	}
-	if got := messages(f.expired(at(75), false)); !slices.Equal(got,
+	if got := messages(f.takeExpired(at(75), false)); !slices.Equal(got,
 		[]string{"3 more times within 60 seconds: a at 59.9"}) {
 		t.Errorf("summaries %q", got)
 	}
-	for n := range flapLimit - 1 { // the new window goes on after the old one was taken
+	// The new window keeps counting after the old one was collected.
+	for n := range flapLimit - 1 {
 		if got := admit("a", 76+float64(n)/10); got != "logged" {
 			t.Errorf("event %d of the second minute is %s", n+2, got)
 		}
@@ -59,11 +61,11 @@ func TestFlapping(t *testing.T) {
 	if got := admit("a", 78); got != "counted" {
 		t.Errorf("event %d of the second minute is %s", flapLimit+1, got)
 	}
-	if got := messages(f.expired(at(78), true)); !slices.Equal(got,
+	if got := messages(f.takeExpired(at(78), true)); !slices.Equal(got,
 		[]string{"1 more times within 60 seconds: a at 78"}) {
 		t.Errorf("summaries at the end %q", got)
 	}
-	if !f.empty() || len(f.windows) > 0 {
+	if !f.isEmpty() || len(f.windows) > 0 {
 		t.Errorf("left over: %v", f)
 	}
 }
@@ -80,7 +82,8 @@ func TestFlappingIsBounded(t *testing.T) {
 	}
 }
 
-// TestFlappingProcess has a process that dies every 1.1 seconds for three minutes, 55 times in each, beside one that does once.
+// TestFlappingProcess logs a process that exits every 1.1 seconds for three minutes (55 times a minute), and
+// another that exits once.
 func TestFlappingProcess(t *testing.T) {
 	path := newPath(t)
 	synctest.Test(t, func(t *testing.T) {
@@ -114,15 +117,16 @@ func TestFlappingProcess(t *testing.T) {
 	})
 }
 
-// What flaps when the log is closed is told, and AppendSync logs whatever flaps.
+// TestFlappingAtTheEnd checks that Close logs the summaries of flapping events, and that AppendSync never
+// suppresses an event.
 func TestFlappingAtTheEnd(t *testing.T) {
 	path := newPath(t)
 	l, _ := open(t, path, Limits{})
 	event := Record{Code: CodeStateChanged, Message: "again", Source: Node{ID: "sup01"}}
-	var given, counted int
+	var lastID, counted int
 	for range 25 {
 		if l.Append(event) != 0 {
-			given++
+			lastID++
 		} else {
 			counted++
 		}
@@ -130,8 +134,8 @@ func TestFlappingAtTheEnd(t *testing.T) {
 	if _, err := l.AppendSync(t.Context(), event); err != nil {
 		t.Fatal(err)
 	}
-	if given != flapLimit || counted != 15 || l.Lost() != 0 {
-		t.Errorf("%d logged, %d counted, %d lost", given, counted, l.Lost())
+	if lastID != flapLimit || counted != 15 || l.Lost() != 0 {
+		t.Errorf("%d logged, %d counted, %d lost", lastID, counted, l.Lost())
 	}
 	if err := l.Close(); err != nil {
 		t.Fatal(err)

@@ -20,41 +20,58 @@ import (
 	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
-// FormatVersion is the "version" of the state files that this release writes. A file of a later version is neither read nor replaced.
+// FormatVersion is the "version" field of the state files that this release writes. A file with a higher
+// version is neither read nor replaced.
 const FormatVersion = 1
 
-// Folder is the directory of the persisted state of a node. Each file in it has a second copy, which is used when the first is damaged.
-// One process at a time writes to it.
+// Folder is the directory that holds the persistent state of a node. Each file has a second copy, which is used
+// if the first is damaged. A Folder is safe for concurrent use, but only one process at a time may write to the
+// directory.
 type Folder struct {
 	dir    string
 	logger *slog.Logger
-	config FolderConfig // of a daemon; that of others is empty
+	// config is set by NewFolder. It is empty for a Folder from OpenFolder.
+	config FolderConfig
 
-	mu       sync.Mutex        // one Load or Save at a time, and of:
-	lock     *os.File          // the directory, locked; nil before it is first used
-	starting bool              // what the disk refuses is held
-	held     map[string][]byte // by name: what is not on disk
-	alone    map[string]error  // by name: why a file is neither read nor written
-	unsynced bool              // the directory is new, and the disk may not keep it yet
-	lasting  bool              // it was looked at whether the directory is in memory
-	told     string            // why the directory cannot be used, as it was logged last
-	others   error             // why nothing in it can be trusted, as it was found at the start
-	failed   atomic.Pointer[error]
+	// mu serializes reads and writes of state files and guards the fields below.
+	mu sync.Mutex
+	// lock is the open directory, on which the flock is held. It is nil before first use.
+	lock *os.File
+	// isStarting is true until Started is called. During that time, failed writes are buffered and return no
+	// error.
+	isStarting bool
+	// unwritten holds the content that could not be written yet, by file name.
+	unwritten map[string][]byte
+	// ignored maps the names of files that must be neither read nor written to the reason.
+	ignored map[string]error
+	// needsSync is true if the directory was just created and its parent has not been synced.
+	needsSync bool
+	// checkedTmpfs is true once warnIfTmpfs has checked the file system type.
+	checkedTmpfs bool
+	// loggedErr is the last logged reason why the directory is unusable. It prevents duplicate log messages.
+	loggedErr string
+	// untrustedErr is set if the directory had an unsafe owner or mode during startup.
+	untrustedErr error
+	failed       atomic.Pointer[error]
 }
 
 // FolderConfig says where a daemon keeps its state.
 type FolderConfig struct {
-	Dir    string            // absolute; it is made when something is to be kept
-	Former []string          // where it may lie from before: the first of them that there is is taken along
-	Held   map[string][]byte // by name, what the image before could not write
+	// Dir is the absolute path of the state directory. It is created on the first write.
+	Dir string
+	// FormerDirs lists earlier locations of the state. The first one that contains state is migrated to Dir.
+	Former []string
+	// Unwritten holds the content that the daemon could not write before an upgrade, by file name.
+	Held   map[string][]byte
 	Logger *slog.Logger
 }
 
-// DamagedError says that a state file could not be read and what became of it. It is an [fs.ErrNotExist] too: there is nothing to go on from.
+// DamagedError reports a corrupt state file that could not be recovered. It matches [fs.ErrNotExist], because
+// the caller must continue as if the file were missing.
 type DamagedError struct {
-	Path string // the file
-	Kept string // where its content is now, "" when it could not be moved
-	Err  error  // what is wrong with it
+	Path string // Path is the original location of the file.
+	Kept string // MovedTo is the new location, or "" if the file could not be moved aside.
+	Err  error  // Err describes the damage.
 }
 
 // Error implements error.
@@ -65,75 +82,77 @@ func (e *DamagedError) Error() string {
 	return fmt.Sprintf("%s is damaged and is kept as %s: %v", e.Path, e.Kept, e.Err)
 }
 
-// Unwrap returns what is wrong with the file.
+// Unwrap returns the cause of the damage and [fs.ErrNotExist].
 func (e *DamagedError) Unwrap() []error { return []error{e.Err, fs.ErrNotExist} }
 
 var (
-	errOthers = errors.New("nothing in it can be trusted")
-	errLater  = errors.New("this release cannot read it")
+	ErrUntrusted    = errors.New("nothing in it can be trusted")
+	errNewerVersion = errors.New("this release cannot read it")
 )
 
-// NewFolder returns the state directory of a daemon that starts. Nothing that is wrong with it keeps the daemon from starting: until
-// Started is called, what cannot be written is held in memory, for this run, and logged.
+// NewFolder returns the state directory for a starting daemon. Problems with the directory never prevent
+// startup: until Started is called, failed writes are logged and their data is kept in memory.
 func NewFolder(c FolderConfig) *Folder {
 	f := &Folder{
-		dir:      c.Dir,
-		logger:   c.Logger,
-		config:   c,
-		starting: true,
-		held:     map[string][]byte{},
-		alone:    map[string]error{},
+		dir:        c.Dir,
+		logger:     c.Logger,
+		config:     c,
+		isStarting: true,
+		unwritten:  map[string][]byte{},
+		ignored:    map[string]error{},
 	}
-	maps.Copy(f.held, c.Held)
-	f.takeAlong()
+	maps.Copy(f.unwritten, c.Held)
+	f.migrate()
 	return f
 }
 
-// OpenFolder returns the directory, which it makes for its owner alone if there is none. It refuses a directory that others may write or that belongs to
-// another user: a user that can write there can take over the node.
+// OpenFolder opens the state directory dir, creating it with mode 0700 if necessary. It rejects a directory
+// that other users own or can write to, because write access would let them take over the node.
 func OpenFolder(dir string) (*Folder, error) {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
 		return nil, fmt.Errorf("state directory %s: %w", dir, err)
 	}
-	f := &Folder{dir: abs, logger: slog.New(slog.DiscardHandler), held: map[string][]byte{}, alone: map[string]error{}}
-	return f, f.use(true)
+	f := &Folder{dir: abs, logger: slog.New(slog.DiscardHandler), unwritten: map[string][]byte{}, ignored: map[string]error{}}
+	return f, f.prepare(true)
 }
 
-// use makes the directory ready to be used; it is made only if that is wanted. The error tells why it cannot be written, and is
-// errOthers when it must not be read either.
-func (f *Folder) use(make bool) error {
-	if f.others != nil { // what was not read must not be written over, though it may be mended by now
-		return f.others
+// prepare makes the directory ready for use, and creates it if create is true. An error means that the
+// directory cannot be written. If the error matches ErrUntrusted, it must not be read either.
+func (f *Folder) prepare(create bool) error {
+	// Files that were not read at startup must not be overwritten, even if the permissions have been fixed
+	// since.
+	if f.untrustedErr != nil {
+		return f.untrustedErr
 	}
-	err := f.claim(make)
-	if make && err == nil {
+	err := f.claim(create)
+	if create && err == nil {
 		err = f.syncNew()
 	}
-	if f.starting && errors.Is(err, errOthers) {
-		f.others = err
+	if f.isStarting && errors.Is(err, ErrUntrusted) {
+		f.untrustedErr = err
 	}
 	switch {
 	case err == nil:
-		f.told = ""
-		f.tellLasting()
-	case !errors.Is(err, fs.ErrNotExist) && f.told != err.Error():
-		f.told = err.Error()
+		f.loggedErr = ""
+		f.warnIfTmpfs()
+	case !errors.Is(err, fs.ErrNotExist) && f.loggedErr != err.Error():
+		f.loggedErr = err.Error()
 		f.logger.Error("state directory cannot be used: nothing is kept; [supervisord] state_dir= names another one",
 			"error", err)
 	}
 	return err
 }
 
-func (f *Folder) claim(make bool) error {
-	if make {
+func (f *Folder) claim(create bool) error {
+	if create {
 		made, err := makeDir(f.dir)
 		if err != nil {
 			return fmt.Errorf("state directory: %w", err)
 		}
-		f.unsynced = f.unsynced || made
+		f.needsSync = f.needsSync || made
 	}
-	if err := ownOnly(f.dir); err != nil {
+	if err := CheckPrivate(f.dir); err != nil {
 		return fmt.Errorf("state directory %w", err)
 	}
 	if f.config.Dir == "" || f.lock != nil {
@@ -143,7 +162,8 @@ func (f *Folder) claim(make bool) error {
 	if err != nil {
 		return fmt.Errorf("state directory: %w", err)
 	}
-	if err := syscall.Flock(int(dir.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err == syscall.EWOULDBLOCK { // not every file system has locks
+	// Other errors are ignored, because not every file system supports locks.
+	if err := syscall.Flock(int(dir.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err == syscall.EWOULDBLOCK {
 		dir.Close()
 		return fmt.Errorf("state directory %s is %w: give each daemon its own with state_dir", f.dir, ErrInUse)
 	}
@@ -151,35 +171,38 @@ func (f *Folder) claim(make bool) error {
 	return nil
 }
 
-// Claim makes the directory ready for a file that other code writes there, and that need not survive the host. The error tells why there can be none.
+// Claim creates and locks the directory for a file that the caller writes itself. It does not sync the
+// directory, so the file may not survive a host crash.
 func (f *Folder) Claim() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.claim(true)
 }
 
-// tellLasting warns, once, of a directory that is in memory.
-func (f *Folder) tellLasting() {
-	if f.lock == nil || f.lasting {
+// warnIfTmpfs logs a warning, once, if the directory is on a memory-backed file system.
+func (f *Folder) warnIfTmpfs() {
+	if f.lock == nil || f.checkedTmpfs {
 		return
 	}
-	f.lasting = true
+	f.checkedTmpfs = true
 	var s unix.Statfs_t
 	if unix.Fstatfs(int(f.lock.Fd()), &s) != nil {
 		return
 	}
-	if kind := uint32(s.Type); kind == unix.TMPFS_MAGIC || kind == unix.RAMFS_MAGIC { // it is signed, and on some architectures too short for the second
+	// Type is converted because it is signed and, on some architectures, too small for RAMFS_MAGIC.
+	if kind := uint32(s.Type); kind == unix.TMPFS_MAGIC || kind == unix.RAMFS_MAGIC {
 		f.logger.Warn("state directory is in memory: what is kept there is lost when the host restarts; set state_dir in [supervisord] to one on disk",
 			"directory", f.dir)
 	}
 }
 
-// makeDir makes a directory for its owner alone, unless there is one.
+// makeDir creates a directory with mode 0700 unless it exists, and reports whether it did so.
 func makeDir(dir string) (made bool, err error) {
 	if _, err := os.Stat(dir); err == nil {
 		return false, nil
 	}
-	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil { // others may have theirs there
+	// The parents are accessible to all users, because other daemons may keep their state there.
+	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
 		return false, err
 	}
 	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -188,21 +211,23 @@ func makeDir(dir string) (made bool, err error) {
 	return true, nil
 }
 
-// syncNew has the disk keep a directory that was just made. The launch does not wait for that, but the first file that must last does.
+// syncNew makes a newly created directory durable. The sync is deferred to the first durable write so that it
+// does not delay startup.
 func (f *Folder) syncNew() error {
-	if !f.unsynced {
+	if !f.needsSync {
 		return nil
 	}
 	parent := filepath.Dir(f.dir)
 	if err := errors.Join(disk.SyncDir(parent), disk.SyncDir(filepath.Dir(parent))); err != nil {
 		return fmt.Errorf("state directory: %w", err)
 	}
-	f.unsynced = false
+	f.needsSync = false
 	return nil
 }
 
-// ownOnly refuses a directory that others may write or that belongs to another user.
-func ownOnly(dir string) error {
+// CheckPrivate returns an error unless dir is a directory that belongs to the current user and that others
+// cannot write to.
+func CheckPrivate(dir string) error {
 	info, err := os.Stat(dir)
 	if err != nil {
 		return err
@@ -212,52 +237,55 @@ func ownOnly(dir string) error {
 	}
 	if mode := info.Mode().Perm(); mode&0o022 != 0 {
 		return fmt.Errorf("%s may be written by others (mode %04o), %w: take that away with chmod 700", dir, mode,
-			errOthers)
+			ErrUntrusted)
 	}
 	if owner, ok := info.Sys().(*syscall.Stat_t); ok && int(owner.Uid) != os.Geteuid() {
 		return fmt.Errorf("%s belongs to user %d, not to user %d of the daemon, %w: change that with chown", dir,
-			owner.Uid, os.Geteuid(), errOthers)
+			owner.Uid, os.Geteuid(), ErrUntrusted)
 	}
 	return nil
 }
 
-// Started tells that the daemon will run: from now on Save and Write return what keeps them from writing, and the place from which the state
-// was taken along is given up.
+// Started marks the end of the daemon's startup. From then on, Save and Write return write errors. Started also
+// removes the former directory if the state was migrated.
 func (f *Folder) Started() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.starting = false
-	f.leaveFormer()
+	f.isStarting = false
+	f.finishMigration()
 }
 
-// Retry writes what is held, if that is possible by now.
+// Retry tries again to write the content that is only in memory.
 func (f *Folder) Retry() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	_ = f.syncNew() // an error comes again with the first file
-	f.bringHeld()
+	// A sync error occurs again, and is reported, when the next file is written.
+	_ = f.syncNew()
+	f.flushUnwritten()
 }
 
-// Close writes what is held, if that is possible by now, and lets another process use the directory.
+// Close tries to write the content that is only in memory, and releases the lock on the directory.
 func (f *Folder) Close() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.bringHeld()
+	f.flushUnwritten()
 	f.unlock()
 }
 
-// Held returns what the disk has not taken, by name. After Close, that is for the Folder of the next image of the daemon.
+// Unwritten returns the content that could not be written, by file name. During an upgrade, the daemon calls it
+// after Close and passes the result to the new binary.
 func (f *Folder) Held() map[string][]byte {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return maps.Clone(f.held)
+	return maps.Clone(f.unwritten)
 }
 
-// Snapshot calls take while no file of the folder is replaced, with its path and with what the disk has not taken yet, by name.
-func (f *Folder) Snapshot(take func(dir string, held map[string][]byte) error) error {
+// Snapshot calls take with the path of the directory and the unwritten content by file name. No state file is
+// replaced during the call.
+func (f *Folder) Snapshot(take func(dir string, unwritten map[string][]byte) error) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return take(f.dir, f.held)
+	return take(f.dir, f.unwritten)
 }
 
 func (f *Folder) unlock() {
@@ -267,13 +295,15 @@ func (f *Folder) unlock() {
 	}
 }
 
-// Answers waits until the disk of the directory has taken something or refused it. The error tells that it has not when ctx ended.
+// Ping checks that the disk responds by writing a temporary file. It returns an error only if the write is
+// still blocked when ctx is done.
 func (f *Folder) Answers(ctx context.Context) error {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		path := filepath.Join(f.dir, "answers.tmp")
-		_ = disk.Write(path, nil, 0o600, -1, -1) // Failed tells of what the disk refuses
+		// A write error still counts as a response. The Failed method reports write errors.
+		_ = disk.Write(path, nil, 0o600, -1, -1)
 		_ = disk.Remove(path)
 	}()
 	select {
@@ -284,7 +314,7 @@ func (f *Folder) Answers(ctx context.Context) error {
 	}
 }
 
-// Path returns the path of a file of the folder.
+// Path returns the path of the named state file. An absolute name is returned unchanged.
 func (f *Folder) Path(name string) string {
 	if filepath.IsAbs(name) {
 		return name
@@ -292,10 +322,11 @@ func (f *Folder) Path(name string) string {
 	return filepath.Join(f.dir, name)
 }
 
-// Load reads the JSON object of that file into a struct. When there is nothing to be read, which is an error that is [fs.ErrNotExist], into is
-// unchanged: the file does not exist, or it is damaged and there is no good copy. A damaged one is moved aside.
+// Load decodes the JSON object in the named file into the struct that into points to. A damaged file is moved
+// aside and its second copy is used. If the file is missing, or damaged without a good copy, the error matches
+// [fs.ErrNotExist] and into is unchanged.
 //
-// A struct with a method Check() error decides itself what is damaged.
+// If the struct has a method Check() error, an error from that method also marks the file as damaged.
 func (f *Folder) Load(name string, into any) error {
 	if err := checkName(name); err != nil {
 		return err
@@ -319,12 +350,13 @@ func (f *Folder) Load(name string, into any) error {
 	return json.Unmarshal(data, into)
 }
 
-// Save makes the struct the content of that file, durably. Fields of the file that the struct does not know, here or in a struct within
-// it, stay. A damaged file is moved aside. An error means that the file has what it had.
+// Save durably writes the struct from to the named file as JSON. It preserves fields of the file that the
+// struct or its nested structs do not declare. A damaged file is moved aside. After an error, the file is
+// unchanged.
 func (f *Folder) Save(name string, from any) error { return f.saveOrKeep(name, from, false) }
 
-// Keep is Save for state that counts already, whatever the disk does. If the disk does not take it now, the folder keeps it in memory, logs that, and writes it
-// with the next change, at Retry or at the end.
+// Keep is like Save, for state that takes effect even if it cannot be written. If the write fails, the Folder
+// logs the error, keeps the content in memory, and retries on the next write, Retry or Close.
 func (f *Folder) Keep(name string, from any) { _ = f.saveOrKeep(name, from, true) }
 
 func (f *Folder) saveOrKeep(name string, from any, keep bool) error {
@@ -347,7 +379,7 @@ func checkName(name string) error {
 	return nil
 }
 
-// Failed returns the error of the last Save or Write, nil when it was done. It never blocks.
+// Failed returns the error of the last Save or Write, or nil if it succeeded. It never blocks.
 func (f *Folder) Failed() error {
 	if err := f.failed.Load(); err != nil {
 		return *err
@@ -364,7 +396,8 @@ func (f *Folder) save(name string, from any, keep bool) error {
 	if err := json.Unmarshal(fresh, &object); err != nil {
 		return fmt.Errorf("save %s: not an object: %w", f.Path(name), err)
 	}
-	f.read(name, func(data []byte) (err error) { // an error leaves nothing to be kept
+	// If the old file cannot be read, there are no unknown fields to preserve.
+	f.read(name, func(data []byte) (err error) {
 		old, err = parseObject(data)
 		return err
 	})
@@ -385,7 +418,8 @@ func parseObject(data []byte) (object map[string]json.RawMessage, err error) {
 	if err := json.Unmarshal(data, &object); err != nil {
 		return nil, err
 	}
-	if object == nil { // the word null
+	// The file contains the JSON value null.
+	if object == nil {
 		return nil, errors.New("it holds no object")
 	}
 	var version int
@@ -393,7 +427,7 @@ func parseObject(data []byte) (object map[string]json.RawMessage, err error) {
 		return nil, errors.New("it has no version")
 	}
 	if version > FormatVersion {
-		return nil, fmt.Errorf("it is of version %d, and %w: it reads up to version %d", version, errLater,
+		return nil, fmt.Errorf("it is of version %d, and %w: it reads up to version %d", version, errNewerVersion,
 			FormatVersion)
 	}
 	return object, nil

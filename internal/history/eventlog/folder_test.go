@@ -85,7 +85,7 @@ func TestSaveAndLoad(t *testing.T) {
 	if v := fields(t, f.Path("node.json"))["version"]; v != float64(FormatVersion) {
 		t.Errorf("version %v", v)
 	}
-	if left, _ := os.ReadDir(f.Path("")); len(left) != 2 { // with that of the copies
+	if left, _ := os.ReadDir(f.Path("")); len(left) != 2 { // The second entry is the directory of the copies.
 		t.Errorf("the directory holds %v", left)
 	}
 }
@@ -158,7 +158,8 @@ func TestDamagedStateFile(t *testing.T) {
 			if err := f.Load("node.json", &into); !errors.Is(err, fs.ErrNotExist) {
 				t.Errorf("loaded again: %v", err)
 			}
-			put(t, f.Path("node.json"), content) // and again, in the same second
+			// Damage the file again within the same second.
+			put(t, f.Path("node.json"), content)
 			if err := f.Save("node.json", registration{State: "fresh"}); err != nil && name != "other type" {
 				t.Fatal(err)
 			}
@@ -166,19 +167,20 @@ func TestDamagedStateFile(t *testing.T) {
 				t.Errorf("after a save: %v, %+v", err, into)
 			}
 			all, _ := filepath.Glob(f.Path("node.json.damaged-*"))
-			if want := 2; len(all) != want && name != "other type" { // what Save can merge it need not move
+			// Save does not move aside a file whose fields it can merge.
+			if want := 2; len(all) != want && name != "other type" {
 				t.Errorf("kept are %v, want %d", all, want)
 			}
 		})
 	}
 }
 
-// TestInterruptedSave goes through what a power loss may leave of a save, step by step.
+// TestInterruptedSave checks each intermediate state that a power failure during a save can leave.
 func TestInterruptedSave(t *testing.T) {
 	const old, fresh = `{"version":1,"state":"old"}`, `{"version":1,"state":"new"}`
 	for _, c := range []struct {
 		name, target, temp string
-		want               string // state after loading, "" for none
+		want               string // want is the state after loading, or "" for none.
 	}{
 		{"before anything", old, "", "old"},
 		{"temporary file made, nothing in it", old, " ", "old"},
@@ -194,7 +196,8 @@ func TestInterruptedSave(t *testing.T) {
 				put(t, f.Path("node.json"), c.target)
 			}
 			if c.temp != "" {
-				put(t, f.Path("node.json.tmp"), c.temp) // with another mode than a save gives it
+				// This temporary file has a different mode than Save would give it.
+				put(t, f.Path("node.json.tmp"), c.temp)
 			}
 			f, err := OpenFolder(f.Path(""))
 			if err != nil {
@@ -212,14 +215,16 @@ func TestInterruptedSave(t *testing.T) {
 				mode(t, f.Path("node.json")) != 0o600 {
 				t.Errorf("after the next save: %+v, %v, mode %v", r, err, mode(t, f.Path("node.json")))
 			}
-			if left, _ := os.ReadDir(f.Path("")); len(left) != 2 { // with that of the copies
+			// The second entry is the directory of the copies.
+			if left, _ := os.ReadDir(f.Path("")); len(left) != 2 {
 				t.Errorf("the directory holds %v", left)
 			}
 		})
 	}
 }
 
-// A save that cannot be finished leaves the old file, and no link in the place of the temporary file leads it astray.
+// TestFailedSave checks that a failed save leaves the old file, and that Save does not follow a symbolic link
+// at the temporary path.
 func TestFailedSave(t *testing.T) {
 	f := newFolder(t)
 	if err := f.Save("node.json", registration{State: "old"}); err != nil {

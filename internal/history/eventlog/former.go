@@ -14,91 +14,94 @@ import (
 	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
-// takenFrom is the file that tells from where a directory is being filled. While it is there, that place is the valid one.
-const takenFrom = "taken-from"
+// migrationMarker is the name of the file that records the source directory of an unfinished migration. While
+// it exists, the source directory holds the valid state.
+const migrationMarker = "taken-from"
 
-// Where returns the directory in which the state lies now. It changes nothing.
+// CurrentDir returns the directory that currently holds the valid state. It does not change anything on disk.
 func (c FolderConfig) Where() string {
-	if from := c.pending(); from != "" {
+	if from := c.migrationSource(); from != "" {
 		return from
 	}
 	return c.Dir
 }
 
-// pending returns the former place that is still the valid one, "" for none.
-func (c FolderConfig) pending() string {
-	if _, err := os.Lstat(filepath.Join(c.Dir, takenFrom)); err != nil && !c.vacant(c.Dir) {
+// migrationSource returns the former directory that still holds the valid state, or "" if there is none.
+func (c FolderConfig) migrationSource() string {
+	if _, err := os.Lstat(filepath.Join(c.Dir, migrationMarker)); err != nil && !c.hasNoState(c.Dir) {
 		return ""
 	}
-	return c.left()
+	return c.findFormerDir()
 }
 
-// left returns the first former place that there is, "" for none.
-func (c FolderConfig) left() string {
+// findFormerDir returns the first former directory that contains state, or "" if there is none.
+func (c FolderConfig) findFormerDir() string {
 	for _, from := range c.Former {
-		if info, err := os.Stat(from); err == nil && info.IsDir() && !within(c.Dir, from) && !c.vacant(from) {
+		if info, err := os.Stat(from); err == nil && info.IsDir() && !isWithin(c.Dir, from) && !c.hasNoState(from) {
 			return from
 		}
 	}
 	return ""
 }
 
-// vacant reports whether there is no state in a directory, or no directory.
-func (c FolderConfig) vacant(dir string) bool {
+// hasNoState reports whether dir is missing or contains no state files.
+func (c FolderConfig) hasNoState(dir string) bool {
 	entries, err := os.ReadDir(dir)
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) ||
 		err == nil && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
-			return !c.passes(filepath.Join(dir, e.Name()))
+			return !c.isUnrelated(filepath.Join(dir, e.Name()))
 		})
 }
 
-// passes reports whether a file is none of the state: a new volume has one, and a former place may lie in the new one.
-func (c FolderConfig) passes(path string) bool {
+// isUnrelated reports whether path is not part of the state: it is the lost+found directory of a new volume, or
+// it contains a former state directory.
+func (c FolderConfig) isUnrelated(path string) bool {
 	return filepath.Base(path) == "lost+found" ||
-		slices.ContainsFunc(c.Former, func(from string) bool { return within(from, path) })
+		slices.ContainsFunc(c.Former, func(from string) bool { return isWithin(from, path) })
 }
 
-// within reports whether a path is a directory or leads below it.
-func within(path, dir string) bool { return path == dir || strings.HasPrefix(path, dir+"/") }
+// isWithin reports whether path is dir or lies below dir.
+func isWithin(path, dir string) bool { return path == dir || strings.HasPrefix(path, dir+"/") }
 
-// takeAlong copies the state from where it was before. That place stays the valid one until the daemon has started: a cut at any moment, or a
-// start that fails, costs nothing. When it cannot be copied, the state stays where it is.
-func (f *Folder) takeAlong() {
-	from := f.config.pending()
+// migrate copies the state from a former directory. The former directory stays valid until the daemon has
+// started, so a crash or a failed start loses nothing. If the copy fails, the Folder uses the former directory.
+func (f *Folder) migrate() {
+	from := f.config.migrationSource()
 	if from == "" {
-		if old := f.config.left(); old != "" {
+		if old := f.config.findFormerDir(); old != "" {
 			f.logger.Warn("state in a former place is not used, as there are files in the new one: remove one of them",
 				"former", old, "new", f.dir)
 		}
 		return
 	}
-	if err := ownOnly(from); err != nil {
+	if err := CheckPrivate(from); err != nil {
 		f.logger.Error("state from before is not used", "error", err)
 		return
 	}
-	err := idle(from)
+	err := checkNotInUse(from)
 	if err == nil {
-		err = f.fill(from)
+		err = f.copyFrom(from)
 	}
 	if err != nil {
 		f.logger.Warn("state stays where it is", "directory", from, "wanted", f.dir, "error", err)
-		if f.lock != nil { // else another daemon is filling it
-			f.clear()
-			disk.Remove(f.Path(takenFrom))
+		// Without the lock, another daemon may be filling the directory, so it must not be cleaned up.
+		if f.lock != nil {
+			f.removePartialCopy()
+			disk.Remove(f.Path(migrationMarker))
 			f.unlock()
 		}
 		f.dir = from
 	}
 }
 
-// fill makes the directory a copy of another one.
-func (f *Folder) fill(from string) error {
+// copyFrom writes the migration marker and copies the directory from into the state directory.
+func (f *Folder) copyFrom(from string) error {
 	err := f.claim(true)
 	if err == nil {
-		err = disk.Write(f.Path(takenFrom), []byte(from+"\n"), 0o600, -1, -1)
+		err = disk.Write(f.Path(migrationMarker), []byte(from+"\n"), 0o600, -1, -1)
 	}
 	if err == nil {
-		err = f.clear()
+		err = f.removePartialCopy()
 	}
 	if err == nil {
 		err = copyTree(from, f.dir)
@@ -106,28 +109,29 @@ func (f *Folder) fill(from string) error {
 	return err
 }
 
-// clear removes a copy that was cut. It is known by the file that tells of it, which stays.
-func (f *Folder) clear() error {
-	if _, err := os.Lstat(f.Path(takenFrom)); err != nil {
+// removePartialCopy removes the files of an interrupted migration, except for the marker file. Without a marker
+// file, it does nothing.
+func (f *Folder) removePartialCopy() error {
+	if _, err := os.Lstat(f.Path(migrationMarker)); err != nil {
 		return nil
 	}
 	entries, err := os.ReadDir(f.dir)
 	for _, e := range entries {
-		if path := f.Path(e.Name()); e.Name() != takenFrom && !f.config.passes(path) {
+		if path := f.Path(e.Name()); e.Name() != migrationMarker && !f.config.isUnrelated(path) {
 			err = errors.Join(err, os.RemoveAll(path))
 		}
 	}
 	return err
 }
 
-// leaveFormer removes the place from which the state was taken along.
-func (f *Folder) leaveFormer() {
-	data, err := os.ReadFile(f.Path(takenFrom))
+// finishMigration removes the migration marker and the former directory from which the state was copied.
+func (f *Folder) finishMigration() {
+	data, err := os.ReadFile(f.Path(migrationMarker))
 	if err != nil {
 		return
 	}
 	from := strings.TrimSuffix(string(data), "\n")
-	if err = disk.Remove(f.Path(takenFrom)); err == nil {
+	if err = disk.Remove(f.Path(migrationMarker)); err == nil {
 		err = disk.SyncDir(f.dir)
 	}
 	if err == nil && slices.Contains(f.config.Former, from) {
@@ -141,8 +145,9 @@ func (f *Folder) leaveFormer() {
 	f.logger.Info("state was taken along", "from", from, "to", f.dir)
 }
 
-// idle returns an error when a daemon works in a directory: it has that locked, or one of earlier releases its databases.
-func idle(dir string) error {
+// checkNotInUse returns an error if a daemon has locked dir. Earlier releases lock their database files
+// instead, so those are checked too.
+func checkNotInUse(dir string) error {
 	files, err := filepath.Glob(filepath.Join(dir, "*.db"))
 	for _, path := range append(files, dir) {
 		file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
@@ -158,14 +163,14 @@ func idle(dir string) error {
 	return err
 }
 
-// copyTree copies files, directories and links, synced.
+// copyTree recursively copies files, directories and symbolic links, and syncs the copies to disk.
 func copyTree(from, to string) error {
 	entries, err := os.ReadDir(from)
 	if err != nil {
 		return err
 	}
 	for _, e := range entries {
-		if e.Name() == takenFrom || e.Name() == "lost+found" {
+		if e.Name() == migrationMarker || e.Name() == "lost+found" {
 			continue
 		}
 		source := filepath.Join(from, e.Name())

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// layout makes files and directories below one; a name that ends in / is a directory.
+// layout creates files and directories below dir. A name that ends in / is a directory.
 func layout(t testing.TB, dir string, files map[string]string) {
 	t.Helper()
 	for name, content := range files {
@@ -53,19 +53,21 @@ func contentsOf(t testing.TB, dir string) map[string]string {
 func TestTakenAlong(t *testing.T) {
 	old := map[string]string{"keys.json": "keys", "trust/ops.pem": "pem", "events.db": "events"}
 	for _, c := range []struct {
-		name   string
-		before map[string]string // in the new place; nil for no directory
+		name string
+		// before is the initial content of the new directory. Nil means that it does not exist.
+		before map[string]string
 		harm   func(t *testing.T, dir string)
 		taken  bool
-		stays  bool // it works in the former place
-		says   string
+		// stays is true if the Folder should keep using the former directory.
+		stays bool
+		says  string
 	}{
 		{name: "no directory", taken: true},
 		{name: "an empty one", before: map[string]string{"./": ""}, taken: true},
 		{name: "a new volume", before: map[string]string{"lost+found/": ""}, taken: true},
 		{
 			name:   "a copy that was cut",
-			before: map[string]string{takenFrom: "x", "keys.json": "ke", "half/of/it": "x"},
+			before: map[string]string{migrationMarker: "x", "keys.json": "ke", "half/of/it": "x"},
 			taken:  true,
 		},
 		{name: "a newer one", before: map[string]string{"keys.json": "newer"}, says: "in a former place is not used"},
@@ -92,7 +94,7 @@ func TestTakenAlong(t *testing.T) {
 		}, says: "may be written by others"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			dir, log := t.TempDir(), &told{}
+			dir, log := t.TempDir(), &logCapture{}
 			cfg := FolderConfig{
 				Dir:    filepath.Join(dir, "new/state"),
 				Former: []string{filepath.Join(dir, "none"), filepath.Join(dir, "old")},
@@ -112,7 +114,8 @@ func TestTakenAlong(t *testing.T) {
 			if got := cfg.Where(); got != want {
 				t.Errorf("it is at %s, want %s", got, want)
 			}
-			for range 2 { // the first start fails
+			// Open the folder twice, as if the first start had failed.
+			for range 2 {
 				f := NewFolder(cfg)
 				if c.taken {
 					if got := contentsOf(t, cfg.Dir); got["keys.json"] != "keys" || got["trust/ops.pem"] != "pem" ||
@@ -144,11 +147,13 @@ func TestTakenAlong(t *testing.T) {
 	}
 }
 
-// TestPlacesWithinEachOther: who says state_dir=/var/lib/supvisors has his state below it so far.
+// TestPlacesWithinEachOther covers nested old and new directories, as when state_dir=/var/lib/supvisors is set
+// and the state was below that path.
 func TestPlacesWithinEachOther(t *testing.T) {
 	for _, c := range []struct{ dir, former, now string }{
 		{"lib", "lib/radar/supervisord.state", "lib"},
-		{"lib/new", "lib", "lib"}, // taken along, it would be removed with its former place
+		// Migrating here would delete the new directory together with the former one.
+		{"lib/new", "lib", "lib"},
 	} {
 		dir := t.TempDir()
 		cfg := FolderConfig{

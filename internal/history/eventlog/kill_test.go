@@ -15,7 +15,8 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/fakeprog"
 )
 
-// writerEnv makes the test binary a process that writes to the log of that path until it is killed.
+// writerEnv is the environment variable that makes the test binary write to the log at the given path until it
+// is killed.
 const writerEnv = "JOURNAL_TEST_WRITER"
 
 func TestMain(m *testing.M) {
@@ -25,8 +26,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// writeUntilKilled tells each number on a line of stdout: "gave" when it was given out, "ack" once its record is on disk. Lines are
-// written at once, so that what was told before the end is known.
+// writeUntilKilled appends records and prints each ID to stdout: "gave" when it is assigned and "ack" once it
+// is on disk. The output is unbuffered, so it survives the kill.
 func writeUntilKilled(path string) {
 	l := Open(path, Limits{Count: 1 << 30}, slog.New(slog.NewTextHandler(os.Stderr, nil)))
 	for g := range 4 {
@@ -51,7 +52,8 @@ func writeUntilKilled(path string) {
 	fakeprog.Idle()
 }
 
-// TestKilledHundredTimes is the promise of the log: it opens each time, no acknowledged event is lost, numbers never repeat.
+// TestKilledHundredTimes checks that after each kill the log opens, no acknowledged event is lost, and no ID is
+// reused.
 func TestKilledHundredTimes(t *testing.T) {
 	kills := 100
 	if testing.Short() {
@@ -59,7 +61,7 @@ func TestKilledHundredTimes(t *testing.T) {
 	}
 	path := newPath(t)
 	acked := make(map[uint64]string)
-	given := make(map[uint64]bool)
+	lastID := make(map[uint64]bool)
 	var highest uint64
 	for kill := range kills {
 		lines := killedWriter(t, path, time.Duration(kill%10)*time.Millisecond)
@@ -70,27 +72,29 @@ func TestKilledHundredTimes(t *testing.T) {
 			if n, err := fmt.Sscan(line, &what, &id, &message); n != 3 || what == "failed" {
 				t.Fatalf("kill %d: the writer says %q (%v)", kill, line, err)
 			}
-			if given[id] || id <= highest {
+			if lastID[id] || id <= highest {
 				t.Fatalf("kill %d: the number %d comes again; before this life %d was the highest", kill, id, highest)
 			}
-			given[id] = true
+			lastID[id] = true
 			newest = max(newest, id)
 			if what == "ack" {
 				acked[id] = message
 			}
 		}
 		highest = max(highest, newest)
-		if kill%10 == 9 { // in between, crash follows upon crash
+		// Check only every tenth round, so that the other crashes follow each other directly.
+		if kill%10 == 9 {
 			checkAcknowledged(t, path, acked)
 		}
 	}
 	if len(acked) == 0 {
 		t.Errorf("no event was acknowledged in %d lives", kills)
 	}
-	t.Logf("%d numbers given out, %d acknowledged, the highest is %d", len(given), len(acked), highest)
+	t.Logf("%d numbers given out, %d acknowledged, the highest is %d", len(lastID), len(acked), highest)
 }
 
-// killedWriter starts a writer, kills it so long after its first line and returns its whole lines.
+// killedWriter starts a writer process, kills it the given time after its first line of output, and returns its
+// complete lines.
 func killedWriter(t *testing.T, path string, after time.Duration) []string {
 	t.Helper()
 	cmd := exec.Command(os.Args[0])
@@ -109,7 +113,7 @@ func killedWriter(t *testing.T, path string, after time.Duration) []string {
 	for r := bufio.NewReader(out); ; {
 		line, err := r.ReadString('\n')
 		if err != nil {
-			break // what is left is no whole line
+			break // The remaining output is a partial line.
 		}
 		lines = append(lines, strings.TrimSpace(line))
 		once.Do(func() { time.AfterFunc(after, func() { cmd.Process.Kill() }) })

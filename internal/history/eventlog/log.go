@@ -9,28 +9,30 @@ import (
 	"time"
 )
 
-// Limits bound the event log. What is zero or less has its default. They are applied now and then, when something is written, so there
-// may be a tenth more records than Count, and older ones than Age in a log that nothing is written to.
+// Limits bounds the event log. A zero or negative field selects the default. The limits are only applied
+// periodically, during writes, so the log may exceed Count by a tenth, and an idle log may hold records older
+// than Age.
 type Limits struct {
-	Age   time.Duration // default 30 days
-	Count int           // default 10,000 records
+	Age   time.Duration // Age is the maximum age of a record. The default is 30 days.
+	Count int           // Count is the maximum number of records. The default is 10,000.
 }
 
-// The defaults of Limits.
+// These are the default values of the Limits fields.
 const (
 	DefaultAge   = 30 * 24 * time.Hour
 	DefaultCount = 10_000
 )
 
 const (
-	// batchDelay and batchSize say when records are written: so long after the first one, or when there are so many.
+	// A batch is written batchDelay after its first record arrived, or as soon as it has batchSize records.
 	batchDelay = 100 * time.Millisecond
 	batchSize  = 500
-	// maxPending is how many records may wait for the disk. Further ones are lost, and counted.
+	// maxPending is the number of records that may queue up for the disk. Further records are dropped and
+	// counted.
 	maxPending = 4096
 )
 
-// The errors of a Log.
+// These errors are returned by the methods of Log.
 var (
 	ErrClosed   = errors.New("the event log is closed")
 	ErrOverflow = errors.New("too many events wait for the disk")
@@ -42,33 +44,40 @@ type Log struct {
 	limits Limits
 	logger *slog.Logger
 
-	file   *File
-	harm   sync.Once // tells of records that cannot be read any more
-	writer writer
+	file *File
+	// logDamageOnce ensures that corruption found while reading is logged only once.
+	logDamageOnce sync.Once
+	writer        writer
 
-	mu       sync.Mutex
-	pending  *batch
-	next     uint64 // the number of the next record
-	reserved uint64 // the last number that may be given out
-	lost     uint64 // records that were not logged since Open
-	closed   bool
-	flaps    flapping
-	timer    *time.Timer // writes a batch that has waited long enough
-	flapEnd  *time.Timer // and at the end of the oldest window of flaps
+	mu      sync.Mutex
+	pending *batch
+	// next is the ID that the next record will get.
+	next uint64
+	// reserved is the highest ID that may be assigned before a new range is reserved.
+	reserved uint64
+	// lost counts the records that were dropped since Open.
+	lost   uint64
+	closed bool
+	flaps  flapping
+	// timer triggers the write of the pending batch.
+	timer *time.Timer
+	// flapEnd triggers a write when the oldest flapping window ends, so that its summary is logged.
+	flapEnd *time.Timer
 }
 
-// batch is what is written together.
+// A batch is a group of lines that are written together.
 type batch struct {
 	lines [][]byte
-	done  chan struct{} // closed when it is on disk, or err tells why it is not
-	err   error
+	// done is closed when the write has finished. After that, err holds the result.
+	done chan struct{}
+	err  error
 }
 
 func newBatch() *batch { return &batch{done: make(chan struct{})} }
 
-// Open opens the event log, made if there is none. A file that cannot be read is moved aside to <path>.damaged-<time> and a new log begun,
-// whose numbers go on; that is logged and is its first record. A log that the disk does not take, or that another process holds, is in
-// memory until Close, which is logged too.
+// Open opens or creates the event log. An unreadable file is renamed to <path>.damaged-<time>, and a new log
+// continues the IDs, with a first record that reports the damage. If the file cannot be written or another
+// process has locked it, Open logs a warning and the records stay in memory until Close.
 func Open(path string, limits Limits, logger *slog.Logger) *Log {
 	if limits.Age <= 0 {
 		limits.Age = DefaultAge
@@ -77,8 +86,8 @@ func Open(path string, limits Limits, logger *slog.Logger) *Log {
 		limits.Count = DefaultCount
 	}
 	l := &Log{path: path, limits: limits, logger: logger, pending: newBatch()}
-	l.file = OpenFile(path, limits.Count, fromDatabase(lastNumber(path)), logger)
-	l.begin()
+	l.file = OpenFile(path, limits.Count, fromDatabase(lastRecordID(path)), logger)
+	l.initIDs()
 	l.timer, l.flapEnd = time.AfterFunc(time.Hour, l.write), time.AfterFunc(time.Hour, l.write)
 	l.timer.Stop()
 	l.flapEnd.Stop()
@@ -95,17 +104,20 @@ func Open(path string, limits Limits, logger *slog.Logger) *Log {
 	return l
 }
 
-// begin applies the limits, finds out which numbers are free, and reserves the first ones.
-func (l *Log) begin() {
-	found, _ := l.tidy() // it is tried again with what is written
+// initIDs applies the limits, determines the first unused record ID, and reserves the first range of IDs.
+func (l *Log) initIDs() {
+	// A failed compaction is retried during a later write.
+	found, _ := l.compact()
 	l.writer = writer{count: found.count, pruned: time.Now()}
 	mark, markErr := readMark(l.path)
-	l.next = firstNumber(found, l.file.Damage != nil, mark, markErr)
+	l.next = firstID(found, l.file.Damage != nil, mark, markErr)
 	l.reserved = l.next - 1 + reserveStep
 	if l.file.Unkept == nil {
 		l.file.Unkept = writeMark(l.path, l.reserved)
 	}
-	if l.file.Unkept != nil { // what is given out now, the disk does not know: the clock is ahead of what it will give out
+	// The reservation is not on disk. Use the time in milliseconds as the next ID, which stays ahead of any ID
+	// that was stored.
+	if l.file.Unkept != nil {
 		l.file.Hold = l.limits.Count
 		l.next = max(l.next, uint64(time.Now().UnixMilli()))
 		l.reserved = l.next - 1 + reserveStep
@@ -120,24 +132,25 @@ func (l *Log) begin() {
 	}
 }
 
-// Settle tells that the daemon runs: the file of an earlier release is not needed any more.
+// RemoveLegacyDB removes the imported database of an earlier release. Call it once the daemon has started
+// successfully.
 func (l *Log) Settle() { l.file.Settle() }
 
-// Append logs the event and returns its number. It never waits for the disk: the record is there within moments, unless the node
-// dies before. The number is 0 if the event is only counted, because it flaps, or is lost, because the disk cannot keep up or the log
-// is closed.
+// Append queues the event and returns its ID without waiting for the disk. The record is written shortly
+// afterwards. Append returns 0 if the event is only counted because it is flapping, or if it is dropped because
+// the disk cannot keep up or the log is closed.
 func (l *Log) Append(r Record) uint64 {
-	body, equality, err := l.encode(&r)
+	body, flapKey, err := l.encode(&r)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err != nil {
 		l.lost++
 		return 0
 	}
-	if !l.closed && !l.admit(r, equality) {
+	if !l.closed && !l.admit(r, flapKey) {
 		return 0
 	}
-	id, err := l.put(body)
+	id, err := l.enqueue(body)
 	if err != nil {
 		l.lost++
 		return 0
@@ -145,34 +158,35 @@ func (l *Log) Append(r Record) uint64 {
 	return id
 }
 
-// AppendSync logs the event and returns its number once the record is on disk. An event that flaps is logged all the same. After an
-// error the record may or may not be in the log; when ctx has ended it is likely to be.
+// AppendSync logs the event and returns its ID once the record is on disk. Flapping events are not suppressed.
+// After an error, the record may or may not be in the log. If only ctx has expired, it probably is.
 func (l *Log) AppendSync(ctx context.Context, r Record) (uint64, error) {
 	body, _, err := l.encode(&r)
 	if err != nil {
 		return 0, err
 	}
 	l.mu.Lock()
-	id, err := l.put(body)
+	id, err := l.enqueue(body)
 	if err != nil {
 		l.mu.Unlock()
 		return 0, err
 	}
-	return id, l.await(ctx)
+	return id, l.flushAndUnlock(ctx)
 }
 
-// Flush returns once every record appended before is on disk. Those that got lost are not waited for.
+// Flush waits until all previously appended records are on disk, except for those that were dropped.
 func (l *Log) Flush(ctx context.Context) error {
 	l.mu.Lock()
 	if l.closed {
 		l.mu.Unlock()
 		return ErrClosed
 	}
-	return l.await(ctx)
+	return l.flushAndUnlock(ctx)
 }
 
-// await has what is pending written at once, and waits for that. It gives back l.mu.
-func (l *Log) await(ctx context.Context) error {
+// flushAndUnlock triggers an immediate write of the pending batch and waits for it. The caller holds l.mu,
+// which flushAndUnlock releases.
+func (l *Log) flushAndUnlock(ctx context.Context) error {
 	b := l.pending
 	l.timer.Reset(0)
 	l.mu.Unlock()
@@ -184,15 +198,16 @@ func (l *Log) await(ctx context.Context) error {
 	}
 }
 
-// Lost returns how many events were not logged since Open, because the disk could not keep up, failed, or the log was closed.
+// Lost returns the number of events dropped since Open because the disk was too slow, a write failed, or the
+// log was closed.
 func (l *Log) Lost() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.lost
 }
 
-// encode completes the record.
-func (l *Log) encode(r *Record) (body []byte, equality string, err error) {
+// encode fills in the default time and source of r, and returns its JSON and its key for flap detection.
+func (l *Log) encode(r *Record) (body []byte, flapKey string, err error) {
 	if r.Time.IsZero() {
 		r.Time = time.Now()
 	}
@@ -202,30 +217,31 @@ func (l *Log) encode(r *Record) (body []byte, equality string, err error) {
 	return r.encode()
 }
 
-// admit reports whether the event is to be logged. l.mu is held.
-func (l *Log) admit(r Record, equality string) bool {
+// admit reports whether the event should be logged rather than counted as flapping. The caller holds l.mu.
+func (l *Log) admit(r Record, flapKey string) bool {
 	now := time.Now()
-	first := l.flaps.empty()
-	ok := l.flaps.admit(r, equality, now)
+	first := l.flaps.isEmpty()
+	ok := l.flaps.admit(r, flapKey, now)
 	if first {
-		l.armFlaps(now)
+		l.armFlapTimer(now)
 	}
 	return ok
 }
 
-// armFlaps sets the timer to the end of the oldest window. l.mu is held.
-func (l *Log) armFlaps(now time.Time) {
-	if end, ok := l.flaps.next(); ok {
+// armFlapTimer sets the flapEnd timer to the end of the oldest flapping window. The caller holds l.mu.
+func (l *Log) armFlapTimer(now time.Time) {
+	if end, ok := l.flaps.nextExpiry(); ok {
 		l.flapEnd.Reset(end.Sub(now))
 	}
 }
 
-// put gives the record its number and its place. l.mu is held.
-func (l *Log) put(body []byte) (uint64, error) {
+// enqueue adds an encoded record to the pending batch, schedules the write, and returns the record's ID. The
+// caller holds l.mu.
+func (l *Log) enqueue(body []byte) (uint64, error) {
 	switch {
 	case l.closed:
 		return 0, ErrClosed
-	case len(l.pending.lines) >= maxPending || !l.add(body):
+	case len(l.pending.lines) >= maxPending || !l.addToBatch(body):
 		return 0, ErrOverflow
 	}
 	switch len(l.pending.lines) {
@@ -237,12 +253,13 @@ func (l *Log) put(body []byte) (uint64, error) {
 	return l.next - 1, nil
 }
 
-// add appends to what is pending. It reports false when the reserved numbers have run out, since no others may be given out. l.mu is held.
-func (l *Log) add(body []byte) bool {
+// addToBatch assigns the next ID to a record and appends it to the pending batch. It returns false if the
+// reserved IDs are used up. The caller holds l.mu.
+func (l *Log) addToBatch(body []byte) bool {
 	if l.next > l.reserved {
 		return false
 	}
-	l.pending.lines = append(l.pending.lines, lineOf(l.next, body))
+	l.pending.lines = append(l.pending.lines, formatLine(l.next, body))
 	l.next++
 	return true
 }

@@ -16,28 +16,28 @@ import (
 	"time"
 )
 
-// told collects what is logged, a line for each message.
-type told struct {
+// logCapture collects log output, one line per message.
+type logCapture struct {
 	mu  sync.Mutex
 	all strings.Builder
 }
 
-func (w *told) Write(p []byte) (int, error) {
+func (w *logCapture) Write(p []byte) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.all.Write(p)
 }
 
-func (w *told) count(text string) int {
+func (w *logCapture) count(text string) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return strings.Count(w.all.String(), text)
 }
 
-// open opens a log that is closed at the end of the test, and what it tells.
-func open(t testing.TB, path string, limits Limits) (*Log, *told) {
+// open opens a log that is closed at the end of the test, and also returns its captured log output.
+func open(t testing.TB, path string, limits Limits) (*Log, *logCapture) {
 	t.Helper()
-	var w told
+	var w logCapture
 	l := Open(path, limits, slog.New(slog.NewTextHandler(&w, nil)))
 	t.Cleanup(func() { l.Close() })
 	return l, &w
@@ -45,12 +45,12 @@ func open(t testing.TB, path string, limits Limits) (*Log, *told) {
 
 func newPath(t testing.TB) string { return filepath.Join(t.TempDir(), "journal.jsonl") }
 
-// numbered returns a record that equals no other one.
+// numbered returns a record that is unique for n, so that it never counts as flapping.
 func numbered(n int) Record {
 	return Record{Code: "code", Message: fmt.Sprintf("event %d", n), Source: Node{ID: fmt.Sprint(n)}}
 }
 
-// read returns what is selected, which must be in order.
+// read returns the selected records and checks that they are in order.
 func read(t testing.TB, l *Log, sel *Selection) []Record {
 	t.Helper()
 	var out []Record
@@ -78,8 +78,8 @@ func flush(t testing.TB, l *Log) {
 	}
 }
 
-// stand has the disk of a log not answer until release is called. The log must have a record.
-func stand(l *Log) (release func()) {
+// blockDisk simulates a hung disk until release is called. The log must have a record.
+func blockDisk(l *Log) (release func()) {
 	answer, stands := make(chan struct{}), make(chan struct{})
 	go l.file.Keep(func([]byte) bool {
 		select {
@@ -191,7 +191,7 @@ func TestAppendSyncOfMany(t *testing.T) {
 
 func TestAppendSyncGivesUp(t *testing.T) {
 	l, _ := open(t, filled(t, 1), Limits{})
-	release := stand(l)
+	release := blockDisk(l)
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
 	if _, err := l.AppendSync(ctx, numbered(1)); !errors.Is(err, context.DeadlineExceeded) {
@@ -270,17 +270,17 @@ func TestBatches(t *testing.T) {
 
 func TestOverflowIsCountedAndToldOnce(t *testing.T) {
 	l, w := open(t, filled(t, 1), Limits{Count: 3 * maxPending})
-	release := stand(l)
-	given, refused := 0, 0
+	release := blockDisk(l)
+	lastID, refused := 0, 0
 	for n := 0; refused < 1000; n++ {
 		if l.Append(numbered(n)) != 0 {
-			given++
+			lastID++
 		} else {
 			refused++
 		}
 	}
-	if given < maxPending || given > 2*maxPending {
-		t.Errorf("%d were taken while the disk stood still, want %d and a batch", given, maxPending)
+	if lastID < maxPending || lastID > 2*maxPending {
+		t.Errorf("%d were taken while the disk stood still, want %d and a batch", lastID, maxPending)
 	}
 	if _, err := l.AppendSync(t.Context(), numbered(0)); !errors.Is(err, ErrOverflow) {
 		t.Errorf("append while there is no room: %v", err)
@@ -290,10 +290,11 @@ func TestOverflowIsCountedAndToldOnce(t *testing.T) {
 	}
 	release()
 	flush(t, l)
-	if n := len(read(t, l, parse(t, "event_code=code"))); n != given+1 {
-		t.Errorf("%d are on disk, %d were taken", n, given)
+	if n := len(read(t, l, parse(t, "event_code=code"))); n != lastID+1 {
+		t.Errorf("%d are on disk, %d were taken", n, lastID)
 	}
-	for range 3 { // the end of the losses shows with the next batch, and is an event of the one after it
+	// The next batch detects that the losses have ended, and the batch after it contains the report.
+	for range 3 {
 		if _, err := l.AppendSync(t.Context(), numbered(0)); err != nil {
 			t.Fatal(err)
 		}
@@ -307,7 +308,7 @@ func TestOverflowIsCountedAndToldOnce(t *testing.T) {
 	}
 }
 
-// TestFullDisk has /dev/full in the place of the file for a while.
+// TestFullDisk temporarily replaces the log file with /dev/full.
 func TestFullDisk(t *testing.T) {
 	l, w := open(t, newPath(t), Limits{})
 	before, err := l.AppendSync(t.Context(), numbered(0))
@@ -348,8 +349,8 @@ func TestFullDisk(t *testing.T) {
 	}
 }
 
-// TestNumbersRunOut has the file beside the log refuse to be written: no number is given out beyond those that are reserved, and once there
-// is a way again the log goes on by itself.
+// TestNumbersRunOut makes the mark file unwritable. It checks that no unreserved ID is assigned, and that the
+// log recovers once the file is writable again.
 func TestNumbersRunOut(t *testing.T) {
 	path := newPath(t)
 	inTheWay := markPath(path) + ".tmp"
@@ -380,7 +381,8 @@ func TestNumbersRunOut(t *testing.T) {
 		}
 		time.Sleep(retryDelay)
 		synctest.Wait()
-		if n := len(read(t, l, nil)); n != reserveStep+2 { // and one about the losses
+		// The count includes one record that reports the losses.
+		if n := len(read(t, l, nil)); n != reserveStep+2 {
 			t.Errorf("%d records", n)
 		}
 		for _, text := range []string{"cannot reserve numbers", "loses events", "has lost events"} {
@@ -418,13 +420,14 @@ func TestRecordsThatAreRefused(t *testing.T) {
 	}
 }
 
-// TestWithheld opens logs that the system or another process withholds: each works in memory, and says why.
+// TestWithheld checks that a log that is inaccessible or locked by another process works in memory and logs the
+// reason.
 func TestWithheld(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		harm  func(t *testing.T, path string)
 		says  string
-		there int // records from before
+		there int // there is the expected number of earlier records.
 	}{
 		{"in use", func(t *testing.T, path string) { open(t, path, Limits{}) }, "in use by another process", 0},
 		{"no directory", func(t *testing.T, path string) {
@@ -472,7 +475,7 @@ func TestWithheld(t *testing.T) {
 	}
 }
 
-// TestBroughtToDisk has a log in memory written to the disk, which takes it by the time of its end.
+// TestBroughtToDisk checks that Close writes an in-memory log to a disk that has recovered.
 func TestBroughtToDisk(t *testing.T) {
 	path := filled(t, 10)
 	in := markPath(path) + ".tmp/in the way"

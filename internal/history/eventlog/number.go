@@ -11,25 +11,30 @@ import (
 	"time"
 )
 
-// Numbers are given out before they are on disk. So that none comes again after a crash, a range of them is reserved ahead, in a small file beside the log
-// that outlives it. An orderly end says in both how far they went.
+// Record IDs are assigned before the records are on disk. To prevent reuse after a crash, the log reserves
+// ranges of IDs in advance in a small mark file, which survives the loss of the log file. A clean shutdown
+// writes the last assigned ID to both files.
 const (
-	// reserveLow is when the next range is reserved: more numbers than can be given out while two batches are written.
+	// reserveLow is the number of remaining IDs below which the next range is reserved. It covers two full
+	// batches.
 	reserveLow = 2 * maxPending
-	// reserveStep is how many numbers are reserved at a time, and the largest gap that a crash leaves.
+	// reserveStep is the number of IDs reserved at a time, and so the largest gap in the IDs that a crash can
+	// leave.
 	reserveStep = 4 * maxPending
 )
 
-// mark is the content of the file beside the log.
+// mark is the content of the mark file, which stores the highest reserved record ID.
 type mark struct {
 	Version  int    `json:"version"`
 	Reserved uint64 `json:"reserved"`
 }
 
-// markPath returns the name that earlier releases have given it: if an upgrade fails, the image before goes on with numbers that are free.
+// markPath returns the path of the mark file. The name is the same as in earlier releases, so that the previous
+// binary continues with unused IDs after a failed upgrade.
 func markPath(log string) string { return strings.TrimSuffix(log, filepath.Ext(log)) + ".db.mark" }
 
-// readMark returns the reserved number that the file beside the log tells. No file is an error that is fs.ErrNotExist.
+// readMark returns the highest reserved ID from the mark file. If the file is missing, the error matches
+// fs.ErrNotExist.
 func readMark(log string) (uint64, error) {
 	data, err := os.ReadFile(markPath(log))
 	if err != nil {
@@ -50,16 +55,16 @@ func writeMark(log string, reserved uint64) error {
 	if err != nil {
 		return err
 	}
-	return replaceFile(markPath(log), append(data, '\n'))
+	return ReplaceFile(markPath(log), append(data, '\n'))
 }
 
-// firstNumber returns the number to begin with, above all that may have been given out. When nothing is left that tells how far they
-// went, it is taken from the clock: milliseconds since the epoch run ahead of any log.
-func firstNumber(found contents, damaged bool, mark uint64, markErr error) uint64 {
+// firstID returns an ID above all IDs that may have been assigned before. If the files do not reliably give
+// that bound, it uses the Unix time in milliseconds, which grows faster than the IDs of any log.
+func firstID(found scanResult, damaged bool, mark uint64, markErr error) uint64 {
 	next := max(found.last, found.closed, mark) + 1
-	sure := found.closed > 0 || markErr == nil && mark >= found.last ||
+	isReliable := found.closed > 0 || markErr == nil && mark >= found.last ||
 		errors.Is(markErr, fs.ErrNotExist) && found.last == 0 && !damaged
-	if !sure {
+	if !isReliable {
 		next = max(next, uint64(time.Now().UnixMilli()))
 	}
 	return next

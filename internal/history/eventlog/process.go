@@ -6,8 +6,9 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// ProcessRecord returns the record of a change that clients of the agent API know: a process runs, has stopped, or cannot be started. The
-// source is what the process belongs to: the agreement of its application, or the application as a service.
+// ProcessRecord converts a process state change to a record if clients of the Horizon agent API know such an
+// event: the process is running, has stopped, or cannot be started. The source is the Agreement or Service of
+// the process's application.
 func ProcessRecord(c process.Change, source Source) (Record, bool) {
 	name := c.Info.Namespec()
 	var r Record
@@ -15,20 +16,21 @@ func ProcessRecord(c process.Change, source Source) (Record, bool) {
 	case process.Running:
 		r = Record{Code: CodeContainerRunning, Message: fmt.Sprintf("Process %s is running (pid %d).", name, c.PID)}
 	case process.Stopped:
-		if c.From != process.Stopping { // it did not run: the configuration was read, or a restart was given up
+		// The process was not running: the configuration was just loaded, or a restart was canceled.
+		if c.From != process.Stopping {
 			return Record{}, false
 		}
 		r = Record{Code: CodeContainerStopped, Message: fmt.Sprintf("Process %s was stopped.", name)}
 	case process.Exited:
 		r = Record{
 			Code:    CodeContainerStopped,
-			Message: fmt.Sprintf("Process %s has exited (%s).", name, ending(c.Info)),
+			Message: fmt.Sprintf("Process %s has exited (%s).", name, describeExit(c.Info)),
 		}
 	case process.Fatal:
 		r = Record{
 			Severity: Error,
 			Code:     CodeContainerStartError,
-			Message:  fmt.Sprintf("Process %s could not be started: %s.", name, whyFatal(c.Info)),
+			Message:  fmt.Sprintf("Process %s could not be started: %s.", name, fatalReason(c.Info)),
 		}
 	default:
 		return Record{}, false
@@ -37,7 +39,7 @@ func ProcessRecord(c process.Change, source Source) (Record, bool) {
 	return r, true
 }
 
-func ending(i process.Info) string {
+func describeExit(i process.Info) string {
 	text := fmt.Sprintf("exit status %d", i.ExitStatus)
 	if i.ExitStatus < 0 {
 		text = "killed by a signal"
@@ -48,7 +50,7 @@ func ending(i process.Info) string {
 	return text + ", not expected"
 }
 
-func whyFatal(i process.Info) string {
+func fatalReason(i process.Info) string {
 	if i.SpawnErr != "" {
 		return i.SpawnErr
 	}

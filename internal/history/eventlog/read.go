@@ -8,16 +8,17 @@ import (
 	"github.com/supvisors/supvisors/internal/history/lines"
 )
 
-// Select returns the records later than since that the selection selects, in order of their numbers, of those that are written at
-// the beginning of the iteration; a nil selection is all. A limit keeps the last ones. However slowly they are taken, nothing waits for that.
+// Select returns the records newer than since that match sel, in order of their IDs. A nil sel matches all
+// records, and sel.Limit keeps the newest ones. The iterator sees the records that were written when the
+// iteration began, and a slow consumer does not block writers.
 func (l *Log) Select(sel *Selection, since time.Time) iter.Seq[Record] {
 	return func(yield func(Record) bool) {
-		wanted := sel.newest(func(r *Record) bool { return r.Time.After(since) })
+		wanted := sel.newMatcher(func(r *Record) bool { return r.Time.After(since) })
 		for line := range l.file.Select(func(line []byte) (take, more bool) {
 			r, err := decode(line)
 			if err != nil {
 				if !lines.Sound(line) {
-					l.harm.Do(func() {
+					l.logDamageOnce.Do(func() {
 						l.logger.Error("event log was damaged while it was in use: what cannot be read is left out")
 					})
 				}
@@ -32,8 +33,9 @@ func (l *Log) Select(sel *Selection, since time.Time) iter.Seq[Record] {
 	}
 }
 
-// newest returns a function that is asked for records, from the newest to the oldest, whether one is selected and whether there may be more.
-func (s *Selection) newest(also func(*Record) bool) func(*Record) (take, more bool) {
+// newMatcher returns a function that must be called with records from the newest to the oldest. It reports
+// whether the record matches both s and also, and whether older records can still match.
+func (s *Selection) newMatcher(also func(*Record) bool) func(*Record) (take, more bool) {
 	now, left := time.Now(), 0
 	if s != nil {
 		left = s.Limit
@@ -50,21 +52,23 @@ func (s *Selection) newest(also func(*Record) bool) func(*Record) (take, more bo
 	}
 }
 
-// DeleteSelected removes the records that the selection selects, except for the audit trail, and returns how many went.
+// DeleteSelected removes the records that match sel, except for audit records, and returns how many it removed.
 func (l *Log) DeleteSelected(ctx context.Context, sel *Selection) (int, error) {
 	return l.remove(ctx, sel, func(*Record) bool { return true })
 }
 
-// Prune removes the records that are not later than before, except for the audit trail, and returns how many went.
+// Prune removes the records whose time is not after before, except for audit records, and returns how many it
+// removed.
 func (l *Log) Prune(ctx context.Context, before time.Time) (int, error) {
 	return l.remove(ctx, nil, func(r *Record) bool { return !r.Time.After(before) })
 }
 
-func (l *Log) remove(ctx context.Context, sel *Selection, doomed func(*Record) bool) (removed int, err error) {
-	if err := l.Flush(ctx); err != nil { // what was appended before counts
+func (l *Log) remove(ctx context.Context, sel *Selection, shouldRemove func(*Record) bool) (removed int, err error) {
+	// Flush first, so that the removal also covers records that are still pending.
+	if err := l.Flush(ctx); err != nil {
 		return 0, err
 	}
-	wanted, more := sel.newest(doomed), true
+	wanted, more := sel.newMatcher(shouldRemove), true
 	err = l.file.Keep(func(line []byte) bool {
 		r, err := decode(line)
 		if err != nil || !more {

@@ -22,7 +22,7 @@ func parse(t testing.TB, query string) *Selection {
 	return sel
 }
 
-// upTo returns the numbers from one to another, in steps.
+// upTo returns the numbers in the given range, step apart.
 func upTo(from, to, step uint64) (out []uint64) {
 	for id := from; id <= to; id += step {
 		out = append(out, id)
@@ -33,7 +33,8 @@ func upTo(from, to, step uint64) (out []uint64) {
 func TestSelect(t *testing.T) {
 	const records, chunk = 778, 256
 	l, _ := open(t, newPath(t), Limits{})
-	for n := range records { // the code of every tenth is "tenth", beginning with number 10
+	// Every tenth record, starting with ID 10, has the code "tenth".
+	for n := range records {
 		r := numbered(n)
 		if n%10 == 9 {
 			r.Code = "tenth"
@@ -76,15 +77,15 @@ func TestSelect(t *testing.T) {
 		}
 	}
 	n := 0
-	for range l.Select(nil, time.Time{}) { // a reader may stop anywhere
+	for range l.Select(nil, time.Time{}) { // A reader may stop at any record.
 		if n++; n == 261 {
 			break
 		}
 	}
 }
 
-// TestSlowReader takes records one by one while the log is written and pruned: it disturbs nobody, and its iteration ends with what was
-// there when it began.
+// TestSlowReader reads records one by one while the log is written and pruned. The reader must not block
+// writers, and must see only the records that existed when it began.
 func TestSlowReader(t *testing.T) {
 	l, _ := open(t, newPath(t), Limits{Count: 2000})
 	n := 0
@@ -127,7 +128,8 @@ func TestDeleteSelected(t *testing.T) {
 		removed, left int
 	}{
 		{"severity=nosuch", 0, 20 + audit},
-		{"severity=warning&limit=3", 0, 20 + audit}, // the last three are audit trail
+		// The last three matches are audit records, which are never deleted.
+		{"severity=warning&limit=3", 0, 20 + audit},
 		{"record_id=<4", 3, 17 + audit},
 		{"record_id=<4", 0, 17 + audit},
 		{"severity=warning", 9, 8 + audit},
@@ -176,7 +178,8 @@ func TestLimitsOfAgeAndCount(t *testing.T) {
 		l.Append(old(n, 29*24*time.Hour))
 	}
 	flush(t, l)
-	if got := read(t, l, nil); len(got) != 95 { // it is pruned now and then, not at each batch
+	// The log is pruned periodically, not after each batch.
+	if got := read(t, l, nil); len(got) != 95 {
 		t.Errorf("%d records before pruning", len(got))
 	}
 	l.Close()
@@ -223,7 +226,8 @@ func TestFileIsBounded(t *testing.T) {
 				Arch:       "amd64",
 			},
 		}) == 0 {
-			flush(t, l) // faster than the disk
+			// Wait for the disk, because the loop appends faster than the log can write.
+			flush(t, l)
 		}
 		if n%10_000 == 0 {
 			flush(t, l)
@@ -244,7 +248,8 @@ func TestFileIsBounded(t *testing.T) {
 	t.Logf("the file grew to %d bytes", largest)
 }
 
-// BenchmarkAppend queues one record; lost are those for which there was no room.
+// BenchmarkAppend measures queuing one record. The "lost" metric covers records dropped because the queue was
+// full.
 func BenchmarkAppend(b *testing.B) {
 	l, _ := open(b, newPath(b), Limits{})
 	r := Record{
@@ -275,7 +280,8 @@ func BenchmarkAppendSync(b *testing.B) {
 	}
 }
 
-// BenchmarkSelect100 reads the last hundred of a full log: as they are, and those that are hard to find.
+// BenchmarkSelect100 reads the last hundred records of a full log, both unfiltered and with a filter that
+// rarely matches.
 func BenchmarkSelect100(b *testing.B) {
 	l, _ := open(b, newPath(b), Limits{})
 	for n := range DefaultCount {

@@ -14,7 +14,7 @@ import (
 // Severity says how bad a recorded event is.
 type Severity int
 
-// The severities, mildest first.
+// These are the values of Severity, from least to most severe.
 const (
 	Info Severity = iota
 	Warning
@@ -24,7 +24,7 @@ const (
 
 var severityNames = [...]string{"info", "warning", "error", "fatal"}
 
-// String returns the word that clients see.
+// String returns the name of the severity as clients see it.
 func (s Severity) String() string {
 	if s < 0 || int(s) >= len(severityNames) {
 		return fmt.Sprintf("Severity(%d)", int(s))
@@ -44,12 +44,16 @@ func ParseSeverity(name string) (Severity, error) {
 
 // Record is one entry of the event log.
 type Record struct {
-	ID       uint64    // given by the log, from 1
-	Time     time.Time // wall clock; the log sets it when it is zero
+	// ID is assigned by the log and starts at 1.
+	ID uint64
+	// Time is the wall clock time of the event. If it is zero, the log sets it to the current time.
+	Time     time.Time
 	Severity Severity
-	Code     string // what happened, one of the codes of this package or another in their style
-	Message  string
-	Source   Source // what it happened to; none stands for Database{}
+	// Code identifies the type of event. It is one of the Code constants or a string in the same style.
+	Code    string
+	Message string
+	// Source is the subject of the event. Nil stands for Database{}.
+	Source Source
 }
 
 // MarshalJSON returns the record as clients of the agent API see it.
@@ -73,19 +77,21 @@ func (r Record) MarshalJSON() ([]byte, error) {
 	})
 }
 
-// The bounds of one record. A longer message is cut; a record that is still longer than maxRecord is refused.
+// These are the size limits of a record in bytes. A longer message is truncated, and a record that still
+// exceeds maxRecord is rejected.
 const (
 	maxMessage = 4 << 10
 	maxRecord  = 64 << 10
 )
 
-// ErrTooLarge refuses a record whose source does not fit into the log.
+// ErrTooLarge means that the encoded record, including its source, exceeds the size limit.
 var ErrTooLarge = errors.New("the record is too large for the event log")
 
-// stored is a record as it is on disk: a sealed line. The line that an orderly end leaves has nothing but closed.
+// stored is the on-disk JSON form of a record. The line written at a clean shutdown is different and has only
+// the field "closed".
 type stored struct {
 	ID       uint64          `json:"id,omitempty"`
-	Time     int64           `json:"time"` // nanoseconds since the epoch
+	Time     int64           `json:"time"` // The unit is nanoseconds since the Unix epoch.
 	Severity string          `json:"severity"`
 	Code     string          `json:"code"`
 	Message  string          `json:"message"`
@@ -93,9 +99,11 @@ type stored struct {
 	Source   json.RawMessage `json:"source"`
 }
 
-// encode returns the record without its number, and what makes two records equal for the flapping rule: code and source.
-func (r Record) encode() (body []byte, equality string, err error) {
-	if _, err := ParseSeverity(r.Severity.String()); err != nil { // it could not be read back
+// encode returns the JSON of the record without its ID, and the key for flap detection, which consists of the
+// code and the source.
+func (r Record) encode() (body []byte, flapKey string, err error) {
+	// A record with an unknown severity could not be decoded again.
+	if _, err := ParseSeverity(r.Severity.String()); err != nil {
 		return nil, "", fmt.Errorf("encode %s: %w", r.Code, err)
 	}
 	source, err := json.Marshal(r.Source)
@@ -103,7 +111,7 @@ func (r Record) encode() (body []byte, equality string, err error) {
 		return nil, "", fmt.Errorf("encode the source of %s: %w", r.Code, err)
 	}
 	body, err = json.Marshal(stored{
-		Time: r.Time.UnixNano(), Severity: r.Severity.String(), Code: r.Code, Message: cut(r.Message, maxMessage),
+		Time: r.Time.UnixNano(), Severity: r.Severity.String(), Code: r.Code, Message: truncate(r.Message, maxMessage),
 		Type: r.Source.Type(), Source: source,
 	})
 	if err != nil {
@@ -115,12 +123,12 @@ func (r Record) encode() (body []byte, equality string, err error) {
 	return body, r.Code + "\x00" + r.Source.Type() + "\x00" + string(source), nil
 }
 
-// lineOf returns the line of an encoded record.
-func lineOf(id uint64, body []byte) []byte {
+// formatLine adds the ID and a checksum to an encoded record.
+func formatLine(id uint64, body []byte) []byte {
 	return lines.Seal(fmt.Appendf(nil, `{"id":%d,%s`, id, body[1:]))
 }
 
-// decode reads a line of a record.
+// decode verifies and parses the line of a record.
 func decode(line []byte) (Record, error) {
 	var s stored
 	if err := lines.Open(line, &s); err != nil {
@@ -144,10 +152,10 @@ func decode(line []byte) (Record, error) {
 	}, nil
 }
 
-// cut returns at most that many bytes of s, whole characters.
-func cut(s string, most int) string {
-	if len(s) <= most {
+// truncate shortens s to at most maxBytes bytes without splitting a character.
+func truncate(s string, maxBytes int) string {
+	if len(s) <= maxBytes {
 		return s
 	}
-	return strings.ToValidUTF8(s[:most], "")
+	return strings.ToValidUTF8(s[:maxBytes], "")
 }

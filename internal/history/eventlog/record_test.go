@@ -72,7 +72,7 @@ func TestEncodeAndDecode(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		line := lineOf(r.ID, body)
+		line := formatLine(r.ID, body)
 		back, err := decode(line)
 		if err != nil {
 			t.Fatal(err)
@@ -84,7 +84,8 @@ func TestEncodeAndDecode(t *testing.T) {
 		if !reflect.DeepEqual(back, r) {
 			t.Errorf("%s: got %+v, want %+v", name, back, r)
 		}
-		for at := range line { // one wrong bit anywhere is found
+		// A flipped bit in any byte must be detected.
+		for at := range line {
 			line[at] ^= 4
 			if _, err := decode(line); err == nil {
 				t.Errorf("%s: a wrong byte %d is not found", name, at)
@@ -97,7 +98,8 @@ func TestEncodeAndDecode(t *testing.T) {
 	}
 }
 
-// A record of a later release, well written but with what this one does not know, is refused, not misread.
+// TestDecodeRefusesTheUnknown checks that an intact record with unknown values from a later release is rejected
+// rather than misread.
 func TestDecodeRefusesTheUnknown(t *testing.T) {
 	for _, body := range []string{
 		`{"severity":"dire","type":"node","source":{}}`, `{"severity":"info","type":"moon","source":{}}`,
@@ -115,7 +117,7 @@ func TestBoundsOfARecord(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := decode(lineOf(1, body))
+	r, err := decode(formatLine(1, body))
 	if err != nil || len(r.Message) > maxMessage || len(r.Message) < maxMessage-utf8.UTFMax ||
 		!utf8.ValidString(r.Message) {
 		t.Errorf("the message has %d bytes, %v", len(r.Message), err)

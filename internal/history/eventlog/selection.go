@@ -9,21 +9,22 @@ import (
 	"time"
 )
 
-// Selection is a parsed selection string of the agent API: conditions on attributes that a record has to satisfy, all of them. A nil Selection selects
-// everything. It is immutable except for Limit.
+// Selection is a parsed query of the Horizon agent API. A record matches if its attributes satisfy all
+// conditions. A nil Selection matches every record. A Selection is immutable except for Limit.
 type Selection struct {
-	// Limit is how many of the selected records are wanted, the newest ones; 0 for all.
+	// Limit restricts the result to this many of the newest matching records. Zero means no limit.
 	Limit int
 
 	conditions map[string][]condition
-	after      uint64 // records up to this number cannot match
+	// Records with an ID up to after cannot match, so a backward scan can stop there.
+	after uint64
 }
 
-// limitName is no attribute but sets Limit.
+// limitName is the query parameter that sets Limit instead of naming an attribute.
 const limitName = "limit"
 
-// ParseSelection reads query parameters as the Horizon agent does, and the extensions of this system: "a=!v" and "a!=v" (not
-// equal), "a=!~v" and "a!=~v" (does not contain), and "limit=N". Only a limit can be wrong.
+// ParseSelection parses query parameters as the Horizon agent does, with these extensions: "a=!v" and "a!=v"
+// (not equal), "a=!~v" and "a!=~v" (does not contain), and "limit=N". Only an invalid limit causes an error.
 func ParseSelection(query url.Values) (*Selection, error) {
 	s := &Selection{conditions: make(map[string][]condition, len(query))}
 	for name, values := range query {
@@ -40,9 +41,9 @@ func ParseSelection(query url.Values) (*Selection, error) {
 			var c condition
 			switch rest, marked := strings.CutPrefix(value, "!"); {
 			case negated:
-				c = negation(value)
+				c = parseNegation(value)
 			case marked && rest != "":
-				c = negation(rest)
+				c = parseNegation(rest)
 			default:
 				c = parseCondition(value)
 			}
@@ -55,8 +56,8 @@ func ParseSelection(query url.Values) (*Selection, error) {
 	return s, nil
 }
 
-// Match reports whether the record satisfies all conditions at this moment, which time_since counts from. An attribute that the
-// record does not have satisfies nothing. The limit plays no part.
+// Match reports whether the record satisfies all conditions. The attribute time_since is computed relative to
+// now. A condition on an attribute that the record lacks never matches. Match ignores Limit.
 func (s *Selection) Match(r *Record, now time.Time) bool {
 	if s == nil {
 		return true
@@ -76,7 +77,7 @@ func (s *Selection) Match(r *Record, now time.Time) bool {
 	return true
 }
 
-// attribute returns the attributes that all records have, as text.
+// attribute returns the text of an attribute that all records have, or false for any other name.
 func (r *Record) attribute(name string, now time.Time) (string, bool) {
 	switch name {
 	case "source_type":
@@ -91,7 +92,8 @@ func (r *Record) attribute(name string, now time.Time) (string, bool) {
 		return strconv.FormatUint(r.ID, 10), true
 	case "timestamp":
 		return strconv.FormatInt(r.Time.Unix(), 10), true
-	case "time_since": // whole hours
+	// The attribute time_since is the age of the record in whole hours.
+	case "time_since":
 		return strconv.FormatInt(max(0, now.Unix()-r.Time.Unix())/3600, 10), true
 	}
 	return "", false
@@ -125,18 +127,21 @@ const (
 	less     operator = '<'
 )
 
-// condition is one value of a selection.
+// A condition is one comparison in a Selection.
 type condition struct {
 	op      operator
 	negated bool
 	text    string
-	numeric bool // compare number, not text
+	// numeric is true if the condition compares number instead of text.
+	numeric bool
 	number  float64
-	never   bool // a boolean: no attribute is one
+	// never is true for a comparison with a boolean, which cannot match because no attribute is a boolean.
+	never bool
 }
 
-// parseCondition reads a value as the Horizon agent does. The first of several characters may be an operator. What reads as
-// a number is compared as one; the words true and false are booleans, which no attribute is.
+// parseCondition parses a value as the Horizon agent does. If the value has several characters, the first may
+// be an operator. A numeric value is compared as a number. The words true and false are booleans, which match
+// no attribute.
 func parseCondition(value string) condition {
 	c := condition{op: equal, text: value}
 	if len(value) > 1 {
@@ -158,8 +163,9 @@ func parseCondition(value string) condition {
 	return c
 }
 
-// negation reads what follows a "!": text that is not to be contained after a "~", else a value that is not to be equalled.
-func negation(value string) condition {
+// parseNegation parses the value after a "!". A leading "~" means "does not contain", and anything else means
+// "does not equal".
+func parseNegation(value string) condition {
 	c := condition{op: equal, text: value}
 	if rest, ok := strings.CutPrefix(value, "~"); ok && rest != "" {
 		c = condition{op: contains, text: rest}
@@ -171,7 +177,7 @@ func negation(value string) condition {
 	return c
 }
 
-// matches compares, before any negation. NaN, on either side, is neither equal nor greater nor less.
+// matches compares value with the condition, ignoring negation. Every numeric comparison with NaN is false.
 func (c condition) matches(value string) bool {
 	if c.never {
 		return false

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// now is when the samples are looked at; each is some time older.
+// now is the time at which the samples are matched. All samples are older.
 var now = time.Unix(1_536_900_000, 0)
 
 // samples has one record of each source.
@@ -219,7 +219,7 @@ func TestNilSelectionIsAll(t *testing.T) {
 func TestLimit(t *testing.T) {
 	for _, c := range []struct {
 		values []string
-		want   int // 0: an error
+		want   int // Zero means that an error is expected.
 	}{
 		{[]string{"1"}, 1}, {[]string{"100"}, 100},
 		{[]string{"0"}, 0}, {[]string{"-1"}, 0}, {[]string{""}, 0}, {[]string{">5"}, 0}, {[]string{"1.5"}, 0},
@@ -238,8 +238,8 @@ func TestLimit(t *testing.T) {
 	}
 }
 
-// FuzzSelection checks what holds for every query: a record either satisfies a condition or its negation unless it lacks the
-// attribute, conditions only ever take away, and what the start number leaves out does not match.
+// FuzzSelection checks three properties: a record that has the attribute satisfies either a condition or its
+// negation, more conditions never select more records, and records up to Selection.after never match.
 func FuzzSelection(f *testing.F) {
 	for _, seed := range []string{
 		"severity=error", "message=~~", "record_id=>1e3&record_id=<0271", "record_id=nan", "a!=~b", "limit=3",

@@ -5,13 +5,14 @@ import (
 	"fmt"
 )
 
-// Source is what a record is about: one of the types of this file. Its JSON is the event_source of the agent API.
+// Source is the subject of a record: an Agreement, Service, Node, Exchange or Database. Its JSON form is the
+// event_source of the Horizon agent API.
 type Source interface {
 	// Type returns the source_type of the agent API.
 	Type() string
 
-	// attribute returns the values that a selection compares; one of several has to satisfy it. It reports false for an attribute
-	// that this type of source does not have.
+	// attribute returns the values of the named attribute. A selection matches if any of them satisfies its
+	// conditions. The result is false if this type of source has no such attribute.
 	attribute(name string) ([]string, bool)
 }
 
@@ -23,12 +24,13 @@ type Workload struct {
 	Arch    string `json:"arch"`
 }
 
-// String returns the workload as a selection on the whole workload_to_run compares it, in the words of the Horizon agent.
+// String formats the workload as the Horizon agent does when a selection compares the whole workload_to_run
+// attribute.
 func (w Workload) String() string {
 	return "{" + w.URL + " " + w.Org + " " + w.Version + " " + w.Arch + "}"
 }
 
-// ServiceRef names an application that another one needs.
+// ServiceRef names an application that another application depends on.
 type ServiceRef struct {
 	URL string `json:"url"`
 	Org string `json:"organization"`
@@ -69,7 +71,7 @@ type Node struct {
 	ConfigState string `json:"config_state"`
 }
 
-// Exchange is the cluster, seen through its Master.
+// Exchange represents the cluster and its Master, which take the role of the Horizon exchange.
 type Exchange struct {
 	URL string `json:"exchange_url"`
 }
@@ -116,7 +118,8 @@ func (a Agreement) attribute(name string) ([]string, bool) {
 		return texts(a.DependentServices, func(s ServiceRef) string { return s.URL }), true
 	case "dependent_services.organization":
 		return texts(a.DependentServices, func(s ServiceRef) string { return s.Org }), true
-	case "service_url": // a service that is needed, or the one that needs it
+	// The attribute service_url matches both the workload itself and the services that it depends on.
+	case "service_url":
 		return append(texts(a.DependentServices, func(s ServiceRef) string { return s.URL }), a.Workload.URL), true
 	}
 	return nil, false
@@ -171,7 +174,7 @@ func texts[T any](all []T, text func(T) string) []string {
 	return out
 }
 
-// MarshalJSON sends a list, be it empty, where clients iterate over one.
+// MarshalJSON encodes nil DependentServices as an empty list, because clients iterate over the field.
 func (a Agreement) MarshalJSON() ([]byte, error) {
 	type plain Agreement
 	if a.DependentServices == nil {
@@ -180,7 +183,7 @@ func (a Agreement) MarshalJSON() ([]byte, error) {
 	return json.Marshal(plain(a))
 }
 
-// MarshalJSON sends a list, be it empty, where clients iterate over one.
+// MarshalJSON encodes nil AgreementIDs as an empty list, because clients iterate over the field.
 func (s Service) MarshalJSON() ([]byte, error) {
 	type plain Service
 	if s.AgreementIDs == nil {
@@ -189,7 +192,7 @@ func (s Service) MarshalJSON() ([]byte, error) {
 	return json.Marshal(plain(s))
 }
 
-// decoders reads the JSON of each type of source.
+// decoders maps each source type to the function that decodes its JSON.
 var decoders = map[string]func([]byte) (Source, error){
 	Agreement{}.Type(): decodeAs[Agreement],
 	Service{}.Type():   decodeAs[Service],

@@ -36,7 +36,8 @@ func unpacked(t testing.TB, name string) []byte {
 	return data
 }
 
-// inherited returns the path of a log in the place of which an earlier release has left its database, and what that release told of it.
+// inherited installs the database of an earlier release. It returns the path of the log and the records as that
+// release reported them.
 func inherited(t testing.TB, release string) (path string, told []json.RawMessage) {
 	t.Helper()
 	path = newPath(t)
@@ -48,8 +49,9 @@ func inherited(t testing.TB, release string) (path string, told []json.RawMessag
 	return path, told
 }
 
-// asTold checks that a log begins with what an earlier release has told, and returns the rest.
-func asTold(t testing.TB, l *Log, told []json.RawMessage) []Record {
+// checkImported checks that a log starts with the records that an earlier release reported, and returns the
+// remaining records.
+func checkImported(t testing.TB, l *Log, told []json.RawMessage) []Record {
 	t.Helper()
 	all := read(t, l, nil)
 	for i, want := range told {
@@ -65,7 +67,7 @@ func asTold(t testing.TB, l *Log, told []json.RawMessage) []Record {
 
 var forever = Limits{Age: 100 * 365 * 24 * time.Hour}
 
-// TestTakenOver goes on with the log of earlier releases, also after starts that have failed.
+// TestTakenOver checks that the database of an earlier release is imported, also after failed starts.
 func TestTakenOver(t *testing.T) {
 	for _, release := range []string{"03eda14", "acf45e1"} {
 		path, told := inherited(t, release)
@@ -73,7 +75,7 @@ func TestTakenOver(t *testing.T) {
 		var last uint64
 		for start := range 4 {
 			l, w := open(t, path, forever)
-			if more := asTold(t, l, told); last > 0 && more[len(more)-1].ID != last {
+			if more := checkImported(t, l, told); last > 0 && more[len(more)-1].ID != last {
 				t.Errorf("%s, start %d: the last record is %d, and was %d", release, start, more[len(more)-1].ID, last)
 			}
 			id, err := l.AppendSync(t.Context(), numbered(start))
@@ -94,7 +96,8 @@ func TestTakenOver(t *testing.T) {
 	}
 }
 
-// TestTakenOverDamaged: of a damaged database, what can be read is there, and it stays beside.
+// TestTakenOverDamaged checks that the readable part of a damaged database is imported and that the database is
+// preserved.
 func TestTakenOverDamaged(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func([]byte) []byte
@@ -111,7 +114,7 @@ func TestTakenOverDamaged(t *testing.T) {
 			rewrite(t, database, c.change)
 			l, w := open(t, path, forever)
 			if c.whole {
-				asTold(t, l, told)
+				checkImported(t, l, told)
 			}
 			if id := l.Append(numbered(0)); id < 45 {
 				t.Errorf("the number %d comes again", id)
@@ -125,11 +128,12 @@ func TestTakenOverDamaged(t *testing.T) {
 	}
 }
 
-// TestTakenOverWithoutRoom: while the disk takes nothing, the old records are in memory, and their file stays.
+// TestTakenOverWithoutRoom checks that imported records stay in memory and the database is preserved while
+// writes fail.
 func TestTakenOverWithoutRoom(t *testing.T) {
 	path, told := inherited(t, "acf45e1")
 	full := lines.File{Path: "/dev/full", Hold: DefaultCount, Log: slog.New(slog.DiscardHandler)}
-	if err := findFormer(path).takeOver(&full, fromDatabase(0)); !errors.Is(err, syscall.ENOSPC) {
+	if err := findLegacyDB(path).importInto(&full, fromDatabase(0)); !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("got %v", err)
 	}
 	if err := os.MkdirAll(markPath(path)+".tmp/in the way", 0o700); err != nil {
@@ -139,16 +143,17 @@ func TestTakenOverWithoutRoom(t *testing.T) {
 	for range full.Backward() {
 		n++
 	}
-	if n != len(told)+4 { // the programs have ended since, and so has the log
+	// The extra lines record the later exits of the programs and the closing of the log.
+	if n != len(told)+4 {
 		t.Errorf("%d lines are held", n)
 	}
 	l, w := open(t, path, forever)
-	asTold(t, l, told)
+	checkImported(t, l, told)
 	l.Settle()
 	l.Close()
 	if _, err := os.Stat(strings.TrimSuffix(path, ".jsonl") + ".db"); err != nil || w.count("kept in memory") != 1 {
 		t.Errorf("%v, told: %s", err, &w.all)
 	}
 	l, _ = open(t, path, forever)
-	asTold(t, l, told)
+	checkImported(t, l, told)
 }

@@ -6,8 +6,9 @@ import (
 	"strings"
 )
 
-// keepUnknown adds to object, the JSON of from, the fields of old that from's type does not know; the same for the structs within it.
-// Fields that the type knows and did not write, because they are empty, do not come back.
+// keepUnknown copies the fields of old that the type of from does not declare into object, which is the JSON of
+// from. It recurses into nested structs. Declared fields that were omitted because they are empty are not
+// copied.
 func keepUnknown(object, old map[string]json.RawMessage, from any) {
 	mergeUnknown(object, old, reflect.TypeOf(from))
 }
@@ -21,7 +22,8 @@ func mergeUnknown(object, old map[string]json.RawMessage, t reflect.Type) {
 	}
 	known := knownFields(t)
 	for name, value := range old {
-		field, ok := known[strings.ToLower(name)] // JSON fields are matched without regard to case
+		// Package encoding/json matches field names case-insensitively.
+		field, ok := known[strings.ToLower(name)]
 		if !ok {
 			object[name] = value
 			continue
@@ -38,7 +40,7 @@ func mergeUnknown(object, old map[string]json.RawMessage, t reflect.Type) {
 }
 
 type knownField struct {
-	name string // as JSON has it
+	name string // name is the field's name in JSON.
 	kind reflect.Type
 }
 

@@ -8,73 +8,76 @@ import (
 )
 
 const (
-	// pruneEvery is how often the age of the records is looked at, when there is something to write.
+	// pruneEvery is the interval at which a write also removes expired records.
 	pruneEvery = time.Hour
-	// pruneShare is the part of its limit by which the number of records may pass it before the oldest go.
+	// The oldest records are removed once the count exceeds its limit by 1/pruneShare of the limit.
 	pruneShare = 10
-	// retryDelay is when reserving numbers is tried again.
+	// retryDelay is the time to wait before retrying a failed reservation of IDs.
 	retryDelay = time.Second
 )
 
-// writer is what a write has to itself.
+// writer holds the state that only the goroutine writing a batch may access.
 type writer struct {
-	sync.Mutex           // one write at a time; taken before Log.mu
-	ended      bool      // the file is closed
-	count      int       // records on disk
-	pruned     time.Time // when the limits were applied last
-	lost       uint64    // Log.lost after the last batch
-	told       uint64    // Log.lost when it was last told about
-	losing     bool      // there were losses up to the last batch
-	starving   bool      // no numbers could be reserved
+	// The mutex allows one write at a time. It is acquired before Log.mu.
+	sync.Mutex
+	isClosed      bool      // isClosed is true once the file is closed.
+	count         int       // count is the number of records on disk.
+	pruned        time.Time // pruned is when the limits were last applied.
+	lost          uint64    // lost is the value of Log.lost after the previous batch.
+	reported      uint64    // reported is the value of Log.lost when losses were last reported.
+	isLosing      bool      // isLosing is true while records are being dropped.
+	reserveFailed bool      // reserveFailed is true if the last attempt to reserve IDs failed.
 }
 
-// write brings what is pending to disk.
+// write writes the pending batch to disk and wakes up the goroutines that wait for it.
 func (l *Log) write() {
 	l.writer.Lock()
 	defer l.writer.Unlock()
-	b, reserve := l.take()
-	if l.writer.ended {
+	b, reserve := l.takeBatch()
+	if l.writer.isClosed {
 		b.err = ErrClosed
 	} else {
 		b.err = l.commit(b, reserve)
-		l.account(b.err, len(b.lines))
+		l.trackLosses(b.err, len(b.lines))
 	}
 	close(b.done)
 }
 
-// take returns what is pending, and up to which number to reserve.
-func (l *Log) take() (b *batch, reserve uint64) {
+// takeBatch removes and returns the pending batch, along with the highest ID that should be reserved.
+func (l *Log) takeBatch() (b *batch, reserve uint64) {
 	now := time.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, r := range l.flaps.expired(now, l.closed) {
-		if body, _, err := r.encode(); err != nil || !l.add(body) {
+	for _, r := range l.flaps.takeExpired(now, l.closed) {
+		if body, _, err := r.encode(); err != nil || !l.addToBatch(body) {
 			l.lost++
 		}
 	}
 	b, l.pending = l.pending, newBatch()
 	l.timer.Stop()
-	l.armFlaps(now)
-	if given := l.next - 1; !l.closed && l.reserved-given < reserveLow {
-		return b, given + reserveStep
+	l.armFlapTimer(now)
+	if lastID := l.next - 1; !l.closed && l.reserved-lastID < reserveLow {
+		return b, lastID + reserveStep
 	}
 	return b, l.reserved
 }
 
-// commit brings the batch to disk.
+// commit reserves the IDs up to reserve if necessary, writes the batch, and periodically applies the limits.
 func (l *Log) commit(b *batch, reserve uint64) error {
 	w := &l.writer
-	if reserve > l.reserved { // what was reserved before will do for a while, so the batch can be written all the same
+	// The batch is written even if this reservation fails, because its IDs are from the previous range.
+	if reserve > l.reserved {
 		var err error
 		if l.file.Unkept == nil {
 			err = writeMark(l.path, reserve)
 		}
-		if err != nil && !w.starving {
+		if err != nil && !w.reserveFailed {
 			l.logger.Error("event log cannot reserve numbers", "error", err)
 		}
-		w.starving = err != nil
-		if w.starving {
-			l.timer.Reset(retryDelay) // when the numbers have run out, nothing else brings the writer here
+		w.reserveFailed = err != nil
+		if w.reserveFailed {
+			// Schedule a retry, because no append triggers a write once the IDs are used up.
+			l.timer.Reset(retryDelay)
 		} else {
 			l.mu.Lock()
 			l.reserved = reserve
@@ -89,18 +92,20 @@ func (l *Log) commit(b *batch, reserve uint64) error {
 	}
 	w.count += len(b.lines)
 	if now := time.Now(); now.Sub(w.pruned) >= pruneEvery || w.count > l.limits.Count+l.limits.Count/pruneShare {
-		if found, err := l.tidy(); err == nil {
+		if found, err := l.compact(); err == nil {
 			w.count = found.count
 		} else {
-			w.count = l.limits.Count // else a disk without room would be tried with each batch
+			// Reset the count, so that a full disk does not cause a compaction attempt for every batch.
+			w.count = l.limits.Count
 		}
 		w.pruned = now
 	}
 	return nil
 }
 
-// account counts what a failed batch held, and tells about losses: once when they begin and once, with their number, when they end.
-func (l *Log) account(err error, entries int) {
+// trackLosses counts the records of a failed batch as lost. It logs once when losses begin, and once more with
+// the total when they end.
+func (l *Log) trackLosses(err error, entries int) {
 	w := &l.writer
 	l.mu.Lock()
 	if err != nil {
@@ -111,13 +116,13 @@ func (l *Log) account(err error, entries int) {
 	more := lost > w.lost
 	w.lost = lost
 	switch {
-	case more && !w.losing:
-		w.losing = true
-		l.logger.Error("event log loses events", "count", lost-w.told, "error", err)
-	case !more && w.losing && err == nil && !w.starving:
-		n := lost - w.told
-		w.losing = false
-		w.told = lost
+	case more && !w.isLosing:
+		w.isLosing = true
+		l.logger.Error("event log loses events", "count", lost-w.reported, "error", err)
+	case !more && w.isLosing && err == nil && !w.reserveFailed:
+		n := lost - w.reported
+		w.isLosing = false
+		w.reported = lost
 		l.logger.Warn("event log has lost events", "count", n)
 		l.Append(Record{
 			Severity: Error,
@@ -128,7 +133,7 @@ func (l *Log) account(err error, entries int) {
 	}
 }
 
-// Close writes what is pending and closes the file. It may be called more than once.
+// Close writes the pending records and closes the file. It may be called more than once.
 func (l *Log) Close() error {
 	l.mu.Lock()
 	last := l.pending
@@ -137,23 +142,25 @@ func (l *Log) Close() error {
 	l.write()
 	l.writer.Lock()
 	defer l.writer.Unlock()
-	if l.writer.ended {
+	if l.writer.isClosed {
 		return nil
 	}
-	l.writer.ended = true
+	l.writer.isClosed = true
 	l.mu.Lock()
 	l.flapEnd.Stop()
-	given := l.next - 1
+	lastID := l.next - 1
 	l.mu.Unlock()
 	err := last.err
-	if err == nil && l.file.Path != "" { // no numbers are reserved any more, so the next log leaves no gap
-		err = writeMark(l.path, given)
+	// Release the unused reserved IDs, so that the next Open continues without a gap.
+	if err == nil && l.file.Path != "" {
+		err = writeMark(l.path, lastID)
 	}
 	if err == nil {
-		err = l.file.Append(closingLine(given))
+		err = l.file.Append(closingLine(lastID))
 	}
 	err = errors.Join(err, l.file.Close())
-	if l.file.Unkept != nil { // that it could not be kept was told at the start
+	// Open has already logged that the event log cannot be written to disk.
+	if l.file.Unkept != nil {
 		return nil
 	}
 	return err

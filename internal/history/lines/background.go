@@ -6,19 +6,23 @@ import (
 	"time"
 )
 
-// Background calls a function that may have to wait for the disk, one call at a time and one for all that have asked until it begins.
+// Background runs a function that may block on disk I/O in another goroutine. Calls never overlap, and all
+// requests that arrive before a call starts share that call.
 type Background struct {
-	do      func() error
-	running chan struct{} // has a token while do runs
+	do func() error
+	// running holds a token while do is running.
+	running chan struct{}
 
-	mu   sync.Mutex
-	next *call // nil if nobody has asked
+	mu sync.Mutex
+	// next is the call that is scheduled but has not started, or nil.
+	next *call
 }
 
 type call struct {
 	timer *time.Timer
-	done  chan struct{} // closed at its end, with
-	err   error
+	// done is closed when the call has returned and err is set.
+	done chan struct{}
+	err  error
 }
 
 // NewBackground returns a Background that calls do.
@@ -26,10 +30,10 @@ func NewBackground(do func() error) *Background {
 	return &Background{do: do, running: make(chan struct{}, 1)}
 }
 
-// Soon has the function called within some time.
-func (b *Background) Soon(delay time.Duration) { b.ask(delay) }
+// Schedule arranges for the function to be called after delay, unless a call is already scheduled.
+func (b *Background) Soon(delay time.Duration) { b.request(delay) }
 
-func (b *Background) ask(delay time.Duration) *call {
+func (b *Background) request(delay time.Duration) *call {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.next == nil {
@@ -52,9 +56,9 @@ func (b *Background) run() {
 	close(c.done)
 }
 
-// Now triggers a call of the function, and returns its error, or the error of ctx if ctx ends first.
+// RunNow triggers a call of the function and returns its error. If ctx is done first, RunNow returns ctx.Err().
 func (b *Background) Now(ctx context.Context) error {
-	c := b.ask(0)
+	c := b.request(0)
 	select {
 	case <-c.done:
 		return c.err
@@ -63,12 +67,14 @@ func (b *Background) Now(ctx context.Context) error {
 	}
 }
 
-// patience is how long a reader waits for a disk that stands. It gets what can be read then.
-const patience = 5 * time.Second
+// runTimeout is how long RunWithTimeout waits for a hung disk.
+const runTimeout = 5 * time.Second
 
-// Try is Now for a reader.
+// RunWithTimeout is like RunNow but gives up after runTimeout and ignores errors. Readers use it to flush
+// pending writes, and then read whatever is available.
 func (b *Background) Try() {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), runTimeout)
 	defer cancel()
-	_ = b.Now(ctx) // an error was logged
+	// The background function logs its own errors.
+	_ = b.Now(ctx)
 }

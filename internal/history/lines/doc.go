@@ -1,8 +1,14 @@
-// Package lines keeps records in files, one on a line. The history, the event log, the agreements, the crash reports and the usage of programs stand on it.
+// Package lines stores records in append-only files, one record per line. The history, the event log, the
+// agreements, the crash reports and the usage statistics are built on it.
 //
-// Guarantees of a [File]: what Append returned for survives the end of the process, and after Sync also a crash of the host; a line that was not written to
-// its end is written over; a file is read from its newest line on, and never held in memory as a whole; while the disk takes nothing, the newest lines stay
-// in memory.
+// A [File] gives these guarantees:
 //
-// A [Background] keeps callers from waiting without an end for a disk that stands.
+//   - After Append succeeds, the lines survive the exit of the process. After Sync, they also survive a host
+//     crash.
+//   - An incomplete last line is overwritten by the next write.
+//   - Reading starts at the newest line and never loads the whole file into memory.
+//   - While writes fail, the newest lines stay in memory.
+//
+// A [Background] keeps callers from blocking forever on a hung disk. [Seal] adds a checksum to a line, and
+// [Entry] uses such lines as a key-value store.
 package lines

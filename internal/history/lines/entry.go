@@ -6,13 +6,15 @@ import (
 	"fmt"
 )
 
-// Entry is what counts of a key: a later line replaces the earlier ones.
+// An Entry is the current value of a key. A later line for the same key replaces the earlier ones.
 type Entry struct {
-	Key   string
-	Value json.RawMessage // valid until the next line
+	Key string
+	// Value is only valid until the next line is read.
+	Value json.RawMessage
 }
 
-// EntryOf returns the sealed line of a key, which is plain ASCII without quotes. A nil value removes the key.
+// EncodeEntry returns the checksummed line that sets key to value. The key must be plain ASCII without quotes.
+// A nil value deletes the key.
 func EntryOf(key string, value any) ([]byte, error) {
 	line := fmt.Appendf(nil, `{"key":"%s"`, key)
 	if value != nil {
@@ -25,10 +27,11 @@ func EntryOf(key string, value any) ([]byte, error) {
 	return Seal(append(line, '}')), nil
 }
 
-// Newest returns a function that takes lines, from the newest to the oldest, and returns the entries that count.
+// Newest returns a function that must be called with lines from the newest to the oldest. The function returns
+// the line's entry and reports whether it is the current value of its key.
 func Newest() func(line []byte) (Entry, bool) {
 	seen := map[string]bool{}
-	return func(line []byte) (e Entry, counts bool) {
+	return func(line []byte) (e Entry, isCurrent bool) {
 		if !Sound(line) {
 			return e, false
 		}
@@ -39,16 +42,16 @@ func Newest() func(line []byte) (Entry, bool) {
 			return e, false
 		}
 		seen[e.Key] = true
-		e.Value, counts = bytes.CutPrefix(rest, []byte(`,"value":`))
-		return e, counts
+		e.Value, isCurrent = bytes.CutPrefix(rest, []byte(`,"value":`))
+		return e, isCurrent
 	}
 }
 
-// NewestEntries is what [File.Wanted] is for a file of entries.
+// NewestEntries returns a filter that keeps only the current value of each key. Use it as [File.NewFilter].
 func NewestEntries() func(line []byte) bool {
 	newest := Newest()
 	return func(line []byte) bool {
-		_, counts := newest(line)
-		return counts
+		_, isCurrent := newest(line)
+		return isCurrent
 	}
 }

@@ -17,47 +17,57 @@ import (
 	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
-// File is a file that grows by lines, each with its end. The exported fields are set before its first use. All methods may be called from any goroutine.
-// Readers do not wait for writers.
+// File is an append-only file of newline-terminated lines. Set the exported fields before first use. A File is
+// safe for concurrent use, and readers do not wait for writers.
 type File struct {
-	Path string // "" keeps the lines in memory alone
-	Hold int    // how many lines wait in memory while the disk takes none: the newest
+	// Path is the location of the file. If it is empty, the lines are kept in memory only.
+	Path string
+	// MaxBuffered is the number of newest lines that stay in memory while writes fail.
+	Hold int
 	Log  *slog.Logger
-	// Wanted has lines removed whenever the file has doubled: it returns what Keep asks. nil keeps all.
+	// NewFilter, if not nil, enables automatic compaction whenever the file has doubled in size. It returns the
+	// filter to pass to Compact.
 	Wanted func() func(line []byte) bool
 
-	writing sync.Mutex // held while something changes, and before mu
+	// writing serializes all changes. It is acquired before mu.
+	writing sync.Mutex
 	locked  bool
-	kept    int64 // bytes that were left when lines were removed last
-	grown   int64 // bytes that have come since
+	// compactedSize is the size in bytes after the last compaction.
+	compactedSize int64
+	// appendedSize is the number of bytes appended since the last compaction.
+	appendedSize int64
 
-	mu   sync.Mutex // held for a moment, to read or to change what follows and Path
-	file *os.File   // nil before the first line is written, and after an error
-	size int64      // of file, up to the end of its last whole line
-	held [][]byte   // newer than those in the file
+	// mu guards Path and the fields below. It is only held briefly.
+	mu sync.Mutex
+	// file is nil before the first write and after a failed write.
+	file *os.File
+	// size is the offset at which the last complete line of file ends.
+	size int64
+	// buffered holds the lines that are not written yet. They are newer than all lines in the file.
+	buffered [][]byte
 }
 
-// become changes what readers see.
-func (f *File) become(file *os.File, size int64, held [][]byte) {
+// publish atomically updates the state that readers see.
+func (f *File) publish(file *os.File, size int64, buffered [][]byte) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.file = file
 	f.size = size
-	f.held = held
+	f.buffered = buffered
 }
 
-// leastGrowth is by how much a file grows at least until lines are removed.
-const leastGrowth = 256 << 10
+// minGrowth is the minimum number of bytes by which a file grows between two automatic compactions.
+const minGrowth = 256 << 10
 
 const (
 	lockTimeout = time.Second
 	lockRetry   = 20 * time.Millisecond
 )
 
-// ErrInUse tells that another process works with a file or a folder.
+// ErrInUse means that another process has locked a file or directory.
 var ErrInUse = errors.New("in use by another process")
 
-// Lock opens the file, made if there is none, and keeps other processes from locking it until Close.
+// Lock opens or creates the file and takes an exclusive lock on it, which is held until Close.
 func (f *File) Lock() error {
 	f.writing.Lock()
 	defer f.writing.Unlock()
@@ -65,49 +75,54 @@ func (f *File) Lock() error {
 	return f.open()
 }
 
-// Append writes lines behind those that there are. After an error, the newest of them are in memory: readers find them, and the next Append tries again.
+// Append writes lines to the end of the file. If the write fails, the newest lines stay in memory, where
+// readers still find them, and the next Append retries.
 func (f *File) Append(lines ...[]byte) error {
 	f.writing.Lock()
 	defer f.writing.Unlock()
-	f.become(f.file, f.size, append(f.held, lines...))
+	f.publish(f.file, f.size, append(f.buffered, lines...))
 	err := f.flush()
 	for _, line := range lines {
-		f.grown += int64(len(line))
+		f.appendedSize += int64(len(line))
 	}
-	if f.Wanted != nil && f.grown > f.kept+leastGrowth {
-		_ = f.keep(f.Wanted()) // it is tried again when the file has doubled again
+	if f.Wanted != nil && f.appendedSize > f.compactedSize+minGrowth {
+		// A failed compaction is retried when the file has doubled again.
+		_ = f.compact(f.Wanted())
 	}
-	if more := len(f.held) - f.Hold; more > 0 {
-		f.become(f.file, f.size, slices.Clone(f.held[more:]))
+	if more := len(f.buffered) - f.Hold; more > 0 {
+		f.publish(f.file, f.size, slices.Clone(f.buffered[more:]))
 	}
 	return err
 }
 
 func (f *File) flush() error {
-	if len(f.held) == 0 || f.Path == "" {
+	if len(f.buffered) == 0 || f.Path == "" {
 		return nil
 	}
 	if err := f.open(); err != nil {
 		return err
 	}
-	data := bytes.Join(f.held, nil)
+	data := bytes.Join(f.buffered, nil)
 	if _, err := f.file.WriteAt(data, f.size); err != nil {
-		if f.file.Truncate(f.size) == nil { // else the next call has to do it
+		// If the truncation fails, the file stays open so that the next call retries it.
+		if f.file.Truncate(f.size) == nil {
 			f.close()
 		}
 		return err
 	}
-	f.become(f.file, f.size+int64(len(data)), nil)
+	f.publish(f.file, f.size+int64(len(data)), nil)
 	return nil
 }
 
-// open makes the file ready to be written. What a crash or a full disk has left behind its last whole line goes.
+// open prepares the file for writing. It truncates any partial line that a crash or a full disk has left at the
+// end.
 func (f *File) open() error {
 	var info fs.FileInfo
 	if f.file != nil {
 		var err error
 		info, err = f.file.Stat()
-		if err != nil || info.Sys().(*syscall.Stat_t).Nlink == 0 { // what is written to a removed file is lost
+		// Reopen the file if it was deleted, because data written to a deleted file would be lost.
+		if err != nil || info.Sys().(*syscall.Stat_t).Nlink == 0 {
 			f.close()
 		}
 	}
@@ -126,10 +141,10 @@ func (f *File) open() error {
 			file.Close()
 			return err
 		}
-		f.become(file, wholeLines(file, info.Size()), f.held)
-	} else if end := wholeLines(f.file, min(f.size, info.Size())); end < f.size {
+		f.publish(file, endOfLastLine(file, info.Size()), f.buffered)
+	} else if end := endOfLastLine(f.file, min(f.size, info.Size())); end < f.size {
 		f.Log.Error("file was damaged while it was in use: some of its lines are lost", "file", f.Path)
-		f.become(f.file, end, f.held)
+		f.publish(f.file, end, f.buffered)
 	}
 	if info.Size() == f.size {
 		return nil
@@ -137,11 +152,13 @@ func (f *File) open() error {
 	return f.file.Truncate(f.size)
 }
 
-// lock keeps other processes from the file. A child that is being started may have the lock of a daemon that was killed for a moment.
+// lock takes an exclusive flock on the file. It retries for up to lockTimeout, because a child that is just
+// being started may briefly hold the lock of a killed daemon.
 func lock(file *os.File) error {
 	for deadline := time.Now().Add(lockTimeout); ; time.Sleep(lockRetry) {
 		err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
-		if err != syscall.EWOULDBLOCK && err != syscall.EINTR { // not every file system has locks
+		// Other errors are ignored, because not every file system supports locks.
+		if err != syscall.EWOULDBLOCK && err != syscall.EINTR {
 			return nil
 		}
 		if time.Now().After(deadline) {
@@ -152,14 +169,16 @@ func lock(file *os.File) error {
 
 func (f *File) close() {
 	if file := f.file; file != nil {
-		f.become(nil, 0, f.held)
-		_ = file.Sync() // for a Sync that comes too late
+		f.publish(nil, 0, f.buffered)
+		// Sync here, because a later call of File.Sync cannot reach the closed file.
+		_ = file.Sync()
 		file.Close()
 	}
 }
 
-// Continue has later lines written to another file, also those that the disk has not taken yet. leave gives up the file before, which may take its time.
-func (f *File) Continue(path string) (leave func()) {
+// SwitchTo directs later lines, and those that are still buffered, to the file at path. The caller must call
+// closePrevious, which syncs and closes the previous file and may block.
+func (f *File) Continue(path string) (closePrevious func()) {
 	f.writing.Lock()
 	defer f.writing.Unlock()
 	before := File{file: f.file}
@@ -170,7 +189,7 @@ func (f *File) Continue(path string) (leave func()) {
 	return before.close
 }
 
-// Sync returns when the disk keeps what was written.
+// Sync commits the written lines to stable storage.
 func (f *File) Sync() error {
 	f.mu.Lock()
 	file := f.file
@@ -184,7 +203,7 @@ func (f *File) Sync() error {
 	return nil
 }
 
-// Close writes what is in memory, if the disk takes it by now. The File can be used again.
+// Close tries to write the buffered lines and closes the file. The File can be used again afterwards.
 func (f *File) Close() error {
 	f.writing.Lock()
 	defer f.writing.Unlock()
@@ -193,22 +212,23 @@ func (f *File) Close() error {
 	return err
 }
 
-// Keep removes the lines that are not wanted. It asks from the newest to the oldest. A crash leaves the file as it was or as it is to be.
+// Compact removes the lines for which wanted returns false. It calls wanted from the newest line to the oldest.
+// The file is replaced atomically, so a crash leaves either the old or the new content.
 func (f *File) Keep(wanted func(line []byte) bool) error {
 	f.writing.Lock()
 	defer f.writing.Unlock()
-	return f.keep(wanted)
+	return f.compact(wanted)
 }
 
-func (f *File) keep(wanted func(line []byte) bool) error {
-	s := f.selected(func(line []byte) (bool, bool) { return wanted(line), true })
+func (f *File) compact(wanted func(line []byte) bool) error {
+	s := f.selectLines(func(line []byte) (bool, bool) { return wanted(line), true })
 	defer s.close()
-	f.become(f.file, f.size, s.held)
-	f.grown, f.kept = 0, s.kept()
-	for _, line := range s.held {
-		f.kept += int64(len(line))
+	f.publish(f.file, f.size, s.buffered)
+	f.appendedSize, f.compactedSize = 0, s.selectedSize()
+	for _, line := range s.buffered {
+		f.compactedSize += int64(len(line))
 	}
-	if s.kept() == s.size {
+	if s.selectedSize() == s.size {
 		return nil
 	}
 	temp := f.Path + ".tmp"
@@ -220,7 +240,7 @@ func (f *File) keep(wanted func(line []byte) bool) error {
 	if err != nil {
 		return err
 	}
-	for _, p := range slices.Backward(s.parts) {
+	for _, p := range slices.Backward(s.spans) {
 		if err == nil {
 			_, err = io.Copy(to, io.NewSectionReader(s.file, p.at, p.size))
 		}
@@ -236,11 +256,12 @@ func (f *File) keep(wanted func(line []byte) bool) error {
 	}
 	if err != nil {
 		to.Close()
-		_ = disk.Remove(temp) // it may hold the last room of a full disk
+		// Remove the temporary file, which may occupy the last free space on the disk.
+		_ = disk.Remove(temp)
 		return err
 	}
 	old := f.file
-	f.become(to, s.kept(), f.held)
+	f.publish(to, s.selectedSize(), f.buffered)
 	if old != nil {
 		old.Close()
 	}

@@ -48,7 +48,7 @@ func expect(t *testing.T, f *File, want string) {
 	}
 }
 
-// TestTorn writes over what a power cut has left of a line.
+// TestTorn checks that a partial line left by a power failure is overwritten.
 func TestTorn(t *testing.T) {
 	f := newFile(t)
 	if err := os.WriteFile(f.Path, []byte("a\nb\nhal"), 0o600); err != nil {
@@ -62,7 +62,8 @@ func TestTorn(t *testing.T) {
 	}
 }
 
-// TestHeld: what the disk does not take can be read, the newest of it stays, and it is written first when there is room.
+// TestHeld checks that the newest lines stay readable while writes fail, and are written first once there is
+// space.
 func TestHeld(t *testing.T) {
 	f := newFile(t)
 	add(t, f, "a")
@@ -85,7 +86,7 @@ func TestHeld(t *testing.T) {
 	expect(t, &File{Path: path}, "f e d c a")
 }
 
-// TestRemoved goes on with a new file when somebody has removed or cut the old one.
+// TestRemoved checks that writing continues after the file was deleted or truncated.
 func TestRemoved(t *testing.T) {
 	f := newFile(t)
 	add(t, f, "a", "b", "c")
@@ -148,14 +149,14 @@ func TestLock(t *testing.T) {
 	other.Close()
 }
 
-// TestBackward reads lines of any length, which begin and end anywhere in the parts that are read.
+// TestBackward reads lines of many lengths, which start and end anywhere relative to the read chunks.
 func TestBackward(t *testing.T) {
 	chance := rand.New(rand.NewPCG(1, 2))
 	for range 50 {
 		f := newFile(t)
 		var want []string
 		for i := range 1 + chance.IntN(40) {
-			line := fmt.Sprint(i, strings.Repeat("x", chance.IntN([]int{10, chunk, 3 * chunk}[chance.IntN(3)])))
+			line := fmt.Sprint(i, strings.Repeat("x", chance.IntN([]int{10, chunkSize, 3 * chunkSize}[chance.IntN(3)])))
 			want = append(want, line)
 		}
 		if err := os.WriteFile(f.Path, []byte(strings.Join(want, "\n")+"\n"), 0o600); err != nil {
@@ -168,11 +169,11 @@ func TestBackward(t *testing.T) {
 	}
 }
 
-// TestLongest leaves out what is no line, and does not hold it in memory.
+// TestLongest checks that an overlong line is skipped and not held in memory.
 func TestLongest(t *testing.T) {
 	f := newFile(t)
 	add(t, f, "a")
-	if err := os.Truncate(f.Path, 3*longest); err != nil {
+	if err := os.Truncate(f.Path, 3*maxLineSize); err != nil {
 		t.Fatal(err)
 	}
 	file, err := os.OpenFile(f.Path, os.O_WRONLY|os.O_APPEND, 0)
@@ -186,7 +187,8 @@ func TestLongest(t *testing.T) {
 	expect(t, &File{Path: f.Path}, "b a")
 }
 
-// TestEntries keeps the newest value of each key, in a file that does not grow for ever, on disk and in memory.
+// TestEntries checks that the newest value of each key is kept and that the file stays bounded, on disk and in
+// memory.
 func TestEntries(t *testing.T) {
 	for _, path := range []string{"", newFile(t).Path} {
 		f := &File{Path: path, Hold: 1 << 20, Wanted: NewestEntries, Log: slog.New(slog.DiscardHandler)}
@@ -206,14 +208,14 @@ func TestEntries(t *testing.T) {
 		newest, values, size := Newest(), 0, 0
 		for line := range f.Backward() {
 			size += len(line)
-			if e, counts := newest(line); counts {
+			if e, isCurrent := newest(line); isCurrent {
 				values++
 				if !bytes.Contains(e.Value, []byte(fmt.Sprint(999, strings.TrimPrefix(e.Key, "k")))) {
 					t.Errorf("%s is %s", e.Key, e.Value)
 				}
 			}
 		}
-		if values != 9 || size > 2*leastGrowth {
+		if values != 9 || size > 2*minGrowth {
 			t.Errorf("%d values in %d bytes", values, size)
 		}
 		f.Close()
@@ -235,7 +237,8 @@ func TestSeal(t *testing.T) {
 	}
 }
 
-// TestBackground: one call is for all who have asked until it begins, and a reader does not wait for a disk that stands.
+// TestBackground checks that requests made before a call starts share that call, and that a reader does not
+// wait forever for a hung disk.
 func TestBackground(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		calls, answer := 0, make(chan error)
@@ -249,7 +252,7 @@ func TestBackground(t *testing.T) {
 			b.Soon(0)
 		}
 		synctest.Wait()
-		if took := time.Since(begin); calls != 1 || took != time.Minute+time.Second+10*patience {
+		if took := time.Since(begin); calls != 1 || took != time.Minute+time.Second+10*runTimeout {
 			t.Errorf("%d calls after %v", calls, took)
 		}
 		answer <- nil

@@ -9,26 +9,26 @@ import (
 	"sync"
 )
 
-// sum is the last member of a sealed line: the CRC-32C of all before it.
+// sum is the format of the final JSON member of a sealed line, which holds the CRC-32C of all preceding bytes.
 const sum = `,"crc":"%08x"}` + "\n"
 
 const sumSize = len(`,"crc":"01234567"}` + "\n")
 
 var castagnoli = sync.OnceValue(func() *crc32.Table { return crc32.MakeTable(crc32.Castagnoli) })
 
-// Seal makes a line of an object in JSON that has members. The line ends with its checksum.
+// Seal turns a non-empty JSON object into a line that ends with a checksum.
 func Seal(object []byte) []byte {
 	body := object[:len(object)-1]
 	return fmt.Appendf(bytes.Clone(body), sum, crc32.Checksum(body, castagnoli()))
 }
 
-// Sound reports whether a sealed line is as it was written.
+// HasValidChecksum reports whether a line from Seal still matches its checksum.
 func Sound(line []byte) bool {
 	body := line[:max(0, len(line)-sumSize)]
 	return string(line[len(body):]) == fmt.Sprintf(sum, crc32.Checksum(body, castagnoli()))
 }
 
-// Open reads a sealed line.
+// Unseal verifies the checksum of a line from Seal and decodes its JSON.
 func Open(line []byte, into any) error {
 	if !Sound(line) {
 		return errors.New("wrong checksum")

@@ -11,15 +11,17 @@ import (
 	"slices"
 )
 
-// slot is what is known of a program in one step.
+// A slot holds the usage of one program during one time step.
 type slot struct {
-	cpu    uint32 // hundredths of a percent of one core, and one; 0 is not measured
-	memory uint32 // KiB
-	up     uint32 // milliseconds in which it was up
-	missed uint32 // milliseconds in which it was not, and was to be
+	// cpu is the load in hundredths of a percent of one core, plus one. Zero means not measured.
+	cpu    uint32
+	memory uint32 // memory is the memory use in KiB.
+	up     uint32 // up is the uptime in milliseconds.
+	missed uint32 // missed is the unplanned downtime in milliseconds.
 }
 
-// add takes over what else is known of the same step, which is so many milliseconds long.
+// add merges o, which covers the same time step, into s. The argument step is the length of the step in
+// milliseconds.
 func (s *slot) add(o slot, step uint32) {
 	s.up = min(s.up+o.up, step)
 	s.missed = min(s.missed+o.missed, step-s.up)
@@ -29,8 +31,8 @@ func (s *slot) add(o slot, step uint32) {
 	}
 }
 
-// together makes one slot of several steps: the times are added, the measures are a mean.
-func together(steps []slot) (all slot) {
+// aggregate combines several steps into one slot. It sums the times and averages the CPU and memory values.
+func aggregate(steps []slot) (all slot) {
 	var cpu, memory, measured uint64
 	for _, s := range steps {
 		all.up += s.up
@@ -48,14 +50,15 @@ func together(steps []slot) (all slot) {
 	return all
 }
 
-// slots is how many steps a block has.
+// slots is the number of time steps in a block.
 const slots = 60
 
-// block is what is known of the programs in a row of steps, by their names.
+// A block holds the usage during consecutive time steps, by program name.
 type block map[string]*[slots]slot
 
-// of returns the steps of a program, made if there are none. Beyond maxPrograms they are in no block.
-func (b block) of(name string) *[slots]slot {
+// stepsFor returns the steps of a program, adding them if necessary. If the block already has maxPrograms
+// programs, the new steps are not stored in it.
+func (b block) stepsFor(name string) *[slots]slot {
 	steps := b[name]
 	if steps == nil {
 		steps = &[slots]slot{}
@@ -66,7 +69,8 @@ func (b block) of(name string) *[slots]slot {
 	return steps
 }
 
-// columns are what is written of a step, one after the other, as the difference to the step before: most programs do the same again and again.
+// columns lists the slot fields in the order in which they are encoded. Each value is stored as the difference
+// from the previous step, which compresses well because most programs have steady usage.
 var columns = [...]func(*slot) *uint32{
 	func(s *slot) *uint32 { return &s.cpu },
 	func(s *slot) *uint32 { return &s.memory },
@@ -74,7 +78,8 @@ var columns = [...]func(*slot) *uint32{
 	func(s *slot) *uint32 { return &s.missed },
 }
 
-// encode packs a block: for each program its name and its columns, each of the two with its length before it.
+// encode serializes and compresses a block. Each program contributes its name and its columns, both prefixed
+// with their length.
 func (b block) encode() ([]byte, error) {
 	var packed bytes.Buffer
 	w, err := flate.NewWriter(&packed, flate.BestSpeed)
@@ -102,12 +107,12 @@ func (b block) encode() ([]byte, error) {
 	return packed.Bytes(), err
 }
 
-// maxBlock bounds what a block has when it is unpacked, in bytes.
+// maxBlock bounds the decompressed size of a block in bytes.
 const maxBlock = 64 << 20
 
 var errDamaged = errors.New("a block cannot be read")
 
-// decode reads the programs that are wanted.
+// decode decompresses a block and returns the programs whose names wanted accepts.
 func decode(packed []byte, wanted func(name string) bool) (block, error) {
 	data, err := io.ReadAll(io.LimitReader(flate.NewReader(bytes.NewReader(packed)), maxBlock))
 	if err != nil {
@@ -132,7 +137,7 @@ func decode(packed []byte, wanted func(name string) bool) (block, error) {
 		if !wanted(string(name)) {
 			continue
 		}
-		steps := b.of(string(name))
+		steps := b.stepsFor(string(name))
 		for _, column := range columns {
 			last := int64(0)
 			for i := range steps {

@@ -1,14 +1,18 @@
-// Package usage records what the programs of a node have used, when they were up, and how busy the host was: each
-// minute for six hours, and each ten minutes for a week.
+// Package usage records the CPU use, memory use and availability of a node's programs, and the load of the
+// host. It keeps one value per minute for six hours, and one value per ten minutes for a week.
 //
-// Reporting to a [Recorder] and measuring never wait for the disk. Every minute the Recorder appends a small checkpoint,
-// so a crash loses at most one minute. Every ten minutes and at the end, it merges the new values into the blocks of the
-// file. The number of programs that were up bounds the size of the file and the memory; see docs/state.md. Of a damaged
-// file, the blocks that can be read are used.
+// Reporting to a [Recorder] and measuring never wait for the disk. Every minute the Recorder appends a small
+// checkpoint, so a crash loses at most one minute. Every ten minutes and on Close, it merges the new values
+// into the blocks of the file. The number of programs that were up bounds the size of the file and the memory;
+// see docs/state.md. The readable blocks of a damaged file are still used.
 //
-// Nothing here has a timer. The ticks of the process manager, for which the daemon wakes up anyway, have the programs measured once a minute.
+// The package has no timers. The process manager's tick events, which wake up the daemon anyway, trigger one
+// measurement per minute.
 //
-// Availability is the share of the time in which a program was RUNNING, of the time in which it was meant to run: the rest is from the moment when it
-// failed to the moment when it was RUNNING again or was stopped. A start that was ordered is not missed time, one after a failure is, and so is the time in
-// which it is unhealthy. The time between two runs of a schedule does not count.
+// Availability is the time in which a program was RUNNING, divided by the time in which it was meant to run.
+// Downtime ("missed" time) lasts from a failure until the program is RUNNING again or is stopped, and includes
+// the time in which it is unhealthy. A requested start and the time between two scheduled runs do not count as
+// downtime.
+//
+// Start with recorder.go. The file format is in block.go and store.go.
 package usage

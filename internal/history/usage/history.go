@@ -7,25 +7,35 @@ import (
 	"time"
 )
 
-// History is what some programs did, step by step.
+// History holds time series of the usage of some programs and of the host.
 type History struct {
-	Step     float64           `json:"step"`          // seconds
-	From     float64           `json:"from"`          // when the first step began, in seconds since the Epoch
-	Known    []float64         `json:"known"`         // for how many seconds of each step the daemon was there: of the rest, nothing is known
-	Programs map[string]Series `json:"programs"`      // those of which something is known
-	Host     HostSeries        `json:"host,omitzero"` // An earlier release does not send it.
+	// Step is the length of each time step in seconds.
+	Step float64 `json:"step"`
+	// From is the start of the first step, in seconds since the Unix epoch.
+	From float64 `json:"from"`
+	// Known is the number of seconds in each step during which the daemon was running. There is no data for the
+	// rest.
+	Known []float64 `json:"known"`
+	// Programs holds the series of each requested program for which there is data.
+	Programs map[string]Series `json:"programs"`
+	// Host is empty in a response from an earlier release.
+	Host HostSeries `json:"host,omitzero"`
 }
 
-// Series is what a program did in each step.
+// Series holds the usage of one program, with one value per time step.
 type Series struct {
-	CPU    []float64 `json:"cpu"`    // percent of one core; -1 where it was not measured, as for Memory
-	Memory []float64 `json:"memory"` // MB
-	Up     []float64 `json:"up"`     // seconds in which it was up
-	Missed []float64 `json:"missed"` // seconds in which it was not, and was to be
+	// CPU is the load in percent of one core, or -1 if it was not measured.
+	CPU []float64 `json:"cpu"`
+	// Memory is the memory use in MB, or -1 if it was not measured.
+	Memory []float64 `json:"memory"`
+	// Up is the uptime in seconds.
+	Up []float64 `json:"up"`
+	// Missed is the unplanned downtime in seconds.
+	Missed []float64 `json:"missed"`
 }
 
-// Read returns what some programs and the host did in the time up to now, in the finest steps in which so long a time
-// is kept. It fails if ctx ends while another use of the file is in progress.
+// Read returns the recent usage of the named programs and of the host, at the finest resolution that is
+// retained for the requested duration. It fails if ctx is done while another goroutine is using the file.
 func (r *Recorder) Read(ctx context.Context, names []string, during time.Duration) (History, error) {
 	l := 0
 	for l < len(levels)-1 && levels[l].keep < during {
@@ -34,14 +44,14 @@ func (r *Recorder) Read(ctx context.Context, names []string, during time.Duratio
 	step := int64(levels[l].per) * minute
 	last := time.Now().UnixMilli() / step
 	first := last - min(during, levels[l].keep).Milliseconds()/step + 1
-	names = append(slices.Clone(names), self)
+	names = append(slices.Clone(names), daemonSeries)
 	select {
 	case r.disk <- struct{}{}:
 		defer r.unlockDisk()
 	case <-ctx.Done():
 		return History{}, ctx.Err()
 	}
-	if r.store.there() {
+	if r.store.exists() {
 		r.openStore()
 	}
 	programs := r.store.read(l, first, last, names, r.unwritten(names))
@@ -56,7 +66,7 @@ func (r *Recorder) Read(ctx context.Context, names []string, during time.Duratio
 		if isHostSeries(name) {
 			continue
 		}
-		if name == self {
+		if name == daemonSeries {
 			for i, s := range steps {
 				h.Known[i] = float64(s.up) / 1000
 			}
@@ -78,8 +88,9 @@ func (r *Recorder) Read(ctx context.Context, names []string, during time.Duratio
 	return h, nil
 }
 
-// unwritten returns a copy of what is not merged into the file yet, up to now, of some programs and of the host.
-func (r *Recorder) unwritten(names []string) map[int64]news {
+// unwritten returns a copy of the values of the named programs and the host that are not merged into the file
+// yet, counted up to the current time.
+func (r *Recorder) unwritten(names []string) map[int64]periodData {
 	now := time.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -18,9 +18,12 @@ const (
 
 // HostSeries says how busy the host was in each step, in percent. A step without a measurement has -1.
 type HostSeries struct {
-	CPU    []float64            `json:"cpu"`    // mean of all processors
-	Memory []float64            `json:"memory"` // memory in use, without caches
-	Disks  map[string][]float64 `json:"disks"`  // used space, by mount point
+	// CPU is the mean load of all processors.
+	CPU []float64 `json:"cpu"`
+	// Memory is the share of memory in use, excluding caches.
+	Memory []float64 `json:"memory"`
+	// Disks is the share of used space, by mount point.
+	Disks map[string][]float64 `json:"disks"`
 }
 
 func isHostSeries(name string) bool { return strings.HasPrefix(name, hostPrefix) }
@@ -37,7 +40,7 @@ func hostSlots(use stats.HostUse) map[string]slot {
 	return slots
 }
 
-// newHostSeries picks the host from series, each of which has stepCount steps.
+// newHostSeries extracts the host's values from series, in which each entry has stepCount steps.
 func newHostSeries(series map[string][]slot, stepCount int) HostSeries {
 	percentages := func(name string) []float64 {
 		values := make([]float64, stepCount)

@@ -14,52 +14,61 @@ import (
 )
 
 const (
-	// minute is the finest step, in milliseconds, and portion is how many of them are written at a time. They are one step of the coarse past.
-	minute  = 60_000
-	portion = 10
-	// maxPrograms is how many programs have a place in a portion. Further ones are left out.
+	// minute is the finest time step, in milliseconds. periodSteps is the number of such steps in a period,
+	// which is the unit of merging and one step of the coarse level.
+	minute      = 60_000
+	periodSteps = 10
+	// maxPrograms is the maximum number of programs recorded per period. Further programs are ignored.
 	maxPrograms = 10_000
-	// maxRecent is how many portions wait in memory for a disk that hangs. The oldest ones are dropped.
+	// maxRecent is the number of periods that stay in memory while the disk hangs. The oldest periods are
+	// dropped.
 	maxRecent = 36
 )
 
-// self is the name under which the daemon is up as long as it runs: of other times, nothing is known.
-const self = ""
+// daemonSeries is the name of the pseudo-program that records the daemon's own uptime. It shows for which times
+// there is data.
+const daemonSeries = ""
 
 // Config says what a Recorder measures and where it writes.
 type Config struct {
-	Path    string
-	Claim   func() error                         // makes the folder of the file ready; an error leaves the past in memory
-	Measure func() (map[string]stats.Use, error) // by namespec, since the last call
+	Path string
+	// Claim prepares the directory of the file. If it fails, the data is kept in memory only.
+	Claim func() error
+	// Measure returns the usage of each process since the previous call, by namespec.
+	Measure func() (map[string]stats.Use, error)
 	Logger  *slog.Logger
 
 	// MeasureHost is called once when Run begins, and then every minute. If it is nil, the host is not recorded.
 	MeasureHost func() (stats.HostUse, error)
 }
 
-// Recorder keeps what is told of the programs. All its methods may be called from any goroutine.
+// Recorder collects and stores the usage and availability of programs. It is safe for concurrent use.
 type Recorder struct {
-	cfg    Config
-	ticked chan struct{} // holds a token when a minute has begun
+	cfg Config
+	// ticked holds a token when a new minute has begun.
+	ticked chan struct{}
 
-	// disk holds a token while the file is used. It guards store and refused, and is taken before mu. It is a channel
-	// so that a reader can give up when the disk hangs.
-	disk    chan struct{}
-	store   store
-	refused bool // the disk has refused what was written last, which was told
+	// disk holds a token while the file is in use. It guards store and isFailing, and is acquired before mu. It
+	// is a channel so that a reader can give up when the disk hangs.
+	disk  chan struct{}
+	store store
+	// isFailing is true if the most recent write failed, which has then been logged.
+	isFailing bool
 
-	mu       sync.Mutex
-	programs map[string]*program // those that are up or missed
-	recent   map[int64]news      // what is not merged into the file yet, by its portions since the Epoch
+	mu sync.Mutex
+	// programs holds the programs that are currently up or in unplanned downtime.
+	programs map[string]*program
+	// recent holds the values that are not merged into the file yet, by period number since the Unix epoch.
+	recent map[int64]periodData
 }
 
-// news is what is known of the programs in one portion.
-type news map[string]*[portion]slot
+// periodData holds the per-minute usage during one ten-minute period, by program name.
+type periodData map[string]*[periodSteps]slot
 
-// program is one that is counted.
+// program tracks a program whose uptime or downtime is being counted.
 type program struct {
-	missed bool      // it is down, and should be up; else it is up
-	since  time.Time // up to which it was counted
+	missed bool      // missed is true if the program is down but should be up.
+	since  time.Time // since is the time up to which the program has been counted.
 }
 
 // New returns a Recorder. It opens its file when there is something to write or to read.
@@ -70,12 +79,12 @@ func New(cfg Config) *Recorder {
 		ticked:   make(chan struct{}, 1),
 		disk:     make(chan struct{}, 1),
 		store:    store{cfg: cfg},
-		programs: map[string]*program{self: {since: now}},
-		recent:   map[int64]news{},
+		programs: map[string]*program{daemonSeries: {since: now}},
+		recent:   map[int64]periodData{},
 	}
 }
 
-// Heard takes an event of the process manager over.
+// HandleEvent updates the Recorder with an event from the process manager.
 func (r *Recorder) Heard(ev event.Event) {
 	switch ev := ev.(type) {
 	case event.StateChanged:
@@ -96,7 +105,7 @@ func (r *Recorder) Heard(ev event.Event) {
 	}
 }
 
-// State takes over in which state a process is.
+// SetState records the current state of a process.
 func (r *Recorder) State(info process.Info) {
 	now, name := time.Now(), info.Namespec().String()
 	r.mu.Lock()
@@ -105,21 +114,22 @@ func (r *Recorder) State(info process.Info) {
 	if p != nil {
 		r.count(name, p, now)
 	}
-	// Between two runs nobody expects a job to run, however the last one ended.
-	rests := !info.NextRun.IsZero() && (info.State == process.Exited || info.State == process.Fatal)
+	// A scheduled job is not expected to be up between two runs, regardless of how the last run ended.
+	isBetweenRuns := !info.NextRun.IsZero() && (info.State == process.Exited || info.State == process.Fatal)
 	switch {
-	case info.State == process.Starting: // after a failure it is still missed, else nobody has missed it yet
+	// Starting changes nothing: after a failure the downtime continues, and a requested start is not downtime.
+	case info.State == process.Starting:
 	case info.State == process.Running && info.Unhealthy.Reason == "":
 		r.programs[name] = &program{since: now}
 	case info.State == process.Stopping, info.State == process.Stopped, info.State == process.Exited && info.Expected,
-		rests:
+		isBetweenRuns:
 		delete(r.programs, name)
 	case p == nil || !p.missed:
 		r.programs[name] = &program{missed: true, since: now}
 	}
 }
 
-// Elsewhere tells that a process is up on another node, so that this time does not count as downtime here.
+// MarkRunningElsewhere ends the downtime of a process on this node, because the process is up on another node.
 func (r *Recorder) Elsewhere(ns process.Namespec) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -130,52 +140,54 @@ func (r *Recorder) Elsewhere(ns process.Namespec) {
 	}
 }
 
-// forget leaves out processes that are not configured any more. What is known of them remains.
+// forget stops counting the processes that were removed from the configuration. Their recorded data remains.
 func (r *Recorder) forget(gone func(process.Namespec) bool) {
 	now := time.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for name, p := range r.programs {
-		if name != self && gone(process.ParseNamespec(name)) {
+		if name != daemonSeries && gone(process.ParseNamespec(name)) {
 			r.count(name, p, now)
 			delete(r.programs, name)
 		}
 	}
 }
 
-// count adds the time since a program was counted last; r.mu is held. How long that was does not depend on a clock that was set meanwhile. After more than
-// a portion without a tick, the daemon itself was stopped, and nobody knows what was.
+// count records the time since p was last counted as uptime or downtime. It measures with the monotonic clock.
+// A gap longer than one period is not recorded, because the daemon itself must have been suspended. The caller
+// holds r.mu.
 func (r *Recorder) count(name string, p *program, now time.Time) {
-	for left, end := now.Sub(p.since).Milliseconds(), now.UnixMilli(); 0 < left && left <= portion*minute; {
-		n := min(left, (end-1)%minute+1)
+	for remaining, end := now.Sub(p.since).Milliseconds(), now.UnixMilli(); 0 < remaining && remaining <= periodSteps*minute; {
+		n := min(remaining, (end-1)%minute+1)
 		s := slot{up: uint32(n)}
 		if p.missed {
 			s = slot{missed: uint32(n)}
 		}
-		r.note(name, (end-1)/minute, s)
-		left -= n
+		r.addSample(name, (end-1)/minute, s)
+		remaining -= n
 		end -= n
 	}
 	p.since = p.since.Add(now.Sub(p.since).Truncate(time.Millisecond))
 }
 
-// note adds to what is known of a program in a minute since the Epoch; r.mu is held.
-func (r *Recorder) note(name string, at int64, s slot) {
-	if r.recent[at/portion] == nil {
-		r.recent[at/portion] = news{}
+// addSample merges s into a program's slot for the minute at, counted from the Unix epoch. The caller holds
+// r.mu.
+func (r *Recorder) addSample(name string, at int64, s slot) {
+	if r.recent[at/periodSteps] == nil {
+		r.recent[at/periodSteps] = periodData{}
 	}
-	n := r.recent[at/portion]
+	n := r.recent[at/periodSteps]
 	if n[name] == nil {
 		if len(n) >= maxPrograms {
 			return
 		}
-		n[name] = &[portion]slot{}
+		n[name] = &[periodSteps]slot{}
 	}
-	n[name][at%portion].add(s, minute)
+	n[name][at%periodSteps].add(s, minute)
 }
 
-// Run measures the programs and the host every minute and has the values written, until ctx ends. It does not wait for
-// a write that is in progress.
+// Run measures the programs and the host every minute and triggers background writes, until ctx is done. It
+// does not wait for a write that is in progress.
 func (r *Recorder) Run(ctx context.Context) {
 	due := make(chan struct{}, 1)
 	defer close(due)
@@ -219,7 +231,7 @@ func (r *Recorder) measure() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for name, s := range measured {
-		r.note(name, now.Add(-time.Minute/2).UnixMilli()/minute, s)
+		r.addSample(name, now.Add(-time.Minute/2).UnixMilli()/minute, s)
 	}
 	r.countAll(now)
 	for len(r.recent) > maxRecent {
@@ -235,10 +247,10 @@ func (r *Recorder) countAll(now time.Time) {
 }
 
 // copyRecent returns a copy of the wanted series of r.recent. The caller holds r.mu.
-func (r *Recorder) copyRecent(wanted func(name string) bool) map[int64]news {
-	all := map[int64]news{}
+func (r *Recorder) copyRecent(wanted func(name string) bool) map[int64]periodData {
+	all := map[int64]periodData{}
 	for number, programs := range r.recent {
-		all[number] = news{}
+		all[number] = periodData{}
 		for name, steps := range programs {
 			if wanted(name) {
 				all[number][name] = new(*steps)

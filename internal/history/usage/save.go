@@ -8,7 +8,7 @@ func (r *Recorder) unlockDisk() { <-r.disk }
 // saveWhenDue opens the file if there is one, and then saves for each value of due, until due is closed.
 func (r *Recorder) saveWhenDue(due <-chan struct{}) {
 	r.lockDisk()
-	if r.store.there() {
+	if r.store.exists() {
 		r.openStore()
 		r.store.file.Settle()
 	}
@@ -25,19 +25,20 @@ func (r *Recorder) openStore() {
 		return
 	}
 	r.store.open()
-	left := r.store.readCheckpoints()
+	checkpoints := r.store.readCheckpoints()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for number, programs := range left {
+	for number, programs := range checkpoints {
 		for name, steps := range programs {
 			for i, s := range steps {
-				r.note(name, number*portion+int64(i), s)
+				r.addSample(name, number*periodSteps+int64(i), s)
 			}
 		}
 	}
 }
 
-// save writes a checkpoint while the present portion is the only unmerged one, and merges otherwise.
+// save writes a checkpoint if the current period is the only unmerged one. Otherwise it merges all recent
+// values into the file.
 func (r *Recorder) save() {
 	r.lockDisk()
 	defer r.unlockDisk()
@@ -45,7 +46,7 @@ func (r *Recorder) save() {
 		return
 	}
 	r.openStore()
-	present := time.Now().UnixMilli() / minute / portion
+	present := time.Now().UnixMilli() / minute / periodSteps
 	r.mu.Lock()
 	recent := r.copyRecent(func(string) bool { return true })
 	r.mu.Unlock()
@@ -56,25 +57,25 @@ func (r *Recorder) save() {
 	r.merge()
 }
 
-// merge moves all recent values into the blocks of the file. If the disk refuses them, they are lost, because memory is
-// bounded. The caller holds r.disk.
+// merge moves all recent values into the blocks of the file. If the write fails, the values are dropped to keep
+// memory bounded. The caller holds r.disk.
 func (r *Recorder) merge() {
 	now := time.Now()
 	r.mu.Lock()
 	r.countAll(now)
 	recent := r.recent
-	r.recent = map[int64]news{}
+	r.recent = map[int64]periodData{}
 	r.mu.Unlock()
 	r.reportWrite(r.store.write(recent, now))
 }
 
 // reportWrite logs the first of a series of failed writes. The caller holds r.disk.
 func (r *Recorder) reportWrite(err error) {
-	if err != nil && !r.refused {
+	if err != nil && !r.isFailing {
 		r.cfg.Logger.Warn("usage of the programs cannot be written: it is lost until that works again",
 			"file", r.cfg.Path, "error", err)
 	}
-	r.refused = err != nil
+	r.isFailing = err != nil
 }
 
 // Close writes the recent values and closes the file. It waits for the disk. A daemon that ends before its first
@@ -82,7 +83,7 @@ func (r *Recorder) reportWrite(err error) {
 func (r *Recorder) Close() error {
 	r.lockDisk()
 	defer r.unlockDisk()
-	if r.store.there() {
+	if r.store.exists() {
 		r.openStore()
 		r.merge()
 	}

@@ -41,7 +41,7 @@ func TestKillLosesAtMostOneMinute(t *testing.T) {
 					n := start(t, dir)
 					n.work["web"] = 0.5
 					n.is("web", process.Running)
-					n.lives(time.Duration(minutes)*time.Minute + (time.Minute - time.Second))
+					n.advance(time.Duration(minutes)*time.Minute + (time.Minute - time.Second))
 					n.kill()
 					wantMinutes += minutes
 					time.Sleep(downtime)
@@ -69,9 +69,9 @@ func TestKillLosesAtMostOneMinute(t *testing.T) {
 func TestHangingDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := start(t, t.TempDir())
-		n.lives(time.Minute)
+		n.advance(time.Minute)
 		n.lockDisk() // A write that hangs holds this lock.
-		n.lives(8 * time.Hour)
+		n.advance(8 * time.Hour)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if _, err := n.Read(ctx, nil, time.Hour); !errors.Is(err, context.DeadlineExceeded) {
@@ -108,7 +108,7 @@ func TestCheckpointFormat(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			n := start(t, dir)
 			n.is("web", process.Running)
-			n.lives(25 * time.Minute)
+			n.advance(25 * time.Minute)
 			n.kill()
 		})
 		copyFile(file, sample)

@@ -13,24 +13,27 @@ import (
 	"github.com/supvisors/supvisors/internal/history/lines"
 )
 
-// levels are the steps in which the past is kept, in minutes, and for how long.
+// levels lists the stored resolutions: the length of a step in minutes, and the retention time.
 var levels = [...]struct {
 	per  int64
 	keep time.Duration
-}{{per: 1, keep: 6 * time.Hour}, {per: portion, keep: 7 * 24 * time.Hour}}
+}{{per: 1, keep: 6 * time.Hour}, {per: periodSteps, keep: 7 * 24 * time.Hour}}
 
-// maxHeld is how many blocks are in memory if there is no file. Each is written anew until it is full: there are those of a week among them.
-const maxHeld = 5000
+// maxBuffered is the number of block lines kept in memory if the file cannot be written. A block is appended
+// repeatedly until it is full, and the limit is large enough to cover a week.
+const maxBuffered = 5000
 
-// store is the file. It is for one goroutine at a time.
+// store manages the usage file. It is not safe for concurrent use.
 type store struct {
-	cfg    Config
-	file   *eventlog.File // nil before it is needed
-	closed bool           // for good: it may be that of another Recorder by now
+	cfg Config
+	// file is nil until it is first needed.
+	file *eventlog.File
+	// closed prevents reopening the file, which another Recorder may own by then.
+	closed bool
 }
 
-// there reports whether there is a file, also one of an earlier release.
-func (s *store) there() bool {
+// exists reports whether the store is not closed and has a file or a database of an earlier release.
+func (s *store) exists() bool {
 	if s.file != nil || s.closed {
 		return !s.closed
 	}
@@ -41,16 +44,16 @@ func (s *store) open() {
 	if s.file != nil {
 		return
 	}
-	claimed := s.cfg.Claim()
-	s.file = eventlog.OpenFile(s.cfg.Path, maxHeld, fromDatabase, s.cfg.Logger)
+	claimErr := s.cfg.Claim()
+	s.file = eventlog.OpenFile(s.cfg.Path, maxBuffered, fromDatabase, s.cfg.Logger)
 	s.file.Wanted = lines.NewestEntries
 	if d := s.file.Damage; d != nil {
 		s.cfg.Logger.Warn("usage of the programs: the file was damaged, a new one is begun", "kept", d.Kept, "error",
 			d.Cause)
 	}
-	if s.file.Unkept != nil && !errors.Is(claimed, fs.ErrNotExist) {
+	if s.file.Unkept != nil && !errors.Is(claimErr, fs.ErrNotExist) {
 		s.cfg.Logger.Warn("usage of the programs is not on disk: it is kept in memory until the daemon ends", "error",
-			errors.Join(claimed, s.file.Unkept))
+			errors.Join(claimErr, s.file.Unkept))
 	}
 }
 
@@ -62,20 +65,20 @@ func (s *store) close() error {
 	return s.file.Close()
 }
 
-// place says which block it is: its level, and its number since the Epoch.
-type place struct {
+// A blockID identifies a block by its resolution level and its sequence number since the Unix epoch.
+type blockID struct {
 	level  int
 	number int64
 }
 
-// fine and coarse return the blocks that a portion is in.
-func fine(number int64) place   { return place{level: 0, number: number * portion / slots} }
-func coarse(number int64) place { return place{level: 1, number: number / slots} }
+// fineBlock and coarseBlock return the blocks that contain the period with the given number.
+func fineBlock(number int64) blockID   { return blockID{level: 0, number: number * periodSteps / slots} }
+func coarseBlock(number int64) blockID { return blockID{level: 1, number: number / slots} }
 
-func (p place) key() string { return fmt.Sprintf("%d/%d", p.level, p.number) }
+func (p blockID) key() string { return fmt.Sprintf("%d/%d", p.level, p.number) }
 
-// line returns the line of the file that holds the block at a place.
-func (b block) line(at place) ([]byte, error) {
+// line encodes the block as a line of the file, with at as its key.
+func (b block) line(at blockID) ([]byte, error) {
 	data, err := b.encode()
 	if err != nil {
 		return nil, err
@@ -83,46 +86,49 @@ func (b block) line(at place) ([]byte, error) {
 	return lines.EntryOf(at.key(), data)
 }
 
-// fromDatabase makes lines of the blocks in the database of an earlier release.
+// fromDatabase converts a block from the bbolt database of an earlier release to a line. It returns nil for
+// other entries.
 func fromDatabase(bucket string, key, value []byte) []byte {
 	if bucket != "1" || len(key) != 9 {
 		return nil
 	}
-	line, err := lines.EntryOf(place{level: int(key[0]), number: int64(binary.BigEndian.Uint64(key[1:]))}.key(), value)
+	line, err := lines.EntryOf(blockID{level: int(key[0]), number: int64(binary.BigEndian.Uint64(key[1:]))}.key(), value)
 	if err != nil {
 		return nil
 	}
 	return line
 }
 
-// packed returns the places of all blocks in the file, with what is in those that are wanted.
-func (s *store) packed(wanted func(place) bool) map[place][]byte {
-	all, newest := map[place][]byte{}, lines.Newest()
+// readEncoded returns a map with the IDs of all blocks in the file. Only the blocks that wanted accepts have
+// their encoded data as value.
+func (s *store) readEncoded(wanted func(blockID) bool) map[blockID][]byte {
+	all, newest := map[blockID][]byte{}, lines.Newest()
 	for line := range s.file.Backward() {
-		e, counts := newest(line)
-		var at place
-		if n, _ := fmt.Sscanf(e.Key, "%d/%d", &at.level, &at.number); !counts || n != 2 {
+		e, isCurrent := newest(line)
+		var at blockID
+		if n, _ := fmt.Sscanf(e.Key, "%d/%d", &at.level, &at.number); !isCurrent || n != 2 {
 			continue
 		}
 		var data []byte
 		if wanted(at) {
-			_ = json.Unmarshal(e.Value, &data) // one that cannot be read is empty
+			// A block that cannot be decoded is treated as empty.
+			_ = json.Unmarshal(e.Value, &data)
 		}
 		all[at] = data
 	}
 	return all
 }
 
-// past are the blocks that are looked at or changed.
-type past struct {
-	packed map[place][]byte
-	wanted func(name string) bool
-	blocks map[place]block
+// blockCache holds the blocks that one read or merge works on, and decodes them on demand.
+type blockCache struct {
+	encoded map[blockID][]byte
+	wanted  func(name string) bool
+	blocks  map[blockID]block
 }
 
-// at returns a block. One that cannot be read is empty.
-func (p *past) at(at place) block {
-	if data := p.packed[at]; p.blocks[at] == nil && data != nil {
+// get returns the decoded block. A missing or damaged block is empty.
+func (p *blockCache) get(at blockID) block {
+	if data := p.encoded[at]; p.blocks[at] == nil && data != nil {
 		p.blocks[at], _ = decode(data, p.wanted)
 	}
 	if p.blocks[at] == nil {
@@ -131,33 +137,34 @@ func (p *past) at(at place) block {
 	return p.blocks[at]
 }
 
-// add takes over what is new. Another daemon may have written the begin of a portion before it ended.
-func (p *past) add(recent map[int64]news) {
+// add merges the recent values into the blocks. The blocks may already hold the start of a period, written by a
+// previous run of the daemon.
+func (p *blockCache) add(recent map[int64]periodData) {
 	for number, programs := range recent {
-		minutes := p.at(fine(number))
-		portions := p.at(coarse(number))
-		from := number * portion % slots
+		minutes := p.get(fineBlock(number))
+		periods := p.get(coarseBlock(number))
+		from := number * periodSteps % slots
 		for name, fresh := range programs {
-			steps := minutes.of(name)[from : from+portion]
+			steps := minutes.stepsFor(name)[from : from+periodSteps]
 			for i := range steps {
 				steps[i].add(fresh[i], minute)
 			}
-			portions.of(name)[number%slots] = together(steps)
+			periods.stepsFor(name)[number%slots] = aggregate(steps)
 		}
 	}
 }
 
 // write merges recent into the blocks, and drops the checkpoints and the blocks that are too old.
-func (s *store) write(recent map[int64]news, now time.Time) error {
+func (s *store) write(recent map[int64]periodData, now time.Time) error {
 	s.open()
-	touched := map[place]bool{}
+	touched := map[blockID]bool{}
 	for number := range recent {
-		touched[fine(number)], touched[coarse(number)] = true, true
+		touched[fineBlock(number)], touched[coarseBlock(number)] = true, true
 	}
-	p := past{
-		packed: s.packed(func(at place) bool { return touched[at] }),
-		wanted: func(string) bool { return true },
-		blocks: map[place]block{},
+	p := blockCache{
+		encoded: s.readEncoded(func(at blockID) bool { return touched[at] }),
+		wanted:  func(string) bool { return true },
+		blocks:  map[blockID]block{},
 	}
 	p.add(recent)
 	var changed [][]byte
@@ -167,9 +174,10 @@ func (s *store) write(recent map[int64]news, now time.Time) error {
 			return err
 		}
 		changed = append(changed, line)
-		p.packed[at] = nil // outdated counts the places.
+		// Register the block's ID, because findExpired counts the keys of this map.
+		p.encoded[at] = nil
 	}
-	for _, at := range outdated(p.packed, now) {
+	for _, at := range findExpired(p.encoded, now) {
 		line, err := lines.EntryOf(at.key(), nil)
 		if err != nil {
 			return err
@@ -179,18 +187,18 @@ func (s *store) write(recent map[int64]news, now time.Time) error {
 	return s.file.Write(changed...)
 }
 
-// outdated returns what is to be dropped after a merge, which includes all checkpoints.
-// The newest blocks up to now stay, as many as the past has. What is later than now was written while the clock was
-// wrong, or the clock is wrong at this moment, as on a host that starts without one: that goes only when it is more than two whole pasts.
-func outdated(blocks map[place][]byte, now time.Time) (drop []place) {
+// findExpired returns the blocks to drop after a merge, which include all checkpoints. Each level keeps enough
+// of its newest past blocks to cover its retention time. Blocks in the future mean that the clock was or is
+// wrong, as on a host without a real-time clock, so they are only dropped if they exceed twice that number.
+func findExpired(blocks map[blockID][]byte, now time.Time) (drop []blockID) {
 	for at := range blocks {
 		if at.level == checkpointLevel {
 			drop = append(drop, at)
 		}
 	}
 	for level, l := range levels {
-		most := int(l.keep/time.Minute)/int(l.per)/slots + 2
-		var before, later []place
+		maxBlocks := int(l.keep/time.Minute)/int(l.per)/slots + 2
+		var before, later []blockID
 		for at := range blocks {
 			switch {
 			case at.level != level:
@@ -200,27 +208,28 @@ func outdated(blocks map[place][]byte, now time.Time) (drop []place) {
 				before = append(before, at)
 			}
 		}
-		slices.SortFunc(before, func(a, b place) int { return int(a.number - b.number) })
-		drop = append(drop, before[:max(0, len(before)-most)]...)
-		if len(later) > 2*most {
+		slices.SortFunc(before, func(a, b blockID) int { return int(a.number - b.number) })
+		drop = append(drop, before[:max(0, len(before)-maxBlocks)]...)
+		if len(later) > 2*maxBlocks {
 			drop = append(drop, later...)
 		}
 	}
 	return drop
 }
 
-// read returns the steps of some programs and of the host from the first to the last one, counted since the Epoch.
-func (s *store) read(level int, first, last int64, names []string, recent map[int64]news) map[string][]slot {
+// read returns the slots of the named programs and of the host for the steps first to last, counted from the
+// Unix epoch.
+func (s *store) read(level int, first, last int64, names []string, recent map[int64]periodData) map[string][]slot {
 	wanted := func(name string) bool { return isHostSeries(name) || slices.Contains(names, name) }
-	p := past{wanted: wanted, blocks: map[place]block{}}
-	if s.there() {
+	p := blockCache{wanted: wanted, blocks: map[blockID]block{}}
+	if s.exists() {
 		s.open()
-		p.packed = s.packed(func(at place) bool { return at.level == 0 || at.level == level })
+		p.encoded = s.readEncoded(func(at blockID) bool { return at.level == 0 || at.level == level })
 	}
 	p.add(recent)
 	steps := map[string][]slot{}
 	for i := first; i <= last; i++ {
-		for name, known := range p.at(place{level: level, number: i / slots}) {
+		for name, known := range p.get(blockID{level: level, number: i / slots}) {
 			if steps[name] == nil {
 				steps[name] = make([]slot, last-first+1)
 			}

@@ -22,18 +22,18 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 )
 
-// node is a daemon whose programs have used what a test says.
+// node simulates a daemon whose programs have the usage that the test specifies.
 type node struct {
 	*Recorder
 	t    *testing.T
 	log  bytes.Buffer
-	work map[string]float64 // how many cores each program uses
+	work map[string]float64 // work is the number of cores that each program uses.
 	stop func()
 }
 
-const memory = 100 << 20 // of each program
+const memory = 100 << 20 // Every simulated program uses this many bytes.
 
-// start begins a daemon that keeps its state in a directory. It is for a bubble of synctest.
+// start starts a simulated daemon with its state in dir. It must run in a synctest bubble.
 func start(t *testing.T, dir string) *node {
 	n := &node{t: t, work: map[string]float64{}}
 	n.Recorder = New(Config{
@@ -65,8 +65,8 @@ func (n *node) measured() (map[string]stats.Use, error) {
 	return uses, nil
 }
 
-// lives lets time pass, with the ticks of a process manager.
-func (n *node) lives(d time.Duration) {
+// advance lets time pass and sends the tick events that a process manager would.
+func (n *node) advance(d time.Duration) {
 	for end := time.Now().Add(d); time.Now().Before(end); {
 		next := time.Now().Truncate(time.Minute).Add(time.Minute)
 		if next.After(end) {
@@ -113,7 +113,8 @@ func sum(seconds []float64) (total float64) {
 	return math.Round(total*1000) / 1000
 }
 
-// TestExpected: nobody misses a job between its runs, however the last one ended. A program that runs and does not work is missed.
+// TestExpected checks that the time between a job's runs is never downtime, and that the time of an unhealthy
+// program is.
 func TestExpected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := start(t, t.TempDir())
@@ -153,7 +154,7 @@ func TestExpected(t *testing.T) {
 	})
 }
 
-// What a program was up and missed is counted to the millisecond, whatever the steps are.
+// TestAvailability checks that uptime and downtime are exact to the millisecond at every resolution.
 func TestAvailability(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(123456 * time.Millisecond)
@@ -162,9 +163,9 @@ func TestAvailability(t *testing.T) {
 			state process.State
 			lasts time.Duration
 		}{
-			{process.Starting, time.Second}, // ordered: nobody has missed it yet
+			{process.Starting, time.Second}, // A requested start is not downtime.
 			{process.Running, 25*time.Minute + 340*time.Millisecond},
-			{process.Exited, 7 * time.Millisecond}, // by itself
+			{process.Exited, 7 * time.Millisecond}, // The process exits unexpectedly.
 			{process.Starting, 2 * time.Second},
 			{process.Backoff, 3 * time.Second},
 			{process.Starting, 1993 * time.Millisecond},
@@ -175,7 +176,7 @@ func TestAvailability(t *testing.T) {
 			{process.Fatal, time.Minute},
 		} {
 			n.is("shop:web", step.state)
-			n.lives(step.lasts)
+			n.advance(step.lasts)
 		}
 		n.is("loose", process.Stopped)
 		for _, during := range []time.Duration{6 * time.Hour, 24 * time.Hour, 7 * 24 * time.Hour} {
@@ -190,9 +191,9 @@ func TestAvailability(t *testing.T) {
 				t.Errorf("%v: %d steps of %v s from %v", during, len(web.Up), h.Step, h.From)
 			}
 		}
-		// the group is gone: nobody misses it any more
+		// After the group is removed, its processes accumulate no more downtime.
 		n.Heard(event.GroupRemoved{Group: "shop"})
-		n.lives(time.Hour)
+		n.advance(time.Hour)
 		if missed := sum(n.read(24*time.Hour, "shop:web").Programs["shop:web"].Missed); missed != 67 {
 			t.Errorf("after its group was removed, it is missed for %v s", missed)
 		}
@@ -200,20 +201,21 @@ func TestAvailability(t *testing.T) {
 	})
 }
 
-// What was measured is there in all steps, after a restart too, and with what the next daemon adds to the same ones.
+// TestRestart checks that measurements survive a restart at every resolution and are merged with those of the
+// next daemon.
 func TestRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "state")
 		n := start(t, dir)
 		n.work["web"] = 0.125
 		n.is("web", process.Running)
-		n.lives(3*time.Hour + 5*time.Minute + time.Second)
+		n.advance(3*time.Hour + 5*time.Minute + time.Second)
 		n.ends()
 		time.Sleep(30 * time.Second)
 		n = start(t, dir)
 		n.work["web"] = 1.5
 		n.is("web", process.Running)
-		n.lives(4 * time.Minute)
+		n.advance(4 * time.Minute)
 		for _, during := range []time.Duration{6 * time.Hour, 24 * time.Hour} {
 			h := n.read(during, "web")
 			web := h.Programs["web"]
@@ -235,7 +237,8 @@ func TestRestart(t *testing.T) {
 
 var update = flag.Bool("update", false, "write the sample of the format anew; one that was released must not change")
 
-// TestFormat opens what a release has left. Its daemon ran from the first minute of 2000, where the clock of a bubble begins.
+// TestFormat opens files written by earlier releases. Their data starts on 1 January 2000, as the synctest
+// clock does.
 func TestFormat(t *testing.T) {
 	const sample = "testdata/usage.jsonl"
 	if *update {
@@ -245,9 +248,9 @@ func TestFormat(t *testing.T) {
 			n.work["shop:web"], n.work["mail"] = 0.5, 0.0123
 			n.is("shop:web", process.Running)
 			n.is("mail", process.Running)
-			n.lives(100 * time.Minute)
+			n.advance(100 * time.Minute)
 			n.is("mail", process.Fatal)
-			n.lives(20*time.Minute + 1500*time.Millisecond)
+			n.advance(20*time.Minute + 1500*time.Millisecond)
 			n.ends()
 			data, err := os.ReadFile(filepath.Join(dir, "usage.jsonl"))
 			if err == nil {
@@ -258,12 +261,13 @@ func TestFormat(t *testing.T) {
 			}
 		})
 	}
-	for _, name := range []string{"usage.jsonl", "usage.db"} { // the second one is of acf45e1
+	// The file usage.db was written by commit acf45e1.
+	for _, name := range []string{"usage.jsonl", "usage.db"} {
 		t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { opens(t, name) }) })
 	}
 }
 
-// opens has a daemon go on with a file.
+// opens starts a daemon on the named file from testdata and checks the data.
 func opens(t *testing.T, name string) {
 	data, err := os.ReadFile(filepath.Join("testdata", name))
 	if err != nil {
@@ -291,7 +295,7 @@ func opens(t *testing.T, name string) {
 
 var lived = flag.String("past", "", "what a daemon lives through up to now, in JSON, for the tests of the pages")
 
-// TestPast leaves the file of a daemon that was there before.
+// TestPast generates the usage file that an earlier run of a daemon would have left.
 func TestPast(t *testing.T) {
 	if *lived == "" {
 		t.Skip("for make webui")
@@ -300,8 +304,9 @@ func TestPast(t *testing.T) {
 		Dir    string
 		Phases []struct {
 			Seconds int
-			Load    map[string]float64 // of what is up, in cores
-			States  map[string]string
+			// Load is the CPU use of each running program, in cores.
+			Load   map[string]float64
+			States map[string]string
 		}
 	}
 	if err := json.Unmarshal([]byte(*lived), &told); err != nil {
@@ -323,19 +328,20 @@ func TestPast(t *testing.T) {
 				}
 				n.is(name, state)
 			}
-			n.lives(time.Duration(p.Seconds) * time.Second)
+			n.advance(time.Duration(p.Seconds) * time.Second)
 		}
 		n.ends()
 	})
 }
 
-// A daemon that ended soon leaves nothing; one without a place keeps its past while it runs.
+// TestPlace checks that a short-lived daemon creates no file, and that a daemon without a usable directory
+// keeps its data in memory.
 func TestPlace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "state")
 		n := start(t, dir)
 		n.is("web", process.Running)
-		n.lives(50 * time.Second)
+		n.advance(50 * time.Second)
 		if up := sum(n.read(time.Hour, "web").Programs["web"].Up); up != 50 {
 			t.Errorf("up for %v s", up)
 		}
@@ -348,7 +354,7 @@ func TestPlace(t *testing.T) {
 		}
 		n = start(t, "/dev/null/state") // Not even root can create this folder.
 		n.is("web", process.Running)
-		n.lives(130 * time.Minute)
+		n.advance(130 * time.Minute)
 		if up := sum(n.read(24*time.Hour, "web").Programs["web"].Up); up != 130*60 {
 			t.Errorf("without a place: up for %v s", up)
 		}
@@ -356,25 +362,25 @@ func TestPlace(t *testing.T) {
 	})
 }
 
-// TestSize fills the file for two weeks with programs that never do the same twice.
+// TestSize records two weeks of constantly changing usage and checks the size of the file.
 func TestSize(t *testing.T) {
 	const programs, most = 20, 1 << 20
 	chance := rand.New(rand.NewPCG(1, 2))
 	file := filepath.Join(t.TempDir(), "usage.jsonl")
 	s := &store{cfg: Config{Path: file, Claim: func() error { return nil }, Logger: slog.New(slog.DiscardHandler)}}
-	for part, week := int64(0), int64(7*24*60/portion); part < 2*week; part += 6 {
-		recent := map[int64]news{}
+	for part, week := int64(0), int64(7*24*60/periodSteps); part < 2*week; part += 6 {
+		recent := map[int64]periodData{}
 		for at := part; at < part+6; at++ {
-			recent[at] = news{}
+			recent[at] = periodData{}
 			for i := range programs {
-				var steps [portion]slot
+				var steps [periodSteps]slot
 				for j := range steps {
 					steps[j] = slot{cpu: chance.Uint32N(10_000), memory: chance.Uint32N(1 << 20), up: minute}
 				}
 				recent[at][fmt.Sprint("shop:web_", i)] = &steps
 			}
 		}
-		if err := s.write(recent, time.Unix((part+6)*portion*60, 0)); err != nil {
+		if err := s.write(recent, time.Unix((part+6)*periodSteps*60, 0)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -388,7 +394,8 @@ func TestSize(t *testing.T) {
 	t.Logf("%d programs take %d bytes", programs, info.Size())
 }
 
-// A damaged file is kept beside a new one, whether it is found at the start or while the daemon runs.
+// TestDamage checks that a damaged file is preserved next to a new one, whether the damage is found at startup
+// or later.
 func TestDamage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
@@ -401,7 +408,7 @@ func TestDamage(t *testing.T) {
 		harm()
 		n := start(t, dir)
 		n.is("web", process.Running)
-		n.lives(time.Hour)
+		n.advance(time.Hour)
 		if up := sum(n.read(6*time.Hour, "web").Programs["web"].Up); up != 3600 {
 			t.Errorf("up for %v s", up)
 		}
@@ -413,7 +420,8 @@ func TestDamage(t *testing.T) {
 	})
 }
 
-// TestClock has the clock be wrong at the start, as on a host that has none of its own, and far ahead for a while.
+// TestClock covers a clock that is wrong at startup, as on a host without a real-time clock, and one that is
+// temporarily far ahead.
 func TestClock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &store{cfg: Config{
@@ -421,18 +429,18 @@ func TestClock(t *testing.T) {
 			Claim:  func() error { return nil },
 			Logger: slog.New(slog.DiscardHandler),
 		}}
-		write := func(from time.Time, portions int64) {
+		write := func(from time.Time, periods int64) {
 			t.Helper()
-			recent, first := map[int64]news{}, from.Unix()/60/portion
-			for i := range portions {
-				recent[first+i] = news{"web": {{up: 1}}}
+			recent, first := map[int64]periodData{}, from.Unix()/60/periodSteps
+			for i := range periods {
+				recent[first+i] = periodData{"web": {{up: 1}}}
 			}
-			if err := s.write(recent, from.Add(time.Duration(portions-1)*portion*time.Minute)); err != nil {
+			if err := s.write(recent, from.Add(time.Duration(periods-1)*periodSteps*time.Minute)); err != nil {
 				t.Fatal(err)
 			}
 		}
 		week := func() (n int) {
-			now := time.Now().Unix() / 60 / portion
+			now := time.Now().Unix() / 60 / periodSteps
 			steps := s.read(1, now-7*144+1, now, []string{"web"}, nil)
 			for _, step := range steps["web"] {
 				n += int(step.up)
@@ -452,7 +460,7 @@ func TestClock(t *testing.T) {
 		for year := range 200 {
 			write(time.Now().AddDate(200-year, 0, 0), 1)
 		}
-		if all := len(s.packed(func(place) bool { return false })); all > 100 {
+		if all := len(s.readEncoded(func(blockID) bool { return false })); all > 100 {
 			t.Errorf("%d blocks", all)
 		}
 		if err := s.close(); err != nil {
@@ -465,7 +473,7 @@ func TestBlocks(t *testing.T) {
 	b := block{}
 	for i, name := range []string{"", "shop:web", "a b\n\"c\""} {
 		for j := range slots {
-			b.of(name)[j] = slot{
+			b.stepsFor(name)[j] = slot{
 				cpu:    uint32(i * j * 99999),
 				memory: math.MaxUint32 - uint32(j*i),
 				up:     uint32(j),

@@ -70,7 +70,7 @@ var state = map[string]string{
 	"trust/a.pub":             "key",
 }
 
-// TestRoundTrip: the state comes back as it was, and what was there instead is kept.
+// TestRoundTrip checks that a restore reproduces the saved state and preserves the state that it replaces.
 func TestRoundTrip(t *testing.T) {
 	from := t.TempDir()
 	write(t, from, state)
@@ -108,17 +108,17 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-// TestVolume: where the folder itself cannot be replaced, as a mounted one, its content is.
+// TestVolume checks that the contents are replaced if the folder itself cannot be, as with a mount point.
 func TestVolume(t *testing.T) {
 	dir, fresh := t.TempDir(), ""
 	write(t, dir, map[string]string{
-		"old":                     "x",
-		"history/1":               "x",
-		asideMark + "1/new":       "y",
-		asideMark + "1/history/2": "y",
+		"old":                      "x",
+		"history/1":                "x",
+		tempPrefix + "1/new":       "y",
+		tempPrefix + "1/history/2": "y",
 	})
-	fresh = filepath.Join(dir, asideMark+"1")
-	kept, err := within(dir, fresh, "now")
+	fresh = filepath.Join(dir, tempPrefix+"1")
+	kept, err := exchangeContents(dir, fresh, "now")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -133,7 +133,7 @@ func TestVolume(t *testing.T) {
 	}
 }
 
-// pack makes an archive of any files.
+// pack builds an archive from arbitrary files.
 func pack(t *testing.T, files ...[2]string) []byte {
 	t.Helper()
 	var b bytes.Buffer
@@ -155,7 +155,7 @@ func pack(t *testing.T, files ...[2]string) []byte {
 	return b.Bytes()
 }
 
-// unpack returns what is packed, nil if it is damaged.
+// unpack returns the decompressed data, or nil if it is damaged.
 func unpack(data []byte) []byte {
 	packed, err := gzip.NewReader(bytes.NewReader(data))
 	if err != nil {
@@ -168,7 +168,7 @@ func unpack(data []byte) []byte {
 	return content
 }
 
-// TestRefused: whatever is wrong with a file, the folder stays as it was, and nothing is written beside it.
+// TestRefused checks that an invalid archive leaves the folder unchanged and creates no files next to it.
 func TestRefused(t *testing.T) {
 	from := t.TempDir()
 	write(t, from, state)
@@ -200,7 +200,8 @@ func TestRefused(t *testing.T) {
 			data []byte
 			want string
 		}{good[:n], ""}
-		if !bytes.Equal(unpack(damaged), unpack(good)) { // some bits of gzip mean nothing
+		// Some bits of a gzip stream do not affect the content.
+		if !bytes.Equal(unpack(damaged), unpack(good)) {
 			tests["damaged at "+string(rune('a'+n%26))+strings.Repeat("i", n/26)] = struct {
 				data []byte
 				want string
@@ -221,7 +222,7 @@ func TestRefused(t *testing.T) {
 	}
 }
 
-// TestInUse: a daemon that has the folder keeps it.
+// TestInUse checks that a restore is refused while a daemon has locked the folder.
 func TestInUse(t *testing.T) {
 	dir := t.TempDir()
 	d, err := os.Open(dir)
@@ -232,7 +233,7 @@ func TestInUse(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := Restore(nil, Target{Dir: dir, UID: os.Getuid()}); !errors.Is(err, errRuns) {
+	if _, _, err := Restore(nil, Target{Dir: dir, UID: os.Getuid()}); !errors.Is(err, errDaemonRunning) {
 		t.Error(err)
 	}
 }

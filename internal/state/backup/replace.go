@@ -16,21 +16,21 @@ import (
 	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
-// keptMark is in the names of what was there before a restore.
-const keptMark = "before-restore-"
+// replacedMark is part of the name of each directory that holds the state from before a restore.
+const replacedMark = "before-restore-"
 
-// stampFormat is the layout of the time that follows keptMark.
+// stampFormat is the layout of the time that follows replacedMark.
 const stampFormat = "20060102T150405Z"
 
 // A ReplacedState is a folder in which a restore has kept the state that it replaced.
 type ReplacedState struct {
 	Path string
-	Time time.Time // of the restore
+	Time time.Time // Time is when the restore took place.
 }
 
 // Replaced returns the earlier states of dir that restores have kept.
 func Replaced(dir string) (states []ReplacedState) {
-	for _, prefix := range []string{dir + "." + keptMark, filepath.Join(dir, keptMark)} {
+	for _, prefix := range []string{dir + "." + replacedMark, filepath.Join(dir, replacedMark)} {
 		entries, _ := os.ReadDir(filepath.Dir(prefix)) // A folder that cannot be read has nothing to report.
 		for _, entry := range entries {
 			stamp, found := strings.CutPrefix(entry.Name(), filepath.Base(prefix))
@@ -44,9 +44,9 @@ func Replaced(dir string) (states []ReplacedState) {
 
 // Target says where and how a backup is restored.
 type Target struct {
-	Dir     string            // the state folder
-	UID     int               // the user of the daemon
-	Outside map[string]string // by name, the paths of state files that lie elsewhere
+	Dir     string            // Dir is the state folder to replace.
+	UID     int               // UID is the user ID of the daemon, who will own the files.
+	Outside map[string]string // Outside maps the names of state files that are stored outside Dir to their paths.
 	// Amend, if set, may change the extracted state in the folder staged before it replaces Dir.
 	Amend func(staged string) error
 }
@@ -61,7 +61,8 @@ func Restore(from io.Reader, to Target) (m Manifest, kept string, err error) {
 	if err := os.Mkdir(dir, 0o700); err == nil {
 		defer func() {
 			if err != nil {
-				os.Remove(dir) // an empty one may belong to another user than the daemon
+				// Remove the new empty directory, because its owner may not be the daemon's user.
+				os.Remove(dir)
 			}
 		}()
 	} else if !errors.Is(err, fs.ErrExist) {
@@ -72,36 +73,37 @@ func Restore(from io.Reader, to Target) (m Manifest, kept string, err error) {
 		return m, "", fmt.Errorf("%s: %w", dir, err)
 	}
 	defer release()
-	fresh, err := os.MkdirTemp(dir, asideMark)
+	staged, err := os.MkdirTemp(dir, tempPrefix)
 	if err != nil {
 		return m, "", err
 	}
-	defer os.RemoveAll(fresh)
-	var put func() error
-	m, err = extract(from, fresh)
+	defer os.RemoveAll(staged)
+	var commitOutside func() error
+	m, err = extract(from, staged)
 	if err == nil && to.Amend != nil {
-		err = to.Amend(fresh)
+		err = to.Amend(staged)
 	}
 	if err == nil {
-		put, err = stage(fresh, uid, to.Outside)
+		commitOutside, err = stageOutside(staged, uid, to.Outside)
 	}
 	if err == nil {
-		err = settle(fresh, uid)
+		err = chownAndSync(staged, uid)
 	}
 	if err == nil {
-		kept, err = exchange(dir, fresh)
+		kept, err = exchange(dir, staged)
 	}
 	if err != nil {
 		return m, "", err
 	}
-	return m, kept, put()
+	return m, kept, commitOutside()
 }
 
-// stage writes the files that lie elsewhere beside those that are there. put has them take their places.
-func stage(fresh string, uid int, outside map[string]string) (put func() error, err error) {
+// stageOutside writes a temporary file next to each state file that is stored outside the state folder. The
+// returned function renames them into place.
+func stageOutside(staged string, uid int, outside map[string]string) (commitOutside func() error, err error) {
 	var paths []string
 	for name, path := range outside {
-		data, err := os.ReadFile(filepath.Join(fresh, name))
+		data, err := os.ReadFile(filepath.Join(staged, name))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
@@ -124,24 +126,26 @@ func stage(fresh string, uid int, outside map[string]string) (put func() error, 
 	}, nil
 }
 
-// errRuns refuses a restore below a daemon.
-var errRuns = errors.New("a daemon uses it: stop that first, with supervisorctl shutdown")
+// errDaemonRunning means that the state folder cannot be restored because a daemon is using it.
+var errDaemonRunning = errors.New("a daemon uses it: stop that first, with supervisorctl shutdown")
 
-// lock keeps a daemon from using the folder, as the daemon itself does with others.
+// lock takes the same flock on the state folder that a daemon takes, so that no daemon can use it during the
+// restore.
 func lock(dir string) (release func(), err error) {
 	d, err := os.Open(dir)
 	if err != nil {
 		return nil, err
 	}
-	if syscall.Flock(int(d.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == syscall.EWOULDBLOCK { // not every file system has locks
+	// Other errors are ignored, because not every file system supports locks.
+	if syscall.Flock(int(d.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == syscall.EWOULDBLOCK {
 		d.Close()
-		return nil, errRuns
+		return nil, errDaemonRunning
 	}
 	return func() { d.Close() }, nil
 }
 
-// settle gives all that was extracted to the user of the daemon, and brings it to the disk.
-func settle(dir string, uid int) error {
+// chownAndSync syncs the extracted directories and, when running as root, makes uid the owner of all files.
+func chownAndSync(dir string, uid int) error {
 	return filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		if err == nil && os.Geteuid() == 0 {
 			err = os.Lchown(path, uid, -1)
@@ -153,29 +157,32 @@ func settle(dir string, uid int) error {
 	})
 }
 
-// exchange puts a folder in the place of the one that it lies in. That is one step, unless the place is a volume of its own.
-func exchange(dir, fresh string) (kept string, err error) {
+// exchange replaces dir with its subdirectory staged, and returns where the old state is kept. The swap is
+// atomic unless the file system prevents that, as when dir is a mount point.
+func exchange(dir, staged string) (kept string, err error) {
 	stamp := time.Now().UTC().Format(stampFormat)
-	kept = dir + "." + keptMark + stamp
-	if err = os.Rename(fresh, kept); err != nil {
-		return within(dir, fresh, stamp)
+	kept = dir + "." + replacedMark + stamp
+	if err = os.Rename(staged, kept); err != nil {
+		return exchangeContents(dir, staged, stamp)
 	}
 	if err = unix.Renameat2(unix.AT_FDCWD, kept, unix.AT_FDCWD, dir, unix.RENAME_EXCHANGE); err != nil {
-		if back := os.Rename(kept, fresh); back != nil {
+		if back := os.Rename(kept, staged); back != nil {
 			return "", errors.Join(err, back)
 		}
-		return within(dir, fresh, stamp)
+		return exchangeContents(dir, staged, stamp)
 	}
-	_ = os.Remove(kept) // it works if nothing was there
+	// Remove only succeeds if the old state folder was empty.
+	_ = os.Remove(kept)
 	if _, gone := os.Lstat(kept); gone != nil {
 		kept = ""
 	}
 	return kept, disk.SyncDir(filepath.Dir(dir))
 }
 
-// within moves what is in a folder into one below it, and what is new out of there. After an error all moves are taken back.
-func within(dir, fresh, stamp string) (kept string, err error) {
-	kept = filepath.Join(dir, keptMark+stamp)
+// exchangeContents moves the entries of dir into a new subdirectory, and then the entries of staged into dir.
+// After an error, it rolls back all moves.
+func exchangeContents(dir, staged, stamp string) (kept string, err error) {
+	kept = filepath.Join(dir, replacedMark+stamp)
 	if err := os.Mkdir(kept, 0o700); err != nil {
 		return "", err
 	}
@@ -194,10 +201,10 @@ func within(dir, fresh, stamp string) (kept string, err error) {
 		return err
 	}
 	err = move(dir, kept, func(name string) bool {
-		return strings.HasPrefix(name, keptMark) || strings.HasPrefix(name, asideMark) || name == "lost+found"
+		return strings.HasPrefix(name, replacedMark) || strings.HasPrefix(name, tempPrefix) || name == "lost+found"
 	})
 	if err == nil {
-		err = move(fresh, dir, func(string) bool { return false })
+		err = move(staged, dir, func(string) bool { return false })
 	}
 	if err != nil {
 		for i := range moved {

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// lineLimit is the longest end of a file in which its last whole line is looked for.
+	// lineLimit is the number of bytes at the end of a file that are searched for the last newline.
 	lineLimit = 1 << 20
 	// A Snapshot copies state files of up to maxCopied bytes, and keeps at most maxOpen larger ones open.
 	maxCopied = 4 << 10
@@ -25,19 +25,21 @@ const (
 // not reach the archive. All others are opened one at a time, while the archive is written.
 type Snapshot struct {
 	files   []file
-	open    int // how many of the files hold a descriptor
+	open    int // open is the number of files that hold a file descriptor.
 	missing []MissingFile
 }
 
 // file is one entry of the archive.
 type file struct {
-	name    string // in the archive
+	name    string // name is the path inside the archive.
 	size    int64
 	content io.ReaderAt
 	close   func() error
 
-	late     string // the path of a file that is opened when its turn comes; else ""
-	optional bool   // the backup is complete without this late file
+	// deferredPath is set for a file that is only opened when it is written to the archive.
+	deferredPath string
+	// optional is true if the backup may omit this file when it has been deleted in the meantime.
+	optional bool
 }
 
 // A MissingFile is a file of the configuration that the daemon could not read for a backup.
@@ -48,39 +50,42 @@ type MissingFile struct {
 
 var errNotRegular = errors.New("not a regular file")
 
-// asideMark begins the names of what is in the state folder for the sake of a backup or a restore.
-const asideMark = ".backup-"
+// tempPrefix starts the names of the temporary files that a backup or restore creates in the state folder.
+const tempPrefix = ".backup-"
 
-// leftOut reports whether a file is no state, or is made again: second copies, files that are being written, damaged ones, archives and logs of releases, folders of programs, and the list of the
-// processes that run now, which another host has not.
-func leftOut(path string) bool {
+// isExcluded reports whether a backup omits the file because it is not state or can be recreated. That covers
+// second copies, temporary and damaged files, release archives and logs, the programs' own directories, and the
+// list of running processes, which is meaningless on another host.
+func isExcluded(path string) bool {
 	name := filepath.Base(path)
 	return path == "children" || path == "copies" || path == "taken-from" || path == sandbox.StateFolder ||
 		path == sandbox.RuntimeFolder ||
 		strings.HasSuffix(name, ".archive") ||
 		strings.HasPrefix(path, "releases/") && strings.HasSuffix(name, ".log") ||
-		strings.HasPrefix(name, asideMark) || strings.HasPrefix(name, keptMark) ||
+		strings.HasPrefix(name, tempPrefix) || strings.HasPrefix(name, replacedMark) ||
 		strings.HasSuffix(name, ".tmp") || strings.HasSuffix(name, ".new") || strings.Contains(name, ".damaged-")
 }
 
-// Take opens the state in a folder. held has by name what the disk has not taken yet. The caller sees to it that no file is replaced meanwhile.
-func Take(dir string, held map[string][]byte) (*Snapshot, error) {
+// Take creates a snapshot of the state in dir. The map unwritten holds content that is not on disk yet, by file
+// name. The caller must ensure that no file is replaced during the call.
+func Take(dir string, unwritten map[string][]byte) (*Snapshot, error) {
 	s := &Snapshot{}
-	for name, data := range held {
-		if filepath.IsLocal(name) && !leftOut(name) {
+	for name, data := range unwritten {
+		if filepath.IsLocal(name) && !isExcluded(name) {
 			s.files = append(s.files, inMemory("state/"+name, data))
 		}
 	}
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		name, _ := filepath.Rel(dir, path)
 		switch {
-		case errors.Is(err, fs.ErrNotExist): // it was removed, or there is no state yet
+		// The file was just removed, or the state folder does not exist yet.
+		case errors.Is(err, fs.ErrNotExist):
 			return nil
 		case err != nil:
 			return err
-		case name != "." && leftOut(name) && entry.IsDir():
+		case name != "." && isExcluded(name) && entry.IsDir():
 			return fs.SkipDir
-		case !entry.Type().IsRegular() || leftOut(name) || held[name] != nil:
+		case !entry.Type().IsRegular() || isExcluded(name) || unwritten[name] != nil:
 			return nil
 		}
 		return s.addState(name, path)
@@ -95,9 +100,11 @@ func Take(dir string, held map[string][]byte) (*Snapshot, error) {
 // addState adds a file of the state folder, unless it has just been removed.
 func (s *Snapshot) addState(name, path string) error {
 	f := openLater("state/"+name, path)
-	// Each program has two files in times/, and each is good without the others.
+	// Each program has two files in times/. They are independent, so a missing one does not invalidate the
+	// backup.
 	f.optional = strings.HasPrefix(name, "times/")
-	// The files of a kept set never change, and there may be thousands.
+	// The files of a retained configuration set never change, and there may be thousands, so they are opened
+	// later.
 	inSet, _ := filepath.Match("sets/*/*/*", name)
 	if f.optional || inSet {
 		s.files = append(s.files, f)
@@ -126,11 +133,12 @@ func (s *Snapshot) addState(name, path string) error {
 	return nil
 }
 
-// AddOutside adds a file of the state that lies elsewhere, as users want it. held is what the disk has not taken yet, nil for nothing.
-func (s *Snapshot) AddOutside(name, path string, held []byte) error {
-	f := inMemory("state/"+name, held)
+// AddOutside adds a state file that the user has configured outside the state folder. If unwritten is not nil,
+// it is used instead of the content on disk.
+func (s *Snapshot) AddOutside(name, path string, unwritten []byte) error {
+	f := inMemory("state/"+name, unwritten)
 	err := error(nil)
-	if held == nil {
+	if unwritten == nil {
 		f, err = open("state/"+name, path)
 	}
 	if err == nil {
@@ -159,14 +167,14 @@ func (s *Snapshot) AddConfig(paths []string) []MissingFile {
 }
 
 func openLater(name, path string) file {
-	return file{name: name, late: path, close: func() error { return nil }}
+	return file{name: name, deferredPath: path, close: func() error { return nil }}
 }
 
 func inMemory(name string, data []byte) file {
 	return file{name: name, size: int64(len(data)), content: bytes.NewReader(data), close: func() error { return nil }}
 }
 
-// open opens a file. Of one that grows by lines the whole ones count.
+// open opens a file for the archive. For an append-only file, the size excludes a partial last line.
 func open(name, path string) (file, error) {
 	from, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
@@ -180,7 +188,7 @@ func open(name, path string) (file, error) {
 	if err == nil {
 		size = info.Size()
 		if growsByLines(name) {
-			size, err = wholeLines(from, size)
+			size, err = endOfLastLine(from, size)
 		}
 	}
 	if err != nil {
@@ -197,8 +205,8 @@ func growsByLines(name string) bool {
 		filepath.Dir(name) == "." && strings.Contains(name, ".jsonl"))
 }
 
-// wholeLines returns the size of a file without a line that is being written.
-func wholeLines(from io.ReaderAt, size int64) (int64, error) {
+// endOfLastLine returns the size of a file without a partial last line that is still being written.
+func endOfLastLine(from io.ReaderAt, size int64) (int64, error) {
 	end := make([]byte, min(size, lineLimit))
 	if _, err := from.ReadAt(end, size-int64(len(end))); err != nil && !errors.Is(err, io.EOF) {
 		return 0, err
@@ -209,6 +217,7 @@ func wholeLines(from io.ReaderAt, size int64) (int64, error) {
 // Close closes the files.
 func (s *Snapshot) Close() {
 	for _, f := range s.files {
-		f.close() // it was only read
+		// The file was only read, so a close error does not matter.
+		f.close()
 	}
 }

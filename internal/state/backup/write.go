@@ -13,23 +13,25 @@ import (
 	"time"
 )
 
-// format is the number of the format. A later one is for releases that cannot read this one.
+// format is the version of the archive format. It only increases for changes that earlier releases cannot read.
 const format = 1
 
-// The first and the last file of an archive.
+// These are the names of the first and the last file in an archive.
 const (
 	manifestName = "manifest.json"
 	sumsName     = "SHA256SUMS"
 )
 
-// Manifest tells what a backup is of.
+// Manifest describes the origin and the contents of a backup.
 type Manifest struct {
-	Format        int       `json:"format"`
-	Version       string    `json:"version"` // of the daemon
-	Node          string    `json:"node"`
-	Time          time.Time `json:"time"`
-	StateDir      string    `json:"state_dir"`
-	Configuration string    `json:"configuration"` // its path, also below config/
+	Format int `json:"format"`
+	// Version is the version of the daemon that made the backup.
+	Version  string    `json:"version"`
+	Node     string    `json:"node"`
+	Time     time.Time `json:"time"`
+	StateDir string    `json:"state_dir"`
+	// Configuration is the path of the configuration file, both on the host and below config/ in the archive.
+	Configuration string `json:"configuration"`
 
 	// Missing lists the files that belong below config/ and could not be read.
 	Missing []MissingFile `json:"missing,omitempty"`
@@ -37,7 +39,7 @@ type Manifest struct {
 	EnvironmentFiles []string `json:"environment_files,omitempty"`
 }
 
-// Write writes the archive. It needs the same memory for any size.
+// Write writes the snapshot as an archive. It streams the files, so their size does not affect memory use.
 func (s *Snapshot) Write(to io.Writer, m Manifest) error {
 	m.Format = format
 	m.Missing = s.missing
@@ -61,8 +63,8 @@ func (s *Snapshot) Write(to io.Writer, m Manifest) error {
 		return nil
 	}
 	for _, f := range append([]file{inMemory(manifestName, append(about, '\n'))}, s.files...) {
-		if f.late != "" {
-			opened, err := open(f.name, f.late)
+		if f.deferredPath != "" {
+			opened, err := open(f.name, f.deferredPath)
 			if f.optional && errors.Is(err, fs.ErrNotExist) {
 				continue
 			}
@@ -73,7 +75,7 @@ func (s *Snapshot) Write(to io.Writer, m Manifest) error {
 		}
 		err := add(f)
 		f.close()
-		if err != nil { // it was only read
+		if err != nil {
 			return err
 		}
 	}
