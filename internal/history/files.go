@@ -171,8 +171,11 @@ func (p *partition) records(since time.Time) iter.Seq[Record] {
 		}
 		for _, entry := range slices.Backward(older) {
 			info, err := os.Stat(entry.path)
+			if err == nil && info.ModTime().Before(since) {
+				return
+			}
 			// A file that was removed in the meantime yields no lines.
-			if err == nil && info.ModTime().Before(since) || !yieldAll(lines.Backward(entry.path)) {
+			if !yieldAll(lines.Backward(entry.path)) {
 				return
 			}
 		}
@@ -192,7 +195,8 @@ func (f *files) append(records []Record) (failed error) {
 		if err != nil {
 			return err
 		}
-		newLines[at], first[at] = append(newLines[at], append(line, '\n')), cmp.Or(first[at], r.ID)
+		newLines[at] = append(newLines[at], append(line, '\n'))
+		first[at] = cmp.Or(first[at], r.ID)
 	}
 	for i := range f.partitions {
 		failed = errors.Join(failed, f.appendTo(&f.partitions[i], first[i], newLines[i]))
@@ -212,7 +216,8 @@ func (f *files) appendTo(p *partition, first int, newLines [][]byte) error {
 	for _, line := range newLines {
 		size += int64(len(line))
 	}
-	if n := len(p.list); f.dir != "" && size > 0 && (n == 0 || p.list[n-1].size >= min(p.maxBytes/filesPerPartition, maxFileSize)) {
+	needsNewFile := len(p.list) == 0 || p.list[len(p.list)-1].size >= min(p.maxBytes/filesPerPartition, maxFileSize)
+	if f.dir != "" && size > 0 && needsNewFile {
 		path := filepath.Join(f.dir, fmt.Sprintf("%s%012d.jsonl", p.prefix, first))
 		f.mu.Lock()
 		closePrevious := p.last.Continue(path)

@@ -185,7 +185,8 @@ func TestMemory(t *testing.T) {
 		l.Add(Record{Kind: Process})
 		written(t, l)
 	}
-	if got := l.Select(Query{}); len(got) != maxBuffered+1 || got[0].Text != "stop" || got[maxBuffered].ID != 3*maxBuffered+1 {
+	if got := l.Select(Query{}); len(got) != maxBuffered+1 || got[0].Text != "stop" ||
+		got[maxBuffered].ID != 3*maxBuffered+1 {
 		t.Errorf("%d records, from %+v to %+v", len(got), got[0], got[len(got)-1])
 	}
 }

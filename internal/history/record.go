@@ -17,7 +17,7 @@ type Record struct {
 	User string `json:"user,omitempty" xmlrpc:"user"`
 	// Address is the client's IP address, or "unix" for a Unix socket.
 	Address string `json:"address,omitempty" xmlrpc:"address"`
-	// Door names the API through which the request arrived.
+	// API names the interface through which the request arrived.
 	Door string `json:"door,omitempty" xmlrpc:"door"`
 	// Method is the API method that was called.
 	Method string `json:"method,omitempty" xmlrpc:"method"`

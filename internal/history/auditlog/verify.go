@@ -11,7 +11,7 @@ import (
 
 // A Problem identifies a line of the audit log that was changed, removed or inserted.
 type Problem struct {
-	What string // What is "changed", "missing" or "extra".
+	What string // The value is "changed", "missing" or "extra".
 	ID   int
 }
 

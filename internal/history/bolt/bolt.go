@@ -85,9 +85,9 @@ func (r *reader) findRoot(size int64) (root uint64, err error) {
 		sum.Write(m[:56])
 		pageSize := int64(native.Uint32(m[8:]))
 		transaction := native.Uint64(m[48:])
-		if native.Uint32(m) != magic || native.Uint32(m[4:]) != version || native.Uint64(m[56:]) != sum.Sum64() ||
-			pageSize < minPageSize ||
-			pageSize > maxPageSize || found && transaction < latest {
+		isValid := native.Uint32(m) == magic && native.Uint32(m[4:]) == version && native.Uint64(m[56:]) == sum.Sum64()
+		isOlder := found && transaction < latest
+		if !isValid || pageSize < minPageSize || pageSize > maxPageSize || isOlder {
 			return
 		}
 		latest = transaction
@@ -101,7 +101,7 @@ func (r *reader) findRoot(size int64) (root uint64, err error) {
 		tryMetaPage(at)
 	}
 	if !found {
-		return 0, errors.New("it has no valid head")
+		return 0, errors.New("the database has no valid meta page")
 	}
 	return root, nil
 }
@@ -120,7 +120,7 @@ func (r *reader) walkTree(id uint64, leaf func(id uint64, key, value []byte, fla
 
 func (r *reader) readPage(id uint64) ([]byte, error) {
 	if _, again := r.visited[id]; again || id >= r.pages || r.depth > maxDepth {
-		return nil, errors.New("it cannot be here")
+		return nil, errors.New("invalid page reference")
 	}
 	r.visited[id] = struct{}{}
 	head := make([]byte, headerSize)
@@ -129,7 +129,7 @@ func (r *reader) readPage(id uint64) ([]byte, error) {
 	}
 	more := uint64(native.Uint32(head[12:]))
 	if native.Uint64(head) != id || more >= r.pages-id || int64(more+1)*r.pageSize > maxPageBytes {
-		return nil, errors.New("it is something else")
+		return nil, errors.New("invalid page header")
 	}
 	page := make([]byte, int64(more+1)*r.pageSize)
 	_, err := r.file.ReadAt(page, int64(id)*r.pageSize)
@@ -175,7 +175,7 @@ func (r *reader) walkBucket(id uint64, name string, value []byte) {
 	}
 	switch {
 	case len(value) < head:
-		r.fail("page %d has half a bucket", id)
+		r.fail("page %d has a truncated bucket", id)
 	case native.Uint64(value) != 0:
 		r.walkTree(native.Uint64(value), leaf)
 	case len(value) < head+headerSize || native.Uint16(value[head+8:]) != leafPage:

@@ -43,7 +43,10 @@ type Store struct {
 // Open returns a Store for the file at path, which is created with the first report. If path is empty, the
 // reports are kept in memory only.
 func Open(path string, logger *slog.Logger) *Store {
-	s := &Store{logger: logger, file: lines.File{Path: path, Hold: maxBuffered, Log: logger, Wanted: newRetentionFilter}}
+	s := &Store{
+		logger: logger,
+		file:   lines.File{Path: path, Hold: maxBuffered, Log: logger, Wanted: newRetentionFilter},
+	}
 	s.writing = lines.NewBackground(s.write)
 	return s
 }

@@ -43,7 +43,9 @@ type Damage struct {
 //
 // Earlier releases used a bbolt database instead of the file. OpenFile imports it by calling convert for each
 // entry. The convert function returns the line to append, or nil to skip the entry.
-func OpenFile(path string, maxBuffered int, convert func(bucket string, key, value []byte) []byte, logger *slog.Logger) *File {
+func OpenFile(
+	path string, maxBuffered int, convert func(bucket string, key, value []byte) []byte, logger *slog.Logger,
+) *File {
 	f := &File{File: lines.File{Path: path, Hold: maxBuffered, Log: logger}}
 	f.legacy = findLegacyDB(path)
 	f.Unkept = f.claim()

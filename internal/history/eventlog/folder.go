@@ -113,7 +113,12 @@ func OpenFolder(dir string) (*Folder, error) {
 	if err != nil {
 		return nil, fmt.Errorf("state directory %s: %w", dir, err)
 	}
-	f := &Folder{dir: abs, logger: slog.New(slog.DiscardHandler), unwritten: map[string][]byte{}, ignored: map[string]error{}}
+	f := &Folder{
+		dir:       abs,
+		logger:    slog.New(slog.DiscardHandler),
+		unwritten: map[string][]byte{},
+		ignored:   map[string]error{},
+	}
 	return f, f.prepare(true)
 }
 
@@ -374,7 +379,7 @@ func (f *Folder) saveOrKeep(name string, from any, keep bool) error {
 
 func checkName(name string) error {
 	if name != filepath.Base(name) || name == "." || name == ".." || name == "/" {
-		return fmt.Errorf("%q is no name for a state file", name)
+		return fmt.Errorf("%q is not a valid name for a state file", name)
 	}
 	return nil
 }

@@ -88,7 +88,8 @@ func Open(path string, limits Limits, logger *slog.Logger) *Log {
 	l := &Log{path: path, limits: limits, logger: logger, pending: newBatch()}
 	l.file = OpenFile(path, limits.Count, fromDatabase(lastRecordID(path)), logger)
 	l.initIDs()
-	l.timer, l.flapEnd = time.AfterFunc(time.Hour, l.write), time.AfterFunc(time.Hour, l.write)
+	l.timer = time.AfterFunc(time.Hour, l.write)
+	l.flapEnd = time.AfterFunc(time.Hour, l.write)
 	l.timer.Stop()
 	l.flapEnd.Stop()
 	if err := l.file.Unkept; err != nil {
@@ -241,7 +242,11 @@ func (l *Log) enqueue(body []byte) (uint64, error) {
 	switch {
 	case l.closed:
 		return 0, ErrClosed
-	case len(l.pending.lines) >= maxPending || !l.addToBatch(body):
+	case len(l.pending.lines) >= maxPending:
+		return 0, ErrOverflow
+	}
+	added := l.addToBatch(body)
+	if !added {
 		return 0, ErrOverflow
 	}
 	switch len(l.pending.lines) {

@@ -157,7 +157,8 @@ func (r *Recorder) forget(gone func(process.Namespec) bool) {
 // A gap longer than one period is not recorded, because the daemon itself must have been suspended. The caller
 // holds r.mu.
 func (r *Recorder) count(name string, p *program, now time.Time) {
-	for remaining, end := now.Sub(p.since).Milliseconds(), now.UnixMilli(); 0 < remaining && remaining <= periodSteps*minute; {
+	for remaining, end := now.Sub(p.since).Milliseconds(), now.UnixMilli(); 0 < remaining &&
+		remaining <= periodSteps*minute; {
 		n := min(remaining, (end-1)%minute+1)
 		s := slot{up: uint32(n)}
 		if p.missed {

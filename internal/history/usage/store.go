@@ -92,7 +92,10 @@ func fromDatabase(bucket string, key, value []byte) []byte {
 	if bucket != "1" || len(key) != 9 {
 		return nil
 	}
-	line, err := lines.EntryOf(blockID{level: int(key[0]), number: int64(binary.BigEndian.Uint64(key[1:]))}.key(), value)
+	line, err := lines.EntryOf(blockID{
+		level:  int(key[0]),
+		number: int64(binary.BigEndian.Uint64(key[1:])),
+	}.key(), value)
 	if err != nil {
 		return nil
 	}

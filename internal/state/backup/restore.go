@@ -45,7 +45,7 @@ func Replaced(dir string) (states []ReplacedState) {
 // Target says where and how a backup is restored.
 type Target struct {
 	Dir     string            // Dir is the state folder to replace.
-	UID     int               // UID is the user ID of the daemon, who will own the files.
+	UID     int               // UID is the user ID of the daemon, which will own the files.
 	Outside map[string]string // Outside maps the names of state files that are stored outside Dir to their paths.
 	// Amend, if set, may change the extracted state in the folder staged before it replaces Dir.
 	Amend func(staged string) error

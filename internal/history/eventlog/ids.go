@@ -45,7 +45,7 @@ func readMark(log string) (uint64, error) {
 		return 0, fmt.Errorf("%s: %w", markPath(log), err)
 	}
 	if m.Reserved == 0 {
-		return 0, fmt.Errorf("%s: it tells no number", markPath(log))
+		return 0, fmt.Errorf("%s: the file contains no reserved ID", markPath(log))
 	}
 	return m.Reserved, nil
 }
@@ -62,8 +62,9 @@ func writeMark(log string, reserved uint64) error {
 // that bound, it uses the Unix time in milliseconds, which grows faster than the IDs of any log.
 func firstID(found scanResult, damaged bool, mark uint64, markErr error) uint64 {
 	next := max(found.last, found.closed, mark) + 1
-	isReliable := found.closed > 0 || markErr == nil && mark >= found.last ||
-		errors.Is(markErr, fs.ErrNotExist) && found.last == 0 && !damaged
+	isMarkCurrent := markErr == nil && mark >= found.last
+	isNewLog := errors.Is(markErr, fs.ErrNotExist) && found.last == 0 && !damaged
+	isReliable := found.closed > 0 || isMarkCurrent || isNewLog
 	if !isReliable {
 		next = max(next, uint64(time.Now().UnixMilli()))
 	}

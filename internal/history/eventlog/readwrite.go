@@ -38,7 +38,8 @@ func (f *Folder) read(name string, check func([]byte) error) ([]byte, error) {
 	if data, ok := f.unwritten[name]; ok {
 		return data, check(data)
 	}
-	path, dirErr := f.Path(name), f.prepare(false)
+	path := f.Path(name)
+	dirErr := f.prepare(false)
 	if f.ignored[name] != nil || errors.Is(dirErr, ErrUntrusted) && !filepath.IsAbs(name) {
 		return nil, &fs.PathError{Op: "read", Path: path, Err: fs.ErrNotExist}
 	}
@@ -114,7 +115,8 @@ func (f *Folder) restore(name string, check func([]byte) error, cause error) ([]
 		err = check(data)
 	}
 	if err != nil {
-		f.logger.Error("state file was damaged: what it held is lost", "file", path, "kept", movedTo, "error", damaged.Err)
+		f.logger.Error("state file was damaged: what it held is lost", "file", path, "kept", movedTo, "error",
+			damaged.Err)
 		return nil, damaged
 	}
 	f.logger.Error("state file was damaged: its copy is used", "file", path, "kept", movedTo, "error", damaged.Err)
@@ -179,10 +181,12 @@ func (f *Folder) markWritten(name string) {
 // replace writes a file and its second copy. It skips the write if the content is unchanged, so that saving the
 // same state succeeds even on a full disk.
 func (f *Folder) replace(name string, data []byte) error {
-	path, dirErr := f.Path(name), f.prepare(true)
+	path := f.Path(name)
+	dirErr := f.prepare(true)
 	current, err := readRegular(path)
 	same := err == nil && bytes.Equal(current, data)
-	switch err = f.ignored[name]; {
+	err = f.ignored[name]
+	switch {
 	case err != nil:
 	case !filepath.IsAbs(name) && dirErr != nil:
 		err = dirErr

@@ -75,7 +75,7 @@ func (f *Folder) migrate() {
 		return
 	}
 	if err := CheckPrivate(from); err != nil {
-		f.logger.Error("state from before is not used", "error", err)
+		f.logger.Error("the former state directory is not used", "error", err)
 		return
 	}
 	err := checkNotInUse(from)

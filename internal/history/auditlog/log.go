@@ -135,7 +135,7 @@ func (t *Trail) findEnd() error {
 		line := tail[bytes.LastIndexByte(tail[:lineEnd-1], '\n')+1 : lineEnd]
 		var r Record
 		if err := json.Unmarshal(line, &r); err != nil {
-			t.options.Log.Error("the last line of the audit trail was changed: verify tells more", "error", err)
+			t.options.Log.Error("the last line of the audit trail was changed: verify it for details", "error", err)
 		}
 		t.last, t.hash, t.sealed = r.ID, hashLine(line), r.Kind == SealKind
 		return nil
