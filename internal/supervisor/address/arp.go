@@ -36,7 +36,10 @@ func (a arp) probe() frame        { return a.request(netip.IPv4Unspecified()) }
 func (a arp) announcement() frame { return a.request(a.ip) }
 
 func (a arp) request(sender netip.Addr) frame {
-	return frame{bytes.Repeat([]byte{0xff}, macSize), slices.Concat(arpRequest, a.mac, sender.AsSlice(), make([]byte, macSize), a.ip.AsSlice())}
+	return frame{
+		to:   bytes.Repeat([]byte{0xff}, macSize),
+		data: slices.Concat(arpRequest, a.mac, sender.AsSlice(), make([]byte, macSize), a.ip.AsSlice()),
+	}
 }
 
 func (a arp) read(data []byte) mention {

@@ -47,9 +47,16 @@ func oneFails(lan, h *host) {
 }
 
 func ends(_, h *host) {
-	stays := program("fatal", "10.9.9.51/24", "command=/bin/false", "startsecs=60") + program("done", "10.9.9.52/24", "command=/bin/true")
-	h.boot(stays + program("web", v4+"/24") + program("later", "10.9.9.53/24", "command=/bin/false", "restart_delay=1000"))
-	for name, state := range map[string]string{"fatal": "FATAL", "done": "EXITED", "web": "RUNNING", "later": "EXITED"} {
+	stays := program("fatal", "10.9.9.51/24", "command=/bin/false", "startsecs=60") +
+		program("done", "10.9.9.52/24", "command=/bin/true")
+	h.boot(stays + program("web", v4+"/24") +
+		program("later", "10.9.9.53/24", "command=/bin/false", "restart_delay=1000"))
+	for name, state := range map[string]string{
+		"fatal": "FATAL",
+		"done":  "EXITED",
+		"web":   "RUNNING",
+		"later": "EXITED",
+	} {
 		h.await("status "+name, state)
 	}
 	h.expect(false, "10.9.9.51", "10.9.9.52")
@@ -65,7 +72,8 @@ func ends(_, h *host) {
 
 // upgrade has no file of leftovers, so the next image depends on the saved state.
 func upgrade(_, h *host) {
-	h.boot("leftovers=ignore\n" + program("web", v4+"/24,10.9.9.1/24") + program("later", v6+"/64", "command=/bin/false", "restart_delay=1000"))
+	h.boot("leftovers=ignore\n" + program("web", v4+"/24,10.9.9.1/24") +
+		program("later", v6+"/64", "command=/bin/false", "restart_delay=1000"))
 	h.await("status web", "RUNNING")
 	h.await("status later", "EXITED")
 	h.do("upgrade", "pgraded")
@@ -130,7 +138,8 @@ func source(_, h *host) {
 // kill kills a daemon with two programs, and starts the next one without the second program.
 func kill(h *host, leftovers string) (pid string) {
 	web := "leftovers=" + leftovers + "\n" + program("web", v4+"/24,10.9.9.1/24", "autostart=false")
-	h.boot(web + program("removed", v6+"/64") + program("later", "10.9.9.53/24", "command=/bin/false", "restart_delay=1000"))
+	h.boot(web + program("removed", v6+"/64") +
+		program("later", "10.9.9.53/24", "command=/bin/false", "restart_delay=1000"))
 	h.do("start web", "started")
 	h.await("status removed", "RUNNING")
 	h.await("status later", "EXITED")

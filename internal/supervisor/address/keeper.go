@@ -58,13 +58,16 @@ func (k *Keeper) Take(ctx context.Context, holder any, wanted []process.Address)
 	return k.claim(ctx, holder, wanted, findLink)
 }
 
-func (k *Keeper) claim(ctx context.Context, holder any, wanted []process.Address, examine func(process.Address) (*link, error)) error {
+func (k *Keeper) claim(
+	ctx context.Context, holder any, wanted []process.Address, examine func(process.Address) (*link, error),
+) error {
 	k.mu.Lock()
 	if ctx.Err() == nil { // another holder must not remove an address that is there already
 		k.holders[holder] = wanted
 	}
 	k.mu.Unlock()
-	links, failed := make([]*link, len(wanted)), make([]error, len(wanted))
+	links := make([]*link, len(wanted))
+	failed := make([]error, len(wanted))
 	var probes sync.WaitGroup
 	for i, a := range wanted {
 		probes.Go(func() { links[i], failed[i] = examine(a) })
@@ -91,10 +94,11 @@ func examine(a process.Address) (*link, error) {
 	if owner == nil {
 		return l, err
 	}
-	if l, err = findLink(a); l == nil { // another program has added it meanwhile, and a second interface of this host has answered
+	l, err = findLink(a)
+	if l == nil { // another program has added it meanwhile, and a second interface of this host has answered
 		return nil, err
 	}
-	return nil, &InUseError{a.IP, owner}
+	return nil, &InUseError{IP: a.IP, By: owner}
 }
 
 // addAll adds the addresses that have a link, unless the examination of one has failed.

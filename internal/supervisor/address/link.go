@@ -86,7 +86,8 @@ func (l *link) add() error {
 	return request(unix.RTM_NEWADDR, netlink.Create|netlink.Excl, l.header(), func(e *netlink.AttributeEncoder) {
 		e.Bytes(unix.IFA_LOCAL, l.ip.AsSlice())
 		if l.ip.Is6() {
-			lifetimes, _ := binary.Append(nil, binary.NativeEndian, unix.IfaCacheinfo{Prefered: 0, Valid: math.MaxUint32}) // its size is fixed
+			lifetimes, _ := binary.Append(nil, binary.NativeEndian,
+				unix.IfaCacheinfo{Prefered: 0, Valid: math.MaxUint32}) // its size is fixed
 			e.Bytes(unix.IFA_CACHEINFO, lifetimes)
 			e.Uint32(unix.IFA_FLAGS, unix.IFA_F_NODAD)
 		}
@@ -104,15 +105,17 @@ func Remove(a process.Address) error {
 	if i < 0 {
 		return err
 	}
-	l := &link{a, ip, nics[i]}
+	l := &link{Address: a, ip: ip, nic: nics[i]}
 	// By default, Linux removes all IPv4 addresses of a network with the first one.
-	if setting, _ := os.ReadFile("/proc/sys/net/ipv4/conf/" + a.Interface + "/promote_secondaries"); ip.Is4() && string(setting) != "1\n" {
+	if setting, _ := os.ReadFile("/proc/sys/net/ipv4/conf/" + a.Interface + "/promote_secondaries"); ip.Is4() &&
+		string(setting) != "1\n" {
 		if err := l.setPromotion(1); err != nil {
 			return err
 		}
 		defer l.setPromotion(0) // if this fails, the safer setting stays
 	}
-	err = request(unix.RTM_DELADDR, 0, l.header(), func(e *netlink.AttributeEncoder) { e.Bytes(unix.IFA_LOCAL, ip.AsSlice()) })
+	err = request(unix.RTM_DELADDR, 0, l.header(),
+		func(e *netlink.AttributeEncoder) { e.Bytes(unix.IFA_LOCAL, ip.AsSlice()) })
 	if errors.Is(err, unix.EADDRNOTAVAIL) {
 		return nil
 	}
@@ -144,7 +147,9 @@ func (l *link) header() unix.IfAddrmsg {
 }
 
 // request sends the kernel one change and waits for the acknowledgement.
-func request(kind netlink.HeaderType, flags netlink.HeaderFlags, header any, attributes func(*netlink.AttributeEncoder)) error {
+func request(
+	kind netlink.HeaderType, flags netlink.HeaderFlags, header any, attributes func(*netlink.AttributeEncoder),
+) error {
 	e := netlink.NewAttributeEncoder()
 	attributes(e)
 	tail, err := e.Encode()
@@ -178,7 +183,8 @@ func explain(err error) error {
 	case errors.Is(err, unix.EPERM):
 		return errRights
 	case errors.Is(err, unix.EACCES):
-		return fmt.Errorf("%w. Check the sysctl disable_ipv6 of the interface, and the policy of SELinux or AppArmor", unix.EACCES)
+		return fmt.Errorf("%w. Check the sysctl disable_ipv6 of the interface, and the policy of SELinux or AppArmor",
+			unix.EACCES)
 	}
 	return err
 }

@@ -39,7 +39,8 @@ func (k *Keeper) Watch(changed func()) (stop func()) {
 	defer m.mu.Unlock()
 	if len(m.subscribers) == 0 {
 		ctx, cancel := context.WithCancel(context.Background())
-		m.subscribers, m.stop = map[*func()]bool{}, cancel
+		m.subscribers = map[*func()]bool{}
+		m.stop = cancel
 		go m.run(ctx)
 	}
 	m.subscribers[&changed] = true

@@ -52,7 +52,8 @@ func (ndp) listen(nic *net.Interface) (*packet.Conn, error) {
 func (n ndp) probe() frame {
 	ip := n.ip.As16()
 	group := netip.AddrFrom16([16]byte{0xff, 2, 11: 1, 0xff, ip[13], ip[14], ip[15]})
-	return multicast(netip.IPv6Unspecified(), group, ipv6.ICMPTypeNeighborSolicitation, slices.Concat([]byte{0, 0, 0, 0}, ip[:]))
+	return multicast(netip.IPv6Unspecified(), group, ipv6.ICMPTypeNeighborSolicitation,
+		slices.Concat([]byte{0, 0, 0, 0}, ip[:]))
 }
 
 func (n ndp) announcement() frame {
@@ -62,9 +63,10 @@ func (n ndp) announcement() frame {
 
 func multicast(from, group netip.Addr, kind ipv6.ICMPType, body []byte) frame {
 	source, to := from.AsSlice(), group.AsSlice()
-	message, _ := (&icmp.Message{Type: kind, Body: &icmp.RawBody{Data: body}}).Marshal(icmp.IPv6PseudoHeader(source, to)) // a raw body cannot fail
+	message, _ := (&icmp.Message{Type: kind, Body: &icmp.RawBody{Data: body}}).Marshal(icmp.IPv6PseudoHeader(source,
+		to)) // a raw body cannot fail
 	header := []byte{ipv6.Version << 4, 0, 0, 0, 0, byte(len(message)), unix.IPPROTO_ICMPV6, onLink}
-	return frame{append([]byte{0x33, 0x33}, to[12:]...), slices.Concat(header, source, to, message)}
+	return frame{to: append([]byte{0x33, 0x33}, to[12:]...), data: slices.Concat(header, source, to, message)}
 }
 
 func (n ndp) read(data []byte) mention {

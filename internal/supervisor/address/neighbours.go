@@ -44,9 +44,9 @@ type protocol interface {
 
 func (l *link) protocol() protocol {
 	if l.ip.Is4() {
-		return arp{l.ip, l.nic.HardwareAddr}
+		return arp{ip: l.ip, mac: l.nic.HardwareAddr}
 	}
-	return ndp{l.ip, l.nic.HardwareAddr}
+	return ndp{ip: l.ip, mac: l.nic.HardwareAddr}
 }
 
 // probe returns the hardware address of another host that has the address, nil for none. If two hosts probe at once, the lower hardware address wins.
@@ -65,7 +65,8 @@ func (l *link) probe() (net.HardwareAddr, error) {
 		for err = send(conn, p.probe()); err == nil; {
 			var n int
 			var from net.Addr
-			if n, from, err = conn.ReadFrom(data); err == nil {
+			n, from, err = conn.ReadFrom(data)
+			if err == nil {
 				sender := from.(*packet.Addr).HardwareAddr
 				if m := p.read(data[:n]); m == owned || m == probed && bytes.Compare(sender, l.nic.HardwareAddr) < 0 {
 					return sender, nil

@@ -7,14 +7,18 @@ import (
 )
 
 func protocolOf(ip string) protocol {
-	return (&link{ip: netip.MustParseAddr(ip), nic: net.Interface{HardwareAddr: net.HardwareAddr{2, 0, 0, 0, 0, 1}}}).protocol()
+	return (&link{
+		ip:  netip.MustParseAddr(ip),
+		nic: net.Interface{HardwareAddr: net.HardwareAddr{2, 0, 0, 0, 0, 1}},
+	}).protocol()
 }
 
 // TestRead reads the packets that another daemon sends.
 func TestRead(t *testing.T) {
 	for ip, other := range map[string]string{v4: "10.9.9.51", v6: "fd98::50"} {
 		p, q := protocolOf(ip), protocolOf(other)
-		got := [...]mention{p.read(p.probe().data), p.read(p.announcement().data), p.read(q.probe().data), p.read(q.announcement().data)}
+		got := [...]mention{p.read(p.probe().data), p.read(p.announcement().data), p.read(q.probe().data),
+			p.read(q.announcement().data)}
 		if want := [...]mention{probed, owned, unrelated, unrelated}; got != want {
 			t.Errorf("%s: %v, want %v", ip, got, want)
 		}

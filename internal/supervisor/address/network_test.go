@@ -48,7 +48,8 @@ func newNetwork(t *testing.T, bin string, n int) (lan *host, hosts []*host) {
 	for i := 1; i <= n; i++ {
 		h := newHost(t, bin)
 		lan.ip(fmt.Sprintf("link add v%d up master br0 type veth peer name eth0 netns %s", i, h.pid))
-		h.ip("link set lo up", "link set eth0 up", fmt.Sprintf("addr add 10.9.9.%d/24 dev eth0", i), fmt.Sprintf("addr add fd99::%d/64 dev eth0 nodad", i))
+		h.ip("link set lo up", "link set eth0 up", fmt.Sprintf("addr add 10.9.9.%d/24 dev eth0", i),
+			fmt.Sprintf("addr add fd99::%d/64 dev eth0 nodad", i))
 		hosts = append(hosts, h)
 	}
 	return lan, hosts
@@ -144,7 +145,8 @@ func (h *host) end(sig syscall.Signal) {
 }
 
 func (h *host) ctl(command string) string {
-	args := append([]string{filepath.Join(h.bin, "supervisorctl"), "-c", filepath.Join(h.dir, "conf")}, strings.Fields(command)...)
+	args := append([]string{filepath.Join(h.bin, "supervisorctl"), "-c", filepath.Join(h.dir, "conf")},
+		strings.Fields(command)...)
 	out, _ := h.command(args...).CombinedOutput() // the status repeats what the output says
 	return string(out)
 }

@@ -28,7 +28,12 @@ func TestBusDeliversByAncestor(t *testing.T) {
 	all := b.Subscribe(10, TypeEvent)
 	groups := b.Subscribe(10, TypeProcessGroup)
 	two := b.Subscribe(10, TypeSupervisorStateChangeRunning, TypeProcessGroupRemoved)
-	for _, ev := range []Event{SupervisorRunning{}, GroupAdded{Group: "a"}, RemoteCommunication{}, GroupRemoved{Group: "a"}} {
+	for _, ev := range []Event{
+		SupervisorRunning{},
+		GroupAdded{Group: "a"},
+		RemoteCommunication{},
+		GroupRemoved{Group: "a"},
+	} {
 		b.Publish(ev)
 	}
 	serials := func(s *Subscription) []uint64 {

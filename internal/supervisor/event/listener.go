@@ -103,7 +103,8 @@ func (l *Listener) Feed(data []byte) []Reaction {
 		case l.state == ListenerAcknowledged:
 			data, r, done = l.feedReady(data)
 		case l.state == ListenerReady: // nobody asked it anything
-			r, done = l.change(ListenerUnknown, NoOutcome), true
+			r = l.change(ListenerUnknown, NoOutcome)
+			done = true
 		case l.inResult && l.relay:
 			data, r, done = l.feedText(data)
 		case l.inResult:
@@ -185,7 +186,8 @@ func (l *Listener) feedText(data []byte) ([]byte, Reaction, bool) {
 	if next := l.result[min(l.length, len(l.result)):]; l.counted > l.length && len(next) > 0 {
 		switch {
 		case bytes.HasPrefix(next, []byte(readyToken)):
-			end, l.missing = l.length, 0
+			end = l.length
+			l.missing = 0
 		case strings.HasPrefix(readyToken, string(next)):
 			return nil, Reaction{}, false // not yet decided
 		}

@@ -50,29 +50,39 @@ func TestListenerTalk(t *testing.T) {
 		script []string
 		want   []string
 	}{
-		{"one event", []string{"> READY\n", "send", "> RESULT 2\nOK"}, []string{"READY", "BUSY", "ACKNOWLEDGED processed"}},
+		{"one event", []string{"> READY\n", "send", "> RESULT 2\nOK"},
+			[]string{"READY", "BUSY", "ACKNOWLEDGED processed"}},
 		{"ready with the answer", []string{"> READY\n", "send", "> RESULT 2\nOKREADY\n", "send"},
 			[]string{"READY", "BUSY", "ACKNOWLEDGED processed", "READY", "BUSY"}},
 		{"pieces", []string{"> REA", "> DY", "> \n", "send", "> RES", "> ULT 2", "> \n", "> O", "> K"},
 			[]string{"READY", "BUSY", "ACKNOWLEDGED processed"}},
 		{"fail", []string{"> READY\n", "send", "> RESULT 4\nFAIL"}, []string{"READY", "BUSY", "ACKNOWLEDGED rejected"}},
-		{"another word", []string{"> READY\n", "send", "> RESULT 3\nfoo"}, []string{"READY", "BUSY", "ACKNOWLEDGED rejected"}},
-		{"ok with more", []string{"> READY\n", "send", "> RESULT 3\nOK\n"}, []string{"READY", "BUSY", "ACKNOWLEDGED rejected"}},
-		{"empty result", []string{"> READY\n", "send", "> RESULT 0\nREADY\n"}, []string{"READY", "BUSY", "ACKNOWLEDGED rejected", "READY"}},
+		{"another word", []string{"> READY\n", "send", "> RESULT 3\nfoo"},
+			[]string{"READY", "BUSY", "ACKNOWLEDGED rejected"}},
+		{"ok with more", []string{"> READY\n", "send", "> RESULT 3\nOK\n"},
+			[]string{"READY", "BUSY", "ACKNOWLEDGED rejected"}},
+		{"empty result", []string{"> READY\n", "send", "> RESULT 0\nREADY\n"},
+			[]string{"READY", "BUSY", "ACKNOWLEDGED rejected", "READY"}},
 		{"long result", []string{"> READY\n", "send", "> RESULT 5000\n", "> " + long, "> READY\n"},
 			[]string{"READY", "BUSY", "ACKNOWLEDGED rejected", "READY"}},
-		{"spaces around the number", []string{"> READY\n", "send", "> RESULT  2 \r\nOK"}, []string{"READY", "BUSY", "ACKNOWLEDGED processed"}},
-		{"send too early", []string{"send", "> READ", "send", "> Y\n", "send", "send"}, []string{"refused", "refused", "READY", "BUSY", "refused"}},
+		{"spaces around the number", []string{"> READY\n", "send", "> RESULT  2 \r\nOK"},
+			[]string{"READY", "BUSY", "ACKNOWLEDGED processed"}},
+		{"send too early", []string{"send", "> READ", "send", "> Y\n", "send", "send"},
+			[]string{"refused", "refused", "READY", "BUSY", "refused"}},
 		{"no ready", []string{"> hello\n", "> READY\n", "send"}, []string{"UNKNOWN", "refused"}},
 		{"not yet decided", []string{"> hello", "send"}, []string{"refused"}},
 		{"chatter when ready", []string{"> READY\nx", "send", "> READY\n"}, []string{"READY", "UNKNOWN", "refused"}},
-		{"not a result", []string{"> READY\n", "send", "> garbage\n", "> READY\n"}, []string{"READY", "BUSY", `UNKNOWN bad result "garbage"`}},
+		{"not a result", []string{"> READY\n", "send", "> garbage\n", "> READY\n"},
+			[]string{"READY", "BUSY", `UNKNOWN bad result "garbage"`}},
 		{"short line", []string{"> READY\n", "send", "> OK\n"}, []string{"READY", "BUSY", `UNKNOWN bad result "OK"`}},
-		{"bad length", []string{"> READY\n", "send", "> RESULT two\nOK"}, []string{"READY", "BUSY", `UNKNOWN bad result "RESULT two"`}},
-		{"negative length", []string{"> READY\n", "send", "> RESULT -2\nOK"}, []string{"READY", "BUSY", `UNKNOWN bad result "RESULT -2"`}},
+		{"bad length", []string{"> READY\n", "send", "> RESULT two\nOK"},
+			[]string{"READY", "BUSY", `UNKNOWN bad result "RESULT two"`}},
+		{"negative length", []string{"> READY\n", "send", "> RESULT -2\nOK"},
+			[]string{"READY", "BUSY", `UNKNOWN bad result "RESULT -2"`}},
 		{"huge length", []string{"> READY\n", "send", "> RESULT 99999999999999999999\nOK"},
 			[]string{"READY", "BUSY", `UNKNOWN bad result "RESULT 99999999999999999999"`}},
-		{"not utf-8", []string{"> READY\n", "send", "> RESULT \xff\n"}, []string{"READY", "BUSY", `UNKNOWN bad result "Undecodable: b'RESULT \\xff'"`}},
+		{"not utf-8", []string{"> READY\n", "send", "> RESULT \xff\n"},
+			[]string{"READY", "BUSY", `UNKNOWN bad result "Undecodable: b'RESULT \\xff'"`}},
 		{"endless line", []string{"> READY\n", "send", "> " + long},
 			[]string{"READY", "BUSY", fmt.Sprintf("UNKNOWN bad result %q", long[:maxResultLine])}},
 		{"nothing", []string{"> ", "> "}, nil},
@@ -87,7 +97,8 @@ func TestListenerTalk(t *testing.T) {
 
 // TestRelay has results whose length counts characters or bytes, cut at each place.
 func TestRelay(t *testing.T) {
-	for _, text := range []string{"hello\n", "é€x", "ends with é", "éREAD", strings.Repeat("é", 100), "READY\nfor é", "\xff\xfe", "FAIL", ""} {
+	for _, text := range []string{"hello\n", "é€x", "ends with é", "éREAD", strings.Repeat("é", 100), "READY\nfor é",
+		"\xff\xfe", "FAIL", ""} {
 		for unit, length := range map[string]int{"bytes": len(text), "characters": utf8.RuneCountInString(text)} {
 			answer := fmt.Sprintf("RESULT %d\n%sREADY\n", length, text)
 			for cut := range len(answer) {
@@ -95,14 +106,18 @@ func TestRelay(t *testing.T) {
 				l.Feed([]byte("READY\n"))
 				l.Send()
 				got := append(l.Feed([]byte(answer[:cut])), l.Feed([]byte(answer[cut:]))...)
-				want := []Reaction{{From: ListenerBusy, To: ListenerAcknowledged, Outcome: Processed, Text: text}, {From: ListenerAcknowledged, To: ListenerReady}}
+				want := []Reaction{
+					{From: ListenerBusy, To: ListenerAcknowledged, Outcome: Processed, Text: text},
+					{From: ListenerAcknowledged, To: ListenerReady},
+				}
 				if !slices.Equal(got, want) {
 					t.Fatalf("%q in %d %s, cut at %d: %+v", text, length, unit, cut, got)
 				}
 			}
 		}
 	}
-	if got := talk(NewRelay(), []string{"> READY\n", "send", "> RESULT 1048577\n"}); !slices.Equal(got, []string{"READY", "BUSY", `UNKNOWN bad result "RESULT 1048577"`}) {
+	if got := talk(NewRelay(), []string{"> READY\n", "send", "> RESULT 1048577\n"}); !slices.Equal(got,
+		[]string{"READY", "BUSY", `UNKNOWN bad result "RESULT 1048577"`}) {
 		t.Errorf("too long: %q", got)
 	}
 }
@@ -128,7 +143,11 @@ func TestReactionsSayWhereTheyCameFrom(t *testing.T) {
 
 func TestListenerStateNames(t *testing.T) {
 	for s, want := range map[ListenerState]string{
-		ListenerReady: "READY", ListenerBusy: "BUSY", ListenerAcknowledged: "ACKNOWLEDGED", ListenerUnknown: "UNKNOWN", 5: "ListenerState(5)",
+		ListenerReady:        "READY",
+		ListenerBusy:         "BUSY",
+		ListenerAcknowledged: "ACKNOWLEDGED",
+		ListenerUnknown:      "UNKNOWN",
+		5:                    "ListenerState(5)",
 	} {
 		if s.String() != want {
 			t.Errorf("%d is %q, want %q", int(s), s, want)
@@ -140,7 +159,8 @@ func TestListenerStateNames(t *testing.T) {
 // unbroken, and what is held must stay small. A listener is sent an event as soon as it is READY at a cut both runs share.
 func FuzzListener(f *testing.F) {
 	for _, seed := range []string{
-		"READY\nRESULT 2\nOK", "RESULT 4\nFAILREADY\n", "RESULT 0\n", "RESULT 5000\nabc", "RESULT -1\n", "hello", "garbage\n", "\n\n\n",
+		"READY\nRESULT 2\nOK", "RESULT 4\nFAILREADY\n", "RESULT 0\n", "RESULT 5000\nabc", "RESULT -1\n", "hello",
+		"garbage\n", "\n\n\n",
 		"RESULT " + strings.Repeat("9", 30) + "\n", strings.Repeat("x", 3000),
 	} {
 		f.Add([]byte(seed), uint16(3), true)

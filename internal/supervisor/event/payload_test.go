@@ -21,19 +21,43 @@ func TestPayloads(t *testing.T) {
 		ev       Event
 		typ, out string
 	}{
-		{change(process.Stopped, process.Starting, 0), "PROCESS_STATE_STARTING", "processname:p groupname:g from_state:STOPPED tries:0"},
-		{change(process.Starting, process.Backoff, 2), "PROCESS_STATE_BACKOFF", "processname:p groupname:g from_state:STARTING tries:2"},
-		{change(process.Starting, process.Running, 3), "PROCESS_STATE_RUNNING", "processname:p groupname:g from_state:STARTING pid:12"},
-		{change(process.Running, process.Stopping, 0), "PROCESS_STATE_STOPPING", "processname:p groupname:g from_state:RUNNING pid:12"},
-		{change(process.Stopping, process.Stopped, 0), "PROCESS_STATE_STOPPED", "processname:p groupname:g from_state:STOPPING pid:12"},
-		{change(process.Running, process.Exited, 0), "PROCESS_STATE_EXITED", "processname:p groupname:g from_state:RUNNING expected:1 pid:12"},
+		{change(process.Stopped, process.Starting, 0), "PROCESS_STATE_STARTING",
+			"processname:p groupname:g from_state:STOPPED tries:0"},
+		{change(process.Starting, process.Backoff, 2), "PROCESS_STATE_BACKOFF",
+			"processname:p groupname:g from_state:STARTING tries:2"},
+		{change(process.Starting, process.Running, 3), "PROCESS_STATE_RUNNING",
+			"processname:p groupname:g from_state:STARTING pid:12"},
+		{change(process.Running, process.Stopping, 0), "PROCESS_STATE_STOPPING",
+			"processname:p groupname:g from_state:RUNNING pid:12"},
+		{change(process.Stopping, process.Stopped, 0), "PROCESS_STATE_STOPPED",
+			"processname:p groupname:g from_state:STOPPING pid:12"},
+		{change(process.Running, process.Exited, 0), "PROCESS_STATE_EXITED",
+			"processname:p groupname:g from_state:RUNNING expected:1 pid:12"},
 		{unexpected, "PROCESS_STATE_EXITED", "processname:p groupname:g from_state:RUNNING expected:0 pid:12"},
-		{change(process.Backoff, process.Fatal, 0), "PROCESS_STATE_FATAL", "processname:p groupname:g from_state:BACKOFF"},
-		{change(process.Stopping, process.Unknown, 0), "PROCESS_STATE_UNKNOWN", "processname:p groupname:g from_state:STOPPING"},
-		{ProcessLog{src, Stdout, []byte("some output\n")}, "PROCESS_LOG_STDOUT", "processname:p groupname:g pid:7 channel:stdout\nsome output\n"},
-		{ProcessLog{src, Stderr, []byte("é")}, "PROCESS_LOG_STDERR", "processname:p groupname:g pid:7 channel:stderr\né"},
-		{ProcessCommunication{src, Stdout, []byte("msg")}, "PROCESS_COMMUNICATION_STDOUT", "processname:p groupname:g pid:7\nmsg"},
-		{ProcessCommunication{src, Stderr, []byte("a\xff")}, "PROCESS_COMMUNICATION_STDERR", "processname:p groupname:g pid:7\nUndecodable: b'a\\xff'"},
+		{change(process.Backoff, process.Fatal, 0), "PROCESS_STATE_FATAL",
+			"processname:p groupname:g from_state:BACKOFF"},
+		{change(process.Stopping, process.Unknown, 0), "PROCESS_STATE_UNKNOWN",
+			"processname:p groupname:g from_state:STOPPING"},
+		{
+			ProcessLog{src, Stdout, []byte("some output\n")},
+			"PROCESS_LOG_STDOUT",
+			"processname:p groupname:g pid:7 channel:stdout\nsome output\n",
+		},
+		{
+			ProcessLog{src, Stderr, []byte("é")},
+			"PROCESS_LOG_STDERR",
+			"processname:p groupname:g pid:7 channel:stderr\né",
+		},
+		{
+			ProcessCommunication{src, Stdout, []byte("msg")},
+			"PROCESS_COMMUNICATION_STDOUT",
+			"processname:p groupname:g pid:7\nmsg",
+		},
+		{
+			ProcessCommunication{src, Stderr, []byte("a\xff")},
+			"PROCESS_COMMUNICATION_STDERR",
+			"processname:p groupname:g pid:7\nUndecodable: b'a\\xff'",
+		},
 		{RemoteCommunication{"kind", "line 1\nline 2"}, "REMOTE_COMMUNICATION", "type:kind\nline 1\nline 2"},
 		{SupervisorRunning{}, "SUPERVISOR_STATE_CHANGE_RUNNING", ""},
 		{SupervisorStopping{}, "SUPERVISOR_STATE_CHANGE_STOPPING", ""},
@@ -81,7 +105,11 @@ func TestEnvelope(t *testing.T) {
 		want string
 	}{
 		{
-			ProcessCommunication{Source{"bar", "foo", 123}, Stdout, []byte("This is the data that was sent between the tags")},
+			ProcessCommunication{
+				Source{"bar", "foo", 123},
+				Stdout,
+				[]byte("This is the data that was sent between the tags"),
+			},
 			"ver:3.0 server:supervisor serial:21 pool:listener poolserial:10 eventname:PROCESS_COMMUNICATION_STDOUT len:85\n" +
 				"processname:foo groupname:bar pid:123\nThis is the data that was sent between the tags",
 		},

@@ -17,7 +17,8 @@ func Save(ev Event) Past { return Past{Name: ev.Type().String(), Text: ev.Payloa
 // Restore returns the event. The error is a name that this release does not know.
 func (p Past) Restore() (Event, error) {
 	var err error
-	if p.kind, err = ParseType(p.Name); err != nil {
+	p.kind, err = ParseType(p.Name)
+	if err != nil {
 		return nil, fmt.Errorf("saved event: %w", err)
 	}
 	return p, nil
@@ -45,12 +46,30 @@ type SavedListener struct {
 
 // Save writes the talk down.
 func (l *Listener) Save() SavedListener {
-	return SavedListener{l.state, l.line, l.inResult, l.missing, l.length, l.result, l.relay, l.counted}
+	return SavedListener{
+		State:    l.state,
+		Line:     l.line,
+		InResult: l.inResult,
+		Missing:  l.missing,
+		Length:   l.length,
+		Result:   l.result,
+		Relay:    l.relay,
+		Counted:  l.counted,
+	}
 }
 
 // RestoreListener goes on with a talk.
 func RestoreListener(s SavedListener) *Listener {
-	return &Listener{s.State, s.Line, s.InResult, s.Missing, s.Length, s.Result, s.Relay, s.Counted}
+	return &Listener{
+		state:    s.State,
+		line:     s.Line,
+		inResult: s.InResult,
+		missing:  s.Missing,
+		length:   s.Length,
+		result:   s.Result,
+		relay:    s.Relay,
+		counted:  s.Counted,
+	}
 }
 
 // Next returns the serial of the next event.

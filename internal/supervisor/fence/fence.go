@@ -44,7 +44,8 @@ func (f Folder) IsIntact() bool { return unix.Access(f.path(guardedFolder), unix
 
 // Extend replaces the lease file as a whole.
 func (f Folder) Extend(token int64, until time.Duration) error {
-	return replace(f.LeaseFile(), fmt.Appendf(nil, "%d %d.%03d\n", token, until/time.Second, until%time.Second/time.Millisecond))
+	return replace(f.LeaseFile(), fmt.Appendf(nil, "%d %d.%03d\n", token, until/time.Second,
+		until%time.Second/time.Millisecond))
 }
 
 // replace runs at each renewal. Package os would take more system calls.
@@ -54,7 +55,8 @@ func replace(path string, data []byte) error {
 	fd, err := unix.Open(next, unix.O_WRONLY|unix.O_CREAT|unix.O_TRUNC|unix.O_CLOEXEC, 0o644)
 	if err == nil {
 		var n int
-		if n, err = unix.Write(fd, data); err == nil && n < len(data) {
+		n, err = unix.Write(fd, data)
+		if err == nil && n < len(data) {
 			err = unix.ENOSPC
 		}
 		err = cmp.Or(err, unix.Fchmod(fd, 0o644), unix.Close(fd))
@@ -96,7 +98,8 @@ func (g Guard) Enter(pid int) error {
 	if !lives {
 		return errors.New("the process is not in /proc")
 	}
-	g.Started, g.Group = p.Started, true
+	g.Started = p.Started
+	g.Group = true
 	data, _ := json.Marshal(g) // it has only texts and numbers
 	if err := replace(filepath.Join(g.Folder.path(guardedFolder), strconv.Itoa(pid)), data); err != nil {
 		return err
@@ -121,7 +124,8 @@ func (f Folder) guarded(do func(pid int, g Guard, lives, reused bool)) {
 	for _, e := range entries {
 		var g Guard
 		pid, err := strconv.Atoi(e.Name())
-		if data, _ := os.ReadFile(filepath.Join(f.path(guardedFolder), e.Name())); err == nil && pid > 1 && json.Unmarshal(data, &g) == nil {
+		if data, _ := os.ReadFile(filepath.Join(f.path(guardedFolder), e.Name())); err == nil && pid > 1 &&
+			json.Unmarshal(data, &g) == nil {
 			p, _, exists := leftover.Look(pid)
 			do(pid, g, exists && p.Started == g.Started, exists && p.Started != g.Started)
 		}

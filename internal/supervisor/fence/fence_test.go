@@ -50,14 +50,18 @@ func TestLeaseFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	text, _ := os.ReadFile(f.LeaseFile())
-	if token, until, err := f.Lease(); string(text) != "7 12.034\n" || token != 7 || until != 12034*time.Millisecond || err != nil {
+	if token, until, err := f.Lease(); string(text) != "7 12.034\n" || token != 7 || until != 12034*time.Millisecond ||
+		err != nil {
 		t.Errorf("%q is read as %d, %v, %v", text, token, until, err)
 	}
 }
 
 func TestEnterNeedsTheLease(t *testing.T) {
 	cmd, _ := family(t)
-	for name, g := range map[string]Guard{"another token": {Folder: leased(t, 2, time.Hour), Token: 1}, "its end is near": {Folder: leased(t, 1, Margin), Token: 1}} {
+	for name, g := range map[string]Guard{
+		"another token":   {Folder: leased(t, 2, time.Hour), Token: 1},
+		"its end is near": {Folder: leased(t, 1, Margin), Token: 1},
+	} {
 		if g.Enter(cmd.Process.Pid) == nil {
 			t.Errorf("%s: the process may start", name)
 		}
@@ -83,7 +87,8 @@ func TestWatchdogKillsTheGroup(t *testing.T) {
 func TestAReusedPIDIsSpared(t *testing.T) {
 	f := leased(t, 1, time.Hour)
 	cmd, _ := family(t)
-	if err := replace(f.path(guardedFolder+"/"+strconv.Itoa(cmd.Process.Pid)), []byte(`{"group":true,"started":1}`)); err != nil {
+	if err := replace(f.path(guardedFolder+"/"+strconv.Itoa(cmd.Process.Pid)),
+		[]byte(`{"group":true,"started":1}`)); err != nil {
 		t.Fatal(err)
 	}
 	if err := f.Kill(); err != nil {

@@ -22,7 +22,8 @@ type groupSearch struct {
 // kept while it has members, because they may have lost their parent.
 func (s *groupSearch) next() []int {
 	var leaders, open []int
-	guards, others := map[int]Guard{}, slices.Clone(s.groups)
+	guards := map[int]Guard{}
+	others := slices.Clone(s.groups)
 	s.folder.guarded(func(pid int, g Guard, lives, reused bool) {
 		guards[pid] = g
 		if lives {

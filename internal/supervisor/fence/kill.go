@@ -99,7 +99,8 @@ func (f Folder) markedBy(guards map[int]Guard) func(pid int) bool {
 	for _, g := range guards {
 		tokens = append(tokens, "SUPVISORS_FENCING_TOKEN="+strconv.FormatInt(g.Token, 10))
 	}
-	marker, leaseVariable := f.Marker(), "SUPVISORS_LEASE_FILE="+f.LeaseFile()
+	marker := f.Marker()
+	leaseVariable := "SUPVISORS_LEASE_FILE=" + f.LeaseFile()
 	isToken := func(variable string) bool { return slices.Contains(tokens, variable) }
 	isOfPostStop := func(variable string) bool { return strings.HasPrefix(variable, "SUPERVISOR_EXIT_STATUS=") }
 	return func(pid int) bool {

@@ -57,7 +57,13 @@ type Watcher struct {
 
 // New returns a Watcher, for Close.
 func New(log *slog.Logger) *Watcher {
-	return &Watcher{log: log, looks: make(chan struct{}, maxLooks), tasks: map[string]map[*Task]struct{}{}, watched: map[string]int{}, held: map[string]int{}}
+	return &Watcher{
+		log:     log,
+		looks:   make(chan struct{}, maxLooks),
+		tasks:   map[string]map[*Task]struct{}{},
+		watched: map[string]int{},
+		held:    map[string]int{},
+	}
 }
 
 // NewDeaf returns a Watcher that knows of changes only by Changed, for tests with a time of their own.
@@ -212,7 +218,8 @@ func (t *Task) settle() (missing error) {
 		}
 		w.tasks[place][t] = struct{}{}
 		for _, folder := range t.places.watched(place) {
-			if w.watched[folder]++; w.notify == nil {
+			w.watched[folder]++
+			if w.notify == nil {
 				continue
 			}
 			if err := w.notify.Add(folder); err != nil && folder == place && missing == nil { // the one above may be closed to the daemon
@@ -235,7 +242,8 @@ func (t *Task) leave(before places) {
 			delete(w.tasks, place)
 		}
 		for _, folder := range before.watched(place) {
-			if w.watched[folder]--; w.watched[folder] == 0 {
+			w.watched[folder]--
+			if w.watched[folder] == 0 {
 				delete(w.watched, folder)
 				if w.notify != nil {
 					_ = w.notify.Remove(folder) // an error means that it is gone
@@ -431,7 +439,8 @@ func (t *Task) stir() {
 // compare tells a change if there was one.
 func (t *Task) compare() {
 	t.mu.Lock()
-	t.timer, t.looking = nil, true
+	t.timer = nil
+	t.looking = true
 	t.mu.Unlock()
 	t.watcher.looks <- struct{}{}
 	_ = t.settle() // what is missing may come back
@@ -459,7 +468,9 @@ func (t *Task) compare() {
 // looked is the end of a look, after which another one may be due.
 func (t *Task) looked(due bool) {
 	due = due || t.again
-	if t.looking, t.again = false, false; due && !t.stopped {
+	t.looking = false
+	t.again = false
+	if due && !t.stopped {
 		t.timer = time.AfterFunc(calm, t.compare)
 	}
 }

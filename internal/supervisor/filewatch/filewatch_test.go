@@ -140,7 +140,8 @@ func TestTwoWaysToOneFolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"link/x", "x"} {
-		if _, err := w.Watch([]string{filepath.Join(f.path, name)}, func(string) { f.told <- filepath.Join(f.path, name) }); err != nil {
+		if _, err := w.Watch([]string{filepath.Join(f.path, name)},
+			func(string) { f.told <- filepath.Join(f.path, name) }); err != nil {
 			t.Fatal(err)
 		}
 	}

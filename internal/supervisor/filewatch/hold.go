@@ -10,7 +10,8 @@ func (w *Watcher) Hold(folder string) (release func()) {
 	return func() {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		if w.held[folder]--; w.held[folder] == 0 {
+		w.held[folder]--
+		if w.held[folder] == 0 {
 			delete(w.held, folder)
 		}
 	}

@@ -34,7 +34,8 @@ func readAddresses(data []byte, where string) (added []process.Address) {
 	boot, _, _ := strings.Cut(where, " ")
 	for text := range bytes.Lines(data) {
 		var l line
-		if bytes.HasPrefix(text, []byte(`{"format":`)) && json.Unmarshal(text, &l) == nil && l.Format == format && strings.HasPrefix(l.Place, boot+" ") {
+		if bytes.HasPrefix(text, []byte(`{"format":`)) && json.Unmarshal(text, &l) == nil && l.Format == format &&
+			strings.HasPrefix(l.Place, boot+" ") {
 			added = l.Addresses
 		}
 	}

@@ -126,7 +126,8 @@ func Open(path string, log *slog.Logger) (*File, []Child, error) {
 	for i := range children {
 		f.running[children[i].PID] = &children[i]
 	}
-	if f.size, err = f.renew(f.all()); err != nil {
+	f.size, err = f.renew(f.all())
+	if err != nil {
 		return nil, nil, err
 	}
 	f.limit = 2*f.size + slack
@@ -151,7 +152,8 @@ func Daemon(path string) int {
 
 // read returns the daemon that has written the file, and its children that live.
 func read(data []byte, where string) (daemon line, alive []Child) {
-	starting, running := map[int]*Child{}, map[int]*Child{}
+	starting := map[int]*Child{}
+	running := map[int]*Child{}
 	var all []*Child
 	for text := range bytes.Lines(data) {
 		var l line
@@ -172,11 +174,13 @@ func read(data []byte, where string) (daemon line, alive []Child) {
 		case l.Ended != 0 && running[l.PID] != nil:
 			running[l.PID].Ended = l.Ended
 		case starting[l.ID] != nil:
-			starting[l.ID].PID, starting[l.ID].Started = l.PID, l.Started
+			starting[l.ID].PID = l.PID
+			starting[l.ID].Started = l.Started
 			running[l.PID] = starting[l.ID]
 		}
 	}
-	known, rest := map[int]bool{}, sync.OnceValue(groups)
+	known := map[int]bool{}
+	rest := sync.OnceValue(groups)
 	var lost []Child
 	for _, c := range all {
 		if c.PID == 0 {
@@ -227,7 +231,8 @@ func (f *File) Close() {
 		return
 	}
 	f.mu.Lock()
-	written, empty := f.written(), len(f.running) == 0 && len(f.starting) == 0 && len(f.self.Addresses) == 0
+	written := f.written()
+	empty := len(f.running) == 0 && len(f.starting) == 0 && len(f.self.Addresses) == 0
 	empty = empty && len(f.postStops) == 0
 	f.mu.Unlock()
 	closed := make(chan struct{})

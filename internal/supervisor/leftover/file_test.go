@@ -103,10 +103,11 @@ func TestLeft(t *testing.T) {
 			f.began(f.begin(c), c.PID)
 			end()
 		}, nil, false},
-		{"a stranger has its pid", func(f *File, c Child, _ func()) { f.began(f.begin(c), c.PID) }, func(text string) string {
-			i := strings.LastIndex(text, `"started":`) + len(`"started":`)
-			return text[:i] + "1" + text[i:]
-		}, false},
+		{"a stranger has its pid", func(f *File, c Child, _ func()) { f.began(f.begin(c), c.PID) },
+			func(text string) string {
+				i := strings.LastIndex(text, `"started":`) + len(`"started":`)
+				return text[:i] + "1" + text[i:]
+			}, false},
 		{"the host was started again", func(f *File, c Child, _ func()) { f.began(f.begin(c), c.PID) },
 			func(text string) string { return strings.Replace(text, `"place":"`, `"place":"x`, 1) }, false},
 		{"a later release has written it", func(f *File, c Child, _ func()) { f.began(f.begin(c), c.PID) },
@@ -123,7 +124,8 @@ func TestLeft(t *testing.T) {
 			killed(t, path, c.change)
 			for range 2 { // the second one finds it too if the first is killed
 				_, left := open(t, path)
-				if found := len(left) == 1 && reflect.DeepEqual(left[0], child); found != c.found || !found && len(left) > 0 {
+				if found := len(left) == 1 && reflect.DeepEqual(left[0], child); found != c.found ||
+					!found && len(left) > 0 {
 					t.Fatalf("%+v is found of %+v", left, child)
 				}
 				killed(t, path, nil)

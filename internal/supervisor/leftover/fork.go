@@ -36,7 +36,8 @@ func (f *File) began(id, pid int) {
 	f.mu.Lock()
 	c := f.starting[id]
 	delete(f.starting, id)
-	c.PID, c.Started = pid, stat.started
+	c.PID = pid
+	c.Started = stat.started
 	f.running[pid] = c
 	f.append(line{ID: id, PID: pid, Started: stat.started})
 	f.unlockAndAwait()

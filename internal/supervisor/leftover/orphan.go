@@ -43,7 +43,8 @@ func Orphans(known func() map[int]bool) (all []Orphan) {
 			continue
 		}
 		line, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cmdline")
-		o.Command = strings.ToValidUTF8(strings.TrimSpace(strings.ReplaceAll(string(line[:min(len(line), maxCommand)]), "\x00", " ")), "")
+		o.Command = strings.ToValidUTF8(strings.TrimSpace(strings.ReplaceAll(string(line[:min(len(line), maxCommand)]),
+			"\x00", " ")), "")
 		all = append(all, o)
 	}
 	return all

@@ -50,7 +50,8 @@ func readStat(pid int) (s stat, err error) {
 	// The name of the program, in parentheses, may hold anything.
 	fields := make([][]byte, 0, 24)
 	for field := range bytes.FieldsSeq(data[bytes.LastIndexByte(data, ')')+1:]) {
-		if fields = append(fields, field); len(fields) == cap(fields) {
+		fields = append(fields, field)
+		if len(fields) == cap(fields) {
 			break
 		}
 	}
@@ -145,7 +146,8 @@ func Group(leader int) []Process { return groups()[leader] }
 func groups() map[int][]Process {
 	all, strange := map[int][]Process{}, []int{}
 	processes(func(pid int, s stat) {
-		if all[s.group] = append(all[s.group], Process{pid, s.started}); pid == s.group {
+		all[s.group] = append(all[s.group], Process{pid, s.started})
+		if pid == s.group {
 			strange = append(strange, pid)
 		}
 	})
@@ -163,7 +165,8 @@ func find(children []Child, known map[int]bool) {
 		}
 		for i := range children {
 			if c := &children[i]; (c.PID == 0 || s.started < c.Started) && c.holds(pid) {
-				c.PID, c.Started = pid, s.started
+				c.PID = pid
+				c.Started = s.started
 				return
 			}
 		}

@@ -46,7 +46,8 @@ func (k Kin) Descendants(unrelated func(pid int) bool) (all []Process) {
 
 // family returns all that live, and who is whose parent.
 func family() (known map[int]stat, children map[int][]int) {
-	known, children = map[int]stat{}, map[int][]int{}
+	known = map[int]stat{}
+	children = map[int][]int{}
 	processes(func(pid int, s stat) { known[pid] = s })
 	for pid, s := range known {
 		if _, lives := known[s.parent]; !lives && s.parent != 0 { // it ended during the look, and the process has another parent by now
@@ -67,7 +68,7 @@ func walk(open []int, known map[int]stat, children map[int][]int) (all []Process
 		open = open[:len(open)-1]
 		if !seen[pid] {
 			seen[pid] = true
-			all = append(all, Process{pid, known[pid].started})
+			all = append(all, Process{PID: pid, Started: known[pid].started})
 			open = append(open, children[pid]...)
 		}
 	}
@@ -77,7 +78,8 @@ func walk(open []int, known map[int]stat, children map[int][]int) (all []Process
 // named reports whether a process has the names of the child in its environment.
 func (k Kin) named(pid int) bool {
 	env := append([]byte{0}, environ(pid)...)
-	return bytes.Contains(env, []byte("\x00SUPERVISOR_PROCESS_NAME="+k.Name+"\x00")) && bytes.Contains(env, []byte("\x00SUPERVISOR_GROUP_NAME="+k.Group+"\x00"))
+	return bytes.Contains(env, []byte("\x00SUPERVISOR_PROCESS_NAME="+k.Name+"\x00")) &&
+		bytes.Contains(env, []byte("\x00SUPERVISOR_GROUP_NAME="+k.Group+"\x00"))
 }
 
 // environ returns the environment of a process, nothing if it has none or hides it. In the middle of an exec, a process has neither a program nor an
@@ -87,7 +89,8 @@ func environ(pid int) []byte {
 		before, _ := readStat(pid)
 		env, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid)) // what may not be read is like one that is empty
 		after, gone := readStat(pid)
-		if len(env) > 0 || gone != nil || after.zombie || after.code != 0 && after.code == before.code || tries == execTries {
+		if len(env) > 0 || gone != nil || after.zombie || after.code != 0 && after.code == before.code ||
+			tries == execTries {
 			return env
 		}
 		time.Sleep(time.Millisecond)
@@ -100,7 +103,7 @@ const execTries = 500
 // Look returns the process that has a pid, and its parent; ok is false when there is none that lives.
 func Look(pid int) (p Process, parent int, ok bool) {
 	s, err := readStat(pid)
-	return Process{pid, s.started}, s.parent, err == nil && !s.zombie
+	return Process{PID: pid, Started: s.started}, s.parent, err == nil && !s.zombie
 }
 
 // Descends reports whether a process is another one, or descends from it.

@@ -12,9 +12,11 @@ import (
 
 // append queues a line for the file; mu is held. After a failed write, the next line or Retry writes the file anew.
 func (f *File) append(l line) {
-	text, _ := json.Marshal(l)                                                  // it has nothing that JSON does not know
-	if f.lines = append(append(f.lines, text...), '\n'); len(f.lines) > slack { // the disk stands still
-		f.lines, f.size = []byte("\n"), 0
+	text, _ := json.Marshal(l) // it has nothing that JSON does not know
+	f.lines = append(append(f.lines, text...), '\n')
+	if len(f.lines) > slack { // the disk stands still
+		f.lines = []byte("\n")
+		f.size = 0
 	}
 	f.write()
 }
@@ -51,7 +53,8 @@ func (f *File) unlockAndAwait() {
 	defer f.mu.Unlock()
 	if f.writing && !f.late {
 		f.late = true
-		f.log.Warn("children are not written down: if the daemon is killed, the next one will not find them", "error", f.path+" does not answer")
+		f.log.Warn("children are not written down: if the daemon is killed, the next one will not find them", "error",
+			f.path+" does not answer")
 	}
 }
 
@@ -60,8 +63,10 @@ func (f *File) run() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for begin := true; begin || len(f.lines) > 0; begin = false {
-		text, anew := f.lines, f.size == 0 || f.size >= f.limit
-		if f.lines = nil; anew {
+		text := f.lines
+		anew := f.size == 0 || f.size >= f.limit
+		f.lines = nil
+		if anew {
 			text = f.all()
 		}
 		f.mu.Unlock()
@@ -69,8 +74,10 @@ func (f *File) run() {
 		f.mu.Lock()
 		switch {
 		case err != nil:
-			if f.size = 0; !f.failed {
-				f.log.Warn("children are not written down: if the daemon is killed, the next one will not find them", "error", err)
+			f.size = 0
+			if !f.failed {
+				f.log.Warn("children are not written down: if the daemon is killed, the next one will not find them",
+					"error", err)
 			}
 		case anew:
 			f.size, f.limit = size, 2*size+slack
@@ -82,7 +89,9 @@ func (f *File) run() {
 	for _, l := range f.waiting {
 		l.Open()
 	}
-	f.writing, f.waiting, f.late = false, f.waiting[:0], false
+	f.writing = false
+	f.waiting = f.waiting[:0]
+	f.late = false
 }
 
 func (f *File) put(text []byte, anew bool) (size int64, err error) {

@@ -21,7 +21,8 @@ func TestAccess(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if owner := info.Sys().(*syscall.Stat_t); info.Mode() != mode || int(owner.Uid) != uid || int(owner.Gid) != gid {
+		if owner := info.Sys().(*syscall.Stat_t); info.Mode() != mode || int(owner.Uid) != uid ||
+			int(owner.Gid) != gid {
 			t.Errorf("%s: %v %d:%d, wanted %v %d:%d", when, info.Mode(), owner.Uid, owner.Gid, mode, uid, gid)
 		}
 	}
@@ -50,7 +51,8 @@ func TestRefusedOwner(t *testing.T) {
 		t.Skip("needs a user who is not root")
 	}
 	told := 0
-	w, err := (*Disks)(nil).Open(Access{UID: 0, GID: -1, Refused: func(error) { told++ }}, filepath.Join(t.TempDir(), "log"), 1, 1)
+	w, err := (*Disks)(nil).Open(Access{UID: 0, GID: -1, Refused: func(error) { told++ }},
+		filepath.Join(t.TempDir(), "log"), 1, 1)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -141,7 +141,8 @@ func (c *Compressor) next(path string) (next File, found bool) {
 		case slices.ContainsFunc(files, func(o File) bool { return o.packed && o.same(f) }):
 			_ = safepath.Remove(h.name(f)) // else History passes over it
 		case !found && !slices.ContainsFunc(files, func(o File) bool { return o.packed && o.number == f.number }): // else somebody else has made that
-			next, found = f, true
+			next = f
+			found = true
 		}
 	}
 	return next, found

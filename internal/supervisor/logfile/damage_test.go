@@ -42,8 +42,11 @@ func TestDamaged(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, data := range map[string][]byte{
-		"zeros": make([]byte, 300), "text": []byte("no gzip at all"),
-		"cut": pack(t, lines)[:500], "cut marked": marked.Bytes()[:500], "cut and filled": slices.Concat(pack(t, lines)[:500], make([]byte, 300)),
+		"zeros":          make([]byte, 300),
+		"text":           []byte("no gzip at all"),
+		"cut":            pack(t, lines)[:500],
+		"cut marked":     marked.Bytes()[:500],
+		"cut and filled": slices.Concat(pack(t, lines)[:500], make([]byte, 300)),
 	} {
 		t.Run(name, func(t *testing.T) {
 			path := historyOf(t, "three\n", "two\n", "gz:", "one\n")
@@ -81,7 +84,8 @@ func TestDamaged(t *testing.T) {
 			if !slices.Equal(texts, back) || !slices.Equal(texts, rested) {
 				t.Errorf("%d lines, %d backwards, %d with rests", len(texts), len(back), len(rested))
 			}
-			if len(texts) < 3 || texts[0] != "one" || !slices.Equal(texts[len(texts)-2:], []string{"two", "three"}) || strings.HasPrefix(name, "cut") == (len(texts) == 3) {
+			if len(texts) < 3 || texts[0] != "one" || !slices.Equal(texts[len(texts)-2:], []string{"two", "three"}) ||
+				strings.HasPrefix(name, "cut") == (len(texts) == 3) {
 				t.Errorf("%d lines: %.200q", len(texts), texts)
 			}
 			for _, failures := range [][]error{failures, failuresBack, failuresRested} {
@@ -103,7 +107,8 @@ func FuzzPacked(f *testing.F) {
 	f.Add(make([]byte, 30))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		path := filepath.Join(t.TempDir(), "log")
-		if err := errors.Join(os.WriteFile(path+".1.gz", data, 0o600), os.WriteFile(path, []byte("new\n"), 0o600)); err != nil {
+		if err := errors.Join(os.WriteFile(path+".1.gz", data, 0o600),
+			os.WriteFile(path, []byte("new\n"), 0o600)); err != nil {
 			t.Fatal(err)
 		}
 		h := openHistory(t, path)

@@ -52,7 +52,8 @@ func (d *disk) leave() {
 	if d == nil {
 		return
 	}
-	if d.busy.Add(-1); d.waiting.Load() > 0 {
+	d.busy.Add(-1)
+	if d.waiting.Load() > 0 {
 		d.mu.Lock() // whoever has just found no room waits by then
 		defer d.mu.Unlock()
 		d.left.Signal()

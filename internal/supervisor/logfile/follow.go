@@ -70,7 +70,8 @@ func OpenAt(path string, at Place, since time.Time) (*Follower, error) {
 	}
 	i := h.Index(at.File)
 	if i < 0 {
-		i, at.Offset = h.newer(at.File, since), 0
+		i = h.newer(at.File, since)
+		at.Offset = 0
 	}
 	if i > 0 {
 		if err := f.turnTo(h, i); err != nil {
@@ -163,7 +164,7 @@ func (f *Follower) start() error {
 	if err != nil {
 		return err
 	}
-	return f.use(&Content{file, size, file}, ID(file))
+	return f.use(&Content{ReaderAt: file, Size: size, file: file}, ID(file))
 }
 
 // watchFolders makes a new file at the path, or at what it links to, an event.
@@ -189,9 +190,11 @@ func (f *Follower) use(c *Content, id uint64) error {
 	if f.content != nil {
 		f.content.Close()
 	}
-	f.content, f.at = c, Place{File: id}
+	f.content = c
+	f.at = Place{File: id}
 	var err error
-	if f.info, err = c.file.Stat(); err != nil {
+	f.info, err = c.file.Stat()
+	if err != nil {
 		return err
 	}
 	name := fmt.Sprintf("/proc/self/fd/%d", c.file.Fd())

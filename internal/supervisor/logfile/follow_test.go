@@ -300,7 +300,8 @@ func TestFollowErrors(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := Follow(ctx, path, 10, func([]byte) error { t.Error("emits"); return nil }); !errors.Is(err, context.Canceled) {
+	if err := Follow(ctx, path, 10, func([]byte) error { t.Error("emits"); return nil }); !errors.Is(err,
+		context.Canceled) {
 		t.Errorf("context that has ended: %v", err)
 	}
 }

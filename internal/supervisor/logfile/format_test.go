@@ -39,7 +39,8 @@ func TestFormats(t *testing.T) {
 			t.Errorf("%+v, want %+v", e, o)
 		}
 	}
-	for _, line := range []string{"", "some words", `{"time":"2026-12-18T10:32:07.123456Z"}`, `{"time":"soon","stream":"stdout"}`, "2026-12-18T10:32:07.123456Z", "2026-12-18T10:32:77.123456Z x"} {
+	for _, line := range []string{"", "some words", `{"time":"2026-12-18T10:32:07.123456Z"}`,
+		`{"time":"soon","stream":"stdout"}`, "2026-12-18T10:32:07.123456Z", "2026-12-18T10:32:77.123456Z x"} {
 		if e, ok := ParseEntry([]byte(line)); ok {
 			t.Errorf("%q is %+v", line, e)
 		}

@@ -40,7 +40,13 @@ type Forwarder struct {
 // NewForwarder returns a Forwarder that goes on with what another one has left, if anything.
 func NewForwarder(log *slog.Logger, left map[string][][]byte) *Forwarder {
 	host, _ := os.Hostname()
-	f := &Forwarder{log: log, host: syslogWord(host, 255), calm: 10 * time.Second, look: time.Minute, servers: map[string]*server{}}
+	f := &Forwarder{
+		log:     log,
+		host:    syslogWord(host, 255),
+		calm:    10 * time.Second,
+		look:    time.Minute,
+		servers: map[string]*server{},
+	}
 	f.ctx, f.stop = context.WithCancel(context.Background())
 	for to, messages := range left {
 		for _, m := range messages {

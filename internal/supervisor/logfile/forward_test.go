@@ -87,7 +87,8 @@ func expectSplitLine(t *testing.T, want string, readMessage func() (string, erro
 			t.Fatalf("a message has %d bytes, want at most %d", len(message), rsyslogLimit)
 		}
 		header, text, _ := strings.Cut(strings.TrimSuffix(message, "\n"), " p 42 - - ")
-		if !strings.HasPrefix(header, "<14>1 ") || text == "" || !utf8.ValidString(text) || !strings.HasPrefix(want, text) {
+		if !strings.HasPrefix(header, "<14>1 ") || text == "" || !utf8.ValidString(text) ||
+			!strings.HasPrefix(want, text) {
 			t.Fatalf("got %.100q, want a header and whole characters of %.20q", message, want)
 		}
 		want = want[len(text):]
@@ -256,7 +257,9 @@ func TestForwardToAServerThatHangs(t *testing.T) {
 	for range sent {
 		expectSplitLine(t, string(line), func() (string, error) { return in.ReadString('\n') })
 	}
-	wait.Until(t, waitTimeout, "the number", func() bool { return log.count(fmt.Sprintf("takes lines again\" lost=%d", lost)) == 1 })
+	wait.Until(t, waitTimeout, "the number", func() bool {
+		return log.count(fmt.Sprintf("takes lines again\" lost=%d", lost)) == 1
+	})
 }
 
 func TestForwardToNobody(t *testing.T) {

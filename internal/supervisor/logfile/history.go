@@ -81,7 +81,8 @@ func (h *History) look(yield func(File) bool) {
 			if err != nil || n > 0 && f.mode&unix.S_IFMT != unix.S_IFREG {
 				continue
 			}
-			if last = n; !yield(f) {
+			last = n
+			if !yield(f) {
 				return
 			}
 		}
@@ -92,7 +93,8 @@ func (h *History) look(yield func(File) bool) {
 func (h *History) find(number int, packed bool) (File, error) {
 	name := h.name(File{number: number, packed: packed})
 	f, err := identifyPath(name)
-	f.number, f.packed = number, packed
+	f.number = number
+	f.packed = packed
 	if err == nil && packed {
 		if file, _, err := openRegular(name); err == nil {
 			f.readMark(file)
@@ -191,9 +193,11 @@ func (h *History) search(f File) iter.Seq[File] {
 // content is what an open file contains.
 func (h *History) content(file *os.File, f File) (*Content, error) {
 	if !f.packed {
-		return &Content{file, f.size, file}, nil
+		return &Content{ReaderAt: file, Size: f.size, file: file}, nil
 	}
-	p, size, err := &packed{file: file, keep: keepPacked}, f.size, error(nil)
+	p := &packed{file: file, keep: keepPacked}
+	size := f.size
+	err := error(nil)
 	if !f.marked {
 		size, err = p.size()
 	}
@@ -201,7 +205,7 @@ func (h *History) content(file *os.File, f File) (*Content, error) {
 		file.Close()
 		return nil, fmt.Errorf("%s: %w", h.name(f), err)
 	}
-	return &Content{p, size, file}, nil
+	return &Content{ReaderAt: p, Size: size, file: file}, nil
 }
 
 // Span is a part of a History, from the beginning of a line to the beginning of another. The zero value is all of it.

@@ -191,13 +191,17 @@ func TestLongLines(t *testing.T) {
 	// A longer one comes in pieces that are the whole.
 	long := strings.Repeat("0123456789", MaxLine/4)
 	h := openHistory(t, historyOf(t, "a\n"+long+"\nb\n"))
-	for name, lines := range map[string]iter.Seq2[Line, error]{"forwards": h.Lines(Span{}), "backwards": h.LinesBack(Span{})} {
+	for name, lines := range map[string]iter.Seq2[Line, error]{
+		"forwards":  h.Lines(Span{}),
+		"backwards": h.LinesBack(Span{}),
+	} {
 		texts, places := collect(t, lines)
 		if name == "backwards" {
 			slices.Reverse(texts)
 			slices.Reverse(places)
 		}
-		if got := strings.Join(texts, ""); got != "a"+long+"b" || len(texts) != 5 || places[4].Offset != int64(len(long))+3 {
+		if got := strings.Join(texts, ""); got != "a"+long+"b" || len(texts) != 5 ||
+			places[4].Offset != int64(len(long))+3 {
 			t.Errorf("%s: %d pieces of %d bytes at %v", name, len(texts), len(got), places)
 		}
 	}
@@ -212,7 +216,8 @@ func TestPacked(t *testing.T) {
 	h := openHistory(t, historyOf(t, "", "gz:"+text.String()))
 	at := int64(text.Len())
 	for l, err := range h.LinesBack(Span{}) {
-		if at -= int64(len(l.Text)) + 1; err != nil || l.Offset != at || string(l.Text) != text.String()[at:at+int64(len(l.Text))] {
+		if at -= int64(len(l.Text)) + 1; err != nil || l.Offset != at ||
+			string(l.Text) != text.String()[at:at+int64(len(l.Text))] {
 			t.Fatalf("%q at %d, wanted at %d: %v", l.Text, l.Offset, at, err)
 		}
 	}
@@ -250,8 +255,16 @@ func TestBetween(t *testing.T) {
 		return openHistory(t, path)
 	}
 	for name, h := range map[string]*History{"one file": write(), "three files": write(9000, 500)} {
-		for _, span := range [][2]time.Duration{{0, 24 * time.Hour}, {time.Hour, 2 * time.Hour}, {time.Hour + time.Second, time.Hour + 11*time.Second},
-			{0, time.Second}, {5 * time.Hour, 4 * time.Hour}, {-time.Hour, 10 * time.Minute}, {23*time.Hour + 59*time.Minute, 30 * time.Hour}, {25 * time.Hour, 26 * time.Hour}} {
+		for _, span := range [][2]time.Duration{
+			{0, 24 * time.Hour},
+			{time.Hour, 2 * time.Hour},
+			{time.Hour + time.Second, time.Hour + 11*time.Second},
+			{0, time.Second},
+			{5 * time.Hour, 4 * time.Hour},
+			{-time.Hour, 10 * time.Minute},
+			{23*time.Hour + 59*time.Minute, 30 * time.Hour},
+			{25 * time.Hour, 26 * time.Hour},
+		} {
 			since, until := begin.Add(span[0]), begin.Add(span[1])
 			s, exact := h.Between(since, until)
 			if !exact {
@@ -279,8 +292,16 @@ func TestBetweenFiles(t *testing.T) {
 	for name, h := range map[string]*History{"small": openHistory(t, historyOf(t, "three\n", "two\n", "one\n")),
 		"large": openHistory(t, historyOf(t, "three\n"+big, "two\n"+big, "one\n"+big))} {
 		for _, tt := range []struct{ since, until, want string }{
-			{"", "", "one two three"}, {"11:30", "", "three"}, {"10:30", "", "two three"}, {"09:30", "", "one two three"}, {"12:30", "", ""},
-			{"", "09:30", "one"}, {"", "10:30", "one two"}, {"", "11:30", "one two three"}, {"10:20", "10:40", "two"}, {"10:30", "11:30", "two three"},
+			{"", "", "one two three"},
+			{"11:30", "", "three"},
+			{"10:30", "", "two three"},
+			{"09:30", "", "one two three"},
+			{"12:30", "", ""},
+			{"", "09:30", "one"},
+			{"", "10:30", "one two"},
+			{"", "11:30", "one two three"},
+			{"10:20", "10:40", "two"},
+			{"10:30", "11:30", "two three"},
 		} {
 			clock := func(text string) (at time.Time) {
 				if text != "" {
@@ -330,7 +351,8 @@ func FuzzLines(f *testing.F) {
 // BenchmarkLines reads 50 MB in lines of 100 bytes.
 func BenchmarkLines(b *testing.B) {
 	h := openHistory(b, historyOf(b, strings.Repeat(strings.Repeat("x", 99)+"\n", 500_000)))
-	for name, lines := range map[string]func(Span) iter.Seq2[Line, error]{"forwards": h.Lines, "backwards": h.LinesBack} {
+	for name, lines := range map[string]func(Span) iter.Seq2[Line, error]{"forwards": h.Lines,
+		"backwards": h.LinesBack} {
 		b.Run(name, func(b *testing.B) {
 			b.SetBytes(50_000_000)
 			b.ReportAllocs()

@@ -39,7 +39,12 @@ func identify(file *os.File) (f File, err error) {
 	fd := int(file.Fd())
 	var x unix.Statx_t
 	if unix.Statx(fd, "", unix.AT_EMPTY_PATH, unix.STATX_BASIC_STATS|unix.STATX_BTIME, &x) == nil {
-		f = File{ID: x.Ino, Changed: time.Unix(x.Mtime.Sec, int64(x.Mtime.Nsec)), size: int64(x.Size), mode: uint32(x.Mode)}
+		f = File{
+			ID:      x.Ino,
+			Changed: time.Unix(x.Mtime.Sec, int64(x.Mtime.Nsec)),
+			size:    int64(x.Size),
+			mode:    uint32(x.Mode),
+		}
 		if x.Mask&unix.STATX_BTIME != 0 {
 			f.ID = f.ID*0x9e3779b97f4a7c15 ^ uint64(time.Unix(x.Btime.Sec, int64(x.Btime.Nsec)).UnixNano())
 		}
@@ -71,7 +76,8 @@ func (f *File) readMark(r io.ReaderAt) {
 	}
 	const extra = 1 << 2 // among the flags
 	mark := head[12:]
-	if head[0] != 0x1f || head[1] != 0x8b || head[3]&extra == 0 || mark[0] != 'S' || mark[1] != 'V' || mark[2] != markLen-4 || mark[3] != 0 {
+	if head[0] != 0x1f || head[1] != 0x8b || head[3]&extra == 0 || mark[0] != 'S' || mark[1] != 'V' ||
+		mark[2] != markLen-4 || mark[3] != 0 {
 		return
 	}
 	f.ID, f.size, f.marked = binary.LittleEndian.Uint64(mark[4:]), int64(binary.LittleEndian.Uint64(mark[12:])), true

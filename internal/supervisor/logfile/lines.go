@@ -50,7 +50,9 @@ func (h *History) LinesBack(s Span) iter.Seq2[Line, error] {
 type walk func(r io.ReaderAt, from, to int64, longest int, yield func(at int64, text []byte) bool) error
 
 // file yields the lines of a span that are in the i-th file. It returns false when it was the last one.
-func (h *History) file(i int, s Span, open func(File) (*Content, error), lines walk, yield func(Line, error) bool) (more bool) {
+func (h *History) file(
+	i int, s Span, open func(File) (*Content, error), lines walk, yield func(Line, error) bool,
+) (more bool) {
 	from, to := s.in(h, i)
 	if from >= to {
 		return true
@@ -67,10 +69,15 @@ func (h *History) file(i int, s Span, open func(File) (*Content, error), lines w
 		return false
 	}
 	more = true
-	if to = min(to, c.Size); from < to {
+	to = min(to, c.Size)
+	if from < to {
 		err = lines(c, from, to, h.longest, func(at int64, text []byte) bool {
 			open := i == 0 && at+int64(len(text)) == c.Size
-			more = yield(Line{Place{h.files[i].ID, at}, bytes.TrimSuffix(text, []byte("\r")), open}, nil)
+			more = yield(Line{
+				Place: Place{File: h.files[i].ID, Offset: at},
+				Text:  bytes.TrimSuffix(text, []byte("\r")),
+				Open:  open,
+			}, nil)
 			return more
 		})
 	}
@@ -95,19 +102,22 @@ func forth(r io.ReaderAt, from, to int64, longest int, yield func(int64, []byte)
 				return nil
 			}
 			from += int64(i + 1 - start)
-			start, fresh = i+1, i+1
+			start = i + 1
+			fresh = i + 1
 		}
 		if end-start > longest { // else its end may be the next byte
 			if !yield(from, buffer[start:start+longest]) {
 				return nil
 			}
-			start, from = start+longest, from+int64(longest)
+			start += longest
+			from += int64(longest)
 		}
 		rest := buffer[start:end]
 		if len(rest)+block > len(buffer) {
 			buffer = make([]byte, 2*(len(rest)+block))
 		}
-		start, end = 0, copy(buffer, rest)
+		start = 0
+		end = copy(buffer, rest)
 		fresh = end
 		next := from + int64(end)
 		n, err := r.ReadAt(buffer[end:end+int(min(block, to-next))], next)
@@ -138,13 +148,16 @@ func back(r io.ReaderAt, from, to int64, longest int, yield func(int64, []byte) 
 			if (whole || i+1 < end) && !yield(to+int64(i+1-start), buffer[i+1:end]) {
 				return nil
 			}
-			end, fresh, whole = i, i, true
+			end = i
+			fresh = i
+			whole = true
 		}
 		if i := end - longest; i >= start {
 			if !yield(to+int64(i-start), buffer[i:end]) {
 				return nil
 			}
-			end, whole = i, false
+			end = i
+			whole = false
 		}
 		rest := buffer[start:end]
 		if to <= from {

@@ -93,7 +93,8 @@ func (l *MarkedLog) Add(file uint64, offset int64, at time.Time, pid int) {
 	if at.Sub(l.all.cut) < time.Microsecond {
 		at = l.all.cut.Add(time.Microsecond)
 	}
-	l.last, l.forced = Mark{file, offset, at, pid}, false
+	l.last = Mark{file, offset, at, pid}
+	l.forced = false
 	if len(l.fresh) >= maxMarks { // the disk stands still
 		l.fresh = thin(l.fresh)
 	}
@@ -254,7 +255,7 @@ func readMarks(name, path string) (marks []Mark) {
 	}
 	for ; len(data) >= markSize; data = data[markSize:] {
 		n := func(i int) uint64 { return binary.LittleEndian.Uint64(data[8*i:]) }
-		marks = append(marks, Mark{n(0), int64(n(1)), time.UnixMicro(int64(n(2))), int(n(3))})
+		marks = append(marks, Mark{File: n(0), Offset: int64(n(1)), Time: time.UnixMicro(int64(n(2))), PID: int(n(3))})
 	}
 	return marks
 }

@@ -28,7 +28,8 @@ func TestMarks(t *testing.T) {
 	l.Add(8, 5, begin.Add(time.Hour), 43) // too late
 	m = OpenMarks(m.dir, m.logger)
 	got := m.Read(log)
-	if len(got) != 2 || len(got[7]) != 3 || got[7][1] != (Mark{7, 20, begin.Add(2 * time.Millisecond), 42}) || got[7][2].Offset != 30 || got[8][0].PID != 43 {
+	if len(got) != 2 || len(got[7]) != 3 || got[7][1] != (Mark{7, 20, begin.Add(2 * time.Millisecond), 42}) ||
+		got[7][2].Offset != 30 || got[8][0].PID != 43 {
 		t.Errorf("got %+v", got)
 	}
 	if names, err := filepath.Glob(filepath.Join(m.dir, "*")); err != nil || len(names) != 1 {
@@ -52,7 +53,8 @@ func TestManyMarks(t *testing.T) {
 		}
 	}
 	marks := m.Read("/x")[1]
-	if len(marks) > maxMarks || len(marks) < maxMarks/2 || marks[0].Offset != 0 || marks[len(marks)-1].Offset != n-1 || marks[len(marks)-100].Offset != n-100 {
+	if len(marks) > maxMarks || len(marks) < maxMarks/2 || marks[0].Offset != 0 || marks[len(marks)-1].Offset != n-1 ||
+		marks[len(marks)-100].Offset != n-100 {
 		t.Errorf("%d marks, from %+v to %+v", len(marks), marks[0], marks[len(marks)-1])
 	}
 }

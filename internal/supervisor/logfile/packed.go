@@ -40,7 +40,9 @@ func (p *packed) size() (int64, error) {
 // ReadAt implements io.ReaderAt, for one caller at a time.
 func (p *packed) ReadAt(to []byte, offset int64) (int, error) {
 	if offset < p.at-int64(len(p.kept)) {
-		p.stream, p.kept, p.at = nil, p.kept[:0], 0
+		p.stream = nil
+		p.kept = p.kept[:0]
+		p.at = 0
 	}
 	_ = p.reach(offset + int64(len(to))) // io.EOF shows below
 	from := offset - (p.at - int64(len(p.kept)))
@@ -58,7 +60,8 @@ func (p *packed) ReadAt(to []byte, offset int64) (int, error) {
 func (p *packed) reach(offset int64) (err error) {
 	if p.stream == nil {
 		p.taken = 0
-		if p.stream, err = gzip.NewReader((*feed)(p)); err != nil {
+		p.stream, err = gzip.NewReader((*feed)(p))
+		if err != nil {
 			p.stream = nil
 		}
 	}
@@ -71,7 +74,8 @@ func (p *packed) reach(offset int64) (err error) {
 		}
 		var n int
 		n, err = p.stream.Read(p.kept[len(p.kept) : len(p.kept)+block])
-		p.kept, p.at = p.kept[:len(p.kept)+n], p.at+int64(n)
+		p.kept = p.kept[:len(p.kept)+n]
+		p.at += int64(n)
 	}
 	if err == nil {
 		return nil

@@ -73,7 +73,7 @@ func Tail(path string, offset, length int64) (part *Part, next int64, overflow b
 
 // newPart is up to length bytes at offset, as many as a file of that size holds there.
 func newPart(f *os.File, size, offset, length int64) *Part {
-	return &Part{io.NewSectionReader(f, offset, max(min(length, size-offset, MaxRead), 0)), f}
+	return &Part{SectionReader: io.NewSectionReader(f, offset, max(min(length, size-offset, MaxRead), 0)), file: f}
 }
 
 // openRegular opens a regular file and returns its size. Opening a FIFO must not wait for a writer. /dev/null, where many

@@ -131,7 +131,8 @@ func TestTail(t *testing.T) {
 	for _, tt := range tests {
 		part, next, overflow := Tail(path, tt.offset, tt.length)
 		if got := readPart(t, part); string(got) != tt.want || next != 30 || overflow != tt.overflow {
-			t.Errorf("offset %d, length %d: %q, %d, %v; want %q, 30, %v", tt.offset, tt.length, got, next, overflow, tt.want, tt.overflow)
+			t.Errorf("offset %d, length %d: %q, %d, %v; want %q, 30, %v", tt.offset, tt.length, got, next, overflow,
+				tt.want, tt.overflow)
 		}
 	}
 	for _, path := range []string{path + ".gone", filepath.Dir(path)} {
@@ -147,7 +148,12 @@ func TestMaxRead(t *testing.T) {
 	if err := os.Truncate(path, MaxRead+100); err != nil {
 		t.Fatal(err)
 	}
-	for _, tt := range []struct{ offset, length int64 }{{0, 0}, {1, math.MaxInt64}, {math.MinInt64, 0}, {-MaxRead - 1, 0}} {
+	for _, tt := range []struct{ offset, length int64 }{
+		{0, 0},
+		{1, math.MaxInt64},
+		{math.MinInt64, 0},
+		{-MaxRead - 1, 0},
+	} {
 		part, err := Read(path, tt.offset, tt.length)
 		if data := readPart(t, part); len(data) != MaxRead || err != nil {
 			t.Errorf("read %d, %d: %d bytes, %v", tt.offset, tt.length, len(data), err)

@@ -37,7 +37,8 @@ func (r *Reader) Lines() iter.Seq2[Line, error] {
 				return
 			}
 		}
-		r.packed, r.history = nil, &History{}
+		r.packed = nil
+		r.history = &History{}
 	}
 }
 
@@ -48,13 +49,15 @@ func (r *Reader) open(f File) (*Content, error) {
 	}
 	if now.packed && r.packed != nil && r.id == f.ID {
 		r.packed.file = file
-		return &Content{r.packed, r.size, file}, nil
+		return &Content{ReaderAt: r.packed, Size: r.size, file: file}, nil
 	}
 	c, err := r.history.content(file, now)
 	if err != nil {
 		return nil, err
 	}
-	r.packed, r.id, r.size = nil, f.ID, c.Size
+	r.packed = nil
+	r.id = f.ID
+	r.size = c.Size
 	if p, ok := c.ReaderAt.(*packed); ok {
 		p.keep = 2 * MaxLine // nobody goes back
 		r.packed = p

@@ -57,7 +57,8 @@ func (w *Writer) turnOver(current fs.FileInfo) error {
 		if err := w.file.Truncate(0); err != nil {
 			return err
 		}
-		w.size, w.limit = 0, w.maxBytes
+		w.size = 0
+		w.limit = w.maxBytes
 		w.told()
 		return nil
 	}
@@ -96,7 +97,8 @@ func (w *Writer) shift() error {
 		} else if err != nil {
 			return err
 		}
-		if to.packed = !f.packed; to.number == w.backups && (f.packed || w.compressor != nil || h.isMarked(to.number)) {
+		to.packed = !f.packed
+		if to.number == w.backups && (f.packed || w.compressor != nil || h.isMarked(to.number)) {
 			_ = safepath.Remove(h.name(to)) // the oldest one, which is there rarely in this form
 		}
 	}

@@ -56,7 +56,8 @@ func (s *server) put(message []byte) bool {
 		s.lose(s.err)
 		return false
 	}
-	s.waiting, s.size = append(s.waiting, message), s.size+len(message)
+	s.waiting = append(s.waiting, message)
+	s.size += len(message)
 	if !s.working {
 		s.working = true
 		s.f.work.Go(s.run)
@@ -67,7 +68,8 @@ func (s *server) put(message []byte) bool {
 // lose counts a message that is lost. The caller holds the lock.
 func (s *server) lose(why error) {
 	s.lost++
-	s.trouble, s.clean = time.Now(), 0
+	s.trouble = time.Now()
+	s.clean = 0
 	if s.losing {
 		return
 	}
@@ -103,7 +105,8 @@ func (s *server) run() {
 			continue
 		}
 		n, err := s.send(batch)
-		if s.sent(n, err); err != nil {
+		s.sent(n, err)
+		if err != nil {
 			s.disconnect()
 		} else {
 			pause = time.Second
@@ -141,7 +144,8 @@ func (s *server) failed(err error) {
 func (s *server) sent(n int, err error) {
 	s.f.mu.Lock()
 	defer s.f.mu.Unlock()
-	if s.err = err; err != nil && s.network == "udp" {
+	s.err = err
+	if err != nil && s.network == "udp" {
 		n = len(s.waiting[0])
 		s.lose(err)
 	}
@@ -155,7 +159,8 @@ func (s *server) sent(n int, err error) {
 	// The refusal of a datagram is told with the next one.
 	if err == nil && s.losing && s.clean > 1 && time.Since(s.trouble) >= s.f.calm {
 		s.f.log.Warn("the syslog server "+s.name+" takes lines again", "lost", s.lost)
-		s.losing, s.lost = false, 0
+		s.losing = false
+		s.lost = 0
 	}
 }
 

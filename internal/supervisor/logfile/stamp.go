@@ -24,12 +24,19 @@ var stampForms = []struct {
 	pattern func() *regexp.Regexp
 	read    func(part []string, changed time.Time) (time.Time, error)
 }{
-	{form(`^(?:` + worded + `|` + keyed + `)(\d{4})[-/](\d\d)[-/](\d\d)[T _](\d\d:\d\d)(:\d\d)?(?:[.,](\d+))?(?: ?(Z|UTC|GMT|[-+]\d\d:?\d\d))?`), readISO},
-	{form(`^(?:<\d+>)?([A-Z][a-z][a-z] [ \d]\d \d\d:\d\d:\d\d)`), readSyslog},
-	{form(`\[(\d\d/[A-Z][a-z][a-z]/\d{4}:\d\d:\d\d:\d\d [-+]\d{4})\]`), func(part []string, _ time.Time) (time.Time, error) {
-		return time.Parse("02/Jan/2006:15:04:05 -0700", part[0])
-	}},
-	{form(`^(?:` + plain + `|` + keyed + `)(\d{10})(?:\.(\d+)|(\d{3})|)(?:\D|$)`), readSeconds},
+	{
+		pattern: form(`^(?:` + worded + `|` + keyed +
+			`)(\d{4})[-/](\d\d)[-/](\d\d)[T _](\d\d:\d\d)(:\d\d)?(?:[.,](\d+))?(?: ?(Z|UTC|GMT|[-+]\d\d:?\d\d))?`),
+		read: readISO,
+	},
+	{pattern: form(`^(?:<\d+>)?([A-Z][a-z][a-z] [ \d]\d \d\d:\d\d:\d\d)`), read: readSyslog},
+	{
+		pattern: form(`\[(\d\d/[A-Z][a-z][a-z]/\d{4}:\d\d:\d\d:\d\d [-+]\d{4})\]`),
+		read: func(part []string, _ time.Time) (time.Time, error) {
+			return time.Parse("02/Jan/2006:15:04:05 -0700", part[0])
+		},
+	},
+	{pattern: form(`^(?:` + plain + `|` + keyed + `)(\d{10})(?:\.(\d+)|(\d{3})|)(?:\D|$)`), read: readSeconds},
 }
 
 func form(pattern string) func() *regexp.Regexp {
@@ -50,9 +57,11 @@ func Stamp(line []byte, changed time.Time) (t time.Time, ok bool) {
 }
 
 func readISO(part []string, _ time.Time) (time.Time, error) {
-	layout, text := "2006-01-02 15:04", strings.Join(part[:3], "-")+" "+part[3]
+	layout := "2006-01-02 15:04"
+	text := strings.Join(part[:3], "-") + " " + part[3]
 	if part[4] != "" {
-		layout, text = layout+":05", text+part[4]
+		layout += ":05"
+		text += part[4]
 		if part[5] != "" {
 			text += "." + part[5]
 		}

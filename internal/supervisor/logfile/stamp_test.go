@@ -14,21 +14,22 @@ func TestStamp(t *testing.T) {
 	utc := time.Date(2025, 12, 18, 10, 32, 7, 0, time.UTC)
 	ms := 123 * time.Millisecond
 	for line, want := range map[string]time.Time{
-		"2025-12-18 10:32:07,123 INFO spawned: 'web' with pid 1":           local.Add(ms),
-		"2025-12-18T10:32:07.123456Z ready":                                utc.Add(123456 * time.Microsecond),
-		"2025-12-18T12:32:07+02:00 ready":                                  utc,
-		"2025/12/18 10:32:07 [error] 31#31: *1 open() failed":              local,
-		"2025-12-18 10:32 started":                                         local.Truncate(time.Minute),
-		"[2025-12-18 12:32:07 +0200] [17] [INFO] Booting worker":           utc,
-		"I, [2025-12-18T10:32:07.123456 #1]  INFO -- : ready":              local.Add(123456 * time.Microsecond),
-		"INFO 2025-12-18 10:32:07,123 basehttp 12 GET /":                   local.Add(ms),
-		"\x1b[32m2025-12-18 10:32:07.123\x1b[0m ready":                     local.Add(ms),
-		`{"time":"2025-12-18T10:32:07.123Z","level":"INFO","msg":"x"}`:     utc.Add(ms),
-		`{"level":"info","ts":1766053927.123,"msg":"ready"}`:               utc.Add(ms),
-		`{"level":30,"time":1766053927123,"pid":1}`:                        utc.Add(ms),
-		`level=info ts=2025-12-18T10:32:07.123Z msg="ready"`:               utc.Add(ms),
-		"Dec 18 10:32:07 host cron[12]: x":                                 local,
-		"Jan  1 10:32:07 host cron[12]: x":                                 time.Date(2026, 1, 1, 10, 32, 7, 0, time.Local),
+		"2025-12-18 10:32:07,123 INFO spawned: 'web' with pid 1":       local.Add(ms),
+		"2025-12-18T10:32:07.123456Z ready":                            utc.Add(123456 * time.Microsecond),
+		"2025-12-18T12:32:07+02:00 ready":                              utc,
+		"2025/12/18 10:32:07 [error] 31#31: *1 open() failed":          local,
+		"2025-12-18 10:32 started":                                     local.Truncate(time.Minute),
+		"[2025-12-18 12:32:07 +0200] [17] [INFO] Booting worker":       utc,
+		"I, [2025-12-18T10:32:07.123456 #1]  INFO -- : ready":          local.Add(123456 * time.Microsecond),
+		"INFO 2025-12-18 10:32:07,123 basehttp 12 GET /":               local.Add(ms),
+		"\x1b[32m2025-12-18 10:32:07.123\x1b[0m ready":                 local.Add(ms),
+		`{"time":"2025-12-18T10:32:07.123Z","level":"INFO","msg":"x"}`: utc.Add(ms),
+		`{"level":"info","ts":1766053927.123,"msg":"ready"}`:           utc.Add(ms),
+		`{"level":30,"time":1766053927123,"pid":1}`:                    utc.Add(ms),
+		`level=info ts=2025-12-18T10:32:07.123Z msg="ready"`:           utc.Add(ms),
+		"Dec 18 10:32:07 host cron[12]: x":                             local,
+		"Jan  1 10:32:07 host cron[12]: x": time.Date(2026, 1, 1, 10, 32, 7, 0,
+			time.Local),
 		`10.0.0.7 - ann [18/Dec/2025:12:32:07 +0200] "GET / HTTP/1.1" 200`: utc,
 		"1766053927 ready": utc,
 		// none
@@ -51,7 +52,10 @@ func TestStamp(t *testing.T) {
 
 func BenchmarkStamp(b *testing.B) {
 	changed := time.Now()
-	for name, line := range map[string]string{"iso": "2025-12-18 10:32:07,123 INFO spawned: 'web' with pid 1", "none": "GET /index.html HTTP/1.1 from 10.0.0.7:4711 took 12.5 ms on: web"} {
+	for name, line := range map[string]string{
+		"iso":  "2025-12-18 10:32:07,123 INFO spawned: 'web' with pid 1",
+		"none": "GET /index.html HTTP/1.1 from 10.0.0.7:4711 took 12.5 ms on: web",
+	} {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
 				Stamp([]byte(line), changed)

@@ -56,7 +56,8 @@ func (s *Syslog) Write(p []byte) (int, error) {
 func (s *Syslog) send(message []byte) (err error) {
 	for range 2 { // the syslog may have been restarted since the last line
 		var conn *net.UnixConn
-		if conn, err = s.connect(); err != nil {
+		conn, err = s.connect()
+		if err != nil {
 			return err
 		}
 		wait := s.patience
@@ -93,7 +94,8 @@ func (s *Syslog) connect() (*net.UnixConn, error) {
 		if s.conn != nil {
 			break
 		}
-		if s.conn, err = net.DialUnix(network, nil, &net.UnixAddr{Name: s.path, Net: network}); !errors.Is(err, unix.EPROTOTYPE) {
+		s.conn, err = net.DialUnix(network, nil, &net.UnixAddr{Name: s.path, Net: network})
+		if !errors.Is(err, unix.EPROTOTYPE) {
 			break
 		}
 	}

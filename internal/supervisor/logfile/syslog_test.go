@@ -151,7 +151,8 @@ func TestSyslogStream(t *testing.T) {
 	}
 	s.Close()
 	got, err := io.ReadAll(conn)
-	if lines := strings.Split(string(got), "\x00"); err != nil || len(lines) != 3 || !strings.HasSuffix(lines[0], ": one") || !strings.HasSuffix(lines[1], ": two") {
+	if lines := strings.Split(string(got), "\x00"); err != nil || len(lines) != 3 ||
+		!strings.HasSuffix(lines[0], ": one") || !strings.HasSuffix(lines[1], ": two") {
 		t.Errorf("%q, %v", got, err)
 	}
 }

@@ -17,7 +17,7 @@ func (h *History) Between(since, until time.Time) (s Span, exact bool) {
 		last := Place{}
 		for _, f := range slices.Backward(h.files) {
 			if f.Changed.Before(t) {
-				last = Place{f.ID, math.MaxInt64}
+				last = Place{File: f.ID, Offset: math.MaxInt64}
 				continue // all of it is older
 			}
 			offset, known, err := h.seek(f, t, end)
@@ -29,7 +29,7 @@ func (h *History) Between(since, until time.Time) (s Span, exact bool) {
 			case end: // the file belongs to the span, so that the reader gets the error
 				offset = math.MaxInt64
 			}
-			return Place{f.ID, offset}
+			return Place{File: f.ID, Offset: offset}
 		}
 		return last
 	}
@@ -54,7 +54,9 @@ func (h *History) seek(f File, t time.Time, end bool) (offset int64, known bool,
 	}
 	defer c.Close()
 	// Lines before low are older, that at found is not. What is sought is found, or between low and high.
-	low, high, found := int64(0), c.Size, c.Size
+	low := int64(0)
+	high := c.Size
+	found := c.Size
 	// look goes through the lines that begin between two offsets up to one with a time, or up to one that is not older.
 	look := func(from, to int64, older bool) (at int64, newer, ok bool) {
 		err = forth(c, from, c.Size, MaxLine, func(line int64, text []byte) bool {
@@ -76,7 +78,8 @@ func (h *History) seek(f File, t time.Time, end bool) (offset int64, known bool,
 		case err != nil:
 			return 0, false, err
 		case ok && newer:
-			found, high = at, middle
+			found = at
+			high = middle
 		case ok:
 			low = at
 		case high <= middle+maxUnstamped:
@@ -91,7 +94,8 @@ func (h *History) seek(f File, t time.Time, end bool) (offset int64, known bool,
 	if newer {
 		found = at
 	}
-	if known = ok || found < c.Size; !known && !end {
+	known = ok || found < c.Size
+	if !known && !end {
 		found = 0
 	}
 	return found, known, err

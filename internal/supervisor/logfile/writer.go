@@ -121,7 +121,8 @@ func (w *Writer) replace() error {
 		return w.removed
 	}
 	var s unix.Stat_t
-	if w.removed = nil; unix.Fstat(int(w.file.Fd()), &s) == nil && s.Nlink == 0 {
+	w.removed = nil
+	if unix.Fstat(int(w.file.Fd()), &s) == nil && s.Nlink == 0 {
 		_, missing := os.Lstat(w.path) // logrotate and other Writers of the path leave a new file
 		w.removed = w.open()
 		if missing != nil && w.removed == nil && w.recreated != nil {
@@ -135,7 +136,9 @@ func (w *Writer) replace() error {
 // Mark tells where the next piece of output will be, which a process has just written.
 func (w *Writer) Mark(l *MarkedLog, pid int) {
 	w.mu.Lock()
-	id, size, stream := w.id, w.size, w.stream
+	id := w.id
+	size := w.size
+	stream := w.stream
 	w.mu.Unlock()
 	if !stream {
 		l.Add(id, size, time.Now(), pid)

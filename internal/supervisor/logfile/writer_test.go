@@ -83,7 +83,8 @@ func TestRotation(t *testing.T) {
 		w.OnRotate(func() { told++ })
 		write(t, w, strings.Fields(tt.writes)...)
 		if got := content(t, folder); got != tt.want || told != tt.told {
-			t.Errorf("%d bytes, %d backups, %s:\ngot  %s\nwant %s\n%d rotations, want %d", tt.maxBytes, tt.backups, tt.writes, got, tt.want,
+			t.Errorf("%d bytes, %d backups, %s:\ngot  %s\nwant %s\n%d rotations, want %d", tt.maxBytes, tt.backups,
+				tt.writes, got, tt.want,
 				told, tt.told)
 		}
 	}
@@ -128,7 +129,8 @@ func TestRotationBesideOthers(t *testing.T) {
 		want string
 	}{
 		{"truncated", func(_ *testing.T, path string) error { return os.Truncate(path, 0) }, "log=bbb"},
-		{"moved away", func(_ *testing.T, path string) error { return os.Rename(path, path+".old") }, "log= log.old=aaabbb"},
+		{"moved away", func(_ *testing.T, path string) error { return os.Rename(path, path+".old") },
+			"log= log.old=aaabbb"},
 		{"removed", func(_ *testing.T, path string) error { return os.Remove(path) }, "log="},
 		{"replaced", func(_ *testing.T, path string) error {
 			return errors.Join(os.Rename(path, path+".old"), os.WriteFile(path, []byte("new"), 0o600))

@@ -69,7 +69,9 @@ func (f *Follower) Take(p Piece) {
 }
 
 // Begin takes a line that has no end so far. What comes goes on with it.
-func (f *Follower) Begin(l *Line) { f.begun[from{l.Name, l.Stream}] = begun{l.PID, []byte(l.Text)} }
+func (f *Follower) Begin(l *Line) {
+	f.begun[from{name: l.Name, stream: l.Stream}] = begun{pid: l.PID, text: []byte(l.Text)}
+}
 
 // Each yields the lines that are wanted as they come, until ctx ends.
 func (f *Follower) Each(ctx context.Context, node string, yield func(*Line) error) error {
@@ -110,7 +112,11 @@ func (f *Follower) piece(p Piece, node string, yield func(*Line) error) error {
 		return nil
 	}
 	if lost := f.lost.Swap(0); lost > 0 {
-		if err := yield(&Line{Time: at(p.At), Node: node, Text: fmt.Sprintf("(%d pieces of output came too fast to be shown)", lost)}); err != nil {
+		if err := yield(&Line{
+			Time: at(p.At),
+			Node: node,
+			Text: fmt.Sprintf("(%d pieces of output came too fast to be shown)", lost),
+		}); err != nil {
 			return err
 		}
 	}
@@ -129,7 +135,7 @@ func (f *Follower) piece(p Piece, node string, yield func(*Line) error) error {
 
 // lines returns the lines that end in a piece.
 func (f *Follower) lines(p Piece) (all []string) {
-	key := from{p.Name, p.Stream}
+	key := from{name: p.Name, stream: p.Stream}
 	data := p.Data
 	if b, ok := f.begun[key]; ok && b.pid == p.PID {
 		data = append(b.text, p.Data...)
@@ -142,13 +148,15 @@ func (f *Follower) lines(p Piece) (all []string) {
 			break
 		}
 		if !ended {
-			line, rest = data[:logfile.MaxLine], data[logfile.MaxLine:]
+			line = data[:logfile.MaxLine]
+			rest = data[logfile.MaxLine:]
 		}
 		all = append(all, string(bytes.TrimSuffix(line, []byte("\r"))))
 		data = rest
 	}
-	if delete(f.begun, key); len(data) > 0 {
-		f.begun[key] = begun{p.PID, bytes.Clone(data)}
+	delete(f.begun, key)
+	if len(data) > 0 {
+		f.begun[key] = begun{pid: p.PID, text: bytes.Clone(data)}
 	}
 	return all
 }

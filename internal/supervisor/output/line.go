@@ -44,7 +44,7 @@ type Query struct {
 // bounds are the times of a Query as lines have them.
 type bounds struct{ since, until string }
 
-func (q *Query) bounds() bounds { return bounds{at(q.Since), at(q.Until)} }
+func (q *Query) bounds() bounds { return bounds{since: at(q.Since), until: at(q.Until)} }
 
 func (q *Query) wants(l *Line, b bounds) bool {
 	return b.have(l.Time) && (q.Grep == nil || q.Grep.MatchString(q.Hider.Hide(l.Text)))

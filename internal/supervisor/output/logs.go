@@ -65,7 +65,9 @@ func (l *Logs) newest(ctx context.Context, sources []Source, q Query, yield func
 }
 
 // newestOf returns the lines of a log that may be among the newest ones, and why some cannot be read.
-func (l *Logs) newestOf(ctx context.Context, s Source, q *Query, found []Line) (own []Line, failures []error, err error) {
+func (l *Logs) newestOf(
+	ctx context.Context, s Source, q *Query, found []Line,
+) (own []Line, failures []error, err error) {
 	h, err := s.open()
 	if err != nil {
 		return nil, []error{err}, nil
@@ -76,7 +78,8 @@ func (l *Logs) newestOf(ctx context.Context, s Source, q *Query, found []Line) (
 	f := l.finder(s, q)
 	seen := 0
 	for line, err := range h.LinesBack(logfile.Span{}) {
-		if seen++; seen%1024 == 0 && ctx.Err() != nil {
+		seen++
+		if seen%1024 == 0 && ctx.Err() != nil {
 			return nil, nil, ctx.Err()
 		}
 		if err != nil {

@@ -29,7 +29,12 @@ type lab struct {
 
 func newLab(t *testing.T) *lab {
 	dir := t.TempDir()
-	l := &lab{t: t, dir: dir, marks: logfile.OpenMarks(filepath.Join(dir, "times"), slog.New(slog.DiscardHandler)), writers: map[string]*logfile.Writer{}}
+	l := &lab{
+		t:       t,
+		dir:     dir,
+		marks:   logfile.OpenMarks(filepath.Join(dir, "times"), slog.New(slog.DiscardHandler)),
+		writers: map[string]*logfile.Writer{},
+	}
 	l.logs = Logs{Node: "n1", Marks: l.marks}
 	return l
 }
@@ -85,8 +90,13 @@ func TestEach(t *testing.T) {
 	l.write("b", 20, "3\n")
 	l.write("a", 30, "4\n")
 	l.write("c", 40, "5\nopen")
-	l.logs.Sources = append(l.logs.Sources, Source{Name: "none", Stream: "stderr", Path: filepath.Join(l.dir, "none")}, Source{Name: "mute", Stream: "stdout"},
-		Source{Name: "console", Stream: "stdout", Path: "/dev/stdout"}, Source{Name: "full", Stream: "stdout", Path: "/dev/full"})
+	l.logs.Sources = append(l.logs.Sources, Source{
+		Name:   "none",
+		Stream: "stderr",
+		Path:   filepath.Join(l.dir, "none"),
+	}, Source{Name: "mute", Stream: "stdout"},
+		Source{Name: "console", Stream: "stdout", Path: "/dev/stdout"},
+		Source{Name: "full", Stream: "stdout", Path: "/dev/full"})
 	at := func(ms int) time.Time { return begin.Add(time.Duration(ms) * time.Millisecond) }
 	for _, tt := range []struct {
 		q    Query
@@ -134,7 +144,11 @@ func TestRotated(t *testing.T) {
 // TestLongestLine: it stays whole, whatever its format adds.
 func TestLongestLine(t *testing.T) {
 	long := strings.Repeat("\x01", logfile.MaxLine)
-	for name, format := range map[string]*logfile.Format{"raw": nil, "time": logfile.NewTimeFormat(), "json": logfile.NewJSONFormat(logfile.Entry{Name: "a", Stream: "stdout"})} {
+	for name, format := range map[string]*logfile.Format{
+		"raw":  nil,
+		"time": logfile.NewTimeFormat(),
+		"json": logfile.NewJSONFormat(logfile.Entry{Name: "a", Stream: "stdout"}),
+	} {
 		text := []byte(long + "\n")
 		if format != nil {
 			text = format.Append(nil, begin, []byte(long))
@@ -146,7 +160,10 @@ func TestLongestLine(t *testing.T) {
 		logs := Logs{Node: "n1", Sources: []Source{{Name: "a", Stream: "stdout", Path: path, Formatted: format != nil}}}
 		for _, most := range []int{-1, 5} {
 			var sizes []int
-			if err := logs.Each(t.Context(), Query{Most: most}, func(l *Line) error { sizes = append(sizes, len(l.Text)); return nil }); err != nil {
+			if err := logs.Each(t.Context(), Query{Most: most}, func(l *Line) error {
+				sizes = append(sizes, len(l.Text))
+				return nil
+			}); err != nil {
 				t.Fatal(err)
 			}
 			if len(sizes) != 2 || sizes[0] != len(long) || sizes[1] != len(long) {
@@ -172,7 +189,8 @@ func TestEachEnds(t *testing.T) {
 
 func TestFollower(t *testing.T) {
 	whole := NewFollower(Query{})
-	if lines := append(whole.lines(Piece{Data: make([]byte, logfile.MaxLine)}), whole.lines(Piece{Data: []byte("\n")})...); len(lines) != 1 || len(lines[0]) != logfile.MaxLine {
+	if lines := append(whole.lines(Piece{Data: make([]byte, logfile.MaxLine)}),
+		whole.lines(Piece{Data: []byte("\n")})...); len(lines) != 1 || len(lines[0]) != logfile.MaxLine {
 		t.Errorf("the longest line has become %d", len(lines))
 	}
 	f := NewFollower(Query{Names: []string{"a"}})
@@ -180,8 +198,10 @@ func TestFollower(t *testing.T) {
 		f.Take(Piece{Name: "b", Stream: "stdout", PID: 2, Data: []byte("noise\n")})
 	}
 	for _, p := range []Piece{
-		{Name: "a", Stream: "stdout", PID: 1, Data: []byte("one\r\ntw")}, {Name: "b", Stream: "stdout", PID: 2, Data: []byte("other\n")},
-		{Name: "a", Stream: "stdout", PID: 1, Data: []byte("o\nlast words")}, {Name: "a", Stream: "stderr", PID: 1, Data: []byte("trouble\n")},
+		{Name: "a", Stream: "stdout", PID: 1, Data: []byte("one\r\ntw")},
+		{Name: "b", Stream: "stdout", PID: 2, Data: []byte("other\n")},
+		{Name: "a", Stream: "stdout", PID: 1, Data: []byte("o\nlast words")},
+		{Name: "a", Stream: "stderr", PID: 1, Data: []byte("trouble\n")},
 		{Name: "a", Stream: "stdout", PID: 3, Data: []byte("again\n")},
 	} {
 		f.Take(p)

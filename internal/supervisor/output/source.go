@@ -55,7 +55,8 @@ func (l *Logs) finder(s Source, q *Query) finder {
 // turnTo reads the marks of a file. It is open by now, so that all that is read of it has marks.
 func (f *finder) turnTo(file uint64) {
 	f.file, f.marks, f.cut = file, f.all.Read(f.Path)[file], math.MaxInt64
-	if i := slices.IndexFunc(f.marks, func(m logfile.Mark) bool { return m.Time.After(f.q.Until) }); i >= 0 && !f.q.Until.IsZero() {
+	if i := slices.IndexFunc(f.marks, func(m logfile.Mark) bool { return m.Time.After(f.q.Until) }); i >= 0 &&
+		!f.q.Until.IsZero() {
 		f.cut = f.marks[i].Offset
 	}
 }
@@ -66,7 +67,9 @@ func (f *finder) line(l logfile.Line) (line Line, wanted bool) {
 	line = Line{Node: f.node, Name: f.Name, Stream: f.Stream}
 	if f.Formatted {
 		if e, ok := logfile.ParseEntry(l.Text); ok {
-			line.Time, line.PID, line.Text = at(e.Time), e.PID, e.Text
+			line.Time = at(e.Time)
+			line.PID = e.PID
+			line.Text = e.Text
 			return line, f.q.wants(&line, f.b)
 		}
 	}
@@ -78,7 +81,8 @@ func (f *finder) line(l logfile.Line) (line Line, wanted bool) {
 		if m := &f.marks[i-1]; m != f.last {
 			f.last, f.time = m, at(m.Time)
 		}
-		line.Time, line.PID = f.time, f.last.PID
+		line.Time = f.time
+		line.PID = f.last.PID
 	}
 	if f.q.Begun != nil && l.Offset < f.cut && (l.Open || end >= f.cut) {
 		line.Text = string(l.Text[:min(int64(len(l.Text)), f.cut-l.Offset)])
@@ -110,7 +114,13 @@ func (l *Logs) read(number int, s Source, q *Query) (*reader, error) {
 	if h == nil {
 		return nil, err
 	}
-	return &reader{Source: s, number: number, logs: l, q: q, lines: h.Reader(place(h, l.Marks.Read(s.Path), q.Since))}, nil
+	return &reader{
+		Source: s,
+		number: number,
+		logs:   l,
+		q:      q,
+		lines:  h.Reader(place(h, l.Marks.Read(s.Path), q.Since)),
+	}, nil
 }
 
 // place returns one before which no line is as new as a time.
@@ -171,14 +181,16 @@ func (r *reader) next(ctx context.Context, room int) (*Line, error) {
 // fill reads some lines.
 func (r *reader) fill(ctx context.Context, room int) error {
 	f := r.logs.finder(r.Source, r.q)
-	r.held, r.over = nil, true
+	r.held = nil
+	r.over = true
 	seen := 0
 	for l, err := range r.lines.Lines() {
 		if err != nil {
 			r.held = append(r.held, *r.logs.missing(err))
 			continue
 		}
-		if seen++; seen%1024 == 0 && ctx.Err() != nil {
+		seen++
+		if seen%1024 == 0 && ctx.Err() != nil {
 			return ctx.Err()
 		}
 		if room <= 0 {

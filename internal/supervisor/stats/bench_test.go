@@ -69,7 +69,12 @@ func BenchmarkSample1000Children(b *testing.B) {
 
 // BenchmarkHost takes one sample of the host.
 func BenchmarkHost(b *testing.B) {
-	h := newHostSampler(Config{Proc: "/proc", Depth: 200, Periods: []time.Duration{benchPeriod}, Publish: func(Sample) {}}, &failures{})
+	h := newHostSampler(Config{
+		Proc:    "/proc",
+		Depth:   200,
+		Periods: []time.Duration{benchPeriod},
+		Publish: func(Sample) {},
+	}, &failures{})
 	samples := 0
 	for b.Loop() {
 		if err := h.sample(at(float64(samples * 10))); err != nil {

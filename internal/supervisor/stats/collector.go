@@ -119,7 +119,12 @@ func monotonic() float64 {
 // left, which may have ended in the middle of a sample, is forgotten.
 func (c *Collector) Run(ctx context.Context) {
 	host := collection{what: "host", sample: c.host.sample, forget: c.host.forget, worker: c.worker.Sub("Host")}
-	processes := collection{what: "processes", sample: c.processes.sample, forget: c.processes.forget, worker: c.worker.Sub("Process")}
+	processes := collection{
+		what:   "processes",
+		sample: c.processes.sample,
+		forget: c.processes.forget,
+		worker: c.worker.Sub("Process"),
+	}
 	for _, k := range []*collection{&host, &processes} {
 		k.forget()
 		defer k.worker.Set(heartbeat.Terminated)
@@ -170,7 +175,7 @@ func (c *Collector) turn(k *collection, on bool, period time.Duration) {
 	// The period runs from before the reading, and the timer never fires early: an integration period that is a multiple of
 	// the collecting period is met by every sample.
 	k.last = time.Now()
-	if err := k.sample(instant{k.last, Float(c.mono())}); err != nil {
+	if err := k.sample(instant{time: k.last, mono: Float(c.mono())}); err != nil {
 		c.failures.report(k.what, err)
 		k.worker.Set(heartbeat.InitializationFailed)
 		c.worker.Set(heartbeat.InitializationFailed)

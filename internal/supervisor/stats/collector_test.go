@@ -89,7 +89,12 @@ func (b *bubble) expect(what string, d time.Duration, want ...string) {
 
 func TestRunSamplesAndIntegrates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := run(t, Config{Host: true, Process: true, Period: 2 * time.Second, Periods: []time.Duration{2 * time.Second, 5 * time.Second}})
+		b := run(t, Config{
+			Host:    true,
+			Process: true,
+			Period:  2 * time.Second,
+			Periods: []time.Duration{2 * time.Second, 5 * time.Second},
+		})
 		b.expect("six seconds", 6500*time.Millisecond,
 			"0 host", "0 processes",
 			"2 host", "2 hstats 2 [0 2]", "2 processes", "2 pstats 2 [0 2]",
@@ -98,7 +103,8 @@ func TestRunSamplesAndIntegrates(t *testing.T) {
 		if n := len(b.HostHistory(2 * time.Second)); n != 3 {
 			t.Errorf("host history of %d samples, want 3", n)
 		}
-		if h, _ := b.ProcessHistory(Supervisord, 5*time.Second); h.PID != fakeDaemon || len(h.Points) != 1 || h.Points[0].NowMonotonic != 6 {
+		if h, _ := b.ProcessHistory(Supervisord, 5*time.Second); h.PID != fakeDaemon || len(h.Points) != 1 ||
+			h.Points[0].NowMonotonic != 6 {
 			t.Errorf("history of the daemon: %+v", h)
 		}
 		if since := time.Since(b.worker.Turned()); since != 500*time.Millisecond {
@@ -131,7 +137,8 @@ func TestSwitches(t *testing.T) {
 		b.EnableProcess(false)
 		b.EnableProcess(true)
 		b.EnableHost(true)
-		b.expect("host anew, processes not before their time", 9500*time.Millisecond, "22 host", "31 processes", "31 pstats 10 [10 20]")
+		b.expect("host anew, processes not before their time", 9500*time.Millisecond, "22 host", "31 processes",
+			"31 pstats 10 [10 20]")
 		b.EnableProcess(false)
 		b.expect("off", time.Second, "32 host", "32 hstats 10 [0 10]")
 		if h, known := b.ProcessHistory(Supervisord, 10*time.Second); known {
@@ -164,7 +171,8 @@ func TestWorker(t *testing.T) {
 			do   func()
 			want string
 		}{
-			{"host alone", func() {}, "added, Host added, Process added, started, Host started, Host initialized, initialized, Process terminated"},
+			{"host alone", func() {},
+				"added, Host added, Process added, started, Host started, Host initialized, initialized, Process terminated"},
 			{"the next samples", func() { time.Sleep(time.Minute) }, ""},
 			{"both", func() { b.EnableProcess(true) }, "Process started, Process initialized"},
 			{"processes alone", func() { b.EnableHost(false) }, "Host terminated"},
@@ -173,7 +181,10 @@ func TestWorker(t *testing.T) {
 			{"a host that cannot be measured", func() { b.remove("meminfo"); b.EnableHost(true) },
 				"started, Host started, Host initialization failed, initialization failed"},
 			{"it still cannot", func() { time.Sleep(time.Minute) }, ""},
-			{"it can", func() { b.write("meminfo", "MemTotal: 1000 kB\nMemAvailable: 100 kB\n"); time.Sleep(10 * time.Second) }, "Host initialized, initialized"},
+			{"it can", func() {
+				b.write("meminfo", "MemTotal: 1000 kB\nMemAvailable: 100 kB\n")
+				time.Sleep(10 * time.Second)
+			}, "Host initialized, initialized"},
 			{"a sample fails", func() { b.remove("meminfo"); time.Sleep(10 * time.Second) }, ""},
 			{"the end", b.stop, "Host terminated"},
 		} {
@@ -193,24 +204,34 @@ func TestRunAgain(t *testing.T) {
 		samples := 0
 		r := heartbeat.New(nil)
 		w := r.Add("Statistics")
-		c := New(Config{Process: true, Period: 10 * time.Second, Periods: []time.Duration{10 * time.Second}, Depth: 100, Proc: proc.dir, Self: fakeDaemon,
-			Worker: w, Processes: func() []Target {
+		c := New(Config{
+			Process: true,
+			Period:  10 * time.Second,
+			Periods: []time.Duration{10 * time.Second},
+			Depth:   100,
+			Proc:    proc.dir,
+			Self:    fakeDaemon,
+			Worker:  w,
+			Processes: func() []Target {
 				if samples++; samples == 3 {
 					panic("defect")
 				}
 				return nil
-			}})
+			},
+		})
 		ctx, stop := context.WithCancel(t.Context())
 		done := make(chan struct{})
 		go func() { defer close(done); w.Supervise(ctx, c.Run) }()
 		time.Sleep(20500 * time.Millisecond)
 		s := r.Snapshot()
-		if w, p := s.Workers[0].Status, s.Workers[0].Subs[1].Status; w != heartbeat.Terminated || p != heartbeat.Terminated {
+		if w, p := s.Workers[0].Status, s.Workers[0].Subs[1].Status; w != heartbeat.Terminated ||
+			p != heartbeat.Terminated {
 			t.Errorf("after the panic it is %v, Process is %v", w, p)
 		}
 		time.Sleep(11 * time.Second)
 		s = r.Snapshot()
-		if w, p := s.Workers[0].Status, s.Workers[0].Subs[1].Status; w != heartbeat.Initialized || p != heartbeat.Initialized {
+		if w, p := s.Workers[0].Status, s.Workers[0].Subs[1].Status; w != heartbeat.Initialized ||
+			p != heartbeat.Initialized {
 			t.Errorf("a second later it is %v, Process is %v", w, p)
 		}
 		if h, _ := c.ProcessHistory(Supervisord, 10*time.Second); len(h.Points) != 1 || samples != 5 {
@@ -348,11 +369,18 @@ func TestReadersBesideTheSampler(t *testing.T) {
 
 func TestOnDemand(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := run(t, Config{Host: true, Process: true, OnDemand: true, Period: 2 * time.Second, Periods: []time.Duration{2 * time.Second}})
+		b := run(t, Config{
+			Host:     true,
+			Process:  true,
+			OnDemand: true,
+			Period:   2 * time.Second,
+			Periods:  []time.Duration{2 * time.Second},
+		})
 		b.expect("without a reader", time.Hour, "0 host", "0 processes")
 		if !b.Status().Dormant || len(b.HostHistory(2*time.Second)) != 0 || b.Status().Dormant {
 			t.Errorf("the first reader has left the status %+v", b.Status())
 		}
-		b.expect("with a reader", 3*time.Second, "3600 host", "3600 processes", "3602 host", "3602 hstats 2 [0 2]", "3602 processes", "3602 pstats 2 [0 2]")
+		b.expect("with a reader", 3*time.Second, "3600 host", "3600 processes", "3602 host", "3602 hstats 2 [0 2]",
+			"3602 processes", "3602 pstats 2 [0 2]")
 	})
 }

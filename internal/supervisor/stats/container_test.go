@@ -16,21 +16,37 @@ func TestContainer(t *testing.T) {
 		mem, program  Float // of 1,024,000,000 bytes of the host, 400 of 1,000 MB used
 	}{
 		{"host", nil, nil, []Float{30, 20, 30, 40}, 3, 40, 10},
-		{"version 2", map[string]string{"memory.max": "512" + mega, "memory.current": "356" + mega, "memory.stat": "anon 7\ninactive_file 100" + mega + "\n",
-			"cpu.max": "150000 100000", "cpu.stat": "usage_usec 1" + mega + "\nuser_usec 5"},
-			map[string]string{"cpu.stat": "usage_usec 13" + mega + "\nuser_usec 5"}, []Float{80, 20, 30, 40}, 2, 50, 20},
-		{"version 1", map[string]string{"memory/memory.limit_in_bytes": "512" + mega, "memory/memory.usage_in_bytes": "356" + mega,
-			"memory/memory.stat":       "inactive_file 1\ntotal_inactive_file 100" + mega,
-			"cpu/cpu.cfs_quota_us":     "50000",
-			"cpu/cpu.cfs_period_us":    "100000",
-			"cpuacct/cpuacct.usage":    "1" + mega + "000",
-			"cpuset/cpuset.cpus":       "0,2-3",
-			"cpuset/cpuset.mems":       "0",
-			"memory/memory.swappiness": "60"},
+		{"version 2", map[string]string{
+			"memory.max":     "512" + mega,
+			"memory.current": "356" + mega,
+			"memory.stat":    "anon 7\ninactive_file 100" + mega + "\n",
+			"cpu.max":        "150000 100000",
+			"cpu.stat":       "usage_usec 1" + mega + "\nuser_usec 5",
+		},
+			map[string]string{"cpu.stat": "usage_usec 13" + mega + "\nuser_usec 5"}, []Float{80, 20, 30, 40}, 2, 50,
+			20},
+		{"version 1", map[string]string{
+			"memory/memory.limit_in_bytes": "512" + mega,
+			"memory/memory.usage_in_bytes": "356" + mega,
+			"memory/memory.stat":           "inactive_file 1\ntotal_inactive_file 100" + mega,
+			"cpu/cpu.cfs_quota_us":         "50000",
+			"cpu/cpu.cfs_period_us":        "100000",
+			"cpuacct/cpuacct.usage":        "1" + mega + "000",
+			"cpuset/cpuset.cpus":           "0,2-3",
+			"cpuset/cpuset.mems":           "0",
+			"memory/memory.swappiness":     "60",
+		},
 			map[string]string{"cpuacct/cpuacct.usage": "5" + mega + "000"}, []Float{80, 20, 40}, 1, 50, 20},
-		{"without limits", map[string]string{"memory.max": "max", "cpu.max": "max 100000", "cpuset.cpus.effective": "0-2"}, nil, []Float{30, 20, 30, 40}, 3, 40, 10},
-		{"unlimited in version 1", map[string]string{"memory/memory.limit_in_bytes": "9223372036854771712", "cpu/cpu.cfs_quota_us": "-1",
-			"cpu/cpu.cfs_period_us": "100000"}, nil, []Float{30, 20, 30, 40}, 3, 40, 10},
+		{"without limits", map[string]string{
+			"memory.max":            "max",
+			"cpu.max":               "max 100000",
+			"cpuset.cpus.effective": "0-2",
+		}, nil, []Float{30, 20, 30, 40}, 3, 40, 10},
+		{"unlimited in version 1", map[string]string{
+			"memory/memory.limit_in_bytes": "9223372036854771712",
+			"cpu/cpu.cfs_quota_us":         "-1",
+			"cpu/cpu.cfs_period_us":        "100000",
+		}, nil, []Float{30, 20, 30, 40}, 3, 40, 10},
 	} {
 		cgroups := &fakeProc{t: t, dir: t.TempDir()}
 		fill := func(files map[string]string) {
@@ -58,8 +74,14 @@ func TestContainer(t *testing.T) {
 		var published []Sample
 		failures, _ := recorder()
 		h.process(fakeProcess{pid: 7, ppid: 1, start: 1, rss: 102_400_000 / 4096})
-		p := newProcessSampler(Config{Proc: h.dir, Cgroups: cgroups.dir, Periods: []time.Duration{10 * time.Second}, Depth: 1,
-			Processes: func() []Target { return []Target{{"p", 7}} }, Publish: func(s Sample) { published = append(published, s) }}, failures)
+		p := newProcessSampler(Config{
+			Proc:      h.dir,
+			Cgroups:   cgroups.dir,
+			Periods:   []time.Duration{10 * time.Second},
+			Depth:     1,
+			Processes: func() []Target { return []Target{{"p", 7}} },
+			Publish:   func(s Sample) { published = append(published, s) },
+		}, failures)
 		for _, seconds := range []float64{0, 10} {
 			if err := p.sample(at(seconds)); err != nil {
 				t.Fatal(err)

@@ -11,8 +11,17 @@ func TestFloatIsNeverAnInteger(t *testing.T) {
 		value Float
 		text  string
 	}{
-		{0, "0.0"}, {1, "1.0"}, {-3, "-3.0"}, {100, "100.0"}, {0.5, "0.5"}, {1.0 / 3, "0.3333333333333333"},
-		{1e-7, "1e-07"}, {123456789012, "123456789012.0"}, {1e16, "1e+16"}, {0.0001, "0.0001"}, {math.MaxFloat64, "1.7976931348623157e+308"},
+		{0, "0.0"},
+		{1, "1.0"},
+		{-3, "-3.0"},
+		{100, "100.0"},
+		{0.5, "0.5"},
+		{1.0 / 3, "0.3333333333333333"},
+		{1e-7, "1e-07"},
+		{123456789012, "123456789012.0"},
+		{1e16, "1e+16"},
+		{0.0001, "0.0001"},
+		{math.MaxFloat64, "1.7976931348623157e+308"},
 	} {
 		text, err := json.Marshal(c.value)
 		if err != nil || string(text) != c.text {
@@ -31,13 +40,31 @@ func TestSamplesAsJSON(t *testing.T) {
 		header string
 		text   string
 	}{
-		{HostSample{
-			Identifier: "n1", NowMonotonic: 12, TargetPeriod: 10, Period: [2]Float{0, 10}, CPU: []Float{50, 0, 100}, Mem: 40,
-			NetIO: map[string][2]Float{"lo": {0, 1.5}}, DiskIO: map[string][2]Float{}, DiskUsage: map[string]Float{"/": 7},
-		}, "hstats", `{"identifier":"n1","now_monotonic":12.0,"target_period":10.0,"period":[0.0,10.0],"cpu":[50.0,0.0,100.0],` +
-			`"mem":40.0,"net_io":{"lo":[0.0,1.5]},"disk_io":{},"disk_usage":{"/":7.0}}`},
+		{
+			HostSample{
+				Identifier:   "n1",
+				NowMonotonic: 12,
+				TargetPeriod: 10,
+				Period:       [2]Float{0, 10},
+				CPU:          []Float{50, 0, 100},
+				Mem:          40,
+				NetIO:        map[string][2]Float{"lo": {0, 1.5}},
+				DiskIO:       map[string][2]Float{},
+				DiskUsage:    map[string]Float{"/": 7},
+			},
+			"hstats",
+			`{"identifier":"n1","now_monotonic":12.0,"target_period":10.0,"period":[0.0,10.0],"cpu":[50.0,0.0,100.0],` +
+				`"mem":40.0,"net_io":{"lo":[0.0,1.5]},"disk_io":{},"disk_usage":{"/":7.0}}`,
+		},
 		{ProcessSample{
-			Namespec: "app:one", Identifier: "n1", PID: 7, NowMonotonic: 12.25, TargetPeriod: 10, Period: [2]Float{10, 20}, CPU: 0, Mem: 0,
+			Namespec:     "app:one",
+			Identifier:   "n1",
+			PID:          7,
+			NowMonotonic: 12.25,
+			TargetPeriod: 10,
+			Period:       [2]Float{10, 20},
+			CPU:          0,
+			Mem:          0,
 		}, "pstats", `{"namespec":"app:one","identifier":"n1","pid":7,"now_monotonic":12.25,"target_period":10.0,` +
 			`"period":[10.0,20.0],"cpu":0.0,"mem":0.0}`},
 	} {

@@ -41,7 +41,13 @@ type cpuTimes struct{ work, idle float64 } // seconds
 type transfer struct{ in, out uint64 } // bytes
 
 func newHostSampler(cfg Config, failures *failures) *hostSampler {
-	h := &hostSampler{proc: cfg.Proc, container: container(cfg.Cgroups), nics: net.Interfaces, usage: newDiskUsage(failures), publish: cfg.Publish}
+	h := &hostSampler{
+		proc:      cfg.Proc,
+		container: container(cfg.Cgroups),
+		nics:      net.Interfaces,
+		usage:     newDiskUsage(failures),
+		publish:   cfg.Publish,
+	}
 	h.cores.Store(int32(h.countCores()))
 	for _, period := range cfg.Periods {
 		h.periods = append(h.periods, &hostPeriod{
@@ -100,10 +106,12 @@ func (h *hostSampler) measure(at instant) (*hostMeasure, error) {
 	if err != nil {
 		return nil, err
 	}
-	if m.net, err = h.readNet(proc); err != nil {
+	m.net, err = h.readNet(proc)
+	if err != nil {
 		return nil, fmt.Errorf("read network interfaces: %w", err)
 	}
-	if m.disk, err = h.readDisks(); err != nil {
+	m.disk, err = h.readDisks()
+	if err != nil {
 		return nil, fmt.Errorf("read block devices: %w", err)
 	}
 	mounts, err := partitions(proc, h.proc)
@@ -136,12 +144,16 @@ func (h *hostSampler) readCPU(proc procfs.FS) (map[int64]cpuTimes, error) {
 	if err != nil {
 		return nil, err
 	}
-	times, owned := make(map[int64]cpuTimes, len(stat.CPU)), h.container.owns()
+	times := make(map[int64]cpuTimes, len(stat.CPU))
+	owned := h.container.owns()
 	for number, s := range stat.CPU { // the kernel counts guests within user and nice
 		if !owned(number) {
 			continue
 		}
-		times[number] = cpuTimes{work: s.User + s.Nice + s.System + s.IRQ + s.SoftIRQ + s.Steal, idle: s.Idle + s.Iowait}
+		times[number] = cpuTimes{
+			work: s.User + s.Nice + s.System + s.IRQ + s.SoftIRQ + s.Steal,
+			idle: s.Idle + s.Iowait,
+		}
 	}
 	return times, nil
 }
@@ -158,7 +170,8 @@ func (h *hostSampler) readMemory(proc procfs.FS) (Float, error) {
 		}
 		return float64(*p)
 	}
-	total, available := value(m.MemTotalBytes), value(m.MemAvailableBytes)
+	total := value(m.MemTotalBytes)
+	available := value(m.MemAvailableBytes)
 	if used, limit, limited := h.container.memory(total); limited {
 		return percent(used, limit), nil
 	}

@@ -133,15 +133,20 @@ func TestHostDevicesComeAndGo(t *testing.T) {
 		want    map[string][2]Float
 	}{
 		{"first", []string{"lo 0 0", "eth0 1280 0"}, []string{"lo", "eth0"}, nil},
-		{"new one has no rate yet", []string{"lo 1280 0", "eth0 1280 0", "eth1 99999 0"}, []string{"lo", "eth0", "eth1"},
+		{"new one has no rate yet", []string{"lo 1280 0", "eth0 1280 0", "eth1 99999 0"},
+			[]string{"lo", "eth0", "eth1"},
 			map[string][2]Float{"lo": {1, 0}, "eth0": {0, 0}}},
 		{"from then on it has", []string{"lo 1280 0", "eth0 1280 0", "eth1 99999 1280"}, []string{"lo", "eth0", "eth1"},
 			map[string][2]Float{"lo": {0, 0}, "eth0": {0, 0}, "eth1": {0, 1}}},
-		{"gone", []string{"lo 1280 0", "eth1 99999 1280"}, []string{"lo", "eth1"}, map[string][2]Float{"lo": {0, 0}, "eth1": {0, 0}}},
+		{"gone", []string{"lo 1280 0", "eth1 99999 1280"}, []string{"lo", "eth1"},
+			map[string][2]Float{"lo": {0, 0}, "eth1": {0, 0}}},
 		{"down", []string{"lo 1280 0", "eth1 99999 2560"}, []string{"lo"}, map[string][2]Float{"lo": {0, 0}}},
-		{"up again", []string{"lo 1280 0", "eth1 99999 2560"}, []string{"lo", "eth1"}, map[string][2]Float{"lo": {0, 0}}},
-		{"received wraps", []string{"lo 0 1280", "eth1 99999 3840"}, []string{"lo", "eth1"}, map[string][2]Float{"eth1": {0, 1}}},
-		{"sent wraps", []string{"lo 0 1279", "eth1 99999 3840"}, []string{"lo", "eth1"}, map[string][2]Float{"eth1": {0, 0}}},
+		{"up again", []string{"lo 1280 0", "eth1 99999 2560"}, []string{"lo", "eth1"},
+			map[string][2]Float{"lo": {0, 0}}},
+		{"received wraps", []string{"lo 0 1280", "eth1 99999 3840"}, []string{"lo", "eth1"},
+			map[string][2]Float{"eth1": {0, 1}}},
+		{"sent wraps", []string{"lo 0 1279", "eth1 99999 3840"}, []string{"lo", "eth1"},
+			map[string][2]Float{"eth1": {0, 0}}},
 		{"none", nil, nil, map[string][2]Float{}},
 	} {
 		h.net(step.net...)
@@ -166,10 +171,13 @@ func TestHostProcessorsComeAndGo(t *testing.T) {
 		cores int32
 	}{
 		{"two", []string{cpuLine(0, busy(1)), cpuLine(1)}, nil, 2},
-		{"three, one of them new", []string{cpuLine(0, busy(2)), cpuLine(1, half(1), 0, 0, half(1)), cpuLine(2, 77)}, []Float{75, 100, 50}, 3},
+		{"three, one of them new", []string{cpuLine(0, busy(2)), cpuLine(1, half(1), 0, 0, half(1)), cpuLine(2, 77)},
+			[]Float{75, 100, 50}, 3},
 		{"0 is off", []string{cpuLine(1, half(1), 0, 0, half(3)), cpuLine(2, 77, 0, 0, busy(1))}, []Float{0, 0, 0}, 2},
-		{"no tick at all", []string{cpuLine(1, half(1), 0, 0, half(3)), cpuLine(2, 77, 0, 0, busy(1))}, []Float{0, 0, 0}, 2},
-		{"idle goes back", []string{cpuLine(1, half(2), 0, 0, half(3)-5), cpuLine(2, 77, 0, 0, busy(2))}, []Float{100. / 3, 100, 0}, 2},
+		{"no tick at all", []string{cpuLine(1, half(1), 0, 0, half(3)), cpuLine(2, 77, 0, 0, busy(1))},
+			[]Float{0, 0, 0}, 2},
+		{"idle goes back", []string{cpuLine(1, half(2), 0, 0, half(3)-5), cpuLine(2, 77, 0, 0, busy(2))},
+			[]Float{100. / 3, 100, 0}, 2},
 		{"none known", []string{cpuLine(7, 5)}, []Float{0}, 1},
 	} {
 		h.write("stat", cpuLines(step.lines...))
@@ -232,7 +240,8 @@ func TestHostUnreadable(t *testing.T) {
 	}
 	h := newFakeHost(t, 10*time.Second)
 	h.hostSampler.nics = func() ([]net.Interface, error) { return nil, unix.EMFILE }
-	if err := h.sample(at(0)); !errors.Is(err, unix.EMFILE) || !strings.HasPrefix(err.Error(), "read network interfaces: ") {
+	if err := h.sample(at(0)); !errors.Is(err, unix.EMFILE) ||
+		!strings.HasPrefix(err.Error(), "read network interfaces: ") {
 		t.Errorf("without interfaces: %v", err)
 	}
 }

@@ -19,7 +19,8 @@ type hostPeriod struct {
 // push takes a measure in and returns the sample that it completes.
 func (p *hostPeriod) push(m *hostMeasure) (HostSample, bool) {
 	if p.last == nil {
-		p.begin, p.last = m.at, m
+		p.begin = m.at
+		p.last = m
 		return HostSample{}, false
 	}
 	if m.at.time.Sub(p.last.at.time) < p.period {
@@ -66,7 +67,8 @@ func loads(before, after map[int64]cpuTimes) []Float {
 		w := max(0, a.work-b.work)
 		t := w + max(0, a.idle-b.idle)
 		list = append(list, percent(w, t))
-		work, total = work+w, total+t
+		work += w
+		total += t
 	}
 	list[0] = percent(work, total)
 	return list
@@ -78,7 +80,8 @@ func rates(before, after map[string]transfer, seconds float64) map[string][2]Flo
 	list := make(map[string][2]Float, len(after))
 	for name, a := range after {
 		if b, known := before[name]; known && a.in >= b.in && a.out >= b.out {
-			list[name] = [2]Float{Float(float64(a.in-b.in) / seconds / 128), Float(float64(a.out-b.out) / seconds / 128)}
+			list[name] = [2]Float{Float(float64(a.in-b.in) / seconds / 128),
+				Float(float64(a.out-b.out) / seconds / 128)}
 		}
 	}
 	return list

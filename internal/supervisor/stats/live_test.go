@@ -90,7 +90,12 @@ func TestLiveBurner(t *testing.T) {
 	judged := make(chan Float, 100)
 	samples := make(chan Sample, 100)
 	c := New(Config{
-		Identifier: "n1", Host: true, Process: true, Period: time.Second, Periods: []time.Duration{time.Second}, Depth: 10,
+		Identifier: "n1",
+		Host:       true,
+		Process:    true,
+		Period:     time.Second,
+		Periods:    []time.Duration{time.Second},
+		Depth:      10,
 		Processes: func() []Target {
 			before = now
 			now.mono, now.used = monotonic(), processorClock(burner)

@@ -48,13 +48,15 @@ func (m *Meter) Measure(targets []Target) (map[string]Use, error) {
 	up := float64(boot.Sec) + float64(boot.Nsec)/1e9
 	now := time.Now()
 	since := now.Sub(m.at)
-	measured, uses := make(map[int]process, len(targets)), make(map[string]Use, len(targets))
+	measured := make(map[int]process, len(targets))
+	uses := make(map[string]Use, len(targets))
 	for _, t := range targets {
 		use, found := all.family(t.PID)
 		if !found {
 			continue
 		}
-		work, span := use.own+use.waited, up-float64(use.start)/userHZ
+		work := use.own + use.waited
+		span := up - float64(use.start)/userHZ
 		if b, known := m.before[t.PID]; known && b.start == use.start && since >= leastApart && since <= mostApart {
 			work, span = work-b.own-b.waited, since.Seconds()
 		}
@@ -62,7 +64,8 @@ func (m *Meter) Measure(targets []Target) (map[string]Use, error) {
 		measured[t.PID] = use
 	}
 	if since >= leastApart {
-		m.before, m.at = measured, now
+		m.before = measured
+		m.at = now
 	}
 	return uses, nil
 }

@@ -25,8 +25,15 @@ type processSampler struct {
 
 func newProcessSampler(cfg Config, failures *failures) *processSampler {
 	s := &processSampler{
-		identifier: cfg.Identifier, proc: cfg.Proc, container: container(cfg.Cgroups), self: cfg.Self, targets: cfg.Processes,
-		periods: cfg.Periods, depth: cfg.Depth, failures: failures, publish: cfg.Publish,
+		identifier: cfg.Identifier,
+		proc:       cfg.Proc,
+		container:  container(cfg.Cgroups),
+		self:       cfg.Self,
+		targets:    cfg.Processes,
+		periods:    cfg.Periods,
+		depth:      cfg.Depth,
+		failures:   failures,
+		publish:    cfg.Publish,
 	}
 	s.forget()
 	return s
@@ -54,7 +61,8 @@ func (s *processSampler) sample(at instant) error {
 		return fmt.Errorf("read processes: %w", err)
 	}
 	// The next map has only what is up: what has ended is gone with the old one.
-	before, after := *s.programs.Load(), make(map[string]*program, len(targets)+1)
+	before := *s.programs.Load()
+	after := make(map[string]*program, len(targets)+1)
 	for _, target := range targets {
 		if use, up := all.family(target.PID); up {
 			after[target.Namespec] = s.take(before[target.Namespec], target, use, at, memory)
@@ -62,7 +70,7 @@ func (s *processSampler) sample(at instant) error {
 	}
 	if use, up := all.processes[s.self]; up {
 		use.waited = 0 // its children are the programs
-		after[Supervisord] = s.take(before[Supervisord], Target{Supervisord, s.self}, use, at, memory)
+		after[Supervisord] = s.take(before[Supervisord], Target{Namespec: Supervisord, PID: s.self}, use, at, memory)
 	}
 	s.programs.Store(&after)
 	return nil
@@ -152,7 +160,8 @@ func (p *programPeriod) push(work float64, mem Float, at instant) (cpu Float, ov
 		return 0, false
 	}
 	cpu = percent(max(0, work-p.work), at.span(p.last))
-	p.last, p.work = at, work
+	p.last = at
+	p.work = work
 	p.points.push(Point{NowMonotonic: at.mono, CPU: cpu, Mem: mem})
 	return cpu, true
 }

@@ -67,7 +67,11 @@ func TestProcessSample(t *testing.T) {
 		t.Errorf("\n%+v, want\n%+v", got, want)
 	}
 	history, known := f.history("app:one", 10*time.Second)
-	if want := (ProcessHistory{PID: 10, Begin: 503, Points: []Point{{513, 200, 10.0004}}}); !known || !reflect.DeepEqual(history, want) {
+	if want := (ProcessHistory{
+		PID:    10,
+		Begin:  503,
+		Points: []Point{{513, 200, 10.0004}},
+	}); !known || !reflect.DeepEqual(history, want) {
 		t.Errorf("history %+v, %v, want %+v", history, known, want)
 	}
 	for _, c := range []struct {
@@ -151,12 +155,14 @@ func TestProcessLife(t *testing.T) {
 	} {
 		step.change()
 		got := f.measureAt(float64(10 * i))
-		if (step.period == nil) != (len(got) == 0) || step.period != nil && (got[0].Period != *step.period || got[0].PID != step.pid) {
+		if (step.period == nil) != (len(got) == 0) ||
+			step.period != nil && (got[0].Period != *step.period || got[0].PID != step.pid) {
 			t.Errorf("%d, %s: %+v, want %v of %d", i, step.what, got, step.period, step.pid)
 		}
 		history, known := f.history("app", 10*time.Second)
 		if known != (step.pid != 0) || history.PID != step.pid || len(history.Points) != step.points {
-			t.Errorf("%d, %s: history %+v, %v, want %d points of %d", i, step.what, history, known, step.points, step.pid)
+			t.Errorf("%d, %s: history %+v, %v, want %d points of %d", i, step.what, history, known, step.points,
+				step.pid)
 		}
 		if want := map[bool]int{true: 1}[step.pid != 0]; len(*f.programs.Load()) != want {
 			t.Errorf("%d, %s: %d programs in memory, want %d", i, step.what, len(*f.programs.Load()), want)
@@ -185,7 +191,10 @@ func TestProcessPeriodsAndDepth(t *testing.T) {
 			}
 		}
 	}
-	for period, want := range map[time.Duration][]Float{5 * time.Second: {550, 555, 560}, 20 * time.Second: {520, 540, 560}} {
+	for period, want := range map[time.Duration][]Float{
+		5 * time.Second:  {550, 555, 560},
+		20 * time.Second: {520, 540, 560},
+	} {
 		history, _ := f.history("app", period)
 		var times []Float
 		for _, p := range history.Points {

@@ -105,7 +105,8 @@ func compareCounters(t *testing.T, what string, got map[string]transfer, want ma
 	for name, w := range want {
 		g, known := got[name]
 		t.Logf("%-20s %v  psutil %.0f", what+" "+name, g, w)
-		if !known || float64(g.in) > w[0] || float64(g.out) > w[1] || w[0]-float64(g.in) > 1<<30 || w[1]-float64(g.out) > 1<<30 {
+		if !known || float64(g.in) > w[0] || float64(g.out) > w[1] || w[0]-float64(g.in) > 1<<30 ||
+			w[1]-float64(g.out) > 1<<30 {
 			t.Errorf("%s %s: %v, psutil has %.0f a moment later", what, name, g, w)
 		}
 	}

@@ -69,7 +69,8 @@ func (t tree) add(root string, pid int, failures *failures) (threads int, err er
 	var fields [pages + 1]int64
 	n := 2 // the name, which may have blanks and brackets
 	for field := range bytes.FieldsSeq(text[bytes.LastIndexByte(text, ')')+1:]) {
-		if n++; n > pages {
+		n++
+		if n > pages {
 			break
 		}
 		if n >= parent {
@@ -102,7 +103,8 @@ func readSmall(path string, buffer []byte) ([]byte, error) {
 		if err != nil {
 			return nil, &fs.PathError{Op: "read", Path: path, Err: err}
 		}
-		if buffer = buffer[:len(buffer)+n]; n == 0 || buffer[len(buffer)-1] == '\n' {
+		buffer = buffer[:len(buffer)+n]
+		if n == 0 || buffer[len(buffer)-1] == '\n' {
 			return buffer, nil
 		}
 	}
@@ -127,7 +129,8 @@ func readFamilies(root string, pids []int, failures *failures) (tree, error) {
 		if err != nil {
 			return tree{}, err
 		}
-		if asked += threads; asked > maxThreads {
+		asked += threads
+		if asked > maxThreads {
 			return readTree(root, failures)
 		}
 		open = append(open, childrenOf(root, pid, threads)...)
@@ -136,7 +139,8 @@ func readFamilies(root string, pids []int, failures *failures) (tree, error) {
 }
 
 func childrenOf(root string, pid, threads int) (children []int) {
-	tasks, ids := root+"/"+strconv.Itoa(pid)+"/task/", []string{strconv.Itoa(pid)}
+	tasks := root + "/" + strconv.Itoa(pid) + "/task/"
+	ids := []string{strconv.Itoa(pid)}
 	if threads > 1 {
 		entries, _ := os.ReadDir(tasks) // a process or thread that has ended has no children any more
 		ids = ids[:0]

@@ -34,10 +34,17 @@ func TestFamily(t *testing.T) {
 		p.process(f)
 	}
 	for _, c := range []struct{ pid, work, waited, pages int }{
-		{10, 63, 49, 5523}, {11, 4, 0, 20}, {12, 56, 7, 5403}, {14, 32, 0, 5000}, {20, 999, 0, 999}, {1, 6062, 49, 11522},
+		{10, 63, 49, 5523},
+		{11, 4, 0, 20},
+		{12, 56, 7, 5403},
+		{14, 32, 0, 5000},
+		{20, 999, 0, 999},
+		{1, 6062, 49, 11522},
 	} {
-		if work, waited, pages, found := familyOf(t, p, c.pid); !found || work != c.work || waited != c.waited || pages != c.pages {
-			t.Errorf("family of %d: %d, %d, %d, %v, want %d, %d, %d", c.pid, work, waited, pages, found, c.work, c.waited, c.pages)
+		if work, waited, pages, found := familyOf(t, p, c.pid); !found || work != c.work || waited != c.waited ||
+			pages != c.pages {
+			t.Errorf("family of %d: %d, %d, %d, %v, want %d, %d, %d", c.pid, work, waited, pages, found, c.work,
+				c.waited, c.pages)
 		}
 	}
 	if _, _, _, found := familyOf(t, p, 99); found {
