@@ -10,16 +10,19 @@ import (
 	"github.com/supvisors/supvisors/internal/safepath"
 )
 
-// Access is the owner and the permissions of new files of a log. What it leaves open is taken from the file before, so that a user that may read one of
-// them may read all.
+// Access specifies the owner and permissions of new log files. Unset values are copied from the previous file,
+// so that a user who can read one file of a log can read all of them.
 type Access struct {
-	UID, GID int         // -1 leaves it open
-	Mode     fs.FileMode // 0 leaves it open
-	Refused  func(error) // told if the system does not give the first file to that owner; may be nil
+	// UID and GID are -1 if unset.
+	UID, GID int
+	// Mode is 0 if unset.
+	Mode fs.FileMode
+	// Refused, if not nil, is called when chown fails for the first file.
+	Refused func(error)
 }
 
-// after completes it with that of the file before, if there is one.
-func (a Access) after(before *os.File) Access {
+// inheritFrom fills the unset values from the previous log file, which may be nil.
+func (a Access) inheritFrom(before *os.File) Access {
 	if before == nil {
 		return a
 	}
@@ -27,7 +30,8 @@ func (a Access) after(before *os.File) Access {
 	if err != nil || !info.Mode().IsRegular() {
 		return a
 	}
-	a.Refused = nil // it was told of the first file
+	// A chown failure is reported only for the first file.
+	a.Refused = nil
 	if a.Mode == 0 {
 		a.Mode = cmp.Or(info.Mode().Perm(), 0o600)
 	}
@@ -41,11 +45,13 @@ func (a Access) after(before *os.File) Access {
 	return a
 }
 
-// create makes a new file, which nobody else can open before it has its permissions. If another writer was faster, that one's file is opened as it is.
+// create creates a file that never has wider permissions than requested. If another writer has created the file
+// first, create opens it unchanged.
 func (a Access) create(path string, flags int) (*os.File, error) {
 	mode := cmp.Or(a.Mode, 0o666)
 	f, err := safepath.OpenFile(path, flags|os.O_CREATE|os.O_EXCL, mode)
-	if errors.Is(err, fs.ErrExist) { // or it is a link to a file that is missing
+	// O_EXCL also fails if the path is a dangling symbolic link.
+	if errors.Is(err, fs.ErrExist) {
 		return safepath.OpenFile(path, flags|os.O_CREATE, mode)
 	}
 	if err == nil {
@@ -54,7 +60,7 @@ func (a Access) create(path string, flags int) (*os.File, error) {
 	return f, err
 }
 
-// Give gives a file to its owner. It keeps the one that it has if the system refuses that.
+// Apply sets the owner and permissions of f. If chown fails, the file keeps its current owner.
 func (a Access) Give(f *os.File) {
 	if a.UID >= 0 || a.GID >= 0 {
 		if err := f.Chown(a.UID, a.GID); err != nil && a.Refused != nil {
@@ -62,6 +68,7 @@ func (a Access) Give(f *os.File) {
 		}
 	}
 	if a.Mode != 0 {
-		_ = f.Chmod(a.Mode) // the umask does not count; it fails only for a file that is not ours
+		// Chmod overrides the umask. It fails only if another user owns the file.
+		_ = f.Chmod(a.Mode)
 	}
 }

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// TestAccess: each new file of a log has the mode and the owner that are asked for, whatever the umask and the file before say.
+// TestAccess checks that each new log file gets the requested mode and owner, regardless of the umask and the
+// previous file.
 func TestAccess(t *testing.T) {
 	access := Access{UID: os.Getuid(), GID: os.Getgid(), Mode: 0o660, Refused: func(err error) { t.Error(err) }}
 	if os.Getuid() == 0 {
@@ -45,7 +46,7 @@ func TestAccess(t *testing.T) {
 	wants("rotated", 0o660, access.UID, access.GID)
 }
 
-// TestRefusedOwner: a log that cannot be given away is written all the same.
+// TestRefusedOwner checks that a log is still written if chown fails.
 func TestRefusedOwner(t *testing.T) {
 	if os.Getuid() == 0 {
 		t.Skip("needs a user who is not root")
@@ -57,7 +58,7 @@ func TestRefusedOwner(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer w.Close()
-	for range 3 { // each begins a new file
+	for range 3 { // Each write starts a new file.
 		if _, err := w.Write([]byte("x")); err != nil {
 			t.Error(err)
 		}

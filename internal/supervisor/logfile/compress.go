@@ -19,27 +19,31 @@ import (
 	"github.com/supvisors/supvisors/internal/safepath"
 )
 
-// Compressor compresses the old files of logs: path.1 becomes path.1.gz. It does one at a time, with a low CPU priority, and has no goroutine when there is
-// nothing to do. An old file goes when its compressed form is whole and on the disk, so that a daemon that is killed loses nothing; what it has left undone
-// is done when the log is opened again.
+// A Compressor compresses rotated log files: path.1 becomes path.1.gz. It handles one file at a time at low CPU
+// priority, and has no goroutine while idle.
+//
+// The original is removed only after the compressed file is synced to disk, so killing the daemon loses
+// nothing. Unfinished work resumes when the log is opened again.
 type Compressor struct {
-	log     *slog.Logger
-	renames sync.Mutex // held while old files get other names
+	log *slog.Logger
+	// renames is held while rotated files are renamed.
+	renames sync.Mutex
 	closed  atomic.Bool
 	work    sync.WaitGroup
 
 	mu      sync.Mutex
 	writers map[*Writer]bool
-	waiting []string // paths of logs
-	working bool
+	// waiting holds the paths of the logs that are queued for compression.
+	waiting   []string
+	isRunning bool
 }
 
-// NewCompressor returns a Compressor that tells what goes wrong.
+// NewCompressor returns a Compressor that logs its failures to log.
 func NewCompressor(log *slog.Logger) *Compressor {
 	return &Compressor{log: log, writers: map[*Writer]bool{}}
 }
 
-// Close ends what is being done. It waits no longer than a moment.
+// Close aborts the compression in progress and waits briefly for the goroutine to exit.
 func (c *Compressor) Close() {
 	c.mu.Lock()
 	c.closed.Store(true)
@@ -47,22 +51,23 @@ func (c *Compressor) Close() {
 	c.work.Wait()
 }
 
-// join has the old files of a log compressed, those that there are and those to come, until leave.
-func (c *Compressor) join(w *Writer) {
+// register enables compression of the existing and future rotated files of w, until unregister is called.
+func (c *Compressor) register(w *Writer) {
 	c.mu.Lock()
 	c.writers[w] = true
 	c.mu.Unlock()
-	c.add(w.path)
+	c.enqueue(w.path)
 }
 
-func (c *Compressor) leave(w *Writer) {
+func (c *Compressor) unregister(w *Writer) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.writers, w)
 }
 
-// moveOn has all who write to a log write to its current file: two programs may share one, and only one of them has rotated it.
-func (c *Compressor) moveOn(path string) error {
+// reopenWriters switches all Writers of a path to the current file. Two programs may share a log, and only one
+// of their Writers has rotated it.
+func (c *Compressor) reopenWriters(path string) error {
 	var writers []*Writer
 	c.mu.Lock()
 	for w := range c.writers {
@@ -72,34 +77,35 @@ func (c *Compressor) moveOn(path string) error {
 	}
 	c.mu.Unlock()
 	for _, w := range writers {
-		if err := w.moveOn(); err != nil {
+		if err := w.reopenIfMoved(); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// add has the old files of a log compressed soon. It never waits.
-func (c *Compressor) add(path string) {
+// enqueue schedules the compression of a log's rotated files. It does not block.
+func (c *Compressor) enqueue(path string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed.Load() || slices.Contains(c.waiting, path) {
 		return
 	}
 	c.waiting = append(c.waiting, path)
-	if !c.working {
-		c.working = true
+	if !c.isRunning {
+		c.isRunning = true
 		c.work.Go(c.run)
 	}
 }
 
 func (c *Compressor) run() {
-	runtime.LockOSThread() // for good: the thread ends with the goroutine, and its priority with it
+	// The thread is never unlocked, so it exits with the goroutine and its low priority affects no other work.
+	runtime.LockOSThread()
 	_ = unix.Setpriority(unix.PRIO_PROCESS, 0, 10)
 	for {
 		c.mu.Lock()
 		if len(c.waiting) == 0 || c.closed.Load() {
-			c.working = false
+			c.isRunning = false
 			c.mu.Unlock()
 			return
 		}
@@ -112,14 +118,14 @@ func (c *Compressor) run() {
 	}
 }
 
-// compressAll goes on until no old file is left to be compressed, the newest first: it will be there for the longest time.
+// compressAll compresses all rotated files of a log. It starts with the newest, which will be retained longest.
 func (c *Compressor) compressAll(path string) error {
 	for {
-		f, found := c.next(path)
+		f, found := c.nextUncompressed(path)
 		if !found {
 			return nil
 		}
-		err := c.moveOn(path)
+		err := c.reopenWriters(path)
 		if err == nil {
 			err = c.compress(path, f)
 		}
@@ -129,18 +135,21 @@ func (c *Compressor) compressAll(path string) error {
 	}
 }
 
-// next returns an old file that is to be compressed. Those are removed of which that was done when the daemon was killed.
-func (c *Compressor) next(path string) (next File, found bool) {
+// nextUncompressed returns the next rotated file to compress. It also removes originals that already have a
+// compressed copy, which a killed daemon may leave behind.
+func (c *Compressor) nextUncompressed(path string) (next File, found bool) {
 	c.renames.Lock()
 	defer c.renames.Unlock()
 	h := &History{path: path}
-	files := slices.Collect(h.look)
+	files := slices.Collect(h.scan)
 	for _, f := range files {
 		switch {
-		case f.packed || f.number == 0:
-		case slices.ContainsFunc(files, func(o File) bool { return o.packed && o.same(f) }):
-			_ = safepath.Remove(h.name(f)) // else History passes over it
-		case !found && !slices.ContainsFunc(files, func(o File) bool { return o.packed && o.number == f.number }): // else somebody else has made that
+		case f.isCompressed || f.number == 0:
+		case slices.ContainsFunc(files, func(o File) bool { return o.isCompressed && o.hasSameContent(f) }):
+			// If the removal fails, History skips the duplicate.
+			_ = safepath.Remove(h.name(f))
+		// Skip a file if another tool has already created a .gz file with the same number.
+		case !found && !slices.ContainsFunc(files, func(o File) bool { return o.isCompressed && o.number == f.number }):
 			next = f
 			found = true
 		}
@@ -148,27 +157,31 @@ func (c *Compressor) next(path string) (next File, found bool) {
 	return next, found
 }
 
-// unfinished is what a file is called, beside the log, until it is whole.
-const unfinished = ".gz.tmp"
+// tempSuffix is appended to the log's path to name a compressed file until it is complete.
+const tempSuffix = ".gz.tmp"
 
 func (c *Compressor) compress(path string, f File) error {
 	h := &History{path: path}
-	from, err := h.Open(f) // with what was written up to now
+	// The content includes everything that has been written so far.
+	from, err := h.Open(f)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil // it was the oldest one
+		// Rotation has deleted the file in the meantime.
+		return nil
 	}
 	if err != nil {
 		return err
 	}
 	defer from.Close()
-	temporary := path + unfinished
-	_ = safepath.Remove(temporary) // what a daemon that was killed has left; else the next call tells
+	temporary := path + tempSuffix
+	// A killed daemon may have left a temporary file. If the removal fails, OpenFile reports an error.
+	_ = safepath.Remove(temporary)
 	to, err := safepath.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
-	defer safepath.Remove(temporary) // unless it has another name by then
-	err = errors.Join(c.pack(from, to, f, filepath.Base(path)), to.Close())
+	// After a successful rename, there is nothing left to remove.
+	defer safepath.Remove(temporary)
+	err = errors.Join(c.writeGzip(from, to, f, filepath.Base(path)), to.Close())
 	if err == nil {
 		err = safepath.Touch(temporary, f.Changed)
 	}
@@ -177,20 +190,21 @@ func (c *Compressor) compress(path string, f File) error {
 	}
 	c.renames.Lock()
 	defer c.renames.Unlock()
-	for now := range h.look { // it may have another number by now
-		if !now.packed && now.same(f) {
-			plain := h.name(now)
-			now.packed = true
-			return errors.Join(safepath.Rename(temporary, h.name(now)), safepath.Remove(plain))
+	// Rotation may have renumbered the file during compression.
+	for current := range h.scan {
+		if !current.isCompressed && current.hasSameContent(f) {
+			plain := h.name(current)
+			current.isCompressed = true
+			return errors.Join(safepath.Rename(temporary, h.name(current)), safepath.Remove(plain))
 		}
 	}
 	return nil
 }
 
-// pack writes the compressed form of a file, with its owner and permissions.
-func (c *Compressor) pack(from *Content, to *os.File, f File, name string) error {
+// writeGzip writes the compressed content of a file and copies its owner and permissions.
+func (c *Compressor) writeGzip(from *Content, to *os.File, f File, name string) error {
 	z := gzip.NewWriter(to)
-	z.Name, z.ModTime, z.Extra = name, f.Changed, f.mark()
+	z.Name, z.ModTime, z.Extra = name, f.Changed, f.encodeOrigin()
 	if _, err := io.Copy(z, io.TeeReader(io.NewSectionReader(from, 0, from.Size), c)); err != nil {
 		return err
 	}
@@ -201,7 +215,8 @@ func (c *Compressor) pack(from *Content, to *os.File, f File, name string) error
 	if err := unix.Fstat(int(from.file.Fd()), &s); err != nil {
 		return err
 	}
-	_ = to.Chown(int(s.Uid), int(s.Gid)) // only root may
+	// Changing the owner requires root, so a failure is ignored.
+	_ = to.Chown(int(s.Uid), int(s.Gid))
 	if err := to.Chmod(fs.FileMode(s.Mode & 0o777)); err != nil {
 		return err
 	}
@@ -210,7 +225,8 @@ func (c *Compressor) pack(from *Content, to *os.File, f File, name string) error
 
 var errClosed = errors.New("the daemon ends")
 
-// Write takes note of what is read of a file, and ends that when the Compressor was closed.
+// Write discards data, and fails once the Compressor is closed. Input is copied through Write so that Close can
+// abort a compression.
 func (c *Compressor) Write(data []byte) (int, error) {
 	if c.closed.Load() {
 		return 0, fmt.Errorf("compress log: %w", errClosed)

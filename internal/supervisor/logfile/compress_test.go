@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// compressed opens a log whose old files are compressed, and returns what its Compressor has said.
+// compressed opens a log with compression, and also returns the Compressor and its log output.
 func compressed(t *testing.T, path string, maxBytes int64, backups int) (*Writer, *Compressor, *bytes.Buffer) {
 	t.Helper()
 	var said bytes.Buffer
@@ -54,7 +54,7 @@ func TestCompressor(t *testing.T) {
 		write(t, w, line, line)
 		all = append(all, line[:2], line[:2])
 		if i%3 == 0 {
-			c.work.Wait() // else several rotations may come before it
+			c.work.Wait() // Wait for the compression before the next rotation.
 		}
 		if got, want := strings.Fields(lines(t, path)), all[max(0, len(all)-6):]; !slices.Equal(got, want) {
 			t.Fatalf("line %d: %q, want %q", i, got, want)
@@ -69,7 +69,7 @@ func TestCompressor(t *testing.T) {
 		t.Errorf("%v, %v", info.Mode(), err)
 	}
 
-	// Without it, they go on with the others.
+	// Without a Compressor, files that were compressed earlier are still rotated.
 	plain := newWriter(t, path, 4, 3)
 	write(t, plain, "new\n", "newer\n")
 	if got, want := names(t, folder), "log log.1 log.2 log.3.gz"; got != want {
@@ -80,12 +80,12 @@ func TestCompressor(t *testing.T) {
 	}
 }
 
-// Whatever it has done when the daemon is killed, each line is there once, and the next daemon completes it.
+// Whenever the daemon is killed, each line exists exactly once, and the next daemon finishes the compression.
 func TestCompressorThatWasKilled(t *testing.T) {
 	content := strings.Repeat("some words\n", 20)
 	for name, leave := range map[string]func(path string) error{
 		"before":   func(string) error { return nil },
-		"half":     func(path string) error { return os.WriteFile(path+unfinished, []byte("\x1f\x8b\x08"), 0o400) },
+		"half":     func(path string) error { return os.WriteFile(path+tempSuffix, []byte("\x1f\x8b\x08"), 0o400) },
 		"finished": func(path string) error { return os.Link(path+".1", path+".saved") },
 		"renamed": func(path string) error {
 			return errors.Join(os.Link(path+".1", path+".saved"), os.Rename(path+".1", path+".2"))
@@ -102,7 +102,8 @@ func TestCompressorThatWasKilled(t *testing.T) {
 			if err := leave(path); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := os.Stat(path + ".saved"); err == nil { // the compressed form is there, and the other one still is
+			// In this case, both the compressed file and the original exist.
+			if _, err := os.Stat(path + ".saved"); err == nil {
 				w, c, _ := compressed(t, path, 0, 3)
 				c.work.Wait()
 				w.Close()
@@ -140,14 +141,14 @@ func TestCompressorOfASharedLog(t *testing.T) {
 	write(t, w, "b\n", "c\n", "d\n", "e\n")
 	c.work.Wait()
 	write(t, other, "f\n")
-	c.add(path)
+	c.enqueue(path)
 	c.work.Wait()
 	if got := lines(t, path); got != "a b c d e f" {
 		t.Errorf("%s", got)
 	}
 }
 
-// A file of gzip that somebody else has made is not overwritten.
+// A .gz file created by another tool is not overwritten.
 func TestCompressorBesideOthers(t *testing.T) {
 	path := historyOf(t, "new\n", "gz:other\n")
 	if err := os.WriteFile(path+".1", []byte("plain\n"), 0o600); err != nil {
@@ -160,10 +161,10 @@ func TestCompressorBesideOthers(t *testing.T) {
 	}
 }
 
-// What cannot be compressed stays, and is told.
+// A file that cannot be compressed is kept, and the failure is logged.
 func TestCompressorThatFails(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "log")
-	if err := os.MkdirAll(filepath.Join(path+unfinished, "x"), 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Join(path+tempSuffix, "x"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	w, c, said := compressed(t, path, 4, 3)
@@ -174,7 +175,7 @@ func TestCompressorThatFails(t *testing.T) {
 	}
 }
 
-// Its end does not wait for a large file.
+// Close does not wait for the compression of a large file to finish.
 func TestCompressorThatIsClosed(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "log")
 	old, err := os.Create(path + ".1")

@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-// readAll returns the lines that there are, and the errors between them.
+// readAll collects all lines and all errors of an iterator.
 func readAll(lines iter.Seq2[Line, error]) (texts []string, failures []error) {
 	for l, err := range lines {
 		if err != nil {
@@ -25,7 +25,7 @@ func readAll(lines iter.Seq2[Line, error]) (texts []string, failures []error) {
 	return texts, failures
 }
 
-// A damaged file costs its own lines, from the damage on, and no others.
+// A damaged file loses only its own lines after the damage.
 func TestDamaged(t *testing.T) {
 	var text strings.Builder
 	for i := range 1000 {
@@ -34,7 +34,7 @@ func TestDamaged(t *testing.T) {
 	lines := text.String()
 	var marked bytes.Buffer
 	w := gzip.NewWriter(&marked)
-	w.Extra = File{ID: 7, size: int64(len(lines))}.mark()
+	w.Extra = File{ID: 7, size: int64(len(lines))}.encodeOrigin()
 	if _, err := w.Write([]byte(lines)); err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +71,7 @@ func TestDamaged(t *testing.T) {
 				for r, more := h.Reader(Place{}), true; more; {
 					more = false
 					for l, err := range r.Lines() {
-						if more = err == nil && more; more { // rests after each line
+						if more = err == nil && more; more { // Pause the reader after each line.
 							break
 						}
 						if more = true; !yield(l, err) {
@@ -97,7 +97,8 @@ func TestDamaged(t *testing.T) {
 	}
 }
 
-// FuzzPacked reads any file with the name of a compressed one: it has the same lines in both directions, and takes none from others.
+// FuzzPacked reads arbitrary data as a .gz file. Both directions must yield the same lines, and other files
+// must lose none.
 func FuzzPacked(f *testing.F) {
 	whole := pack(f, "one\ntwo\r\n\nthree")
 	f.Add(whole)

@@ -8,39 +8,43 @@ import (
 	"syscall"
 )
 
-// Disks bounds how many threads wait for a disk. Each write that does not come back holds one, and Go ends a process that has 10,000. The writes beyond that wait
-// without a thread. A disk that answers never has so many.
+// Disks limits the number of threads that block on each disk. Every blocked write occupies a thread, and the Go
+// runtime aborts a process at 10,000 threads. Writes beyond the limit wait without a thread. A healthy disk
+// never reaches the limit.
 type Disks struct {
 	mu      sync.Mutex
 	devices map[uint64]*disk
-	folders map[string]*disk // where logs were opened
+	// folders maps each directory in which a log was opened to its disk.
+	folders map[string]*disk
 }
 
 // maxThreads is how many threads may wait for one disk.
 const maxThreads = 100
 
-// disk counts the threads that may be waiting for it. Nil is one without a bound.
+// disk is a semaphore for the threads that do I/O on one device. A nil disk has no limit.
 type disk struct {
-	busy    atomic.Int32
-	waiting atomic.Int32 // without a thread
+	busy atomic.Int32
+	// waiting counts the goroutines that wait for a free slot.
+	waiting atomic.Int32
 	mu      sync.Mutex
-	left    sync.Cond // signalled when one has left while others wait
+	// slotFreed is signalled when a slot is released while goroutines are waiting.
+	slotFreed sync.Cond
 }
 
-func (d *disk) enter() *disk {
-	if d != nil && !d.try() {
+func (d *disk) acquire() *disk {
+	if d != nil && !d.tryAcquire() {
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		d.waiting.Add(1)
 		defer d.waiting.Add(-1)
-		for !d.try() {
-			d.left.Wait()
+		for !d.tryAcquire() {
+			d.slotFreed.Wait()
 		}
 	}
 	return d
 }
 
-func (d *disk) try() bool {
+func (d *disk) tryAcquire() bool {
 	if d.busy.Add(1) <= maxThreads {
 		return true
 	}
@@ -48,57 +52,59 @@ func (d *disk) try() bool {
 	return false
 }
 
-func (d *disk) leave() {
+func (d *disk) release() {
 	if d == nil {
 		return
 	}
 	d.busy.Add(-1)
 	if d.waiting.Load() > 0 {
-		d.mu.Lock() // whoever has just found no room waits by then
+		// Taking the lock ensures that a goroutine that just found no free slot is already in Wait.
+		d.mu.Lock()
 		defer d.mu.Unlock()
-		d.left.Signal()
+		d.slotFreed.Signal()
 	}
 }
 
-// NewDisks returns the disks of the logs of a daemon.
+// NewDisks returns an empty Disks. All logs of a daemon share it.
 func NewDisks() *Disks { return &Disks{devices: map[uint64]*disk{}, folders: map[string]*disk{}} }
 
-// Open is New for a log that shares its disk with others, and whose new files are to have a certain owner or certain permissions. Nil has no bound.
+// Open is like New, but applies the per-disk thread limit and gives new files the owner and permissions in
+// access. If d is nil, there is no limit.
 func (d *Disks) Open(access Access, path string, maxBytes int64, backups int) (*Writer, error) {
 	w := &Writer{path: path, maxBytes: maxBytes, backups: backups, access: access, disks: d, write: (*os.File).Write}
-	defer d.before(path).enter().leave()
+	defer d.diskForPath(path).acquire().release()
 	if err := w.open(); err != nil {
 		return nil, err
 	}
 	return w, nil
 }
 
-// before returns the disk of a log that is not open: that of the last one in its folder.
-func (d *Disks) before(path string) *disk {
+// diskForPath guesses the disk of a log that is not open yet, from the last log opened in the same directory.
+func (d *Disks) diskForPath(path string) *disk {
 	if d == nil {
 		return nil
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return known(d.folders, filepath.Dir(path))
+	return getOrAddDisk(d.folders, filepath.Dir(path))
 }
 
-// of returns the disk of an open log.
-func (d *Disks) of(path string, info os.FileInfo) *disk {
+// diskForFile returns the disk of an open log file.
+func (d *Disks) diskForFile(path string, info os.FileInfo) *disk {
 	if d == nil || !info.Mode().IsRegular() {
 		return nil
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	on := known(d.devices, uint64(info.Sys().(*syscall.Stat_t).Dev))
+	on := getOrAddDisk(d.devices, uint64(info.Sys().(*syscall.Stat_t).Dev))
 	d.folders[filepath.Dir(path)] = on
 	return on
 }
 
-func known[K comparable](disks map[K]*disk, key K) *disk {
+func getOrAddDisk[K comparable](disks map[K]*disk, key K) *disk {
 	if disks[key] == nil {
 		d := &disk{}
-		d.left.L = &d.mu
+		d.slotFreed.L = &d.mu
 		disks[key] = d
 	}
 	return disks[key]

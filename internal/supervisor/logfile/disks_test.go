@@ -7,7 +7,8 @@ import (
 	"testing/synctest"
 )
 
-// TestDisks: when as many threads wait for a disk as may, the next write waits without one, and so does the next log that is opened there.
+// TestDisks checks that writes and opens wait without a thread once a disk has reached its limit of blocked
+// threads.
 func TestDisks(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
@@ -22,7 +23,7 @@ func TestDisks(t *testing.T) {
 		one := open("one")
 		defer one.Close()
 		for range maxThreads {
-			one.disk.enter()
+			one.disk.acquire()
 		}
 		var done atomic.Int32
 		go func() {
@@ -41,7 +42,7 @@ func TestDisks(t *testing.T) {
 			t.Errorf("%d did not wait", n)
 		}
 		for range maxThreads {
-			one.disk.leave()
+			one.disk.release()
 		}
 		synctest.Wait()
 		if n := done.Load(); n != 2 {

@@ -1,7 +1,18 @@
-// Package logfile writes, reads and follows log files the way Supervisor's users know them: files that rotate by size into
-// base.1, base.2 …, windows of a log by offset, and streams of what is added.
+// Package logfile writes, reads and follows log files in the same way as Supervisor. Files rotate by size to
+// base.1, base.2 and so on.
 //
-// Guarantees: a chunk given to Writer.Write is one write(2), is never split over two files and costs no allocation; only
-// regular files are rotated, so pipes, terminals and /dev/stdout are never renamed, truncated or seeked; nothing polls.
-// Readers need no Writer: they work on paths and notice rotation, truncation and removal by themselves.
+// Each chunk passed to Writer.Write results in one write(2), is never split across two files, and causes no
+// allocation. Only regular files are rotated: pipes, terminals and /dev/stdout are never renamed, truncated or
+// seeked. Readers need no Writer. They work on paths and detect rotation, truncation and removal without
+// polling.
+//
+// Start reading at writer.go. The files are:
+//
+//   - writer.go, rotate.go, compress.go, access.go, disks.go, held.go: writing and rotation
+//   - read.go: byte ranges for Supervisor's readLog and tail methods
+//   - follow.go: streaming of new output
+//   - history.go, identity.go, lines.go, reader.go, gzip.go: reading across rotated files
+//   - marks.go, timestamp.go, times.go: the times at which lines were written
+//   - format.go: the "time" and "json" line formats
+//   - syslog.go, forward.go, server.go: local and remote syslog
 package logfile

@@ -14,7 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/safepath"
 )
 
-// Truncated is what Follow emits in the place of lost bytes when the file has become shorter, the text that Supervisor documents.
+// Truncated is the notice that Follow emits when the file has shrunk. Supervisor documents the same text.
 const Truncated = "==> File truncated <==\n"
 
 // Follow opens a log and follows it; see Open and Follower.Follow.
@@ -26,25 +26,31 @@ func Follow(ctx context.Context, path string, back int64, emit func([]byte) erro
 	return f.Follow(ctx, emit)
 }
 
-// Follower is a log that is to be followed. Each uses one inotify instance, of which the system has a limited number.
+// A Follower streams the data that is appended to a log. Each Follower uses one inotify instance, and the
+// system limits their number.
 type Follower struct {
-	path    string
-	buffer  []byte
-	events  *os.File // of inotify
-	content *Content // of the file that is read
+	path   string
+	buffer []byte
+	// events is the inotify instance.
+	events *os.File
+	// content is the file that is currently being read.
+	content *Content
 	info    os.FileInfo
-	watch   int   // of the file
-	at      Place // next byte to read
+	// watch is the inotify watch descriptor of the current file.
+	watch int
+	// at is the position of the next byte to read.
+	at Place
 }
 
-// Piece is what was added to a log that is followed. Its data is the caller's until the next one.
+// A Chunk is data that was appended to a followed log. Data is valid only until the next Chunk is emitted.
 type Piece struct {
 	Place
 	Data []byte
-	Anew bool // the file was cut: what it had is lost
+	// IsTruncated reports that the file was truncated and its earlier content is lost.
+	Anew bool
 }
 
-// Open opens a log to be followed from its last back bytes on. Follow closes it.
+// Open returns a Follower that starts back bytes before the end of the log. Follow closes the Follower.
 func Open(path string, back int64) (*Follower, error) {
 	f, err := open(path)
 	if err == nil {
@@ -53,8 +59,9 @@ func Open(path string, back int64) (*Follower, error) {
 	return f, err
 }
 
-// OpenAt is Open for a reader that reconnects: it goes on at a place, be it in a file that was rotated meanwhile. since is when the reader left: if the
-// file has gone, all is new that was written later. Without a File, the Offset is one in the log itself.
+// OpenAt is like Open, but resumes at a position, even if that file has since been rotated. If the file has
+// been deleted, reading resumes with the files modified after since, the time at which the client disconnected.
+// If at.File is 0, the offset refers to the current file.
 func OpenAt(path string, at Place, since time.Time) (*Follower, error) {
 	f, err := open(path)
 	if err != nil {
@@ -66,15 +73,16 @@ func OpenAt(path string, at Place, since time.Time) (*Follower, error) {
 	}
 	h, err := OpenHistory(path)
 	if err != nil {
-		return f, nil // the log has just gone, but for the open file
+		// The log was just deleted, but the open file can still be read.
+		return f, nil
 	}
 	i := h.Index(at.File)
 	if i < 0 {
-		i = h.newer(at.File, since)
+		i = h.indexAfter(at.File, since)
 		at.Offset = 0
 	}
 	if i > 0 {
-		if err := f.turnTo(h, i); err != nil {
+		if err := f.switchTo(h, i); err != nil {
 			f.close()
 			return nil, fmt.Errorf("follow log: %w", err)
 		}
@@ -83,8 +91,9 @@ func OpenAt(path string, at Place, since time.Time) (*Follower, error) {
 	return f, nil
 }
 
-// newer returns the index of the file that follows one: of the oldest one that was written since a time if that has gone, as the log may have been cleared.
-func (h *History) newer(id uint64, since time.Time) int {
+// indexAfter returns the index of the file that follows the file id. If that file is gone, for example because
+// the log was cleared, it returns the oldest file modified after since.
+func (h *History) indexAfter(id uint64, since time.Time) int {
 	i := h.Index(id)
 	if i < 0 {
 		i = len(h.files)
@@ -95,7 +104,7 @@ func (h *History) newer(id uint64, since time.Time) int {
 	return i - 1
 }
 
-// Place returns the one from which on nothing was emitted, when Follow has returned.
+// Position returns the position of the first byte that was not emitted. Call it only after Follow has returned.
 func (f *Follower) Place() Place { return f.at }
 
 func open(path string) (*Follower, error) {
@@ -107,7 +116,7 @@ func open(path string) (*Follower, error) {
 	return f, nil
 }
 
-// Follow emits what Each does, and Truncated where something is lost.
+// Follow is like Each, but emits plain bytes, and the Truncated notice where data was lost.
 func (f *Follower) Follow(ctx context.Context, emit func([]byte) error) error {
 	return f.Each(ctx, func(p Piece) error {
 		if p.Anew {
@@ -122,10 +131,12 @@ func (f *Follower) Follow(ctx context.Context, emit func([]byte) error) error {
 	})
 }
 
-// Each emits the end of the log and then everything that is added to it, until the context ends or emit returns an error, which it returns. When the
-// file is rotated or removed, what is left in the old file comes first and then the new file from its start, as soon as there is one. While emit
-// waits for a slow reader, several may be rotated: they all come, as long as they are kept. A piece without data tells of a new file, or of one
-// that was cut.
+// Each emits the end of the log and then all appended data, until ctx is done or emit fails. It returns that
+// error.
+//
+// When the file is rotated or removed, Each emits the rest of the old file and then the new file, as soon as it
+// exists. If several rotations happen while emit blocks, Each emits all files that still exist. A Chunk without
+// data announces a new or truncated file.
 func (f *Follower) Each(ctx context.Context, emit func(Piece) error) error {
 	defer f.close()
 	stop := context.AfterFunc(ctx, func() { f.events.SetReadDeadline(time.Unix(1, 0)) })
@@ -134,7 +145,7 @@ func (f *Follower) Each(ctx context.Context, emit func(Piece) error) error {
 		if err := f.catchUp(ctx, emit); err != nil {
 			return err
 		}
-		if replaced, err := f.replace(ctx, emit); err != nil {
+		if replaced, err := f.followRotation(ctx, emit); err != nil {
 			return err
 		} else if replaced {
 			if err := emit(Piece{Place: f.at}); err != nil {
@@ -142,7 +153,7 @@ func (f *Follower) Each(ctx context.Context, emit func(Piece) error) error {
 			}
 			continue
 		}
-		// What happened is found by looking at the file: the events only say when.
+		// The inotify events only wake the loop. The next iteration inspects the file to see what changed.
 		if _, err := f.events.Read(f.buffer); err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
 			return fmt.Errorf("follow log: %w", err)
 		}
@@ -164,10 +175,10 @@ func (f *Follower) start() error {
 	if err != nil {
 		return err
 	}
-	return f.use(&Content{ReaderAt: file, Size: size, file: file}, ID(file))
+	return f.setFile(&Content{ReaderAt: file, Size: size, file: file}, ID(file))
 }
 
-// watchFolders makes a new file at the path, or at what it links to, an event.
+// watchFolders watches the directories of the path and of its link target, so that a new file causes an event.
 func (f *Follower) watchFolders() error {
 	target, err := safepath.Resolve(f.path, safepath.Read)
 	if err != nil {
@@ -185,8 +196,9 @@ func (f *Follower) watchFolders() error {
 	return nil
 }
 
-// use makes a file the one that is followed, from its start. It is watched through its descriptor: its name may mean another file by now.
-func (f *Follower) use(c *Content, id uint64) error {
+// setFile starts following a file from its beginning. The file is watched through its descriptor, because its
+// name may already refer to another file.
+func (f *Follower) setFile(c *Content, id uint64) error {
 	if f.content != nil {
 		f.content.Close()
 	}
@@ -200,14 +212,16 @@ func (f *Follower) use(c *Content, id uint64) error {
 	name := fmt.Sprintf("/proc/self/fd/%d", c.file.Fd())
 	return f.control(func(fd int) error {
 		if f.watch != 0 {
-			unix.InotifyRmWatch(fd, uint32(f.watch)) // fails when the file is gone for good, and the watch with it
+			// Removing the watch fails harmlessly if the kernel has already dropped it with the deleted file.
+			unix.InotifyRmWatch(fd, uint32(f.watch))
 		}
 		f.watch, err = unix.InotifyAddWatch(fd, name, unix.IN_MODIFY|unix.IN_ATTRIB|unix.IN_MOVE_SELF)
 		return err
 	})
 }
 
-// control calls a function with the descriptor of inotify; File.Fd would make it blocking.
+// control calls a function with the inotify descriptor. File.Fd is avoided because it switches to blocking
+// mode.
 func (f *Follower) control(call func(fd int) error) error {
 	raw, err := f.events.SyscallConn()
 	if err != nil {
@@ -220,7 +234,7 @@ func (f *Follower) control(call func(fd int) error) error {
 	return result
 }
 
-// catchUp emits what the file holds from the place on.
+// catchUp emits the data between the current position and the end of the file.
 func (f *Follower) catchUp(ctx context.Context, emit func(Piece) error) error {
 	for ctx.Err() == nil {
 		n, err := f.content.ReadAt(f.buffer, f.at.Offset)
@@ -235,7 +249,8 @@ func (f *Follower) catchUp(ctx context.Context, emit func(Piece) error) error {
 		if err != io.EOF {
 			return fmt.Errorf("follow log: %w", err)
 		}
-		if _, isPacked := f.content.ReaderAt.(*packed); isPacked { // which nobody cuts
+		// Compressed files are never truncated.
+		if _, isPacked := f.content.ReaderAt.(*gzipReader); isPacked {
 			return nil
 		}
 		info, err := f.content.file.Stat()
@@ -253,17 +268,18 @@ func (f *Follower) catchUp(ctx context.Context, emit func(Piece) error) error {
 	return nil
 }
 
-// replace turns to the next file, if another one has taken the path.
-func (f *Follower) replace(ctx context.Context, emit func(Piece) error) (bool, error) {
+// followRotation switches to the next file if the path refers to a different file, and reports whether it did.
+func (f *Follower) followRotation(ctx context.Context, emit func(Piece) error) (bool, error) {
 	named, err := os.Stat(f.path)
 	if err != nil || os.SameFile(named, f.info) {
 		return false, nil
 	}
 	h, err := OpenHistory(f.path)
 	if err != nil {
-		return false, nil // gone again
+		// The new file has already disappeared.
+		return false, nil
 	}
-	// The old file was written until the new one appeared.
+	// The old file may have grown until the new file appeared, so read its remaining data.
 	if err := f.catchUp(ctx, emit); err != nil || ctx.Err() != nil {
 		return false, err
 	}
@@ -271,21 +287,22 @@ func (f *Follower) replace(ctx context.Context, emit func(Piece) error) (bool, e
 	if info, err := f.content.file.Stat(); err == nil {
 		written = info.ModTime()
 	}
-	for i := h.newer(f.at.File, written); i >= 0; i-- {
-		if f.turnTo(h, i) == nil { // else it has gone, or cannot be read
+	for i := h.indexAfter(f.at.File, written); i >= 0; i-- {
+		// Files that have disappeared or cannot be read are skipped.
+		if f.switchTo(h, i) == nil {
 			return true, nil
 		}
 	}
 	return false, nil
 }
 
-// turnTo begins to read a file of the log.
-func (f *Follower) turnTo(h *History, i int) error {
+// switchTo starts reading the i-th file of the history.
+func (f *Follower) switchTo(h *History, i int) error {
 	c, err := h.Open(h.files[i])
 	if err != nil {
 		return err
 	}
-	return f.use(c, h.files[i].ID)
+	return f.setFile(c, h.files[i].ID)
 }
 
 func (f *Follower) close() {

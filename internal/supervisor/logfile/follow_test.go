@@ -124,7 +124,7 @@ func TestFollowSlowly(t *testing.T) {
 	f := follow(t, path, 1024)
 	f.expect("1")
 	all := "0123456789"
-	write(t, w, all) // whose reader waits
+	write(t, w, all) // The reader is blocked on this data.
 	for i := range 4 {
 		text := strings.Repeat(string(rune('a'+i)), 10)
 		write(t, w, text)
@@ -134,7 +134,7 @@ func TestFollowSlowly(t *testing.T) {
 	f.end()
 }
 
-// A reader who comes back goes on in the file that it has left, whatever became of that.
+// A client that reconnects resumes in the same file, even if the file has been rotated or compressed.
 func TestOpenAt(t *testing.T) {
 	for name, tt := range map[string]struct {
 		meanwhile func(w *Writer)
@@ -182,7 +182,7 @@ func TestOpenAt(t *testing.T) {
 	}
 }
 
-// rename rotates a log so many times, with a number in each new file.
+// rename rotates a log the given number of times, and writes a number into each new file.
 func rename(t *testing.T, w *Writer, times int) {
 	t.Helper()
 	for i := range times {

@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// timeLayout is that of all times in members and files: they sort as text.
+// timeLayout is the layout of all timestamps that this package writes. It sorts chronologically as text.
 const timeLayout = "2006-01-02T15:04:05.000000Z"
 
-// Entry is a line of output with what is known of it. Its members are those of a line in a log with the format json.
+// An Entry is a line of output with its metadata. Its fields are those of a line in the "json" log format.
 type Entry struct {
 	Time   time.Time `json:"time"`
 	Node   string    `json:"node"`
@@ -20,33 +20,35 @@ type Entry struct {
 	Text   string    `json:"text"`
 }
 
-// Format writes lines as a log has them that is not raw.
+// A Format encodes lines of output in the "time" or "json" log format.
 type Format struct {
-	json  bool
-	known []byte // what is the same in all objects, from the node to the name of the text
+	json bool
+	// fixedFields is the JSON text that is the same in every line, from "node" up to the "text" key.
+	fixedFields []byte
 }
 
-// NewTimeFormat has each line begin with its time and a blank.
+// NewTimeFormat returns a Format that prefixes each line with its timestamp and a space.
 func NewTimeFormat() *Format { return &Format{} }
 
-// NewJSONFormat writes each line as an object. All members except Time and Text come from of.
+// NewJSONFormat returns a Format that writes each line as a JSON object. It takes all fields except Time and
+// Text from the given entry.
 func NewJSONFormat(of Entry) *Format {
 	known := append([]byte(`","node":`), quote(of.Node)...)
 	known = append(append(known, `,"name":`...), quote(of.Name)...)
 	known = append(append(known, `,"stream":`...), quote(of.Stream)...)
 	known = strconv.AppendInt(append(known, `,"pid":`...), int64(of.PID), 10)
-	return &Format{json: true, known: append(known, `,"text":`...)}
+	return &Format{json: true, fixedFields: append(known, `,"text":`...)}
 }
 
-// Append adds a line, which has no end, to a text.
+// Append formats a line, which must not end in a newline, and appends the result to the buffer.
 func (f *Format) Append(to []byte, at time.Time, line []byte) []byte {
 	if !f.json {
 		to = append(at.UTC().AppendFormat(to, timeLayout), ' ')
 		return append(append(to, line...), '\n')
 	}
 	to = at.UTC().AppendFormat(append(to, `{"time":"`...), timeLayout)
-	to = append(to, f.known...)
-	if plainText(line) {
+	to = append(to, f.fixedFields...)
+	if isPlainText(line) {
 		to = append(append(append(to, '"'), line...), '"')
 	} else {
 		to = append(to, quote(string(line))...)
@@ -54,8 +56,8 @@ func (f *Format) Append(to []byte, at time.Time, line []byte) []byte {
 	return append(to, "}\n"...)
 }
 
-// plainText reports whether a text is the same in JSON.
-func plainText(text []byte) bool {
+// isPlainText reports whether text is ASCII that needs no escaping in JSON.
+func isPlainText(text []byte) bool {
 	for _, c := range text {
 		if c < ' ' || c > '~' || c == '"' || c == '\\' {
 			return false
@@ -64,16 +66,17 @@ func plainText(text []byte) bool {
 	return true
 }
 
-// quote returns a text as JSON has it. What is no UTF-8 becomes U+FFFD.
+// quote returns text as a JSON string. Invalid UTF-8 becomes U+FFFD.
 func quote(text string) []byte {
 	var out bytes.Buffer
 	e := json.NewEncoder(&out)
 	e.SetEscapeHTML(false)
-	_ = e.Encode(text) // a string is never refused
+	// Encoding a string cannot fail.
+	_ = e.Encode(text)
 	return bytes.TrimSuffix(out.Bytes(), []byte("\n"))
 }
 
-// ParseEntry reads a line that a Format has written. In one of the format time there is no more than Time and Text.
+// ParseEntry parses a line written by a Format. For the "time" format, only Time and Text are set.
 func ParseEntry(line []byte) (e Entry, ok bool) {
 	if bytes.HasPrefix(line, []byte(`{"time":"`)) {
 		err := json.Unmarshal(line, &e)

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// What is written is read again, whatever is in a line.
+// A formatted line can be parsed back, whatever characters it contains.
 func TestFormats(t *testing.T) {
 	at := time.Date(2026, 12, 18, 11, 32, 7, 123456789, time.FixedZone("", 3600))
 	of := Entry{Node: `n"1`, Name: "shop:web", Stream: "stderr", PID: 42}

@@ -16,41 +16,46 @@ const (
 	// maxMessage is the largest message in bytes, including its header. By default, rsyslog takes 8,096 bytes. It
 	// truncates a longer datagram, and splits a longer TCP message into parts that lack the host and the program.
 	maxMessage = 8000
-	// lastWait is how long the last lines may take when the daemon ends.
-	lastWait = time.Second
+	// closeTimeout is how long Close may spend sending the remaining lines.
+	closeTimeout = time.Second
 )
 
-// Forwarder sends lines to syslog servers by RFC 5424: over UDP a datagram each, over TCP each with its end. It never waits for them: what does not fit into
-// the queue of a server is lost, which is told when it begins and when it is over. There is one connection for each server, and no goroutine while there is
-// nothing to send.
+// A Forwarder sends lines to syslog servers in RFC 5424 format, as UDP datagrams or as newline-terminated
+// messages over TCP. It never blocks the caller: if a server's queue is full, lines are dropped, and the start
+// and end of the loss are logged. There is one connection per server, and no goroutine while the queue is
+// empty.
 type Forwarder struct {
 	log  *slog.Logger
 	host string
-	calm time.Duration // without a loss, until it is over
-	look time.Duration // how often the host of a server that hangs is looked at
-	ctx  context.Context
-	stop context.CancelFunc
-	work sync.WaitGroup
+	// recoveryPeriod is how long no line must be lost before a server is logged as recovered.
+	recoveryPeriod time.Duration
+	// checkInterval is how often a blocked write checks whether the server's host is still reachable.
+	checkInterval time.Duration
+	ctx           context.Context
+	stop          context.CancelFunc
+	work          sync.WaitGroup
 
-	mu      sync.Mutex // also of the queues of all servers
+	// mu guards the fields below and the queues of all servers.
+	mu      sync.Mutex
 	servers map[string]*server
 	closed  bool
 }
 
-// NewForwarder returns a Forwarder that goes on with what another one has left, if anything.
-func NewForwarder(log *slog.Logger, left map[string][][]byte) *Forwarder {
+// NewForwarder returns a Forwarder. It queues the messages that Freeze returned for an earlier Forwarder, if
+// any.
+func NewForwarder(log *slog.Logger, unsent map[string][][]byte) *Forwarder {
 	host, _ := os.Hostname()
 	f := &Forwarder{
-		log:     log,
-		host:    syslogWord(host, 255),
-		calm:    10 * time.Second,
-		look:    time.Minute,
-		servers: map[string]*server{},
+		log:            log,
+		host:           syslogWord(host, 255),
+		recoveryPeriod: 10 * time.Second,
+		checkInterval:  time.Minute,
+		servers:        map[string]*server{},
 	}
 	f.ctx, f.stop = context.WithCancel(context.Background())
-	for to, messages := range left {
+	for to, messages := range unsent {
 		for _, m := range messages {
-			f.put(to, m)
+			f.enqueue(to, m)
 		}
 	}
 	return f
@@ -72,10 +77,10 @@ func (f *Forwarder) Send(to, app string, pid int, at time.Time, line []byte) boo
 		for _, part := range parts {
 			messages = append(append(append(messages, header...), part...), '\n')
 		}
-		return f.put(to, messages)
+		return f.enqueue(to, messages)
 	}
 	for _, part := range parts {
-		isQueued := f.put(to, slices.Concat(header, part))
+		isQueued := f.enqueue(to, slices.Concat(header, part))
 		if !isQueued {
 			return false
 		}
@@ -97,8 +102,8 @@ func splitLine(line []byte, size int) [][]byte {
 	return append(parts, line)
 }
 
-// syslogWord makes a text a word of a header, which has printable ASCII and no blanks.
-func syslogWord(text string, most int) string {
+// syslogWord converts text to a syslog header field, which allows only printable ASCII without spaces.
+func syslogWord(text string, maxLen int) string {
 	text = strings.Map(func(r rune) rune {
 		if r <= ' ' || r > '~' {
 			return '_'
@@ -108,11 +113,11 @@ func syslogWord(text string, most int) string {
 	if text == "" {
 		return "-"
 	}
-	return text[:min(len(text), most)]
+	return text[:min(len(text), maxLen)]
 }
 
-// put adds a message to the queue of a server.
-func (f *Forwarder) put(to string, message []byte) bool {
+// enqueue adds a message to a server's queue and reports whether it fit.
+func (f *Forwarder) enqueue(to string, message []byte) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.closed {
@@ -123,34 +128,34 @@ func (f *Forwarder) put(to string, message []byte) bool {
 		s = newServer(f, to)
 		f.servers[to] = s
 	}
-	return s.put(message)
+	return s.enqueue(message)
 }
 
-// Close sends what is left, for a moment at most.
+// Close sends the queued messages, for at most closeTimeout, and logs how many were lost.
 func (f *Forwarder) Close() {
-	timer := time.AfterFunc(lastWait, f.stop)
+	timer := time.AfterFunc(closeTimeout, f.stop)
 	defer timer.Stop()
-	for _, s := range f.end() {
+	for _, s := range f.shutdown() {
 		s.lost += len(s.waiting)
-		s.tellLost()
+		s.logLostCount()
 	}
 }
 
-// Freeze ends it at once, and returns what is left for another one.
+// Freeze stops the Forwarder immediately and returns the unsent messages by server, for use with NewForwarder.
 func (f *Forwarder) Freeze() map[string][][]byte {
 	f.stop()
-	left := map[string][][]byte{}
-	for name, s := range f.end() {
-		s.tellLost()
+	unsent := map[string][][]byte{}
+	for name, s := range f.shutdown() {
+		s.logLostCount()
 		if len(s.waiting) > 0 {
-			left[name] = s.waiting
+			unsent[name] = s.waiting
 		}
 	}
-	return left
+	return unsent
 }
 
-// end takes no more lines, waits until all is sent or stop was called, and returns the servers.
-func (f *Forwarder) end() map[string]*server {
+// shutdown rejects further lines, waits until the queues are empty or stop is called, and returns the servers.
+func (f *Forwarder) shutdown() map[string]*server {
 	f.mu.Lock()
 	f.closed = true
 	servers := f.servers

@@ -16,28 +16,28 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
-// said is a log that may be read while it is written.
-type said struct {
+// syncLog is a log buffer that can be read while it is being written.
+type syncLog struct {
 	mu  sync.Mutex
 	buf bytes.Buffer
 }
 
-func (s *said) Write(p []byte) (int, error) {
+func (s *syncLog) Write(p []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.buf.Write(p)
 }
 
-func (s *said) count(text string) int {
+func (s *syncLog) count(text string) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return strings.Count(s.buf.String(), text)
 }
 
-func newForwarder(t *testing.T, left map[string][][]byte) (*Forwarder, *said) {
-	log := &said{}
+func newForwarder(t *testing.T, left map[string][][]byte) (*Forwarder, *syncLog) {
+	log := &syncLog{}
 	f := NewForwarder(slog.New(slog.NewTextHandler(log, nil)), left)
-	f.calm = 0
+	f.recoveryPeriod = 0
 	t.Cleanup(f.Close)
 	return f, log
 }
@@ -132,7 +132,7 @@ func TestForwardSplitsLongLines(t *testing.T) {
 	})
 }
 
-// listenTCP is a server that hands over what it is sent, line by line.
+// listenTCP starts a server that sends each received line to the returned channel.
 func listenTCP(t *testing.T, address string) (l net.Listener, lines chan string) {
 	t.Helper()
 	l, err := net.Listen("tcp", address)
@@ -174,7 +174,8 @@ func expect(t *testing.T, lines chan string, want string) {
 	}
 }
 
-// Lines wait for a server that is not there, also over a change of the daemon, and nothing is lost when one closes the connection.
+// Lines stay queued while the server is down, even across a daemon upgrade. None are lost when the server
+// closes the connection.
 func TestForwardOverTCP(t *testing.T) {
 	l, lines := listenTCP(t, "127.0.0.1:0")
 	address := l.Addr().String()
@@ -194,14 +195,15 @@ func TestForwardOverTCP(t *testing.T) {
 	hungUp := func() bool {
 		f.mu.Lock()
 		defer f.mu.Unlock()
-		return !s.working && isClosed(s.conn)
+		return !s.isRunning && isClosed(s.conn)
 	}
 	wait.Until(t, waitTimeout, "the end of the connection", hungUp)
 	send("another")
 	expect(t, lines, "another")
 	send("go")
 	expect(t, lines, "go")
-	wait.Until(t, waitTimeout, "the end of the next connection", hungUp) // else it would still take a line
+	// Wait for the close, because the open connection would still accept a line.
+	wait.Until(t, waitTimeout, "the end of the next connection", hungUp)
 	l.Close()
 
 	send("kept")
@@ -224,7 +226,7 @@ func TestForwardOverTCP(t *testing.T) {
 	}
 }
 
-// A server that reads nothing holds up nobody, and keeps its connection. What is lost is told once, and how much it was.
+// A server that stops reading blocks no sender and keeps its connection. The loss is logged once, with a count.
 func TestForwardToAServerThatHangs(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -232,7 +234,7 @@ func TestForwardToAServerThatHangs(t *testing.T) {
 	}
 	defer l.Close()
 	f, log := newForwarder(t, nil)
-	f.look, f.calm = time.Millisecond, time.Hour
+	f.checkInterval, f.recoveryPeriod = time.Millisecond, time.Hour
 	to, line := "tcp:"+l.Addr().String(), bytes.Repeat([]byte("x"), 100_000)
 	sent, lost := 0, 0
 	for range 1000 {
@@ -246,7 +248,7 @@ func TestForwardToAServerThatHangs(t *testing.T) {
 		t.Fatalf("%d were lost, %d complaints", lost, log.count("are lost"))
 	}
 	f.mu.Lock()
-	f.calm = 0
+	f.recoveryPeriod = 0
 	f.mu.Unlock()
 	conn, err := l.Accept()
 	if err != nil {
@@ -273,7 +275,7 @@ func TestForwardToNobody(t *testing.T) {
 		f.Send("udp:"+server.LocalAddr().String(), "p", 42, began, []byte("x"))
 		return log.count("connection refused") == 1
 	})
-	// The end of the daemon waits a moment for those who might come back.
+	// Close waits briefly for unreachable servers to return.
 	f.Send("tcp:"+server.LocalAddr().String(), "p", 42, began, []byte("x"))
 	f.Close()
 	if log.count("tcp:"+server.LocalAddr().String()+" are lost\" lost=1") != 1 {

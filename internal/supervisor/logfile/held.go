@@ -7,13 +7,14 @@ import (
 	"github.com/supvisors/supvisors/internal/safepath"
 )
 
-// maxHeld is how many bytes of output a Writer keeps in memory while a refused link stands in the place of its file.
+// maxHeld is how many bytes a Writer buffers in memory while its path is a link that safepath refuses to
+// follow.
 const maxHeld = 1 << 20
 
 // ErrHeld is wrapped by the error of a Write whose data is kept in memory, to be written when the path can be opened.
 var ErrHeld = errors.New("up to 1 MiB is kept in memory until the log can be opened")
 
-// hold keeps output that has no file to go to because of a refused link. It returns the results of Write.
+// hold buffers output while safepath refuses to open the log. It returns the results for Write.
 func (w *Writer) hold(p []byte, cause error) (int, error) {
 	if safepath.Refusal(cause) == nil || len(w.held)+len(p) > maxHeld {
 		return 0, cause
@@ -26,7 +27,7 @@ func (w *Writer) hold(p []byte, cause error) (int, error) {
 func (w *Writer) writeHeld() error {
 	held := w.held
 	w.held = nil
-	if len(held) == 0 || w.stream { // A write to a pipe could wait while the caller holds the lock.
+	if len(held) == 0 || w.isStream { // A write to a pipe could wait while the caller holds the lock.
 		return nil
 	}
 	n, err := w.write(w.file, held)

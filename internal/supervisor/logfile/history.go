@@ -16,49 +16,62 @@ import (
 	"github.com/supvisors/supvisors/internal/safepath"
 )
 
-// maxHole is how many numbers may be missing among the old files of a log: somebody may have deleted some.
-const maxHole = 10
+// maxGap is the largest step between the numbers of rotated files. Gaps occur when a user deletes some files.
+const maxGap = 10
 
-// History is a log with the older files that rotation has left beside it: path.1, path.2 …, packed ones (path.3.gz) too. It has what there was
-// when it was opened; files that are renamed meanwhile are found again.
+// A History is a log together with its rotated files: path.1, path.2, path.3.gz and so on. It lists the files
+// that existed when it was opened, and finds them again if they are renamed later.
 type History struct {
-	path    string
-	files   []File // newest first
-	longest int    // line that stays whole
+	path string
+	// files is sorted newest first.
+	files []File
+	// maxLineLen is the length of the longest line that is returned unsplit.
+	maxLineLen int
 }
 
-// Formatted says that a Format has written the lines: one of up to MaxLine stays whole with what was added. A character takes six bytes in JSON at most.
-func (h *History) Formatted() { h.longest = 7 * MaxLine }
+// SetFormatted declares that a Format wrote the log. It raises the line limit so that MaxLine bytes of text
+// stay unsplit after formatting. JSON escaping expands a byte to at most six.
+func (h *History) Formatted() { h.maxLineLen = 7 * MaxLine }
 
 // File is one file of a History.
 type File struct {
-	ID      uint64    // stays when the file is renamed
-	Changed time.Time // when it was written last
-	number  int       // at the time of OpenHistory; 0 is the log itself
-	packed  bool
-	marked  bool   // by the Compressor that has made it
-	size    int64  // when it is not packed; 0 for one that is not marked
-	mode    uint32 // as in stat(2)
+	// ID identifies the file and does not change when the file is renamed.
+	ID uint64
+	// Changed is the modification time.
+	Changed time.Time
+	// number is the rotation suffix at the time of OpenHistory. The current file has number 0.
+	number       int
+	isCompressed bool
+	// hasOrigin reports that a Compressor created the file and recorded the original's ID and size in its
+	// header.
+	hasOrigin bool
+	// size is the uncompressed size. For a compressed file, it is meaningful only if hasOrigin is set.
+	size int64
+	// mode is st_mode from stat(2).
+	mode uint32
 }
 
-// Place is a byte in a History. The zero value stands for its beginning or its end.
+// A Position identifies a byte in a History. The zero value stands for the beginning or the end.
 type Place struct {
-	File   uint64 // ID of the file
+	// File is the ID of the file that contains the byte.
+	File   uint64
 	Offset int64
 }
 
-// OpenHistory looks at which files there are of a log. /dev/null has none. When there is no file at all, the error is fs.ErrNotExist.
+// OpenHistory lists the files of a log. The history of /dev/null is empty. If no file exists, the error wraps
+// fs.ErrNotExist.
 func OpenHistory(path string) (*History, error) {
-	h := &History{path: path, longest: MaxLine}
+	h := &History{path: path, maxLineLen: MaxLine}
 	if path == os.DevNull {
 		return h, nil
 	}
-	for f := range h.look {
+	for f := range h.scan {
 		if f.number == 0 && f.mode&unix.S_IFMT != unix.S_IFREG {
 			return nil, fmt.Errorf("%s is not a regular file", path)
 		}
-		// One that is there twice was renamed between two looks, or is about to be replaced by its compressed form.
-		if !slices.ContainsFunc(h.files, f.same) {
+		// A file appears twice if it was renamed during the scan, or is about to be replaced by its compressed
+		// copy.
+		if !slices.ContainsFunc(h.files, f.hasSameContent) {
 			h.files = append(h.files, f)
 		}
 	}
@@ -73,11 +86,11 @@ func OpenHistory(path string) (*History, error) {
 	return h, nil
 }
 
-// look yields the log and its old files, the newest first, as they are found.
-func (h *History) look(yield func(File) bool) {
-	for n, last := 0, 0; n <= last+maxHole; n++ {
+// scan yields the current file and the rotated files, newest first.
+func (h *History) scan(yield func(File) bool) {
+	for n, last := 0, 0; n <= last+maxGap; n++ {
 		for _, packed := range []bool{false, true} {
-			f, err := h.find(n, packed)
+			f, err := h.statFile(n, packed)
 			if err != nil || n > 0 && f.mode&unix.S_IFMT != unix.S_IFREG {
 				continue
 			}
@@ -89,31 +102,31 @@ func (h *History) look(yield func(File) bool) {
 	}
 }
 
-// find looks at one file.
-func (h *History) find(number int, packed bool) (File, error) {
-	name := h.name(File{number: number, packed: packed})
+// statFile describes the plain or compressed file with the given rotation number.
+func (h *History) statFile(number int, packed bool) (File, error) {
+	name := h.name(File{number: number, isCompressed: packed})
 	f, err := identifyPath(name)
 	f.number = number
-	f.packed = packed
+	f.isCompressed = packed
 	if err == nil && packed {
 		if file, _, err := openRegular(name); err == nil {
-			f.readMark(file)
+			f.readOrigin(file)
 			file.Close()
 		}
 	}
 	return f, err
 }
 
-// isMarked reports whether there is a compressed file of that number that a Compressor has made.
-func (h *History) isMarked(number int) bool {
-	f, err := h.find(number, true)
-	return err == nil && f.marked
+// isCompressedByUs reports whether a Compressor created the .gz file with the given rotation number.
+func (h *History) isCompressedByUs(number int) bool {
+	f, err := h.statFile(number, true)
+	return err == nil && f.hasOrigin
 }
 
-// name is the path of a file.
+// name returns the path of a file.
 func (h *History) name(f File) string {
 	name := numbered(h.path, f.number)
-	if f.packed {
+	if f.isCompressed {
 		name += ".gz"
 	}
 	return name
@@ -122,12 +135,13 @@ func (h *History) name(f File) string {
 // Files returns the files, newest first.
 func (h *History) Files() []File { return h.files }
 
-// Index is the place of a file among Files, -1 for one that is not there any more.
+// Index returns the index in Files of the file with the given ID, or -1 if the file is not in the history.
 func (h *History) Index(id uint64) int {
 	return slices.IndexFunc(h.files, func(f File) bool { return f.ID == id })
 }
 
-// Content is a file of a History that is being read; a packed one reads as if it was not. Size is what it had when it was opened.
+// Content is an open file of a History. Compressed files are decompressed transparently. Size is the
+// uncompressed size at the time of opening.
 type Content struct {
 	io.ReaderAt
 	Size int64
@@ -137,68 +151,70 @@ type Content struct {
 // Close closes the file.
 func (c *Content) Close() error { return c.file.Close() }
 
-// Open opens a file, whatever its number is by now, and whether it was compressed meanwhile.
+// Open opens a file, even if it has been renumbered or compressed since OpenHistory.
 func (h *History) Open(f File) (*Content, error) {
-	file, now, err := h.open(f)
+	file, current, err := h.open(f)
 	if err != nil {
 		return nil, err
 	}
-	return h.content(file, now)
+	return h.content(file, current)
 }
 
-// openWhole is Open for a caller that begins at the end: a damaged file ends sooner than its Compressor has noted.
-func (h *History) openWhole(f File) (*Content, error) {
-	file, now, err := h.open(f)
+// openMeasured is like Open, but measures the size of a compressed file instead of trusting its header.
+// Backward reading needs the real size, because a damaged file ends early.
+func (h *History) openMeasured(f File) (*Content, error) {
+	file, current, err := h.open(f)
 	if err != nil {
 		return nil, err
 	}
-	now.marked = false
-	return h.content(file, now)
+	current.hasOrigin = false
+	return h.content(file, current)
 }
 
-// open returns the file, and where it is now.
+// open opens a file and also returns its current description.
 func (h *History) open(f File) (*os.File, File, error) {
-	for now := range h.search(f) {
-		if !now.same(f) {
+	for current := range h.search(f) {
+		if !current.hasSameContent(f) {
 			continue
 		}
-		file, size, err := openRegular(h.name(now))
+		file, size, err := openRegular(h.name(current))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
 		if err != nil {
-			return nil, now, err
+			return nil, current, err
 		}
-		if !now.is(file) { // it was renamed right then
+		// The file may have been renamed between the search and the open.
+		if !current.matches(file) {
 			file.Close()
 			continue
 		}
-		if !now.packed {
-			now.size = size
+		if !current.isCompressed {
+			current.size = size
 		}
-		return file, now, nil
+		return file, current, nil
 	}
 	return nil, f, &fs.PathError{Op: "open", Path: h.name(f), Err: fs.ErrNotExist}
 }
 
-// search looks first where a file was, then at all.
+// search yields the file at the last known name of f, and then all files of the log.
 func (h *History) search(f File) iter.Seq[File] {
 	return func(yield func(File) bool) {
-		if now, err := h.find(f.number, f.packed); err != nil || yield(now) {
-			h.look(yield)
+		if current, err := h.statFile(f.number, f.isCompressed); err != nil || yield(current) {
+			h.scan(yield)
 		}
 	}
 }
 
-// content is what an open file contains.
+// content wraps an open file in a Content. It closes the file on error.
 func (h *History) content(file *os.File, f File) (*Content, error) {
-	if !f.packed {
+	if !f.isCompressed {
 		return &Content{ReaderAt: file, Size: f.size, file: file}, nil
 	}
-	p := &packed{file: file, keep: keepPacked}
+	p := &gzipReader{file: file, windowSize: gzipWindow}
 	size := f.size
 	err := error(nil)
-	if !f.marked {
+	if !f.hasOrigin {
 		size, err = p.size()
 	}
 	if err != nil {
@@ -208,22 +224,23 @@ func (h *History) content(file *os.File, f File) (*Content, error) {
 	return &Content{ReaderAt: p, Size: size, file: file}, nil
 }
 
-// Span is a part of a History, from the beginning of a line to the beginning of another. The zero value is all of it.
+// A Span is a range of whole lines in a History. The zero value covers the entire history.
 type Span struct{ From, To Place }
 
-// in returns which part of the i-th file belongs to the span.
-func (s Span) in(h *History, i int) (from, to int64) {
+// offsetsIn returns the byte range of the i-th file that lies within the span.
+func (s Span) offsetsIn(h *History, i int) (from, to int64) {
 	to = math.MaxInt64
 	switch at := h.Index(s.From.File); {
 	case at == i:
 		from = s.From.Offset
-	case at >= 0 && at < i: // the file is older
+	case at >= 0 && at < i: // The file is older than the start of the span.
 		return 0, 0
 	}
 	switch at := h.Index(s.To.File); {
 	case at == i:
 		to = s.To.Offset
-	case s.To != (Place{}) && (at < 0 || at > i): // the file is newer, as are all when that of the place is gone
+	// The file is newer than the end of the span. That is true of all files if the end's file was deleted.
+	case s.To != (Place{}) && (at < 0 || at > i):
 		return 0, 0
 	}
 	return from, to

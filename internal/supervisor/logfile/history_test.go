@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// historyOf writes the files of a log, newest first, each an hour older than the one before; a name that ends with .gz is packed.
+// historyOf writes the files of a log, newest first and one hour apart. Names that end in .gz are compressed.
 func historyOf(t testing.TB, files ...string) (path string) {
 	t.Helper()
 	path = filepath.Join(t.TempDir(), "log")
@@ -107,10 +107,10 @@ func TestHistory(t *testing.T) {
 		}
 		break
 	}
-	// What is renamed or deleted meanwhile is found, or is not there.
+	// Files renamed after OpenHistory are found again, and deleted files are skipped.
 	for i := 3; i >= 0; i-- {
 		for _, end := range []string{"", ".gz"} {
-			os.Rename(numbered(path, i)+end, numbered(path, i+1)+end) // most of them are not there
+			os.Rename(numbered(path, i)+end, numbered(path, i+1)+end) // Most of these files do not exist.
 		}
 	}
 	if texts, _ := same(t, h, Span{}); !slices.Equal(texts, all) {
@@ -161,11 +161,12 @@ func TestHistoryErrors(t *testing.T) {
 	}
 }
 
-// Lines of all lengths around the size of a block and the longest line, in both directions and packed.
+// This test reads lines with lengths near blockSize and MaxLine, in both directions, plain and compressed.
 func TestLongLines(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	var want []string
-	for _, n := range []int{0, 1, block - 1, block, block + 1, 0, 2 * block, 3*block - 7, MaxLine - 1, MaxLine, 5, 0} {
+	for _, n := range []int{0, 1, blockSize - 1, blockSize, blockSize + 1, 0, 2 * blockSize, 3*blockSize - 7,
+		MaxLine - 1, MaxLine, 5, 0} {
 		line := make([]byte, n)
 		for i := range line {
 			line[i] = 'a' + byte(random.IntN(26))
@@ -188,7 +189,7 @@ func TestLongLines(t *testing.T) {
 			}
 		}
 	}
-	// A longer one comes in pieces that are the whole.
+	// A line longer than MaxLine is split into parts that add up to the whole line.
 	long := strings.Repeat("0123456789", MaxLine/4)
 	h := openHistory(t, historyOf(t, "a\n"+long+"\nb\n"))
 	for name, lines := range map[string]iter.Seq2[Line, error]{
@@ -207,10 +208,10 @@ func TestLongLines(t *testing.T) {
 	}
 }
 
-// A packed file that is larger than what is kept of it reads backwards too.
+// A compressed file that is larger than the in-memory window can be read backwards too.
 func TestPacked(t *testing.T) {
 	var text strings.Builder
-	for i := 0; text.Len() < keepPacked*5/2; i++ {
+	for i := 0; text.Len() < gzipWindow*5/2; i++ {
 		fmt.Fprintf(&text, "line %d\n", i)
 	}
 	h := openHistory(t, historyOf(t, "", "gz:"+text.String()))
@@ -226,7 +227,7 @@ func TestPacked(t *testing.T) {
 	}
 }
 
-// What the lines of a day have between two times, whether they all have one or only some, in one file or in three.
+// Between finds a time range whether all or only some lines have timestamps, in one file or in three.
 func TestBetween(t *testing.T) {
 	var all []string
 	var times []time.Time
@@ -286,7 +287,7 @@ func TestBetween(t *testing.T) {
 	}
 }
 
-// Lines without times are found by those of their files: 12:00, 11:00 and 10:00.
+// Lines without timestamps are selected by their files' modification times: 12:00, 11:00 and 10:00.
 func TestBetweenFiles(t *testing.T) {
 	big := strings.Repeat("the same again\n", maxUnstamped/5)
 	for name, h := range map[string]*History{"small": openHistory(t, historyOf(t, "three\n", "two\n", "one\n")),
@@ -343,7 +344,8 @@ func FuzzLines(f *testing.F) {
 			t.Errorf("%q, wanted %q", texts, want)
 		}
 		id := h.Files()[0].ID
-		for range h.LinesBack(Span{Place{id, from}, Place{id, to}}) { // any offsets: it ends
+		// The iteration must terminate for any offsets.
+		for range h.LinesBack(Span{Place{id, from}, Place{id, to}}) {
 		}
 	})
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/supvisors/supvisors/internal/safepath"
 )
 
-// ID tells which file it is. It stays when the file is renamed or compressed, and no later file gets it, unless the file system does not know when
-// files were made.
+// ID returns an identifier for a file that survives renaming and compression. It is never reused, unless the
+// file system does not record creation times.
 func ID(file *os.File) uint64 {
 	f, _ := identify(file)
 	return f.ID
@@ -22,7 +22,7 @@ func ID(file *os.File) uint64 {
 
 // identifyPath describes the file at a path.
 func identifyPath(path string) (File, error) {
-	// Most of the names that a History tries do not exist, which one system call can tell.
+	// Most names that a History tries do not exist, and Lstat detects that with a single system call.
 	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
 		return File{}, err
 	}
@@ -50,44 +50,51 @@ func identify(file *os.File) (f File, err error) {
 		}
 		return f, nil
 	}
-	var s unix.Stat_t // an old kernel, or a container that forbids the other call
+	// Fall back to fstat, because old kernels and some containers do not allow statx.
+	var s unix.Stat_t
 	err = unix.Fstat(fd, &s)
 	return File{ID: s.Ino, Changed: time.Unix(s.Mtim.Unix()), size: s.Size, mode: s.Mode}, err
 }
 
-// same reports whether two files of a log have the same content: they are one, or the first is about to be replaced by the other.
-func (f File) same(o File) bool {
-	return f.ID == o.ID && (f.packed == o.packed || f.Changed.Equal(o.Changed) && f.size == o.size)
+// hasSameContent reports whether f and o are the same file, or one is the compressed copy of the other.
+func (f File) hasSameContent(o File) bool {
+	return f.ID == o.ID && (f.isCompressed == o.isCompressed || f.Changed.Equal(o.Changed) && f.size == o.size)
 }
 
-// A mark is in the header of a compressed file, as the extra field that RFC 1952 describes: the ID and the size of the file that it was made of.
-const markLen = 20
+// originLen is the length of the gzip extra field (RFC 1952) in which a Compressor records the ID and size of
+// the original file.
+const originLen = 20
 
-func (f File) mark() []byte {
-	mark := append(make([]byte, 0, markLen), 'S', 'V', markLen-4, 0)
+func (f File) encodeOrigin() []byte {
+	mark := append(make([]byte, 0, originLen), 'S', 'V', originLen-4, 0)
 	return binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(mark, f.ID), uint64(f.size))
 }
 
-// readMark has a compressed file be known as the one that it was made of. Without a mark, somebody else has made it.
-func (f *File) readMark(r io.ReaderAt) {
-	var head [12 + markLen]byte // up to the length of extra fields, and the first of them
+// readOrigin sets the ID and size of f to those of the original file, as recorded in the gzip header. It leaves
+// f unchanged if another tool compressed the file.
+func (f *File) readOrigin(r io.ReaderAt) {
+	// The first 12 bytes are the fixed gzip header and the length of the extra fields.
+	var head [12 + originLen]byte
 	if n, _ := r.ReadAt(head[:], 0); n < len(head) {
 		return
 	}
-	const extra = 1 << 2 // among the flags
+	// FEXTRA is the gzip header flag that announces extra fields.
+	const extra = 1 << 2
 	mark := head[12:]
 	if head[0] != 0x1f || head[1] != 0x8b || head[3]&extra == 0 || mark[0] != 'S' || mark[1] != 'V' ||
-		mark[2] != markLen-4 || mark[3] != 0 {
+		mark[2] != originLen-4 || mark[3] != 0 {
 		return
 	}
-	f.ID, f.size, f.marked = binary.LittleEndian.Uint64(mark[4:]), int64(binary.LittleEndian.Uint64(mark[12:])), true
+	f.ID = binary.LittleEndian.Uint64(mark[4:])
+	f.size = int64(binary.LittleEndian.Uint64(mark[12:]))
+	f.hasOrigin = true
 }
 
-// is reports whether an open file is this one.
-func (f File) is(file *os.File) bool {
+// matches reports whether f describes the given open file.
+func (f File) matches(file *os.File) bool {
 	o, err := identify(file)
-	if f.packed {
-		o.readMark(file)
+	if f.isCompressed {
+		o.readOrigin(file)
 	}
 	return err == nil && o.ID == f.ID
 }

@@ -10,68 +10,73 @@ import (
 )
 
 const (
-	// MaxLine is the longest line that stays whole, in bytes. A longer one comes in pieces.
+	// MaxLine is the maximum line length in bytes. Longer lines are split.
 	MaxLine = 1 << 20
-	// block is how much is read at a time.
-	block = 64 << 10
+	// blockSize is the number of bytes that are read at a time.
+	blockSize = 64 << 10
 )
 
 // Line is a line of a log.
 type Line struct {
-	Place        // where it begins
-	Text  []byte // without its end; it is the caller's until the next line
-	Open  bool   // it has no end so far: it is the last one of the log
+	// Position is where the line starts.
+	Place
+	// Text excludes the line ending. It is valid only until the next line is yielded.
+	Text []byte
+	// IsPartial reports that this is the last line of the log and has no newline yet.
+	Open bool
 }
 
-// Lines yields the lines of a span, the first one first. An error names a file that cannot be read, or not to its end; the next line comes from the next
-// file. It holds one file open and at most a few MaxLine of memory, for a packed file some MiB more.
+// Lines yields the lines of a span, oldest first. If a file cannot be read completely, Lines yields an error
+// that names it and continues with the next file. It keeps one file open and uses a few times MaxLine of
+// memory, plus a few MiB for a compressed file.
 func (h *History) Lines(s Span) iter.Seq2[Line, error] {
 	return func(yield func(Line, error) bool) {
 		for i := range slices.Backward(h.files) {
-			if !h.file(i, s, h.Open, forth, yield) {
+			if !h.yieldFileLines(i, s, h.Open, scanForward, yield) {
 				return
 			}
 		}
 	}
 }
 
-// LinesBack yields the same lines as Lines, the last one first.
+// LinesBack yields the same lines as Lines, newest first.
 func (h *History) LinesBack(s Span) iter.Seq2[Line, error] {
 	return func(yield func(Line, error) bool) {
 		for i := range h.files {
-			if !h.file(i, s, h.openWhole, back, yield) {
+			if !h.yieldFileLines(i, s, h.openMeasured, scanBackward, yield) {
 				return
 			}
 		}
 	}
 }
 
-// walk yields the lines between two offsets, until yield returns false. What is longer than the longest comes in pieces.
-type walk func(r io.ReaderAt, from, to int64, longest int, yield func(at int64, text []byte) bool) error
+// A lineScanner yields the lines between two offsets until yield returns false. It splits overlong lines.
+type lineScanner func(r io.ReaderAt, from, to int64, maxLineLen int, yield func(at int64, text []byte) bool) error
 
-// file yields the lines of a span that are in the i-th file. It returns false when it was the last one.
-func (h *History) file(
-	i int, s Span, open func(File) (*Content, error), lines walk, yield func(Line, error) bool,
+// yieldFileLines yields the lines of a span that are in the i-th file. It returns false if yield asked to stop.
+func (h *History) yieldFileLines(
+	i int, s Span, open func(File) (*Content, error), lines lineScanner, yield func(Line, error) bool,
 ) (more bool) {
-	from, to := s.in(h, i)
+	from, to := s.offsetsIn(h, i)
 	if from >= to {
 		return true
 	}
 	c, err := open(h.files[i])
 	if errors.Is(err, fs.ErrNotExist) {
-		return true // it was the oldest one, or cleared
+		// The file was rotated away or cleared in the meantime.
+		return true
 	}
 	if err != nil {
 		return yield(Line{}, err)
 	}
 	defer c.Close()
-	if !c.tellDamage(yield) {
+	if !c.reportDamage(yield) {
 		return false
 	}
 	more = true
 	to = min(to, c.Size)
 	if from < to {
-		err = lines(c, from, to, h.longest, func(at int64, text []byte) bool {
+		err = lines(c, from, to, h.maxLineLen, func(at int64, text []byte) bool {
 			open := i == 0 && at+int64(len(text)) == c.Size
 			more = yield(Line{
 				Place: Place{File: h.files[i].ID, Offset: at},
@@ -84,47 +89,50 @@ func (h *History) file(
 	if err != nil && more {
 		more = yield(Line{}, err)
 	}
-	return more && c.tellDamage(yield)
+	return more && c.reportDamage(yield)
 }
 
-// forth is a walk from the first line to the last one.
-func forth(r io.ReaderAt, from, to int64, longest int, yield func(int64, []byte) bool) error {
-	buffer := make([]byte, 2*block)
-	start, end := 0, 0 // of what was read and not yielded, the beginning of a line
-	for fresh := 0; ; {
+// scanForward is a lineScanner that goes from the first line to the last.
+func scanForward(r io.ReaderAt, from, to int64, maxLineLen int, yield func(int64, []byte) bool) error {
+	buffer := make([]byte, 2*blockSize)
+	// buffer[start:end] has been read but not yet yielded. It starts at the beginning of a line.
+	start, end := 0, 0
+	for unscanned := 0; ; {
 		for {
-			i := bytes.IndexByte(buffer[fresh:end], '\n')
+			i := bytes.IndexByte(buffer[unscanned:end], '\n')
 			if i < 0 {
 				break
 			}
-			i += fresh
+			i += unscanned
 			if !yield(from, buffer[start:i]) {
 				return nil
 			}
 			from += int64(i + 1 - start)
 			start = i + 1
-			fresh = i + 1
+			unscanned = i + 1
 		}
-		if end-start > longest { // else its end may be the next byte
-			if !yield(from, buffer[start:start+longest]) {
+		// A line of exactly the maximum length is not split, because the next byte may be its newline.
+		if end-start > maxLineLen {
+			if !yield(from, buffer[start:start+maxLineLen]) {
 				return nil
 			}
-			start += longest
-			from += int64(longest)
+			start += maxLineLen
+			from += int64(maxLineLen)
 		}
 		rest := buffer[start:end]
-		if len(rest)+block > len(buffer) {
-			buffer = make([]byte, 2*(len(rest)+block))
+		if len(rest)+blockSize > len(buffer) {
+			buffer = make([]byte, 2*(len(rest)+blockSize))
 		}
 		start = 0
 		end = copy(buffer, rest)
-		fresh = end
+		unscanned = end
 		next := from + int64(end)
-		n, err := r.ReadAt(buffer[end:end+int(min(block, to-next))], next)
+		n, err := r.ReadAt(buffer[end:end+int(min(blockSize, to-next))], next)
 		if err != nil && err != io.EOF {
 			return err
 		}
-		if n == 0 { // it may have become shorter meanwhile
+		// The range is exhausted, or the file has shrunk in the meantime.
+		if n == 0 {
 			if end > 0 {
 				yield(from, buffer[:end])
 			}
@@ -134,47 +142,50 @@ func forth(r io.ReaderAt, from, to int64, longest int, yield func(int64, []byte)
 	}
 }
 
-// back is a walk from the last line to the first one.
-func back(r io.ReaderAt, from, to int64, longest int, yield func(int64, []byte) bool) error {
-	buffer := make([]byte, 2*block)
-	start, end := len(buffer), len(buffer) // of what was read and not yielded, the end of a line
-	whole := false                         // a line ends at end, be it empty
-	for fresh := start; ; {
+// scanBackward is a lineScanner that goes from the last line to the first.
+func scanBackward(r io.ReaderAt, from, to int64, maxLineLen int, yield func(int64, []byte) bool) error {
+	buffer := make([]byte, 2*blockSize)
+	// buffer[start:end] has been read but not yet yielded. It stops at the end of a line.
+	start, end := len(buffer), len(buffer)
+	// This flag is set if a newline follows buffer[:end], in which case even an empty line is yielded.
+	endsInNewline := false
+	for unscanned := start; ; {
 		for {
-			i := start + bytes.LastIndexByte(buffer[start:fresh], '\n')
+			i := start + bytes.LastIndexByte(buffer[start:unscanned], '\n')
 			if i < start {
 				break
 			}
-			if (whole || i+1 < end) && !yield(to+int64(i+1-start), buffer[i+1:end]) {
+			if (endsInNewline || i+1 < end) && !yield(to+int64(i+1-start), buffer[i+1:end]) {
 				return nil
 			}
 			end = i
-			fresh = i
-			whole = true
+			unscanned = i
+			endsInNewline = true
 		}
-		if i := end - longest; i >= start {
+		if i := end - maxLineLen; i >= start {
 			if !yield(to+int64(i-start), buffer[i:end]) {
 				return nil
 			}
 			end = i
-			whole = false
+			endsInNewline = false
 		}
 		rest := buffer[start:end]
 		if to <= from {
-			if whole || len(rest) > 0 {
+			if endsInNewline || len(rest) > 0 {
 				yield(to, rest)
 			}
 			return nil
 		}
-		if len(rest)+block > len(buffer) {
-			buffer = make([]byte, 2*(len(rest)+block))
+		if len(rest)+blockSize > len(buffer) {
+			buffer = make([]byte, 2*(len(rest)+blockSize))
 		}
 		end = len(buffer)
-		fresh = end - copy(buffer[end-len(rest):], rest)
-		n := int(min(block, to-from))
-		start = fresh - n
-		if got, err := r.ReadAt(buffer[start:fresh], to-int64(n)); got < n {
-			if err == io.EOF { // it has become shorter meanwhile
+		unscanned = end - copy(buffer[end-len(rest):], rest)
+		n := int(min(blockSize, to-from))
+		start = unscanned - n
+		if got, err := r.ReadAt(buffer[start:unscanned], to-int64(n)); got < n {
+			// EOF means that the file has shrunk in the meantime.
+			if err == io.EOF {
 				return nil
 			}
 			return err

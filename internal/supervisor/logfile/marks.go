@@ -15,57 +15,67 @@ import (
 	"time"
 )
 
-// Mark tells when a piece of a log was read, and from which process. It holds up to the next one.
+// A Mark records when, and from which process, the output at a log offset was read. It applies to all bytes up
+// to the next Mark.
 type Mark struct {
-	File   uint64 // ID of the file
+	// File is the ID of the log file.
+	File   uint64
 	Offset int64
 	Time   time.Time
 	PID    int
 }
 
 const (
-	// markEvery is the time in which no second mark is made of a log: lines that are nearer to each other have the time of the first.
-	markEvery = time.Millisecond
-	// marksDelay is how long marks may wait to be written together.
-	marksDelay = time.Second
-	// maxMarks is how many there are of a log on disk. When there are more, every second one of the older half goes: of old lines less is known.
+	// markInterval is the minimum time between two marks of a log. Lines within the interval share a timestamp.
+	markInterval = time.Millisecond
+	// flushDelay is how long marks are buffered so that they can be written together.
+	flushDelay = time.Second
+	// maxMarks limits the marks on disk for each log. Beyond the limit, every second mark of the older half is
+	// dropped, so the times of old lines become less precise.
 	maxMarks = 10_000
 	markSize = 32
 )
 
-// Marks keeps the marks of all logs of a daemon in a directory, a file for each log. Nothing that is wrong with them disturbs a log.
+// A TimeIndex stores the marks of all logs of a daemon in a directory, with one file per log. A failure of the
+// index never affects the logs.
 type Marks struct {
 	dir    string
 	logger *slog.Logger
 
-	mu      sync.Mutex
-	logs    map[string]*MarkedLog // by path
-	cut     time.Time             // of Now: marks are older or newer, whenever their Add comes
-	armed   bool
-	timer   *time.Timer // the latest one
+	mu sync.Mutex
+	// logs is keyed by the path of the log.
+	logs map[string]*MarkedLog
+	// cutoff is the time of the last call of Cutoff. Marks that are added afterwards always get a later time.
+	cutoff           time.Time
+	isFlushScheduled bool
+	// timer is the most recently started flush timer.
+	timer   *time.Timer
 	closed  bool
 	pending sync.WaitGroup
 
-	disk    sync.Mutex // of those who read and write files; it is taken before mu
+	// fileMu serializes access to the index files and guards failing. It must be locked before mu.
+	fileMu  sync.Mutex
 	failing bool
 }
 
-// OpenMarks returns the marks that are kept in a directory, which is made when there is something to be kept.
+// OpenTimeIndex returns the index stored in dir. The directory is created on the first write.
 func OpenMarks(dir string, logger *slog.Logger) *Marks {
 	return &Marks{dir: dir, logger: logger, logs: map[string]*MarkedLog{}}
 }
 
-// MarkedLog are the marks of one log.
+// A LogIndex holds the marks of one log.
 type MarkedLog struct {
-	all    *Marks
-	path   string
-	last   Mark // of those that were made, whether written or not
-	fresh  []Mark
-	count  int // on disk; -1 when that is not known. It belongs to disk
+	index *Marks
+	path  string
+	// last is the most recent mark, whether or not it has been written.
+	last      Mark
+	unwritten []Mark
+	// count is the number of marks on disk, or -1 if unknown. TimeIndex.fileMu guards it.
+	count  int
 	forced bool
 }
 
-// Of returns the marks of a log; nil, on which Add does nothing, when there are no Marks.
+// ForLog returns the index of one log. If m is nil, it returns nil, on which Add does nothing.
 func (m *Marks) Of(path string) *MarkedLog {
 	if m == nil {
 		return nil
@@ -74,43 +84,45 @@ func (m *Marks) Of(path string) *MarkedLog {
 	defer m.mu.Unlock()
 	l := m.logs[path]
 	if l == nil {
-		l = &MarkedLog{all: m, path: path, count: -1}
+		l = &MarkedLog{index: m, path: path, count: -1}
 		m.logs[path] = l
 	}
 	return l
 }
 
-// Add tells that what is written to a log from now on was read at this moment.
+// Add records that the output starting at the given file and offset was read from process pid at the given
+// time.
 func (l *MarkedLog) Add(file uint64, offset int64, at time.Time, pid int) {
 	if l == nil {
 		return
 	}
-	l.all.mu.Lock()
-	defer l.all.mu.Unlock()
-	if l.last.File == file && l.last.PID == pid && !l.forced && at.Sub(l.last.Time) < markEvery || l.all.closed {
+	l.index.mu.Lock()
+	defer l.index.mu.Unlock()
+	if l.last.File == file && l.last.PID == pid && !l.forced && at.Sub(l.last.Time) < markInterval || l.index.closed {
 		return
 	}
-	if at.Sub(l.all.cut) < time.Microsecond {
-		at = l.all.cut.Add(time.Microsecond)
+	if at.Sub(l.index.cutoff) < time.Microsecond {
+		at = l.index.cutoff.Add(time.Microsecond)
 	}
-	l.last = Mark{file, offset, at, pid}
+	l.last = Mark{File: file, Offset: offset, Time: at, PID: pid}
 	l.forced = false
-	if len(l.fresh) >= maxMarks { // the disk stands still
-		l.fresh = thin(l.fresh)
+	// Limit memory use while the disk is unresponsive.
+	if len(l.unwritten) >= maxMarks {
+		l.unwritten = thinMarks(l.unwritten)
 	}
-	l.fresh = append(l.fresh, l.last)
-	if !l.all.armed {
-		l.all.armed = true
-		l.all.pending.Add(1)
-		l.all.timer = time.AfterFunc(marksDelay, func() {
-			defer l.all.pending.Done()
-			l.all.Flush()
+	l.unwritten = append(l.unwritten, l.last)
+	if !l.index.isFlushScheduled {
+		l.index.isFlushScheduled = true
+		l.index.pending.Add(1)
+		l.index.timer = time.AfterFunc(flushDelay, func() {
+			defer l.index.pending.Done()
+			l.index.Flush()
 		})
 	}
 }
 
-// Now has the next piece of each log get a mark of its own, and returns a moment that divides them: what was written by now has marks up to that moment,
-// all else has later ones.
+// Cutoff returns a time that separates past from future output: existing marks are not after it, and all later
+// marks are. It forces a new mark for the next chunk of every log.
 func (m *Marks) Now() time.Time {
 	if m == nil {
 		return time.Now()
@@ -120,34 +132,36 @@ func (m *Marks) Now() time.Time {
 	for _, l := range m.logs {
 		l.forced = true
 	}
-	m.cut = time.Now()
-	return m.cut.Truncate(time.Microsecond) // as marks are on disk
+	m.cutoff = time.Now()
+	// Marks are stored with microsecond precision.
+	return m.cutoff.Truncate(time.Microsecond)
 }
 
-// Time returns the time of a piece that was just written: the time of its mark, if it has one.
+// Time returns the time of the chunk that was just written: the time of its mark, or else the current time.
 func (l *MarkedLog) Time() time.Time {
 	now := time.Now()
 	if l == nil {
 		return now
 	}
-	l.all.mu.Lock()
-	defer l.all.mu.Unlock()
-	if now.Sub(l.last.Time) > time.Second { // the log has no marks any more
+	l.index.mu.Lock()
+	defer l.index.mu.Unlock()
+	// A stale last mark means that marks are not being added for this log.
+	if now.Sub(l.last.Time) > time.Second {
 		return now
 	}
 	return l.last.Time
 }
 
-// Flush writes what waits.
+// Flush writes the buffered marks to disk.
 func (m *Marks) Flush() {
-	m.disk.Lock()
-	defer m.disk.Unlock()
+	m.fileMu.Lock()
+	defer m.fileMu.Unlock()
 	fresh := map[*MarkedLog][]Mark{}
 	m.mu.Lock()
-	m.armed = false
+	m.isFlushScheduled = false
 	for _, l := range m.logs {
-		if len(l.fresh) > 0 {
-			fresh[l], l.fresh = l.fresh, nil
+		if len(l.unwritten) > 0 {
+			fresh[l], l.unwritten = l.unwritten, nil
 		}
 	}
 	m.mu.Unlock()
@@ -156,12 +170,12 @@ func (m *Marks) Flush() {
 		failed = errors.Join(failed, l.write(marks))
 	}
 	if failed != nil && !m.failing {
-		m.logger.Warn("times of output are not kept", "error", failed)
+		m.logger.Warn("cannot save the timestamps of output", "error", failed)
 	}
 	m.failing = failed != nil
 }
 
-// Close writes what waits, and forgets logs that are gone.
+// Close flushes the marks and deletes the index files of logs that do not exist anymore.
 func (m *Marks) Close() {
 	m.Flush()
 	m.mu.Lock()
@@ -171,7 +185,8 @@ func (m *Marks) Close() {
 	}
 	m.mu.Unlock()
 	m.pending.Wait()
-	names, _ := filepath.Glob(filepath.Join(m.dir, "*.times")) // the pattern is a good one
+	// Glob fails only for a malformed pattern.
+	names, _ := filepath.Glob(filepath.Join(m.dir, "*.times"))
 	for _, name := range names {
 		data, err := os.ReadFile(name)
 		path, _, _ := bytes.Cut(data, []byte("\n"))
@@ -188,16 +203,16 @@ func (m *Marks) name(path string) string {
 
 // write appends the fresh marks to the file, which begins with the path of the log.
 func (l *MarkedLog) write(fresh []Mark) error {
-	name := l.all.name(l.path)
+	name := l.index.name(l.path)
 	if l.count < 0 {
 		l.count = len(readMarks(name, l.path))
 	}
 	if l.count+len(fresh) > maxMarks {
-		marks := thin(append(readMarks(name, l.path), fresh...))
+		marks := thinMarks(append(readMarks(name, l.path), fresh...))
 		l.count = len(marks)
-		return replace(name, encodeMarks([]byte(l.path+"\n"), marks))
+		return replaceFile(name, encodeMarks([]byte(l.path+"\n"), marks))
 	}
-	if err := os.MkdirAll(l.all.dir, 0o700); err != nil {
+	if err := os.MkdirAll(l.index.dir, 0o700); err != nil {
 		return err
 	}
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
@@ -220,8 +235,8 @@ func (l *MarkedLog) write(fresh []Mark) error {
 	return nil
 }
 
-// thin leaves out every second mark of the older half.
-func thin(marks []Mark) []Mark {
+// thinMarks drops every second mark of the older half.
+func thinMarks(marks []Mark) []Mark {
 	older := marks[:len(marks)/2]
 	rest := make([]Mark, 0, len(marks))
 	for i := 0; i < len(older); i += 2 {
@@ -230,7 +245,7 @@ func thin(marks []Mark) []Mark {
 	return append(rest, marks[len(older):]...)
 }
 
-func replace(name string, data []byte) error {
+func replaceFile(name string, data []byte) error {
 	if err := os.WriteFile(name+".new", data, 0o600); err != nil {
 		return err
 	}
@@ -246,7 +261,8 @@ func encodeMarks(to []byte, marks []Mark) []byte {
 	return to
 }
 
-// readMarks returns the marks of a log that are on disk, oldest first; none when the file is another one's or cannot be read.
+// readMarks returns the stored marks of a log, oldest first. It returns none if the index file is unreadable or
+// belongs to another log.
 func readMarks(name, path string) (marks []Mark) {
 	data, _ := os.ReadFile(name)
 	data, ours := bytes.CutPrefix(data, []byte(path+"\n"))
@@ -260,14 +276,14 @@ func readMarks(name, path string) (marks []Mark) {
 	return marks
 }
 
-// Read returns the marks of a log, by the IDs of its files and in the order of their offsets.
+// Read returns the marks of a log, grouped by file ID and sorted by offset.
 func (m *Marks) Read(path string) map[uint64][]Mark {
 	if m == nil {
 		return nil
 	}
 	m.Flush()
-	m.disk.Lock()
-	defer m.disk.Unlock()
+	m.fileMu.Lock()
+	defer m.fileMu.Unlock()
 	all := map[uint64][]Mark{}
 	for _, one := range readMarks(m.name(path), path) {
 		all[one.File] = append(all[one.File], one)

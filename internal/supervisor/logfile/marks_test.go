@@ -25,7 +25,7 @@ func TestMarks(t *testing.T) {
 	l.Add(8, 0, begin.Add(3*time.Millisecond), 43)
 	m.Of(filepath.Join(dir, "gone.log")).Add(9, 0, begin, 1)
 	m.Close()
-	l.Add(8, 5, begin.Add(time.Hour), 43) // too late
+	l.Add(8, 5, begin.Add(time.Hour), 43) // A mark added after Close is ignored.
 	m = OpenMarks(m.dir, m.logger)
 	got := m.Read(log)
 	if len(got) != 2 || len(got[7]) != 3 || got[7][1] != (Mark{7, 20, begin.Add(2 * time.Millisecond), 42}) ||
@@ -38,7 +38,7 @@ func TestMarks(t *testing.T) {
 	(*MarkedLog)(nil).Add(1, 0, begin, 1)
 }
 
-// TestManyMarks: of old lines less is known, and the newest marks are all there.
+// TestManyMarks checks that old marks are thinned out and the newest marks are all kept.
 func TestManyMarks(t *testing.T) {
 	dir := t.TempDir()
 	m := OpenMarks(dir, slog.New(slog.DiscardHandler))

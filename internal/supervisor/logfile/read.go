@@ -12,7 +12,8 @@ import (
 	"github.com/supvisors/supvisors/internal/safepath"
 )
 
-// MaxRead is the most bytes of a Part: enough for a log of Supervisor's default size (50 MB). Supervisor itself has no limit.
+// MaxRead is the maximum size of a Part in bytes. It covers a log of Supervisor's default size (50 MB).
+// Supervisor itself has no limit.
 const MaxRead = 64 << 20
 
 // The errors of Read, named after the faults of Supervisor's readLog.
@@ -21,7 +22,8 @@ var (
 	ErrFailed       = errors.New("the log cannot be read")
 )
 
-// Part is a part of a log that is read when it is wanted. The caller must close it. A log that is cut meanwhile ends sooner.
+// A Part is a byte range of a log that is read on demand. It ends early if the log is truncated. The caller
+// must close it.
 type Part struct {
 	*io.SectionReader
 	file *os.File
@@ -30,9 +32,12 @@ type Part struct {
 // Close closes the log.
 func (p *Part) Close() error { return p.file.Close() }
 
-// Read opens a window of a log, as Supervisor's readLog and readProcessStdoutLog have it: length bytes from offset, with length 0
-// all bytes from offset, with a negative offset and length 0 the last -offset bytes. A negative length, or any length with a
-// negative offset, is ErrBadArguments; a file that cannot be read is ErrFailed, whatever the arguments are.
+// Read opens a byte range of a log, like Supervisor's readLog and readProcessStdoutLog. The range is length
+// bytes from offset. If length is 0, it extends to the end, and a negative offset then selects the last -offset
+// bytes.
+//
+// A negative length, or a nonzero length with a negative offset, gives ErrBadArguments. An unreadable file
+// gives ErrFailed, regardless of the arguments.
 func Read(path string, offset, length int64) (*Part, error) {
 	f, size, err := openRegular(path)
 	if err != nil {
@@ -52,16 +57,17 @@ func Read(path string, offset, length int64) (*Part, error) {
 	return newPart(f, size, offset, length), nil
 }
 
-// Tail opens the end of a growing log, as Supervisor's tailProcessStdoutLog has it: the last length bytes if there are any after
-// offset, else none; the size of the log, to be used as the next offset; and whether there are more than length bytes after
-// offset. For a file that cannot be read there is no part, and next is offset.
+// Tail opens the end of a growing log, like Supervisor's tailProcessStdoutLog. The part holds the last length
+// bytes if the log has grown past offset, and is empty otherwise. next is the size of the log, for use as the
+// next offset. overflow reports whether more than length bytes follow offset. If the file is unreadable, part
+// is nil and next is offset.
 func Tail(path string, offset, length int64) (part *Part, next int64, overflow bool) {
 	f, size, err := openRegular(path)
 	if err != nil {
 		return nil, offset, false
 	}
 	window := min(max(length, 0), MaxRead)
-	// with bounds on both, their sum cannot overflow
+	// Both values are clamped so that their sum cannot overflow.
 	start := min(max(offset, math.MinInt64/2), math.MaxInt64/2)
 	end := start + min(max(length, math.MinInt64/2), MaxRead)
 	overflow = size > end
@@ -71,13 +77,13 @@ func Tail(path string, offset, length int64) (part *Part, next int64, overflow b
 	return newPart(f, size, max(size-window, 0), window), size, overflow
 }
 
-// newPart is up to length bytes at offset, as many as a file of that size holds there.
+// newPart returns up to length bytes at offset, limited by the file size and by MaxRead.
 func newPart(f *os.File, size, offset, length int64) *Part {
 	return &Part{SectionReader: io.NewSectionReader(f, offset, max(min(length, size-offset, MaxRead), 0)), file: f}
 }
 
-// openRegular opens a regular file and returns its size. Opening a FIFO must not wait for a writer. /dev/null, where many
-// configurations send what they do not want, reads as an empty log.
+// openRegular opens a regular file and returns its size. It does not block on a FIFO. /dev/null, which many
+// configurations use to discard output, reads as an empty log.
 func openRegular(path string) (*os.File, int64, error) {
 	f, err := safepath.OpenFile(path, os.O_RDONLY|unix.O_NONBLOCK, 0)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// text is the log of all tests here: 30 bytes, each telling its last digit.
+// text is the log content for these tests. Each of its 30 bytes is the last digit of its offset.
 const text = "012345678901234567890123456789"
 
 func logWith(t *testing.T, data string) string {
@@ -25,7 +25,7 @@ func logWith(t *testing.T, data string) string {
 	return path
 }
 
-// readPart reads a part and closes it; no part is nil.
+// readPart reads and closes a part. It returns nil for a nil part.
 func readPart(t *testing.T, p *Part) []byte {
 	t.Helper()
 	if p == nil {
@@ -112,7 +112,7 @@ func TestTail(t *testing.T) {
 		{0, 30, text, false},
 		{0, 500, text, false},
 		{20, 10, text[20:], false},
-		{25, 10, text[20:], false}, // more than what is new, as Supervisor has it
+		{25, 10, text[20:], false}, // Like Supervisor, Tail returns more than the new bytes.
 		{29, 1, "9", false},
 		{30, 10, "", false},
 		{30, 0, "", false},

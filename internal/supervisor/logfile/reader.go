@@ -5,65 +5,69 @@ import (
 	"slices"
 )
 
-// Reader goes through the lines of a History, with rests in which it holds no file open. In a compressed file it goes on where it was, for which it keeps some
-// 100 KB: to come there again it would have to read all that is before.
+// A Reader iterates over the lines of a History and can pause without keeping a file open. While paused in a
+// compressed file, it retains about 100 KB of decompressor state, so that it need not decompress from the start
+// again.
 type Reader struct {
 	history *History
-	at      Place // the line with which it goes on; zero for the beginning
+	// at is the line at which reading resumes. The zero value means the beginning.
+	at Place
 
-	packed *packed // of the file of that ID, if it is a compressed one
-	id     uint64
-	size   int64
+	// gzip is the decompressor of the file with the ID below, or nil if that file is not compressed.
+	gzip *gzipReader
+	id   uint64
+	size int64
 }
 
-// Reader returns one that begins at a line.
+// Reader returns a Reader that starts at the given line.
 func (h *History) Reader(at Place) *Reader { return &Reader{history: h, at: at} }
 
-// Lines yields the lines that come, until there are no more. The next call begins with the line at which the caller has ended this one.
+// Lines yields the remaining lines. If the caller stops early, the next call starts with the last line yielded.
 func (r *Reader) Lines() iter.Seq2[Line, error] {
 	return func(yield func(Line, error) bool) {
 		h, from := r.history, Span{From: r.at}
 		for i := range slices.Backward(h.files) {
-			more := h.file(i, from, r.open, forth, func(l Line, err error) bool {
+			more := h.yieldFileLines(i, from, r.open, scanForward, func(l Line, err error) bool {
 				if err == nil {
 					r.at = l.Place
 				}
 				return yield(l, err)
 			})
 			if !more {
-				if r.packed != nil {
-					r.packed.rest(r.at.Offset)
+				if r.gzip != nil {
+					r.gzip.suspend(r.at.Offset)
 				}
 				return
 			}
 		}
-		r.packed = nil
+		r.gzip = nil
 		r.history = &History{}
 	}
 }
 
 func (r *Reader) open(f File) (*Content, error) {
-	file, now, err := r.history.open(f)
+	file, current, err := r.history.open(f)
 	if err != nil {
 		return nil, err
 	}
-	if now.packed && r.packed != nil && r.id == f.ID {
-		r.packed.file = file
-		return &Content{ReaderAt: r.packed, Size: r.size, file: file}, nil
+	if current.isCompressed && r.gzip != nil && r.id == f.ID {
+		r.gzip.file = file
+		return &Content{ReaderAt: r.gzip, Size: r.size, file: file}, nil
 	}
-	c, err := r.history.content(file, now)
+	c, err := r.history.content(file, current)
 	if err != nil {
 		return nil, err
 	}
-	r.packed = nil
+	r.gzip = nil
 	r.id = f.ID
 	r.size = c.Size
-	if p, ok := c.ReaderAt.(*packed); ok {
-		p.keep = 2 * MaxLine // nobody goes back
-		r.packed = p
+	if p, ok := c.ReaderAt.(*gzipReader); ok {
+		// A small window is enough, because a Reader only moves forward.
+		p.windowSize = 2 * MaxLine
+		r.gzip = p
 	}
 	return c, nil
 }
 
-// Forget gives up what it keeps.
-func (r *Reader) Forget() { r.packed = nil }
+// Release frees the retained decompressor state.
+func (r *Reader) Forget() { r.gzip = nil }

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// A reader that rests after each few lines has all lines once, and reads a compressed file once.
+// A Reader that pauses every few lines yields each line once, and decompresses a file only once.
 func TestReader(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "log")
 	var want []string
@@ -55,14 +55,14 @@ func TestReader(t *testing.T) {
 		if i == begun {
 			t.Fatalf("it ends after %d lines", i)
 		}
-		if p := r.packed; p != nil {
-			if p.file != nil || cap(p.kept) > 2*MaxLine+4*block {
-				t.Fatalf("holds %d bytes and %v", cap(p.kept), p.file)
+		if p := r.gzip; p != nil {
+			if p.file != nil || cap(p.window) > 2*MaxLine+4*blockSize {
+				t.Fatalf("holds %d bytes and %v", cap(p.window), p.file)
 			}
 			if any(p.stream) != last {
 				streams, last = streams+1, p.stream
 			}
-			if p.taken == 0 {
+			if p.fileOffset == 0 {
 				t.Fatal("begins anew")
 			}
 		}

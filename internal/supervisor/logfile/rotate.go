@@ -11,16 +11,17 @@ import (
 	"github.com/supvisors/supvisors/internal/safepath"
 )
 
-// rotate moves the full file out of the way. On an error the current file stays in use and the next attempt waits until
-// maxBytes more are written, so that a directory without write permission costs neither output nor a try at each write.
+// rotate rotates a full file. After an error, the current file stays in use and the next attempt is made
+// maxBytes later. A read-only directory therefore neither loses output nor causes a retry on every write.
 func (w *Writer) rotate() error {
 	info, err := w.file.Stat()
 	if err == nil && info.Size() < w.limit {
-		w.size = info.Size() // truncated by somebody else, as logrotate's copytruncate does
+		// Another process has truncated the file, for example logrotate with copytruncate.
+		w.size = info.Size()
 		return nil
 	}
 	if err == nil {
-		err = w.turnOver(info)
+		err = w.startNewFile(info)
 	}
 	if err != nil {
 		w.limit = w.size + w.maxBytes
@@ -29,17 +30,17 @@ func (w *Writer) rotate() error {
 	return nil
 }
 
-// Rotate begins a new file, whatever the size of the current one is, unless that is empty.
+// Rotate starts a new file regardless of the size limit, unless the current file is empty.
 func (w *Writer) Rotate() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	defer w.disk.enter().leave()
-	if w.stream {
+	defer w.disk.acquire().release()
+	if w.isStream {
 		return nil
 	}
 	info, err := w.file.Stat()
 	if err == nil && info.Size() > 0 {
-		err = w.turnOver(info)
+		err = w.startNewFile(info)
 	}
 	if err != nil {
 		return fmt.Errorf("rotate log: %w", err)
@@ -47,9 +48,9 @@ func (w *Writer) Rotate() error {
 	return nil
 }
 
-// turnOver starts an empty file. A path that names another file than the one written, or none, was already moved by
-// somebody else: shifting the backups once more would lose the oldest for nothing.
-func (w *Writer) turnOver(current fs.FileInfo) error {
+// startNewFile switches to an empty file. If another process has already moved the current file away, the
+// backups are not shifted again, because that would needlessly delete the oldest backup.
+func (w *Writer) startNewFile(current fs.FileInfo) error {
 	if named, err := os.Stat(w.path); err != nil || !os.SameFile(named, current) {
 		return w.open()
 	}
@@ -59,63 +60,68 @@ func (w *Writer) turnOver(current fs.FileInfo) error {
 		}
 		w.size = 0
 		w.limit = w.maxBytes
-		w.told()
+		w.notifyRotated()
 		return nil
 	}
-	if err := w.shift(); err != nil {
+	if err := w.shiftBackups(); err != nil {
 		return err
 	}
 	if err := w.open(); err != nil {
 		return err
 	}
 	if w.compressor != nil {
-		w.compressor.add(w.path)
+		w.compressor.enqueue(w.path)
 	}
-	w.told()
+	w.notifyRotated()
 	return nil
 }
 
-// shift gives all files the next number. Without a Compressor, files of gzip stay where they are, as with Supervisor, but those that one has made.
-func (w *Writer) shift() error {
+// shiftBackups increments the number of every file of the log. Without a Compressor, .gz files stay in place as
+// they do with Supervisor, except for those that a Compressor created earlier.
+func (w *Writer) shiftBackups() error {
 	if w.compressor != nil {
 		w.compressor.renames.Lock()
 		defer w.compressor.renames.Unlock()
 	}
 	h := History{path: w.path}
-	for f := range h.look { // and not each number up to backups, which may be huge
+	// Scan the existing files instead of trying every number up to w.backups, which may be huge.
+	for f := range h.scan {
 		if f.number >= w.backups {
 			break
 		}
-		if !f.packed || f.number > 0 && (w.compressor != nil || f.marked) {
+		if !f.isCompressed || f.number > 0 && (w.compressor != nil || f.hasOrigin) {
 			h.files = append(h.files, f)
 		}
 	}
 	for _, f := range slices.Backward(h.files) {
-		to := File{number: f.number + 1, packed: f.packed}
+		to := File{number: f.number + 1, isCompressed: f.isCompressed}
 		if err := safepath.Rename(h.name(f), h.name(to)); errors.Is(err, fs.ErrNotExist) {
 			continue
 		} else if err != nil {
 			return err
 		}
-		to.packed = !f.packed
-		if to.number == w.backups && (f.packed || w.compressor != nil || h.isMarked(to.number)) {
-			_ = safepath.Remove(h.name(to)) // the oldest one, which is there rarely in this form
+		to.isCompressed = !f.isCompressed
+		if to.number == w.backups && (f.isCompressed || w.compressor != nil || h.isCompressedByUs(to.number)) {
+			// The oldest backup may exist in the other form (plain or compressed), which the rename did not
+			// overwrite.
+			_ = safepath.Remove(h.name(to))
 		}
 	}
 	return nil
 }
 
-// moveOn begins to write to the file at the path, when the current one was moved away.
-func (w *Writer) moveOn() error {
+// reopenIfMoved opens the path again if the current file has been moved away.
+func (w *Writer) reopenIfMoved() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	defer w.disk.enter().leave()
-	if w.stream {
+	defer w.disk.acquire().release()
+	if w.isStream {
 		return nil
 	}
 	current, err := w.file.Stat()
 	if err != nil {
-		return nil // it was closed
+		// The Writer is closed.
+		return nil
 	}
 	if named, err := os.Stat(w.path); err == nil && os.SameFile(named, current) {
 		return nil
@@ -123,9 +129,9 @@ func (w *Writer) moveOn() error {
 	return w.open()
 }
 
-func (w *Writer) told() {
-	if w.rotated != nil {
-		w.rotated()
+func (w *Writer) notifyRotated() {
+	if w.onRotate != nil {
+		w.onRotate()
 	}
 }
 

@@ -13,35 +13,42 @@ import (
 )
 
 const (
-	// maxWaiting is how much may wait for a syslog server, in bytes.
-	maxWaiting = 4 << 20
+	// maxQueuedBytes limits the size of the queue of each syslog server.
+	maxQueuedBytes = 4 << 20
 	// maxBatch is how much is written to a TCP connection at once, in bytes, unless a single message is longer.
 	maxBatch = 64 << 10
-	// serverPatience is how long a server may take for a connection.
-	serverPatience = 10 * time.Second
-	// maxSilence is how long the host of a server may be silent while something is to be sent. One that is there answers every two minutes at least,
-	// though the server itself may hang.
+	// dialTimeout limits the time for connecting to a syslog server.
+	dialTimeout = 10 * time.Second
+	// maxSilence is how long the server's host may send no TCP acknowledgement while data is pending. A live
+	// host responds at least every two minutes, even if the server process hangs.
 	maxSilence = 3 * time.Minute
-	// maxPause is the longest time between two tries to reach a server.
-	maxPause = 30 * time.Second
+	// maxRetryDelay is the longest delay between two connection attempts.
+	maxRetryDelay = 30 * time.Second
 )
 
-// server is one of those to which a Forwarder sends lines.
+// server holds the connection and the message queue for one syslog server.
 type server struct {
 	f                      *Forwarder
 	name, network, address string
-	conn                   net.Conn // of run; nil when there is none
+	// conn is owned by the run goroutine. It is nil while disconnected.
+	conn net.Conn
 
-	// All that follows is guarded by the lock of the Forwarder.
+	// Forwarder.mu guards all of the following fields.
 
-	waiting [][]byte // messages; run removes them once they are sent
-	size    int
-	working bool
-	lost    int       // since that was told
-	losing  bool      // which was told
-	trouble time.Time // the last one
-	clean   int       // messages sent since
-	err     error     // the last one
+	// waiting holds the queued messages. The run goroutine removes them after sending.
+	waiting   [][]byte
+	size      int
+	isRunning bool
+	// lost counts the messages dropped since the last recovery.
+	lost int
+	// isLosing is set from the warning about a loss until the recovery is logged.
+	isLosing bool
+	// lastLossAt is when a message was last dropped.
+	lastLossAt time.Time
+	// sentSinceLoss counts the messages sent after lastLossAt.
+	sentSinceLoss int
+	// err is the result of the most recent failed connection attempt or write.
+	err error
 }
 
 func newServer(f *Forwarder, name string) *server {
@@ -50,62 +57,62 @@ func newServer(f *Forwarder, name string) *server {
 	return s
 }
 
-// put adds a message to the queue. The caller holds the lock.
-func (s *server) put(message []byte) bool {
-	if s.size+len(message) > maxWaiting {
-		s.lose(s.err)
+// enqueue adds a message to the queue and reports whether it fit. The caller must hold Forwarder.mu.
+func (s *server) enqueue(message []byte) bool {
+	if s.size+len(message) > maxQueuedBytes {
+		s.recordLoss(s.err)
 		return false
 	}
 	s.waiting = append(s.waiting, message)
 	s.size += len(message)
-	if !s.working {
-		s.working = true
+	if !s.isRunning {
+		s.isRunning = true
 		s.f.work.Go(s.run)
 	}
 	return true
 }
 
-// lose counts a message that is lost. The caller holds the lock.
-func (s *server) lose(why error) {
+// recordLoss counts a dropped message and warns about the first of a series. The caller must hold Forwarder.mu.
+func (s *server) recordLoss(cause error) {
 	s.lost++
-	s.trouble = time.Now()
-	s.clean = 0
-	if s.losing {
+	s.lastLossAt = time.Now()
+	s.sentSinceLoss = 0
+	if s.isLosing {
 		return
 	}
-	s.losing = true
-	if why == nil {
-		why = errors.New("more comes than it takes")
+	s.isLosing = true
+	if cause == nil {
+		cause = errors.New("lines arrive faster than the server accepts them")
 	}
-	s.f.log.Warn("lines for the syslog server "+s.name+" are lost", "error", why)
+	s.f.log.Warn("lines for the syslog server "+s.name+" are lost", "error", cause)
 }
 
-// tellLost tells at the end how many messages were lost.
-func (s *server) tellLost() {
+// logLostCount logs the number of dropped messages when the Forwarder shuts down.
+func (s *server) logLostCount() {
 	if s.lost > 0 {
 		s.f.log.Warn("lines for the syslog server "+s.name+" are lost", "lost", s.lost)
 	}
 }
 
-// run sends what there is. It ends when that is nothing, or the Forwarder.
+// run sends messages until the queue is empty or the Forwarder stops.
 func (s *server) run() {
 	pause := time.Second
 	for {
-		batch, more := s.next()
+		batch, more := s.nextBatch()
 		if !more {
 			return
 		}
 		if err := s.connect(); err != nil {
-			s.failed(err)
+			s.recordError(err)
 			select {
 			case <-time.After(pause):
 			case <-s.f.ctx.Done():
 			}
-			pause = min(2*pause, maxPause)
+			pause = min(2*pause, maxRetryDelay)
 			continue
 		}
 		n, err := s.send(batch)
-		s.sent(n, err)
+		s.recordSent(n, err)
 		if err != nil {
 			s.disconnect()
 		} else {
@@ -114,12 +121,12 @@ func (s *server) run() {
 	}
 }
 
-// next returns what is to be written at once.
-func (s *server) next() (batch []byte, more bool) {
+// nextBatch returns the data for the next write. If there is none, it marks the goroutine as stopped.
+func (s *server) nextBatch() (batch []byte, more bool) {
 	s.f.mu.Lock()
 	defer s.f.mu.Unlock()
 	if len(s.waiting) == 0 || s.f.ctx.Err() != nil {
-		s.working = false
+		s.isRunning = false
 		return nil, false
 	}
 	if s.network == "udp" {
@@ -134,37 +141,38 @@ func (s *server) next() (batch []byte, more bool) {
 	return batch, true
 }
 
-func (s *server) failed(err error) {
+func (s *server) recordError(err error) {
 	s.f.mu.Lock()
 	defer s.f.mu.Unlock()
 	s.err = err
 }
 
-// sent removes the messages that went out whole. A datagram that could not be sent is lost; over TCP it is tried again.
-func (s *server) sent(n int, err error) {
+// recordSent removes the completely sent messages from the queue. After an error, a UDP message is dropped,
+// whereas a TCP message is retried.
+func (s *server) recordSent(n int, err error) {
 	s.f.mu.Lock()
 	defer s.f.mu.Unlock()
 	s.err = err
 	if err != nil && s.network == "udp" {
 		n = len(s.waiting[0])
-		s.lose(err)
+		s.recordLoss(err)
 	}
 	for len(s.waiting) > 0 && n >= len(s.waiting[0]) {
 		n -= len(s.waiting[0])
 		s.size -= len(s.waiting[0])
 		s.waiting[0] = nil
 		s.waiting = s.waiting[1:]
-		s.clean++
+		s.sentSinceLoss++
 	}
-	// The refusal of a datagram is told with the next one.
-	if err == nil && s.losing && s.clean > 1 && time.Since(s.trouble) >= s.f.calm {
+	// Recovery takes two sent messages, because a refused datagram only causes an error on the following write.
+	if err == nil && s.isLosing && s.sentSinceLoss > 1 && time.Since(s.lastLossAt) >= s.f.recoveryPeriod {
 		s.f.log.Warn("the syslog server "+s.name+" takes lines again", "lost", s.lost)
-		s.losing = false
+		s.isLosing = false
 		s.lost = 0
 	}
 }
 
-// connect makes a connection unless there is one that the server has not closed.
+// connect dials the server unless the existing connection is still open.
 func (s *server) connect() error {
 	if s.conn != nil && s.network == "tcp" && isClosed(s.conn) {
 		s.disconnect()
@@ -172,7 +180,7 @@ func (s *server) connect() error {
 	if s.conn != nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(s.f.ctx, serverPatience)
+	ctx, cancel := context.WithTimeout(s.f.ctx, dialTimeout)
 	defer cancel()
 	conn, err := new(net.Dialer).DialContext(ctx, s.network, s.address)
 	if err == nil {
@@ -181,24 +189,27 @@ func (s *server) connect() error {
 	return err
 }
 
-// send writes a batch and returns how much of it went out. It waits for a server that hangs as long as its host answers.
+// send writes a batch and returns the number of bytes written. If the server hangs, send keeps waiting as long
+// as the host acknowledges TCP packets.
 func (s *server) send(batch []byte) (sent int, err error) {
 	conn := s.conn
 	defer context.AfterFunc(s.f.ctx, func() { conn.SetWriteDeadline(time.Unix(1, 0)) })()
 	for hangs := true; hangs; hangs = errors.Is(err, os.ErrDeadlineExceeded) && !isSilent(conn) {
-		if err := conn.SetWriteDeadline(time.Now().Add(s.f.look)); err != nil {
+		if err := conn.SetWriteDeadline(time.Now().Add(s.f.checkInterval)); err != nil {
 			return sent, err
 		}
-		if err := s.f.ctx.Err(); err != nil { // its deadline may be gone
+		// The deadline set above may have overwritten the deadline that cancellation had set.
+		if err := s.f.ctx.Err(); err != nil {
 			return sent, err
 		}
 		var n int
 		n, err = conn.Write(batch[sent:])
 		sent += n
 	}
-	if s.network == "udp" && errors.Is(err, unix.ECONNREFUSED) { // that is about the datagram before
+	// ECONNREFUSED refers to the previous datagram, so count that as lost and send this one again.
+	if s.network == "udp" && errors.Is(err, unix.ECONNREFUSED) {
 		s.f.mu.Lock()
-		s.lose(err)
+		s.recordLoss(err)
 		s.f.mu.Unlock()
 		return conn.Write(batch)
 	}
@@ -212,7 +223,7 @@ func (s *server) disconnect() {
 	}
 }
 
-// isClosed reports whether the other side has closed a connection: what is written to it then is lost without an error.
+// isClosed reports whether the peer has closed the connection. A write would then lose data without an error.
 func isClosed(conn net.Conn) (closed bool) {
 	err := control(conn, func(fd int) {
 		n, _, err := unix.Recvfrom(fd, make([]byte, 1), unix.MSG_PEEK|unix.MSG_DONTWAIT)
@@ -221,7 +232,7 @@ func isClosed(conn net.Conn) (closed bool) {
 	return closed || err != nil
 }
 
-// isSilent reports whether the other host has not answered for long.
+// isSilent reports whether the peer's host has sent no acknowledgement for maxSilence.
 func isSilent(conn net.Conn) (silent bool) {
 	err := control(conn, func(fd int) {
 		info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)

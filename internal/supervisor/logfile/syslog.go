@@ -16,26 +16,30 @@ import (
 // infoUser is the priority of Python's syslog.syslog: facility user, severity info.
 const infoUser = 1<<3 | 6
 
-// syslogPatience is how long a line waits for a syslog that takes no more, as one that is being restarted.
-const syslogPatience = 5 * time.Second
+// syslogTimeout is how long a write waits for a blocked syslog daemon, for example during its restart.
+const syslogTimeout = 5 * time.Second
 
-// Syslog sends lines to the local syslog, /dev/log. Like syslog(3), it waits while the syslog takes no more, but not for ever: a line that has waited for
-// syslogPatience is lost, and so are those after it until one is taken again. It notices by itself when the syslog is restarted. It is safe for concurrent
-// use.
+// Syslog sends lines to the local syslog daemon at /dev/log, and reconnects when that daemon restarts. It is
+// safe for concurrent use.
+//
+// Like syslog(3), it blocks while the socket is full, but only for syslogTimeout. It then drops the line, and
+// drops further lines almost immediately until a write succeeds again.
 type Syslog struct {
 	tag, prefix, path string
-	patience          time.Duration
-	stuck             atomic.Bool // the last line was not taken
+	timeout           time.Duration
+	// stuck is set after a write has timed out, until a write succeeds.
+	stuck atomic.Bool
 
-	mu     sync.Mutex
-	conn   *net.UnixConn // nil until there is something to send
+	mu sync.Mutex
+	// conn is nil until the first write and after a failure.
+	conn   *net.UnixConn
 	closed bool
 }
 
-// NewSyslog returns a Syslog whose messages carry the tag (Supervisor's is supervisord) and, before each line, the prefix
-// (for a child, Supervisor's is the name of the process and a space).
+// NewSyslog returns a Syslog that sends messages with the given tag and puts prefix before each line.
+// Supervisor uses the tag "supervisord" and, for a child, the process name and a space as the prefix.
 func NewSyslog(tag, prefix string) (*Syslog, error) {
-	return &Syslog{tag: tag, prefix: prefix, path: "/dev/log", patience: syslogPatience}, nil
+	return &Syslog{tag: tag, prefix: prefix, path: "/dev/log", timeout: syslogTimeout}, nil
 }
 
 // Write sends each line of p. It returns the error of the first line that was lost; all lines are tried.
@@ -54,20 +58,23 @@ func (s *Syslog) Write(p []byte) (int, error) {
 }
 
 func (s *Syslog) send(message []byte) (err error) {
-	for range 2 { // the syslog may have been restarted since the last line
+	// Try twice, because the syslog daemon may have restarted since the last line.
+	for range 2 {
 		var conn *net.UnixConn
 		conn, err = s.connect()
 		if err != nil {
 			return err
 		}
-		wait := s.patience
+		wait := s.timeout
 		if s.stuck.Load() {
 			wait = time.Millisecond
 		}
-		_ = conn.SetWriteDeadline(time.Now().Add(wait)) // an error comes again from the write
+		// If setting the deadline fails, the write fails too.
+		_ = conn.SetWriteDeadline(time.Now().Add(wait))
 		data := message
 		if conn.RemoteAddr().Network() == "unix" {
-			data = append(message, 0) // ends a message in a stream
+			// On a stream socket, a NUL byte terminates each message.
+			data = append(message, 0)
 		}
 		if _, err = conn.Write(data); err == nil {
 			s.stuck.Store(false)
@@ -82,7 +89,7 @@ func (s *Syslog) send(message []byte) (err error) {
 	return err
 }
 
-// connect returns the connection to the syslog, which has a socket for datagrams or, rarely, for streams.
+// connect returns the connection to the syslog daemon. It tries a datagram socket first, then a stream socket.
 func (s *Syslog) connect() (*net.UnixConn, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -102,7 +109,7 @@ func (s *Syslog) connect() (*net.UnixConn, error) {
 	return s.conn, err
 }
 
-// disconnect lets go of a connection that has failed.
+// disconnect closes a connection that has failed.
 func (s *Syslog) disconnect(conn *net.UnixConn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -112,7 +119,7 @@ func (s *Syslog) disconnect(conn *net.UnixConn) {
 	}
 }
 
-// Close ends it, and all writes that wait; writing afterwards is an error.
+// Close closes the connection and interrupts blocked writes. Later writes fail.
 func (s *Syslog) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

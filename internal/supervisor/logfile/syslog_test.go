@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// listenSyslog is a syslog of the test's own.
+// listenSyslog starts a fake syslog daemon on a socket at path.
 func listenSyslog(t *testing.T, path string) *net.UnixConn {
 	t.Helper()
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})
@@ -34,7 +34,7 @@ func newSyslog(t *testing.T, path, prefix string) *Syslog {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.path, s.patience = path, 50*time.Millisecond
+	s.path, s.timeout = path, 50*time.Millisecond
 	t.Cleanup(func() { s.Close() })
 	return s
 }
@@ -64,7 +64,7 @@ func TestSyslogMessages(t *testing.T) {
 	}
 }
 
-// A syslog that is absent loses lines, says so, and is used again when it is back.
+// While the syslog daemon is down, writes fail and lines are lost. Writes succeed again when it returns.
 func TestSyslogRestart(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "log")
 	s := newSyslog(t, path, "")
@@ -87,13 +87,14 @@ func TestSyslogRestart(t *testing.T) {
 	}
 }
 
-// A syslog that takes no more for a moment loses nothing; one that hangs does not hold its users for ever, and works when it goes on.
+// A briefly blocked syslog daemon loses no lines. A hung daemon does not block writers forever, and is used
+// again when it recovers.
 func TestSyslogThatIsSlow(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "log")
 	conn := listenSyslog(t, path)
 	s := newSyslog(t, path, "")
-	s.patience = time.Minute
-	const lines = 3000 // many times what a socket holds
+	s.timeout = time.Minute
+	const lines = 3000 // far more than fits into the socket buffer
 	sent := make(chan error)
 	go func() {
 		for i := range lines {
@@ -113,7 +114,7 @@ func TestSyslogThatIsSlow(t *testing.T) {
 		t.Error(err)
 	}
 
-	s.patience = 50 * time.Millisecond
+	s.timeout = 50 * time.Millisecond
 	held := 0
 	for ; held < lines; held++ {
 		if _, err := s.Write([]byte("line")); err != nil {

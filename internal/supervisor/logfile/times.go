@@ -8,9 +8,11 @@ import (
 	"time"
 )
 
-// Between returns the part of the history that was written between two times, of which either may be zero for no bound. Where lines begin with
-// their time, it goes by that: a line without one belongs to the line before it. Where they do not, exact is false, and it goes by the times when
-// the files were written last, so that it may be larger than what was asked for.
+// Between returns the span that was written between two times. A zero time means no bound.
+//
+// Between uses the timestamps at the start of lines, and a line without a timestamp belongs to the preceding
+// line. If there are no timestamps, it uses the modification times of the files. Then exact is false and the
+// span may be larger than requested.
 func (h *History) Between(since, until time.Time) (s Span, exact bool) {
 	exact = true
 	bound := func(t time.Time, end bool) Place {
@@ -18,15 +20,18 @@ func (h *History) Between(since, until time.Time) (s Span, exact bool) {
 		for _, f := range slices.Backward(h.files) {
 			if f.Changed.Before(t) {
 				last = Place{File: f.ID, Offset: math.MaxInt64}
-				continue // all of it is older
+				// The whole file is older than t.
+				continue
 			}
-			offset, known, err := h.seek(f, t, end)
+			offset, known, err := h.seekTime(f, t, end)
 			switch {
 			case errors.Is(err, fs.ErrNotExist):
-				continue // rotated away meanwhile
+				// Rotation has deleted the file in the meantime.
+				continue
 			case err == nil:
 				exact = exact && known
-			case end: // the file belongs to the span, so that the reader gets the error
+			// Include the unreadable file in the span, so that the caller sees the error when reading it.
+			case end:
 				offset = math.MaxInt64
 			}
 			return Place{File: f.ID, Offset: offset}
@@ -42,25 +47,28 @@ func (h *History) Between(since, until time.Time) (s Span, exact bool) {
 	return s, exact
 }
 
-// maxUnstamped is how much is looked through for a line with a time, in bytes.
+// maxUnstamped is how many bytes are searched for a line with a timestamp before giving up.
 const maxUnstamped = 1 << 20
 
-// seek returns where the first line of a time or a later one begins. Where that is not known, it is the last place that is possible for the end of
-// a span, else the first one.
-func (h *History) seek(f File, t time.Time, end bool) (offset int64, known bool, err error) {
+// seekTime returns the offset of the first line whose timestamp is not before t. If the offset cannot be
+// determined, it returns the last possible offset if end is set, and the first possible offset otherwise.
+func (h *History) seekTime(f File, t time.Time, end bool) (offset int64, known bool, err error) {
 	c, err := h.Open(f)
 	if err != nil {
 		return 0, false, err
 	}
 	defer c.Close()
-	// Lines before low are older, that at found is not. What is sought is found, or between low and high.
+	// This is a binary search. Lines before low are older than t, and the line at found is not. The result is
+	// either found or lies between low and high.
 	low := int64(0)
 	high := c.Size
 	found := c.Size
-	// look goes through the lines that begin between two offsets up to one with a time, or up to one that is not older.
-	look := func(from, to int64, older bool) (at int64, newer, ok bool) {
-		err = forth(c, from, c.Size, MaxLine, func(line int64, text []byte) bool {
-			if line == from && from != low { // the rest of one
+	// probe scans the lines between two offsets and stops at the first timestamp. If older is set, it continues
+	// past timestamps before t.
+	probe := func(from, to int64, older bool) (at int64, newer, ok bool) {
+		err = scanForward(c, from, c.Size, MaxLine, func(line int64, text []byte) bool {
+			// Skip the first line, because the scan may have started in its middle.
+			if line == from && from != low {
 				return true
 			}
 			stamp, stamped := Stamp(text, f.Changed)
@@ -71,9 +79,9 @@ func (h *History) seek(f File, t time.Time, end bool) (offset int64, known bool,
 		})
 		return at, newer, ok
 	}
-	for high-low > block {
+	for high-low > blockSize {
 		middle := low + (high-low)/2
-		at, newer, ok := look(middle, min(high, middle+maxUnstamped), false)
+		at, newer, ok := probe(middle, min(high, middle+maxUnstamped), false)
 		switch {
 		case err != nil:
 			return 0, false, err
@@ -90,7 +98,7 @@ func (h *History) seek(f File, t time.Time, end bool) (offset int64, known bool,
 			return low, false, nil
 		}
 	}
-	at, newer, ok := look(low, high, true)
+	at, newer, ok := probe(low, high, true)
 	if newer {
 		found = at
 	}

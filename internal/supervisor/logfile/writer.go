@@ -15,81 +15,101 @@ import (
 	"github.com/supvisors/supvisors/internal/safepath"
 )
 
-// Writer appends chunks to a log file and rotates it. It is safe for concurrent use, and Close ends a Write that waits for
-// the reader of a pipe. A Writer keeps nothing that a new one of the same path would not find again.
+// A Writer appends chunks to a log file and rotates it. It is safe for concurrent use, and Close interrupts a
+// Write that is blocked on a pipe. A new Writer for the same path can continue where an earlier Writer stopped.
 type Writer struct {
 	path     string
 	maxBytes int64
 	backups  int
 
-	mu     sync.Mutex
-	file   *os.File
-	stream bool // not a regular file of its own name: written only, never rotated or removed
-	id     uint64
-	size   int64 // bytes in a regular file, as far as this Writer knows
-	limit  int64 // the size that triggers the next rotation; above maxBytes after a rotation that went wrong
+	mu   sync.Mutex
+	file *os.File
+	// isStream is set for pipes, devices and inherited descriptors, which are never rotated or removed.
+	isStream bool
+	id       uint64
+	// size is the size of a regular file in bytes, not counting writes by other processes.
+	size int64
+	// limit is the size that triggers the next rotation. It exceeds maxBytes after a failed rotation.
+	limit int64
 
-	looked  time.Time // when replace has looked at the file
-	removed error     // why there is no new file in place of one that was removed
-	held    []byte    // output that waits until a refused link at the path is gone
+	// lastCheck is when recreateIfRemoved last checked the file.
+	lastCheck time.Time
+	// recreateErr is the error from the last attempt to recreate a removed file, or nil.
+	recreateErr error
+	// held buffers output while safepath refuses to follow a link at the path.
+	held []byte
 
-	disks      *Disks      // nil without a bound of the threads that wait
-	disk       *disk       // of the file
-	access     Access      // of new files
-	rotated    func()      // told of each rotation, under the lock; may be nil
-	recreated  func()      // see OnRecreate; may be nil
-	compressor *Compressor // of old files; nil for none
+	// disks limits the number of blocked threads. It is nil if there is no limit.
+	disks *Disks
+	// disk is the device that holds the current file.
+	disk *disk
+	// access gives the owner and permissions of new files.
+	access Access
+	// onRotate, if not nil, is called with mu held after each rotation.
+	onRotate func()
+	// onRecreate is the callback set by OnRecreate, or nil.
+	onRecreate func()
+	// compressor compresses rotated files. It is nil if compression is off.
+	compressor *Compressor
 	write      func(*os.File, []byte) (int, error)
 }
 
-// New opens path for appending and creates it if need be. After a write that brings the file to maxBytes or more it is
-// renamed to path.1, path.1 to path.2 and so on, and backups old files are kept; with backups 0 it is truncated instead. With
-// maxBytes 0 it is never rotated, and neither is anything but a regular file.
+// New opens path for appending and creates the file if necessary. When a write brings the file to maxBytes or
+// more, the file is renamed to path.1, path.1 to path.2 and so on, keeping at most backups old files. If
+// backups is 0, the file is truncated instead. If maxBytes is 0 or the file is not regular, it is never
+// rotated.
 func New(path string, maxBytes int64, backups int) (*Writer, error) {
 	return (*Disks)(nil).Open(Access{UID: -1, GID: -1}, path, maxBytes, backups)
 }
 
-// OnRotate has f called after each rotation. It must not wait, nor call the Writer. It is set before the first Write.
-func (w *Writer) OnRotate(f func()) { w.rotated = f }
+// OnRotate sets a callback that runs after each rotation. The callback must not block or call the Writer. Call
+// OnRotate before the first Write.
+func (w *Writer) OnRotate(f func()) { w.onRotate = f }
 
-// OnRecreate has f called after the Writer has created a file in place of one that was removed. It must not wait, nor
-// call the Writer. It is set before the first Write.
-func (w *Writer) OnRecreate(f func()) { w.recreated = f }
+// OnRecreate sets a callback that runs after the Writer has recreated a removed file. The callback must not
+// block or call the Writer. Call OnRecreate before the first Write.
+func (w *Writer) OnRecreate(f func()) { w.onRecreate = f }
 
-// Through has something else write to regular files, such as a simulated disk. It is set before the first Write.
+// SetWriteFunc replaces the function that writes to regular files, for example to simulate a disk. Call it
+// before the first Write.
 func (w *Writer) Through(write func(*os.File, []byte) (int, error)) { w.write = write }
 
-// Compress has old files compressed. It is set before the first Write. Close ends it, except for the old files that exist by then.
+// Compress enables compression of rotated files. Call it before the first Write. Files that were rotated before
+// Close are still compressed afterwards.
 func (w *Writer) Compress(c *Compressor) {
-	if !w.stream {
+	if !w.isStream {
 		w.compressor = c
-		c.join(w)
+		c.register(w)
 	}
 }
 
 // Path returns the path given to New.
 func (w *Writer) Path() string { return w.path }
 
-// MayWait reports whether Write may have to wait for a reader: it writes to something else than a regular file of its own name.
+// MayWait reports whether Write may block on a reader, because the log is a pipe, device or inherited
+// descriptor.
 func (w *Writer) MayWait() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.stream
+	return w.isStream
 }
 
-// Write appends one chunk, then rotates the file when it has grown to its limit. If the file was removed, it begins a new one. The error of a rotation is returned with
-// n == len(p): the chunk is safe in the old file, which stays in use until as much again has been written. Writing to a pipe
-// waits for its reader.
+// Write appends one chunk and then rotates the file if it has reached its size limit. A removed file is
+// recreated first. Writing to a full pipe blocks.
+//
+// If the rotation fails, Write returns the error with n == len(p). The chunk is safe in the old file, which
+// stays in use for another maxBytes.
 func (w *Writer) Write(p []byte) (n int, err error) {
 	w.mu.Lock()
-	if w.stream {
+	if w.isStream {
 		f := w.file
-		w.mu.Unlock() // a full pipe must not keep others from Reopen and Close
+		// Unlock first, so that a full pipe does not block Reopen and Close.
+		w.mu.Unlock()
 		return f.Write(p)
 	}
 	defer w.mu.Unlock()
-	defer w.disk.enter().leave()
-	if err := w.replace(); err != nil {
+	defer w.disk.acquire().release()
+	if err := w.recreateIfRemoved(); err != nil {
 		return w.hold(p, err)
 	}
 	n, err = w.write(w.file, p)
@@ -100,67 +120,71 @@ func (w *Writer) Write(p []byte) (n int, err error) {
 	return n, err
 }
 
-// Replace begins a new file if the current one was removed, as the next Write would. One that was moved stays in use until Reopen.
+// Recreate creates a new file if the current file was removed. A file that was only moved stays in use until
+// Reopen.
 func (w *Writer) Replace() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	defer w.disk.enter().leave()
-	if w.stream {
+	defer w.disk.acquire().release()
+	if w.isStream {
 		return nil
 	}
-	w.looked = time.Time{}
-	return w.replace()
+	w.lastCheck = time.Time{}
+	return w.recreateIfRemoved()
 }
 
-// lookPeriod is how often a log that is written looks whether its file was removed. To ask before each write would take a third of the time of a short one.
-const lookPeriod = 100 * time.Millisecond
+// removalCheckInterval is how often Write checks whether its file was removed. Checking every time would take a
+// third of the time of a short write.
+const removalCheckInterval = 100 * time.Millisecond
 
-// replace is Replace, unless it has just looked; mu is held.
-func (w *Writer) replace() error {
-	if time.Since(w.looked) < lookPeriod {
-		return w.removed
+// recreateIfRemoved recreates a removed file, checking at most once per removalCheckInterval. The caller must
+// hold mu.
+func (w *Writer) recreateIfRemoved() error {
+	if time.Since(w.lastCheck) < removalCheckInterval {
+		return w.recreateErr
 	}
 	var s unix.Stat_t
-	w.removed = nil
+	w.recreateErr = nil
 	if unix.Fstat(int(w.file.Fd()), &s) == nil && s.Nlink == 0 {
-		_, missing := os.Lstat(w.path) // logrotate and other Writers of the path leave a new file
-		w.removed = w.open()
-		if missing != nil && w.removed == nil && w.recreated != nil {
-			w.recreated()
+		// If logrotate or another Writer has already created a new file, the callback is not called.
+		_, missing := os.Lstat(w.path)
+		w.recreateErr = w.open()
+		if missing != nil && w.recreateErr == nil && w.onRecreate != nil {
+			w.onRecreate()
 		}
 	}
-	w.looked = time.Now()
-	return w.removed
+	w.lastCheck = time.Now()
+	return w.recreateErr
 }
 
-// Mark tells where the next piece of output will be, which a process has just written.
+// Mark records in the index that the next chunk of this log was read from process pid just now.
 func (w *Writer) Mark(l *MarkedLog, pid int) {
 	w.mu.Lock()
 	id := w.id
 	size := w.size
-	stream := w.stream
+	stream := w.isStream
 	w.mu.Unlock()
 	if !stream {
 		l.Add(id, size, time.Now(), pid)
 	}
 }
 
-// Reopen closes the file and opens its path again, so that a file moved away by others is let go (Supervisor's SIGUSR2).
-// When the path cannot be opened the old file stays in use.
+// Reopen opens the path again and releases the old file, which may have been moved away. Supervisor does this
+// on SIGUSR2. If the path cannot be opened, the old file stays in use.
 func (w *Writer) Reopen() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	defer w.disk.enter().leave()
+	defer w.disk.acquire().release()
 	return w.open()
 }
 
-// Clear removes the file at the path and starts an empty one, as Supervisor's clearProcessLogs does; old files stay. For
-// anything but a regular file it does nothing.
+// Clear replaces the current file with an empty file, like Supervisor's clearProcessLogs. Rotated files remain.
+// Clear does nothing unless the log is a regular file.
 func (w *Writer) Clear() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	defer w.disk.enter().leave()
-	if w.stream {
+	defer w.disk.acquire().release()
+	if w.isStream {
 		return nil
 	}
 	if err := safepath.Remove(w.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -169,14 +193,14 @@ func (w *Writer) Clear() error {
 	return w.open()
 }
 
-// Close closes the file. Writing afterwards is an error, Reopen opens it again.
+// Close closes the file. Later writes fail until Reopen is called.
 func (w *Writer) Close() error {
 	if w.compressor != nil {
-		w.compressor.leave(w)
+		w.compressor.unregister(w)
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	defer w.disk.enter().leave()
+	defer w.disk.acquire().release()
 	var err error
 	if len(w.held) > 0 {
 		err = w.open()
@@ -184,19 +208,19 @@ func (w *Writer) Close() error {
 	return errors.Join(err, w.file.Close())
 }
 
-// open makes the file at the path the current one, or changes nothing.
+// open opens the path and makes it the current file. If opening fails, the Writer is unchanged.
 func (w *Writer) open() error {
-	// Without O_NONBLOCK the daemon would wait in open(2) for somebody to read a FIFO; regular files do not know it.
+	// O_NONBLOCK keeps open(2) from blocking on a FIFO without a reader. It has no effect on regular files.
 	const flags = os.O_WRONLY | os.O_APPEND | unix.O_NONBLOCK
 	f, err := safepath.OpenFile(w.path, flags, 0)
 	fd, inherited := descriptor(w.path)
 	switch {
 	case err != nil && inherited:
-		// A socket (journald) cannot be opened by name, nor can a pipe of another user: share the descriptor. A container may have no /dev/stdout, and must
-		// not get a file of that name.
+		// Duplicate the descriptor, because a socket (journald) or another user's pipe cannot be opened by
+		// name. A container may also lack /dev/stdout, and no regular file must be created under that name.
 		f, err = duplicate(fd, w.path)
 	case errors.Is(err, fs.ErrNotExist):
-		f, err = w.access.after(w.file).create(w.path, flags)
+		f, err = w.access.inheritFrom(w.file).create(w.path, flags)
 	}
 	if err != nil {
 		return fmt.Errorf("open log: %w", err)
@@ -209,20 +233,21 @@ func (w *Writer) open() error {
 	if w.file != nil {
 		w.file.Close()
 	}
-	w.file, w.stream = f, inherited || !info.Mode().IsRegular()
-	w.id, w.size, w.limit, w.disk = ID(f), info.Size(), w.maxBytes, w.disks.of(w.path, info)
-	w.removed = nil
+	w.file, w.isStream = f, inherited || !info.Mode().IsRegular()
+	w.id, w.size, w.limit, w.disk = ID(f), info.Size(), w.maxBytes, w.disks.diskForFile(w.path, info)
+	w.recreateErr = nil
 	return w.writeHeld()
 }
 
-// Kept reports whether a log keeps what is written to it: a pipe and a device do not, and what goes to /dev/stdout is among the output of others.
+// IsPersistent reports whether output written to path can be read back. It cannot from a pipe or device, nor
+// from /dev/stdout, where it is mixed with other output.
 func Kept(path string) bool {
 	_, inherited := descriptor(path)
 	info, err := os.Stat(path)
 	return !inherited && (err != nil || info.Mode().IsRegular())
 }
 
-// descriptor returns the descriptor that a path like /dev/stdout stands for.
+// descriptor returns the file descriptor that a path such as /dev/stdout refers to.
 func descriptor(path string) (fd int, ok bool) {
 	switch path {
 	case "/dev/stdout":

@@ -62,7 +62,7 @@ func TestRotation(t *testing.T) {
 		backups  int
 		writes   string // split at spaces
 		want     string
-		told     int // rotations
+		told     int // expected number of rotations
 	}{
 		{0, 3, "aaaa bbbb cccc", "log=aaaabbbbcccc", 0},
 		{5, 3, "aaaa", "log=aaaa", 0},
@@ -72,7 +72,7 @@ func TestRotation(t *testing.T) {
 		{2, 2, "aa bb cc dd e", "log=e log.1=dd log.2=cc", 4},
 		{2, 1, "aa bb cc", "log= log.1=cc", 3},
 		{2, 0, "aa bb c", "log=c", 2},
-		{2, math.MaxInt32, "aa bb", "log= log.1=bb log.2=aa", 2}, // takes no longer than with 2
+		{2, math.MaxInt32, "aa bb", "log= log.1=bb log.2=aa", 2}, // A huge backups value must not slow rotation.
 		{2, -1, "aa", "log=", 1},
 		{2, 10, "a b c d e f g h i j k l m n o p q r s t u v w x",
 			"log= log.1=wx log.10=ef log.2=uv log.3=st log.4=qr log.5=op log.6=mn log.7=kl log.8=ij log.9=gh", 12},
@@ -292,7 +292,7 @@ func TestStream(t *testing.T) {
 	}
 }
 
-// Standard output that is a file belongs to whoever redirected it: it grows, but is not rotated.
+// Standard output that is redirected to a file is appended to, but never rotated.
 func TestStreamOfAFile(t *testing.T) {
 	folder := t.TempDir()
 	file, err := os.Create(filepath.Join(folder, "out"))
@@ -330,7 +330,7 @@ func TestStreamOfASocket(t *testing.T) {
 	}
 }
 
-// A full pipe holds up its writer alone: Reopen and Close still work, and Close ends the write.
+// A full pipe blocks only the Write call. Reopen and Close still work, and Close interrupts the write.
 func TestStreamThatIsFull(t *testing.T) {
 	fifo := filepath.Join(t.TempDir(), "fifo")
 	if err := unix.Mkfifo(fifo, 0o600); err != nil {
@@ -347,7 +347,7 @@ func TestStreamThatIsFull(t *testing.T) {
 		_, err := w.Write(make([]byte, 1<<20))
 		result <- err
 	}()
-	if _, err := io.ReadFull(reader, make([]byte, 1000)); err != nil { // the writer is under way
+	if _, err := io.ReadFull(reader, make([]byte, 1000)); err != nil { // The write has started.
 		t.Fatal(err)
 	}
 	if err := w.Close(); err != nil {
@@ -485,7 +485,8 @@ func TestOnRecreate(t *testing.T) {
 	}
 }
 
-// TestRemovedLog: a log that was removed comes back with what is written next, as soon as there is a folder for it. One that was moved does not: its owner calls Reopen.
+// TestRemovedLog checks that the next write recreates a removed log once its directory exists. A moved log is
+// not recreated until Reopen.
 func TestRemovedLog(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "logs")
 	path := filepath.Join(dir, "log")
@@ -498,7 +499,7 @@ func TestRemovedLog(t *testing.T) {
 	do(os.Mkdir(dir, 0o755))
 	w := newWriter(t, path, 0, 0)
 	write := func(text string) error {
-		w.looked = time.Time{} // lookPeriod is over
+		w.lastCheck = time.Time{} // Pretend that removalCheckInterval has passed.
 		_, err := w.Write([]byte(text))
 		return err
 	}

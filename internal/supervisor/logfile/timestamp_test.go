@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Lines as programs write them; those without a zone are of the place where the test is.
+// The cases are typical log lines. Timestamps without a zone are in local time.
 func TestStamp(t *testing.T) {
 	defer func(zone *time.Location) { time.Local = zone }(time.Local)
 	time.Local = time.FixedZone("here", -5*3600)
@@ -32,7 +32,7 @@ func TestStamp(t *testing.T) {
 			time.Local),
 		`10.0.0.7 - ann [18/Dec/2025:12:32:07 +0200] "GET / HTTP/1.1" 200`: utc,
 		"1766053927 ready": utc,
-		// none
+		// These lines have no valid timestamp.
 		"":                                       {},
 		"ready":                                  {},
 		"    at main.go:32 +0x1b":                {},

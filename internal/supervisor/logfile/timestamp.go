@@ -8,46 +8,51 @@ import (
 	"time"
 )
 
-// stampEnd is how far into a line its time may reach, in bytes.
-const stampEnd = 200
+// maxTimestampEnd is how many bytes at the start of a line are searched for a timestamp.
+const maxTimestampEnd = 200
 
-// Before the time there may be colours, brackets and one word, such as a level, or anything and a key that says what it is.
+// These patterns match the text that may precede a timestamp: color codes, punctuation and one word such as a
+// log level, or any text that ends in a key such as "time=".
 const (
-	plain  = `(?:\x1b\[[\d;]*m|[^0-9A-Za-z])*`
-	keyed  = `.*?\b(?:time|ts|timestamp|date|t)"?[=:] ?"?`
-	worded = plain + `(?:[A-Za-z_]{1,12}` + plain + `)?`
+	punctuationPrefix = `(?:\x1b\[[\d;]*m|[^0-9A-Za-z])*`
+	keyPrefix         = `.*?\b(?:time|ts|timestamp|date|t)"?[=:] ?"?`
+	wordPrefix        = punctuationPrefix + `(?:[A-Za-z_]{1,12}` + punctuationPrefix + `)?`
 )
 
-// The forms in which programs begin their lines with a time: that of ISO 8601 and its relatives, that of syslog, that of web servers, and seconds or
-// milliseconds since the Epoch.
-var stampForms = []struct {
+// timestampFormats lists the recognized formats: ISO 8601 and its variants, syslog, web server access logs, and
+// seconds or milliseconds since the Unix epoch.
+var timestampFormats = []struct {
 	pattern func() *regexp.Regexp
 	read    func(part []string, changed time.Time) (time.Time, error)
 }{
 	{
-		pattern: form(`^(?:` + worded + `|` + keyed +
+		pattern: lazyRegexp(`^(?:` + wordPrefix + `|` + keyPrefix +
 			`)(\d{4})[-/](\d\d)[-/](\d\d)[T _](\d\d:\d\d)(:\d\d)?(?:[.,](\d+))?(?: ?(Z|UTC|GMT|[-+]\d\d:?\d\d))?`),
 		read: readISO,
 	},
-	{pattern: form(`^(?:<\d+>)?([A-Z][a-z][a-z] [ \d]\d \d\d:\d\d:\d\d)`), read: readSyslog},
+	{pattern: lazyRegexp(`^(?:<\d+>)?([A-Z][a-z][a-z] [ \d]\d \d\d:\d\d:\d\d)`), read: readSyslog},
 	{
-		pattern: form(`\[(\d\d/[A-Z][a-z][a-z]/\d{4}:\d\d:\d\d:\d\d [-+]\d{4})\]`),
+		pattern: lazyRegexp(`\[(\d\d/[A-Z][a-z][a-z]/\d{4}:\d\d:\d\d:\d\d [-+]\d{4})\]`),
 		read: func(part []string, _ time.Time) (time.Time, error) {
 			return time.Parse("02/Jan/2006:15:04:05 -0700", part[0])
 		},
 	},
-	{pattern: form(`^(?:` + plain + `|` + keyed + `)(\d{10})(?:\.(\d+)|(\d{3})|)(?:\D|$)`), read: readSeconds},
+	{
+		pattern: lazyRegexp(`^(?:` + punctuationPrefix + `|` + keyPrefix + `)(\d{10})(?:\.(\d+)|(\d{3})|)(?:\D|$)`),
+		read:    readSeconds,
+	},
 }
 
-func form(pattern string) func() *regexp.Regexp {
+func lazyRegexp(pattern string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(pattern) })
 }
 
-// Stamp is the time with which a line begins, if it has one. One without a zone is taken as local. changed is when the file was written last: no line
-// is much later, which tells the year where there is none.
+// ParseTimestamp returns the timestamp at the start of a line, if any. A timestamp without a zone is local
+// time. changed is the file's modification time. It supplies a missing year, and timestamps 25 hours or more
+// after it are rejected.
 func Stamp(line []byte, changed time.Time) (t time.Time, ok bool) {
-	text := string(line[:min(len(line), stampEnd)])
-	for _, f := range stampForms {
+	text := string(line[:min(len(line), maxTimestampEnd)])
+	for _, f := range timestampFormats {
 		if part := f.pattern().FindStringSubmatch(text); part != nil {
 			t, err := f.read(part[1:], changed)
 			return t, err == nil && t.Before(changed.Add(25*time.Hour))
@@ -87,7 +92,8 @@ func readSeconds(part []string, changed time.Time) (time.Time, error) {
 	seconds, err := strconv.ParseFloat(part[0]+"."+part[1]+part[2], 64)
 	t := time.UnixMicro(int64(seconds * 1e6))
 	if t.Before(changed.AddDate(-5, 0, 0)) {
-		return t, strconv.ErrRange // it is another number
+		// A number that lies more than five years in the past is probably not a timestamp.
+		return t, strconv.ErrRange
 	}
 	return t, err
 }
