@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// The bar: 1,000 programs cost less than 1 % of one core at a collecting period of 10 s, which is 100 ms a sample.
+// The target is that 1,000 programs cost less than 1% of one core at this collecting period, or 100 ms per
+// sample.
 const benchPeriod = 10 * time.Second
 
 // benchmarkSample takes process samples of the targets, each of them complete: read, integrated, published.
@@ -32,7 +33,7 @@ func benchmarkSample(b *testing.B, proc string, targets []Target) {
 	}
 }
 
-// processorTime is what this process has used, its garbage collector included.
+// processorTime returns the CPU time of this process, including garbage collection.
 func processorTime() time.Duration {
 	var use syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &use); err != nil {

@@ -14,59 +14,80 @@ import (
 	"github.com/supvisors/supvisors/internal/heartbeat"
 )
 
-// minPeriod is the shortest collecting period that is obeyed, whatever a client asks for.
+// minPeriod is the shortest collecting period. Shorter configured periods are raised to this value.
 const minPeriod = time.Second
 
-// never is a wait that does not end.
+// never is an effectively infinite duration.
 const never = time.Duration(math.MaxInt64)
 
-// Config says what a Collector measures and for whom.
+// Config configures a Collector.
 type Config struct {
-	Identifier string          // of this node, for the samples
-	Host       bool            // host statistics are collected from the beginning (stats_enabled)
-	Process    bool            // process statistics are collected from the beginning (stats_enabled)
-	OnDemand   bool            // until the first reader, each kind takes one sample only, which shows that it works
-	Period     time.Duration   // at least so much time between two measures (stats_collecting_period), obeyed from 1 s on
-	Periods    []time.Duration // integration periods (stats_periods), at most 3
-	Depth      int             // samples that a history keeps (stats_histo)
-	Processes  func() []Target // the programs that are up now; called on the goroutine of Run, once per collecting period
-	Publish    func(Sample)    // gets each integrated sample on the goroutine of Run and must not block; may be nil
-	Mono       func() float64  // CLOCK_MONOTONIC in seconds; nil means the system clock
-	Proc       string          // where proc is mounted; empty is /proc
-	Cgroups    string          // where cgroups are mounted; empty is /sys/fs/cgroup beside /proc, and none beside another Proc
-	Self       int             // pid of the daemon in that proc; 0 is this process
-	Logger     *slog.Logger    // nil is silence
-	// Worker is told what is collected, in its parts Host and Process, and of each sample that is complete; when Run is over is for the caller
-	// to tell. nil is told nothing.
+	// Identifier is the node identifier that is put into each sample.
+	Identifier string
+	// Host enables host statistics from the start (option stats_enabled).
+	Host bool
+	// Process enables process statistics from the start (option stats_enabled).
+	Process bool
+	// OnDemand delays periodic collection until the first reader. Before that, one measurement of each kind
+	// checks that collection works.
+	OnDemand bool
+	// Period is the minimum time between two measurements (option stats_collecting_period). Values below 1 s
+	// count as 1 s.
+	Period time.Duration
+	// Periods holds up to three periods over which measurements are averaged (option stats_periods).
+	Periods []time.Duration
+	// Depth is the number of samples in each history (option stats_histo).
+	Depth int
+	// Processes returns the running programs. Run calls it once per collecting period.
+	Processes func() []Target
+	// Publish, if not nil, receives each completed sample. It is called by Run and must not block.
+	Publish func(Sample)
+	// Mono returns CLOCK_MONOTONIC in seconds. If it is nil, the system clock is used.
+	Mono func() float64
+	// Proc is the mount point of procfs. The default is /proc.
+	Proc string
+	// Cgroups is the mount point of the cgroup file system. It defaults to /sys/fs/cgroup only if Proc is empty
+	// too.
+	Cgroups string
+	// Self is the daemon's pid in Proc. Zero means the current process.
+	Self int
+	// Logger may be nil, which discards log messages.
+	Logger *slog.Logger
+	// Worker, if not nil, receives the collector's status and a heartbeat for each measurement. Its sub-workers
+	// "Host" and "Process" show which statistics are enabled. The caller must report the end of Run.
 	Worker *heartbeat.Worker
 }
 
-// Target is a program that is up.
+// A Target is a running program to measure.
 type Target struct {
 	Namespec string
 	PID      int
 }
 
-// Status is what is being collected.
+// Status describes which statistics are collected, and how often.
 type Status struct {
 	Host    bool
 	Process bool
 	Period  time.Duration
-	Dormant bool // there has been no reader yet
+	// Dormant reports that collection is on demand and no client has read the statistics yet.
+	Dormant bool
 }
 
-// Collector takes the samples and keeps the histories. All its methods may be called from any goroutine, Run from one.
+// A Collector takes samples and keeps their histories. Its methods are safe for concurrent use, but only one
+// Run may be active.
 type Collector struct {
 	host      *hostSampler
 	processes *processSampler
 	status    atomic.Pointer[Status]
 	worker    *heartbeat.Worker
-	changed   chan struct{} // tells Run to look at the status
-	mono      func() float64
-	failures  *failures // of Run
+	// changed wakes Run after a status change.
+	changed chan struct{}
+	mono    func() float64
+	// failures is used only by the Run goroutine.
+	failures *failures
 }
 
-// New prepares a Collector; until Run, nothing is read but the number of processors.
+// New returns a Collector. It reads only the number of processors. Measuring starts with Run.
 func New(cfg Config) *Collector {
 	cfg = withDefaults(cfg)
 	failures := &failures{logger: cfg.Logger, seen: map[failure]bool{}}
@@ -115,18 +136,18 @@ func monotonic() float64 {
 	return time.Duration(t.Nano()).Seconds()
 }
 
-// Run takes the samples until the context ends. It sleeps on one timer, and for ever when nothing is collected. What an earlier Run has
-// left, which may have ended in the middle of a sample, is forgotten.
+// Run takes samples until ctx is done. It sleeps on a single timer, indefinitely if nothing is enabled. It
+// first discards the data of any earlier Run, which may have stopped in the middle of a sample.
 func (c *Collector) Run(ctx context.Context) {
-	host := collection{what: "host", sample: c.host.sample, forget: c.host.forget, worker: c.worker.Sub("Host")}
+	host := collection{name: "host", sample: c.host.sample, reset: c.host.reset, worker: c.worker.Sub("Host")}
 	processes := collection{
-		what:   "processes",
+		name:   "processes",
 		sample: c.processes.sample,
-		forget: c.processes.forget,
+		reset:  c.processes.reset,
 		worker: c.worker.Sub("Process"),
 	}
 	for _, k := range []*collection{&host, &processes} {
-		k.forget()
+		k.reset()
 		defer k.worker.Set(heartbeat.Terminated)
 	}
 	timer := time.NewTimer(0)
@@ -146,9 +167,9 @@ func (c *Collector) Run(ctx context.Context) {
 		} else {
 			c.worker.Set(heartbeat.Terminated)
 		}
-		c.turn(&host, status.Host, period)
-		c.turn(&processes, status.Process, period)
-		timer.Reset(min(host.wait(period), processes.wait(period)))
+		c.step(&host, status.Host, period)
+		c.step(&processes, status.Process, period)
+		timer.Reset(min(host.timeUntilDue(period), processes.timeUntilDue(period)))
 		select {
 		case <-ctx.Done():
 			return
@@ -158,8 +179,8 @@ func (c *Collector) Run(ctx context.Context) {
 	}
 }
 
-// turn switches a collection and takes its sample if it is time for one.
-func (c *Collector) turn(k *collection, on bool, period time.Duration) {
+// step enables or disables a collection and takes a sample if one is due.
+func (c *Collector) step(k *collection, on bool, period time.Duration) {
 	if k.on && !on {
 		k.restart()
 	}
@@ -169,14 +190,14 @@ func (c *Collector) turn(k *collection, on bool, period time.Duration) {
 	} else {
 		k.worker.Set(heartbeat.Terminated)
 	}
-	if k.wait(period) > 0 {
+	if k.timeUntilDue(period) > 0 {
 		return
 	}
-	// The period runs from before the reading, and the timer never fires early: an integration period that is a multiple of
-	// the collecting period is met by every sample.
+	// The period starts before the measurement, and timers never fire early. An integration period that is a
+	// multiple of the collecting period therefore never misses its last measurement.
 	k.last = time.Now()
 	if err := k.sample(instant{time: k.last, mono: Float(c.mono())}); err != nil {
-		c.failures.report(k.what, err)
+		c.failures.report(k.name, err)
 		k.worker.Set(heartbeat.InitializationFailed)
 		c.worker.Set(heartbeat.InitializationFailed)
 		return
@@ -186,48 +207,52 @@ func (c *Collector) turn(k *collection, on bool, period time.Duration) {
 	c.worker.Beat()
 }
 
-// collection is one kind of statistics on the goroutine of Run.
+// collection is the state that Run keeps for either host or process statistics.
 type collection struct {
-	what   string
+	name   string
 	sample func(instant) error
-	forget func()
+	reset  func()
 	worker *heartbeat.Worker
 	on     bool
-	last   time.Time // when the last sample was begun
+	// last is when the most recent measurement started.
+	last time.Time
 }
 
-// wait returns how long it is to the next sample, less than nothing if it is late.
-func (k *collection) wait(period time.Duration) time.Duration {
+// timeUntilDue returns the time until the next sample. The result is negative if the sample is overdue.
+func (k *collection) timeUntilDue(period time.Duration) time.Duration {
 	if !k.on {
 		return never
 	}
 	return period - time.Since(k.last)
 }
 
-// restart has the next sample taken at once, as the first one.
+// restart discards the history and makes the next sample due immediately.
 func (k *collection) restart() {
-	k.forget()
+	k.reset()
 	k.last = time.Time{}
 }
 
-// Wake tells that there is a reader. The first one ends the dormancy, and has samples after one period.
+// Wake signals that a client reads the statistics. The first call starts on-demand collection, and samples are
+// available one period later.
 func (c *Collector) Wake() {
 	if c.Status().Dormant {
-		c.worker.Beat() // for those who look whether it is alive before its next sample
+		// Send a heartbeat, so that liveness checks pass before the first sample.
+		c.worker.Beat()
 		c.change(func(s *Status) { s.Dormant = false })
 	}
 }
 
-// EnableHost switches the host statistics. What is switched off is forgotten.
+// EnableHost enables or disables host statistics. Disabling them discards their history.
 func (c *Collector) EnableHost(on bool) { c.change(func(s *Status) { s.Host = on }) }
 
-// EnableProcess switches the process statistics. What is switched off is forgotten.
+// EnableProcess enables or disables process statistics. Disabling them discards their history.
 func (c *Collector) EnableProcess(on bool) { c.change(func(s *Status) { s.Process = on }) }
 
-// SetPeriod sets the collecting period. It counts from the last measure, so that a shorter one may be over already.
+// SetPeriod sets the collecting period. The period counts from the last measurement, so the next may be due at
+// once.
 func (c *Collector) SetPeriod(period time.Duration) { c.change(func(s *Status) { s.Period = period }) }
 
-// Status returns what was asked for last.
+// Status returns the most recently requested settings.
 func (c *Collector) Status() Status { return *c.status.Load() }
 
 func (c *Collector) change(set func(*Status)) {
@@ -241,25 +266,27 @@ func (c *Collector) change(set func(*Status)) {
 	}
 	select {
 	case c.changed <- struct{}{}:
-	default: // Run has been told and has not looked yet
+	// A wake-up for Run is already pending.
+	default:
 	}
 }
 
-// Cores returns the number of logical processors of the host, or of the container, for Solaris.
+// Cores returns the number of logical processors of the host or container, for use with the Solaris function.
 func (c *Collector) Cores() int { return int(c.host.cores.Load()) }
 
-// Memory returns the bytes of which the memory of a program is a share, 0 before the first measure.
+// Memory returns the total memory in bytes on which memory percentages are based, or 0 before the first
+// measurement.
 func (c *Collector) Memory() float64 { return float64(c.processes.memory.Load()) }
 
-// HostHistory returns the samples of an integration period, oldest first, at most as many as the depth; nil if there is no such
-// period. The slice is shared and may not be changed.
+// HostHistory returns up to Config.Depth samples of an integration period, oldest first, or nil if that period
+// is not configured. The caller must not modify the slice.
 func (c *Collector) HostHistory(period time.Duration) []HostSample {
 	c.Wake()
 	return c.host.history(period)
 }
 
-// ProcessHistory returns what an integration period has shown of a program that was up at the last measure, and false if there
-// is no such period or program.
+// ProcessHistory returns a program's samples for an integration period. It returns false if the period is not
+// configured or the program was not running at the last measurement.
 func (c *Collector) ProcessHistory(namespec string, period time.Duration) (ProcessHistory, bool) {
 	c.Wake()
 	return c.processes.history(namespec, period)

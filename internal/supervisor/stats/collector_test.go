@@ -16,7 +16,8 @@ import (
 	"github.com/supvisors/supvisors/internal/heartbeat"
 )
 
-// bubble runs a Collector over a fake proc in a synctest bubble. What happens is a line each: its second, what it was.
+// bubble runs a Collector on a fake /proc in a synctest bubble. It records each event as a line with its time
+// in seconds.
 type bubble struct {
 	*fakeProc
 	*Collector
@@ -26,7 +27,7 @@ type bubble struct {
 	lines []string
 
 	workers *heartbeat.Registry
-	changes int // those that became has returned
+	changes int // number of changes that became has already returned
 	stop    func()
 }
 
@@ -69,7 +70,7 @@ func (b *bubble) line(what string) {
 	b.lines = append(b.lines, fmt.Sprint(time.Since(b.begin).Seconds(), " ", what))
 }
 
-// sleep lets so much time pass and returns what has happened meanwhile.
+// sleep advances the fake clock and returns the events that occurred meanwhile.
 func (b *bubble) sleep(d time.Duration) []string {
 	time.Sleep(d)
 	synctest.Wait()
@@ -149,7 +150,8 @@ func TestSwitches(t *testing.T) {
 	})
 }
 
-// became returns the changes of the worker and its parts since the last call, "Host started" for those of a part.
+// became returns the worker's status changes since the last call. Those of a sub-worker look like "Host
+// started".
 func (b *bubble) became() string {
 	synctest.Wait()
 	b.mu.Lock()
@@ -162,7 +164,7 @@ func (b *bubble) became() string {
 	return strings.Join(all, ", ")
 }
 
-// TestWorker follows what is collected from the outside.
+// TestWorker checks that the heartbeat worker reflects which statistics are collected.
 func TestWorker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := run(t, Config{Host: true, Period: 10 * time.Second, Periods: []time.Duration{10 * time.Second}})
@@ -196,7 +198,7 @@ func TestWorker(t *testing.T) {
 	})
 }
 
-// TestRunAgain has a sample panic, as a defect would make it, and the work done again as the daemon does it.
+// TestRunAgain makes a sample panic and then calls Run again, as the daemon would.
 func TestRunAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		proc := newFakeProc(t)

@@ -10,47 +10,49 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-// container is what the container of this process may use, as the root of the cgroups that it sees tells in the files of version 2 or 1. The root
-// of a host has no limits. It is the folder where cgroups are mounted, "" for none.
+// container reads the resource limits of the container that this process runs in, from the root cgroup (v1 or
+// v2). Its value is the cgroup mount point, or "" for none. On a host, the root cgroup has no limits.
 type container string
 
-// memory returns what the container uses of its memory, without the caches that the kernel drops first, and its limit, both in bytes. limited is
-// false when it may have all of the host.
+// memory returns the container's memory usage, without inactive file caches, and its limit, both in bytes.
+// limited is false if the container may use all physical memory.
 func (c container) memory(physical float64) (used, limit float64, limited bool) {
-	limit = number(c.read("memory.max", "memory/memory.limit_in_bytes"))
+	limit = parseNumber(c.read("memory.max", "memory/memory.limit_in_bytes"))
 	if limit <= 0 || limit >= physical {
 		return 0, physical, false
 	}
 	stat := c.read("memory.stat", "memory/memory.stat")
-	cached := entry(stat, "total_inactive_file") // of version 1, with the cgroups below
+	// In cgroup v1, total_inactive_file includes the child cgroups.
+	cached := lookupValue(stat, "total_inactive_file")
 	if cached == 0 {
-		cached = entry(stat, "inactive_file")
+		cached = lookupValue(stat, "inactive_file")
 	}
-	return max(0, number(c.read("memory.current", "memory/memory.usage_in_bytes"))-cached), limit, true
+	return max(0, parseNumber(c.read("memory.current", "memory/memory.usage_in_bytes"))-cached), limit, true
 }
 
-// quota returns the number of processors that the container may keep busy, which need not be whole; 0 is no limit.
+// quota returns the container's CPU limit as a possibly fractional number of processors, or 0 if there is none.
 func (c container) quota() float64 {
 	time, period, found := strings.Cut(c.read("cpu.max"), " ")
 	if !found {
 		time, period = c.read("cpu/cpu.cfs_quota_us"), c.read("cpu/cpu.cfs_period_us")
 	}
-	if t, p := number(time), number(period); t > 0 && p > 0 {
+	if t, p := parseNumber(time), parseNumber(period); t > 0 && p > 0 {
 		return t / p
 	}
 	return 0
 }
 
-// work returns the processor time that the container has used, in seconds.
-func (c container) work() float64 {
+// cpuSeconds returns the CPU time that the container has used.
+func (c container) cpuSeconds() float64 {
 	if stat := c.read("cpu.stat"); stat != "" {
-		return entry(stat, "usage_usec") / 1e6
+		return lookupValue(stat, "usage_usec") / 1e6
 	}
-	return number(c.read("cpuacct/cpuacct.usage")) / 1e9
+	return parseNumber(c.read("cpuacct/cpuacct.usage")) / 1e9
 }
 
-// owns returns which processors the container may run on: a list like 0-3,7. No list allows all.
-func (c container) owns() func(processor int64) bool {
+// allowedCPUs returns a function that reports whether a processor is in the container's cpuset, a list such as
+// "0-3,7". An empty list allows all processors.
+func (c container) allowedCPUs() func(processor int64) bool {
 	list := c.read("cpuset.cpus.effective", "cpuset/cpuset.effective_cpus", "cpuset/cpuset.cpus")
 	return func(processor int64) bool {
 		for part := range strings.SplitSeq(list, ",") {
@@ -58,7 +60,7 @@ func (c container) owns() func(processor int64) bool {
 			if !isRange {
 				last = first
 			}
-			if n := float64(processor); list == "" || number(first) <= n && n <= number(last) {
+			if n := float64(processor); list == "" || parseNumber(first) <= n && n <= parseNumber(last) {
 				return true
 			}
 		}
@@ -66,7 +68,7 @@ func (c container) owns() func(processor int64) bool {
 	}
 }
 
-// cores returns the number of processors that the container may use of those that it may run on.
+// cores caps a number of processors at the container's CPU quota, rounded up.
 func (c container) cores(all int) int {
 	if quota := c.quota(); quota > 0 {
 		return min(all, int(math.Ceil(quota)))
@@ -74,7 +76,7 @@ func (c container) cores(all int) int {
 	return all
 }
 
-// read returns the text of the first of the files that there is.
+// read returns the trimmed content of the first readable file among names, or "".
 func (c container) read(names ...string) string {
 	if c == "" {
 		return ""
@@ -87,8 +89,8 @@ func (c container) read(names ...string) string {
 	return ""
 }
 
-// number reads a number; max and nothing are -1, which stands for no limit.
-func number(text string) float64 {
+// parseNumber parses a cgroup value. It returns -1, meaning no limit, for "max" or empty text.
+func parseNumber(text string) float64 {
 	n, err := strconv.ParseFloat(text, 64)
 	if err != nil {
 		return -1
@@ -96,14 +98,14 @@ func number(text string) float64 {
 	return n
 }
 
-// entry returns the number behind a name in a list with one pair on each line, 0 when it is missing.
-func entry(list, name string) float64 {
+// lookupValue returns the value for name in a list of "name value" lines, or 0 if the name is missing.
+func lookupValue(list, name string) float64 {
 	_, rest, _ := strings.Cut("\n"+list, "\n"+name+" ")
 	value, _, _ := strings.Cut(rest, "\n")
-	return max(0, number(value))
+	return max(0, parseNumber(value))
 }
 
-// MemoryUsed returns the share of the memory that no new program could get, in percent: of the container, or of the host.
+// MemoryUsed returns the percentage of the container's or host's memory that is unavailable to new programs.
 func MemoryUsed() (float64, error) {
 	h := hostSampler{container: "/sys/fs/cgroup"}
 	proc, err := procfs.NewDefaultFS()

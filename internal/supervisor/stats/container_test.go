@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// The figures of a container are those of its limits, whatever the version of the cgroups; where it has none they are the host's.
+// In a container, figures are relative to its limits under both cgroup versions. Without limits, they are the
+// host's.
 func TestContainer(t *testing.T) {
 	const mega = "000000"
 	for _, tt := range []struct {
@@ -13,7 +14,8 @@ func TestContainer(t *testing.T) {
 		before, after map[string]string
 		cpu           []Float // average, then each core
 		cores         int
-		mem, program  Float // of 1,024,000,000 bytes of the host, 400 of 1,000 MB used
+		// The host has 1,024,000,000 bytes of memory, and 400 of 1,000 MB are in use.
+		mem, program Float
 	}{
 		{"host", nil, nil, []Float{30, 20, 30, 40}, 3, 40, 10},
 		{"version 2", map[string]string{

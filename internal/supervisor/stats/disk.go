@@ -14,14 +14,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// statfsPatience is how long a sample waits for the file systems; local ones answer within microseconds.
-const statfsPatience = 200 * time.Millisecond
+// statfsTimeout is how long a measurement waits for statfs. Local file systems respond within microseconds.
+const statfsTimeout = 200 * time.Millisecond
 
-// unescape undoes what the kernel does to mount points with blanks.
+// unescape decodes the octal escapes that the kernel uses for whitespace and backslashes in mount points.
 var unescape = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
 
-// partitions returns the mount points of the file systems that live on a device, as Supvisors shows them: no tmpfs, no cgroups,
-// no network file systems, but zfs.
+// partitions returns the mount points of device-backed file systems, as Supvisors does. It includes zfs, and
+// excludes tmpfs, cgroups and network file systems.
 func partitions(proc procfs.FS, root string) ([]string, error) {
 	mounts, err := deviceMounts(proc, root)
 	var points []string
@@ -52,40 +52,43 @@ func deviceMounts(proc procfs.FS, root string) ([]*procfs.MountInfo, error) {
 	}), nil
 }
 
-// diskUsage asks each file system on a goroutine of its own, because one that does not answer holds its caller for ever. Such a
-// one is missing in the samples, is not asked again until it has answered, and delays only the sample that asked it.
+// diskUsage calls statfs in a separate goroutine for each file system, because the call may block forever. A
+// hung file system delays only one measurement. It is omitted, and not queried again, until the call returns.
 type diskUsage struct {
 	statfs   func(path string, buf *unix.Statfs_t) error
 	failures *failures
-	asked    map[string]chan answer // by mount point, those that have not answered; the channels have room for the answer
+	// pending holds a buffered result channel for each mount point with an outstanding statfs call.
+	pending map[string]chan statfsResult
 }
 
-type answer struct {
+type statfsResult struct {
 	usage Float
 	err   error
 }
 
 func newDiskUsage(failures *failures) *diskUsage {
-	return &diskUsage{statfs: unix.Statfs, failures: failures, asked: map[string]chan answer{}}
+	return &diskUsage{statfs: unix.Statfs, failures: failures, pending: map[string]chan statfsResult{}}
 }
 
-// measure returns the usage of the mount points that answer, in percent of what an unprivileged user can fill.
+// measure returns the usage of each responsive mount point, in percent of the space that an unprivileged user
+// can fill.
 func (d *diskUsage) measure(points []string) map[string]Float {
-	maps.DeleteFunc(d.asked, func(_ string, late chan answer) bool { return len(late) > 0 }) // it is too old to be shown
-	var asked []string
+	// Discard late results of earlier measurements, because they are out of date.
+	maps.DeleteFunc(d.pending, func(_ string, late chan statfsResult) bool { return len(late) > 0 })
+	var queried []string
 	for _, point := range points {
-		if d.asked[point] == nil {
-			asked = append(asked, point)
-			d.asked[point] = d.ask(point)
+		if d.pending[point] == nil {
+			queried = append(queried, point)
+			d.pending[point] = d.startStatfs(point)
 		}
 	}
-	patience, cancel := context.WithTimeout(context.Background(), statfsPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), statfsTimeout)
 	defer cancel()
-	usage := make(map[string]Float, len(asked))
-	for _, point := range asked {
-		a, answered := await(patience, d.asked[point])
-		if answered {
-			delete(d.asked, point)
+	usage := make(map[string]Float, len(queried))
+	for _, point := range queried {
+		a, isDone := await(ctx, d.pending[point])
+		if isDone {
+			delete(d.pending, point)
 		}
 		if a.err != nil {
 			d.failures.report("disk usage", fmt.Errorf("statfs %s: %w", point, a.err))
@@ -96,31 +99,32 @@ func (d *diskUsage) measure(points []string) map[string]Float {
 	return usage
 }
 
-func await(patience context.Context, reply chan answer) (a answer, answered bool) {
+func await(ctx context.Context, reply chan statfsResult) (a statfsResult, isDone bool) {
 	select {
 	case a = <-reply:
 		return a, true
-	case <-patience.Done():
+	case <-ctx.Done():
 	}
 	select {
-	case a = <-reply: // while another one was waited for
+	// Prefer a result that is ready, even if another file system has used up the timeout.
+	case a = <-reply:
 		return a, true
 	default:
-		return answer{err: unix.ETIMEDOUT}, false
+		return statfsResult{err: unix.ETIMEDOUT}, false
 	}
 }
 
-func (d *diskUsage) ask(point string) chan answer {
-	reply := make(chan answer, 1)
+func (d *diskUsage) startStatfs(point string) chan statfsResult {
+	reply := make(chan statfsResult, 1)
 	statfs := d.statfs
 	go func() {
 		var s unix.Statfs_t
 		if err := statfs(point, &s); err != nil {
-			reply <- answer{err: err}
+			reply <- statfsResult{err: err}
 			return
 		}
 		used := float64(s.Blocks) - float64(s.Bfree)
-		reply <- answer{usage: percent(used, used+float64(s.Bavail))}
+		reply <- statfsResult{usage: percent(used, used+float64(s.Bavail))}
 	}()
 	return reply
 }

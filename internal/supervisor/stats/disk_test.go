@@ -26,7 +26,7 @@ func TestPartitions(t *testing.T) {
 	}
 }
 
-// slowDisks answers statfs from a table; a mount point that hangs answers when it is released.
+// slowDisks fakes statfs with a table. A hung mount point responds only once it is released.
 type slowDisks struct {
 	mu    sync.Mutex
 	hangs map[string]chan struct{}
@@ -74,8 +74,8 @@ func TestDiskUsage(t *testing.T) {
 	if n := strings.Count(log.String(), "permission denied"); n != 1 {
 		t.Errorf("the refusal is logged %d times, want once:\n%s", n, log)
 	}
-	if len(u.asked) != 0 {
-		t.Errorf("still waiting for %v", u.asked)
+	if len(u.pending) != 0 {
+		t.Errorf("still waiting for %v", u.pending)
 	}
 }
 
@@ -95,7 +95,7 @@ func TestDiskThatHangs(t *testing.T) {
 			}
 			synctest.Wait()
 		}
-		measure("first", points, healthy, statfsPatience)
+		measure("first", points, healthy, statfsTimeout)
 		measure("second", points, healthy, 0)
 		measure("third", points, healthy, 0)
 		if d.asked["/dead"] != 1 || d.asked["/worse"] != 1 || d.asked["/"] != 3 {
@@ -114,8 +114,8 @@ func TestDiskThatHangs(t *testing.T) {
 		close(d.hangs["/worse"])
 		synctest.Wait()
 		measure("its late answer", points[:2], all, 0)
-		if len(u.asked) != 0 {
-			t.Errorf("still waiting for %v", u.asked)
+		if len(u.pending) != 0 {
+			t.Errorf("still waiting for %v", u.pending)
 		}
 	})
 }

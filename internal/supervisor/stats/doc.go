@@ -1,16 +1,21 @@
-// Package stats measures one node: the host and the programs that run on it, read from /proc once per collecting period,
-// integrated over up to three periods, and kept as histories of a fixed depth.
+// Package stats measures the host and the programs of one node. It reads /proc once per collecting period,
+// averages the measurements over up to three integration periods, and keeps histories of a fixed depth. Start
+// reading at Collector. Meter and HostMeter take single measurements on demand.
 //
-// Guarantees: everything is read, integrated and published on the goroutine of Run, except for statfs, which has one goroutine per mount because it may
-// block for ever. Readers take no lock, copy nothing and never delay the sampler: a history is a slice that never changes again. Memory is bounded by the
-// programs that are up, the periods and the depth; what a program that ended has left is freed by the next sample. A failing read is logged once per kind
-// and costs one sample.
+// All reading and publishing happens in the goroutine of Collector.Run, except for statfs, which may block
+// forever and gets one goroutine per mount. Histories are immutable slices, so readers need no lock or copy and
+// never delay sampling. Memory use is bounded by the running programs, the periods and the depth. The next
+// sample frees the data of a program that has exited. A failed read costs one sample and is logged once per
+// kind of failure.
 //
-// In a container with a limit for memory or processors, the memory, the average load and the number of cores are those of the container.
+// In a container with memory or CPU limits, the memory, average load and number of cores refer to the
+// container.
 //
-// The figures are those of Supvisors: processor loads in percent (IRIX mode: a program that keeps two cores busy has 200), memory in percent of the
-// physical memory, network and block devices in kibibits per second, partitions in percent of what an unprivileged user can fill. They differ in three
-// places, where Supvisors shows what did not happen: a processor that is plugged in or out is left out of the sample instead of shifting the others; the
-// time of children that were waited for counts, so that the load of a program does not fall below zero when a child ends; and statistics that are switched
-// off are forgotten, so that no value is an average over the time without samples.
+// The units are those of Supvisors: CPU in percent (IRIX mode, so two busy cores are 200), memory in percent of
+// physical memory, network and disk I/O in Kibit/s, and partitions in percent of the space that an unprivileged
+// user can fill. The values deliberately differ from Supvisors in three cases:
+//
+//   - A processor that goes online or offline is omitted from the sample instead of shifting the others.
+//   - The CPU time of reaped children counts, so a program's load does not become negative when a child exits.
+//   - Disabling statistics discards them, so no value is an average over a time without measurements.
 package stats

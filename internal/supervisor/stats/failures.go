@@ -6,23 +6,24 @@ import (
 	"syscall"
 )
 
-// failures logs what goes wrong, once for each thing that is read and each reason, for it would come back with every sample.
+// failures logs each combination of data source and errno only once, because errors recur with every sample.
 type failures struct {
 	logger *slog.Logger
 	seen   map[failure]bool
 }
 
 type failure struct {
-	what   string
-	reason syscall.Errno // 0: what was read makes no sense
+	source string
+	// reason is 0 if the error has no errno, for example because the data was malformed.
+	reason syscall.Errno
 }
 
-func (f *failures) report(what string, err error) {
-	kind := failure{what: what}
+func (f *failures) report(source string, err error) {
+	kind := failure{source: source}
 	errors.As(err, &kind.reason)
 	if f == nil || f.seen[kind] {
 		return
 	}
 	f.seen[kind] = true
-	f.logger.Warn("statistics cannot be read and are skipped, this is said once", "what", what, "error", err)
+	f.logger.Warn("skipping unreadable statistics (logged only once)", "what", source, "error", err)
 }

@@ -6,12 +6,12 @@ import (
 	"strconv"
 )
 
-// Float is a number that JSON readers of every language take for a floating-point one: 0 is written 0.0. All values of this
+// Float is a number that is always encoded as floating point in JSON, so 0 becomes 0.0. All values in this
 // package are finite.
 type Float float64
 
-// MarshalJSON writes the shortest text that reads back as the same number, always with a point or an exponent, which very big
-// and very small numbers have.
+// MarshalJSON returns the shortest text that parses back to the same number. The text has a decimal point or,
+// for very large and very small numbers, an exponent.
 func (f Float) MarshalJSON() ([]byte, error) {
 	if size := math.Abs(float64(f)); size != 0 && (size < 1e-4 || size >= 1e16) {
 		return strconv.AppendFloat(nil, float64(f), 'e', -1, 64), nil
@@ -23,15 +23,15 @@ func (f Float) MarshalJSON() ([]byte, error) {
 	return text, nil
 }
 
-// percent is 100 times part / whole, and 0 of nothing.
-func percent(part, whole float64) Float {
-	if whole <= 0 {
+// percent returns part as a percentage of the total, or 0 if the total is not positive.
+func percent(part, total float64) Float {
+	if total <= 0 {
 		return 0
 	}
-	return Float(100 * part / whole)
+	return Float(100 * part / total)
 }
 
-// Solaris gives the processor load of a program as a share of the whole host instead of one core (stats_irix_mode = false).
+// Solaris converts a CPU load from percent of one core to percent of all cores (stats_irix_mode = false).
 func Solaris(irix Float, cores int) Float {
 	return irix / Float(max(1, cores))
 }

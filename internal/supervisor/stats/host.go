@@ -13,7 +13,7 @@ import (
 	"github.com/prometheus/procfs/blockdevice"
 )
 
-// hostSampler measures the host and integrates the measures over each period.
+// hostSampler measures the host and averages the measurements over each integration period.
 type hostSampler struct {
 	proc      string
 	container container
@@ -24,13 +24,15 @@ type hostSampler struct {
 	publish   func(Sample)
 }
 
-// hostMeasure is what the kernel counts.
+// hostMeasure is one reading of the kernel's counters.
 type hostMeasure struct {
-	at    instant
-	cpu   map[int64]cpuTimes // by number of the processor
-	quota float64            // processors that the container may keep busy, 0 for no limit
-	work  float64            // seconds that the container has kept processors busy, when there is a quota
-	mem   Float              // percent
+	at  instant
+	cpu map[int64]cpuTimes // keyed by processor number
+	// quota is the container's CPU limit in processors, or 0 if there is none.
+	quota float64
+	// work is the container's CPU time in seconds. It is read only if there is a quota.
+	work  float64
+	mem   Float // percent
 	net   map[string]transfer
 	disk  map[string]transfer
 	usage map[string]Float // percent
@@ -90,7 +92,7 @@ func (h *hostSampler) history(period time.Duration) []HostSample {
 	return nil
 }
 
-func (h *hostSampler) forget() {
+func (h *hostSampler) reset() {
 	for _, p := range h.periods {
 		p.last = nil
 		p.samples.clear()
@@ -130,7 +132,7 @@ func (h *hostSampler) measureCPUAndMemory(proc procfs.FS, at instant) (*hostMeas
 		return nil, fmt.Errorf("read processor times: %w", err)
 	}
 	if m.quota > 0 {
-		m.work = h.container.work()
+		m.work = h.container.cpuSeconds()
 	}
 	m.mem, err = h.readMemory(proc)
 	if err != nil {
@@ -145,8 +147,9 @@ func (h *hostSampler) readCPU(proc procfs.FS) (map[int64]cpuTimes, error) {
 		return nil, err
 	}
 	times := make(map[int64]cpuTimes, len(stat.CPU))
-	owned := h.container.owns()
-	for number, s := range stat.CPU { // the kernel counts guests within user and nice
+	owned := h.container.allowedCPUs()
+	// The kernel includes guest time in User and Nice, so it is not added separately.
+	for number, s := range stat.CPU {
 		if !owned(number) {
 			continue
 		}
@@ -158,7 +161,7 @@ func (h *hostSampler) readCPU(proc procfs.FS) (map[int64]cpuTimes, error) {
 	return times, nil
 }
 
-// readMemory returns the share of the memory that no new program could get, which caches do not count for.
+// readMemory returns the percentage of memory that is unavailable to new programs. Caches count as available.
 func (h *hostSampler) readMemory(proc procfs.FS) (Float, error) {
 	m, err := proc.Meminfo()
 	if err != nil {
@@ -175,10 +178,12 @@ func (h *hostSampler) readMemory(proc procfs.FS) (Float, error) {
 	if used, limit, limited := h.container.memory(total); limited {
 		return percent(used, limit), nil
 	}
-	if m.MemAvailableBytes == nil { // before Linux 3.14
+	// Kernels before Linux 3.14 do not report MemAvailable.
+	if m.MemAvailableBytes == nil {
 		available = value(m.MemFreeBytes) + value(m.BuffersBytes) + value(m.CachedBytes)
 	}
-	if available > total { // some containers show a total of their own
+	// Some containers report their own total together with the host's available memory.
+	if available > total {
 		available = value(m.MemFreeBytes)
 	}
 	return percent(max(0, total-available), total), nil
@@ -203,9 +208,10 @@ func (h *hostSampler) readNet(proc procfs.FS) (map[string]transfer, error) {
 	return running, nil
 }
 
-// readDisks returns the counters of all block devices; a kernel without any has no such file.
+// readDisks returns the counters of all block devices. A kernel without block devices has no diskstats file.
 func (h *hostSampler) readDisks() (map[string]transfer, error) {
-	proc, err := blockdevice.NewFS(h.proc, h.proc) // of sys nothing is read
+	// NewFS requires a sysfs path, but nothing is read from it.
+	proc, err := blockdevice.NewFS(h.proc, h.proc)
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// fakeHost is a host sampler over a fake proc with one period of 10 s and what it has published.
+// fakeHost is a hostSampler on a fake /proc with one period of 10 s. It records the published samples.
 type fakeHost struct {
 	*fakeProc
 	*hostSampler
@@ -115,7 +115,7 @@ func TestHostPeriods(t *testing.T) {
 	if h.history(7*time.Second) != nil {
 		t.Error("a period that is not configured has a history")
 	}
-	h.forget()
+	h.reset()
 	if h.history(5*time.Second) != nil || h.measureAt(30) != nil {
 		t.Error("something is left after forget")
 	}
@@ -246,7 +246,7 @@ func TestHostUnreadable(t *testing.T) {
 	}
 }
 
-// A measure that fails costs one sample: the next one covers the time.
+// A failed measurement loses one sample, and the next sample covers the gap.
 func TestHostSkipsAMeasure(t *testing.T) {
 	h := newFakeHost(t, 10*time.Second)
 	h.measureAt(0)

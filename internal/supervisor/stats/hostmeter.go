@@ -7,10 +7,11 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-// maxMeteredDisks is the largest number of file systems in a HostUse.
+// maxMeteredDisks is the largest number of file systems in a HostUsage.
 const maxMeteredDisks = 16
 
-// HostUse says how busy the host is, in percent. In a container with limits, CPU and Memory are shares of those limits.
+// HostUsage is the resource usage of the host, in percent. In a container with limits, CPU and Memory are
+// relative to those limits.
 type HostUse struct {
 	CPU    float64 // mean of all processors since the previous measurement; -1 if there was none
 	Memory float64
@@ -30,7 +31,7 @@ func newHostMeter(proc string, cgroups container) *HostMeter {
 	return &HostMeter{sampler: hostSampler{proc: proc, container: cgroups, usage: newDiskUsage(nil)}}
 }
 
-// Measure returns the present use of the host. It waits at most statfsPatience for the file systems.
+// Measure returns the current usage of the host. It waits at most statfsTimeout for the file systems.
 func (m *HostMeter) Measure() (HostUse, error) {
 	proc, err := procfs.NewFS(m.sampler.proc)
 	if err != nil {
@@ -51,8 +52,8 @@ func (m *HostMeter) Measure() (HostUse, error) {
 	return use, nil
 }
 
-// listDisks returns one mount point for each file system that can fill up. The root is always among them, because it is
-// on no device in a container.
+// listDisks returns one mount point for each writable file system. It always includes "/", which is not backed
+// by a device in a container.
 func (m *HostMeter) listDisks(proc procfs.FS) []string {
 	mounts, _ := deviceMounts(proc, m.sampler.proc) // If the mounts cannot be read, the root remains.
 	points := []string{"/"}

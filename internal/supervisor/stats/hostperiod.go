@@ -6,32 +6,34 @@ import (
 	"time"
 )
 
-// hostPeriod integrates over one period: from the first measure on, from each measure to the first one that is at least a
-// period later.
+// hostPeriod averages host measurements over one integration period. An interval ends with the first
+// measurement that is at least a period after its start.
 type hostPeriod struct {
 	identifier string
 	period     time.Duration
-	begin      instant      // of the first measure
-	last       *hostMeasure // where the running integration began
-	samples    series[HostSample]
+	// start is the time of the first measurement.
+	start instant
+	// last is the measurement at the start of the current interval.
+	last    *hostMeasure
+	samples series[HostSample]
 }
 
-// push takes a measure in and returns the sample that it completes.
+// push adds a measurement. If that completes an interval, push returns the sample and true.
 func (p *hostPeriod) push(m *hostMeasure) (HostSample, bool) {
 	if p.last == nil {
-		p.begin = m.at
+		p.start = m.at
 		p.last = m
 		return HostSample{}, false
 	}
 	if m.at.time.Sub(p.last.at.time) < p.period {
 		return HostSample{}, false
 	}
-	seconds := m.at.span(p.last.at)
+	seconds := m.at.secondsSince(p.last.at)
 	sample := HostSample{
 		Identifier:   p.identifier,
 		NowMonotonic: m.at.mono,
 		TargetPeriod: Float(p.period.Seconds()),
-		Period:       [2]Float{Float(p.last.at.span(p.begin)), Float(m.at.span(p.begin))},
+		Period:       [2]Float{Float(p.last.at.secondsSince(p.start)), Float(m.at.secondsSince(p.start))},
 		CPU:          m.loadsSince(p.last, seconds),
 		Mem:          m.mem,
 		NetIO:        rates(p.last.net, m.net, seconds),
@@ -43,18 +45,19 @@ func (p *hostPeriod) push(m *hostMeasure) (HostSample, bool) {
 	return sample, true
 }
 
-// loadsSince returns the loads since a measure that is so many seconds older. In a container with a quota, the average
-// is the used share of that quota.
+// loadsSince returns the CPU loads since an earlier measurement, taken the given seconds before. In a container
+// with a CPU quota, the average is the used share of that quota.
 func (m *hostMeasure) loadsSince(before *hostMeasure, seconds float64) []Float {
 	list := loads(before.cpu, m.cpu)
-	if m.quota > 0 { // the load of the processors is that of all containers
+	// The per-processor counters include other containers, so the average comes from the cgroup.
+	if m.quota > 0 {
 		list[0] = min(100, percent(max(0, m.work-before.work), m.quota*seconds))
 	}
 	return list
 }
 
-// loads returns the average and then the load of each processor that was there at both measures. The kernel's idle times may go
-// back a little.
+// loads returns the average CPU load, followed by the load of each processor present in both measurements.
+// Differences are clamped at zero because the kernel's idle counters can decrease slightly.
 func loads(before, after map[int64]cpuTimes) []Float {
 	list := []Float{0}
 	var work, total float64
@@ -74,8 +77,8 @@ func loads(before, after map[int64]cpuTimes) []Float {
 	return list
 }
 
-// rates returns Kibit/s of each device that was there at both measures. A device whose counters fell is left out once: it has
-// wrapped or begun anew, and nobody knows what it did.
+// rates returns the Kibit/s of each device present in both measurements. A device whose counters have
+// decreased, after a wraparound or reset, is omitted because its traffic is unknown.
 func rates(before, after map[string]transfer, seconds float64) map[string][2]Float {
 	list := make(map[string][2]Float, len(after))
 	for name, a := range after {

@@ -16,10 +16,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The test binary is its own child: a parent that starts a burner, or a burner, which keeps one core busy until it is killed.
+// roleVariable makes the test binary act as a helper process: either a burner, which keeps one core busy, or a
+// parent that starts a burner.
 const roleVariable = "STATS_TEST_ROLE"
 
-// burnt keeps the burner from being nothing at all.
+// burnt keeps the compiler from optimizing the busy loop away.
 var burnt atomic.Uint64
 
 func TestMain(m *testing.M) {
@@ -27,7 +28,7 @@ func TestMain(m *testing.M) {
 	case "parent":
 		burner := exec.Command("/proc/self/exe")
 		burner.Env = append(os.Environ(), roleVariable+"=burner")
-		burner.Stdin = os.Stdin // its end is the end of both
+		burner.Stdin = os.Stdin // Both processes exit when stdin is closed.
 		if err := burner.Start(); err != nil {
 			os.Exit(1)
 		}
@@ -46,7 +47,7 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// startBurner returns the pid of a child and that of its child, which burns, and what ends both.
+// startBurner starts a child with a busy grandchild. It returns both pids and a function that stops them.
 func startBurner(t *testing.T) (parent, burner int, end func()) {
 	t.Helper()
 	child := exec.Command("/proc/self/exe")
@@ -75,18 +76,19 @@ func startBurner(t *testing.T) (parent, burner int, end func()) {
 	return child.Process.Pid, burner, end
 }
 
-// processorClock is what the kernel's own clock says that a process has used: the judge over the figures from proc.
+// processorClock returns a process's CPU time from its kernel clock, as a reference for the values from /proc.
 func processorClock(pid int) float64 {
 	var used unix.Timespec
 	if err := unix.ClockGettime(int32(^pid<<3|2), &used); err != nil {
-		return 0 // it has ended
+		return 0 // The process has exited.
 	}
 	return time.Duration(used.Nano()).Seconds()
 }
 
 func TestLiveBurner(t *testing.T) {
 	parent, burner, end := startBurner(t)
-	var before, now struct{ mono, used float64 } // of the goroutine of Run, on which the callbacks are
+	// Only the callbacks use these variables, and they run in the goroutine of Run.
+	var before, now struct{ mono, used float64 }
 	judged := make(chan Float, 100)
 	samples := make(chan Sample, 100)
 	c := New(Config{

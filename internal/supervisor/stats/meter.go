@@ -7,26 +7,28 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Use is what a program with all its descendants takes at the moment.
+// Usage is the current resource usage of a program and all its descendants.
 type Use struct {
 	CPU    float64 // percent of one processor
-	Memory float64 // resident, in bytes
+	Memory float64 // resident memory in bytes
 }
 
-// leastApart and mostApart bound how far two measures may lie apart for the processor load to be that of the time between; else it is the mean since the program began.
+// The CPU load covers the time since the previous measurement if that is between minInterval and maxInterval.
+// Otherwise it is the average since the program started.
 const (
-	leastApart = 500 * time.Millisecond
-	mostApart  = 2 * time.Minute
+	minInterval = 500 * time.Millisecond
+	maxInterval = 2 * time.Minute
 )
 
-// Meter measures programs on demand. The zero value is ready.
+// A Meter measures programs on demand. The zero value is ready to use.
 type Meter struct {
 	mu     sync.Mutex
 	at     time.Time
 	before map[int]process
 }
 
-// Measure returns what programs take, by their names; those that have ended are left out. Without programs it does not look at the host.
+// Measure returns the usage of each target by namespec, omitting programs that have exited. It does not read
+// /proc if there are no targets.
 func (m *Meter) Measure(targets []Target) (map[string]Use, error) {
 	if len(targets) == 0 {
 		return nil, nil
@@ -51,19 +53,19 @@ func (m *Meter) Measure(targets []Target) (map[string]Use, error) {
 	measured := make(map[int]process, len(targets))
 	uses := make(map[string]Use, len(targets))
 	for _, t := range targets {
-		use, found := all.family(t.PID)
+		use, found := all.totalUsage(t.PID)
 		if !found {
 			continue
 		}
-		work := use.own + use.waited
+		work := use.cpuSeconds + use.childCPUSeconds
 		span := up - float64(use.start)/userHZ
-		if b, known := m.before[t.PID]; known && b.start == use.start && since >= leastApart && since <= mostApart {
-			work, span = work-b.own-b.waited, since.Seconds()
+		if b, known := m.before[t.PID]; known && b.start == use.start && since >= minInterval && since <= maxInterval {
+			work, span = work-b.cpuSeconds-b.childCPUSeconds, since.Seconds()
 		}
 		uses[t.Namespec] = Use{CPU: max(0, 100*work/max(span, 1.0/userHZ)), Memory: use.resident}
 		measured[t.PID] = use
 	}
-	if since >= leastApart {
+	if since >= minInterval {
 		m.before = measured
 		m.at = now
 	}

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestMeter measures this very process: it has worked, and takes memory.
+// TestMeter measures the test process, which must show some CPU and memory usage.
 func TestMeter(t *testing.T) {
 	var m Meter
 	var used unix.Rusage
@@ -58,8 +58,8 @@ func TestFamilies(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	is, _ := few.family(c.Process.Pid)
-	want, _ := all.family(c.Process.Pid)
+	is, _ := few.totalUsage(c.Process.Pid)
+	want, _ := all.totalUsage(c.Process.Pid)
 	if len(few.processes) != 5 || is.resident != want.resident {
 		t.Errorf("%d processes: %+v instead of %+v", len(few.processes), is, want)
 	}

@@ -92,7 +92,8 @@ func (p *fakeProc) mounts(lines ...string) {
 	p.write("self/mountinfo", text)
 }
 
-// fakeProcess is a process of which the test says only what matters. Times are ticks of 10 ms, rss is pages.
+// fakeProcess holds the fields of /proc/PID/stat that tests set. Times are in ticks of 10 ms, and rss is in
+// pages.
 type fakeProcess struct {
 	pid, ppid                    int
 	utime, stime, cutime, cstime int
@@ -110,7 +111,7 @@ func (p *fakeProc) process(f fakeProcess) {
 		f.pid, f.comm, f.ppid, f.utime, f.stime, f.cutime, f.cstime, f.start, f.rss))
 }
 
-// at is an instant so many seconds after the beginning of a test.
+// at returns the instant that lies the given number of seconds after the start of a test.
 func at(seconds float64) instant {
 	return instant{time.Unix(1000, 0).Add(time.Duration(seconds * float64(time.Second))), Float(500 + seconds)}
 }
@@ -121,8 +122,8 @@ func recorder() (*failures, *strings.Builder) {
 	return &failures{logger: slog.New(slog.NewTextHandler(text, nil)), seen: map[failure]bool{}}, text
 }
 
-// near allows for the last bits of a float.
+// near reports whether two values are equal apart from rounding errors.
 func near(a, b Float) bool { return a-b < 1e-9 && b-a < 1e-9 }
 
-// countLogged is how many lines of a log report a failure of what.
+// countLogged counts the log lines that report a failure of the given data source.
 func countLogged(log, what string) int { return strings.Count(log, " what="+what+" ") }

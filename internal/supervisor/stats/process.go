@@ -8,7 +8,7 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-// processSampler measures the programs and integrates the measures over each period.
+// processSampler measures the programs and averages the measurements over each integration period.
 type processSampler struct {
 	identifier string
 	proc       string
@@ -19,8 +19,10 @@ type processSampler struct {
 	depth      int
 	failures   *failures
 	publish    func(Sample)
-	programs   atomic.Pointer[map[string]*program] // by namespec; a map is never changed once it is shown
-	memory     atomic.Int64                        // bytes, at the last measure
+	// programs is keyed by namespec. A map is never modified after it has been stored.
+	programs atomic.Pointer[map[string]*program]
+	// memory is the total memory in bytes at the last measurement.
+	memory atomic.Int64
 }
 
 func newProcessSampler(cfg Config, failures *failures) *processSampler {
@@ -35,11 +37,11 @@ func newProcessSampler(cfg Config, failures *failures) *processSampler {
 		failures:   failures,
 		publish:    cfg.Publish,
 	}
-	s.forget()
+	s.reset()
 	return s
 }
 
-func (s *processSampler) forget() { s.programs.Store(&map[string]*program{}) }
+func (s *processSampler) reset() { s.programs.Store(&map[string]*program{}) }
 
 func (s *processSampler) sample(at instant) error {
 	targets := s.targets()
@@ -60,31 +62,32 @@ func (s *processSampler) sample(at instant) error {
 	if err != nil {
 		return fmt.Errorf("read processes: %w", err)
 	}
-	// The next map has only what is up: what has ended is gone with the old one.
+	// Build a new map of the running programs, which drops the data of programs that have exited.
 	before := *s.programs.Load()
 	after := make(map[string]*program, len(targets)+1)
 	for _, target := range targets {
-		if use, up := all.family(target.PID); up {
-			after[target.Namespec] = s.take(before[target.Namespec], target, use, at, memory)
+		if use, up := all.totalUsage(target.PID); up {
+			after[target.Namespec] = s.record(before[target.Namespec], target, use, at, memory)
 		}
 	}
 	if use, up := all.processes[s.self]; up {
-		use.waited = 0 // its children are the programs
-		after[Supervisord] = s.take(before[Supervisord], Target{Namespec: Supervisord, PID: s.self}, use, at, memory)
+		// The daemon's children are the programs, which are measured separately.
+		use.childCPUSeconds = 0
+		after[Supervisord] = s.record(before[Supervisord], Target{Namespec: Supervisord, PID: s.self}, use, at, memory)
 	}
 	s.programs.Store(&after)
 	return nil
 }
 
-// take adds a measure to what is known of a program, which begins anew when it is another process than before.
-func (s *processSampler) take(known *program, target Target, use process, at instant, memory float64) *program {
+// record adds a measurement to a program's history. The history starts over if the program has been restarted.
+func (s *processSampler) record(known *program, target Target, use process, at instant, memory float64) *program {
 	if known == nil || known.pid != target.PID || known.start != use.start {
 		known = newProgram(target.PID, use, at, s.periods, s.depth)
 	}
 	mem := percent(use.resident, memory)
 	for _, p := range known.periods {
 		begin := p.last
-		cpu, over := p.push(use.own+use.waited, mem, at)
+		cpu, over := p.push(use.cpuSeconds+use.childCPUSeconds, mem, at)
 		if !over {
 			continue
 		}
@@ -94,7 +97,7 @@ func (s *processSampler) take(known *program, target Target, use process, at ins
 			PID:          target.PID,
 			NowMonotonic: at.mono,
 			TargetPeriod: Float(p.period.Seconds()),
-			Period:       [2]Float{Float(begin.span(known.begin)), Float(at.span(known.begin))},
+			Period:       [2]Float{Float(begin.secondsSince(known.firstSeen)), Float(at.secondsSince(known.firstSeen))},
 			CPU:          cpu,
 			Mem:          mem,
 		})
@@ -109,7 +112,7 @@ func (s *processSampler) history(namespec string, period time.Duration) (Process
 	}
 	for _, p := range known.periods {
 		if p.period == period {
-			return ProcessHistory{PID: known.pid, Begin: known.begin.mono, Points: p.points.all()}, true
+			return ProcessHistory{PID: known.pid, Begin: known.firstSeen.mono, Points: p.points.all()}, true
 		}
 	}
 	return ProcessHistory{}, false
@@ -127,39 +130,42 @@ func physicalMemory(root string) (float64, error) {
 	return float64(*m.MemTotalBytes), nil
 }
 
-// program is one life of a program.
+// program holds the statistics of one run of a program.
 type program struct {
-	pid     int
-	start   uint64
-	begin   instant // of the first measure
-	periods []*programPeriod
+	pid   int
+	start uint64
+	// firstSeen is the time of the first measurement.
+	firstSeen instant
+	periods   []*programPeriod
 }
 
-// programPeriod integrates over one period, as hostPeriod does.
+// programPeriod averages a program's measurements over one integration period, like hostPeriod.
 type programPeriod struct {
 	period time.Duration
-	last   instant // where the running integration began
-	work   float64 // seconds of processor time until then
+	// last is the start of the current interval.
+	last instant
+	// work is the CPU time in seconds at the start of the current interval.
+	work   float64
 	points series[Point]
 }
 
 func newProgram(pid int, use process, at instant, periods []time.Duration, depth int) *program {
-	p := &program{pid: pid, start: use.start, begin: at}
+	p := &program{pid: pid, start: use.start, firstSeen: at}
 	for _, period := range periods {
 		p.periods = append(p.periods, &programPeriod{
-			period: period, last: at, work: use.own + use.waited, points: series[Point]{depth: depth},
+			period: period, last: at, work: use.cpuSeconds + use.childCPUSeconds, points: series[Point]{depth: depth},
 		})
 	}
 	return p
 }
 
-// push takes a measure in and returns the processor load when a period is over. The work is less than before when children
-// have left the family without being waited for: that period has no load that anybody knows.
+// push adds a measurement and returns the CPU load if that completes an interval. The CPU time can decrease
+// when descendants leave the process tree without being reaped. The load is then reported as 0.
 func (p *programPeriod) push(work float64, mem Float, at instant) (cpu Float, over bool) {
 	if at.time.Sub(p.last.time) < p.period {
 		return 0, false
 	}
-	cpu = percent(max(0, work-p.work), at.span(p.last))
+	cpu = percent(max(0, work-p.work), at.secondsSince(p.last))
 	p.last = at
 	p.work = work
 	p.points.push(Point{NowMonotonic: at.mono, CPU: cpu, Mem: mem})

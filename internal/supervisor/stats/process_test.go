@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// fakePrograms is a process sampler over a fake proc and what it has published.
+// fakePrograms is a processSampler on a fake /proc. It records the published samples.
 type fakePrograms struct {
 	*fakeProc
 	*processSampler
@@ -84,7 +84,7 @@ func TestProcessSample(t *testing.T) {
 	}
 }
 
-// What short-lived children have used stays with the program that has waited for them.
+// The CPU time of short-lived children still counts for the program that has reaped them.
 func TestProcessLoadWhileChildrenEnd(t *testing.T) {
 	f := newFakePrograms(t, 10, 10*time.Second)
 	f.up = []Target{{"app", 10}}
@@ -100,7 +100,7 @@ func TestProcessLoadWhileChildrenEnd(t *testing.T) {
 	if got := f.measureAt(20); len(got) != 1 || got[0].CPU != 100 {
 		t.Errorf("a new child with grandchildren that ended: %+v, want 100", got)
 	}
-	f.process(fakeProcess{pid: 12, ppid: 1, utime: 800, cstime: 300}) // its parent in between has ended
+	f.process(fakeProcess{pid: 12, ppid: 1, utime: 800, cstime: 300}) // The intermediate parent has exited.
 	if got := f.measureAt(30); len(got) != 1 || got[0].CPU != 0 {
 		t.Errorf("a child that left the family: %+v, want 0", got)
 	}
@@ -124,7 +124,7 @@ func TestSupervisordIsMeasuredAlone(t *testing.T) {
 	}
 }
 
-// The life of a program: every line is one measure, with what it publishes and what the history has then.
+// Each case is one measurement in the life of a program, with the expected sample and history.
 func TestProcessLife(t *testing.T) {
 	f := newFakePrograms(t, 10, 10*time.Second)
 	life := func(pid, start int) func() {
@@ -136,8 +136,8 @@ func TestProcessLife(t *testing.T) {
 	for i, step := range []struct {
 		what   string
 		change func()
-		period *[2]Float // of the sample
-		pid    int       // of the history, 0 if there is none
+		period *[2]Float // expected period of the sample
+		pid    int       // expected pid in the history, or 0 for no history
 		points int
 	}{
 		{"not started", func() {}, nil, 0, 0},
@@ -174,7 +174,8 @@ func TestProcessPeriodsAndDepth(t *testing.T) {
 	f := newFakePrograms(t, 3, 5*time.Second, 20*time.Second)
 	f.up = []Target{{"app", 10}}
 	got := map[Float][]Float{}
-	for i := range 13 { // 5 s each; in the n-th the load is n percent
+	// Each step lasts 5 s, and the load in step n is n percent.
+	for i := range 13 {
 		f.process(fakeProcess{pid: 10, ppid: 1, utime: 5 * i * (i + 1) / 2})
 		for _, s := range f.measureAt(float64(5 * i)) {
 			got[s.TargetPeriod] = append(got[s.TargetPeriod], s.CPU)
@@ -204,13 +205,13 @@ func TestProcessPeriodsAndDepth(t *testing.T) {
 			t.Errorf("history of %v at %v, want %v", period, times, want)
 		}
 	}
-	f.forget()
+	f.reset()
 	if _, known := f.history("app", 5*time.Second); known || f.measureAt(70) != nil {
 		t.Error("something is left after forget")
 	}
 }
 
-// A measure that fails costs one sample and no history.
+// A failed measurement loses one sample but keeps the history.
 func TestProcessesUnreadable(t *testing.T) {
 	for _, name := range []string{"meminfo", "."} {
 		f := newFakePrograms(t, 10, 10*time.Second)

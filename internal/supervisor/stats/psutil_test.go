@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// psutilScript prints what psutil, from which Supvisors has its figures, says of this host and of one process.
+// psutilScript prints psutil's figures for this host and one process. Supvisors gets its figures from psutil.
 const psutilScript = `
 import json, sys, psutil
 process = psutil.Process(int(sys.argv[1]))
@@ -54,7 +54,7 @@ func TestAgainstPsutil(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	family, _ := all.family(parent)
+	family, _ := all.totalUsage(parent)
 	memory, err := physicalMemory("/proc")
 	if err != nil {
 		t.Fatal(err)
@@ -90,7 +90,7 @@ func TestAgainstPsutil(t *testing.T) {
 	if len(want.Family) != 2 || want.Family[0] != min(parent, burner) || want.Family[1] != max(parent, burner) {
 		t.Errorf("psutil sees the family %v, want %d and %d", want.Family, parent, burner)
 	}
-	compare("process work", family.own, want.Work, 10)
+	compare("process work", family.cpuSeconds, want.Work, 10)
 	compare("process memory", float64(percent(family.resident, memory)), want.Resident, 0.5)
 	if log.Len() > 0 {
 		t.Errorf("failures:\n%s", log)

@@ -2,13 +2,13 @@ package stats
 
 import "sync/atomic"
 
-// series keeps the last depth values for one writer and any number of readers. A value that was shown to readers is never
-// written again: the writer fills a buffer a little longer than the depth, shows the end of it and moves to a new buffer when
-// it is full. So readers hold plain slices and nobody waits.
+// series keeps the last depth values for one writer and any number of lock-free readers. Published values are
+// never overwritten: the writer appends to a buffer slightly longer than depth, publishes its tail, and moves
+// to a new buffer when the old buffer is full.
 type series[T any] struct {
-	depth  int
-	buffer []T // the writer's
-	shown  atomic.Pointer[[]T]
+	depth     int
+	buffer    []T // used only by the writer
+	published atomic.Pointer[[]T]
 }
 
 func (s *series[T]) push(value T) {
@@ -18,18 +18,18 @@ func (s *series[T]) push(value T) {
 	}
 	s.buffer = append(s.buffer, value)
 	last := s.buffer[max(0, len(s.buffer)-s.depth):len(s.buffer):len(s.buffer)]
-	s.shown.Store(&last)
+	s.published.Store(&last)
 }
 
-// all returns the values, oldest first. They are shared: nobody may change them.
+// all returns the values, oldest first. The caller must not modify them.
 func (s *series[T]) all() []T {
-	if shown := s.shown.Load(); shown != nil {
-		return *shown
+	if published := s.published.Load(); published != nil {
+		return *published
 	}
 	return nil
 }
 
 func (s *series[T]) clear() {
 	s.buffer = nil
-	s.shown.Store(nil)
+	s.published.Store(nil)
 }

@@ -11,29 +11,34 @@ import (
 	"syscall"
 
 	"github.com/prometheus/procfs"
+
+	"github.com/supvisors/supvisors/internal/supervisor/procstat"
 )
 
-// userHZ is the unit of the times in /proc/PID/stat, the same on every Linux.
-const userHZ = 100
+// userHZ is the number of clock ticks per second in /proc/PID/stat.
+const userHZ = procstat.TicksPerSecond
 
-// tree is processes of the host at one moment.
+// tree is a snapshot of processes and their parent-child relationships.
 type tree struct {
 	processes map[int]process
 	children  map[int][]int
 }
 
-// process is what one process has used.
+// process is the resource usage of one process.
 type process struct {
-	start    uint64  // with the pid, names the process for ever
-	own      float64 // seconds of processor time
-	waited   float64 // seconds of the children that it has waited for, with what these have waited for
-	resident float64 // bytes
+	// start is the start time in clock ticks. Together with the pid, it identifies the process uniquely.
+	start uint64
+	// cpuSeconds is the CPU time of the process itself.
+	cpuSeconds float64
+	// childCPUSeconds is the CPU time of the children that the process has reaped, recursively.
+	childCPUSeconds float64
+	resident        float64 // bytes
 }
 
 func newTree() tree { return tree{processes: map[int]process{}, children: map[int][]int{}} }
 
-// readTree walks over proc once. Processes that end meanwhile or may not be seen are left out; any other error ends it, because
-// a tree with holes would give wrong figures.
+// readTree reads all processes in /proc. It skips processes that have exited or are inaccessible. Any other
+// error aborts the scan, because an incomplete tree would give wrong figures.
 func readTree(root string, failures *failures) (tree, error) {
 	proc, err := procfs.NewFS(root)
 	if err != nil {
@@ -52,12 +57,13 @@ func readTree(root string, failures *failures) (tree, error) {
 	return t, nil
 }
 
-// add reads the file stat of a process, and returns how many threads it has. procfs would scan all 52 fields.
+// add reads /proc/PID/stat into the tree and returns the number of threads. It avoids package procfs, which
+// would parse all 52 fields.
 func (t tree) add(root string, pid int, failures *failures) (threads int, err error) {
 	var buffer [2048]byte
 	text, err := readSmall(root+"/"+strconv.Itoa(pid)+"/stat", buffer[:0])
 	switch {
-	case errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESRCH): // it has ended
+	case errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESRCH): // The process has exited.
 		return 0, nil
 	case errors.Is(err, fs.ErrPermission):
 		failures.report("process", err)
@@ -65,32 +71,21 @@ func (t tree) add(root string, pid int, failures *failures) (threads int, err er
 	case err != nil:
 		return 0, fmt.Errorf("process %d: %w", pid, err)
 	}
-	const parent, user, system, childrenUser, childrenSystem, threadCount, start, pages = 4, 14, 15, 16, 17, 20, 22, 24 // as proc(5) counts the fields
-	var fields [pages + 1]int64
-	n := 2 // the name, which may have blanks and brackets
-	for field := range bytes.FieldsSeq(text[bytes.LastIndexByte(text, ')')+1:]) {
-		n++
-		if n > pages {
-			break
-		}
-		if n >= parent {
-			fields[n], _ = strconv.ParseInt(string(field), 10, 64) // the kernel writes numbers
-		}
-	}
-	if n < pages {
-		return 0, fmt.Errorf("process %d: its file stat has only %d fields", pid, n)
+	stat, err := procstat.Parse(text)
+	if err != nil {
+		return 0, fmt.Errorf("process %d: %w", pid, err)
 	}
 	t.processes[pid] = process{
-		start:    uint64(fields[start]),
-		own:      float64(fields[user]+fields[system]) / userHZ,
-		waited:   float64(fields[childrenUser]+fields[childrenSystem]) / userHZ,
-		resident: float64(fields[pages] * int64(os.Getpagesize())),
+		start:           stat.StartTicks,
+		cpuSeconds:      float64(stat.CPUTicks) / userHZ,
+		childCPUSeconds: float64(stat.ChildCPUTicks) / userHZ,
+		resident:        float64(stat.ResidentPages * int64(os.Getpagesize())),
 	}
-	t.children[int(fields[parent])] = append(t.children[int(fields[parent])], pid)
-	return int(fields[threadCount]), nil
+	t.children[stat.Parent] = append(t.children[stat.Parent], pid)
+	return stat.Threads, nil
 }
 
-// readSmall reads a file of proc into a buffer. os.ReadFile would take more system calls.
+// readSmall reads a one-line file of /proc into buffer, with fewer system calls than os.ReadFile.
 func readSmall(path string, buffer []byte) ([]byte, error) {
 	fd, err := syscall.Open(path, syscall.O_RDONLY|syscall.O_CLOEXEC, 0)
 	if err != nil {
@@ -110,15 +105,17 @@ func readSmall(path string, buffer []byte) ([]byte, error) {
 	}
 }
 
-// maxThreads is how many threads are asked for their children, before the whole host is read instead.
+// maxThreads is the number of threads above which readFamilies scans all of /proc instead of listing each
+// thread's children.
 const maxThreads = 128
 
-// readFamilies reads only some processes and their descendants, if that costs less than the whole host and the kernel lists children (CONFIG_PROC_CHILDREN).
+// readFamilies reads the given processes and their descendants. It reads all processes instead if that is
+// cheaper, or if the kernel lacks CONFIG_PROC_CHILDREN.
 func readFamilies(root string, pids []int, failures *failures) (tree, error) {
 	if len(pids) > maxThreads || syscall.Access(root+"/thread-self/children", 0) != nil {
 		return readTree(root, failures)
 	}
-	t, asked := newTree(), 0
+	t, queried := newTree(), 0
 	for open := slices.Clone(pids); len(open) > 0; {
 		pid := open[len(open)-1]
 		open = open[:len(open)-1]
@@ -129,8 +126,8 @@ func readFamilies(root string, pids []int, failures *failures) (tree, error) {
 		if err != nil {
 			return tree{}, err
 		}
-		asked += threads
-		if asked > maxThreads {
+		queried += threads
+		if queried > maxThreads {
 			return readTree(root, failures)
 		}
 		open = append(open, childrenOf(root, pid, threads)...)
@@ -142,7 +139,8 @@ func childrenOf(root string, pid, threads int) (children []int) {
 	tasks := root + "/" + strconv.Itoa(pid) + "/task/"
 	ids := []string{strconv.Itoa(pid)}
 	if threads > 1 {
-		entries, _ := os.ReadDir(tasks) // a process or thread that has ended has no children any more
+		// An error means that the process has exited and has no children.
+		entries, _ := os.ReadDir(tasks)
 		ids = ids[:0]
 		for _, e := range entries {
 			ids = append(ids, e.Name())
@@ -159,7 +157,8 @@ func childrenOf(root string, pid, threads int) (children []int) {
 	return children
 }
 
-// Resident returns how many bytes of memory each of these processes has, with all its descendants. A process that has ended is missing.
+// Resident returns the resident memory in bytes of each process together with its descendants. Processes that
+// have exited are omitted.
 func Resident(pids []int) (map[int]int64, error) {
 	all, err := readFamilies("/proc", pids, nil)
 	if err != nil {
@@ -167,20 +166,20 @@ func Resident(pids []int) (map[int]int64, error) {
 	}
 	sizes := make(map[int]int64, len(pids))
 	for _, pid := range pids {
-		if use, up := all.family(pid); up {
+		if use, up := all.totalUsage(pid); up {
 			sizes[pid] = int64(use.resident)
 		}
 	}
 	return sizes, nil
 }
 
-// family is a process and all its descendants taken together.
-func (t tree) family(pid int) (process, bool) {
+// totalUsage returns the summed usage of a process and all its descendants.
+func (t tree) totalUsage(pid int) (process, bool) {
 	head, found := t.processes[pid]
 	if !found {
 		return process{}, false
 	}
-	// A walk over proc is not one moment: pids that were used again meanwhile may look like children, even in a circle.
+	// The scan of /proc is not atomic, so a reused pid may look like a child or even form a cycle.
 	seen := map[int]bool{pid: true}
 	for open := t.children[pid]; len(open) > 0; {
 		child := open[len(open)-1]
@@ -190,8 +189,8 @@ func (t tree) family(pid int) (process, bool) {
 			continue
 		}
 		seen[child] = true
-		head.own += use.own
-		head.waited += use.waited
+		head.cpuSeconds += use.cpuSeconds
+		head.childCPUSeconds += use.childCPUSeconds
 		head.resident += use.resident
 		open = append(open[:len(open):len(open)], t.children[child]...)
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// family sums up a process in the tree, in ticks and pages.
+// familyOf returns the total usage of a process tree, in ticks and pages.
 func familyOf(t *testing.T, p *fakeProc, pid int) (work, waited, pages int, found bool) {
 	t.Helper()
 	failures, _ := recorder()
@@ -16,8 +16,9 @@ func familyOf(t *testing.T, p *fakeProc, pid int) (work, waited, pages int, foun
 	if err != nil {
 		t.Fatal(err)
 	}
-	f, found := all.family(pid)
-	return int(f.own*userHZ + 0.5), int(f.waited*userHZ + 0.5), int(f.resident) / os.Getpagesize(), found
+	f, found := all.totalUsage(pid)
+	return int(f.cpuSeconds*userHZ + 0.5), int(f.childCPUSeconds*userHZ + 0.5), int(f.resident) / os.Getpagesize(),
+		found
 }
 
 func TestFamily(t *testing.T) {
@@ -52,12 +53,13 @@ func TestFamily(t *testing.T) {
 	}
 }
 
-// A walk over proc takes a while, in which pids can be given away again.
+// A scan of /proc takes time, during which pids can be reused.
 func TestFamilyOfPidsUsedAgain(t *testing.T) {
 	p := newFakeProc(t)
 	p.process(fakeProcess{pid: 10, ppid: 12, start: 50, utime: 1})
-	p.process(fakeProcess{pid: 11, ppid: 10, start: 40, utime: 2}) // older than its parent: the child of an earlier 10
-	p.process(fakeProcess{pid: 12, ppid: 10, start: 50, utime: 4}) // a circle
+	// This process is older than its parent, so it is the child of an earlier process with pid 10.
+	p.process(fakeProcess{pid: 11, ppid: 10, start: 40, utime: 2})
+	p.process(fakeProcess{pid: 12, ppid: 10, start: 50, utime: 4}) // This creates a cycle.
 	p.process(fakeProcess{pid: 13, ppid: 11, start: 60, utime: 8})
 	if work, _, _, _ := familyOf(t, p, 10); work != 5 {
 		t.Errorf("%d ticks, want 5", work)
