@@ -8,7 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Addresses returns the IP addresses that this daemon or a killed one has added to the host.
+// Addresses returns the IP addresses that this daemon, or a killed predecessor, has added to the host.
 func (f *File) Addresses() []process.Address {
 	if f == nil {
 		return nil
@@ -18,7 +18,8 @@ func (f *File) Addresses() []process.Address {
 	return f.self.Addresses
 }
 
-// SetAddresses records the added addresses. It repeats the line about the daemon, which earlier releases can read too.
+// SetAddresses records the added addresses. It does so by repeating the header record, which earlier releases
+// can read too.
 func (f *File) SetAddresses(added []process.Address) {
 	if f == nil {
 		return
@@ -29,11 +30,12 @@ func (f *File) SetAddresses(added []process.Address) {
 	f.unlockAndAwait()
 }
 
-// readAddresses returns the addresses that were recorded last in this boot. Unlike children, they outlive a container that uses the network of the host.
-func readAddresses(data []byte, where string) (added []process.Address) {
-	boot, _, _ := strings.Cut(where, " ")
+// readAddresses returns the addresses that were recorded last since boot. It ignores the PID namespace, because
+// addresses outlive a container that uses the host's network.
+func readAddresses(data []byte, scope string) (added []process.Address) {
+	boot, _, _ := strings.Cut(scope, " ")
 	for text := range bytes.Lines(data) {
-		var l line
+		var l record
 		if bytes.HasPrefix(text, []byte(`{"format":`)) && json.Unmarshal(text, &l) == nil && l.Format == format &&
 			strings.HasPrefix(l.Place, boot+" ") {
 			added = l.Addresses

@@ -1,8 +1,11 @@
-// Package leftover keeps a file of the children of a daemon, so that the next one finds what is left of them when this one is killed.
+// Package leftover records the children of a daemon in a file, so that the next daemon can find the survivors
+// if this daemon is killed. It also finds and kills process trees by reading /proc. Start reading at File and
+// File.Fork.
 //
-// A child is written down before it is forked, by the inodes of its pipes, and again with its pid. So there is no moment at which the death of the daemon
-// leaves an unrecorded child. The file is appended to and never synced: what was written survives the end of the process, and a crash of the host leaves no
-// children. It is written anew when most of it is about children that have gone.
+// A child is recorded before the fork, by the inodes of its pipes, and again afterwards with its pid. The
+// daemon can therefore die at any time without leaving an unrecorded child. The file is appended to and never
+// synced: written data survives the death of the process, and no child survives a crash of the host. The file
+// is rewritten when it mostly describes children that have exited.
 //
-// A process is known by its pid, its start time, the boot and the namespace of its pid. One that differs in any of them is a stranger.
+// A process is identified by its pid, its start time, the boot ID and its PID namespace. All four must match.
 package leftover

@@ -16,53 +16,70 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/latch"
 )
 
-// format numbers the content of the file. One of another format tells nothing.
+// format is the version of the file format. Files with another version are ignored.
 const format = 1
 
 const (
-	// slack is how much may be written about children that have gone before the file is written anew.
+	// slack is how many bytes the file may grow beyond twice its compacted size before it is rewritten.
 	slack = 64 << 10
-	// moment is how long a start waits until the disk has its child. The disk of the state folder may stand still, and no program waits for it.
-	moment = 500 * time.Millisecond
-	// lastWait is how long the end of the daemon may.
-	lastWait = time.Second
+	// writeTimeout is how long a program's start waits for its record to be written. It keeps a hung disk from
+	// blocking starts.
+	writeTimeout = 500 * time.Millisecond
+	// closeTimeout is how long Close waits for pending writes.
+	closeTimeout = time.Second
 )
 
-// ErrInUse tells that the daemon that writes the file lives.
+// ErrInUse means that the file belongs to another daemon that is still running.
 var ErrInUse = errors.New("its daemon is running")
 
-// Child is a child of a daemon, and all that another one needs to deal with it.
+// A Child describes a child process, with everything that a later daemon needs to adopt or stop it.
 type Child struct {
-	Group    string            `json:"group"`
-	Name     string            `json:"name"`
-	Program  string            `json:"program,omitempty"`
-	Hook     string            `json:"hook,omitempty"` // it is this command around the process
-	Listener bool              `json:"listener,omitempty"`
-	Section  string            `json:"section,omitempty"` // a fingerprint of the configuration
-	Watched  json.RawMessage   `json:"watched,omitempty"` // the files of restart_on_change at its start
-	Socket   string            `json:"socket,omitempty"`  // of a FastCGI program
-	UID      int               `json:"uid"`
-	Dir      string            `json:"dir,omitempty"`
-	Cgroup   string            `json:"cgroup,omitempty"` // the folder of its own one
-	Stop     process.StopRules `json:"stop"`
-	Files    [3]uint64         `json:"files"`          // inodes of what it gets as stdin, stdout and stderr; 0 for what others have too
-	Held     map[string]uint64 `json:"held,omitempty"` // those of the sockets that its daemon holds for it, by URL
-	PID      int               `json:"pid,omitempty"`
-	Started  uint64            `json:"started,omitempty"` // ticks since the boot
-	Ended    uint64            `json:"ended,omitempty"`   // ticks since the boot; set when only the rest of its process group lives
+	Group   string `json:"group"`
+	Name    string `json:"name"`
+	Program string `json:"program,omitempty"`
+	// Hook names the hook, if the child is a hook command and not the program itself.
+	Hook     string `json:"hook,omitempty"`
+	Listener bool   `json:"listener,omitempty"`
+	// Section is a fingerprint of the program's configuration.
+	Section string `json:"section,omitempty"`
+	// Watched is the state of the restart_on_change files when the child started.
+	Watched json.RawMessage `json:"watched,omitempty"`
+	// Socket is the socket of a FastCGI program.
+	Socket string `json:"socket,omitempty"`
+	UID    int    `json:"uid"`
+	Dir    string `json:"dir,omitempty"`
+	// Cgroup is the directory of the child's own cgroup, if any.
+	Cgroup string            `json:"cgroup,omitempty"`
+	Stop   process.StopRules `json:"stop"`
+	// Files holds the inodes of the child's stdin, stdout and stderr. An entry is 0 if other processes share
+	// the file.
+	Files [3]uint64 `json:"files"`
+	// Held maps the URL of each socket that the daemon holds for the child to its inode.
+	Held map[string]uint64 `json:"held,omitempty"`
+	PID  int               `json:"pid,omitempty"`
+	// Started is the start time in clock ticks since boot.
+	Started uint64 `json:"started,omitempty"`
+	// Ended is the exit time in clock ticks since boot. It is set only if members of the child's process group
+	// outlive the child.
+	Ended uint64 `json:"ended,omitempty"`
 
-	Addresses []process.Address `json:"addresses,omitempty"` // that the host has for it
+	// Addresses lists the IP addresses that the host has for this child.
+	Addresses []process.Address `json:"addresses,omitempty"`
 }
 
-// line is one of the file: the first tells whose it is, the others are about children.
-type line struct {
-	Format    int               `json:"format,omitempty"`
-	Place     string            `json:"place,omitempty"`
-	Addresses []process.Address `json:"addresses,omitempty"` // that the daemon has added
+// record is one JSON line of the file. The first record identifies the daemon, and the others describe its
+// children.
+type record struct {
+	Format int    `json:"format,omitempty"`
+	Place  string `json:"place,omitempty"`
+	// Addresses lists the IP addresses that the daemon has added to the host.
+	Addresses []process.Address `json:"addresses,omitempty"`
 
-	ID      int    `json:"id,omitempty"` // of a child between the two lines about it
-	Child   *Child `json:"child,omitempty"`
-	PID     int    `json:"pid,omitempty"` // of the daemon, or of the child
+	// ID links the two records of a child, which are written before and after the fork.
+	ID    int    `json:"id,omitempty"`
+	Child *Child `json:"child,omitempty"`
+	// PID is the daemon's pid in a header record, and otherwise the child's pid.
+	PID     int    `json:"pid,omitempty"`
 	Started uint64 `json:"started,omitempty"`
 	Ended   uint64 `json:"ended,omitempty"`
 
@@ -71,36 +88,44 @@ type line struct {
 	PostStopDone string `json:"post_stop_done,omitempty"`
 }
 
-// File is the file of a daemon. Nil is none.
+// A File records the children of this daemon. It is safe for concurrent use. A nil *File records nothing.
 type File struct {
 	path string
 	log  *slog.Logger
-	self line
+	self record
 
 	latches latch.Pool
 
-	mu       sync.Mutex
-	last     int            // ID
-	starting map[int]*Child // by ID
-	running  map[int]*Child // by pid
-	lines    []byte         // that wait for the disk
-	writing  bool           // a goroutine does
-	waiting  []*latch.Latch // opened when there is nothing left to write
-	size     int64          // 0 has the file written anew
-	limit    int64
-	failed   bool // the last change was not written, which was told
-	late     bool // the disk has let somebody wait for longer than a moment, which was told
+	mu sync.Mutex
+	// lastID is the most recently assigned record ID.
+	lastID   int
+	starting map[int]*Child // keyed by record ID
+	running  map[int]*Child // keyed by pid
+	// pending holds the encoded records that have not been written yet.
+	pending []byte
+	// isWriting reports whether the writer goroutine is running.
+	isWriting bool
+	// waiting holds the latches to open when all pending records are written.
+	waiting []*latch.Latch
+	// size is the file size in bytes. Setting it to 0 forces a rewrite.
+	size  int64
+	limit int64
+	// hasFailed reports that the last write failed and a warning was logged.
+	hasFailed bool
+	// isStalled reports that a caller has waited longer than writeTimeout and a warning was logged.
+	isStalled bool
 
 	postStops map[string]bool // the processes whose post_stop is due; guarded by mu
 
-	file *os.File // of the one goroutine that writes
+	// file is owned by the writer goroutine.
+	file *os.File
 }
 
-// Open takes over the file for this process, and returns the children that another one has left. They stay in it until they have Ended. The error is
-// ErrInUse when there is a daemon that needs the file.
+// Open takes over the file and returns the surviving children of an earlier daemon. They stay recorded until
+// Ended is called for them. If that daemon is still running, the error wraps ErrInUse.
 func Open(path string, log *slog.Logger) (*File, []Child, error) {
 	f := &File{path: path, log: log, starting: map[int]*Child{}, running: map[int]*Child{}}
-	where, err := place()
+	scope, err := pidScope()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -108,66 +133,71 @@ func Open(path string, log *slog.Logger) (*File, []Child, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	f.self = line{Format: format, Place: where, PID: os.Getpid(), Started: own.started}
+	f.self = record{Format: format, Place: scope, PID: os.Getpid(), Started: own.StartTicks}
 	data, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, nil, err
 	}
-	f.self.Addresses = readAddresses(data, where)
-	former, children := read(data, where)
+	f.self.Addresses = readAddresses(data, scope)
+	former, children := parseFile(data, scope)
 	mine := former.PID == f.self.PID && former.Started == f.self.Started
 	if !mine && Alive(former.PID, former.Started) {
 		return nil, nil, fmt.Errorf("%s: %w", path, ErrInUse)
 	}
 	f.postStops = map[string]bool{}
-	if former.Format != 0 { // The file is of this boot.
+	// The file was written during this boot.
+	if former.Format != 0 {
 		f.postStops = readPostStops(data)
 	}
 	for i := range children {
 		f.running[children[i].PID] = &children[i]
 	}
-	f.size, err = f.renew(f.all())
+	f.size, err = f.rewrite(f.snapshot())
 	if err != nil {
 		return nil, nil, err
 	}
 	f.limit = 2*f.size + slack
-	if mine { // an image before this one has begun
+	// This process wrote the file before it re-executed itself, so the children are not leftovers.
+	if mine {
 		return f, nil, nil
 	}
 	return f, slices.Clone(children), nil
 }
 
-// Daemon returns the pid of the daemon that writes the file at this moment, 0 if there is none but this process.
+// Daemon returns the pid of the running daemon that owns the file. It returns 0 if there is none, or if this
+// process is the owner.
 func Daemon(path string) int {
-	where, err := place()
+	scope, err := pidScope()
 	if err != nil {
 		return 0
 	}
-	data, _ := os.ReadFile(path) // without it, there is none
-	if d, _ := read(data, where); d.PID != os.Getpid() && Alive(d.PID, d.Started) {
+	// An unreadable file counts as having no owner.
+	data, _ := os.ReadFile(path)
+	if d, _ := parseFile(data, scope); d.PID != os.Getpid() && Alive(d.PID, d.Started) {
 		return d.PID
 	}
 	return 0
 }
 
-// read returns the daemon that has written the file, and its children that live.
-func read(data []byte, where string) (daemon line, alive []Child) {
+// parseFile returns the header record of the daemon that wrote the file, and its surviving children.
+func parseFile(data []byte, scope string) (daemon record, alive []Child) {
 	starting := map[int]*Child{}
 	running := map[int]*Child{}
 	var all []*Child
 	for text := range bytes.Lines(data) {
-		var l line
-		if json.Unmarshal(text, &l) != nil { // the daemon was killed while it wrote
+		var l record
+		// Skip an incomplete record, which a daemon leaves if it is killed during a write.
+		if json.Unmarshal(text, &l) != nil {
 			continue
 		}
 		switch {
 		case l.Format != 0:
-			if l.Format != format || l.Place != where {
-				return line{}, nil
+			if l.Format != format || l.Place != scope {
+				return record{}, nil
 			}
 			daemon = l
 		case daemon.Format == 0:
-			return line{}, nil
+			return record{}, nil
 		case l.Child != nil:
 			all = append(all, l.Child)
 			starting[l.ID], running[l.Child.PID] = l.Child, l.Child
@@ -180,25 +210,28 @@ func read(data []byte, where string) (daemon line, alive []Child) {
 		}
 	}
 	known := map[int]bool{}
-	rest := sync.OnceValue(groups)
+	rest := sync.OnceValue(leaderlessGroups)
 	var lost []Child
 	for _, c := range all {
 		if c.PID == 0 {
 			lost = append(lost, *c)
-		} else if !known[c.PID] && c.lives(rest) {
+		} else if !known[c.PID] && c.hasSurvivors(rest) {
 			known[c.PID] = true
 			alive = append(alive, *c)
 		}
 	}
 	if len(lost) > 0 {
-		find(lost, known)
+		findByPipes(lost, known)
 		alive = append(alive, slices.DeleteFunc(lost, func(c Child) bool { return c.PID == 0 })...)
 	}
 	return daemon, alive
 }
 
-// Ended tells that a child has gone. That need not be written, because the reader of the file checks whether the child lives. But if the rest of its
-// process group is to be stopped too, and outlived finds some, they are known by having been there at that time. Then Gone follows.
+// Ended reports that a child has exited. Normally nothing is written, because readers check whether a child is
+// alive.
+//
+// If the child has killasgroup set and outlived reports surviving group members, the exit time is recorded, so
+// that a later daemon can recognize them. The caller must then call Gone when the group is empty.
 func (f *File) Ended(pid int, outlived func() bool) {
 	if f == nil {
 		return
@@ -206,62 +239,64 @@ func (f *File) Ended(pid int, outlived func() bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if c := f.running[pid]; c != nil && c.Stop.KillAsGroup && outlived() {
-		c.Ended = now()
-		f.append(line{PID: pid, Ended: c.Ended})
+		c.Ended = ticksSinceBoot()
+		f.append(record{PID: pid, Ended: c.Ended})
 		return
 	}
 	delete(f.running, pid)
 }
 
-// Gone tells that nothing is left of the process group of a child.
+// Gone reports that the process group of an exited child has become empty.
 func (f *File) Gone(pid int) {
 	if f == nil {
 		return
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if c := f.running[pid]; c != nil && c.Ended != 0 { // else the pid is in use again
+	// If Ended is 0, the pid has been reused by a new child.
+	if c := f.running[pid]; c != nil && c.Ended != 0 {
 		delete(f.running, pid)
 	}
 }
 
-// Close ends the work on the file. It is removed unless it still lists a child, an address or a due post_stop.
+// Close closes the file, and removes it unless it still lists a child, an address or a due post_stop.
 func (f *File) Close() {
 	if f == nil {
 		return
 	}
 	f.mu.Lock()
-	written := f.written()
+	written := f.flushLatch()
 	empty := len(f.running) == 0 && len(f.starting) == 0 && len(f.self.Addresses) == 0
 	empty = empty && len(f.postStops) == 0
 	f.mu.Unlock()
 	closed := make(chan struct{})
 	go func() {
 		defer close(closed)
-		if written != nil && !written.Wait(lastWait) {
+		if written != nil && !written.Wait(closeTimeout) {
 			return
 		}
 		f.file.Close()
 		if empty {
-			os.Remove(f.path) // if it stays, it tells of nobody who lives
+			// A failure is harmless, because the file lists no live process.
+			os.Remove(f.path)
 		}
 	}()
 	select {
 	case <-closed:
-	case <-time.After(lastWait):
+	case <-time.After(closeTimeout):
 	}
 }
 
-// Retry writes the file anew if the disk did not take the last change.
+// Retry rewrites the file if the last write failed.
 func (f *File) Retry() {
 	if f == nil {
 		return
 	}
 	f.mu.Lock()
-	if !f.failed {
+	if !f.hasFailed {
 		f.mu.Unlock()
 		return
 	}
-	f.write()
+	f.startWriter()
 	f.unlockAndAwait()
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/costtest"
 )
 
-// sleeper starts a child that others would call p; its standard output is a pipe.
+// sleeper starts a child named p whose standard output is a pipe.
 func sleeper(t *testing.T) (Child, func()) {
 	t.Helper()
 	var ends [2]int
@@ -46,7 +46,7 @@ func sleeper(t *testing.T) (Child, func()) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Child{Group: "g", Name: "p", Files: [3]uint64{1: s.Ino}, PID: cmd.Process.Pid, Started: is.started}, end
+	return Child{Group: "g", Name: "p", Files: [3]uint64{1: s.Ino}, PID: cmd.Process.Pid, Started: is.StartTicks}, end
 }
 
 func open(t *testing.T, path string) (*File, []Child) {
@@ -58,7 +58,7 @@ func open(t *testing.T, path string) (*File, []Child) {
 	return f, left
 }
 
-// killed has the file look as if its daemon had been another one, which is dead.
+// killed edits the file so that it appears to come from a daemon that has died.
 func killed(t *testing.T, path string, change func(text string) string) {
 	t.Helper()
 	data, err := os.ReadFile(path)
@@ -66,7 +66,7 @@ func killed(t *testing.T, path string, change func(text string) string) {
 		t.Fatal(err)
 	}
 	first, rest, _ := bytes.Cut(data, []byte("\n"))
-	var l line
+	var l record
 	if err := json.Unmarshal(first, &l); err != nil {
 		t.Fatal(err)
 	}
@@ -81,7 +81,7 @@ func killed(t *testing.T, path string, change func(text string) string) {
 	}
 }
 
-// TestLeft kills the daemon in each moment of the life of a child.
+// TestLeft simulates killing the daemon at each stage of a child's life.
 func TestLeft(t *testing.T) {
 	cases := []struct {
 		name   string
@@ -89,30 +89,32 @@ func TestLeft(t *testing.T) {
 		change func(string) string
 		found  bool
 	}{
-		{"it runs", func(f *File, c Child, _ func()) { f.began(f.begin(c), c.PID) }, nil, true},
+		{"it runs", func(f *File, c Child, _ func()) { f.recordStarted(f.recordStarting(c), c.PID) }, nil, true},
 		{"the daemon died between the fork and the pid", func(f *File, c Child, _ func()) {
 			c.PID, c.Started = 0, 0
-			f.begin(c)
+			f.recordStarting(c)
 		}, nil, true},
 		{"it died amid the line with the pid", func(f *File, c Child, _ func()) {
 			pid := c.PID
 			c.PID, c.Started = 0, 0
-			f.began(f.begin(c), pid)
+			f.recordStarted(f.recordStarting(c), pid)
 		}, func(text string) string { return text[:len(text)-5] }, true},
 		{"it had ended", func(f *File, c Child, end func()) {
-			f.began(f.begin(c), c.PID)
+			f.recordStarted(f.recordStarting(c), c.PID)
 			end()
 		}, nil, false},
-		{"a stranger has its pid", func(f *File, c Child, _ func()) { f.began(f.begin(c), c.PID) },
+		{"a stranger has its pid", func(f *File, c Child, _ func()) { f.recordStarted(f.recordStarting(c), c.PID) },
 			func(text string) string {
 				i := strings.LastIndex(text, `"started":`) + len(`"started":`)
 				return text[:i] + "1" + text[i:]
 			}, false},
-		{"the host was started again", func(f *File, c Child, _ func()) { f.began(f.begin(c), c.PID) },
+		{"the host was started again", func(f *File, c Child, _ func()) { f.recordStarted(f.recordStarting(c), c.PID) },
 			func(text string) string { return strings.Replace(text, `"place":"`, `"place":"x`, 1) }, false},
-		{"a later release has written it", func(f *File, c Child, _ func()) { f.began(f.begin(c), c.PID) },
+		{"a later release has written it", func(f *File, c Child, _ func()) {
+			f.recordStarted(f.recordStarting(c), c.PID)
+		},
 			func(text string) string { return strings.Replace(text, `"format":1`, `"format":2`, 1) }, false},
-		{"the file is damaged", func(f *File, c Child, _ func()) { f.began(f.begin(c), c.PID) },
+		{"the file is damaged", func(f *File, c Child, _ func()) { f.recordStarted(f.recordStarting(c), c.PID) },
 			func(text string) string { return "\x00\x00" + text[10:] }, false},
 	}
 	for _, c := range cases {
@@ -122,7 +124,8 @@ func TestLeft(t *testing.T) {
 			f, _ := open(t, path)
 			c.work(f, child, end)
 			killed(t, path, c.change)
-			for range 2 { // the second one finds it too if the first is killed
+			// A second daemon must find the child too if the first is killed.
+			for range 2 {
 				_, left := open(t, path)
 				if found := len(left) == 1 && reflect.DeepEqual(left[0], child); found != c.found ||
 					!found && len(left) > 0 {
@@ -134,13 +137,14 @@ func TestLeft(t *testing.T) {
 	}
 }
 
-// TestInUse: the children of a daemon that lives are its own.
+// TestInUse checks that the children of a running daemon are not taken over.
 func TestInUse(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "children")
 	f, _ := open(t, path)
 	child, _ := sleeper(t)
-	f.began(f.begin(child), child.PID)
-	if _, left := open(t, path); len(left) > 0 { // this very process, after an upgrade in place
+	f.recordStarted(f.recordStarting(child), child.PID)
+	// Reopening the file in the same process simulates an in-place upgrade.
+	if _, left := open(t, path); len(left) > 0 {
 		t.Errorf("it has left %+v to itself", left)
 	}
 	daemon, _ := sleeper(t)
@@ -166,10 +170,10 @@ func TestSize(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "children")
 	f, _ := open(t, path)
 	child, _ := sleeper(t)
-	f.began(f.begin(child), child.PID)
+	f.recordStarted(f.recordStarting(child), child.PID)
 	short, end := sleeper(t)
 	for range 5000 {
-		f.began(f.begin(short), short.PID)
+		f.recordStarted(f.recordStarting(short), short.PID)
 		f.Ended(short.PID, nil)
 	}
 	end()
@@ -188,14 +192,15 @@ func TestSize(t *testing.T) {
 	}
 }
 
-// TestGroupsThatEnd has children with killasgroup: only those are remembered that leave others behind, until these have gone.
+// TestGroupsThatEnd checks that an exited child with killasgroup stays recorded only while its group has
+// members.
 func TestGroupsThatEnd(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "children")
 	f, _ := open(t, path)
 	child, _ := sleeper(t)
 	child.Stop.KillAsGroup = true
 	for _, outlived := range []bool{false, true, false} {
-		f.began(f.begin(child), child.PID)
+		f.recordStarted(f.recordStarting(child), child.PID)
 		f.Ended(child.PID, func() bool { return outlived })
 		if _, known := f.running[child.PID]; known != outlived {
 			t.Errorf("outlived %v, remembered %v", outlived, known)
@@ -207,16 +212,17 @@ func TestGroupsThatEnd(t *testing.T) {
 	}
 }
 
-// TestLongAgo has a child that was started three years ago.
+// TestLongAgo checks the start time of a child that was started three years ago.
 func TestLongAgo(t *testing.T) {
 	const years = 3 * 365 * 24 * time.Hour
-	c := Child{Started: now() - uint64(years/tick)}
+	c := Child{Started: ticksSinceBoot() - uint64(years/tick)}
 	if age := time.Since(c.Since()); age < years-time.Minute || age > years+time.Minute {
 		t.Errorf("it runs for %v", age)
 	}
 }
 
-// TestFullDisk warns once, and writes all down when there is room again.
+// TestFullDisk checks that a full disk causes one warning, and that all records are written once there is
+// space.
 func TestFullDisk(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "state")
 	if err := os.Mkdir(dir, 0o700); err != nil {
@@ -233,19 +239,19 @@ func TestFullDisk(t *testing.T) {
 	}
 	f.file.Close()
 	child, _ := sleeper(t)
-	f.began(f.begin(child), child.PID)
+	f.recordStarted(f.recordStarting(child), child.PID)
 	if err := os.Rename(dir+".away", dir); err != nil {
 		t.Fatal(err)
 	}
 	other, _ := sleeper(t)
-	f.began(f.begin(other), other.PID)
+	f.recordStarted(f.recordStarting(other), other.PID)
 	killed(t, path, nil)
 	if _, left := open(t, path); len(left) != 2 || strings.Count(log.String(), "not written down") != 1 {
 		t.Errorf("left: %+v, log:\n%s", left, &log)
 	}
 }
 
-// TestRetry: a child that the disk did not take is written down when it can be, without another one.
+// TestRetry checks that Retry writes a record that failed, without waiting for another fork.
 func TestRetry(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "state")
 	if err := os.Mkdir(dir, 0o700); err != nil {
@@ -254,13 +260,13 @@ func TestRetry(t *testing.T) {
 	path := filepath.Join(dir, "children")
 	f, _ := open(t, path)
 	defer f.Close()
-	f.size = 0 // the next line has the file written anew
+	f.size = 0 // Force the next record to rewrite the file.
 	for _, move := range [][2]string{{dir, dir + ".away"}, {dir + ".away", dir}} {
 		if err := os.Rename(move[0], move[1]); err != nil {
 			t.Fatal(err)
 		}
 		if move[0] == dir {
-			f.begin(Child{Group: "g", Name: "late"})
+			f.recordStarting(Child{Group: "g", Name: "late"})
 		}
 		f.Retry()
 	}
@@ -269,7 +275,8 @@ func TestRetry(t *testing.T) {
 	}
 }
 
-// TestDiskThatStandsStill: children start and end while the disk takes nothing, and are written down when it does again. A pipe that nobody reads is such a disk.
+// TestDiskThatStandsStill checks that children start and exit while the disk hangs, and are recorded when it
+// recovers. A full pipe simulates the disk.
 func TestDiskThatStandsStill(t *testing.T) {
 	var log bytes.Buffer
 	f, _, err := Open(filepath.Join(t.TempDir(), "children"), slog.New(slog.NewTextHandler(&log, nil)))
@@ -282,7 +289,7 @@ func TestDiskThatStandsStill(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer disk.Close()
-	if _, err := file.Write(make([]byte, 64<<10)); err != nil { // all that it holds
+	if _, err := file.Write(make([]byte, 64<<10)); err != nil { // Fill the pipe's buffer.
 		t.Fatal(err)
 	}
 	f.file = file
@@ -290,9 +297,9 @@ func TestDiskThatStandsStill(t *testing.T) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		f.began(f.begin(child), child.PID)
+		f.recordStarted(f.recordStarting(child), child.PID)
 		child.Dir = "late"
-		f.began(f.begin(child), child.PID)
+		f.recordStarted(f.recordStarting(child), child.PID)
 	}()
 	select {
 	case <-done:

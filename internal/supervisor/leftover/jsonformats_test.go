@@ -7,5 +7,5 @@ import (
 )
 
 func TestJSONFormats(t *testing.T) {
-	formattest.Check[line](t, "children")
+	formattest.Check[record](t, "children")
 }

@@ -10,6 +10,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/supervisor/procstat"
 )
 
 // maxKillRounds bounds the searches of KillTrees, in case a process that cannot be signalled keeps forking.
@@ -20,16 +22,16 @@ const maxKillRounds = 20
 func KillTrees(isRoot func(p Process, group int) bool) {
 	var found []Process
 	for range maxKillRounds {
-		known, children := family()
+		known, children := scanProcesses()
 		var roots []int
 		for pid, s := range known {
-			p := Process{PID: pid, Started: s.started}
-			if pid > 1 && pid != os.Getpid() && !s.kernel && (slices.Contains(found, p) || isRoot(p, s.group)) {
+			p := Process{PID: pid, Started: s.StartTicks}
+			if pid > 1 && pid != os.Getpid() && !s.IsKernelThread && (slices.Contains(found, p) || isRoot(p, s.Group)) {
 				roots = append(roots, pid)
 			}
 		}
 		before := len(found)
-		for _, p := range walk(roots, known, children) {
+		for _, p := range collectTrees(roots, known, children) {
 			if p.PID != os.Getpid() && !slices.Contains(found, p) {
 				p.Signal(unix.SIGSTOP)
 				found = append(found, p)
@@ -61,8 +63,8 @@ func (p Process) Signal(sig syscall.Signal) {
 
 // All returns the pids of all living processes of the host, without the threads of the kernel.
 func All() (pids []int) {
-	processes(func(pid int, s stat) {
-		if !s.kernel {
+	forEachProcess(func(pid int, s procstat.Stat) {
+		if !s.IsKernelThread {
 			pids = append(pids, pid)
 		}
 	})

@@ -8,29 +8,31 @@ import (
 	"time"
 )
 
-// Orphan is a process that has lost its parent, and that this process has taken in.
+// An Orphan is a process that has lost its parent and was reparented to this process.
 type Orphan struct {
-	PID         int
-	Since       time.Time
-	Group, Name string // of the program that it comes from
+	PID   int
+	Since time.Time
+	// Group and Name identify the program from which the orphan descends.
+	Group, Name string
 	Command     string
 }
 
-// maxCommand bounds what is told of a command line, in bytes.
+// maxCommand is the maximum length of Orphan.Command in bytes.
 const maxCommand = 80
 
-// Orphans returns the children of this process that come from a program, except for those that known returns. An orphan that hides its environment is not
-// found.
+// Orphans returns the children of this process that descend from a program, except for the pids that known
+// returns. Orphans whose environment is unreadable are not found.
 func Orphans(known func() map[int]bool) (all []Orphan) {
-	_, children := family()
-	own := known() // after the look: whoever was seen is known by now
+	_, children := scanProcesses()
+	// Call known after the scan, so that it includes every regular child that the scan saw.
+	own := known()
 	for _, pid := range children[os.Getpid()] {
 		if own[pid] {
 			continue
 		}
 		s, err := readStat(pid)
-		o := Orphan{PID: pid, Since: since(s.started)}
-		env := environ(pid) // without it, there is no name
+		o := Orphan{PID: pid, Since: startTime(s.StartTicks)}
+		env := environ(pid)
 		for variable := range bytes.SplitSeq(env, []byte{0}) {
 			switch name, value, _ := strings.Cut(string(variable), "="); name {
 			case "SUPERVISOR_PROCESS_NAME":

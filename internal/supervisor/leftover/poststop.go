@@ -19,10 +19,10 @@ func (f *File) SetPostStopDue(namespec string, due bool) {
 	case f.postStops[namespec] == due:
 	case due:
 		f.postStops[namespec] = true
-		f.append(line{ID: postStopID, PostStopDue: namespec})
+		f.append(record{ID: postStopID, PostStopDue: namespec})
 	default:
 		delete(f.postStops, namespec)
-		f.append(line{ID: postStopID, PostStopDone: namespec})
+		f.append(record{ID: postStopID, PostStopDone: namespec})
 	}
 }
 
@@ -40,7 +40,7 @@ func (f *File) IsPostStopDue(namespec string) bool {
 func readPostStops(data []byte) map[string]bool {
 	due := map[string]bool{}
 	for text := range bytes.Lines(data) {
-		var l line
+		var l record
 		if json.Unmarshal(text, &l) != nil {
 			continue
 		}

@@ -1,8 +1,6 @@
 package leftover
 
 import (
-	"bytes"
-	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -12,92 +10,62 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/supervisor/procstat"
 )
 
-// ticks is how many there are in a second of /proc, on every architecture.
-const ticks = 100
+// ticks is the number of clock ticks per second in /proc.
+const ticks = procstat.TicksPerSecond
 
-// tick is the time between two of them.
+// tick is the duration of one clock tick.
 const tick = time.Second / ticks
 
-// kernelThread is the flag PF_KTHREAD in /proc/PID/stat.
-const kernelThread = 0x00200000
-
-// stat is what /proc tells of a process.
-type stat struct {
-	zombie  bool
-	stopped bool // by a signal or a debugger
-	kernel  bool // a thread of the kernel
-	parent  int
-	group   int
-	started uint64 // in ticks since the boot
-	code    uint64 // the address of its program, which each exec changes; 0 in the middle of one
-}
-
-// readStat is called for each child, so it goes without the runtime's files.
-func readStat(pid int) (s stat, err error) {
+// readStat reads /proc/PID/stat. It runs for every child, so it uses system calls directly instead of os.File.
+func readStat(pid int) (procstat.Stat, error) {
 	fd, err := unix.Open("/proc/"+strconv.Itoa(pid)+"/stat", unix.O_RDONLY|unix.O_CLOEXEC, 0)
 	if err != nil {
-		return s, err
+		return procstat.Stat{}, err
 	}
 	defer unix.Close(fd)
 	var buf [1024]byte
 	n, err := unix.Read(fd, buf[:])
 	if err != nil {
-		return s, err
+		return procstat.Stat{}, err
 	}
-	data := buf[:n]
-	// The name of the program, in parentheses, may hold anything.
-	fields := make([][]byte, 0, 24)
-	for field := range bytes.FieldsSeq(data[bytes.LastIndexByte(data, ')')+1:]) {
-		fields = append(fields, field)
-		if len(fields) == cap(fields) {
-			break
-		}
-	}
-	if len(fields) < 24 {
-		return s, errors.New("/proc/PID/stat is too short")
-	}
-	s.zombie = fields[0][0] == 'Z' || fields[0][0] == 'X'
-	s.stopped = fields[0][0] == 'T' || fields[0][0] == 't'
-	s.parent, _ = strconv.Atoi(string(fields[1]))
-	s.group, _ = strconv.Atoi(string(fields[2]))
-	flags, _ := strconv.ParseUint(string(fields[6]), 10, 64)
-	s.kernel = flags&kernelThread != 0
-	s.code, _ = strconv.ParseUint(string(fields[23]), 10, 64)
-	s.started, err = strconv.ParseUint(string(fields[19]), 10, 64)
-	return s, err
+	return procstat.Parse(buf[:n])
 }
 
-// Alive reports whether the process that has started then has not ended.
+// Alive reports whether the process with the given pid and start time still exists and is not a zombie.
 func Alive(pid int, started uint64) bool {
 	s, err := readStat(pid)
-	return err == nil && !s.zombie && s.started == started
+	return err == nil && !s.IsZombie && s.StartTicks == started
 }
 
 // Stopped reports whether a signal or a debugger has stopped a process.
 func Stopped(pid int) bool {
 	s, err := readStat(pid)
-	return err == nil && s.stopped
+	return err == nil && s.IsStopped
 }
 
-// lives reports whether there is something left of a child, if these are all process groups.
-func (c *Child) lives(groups func() map[int][]Process) bool {
+// hasSurvivors reports whether the child is alive or, after its exit, whether an older member of its process
+// group is.
+func (c *Child) hasSurvivors(groups func() map[int][]Process) bool {
 	if c.Ended == 0 {
 		return Alive(c.PID, c.Started)
 	}
 	return slices.ContainsFunc(groups()[c.PID], func(p Process) bool { return p.Started <= c.Ended })
 }
 
-// now returns the ticks since the boot.
-func now() uint64 {
+// ticksSinceBoot returns the current time in clock ticks since boot.
+func ticksSinceBoot() uint64 {
 	var t unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &t) // every kernel that runs this has it
+	// Every supported kernel has this clock.
+	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &t)
 	return uint64(t.Sec)*ticks + uint64(t.Nsec)/uint64(tick)
 }
 
-// place tells this boot and this namespace of pids from others.
-func place() (string, error) {
+// pidScope returns a string that identifies the current boot and PID namespace.
+func pidScope() (string, error) {
 	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
 		return "", err
@@ -106,26 +74,29 @@ func place() (string, error) {
 	return strings.TrimSpace(string(boot)) + " " + space, err
 }
 
-// HostPIDs reports whether this process knows others by the pids of the host, and not by those of a container.
+// HostPIDs reports whether this process is in the host's PID namespace, as opposed to a container's.
 var HostPIDs = sync.OnceValue(func() bool {
 	space, err := os.Readlink("/proc/self/ns/pid")
-	return err == nil && space == "pid:[4026531836]" // PROC_PID_INIT_INO of the kernel
+	// The number is the kernel's constant PROC_PID_INIT_INO.
+	return err == nil && space == "pid:[4026531836]"
 })
 
-// Since returns when the child was started, by the present clock of the system.
-func (c *Child) Since() time.Time { return since(c.Started) }
+// Since returns the child's start time according to the current system clock.
+func (c *Child) Since() time.Time { return startTime(c.Started) }
 
-func since(started uint64) time.Time { return time.Now().Add(-time.Duration(now()-started) * tick) }
+func startTime(started uint64) time.Time {
+	return time.Now().Add(-time.Duration(ticksSinceBoot()-started) * tick)
+}
 
-// processes calls f with all that live.
-func processes(f func(pid int, s stat)) {
+// forEachProcess calls f for every process in /proc that is not a zombie.
+func forEachProcess(f func(pid int, s procstat.Stat)) {
 	dir, err := os.ReadDir("/proc")
 	if err != nil {
 		return
 	}
 	for _, entry := range dir {
 		if pid, err := strconv.Atoi(entry.Name()); err == nil {
-			if s, err := readStat(pid); err == nil && !s.zombie {
+			if s, err := readStat(pid); err == nil && !s.IsZombie {
 				f(pid, s)
 			}
 		}
@@ -138,43 +109,44 @@ type Process struct {
 	Started uint64
 }
 
-// Group returns the live members of a process group whose leader has gone. If there is a process with the pid of the leader, it is a stranger, and so is
-// its group.
-func Group(leader int) []Process { return groups()[leader] }
+// Group returns the live members of a process group whose leader has exited. If the group has a live leader,
+// the pid has been reused, and Group returns nothing.
+func Group(leader int) []Process { return leaderlessGroups()[leader] }
 
-// groups returns the Group of each leader that has gone.
-func groups() map[int][]Process {
-	all, strange := map[int][]Process{}, []int{}
-	processes(func(pid int, s stat) {
-		all[s.group] = append(all[s.group], Process{pid, s.started})
-		if pid == s.group {
-			strange = append(strange, pid)
+// leaderlessGroups returns the members of every process group whose leader has exited.
+func leaderlessGroups() map[int][]Process {
+	all, withLeader := map[int][]Process{}, []int{}
+	forEachProcess(func(pid int, s procstat.Stat) {
+		all[s.Group] = append(all[s.Group], Process{PID: pid, Started: s.StartTicks})
+		if pid == s.Group {
+			withLeader = append(withLeader, pid)
 		}
 	})
-	for _, leader := range strange {
+	for _, leader := range withLeader {
 		delete(all, leader)
 	}
 	return all
 }
 
-// find gives each child without a pid that of the process which has its pipes: the first of those that lead a process group, as children do.
-func find(children []Child, known map[int]bool) {
-	processes(func(pid int, s stat) {
-		if known[pid] || s.group != pid {
+// findByPipes fills in the pid of children that were recorded only before their fork. It picks the oldest
+// process group leader that has one of the child's pipes, because every child leads a group.
+func findByPipes(children []Child, known map[int]bool) {
+	forEachProcess(func(pid int, s procstat.Stat) {
+		if known[pid] || s.Group != pid {
 			return
 		}
 		for i := range children {
-			if c := &children[i]; (c.PID == 0 || s.started < c.Started) && c.holds(pid) {
+			if c := &children[i]; (c.PID == 0 || s.StartTicks < c.Started) && c.isProcess(pid) {
 				c.PID = pid
-				c.Started = s.started
+				c.Started = s.StartTicks
 				return
 			}
 		}
 	})
 }
 
-// holds reports whether a process has one of the files that the child was to get.
-func (c *Child) holds(pid int) bool {
+// isProcess reports whether the given pid has one of the child's recorded files as stdin, stdout or stderr.
+func (c *Child) isProcess(pid int) bool {
 	for fd, inode := range c.Files {
 		if inode != 0 && inodeOf(pid, fd) == inode {
 			return true
@@ -183,9 +155,11 @@ func (c *Child) holds(pid int) bool {
 	return false
 }
 
-// Descriptor returns the one by which the child has a socket of Held now, -1 if it has not.
+// Descriptor returns the child's file descriptor for the socket Held[url], or -1 if the child does not have it
+// open.
 func (c *Child) Descriptor(url string) int {
-	open, _ := os.ReadDir(fmt.Sprintf("/proc/%d/fd", c.PID)) // who may not be looked at shows nothing
+	// Without permission to inspect the process, the list is empty.
+	open, _ := os.ReadDir(fmt.Sprintf("/proc/%d/fd", c.PID))
 	for _, entry := range open {
 		if fd, err := strconv.Atoi(entry.Name()); err == nil && c.Held[url] != 0 && inodeOf(c.PID, fd) == c.Held[url] {
 			return fd
@@ -194,7 +168,7 @@ func (c *Child) Descriptor(url string) int {
 	return -1
 }
 
-// inodeOf returns the inode of a pipe or socket that a process has open, 0 for anything else.
+// inodeOf returns the inode of a pipe or socket that a process has open, or 0 for any other descriptor.
 func inodeOf(pid, fd int) uint64 {
 	link, err := os.Readlink(fmt.Sprintf("/proc/%d/fd/%d", pid, fd))
 	if err != nil {
@@ -209,7 +183,8 @@ func inodeOf(pid, fd int) uint64 {
 	return 0
 }
 
-// Open opens the other end of a pipe of the child, without waiting for it. It returns -1 when the child has something else there, or may not be looked at.
+// Open opens the daemon's end of the child's pipe fd without blocking. It returns -1 if the child has replaced
+// that descriptor or cannot be inspected.
 func (c *Child) Open(fd int) int {
 	if c.Files[fd] == 0 || inodeOf(c.PID, fd) != c.Files[fd] {
 		return -1
@@ -219,7 +194,8 @@ func (c *Child) Open(fd int) int {
 		mode = unix.O_WRONLY
 	}
 	end, err := unix.Open(fmt.Sprintf("/proc/%d/fd/%d", c.PID, fd), mode|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
-	if err != nil { // as for a socket
+	// Sockets, for example, cannot be opened through /proc.
+	if err != nil {
 		return -1
 	}
 	return end

@@ -6,30 +6,40 @@ import (
 	"os"
 	"slices"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/supervisor/procstat"
 )
 
-// Kin identifies the descendants of a child that has ended. Those that have lost their own parent too are children of the process that adopts orphans.
+// A Lineage identifies the descendants of a child that has exited. Descendants whose own parent has also exited
+// are found among the children of the subreaper.
 type Kin struct {
-	Group, Name string    // in their environment
-	Leader      int       // of their process group: the child itself
-	Parent      int       // the process that adopts them
-	Marker      string    // the name of their marker, "" for none; see Mark
-	Seen        []Process // the processes Below the child when it was told to end
+	// Group and Name are the values of SUPERVISOR_GROUP_NAME and SUPERVISOR_PROCESS_NAME in the descendants'
+	// environment.
+	Group, Name string
+	// Leader is the pid of the exited child, and thus the ID of its process group.
+	Leader int
+	// Parent is the pid of the subreaper that adopts orphans.
+	Parent int
+	// Marker is the name of the marker that the descendants inherit, or "". See Mark.
+	Marker string
+	// Seen lists the child's descendants at the time when it was asked to stop.
+	Seen []Process
 }
 
-// Below returns the descendants of a process, found by their parents.
+// DescendantsOf returns the descendants of a process by following parent pids.
 func Below(pid int) []Process {
-	known, children := family()
-	return walk(slices.Clone(children[pid]), known, children)
+	known, children := scanProcesses()
+	return collectTrees(slices.Clone(children[pid]), known, children)
 }
 
-// Descendants returns the live descendants: orphans, except those that unrelated reports, and all their children. A process that has left the process group
-// and hides its environment is not found, unless it was Seen or has the Marker.
+// Descendants returns the child's orphaned descendants and all their descendants, skipping orphans for which
+// unrelated returns true. A process that has left the process group and hides its environment is found only
+// through Seen or Marker.
 func (k Kin) Descendants(unrelated func(pid int) bool) (all []Process) {
-	known, children := family()
+	known, children := scanProcesses()
 	var open []int
 	for _, p := range k.Seen {
-		if known[p.PID].started == p.Started {
+		if known[p.PID].StartTicks == p.Started {
 			open = append(open, p.PID)
 		}
 	}
@@ -37,59 +47,63 @@ func (k Kin) Descendants(unrelated func(pid int) bool) (all []Process) {
 		if pid == os.Getpid() || unrelated(pid) {
 			continue
 		}
-		if known[pid].group == k.Leader || k.Marker != "" && Marker(pid) == k.Marker || k.named(pid) {
+		if known[pid].Group == k.Leader || k.Marker != "" && Marker(pid) == k.Marker || k.matchesEnvironment(pid) {
 			open = append(open, pid)
 		}
 	}
-	return walk(open, known, children)
+	return collectTrees(open, known, children)
 }
 
-// family returns all that live, and who is whose parent.
-func family() (known map[int]stat, children map[int][]int) {
-	known = map[int]stat{}
+// scanProcesses returns all live processes, and the pids of each process's children.
+func scanProcesses() (known map[int]procstat.Stat, children map[int][]int) {
+	known = map[int]procstat.Stat{}
 	children = map[int][]int{}
-	processes(func(pid int, s stat) { known[pid] = s })
+	forEachProcess(func(pid int, s procstat.Stat) { known[pid] = s })
 	for pid, s := range known {
-		if _, lives := known[s.parent]; !lives && s.parent != 0 { // it ended during the look, and the process has another parent by now
-			if now, err := readStat(pid); err == nil && now.started == s.started {
+		// If the parent exited during the scan, the process has been reparented, so read it again.
+		if _, lives := known[s.Parent]; !lives && s.Parent != 0 {
+			if now, err := readStat(pid); err == nil && now.StartTicks == s.StartTicks {
 				s = now
 			}
 		}
-		children[s.parent] = append(children[s.parent], pid)
+		children[s.Parent] = append(children[s.Parent], pid)
 	}
 	return known, children
 }
 
-// walk returns some processes with all below them.
-func walk(open []int, known map[int]stat, children map[int][]int) (all []Process) {
-	seen := map[int]bool{} // a walk over proc is not one moment: a pid that was used again may close a circle
+// collectTrees returns the given processes and all their descendants.
+func collectTrees(open []int, known map[int]procstat.Stat, children map[int][]int) (all []Process) {
+	// The scan of /proc is not atomic, so a reused pid may form a cycle.
+	seen := map[int]bool{}
 	for len(open) > 0 {
 		pid := open[len(open)-1]
 		open = open[:len(open)-1]
 		if !seen[pid] {
 			seen[pid] = true
-			all = append(all, Process{PID: pid, Started: known[pid].started})
+			all = append(all, Process{PID: pid, Started: known[pid].StartTicks})
 			open = append(open, children[pid]...)
 		}
 	}
 	return all
 }
 
-// named reports whether a process has the names of the child in its environment.
-func (k Kin) named(pid int) bool {
+// matchesEnvironment reports whether a process has the child's group and process name in its environment.
+func (k Kin) matchesEnvironment(pid int) bool {
 	env := append([]byte{0}, environ(pid)...)
 	return bytes.Contains(env, []byte("\x00SUPERVISOR_PROCESS_NAME="+k.Name+"\x00")) &&
 		bytes.Contains(env, []byte("\x00SUPERVISOR_GROUP_NAME="+k.Group+"\x00"))
 }
 
-// environ returns the environment of a process, nothing if it has none or hides it. In the middle of an exec, a process has neither a program nor an
-// environment: environ waits until it has both. Neither has one that was killed, until it has gone.
+// environ returns the environment of a process, or nothing if it is empty or unreadable. The environment is
+// temporarily empty during an exec and while a killed process exits, so environ retries in those cases.
 func environ(pid int) []byte {
 	for tries := 0; ; tries++ {
 		before, _ := readStat(pid)
-		env, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid)) // what may not be read is like one that is empty
+		// An unreadable environment is treated as empty.
+		env, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid))
 		after, gone := readStat(pid)
-		if len(env) > 0 || gone != nil || after.zombie || after.code != 0 && after.code == before.code ||
+		if len(env) > 0 || gone != nil || after.IsZombie ||
+			after.CodeAddress != 0 && after.CodeAddress == before.CodeAddress ||
 			tries == execTries {
 			return env
 		}
@@ -97,26 +111,27 @@ func environ(pid int) []byte {
 	}
 }
 
-// execTries is for how many milliseconds an exec or a death may take.
+// execTries is how often environ retries, at intervals of a millisecond, while a process execs or exits.
 const execTries = 500
 
-// Look returns the process that has a pid, and its parent; ok is false when there is none that lives.
+// Lookup returns the process with the given pid, and its parent's pid. ok is false if no such process is alive.
 func Look(pid int) (p Process, parent int, ok bool) {
 	s, err := readStat(pid)
-	return Process{PID: pid, Started: s.started}, s.parent, err == nil && !s.zombie
+	return Process{PID: pid, Started: s.StartTicks}, s.Parent, err == nil && !s.IsZombie
 }
 
-// Descends reports whether a process is another one, or descends from it.
+// IsDescendant reports whether pid is ancestor itself or one of its descendants.
 func Descends(pid, ancestor int) bool {
-	for range 1000 { // likewise
+	// The depth is limited because reused pids may form a cycle.
+	for range 1000 {
 		if pid == ancestor {
 			return true
 		}
 		s, err := readStat(pid)
-		if err != nil || s.parent == 0 {
+		if err != nil || s.Parent == 0 {
 			return false
 		}
-		pid = s.parent
+		pid = s.Parent
 	}
 	return false
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestNamedAmidExec looks at a process that does nothing but replace itself.
+// TestNamedAmidExec reads the environment of a process that calls exec in a loop.
 func TestNamedAmidExec(t *testing.T) {
 	cmd := exec.Command("/bin/sh", "-c", `exec /bin/sh -c "$0" "$0"`, `exec /bin/sh -c "$0" "$0"`)
 	cmd.Env = []string{"SUPERVISOR_PROCESS_NAME=p", "SUPERVISOR_GROUP_NAME=g"}
@@ -20,7 +20,7 @@ func TestNamedAmidExec(t *testing.T) {
 	})
 	kin := Kin{Group: "g", Name: "p"}
 	for range 2000 {
-		if !kin.named(cmd.Process.Pid) {
+		if !kin.matchesEnvironment(cmd.Process.Pid) {
 			t.Fatal("a process is not known in the middle of an exec")
 		}
 	}

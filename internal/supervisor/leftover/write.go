@@ -10,28 +10,32 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/latch"
 )
 
-// append queues a line for the file; mu is held. After a failed write, the next line or Retry writes the file anew.
-func (f *File) append(l line) {
-	text, _ := json.Marshal(l) // it has nothing that JSON does not know
-	f.lines = append(append(f.lines, text...), '\n')
-	if len(f.lines) > slack { // the disk stands still
-		f.lines = []byte("\n")
+// append queues a record. The caller must hold mu. After a failed write, the next record or Retry rewrites the
+// file.
+func (f *File) append(l record) {
+	// Encoding a record cannot fail.
+	text, _ := json.Marshal(l)
+	f.pending = append(append(f.pending, text...), '\n')
+	// The disk is not keeping up. Drop the backlog and force a full rewrite instead.
+	if len(f.pending) > slack {
+		f.pending = []byte("\n")
 		f.size = 0
 	}
-	f.write()
+	f.startWriter()
 }
 
-// write has a goroutine write what there is to be written; mu is held.
-func (f *File) write() {
-	if !f.writing {
-		f.writing = true
+// startWriter starts the writer goroutine unless it is running. The caller must hold mu.
+func (f *File) startWriter() {
+	if !f.isWriting {
+		f.isWriting = true
 		go f.run()
 	}
 }
 
-// written returns a latch that opens when there is nothing left to write, nil if there is nothing; mu is held.
-func (f *File) written() *latch.Latch {
-	if !f.writing {
+// flushLatch returns a latch that opens when all pending records are written, or nil if there are none. The
+// caller must hold mu.
+func (f *File) flushLatch() *latch.Latch {
+	if !f.isWriting {
 		return nil
 	}
 	l := f.latches.Get()
@@ -39,89 +43,91 @@ func (f *File) written() *latch.Latch {
 	return l
 }
 
-// unlockAndAwait releases mu, and waits a moment until all has been written. On a disk that stands still only the first one does.
+// unlockAndAwait releases mu and waits up to writeTimeout for the pending records to be written. After one
+// timeout, later callers do not wait until the disk has caught up.
 func (f *File) unlockAndAwait() {
 	var written *latch.Latch
-	if !f.late {
-		written = f.written()
+	if !f.isStalled {
+		written = f.flushLatch()
 	}
 	f.mu.Unlock()
-	if written == nil || written.Wait(moment) {
+	if written == nil || written.Wait(writeTimeout) {
 		return
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.writing && !f.late {
-		f.late = true
+	if f.isWriting && !f.isStalled {
+		f.isStalled = true
 		f.log.Warn("children are not written down: if the daemon is killed, the next one will not find them", "error",
 			f.path+" does not answer")
 	}
 }
 
-// run writes until there is nothing left.
+// run is the writer goroutine. It exits when no records are pending.
 func (f *File) run() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for begin := true; begin || len(f.lines) > 0; begin = false {
-		text := f.lines
-		anew := f.size == 0 || f.size >= f.limit
-		f.lines = nil
-		if anew {
-			text = f.all()
+	for begin := true; begin || len(f.pending) > 0; begin = false {
+		text := f.pending
+		needsRewrite := f.size == 0 || f.size >= f.limit
+		f.pending = nil
+		if needsRewrite {
+			text = f.snapshot()
 		}
 		f.mu.Unlock()
-		size, err := f.put(text, anew)
+		size, err := f.writeOut(text, needsRewrite)
 		f.mu.Lock()
 		switch {
 		case err != nil:
 			f.size = 0
-			if !f.failed {
+			if !f.hasFailed {
 				f.log.Warn("children are not written down: if the daemon is killed, the next one will not find them",
 					"error", err)
 			}
-		case anew:
+		case needsRewrite:
 			f.size, f.limit = size, 2*size+slack
 		default:
 			f.size += size
 		}
-		f.failed = err != nil
+		f.hasFailed = err != nil
 	}
 	for _, l := range f.waiting {
 		l.Open()
 	}
-	f.writing = false
+	f.isWriting = false
 	f.waiting = f.waiting[:0]
-	f.late = false
+	f.isStalled = false
 }
 
-func (f *File) put(text []byte, anew bool) (size int64, err error) {
-	if anew {
-		return f.renew(text)
+func (f *File) writeOut(text []byte, needsRewrite bool) (size int64, err error) {
+	if needsRewrite {
+		return f.rewrite(text)
 	}
 	n, err := f.file.Write(text)
 	return int64(n), err
 }
 
-// all returns the text of a file that tells of those who live; mu is held.
-func (f *File) all() []byte {
+// snapshot encodes the current state as the content of a new file. The caller must hold mu.
+func (f *File) snapshot() []byte {
 	var text bytes.Buffer
 	out := json.NewEncoder(&text)
-	add := func(l line) { _ = out.Encode(l) } // it has nothing that JSON does not know
+	// Encoding a record cannot fail.
+	add := func(l record) { _ = out.Encode(l) }
 	add(f.self)
 	for _, id := range slices.Sorted(maps.Keys(f.starting)) {
-		add(line{ID: id, Child: f.starting[id]})
+		add(record{ID: id, Child: f.starting[id]})
 	}
 	for _, pid := range slices.Sorted(maps.Keys(f.running)) {
-		add(line{Child: f.running[pid]})
+		add(record{Child: f.running[pid]})
 	}
 	for _, namespec := range slices.Sorted(maps.Keys(f.postStops)) {
-		add(line{ID: postStopID, PostStopDue: namespec})
+		add(record{ID: postStopID, PostStopDue: namespec})
 	}
 	return text.Bytes()
 }
 
-// renew replaces the file by one with this text.
-func (f *File) renew(text []byte) (size int64, err error) {
+// rewrite atomically replaces the file with the given content.
+func (f *File) rewrite(text []byte) (size int64, err error) {
 	temp := f.path + ".tmp"
 	file, err := os.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC|os.O_APPEND, 0o600)
 	if err != nil {
@@ -132,7 +138,8 @@ func (f *File) renew(text []byte) (size int64, err error) {
 	}
 	if err != nil {
 		file.Close()
-		os.Remove(temp) // it may hold the last room of a full disk
+		// Remove the temporary file, because it may occupy the last free space of a full disk.
+		os.Remove(temp)
 		return 0, err
 	}
 	if f.file != nil {
