@@ -8,8 +8,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// repeatDelays are the times at which an announcement is repeated. The first repetition makes up for a lost packet. The
-// second is for a switch that does not forward at once when a carrier has returned.
+// repeatDelays are the delays after which an announcement is repeated. The first repetition covers a lost
+// packet. The second covers a switch that does not forward immediately after the carrier returns.
 var repeatDelays = []time.Duration{time.Second, 5 * time.Second}
 
 // announcement is the latest announcement of an address.
@@ -25,8 +25,8 @@ func (k *Keeper) AnnounceAll() {
 	}
 }
 
-// announce tells the neighbours of an address, now and after each of repeatDelays. Unless always is true, it does so
-// only if the link has changed since the last announcement.
+// announce announces an address to the neighbouring hosts, immediately and after each of repeatDelays. Unless
+// always is true, it does so only if the link has changed since the last announcement.
 func (k *Keeper) announce(a process.Address, always bool) {
 	l, state := k.activeLink(a)
 	if l == nil {
@@ -54,8 +54,8 @@ func (k *Keeper) announce(a process.Address, always bool) {
 	k.sendAnnouncement(l)
 }
 
-// activeLink returns nil unless the daemon has added the address, and the host still has it on a working interface.
-// The watchdog of a lease removes addresses without telling the Keeper.
+// activeLink returns nil unless the daemon has added the address and the host still has it on a working
+// interface. The check is needed because the lease watchdog removes addresses without notifying the Manager.
 func (k *Keeper) activeLink(a process.Address) (*link, linkState) {
 	ip, err := netip.ParseAddr(a.IP)
 	if err != nil || !slices.Contains(k.Added(), a) {

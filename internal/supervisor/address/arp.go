@@ -18,10 +18,10 @@ const (
 	arpSize      = 28
 )
 
-// arpRequest begins a request: Ethernet, IPv4, the lengths of their addresses, the operation.
+// arpRequest is the fixed start of an ARP request: hardware type, protocol type, address lengths and operation.
 var arpRequest = []byte{0, 1, 8, 0, macSize, 4, 0, 1}
 
-// arp is the protocol for an IPv4 address.
+// arp implements protocol for an IPv4 address.
 type arp struct {
 	ip  netip.Addr
 	mac net.HardwareAddr
@@ -31,7 +31,7 @@ func (arp) listen(nic *net.Interface) (*packet.Conn, error) {
 	return packet.Listen(nic, packet.Datagram, unix.ETH_P_ARP, nil)
 }
 
-// probe has no sender, so it changes no cache.
+// probe returns an ARP probe. Its sender address is 0.0.0.0, so it does not change any ARP cache.
 func (a arp) probe() frame        { return a.request(netip.IPv4Unspecified()) }
 func (a arp) announcement() frame { return a.request(a.ip) }
 
@@ -42,7 +42,7 @@ func (a arp) request(sender netip.Addr) frame {
 	}
 }
 
-func (a arp) read(data []byte) mention {
+func (a arp) read(data []byte) addressStatus {
 	if len(data) < arpSize || !bytes.HasPrefix(data, arpRequest[:arpOperation]) {
 		return unrelated
 	}

@@ -10,7 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// LinkError reports that no working interface exists for an address. A change of the host's network can end it.
+// LinkError reports that no working interface exists for an address. A change of the host's network may resolve
+// it.
 type LinkError struct{ Text string }
 
 // Error implements error.
@@ -20,8 +21,8 @@ func linkErrorf(format string, args ...any) error {
 	return &LinkError{Text: fmt.Sprintf(format, args...)}
 }
 
-// linkState identifies one connection of an interface to its network. When it changes, the neighbours need an
-// announcement.
+// linkState identifies one connection of an interface to its network. When the state changes, the address must
+// be announced again.
 type linkState struct {
 	index          int
 	mac            string
@@ -72,7 +73,7 @@ func findHolder(ip netip.Addr) (*net.Interface, error) {
 		}
 		nic, err := net.InterfaceByIndex(int(header.Index))
 		if err != nil {
-			continue // The interface has just gone.
+			continue // The interface has just been removed.
 		}
 		holder = nic
 		if _, err := checkCarrier(*nic); err == nil {

@@ -20,7 +20,7 @@ func program(name, address string, options ...string) string {
 	return fmt.Sprintf("[program:%s]\naddress=%s\n%s\n", name, address, text)
 }
 
-// TestDaemon plays each story with one real daemon.
+// TestDaemon runs each scenario against one real daemon.
 func TestDaemon(t *testing.T) {
 	bin := programs(t)
 	for name, story := range map[string]func(lan, h *host){
@@ -70,7 +70,7 @@ func ends(_, h *host) {
 	h.expect(false, v6)
 }
 
-// upgrade has no file of leftovers, so the next image depends on the saved state.
+// upgrade runs without a leftovers file, so the new binary must rely on the saved state.
 func upgrade(_, h *host) {
 	h.boot("leftovers=ignore\n" + program("web", v4+"/24,10.9.9.1/24") +
 		program("later", v6+"/64", "command=/bin/false", "restart_delay=1000"))

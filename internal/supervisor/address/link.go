@@ -18,13 +18,14 @@ import (
 )
 
 const (
-	// kernelTime limits the wait for an answer of the kernel.
-	kernelTime = 5 * time.Second
+	// netlinkTimeout limits the wait for the kernel's response.
+	netlinkTimeout = 5 * time.Second
 	// promoteSecondaries is IPV4_DEVCONF_PROMOTE_SECONDARIES of linux/ip.h.
 	promoteSecondaries = 20
 )
 
-var errRights = errors.New("the daemon needs CAP_NET_ADMIN and CAP_NET_RAW. Run it as root, or give it these capabilities")
+var errCapabilities = errors.New(
+	"the daemon needs CAP_NET_ADMIN and CAP_NET_RAW. Run it as root, or give it these capabilities")
 
 // link is an address with the interface that it belongs to.
 type link struct {
@@ -52,7 +53,7 @@ func findLink(a process.Address) (*link, error) {
 		return nil, err
 	}
 	for _, nic := range nics {
-		if nic.Name == a.Interface || a.Interface == "" && nic.Flags&net.FlagUp != 0 && reaches(nic, ip) {
+		if nic.Name == a.Interface || a.Interface == "" && nic.Flags&net.FlagUp != 0 && isOnNetwork(nic, ip) {
 			_, err = checkCarrier(nic)
 			if err == nil {
 				a.Interface = nic.Name
@@ -69,32 +70,35 @@ func findLink(a process.Address) (*link, error) {
 	return nil, linkErrorf("no interface that is up has an address in the same network. Name one, as in %s@eth0", a)
 }
 
-// reaches reports whether ip is in a network of the interface.
-func reaches(nic net.Interface, ip netip.Addr) bool {
-	own, _ := nic.Addrs() // an interface that has just gone has none
+// isOnNetwork reports whether ip is in one of the interface's networks.
+func isOnNetwork(nic net.Interface, ip netip.Addr) bool {
+	// An interface that has just been removed has no addresses.
+	own, _ := nic.Addrs()
 	return slices.ContainsFunc(own, func(o net.Addr) bool { return prefixOf(o).Contains(ip) })
 }
 
 func prefixOf(a net.Addr) netip.Prefix {
-	p, _ := netip.ParsePrefix(a.String()) // an invalid prefix matches nothing
+	p, _ := netip.ParsePrefix(a.String()) // An invalid prefix matches nothing.
 	return p
 }
 
-// add adds the address. An IPv6 address skips the kernel's duplicate detection, so the program can bind to it at once. It is also deprecated: otherwise the
-// kernel would make it the source of the host's own connections, which would break when it moves.
+// add adds the address to the interface. An IPv6 address skips the kernel's duplicate detection, so the program
+// can bind to it at once. It is also marked deprecated, so the kernel does not use it as the source of outgoing
+// connections, which would break when the address moves.
 func (l *link) add() error {
 	return request(unix.RTM_NEWADDR, netlink.Create|netlink.Excl, l.header(), func(e *netlink.AttributeEncoder) {
 		e.Bytes(unix.IFA_LOCAL, l.ip.AsSlice())
 		if l.ip.Is6() {
-			lifetimes, _ := binary.Append(nil, binary.NativeEndian,
-				unix.IfaCacheinfo{Prefered: 0, Valid: math.MaxUint32}) // its size is fixed
+			info := unix.IfaCacheinfo{Prefered: 0, Valid: math.MaxUint32}
+			lifetimes, _ := binary.Append(nil, binary.NativeEndian, info) // A fixed-size value always encodes.
 			e.Bytes(unix.IFA_CACHEINFO, lifetimes)
 			e.Uint32(unix.IFA_FLAGS, unix.IFA_F_NODAD)
 		}
 	})
 }
 
-// Remove removes an address that may have gone already, alone or with its interface.
+// Remove removes an address from its interface. It is not an error if the address or the interface is already
+// gone.
 func Remove(a process.Address) error {
 	ip, err := netip.ParseAddr(a.IP)
 	if err != nil {
@@ -106,13 +110,14 @@ func Remove(a process.Address) error {
 		return err
 	}
 	l := &link{Address: a, ip: ip, nic: nics[i]}
-	// By default, Linux removes all IPv4 addresses of a network with the first one.
+	// By default, removing the primary IPv4 address of a network also removes its secondary addresses.
 	if setting, _ := os.ReadFile("/proc/sys/net/ipv4/conf/" + a.Interface + "/promote_secondaries"); ip.Is4() &&
 		string(setting) != "1\n" {
 		if err := l.setPromotion(1); err != nil {
 			return err
 		}
-		defer l.setPromotion(0) // if this fails, the safer setting stays
+		// If the reset fails, promotion stays enabled, which is the safer setting.
+		defer l.setPromotion(0)
 	}
 	err = request(unix.RTM_DELADDR, 0, l.header(),
 		func(e *netlink.AttributeEncoder) { e.Bytes(unix.IFA_LOCAL, ip.AsSlice()) })
@@ -146,7 +151,7 @@ func (l *link) header() unix.IfAddrmsg {
 	return h
 }
 
-// request sends the kernel one change and waits for the acknowledgement.
+// request sends one netlink change request to the kernel and waits for the acknowledgement.
 func request(
 	kind netlink.HeaderType, flags netlink.HeaderFlags, header any, attributes func(*netlink.AttributeEncoder),
 ) error {
@@ -162,26 +167,26 @@ func request(
 
 // execute sends the kernel a request, and returns the messages of the response.
 func execute(kind netlink.HeaderType, flags netlink.HeaderFlags, header any, tail []byte) ([]netlink.Message, error) {
-	head, _ := binary.Append(nil, binary.NativeEndian, header) // its size is fixed
+	head, _ := binary.Append(nil, binary.NativeEndian, header) // A fixed-size value always encodes.
 	conn, err := netlink.Dial(unix.NETLINK_ROUTE, nil)
 	if err != nil {
 		return nil, err
 	}
 	defer conn.Close()
-	if err := conn.SetDeadline(time.Now().Add(kernelTime)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(netlinkTimeout)); err != nil {
 		return nil, err
 	}
 	replies, err := conn.Execute(netlink.Message{
 		Header: netlink.Header{Type: kind, Flags: flags | netlink.Request},
 		Data:   append(head, tail...),
 	})
-	return replies, explain(err)
+	return replies, addHint(err)
 }
 
-func explain(err error) error {
+func addHint(err error) error {
 	switch {
 	case errors.Is(err, unix.EPERM):
-		return errRights
+		return errCapabilities
 	case errors.Is(err, unix.EACCES):
 		return fmt.Errorf("%w. Check the sysctl disable_ipv6 of the interface, and the policy of SELinux or AppArmor",
 			unix.EACCES)

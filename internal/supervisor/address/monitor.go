@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// settleTime is how long changes are gathered. A network manager makes several in a row.
-	settleTime = 250 * time.Millisecond
+	// debounceDelay is how long changes are collected, because a network manager makes several in a row.
+	debounceDelay = 250 * time.Millisecond
 	// redialPause is the time between two attempts to open the netlink socket.
 	redialPause = 5 * time.Second
 )
@@ -80,7 +80,8 @@ func (m *monitor) listen(ctx context.Context) error {
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	for {
-		m.scheduleNotification() // The first one covers the changes before the socket was open.
+		// The first notification covers changes made before the socket was opened.
+		m.scheduleNotification()
 		if _, err := conn.Receive(); err != nil && !errors.Is(err, unix.ENOBUFS) {
 			return err
 		}
@@ -94,7 +95,7 @@ func (m *monitor) scheduleNotification() {
 		return
 	}
 	m.isPending = true
-	time.AfterFunc(settleTime, func() {
+	time.AfterFunc(debounceDelay, func() {
 		m.mu.Lock()
 		m.isPending = false
 		subscribers := slices.Collect(maps.Keys(m.subscribers))

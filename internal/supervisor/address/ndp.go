@@ -23,18 +23,23 @@ const (
 )
 
 const (
-	onLink       = 255  // the hop limit of a packet that has passed no router
-	overrideFlag = 0x20 // of an advertisement that replaces cached entries
-	targetOption = 2    // carries the hardware address
+	// onLink is the hop limit of a packet that has not passed a router.
+	onLink = 255
+	// overrideFlag makes a neighbour advertisement replace cached entries.
+	overrideFlag = 0x20
+	// targetOption is the NDP option that carries the target's hardware address.
+	targetOption = 2
 )
 
-// ndp is the protocol for an IPv6 address. It uses a packet socket, because an ICMPv6 socket cannot send without a source address.
+// ndp implements protocol for an IPv6 address. It uses a packet socket, because an ICMPv6 socket cannot send
+// without a source address.
 type ndp struct {
 	ip  netip.Addr
 	mac net.HardwareAddr
 }
 
-// listen filters for ICMPv6, or the traffic of a busy host would push the answer out of the buffer.
+// listen opens a socket that receives only ICMPv6. Other traffic on a busy host could overflow the buffer and
+// drop the response.
 func (ndp) listen(nic *net.Interface) (*packet.Conn, error) {
 	filter, err := bpf.Assemble([]bpf.Instruction{
 		bpf.LoadAbsolute{Off: ndpNextHeader, Size: 1},
@@ -48,7 +53,8 @@ func (ndp) listen(nic *net.Interface) (*packet.Conn, error) {
 	return packet.Listen(nic, packet.Datagram, unix.ETH_P_IPV6, &packet.Config{Filter: filter})
 }
 
-// probe goes to the solicited-node group of the address. The owner answers to all nodes.
+// probe returns a neighbour solicitation for the address's solicited-node group. The owner responds to all
+// nodes.
 func (n ndp) probe() frame {
 	ip := n.ip.As16()
 	group := netip.AddrFrom16([16]byte{0xff, 2, 11: 1, 0xff, ip[13], ip[14], ip[15]})
@@ -63,13 +69,13 @@ func (n ndp) announcement() frame {
 
 func multicast(from, group netip.Addr, kind ipv6.ICMPType, body []byte) frame {
 	source, to := from.AsSlice(), group.AsSlice()
-	message, _ := (&icmp.Message{Type: kind, Body: &icmp.RawBody{Data: body}}).Marshal(icmp.IPv6PseudoHeader(source,
-		to)) // a raw body cannot fail
+	unencoded := &icmp.Message{Type: kind, Body: &icmp.RawBody{Data: body}}
+	message, _ := unencoded.Marshal(icmp.IPv6PseudoHeader(source, to)) // A raw body always encodes.
 	header := []byte{ipv6.Version << 4, 0, 0, 0, 0, byte(len(message)), unix.IPPROTO_ICMPV6, onLink}
 	return frame{to: append([]byte{0x33, 0x33}, to[12:]...), data: slices.Concat(header, source, to, message)}
 }
 
-func (n ndp) read(data []byte) mention {
+func (n ndp) read(data []byte) addressStatus {
 	if len(data) < ndpSize || data[ndpHopLimit] != onLink || netip.AddrFrom16([16]byte(data[ndpTarget:])) != n.ip {
 		return unrelated
 	}

@@ -16,7 +16,8 @@ const (
 	probePause = 150 * time.Millisecond
 )
 
-// macSize is the length of an Ethernet address. Other interfaces, such as tunnels, have no neighbours to ask or to tell.
+// macSize is the length of an Ethernet address. Probes and announcements are skipped on other interfaces, such
+// as tunnels.
 const macSize = 6
 
 // frame is a packet with its destination.
@@ -25,12 +26,12 @@ type frame struct {
 	data []byte
 }
 
-// mention is what a packet of another host says about an address.
-type mention int
+// addressStatus is what a packet from another host reveals about an address.
+type addressStatus int
 
 const (
-	unrelated mention = iota
-	probed            // the host is about to add it
+	unrelated addressStatus = iota
+	probed                  // The other host is about to add the address.
 	owned
 )
 
@@ -39,7 +40,7 @@ type protocol interface {
 	listen(*net.Interface) (*packet.Conn, error)
 	probe() frame
 	announcement() frame
-	read(data []byte) mention
+	read(data []byte) addressStatus
 }
 
 func (l *link) protocol() protocol {
@@ -49,7 +50,8 @@ func (l *link) protocol() protocol {
 	return ndp{ip: l.ip, mac: l.nic.HardwareAddr}
 }
 
-// probe returns the hardware address of another host that has the address, nil for none. If two hosts probe at once, the lower hardware address wins.
+// probe returns the hardware address of another host that uses the address, or nil. If two hosts probe at once,
+// the lower hardware address wins.
 func (l *link) probe() (net.HardwareAddr, error) {
 	if len(l.nic.HardwareAddr) != macSize {
 		return nil, nil
@@ -57,10 +59,10 @@ func (l *link) probe() (net.HardwareAddr, error) {
 	p := l.protocol()
 	conn, err := p.listen(&l.nic)
 	if err != nil {
-		return nil, explain(err)
+		return nil, addHint(err)
 	}
 	defer conn.Close()
-	data := make([]byte, 128) // the rest of a packet does not matter
+	data := make([]byte, 128) // Only the start of a packet is inspected.
 	for range probes {
 		for err = send(conn, p.probe()); err == nil; {
 			var n int
@@ -94,7 +96,7 @@ func (l *link) announce() error {
 	return send(conn, p.announcement())
 }
 
-// send sends a frame and sets the deadline for answers.
+// send sends a frame and sets the read deadline for responses.
 func send(conn *packet.Conn, f frame) error {
 	if _, err := conn.WriteTo(f.data, &packet.Addr{HardwareAddr: f.to}); err != nil {
 		return err

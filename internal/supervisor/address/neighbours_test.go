@@ -17,9 +17,9 @@ func protocolOf(ip string) protocol {
 func TestRead(t *testing.T) {
 	for ip, other := range map[string]string{v4: "10.9.9.51", v6: "fd98::50"} {
 		p, q := protocolOf(ip), protocolOf(other)
-		got := [...]mention{p.read(p.probe().data), p.read(p.announcement().data), p.read(q.probe().data),
+		got := [...]addressStatus{p.read(p.probe().data), p.read(p.announcement().data), p.read(q.probe().data),
 			p.read(q.announcement().data)}
-		if want := [...]mention{probed, owned, unrelated, unrelated}; got != want {
+		if want := [...]addressStatus{probed, owned, unrelated, unrelated}; got != want {
 			t.Errorf("%s: %v, want %v", ip, got, want)
 		}
 	}

@@ -22,9 +22,10 @@ const patience = 90 * time.Second
 type host struct {
 	t        *testing.T
 	bin, dir string
-	tag      string // in the environment of its processes
-	pid      string
-	daemon   *exec.Cmd
+	// tag is a value in the environment of this host's processes.
+	tag    string
+	pid    string
+	daemon *exec.Cmd
 }
 
 // programs builds the binaries for the subtests of t.
@@ -147,7 +148,7 @@ func (h *host) end(sig syscall.Signal) {
 func (h *host) ctl(command string) string {
 	args := append([]string{filepath.Join(h.bin, "supervisorctl"), "-c", filepath.Join(h.dir, "conf")},
 		strings.Fields(command)...)
-	out, _ := h.command(args...).CombinedOutput() // the status repeats what the output says
+	out, _ := h.command(args...).CombinedOutput() // The output suffices, so the exit status is ignored.
 	return string(out)
 }
 
@@ -159,7 +160,7 @@ func (h *host) do(command, want string) {
 	}
 }
 
-// stays checks again and again that the output of a command has a text.
+// stays checks repeatedly, for the duration d, that a command's output contains want.
 func (h *host) stays(d time.Duration, command, want string) {
 	h.t.Helper()
 	for end := time.Now().Add(d); time.Now().Before(end); <-time.After(500 * time.Millisecond) {

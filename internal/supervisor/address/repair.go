@@ -10,11 +10,11 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Repair adds the claimed addresses again that the host has lost, and announces those whose link has changed. It
-// returns why one of them does not work. With a lease, it does not ask whether another host has the address. If ctx is
-// cancelled, Repair adds nothing from then on.
+// Repair restores claimed addresses that the host has lost, and announces those whose link has changed. It
+// returns the first error. If hasLease is true, it does not probe for conflicts. It stops adding addresses once
+// ctx is cancelled.
 func (k *Keeper) Repair(ctx context.Context, claimed []process.Address, hasLease bool) (first error) {
-	find := examine
+	find := findAndProbe
 	if hasLease {
 		find = findLink
 	}
@@ -50,7 +50,8 @@ func (k *Keeper) repair(ctx context.Context, a process.Address, find func(proces
 func (k *Keeper) addAgain(ctx context.Context, l *link) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if ctx.Err() != nil || !slices.Contains(k.added, l.Address) { // It was released meanwhile.
+	// The address may have been released during the probe.
+	if ctx.Err() != nil || !slices.Contains(k.added, l.Address) {
 		return ctx.Err()
 	}
 	k.log.Warn("the host has lost an address, adding it again", "address", l.String())

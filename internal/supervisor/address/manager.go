@@ -12,20 +12,23 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Keeper manages the addresses of one daemon. Its methods may be called from any goroutine. A holder is any comparable value that identifies a process.
+// A Manager adds and removes the addresses of one daemon. It is safe for concurrent use. The holder argument of
+// its methods is any comparable value that identifies a process.
 type Keeper struct {
 	log     *slog.Logger
 	record  func([]process.Address)
 	monitor monitor
 
-	mu        sync.Mutex        // never held during a probe
-	added     []process.Address // by the daemon, each with its interface
+	// mu guards the fields below. It is never held during a probe.
+	mu sync.Mutex
+	// added lists the addresses that the daemon has added, each with its interface.
+	added     []process.Address
 	holders   map[any][]process.Address
-	announced map[string]announcement // by IP address
+	announced map[string]announcement // keyed by IP address
 }
 
-// NewKeeper returns a Keeper that takes over the addresses that an earlier daemon or image has added. It passes each new list of added addresses to record:
-// before it adds an address, and after it has removed one.
+// NewManager returns a Manager that takes over the addresses added by an earlier daemon or before an in-place
+// upgrade. It calls record with the updated list before it adds an address and after it removes an address.
 func NewKeeper(log *slog.Logger, added []process.Address, record func([]process.Address)) *Keeper {
 	return &Keeper{
 		log:       log,
@@ -37,7 +40,7 @@ func NewKeeper(log *slog.Logger, added []process.Address, record func([]process.
 	}
 }
 
-// InUseError reports that another host answers for an address.
+// InUseError reports that another host already uses an address.
 type InUseError struct {
 	IP string
 	By net.HardwareAddr
@@ -48,12 +51,14 @@ func (e *InUseError) Error() string {
 	return fmt.Sprintf("in use by %s. Remove it from that host, or choose another address", e.By)
 }
 
-// Claim makes sure that the host has all addresses. If ctx is cancelled, Claim adds nothing from then on. After an error the caller calls Release.
+// Claim ensures that the host has all wanted addresses. It stops adding addresses once ctx is cancelled. After
+// an error, the caller must call Release.
 func (k *Keeper) Claim(ctx context.Context, holder any, wanted []process.Address) error {
-	return k.claim(ctx, holder, wanted, examine)
+	return k.claim(ctx, holder, wanted, findAndProbe)
 }
 
-// Take is Claim without a probe, for addresses whose former host has lost the right to them.
+// ClaimWithoutProbe is like Claim, but skips conflict detection. It is for addresses whose previous host has
+// lost its lease.
 func (k *Keeper) Take(ctx context.Context, holder any, wanted []process.Address) error {
 	return k.claim(ctx, holder, wanted, findLink)
 }
@@ -62,7 +67,9 @@ func (k *Keeper) claim(
 	ctx context.Context, holder any, wanted []process.Address, examine func(process.Address) (*link, error),
 ) error {
 	k.mu.Lock()
-	if ctx.Err() == nil { // another holder must not remove an address that is there already
+	// Register the holder first, so that another holder's Release does not remove an address that is already
+	// present.
+	if ctx.Err() == nil {
 		k.holders[holder] = wanted
 	}
 	k.mu.Unlock()
@@ -84,8 +91,9 @@ func (k *Keeper) claim(
 	return nil
 }
 
-// examine finds the interface for an address and probes its network. It returns nil if the host has the address.
-func examine(a process.Address) (*link, error) {
+// findAndProbe finds the interface for an address and probes its network for conflicts. It returns nil if this
+// host already has the address.
+func findAndProbe(a process.Address) (*link, error) {
 	l, err := findLink(a)
 	if l == nil {
 		return nil, err
@@ -95,13 +103,16 @@ func examine(a process.Address) (*link, error) {
 		return l, err
 	}
 	l, err = findLink(a)
-	if l == nil { // another program has added it meanwhile, and a second interface of this host has answered
+	// Another program added the address during the probe, and the response came from a second interface of this
+	// host.
+	if l == nil {
 		return nil, err
 	}
 	return nil, &InUseError{IP: a.IP, By: owner}
 }
 
-// addAll adds the addresses that have a link, unless the examination of one has failed.
+// addAll adds each address that has a link. It adds nothing if a probe has failed, and stops at the first
+// error.
 func (k *Keeper) addAll(ctx context.Context, wanted []process.Address, links []*link, failed []error) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -121,9 +132,11 @@ func (k *Keeper) addAll(ctx context.Context, wanted []process.Address, links []*
 	return nil
 }
 
-// add records an address first, so the next daemon knows it whenever this one is killed. mu is held.
+// add records an address before adding it, so that the next daemon knows about it even if this daemon is
+// killed. The caller must hold mu.
 func (k *Keeper) add(l *link) error {
-	if still, err := findLink(l.Address); still == nil { // it was added during the probe
+	// The address may have been added during the probe.
+	if still, err := findLink(l.Address); still == nil {
 		return err
 	}
 	before := k.added
@@ -141,7 +154,7 @@ func (k *Keeper) setAdded(added []process.Address) {
 	k.record(added)
 }
 
-// Resume registers the addresses that a process had under an earlier daemon or image.
+// Resume registers the addresses that a process held under an earlier daemon or before an in-place upgrade.
 func (k *Keeper) Resume(holder any, held []process.Address) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -167,7 +180,8 @@ func (k *Keeper) RemoveAll() {
 	k.removeUnused()
 }
 
-// removeUnused keeps an address in the list if the kernel refuses, so the next call tries again. mu is held.
+// removeUnused removes the added addresses that have no holder. An address that cannot be removed stays in the
+// list, so the next call retries. The caller must hold mu.
 func (k *Keeper) removeUnused() {
 	unused := k.added
 	for _, held := range k.holders {
@@ -186,7 +200,8 @@ func (k *Keeper) removeUnused() {
 	}
 }
 
-// Added returns the addresses that the daemon has added, for NewKeeper. The caller must not change the list.
+// Added returns the addresses that the daemon has added, for use with NewManager. The caller must not modify
+// the list.
 func (k *Keeper) Added() []process.Address {
 	k.mu.Lock()
 	defer k.mu.Unlock()
