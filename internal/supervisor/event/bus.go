@@ -2,12 +2,12 @@ package event
 
 import "sync"
 
-// Notice is an event on its way to a subscriber.
+// A Notice is an event as delivered to a subscriber.
 type Notice struct {
 	// Serial numbers the events of the bus that have a subscriber, from 0, as Supervisor does.
 	Serial uint64
-	// Lost is how many events this subscriber has lost up to this notice, since it subscribed. As the newest notice is
-	// always kept, the last one in the queue carries the full count.
+	// Lost is the total number of events that this subscriber has lost so far. The newest notice is never
+	// dropped, so the last notice in the queue carries the full count.
 	Lost  uint64
 	Event Event
 }
@@ -23,8 +23,8 @@ type Bus struct {
 // NewBus returns a bus without subscribers.
 func NewBus() *Bus { return &Bus{subs: make(map[*Subscription]struct{})} }
 
-// Publish hands the event, numbered, to each subscriber of its type. It never waits: a full queue loses its oldest
-// notice. After Close it does nothing.
+// Publish numbers the event and queues it for each subscriber of its type. It never blocks: a full queue drops
+// its oldest notice. After Close, it does nothing.
 func (b *Bus) Publish(ev Event) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -35,14 +35,14 @@ func (b *Bus) Publish(ev Event) {
 	t := ev.Type()
 	for s := range b.subs {
 		if s.types.has(t) {
-			s.offer(n)
+			s.enqueue(n)
 			b.next = n.Serial + 1
 		}
 	}
 }
 
-// Subscribe returns a subscription to the given types and everything below them, with a queue of that many notices
-// (at least one). The caller reads C until it is closed, or calls Close.
+// Subscribe subscribes to the given types and their subtypes. queue is the capacity of the queue, at least 1.
+// The caller must read C until it is closed, or call Close.
 func (b *Bus) Subscribe(queue int, wanted ...Type) *Subscription {
 	c := make(chan Notice, max(queue, 1))
 	s := &Subscription{C: c, c: c, bus: b, types: setOf(wanted)}
@@ -56,7 +56,7 @@ func (b *Bus) Subscribe(queue int, wanted ...Type) *Subscription {
 	return s
 }
 
-// Close ends all subscriptions: what is queued can still be read, then each C is closed.
+// Close ends all subscriptions and closes their channels. Queued notices can still be read.
 func (b *Bus) Close() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -74,11 +74,11 @@ type Subscription struct {
 
 	c     chan Notice // the writing end of C; guarded by bus.mu
 	bus   *Bus
-	types set
+	types typeSet
 	lost  uint64 // guarded by bus.mu
 }
 
-// Close ends the subscription. What is queued can still be read. It may be called more than once.
+// Close ends the subscription. Queued notices can still be read. Close may be called more than once.
 func (s *Subscription) Close() {
 	s.bus.mu.Lock()
 	defer s.bus.mu.Unlock()
@@ -88,9 +88,9 @@ func (s *Subscription) Close() {
 	}
 }
 
-// offer queues n under bus.mu, so it is the only sender: when it finds the queue full it takes out the oldest notice,
-// unless the reader was faster, and then there is room.
-func (s *Subscription) offer(n Notice) {
+// enqueue queues n, dropping the oldest notice if the queue is full. The caller holds bus.mu and is thus the
+// only sender, so the send cannot block.
+func (s *Subscription) enqueue(n Notice) {
 	if len(s.c) == cap(s.c) {
 		select {
 		case <-s.c:

@@ -124,8 +124,8 @@ func TestClosing(t *testing.T) {
 	late.Close()
 }
 
-// TestOrderUnderConcurrency lets publishers and readers race: everyone must see each publisher's events in its order and
-// the serials growing, and received plus lost must be what was published.
+// TestOrderUnderConcurrency races publishers and readers. Each reader must see every publisher's events in
+// order with increasing serials, and received plus lost events must equal the published events.
 func TestOrderUnderConcurrency(t *testing.T) {
 	const publishers, each = 4, 500
 	b := NewBus()
@@ -162,7 +162,7 @@ func TestOrderUnderConcurrency(t *testing.T) {
 	readers.Wait()
 }
 
-// BenchmarkPublish tells one event to four subscribers.
+// BenchmarkPublish publishes one event to four subscribers.
 func BenchmarkPublish(b *testing.B) {
 	bus := NewBus()
 	for range 4 {

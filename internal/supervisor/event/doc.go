@@ -1,10 +1,11 @@
-// Package event holds what a node tells about itself: Supervisor's tree of event types with its payload texts, the bus
-// that carries the events inside the daemon, and Supervisor's half of the event listener protocol.
+// Package event defines Supervisor's event types and payloads (event.go, type.go, payload.go), the bus that
+// carries events inside the daemon (bus.go), and the daemon's side of the event listener protocol
+// (listener.go).
 //
-// Guarantees of the Bus: Publish never waits for a subscriber; events that have a subscriber get serial numbers and all subscribers see the events in the
-// order of the serials, so the events of one publisher keep their order; a subscriber's queue is bounded, the oldest entries give way, and a subscriber
-// that has read its queue to the end knows exactly how many it lost.
+// Bus.Publish never blocks. Events that have a subscriber get serial numbers, and all subscribers receive them
+// in that order. Each subscriber has a bounded queue that drops its oldest entries. A subscriber that has
+// drained its queue knows exactly how many events it lost.
 //
-// The listener protocol is a pure state machine over bytes: it starts no goroutine and does no I/O. It holds a bounded
-// number of bytes whatever a listener sends.
+// The listener protocol is a pure state machine without goroutines or I/O. Its memory use is bounded, whatever
+// a listener sends.
 package event

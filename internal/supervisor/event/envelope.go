@@ -5,7 +5,7 @@ import (
 	"unicode/utf8"
 )
 
-// Envelope is what the header line of a listener message says besides the event itself.
+// An Envelope holds the header fields of a listener message that do not come from the event itself.
 type Envelope struct {
 	Server     string // identifier of the daemon
 	Pool       string // name of the listener pool

@@ -8,11 +8,11 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Event is one of the types of this file. Events are values and are never changed once published.
+// Event is implemented by the event types of this package. Events are values and never change once published.
 type Event interface {
-	// Type returns the concrete type, a leaf of the tree.
+	// Type returns the event's most specific type in Supervisor's type hierarchy.
 	Type() Type
-	// Payload returns the body of the event in Supervisor's words.
+	// Payload returns the body of the event in Supervisor's format.
 	Payload() string
 
 	sealed()
@@ -74,16 +74,16 @@ type SupervisorRunning struct{}
 // SupervisorStopping says that the daemon begins to stop or to restart.
 type SupervisorStopping struct{}
 
-// Tick says that a period of the wall clock has begun.
+// Tick says that a new wall-clock period has started.
 type Tick struct {
 	Period TickPeriod
-	When   time.Time // begin of the period
+	When   time.Time // start of the period
 }
 
-// TickPeriod is the distance of two ticks of one type, in seconds.
+// TickPeriod is the interval between two ticks of one type, in seconds.
 type TickPeriod int
 
-// The periods there are ticks for.
+// These are the periods of Supervisor's TICK events.
 const (
 	Every5    TickPeriod = 5
 	Every60   TickPeriod = 60
@@ -124,21 +124,21 @@ type ProcessDisabled struct {
 	Spec *process.Spec
 }
 
-// HealthChanged says that a process which is RUNNING has become unhealthy, or healthy again: see process.Info. It is for the daemon, and never on a Bus:
-// event listeners know no such event.
+// HealthChanged says that a RUNNING process has become unhealthy or healthy again. It is internal to the daemon
+// and never published on a Bus, because event listeners have no such event type.
 type HealthChanged struct {
 	Info process.Info
 	Spec *process.Spec
 }
 
-// RunChanged is news of one of the parallel runs of a job. Like HealthChanged, it is never on a Bus.
+// RunChanged reports a change in one of a job's parallel runs. It is never published on a Bus.
 type RunChanged struct {
 	process.RunChanged
 	Spec *process.Spec
 }
 
-// Regrouped says that an update has put a group together anew. Its ProcessRemoved came while the group still listed those processes. Like HealthChanged, it
-// is never on a Bus.
+// Regrouped says that an update has rebuilt a group's list of processes. The preceding ProcessRemoved events
+// were sent while the group still listed those processes. Regrouped is never published on a Bus.
 type Regrouped struct{}
 
 func (StateChanged) sealed()         {}
@@ -169,7 +169,7 @@ var stateTypes = map[process.State]Type{
 	process.Running:  TypeProcessStateRunning,
 }
 
-// Type implements Event. A state that is none of Supervisor's counts as UNKNOWN.
+// Type implements Event. A state that Supervisor does not define maps to PROCESS_STATE_UNKNOWN.
 func (e StateChanged) Type() Type {
 	if t, ok := stateTypes[e.Info.State]; ok {
 		return t

@@ -8,15 +8,17 @@ import (
 	"unicode/utf8"
 )
 
-// ListenerState is where Supervisor stands in the talk with one event listener process; the numbers are Supervisor's.
+// ListenerState is the protocol state of an event listener process. The numeric values are Supervisor's.
 type ListenerState int
 
 // The listener states.
 const (
-	ListenerReady        ListenerState = 10 // may be sent an event
-	ListenerBusy         ListenerState = 20 // works on an event
-	ListenerAcknowledged ListenerState = 30 // has just started or answered, not yet READY
-	ListenerUnknown      ListenerState = 40 // broke the protocol; gets no events for the rest of its life
+	ListenerReady ListenerState = 10 // The listener can accept an event.
+	ListenerBusy  ListenerState = 20 // The listener is processing an event.
+	// ListenerAcknowledged means that the listener has just started or responded, and has not sent READY yet.
+	ListenerAcknowledged ListenerState = 30
+	// ListenerUnknown means that the listener violated the protocol. It receives no more events.
+	ListenerUnknown ListenerState = 40
 )
 
 var listenerStates = map[ListenerState]string{
@@ -31,53 +33,61 @@ func (s ListenerState) String() string {
 	return fmt.Sprintf("ListenerState(%d)", int(s))
 }
 
-// Outcome is what became of the event that a listener was working on.
+// Outcome is the result of the event that a listener was processing.
 type Outcome int
 
 // The outcomes.
 const (
-	NoOutcome Outcome = iota // the state change was not about an event
-	Processed                // RESULT 2\nOK
-	Rejected                 // any other result: the event must be sent again
-	BadResult                // no readable result line: the event must be sent again, the listener is UNKNOWN
+	NoOutcome Outcome = iota // The state change did not concern an event.
+	Processed                // The listener responded with "RESULT 2\nOK".
+	Rejected                 // The result was not "OK", so the event must be sent again.
+	// BadResult means that the result line was malformed. The event must be sent again, and the listener
+	// becomes UNKNOWN.
+	BadResult
 )
 
-// Reaction is one state change that the bytes of a listener caused.
+// A Transition is a state change caused by a listener's output.
 type Reaction struct {
 	From, To ListenerState
 	Outcome  Outcome
-	Line     string // for BadResult: the line that could not be read
-	Text     string // for a relay: the result
+	// Line is the malformed line if Outcome is BadResult.
+	Line string
+	// Text is the body of the result if the Listener was created by NewRelay.
+	Text string
 }
 
 const (
 	readyToken   = "READY\n"
 	resultPrefix = len("RESULT ")
 	resultOK     = "OK"
-	// maxResultLine bounds what is held while waiting for the end of a result line; a longer line is no result.
+	// maxResultLine is the maximum length of a result line in bytes. A longer line is a protocol error.
 	maxResultLine = 1024
-	// maxText is how long the result of a relay may be: several times the longest event.
+	// maxText is the maximum length of a relay's result. It is several times the size of the largest event.
 	maxText = 1 << 20
 )
 
-// Listener is Supervisor's half of the protocol with one listener process: Send before an event is written to its
-// stdin, Feed with what it writes to stdout. It belongs to one goroutine.
+// A Listener is the daemon's side of the protocol with one listener process. Call Send before writing an event
+// to the process's stdin, and Feed with the data from its stdout. A Listener is not safe for concurrent use.
 type Listener struct {
 	state ListenerState
-	line  []byte // begin of a READY token or of a result line
-	// While a result is read: how many bytes are missing, and its first bytes, as many as can make "OK".
+	// line holds an incomplete READY token or result line.
+	line []byte
+	// These fields track the body of a result: the remaining and total length, and the data so far. Except for
+	// a relay, only enough bytes to recognize "OK" are stored.
 	inResult bool
 	missing  int
 	length   int
 	result   []byte
-	relay    bool // the whole result is wanted, whatever it says
-	counted  int  // of a relay: how many bytes of result are counted as characters
+	// relay is set if the whole result is returned to the caller, regardless of its content.
+	relay bool
+	// counted is how many bytes of a relay's result have been decoded into characters.
+	counted int
 }
 
 // NewListener returns the state of a process that was just spawned: ACKNOWLEDGED.
 func NewListener() *Listener { return &Listener{state: ListenerAcknowledged} }
 
-// NewRelay returns the state of a process whose results are texts to pass on: no result counts as a refusal.
+// NewRelay returns a Listener for a process whose results are text to pass on. No result counts as a rejection.
 func NewRelay() *Listener { return &Listener{state: ListenerAcknowledged, relay: true} }
 
 // State returns the current state.
@@ -92,8 +102,8 @@ func (l *Listener) Send() bool {
 	return true
 }
 
-// Feed takes bytes that the listener wrote and returns the state changes they cause, in order. Bytes may come in any
-// pieces; the sum of the reactions does not depend on how they were cut.
+// Feed processes output of the listener and returns the resulting state changes in order. The result does not
+// depend on how the output is split across calls.
 func (l *Listener) Feed(data []byte) []Reaction {
 	var out []Reaction
 	for len(data) > 0 && l.state != ListenerUnknown {
@@ -102,8 +112,9 @@ func (l *Listener) Feed(data []byte) []Reaction {
 		switch {
 		case l.state == ListenerAcknowledged:
 			data, r, done = l.feedReady(data)
-		case l.state == ListenerReady: // nobody asked it anything
-			r = l.change(ListenerUnknown, NoOutcome)
+		// Output from a READY listener violates the protocol.
+		case l.state == ListenerReady:
+			r = l.transitionTo(ListenerUnknown, NoOutcome)
 			done = true
 		case l.inResult && l.relay:
 			data, r, done = l.feedText(data)
@@ -119,7 +130,7 @@ func (l *Listener) Feed(data []byte) []Reaction {
 	return out
 }
 
-// feedReady waits for "READY\n". As in Supervisor, nothing is decided before as many bytes as the token has.
+// feedReady waits for "READY\n". Like Supervisor, it compares only once it has as many bytes as the token.
 func (l *Listener) feedReady(data []byte) ([]byte, Reaction, bool) {
 	n := min(len(readyToken)-len(l.line), len(data))
 	l.line = append(l.line, data[:n]...)
@@ -131,11 +142,11 @@ func (l *Listener) feedReady(data []byte) ([]byte, Reaction, bool) {
 	if string(l.line) == readyToken {
 		to = ListenerReady
 	}
-	return data, l.change(to, NoOutcome), true
+	return data, l.transitionTo(to, NoOutcome), true
 }
 
-// feedResultLine waits for "RESULT <length>\n". Supervisor reads the number after the seventh byte and does not look
-// at the word before it; neither does this.
+// feedResultLine waits for "RESULT <length>\n". Like Supervisor, it parses the number after the seventh byte
+// and ignores the word before it.
 func (l *Listener) feedResultLine(data []byte) ([]byte, Reaction, bool) {
 	end := bytes.IndexByte(data, '\n')
 	if end < 0 {
@@ -161,7 +172,7 @@ func (l *Listener) feedResultLine(data []byte) ([]byte, Reaction, bool) {
 	return data, Reaction{}, false
 }
 
-// feedResult waits for the end of the result. Only the first bytes are kept: whatever is longer than "OK" is not "OK".
+// feedResult waits for the end of the result. It stores only the first bytes, which suffice to recognize "OK".
 func (l *Listener) feedResult(data []byte) ([]byte, Reaction, bool) {
 	n := min(l.missing, len(data))
 	l.missing -= n
@@ -173,8 +184,8 @@ func (l *Listener) feedResult(data []byte) ([]byte, Reaction, bool) {
 	return data[n:], l.finish(), true
 }
 
-// feedText waits for the end of a relay's result. Its length may count characters, as that of the event does, or bytes: listeners in Python do
-// the one, others the other. It is told by what follows, which can only be "READY\n".
+// feedText waits for the end of a relay's result. Python listeners give the length in characters, and others in
+// bytes. The two cases are distinguished by the position of the "READY\n" that must follow.
 func (l *Listener) feedText(data []byte) ([]byte, Reaction, bool) {
 	l.result = append(l.result, data...)
 	for l.missing > 0 && utf8.FullRune(l.result[l.counted:]) {
@@ -189,7 +200,8 @@ func (l *Listener) feedText(data []byte) ([]byte, Reaction, bool) {
 			end = l.length
 			l.missing = 0
 		case strings.HasPrefix(readyToken, string(next)):
-			return nil, Reaction{}, false // not yet decided
+			// More data is needed to decide whether the length counts bytes.
+			return nil, Reaction{}, false
 		}
 	}
 	if l.missing > 0 {
@@ -203,25 +215,26 @@ func (l *Listener) feedText(data []byte) ([]byte, Reaction, bool) {
 func (l *Listener) finish() Reaction {
 	if l.relay {
 		text := string(l.result)
-		r := l.change(ListenerAcknowledged, Processed)
+		r := l.transitionTo(ListenerAcknowledged, Processed)
 		r.Text = text
 		return r
 	}
 	if l.length == len(resultOK) && string(l.result) == resultOK {
-		return l.change(ListenerAcknowledged, Processed)
+		return l.transitionTo(ListenerAcknowledged, Processed)
 	}
-	return l.change(ListenerAcknowledged, Rejected)
+	return l.transitionTo(ListenerAcknowledged, Rejected)
 }
 
 func (l *Listener) badResult(line []byte) Reaction {
-	text := Text(line) // before change drops the bytes
-	r := l.change(ListenerUnknown, BadResult)
+	// Convert the line first, because transitionTo resets the buffer.
+	text := Text(line)
+	r := l.transitionTo(ListenerUnknown, BadResult)
 	r.Line = text
 	return r
 }
 
-// change enters a state, in which everything is read from its begin.
-func (l *Listener) change(to ListenerState, outcome Outcome) Reaction {
+// transitionTo enters a new state and resets the parser.
+func (l *Listener) transitionTo(to ListenerState, outcome Outcome) Reaction {
 	r := Reaction{From: l.state, To: to, Outcome: outcome}
 	*l = Listener{state: to, relay: l.relay}
 	return r

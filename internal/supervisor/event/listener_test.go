@@ -95,7 +95,7 @@ func TestListenerTalk(t *testing.T) {
 	}
 }
 
-// TestRelay has results whose length counts characters or bytes, cut at each place.
+// TestRelay checks results whose length counts characters or bytes, split at every position.
 func TestRelay(t *testing.T) {
 	for _, text := range []string{"hello\n", "é€x", "ends with é", "éREAD", strings.Repeat("é", 100), "READY\nfor é",
 		"\xff\xfe", "FAIL", ""} {

@@ -8,7 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Payload implements Event: a token set with what the new state adds to it.
+// Payload implements Event. The tokens after from_state depend on the new state.
 func (e StateChanged) Payload() string {
 	base := fmt.Sprintf("processname:%s groupname:%s from_state:%s", e.Info.Name, e.Info.Group, e.From)
 	switch e.Info.State {
@@ -73,7 +73,7 @@ func (e RunChanged) Payload() string { return processTokens(e.Info) }
 // Payload implements Event.
 func (Regrouped) Payload() string { return "" }
 
-// processTokens is the body of the events below PROCESS; Supvisors ends it with a space.
+// processTokens returns the payload of the PROCESS event types. It ends with a space, as in Supvisors.
 func processTokens(info process.Info) string {
 	return fmt.Sprintf("processname:%s groupname:%s ", info.Name, info.Group)
 }

@@ -2,19 +2,21 @@ package event
 
 import "fmt"
 
-// What is here writes events down for another image of the daemon, which goes on with them.
+// This file serializes events and listener state, so that they survive an in-place upgrade of the daemon.
 
-// Past is an event that another image of the daemon has published.
+// Past is a serialized event that was published before an in-place upgrade.
 type Past struct {
-	Name string `json:"name"` // as ParseType reads it
-	Text string `json:"text"` // the payload
+	// Name is the event type, in the form that ParseType accepts.
+	Name string `json:"name"`
+	// Text is the event's payload.
+	Text string `json:"text"`
 	kind Type
 }
 
-// Save writes an event down.
+// Save returns the serializable form of an event.
 func Save(ev Event) Past { return Past{Name: ev.Type().String(), Text: ev.Payload()} }
 
-// Restore returns the event. The error is a name that this release does not know.
+// Restore returns the saved event. It fails if this release does not know the event type.
 func (p Past) Restore() (Event, error) {
 	var err error
 	p.kind, err = ParseType(p.Name)
@@ -32,7 +34,7 @@ func (p Past) Payload() string { return p.Text }
 
 func (Past) sealed() {}
 
-// SavedListener is a Listener amid its talk.
+// SavedListener is the serializable protocol state of a Listener.
 type SavedListener struct {
 	State    ListenerState `json:"state"`
 	Line     []byte        `json:"line,omitempty"`
@@ -44,7 +46,7 @@ type SavedListener struct {
 	Counted  int           `json:"counted,omitempty"`
 }
 
-// Save writes the talk down.
+// Save returns the protocol state, for use with RestoreListener.
 func (l *Listener) Save() SavedListener {
 	return SavedListener{
 		State:    l.state,
@@ -58,7 +60,7 @@ func (l *Listener) Save() SavedListener {
 	}
 }
 
-// RestoreListener goes on with a talk.
+// RestoreListener returns a Listener that continues from a saved protocol state.
 func RestoreListener(s SavedListener) *Listener {
 	return &Listener{
 		state:    s.State,
@@ -79,7 +81,7 @@ func (b *Bus) Next() uint64 {
 	return b.next
 }
 
-// Resume has the serials go on from there.
+// Resume sets the serial number of the next event.
 func (b *Bus) Resume(next uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -7,7 +7,7 @@ type Type int
 
 // The event types of Supervisor (docs/events), and those that Supvisors adds below TypeProcess.
 const (
-	TypeEvent Type = iota // the root; abstract
+	TypeEvent Type = iota // TypeEvent is the abstract root type.
 	TypeProcessState
 	TypeProcessStateStopped
 	TypeProcessStateExited
@@ -41,7 +41,7 @@ const (
 	TypeProcessDisabled
 )
 
-// types is the tree: each row names a type and its parent. The root is its own parent.
+// types defines the hierarchy by giving each type's name and parent. The root is its own parent.
 var types = [...]struct {
 	name   string
 	parent Type
@@ -118,12 +118,12 @@ func Types() []Type {
 	return all
 }
 
-// set holds types as bits; the tree has fewer than 64.
-type set uint64
+// typeSet is a bit set of event types. There are fewer than 64 types.
+type typeSet uint64
 
 // setOf returns the given types with all their descendants.
-func setOf(wanted []Type) set {
-	var s set
+func setOf(wanted []Type) typeSet {
+	var s typeSet
 	for t := range types {
 		for _, w := range wanted {
 			if Type(t).Is(w) {
@@ -134,4 +134,4 @@ func setOf(wanted []Type) set {
 	return s
 }
 
-func (s set) has(t Type) bool { return s&(1<<t) != 0 }
+func (s typeSet) has(t Type) bool { return s&(1<<t) != 0 }
