@@ -30,18 +30,19 @@ func NewAlarm() (*Alarm, error) {
 	return &Alarm{fd: fd, file: os.NewFile(uintptr(fd), "alarm")}, nil
 }
 
-// Set replaces the time of the alarm with one of Now. It must not be called after Close.
+// Set schedules the alarm for a time on the clock of Now, replacing any earlier setting. It must not be called
+// after Close.
 func (a *Alarm) Set(at time.Duration) {
 	spec := unix.ItimerSpec{Value: unix.NsecToTimespec(max(1, at.Nanoseconds()))}
 	_ = unix.TimerfdSettime(a.fd, unix.TFD_TIMER_ABSTIME, &spec, nil) // The arguments are always valid.
 }
 
-// Wait returns true when the time has come, and false after Close.
+// Wait blocks until the alarm fires and returns true. It returns false after Close.
 func (a *Alarm) Wait() bool {
 	var expirations [8]byte
 	_, err := a.file.Read(expirations[:])
 	return err == nil
 }
 
-// Close ends Wait.
+// Close releases the timer and unblocks Wait.
 func (a *Alarm) Close() { a.file.Close() }

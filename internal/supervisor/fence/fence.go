@@ -1,6 +1,3 @@
-// Package fence ends a process before its lease does, even if the daemon hangs or is dead. Each lease has a folder in memory. The daemon keeps the end of the
-// lease there, each child enters itself before its exec, and a watchdog kills them and their descendants when the end comes
-// near. If the daemon and the watchdog both die, a Tripwire has the kernel kill them.
 package fence
 
 import (
@@ -26,31 +23,32 @@ const Margin = 150 * time.Millisecond
 // Folder is the path of the folder of one lease.
 type Folder string
 
-// The names in a Folder.
+// These are the names of the entries in a Folder.
 const leaseFile, guardedFolder, watchdogFile = "lease", "guarded", "watchdog"
 
 func (f Folder) path(name string) string { return filepath.Join(string(f), name) }
 
-// LeaseFile returns the file that the process reads: "TOKEN UNTIL".
+// LeaseFile returns the path of the file from which a program can read its lease, in the format "TOKEN UNTIL".
 func (f Folder) LeaseFile() string { return f.path(leaseFile) }
 
-// Make makes the folder. All users can read the lease.
+// Make creates the folder. All users can read the lease file in it.
 func (f Folder) Make() error {
 	return errors.Join(os.MkdirAll(f.path(guardedFolder), 0o700), os.Chmod(string(f), 0o755))
 }
 
-// IsIntact reports whether processes can be entered in the folder.
+// IsIntact reports whether the directory in which processes register still exists.
 func (f Folder) IsIntact() bool { return unix.Access(f.path(guardedFolder), unix.F_OK) == nil }
 
-// Extend replaces the lease file as a whole.
+// Extend atomically replaces the lease file with a new token and expiry time.
 func (f Folder) Extend(token int64, until time.Duration) error {
-	return replace(f.LeaseFile(), fmt.Appendf(nil, "%d %d.%03d\n", token, until/time.Second,
+	return replaceFile(f.LeaseFile(), fmt.Appendf(nil, "%d %d.%03d\n", token, until/time.Second,
 		until%time.Second/time.Millisecond))
 }
 
-// replace runs at each renewal. Package os would take more system calls.
-func replace(path string, data []byte) error {
-	// The name has the pid because a child and the daemon may both enter that child.
+// replaceFile atomically replaces a file. It runs at each lease renewal, so it avoids the extra system calls of
+// package os.
+func replaceFile(path string, data []byte) error {
+	// The temporary name contains the pid, because a child and the daemon may register that child concurrently.
 	next := filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+"."+strconv.Itoa(os.Getpid()))
 	fd, err := unix.Open(next, unix.O_WRONLY|unix.O_CREAT|unix.O_TRUNC|unix.O_CLOEXEC, 0o644)
 	if err == nil {
@@ -61,7 +59,8 @@ func replace(path string, data []byte) error {
 		}
 		err = cmp.Or(err, unix.Fchmod(fd, 0o644), unix.Close(fd))
 	}
-	if err == nil && unix.Renameat2(unix.AT_FDCWD, next, unix.AT_FDCWD, path, unix.RENAME_EXCHANGE) == nil { // a plain rename has ext4 write the file to the disk
+	// Prefer RENAME_EXCHANGE, because a plain rename makes ext4 flush the file to disk.
+	if err == nil && unix.Renameat2(unix.AT_FDCWD, next, unix.AT_FDCWD, path, unix.RENAME_EXCHANGE) == nil {
 		err = unix.Unlink(next)
 	} else if err == nil {
 		err = unix.Rename(next, path)
@@ -82,26 +81,30 @@ func (f Folder) Lease() (token int64, until time.Duration, err error) {
 	return token, time.Duration(seconds)*time.Second + time.Duration(milliseconds)*time.Millisecond, err
 }
 
-// Guard says what has to end with a lease.
+// A Guard describes the processes and addresses that must be removed when a lease expires.
 type Guard struct {
-	Folder    Folder            `json:"folder"`
-	Token     int64             `json:"token"`
-	Group     bool              `json:"group,omitempty"`  // always set; watchdogs of earlier releases read it
-	Cgroup    string            `json:"cgroup,omitempty"` // all in this one
+	Folder Folder `json:"folder"`
+	Token  int64  `json:"token"`
+	// Group is always true. It exists because the watchdogs of earlier releases read it.
+	Group bool `json:"group,omitempty"`
+	// Cgroup, if not empty, is a cgroup whose members are all killed.
+	Cgroup    string            `json:"cgroup,omitempty"`
 	Addresses []process.Address `json:"addresses,omitempty"`
-	Started   uint64            `json:"started,omitempty"` // tells the process from a later one with its pid
+	// Started is the process's start time, which distinguishes it from a later process with the same pid.
+	Started uint64 `json:"started,omitempty"`
 }
 
-// Enter has a process end with the lease. It fails if the lease is no longer that of the token, or if the watchdog may have looked already.
+// Register arranges for a process to be killed when the lease expires. It fails if the lease has another token,
+// or is so close to expiry that the watchdog may already have read the registrations.
 func (g Guard) Enter(pid int) error {
-	p, _, lives := leftover.Look(pid)
-	if !lives {
+	p, _, isAlive := leftover.Look(pid)
+	if !isAlive {
 		return errors.New("the process is not in /proc")
 	}
 	g.Started = p.Started
 	g.Group = true
-	data, _ := json.Marshal(g) // it has only texts and numbers
-	if err := replace(filepath.Join(g.Folder.path(guardedFolder), strconv.Itoa(pid)), data); err != nil {
+	data, _ := json.Marshal(g) // Encoding a Guard cannot fail.
+	if err := replaceFile(filepath.Join(g.Folder.path(guardedFolder), strconv.Itoa(pid)), data); err != nil {
 		return err
 	}
 	if token, until, err := g.Folder.Lease(); err != nil || token != g.Token || until-Margin <= Now() {
@@ -110,7 +113,7 @@ func (g Guard) Enter(pid int) error {
 	return nil
 }
 
-// Adopt is Enter for a process that runs already, unless it has entered itself.
+// Adopt registers a running process, unless the process has already registered itself.
 func (g Guard) Adopt(pid int) error {
 	if _, err := os.Stat(filepath.Join(g.Folder.path(guardedFolder), strconv.Itoa(pid))); err == nil {
 		return nil
@@ -118,9 +121,10 @@ func (g Guard) Adopt(pid int) error {
 	return g.Enter(pid)
 }
 
-// guarded calls do for each process that was entered. reused says that it has ended, and another process has its pid.
-func (f Folder) guarded(do func(pid int, g Guard, lives, reused bool)) {
-	entries, _ := os.ReadDir(f.path(guardedFolder)) // without the folder there is none
+// forEachGuard calls do for each registered process. isReused means that the process has exited and another
+// process has its pid.
+func (f Folder) forEachGuard(do func(pid int, g Guard, isAlive, isReused bool)) {
+	entries, _ := os.ReadDir(f.path(guardedFolder)) // A missing folder has no registrations.
 	for _, e := range entries {
 		var g Guard
 		pid, err := strconv.Atoi(e.Name())
@@ -132,26 +136,31 @@ func (f Folder) guarded(do func(pid int, g Guard, lives, reused bool)) {
 	}
 }
 
-// Prune forgets the processes of which nothing is left. A process that restarts again and again would fill the folder.
+// Prune removes the registrations of exited processes whose groups are empty. Otherwise a program that keeps
+// restarting would fill the folder.
 func (f Folder) Prune() {
 	var gone []int
 	kept := false
-	f.guarded(func(pid int, g Guard, lives, reused bool) {
-		if lives || !reused && unix.Kill(-pid, 0) == nil {
+	f.forEachGuard(func(pid int, g Guard, isAlive, isReused bool) {
+		if isAlive || !isReused && unix.Kill(-pid, 0) == nil {
 			kept = true
 		} else {
 			gone = append(gone, pid)
 		}
 	})
-	if !kept && len(gone) > 0 { // it has the addresses, which stay until the restart
+	// Keep one registration, because it lists the addresses, which remain on the host until the program
+	// restarts.
+	if !kept && len(gone) > 0 {
 		gone = gone[:len(gone)-1]
 	}
 	for _, pid := range gone {
-		_ = os.Remove(filepath.Join(f.path(guardedFolder), strconv.Itoa(pid))) // else the next call does it
+		// If the removal fails, the next Prune tries again.
+		_ = os.Remove(filepath.Join(f.path(guardedFolder), strconv.Itoa(pid)))
 	}
 }
 
-// Remove removes the folder. Its watchdogs end.
+// Remove removes the folder. A watchdog that has already read the lease still enforces the last known expiry
+// time.
 func (f Folder) Remove() error {
 	if err := os.Remove(f.LeaseFile()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

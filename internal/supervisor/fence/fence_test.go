@@ -81,13 +81,13 @@ func TestWatchdogKillsTheGroup(t *testing.T) {
 	if status := watch(f, -1); status != 0 || Now() < until-Margin-time.Millisecond {
 		t.Errorf("the watchdog ends with %d, %v before the lease", status, until-Now())
 	}
-	_, _ = io.Copy(io.Discard, out) // blocks while one of the two lives
+	_, _ = io.Copy(io.Discard, out) // This blocks while either process is alive.
 }
 
 func TestAReusedPIDIsSpared(t *testing.T) {
 	f := leased(t, 1, time.Hour)
 	cmd, _ := family(t)
-	if err := replace(f.path(guardedFolder+"/"+strconv.Itoa(cmd.Process.Pid)),
+	if err := replaceFile(f.path(guardedFolder+"/"+strconv.Itoa(cmd.Process.Pid)),
 		[]byte(`{"group":true,"started":1}`)); err != nil {
 		t.Fatal(err)
 	}

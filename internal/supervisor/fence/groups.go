@@ -9,27 +9,30 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
-// A groupSearch finds the process groups of a lease again and again. It remembers what a later search could not find
-// cheaply.
+// A groupSearch repeatedly finds the process groups that belong to a lease. It caches results that would be
+// expensive to find again.
 type groupSearch struct {
-	folder   Folder
-	groups   []int              // the last result
-	orphans  []leftover.Process // the descendants that no guarded process leads to
-	examined map[int]bool       // the children of the daemon at the last search; nil before the first one
+	folder Folder
+	// groups is the result of the last search.
+	groups []int
+	// orphans holds the descendants that cannot be reached from a guarded process through parent pids.
+	orphans []leftover.Process
+	// examined holds the daemon's children at the last search. It is nil before the first search.
+	examined map[int]bool
 }
 
-// next returns the groups of the guarded processes and of their descendants, the living guarded ones first. A group is
-// kept while it has members, because they may have lost their parent.
+// next returns the process groups of the guarded processes and their descendants, with those of live guarded
+// processes first. A group stays in the list while it has members, because they may have lost their parent.
 func (s *groupSearch) next() []int {
 	var leaders, open []int
 	guards := map[int]Guard{}
 	others := slices.Clone(s.groups)
-	s.folder.guarded(func(pid int, g Guard, lives, reused bool) {
+	s.folder.forEachGuard(func(pid int, g Guard, isAlive, isReused bool) {
 		guards[pid] = g
-		if lives {
+		if isAlive {
 			leaders = append(leaders, pid)
 			open = append(append(open, pid), g.cgroupMembers()...)
-		} else if !reused { // A command such as pre_start may have left members in its group.
+		} else if !isReused { // A command such as pre_start may have left members in its group.
 			others = append(others, pid)
 		}
 	})
@@ -48,8 +51,8 @@ func (s *groupSearch) next() []int {
 
 // leaders returns the groups of the living guarded processes.
 func (f Folder) leaders() (groups []int) {
-	f.guarded(func(pid int, _ Guard, lives, _ bool) {
-		if lives && len(groups) < maxGroups {
+	f.forEachGuard(func(pid int, _ Guard, isAlive, _ bool) {
+		if isAlive && len(groups) < maxGroups {
 			groups = append(groups, pid)
 		}
 	})
@@ -73,9 +76,9 @@ func (s *groupSearch) findOrphans(guards map[int]Guard, groups []int) {
 		if _, isGuarded := guards[pid]; isGuarded || s.examined[pid] || pid == os.Getpid() {
 			continue
 		}
-		p, _, lives := leftover.Look(pid)
+		p, _, isAlive := leftover.Look(pid)
 		group, _ := unix.Getpgid(pid) // An error means that the process has ended.
-		if lives && !slices.Contains(s.orphans, p) && (slices.Contains(groups, group) || isMarked(pid)) {
+		if isAlive && !slices.Contains(s.orphans, p) && (slices.Contains(groups, group) || isMarked(pid)) {
 			s.orphans = append(s.orphans, p)
 		}
 	}

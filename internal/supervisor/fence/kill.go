@@ -18,14 +18,14 @@ import (
 // Marker returns the name of the marker that the processes of the lease inherit; see leftover.Mark.
 func (f Folder) Marker() string { return fmt.Sprintf("%.12x", sha256.Sum256([]byte(f))) }
 
-// guards returns the guard of each process that was entered, by its pid.
+// guards returns the Guard of each registered process, by pid.
 func (f Folder) guards() map[int]Guard {
 	all := map[int]Guard{}
-	f.guarded(func(pid int, g Guard, _, _ bool) { all[pid] = g })
+	f.forEachGuard(func(pid int, g Guard, _, _ bool) { all[pid] = g })
 	return all
 }
 
-// Kill kills all processes that were entered, with their descendants, and removes their addresses.
+// Kill kills all registered processes and their descendants, and removes their addresses.
 func (f Folder) Kill() error { return f.killAndRemoveAddresses(f.guards()) }
 
 // KillProcesses is like Kill, but leaves the addresses alone.
@@ -54,10 +54,13 @@ func killFamilies(guards map[int]Guard) {
 	}
 	groups, members := map[int]bool{}, map[int]bool{}
 	for pid, g := range guards {
-		// A group keeps its number while it has members, so another process with that pid proves it empty.
+		// A pid is not reused while its process group has members. If it has been reused, the original group is
+		// empty.
 		if p, _, exists := leftover.Look(pid); !exists || p.Started == g.Started {
 			groups[pid] = true
-			_ = unix.Kill(-pid, unix.SIGSTOP) // The search takes time on a busy host. The group may be empty.
+			// Stop the group at once, because the search below is slow on a busy host. An empty group gives a
+			// harmless error.
+			_ = unix.Kill(-pid, unix.SIGSTOP)
 		}
 		for _, member := range g.cgroupMembers() {
 			members[member] = true
@@ -69,7 +72,8 @@ func killFamilies(guards map[int]Guard) {
 	})
 	for pid, g := range guards {
 		if groups[pid] {
-			_ = unix.Kill(-pid, unix.SIGKILL) // The search finds nothing if it cannot read /proc.
+			// Kill the group directly as well, because KillTrees finds nothing if /proc is unreadable.
+			_ = unix.Kill(-pid, unix.SIGKILL)
 		}
 		if g.Cgroup != "" {
 			_ = cgroup.Kill(g.Cgroup) // The cgroup may be gone, or Linux is older than 5.14.
@@ -92,8 +96,9 @@ func (f Folder) killOrphans(guards map[int]Guard) {
 	}
 }
 
-// markedBy returns a function that recognizes a descendant of the guarded processes by the marker or by the variables
-// of the lease. post_stop has those variables too, and may outlast the lease.
+// markedBy returns a function that recognizes descendants of the guarded processes by their marker or by the
+// lease's environment variables. A post_stop command has those variables too, but is allowed to outlast the
+// lease.
 func (f Folder) markedBy(guards map[int]Guard) func(pid int) bool {
 	var tokens []string
 	for _, g := range guards {

@@ -101,7 +101,7 @@ func TestTripwire(t *testing.T) {
 				_ = out.SetReadDeadline(time.Now().Add(100 * time.Millisecond))
 				_, _ = io.Copy(io.Discard, out)
 				for _, pid := range []int{groups[0], pid} {
-					if _, _, lives := leftover.Look(pid); !lives {
+					if _, _, isAlive := leftover.Look(pid); !isAlive {
 						t.Errorf("process %d: got killed, want alive", pid)
 					}
 				}

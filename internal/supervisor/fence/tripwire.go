@@ -14,16 +14,17 @@ const maxGroups = 126
 
 // A Tripwire makes the kernel kill the process groups of a lease when both the daemon and the watchdog have died.
 //
-// Each group has a pipe whose two ends use signal-driven I/O (see fcntl(2)), with SIGKILL as the signal and the group
-// as the owner. Whichever end is closed first, the other one sends the signal. The pipes lie unread in a Unix socket
-// that the daemon and the watchdog both hold, so the kernel closes them with the last of the two. The program takes no
-// part in this, so it also works for one that is running already.
+// Each group has a pipe whose two ends use signal-driven I/O (see fcntl(2)), with SIGKILL as the signal and the
+// group as the owner. Closing either end makes the other end send the signal. The pipes lie unread in a Unix
+// socket that both the daemon and the watchdog hold, so the kernel closes the pipes when both have died. This
+// needs no cooperation from the program, so it also works for programs that are already running.
 type Tripwire struct {
 	refresh chan struct{}
 
 	mu     sync.Mutex
-	sender int      // -1 after Close
-	holder *os.File // has one message with the pipes of groups, if there are any
+	sender int // -1 after Close
+	// holder is the receiving socket. Its single queued message carries the pipes of all covered groups.
+	holder *os.File
 	groups []int
 }
 
@@ -44,7 +45,8 @@ func NewTripwire(folder Folder) (*Tripwire, error) {
 			if search.examined == nil { // The first search can be slow, and the program must not wait for it.
 				_ = t.cover(folder.leaders())
 			}
-			_ = t.cover(search.next()) // The earlier groups stay covered, and the next Refresh tries again.
+			// After an error, the earlier groups stay covered and the next Refresh tries again.
+			_ = t.cover(search.next())
 		}
 	}()
 	return t, nil
@@ -53,7 +55,8 @@ func NewTripwire(folder Folder) (*Tripwire, error) {
 // File returns the socket that the watchdog gets as its standard input.
 func (t *Tripwire) File() *os.File { return t.holder }
 
-// Refresh covers the present process groups of the lease. It does not wait, and must not be called after Close.
+// Refresh asynchronously extends the Tripwire to the lease's current process groups. It must not be called
+// after Close.
 func (t *Tripwire) Refresh() {
 	select {
 	case t.refresh <- struct{}{}:
@@ -61,7 +64,8 @@ func (t *Tripwire) Refresh() {
 	}
 }
 
-// Close releases the daemon's hold. Unless a watchdog lives, the kernel kills the groups. A nil Tripwire is ignored.
+// Close closes the daemon's copy of the socket. Unless a watchdog is alive, the kernel then kills the groups.
+// Close does nothing on a nil Tripwire.
 func (t *Tripwire) Close() {
 	if t == nil {
 		return
@@ -102,7 +106,9 @@ func (t *Tripwire) cover(groups []int) error {
 	if err != nil {
 		return os.NewSyscallError("sendmsg", err)
 	}
-	fcntlAll(pipes, unix.F_SETFL, unix.O_ASYNC) // Only now does closing this process's copies not trip them.
+	// Arm the pipes only after the socket holds them. Before that, closing the local descriptors would send
+	// SIGKILL.
+	fcntlAll(pipes, unix.F_SETFL, unix.O_ASYNC)
 	if len(old) > 0 {
 		discardPipes(holder, old)
 	}
@@ -135,10 +141,11 @@ func peekPipes(socket int) ([]int, error) {
 // discardPipes disarms the pipes that peekPipes has returned, and removes their message from the socket.
 func discardPipes(socket int, pipes []int) {
 	fcntlAll(pipes, unix.F_SETFL, 0)
-	_, _, _ = unix.Recvfrom(socket, make([]byte, 1), unix.MSG_DONTWAIT) // The message is there.
+	// The read cannot fail, because peekPipes has just seen the message.
+	_, _, _ = unix.Recvfrom(socket, make([]byte, 1), unix.MSG_DONTWAIT)
 }
 
-// disarm makes the socket of a Tripwire harmless, because another one covers the processes.
+// disarm disables the pipes in a Tripwire's socket. It is used when another Tripwire covers the processes.
 func disarm(socket int) {
 	for {
 		pipes, _ := peekPipes(socket)
@@ -150,16 +157,18 @@ func disarm(socket int) {
 	}
 }
 
-// trip kills the groups of a Tripwire, although a frozen daemon may still hold its socket.
+// trip kills the groups of a Tripwire, even if a frozen daemon still holds its socket.
 func trip(socket int) {
 	pipes, _ := peekPipes(socket)
 	defer closeAll(pipes)
 	for i := 1; i < len(pipes); i += 2 {
-		_, _ = unix.Write(pipes[i], []byte{0}) // The read end sends its signal.
+		// Writing to the pipe makes its read end send SIGKILL.
+		_, _ = unix.Write(pipes[i], []byte{0})
 	}
 }
 
-// fcntlAll applies a command to pipes. It fails only for the owner of a group that has ended meanwhile.
+// fcntlAll calls fcntl on each pipe. It ignores errors, which occur only when F_SETOWN names a group that has
+// exited.
 func fcntlAll(pipes []int, command, arg int) {
 	for _, fd := range pipes {
 		_, _ = unix.FcntlInt(uintptr(fd), command, arg)

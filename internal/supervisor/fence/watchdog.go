@@ -13,28 +13,32 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
-// WatchdogCommand is the hidden first argument with which the daemon's binary is called as Watchdog.
+// WatchdogCommand is the hidden subcommand that makes the daemon's binary run Watchdog.
 const WatchdogCommand = "lease-watchdog"
 
-// Watchdog sleeps until the lease in a folder is about to end, and then kills its processes. It ends when they are killed, or when a
-// later watchdog has taken its place. args are those of the binary.
+// Watchdog sleeps until a lease is about to expire, and then kills its processes. It returns an exit status
+// after killing them, or when a newer watchdog has replaced it. args is the full command line, with the lease
+// folder last.
 func Watchdog(args []string, stderr io.Writer) int {
 	if len(args) != 3 {
 		fmt.Fprintln(stderr, WatchdogCommand, "is not a command for users")
 		return 2
 	}
-	signal.Ignore(syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGTSTP) // they are meant for the daemon
-	_ = os.WriteFile("/proc/self/oom_score_adj", []byte("-1000"), 0)                                                  // Only root can be spared by the OOM killer.
+	// Ignore the signals that are meant for the daemon.
+	signal.Ignore(syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGTSTP)
+	// Ask the OOM killer to spare the watchdog. This succeeds only for root.
+	_ = os.WriteFile("/proc/self/oom_score_adj", []byte("-1000"), 0)
 	return watch(Folder(args[2]), syscall.Stdin)
 }
 
-// minSleep is the time that the watchdog sleeps in one piece before a deadline.
+// minSleep is the remaining time below which the watchdog sleeps until the deadline without checking again.
 const minSleep = 200 * time.Millisecond
 
 // watch runs the watchdog of a folder. tripwire is the socket of the lease's Tripwire.
 func watch(f Folder, tripwire int) (status int) {
 	self := strconv.Itoa(os.Getpid())
-	_ = replace(f.path(watchdogFile), []byte(self)) // After an error, two watchdogs may watch.
+	// If the write fails, two watchdogs may run for the same lease.
+	_ = replaceFile(f.path(watchdogFile), []byte(self))
 	// The watchdog remembers the lease and its processes, in case the folder is removed.
 	var until time.Duration
 	guards := map[int]Guard{}
@@ -49,13 +53,13 @@ func watch(f Folder, tripwire int) (status int) {
 		maps.Copy(guards, f.guards())
 		latest, _ := os.ReadFile(f.path(watchdogFile))
 		pid, _ := strconv.Atoi(string(latest))
-		switch left := until - Margin - Now(); {
-		case left > 0 && pid > 1 && string(latest) != self && syscall.Kill(pid, 0) == nil:
+		switch remaining := until - Margin - Now(); {
+		case remaining > 0 && pid > 1 && string(latest) != self && syscall.Kill(pid, 0) == nil:
 			disarm(tripwire)
 			return 0
-		case left > 0:
+		case remaining > 0:
 			// Waking early leaves the daemon time to repair a missing folder before the known deadline.
-			time.Sleep(min(left, max(left/2, minSleep)))
+			time.Sleep(min(remaining, max(remaining/2, minSleep)))
 			killed = false
 		case killed: // The daemon has not extended the lease meanwhile.
 			return 0
