@@ -1,4 +1,3 @@
-// Package filewatch tells when files change. Nothing is at work while none does.
 package filewatch
 
 import (
@@ -19,74 +18,87 @@ import (
 	"github.com/fsnotify/fsnotify"
 )
 
-// calm is how long changes are collected before they are told: an editor, a package manager or a copy touches a file more than once.
-const calm = time.Second
+// debounceDelay is how long changes are collected before they are reported. Editors, package managers and copy
+// tools touch a file more than once.
+const debounceDelay = time.Second
 
-// maxLinks is how many links a path may go by, as for the system.
+// maxLinks is the maximum number of symbolic links to follow in a path, as in Linux.
 const maxLinks = 40
 
-// patience is how long a caller waits for a disk, and hurry how long when another look already waits for one that does not answer.
+// ioTimeout is how long a caller waits for file system access. stalledIOTimeout applies instead while an
+// earlier access is still hanging.
 const (
-	patience = 500 * time.Millisecond
-	hurry    = 10 * time.Millisecond
+	ioTimeout        = 500 * time.Millisecond
+	stalledIOTimeout = 10 * time.Millisecond
 )
 
-// maxLooks is how many looks may be under way. Each that a disk does not answer holds a thread, and Go ends a process that has 10,000.
-const maxLooks = 1000
+// maxScans limits concurrent file system accesses. Each hanging access occupies a thread, and the Go runtime
+// aborts a process at 10,000 threads.
+const maxScans = 1000
 
-// errSilent tells that a file system does not answer.
-var errSilent = errors.New("its disk does not answer")
+// errUnresponsive means that a file system access timed out.
+var errUnresponsive = errors.New("its disk does not answer")
 
-// Watcher watches the folders of files. The system allows a process only so many: all tasks share one. Each task looks at its files on a goroutine of its
-// own, so that a server that is gone holds up no other task.
+// A Watcher watches the directories that contain the files of its tasks. All tasks share one inotify instance,
+// because the system limits their number. Each task scans its files in its own goroutine, so an unreachable
+// file server does not delay other tasks.
 type Watcher struct {
-	log    *slog.Logger
-	deaf   bool // the system is not asked: Changed tells of changes
-	looks  chan struct{}
-	silent atomic.Int32 // looks that took longer than their callers waited, and go on
-	closed atomic.Bool
+	log *slog.Logger
+	// isManual disables inotify, so that changes are known only through Changed.
+	isManual  bool
+	scanSlots chan struct{}
+	// stalledScans counts the file system accesses that have timed out and are still running.
+	stalledScans atomic.Int32
+	closed       atomic.Bool
 
-	mu      sync.Mutex                    // held while the system begins to watch a folder that has just answered, but never by a caller
-	notify  *fsnotify.Watcher             // nil until the first task, after Close, and if deaf
-	tasks   map[string]map[*Task]struct{} // by place
-	watched map[string]int                // folders, and for how many places of tasks they are watched
-	held    map[string]int                // folders, and how often; see Hold
-	holds   uint64
-	work    sync.WaitGroup
+	// mu guards the fields below. It may be held while inotify adds a directory that has just responded, so
+	// calls that must not block lock it only in a separate goroutine.
+	mu sync.Mutex
+	// notify is nil before the first task, after Close, and in a manual Watcher.
+	notify *fsnotify.Watcher
+	// tasks maps each watched directory or link to the tasks that depend on it.
+	tasks map[string]map[*Task]struct{}
+	// watched holds a reference count for each directory that inotify watches.
+	watched map[string]int
+	// held counts the active calls of Hold for each directory.
+	held  map[string]int
+	holds uint64
+	work  sync.WaitGroup
 }
 
-// New returns a Watcher, for Close.
+// New returns a Watcher. The caller must close it.
 func New(log *slog.Logger) *Watcher {
 	return &Watcher{
-		log:     log,
-		looks:   make(chan struct{}, maxLooks),
-		tasks:   map[string]map[*Task]struct{}{},
-		watched: map[string]int{},
-		held:    map[string]int{},
+		log:       log,
+		scanSlots: make(chan struct{}, maxScans),
+		tasks:     map[string]map[*Task]struct{}{},
+		watched:   map[string]int{},
+		held:      map[string]int{},
 	}
 }
 
-// NewDeaf returns a Watcher that knows of changes only by Changed, for tests with a time of their own.
+// NewManual returns a Watcher that learns of changes only through Changed. It is for tests with a fake clock.
 func NewDeaf(log *slog.Logger) *Watcher {
 	w := New(log)
-	w.deaf = true
+	w.isManual = true
 	return w
 }
 
-// Changed tells that something has happened to a file.
-func (w *Watcher) Changed(path string) { w.stir(filepath.Dir(path), path) }
+// Changed notifies the Watcher that the file at path may have changed.
+func (w *Watcher) Changed(path string) { w.scheduleScans(filepath.Dir(path), path) }
 
-// inTime runs f on a goroutine of its own and waits for it, but not for a disk that does not answer.
-func (w *Watcher) inTime(f func()) bool {
-	wait, done := patience, make(chan struct{})
-	if w.silent.Load() > 0 {
-		wait = hurry
+// runWithTimeout runs f in a new goroutine and reports whether f finished in time. After a timeout, f keeps
+// running.
+func (w *Watcher) runWithTimeout(f func()) bool {
+	wait, done := ioTimeout, make(chan struct{})
+	if w.stalledScans.Load() > 0 {
+		wait = stalledIOTimeout
 	}
 	go func() {
 		defer close(done)
-		w.looks <- struct{}{}
+		w.scanSlots <- struct{}{}
 		f()
-		<-w.looks
+		<-w.scanSlots
 	}()
 	timer := time.NewTimer(wait)
 	defer timer.Stop()
@@ -95,83 +107,96 @@ func (w *Watcher) inTime(f func()) bool {
 		return true
 	case <-timer.C:
 	}
-	w.silent.Add(1)
+	w.stalledScans.Add(1)
 	go func() {
 		<-done
-		w.silent.Add(-1)
+		w.stalledScans.Add(-1)
 	}()
 	return false
 }
 
-// Task watches the files that fit some patterns.
+// A Task watches the files that match a list of glob patterns.
 type Task struct {
 	watcher  *Watcher
 	patterns []string
 	changed  func(path string)
-	known    atomic.Pointer[Files] // of the last look; nil before the first
-	places   places                // of Watcher.mu
+	// known is the result of the last scan. It is nil before the first scan.
+	known atomic.Pointer[Files]
+	// paths is guarded by Watcher.mu.
+	paths watchSet
 
-	mu      sync.Mutex // never held while a disk is asked
-	stopped bool
-	looking bool
-	again   bool        // something has changed during the look
-	timer   *time.Timer // runs while changes are collected
-	pauses  int         // calls of Pause that have not ended
-	resumes uint64      // calls of Pause that have ended
+	// mu guards the fields below. It is never held during file system access.
+	mu         sync.Mutex
+	stopped    bool
+	isScanning bool
+	// needsRescan is set if a change arrives during a scan.
+	needsRescan bool
+	// timer is the debounce timer. It is nil unless a scan is scheduled.
+	timer *time.Timer
+	// pauses counts the active calls of Pause.
+	pauses int
+	// resumes counts the pauses that have ended.
+	resumes uint64
 }
 
-// places are the folders in which the files of a task are (true), and the links that lead there (false). All are paths without links, as two programs may
-// write one folder in two ways.
-type places map[string]bool
+// watchSet holds the directories that contain a task's files (true) and the symbolic links that lead to them
+// (false). Paths are resolved, because two programs may refer to the same directory in different ways.
+type watchSet map[string]bool
 
-// watched returns the folders that are watched for a place: a folder, and that in which it or the link may be replaced.
-func (p places) watched(place string) []string {
-	if p[place] {
-		return []string{place, filepath.Dir(place)}
+// dirsToWatch returns the directories that inotify must watch for an entry: the entry itself if it is a
+// directory, and its parent, in which the entry may be replaced.
+func (p watchSet) dirsToWatch(path string) []string {
+	if p[path] {
+		return []string{path, filepath.Dir(path)}
 	}
-	return []string{filepath.Dir(place)}
+	return []string{filepath.Dir(path)}
 }
 
-// Files are the files of a task, by path. They can be written down as JSON, for WatchSince.
+// Files holds the state of a task's files by path. It can be saved as JSON for WatchSince.
 type Files map[string]State
 
-// State is what tells one content of a file from another, without reading it. Links are followed. A folder has only
-// Device and Inode: it changes when another folder takes its name, and not with its content.
+// State is the metadata that reveals a change to a file without reading it. Links are followed. A directory has
+// only Device and Inode, so it changes when it is replaced, but not when its content changes.
 type State struct {
 	Size   int64  `json:"size"`
-	At     int64  `json:"at"` // of the last change, in nanoseconds
+	At     int64  `json:"at"` // modification time in Unix nanoseconds
 	Device uint64 `json:"device"`
 	Inode  uint64 `json:"inode"`
 }
 
 func (s State) isFolder() bool { return s.At == 0 && s.Size == 0 }
 
-// Watch calls changed with a file that was written, replaced or is new, up to a second after that; changes within a second count once. It is called
-// from any goroutine; it must not wait, nor call the Watcher. The error names a folder that cannot be watched now, or whose disk does not answer; the task goes on
-// with the others, and with that one when it is there.
+// Watch calls changed with the path of a file that was written, replaced or created, within about a second.
+// Changes within one second are reported once. The callback may run in any goroutine, and must not block or
+// call the Watcher.
+//
+// An error names a directory that cannot be watched yet or whose disk is unresponsive. The task is valid even
+// then: it watches the other directories, and adds that directory when it appears.
 func (w *Watcher) Watch(patterns []string, changed func(path string)) (*Task, error) {
 	return w.WatchSince(nil, patterns, changed)
 }
 
-// WatchSince is Watch for a task that goes on with another one: it tells what has changed since the files were as they are given. Without them, that is now.
+// WatchSince is like Watch, but also reports changes relative to known, the state from an earlier task. If
+// known is nil, the current state is the baseline.
 func (w *Watcher) WatchSince(known Files, patterns []string, changed func(path string)) (*Task, error) {
-	t := &Task{watcher: w, patterns: patterns, changed: changed, looking: true}
+	t := &Task{watcher: w, patterns: patterns, changed: changed, isScanning: true}
 	if known != nil {
 		t.known.Store(&known)
 	}
 	var err error
-	if !w.inTime(func() { err = t.begin() }) {
-		return t, fmt.Errorf("watch %s: %w", strings.Join(patterns, ", "), errSilent)
+	if !w.runWithTimeout(func() { err = t.start() }) {
+		return t, fmt.Errorf("watch %s: %w", strings.Join(patterns, ", "), errUnresponsive)
 	}
 	return t, err
 }
 
-// begin is the first look, which tells nothing yet.
-func (t *Task) begin() error {
-	if err := t.watcher.listen(); err != nil {
+// start performs the first scan. It reports no change itself, but schedules a scan if files differ from the
+// baseline.
+func (t *Task) start() error {
+	if err := t.watcher.startNotifier(); err != nil {
 		return err
 	}
-	missing := t.settle()
+	missing := t.updateWatches()
 	now := t.scan()
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -180,15 +205,15 @@ func (t *Task) begin() error {
 		known = withFolders(before, now)
 	}
 	t.known.Store(&known)
-	t.looked(t.news(now) != "")
+	t.finishScan(t.firstChange(now) != "")
 	return missing
 }
 
-// listen has the system tell of changes.
-func (w *Watcher) listen() error {
+// startNotifier creates the inotify instance on first use.
+func (w *Watcher) startNotifier() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.notify != nil || w.deaf || w.closed.Load() {
+	if w.notify != nil || w.isManual || w.closed.Load() {
 		return nil
 	}
 	notify, err := fsnotify.NewWatcher()
@@ -196,92 +221,97 @@ func (w *Watcher) listen() error {
 		return fmt.Errorf("watch files: %w", err)
 	}
 	w.notify = notify
-	w.work.Go(func() { w.follow(notify.Events) })
-	w.work.Go(func() { w.complain(notify.Errors) })
+	w.work.Go(func() { w.handleEvents(notify.Events) })
+	w.work.Go(func() { w.logErrors(notify.Errors) })
 	return nil
 }
 
-// settle watches the places where the files of the task are now: a folder may have been replaced, and a link may lead elsewhere.
-func (t *Task) settle() (missing error) {
-	found, missing := t.where()
+// updateWatches watches the directories that currently contain the task's files. They change when a directory
+// is replaced or a link gets a new target.
+func (t *Task) updateWatches() (missing error) {
+	found, missing := t.findWatchSet()
 	w := t.watcher
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if t.over() {
+	if t.isStopped() {
 		return missing
 	}
-	before := t.places
-	t.places = found
-	for place := range t.places {
-		if w.tasks[place] == nil {
-			w.tasks[place] = map[*Task]struct{}{}
+	before := t.paths
+	t.paths = found
+	for path := range t.paths {
+		if w.tasks[path] == nil {
+			w.tasks[path] = map[*Task]struct{}{}
 		}
-		w.tasks[place][t] = struct{}{}
-		for _, folder := range t.places.watched(place) {
+		w.tasks[path][t] = struct{}{}
+		for _, folder := range t.paths.dirsToWatch(path) {
 			w.watched[folder]++
 			if w.notify == nil {
 				continue
 			}
-			if err := w.notify.Add(folder); err != nil && folder == place && missing == nil { // the one above may be closed to the daemon
+			// Errors for the parent directory are ignored, because the daemon may lack permission to read it.
+			if err := w.notify.Add(folder); err != nil && folder == path && missing == nil {
 				missing = fmt.Errorf("watch %s: %w", folder, err)
 			}
 		}
 	}
-	t.leave(before)
+	t.releaseWatches(before)
 	return missing
 }
 
-// leave gives up places that the task had.
-func (t *Task) leave(before places) {
+// releaseWatches releases the watches of the task's previous watch set. The caller must hold Watcher.mu.
+func (t *Task) releaseWatches(before watchSet) {
 	w := t.watcher
-	for place := range before {
-		if _, stays := t.places[place]; !stays {
-			delete(w.tasks[place], t)
+	for path := range before {
+		if _, stays := t.paths[path]; !stays {
+			delete(w.tasks[path], t)
 		}
-		if len(w.tasks[place]) == 0 {
-			delete(w.tasks, place)
+		if len(w.tasks[path]) == 0 {
+			delete(w.tasks, path)
 		}
-		for _, folder := range before.watched(place) {
+		for _, folder := range before.dirsToWatch(path) {
 			w.watched[folder]--
 			if w.watched[folder] == 0 {
 				delete(w.watched, folder)
 				if w.notify != nil {
-					_ = w.notify.Remove(folder) // an error means that it is gone
+					// An error means that the directory has been deleted.
+					_ = w.notify.Remove(folder)
 				}
 			}
 		}
 	}
 }
 
-// where returns the places of the files that the task looks at. The error names a folder that is missing.
-func (t *Task) where() (found places, missing error) {
-	found = places{}
+// findWatchSet returns the directories and links that the task must watch. The error names a missing directory.
+func (t *Task) findWatchSet() (found watchSet, missing error) {
+	found = watchSet{}
 	for _, pattern := range t.patterns {
 		folder := filepath.Dir(pattern)
-		folders, _ := filepath.Glob(folder) // the pattern is a good one
+		folders, _ := filepath.Glob(folder) // The pattern is known to be valid.
 		if len(folders) == 0 {
 			missing = fmt.Errorf("watch %s: %w", folder, fs.ErrNotExist)
 			folders = []string{folder}
 		}
 		for ; strings.ContainsAny(folder, `*?[`); folder = filepath.Dir(folder) {
-			more, _ := filepath.Glob(filepath.Dir(folder)) // where new ones may come
+			// Also watch the parents, in which new matching directories may appear.
+			more, _ := filepath.Glob(filepath.Dir(folder))
 			folders = append(folders, more...)
 		}
 		for _, folder := range folders {
-			found[found.follow(folder)] = true
+			found[found.resolve(folder)] = true
 		}
 		files, _ := filepath.Glob(pattern)
 		for _, file := range files {
 			if info, err := os.Lstat(file); err == nil && info.Mode()&fs.ModeSymlink != 0 {
-				found[filepath.Dir(found.follow(file))] = true
+				found[filepath.Dir(found.resolve(file))] = true
 			}
 		}
 	}
 	return found, missing
 }
 
-// follow returns a path without links, and adds those that it goes by. What is missing has none.
-func (p places) follow(path string) string {
+// resolve returns path with all symbolic links resolved, and adds those links to the set. Missing components
+// are kept as they are.
+func (p watchSet) resolve(path string) string {
 	path, err := filepath.Abs(path)
 	if err != nil {
 		return path
@@ -291,7 +321,8 @@ func (p places) follow(path string) string {
 		next := filepath.Join(real, rest[0])
 		rest = rest[1:]
 		target, err := os.Readlink(next)
-		if err != nil || links == maxLinks { // it is none
+		// The component is not a link, or the link limit has been reached.
+		if err != nil || links == maxLinks {
 			real = next
 			continue
 		}
@@ -307,8 +338,8 @@ func (p places) follow(path string) string {
 	return real
 }
 
-// scan returns the regular files that fit the patterns, and the folders that a pattern names without a wildcard in its
-// last element, such as the link to the current release.
+// scan returns the regular files that match the patterns. It also returns directories that a pattern names
+// without a wildcard in its last element, such as a link to the current release.
 func (t *Task) scan() Files {
 	files := Files{}
 	for _, pattern := range t.patterns {
@@ -332,8 +363,8 @@ func (t *Task) scan() Files {
 	return files
 }
 
-// withFolders returns the known files, plus the folders of now that they lack. Earlier releases recorded no folders,
-// and an upgrade in place must not take these for new.
+// withFolders returns the known files plus the current directories that are missing from them. Earlier releases
+// did not record directories, which must not appear as new after an in-place upgrade.
 func withFolders(known, now Files) Files {
 	all := maps.Clone(known)
 	for path, state := range now {
@@ -344,7 +375,7 @@ func withFolders(known, now Files) Files {
 	return all
 }
 
-// Stop ends the task. It never waits.
+// Stop ends the task. It does not block.
 func (t *Task) Stop() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -355,19 +386,20 @@ func (t *Task) Stop() {
 	go func() {
 		t.watcher.mu.Lock()
 		defer t.watcher.mu.Unlock()
-		before := t.places
-		t.places = nil
-		t.leave(before)
+		before := t.paths
+		t.paths = nil
+		t.releaseWatches(before)
 	}()
 }
 
-func (t *Task) over() bool {
+func (t *Task) isStopped() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.stopped
 }
 
-// Known returns the files with all changes that were told, nil as long as none could be looked at. It never waits.
+// Known returns the state of the files including all reported changes, or nil before the first scan. It does
+// not block.
 func (t *Task) Known() Files {
 	if known := t.known.Load(); known != nil {
 		return *known
@@ -375,26 +407,26 @@ func (t *Task) Known() Files {
 	return nil
 }
 
-// Accept takes the files as they are now for known, so that what has changed so far is not told.
+// Accept makes the current state of the files the baseline, so that earlier changes are not reported.
 func (t *Task) Accept() {
 	var files Files
-	if t.watcher.inTime(func() { files = t.scan() }) {
+	if t.watcher.runWithTimeout(func() { files = t.scan() }) {
 		t.known.Store(&files)
 	}
 }
 
-// End is Stop for a caller that continues with another task. It returns a file whose change has not been told, "" for none. If the disk does not answer,
-// the other one tells.
+// End stops a task that another task will replace. It returns a file with an unreported change, or "". If the
+// disk is unresponsive, it returns "" and leaves the change for the next task to report.
 func (t *Task) End() string {
 	t.Stop()
 	var files Files
-	if t.known.Load() == nil || !t.watcher.inTime(func() { files = t.scan() }) {
+	if t.known.Load() == nil || !t.watcher.runWithTimeout(func() { files = t.scan() }) {
 		return ""
 	}
-	return t.news(files)
+	return t.firstChange(files)
 }
 
-func (w *Watcher) follow(events <-chan fsnotify.Event) {
+func (w *Watcher) handleEvents(events <-chan fsnotify.Event) {
 	for ev := range events {
 		if ev.Op != fsnotify.Chmod {
 			w.Changed(ev.Name)
@@ -402,81 +434,85 @@ func (w *Watcher) follow(events <-chan fsnotify.Event) {
 	}
 }
 
-// complain never waits: fsnotify holds a lock until an error is taken.
-func (w *Watcher) complain(errs <-chan error) {
+// logErrors logs the errors of fsnotify. It must keep receiving, because fsnotify holds a lock while it sends
+// an error.
+func (w *Watcher) logErrors(errs <-chan error) {
 	for err := range errs {
 		w.log.Warn("watch files: " + err.Error())
 		if errors.Is(err, fsnotify.ErrEventOverflow) {
-			go w.stir()
+			go w.scheduleScans()
 		}
 	}
 }
 
-// stir has the tasks of some places look at their files when it is calm again; of none, all tasks.
-func (w *Watcher) stir(places ...string) {
+// scheduleScans schedules a scan for the tasks that watch the given paths, or for all tasks if there are no
+// paths.
+func (w *Watcher) scheduleScans(paths ...string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if places == nil {
-		places = slices.Collect(maps.Keys(w.tasks))
+	if paths == nil {
+		paths = slices.Collect(maps.Keys(w.tasks))
 	}
-	for _, place := range places {
-		for t := range w.tasks[place] {
-			t.stir()
+	for _, path := range paths {
+		for t := range w.tasks[path] {
+			t.scheduleScan()
 		}
 	}
 }
 
-func (t *Task) stir() {
+func (t *Task) scheduleScan() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.looking {
-		t.again = true
+	if t.isScanning {
+		t.needsRescan = true
 	} else if t.timer == nil && !t.stopped {
-		t.timer = time.AfterFunc(calm, t.compare)
+		t.timer = time.AfterFunc(debounceDelay, t.scanAndReport)
 	}
 }
 
-// compare tells a change if there was one.
-func (t *Task) compare() {
+// scanAndReport scans the files and calls the task's callback if one has changed.
+func (t *Task) scanAndReport() {
 	t.mu.Lock()
 	t.timer = nil
-	t.looking = true
+	t.isScanning = true
 	t.mu.Unlock()
-	t.watcher.looks <- struct{}{}
-	_ = t.settle() // what is missing may come back
+	t.watcher.scanSlots <- struct{}{}
+	// A missing directory is not an error here, because it may reappear.
+	_ = t.updateWatches()
 	resumes := t.resumeCount()
-	held, before := t.holding()
+	held, before := t.holdState()
 	files := t.scan()
-	_, after := t.holding()
-	<-t.watcher.looks
+	_, after := t.holdState()
+	<-t.watcher.scanSlots
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.stopped || t.watcher.closed.Load() {
 		return
 	}
-	if held || after != before || t.pauses > 0 || t.resumes != resumes { // what it has seen may be taken back
-		t.looked(true)
+	// Changes seen during a hold or pause may still be reverted, so scan again later instead of reporting them.
+	if held || after != before || t.pauses > 0 || t.resumes != resumes {
+		t.finishScan(true)
 		return
 	}
-	if path := t.news(files); path != "" {
+	if path := t.firstChange(files); path != "" {
 		t.changed(path)
 	}
 	t.known.Store(&files)
-	t.looked(false)
+	t.finishScan(false)
 }
 
-// looked is the end of a look, after which another one may be due.
-func (t *Task) looked(due bool) {
-	due = due || t.again
-	t.looking = false
-	t.again = false
+// finishScan ends a scan and schedules another if necessary. The caller must hold t.mu.
+func (t *Task) finishScan(due bool) {
+	due = due || t.needsRescan
+	t.isScanning = false
+	t.needsRescan = false
 	if due && !t.stopped {
-		t.timer = time.AfterFunc(calm, t.compare)
+		t.timer = time.AfterFunc(debounceDelay, t.scanAndReport)
 	}
 }
 
-// news returns the first file that is another one than at the last look, "" for none.
-func (t *Task) news(files Files) string {
+// firstChange returns the first file that is new or differs from the last scan, or "".
+func (t *Task) firstChange(files Files) string {
 	known := t.Known()
 	for _, path := range slices.Sorted(maps.Keys(files)) {
 		if before, there := known[path]; !there || before != files[path] {
@@ -489,7 +525,7 @@ func (t *Task) news(files Files) string {
 // Close ends all tasks.
 func (w *Watcher) Close() {
 	w.closed.Store(true)
-	w.inTime(func() {
+	w.runWithTimeout(func() {
 		w.mu.Lock()
 		notify := w.notify
 		w.notify = nil

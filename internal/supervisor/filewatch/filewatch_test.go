@@ -39,7 +39,7 @@ func (f *folder) wants(name string) {
 	}
 }
 
-// TestWatch has each way in which a file changes, and files that nobody asked for, which would be told before the next one.
+// TestWatch checks each way in which a file can change, and that unwatched files are not reported.
 func TestWatch(t *testing.T) {
 	t.Parallel()
 	w := New(slog.New(slog.NewTextHandler(io.Discard, nil)))
@@ -81,7 +81,8 @@ func TestWatch(t *testing.T) {
 	}
 }
 
-// TestWatchWhatMoves has the ways in which a file is replaced by what lies above it: a folder, a link, or one that was missing.
+// TestWatchWhatMoves replaces a file indirectly, through a parent directory, a link or a directory that was
+// missing.
 func TestWatchWhatMoves(t *testing.T) {
 	t.Parallel()
 	w := New(slog.New(slog.NewTextHandler(io.Discard, nil)))
@@ -130,7 +131,8 @@ func TestWatchWhatMoves(t *testing.T) {
 	f.wants("later/x")
 }
 
-// TestTwoWaysToOneFolder: each of two tasks is told, though they write their folder in two ways.
+// TestTwoWaysToOneFolder checks that two tasks are both notified when they name one directory by different
+// paths.
 func TestTwoWaysToOneFolder(t *testing.T) {
 	t.Parallel()
 	w := New(slog.New(slog.NewTextHandler(io.Discard, nil)))
@@ -152,7 +154,7 @@ func TestTwoWaysToOneFolder(t *testing.T) {
 	}
 }
 
-// TestEnd: who goes on with another task hears of what is not told any more.
+// TestEnd checks that End returns a change that has not been reported yet.
 func TestEnd(t *testing.T) {
 	w := New(slog.New(slog.NewTextHandler(io.Discard, nil)))
 	defer w.Close()
@@ -171,7 +173,7 @@ func TestEnd(t *testing.T) {
 	}
 }
 
-// TestWatchSince: a task hears of what has changed since another one was told last, whose files were written down.
+// TestWatchSince checks that a task reports the changes since the saved state of an earlier task.
 func TestWatchSince(t *testing.T) {
 	t.Parallel()
 	w := New(slog.New(slog.NewTextHandler(io.Discard, nil)))
@@ -201,11 +203,11 @@ func TestWatchSince(t *testing.T) {
 	f.wants("b")
 	task.Stop()
 	watch(task.Known())
-	f.write("a", "new") // which would be told after b
+	f.write("a", "new") // A wrong report of b would arrive before this change.
 	f.wants("a")
 }
 
-// TestDiskThatStandsStill has one task whose files are on a server that is gone, and one beside it.
+// TestDiskThatStandsStill checks that a task on an unresponsive file system does not block another task.
 func TestDiskThatStandsStill(t *testing.T) {
 	t.Parallel()
 	w := New(slog.New(slog.NewTextHandler(io.Discard, nil)))
@@ -222,7 +224,7 @@ func TestDiskThatStandsStill(t *testing.T) {
 	defer release()
 	tell := func(path string) { f.told <- path }
 	behind, err := w.WatchSince(Files{}, []string{filepath.Join(held, "*")}, tell)
-	if !errors.Is(err, errSilent) {
+	if !errors.Is(err, errUnresponsive) {
 		t.Errorf("error %v", err)
 	}
 	stopped, _ := w.Watch([]string{filepath.Join(held, "*")}, tell)

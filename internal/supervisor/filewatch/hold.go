@@ -1,8 +1,9 @@
 package filewatch
 
-// Hold keeps the tasks that watch a folder from telling of changes until release is called. A file that is as it was by then has not changed.
+// Hold suspends change reports for the tasks that watch a folder until release is called. A file that has been
+// restored by then is not reported.
 func (w *Watcher) Hold(folder string) (release func()) {
-	folder = places{}.follow(folder)
+	folder = watchSet{}.resolve(folder)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.held[folder]++
@@ -17,13 +18,13 @@ func (w *Watcher) Hold(folder string) (release func()) {
 	}
 }
 
-// holding reports whether a folder of the task is held, and how many holds have begun so far.
-func (t *Task) holding() (held bool, holds uint64) {
+// holdState reports whether one of the task's folders is held, and the total number of Hold calls so far.
+func (t *Task) holdState() (held bool, holds uint64) {
 	w := t.watcher
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for folder := range w.held {
-		held = held || t.places[folder]
+		held = held || t.paths[folder]
 	}
 	return held, w.holds
 }

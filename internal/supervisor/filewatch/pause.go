@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Pause keeps the task from reporting changes until resume is called. The task then reports the changes that the
-// caller has not taken over with Accept. Neither function waits, and resume may be called more than once.
+// Pause suspends change reports until resume is called. The task then reports the changes that were not
+// accepted with Accept. Neither function blocks, and resume may be called more than once.
 func (t *Task) Pause() (resume func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -35,11 +35,11 @@ type Status struct {
 	Modified time.Time
 }
 
-// Inspect returns the status of those of the given files that the task watches, directly or through links. The result
-// is the zero value if the disk does not answer.
+// Inspect returns the status of those given files that the task watches, directly or through links. It returns
+// the zero value if the disk is unresponsive.
 func (t *Task) Inspect(paths []string) Status {
 	var status Status
-	if len(paths) == 0 || !t.watcher.inTime(func() { status = t.inspect(paths) }) {
+	if len(paths) == 0 || !t.watcher.runWithTimeout(func() { status = t.inspect(paths) }) {
 		return Status{}
 	}
 	return status
@@ -48,11 +48,11 @@ func (t *Task) Inspect(paths []string) Status {
 func (t *Task) inspect(paths []string) (status Status) {
 	isWanted := map[string]bool{}
 	for _, path := range paths {
-		isWanted[places{}.follow(path)] = true
+		isWanted[watchSet{}.resolve(path)] = true
 	}
 	known, now := t.Known(), t.scan()
 	for _, path := range slices.AppendSeq(slices.Collect(maps.Keys(known)), maps.Keys(now)) {
-		if !isWanted[places{}.follow(path)] {
+		if !isWanted[watchSet{}.resolve(path)] {
 			continue
 		}
 		state, exists := now[path]
