@@ -1,5 +1,7 @@
-// Package output reads the logs of many processes as one: merged by the time at which the daemon has read their lines.
+// Package output merges the logs of many processes by the time at which the daemon read each line. Logs.Each
+// reads stored output, and Follower streams live output.
 //
-// However many logs there are, one file is open at a time, and what is held in memory is bounded: some lines of each log, 16 MiB at most; the
-// state of up to 256 compressed files, some 100 KB each, so that each is read once; and the lines that are asked for when they are the newest so many.
+// Only one file is open at a time, regardless of the number of logs. Memory use is bounded: at most 16 MiB of
+// buffered lines, about 100 KB of decompressor state for each of up to 256 compressed files, and the result of
+// a query for the newest lines.
 package output

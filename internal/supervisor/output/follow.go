@@ -10,7 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
 
-// Piece is output as the daemon has just read it.
+// A Chunk is output that the daemon has just read from a process.
 type Piece struct {
 	Name, Stream string
 	PID          int
@@ -18,38 +18,39 @@ type Piece struct {
 	Data         []byte
 }
 
-// Moment is how long a piece may be on its way: from its mark to its file, and to a Follower.
+// DeliveryDelay is the time allowed for a chunk to reach its log file and a Follower after it was timestamped.
 const Moment = 20 * time.Millisecond
 
-// maxQueued is how much may wait for who follows, in bytes; what comes then is lost, and counted.
+// maxQueued limits a Follower's queue in bytes. Further chunks are dropped and counted.
 const maxQueued = 8 << 20
 
-// Follower puts the pieces of many processes together to lines.
+// A Follower assembles the live output of many processes into lines.
 type Follower struct {
-	q      Query
-	pieces chan Piece
-	queued atomic.Int64
-	lost   atomic.Int64
-	begun  map[from]begun
+	q        Query
+	chunks   chan Piece
+	queued   atomic.Int64
+	lost     atomic.Int64
+	partials map[streamKey]partialLine
 
-	// After is the newest time of pieces that are left out; zero leaves out none. It is set before Each.
+	// After, if not zero, makes the Follower skip chunks read at or before that time. Set it before calling
+	// Each.
 	After time.Time
 }
 
-type from struct{ name, stream string }
+type streamKey struct{ name, stream string }
 
-// begun is a line without an end so far.
-type begun struct {
+// partialLine is a line whose newline has not arrived yet.
+type partialLine struct {
 	pid  int
 	text []byte
 }
 
-// NewFollower returns a Follower that waits for the pieces that are wanted.
+// NewFollower returns a Follower for the output that matches q.
 func NewFollower(q Query) *Follower {
-	return &Follower{q: q, pieces: make(chan Piece, 4096), begun: map[from]begun{}}
+	return &Follower{q: q, chunks: make(chan Piece, 4096), partials: map[streamKey]partialLine{}}
 }
 
-// Take takes a piece, whose data is valid during the call. It never waits. What others write takes no room.
+// Add queues a copy of a chunk, unless the query excludes its process or stream. It does not block.
 func (f *Follower) Take(p Piece) {
 	if !f.q.Names.Has(p.Name) || f.q.Stream != "" && f.q.Stream != p.Stream {
 		return
@@ -61,59 +62,59 @@ func (f *Follower) Take(p Piece) {
 	p.Data = bytes.Clone(p.Data)
 	f.queued.Add(int64(len(p.Data)))
 	select {
-	case f.pieces <- p:
+	case f.chunks <- p:
 	default:
 		f.queued.Add(-int64(len(p.Data)))
 		f.lost.Add(1)
 	}
 }
 
-// Begin takes a line that has no end so far. What comes goes on with it.
+// AddPartial sets the unterminated line that the next chunk of the same stream continues.
 func (f *Follower) Begin(l *Line) {
-	f.begun[from{name: l.Name, stream: l.Stream}] = begun{pid: l.PID, text: []byte(l.Text)}
+	f.partials[streamKey{name: l.Name, stream: l.Stream}] = partialLine{pid: l.PID, text: []byte(l.Text)}
 }
 
-// Each yields the lines that are wanted as they come, until ctx ends.
+// Each yields matching lines as they arrive, until ctx is done.
 func (f *Follower) Each(ctx context.Context, node string, yield func(*Line) error) error {
 	for {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case p := <-f.pieces:
-			if err := f.piece(p, node, yield); err != nil {
+		case p := <-f.chunks:
+			if err := f.yieldLines(p, node, yield); err != nil {
 				return err
 			}
 		}
 	}
 }
 
-// Rest yields the lines of the pieces that have come up to a time. It waits a moment for those that are on their way.
+// Drain yields the lines of the chunks read up to the given time. It waits DeliveryDelay for chunks in transit.
 func (f *Follower) Rest(until time.Time, node string, yield func(*Line) error) error {
 	over := time.After(Moment)
 	for {
 		select {
 		case <-over:
 			return nil
-		case p := <-f.pieces:
+		case p := <-f.chunks:
 			if p.At.After(until) {
 				continue
 			}
-			if err := f.piece(p, node, yield); err != nil {
+			if err := f.yieldLines(p, node, yield); err != nil {
 				return err
 			}
 		}
 	}
 }
 
-// piece yields the lines that end in a piece.
-func (f *Follower) piece(p Piece, node string, yield func(*Line) error) error {
+// yieldLines yields the matching lines that a chunk completes.
+func (f *Follower) yieldLines(p Piece, node string, yield func(*Line) error) error {
 	f.queued.Add(-int64(len(p.Data)))
 	if !f.After.IsZero() && !p.At.After(f.After) {
 		return nil
 	}
 	if lost := f.lost.Swap(0); lost > 0 {
 		if err := yield(&Line{
-			Time: at(p.At),
+			Time: formatTime(p.At),
 			Node: node,
 			Text: fmt.Sprintf("(%d pieces of output came too fast to be shown)", lost),
 		}); err != nil {
@@ -121,8 +122,8 @@ func (f *Follower) piece(p Piece, node string, yield func(*Line) error) error {
 		}
 	}
 	b := f.q.bounds()
-	for _, text := range f.lines(p) {
-		l := Line{Time: at(p.At), Node: node, Name: p.Name, Stream: p.Stream, PID: p.PID, Text: text}
+	for _, text := range f.splitLines(p) {
+		l := Line{Time: formatTime(p.At), Node: node, Name: p.Name, Stream: p.Stream, PID: p.PID, Text: text}
 		if !f.q.wants(&l, b) {
 			continue
 		}
@@ -133,18 +134,20 @@ func (f *Follower) piece(p Piece, node string, yield func(*Line) error) error {
 	return nil
 }
 
-// lines returns the lines that end in a piece.
-func (f *Follower) lines(p Piece) (all []string) {
-	key := from{name: p.Name, stream: p.Stream}
+// splitLines returns the lines that a chunk completes, and stores the unterminated rest.
+func (f *Follower) splitLines(p Piece) (all []string) {
+	key := streamKey{name: p.Name, stream: p.Stream}
 	data := p.Data
-	if b, ok := f.begun[key]; ok && b.pid == p.PID {
+	if b, ok := f.partials[key]; ok && b.pid == p.PID {
 		data = append(b.text, p.Data...)
-	} else if ok { // the last words of the process before
+		// The process was restarted, so flush the unterminated last line of its predecessor.
+	} else if ok {
 		all = append(all, string(b.text))
 	}
 	for {
 		line, rest, ended := bytes.Cut(data, []byte("\n"))
-		if !ended && len(data) <= logfile.MaxLine { // its end may come next
+		// Wait for more data, because the newline may be in the next chunk.
+		if !ended && len(data) <= logfile.MaxLine {
 			break
 		}
 		if !ended {
@@ -154,9 +157,9 @@ func (f *Follower) lines(p Piece) (all []string) {
 		all = append(all, string(bytes.TrimSuffix(line, []byte("\r"))))
 		data = rest
 	}
-	delete(f.begun, key)
+	delete(f.partials, key)
 	if len(data) > 0 {
-		f.begun[key] = begun{pid: p.PID, text: bytes.Clone(data)}
+		f.partials[key] = partialLine{pid: p.PID, text: bytes.Clone(data)}
 	}
 	return all
 }

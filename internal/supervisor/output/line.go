@@ -21,33 +21,43 @@ type Line struct {
 // TimeFormat is the layout of the times of lines. They are in UTC, so they sort as text.
 const TimeFormat = "2006-01-02T15:04:05.000000Z"
 
-func at(t time.Time) string {
+func formatTime(t time.Time) string {
 	if t.IsZero() {
 		return ""
 	}
 	return t.UTC().Format(TimeFormat)
 }
 
-// Query says which lines are wanted.
+// A Query selects lines of output.
 type Query struct {
-	Names  pattern.List   // of processes
-	Stream string         // stdout or stderr; "" is both
-	Since  time.Time      // zero is from the beginning
-	Until  time.Time      // zero is to the end
-	Grep   *regexp.Regexp // nil is all
-	Hider  secret.Hider   // masks secrets in a line before Grep sees it, so that a search cannot confirm a guess
-	Most   int            // the newest so many; -1 is all
-	// Begun is given the line of a log that had no end yet at the time of Until, and may take it from the others. It may be nil.
+	// Names selects processes by name.
+	Names pattern.List
+	// Stream is "stdout", "stderr", or "" for both.
+	Stream string
+	// Since is the earliest time to include. Zero means no lower bound.
+	Since time.Time
+	// Until is the latest time to include. Zero means no upper bound.
+	Until time.Time
+	// Grep, if not nil, selects the lines that match.
+	Grep *regexp.Regexp
+	// Hider masks secrets before Grep is applied, so that a search cannot confirm a guessed secret.
+	Hider secret.Hider
+	// Limit restricts the result to that many of the newest lines. -1 means no limit.
+	Most int
+	// OnPartial, if not nil, receives each line that was still unterminated at Until. If it returns true, the
+	// line is omitted from the result.
 	Begun func(*Line) (taken bool)
 }
 
-// bounds are the times of a Query as lines have them.
+// bounds holds a Query's time range in TimeFormat, for comparison with Line.Time.
 type bounds struct{ since, until string }
 
-func (q *Query) bounds() bounds { return bounds{since: at(q.Since), until: at(q.Until)} }
+func (q *Query) bounds() bounds {
+	return bounds{since: formatTime(q.Since), until: formatTime(q.Until)}
+}
 
 func (q *Query) wants(l *Line, b bounds) bool {
-	return b.have(l.Time) && (q.Grep == nil || q.Grep.MatchString(q.Hider.Hide(l.Text)))
+	return b.contains(l.Time) && (q.Grep == nil || q.Grep.MatchString(q.Hider.Hide(l.Text)))
 }
 
 // matches reports whether the text of a line passes Grep.
@@ -61,4 +71,6 @@ func (q *Query) matches(text []byte) bool {
 	return q.Grep.MatchString(q.Hider.Hide(string(text)))
 }
 
-func (b bounds) have(time string) bool { return time >= b.since && (b.until == "" || time <= b.until) }
+func (b bounds) contains(time string) bool {
+	return time >= b.since && (b.until == "" || time <= b.until)
+}

@@ -10,49 +10,51 @@ import (
 )
 
 const (
-	// maxHeld is how much of all logs is held in memory while they are merged, in bytes.
-	maxHeld = 16 << 20
-	// lineSize is what a line takes beside its text.
-	lineSize = 150
-	// maxKept is how many logs go on within a compressed file. Others read it from its beginning each time.
-	maxKept = 256
+	// maxBuffered limits the bytes that are buffered for all logs together during a merge.
+	maxBuffered = 16 << 20
+	// lineOverhead estimates the memory in bytes that a Line needs in addition to its text.
+	lineOverhead = 150
+	// maxDecompressors is how many logs retain their decompressor state between batches. The others decompress
+	// from the start each time.
+	maxDecompressors = 256
 )
 
-// Logs are those of a node.
+// Logs is the set of process logs on one node.
 type Logs struct {
 	Node    string
 	Marks   *logfile.Marks
 	Sources []Source
 }
 
-// Each yields the lines that are wanted, oldest first. Lines without a time come before all others, by the names of their processes.
+// Each yields the matching lines, oldest first. Lines without a time come first, ordered by process name.
 func (l *Logs) Each(ctx context.Context, q Query, yield func(*Line) error) error {
 	sources := slices.DeleteFunc(slices.Clone(l.Sources), func(s Source) bool {
 		return !q.Names.Has(s.Name) || q.Stream != "" && q.Stream != s.Stream || s.Path == ""
 	})
 	if q.Most >= 0 {
-		return l.newest(ctx, sources, q, yield)
+		return l.yieldNewest(ctx, sources, q, yield)
 	}
-	return l.all(ctx, sources, q, yield)
+	return l.yieldAll(ctx, sources, q, yield)
 }
 
-// newest goes through each log from its end, as far as it may have one of the newest lines.
-func (l *Logs) newest(ctx context.Context, sources []Source, q Query, yield func(*Line) error) error {
+// yieldNewest yields the newest matching lines. It reads each log backwards only as far as necessary.
+func (l *Logs) yieldNewest(ctx context.Context, sources []Source, q Query, yield func(*Line) error) error {
 	if q.Most == 0 && q.Begun == nil {
 		return nil
 	}
-	var found []Line // sorted, oldest first
+	// found holds the best candidates so far, oldest first.
+	var found []Line
 	for _, s := range sources {
-		own, failures, err := l.newestOf(ctx, s, &q, found)
+		lines, failures, err := l.newestOf(ctx, s, &q, found)
 		if err != nil {
 			return err
 		}
 		for _, failure := range failures {
-			if err := yield(l.missing(failure)); err != nil {
+			if err := yield(l.errorLine(failure)); err != nil {
 				return err
 			}
 		}
-		found = append(found, own...)
+		found = append(found, lines...)
 		slices.SortStableFunc(found, byTime)
 		found = found[max(0, len(found)-q.Most):]
 	}
@@ -64,10 +66,10 @@ func (l *Logs) newest(ctx context.Context, sources []Source, q Query, yield func
 	return nil
 }
 
-// newestOf returns the lines of a log that may be among the newest ones, and why some cannot be read.
+// newestOf returns the lines of one log that may be among the newest, and the errors for unreadable files.
 func (l *Logs) newestOf(
 	ctx context.Context, s Source, q *Query, found []Line,
-) (own []Line, failures []error, err error) {
+) (lines []Line, failures []error, err error) {
 	h, err := s.open()
 	if err != nil {
 		return nil, []error{err}, nil
@@ -75,7 +77,7 @@ func (l *Logs) newestOf(
 	if h == nil {
 		return nil, nil, nil
 	}
-	f := l.finder(s, q)
+	f := l.newFilter(s, q)
 	seen := 0
 	for line, err := range h.LinesBack(logfile.Span{}) {
 		seen++
@@ -86,41 +88,42 @@ func (l *Logs) newestOf(
 			failures = append(failures, err)
 			continue
 		}
-		one, wanted := f.line(line)
+		one, wanted := f.convert(line)
 		if f.b.until != "" && one.Time > f.b.until {
 			continue
 		}
-		if one.Time < f.b.since || len(own) == q.Most || len(found) == q.Most && one.Time < found[0].Time {
+		if one.Time < f.b.since || len(lines) == q.Most || len(found) == q.Most && one.Time < found[0].Time {
 			break
 		}
 		if wanted {
-			own = append(own, one)
+			lines = append(lines, one)
 		}
 	}
-	slices.Reverse(own)
-	return own, failures, nil
+	slices.Reverse(lines)
+	return lines, failures, nil
 }
 
-// missing tells in place of lines why they cannot be read. No process has written it, so that it has no name.
-func (l *Logs) missing(err error) *Line {
+// errorLine returns a placeholder for lines that cannot be read. It has no process name, because no process
+// wrote it.
+func (l *Logs) errorLine(err error) *Line {
 	return &Line{Node: l.Node, Text: "(lines are missing: " + err.Error() + ")"}
 }
 
 func byTime(a, b Line) int { return strings.Compare(a.Time, b.Time) }
 
-// all merges the logs from their beginning.
-func (l *Logs) all(ctx context.Context, sources []Source, q Query, yield func(*Line) error) error {
-	room := maxHeld / max(len(sources), 1)
-	m := &merge{}
+// yieldAll merges the logs and yields all matching lines.
+func (l *Logs) yieldAll(ctx context.Context, sources []Source, q Query, yield func(*Line) error) error {
+	budget := maxBuffered / max(len(sources), 1)
+	m := &readerHeap{}
 	for i, s := range sources {
-		r, err := l.read(i, s, &q)
+		r, err := l.newReader(i, s, &q)
 		if err != nil {
-			r = &reader{held: []Line{*l.missing(err)}, over: true}
+			r = &reader{buffered: []Line{*l.errorLine(err)}, isDone: true}
 		}
 		if r == nil {
 			continue
 		}
-		if first, err := r.next(ctx, room); err != nil {
+		if first, err := r.peek(ctx, budget); err != nil {
 			return err
 		} else if first != nil {
 			m.readers = append(m.readers, r)
@@ -129,9 +132,9 @@ func (l *Logs) all(ctx context.Context, sources []Source, q Query, yield func(*L
 	heap.Init(m)
 	for len(m.readers) > 0 && ctx.Err() == nil {
 		r := m.readers[0]
-		line := r.held[0]
-		r.held = r.held[1:]
-		if next, err := r.next(ctx, room); err != nil {
+		line := r.buffered[0]
+		r.buffered = r.buffered[1:]
+		if next, err := r.peek(ctx, budget); err != nil {
 			return err
 		} else if next == nil {
 			heap.Pop(m)
@@ -145,24 +148,25 @@ func (l *Logs) all(ctx context.Context, sources []Source, q Query, yield func(*L
 	return ctx.Err()
 }
 
-// merge is a heap of readers by the times of their next lines.
-type merge struct{ readers []*reader }
+// readerHeap orders readers by the time of their next line.
+type readerHeap struct{ readers []*reader }
 
-func (m *merge) Len() int { return len(m.readers) }
+func (m *readerHeap) Len() int { return len(m.readers) }
 
-func (m *merge) Less(i, j int) bool {
+func (m *readerHeap) Less(i, j int) bool {
 	a, b := m.readers[i], m.readers[j]
-	if a.held[0].Time != b.held[0].Time {
-		return a.held[0].Time < b.held[0].Time
+	if a.buffered[0].Time != b.buffered[0].Time {
+		return a.buffered[0].Time < b.buffered[0].Time
 	}
 	return a.number < b.number
 }
 
-func (m *merge) Swap(i, j int) { m.readers[i], m.readers[j] = m.readers[j], m.readers[i] }
+func (m *readerHeap) Swap(i, j int) { m.readers[i], m.readers[j] = m.readers[j], m.readers[i] }
 
-func (m *merge) Push(any) {} // none comes later
+// Push is required by heap.Interface, but is never called.
+func (m *readerHeap) Push(any) {}
 
-func (m *merge) Pop() any {
+func (m *readerHeap) Pop() any {
 	m.readers = m.readers[:len(m.readers)-1]
 	return nil
 }

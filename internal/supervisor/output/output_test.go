@@ -18,7 +18,7 @@ import (
 
 var begin = time.UnixMicro(1_700_000_000_000_000)
 
-// lab has logs that are written at given moments.
+// lab holds test logs that are written at controlled times.
 type lab struct {
 	t       *testing.T
 	dir     string
@@ -39,7 +39,7 @@ func newLab(t *testing.T) *lab {
 	return l
 }
 
-// write has a process write a text so many milliseconds after the beginning.
+// write simulates a process writing text at ms milliseconds after the start.
 func (l *lab) write(name string, ms int, text string) {
 	l.t.Helper()
 	w := l.writers[name]
@@ -119,7 +119,8 @@ func TestEach(t *testing.T) {
 	}
 }
 
-// TestRotated: lines of old files are as good as others, also where a search begins in the middle of them.
+// TestRotated checks that lines in rotated files are found, even if the query starts in the middle of such a
+// file.
 func TestRotated(t *testing.T) {
 	l := newLab(t)
 	var want []string
@@ -141,7 +142,7 @@ func TestRotated(t *testing.T) {
 	}
 }
 
-// TestLongestLine: it stays whole, whatever its format adds.
+// TestLongestLine checks that a line of maximum length stays unsplit in every log format.
 func TestLongestLine(t *testing.T) {
 	long := strings.Repeat("\x01", logfile.MaxLine)
 	for name, format := range map[string]*logfile.Format{
@@ -189,12 +190,13 @@ func TestEachEnds(t *testing.T) {
 
 func TestFollower(t *testing.T) {
 	whole := NewFollower(Query{})
-	if lines := append(whole.lines(Piece{Data: make([]byte, logfile.MaxLine)}),
-		whole.lines(Piece{Data: []byte("\n")})...); len(lines) != 1 || len(lines[0]) != logfile.MaxLine {
+	if lines := append(whole.splitLines(Piece{Data: make([]byte, logfile.MaxLine)}),
+		whole.splitLines(Piece{Data: []byte("\n")})...); len(lines) != 1 || len(lines[0]) != logfile.MaxLine {
 		t.Errorf("the longest line has become %d", len(lines))
 	}
 	f := NewFollower(Query{Names: []string{"a"}})
-	for range 10_000 { // which leave all the room for others
+	// Output of processes outside the query must not use up the queue.
+	for range 10_000 {
 		f.Take(Piece{Name: "b", Stream: "stdout", PID: 2, Data: []byte("noise\n")})
 	}
 	for _, p := range []Piece{
@@ -217,7 +219,7 @@ func TestFollower(t *testing.T) {
 	if want := "one,two,trouble,last words,again"; err != io.EOF || strings.Join(got, ",") != want {
 		t.Errorf("%q, %v", got, err)
 	}
-	for range 100 { // nobody reads
+	for range 100 { // The queue overflows because nothing reads it.
 		f.Take(Piece{Name: "a", Stream: "stdout", PID: 3, Data: make([]byte, 1<<20)})
 	}
 	err = f.Each(t.Context(), "n1", func(l *Line) error { return errors.New(l.Text) })

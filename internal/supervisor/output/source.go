@@ -15,10 +15,11 @@ import (
 // Source is the log of one stream of a process.
 type Source struct {
 	Name, Stream, Path string
-	Formatted          bool // its lines have their time with them (log_format)
+	// Formatted reports that each line contains its own timestamp (option log_format).
+	Formatted bool
 }
 
-// open looks at which files there are; nil for a log that there is not.
+// open returns the history of the log, or nil if the log does not exist or cannot be read back.
 func (s Source) open() (*logfile.History, error) {
 	if !logfile.Kept(s.Path) {
 		return nil, nil
@@ -33,83 +34,92 @@ func (s Source) open() (*logfile.History, error) {
 	return h, err
 }
 
-// finder makes the lines of a source what is shown, and leaves out those that are not wanted.
-type finder struct {
+// lineFilter converts the raw lines of a source to Lines and applies the query.
+type lineFilter struct {
 	Source
-	node string
-	all  *logfile.Marks
-	q    *Query
-	b    bounds
+	node  string
+	index *logfile.Marks
+	q     *Query
+	b     bounds
 
-	file  uint64 // of the line before
+	// file is the ID of the file that contained the previous line.
+	file  uint64
 	marks []logfile.Mark
-	cut   int64 // where that begins in the file which is newer than the query
-	last  *logfile.Mark
-	time  string // of last
+	// cutoff is the offset in that file of the first output after Query.Until.
+	cutoff int64
+	last   *logfile.Mark
+	// time caches the formatted time of the mark in last.
+	time string
 }
 
-func (l *Logs) finder(s Source, q *Query) finder {
-	return finder{Source: s, node: l.Node, all: l.Marks, q: q, b: q.bounds()}
+func (l *Logs) newFilter(s Source, q *Query) lineFilter {
+	return lineFilter{Source: s, node: l.Node, index: l.Marks, q: q, b: q.bounds()}
 }
 
-// turnTo reads the marks of a file. It is open by now, so that all that is read of it has marks.
-func (f *finder) turnTo(file uint64) {
-	f.file, f.marks, f.cut = file, f.all.Read(f.Path)[file], math.MaxInt64
+// loadMarks reads the time marks of a file. The file is already open, so the marks cover all data that will be
+// read.
+func (f *lineFilter) loadMarks(file uint64) {
+	f.file = file
+	f.marks = f.index.Read(f.Path)[file]
+	f.cutoff = math.MaxInt64
 	if i := slices.IndexFunc(f.marks, func(m logfile.Mark) bool { return m.Time.After(f.q.Until) }); i >= 0 &&
 		!f.q.Until.IsZero() {
-		f.cut = f.marks[i].Offset
+		f.cutoff = f.marks[i].Offset
 	}
 }
 
-// line returns a line as it is shown, and whether it is wanted. Without a mark before its end, nobody knows its time. Of one that does not match there is
-// nothing but perhaps its time.
-func (f *finder) line(l logfile.Line) (line Line, wanted bool) {
+// convert returns a log line as a Line and reports whether it matches the query. The time is empty if no mark
+// precedes the end of the line. For a line that does not match, only the time is meaningful.
+func (f *lineFilter) convert(l logfile.Line) (line Line, wanted bool) {
 	line = Line{Node: f.node, Name: f.Name, Stream: f.Stream}
 	if f.Formatted {
 		if e, ok := logfile.ParseEntry(l.Text); ok {
-			line.Time = at(e.Time)
+			line.Time = formatTime(e.Time)
 			line.PID = e.PID
 			line.Text = e.Text
 			return line, f.q.wants(&line, f.b)
 		}
 	}
 	if l.File != f.file {
-		f.turnTo(l.File)
+		f.loadMarks(l.File)
 	}
-	end := l.Offset + int64(len(l.Text)) // a line is as new as its end, here as in a Follower
+	// A line gets the time of its last byte, as it does in a Follower.
+	end := l.Offset + int64(len(l.Text))
 	if i := sort.Search(len(f.marks), func(i int) bool { return f.marks[i].Offset > end }); i > 0 {
 		if m := &f.marks[i-1]; m != f.last {
-			f.last, f.time = m, at(m.Time)
+			f.last, f.time = m, formatTime(m.Time)
 		}
 		line.Time = f.time
 		line.PID = f.last.PID
 	}
-	if f.q.Begun != nil && l.Offset < f.cut && (l.Open || end >= f.cut) {
-		line.Text = string(l.Text[:min(int64(len(l.Text)), f.cut-l.Offset)])
+	if f.q.Begun != nil && l.Offset < f.cutoff && (l.Open || end >= f.cutoff) {
+		line.Text = string(l.Text[:min(int64(len(l.Text)), f.cutoff-l.Offset)])
 		if f.q.Begun(&line) {
 			return line, false
 		}
 	}
-	if !f.b.have(line.Time) || !f.q.matches(l.Text) {
+	if !f.b.contains(line.Time) || !f.q.matches(l.Text) {
 		return line, false
 	}
 	line.Text = string(l.Text)
 	return line, true
 }
 
-// reader goes through the wanted lines of a source, some at a time. Between them it has no file open, and no marks.
+// reader reads the matching lines of a source in batches. Between batches, it holds no open file and no marks.
 type reader struct {
 	Source
-	number int // of the source
+	// number is the index of the source, which breaks ties between equal times.
+	number int
 	logs   *Logs
 	q      *Query
 	lines  *logfile.Reader
-	held   []Line // read, and not yet taken
-	over   bool
+	// buffered holds the lines that have been read but not yet yielded.
+	buffered []Line
+	isDone   bool
 }
 
-// read returns a reader that begins where there may be lines that are wanted; nil for a log that there is not.
-func (l *Logs) read(number int, s Source, q *Query) (*reader, error) {
+// newReader returns a reader positioned where matching lines may start, or nil if the log does not exist.
+func (l *Logs) newReader(number int, s Source, q *Query) (*reader, error) {
 	h, err := s.open()
 	if h == nil {
 		return nil, err
@@ -119,23 +129,25 @@ func (l *Logs) read(number int, s Source, q *Query) (*reader, error) {
 		number: number,
 		logs:   l,
 		q:      q,
-		lines:  h.Reader(place(h, l.Marks.Read(s.Path), q.Since)),
+		lines:  h.Reader(startPosition(h, l.Marks.Read(s.Path), q.Since)),
 	}, nil
 }
 
-// place returns one before which no line is as new as a time.
-func place(h *logfile.History, all map[uint64][]logfile.Mark, since time.Time) logfile.Place {
+// startPosition returns a position before which all lines are older than since.
+func startPosition(h *logfile.History, all map[uint64][]logfile.Mark, since time.Time) logfile.Place {
 	if since.IsZero() {
 		return logfile.Place{}
 	}
-	// A file is left out if all of its lines are older: those behind its last mark as well.
+	// A file can be skipped only if all its lines are older, including those after its last mark. That is
+	// certain if the next file starts with a mark that is not after since.
 	begins := func(id uint64) bool {
 		marks := all[id]
 		return len(marks) > 0 && marks[0].Offset == 0 && !marks[0].Time.After(since)
 	}
 	files, first := h.Files(), logfile.Place{}
-	for i := len(files) - 1; i >= 0; i-- { // from the oldest on
-		if i > 0 && files[i].Changed.Before(since.Add(-time.Second)) { // file systems are less exact than marks
+	for i := len(files) - 1; i >= 0; i-- { // Start with the oldest file.
+		// Allow a second of slack, because modification times are less precise than marks.
+		if i > 0 && files[i].Changed.Before(since.Add(-time.Second)) {
 			continue
 		}
 		if first.File == 0 {
@@ -149,13 +161,13 @@ func place(h *logfile.History, all map[uint64][]logfile.Mark, since time.Time) l
 		if j := sort.Search(len(marks), func(j int) bool { return !marks[j].Time.Before(since) }); j > 0 {
 			at.Offset = marks[j-1].Offset
 		}
-		return lineAt(h, at)
+		return lineStart(h, at)
 	}
 	return first
 }
 
-// lineAt returns where the line begins that goes on at a place, or the one before.
-func lineAt(h *logfile.History, at logfile.Place) logfile.Place {
+// lineStart returns the start of the line that contains a position, or of the preceding line.
+func lineStart(h *logfile.History, at logfile.Place) logfile.Place {
 	for l, err := range h.LinesBack(logfile.Span{To: at}) {
 		if err == nil && l.File == at.File {
 			return l.Place
@@ -165,44 +177,44 @@ func lineAt(h *logfile.History, at logfile.Place) logfile.Place {
 	return at
 }
 
-// next returns the next line without taking it; nil at the end.
-func (r *reader) next(ctx context.Context, room int) (*Line, error) {
-	for len(r.held) == 0 && !r.over {
-		if err := r.fill(ctx, room); err != nil {
+// peek returns the next line without consuming it, or nil at the end.
+func (r *reader) peek(ctx context.Context, budget int) (*Line, error) {
+	for len(r.buffered) == 0 && !r.isDone {
+		if err := r.fill(ctx, budget); err != nil {
 			return nil, err
 		}
 	}
-	if len(r.held) == 0 {
+	if len(r.buffered) == 0 {
 		return nil, nil
 	}
-	return &r.held[0], nil
+	return &r.buffered[0], nil
 }
 
-// fill reads some lines.
-func (r *reader) fill(ctx context.Context, room int) error {
-	f := r.logs.finder(r.Source, r.q)
-	r.held = nil
-	r.over = true
+// fill reads the next batch of matching lines, up to about the given number of bytes.
+func (r *reader) fill(ctx context.Context, budget int) error {
+	f := r.logs.newFilter(r.Source, r.q)
+	r.buffered = nil
+	r.isDone = true
 	seen := 0
 	for l, err := range r.lines.Lines() {
 		if err != nil {
-			r.held = append(r.held, *r.logs.missing(err))
+			r.buffered = append(r.buffered, *r.logs.errorLine(err))
 			continue
 		}
 		seen++
 		if seen%1024 == 0 && ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if room <= 0 {
-			r.over = false
+		if budget <= 0 {
+			r.isDone = false
 			break
 		}
-		if line, wanted := f.line(l); wanted {
-			r.held = append(r.held, line)
-			room -= len(line.Text) + lineSize
+		if line, wanted := f.convert(l); wanted {
+			r.buffered = append(r.buffered, line)
+			budget -= len(line.Text) + lineOverhead
 		}
 	}
-	if r.number >= maxKept {
+	if r.number >= maxDecompressors {
 		r.lines.Forget()
 	}
 	return nil
