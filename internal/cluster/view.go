@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/needs"
+	"github.com/supvisors/supvisors/internal/process/dependency"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -269,8 +269,8 @@ func (p *ProcessView) At(identifier string) *ProcessInfo {
 
 // Status returns the status of the process as its dependents see it. A process that no node can run counts as
 // FATAL.
-func (p *ProcessView) Status() needs.Status {
-	s := needs.Status{State: p.Shown, Expected: p.Expected}
+func (p *ProcessView) Status() dependency.Status {
+	s := dependency.Status{State: p.Shown, Expected: p.Expected}
 	for _, at := range p.Infos {
 		s.Returns = s.Returns || at.Info.Returns
 		if at.Info.State == p.State {
@@ -282,7 +282,7 @@ func (p *ProcessView) Status() needs.Status {
 
 // AddMissing checks a dependency against the matching processes that exist only on other nodes, and adds the
 // unsatisfied ones to missing. It reports whether any such process exists.
-func (v *View) AddMissing(missing *needs.Missing, need process.Need) (known bool) {
+func (v *View) AddMissing(missing *dependency.Missing, need process.Need) (known bool) {
 	for _, app := range v.Applications {
 		for _, p := range app.Processes {
 			if len(p.Infos) > 0 && need.Means(p.Infos[0].Info.Program, p.Namespec) && p.At(v.Self.Identifier) == nil {

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/needs"
+	"github.com/supvisors/supvisors/internal/process/dependency"
 )
 
 // maxCycles is the maximum number of dependency cycles that one load reports.
@@ -40,7 +40,7 @@ func (l *loader) checkDependencies(groups []Group, invalid groupProblems) {
 	for _, g := range groups {
 		n.specs = append(n.specs, g.Specs...)
 	}
-	graph := needs.New(n.specs)
+	graph := dependency.New(n.specs)
 	for i, spec := range n.specs {
 		for _, need := range graph.Unknown[i] {
 			n.reportUnknown(spec, need)
@@ -108,7 +108,7 @@ func (n *dependencyChecker) isEmpty(name string) bool {
 }
 
 // reportCycles reports each dependency cycle at one of its processes. Every group in the cycle gets the error.
-func (n *dependencyChecker) reportCycles(graph *needs.Graph) {
+func (n *dependencyChecker) reportCycles(graph *dependency.Graph) {
 	for range maxCycles {
 		cycle := graph.Cycle()
 		if cycle == nil {
@@ -121,7 +121,7 @@ func (n *dependencyChecker) reportCycles(graph *needs.Graph) {
 		}
 		next := cycle[1%len(cycle)]
 		restartsWith := slices.ContainsFunc(graph.Needs(cycle[0]),
-			func(e needs.Edge) bool { return e.To == next && e.Along })
+			func(e dependency.Edge) bool { return e.To == next && e.Along })
 		p := n.newProblem(first, restartsWith, "processes wait for each other: "+text)
 		// The programs of this cycle are removed before the search for the next cycle.
 		reported := map[string]bool{}
@@ -130,6 +130,6 @@ func (n *dependencyChecker) reportCycles(graph *needs.Graph) {
 			reported[n.specs[i].Program] = true
 		}
 		n.specs = slices.DeleteFunc(n.specs, func(s *process.Spec) bool { return reported[s.Program] })
-		graph = needs.New(n.specs)
+		graph = dependency.New(n.specs)
 	}
 }

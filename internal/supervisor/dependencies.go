@@ -7,12 +7,12 @@ import (
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/needs"
+	"github.com/supvisors/supvisors/internal/process/dependency"
 )
 
 // depGraph is the dependency graph of the processes in one groupSet. Its nodes are indexes into procs.
 type depGraph struct {
-	*needs.Graph
+	*dependency.Graph
 	procs []*proc
 	index map[*proc]int
 }
@@ -23,14 +23,14 @@ func newDepGraph(procs []*proc) *depGraph {
 	for i, m := range procs {
 		specs[i], index[m] = m.spec, i
 	}
-	return &depGraph{Graph: needs.New(specs), procs: procs, index: index}
+	return &depGraph{Graph: dependency.New(specs), procs: procs, index: index}
 }
 
 // status returns the state of process i on this node, in the form that dependency checks use.
-func (p *depGraph) status(i int) needs.Status {
+func (p *depGraph) status(i int) dependency.Status {
 	m := p.procs[i]
 	info := m.Info()
-	return needs.Status{
+	return dependency.Status{
 		State:    info.State,
 		Expected: info.Expected,
 		Returns:  info.ComesBack(m.spec),
@@ -41,10 +41,10 @@ func (p *depGraph) status(i int) needs.Status {
 // RemoteStates provides the cluster's view of processes, for dependencies that run on other nodes.
 type Elsewhere interface {
 	// Status returns the cluster-wide state of a process, or false if no other node has the process.
-	Status(process.Namespec) (needs.Status, bool)
+	Status(process.Namespec) (dependency.Status, bool)
 	// Add records which of the remote processes that match a dependency are not ready. It returns false if no
 	// remote process matches.
-	Add(*needs.Missing, process.Need) bool
+	Add(*dependency.Missing, process.Need) bool
 	// Managed reports whether only the cluster's Master may start the processes of a group.
 	Managed(group string) bool
 	// Sequence returns the position of a process in the start sequence of its group, or 0 if it has none.
@@ -53,11 +53,11 @@ type Elsewhere interface {
 
 // statuses returns a function that looks up the state of a process. For a process that is stopped on this node,
 // the function prefers the cluster-wide state.
-func (s *Supervisor) statuses(p *depGraph) needs.Look {
+func (s *Supervisor) statuses(p *depGraph) dependency.Look {
 	if s.deps.Elsewhere == nil {
 		return p.status
 	}
-	return func(i int) needs.Status {
+	return func(i int) dependency.Status {
 		own := p.status(i)
 		if own.State.IsStopped() {
 			if remote, known := s.deps.Elsewhere.Status(p.procs[i].namespec()); known {
@@ -127,7 +127,7 @@ func (s *Supervisor) checkNeeds(m *proc) process.NeedsChecked {
 
 // missingDependencies returns the unmet dependencies of m. If restartWith is true, it considers only the
 // restart_with dependencies that are not running on this node.
-func (s *Supervisor) missingDependencies(m *proc, restartWith bool) (missing needs.Missing) {
+func (s *Supervisor) missingDependencies(m *proc, restartWith bool) (missing dependency.Missing) {
 	p, i, active := s.findInGraph(m)
 	if !active {
 		return missing
@@ -244,7 +244,7 @@ func isStopping(info process.Info) bool { return info.State == process.Stopping 
 
 // hasStoppingDependent reports whether any process that depends on process i is still stopping.
 func (p *depGraph) hasStoppingDependent(i int) bool {
-	return slices.ContainsFunc(p.Users(i), func(e needs.Edge) bool { return isStopping(p.procs[e.To].Info()) })
+	return slices.ContainsFunc(p.Users(i), func(e dependency.Edge) bool { return isStopping(p.procs[e.To].Info()) })
 }
 
 // releaseStop continues the delayed stop of process i once none of its dependents is stopping.
@@ -321,7 +321,7 @@ func (s *Supervisor) stopWithDependents(ctx context.Context, m *proc, stop func(
 // mustWaitForDependents reports whether the stop of process i has to wait, because a dependent is stopping or
 // will be stopped by restart_with.
 func (p *depGraph) mustWaitForDependents(i int) bool {
-	return p.hasStoppingDependent(i) || slices.ContainsFunc(p.Users(i), func(e needs.Edge) bool {
+	return p.hasStoppingDependent(i) || slices.ContainsFunc(p.Users(i), func(e dependency.Edge) bool {
 		return e.Along && p.procs[e.To].Info().PID != 0
 	})
 }
@@ -346,16 +346,16 @@ func (p *depGraph) restartWithClosure(i int) (list []int) {
 
 // dependentsFirst sorts list so that each process comes before its dependencies. It otherwise keeps the order.
 func (s *Supervisor) dependentsFirst(list []*proc) []*proc {
-	return s.sortByEdges(list, (*needs.Graph).Users)
+	return s.sortByEdges(list, (*dependency.Graph).Users)
 }
 
 // dependenciesFirst sorts list so that each process comes after its dependencies. It otherwise keeps the order.
 func (s *Supervisor) dependenciesFirst(list []*proc) []*proc {
-	return s.sortByEdges(list, (*needs.Graph).Needs)
+	return s.sortByEdges(list, (*dependency.Graph).Needs)
 }
 
 // sortByEdges sorts list topologically, so that each process comes after the processes that its edges lead to.
-func (s *Supervisor) sortByEdges(list []*proc, edges func(*needs.Graph, int) []needs.Edge) []*proc {
+func (s *Supervisor) sortByEdges(list []*proc, edges func(*dependency.Graph, int) []dependency.Edge) []*proc {
 	p := s.currentGraph()
 	if p == nil {
 		return list

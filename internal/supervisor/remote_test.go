@@ -7,19 +7,23 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/needs"
+	"github.com/supvisors/supvisors/internal/process/dependency"
 )
 
 // elsewhere is a fake cluster in which the process shop:pay exists only on another node.
 type elsewhere struct{ pay atomic.Int64 }
 
-func (e *elsewhere) status() needs.Status          { return needs.Status{State: process.State(e.pay.Load())} }
+func (e *elsewhere) status() dependency.Status {
+	return dependency.Status{State: process.State(e.pay.Load())}
+}
 func (e *elsewhere) Managed(string) bool           { return false }
 func (e *elsewhere) Sequence(process.Namespec) int { return 0 }
 
-func (e *elsewhere) Status(process.Namespec) (needs.Status, bool) { return needs.Status{}, false }
+func (e *elsewhere) Status(process.Namespec) (dependency.Status, bool) {
+	return dependency.Status{}, false
+}
 
-func (e *elsewhere) Add(missing *needs.Missing, need process.Need) bool {
+func (e *elsewhere) Add(missing *dependency.Missing, need process.Need) bool {
 	if !need.Means("pay", ns("shop:pay")) {
 		return false
 	}

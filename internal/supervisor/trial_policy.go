@@ -7,7 +7,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/needs"
+	"github.com/supvisors/supvisors/internal/process/dependency"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
@@ -98,7 +98,7 @@ func (t *Trial) isOneShot(m *proc) bool {
 		return true
 	}
 	p, i, active := t.s.findInGraph(m)
-	return active && slices.ContainsFunc(p.Users(i), func(e needs.Edge) bool { return e.Exited })
+	return active && slices.ContainsFunc(p.Users(i), func(e dependency.Edge) bool { return e.Exited })
 }
 
 // mayExit reports whether the trial accepts an expected exit of m. Besides declared one-shot programs, this

@@ -8,7 +8,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/needs"
+	"github.com/supvisors/supvisors/internal/process/dependency"
 )
 
 // execute starts or stops a simulated child process as commanded, and returns an error if that is not possible.
@@ -222,7 +222,7 @@ func (n *Node) setState(ch *child, s process.State) {
 		ch.lastRunningAt = n.w.now
 	}
 	if s != process.Starting {
-		ch.waitFor(needs.Missing{})
+		ch.waitFor(dependency.Missing{})
 	}
 	now, mono := n.wall(), n.mono()
 	ch.info.State = s

@@ -6,11 +6,11 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/needs"
+	"github.com/supvisors/supvisors/internal/process/dependency"
 )
 
 // missingDependencies returns the dependencies of a child that are not satisfied in this node's view.
-func (n *Node) missingDependencies(ch *child) (m needs.Missing) {
+func (n *Node) missingDependencies(ch *child) (m dependency.Missing) {
 	if len(ch.prog.Needs) == 0 {
 		return m
 	}
@@ -23,7 +23,7 @@ func (n *Node) missingDependencies(ch *child) (m needs.Missing) {
 				continue
 			}
 			known = true
-			status := needs.Status{State: own.info.State, Culprit: own.info.Culprit}
+			status := dependency.Status{State: own.info.State, Culprit: own.info.Culprit}
 			if p := v.Process(own.info.Namespec()); own.info.State.IsStopped() && p != nil {
 				status = p.Status()
 			}
@@ -37,7 +37,7 @@ func (n *Node) missingDependencies(ch *child) (m needs.Missing) {
 }
 
 // waitFor records which dependencies a child waits for.
-func (ch *child) waitFor(missing needs.Missing) {
+func (ch *child) waitFor(missing dependency.Missing) {
 	info := &ch.info
 	info.Waiting = missing.String()
 	info.Awaited = missing.Names()

@@ -9,7 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/needs"
+	"github.com/supvisors/supvisors/internal/process/dependency"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
@@ -71,24 +71,24 @@ func (l *localNode) forwardWait(info process.Info, spec *process.Spec) {
 }
 
 // Status implements supervisor.RemoteStates.
-func (l *localNode) Status(ns process.Namespec) (needs.Status, bool) {
+func (l *localNode) Status(ns process.Namespec) (dependency.Status, bool) {
 	n := l.node.Load()
 	if n == nil {
-		return needs.Status{}, false
+		return dependency.Status{}, false
 	}
 	app := n.View().Application(ns.Group)
 	if app == nil {
-		return needs.Status{}, false
+		return dependency.Status{}, false
 	}
 	p := app.Process(ns.Process)
 	if p == nil || len(p.Infos) < 2 {
-		return needs.Status{}, false
+		return dependency.Status{}, false
 	}
 	return p.Status(), true
 }
 
 // Add implements supervisor.RemoteStates.
-func (l *localNode) Add(missing *needs.Missing, need process.Need) bool {
+func (l *localNode) Add(missing *dependency.Missing, need process.Need) bool {
 	n := l.node.Load()
 	return n != nil && n.View().AddMissing(missing, need)
 }
