@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
@@ -257,7 +257,7 @@ func TestDisableWithoutWaiting(t *testing.T) {
 func TestDisabledAfterARestart(t *testing.T) {
 	d := newNodeDaemon(t, nil)
 	d.want(true, "supvisors.disable", "auto")
-	folder, err := eventlog.OpenFolder(d.sup.Path("state"))
+	folder, err := state.OpenFolder(d.sup.Path("state"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -272,7 +272,7 @@ func TestDisabledAfterARestart(t *testing.T) {
 
 func TestDisabilitiesFile(t *testing.T) {
 	d := newDaemon(t, ownPrograms, nil)
-	folder, err := eventlog.OpenFolder(d.sup.Path("state"))
+	folder, err := state.OpenFolder(d.sup.Path("state"))
 	if err != nil {
 		t.Fatal(err)
 	}

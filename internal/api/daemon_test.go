@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/history/crash"
-	"github.com/supvisors/supvisors/internal/history/eventlog"
+	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
@@ -72,7 +72,7 @@ func (d *daemon) heard(ev event.Event) {
 // disabled reads what a former run of the daemon has disabled.
 func (d *daemon) disabled(path string) []string {
 	d.t.Helper()
-	folder, err := eventlog.OpenFolder(filepath.Join(d.t.TempDir(), "state"))
+	folder, err := state.OpenFolder(filepath.Join(d.t.TempDir(), "state"))
 	if err != nil {
 		d.t.Fatal(err)
 	}

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/auth"
-	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
@@ -177,7 +177,7 @@ func (r *revocations) isUnchanged(staged, name string) bool {
 	if err != nil {
 		return false
 	}
-	for _, path := range eventlog.Locations(r.replaced, name) {
+	for _, path := range state.Locations(r.replaced, name) {
 		if replaced, err := os.ReadFile(path); err == nil && bytes.Equal(restored, replaced) {
 			return true
 		}
@@ -185,10 +185,10 @@ func (r *revocations) isUnchanged(staged, name string) bool {
 	return false
 }
 
-// load reads a state file, or its second copy if the file is damaged or lost. Unlike a eventlog.Folder, it changes
+// load reads a state file, or its second copy if the file is damaged or lost. Unlike a state.Folder, it changes
 // nothing, and lets root read the folder of another user.
 func load[T any](dir, name string) (content T, ok bool) {
-	for _, path := range eventlog.Locations(dir, name) {
+	for _, path := range state.Locations(dir, name) {
 		var parsed T
 		if data, err := os.ReadFile(path); err == nil && json.Unmarshal(data, &parsed) == nil {
 			return parsed, true
@@ -201,7 +201,7 @@ func load[T any](dir, name string) (content T, ok bool) {
 func store(dir, name string, content any) error {
 	object, _ := load[map[string]json.RawMessage](dir, name)
 	if object == nil {
-		object = map[string]json.RawMessage{"version": fmt.Append(nil, eventlog.FormatVersion)}
+		object = map[string]json.RawMessage{"version": fmt.Append(nil, state.FormatVersion)}
 	}
 	data, err := json.Marshal(content)
 	if err != nil {

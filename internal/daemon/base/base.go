@@ -17,11 +17,11 @@ import (
 	"github.com/supvisors/supvisors/internal/heartbeat/health"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/history/crash"
-	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/listener"
 	"github.com/supvisors/supvisors/internal/node/enroll"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/schedule"
+	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
@@ -45,14 +45,14 @@ type Base struct {
 	Sockets  *listener.Sockets   // of the daemon, over an upgrade
 	Programs *supervisor.Sockets // of the programs, over restarts
 
-	State   *eventlog.Folder // what survives a restart
-	Keys    *key.Keys        // nil without the device and the agent API
-	Records *leftover.File   // of the children, for the next daemon; nil for none
-	Left    leftovers        // by the daemon before
-	History *history.Log     // what has happened, and which user did it
-	Marks   *logfile.Marks   // when output was written; nil without a place for it
-	Crashes *crash.Store     // reports of processes that have ended unexpectedly
-	Gate    *auth.Gate       // checks logins, roles and tokens
+	State   *state.Folder  // what survives a restart
+	Keys    *key.Keys      // nil without the device and the agent API
+	Records *leftover.File // of the children, for the next daemon; nil for none
+	Left    leftovers      // by the daemon before
+	History *history.Log   // what has happened, and which user did it
+	Marks   *logfile.Marks // when output was written; nil without a place for it
+	Crashes *crash.Store   // reports of processes that have ended unexpectedly
+	Gate    *auth.Gate     // checks logins, roles and tokens
 	Joining Joining
 	Cluster *Cluster        // nil for a Supervisor alone. Its Node comes after the Supervisor
 	Port    *listener.Split // the first TCP port, which the node has for its cluster; nil without one

@@ -12,7 +12,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
-	"github.com/supvisors/supvisors/internal/history/eventlog"
+	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
@@ -27,7 +27,7 @@ func NewStateDir(cfg *config.Config) (dir string, pid int) {
 
 // StateFolder tells where what must survive a restart is kept: in state_dir, else beside the pid file. That one is often below /run, which
 // does not survive the end of the host; its place is below /var/lib then.
-func StateFolder(cfg *config.Config) eventlog.FolderConfig {
+func StateFolder(cfg *config.Config) state.FolderConfig {
 	beside := BesidePidfile(cfg, ".state")
 	lasting := beside
 	for _, run := range []string{"/run/", "/var/run/"} {
@@ -37,11 +37,11 @@ func StateFolder(cfg *config.Config) eventlog.FolderConfig {
 	}
 	switch dir := cfg.StateDir(); {
 	case dir != "":
-		return eventlog.FolderConfig{Dir: dir, Former: []string{lasting, beside}}
+		return state.FolderConfig{Dir: dir, Former: []string{lasting, beside}}
 	case lasting == beside || mounted(beside) || !possible(lasting): // for a daemon that is not root
-		return eventlog.FolderConfig{Dir: beside}
+		return state.FolderConfig{Dir: beside}
 	}
-	return eventlog.FolderConfig{Dir: lasting, Former: []string{beside}}
+	return state.FolderConfig{Dir: lasting, Former: []string{beside}}
 }
 
 // BesidePidfile returns the path of the pid file with another ending.

@@ -12,11 +12,9 @@ import (
 
 	"github.com/supvisors/supvisors/internal/history/bolt"
 	"github.com/supvisors/supvisors/internal/history/lines"
+	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/state/disk"
 )
-
-// ErrInUse means that another process has locked a file or directory.
-var ErrInUse = lines.ErrInUse
 
 // File is a file of checksummed lines that only one process at a time may use.
 type File struct {
@@ -49,7 +47,7 @@ func OpenFile(
 	f := &File{File: lines.File{Path: path, Hold: maxBuffered, Log: logger}}
 	f.legacy = findLegacyDB(path)
 	f.Unkept = f.claim()
-	if errors.Is(f.Unkept, ErrInUse) || errors.Is(f.Unkept, ErrUntrusted) {
+	if errors.Is(f.Unkept, disk.ErrInUse) || errors.Is(f.Unkept, state.ErrUntrusted) {
 		f.Path = ""
 		// Data that other users or processes control is neither read nor overwritten.
 		f.legacy = nil
@@ -72,11 +70,11 @@ func FileExists(path string) bool {
 }
 
 func (f *File) claim() error {
-	if err := CheckPrivate(filepath.Dir(f.Path)); err != nil {
+	if err := state.CheckPrivate(filepath.Dir(f.Path)); err != nil {
 		return err
 	}
 	if f.legacy != nil && f.legacy.isLocked() {
-		return fmt.Errorf("%s is %w", f.legacy.path, ErrInUse)
+		return fmt.Errorf("%s is %w", f.legacy.path, disk.ErrInUse)
 	}
 	info, err := os.Lstat(f.Path)
 	if err == nil && !info.Mode().IsRegular() {
@@ -103,7 +101,7 @@ func (f *File) claim() error {
 }
 
 func (f *File) moveAside(cause error) error {
-	movedTo, err := MoveAside(f.Path)
+	movedTo, err := state.MoveAside(f.Path)
 	if err == nil {
 		f.Damage = &Damage{Kept: movedTo, Cause: cause}
 	}
@@ -204,7 +202,7 @@ func (o *legacyDB) importInto(to *lines.File, convert func(bucket string, key, v
 // remove deletes the database, or moves it aside if it is damaged.
 func (o *legacyDB) remove(logger *slog.Logger) {
 	if o.damaged != nil {
-		movedTo, err := MoveAside(o.path)
+		movedTo, err := state.MoveAside(o.path)
 		logger.Error("file of an earlier release was damaged: what can be read of it is used", "file", o.path, "kept",
 			movedTo, "error", errors.Join(o.damaged, err))
 		return

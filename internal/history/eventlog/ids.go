@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/state"
 )
 
 // Record IDs are assigned before the records are on disk. To prevent reuse after a crash, the log reserves
@@ -51,11 +53,11 @@ func readMark(log string) (uint64, error) {
 }
 
 func writeMark(log string, reserved uint64) error {
-	data, err := json.Marshal(mark{Version: FormatVersion, Reserved: reserved})
+	data, err := json.Marshal(mark{Version: state.FormatVersion, Reserved: reserved})
 	if err != nil {
 		return err
 	}
-	return ReplaceFile(markPath(log), append(data, '\n'))
+	return state.ReplaceFile(markPath(log), append(data, '\n'))
 }
 
 // firstID returns an ID above all IDs that may have been assigned before. If the files do not reliably give

@@ -64,9 +64,6 @@ const (
 	lockRetry   = 20 * time.Millisecond
 )
 
-// ErrInUse means that another process has locked a file or directory.
-var ErrInUse = errors.New("in use by another process")
-
 // Lock opens or creates the file and takes an exclusive lock on it, which is held until Close.
 func (f *File) Lock() error {
 	f.writing.Lock()
@@ -162,7 +159,7 @@ func lock(file *os.File) error {
 			return nil
 		}
 		if time.Now().After(deadline) {
-			return fmt.Errorf("%s is %w", file.Name(), ErrInUse)
+			return fmt.Errorf("%s is %w", file.Name(), disk.ErrInUse)
 		}
 	}
 }

@@ -15,6 +15,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
 func newFile(t *testing.T) *File {
@@ -139,7 +141,7 @@ func TestLock(t *testing.T) {
 		t.Fatal(err)
 	}
 	other := &File{Path: f.Path}
-	if err := other.Lock(); !errors.Is(err, ErrInUse) {
+	if err := other.Lock(); !errors.Is(err, disk.ErrInUse) {
 		t.Errorf("got %v", err)
 	}
 	f.Close()

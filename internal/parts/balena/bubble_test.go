@@ -19,9 +19,9 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/heartbeat/health"
-	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/parts/balena/lock"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
@@ -369,7 +369,7 @@ func TestHealthOfTheRest(t *testing.T) {
 		s.status.Period = 20 * time.Second
 		want(t, "three periods", b.unhealthy(), "")
 
-		dir := b.folder.(*eventlog.Folder).Path("")
+		dir := b.folder.(*state.Folder).Path("")
 		os.Rename(dir, dir+".away")
 		os.WriteFile(dir, nil, 0o600)
 		if b.folder.Save("x", struct{}{}) == nil {

@@ -79,7 +79,7 @@ type Cluster interface {
 	Ask(context.Context, cluster.Request) (any, error)
 }
 
-// Folder persists JSON objects across restarts; *eventlog.Folder implements it. Load returns an error that
+// Folder persists JSON objects across restarts; *state.Folder implements it. Load returns an error that
 // matches fs.ErrNotExist for a missing file.
 type Folder interface {
 	Load(name string, into any) error

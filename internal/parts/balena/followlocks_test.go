@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/auth/key"
-	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 	"github.com/supvisors/supvisors/rest/device"
 )
@@ -77,7 +77,7 @@ func TestRestartOfTheDaemon(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := w.cfg
-	if c.Folder, err = eventlog.OpenFolder(w.folder.Path("")); err != nil {
+	if c.Folder, err = state.OpenFolder(w.folder.Path("")); err != nil {
 		t.Fatal(err)
 	}
 	if c.Keys, err = key.Open(c.Folder, w.sup.Dir); err != nil {

@@ -17,10 +17,10 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/heartbeat/health"
-	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/parts/host"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 	"github.com/supvisors/supvisors/internal/testutil/fakeprog"
@@ -37,7 +37,7 @@ type world struct {
 	t      *testing.T
 	sup    *supervisortest.Supervisor
 	host   *recorder
-	folder *eventlog.Folder
+	folder *state.Folder
 	log    *supervisortest.Text
 
 	mu    sync.Mutex
@@ -163,9 +163,9 @@ func wantText[E error](t *testing.T, what string, err error, text string) {
 }
 
 // newFolder returns a state directory of the test.
-func newFolder(t *testing.T) *eventlog.Folder {
+func newFolder(t *testing.T) *state.Folder {
 	t.Helper()
-	f, err := eventlog.OpenFolder(filepath.Join(t.TempDir(), "state"))
+	f, err := state.OpenFolder(filepath.Join(t.TempDir(), "state"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,11 +17,11 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/daemon/base"
-	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/listener"
 	"github.com/supvisors/supvisors/internal/node/certs"
 	"github.com/supvisors/supvisors/internal/node/enroll"
 	"github.com/supvisors/supvisors/internal/node/gossip"
+	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -86,7 +86,7 @@ func (p *identityPart) Close() error { return nil }
 
 // bestEffortFolder wraps the state folder so that Save never fails: a value applies even if it cannot be
 // written.
-type bestEffortFolder struct{ *eventlog.Folder }
+type bestEffortFolder struct{ *state.Folder }
 
 func (k bestEffortFolder) Save(name string, from any) error {
 	k.Keep(name, from)

@@ -9,9 +9,9 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
-	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/node/certs"
 	"github.com/supvisors/supvisors/internal/node/enroll"
+	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
@@ -27,16 +27,16 @@ func TestDoctorReportsExcludedNode(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			state, err := eventlog.OpenFolder(t.TempDir() + "/state")
+			folder, err := state.OpenFolder(t.TempDir() + "/state")
 			if err != nil {
 				t.Fatal(err)
 			}
 			if test.joined {
-				installIdentity(t, state.Path(""), test.revoked)
+				installIdentity(t, folder.Path(""), test.revoked)
 			}
 			b := &base.Base{
 				Config:  &config.Config{Supvisors: &config.Supvisors{Identity: true}},
-				State:   state,
+				State:   folder,
 				Cluster: &base.Cluster{Log: &supervisor.ActivityLog{Logger: slog.New(slog.DiscardHandler)}},
 			}
 			if err := new(identityPart).Open(b); err != nil {

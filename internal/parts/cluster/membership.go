@@ -20,10 +20,10 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/heartbeat"
-	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/listener"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/node/gossip"
+	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
@@ -213,7 +213,7 @@ func (c *clusterNode) loadTerm() uint64 {
 			}
 			return err
 		})
-		var bad *eventlog.DamagedError
+		var bad *state.DamagedError
 		damaged = damaged || errors.As(err, &bad)
 		return err == nil
 	}

@@ -69,7 +69,7 @@ type Config struct {
 	Logger  *slog.Logger
 }
 
-// Folder persists JSON objects across restarts; *eventlog.Folder implements it. Load returns an error that
+// Folder persists JSON objects across restarts; *state.Folder implements it. Load returns an error that
 // matches fs.ErrNotExist for a missing file.
 type Folder interface {
 	Load(name string, into any) error

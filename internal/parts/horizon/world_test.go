@@ -19,6 +19,7 @@ import (
 	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
@@ -65,7 +66,7 @@ func newWorld(t *testing.T, programs string, change func(*Config)) *world {
 		deps.Inject = func(ns process.Namespec) []string { return w.agent.Load().Environment(ns.Group) }
 		deps.Notify = w.notify
 	})
-	kept, err := eventlog.OpenFolder(w.sup.Path("state"))
+	kept, err := state.OpenFolder(w.sup.Path("state"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -212,7 +213,7 @@ func wantText[E error](t *testing.T, what string, err error, text string) {
 
 // folder is a Folder on a disk that may be full.
 type folder struct {
-	*eventlog.Folder
+	*state.Folder
 	full atomic.Bool
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/lease"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
-	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
@@ -24,11 +24,11 @@ const testLease = time.Hour
 func newTestDriver(t *testing.T, dir string) *driver {
 	t.Helper()
 	logger := slog.New(slog.DiscardHandler)
-	state := eventlog.NewFolder(eventlog.FolderConfig{Dir: t.TempDir(), Logger: logger})
-	t.Cleanup(func() { state.Close() })
+	folder := state.NewFolder(state.FolderConfig{Dir: t.TempDir(), Logger: logger})
+	t.Cleanup(func() { folder.Close() })
 	b := &base.Base{
 		Config:  &config.Config{Supvisors: &config.Supvisors{OwnershipLease: testLease}},
-		State:   state,
+		State:   folder,
 		Cluster: &base.Cluster{Log: &supervisor.ActivityLog{Logger: logger}},
 	}
 	p := &Part{base: b, lease: testLease, claims: map[string]*claim{}, histories: openHistoryStore(b)}

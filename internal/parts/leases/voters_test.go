@@ -10,8 +10,8 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster/lease"
 	"github.com/supvisors/supvisors/internal/daemon/base"
-	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/state"
 )
 
 func TestOldestMembersSkipsRemovedNodes(t *testing.T) {
@@ -68,9 +68,9 @@ func TestWriteReportsOnlyDurableVoters(t *testing.T) {
 		{name: "no folder", dir: filepath.Join(file, "state")},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			state := eventlog.NewFolder(eventlog.FolderConfig{Dir: tc.dir, Logger: slog.New(slog.DiscardHandler)})
-			defer state.Close()
-			d := &driver{Part: &Part{base: &base.Base{State: state, Cluster: &base.Cluster{}}}}
+			folder := state.NewFolder(state.FolderConfig{Dir: tc.dir, Logger: slog.New(slog.DiscardHandler)})
+			defer folder.Close()
+			d := &driver{Part: &Part{base: &base.Base{State: folder, Cluster: &base.Cluster{}}}}
 			voters := lease.VoterSet{Nicks: []string{"n1", "n2", "n3"}, Version: 2, Reserved: 3}
 			if got := d.write(lease.Saved{Voters: voters}); got != tc.want {
 				t.Errorf("write() = %v, want %v", got, tc.want)

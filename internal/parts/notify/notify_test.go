@@ -21,8 +21,8 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/history"
-	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/secret"
+	statedir "github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 	"github.com/supvisors/supvisors/internal/testutil/wait"
@@ -64,7 +64,7 @@ func TestWants(t *testing.T) {
 // node holds the state that survives a restart of the daemon.
 type node struct {
 	history *history.Log
-	state   *eventlog.Folder
+	state   *statedir.Folder
 }
 
 // newNode returns a node n1 whose history is stored in dir, or in memory if dir is "".
@@ -76,7 +76,7 @@ func newNode(t *testing.T, dir string) *node {
 	}
 	t.Cleanup(h.Close)
 	h.SetNode("n1")
-	state, err := eventlog.OpenFolder(filepath.Join(t.TempDir(), "state"))
+	state, err := statedir.OpenFolder(filepath.Join(t.TempDir(), "state"))
 	if err != nil {
 		t.Fatal(err)
 	}

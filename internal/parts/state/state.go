@@ -10,7 +10,8 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/heartbeat"
-	"github.com/supvisors/supvisors/internal/history/eventlog"
+	"github.com/supvisors/supvisors/internal/state"
+	"github.com/supvisors/supvisors/internal/state/disk"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
@@ -37,7 +38,7 @@ func (s *Part) Open(b *base.Base) (err error) {
 	where := base.StateFolder(b.Config)
 	where.Logger = b.Log.Logger
 	where.Held = s.unwritten
-	b.State = eventlog.NewFolder(where)
+	b.State = state.NewFolder(where)
 	if b.Config.Device != nil || b.Config.Agent != nil {
 		s.store = b.Workers.Add("Store")
 		b.Keys, err = key.Open(b.State, b.State.Path(""))
@@ -73,7 +74,7 @@ func (s *Part) findOrphans() {
 	if err != nil {
 		b.Log.Warn("children are not written down: if the daemon is killed, the next one will not find them", "error",
 			err)
-		b.Left.Alone = !errors.Is(err, eventlog.ErrInUse) && !errors.Is(err, leftover.ErrInUse)
+		b.Left.Alone = !errors.Is(err, disk.ErrInUse) && !errors.Is(err, leftover.ErrInUse)
 	}
 }
 

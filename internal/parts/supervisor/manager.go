@@ -13,7 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/history/crash"
-	"github.com/supvisors/supvisors/internal/history/eventlog"
+	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
@@ -180,7 +180,7 @@ func (m *Part) Thaw(saved json.RawMessage) error { return json.Unmarshal(saved, 
 const desiredStateFile = "wishes.json"
 
 // stateStore persists the desired state of processes and the state of scheduled jobs in the state folder.
-type stateStore struct{ *eventlog.Folder }
+type stateStore struct{ *state.Folder }
 
 // jobsFile stores the state of scheduled jobs across restarts.
 const jobsFile = "jobs.json"

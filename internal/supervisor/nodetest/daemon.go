@@ -9,7 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/history/eventlog"
+	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/filewatch"
@@ -25,7 +25,7 @@ type daemon struct {
 	upgrades chan struct{}
 	signals  chan struct{} // A send on signals simulates SIGTERM.
 	ended    chan struct{}
-	state    *eventlog.Folder  // state belongs to the current generation. host.mu guards it.
+	state    *state.Folder     // state belongs to the current generation. host.mu guards it.
 	held     map[string][]byte // held holds the state files that the previous generation could not write.
 }
 
@@ -104,7 +104,7 @@ func (d *daemon) newGeneration(saved *supervisor.Saved) (*generation, error) {
 	if err != nil {
 		return nil, err
 	}
-	i.state = eventlog.NewFolder(eventlog.FolderConfig{Dir: n.disk.dir, Held: d.held, Logger: slog.New(activity{i})})
+	i.state = state.NewFolder(state.FolderConfig{Dir: n.disk.dir, Held: d.held, Logger: slog.New(activity{i})})
 	n.mu.Lock()
 	d.state, n.watcher = i.state, filewatch.NewDeaf(slog.New(activity{i}))
 	n.mu.Unlock()

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
@@ -26,7 +26,7 @@ type generation struct {
 	kill context.CancelFunc
 	sup  *supervisor.Supervisor
 
-	state *eventlog.Folder
+	state *state.Folder
 
 	goroutines     atomic.Int64 // goroutines counts the calls of Go.
 	isShuttingDown atomic.Bool  // isShuttingDown is set when the daemon begins to stop its programs.

@@ -29,7 +29,7 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault:     "a stop that a user requests while the disk is full is lost",
-			File:      "internal/history/eventlog/folder.go",
+			File:      "internal/state/folder.go",
 			Cure:      "append(data, '\\n'), keep)",
 			Without:   "append(data, '\\n'), false)",
 			Violation: "is (STOPPED|STARTING|RUNNING|EXITED), and was to be (up|down)",

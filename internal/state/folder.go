@@ -1,4 +1,4 @@
-package eventlog
+package state
 
 import (
 	"bytes"
@@ -86,7 +86,9 @@ func (e *DamagedError) Error() string {
 func (e *DamagedError) Unwrap() []error { return []error{e.Err, fs.ErrNotExist} }
 
 var (
-	ErrUntrusted    = errors.New("nothing in it can be trusted")
+	// ErrUntrusted means that another user owns a directory or can write to it, so its files must not be used.
+	ErrUntrusted = errors.New("nothing in it can be trusted")
+
 	errNewerVersion = errors.New("this release cannot read it")
 )
 
@@ -170,7 +172,7 @@ func (f *Folder) claim(create bool) error {
 	// Other errors are ignored, because not every file system supports locks.
 	if err := syscall.Flock(int(dir.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err == syscall.EWOULDBLOCK {
 		dir.Close()
-		return fmt.Errorf("state directory %s is %w: give each daemon its own with state_dir", f.dir, ErrInUse)
+		return fmt.Errorf("state directory %s is %w: give each daemon its own with state_dir", f.dir, disk.ErrInUse)
 	}
 	f.lock = dir
 	return nil

@@ -1,4 +1,4 @@
-package eventlog
+package state
 
 import (
 	"errors"
@@ -157,7 +157,7 @@ func checkNotInUse(dir string) error {
 		err = syscall.Flock(int(file.Fd()), syscall.LOCK_SH|syscall.LOCK_NB)
 		file.Close()
 		if err == syscall.EWOULDBLOCK {
-			return fmt.Errorf("%s is %w", path, ErrInUse)
+			return fmt.Errorf("%s is %w", path, disk.ErrInUse)
 		}
 	}
 	return err

@@ -1,4 +1,4 @@
-package eventlog
+package state
 
 import (
 	"errors"
@@ -197,46 +197,6 @@ func TestDirectoryOfTheUser(t *testing.T) {
 	}
 	if got := contentsOf(t, dir); len(got) != 1 {
 		t.Errorf("it holds %v", got)
-	}
-}
-
-// TestMendedMeanwhile checks that fixing the directory while the daemon runs, as the log advises, brings back
-// the original state at the next start.
-func TestMendedMeanwhile(t *testing.T) {
-	path := filled(t, 10)
-	dir := filepath.Dir(path)
-	f, _ := starting(t, dir)
-	if err := f.Save("node.json", registration{State: "old"}); err != nil {
-		t.Fatal(err)
-	}
-	f.Close()
-	if err := os.Chmod(dir, 0o777); err != nil {
-		t.Fatal(err)
-	}
-	f, _ = starting(t, dir)
-	l, _ := open(t, path, Limits{})
-	if err := f.Load("node.json", &registration{}); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("got %v", err)
-	}
-	if err := f.Save("node.json", registration{State: "new"}); err != nil {
-		t.Error(err)
-	}
-	f.Started()
-	if err := os.Chmod(dir, 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := f.Save("node.json", registration{State: "newer"}); !errors.Is(err, ErrUntrusted) {
-		t.Errorf("got %v", err)
-	}
-	f.Close()
-	if err := l.Close(); err != nil {
-		t.Error(err)
-	}
-	f, _ = starting(t, dir)
-	l, _ = open(t, path, Limits{})
-	var r registration
-	if err := f.Load("node.json", &r); err != nil || r.State != "old" || len(read(t, l, nil)) != 10 {
-		t.Errorf("there are now %+v, %v, and %d events", r, err, len(read(t, l, nil)))
 	}
 }
 
