@@ -10,8 +10,8 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/supvisors/supvisors/internal/history/bolt"
 	"github.com/supvisors/supvisors/internal/history/lines"
+	"github.com/supvisors/supvisors/internal/legacy/bolt"
 	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/state/disk"
 )

@@ -16,7 +16,8 @@ import (
 func samples(t testing.TB) map[string][]byte {
 	t.Helper()
 	found := map[string][]byte{}
-	for _, pattern := range []string{"../eventlog/testdata/*.db.gz", "../../parts/horizon/agreement/testdata/*.db.gz"} {
+	patterns := []string{"../../history/eventlog/testdata/*.db.gz", "../../parts/horizon/agreement/testdata/*.db.gz"}
+	for _, pattern := range patterns {
 		paths, err := filepath.Glob(pattern)
 		if err != nil || len(paths) == 0 {
 			t.Fatal(pattern, err)
