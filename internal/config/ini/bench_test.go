@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // benchText is a configuration of 1,000 programs, with the comments and options that people write.
@@ -69,7 +71,7 @@ func BenchmarkExpand(b *testing.B) {
 // BenchmarkSplit cuts one command into its words.
 func BenchmarkSplit(b *testing.B) {
 	for b.Loop() {
-		if _, err := Split(`/root/bin/worker --port 8007 -c "/etc/a.conf" --title 'one of many' --verbose`); err != nil {
+		if _, err := process.SplitCommand(`/root/bin/worker --port 8007 -c "/etc/a.conf" --title 'one of many' --verbose`); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -5,20 +5,15 @@ import (
 	"strings"
 )
 
-// These errors have the messages of Python's shlex, which Supervisor shows if it cannot split a command or an
-// environment option.
+// These errors have the messages of Python's shlex, which Supervisor shows if it cannot split an environment
+// option.
 var (
 	ErrNoClosingQuotation = Errorf(KindUnclosedQuote, "No closing quotation")
 	ErrNoEscapedCharacter = errors.New("No escaped character")
 )
 
-// Split splits a command line into words as Python's shlex.split does, honoring quotes and backslash escapes.
-func Split(s string) ([]string, error) {
-	l := shlex{rest: []rune(s), word: func(rune) bool { return true }}
-	return l.readTokens()
-}
-
-// shlex implements Python's shlex lexer in POSIX mode.
+// shlex implements Python's shlex lexer in POSIX mode, for the option environment. Command lines are split by
+// process.SplitCommand.
 type shlex struct {
 	rest []rune
 	// word reports whether a character may be part of an unquoted word.

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf8"
+
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 func TestSplit(t *testing.T) {
@@ -22,7 +24,7 @@ func TestSplit(t *testing.T) {
 		{"é\u00a0ü", []string{"é\u00a0ü"}},
 		{"\"a\nb\"", []string{"a\nb"}},
 	} {
-		if got, err := Split(c.text); err != nil || !slices.Equal(got, c.want) {
+		if got, err := process.SplitCommand(c.text); err != nil || !slices.Equal(got, c.want) {
 			t.Errorf("%q gives %q, %v; want %q", c.text, got, err, c.want)
 		}
 	}
@@ -32,7 +34,7 @@ func TestSplit(t *testing.T) {
 		`a\`:   ErrNoEscapedCharacter,
 		`"a\`:  ErrNoEscapedCharacter,
 	} {
-		if _, err := Split(text); err != want {
+		if _, err := process.SplitCommand(text); err == nil || err.Error() != want.Error() {
 			t.Errorf("%q gives %v, want %v", text, err, want)
 		}
 	}
@@ -82,7 +84,7 @@ func FuzzShlex(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		blank := func(r rune) bool { return strings.ContainsRune(" \t\r\n", r) }
-		words, err := Split(text)
+		words, err := process.SplitCommand(text)
 		if !strings.ContainsAny(text, "'\"\\") && utf8.ValidString(text) &&
 			(err != nil || !slices.Equal(words, strings.FieldsFunc(text, blank))) {
 			t.Errorf("%q gives %q, %v", text, words, err)

@@ -4,6 +4,8 @@ import (
 	"reflect"
 	"slices"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // splitting is an input line with its tokens, both as a command line and as an environment option.
@@ -51,7 +53,7 @@ func checkSplittings(t *testing.T, wanted []splitting) {
 	t.Helper()
 	for _, want := range wanted {
 		env := shlex{rest: []rune(want.Line), word: isEnvWordChar, comments: true}
-		got := splitting{want.Line, tokensOf(Split(want.Line)), tokensOf(env.readTokens())}
+		got := splitting{want.Line, tokensOf(process.SplitCommand(want.Line)), tokensOf(env.readTokens())}
 		if !reflect.DeepEqual(got, want) {
 			t.Errorf("line   %q\ngot    %+q\npython %+q", want.Line, got, want)
 		}

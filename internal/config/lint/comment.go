@@ -8,6 +8,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // inlineComment is a line of an option value that ends in a comment.
@@ -64,7 +65,7 @@ func splitInlineComment(line string) (inlineComment, bool) {
 // none.
 func (s *section) unclosedBy(key string) string {
 	for _, c := range s.inlineComments(key) {
-		if _, err := ini.Split(c.kept); err != nil {
+		if _, err := process.SplitCommand(c.kept); err != nil {
 			return c.sign
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // checkIndentation looks for indented options in all sections.
@@ -42,7 +42,7 @@ func indentedOptions(section, key, value string) (options []string) {
 		if !config.IsOption(section, name) {
 			continue
 		}
-		_, err := ini.Split(above)
+		_, err := process.SplitCommand(above)
 		isQuoted := err != nil && strings.ContainsAny(above, `"'`)
 		isVariable := key == "environment" && (above == "" || strings.HasSuffix(above, ","))
 		if !isQuoted && !isVariable {

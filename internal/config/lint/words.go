@@ -3,7 +3,7 @@ package lint
 import (
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // word is one word of a command. Its masked copies replace the characters that a shell would treat literally
@@ -21,7 +21,7 @@ func (w word) quoted() bool { return w.bare != "" && strings.Trim(w.bare, string
 
 // split splits a command into words in the same way as the daemon.
 func split(command string) ([]word, error) {
-	texts, err := ini.Split(command)
+	texts, err := process.SplitCommand(command)
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // FuzzEscape demands that the daemon reads every word and every variable as the source has it.
@@ -29,7 +30,7 @@ func FuzzEscape(f *testing.F) {
 			value, _ := ini.Expand(strings.ReplaceAll(v.Text, "%(here)s", "/"), key, ini.Vars{"program_name": "a"})
 			return value
 		}
-		words, _ := ini.Split(read("command"))
+		words, _ := process.SplitCommand(read("command"))
 		pairs, _ := ini.Pairs(read("environment"))
 		if !slices.Equal(words, []string{"/usr/bin/env", "A=" + text, "a", text}) &&
 			!(slices.Equal(words, []string{"a", text}) && slices.Equal(pairs, []ini.Pair{{Key: "A", Value: text}})) {

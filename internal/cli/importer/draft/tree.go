@@ -10,7 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // Nested is the value of a mapping or a list. Notes do not repeat its content, which can have secrets.
@@ -158,7 +158,7 @@ func (all Settings) Flatten(parents string) (flat Settings) {
 // Words reads a list, or a text with words.
 func (s *Setting) Words() (words []string) {
 	if s.Or("") != Nested {
-		words, err := ini.Split(s.Or(""))
+		words, err := process.SplitCommand(s.Or(""))
 		if err != nil {
 			s.LeaveOut("%v. Write the words as a list", err)
 		}

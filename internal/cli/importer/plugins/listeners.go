@@ -60,7 +60,7 @@ var listeners = []struct {
 // translateListener replaces a listener that it knows. One that it cannot replace completely stays, and still works.
 func (c *supervisorConf) translateListener(section string) {
 	command, _ := c.own.Lookup(section, "command")
-	words, _ := ini.Split(command.Text)
+	words, _ := process.SplitCommand(command.Text)
 	for _, known := range listeners {
 		at := slices.IndexFunc(words, func(word string) bool {
 			return draft.Among(strings.TrimPrefix(filepath.Base(word), "superlance."), known.names)
