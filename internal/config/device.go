@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/hostport"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -154,7 +155,7 @@ func parseApp(text string) (int, error) {
 func parseTargets(text string) ([]string, error) {
 	list, _ := parseNames(text)
 	for _, target := range list {
-		if host, _, err := parseInetAddress(target); err != nil || host == "" {
+		if host, _, err := hostport.Parse(target); err != nil || host == "" {
 			return nil, fmt.Errorf("%s is not host:port", ini.Repr(target))
 		}
 	}

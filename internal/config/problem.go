@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
-	"github.com/supvisors/supvisors/internal/listener"
+	"github.com/supvisors/supvisors/internal/hostport"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -40,10 +40,10 @@ func problemOf(err error) Problem {
 		if e.Brief != "" {
 			p.Brief = strings.Replace(p.Text, e.Text, e.Brief, 1) // Other errors may wrap e.
 		}
-	} else if e, ok := errors.AsType[*listener.PortSyntaxError](err); ok {
+	} else if e, ok := errors.AsType[*hostport.PortSyntaxError](err); ok {
 		p.Kind = ini.KindBadInt
 		p.Subject = e.Port
-	} else if _, ok := errors.AsType[*listener.AddressError](err); ok {
+	} else if _, ok := errors.AsType[*hostport.AddressError](err); ok {
 		p.Kind = ini.KindBadAddress
 	} else if errors.Is(err, process.ErrNoClosingQuotation) {
 		p.Kind = ini.KindUnclosedQuote

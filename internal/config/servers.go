@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
-	"github.com/supvisors/supvisors/internal/listener"
+	"github.com/supvisors/supvisors/internal/hostport"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/secret"
 )
@@ -55,7 +55,7 @@ func (i *InetServer) securityOptions(s *section) []option {
 }
 
 func (i *InetServer) setAddress(text string) (err error) {
-	i.Host, i.Port, err = parseInetAddress(text)
+	i.Host, i.Port, err = hostport.Parse(text)
 	return err
 }
 
@@ -214,12 +214,6 @@ func modeParser(option string) func(string) (int, error) {
 		}
 		return mode, nil
 	}
-}
-
-// parseInetAddress parses "port", "host:port" or "*:port". An empty host in the result means all addresses.
-func parseInetAddress(s string) (host string, port int, err error) {
-	a, err := listener.ParseAddress(s)
-	return a.Host, a.Port, err
 }
 
 // serverURL returns the daemon's URL for child processes. Like Supervisor, it picks the first Unix socket, or

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/hostport"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -53,7 +54,7 @@ const dnsSection = "dns_server"
 
 func (d *DNS) options(*section) []option {
 	setAddress := func(text string) (err error) {
-		d.Host, d.Port, err = parseInetAddress(text)
+		d.Host, d.Port, err = hostport.Parse(text)
 		return err
 	}
 	return []option{

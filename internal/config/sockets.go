@@ -12,7 +12,7 @@ import (
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
-	"github.com/supvisors/supvisors/internal/listener"
+	"github.com/supvisors/supvisors/internal/hostport"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -199,9 +199,9 @@ func (o *socketOptions) parseNamed(text, program string) (process.Socket, error)
 				ini.Repr(name), maxSocketName)
 	}
 	socket, err := o.parse(strings.TrimSpace(address))
-	if err == nil && socket.Network == "unix" && len(socket.Address) > listener.MaxUnixPath {
+	if err == nil && socket.Network == "unix" && len(socket.Address) > hostport.MaxUnixPath {
 		err = fmt.Errorf("the path %s has %d bytes, and the system takes %d", socket.Address, len(socket.Address),
-			listener.MaxUnixPath)
+			hostport.MaxUnixPath)
 	}
 	socket.Name = name
 	return socket, err
@@ -223,7 +223,7 @@ func (o *socketOptions) parse(text string) (process.Socket, error) {
 	if m == nil {
 		return process.Socket{}, ini.Errorf(ini.KindBadSocket, "Bad socket format %s", text)
 	}
-	port, err := listener.ParsePort(m[2])
+	port, err := hostport.ParsePort(m[2])
 	if err != nil {
 		return process.Socket{}, err
 	}

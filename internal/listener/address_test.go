@@ -7,7 +7,15 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/hostport"
 )
+
+// parseAddress builds an Address from its text, as the daemon does with its configuration.
+func parseAddress(s string) (Address, error) {
+	host, port, err := hostport.Parse(s)
+	return Address{Host: host, Port: port}, err
+}
 
 func TestParseAddress(t *testing.T) {
 	for _, c := range []struct {
@@ -43,7 +51,7 @@ func TestParseAddress(t *testing.T) {
 		{"[localhost]:9001", "!not a valid address: '[localhost]:9001'", ""},
 		{"http://localhost:9001", "!not a valid address: 'http://localhost:9001'", ""},
 	} {
-		a, err := ParseAddress(c.in)
+		a, err := parseAddress(c.in)
 		if want, bad := strings.CutPrefix(c.out, "!"); bad {
 			if err == nil || !strings.HasPrefix(err.Error(), want) {
 				t.Errorf("%q: error %v, expected %q", c.in, err, want)
@@ -61,14 +69,14 @@ func FuzzParseAddress(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
-		a, err := ParseAddress(s)
+		a, err := parseAddress(s)
 		if err != nil {
 			return
 		}
 		if a.Port < 1 || a.Port > 65535 {
 			t.Fatalf("%q: port %d", s, a.Port)
 		}
-		b, err := ParseAddress(a.String())
+		b, err := parseAddress(a.String())
 		if err != nil || a != b {
 			t.Fatalf("%q: %+v, again %+v %v", s, a, b, err)
 		}
@@ -110,7 +118,7 @@ func TestListenOn(t *testing.T) {
 		"[::]:1":      {true, true},
 		"ipv6:1":      {true, true},
 	} {
-		a, err := ParseAddress(text)
+		a, err := parseAddress(text)
 		if err != nil {
 			t.Fatal(err)
 		}

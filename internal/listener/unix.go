@@ -16,11 +16,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/hostport"
 	"github.com/supvisors/supvisors/internal/safepath"
 )
-
-// MaxUnixPath is the longest socket path that the kernel accepts, in bytes.
-const MaxUnixPath = 107
 
 // maxStaleRetries limits the attempts to replace a stale socket if another program keeps recreating the file.
 const maxStaleRetries = 5
@@ -76,8 +74,8 @@ func (u Unix) Listen(ctx context.Context, logger *slog.Logger) (net.Listener, er
 // createAtPath creates a new listening socket at u.Path, and replaces a stale socket there.
 func (u Unix) createAtPath(ctx context.Context, logger *slog.Logger) (*net.UnixListener, error) {
 	temp := filepath.Join(filepath.Dir(u.Path), "."+strconv.Itoa(os.Getpid())+".sock")
-	if n := max(len(temp), len(u.Path)); n > MaxUnixPath {
-		return nil, fmt.Errorf("the path needs %d bytes and the system takes %d", n, MaxUnixPath)
+	if n := max(len(temp), len(u.Path)); n > hostport.MaxUnixPath {
+		return nil, fmt.Errorf("the path needs %d bytes and the system takes %d", n, hostport.MaxUnixPath)
 	}
 	ln, err := u.createTemporary(ctx, temp)
 	if err != nil {

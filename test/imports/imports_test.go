@@ -30,6 +30,7 @@ var imports = []subsystem{
 	{"internal/build", nil},
 	{"internal/caller", nil},
 	{"internal/timespec", nil},
+	{"internal/hostport", nil},
 	{"internal/legacy", nil},
 	{"internal/heartbeat/health", []string{"internal/supervisor"}},
 	{"internal/heartbeat", nil},
@@ -37,7 +38,7 @@ var imports = []subsystem{
 	{"internal/listener", nil},
 	{"rest", []string{"internal/listener", "rpc"}},
 	{"internal/config/lint", []string{"internal/config", "internal/listener", "internal/process", "internal/supervisor", "rules"}},
-	{"internal/config", []string{"internal/listener", "internal/process", "rules"}},
+	{"internal/config", []string{"internal/process", "rules"}},
 	{"internal/cluster", []string{"internal/process", "rules"}},
 	{"internal/auth", []string{"internal/config", "internal/listener", "internal/process", "rest", "rpc"}},
 	{"internal/supervisor", []string{"internal/config", "internal/heartbeat", "internal/listener", "internal/process"}},
@@ -60,7 +61,7 @@ var imports = []subsystem{
 // leaves are small packages that every package may import, except rpc, rules and the examples.
 var leaves = []string{
 	"internal/build", "internal/caller", "internal/safepath", "internal/secret", "internal/state/disk",
-	"internal/timespec",
+	"internal/timespec", "internal/hostport",
 }
 
 // shared lists the helper packages in internal/parts. Apart from these, a part never imports another part.
