@@ -18,6 +18,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
+	"github.com/supvisors/supvisors/internal/supervisor/procstat"
 )
 
 // folders manages the directory that contains one folder for each lease of this node. The path is derived from
@@ -36,7 +37,7 @@ func locateFolders(b *base.Base) (f folders, prefix string) {
 		parent = "/run"
 	}
 	// The error is ignored, because the watchdog also needs /proc and reports its absence.
-	boot, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	boot, _ := procstat.BootID()
 	node := sha256.Sum256([]byte(b.Cluster.Options.Self + b.State.Path("")))
 	prefix = filepath.Join(parent, fmt.Sprintf("supvisors-leases-%.6x-", node))
 	return folders{base: b, path: fmt.Sprintf("%s%.8s", prefix, boot)}, prefix

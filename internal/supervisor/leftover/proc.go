@@ -66,12 +66,12 @@ func ticksSinceBoot() uint64 {
 
 // pidScope returns a string that identifies the current boot and PID namespace.
 func pidScope() (string, error) {
-	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	boot, err := procstat.BootID()
 	if err != nil {
 		return "", err
 	}
 	space, err := os.Readlink("/proc/self/ns/pid")
-	return strings.TrimSpace(string(boot)) + " " + space, err
+	return boot + " " + space, err
 }
 
 // HostPIDs reports whether this process is in the host's PID namespace, as opposed to a container's.

@@ -2,11 +2,12 @@ package lock
 
 import (
 	"fmt"
-	"os"
 	"strconv"
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/supervisor/procstat"
 )
 
 // maxContent limits how much of a lock file is read, in bytes.
@@ -46,9 +47,9 @@ func (o owner) isDead(self owner) bool {
 
 // bootID returns the id that the kernel gave this boot of the host.
 func bootID() (string, error) {
-	data, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	id, err := procstat.BootID()
 	if err != nil {
 		return "", fmt.Errorf("find the id of this boot: %w", err)
 	}
-	return strings.TrimSpace(string(data)), nil
+	return id, nil
 }
