@@ -10,7 +10,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/history/auditlog"
+	"github.com/supvisors/supvisors/internal/history/auditchain"
 )
 
 func validateAudit(in *invocation) *usageError {
@@ -45,7 +45,7 @@ func runAudit(ctx context.Context, c *control, in *invocation) error {
 // readAuditLogNode returns the node that wrote an exported audit log. It returns "" if the file cannot be read;
 // the file is then verified as the server's own log.
 func readAuditLogNode(file string) string {
-	var first auditlog.Record
+	var first auditchain.Record
 	if f, err := os.Open(file); err == nil {
 		defer f.Close()
 		_ = json.NewDecoder(f).Decode(&first)
@@ -55,7 +55,7 @@ func readAuditLogNode(file string) string {
 
 // fetchAuditAnchors returns the public keys and signed checkpoints against which an audit log file is verified.
 // An empty file name means the server's own audit log.
-func (c *control) fetchAuditAnchors(ctx context.Context, file string) (known auditlog.Known, err error) {
+func (c *control) fetchAuditAnchors(ctx context.Context, file string) (known auditchain.Known, err error) {
 	path := "/ops/audit/known"
 	if file != "" {
 		path += "?node=" + url.QueryEscape(readAuditLogNode(file))
@@ -100,7 +100,7 @@ func (c *control) verifyAuditLog(ctx context.Context, file string) error {
 		known.Keys = now.Keys
 	}
 	isIntact := true
-	err = auditlog.Verify(lines, known, func(p auditlog.Problem) {
+	err = auditchain.Verify(lines, known, func(p auditchain.Problem) {
 		isIntact = false
 		c.printf("%s", p)
 	})

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/history/auditchain"
 	"github.com/supvisors/supvisors/internal/history/auditlog"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
@@ -44,14 +45,14 @@ func TestRewrittenPast(t *testing.T) {
 		defer lines.Close()
 		what := ask("/ops/audit/known")
 		defer what.Close()
-		var known auditlog.Known
+		var known auditchain.Known
 		if err := json.NewDecoder(what).Decode(&known); err != nil {
 			t.Fatal(err)
 		}
 		if len(known.Seals) == 0 {
 			return "nothing is kept"
 		}
-		if err := auditlog.Verify(lines, known, func(p auditlog.Problem) { found += p.What + " " }); err != nil {
+		if err := auditchain.Verify(lines, known, func(p auditchain.Problem) { found += p.What + " " }); err != nil {
 			t.Fatal(err)
 		}
 		return found
@@ -66,13 +67,13 @@ func TestRewrittenPast(t *testing.T) {
 	}
 	for name, want := range map[string]string{"node1": "", "": "changed"} { // the other node can verify it, if it knows whose lines these are
 		client := "http://127.0.0.1:" + c.Nodes[1].Port + "/ops/audit/known?node=" + name
-		var known auditlog.Known
+		var known auditchain.Known
 		if err := json.Unmarshal([]byte(send(t, nil, http.MethodGet, client, "Authorization", "u:p").text), &known); err != nil {
 			t.Fatal(err)
 		}
 		known.First = 0
 		found := ""
-		if err := auditlog.Verify(bytes.NewReader(export), known, func(p auditlog.Problem) { found = p.What }); err != nil || found != want {
+		if err := auditchain.Verify(bytes.NewReader(export), known, func(p auditchain.Problem) { found = p.What }); err != nil || found != want {
 			t.Errorf("verified for %q: %s, %v", name, found, err)
 		}
 	}
@@ -91,7 +92,7 @@ func TestRewrittenPast(t *testing.T) {
 	if err := os.Remove(path); err != nil {
 		t.Fatal(err)
 	}
-	forged, err := auditlog.Open(auditlog.Options{Path: path, Node: "node1", Key: key, Log: slog.New(slog.DiscardHandler), Sealed: func(auditlog.Seal, int) {}})
+	forged, err := auditlog.Open(auditlog.Options{Path: path, Node: "node1", Key: key, Log: slog.New(slog.DiscardHandler), Sealed: func(auditchain.Seal, int) {}})
 	if err != nil {
 		t.Fatal(err)
 	}

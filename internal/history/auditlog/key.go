@@ -6,7 +6,6 @@ import (
 	"crypto/ed25519"
 	"crypto/elliptic"
 	"crypto/rand"
-	"crypto/rsa"
 	"crypto/sha256"
 	"crypto/x509"
 	"encoding/base64"
@@ -16,6 +15,8 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+
+	"github.com/supvisors/supvisors/internal/history/auditchain"
 )
 
 // Key is the key pair with which a node signs its audit log.
@@ -70,8 +71,8 @@ func makeKey(path string) ([]byte, error) {
 }
 
 // seal signs r and stores the signature and the public key in r.Args.
-func (k *Key) seal(r *Record) error {
-	message, hash := r.signedData(), crypto.SHA256
+func (k *Key) seal(r *auditchain.Record) error {
+	message, hash := r.SignedData(), crypto.SHA256
 	if _, isEd25519 := k.private.(ed25519.PrivateKey); isEd25519 {
 		hash = 0
 	} else {
@@ -84,33 +85,4 @@ func (k *Key) seal(r *Record) error {
 	}
 	r.Args, err = json.Marshal([]string{base64.StdEncoding.EncodeToString(signature), k.Public})
 	return err
-}
-
-// verifiedSigner returns the public key that signed the seal r, or "" if the signature is invalid.
-func verifiedSigner(r *Record) string {
-	var args []string
-	if json.Unmarshal(r.Args, &args) != nil || len(args) != 2 {
-		return ""
-	}
-	signature, err := base64.StdEncoding.DecodeString(args[0])
-	der, err2 := base64.StdEncoding.DecodeString(args[1])
-	public, err3 := x509.ParsePKIXPublicKey(der)
-	if errors.Join(err, err2, err3) != nil {
-		return ""
-	}
-	message := r.signedData()
-	sum := sha256.Sum256(message)
-	ok := false
-	switch public := public.(type) {
-	case *ecdsa.PublicKey:
-		ok = ecdsa.VerifyASN1(public, sum[:], signature)
-	case ed25519.PublicKey:
-		ok = ed25519.Verify(public, message, signature)
-	case *rsa.PublicKey:
-		ok = rsa.VerifyPKCS1v15(public, crypto.SHA256, sum[:], signature) == nil
-	}
-	if !ok {
-		return ""
-	}
-	return args[1]
 }

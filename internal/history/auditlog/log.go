@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/history/auditchain"
 	"github.com/supvisors/supvisors/internal/history/lines"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
@@ -38,7 +39,7 @@ type Options struct {
 	Key      *Key
 	Log      *slog.Logger
 	// OnSeal is called with each new seal and the ID of the oldest retained line. It must not block.
-	Sealed func(s Seal, first int)
+	Sealed func(s auditchain.Seal, first int)
 }
 
 // Log is an audit log: a rotated file with one hash-chained line per Record. It is safe for concurrent use.
@@ -61,9 +62,9 @@ type Trail struct {
 
 	// queueMu guards the fields below. It is never held during I/O.
 	queueMu sync.Mutex
-	pending []Record // pending holds the records that are not written yet.
-	lost    int      // lost counts the dropped records that the log does not mention yet.
-	closed  bool     // closed is set while holding both mutexes, so either one suffices to read it.
+	pending []auditchain.Record // pending holds the records that are not written yet.
+	lost    int                 // lost counts the dropped records that the log does not mention yet.
+	closed  bool                // closed is set while holding both mutexes, so either one suffices to read it.
 }
 
 // Open opens or creates an audit log. It truncates a partial last line that a full disk or a host crash has
@@ -91,7 +92,7 @@ func Open(o Options) (*Trail, error) {
 
 // readOldestID returns the ID of the first line of the oldest file, or 1 if there is no such line.
 func (t *Trail) readOldestID() int {
-	r := Record{ID: 1}
+	r := auditchain.Record{ID: 1}
 	if h, err := logfile.OpenHistory(t.options.Path); err == nil {
 		if content, err := h.Open(h.Files()[len(h.Files())-1]); err == nil {
 			// Decoding fails if the file is empty, which leaves the default ID.
@@ -116,7 +117,7 @@ func (t *Trail) findEnd() error {
 		if err != nil {
 			return err
 		}
-		from := max(0, content.Size-maxLine)
+		from := max(0, content.Size-auditchain.MaxLine)
 		tail := make([]byte, content.Size-from)
 		_, err = content.ReadAt(tail, from)
 		content.Close()
@@ -133,19 +134,37 @@ func (t *Trail) findEnd() error {
 			continue
 		}
 		line := tail[bytes.LastIndexByte(tail[:lineEnd-1], '\n')+1 : lineEnd]
-		var r Record
+		var r auditchain.Record
 		if err := json.Unmarshal(line, &r); err != nil {
 			t.options.Log.Error("the last line of the audit trail was changed: verify it for details", "error", err)
 		}
-		t.last, t.hash, t.sealed = r.ID, hashLine(line), r.Kind == SealKind
+		t.last, t.hash, t.sealed = r.ID, auditchain.HashLine(line), r.Kind == auditchain.SealKind
 		return nil
 	}
 	return nil
 }
 
+// New returns the audit record for a history record and the arguments of its API call.
+func New(r history.Record, args json.RawMessage) auditchain.Record {
+	return auditchain.Record{
+		Time:    r.Time,
+		Node:    r.Node,
+		Kind:    string(r.Kind),
+		Name:    r.Name,
+		State:   r.State,
+		User:    r.User,
+		Address: r.Address,
+		Door:    r.Door,
+		Method:  r.Method,
+		Result:  r.Result,
+		Text:    r.Text,
+		Args:    args,
+	}
+}
+
 // Add queues a Record, which gets its ID when it is written. Add waits for the write, but only for a few
 // seconds if the disk hangs.
-func (t *Trail) Add(r Record) {
+func (t *Trail) Add(r auditchain.Record) {
 	t.queueMu.Lock()
 	full := t.closed || len(t.pending) == maxPending
 	if full {
@@ -183,16 +202,16 @@ func (t *Trail) write() (err error) {
 		t.queueMu.Lock()
 		next, lost := t.pending, t.lost
 		t.queueMu.Unlock()
-		var r Record
+		var r auditchain.Record
 		switch {
 		case len(next) > 0:
 			r = next[0]
 			lost = 0
 		case lost > 0:
-			r = Record{
+			r = auditchain.Record{
 				Time: history.At(time.Now()),
 				Node: t.options.Node,
-				Kind: history.Daemon,
+				Kind: string(history.Daemon),
 				Text: fmt.Sprintf("%d records are missing here: they could not be written", lost),
 			}
 		default:
@@ -209,15 +228,15 @@ func (t *Trail) write() (err error) {
 }
 
 // append links r to the previous line, signs it if it is a seal, and writes it. The caller holds t.mu.
-func (t *Trail) append(r *Record) error {
+func (t *Trail) append(r *auditchain.Record) error {
 	r.ID = t.last + 1
 	r.Prev = t.hash
-	if r.Kind == SealKind {
+	if r.Kind == auditchain.SealKind {
 		if err := t.options.Key.seal(r); err != nil {
 			return err
 		}
 	}
-	line, err := r.line()
+	line, err := r.Line()
 	if err != nil {
 		return err
 	}
@@ -232,7 +251,7 @@ func (t *Trail) append(r *Record) error {
 	if err != nil {
 		t.options.Log.Warn("audit trail", "error", err)
 	}
-	t.last, t.hash, t.sealed = r.ID, hashLine(line), r.Kind == SealKind
+	t.last, t.hash, t.sealed = r.ID, auditchain.HashLine(line), r.Kind == auditchain.SealKind
 	if !t.syncing {
 		t.syncing = true
 		time.AfterFunc(syncDelay, t.sync)
@@ -270,7 +289,7 @@ func (t *Trail) seal() error {
 	if err := t.write(); err != nil || t.sealed {
 		return err
 	}
-	r := newSeal(t.last+1, history.At(time.Now()), t.options.Node)
+	r := auditchain.NewSeal(t.last+1, history.At(time.Now()), t.options.Node)
 	if err := t.append(&r); err != nil {
 		t.options.Log.Error("audit trail cannot be sealed", "error", err)
 		return err
@@ -278,7 +297,7 @@ func (t *Trail) seal() error {
 	if t.rotated {
 		t.rotated, t.first = false, t.readOldestID()
 	}
-	t.options.Sealed(Seal{Node: t.options.Node, ID: t.last, Hash: t.hash, Key: t.options.Key.Public}, t.first)
+	t.options.Sealed(auditchain.Seal{Node: t.options.Node, ID: t.last, Hash: t.hash, Key: t.options.Key.Public}, t.first)
 	return nil
 }
 
@@ -336,9 +355,9 @@ type export struct {
 
 func (e *export) copy(r io.Reader) error {
 	lines := bufio.NewScanner(r)
-	lines.Buffer(nil, maxLine)
+	lines.Buffer(nil, auditchain.MaxLine)
 	for lines.Scan() {
-		var one Record
+		var one auditchain.Record
 		// An invalid line is not an error here, because verifying the export reveals the damage.
 		_ = json.Unmarshal(lines.Bytes(), &one)
 		if one.Time < e.since {
@@ -351,7 +370,7 @@ func (e *export) copy(r io.Reader) error {
 		if _, err := e.w.Write(append(lines.Bytes(), '\n')); err != nil {
 			return err
 		}
-		e.sealed = one.Kind == SealKind
+		e.sealed = one.Kind == auditchain.SealKind
 	}
 	return lines.Err()
 }

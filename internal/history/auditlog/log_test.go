@@ -16,14 +16,15 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/history/auditchain"
 )
 
 // opened wraps a Log under test and collects its seals.
 type opened struct {
 	*Trail
 	t     *testing.T
-	known Known
-	seals []Seal // The Log's mutex guards seals.
+	known auditchain.Known
+	seals []auditchain.Seal // The Log's mutex guards seals.
 }
 
 func open(t *testing.T, dir string, maxBytes int64) *opened {
@@ -32,7 +33,7 @@ func open(t *testing.T, dir string, maxBytes int64) *opened {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := &opened{t: t, known: Known{Keys: []string{key.Public}}}
+	o := &opened{t: t, known: auditchain.Known{Keys: []string{key.Public}}}
 	o.Trail, err = Open(Options{
 		Path:     filepath.Join(dir, "audit.jsonl"),
 		MaxBytes: maxBytes,
@@ -40,7 +41,7 @@ func open(t *testing.T, dir string, maxBytes int64) *opened {
 		Node:     "box",
 		Key:      key,
 		Log:      slog.New(slog.DiscardHandler),
-		Sealed:   func(s Seal, first int) { o.seals, o.known.First = append(o.seals, s), first },
+		Sealed:   func(s auditchain.Seal, first int) { o.seals, o.known.First = append(o.seals, s), first },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -61,7 +62,7 @@ func (o *opened) acts(n int) {
 }
 
 // sealed returns the seals reported so far.
-func (o *opened) sealed() []Seal {
+func (o *opened) sealed() []auditchain.Seal {
 	// The seal callback runs with this mutex held.
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -77,10 +78,10 @@ func (o *opened) export() []string {
 	return strings.Split(strings.TrimSuffix(out.String(), "\n"), "\n")
 }
 
-func problems(t *testing.T, lines []string, known Known) (found []string) {
+func problems(t *testing.T, lines []string, known auditchain.Known) (found []string) {
 	t.Helper()
-	if err := Verify(strings.NewReader(strings.Join(lines, "\r\n")+"\r\n"), known,
-		func(p Problem) { found = append(found, p.String()) }); err != nil {
+	if err := auditchain.Verify(strings.NewReader(strings.Join(lines, "\r\n")+"\r\n"), known,
+		func(p auditchain.Problem) { found = append(found, p.String()) }); err != nil {
 		t.Fatal(err)
 	}
 	return found
@@ -90,12 +91,12 @@ func problems(t *testing.T, lines []string, known Known) (found []string) {
 func rechain(t *testing.T, lines []string, from int) []string {
 	t.Helper()
 	for i := from; i < len(lines); i++ {
-		var r Record
+		var r auditchain.Record
 		if err := json.Unmarshal([]byte(lines[i]), &r); err != nil {
 			t.Fatal(err)
 		}
-		r.Prev = hashLine([]byte(lines[i-1]))
-		line, err := r.line()
+		r.Prev = auditchain.HashLine([]byte(lines[i-1]))
+		line, err := r.Line()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -146,25 +147,25 @@ func TestVerify(t *testing.T) {
 			return rechain(t, slices.Insert(l, 7, strings.Replace(l[6], `"id":7`, `"id":8`, 1)), 7)
 		}, "changed 9, changed 10, changed 11"},
 	} {
-		if got := strings.Join(problems(t, test.with(slices.Clone(whole)), Known{Keys: o.known.Keys}),
+		if got := strings.Join(problems(t, test.with(slices.Clone(whole)), auditchain.Known{Keys: o.known.Keys}),
 			", "); got != test.want {
 			t.Errorf("%s: %q, wanted %q", name, got, test.want)
 		}
 	}
-	if got := problems(t, whole, Known{Keys: o.known.Keys, Seals: []Seal{{ID: 12}}}); got != nil {
+	if got := problems(t, whole, auditchain.Known{Keys: o.known.Keys, Seals: []auditchain.Seal{{ID: 12}}}); got != nil {
 		t.Errorf("an old part, while others have newer seals: %q", got)
 	}
-	if got := problems(t, whole, Known{Keys: []string{"other"}}); !slices.Equal(got,
+	if got := problems(t, whole, auditchain.Known{Keys: []string{"other"}}); !slices.Equal(got,
 		[]string{"changed 5", "changed 10"}) {
 		t.Errorf("signed by somebody else: %q", got)
 	}
 	if got := problems(t, whole[1:], o.known); !slices.Equal(got, []string{"missing 1"}) {
 		t.Errorf("without its beginning: %q", got)
 	}
-	if got := problems(t, whole, Known{
+	if got := problems(t, whole, auditchain.Known{
 		Keys:  o.known.Keys,
 		First: 1,
-		Seals: []Seal{{ID: 5, Hash: "another"}, {ID: 12}},
+		Seals: []auditchain.Seal{{ID: 5, Hash: "another"}, {ID: 12}},
 	}); !slices.Equal(got, []string{"changed 5", "missing 12"}) {
 		t.Errorf("others have kept another past: %q", got)
 	}
@@ -175,7 +176,7 @@ func TestStandardTools(t *testing.T) {
 	o := open(t, t.TempDir(), 0)
 	o.acts(2)
 	lines := o.export()
-	var seal Record
+	var seal auditchain.Record
 	if err := json.Unmarshal([]byte(lines[2]), &seal); err != nil {
 		t.Fatal(err)
 	}
@@ -245,7 +246,7 @@ func TestExportWhileWriting(t *testing.T) {
 		}
 	})
 	for range 200 {
-		if got := problems(t, o.export(), Known{Keys: o.known.Keys}); got != nil {
+		if got := problems(t, o.export(), auditchain.Known{Keys: o.known.Keys}); got != nil {
 			t.Errorf("%q", got)
 			break
 		}

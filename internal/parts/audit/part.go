@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/history/auditchain"
 	"github.com/supvisors/supvisors/internal/history/auditlog"
 )
 
@@ -31,7 +32,7 @@ type state struct {
 	// Keys are the public keys that this node has signed with.
 	Keys []string `json:"keys"`
 	// Seals has the newest seal for each peer and key.
-	Seals []auditlog.Seal `json:"seals"`
+	Seals []auditchain.Seal `json:"seals"`
 }
 
 // Part writes the audit log and exchanges its seals with the other nodes.
@@ -44,7 +45,7 @@ type Part struct {
 	mu    sync.Mutex
 	state state
 	// latestSeal is the newest seal of this node's audit log.
-	latestSeal auditlog.Seal
+	latestSeal auditchain.Seal
 }
 
 // Open implements base.Part.
@@ -105,7 +106,7 @@ func (p *Part) openTrail() error {
 
 // handleNewSeal is called for each new seal of the local audit log. first is the number of the log's oldest
 // line.
-func (p *Part) handleNewSeal(s auditlog.Seal, first int) {
+func (p *Part) handleNewSeal(s auditchain.Seal, first int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.latestSeal = s
@@ -125,7 +126,7 @@ func (p *Part) save() {
 }
 
 // storePeerSeal stores the seal of another node, unless a seal with the same key is at least as new.
-func (p *Part) storePeerSeal(s auditlog.Seal) {
+func (p *Part) storePeerSeal(s auditchain.Seal) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	count := 0
@@ -144,7 +145,7 @@ func (p *Part) storePeerSeal(s auditlog.Seal) {
 		}
 	}
 	if count == maxSeals {
-		i := slices.IndexFunc(p.state.Seals, func(old auditlog.Seal) bool { return old.Node == s.Node })
+		i := slices.IndexFunc(p.state.Seals, func(old auditchain.Seal) bool { return old.Node == s.Node })
 		p.state.Seals = slices.Delete(p.state.Seals, i, i+1)
 	}
 	p.state.Seals = append(p.state.Seals, s)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/history"
-	"github.com/supvisors/supvisors/internal/history/auditlog"
+	"github.com/supvisors/supvisors/internal/history/auditchain"
 	"github.com/supvisors/supvisors/internal/timespec"
 )
 
@@ -74,7 +74,7 @@ func (p *Part) serveTrail(w http.ResponseWriter, r *http.Request) {
 func (p *Part) serveKnown(w http.ResponseWriter, r *http.Request) {
 	node := r.URL.Query().Get("node")
 	if seals := p.sealsOf(node); node != p.base.History.Node() && len(seals) > 0 {
-		others := auditlog.Known{Seals: seals}
+		others := auditchain.Known{Seals: seals}
 		for _, s := range seals {
 			others.Keys = append(others.Keys, s.Key)
 		}
@@ -86,7 +86,7 @@ func (p *Part) serveKnown(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	p.mu.Lock()
-	known := auditlog.Known{Keys: p.state.Keys, First: p.state.First}
+	known := auditchain.Known{Keys: p.state.Keys, First: p.state.First}
 	p.mu.Unlock()
 	if c := p.base.Cluster; c != nil {
 		v := c.View()
@@ -94,7 +94,7 @@ func (p *Part) serveKnown(w http.ResponseWriter, r *http.Request) {
 			if i == v.Self || i.State != cluster.InstanceRunning {
 				continue
 			}
-			var seals []auditlog.Seal
+			var seals []auditchain.Seal
 			body, err := p.getFromPeer(r.Context(), i.Identifier, sealsPath+"?node="+url.QueryEscape(v.Self.Nick))
 			// A peer that fails is skipped, because the other peers have the seals too.
 			if err == nil && json.Unmarshal(body, &seals) == nil {
@@ -107,8 +107,8 @@ func (p *Part) serveKnown(w http.ResponseWriter, r *http.Request) {
 }
 
 // sealsOf returns the locally stored seals of a node.
-func (p *Part) sealsOf(node string) []auditlog.Seal {
-	seals := []auditlog.Seal{}
+func (p *Part) sealsOf(node string) []auditchain.Seal {
+	seals := []auditchain.Seal{}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, s := range p.state.Seals {
@@ -122,7 +122,7 @@ func (p *Part) sealsOf(node string) []auditlog.Seal {
 // serveSeals stores the seal that a peer posts, or responds with the stored seals of a node.
 func (p *Part) serveSeals(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodPost {
-		var s auditlog.Seal
+		var s auditchain.Seal
 		if json.NewDecoder(http.MaxBytesReader(w, r.Body, maxSealBytes)).Decode(&s) != nil || s.ID <= 0 ||
 			s.Node == "" {
 			http.Error(w, "this is no seal", http.StatusBadRequest)

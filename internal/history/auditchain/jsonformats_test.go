@@ -1,4 +1,4 @@
-package auditlog
+package auditchain
 
 import (
 	"testing"

@@ -1,9 +1,17 @@
-package auditlog
+package auditchain
 
 import (
 	"bufio"
 	"bytes"
+	"crypto"
+	"crypto/ecdsa"
+	"crypto/ed25519"
+	"crypto/rsa"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -38,8 +46,8 @@ type Seal struct {
 }
 
 const (
-	// maxLine is an upper bound for the length of a line in bytes.
-	maxLine = 1 << 20
+	// MaxLine is an upper bound for the length of a line in bytes.
+	MaxLine = 1 << 20
 	// maxGap is the maximum number of missing lines that are reported for one gap.
 	maxGap = 10_000
 )
@@ -49,7 +57,7 @@ const (
 func Verify(r io.Reader, known Known, found func(Problem)) error {
 	v := verifier{known: known, found: found}
 	lines := bufio.NewScanner(r)
-	lines.Buffer(nil, maxLine)
+	lines.Buffer(nil, MaxLine)
 	for lines.Scan() {
 		if len(lines.Bytes()) > 0 {
 			v.checkLine(lines.Bytes())
@@ -104,7 +112,7 @@ func (v *verifier) checkLine(line []byte) {
 	default:
 		v.report("changed", v.last)
 	}
-	v.last, v.hash, v.sealed = r.ID, hashLine(line), r.Kind == SealKind
+	v.last, v.hash, v.sealed = r.ID, HashLine(line), r.Kind == SealKind
 	if v.sealed && !(slices.Contains(v.known.Keys, verifiedSigner(&r)) && isCanonicalSeal(&r, line)) {
 		v.report("changed", r.ID)
 	}
@@ -118,10 +126,10 @@ func (v *verifier) checkLine(line []byte) {
 // isCanonicalSeal reports whether line is exactly the seal that its signed fields imply. The last seal needs
 // this check, because no later hash protects its unsigned fields.
 func isCanonicalSeal(r *Record, line []byte) bool {
-	seal := newSeal(r.ID, r.Time, r.Node)
+	seal := NewSeal(r.ID, r.Time, r.Node)
 	seal.Args = r.Args
 	seal.Prev = r.Prev
-	was, err := seal.line()
+	was, err := seal.Line()
 	return err == nil && bytes.Equal(bytes.TrimRight(was, "\n"), bytes.TrimRight(line, "\r\n"))
 }
 
@@ -143,4 +151,33 @@ func (v *verifier) checkEnd() {
 	} else if !v.sealed {
 		v.report("missing", v.last+1)
 	}
+}
+
+// verifiedSigner returns the public key that signed the seal r, or "" if the signature is invalid.
+func verifiedSigner(r *Record) string {
+	var args []string
+	if json.Unmarshal(r.Args, &args) != nil || len(args) != 2 {
+		return ""
+	}
+	signature, err := base64.StdEncoding.DecodeString(args[0])
+	der, err2 := base64.StdEncoding.DecodeString(args[1])
+	public, err3 := x509.ParsePKIXPublicKey(der)
+	if errors.Join(err, err2, err3) != nil {
+		return ""
+	}
+	message := r.SignedData()
+	sum := sha256.Sum256(message)
+	ok := false
+	switch public := public.(type) {
+	case *ecdsa.PublicKey:
+		ok = ecdsa.VerifyASN1(public, sum[:], signature)
+	case ed25519.PublicKey:
+		ok = ed25519.Verify(public, message, signature)
+	case *rsa.PublicKey:
+		ok = rsa.VerifyPKCS1v15(public, crypto.SHA256, sum[:], signature) == nil
+	}
+	if !ok {
+		return ""
+	}
+	return args[1]
 }
