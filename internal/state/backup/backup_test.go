@@ -222,6 +222,17 @@ func TestRefused(t *testing.T) {
 	}
 }
 
+// TestFailedRestoreLeavesNoFolder checks that a restore removes the state folder that it has created if it fails.
+func TestFailedRestoreLeavesNoFolder(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "state")
+	if _, _, err := Restore(strings.NewReader("no archive"), Target{Dir: dir, UID: os.Getuid()}); err == nil {
+		t.Fatal("Restore accepted a text")
+	}
+	if _, err := os.Stat(dir); !os.IsNotExist(err) {
+		t.Errorf("Stat(%s) = %v, want that it does not exist", dir, err)
+	}
+}
+
 // TestInUse checks that a restore is refused while a daemon has locked the folder.
 func TestInUse(t *testing.T) {
 	dir := t.TempDir()

@@ -52,21 +52,21 @@ type Target struct {
 }
 
 // Restore replaces a state folder by the state in an archive. The former state is moved to the folder kept, which is ""
-// if there was none. After an error all is as it was.
+// if there was none. After an error, nothing has changed.
 func Restore(from io.Reader, to Target) (m Manifest, kept string, err error) {
 	dir, uid := to.Dir, to.UID
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
 		return m, "", err
 	}
-	if err := os.Mkdir(dir, 0o700); err == nil {
+	if mkdirErr := os.Mkdir(dir, 0o700); mkdirErr == nil {
 		defer func() {
 			if err != nil {
 				// Remove the new empty directory, because its owner may not be the daemon's user.
 				os.Remove(dir)
 			}
 		}()
-	} else if !errors.Is(err, fs.ErrExist) {
-		return m, "", err
+	} else if !errors.Is(mkdirErr, fs.ErrExist) {
+		return m, "", mkdirErr
 	}
 	release, err := lock(dir)
 	if err != nil {
