@@ -84,7 +84,8 @@ func strategy[E interface {
 		if v >= 0 && v <= last {
 			return E(v), nil
 		}
-		return 0, rpc.NewFault(rpc.IncorrectParameters, invalid+" - integer expected in ["+strings.Join(numbers, ", ")+"]")
+		return 0, rpc.NewFault(rpc.IncorrectParameters,
+			invalid+" - integer expected in ["+strings.Join(numbers, ", ")+"]")
 	}
 	return 0, rpc.NewFault(rpc.IncorrectParameters, invalid+" type="+class+" - type string or integer expected")
 }
@@ -124,10 +125,33 @@ func words[E interface {
 
 // Parameters that several rows share.
 var (
-	strategyParam    = rpc.Param{Name: "strategy", Kind: rpc.Any, Word: "string", Values: words(rules.MostLoadedNode), Doc: "how an instance is chosen, by name or number"}
+	strategyParam = rpc.Param{
+		Name:   "strategy",
+		Kind:   rpc.Any,
+		Word:   "string",
+		Values: words(rules.MostLoadedNode),
+		Doc:    "how an instance is chosen, by name or number",
+	}
 	applicationParam = rpc.Param{Name: "application_name", Kind: rpc.String, Doc: "name of the application"}
 	namespecParam    = rpc.Param{Name: "namespec", Kind: rpc.String, Doc: "name, group:name or group:*"}
-	identifierParam  = rpc.Param{Name: "identifier", Kind: rpc.String, Doc: "identifier, nick or stereotype of an instance"}
-	argsParam        = rpc.Param{Name: "extra_args", Kind: rpc.String, Secret: true, Optional: true, Default: "", Doc: "arguments added to the command line"}
-	waitParam        = rpc.Param{Name: "wait", Kind: rpc.Boolean, Optional: true, Default: true, Doc: "whether to answer when all is done"}
+	identifierParam  = rpc.Param{
+		Name: "identifier",
+		Kind: rpc.String,
+		Doc:  "identifier, nick or stereotype of an instance",
+	}
+	argsParam = rpc.Param{
+		Name:     "extra_args",
+		Kind:     rpc.String,
+		Secret:   true,
+		Optional: true,
+		Default:  "",
+		Doc:      "arguments added to the command line",
+	}
+	waitParam = rpc.Param{
+		Name:     "wait",
+		Kind:     rpc.Boolean,
+		Optional: true,
+		Default:  true,
+		Doc:      "whether to answer when all is done",
+	}
 )

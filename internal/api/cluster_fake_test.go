@@ -54,27 +54,49 @@ func fakeOptions(t *testing.T) cluster.Config {
 	for _, p := range problems {
 		t.Fatal(p)
 	}
-	c := cluster.Config{Core: []string{"n1", "back", "n2"}, SyncTimeout: 15 * time.Second, Conciliation: rules.ConciliationUser, Rules: set}
+	c := cluster.Config{
+		Core:         []string{"n1", "back", "n2"},
+		SyncTimeout:  15 * time.Second,
+		Conciliation: rules.ConciliationUser,
+		Rules:        set,
+	}
 	c.Sync[rules.SyncStrict] = true
 	for i, stereotype := range []string{"front", "back", "back"} {
 		nick := fmt.Sprintf("n%d", i+1)
-		c.Instances = append(c.Instances, cluster.Identity{Identifier: nick + ".test:6000" + nick[1:], Nick: nick, Host: nick + ".test",
-			Port: 60001 + i, Stereotypes: []string{stereotype}, Machine: nick,
-			Network: &cluster.Network{MachineID: "01:02:03:04:05:0" + nick[1:], FQDN: nick + ".test", Addresses: map[string]cluster.Address{
-				"eth0": {HostName: nick, Aliases: []string{}, IPv4: []string{"10.0.0." + nick[1:]},
-					NIC: cluster.NIC{Name: "eth0", Address: "10.0.0." + nick[1:], Netmask: "255.255.255.0"}}}}})
+		c.Instances = append(c.Instances, cluster.Identity{
+			Identifier:  nick + ".test:6000" + nick[1:],
+			Nick:        nick,
+			Host:        nick + ".test",
+			Port:        60001 + i,
+			Stereotypes: []string{stereotype},
+			Machine:     nick,
+			Network: &cluster.Network{
+				MachineID: "01:02:03:04:05:0" + nick[1:],
+				FQDN:      nick + ".test",
+				Addresses: map[string]cluster.Address{
+					"eth0": {HostName: nick, Aliases: []string{}, IPv4: []string{"10.0.0." + nick[1:]},
+						NIC: cluster.NIC{Name: "eth0", Address: "10.0.0." + nick[1:], Netmask: "255.255.255.0"}}},
+			},
+		})
 	}
 	c.Self = c.Instances[0].Identifier
 	return c
 }
 
 // newFakeCluster returns a cluster in which nobody has met anybody. programs returns the processes of a node.
-func newFakeCluster(t *testing.T, options cluster.Config, programs func(nick string) []cluster.ProcessInfo) *fakeCluster {
+func newFakeCluster(
+	t *testing.T, options cluster.Config, programs func(nick string) []cluster.ProcessInfo,
+) *fakeCluster {
 	f := &fakeCluster{t: t, clock: node.NewClock(), now: time.Now(), replies: map[uint64]cluster.Reply{}}
 	for _, id := range options.Instances {
 		o := options
 		o.Self, o.Epoch, o.Processes = id.Identifier, "run of "+id.Nick, programs(id.Nick)
-		n := &fakeNode{id: id, epoch: o.Epoch, core: cluster.New(f.now, o), procs: map[process.Namespec]*cluster.ProcessInfo{}}
+		n := &fakeNode{
+			id:    id,
+			epoch: o.Epoch,
+			core:  cluster.New(f.now, o),
+			procs: map[process.Namespec]*cluster.ProcessInfo{},
+		}
 		for _, info := range o.Processes {
 			n.procs[info.Namespec()] = &info
 		}
@@ -136,7 +158,11 @@ func (f *fakeCluster) passTime() {
 	}
 	for _, n := range f.nodes {
 		n.ticks++
-		f.step(n, cluster.LocalTick{Tick: cluster.Tick{Counter: n.ticks, Wall: node.Wall(f.now), Mono: f.clock.Mono(f.now)}})
+		f.step(n, cluster.LocalTick{Tick: cluster.Tick{
+			Counter: n.ticks,
+			Wall:    node.Wall(f.now),
+			Mono:    f.clock.Mono(f.now),
+		}})
 	}
 	f.drain()
 }
@@ -166,7 +192,12 @@ func (f *fakeCluster) carryOut(n *fakeNode, e cluster.Effect) {
 		for _, peer := range f.nodes {
 			if peer != n && n.known && peer.known {
 				f.queue = append(f.queue, func() {
-					f.step(peer, cluster.PeerDelta{Identifier: n.id.Identifier, Epoch: n.epoch, Seq: e.Seq, Delta: e.Delta})
+					f.step(peer, cluster.PeerDelta{
+						Identifier: n.id.Identifier,
+						Epoch:      n.epoch,
+						Seq:        e.Seq,
+						Delta:      e.Delta,
+					})
 				})
 			}
 		}
@@ -306,9 +337,22 @@ func (f *fakeCluster) heard(ev event.Event) {
 }
 
 func (f *fakeCluster) fact(info process.Info) cluster.ProcessInfo {
-	return cluster.ProcessInfo{Group: info.Group, Name: info.Name, Program: info.Program, Index: info.Index, State: info.State, PID: info.PID,
-		Start: node.Wall(info.Start), Stop: node.Wall(info.Stop), Now: node.Wall(f.now), NowMono: f.clock.Mono(f.now),
-		Expected: info.Expected, SpawnErr: info.SpawnErr, ExtraArgs: info.ExtraArgs, Disabled: info.Disabled}
+	return cluster.ProcessInfo{
+		Group:     info.Group,
+		Name:      info.Name,
+		Program:   info.Program,
+		Index:     info.Index,
+		State:     info.State,
+		PID:       info.PID,
+		Start:     node.Wall(info.Start),
+		Stop:      node.Wall(info.Stop),
+		Now:       node.Wall(f.now),
+		NowMono:   f.clock.Mono(f.now),
+		Expected:  info.Expected,
+		SpawnErr:  info.SpawnErr,
+		ExtraArgs: info.ExtraArgs,
+		Disabled:  info.Disabled,
+	}
 }
 
 // sampleRules and samplePrograms are those of the reference cluster: a bit of everything, at rest.
@@ -344,8 +388,19 @@ const sampleRules = `<?xml version="1.0" encoding="UTF-8"?>
 func samplePrograms(nick string) []cluster.ProcessInfo {
 	var all []cluster.ProcessInfo
 	add := func(group, program, name string, index, startSecs int) {
-		all = append(all, cluster.ProcessInfo{Group: group, Name: name, Program: program, Index: index, StartSecs: startSecs, StopWaitSecs: 10,
-			Expected: true, HasStdout: true, HasStderr: true, Now: 1.5e9, NowMono: 7})
+		all = append(all, cluster.ProcessInfo{
+			Group:        group,
+			Name:         name,
+			Program:      program,
+			Index:        index,
+			StartSecs:    startSecs,
+			StopWaitSecs: 10,
+			Expected:     true,
+			HasStdout:    true,
+			HasStderr:    true,
+			Now:          1.5e9,
+			NowMono:      7,
+		})
 	}
 	add("app", "one", "one", 0, 1)
 	add("app", "two", "two", 0, 0)

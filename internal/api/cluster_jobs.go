@@ -75,7 +75,8 @@ func (s *supvisors) startWithJobs(ctx context.Context, r cluster.Request, app *c
 	hasJobs, resumeErr := s.resumeJobsOf(ctx, app.Name) // The stop of a restart has ended the schedules of its runs.
 	hasStartedNothing := hasReason(err, cluster.AbnormalTermination) || hasReason(err, cluster.NotRunning)
 	if (hasResumed || hasJobs) && hasStartedNothing && !slices.ContainsFunc(app.Processes, isSequenced) {
-		result, err = true, nil
+		result = true
+		err = nil
 	}
 	return result, cmp.Or(err, resumeErr)
 }

@@ -17,10 +17,24 @@ import (
 func (s *supvisors) optionMethods() []rpc.Method {
 	enabled := func(name, doc string) rpc.Param { return rpc.Param{Name: name, Kind: rpc.Boolean, Doc: doc} }
 	return []rpc.Method{
-		{Name: "supvisors.change_log_level", Doc: "Change the level of the log of this instance.", Access: rpc.Admin,
-			Params: []rpc.Param{{Name: "level_param", Kind: rpc.Any, Word: "string", Values: levelNames(), Doc: "the level, by name or number"}},
-			Result: always, Fn: s.changeLogLevel},
-		{Name: "supvisors.get_logger_levels", Doc: "Get the levels of logs.", Access: rpc.Read,
+		{
+			Name:   "supvisors.change_log_level",
+			Doc:    "Change the level of the log of this instance.",
+			Access: rpc.Admin,
+			Params: []rpc.Param{{
+				Name:   "level_param",
+				Kind:   rpc.Any,
+				Word:   "string",
+				Values: levelNames(),
+				Doc:    "the level, by name or number",
+			}},
+			Result: always,
+			Fn:     s.changeLogLevel,
+		},
+		{
+			Name:   "supvisors.get_logger_levels",
+			Doc:    "Get the levels of logs.",
+			Access: rpc.Read,
 			Result: rpc.Result{Kind: rpc.Struct, Doc: "the name of each number", Type: rpc.Map(nil)},
 			Fn: func(context.Context, rpc.Args) (any, error) {
 				levels := rpc.Map{}
@@ -28,8 +42,12 @@ func (s *supvisors) optionMethods() []rpc.Method {
 					levels = append(levels, rpc.Member{Name: strconv.Itoa(l.number), Value: l.name})
 				}
 				return levels, nil
-			}},
-		{Name: "supvisors.get_rules_problems", Doc: "Get the mistakes in the rules files of this instance, as they were read last.", Access: rpc.Read,
+			},
+		},
+		{
+			Name:   "supvisors.get_rules_problems",
+			Doc:    "Get the mistakes in the rules files of this instance, as they were read last.",
+			Access: rpc.Read,
 			Result: rpc.Result{Kind: rpc.Array, Doc: "file, line and text of each", Type: []string(nil)},
 			Fn: func(context.Context, rpc.Args) (any, error) {
 				list := []string{}
@@ -39,27 +57,52 @@ func (s *supvisors) optionMethods() []rpc.Method {
 					}
 				}
 				return list, nil
-			}},
-		{Name: "supvisors.get_statistics_status", Doc: "Get which statistics this instance collects.", Access: rpc.Read,
-			Result: rpc.Result{Kind: rpc.Struct, Doc: "what is collected, and the period in seconds", Type: StatisticsStatus{}},
+			},
+		},
+		{
+			Name:   "supvisors.get_statistics_status",
+			Doc:    "Get which statistics this instance collects.",
+			Access: rpc.Read,
+			Result: rpc.Result{
+				Kind: rpc.Struct,
+				Doc:  "what is collected, and the period in seconds",
+				Type: StatisticsStatus{},
+			},
 			Fn: func(context.Context, rpc.Args) (any, error) {
 				now := s.deps.Statistics.Status()
 				return StatisticsStatus{Host: now.Host, Process: now.Process, Period: now.Period.Seconds()}, nil
-			}},
-		{Name: "supvisors.enable_host_statistics", Doc: "Begin or end to collect the statistics of the host.", Access: rpc.Admin,
-			Params: []rpc.Param{enabled("enable_host", "whether to collect them")}, Result: always,
+			},
+		},
+		{
+			Name:   "supvisors.enable_host_statistics",
+			Doc:    "Begin or end to collect the statistics of the host.",
+			Access: rpc.Admin,
+			Params: []rpc.Param{enabled("enable_host", "whether to collect them")},
+			Result: always,
 			Fn: func(_ context.Context, a rpc.Args) (any, error) {
 				s.deps.Statistics.EnableHost(a.Bool(0))
 				return true, nil
-			}},
-		{Name: "supvisors.enable_process_statistics", Doc: "Begin or end to collect the statistics of the processes.", Access: rpc.Admin,
-			Params: []rpc.Param{enabled("enable_process", "whether to collect them")}, Result: always,
+			},
+		},
+		{
+			Name:   "supvisors.enable_process_statistics",
+			Doc:    "Begin or end to collect the statistics of the processes.",
+			Access: rpc.Admin,
+			Params: []rpc.Param{enabled("enable_process", "whether to collect them")},
+			Result: always,
 			Fn: func(_ context.Context, a rpc.Args) (any, error) {
 				s.deps.Statistics.EnableProcess(a.Bool(0))
 				return true, nil
-			}},
-		{Name: "supvisors.update_collecting_period", Doc: "Change the period of the statistics.", Access: rpc.Admin,
-			Params: []rpc.Param{{Name: "collecting_period", Kind: rpc.Double, Doc: "seconds between two samples"}}, Result: always, Fn: s.updatePeriod},
+			},
+		},
+		{
+			Name:   "supvisors.update_collecting_period",
+			Doc:    "Change the period of the statistics.",
+			Access: rpc.Admin,
+			Params: []rpc.Param{{Name: "collecting_period", Kind: rpc.Double, Doc: "seconds between two samples"}},
+			Result: always,
+			Fn:     s.updatePeriod,
+		},
 	}
 }
 
@@ -76,8 +119,9 @@ const maxPeriod = 3600
 func (s *supvisors) updatePeriod(_ context.Context, a rpc.Args) (any, error) {
 	period := a.Float(0)
 	if !(period > 0 && period <= maxPeriod) { // not a number is neither
-		return nil, rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("invalid collecting_period=%v - seconds expected above 0, %d at most",
-			period, maxPeriod))
+		return nil, rpc.NewFault(rpc.IncorrectParameters,
+			fmt.Sprintf("invalid collecting_period=%v - seconds expected above 0, %d at most",
+				period, maxPeriod))
 	}
 	s.deps.Statistics.SetPeriod(time.Duration(period * float64(time.Second)))
 	return true, nil
@@ -89,13 +133,13 @@ var logLevels = []struct {
 	number int
 	level  slog.Level
 }{
-	{"critical", 50, supervisor.LevelCritical},
-	{"error", 40, slog.LevelError},
-	{"warn", 30, slog.LevelWarn},
-	{"info", 20, slog.LevelInfo},
-	{"debug", 10, slog.LevelDebug},
-	{"trace", 5, supervisor.LevelTrace},
-	{"blather", 3, supervisor.LevelBlather},
+	{name: "critical", number: 50, level: supervisor.LevelCritical},
+	{name: "error", number: 40, level: slog.LevelError},
+	{name: "warn", number: 30, level: slog.LevelWarn},
+	{name: "info", number: 20, level: slog.LevelInfo},
+	{name: "debug", number: 10, level: slog.LevelDebug},
+	{name: "trace", number: 5, level: supervisor.LevelTrace},
+	{name: "blather", number: 3, level: supervisor.LevelBlather},
 }
 
 func levelNames() (names []string) {

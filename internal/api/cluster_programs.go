@@ -24,17 +24,55 @@ var programParam = rpc.Param{Name: "program_name", Kind: rpc.String, Doc: "name 
 // programMethods returns the rows that change the programs of this instance alone.
 func (s *supvisors) programMethods() []rpc.Method {
 	return []rpc.Method{
-		{Name: "supvisors.start_args", Doc: "Start a process on this instance, with arguments.", Access: rpc.Act,
-			Params: []rpc.Param{namespecParam, {Name: "extra_args", Kind: rpc.String, Secret: true, Doc: "arguments added to the command line"}, waitParam},
-			Result: always, Fn: s.startArgs},
-		{Name: "supvisors.update_numprocs", Doc: "Change how many processes a program has on this instance.", Access: rpc.Admin,
-			Params: []rpc.Param{programParam, {Name: "numprocs", Kind: rpc.Any, Word: "int", Doc: "the number, at least 1"}, waitParam,
-				{Name: "lazy", Kind: rpc.Boolean, Optional: true, Default: false, Doc: "whether processes that are too many may go on until they end"}},
-			Result: always, Fn: toTheEnd(s.updateNumprocs)},
-		{Name: "supvisors.enable", Doc: "Allow the starts of a program on this instance again.", Access: rpc.Act,
-			Params: []rpc.Param{programParam, waitParam}, Result: always, Fn: toTheEnd(s.enable)},
-		{Name: "supvisors.disable", Doc: "Stop the processes of a program on this instance and forbid their starts.", Access: rpc.Act,
-			Params: []rpc.Param{programParam, waitParam}, Result: always, Fn: toTheEnd(s.disable)},
+		{
+			Name:   "supvisors.start_args",
+			Doc:    "Start a process on this instance, with arguments.",
+			Access: rpc.Act,
+			Params: []rpc.Param{namespecParam, {
+				Name:   "extra_args",
+				Kind:   rpc.String,
+				Secret: true,
+				Doc:    "arguments added to the command line",
+			}, waitParam},
+			Result: always,
+			Fn:     s.startArgs,
+		},
+		{
+			Name:   "supvisors.update_numprocs",
+			Doc:    "Change how many processes a program has on this instance.",
+			Access: rpc.Admin,
+			Params: []rpc.Param{programParam, {
+				Name: "numprocs",
+				Kind: rpc.Any,
+				Word: "int",
+				Doc:  "the number, at least 1",
+			}, waitParam,
+				{
+					Name:     "lazy",
+					Kind:     rpc.Boolean,
+					Optional: true,
+					Default:  false,
+					Doc:      "whether processes that are too many may go on until they end",
+				}},
+			Result: always,
+			Fn:     toTheEnd(s.updateNumprocs),
+		},
+		{
+			Name:   "supvisors.enable",
+			Doc:    "Allow the starts of a program on this instance again.",
+			Access: rpc.Act,
+			Params: []rpc.Param{programParam, waitParam},
+			Result: always,
+			Fn:     toTheEnd(s.enable),
+		},
+		{
+			Name:   "supvisors.disable",
+			Doc:    "Stop the processes of a program on this instance and forbid their starts.",
+			Access: rpc.Act,
+			Params: []rpc.Param{programParam, waitParam},
+			Result: always,
+			Fn:     toTheEnd(s.disable),
+		},
 	}
 }
 
@@ -78,7 +116,8 @@ func (s *supvisors) updateNumprocs(ctx context.Context, a rpc.Args) (any, error)
 	n := count(a.Value(1))
 	if n <= 0 {
 		text, _ := inPython(a.Value(1))
-		return nil, rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("program=%s incorrect numprocs=%s - integer > 0 expected", name, text))
+		return nil, rpc.NewFault(rpc.IncorrectParameters,
+			fmt.Sprintf("program=%s incorrect numprocs=%s - integer > 0 expected", name, text))
 	}
 	_, obsolete, err := s.deps.Supervisor.SetNumprocs(ctx, name, n)
 	var bad *config.Error
@@ -110,7 +149,9 @@ func count(v any) int {
 }
 
 // removeObsolete stops the processes that are too many, and has them removed when the caller waits for that.
-func (s *supvisors) removeObsolete(ctx context.Context, program string, n int, obsolete []process.Namespec, wait bool) error {
+func (s *supvisors) removeObsolete(
+	ctx context.Context, program string, n int, obsolete []process.Namespec, wait bool,
+) error {
 	if err := s.stop(caller.Updating(ctx), obsolete, wait); err != nil || !wait {
 		return err
 	}

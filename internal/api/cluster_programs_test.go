@@ -112,7 +112,8 @@ func TestStartArgs(t *testing.T) {
 	d.want(true, "supvisors.start_args", "nums:num_01", "", false)
 	d.wantFault(rpc.NoFile, "NO_FILE: can't find command '/no/such/thing'", "supvisors.start_args", "gone", "-w")
 	gone := d.ask("supervisor.getProcessInfo", "gone")
-	if get(t, gone, "statename") != "FATAL" || get(t, gone, "spawnerr") != "NO_FILE: can't find command '/no/such/thing'" {
+	if get(t, gone, "statename") != "FATAL" ||
+		get(t, gone, "spawnerr") != "NO_FILE: can't find command '/no/such/thing'" {
 		t.Errorf("a program that is not there: %v", gone)
 	}
 	d.wantFault(rpc.BadName, "BAD_NAME: namespec=only2 unknown to Supervisor", "supvisors.start_args", "only2", "")
@@ -126,7 +127,8 @@ func TestNumprocs(t *testing.T) {
 	d.want(true, "supvisors.update_numprocs", "num", 5)
 	d.wantNumbers(5)
 	info := d.ask("supvisors.get_local_process_info", "nums:num_04")
-	if got := pick(info, "statename", "process_index", "program_name"); !reflect.DeepEqual(got, m("statename", "STOPPED", "process_index", 4, "program_name", "num")) {
+	if got := pick(info, "statename", "process_index", "program_name"); !reflect.DeepEqual(got,
+		m("statename", "STOPPED", "process_index", 4, "program_name", "num")) {
 		t.Errorf("got %v", got)
 	}
 	d.want(true, "supvisors.start_args", "nums:num_03", "")
@@ -136,17 +138,20 @@ func TestNumprocs(t *testing.T) {
 	d.want(true, "supvisors.update_numprocs", "num", 4.0, false)
 	d.wantNumbers(4)
 	for _, value := range []any{0, -1, "a", "", 0.5} {
-		d.wantFault(rpc.IncorrectParameters, fmt.Sprintf("INCORRECT_PARAMETERS: program=num incorrect numprocs=%v - integer > 0 expected", value),
+		d.wantFault(rpc.IncorrectParameters,
+			fmt.Sprintf("INCORRECT_PARAMETERS: program=num incorrect numprocs=%v - integer > 0 expected", value),
 			"supvisors.update_numprocs", "num", value)
 	}
-	d.wantFault(rpc.IncorrectParameters, "INCORRECT_PARAMETERS: program=num incorrect numprocs=False - integer > 0 expected",
+	d.wantFault(rpc.IncorrectParameters,
+		"INCORRECT_PARAMETERS: program=num incorrect numprocs=False - integer > 0 expected",
 		"supvisors.update_numprocs", "num", false)
 	d.want(true, "supvisors.update_numprocs", "num", true)
 	d.wantNumbers(1)
 	d.want(true, "supvisors.update_numprocs", "num", 4)
 	d.wantFault(rpc.BadName, "BAD_NAME: program=only2 unknown to Supvisors", "supvisors.update_numprocs", "only2", 2)
 	d.wantFault(rpc.BadName, "BAD_NAME: program=nums unknown to Supvisors", "supvisors.update_numprocs", "nums", 0)
-	d.wantFault(rpc.NotApplicable, "NOT_APPLICABLE: numprocs not applicable to program=plain", "supvisors.update_numprocs", "plain", 2)
+	d.wantFault(rpc.NotApplicable, "NOT_APPLICABLE: numprocs not applicable to program=plain",
+		"supvisors.update_numprocs", "plain", 2)
 	d.wantNumbers(4)
 }
 
@@ -194,7 +199,8 @@ func TestDisable(t *testing.T) {
 	d.wantFault(rpc.Disabled, "DISABLED: plain", "supvisors.start_args", "plain", "")
 	d.wantFault(rpc.Disabled, "DISABLED: plain", "supervisor.startProcess", "plain")
 	d.want([]any{failed("plain", "plain", rpc.Disabled, "DISABLED: plain")}, "supervisor.startProcessGroup", "plain")
-	d.wantFault(rpc.AbnormalTermination, "ABNORMAL_TERMINATION: failed to start plain", "supvisors.start_process", "LOCAL", "plain")
+	d.wantFault(rpc.AbnormalTermination, "ABNORMAL_TERMINATION: failed to start plain", "supvisors.start_process",
+		"LOCAL", "plain")
 	d.want(true, "supvisors.disable", "plain")
 	d.want(true, "supvisors.enable", "plain")
 	all["plain"] = false
@@ -205,7 +211,8 @@ func TestDisable(t *testing.T) {
 
 	d.sup.Wait("auto", process.Running)
 	d.want(true, "supvisors.disable", "auto")
-	if got := pick(d.ask("supvisors.get_local_process_info", "auto"), "statename", "disabled"); !reflect.DeepEqual(got, m("statename", "STOPPED", "disabled", true)) {
+	if got := pick(d.ask("supvisors.get_local_process_info", "auto"), "statename", "disabled"); !reflect.DeepEqual(got,
+		m("statename", "STOPPED", "disabled", true)) {
 		t.Errorf("got %v", got)
 	}
 	d.want(true, "supvisors.enable", "auto", false)
@@ -213,7 +220,8 @@ func TestDisable(t *testing.T) {
 
 	d.want(true, "supvisors.disable", "num")
 	for i := range 3 {
-		if got := d.ask("supvisors.get_local_process_info", fmt.Sprintf("nums:num_%02d", i)); get(t, got, "disabled") != true {
+		if got := d.ask("supvisors.get_local_process_info", fmt.Sprintf("nums:num_%02d", i)); get(t, got,
+			"disabled") != true {
 			t.Errorf("got %v", got)
 		}
 	}
@@ -307,7 +315,8 @@ func TestDisabilitiesFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	data, err := os.ReadFile(old.name)
-	if want := `{"auto":false,"elsewhere":true,"gone":false,"lazy":false,"num":false,"plain":false}`; err != nil || string(data) != want {
+	if want := `{"auto":false,"elsewhere":true,"gone":false,"lazy":false,"num":false,"plain":false}`; err != nil ||
+		string(data) != want {
 		t.Errorf("got %s, %v", data, err)
 	}
 	d.sup.Write("new/folder/disabilities.json", `{"elsewh`) // its copy is used

@@ -17,54 +17,186 @@ func (s *supvisors) statusMethods() []rpc.Method {
 	array := func(doc string, t any) rpc.Result { return rpc.Result{Kind: rpc.Array, Doc: doc, Type: t} }
 	strct := func(doc string, t any) rpc.Result { return rpc.Result{Kind: rpc.Struct, Doc: doc, Type: t} }
 	return []rpc.Method{
-		{Name: "supvisors.get_api_version", Doc: "Get the version of the supvisors interface.", Access: rpc.Read,
+		{
+			Name:   "supvisors.get_api_version",
+			Doc:    "Get the version of the supvisors interface.",
+			Access: rpc.Read,
 			Result: rpc.Result{Kind: rpc.String, Doc: "the version", Type: ""},
-			Fn:     func(context.Context, rpc.Args) (any, error) { return apiVersion, nil }},
-		{Name: "supvisors.get_supvisors_state", Doc: "Get the state of Supvisors and what it is busy with.", Access: rpc.Read,
-			Result: strct("state and modes", SupvisorsState{}), Fn: s.getState},
-		{Name: "supvisors.get_all_instances_state_modes", Doc: "Get state and modes as each instance sees them, sorted by identifier.", Access: rpc.Read,
-			Result: array("state and modes of each instance", []StateModes(nil)), Fn: s.getAllStateModes},
-		{Name: "supvisors.get_instance_state_modes", Doc: "Get state and modes as some instances see them.", Access: rpc.Read,
-			Params: []rpc.Param{identifierParam}, Result: array("state and modes", []StateModes(nil)), Fn: s.getStateModes},
-		{Name: "supvisors.get_master_identifier", Doc: "Get the Master, nothing when there is none.", Access: rpc.Read,
-			Result: rpc.Result{Kind: rpc.Struct, Doc: "identifier and nick of the Master", Type: MasterIdentifier{}, Or: rpc.Map(nil)}, Fn: s.getMaster},
-		{Name: "supvisors.get_core_identifiers", Doc: "Get the instances that core_identifiers names.", Access: rpc.Read,
-			Result: array("identifiers", []string(nil)), Fn: s.getCore},
-		{Name: "supvisors.get_strategies", Doc: "Get the strategies that are applied by default.", Access: rpc.Read,
-			Result: strct("auto-fencing, starting, conciliation and supvisors_failure", Strategies{}), Fn: s.getStrategies},
-		{Name: "supvisors.get_all_instances_info", Doc: "Get information about all instances, sorted by identifier.", Access: rpc.Read,
-			Result: array("information about each instance", []InstanceInfo(nil)), Fn: s.getAllInstances},
-		{Name: "supvisors.get_instance_info", Doc: "Get information about some instances.", Access: rpc.Read,
-			Params: []rpc.Param{identifierParam}, Result: array("information about each", []InstanceInfo(nil)), Fn: s.getInstance},
-		{Name: "supvisors.get_network_info", Doc: "Get the network interfaces of an instance.", Access: rpc.Read,
-			Params: []rpc.Param{identifierParam}, Result: strct("identity and network", NetworkInfo{}), Fn: s.getNetwork},
-		{Name: "supvisors.get_all_applications_info", Doc: "Get information about all applications.", Access: rpc.Read, Bulk: true,
-			Result: array("information about each application", []ApplicationInfo(nil)), Fn: s.getAllApplications},
-		{Name: "supvisors.get_application_info", Doc: "Get information about an application.", Access: rpc.Read,
-			Params: []rpc.Param{applicationParam}, Result: strct("its state", ApplicationInfo{}), Fn: s.getApplication},
-		{Name: "supvisors.get_application_rules", Doc: "Get the rules of an application.", Access: rpc.Read,
-			Params: []rpc.Param{applicationParam}, Result: rpc.Result{Kind: rpc.Struct, Doc: "its rules", Type: ApplicationRules{}, Or: UnmanagedRules{}}, Fn: s.getApplicationRules},
-		{Name: "supvisors.get_all_process_info", Doc: "Get information about all processes of the cluster.", Access: rpc.Read, Bulk: true,
-			Result: array("information about each process", []ClusterProcessInfo(nil)), Fn: s.getAllProcesses},
-		{Name: "supvisors.get_process_info", Doc: "Get information about a process or a group.", Access: rpc.Read,
-			Params: []rpc.Param{namespecParam}, Result: array("information about each", []ClusterProcessInfo(nil)), Fn: s.getProcess},
-		{Name: "supvisors.get_process_rules", Doc: "Get the rules of a process or a group.", Access: rpc.Read,
-			Params: []rpc.Param{namespecParam}, Result: array("the rules of each", []ProcessRules(nil)), Fn: s.getProcessRules},
-		{Name: "supvisors.get_process_reasons", Doc: "Get why processes are shown in another state than they are in: what came of their starts and stops.", Access: rpc.Read,
-			Result: array("the reason of each", []ProcessReason(nil)), Fn: s.getReasons},
-		{Name: "supvisors.get_instance_reasons", Doc: "Get what is wrong with instances: why they have no say in elections or take no part, and what is configured otherwise there.", Access: rpc.Read,
-			Result: array("the reason of each", []InstanceReason(nil)), Fn: s.getInstanceReasons},
-		{Name: "supvisors.get_conflicts", Doc: "Get the processes of managed applications that run on several instances.", Access: rpc.Read,
-			Result: array("information about each", []ClusterProcessInfo(nil)), Fn: s.getConflicts},
-		{Name: "supvisors.get_all_local_process_info", Doc: "Get information about the processes of this instance.", Access: rpc.Read, Bulk: true,
-			Result: array("information about each", []LocalProcessInfo(nil)), Fn: s.getAllLocal},
-		{Name: "supvisors.get_local_process_info", Doc: "Get information about a process of this instance.", Access: rpc.Read,
-			Params: []rpc.Param{namespecParam}, Result: strct("information about it", LocalProcessInfo{}), Fn: s.getLocal},
-		{Name: "supvisors.get_all_inner_process_info", Doc: "Get what this instance knows about the processes of another one.", Access: rpc.Read, Bulk: true,
-			Params: []rpc.Param{identifierParam}, Result: array("information about each", []InnerProcessInfo(nil)), Fn: s.getAllInner},
-		{Name: "supvisors.get_inner_process_info", Doc: "Get what this instance knows about some processes of another one.", Access: rpc.Read,
+			Fn:     func(context.Context, rpc.Args) (any, error) { return apiVersion, nil },
+		},
+		{
+			Name:   "supvisors.get_supvisors_state",
+			Doc:    "Get the state of Supvisors and what it is busy with.",
+			Access: rpc.Read,
+			Result: strct("state and modes", SupvisorsState{}),
+			Fn:     s.getState,
+		},
+		{
+			Name:   "supvisors.get_all_instances_state_modes",
+			Doc:    "Get state and modes as each instance sees them, sorted by identifier.",
+			Access: rpc.Read,
+			Result: array("state and modes of each instance", []StateModes(nil)),
+			Fn:     s.getAllStateModes,
+		},
+		{
+			Name:   "supvisors.get_instance_state_modes",
+			Doc:    "Get state and modes as some instances see them.",
+			Access: rpc.Read,
+			Params: []rpc.Param{identifierParam},
+			Result: array("state and modes", []StateModes(nil)),
+			Fn:     s.getStateModes,
+		},
+		{
+			Name:   "supvisors.get_master_identifier",
+			Doc:    "Get the Master, nothing when there is none.",
+			Access: rpc.Read,
+			Result: rpc.Result{
+				Kind: rpc.Struct,
+				Doc:  "identifier and nick of the Master",
+				Type: MasterIdentifier{},
+				Or:   rpc.Map(nil),
+			},
+			Fn: s.getMaster,
+		},
+		{
+			Name:   "supvisors.get_core_identifiers",
+			Doc:    "Get the instances that core_identifiers names.",
+			Access: rpc.Read,
+			Result: array("identifiers", []string(nil)),
+			Fn:     s.getCore,
+		},
+		{
+			Name:   "supvisors.get_strategies",
+			Doc:    "Get the strategies that are applied by default.",
+			Access: rpc.Read,
+			Result: strct("auto-fencing, starting, conciliation and supvisors_failure", Strategies{}),
+			Fn:     s.getStrategies,
+		},
+		{
+			Name:   "supvisors.get_all_instances_info",
+			Doc:    "Get information about all instances, sorted by identifier.",
+			Access: rpc.Read,
+			Result: array("information about each instance", []InstanceInfo(nil)),
+			Fn:     s.getAllInstances,
+		},
+		{
+			Name:   "supvisors.get_instance_info",
+			Doc:    "Get information about some instances.",
+			Access: rpc.Read,
+			Params: []rpc.Param{identifierParam},
+			Result: array("information about each", []InstanceInfo(nil)),
+			Fn:     s.getInstance,
+		},
+		{
+			Name:   "supvisors.get_network_info",
+			Doc:    "Get the network interfaces of an instance.",
+			Access: rpc.Read,
+			Params: []rpc.Param{identifierParam},
+			Result: strct("identity and network", NetworkInfo{}),
+			Fn:     s.getNetwork,
+		},
+		{
+			Name:   "supvisors.get_all_applications_info",
+			Doc:    "Get information about all applications.",
+			Access: rpc.Read,
+			Bulk:   true,
+			Result: array("information about each application", []ApplicationInfo(nil)),
+			Fn:     s.getAllApplications,
+		},
+		{
+			Name:   "supvisors.get_application_info",
+			Doc:    "Get information about an application.",
+			Access: rpc.Read,
+			Params: []rpc.Param{applicationParam},
+			Result: strct("its state", ApplicationInfo{}),
+			Fn:     s.getApplication,
+		},
+		{
+			Name:   "supvisors.get_application_rules",
+			Doc:    "Get the rules of an application.",
+			Access: rpc.Read,
+			Params: []rpc.Param{applicationParam},
+			Result: rpc.Result{Kind: rpc.Struct, Doc: "its rules", Type: ApplicationRules{}, Or: UnmanagedRules{}},
+			Fn:     s.getApplicationRules,
+		},
+		{
+			Name:   "supvisors.get_all_process_info",
+			Doc:    "Get information about all processes of the cluster.",
+			Access: rpc.Read,
+			Bulk:   true,
+			Result: array("information about each process", []ClusterProcessInfo(nil)),
+			Fn:     s.getAllProcesses,
+		},
+		{
+			Name:   "supvisors.get_process_info",
+			Doc:    "Get information about a process or a group.",
+			Access: rpc.Read,
+			Params: []rpc.Param{namespecParam},
+			Result: array("information about each", []ClusterProcessInfo(nil)),
+			Fn:     s.getProcess,
+		},
+		{
+			Name:   "supvisors.get_process_rules",
+			Doc:    "Get the rules of a process or a group.",
+			Access: rpc.Read,
+			Params: []rpc.Param{namespecParam},
+			Result: array("the rules of each", []ProcessRules(nil)),
+			Fn:     s.getProcessRules,
+		},
+		{
+			Name:   "supvisors.get_process_reasons",
+			Doc:    "Get why processes are shown in another state than they are in: what came of their starts and stops.",
+			Access: rpc.Read,
+			Result: array("the reason of each", []ProcessReason(nil)),
+			Fn:     s.getReasons,
+		},
+		{
+			Name:   "supvisors.get_instance_reasons",
+			Doc:    "Get what is wrong with instances: why they have no say in elections or take no part, and what is configured otherwise there.",
+			Access: rpc.Read,
+			Result: array("the reason of each", []InstanceReason(nil)),
+			Fn:     s.getInstanceReasons,
+		},
+		{
+			Name:   "supvisors.get_conflicts",
+			Doc:    "Get the processes of managed applications that run on several instances.",
+			Access: rpc.Read,
+			Result: array("information about each", []ClusterProcessInfo(nil)),
+			Fn:     s.getConflicts,
+		},
+		{
+			Name:   "supvisors.get_all_local_process_info",
+			Doc:    "Get information about the processes of this instance.",
+			Access: rpc.Read,
+			Bulk:   true,
+			Result: array("information about each", []LocalProcessInfo(nil)),
+			Fn:     s.getAllLocal,
+		},
+		{
+			Name:   "supvisors.get_local_process_info",
+			Doc:    "Get information about a process of this instance.",
+			Access: rpc.Read,
+			Params: []rpc.Param{namespecParam},
+			Result: strct("information about it", LocalProcessInfo{}),
+			Fn:     s.getLocal,
+		},
+		{
+			Name:   "supvisors.get_all_inner_process_info",
+			Doc:    "Get what this instance knows about the processes of another one.",
+			Access: rpc.Read,
+			Bulk:   true,
+			Params: []rpc.Param{identifierParam},
+			Result: array("information about each", []InnerProcessInfo(nil)),
+			Fn:     s.getAllInner,
+		},
+		{
+			Name:   "supvisors.get_inner_process_info",
+			Doc:    "Get what this instance knows about some processes of another one.",
+			Access: rpc.Read,
 			Params: []rpc.Param{identifierParam, namespecParam},
-			Result: array("information about each", []InnerProcessInfo(nil)), Fn: s.getInner},
+			Result: array("information about each", []InnerProcessInfo(nil)),
+			Fn:     s.getInner,
+		},
 	}
 }
 
@@ -73,7 +205,12 @@ func (s *supvisors) getState(context.Context, rpc.Args) (any, error) {
 }
 
 func (s *supvisors) state(v *cluster.View) SupvisorsState {
-	state := SupvisorsState{stateHead: s.head(v.Self), Starting: []string{}, Stopping: []string{}, Instances: instanceStates(v, v.Self.Modes)}
+	state := SupvisorsState{
+		stateHead: s.head(v.Self),
+		Starting:  []string{},
+		Stopping:  []string{},
+		Instances: instanceStates(v, v.Self.Modes),
+	}
 	for _, n := range v.Instances {
 		if n.Modes.Starting {
 			state.Starting = append(state.Starting, n.Identifier)
@@ -89,8 +226,12 @@ func (s *supvisors) stateModes(list []*cluster.InstanceView) []StateModes {
 	v := s.node.View()
 	modes := make([]StateModes, len(list))
 	for i, n := range list {
-		modes[i] = StateModes{stateHead: s.head(n), Starting: n.Modes.Starting, Stopping: n.Modes.Stopping,
-			Instances: instanceStates(v, n.Modes)}
+		modes[i] = StateModes{
+			stateHead: s.head(n),
+			Starting:  n.Modes.Starting,
+			Stopping:  n.Modes.Stopping,
+			Instances: instanceStates(v, n.Modes),
+		}
 	}
 	return modes
 }
@@ -112,7 +253,7 @@ func (s *supvisors) getStateModes(_ context.Context, args rpc.Args) (any, error)
 
 func (s *supvisors) getMaster(context.Context, rpc.Args) (any, error) {
 	if m := s.node.View().Master(); m != nil {
-		return MasterIdentifier{m.Identifier, m.Nick}, nil
+		return MasterIdentifier{Identifier: m.Identifier, Nick: m.Nick}, nil
 	}
 	return rpc.Map{}, nil
 }
@@ -130,8 +271,12 @@ func (s *supvisors) getCore(context.Context, rpc.Args) (any, error) {
 }
 
 func (s *supvisors) getStrategies(context.Context, rpc.Args) (any, error) {
-	return Strategies{AutoFencing: s.options.AutoFence, Starting: s.options.Starting.String(),
-		Conciliation: s.options.Conciliation.String(), Failure: s.options.Failure.String()}, nil
+	return Strategies{
+		AutoFencing:  s.options.AutoFence,
+		Starting:     s.options.Starting.String(),
+		Conciliation: s.options.Conciliation.String(),
+		Failure:      s.options.Failure.String(),
+	}, nil
 }
 
 func (s *supvisors) instances(list []*cluster.InstanceView) []InstanceInfo {
@@ -157,7 +302,14 @@ func (s *supvisors) getNetwork(_ context.Context, args rpc.Args) (any, error) {
 		return nil, err
 	}
 	n := list[0]
-	info := NetworkInfo{Identifier: n.Identifier, Nick: n.Nick, HostID: n.Host, Port: n.Port, Stereotypes: n.Stereotypes, Network: n.Network}
+	info := NetworkInfo{
+		Identifier:  n.Identifier,
+		Nick:        n.Nick,
+		HostID:      n.Host,
+		Port:        n.Port,
+		Stereotypes: n.Stereotypes,
+		Network:     n.Network,
+	}
 	if info.Stereotypes == nil {
 		info.Stereotypes = []string{}
 	}
@@ -271,7 +423,11 @@ func (s *supvisors) getReasons(context.Context, rpc.Args) (any, error) {
 	for _, app := range s.node.View().Applications {
 		for _, p := range app.Processes {
 			if p.Reason != "" {
-				list = append(list, ProcessReason{app.Name, p.Namespec.Process, p.Explanation()})
+				list = append(list, ProcessReason{
+					Application: app.Name,
+					Name:        p.Namespec.Process,
+					Reason:      p.Explanation(),
+				})
 			}
 		}
 	}
@@ -282,10 +438,10 @@ func (s *supvisors) getInstanceReasons(context.Context, rpc.Args) (any, error) {
 	list := []InstanceReason{}
 	for _, n := range s.node.View().Instances {
 		for _, reason := range n.Reasons() {
-			list = append(list, InstanceReason{n.Identifier, n.Nick, reason, false})
+			list = append(list, InstanceReason{Identifier: n.Identifier, Nick: n.Nick, Reason: reason, Drained: false})
 		}
 		if text := drainedText(n); text != "" {
-			list = append(list, InstanceReason{n.Identifier, n.Nick, text, true})
+			list = append(list, InstanceReason{Identifier: n.Identifier, Nick: n.Nick, Reason: text, Drained: true})
 		}
 	}
 	return list, nil

@@ -30,7 +30,9 @@ func without(t *testing.T, v any, names ...string) rpc.Map {
 			t.Errorf("%s is no float: %#v", name, get(t, v, name))
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(v.(rpc.Map)), func(member rpc.Member) bool { return slices.Contains(names, member.Name) })
+	return slices.DeleteFunc(slices.Clone(v.(rpc.Map)), func(member rpc.Member) bool {
+		return slices.Contains(names, member.Name)
+	})
 }
 
 // ask calls a method that must not fail.
@@ -59,10 +61,12 @@ func TestSupvisorsState(t *testing.T) {
 	for _, id := range identifiers("n1", "n2", "n3") {
 		states = append(states, rpc.Member{Name: id.(string), Value: "RUNNING"})
 	}
-	head := []any{"identifier", "n1.test:60001", "nick_identifier", "n1", "fsm_statecode", 4, "fsm_statename", "OPERATION",
+	head := []any{"identifier", "n1.test:60001", "nick_identifier", "n1", "fsm_statecode", 4, "fsm_statename",
+		"OPERATION",
 		"degraded_mode", false, "discovery_mode", false, "master_identifier", "n1.test:60001"}
 	got := d.ask("supvisors.get_supvisors_state")
-	if want := m(append(head, "starting_jobs", []any{}, "stopping_jobs", []any{}, "instance_states", states)...); !reflect.DeepEqual(without(t, got, "now_monotonic"), want) {
+	if want := m(append(head, "starting_jobs", []any{}, "stopping_jobs", []any{}, "instance_states",
+		states)...); !reflect.DeepEqual(without(t, got, "now_monotonic"), want) {
 		t.Errorf("got  %v\nwant %v", got, want)
 	}
 	modes := d.ask("supvisors.get_instance_state_modes", "n1").([]any)
@@ -74,7 +78,8 @@ func TestSupvisorsState(t *testing.T) {
 	if !strings.HasPrefix(names, "identifier nick_identifier now_monotonic fsm_statecode") {
 		t.Errorf("members: %s", names)
 	}
-	first, second := get(t, got, "now_monotonic").(float64), get(t, d.ask("supvisors.get_supvisors_state"), "now_monotonic").(float64)
+	first, second := get(t, got, "now_monotonic").(float64), get(t, d.ask("supvisors.get_supvisors_state"),
+		"now_monotonic").(float64)
 	if first <= 0 || second <= first {
 		t.Errorf("the clock goes from %v to %v", first, second)
 	}
@@ -82,9 +87,15 @@ func TestSupvisorsState(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		nicks []string
-	}{{"n2", []string{"n2"}}, {"n2.test:60002", []string{"n2"}}, {"back", []string{"n2", "n3"}}, {"front", []string{"n1"}}} {
+	}{
+		{"n2", []string{"n2"}},
+		{"n2.test:60002", []string{"n2"}},
+		{"back", []string{"n2", "n3"}},
+		{"front", []string{"n1"}},
+	} {
 		for _, method := range []string{"get_instance_state_modes", "get_instance_info"} {
-			if got := d.list("identifier", "supvisors."+method, c.name); !reflect.DeepEqual(got, identifiers(c.nicks...)) {
+			if got := d.list("identifier", "supvisors."+method, c.name); !reflect.DeepEqual(got,
+				identifiers(c.nicks...)) {
 				t.Errorf("%s of %s: %v", method, c.name, got)
 			}
 		}
@@ -99,7 +110,8 @@ func TestSupvisorsState(t *testing.T) {
 func TestConfiguredOptions(t *testing.T) {
 	d, _ := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
 	d.want("0.19", "supvisors.get_api_version")
-	d.want(m("auto-fencing", false, "starting", "CONFIG", "conciliation", "USER", "supvisors_failure", "CONTINUE"), "supvisors.get_strategies")
+	d.want(m("auto-fencing", false, "starting", "CONFIG", "conciliation", "USER", "supvisors_failure", "CONTINUE"),
+		"supvisors.get_strategies")
 	d.want(identifiers("n1", "n2", "n3"), "supvisors.get_core_identifiers")
 	d.want(m("host_stats", true, "process_stats", false, "collecting_period", 5.0), "supvisors.get_statistics_status")
 	d.want([]any{}, "supvisors.get_conflicts")
@@ -111,7 +123,8 @@ func TestInstanceInfo(t *testing.T) {
 	f.set("n3", "single:mono1", process.Starting, process.Running)
 	f.set("n3", "plain", process.Starting, process.Fatal)
 	info := d.ask("supvisors.get_instance_info", "n3").([]any)[0]
-	want := m("identifier", "n3.test:60003", "nick_identifier", "n3", "node_name", "n3.test", "port", 60003, "statecode", 3,
+	want := m("identifier", "n3.test:60003", "nick_identifier", "n3", "node_name", "n3.test", "port", 60003,
+		"statecode", 3,
 		"statename", "RUNNING", "loading", 5, "process_failure", true, "remote_sequence_counter", f.nodes[2].ticks,
 		"remote_time", int(f.now.Unix()), "local_sequence_counter", f.nodes[0].ticks)
 	// the tick of n3 came before that of n1 or after it, in the same moment
@@ -125,7 +138,8 @@ func TestInstanceInfo(t *testing.T) {
 	}
 	for _, name := range []string{"zz", ""} {
 		text := "BAD_NAME: identifier=" + name + " is unknown to Supvisors"
-		for _, method := range []string{"get_instance_info", "get_instance_state_modes", "get_network_info", "get_all_inner_process_info"} {
+		for _, method := range []string{"get_instance_info", "get_instance_state_modes", "get_network_info",
+			"get_all_inner_process_info"} {
 			d.wantFault(rpc.BadName, text, "supvisors."+method, name)
 		}
 	}
@@ -138,12 +152,14 @@ func TestInstanceReason(t *testing.T) {
 	if got := get(t, d.ask("supvisors.get_instance_info", "n3").([]any)[0], "reason"); got != "it was shut down" {
 		t.Errorf("get_instance_info: %v", got)
 	}
-	d.want([]any{m("identifier", "n3.test:60003", "nick_identifier", "n3", "reason", "it was shut down")}, "supvisors.get_instance_reasons")
+	d.want([]any{m("identifier", "n3.test:60003", "nick_identifier", "n3", "reason", "it was shut down")},
+		"supvisors.get_instance_reasons")
 }
 
 func TestNetworkInfo(t *testing.T) {
 	d, _ := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
-	d.want(m("identifier", "n2.test:60002", "nick_identifier", "n2", "host_id", "n2.test", "http_port", 60002, "stereotypes", []any{"back"},
+	d.want(m("identifier", "n2.test:60002", "nick_identifier", "n2", "host_id", "n2.test", "http_port", 60002,
+		"stereotypes", []any{"back"},
 		"network", m("machine_id", "01:02:03:04:05:02", "fqdn", "n2.test", "addresses", m("eth0",
 			m("host_name", "n2", "aliases", []any{}, "ipv4_addresses", []any{"10.0.0.2"},
 				"nic_info", m("nic_name", "eth0", "ipv4_address", "10.0.0.2", "netmask", "255.255.255.0"))))),
@@ -154,13 +170,15 @@ func TestApplications(t *testing.T) {
 	d, f := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
 	stopped := func(name string, managed bool) rpc.Map {
 		broken := name == "single" // its formula wants processes to run
-		return m("application_name", name, "managed", managed, "statecode", 0, "statename", "STOPPED", "major_failure", broken, "minor_failure", false)
+		return m("application_name", name, "managed", managed, "statecode", 0, "statename", "STOPPED", "major_failure",
+			broken, "minor_failure", false)
 	}
 	var want []any
 	for _, name := range []string{"app", "empty", "loose", "nums", "only2", "plain", "single"} {
 		managed := !slices.Contains([]string{"loose", "only2", "plain"}, name)
 		want = append(want, stopped(name, managed))
-		if got := without(t, d.ask("supvisors.get_application_info", name), "now_monotonic"); !reflect.DeepEqual(got, stopped(name, managed)) {
+		if got := without(t, d.ask("supvisors.get_application_info", name), "now_monotonic"); !reflect.DeepEqual(got,
+			stopped(name, managed)) {
 			t.Errorf("got  %v\nwant %v", got, stopped(name, managed))
 		}
 	}
@@ -174,7 +192,8 @@ func TestApplications(t *testing.T) {
 	f.set("n1", "app:one", process.Starting, process.Fatal)
 	f.set("n2", "app:two", process.Starting, process.Running)
 	info := without(t, d.ask("supvisors.get_application_info", "app"), "now_monotonic")
-	if want := m("application_name", "app", "managed", true, "statecode", 2, "statename", "RUNNING", "major_failure", true, "minor_failure", false); !reflect.DeepEqual(info, want) {
+	if want := m("application_name", "app", "managed", true, "statecode", 2, "statename", "RUNNING", "major_failure",
+		true, "minor_failure", false); !reflect.DeepEqual(info, want) {
 		t.Errorf("got  %v\nwant %v", info, want)
 	}
 	text := "BAD_NAME: application=zz unknown to Supvisors"
@@ -185,33 +204,40 @@ func TestApplications(t *testing.T) {
 func TestRules(t *testing.T) {
 	d, _ := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
 	application := func(name, distribution string, ids []any, stop int, strategy, starting, running, formula string) rpc.Map {
-		return m("application_name", name, "managed", true, "distribution", distribution, "identifiers", ids, "start_sequence", 0,
+		return m("application_name", name, "managed", true, "distribution", distribution, "identifiers", ids,
+			"start_sequence", 0,
 			"stop_sequence", stop, "starting_strategy", strategy, "starting_failure_strategy", starting,
 			"running_failure_strategy", running, "status_formula", formula)
 	}
-	d.want(application("app", "ALL_INSTANCES", []any{"*"}, 3, "CONFIG", "ABORT", "CONTINUE", ""), "supvisors.get_application_rules", "app")
-	d.want(application("single", "SINGLE_INSTANCE", []any{"n3", "n2"}, 0, "LESS_LOADED", "CONTINUE", "STOP_APPLICATION", "all('mono.*')"),
+	d.want(application("app", "ALL_INSTANCES", []any{"*"}, 3, "CONFIG", "ABORT", "CONTINUE", ""),
+		"supvisors.get_application_rules", "app")
+	d.want(application("single", "SINGLE_INSTANCE", []any{"n3", "n2"}, 0, "LESS_LOADED", "CONTINUE", "STOP_APPLICATION",
+		"all('mono.*')"),
 		"supvisors.get_application_rules", "single")
 	d.want(m("application_name", "loose", "managed", false), "supvisors.get_application_rules", "loose")
 
 	program := func(group, name string, ids []any, start, stop int, required bool, load int) rpc.Map {
-		return m("application_name", group, "process_name", name, "identifiers", ids, "start_sequence", start, "stop_sequence", stop,
+		return m("application_name", group, "process_name", name, "identifiers", ids, "start_sequence", start,
+			"stop_sequence", stop,
 			"required", required, "wait_exit", false, "expected_loading", load, "starting_failure_strategy", "ABORT",
 			"running_failure_strategy", "CONTINUE")
 	}
-	d.want([]any{program("app", "one", []any{"*"}, 1, 1, true, 10), program("app", "three", []any{"n2", "n3"}, 0, 0, false, 5),
+	d.want([]any{program("app", "one", []any{"*"}, 1, 1, true, 10),
+		program("app", "three", []any{"n2", "n3"}, 0, 0, false, 5),
 		program("app", "two", []any{"n2"}, 2, 1, false, 0)}, "supvisors.get_process_rules", "app:*")
 	d.want([]any{program("app", "one", []any{"*"}, 1, 1, true, 10)}, "supvisors.get_process_rules", "app:one")
 	d.want([]any{program("plain", "plain", []any{"*"}, 0, 0, false, 0)}, "supvisors.get_process_rules", "plain")
 	d.want([]any{program("nums", "num_01", []any{}, 1, 1, false, 0)}, "supvisors.get_process_rules", "nums:num_01")
 	d.want(true, "supvisors.start_application", "CONFIG", "nums") // which decides where each of them belongs
-	d.want([]any{program("nums", "num_01", identifiers("n2"), 1, 1, false, 0)}, "supvisors.get_process_rules", "nums:num_01")
+	d.want([]any{program("nums", "num_01", identifiers("n2"), 1, 1, false, 0)}, "supvisors.get_process_rules",
+		"nums:num_01")
 }
 
 func TestClusterProcesses(t *testing.T) {
 	d, f := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
 	info := func(group, name string, code int, state string, ids []any, args string) rpc.Map {
-		return m("application_name", group, "process_name", name, "statecode", code, "statename", state, "expected_exit", true,
+		return m("application_name", group, "process_name", name, "statecode", code, "statename", state,
+			"expected_exit", true,
 			"identifiers", ids, "extra_args", args)
 	}
 	strip := func(v any) (all []any) {
@@ -220,7 +246,8 @@ func TestClusterProcesses(t *testing.T) {
 		}
 		return all
 	}
-	if got, want := strip(d.ask("supvisors.get_process_info", "app:one")), []any{info("app", "one", 0, "STOPPED", []any{}, "")}; !reflect.DeepEqual(got, want) {
+	if got, want := strip(d.ask("supvisors.get_process_info", "app:one")), []any{info("app", "one", 0, "STOPPED",
+		[]any{}, "")}; !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %v\nwant %v", got, want)
 	}
 	f.nodes[1].procs[process.ParseNamespec("plain")].ExtraArgs = "-x 'y z'"
@@ -232,15 +259,18 @@ func TestClusterProcesses(t *testing.T) {
 		}
 	}
 	for _, name := range []string{"plain", "plain:plain", "plain:*", "plain:"} {
-		got, want := strip(d.ask("supvisors.get_process_info", name)), []any{info("plain", "plain", 20, "RUNNING", identifiers("n2", "n3"), "-x 'y z'")}
+		got, want := strip(d.ask("supvisors.get_process_info", name)), []any{info("plain", "plain", 20, "RUNNING",
+			identifiers("n2", "n3"), "-x 'y z'")}
 		if !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: got  %v\nwant %v", name, got, want)
 		}
 	}
-	if got := d.list("process_name", "supvisors.get_process_info", "nums:*"); !reflect.DeepEqual(got, []any{"num_00", "num_01", "num_02"}) {
+	if got := d.list("process_name", "supvisors.get_process_info", "nums:*"); !reflect.DeepEqual(got,
+		[]any{"num_00", "num_01", "num_02"}) {
 		t.Errorf("nums: %v", got)
 	}
-	if got := d.list("process_name", "supvisors.get_all_process_info"); len(got) != 13 || !slices.Contains(got, any("only2")) {
+	if got := d.list("process_name", "supvisors.get_all_process_info"); len(got) != 13 ||
+		!slices.Contains(got, any("only2")) {
 		t.Errorf("all: %v", got)
 	}
 	for namespec, text := range map[string]string{
@@ -266,7 +296,8 @@ func TestConflicts(t *testing.T) {
 		m("process_name", "one", "identifiers", identifiers("n1", "n2"))) {
 		t.Errorf("got %v", conflicts)
 	}
-	d.wantFault(rpc.BadSupvisorsState, "BAD_SUPVISORS_STATE: invalid Supvisors state=CONCILIATION - state expected in ['OPERATION']",
+	d.wantFault(rpc.BadSupvisorsState,
+		"BAD_SUPVISORS_STATE: invalid Supvisors state=CONCILIATION - state expected in ['OPERATION']",
 		"supvisors.start_application", "CONFIG", "single")
 	d.want(false, "supvisors.conciliate", "USER")
 	d.want(true, "supvisors.conciliate", "SENICIDE")
@@ -277,8 +308,10 @@ func TestConflicts(t *testing.T) {
 
 func TestLocalAndInnerProcesses(t *testing.T) {
 	d, f := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
-	local := []any{"name", "num_02", "group", "nums", "state", 0, "statename", "STOPPED", "start", 0, "stop", 0, "now", 0, "pid", 0,
-		"description", "Not started", "spawnerr", "", "expected", true, "extra_args", "", "startsecs", 0, "stopwaitsecs", 10,
+	local := []any{"name", "num_02", "group", "nums", "state", 0, "statename", "STOPPED", "start", 0, "stop", 0, "now",
+		0, "pid", 0,
+		"description", "Not started", "spawnerr", "", "expected", true, "extra_args", "", "startsecs", 0,
+		"stopwaitsecs", 10,
 		"process_index", 2, "program_name", "num", "disabled", false, "has_stdout", true, "has_stderr", true}
 	times := []string{"start_monotonic", "stop_monotonic", "now_monotonic"}
 	got := d.ask("supvisors.get_local_process_info", "nums:num_02")
@@ -293,7 +326,8 @@ func TestLocalAndInnerProcesses(t *testing.T) {
 	inner := d.ask("supvisors.get_inner_process_info", "n2", "nums:num_02").([]any)
 	local[nowAt] = get(t, inner[0], "now")
 	want := m(append(local, "uptime", 0.0, "has_crashed", false)...)
-	if len(inner) != 1 || !reflect.DeepEqual(without(t, inner[0], append(times, "local_mtime", "event_time")...), want) {
+	if len(inner) != 1 || !reflect.DeepEqual(without(t, inner[0], append(times, "local_mtime", "event_time")...),
+		want) {
 		t.Errorf("got  %v\nwant %v", inner, want)
 	}
 
@@ -316,9 +350,13 @@ func TestLocalAndInnerProcesses(t *testing.T) {
 		method string
 		args   []any
 	}{
-		{12, "get_all_local_process_info", nil}, {12, "get_all_inner_process_info", []any{"n1"}}, {13, "get_all_inner_process_info", []any{"n2"}},
-		{25, "get_all_inner_process_info", []any{"back"}}, {3, "get_inner_process_info", []any{"n1", "app:*"}},
-		{6, "get_inner_process_info", []any{"back", "app:*"}}, {1, "get_inner_process_info", []any{"back", "only2:*"}},
+		{12, "get_all_local_process_info", nil},
+		{12, "get_all_inner_process_info", []any{"n1"}},
+		{13, "get_all_inner_process_info", []any{"n2"}},
+		{25, "get_all_inner_process_info", []any{"back"}},
+		{3, "get_inner_process_info", []any{"n1", "app:*"}},
+		{6, "get_inner_process_info", []any{"back", "app:*"}},
+		{1, "get_inner_process_info", []any{"back", "only2:*"}},
 	} {
 		if got := d.ask("supvisors."+c.method, c.args...).([]any); len(got) != c.count {
 			t.Errorf("%s%v: %d of them, want %d", c.method, c.args, len(got), c.count)
@@ -327,8 +365,10 @@ func TestLocalAndInnerProcesses(t *testing.T) {
 	for _, name := range []string{"zz", "only2", "app:*", "app:zz"} {
 		d.wantFault(rpc.BadName, "BAD_NAME: "+name, "supvisors.get_local_process_info", name)
 	}
-	d.wantFault(rpc.BadName, "BAD_NAME: identifier=zz is unknown to Supvisors", "supvisors.get_inner_process_info", "zz", "app:one")
-	d.wantFault(rpc.BadName, "BAD_NAME: application=zz unknown to Supvisors", "supvisors.get_inner_process_info", "n1", "zz")
+	d.wantFault(rpc.BadName, "BAD_NAME: identifier=zz is unknown to Supvisors", "supvisors.get_inner_process_info",
+		"zz", "app:one")
+	d.wantFault(rpc.BadName, "BAD_NAME: application=zz unknown to Supvisors", "supvisors.get_inner_process_info", "n1",
+		"zz")
 	d.wantFault(rpc.Failed, "FAILED: only2 unknown on n1", "supvisors.get_inner_process_info", "n1", "only2")
 }
 
@@ -339,13 +379,17 @@ func TestBeforeSynchronization(t *testing.T) {
 		f.tick()
 	})
 	refused := "BAD_SUPVISORS_STATE: invalid Supvisors state=SYNCHRONIZATION - state expected in "
-	for _, call := range []string{"get_all_applications_info", "get_application_info app", "get_application_rules app", "get_all_process_info",
+	for _, call := range []string{"get_all_applications_info", "get_application_info app", "get_application_rules app",
+		"get_all_process_info",
 		"get_process_info app:one", "get_process_rules app:one", "get_conflicts", "restart", "shutdown"} {
 		d.wantRefused(refused+"['DISTRIBUTION', 'OPERATION', 'CONCILIATION', 'RESTARTING', 'SHUTTING_DOWN']", call)
 	}
-	for _, call := range []string{"start_application CONFIG app", "restart_application CONFIG app", "test_start_application CONFIG app",
-		"start_process CONFIG app:one", "restart_process CONFIG app:one", "test_start_process CONFIG app:one", "start_any_process CONFIG p",
-		"update_numprocs p 2", "enable p", "disable p", "restart_sequence", "start_application BAD app", "start_any_process CONFIG ("} {
+	for _, call := range []string{"start_application CONFIG app", "restart_application CONFIG app",
+		"test_start_application CONFIG app",
+		"start_process CONFIG app:one", "restart_process CONFIG app:one", "test_start_process CONFIG app:one",
+		"start_any_process CONFIG p",
+		"update_numprocs p 2", "enable p", "disable p", "restart_sequence", "start_application BAD app",
+		"start_any_process CONFIG ("} {
 		d.wantRefused(refused+"['OPERATION']", call)
 	}
 	for _, call := range []string{"stop_application app", "stop_process app:one"} {
@@ -354,7 +398,8 @@ func TestBeforeSynchronization(t *testing.T) {
 	d.wantRefused(refused+"['CONCILIATION']", "conciliate BAD")
 	d.wantFault(rpc.NotApplicable, "NOT_APPLICABLE: USER expected in synchro_options", "supvisors.end_sync")
 	d.want(rpc.Map{}, "supvisors.get_master_identifier")
-	if got := d.list("statename", "supvisors.get_all_instances_info"); !reflect.DeepEqual(got, []any{"RUNNING", "RUNNING", "STOPPED"}) &&
+	if got := d.list("statename", "supvisors.get_all_instances_info"); !reflect.DeepEqual(got,
+		[]any{"RUNNING", "RUNNING", "STOPPED"}) &&
 		!reflect.DeepEqual(got, []any{"CHECKED", "CHECKED", "STOPPED"}) {
 		t.Errorf("instances: %v", got)
 	}
@@ -362,7 +407,8 @@ func TestBeforeSynchronization(t *testing.T) {
 		t.Errorf("%d local processes", len(got))
 	}
 	state := d.ask("supvisors.get_supvisors_state")
-	if got := fmt.Sprint(pick(state, "fsm_statecode", "master_identifier")); got != "[{fsm_statecode 1} {master_identifier }]" {
+	if got := fmt.Sprint(pick(state, "fsm_statecode",
+		"master_identifier")); got != "[{fsm_statecode 1} {master_identifier }]" {
 		t.Errorf("state: %s", got)
 	}
 }

@@ -44,7 +44,8 @@ func unconfirmedStop(owners Owners, view *cluster.View, wanted process.Namespec)
 			continue
 		}
 		if owners.Ownership(p.Namespec).Leased {
-			return rpc.NewFault(rpc.Failed, p.Namespec.String()+" is stopped only in this part of the cluster, because "+
+			return rpc.NewFault(rpc.Failed, p.Namespec.String()+
+				" is stopped only in this part of the cluster, because "+
 				why+". It may run in the other part: stop it on a node that has a majority")
 		}
 	}

@@ -40,8 +40,16 @@ type StateModes struct {
 
 func (s *supvisors) head(n *cluster.InstanceView) stateHead {
 	m := n.Modes
-	return stateHead{Identifier: n.Identifier, Nick: n.Nick, NowMonotonic: s.mono(), StateCode: int(m.State),
-		StateName: m.State.String(), Degraded: m.Degraded, Discovery: m.Discovery, Master: m.Master}
+	return stateHead{
+		Identifier:   n.Identifier,
+		Nick:         n.Nick,
+		NowMonotonic: s.mono(),
+		StateCode:    int(m.State),
+		StateName:    m.State.String(),
+		Degraded:     m.Degraded,
+		Discovery:    m.Discovery,
+		Master:       m.Master,
+	}
 }
 
 func (s *supvisors) mono() float64 { return s.node.Clock().Mono(time.Now()) }
@@ -78,11 +86,21 @@ type InstanceInfo struct {
 
 func (s *supvisors) instanceInfo(n *cluster.InstanceView) InstanceInfo {
 	return InstanceInfo{
-		Identifier: n.Identifier, Nick: n.Nick, NodeName: n.Host, Port: n.Port,
-		StateCode: int(n.State), StateName: n.State.String(), Loading: n.Load, Failure: n.Failure,
-		RemoteCounter: n.Tick.Counter, RemoteTime: capped(n.Tick.Wall), RemoteMono: n.Tick.Mono,
-		LocalCounter: n.LocalTick.Counter, LocalTime: capped(node.Wall(n.TickAt)), LocalMono: s.node.Clock().Mono(n.TickAt),
-		Reason: n.Absence.Clause(),
+		Identifier:    n.Identifier,
+		Nick:          n.Nick,
+		NodeName:      n.Host,
+		Port:          n.Port,
+		StateCode:     int(n.State),
+		StateName:     n.State.String(),
+		Loading:       n.Load,
+		Failure:       n.Failure,
+		RemoteCounter: n.Tick.Counter,
+		RemoteTime:    capped(n.Tick.Wall),
+		RemoteMono:    n.Tick.Mono,
+		LocalCounter:  n.LocalTick.Counter,
+		LocalTime:     capped(node.Wall(n.TickAt)),
+		LocalMono:     s.node.Clock().Mono(n.TickAt),
+		Reason:        n.Absence.Clause(),
 	}
 }
 
@@ -111,8 +129,15 @@ type ApplicationInfo struct {
 }
 
 func (s *supvisors) applicationInfo(a *cluster.ApplicationView) ApplicationInfo {
-	return ApplicationInfo{Name: a.Name, Managed: a.Rules.Managed, NowMonotonic: s.mono(), StateCode: int(a.State),
-		StateName: a.State.String(), Major: a.Major, Minor: a.Minor}
+	return ApplicationInfo{
+		Name:         a.Name,
+		Managed:      a.Rules.Managed,
+		NowMonotonic: s.mono(),
+		StateCode:    int(a.State),
+		StateName:    a.State.String(),
+		Major:        a.Major,
+		Minor:        a.Minor,
+	}
 }
 
 // UnmanagedRules is the answer of get_application_rules about an application that no rules file knows.
@@ -153,10 +178,16 @@ func applicationRules(a *cluster.ApplicationView) any {
 	if !a.Rules.Managed {
 		return head
 	}
-	r := ApplicationRules{UnmanagedRules: head, Distribution: a.Rules.Distribution.String(), Identifiers: a.Identifiers,
-		StartSequence: a.Rules.StartSequence, StopSequence: a.Rules.StopSequence,
-		StartingStrategy: a.Rules.StartingStrategy.String(), StartingFailure: a.Rules.StartingFailure.String(),
-		RunningFailure: a.Rules.RunningFailure.String()}
+	r := ApplicationRules{
+		UnmanagedRules:   head,
+		Distribution:     a.Rules.Distribution.String(),
+		Identifiers:      a.Identifiers,
+		StartSequence:    a.Rules.StartSequence,
+		StopSequence:     a.Rules.StopSequence,
+		StartingStrategy: a.Rules.StartingStrategy.String(),
+		StartingFailure:  a.Rules.StartingFailure.String(),
+		RunningFailure:   a.Rules.RunningFailure.String(),
+	}
 	if a.Rules.Formula != nil {
 		r.Formula = a.Rules.Formula.String()
 	}
@@ -177,9 +208,17 @@ type ClusterProcessInfo struct {
 }
 
 func (s *supvisors) processInfo(p *cluster.ProcessView) ClusterProcessInfo {
-	return ClusterProcessInfo{Application: p.Namespec.Group, Name: p.Namespec.Process, NowMonotonic: s.mono(),
-		StateCode: int(p.Shown), StateName: p.Shown.String(), Expected: p.Expected, LastEvent: s.node.Clock().Mono(p.Heard),
-		Identifiers: p.Running, ExtraArgs: p.ExtraArgs}
+	return ClusterProcessInfo{
+		Application:  p.Namespec.Group,
+		Name:         p.Namespec.Process,
+		NowMonotonic: s.mono(),
+		StateCode:    int(p.Shown),
+		StateName:    p.Shown.String(),
+		Expected:     p.Expected,
+		LastEvent:    s.node.Clock().Mono(p.Heard),
+		Identifiers:  p.Running,
+		ExtraArgs:    p.ExtraArgs,
+	}
 }
 
 // InstanceReason is one line of the answer of get_instance_reasons.
@@ -213,9 +252,18 @@ type ProcessRules struct {
 
 func processRules(p *cluster.ProcessView) ProcessRules {
 	r := p.Rules
-	return ProcessRules{Application: p.Namespec.Group, Name: p.Namespec.Process, Identifiers: p.Identifiers,
-		StartSequence: r.StartSequence, StopSequence: r.StopSequence, Required: r.Required, WaitExit: r.WaitExit,
-		ExpectedLoading: r.ExpectedLoad, StartingFailure: r.StartingFailure.String(), RunningFailure: r.RunningFailure.String()}
+	return ProcessRules{
+		Application:     p.Namespec.Group,
+		Name:            p.Namespec.Process,
+		Identifiers:     p.Identifiers,
+		StartSequence:   r.StartSequence,
+		StopSequence:    r.StopSequence,
+		Required:        r.Required,
+		WaitExit:        r.WaitExit,
+		ExpectedLoading: r.ExpectedLoad,
+		StartingFailure: r.StartingFailure.String(),
+		RunningFailure:  r.RunningFailure.String(),
+	}
 }
 
 // LocalProcessInfo is the answer of get_local_process_info.
@@ -246,16 +294,42 @@ type LocalProcessInfo struct {
 
 // localInfo shows a process of an instance at a moment of that instance's clocks.
 func localInfo(p *cluster.ProcessInfo, wall, mono float64) LocalProcessInfo {
-	return LocalProcessInfo{Name: p.Name, Group: p.Group, State: int(p.State), StateName: p.State.String(),
-		Start: capped(p.Start), Stop: capped(p.Stop), Now: capped(wall), PID: p.PID, Description: describe(p, wall),
-		SpawnErr: p.SpawnErr, Expected: p.Expected, StartMono: p.StartMono, StopMono: p.StopMono, NowMono: mono,
-		ExtraArgs: p.ExtraArgs, StartSecs: p.StartSecs, StopWaitSecs: p.StopWaitSecs, Index: p.Index, Program: p.Program,
-		Disabled: p.Disabled, HasStdout: p.HasStdout, HasStderr: p.HasStderr}
+	return LocalProcessInfo{
+		Name:         p.Name,
+		Group:        p.Group,
+		State:        int(p.State),
+		StateName:    p.State.String(),
+		Start:        capped(p.Start),
+		Stop:         capped(p.Stop),
+		Now:          capped(wall),
+		PID:          p.PID,
+		Description:  describe(p, wall),
+		SpawnErr:     p.SpawnErr,
+		Expected:     p.Expected,
+		StartMono:    p.StartMono,
+		StopMono:     p.StopMono,
+		NowMono:      mono,
+		ExtraArgs:    p.ExtraArgs,
+		StartSecs:    p.StartSecs,
+		StopWaitSecs: p.StopWaitSecs,
+		Index:        p.Index,
+		Program:      p.Program,
+		Disabled:     p.Disabled,
+		HasStdout:    p.HasStdout,
+		HasStderr:    p.HasStderr,
+	}
 }
 
 // describe returns Supervisor's description of a process of any instance.
 func describe(p *cluster.ProcessInfo, wall float64) string {
-	info := process.Info{State: p.State, PID: p.PID, Start: fromWall(p.Start), Stop: fromWall(p.Stop), SpawnErr: p.SpawnErr, NextRun: fromWall(p.NextRun)}
+	info := process.Info{
+		State:    p.State,
+		PID:      p.PID,
+		Start:    fromWall(p.Start),
+		Stop:     fromWall(p.Stop),
+		SpawnErr: p.SpawnErr,
+		NextRun:  fromWall(p.NextRun),
+	}
 	return info.Description(fromWall(wall), time.Local)
 }
 
@@ -276,11 +350,19 @@ type InnerProcessInfo struct {
 }
 
 // innerInfo shows what the cluster knows about a process of an instance, as of the last tick of that instance.
-func (s *supvisors) innerInfo(n *cluster.InstanceView, p *cluster.ProcessView, info *cluster.ProcessInfo) InnerProcessInfo {
+func (s *supvisors) innerInfo(
+	n *cluster.InstanceView, p *cluster.ProcessView, info *cluster.ProcessInfo,
+) InnerProcessInfo {
 	now := *info
-	now.Now, now.NowMono = max(info.Now, n.Tick.Wall), max(info.NowMono, n.Tick.Mono)
-	return InnerProcessInfo{LocalProcessInfo: localInfo(&now, now.Now, now.NowMono), LocalMono: s.node.Clock().Mono(p.Heard),
-		EventTime: info.NowMono, Uptime: now.Uptime(), HasCrashed: info.HasCrashed}
+	now.Now = max(info.Now, n.Tick.Wall)
+	now.NowMono = max(info.NowMono, n.Tick.Mono)
+	return InnerProcessInfo{
+		LocalProcessInfo: localInfo(&now, now.Now, now.NowMono),
+		LocalMono:        s.node.Clock().Mono(p.Heard),
+		EventTime:        info.NowMono,
+		Uptime:           now.Uptime(),
+		HasCrashed:       info.HasCrashed,
+	}
 }
 
 // Prediction is one line of the answer of the test_start methods.

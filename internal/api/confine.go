@@ -20,8 +20,11 @@ import (
 // impartial are the methods that name no process and that callers who have only some processes may use all the same: they tell of none, or leave out
 // those that the caller does not have.
 var impartial = strings.Fields("supervisor.getAPIVersion supervisor.getVersion supervisor.getSupervisorVersion supervisor.getIdentification supervisor.getState " +
+
 	"supervisor.getPID supervisor.startAllProcesses supervisor.stopAllProcesses supervisor.signalAllProcesses supervisor.clearAllProcessLogs " +
+
 	"supvisors.start_any_process supvisors.get_api_version supvisors.get_supvisors_state supvisors.get_master_identifier supvisors.get_all_instances_info " +
+
 	"supvisors.get_instance_info supvisors.get_strategies ops.info ops.on ops.services ops.releases ops.deploy ops.rollout ops.rollout_output ops.voters")
 
 // ofProcess is what a result tells of one process, or of a group.
@@ -86,7 +89,8 @@ func (o *operations) confined(m rpc.Method) function {
 			return nil, err
 		}
 		if !named && !listed && !slices.Contains(impartial, m.Name) {
-			return nil, rpc.NewFault(rpc.Forbidden, "this user has only some programs, and "+m.Name+" is about more than them")
+			return nil, rpc.NewFault(rpc.Forbidden,
+				"this user has only some programs, and "+m.Name+" is about more than them")
 		}
 		value, err := m.Fn(ctx, a)
 		if err != nil {
@@ -121,7 +125,8 @@ func (o *operations) permit(who caller.Caller, m *rpc.Method, a rpc.Args) (named
 		switch p.Name {
 		case "name", "namespec":
 			ns := process.ParseNamespec(text)
-			if named = true; ns.WholeGroup() && m.Access != rpc.Read && strings.HasPrefix(m.Name, "supvisors.") { // the cluster acts on the group as a whole
+			named = true
+			if ns.WholeGroup() && m.Access != rpc.Read && strings.HasPrefix(m.Name, "supvisors.") { // the cluster acts on the group as a whole
 				his = who.MayAll(ns.Group)
 			} else {
 				his = o.has(who, text)
@@ -148,7 +153,9 @@ func (o *operations) has(who caller.Caller, name string) bool {
 	if err != nil || !ns.WholeGroup() && ns.Group != ns.Process {
 		return false
 	}
-	return slices.ContainsFunc(g.Processes, func(p supervisor.Process) bool { return who.May(p.Info.Namespec().String()) })
+	return slices.ContainsFunc(g.Processes, func(p supervisor.Process) bool {
+		return who.May(p.Info.Namespec().String())
+	})
 }
 
 // hasProgram reports whether somebody has all processes of a program.
@@ -156,7 +163,8 @@ func (o *operations) hasProgram(who caller.Caller, program string) bool {
 	found := false
 	for _, p := range o.sup.Processes() {
 		if p.Spec.Program == program {
-			if found = true; !who.May(p.Info.Namespec().String()) {
+			found = true
+			if !who.May(p.Info.Namespec().String()) {
 				return false
 			}
 		}
@@ -170,7 +178,8 @@ func notHis(name string) error {
 
 // ownOf leaves out of a list what is about processes that somebody does not have. kind is a value of the type of the list: what other nodes have told comes as Maps.
 func ownOf(value, kind any, who caller.Caller) any {
-	list, t := reflect.ValueOf(value), reflect.TypeOf(kind)
+	list := reflect.ValueOf(value)
+	t := reflect.TypeOf(kind)
 	if t == nil || t.Kind() != reflect.Slice || list.Kind() != reflect.Slice {
 		return value
 	}

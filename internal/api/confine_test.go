@@ -62,17 +62,24 @@ func TestPrograms(t *testing.T) {
 
 // TestSomeOfAGroup: what acts on a group acts on the processes that the caller has.
 func TestSomeOfAGroup(t *testing.T) {
-	d := newDaemon(t, "[program:web]\ncommand=PLAY idle\nstartsecs=0\n[program:db]\ncommand=PLAY idle\nstartsecs=0\n[group:shop]\nprograms=web,db\n", nil)
+	d := newDaemon(t,
+		"[program:web]\ncommand=PLAY idle\nstartsecs=0\n[program:db]\ncommand=PLAY idle\nstartsecs=0\n[group:shop]\nprograms=web,db\n", nil)
 	ctx := caller.With(t.Context(), caller.Caller{User: "sam", Programs: "shop:web"})
 	for _, tt := range []struct {
 		method string
 		args   []any
 		want   string
 	}{
-		{"supervisor.stopProcessGroup", []any{"shop"}, "web"}, {"supervisor.startProcess", []any{"shop:*"}, "web"}, {"supervisor.stopAllProcesses", nil, "web"},
-		{"supervisor.startAllProcesses", nil, "web"}, {"supervisor.signalProcessGroup", []any{"shop", "CONT"}, "web"}, {"supervisor.signalAllProcesses", []any{"none"}, "web"},
-		{"supervisor.clearAllProcessLogs", nil, "web"}, {"supervisor.stopProcess", []any{"shop:db"}, "FORBIDDEN: this user has no shop:db"},
-		{"supervisor.sendRemoteCommEvent", []any{"a", "b"}, "FORBIDDEN"}, {"supervisor.readLog", []any{0, 0}, "FORBIDDEN"},
+		{"supervisor.stopProcessGroup", []any{"shop"}, "web"},
+		{"supervisor.startProcess", []any{"shop:*"}, "web"},
+		{"supervisor.stopAllProcesses", nil, "web"},
+		{"supervisor.startAllProcesses", nil, "web"},
+		{"supervisor.signalProcessGroup", []any{"shop", "CONT"}, "web"},
+		{"supervisor.signalAllProcesses", []any{"none"}, "web"},
+		{"supervisor.clearAllProcessLogs", nil, "web"},
+		{"supervisor.stopProcess", []any{"shop:db"}, "FORBIDDEN: this user has no shop:db"},
+		{"supervisor.sendRemoteCommEvent", []any{"a", "b"}, "FORBIDDEN"},
+		{"supervisor.readLog", []any{0, 0}, "FORBIDDEN"},
 	} {
 		value, err := d.table.Call(ctx, tt.method, tt.args)
 		got := ""

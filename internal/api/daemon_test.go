@@ -126,10 +126,20 @@ func (d *daemon) waitText(name, text string) {
 
 // ok is the result of one process in a call for many.
 func ok(group, name string) rpc.Map {
-	return rpc.Map{{Name: "name", Value: name}, {Name: "group", Value: group}, {Name: "status", Value: 80}, {Name: "description", Value: "OK"}}
+	return rpc.Map{
+		{Name: "name", Value: name},
+		{Name: "group", Value: group},
+		{Name: "status", Value: 80},
+		{Name: "description", Value: "OK"},
+	}
 }
 
 // failed is the same for one that went wrong.
 func failed(group, name string, code int, text string) rpc.Map {
-	return rpc.Map{{Name: "name", Value: name}, {Name: "group", Value: group}, {Name: "status", Value: code}, {Name: "description", Value: text}}
+	return rpc.Map{
+		{Name: "name", Value: name},
+		{Name: "group", Value: group},
+		{Name: "status", Value: code},
+		{Name: "description", Value: text},
+	}
 }

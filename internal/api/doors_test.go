@@ -25,7 +25,12 @@ func plainArguments(m *rpc.Method) (args []any, words []string) {
 			continue
 		}
 		var value any = "x"
-		if known, ok := map[string]string{"namespec": "app:one", "application_name": "app", "identifier": "n1", "regex": "one"}[p.Name]; ok {
+		if known, ok := map[string]string{
+			"namespec":         "app:one",
+			"application_name": "app",
+			"identifier":       "n1",
+			"regex":            "one",
+		}[p.Name]; ok {
 			value = known
 		}
 		switch {
@@ -50,7 +55,8 @@ func timeless(v any) any {
 	case map[string]any:
 		for name, member := range v {
 			for _, word := range []string{"now", "time", "mono", "start", "stop", "pid", "description", "log"} {
-				if _, isNumber := member.(float64); isNumber || name == "description" || strings.HasSuffix(name, "logfile") {
+				if _, isNumber := member.(float64); isNumber || name == "description" ||
+					strings.HasSuffix(name, "logfile") {
 					if strings.Contains(name, word) {
 						member = word
 					}
@@ -72,7 +78,8 @@ func TestRowsThroughBothDoors(t *testing.T) {
 	rows, _ := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
 	for _, name := range rows.table.Names() {
 		m, _ := rows.table.Lookup(name)
-		if strings.HasSuffix(name, ".shutdown") || strings.HasSuffix(name, ".restart") || name == "system.multicall" || strings.Contains(name, "PID") {
+		if strings.HasSuffix(name, ".shutdown") || strings.HasSuffix(name, ".restart") || name == "system.multicall" ||
+			strings.Contains(name, "PID") {
 			continue
 		}
 		args, words := plainArguments(m)

@@ -27,7 +27,7 @@ func about(name string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return &subjectError{name, err}
+	return &subjectError{name: name, err: err}
 }
 
 // requestFaults gives each reason of the cluster core its fault code.
@@ -53,17 +53,17 @@ var subjectFaults = []struct {
 	err  error
 	code int
 }{
-	{supervisor.ErrBadName, rpc.BadName},
-	{child.ErrClosed, rpc.BadName}, // its group was removed
-	{process.ErrHeld, rpc.BadName}, // its group is being removed
-	{supervisor.ErrAlreadyAdded, rpc.AlreadyAdded},
-	{supervisor.ErrStillRunning, rpc.StillRunning},
-	{supervisor.ErrAbnormalTermination, rpc.AbnormalTermination},
-	{process.ErrAlreadyStarted, rpc.AlreadyStarted},
-	{process.ErrNotRunning, rpc.NotRunning},
-	{process.ErrDisabled, rpc.Disabled},
-	{child.ErrNoStdin, rpc.NoFile},
-	{errBadSignal, rpc.BadSignal},
+	{err: supervisor.ErrBadName, code: rpc.BadName},
+	{err: child.ErrClosed, code: rpc.BadName}, // its group was removed
+	{err: process.ErrHeld, code: rpc.BadName}, // its group is being removed
+	{err: supervisor.ErrAlreadyAdded, code: rpc.AlreadyAdded},
+	{err: supervisor.ErrStillRunning, code: rpc.StillRunning},
+	{err: supervisor.ErrAbnormalTermination, code: rpc.AbnormalTermination},
+	{err: process.ErrAlreadyStarted, code: rpc.AlreadyStarted},
+	{err: process.ErrNotRunning, code: rpc.NotRunning},
+	{err: process.ErrDisabled, code: rpc.Disabled},
+	{err: child.ErrNoStdin, code: rpc.NoFile},
+	{err: errBadSignal, code: rpc.BadSignal},
 }
 
 // bareFaults are the errors whose fault has no detail.
@@ -71,9 +71,9 @@ var bareFaults = []struct {
 	err  error
 	code int
 }{
-	{supervisor.ErrEnding, rpc.ShutdownState},
-	{logfile.ErrBadArguments, rpc.BadArguments},
-	{logfile.ErrFailed, rpc.Failed},
+	{err: supervisor.ErrEnding, code: rpc.ShutdownState},
+	{err: logfile.ErrBadArguments, code: rpc.BadArguments},
+	{err: logfile.ErrFailed, code: rpc.Failed},
 }
 
 // asFault turns the error of a row into the fault that callers see; nil stays nil.
@@ -123,11 +123,13 @@ func asFault(err error) error {
 	case errors.As(err, &waits):
 		return rpc.NewFault(rpc.AbnormalTermination, name+": "+waits.Error())
 	case errors.Is(err, child.ErrSilent) && errors.Is(err, supervisor.ErrAbnormalTermination):
-		return rpc.NewFault(rpc.AbnormalTermination, name+"; it does not answer: one of its files may be on a disk that stands still")
+		return rpc.NewFault(rpc.AbnormalTermination,
+			name+"; it does not answer: one of its files may be on a disk that stands still")
 	case errors.Is(err, child.ErrNullStdin):
 		return rpc.NewFault(rpc.NoFile, name+"; "+child.ErrNullStdin.Error())
 	case errors.Is(err, process.ErrUnknownState):
-		return rpc.NewFault(rpc.AbnormalTermination, name+"; the daemon may not signal it, and does not know whether it runs")
+		return rpc.NewFault(rpc.AbnormalTermination,
+			name+"; the daemon may not signal it, and does not know whether it runs")
 	}
 	for _, f := range subjectFaults {
 		if errors.Is(err, f.err) {

@@ -77,7 +77,8 @@ func (f *Feed) show(v *cluster.View) {
 		return
 	}
 	if f.untold { // since when, nobody knows
-		f.state, f.untold = f.s.state(before), false
+		f.state = f.s.state(before)
+		f.untold = false
 	}
 	f.processes(before, v, facts)
 	f.instances(before, v)
@@ -113,9 +114,10 @@ func (f *Feed) processes(before, v *cluster.View, facts []cluster.Fact) {
 	for _, fact := range facts {
 		news[fact.Process] = append(news[fact.Process], fact)
 	}
-	for old, app := range cluster.Different(before.Applications, v.Applications, func(a, b *cluster.ApplicationView) int {
-		return strings.Compare(a.Name, b.Name)
-	}) {
+	for old, app := range cluster.Different(before.Applications, v.Applications,
+		func(a, b *cluster.ApplicationView) int {
+			return strings.Compare(a.Name, b.Name)
+		}) {
 		var oldList, list []*cluster.ProcessView
 		if old != nil {
 			oldList = old.Processes
@@ -140,9 +142,11 @@ func (f *Feed) processes(before, v *cluster.View, facts []cluster.Fact) {
 		switch {
 		case app == nil:
 			info := f.s.applicationInfo(old)
-			info.StateCode, info.StateName = deletedApplication, deletedName
+			info.StateCode = deletedApplication
+			info.StateName = deletedName
 			f.publish(headerApplication, info)
-		case changed || old == nil || !told && (old.State != app.State || old.Major != app.Major || old.Minor != app.Minor):
+		case changed || old == nil || !told &&
+			(old.State != app.State || old.Major != app.Major || old.Minor != app.Minor):
 			f.publish(headerApplication, f.s.applicationInfo(app))
 		}
 	}
@@ -153,10 +157,12 @@ func (f *Feed) process(was, is *cluster.ProcessView, happened bool) bool {
 	switch {
 	case is == nil:
 		info := f.s.processInfo(was)
-		info.StateCode, info.StateName = deletedProcess, deletedName
+		info.StateCode = deletedProcess
+		info.StateName = deletedName
 		f.publish(headerProcess, info)
 		return true
-	case !happened && was != nil && was.Shown == is.Shown && was.Expected == is.Expected && was.ExtraArgs == is.ExtraArgs && slices.Equal(was.Running, is.Running):
+	case !happened && was != nil && was.Shown == is.Shown && was.Expected == is.Expected &&
+		was.ExtraArgs == is.ExtraArgs && slices.Equal(was.Running, is.Running):
 		return false
 	}
 	f.publish(headerProcess, f.s.processInfo(is))
@@ -189,13 +195,27 @@ func LocalEvents(identifier string, to Audience) func(event.Event) {
 		if !ok || !to.Wants(headerEvent) {
 			return
 		}
-		now, info, pid := time.Now(), change.Info, change.PID
+		now := time.Now()
+		info := change.Info
+		pid := change.PID
 		if info.State == process.Starting {
 			pid = 0 // as in Supervisor's events: there was no child when it began
 		}
-		body, err := rpc.AppendJSON(nil, ProcessEvent{Identifier: identifier, Nick: identifier, Group: info.Group, Name: info.Name,
-			State: int(info.State), Expected: info.Expected, SpawnErr: info.SpawnErr, Now: node.Wall(now), NowMono: clock.Mono(now),
-			EventMono: clock.Mono(now), PID: pid, ExtraArgs: info.ExtraArgs, Disabled: info.Disabled})
+		body, err := rpc.AppendJSON(nil, ProcessEvent{
+			Identifier: identifier,
+			Nick:       identifier,
+			Group:      info.Group,
+			Name:       info.Name,
+			State:      int(info.State),
+			Expected:   info.Expected,
+			SpawnErr:   info.SpawnErr,
+			Now:        node.Wall(now),
+			NowMono:    clock.Mono(now),
+			EventMono:  clock.Mono(now),
+			PID:        pid,
+			ExtraArgs:  info.ExtraArgs,
+			Disabled:   info.Disabled,
+		})
 		if err == nil { // strings and numbers always have a form
 			to.Publish(headerEvent, body)
 		}
@@ -210,13 +230,22 @@ func (f *Feed) events(facts []cluster.Fact, is *cluster.ProcessView) (happened b
 	for _, fact := range facts {
 		switch {
 		case fact.Kind == cluster.ProcessForced && is != nil && fact.Forced.Reason != "":
-			f.publish(headerEvent, ProcessEvent{Group: fact.Process.Group, Name: fact.Process.Process, State: int(fact.Forced.State), SpawnErr: fact.Forced.Reason,
-				Now: node.Wall(now), NowMono: mono.Mono(is.Heard), EventMono: mono.Mono(now), ExtraArgs: is.ExtraArgs})
+			f.publish(headerEvent, ProcessEvent{
+				Group:     fact.Process.Group,
+				Name:      fact.Process.Process,
+				State:     int(fact.Forced.State),
+				SpawnErr:  fact.Forced.Reason,
+				Now:       node.Wall(now),
+				NowMono:   mono.Mono(is.Heard),
+				EventMono: mono.Mono(now),
+				ExtraArgs: is.ExtraArgs,
+			})
 			happened = true
 		case fact.Kind == cluster.ProcessChanged && fact.Was != nil && fact.State == cluster.InstanceRunning:
 			info, state := fact.Was, deletedProcess
 			if fact.Is != nil {
-				info, state = fact.Is, int(fact.Is.State)
+				info = fact.Is
+				state = int(fact.Is.State)
 				// A start that fails at once leads from FATAL to FATAL, so an equal state does not rule out a change.
 				isOnlyDisability := fact.Is.State == fact.Was.State && fact.Is.Disabled != fact.Was.Disabled
 				happened = happened || !isOnlyDisability
@@ -228,9 +257,21 @@ func (f *Feed) events(facts []cluster.Fact, is *cluster.ProcessView) (happened b
 			case process.Backoff, process.Exited, process.Stopped:
 				pid = fact.Was.PID // of the child that has ended, as in Supervisor's events
 			}
-			f.publish(headerEvent, ProcessEvent{Identifier: fact.Node.Identifier, Nick: fact.Node.Nick, Group: info.Group, Name: info.Name, State: state,
-				Expected: info.Expected, SpawnErr: info.SpawnErr, Now: info.Now, NowMono: info.NowMono, EventMono: mono.Mono(now),
-				PID: pid, ExtraArgs: info.ExtraArgs, Disabled: info.Disabled})
+			f.publish(headerEvent, ProcessEvent{
+				Identifier: fact.Node.Identifier,
+				Nick:       fact.Node.Nick,
+				Group:      info.Group,
+				Name:       info.Name,
+				State:      state,
+				Expected:   info.Expected,
+				SpawnErr:   info.SpawnErr,
+				Now:        info.Now,
+				NowMono:    info.NowMono,
+				EventMono:  mono.Mono(now),
+				PID:        pid,
+				ExtraArgs:  info.ExtraArgs,
+				Disabled:   info.Disabled,
+			})
 		}
 	}
 	return happened

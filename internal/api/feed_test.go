@@ -74,8 +74,10 @@ func TestFeedOfStart(t *testing.T) {
 	f.set("n2", "app:one", process.Starting, process.Running)
 	same(t, "events", c.take("event", "nick_identifier", "group", "name", "state", "pid", "expected"),
 		"n2 app one 10 0 true", "n2 app one 20 1000 true")
-	same(t, "process", c.take("process", "process_name", "statename", "identifiers"), "one STARTING [n2.test:60002]", "one RUNNING [n2.test:60002]")
-	same(t, "application", c.take("application", "application_name", "statename", "managed"), "app STARTING true", "app RUNNING true")
+	same(t, "process", c.take("process", "process_name", "statename", "identifiers"), "one STARTING [n2.test:60002]",
+		"one RUNNING [n2.test:60002]")
+	same(t, "application", c.take("application", "application_name", "statename", "managed"), "app STARTING true",
+		"app RUNNING true")
 	same(t, "instance", c.take("instance", "nick_identifier", "loading"), "n2 10")
 	same(t, "supvisors", c.take("supvisors"))
 	var order []string
@@ -83,7 +85,8 @@ func TestFeedOfStart(t *testing.T) {
 		order = append(order, m.header)
 	}
 	same(t, "order", order, "event", "process", "application", "instance", "event", "process", "application")
-	wanted := []string{"disabled", "event_mtime", "expected", "extra_args", "group", "identifier", "name", "nick_identifier", "now", "now_monotonic", "pid",
+	wanted := []string{"disabled", "event_mtime", "expected", "extra_args", "group", "identifier", "name",
+		"nick_identifier", "now", "now_monotonic", "pid",
 		"spawnerr", "state"}
 	if got := slices.Sorted(maps.Keys(c.told[0].body)); !slices.Equal(got, wanted) {
 		t.Errorf("an event has %q", got)
@@ -122,7 +125,8 @@ func TestFeedOfSecondInstance(t *testing.T) {
 	same(t, "events", c.take("event", "nick_identifier", "state"), "n3 10", "n3 20", "n3 40", "n3 0")
 	both, one := "RUNNING [n2.test:60002 n3.test:60003]", "RUNNING [n2.test:60002]"
 	same(t, "process", c.take("process", "statename", "identifiers"), both, both, both, one)
-	same(t, "application", c.take("application", "application_name", "statename"), slices.Repeat([]string{"plain RUNNING"}, 4)...)
+	same(t, "application", c.take("application", "application_name", "statename"),
+		slices.Repeat([]string{"plain RUNNING"}, 4)...)
 }
 
 // What is removed is told as deleted, what is disabled is no change of the process.
@@ -157,7 +161,8 @@ func TestFeedOfState(t *testing.T) {
 	if _, err := f.Ask(t.Context(), cluster.StartApplication{Name: "app", Wait: true}); err != nil {
 		t.Fatal(err)
 	}
-	same(t, "supvisors", c.take("supvisors", "fsm_statename", "starting_jobs"), "OPERATION [n1.test:60001]", "OPERATION []")
+	same(t, "supvisors", c.take("supvisors", "fsm_statename", "starting_jobs"), "OPERATION [n1.test:60001]",
+		"OPERATION []")
 	c.told = nil
 	f.tick()
 	same(t, "supvisors", c.take("supvisors"))
@@ -172,7 +177,8 @@ func TestFeedOfNoResource(t *testing.T) {
 		if _, err := f.Ask(t.Context(), cluster.StartProcesses{Strategy: rules.Local, Namespec: "only2"}); err == nil {
 			t.Error("only2 was started")
 		}
-		same(t, "events", c.take("event", "identifier", "name", "state", "spawnerr", "pid", "expected"), " only2 200 No resource available 0 false")
+		same(t, "events", c.take("event", "identifier", "name", "state", "spawnerr", "pid", "expected"),
+			" only2 200 No resource available 0 false")
 		same(t, "process", c.take("process", "process_name", "statename"), "only2 FATAL")
 		same(t, "application", c.take("application", "application_name", "statename"), "only2 STOPPED")
 		f.tick()

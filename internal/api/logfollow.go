@@ -15,7 +15,9 @@ import (
 
 // follow yields the lines that there are, then calls live, and then yields those that come. When the server changes, it notes from when on the next one
 // has the lines that were not sent.
-func (s *logStream) follow(ctx context.Context, q output.Query, yield func(*output.Line) error, live func() error) error {
+func (s *logStream) follow(
+	ctx context.Context, q output.Query, yield func(*output.Line) error, live func() error,
+) error {
 	f, logs := output.NewFollower(q), s.logs(ctx)
 	stop := s.sup.Tap(s.tap(caller.From(ctx), logs, f))
 	defer stop()
@@ -52,12 +54,14 @@ func (s *logStream) follow(ctx context.Context, q output.Query, yield func(*outp
 }
 
 // tap hands the output that the caller may read to a Follower.
-func (s *logStream) tap(who caller.Caller, logs *output.Logs, f *output.Follower) func(process.Namespec, event.Channel, int, []byte) {
+func (s *logStream) tap(
+	who caller.Caller, logs *output.Logs, f *output.Follower,
+) func(process.Namespec, event.Channel, int, []byte) {
 	type stream struct{ name, stream string }
 	marks := map[stream]*logfile.MarkedLog{}
 	for _, source := range logs.Sources {
 		if !source.Formatted && source.Path != "" {
-			marks[stream{source.Name, source.Stream}] = s.marks.Of(source.Path)
+			marks[stream{name: source.Name, stream: source.Stream}] = s.marks.Of(source.Path)
 		}
 	}
 	return func(ns process.Namespec, c event.Channel, pid int, data []byte) {
@@ -69,7 +73,7 @@ func (s *logStream) tap(who caller.Caller, logs *output.Logs, f *output.Follower
 		if c == event.Stderr {
 			p.Stream = "stderr"
 		}
-		p.At = marks[stream{name, p.Stream}].Time()
+		p.At = marks[stream{name: name, stream: p.Stream}].Time()
 		f.Take(p)
 	}
 }

@@ -80,7 +80,8 @@ func newLoggingDaemon(t *testing.T) *daemon {
 	}
 	t.Cleanup(log.Close)
 	log.SetNode("n1")
-	d := newDaemon(t, "[program:cat]\ncommand=PLAY cat\nstartsecs=0\nstdout_logfile=DIR/out\n", func(d *daemon) { d.deps.History = log })
+	d := newDaemon(t, "[program:cat]\ncommand=PLAY cat\nstartsecs=0\nstdout_logfile=DIR/out\n",
+		func(d *daemon) { d.deps.History = log })
 	d.sup.Wait("cat", process.Running)
 	return d
 }

@@ -114,7 +114,14 @@ func (s *logStream) linesOf(ctx, open context.Context, t target, query url.Value
 	var body io.ReadCloser
 	if t.identifier == "" {
 		r, w := io.Pipe()
-		own := &logStream{operations: s.operations, peer: true, json: true, follows: s.follows, out: bufio.NewWriterSize(w, 64<<10), resume: url.Values{}}
+		own := &logStream{
+			operations: s.operations,
+			peer:       true,
+			json:       true,
+			follows:    s.follows,
+			out:        bufio.NewWriterSize(w, 64<<10),
+			resume:     url.Values{},
+		}
 		go func() {
 			err := own.here(ctx, q)
 			if err == nil {
@@ -162,7 +169,8 @@ func oneOf(h http.Header) (since string) {
 // read gets the next line. There is none at the end, and at the empty line that stands before those that come.
 func (n *nodeLines) read() {
 	n.next = nil
-	if n.over = !n.scan.Scan(); !n.over && len(n.scan.Bytes()) > 0 {
+	n.over = !n.scan.Scan()
+	if !n.over && len(n.scan.Bytes()) > 0 {
 		var l output.Line
 		if json.Unmarshal(n.scan.Bytes(), &l) == nil {
 			n.next = &l

@@ -128,12 +128,14 @@ func (s *logStream) resumesAt(node string) string {
 func (s *logStream) form(query url.Values) error {
 	for name, words := range map[string][]string{"format": {"", "text", "json"}, "follow": {"", "false", "true"}} {
 		if value := query.Get(name); !slices.Contains(words, value) {
-			return rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("%s: %q is neither %s nor %s", name, value, words[1], words[2]))
+			return rpc.NewFault(rpc.IncorrectParameters,
+				fmt.Sprintf("%s: %q is neither %s nor %s", name, value, words[1], words[2]))
 		}
 	}
 	s.json, s.follows = s.peer || query.Get("format") == "json", query.Get("follow") == "true"
 	var err error
-	if s.resume, err = url.ParseQuery(query.Get("resume")); err != nil {
+	s.resume, err = url.ParseQuery(query.Get("resume"))
+	if err != nil {
 		return rpc.NewFault(rpc.IncorrectParameters, "resume: "+err.Error())
 	}
 	if since := s.resume.Get(s.history.Node()); since != "" {
@@ -163,7 +165,8 @@ func (s *logStream) read(ctx context.Context, query url.Values) (targets []targe
 		}
 	}
 	if names := member[[]any](a, nodesMember.Name); len(names) > 0 {
-		if targets, err = s.targets(names); err != nil {
+		targets, err = s.targets(names)
+		if err != nil {
 			return nil, q, err
 		}
 	}

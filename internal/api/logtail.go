@@ -77,7 +77,8 @@ func serveTail(w http.ResponseWriter, r *http.Request, path string, start int64,
 	log, err := openTail(r, path, start)
 	if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENOSPC) {
 		w.Header().Set("Retry-After", "5")
-		http.Error(w, "Service Unavailable: no more logs can be followed, fs.inotify.max_user_instances or the number of open files is the limit",
+		http.Error(w,
+			"Service Unavailable: no more logs can be followed, fs.inotify.max_user_instances or the number of open files is the limit",
 			http.StatusServiceUnavailable)
 		return
 	}

@@ -53,7 +53,8 @@ func wantBytes(t *testing.T, r io.Reader, want string) {
 
 func TestLogTail(t *testing.T) {
 	d := newDaemon(t, "[program:cat]\ncommand=PLAY cat\nstartsecs=0\nstdout_logfile=DIR/out\n"+
-		"[program:say]\ncommand=PLAY say o e\nstartsecs=0\nstdout_logfile=DIR/say.out\nstderr_logfile=DIR/say.err\n", nil)
+		"[program:say]\ncommand=PLAY say o e\nstartsecs=0\nstdout_logfile=DIR/say.out\nstderr_logfile=DIR/say.err\n",
+		nil)
 	server := d.tails()
 	d.sup.Wait("cat", process.Running)
 	long := strings.Repeat("0123456789abcdef", 100)
@@ -61,7 +62,8 @@ func TestLogTail(t *testing.T) {
 	d.waitText("out", long)
 	resp, leave := follow(t, server.URL+"/logtail/cat")
 	if resp.StatusCode != http.StatusOK || resp.Header.Get("Content-Type") != "text/plain;charset=utf-8" ||
-		resp.Header.Get("Last-Modified") == "" || resp.Header.Get("X-Accel-Buffering") != "no" || len(resp.TransferEncoding) != 1 {
+		resp.Header.Get("Last-Modified") == "" || resp.Header.Get("X-Accel-Buffering") != "no" ||
+		len(resp.TransferEncoding) != 1 {
 		t.Errorf("got %s, %v, %v", resp.Status, resp.Header, resp.TransferEncoding)
 	}
 	body := bufio.NewReader(resp.Body)
@@ -80,7 +82,14 @@ func TestLogTail(t *testing.T) {
 
 	d.waitText("say.err", "e")
 	d.waitText("say.out", "o")
-	for path, want := range map[string]string{"say": "o", "say:say": "o", "say/stdout": "o", "say/stderr": "e", "say:say/stderr": "e", "s%61y%3Asay": "o"} {
+	for path, want := range map[string]string{
+		"say":            "o",
+		"say:say":        "o",
+		"say/stdout":     "o",
+		"say/stderr":     "e",
+		"say:say/stderr": "e",
+		"s%61y%3Asay":    "o",
+	} {
 		resp, leave := follow(t, server.URL+"/logtail/"+path)
 		wantBytes(t, resp.Body, want)
 		leave()
@@ -147,7 +156,16 @@ func TestLogTailRefuses(t *testing.T) {
 	d.sup.Write("out", "x")
 	server := d.tails()
 	for path, want := range map[string]int{
-		"nothing": 404, "p/stdnone": 404, "p/": 404, "p/stdout/x": 404, "p:nothing": 404, "p:*": 404, "": 404, "nolog": 404, "lost": 404, "p/stderr": 404,
+		"nothing":    404,
+		"p/stdnone":  404,
+		"p/":         404,
+		"p/stdout/x": 404,
+		"p:nothing":  404,
+		"p:*":        404,
+		"":           404,
+		"nolog":      404,
+		"lost":       404,
+		"p/stderr":   404,
 	} {
 		resp, leave := follow(t, server.URL+"/logtail/"+path)
 		if resp.StatusCode != want {
@@ -199,7 +217,8 @@ func TestLogTailWithoutInotify(t *testing.T) {
 
 // tailf_limit is how much of a log comes first.
 func TestTailfLimit(t *testing.T) {
-	d := newDaemon(t, "[program:cat]\ncommand=PLAY cat\nstartsecs=0\nstdout_logfile=DIR/out\n", func(d *daemon) { d.deps.TailfLimit = 10 })
+	d := newDaemon(t, "[program:cat]\ncommand=PLAY cat\nstartsecs=0\nstdout_logfile=DIR/out\n",
+		func(d *daemon) { d.deps.TailfLimit = 10 })
 	server := d.tails()
 	d.sup.Wait("cat", process.Running)
 	d.want(true, "supervisor.sendProcessStdin", "cat", "0123456789abcdef")

@@ -71,25 +71,49 @@ var upgradeFaults = [...]int{
 // opsMethods returns the rows of the ops.* namespace, which no peer has.
 func opsMethods(deps Deps) []rpc.Method {
 	return append(memberMethods(deps), []rpc.Method{
-		{Name: "ops.info", Doc: "Tell which binary the daemon runs, and how its last upgrade went.", Access: rpc.Read,
-			Result: rpc.Result{Kind: rpc.Struct, Doc: "version, commit, path, since, upgrades, last_error, and rules: the same text on nodes with the same rules files", Type: ImageInfo{}},
+		{
+			Name:   "ops.info",
+			Doc:    "Tell which binary the daemon runs, and how its last upgrade went.",
+			Access: rpc.Read,
+			Result: rpc.Result{
+				Kind: rpc.Struct,
+				Doc:  "version, commit, path, since, upgrades, last_error, and rules: the same text on nodes with the same rules files",
+				Type: ImageInfo{},
+			},
 			Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
 				i := deps.Image()
 				if i.LastError != "" && caller.From(ctx).Programs != "" { // The reason may name other programs.
 					i.LastError = "the last upgrade failed; ask an admin for the reason"
 				}
-				return ImageInfo{i.Version, i.Commit, i.Path, float64(i.Since.UnixMicro()) / 1e6, i.Upgrades, i.LastError, i.Rules}, nil
-			}},
-		{Name: "ops.upgrade", Doc: "Have the daemon become another binary, without stopping a process. It is true when the checks are passed; ops.info tells how it went.",
+				return ImageInfo{
+					Version:   i.Version,
+					Commit:    i.Commit,
+					Path:      i.Path,
+					Since:     float64(i.Since.UnixMicro()) / 1e6,
+					Upgrades:  i.Upgrades,
+					LastError: i.LastError,
+					Rules:     i.Rules,
+				}, nil
+			},
+		},
+		{
+			Name:   "ops.upgrade",
+			Doc:    "Have the daemon become another binary, without stopping a process. It is true when the checks are passed; ops.info tells how it went.",
 			Access: rpc.Admin,
-			Params: []rpc.Param{{Name: "path", Kind: rpc.String, Optional: true, Doc: "of the binary, absolute; by default the one by which the daemon was started"}},
+			Params: []rpc.Param{{
+				Name:     "path",
+				Kind:     rpc.String,
+				Optional: true,
+				Doc:      "of the binary, absolute; by default the one by which the daemon was started",
+			}},
 			Result: always,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				if err := deps.Upgrade(ctx, a.String(0)); err != nil {
 					return nil, err
 				}
 				return true, nil
-			}},
+			},
+		},
 	}...)
 }
 
@@ -122,38 +146,92 @@ func newOperations(deps Deps) *operations {
 	if deps.Examine == nil {
 		deps.Examine = func(context.Context) []doctor.Problem { return nil }
 	}
-	return &operations{sup: deps.Supervisor, cluster: deps.Cluster, history: deps.History, crashes: deps.Crashes, directory: deps.Directory, examine: deps.Examine, read: deps.ReadConfig, running: deps.Running, marks: deps.Marks, tokens: deps.Tokens, place: deps.Place, owners: deps.Owners, configured: deps.Options.Instances,
-		readsSecrets: make(chan struct{}, 1), authorizeOnPeer: deps.AuthorizeOnPeer, catchUp: deps.CatchUp}
+	return &operations{
+		sup:             deps.Supervisor,
+		cluster:         deps.Cluster,
+		history:         deps.History,
+		crashes:         deps.Crashes,
+		directory:       deps.Directory,
+		examine:         deps.Examine,
+		read:            deps.ReadConfig,
+		running:         deps.Running,
+		marks:           deps.Marks,
+		tokens:          deps.Tokens,
+		place:           deps.Place,
+		owners:          deps.Owners,
+		configured:      deps.Options.Instances,
+		readsSecrets:    make(chan struct{}, 1),
+		authorizeOnPeer: deps.AuthorizeOnPeer,
+		catchUp:         deps.CatchUp,
+	}
 }
 
 // methods returns the rows.
 func (o *operations) methods() []rpc.Method {
-	return append(slices.Concat(o.historyMethods(), o.crashMethods(), o.tokenMethods(), o.jobMethods()), o.statusMethod(), o.servicesMethod(), o.logsMethod(), o.doctorMethod(), o.planMethod(),
-		o.locateMethod(), rpc.Method{Name: "ops.on", Doc: "Call a method on other nodes of the cluster.", Access: rpc.Read,
-			Params: []rpc.Param{{Name: "nodes", Kind: rpc.String, Doc: "nicks of nodes with commas between them, or all"}, {Name: "method", Kind: rpc.String, Doc: "full name of the method"},
-				{Name: "params", Kind: rpc.Array, Secret: true, Optional: true, Doc: "its parameters"}},
-			Result: rpc.Result{Kind: rpc.Array, Doc: "for each node its value, or the code and the text of what went wrong", Type: []NodeAnswer(nil)},
-			Fn:     o.on})
+	return append(slices.Concat(o.historyMethods(), o.crashMethods(), o.tokenMethods(), o.jobMethods()),
+		o.statusMethod(), o.servicesMethod(), o.logsMethod(), o.doctorMethod(), o.planMethod(),
+		o.locateMethod(), rpc.Method{
+			Name:   "ops.on",
+			Doc:    "Call a method on other nodes of the cluster.",
+			Access: rpc.Read,
+			Params: []rpc.Param{
+				{Name: "nodes", Kind: rpc.String, Doc: "nicks of nodes with commas between them, or all"},
+				{Name: "method", Kind: rpc.String, Doc: "full name of the method"},
+				{Name: "params", Kind: rpc.Array, Secret: true, Optional: true, Doc: "its parameters"},
+			},
+			Result: rpc.Result{
+				Kind: rpc.Array,
+				Doc:  "for each node its value, or the code and the text of what went wrong",
+				Type: []NodeAnswer(nil),
+			},
+			Fn: o.on,
+		})
 }
 
 // updateMethods returns those of them that update processes by the configuration.
 func updateMethods(deps Deps) []rpc.Method {
 	return []rpc.Method{
-		{Name: "ops.getStaleProcesses", Doc: "Tell which processes an update would stop: the configuration that was read last has not got them, or otherwise.", Access: rpc.Read,
+		{
+			Name:   "ops.getStaleProcesses",
+			Doc:    "Tell which processes an update would stop: the configuration that was read last has not got them, or otherwise.",
+			Access: rpc.Read,
 			Result: rpc.Result{Kind: rpc.Array, Doc: "their names", Type: []string(nil)},
-			Fn:     func(context.Context, rpc.Args) (any, error) { return process.Names(deps.Supervisor.Stale()), nil }},
-		{Name: "ops.getBeginningProcesses", Doc: "Tell which processes the daemon starts by itself when it begins: autostart, and with restore_state what users asked for.", Access: rpc.Read,
+			Fn: func(context.Context, rpc.Args) (any, error) {
+				return process.Names(deps.Supervisor.Stale()), nil
+			},
+		},
+		{
+			Name:   "ops.getBeginningProcesses",
+			Doc:    "Tell which processes the daemon starts by itself when it begins: autostart, and with restore_state what users asked for.",
+			Access: rpc.Read,
 			Result: rpc.Result{Kind: rpc.Array, Doc: "their names", Type: []string(nil)},
-			Fn:     func(context.Context, rpc.Args) (any, error) { return process.Names(deps.Supervisor.Begins()), nil }},
-		{Name: "ops.updateGroup", Doc: "Make a group what the configuration says that was read last. Processes that are as it says run on.", Access: rpc.Admin,
-			Params: []rpc.Param{groupName, {Name: "rolling", Kind: rpc.Boolean, Optional: true, Default: false, Doc: "one process after the other, and no further than the first that fails"}},
-			Result: rpc.Result{Kind: rpc.Array, Doc: "with rolling, what became of each process that was started; the last one may have failed", Type: []ProcessResult(nil)},
+			Fn: func(context.Context, rpc.Args) (any, error) {
+				return process.Names(deps.Supervisor.Begins()), nil
+			},
+		},
+		{
+			Name:   "ops.updateGroup",
+			Doc:    "Make a group what the configuration says that was read last. Processes that are as it says run on.",
+			Access: rpc.Admin,
+			Params: []rpc.Param{groupName, {
+				Name:     "rolling",
+				Kind:     rpc.Boolean,
+				Optional: true,
+				Default:  false,
+				Doc:      "one process after the other, and no further than the first that fails",
+			}},
+			Result: rpc.Result{
+				Kind: rpc.Array,
+				Doc:  "with rolling, what became of each process that was started; the last one may have failed",
+				Type: []ProcessResult(nil),
+			},
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				if name := a.String(0); !a.Bool(1) { // what was stopped is to start again, whoever has gone
 					return []ProcessResult{}, about(name, deps.Supervisor.UpdateGroup(rpc.Whole(ctx), name, func() {}))
 				}
 				list, err := deps.Supervisor.RollGroup(ctx, rpc.Whole(ctx), a.String(0))
 				return (&programs{sup: deps.Supervisor, deps: deps}).results(a.String(0), list, err)
-			}},
+			},
+		},
 	}
 }

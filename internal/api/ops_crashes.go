@@ -23,14 +23,28 @@ const (
 
 func (o *operations) crashMethods() []rpc.Method {
 	return []rpc.Method{
-		o.merged(rpc.Method{Name: "ops.crashes", Doc: "Return the crashes of processes, newest first: the last 10 of each.", Access: rpc.Read,
+		o.merged(rpc.Method{
+			Name:   "ops.crashes",
+			Doc:    "Return the crashes of processes, newest first: the last 10 of each.",
+			Access: rpc.Read,
 			Params: optionsParam(namesMember),
 			Result: rpc.Result{Kind: rpc.Array, Doc: "the crash reports", Type: []crash.Report(nil)},
-			Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.reports(ctx, a) }}, newestFirst),
-		{Name: "ops.crash", Doc: "Tell how a process has crashed.", Access: rpc.Read,
-			Params: []rpc.Param{nameParam, {Name: "n", Kind: rpc.Int, Optional: true, Default: 1, Doc: "1 is the newest time, 2 the one before"}},
+			Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.reports(ctx, a) },
+		}, newestFirst),
+		{
+			Name:   "ops.crash",
+			Doc:    "Tell how a process has crashed.",
+			Access: rpc.Read,
+			Params: []rpc.Param{nameParam, {
+				Name:     "n",
+				Kind:     rpc.Int,
+				Optional: true,
+				Default:  1,
+				Doc:      "1 is the newest time, 2 the one before",
+			}},
 			Result: rpc.Result{Kind: rpc.Struct, Doc: "the crash report", Type: crash.Report{}},
-			Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.report(ctx, a.String(0), a.Int(1)) }},
+			Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.report(ctx, a.String(0), a.Int(1)) },
+		},
 	}
 }
 

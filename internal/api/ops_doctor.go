@@ -10,7 +10,10 @@ import (
 )
 
 func (o *operations) doctorMethod() rpc.Method {
-	return o.merged(rpc.Method{Name: "ops.doctor", Doc: "Tell what is wrong, or will be soon, and what to do about it.", Access: rpc.Read,
+	return o.merged(rpc.Method{
+		Name:   "ops.doctor",
+		Doc:    "Tell what is wrong, or will be soon, and what to do about it.",
+		Access: rpc.Read,
 		Params: optionsParam(),
 		Result: rpc.Result{Kind: rpc.Array, Doc: "the problems, errors first", Type: []doctor.Problem(nil)},
 		Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
@@ -20,7 +23,8 @@ func (o *operations) doctorMethod() rpc.Method {
 			}
 			slices.SortStableFunc(found, doctor.Compare)
 			return found, nil
-		}}, once)
+		},
+	}, once)
 }
 
 // once has each problem once that several nodes have told in the same words, and errors first.
@@ -32,7 +36,7 @@ func once(list []rpc.Map, _ rpc.Args) []rpc.Map {
 	type problem struct{ check, name, text string }
 	known := map[problem]bool{}
 	list = slices.DeleteFunc(list, func(m rpc.Map) bool {
-		p := problem{text(m, "check"), text(m, "name"), text(m, "problem")}
+		p := problem{check: text(m, "check"), name: text(m, "name"), text: text(m, "problem")}
 		told := known[p] && doctor.OfNodes(doctor.Check(p.check))
 		known[p] = true
 		return told

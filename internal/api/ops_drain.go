@@ -53,20 +53,40 @@ const (
 
 func (o *operations) drainMethods() []rpc.Method {
 	nodes := rpc.Param{Name: "nodes", Kind: rpc.String, Doc: "nicks of nodes or patterns, with commas between them"}
-	result := rpc.Result{Kind: rpc.Array, Doc: "for each node its state, its processes with the nodes that they are on, or why nothing was done", Type: []NodeChange(nil)}
+	result := rpc.Result{
+		Kind: rpc.Array,
+		Doc:  "for each node its state, its processes with the nodes that they are on, or why nothing was done",
+		Type: []NodeChange(nil),
+	}
 	return []rpc.Method{
-		{Name: "ops.drain", Doc: "Move the managed processes of nodes to others, and start nothing there until ops.undrain. What no other node can take stays.",
-			Access: rpc.Admin, Params: []rpc.Param{nodes, waitParam}, Result: result,
-			Fn: func(ctx context.Context, a rpc.Args) (any, error) { return o.drain(ctx, a.String(0), a.Bool(1)) }},
-		{Name: "ops.undrain", Doc: "Have drained nodes take processes again.", Access: rpc.Admin, Params: []rpc.Param{nodes}, Result: result,
+		{
+			Name:   "ops.drain",
+			Doc:    "Move the managed processes of nodes to others, and start nothing there until ops.undrain. What no other node can take stays.",
+			Access: rpc.Admin,
+			Params: []rpc.Param{nodes, waitParam},
+			Result: result,
+			Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.drain(ctx, a.String(0), a.Bool(1)) },
+		},
+		{
+			Name:   "ops.undrain",
+			Doc:    "Have drained nodes take processes again.",
+			Access: rpc.Admin,
+			Params: []rpc.Param{nodes},
+			Result: result,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				return o.eachNode(a.String(0), func(t target) NodeChange { return o.undrain(ctx, t) })
-			}},
-		{Name: "ops.remove_node", Doc: "Take nodes out of the cluster for good, when their managed processes have moved. Lost ones are forgotten by all.",
-			Access: rpc.Admin, Params: []rpc.Param{nodes}, Result: result,
+			},
+		},
+		{
+			Name:   "ops.remove_node",
+			Doc:    "Take nodes out of the cluster for good, when their managed processes have moved. Lost ones are forgotten by all.",
+			Access: rpc.Admin,
+			Params: []rpc.Param{nodes},
+			Result: result,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				return o.eachNode(a.String(0), func(t target) NodeChange { return o.remove(ctx, t) })
-			}},
+			},
+		},
 	}
 }
 
@@ -90,7 +110,9 @@ func (o *operations) nodesNamed(words string) (list []target, err error) {
 		case name == "all":
 			found = view.Instances
 		case pattern.Is(name):
-			found = slices.DeleteFunc(slices.Clone(view.Instances), func(n *cluster.InstanceView) bool { return !pattern.List{name}.Has(n.Nick, n.Identifier) })
+			found = slices.DeleteFunc(slices.Clone(view.Instances), func(n *cluster.InstanceView) bool {
+				return !pattern.List{name}.Has(n.Nick, n.Identifier)
+			})
 		}
 		if len(found) == 0 {
 			hint := "the nodes are " + strings.Join(nicks, ", ")
@@ -137,7 +159,8 @@ func (o *operations) drain(ctx context.Context, words string, wait bool) (any, e
 	changes := make([]NodeChange, len(nodes))
 	names := make([][]string, len(nodes))
 	for i, t := range nodes {
-		if names[i], err = o.beginDrain(ctx, t); err != nil {
+		names[i], err = o.beginDrain(ctx, t)
+		if err != nil {
 			changes[i] = unchanged(t, err)
 		}
 	}
@@ -177,7 +200,8 @@ func (o *operations) beginDrain(ctx context.Context, t target) (names []string, 
 // changeOn has another node do to itself what a row does.
 func (o *operations) changeOn(ctx context.Context, t target, method string, args ...any) (NodeChange, error) {
 	if n := o.cluster.View().Instance(t.identifier); n == nil || n.State != cluster.InstanceRunning {
-		return NodeChange{}, errors.New("it does not answer: start supervisord there, or call this command on the node itself if it has left the cluster")
+		return NodeChange{},
+			errors.New("it does not answer: start supervisord there, or call this command on the node itself if it has left the cluster")
 	}
 	value, err := o.cluster.Call(ctx, t.identifier, method, append([]any{pattern.Quote(t.identifier)}, args...)...)
 	if fault, ok := errors.AsType[*rpc.Fault](err); ok && fault.Code == rpc.UnknownMethod {
@@ -208,11 +232,14 @@ func (o *operations) awaitDrain(ctx context.Context, t target, names []string) N
 	}
 	change.Processes = o.places(ctx, t, names)
 	for i, p := range change.Processes {
-		if now := o.cluster.View().Process(process.ParseNamespec(p.Name)); now != nil && p.Reason == "" && slices.Contains(now.Running, t.identifier) {
-			change.Processes[i].Node, change.Processes[i].Reason = t.name, "the Master has not moved it yet"
+		if now := o.cluster.View().Process(process.ParseNamespec(p.Name)); now != nil && p.Reason == "" &&
+			slices.Contains(now.Running, t.identifier) {
+			change.Processes[i].Node = t.name
+			change.Processes[i].Reason = "the Master has not moved it yet"
 		}
 	}
-	if change.State == nodeDrained && slices.ContainsFunc(change.Processes, func(p ProcessChange) bool { return p.Node == t.name }) {
+	if change.State == nodeDrained && slices.ContainsFunc(change.Processes,
+		func(p ProcessChange) bool { return p.Node == t.name }) {
 		change.State = nodeDraining
 	}
 	return change
@@ -238,7 +265,8 @@ func (o *operations) places(ctx context.Context, t target, names []string) []Pro
 		case len(there) > 0:
 			change.Node = nick(there[0])
 		case len(p.Running) > 0:
-			if change.Node, change.Reason = o.prospect(ctx, view, t, p); change.Node == "" {
+			change.Node, change.Reason = o.prospect(ctx, view, t, p)
+			if change.Node == "" {
 				change.Node = t.name
 			} else {
 				change.Node = nick(change.Node)
@@ -255,12 +283,19 @@ func (o *operations) places(ctx context.Context, t target, names []string) []Pro
 }
 
 // prospect returns the node to which the rules would move a process, or why it stays.
-func (o *operations) prospect(ctx context.Context, view *cluster.View, t target, p *cluster.ProcessView) (to, why string) {
-	name, app := p.Namespec.String(), view.Application(p.Namespec.Group)
+func (o *operations) prospect(
+	ctx context.Context, view *cluster.View, t target, p *cluster.ProcessView,
+) (to, why string) {
+	name := p.Namespec.String()
+	app := view.Application(p.Namespec.Group)
 	if n := view.Instance(t.identifier); n != nil && slices.Contains(n.Locks, app.Name) {
 		return "", "its application holds an update lock"
 	}
-	value, err := o.cluster.Ask(ctx, cluster.WhatIf{Processes: []string{name}, Strategy: app.Rules.StartingStrategy, Down: []string{t.identifier}})
+	value, err := o.cluster.Ask(ctx, cluster.WhatIf{
+		Processes: []string{name},
+		Strategy:  app.Rules.StartingStrategy,
+		Down:      []string{t.identifier},
+	})
 	if err != nil {
 		return "", err.Error()
 	}
@@ -345,7 +380,8 @@ func (o *operations) remove(ctx context.Context, t target) NodeChange {
 		change.Error = err.Error()
 		return change
 	}
-	if change.State = nodeRemoved; listed && (n != view.Self || len(o.configured) > 1) {
+	change.State = nodeRemoved
+	if listed && (n != view.Self || len(o.configured) > 1) {
 		change.Note = unlist
 	}
 	return change

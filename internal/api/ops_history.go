@@ -21,14 +21,24 @@ const maxWait = 60
 
 // The members of the one argument that rows of ops.* take which choose by names and times.
 var (
-	namesMember = rpc.Param{Name: "names", Kind: rpc.Array, Doc: "names of processes as status shows them, or patterns of them"}
+	namesMember = rpc.Param{
+		Name: "names",
+		Kind: rpc.Array,
+		Doc:  "names of processes as status shows them, or patterns of them",
+	}
 	sinceMember = rpc.Param{Name: "since", Kind: rpc.String, Doc: "how long ago (90s, 1h30m, 2d), or a moment"}
 	untilMember = rpc.Param{Name: "until", Kind: rpc.String, Doc: "the end of the time, in the same forms"}
 )
 
 // optionsParam is the one argument of a row, a struct with the long flags of its command.
 func optionsParam(members ...rpc.Param) []rpc.Param {
-	return []rpc.Param{{Name: "options", Kind: rpc.Struct, Optional: true, Members: members, Doc: "the flags of the command"}}
+	return []rpc.Param{{
+		Name:     "options",
+		Kind:     rpc.Struct,
+		Optional: true,
+		Members:  members,
+		Doc:      "the flags of the command",
+	}}
 }
 
 // member returns a member of the one argument of a row.
@@ -46,7 +56,8 @@ func (o *operations) namesOf(a rpc.Args, known func(name string) bool) (list pat
 		}
 		out := ""
 		if _, err := o.sup.Process(process.ParseNamespec(name)); err != nil && strings.HasPrefix(name, "!") {
-			out, name = "!", name[1:]
+			out = "!"
+			name = name[1:]
 		}
 		p, err := o.sup.Process(process.ParseNamespec(name))
 		switch {
@@ -67,7 +78,8 @@ func span(a rpc.Args) (since, until time.Time, err error) {
 	now, ends := time.Now(), [2]time.Time{}
 	for i, name := range []string{"since", "until"} {
 		if text := member[string](a, name); text != "" {
-			if ends[i], err = timespec.End(text, ends[0], now); err != nil {
+			ends[i], err = timespec.End(text, ends[0], now)
+			if err != nil {
 				return since, until, rpc.NewFault(rpc.IncorrectParameters, name+": "+err.Error())
 			}
 		}
@@ -77,19 +89,41 @@ func span(a rpc.Args) (since, until time.Time, err error) {
 
 func (o *operations) historyMethods() []rpc.Method {
 	return []rpc.Method{
-		o.merged(rpc.Method{Name: "ops.history", Doc: "Return what has happened, and which user did it, oldest first.", Access: rpc.Read,
+		o.merged(rpc.Method{
+			Name:   "ops.history",
+			Doc:    "Return what has happened, and which user did it, oldest first.",
+			Access: rpc.Read,
 			Params: optionsParam(namesMember, sinceMember, untilMember,
 				rpc.Param{Name: "n", Kind: rpc.Int, Doc: "the newest so many; 0 is 100, or all with since or until"},
 				rpc.Param{Name: "by", Kind: rpc.String, Doc: "the user"},
 				rpc.Param{Name: "after", Kind: rpc.Int, Doc: "only what is behind the record of that number"},
-				rpc.Param{Name: "wait", Kind: rpc.Int, Doc: "how many seconds to wait for a record when there is none"}),
+				rpc.Param{
+					Name: "wait",
+					Kind: rpc.Int,
+					Doc:  "how many seconds to wait for a record when there is none",
+				}),
 			Result: rpc.Result{Kind: rpc.Array, Doc: "the records", Type: []history.Record(nil)},
-			Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.records(ctx, a) }}, byTime),
-		{Name: "ops.why", Doc: "Tell why a process is as it is.", Access: rpc.Read,
-			Params: []rpc.Param{{Name: "name", Kind: rpc.String, Doc: "name of the process, group:name, or in a cluster the nick of a node"},
-				{Name: "here", Kind: rpc.Boolean, Optional: true, Doc: "ask this node alone"}},
-			Result: rpc.Result{Kind: rpc.Struct, Doc: "name, state, text, and causes: the records behind it, newest first", Type: Why{}},
-			Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.why(ctx, a.String(0), a.Bool(1)) }},
+			Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.records(ctx, a) },
+		}, byTime),
+		{
+			Name:   "ops.why",
+			Doc:    "Tell why a process is as it is.",
+			Access: rpc.Read,
+			Params: []rpc.Param{
+				{
+					Name: "name",
+					Kind: rpc.String,
+					Doc:  "name of the process, group:name, or in a cluster the nick of a node",
+				},
+				{Name: "here", Kind: rpc.Boolean, Optional: true, Doc: "ask this node alone"},
+			},
+			Result: rpc.Result{
+				Kind: rpc.Struct,
+				Doc:  "name, state, text, and causes: the records behind it, newest first",
+				Type: Why{},
+			},
+			Fn: func(ctx context.Context, a rpc.Args) (any, error) { return o.why(ctx, a.String(0), a.Bool(1)) },
+		},
 	}
 }
 
@@ -99,17 +133,28 @@ func (o *operations) records(ctx context.Context, a rpc.Args) ([]history.Record,
 		return nil, err
 	}
 	names, err := o.namesOf(a, func(name string) bool {
-		return len(o.history.Select(history.Query{Most: 1, Keep: func(r *history.Record) bool {
-			return r.Name == name && !strings.HasPrefix(r.Result, rpc.FaultName(rpc.BadName)) // that somebody had it wrong does not make it a name
-		}})) > 0
+		return len(o.history.Select(history.Query{
+			Most: 1,
+			Keep: func(r *history.Record) bool {
+				return r.Name == name && !strings.HasPrefix(r.Result, rpc.FaultName(rpc.BadName)) // that somebody had it wrong does not make it a name
+			},
+		})) > 0
 	})
 	if err != nil {
 		return nil, err
 	}
-	by, who := member[string](a, "by"), caller.From(ctx)
-	q := history.Query{Most: member[int](a, "n"), After: member[int](a, "after"), Since: since, Until: until, Keep: func(r *history.Record) bool {
-		return (by == "" || r.User == by) && (len(names) == 0 || names.Has(r.Name)) && (who.Programs == "" || r.Name != "" && who.May(r.Name))
-	}}
+	by := member[string](a, "by")
+	who := caller.From(ctx)
+	q := history.Query{
+		Most:  member[int](a, "n"),
+		After: member[int](a, "after"),
+		Since: since,
+		Until: until,
+		Keep: func(r *history.Record) bool {
+			return (by == "" || r.User == by) && (len(names) == 0 || names.Has(r.Name)) &&
+				(who.Programs == "" || r.Name != "" && who.May(r.Name))
+		},
+	}
 	if q.Most < 0 {
 		return nil, rpc.NewFault(rpc.IncorrectParameters, "n is less than 0")
 	}

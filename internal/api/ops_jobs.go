@@ -25,22 +25,37 @@ func (j JobName) namespec() process.Namespec {
 // jobMethods returns the rows for clients that start a selection of processes one by one, and must not run its jobs.
 func (o *operations) jobMethods() []rpc.Method {
 	return []rpc.Method{
-		{Name: "ops.getJobs", Doc: "List the jobs, which run at once only if a start names them.", Access: rpc.Read,
+		{
+			Name:   "ops.getJobs",
+			Doc:    "List the jobs, which run at once only if a start names them.",
+			Access: rpc.Read,
 			Result: rpc.Result{Kind: rpc.Array, Doc: "the jobs of this node and of its cluster", Type: []JobName(nil)},
-			Fn:     func(context.Context, rpc.Args) (any, error) { return o.listJobs(), nil }},
-		{Name: "ops.resumeJob", Doc: "Resume the schedule of a job without running it.", Access: rpc.Act,
-			Params: []rpc.Param{nameParam, {Name: "everywhere", Kind: rpc.Boolean, Optional: true, Default: false,
-				Doc: "on all nodes that have the job"}},
+			Fn:     func(context.Context, rpc.Args) (any, error) { return o.listJobs(), nil },
+		},
+		{
+			Name:   "ops.resumeJob",
+			Doc:    "Resume the schedule of a job without running it.",
+			Access: rpc.Act,
+			Params: []rpc.Param{nameParam, {
+				Name:     "everywhere",
+				Kind:     rpc.Boolean,
+				Optional: true,
+				Default:  false,
+				Doc:      "on all nodes that have the job",
+			}},
 			Result: rpc.Result{Kind: rpc.String, Doc: "a sentence about its next run", Type: ""},
-			Fn:     o.resumeJob},
+			Fn:     o.resumeJob,
+		},
 	}
 }
 
 func (o *operations) listJobs() []JobName {
-	jobs, isListed := []JobName{}, map[process.Namespec]bool{}
+	jobs := []JobName{}
+	isListed := map[process.Namespec]bool{}
 	add := func(ns process.Namespec, isJob bool) {
 		if isJob && !isListed[ns] {
-			jobs, isListed[ns] = append(jobs, JobName{Group: ns.Group, Name: ns.Process}), true
+			jobs = append(jobs, JobName{Group: ns.Group, Name: ns.Process})
+			isListed[ns] = true
 		}
 	}
 	for _, p := range o.sup.Processes() {
@@ -57,7 +72,8 @@ func (o *operations) listJobs() []JobName {
 }
 
 func (o *operations) resumeJob(ctx context.Context, a rpc.Args) (any, error) {
-	name, ns := a.String(0), process.ParseNamespec(a.String(0))
+	name := a.String(0)
+	ns := process.ParseNamespec(a.String(0))
 	if a.Bool(1) && o.cluster != nil && o.cluster.View().Process(ns) != nil {
 		return "schedule resumed", resumeEverywhere(ctx, o.sup, o.cluster, o.cluster.View().Process(ns))
 	}

@@ -81,7 +81,8 @@ func (o *operations) locateProcess(view *cluster.View, p *cluster.ProcessView) P
 			location.Running = append(location.Running, nick)
 		}
 		if node.State == cluster.InstanceRunning && at.Info.Start > lastStart {
-			location.Last, lastStart = nick, at.Info.Start
+			location.Last = nick
+			lastStart = at.Info.Start
 		}
 	}
 	return location

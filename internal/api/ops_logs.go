@@ -21,9 +21,18 @@ const (
 )
 
 func (o *operations) logsMethod() rpc.Method {
-	return o.merged(rpc.Method{Name: "ops.logs", Doc: "Read the logs of processes as one, oldest line first.", Access: rpc.Read,
+	return o.merged(rpc.Method{
+		Name:   "ops.logs",
+		Doc:    "Read the logs of processes as one, oldest line first.",
+		Access: rpc.Read,
 		Params: optionsParam(namesMember, sinceMember, untilMember,
-			rpc.Param{Name: "n", Kind: rpc.Any, Word: "int", Default: "", Doc: "the newest so many; without it 100, or all with since, until or grep"},
+			rpc.Param{
+				Name:    "n",
+				Kind:    rpc.Any,
+				Word:    "int",
+				Default: "",
+				Doc:     "the newest so many; without it 100, or all with since, until or grep",
+			},
 			rpc.Param{Name: "grep", Kind: rpc.String, Doc: "only lines that match this regular expression (RE2)"},
 			rpc.Param{Name: "stdout", Kind: rpc.Boolean, Doc: "only standard output"},
 			rpc.Param{Name: "stderr", Kind: rpc.Boolean, Doc: "only standard error"}),
@@ -36,18 +45,25 @@ func (o *operations) logsMethod() rpc.Method {
 			q.Hider = hiderFrom(ctx)
 			lines, size := []output.Line{}, 0
 			err = o.logs(ctx).Each(ctx, q, func(l *output.Line) error {
-				if size += len(l.Text) + 200; size > maxLines {
-					return rpc.NewFault(rpc.Failed, "these are more than "+strconv.Itoa(maxLines>>20)+" MiB: GET /ops/logs sends them as they are read")
+				size += len(l.Text) + 200
+				if size > maxLines {
+					return rpc.NewFault(rpc.Failed,
+						"these are more than "+strconv.Itoa(maxLines>>20)+
+							" MiB: GET /ops/logs sends them as they are read")
 				}
 				lines = append(lines, *l)
 				return nil
 			})
 			return lines, err
-		}},
+		},
+	},
 		func(list []rpc.Map, a rpc.Args) []rpc.Map {
 			sortByTime(list)
 			if most, given, _ := newest(a); given && most < len(list) {
-				notes := slices.DeleteFunc(slices.Clone(list[:len(list)-most]), func(m rpc.Map) bool { name, _ := m.Get("name"); return name != "" })
+				notes := slices.DeleteFunc(slices.Clone(list[:len(list)-most]), func(m rpc.Map) bool {
+					name, _ := m.Get("name")
+					return name != ""
+				})
 				return append(notes, list[len(list)-most:]...)
 			}
 			return list
@@ -64,29 +80,43 @@ func (o *operations) logs(ctx context.Context) *output.Logs {
 			continue
 		}
 		if !p.Spec.Listener { // its standard output is a protocol
-			l.Sources = append(l.Sources, output.Source{Name: name, Stream: "stdout", Path: p.Info.StdoutLog, Formatted: p.Spec.Stdout.Format != process.FormatRaw})
+			l.Sources = append(l.Sources, output.Source{
+				Name:      name,
+				Stream:    "stdout",
+				Path:      p.Info.StdoutLog,
+				Formatted: p.Spec.Stdout.Format != process.FormatRaw,
+			})
 		}
-		l.Sources = append(l.Sources, output.Source{Name: name, Stream: "stderr", Path: p.Info.StderrLog, Formatted: p.Spec.Stderr.Format != process.FormatRaw})
+		l.Sources = append(l.Sources, output.Source{
+			Name:      name,
+			Stream:    "stderr",
+			Path:      p.Info.StderrLog,
+			Formatted: p.Spec.Stderr.Format != process.FormatRaw,
+		})
 	}
 	return l
 }
 
 // logQuery reads the options of ops.logs.
 func (o *operations) logQuery(a rpc.Args) (q output.Query, err error) {
-	if q.Since, q.Until, err = span(a); err != nil {
+	q.Since, q.Until, err = span(a)
+	if err != nil {
 		return q, err
 	}
 	elsewhere := func(name string) bool { return len(member[[]any](a, nodesMember.Name)) > 0 && o.inCluster(name) }
-	if q.Names, err = o.namesOf(a, elsewhere); err != nil {
+	q.Names, err = o.namesOf(a, elsewhere)
+	if err != nil {
 		return q, err
 	}
 	text := member[string](a, "grep")
 	if text != "" {
-		if q.Grep, err = regexp.Compile(text); err != nil {
+		q.Grep, err = regexp.Compile(text)
+		if err != nil {
 			return q, rpc.NewFault(rpc.IncorrectParameters, "grep: "+err.Error())
 		}
 	}
-	stdout, stderr := member[bool](a, "stdout"), member[bool](a, "stderr")
+	stdout := member[bool](a, "stdout")
+	stderr := member[bool](a, "stderr")
 	if stdout != stderr {
 		q.Stream = map[bool]string{true: "stdout", false: "stderr"}[stdout]
 	}

@@ -28,8 +28,16 @@ const (
 // memberMethods returns the rows for it.
 func memberMethods(deps Deps) []rpc.Method {
 	return []rpc.Method{
-		{Name: "ops.join_token", Doc: "Make a token with which a new host joins the cluster (supvisors join), and return it: it is not kept.", Access: rpc.Admin,
-			Params: optionsParam(rpc.Param{Name: "expires", Kind: rpc.String, Default: tokenLife, Doc: "after how long it is good for nothing (90s, 12h, 2d)"},
+		{
+			Name:   "ops.join_token",
+			Doc:    "Make a token with which a new host joins the cluster (supvisors join), and return it: it is not kept.",
+			Access: rpc.Admin,
+			Params: optionsParam(rpc.Param{
+				Name:    "expires",
+				Kind:    rpc.String,
+				Default: tokenLife,
+				Doc:     "after how long it is good for nothing (90s, 12h, 2d)",
+			},
 				rpc.Param{Name: "uses", Kind: rpc.Int, Default: tokenUses, Doc: "how many hosts may join with it"}),
 			Result: rpc.Result{Kind: rpc.String, Doc: "the token", Type: ""},
 			Fn: func(_ context.Context, a rpc.Args) (any, error) {
@@ -43,16 +51,27 @@ func memberMethods(deps Deps) []rpc.Method {
 				}
 				token, err := deps.Members.JoinToken(life, uses)
 				return token, memberFault(err)
-			}},
-		{Name: "ops.revoke", Doc: "Shut a node out of the cluster, for good or until it joins anew.", Access: rpc.Admin,
-			Params: []rpc.Param{{Name: "node", Kind: rpc.String, Doc: "its nick or identifier"}}, Result: always,
+			},
+		},
+		{
+			Name:   "ops.revoke",
+			Doc:    "Shut a node out of the cluster, for good or until it joins anew.",
+			Access: rpc.Admin,
+			Params: []rpc.Param{{Name: "node", Kind: rpc.String, Doc: "its nick or identifier"}},
+			Result: always,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				return true, memberFault(deps.Members.Revoke(ctx, a.String(0)))
-			}},
-		{Name: "ops.rotate_secret", Doc: "Change the secret of gossip, with no node lost.", Access: rpc.Admin, Result: always,
+			},
+		},
+		{
+			Name:   "ops.rotate_secret",
+			Doc:    "Change the secret of gossip, with no node lost.",
+			Access: rpc.Admin,
+			Result: always,
 			Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
 				return true, memberFault(deps.Members.RotateSecret(ctx))
-			}},
+			},
+		},
 	}
 }
 

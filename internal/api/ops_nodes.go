@@ -47,7 +47,8 @@ func (o *operations) targets(names []any) ([]target, error) {
 	for _, name := range names {
 		found := view.Instances
 		if name != "all" {
-			if found = view.Resolve(asText(name)); len(found) == 0 {
+			found = view.Resolve(asText(name))
+			if len(found) == 0 {
 				return nil, rpc.NewUnknownNodeFault(asText(name))
 			}
 		}
@@ -81,7 +82,8 @@ func (o *operations) ask(ctx context.Context, targets []target, method string, a
 			value, err := o.callOn(ctx, t, method, args)
 			answers[i] = NodeAnswer{Node: t.name, Value: value}
 			if fault, ok := errors.AsType[*rpc.Fault](err); ok {
-				answers[i].Code, answers[i].Error = fault.Code, fault.Text
+				answers[i].Code = fault.Code
+				answers[i].Error = fault.Text
 			} else if err != nil {
 				answers[i].Error = err.Error()
 			}
@@ -139,7 +141,8 @@ func (o *operations) merged(m rpc.Method, merge func(list []rpc.Map, a rpc.Args)
 		if err != nil {
 			return nil, err
 		}
-		options := slices.DeleteFunc(slices.Clone(a.Struct(0)), func(m rpc.Member) bool { return m.Name == nodesMember.Name })
+		options := slices.DeleteFunc(slices.Clone(a.Struct(0)),
+			func(m rpc.Member) bool { return m.Name == nodesMember.Name })
 		for i, m := range options {
 			if m.Name == namesMember.Name {
 				options[i].Value = o.forNodes(m.Value.([]any))

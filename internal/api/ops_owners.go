@@ -46,23 +46,41 @@ type Voting struct {
 // ownerMethods returns the rows. Without a cluster, owners is nil and no process has one.
 func ownerMethods(owners Owners) []rpc.Method {
 	return []rpc.Method{
-		{Name: "ops.owners", Doc: "Tell which node has the lease of each process under QUORUM.", Access: rpc.Read,
-			Result: rpc.Result{Kind: rpc.Array, Doc: "name, node, fencing token, and the seconds until the lease ends", Type: []Owner(nil)},
+		{
+			Name:   "ops.owners",
+			Doc:    "Tell which node has the lease of each process under QUORUM.",
+			Access: rpc.Read,
+			Result: rpc.Result{
+				Kind: rpc.Array,
+				Doc:  "name, node, fencing token, and the seconds until the lease ends",
+				Type: []Owner(nil),
+			},
 			Fn: func(context.Context, rpc.Args) (any, error) {
 				if owners == nil {
 					return []Owner{}, nil
 				}
 				return owners.List(), nil
-			}},
-		{Name: "ops.voters", Doc: "Tell which nodes vote on leases, and whether this node reaches a majority of them.", Access: rpc.Read,
-			Result: rpc.Result{Kind: rpc.Struct, Doc: "voters, and problem, which is empty with a majority", Type: Voting{}},
+			},
+		},
+		{
+			Name:   "ops.voters",
+			Doc:    "Tell which nodes vote on leases, and whether this node reaches a majority of them.",
+			Access: rpc.Read,
+			Result: rpc.Result{
+				Kind: rpc.Struct,
+				Doc:  "voters, and problem, which is empty with a majority",
+				Type: Voting{},
+			},
 			Fn: func(context.Context, rpc.Args) (any, error) {
 				if owners == nil {
 					return Voting{}, nil
 				}
-				return Voting{owners.Voters(), owners.NoMajority()}, nil
-			}},
-		{Name: "ops.confirm_voters", Access: rpc.Admin,
+				return Voting{Voters: owners.Voters(), Problem: owners.NoMajority()}, nil
+			},
+		},
+		{
+			Name:   "ops.confirm_voters",
+			Access: rpc.Admin,
 			Doc:    "Put the configured voters in force after a restore or the loss of the majority. Processes may run twice.",
 			Result: rpc.Result{Kind: rpc.Array, Doc: "the nicks of the voters", Type: []string(nil)},
 			Fn: func(context.Context, rpc.Args) (any, error) {
@@ -70,15 +88,21 @@ func ownerMethods(owners Owners) []rpc.Method {
 					return nil, rpc.NewFault(rpc.NotApplicable, "only a cluster has voters")
 				}
 				return owners.ConfirmVoters()
-			}},
-		{Name: "ops.seize", Doc: "Start a process under QUORUM on this node although it has no majority. It may then run twice.", Access: rpc.Admin,
-			Params: []rpc.Param{{Name: "name", Kind: rpc.String, Doc: "of the process"}}, Result: always,
+			},
+		},
+		{
+			Name:   "ops.seize",
+			Doc:    "Start a process under QUORUM on this node although it has no majority. It may then run twice.",
+			Access: rpc.Admin,
+			Params: []rpc.Param{{Name: "name", Kind: rpc.String, Doc: "of the process"}},
+			Result: always,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				if owners == nil {
 					return nil, rpc.NewFault(rpc.NotApplicable, "only a cluster has leases: start it")
 				}
 				return true, about(a.String(0), owners.Seize(ctx, process.ParseNamespec(a.String(0))))
-			}},
+			},
+		},
 	}
 }
 
@@ -96,7 +120,8 @@ func ownerLines(owners Owners, ns process.Namespec) []string {
 	}
 	for _, o := range owners.List() {
 		if o.Name == ns.String() {
-			return []string{fmt.Sprintf("%s owns it with the token %d; its lease ends in %.0f s unless it is renewed", o.Node, o.Token, o.Until)}
+			return []string{fmt.Sprintf("%s owns it with the token %d; its lease ends in %.0f s unless it is renewed",
+				o.Node, o.Token, o.Until)}
 		}
 	}
 	return nil

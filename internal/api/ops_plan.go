@@ -37,16 +37,32 @@ func PlanSteps(node string, planned []supervisor.Planned) []PlanStep {
 }
 
 func (o *operations) planMethod() rpc.Method {
-	return o.merged(rpc.Method{Name: "ops.plan", Doc: "Tell what an update would do, process by process, and do nothing.", Access: rpc.Read,
-		Params: optionsParam(rpc.Param{Name: "file", Kind: rpc.String, Doc: "absolute path of a configuration file in place of the daemon's own; for admins"},
-			rpc.Param{Name: "loaded", Kind: rpc.Boolean, Doc: "of the configuration as the daemon has read it last, without another reading"}),
-		Result: rpc.Result{Kind: rpc.Array, Doc: "the processes that an update would touch, in its order", Type: []PlanStep(nil)},
+	return o.merged(rpc.Method{
+		Name:   "ops.plan",
+		Doc:    "Tell what an update would do, process by process, and do nothing.",
+		Access: rpc.Read,
+		Params: optionsParam(rpc.Param{
+			Name: "file",
+			Kind: rpc.String,
+			Doc:  "absolute path of a configuration file in place of the daemon's own; for admins",
+		},
+			rpc.Param{
+				Name: "loaded",
+				Kind: rpc.Boolean,
+				Doc:  "of the configuration as the daemon has read it last, without another reading",
+			}),
+		Result: rpc.Result{
+			Kind: rpc.Array,
+			Doc:  "the processes that an update would touch, in its order",
+			Type: []PlanStep(nil),
+		},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 			if member[bool](a, "loaded") {
 				return o.plan(ctx, o.sup.Loaded())
 			}
 			return o.planOf(ctx, member[string](a, "file"))
-		}},
+		},
+	},
 		func(list []rpc.Map, _ rpc.Args) []rpc.Map { return list })
 }
 

@@ -43,7 +43,8 @@ func rolloutOutputMethod(r Rollouts) rpc.Method {
 					return nil, err
 				}
 			}
-			serial, seen := member[int](a, "serial"), member[int](a, "seen")
+			serial := member[int](a, "serial")
+			seen := member[int](a, "seen")
 			return r.FollowOutput(ctx, name, serial, seen, member[string](a, "cursor"))
 		},
 	}

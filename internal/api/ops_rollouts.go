@@ -59,8 +59,18 @@ func RolloutOf(r rollout.Rollout) Rollout {
 	if r.Phase == 0 {
 		return Rollout{}
 	}
-	shown := Rollout{Name: r.Subject.Name(), Number: r.To.Number, Serial: r.ID.Serial, User: r.By.User, Node: r.Node(), Text: r.Cause(), State: r.State(), Failing: r.Failing,
-		Withdrawn: rollout.Reverting <= r.Phase && r.Phase <= rollout.Failed, Lines: r.Lines()}
+	shown := Rollout{
+		Name:      r.Subject.Name(),
+		Number:    r.To.Number,
+		Serial:    r.ID.Serial,
+		User:      r.By.User,
+		Node:      r.Node(),
+		Text:      r.Cause(),
+		State:     r.State(),
+		Failing:   r.Failing,
+		Withdrawn: rollout.Reverting <= r.Phase && r.Phase <= rollout.Failed,
+		Lines:     r.Lines(),
+	}
 	if r.Subject.Kind() == rollout.Set {
 		shown.Set = r.To.Number
 	}
@@ -87,9 +97,15 @@ const (
 // NewRolloutOptions checks the options of a client. soak is in seconds.
 func NewRolloutOptions(first string, parallel, soak int, withoutMissing bool) (RolloutOptions, error) {
 	if parallel < 1 || soak < 0 || soak > maxSoak {
-		return RolloutOptions{}, rpc.NewFault(rpc.IncorrectParameters, "parallel is at least 1, and soak between 0 and 86400 seconds")
+		return RolloutOptions{}, rpc.NewFault(rpc.IncorrectParameters,
+			"parallel is at least 1, and soak between 0 and 86400 seconds")
 	}
-	return RolloutOptions{first, parallel, time.Duration(soak) * time.Second, withoutMissing}, nil
+	return RolloutOptions{
+		First:          first,
+		Parallel:       parallel,
+		Soak:           time.Duration(soak) * time.Second,
+		WithoutMissing: withoutMissing,
+	}, nil
 }
 
 func rolloutMembers(soak int) []rpc.Param {
@@ -103,18 +119,28 @@ func rolloutMembers(soak int) []rpc.Param {
 
 // rolloutOptions reads the members of rolloutMembers from the first of the arguments.
 func rolloutOptions(a rpc.Args) (RolloutOptions, error) {
-	return NewRolloutOptions(member[string](a, "first"), member[int](a, "parallel"), member[int](a, "soak"), member[bool](a, "without_missing"))
+	return NewRolloutOptions(member[string](a, "first"), member[int](a, "parallel"), member[int](a, "soak"),
+		member[bool](a, "without_missing"))
 }
 
 func rolloutMethods(r Rollouts) []rpc.Method {
-	return append(slices.Concat(setMethods(r), releaseMethods(r)), rolloutOutputMethod(r), rpc.Method{Name: "ops.rollout", Doc: "Wait until a roll-out has more lines or has ended, 20 seconds at most.", Access: rpc.Read,
-		Params: optionsParam(rpc.Param{Name: "set", Kind: rpc.String, Default: rollout.MainSet, Doc: "the name of the set"},
+	return append(slices.Concat(setMethods(r), releaseMethods(r)), rolloutOutputMethod(r), rpc.Method{
+		Name:   "ops.rollout",
+		Doc:    "Wait until a roll-out has more lines or has ended, 20 seconds at most.",
+		Access: rpc.Read,
+		Params: optionsParam(rpc.Param{
+			Name:    "set",
+			Kind:    rpc.String,
+			Default: rollout.MainSet,
+			Doc:     "the name of the set",
+		},
 			rpc.Param{Name: "release", Kind: rpc.String, Doc: "the name of a release, in place of a set"},
 			rpc.Param{Name: "serial", Kind: rpc.Int, Doc: "of the roll-out; without it, the latest one comes at once"},
 			rpc.Param{Name: "seen", Kind: rpc.Int, Doc: "how many lines the client has"}),
 		Result: rpc.Result{Kind: rpc.Struct, Doc: "the roll-out with all its lines so far", Type: Rollout{}},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-			subject, release := rollout.Of(rollout.Set, member[string](a, "set")), member[string](a, "release")
+			subject := rollout.Of(rollout.Set, member[string](a, "set"))
+			release := member[string](a, "release")
 			if release != "" {
 				subject = rollout.Of(rollout.Release, release)
 			}
@@ -127,5 +153,6 @@ func rolloutMethods(r Rollouts) []rpc.Method {
 				}
 			}
 			return r.Follow(ctx, subject, member[int](a, "serial"), member[int](a, "seen"))
-		}})
+		},
+	})
 }

@@ -15,20 +15,33 @@ import (
 const servicesMethod = "ops.services"
 
 func (o *operations) servicesMethod() rpc.Method {
-	return rpc.Method{Name: servicesMethod, Doc: "Tell where the services of programs can be reached, in the whole cluster.", Access: rpc.Read,
+	return rpc.Method{
+		Name:   servicesMethod,
+		Doc:    "Tell where the services of programs can be reached, in the whole cluster.",
+		Access: rpc.Read,
 		Params: optionsParam(rpc.Param{Name: "names", Kind: rpc.Array, Doc: "names of services; without them, all"},
-			rpc.Param{Name: "format", Kind: rpc.String, Doc: "prometheus answers with targets and labels, for http_sd_configs"}),
-		Result: rpc.Result{Kind: rpc.Array, Doc: "the endpoints, by service, node and process", Type: []discovery.Endpoint(nil)},
+			rpc.Param{
+				Name: "format",
+				Kind: rpc.String,
+				Doc:  "prometheus answers with targets and labels, for http_sd_configs",
+			}),
+		Result: rpc.Result{
+			Kind: rpc.Array,
+			Doc:  "the endpoints, by service, node and process",
+			Type: []discovery.Endpoint(nil),
+		},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 			found, err := o.endpoints(caller.From(ctx), member[[]any](a, "names"))
 			switch format := member[string](a, "format"); {
 			case err != nil || format == "":
 				return found, err
 			case format != "prometheus":
-				return nil, rpc.NewFault(rpc.IncorrectParameters, "format: "+strconv.Quote(format)+" is unknown: use prometheus, or leave it out")
+				return nil, rpc.NewFault(rpc.IncorrectParameters,
+					"format: "+strconv.Quote(format)+" is unknown: use prometheus, or leave it out")
 			}
 			return scrapeTargets(found), nil
-		}}
+		},
+	}
 }
 
 // endpoints returns those of the named services that belong to programs of the caller.
@@ -68,9 +81,15 @@ func unknownEndpoints(of string) error {
 func scrapeTargets(found []discovery.Endpoint) []rpc.Map {
 	groups := make([]rpc.Map, len(found))
 	for i, e := range found {
-		labels := rpc.Map{{Name: "__meta_supvisors_service", Value: e.Service}, {Name: "__meta_supvisors_node", Value: e.Node},
-			{Name: "__meta_supvisors_process", Value: e.Name}}
-		groups[i] = rpc.Map{{Name: "targets", Value: []string{net.JoinHostPort(e.Address, strconv.Itoa(e.Port))}}, {Name: "labels", Value: labels}}
+		labels := rpc.Map{
+			{Name: "__meta_supvisors_service", Value: e.Service},
+			{Name: "__meta_supvisors_node", Value: e.Node},
+			{Name: "__meta_supvisors_process", Value: e.Name},
+		}
+		groups[i] = rpc.Map{
+			{Name: "targets", Value: []string{net.JoinHostPort(e.Address, strconv.Itoa(e.Port))}},
+			{Name: "labels", Value: labels},
+		}
 	}
 	return groups
 }

@@ -56,31 +56,73 @@ type NodeSet struct {
 func setMethods(r Rollouts) []rpc.Method {
 	params := append(optionsParam(append(rolloutMembers(DefaultSoak),
 		rpc.Param{Name: "set", Kind: rpc.String, Default: rollout.MainSet, Doc: "the name of the set"},
-		rpc.Param{Name: "back", Kind: rpc.Int, Default: noBack, Doc: "in place of files: the number of a kept set, or 0 for the set before"},
-		rpc.Param{Name: "plan", Kind: rpc.String, Doc: "the id of a plan; if another roll-out came after it, nothing is done"})...),
-		rpc.Param{Name: "files", Kind: rpc.Struct, Optional: true, Secret: true, Doc: "the content of each file by its name, as a string or in base64"})
+		rpc.Param{
+			Name:    "back",
+			Kind:    rpc.Int,
+			Default: noBack,
+			Doc:     "in place of files: the number of a kept set, or 0 for the set before",
+		},
+		rpc.Param{
+			Name: "plan",
+			Kind: rpc.String,
+			Doc:  "the id of a plan; if another roll-out came after it, nothing is done",
+		})...),
+		rpc.Param{
+			Name:     "files",
+			Kind:     rpc.Struct,
+			Optional: true,
+			Secret:   true,
+			Doc:      "the content of each file by its name, as a string or in base64",
+		})
 	return []rpc.Method{
-		{Name: "ops.plan_set", Doc: "Check a set on all nodes and tell what it would change. Nothing changes.", Access: rpc.Admin, Looks: true, Params: params,
-			Result: rpc.Result{Kind: rpc.Struct, Doc: "the steps of each node, the changes of rules, errors and warnings", Type: SetPlan{}},
+		{
+			Name:   "ops.plan_set",
+			Doc:    "Check a set on all nodes and tell what it would change. Nothing changes.",
+			Access: rpc.Admin,
+			Looks:  true,
+			Params: params,
+			Result: rpc.Result{
+				Kind: rpc.Struct,
+				Doc:  "the steps of each node, the changes of rules, errors and warnings",
+				Type: SetPlan{},
+			},
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				q, err := setRequest(a)
 				if err != nil {
 					return nil, err
 				}
 				return r.PlanSet(ctx, q)
-			}},
-		{Name: "ops.apply", Doc: "Begin the roll-out of a set. With back, end one that runs.", Access: rpc.Admin, Params: params,
-			Result: rpc.Result{Kind: rpc.Struct, Doc: "the roll-out, for ops.rollout; its serial is 0 if all nodes have the set already", Type: Rollout{}},
+			},
+		},
+		{
+			Name:   "ops.apply",
+			Doc:    "Begin the roll-out of a set. With back, end one that runs.",
+			Access: rpc.Admin,
+			Params: params,
+			Result: rpc.Result{
+				Kind: rpc.Struct,
+				Doc:  "the roll-out, for ops.rollout; its serial is 0 if all nodes have the set already",
+				Type: Rollout{},
+			},
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				q, err := setRequest(a)
 				if err != nil {
 					return nil, err
 				}
 				return r.ApplySet(ctx, q)
-			}},
-		{Name: "ops.fleet", Doc: "Tell which node has which set, and how the last roll-out went.", Access: rpc.Read,
-			Result: rpc.Result{Kind: rpc.Struct, Doc: "nodes, with a row for each node and name of a set, and rollout", Type: FleetStatus{}},
-			Fn:     func(ctx context.Context, _ rpc.Args) (any, error) { return r.Fleet(ctx), nil }},
+			},
+		},
+		{
+			Name:   "ops.fleet",
+			Doc:    "Tell which node has which set, and how the last roll-out went.",
+			Access: rpc.Read,
+			Result: rpc.Result{
+				Kind: rpc.Struct,
+				Doc:  "nodes, with a row for each node and name of a set, and rollout",
+				Type: FleetStatus{},
+			},
+			Fn: func(ctx context.Context, _ rpc.Args) (any, error) { return r.Fleet(ctx), nil },
+		},
 	}
 }
 
@@ -89,7 +131,8 @@ const noBack = -1
 
 func setRequest(a rpc.Args) (q SetRequest, err error) {
 	q = SetRequest{Name: member[string](a, "set"), Back: member[int](a, "back"), Plan: member[string](a, "plan")}
-	if q.RolloutOptions, err = rolloutOptions(a); err != nil {
+	q.RolloutOptions, err = rolloutOptions(a)
+	if err != nil {
 		return q, err
 	}
 	if q.Back < 0 || len(a.Struct(1)) > 0 {
@@ -97,7 +140,8 @@ func setRequest(a rpc.Args) (q SetRequest, err error) {
 		for _, file := range a.Struct(1) {
 			data, binary := file.Value.([]byte)
 			text, plain := file.Value.(string)
-			if q.Files[file.Name] = append(data, text...); !binary && !plain || q.Back >= 0 {
+			q.Files[file.Name] = append(data, text...)
+			if !binary && !plain || q.Back >= 0 {
 				return q, rpc.NewFault(rpc.IncorrectParameters, "give either back, or files that are strings or base64")
 			}
 		}

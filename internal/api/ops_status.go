@@ -25,10 +25,14 @@ type ProcessStatus struct {
 }
 
 func (o *operations) statusMethod() rpc.Method {
-	return o.merged(rpc.Method{Name: "ops.status", Doc: "Tell how processes are, and what they take.", Access: rpc.Read,
+	return o.merged(rpc.Method{
+		Name:   "ops.status",
+		Doc:    "Tell how processes are, and what they take.",
+		Access: rpc.Read,
 		Params: optionsParam(namesMember),
 		Result: rpc.Result{Kind: rpc.Array, Doc: "each process, by group and name", Type: []ProcessStatus(nil)},
-		Fn:     func(_ context.Context, a rpc.Args) (any, error) { return o.status(a) }},
+		Fn:     func(_ context.Context, a rpc.Args) (any, error) { return o.status(a) },
+	},
 		func(list []rpc.Map, _ rpc.Args) []rpc.Map { return list })
 }
 
@@ -42,8 +46,14 @@ func (o *operations) status(a rpc.Args) ([]ProcessStatus, error) {
 	for _, p := range o.sup.Processes() {
 		i := &p.Info
 		if name := i.Namespec().String(); names.Has(name) {
-			s := ProcessStatus{ProcessInfo: newProcessInfo(i, now).withCatchUp(o.catchUp), Node: o.history.Node(), Restarts: i.Restarts, Flapping: i.Flapping(now),
-				Protection: sandbox.InForce(&p.Spec.Protection), Job: p.Spec.Schedule != ""}
+			s := ProcessStatus{
+				ProcessInfo: newProcessInfo(i, now).withCatchUp(o.catchUp),
+				Node:        o.history.Node(),
+				Restarts:    i.Restarts,
+				Flapping:    i.Flapping(now),
+				Protection:  sandbox.InForce(&p.Spec.Protection),
+				Job:         p.Spec.Schedule != "",
+			}
 			if found := doctor.Process(i, now); len(found) > 0 {
 				s.Problem = found[0].Problem
 			}
@@ -62,7 +72,8 @@ func (o *operations) status(a rpc.Args) ([]ProcessStatus, error) {
 	}
 	for i := range all {
 		use := uses[process.Namespec{Group: all[i].Group, Process: all[i].Name}.String()]
-		all[i].CPU, all[i].Memory = use.CPU, use.Memory
+		all[i].CPU = use.CPU
+		all[i].Memory = use.Memory
 	}
 	return all, nil
 }

@@ -33,7 +33,10 @@ type opsWorld struct {
 }
 
 func (w *opsWorld) View() *cluster.View {
-	self := &cluster.InstanceView{Identity: cluster.Identity{Identifier: "h1:1", Nick: "n1"}, State: cluster.InstanceRunning}
+	self := &cluster.InstanceView{
+		Identity: cluster.Identity{Identifier: "h1:1", Nick: "n1"},
+		State:    cluster.InstanceRunning,
+	}
 	two := process.Namespec{Group: "two", Process: "two"}
 	return &cluster.View{Self: self, Instances: []*cluster.InstanceView{self,
 		{Identity: cluster.Identity{Identifier: "h2:1", Nick: "n2"}, State: cluster.InstanceRunning},
@@ -48,7 +51,10 @@ func (w *opsWorld) Request(_ context.Context, _, identifier, path string, _ []by
 		w.lines = w.lines[1:]
 		return next, nil
 	}
-	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(`{"time":"t","node":"n2","name":"two","text":"there"}`))}, nil
+	return &http.Response{
+		StatusCode: http.StatusOK,
+		Body:       io.NopCloser(strings.NewReader(`{"time":"t","node":"n2","name":"two","text":"there"}`)),
+	}, nil
 }
 
 func (w *opsWorld) Call(_ context.Context, identifier, method string, args ...any) (any, error) {
@@ -64,7 +70,9 @@ func newOpsWorld(t *testing.T) (*daemon, *opsWorld, *history.Log) {
 	t.Cleanup(log.Close)
 	log.SetNode("n1")
 	w := &opsWorld{}
-	d := newDaemon(t, "[program:cat]\ncommand=cat\nstartsecs=0\n", func(d *daemon) { d.deps.History, d.deps.Cluster = log, w })
+	d := newDaemon(t, "[program:cat]\ncommand=cat\nstartsecs=0\n", func(d *daemon) {
+		d.deps.History, d.deps.Cluster = log, w
+	})
 	return d, w, log
 }
 
@@ -96,13 +104,19 @@ func TestHistoryOfNodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	var answers []NodeAnswer
-	if err := rpc.Assign(&answers, value); err != nil || len(answers) != 2 || answers[0].Error != "it is STOPPED" || answers[1].Code != rpc.BadName {
+	if err := rpc.Assign(&answers, value); err != nil || len(answers) != 2 || answers[0].Error != "it is STOPPED" ||
+		answers[1].Code != rpc.BadName {
 		t.Errorf("%+v, %v", answers, err)
 	}
 	if got := strings.Join(w.asked, " "); got != "h2:1 h2:1" {
 		t.Errorf("asked %s", got)
 	}
-	for _, args := range [][]any{{"n9", "supervisor.getState"}, {"n2", "ops.on"}, {"n2", "system.multicall"}, {"n2", "nothing.there"}} {
+	for _, args := range [][]any{
+		{"n9", "supervisor.getState"},
+		{"n2", "ops.on"},
+		{"n2", "system.multicall"},
+		{"n2", "nothing.there"},
+	} {
 		if _, err := d.call("ops.on", args...); err == nil {
 			t.Errorf("%v is done", args)
 		}
@@ -123,7 +137,11 @@ func TestNamesOfNodes(t *testing.T) {
 	if list, _ := value.([]any); err != nil || len(list) != 1 {
 		t.Errorf("%v, %v", value, err)
 	}
-	for names, want := range map[string]string{"two": "n2 two | there\n", "two,cat": "n2 two | there\n", "three": "BAD_NAME"} {
+	for names, want := range map[string]string{
+		"two":     "n2 two | there\n",
+		"two,cat": "n2 two | there\n",
+		"three":   "BAD_NAME",
+	} {
 		answer := httptest.NewRecorder()
 		Logs(d.table, d.deps).ServeHTTP(answer, httptest.NewRequest("GET", LogsPath+"?nodes=n2&names="+names, nil))
 		if got := answer.Body.String(); !strings.Contains(got, want) {
@@ -140,15 +158,22 @@ func TestFollowOfNodes(t *testing.T) {
 	d, w, _ := newOpsWorld(t)
 	const later = "2026-12-24T10:32:07.123456Z"
 	stream := func(line string, trailer http.Header) *http.Response {
-		return &http.Response{StatusCode: http.StatusOK, Trailer: trailer, Body: io.NopCloser(strings.NewReader("\n" + `{"time":"t","node":"n2","name":"two","text":"` + line + `"}` + "\n"))}
+		return &http.Response{
+			StatusCode: http.StatusOK,
+			Trailer:    trailer,
+			Body: io.NopCloser(strings.NewReader("\n" + `{"time":"t","node":"n2","name":"two","text":"` + line +
+				`"}` + "\n")),
+		}
 	}
-	w.lines = []*http.Response{stream("before", http.Header{rpc.ResumeTrailer: {url.Values{"n2": {later}}.Encode()}}), stream("after", nil)}
+	w.lines = []*http.Response{stream("before", http.Header{rpc.ResumeTrailer: {url.Values{"n2": {later}}.Encode()}}),
+		stream("after", nil)}
 	answer := httptest.NewRecorder()
 	Logs(d.table, d.deps).ServeHTTP(answer, httptest.NewRequest("GET", LogsPath+"?nodes=n2&n=0&follow=true", nil))
 	if got, want := answer.Body.String(), "n2 two | before\nn2 two | after\nn2 | (its lines have ended)\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if len(w.asked) != 2 || !strings.Contains(w.asked[0], "n=0") || strings.Contains(w.asked[1], "n=0") || !strings.Contains(w.asked[1], url.QueryEscape(later)) {
+	if len(w.asked) != 2 || !strings.Contains(w.asked[0], "n=0") || strings.Contains(w.asked[1], "n=0") ||
+		!strings.Contains(w.asked[1], url.QueryEscape(later)) {
 		t.Errorf("asked %q", w.asked)
 	}
 }
@@ -158,7 +183,13 @@ func TestWhyOfALoop(t *testing.T) {
 	d, w, log := newOpsWorld(t)
 	w.calls = func(string, []any) (any, error) { return nil, errors.New("it does not answer") }
 	add := func(state, text string, event history.Event) {
-		log.Add(history.Record{Kind: history.Process, Name: "cat", State: state, Text: "cat is " + state + ": " + text, Event: event})
+		log.Add(history.Record{
+			Kind:  history.Process,
+			Name:  "cat",
+			State: state,
+			Text:  "cat is " + state + ": " + text,
+			Event: event,
+		})
 	}
 	add("STARTING", "by ops from 10.0.0.7", history.EventOther)
 	for range 60 {
@@ -171,7 +202,8 @@ func TestWhyOfALoop(t *testing.T) {
 			t.Fatal(err)
 		}
 		var why Why
-		if err := rpc.Assign(&why, value); err != nil || len(why.Causes) != maxCauses || !strings.HasSuffix(why.Text, "by ops from 10.0.0.7") {
+		if err := rpc.Assign(&why, value); err != nil || len(why.Causes) != maxCauses ||
+			!strings.HasSuffix(why.Text, "by ops from 10.0.0.7") {
 			t.Errorf("here %v: %d causes, %v:\n%s", here, len(why.Causes), err, why.Text)
 		}
 	}
@@ -181,14 +213,24 @@ func TestWhyOfALoop(t *testing.T) {
 func TestWhyWhereItRuns(t *testing.T) {
 	d, w, _ := newOpsWorld(t)
 	w.calls = func(string, []any) (any, error) {
-		record := rpc.Map{{Name: "time", Value: history.At(time.Now().Add(time.Hour))}, {Name: "kind", Value: "process"}, {Name: "text", Value: "cat is STOPPED"}}
-		return rpc.Map{{Name: "name", Value: "cat"}, {Name: "state", Value: "STOPPED"}, {Name: "text", Value: "cat is STOPPED since 10:32:07"}, {Name: "causes", Value: []any{record}}}, nil
+		record := rpc.Map{
+			{Name: "time", Value: history.At(time.Now().Add(time.Hour))},
+			{Name: "kind", Value: "process"},
+			{Name: "text", Value: "cat is STOPPED"},
+		}
+		return rpc.Map{
+			{Name: "name", Value: "cat"},
+			{Name: "state", Value: "STOPPED"},
+			{Name: "text", Value: "cat is STOPPED since 10:32:07"},
+			{Name: "causes", Value: []any{record}},
+		}, nil
 	}
 	value, err := d.call("ops.why", "cat")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if text, _ := value.(rpc.Map).Get("text"); !strings.HasPrefix(text.(string), "cat is STOPPED since 10:32:07\nit is RUNNING on n1\n") {
+	if text, _ := value.(rpc.Map).Get("text"); !strings.HasPrefix(text.(string),
+		"cat is STOPPED since 10:32:07\nit is RUNNING on n1\n") {
 		t.Error(text)
 	}
 }
@@ -197,7 +239,8 @@ func TestWhyWhereItRuns(t *testing.T) {
 func TestOnIsNoWayAround(t *testing.T) {
 	d, w, _ := newOpsWorld(t)
 	ctx := rpc.WithAccess(t.Context(), rpc.Read)
-	if _, err := d.table.Call(ctx, "ops.on", []any{"n2", "supervisor.stopProcess", []any{"cat"}}); rpc.AsFault(err).Code != rpc.Forbidden || len(w.asked) > 0 {
+	if _, err := d.table.Call(ctx, "ops.on", []any{"n2", "supervisor.stopProcess",
+		[]any{"cat"}}); rpc.AsFault(err).Code != rpc.Forbidden || len(w.asked) > 0 {
 		t.Errorf("%v, asked %v", err, w.asked)
 	}
 }
@@ -205,17 +248,38 @@ func TestOnIsNoWayAround(t *testing.T) {
 // TestHistoryOptions: each wrong one is refused by its name.
 func TestHistoryOptions(t *testing.T) {
 	d, _, log := newOpsWorld(t)
-	for member, value := range map[string]any{"colour": "red", "n": "few", "since": "soonish", "names": 5, "wait": "x"} {
+	for member, value := range map[string]any{
+		"colour": "red",
+		"n":      "few",
+		"since":  "soonish",
+		"names":  5,
+		"wait":   "x",
+	} {
 		_, err := d.call("ops.history", rpc.Map{{Name: member, Value: value}})
 		if fault := rpc.AsFault(err); fault.Code != rpc.IncorrectParameters || !strings.Contains(fault.Text, member) {
 			t.Errorf("%s=%v: %v", member, value, err)
 		}
 	}
-	log.Add(history.Record{Kind: history.Command, Name: "nope", Method: "supervisor.stopProcess", Result: "BAD_NAME: nope"})
+	log.Add(history.Record{
+		Kind:   history.Command,
+		Name:   "nope",
+		Method: "supervisor.stopProcess",
+		Result: "BAD_NAME: nope",
+	})
 	log.Add(history.Record{Kind: history.Command, Name: "cat"})
-	for name, found := range map[string]int{"cat": 1, "cat:cat": 1, "cat:*": 1, "!cat:cat": 1, "nope": -1, "!nope": -1, "n*": 1, "x*": 0} {
+	for name, found := range map[string]int{
+		"cat":      1,
+		"cat:cat":  1,
+		"cat:*":    1,
+		"!cat:cat": 1,
+		"nope":     -1,
+		"!nope":    -1,
+		"n*":       1,
+		"x*":       0,
+	} {
 		value, err := d.call("ops.history", rpc.Map{{Name: "names", Value: []any{name}}})
-		if list, _ := value.([]any); found < 0 && rpc.AsFault(err).Code != rpc.BadName || found >= 0 && (err != nil || len(list) != found) {
+		if list, _ := value.([]any); found < 0 && rpc.AsFault(err).Code != rpc.BadName ||
+			found >= 0 && (err != nil || len(list) != found) {
 			t.Errorf("%s: %v, %v", name, value, err)
 		}
 	}
@@ -229,16 +293,30 @@ func TestLogsOptions(t *testing.T) {
 		member string
 		value  any
 		right  bool
-	}{{"n", 2, true}, {"n", "0", true}, {"n", -1, false}, {"n", "few", false}, {"grep", "(", false}, {"since", "1h", true}, {"until", 5, false},
-		{"format", "json", true}, {"format", "xml", false}, {"follow", "false", true}, {"follow", "perhaps", false}, {"colour", "red", false}} {
+	}{
+		{"n", 2, true},
+		{"n", "0", true},
+		{"n", -1, false},
+		{"n", "few", false},
+		{"grep", "(", false},
+		{"since", "1h", true},
+		{"until", 5, false},
+		{"format", "json", true},
+		{"format", "xml", false},
+		{"follow", "false", true},
+		{"follow", "perhaps", false},
+		{"colour", "red", false},
+	} {
 		if c.member != "format" && c.member != "follow" {
 			_, err := d.call("ops.logs", rpc.Map{{Name: c.member, Value: c.value}})
-			if (err == nil) != c.right || err != nil && (rpc.AsFault(err).Code != rpc.IncorrectParameters || !strings.Contains(err.Error(), c.member)) {
+			if (err == nil) != c.right || err != nil &&
+				(rpc.AsFault(err).Code != rpc.IncorrectParameters || !strings.Contains(err.Error(), c.member)) {
 				t.Errorf("%s=%v: %v", c.member, c.value, err)
 			}
 		}
 		w := httptest.NewRecorder()
-		logs.ServeHTTP(w, httptest.NewRequest("GET", LogsPath+"?"+url.Values{c.member: {fmt.Sprint(c.value)}}.Encode(), nil))
+		logs.ServeHTTP(w, httptest.NewRequest("GET", LogsPath+"?"+url.Values{c.member: {fmt.Sprint(c.value)}}.Encode(),
+			nil))
 		if right := w.Code == 200; right != c.right || !right && !strings.Contains(w.Body.String(), c.member) {
 			t.Errorf("GET %s=%v: %d %s", c.member, c.value, w.Code, w.Body)
 		}
@@ -253,7 +331,8 @@ func TestWhyAfterCrash(t *testing.T) {
 	}
 	t.Cleanup(log.Close)
 	once := "if [ -e %(here)s/once ]; then echo fine; exec sleep 1000; fi; touch %(here)s/once; echo cannot reach db1; exit 3"
-	d := newDaemon(t, "[program:web]\ncommand=sh -c '"+once+"'\nstartsecs=0\nautostart=false\n", func(d *daemon) { d.deps.History = log })
+	d := newDaemon(t, "[program:web]\ncommand=sh -c '"+once+"'\nstartsecs=0\nautostart=false\n",
+		func(d *daemon) { d.deps.History = log })
 	if _, err := d.call("supervisor.startProcess", "web"); err != nil {
 		t.Fatal(err)
 	}
@@ -279,12 +358,21 @@ func TestDoctor(t *testing.T) {
 	}
 	t.Cleanup(log.Close)
 	log.SetNode("n1")
-	found := []doctor.Problem{{Severity: doctor.Warning, Check: doctor.Versions, Problem: "a"}, {Severity: doctor.Warning, Check: doctor.Disk, Problem: "b"}}
+	found := []doctor.Problem{
+		{Severity: doctor.Warning, Check: doctor.Versions, Problem: "a"},
+		{Severity: doctor.Warning, Check: doctor.Disk, Problem: "b"},
+	}
 	w := &opsWorld{calls: func(string, []any) (any, error) {
 		var list []any
 		for _, p := range append(found, doctor.Problem{Severity: doctor.Error, Check: doctor.Log, Problem: "c"}) {
-			list = append(list, rpc.Map{{Name: "severity", Value: string(p.Severity)}, {Name: "node", Value: "n2"}, {Name: "name", Value: ""},
-				{Name: "check", Value: string(p.Check)}, {Name: "problem", Value: p.Problem}, {Name: "cure", Value: ""}})
+			list = append(list, rpc.Map{
+				{Name: "severity", Value: string(p.Severity)},
+				{Name: "node", Value: "n2"},
+				{Name: "name", Value: ""},
+				{Name: "check", Value: string(p.Check)},
+				{Name: "problem", Value: p.Problem},
+				{Name: "cure", Value: ""},
+			})
 		}
 		return list, nil
 	}}
@@ -320,8 +408,10 @@ func TestPlanOfTheLastReading(t *testing.T) {
 	})
 	d.sup.Write("supervisord.conf", "[supervisord]\nminfds=2000\n")
 	d.want([]any{[]any{[]any{}, []any{}, []any{"cat"}}}, "supervisor.reloadConfig")
-	steps, err := d.table.Call(rpc.WithAccess(t.Context(), rpc.Read), "ops.plan", []any{rpc.Map{{Name: "loaded", Value: true}}})
-	if text := fmt.Sprint(steps, err); !strings.Contains(text, "cat remove") || !strings.Contains(text, "[supervisord] reload") || !strings.Contains(text, "minfds") {
+	steps, err := d.table.Call(rpc.WithAccess(t.Context(), rpc.Read), "ops.plan",
+		[]any{rpc.Map{{Name: "loaded", Value: true}}})
+	if text := fmt.Sprint(steps, err); !strings.Contains(text, "cat remove") ||
+		!strings.Contains(text, "[supervisord] reload") || !strings.Contains(text, "minfds") {
 		t.Error(text)
 	}
 }
@@ -335,7 +425,9 @@ func TestPlanOfAFile(t *testing.T) {
 	t.Cleanup(log.Close)
 	d := newDaemon(t, "[program:cat]\ncommand=cat\n", func(d *daemon) {
 		d.deps.History = log
-		d.deps.ReadConfig = func(file string) (*config.Config, error) { return config.LoadPartly(file, config.Flags{}, nil) }
+		d.deps.ReadConfig = func(file string) (*config.Config, error) {
+			return config.LoadPartly(file, config.Flags{}, nil)
+		}
 	})
 	file := d.sup.Path("other.conf")
 	d.sup.Write("other.conf", "[supervisord]\n[program:a]\ncommand=cat\nautostart=maybe\n[program:b]\n")
@@ -343,10 +435,16 @@ func TestPlanOfAFile(t *testing.T) {
 		file   string
 		access rpc.Access
 		code   int
-	}{{file, rpc.Act, rpc.Forbidden}, {file, rpc.Admin, rpc.CantReread}, {"other.conf", rpc.Admin, rpc.IncorrectParameters}} {
-		_, err := d.table.Call(rpc.WithAccess(t.Context(), c.access), "ops.plan", []any{rpc.Map{{Name: "file", Value: c.file}}})
+	}{
+		{file, rpc.Act, rpc.Forbidden},
+		{file, rpc.Admin, rpc.CantReread},
+		{"other.conf", rpc.Admin, rpc.IncorrectParameters},
+	} {
+		_, err := d.table.Call(rpc.WithAccess(t.Context(), c.access), "ops.plan",
+			[]any{rpc.Map{{Name: "file", Value: c.file}}})
 		fault := rpc.AsFault(err)
-		if fault.Code != c.code || c.code == rpc.CantReread && (!strings.Contains(fault.Text, "maybe") || !strings.Contains(fault.Text, "program:b")) {
+		if fault.Code != c.code || c.code == rpc.CantReread &&
+			(!strings.Contains(fault.Text, "maybe") || !strings.Contains(fault.Text, "program:b")) {
 			t.Errorf("%s by who may %s: %v", c.file, c.access, fault)
 		}
 	}

@@ -29,27 +29,58 @@ type TokenInfo struct {
 func (o *operations) tokenMethods() []rpc.Method {
 	name := rpc.Param{Name: "name", Kind: rpc.String, Doc: "name of the token"}
 	return []rpc.Method{
-		{Name: "ops.token_create", Doc: "Make a token for scripts, and return it: it is not kept.", Access: rpc.Admin,
+		{
+			Name:   "ops.token_create",
+			Doc:    "Make a token for scripts, and return it: it is not kept.",
+			Access: rpc.Admin,
 			Params: []rpc.Param{name, optionsParam(
-				rpc.Param{Name: "role", Kind: rpc.String, Default: config.Roles[0], Values: config.Roles, Doc: "what it may do"},
+				rpc.Param{
+					Name:    "role",
+					Kind:    rpc.String,
+					Default: config.Roles[0],
+					Values:  config.Roles,
+					Doc:     "what it may do",
+				},
 				rpc.Param{Name: "programs", Kind: rpc.Array, Doc: "patterns of the processes that exist for it"},
-				rpc.Param{Name: "expires", Kind: rpc.String, Doc: "after how long it is good for nothing (3s, 12h, 30d)"})[0]},
+				rpc.Param{
+					Name: "expires",
+					Kind: rpc.String,
+					Doc:  "after how long it is good for nothing (3s, 12h, 30d)",
+				})[0]},
 			Result: rpc.Result{Kind: rpc.String, Doc: "the token", Type: ""},
-			Fn:     o.createToken},
-		{Name: "ops.token_list", Doc: "Tell which tokens there are.", Access: rpc.Admin, Looks: true,
+			Fn:     o.createToken,
+		},
+		{
+			Name:   "ops.token_list",
+			Doc:    "Tell which tokens there are.",
+			Access: rpc.Admin,
+			Looks:  true,
 			Result: rpc.Result{Kind: rpc.Array, Doc: "each token, by name", Type: []TokenInfo(nil)},
 			Fn: func(context.Context, rpc.Args) (any, error) {
 				all := []TokenInfo{}
 				for _, t := range o.tokens.List() {
-					i := TokenInfo{Name: t.Name, Role: t.Role, Programs: strings.Join(t.Programs, ","), Created: history.At(t.Created), By: t.By, Node: t.Node}
+					i := TokenInfo{
+						Name:     t.Name,
+						Role:     t.Role,
+						Programs: strings.Join(t.Programs, ","),
+						Created:  history.At(t.Created),
+						By:       t.By,
+						Node:     t.Node,
+					}
 					if !t.Expires.IsZero() {
 						i.Expires = history.At(t.Expires)
 					}
 					all = append(all, i)
 				}
 				return all, nil
-			}},
-		{Name: "ops.token_revoke", Doc: "Have a token be good for nothing from now on.", Access: rpc.Admin, Params: []rpc.Param{name}, Result: always,
+			},
+		},
+		{
+			Name:   "ops.token_revoke",
+			Doc:    "Have a token be good for nothing from now on.",
+			Access: rpc.Admin,
+			Params: []rpc.Param{name},
+			Result: always,
 			Fn: func(_ context.Context, a rpc.Args) (any, error) {
 				if err := o.tokens.Revoke(a.String(0)); errors.Is(err, auth.ErrNoToken) {
 					return nil, rpc.NewFault(rpc.BadName, a.String(0))
@@ -57,7 +88,8 @@ func (o *operations) tokenMethods() []rpc.Method {
 					return nil, err
 				}
 				return true, nil
-			}},
+			},
+		},
 	}
 }
 

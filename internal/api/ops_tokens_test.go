@@ -27,7 +27,11 @@ func TestTokenOptions(t *testing.T) {
 		{"read", nil, "10:32", "expires: 10:32 is no time such as 12h or 30d"},
 		{"read", nil, "2020-01-01", "expires: 2020-01-01 is no time such as 12h or 30d"},
 	} {
-		options := rpc.Map{{Name: "role", Value: tt.role}, {Name: "programs", Value: tt.list}, {Name: "expires", Value: tt.expires}}
+		options := rpc.Map{
+			{Name: "role", Value: tt.role},
+			{Name: "programs", Value: tt.list},
+			{Name: "expires", Value: tt.expires},
+		}
 		_, err := o.createToken(t.Context(), rpc.Args{"t", options})
 		if tt.text == "" && err == nil {
 			err = o.tokens.Revoke("t")

@@ -127,11 +127,16 @@ func newestChange(causes []history.Record) string {
 
 // causes returns what has led to the state of a process here, newest first, back to where its present run, or its end, began.
 func (o *operations) causes(ctx context.Context, name string) []history.Record {
-	ns, who := process.ParseNamespec(name), caller.From(ctx)
+	ns := process.ParseNamespec(name)
+	who := caller.From(ctx)
 	whole := process.Namespec{Group: ns.Group}.String()
-	records := o.history.Select(history.Query{Most: 5 * maxCauses, Keep: func(r *history.Record) bool {
-		return r.Name == name || r.Kind != history.Process && (r.Name == whole || r.Name == ns.Group) && who.May(r.Name)
-	}})
+	records := o.history.Select(history.Query{
+		Most: 5 * maxCauses,
+		Keep: func(r *history.Record) bool {
+			return r.Name == name || r.Kind != history.Process && (r.Name == whole || r.Name == ns.Group) &&
+				who.May(r.Name)
+		},
+	})
 	causes, begin := []history.Record{}, ""
 	for _, r := range slices.Backward(records) {
 		if begin != "" && (r.Kind == history.Process || r.Time < begin) || len(causes) == maxCauses {
@@ -143,7 +148,10 @@ func (o *operations) causes(ctx context.Context, name string) []history.Record {
 		}
 	}
 	if len(causes) == maxCauses && !slices.ContainsFunc(causes, begins) { // it ends again and again: who has started it counts all the same
-		first := o.history.Select(history.Query{Most: 1, Keep: func(r *history.Record) bool { return r.Name == name && begins(*r) }})
+		first := o.history.Select(history.Query{
+			Most: 1,
+			Keep: func(r *history.Record) bool { return r.Name == name && begins(*r) },
+		})
 		causes = append(causes[:maxCauses-len(first)], first...)
 	}
 	return causes

@@ -44,7 +44,9 @@ var policies = map[string]policy{
 	"ops.join_token":                {affects: allNodes, needsVerifiedCaller: everyCall},
 	"ops.token_create":              {affects: allNodes, needsVerifiedCaller: everyCall},
 	"ops.upgrade":                   {needsVerifiedCaller: func(a rpc.Args) bool { return a.String(0) != "" }},
-	"ops.plan":                      {needsVerifiedCaller: func(a rpc.Args) bool { return member[string](a, "file") != "" }},
+	"ops.plan": {needsVerifiedCaller: func(a rpc.Args) bool {
+		return member[string](a, "file") != ""
+	}},
 }
 
 func everyCall(rpc.Args) bool { return true }
@@ -123,7 +125,8 @@ func (c call) candidates(regex string) (found []*cluster.ProcessView) {
 	if err != nil {
 		return nil
 	}
-	matches, who := pattern.Searcher(searchTime), caller.From(c.ctx)
+	matches := pattern.Searcher(searchTime)
+	who := caller.From(c.ctx)
 	for _, app := range c.view.Applications {
 		for _, p := range app.Processes {
 			name := p.Namespec.String()

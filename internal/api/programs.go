@@ -32,10 +32,14 @@ type programs struct {
 var (
 	always      = rpc.Result{Kind: rpc.Boolean, Doc: "always true unless error", Type: false}
 	results     = rpc.Result{Kind: rpc.Array, Doc: "what became of each process", Type: []ProcessResult(nil)}
-	differences = rpc.Result{Kind: rpc.Array, Doc: "one array of the names of added, changed and removed groups", Type: [][][]string(nil)}
-	nameParam   = rpc.Param{Name: "name", Kind: rpc.String, Doc: "name of the process, group:name"}
-	manyParam   = rpc.Param{Name: "name", Kind: rpc.String, Doc: "name of the process, group:name or group:*"}
-	groupName   = rpc.Param{Name: "name", Kind: rpc.String, Doc: "name of the group"}
+	differences = rpc.Result{
+		Kind: rpc.Array,
+		Doc:  "one array of the names of added, changed and removed groups",
+		Type: [][][]string(nil),
+	}
+	nameParam = rpc.Param{Name: "name", Kind: rpc.String, Doc: "name of the process, group:name"}
+	manyParam = rpc.Param{Name: "name", Kind: rpc.String, Doc: "name of the process, group:name or group:*"}
+	groupName = rpc.Param{Name: "name", Kind: rpc.String, Doc: "name of the group"}
 )
 
 // methods returns the rows of the supervisor.* namespace.
@@ -57,25 +61,58 @@ type DaemonState struct {
 // daemonMethods returns the rows about the daemon itself.
 func (p *programs) daemonMethods() []rpc.Method {
 	text := func(doc string) rpc.Result { return rpc.Result{Kind: rpc.String, Doc: doc, Type: ""} }
-	version := rpc.Method{Name: "supervisor.getAPIVersion", Doc: "Get the version of the supervisor interface.", Access: rpc.Read, Result: text("the version"),
-		Fn: func(context.Context, rpc.Args) (any, error) { return supervisorAPI, nil }}
+	version := rpc.Method{
+		Name:   "supervisor.getAPIVersion",
+		Doc:    "Get the version of the supervisor interface.",
+		Access: rpc.Read,
+		Result: text("the version"),
+		Fn:     func(context.Context, rpc.Args) (any, error) { return supervisorAPI, nil },
+	}
 	return []rpc.Method{
 		version, alias("supervisor.getVersion", version),
-		{Name: "supervisor.getSupervisorVersion", Doc: "Get the version of Supervisor that this daemon stands for.", Access: rpc.Read,
-			Result: text("the version"), Fn: func(context.Context, rpc.Args) (any, error) { return p.deps.SupervisorVersion, nil }},
-		{Name: "supervisor.getIdentification", Doc: "Get the name that identifies this daemon.", Access: rpc.Read, Result: text("the identifier"),
-			Fn: func(context.Context, rpc.Args) (any, error) { return p.sup.Identifier(), nil }},
-		{Name: "supervisor.getState", Doc: "Get the state of the daemon.", Access: rpc.Read,
+		{
+			Name:   "supervisor.getSupervisorVersion",
+			Doc:    "Get the version of Supervisor that this daemon stands for.",
+			Access: rpc.Read,
+			Result: text("the version"),
+			Fn:     func(context.Context, rpc.Args) (any, error) { return p.deps.SupervisorVersion, nil },
+		},
+		{
+			Name:   "supervisor.getIdentification",
+			Doc:    "Get the name that identifies this daemon.",
+			Access: rpc.Read,
+			Result: text("the identifier"),
+			Fn:     func(context.Context, rpc.Args) (any, error) { return p.sup.Identifier(), nil },
+		},
+		{
+			Name:   "supervisor.getState",
+			Doc:    "Get the state of the daemon.",
+			Access: rpc.Read,
 			Result: rpc.Result{Kind: rpc.Struct, Doc: "statecode and statename", Type: DaemonState{}},
 			Fn: func(context.Context, rpc.Args) (any, error) {
 				state := p.sup.State()
-				return DaemonState{int(state), state.String()}, nil
-			}},
-		{Name: "supervisor.getPID", Doc: "Get the process id of the daemon.", Access: rpc.Read, Result: rpc.Result{Kind: rpc.Int, Doc: "the process id", Type: 0},
-			Fn: func(context.Context, rpc.Args) (any, error) { return p.deps.PID, nil }},
-		{Name: "supervisor.shutdown", Doc: "Stop all processes and end the daemon.", Access: rpc.Admin, Result: always,
-			Fn: func(ctx context.Context, _ rpc.Args) (any, error) { return p.end(ctx, supervisor.Shutdown), nil }},
-		{Name: "supervisor.restart", Doc: "Stop all processes and start the daemon anew.", Access: rpc.Admin, Result: always,
+				return DaemonState{Code: int(state), Name: state.String()}, nil
+			},
+		},
+		{
+			Name:   "supervisor.getPID",
+			Doc:    "Get the process id of the daemon.",
+			Access: rpc.Read,
+			Result: rpc.Result{Kind: rpc.Int, Doc: "the process id", Type: 0},
+			Fn:     func(context.Context, rpc.Args) (any, error) { return p.deps.PID, nil },
+		},
+		{
+			Name:   "supervisor.shutdown",
+			Doc:    "Stop all processes and end the daemon.",
+			Access: rpc.Admin,
+			Result: always,
+			Fn:     func(ctx context.Context, _ rpc.Args) (any, error) { return p.end(ctx, supervisor.Shutdown), nil },
+		},
+		{
+			Name:   "supervisor.restart",
+			Doc:    "Stop all processes and start the daemon anew.",
+			Access: rpc.Admin,
+			Result: always,
 			Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
 				if check := p.deps.CheckRestart; check != nil {
 					if err := check(); err != nil {
@@ -83,15 +120,22 @@ func (p *programs) daemonMethods() []rpc.Method {
 					}
 				}
 				return p.end(ctx, supervisor.Restarting), nil
-			}},
-		{Name: "supervisor.sendRemoteCommEvent", Doc: "Send a REMOTE_COMMUNICATION event to the event listeners.", Access: rpc.Act,
-			Params: []rpc.Param{{Name: "type", Kind: rpc.String, Doc: "the type key of its header"},
-				{Name: "data", Kind: rpc.String, Secret: true, Doc: "its body"}},
+			},
+		},
+		{
+			Name:   "supervisor.sendRemoteCommEvent",
+			Doc:    "Send a REMOTE_COMMUNICATION event to the event listeners.",
+			Access: rpc.Act,
+			Params: []rpc.Param{
+				{Name: "type", Kind: rpc.String, Doc: "the type key of its header"},
+				{Name: "data", Kind: rpc.String, Secret: true, Doc: "its body"},
+			},
 			Result: always,
 			Fn: func(_ context.Context, a rpc.Args) (any, error) {
 				p.sup.SendRemoteComm(a.String(0), a.String(1))
 				return true, nil
-			}},
+			},
+		},
 	}
 }
 
@@ -103,22 +147,43 @@ func (p *programs) end(ctx context.Context, to supervisor.State) bool {
 // groupMethods returns the rows that change the set of groups.
 func (p *programs) groupMethods() []rpc.Method {
 	return []rpc.Method{
-		{Name: "supervisor.reloadConfig", Doc: "Read the configuration again and tell which groups differ, without applying it.", Access: rpc.Admin,
+		{
+			Name:   "supervisor.reloadConfig",
+			Doc:    "Read the configuration again and tell which groups differ, without applying it.",
+			Access: rpc.Admin,
 			Result: differences,
-			Fn:     func(context.Context, rpc.Args) (any, error) { return p.changes(p.sup.Reread()) }},
-		{Name: "supervisor.reloadGroup", Doc: "Read the configuration again and tell whether a group differs, whatever mistakes others have.",
-			Access: rpc.Admin, Params: []rpc.Param{groupName}, Result: differences,
-			Fn: func(_ context.Context, a rpc.Args) (any, error) { return p.changes(p.sup.RereadGroup(a.String(0))) }},
-		{Name: "supervisor.addProcessGroup", Doc: "Make a group of the configuration active.", Access: rpc.Admin,
-			Params: []rpc.Param{groupName}, Result: always,
+			Fn:     func(context.Context, rpc.Args) (any, error) { return p.changes(p.sup.Reread()) },
+		},
+		{
+			Name:   "supervisor.reloadGroup",
+			Doc:    "Read the configuration again and tell whether a group differs, whatever mistakes others have.",
+			Access: rpc.Admin,
+			Params: []rpc.Param{groupName},
+			Result: differences,
+			Fn: func(_ context.Context, a rpc.Args) (any, error) {
+				return p.changes(p.sup.RereadGroup(a.String(0)))
+			},
+		},
+		{
+			Name:   "supervisor.addProcessGroup",
+			Doc:    "Make a group of the configuration active.",
+			Access: rpc.Admin,
+			Params: []rpc.Param{groupName},
+			Result: always,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				return true, about(a.String(0), p.sup.AddGroup(ctx, a.String(0)))
-			}},
-		{Name: "supervisor.removeProcessGroup", Doc: "Make a group inactive whose processes have stopped.", Access: rpc.Admin,
-			Params: []rpc.Param{groupName}, Result: always,
+			},
+		},
+		{
+			Name:   "supervisor.removeProcessGroup",
+			Doc:    "Make a group inactive whose processes have stopped.",
+			Access: rpc.Admin,
+			Params: []rpc.Param{groupName},
+			Result: always,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				return true, about(a.String(0), p.sup.RemoveGroup(ctx, a.String(0)))
-			}},
+			},
+		},
 	}
 }
 
@@ -145,7 +210,8 @@ func newProcessResult(group, name string, err error) ProcessResult {
 	r := ProcessResult{Name: name, Group: group, Status: rpc.Success, Description: "OK"}
 	if err != nil {
 		fault := rpc.AsFault(asFault(err))
-		r.Status, r.Description = fault.Code, fault.Text
+		r.Status = fault.Code
+		r.Description = fault.Text
 	}
 	return r
 }
@@ -189,43 +255,80 @@ func (p *programs) about(name string, err error) error {
 }
 
 // oneOrMany is the result of what is done to a process, or with group:* to a group.
-var oneOrMany = rpc.Result{Kind: rpc.Boolean, Doc: "always true unless error; what became of each process for a group", Type: false,
-	Or: []ProcessResult(nil)}
+var oneOrMany = rpc.Result{
+	Kind: rpc.Boolean,
+	Doc:  "always true unless error; what became of each process for a group",
+	Type: false,
+	Or:   []ProcessResult(nil),
+}
 
 // startMethods returns the rows that start and stop.
 func (p *programs) startMethods() []rpc.Method {
 	return []rpc.Method{
-		{Name: "supervisor.startProcess", Doc: "Start a process. With group:* it does what startProcessGroup does.", Access: rpc.Act,
-			Params: []rpc.Param{manyParam, waitParam}, Result: oneOrMany, Fn: p.startProcess},
-		{Name: "supervisor.startProcessGroup", Doc: "Start all processes of a group that do not run. Of a job, only resume the schedule.", Access: rpc.Act,
-			Params: []rpc.Param{groupName, waitParam}, Result: results,
+		{
+			Name:   "supervisor.startProcess",
+			Doc:    "Start a process. With group:* it does what startProcessGroup does.",
+			Access: rpc.Act,
+			Params: []rpc.Param{manyParam, waitParam},
+			Result: oneOrMany,
+			Fn:     p.startProcess,
+		},
+		{
+			Name:   "supervisor.startProcessGroup",
+			Doc:    "Start all processes of a group that do not run. Of a job, only resume the schedule.",
+			Access: rpc.Act,
+			Params: []rpc.Param{groupName, waitParam},
+			Result: results,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				return p.startGroup(ctx, a.String(0), a.String(0), a.Bool(1))
-			}},
-		{Name: "supervisor.startAllProcesses", Doc: "Start all processes that do not run. Of a job, only resume the schedule.", Access: rpc.Act,
-			Params: []rpc.Param{waitParam}, Result: results,
+			},
+		},
+		{
+			Name:   "supervisor.startAllProcesses",
+			Doc:    "Start all processes that do not run. Of a job, only resume the schedule.",
+			Access: rpc.Act,
+			Params: []rpc.Param{waitParam},
+			Result: results,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				list, err := p.sup.StartAll(ctx, a.Bool(0))
 				return p.results("", list, err)
-			}},
-		{Name: "supervisor.stopProcess", Doc: "Stop a process. With group:* it does what stopProcessGroup does.", Access: rpc.Act,
-			Params: []rpc.Param{manyParam, waitParam}, Result: oneOrMany, Fn: p.stopProcess},
-		{Name: "supervisor.stopProcessGroup", Doc: "Stop all processes of a group that run.", Access: rpc.Act,
-			Params: []rpc.Param{groupName, waitParam}, Result: results,
+			},
+		},
+		{
+			Name:   "supervisor.stopProcess",
+			Doc:    "Stop a process. With group:* it does what stopProcessGroup does.",
+			Access: rpc.Act,
+			Params: []rpc.Param{manyParam, waitParam},
+			Result: oneOrMany,
+			Fn:     p.stopProcess,
+		},
+		{
+			Name:   "supervisor.stopProcessGroup",
+			Doc:    "Stop all processes of a group that run.",
+			Access: rpc.Act,
+			Params: []rpc.Param{groupName, waitParam},
+			Result: results,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				return p.stopGroup(ctx, a.String(0), a.String(0), a.Bool(1))
-			}},
-		{Name: "supervisor.stopAllProcesses", Doc: "Stop all processes that run.", Access: rpc.Act,
-			Params: []rpc.Param{waitParam}, Result: results,
+			},
+		},
+		{
+			Name:   "supervisor.stopAllProcesses",
+			Doc:    "Stop all processes that run.",
+			Access: rpc.Act,
+			Params: []rpc.Param{waitParam},
+			Result: results,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				list, err := p.sup.StopAll(ctx, a.Bool(0))
 				return p.results("", list, err)
-			}},
+			},
+		},
 	}
 }
 
 func (p *programs) startProcess(ctx context.Context, a rpc.Args) (any, error) {
-	name, ns := a.String(0), process.ParseNamespec(a.String(0))
+	name := a.String(0)
+	ns := process.ParseNamespec(a.String(0))
 	if ns.WholeGroup() {
 		return p.startGroup(ctx, name, ns.Group, a.Bool(1))
 	}
@@ -238,7 +341,8 @@ func (p *programs) startGroup(ctx context.Context, name, group string, wait bool
 }
 
 func (p *programs) stopProcess(ctx context.Context, a rpc.Args) (any, error) {
-	name, ns := a.String(0), process.ParseNamespec(a.String(0))
+	name := a.String(0)
+	ns := process.ParseNamespec(a.String(0))
 	if ns.WholeGroup() {
 		return p.stopGroup(ctx, name, ns.Group, a.Bool(1))
 	}
@@ -260,22 +364,52 @@ var signalParam = rpc.Param{Name: "signal", Kind: rpc.Any, Word: "string", Doc: 
 // signalMethods returns the rows that send something to children.
 func (p *programs) signalMethods() []rpc.Method {
 	return []rpc.Method{
-		{Name: "supervisor.signalProcess", Doc: "Send a signal to a process. With group:* it does what signalProcessGroup does.", Access: rpc.Act,
-			Params: []rpc.Param{manyParam, signalParam}, Result: oneOrMany, Fn: p.signalProcess},
-		{Name: "supervisor.signalProcessGroup", Doc: "Send a signal to all processes of a group.", Access: rpc.Act,
-			Params: []rpc.Param{groupName, signalParam}, Result: results,
+		{
+			Name:   "supervisor.signalProcess",
+			Doc:    "Send a signal to a process. With group:* it does what signalProcessGroup does.",
+			Access: rpc.Act,
+			Params: []rpc.Param{manyParam, signalParam},
+			Result: oneOrMany,
+			Fn:     p.signalProcess,
+		},
+		{
+			Name:   "supervisor.signalProcessGroup",
+			Doc:    "Send a signal to all processes of a group.",
+			Access: rpc.Act,
+			Params: []rpc.Param{groupName, signalParam},
+			Result: results,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				return p.signalGroup(ctx, a.String(0), a.String(0), a.Value(1))
+			},
+		},
+		{
+			Name:   "supervisor.signalAllProcesses",
+			Doc:    "Send a signal to all processes.",
+			Access: rpc.Act,
+			Params: []rpc.Param{signalParam},
+			Result: results,
+			Fn:     p.signalAll,
+		},
+		{
+			Name:   "supervisor.sendProcessStdin",
+			Doc:    "Write text to the stdin of a process, in UTF-8.",
+			Access: rpc.Act,
+			Params: []rpc.Param{nameParam, {
+				Name:   "chars",
+				Kind:   rpc.Any,
+				Word:   "string",
+				Secret: true,
+				Doc:    "the text",
 			}},
-		{Name: "supervisor.signalAllProcesses", Doc: "Send a signal to all processes.", Access: rpc.Act,
-			Params: []rpc.Param{signalParam}, Result: results, Fn: p.signalAll},
-		{Name: "supervisor.sendProcessStdin", Doc: "Write text to the stdin of a process, in UTF-8.", Access: rpc.Act,
-			Params: []rpc.Param{nameParam, {Name: "chars", Kind: rpc.Any, Word: "string", Secret: true, Doc: "the text"}}, Result: always, Fn: p.sendStdin},
+			Result: always,
+			Fn:     p.sendStdin,
+		},
 	}
 }
 
 func (p *programs) signalProcess(ctx context.Context, a rpc.Args) (any, error) {
-	name, ns := a.String(0), process.ParseNamespec(a.String(0))
+	name := a.String(0)
+	ns := process.ParseNamespec(a.String(0))
 	if ns.WholeGroup() {
 		return p.signalGroup(ctx, name, ns.Group, a.Value(1))
 	}

@@ -24,7 +24,8 @@ func TestStartAndStop(t *testing.T) {
 	}
 	d.wantFault(rpc.NotRunning, "NOT_RUNNING: manual", "supervisor.stopProcess", "manual")
 	d.wantFault(rpc.NoFile, "NO_FILE: can't find command '/no/such/thing'", "supervisor.startProcess", "gone")
-	d.wantFault(rpc.NotExecutable, "NOT_EXECUTABLE: command at '"+d.sup.Path("plain.txt")+"' is not executable", "supervisor.startProcess", "plain")
+	d.wantFault(rpc.NotExecutable, "NOT_EXECUTABLE: command at '"+d.sup.Path("plain.txt")+"' is not executable",
+		"supervisor.startProcess", "plain")
 	d.wantFault(rpc.NotRunning, "NOT_RUNNING: gone", "supervisor.stopProcess", "gone")
 }
 
@@ -34,7 +35,10 @@ func TestStartOfWhatExits(t *testing.T) {
 		_, err := d.call("supervisor.startProcess", "quits")
 		var fault *rpc.Fault
 		// which of the two depends on whether the death is seen before BACKOFF has a reason
-		wanted := []rpc.Fault{{Code: rpc.SpawnError, Text: "SPAWN_ERROR: quits"}, {Code: rpc.AbnormalTermination, Text: "ABNORMAL_TERMINATION: quits"}}
+		wanted := []rpc.Fault{
+			{Code: rpc.SpawnError, Text: "SPAWN_ERROR: quits"},
+			{Code: rpc.AbnormalTermination, Text: "ABNORMAL_TERMINATION: quits"},
+		}
 		if !errors.As(err, &fault) || !slices.Contains(wanted, *fault) {
 			t.Errorf("got %v", err)
 		}
@@ -104,6 +108,7 @@ func TestGroupsOfProcesses(t *testing.T) {
 // All processes, in order of their priorities, each with its own result.
 func TestAllProcesses(t *testing.T) {
 	d := newDaemon(t, "[program:b]\ncommand=PLAY idle\nautostart=false\nstartsecs=0\npriority=2\n"+
+
 		"[program:a]\ncommand=/no/such\nautostart=false\npriority=1\n[program:c]\ncommand=PLAY exit 1\nautostart=false\nstartretries=0\npriority=3\n", nil)
 	got, err := d.call("supervisor.startAllProcesses")
 	if err != nil {
@@ -114,7 +119,8 @@ func TestAllProcesses(t *testing.T) {
 	if len(list) != 3 || !reflect.DeepEqual(list[:2], want) {
 		t.Fatalf("got %#v", got)
 	}
-	if text := get(t, list[2], "description").(string); !strings.HasSuffix(text, ": c") || get(t, list[2], "status") == rpc.Success {
+	if text := get(t, list[2], "description").(string); !strings.HasSuffix(text, ": c") ||
+		get(t, list[2], "status") == rpc.Success {
 		t.Errorf("c: %#v", list[2])
 	}
 	d.sup.Wait("c", process.Fatal) // until then it is in BACKOFF, and may be stopped
@@ -135,7 +141,16 @@ func TestSignals(t *testing.T) {
 	for _, sig := range []any{"0", 0, "CONT", "SIGCONT", 18, 1.0} {
 		d.want(true, "supervisor.signalProcess", "p", sig)
 	}
-	for sig, shown := range map[any]string{"FOO": "FOO", "": "", "999": "999", -3: "-3", "SIG": "SIG", "1x": "1x", 2.5: "2.5", true: "true"} {
+	for sig, shown := range map[any]string{
+		"FOO": "FOO",
+		"":    "",
+		"999": "999",
+		-3:    "-3",
+		"SIG": "SIG",
+		"1x":  "1x",
+		2.5:   "2.5",
+		true:  "true",
+	} {
 		d.wantFault(rpc.BadSignal, "BAD_SIGNAL: "+shown, "supervisor.signalProcess", "p", sig)
 		bad := []any{failed("p", "p", rpc.BadSignal, "BAD_SIGNAL: "+shown)}
 		d.want(bad, "supervisor.signalProcess", "p:*", sig)
@@ -154,6 +169,7 @@ func TestSignals(t *testing.T) {
 
 func TestStdin(t *testing.T) {
 	d := newDaemon(t, "[program:cat]\ncommand=PLAY cat\nstartsecs=0\nstdout_logfile=DIR/out\n"+
+
 		"[program:deaf]\ncommand=PLAY deaf\nstartsecs=0\nstdout_logfile=DIR/deaf\n[program:gone]\ncommand=/no/such\nautostart=false\n", nil)
 	d.sup.Wait("cat", process.Running)
 	d.want(true, "supervisor.sendProcessStdin", "cat", "hé €\n")

@@ -33,7 +33,8 @@ type ProcessInfo struct {
 }
 
 func newProcessInfo(i *process.Info, now time.Time) ProcessInfo {
-	stdout, stderr := secret.RedactIndented(i.StdoutLog), secret.RedactIndented(i.StderrLog)
+	stdout := secret.RedactIndented(i.StdoutLog)
+	stderr := secret.RedactIndented(i.StderrLog)
 	return ProcessInfo{
 		Name: i.Name, Group: i.Group, Start: epoch(i.Start), Stop: epoch(i.Stop), Now: epoch(now),
 		State: int(i.State), StateName: i.State.String(), SpawnErr: i.SpawnErr, ExitStatus: i.ExitStatus,
@@ -93,17 +94,36 @@ type ConfigInfo struct {
 // newConfigInfo shows a process of a group; active is the process of that name, if there is one.
 func newConfigInfo(g supervisor.Configured, s *process.Spec, active process.Info) ConfigInfo {
 	c := ConfigInfo{
-		Autostart: s.Autostart, Autorestart: autorestart(s.Autorestart), Directory: cmp.Or(s.Directory, "none"), UID: "none",
-		Command: s.Command, ExitCodes: s.ExitCodes, Group: g.Name, GroupPriority: g.Priority, InUse: g.InUse,
-		KillAsGroup: s.KillAsGroup, Name: s.Name, Priority: s.Priority, RedirectStderr: s.RedirectStderr,
-		StartRetries: s.StartRetries, StartSecs: s.StartSecs, StopSignal: int(s.StopSignal), StopWaitSecs: s.StopWaitSecs,
-		StdoutCaptureBytes: s.Stdout.CaptureBytes, StdoutEventsEnabled: s.Stdout.EventsEnabled,
+		Autostart:            s.Autostart,
+		Autorestart:          autorestart(s.Autorestart),
+		Directory:            cmp.Or(s.Directory, "none"),
+		UID:                  "none",
+		Command:              s.Command,
+		ExitCodes:            s.ExitCodes,
+		Group:                g.Name,
+		GroupPriority:        g.Priority,
+		InUse:                g.InUse,
+		KillAsGroup:          s.KillAsGroup,
+		Name:                 s.Name,
+		Priority:             s.Priority,
+		RedirectStderr:       s.RedirectStderr,
+		StartRetries:         s.StartRetries,
+		StartSecs:            s.StartSecs,
+		StopSignal:           int(s.StopSignal),
+		StopWaitSecs:         s.StopWaitSecs,
+		StdoutCaptureBytes:   s.Stdout.CaptureBytes,
+		StdoutEventsEnabled:  s.Stdout.EventsEnabled,
 		StdoutLogFile:        logName(s.Stdout.File, active.StdoutLog),
-		StdoutLogFileBackups: s.Stdout.Backups, StdoutLogFileBytes: s.Stdout.MaxBytes, StdoutSyslog: s.Stdout.Syslog,
-		StderrCaptureBytes: s.Stderr.CaptureBytes, StderrEventsEnabled: s.Stderr.EventsEnabled,
+		StdoutLogFileBackups: s.Stdout.Backups,
+		StdoutLogFileBytes:   s.Stdout.MaxBytes,
+		StdoutSyslog:         s.Stdout.Syslog,
+		StderrCaptureBytes:   s.Stderr.CaptureBytes,
+		StderrEventsEnabled:  s.Stderr.EventsEnabled,
 		StderrLogFile:        logName(s.Stderr.File, active.StderrLog),
-		StderrLogFileBackups: s.Stderr.Backups, StderrLogFileBytes: s.Stderr.MaxBytes, StderrSyslog: s.Stderr.Syslog,
-		ServerURL: "none",
+		StderrLogFileBackups: s.Stderr.Backups,
+		StderrLogFileBytes:   s.Stderr.MaxBytes,
+		StderrSyslog:         s.Stderr.Syslog,
+		ServerURL:            "none",
 	}
 	if s.UID >= 0 {
 		c.UID = s.UID
@@ -143,12 +163,30 @@ func logName(file, used string) string {
 // infoMethods returns the rows that only look.
 func (p *programs) infoMethods() []rpc.Method {
 	return []rpc.Method{
-		{Name: "supervisor.getProcessInfo", Doc: "Get information about a process.", Access: rpc.Read, Params: []rpc.Param{nameParam},
-			Result: rpc.Result{Kind: rpc.Struct, Doc: "information about it", Type: ProcessInfo{}}, Fn: p.getProcessInfo},
-		{Name: "supervisor.getAllProcessInfo", Doc: "Get information about all processes, sorted by group and name.", Access: rpc.Read, Bulk: true,
-			Result: rpc.Result{Kind: rpc.Array, Doc: "information about each", Type: []ProcessInfo(nil)}, Fn: p.getAllProcessInfo},
-		{Name: "supervisor.getAllConfigInfo", Doc: "Get the configuration of all processes as it was read last, sorted by name.", Access: rpc.Read, Bulk: true,
-			Result: rpc.Result{Kind: rpc.Array, Doc: "the configuration of each", Type: []ConfigInfo(nil)}, Fn: p.getAllConfigInfo},
+		{
+			Name:   "supervisor.getProcessInfo",
+			Doc:    "Get information about a process.",
+			Access: rpc.Read,
+			Params: []rpc.Param{nameParam},
+			Result: rpc.Result{Kind: rpc.Struct, Doc: "information about it", Type: ProcessInfo{}},
+			Fn:     p.getProcessInfo,
+		},
+		{
+			Name:   "supervisor.getAllProcessInfo",
+			Doc:    "Get information about all processes, sorted by group and name.",
+			Access: rpc.Read,
+			Bulk:   true,
+			Result: rpc.Result{Kind: rpc.Array, Doc: "information about each", Type: []ProcessInfo(nil)},
+			Fn:     p.getAllProcessInfo,
+		},
+		{
+			Name:   "supervisor.getAllConfigInfo",
+			Doc:    "Get the configuration of all processes as it was read last, sorted by name.",
+			Access: rpc.Read,
+			Bulk:   true,
+			Result: rpc.Result{Kind: rpc.Array, Doc: "the configuration of each", Type: []ConfigInfo(nil)},
+			Fn:     p.getAllConfigInfo,
+		},
 	}
 }
 
@@ -186,7 +224,8 @@ func (p *programs) getAllProcessInfo(context.Context, rpc.Args) (any, error) {
 }
 
 func (p *programs) getAllConfigInfo(ctx context.Context, _ rpc.Args) (any, error) {
-	infos, seesSecrets := []ConfigInfo{}, MaySeeSecrets(ctx)
+	infos := []ConfigInfo{}
+	seesSecrets := MaySeeSecrets(ctx)
 	for _, g := range p.sup.Configured() {
 		for _, spec := range g.Specs {
 			active, _ := p.sup.Process(process.Namespec{Group: g.Name, Process: spec.Name}) // nothing when it is not active

@@ -19,34 +19,85 @@ var (
 	mainWindow  = []rpc.Param{offsetParam, lengthParam}
 	logWindow   = []rpc.Param{nameParam, offsetParam, lengthParam}
 	logText     = rpc.Result{Kind: rpc.String, Doc: "the text of the log", Type: ""}
-	logEnd      = rpc.Result{Kind: rpc.Array, Doc: "the text, the next offset, and whether there was more than length bytes", Type: []any(nil)}
+	logEnd      = rpc.Result{
+		Kind: rpc.Array,
+		Doc:  "the text, the next offset, and whether there was more than length bytes",
+		Type: []any(nil),
+	}
 )
 
 // logMethods returns the rows about logs.
 func (p *programs) logMethods() []rpc.Method {
-	readMain := rpc.Method{Name: "supervisor.readLog", Doc: "Read a part of the activity log.", Access: rpc.Read,
-		Params: mainWindow, Result: logText, Fn: p.readMainLog}
-	readStdout := rpc.Method{Name: "supervisor.readProcessStdoutLog", Doc: "Read a part of the stdout log of a process.", Access: rpc.Read,
-		Params: logWindow, Result: logText, Fn: p.readLog(event.Stdout)}
-	tailStdout := rpc.Method{Name: "supervisor.tailProcessStdoutLog", Doc: "Read what is new at the end of the stdout log of a process.", Access: rpc.Read,
-		Params: logWindow, Result: logEnd, Fn: p.tailLog(event.Stdout)}
-	clearBoth := rpc.Method{Name: "supervisor.clearProcessLogs", Doc: "Empty both logs of a process.", Access: rpc.Act,
-		Params: []rpc.Param{nameParam}, Result: always, Fn: p.clearLogs}
+	readMain := rpc.Method{
+		Name:   "supervisor.readLog",
+		Doc:    "Read a part of the activity log.",
+		Access: rpc.Read,
+		Params: mainWindow,
+		Result: logText,
+		Fn:     p.readMainLog,
+	}
+	readStdout := rpc.Method{
+		Name:   "supervisor.readProcessStdoutLog",
+		Doc:    "Read a part of the stdout log of a process.",
+		Access: rpc.Read,
+		Params: logWindow,
+		Result: logText,
+		Fn:     p.readLog(event.Stdout),
+	}
+	tailStdout := rpc.Method{
+		Name:   "supervisor.tailProcessStdoutLog",
+		Doc:    "Read what is new at the end of the stdout log of a process.",
+		Access: rpc.Read,
+		Params: logWindow,
+		Result: logEnd,
+		Fn:     p.tailLog(event.Stdout),
+	}
+	clearBoth := rpc.Method{
+		Name:   "supervisor.clearProcessLogs",
+		Doc:    "Empty both logs of a process.",
+		Access: rpc.Act,
+		Params: []rpc.Param{nameParam},
+		Result: always,
+		Fn:     p.clearLogs,
+	}
 	return []rpc.Method{
 		readMain, alias("supervisor.readMainLog", readMain),
 		readStdout, alias("supervisor.readProcessLog", readStdout),
 		tailStdout, alias("supervisor.tailProcessLog", tailStdout),
 		clearBoth, alias("supervisor.clearProcessLog", clearBoth),
-		{Name: "supervisor.readProcessStderrLog", Doc: "Read a part of the stderr log of a process.", Access: rpc.Read,
-			Params: logWindow, Result: logText, Fn: p.readLog(event.Stderr)},
-		{Name: "supervisor.tailProcessStderrLog", Doc: "Read what is new at the end of the stderr log of a process.", Access: rpc.Read,
-			Params: logWindow, Result: logEnd, Fn: p.tailLog(event.Stderr)},
-		{Name: "supervisor.clearLog", Doc: "Start the activity log anew.", Access: rpc.Admin, Result: always, Fn: p.clearMainLog},
-		{Name: "supervisor.clearAllProcessLogs", Doc: "Empty the logs of all processes.", Access: rpc.Act, Result: results,
+		{
+			Name:   "supervisor.readProcessStderrLog",
+			Doc:    "Read a part of the stderr log of a process.",
+			Access: rpc.Read,
+			Params: logWindow,
+			Result: logText,
+			Fn:     p.readLog(event.Stderr),
+		},
+		{
+			Name:   "supervisor.tailProcessStderrLog",
+			Doc:    "Read what is new at the end of the stderr log of a process.",
+			Access: rpc.Read,
+			Params: logWindow,
+			Result: logEnd,
+			Fn:     p.tailLog(event.Stderr),
+		},
+		{
+			Name:   "supervisor.clearLog",
+			Doc:    "Start the activity log anew.",
+			Access: rpc.Admin,
+			Result: always,
+			Fn:     p.clearMainLog,
+		},
+		{
+			Name:   "supervisor.clearAllProcessLogs",
+			Doc:    "Empty the logs of all processes.",
+			Access: rpc.Act,
+			Result: results,
 			Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
 				list, err := p.sup.ClearAllLogs(ctx)
 				return p.results("", list, err)
-			}},
+			},
+		},
 	}
 }
 
@@ -90,7 +141,9 @@ func (p *programs) readLog(c event.Channel) function {
 
 // notKept tells where output is that cannot be read back.
 func notKept(path string) string {
-	return "its output goes to " + path + ", which keeps nothing: look where supervisord or that device writes, or name a file in stdout_logfile or stderr_logfile"
+	return "its output goes to " + path +
+
+		", which keeps nothing: look where supervisord or that device writes, or name a file in stdout_logfile or stderr_logfile"
 }
 
 func (p *programs) tailLog(c event.Channel) function {

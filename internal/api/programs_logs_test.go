@@ -30,7 +30,10 @@ stdout_logfile=DIR/lost
 `
 
 func TestReadProcessLogs(t *testing.T) {
-	d := newDaemon(t, logged+"[program:device]\ncommand=PLAY idle\nautostart=false\nstdout_logfile=/dev/stdout\nstdout_logfile_maxbytes=0\n", nil)
+	d := newDaemon(t,
+		logged+
+
+			"[program:device]\ncommand=PLAY idle\nautostart=false\nstdout_logfile=/dev/stdout\nstdout_logfile_maxbytes=0\n", nil)
 	text := strings.Repeat("0123456789", 10)
 	d.sup.Write("out", text)
 	d.sup.Write("err", "wrong")
@@ -38,7 +41,14 @@ func TestReadProcessLogs(t *testing.T) {
 		offset, length int
 		want           string
 	}{
-		{0, 0, text}, {0, 5, text[:5]}, {10, 7, text[10:17]}, {95, 0, text[95:]}, {1000, 5, ""}, {95, 50, text[95:]}, {-7, 0, text[93:]}, {-1000, 0, text},
+		{0, 0, text},
+		{0, 5, text[:5]},
+		{10, 7, text[10:17]},
+		{95, 0, text[95:]},
+		{1000, 5, ""},
+		{95, 50, text[95:]},
+		{-7, 0, text[93:]},
+		{-1000, 0, text},
 	} {
 		d.want(c.want, "supervisor.readProcessStdoutLog", "p", c.offset, c.length)
 		d.want(c.want, "supervisor.readProcessLog", "p:p", c.offset, c.length)
@@ -63,8 +73,14 @@ func TestTailProcessLogs(t *testing.T) {
 		offset, length, start int
 		overflow              bool
 	}{
-		{0, 100, 0, false}, {0, 500, 0, false}, {90, 10, 90, false}, {100, 10, 100, false}, {0, 10, 90, true}, {20, 30, 70, true},
-		{0, 0, 100, true}, {500, 10, 100, false},
+		{0, 100, 0, false},
+		{0, 500, 0, false},
+		{90, 10, 90, false},
+		{100, 10, 100, false},
+		{0, 10, 90, true},
+		{20, 30, 70, true},
+		{0, 0, 100, true},
+		{500, 10, 100, false},
 	} {
 		want := []any{text[c.start:], 100, c.overflow}
 		d.want(want, "supervisor.tailProcessStdoutLog", "p", c.offset, c.length)
@@ -90,7 +106,8 @@ func TestUnreadableLogs(t *testing.T) {
 		every[i] = byte(i)
 	}
 	d.sup.Write("out", string(every))
-	if text := d.ask("supervisor.readProcessStdoutLog", "p", 0, 0).(string); !utf8.ValidString(text) || !strings.Contains(text, "xyz{") {
+	if text := d.ask("supervisor.readProcessStdoutLog", "p", 0, 0).(string); !utf8.ValidString(text) ||
+		!strings.Contains(text, "xyz{") {
 		t.Errorf("got %q", text)
 	}
 }
@@ -118,7 +135,8 @@ func TestClearLogs(t *testing.T) {
 	for i, want := range []rpc.Map{ok("cat", "cat"), ok("lost", "lost"), ok("nolog", "nolog"), ok("p", "p")} {
 		got := results[i].(rpc.Map)
 		if i == 1 {
-			if get(t, got, "status") != rpc.Failed || !strings.HasPrefix(get(t, got, "description").(string), "FAILED: ") {
+			if get(t, got, "status") != rpc.Failed ||
+				!strings.HasPrefix(get(t, got, "description").(string), "FAILED: ") {
 				t.Errorf("got %v", got)
 			}
 			continue

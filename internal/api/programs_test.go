@@ -78,7 +78,10 @@ func TestSendRemoteCommEvent(t *testing.T) {
 
 // The end of the daemon is asked for once; everything is refused from then on, but a shutdown still overrides a restart inside.
 func TestShutdownState(t *testing.T) {
-	for method, state := range map[string]supervisor.State{"shutdown": supervisor.Shutdown, "restart": supervisor.Restarting} {
+	for method, state := range map[string]supervisor.State{
+		"shutdown": supervisor.Shutdown,
+		"restart":  supervisor.Restarting,
+	} {
 		d := newDaemon(t, mixed, nil)
 		d.want(true, "supervisor."+method)
 		select {
@@ -150,15 +153,33 @@ func TestProcessInfo(t *testing.T) {
 	if start := get(t, info, "start"); start != int(running.Start.Unix()) {
 		t.Errorf("start is %v, not %v", start, running.Start)
 	}
-	for name, want := range map[string]any{"name": "cat", "group": "cat", "stop": 0, "state": 20, "statename": "RUNNING", "spawnerr": "",
-		"exitstatus": 0, "stdout_logfile": log, "pid": running.PID} {
+	for name, want := range map[string]any{
+		"name":           "cat",
+		"group":          "cat",
+		"stop":           0,
+		"state":          20,
+		"statename":      "RUNNING",
+		"spawnerr":       "",
+		"exitstatus":     0,
+		"stdout_logfile": log,
+		"pid":            running.PID,
+	} {
 		if got := get(t, info, name); got != want {
 			t.Errorf("%s is %#v, want %#v", name, got, want)
 		}
 	}
 	stopped, _ := d.call("supervisor.getProcessInfo", "manual:manual")
-	for name, want := range map[string]any{"start": 0, "stop": 0, "state": 0, "statename": "STOPPED", "logfile": "", "stdout_logfile": "",
-		"stderr_logfile": "", "pid": 0, "description": "Not started"} {
+	for name, want := range map[string]any{
+		"start":          0,
+		"stop":           0,
+		"state":          0,
+		"statename":      "STOPPED",
+		"logfile":        "",
+		"stdout_logfile": "",
+		"stderr_logfile": "",
+		"pid":            0,
+		"description":    "Not started",
+	} {
 		if got := get(t, stopped, name); got != want {
 			t.Errorf("manual: %s is %#v, want %#v", name, got, want)
 		}
@@ -169,8 +190,13 @@ func TestProcessInfoAfterAnExit(t *testing.T) {
 	d := newDaemon(t, "[program:p]\ncommand=PLAY exit 3\nstartsecs=0\nautorestart=false\n", nil)
 	exited := d.sup.Wait("p", process.Exited)
 	info, _ := d.call("supervisor.getProcessInfo", "p")
-	for name, want := range map[string]any{"statename": "EXITED", "exitstatus": 3, "pid": 0, "stop": int(exited.Stop.Unix()),
-		"description": exited.Stop.Local().Format("Jan 02 03:04 PM")} {
+	for name, want := range map[string]any{
+		"statename":   "EXITED",
+		"exitstatus":  3,
+		"pid":         0,
+		"stop":        int(exited.Stop.Unix()),
+		"description": exited.Stop.Local().Format("Jan 02 03:04 PM"),
+	} {
 		if got := get(t, info, name); got != want {
 			t.Errorf("%s is %#v, want %#v", name, got, want)
 		}
@@ -179,6 +205,7 @@ func TestProcessInfoAfterAnExit(t *testing.T) {
 
 func TestAllProcessInfoIsSorted(t *testing.T) {
 	d := newDaemon(t, "[group:z]\nprograms=b,a\n[program:a]\ncommand=PLAY idle\nautostart=false\npriority=9\n"+
+
 		"[program:b]\ncommand=PLAY idle\nautostart=false\npriority=1\n[program:c]\ncommand=PLAY idle\nautostart=false\n", nil)
 	all, _ := d.call("supervisor.getAllProcessInfo")
 	var names []string
@@ -194,7 +221,10 @@ func TestAllProcessInfoIsSorted(t *testing.T) {
 func TestAllProcessInfoFollowsChanges(t *testing.T) {
 	d := newDaemon(t, "[program:a]\ncommand=PLAY idle\nautostart=false\nstartsecs=0\n", nil)
 	for _, step := range []struct{ method, want string }{
-		{"startProcess", "[RUNNING]"}, {"stopProcess", "[STOPPED]"}, {"removeProcessGroup", "[]"}, {"addProcessGroup", "[STOPPED]"},
+		{"startProcess", "[RUNNING]"},
+		{"stopProcess", "[STOPPED]"},
+		{"removeProcessGroup", "[]"},
+		{"addProcessGroup", "[STOPPED]"},
 	} {
 		d.call("supervisor.getAllProcessInfo")
 		d.want(true, "supervisor."+step.method, "a")
@@ -241,15 +271,57 @@ serverurl=http://host:1
 programs=own
 priority=8
 `, nil)
-	defaults := ConfigInfo{Autorestart: "unexpected", Directory: "none", UID: "none", Command: "/bin/cat x y", ExitCodes: []int{0},
-		Group: "plain", GroupPriority: 999, InUse: true, Name: "plain", Priority: 999, StartRetries: 3, StartSecs: 1,
-		StdoutLogFile: "none", StdoutLogFileBackups: 10, StdoutLogFileBytes: 50 << 20, StopSignal: 15, StopWaitSecs: 10,
-		StderrLogFile: "none", StderrLogFileBackups: 10, StderrLogFileBytes: 50 << 20, ServerURL: "none"}
-	own := ConfigInfo{Autorestart: true, Directory: "/tmp", UID: 0, Command: "/bin/cat", ExitCodes: []int{0, 2}, Group: "g",
-		GroupPriority: 8, InUse: true, KillAsGroup: true, Name: "own", Priority: 5, RedirectStderr: true, StartRetries: 4, StartSecs: 6,
-		StdoutCaptureBytes: 3 << 10, StdoutEventsEnabled: true, StdoutLogFile: d.sup.Path("own.log"), StdoutLogFileBackups: 2,
-		StdoutLogFileBytes: 1 << 10, StdoutSyslog: true, StopSignal: 3, StopWaitSecs: 7, StderrLogFile: "none",
-		StderrLogFileBackups: 10, StderrLogFileBytes: 50 << 20, ServerURL: "http://host:1"}
+	defaults := ConfigInfo{
+		Autorestart:          "unexpected",
+		Directory:            "none",
+		UID:                  "none",
+		Command:              "/bin/cat x y",
+		ExitCodes:            []int{0},
+		Group:                "plain",
+		GroupPriority:        999,
+		InUse:                true,
+		Name:                 "plain",
+		Priority:             999,
+		StartRetries:         3,
+		StartSecs:            1,
+		StdoutLogFile:        "none",
+		StdoutLogFileBackups: 10,
+		StdoutLogFileBytes:   50 << 20,
+		StopSignal:           15,
+		StopWaitSecs:         10,
+		StderrLogFile:        "none",
+		StderrLogFileBackups: 10,
+		StderrLogFileBytes:   50 << 20,
+		ServerURL:            "none",
+	}
+	own := ConfigInfo{
+		Autorestart:          true,
+		Directory:            "/tmp",
+		UID:                  0,
+		Command:              "/bin/cat",
+		ExitCodes:            []int{0, 2},
+		Group:                "g",
+		GroupPriority:        8,
+		InUse:                true,
+		KillAsGroup:          true,
+		Name:                 "own",
+		Priority:             5,
+		RedirectStderr:       true,
+		StartRetries:         4,
+		StartSecs:            6,
+		StdoutCaptureBytes:   3 << 10,
+		StdoutEventsEnabled:  true,
+		StdoutLogFile:        d.sup.Path("own.log"),
+		StdoutLogFileBackups: 2,
+		StdoutLogFileBytes:   1 << 10,
+		StdoutSyslog:         true,
+		StopSignal:           3,
+		StopWaitSecs:         7,
+		StderrLogFile:        "none",
+		StderrLogFileBackups: 10,
+		StderrLogFileBytes:   50 << 20,
+		ServerURL:            "http://host:1",
+	}
 	var got []ConfigInfo
 	if err := d.client.Call(t.Context(), "supervisor.getAllConfigInfo", &got); err != nil {
 		t.Fatal(err)
@@ -260,6 +332,7 @@ priority=8
 	all, _ := d.call("supervisor.getAllConfigInfo")
 	want := "autostart autorestart directory uid command exitcodes group group_prio inuse killasgroup name process_prio redirect_stderr " +
 		"startretries startsecs stdout_capture_maxbytes stdout_events_enabled stdout_logfile stdout_logfile_backups " +
+
 		"stdout_logfile_maxbytes stdout_syslog stopsignal stopwaitsecs stderr_capture_maxbytes stderr_events_enabled stderr_logfile " +
 		"stderr_logfile_backups stderr_logfile_maxbytes stderr_syslog serverurl"
 	if names := strings.Join(members(t, all.([]any)[0]), " "); names != want {
@@ -280,8 +353,15 @@ func TestConfigInfoOfNewGroups(t *testing.T) {
 		name string
 		want any
 	}{
-		{a, "name", "a"}, {a, "inuse", false}, {a, "stdout_logfile", "auto"}, {a, "autorestart", "unexpected"}, {a, "serverurl", "none"},
-		{b, "name", "b"}, {b, "inuse", true}, {b, "stdout_logfile", get(t, info, "logfile")}, {b, "autorestart", false},
+		{a, "name", "a"},
+		{a, "inuse", false},
+		{a, "stdout_logfile", "auto"},
+		{a, "autorestart", "unexpected"},
+		{a, "serverurl", "none"},
+		{b, "name", "b"},
+		{b, "inuse", true},
+		{b, "stdout_logfile", get(t, info, "logfile")},
+		{b, "autorestart", false},
 	} {
 		if got := get(t, c.of, c.name); got != c.want {
 			t.Errorf("%s is %#v, want %#v", c.name, got, c.want)
@@ -290,7 +370,8 @@ func TestConfigInfoOfNewGroups(t *testing.T) {
 }
 
 func TestGroups(t *testing.T) {
-	d := newDaemon(t, "[program:old]\ncommand=PLAY idle\nstartsecs=0\n[program:same]\ncommand=PLAY idle\nautostart=false\n", nil)
+	d := newDaemon(t,
+		"[program:old]\ncommand=PLAY idle\nstartsecs=0\n[program:same]\ncommand=PLAY idle\nautostart=false\n", nil)
 	d.want([]any{[]any{[]any{}, []any{}, []any{}}}, "supervisor.reloadConfig")
 	d.sup.Configure("[program:new]\ncommand=PLAY idle\nstartsecs=0\n[program:same]\ncommand=PLAY idle\nautostart=false\npriority=3\n")
 	d.want([]any{[]any{[]any{"new"}, []any{"same"}, []any{"old"}}}, "supervisor.reloadConfig")
@@ -309,25 +390,30 @@ func TestGroups(t *testing.T) {
 
 	d.sup.Write("supervisord.conf", "[supervisord]\n[program:p]\n[program:same]\ncommand=PLAY idle\n")
 	d.want([]any{[]any{[]any{}, []any{"same"}, []any{}}}, "supervisor.reloadGroup", "same")
-	d.wantFault(rpc.CantReread, "CANT_REREAD: program section program:p does not specify a command in section 'program:p' (file: '"+
-		d.sup.Path("supervisord.conf")+"') (line 2: add command=)", "supervisor.reloadGroup", "p")
-	d.wantFault(rpc.CantReread, "CANT_REREAD: program section program:p does not specify a command in section 'program:p' (file: '"+
-		d.sup.Path("supervisord.conf")+"') (line 2: add command=)", "supervisor.reloadConfig")
+	d.wantFault(rpc.CantReread,
+		"CANT_REREAD: program section program:p does not specify a command in section 'program:p' (file: '"+
+			d.sup.Path("supervisord.conf")+"') (line 2: add command=)", "supervisor.reloadGroup", "p")
+	d.wantFault(rpc.CantReread,
+		"CANT_REREAD: program section program:p does not specify a command in section 'program:p' (file: '"+
+			d.sup.Path("supervisord.conf")+"') (line 2: add command=)", "supervisor.reloadConfig")
 	if err := os.Remove(d.sup.Path("supervisord.conf")); err != nil {
 		t.Fatal(err)
 	}
-	d.wantFault(rpc.CantReread, "CANT_REREAD: could not find config file "+d.sup.Path("supervisord.conf"), "supervisor.reloadConfig")
+	d.wantFault(rpc.CantReread, "CANT_REREAD: could not find config file "+d.sup.Path("supervisord.conf"),
+		"supervisor.reloadConfig")
 }
 
 func TestNames(t *testing.T) {
 	d := mixedDaemon(t)
 	for _, method := range []string{"getProcessInfo", "clearProcessLogs", "clearProcessLog"} {
-		for _, name := range []string{"nothing", "pair", "pair:", "pair:*", "pair_00", "pair:nothing", "nothing:*", "", ":", "*", "ä<&>"} {
+		for _, name := range []string{"nothing", "pair", "pair:", "pair:*", "pair_00", "pair:nothing", "nothing:*", "",
+			":", "*", "ä<&>"} {
 			d.wantFault(rpc.BadName, "BAD_NAME: "+name, "supervisor."+method, name)
 		}
 	}
 	for _, method := range []string{"startProcess", "stopProcess"} {
-		for _, name := range []string{"nothing", "pair", "pair_00", "pair:nothing", "nothing:*", "nothing:", "", ":", "*"} {
+		for _, name := range []string{"nothing", "pair", "pair_00", "pair:nothing", "nothing:*", "nothing:", "", ":",
+			"*"} {
 			d.wantFault(rpc.BadName, "BAD_NAME: "+name, "supervisor."+method, name)
 			d.wantFault(rpc.BadName, "BAD_NAME: "+name, "supervisor.signalProcess", name, "FOO")
 			d.wantFault(rpc.BadName, "BAD_NAME: "+name, "supervisor.sendProcessStdin", name, "x")

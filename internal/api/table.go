@@ -75,7 +75,9 @@ type Deps struct {
 
 // Remote returns the table of another daemon, which makes each call with call.
 func Remote(call func(ctx context.Context, method string, args rpc.Args) (any, error)) (*rpc.Table, error) {
-	table, err := rpc.NewTable(slices.Concat((&programs{}).methods(), clusterMethods(Deps{}), opsMethods(Deps{}), updateMethods(Deps{}), (&operations{}).methods(), (&operations{}).drainMethods(), configMethods(nil), rolloutMethods(nil), ownerMethods(nil), notifyMethods(nil))...)
+	table, err := rpc.NewTable(slices.Concat((&programs{}).methods(), clusterMethods(Deps{}), opsMethods(Deps{}),
+		updateMethods(Deps{}), (&operations{}).methods(), (&operations{}).drainMethods(), configMethods(nil),
+		rolloutMethods(nil), ownerMethods(nil), notifyMethods(nil))...)
 	if err != nil {
 		return nil, err
 	}
@@ -121,7 +123,8 @@ func Table(deps Deps) (*rpc.Table, error) {
 	}
 	ops.table, table.Log = table, deps.Log.Logger
 	table.Guard = func(ctx context.Context, m *rpc.Method) error {
-		if (strings.HasPrefix(m.Name, "supervisor.") || m.Name == "ops.upgrade" || m.Name == "ops.updateGroup") && deps.Supervisor.State() < supervisor.Running {
+		if (strings.HasPrefix(m.Name, "supervisor.") || m.Name == "ops.upgrade" || m.Name == "ops.updateGroup") &&
+			deps.Supervisor.State() < supervisor.Running {
 			return asFault(supervisor.ErrEnding)
 		}
 		return nil

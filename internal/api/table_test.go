@@ -12,18 +12,43 @@ import (
 
 // signatures are those of Supervisor: the result, then the parameters.
 var signatures = map[string]string{
-	"addProcessGroup": "boolean string", "clearAllProcessLogs": "array", "clearLog": "boolean", "clearProcessLog": "boolean string",
-	"clearProcessLogs": "boolean string", "getAPIVersion": "string", "getAllConfigInfo": "array", "getAllProcessInfo": "array",
-	"getIdentification": "string", "getPID": "int", "getProcessInfo": "struct string", "getState": "struct",
-	"getSupervisorVersion": "string", "getVersion": "string", "readLog": "string int int", "readMainLog": "string int int",
-	"readProcessLog": "string string int int", "readProcessStderrLog": "string string int int",
-	"readProcessStdoutLog": "string string int int", "reloadConfig": "array", "removeProcessGroup": "boolean string",
-	"restart": "boolean", "sendProcessStdin": "boolean string string", "sendRemoteCommEvent": "boolean string string",
-	"shutdown": "boolean", "signalAllProcesses": "array string", "signalProcess": "boolean string string",
-	"signalProcessGroup": "array string string", "startAllProcesses": "array boolean", "startProcess": "boolean string boolean",
-	"startProcessGroup": "array string boolean", "stopAllProcesses": "array boolean", "stopProcess": "boolean string boolean",
-	"stopProcessGroup": "array string boolean", "tailProcessLog": "array string int int",
-	"tailProcessStderrLog": "array string int int", "tailProcessStdoutLog": "array string int int",
+	"addProcessGroup":      "boolean string",
+	"clearAllProcessLogs":  "array",
+	"clearLog":             "boolean",
+	"clearProcessLog":      "boolean string",
+	"clearProcessLogs":     "boolean string",
+	"getAPIVersion":        "string",
+	"getAllConfigInfo":     "array",
+	"getAllProcessInfo":    "array",
+	"getIdentification":    "string",
+	"getPID":               "int",
+	"getProcessInfo":       "struct string",
+	"getState":             "struct",
+	"getSupervisorVersion": "string",
+	"getVersion":           "string",
+	"readLog":              "string int int",
+	"readMainLog":          "string int int",
+	"readProcessLog":       "string string int int",
+	"readProcessStderrLog": "string string int int",
+	"readProcessStdoutLog": "string string int int",
+	"reloadConfig":         "array",
+	"removeProcessGroup":   "boolean string",
+	"restart":              "boolean",
+	"sendProcessStdin":     "boolean string string",
+	"sendRemoteCommEvent":  "boolean string string",
+	"shutdown":             "boolean",
+	"signalAllProcesses":   "array string",
+	"signalProcess":        "boolean string string",
+	"signalProcessGroup":   "array string string",
+	"startAllProcesses":    "array boolean",
+	"startProcess":         "boolean string boolean",
+	"startProcessGroup":    "array string boolean",
+	"stopAllProcesses":     "array boolean",
+	"stopProcess":          "boolean string boolean",
+	"stopProcessGroup":     "array string boolean",
+	"tailProcessLog":       "array string int int",
+	"tailProcessStderrLog": "array string int int",
+	"tailProcessStdoutLog": "array string int int",
 }
 
 // clusterNames are the methods of Supvisors.
@@ -38,7 +63,15 @@ const clusterNames = `change_log_level conciliate disable enable enable_host_sta
 
 // arguments returns something for each parameter of a method that must be given.
 func arguments(m *rpc.Method) []any {
-	values := map[rpc.Kind]any{rpc.Boolean: false, rpc.Int: 0, rpc.Double: 1.5, rpc.String: "x", rpc.Array: []any{}, rpc.Struct: rpc.Map{}, rpc.Any: 1}
+	values := map[rpc.Kind]any{
+		rpc.Boolean: false,
+		rpc.Int:     0,
+		rpc.Double:  1.5,
+		rpc.String:  "x",
+		rpc.Array:   []any{},
+		rpc.Struct:  rpc.Map{},
+		rpc.Any:     1,
+	}
 	var args []any
 	for _, p := range m.Params {
 		if !p.Optional {
@@ -50,9 +83,16 @@ func arguments(m *rpc.Method) []any {
 
 func TestNamesAndSignatures(t *testing.T) {
 	d, _ := newClusterDaemon(t, func(*fakeCluster) {})
-	want := map[string]bool{"system.listMethods": true, "system.methodHelp": true, "system.methodSignature": true, "system.multicall": true}
-	for _, name := range []string{"supervisor.reloadGroup", "supvisors.get_rules_problems", "supvisors.get_process_reasons",
-		"supvisors.get_instance_reasons", "supvisors.forget_instance", "supvisors.reread_rules", "ops.getStaleProcesses", "ops.getBeginningProcesses", "ops.updateGroup"} { // ours alone
+	want := map[string]bool{
+		"system.listMethods":     true,
+		"system.methodHelp":      true,
+		"system.methodSignature": true,
+		"system.multicall":       true,
+	}
+	for _, name := range []string{"supervisor.reloadGroup", "supvisors.get_rules_problems",
+		"supvisors.get_process_reasons",
+		"supvisors.get_instance_reasons", "supvisors.forget_instance", "supvisors.reread_rules",
+		"ops.getStaleProcesses", "ops.getBeginningProcesses", "ops.updateGroup"} { // ours alone
 		want[name] = true
 	}
 	for name, signature := range signatures {
@@ -127,18 +167,29 @@ func TestRowsAreDescribed(t *testing.T) {
 
 // rowFaults are the faults of the rows with the values of arguments in a cluster in OPERATION; the others give a value.
 var rowFaults = map[string]string{
-	"supervisor.addProcessGroup": "BAD_NAME: x", "supervisor.removeProcessGroup": "BAD_NAME: x",
-	"supervisor.clearProcessLog": "BAD_NAME: x", "supervisor.clearProcessLogs": "BAD_NAME: x", "supervisor.getProcessInfo": "BAD_NAME: x",
-	"supervisor.readProcessLog": "BAD_NAME: x", "supervisor.readProcessStderrLog": "BAD_NAME: x",
-	"supervisor.readProcessStdoutLog": "BAD_NAME: x", "supervisor.sendProcessStdin": "INCORRECT_PARAMETERS: 1",
-	"supervisor.signalProcess": "BAD_NAME: x", "supervisor.signalProcessGroup": "BAD_NAME: x", "supervisor.startProcess": "BAD_NAME: x",
-	"supervisor.startProcessGroup": "BAD_NAME: x", "supervisor.stopProcess": "BAD_NAME: x", "supervisor.stopProcessGroup": "BAD_NAME: x",
-	"supervisor.tailProcessLog": "BAD_NAME: x", "supervisor.tailProcessStderrLog": "BAD_NAME: x",
+	"supervisor.addProcessGroup":      "BAD_NAME: x",
+	"supervisor.removeProcessGroup":   "BAD_NAME: x",
+	"supervisor.clearProcessLog":      "BAD_NAME: x",
+	"supervisor.clearProcessLogs":     "BAD_NAME: x",
+	"supervisor.getProcessInfo":       "BAD_NAME: x",
+	"supervisor.readProcessLog":       "BAD_NAME: x",
+	"supervisor.readProcessStderrLog": "BAD_NAME: x",
+	"supervisor.readProcessStdoutLog": "BAD_NAME: x",
+	"supervisor.sendProcessStdin":     "INCORRECT_PARAMETERS: 1",
+	"supervisor.signalProcess":        "BAD_NAME: x",
+	"supervisor.signalProcessGroup":   "BAD_NAME: x",
+	"supervisor.startProcess":         "BAD_NAME: x",
+	"supervisor.startProcessGroup":    "BAD_NAME: x",
+	"supervisor.stopProcess":          "BAD_NAME: x",
+	"supervisor.stopProcessGroup":     "BAD_NAME: x",
+	"supervisor.tailProcessLog":       "BAD_NAME: x",
+	"supervisor.tailProcessStderrLog": "BAD_NAME: x",
 	"supervisor.tailProcessStdoutLog": "BAD_NAME: x",
 
-	"supvisors.change_log_level": "INCORRECT_PARAMETERS: invalid logger value=1 - integer expected in [50, 40, 30, 20, 10, 5, 3]",
-	"supvisors.conciliate":       "BAD_SUPVISORS_STATE: invalid Supvisors state=OPERATION - state expected in ['CONCILIATION']",
-	"supvisors.disable":          "BAD_NAME: program=x unknown to Supvisors", "supvisors.enable": "BAD_NAME: program=x unknown to Supvisors",
+	"supvisors.change_log_level":           "INCORRECT_PARAMETERS: invalid logger value=1 - integer expected in [50, 40, 30, 20, 10, 5, 3]",
+	"supvisors.conciliate":                 "BAD_SUPVISORS_STATE: invalid Supvisors state=OPERATION - state expected in ['CONCILIATION']",
+	"supvisors.disable":                    "BAD_NAME: program=x unknown to Supvisors",
+	"supvisors.enable":                     "BAD_NAME: program=x unknown to Supvisors",
 	"supvisors.forget_instance":            "BAD_NAME: identifier=x is unknown to Supvisors",
 	"supvisors.end_sync":                   "BAD_SUPVISORS_STATE: invalid Supvisors state=OPERATION - state expected in ['SYNCHRONIZATION']",
 	"supvisors.get_all_inner_process_info": "BAD_NAME: identifier=x is unknown to Supvisors",
@@ -167,7 +218,8 @@ var rowFaults = map[string]string{
 
 	"ops.updateGroup": "BAD_NAME: x",
 
-	"system.methodHelp": "SIGNATURE_UNSUPPORTED", "system.methodSignature": "SIGNATURE_UNSUPPORTED",
+	"system.methodHelp":      "SIGNATURE_UNSUPPORTED",
+	"system.methodSignature": "SIGNATURE_UNSUPPORTED",
 }
 
 // Every row answers through XML-RPC: with a value of the type it promises, or with the fault that is due. What ends the daemon or
@@ -217,7 +269,8 @@ func TestParameterFaults(t *testing.T) {
 		{"supervisor.readLog", []any{"zero", 0}, "INCORRECT_PARAMETERS: offset is not of type int"},
 		{"supvisors.get_instance_info", []any{"n1", "n2"}, "INCORRECT_PARAMETERS"},
 		{"supvisors.start_args", []any{"plain"}, "INCORRECT_PARAMETERS"},
-		{"supvisors.enable_host_statistics", []any{"perhaps"}, "INCORRECT_PARAMETERS: enable_host is not of type boolean"},
+		{"supvisors.enable_host_statistics", []any{"perhaps"},
+			"INCORRECT_PARAMETERS: enable_host is not of type boolean"},
 	} {
 		d.wantFault(rpc.IncorrectParameters, c.text, c.method, c.args...)
 	}

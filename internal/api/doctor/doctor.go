@@ -72,11 +72,19 @@ const (
 
 // OfNodes reports whether a check is about the cluster, so that several nodes may tell the same.
 func OfNodes(c Check) bool {
-	return slices.Contains([]Check{Fatal, Exited, Flapping, Unhealthy, Needs, Missing, Conflict, Lost, Ports, Secret, Versions, Options, Rules, Clock, Names, Drained}, c)
+	return slices.Contains([]Check{Fatal, Exited, Flapping, Unhealthy, Needs, Missing, Conflict, Lost, Ports, Secret,
+		Versions, Options, Rules, Clock, Names, Drained}, c)
 }
 
 // urgent are the checks that come first: programs that are down, conflicts, lost nodes, and programs that do not work.
-var urgent = [][]Check{{Fatal}, {Exited}, {Conflict}, {Identity, Lost, Ports, Secret, Names, Options}, {Missing}, {Unhealthy}}
+var urgent = [][]Check{
+	{Fatal},
+	{Exited},
+	{Conflict},
+	{Identity, Lost, Ports, Secret, Names, Options},
+	{Missing},
+	{Unhealthy},
+}
 
 // Rank orders problems: the urgent errors first, then the others, then warnings.
 func Rank(severity Severity, check Check) int {
@@ -91,5 +99,6 @@ func Rank(severity Severity, check Check) int {
 
 // Compare orders problems by their rank, and has together what is about the same.
 func Compare(a, b Problem) int {
-	return cmp.Or(cmp.Compare(Rank(a.Severity, a.Check), Rank(b.Severity, b.Check)), cmp.Compare(a.Check, b.Check), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Node, b.Node))
+	return cmp.Or(cmp.Compare(Rank(a.Severity, a.Check), Rank(b.Severity, b.Check)), cmp.Compare(a.Check, b.Check),
+		cmp.Compare(a.Name, b.Name), cmp.Compare(a.Node, b.Node))
 }

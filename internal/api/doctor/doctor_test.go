@@ -54,19 +54,31 @@ func TestProcess(t *testing.T) {
 		info *process.Info
 		want []string
 	}{
-		{info("calm", process.Running, func(i *process.Info) { i.Restarts, i.FlappingUntil = 9, now.Add(-time.Second) }), nil},
+		{info("calm", process.Running, func(i *process.Info) {
+			i.Restarts, i.FlappingUntil = 9, now.Add(-time.Second)
+		}), nil},
 		{info("done", process.Exited, nil), nil},
 		{info("off", process.Stopped, nil), nil},
-		{info("loop", process.Running, func(i *process.Info) { i.FlappingUntil = now.Add(time.Second) }), []string{"error flapping loop: it is flapping, started again and again by itself"}},
-		{info("web", process.Fatal, func(i *process.Info) { i.SpawnErr, i.How = "Exited too quickly", "exit status 3" }), []string{"error fatal web: it is FATAL: Exited too quickly, exit status 3"}},
+		{info("loop", process.Running, func(i *process.Info) {
+			i.FlappingUntil = now.Add(time.Second)
+		}), []string{"error flapping loop: it is flapping, started again and again by itself"}},
+		{info("web", process.Fatal, func(i *process.Info) {
+			i.SpawnErr, i.How = "Exited too quickly", "exit status 3"
+		}), []string{"error fatal web: it is FATAL: Exited too quickly, exit status 3"}},
 		{info("web", process.Exited, func(i *process.Info) {
 			i.Expected, i.SpawnErr, i.SpawnErrKind, i.How = false, "Bad exit code 3", process.SpawnErrBadExit, "exit status 3"
 		}), []string{"error exited web: it is EXITED: exit status 3"}},
 		{info("web", process.Unknown, nil), []string{"error fatal web: it is UNKNOWN"}},
-		{info("job", process.Exited, func(i *process.Info) { i.Expected, i.How, i.NextRun = false, "exit status 3", now.Add(time.Hour) }), []string{"error exited job: its last run has failed: exit status 3"}},
-		{info("web", process.Starting, func(i *process.Info) { i.Culprit = "db" }), []string{"error needs web: it waits for db, which will not start by itself"}},
-		{info("web", process.Running, func(i *process.Info) { i.Unhealthy.Reason, i.FlappingUntil = "no answer", now.Add(time.Second) }),
-			[]string{"error unhealthy web: it is unhealthy: no answer", "error flapping web: it is flapping, started again and again by itself"}},
+		{info("job", process.Exited, func(i *process.Info) {
+			i.Expected, i.How, i.NextRun = false, "exit status 3", now.Add(time.Hour)
+		}), []string{"error exited job: its last run has failed: exit status 3"}},
+		{info("web", process.Starting, func(i *process.Info) { i.Culprit = "db" }),
+			[]string{"error needs web: it waits for db, which will not start by itself"}},
+		{info("web", process.Running, func(i *process.Info) {
+			i.Unhealthy.Reason, i.FlappingUntil = "no answer", now.Add(time.Second)
+		}),
+			[]string{"error unhealthy web: it is unhealthy: no answer",
+				"error flapping web: it is flapping, started again and again by itself"}},
 	} {
 		want(t, Process(tt.info, now), tt.want...)
 	}
@@ -76,9 +88,14 @@ func TestOutputs(t *testing.T) {
 	one := func(name string, pid int, log, lost string) supervisor.Counted {
 		i := info(name, process.Running, nil)
 		i.PID, i.StdoutLog = pid, log
-		return supervisor.Counted{Process: supervisor.Process{Info: *i}, Counts: child.Counts{Logs: [3]child.Traffic{child.Stderr: {Lost: lost}}}}
+		return supervisor.Counted{
+			Process: supervisor.Process{Info: *i},
+			Counts:  child.Counts{Logs: [3]child.Traffic{child.Stderr: {Lost: lost}}},
+		}
 	}
-	want(t, Outputs([]supervisor.Counted{one("well", 1, "/there", ""), one("full", 1, "/there", "no space left on device"), one("removed", 1, "/gone", ""), one("new", 0, "/gone", "")}, []string{"/gone"}),
+	want(t, Outputs([]supervisor.Counted{one("well", 1, "/there", ""),
+		one("full", 1, "/there", "no space left on device"), one("removed", 1, "/gone", ""),
+		one("new", 0, "/gone", "")}, []string{"/gone"}),
 		"error log full: its output is lost: no space left on device", "warning log removed: its log /gone was removed")
 }
 
@@ -103,7 +120,10 @@ func TestPrograms(t *testing.T) {
 	v.Instances[2].State = cluster.InstanceStopped
 	v.Instances[3].State, v.Instances[3].Absence.Kind = cluster.InstanceStopped, cluster.WasShutDown
 	at := func(node int, state process.State, now float64) cluster.ProcessAt {
-		return cluster.ProcessAt{Identifier: fmt.Sprintf("h%d:61000", node), Info: &cluster.ProcessInfo{Name: "p", Group: "p", State: state, Start: 1, Now: now}}
+		return cluster.ProcessAt{
+			Identifier: fmt.Sprintf("h%d:61000", node),
+			Info:       &cluster.ProcessInfo{Name: "p", Group: "p", State: state, Start: 1, Now: now},
+		}
 	}
 	for _, tt := range []struct {
 		name    string
@@ -111,14 +131,36 @@ func TestPrograms(t *testing.T) {
 		process cluster.ProcessView
 		want    []string
 	}{
-		{"it runs elsewhere now", true, cluster.ProcessView{State: process.Running, Running: []string{"h2:61000"}, Infos: []cluster.ProcessAt{at(1, process.Fatal, 9), at(2, process.Running, 1)}}, nil},
-		{"it failed where it was last", true, cluster.ProcessView{State: process.Fatal, Infos: []cluster.ProcessAt{at(1, process.Exited, 1), at(2, process.Fatal, 2)}}, []string{"error fatal p: on n2 it is FATAL"}},
-		{"each node has one", false, cluster.ProcessView{State: process.Running, Running: []string{"h1:61000"}, Infos: []cluster.ProcessAt{at(1, process.Running, 1), at(2, process.Fatal, 1), at(3, process.Fatal, 1)}},
+		{"it runs elsewhere now", true, cluster.ProcessView{
+			State:   process.Running,
+			Running: []string{"h2:61000"},
+			Infos:   []cluster.ProcessAt{at(1, process.Fatal, 9), at(2, process.Running, 1)},
+		}, nil},
+		{"it failed where it was last", true, cluster.ProcessView{
+			State: process.Fatal,
+			Infos: []cluster.ProcessAt{at(1, process.Exited, 1), at(2, process.Fatal, 2)},
+		}, []string{"error fatal p: on n2 it is FATAL"}},
+		{"each node has one", false, cluster.ProcessView{
+			State:   process.Running,
+			Running: []string{"h1:61000"},
+			Infos:   []cluster.ProcessAt{at(1, process.Running, 1), at(2, process.Fatal, 1), at(3, process.Fatal, 1)},
+		},
 			[]string{"error fatal p: on n2 it is FATAL"}},
-		{"its node was shut down", false, cluster.ProcessView{State: process.Fatal, Infos: []cluster.ProcessAt{at(1, process.Stopped, 1), at(4, process.Fatal, 9)}}, nil},
-		{"it runs twice", true, cluster.ProcessView{State: process.Running, Running: []string{"h2:61000", "h1:61000"}, Infos: []cluster.ProcessAt{at(1, process.Running, 1), at(2, process.Running, 1)}},
+		{"its node was shut down", false, cluster.ProcessView{
+			State: process.Fatal,
+			Infos: []cluster.ProcessAt{at(1, process.Stopped, 1), at(4, process.Fatal, 9)},
+		}, nil},
+		{"it runs twice", true, cluster.ProcessView{
+			State:   process.Running,
+			Running: []string{"h2:61000", "h1:61000"},
+			Infos:   []cluster.ProcessAt{at(1, process.Running, 1), at(2, process.Running, 1)},
+		},
 			[]string{"error conflict p: it runs more than once: on n1, n2"}},
-		{"no node could take it", true, cluster.ProcessView{Shown: process.Fatal, Reason: "no resource available", Detail: "n1: load 90+20 is over 100"}, []string{"error fatal p: it is FATAL: no resource available; n1: load 90+20 is over 100"}},
+		{"no node could take it", true, cluster.ProcessView{
+			Shown:  process.Fatal,
+			Reason: "no resource available",
+			Detail: "n1: load 90+20 is over 100",
+		}, []string{"error fatal p: it is FATAL: no resource available; n1: load 90+20 is over 100"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			tt.process.Namespec = process.Namespec{Group: "p", Process: "p"}
@@ -132,8 +174,13 @@ func TestPrograms(t *testing.T) {
 func TestDisks(t *testing.T) {
 	const gb = 1 << 30
 	spaces := map[string]space{
-		"/": {device: 1, size: 100 * gb, free: 2 * gb}, "/small": {device: 2, size: gb, free: gb / 2}, "/low": {device: 3, size: 100 * gb, free: gb / 2},
-		"/full": {device: 4, size: gb}, "/also/full": {device: 4, size: gb}, "/files": {device: 5, size: gb, free: gb, files: 10}, "/dev/null": {},
+		"/":          {device: 1, size: 100 * gb, free: 2 * gb},
+		"/small":     {device: 2, size: gb, free: gb / 2},
+		"/low":       {device: 3, size: 100 * gb, free: gb / 2},
+		"/full":      {device: 4, size: gb},
+		"/also/full": {device: 4, size: gb},
+		"/files":     {device: 5, size: gb, free: gb, files: 10},
+		"/dev/null":  {},
 	}
 	paths := []string{"/", "/also/full", "/dev/null", "/files", "/full", "/gone", "/low", "/small"}
 	found, missing := disks(paths, func(path string) (space, error) {
@@ -147,7 +194,9 @@ func TestDisks(t *testing.T) {
 	if !slices.Equal(missing, []string{"/low"}) {
 		t.Errorf("missing are %q", missing)
 	}
-	want(t, found, "error disk: the file system of /also/full is full", "error disk: the file system of /files can have no more files", "warning disk: the file system of /low has 512 MB left")
+	want(t, found, "error disk: the file system of /also/full is full",
+		"error disk: the file system of /files can have no more files",
+		"warning disk: the file system of /low has 512 MB left")
 	here, err := spaceOf(filepath.Join(t.TempDir(), "not", "yet", "there"))
 	if err != nil || here.size == 0 || here.device == 0 || !here.missing {
 		t.Errorf("%+v, %v", here, err)
@@ -197,8 +246,18 @@ func nodes() *cluster.View {
 	for n := range 6 {
 		id := fmt.Sprintf("h%d:61000", n+1)
 		sees[id] = cluster.InstanceRunning
-		v.Instances = append(v.Instances, &cluster.InstanceView{Identity: cluster.Identity{Identifier: id, Nick: fmt.Sprintf("n%d", n+1), Host: fmt.Sprintf("h%d", n+1), Port: 61000},
-			State: cluster.InstanceRunning, Modes: cluster.Modes{Instances: sees}, Tick: cluster.Tick{Wall: wall(now) - 0.5}, TickAt: now})
+		v.Instances = append(v.Instances, &cluster.InstanceView{
+			Identity: cluster.Identity{
+				Identifier: id,
+				Nick:       fmt.Sprintf("n%d", n+1),
+				Host:       fmt.Sprintf("h%d", n+1),
+				Port:       61000,
+			},
+			State:  cluster.InstanceRunning,
+			Modes:  cluster.Modes{Instances: sees},
+			Tick:   cluster.Tick{Wall: wall(now) - 0.5},
+			TickAt: now,
+		})
 	}
 	v.Self = v.Instances[0]
 	return v
@@ -211,13 +270,22 @@ func TestNodes(t *testing.T) {
 
 	v.Instances[1].Tick.Wall += 60
 	v.Instances[1].Differs = "starting_strategy is CONFIG here and LOCAL there"
-	v.Instances[2].Modes.Instances = map[string]cluster.InstanceState{"h2:61000": cluster.InstanceStopped, "h4:61000": cluster.InstanceStopped}
+	v.Instances[2].Modes.Instances = map[string]cluster.InstanceState{
+		"h2:61000": cluster.InstanceStopped,
+		"h4:61000": cluster.InstanceStopped,
+	}
 	v.Instances[3].State = cluster.InstanceStopped
-	v.Instances[4].State, v.Instances[4].Absence = cluster.InstanceIsolated, cluster.Absence{Kind: cluster.WasRefused, Reason: "its options are inconsistent"}
+	v.Instances[4].State, v.Instances[4].Absence = cluster.InstanceIsolated, cluster.Absence{
+		Kind:   cluster.WasRefused,
+		Reason: "its options are inconsistent",
+	}
 	v.Instances[5].State, v.Instances[5].Rival, v.Instances[5].Trouble = cluster.InstanceStopped, "h2:61000", "its nick n2 is that of h2:61000"
 	refused := &url.Error{Op: "Get", URL: "x", Err: syscall.ECONNREFUSED}
-	want(t, Nodes(v, Peers{Versions: map[string]string{"h1:61000": "1.0", "h2:61000": "1.1", "h3:61000": "1.0"}, Rules: map[string]string{"h1:61000": "a", "h3:61000": ""},
-		Reached: map[string]error{"h4:61000": fmt.Errorf("node h4: %w", refused)}}),
+	want(t, Nodes(v, Peers{
+		Versions: map[string]string{"h1:61000": "1.0", "h2:61000": "1.1", "h3:61000": "1.0"},
+		Rules:    map[string]string{"h1:61000": "a", "h3:61000": ""},
+		Reached:  map[string]error{"h4:61000": fmt.Errorf("node h4: %w", refused)},
+	}),
 		"error names n6: n6 takes no part: its nick n2 is that of h2:61000",
 		"error options n5: n5 is ISOLATED: its options are inconsistent",
 		"error ports n3: n3 does not hear n2",

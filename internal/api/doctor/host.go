@@ -73,7 +73,12 @@ func disks(paths []string, spaceOf func(string) (space, error)) (found []Problem
 		select {
 		case <-a.done:
 		case <-patience:
-			p := Problem{Severity: Error, Check: Disk, Problem: fmt.Sprintf("the file system of %s does not answer", path), Cure: "look at its server, or mount it anew"}
+			p := Problem{
+				Severity: Error,
+				Check:    Disk,
+				Problem:  fmt.Sprintf("the file system of %s does not answer", path),
+				Cure:     "look at its server, or mount it anew",
+			}
 			return append(found, p), missing
 		}
 		if a.missing {
@@ -93,11 +98,26 @@ func (s *space) problems(path string) []Problem {
 	case s.size == 0: // there is no disk behind it
 		return nil
 	case s.files > 0 && s.left == 0:
-		return []Problem{{Severity: Error, Check: Disk, Problem: fmt.Sprintf("the file system of %s can have no more files", path), Cure: cure}}
+		return []Problem{{
+			Severity: Error,
+			Check:    Disk,
+			Problem:  fmt.Sprintf("the file system of %s can have no more files", path),
+			Cure:     cure,
+		}}
 	case s.free < noBytes && float64(s.free) < lowShare*float64(s.size):
-		return []Problem{{Severity: Error, Check: Disk, Problem: fmt.Sprintf("the file system of %s is full", path), Cure: cure}}
+		return []Problem{{
+			Severity: Error,
+			Check:    Disk,
+			Problem:  fmt.Sprintf("the file system of %s is full", path),
+			Cure:     cure,
+		}}
 	case s.free < lowBytes && float64(s.free) < lowShare*float64(s.size):
-		return []Problem{{Severity: Warning, Check: Disk, Problem: fmt.Sprintf("the file system of %s has %d MB left", path, s.free>>20), Cure: cure}}
+		return []Problem{{
+			Severity: Warning,
+			Check:    Disk,
+			Problem:  fmt.Sprintf("the file system of %s has %d MB left", path, s.free>>20),
+			Cure:     cure,
+		}}
 	}
 	return nil
 }
@@ -119,7 +139,14 @@ func spaceOf(path string) (space, error) {
 		return space{}, err
 	}
 	block := uint64(all.Bsize)
-	return space{device: uint64(stat.Dev), size: all.Blocks * block, free: all.Bavail * block, files: all.Files, left: all.Ffree, missing: missing}, nil
+	return space{
+		device:  uint64(stat.Dev),
+		size:    all.Blocks * block,
+		free:    all.Bavail * block,
+		files:   all.Files,
+		left:    all.Ffree,
+		missing: missing,
+	}, nil
 }
 
 // Files looks at how many files this process has open.
@@ -137,8 +164,12 @@ func files(open, limit uint64) []Problem {
 	if severity == "" {
 		return nil
 	}
-	return []Problem{{Severity: severity, Check: Descriptors, Problem: fmt.Sprintf("supervisord has %d of the %d files open that it may have", open, limit),
-		Cure: "raise minfds of [supervisord], and LimitNOFILE where systemd starts it"}}
+	return []Problem{{
+		Severity: severity,
+		Check:    Descriptors,
+		Problem:  fmt.Sprintf("supervisord has %d of the %d files open that it may have", open, limit),
+		Cure:     "raise minfds of [supervisord], and LimitNOFILE where systemd starts it",
+	}}
 }
 
 // Used looks at how much of the memory is used, in percent.
@@ -147,8 +178,12 @@ func Used(memory float64) []Problem {
 	if severity == "" {
 		return nil
 	}
-	return []Problem{{Severity: severity, Check: Memory, Problem: fmt.Sprintf("%.0f %% of the memory is used", memory),
-		Cure: "supervisorctl top shows which programs use it; memory_max and memory_restart bound a program"}}
+	return []Problem{{
+		Severity: severity,
+		Check:    Memory,
+		Problem:  fmt.Sprintf("%.0f %% of the memory is used", memory),
+		Cure:     "supervisorctl top shows which programs use it; memory_max and memory_restart bound a program",
+	}}
 }
 
 func use(percent float64) Severity {

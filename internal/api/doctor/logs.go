@@ -16,15 +16,25 @@ func Outputs(all []supervisor.Counted, missing []string) (found []Problem) {
 		p := &all[i]
 		name := p.Info.Namespec().String()
 		if t := slices.IndexFunc(p.Counts.Logs[:], func(t child.Traffic) bool { return t.Lost != "" }); t >= 0 {
-			found = append(found, Problem{Severity: Error, Name: name, Check: Log, Problem: "its output is lost: " + p.Counts.Logs[t].Lost,
-				Cure: "make room, or let the user of supervisord write there; else give it another stdout_logfile or stderr_logfile"})
+			found = append(found, Problem{
+				Severity: Error,
+				Name:     name,
+				Check:    Log,
+				Problem:  "its output is lost: " + p.Counts.Logs[t].Lost,
+				Cure:     "make room, or let the user of supervisord write there; else give it another stdout_logfile or stderr_logfile",
+			})
 			continue
 		}
 		for _, file := range []string{p.Info.StdoutLog, p.Info.StderrLog} {
 			if p.Info.PID != 0 && file != "" && slices.Contains(missing, file) {
 				file = secret.RedactIndented(file)
-				found = append(found, Problem{Severity: Warning, Name: name, Check: Log, Problem: "its log " + file + " was removed",
-					Cure: "its next output begins a new one, as does supervisorctl clear " + name})
+				found = append(found, Problem{
+					Severity: Warning,
+					Name:     name,
+					Check:    Log,
+					Problem:  "its log " + file + " was removed",
+					Cure:     "its next output begins a new one, as does supervisorctl clear " + name,
+				})
 			}
 		}
 	}
@@ -37,7 +47,8 @@ const removedLogNotice = time.Hour
 // RecreatedLogs reports the log files that were recently removed under a running process, with their content.
 func RecreatedLogs(all []supervisor.Counted, now time.Time) (found []Problem) {
 	for i := range all {
-		removed, name := all[i].RemovedLog, all[i].Info.Namespec().String()
+		removed := all[i].RemovedLog
+		name := all[i].Info.Namespec().String()
 		if removed == nil || now.Sub(removed.At) >= removedLogNotice {
 			continue
 		}
@@ -57,8 +68,13 @@ func RecreatedLogs(all []supervisor.Counted, now time.Time) (found []Problem) {
 // Silent tells of processes that do not answer.
 func Silent(names []process.Namespec) (found []Problem) {
 	for _, name := range names {
-		found = append(found, Problem{Severity: Error, Name: name.String(), Check: Log, Problem: "it waits for a disk that does not answer, as does its output",
-			Cure: "look at the disk or the server of its logs, or give it another stdout_logfile or stderr_logfile"})
+		found = append(found, Problem{
+			Severity: Error,
+			Name:     name.String(),
+			Check:    Log,
+			Problem:  "it waits for a disk that does not answer, as does its output",
+			Cure:     "look at the disk or the server of its logs, or give it another stdout_logfile or stderr_logfile",
+		})
 	}
 	return found
 }

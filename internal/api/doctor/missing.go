@@ -29,7 +29,13 @@ func missingProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.P
 	case cluster.MissingWaiting:
 		cure = "supervisorctl why " + name + " tells more"
 	}
-	return []Problem{{Severity: Error, Name: name, Check: Missing, Problem: "it should run, but " + m.Reason, Cure: cure}}
+	return []Problem{{
+		Severity: Error,
+		Name:     name,
+		Check:    Missing,
+		Problem:  "it should run, but " + m.Reason,
+		Cure:     cure,
+	}}
 }
 
 // quorumProblems returns what the states on single nodes do not show of a process under QUORUM: that no node is left
@@ -39,10 +45,14 @@ func quorumProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.Pr
 		return nil
 	}
 	if v.IsUnplacedJob(p) {
-		return []Problem{{Severity: Error, Name: p.Namespec.String(), Check: Missing,
+		return []Problem{{
+			Severity: Error,
+			Name:     p.Namespec.String(),
+			Check:    Missing,
 			Problem: "no node can run the job: those that its rules allow are down or drained, " +
 				"or do not have its schedule",
-			Cure: "bring one of these nodes back, or change the identifiers of the job"}}
+			Cure: "bring one of these nodes back, or change the identifiers of the job",
+		}}
 	}
 	if m, _ := v.MissingProcess(app, p); m.Kind == cluster.MissingFailedEverywhere {
 		return missingProblems(v, app, p)
@@ -55,9 +65,13 @@ func ParallelRuns(spec *process.Spec, isUnderQuorum bool) []Problem {
 	if spec.Overlap != process.OverlapAllow || !isUnderQuorum {
 		return nil
 	}
-	return []Problem{{Severity: Warning, Name: spec.Namespec().String(), Check: Rules,
-		Problem: "overlap=allow does not work under QUORUM, so runs that overlap are skipped",
-		Cure:    "use overlap=wait or skip, or remove the partition_policy QUORUM"}}
+	return []Problem{{
+		Severity: Warning,
+		Name:     spec.Namespec().String(),
+		Check:    Rules,
+		Problem:  "overlap=allow does not work under QUORUM, so runs that overlap are skipped",
+		Cure:     "use overlap=wait or skip, or remove the partition_policy QUORUM",
+	}}
 }
 
 // TakeoverCheck warns of a takeover_check that never runs, because its process is not under QUORUM.
@@ -65,7 +79,11 @@ func TakeoverCheck(spec *process.Spec, isUnderQuorum bool) []Problem {
 	if spec.TakeoverCheck == "" || isUnderQuorum {
 		return nil
 	}
-	return []Problem{{Severity: Warning, Name: spec.Namespec().String(), Check: Rules,
-		Problem: "its takeover_check is ignored, because it is not under QUORUM",
-		Cure:    "give it the partition_policy QUORUM in the rules, or use pre_start"}}
+	return []Problem{{
+		Severity: Warning,
+		Name:     spec.Namespec().String(),
+		Check:    Rules,
+		Problem:  "its takeover_check is ignored, because it is not under QUORUM",
+		Cure:     "give it the partition_policy QUORUM in the rules, or use pre_start",
+	}}
 }

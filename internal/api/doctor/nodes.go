@@ -31,7 +31,13 @@ type Peers struct {
 // Nodes looks at the cluster as this node sees it. What concerns several nodes has the same words on each.
 func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 	add := func(severity Severity, check Check, name, cure, format string, args ...any) {
-		found = append(found, Problem{Severity: severity, Name: name, Check: check, Problem: fmt.Sprintf(format, args...), Cure: cure})
+		found = append(found, Problem{
+			Severity: severity,
+			Name:     name,
+			Check:    check,
+			Problem:  fmt.Sprintf(format, args...),
+			Cure:     cure,
+		})
 	}
 	const ownName = "give each node a nick and an identifier of its own, in supvisors_list or [supervisord]"
 	self := v.Self
@@ -41,42 +47,52 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 	}
 	for _, i := range v.Instances {
 		if i.Spares && i.State == cluster.InstanceRunning {
-			add(Warning, Drained, i.Nick, "when it is to take programs again: supervisorctl undrain "+i.Nick, "%s is drained: the cluster starts nothing there", i.Nick)
+			add(Warning, Drained, i.Nick, "when it is to take programs again: supervisorctl undrain "+i.Nick,
+				"%s is drained: the cluster starts nothing there", i.Nick)
 		}
 		switch {
 		case i == self || i.Standing >= cluster.Withdrawn || i.Absence.Planned():
 		case i.Rival != "":
 			add(Error, Names, i.Nick, ownName, "%s takes no part: %s", i.Nick, i.Trouble)
 		case i.State == cluster.InstanceIsolated:
-			add(Error, Options, i.Nick, "make the options of [rpcinterface:supvisors] alike, and restart supervisord there", "%s is ISOLATED: %s", i.Nick, i.Absence.Reason)
+			add(Error, Options, i.Nick,
+				"make the options of [rpcinterface:supvisors] alike, and restart supervisord there",
+				"%s is ISOLATED: %s", i.Nick, i.Absence.Reason)
 		case i.State != cluster.InstanceRunning:
 			if err, asked := peers.Reached[i.Identifier]; asked {
 				found = append(found, silent(self, i, err))
 			}
 		default:
 			if i.Differs != "" {
-				add(Warning, Options, i.Nick, "make the options of [rpcinterface:supvisors] alike", "%s: %s", i.Nick, i.Differs)
+				add(Warning, Options, i.Nick, "make the options of [rpcinterface:supvisors] alike", "%s: %s", i.Nick,
+					i.Differs)
 			}
-			if apart := time.Duration((i.Tick.Wall - wall(i.TickAt)) * float64(time.Second)); apart.Abs() > clocksApart {
+			if apart := time.Duration(
+				(i.Tick.Wall - wall(i.TickAt)) * float64(time.Second)); apart.Abs() > clocksApart {
 				pair := []string{self.Nick, i.Nick}
 				slices.Sort(pair)
-				add(Warning, Clock, strings.Join(pair, ","), "have NTP set the clocks of both", "the clocks of %s and %s are %s apart", pair[0], pair[1], apart.Abs().Round(time.Second))
+				add(Warning, Clock, strings.Join(pair, ","), "have NTP set the clocks of both",
+					"the clocks of %s and %s are %s apart", pair[0], pair[1], apart.Abs().Round(time.Second))
 			}
 		}
 		if i.State != cluster.InstanceRunning {
 			continue
 		}
 		for _, other := range v.Instances { // what this node does not hear itself was told above
-			if state, known := i.Modes.Instances[other.Identifier]; known && i != self && other.State == cluster.InstanceRunning && state != cluster.InstanceRunning {
-				add(Error, Ports, i.Nick, fmt.Sprintf("let %s connect to port %d of %s", i.Nick, other.Port, other.Host), "%s does not hear %s", i.Nick, other.Nick)
+			if state, known := i.Modes.Instances[other.Identifier]; known && i != self &&
+				other.State == cluster.InstanceRunning && state != cluster.InstanceRunning {
+				add(Error, Ports, i.Nick, fmt.Sprintf("let %s connect to port %d of %s", i.Nick, other.Port,
+					other.Host), "%s does not hear %s", i.Nick, other.Nick)
 			}
 		}
 	}
 	if text, differ := compareBuilds(v, peers); differ {
-		add(Warning, Versions, "", "install the new package on the older ones, then supervisorctl upgrade --nodes all", "the nodes have different versions: %s", text)
+		add(Warning, Versions, "", "install the new package on the older ones, then supervisorctl upgrade --nodes all",
+			"the nodes have different versions: %s", text)
 	}
 	if text, differ := several(v, peers.Rules); differ {
-		add(Warning, Rules, "", "copy the rules files to all nodes, then supervisorctl reread_rules", "the nodes have different rules: %s", text)
+		add(Warning, Rules, "", "copy the rules files to all nodes, then supervisorctl reread_rules",
+			"the nodes have different rules: %s", text)
 	}
 	return found
 }
@@ -85,7 +101,13 @@ func wall(t time.Time) float64 { return float64(t.UnixMicro()) / 1e6 }
 
 // silent tells why a node takes no part that is configured.
 func silent(self, i *cluster.InstanceView, err error) Problem {
-	p := Problem{Severity: Error, Name: i.Nick, Check: Ports, Cure: fmt.Sprintf("start supervisord there, and let %s connect to port %d of %s", self.Nick, i.Port, i.Host)}
+	p := Problem{
+		Severity: Error,
+		Name:     i.Nick,
+		Check:    Ports,
+		Cure: fmt.Sprintf("start supervisord there, and let %s connect to port %d of %s", self.Nick, i.Port,
+			i.Host),
+	}
 	if err != nil && i.Absence.Kind == cluster.WasLost {
 		p.Check = Lost
 	}

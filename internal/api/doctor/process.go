@@ -20,11 +20,18 @@ func Failed(s process.State, expected bool) bool {
 func Process(i *process.Info, now time.Time) (found []Problem) {
 	name := i.Namespec().String()
 	add := func(check Check, problem, cure string, args ...any) {
-		found = append(found, Problem{Severity: Error, Name: name, Check: check, Problem: problem, Cure: fmt.Sprintf(cure, args...)})
+		found = append(found, Problem{
+			Severity: Error,
+			Name:     name,
+			Check:    check,
+			Problem:  problem,
+			Cure:     fmt.Sprintf(cure, args...),
+		})
 	}
 	switch {
 	case i.State != process.Fatal && i.Flapping(now):
-		add(Flapping, "it is flapping, started again and again by itself", "supervisorctl why %s tells how it ends; restart_delay has it come back less often", name)
+		add(Flapping, "it is flapping, started again and again by itself",
+			"supervisorctl why %s tells how it ends; restart_delay has it come back less often", name)
 		if i.Cause.Kind.IsAutomaticRestart() { // restart_delay does not apply to such a restart.
 			found[0].Cure = "remove the reason for its restarts: " + i.Cause.Why
 		}
@@ -51,7 +58,8 @@ func Process(i *process.Info, now time.Time) (found []Problem) {
 		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason,
 			"repair the network of its host, or move %s to another node", name)
 	} else if i.Unhealthy.Reason != "" {
-		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason, "supervisorctl restart %s; with alive_action=restart the daemon does that", name)
+		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason,
+			"supervisorctl restart %s; with alive_action=restart the daemon does that", name)
 	}
 	return found
 }
@@ -101,8 +109,13 @@ func Member(v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessVie
 	case p.Duplicates != nil:
 		found = append(found, duplicatesProblem(v, p))
 	case app.InConflict(p):
-		found = append(found, Problem{Severity: Error, Name: name, Check: Conflict, Problem: "it runs more than once: on " + strings.Join(nicks(v, p.Running), ", "),
-			Cure: "supervisorctl conciliate SENICIDE keeps the youngest one, INFANTICIDE the oldest"})
+		found = append(found, Problem{
+			Severity: Error,
+			Name:     name,
+			Check:    Conflict,
+			Problem:  "it runs more than once: on " + strings.Join(nicks(v, p.Running), ", "),
+			Cure:     "supervisorctl conciliate SENICIDE keeps the youngest one, INFANTICIDE the oldest",
+		})
 	}
 	last := Last(p)
 	if p.Reason != "" && Failed(p.Shown, p.Expected) {
@@ -110,7 +123,13 @@ func Member(v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessVie
 		if p.Detail != "" {
 			problem += "; " + p.Detail
 		}
-		found = append(found, Problem{Severity: Error, Name: name, Check: Fatal, Problem: problem, Cure: "supervisorctl why " + name + " tells more"})
+		found = append(found, Problem{
+			Severity: Error,
+			Name:     name,
+			Check:    Fatal,
+			Problem:  problem,
+			Cure:     "supervisorctl why " + name + " tells more",
+		})
 		last = nil
 	}
 	for i := range p.Infos {
@@ -153,7 +172,8 @@ func Last(p *cluster.ProcessView) *cluster.ProcessAt {
 		switch {
 		case slices.Contains(p.Running, at.Identifier):
 			return at
-		case (at.Info.Start > 0 || Failed(at.Info.State, at.Info.Expected)) && (last == nil || at.Info.Now > last.Info.Now):
+		case (at.Info.Start > 0 || Failed(at.Info.State, at.Info.Expected)) &&
+			(last == nil || at.Info.Now > last.Info.Now):
 			last = at
 		}
 	}
@@ -165,10 +185,22 @@ func EndingAt(at *cluster.ProcessAt) string { return Ending(infoOf(at.Info)) }
 
 // infoOf returns what a node has told of a process.
 func infoOf(c *cluster.ProcessInfo) *process.Info {
-	i := &process.Info{Group: c.Group, Name: c.Name, State: c.State, Expected: c.Expected, SpawnErr: c.SpawnErr, How: c.How, Restarts: c.Restarts, Culprit: c.Culprit,
-		SpawnErrKind: c.SpawnErrKind, FlappingUntil: moment(c.FlappingUntil), NextRun: moment(c.NextRun)}
+	i := &process.Info{
+		Group:         c.Group,
+		Name:          c.Name,
+		State:         c.State,
+		Expected:      c.Expected,
+		SpawnErr:      c.SpawnErr,
+		How:           c.How,
+		Restarts:      c.Restarts,
+		Culprit:       c.Culprit,
+		SpawnErrKind:  c.SpawnErrKind,
+		FlappingUntil: moment(c.FlappingUntil),
+		NextRun:       moment(c.NextRun),
+	}
 	i.Unhealthy.IsAddress = c.AddressLost
-	i.Unhealthy.Reason, i.Rollout = c.Unhealthy, c.Rollout
+	i.Unhealthy.Reason = c.Unhealthy
+	i.Rollout = c.Rollout
 	return i
 }
 

@@ -51,7 +51,8 @@ func TestDenialHint(t *testing.T) {
 		{
 			protection: process.Protection{Writable: []string{"/a", "-/b"}, Readable: []string{"/c"}},
 			output:     "  code: 'EACCES',",
-			want:       limited + "writable=/a,-/b and readable=/c: if it needs another path, add that to readable or writable",
+			want: limited +
+				"writable=/a,-/b and readable=/c: if it needs another path, add that to readable or writable",
 		},
 		{
 			protection: process.Protection{Capabilities: new(uint64)},

@@ -11,10 +11,14 @@ import (
 // Survivors tells of processes that have outlived their program: they may hold its port, or do its work without the daemon.
 func Survivors(all []leftover.Orphan) (found []Problem) {
 	for _, o := range all {
-		found = append(found, Problem{Severity: Warning, Name: process.Namespec{Group: o.Group, Process: o.Name}.String(), Check: Outlived,
-			Problem: fmt.Sprintf("process %d (%s) has outlived its program", o.PID, secret.RedactCommand(o.Command)),
+		found = append(found, Problem{
+			Severity: Warning,
+			Name:     process.Namespec{Group: o.Group, Process: o.Name}.String(),
+			Check:    Outlived,
+			Problem:  fmt.Sprintf("process %d (%s) has outlived its program", o.PID, secret.RedactCommand(o.Command)),
 			Cure: "end it; then let the command run in the foreground, begin the last line of a script with exec, " +
-				"or set stopasgroup=true or kill_tree=true"})
+				"or set stopasgroup=true or kill_tree=true",
+		})
 	}
 	return found
 }

@@ -94,7 +94,8 @@ func (e *Editor) Apply(ctx context.Context, c Change) ([]Step, error) {
 		case err != nil:
 			return nil, err
 		case !p.Valid: // without the findings: they may quote a secret, and every reader sees the history
-			return nil, rpc.NewFault(rpc.CantReread, "the configuration would have errors, so nothing was written. ops.config_check lists them")
+			return nil, rpc.NewFault(rpc.CantReread,
+				"the configuration would have errors, so nothing was written. ops.config_check lists them")
 		case e.Supervisor.State() != supervisor.Running:
 			return nil, supervisor.ErrEnding
 		}
@@ -103,7 +104,9 @@ func (e *Editor) Apply(ctx context.Context, c Change) ([]Step, error) {
 		}
 		e.remember(ed)
 		if err := e.update(rpc.Whole(ctx), p.groups); err != nil {
-			return nil, rpc.NewFault(rpc.Failed, fmt.Sprintf("%s is written, but the update failed: %v. Run the update again, or undo the change", ed.old.path, err))
+			return nil, rpc.NewFault(rpc.Failed,
+				fmt.Sprintf("%s is written, but the update failed: %v. Run the update again, or undo the change",
+					ed.old.path, err))
 		}
 		return p.Steps, nil
 	})

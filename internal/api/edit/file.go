@@ -41,7 +41,9 @@ func readFile(path string) (file, error) {
 		return f, fmt.Errorf("%s is not a regular file of at most %d MB", path, maxFile>>20)
 	}
 	owner := info.Sys().(*syscall.Stat_t)
-	f.mode, f.uid, f.gid = info.Mode().Perm(), int(owner.Uid), int(owner.Gid)
+	f.mode = info.Mode().Perm()
+	f.uid = int(owner.Uid)
+	f.gid = int(owner.Gid)
 	f.data, err = io.ReadAll(io.LimitReader(opened, maxFile+1))
 	return f, err
 }

@@ -31,7 +31,8 @@ func (e *Editor) sources() (all []source) {
 	add := func(set string, paths ...string) {
 		for _, path := range paths {
 			if !seen[path] {
-				all, seen[path] = append(all, source{path, set}), true
+				all = append(all, source{path, set})
+				seen[path] = true
 			}
 		}
 	}
@@ -62,7 +63,8 @@ type place struct {
 func (p place) isHere() bool { return !p.elsewhere }
 
 func (p place) isLimited() bool {
-	return slices.ContainsFunc(p.written.Lines[p.span.From:p.span.To], func(l ini.Line) bool { return l.Key == ini.NodesKey })
+	return slices.ContainsFunc(p.written.Lines[p.span.From:p.span.To],
+		func(l ini.Line) bool { return l.Key == ini.NodesKey })
 }
 
 func (p place) contains(pos ini.Position) bool {

@@ -28,7 +28,13 @@ func newNode(t *testing.T, own, set string) *node {
 	n.sup.Write("own.ini", own)
 	n.sup.Write(setFile, set)
 	n.sup.Start()
-	n.Editor = New(Config{Supervisor: n.sup.Supervisor, Flags: config.Flags{Site: n}, Locked: func() string { return "" }, WriteFile: disk.Write, SyncDir: disk.SyncDir})
+	n.Editor = New(Config{
+		Supervisor: n.sup.Supervisor,
+		Flags:      config.Flags{Site: n},
+		Locked:     func() string { return "" },
+		WriteFile:  disk.Write,
+		SyncDir:    disk.SyncDir,
+	})
 	return n
 }
 
@@ -50,7 +56,8 @@ func (n *node) section(program string) *Section {
 // change applies a change that is refused for a reason, or succeeds for "".
 func (n *node) change(c Change, reason string) {
 	n.t.Helper()
-	if _, err := n.Apply(n.ctx, c); (err == nil) != (reason == "") || err != nil && !strings.Contains(err.Error(), reason) {
+	if _, err := n.Apply(n.ctx, c); (err == nil) != (reason == "") ||
+		err != nil && !strings.Contains(err.Error(), reason) {
 		n.t.Fatalf("%+v: %v, want %q", c, err, reason)
 	}
 }
@@ -68,14 +75,20 @@ func TestProgramOfSet(t *testing.T) {
 	set := web("environment=KEY=s3cret\n")
 	n := newNode(t, web("nodes=other\n"), set)
 	const reason = "belongs to the set shop. Change web.conf in the folder of that set, then run supervisorctl apply --set shop"
-	if s := n.section("web"); !strings.Contains(s.Locked, reason) || s.Version != "" || len(s.Parts) != 1 || s.Parts[0] != (Part{n.sup.Path(setFile), 1, set}) {
+	if s := n.section("web"); !strings.Contains(s.Locked, reason) || s.Version != "" || len(s.Parts) != 1 ||
+		s.Parts[0] != (Part{n.sup.Path(setFile), 1, set}) {
 		t.Errorf("%+v", s)
 	}
-	if all, err := n.Files(n.ctx); err != nil || len(all.Files) != 3 || all.Files[1].Set != "" || all.Files[2].Set != "shop" || len(all.Files[2].Programs) != 1 {
+	if all, err := n.Files(n.ctx); err != nil || len(all.Files) != 3 || all.Files[1].Set != "" ||
+		all.Files[2].Set != "shop" || len(all.Files[2].Programs) != 1 {
 		t.Errorf("%+v %v", all, err)
 	}
 	version := n.find("web")[0].version()
-	for _, c := range []Change{{Write, "web", "", web("")}, {Write, "web", version, web("")}, {Remove, "web", version, ""}} {
+	for _, c := range []Change{
+		{Write, "web", "", web("")},
+		{Write, "web", version, web("")},
+		{Remove, "web", version, ""},
+	} {
 		n.change(c, reason)
 	}
 	n.holds(setFile, set)
@@ -107,7 +120,8 @@ func TestSectionsForSeveralNodes(t *testing.T) {
 	n.holds("own.ini", before+mine+after)
 	n.change(Change{Remove, "web", n.section("web").Version, ""}, "")
 	n.holds("own.ini", before+after)
-	if s := n.section("web"); len(s.Parts) != 2 || !strings.Contains(s.Locked, "all are for other nodes") || len(n.sup.Processes()) != 0 {
+	if s := n.section("web"); len(s.Parts) != 2 || !strings.Contains(s.Locked, "all are for other nodes") ||
+		len(n.sup.Processes()) != 0 {
 		t.Errorf("%+v %+v", s, n.sup.Processes())
 	}
 	n.change(Change{Undo, "web", n.find("web")[0].version(), ""}, "")

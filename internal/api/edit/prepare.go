@@ -61,7 +61,8 @@ func checkText(c Change) error {
 		return refusal("the text must be UTF-8 without control characters, and %d kB at most", maxText>>10)
 	}
 	w, err := ini.ReadWritten([]byte(strings.TrimSpace(c.Text)))
-	if err != nil || len(w.Sections) != 1 || w.Sections[0].From != 0 || c.Program == "" || config.ProgramOf(w.Sections[0].Name) != c.Program {
+	if err != nil || len(w.Sections) != 1 || w.Sections[0].From != 0 || c.Program == "" ||
+		config.ProgramOf(w.Sections[0].Name) != c.Program {
 		return refusal("the text must begin with the header of the program, such as [program:%s], and have no other section", c.Program)
 	}
 	return nil
@@ -99,11 +100,13 @@ func (e *Editor) replace(c Change, text string) (*edit, error) {
 		fresh = -1
 	}
 	if !slices.Equal(others(p.written, p.span.From), others(now, fresh)) || len(data) > maxFile {
-		return nil, refusal("the change would join the next section to this one, or make the file too large. Edit %s on the host", p.path)
+		return nil,
+			refusal("the change would join the next section to this one, or make the file too large. Edit %s on the host", p.path)
 	}
 	ed := &edit{old: p.file, new: p.file, before: p.written.Text(p.span), after: text, line: p.span.From + 1}
 	blank := !slices.ContainsFunc(now.Lines, func(l ini.Line) bool { return strings.TrimSpace(l.Code+l.Comment) != "" })
-	if ed.new.data = append([]byte{}, data...); blank && e.mayVanish(p.path) {
+	ed.new.data = append([]byte{}, data...)
+	if blank && e.mayVanish(p.path) {
 		ed.new.data = nil
 	}
 	return ed, nil
@@ -128,7 +131,8 @@ func (e *Editor) mayVanish(path string) bool {
 func (e *Editor) add(program, text string) (*edit, error) {
 	const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-."
 	if len(program) > 64 || strings.Trim(program, letters) != "" || program[0] == '.' {
-		return nil, refusal("the name of a new program has up to 64 letters, digits, _, - and dots, and does not begin with a dot")
+		return nil,
+			refusal("the name of a new program has up to 64 letters, digits, _, - and dots, and does not begin with a dot")
 	}
 	f, why := e.newFile(program)
 	if why != "" {
@@ -150,8 +154,10 @@ func (e *Editor) newFile(program string) (f file, why string) {
 	}
 	why = "A new program needs a pattern with one star in [include], such as files=conf.d/*.conf."
 	for _, pattern := range e.Supervisor.Loaded().IncludePatterns() {
-		if f.path = ini.NewFile(pattern, program); f.path != "" {
-			if why = f.locked(); why == "" {
+		f.path = ini.NewFile(pattern, program)
+		if f.path != "" {
+			why = f.locked()
+			if why == "" {
 				break
 			}
 		}
@@ -179,7 +185,9 @@ func (e *Editor) undo(c Change) (*edit, error) {
 	}
 	ed := &edit{old: now, new: last.old, before: last.after, after: last.before, line: last.line}
 	if now.data != nil {
-		ed.new.mode, ed.new.uid, ed.new.gid = now.mode, now.uid, now.gid
+		ed.new.mode = now.mode
+		ed.new.uid = now.uid
+		ed.new.gid = now.gid
 	}
 	return ed, nil
 }

@@ -44,17 +44,27 @@ type Step struct {
 func (p *Preview) report(level slog.Level, problem config.Problem) {
 	word := "note"
 	if level >= slog.LevelError {
-		word, p.Valid = "error", false
+		word = "error"
+		p.Valid = false
 	} else if level >= slog.LevelWarn {
 		word = "warning"
 	}
-	p.Findings = append(p.Findings, Finding{word, problem.Reveal().String()})
+	p.Findings = append(p.Findings, Finding{Level: word, Text: problem.Reveal().String()})
 }
 
 // preview checks and plans the configuration with the new file.
 func (e *Editor) preview(ed *edit) (*Preview, error) {
-	p := &Preview{File: ed.new.path, Line: ed.line, Before: ed.before, After: ed.after, Valid: true, Findings: []Finding{}, Steps: []Step{}}
-	main, draft := e.mainFile(), ini.Draft{ed.new.path: ed.new.data}
+	p := &Preview{
+		File:     ed.new.path,
+		Line:     ed.line,
+		Before:   ed.before,
+		After:    ed.after,
+		Valid:    true,
+		Findings: []Finding{},
+		Steps:    []Step{},
+	}
+	main := e.mainFile()
+	draft := ini.Draft{ed.new.path: ed.new.data}
 	cfg, err := config.LoadDraft(main, e.Flags, draft)
 	if bad, ok := errors.AsType[*config.Error](err); ok {
 		for _, problem := range bad.Problems {
@@ -72,7 +82,8 @@ func (e *Editor) preview(ed *edit) (*Preview, error) {
 		included = was.Included
 	}
 	if p.File != main && !slices.Contains(included, p.File) {
-		return nil, rpc.NewFault(rpc.Failed, "[include] does not match "+p.File+" any more. Run supervisorctl reread, and try again")
+		return nil, rpc.NewFault(rpc.Failed, "[include] does not match "+p.File+
+			" any more. Run supervisorctl reread, and try again")
 	}
 	p.groups = e.groupsOf(ed.program, cfg)
 	p.check(ed, was, cfg, draft)
@@ -89,14 +100,16 @@ const Signed = "The configuration must be signed, and the daemon cannot sign it.
 func (p *Preview) check(ed *edit, was, cfg *config.Config, draft ini.Draft) {
 	var wrong []config.Problem
 	for _, b := range cfg.Broken {
-		if b.Name == ed.program || slices.Contains(b.Programs, ed.program) || slices.Contains(p.groups, b.Name) || was.MistakesOf(b.Name) == nil {
+		if b.Name == ed.program || slices.Contains(b.Programs, ed.program) || slices.Contains(p.groups, b.Name) ||
+			was.MistakesOf(b.Name) == nil {
 			wrong = append(wrong, b.Problems...)
 		}
 	}
 	doc, machine := cfg.Document(), lint.ThisMachine()
-	wrong, warnings := lint.Explain(doc, cfg.Here, machine, wrong, slices.DeleteFunc(slices.Clone(cfg.Warnings), func(w config.Problem) bool {
-		return config.ProgramOf(w.Section) != ed.program && (w.Section != "" || slices.Contains(was.Warnings, w))
-	}))
+	wrong, warnings := lint.Explain(doc, cfg.Here, machine, wrong,
+		slices.DeleteFunc(slices.Clone(cfg.Warnings), func(w config.Problem) bool {
+			return config.ProgramOf(w.Section) != ed.program && (w.Section != "" || slices.Contains(was.Warnings, w))
+		}))
 	for _, problem := range wrong {
 		p.report(slog.LevelError, problem)
 	}
@@ -118,7 +131,9 @@ func (p *Preview) check(ed *edit, was, cfg *config.Config, draft ini.Draft) {
 // groupsOf returns the groups that have the program now, then those that have it in a configuration.
 func (e *Editor) groupsOf(program string, cfg *config.Config) (names []string) {
 	for _, g := range slices.Concat(e.Supervisor.Active(), e.Supervisor.Loaded().Groups, cfg.Groups) {
-		has := slices.ContainsFunc(g.Specs, func(s *process.Spec) bool { return s.Program == strings.TrimSpace(program) })
+		has := slices.ContainsFunc(g.Specs, func(s *process.Spec) bool {
+			return s.Program == strings.TrimSpace(program)
+		})
 		if has && !slices.Contains(names, g.Name) {
 			names = append(names, g.Name)
 		}
@@ -129,7 +144,13 @@ func (e *Editor) groupsOf(program string, cfg *config.Config) (names []string) {
 func (e *Editor) plan(p *Preview, cfg *config.Config) error {
 	planned, err := e.Supervisor.PlanGroups(cfg, func(group string) bool { return slices.Contains(p.groups, group) })
 	for _, one := range planned {
-		p.Steps = append(p.Steps, Step{one.Namespec.String(), string(one.Action), one.Running, one.Starts, one.Options})
+		p.Steps = append(p.Steps, Step{
+			Name:    one.Namespec.String(),
+			Action:  string(one.Action),
+			Running: one.Running,
+			Starts:  one.Starts,
+			Options: one.Options,
+		})
 	}
 	return err
 }

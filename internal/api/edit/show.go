@@ -68,7 +68,7 @@ func (e *Editor) Files(ctx context.Context) (*Files, error) {
 			} else {
 				for _, s := range w.Sections {
 					if name := config.ProgramOf(s.Name); name != "" {
-						shown.Programs = append(shown.Programs, Program{name, s.From + 1})
+						shown.Programs = append(shown.Programs, Program{Name: name, Line: s.From + 1})
 					}
 				}
 			}
@@ -85,7 +85,8 @@ func (e *Editor) Files(ctx context.Context) (*Files, error) {
 // Section returns the section of a program as it is on the disk. Only a caller that may edit on this node sees its secrets.
 func (e *Editor) Section(ctx context.Context, program string) (*Section, error) {
 	return inTurn(ctx, e.readers, func() (*Section, error) {
-		s, places := &Section{Locked: e.lockedFor(ctx), Undo: []Past{}}, e.find(program)
+		s := &Section{Locked: e.lockedFor(ctx), Undo: []Past{}}
+		places := e.find(program)
 		if len(places) == 0 {
 			return nil, rpc.NewFault(rpc.BadName, "no configuration file of up to 1 MB has the program "+program)
 		}
@@ -94,9 +95,10 @@ func (e *Editor) Section(ctx context.Context, program string) (*Section, error) 
 			if s.Locked != "" {
 				text = p.masked()
 			}
-			s.Parts = append(s.Parts, Part{p.path, p.span.From + 1, text})
+			s.Parts = append(s.Parts, Part{File: p.path, Line: p.span.From + 1, Text: text})
 		}
-		if s.Locked = cmp.Or(ownedBySet(places), s.Locked, locked(places)); s.Locked == "" {
+		s.Locked = cmp.Or(ownedBySet(places), s.Locked, locked(places))
+		if s.Locked == "" {
 			s.Version, s.Undo = places[0].version(), e.undoable(func(name string) bool { return name == program })
 		}
 		return s, nil
@@ -117,7 +119,13 @@ func (e *Editor) undoable(wanted func(program string) bool) []Past {
 			} else if ed.after == "" {
 				action = "removed"
 			}
-			all = append(all, Past{ed.program, action, ed.user, history.At(ed.time), now.version()})
+			all = append(all, Past{
+				Program: ed.program,
+				Action:  action,
+				User:    ed.user,
+				Time:    history.At(ed.time),
+				Version: now.version(),
+			})
 		}
 	}
 	return all
@@ -137,9 +145,11 @@ func (p place) masked() string {
 		switch {
 		case line.Header || strings.TrimSpace(code) == "":
 		case isSecret && (line.Continues || line.Key == ""):
-			code, comment = "    "+secret.Mask, ""
+			code = "    " + secret.Mask
+			comment = ""
 		case isSecret: // a comment sign may have cut a password in two
-			code, comment = code[:strings.IndexAny(code, "=:")+1]+secret.Mask, ""
+			code = code[:strings.IndexAny(code, "=:")+1] + secret.Mask
+			comment = ""
 		case line.Continues:
 			code = secret.RedactCommand(code)
 		default:
