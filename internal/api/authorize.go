@@ -18,7 +18,7 @@ import (
 
 // Action describes what a request will do on one node. Nodes send it to each other in JSON.
 type Action struct {
-	// Role is the least role that the request needs.
+	// Role is the lowest role that may make the request.
 	Role string `json:"role"`
 	// Processes names the processes that the request starts or stops. It is empty if it concerns the whole node.
 	Processes []string `json:"processes,omitempty"`
@@ -32,10 +32,10 @@ func Authorize(ctx context.Context, sup *supervisor.Supervisor, action Action) e
 	if fault := rpc.Permit(ctx, rpc.AccessOf(action.Role)); fault != nil {
 		return fault
 	}
-	who := caller.From(ctx)
+	client := caller.From(ctx)
 	for _, name := range action.Processes {
-		if !who.May(name) {
-			return notHis(name)
+		if !client.May(name) {
+			return outOfScopeFault(name)
 		}
 		if !action.HasExtraArgs {
 			continue
@@ -47,8 +47,9 @@ func Authorize(ctx context.Context, sup *supervisor.Supervisor, action Action) e
 	return nil
 }
 
-// AuthorizeExtraArgs returns a FORBIDDEN fault unless the caller of ctx may add arguments to the command line of a
-// process. Many programs have an option that runs a command or writes a file, so arguments are as good as a shell.
+// AuthorizeExtraArgs returns a FORBIDDEN fault unless the caller of ctx may add arguments to the command line
+// of a process. Many programs have an option that runs a command or writes a file, so extra arguments amount to
+// shell access.
 func AuthorizeExtraArgs(ctx context.Context, sup *supervisor.Supervisor, ns process.Namespec) error {
 	p, err := sup.Process(ns)
 	if err != nil || p.Spec.AllowExtraArgs || rpc.Permit(ctx, rpc.Admin) == nil {
@@ -74,8 +75,8 @@ func AuthorizeHandler(sup *supervisor.Supervisor) http.Handler {
 	})
 }
 
-// authorized returns the function of a method, preceded by the check of its policy.
-func (o *operations) authorized(m rpc.Method) function {
+// withAuthorization wraps the handler of a method so that the method's authorization policy is checked first.
+func (o *operations) withAuthorization(m rpc.Method) handlerFunc {
 	p, hasPolicy := policies[m.Name]
 	if !hasPolicy {
 		return m.Fn
@@ -106,26 +107,27 @@ func (o *operations) authorizeCall(ctx context.Context, m *rpc.Method, p policy,
 	return o.authorizeOnNodes(ctx, actions)
 }
 
-// authorizeOnNodes has each node decide about its part of a request before any part begins. Otherwise a refusal
-// could come in the middle, such as after the stop of a restart. The keys of actions are identifiers of nodes.
+// authorizeOnNodes asks every affected node to authorize its share of a request before anything is executed.
+// Otherwise a node could reject the request halfway, for example between the stop and the start of a restart.
+// The keys of actions are node identifiers.
 func (o *operations) authorizeOnNodes(ctx context.Context, actions map[string]Action) error {
-	view, who := o.cluster.View(), caller.From(ctx)
+	view, client := o.cluster.View(), caller.From(ctx)
 	identifiers := slices.Sorted(maps.Keys(actions))
-	refusals := make([]error, len(identifiers))
+	rejections := make([]error, len(identifiers))
 	var requests sync.WaitGroup
 	for i, identifier := range identifiers {
 		switch node := view.Instance(identifier); {
 		case node == nil:
 		case identifier == view.Self.Identifier:
-			refusals[i] = Authorize(ctx, o.sup, actions[identifier])
-		case !who.MayUseNode(node.Nick):
-			refusals[i] = rpc.NewFault(rpc.Forbidden, "this user has no access to the node "+node.Nick)
+			rejections[i] = Authorize(ctx, o.sup, actions[identifier])
+		case !client.MayUseNode(node.Nick):
+			rejections[i] = rpc.NewFault(rpc.Forbidden, "this user has no access to the node "+node.Nick)
 		case isReachable(node) && o.authorizeOnPeer != nil:
-			requests.Go(func() { refusals[i] = o.authorizeOnPeer(ctx, identifier, actions[identifier]) })
+			requests.Go(func() { rejections[i] = o.authorizeOnPeer(ctx, identifier, actions[identifier]) })
 		}
 	}
 	requests.Wait()
-	for _, err := range refusals {
+	for _, err := range rejections {
 		if err != nil {
 			return err
 		}

@@ -14,10 +14,11 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// apiVersion is the version of the supvisors.* interface that the rows follow.
+// apiVersion is the version of the Supvisors API that the supvisors.* methods implement.
 const apiVersion = "0.19"
 
-// Cluster is the node as the rows need it.
+// Cluster is the interface through which the RPC methods read the cluster state and send requests to the
+// cluster.
 type Cluster interface {
 	View() *cluster.View
 	Ask(ctx context.Context, r cluster.Request) (any, error)
@@ -27,22 +28,23 @@ type Cluster interface {
 	Call(ctx context.Context, identifier, method string, args ...any) (any, error)
 }
 
-// supvisors serves the supvisors.* rows.
+// supvisors implements the RPC methods of the supvisors.* namespace.
 type supvisors struct {
 	node    Cluster
 	options cluster.Config
 	deps    Deps
 }
 
-// clusterMethods returns the rows of the supvisors.* namespace.
+// clusterMethods returns the RPC methods of the supvisors.* namespace.
 func clusterMethods(deps Deps) []rpc.Method {
 	s := &supvisors{node: deps.Cluster, options: deps.Options, deps: deps}
-	rows := append(s.statusMethods(), s.actionMethods()...)
-	rows = append(rows, s.programMethods()...)
-	return append(rows, s.optionMethods()...)
+	methods := append(s.statusMethods(), s.actionMethods()...)
+	methods = append(methods, s.programMethods()...)
+	return append(methods, s.optionMethods()...)
 }
 
-// resolve returns the instances that an identifier, a nick or a stereotype names.
+// resolve returns the nodes that match an identifier, a nickname or a stereotype (a label shared by several
+// nodes). It returns a BAD_NAME fault if no node matches.
 func (s *supvisors) resolve(identifier string) ([]*cluster.InstanceView, error) {
 	list := s.node.View().Resolve(identifier)
 	if len(list) == 0 {
@@ -51,17 +53,18 @@ func (s *supvisors) resolve(identifier string) ([]*cluster.InstanceView, error) 
 	return list, nil
 }
 
-// startingStrategy reads a strategy given by name or by number.
-func startingStrategy(v any) (rules.StartingStrategy, error) {
-	return strategy[rules.StartingStrategy]("StartingStrategies", v, int(rules.MostLoadedNode))
+// parseStartingStrategy parses a starting strategy that is given by name or by number.
+func parseStartingStrategy(v any) (rules.StartingStrategy, error) {
+	return parseStrategy[rules.StartingStrategy]("StartingStrategies", v, int(rules.MostLoadedNode))
 }
 
-func conciliationStrategy(v any) (rules.ConciliationStrategy, error) {
-	return strategy[rules.ConciliationStrategy]("ConciliationStrategies", v, int(rules.ConciliationRunningFailure))
+func parseConciliationStrategy(v any) (rules.ConciliationStrategy, error) {
+	return parseStrategy[rules.ConciliationStrategy]("ConciliationStrategies", v, int(rules.ConciliationRunningFailure))
 }
 
-// strategy reads an enumeration value from 0 to last, with Supvisors' words for what it refuses.
-func strategy[E interface {
+// parseStrategy parses an enumeration value between 0 and last, given by name or by number. Its faults have the
+// same texts as those of Supvisors.
+func parseStrategy[E interface {
 	~int
 	String() string
 }](enum string, v any, last int) (E, error) {
@@ -70,7 +73,7 @@ func strategy[E interface {
 		names = append(names, "'"+E(i).String()+"'")
 		numbers = append(numbers, strconv.Itoa(i))
 	}
-	text, class := inPython(v)
+	text, class := formatAsPython(v)
 	invalid := fmt.Sprintf("invalid <enum '%s'> value=%s", enum, text)
 	switch v := v.(type) {
 	case string:
@@ -90,9 +93,9 @@ func strategy[E interface {
 	return 0, rpc.NewFault(rpc.IncorrectParameters, invalid+" type="+class+" - type string or integer expected")
 }
 
-// inPython returns a value and its class as Supvisors' faults show what is of a wrong type; what is in a list or a dictionary is left
-// out.
-func inPython(v any) (text, class string) {
+// formatAsPython formats a value and its class as Python prints them, which is how the faults of Supvisors show
+// an argument of the wrong type. The elements of lists and dictionaries are omitted.
+func formatAsPython(v any) (text, class string) {
 	switch v := v.(type) {
 	case nil:
 		return "None", "<class 'NoneType'>"
@@ -112,8 +115,8 @@ func inPython(v any) (text, class string) {
 	return fmt.Sprint(v), fmt.Sprintf("<class '%T'>", v)
 }
 
-// words are the names of an enumeration from 0 to last.
-func words[E interface {
+// enumNames returns the names of the enumeration values from 0 to last.
+func enumNames[E interface {
 	~int
 	String() string
 }](last E) (names []string) {
@@ -123,13 +126,13 @@ func words[E interface {
 	return names
 }
 
-// Parameters that several rows share.
+// These parameters are shared by several RPC methods.
 var (
 	strategyParam = rpc.Param{
 		Name:   "strategy",
 		Kind:   rpc.Any,
 		Word:   "string",
-		Values: words(rules.MostLoadedNode),
+		Values: enumNames(rules.MostLoadedNode),
 		Doc:    "how an instance is chosen, by name or number",
 	}
 	applicationParam = rpc.Param{Name: "application_name", Kind: rpc.String, Doc: "name of the application"}

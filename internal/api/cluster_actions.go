@@ -12,7 +12,8 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// actionMethods returns the rows that ask the cluster to do something.
+// actionMethods returns the RPC methods that send a request to the cluster, such as to start or stop an
+// application.
 func (s *supvisors) actionMethods() []rpc.Method {
 	predicted := rpc.Result{Kind: rpc.Array, Doc: "where each process would run", Type: []Prediction(nil)}
 	return []rpc.Method{
@@ -21,10 +22,11 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Doc:    "Start a managed application by its start sequence.",
 			Access: rpc.Act,
 			Params: []rpc.Param{strategyParam, applicationParam, waitParam},
-			Result: always,
+			Result: alwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				strategy, err := startingStrategy(a.Value(0))
-				return s.ask(ctx, cluster.StartApplication{Strategy: strategy, Name: a.String(1), Wait: a.Bool(2)}, err)
+				strategy, err := parseStartingStrategy(a.Value(0))
+				return s.submit(ctx, cluster.StartApplication{Strategy: strategy, Name: a.String(1), Wait: a.Bool(2)},
+					err)
 			},
 		},
 		{
@@ -32,9 +34,9 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Doc:    "Stop a managed application by its stop sequence.",
 			Access: rpc.Act,
 			Params: []rpc.Param{applicationParam, waitParam},
-			Result: always,
+			Result: alwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				return s.ask(ctx, cluster.StopApplication{Name: a.String(0), Wait: a.Bool(1)}, nil)
+				return s.submit(ctx, cluster.StopApplication{Name: a.String(0), Wait: a.Bool(1)}, nil)
 			},
 		},
 		{
@@ -42,10 +44,10 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Doc:    "Stop an application, then start it.",
 			Access: rpc.Act,
 			Params: []rpc.Param{strategyParam, applicationParam, waitParam},
-			Result: always,
+			Result: alwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				strategy, err := startingStrategy(a.Value(0))
-				return s.ask(ctx, cluster.RestartApplication{Strategy: strategy, Name: a.String(1), Wait: a.Bool(2)},
+				strategy, err := parseStartingStrategy(a.Value(0))
+				return s.submit(ctx, cluster.RestartApplication{Strategy: strategy, Name: a.String(1), Wait: a.Bool(2)},
 					err)
 			},
 		},
@@ -54,10 +56,10 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Doc:    "Start a process, or all of a group, on the instances that the strategy chooses.",
 			Access: rpc.Act,
 			Params: []rpc.Param{strategyParam, namespecParam, argsParam, waitParam},
-			Result: always,
+			Result: alwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				strategy, err := startingStrategy(a.Value(0))
-				return s.ask(ctx, cluster.StartProcesses{
+				strategy, err := parseStartingStrategy(a.Value(0))
+				return s.submit(ctx, cluster.StartProcesses{
 					Strategy:  strategy,
 					Namespec:  a.String(1),
 					ExtraArgs: a.String(2),
@@ -82,9 +84,9 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Doc:    "Stop a process, or all of a group, wherever it runs.",
 			Access: rpc.Act,
 			Params: []rpc.Param{namespecParam, waitParam},
-			Result: always,
+			Result: alwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				return s.ask(ctx, cluster.StopProcesses{Namespec: a.String(0), Wait: a.Bool(1)}, nil)
+				return s.submit(ctx, cluster.StopProcesses{Namespec: a.String(0), Wait: a.Bool(1)}, nil)
 			},
 		},
 		{
@@ -92,10 +94,10 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Doc:    "Stop a process, or all of a group, then start it where the strategy says.",
 			Access: rpc.Act,
 			Params: []rpc.Param{strategyParam, namespecParam, argsParam, waitParam},
-			Result: always,
+			Result: alwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				strategy, err := startingStrategy(a.Value(0))
-				return s.ask(ctx, cluster.RestartProcesses{
+				strategy, err := parseStartingStrategy(a.Value(0))
+				return s.submit(ctx, cluster.RestartProcesses{
 					Strategy:  strategy,
 					Namespec:  a.String(1),
 					ExtraArgs: a.String(2),
@@ -110,7 +112,7 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Params: []rpc.Param{strategyParam, applicationParam},
 			Result: predicted,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				strategy, err := startingStrategy(a.Value(0))
+				strategy, err := parseStartingStrategy(a.Value(0))
 				return s.predict(ctx, cluster.TestStartApplication{Strategy: strategy, Name: a.String(1)}, err)
 			},
 		},
@@ -121,7 +123,7 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Params: []rpc.Param{strategyParam, namespecParam},
 			Result: predicted,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				strategy, err := startingStrategy(a.Value(0))
+				strategy, err := parseStartingStrategy(a.Value(0))
 				return s.predict(ctx, cluster.TestStartProcess{Strategy: strategy, Namespec: a.String(1)}, err)
 			},
 		},
@@ -133,13 +135,13 @@ func (s *supvisors) actionMethods() []rpc.Method {
 				Name:   "strategy",
 				Kind:   rpc.Any,
 				Word:   "string",
-				Values: words(rules.ConciliationRunningFailure),
+				Values: enumNames(rules.ConciliationRunningFailure),
 				Doc:    "what becomes of the conflicts, by name or number",
 			}},
 			Result: rpc.Result{Kind: rpc.Boolean, Doc: "false when the strategy is USER", Type: false},
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				strategy, err := conciliationStrategy(a.Value(0))
-				return s.ask(ctx, cluster.Conciliate{Strategy: strategy}, err)
+				strategy, err := parseConciliationStrategy(a.Value(0))
+				return s.submit(ctx, cluster.Conciliate{Strategy: strategy}, err)
 			},
 		},
 		{
@@ -147,9 +149,9 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Doc:    "Start all applications by their start sequences again.",
 			Access: rpc.Act,
 			Params: []rpc.Param{waitParam},
-			Result: always,
+			Result: alwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				return s.ask(ctx, cluster.RestartSequence{Wait: a.Bool(0)}, nil)
+				return s.submit(ctx, cluster.RestartSequence{Wait: a.Bool(0)}, nil)
 			},
 		},
 		{
@@ -163,16 +165,16 @@ func (s *supvisors) actionMethods() []rpc.Method {
 				Default:  "",
 				Doc:      "identifier or nick of the Master",
 			}},
-			Result: always,
+			Result: alwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				return s.ask(ctx, cluster.EndSync{Master: a.String(0)}, nil)
+				return s.submit(ctx, cluster.EndSync{Master: a.String(0)}, nil)
 			},
 		},
 		{
 			Name:   "supvisors.reread_rules",
 			Doc:    "Have all instances read their rules files again. The fault names those that keep their old rules.",
 			Access: rpc.Admin,
-			Result: always,
+			Result: alwaysTrue,
 			Fn:     func(ctx context.Context, _ rpc.Args) (any, error) { return true, s.node.ReadRules(ctx) },
 		},
 		{
@@ -180,64 +182,68 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Doc:    "Take an instance that was discovered and is lost out of the lists of all instances.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{identifierParam},
-			Result: always,
+			Result: alwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				return s.ask(ctx, cluster.ForgetInstance{Identifier: a.String(0)}, nil)
+				return s.submit(ctx, cluster.ForgetInstance{Identifier: a.String(0)}, nil)
 			},
 		},
 		{
 			Name:   "supvisors.restart",
 			Doc:    "Stop all applications and restart all instances.",
 			Access: rpc.Admin,
-			Result: always,
+			Result: alwaysTrue,
 			Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
 				var err error
 				if check := s.deps.CheckRestarts; check != nil {
 					err = check(ctx)
 				}
-				return s.ask(ctx, cluster.Restart{}, err)
+				return s.submit(ctx, cluster.Restart{}, err)
 			},
 		},
 		{
 			Name:   "supvisors.shutdown",
 			Doc:    "Stop all applications and shut all instances down.",
 			Access: rpc.Admin,
-			Result: always,
-			Fn:     func(ctx context.Context, _ rpc.Args) (any, error) { return s.ask(ctx, cluster.Shutdown{}, nil) },
+			Result: alwaysTrue,
+			Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
+				return s.submit(ctx, cluster.Shutdown{}, nil)
+			},
 		},
 	}
 }
 
-// searchTime is how long one start_any_process may look for its pattern in all namespecs together: the cluster waits for it.
-const searchTime = 200 * time.Millisecond
+// regexTimeout limits the total time that one start_any_process call may spend matching its pattern against
+// process names. The limit is needed because the cluster's event loop is blocked during the search.
+const regexTimeout = 200 * time.Millisecond
 
 func (s *supvisors) startAny(ctx context.Context, a rpc.Args) (any, error) {
 	request := cluster.StartAny{Regex: a.String(1), ExtraArgs: a.String(2), Wait: a.Bool(3)}
-	strategy, err := startingStrategy(a.Value(0))
+	strategy, err := parseStartingStrategy(a.Value(0))
 	if err == nil {
 		var pattern *rules.Pattern
 		pattern, err = rules.CompilePattern(request.Regex)
 		if err == nil {
-			fits := pattern.Searcher(searchTime)
-			who := caller.From(ctx)
+			fits := pattern.Searcher(regexTimeout)
+			client := caller.From(ctx)
 			view := s.node.View()
 			request.Strategy, request.Match = strategy, func(name string) bool {
 				ns := process.ParseNamespec(name)
 				p := view.Process(ns)
-				return who.May(ns.String()) && (p == nil || !p.RunsOnSchedule()) && fits(name) // A pattern names no job.
+				// A job that runs on a schedule must be named explicitly, so a pattern never selects it.
+				return client.May(ns.String()) && (p == nil || !p.RunsOnSchedule()) && fits(name)
 			}
 		} else {
 			err = rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("invalid regex=%s - %v", request.Regex, err))
 		}
 	}
-	return s.ask(ctx, request, err)
+	return s.submit(ctx, request, err)
 }
 
-// ask brings a request before the cluster. err is what was wrong with the arguments: the state of the cluster is judged before them,
-// as in Supvisors.
-func (s *supvisors) ask(ctx context.Context, r cluster.Request, err error) (any, error) {
-	if refusal := refuseWithoutMajority(s.deps.Owners, s.node.View(), r); refusal != nil {
-		return nil, refusal
+// submit sends a request to the cluster. err is the error from parsing the arguments, if any. As in Supvisors,
+// an unsuitable cluster state is reported before an invalid argument.
+func (s *supvisors) submit(ctx context.Context, r cluster.Request, err error) (any, error) {
+	if rejection := rejectWithoutMajority(s.deps.Owners, s.node.View(), r); rejection != nil {
+		return nil, rejection
 	}
 	if stateErr := s.node.View().CheckRequest(r); stateErr != nil {
 		return nil, stateErr
@@ -245,11 +251,11 @@ func (s *supvisors) ask(ctx context.Context, r cluster.Request, err error) (any,
 	if err != nil {
 		return nil, err
 	}
-	return s.askWithJobs(ctx, r)
+	return s.submitWithJobs(ctx, r)
 }
 
 func (s *supvisors) predict(ctx context.Context, r cluster.Request, err error) (any, error) {
-	result, err := s.ask(ctx, r, err)
+	result, err := s.submit(ctx, r, err)
 	if err != nil {
 		return nil, err
 	}

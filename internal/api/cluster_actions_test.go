@@ -84,7 +84,7 @@ func TestStartAny(t *testing.T) {
 		"supvisors.start_any_process", "BAD", "x")
 }
 
-// The regular expressions are Python's.
+// start_any_process accepts Python's regular expression syntax.
 func TestStartAnyInPython(t *testing.T) {
 	for regex, want := range map[string]string{
 		`(?<=app:)o`:     "app:one",
@@ -126,7 +126,7 @@ func TestPredictions(t *testing.T) {
 	d.wantFault(rpc.NotManaged, "NOT_MANAGED: loose", "supvisors.test_start_application", "CONFIG", "loose")
 }
 
-// The state of the cluster is judged first, then the strategy, then the name.
+// The cluster state is validated first, then the strategy, then the name.
 func TestStrategyFaults(t *testing.T) {
 	d, _ := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
 	names := "['CONFIG', 'LESS_LOADED', 'MOST_LOADED', 'LOCAL', 'LESS_LOADED_NODE', 'MOST_LOADED_NODE']"
@@ -178,7 +178,7 @@ func TestInPython(t *testing.T) {
 		{[]any{}, "[...]", "list"},
 		{rpc.Map{}, "{...}", "dict"},
 	} {
-		if text, class := inPython(c.value); text != c.text || class != "<class '"+c.class+"'>" {
+		if text, class := formatAsPython(c.value); text != c.text || class != "<class '"+c.class+"'>" {
 			t.Errorf("%#v: %s, %s", c.value, text, class)
 		}
 	}

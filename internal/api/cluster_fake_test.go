@@ -19,8 +19,8 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// fakeCluster is a Cluster of three real cores, n1 to n3, that talk without delay. n1 is the node whose rows are tested. Its time
-// passes only when a core waits for something.
+// fakeCluster is a Cluster of three real cluster cores, n1 to n3, that exchange messages without delay. The
+// tests call the methods of n1. The simulated time advances only when a core waits for something.
 type fakeCluster struct {
 	t     *testing.T
 	clock node.Clock
@@ -31,16 +31,20 @@ type fakeCluster struct {
 	queue   []func()
 	asked   uint64
 	replies map[uint64]cluster.Reply
-	logs    []string            // of n1
-	ended   []bool              // the End effects of n1: restart or not
-	seen    func(*cluster.View) // told each View of n1; may be nil
+	// logs holds the log messages of n1.
+	logs []string
+	// ended has one entry for each End effect of n1. The entry is true for a restart.
+	ended []bool
+	// seen is called with each new cluster view of n1. It may be nil.
+	seen func(*cluster.View)
 }
 
 type fakeNode struct {
 	id    cluster.Identity
 	core  *cluster.Core
 	epoch string
-	known bool // it has met the others: they follow what it shares
+	// known is true once the node has joined, so that the other nodes receive its updates.
+	known bool
 	procs map[process.Namespec]*cluster.ProcessInfo
 	ticks int
 	// local carries out orders for n1 when it has a real Supervisor.
@@ -83,7 +87,8 @@ func fakeOptions(t *testing.T) cluster.Config {
 	return c
 }
 
-// newFakeCluster returns a cluster in which nobody has met anybody. programs returns the processes of a node.
+// newFakeCluster returns a cluster whose nodes have not yet discovered each other. programs returns the
+// processes of a node.
 func newFakeCluster(
 	t *testing.T, options cluster.Config, programs func(nick string) []cluster.ProcessInfo,
 ) *fakeCluster {
@@ -106,7 +111,7 @@ func newFakeCluster(
 	return f
 }
 
-// meet lets nodes know each other.
+// meet makes the named nodes discover each other.
 func (f *fakeCluster) meet(nicks ...string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -167,7 +172,7 @@ func (f *fakeCluster) passTime() {
 	f.drain()
 }
 
-// drain delivers what was sent, until nothing is under way. The caller holds mu.
+// drain delivers queued messages until none is left. The caller must hold f.mu.
 func (f *fakeCluster) drain() {
 	for len(f.queue) > 0 {
 		next := f.queue[0]
@@ -226,10 +231,11 @@ func (f *fakeCluster) carryOut(n *fakeNode, e cluster.Effect) {
 	}
 }
 
-// execute starts and stops at once.
+// execute carries out a start or stop command on a node without delay.
 func (f *fakeCluster) execute(n *fakeNode, o cluster.Order) {
 	if n.local != nil {
-		go n.local(o) // as on a peer's own goroutine; what becomes of it is told by events
+		// A real node also runs the command on its own goroutine, and reports the outcome through events.
+		go n.local(o)
 		return
 	}
 	info := n.procs[o.Namespec]
@@ -254,7 +260,7 @@ func (f *fakeCluster) change(n *fakeNode, info *cluster.ProcessInfo, state proce
 	f.step(n, cluster.LocalProcess{Info: *info})
 }
 
-// set puts a process of a node into a state behind the back of the cluster.
+// set changes the state of a process on a node, without a request from the cluster.
 func (f *fakeCluster) set(nick, namespec string, states ...process.State) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -286,12 +292,12 @@ func (f *fakeCluster) Call(context.Context, string, string, ...any) (any, error)
 	return nil, errors.New("there are no peers")
 }
 
-// ReadRules implements Cluster. n2 refuses them.
+// ReadRules implements Cluster. It reports that n2 rejects the rules.
 func (f *fakeCluster) ReadRules(context.Context) error {
 	return errors.New("n2: rules.xml:3: no such element")
 }
 
-// Ask implements Cluster. Time passes until there is an answer.
+// Ask implements Cluster. It advances the simulated time until the request has a response.
 func (f *fakeCluster) Ask(ctx context.Context, r cluster.Request) (any, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -311,7 +317,7 @@ func (f *fakeCluster) Ask(ctx context.Context, r cluster.Request) (any, error) {
 	return nil, errors.New("no answer")
 }
 
-// heard tells n1 what happens in its Supervisor.
+// heard forwards an event from the real Supervisor to the cluster core of n1.
 func (f *fakeCluster) heard(ev event.Event) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -355,7 +361,7 @@ func (f *fakeCluster) fact(info process.Info) cluster.ProcessInfo {
 	}
 }
 
-// sampleRules and samplePrograms are those of the reference cluster: a bit of everything, at rest.
+// sampleRules and samplePrograms configure the reference cluster, which uses most features and is idle.
 const sampleRules = `<?xml version="1.0" encoding="UTF-8"?>
 <root>
   <alias name="duo">n2,n3</alias>
@@ -420,7 +426,7 @@ func samplePrograms(nick string) []cluster.ProcessInfo {
 	return all
 }
 
-// newClusterDaemon returns a daemon without programs whose supvisors.* rows show a cluster.
+// newClusterDaemon returns a daemon without programs whose supvisors.* methods use a fake cluster.
 func newClusterDaemon(t *testing.T, prepare func(*fakeCluster)) (*daemon, *fakeCluster) {
 	t.Helper()
 	options := fakeOptions(t)

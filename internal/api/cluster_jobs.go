@@ -10,10 +10,12 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// The cluster core starts and stops only runs. For a job under QUORUM, a request also concerns the schedule.
+// The cluster core only starts and stops single runs of a scheduled job. If the job has the partition policy
+// QUORUM, the functions in this file also stop or resume its cluster-wide schedule.
 
-// askWithJobs brings a request before the cluster, and stops or resumes the jobs under QUORUM that it names.
-func (s *supvisors) askWithJobs(ctx context.Context, r cluster.Request) (any, error) {
+// submitWithJobs sends a request to the cluster, and stops or resumes the schedules of the jobs that the
+// request names.
+func (s *supvisors) submitWithJobs(ctx context.Context, r cluster.Request) (any, error) {
 	view := s.node.View()
 	switch r := r.(type) {
 	case cluster.StopProcesses:
@@ -32,7 +34,8 @@ func (s *supvisors) askWithJobs(ctx context.Context, r cluster.Request) (any, er
 	return s.node.Ask(ctx, r)
 }
 
-// stopWithJobs ends the schedules first, so that no run follows. Between two runs, that is all there is to stop.
+// stopWithJobs stops the schedules of the jobs before it submits the stop request, so that no new run starts.
+// Stopping the schedule of a job that is not running counts as a successful stop.
 func (s *supvisors) stopWithJobs(ctx context.Context, r cluster.Request, jobs []process.Namespec) (any, error) {
 	if len(jobs) == 0 {
 		return s.node.Ask(ctx, r)
@@ -49,7 +52,7 @@ func (s *supvisors) stopWithJobs(ctx context.Context, r cluster.Request, jobs []
 	return result, err
 }
 
-// startProcessesWithJobs resumes the jobs that a name of a process or a group stands for, and starts the processes.
+// startProcessesWithJobs resumes the schedules of the jobs that ns selects, and submits the start request.
 func (s *supvisors) startProcessesWithJobs(ctx context.Context, r cluster.Request, ns process.Namespec) (any, error) {
 	s.resumeJobs(clusterJobs(s.deps.Owners, s.node.View(), ns))
 	result, err := s.node.Ask(ctx, r)
@@ -60,8 +63,8 @@ func (s *supvisors) startProcessesWithJobs(ctx context.Context, r cluster.Reques
 	return result, err
 }
 
-// startWithJobs resumes the jobs of an application, which may be nil. If the application has no start sequence, that is
-// all there is to start.
+// startWithJobs resumes the jobs of an application and submits the start request. If the application has jobs
+// but no start sequence, resuming the jobs counts as a successful start. app may be nil.
 func (s *supvisors) startWithJobs(ctx context.Context, r cluster.Request, app *cluster.ApplicationView) (any, error) {
 	if app == nil {
 		return s.node.Ask(ctx, r)
@@ -72,7 +75,8 @@ func (s *supvisors) startWithJobs(ctx context.Context, r cluster.Request, app *c
 	if hasReason(err, cluster.NotManaged) {
 		return result, err
 	}
-	hasJobs, resumeErr := s.resumeJobsOf(ctx, app.Name) // The stop of a restart has ended the schedules of its runs.
+	// A restart has just stopped the schedules of the jobs that were running, so they must be resumed.
+	hasJobs, resumeErr := s.resumeJobsOf(ctx, app.Name)
 	hasStartedNothing := hasReason(err, cluster.AbnormalTermination) || hasReason(err, cluster.NotRunning)
 	if (hasResumed || hasJobs) && hasStartedNothing && !slices.ContainsFunc(app.Processes, isSequenced) {
 		result = true
@@ -81,7 +85,7 @@ func (s *supvisors) startWithJobs(ctx context.Context, r cluster.Request, app *c
 	return result, cmp.Or(err, resumeErr)
 }
 
-// resumeJobs resumes those of the jobs that are stopped, and reports whether there were any.
+// resumeJobs resumes the schedules of the stopped jobs in the list, and reports whether any job was stopped.
 func (s *supvisors) resumeJobs(jobs []process.Namespec) bool {
 	stopped := slices.DeleteFunc(jobs, func(ns process.Namespec) bool { return !s.isJobStopped(ns) })
 	if len(stopped) > 0 {
@@ -94,9 +98,9 @@ func (s *supvisors) isJobStopped(ns process.Namespec) bool {
 	return s.deps.Owners.Ownership(ns).Job.Stopped
 }
 
-// stopRunElsewhere completes the local stop of a job under QUORUM, whose result is stopErr: it stops the run that is
-// under way on another node.
-func (p *programs) stopRunElsewhere(ctx context.Context, ns process.Namespec, wait bool, stopErr error) error {
+// stopRemoteRun follows the local stop of a job with the policy QUORUM: if the job is running on another node,
+// it stops that run too. stopErr is the result of the local stop.
+func (p *programs) stopRemoteRun(ctx context.Context, ns process.Namespec, wait bool, stopErr error) error {
 	if p.deps.Owners == nil || stopErr != nil && !errors.Is(stopErr, process.ErrNotRunning) {
 		return stopErr
 	}
@@ -112,7 +116,8 @@ func (p *programs) stopRunElsewhere(ctx context.Context, ns process.Namespec, wa
 	return err
 }
 
-// clusterJobs returns the jobs under QUORUM that a name of a process or a group stands for. Owners may be nil.
+// clusterJobs returns the scheduled jobs that wanted selects and that need a cluster lease (policy QUORUM).
+// owners may be nil.
 func clusterJobs(owners Owners, view *cluster.View, wanted process.Namespec) (jobs []process.Namespec) {
 	app := view.Application(wanted.Group)
 	if owners == nil || app == nil {
@@ -127,6 +132,6 @@ func clusterJobs(owners Owners, view *cluster.View, wanted process.Namespec) (jo
 }
 
 func hasReason(err error, reason cluster.Reason) bool {
-	refusal, ok := errors.AsType[*cluster.RequestError](err)
-	return ok && refusal.Reason == reason
+	rejection, ok := errors.AsType[*cluster.RequestError](err)
+	return ok && rejection.Reason == reason
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// optionMethods returns the rows that change options of this instance while it runs.
+// optionMethods returns the RPC methods that read and change runtime options of this node, such as the log
+// level.
 func (s *supvisors) optionMethods() []rpc.Method {
 	enabled := func(name, doc string) rpc.Param { return rpc.Param{Name: name, Kind: rpc.Boolean, Doc: doc} }
 	return []rpc.Method{
@@ -28,7 +29,7 @@ func (s *supvisors) optionMethods() []rpc.Method {
 				Values: levelNames(),
 				Doc:    "the level, by name or number",
 			}},
-			Result: always,
+			Result: alwaysTrue,
 			Fn:     s.changeLogLevel,
 		},
 		{
@@ -78,7 +79,7 @@ func (s *supvisors) optionMethods() []rpc.Method {
 			Doc:    "Begin or end to collect the statistics of the host.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{enabled("enable_host", "whether to collect them")},
-			Result: always,
+			Result: alwaysTrue,
 			Fn: func(_ context.Context, a rpc.Args) (any, error) {
 				s.deps.Statistics.EnableHost(a.Bool(0))
 				return true, nil
@@ -89,7 +90,7 @@ func (s *supvisors) optionMethods() []rpc.Method {
 			Doc:    "Begin or end to collect the statistics of the processes.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{enabled("enable_process", "whether to collect them")},
-			Result: always,
+			Result: alwaysTrue,
 			Fn: func(_ context.Context, a rpc.Args) (any, error) {
 				s.deps.Statistics.EnableProcess(a.Bool(0))
 				return true, nil
@@ -100,25 +101,27 @@ func (s *supvisors) optionMethods() []rpc.Method {
 			Doc:    "Change the period of the statistics.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{{Name: "collecting_period", Kind: rpc.Double, Doc: "seconds between two samples"}},
-			Result: always,
+			Result: alwaysTrue,
 			Fn:     s.updatePeriod,
 		},
 	}
 }
 
-// StatisticsStatus is the answer of get_statistics_status.
+// StatisticsStatus is the result of supvisors.get_statistics_status.
 type StatisticsStatus struct {
 	Host    bool    `xmlrpc:"host_stats"`
 	Process bool    `xmlrpc:"process_stats"`
 	Period  float64 `xmlrpc:"collecting_period"`
 }
 
-// maxPeriod is the longest collecting period that is taken, in seconds: the range of stats_collecting_period.
+// maxPeriod is the longest accepted interval between statistics samples, in seconds. The option
+// stats_collecting_period has the same limit.
 const maxPeriod = 3600
 
 func (s *supvisors) updatePeriod(_ context.Context, a rpc.Args) (any, error) {
 	period := a.Float(0)
-	if !(period > 0 && period <= maxPeriod) { // not a number is neither
+	// The condition is negated so that it also rejects NaN.
+	if !(period > 0 && period <= maxPeriod) {
 		return nil, rpc.NewFault(rpc.IncorrectParameters,
 			fmt.Sprintf("invalid collecting_period=%v - seconds expected above 0, %d at most",
 				period, maxPeriod))
@@ -127,7 +130,7 @@ func (s *supvisors) updatePeriod(_ context.Context, a rpc.Args) (any, error) {
 	return true, nil
 }
 
-// logLevels are the levels of Supervisor's logs with their numbers, the most severe first.
+// logLevels lists Supervisor's log levels with their numbers, the most severe first.
 var logLevels = []struct {
 	name   string
 	number int
@@ -150,7 +153,7 @@ func levelNames() (names []string) {
 }
 
 func (s *supvisors) changeLogLevel(ctx context.Context, a rpc.Args) (any, error) {
-	level, err := logLevel(a.Value(0))
+	level, err := parseLogLevel(a.Value(0))
 	if err != nil {
 		return nil, err
 	}
@@ -159,14 +162,15 @@ func (s *supvisors) changeLogLevel(ctx context.Context, a rpc.Args) (any, error)
 	return true, nil
 }
 
-// logLevel reads a level given by name, in any case, or by number, with Supvisors' words for what it refuses.
-func logLevel(v any) (slog.Level, error) {
+// parseLogLevel parses a log level that is given by case-insensitive name or by number. Its faults have the
+// same texts as those of Supvisors.
+func parseLogLevel(v any) (slog.Level, error) {
 	var names, numbers []string
 	for _, l := range logLevels {
 		names = append(names, "'"+l.name+"'")
 		numbers = append(numbers, strconv.Itoa(l.number))
 	}
-	text, class := inPython(v)
+	text, class := formatAsPython(v)
 	invalid := "invalid logger value=" + text
 	var found int
 	switch v := v.(type) {

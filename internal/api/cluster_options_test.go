@@ -54,7 +54,7 @@ func TestChangeLogLevel(t *testing.T) {
 	}
 }
 
-// A cluster without a log of its own changes the level of the daemon's.
+// If the cluster has no separate log, change_log_level changes the level of the daemon's log.
 func TestLogLevelOfTheDaemon(t *testing.T) {
 	d := newNodeDaemon(t, nil)
 	d.want(true, "supvisors.change_log_level", "error")

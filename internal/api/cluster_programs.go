@@ -18,10 +18,10 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// programParam names what a [program:x] section configures.
+// programParam is the RPC parameter for the name of a [program:x] section.
 var programParam = rpc.Param{Name: "program_name", Kind: rpc.String, Doc: "name of the program section"}
 
-// programMethods returns the rows that change the programs of this instance alone.
+// programMethods returns the supvisors.* methods that change programs on the local node only.
 func (s *supvisors) programMethods() []rpc.Method {
 	return []rpc.Method{
 		{
@@ -34,7 +34,7 @@ func (s *supvisors) programMethods() []rpc.Method {
 				Secret: true,
 				Doc:    "arguments added to the command line",
 			}, waitParam},
-			Result: always,
+			Result: alwaysTrue,
 			Fn:     s.startArgs,
 		},
 		{
@@ -54,34 +54,36 @@ func (s *supvisors) programMethods() []rpc.Method {
 					Default:  false,
 					Doc:      "whether processes that are too many may go on until they end",
 				}},
-			Result: always,
-			Fn:     toTheEnd(s.updateNumprocs),
+			Result: alwaysTrue,
+			Fn:     ignoreDisconnect(s.updateNumprocs),
 		},
 		{
 			Name:   "supvisors.enable",
 			Doc:    "Allow the starts of a program on this instance again.",
 			Access: rpc.Act,
 			Params: []rpc.Param{programParam, waitParam},
-			Result: always,
-			Fn:     toTheEnd(s.enable),
+			Result: alwaysTrue,
+			Fn:     ignoreDisconnect(s.enable),
 		},
 		{
 			Name:   "supvisors.disable",
 			Doc:    "Stop the processes of a program on this instance and forbid their starts.",
 			Access: rpc.Act,
 			Params: []rpc.Param{programParam, waitParam},
-			Result: always,
-			Fn:     toTheEnd(s.disable),
+			Result: alwaysTrue,
+			Fn:     ignoreDisconnect(s.disable),
 		},
 	}
 }
 
-// toTheEnd is for a change of several steps: all are taken, also when the caller gives up meanwhile.
-func toTheEnd(fn function) function {
+// ignoreDisconnect wraps a handler that makes a change in several steps, so that all steps run even if the
+// client disconnects.
+func ignoreDisconnect(fn handlerFunc) handlerFunc {
 	return func(ctx context.Context, a rpc.Args) (any, error) { return fn(rpc.Whole(ctx), a) }
 }
 
-// startArgs asks nobody: it is what other instances call during the DISTRIBUTION too.
+// startArgs starts a local process with extra arguments. It does not check the cluster state, because other
+// nodes also call it during the DISTRIBUTION state.
 func (s *supvisors) startArgs(ctx context.Context, a rpc.Args) (any, error) {
 	if s.deps.Supervisor.State() < supervisor.Running {
 		return nil, supervisor.ErrEnding
@@ -92,14 +94,15 @@ func (s *supvisors) startArgs(ctx context.Context, a rpc.Args) (any, error) {
 	}
 	ns := process.ParseNamespec(name)
 	if _, err := s.deps.Supervisor.Process(ns); err != nil {
-		return nil, about("namespec="+name+" unknown to Supervisor", err)
+		return nil, withSubject("namespec="+name+" unknown to Supervisor", err)
 	}
-	return true, about(name, s.deps.Supervisor.StartProcessArgs(ctx, ns, a.String(1), a.Bool(2)))
+	return true, withSubject(name, s.deps.Supervisor.StartProcessArgs(ctx, ns, a.String(1), a.Bool(2)))
 }
 
-// program checks that the cluster works and that this instance has the program.
-func (s *supvisors) program(name string) error {
-	if err := s.node.View().CheckRequest(cluster.StartProcesses{}); err != nil { // the same states as for a start
+// checkProgram returns an error unless the cluster is operational and the program is configured on this node.
+func (s *supvisors) checkProgram(name string) error {
+	// Changing a program is allowed in the same cluster states as starting a process.
+	if err := s.node.View().CheckRequest(cluster.StartProcesses{}); err != nil {
 		return err
 	}
 	if !slices.Contains(s.deps.Supervisor.Programs(), name) {
@@ -110,12 +113,12 @@ func (s *supvisors) program(name string) error {
 
 func (s *supvisors) updateNumprocs(ctx context.Context, a rpc.Args) (any, error) {
 	name := a.String(0)
-	if err := s.program(name); err != nil {
+	if err := s.checkProgram(name); err != nil {
 		return nil, err
 	}
-	n := count(a.Value(1))
+	n := pythonInt(a.Value(1))
 	if n <= 0 {
-		text, _ := inPython(a.Value(1))
+		text, _ := formatAsPython(a.Value(1))
 		return nil, rpc.NewFault(rpc.IncorrectParameters,
 			fmt.Sprintf("program=%s incorrect numprocs=%s - integer > 0 expected", name, text))
 	}
@@ -127,12 +130,13 @@ func (s *supvisors) updateNumprocs(ctx context.Context, a rpc.Args) (any, error)
 	if err == nil && len(obsolete) > 0 && !a.Bool(3) {
 		err = s.removeObsolete(ctx, name, n, obsolete, a.Bool(2))
 	}
-	s.settle(ctx)
+	s.syncView(ctx)
 	return true, err
 }
 
-// count reads a number as Python's int does; 0 for what is none.
-func count(v any) int {
+// pythonInt converts a value to an integer as Python's int function does. It returns 0 if the value is not a
+// number.
+func pythonInt(v any) int {
 	switch v := v.(type) {
 	case int:
 		return v
@@ -148,17 +152,18 @@ func count(v any) int {
 	return 0
 }
 
-// removeObsolete stops the processes that are too many, and has them removed when the caller waits for that.
+// removeObsolete stops the processes that are surplus after numprocs was lowered. If wait is true, it also
+// removes them before it returns.
 func (s *supvisors) removeObsolete(
 	ctx context.Context, program string, n int, obsolete []process.Namespec, wait bool,
 ) error {
 	if err := s.stop(caller.Updating(ctx), obsolete, wait); err != nil || !wait {
 		return err
 	}
-	// the same number once more removes at once what has stopped by now
-	_, left, err := s.deps.Supervisor.SetNumprocs(ctx, program, n)
-	if err == nil && len(left) > 0 {
-		err = stillRunning(left)
+	// Setting the same number again immediately removes the processes that have stopped in the meantime.
+	_, remaining, err := s.deps.Supervisor.SetNumprocs(ctx, program, n)
+	if err == nil && len(remaining) > 0 {
+		err = stillRunning(remaining)
 	}
 	return err
 }
@@ -179,23 +184,23 @@ func (s *supvisors) disable(ctx context.Context, a rpc.Args) (any, error) {
 		}
 	}
 	err := s.stop(ctx, running, a.Bool(1))
-	s.settle(ctx)
+	s.syncView(ctx)
 	return true, err
 }
 
 func (s *supvisors) setDisabled(ctx context.Context, program string, on bool) error {
-	if err := s.program(program); err != nil {
+	if err := s.checkProgram(program); err != nil {
 		return err
 	}
 	if err := s.deps.Supervisor.SetDisabled(ctx, program, on); err != nil {
-		return about("program="+program+" unknown to Supvisors", err)
+		return withSubject("program="+program+" unknown to Supvisors", err)
 	}
-	s.settle(ctx)
+	s.syncView(ctx)
 	return s.deps.Disabilities.Save(s.deps.Supervisor)
 }
 
-// stop stops processes of this instance, all at the same time. With wait it returns when they have stopped; the error names those
-// that did not.
+// stop stops local processes concurrently. If wait is true, it returns after they have stopped. The error names
+// the processes that could not be stopped.
 func (s *supvisors) stop(ctx context.Context, list []process.Namespec, wait bool) error {
 	failed := make([]bool, len(list))
 	var work sync.WaitGroup
@@ -207,14 +212,14 @@ func (s *supvisors) stop(ctx context.Context, list []process.Namespec, wait bool
 		})
 	}
 	work.Wait()
-	var left []process.Namespec
+	var remaining []process.Namespec
 	for i, ns := range list {
 		if failed[i] {
-			left = append(left, ns)
+			remaining = append(remaining, ns)
 		}
 	}
-	if len(left) > 0 {
-		return stillRunning(left)
+	if len(remaining) > 0 {
+		return stillRunning(remaining)
 	}
 	return nil
 }
@@ -227,8 +232,8 @@ func stillRunning(list []process.Namespec) error {
 	return rpc.NewFault(rpc.StillRunning, "processes=["+strings.Join(names, ", ")+"]")
 }
 
-// settle returns when the View shows what the Supervisor has done so far: the cluster takes requests in turn with the changes of
-// processes, and this one wants nothing of it.
-func (s *supvisors) settle(ctx context.Context) {
+// syncView waits until the cluster view reflects all local process changes so far. It submits a request that
+// has no effect, which works because the cluster handles requests and process changes in order.
+func (s *supvisors) syncView(ctx context.Context) {
 	_, _ = s.node.Ask(ctx, cluster.Conciliate{Strategy: rules.ConciliationUser})
 }

@@ -47,8 +47,8 @@ command=/no/such/thing
 autostart=false
 `
 
-// newNodeDaemon returns a daemon with real processes that is n1 of a cluster in OPERATION; the other nodes know the program only2
-// alone.
+// newNodeDaemon returns a daemon with real processes that is node n1 of a cluster in the OPERATION state. The
+// other nodes have just the program only2.
 func newNodeDaemon(t *testing.T, prepare func(*daemon)) *daemon {
 	t.Helper()
 	return newDaemon(t, ownPrograms, func(d *daemon) {
@@ -79,7 +79,7 @@ func newNodeDaemon(t *testing.T, prepare func(*daemon)) *daemon {
 	})
 }
 
-// numbers returns the names of the processes of a group that the rows of the instance show.
+// numbers returns the names of the numbered processes that the RPC methods report for this node.
 func (d *daemon) numbers() []string {
 	d.t.Helper()
 	names := []string{}
@@ -155,7 +155,7 @@ func TestNumprocs(t *testing.T) {
 	d.wantNumbers(4)
 }
 
-// In lazy mode, and when the caller does not wait, processes that are too many go when they have ended.
+// In lazy mode, and if the caller does not wait, surplus processes are removed after they have exited.
 func TestNumprocsLater(t *testing.T) {
 	d := newNodeDaemon(t, nil)
 	d.want(true, "supvisors.start_args", "nums:num_02", "")
@@ -216,7 +216,7 @@ func TestDisable(t *testing.T) {
 		t.Errorf("got %v", got)
 	}
 	d.want(true, "supvisors.enable", "auto", false)
-	d.sup.Wait("auto", process.Running) // it has autostart
+	d.sup.Wait("auto", process.Running) // The program has autostart set.
 
 	d.want(true, "supvisors.disable", "num")
 	for i := range 3 {
@@ -232,7 +232,7 @@ func TestDisable(t *testing.T) {
 	}
 }
 
-// A caller that has gone does not leave a program that is disabled and runs, or one with too many processes.
+// A client disconnect must not leave a disabled program running, or a program with too many processes.
 func TestChangeOfCallerThatGoesAway(t *testing.T) {
 	d := newNodeDaemon(t, nil)
 	gone, leave := context.WithCancel(t.Context())
@@ -250,7 +250,7 @@ func TestChangeOfCallerThatGoesAway(t *testing.T) {
 	d.wantNumbers(2)
 }
 
-// The time that a disable takes is that of the processes it stops, unless the caller does not wait.
+// disable returns after the processes have stopped, unless the caller chooses not to wait.
 func TestDisableWithoutWaiting(t *testing.T) {
 	d := newNodeDaemon(t, nil)
 	d.want(true, "supvisors.start_args", "lazy", "")
@@ -293,7 +293,8 @@ func TestDisabilitiesFile(t *testing.T) {
 		return known
 	}
 	broken := d.sup.Path("broken.json")
-	for _, text := range []string{"", "[]", `{"plain": 1}`, "nonsense", "null", "\x00\x00"} { // moved aside
+	// A file with any of these invalid contents is moved aside.
+	for _, text := range []string{"", "[]", `{"plain": 1}`, "nonsense", "null", "\x00\x00"} {
 		d.sup.Write("broken.json", text)
 		if known := open(broken); known.Disabled() != nil {
 			t.Errorf("%q is taken", text)
@@ -319,18 +320,21 @@ func TestDisabilitiesFile(t *testing.T) {
 		string(data) != want {
 		t.Errorf("got %s, %v", data, err)
 	}
-	d.sup.Write("new/folder/disabilities.json", `{"elsewh`) // its copy is used
+	// The file is truncated, so its backup copy is used.
+	d.sup.Write("new/folder/disabilities.json", `{"elsewh`)
 	if got := open(old.name).Disabled(); !slices.Equal(got, []string{"elsewhere"}) {
 		t.Errorf("disabled: %v", got)
 	}
-	old.name = d.sup.Path("main.log/disabilities.json") // under a file
+	// This path is invalid, because its parent is a regular file.
+	old.name = d.sup.Path("main.log/disabilities.json")
 	var path *os.PathError
 	if err := old.Save(d.sup.Supervisor); !errors.As(err, &path) {
 		t.Errorf("got %v", err)
 	}
 }
 
-// TestStopElsewhere: a refusal on the wrong node names the right one, whether the process is configured here or not.
+// TestStopElsewhere checks that stopping a process on the wrong node fails with the name of the right node,
+// whether or not the process is configured locally.
 func TestStopElsewhere(t *testing.T) {
 	f := newFakeCluster(t, fakeOptions(t), samplePrograms).operate()
 	d := newDaemon(t, "[program:plain]\ncommand=cat\nautostart=false\n", func(d *daemon) { d.deps.Cluster = f })

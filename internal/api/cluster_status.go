@@ -12,7 +12,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// statusMethods returns the rows that only look.
+// statusMethods returns the read-only supvisors.* methods that report the state of the cluster.
 func (s *supvisors) statusMethods() []rpc.Method {
 	array := func(doc string, t any) rpc.Result { return rpc.Result{Kind: rpc.Array, Doc: doc, Type: t} }
 	strct := func(doc string, t any) rpc.Result { return rpc.Result{Kind: rpc.Struct, Doc: doc, Type: t} }
@@ -206,7 +206,7 @@ func (s *supvisors) getState(context.Context, rpc.Args) (any, error) {
 
 func (s *supvisors) state(v *cluster.View) SupvisorsState {
 	state := SupvisorsState{
-		stateHead: s.head(v.Self),
+		stateHead: s.newStateHead(v.Self),
 		Starting:  []string{},
 		Stopping:  []string{},
 		Instances: instanceStates(v, v.Self.Modes),
@@ -227,7 +227,7 @@ func (s *supvisors) stateModes(list []*cluster.InstanceView) []StateModes {
 	modes := make([]StateModes, len(list))
 	for i, n := range list {
 		modes[i] = StateModes{
-			stateHead: s.head(n),
+			stateHead: s.newStateHead(n),
 			Starting:  n.Modes.Starting,
 			Stopping:  n.Modes.Stopping,
 			Instances: instanceStates(v, n.Modes),
@@ -316,14 +316,15 @@ func (s *supvisors) getNetwork(_ context.Context, args rpc.Args) (any, error) {
 	return info, nil
 }
 
-// applications returns the View when the cluster is in a state in which applications are known.
-func (s *supvisors) known() (*cluster.View, error) {
+// readyView returns the cluster view. It also returns an error if the cluster has not reached the DISTRIBUTION
+// state, before which the applications are unknown.
+func (s *supvisors) readyView() (*cluster.View, error) {
 	v := s.node.View()
 	return v, v.CheckFromDistribution()
 }
 
 func (s *supvisors) application(name string) (*cluster.ApplicationView, error) {
-	v, err := s.known()
+	v, err := s.readyView()
 	if err != nil {
 		return nil, err
 	}
@@ -337,7 +338,8 @@ func findApplication(v *cluster.View, name string) (*cluster.ApplicationView, er
 	return nil, rpc.NewFault(rpc.BadName, "application="+name+" unknown to Supvisors")
 }
 
-// processes returns the processes that a namespec names.
+// findProcesses returns the processes that a namespec (name, group:name or group:*) selects, or a BAD_NAME
+// fault.
 func findProcesses(v *cluster.View, namespec string) ([]*cluster.ProcessView, error) {
 	ns := process.ParseNamespec(namespec)
 	app, err := findApplication(v, ns.Group)
@@ -355,7 +357,7 @@ func findProcesses(v *cluster.View, namespec string) ([]*cluster.ProcessView, er
 }
 
 func (s *supvisors) processes(namespec string) ([]*cluster.ProcessView, error) {
-	v, err := s.known()
+	v, err := s.readyView()
 	if err != nil {
 		return nil, err
 	}
@@ -363,7 +365,7 @@ func (s *supvisors) processes(namespec string) ([]*cluster.ProcessView, error) {
 }
 
 func (s *supvisors) getAllApplications(context.Context, rpc.Args) (any, error) {
-	v, err := s.known()
+	v, err := s.readyView()
 	infos := []ApplicationInfo{}
 	for _, app := range v.Applications {
 		infos = append(infos, s.applicationInfo(app))
@@ -396,7 +398,7 @@ func (s *supvisors) processInfos(list []*cluster.ProcessView) []ClusterProcessIn
 }
 
 func (s *supvisors) getAllProcesses(context.Context, rpc.Args) (any, error) {
-	v, err := s.known()
+	v, err := s.readyView()
 	infos := []ClusterProcessInfo{}
 	for _, app := range v.Applications {
 		infos = append(infos, s.processInfos(app.Processes)...)
@@ -448,16 +450,17 @@ func (s *supvisors) getInstanceReasons(context.Context, rpc.Args) (any, error) {
 }
 
 func (s *supvisors) getConflicts(context.Context, rpc.Args) (any, error) {
-	v, err := s.known()
+	v, err := s.readyView()
 	return s.processInfos(v.Conflicts()), err
 }
 
-// local shows a process of this instance now. Its extra arguments are those of the cluster: they are shared.
-func (s *supvisors) local(p *cluster.ProcessView, info *cluster.ProcessInfo) LocalProcessInfo {
+// currentLocalInfo describes a local process at the current time. The extra arguments come from the cluster
+// view, because all nodes share them.
+func (s *supvisors) currentLocalInfo(p *cluster.ProcessView, info *cluster.ProcessInfo) LocalProcessInfo {
 	now := time.Now()
-	shown := localInfo(info, node.Wall(now), s.node.Clock().Mono(now))
-	shown.ExtraArgs = p.ExtraArgs
-	return shown
+	result := localInfo(info, node.Wall(now), s.node.Clock().Mono(now))
+	result.ExtraArgs = p.ExtraArgs
+	return result
 }
 
 func (s *supvisors) getAllLocal(context.Context, rpc.Args) (any, error) {
@@ -466,7 +469,7 @@ func (s *supvisors) getAllLocal(context.Context, rpc.Args) (any, error) {
 	for _, app := range v.Applications {
 		for _, p := range app.Processes {
 			if info := p.At(v.Self.Identifier); info != nil {
-				infos = append(infos, s.local(p, info))
+				infos = append(infos, s.currentLocalInfo(p, info))
 			}
 		}
 	}
@@ -478,7 +481,7 @@ func (s *supvisors) getLocal(_ context.Context, args rpc.Args) (any, error) {
 	ns := process.ParseNamespec(args.String(0))
 	if app := v.Application(ns.Group); app != nil {
 		if p := app.Process(ns.Process); p != nil && p.At(v.Self.Identifier) != nil {
-			return s.local(p, p.At(v.Self.Identifier)), nil
+			return s.currentLocalInfo(p, p.At(v.Self.Identifier)), nil
 		}
 	}
 	return nil, rpc.NewFault(rpc.BadName, args.String(0))
@@ -508,12 +511,12 @@ func (s *supvisors) getInner(_ context.Context, args rpc.Args) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	whole := process.ParseNamespec(args.String(1)).WholeGroup()
+	wholeGroup := process.ParseNamespec(args.String(1)).WholeGroup()
 	infos := []InnerProcessInfo{}
 	for _, n := range list {
 		for _, p := range procs {
 			info := p.At(n.Identifier)
-			if info == nil && !whole {
+			if info == nil && !wholeGroup {
 				return nil, rpc.NewFault(rpc.Failed, args.String(1)+" unknown on "+args.String(0))
 			}
 			if info != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// m makes a struct of names and values in turn.
+// m builds an XML-RPC struct from alternating names and values.
 func m(pairs ...any) rpc.Map {
 	s := rpc.Map{}
 	for i := 0; i < len(pairs); i += 2 {
@@ -22,7 +22,7 @@ func m(pairs ...any) rpc.Map {
 	return s
 }
 
-// without removes a member, which must be a float: a time.
+// without removes the named members from an XML-RPC struct. Each must be a timestamp of type float.
 func without(t *testing.T, v any, names ...string) rpc.Map {
 	t.Helper()
 	for _, name := range names {
@@ -45,7 +45,7 @@ func (d *daemon) ask(method string, args ...any) any {
 	return value
 }
 
-// list calls a method that answers an array, and returns one member of each of its structs.
+// list calls a method that returns an array of structs, and returns the named member of each struct.
 func (d *daemon) list(member, method string, args ...any) []any {
 	d.t.Helper()
 	all := []any{}
@@ -115,7 +115,8 @@ func TestConfiguredOptions(t *testing.T) {
 	d.want(identifiers("n1", "n2", "n3"), "supvisors.get_core_identifiers")
 	d.want(m("host_stats", true, "process_stats", false, "collecting_period", 5.0), "supvisors.get_statistics_status")
 	d.want([]any{}, "supvisors.get_conflicts")
-	d.want("tester", "supervisor.getIdentification") // that of [supervisord], not the nick
+	// The identification comes from the [supervisord] section and is not the node's nickname.
+	d.want("tester", "supervisor.getIdentification")
 }
 
 func TestInstanceInfo(t *testing.T) {
@@ -127,7 +128,7 @@ func TestInstanceInfo(t *testing.T) {
 		"statecode", 3,
 		"statename", "RUNNING", "loading", 5, "process_failure", true, "remote_sequence_counter", f.nodes[2].ticks,
 		"remote_time", int(f.now.Unix()), "local_sequence_counter", f.nodes[0].ticks)
-	// the tick of n3 came before that of n1 or after it, in the same moment
+	// The heartbeats of n3 and n1 arrive at the same time, so their order is undefined.
 	got := without(t, info, "remote_mtime", "local_mtime")
 	if delta := get(t, got, "local_time").(int) - int(f.now.Unix()); delta != 0 {
 		t.Errorf("local_time is off by %d s", delta)
@@ -145,7 +146,7 @@ func TestInstanceInfo(t *testing.T) {
 	}
 }
 
-// A node that is gone is shown with the reason.
+// The information about a node that is down includes the reason.
 func TestInstanceReason(t *testing.T) {
 	d, f := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
 	f.step(f.nodes[0], cluster.PeerLeft{Identifier: "n3.test:60003", Ended: true})
@@ -169,7 +170,8 @@ func TestNetworkInfo(t *testing.T) {
 func TestApplications(t *testing.T) {
 	d, f := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
 	stopped := func(name string, managed bool) rpc.Map {
-		broken := name == "single" // its formula wants processes to run
+		// The status formula of the application "single" requires running processes.
+		broken := name == "single"
 		return m("application_name", name, "managed", managed, "statecode", 0, "statename", "STOPPED", "major_failure",
 			broken, "minor_failure", false)
 	}
@@ -228,7 +230,8 @@ func TestRules(t *testing.T) {
 	d.want([]any{program("app", "one", []any{"*"}, 1, 1, true, 10)}, "supvisors.get_process_rules", "app:one")
 	d.want([]any{program("plain", "plain", []any{"*"}, 0, 0, false, 0)}, "supvisors.get_process_rules", "plain")
 	d.want([]any{program("nums", "num_01", []any{}, 1, 1, false, 0)}, "supvisors.get_process_rules", "nums:num_01")
-	d.want(true, "supvisors.start_application", "CONFIG", "nums") // which decides where each of them belongs
+	// Starting the application assigns each of its processes to a node.
+	d.want(true, "supvisors.start_application", "CONFIG", "nums")
 	d.want([]any{program("nums", "num_01", identifiers("n2"), 1, 1, false, 0)}, "supvisors.get_process_rules",
 		"nums:num_01")
 }
@@ -289,7 +292,7 @@ func TestConflicts(t *testing.T) {
 	d, f := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
 	for _, nick := range []string{"n1", "n2"} {
 		f.set(nick, "app:one", process.Starting, process.Running)
-		f.set(nick, "plain", process.Starting, process.Running) // not managed: no conflict
+		f.set(nick, "plain", process.Starting, process.Running) // An unmanaged process causes no conflict.
 	}
 	conflicts := d.ask("supvisors.get_conflicts").([]any)
 	if len(conflicts) != 1 || !reflect.DeepEqual(pick(conflicts[0], "process_name", "identifiers"),
@@ -316,7 +319,7 @@ func TestLocalAndInnerProcesses(t *testing.T) {
 	times := []string{"start_monotonic", "stop_monotonic", "now_monotonic"}
 	got := d.ask("supvisors.get_local_process_info", "nums:num_02")
 	nowAt := slices.Index(local, any("now")) + 1
-	local[nowAt] = get(t, got, "now").(int) // in whole seconds, as Supervisor's
+	local[nowAt] = get(t, got, "now").(int) // As in Supervisor, the time is in whole seconds.
 	if age := time.Now().Unix() - int64(local[nowAt].(int)); age < 0 || age > 60 {
 		t.Errorf("now is %d s ago", age)
 	}
@@ -372,7 +375,7 @@ func TestLocalAndInnerProcesses(t *testing.T) {
 	d.wantFault(rpc.Failed, "FAILED: only2 unknown on n1", "supvisors.get_inner_process_info", "n1", "only2")
 }
 
-// Before applications are known most rows are refused, and those that look at instances answer.
+// Before the cluster has synchronized, most methods are rejected, but the methods about nodes work.
 func TestBeforeSynchronization(t *testing.T) {
 	d, _ := newClusterDaemon(t, func(f *fakeCluster) {
 		f.meet("n1", "n2")

@@ -10,7 +10,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// stateHead are the first members of both state structures.
+// stateHead holds the fields that SupvisorsState and StateModes have in common.
 type stateHead struct {
 	Identifier   string  `xmlrpc:"identifier"`
 	Nick         string  `xmlrpc:"nick_identifier"`
@@ -22,7 +22,8 @@ type stateHead struct {
 	Master       string  `xmlrpc:"master_identifier"`
 }
 
-// SupvisorsState is the answer of get_supvisors_state. The jobs are the identifiers of the instances that have some.
+// SupvisorsState is the result of supvisors.get_supvisors_state. Starting and Stopping list the identifiers of
+// the nodes that have starts or stops in progress.
 type SupvisorsState struct {
 	stateHead
 	Starting  []string `xmlrpc:"starting_jobs"`
@@ -38,12 +39,12 @@ type StateModes struct {
 	Instances rpc.Map `xmlrpc:"instance_states"`
 }
 
-func (s *supvisors) head(n *cluster.InstanceView) stateHead {
+func (s *supvisors) newStateHead(n *cluster.InstanceView) stateHead {
 	m := n.Modes
 	return stateHead{
 		Identifier:   n.Identifier,
 		Nick:         n.Nick,
-		NowMonotonic: s.mono(),
+		NowMonotonic: s.monotonicNow(),
 		StateCode:    int(m.State),
 		StateName:    m.State.String(),
 		Degraded:     m.Degraded,
@@ -52,7 +53,7 @@ func (s *supvisors) head(n *cluster.InstanceView) stateHead {
 	}
 }
 
-func (s *supvisors) mono() float64 { return s.node.Clock().Mono(time.Now()) }
+func (s *supvisors) monotonicNow() float64 { return s.node.Clock().Mono(time.Now()) }
 
 func instanceStates(v *cluster.View, m cluster.Modes) rpc.Map {
 	states := rpc.Map{}
@@ -64,7 +65,7 @@ func instanceStates(v *cluster.View, m cluster.Modes) rpc.Map {
 	return states
 }
 
-// InstanceInfo is the answer of get_instance_info.
+// InstanceInfo describes a node in the result of supvisors.get_instance_info.
 type InstanceInfo struct {
 	Identifier    string  `xmlrpc:"identifier"`
 	Nick          string  `xmlrpc:"nick_identifier"`
@@ -80,7 +81,8 @@ type InstanceInfo struct {
 	LocalCounter  int     `xmlrpc:"local_sequence_counter"`
 	LocalTime     int     `xmlrpc:"local_time"`
 	LocalMono     float64 `xmlrpc:"local_mtime"`
-	// Reason is why the node takes no part. Supvisors does not have it, so a node that is there is shown without.
+	// Reason explains why the node does not participate in the cluster. Supvisors has no such field, so it is
+	// omitted for a participating node.
 	Reason string `xmlrpc:"reason,omitempty"`
 }
 
@@ -95,19 +97,19 @@ func (s *supvisors) instanceInfo(n *cluster.InstanceView) InstanceInfo {
 		Loading:       n.Load,
 		Failure:       n.Failure,
 		RemoteCounter: n.Tick.Counter,
-		RemoteTime:    capped(n.Tick.Wall),
+		RemoteTime:    clampSeconds(n.Tick.Wall),
 		RemoteMono:    n.Tick.Mono,
 		LocalCounter:  n.LocalTick.Counter,
-		LocalTime:     capped(node.Wall(n.TickAt)),
+		LocalTime:     clampSeconds(node.Wall(n.TickAt)),
 		LocalMono:     s.node.Clock().Mono(n.TickAt),
 		Reason:        n.Absence.Clause(),
 	}
 }
 
-// capped keeps a time within the integers of XML-RPC, as Supervisor does.
-func capped(seconds float64) int { return int(min(seconds, math.MaxInt32)) }
+// clampSeconds limits a timestamp to the 32-bit integer range of XML-RPC, as Supervisor does.
+func clampSeconds(seconds float64) int { return int(min(seconds, math.MaxInt32)) }
 
-// NetworkInfo is the answer of get_network_info.
+// NetworkInfo is the result of supvisors.get_network_info.
 type NetworkInfo struct {
 	Identifier  string           `xmlrpc:"identifier"`
 	Nick        string           `xmlrpc:"nick_identifier"`
@@ -117,7 +119,7 @@ type NetworkInfo struct {
 	Network     *cluster.Network `xmlrpc:"network,omitempty"`
 }
 
-// ApplicationInfo is the answer of get_application_info.
+// ApplicationInfo is the result of supvisors.get_application_info.
 type ApplicationInfo struct {
 	Name         string  `xmlrpc:"application_name"`
 	Managed      bool    `xmlrpc:"managed"`
@@ -132,7 +134,7 @@ func (s *supvisors) applicationInfo(a *cluster.ApplicationView) ApplicationInfo 
 	return ApplicationInfo{
 		Name:         a.Name,
 		Managed:      a.Rules.Managed,
-		NowMonotonic: s.mono(),
+		NowMonotonic: s.monotonicNow(),
 		StateCode:    int(a.State),
 		StateName:    a.State.String(),
 		Major:        a.Major,
@@ -140,13 +142,13 @@ func (s *supvisors) applicationInfo(a *cluster.ApplicationView) ApplicationInfo 
 	}
 }
 
-// UnmanagedRules is the answer of get_application_rules about an application that no rules file knows.
+// UnmanagedRules is the result of supvisors.get_application_rules for an application that is in no rules file.
 type UnmanagedRules struct {
 	Name    string `xmlrpc:"application_name"`
 	Managed bool   `xmlrpc:"managed"`
 }
 
-// ApplicationRules is the answer of get_application_rules.
+// ApplicationRules is the result of supvisors.get_application_rules for an application that is in a rules file.
 type ApplicationRules struct {
 	UnmanagedRules
 	Distribution     string   `xmlrpc:"distribution"`
@@ -159,8 +161,8 @@ type ApplicationRules struct {
 	Formula          string   `xmlrpc:"status_formula"`
 }
 
-// RulesOf returns the rules of an application and of its processes as get_application_rules and get_process_rules answer them; false when
-// it is unknown.
+// RulesOf returns the rules of an application and of its processes, in the format of get_application_rules and
+// get_process_rules. It returns false if the application is unknown.
 func RulesOf(v *cluster.View, application string) (any, bool) {
 	app := v.Application(application)
 	if app == nil {
@@ -194,7 +196,7 @@ func applicationRules(a *cluster.ApplicationView) any {
 	return r
 }
 
-// ClusterProcessInfo is the answer of supvisors.get_process_info.
+// ClusterProcessInfo describes a process in the result of supvisors.get_process_info.
 type ClusterProcessInfo struct {
 	Application  string   `xmlrpc:"application_name"`
 	Name         string   `xmlrpc:"process_name"`
@@ -211,7 +213,7 @@ func (s *supvisors) processInfo(p *cluster.ProcessView) ClusterProcessInfo {
 	return ClusterProcessInfo{
 		Application:  p.Namespec.Group,
 		Name:         p.Namespec.Process,
-		NowMonotonic: s.mono(),
+		NowMonotonic: s.monotonicNow(),
 		StateCode:    int(p.Shown),
 		StateName:    p.Shown.String(),
 		Expected:     p.Expected,
@@ -221,22 +223,24 @@ func (s *supvisors) processInfo(p *cluster.ProcessView) ClusterProcessInfo {
 	}
 }
 
-// InstanceReason is one line of the answer of get_instance_reasons.
+// InstanceReason describes one problem of a node in the result of supvisors.get_instance_reasons.
 type InstanceReason struct {
 	Identifier string `xmlrpc:"identifier"`
 	Nick       string `xmlrpc:"nick_identifier"`
 	Reason     string `xmlrpc:"reason"`
-	Drained    bool   `xmlrpc:"drained,omitempty"` // the reason is that a user has drained it
+	// Drained is true if Reason says that a user has drained the node.
+	Drained bool `xmlrpc:"drained,omitempty"`
 }
 
-// ProcessReason is one line of the answer of get_process_reasons. What Supvisors says comes first, then "; " and what is known beyond that.
+// ProcessReason explains the state of one process in the result of supvisors.get_process_reasons. Reason starts
+// with the text that Supvisors uses. Any further detail follows after "; ".
 type ProcessReason struct {
 	Application string `xmlrpc:"application_name"`
 	Name        string `xmlrpc:"process_name"`
 	Reason      string `xmlrpc:"reason"`
 }
 
-// ProcessRules is the answer of get_process_rules.
+// ProcessRules holds the rules of one process in the result of supvisors.get_process_rules.
 type ProcessRules struct {
 	Application     string   `xmlrpc:"application_name"`
 	Name            string   `xmlrpc:"process_name"`
@@ -266,7 +270,7 @@ func processRules(p *cluster.ProcessView) ProcessRules {
 	}
 }
 
-// LocalProcessInfo is the answer of get_local_process_info.
+// LocalProcessInfo is the result of supvisors.get_local_process_info.
 type LocalProcessInfo struct {
 	Name         string  `xmlrpc:"name"`
 	Group        string  `xmlrpc:"group"`
@@ -292,16 +296,17 @@ type LocalProcessInfo struct {
 	HasStderr    bool    `xmlrpc:"has_stderr"`
 }
 
-// localInfo shows a process of an instance at a moment of that instance's clocks.
+// localInfo converts a process to its RPC form. wall and mono are the wall-clock and monotonic times of the
+// process's node, in seconds.
 func localInfo(p *cluster.ProcessInfo, wall, mono float64) LocalProcessInfo {
 	return LocalProcessInfo{
 		Name:         p.Name,
 		Group:        p.Group,
 		State:        int(p.State),
 		StateName:    p.State.String(),
-		Start:        capped(p.Start),
-		Stop:         capped(p.Stop),
-		Now:          capped(wall),
+		Start:        clampSeconds(p.Start),
+		Stop:         clampSeconds(p.Stop),
+		Now:          clampSeconds(wall),
 		PID:          p.PID,
 		Description:  describe(p, wall),
 		SpawnErr:     p.SpawnErr,
@@ -320,7 +325,7 @@ func localInfo(p *cluster.ProcessInfo, wall, mono float64) LocalProcessInfo {
 	}
 }
 
-// describe returns Supervisor's description of a process of any instance.
+// describe returns the description that Supervisor shows in its status output, for a process on any node.
 func describe(p *cluster.ProcessInfo, wall float64) string {
 	info := process.Info{
 		State:    p.State,
@@ -340,7 +345,7 @@ func fromWall(seconds float64) time.Time {
 	return time.UnixMicro(int64(seconds * 1e6))
 }
 
-// InnerProcessInfo is the answer of get_inner_process_info.
+// InnerProcessInfo describes a process on one node in the result of supvisors.get_inner_process_info.
 type InnerProcessInfo struct {
 	LocalProcessInfo
 	LocalMono  float64 `xmlrpc:"local_mtime"`
@@ -349,7 +354,7 @@ type InnerProcessInfo struct {
 	HasCrashed bool    `xmlrpc:"has_crashed"`
 }
 
-// innerInfo shows what the cluster knows about a process of an instance, as of the last tick of that instance.
+// innerInfo describes a process on node n, as of the last heartbeat (tick) from that node.
 func (s *supvisors) innerInfo(
 	n *cluster.InstanceView, p *cluster.ProcessView, info *cluster.ProcessInfo,
 ) InnerProcessInfo {
@@ -365,7 +370,7 @@ func (s *supvisors) innerInfo(
 	}
 }
 
-// Prediction is one line of the answer of the test_start methods.
+// Prediction says where a process would start. The supvisors.test_start_* methods return a list of them.
 type Prediction struct {
 	Application string   `xmlrpc:"application_name"`
 	Name        string   `xmlrpc:"process_name"`
@@ -374,7 +379,7 @@ type Prediction struct {
 	Identifiers []string `xmlrpc:"running_identifiers"`
 }
 
-// Strategies is the answer of get_strategies.
+// Strategies is the result of supvisors.get_strategies.
 type Strategies struct {
 	AutoFencing  bool   `xmlrpc:"auto-fencing"`
 	Starting     string `xmlrpc:"starting"`
@@ -382,7 +387,7 @@ type Strategies struct {
 	Failure      string `xmlrpc:"supvisors_failure"`
 }
 
-// MasterIdentifier is the answer of get_master_identifier when there is a Master.
+// MasterIdentifier is the result of supvisors.get_master_identifier if the cluster has a Master.
 type MasterIdentifier struct {
 	Identifier string `xmlrpc:"identifier"`
 	Nick       string `xmlrpc:"nick_identifier"`

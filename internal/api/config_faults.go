@@ -9,17 +9,17 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// MaySeeSecrets reports whether the response to a call may quote secrets of the configuration. That takes an admin
-// who gets the response directly: the dashboard shows the results of its jobs to all users, and an assistant passes
-// what it reads to a model.
+// MaySeeSecrets reports whether the response to a call may quote secrets from the configuration. Only an admin
+// who receives the response directly may see them. The dashboard is excluded because it shows results to all
+// users, and MCP is excluded because an AI assistant passes results to a model.
 func MaySeeSecrets(ctx context.Context) bool {
-	who := caller.From(ctx)
-	isAdmin := rpc.Permit(ctx, rpc.Admin) == nil && (who.Role == "" || who.Role == rpc.Admin.Role())
-	return isAdmin && who.Door != caller.Page && who.Door != caller.MCP
+	client := caller.From(ctx)
+	isAdmin := rpc.Permit(ctx, rpc.Admin) == nil && (client.Role == "" || client.Role == rpc.Admin.Role())
+	return isAdmin && client.Door != caller.Page && client.Door != caller.MCP
 }
 
-// sensitiveFault is a fault whose text may quote a secret. The client gets the fault that it wraps. Its own text, and
-// [RedactedFault], have no secret.
+// sensitiveFault is an RPC fault whose text may quote a secret. The client receives the revealed fault, which
+// Unwrap returns. The Error method and [RedactedFault] return the redacted text.
 type sensitiveFault struct {
 	revealed, redacted *rpc.Fault
 }
@@ -27,8 +27,8 @@ type sensitiveFault struct {
 func (f *sensitiveFault) Error() string { return f.redacted.Error() }
 func (f *sensitiveFault) Unwrap() error { return f.revealed }
 
-// SensitiveFault returns a fault that has the text revealed for a caller who may see secrets. Every other caller, and
-// the history, get the text redacted.
+// SensitiveFault returns a fault with two texts. A caller who may see secrets receives revealed. All other
+// callers, and the history, receive redacted.
 func SensitiveFault(ctx context.Context, code int, revealed, redacted string) error {
 	if !MaySeeSecrets(ctx) {
 		return rpc.NewFault(code, redacted)
@@ -36,7 +36,8 @@ func SensitiveFault(ctx context.Context, code int, revealed, redacted string) er
 	return &sensitiveFault{revealed: rpc.NewFault(code, revealed), redacted: rpc.NewFault(code, redacted)}
 }
 
-// RedactedFault is [rpc.AsFault] for code that records the fault of a call, where other users can read it.
+// RedactedFault is like [rpc.AsFault], but it omits secrets. Use it to record a fault where other users can
+// read it.
 func RedactedFault(err error) *rpc.Fault {
 	if sensitive, ok := errors.AsType[*sensitiveFault](err); ok {
 		return sensitive.redacted
@@ -44,7 +45,8 @@ func RedactedFault(err error) *rpc.Fault {
 	return rpc.AsFault(err)
 }
 
-// faultFor is asFault for the caller of ctx, whose rights decide how much an error of the configuration says.
+// faultFor is like asFault, but the permissions of the caller of ctx determine how much a configuration error
+// reveals.
 func faultFor(ctx context.Context, err error) error {
 	if sensitive, ok := errors.AsType[*sensitiveFault](err); ok {
 		return sensitive
@@ -55,26 +57,28 @@ func faultFor(ctx context.Context, err error) error {
 	return asFault(err)
 }
 
-// configFault returns the CANT_REREAD fault for the caller of ctx. The function describe formats the problems.
+// configFault converts a configuration error to the CANT_REREAD fault that the caller of ctx may see. The
+// function describe formats the problems.
 func configFault(ctx context.Context, bad *config.Error, describe func(*config.Error) string) error {
-	if who := caller.From(ctx); who.Programs != "" {
-		return rpc.NewFault(rpc.CantReread, describe(ownProblems(bad, who)))
+	if client := caller.From(ctx); client.Programs != "" {
+		return rpc.NewFault(rpc.CantReread, describe(visibleProblems(bad, client)))
 	}
 	return SensitiveFault(ctx, rpc.CantReread, describe(bad.Reveal()), describe(bad))
 }
 
-// ownProblems returns the problems that a user with programs= may know of: the places of those in the user's own
-// programs. Their texts are withheld, because a text can name other programs.
-func ownProblems(bad *config.Error, who caller.Caller) *config.Error {
-	var own []config.Problem
+// visibleProblems filters configuration errors for a user who is restricted by the option programs. The user
+// sees only the positions of errors in permitted programs. The error texts are withheld, because they can name
+// other programs.
+func visibleProblems(bad *config.Error, client caller.Caller) *config.Error {
+	var visible []config.Problem
 	for _, p := range bad.Problems {
-		if program := config.ProgramOf(p.Section); program != "" && who.May(program) {
+		if program := config.ProgramOf(p.Section); program != "" && client.May(program) {
 			p.Sensitive = true
-			own = append(own, p)
+			visible = append(visible, p)
 		}
 	}
-	if len(own) < len(bad.Problems) {
-		own = append(own, config.Problem{Text: "another part of the configuration has a mistake; ask an admin"})
+	if len(visible) < len(bad.Problems) {
+		visible = append(visible, config.Problem{Text: "another part of the configuration has a mistake; ask an admin"})
 	}
-	return &config.Error{Problems: own}
+	return &config.Error{Problems: visible}
 }

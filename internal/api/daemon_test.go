@@ -29,7 +29,8 @@ type daemon struct {
 	table  *rpc.Table
 	server *httptest.Server
 	client *rpc.Client
-	notify atomic.Pointer[func(event.Event)] // is told what happens in sup
+	// notify receives the events of sup.
+	notify atomic.Pointer[func(event.Event)]
 }
 
 // newDaemon starts the programs of a configuration. change may add to the dependencies of the table.
@@ -69,7 +70,7 @@ func (d *daemon) heard(ev event.Event) {
 	}
 }
 
-// disabled reads what a former run of the daemon has disabled.
+// disabled returns the programs that an earlier run of the daemon disabled.
 func (d *daemon) disabled(path string) []string {
 	d.t.Helper()
 	folder, err := state.OpenFolder(filepath.Join(d.t.TempDir(), "state"))
@@ -82,7 +83,7 @@ func (d *daemon) disabled(path string) []string {
 	return d.deps.Disabilities.Disabled()
 }
 
-// call calls a method over HTTP; a fault is an *rpc.Fault, anything else that goes wrong ends the test.
+// call calls a method over HTTP. It returns a fault as an *rpc.Fault, and fails the test on any other error.
 func (d *daemon) call(method string, args ...any) (any, error) {
 	d.t.Helper()
 	var value any
@@ -94,7 +95,7 @@ func (d *daemon) call(method string, args ...any) (any, error) {
 	return value, err
 }
 
-// want compares the answer of a method.
+// want calls a method and checks its result.
 func (d *daemon) want(want any, method string, args ...any) {
 	d.t.Helper()
 	got, err := d.call(method, args...)
@@ -103,7 +104,7 @@ func (d *daemon) want(want any, method string, args ...any) {
 	}
 }
 
-// wantFault compares the fault of a method.
+// wantFault calls a method and checks that it returns the given fault.
 func (d *daemon) wantFault(code int, text, method string, args ...any) {
 	d.t.Helper()
 	got, err := d.call(method, args...)
@@ -124,7 +125,7 @@ func (d *daemon) waitText(name, text string) {
 	})
 }
 
-// ok is the result of one process in a call for many.
+// ok returns the expected successful result for one process of a call that acts on many.
 func ok(group, name string) rpc.Map {
 	return rpc.Map{
 		{Name: "name", Value: name},
@@ -134,7 +135,7 @@ func ok(group, name string) rpc.Map {
 	}
 }
 
-// failed is the same for one that went wrong.
+// failed returns the expected failed result for one process of a call that acts on many.
 func failed(group, name string, code int, text string) rpc.Map {
 	return rpc.Map{
 		{Name: "name", Value: name},

@@ -10,11 +10,12 @@ import (
 	"testing"
 )
 
-// TestAccessIsDeclared looks for rows that say nothing of who may use them: everybody could, without anybody having thought of it.
+// TestAccessIsDeclared checks that every method declares its required role. Otherwise the method would be open
+// to all users by accident.
 func TestAccessIsDeclared(t *testing.T) {
-	here, _ := filepath.Glob("*.go") // an error is one of the pattern
+	here, _ := filepath.Glob("*.go") // Glob only fails for an invalid pattern.
 	there, _ := filepath.Glob("../../rpc/*.go")
-	files, rows := token.NewFileSet(), 0
+	files, methods := token.NewFileSet(), 0
 	for _, path := range slices.Concat(here, there) {
 		if strings.HasSuffix(path, "_test.go") {
 			continue
@@ -24,12 +25,12 @@ func TestAccessIsDeclared(t *testing.T) {
 			t.Fatal(err)
 		}
 		ast.Inspect(file, func(n ast.Node) bool {
-			row, ok := n.(*ast.CompositeLit)
+			method, ok := n.(*ast.CompositeLit)
 			if !ok {
 				return true
 			}
 			has := map[string]bool{}
-			for _, e := range row.Elts {
+			for _, e := range method.Elts {
 				if member, ok := e.(*ast.KeyValueExpr); ok {
 					if name, ok := member.Key.(*ast.Ident); ok {
 						has[name.Name] = true
@@ -37,14 +38,14 @@ func TestAccessIsDeclared(t *testing.T) {
 				}
 			}
 			if has["Name"] && has["Doc"] && (has["Fn"] || has["Result"]) {
-				if rows++; !has["Access"] {
-					t.Errorf("%s: the row has no Access", files.Position(row.Pos()))
+				if methods++; !has["Access"] {
+					t.Errorf("%s: the row has no Access", files.Position(method.Pos()))
 				}
 			}
 			return true
 		})
 	}
-	if rows < 100 {
-		t.Errorf("there are only %d rows", rows)
+	if methods < 100 {
+		t.Errorf("there are only %d rows", methods)
 	}
 }

@@ -10,24 +10,27 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
-// Disabilities is the disabilities_file of Supvisors: a JSON object that says of each program whether it is disabled. nil is one
-// without a file.
+// Disabilities manages the disabilities_file of Supvisors, a JSON object that records for each program whether
+// it is disabled. A nil *Disabilities is valid and stores nothing.
 type Disabilities struct {
 	files Files
 	name  string
 
-	mu    sync.Mutex // of the file, and of:
+	// mu guards known and serializes writes to the file.
+	mu    sync.Mutex
 	known map[string]bool
 }
 
-// Files keeps whole files over restarts: *journal.Folder. What is not there, or is damaged, which it tells and mends itself, is an error that
-// is fs.ErrNotExist.
+// Files stores files that must survive a restart of the daemon. *journal.Folder implements it. Read returns an
+// error that matches fs.ErrNotExist if the file is missing or damaged. The implementation reports and cleans up
+// a damaged file itself.
 type Files interface {
 	Read(name string, check func([]byte) error) ([]byte, error)
 	Write(name string, data []byte) error
 }
 
-// OpenDisabilities reads the file; one that does not exist disables nothing. Without a name it returns nil.
+// OpenDisabilities reads the named file. If the file does not exist, no program is disabled. If name is empty,
+// OpenDisabilities returns nil.
 func OpenDisabilities(files Files, name string) (*Disabilities, error) {
 	if name == "" {
 		return nil, nil
@@ -50,7 +53,7 @@ func OpenDisabilities(files Files, name string) (*Disabilities, error) {
 	return d, nil
 }
 
-// Disabled returns the programs that are disabled, for supervisor.Deps.
+// Disabled returns the names of the disabled programs, in no particular order.
 func (d *Disabilities) Disabled() []string {
 	if d == nil {
 		return nil
@@ -66,7 +69,8 @@ func (d *Disabilities) Disabled() []string {
 	return names
 }
 
-// Save writes what holds for the programs of the Supervisor. What the file says of other programs stays.
+// Save records for each program of sup whether it is disabled, and writes the file. Entries for other programs
+// are preserved.
 func (d *Disabilities) Save(sup *supervisor.Supervisor) error {
 	if d == nil {
 		return nil

@@ -1,6 +1,20 @@
-// Package api is the method table: each method of system.*, supervisor.* and supvisors.* is one row, with its arguments, its
-// result and its faults. XML-RPC, REST and the pages all call these rows.
+// Package api implements the daemon's RPC methods. XML-RPC, REST, MCP and the web pages all call the same method
+// table, which [Table] builds. Each method is an [rpc.Method] that declares its parameters, its result, the required
+// role and its handler.
 //
-// A row reads the published state (the supervisor's snapshots, the cluster's View), sends a message to the supervisor, or asks the
-// cluster; it holds no state and no lock. faults.go alone turns errors into faults.
+// The supervisor.* methods are compatible with Supervisor, and the supvisors.* methods with Supvisors. The ops.*
+// methods are extensions. Handlers keep no state of their own, apart from caches: they read snapshots of the supervisor
+// or the cluster, or send requests to them.
+//
+// Start reading at table.go. The other files are:
+//
+//   - programs*.go: the supervisor.* methods.
+//   - cluster*.go and disabilities.go: the supvisors.* methods.
+//   - ops*.go: the ops.* methods.
+//   - authorize.go and policies.go: authorization of calls that affect other nodes.
+//   - scope.go: filtering for users who are restricted to some programs.
+//   - secrets.go: masking of secrets in responses to MCP clients.
+//   - faults.go and config_faults.go: conversion of errors to RPC faults.
+//   - log*.go: the HTTP handlers that stream logs.
+//   - feed.go: the messages of Supvisors' event interface.
 package api

@@ -13,7 +13,8 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// subjectError is an error with the name of what it is about, as the caller wrote it: the faults of Supervisor repeat it.
+// subjectError attaches the name of a process or group, as the client spelled it, to an error. Supervisor's
+// fault texts include that name.
 type subjectError struct {
 	name string
 	err  error
@@ -22,15 +23,15 @@ type subjectError struct {
 func (e *subjectError) Error() string { return e.name + ": " + e.err.Error() }
 func (e *subjectError) Unwrap() error { return e.err }
 
-// about gives an error its subject; nil stays nil.
-func about(name string, err error) error {
+// withSubject attaches the name of the affected process or group to err. It returns nil if err is nil.
+func withSubject(name string, err error) error {
 	if err == nil {
 		return nil
 	}
 	return &subjectError{name: name, err: err}
 }
 
-// requestFaults gives each reason of the cluster core its fault code.
+// requestFaults maps each reason for which the cluster rejects a request to its RPC fault code.
 var requestFaults = map[cluster.Reason]int{
 	cluster.BadState:            rpc.BadSupvisorsState,
 	cluster.BadName:             rpc.BadName,
@@ -44,18 +45,19 @@ var requestFaults = map[cluster.Reason]int{
 	cluster.BadParameters:       rpc.IncorrectParameters,
 }
 
-// errBadSignal refuses a word or number that is no signal; its subject is that word.
+// errBadSignal reports an invalid signal name or number. The invalid value is attached with withSubject.
 var errBadSignal = errors.New("no such signal")
 
-// subjectFaults are the errors whose fault tells nothing but the subject. Those of a start or a stop are faults that Supervisor's own supervisorctl knows:
-// any other one ends its work on a list of names.
+// subjectFaults lists the errors whose fault text contains only the name of the affected process or group.
+// Errors of a start or a stop must map to faults that Supervisor's own supervisorctl knows, because it aborts a
+// list of names at any other fault.
 var subjectFaults = []struct {
 	err  error
 	code int
 }{
 	{err: supervisor.ErrBadName, code: rpc.BadName},
-	{err: child.ErrClosed, code: rpc.BadName}, // its group was removed
-	{err: process.ErrHeld, code: rpc.BadName}, // its group is being removed
+	{err: child.ErrClosed, code: rpc.BadName}, // The group of the process was removed.
+	{err: process.ErrHeld, code: rpc.BadName}, // The group of the process is being removed.
 	{err: supervisor.ErrAlreadyAdded, code: rpc.AlreadyAdded},
 	{err: supervisor.ErrStillRunning, code: rpc.StillRunning},
 	{err: supervisor.ErrAbnormalTermination, code: rpc.AbnormalTermination},
@@ -66,7 +68,7 @@ var subjectFaults = []struct {
 	{err: errBadSignal, code: rpc.BadSignal},
 }
 
-// bareFaults are the errors whose fault has no detail.
+// bareFaults lists the errors whose fault text is only the name of the fault code.
 var bareFaults = []struct {
 	err  error
 	code int
@@ -76,7 +78,8 @@ var bareFaults = []struct {
 	{err: logfile.ErrFailed, code: rpc.Failed},
 }
 
-// asFault turns the error of a row into the fault that callers see; nil stays nil.
+// asFault converts an error from a method handler to the RPC fault that the client receives. It returns nil for
+// nil.
 func asFault(err error) error {
 	if err == nil {
 		return nil
@@ -142,7 +145,8 @@ func asFault(err error) error {
 		}
 	}
 	if subject != nil {
-		err = subject.err // which names it already
+		// The wrapped error already contains the name, so the wrapper would repeat it.
+		err = subject.err
 	}
 	return rpc.AsFault(err)
 }

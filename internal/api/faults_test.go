@@ -61,23 +61,23 @@ func TestFaults(t *testing.T) {
 		{context.Canceled, rpc.Failed, "FAILED: do g:p: context canceled"},
 		{errors.New("what"), rpc.Failed, "FAILED: do g:p: what"},
 	} {
-		got := rpc.AsFault(asFault(about("name", wrap(c.err))))
+		got := rpc.AsFault(asFault(withSubject("name", wrap(c.err))))
 		if *got != (rpc.Fault{Code: c.code, Text: c.text}) {
 			t.Errorf("%v: got %v, want %d %s", c.err, got, c.code, c.text)
 		}
 	}
-	if err := about("name", nil); err != nil {
+	if err := withSubject("name", nil); err != nil {
 		t.Errorf("nothing about a name is %v", err)
 	}
 	if err := asFault(nil); err != nil {
 		t.Errorf("the fault of nothing is %v", err)
 	}
-	if text := about("name", errors.New("what")).Error(); text != "name: what" {
+	if text := withSubject("name", errors.New("what")).Error(); text != "name: what" {
 		t.Errorf("got %s", text)
 	}
 }
 
-// Every reason of the cluster has a fault of its own.
+// Each reason for which the cluster rejects a request maps to a distinct fault code.
 func TestRequestFaults(t *testing.T) {
 	seen := map[int]cluster.Reason{}
 	for reason := cluster.BadState; reason <= cluster.BadParameters; reason++ {

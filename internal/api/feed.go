@@ -14,7 +14,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// The headers of the messages that a Feed makes, as Supvisors names them.
+// These headers identify the kinds of message that a Feed publishes. Supvisors uses the same names.
 const (
 	headerSupvisors   = "supvisors"
 	headerInstance    = "instance"
@@ -25,68 +25,75 @@ const (
 
 var feedHeaders = []string{headerSupvisors, headerInstance, headerApplication, headerProcess, headerEvent}
 
-// The state of what is not configured any more, in the last message about it: DELETED is -1 for a process and 4 for an application.
+// The last message about a process or application that was removed from the configuration has the state
+// DELETED. Its code is -1 for a process and 4 for an application.
 const (
 	deletedName        = "DELETED"
 	deletedProcess     = -1
 	deletedApplication = 4
 )
 
-// Audience receives the messages of the event interface. Publish must not wait; the body is only good during the call.
+// Subscribers receives the messages of the event interface. Publish must not block, and must not retain body
+// after it returns.
 type Audience interface {
 	Wants(header string) bool
 	Publish(header string, body []byte)
 }
 
-// Feed tells an Audience what changes in the cluster, in the messages of Supvisors' event interface. The facts of a View tell what has happened. What is
-// not shown as it was in the last View is sent as it is now. A message that the Audience does not want is not made.
+// Feed publishes changes in the cluster as messages of Supvisors' event interface. It derives event messages
+// from the facts in each cluster view, and status messages from the differences between two consecutive views.
+// It only encodes messages that a subscriber wants.
 type Feed struct {
-	s     *supvisors
-	to    Audience
-	last  *cluster.View
-	read  uint64         // see cluster.View.News
-	state SupvisorsState // as it was told last
-	// untold is set when nobody wanted to hear of the last View.
-	untold bool
+	s           *supvisors
+	subscribers Audience
+	last        *cluster.View
+	// read is the cursor that marks which facts of the cluster views have been consumed.
+	read uint64
+	// state is the cluster state that was published last.
+	state SupvisorsState
+	// isStateStale is true if the last view was not published, so that state is out of date.
+	isStateStale bool
 }
 
 // NewFeed returns the Feed of the node in deps.
 func NewFeed(deps Deps, to Audience) *Feed {
-	return &Feed{s: &supvisors{node: deps.Cluster, options: deps.Options, deps: deps}, to: to}
+	return &Feed{s: &supvisors{node: deps.Cluster, options: deps.Options, deps: deps}, subscribers: to}
 }
 
-// Run feeds the audience until ctx ends.
+// Run publishes the changes in each new cluster view until ctx is canceled. It closes views when it returns.
 func (f *Feed) Run(ctx context.Context, views *node.Watch) {
 	defer views.Close()
 	for {
 		select {
 		case v := <-views.C:
-			f.show(v)
+			f.publishChanges(v)
 		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-// show tells the difference to the last View.
-func (f *Feed) show(v *cluster.View) {
+// publishChanges publishes the differences between v and the previous cluster view.
+func (f *Feed) publishChanges(v *cluster.View) {
 	before, facts := f.last, v.News(&f.read)
 	f.last = v
-	if before == nil || !slices.ContainsFunc(feedHeaders, f.to.Wants) {
-		f.untold = true
+	if before == nil || !slices.ContainsFunc(feedHeaders, f.subscribers.Wants) {
+		f.isStateStale = true
 		return
 	}
-	if f.untold { // since when, nobody knows
+	// Some views were skipped, so the baseline for the comparison must be recomputed.
+	if f.isStateStale {
 		f.state = f.s.state(before)
-		f.untold = false
+		f.isStateStale = false
 	}
-	f.processes(before, v, facts)
-	f.instances(before, v)
+	f.publishProcesses(before, v, facts)
+	f.publishInstances(before, v)
 }
 
-func (f *Feed) instances(before, v *cluster.View) {
+func (f *Feed) publishInstances(before, v *cluster.View) {
 	changed := false
-	for _, n := range v.Instances { // none ever goes
+	// Nodes are never removed from the view, so only additions and changes need handling.
+	for _, n := range v.Instances {
 		old := before.Instance(n.Identifier)
 		if old == n {
 			continue
@@ -100,19 +107,20 @@ func (f *Feed) instances(before, v *cluster.View) {
 		return
 	}
 	state := f.s.state(v)
-	told := f.state
-	told.NowMonotonic = state.NowMonotonic
-	if !reflect.DeepEqual(told, state) {
+	previous := f.state
+	previous.NowMonotonic = state.NowMonotonic
+	if !reflect.DeepEqual(previous, state) {
 		f.state = state
 		f.publish(headerSupvisors, state)
 	}
 }
 
-// processes tells of each process what Supvisors tells after a process event: the event, the process, the application.
-func (f *Feed) processes(before, v *cluster.View, facts []cluster.Fact) {
-	news := map[process.Namespec][]cluster.Fact{}
+// publishProcesses publishes three messages for each changed process, in the same order as Supvisors: the
+// event, the process status and the application status.
+func (f *Feed) publishProcesses(before, v *cluster.View, facts []cluster.Fact) {
+	factsByProcess := map[process.Namespec][]cluster.Fact{}
 	for _, fact := range facts {
-		news[fact.Process] = append(news[fact.Process], fact)
+		factsByProcess[fact.Process] = append(factsByProcess[fact.Process], fact)
 	}
 	for old, app := range cluster.Different(before.Applications, v.Applications,
 		func(a, b *cluster.ApplicationView) int {
@@ -125,18 +133,20 @@ func (f *Feed) processes(before, v *cluster.View, facts []cluster.Fact) {
 		if app != nil {
 			list = app.Processes
 		}
-		told, changed := false, false // of the application by now, and after that
+		// isPublished is true once the application status was published. changed is true if a process was added or
+		// removed, in which case the application status must be published after the loop.
+		isPublished, changed := false, false
 		for was, is := range cluster.Different(oldList, list, func(a, b *cluster.ProcessView) int {
 			return strings.Compare(a.Namespec.Process, b.Namespec.Process)
 		}) {
-			happened := was != nil && f.events(news[was.Namespec], is)
+			happened := was != nil && f.publishEvents(factsByProcess[was.Namespec], is)
 			switch {
-			case !f.process(was, is, happened):
+			case !f.publishProcess(was, is, happened):
 			case was == nil || is == nil:
 				changed = true
 			default:
 				f.publish(headerApplication, f.s.applicationInfo(app))
-				told = true
+				isPublished = true
 			}
 		}
 		switch {
@@ -145,15 +155,16 @@ func (f *Feed) processes(before, v *cluster.View, facts []cluster.Fact) {
 			info.StateCode = deletedApplication
 			info.StateName = deletedName
 			f.publish(headerApplication, info)
-		case changed || old == nil || !told &&
+		case changed || old == nil || !isPublished &&
 			(old.State != app.State || old.Major != app.Major || old.Minor != app.Minor):
 			f.publish(headerApplication, f.s.applicationInfo(app))
 		}
 	}
 }
 
-// process tells the state of a process when it has changed, or when something has happened to the process, and reports whether that is so.
-func (f *Feed) process(was, is *cluster.ProcessView, happened bool) bool {
+// publishProcess publishes the status of a process if the status has changed or if happened is true. It reports
+// whether it published the status.
+func (f *Feed) publishProcess(was, is *cluster.ProcessView, happened bool) bool {
 	switch {
 	case is == nil:
 		info := f.s.processInfo(was)
@@ -169,7 +180,8 @@ func (f *Feed) process(was, is *cluster.ProcessView, happened bool) bool {
 	return true
 }
 
-// ProcessEvent is what happened to a process on one instance. The times of now are those of that instance.
+// ProcessEvent is the message for a state change of a process on one node. Now and NowMono come from the clocks
+// of that node.
 type ProcessEvent struct {
 	Identifier string  `xmlrpc:"identifier"`
 	Nick       string  `xmlrpc:"nick_identifier"`
@@ -186,8 +198,8 @@ type ProcessEvent struct {
 	Disabled   bool    `xmlrpc:"disabled"`
 }
 
-// LocalEvents returns a function that tells an audience what happens to the processes of a daemon without a cluster: the event
-// messages alone.
+// LocalEvents returns an event handler for a daemon without a cluster. The handler publishes a ProcessEvent for
+// each state change of a process, and no status messages.
 func LocalEvents(identifier string, to Audience) func(event.Event) {
 	clock := node.NewClock()
 	return func(ev event.Event) {
@@ -199,7 +211,8 @@ func LocalEvents(identifier string, to Audience) func(event.Event) {
 		info := change.Info
 		pid := change.PID
 		if info.State == process.Starting {
-			pid = 0 // as in Supervisor's events: there was no child when it began
+			// Supervisor's STARTING event has no PID, because it is sent before the child exists.
+			pid = 0
 		}
 		body, err := rpc.AppendJSON(nil, ProcessEvent{
 			Identifier: identifier,
@@ -216,16 +229,18 @@ func LocalEvents(identifier string, to Audience) func(event.Event) {
 			ExtraArgs:  info.ExtraArgs,
 			Disabled:   info.Disabled,
 		})
-		if err == nil { // strings and numbers always have a form
+		// Encoding strings and numbers cannot fail.
+		if err == nil {
 			to.Publish(headerEvent, body)
 		}
 	}
 }
 
-// events tells what has happened to a process. What an instance brings when it joins has not happened now, and what is lost with one did not happen to the
-// process: its state tells it. It reports whether a process message must follow, which Supvisors sends after every
-// event except that of enabling or disabling a program.
-func (f *Feed) events(facts []cluster.Fact, is *cluster.ProcessView) (happened bool) {
+// publishEvents publishes a ProcessEvent for each state change of a process. Changes caused by a node joining
+// or leaving the cluster produce no event; only the process status shows them. The result reports whether a
+// process status message must follow, which Supvisors sends after every event except the enabling or disabling
+// of a program.
+func (f *Feed) publishEvents(facts []cluster.Fact, is *cluster.ProcessView) (happened bool) {
 	now, mono := time.Now(), f.s.node.Clock()
 	for _, fact := range facts {
 		switch {
@@ -255,7 +270,8 @@ func (f *Feed) events(facts []cluster.Fact, is *cluster.ProcessView) (happened b
 			case process.Running, process.Stopping:
 				pid = info.PID
 			case process.Backoff, process.Exited, process.Stopped:
-				pid = fact.Was.PID // of the child that has ended, as in Supervisor's events
+				// As in Supervisor's events, this is the PID of the child that has just exited.
+				pid = fact.Was.PID
 			}
 			f.publish(headerEvent, ProcessEvent{
 				Identifier: fact.Node.Identifier,
@@ -277,9 +293,9 @@ func (f *Feed) events(facts []cluster.Fact, is *cluster.ProcessView) (happened b
 	return happened
 }
 
-// publish publishes a message if anybody wants it.
+// publish encodes value as JSON and publishes it, unless no subscriber wants messages with this header.
 func (f *Feed) publish(header string, value any) {
-	if !f.to.Wants(header) {
+	if !f.subscribers.Wants(header) {
 		return
 	}
 	body, err := rpc.AppendJSON(nil, value)
@@ -287,5 +303,5 @@ func (f *Feed) publish(header string, value any) {
 		f.s.deps.Log.Error("message of the event interface cannot be made", "header", header, "error", err)
 		return
 	}
-	f.to.Publish(header, body)
+	f.subscribers.Publish(header, body)
 }

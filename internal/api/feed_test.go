@@ -16,10 +16,11 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// crowd is an Audience that remembers what it was told.
+// crowd is a Subscribers implementation that records the published messages.
 type crowd struct {
-	t     *testing.T
-	wants string // headers; "" for all
+	t *testing.T
+	// wants lists the headers of the wanted messages. It is "" for all messages.
+	wants string
 	told  []message
 }
 
@@ -57,7 +58,7 @@ func newFedCluster(t *testing.T) (*fakeCluster, *crowd) {
 	f := newFakeCluster(t, fakeOptions(t), samplePrograms)
 	c := &crowd{t: t}
 	log := &supervisor.ActivityLog{Logger: slog.New(slog.NewTextHandler(io.Discard, nil))}
-	f.seen = NewFeed(Deps{Cluster: f, Log: log}, c).show
+	f.seen = NewFeed(Deps{Cluster: f, Log: log}, c).publishChanges
 	return f.operate(), c
 }
 
@@ -98,7 +99,7 @@ func TestFeedOfStart(t *testing.T) {
 	same(t, "application", c.take("application", "statecode"), "3", "0")
 }
 
-// The PID of a child that has ended is told once.
+// The PID of a child that has exited appears in exactly one event.
 func TestFeedOfEnds(t *testing.T) {
 	f, c := newFedCluster(t)
 	c.told = nil
@@ -116,20 +117,21 @@ func TestFeedOfEnds(t *testing.T) {
 	same(t, "events", c.take("event", "state", "pid", "disabled"), "100 0 true")
 }
 
-// Each change on an instance brings the process and its application, though a process that runs elsewhere is RUNNING all the time.
+// Each state change on a node publishes the process and its application, even if the process stays RUNNING on
+// another node.
 func TestFeedOfSecondInstance(t *testing.T) {
 	f, c := newFedCluster(t)
 	f.set("n2", "plain", process.Starting, process.Running)
 	c.told = nil
 	f.set("n3", "plain", process.Starting, process.Running, process.Stopping, process.Stopped)
 	same(t, "events", c.take("event", "nick_identifier", "state"), "n3 10", "n3 20", "n3 40", "n3 0")
-	both, one := "RUNNING [n2.test:60002 n3.test:60003]", "RUNNING [n2.test:60002]"
-	same(t, "process", c.take("process", "statename", "identifiers"), both, both, both, one)
+	both, item := "RUNNING [n2.test:60002 n3.test:60003]", "RUNNING [n2.test:60002]"
+	same(t, "process", c.take("process", "statename", "identifiers"), both, both, both, item)
 	same(t, "application", c.take("application", "application_name", "statename"),
 		slices.Repeat([]string{"plain RUNNING"}, 4)...)
 }
 
-// What is removed is told as deleted, what is disabled is no change of the process.
+// A removed process is published as DELETED. Disabling a process publishes no process status.
 func TestFeedOfConfiguration(t *testing.T) {
 	f, c := newFedCluster(t)
 	n2 := f.nodes[1]
@@ -154,7 +156,8 @@ func TestFeedOfConfiguration(t *testing.T) {
 	same(t, "process", c.take("process", "process_name", "statecode", "statename"), "three -1 DELETED")
 }
 
-// The jobs of other nodes are part of the state; what did not change is not told again.
+// The cluster state includes the starts and stops in progress on other nodes. An unchanged state is not
+// published again.
 func TestFeedOfState(t *testing.T) {
 	f, c := newFedCluster(t)
 	c.told = nil
@@ -169,7 +172,8 @@ func TestFeedOfState(t *testing.T) {
 	same(t, "instance", c.take("instance", "nick_identifier", "statename"), "n1 RUNNING", "n2 RUNNING", "n3 RUNNING")
 }
 
-// A start that no instance can take is told as Supvisors tells it, and each process is followed by its application.
+// A start that no node can accept is published as in Supvisors, and each process message is followed by an
+// application message.
 func TestFeedOfNoResource(t *testing.T) {
 	f, c := newFedCluster(t)
 	for range 2 {
@@ -197,7 +201,7 @@ func TestFeedOfRepeatedSpawnError(t *testing.T) {
 	}
 }
 
-// A message that nobody wants is not made.
+// A message that no subscriber wants is not published.
 func TestFeedForFewEars(t *testing.T) {
 	f, c := newFedCluster(t)
 	c.told, c.wants = nil, "process"
@@ -212,10 +216,12 @@ func TestFeedForFewEars(t *testing.T) {
 	}
 }
 
-// The messages at the beginning lead from nothing to a cluster in OPERATION.
+// The first messages show the cluster going from startup to the OPERATION state.
 func TestFeedOfBeginning(t *testing.T) {
 	_, c := newFedCluster(t)
 	states := slices.Compact(c.take("supvisors", "fsm_statename"))
-	same(t, "states", states, "SYNCHRONIZATION", "ELECTION", "OPERATION") // with nothing to distribute
-	same(t, "events", c.take("event"))                                    // nothing has happened to a process
+	// The DISTRIBUTION state is skipped, because there is nothing to start.
+	same(t, "states", states, "SYNCHRONIZATION", "ELECTION", "OPERATION")
+	// No process has changed, so there are no events.
+	same(t, "events", c.take("event"))
 }

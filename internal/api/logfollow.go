@@ -13,15 +13,16 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// follow yields the lines that there are, then calls live, and then yields those that come. When the server changes, it notes from when on the next one
-// has the lines that were not sent.
+// follow yields the existing log lines, calls live, and then yields new lines as they are written. If the
+// server is being replaced, as in an upgrade, it records the time from which the client should resume.
 func (s *logStream) follow(
 	ctx context.Context, q output.Query, yield func(*output.Line) error, live func() error,
 ) error {
 	f, logs := output.NewFollower(q), s.logs(ctx)
 	stop := s.sup.Tap(s.tap(caller.From(ctx), logs, f))
 	defer stop()
-	f.After = s.marks.Now() // older pieces are in the files, newer ones come through the tap
+	// Output before this time is read from the files. Later output arrives through the tap callback.
+	f.After = s.marks.Now()
 	before := q
 	if q.Until.IsZero() || q.Until.After(f.After) {
 		before.Until = f.After
@@ -34,7 +35,8 @@ func (s *logStream) follow(
 		}
 		return writes
 	}
-	select { // until what was marked before is in the files
+	// Wait briefly so that output with an earlier timestamp has reached the files.
+	select {
 	case <-time.After(output.Moment):
 	case <-ctx.Done():
 	}
@@ -48,14 +50,14 @@ func (s *logStream) follow(
 	if errors.Is(err, context.Canceled) && context.Cause(ctx) == rpc.ErrTryAgain {
 		end := s.marks.Now()
 		err = f.Rest(end, logs.Node, yield)
-		s.resumeAt(logs.Node, after(end))
+		s.setResumeTime(logs.Node, timestampAfter(end))
 	}
 	return err
 }
 
-// tap hands the output that the caller may read to a Follower.
+// tap returns a callback that passes process output to f, if the caller may read the output of that process.
 func (s *logStream) tap(
-	who caller.Caller, logs *output.Logs, f *output.Follower,
+	client caller.Caller, logs *output.Logs, f *output.Follower,
 ) func(process.Namespec, event.Channel, int, []byte) {
 	type stream struct{ name, stream string }
 	marks := map[stream]*logfile.MarkedLog{}
@@ -66,7 +68,7 @@ func (s *logStream) tap(
 	}
 	return func(ns process.Namespec, c event.Channel, pid int, data []byte) {
 		name := ns.String()
-		if !who.May(name) {
+		if !client.May(name) {
 			return
 		}
 		p := output.Piece{Name: name, Stream: "stdout", PID: pid, Data: data}

@@ -19,11 +19,12 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// follower is a client of /ops/logs whose server changes again and again.
+// follower is a client of /ops/logs whose server is replaced repeatedly, as in an upgrade.
 type follower struct {
-	t      *testing.T
-	url    string
-	change chan context.CancelCauseFunc // ends the request that is being served
+	t   *testing.T
+	url string
+	// change delivers the function that cancels the request in progress.
+	change chan context.CancelCauseFunc
 	query  url.Values
 }
 
@@ -43,7 +44,7 @@ func newFollower(d *daemon, query url.Values) *follower {
 	return f
 }
 
-// read hands on the lines of one answer, and has the next one go on with those that come.
+// read passes the lines of one response to the callback, and prepares the next request to resume after them.
 func (f *follower) read(line func(output.Line)) {
 	f.t.Helper()
 	ctx, cancel := context.WithTimeout(f.t.Context(), time.Minute)
@@ -86,7 +87,8 @@ func newLoggingDaemon(t *testing.T) *daemon {
 	return d
 }
 
-// While a program writes, its reader has each line once, though the server changes under it, and lines are written in pieces.
+// A client that follows a log receives each line exactly once, even if the server is replaced and lines are
+// written in pieces.
 func TestFollowOverChanges(t *testing.T) {
 	d := newLoggingDaemon(t)
 	f := newFollower(d, url.Values{"n": {"0"}})
@@ -111,7 +113,8 @@ func TestFollowOverChanges(t *testing.T) {
 	for change := range 12 {
 		seen := 0
 		f.read(func(l output.Line) {
-			if want := fmt.Sprintf("line %d is", next); next < 0 { // the first one may have been begun before
+			// The first line may be incomplete, because it can have started before the request.
+			if want := fmt.Sprintf("line %d is", next); next < 0 {
 				if _, err := fmt.Sscanf(l.Text, "line %d is", &next); err == nil {
 					half = true
 				}
@@ -134,7 +137,7 @@ func TestFollowOverChanges(t *testing.T) {
 	<-ended
 }
 
-// Who waits for what comes gets nothing old, however often the server changes.
+// A client that follows only new output receives no old lines, however often the server is replaced.
 func TestFollowSilence(t *testing.T) {
 	d := newLoggingDaemon(t)
 	d.want(true, "supervisor.sendProcessStdin", "cat", "ERROR of yesterday\n")

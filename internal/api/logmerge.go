@@ -19,19 +19,24 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// nodeLines are those of one node, as they come.
+// nodeLines reads the stream of log lines from one node.
 type nodeLines struct {
 	target
 	scan *bufio.Scanner
-	next *output.Line // nil when there are no more, or not yet
-	over bool
-	// resume returns, when the lines are over, from when on another request has more; "" for never.
+	// next is the current line. It is nil at the end of the stream, and at the separator between existing and
+	// live lines.
+	next   *output.Line
+	isDone bool
+	// resume returns the time from which a new request should continue after the stream has ended. It returns
+	// "" if the stream cannot be resumed.
 	resume func() string
 }
 
-// nodes writes the lines of several nodes, merged by time. Each node sends one stream. Who does not answer is left out.
-func (s *logStream) nodes(ctx context.Context, targets []target, query url.Values, q output.Query) error {
-	open, end := context.WithCancel(context.WithoutCancel(ctx)) // this node sends its last lines after the end of ctx
+// writeMerged writes the log lines of several nodes, merged by time. It opens one stream for each node, and
+// skips nodes that do not respond.
+func (s *logStream) writeMerged(ctx context.Context, targets []target, query url.Values, q output.Query) error {
+	// The streams must outlive ctx, because the local node sends its last lines after ctx is canceled.
+	open, end := context.WithCancel(context.WithoutCancel(ctx))
 	defer end()
 	ctx, leave := context.WithCancel(ctx)
 	defer leave()
@@ -39,34 +44,34 @@ func (s *logStream) nodes(ctx context.Context, targets []target, query url.Value
 	if names := query.Get(namesMember.Name); names != "" {
 		var list []string
 		for _, name := range rpc.SplitList(names) {
-			list = append(list, s.anywhere(strings.TrimSpace(name)))
+			list = append(list, s.nameForPeers(strings.TrimSpace(name)))
 		}
 		query.Set(namesMember.Name, rpc.JoinList(list))
 	}
 	if s.follows {
 		query.Set("follow", "true")
 	}
-	ask := func(t target) *nodeLines { return s.linesOf(ctx, open, t, query, q) }
+	connect := func(t target) *nodeLines { return s.openNodeLines(ctx, open, t, query, q) }
 	all := make([]*nodeLines, len(targets))
-	var asking sync.WaitGroup
+	var requests sync.WaitGroup
 	for i, t := range targets {
-		asking.Go(func() { all[i] = ask(t) })
+		requests.Go(func() { all[i] = connect(t) })
 	}
-	asking.Wait()
+	requests.Wait()
 	all = slices.DeleteFunc(all, func(n *nodeLines) bool { return n == nil })
-	if refusal := s.refusal.Load(); refusal != nil && len(all) == 0 {
-		return refusal
+	if rejection := s.rejection.Load(); rejection != nil && len(all) == 0 {
+		return rejection
 	}
 	if err := s.merge(all, q.Most); err != nil || !s.follows {
 		return err
 	}
-	s.eager = true
+	s.flushesEachLine = true
 	if err := s.out.Flush(); err != nil {
 		return err
 	}
 	failed := make(chan error, len(all))
 	for _, n := range all {
-		go func() { failed <- s.copyLines(ctx, n, ask) }()
+		go func() { failed <- s.copyLines(ctx, n, connect) }()
 	}
 	for range all {
 		if err := <-failed; err != nil {
@@ -76,12 +81,14 @@ func (s *logStream) nodes(ctx context.Context, targets []target, query url.Value
 	return nil
 }
 
-// copyLines writes the lines of a node as they come. When the daemon there changes, it asks the next one.
-func (s *logStream) copyLines(ctx context.Context, n *nodeLines, ask func(target) *nodeLines) error {
-	for t, last := n.target, ""; ; n = ask(t) {
-		for ; n != nil && !n.over; n.read() {
+// copyLines forwards the live log lines of a node. If the node ends the stream with a resume time, as it does
+// in an upgrade, copyLines reconnects.
+func (s *logStream) copyLines(ctx context.Context, n *nodeLines, connect func(target) *nodeLines) error {
+	for t, last := n.target, ""; ; n = connect(t) {
+		for ; n != nil && !n.isDone; n.read() {
 			if n.next == nil {
-				continue // those that have just come are next
+				// Skip the separator between existing and live lines.
+				continue
 			}
 			if err := s.write(n.next); err != nil {
 				return err
@@ -93,9 +100,9 @@ func (s *logStream) copyLines(ctx context.Context, n *nodeLines, ask func(target
 			since = n.resume()
 		}
 		if at, err := time.Parse(output.TimeFormat, last); since == "" && ctx.Err() != nil && err == nil {
-			since = after(at)
+			since = timestampAfter(at)
 		}
-		s.resumeAt(t.name, since)
+		s.setResumeTime(t.name, since)
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -105,16 +112,17 @@ func (s *logStream) copyLines(ctx context.Context, n *nodeLines, ask func(target
 	}
 }
 
-// linesOf asks one node; nil is no answer. The lines can be read as long as open lasts.
-func (s *logStream) linesOf(ctx, open context.Context, t target, query url.Values, q output.Query) *nodeLines {
-	if t.trouble != "" {
+// openNodeLines opens the log stream of one node. It returns nil if the node does not respond. The stream is
+// closed when the context open is canceled.
+func (s *logStream) openNodeLines(ctx, open context.Context, t target, query url.Values, q output.Query) *nodeLines {
+	if t.problem != "" {
 		return nil
 	}
 	n := &nodeLines{target: t}
 	var body io.ReadCloser
 	if t.identifier == "" {
 		r, w := io.Pipe()
-		own := &logStream{
+		local := &logStream{
 			operations: s.operations,
 			peer:       true,
 			json:       true,
@@ -123,15 +131,15 @@ func (s *logStream) linesOf(ctx, open context.Context, t target, query url.Value
 			resume:     url.Values{},
 		}
 		go func() {
-			err := own.here(ctx, q)
+			err := local.writeLocal(ctx, q)
 			if err == nil {
-				err = own.out.Flush()
+				err = local.out.Flush()
 			}
 			w.CloseWithError(err)
 		}()
-		body, n.resume = r, func() string { return own.resumesAt(s.history.Node()) }
+		body, n.resume = r, func() string { return local.resumeTime(s.history.Node()) }
 	} else {
-		if since := s.resumesAt(t.name); since != "" {
+		if since := s.resumeTime(t.name); since != "" {
 			query = maps.Clone(query)
 			query.Set("since", since)
 			query.Del("n")
@@ -142,35 +150,39 @@ func (s *logStream) linesOf(ctx, open context.Context, t target, query url.Value
 		}
 		if resp.StatusCode != http.StatusOK {
 			if err := node.Forbidden(resp); err != nil {
-				s.refusal.Store(rpc.AsFault(err))
+				s.rejection.Store(rpc.AsFault(err))
 			}
 			resp.Body.Close()
 			return nil
 		}
-		s.resumeAt(t.name, oneOf(resp.Header))
-		body, n.resume = resp.Body, func() string { return oneOf(resp.Trailer) }
+		s.setResumeTime(t.name, parseResumeTime(resp.Header))
+		body, n.resume = resp.Body, func() string { return parseResumeTime(resp.Trailer) }
 	}
 	context.AfterFunc(open, func() { body.Close() })
 	n.scan = bufio.NewScanner(body)
-	n.scan.Buffer(nil, 8*logfile.MaxLine) // a control character takes six bytes in JSON
+	// JSON escapes a control character with six bytes, so the buffer must be a multiple of the line limit.
+	n.scan.Buffer(nil, 8*logfile.MaxLine)
 	n.read()
 	return n
 }
 
-// oneOf returns the moment that a node names for its own lines.
-func oneOf(h http.Header) (since string) {
-	resume, _ := url.ParseQuery(h.Get(rpc.ResumeTrailer)) // a node has it right, or has none
+// parseResumeTime extracts the resume time from the header or trailer of a peer's log response. It returns ""
+// if there is none.
+func parseResumeTime(h http.Header) (since string) {
+	// A peer sends either a valid query string or nothing, so the error can be ignored.
+	resume, _ := url.ParseQuery(h.Get(rpc.ResumeTrailer))
 	for node := range resume {
 		since = resume.Get(node)
 	}
 	return since
 }
 
-// read gets the next line. There is none at the end, and at the empty line that stands before those that come.
+// read advances to the next line. It sets n.next to nil at the end of the stream, and at the empty line that
+// separates existing from live lines.
 func (n *nodeLines) read() {
 	n.next = nil
-	n.over = !n.scan.Scan()
-	if !n.over && len(n.scan.Bytes()) > 0 {
+	n.isDone = !n.scan.Scan()
+	if !n.isDone && len(n.scan.Bytes()) > 0 {
 		var l output.Line
 		if json.Unmarshal(n.scan.Bytes(), &l) == nil {
 			n.next = &l
@@ -178,8 +190,9 @@ func (n *nodeLines) read() {
 	}
 }
 
-// merge writes the lines that there are, oldest first, and of all nodes together the newest so many.
-func (s *logStream) merge(all []*nodeLines, most int) error {
+// merge writes the existing lines of all nodes, oldest first. If limit is not negative, it writes only the
+// newest limit lines in total.
+func (s *logStream) merge(all []*nodeLines, limit int) error {
 	var newest []output.Line
 	for {
 		var first *nodeLines
@@ -191,7 +204,8 @@ func (s *logStream) merge(all []*nodeLines, most int) error {
 		if first == nil {
 			break
 		}
-		if most < 0 || first.next.Name == "" { // what no process has written is not among the newest lines
+		// Notices from the daemon have no process name and do not count toward the limit.
+		if limit < 0 || first.next.Name == "" {
 			if err := s.write(first.next); err != nil {
 				return err
 			}
@@ -200,7 +214,7 @@ func (s *logStream) merge(all []*nodeLines, most int) error {
 		}
 		first.read()
 	}
-	newest = newest[max(0, len(newest)-max(most, 0)):]
+	newest = newest[max(0, len(newest)-max(limit, 0)):]
 	for i := range newest {
 		if err := s.write(&newest[i]); err != nil {
 			return err

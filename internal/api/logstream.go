@@ -18,27 +18,33 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// LogsPath is where the lines of many logs are served as they are read, and PeerLogsPath where a node serves its own to its peers.
+// LogsPath is the URL path that streams the merged logs of many processes to clients. PeerLogsPath is the path
+// on which a node streams its local logs to other nodes.
 const (
 	LogsPath     = "/ops/logs"
 	PeerLogsPath = "/cluster/logs"
 )
 
-// Logs serves the lines of many logs: text, or with format=json an object a line; with follow=true also those that come. The other parameters are those
-// of ops.logs.
+// Logs returns the HTTP handler that streams the merged logs of many processes. The response is plain text, or
+// one JSON object per line with format=json. With follow=true it continues with new lines. The other query
+// parameters are the options of the ops.logs method.
 func Logs(table *rpc.Table, deps Deps) http.Handler {
 	o := newOperations(deps)
 	o.table = table
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		query := r.URL.Query()
-		s := &logStream{operations: o, out: bufio.NewWriterSize(flushing{w}, 64<<10), peer: r.URL.Path == PeerLogsPath}
-		if err := s.form(query); err != nil {
-			refuseLogs(w, asFault(err))
+		s := &logStream{
+			operations: o,
+			out:        bufio.NewWriterSize(flushingWriter{w}, 64<<10),
+			peer:       r.URL.Path == PeerLogsPath,
+		}
+		if err := s.parseStreamOptions(query); err != nil {
+			writeLogsError(w, asFault(err))
 			return
 		}
-		targets, q, err := s.read(r.Context(), query)
+		targets, q, err := s.parseQuery(r.Context(), query)
 		if err != nil {
-			refuseLogs(w, o.aboutGroup(r.Context(), asFault(err)))
+			writeLogsError(w, o.addGroupHint(r.Context(), asFault(err)))
 			return
 		}
 		kind := "text/plain; charset=utf-8"
@@ -47,18 +53,19 @@ func Logs(table *rpc.Table, deps Deps) http.Handler {
 		}
 		w.Header().Set("Content-Type", kind)
 		w.Header().Set("Cache-Control", "no-store")
-		w.Header().Set("X-Accel-Buffering", "no") // a proxy in front must not hold lines back
+		// This header stops a reverse proxy from buffering the stream.
+		w.Header().Set("X-Accel-Buffering", "no")
 		if s.follows {
-			s.resumeAt(o.history.Node(), after(o.marks.Now()))
+			s.setResumeTime(o.history.Node(), timestampAfter(o.marks.Now()))
 			w.Header().Set(rpc.ResumeTrailer, s.resume.Encode())
 		}
 		if len(targets) == 0 {
-			err = s.here(r.Context(), q)
+			err = s.writeLocal(r.Context(), q)
 		} else {
-			err = s.nodes(r.Context(), targets, query, q)
+			err = s.writeMerged(r.Context(), targets, query, q)
 		}
-		if refusal := s.refusal.Load(); refusal != nil && errors.Is(err, refusal) {
-			refuseLogs(w, refusal)
+		if rejection := s.rejection.Load(); rejection != nil && errors.Is(err, rejection) {
+			writeLogsError(w, rejection)
 			return
 		}
 		if context.Cause(r.Context()) == rpc.ErrTryAgain {
@@ -68,13 +75,14 @@ func Logs(table *rpc.Table, deps Deps) http.Handler {
 			err = s.out.Flush()
 		}
 		if err != nil && r.Context().Err() == nil {
-			panic(http.ErrAbortHandler) // the client sees that the lines are not complete
+			// Aborting the connection shows the client that the response is incomplete.
+			panic(http.ErrAbortHandler)
 		}
 	})
 }
 
-// refuseLogs answers a request that cannot be begun, as the other routes do.
-func refuseLogs(w http.ResponseWriter, err error) {
+// writeLogsError rejects a log request with a JSON error, in the same format as the REST routes.
+func writeLogsError(w http.ResponseWriter, err error) {
 	fault := rpc.AsFault(err)
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("X-Supvisors-Fault", rpc.FaultName(fault.Code))
@@ -83,34 +91,42 @@ func refuseLogs(w http.ResponseWriter, err error) {
 		status = http.StatusForbidden
 	}
 	w.WriteHeader(status)
-	data, _ := rpc.AppendJSON(nil, rpc.Map{{Name: "message", Value: fault.Text}, {Name: "code", Value: fault.Code}}) // texts have a form
-	w.Write(append(data, '\n'))                                                                                      // an error means that nobody is left to be told
+	// Encoding a string and a number cannot fail, and a write error only means that the client has disconnected.
+	data, _ := rpc.AppendJSON(nil, rpc.Map{{Name: "message", Value: fault.Text}, {Name: "code", Value: fault.Code}})
+	w.Write(append(data, '\n'))
 }
 
-// flushing sends what is written at once.
-type flushing struct{ w http.ResponseWriter }
+// flushingWriter flushes the HTTP response after every write.
+type flushingWriter struct{ w http.ResponseWriter }
 
-func (f flushing) Write(p []byte) (int, error) { return len(p), rpc.Write(f.w, p) }
+func (f flushingWriter) Write(p []byte) (int, error) { return len(p), rpc.Write(f.w, p) }
 
-// logStream is one answer.
+// logStream holds the state of one streamed log response.
 type logStream struct {
 	*operations
-	// refusal is the FORBIDDEN fault of a node that refused the caller. It is the response if no other node has lines.
-	refusal atomic.Pointer[rpc.Fault]
+	// rejection is the FORBIDDEN fault of a node that rejected the caller. It becomes the response if no other
+	// node sends a log stream.
+	rejection atomic.Pointer[rpc.Fault]
 
 	peer, json, follows bool
 
-	mu     sync.Mutex // of those who write the lines of several nodes as they come
-	out    *bufio.Writer
-	eager  bool       // each line is sent at once
-	resume url.Values // by node, from when on the next request has the lines that this one has not sent
+	// mu guards out and resume while several goroutines forward live lines from different nodes.
+	mu  sync.Mutex
+	out *bufio.Writer
+	// flushesEachLine is true once the existing lines were sent and the stream follows new output.
+	flushesEachLine bool
+	// resume maps each node to the time from which the client's next request should continue.
+	resume url.Values
 }
 
-// after returns the moment behind another one, as lines have it.
-func after(t time.Time) string { return t.Add(time.Microsecond).UTC().Format(output.TimeFormat) }
+// timestampAfter returns the log timestamp that is one microsecond later than t.
+func timestampAfter(t time.Time) string {
+	return t.Add(time.Microsecond).UTC().Format(output.TimeFormat)
+}
 
-// resumeAt notes from when on the next request has more lines of a node; "" changes nothing.
-func (s *logStream) resumeAt(node, since string) {
+// setResumeTime records the time from which the client's next request should read the logs of a node. It
+// ignores an empty since.
+func (s *logStream) setResumeTime(node, since string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if since != "" {
@@ -118,14 +134,14 @@ func (s *logStream) resumeAt(node, since string) {
 	}
 }
 
-func (s *logStream) resumesAt(node string) string {
+func (s *logStream) resumeTime(node string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.resume.Get(node)
 }
 
-// form reads the parameters that say how the lines are sent, and takes them out.
-func (s *logStream) form(query url.Values) error {
+// parseStreamOptions parses the query parameters that control how lines are sent, and removes them from query.
+func (s *logStream) parseStreamOptions(query url.Values) error {
 	for name, words := range map[string][]string{"format": {"", "text", "json"}, "follow": {"", "false", "true"}} {
 		if value := query.Get(name); !slices.Contains(words, value) {
 			return rpc.NewFault(rpc.IncorrectParameters,
@@ -148,24 +164,26 @@ func (s *logStream) form(query url.Values) error {
 	return nil
 }
 
-// read reads the parameters, which are those of ops.logs.
-func (s *logStream) read(ctx context.Context, query url.Values) (targets []target, q output.Query, err error) {
+// parseQuery parses the query parameters as options of ops.logs, and checks that the caller may access the
+// named processes.
+func (s *logStream) parseQuery(ctx context.Context, query url.Values) (targets []target, q output.Query, err error) {
 	members := rpc.Map{}
 	for name, values := range query {
 		members = append(members, rpc.Member{Name: name, Value: values[0]})
 	}
-	m, _ := s.table.Lookup("ops.logs") // which is beside this handler
+	// The lookup cannot fail, because ops.logs is always registered together with this handler.
+	m, _ := s.table.Lookup("ops.logs")
 	a, err := m.Bind(members)
 	if err != nil {
 		return nil, q, err
 	}
-	if who := caller.From(ctx); who.Programs != "" {
-		if _, err := s.permit(who, m, a); err != nil {
+	if client := caller.From(ctx); client.Programs != "" {
+		if _, err := s.checkScope(client, m, a); err != nil {
 			return nil, q, err
 		}
 	}
-	if names := member[[]any](a, nodesMember.Name); len(names) > 0 {
-		targets, err = s.targets(names)
+	if names := optionValue[[]any](a, nodesMember.Name); len(names) > 0 {
+		targets, err = s.resolveTargets(names)
 		if err != nil {
 			return nil, q, err
 		}
@@ -174,16 +192,17 @@ func (s *logStream) read(ctx context.Context, query url.Values) (targets []targe
 	return targets, q, err
 }
 
-// here writes the lines of this node.
-func (s *logStream) here(ctx context.Context, q output.Query) error {
+// writeLocal writes the log lines of the local node.
+func (s *logStream) writeLocal(ctx context.Context, q output.Query) error {
 	if !s.follows {
 		return s.logs(ctx).Each(ctx, q, s.write)
 	}
 	return s.follow(ctx, q, s.write, func() error {
 		if s.peer {
-			s.out.WriteByte('\n') // an error shows with the next line
+			// An empty line separates existing from live lines. A write error is reported by the Flush below.
+			s.out.WriteByte('\n')
 		}
-		s.eager = true
+		s.flushesEachLine = true
 		return s.out.Flush()
 	})
 }
@@ -193,12 +212,13 @@ func (s *logStream) write(l *output.Line) error {
 	defer s.mu.Unlock()
 	var line []byte
 	if s.json {
-		line, _ = rpc.AppendJSON(nil, l) // texts have a form
+		// Encoding a log line as JSON cannot fail.
+		line, _ = rpc.AppendJSON(nil, l)
 	} else {
 		line = []byte(strings.TrimSpace(l.Node+" "+l.Name) + " | " + l.Text)
 	}
 	_, err := s.out.Write(append(line, '\n'))
-	if err == nil && s.eager {
+	if err == nil && s.flushesEachLine {
 		err = s.out.Flush()
 	}
 	return err

@@ -19,21 +19,22 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// tailStart is how much of a log is sent before what is added to it, in bytes, when tailf_limit does not say.
-const tailStart = 1024
+// defaultTailBytes is the number of existing bytes that a followed log starts with if tailf_limit is not set.
+const defaultTailBytes = 1024
 
-// tailStart is what tailf_limit says, if it does.
-func (d Deps) tailStart() int64 {
+// tailBytes returns the value of the option tailf_limit, or the default if the option is not set.
+func (d Deps) tailBytes() int64 {
 	if d.TailfLimit > 0 {
 		return d.TailfLimit
 	}
-	return tailStart
+	return defaultTailBytes
 }
 
-// channels are the words for the outputs of a process; stdout is the default.
+// channels maps the last element of a /logtail URL to an output stream of the process. The default is stdout.
 var channels = map[string]event.Channel{"stdout": event.Stdout, "stderr": event.Stderr}
 
-// LogTail serves /logtail/NAME and /logtail/NAME/stdout or stderr: the end of a log of a process, and then all that is added to it.
+// LogTail serves /logtail/NAME, /logtail/NAME/stdout and /logtail/NAME/stderr. It sends the end of a process
+// log and then follows the log, like tail -f.
 func LogTail(deps Deps) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name, channel, given := strings.Cut(strings.TrimPrefix(r.URL.Path, "/logtail/"), "/")
@@ -44,15 +45,16 @@ func LogTail(deps Deps) http.Handler {
 		}
 		ns := process.ParseNamespec(name)
 		if !caller.From(r.Context()).May(ns.String()) {
-			http.Error(w, rpc.AsFault(notHis(name)).Text, http.StatusForbidden)
+			http.Error(w, rpc.AsFault(outOfScopeFault(name)).Text, http.StatusForbidden)
 			return
 		}
 		path, err := deps.Supervisor.LogPath(ns, c)
-		serveTail(w, r, path, deps.tailStart(), err)
+		serveTail(w, r, path, deps.tailBytes(), err)
 	})
 }
 
-// MainLogTail serves /mainlogtail: the activity log in the same way.
+// MainLogTail serves /mainlogtail. It sends the end of the daemon's own log and then follows the log, like tail
+// -f.
 func MainLogTail(deps Deps) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if caller.From(r.Context()).Programs != "" {
@@ -60,11 +62,12 @@ func MainLogTail(deps Deps) http.Handler {
 			return
 		}
 		path, err := deps.Log.Path()
-		serveTail(w, r, path, deps.tailStart(), err)
+		serveTail(w, r, path, deps.tailBytes(), err)
 	})
 }
 
-// serveTail streams the end of a log, and what is added to it, until the client goes away. err says why there is no path.
+// serveTail streams the last start bytes of a log file and all new output, until the client disconnects. err is
+// the error from looking up path; if it is not nil, the response has status 404.
 func serveTail(w http.ResponseWriter, r *http.Request, path string, start int64, err error) {
 	if r.Method != http.MethodGet {
 		http.Error(w, "Bad Request", http.StatusBadRequest)
@@ -86,7 +89,7 @@ func serveTail(w http.ResponseWriter, r *http.Request, path string, start int64,
 		if refused := safepath.Refusal(err); refused != nil {
 			w.Header().Set(rpc.ReasonHeader, refused.Error())
 		} else if !logfile.Kept(path) {
-			w.Header().Set(rpc.ReasonHeader, notKept(path))
+			w.Header().Set(rpc.ReasonHeader, describeUnreadableLog(path))
 		}
 		http.NotFound(w, r)
 		return
@@ -96,28 +99,34 @@ func serveTail(w http.ResponseWriter, r *http.Request, path string, start int64,
 		h.Set("Last-Modified", info.ModTime().UTC().Format(http.TimeFormat))
 	}
 	h.Set("Content-Type", "text/plain;charset=utf-8")
-	h.Set("X-Accel-Buffering", "no") // a proxy in front must not hold lines back
+	// This header stops a reverse proxy from buffering the stream.
+	h.Set("X-Accel-Buffering", "no")
 	emit := func(data []byte) error { return rpc.Write(w, data) }
-	_ = emit(nil)                     // the client is answered before there is any output
-	_ = log.Follow(r.Context(), emit) // the end of the stream tells that the client has gone, or the log
+	// Send the response headers now, even if the log is empty.
+	_ = emit(nil)
+	// An error means that the client or the log is gone. Ending the response is the only way to report it.
+	_ = log.Follow(r.Context(), emit)
 	if context.Cause(r.Context()) == rpc.ErrTryAgain {
 		h.Set(http.TrailerPrefix+rpc.ResumeTrailer, resumeQuery(log.Place(), time.Now()))
 	}
 }
 
-// resumeQuery is what a client puts behind "?from=" to go on with a log that it has read up to a place.
+// resumeQuery returns the text that a client appends to "?from=" to continue reading a log at the given
+// position.
 func resumeQuery(at logfile.Place, now time.Time) string {
 	return fmt.Sprintf("%d&file=%d&since=%d", at.Offset, at.File, now.UnixMicro())
 }
 
-// openTail opens a log from where a stream of the server before has ended, else from its last bytes on.
+// openTail opens a log at the position where the client's previous stream ended. If the request has no
+// position, it opens the log start bytes before the end.
 func openTail(r *http.Request, path string, start int64) (*logfile.Follower, error) {
 	q := r.URL.Query()
 	from, err := strconv.ParseInt(q.Get("from"), 10, 64)
 	if err != nil {
 		return logfile.Open(path, start)
 	}
-	file, _ := strconv.ParseUint(q.Get("file"), 10, 64) // a server of version 0.1.0 names only the byte
+	// A resume position from version 0.1.0 has only the offset, so file and since may be missing.
+	file, _ := strconv.ParseUint(q.Get("file"), 10, 64)
 	since, _ := strconv.ParseInt(q.Get("since"), 10, 64)
 	return logfile.OpenAt(path, logfile.Place{File: file, Offset: from}, time.UnixMicro(since))
 }

@@ -27,7 +27,7 @@ func (d *daemon) tails() *httptest.Server {
 	return server
 }
 
-// follow begins to read a stream, until the test ends or the function it returns is called.
+// follow opens a log stream. The stream is closed when the test ends or the returned function is called.
 func follow(t *testing.T, url string) (*http.Response, func()) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
@@ -96,7 +96,7 @@ func TestLogTail(t *testing.T) {
 	}
 }
 
-// A client knows that it follows a log before there is anything in it.
+// The response headers arrive at once, even if the log is empty.
 func TestLogTailAnswersAtOnce(t *testing.T) {
 	d := newDaemon(t, logged, nil)
 	d.sup.Write("out", "")
@@ -105,7 +105,7 @@ func TestLogTailAnswersAtOnce(t *testing.T) {
 	}
 }
 
-// stalled is a client that takes nothing. Its time is up at once.
+// stalled simulates a client that reads nothing. Its write deadline expires immediately.
 type stalled struct {
 	*httptest.ResponseRecorder
 	deadline time.Time
@@ -120,7 +120,7 @@ func (s *stalled) Write([]byte) (int, error) {
 	return 0, os.ErrDeadlineExceeded
 }
 
-// The stream of a client that stands still ends, though the client stays.
+// The server ends the stream of a client that stops reading but stays connected.
 func TestLogTailOfClientThatStandsStill(t *testing.T) {
 	d := newDaemon(t, logged, nil)
 	d.sup.Write("out", "x")
@@ -191,7 +191,7 @@ func TestLogTailRefuses(t *testing.T) {
 	}
 }
 
-// When there is no inotify instance to be had, a client is told to come again; later it is served.
+// If no inotify instance is available, the server asks the client to retry, and a later request succeeds.
 func TestLogTailWithoutInotify(t *testing.T) {
 	d := newDaemon(t, logged, nil)
 	d.sup.Write("out", "x")
@@ -199,7 +199,8 @@ func TestLogTailWithoutInotify(t *testing.T) {
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
 		t.Fatal(err)
 	}
-	few := unix.Rlimit{Cur: 3, Max: limit.Max} // refuses every new descriptor, as the system does when its instances are used up
+	// This limit makes every new file descriptor fail, which simulates running out of inotify instances.
+	few := unix.Rlimit{Cur: 3, Max: limit.Max}
 	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &few); err != nil {
 		t.Fatal(err)
 	}
@@ -215,7 +216,7 @@ func TestLogTailWithoutInotify(t *testing.T) {
 	wantBytes(t, resp.Body, "x")
 }
 
-// tailf_limit is how much of a log comes first.
+// The option tailf_limit sets how many existing bytes a followed log starts with.
 func TestTailfLimit(t *testing.T) {
 	d := newDaemon(t, "[program:cat]\ncommand=PLAY cat\nstartsecs=0\nstdout_logfile=DIR/out\n",
 		func(d *daemon) { d.deps.TailfLimit = 10 })

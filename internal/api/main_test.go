@@ -6,5 +6,5 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 )
 
-// TestMain makes the test binary also the child that tests start.
+// TestMain lets the test binary also act as the child process that the tests start.
 func TestMain(m *testing.M) { supervisortest.Main(m, nil) }

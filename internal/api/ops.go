@@ -20,29 +20,36 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Image is the binary that the daemon runs, and how it came to it.
+// Binary describes the executable that the daemon is running, and the daemon's in-place upgrades.
 type Image struct {
-	Version   string
-	Commit    string // "" when it is not known
-	Path      string
-	Since     time.Time // from when it runs
-	Upgrades  int       // since the daemon was started
-	LastError string    // why the last upgrade failed; "" when it did not
-	Rules     string    // what stands for the rules files that are in force; "" for none
+	Version string
+	// Commit is the version control commit of the build, or "" if it is unknown.
+	Commit string
+	Path   string
+	// Since is the time at which the daemon began to run this executable.
+	Since time.Time
+	// Upgrades counts the in-place upgrades since the daemon was started.
+	Upgrades int
+	// LastError explains why the last upgrade failed. It is "" if the upgrade did not fail.
+	LastError string
+	// Rules is a fingerprint of the rules files in use, or "" if there are none.
+	Rules string
 }
 
-// ImageInfo is the answer of ops.info.
+// ImageInfo is the result of ops.info. It describes the executable that the daemon is running.
 type ImageInfo struct {
-	Version   string  `xmlrpc:"version"`
-	Commit    string  `xmlrpc:"commit"`
-	Path      string  `xmlrpc:"path"`
-	Since     float64 `xmlrpc:"since"` // Unix time
+	Version string `xmlrpc:"version"`
+	Commit  string `xmlrpc:"commit"`
+	Path    string `xmlrpc:"path"`
+	// Since is the Unix time at which the daemon began to run this executable.
+	Since     float64 `xmlrpc:"since"`
 	Upgrades  int     `xmlrpc:"upgrades"`
 	LastError string  `xmlrpc:"last_error"`
-	Rules     string  `xmlrpc:"rules"` // the same on nodes with the same rules files
+	// Rules is a fingerprint that is equal on nodes with the same rules files.
+	Rules string `xmlrpc:"rules"`
 }
 
-// UpgradeError says why the daemon does not become another binary.
+// UpgradeError explains why the daemon rejects an in-place upgrade to another binary.
 type UpgradeError struct {
 	Kind UpgradeRefusal
 	Text string
@@ -51,16 +58,17 @@ type UpgradeError struct {
 // Error implements error.
 func (e *UpgradeError) Error() string { return e.Text }
 
-// UpgradeRefusal is the kind of an UpgradeError.
+// UpgradeErrorKind classifies an UpgradeError.
 type UpgradeRefusal int
 
-// The refusals that have a fault of their own.
+// Each kind of UpgradeError maps to a different RPC fault code.
 const (
 	BadPath UpgradeRefusal = iota
 	NoBinary
 	NotExecutable
 	BadConfig
-	Busy // the upgrade would interrupt work such as a migration
+	// Busy means that the upgrade would interrupt work such as a migration.
+	Busy
 )
 
 var upgradeFaults = [...]int{
@@ -68,7 +76,8 @@ var upgradeFaults = [...]int{
 	Busy: rpc.StillRunning,
 }
 
-// opsMethods returns the rows of the ops.* namespace, which no peer has.
+// opsMethods returns ops.info, ops.upgrade and the methods that manage cluster membership. The ops.* namespace
+// exists in neither Supervisor nor Supvisors.
 func opsMethods(deps Deps) []rpc.Method {
 	return append(memberMethods(deps), []rpc.Method{
 		{
@@ -106,7 +115,7 @@ func opsMethods(deps Deps) []rpc.Method {
 				Optional: true,
 				Doc:      "of the binary, absolute; by default the one by which the daemon was started",
 			}},
-			Result: always,
+			Result: alwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				if err := deps.Upgrade(ctx, a.String(0)); err != nil {
 					return nil, err
@@ -117,29 +126,31 @@ func opsMethods(deps Deps) []rpc.Method {
 	}...)
 }
 
-// operations serves the rows that tell what has happened, and why.
+// operations implements most ops.* methods, such as history, logs and diagnosis. It also wraps every method
+// with the permission checks. Most fields are copied from Deps, where they are documented.
 type operations struct {
-	sup       *supervisor.Supervisor
-	cluster   Cluster // nil without one
-	history   *history.Log
-	marks     *logfile.Marks
-	crashes   *crash.Store
-	directory *discovery.Directory
-	examine   func(context.Context) []doctor.Problem
-	read      func(file string) (*config.Config, error)
-	running   *config.Config
-	tokens    *auth.Tokens
-	place     Place
-	owners    Owners
-	catchUp   func() string // see Deps.CatchUp
-	// configured are the nodes of supvisors_list.
+	sup        *supervisor.Supervisor
+	cluster    Cluster // cluster is nil for a standalone daemon.
+	history    *history.Log
+	marks      *logfile.Marks
+	crashes    *crash.Store
+	directory  *discovery.Directory
+	examine    func(context.Context) []doctor.Problem
+	readConfig func(file string) (*config.Config, error)
+	running    *config.Config
+	tokens     *auth.Tokens
+	membership Place
+	owners     Owners
+	catchUp    func() string
+	// configured lists the nodes in the option supvisors_list.
 	configured []cluster.Identity
-	table      *rpc.Table // that the rows are in
-	meter      stats.Meter
-	// readsSecrets has a token while the files of secret_env are read.
-	readsSecrets chan struct{}
+	// table is the method table that contains these methods. It is used to call a method on the local node.
+	table *rpc.Table
+	meter stats.Meter
+	// secretReadSlot is a semaphore of size one that is held while the files of secret_env are read.
+	secretReadSlot chan struct{}
 
-	authorizeOnPeer func(ctx context.Context, identifier string, action any) error // see Deps.AuthorizeOnPeer
+	authorizeOnPeer func(ctx context.Context, identifier string, action any) error
 }
 
 func newOperations(deps Deps) *operations {
@@ -153,20 +164,20 @@ func newOperations(deps Deps) *operations {
 		crashes:         deps.Crashes,
 		directory:       deps.Directory,
 		examine:         deps.Examine,
-		read:            deps.ReadConfig,
+		readConfig:      deps.ReadConfig,
 		running:         deps.Running,
 		marks:           deps.Marks,
 		tokens:          deps.Tokens,
-		place:           deps.Place,
+		membership:      deps.Place,
 		owners:          deps.Owners,
 		configured:      deps.Options.Instances,
-		readsSecrets:    make(chan struct{}, 1),
+		secretReadSlot:  make(chan struct{}, 1),
 		authorizeOnPeer: deps.AuthorizeOnPeer,
 		catchUp:         deps.CatchUp,
 	}
 }
 
-// methods returns the rows.
+// methods returns the ops.* methods that operations implements, except for those that drain nodes.
 func (o *operations) methods() []rpc.Method {
 	return append(slices.Concat(o.historyMethods(), o.crashMethods(), o.tokenMethods(), o.jobMethods()),
 		o.statusMethod(), o.servicesMethod(), o.logsMethod(), o.doctorMethod(), o.planMethod(),
@@ -184,11 +195,11 @@ func (o *operations) methods() []rpc.Method {
 				Doc:  "for each node its value, or the code and the text of what went wrong",
 				Type: []NodeAnswer(nil),
 			},
-			Fn: o.on,
+			Fn: o.forwardCall,
 		})
 }
 
-// updateMethods returns those of them that update processes by the configuration.
+// updateMethods returns the ops.* methods that clients use to apply a changed configuration to the processes.
 func updateMethods(deps Deps) []rpc.Method {
 	return []rpc.Method{
 		{
@@ -226,11 +237,14 @@ func updateMethods(deps Deps) []rpc.Method {
 				Type: []ProcessResult(nil),
 			},
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				if name := a.String(0); !a.Bool(1) { // what was stopped is to start again, whoever has gone
-					return []ProcessResult{}, about(name, deps.Supervisor.UpdateGroup(rpc.Whole(ctx), name, func() {}))
+				// The update must survive a client disconnect, so that the processes it stops are started
+				// again.
+				if name := a.String(0); !a.Bool(1) {
+					return []ProcessResult{}, withSubject(name,
+						deps.Supervisor.UpdateGroup(rpc.Whole(ctx), name, func() {}))
 				}
 				list, err := deps.Supervisor.RollGroup(ctx, rpc.Whole(ctx), a.String(0))
-				return (&programs{sup: deps.Supervisor, deps: deps}).results(a.String(0), list, err)
+				return (&programs{sup: deps.Supervisor, deps: deps}).convertResults(a.String(0), list, err)
 			},
 		},
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// configMethods returns the rows that show and change the sections of programs.
+// configMethods returns the RPC methods that show and edit the program sections of the configuration files.
 func configMethods(e *edit.Editor) []rpc.Method {
 	version := rpc.Param{
 		Name:     "version",
@@ -29,7 +29,7 @@ func configMethods(e *edit.Editor) []rpc.Method {
 		Doc:    "the kind of the change",
 	}
 	steps := rpc.Result{Kind: rpc.Array, Doc: "the processes that the update has touched", Type: []edit.Step(nil)}
-	apply := func(action edit.Action) function {
+	apply := func(action edit.Action) handlerFunc {
 		return func(ctx context.Context, a rpc.Args) (any, error) {
 			c := edit.Change{Action: action, Program: a.String(0), Version: a.String(1)}
 			if action == edit.Write {

@@ -14,22 +14,23 @@ import (
 )
 
 const (
-	// mostReports is how many crash reports one answer has.
-	mostReports = 500
-	// aroundTime is how long before and after a crash something is shown with it, and mostAround how many records on either side.
-	aroundTime = time.Minute
-	mostAround = 25
+	// maxReports is the maximum number of crash reports that a node returns for one call.
+	maxReports = 500
+	// A crash report includes the history records within crashContextTime before and after the crash, and at
+	// most maxContextRecords on either side.
+	crashContextTime  = time.Minute
+	maxContextRecords = 25
 )
 
 func (o *operations) crashMethods() []rpc.Method {
 	return []rpc.Method{
-		o.merged(rpc.Method{
+		o.withNodesOption(rpc.Method{
 			Name:   "ops.crashes",
 			Doc:    "Return the crashes of processes, newest first: the last 10 of each.",
 			Access: rpc.Read,
 			Params: optionsParam(namesMember),
 			Result: rpc.Result{Kind: rpc.Array, Doc: "the crash reports", Type: []crash.Report(nil)},
-			Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.reports(ctx, a) },
+			Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.listCrashReports(ctx, a) },
 		}, newestFirst),
 		{
 			Name:   "ops.crash",
@@ -43,25 +44,27 @@ func (o *operations) crashMethods() []rpc.Method {
 				Doc:      "1 is the newest time, 2 the one before",
 			}},
 			Result: rpc.Result{Kind: rpc.Struct, Doc: "the crash report", Type: crash.Report{}},
-			Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.report(ctx, a.String(0), a.Int(1)) },
+			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
+				return o.findCrashReport(ctx, a.String(0), a.Int(1))
+			},
 		},
 	}
 }
 
-func (o *operations) reports(ctx context.Context, a rpc.Args) ([]crash.Report, error) {
-	names, err := o.namesOf(a, func(name string) bool { return len(o.crashes.Select(isName(name))) > 0 })
+func (o *operations) listCrashReports(ctx context.Context, a rpc.Args) ([]crash.Report, error) {
+	names, err := o.selectNames(a, func(name string) bool { return len(o.crashes.Select(isName(name))) > 0 })
 	if err != nil {
 		return nil, err
 	}
-	who := caller.From(ctx)
-	found := o.crashes.SelectNewest(mostReports, func(name string) bool {
-		return (len(names) == 0 || names.Has(name)) && who.May(name)
+	client := caller.From(ctx)
+	found := o.crashes.SelectNewest(maxReports, func(name string) bool {
+		return (len(names) == 0 || names.Has(name)) && client.May(name)
 	})
-	o.complete(ctx, found)
+	o.addCrashContext(ctx, found)
 	return found, nil
 }
 
-// newestFirst sorts reports of several nodes.
+// newestFirst sorts the merged crash reports of several nodes by descending time.
 func newestFirst(list []rpc.Map, _ rpc.Args) []rpc.Map {
 	slices.SortStableFunc(list, func(a, b rpc.Map) int { return strings.Compare(timeOf(b), timeOf(a)) })
 	return list
@@ -69,8 +72,8 @@ func newestFirst(list []rpc.Map, _ rpc.Args) []rpc.Map {
 
 func isName(name string) func(string) bool { return func(other string) bool { return other == name } }
 
-func (o *operations) report(ctx context.Context, name string, n int) (crash.Report, error) {
-	p, err := o.process(name)
+func (o *operations) findCrashReport(ctx context.Context, name string, n int) (crash.Report, error) {
+	p, err := o.findProcess(name)
 	if err == nil {
 		name = p.Info.Namespec().String()
 	}
@@ -84,12 +87,13 @@ func (o *operations) report(ctx context.Context, name string, n int) (crash.Repo
 		return crash.Report{}, rpc.NewFault(rpc.NoFile, fmt.Sprintf("%s has %d crash reports", name, len(found)))
 	}
 	found = found[n-1 : n]
-	o.complete(ctx, found)
+	o.addCrashContext(ctx, found)
 	return found[0], nil
 }
 
-// complete adds the node, and what else has happened there. It is looked up when somebody asks, so that what comes after a crash is there too.
-func (o *operations) complete(ctx context.Context, reports []crash.Report) {
+// addCrashContext adds the node name and the surrounding history records to each report. The records are looked
+// up on request, so that they include events after the crash. reports must be sorted newest first.
+func (o *operations) addCrashContext(ctx context.Context, reports []crash.Report) {
 	if len(reports) == 0 {
 		return
 	}
@@ -97,13 +101,13 @@ func (o *operations) complete(ctx context.Context, reports []crash.Report) {
 	for i := range reports {
 		windows[i] = newCrashWindow(reports[i].When())
 	}
-	who := caller.From(ctx)
+	client := caller.From(ctx)
 	q := history.Query{
-		Since: reports[len(reports)-1].When().Add(-aroundTime),
-		Until: reports[0].When().Add(aroundTime),
-		Keep:  func(r *history.Record) bool { return who.Programs == "" || r.Name != "" && who.May(r.Name) },
+		Since: reports[len(reports)-1].When().Add(-crashContextTime),
+		Until: reports[0].When().Add(crashContextTime),
+		Keep:  func(r *history.Record) bool { return client.Programs == "" || r.Name != "" && client.May(r.Name) },
 	}
-	// The crashes may be days apart, so the records between them must not be collected.
+	// The crashes may be days apart, so the loop streams the history instead of loading all records in between.
 	for r := range o.history.Backward(q) {
 		for i := range windows {
 			windows[i].offer(&r)
@@ -115,17 +119,20 @@ func (o *operations) complete(ctx context.Context, reports []crash.Report) {
 	}
 }
 
-// A crashWindow keeps the records that are nearest to a crash: up to mostAround on either side, within aroundTime.
+// A crashWindow collects the history records nearest to a crash: up to maxContextRecords on either side, within
+// crashContextTime.
 type crashWindow struct {
-	from, moment, to string            // in history.TimeFormat
-	before, after    []*history.Record // newest first
+	// The start of the window, the time of the crash and the end of the window are in history.TimeFormat.
+	from, moment, to string
+	// before and after hold the records on either side of the crash, newest first.
+	before, after []*history.Record
 }
 
 func newCrashWindow(moment time.Time) crashWindow {
 	return crashWindow{
-		from:   history.At(moment.Add(-aroundTime)),
+		from:   history.At(moment.Add(-crashContextTime)),
 		moment: history.At(moment),
-		to:     history.At(moment.Add(aroundTime)),
+		to:     history.At(moment.Add(crashContextTime)),
 	}
 }
 
@@ -135,10 +142,10 @@ func (w *crashWindow) offer(r *history.Record) {
 	case r.Time < w.from || r.Time >= w.to:
 	case r.Time >= w.moment:
 		w.after = append(w.after, r)
-		if len(w.after) > mostAround {
+		if len(w.after) > maxContextRecords {
 			w.after = slices.Delete(w.after, 0, 1)
 		}
-	case len(w.before) < mostAround:
+	case len(w.before) < maxContextRecords:
 		w.before = append(w.before, r)
 	}
 }

@@ -12,11 +12,16 @@ func TestCrashWindow(t *testing.T) {
 	crashed := time.Now()
 	for _, tt := range []struct {
 		name            string
-		interval        time.Duration // between two records
+		interval        time.Duration // interval is the time between two records.
 		firstID, lastID int
 	}{
-		{name: "many records", interval: time.Second, firstID: crashID - mostAround, lastID: crashID + mostAround - 1},
-		{name: "few records", interval: aroundTime / 3, firstID: crashID - 3, lastID: crashID + 2},
+		{
+			name:     "many records",
+			interval: time.Second,
+			firstID:  crashID - maxContextRecords,
+			lastID:   crashID + maxContextRecords - 1,
+		},
+		{name: "few records", interval: crashContextTime / 3, firstID: crashID - 3, lastID: crashID + 2},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w := newCrashWindow(crashed)

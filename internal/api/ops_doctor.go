@@ -10,7 +10,7 @@ import (
 )
 
 func (o *operations) doctorMethod() rpc.Method {
-	return o.merged(rpc.Method{
+	return o.withNodesOption(rpc.Method{
 		Name:   "ops.doctor",
 		Doc:    "Tell what is wrong, or will be soon, and what to do about it.",
 		Access: rpc.Read,
@@ -24,11 +24,12 @@ func (o *operations) doctorMethod() rpc.Method {
 			slices.SortStableFunc(found, doctor.Compare)
 			return found, nil
 		},
-	}, once)
+	}, mergeProblems)
 }
 
-// once has each problem once that several nodes have told in the same words, and errors first.
-func once(list []rpc.Map, _ rpc.Args) []rpc.Map {
+// mergeProblems removes duplicates of cluster-wide problems that several nodes reported, and sorts errors
+// before warnings.
+func mergeProblems(list []rpc.Map, _ rpc.Args) []rpc.Map {
 	text := func(m rpc.Map, name string) string {
 		value, _ := m.Get(name)
 		return asText(value)
@@ -37,9 +38,9 @@ func once(list []rpc.Map, _ rpc.Args) []rpc.Map {
 	known := map[problem]bool{}
 	list = slices.DeleteFunc(list, func(m rpc.Map) bool {
 		p := problem{check: text(m, "check"), name: text(m, "name"), text: text(m, "problem")}
-		told := known[p] && doctor.OfNodes(doctor.Check(p.check))
+		isDuplicate := known[p] && doctor.OfNodes(doctor.Check(p.check))
 		known[p] = true
-		return told
+		return isDuplicate
 	})
 	rank := func(m rpc.Map) int {
 		return doctor.Rank(doctor.Severity(text(m, "severity")), doctor.Check(text(m, "check")))

@@ -15,35 +15,44 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Place changes the place that this node has in its cluster, for longer than the daemon runs.
+// Membership drains the local node or removes it from its cluster. The changes persist across restarts of the
+// daemon.
 type Place interface {
-	// Drain has the cluster move away what it manages here, until Undrain. It returns the processes that were up when that began.
+	// Drain makes the cluster move its managed processes off this node until Undrain is called. It returns the
+	// processes that were running when the drain began.
 	Drain(ctx context.Context) (processes []string, err error)
-	// Undrain has the node serve again. It joins a cluster again that it has left.
+	// Undrain lets the cluster start processes on this node again. If the node has left the cluster, it
+	// rejoins.
 	Undrain(ctx context.Context) error
-	// Leave takes the node out of its cluster for good.
+	// Leave removes this node from its cluster permanently.
 	Leave(ctx context.Context) error
-	// Watch brings the Views of the cluster until end is called.
+	// Watch returns a channel that delivers the cluster view after changes. Calling end cancels the
+	// subscription.
 	Watch() (views <-chan *cluster.View, end func())
 }
 
-// NodeChange is what has come of one node, in the answers of ops.drain, ops.undrain and ops.remove_node.
+// NodeChange is the outcome for one node in the results of ops.drain, ops.undrain and ops.remove_node.
 type NodeChange struct {
-	Node      string          `xmlrpc:"node"`
-	State     string          `xmlrpc:"state"` // DRAINING, DRAINED, SERVING, REMOVED, or "" for an error
+	Node string `xmlrpc:"node"`
+	// State is DRAINING, DRAINED, SERVING or REMOVED. It is "" if an error prevented any change.
+	State     string          `xmlrpc:"state"`
 	Processes []ProcessChange `xmlrpc:"processes"`
 	Error     string          `xmlrpc:"error"`
-	Note      string          `xmlrpc:"note"` // what is left to its users
+	// Note describes any step that the operator still has to perform by hand.
+	Note string `xmlrpc:"note"`
 }
 
-// ProcessChange is where a process of a drained node is, or will be.
+// ProcessChange says on which node a process of a drained node runs or will run.
 type ProcessChange struct {
-	Name   string `xmlrpc:"name"`
-	Node   string `xmlrpc:"node"`   // "" for nowhere
-	Reason string `xmlrpc:"reason"` // why it stays, or does not run; "" when it has moved or will
+	Name string `xmlrpc:"name"`
+	// Node is the nickname of that node, or "" if the process runs nowhere.
+	Node string `xmlrpc:"node"`
+	// Reason explains why the process cannot move or is not running. It is "" if the process has moved or will
+	// move.
+	Reason string `xmlrpc:"reason"`
 }
 
-// The states of a NodeChange.
+// These are the values of NodeChange.State.
 const (
 	nodeDraining = "DRAINING"
 	nodeDrained  = "DRAINED"
@@ -84,14 +93,15 @@ func (o *operations) drainMethods() []rpc.Method {
 			Params: []rpc.Param{nodes},
 			Result: result,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				return o.eachNode(a.String(0), func(t target) NodeChange { return o.remove(ctx, t) })
+				return o.eachNode(a.String(0), func(t target) NodeChange { return o.removeNode(ctx, t) })
 			},
 		},
 	}
 }
 
-// nodesNamed returns the nodes that words choose, separated by commas. One that stands for none is BAD_NAME, and nothing is done.
-func (o *operations) nodesNamed(words string) (list []target, err error) {
+// selectNodes returns the nodes that match a comma-separated list of names and patterns. A leading "!" excludes
+// nodes. It returns a BAD_NAME fault if any entry matches no node.
+func (o *operations) selectNodes(selection string) (list []target, err error) {
 	if o.cluster == nil {
 		return nil, rpc.NewFault(rpc.Failed, "this node is in no cluster")
 	}
@@ -101,7 +111,7 @@ func (o *operations) nodesNamed(words string) (list []target, err error) {
 	for _, n := range view.Instances {
 		nicks = append(nicks, n.Nick)
 	}
-	for word := range strings.SplitSeq(words, ",") {
+	for word := range strings.SplitSeq(selection, ",") {
 		word = strings.TrimSpace(word)
 		name, out := strings.CutPrefix(word, "!")
 		found := view.Resolve(name)
@@ -137,9 +147,9 @@ func (o *operations) nodesNamed(words string) (list []target, err error) {
 	return list, nil
 }
 
-// eachNode does something with one node after the other.
-func (o *operations) eachNode(words string, do func(target) NodeChange) (any, error) {
-	nodes, err := o.nodesNamed(words)
+// eachNode calls do for each selected node in turn and collects the outcomes.
+func (o *operations) eachNode(selection string, do func(target) NodeChange) (any, error) {
+	nodes, err := o.selectNodes(selection)
 	if err != nil {
 		return nil, err
 	}
@@ -150,9 +160,10 @@ func (o *operations) eachNode(words string, do func(target) NodeChange) (any, er
 	return changes, nil
 }
 
-// drain tells all nodes first, so that nothing moves to one that is drained next.
-func (o *operations) drain(ctx context.Context, words string, wait bool) (any, error) {
-	nodes, err := o.nodesNamed(words)
+// drain marks all selected nodes as draining before it waits for any of them, so that no process moves to a
+// node that is about to be drained.
+func (o *operations) drain(ctx context.Context, selection string, wait bool) (any, error) {
+	nodes, err := o.selectNodes(selection)
 	if err != nil {
 		return nil, err
 	}
@@ -161,7 +172,7 @@ func (o *operations) drain(ctx context.Context, words string, wait bool) (any, e
 	for i, t := range nodes {
 		names[i], err = o.beginDrain(ctx, t)
 		if err != nil {
-			changes[i] = unchanged(t, err)
+			changes[i] = failedChange(t, err)
 		}
 	}
 	for i, t := range nodes {
@@ -171,13 +182,13 @@ func (o *operations) drain(ctx context.Context, words string, wait bool) (any, e
 		if wait {
 			changes[i] = o.awaitDrain(ctx, t, names[i])
 		} else {
-			changes[i] = NodeChange{Node: t.name, State: nodeDraining, Processes: o.places(ctx, t, names[i])}
+			changes[i] = NodeChange{Node: t.name, State: nodeDraining, Processes: o.locateMoved(ctx, t, names[i])}
 		}
 	}
 	return changes, ctx.Err()
 }
 
-func unchanged(t target, err error) NodeChange {
+func failedChange(t target, err error) NodeChange {
 	text := err.Error()
 	if fault, ok := errors.AsType[*rpc.Fault](err); ok {
 		text = strings.TrimPrefix(fault.Text, rpc.FaultName(fault.Code)+": ")
@@ -185,20 +196,20 @@ func unchanged(t target, err error) NodeChange {
 	return NodeChange{Node: t.name, Processes: []ProcessChange{}, Error: text}
 }
 
-// beginDrain has a node be drained and returns the processes that are to move.
+// beginDrain starts to drain a node and returns the names of the processes that must move.
 func (o *operations) beginDrain(ctx context.Context, t target) (names []string, err error) {
 	if t.identifier == o.cluster.View().Self.Identifier {
-		return o.place.Drain(ctx)
+		return o.membership.Drain(ctx)
 	}
-	change, err := o.changeOn(ctx, t, "ops.drain", false)
+	change, err := o.changeRemoteNode(ctx, t, "ops.drain", false)
 	for _, p := range change.Processes {
 		names = append(names, p.Name)
 	}
 	return names, err
 }
 
-// changeOn has another node do to itself what a row does.
-func (o *operations) changeOn(ctx context.Context, t target, method string, args ...any) (NodeChange, error) {
+// changeRemoteNode calls a method such as ops.drain on another node, with that node as the method's target.
+func (o *operations) changeRemoteNode(ctx context.Context, t target, method string, args ...any) (NodeChange, error) {
 	if n := o.cluster.View().Instance(t.identifier); n == nil || n.State != cluster.InstanceRunning {
 		return NodeChange{},
 			errors.New("it does not answer: start supervisord there, or call this command on the node itself if it has left the cluster")
@@ -222,15 +233,15 @@ func (o *operations) changeOn(ctx context.Context, t target, method string, args
 	return changes[0], nil
 }
 
-// awaitDrain waits until what can move has moved.
+// awaitDrain waits until all processes that can move have left the node, and returns the outcome.
 func (o *operations) awaitDrain(ctx context.Context, t target, names []string) NodeChange {
-	views, end := o.place.Watch()
+	views, end := o.membership.Watch()
 	defer end()
 	change := NodeChange{Node: t.name, State: nodeDrained}
 	if err := node.Moved(ctx, views, t.identifier); err != nil {
 		change.State, change.Error = nodeDraining, err.Error()
 	}
-	change.Processes = o.places(ctx, t, names)
+	change.Processes = o.locateMoved(ctx, t, names)
 	for i, p := range change.Processes {
 		if now := o.cluster.View().Process(process.ParseNamespec(p.Name)); now != nil && p.Reason == "" &&
 			slices.Contains(now.Running, t.identifier) {
@@ -245,8 +256,8 @@ func (o *operations) awaitDrain(ctx context.Context, t target, names []string) N
 	return change
 }
 
-// places tells where processes are that were up on a node, or will be.
-func (o *operations) places(ctx context.Context, t target, names []string) []ProcessChange {
+// locateMoved reports where each named process of the drained node t is running or is expected to run.
+func (o *operations) locateMoved(ctx context.Context, t target, names []string) []ProcessChange {
 	view, list := o.cluster.View(), []ProcessChange{}
 	nick := func(identifier string) string {
 		if n := view.Instance(identifier); n != nil {
@@ -265,7 +276,7 @@ func (o *operations) places(ctx context.Context, t target, names []string) []Pro
 		case len(there) > 0:
 			change.Node = nick(there[0])
 		case len(p.Running) > 0:
-			change.Node, change.Reason = o.prospect(ctx, view, t, p)
+			change.Node, change.Reason = o.predictMove(ctx, view, t, p)
 			if change.Node == "" {
 				change.Node = t.name
 			} else {
@@ -282,10 +293,11 @@ func (o *operations) places(ctx context.Context, t target, names []string) []Pro
 	return list
 }
 
-// prospect returns the node to which the rules would move a process, or why it stays.
-func (o *operations) prospect(
+// predictMove returns the node to which the rules would move a process. If the process cannot move, it returns
+// the reason instead.
+func (o *operations) predictMove(
 	ctx context.Context, view *cluster.View, t target, p *cluster.ProcessView,
-) (to, why string) {
+) (to, reason string) {
 	name := p.Namespec.String()
 	app := view.Application(p.Namespec.Group)
 	if n := view.Instance(t.identifier); n != nil && slices.Contains(n.Locks, app.Name) {
@@ -299,24 +311,24 @@ func (o *operations) prospect(
 	if err != nil {
 		return "", err.Error()
 	}
-	var refusals []string
-	for _, one := range value.([]cluster.Prospect) {
-		if one.Namespec != p.Namespec {
+	var rejections []string
+	for _, item := range value.([]cluster.Prospect) {
+		if item.Namespec != p.Namespec {
 			continue
 		}
-		if one.Node != "" {
-			return one.Node, ""
+		if item.Node != "" {
+			return item.Node, ""
 		}
-		for _, choice := range one.Choices {
+		for _, choice := range item.Choices {
 			if n := view.Instance(choice.Node); n != nil && choice.Node != t.identifier && choice.Reason != "" {
-				refusals = append(refusals, n.Nick+": "+choice.Reason)
+				rejections = append(rejections, n.Nick+": "+choice.Reason)
 			}
 		}
 	}
-	return "", strings.TrimSuffix("no other node can take it; "+strings.Join(refusals, "; "), "; ")
+	return "", strings.TrimSuffix("no other node can take it; "+strings.Join(rejections, "; "), "; ")
 }
 
-// drainedText tells that a user has drained a node; "" if none has.
+// drainedText returns a message for a node that a user has drained, and "" for any other node.
 func drainedText(n *cluster.InstanceView) string {
 	if !n.Spares || n.State != cluster.InstanceRunning {
 		return ""
@@ -327,18 +339,19 @@ func drainedText(n *cluster.InstanceView) string {
 func (o *operations) undrain(ctx context.Context, t target) NodeChange {
 	var err error
 	if t.identifier == o.cluster.View().Self.Identifier {
-		err = o.place.Undrain(ctx)
+		err = o.membership.Undrain(ctx)
 	} else {
-		_, err = o.changeOn(ctx, t, "ops.undrain")
+		_, err = o.changeRemoteNode(ctx, t, "ops.undrain")
 	}
 	if err != nil {
-		return unchanged(t, err)
+		return failedChange(t, err)
 	}
 	return NodeChange{Node: t.name, State: nodeServing, Processes: []ProcessChange{}}
 }
 
-// remove takes a node out of the cluster. One that is there leaves itself, when nothing managed is left on it.
-func (o *operations) remove(ctx context.Context, t target) NodeChange {
+// removeNode removes a node from the cluster. A running node is drained first and then leaves. A node that is
+// down is deleted from the member lists of the other nodes.
+func (o *operations) removeNode(ctx context.Context, t target) NodeChange {
 	view := o.cluster.View()
 	n := view.Instance(t.identifier)
 	if n == nil {
@@ -347,19 +360,19 @@ func (o *operations) remove(ctx context.Context, t target) NodeChange {
 	listed := slices.ContainsFunc(o.configured, func(id cluster.Identity) bool { return id.Identifier == t.identifier })
 	if n != view.Self && n.State != cluster.InstanceRunning {
 		if listed {
-			return unchanged(t, errors.New(unlist))
+			return failedChange(t, errors.New(removeFromListHint))
 		}
 		if _, err := o.cluster.Ask(ctx, cluster.ForgetInstance{Identifier: t.identifier}); err != nil {
-			return unchanged(t, err)
+			return failedChange(t, err)
 		}
 		if err := o.retireVoter(ctx, n.Nick); err != nil {
-			return unchanged(t, err)
+			return failedChange(t, err)
 		}
 		return NodeChange{Node: t.name, State: nodeRemoved, Processes: []ProcessChange{}}
 	}
 	names, err := o.beginDrain(ctx, t)
 	if err != nil {
-		return unchanged(t, err)
+		return failedChange(t, err)
 	}
 	change := o.awaitDrain(ctx, t, names)
 	if change.Error == "" && change.State != nodeDrained {
@@ -371,10 +384,10 @@ func (o *operations) remove(ctx context.Context, t target) NodeChange {
 	if n == view.Self {
 		err = o.retireVoter(ctx, n.Nick)
 		if err == nil {
-			err = o.place.Leave(ctx)
+			err = o.membership.Leave(ctx)
 		}
 	} else {
-		_, err = o.changeOn(ctx, t, "ops.remove_node")
+		_, err = o.changeRemoteNode(ctx, t, "ops.remove_node")
 	}
 	if err != nil {
 		change.Error = err.Error()
@@ -382,7 +395,7 @@ func (o *operations) remove(ctx context.Context, t target) NodeChange {
 	}
 	change.State = nodeRemoved
 	if listed && (n != view.Self || len(o.configured) > 1) {
-		change.Note = unlist
+		change.Note = removeFromListHint
 	}
 	return change
 }
@@ -394,5 +407,6 @@ func (o *operations) retireVoter(ctx context.Context, nick string) error {
 	return o.owners.RetireVoter(ctx, nick)
 }
 
-// unlist is how a node leaves the lists that a configuration file puts it on.
-const unlist = "it is in supvisors_list: take it out there on all other nodes, then restart their daemons one after the other (drain, reload, undrain)"
+// removeFromListHint explains how to remove a node that the option supvisors_list still names.
+const removeFromListHint = "it is in supvisors_list: take it out there on all other nodes, " +
+	"then restart their daemons one after the other (drain, reload, undrain)"

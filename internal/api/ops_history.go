@@ -13,13 +13,13 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// newestRecords is how many records are shown when nobody says from when or how many.
-const newestRecords = 100
+// defaultRecords is the number of history records returned if the request has neither a count nor a range.
+const defaultRecords = 100
 
-// maxWait is how many seconds a call may wait for something to happen.
+// maxWait is the maximum number of seconds that ops.history waits for a new record.
 const maxWait = 60
 
-// The members of the one argument that rows of ops.* take which choose by names and times.
+// These options are shared by the ops.* methods that filter by process name and by time.
 var (
 	namesMember = rpc.Param{
 		Name: "names",
@@ -30,7 +30,8 @@ var (
 	untilMember = rpc.Param{Name: "until", Kind: rpc.String, Doc: "the end of the time, in the same forms"}
 )
 
-// optionsParam is the one argument of a row, a struct with the long flags of its command.
+// optionsParam declares an optional struct parameter named options. Its members correspond to the long flags of
+// the supervisorctl command.
 func optionsParam(members ...rpc.Param) []rpc.Param {
 	return []rpc.Param{{
 		Name:     "options",
@@ -41,15 +42,16 @@ func optionsParam(members ...rpc.Param) []rpc.Param {
 	}}
 }
 
-// member returns a member of the one argument of a row.
-func member[T any](a rpc.Args, name string) T {
+// optionValue returns a member of the options struct, which must be the first argument of the call.
+func optionValue[T any](a rpc.Args, name string) T {
 	value, _ := a.Struct(0).Get(name)
 	return value.(T)
 }
 
-// namesOf returns the names that were chosen. One that stands for nothing is BAD_NAME, unless known says that there was something of that name.
-func (o *operations) namesOf(a rpc.Args, known func(name string) bool) (list pattern.List, err error) {
-	for _, value := range member[[]any](a, "names") {
+// selectNames converts the option names to a list of patterns. A literal name that matches no local process
+// causes a BAD_NAME fault, unless known reports true for it.
+func (o *operations) selectNames(a rpc.Args, known func(name string) bool) (list pattern.List, err error) {
+	for _, value := range optionValue[[]any](a, "names") {
 		name, ok := value.(string)
 		if !ok {
 			return nil, rpc.NewFault(rpc.IncorrectParameters, "names are not all texts")
@@ -61,7 +63,8 @@ func (o *operations) namesOf(a rpc.Args, known func(name string) bool) (list pat
 		}
 		p, err := o.sup.Process(process.ParseNamespec(name))
 		switch {
-		case err == nil: // it is itself first
+		case err == nil:
+			// An existing process name is matched literally, even if it contains pattern characters.
 			name = pattern.Quote(p.Info.Namespec().String())
 		case !pattern.Is(name) && !known(name):
 			return nil, rpc.NewFault(rpc.BadName, out+name)
@@ -73,11 +76,12 @@ func (o *operations) namesOf(a rpc.Args, known func(name string) bool) (list pat
 	return list, nil
 }
 
-// span returns the moments between which something is wanted; zero is no bound.
-func span(a rpc.Args) (since, until time.Time, err error) {
+// parseTimeRange parses the options since and until. A zero time means that the range is unbounded on that
+// side.
+func parseTimeRange(a rpc.Args) (since, until time.Time, err error) {
 	now, ends := time.Now(), [2]time.Time{}
 	for i, name := range []string{"since", "until"} {
-		if text := member[string](a, name); text != "" {
+		if text := optionValue[string](a, name); text != "" {
 			ends[i], err = timespec.End(text, ends[0], now)
 			if err != nil {
 				return since, until, rpc.NewFault(rpc.IncorrectParameters, name+": "+err.Error())
@@ -89,7 +93,7 @@ func span(a rpc.Args) (since, until time.Time, err error) {
 
 func (o *operations) historyMethods() []rpc.Method {
 	return []rpc.Method{
-		o.merged(rpc.Method{
+		o.withNodesOption(rpc.Method{
 			Name:   "ops.history",
 			Doc:    "Return what has happened, and which user did it, oldest first.",
 			Access: rpc.Read,
@@ -103,8 +107,8 @@ func (o *operations) historyMethods() []rpc.Method {
 					Doc:  "how many seconds to wait for a record when there is none",
 				}),
 			Result: rpc.Result{Kind: rpc.Array, Doc: "the records", Type: []history.Record(nil)},
-			Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.records(ctx, a) },
-		}, byTime),
+			Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.queryHistory(ctx, a) },
+		}, mergeRecords),
 		{
 			Name:   "ops.why",
 			Doc:    "Tell why a process is as it is.",
@@ -122,46 +126,47 @@ func (o *operations) historyMethods() []rpc.Method {
 				Doc:  "name, state, text, and causes: the records behind it, newest first",
 				Type: Why{},
 			},
-			Fn: func(ctx context.Context, a rpc.Args) (any, error) { return o.why(ctx, a.String(0), a.Bool(1)) },
+			Fn: func(ctx context.Context, a rpc.Args) (any, error) { return o.explain(ctx, a.String(0), a.Bool(1)) },
 		},
 	}
 }
 
-func (o *operations) records(ctx context.Context, a rpc.Args) ([]history.Record, error) {
-	since, until, err := span(a)
+func (o *operations) queryHistory(ctx context.Context, a rpc.Args) ([]history.Record, error) {
+	since, until, err := parseTimeRange(a)
 	if err != nil {
 		return nil, err
 	}
-	names, err := o.namesOf(a, func(name string) bool {
+	names, err := o.selectNames(a, func(name string) bool {
 		return len(o.history.Select(history.Query{
 			Most: 1,
 			Keep: func(r *history.Record) bool {
-				return r.Name == name && !strings.HasPrefix(r.Result, rpc.FaultName(rpc.BadName)) // that somebody had it wrong does not make it a name
+				// A record of a call that failed with BAD_NAME does not prove that the name ever existed.
+				return r.Name == name && !strings.HasPrefix(r.Result, rpc.FaultName(rpc.BadName))
 			},
 		})) > 0
 	})
 	if err != nil {
 		return nil, err
 	}
-	by := member[string](a, "by")
-	who := caller.From(ctx)
+	by := optionValue[string](a, "by")
+	client := caller.From(ctx)
 	q := history.Query{
-		Most:  member[int](a, "n"),
-		After: member[int](a, "after"),
+		Most:  optionValue[int](a, "n"),
+		After: optionValue[int](a, "after"),
 		Since: since,
 		Until: until,
 		Keep: func(r *history.Record) bool {
 			return (by == "" || r.User == by) && (len(names) == 0 || names.Has(r.Name)) &&
-				(who.Programs == "" || r.Name != "" && who.May(r.Name))
+				(client.Programs == "" || r.Name != "" && client.May(r.Name))
 		},
 	}
 	if q.Most < 0 {
 		return nil, rpc.NewFault(rpc.IncorrectParameters, "n is less than 0")
 	}
 	if q.Most == 0 && q.After == 0 && since.IsZero() && until.IsZero() {
-		q.Most = newestRecords
+		q.Most = defaultRecords
 	}
-	waiting, end := context.WithTimeout(ctx, time.Duration(min(member[int](a, "wait"), maxWait))*time.Second)
+	waiting, end := context.WithTimeout(ctx, time.Duration(min(optionValue[int](a, "wait"), maxWait))*time.Second)
 	defer end()
 	reserve := func(size int64) error { return o.table.ReserveResult(ctx, size) }
 	for {

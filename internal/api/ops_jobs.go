@@ -12,7 +12,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// JobName is an element of the result of ops.getJobs.
+// JobName identifies a scheduled job in the result of ops.getJobs.
 type JobName struct {
 	Group string `xmlrpc:"group"`
 	Name  string `xmlrpc:"name"`
@@ -22,7 +22,8 @@ func (j JobName) namespec() process.Namespec {
 	return process.Namespec{Group: j.Group, Process: j.Name}
 }
 
-// jobMethods returns the rows for clients that start a selection of processes one by one, and must not run its jobs.
+// jobMethods returns the RPC methods that list scheduled jobs and resume their schedules. A client that starts
+// many processes one by one uses them to avoid running the jobs immediately.
 func (o *operations) jobMethods() []rpc.Method {
 	return []rpc.Method{
 		{
@@ -78,10 +79,10 @@ func (o *operations) resumeJob(ctx context.Context, a rpc.Args) (any, error) {
 		return "schedule resumed", resumeEverywhere(ctx, o.sup, o.cluster, o.cluster.View().Process(ns))
 	}
 	info, err := o.sup.ResumeJob(ctx, ns)
-	return describeResumed(&info), about(name, err)
+	return describeResumed(&info), withSubject(name, err)
 }
 
-// describeResumed tells the user that a start has not run a job.
+// describeResumed returns the message that says a job's schedule was resumed without running the job.
 func describeResumed(info *process.Info) string {
 	text := "schedule resumed"
 	if info.State.IsStopped() && info.State != process.Fatal && !info.NextRun.IsZero() {
@@ -93,8 +94,8 @@ func describeResumed(info *process.Info) string {
 	return text
 }
 
-// resumeEverywhere resumes a job on each running node that has it enabled. A node of an earlier release lacks the
-// method, and is left as it is.
+// resumeEverywhere resumes the schedule of a job on each running node where the job is enabled. Nodes with an
+// older version that lacks ops.resumeJob are skipped.
 func resumeEverywhere(ctx context.Context, sup *supervisor.Supervisor, c Cluster, job *cluster.ProcessView) error {
 	view := c.View()
 	var failed []error
@@ -114,7 +115,8 @@ func resumeEverywhere(ctx context.Context, sup *supervisor.Supervisor, c Cluster
 	return errors.Join(failed...)
 }
 
-// resumeJobsOf resumes the jobs of an application that are not under QUORUM, and reports whether it has such jobs.
+// resumeJobsOf resumes those jobs of an application that do not need a cluster lease (policy QUORUM). It
+// reports whether the application has such jobs.
 func (s *supvisors) resumeJobsOf(ctx context.Context, application string) (hasJobs bool, err error) {
 	view := s.node.View()
 	app := view.Application(application)

@@ -15,14 +15,15 @@ import (
 type ProcessLocation struct {
 	Group string `xmlrpc:"group"`
 	Name  string `xmlrpc:"name"`
-	// Node is the nick of the node that answers.
+	// Node is the nickname of the node that produced this result.
 	Node string `xmlrpc:"node"`
-	// Running has the nicks of the nodes on which the process is up.
+	// Running lists the nicknames of the nodes on which the process is running.
 	Running []string `xmlrpc:"running"`
-	// Last is the nick of the reachable node that started the process most recently, or "".
+	// Last is the nickname of the reachable node that started the process most recently, or "".
 	Last          string `xmlrpc:"last"`
 	StartSequence int    `xmlrpc:"start_sequence"`
-	// Doubt says why the process may also run on a node that Running lacks. It is "" if Running is complete.
+	// Doubt explains why the process may also be running on a node that is not in Running. It is "" if Running
+	// is complete.
 	Doubt string `xmlrpc:"doubt"`
 }
 
@@ -30,8 +31,8 @@ func (l ProcessLocation) namespec() process.Namespec {
 	return process.Namespec{Group: l.Group, Process: l.Name}
 }
 
-// locateMethod returns the row of ops.locate. Unlike the methods of Supvisors, it answers in every state of the
-// cluster, and tells a caller who has only some programs of an application that they are managed.
+// locateMethod returns the RPC method ops.locate. Unlike the supvisors.* methods, it works in every cluster
+// state, and also for a user who may access only some programs of an application.
 func (o *operations) locateMethod() rpc.Method {
 	return rpc.Method{
 		Name:   "ops.locate",
@@ -66,7 +67,7 @@ func (o *operations) locateProcess(view *cluster.View, p *cluster.ProcessView) P
 		StartSequence: p.Rules.StartSequence,
 		Doubt:         locationDoubt(view, p),
 	}
-	// The view follows the local process manager with a delay, so the manager itself is asked.
+	// The cluster view lags behind the local supervisor, so the state of the local process is read directly.
 	if local, err := o.sup.Process(p.Namespec); err == nil && !local.Info.State.IsStopped() {
 		location.Running = append(location.Running, location.Node)
 	}
@@ -88,7 +89,7 @@ func (o *operations) locateProcess(view *cluster.View, p *cluster.ProcessView) P
 	return location
 }
 
-// locationDoubt returns why the view may lack a running copy of a process, or "".
+// locationDoubt returns the reason why the cluster view may be missing a running copy of a process, or "".
 func locationDoubt(view *cluster.View, p *cluster.ProcessView) string {
 	if view.CheckFromDistribution() != nil {
 		return fmt.Sprintf("the cluster is in the state %s", view.Self.Modes.State)

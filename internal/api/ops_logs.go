@@ -14,14 +14,14 @@ import (
 )
 
 const (
-	// newestLines is how many lines are shown when nobody says how many, from when, or which.
-	newestLines = 100
-	// maxLines bounds the answer of ops.logs, in bytes.
-	maxLines = 32 << 20
+	// defaultLines is the number of log lines returned if the request has no count, time range or grep pattern.
+	defaultLines = 100
+	// maxLogBytes limits the size of the result of ops.logs.
+	maxLogBytes = 32 << 20
 )
 
 func (o *operations) logsMethod() rpc.Method {
-	return o.merged(rpc.Method{
+	return o.withNodesOption(rpc.Method{
 		Name:   "ops.logs",
 		Doc:    "Read the logs of processes as one, oldest line first.",
 		Access: rpc.Read,
@@ -46,9 +46,9 @@ func (o *operations) logsMethod() rpc.Method {
 			lines, size := []output.Line{}, 0
 			err = o.logs(ctx).Each(ctx, q, func(l *output.Line) error {
 				size += len(l.Text) + 200
-				if size > maxLines {
+				if size > maxLogBytes {
 					return rpc.NewFault(rpc.Failed,
-						"these are more than "+strconv.Itoa(maxLines>>20)+
+						"these are more than "+strconv.Itoa(maxLogBytes>>20)+
 							" MiB: GET /ops/logs sends them as they are read")
 				}
 				lines = append(lines, *l)
@@ -59,27 +59,28 @@ func (o *operations) logsMethod() rpc.Method {
 	},
 		func(list []rpc.Map, a rpc.Args) []rpc.Map {
 			sortByTime(list)
-			if most, given, _ := newest(a); given && most < len(list) {
-				notes := slices.DeleteFunc(slices.Clone(list[:len(list)-most]), func(m rpc.Map) bool {
+			if limit, given, _ := parseLineLimit(a); given && limit < len(list) {
+				notes := slices.DeleteFunc(slices.Clone(list[:len(list)-limit]), func(m rpc.Map) bool {
 					name, _ := m.Get("name")
 					return name != ""
 				})
-				return append(notes, list[len(list)-most:]...)
+				return append(notes, list[len(list)-limit:]...)
 			}
 			return list
 		})
 }
 
-// logs returns the logs of this node that the caller of ctx has.
+// logs returns the logs of the local processes that the caller of ctx may access.
 func (o *operations) logs(ctx context.Context) *output.Logs {
-	who := caller.From(ctx)
+	client := caller.From(ctx)
 	l := &output.Logs{Node: o.history.Node(), Marks: o.marks}
 	for _, p := range o.sup.Processes() {
 		name := p.Info.Namespec().String()
-		if !who.May(name) {
+		if !client.May(name) {
 			continue
 		}
-		if !p.Spec.Listener { // its standard output is a protocol
+		// The stdout of an event listener carries the listener protocol, not log output.
+		if !p.Spec.Listener {
 			l.Sources = append(l.Sources, output.Source{
 				Name:      name,
 				Stream:    "stdout",
@@ -97,53 +98,54 @@ func (o *operations) logs(ctx context.Context) *output.Logs {
 	return l
 }
 
-// logQuery reads the options of ops.logs.
+// logQuery converts the options of ops.logs to a query.
 func (o *operations) logQuery(a rpc.Args) (q output.Query, err error) {
-	q.Since, q.Until, err = span(a)
+	q.Since, q.Until, err = parseTimeRange(a)
 	if err != nil {
 		return q, err
 	}
-	elsewhere := func(name string) bool { return len(member[[]any](a, nodesMember.Name)) > 0 && o.inCluster(name) }
-	q.Names, err = o.namesOf(a, elsewhere)
+	elsewhere := func(name string) bool { return len(optionValue[[]any](a, nodesMember.Name)) > 0 && o.inCluster(name) }
+	q.Names, err = o.selectNames(a, elsewhere)
 	if err != nil {
 		return q, err
 	}
-	text := member[string](a, "grep")
+	text := optionValue[string](a, "grep")
 	if text != "" {
 		q.Grep, err = regexp.Compile(text)
 		if err != nil {
 			return q, rpc.NewFault(rpc.IncorrectParameters, "grep: "+err.Error())
 		}
 	}
-	stdout := member[bool](a, "stdout")
-	stderr := member[bool](a, "stderr")
+	stdout := optionValue[bool](a, "stdout")
+	stderr := optionValue[bool](a, "stderr")
 	if stdout != stderr {
 		q.Stream = map[bool]string{true: "stdout", false: "stderr"}[stdout]
 	}
 	q.Most = -1
-	if most, given, err := newest(a); err != nil {
+	if limit, given, err := parseLineLimit(a); err != nil {
 		return q, err
 	} else if given {
-		q.Most = most
+		q.Most = limit
 	} else if q.Since.IsZero() && q.Until.IsZero() && q.Grep == nil {
-		q.Most = newestLines
+		q.Most = defaultLines
 	}
 	return q, nil
 }
 
-// newest returns how many lines are wanted, if that was said: none is a number too, and some doors have it as text.
-func newest(a rpc.Args) (most int, given bool, err error) {
-	value := member[any](a, "n")
+// parseLineLimit parses the option n, the number of log lines to return. given distinguishes an explicit 0 from
+// a missing option. The value may be a string, because it can come from a URL query.
+func parseLineLimit(a rpc.Args) (limit int, given bool, err error) {
+	value := optionValue[any](a, "n")
 	if value == "" {
 		return 0, false, nil
 	}
-	most, ok := value.(int)
+	limit, ok := value.(int)
 	if text, isText := value.(string); isText {
-		most, err = strconv.Atoi(text)
+		limit, err = strconv.Atoi(text)
 		ok = err == nil
 	}
-	if !ok || most < 0 {
+	if !ok || limit < 0 {
 		return 0, false, rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("n: %q is no number", fmt.Sprint(value)))
 	}
-	return most, true, nil
+	return limit, true, nil
 }

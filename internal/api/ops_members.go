@@ -9,23 +9,24 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Members changes the members of the cluster. An error says why that is not for this node to do.
+// Members manages which nodes may belong to the cluster. Its errors explain why this node cannot make the
+// change.
 type Members interface {
-	// JoinToken returns what lets so many hosts join, until its time is over.
+	// JoinToken creates a token that lets up to uses hosts join the cluster before it expires.
 	JoinToken(expires time.Duration, uses int) (string, error)
-	// Revoke shuts a node out by its nick or identifier.
+	// Revoke bans a node, given by nickname or identifier, from the cluster.
 	Revoke(ctx context.Context, node string) error
-	// RotateSecret changes the secret of gossip.
+	// RotateSecret replaces the shared secret that protects the gossip protocol.
 	RotateSecret(ctx context.Context) error
 }
 
-// The defaults of a join token.
+// By default, a join token is valid for one hour and for one host.
 const (
 	tokenLife = "1h"
 	tokenUses = 1
 )
 
-// memberMethods returns the rows for it.
+// memberMethods returns the RPC methods that create join tokens, revoke nodes and rotate the cluster secret.
 func memberMethods(deps Deps) []rpc.Method {
 	return []rpc.Method{
 		{
@@ -41,11 +42,11 @@ func memberMethods(deps Deps) []rpc.Method {
 				rpc.Param{Name: "uses", Kind: rpc.Int, Default: tokenUses, Doc: "how many hosts may join with it"}),
 			Result: rpc.Result{Kind: rpc.String, Doc: "the token", Type: ""},
 			Fn: func(_ context.Context, a rpc.Args) (any, error) {
-				life, err := timespec.Span(member[string](a, "expires"))
+				life, err := timespec.Span(optionValue[string](a, "expires"))
 				if err != nil {
 					return nil, rpc.NewFault(rpc.IncorrectParameters, "expires: "+err.Error())
 				}
-				uses := member[int](a, "uses")
+				uses := optionValue[int](a, "uses")
 				if uses < 1 {
 					return nil, rpc.NewFault(rpc.IncorrectParameters, "uses: at least 1 host is to join")
 				}
@@ -58,7 +59,7 @@ func memberMethods(deps Deps) []rpc.Method {
 			Doc:    "Shut a node out of the cluster, for good or until it joins anew.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{{Name: "node", Kind: rpc.String, Doc: "its nick or identifier"}},
-			Result: always,
+			Result: alwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				return true, memberFault(deps.Members.Revoke(ctx, a.String(0)))
 			},
@@ -67,7 +68,7 @@ func memberMethods(deps Deps) []rpc.Method {
 			Name:   "ops.rotate_secret",
 			Doc:    "Change the secret of gossip, with no node lost.",
 			Access: rpc.Admin,
-			Result: always,
+			Result: alwaysTrue,
 			Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
 				return true, memberFault(deps.Members.RotateSecret(ctx))
 			},
@@ -75,7 +76,7 @@ func memberMethods(deps Deps) []rpc.Method {
 	}
 }
 
-// memberFault tells why something was not done.
+// memberFault converts an error to a FAILED fault. It returns nil and existing faults unchanged.
 func memberFault(err error) error {
 	if err == nil {
 		return nil

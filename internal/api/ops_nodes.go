@@ -14,25 +14,29 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// NodeAnswer is what one node has to say to a call.
+// NodeAnswer is the response of one node to a call that ops.on forwarded.
 type NodeAnswer struct {
 	Node  string `xmlrpc:"node"`
 	Value any    `xmlrpc:"value,omitempty"`
-	Code  int    `xmlrpc:"code"`  // of the fault; 0 for none
-	Error string `xmlrpc:"error"` // why there is no value; "" when there is one
+	// Code is the RPC fault code, or 0 if the node returned no fault.
+	Code int `xmlrpc:"code"`
+	// Error explains why the call failed. It is "" if the call succeeded.
+	Error string `xmlrpc:"error"`
 }
 
-// target is a node to be asked.
+// target is a node to which a call is sent.
 type target struct {
-	identifier string // "" is this one
+	// identifier is "" for the local node.
+	identifier string
 	name       string
-	trouble    string // why it need not be asked
+	// problem explains why the node is known to be unreachable. If it is set, no request is sent.
+	problem string
 }
 
 var nodesMember = rpc.Param{Name: "nodes", Kind: rpc.Array, Doc: "nicks of nodes, or all; this one without it"}
 
-// targets returns the nodes of a list: all, or those with these names.
-func (o *operations) targets(names []any) ([]target, error) {
+// resolveTargets returns the named nodes without duplicates. The name "all" selects every node.
+func (o *operations) resolveTargets(names []any) ([]target, error) {
 	self := []target{{name: o.history.Node()}}
 	if o.cluster == nil {
 		for _, name := range names {
@@ -58,7 +62,7 @@ func (o *operations) targets(names []any) ([]target, error) {
 			case i.Identifier == view.Self.Identifier:
 				t.identifier = ""
 			case !isReachable(i):
-				t.trouble = cmp.Or(i.Absence.Clause(), "it is "+i.State.String())
+				t.problem = cmp.Or(i.Absence.Clause(), "it is "+i.State.String())
 			}
 			if !slices.ContainsFunc(list, func(known target) bool { return known.name == t.name }) {
 				list = append(list, t)
@@ -73,29 +77,29 @@ func asText(v any) string {
 	return text
 }
 
-// ask calls a method on several nodes at once. Each answer stands where its node does.
-func (o *operations) ask(ctx context.Context, targets []target, method string, args ...any) []NodeAnswer {
-	answers := make([]NodeAnswer, len(targets))
+// callNodes calls a method on several nodes concurrently. The responses are in the same order as targets.
+func (o *operations) callNodes(ctx context.Context, targets []target, method string, args ...any) []NodeAnswer {
+	responses := make([]NodeAnswer, len(targets))
 	var all sync.WaitGroup
 	for i, t := range targets {
 		all.Go(func() {
 			value, err := o.callOn(ctx, t, method, args)
-			answers[i] = NodeAnswer{Node: t.name, Value: value}
+			responses[i] = NodeAnswer{Node: t.name, Value: value}
 			if fault, ok := errors.AsType[*rpc.Fault](err); ok {
-				answers[i].Code = fault.Code
-				answers[i].Error = fault.Text
+				responses[i].Code = fault.Code
+				responses[i].Error = fault.Text
 			} else if err != nil {
-				answers[i].Error = err.Error()
+				responses[i].Error = err.Error()
 			}
 		})
 	}
 	all.Wait()
-	return answers
+	return responses
 }
 
 func (o *operations) callOn(ctx context.Context, t target, method string, args []any) (any, error) {
-	if t.trouble != "" {
-		return nil, errors.New(t.trouble)
+	if t.problem != "" {
+		return nil, errors.New(t.problem)
 	}
 	if t.identifier != "" {
 		return o.cluster.Call(ctx, t.identifier, method, args...)
@@ -107,8 +111,9 @@ func (o *operations) callOn(ctx context.Context, t target, method string, args [
 	return node.Plain(value)
 }
 
-// on serves ops.on. What the caller may not do here, he may not have others do.
-func (o *operations) on(ctx context.Context, a rpc.Args) (any, error) {
+// forwardCall implements ops.on. The caller must have permission for the method on this node too, so that
+// forwarding cannot bypass the local check.
+func (o *operations) forwardCall(ctx context.Context, a rpc.Args) (any, error) {
 	m, ok := o.table.Lookup(a.String(1))
 	if !ok || m.Name == "ops.on" || m.Name == "system.multicall" {
 		return nil, rpc.NewFault(rpc.UnknownMethod)
@@ -120,24 +125,26 @@ func (o *operations) on(ctx context.Context, a rpc.Args) (any, error) {
 	for name := range strings.SplitSeq(a.String(0), ",") {
 		names = append(names, strings.TrimSpace(name))
 	}
-	targets, err := o.targets(names)
+	targets, err := o.resolveTargets(names)
 	if err != nil {
 		return nil, err
 	}
-	return o.ask(ctx, targets, m.Name, a.Array(2)...), ctx.Err() // what was cut short is no answer of a node
+	// If the request was canceled, the partial results must not be mistaken for responses of the nodes.
+	return o.callNodes(ctx, targets, m.Name, a.Array(2)...), ctx.Err()
 }
 
-// merged lets a row that returns a list be asked of several nodes: one list is made of theirs. Who does not answer is left out, unless nobody does.
-func (o *operations) merged(m rpc.Method, merge func(list []rpc.Map, a rpc.Args) []rpc.Map) rpc.Method {
+// withNodesOption adds the option nodes to a method that returns a list. With that option, the method is called
+// on each selected node, and merge combines the lists. Nodes that fail are skipped, unless all of them fail.
+func (o *operations) withNodesOption(m rpc.Method, merge func(list []rpc.Map, a rpc.Args) []rpc.Map) rpc.Method {
 	m.Params = slices.Clone(m.Params)
 	m.Params[0].Members = append(slices.Clone(m.Params[0].Members), nodesMember)
-	here := m.Fn
+	callLocal := m.Fn
 	m.Fn = func(ctx context.Context, a rpc.Args) (any, error) {
-		names := member[[]any](a, nodesMember.Name)
+		names := optionValue[[]any](a, nodesMember.Name)
 		if len(names) == 0 {
-			return here(ctx, a)
+			return callLocal(ctx, a)
 		}
-		targets, err := o.targets(names)
+		targets, err := o.resolveTargets(names)
 		if err != nil {
 			return nil, err
 		}
@@ -145,25 +152,25 @@ func (o *operations) merged(m rpc.Method, merge func(list []rpc.Map, a rpc.Args)
 			func(m rpc.Member) bool { return m.Name == nodesMember.Name })
 		for i, m := range options {
 			if m.Name == namesMember.Name {
-				options[i].Value = o.forNodes(m.Value.([]any))
+				options[i].Value = o.namesForPeers(m.Value.([]any))
 			}
 		}
-		list, answered := []rpc.Map{}, false
+		list, hasResponse := []rpc.Map{}, false
 		var failed error
-		for _, answer := range o.ask(ctx, targets, m.Name, options) {
-			values, ok := answer.Value.([]any)
+		for _, response := range o.callNodes(ctx, targets, m.Name, options) {
+			values, ok := response.Value.([]any)
 			if !ok {
-				failed = &rpc.Fault{Code: cmp.Or(answer.Code, rpc.Failed), Text: answer.Error}
+				failed = &rpc.Fault{Code: cmp.Or(response.Code, rpc.Failed), Text: response.Error}
 				continue
 			}
-			answered = true
+			hasResponse = true
 			for _, value := range values {
-				if one, ok := value.(rpc.Map); ok {
-					list = append(list, one)
+				if item, ok := value.(rpc.Map); ok {
+					list = append(list, item)
 				}
 			}
 		}
-		if !answered {
+		if !hasResponse {
 			return nil, failed
 		}
 		return merge(list, a), nil
@@ -171,35 +178,38 @@ func (o *operations) merged(m rpc.Method, merge func(list []rpc.Map, a rpc.Args)
 	return m
 }
 
-// inCluster reports whether a node has a process of that name.
+// inCluster reports whether any node of the cluster has a process with this name.
 func (o *operations) inCluster(name string) bool {
 	return o.cluster != nil && o.cluster.View().Process(process.ParseNamespec(name)) != nil
 }
 
-// anywhere returns a name for nodes that may not have it: one that the cluster has is not wrong there.
-func (o *operations) anywhere(name string) string {
+// nameForPeers converts the name of a process that exists in the cluster to an equivalent pattern. A node that
+// lacks the process then returns no match instead of a BAD_NAME fault.
+func (o *operations) nameForPeers(name string) string {
 	if o.inCluster(name) {
 		return pattern.Exact(process.ParseNamespec(name).String())
 	}
 	return name
 }
 
-// forNodes returns names for nodes of which each may have some only: the others are not wrong there.
-func (o *operations) forNodes(names []any) []any {
+// namesForPeers applies nameForPeers to a list of several names, because each node may have only some of the
+// processes. A single name is left unchanged.
+func (o *operations) namesForPeers(names []any) []any {
 	names = slices.Clone(names)
 	for i, name := range names {
 		if text, ok := name.(string); ok && len(names) > 1 {
-			names[i] = o.anywhere(text)
+			names[i] = o.nameForPeers(text)
 		}
 	}
 	return names
 }
 
-// byTime sorts records of several nodes, oldest first, and keeps the newest so many.
-func byTime(list []rpc.Map, a rpc.Args) []rpc.Map {
+// mergeRecords sorts the history records of several nodes, oldest first. If the option n is set, it keeps only
+// the newest n records.
+func mergeRecords(list []rpc.Map, a rpc.Args) []rpc.Map {
 	sortByTime(list)
-	if most := member[int](a, "n"); most > 0 && most < len(list) {
-		return list[len(list)-most:]
+	if limit := optionValue[int](a, "n"); limit > 0 && limit < len(list) {
+		return list[len(list)-limit:]
 	}
 	return list
 }

@@ -9,10 +9,10 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Receivers are the [notify:x] sections of the node.
+// Receivers tests the notification receivers that the [notify:x] sections of this node configure.
 type Receivers interface {
 	// SendTest sends a test message to one receiver. It returns nil only if the receiver has accepted the message.
-	// The error holds no secret.
+	// The error contains no secrets.
 	SendTest(ctx context.Context, name string) error
 	// Probe returns a problem for each receiver that accepts no connection. It sends no message.
 	Probe(ctx context.Context) []doctor.Problem
@@ -21,15 +21,15 @@ type Receivers interface {
 // ErrNoReceiver is the error of [Receivers.SendTest] for an unknown name.
 var ErrNoReceiver = errors.New("no such receiver")
 
-// notifyMethods returns the method that tests a receiver. It needs an admin, because it can run a command as the
-// daemon's user, and can wake the person on call.
+// notifyMethods returns the RPC method that sends a test notification. It requires the admin role, because it
+// can run a command as the daemon's user and can page the person on call.
 func notifyMethods(receivers Receivers) []rpc.Method {
 	return []rpc.Method{{
 		Name:   "ops.notify_test",
 		Doc:    "Send a test message to a receiver of notifications. It is true when the receiver has accepted it.",
 		Access: rpc.Admin,
 		Params: []rpc.Param{{Name: "receiver", Kind: rpc.String, Doc: "the NAME of a section [notify:NAME]"}},
-		Result: always,
+		Result: alwaysTrue,
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 			name := a.String(0)
 			err := receivers.SendTest(ctx, name)

@@ -9,41 +9,48 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Owners knows the leases of the processes under QUORUM.
+// Owners gives access to the leases of processes with the partition policy QUORUM. Such a process runs only on
+// the node that holds its lease, which a majority of the voting nodes grants.
 type Owners interface {
 	List() []Owner
 	Voters() []string
-	// ConfirmVoters puts the configured voters in force without a majority of the stored ones, and returns them.
+	// ConfirmVoters activates the configured list of voting nodes without approval from a majority of the
+	// stored list. It returns the new list.
 	ConfirmVoters() ([]string, error)
-	// RetireVoter takes a node that is being removed out of the voters. It fails if the majority needs that node.
+	// RetireVoter deletes a node that is being removed from the list of voting nodes. It fails if the majority
+	// needs that node.
 	RetireVoter(ctx context.Context, nick string) error
-	// NoMajority says that this node reaches no majority of the voters; "" if it does, or if no rule says QUORUM.
+	// NoMajority returns a message if this node cannot reach a majority of the voting nodes. It returns "" if
+	// the node can, or if no process has the policy QUORUM.
 	NoMajority() string
 	Ownership(process.Namespec) process.Ownership
-	// Seize starts a process here without a lease.
+	// Seize starts a process on this node without a lease.
 	Seize(context.Context, process.Namespec) error
-	// StopJobs ends the schedules of jobs under QUORUM on all nodes, and ResumeJobs continues them.
+	// StopJobs stops the schedules of jobs with the policy QUORUM on all nodes. ResumeJobs resumes them.
 	StopJobs(context.Context, []process.Namespec) error
 	ResumeJobs([]process.Namespec)
 }
 
-// Owner is the lease of a process.
+// Owner describes the lease of a process, and the node that holds it, in the result of ops.owners.
 type Owner struct {
-	Name  string  `xmlrpc:"name"`
-	Node  string  `xmlrpc:"node"`
-	Token int64   `xmlrpc:"token"`
-	Until float64 `xmlrpc:"until"` // seconds from now, unless it is renewed
+	Name  string `xmlrpc:"name"`
+	Node  string `xmlrpc:"node"`
+	Token int64  `xmlrpc:"token"`
+	// Until is the number of seconds until the lease expires, unless it is renewed.
+	Until float64 `xmlrpc:"until"`
 }
 
 func (o Owner) namespec() process.Namespec { return process.ParseNamespec(o.Name) }
 
-// Voting is the answer of ops.voters.
+// Voting is the result of ops.voters. It lists the nodes that vote on leases.
 type Voting struct {
-	Voters  []string `xmlrpc:"voters"`
-	Problem string   `xmlrpc:"problem"` // "no majority …"; "" with one, and if no rule says QUORUM
+	Voters []string `xmlrpc:"voters"`
+	// Problem says that this node cannot reach a majority. It is "" if the node can, or if no process needs a
+	// lease.
+	Problem string `xmlrpc:"problem"`
 }
 
-// ownerMethods returns the rows. Without a cluster, owners is nil and no process has one.
+// ownerMethods returns the RPC methods for leases and voting nodes. owners is nil for a standalone daemon.
 func ownerMethods(owners Owners) []rpc.Method {
 	return []rpc.Method{
 		{
@@ -95,19 +102,20 @@ func ownerMethods(owners Owners) []rpc.Method {
 			Doc:    "Start a process under QUORUM on this node although it has no majority. It may then run twice.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{{Name: "name", Kind: rpc.String, Doc: "of the process"}},
-			Result: always,
+			Result: alwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				if owners == nil {
 					return nil, rpc.NewFault(rpc.NotApplicable, "only a cluster has leases: start it")
 				}
-				return true, about(a.String(0), owners.Seize(ctx, process.ParseNamespec(a.String(0))))
+				return true, withSubject(a.String(0), owners.Seize(ctx, process.ParseNamespec(a.String(0))))
 			},
 		},
 	}
 }
 
-// ownerLines says who has the lease of a process, or why no node can get it.
-func ownerLines(owners Owners, ns process.Namespec) []string {
+// describeLease returns the lines of ops.why that say which node holds the lease of a process, or why no node
+// can acquire it.
+func describeLease(owners Owners, ns process.Namespec) []string {
 	if owners == nil || !owners.Ownership(ns).Leased {
 		return nil
 	}
@@ -115,8 +123,8 @@ func ownerLines(owners Owners, ns process.Namespec) []string {
 		return []string{"a user has stopped the job in the whole cluster: " +
 			"supervisorctl start " + ns.String() + " resumes it"}
 	}
-	if why := owners.NoMajority(); why != "" {
-		return []string{"it is under QUORUM, and " + why}
+	if reason := owners.NoMajority(); reason != "" {
+		return []string{"it is under QUORUM, and " + reason}
 	}
 	for _, o := range owners.List() {
 		if o.Name == ns.String() {
@@ -127,8 +135,9 @@ func ownerLines(owners Owners, ns process.Namespec) []string {
 	return nil
 }
 
-// refuseWithoutMajority refuses a request that would start a process under QUORUM.
-func refuseWithoutMajority(owners Owners, view *cluster.View, r cluster.Request) error {
+// rejectWithoutMajority returns a fault if the request would start a process that needs a lease while this node
+// cannot reach a majority of the voting nodes.
+func rejectWithoutMajority(owners Owners, view *cluster.View, r cluster.Request) error {
 	if owners == nil || owners.NoMajority() == "" {
 		return nil
 	}

@@ -10,22 +10,26 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// PlanStep is what an update would do to one process.
+// PlanStep describes the change that a configuration update would make to one process.
 type PlanStep struct {
 	Node string `json:"Node" xmlrpc:"node"`
-	Name string `json:"Name" xmlrpc:"name"` // of a process, or of another section in brackets
+	// Name is the name of a process, or the name of another configuration section in brackets.
+	Name string `json:"Name" xmlrpc:"name"`
 	// Action is add, change, restart or remove. It is reload for a section of the daemon, whose options apply
 	// after a restart of the daemon.
-	Action  string   `json:"Action" xmlrpc:"action"`
-	Running bool     `json:"Running" xmlrpc:"running"` // it would be stopped
-	Options []string `json:"Options" xmlrpc:"options"` // names of those that differ
-	// StaysStopped is only set in the plan of a set: the process is stopped, and the roll-out does not start it.
+	Action string `json:"Action" xmlrpc:"action"`
+	// Running is true if the process is running, so that the update would stop it.
+	Running bool `json:"Running" xmlrpc:"running"`
+	// Options lists the names of the options whose values change.
+	Options []string `json:"Options" xmlrpc:"options"`
+	// StaysStopped is true if the process is stopped and the roll-out will not start it. Only ops.plan_set sets
+	// it.
 	StaysStopped bool `json:"stays_stopped,omitempty" xmlrpc:"stays_stopped,omitempty"`
-	// Values is only set in the plan of a set. It has lines such as "startsecs: 1 -> 5", in which secrets are masked.
+	// Values lists changes such as "startsecs: 1 -> 5", with secrets masked. Only ops.plan_set sets it.
 	Values []string `json:"values,omitempty" xmlrpc:"values,omitempty"`
 }
 
-// PlanSteps returns the plan of a node as clients see it.
+// PlanSteps converts the update plan of a node to the form that RPC clients receive.
 func PlanSteps(node string, planned []supervisor.Planned) []PlanStep {
 	steps := make([]PlanStep, len(planned))
 	for i, p := range planned {
@@ -37,7 +41,7 @@ func PlanSteps(node string, planned []supervisor.Planned) []PlanStep {
 }
 
 func (o *operations) planMethod() rpc.Method {
-	return o.merged(rpc.Method{
+	return o.withNodesOption(rpc.Method{
 		Name:   "ops.plan",
 		Doc:    "Tell what an update would do, process by process, and do nothing.",
 		Access: rpc.Read,
@@ -57,27 +61,28 @@ func (o *operations) planMethod() rpc.Method {
 			Type: []PlanStep(nil),
 		},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-			if member[bool](a, "loaded") {
+			if optionValue[bool](a, "loaded") {
 				return o.plan(ctx, o.sup.Loaded())
 			}
-			return o.planOf(ctx, member[string](a, "file"))
+			return o.planFromFile(ctx, optionValue[string](a, "file"))
 		},
 	},
 		func(list []rpc.Map, _ rpc.Args) []rpc.Map { return list })
 }
 
-func (o *operations) planOf(ctx context.Context, file string) ([]PlanStep, error) {
+func (o *operations) planFromFile(ctx context.Context, file string) ([]PlanStep, error) {
 	if file != "" {
-		if fault := rpc.Permit(ctx, rpc.Admin); fault != nil { // who may not see files of the host must not see what is wrong with them
+		// Only admins may name a file, because parse errors could reveal the content of any file on the host.
+		if fault := rpc.Permit(ctx, rpc.Admin); fault != nil {
 			return nil, fault
 		}
 		if !filepath.IsAbs(file) {
 			return nil, rpc.NewFault(rpc.IncorrectParameters, "file is not an absolute path")
 		}
 	}
-	cfg, err := o.read(file)
+	cfg, err := o.readConfig(file)
 	if err != nil {
-		return nil, unreadable(ctx, err)
+		return nil, detailedConfigFault(ctx, err)
 	}
 	return o.plan(ctx, cfg)
 }
@@ -85,7 +90,7 @@ func (o *operations) planOf(ctx context.Context, file string) ([]PlanStep, error
 func (o *operations) plan(ctx context.Context, cfg *config.Config) ([]PlanStep, error) {
 	planned, err := o.sup.Plan(cfg)
 	if err != nil {
-		return nil, unreadable(ctx, err)
+		return nil, detailedConfigFault(ctx, err)
 	}
 	steps := PlanSteps(o.history.Node(), planned)
 	if o.running != nil {
@@ -101,13 +106,15 @@ func (o *operations) plan(ctx context.Context, cfg *config.Config) ([]PlanStep, 
 	return steps, nil
 }
 
-// reloadAction is what makes options hold that an update does not apply.
+// reloadAction is the PlanStep action for options that an update does not apply, and that take effect only
+// after a reload.
 const reloadAction = "reload"
 
-// unreadable has the fault tell all that is wrong.
-func unreadable(ctx context.Context, err error) error {
-	if wrong, ok := errors.AsType[*config.Error](err); ok {
-		return configFault(ctx, wrong, (*config.Error).Error)
+// detailedConfigFault converts a configuration error to a fault that lists all problems. It returns other
+// errors unchanged.
+func detailedConfigFault(ctx context.Context, err error) error {
+	if invalid, ok := errors.AsType[*config.Error](err); ok {
+		return configFault(ctx, invalid, (*config.Error).Error)
 	}
 	return err
 }

@@ -6,30 +6,35 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// ReleaseStatus is the answer of ops.releases.
+// ReleaseStatus is the result of ops.releases.
 type ReleaseStatus struct {
-	Releases []Release `xmlrpc:"releases"` // by name, newest first
-	Rollouts []Rollout `xmlrpc:"rollouts"` // the latest of each name
+	// Releases is sorted by name, and within each name newest first.
+	Releases []Release `xmlrpc:"releases"`
+	// Rollouts has the latest roll-out for each release name.
+	Rollouts []Rollout `xmlrpc:"rollouts"`
 
 	Differences []ReleaseDifference `xmlrpc:"differences"`
 }
 
-// ReleaseDifference says why a node is not known to use the release that it should.
+// ReleaseDifference explains why a node is not confirmed to run the expected version of a release.
 type ReleaseDifference struct {
-	Name string `xmlrpc:"name"` // of the release
+	// Name is the name of the release.
+	Name string `xmlrpc:"name"`
 	Node string `xmlrpc:"node"`
 	Text string `xmlrpc:"text"`
 }
 
-// Release is a version of a program that a node has on its disk.
+// Release is a deployed version of a program that is stored on the disk of a node.
 type Release struct {
-	Name   string   `xmlrpc:"name"`
-	Number int      `xmlrpc:"number"`
-	File   string   `xmlrpc:"file"`
-	Sum    string   `xmlrpc:"sum"`
-	Since  float64  `xmlrpc:"since"` // Unix time of its first roll-out
-	User   string   `xmlrpc:"user"`
-	Nodes  []string `xmlrpc:"nodes"` // that use it
+	Name   string `xmlrpc:"name"`
+	Number int    `xmlrpc:"number"`
+	File   string `xmlrpc:"file"`
+	Sum    string `xmlrpc:"sum"`
+	// Since is the Unix time of the first roll-out of this version.
+	Since float64 `xmlrpc:"since"`
+	User  string  `xmlrpc:"user"`
+	// Nodes lists the nodes that use this version.
+	Nodes []string `xmlrpc:"nodes"`
 }
 
 const releasesMethod = "ops.releases"
@@ -38,7 +43,7 @@ func releaseMethods(r Rollouts) []rpc.Method {
 	back := rpc.Param{
 		Name:    "back",
 		Kind:    rpc.Int,
-		Default: noBack,
+		Default: noRollback,
 		Doc:     "needed: the number of a kept release, or 0 for the one before",
 	}
 	return []rpc.Method{
@@ -58,7 +63,7 @@ func releaseMethods(r Rollouts) []rpc.Method {
 			},
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				var names []string
-				for _, name := range member[[]any](a, "names") {
+				for _, name := range optionValue[[]any](a, "names") {
 					names = append(names, asText(name))
 				}
 				return r.Releases(ctx, names)
@@ -75,11 +80,11 @@ func releaseMethods(r Rollouts) []rpc.Method {
 			}}, optionsParam(append(rolloutMembers(0), back)...)...),
 			Result: rpc.Result{Kind: rpc.Struct, Doc: "the roll-out, for ops.rollout", Type: Rollout{}},
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				o, err := rolloutOptions(a[1:])
+				o, err := parseRolloutOptions(a[1:])
 				if err != nil {
 					return nil, err
 				}
-				number := member[int](a[1:], back.Name)
+				number := optionValue[int](a[1:], back.Name)
 				if number < 0 {
 					return nil, rpc.NewFault(rpc.IncorrectParameters,
 						"back is needed; a new release comes by PUT /ops/releases/NAME")

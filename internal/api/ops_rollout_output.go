@@ -9,12 +9,14 @@ import (
 
 // RolloutOutput is the result of ops.rollout_output.
 type RolloutOutput struct {
-	Rollout Rollout      `xmlrpc:"rollout"`
-	Output  []OutputLine `xmlrpc:"output"` // what is new since the cursor of the request
-	Cursor  string       `xmlrpc:"cursor"` // for the next request
+	Rollout Rollout `xmlrpc:"rollout"`
+	// Output has the lines that were written after the cursor in the request.
+	Output []OutputLine `xmlrpc:"output"`
+	// Cursor is the value that the client passes in its next request to get only newer output.
+	Cursor string `xmlrpc:"cursor"`
 }
 
-// OutputLine is a line that prepare or prepare_once has written on a node.
+// OutputLine is a line of output from a release's prepare or prepare_once command on one node.
 type OutputLine struct {
 	Node string `xmlrpc:"node"`
 	Text string `xmlrpc:"text"`
@@ -34,18 +36,18 @@ func rolloutOutputMethod(r Rollouts) rpc.Method {
 		),
 		Result: rpc.Result{Kind: rpc.Struct, Doc: "the roll-out, new output, and a cursor", Type: RolloutOutput{}},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-			name := member[string](a, "release")
+			name := optionValue[string](a, "release")
 			if caller.From(ctx).Programs != "" {
 				if name == "" {
-					return nil, notHis("release without a name")
+					return nil, outOfScopeFault("release without a name")
 				}
 				if _, err := r.Releases(ctx, []string{name}); err != nil {
 					return nil, err
 				}
 			}
-			serial := member[int](a, "serial")
-			seen := member[int](a, "seen")
-			return r.FollowOutput(ctx, name, serial, seen, member[string](a, "cursor"))
+			serial := optionValue[int](a, "serial")
+			seen := optionValue[int](a, "seen")
+			return r.FollowOutput(ctx, name, serial, seen, optionValue[string](a, "cursor"))
 		},
 	}
 }

@@ -10,56 +10,77 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Rollouts brings sets and releases to the nodes. Its errors are faults.
+// Rollouts distributes configuration sets (versioned groups of configuration files) and program releases to the
+// nodes. Its errors are RPC faults.
 type Rollouts interface {
 	PlanSet(context.Context, SetRequest) (SetPlan, error)
-	// ApplySet returns the roll-out when it has begun; the zero value if all nodes have the set already.
+	// ApplySet starts the roll-out of a configuration set and returns without waiting for the end. It returns
+	// the zero Rollout if all nodes already have the set.
 	ApplySet(context.Context, SetRequest) (Rollout, error)
 	Fleet(context.Context) FleetStatus
-	// DeployBack begins the roll-out of a kept release, 0 for the one before, or ends the one that runs.
+	// RollBackRelease starts the roll-out of a retained version of a release, or aborts the roll-out in
+	// progress. The number 0 selects the previous version.
 	DeployBack(ctx context.Context, name string, number int, o RolloutOptions) (Rollout, error)
-	// Releases returns those of the names, or all that the caller has.
+	// Releases returns the status of the named releases. Without names, it returns all releases that the caller
+	// may access.
 	Releases(ctx context.Context, names []string) (ReleaseStatus, error)
-	// Watch calls changed with the latest roll-out of each set and release, and again after each step, until ctx ends. It asks no other node.
+	// Watch calls changed with the latest roll-out of each configuration set and release, and again after each
+	// step, until ctx is canceled. It sends no requests to other nodes.
 	Watch(ctx context.Context, changed func(Rollout))
-	// Follow returns a roll-out when it has ended or has more than seen lines, or after some seconds. The serial 0 stands for the latest, at once.
+	// Follow waits until a roll-out has ended or has more than seen progress lines, or until a timeout of some
+	// seconds. If serial is 0, it returns the latest roll-out immediately.
 	Follow(ctx context.Context, subject rollout.Subject, serial, seen int) (Rollout, error)
-	// FollowOutput is Follow for a release. It also returns when a command of the release has output beyond the cursor.
+	// FollowOutput is like Follow for a release, but it also returns when a command of the release has written
+	// output beyond the cursor.
 	FollowOutput(ctx context.Context, name string, serial, seen int, cursor string) (RolloutOutput, error)
-	// LocalVersions returns the state of each set and release as this node knows it. It does not wait.
+	// LocalVersions returns the state of each configuration set and release as this node knows it. It does not
+	// block.
 	LocalVersions() []LocalVersion
 }
 
-// LocalVersion is the state of a set or a release on one node.
+// LocalVersion is the state of a configuration set or a release on one node.
 type LocalVersion struct {
 	Subject rollout.Subject
-	State   string // of the latest roll-out
-	Takes   bool   // the node takes part in the roll-outs of Subject; if not, the other fields are zero
-	Number  int    // of the version in use, 0 for none
-	Behind  bool   // the node does not have the version that the cluster has agreed on
+	// State is the state of the latest roll-out.
+	State string
+	// Participates is true if the node takes part in the roll-outs of Subject. Otherwise the other fields are
+	// zero.
+	Takes bool
+	// Number is the number of the version in use, or 0 if there is none.
+	Number int
+	// Behind is true if the node lacks the version that the cluster has agreed on.
+	Behind bool
 }
 
-// Rollout is a roll-out as clients see it. Without one, all members are empty.
+// Rollout describes a roll-out to RPC clients. All fields are empty if there has been no roll-out.
 type Rollout struct {
-	Name      string   `xmlrpc:"name"`   // of the set or the release
-	Number    int      `xmlrpc:"number"` // of its version
-	Set       int      `xmlrpc:"set"`    // the same for a set, 0 for a release
-	Serial    int      `xmlrpc:"serial"` // counts the roll-outs of that name
-	User      string   `xmlrpc:"user"`
-	Node      string   `xmlrpc:"node"` // that changes now, or that was not good
-	Text      string   `xmlrpc:"text"` // why it goes back; else its last line
-	State     string   `xmlrpc:"state"`
-	Withdrawn bool     `xmlrpc:"withdrawn"` // the nodes go back, or have gone back
+	// Name is the name of the configuration set or the release.
+	Name string `xmlrpc:"name"`
+	// Number is the number of the version that is rolled out.
+	Number int `xmlrpc:"number"`
+	// Set equals Number for a configuration set, and is 0 for a release.
+	Set int `xmlrpc:"set"`
+	// Serial is the sequence number of this roll-out among those with the same name.
+	Serial int    `xmlrpc:"serial"`
+	User   string `xmlrpc:"user"`
+	// Node is the node that is being updated, or the node on which the roll-out failed.
+	Node string `xmlrpc:"node"`
+	// Text is the reason for a rollback, or otherwise the last progress line.
+	Text  string `xmlrpc:"text"`
+	State string `xmlrpc:"state"`
+	// Withdrawn is true if the nodes are rolling back or have rolled back.
+	Withdrawn bool     `xmlrpc:"withdrawn"`
 	Lines     []string `xmlrpc:"lines"`
-	Failing   []string `xmlrpc:"failing"` // the processes that should run and do not, each with the reason
+	// Failing lists the processes that should be running but are not, each with the reason.
+	Failing []string `xmlrpc:"failing"`
 }
 
-// RolloutOf returns what clients see of a roll-out.
+// RolloutOf converts the internal state of a roll-out to the form that RPC clients receive.
 func RolloutOf(r rollout.Rollout) Rollout {
 	if r.Phase == 0 {
 		return Rollout{}
 	}
-	shown := Rollout{
+	result := Rollout{
 		Name:      r.Subject.Name(),
 		Number:    r.To.Number,
 		Serial:    r.ID.Serial,
@@ -72,15 +93,15 @@ func RolloutOf(r rollout.Rollout) Rollout {
 		Lines:     r.Lines(),
 	}
 	if r.Subject.Kind() == rollout.Set {
-		shown.Set = r.To.Number
+		result.Set = r.To.Number
 	}
-	if shown.Text == "" {
-		shown.Text = shown.Lines[len(shown.Lines)-1]
+	if result.Text == "" {
+		result.Text = result.Lines[len(result.Lines)-1]
 	}
-	return shown
+	return result
 }
 
-// RolloutOptions say how a version goes from node to node.
+// RolloutOptions controls the order and the pace in which a roll-out updates the nodes.
 type RolloutOptions struct {
 	First          string
 	Parallel       int
@@ -89,12 +110,13 @@ type RolloutOptions struct {
 }
 
 const (
-	// DefaultSoak is how many seconds changed processes have to stay RUNNING.
+	// DefaultSoak is the default number of seconds for which changed processes must stay RUNNING before a
+	// roll-out continues.
 	DefaultSoak = 10
 	maxSoak     = 24 * 60 * 60
 )
 
-// NewRolloutOptions checks the options of a client. soak is in seconds.
+// NewRolloutOptions validates the roll-out options that a client sent. soak is in seconds.
 func NewRolloutOptions(first string, parallel, soak int, withoutMissing bool) (RolloutOptions, error) {
 	if parallel < 1 || soak < 0 || soak > maxSoak {
 		return RolloutOptions{}, rpc.NewFault(rpc.IncorrectParameters,
@@ -117,10 +139,11 @@ func rolloutMembers(soak int) []rpc.Param {
 	}
 }
 
-// rolloutOptions reads the members of rolloutMembers from the first of the arguments.
-func rolloutOptions(a rpc.Args) (RolloutOptions, error) {
-	return NewRolloutOptions(member[string](a, "first"), member[int](a, "parallel"), member[int](a, "soak"),
-		member[bool](a, "without_missing"))
+// parseRolloutOptions reads the options that rolloutMembers declares from the first argument of a call.
+func parseRolloutOptions(a rpc.Args) (RolloutOptions, error) {
+	return NewRolloutOptions(optionValue[string](a, "first"), optionValue[int](a, "parallel"),
+		optionValue[int](a, "soak"),
+		optionValue[bool](a, "without_missing"))
 }
 
 func rolloutMethods(r Rollouts) []rpc.Method {
@@ -139,20 +162,20 @@ func rolloutMethods(r Rollouts) []rpc.Method {
 			rpc.Param{Name: "seen", Kind: rpc.Int, Doc: "how many lines the client has"}),
 		Result: rpc.Result{Kind: rpc.Struct, Doc: "the roll-out with all its lines so far", Type: Rollout{}},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-			subject := rollout.Of(rollout.Set, member[string](a, "set"))
-			release := member[string](a, "release")
+			subject := rollout.Of(rollout.Set, optionValue[string](a, "set"))
+			release := optionValue[string](a, "release")
 			if release != "" {
 				subject = rollout.Of(rollout.Release, release)
 			}
 			if caller.From(ctx).Programs != "" {
 				if release == "" {
-					return nil, notHis(string(subject))
+					return nil, outOfScopeFault(string(subject))
 				}
 				if _, err := r.Releases(ctx, []string{release}); err != nil {
 					return nil, err
 				}
 			}
-			return r.Follow(ctx, subject, member[int](a, "serial"), member[int](a, "seen"))
+			return r.Follow(ctx, subject, optionValue[int](a, "serial"), optionValue[int](a, "seen"))
 		},
 	})
 }

@@ -31,8 +31,8 @@ func (o *operations) servicesMethod() rpc.Method {
 			Type: []discovery.Endpoint(nil),
 		},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-			found, err := o.endpoints(caller.From(ctx), member[[]any](a, "names"))
-			switch format := member[string](a, "format"); {
+			found, err := o.endpoints(caller.From(ctx), optionValue[[]any](a, "names"))
+			switch format := optionValue[string](a, "format"); {
 			case err != nil || format == "":
 				return found, err
 			case format != "prometheus":
@@ -44,8 +44,9 @@ func (o *operations) servicesMethod() rpc.Method {
 	}
 }
 
-// endpoints returns those of the named services that belong to programs of the caller.
-func (o *operations) endpoints(who caller.Caller, wanted []any) ([]discovery.Endpoint, error) {
+// endpoints returns the endpoints of the wanted services, or of all services if wanted is empty. It omits the
+// endpoints of processes that the caller may not access.
+func (o *operations) endpoints(client caller.Caller, wanted []any) ([]discovery.Endpoint, error) {
 	snapshot := o.directory.Snapshot()
 	services := snapshot.Services
 	var names []string
@@ -69,7 +70,7 @@ func (o *operations) endpoints(who caller.Caller, wanted []any) ([]discovery.End
 	if len(wanted) == 0 && len(found) == 0 && (snapshot.HasStrangers || len(snapshot.Doubtful) > 0) {
 		return nil, unknownEndpoints("all services")
 	}
-	return slices.DeleteFunc(found, func(e discovery.Endpoint) bool { return !who.May(e.Name) }), nil
+	return slices.DeleteFunc(found, func(e discovery.Endpoint) bool { return !client.May(e.Name) }), nil
 }
 
 func unknownEndpoints(of string) error {
@@ -77,7 +78,7 @@ func unknownEndpoints(of string) error {
 		"the endpoints of "+of+" are unknown, because this node does not hear all its peers. Ask another node")
 }
 
-// scrapeTargets returns endpoints as the HTTP service discovery of Prometheus wants them.
+// scrapeTargets converts endpoints to the format of Prometheus's HTTP service discovery.
 func scrapeTargets(found []discovery.Endpoint) []rpc.Map {
 	groups := make([]rpc.Map, len(found))
 	for i, e := range found {

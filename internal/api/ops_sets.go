@@ -8,47 +8,57 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// SetRequest asks for a new set.
+// SetRequest is a request to plan or apply a configuration set, which is a versioned group of configuration
+// files.
 type SetRequest struct {
 	RolloutOptions
-	Name  string
-	Files map[string][]byte // nil for a kept set
-	Back  int               // its number; 0 for the set before
-	Plan  string            // the ID of the plan that the user has seen; "" for none
+	Name string
+	// Files maps file names to their content. It is nil for a rollback to a retained version.
+	Files map[string][]byte
+	// RollbackTo is the number of the retained version to roll back to. 0 selects the previous version.
+	Back int
+	// Plan is the ID of the plan that the user has reviewed, or "" if there is none.
+	Plan string
 }
 
-// SetPlan is what a set would change.
+// SetPlan describes the changes that applying a configuration set would make.
 type SetPlan struct {
-	ID       string     `xmlrpc:"id"`
-	Epoch    int        `xmlrpc:"-"`
-	Sum      string     `xmlrpc:"sum"`
-	New      bool       `xmlrpc:"new"`  // a node lacks these files
-	Ends     string     `xmlrpc:"ends"` // the roll-out that back would end; the rest of the plan is empty then
-	Nodes    []NodePlan `xmlrpc:"nodes"`
-	Rules    []string   `xmlrpc:"rules"` // a line for each application whose rules change
-	Errors   []string   `xmlrpc:"errors"`
-	Warnings []string   `xmlrpc:"warnings"`
+	ID    string `xmlrpc:"id"`
+	Epoch int    `xmlrpc:"-"`
+	Sum   string `xmlrpc:"sum"`
+	// New is true if at least one node does not have these files yet.
+	New bool `xmlrpc:"new"`
+	// Ends describes the roll-out in progress that a rollback would abort. If it is set, the rest of the plan
+	// is empty.
+	Ends  string     `xmlrpc:"ends"`
+	Nodes []NodePlan `xmlrpc:"nodes"`
+	// Rules has one line for each application whose rules change.
+	Rules    []string `xmlrpc:"rules"`
+	Errors   []string `xmlrpc:"errors"`
+	Warnings []string `xmlrpc:"warnings"`
 }
 
-// NodePlan is what a set would change on one node.
+// NodePlan describes the changes that applying a configuration set would make on one node.
 type NodePlan struct {
 	Node  string     `xmlrpc:"node"`
 	Steps []PlanStep `xmlrpc:"steps"`
 }
 
-// FleetStatus is the answer of ops.fleet.
+// FleetStatus is the result of ops.fleet. It shows which configuration sets the nodes use.
 type FleetStatus struct {
-	Nodes   []NodeSet `xmlrpc:"nodes"`
-	Rollout Rollout   `xmlrpc:"rollout"` // the one that runs, or the last
+	Nodes []NodeSet `xmlrpc:"nodes"`
+	// Rollout is the roll-out in progress, or otherwise the most recent roll-out.
+	Rollout Rollout `xmlrpc:"rollout"`
 }
 
-// NodeSet is the set of one name that a node uses.
+// NodeSet describes the version of a configuration set that one node uses.
 type NodeSet struct {
-	Node    string  `xmlrpc:"node"`
-	Name    string  `xmlrpc:"name"`
-	Set     int     `xmlrpc:"set"` // 0 for none, and for a node that does not answer
+	Node string `xmlrpc:"node"`
+	Name string `xmlrpc:"name"`
+	// Set is the version number. It is 0 if the node has no version or does not respond.
+	Set     int     `xmlrpc:"set"`
 	Sum     string  `xmlrpc:"sum"`
-	Since   float64 `xmlrpc:"since"` // Unix time
+	Since   float64 `xmlrpc:"since"` // Since is in Unix time.
 	User    string  `xmlrpc:"user"`
 	Differs string  `xmlrpc:"differs"`
 }
@@ -59,7 +69,7 @@ func setMethods(r Rollouts) []rpc.Method {
 		rpc.Param{
 			Name:    "back",
 			Kind:    rpc.Int,
-			Default: noBack,
+			Default: noRollback,
 			Doc:     "in place of files: the number of a kept set, or 0 for the set before",
 		},
 		rpc.Param{
@@ -87,7 +97,7 @@ func setMethods(r Rollouts) []rpc.Method {
 				Type: SetPlan{},
 			},
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				q, err := setRequest(a)
+				q, err := parseSetRequest(a)
 				if err != nil {
 					return nil, err
 				}
@@ -105,7 +115,7 @@ func setMethods(r Rollouts) []rpc.Method {
 				Type: Rollout{},
 			},
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				q, err := setRequest(a)
+				q, err := parseSetRequest(a)
 				if err != nil {
 					return nil, err
 				}
@@ -126,12 +136,16 @@ func setMethods(r Rollouts) []rpc.Method {
 	}
 }
 
-// noBack is the member back of a client that does not go back.
-const noBack = -1
+// noRollback is the default of the option back. It means that the client requests no rollback.
+const noRollback = -1
 
-func setRequest(a rpc.Args) (q SetRequest, err error) {
-	q = SetRequest{Name: member[string](a, "set"), Back: member[int](a, "back"), Plan: member[string](a, "plan")}
-	q.RolloutOptions, err = rolloutOptions(a)
+func parseSetRequest(a rpc.Args) (q SetRequest, err error) {
+	q = SetRequest{
+		Name: optionValue[string](a, "set"),
+		Back: optionValue[int](a, "back"),
+		Plan: optionValue[string](a, "plan"),
+	}
+	q.RolloutOptions, err = parseRolloutOptions(a)
 	if err != nil {
 		return q, err
 	}

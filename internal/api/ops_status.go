@@ -11,21 +11,28 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// ProcessStatus is one process in the answer of ops.status: the members of getProcessInfo and more.
+// ProcessStatus describes one process in the result of ops.status. It extends ProcessInfo with resource usage
+// and health.
 type ProcessStatus struct {
 	ProcessInfo
-	Node       string   `xmlrpc:"node"`
-	CPU        float64  `xmlrpc:"cpu"`      // percent of one processor
-	Memory     float64  `xmlrpc:"memory"`   // bytes; an int ends at 2 GB in XML-RPC
-	Restarts   int      `xmlrpc:"restarts"` // automatic restarts since the last requested start
-	Flapping   bool     `xmlrpc:"flapping"`
-	Problem    string   `xmlrpc:"problem"`    // what is wrong with it, "" for nothing
-	Protection []string `xmlrpc:"protection"` // the options in force that limit what it may touch
-	Job        bool     `xmlrpc:"job"`        // whether it has a schedule
+	Node string `xmlrpc:"node"`
+	// CPU is the usage in percent of one processor.
+	CPU float64 `xmlrpc:"cpu"`
+	// Memory is in bytes. It is a float because XML-RPC integers end at 2 GB.
+	Memory float64 `xmlrpc:"memory"`
+	// Restarts counts the automatic restarts since the last requested start.
+	Restarts int  `xmlrpc:"restarts"`
+	Flapping bool `xmlrpc:"flapping"`
+	// Problem describes the most serious problem of the process, or is "" if there is none.
+	Problem string `xmlrpc:"problem"`
+	// Protection lists the sandbox options that are in effect for the process.
+	Protection []string `xmlrpc:"protection"`
+	// Job is true if the process has a schedule.
+	Job bool `xmlrpc:"job"`
 }
 
 func (o *operations) statusMethod() rpc.Method {
-	return o.merged(rpc.Method{
+	return o.withNodesOption(rpc.Method{
 		Name:   "ops.status",
 		Doc:    "Tell how processes are, and what they take.",
 		Access: rpc.Read,
@@ -37,7 +44,7 @@ func (o *operations) statusMethod() rpc.Method {
 }
 
 func (o *operations) status(a rpc.Args) ([]ProcessStatus, error) {
-	names, err := o.namesOf(a, func(string) bool { return false })
+	names, err := o.selectNames(a, func(string) bool { return false })
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +74,8 @@ func (o *operations) status(a rpc.Args) ([]ProcessStatus, error) {
 		return all, nil
 	}
 	uses, err := o.meter.Measure(targets)
-	if err != nil { // the rest is worth showing
+	// The status is still useful without CPU and memory figures.
+	if err != nil {
 		return all, nil
 	}
 	for i := range all {

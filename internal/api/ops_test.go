@@ -24,12 +24,13 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// opsWorld is a node of a cluster of three, of which n2 answers as its calls say and n3 is gone.
+// opsWorld is one node of a three-node cluster. The responses of n2 are scripted, and n3 is down.
 type opsWorld struct {
 	*fakeCluster
 	asked []string
 	calls func(method string, args []any) (any, error)
-	lines []*http.Response // what n2 answers to one request for its logs after the other; nil is always the same line
+	// lines holds the responses of n2 to successive log requests. If it is nil, n2 always sends the same line.
+	lines []*http.Response
 }
 
 func (w *opsWorld) View() *cluster.View {
@@ -76,7 +77,8 @@ func newOpsWorld(t *testing.T) (*daemon, *opsWorld, *history.Log) {
 	return d, w, log
 }
 
-// TestHistoryOfNodes: one list, by time; who does not answer is left out, and is named by ops.on.
+// TestHistoryOfNodes checks that the histories of the nodes are merged by time. An unresponsive node is
+// skipped, but ops.on reports it.
 func TestHistoryOfNodes(t *testing.T) {
 	d, w, log := newOpsWorld(t)
 	log.Add(history.Record{Kind: history.Command, Name: "cat", Text: "here"})
@@ -103,10 +105,11 @@ func TestHistoryOfNodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var answers []NodeAnswer
-	if err := rpc.Assign(&answers, value); err != nil || len(answers) != 2 || answers[0].Error != "it is STOPPED" ||
-		answers[1].Code != rpc.BadName {
-		t.Errorf("%+v, %v", answers, err)
+	var responses []NodeAnswer
+	if err := rpc.Assign(&responses, value); err != nil || len(responses) != 2 ||
+		responses[0].Error != "it is STOPPED" ||
+		responses[1].Code != rpc.BadName {
+		t.Errorf("%+v, %v", responses, err)
 	}
 	if got := strings.Join(w.asked, " "); got != "h2:1 h2:1" {
 		t.Errorf("asked %s", got)
@@ -123,7 +126,7 @@ func TestHistoryOfNodes(t *testing.T) {
 	}
 }
 
-// TestNamesOfNodes: a process need not be here to be asked for elsewhere, nor on each node.
+// TestNamesOfNodes checks that a query for several nodes may name a process that only some of them have.
 func TestNamesOfNodes(t *testing.T) {
 	d, w, log := newOpsWorld(t)
 	log.Add(history.Record{Kind: history.Command, Name: "cat", Text: "here"})
@@ -142,9 +145,9 @@ func TestNamesOfNodes(t *testing.T) {
 		"two,cat": "n2 two | there\n",
 		"three":   "BAD_NAME",
 	} {
-		answer := httptest.NewRecorder()
-		Logs(d.table, d.deps).ServeHTTP(answer, httptest.NewRequest("GET", LogsPath+"?nodes=n2&names="+names, nil))
-		if got := answer.Body.String(); !strings.Contains(got, want) {
+		response := httptest.NewRecorder()
+		Logs(d.table, d.deps).ServeHTTP(response, httptest.NewRequest("GET", LogsPath+"?nodes=n2&names="+names, nil))
+		if got := response.Body.String(); !strings.Contains(got, want) {
 			t.Errorf("the logs of %s: %s, want %s", names, got, want)
 		}
 	}
@@ -153,7 +156,7 @@ func TestNamesOfNodes(t *testing.T) {
 	}
 }
 
-// TestFollowOfNodes: when another node is upgraded, the next image of its daemon goes on with its lines.
+// TestFollowOfNodes checks that following the logs of another node continues across an upgrade of that node.
 func TestFollowOfNodes(t *testing.T) {
 	d, w, _ := newOpsWorld(t)
 	const later = "2026-12-24T10:32:07.123456Z"
@@ -167,9 +170,9 @@ func TestFollowOfNodes(t *testing.T) {
 	}
 	w.lines = []*http.Response{stream("before", http.Header{rpc.ResumeTrailer: {url.Values{"n2": {later}}.Encode()}}),
 		stream("after", nil)}
-	answer := httptest.NewRecorder()
-	Logs(d.table, d.deps).ServeHTTP(answer, httptest.NewRequest("GET", LogsPath+"?nodes=n2&n=0&follow=true", nil))
-	if got, want := answer.Body.String(), "n2 two | before\nn2 two | after\nn2 | (its lines have ended)\n"; got != want {
+	response := httptest.NewRecorder()
+	Logs(d.table, d.deps).ServeHTTP(response, httptest.NewRequest("GET", LogsPath+"?nodes=n2&n=0&follow=true", nil))
+	if got, want := response.Body.String(), "n2 two | before\nn2 two | after\nn2 | (its lines have ended)\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	if len(w.asked) != 2 || !strings.Contains(w.asked[0], "n=0") || strings.Contains(w.asked[1], "n=0") ||
@@ -178,7 +181,7 @@ func TestFollowOfNodes(t *testing.T) {
 	}
 }
 
-// TestWhyOfALoop: who has started it is told, however often it was started again since.
+// TestWhyOfALoop checks that ops.why names the user who started a process, even after many automatic restarts.
 func TestWhyOfALoop(t *testing.T) {
 	d, w, log := newOpsWorld(t)
 	w.calls = func(string, []any) (any, error) { return nil, errors.New("it does not answer") }
@@ -201,15 +204,16 @@ func TestWhyOfALoop(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var why Why
-		if err := rpc.Assign(&why, value); err != nil || len(why.Causes) != maxCauses ||
-			!strings.HasSuffix(why.Text, "by ops from 10.0.0.7") {
-			t.Errorf("here %v: %d causes, %v:\n%s", here, len(why.Causes), err, why.Text)
+		var reason Why
+		if err := rpc.Assign(&reason, value); err != nil || len(reason.Causes) != maxCauses ||
+			!strings.HasSuffix(reason.Text, "by ops from 10.0.0.7") {
+			t.Errorf("here %v: %d causes, %v:\n%s", here, len(reason.Causes), err, reason.Text)
 		}
 	}
 }
 
-// TestWhyWhereItRuns: the newest change is told, and that the process runs all the same.
+// TestWhyWhereItRuns checks that ops.why reports the latest state change, and also that the process is running
+// on another node.
 func TestWhyWhereItRuns(t *testing.T) {
 	d, w, _ := newOpsWorld(t)
 	w.calls = func(string, []any) (any, error) {
@@ -235,7 +239,7 @@ func TestWhyWhereItRuns(t *testing.T) {
 	}
 }
 
-// TestOnIsNoWayAround: who may only look here has nobody else act.
+// TestOnIsNoWayAround checks that a read-only user cannot use ops.on to change other nodes.
 func TestOnIsNoWayAround(t *testing.T) {
 	d, w, _ := newOpsWorld(t)
 	ctx := rpc.WithAccess(t.Context(), rpc.Read)
@@ -245,7 +249,7 @@ func TestOnIsNoWayAround(t *testing.T) {
 	}
 }
 
-// TestHistoryOptions: each wrong one is refused by its name.
+// TestHistoryOptions checks that the fault for an invalid option names that option.
 func TestHistoryOptions(t *testing.T) {
 	d, _, log := newOpsWorld(t)
 	for member, value := range map[string]any{
@@ -285,7 +289,7 @@ func TestHistoryOptions(t *testing.T) {
 	}
 }
 
-// TestLogsOptions: a number may come as one, or as the text of a query.
+// TestLogsOptions checks that a numeric option may be a number or a string from a URL query.
 func TestLogsOptions(t *testing.T) {
 	d, _, _ := newOpsWorld(t)
 	logs := Logs(d.table, d.deps)
@@ -323,7 +327,7 @@ func TestLogsOptions(t *testing.T) {
 	}
 }
 
-// TestWhyAfterCrash: a process that runs again has not said why its last run ended; that one has.
+// TestWhyAfterCrash checks that ops.why shows the output of the crashed run, not that of the restarted process.
 func TestWhyAfterCrash(t *testing.T) {
 	log, err := history.Open(t.TempDir(), history.Limits{}, slog.New(slog.DiscardHandler))
 	if err != nil {
@@ -340,17 +344,18 @@ func TestWhyAfterCrash(t *testing.T) {
 		p, err := d.sup.Process(process.ParseNamespec("web"))
 		return err == nil && p.Info.State == process.Running && p.Info.Restarts == 1
 	})
-	var why Why
+	var reason Why
 	value, err := d.call("ops.why", "web")
 	if err == nil {
-		err = rpc.Assign(&why, value)
+		err = rpc.Assign(&reason, value)
 	}
-	if want := "\nlast output of the run before: cannot reach db1"; err != nil || !strings.Contains(why.Text, want) {
-		t.Errorf("%v, %s", err, why.Text)
+	if want := "\nlast output of the run before: cannot reach db1"; err != nil || !strings.Contains(reason.Text, want) {
+		t.Errorf("%v, %s", err, reason.Text)
 	}
 }
 
-// TestDoctor: what all nodes tell of their cluster comes once, what is of each node does not, and errors come first.
+// TestDoctor checks that cluster-wide problems appear once, that problems of single nodes are all kept, and
+// that errors come first.
 func TestDoctor(t *testing.T) {
 	log, err := history.Open(t.TempDir(), history.Limits{}, slog.New(slog.DiscardHandler))
 	if err != nil {
@@ -395,7 +400,8 @@ func TestDoctor(t *testing.T) {
 	}
 }
 
-// TestPlanOfTheLastReading: after reloadConfig no other reading is needed to know what waits for a restart of the daemon.
+// TestPlanOfTheLastReading checks that ops.plan can list the options that need a daemon restart from the result
+// of reloadConfig, without reading the files again.
 func TestPlanOfTheLastReading(t *testing.T) {
 	log, err := history.Open(t.TempDir(), history.Limits{}, slog.New(slog.DiscardHandler))
 	if err != nil {
@@ -416,7 +422,8 @@ func TestPlanOfTheLastReading(t *testing.T) {
 	}
 }
 
-// TestPlanOfAFile: only an admin may have the daemon read any file, and all of its mistakes are told.
+// TestPlanOfAFile checks that only an admin may plan an arbitrary file, and that the fault lists all errors in
+// the file.
 func TestPlanOfAFile(t *testing.T) {
 	log, err := history.Open(t.TempDir(), history.Limits{}, slog.New(slog.DiscardHandler))
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// TokenInfo is one token in the answer of ops.token_list. Where there is nothing to say, a member is "".
+// TokenInfo describes an API token in the result of ops.token_list. Fields that do not apply are empty.
 type TokenInfo struct {
 	Name     string `xmlrpc:"name"`
 	Role     string `xmlrpc:"role"`
@@ -23,7 +23,8 @@ type TokenInfo struct {
 	Expires  string `xmlrpc:"expires"`
 	Created  string `xmlrpc:"created"`
 	By       string `xmlrpc:"by"`
-	Node     string `xmlrpc:"node"` // the node that made it
+	// Node is the node on which the token was created.
+	Node string `xmlrpc:"node"`
 }
 
 func (o *operations) tokenMethods() []rpc.Method {
@@ -80,7 +81,7 @@ func (o *operations) tokenMethods() []rpc.Method {
 			Doc:    "Have a token be good for nothing from now on.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{name},
-			Result: always,
+			Result: alwaysTrue,
 			Fn: func(_ context.Context, a rpc.Args) (any, error) {
 				if err := o.tokens.Revoke(a.String(0)); errors.Is(err, auth.ErrNoToken) {
 					return nil, rpc.NewFault(rpc.BadName, a.String(0))
@@ -103,27 +104,28 @@ func (o *operations) createToken(ctx context.Context, a rpc.Args) (any, error) {
 	if o.history != nil {
 		t.Node = o.history.Node()
 	}
-	wrong := func(text string) error { return rpc.NewFault(rpc.IncorrectParameters, text) }
+	invalid := func(text string) error { return rpc.NewFault(rpc.IncorrectParameters, text) }
 	if err := config.CheckAccount(t.Name); err != nil {
-		return nil, wrong(err.Error())
+		return nil, invalid(err.Error())
 	}
 	if !slices.Contains(config.Roles, t.Role) {
-		return nil, wrong("role: " + t.Role + " is none of " + strings.Join(config.Roles, ", "))
+		return nil, invalid("role: " + t.Role + " is none of " + strings.Join(config.Roles, ", "))
 	}
 	for _, p := range option("programs").([]any) {
 		text := strings.TrimSpace(asText(p))
-		if text == "" { // which would stand for all of them
-			return nil, wrong("programs: they are not all texts")
+		// An empty pattern is rejected, because it would grant access to all programs.
+		if text == "" {
+			return nil, invalid("programs: they are not all texts")
 		}
 		t.Programs = append(t.Programs, text)
 	}
 	if t.Programs != nil && t.Role == config.Roles[len(config.Roles)-1] {
-		return nil, wrong("programs: an admin has all of them")
+		return nil, invalid("programs: an admin has all of them")
 	}
 	if text := option("expires").(string); text != "" {
 		span, err := timespec.Span(text)
 		if err != nil {
-			return nil, wrong("expires: " + text + " is no time such as 12h or 30d")
+			return nil, invalid("expires: " + text + " is no time such as 12h or 30d")
 		}
 		t.Expires = now.Add(span)
 	}

@@ -8,14 +8,16 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// TestTokenOptions: what is not understood makes no token, least of all one for everything and for ever.
+// TestTokenOptions checks that invalid options create no token, and in particular no unrestricted or
+// non-expiring token.
 func TestTokenOptions(t *testing.T) {
 	o := &operations{tokens: auth.NewTokens(nil, func([]auth.Token) error { return nil })}
 	for _, tt := range []struct {
 		role    string
 		list    []any
 		expires string
-		text    string // of the fault; "" for a token
+		// text is the expected fault text, or "" if a token is expected.
+		text string
 	}{
 		{"read", nil, "", ""},
 		{"operate", []any{"web:*", " cat "}, "1h30m", ""},

@@ -18,7 +18,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Why is the answer of ops.why.
+// Why is the result of ops.why. It explains the state of a process or a node.
 type Why struct {
 	Name   string           `xmlrpc:"name"`
 	State  string           `xmlrpc:"state"`
@@ -28,74 +28,79 @@ type Why struct {
 
 const (
 	maxCauses = 20
-	// wordsWait is how long the last line of output is waited for.
-	wordsWait = time.Second
-	// before is how long what others have done may lie before the first change that it has led to.
-	before = time.Minute
+	// lastOutputTimeout limits how long ops.why waits for the last output of a process.
+	lastOutputTimeout = time.Second
+	// causeLookback is how long before a process's first state change a history record, such as a user's
+	// command, can still count as its cause.
+	causeLookback = time.Minute
 )
 
-// why tells why a process, or a node, is as it is. With here, this node alone is asked.
-func (o *operations) why(ctx context.Context, name string, here bool) (Why, error) {
+// explain implements ops.why, which explains the state of a process or a node. If localOnly is true, it does
+// not query other nodes.
+func (o *operations) explain(ctx context.Context, name string, localOnly bool) (Why, error) {
 	ns, now := process.ParseNamespec(name), time.Now()
-	w := Why{Name: ns.String(), Causes: o.causes(ctx, ns.String())}
+	w := Why{Name: ns.String(), Causes: o.findCauses(ctx, ns.String())}
 	var lines []string
 	p, err := o.sup.Process(ns)
 	if err == nil {
 		w.State = p.Info.State.String()
-		lines = o.headlines(ctx, &p, now)
+		lines = o.summarize(ctx, &p, now)
 	}
-	if o.cluster == nil || here {
-		if err != nil && !here {
+	if o.cluster == nil || localOnly {
+		if err != nil && !localOnly {
 			return Why{}, rpc.NewFault(rpc.BadName, name)
 		}
-		w.Text = strings.Join(append(lines, told(w.Causes, now, false)...), "\n")
+		w.Text = strings.Join(append(lines, formatCauses(w.Causes, now, false)...), "\n")
 		return w, nil
 	}
 	view := o.cluster.View()
-	shown := view.Process(ns)
-	if shown == nil && err != nil {
-		return o.whyNode(ctx, view, name, now)
+	clusterProcess := view.Process(ns)
+	if clusterProcess == nil && err != nil {
+		return o.explainNode(ctx, view, name, now)
 	}
-	others, _ := o.targets([]any{"all"}) // all is no wrong name
+	// The name "all" is always valid, so the error can be ignored.
+	others, _ := o.resolveTargets([]any{"all"})
 	others = slices.DeleteFunc(others, func(t target) bool { return t.identifier == "" })
 	latest := newestChange(w.Causes)
 	var running []string
 	if w.State == process.Running.String() {
 		running = append(running, o.history.Node())
 	}
-	var answering []target
-	for i, answer := range o.ask(ctx, others, "ops.why", name, true) {
+	var responders []target
+	for i, response := range o.callNodes(ctx, others, "ops.why", name, true) {
 		var other Why
-		if answer.Error != "" || rpc.Assign(&other, answer.Value) != nil {
-			continue // those that are there are enough
+		if response.Error != "" || rpc.Assign(&other, response.Value) != nil {
+			// Nodes that do not respond are skipped.
+			continue
 		}
-		answering = append(answering, others[i])
+		responders = append(responders, others[i])
 		history.FillLegacyEvents(other.Causes)
 		w.Causes = append(w.Causes, other.Causes...)
 		if other.State == process.Running.String() {
-			running = append(running, answer.Node)
+			running = append(running, response.Node)
 		}
 		if at := newestChange(other.Causes); at > latest || w.State == "" {
-			latest, w.State, lines = at, other.State, strings.Split(first(other.Text), "\n")
+			latest, w.State, lines = at, other.State, strings.Split(cutSummary(other.Text), "\n")
 		}
 	}
-	if absent := findAbsentCopy(view, shown, answering, w.State != ""); absent != nil {
-		loss := o.findLoss(ctx, absent.node, answering)
+	if absent := findAbsentCopy(view, clusterProcess, responders, w.State != ""); absent != nil {
+		loss := o.findLoss(ctx, absent.node, responders)
 		w.Causes = append(w.Causes, loss...)
-		w.State, lines = shown.Shown.String(), []string{absent.headline(shown, loss, now)}
+		w.State, lines = clusterProcess.Shown.String(), []string{absent.headline(clusterProcess, loss, now)}
 	}
-	if shown != nil && shown.Explanation() != "" {
-		w.State = shown.Shown.String()
-		since := fromEpoch(shown.Forced)
-		lines = []string{fmt.Sprintf("%s is %s since %s: %s", w.Name, w.State, clock(since, now), shown.Explanation())}
+	if clusterProcess != nil && clusterProcess.Explanation() != "" {
+		w.State = clusterProcess.Shown.String()
+		since := fromEpoch(clusterProcess.Forced)
+		lines = []string{fmt.Sprintf("%s is %s since %s: %s", w.Name, w.State, formatTime(since, now),
+			clusterProcess.Explanation())}
 	}
 	if len(running) > 0 && w.State != process.Running.String() {
 		slices.Sort(running)
 		lines = append(lines, "it is RUNNING on "+strings.Join(running, ", "))
 	}
-	lines = append(lines, ownerLines(o.owners, ns)...)
-	if shown != nil {
-		for _, p := range doctor.Member(view, view.Application(ns.Group), shown, now) {
+	lines = append(lines, describeLease(o.owners, ns)...)
+	if clusterProcess != nil {
+		for _, p := range doctor.Member(view, view.Application(ns.Group), clusterProcess, now) {
 			if p.Check == doctor.Conflict || p.Check == doctor.Missing {
 				lines = append(lines, p.Problem+": "+p.Cure)
 			}
@@ -104,14 +109,14 @@ func (o *operations) why(ctx context.Context, name string, here bool) (Why, erro
 	slices.SortStableFunc(w.Causes, func(a, b history.Record) int { return cmp.Compare(b.Time, a.Time) })
 	if len(w.Causes) > maxCauses {
 		rest := w.Causes[maxCauses-1:]
-		w.Causes = append(w.Causes[:maxCauses-1:maxCauses-1], rest[max(0, slices.IndexFunc(rest, begins))])
+		w.Causes = append(w.Causes[:maxCauses-1:maxCauses-1], rest[max(0, slices.IndexFunc(rest, isInitialStart))])
 	}
-	w.Text = strings.Join(append(lines, told(w.Causes, now, true)...), "\n")
+	w.Text = strings.Join(append(lines, formatCauses(w.Causes, now, true)...), "\n")
 	return w, nil
 }
 
-// first returns what stands before the causes in the text of a peer.
-func first(text string) string {
+// cutSummary returns the part of a peer's ops.why text that precedes the list of causes.
+func cutSummary(text string) string {
 	head, _, _ := strings.Cut(text, "\n\n")
 	return head
 }
@@ -125,16 +130,17 @@ func newestChange(causes []history.Record) string {
 	return ""
 }
 
-// causes returns what has led to the state of a process here, newest first, back to where its present run, or its end, began.
-func (o *operations) causes(ctx context.Context, name string) []history.Record {
+// findCauses returns the local history records that led to the state of a process, newest first. They go back
+// to the beginning of its current run or of its stop.
+func (o *operations) findCauses(ctx context.Context, name string) []history.Record {
 	ns := process.ParseNamespec(name)
-	who := caller.From(ctx)
-	whole := process.Namespec{Group: ns.Group}.String()
+	client := caller.From(ctx)
+	groupName := process.Namespec{Group: ns.Group}.String()
 	records := o.history.Select(history.Query{
 		Most: 5 * maxCauses,
 		Keep: func(r *history.Record) bool {
-			return r.Name == name || r.Kind != history.Process && (r.Name == whole || r.Name == ns.Group) &&
-				who.May(r.Name)
+			return r.Name == name || r.Kind != history.Process && (r.Name == groupName || r.Name == ns.Group) &&
+				client.May(r.Name)
 		},
 	})
 	causes, begin := []history.Record{}, ""
@@ -144,26 +150,29 @@ func (o *operations) causes(ctx context.Context, name string) []history.Record {
 		}
 		causes = append(causes, r)
 		if r.First {
-			begin = history.At(r.When().Add(-before))
+			begin = history.At(r.When().Add(-causeLookback))
 		}
 	}
-	if len(causes) == maxCauses && !slices.ContainsFunc(causes, begins) { // it ends again and again: who has started it counts all the same
+	// In a crash loop, automatic restarts fill the list. The record of the original start is added anyway.
+	if len(causes) == maxCauses && !slices.ContainsFunc(causes, isInitialStart) {
 		first := o.history.Select(history.Query{
 			Most: 1,
-			Keep: func(r *history.Record) bool { return r.Name == name && begins(*r) },
+			Keep: func(r *history.Record) bool { return r.Name == name && isInitialStart(*r) },
 		})
 		causes = append(causes[:maxCauses-len(first)], first...)
 	}
 	return causes
 }
 
-// begins reports whether a process was started by somebody, or with the daemon, and not again by itself.
-func begins(r history.Record) bool {
+// isInitialStart reports whether a record describes a start by a user or at daemon startup, as opposed to an
+// automatic restart.
+func isInitialStart(r history.Record) bool {
 	return r.Kind == history.Process && r.State == process.Starting.String() && r.Event != history.EventRestart
 }
 
-// told says causes, a line each.
-func told(causes []history.Record, now time.Time, nodes bool) (lines []string) {
+// formatCauses formats one line for each history record, after an empty line. If nodes is true, each line names
+// its node.
+func formatCauses(causes []history.Record, now time.Time, nodes bool) (lines []string) {
 	if len(causes) > 0 {
 		lines = append(lines, "")
 	}
@@ -172,13 +181,14 @@ func told(causes []history.Record, now time.Time, nodes bool) (lines []string) {
 		if nodes {
 			where = " " + r.Node
 		}
-		lines = append(lines, clock(r.When(), now)+where+" "+r.Text)
+		lines = append(lines, formatTime(r.When(), now)+where+" "+r.Text)
 	}
 	return lines
 }
 
-// headlines are the sentences that come first.
-func (o *operations) headlines(ctx context.Context, p *supervisor.Process, now time.Time) []string {
+// summarize returns the first lines of the ops.why text for a local process: its state, the reasons and its
+// last output.
+func (o *operations) summarize(ctx context.Context, p *supervisor.Process, now time.Time) []string {
 	i := &p.Info
 	text := i.Namespec().String() + " is " + i.State.String()
 	since := i.Start
@@ -186,47 +196,47 @@ func (o *operations) headlines(ctx context.Context, p *supervisor.Process, now t
 		since = i.Stop
 	}
 	if !since.IsZero() {
-		text += " since " + clock(since, now)
+		text += " since " + formatTime(since, now)
 	}
-	var why []string
+	var reasons []string
 	if i.State != process.Running {
 		if i.WaitKind == process.WaitForLease {
-			why = append(why, "waiting for "+i.Waiting)
+			reasons = append(reasons, "waiting for "+i.Waiting)
 		} else if i.Waiting != "" {
-			why = append(why, "waits for "+i.Waiting)
+			reasons = append(reasons, "waits for "+i.Waiting)
 		}
 		if how := doctor.Ending(i); how != "" {
-			why = append(why, how)
+			reasons = append(reasons, how)
 		}
 		if by := i.Cause.By.String(); by != "" && i.State == process.Stopped && !i.Stop.IsZero() {
-			why = append(why, "stopped by "+by)
+			reasons = append(reasons, "stopped by "+by)
 		}
 	}
 	if i.Runs > 0 {
-		why = append(why, fmt.Sprintf("%d runs are in progress (overlap=allow)", i.Runs))
+		reasons = append(reasons, fmt.Sprintf("%d runs are in progress (overlap=allow)", i.Runs))
 	}
 	last := o.lastCrash(i)
 	if last != nil && last.Cause != "" && i.State != process.Running {
-		why = append(why, last.Cause)
+		reasons = append(reasons, last.Cause)
 	}
 	for _, problem := range doctor.Process(i, now) {
 		switch problem.Check {
 		case doctor.Flapping:
-			why = append(why, fmt.Sprintf("it is flapping, started again %d times by itself", i.Restarts))
+			reasons = append(reasons, fmt.Sprintf("it is flapping, started again %d times by itself", i.Restarts))
 		case doctor.Unhealthy:
-			why = append(why, problem.Problem+", since "+clock(i.Unhealthy.Since, now))
+			reasons = append(reasons, problem.Problem+", since "+formatTime(i.Unhealthy.Since, now))
 		}
 	}
 	if i.Start.IsZero() && i.State == process.Stopped && !p.Spec.Autostart {
-		why = append(why, "no user has started it, and it has autostart=false")
+		reasons = append(reasons, "no user has started it, and it has autostart=false")
 	}
 	if i.Start.IsZero() && i.State == process.Stopped && o.catchUp != nil {
 		if reason := o.catchUp(); reason != "" {
-			why = append(why, reason)
+			reasons = append(reasons, reason)
 		}
 	}
-	if len(why) > 0 {
-		text += ": " + strings.Join(why, ", ")
+	if len(reasons) > 0 {
+		text += ": " + strings.Join(reasons, ", ")
 	}
 	lines := []string{text}
 	label, output := o.lastOutput(ctx, i, last)
@@ -250,23 +260,23 @@ func (o *operations) headlines(ctx context.Context, p *supervisor.Process, now t
 	return lines
 }
 
-// whyNode tells why a node is as it is.
-func (o *operations) whyNode(ctx context.Context, view *cluster.View, name string, now time.Time) (Why, error) {
+// explainNode implements ops.why for the name of a node.
+func (o *operations) explainNode(ctx context.Context, view *cluster.View, name string, now time.Time) (Why, error) {
 	found := view.Resolve(name)
 	if len(found) != 1 {
 		return Why{}, rpc.NewFault(rpc.BadName, name)
 	}
 	i := found[0]
-	w := Why{Name: i.Nick, State: i.State.String(), Causes: o.causes(ctx, i.Nick)}
+	w := Why{Name: i.Nick, State: i.State.String(), Causes: o.findCauses(ctx, i.Nick)}
 	line := strings.Join(append([]string{i.Nick + " is " + w.State}, i.Reasons()...), ", ")
 	if i.State == cluster.InstanceStopped || i.State == cluster.InstanceFailed {
 		switch {
 		case i.TickAt.IsZero():
 			line += ": nothing was heard of it yet"
 		case i.Absence.Planned():
-			line += ", and was last heard at " + clock(i.TickAt, now)
+			line += ", and was last heard at " + formatTime(i.TickAt, now)
 		default:
-			line += ": nothing was heard of it since " + clock(i.TickAt, now)
+			line += ": nothing was heard of it since " + formatTime(i.TickAt, now)
 		}
 	}
 	lines := []string{line}
@@ -275,12 +285,12 @@ func (o *operations) whyNode(ctx context.Context, view *cluster.View, name strin
 			lines = append(lines, p.Problem+": "+p.Cure)
 		}
 	}
-	w.Text = strings.Join(append(lines, told(w.Causes, now, true)...), "\n")
+	w.Text = strings.Join(append(lines, formatCauses(w.Causes, now, true)...), "\n")
 	return w, nil
 }
 
-// clock shows a moment as short as it is clear.
-func clock(t, now time.Time) string {
+// formatTime formats t in local time. It omits the date if t is on the same day as now.
+func formatTime(t, now time.Time) string {
 	t, now = t.Local(), now.Local()
 	if t.YearDay() == now.YearDay() && t.Year() == now.Year() {
 		return t.Format("15:04:05")
@@ -288,8 +298,8 @@ func clock(t, now time.Time) string {
 	return t.Format("2006-01-02 15:04:05")
 }
 
-// process returns the one of that name, or the fault BAD_NAME.
-func (o *operations) process(name string) (supervisor.Process, error) {
+// findProcess returns the local process with the given name, or a BAD_NAME fault.
+func (o *operations) findProcess(name string) (supervisor.Process, error) {
 	p, err := o.sup.Process(process.ParseNamespec(name))
 	if err != nil {
 		err = rpc.NewFault(rpc.BadName, name)
@@ -297,9 +307,10 @@ func (o *operations) process(name string) (supervisor.Process, error) {
 	return p, err
 }
 
-// lastCrash returns the report of the last run of a process if that has crashed, else nil.
+// lastCrash returns the crash report for the last run of a process, or nil if that run did not crash.
 func (o *operations) lastCrash(i *process.Info) *crash.Report {
-	if i.Stop.IsZero() || i.PID != 0 && i.Restarts == 0 { // nor does it matter when somebody has started it since
+	// An earlier crash is irrelevant if the process was started on request since then.
+	if i.Stop.IsZero() || i.PID != 0 && i.Restarts == 0 {
 		return nil
 	}
 	reports := o.crashes.Select(isName(i.Namespec().String()))
@@ -309,8 +320,9 @@ func (o *operations) lastCrash(i *process.Info) *crash.Report {
 	return &reports[0]
 }
 
-// lastOutput returns the last lines of the run that ended, and a label for them. Until a process is RUNNING, it returns
-// those of the present run if no run has crashed before.
+// lastOutput returns the last output lines of a process, and a label for them. If the process was restarted
+// after a crash, the lines are from the crashed run. Otherwise they are from the latest run, and there are none
+// while the process is RUNNING.
 func (o *operations) lastOutput(ctx context.Context, i *process.Info, last *crash.Report) (string, []string) {
 	if i.PID != 0 && last != nil && crash.LastLine(last.Output) != "" {
 		return "last output of the run before", last.Output
@@ -318,8 +330,9 @@ func (o *operations) lastOutput(ctx context.Context, i *process.Info, last *cras
 	if i.State == process.Running {
 		return "", nil
 	}
-	ctx, end := context.WithTimeout(ctx, wordsWait)
+	ctx, end := context.WithTimeout(ctx, lastOutputTimeout)
 	defer end()
-	lines, _ := o.sup.LastLines(ctx, i.Namespec()) // without an answer it is left out
+	// After an error or a timeout, the explanation simply omits the output.
+	lines, _ := o.sup.LastLines(ctx, i.Namespec())
 	return "last output", lines
 }

@@ -13,19 +13,20 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// An absentCopy is the copy of a process on a node that has not answered ops.why. Only the view of the cluster knows
-// its state.
+// An absentCopy is the copy of a process on a node that did not respond to ops.why. Its last known state comes
+// from the cluster view.
 type absentCopy struct {
 	at   *cluster.ProcessAt
 	node *cluster.InstanceView
 }
 
-// findAbsentCopy returns the copy that decides the state of p, if its node is neither this one nor among answering.
-// Otherwise, and if p is nil, it returns nil. hasState says whether any node has answered with a copy of its own.
-func findAbsentCopy(view *cluster.View, p *cluster.ProcessView, answering []target, hasState bool) *absentCopy {
+// findAbsentCopy returns the copy of p that determines its cluster-wide state, if that copy is on a remote node
+// that did not respond. Otherwise, or if p is nil, it returns nil. hasState is true if any responding node has
+// the process.
+func findAbsentCopy(view *cluster.View, p *cluster.ProcessView, responders []target, hasState bool) *absentCopy {
 	hasAnswered := func(identifier string) bool {
 		return identifier == view.Self.Identifier ||
-			slices.ContainsFunc(answering, func(t target) bool { return t.identifier == identifier })
+			slices.ContainsFunc(responders, func(t target) bool { return t.identifier == identifier })
 	}
 	if p == nil || slices.ContainsFunc(p.Running, hasAnswered) {
 		return nil
@@ -61,7 +62,7 @@ func (c *absentCopy) headline(p *cluster.ProcessView, loss []history.Record, now
 	}
 	text := p.Namespec.String() + " is " + p.Shown.String()
 	if !since.IsZero() {
-		text += " since " + clock(since, now)
+		text += " since " + formatTime(since, now)
 	}
 	text += ": "
 	if ending != "" {
@@ -82,16 +83,16 @@ func fromEpoch(seconds float64) time.Time {
 	return time.UnixMicro(int64(seconds * 1e6))
 }
 
-// findLoss returns the record of the present loss of a node, or an empty list. The record is in the history of the
-// node that was the Master at that time, so findLoss also asks the peers.
+// findLoss returns the history record of the current outage of a node, or an empty list. The node that was the
+// Master at that time wrote the record, so findLoss also queries the peers.
 func (o *operations) findLoss(ctx context.Context, node *cluster.InstanceView, peers []target) []history.Record {
 	if node.Absence.Kind != cluster.WasLost {
 		return nil
 	}
-	records := o.causes(ctx, node.Nick)
-	for _, answer := range o.ask(ctx, peers, "ops.why", node.Nick, true) {
+	records := o.findCauses(ctx, node.Nick)
+	for _, response := range o.callNodes(ctx, peers, "ops.why", node.Nick, true) {
 		var other Why
-		if answer.Error == "" && rpc.Assign(&other, answer.Value) == nil {
+		if response.Error == "" && rpc.Assign(&other, response.Value) == nil {
 			history.FillLegacyEvents(other.Causes)
 			records = append(records, other.Causes...)
 		}

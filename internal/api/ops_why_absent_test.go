@@ -38,7 +38,7 @@ func TestWhyOnAbsentNode(t *testing.T) {
 		name, config string
 		absence      cluster.Absence
 		info         cluster.ProcessInfo
-		want         string // the end of the first line
+		want         string // want is the expected end of the first line.
 	}{
 		{
 			name: "lost with its node", config: idleCopy, absence: lost,
@@ -94,13 +94,13 @@ func TestWhyOnAbsentNode(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			var why Why
-			if err := rpc.Assign(&why, value); err != nil {
+			var reason Why
+			if err := rpc.Assign(&reason, value); err != nil {
 				t.Fatal(err)
 			}
-			headline, rest, _ := strings.Cut(why.Text, "\n")
-			if why.State != tt.info.State.String() || !strings.HasSuffix(headline, tt.want) {
-				t.Errorf("got %s and %q, want %s and the end %q", why.State, headline, tt.info.State, tt.want)
+			headline, rest, _ := strings.Cut(reason.Text, "\n")
+			if reason.State != tt.info.State.String() || !strings.HasSuffix(headline, tt.want) {
+				t.Errorf("got %s and %q, want %s and the end %q", reason.State, headline, tt.info.State, tt.want)
 			}
 			wantsLoss := tt.absence.Kind == cluster.WasLost
 			if strings.Contains(rest, "the record of the loss") != wantsLoss {

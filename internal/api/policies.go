@@ -9,17 +9,19 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// policy says what a method needs besides the role that its Access names. The zero value suits a method that acts on
-// this node alone, or that calls methods on other nodes, which then authorize those calls themselves.
+// policy lists the authorization checks that a method needs in addition to the role in its Access field. The
+// zero value suits a method that acts only on this node, or that calls methods on other nodes, which authorize
+// those calls themselves.
 type policy struct {
 	// needsVerifiedCaller reports whether a call reveals files of the host, runs a binary or issues credentials.
 	// See [auth.RequireVerified].
 	needsVerifiedCaller func(rpc.Args) bool
-	// affects returns the nodes on which the cluster may carry the call out. Each of them must admit the caller.
+	// affects returns the nodes on which the cluster may execute the call. Each of them must authorize the
+	// caller.
 	affects func(call) processesByNode
 }
 
-// policies has the policy of each method that needs one.
+// policies maps method names to their additional authorization checks.
 var policies = map[string]policy{
 	"supvisors.start_application":   {affects: nodesThatHaveProcesses},
 	"supvisors.restart_application": {affects: nodesThatHaveProcesses},
@@ -45,13 +47,13 @@ var policies = map[string]policy{
 	"ops.token_create":              {affects: allNodes, needsVerifiedCaller: everyCall},
 	"ops.upgrade":                   {needsVerifiedCaller: func(a rpc.Args) bool { return a.String(0) != "" }},
 	"ops.plan": {needsVerifiedCaller: func(a rpc.Args) bool {
-		return member[string](a, "file") != ""
+		return optionValue[string](a, "file") != ""
 	}},
 }
 
 func everyCall(rpc.Args) bool { return true }
 
-// call is one call of a method, with the state of the cluster at that moment.
+// call holds the arguments of one RPC call, together with the cluster view at the time of the call.
 type call struct {
 	ctx    context.Context
 	view   *cluster.View
@@ -92,8 +94,8 @@ func nodesThatRunProcesses(c call) processesByNode {
 	return nodes
 }
 
-// nodesThatShareArgs is for a local start. The cluster remembers its extra arguments, and uses them on any node
-// that restarts the process after a failure.
+// nodesThatShareArgs returns the nodes that a local start with extra arguments affects. The cluster remembers
+// the arguments, and uses them on any node that restarts the process after a failure.
 func nodesThatShareArgs(c call) processesByNode {
 	if stringArg(c.method, c.args, argsParam.Name) == "" {
 		return nil
@@ -101,7 +103,8 @@ func nodesThatShareArgs(c call) processesByNode {
 	return nodesThatHaveProcesses(c)
 }
 
-// processes returns the processes that the call names. It returns none for a wrong name, which the method reports.
+// processes returns the processes that the call names. It returns nil for an unknown name, which the method
+// handler reports later.
 func (c call) processes() []*cluster.ProcessView {
 	if name := stringArg(c.method, c.args, applicationParam.Name); name != "" {
 		if app := c.view.Application(name); app != nil {
@@ -119,18 +122,19 @@ func (c call) processes() []*cluster.ProcessView {
 	return nil
 }
 
-// candidates returns the stopped processes of the caller among which start_any_process chooses.
+// candidates returns the stopped processes that match regex and that the caller may access. start_any_process
+// chooses among them.
 func (c call) candidates(regex string) (found []*cluster.ProcessView) {
 	pattern, err := rules.CompilePattern(regex)
 	if err != nil {
 		return nil
 	}
-	matches := pattern.Searcher(searchTime)
-	who := caller.From(c.ctx)
+	matches := pattern.Searcher(regexTimeout)
+	client := caller.From(c.ctx)
 	for _, app := range c.view.Applications {
 		for _, p := range app.Processes {
 			name := p.Namespec.String()
-			if !p.State.IsRunning() && who.May(name) && matches(name) {
+			if !p.State.IsRunning() && client.May(name) && matches(name) {
 				found = append(found, p)
 			}
 		}
@@ -138,7 +142,8 @@ func (c call) candidates(regex string) (found []*cluster.ProcessView) {
 	return found
 }
 
-// isReachable reports whether it is worth sending a request to a node.
+// isReachable reports whether a node may respond to a request, which means that it is not stopped, failed or
+// isolated.
 func isReachable(node *cluster.InstanceView) bool {
 	return node.State != cluster.InstanceStopped && node.State != cluster.InstanceFailed &&
 		node.State != cluster.InstanceIsolated

@@ -16,21 +16,22 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// supervisorAPI is the version of the supervisor interface that the rows follow.
+// supervisorAPI is the version of Supervisor's XML-RPC API that the supervisor.* methods implement.
 const supervisorAPI = "3.0"
 
-// programs serves the supervisor.* rows.
+// programs implements the RPC methods of the supervisor.* namespace.
 type programs struct {
 	sup  *supervisor.Supervisor
 	deps Deps
 
+	// mu guards lastInfos, the cached result of getAllProcessInfo.
 	mu        sync.Mutex
-	lastInfos weak.Pointer[allInfos]
+	lastInfos weak.Pointer[cachedInfos]
 }
 
-// Results and parameters that several rows share.
+// These results and parameters are shared by several RPC methods.
 var (
-	always      = rpc.Result{Kind: rpc.Boolean, Doc: "always true unless error", Type: false}
+	alwaysTrue  = rpc.Result{Kind: rpc.Boolean, Doc: "always true unless error", Type: false}
 	results     = rpc.Result{Kind: rpc.Array, Doc: "what became of each process", Type: []ProcessResult(nil)}
 	differences = rpc.Result{
 		Kind: rpc.Array,
@@ -42,23 +43,23 @@ var (
 	groupName = rpc.Param{Name: "name", Kind: rpc.String, Doc: "name of the group"}
 )
 
-// methods returns the rows of the supervisor.* namespace.
+// methods returns the RPC methods of the supervisor.* namespace.
 func (p *programs) methods() []rpc.Method {
-	rows := p.daemonMethods()
-	rows = append(rows, p.groupMethods()...)
-	rows = append(rows, p.infoMethods()...)
-	rows = append(rows, p.startMethods()...)
-	rows = append(rows, p.signalMethods()...)
-	return append(rows, p.logMethods()...)
+	methods := p.daemonMethods()
+	methods = append(methods, p.groupMethods()...)
+	methods = append(methods, p.infoMethods()...)
+	methods = append(methods, p.startMethods()...)
+	methods = append(methods, p.signalMethods()...)
+	return append(methods, p.logMethods()...)
 }
 
-// DaemonState is the answer of getState.
+// DaemonState is the result of supervisor.getState.
 type DaemonState struct {
 	Code int    `xmlrpc:"statecode"`
 	Name string `xmlrpc:"statename"`
 }
 
-// daemonMethods returns the rows about the daemon itself.
+// daemonMethods returns the RPC methods that query, restart and shut down the daemon itself.
 func (p *programs) daemonMethods() []rpc.Method {
 	text := func(doc string) rpc.Result { return rpc.Result{Kind: rpc.String, Doc: doc, Type: ""} }
 	version := rpc.Method{
@@ -105,21 +106,23 @@ func (p *programs) daemonMethods() []rpc.Method {
 			Name:   "supervisor.shutdown",
 			Doc:    "Stop all processes and end the daemon.",
 			Access: rpc.Admin,
-			Result: always,
-			Fn:     func(ctx context.Context, _ rpc.Args) (any, error) { return p.end(ctx, supervisor.Shutdown), nil },
+			Result: alwaysTrue,
+			Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
+				return p.requestShutdown(ctx, supervisor.Shutdown), nil
+			},
 		},
 		{
 			Name:   "supervisor.restart",
 			Doc:    "Stop all processes and start the daemon anew.",
 			Access: rpc.Admin,
-			Result: always,
+			Result: alwaysTrue,
 			Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
 				if check := p.deps.CheckRestart; check != nil {
 					if err := check(); err != nil {
 						return nil, err
 					}
 				}
-				return p.end(ctx, supervisor.Restarting), nil
+				return p.requestShutdown(ctx, supervisor.Restarting), nil
 			},
 		},
 		{
@@ -130,7 +133,7 @@ func (p *programs) daemonMethods() []rpc.Method {
 				{Name: "type", Kind: rpc.String, Doc: "the type key of its header"},
 				{Name: "data", Kind: rpc.String, Secret: true, Doc: "its body"},
 			},
-			Result: always,
+			Result: alwaysTrue,
 			Fn: func(_ context.Context, a rpc.Args) (any, error) {
 				p.sup.SendRemoteComm(a.String(0), a.String(1))
 				return true, nil
@@ -139,12 +142,13 @@ func (p *programs) daemonMethods() []rpc.Method {
 	}
 }
 
-func (p *programs) end(ctx context.Context, to supervisor.State) bool {
-	p.sup.End(ctx, to) // if it does not count, another client was faster
+func (p *programs) requestShutdown(ctx context.Context, to supervisor.State) bool {
+	// The request has no effect if another client has already made it, which is not an error.
+	p.sup.End(ctx, to)
 	return true
 }
 
-// groupMethods returns the rows that change the set of groups.
+// groupMethods returns the RPC methods that reread the configuration and that add and remove process groups.
 func (p *programs) groupMethods() []rpc.Method {
 	return []rpc.Method{
 		{
@@ -152,7 +156,7 @@ func (p *programs) groupMethods() []rpc.Method {
 			Doc:    "Read the configuration again and tell which groups differ, without applying it.",
 			Access: rpc.Admin,
 			Result: differences,
-			Fn:     func(context.Context, rpc.Args) (any, error) { return p.changes(p.sup.Reread()) },
+			Fn:     func(context.Context, rpc.Args) (any, error) { return p.finishReread(p.sup.Reread()) },
 		},
 		{
 			Name:   "supervisor.reloadGroup",
@@ -161,7 +165,7 @@ func (p *programs) groupMethods() []rpc.Method {
 			Params: []rpc.Param{groupName},
 			Result: differences,
 			Fn: func(_ context.Context, a rpc.Args) (any, error) {
-				return p.changes(p.sup.RereadGroup(a.String(0)))
+				return p.finishReread(p.sup.RereadGroup(a.String(0)))
 			},
 		},
 		{
@@ -169,9 +173,9 @@ func (p *programs) groupMethods() []rpc.Method {
 			Doc:    "Make a group of the configuration active.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{groupName},
-			Result: always,
+			Result: alwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				return true, about(a.String(0), p.sup.AddGroup(ctx, a.String(0)))
+				return true, withSubject(a.String(0), p.sup.AddGroup(ctx, a.String(0)))
 			},
 		},
 		{
@@ -179,26 +183,29 @@ func (p *programs) groupMethods() []rpc.Method {
 			Doc:    "Make a group inactive whose processes have stopped.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{groupName},
-			Result: always,
+			Result: alwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				return true, about(a.String(0), p.sup.RemoveGroup(ctx, a.String(0)))
+				return true, withSubject(a.String(0), p.sup.RemoveGroup(ctx, a.String(0)))
 			},
 		},
 	}
 }
 
-// changes makes the answer of the rows that read the configuration, to which the rules files belong.
-func (p *programs) changes(c config.Changes, err error) (any, error) {
+// finishReread builds the result of the methods that reread the configuration. It also reloads the cluster's
+// rules files.
+func (p *programs) finishReread(c config.Changes, err error) (any, error) {
 	if err != nil {
 		return nil, err
 	}
 	if p.deps.ReloadRules != nil {
-		_ = p.deps.ReloadRules() // supvisors.get_rules_problems tells what is wrong with them, and so does the log
+		// Errors in the rules files are reported in the log and by supvisors.get_rules_problems.
+		_ = p.deps.ReloadRules()
 	}
 	return [][][]string{{c.Added, c.Changed, c.Removed}}, nil
 }
 
-// ProcessResult is what became of one process in a call for many: Status is a fault code, 80 for success.
+// ProcessResult is the outcome for one process of a call that acts on many. Status is a fault code, or 80 for
+// success.
 type ProcessResult struct {
 	Name        string `xmlrpc:"name"`
 	Group       string `xmlrpc:"group"`
@@ -216,15 +223,16 @@ func newProcessResult(group, name string, err error) ProcessResult {
 	return r
 }
 
-// results shows what came of an operation on many processes. err is what kept it from being begun, name what the caller asked for.
-func (p *programs) results(name string, list []supervisor.Result, err error) (any, error) {
+// convertResults converts the outcomes of an operation on many processes to the RPC result. err is the error
+// that prevented the operation, if any, and name is the name that the client passed.
+func (p *programs) convertResults(name string, list []supervisor.Result, err error) (any, error) {
 	if err != nil {
-		return nil, about(name, err)
+		return nil, withSubject(name, err)
 	}
 	all := make([]ProcessResult, len(list))
 	for i, r := range list {
 		ns := process.Namespec{Group: r.Group, Process: r.Name}
-		all[i] = newProcessResult(r.Group, r.Name, p.about(ns.String(), r.Err))
+		all[i] = newProcessResult(r.Group, r.Name, p.withLocation(ns.String(), r.Err))
 		if r.Resumed != nil {
 			all[i].Description += "; " + describeResumed(r.Resumed)
 		}
@@ -232,18 +240,19 @@ func (p *programs) results(name string, list []supervisor.Result, err error) (an
 	return all, nil
 }
 
-// about names what an error is about, as the function does, and where a process runs that does not run here.
-func (p *programs) about(name string, err error) error {
+// withLocation is like withSubject. If the process is unknown or stopped locally but runs on other nodes, the
+// error also names those nodes.
+func (p *programs) withLocation(name string, err error) error {
 	if p.deps.Cluster == nil || !errors.Is(err, process.ErrNotRunning) && !errors.Is(err, supervisor.ErrBadName) {
-		return about(name, err)
+		return withSubject(name, err)
 	}
 	view := p.deps.Cluster.View()
-	shown := view.Process(process.ParseNamespec(name))
-	if shown == nil || len(shown.Running) == 0 {
-		return about(name, err)
+	clusterProcess := view.Process(process.ParseNamespec(name))
+	if clusterProcess == nil || len(clusterProcess.Running) == 0 {
+		return withSubject(name, err)
 	}
 	var nodes []string
-	for _, identifier := range shown.Running {
+	for _, identifier := range clusterProcess.Running {
 		if i := view.Instance(identifier); i != nil && i != view.Self {
 			nodes = append(nodes, i.Nick)
 		}
@@ -251,10 +260,11 @@ func (p *programs) about(name string, err error) error {
 	if len(nodes) > 0 {
 		name += "; it runs on " + strings.Join(nodes, ", ") + ": add --nodes " + strings.Join(nodes, ",")
 	}
-	return about(name, err)
+	return withSubject(name, err)
 }
 
-// oneOrMany is the result of what is done to a process, or with group:* to a group.
+// oneOrMany declares the result of a method that acts on one process, or on a whole group if the name is
+// group:*.
 var oneOrMany = rpc.Result{
 	Kind: rpc.Boolean,
 	Doc:  "always true unless error; what became of each process for a group",
@@ -262,7 +272,7 @@ var oneOrMany = rpc.Result{
 	Or:   []ProcessResult(nil),
 }
 
-// startMethods returns the rows that start and stop.
+// startMethods returns the RPC methods that start and stop local processes.
 func (p *programs) startMethods() []rpc.Method {
 	return []rpc.Method{
 		{
@@ -291,7 +301,7 @@ func (p *programs) startMethods() []rpc.Method {
 			Result: results,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				list, err := p.sup.StartAll(ctx, a.Bool(0))
-				return p.results("", list, err)
+				return p.convertResults("", list, err)
 			},
 		},
 		{
@@ -320,7 +330,7 @@ func (p *programs) startMethods() []rpc.Method {
 			Result: results,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				list, err := p.sup.StopAll(ctx, a.Bool(0))
-				return p.results("", list, err)
+				return p.convertResults("", list, err)
 			},
 		},
 	}
@@ -332,12 +342,12 @@ func (p *programs) startProcess(ctx context.Context, a rpc.Args) (any, error) {
 	if ns.WholeGroup() {
 		return p.startGroup(ctx, name, ns.Group, a.Bool(1))
 	}
-	return true, about(name, p.sup.StartProcess(ctx, ns, a.Bool(1)))
+	return true, withSubject(name, p.sup.StartProcess(ctx, ns, a.Bool(1)))
 }
 
 func (p *programs) startGroup(ctx context.Context, name, group string, wait bool) (any, error) {
 	list, err := p.sup.StartGroup(ctx, group, wait)
-	return p.results(name, list, err)
+	return p.convertResults(name, list, err)
 }
 
 func (p *programs) stopProcess(ctx context.Context, a rpc.Args) (any, error) {
@@ -346,22 +356,22 @@ func (p *programs) stopProcess(ctx context.Context, a rpc.Args) (any, error) {
 	if ns.WholeGroup() {
 		return p.stopGroup(ctx, name, ns.Group, a.Bool(1))
 	}
-	doubt := p.doubtAboutStop(ns)
+	doubt := p.checkStop(ns)
 	err := p.sup.StopProcess(ctx, ns, a.Bool(1))
 	if err == nil && doubt != nil {
 		return nil, doubt
 	}
-	return true, p.about(name, p.stopRunElsewhere(ctx, ns, a.Bool(1), err))
+	return true, p.withLocation(name, p.stopRemoteRun(ctx, ns, a.Bool(1), err))
 }
 
 func (p *programs) stopGroup(ctx context.Context, name, group string, wait bool) (any, error) {
 	list, err := p.sup.StopGroup(ctx, group, wait)
-	return p.results(name, list, err)
+	return p.convertResults(name, list, err)
 }
 
 var signalParam = rpc.Param{Name: "signal", Kind: rpc.Any, Word: "string", Doc: "name or number of the signal"}
 
-// signalMethods returns the rows that send something to children.
+// signalMethods returns the RPC methods that send signals or standard input to processes.
 func (p *programs) signalMethods() []rpc.Method {
 	return []rpc.Method{
 		{
@@ -401,7 +411,7 @@ func (p *programs) signalMethods() []rpc.Method {
 				Secret: true,
 				Doc:    "the text",
 			}},
-			Result: always,
+			Result: alwaysTrue,
 			Fn:     p.sendStdin,
 		},
 	}
@@ -413,27 +423,28 @@ func (p *programs) signalProcess(ctx context.Context, a rpc.Args) (any, error) {
 	if ns.WholeGroup() {
 		return p.signalGroup(ctx, name, ns.Group, a.Value(1))
 	}
-	if _, err := p.sup.Process(ns); err != nil { // comes before a bad signal
-		return nil, about(name, err)
+	// An unknown process name is reported before an invalid signal.
+	if _, err := p.sup.Process(ns); err != nil {
+		return nil, withSubject(name, err)
 	}
 	sig, err := parseSignal(a.Value(1))
 	if err != nil {
 		return nil, err
 	}
-	return true, p.about(name, p.sup.SignalProcess(ctx, ns, sig))
+	return true, p.withLocation(name, p.sup.SignalProcess(ctx, ns, sig))
 }
 
 func (p *programs) signalGroup(ctx context.Context, name, group string, signal any) (any, error) {
 	g, err := p.sup.Group(group)
 	if err != nil {
-		return nil, about(name, err)
+		return nil, withSubject(name, err)
 	}
 	sig, err := parseSignal(signal)
 	if err != nil {
-		return refused(g.Processes, err), nil
+		return badSignalResults(g.Processes, err), nil
 	}
 	list, err := p.sup.SignalGroup(ctx, group, sig)
-	return p.results(name, list, err)
+	return p.convertResults(name, list, err)
 }
 
 func (p *programs) signalAll(ctx context.Context, a rpc.Args) (any, error) {
@@ -443,14 +454,15 @@ func (p *programs) signalAll(ctx context.Context, a rpc.Args) (any, error) {
 		for _, g := range p.sup.Groups() {
 			all = append(all, g.Processes...)
 		}
-		return refused(all, err), nil
+		return badSignalResults(all, err), nil
 	}
 	list, err := p.sup.SignalAll(ctx, sig)
-	return p.results("", list, err)
+	return p.convertResults("", list, err)
 }
 
-// refused is the answer of calls for many when the signal is none: as in Supervisor, each process that would have got it says so.
-func refused(list []supervisor.Process, err error) []ProcessResult {
+// badSignalResults builds the result of a call that sends an invalid signal to many processes. As in
+// Supervisor, the error is reported for each process that would have received the signal.
+func badSignalResults(list []supervisor.Process, err error) []ProcessResult {
 	all := []ProcessResult{}
 	for _, proc := range list {
 		if proc.Info.State.IsSignallable() {
@@ -460,13 +472,13 @@ func refused(list []supervisor.Process, err error) []ProcessResult {
 	return all
 }
 
-// parseSignal reads a signal given by name, with or without SIG and in any case, or by number. 0 asks only whether the child may be
-// signalled.
+// parseSignal parses a signal number or a case-insensitive signal name, with or without the prefix SIG. Signal
+// 0 only tests whether the process can be signaled.
 func parseSignal(v any) (syscall.Signal, error) {
 	text := fmt.Sprint(v)
 	sig, err := ini.Signal(text)
 	if err != nil {
-		return 0, about(text, errBadSignal)
+		return 0, withSubject(text, errBadSignal)
 	}
 	return sig, nil
 }
@@ -476,5 +488,5 @@ func (p *programs) sendStdin(ctx context.Context, a rpc.Args) (any, error) {
 	if !ok {
 		return nil, rpc.NewFault(rpc.IncorrectParameters, fmt.Sprint(a.Value(1)))
 	}
-	return true, p.about(a.String(0), p.sup.WriteStdin(ctx, process.ParseNamespec(a.String(0)), []byte(chars)))
+	return true, p.withLocation(a.String(0), p.sup.WriteStdin(ctx, process.ParseNamespec(a.String(0)), []byte(chars)))
 }

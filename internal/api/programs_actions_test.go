@@ -34,7 +34,7 @@ func TestStartOfWhatExits(t *testing.T) {
 	for range 3 {
 		_, err := d.call("supervisor.startProcess", "quits")
 		var fault *rpc.Fault
-		// which of the two depends on whether the death is seen before BACKOFF has a reason
+		// The fault depends on whether the exit is noticed before the BACKOFF state has a reason.
 		wanted := []rpc.Fault{
 			{Code: rpc.SpawnError, Text: "SPAWN_ERROR: quits"},
 			{Code: rpc.AbnormalTermination, Text: "ABNORMAL_TERMINATION: quits"},
@@ -67,11 +67,11 @@ func TestStopWithoutWaiting(t *testing.T) {
 	d.want(true, "supervisor.stopProcess", "p", false)
 	d.sup.Wait("p", process.Stopping)
 	d.wantFault(rpc.NotRunning, "NOT_RUNNING: p", "supervisor.stopProcess", "p")
-	d.want(true, "supervisor.startProcess", "p", true) // once it has stopped
+	d.want(true, "supervisor.startProcess", "p", true) // The process can start again after it has stopped.
 	d.sup.Wait("p", process.Running)
 }
 
-// A caller that goes away ends its own waiting only.
+// A client that disconnects cancels only its own wait, not the operation.
 func TestCallerThatGoesAway(t *testing.T) {
 	d := newDaemon(t, "[program:p]\ncommand=PLAY idle\nautostart=false\nstartsecs=1\n", nil)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -105,7 +105,7 @@ func TestGroupsOfProcesses(t *testing.T) {
 	d.want([]any{}, "supervisor.startProcessGroup", "pair", false)
 }
 
-// All processes, in order of their priorities, each with its own result.
+// The methods for all processes handle them in priority order and return one result for each.
 func TestAllProcesses(t *testing.T) {
 	d := newDaemon(t, "[program:b]\ncommand=PLAY idle\nautostart=false\nstartsecs=0\npriority=2\n"+
 
@@ -123,7 +123,8 @@ func TestAllProcesses(t *testing.T) {
 		get(t, list[2], "status") == rpc.Success {
 		t.Errorf("c: %#v", list[2])
 	}
-	d.sup.Wait("c", process.Fatal) // until then it is in BACKOFF, and may be stopped
+	// Wait for FATAL, because the process could still be stopped while it is in BACKOFF.
+	d.sup.Wait("c", process.Fatal)
 	d.want([]any{ok("b", "b")}, "supervisor.stopAllProcesses")
 	d.want([]any{}, "supervisor.stopAllProcesses", false)
 }

@@ -14,18 +14,19 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// ProcessInfo is the answer of supervisor.getProcessInfo. Times are whole seconds since the Epoch, 0 for never.
+// ProcessInfo is the result of supervisor.getProcessInfo. Times are in Unix seconds, and 0 means never.
 type ProcessInfo struct {
-	Name          string `xmlrpc:"name"`
-	Group         string `xmlrpc:"group"`
-	Start         int    `xmlrpc:"start"`
-	Stop          int    `xmlrpc:"stop"`
-	Now           int    `xmlrpc:"now"`
-	State         int    `xmlrpc:"state"`
-	StateName     string `xmlrpc:"statename"`
-	SpawnErr      string `xmlrpc:"spawnerr"`
-	ExitStatus    int    `xmlrpc:"exitstatus"`
-	LogFile       string `xmlrpc:"logfile"` // StdoutLogFile, for old clients
+	Name       string `xmlrpc:"name"`
+	Group      string `xmlrpc:"group"`
+	Start      int    `xmlrpc:"start"`
+	Stop       int    `xmlrpc:"stop"`
+	Now        int    `xmlrpc:"now"`
+	State      int    `xmlrpc:"state"`
+	StateName  string `xmlrpc:"statename"`
+	SpawnErr   string `xmlrpc:"spawnerr"`
+	ExitStatus int    `xmlrpc:"exitstatus"`
+	// LogFile repeats StdoutLogFile for old clients.
+	LogFile       string `xmlrpc:"logfile"`
 	StdoutLogFile string `xmlrpc:"stdout_logfile"`
 	StderrLogFile string `xmlrpc:"stderr_logfile"`
 	PID           int    `xmlrpc:"pid"`
@@ -43,7 +44,8 @@ func newProcessInfo(i *process.Info, now time.Time) ProcessInfo {
 	}
 }
 
-// withCatchUp adds to the description of a process why it has not started, if the node is still catching up.
+// withCatchUp appends to the description of a never-started process that the node is still catching up with a
+// missed roll-out, if that is the case.
 func (i ProcessInfo) withCatchUp(catchUp func() string) ProcessInfo {
 	if catchUp == nil || i.Start != 0 || i.State != int(process.Stopped) {
 		return i
@@ -54,15 +56,17 @@ func (i ProcessInfo) withCatchUp(catchUp func() string) ProcessInfo {
 	return i
 }
 
-func epoch(t time.Time) int { return capped(node.Wall(t)) }
+func epoch(t time.Time) int { return clampSeconds(node.Wall(t)) }
 
-// ConfigInfo is one process of the configuration, in the answer of supervisor.getAllConfigInfo. Where XML-RPC has no value for what
-// Python has, there are the words "none" and "auto".
+// ConfigInfo is the configuration of one process in the result of supervisor.getAllConfigInfo. As in
+// Supervisor, the strings "none" and "auto" replace Python values that XML-RPC cannot represent.
 type ConfigInfo struct {
-	Autostart            bool   `xmlrpc:"autostart"`
-	Autorestart          any    `xmlrpc:"autorestart"` // true, false or "unexpected"
-	Directory            string `xmlrpc:"directory"`
-	UID                  any    `xmlrpc:"uid"` // a number or "none"
+	Autostart bool `xmlrpc:"autostart"`
+	// Autorestart is true, false or "unexpected".
+	Autorestart any    `xmlrpc:"autorestart"`
+	Directory   string `xmlrpc:"directory"`
+	// UID is a number, or "none" if no user is configured.
+	UID                  any    `xmlrpc:"uid"`
 	Command              string `xmlrpc:"command"`
 	ExitCodes            []int  `xmlrpc:"exitcodes"`
 	Group                string `xmlrpc:"group"`
@@ -91,7 +95,8 @@ type ConfigInfo struct {
 	ServerURL            string `xmlrpc:"serverurl"`
 }
 
-// newConfigInfo shows a process of a group; active is the process of that name, if there is one.
+// newConfigInfo converts the configuration of a process to its RPC form. active is the state of the process, or
+// the zero value if the process has not been added yet.
 func newConfigInfo(g supervisor.Configured, s *process.Spec, active process.Info) ConfigInfo {
 	c := ConfigInfo{
 		Autostart:            s.Autostart,
@@ -149,7 +154,8 @@ func autorestart(a process.Autorestart) any {
 	return a == process.RestartAlways
 }
 
-// logName is a log file as configured, or for AUTO the one that is used.
+// logName returns the configured log file name. For AUTO it returns the generated file name, or "auto" if there
+// is none yet.
 func logName(file, used string) string {
 	switch file {
 	case "":
@@ -160,7 +166,7 @@ func logName(file, used string) string {
 	return file
 }
 
-// infoMethods returns the rows that only look.
+// infoMethods returns the read-only RPC methods that report the state and configuration of local processes.
 func (p *programs) infoMethods() []rpc.Method {
 	return []rpc.Method{
 		{
@@ -193,13 +199,14 @@ func (p *programs) infoMethods() []rpc.Method {
 func (p *programs) getProcessInfo(_ context.Context, a rpc.Args) (any, error) {
 	proc, err := p.sup.Process(process.ParseNamespec(a.String(0)))
 	if err != nil {
-		return nil, about(a.String(0), err)
+		return nil, withSubject(a.String(0), err)
 	}
 	return newProcessInfo(&proc.Info, time.Now()).withCatchUp(p.deps.CatchUp), nil
 }
 
-// allInfos is an answer of getAllProcessInfo. Its times are whole seconds, so it is right for the rest of its second unless a process changes.
-type allInfos struct {
+// cachedInfos is a cached result of getAllProcessInfo. The result's times are whole seconds, so it stays valid
+// until the second ends or a process changes.
+type cachedInfos struct {
 	second   int
 	revision supervisor.Revision
 	list     []ProcessInfo
@@ -207,7 +214,7 @@ type allInfos struct {
 
 func (p *programs) getAllProcessInfo(context.Context, rpc.Args) (any, error) {
 	now := time.Now()
-	all := &allInfos{second: epoch(now), revision: p.sup.Revision()}
+	all := &cachedInfos{second: epoch(now), revision: p.sup.Revision()}
 	p.mu.Lock()
 	last := p.lastInfos.Value()
 	p.mu.Unlock()
@@ -228,7 +235,8 @@ func (p *programs) getAllConfigInfo(ctx context.Context, _ rpc.Args) (any, error
 	seesSecrets := MaySeeSecrets(ctx)
 	for _, g := range p.sup.Configured() {
 		for _, spec := range g.Specs {
-			active, _ := p.sup.Process(process.Namespec{Group: g.Name, Process: spec.Name}) // nothing when it is not active
+			// active is the zero value if the process is configured but has not been added yet.
+			active, _ := p.sup.Process(process.Namespec{Group: g.Name, Process: spec.Name})
 			info := newConfigInfo(g, spec, active.Info)
 			if !seesSecrets {
 				info.redact()

@@ -12,7 +12,8 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Windows of a log. They are read while the answer is written; what XML cannot carry in a text is replaced then.
+// These parameters and results are shared by the methods that read a byte range of a log. The bytes are read
+// while the response is written, and characters that XML cannot represent are replaced at that point.
 var (
 	offsetParam = rpc.Param{Name: "offset", Kind: rpc.Int, Doc: "first byte; negative: how many bytes before the end"}
 	lengthParam = rpc.Param{Name: "length", Kind: rpc.Int, Doc: "number of bytes; 0: all"}
@@ -26,7 +27,7 @@ var (
 	}
 )
 
-// logMethods returns the rows about logs.
+// logMethods returns the RPC methods that read and clear logs.
 func (p *programs) logMethods() []rpc.Method {
 	readMain := rpc.Method{
 		Name:   "supervisor.readLog",
@@ -57,7 +58,7 @@ func (p *programs) logMethods() []rpc.Method {
 		Doc:    "Empty both logs of a process.",
 		Access: rpc.Act,
 		Params: []rpc.Param{nameParam},
-		Result: always,
+		Result: alwaysTrue,
 		Fn:     p.clearLogs,
 	}
 	return []rpc.Method{
@@ -85,7 +86,7 @@ func (p *programs) logMethods() []rpc.Method {
 			Name:   "supervisor.clearLog",
 			Doc:    "Start the activity log anew.",
 			Access: rpc.Admin,
-			Result: always,
+			Result: alwaysTrue,
 			Fn:     p.clearMainLog,
 		},
 		{
@@ -95,25 +96,26 @@ func (p *programs) logMethods() []rpc.Method {
 			Result: results,
 			Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
 				list, err := p.sup.ClearAllLogs(ctx)
-				return p.results("", list, err)
+				return p.convertResults("", list, err)
 			},
 		},
 	}
 }
 
-// alias is a row under a name that it had in older versions of Supervisor.
-func alias(name string, row rpc.Method) rpc.Method {
-	row.Doc = "The same as " + row.Name + ", for old clients."
-	row.AliasOf = row.Name
-	row.Name = name
-	return row
+// alias returns a copy of a method under the name that it had in older versions of Supervisor.
+func alias(name string, method rpc.Method) rpc.Method {
+	method.Doc = "The same as " + method.Name + ", for old clients."
+	method.AliasOf = method.Name
+	method.Name = name
+	return method
 }
 
 func (p *programs) readMainLog(_ context.Context, a rpc.Args) (any, error) {
 	return p.sup.ReadMainLog(a.Int64(0), a.Int64(1))
 }
 
-// clearMainLog is the one row whose NO_FILE fault does not name the file.
+// clearMainLog clears the daemon's own log. Unlike the other methods, it returns a NO_FILE fault without the
+// file name.
 func (p *programs) clearMainLog(context.Context, rpc.Args) (any, error) {
 	err := p.sup.ClearMainLog()
 	var none *supervisor.NoFileError
@@ -123,7 +125,7 @@ func (p *programs) clearMainLog(context.Context, rpc.Args) (any, error) {
 	return true, err
 }
 
-func (p *programs) readLog(c event.Channel) function {
+func (p *programs) readLog(c event.Channel) handlerFunc {
 	return func(_ context.Context, a rpc.Args) (any, error) {
 		ns := process.ParseNamespec(a.String(0))
 		part, err := p.sup.ReadLog(ns, c, a.Int64(1), a.Int64(2))
@@ -132,21 +134,22 @@ func (p *programs) readLog(c event.Channel) function {
 		}
 		if errors.Is(err, logfile.ErrFailed) {
 			if path, err := p.sup.LogPath(ns, c); err == nil && !logfile.Kept(path) {
-				return nil, rpc.NewFault(rpc.Failed, a.String(0)+"; "+notKept(path))
+				return nil, rpc.NewFault(rpc.Failed, a.String(0)+"; "+describeUnreadableLog(path))
 			}
 		}
-		return part, about(a.String(0), err)
+		return part, withSubject(a.String(0), err)
 	}
 }
 
-// notKept tells where output is that cannot be read back.
-func notKept(path string) string {
+// describeUnreadableLog returns the message for output that goes to a device or pipe and therefore cannot be
+// read back.
+func describeUnreadableLog(path string) string {
 	return "its output goes to " + path +
 
 		", which keeps nothing: look where supervisord or that device writes, or name a file in stdout_logfile or stderr_logfile"
 }
 
-func (p *programs) tailLog(c event.Channel) function {
+func (p *programs) tailLog(c event.Channel) handlerFunc {
 	return func(_ context.Context, a rpc.Args) (any, error) {
 		part, next, overflow, err := p.sup.TailLog(process.ParseNamespec(a.String(0)), c, a.Int64(1), a.Int64(2))
 		if refused := safepath.Refusal(err); refused != nil {
@@ -156,10 +159,10 @@ func (p *programs) tailLog(c event.Channel) function {
 		if part != nil {
 			end[0] = part
 		}
-		return end, about(a.String(0), err)
+		return end, withSubject(a.String(0), err)
 	}
 }
 
 func (p *programs) clearLogs(ctx context.Context, a rpc.Args) (any, error) {
-	return true, about(a.String(0), p.sup.ClearLogs(ctx, process.ParseNamespec(a.String(0))))
+	return true, withSubject(a.String(0), p.sup.ClearLogs(ctx, process.ParseNamespec(a.String(0))))
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// logged is a process with logs of a known text, and one without logs.
+// logged configures one process with logs of known content, and one process without logs.
 const logged = `
 [program:p]
 command=PLAY idle
@@ -61,7 +61,8 @@ func TestReadProcessLogs(t *testing.T) {
 		d.wantFault(rpc.BadName, "BAD_NAME: p:*", "supervisor."+method, "p:*", 0, 0)
 	}
 	d.wantFault(rpc.NoFile, "NO_FILE: "+d.sup.Path("lost"), "supervisor.readProcessLog", "lost", 0, 0)
-	d.wantFault(rpc.Failed, "FAILED: device; "+notKept("/dev/stdout"), "supervisor.readProcessLog", "device", 0, 0)
+	d.wantFault(rpc.Failed, "FAILED: device; "+describeUnreadableLog("/dev/stdout"), "supervisor.readProcessLog",
+		"device", 0, 0)
 }
 
 func TestTailProcessLogs(t *testing.T) {
@@ -93,14 +94,15 @@ func TestTailProcessLogs(t *testing.T) {
 	d.wantFault(rpc.BadName, "BAD_NAME: p:*", "supervisor.tailProcessStderrLog", "p:*", 0, 0)
 }
 
-// Whatever a program writes, clients can read the answer: what XML cannot hold is replaced, the rest is kept.
+// The response is valid XML whatever a program writes. Characters that XML cannot represent are replaced, and
+// the rest is kept.
 func TestUnreadableLogs(t *testing.T) {
 	d := newDaemon(t, logged, nil)
 	d.sup.Write("out", "é€\x1b[31mred\x00\xff<&>\r\n")
 	want := "é€\uFFFD[31mred\uFFFD\uFFFD<&>\r\n"
 	d.want(want, "supervisor.readProcessStdoutLog", "p", 0, 0)
 	d.want([]any{want, 20, false}, "supervisor.tailProcessStdoutLog", "p", 0, 100)
-	d.want("\uFFFD€", "supervisor.readProcessStdoutLog", "p", 1, 4) // cut in a character
+	d.want("\uFFFD€", "supervisor.readProcessStdoutLog", "p", 1, 4) // The range starts inside a character.
 	every := make([]byte, 256)
 	for i := range every {
 		every[i] = byte(i)
@@ -153,12 +155,12 @@ func TestClearLogs(t *testing.T) {
 
 func TestMainLog(t *testing.T) {
 	d := newDaemon(t, "", nil)
-	whole := d.ask("supervisor.readLog", 0, 0).(string)
-	if !strings.Contains(whole, "INFO supervisord started\n") {
-		t.Fatalf("log: %q", whole)
+	wholeGroup := d.ask("supervisor.readLog", 0, 0).(string)
+	if !strings.Contains(wholeGroup, "INFO supervisord started\n") {
+		t.Fatalf("log: %q", wholeGroup)
 	}
-	d.want(whole[:20], "supervisor.readMainLog", 0, 20)
-	d.want(whole[len(whole)-10:], "supervisor.readLog", -10, 0)
+	d.want(wholeGroup[:20], "supervisor.readMainLog", 0, 20)
+	d.want(wholeGroup[len(wholeGroup)-10:], "supervisor.readLog", -10, 0)
 	d.wantFault(rpc.BadArguments, "BAD_ARGUMENTS", "supervisor.readLog", -5, 3)
 	d.wantFault(rpc.BadArguments, "BAD_ARGUMENTS", "supervisor.readMainLog", 0, -3)
 	d.want(true, "supervisor.clearLog")
@@ -172,12 +174,12 @@ func TestMainLog(t *testing.T) {
 	d.wantFault(rpc.NoFile, "NO_FILE", "supervisor.clearLog")
 }
 
-// A log may be larger than an int is in a 32-bit build.
+// A log may be larger than the maximum int of a 32-bit build.
 func TestLargeLog(t *testing.T) {
 	d := newDaemon(t, logged, nil)
 	d.sup.Write("out", "")
 	const size = int64(3) << 30
-	if err := os.Truncate(d.sup.Path("out"), size); err != nil { // a hole, which takes no room
+	if err := os.Truncate(d.sup.Path("out"), size); err != nil { // A sparse file needs no disk space.
 		t.Fatal(err)
 	}
 	file, err := os.OpenFile(d.sup.Path("out"), os.O_WRONLY|os.O_APPEND, 0)

@@ -15,7 +15,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// mixed are programs of every fate.
+// mixed configures programs that end up in different states.
 const mixed = `
 [program:cat]
 command=PLAY cat
@@ -76,7 +76,8 @@ func TestSendRemoteCommEvent(t *testing.T) {
 	}
 }
 
-// The end of the daemon is asked for once; everything is refused from then on, but a shutdown still overrides a restart inside.
+// After a shutdown or restart request, all further calls are rejected. An internal shutdown still overrides a
+// restart.
 func TestShutdownState(t *testing.T) {
 	for method, state := range map[string]supervisor.State{
 		"shutdown": supervisor.Shutdown,
@@ -217,7 +218,7 @@ func TestAllProcessInfoIsSorted(t *testing.T) {
 	}
 }
 
-// Calls within one second share their answer, but each change shows at once.
+// Calls within the same second share a cached result, but each process change is visible immediately.
 func TestAllProcessInfoFollowsChanges(t *testing.T) {
 	d := newDaemon(t, "[program:a]\ncommand=PLAY idle\nautostart=false\nstartsecs=0\n", nil)
 	for _, step := range []struct{ method, want string }{
@@ -340,7 +341,8 @@ priority=8
 	}
 }
 
-// What is configured but not active yet, and automatic log files with and without a file.
+// getAllConfigInfo includes groups that have not been added yet, and shows AUTO logs both before and after
+// their file exists.
 func TestConfigInfoOfNewGroups(t *testing.T) {
 	d := newDaemon(t, "[program:b]\ncommand=/bin/cat\nautostart=false\nautorestart=false\n", nil)
 	d.sup.Configure("[program:b]\ncommand=/bin/cat\nautostart=false\nautorestart=false\n[program:a]\ncommand=/bin/cat\nserverurl=AUTO\n")

@@ -13,12 +13,13 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// secretsWait is how long the files of secret_env may take.
-const secretsWait = 2 * time.Second
+// secretsTimeout limits the time for reading the secret files that the option secret_env names.
+const secretsTimeout = 2 * time.Second
 
 type hiderKey struct{}
 
-// hiderFrom returns the Hider of a call that withoutSecrets makes. For any other call, the result masks nothing.
+// hiderFrom returns the Hider that withoutSecrets stored in ctx to mask secrets. If there is none, the result
+// masks nothing.
 func hiderFrom(ctx context.Context) secret.Hider {
 	hider, _ := ctx.Value(hiderKey{}).(secret.Hider)
 	return hider
@@ -44,35 +45,36 @@ func (o *operations) withoutSecrets(ctx context.Context, call func(context.Conte
 	if err == nil {
 		value, err = rpc.ParseJSON(data)
 	}
-	return hide(value, hider), err
+	return maskSecrets(value, hider), err
 }
 
-func hide(value any, hider secret.Hider) any {
+func maskSecrets(value any, hider secret.Hider) any {
 	switch v := value.(type) {
 	case string:
 		return hider.Hide(v)
 	case []any:
 		for i := range v {
-			v[i] = hide(v[i], hider)
+			v[i] = maskSecrets(v[i], hider)
 		}
 	case rpc.Map:
 		for i := range v {
-			v[i].Value = hide(v[i].Value, hider)
+			v[i].Value = maskSecrets(v[i].Value, hider)
 		}
 	}
 	return value
 }
 
-// secrets returns the values of secret_env. One reading runs at a time, so a disk that hangs costs one goroutine.
+// secrets returns the values of all secret_env variables. Only one read runs at a time, so a hung disk blocks
+// only one goroutine.
 func (o *operations) secrets(ctx context.Context) ([]secret.String, error) {
-	ctx, cancel := context.WithTimeout(ctx, secretsWait)
+	ctx, cancel := context.WithTimeout(ctx, secretsTimeout)
 	defer cancel()
 	found := make(chan []secret.String, 1)
 	select {
-	case o.readsSecrets <- struct{}{}:
+	case o.secretReadSlot <- struct{}{}:
 		go func() {
 			found <- readSecrets(o.sup.Processes())
-			<-o.readsSecrets
+			<-o.secretReadSlot
 		}()
 	case <-ctx.Done():
 	}
@@ -84,18 +86,19 @@ func (o *operations) secrets(ctx context.Context) ([]secret.String, error) {
 	}
 }
 
-// readSecrets has the values of the files as they are now, and those with which the processes run. It leaves a FIFO to the next start.
+// readSecrets returns the current content of the secret_env files, and the values in the environments of the
+// running processes. It skips FIFOs, whose content is meant for the next start of the program.
 func readSecrets(processes []supervisor.Process) (secrets []secret.String) {
 	seen := map[string]bool{}
 	for _, p := range processes {
 		var environment string
 		if p.Info.PID != 0 && len(p.Spec.Secrets) > 0 {
-			environment = readRegular(fmt.Sprintf("/proc/%d/environ", p.Info.PID))
+			environment = readRegularFile(fmt.Sprintf("/proc/%d/environ", p.Info.PID))
 		}
 		for _, s := range p.Spec.Secrets {
 			if !seen[s.Path] {
 				seen[s.Path] = true
-				secrets = append(secrets, secret.String(readRegular(s.Path)))
+				secrets = append(secrets, secret.String(readRegularFile(s.Path)))
 			}
 			for variable := range strings.SplitSeq(environment, "\x00") {
 				if value, ok := strings.CutPrefix(variable, s.Name+"="); ok {
@@ -107,9 +110,10 @@ func readSecrets(processes []supervisor.Process) (secrets []secret.String) {
 	return secrets
 }
 
-// readRegular returns as much of a regular file as a child can get, and "" for anything else.
-func readRegular(path string) string {
-	// To open a FIFO would wake its writer, whose text is meant for the next start of the program.
+// readRegularFile returns up to 2 MiB of a regular file, which covers any value that fits in a process's
+// environment. It returns "" for other kinds of file and if the file cannot be opened.
+func readRegularFile(path string) string {
+	// Opening a FIFO would unblock its writer, whose data is meant for the next start of the program.
 	if info, err := safepath.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return ""
 	}
@@ -118,6 +122,7 @@ func readRegular(path string) string {
 		return ""
 	}
 	defer f.Close()
-	text, _ := io.ReadAll(io.LimitReader(f, 2<<20)) // what was read is hidden
+	// After a read error, the part that was read is still masked.
+	text, _ := io.ReadAll(io.LimitReader(f, 2<<20))
 	return string(text)
 }

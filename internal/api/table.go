@@ -22,58 +22,88 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// Deps is what the rows work with. Supervisor and Log are needed.
+// Deps holds the dependencies of the RPC methods. Supervisor and Log are required.
 type Deps struct {
-	Supervisor        *supervisor.Supervisor
-	SupervisorVersion string // whose behaviour the daemon has, what getSupervisorVersion answers
-	PID               int    // of the daemon
-	Log               *supervisor.ActivityLog
+	Supervisor *supervisor.Supervisor
+	// SupervisorVersion is the version of Supervisor that the daemon emulates. getSupervisorVersion returns it.
+	SupervisorVersion string
+	// PID is the process ID of the daemon.
+	PID int
+	Log *supervisor.ActivityLog
 
-	Marks     *logfile.Marks                         // when lines of raw logs were written; nil if that is unknown
-	History   *history.Log                           // what has happened; without it nothing tells
-	Directory *discovery.Directory                   // of services
-	Crashes   *crash.Store                           // needed with it
-	Examine   func(context.Context) []doctor.Problem // looks for what is wrong here and with other nodes; nil finds nothing
-	// ReadConfig reads a configuration file as the daemon would, "" for its own.
+	// Marks records when the lines of logs without timestamps were written. It is nil if the times are unknown.
+	Marks *logfile.Marks
+	// History is the log of past events. If it is nil, ops.history, ops.why and most other ops.* queries are
+	// not registered.
+	History *history.Log
+	// Directory lists the network endpoints of the services in the cluster.
+	Directory *discovery.Directory
+	// Crashes stores the crash reports. It is required if History is set.
+	Crashes *crash.Store
+	// Examine runs the checks of ops.doctor on this node and its cluster. If it is nil, no problems are
+	// reported.
+	Examine func(context.Context) []doctor.Problem
+	// ReadConfig parses a configuration file as the daemon would. An empty name selects the daemon's own file.
 	ReadConfig func(file string) (*config.Config, error)
-	Running    *config.Config // what the daemon began with; nil when that is not known
-	Tokens     *auth.Tokens   // of scripts; nil for none
-	Editor     *edit.Editor   // shows and changes the sections of programs; without it these rows are missing
-	Owners     Owners         // of the processes under QUORUM; nil without a cluster
-	Rollouts   Rollouts       // of sets and releases; without it these rows are missing
-	Receivers  Receivers      // of notifications; without it ops.notify_test is missing
-	// CatchUp returns why the programs wait for a set or a release that the node has missed, "" if they do not.
-	// It may be nil.
+	// Running is the configuration with which the daemon started, or nil if it is unknown.
+	Running *config.Config
+	// Tokens stores the API tokens for scripts. It may be nil.
+	Tokens *auth.Tokens
+	// Editor shows and edits program sections. If it is nil, the ops.config_* methods are not registered.
+	Editor *edit.Editor
+	// Owners gives access to the leases of processes with the policy QUORUM. It is nil for a standalone daemon.
+	Owners Owners
+	// Rollouts distributes configuration sets and releases. If it is nil, the roll-out methods are not
+	// registered.
+	Rollouts Rollouts
+	// Receivers tests notification receivers. If it is nil, ops.notify_test is not registered.
+	Receivers Receivers
+	// CatchUp returns a message while the programs wait for a roll-out that this node has missed, and ""
+	// otherwise. It may be nil.
 	CatchUp func() string
-	// Image tells which binary runs, and Upgrade has the daemon become another one ("" for the one by which it was started): it returns when that is sure to
-	// be tried, or why it is not. Without Upgrade these rows are missing.
-	Image   func() Image
+	// Binary describes the executable that the daemon is running.
+	Image func() Image
+	// Upgrade requests an in-place upgrade to the binary at path. An empty path selects the path from which the
+	// daemon was started. Upgrade returns nil once the checks have passed and the upgrade will be attempted. If
+	// Upgrade is nil, ops.info, ops.upgrade and the methods that use Members are not registered.
 	Upgrade func(ctx context.Context, path string) error
 
-	// CheckRestart returns why the daemon could not start again with its files as they are now, and CheckRestarts does the same for all nodes of the
-	// Cluster; nil is always fine.
+	// CheckRestart returns an error if the daemon could not restart with its current files. CheckRestarts does
+	// the same for all nodes of the cluster. If either is nil, that check is skipped.
 	CheckRestart  func() error
 	CheckRestarts func(context.Context) error
 
-	// AuthorizeOnPeer asks a peer whether the caller may carry out an Action there. If it is nil, no peer is asked.
+	// AuthorizeOnPeer asks another node whether the caller may perform an Action there. If it is nil, other
+	// nodes are not asked.
 	AuthorizeOnPeer func(ctx context.Context, identifier string, action any) error
 
-	Members Members        // changes the members of the cluster; needed with Upgrade
-	Place   Place          // of this node in its cluster; nil for none: some ops.* rows are missing then
-	Cluster Cluster        // nil without [rpcinterface:supvisors]: there are no supvisors.* rows then
-	Options cluster.Config // of the Cluster
-	// Level is what supvisors.change_log_level changes. nil is the level of Log.
-	Level        *slog.LevelVar
-	Statistics   *stats.Collector // of this node; needed with Cluster
-	TailfLimit   int64            // how much of a log is sent before what is added to it, in bytes; 0 for Supervisor's 1024
-	Disabilities *Disabilities    // where enable and disable are remembered; nil forgets them
-	// ReloadRules reads the rules files again, with the configuration, and applies them; nil does not. RulesProblems is what was wrong with them
-	// when they were read last.
-	ReloadRules   func() error
+	// Members manages which nodes may belong to the cluster. It is required if Upgrade is set.
+	Members Members
+	// Membership drains or removes this node. If it is nil, ops.drain, ops.undrain and ops.remove_node are not
+	// registered.
+	Place Place
+	// Cluster is nil if the configuration has no [rpcinterface:supvisors] section. The supvisors.* methods are
+	// then not registered.
+	Cluster Cluster
+	// Options is the configuration of the cluster.
+	Options cluster.Config
+	// Level is the log level that supvisors.change_log_level changes. If it is nil, the level of Log is used.
+	Level *slog.LevelVar
+	// Statistics collects the resource usage of this node. It is required if Cluster is set.
+	Statistics *stats.Collector
+	// TailfLimit is the number of existing bytes that a followed log starts with. 0 selects Supervisor's
+	// default of 1024.
+	TailfLimit int64
+	// Disabilities persists which programs are disabled. If it is nil, that state is lost at a restart.
+	Disabilities *Disabilities
+	// ReloadRules rereads and applies the rules files whenever the configuration is reread. It may be nil.
+	ReloadRules func() error
+	// RulesProblems returns the problems that were found when the rules files were last read.
 	RulesProblems func() *[]rules.Problem
 }
 
-// Remote returns the table of another daemon, which makes each call with call.
+// Remote returns a method table that acts as a proxy for another daemon. It forwards every call to the function
+// call.
 func Remote(call func(ctx context.Context, method string, args rpc.Args) (any, error)) (*rpc.Table, error) {
 	table, err := rpc.NewTable(slices.Concat((&programs{}).methods(), clusterMethods(Deps{}), opsMethods(Deps{}),
 		updateMethods(Deps{}), (&operations{}).methods(), (&operations{}).drainMethods(), configMethods(nil),
@@ -85,39 +115,40 @@ func Remote(call func(ctx context.Context, method string, args rpc.Args) (any, e
 	return table, nil
 }
 
-// Table returns the rows of supervisor.* and ops.*, and with a cluster those of supvisors.*; rpc adds system.*.
+// Table builds the daemon's method table with the supervisor.* and ops.* methods, and in a cluster also the
+// supvisors.* methods. Package rpc adds the system.* methods.
 func Table(deps Deps) (*rpc.Table, error) {
 	if deps.Level == nil {
 		deps.Level = &deps.Log.Level
 	}
 	p := &programs{sup: deps.Supervisor, deps: deps}
-	rows := append(p.methods(), updateMethods(deps)...)
+	methods := append(p.methods(), updateMethods(deps)...)
 	if deps.Cluster != nil {
-		rows = append(rows, clusterMethods(deps)...)
+		methods = append(methods, clusterMethods(deps)...)
 	}
 	if deps.Upgrade != nil {
-		rows = append(rows, opsMethods(deps)...)
+		methods = append(methods, opsMethods(deps)...)
 	}
 	ops := newOperations(deps)
 	if deps.History != nil {
-		rows = slices.Concat(rows, ops.methods(), ownerMethods(deps.Owners))
+		methods = slices.Concat(methods, ops.methods(), ownerMethods(deps.Owners))
 	}
 	if deps.Editor != nil {
-		rows = append(rows, configMethods(deps.Editor)...)
+		methods = append(methods, configMethods(deps.Editor)...)
 	}
 	if deps.Rollouts != nil {
-		rows = append(rows, rolloutMethods(deps.Rollouts)...)
+		methods = append(methods, rolloutMethods(deps.Rollouts)...)
 	}
 	if deps.Receivers != nil {
-		rows = append(rows, notifyMethods(deps.Receivers)...)
+		methods = append(methods, notifyMethods(deps.Receivers)...)
 	}
 	if deps.Place != nil {
-		rows = append(rows, ops.drainMethods()...)
+		methods = append(methods, ops.drainMethods()...)
 	}
-	for i := range rows {
-		rows[i].Fn = ops.serving(rows[i])
+	for i := range methods {
+		methods[i].Fn = ops.wrapHandler(methods[i])
 	}
-	table, err := rpc.NewTable(rows...)
+	table, err := rpc.NewTable(methods...)
 	if err != nil {
 		return nil, err
 	}
@@ -132,12 +163,13 @@ func Table(deps Deps) (*rpc.Table, error) {
 	return table, nil
 }
 
-type function = func(context.Context, rpc.Args) (any, error)
+type handlerFunc = func(context.Context, rpc.Args) (any, error)
 
-// serving returns the function of a row as callers know it: its errors are faults, those who have only some processes see no others, and assistants no secrets.
-func (o *operations) serving(m rpc.Method) function {
-	m.Fn = o.authorized(m)
-	confined := o.confined(m)
+// wrapHandler adds the behavior that all methods share to the handler of m. It authorizes the call, hides
+// processes that the user may not access, converts errors to RPC faults, and masks secrets for MCP clients.
+func (o *operations) wrapHandler(m rpc.Method) handlerFunc {
+	m.Fn = o.withAuthorization(m)
+	confined := o.withScope(m)
 	serve := func(ctx context.Context, a rpc.Args) (any, error) {
 		fn := m.Fn
 		if caller.From(ctx).Programs != "" {
@@ -145,7 +177,7 @@ func (o *operations) serving(m rpc.Method) function {
 		}
 		value, err := fn(ctx, a)
 		if err != nil {
-			return nil, o.aboutGroup(ctx, faultFor(ctx, err))
+			return nil, o.addGroupHint(ctx, faultFor(ctx, err))
 		}
 		return value, nil
 	}
@@ -157,11 +189,12 @@ func (o *operations) serving(m rpc.Method) function {
 	}
 }
 
-// aboutGroup adds to the refusal of an unknown process that the name is that of a group. Clients of XML-RPC compare the text, which is Supervisor's.
-func (o *operations) aboutGroup(ctx context.Context, err error) error {
+// addGroupHint extends a BAD_NAME fault with a hint if the name is that of a group. Only REST clients get the
+// hint, because XML-RPC clients compare the text with Supervisor's.
+func (o *operations) addGroupHint(ctx context.Context, err error) error {
 	fault := rpc.AsFault(err)
-	who := caller.From(ctx)
-	if fault.Code != rpc.BadName || who.Door != caller.REST || who.Programs != "" {
+	client := caller.From(ctx)
+	if fault.Code != rpc.BadName || client.Door != caller.REST || client.Programs != "" {
 		return err
 	}
 	name := strings.TrimPrefix(fault.Text, "BAD_NAME: ")

@@ -10,7 +10,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// signatures are those of Supervisor: the result, then the parameters.
+// signatures lists the signature of each method in Supervisor: the result type, then the parameter types.
 var signatures = map[string]string{
 	"addProcessGroup":      "boolean string",
 	"clearAllProcessLogs":  "array",
@@ -61,7 +61,7 @@ const clusterNames = `change_log_level conciliate disable enable enable_host_sta
 	start_args start_process stop_application stop_process test_start_application test_start_process update_collecting_period
 	update_numprocs`
 
-// arguments returns something for each parameter of a method that must be given.
+// arguments returns a sample value for each required parameter of a method.
 func arguments(m *rpc.Method) []any {
 	values := map[rpc.Kind]any{
 		rpc.Boolean: false,
@@ -92,7 +92,7 @@ func TestNamesAndSignatures(t *testing.T) {
 	for _, name := range []string{"supervisor.reloadGroup", "supvisors.get_rules_problems",
 		"supvisors.get_process_reasons",
 		"supvisors.get_instance_reasons", "supvisors.forget_instance", "supvisors.reread_rules",
-		"ops.getStaleProcesses", "ops.getBeginningProcesses", "ops.updateGroup"} { // ours alone
+		"ops.getStaleProcesses", "ops.getBeginningProcesses", "ops.updateGroup"} { // Supervisor lacks these.
 		want[name] = true
 	}
 	for name, signature := range signatures {
@@ -124,7 +124,7 @@ func TestNamesAndSignatures(t *testing.T) {
 	}
 }
 
-// Each row says what it does, takes and returns, for help texts and schemas.
+// Each method must document itself, its parameters and its result, for help texts and schemas.
 func TestRowsAreDescribed(t *testing.T) {
 	d, _ := newClusterDaemon(t, func(*fakeCluster) {})
 	for _, name := range d.table.Names() {
@@ -152,7 +152,7 @@ func TestRowsAreDescribed(t *testing.T) {
 		if kind != m.Result.Kind {
 			t.Errorf("%s: result is %s, its type %T", name, m.Result.Kind, m.Result.Type)
 		}
-		// what can do harm is known by its name
+		// The name of a method shows whether the method can change anything.
 		_, word, _ := strings.Cut(name, ".")
 		looks := m.Access == rpc.Read
 		harmless := false
@@ -165,7 +165,8 @@ func TestRowsAreDescribed(t *testing.T) {
 	}
 }
 
-// rowFaults are the faults of the rows with the values of arguments in a cluster in OPERATION; the others give a value.
+// rowFaults lists the faults that methods return for the sample arguments in a cluster in the OPERATION state.
+// All other methods succeed.
 var rowFaults = map[string]string{
 	"supervisor.addProcessGroup":      "BAD_NAME: x",
 	"supervisor.removeProcessGroup":   "BAD_NAME: x",
@@ -222,8 +223,8 @@ var rowFaults = map[string]string{
 	"system.methodSignature": "SIGNATURE_UNSUPPORTED",
 }
 
-// Every row answers through XML-RPC: with a value of the type it promises, or with the fault that is due. What ends the daemon or
-// the cluster is left out here.
+// Every method must respond through XML-RPC with a value of its declared type or with the expected fault.
+// Methods that end the daemon or the cluster are skipped.
 func TestEveryRowAnswers(t *testing.T) {
 	d, _ := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
 	for _, name := range d.table.Names() {

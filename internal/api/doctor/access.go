@@ -7,7 +7,8 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 )
 
-// Exposure is a way in which the configuration lets in more callers than its author is likely to expect.
+// Exposure is a security weakness in the configuration that admits more clients than its author probably
+// expects.
 type Exposure struct {
 	Severity Severity
 	// Section is the section of the configuration that needs the change.
@@ -16,9 +17,10 @@ type Exposure struct {
 	Cure    string
 }
 
-// Exposures returns the exposures of a node, for check, doctor and the log. The ports are those of running, the
-// configuration with which the daemon has started. Users and releases are those of loaded, the one that it read last.
-// lacksSecret is true if the node belongs to a cluster that has neither a secret nor certificates.
+// Exposures returns the access control weaknesses of a node, for the check and doctor commands and for the log.
+// It takes the ports from running, the configuration with which the daemon started. It takes users and releases
+// from loaded, the configuration that was read last. lacksSecret is true if the node belongs to a cluster that
+// has neither a secret nor certificates.
 func Exposures(running, loaded *config.Config, node string, lacksSecret bool) (found []Exposure) {
 	if slices.ContainsFunc(loaded.Users, func(u config.User) bool { return u.AppliesTo(node) }) {
 		if !lacksSecret {
@@ -63,10 +65,10 @@ func Exposures(running, loaded *config.Config, node string, lacksSecret bool) (f
 	return found
 }
 
-// AsProblem returns the exposure as doctor lists it.
+// AsProblem converts the exposure to a Problem of the Access check.
 func (e Exposure) AsProblem() Problem {
 	return Problem{Severity: e.Severity, Check: Access, Problem: e.Problem, Cure: e.Cure}
 }
 
-// String returns the problem and its cure in one line.
+// String returns the problem and the hint for fixing it in one line.
 func (e Exposure) String() string { return e.Problem + ": " + e.Cure }

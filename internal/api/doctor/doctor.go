@@ -1,4 +1,3 @@
-// Package doctor decides what is wrong on a node and between nodes, each problem with its cure. It changes nothing.
 package doctor
 
 import (
@@ -7,35 +6,41 @@ import (
 	"time"
 )
 
-// Problem is something that is wrong, or will be soon.
+// Problem is a current or imminent failure that a check has found, together with a hint for fixing it.
 type Problem struct {
 	Severity Severity `xmlrpc:"severity"`
-	Node     string   `xmlrpc:"node"` // that has found it
-	Name     string   `xmlrpc:"name"` // the process or the node that it is about; "" for the node that has found it
-	Check    Check    `xmlrpc:"check"`
-	Problem  string   `xmlrpc:"problem"`
-	Cure     string   `xmlrpc:"cure"`
+	// Node is the node that found the problem.
+	Node string `xmlrpc:"node"`
+	// Name is the affected process or node. It is "" if the problem concerns the reporting node itself.
+	Name    string `xmlrpc:"name"`
+	Check   Check  `xmlrpc:"check"`
+	Problem string `xmlrpc:"problem"`
+	Cure    string `xmlrpc:"cure"`
 
-	At    string    `xmlrpc:"-"` // the identifier of the node where a process has it; "" for all nodes
-	Until time.Time `xmlrpc:"-"` // when it is over if nothing else happens; zero for never
+	// At is the identifier of the node on which a process has the problem. It is "" if the problem is not
+	// specific to a node.
+	At string `xmlrpc:"-"`
+	// Until is the time at which the problem expires by itself. It is zero if the problem does not expire.
+	Until time.Time `xmlrpc:"-"`
 
-	// Urgent is true if the problem has already done harm, so that a notification does not wait for a repair.
+	// Urgent is true if the problem has already done harm. A notification is then sent without waiting for a
+	// recovery.
 	Urgent bool `xmlrpc:"-"`
 }
 
-// Severity tells whether something does not work, or might not for long.
+// Severity says whether something has already failed (Error) or may fail soon (Warning).
 type Severity string
 
-// The severities.
+// These are the severities of a Problem.
 const (
 	Error   Severity = "error"
 	Warning Severity = "warning"
 )
 
-// Check is what was looked at.
+// Check identifies the diagnostic check that found a Problem.
 type Check string
 
-// The checks. The first ones are also occasions for a notification, by the same words.
+// These are the diagnostic checks. The first few names are also the names of notification events.
 const (
 	Fatal       Check = "fatal"
 	Exited      Check = "exited"
@@ -70,13 +75,15 @@ const (
 	Kernel      Check = "kernel"
 )
 
-// OfNodes reports whether a check is about the cluster, so that several nodes may tell the same.
+// IsClusterWide reports whether a check concerns the whole cluster, so that several nodes may report the same
+// problem.
 func OfNodes(c Check) bool {
 	return slices.Contains([]Check{Fatal, Exited, Flapping, Unhealthy, Needs, Missing, Conflict, Lost, Ports, Secret,
 		Versions, Options, Rules, Clock, Names, Drained}, c)
 }
 
-// urgent are the checks that come first: programs that are down, conflicts, lost nodes, and programs that do not work.
+// urgent lists the checks whose errors are sorted first, in order: failed programs, conflicts, unreachable
+// nodes, and missing or unhealthy programs.
 var urgent = [][]Check{
 	{Fatal},
 	{Exited},
@@ -86,7 +93,7 @@ var urgent = [][]Check{
 	{Unhealthy},
 }
 
-// Rank orders problems: the urgent errors first, then the others, then warnings.
+// Rank returns the sort key of a problem: urgent errors come first, then other errors, then warnings.
 func Rank(severity Severity, check Check) int {
 	if severity != Error {
 		return len(urgent) + 1
@@ -97,7 +104,7 @@ func Rank(severity Severity, check Check) int {
 	return len(urgent)
 }
 
-// Compare orders problems by their rank, and has together what is about the same.
+// Compare orders problems by Rank, and then by check, name and node.
 func Compare(a, b Problem) int {
 	return cmp.Or(cmp.Compare(Rank(a.Severity, a.Check), Rank(b.Severity, b.Check)), cmp.Compare(a.Check, b.Check),
 		cmp.Compare(a.Name, b.Name), cmp.Compare(a.Node, b.Node))

@@ -113,7 +113,7 @@ func TestRecreatedLogs(t *testing.T) {
 	want(t, RecreatedLogs(all, now), "warning log recent: its log /a.log was removed, so its earlier output is lost")
 }
 
-// TestPrograms: all nodes say the same of the programs of their cluster.
+// TestPrograms checks that all nodes report the same problems for the programs of their cluster.
 func TestPrograms(t *testing.T) {
 	now := time.Now()
 	v := nodes()
@@ -179,11 +179,11 @@ func TestDisks(t *testing.T) {
 		"/low":       {device: 3, size: 100 * gb, free: gb / 2},
 		"/full":      {device: 4, size: gb},
 		"/also/full": {device: 4, size: gb},
-		"/files":     {device: 5, size: gb, free: gb, files: 10},
+		"/files":     {device: 5, size: gb, free: gb, inodes: 10},
 		"/dev/null":  {},
 	}
 	paths := []string{"/", "/also/full", "/dev/null", "/files", "/full", "/gone", "/low", "/small"}
-	found, missing := disks(paths, func(path string) (space, error) {
+	found, missing := checkDisks(paths, func(path string) (space, error) {
 		s, there := spaces[path]
 		if !there {
 			return s, errors.New("gone")
@@ -197,11 +197,11 @@ func TestDisks(t *testing.T) {
 	want(t, found, "error disk: the file system of /also/full is full",
 		"error disk: the file system of /files can have no more files",
 		"warning disk: the file system of /low has 512 MB left")
-	here, err := spaceOf(filepath.Join(t.TempDir(), "not", "yet", "there"))
+	here, err := statSpace(filepath.Join(t.TempDir(), "not", "yet", "there"))
 	if err != nil || here.size == 0 || here.device == 0 || !here.missing {
 		t.Errorf("%+v, %v", here, err)
 	}
-	if device, err := spaceOf(os.DevNull); err != nil || device != (space{}) {
+	if device, err := statSpace(os.DevNull); err != nil || device != (space{}) {
 		t.Errorf("%+v, %v", device, err)
 	}
 }
@@ -209,7 +209,7 @@ func TestDisks(t *testing.T) {
 func TestDiskWithoutAnAnswer(t *testing.T) {
 	hangs := make(chan bool)
 	defer close(hangs)
-	found, _ := disks([]string{"/nfs"}, func(string) (space, error) { <-hangs; return space{}, nil })
+	found, _ := checkDisks([]string{"/nfs"}, func(string) (space, error) { <-hangs; return space{}, nil })
 	want(t, found, "error disk: the file system of /nfs does not answer")
 }
 
@@ -230,15 +230,15 @@ func TestHangingDiskIsQueriedOnce(t *testing.T) {
 }
 
 func TestUse(t *testing.T) {
-	want(t, append(files(899, 1000), Used(89)...))
-	want(t, append(files(900, 1000), Used(97.2)...), "error memory: 97 % of the memory is used",
+	want(t, append(checkOpenFiles(899, 1000), Used(89)...))
+	want(t, append(checkOpenFiles(900, 1000), Used(97.2)...), "error memory: 97 % of the memory is used",
 		"warning descriptors: supervisord has 900 of the 1000 files open that it may have")
 	if found := Files(); len(found) > 0 {
 		t.Error(show(found))
 	}
 }
 
-// nodes returns a View of n1 to n6, who are well.
+// nodes returns a cluster view with the healthy nodes n1 to n6.
 func nodes() *cluster.View {
 	v := &cluster.View{}
 	now := time.Now()
@@ -255,7 +255,7 @@ func nodes() *cluster.View {
 			},
 			State:  cluster.InstanceRunning,
 			Modes:  cluster.Modes{Instances: sees},
-			Tick:   cluster.Tick{Wall: wall(now) - 0.5},
+			Tick:   cluster.Tick{Wall: unixSeconds(now) - 0.5},
 			TickAt: now,
 		})
 	}

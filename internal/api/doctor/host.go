@@ -13,23 +13,28 @@ import (
 )
 
 const (
-	// diskWait is how long file systems are waited for: one of a server that is gone does not answer at all.
-	diskWait = time.Second
-	// A file system is nearly full when it has less than lowShare of its size and less than lowBytes, and full with less than noBytes.
-	lowShare = 0.05
-	lowBytes = 1 << 30
-	noBytes  = 16 << 20
-	// What is used of other things, in percent, from which on that is a warning or an error.
-	most    = 90
-	tooMuch = 97
+	// diskTimeout limits the wait for a file system, because a network file system whose server is down never
+	// responds.
+	diskTimeout = time.Second
+	// A file system is nearly full if its free space is below both lowShare of its size and lowBytes. It is
+	// full if the free space is also below fullBytes.
+	lowShare  = 0.05
+	lowBytes  = 1 << 30
+	fullBytes = 16 << 20
+	// Memory or file descriptor usage is a warning from warningPercent on, and an error from errorPercent on.
+	warningPercent = 90
+	errorPercent   = 97
 )
 
-// space is what a file system has left.
+// space describes the capacity and the free space of a file system.
 type space struct {
-	device      uint64
-	size, free  uint64 // bytes; free for who is not root
-	files, left uint64 // that there can be; 0 where that has no bound
-	missing     bool   // the file itself, which is to be there
+	device uint64
+	// size and free are in bytes. free excludes the space that is reserved for root.
+	size, free uint64
+	// inodes and freeInodes count files. Both are 0 if the file system has no such limit.
+	inodes, freeInodes uint64
+	// missing is true if the queried path does not exist.
+	missing bool
 }
 
 // spaceQuery is a request to a file system. Its result is valid after done is closed.
@@ -39,7 +44,7 @@ type spaceQuery struct {
 	done chan struct{}
 }
 
-// pendingQueries maps a path to its *spaceQuery that has not returned yet.
+// pendingQueries maps each path to its *spaceQuery while that query is in progress.
 var pendingQueries sync.Map
 
 // querySpace starts a query, or returns the one that is pending for the path. A file system that hangs blocks a thread
@@ -58,21 +63,22 @@ func querySpace(path string, spaceOf func(string) (space, error)) *spaceQuery {
 	return q
 }
 
-// Disks looks at the file systems where these files are, or are to be. missing are those that do not exist.
-func Disks(paths []string) (found []Problem, missing []string) { return disks(paths, spaceOf) }
+// Disks reports problems with the file systems that contain the given paths, such as low free space. missing
+// lists the paths that do not exist.
+func Disks(paths []string) (found []Problem, missing []string) { return checkDisks(paths, statSpace) }
 
-func disks(paths []string, spaceOf func(string) (space, error)) (found []Problem, missing []string) {
+func checkDisks(paths []string, spaceOf func(string) (space, error)) (found []Problem, missing []string) {
 	queries := make([]*spaceQuery, len(paths))
 	for i, path := range paths {
 		queries[i] = querySpace(path, spaceOf)
 	}
-	patience := time.After(diskWait)
+	timeout := time.After(diskTimeout)
 	seen := map[uint64]bool{}
 	for i, path := range paths {
 		a := queries[i]
 		select {
 		case <-a.done:
-		case <-patience:
+		case <-timeout:
 			p := Problem{
 				Severity: Error,
 				Check:    Disk,
@@ -93,37 +99,39 @@ func disks(paths []string, spaceOf func(string) (space, error)) (found []Problem
 }
 
 func (s *space) problems(path string) []Problem {
-	cure := "remove files, or keep less: stdout_logfile_maxbytes, stdout_logfile_backups, log_compress"
+	hint := "remove files, or keep less: stdout_logfile_maxbytes, stdout_logfile_backups, log_compress"
 	switch {
-	case s.size == 0: // there is no disk behind it
+	// A size of 0 means that no disk backs the path.
+	case s.size == 0:
 		return nil
-	case s.files > 0 && s.left == 0:
+	case s.inodes > 0 && s.freeInodes == 0:
 		return []Problem{{
 			Severity: Error,
 			Check:    Disk,
 			Problem:  fmt.Sprintf("the file system of %s can have no more files", path),
-			Cure:     cure,
+			Cure:     hint,
 		}}
-	case s.free < noBytes && float64(s.free) < lowShare*float64(s.size):
+	case s.free < fullBytes && float64(s.free) < lowShare*float64(s.size):
 		return []Problem{{
 			Severity: Error,
 			Check:    Disk,
 			Problem:  fmt.Sprintf("the file system of %s is full", path),
-			Cure:     cure,
+			Cure:     hint,
 		}}
 	case s.free < lowBytes && float64(s.free) < lowShare*float64(s.size):
 		return []Problem{{
 			Severity: Warning,
 			Check:    Disk,
 			Problem:  fmt.Sprintf("the file system of %s has %d MB left", path, s.free>>20),
-			Cure:     cure,
+			Cure:     hint,
 		}}
 	}
 	return nil
 }
 
-// spaceOf returns what there is where a file is, or the nearest folder above it. A device has no space.
-func spaceOf(path string) (space, error) {
+// statSpace returns the space on the file system of path. If path does not exist, it uses the nearest existing
+// parent directory. It returns the zero value for a device.
+func statSpace(path string) (space, error) {
 	info, err := os.Stat(path)
 	missing := errors.Is(err, fs.ErrNotExist)
 	for errors.Is(err, fs.ErrNotExist) && path != filepath.Dir(path) {
@@ -140,27 +148,27 @@ func spaceOf(path string) (space, error) {
 	}
 	block := uint64(all.Bsize)
 	return space{
-		device:  uint64(stat.Dev),
-		size:    all.Blocks * block,
-		free:    all.Bavail * block,
-		files:   all.Files,
-		left:    all.Ffree,
-		missing: missing,
+		device:     uint64(stat.Dev),
+		size:       all.Blocks * block,
+		free:       all.Bavail * block,
+		inodes:     all.Files,
+		freeInodes: all.Ffree,
+		missing:    missing,
 	}, nil
 }
 
-// Files looks at how many files this process has open.
+// OpenFiles reports a problem if the daemon is close to its limit of open files.
 func Files() []Problem {
 	var limit unix.Rlimit
 	open, err := os.ReadDir("/proc/self/fd")
 	if err != nil || unix.Getrlimit(unix.RLIMIT_NOFILE, &limit) != nil {
 		return nil
 	}
-	return files(uint64(len(open)), limit.Cur)
+	return checkOpenFiles(uint64(len(open)), limit.Cur)
 }
 
-func files(open, limit uint64) []Problem {
-	severity := use(100 * float64(open) / float64(max(limit, 1)))
+func checkOpenFiles(open, limit uint64) []Problem {
+	severity := usageSeverity(100 * float64(open) / float64(max(limit, 1)))
 	if severity == "" {
 		return nil
 	}
@@ -172,9 +180,9 @@ func files(open, limit uint64) []Problem {
 	}}
 }
 
-// Used looks at how much of the memory is used, in percent.
+// MemoryUsage reports a problem if the host's memory is nearly exhausted. memory is the usage in percent.
 func Used(memory float64) []Problem {
-	severity := use(memory)
+	severity := usageSeverity(memory)
 	if severity == "" {
 		return nil
 	}
@@ -186,11 +194,11 @@ func Used(memory float64) []Problem {
 	}}
 }
 
-func use(percent float64) Severity {
+func usageSeverity(percent float64) Severity {
 	switch {
-	case percent >= tooMuch:
+	case percent >= errorPercent:
 		return Error
-	case percent >= most:
+	case percent >= warningPercent:
 		return Warning
 	}
 	return ""

@@ -22,13 +22,14 @@ var features = []struct {
 	{feature: child.Netlink, loss: "this node cannot see or change the addresses of its host", clusterOnly: true},
 }
 
-// KernelFeatures warns of the features that the kernel, a sandbox or a seccomp filter refuses to the daemon.
+// KernelFeatures returns a warning for each kernel feature that the daemon needs but cannot use, because of the
+// kernel, a sandbox or a seccomp filter.
 func KernelFeatures(ctx context.Context, system *child.System, inCluster bool) (found []Problem) {
 	const allowCall = "allow the system call in SystemCallFilter= of the unit or in the seccomp profile of the " +
 		"container; or use a later kernel, sandbox or emulator"
-	warn := func(loss string, cause error, cure string) {
+	warn := func(loss string, cause error, hint string) {
 		text := fmt.Sprintf("%s (%v)", loss, cause)
-		found = append(found, Problem{Severity: Warning, Check: Kernel, Problem: text, Cure: cure})
+		found = append(found, Problem{Severity: Warning, Check: Kernel, Problem: text, Cure: hint})
 	}
 	if err := system.SubreaperError(); err != nil {
 		warn(child.NoSubreaper, err, allowCall)

@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/cgroup"
 )
 
-// UnenforcedLimits reports the cgroup limits that a running process is configured with but does not have.
+// UnenforcedLimits reports the cgroup limits that are configured for a running process but are not in effect.
 func UnenforcedLimits(p *supervisor.Process) (found []Problem) {
 	if p.Info.PID == 0 {
 		return nil

@@ -11,13 +11,14 @@ import (
 	"github.com/supvisors/supvisors/internal/safepath"
 )
 
-// A RefusedPath is a path of the configuration that the daemon will not use, because of a link of another user.
+// A RefusedPath is a configured path that the daemon will not use, because it leads through a link that another
+// user controls.
 type RefusedPath struct {
 	Section, Option, Path string
 	Err                   *safepath.RefusedError
 }
 
-// Links reports the paths of a configuration that lead through a refused link.
+// Links returns a problem for each configured path that the daemon refuses to use because of an unsafe link.
 func Links(cfg *config.Config) (found []Problem) {
 	for _, r := range RefusedPaths(cfg) {
 		found = append(found, Problem{
@@ -30,8 +31,8 @@ func Links(cfg *config.Config) (found []Problem) {
 	return found
 }
 
-// RefusedPaths checks the paths that the daemon opens for a configuration. If a file system does not answer, it
-// returns what it has found until then.
+// RefusedPaths returns the configured paths that the daemon refuses to use because of an unsafe link. If a file
+// system hangs, it returns the paths found so far.
 func RefusedPaths(cfg *config.Config) (found []RefusedPath) {
 	paths := pathsOf(cfg)
 	results := make(chan *safepath.RefusedError, len(paths))
@@ -46,20 +47,20 @@ func RefusedPaths(cfg *config.Config) (found []RefusedPath) {
 			if err != nil {
 				found = append(found, RefusedPath{Section: p.section, Option: p.option, Path: p.path, Err: err})
 			}
-		case <-time.After(diskWait):
+		case <-time.After(diskTimeout):
 			return found
 		}
 	}
 	return found
 }
 
-// A usedPath is the value of an option, and what the daemon does with the file.
+// A usedPath is a path from a configuration option, together with the kind of access that the daemon needs.
 type usedPath struct {
 	section, option, path string
 	access                safepath.Access
 }
 
-// pathList collects paths, each of them once.
+// pathList collects paths without duplicates.
 type pathList struct {
 	paths []usedPath
 	seen  map[usedPath]bool
@@ -104,7 +105,8 @@ func (l *pathList) addProgram(section string, spec *process.Spec) {
 	for i := range spec.Sockets {
 		l.addSocket(section, "sockets", &spec.Sockets[i])
 	}
-	if os.Geteuid() != 0 { // The remaining folders are then in the private state folder of the daemon.
+	// A daemon that is not root keeps the state and runtime directories in its own private directory.
+	if os.Geteuid() != 0 {
 		return
 	}
 	for _, name := range spec.Protection.State {

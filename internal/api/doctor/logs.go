@@ -10,7 +10,8 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// Outputs tells which processes lose their output, or have lost their log. missing are the files that do not exist.
+// Outputs reports the processes whose output cannot be written or whose log file was deleted. missing lists the
+// files that do not exist.
 func Outputs(all []supervisor.Counted, missing []string) (found []Problem) {
 	for i := range all {
 		p := &all[i]
@@ -44,7 +45,8 @@ func Outputs(all []supervisor.Counted, missing []string) (found []Problem) {
 // removedLogNotice is how long doctor reports a log that was removed and has been created again.
 const removedLogNotice = time.Hour
 
-// RecreatedLogs reports the log files that were recently removed under a running process, with their content.
+// RecreatedLogs reports the log files that were recently deleted while their process was running, so that
+// earlier output is lost.
 func RecreatedLogs(all []supervisor.Counted, now time.Time) (found []Problem) {
 	for i := range all {
 		removed := all[i].RemovedLog
@@ -65,7 +67,7 @@ func RecreatedLogs(all []supervisor.Counted, now time.Time) (found []Problem) {
 	return found
 }
 
-// Silent tells of processes that do not answer.
+// Unresponsive returns a problem for each of the named processes, whose log output is blocked by a hung disk.
 func Silent(names []process.Namespec) (found []Problem) {
 	for _, name := range names {
 		found = append(found, Problem{

@@ -8,8 +8,8 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// missingProblems returns an error for a managed process that should run and does not, unless the cluster is still
-// working on it.
+// missingProblems returns a problem for a managed process that should be running but is not, unless the cluster
+// is still trying to start it.
 func missingProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessView) []Problem {
 	m, isMissing := v.MissingProcess(app, p)
 	// Each node reports the lack of a majority once, and not for each process.
@@ -17,29 +17,29 @@ func missingProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.P
 		return nil
 	}
 	name := p.Namespec.String()
-	cure := fmt.Sprintf("supervisorctl start_process %s %s starts it; stop_process %[2]s records that it should stay down",
+	hint := fmt.Sprintf("supervisorctl start_process %s %s starts it; stop_process %[2]s records that it should stay down",
 		app.Rules.StartingStrategy, name)
 	switch m.Kind {
 	case cluster.MissingBlocked:
-		cure = "get the required process running first; if this one does not follow, " + cure
+		hint = "get the required process running first; if this one does not follow, " + hint
 	case cluster.MissingFrozen:
-		cure = "bring that node back; if it is gone for good, " + cure
+		hint = "bring that node back; if it is gone for good, " + hint
 	case cluster.MissingFailedEverywhere:
-		cure = "remove the cause on one of these nodes; then " + cure
+		hint = "remove the cause on one of these nodes; then " + hint
 	case cluster.MissingWaiting:
-		cure = "supervisorctl why " + name + " tells more"
+		hint = "supervisorctl why " + name + " tells more"
 	}
 	return []Problem{{
 		Severity: Error,
 		Name:     name,
 		Check:    Missing,
 		Problem:  "it should run, but " + m.Reason,
-		Cure:     cure,
+		Cure:     hint,
 	}}
 }
 
-// quorumProblems returns what the states on single nodes do not show of a process under QUORUM: that no node is left
-// for it.
+// quorumProblems reports that no node can run a process with the partition policy QUORUM. The process states on
+// the individual nodes do not show this problem.
 func quorumProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessView) []Problem {
 	if p.Rules.Partition != rules.Quorum {
 		return nil
@@ -60,7 +60,8 @@ func quorumProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.Pr
 	return nil
 }
 
-// ParallelRuns warns of a job under QUORUM with overlap=allow.
+// ParallelRuns warns about a job that combines overlap=allow with the partition policy QUORUM, which skips
+// overlapping runs.
 func ParallelRuns(spec *process.Spec, isUnderQuorum bool) []Problem {
 	if spec.Overlap != process.OverlapAllow || !isUnderQuorum {
 		return nil
@@ -74,7 +75,8 @@ func ParallelRuns(spec *process.Spec, isUnderQuorum bool) []Problem {
 	}}
 }
 
-// TakeoverCheck warns of a takeover_check that never runs, because its process is not under QUORUM.
+// TakeoverCheck warns about a takeover_check option that is ignored because the process does not have the
+// partition policy QUORUM.
 func TakeoverCheck(spec *process.Spec, isUnderQuorum bool) []Problem {
 	if spec.TakeoverCheck == "" || isUnderQuorum {
 		return nil

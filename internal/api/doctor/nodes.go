@@ -14,29 +14,38 @@ import (
 	"github.com/supvisors/supvisors/internal/node/gossip"
 )
 
-// clocksApart is how far clocks may be apart: that much comes of the way of a tick.
-const clocksApart = 2 * time.Second
+// maxClockSkew is the largest tolerated difference between the clocks of two nodes. It allows for the network
+// delay of a heartbeat.
+const maxClockSkew = 2 * time.Second
 
-// Peers is what was asked of the other nodes, by their identifiers. A node that has not answered is missing.
+// Peers holds the information that was collected from the other nodes. The maps are keyed by node identifier,
+// and nodes that did not respond have no entry.
 type Peers struct {
-	Versions map[string]string // includes this node, as Commits and Rules do
-	Commits  map[string]string // as build.ShortCommit returns them; "" from an earlier release
-	Rules    map[string]string // what stands for the rules files
-	Reached  map[string]error  // of those that take no part: nil is an answer of a node of this cluster
+	// Versions has the software version of each node. Like Commits and Rules, it includes the local node.
+	Versions map[string]string
+	// Commits has the result of build.ShortCommit on each node, or "" for an old version that does not report
+	// it.
+	Commits map[string]string
+	// Rules has a fingerprint of the rules files of each node.
+	Rules map[string]string
+	// Reached has the result of a connection test for each node that is not participating. A nil error means
+	// that a node of this cluster responded.
+	Reached map[string]error
 
 	// UnknownCommit is the value in Commits for a build without information from version control.
 	UnknownCommit string
 }
 
-// Nodes looks at the cluster as this node sees it. What concerns several nodes has the same words on each.
+// Nodes reports problems with the nodes of the cluster, as seen from this node. A problem that concerns several
+// nodes has the same text on each of them, so that duplicates can be removed.
 func Nodes(v *cluster.View, peers Peers) (found []Problem) {
-	add := func(severity Severity, check Check, name, cure, format string, args ...any) {
+	add := func(severity Severity, check Check, name, hint, format string, args ...any) {
 		found = append(found, Problem{
 			Severity: severity,
 			Name:     name,
 			Check:    check,
 			Problem:  fmt.Sprintf(format, args...),
-			Cure:     cure,
+			Cure:     hint,
 		})
 	}
 	const ownName = "give each node a nick and an identifier of its own, in supvisors_list or [supervisord]"
@@ -60,7 +69,7 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 				"%s is ISOLATED: %s", i.Nick, i.Absence.Reason)
 		case i.State != cluster.InstanceRunning:
 			if err, asked := peers.Reached[i.Identifier]; asked {
-				found = append(found, silent(self, i, err))
+				found = append(found, diagnoseAbsentNode(self, i, err))
 			}
 		default:
 			if i.Differs != "" {
@@ -68,7 +77,7 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 					i.Differs)
 			}
 			if apart := time.Duration(
-				(i.Tick.Wall - wall(i.TickAt)) * float64(time.Second)); apart.Abs() > clocksApart {
+				(i.Tick.Wall - unixSeconds(i.TickAt)) * float64(time.Second)); apart.Abs() > maxClockSkew {
 				pair := []string{self.Nick, i.Nick}
 				slices.Sort(pair)
 				add(Warning, Clock, strings.Join(pair, ","), "have NTP set the clocks of both",
@@ -78,7 +87,9 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 		if i.State != cluster.InstanceRunning {
 			continue
 		}
-		for _, other := range v.Instances { // what this node does not hear itself was told above
+		// Report nodes that this node can reach but node i cannot. Nodes that this node cannot reach were
+		// reported above.
+		for _, other := range v.Instances {
 			if state, known := i.Modes.Instances[other.Identifier]; known && i != self &&
 				other.State == cluster.InstanceRunning && state != cluster.InstanceRunning {
 				add(Error, Ports, i.Nick, fmt.Sprintf("let %s connect to port %d of %s", i.Nick, other.Port,
@@ -90,17 +101,18 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 		add(Warning, Versions, "", "install the new package on the older ones, then supervisorctl upgrade --nodes all",
 			"the nodes have different versions: %s", text)
 	}
-	if text, differ := several(v, peers.Rules); differ {
+	if text, differ := compareValues(v, peers.Rules); differ {
 		add(Warning, Rules, "", "copy the rules files to all nodes, then supervisorctl reread_rules",
 			"the nodes have different rules: %s", text)
 	}
 	return found
 }
 
-func wall(t time.Time) float64 { return float64(t.UnixMicro()) / 1e6 }
+func unixSeconds(t time.Time) float64 { return float64(t.UnixMicro()) / 1e6 }
 
-// silent tells why a node takes no part that is configured.
-func silent(self, i *cluster.InstanceView, err error) Problem {
+// diagnoseAbsentNode explains why a configured node does not participate in the cluster. err is the result of a
+// connection test.
+func diagnoseAbsentNode(self, i *cluster.InstanceView, err error) Problem {
 	p := Problem{
 		Severity: Error,
 		Name:     i.Nick,
@@ -136,8 +148,8 @@ func silent(self, i *cluster.InstanceView, err error) Problem {
 	return p
 }
 
-// several tells which nodes have which value, if they have not all the same.
-func several(v *cluster.View, values map[string]string) (text string, differ bool) {
+// compareValues returns a text that lists which nodes have which value, and reports whether the values differ.
+func compareValues(v *cluster.View, values map[string]string) (text string, differ bool) {
 	nodes := map[string][]string{}
 	for _, i := range v.Instances {
 		if value, known := values[i.Identifier]; known {

@@ -2,11 +2,11 @@ package doctor
 
 import "fmt"
 
-// Notify is the check of the receivers of notifications.
+// Notify is the check that finds failing notification receivers.
 const Notify Check = "notify"
 
-// FailedReceiver returns the problem of the section [notify:name]. isLost says that the daemon will not try the
-// message again. The error must hold no secret.
+// FailedReceiver returns the problem for a failed delivery to the receiver [notify:name]. isLost is true if the
+// daemon will not retry the message. err must not contain secrets.
 func FailedReceiver(name string, err error, isLost bool) Problem {
 	what := "does not accept messages"
 	if isLost {

@@ -15,17 +15,17 @@ func Failed(s process.State, expected bool) bool {
 	return s == process.Fatal || s == process.Unknown || s == process.Exited && !expected
 }
 
-// Process tells what is wrong with a process on its node, the worst first. All that tell of troubles ask it: doctor, why, status, the pages, and the history
-// for its notifications.
+// Process returns the problems of a process on one node, the most serious first. The doctor, why and status
+// commands, the web pages and the notifications all use it.
 func Process(i *process.Info, now time.Time) (found []Problem) {
 	name := i.Namespec().String()
-	add := func(check Check, problem, cure string, args ...any) {
+	add := func(check Check, problem, hint string, args ...any) {
 		found = append(found, Problem{
 			Severity: Error,
 			Name:     name,
 			Check:    check,
 			Problem:  problem,
-			Cure:     fmt.Sprintf(cure, args...),
+			Cure:     fmt.Sprintf(hint, args...),
 		})
 	}
 	switch {
@@ -50,7 +50,8 @@ func Process(i *process.Info, now time.Time) (found []Problem) {
 		}
 		add(check, problem, "supervisorctl why %s tells more; supervisorctl start %[1]s tries again", name)
 		suggestRollback(&found[0], i)
-	case i.Culprit == process.Majority: // the node tells of that once
+	case i.Culprit == process.Majority:
+		// A missing majority is reported once for the node, not for each process.
 	case i.Culprit != "":
 		add(Needs, "it waits for "+i.Culprit+", which will not start by itself", "supervisorctl why %s", i.Culprit)
 	}
@@ -64,7 +65,8 @@ func Process(i *process.Info, now time.Time) (found []Problem) {
 	return found
 }
 
-// suggestRollback replaces the cure for a failure that began with a roll-out.
+// suggestRollback replaces the hint of a problem with rollback instructions if the failure began with a
+// roll-out.
 func suggestRollback(problem *Problem, i *process.Info) {
 	if i.Rollout.Rollback == "" {
 		return
@@ -73,20 +75,22 @@ func suggestRollback(problem *Problem, i *process.Info) {
 		i.Rollout.Name, i.Namespec(), i.Rollout.Rollback)
 }
 
-// Ending tells why a process could not be started, and how its last child ended.
+// DescribeExit returns a text that says why a process could not be started and how its last run ended.
 func Ending(i *process.Info) string {
 	if i.SpawnErrKind == process.SpawnErrNodeLost {
-		// SpawnErr has the words of Supvisors, and How is about an earlier run.
+		// Neither field helps here: SpawnErr has the generic text of Supvisors, and How describes an earlier
+		// run.
 		return "its node is lost"
 	}
-	why := i.SpawnErr
-	if i.How != "" && i.SpawnErrKind == process.SpawnErrBadExit { // which How tells
-		why = ""
+	reason := i.SpawnErr
+	// How already describes the unexpected exit, so SpawnErr would repeat it.
+	if i.How != "" && i.SpawnErrKind == process.SpawnErrBadExit {
+		reason = ""
 	}
-	return strings.Trim(why+", "+i.How, ", ")
+	return strings.Trim(reason+", "+i.How, ", ")
 }
 
-// Programs tells what is wrong with the processes of a cluster. It has the same words on each node.
+// Programs returns the problems of all processes in the cluster. The texts are the same on every node.
 func Programs(v *cluster.View, now time.Time) (found []Problem) {
 	for _, app := range v.Applications {
 		for _, p := range app.Processes {
@@ -101,8 +105,9 @@ func Programs(v *cluster.View, now time.Time) (found []Problem) {
 	return found
 }
 
-// Member tells what is wrong with one process of a cluster: between its nodes, and where it matters how it is. In a managed application that is where it is
-// up, else where it was last. Without rules each node has a process of its own.
+// ClusterProcess returns the problems of one process across the cluster, including conflicts between nodes. For
+// a managed application, it checks the nodes where the process is running, or else the node where it ran last.
+// For an application without rules, it checks every running node, because their processes are independent.
 func Member(v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessView, now time.Time) (found []Problem) {
 	name := p.Namespec.String()
 	switch {
@@ -134,11 +139,12 @@ func Member(v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessVie
 	}
 	for i := range p.Infos {
 		at := &p.Infos[i]
-		own := !app.Rules.Managed && serves(v, at.Identifier)
-		if at != last && !own && !slices.Contains(p.Running, at.Identifier) || ended(v, at.Identifier) {
+		isIndependent := !app.Rules.Managed && isNodeRunning(v, at.Identifier)
+		if at != last && !isIndependent && !slices.Contains(p.Running, at.Identifier) ||
+			isPlannedShutdown(v, at.Identifier) {
 			continue
 		}
-		for _, problem := range Process(infoOf(at.Info), now) {
+		for _, problem := range Process(toProcessInfo(at.Info), now) {
 			problem.At = at.Identifier
 			found = append(found, problem)
 		}
@@ -150,7 +156,7 @@ func Member(v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessVie
 	return found
 }
 
-// duplicatesProblem reports a process under QUORUM that has several live copies.
+// duplicatesProblem reports a process that runs on several nodes although its policy QUORUM forbids that.
 func duplicatesProblem(v *cluster.View, p *cluster.ProcessView) Problem {
 	name := p.Namespec.String()
 	return Problem{
@@ -164,7 +170,8 @@ func duplicatesProblem(v *cluster.View, p *cluster.ProcessView) Problem {
 	}
 }
 
-// Last is where a process is up, else where it was last, or was to be; nil when no start was ever tried.
+// LatestCopy returns the copy of a process on a node where it is running, or else on the node where it last ran
+// or failed to start. It returns nil if no start was ever attempted.
 func Last(p *cluster.ProcessView) *cluster.ProcessAt {
 	var last *cluster.ProcessAt
 	for i := range p.Infos {
@@ -180,11 +187,11 @@ func Last(p *cluster.ProcessView) *cluster.ProcessAt {
 	return last
 }
 
-// EndingAt is Ending for the copy of a process on a node of the cluster.
-func EndingAt(at *cluster.ProcessAt) string { return Ending(infoOf(at.Info)) }
+// DescribeExitAt is like DescribeExit for the copy of a process on one node of the cluster.
+func EndingAt(at *cluster.ProcessAt) string { return Ending(toProcessInfo(at.Info)) }
 
-// infoOf returns what a node has told of a process.
-func infoOf(c *cluster.ProcessInfo) *process.Info {
+// toProcessInfo converts the process state that a node reported to the cluster into a process.Info.
+func toProcessInfo(c *cluster.ProcessInfo) *process.Info {
 	i := &process.Info{
 		Group:         c.Group,
 		Name:          c.Name,
@@ -195,8 +202,8 @@ func infoOf(c *cluster.ProcessInfo) *process.Info {
 		Restarts:      c.Restarts,
 		Culprit:       c.Culprit,
 		SpawnErrKind:  c.SpawnErrKind,
-		FlappingUntil: moment(c.FlappingUntil),
-		NextRun:       moment(c.NextRun),
+		FlappingUntil: fromUnixSeconds(c.FlappingUntil),
+		NextRun:       fromUnixSeconds(c.NextRun),
 	}
 	i.Unhealthy.IsAddress = c.AddressLost
 	i.Unhealthy.Reason = c.Unhealthy
@@ -204,21 +211,22 @@ func infoOf(c *cluster.ProcessInfo) *process.Info {
 	return i
 }
 
-// moment returns a time that is given in seconds since the Epoch, 0 for none.
-func moment(seconds float64) time.Time {
+// fromUnixSeconds converts Unix seconds to a time. It returns the zero time for 0.
+func fromUnixSeconds(seconds float64) time.Time {
 	if seconds == 0 {
 		return time.Time{}
 	}
 	return time.UnixMicro(int64(seconds * 1e6))
 }
 
-func serves(v *cluster.View, identifier string) bool {
+func isNodeRunning(v *cluster.View, identifier string) bool {
 	i := v.Instance(identifier)
 	return i != nil && i.State == cluster.InstanceRunning
 }
 
-// ended reports whether a node ends or has ended because a user wanted that. Its programs go with it.
-func ended(v *cluster.View, identifier string) bool {
+// isPlannedShutdown reports whether a node is shutting down or has shut down at a user's request. Its stopped
+// programs are then no problem.
+func isPlannedShutdown(v *cluster.View, identifier string) bool {
 	i := v.Instance(identifier)
 	return i != nil && (i.Absence.Planned() || i.EndsFor() != "")
 }
@@ -230,7 +238,7 @@ func nick(v *cluster.View, identifier string) string {
 	return identifier
 }
 
-// nicks returns the names of nodes, sorted: each node has an order of its own.
+// nicks returns the nicknames of the nodes. It sorts them, so that every node produces the same text.
 func nicks(v *cluster.View, identifiers []string) (names []string) {
 	for _, identifier := range identifiers {
 		names = append(names, nick(v, identifier))

@@ -10,7 +10,7 @@ import (
 )
 
 func TestCureNamesRollback(t *testing.T) {
-	const cure = "this began with release 2 of shop: supervisorctl why shop:web tells more; " +
+	const hint = "this began with release 2 of shop: supervisorctl why shop:web tells more; " +
 		"supervisorctl deploy shop --back rolls back"
 	now := time.Now()
 	flapsUntil := float64(now.Add(time.Minute).Unix())
@@ -21,9 +21,9 @@ func TestCureNamesRollback(t *testing.T) {
 	}{
 		"flapping": {
 			info: cluster.ProcessInfo{State: process.Running, FlappingUntil: flapsUntil, Rollout: release},
-			want: cure,
+			want: hint,
 		},
-		"FATAL": {info: cluster.ProcessInfo{State: process.Fatal, Rollout: release}, want: cure},
+		"FATAL": {info: cluster.ProcessInfo{State: process.Fatal, Rollout: release}, want: hint},
 		"nothing to return to": {
 			info: cluster.ProcessInfo{State: process.Fatal, Rollout: process.Rollout{Name: "release 1 of shop"}},
 			want: "supervisorctl start shop:web tries again",
@@ -31,7 +31,7 @@ func TestCureNamesRollback(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			tt.info.Group, tt.info.Name = "shop", "web"
-			got := Process(infoOf(&tt.info), now)
+			got := Process(toProcessInfo(&tt.info), now)
 			if len(got) != 1 || !strings.HasSuffix(got[0].Cure, tt.want) {
 				t.Errorf("got %+v, want one problem whose cure ends with %q", got, tt.want)
 			}

@@ -14,17 +14,17 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
-// Protection tells of options of a process that this system refuses, or enforces only in part.
+// Protection reports the sandbox options of a process that this system rejects or enforces only in part.
 func Protection(spec *process.Spec) (found []Problem) {
 	name := spec.Namespec().String()
 	for _, option := range spec.Protection.Options() {
-		if why := sandbox.ThisSystem().Refusal(option); why != "" {
+		if reason := sandbox.ThisSystem().Refusal(option); reason != "" {
 			found = append(found, Problem{
 				Severity: Warning,
 				Check:    Protected,
 				Name:     name,
 				Problem:  name + " cannot start with " + option,
-				Cure:     why,
+				Cure:     reason,
 			})
 		} else if weak := sandbox.ThisSystem().Weakness(option); weak != "" {
 			found = append(found, Problem{
@@ -39,10 +39,11 @@ func Protection(spec *process.Spec) (found []Problem) {
 	return found
 }
 
-// ReplacedFiles reports single files in writable or readable that are newer than the running process, which therefore
-// has no access to them. If a file system does not answer, it returns what it has found until then.
+// ReplacedFiles reports files in the options writable and readable that were created after the process started.
+// The sandbox of the running process does not grant access to them. If a file system hangs, ReplacedFiles
+// returns the problems found so far.
 func ReplacedFiles(all []supervisor.Counted, stateDir string) (found []Problem) {
-	deadline := time.After(diskWait)
+	deadline := time.After(diskTimeout)
 	for i := range all {
 		spec, info := all[i].Spec, &all[i].Info
 		if info.PID == 0 || spec.Protection.Writable == nil && spec.Protection.Readable == nil {
@@ -91,8 +92,8 @@ var denial = sync.OnceValue(func() *regexp.Regexp {
 		`AccessDenied|\bE(ACCES|ROFS|PERM)\b`)
 })
 
-// DenialHint names the options that limit a process, if its output shows that it was denied something. It returns ""
-// otherwise.
+// DenialHint returns a hint that names the sandbox options of a process, if its output contains a permission
+// error. It returns "" otherwise.
 func DenialHint(p *process.Protection, output []string) string {
 	var options []string
 	for _, option := range p.Options() {

@@ -8,7 +8,8 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
-// Survivors tells of processes that have outlived their program: they may hold its port, or do its work without the daemon.
+// Survivors reports orphaned processes that are still running after their program ended. They may hold the
+// program's port, or keep working without supervision.
 func Survivors(all []leftover.Orphan) (found []Problem) {
 	for _, o := range all {
 		found = append(found, Problem{

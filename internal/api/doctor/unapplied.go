@@ -65,11 +65,12 @@ func unappliedGroup(group string, steps []supervisor.Planned) Problem {
 	return p
 }
 
-// UnappliedDaemonOptions returns a warning for each option of the daemon that has another value in fresh than the one
-// in force. running is the configuration of the last start or reload, and launch is that of the start of the process.
+// UnappliedDaemonOptions returns a warning for each daemon option whose value in fresh differs from the value
+// in effect. running is the configuration of the last start or reload. launch has the options that were fixed
+// when the daemon process started.
 func UnappliedDaemonOptions(launch config.Launch, running, fresh *config.Config) (found []Problem) {
-	warn := func(problem, cure string) {
-		found = append(found, Problem{Severity: Warning, Check: Changed, Problem: problem, Cure: cure})
+	warn := func(problem, hint string) {
+		found = append(found, Problem{Severity: Warning, Check: Changed, Problem: problem, Cure: hint})
 	}
 	launchDiffers := launch.Compare(fresh.Launch())
 	for _, key := range slices.Sorted(maps.Keys(launchDiffers)) {

@@ -7,10 +7,11 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
-// compareBuilds tells which nodes have which build, and whether the builds differ. Two builds can have one version, so
-// the commits count too. A build that does not know its commit differs only from one that is too old to send any.
+// compareBuilds returns a text that lists which nodes run which build, and reports whether the builds differ.
+// Two builds can have the same version, so the commits are compared too. A build with an unknown commit only
+// counts as different from a build that is too old to report any commit.
 func compareBuilds(v *cluster.View, peers Peers) (text string, differ bool) {
-	if text, differ := several(v, peers.Versions); differ {
+	if text, differ := compareValues(v, peers.Versions); differ {
 		return text, true
 	}
 	builds := map[string]string{}
@@ -26,6 +27,6 @@ func compareBuilds(v *cluster.View, peers Peers) (text string, differ bool) {
 	if !slices.Contains(commits, "") {
 		commits = slices.DeleteFunc(commits, func(commit string) bool { return commit == peers.UnknownCommit })
 	}
-	text, _ = several(v, builds)
+	text, _ = compareValues(v, builds)
 	return text, len(commits) > 1
 }

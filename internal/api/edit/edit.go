@@ -1,7 +1,3 @@
-// Package edit shows the sections of programs as their files have them, and changes them one at a time.
-//
-// A client names a program, never a path. The package writes only the main configuration file and files that its [include] matches, and only the
-// bytes of that program's section. It writes no text that the daemon would refuse. It shows the files of sets, but never writes them.
 package edit
 
 import (
@@ -20,32 +16,40 @@ import (
 )
 
 const (
-	maxFile = 1 << 20  // bytes of a file that is shown or changed
-	maxText = 64 << 10 // bytes of a section that a client sends
-	maxUndo = 16       // programs whose last change is kept
-	// maxReaders calls read files at once, and one more changes them. Further calls wait for patience at most, so a slow disk holds no more of them.
-	maxReaders = 4
-	patience   = 10 * time.Second
+	// maxFile is the size limit, in bytes, for a configuration file that is shown or changed.
+	maxFile = 1 << 20
+	// maxText is the size limit, in bytes, for a section that a client sends.
+	maxText = 64 << 10
+	// maxUndo is the number of programs whose last change is kept for undo.
+	maxUndo = 16
+	// At most maxReaders calls read files concurrently, and one more call may write. Further calls fail after
+	// waiting for slotTimeout, so that a slow disk cannot block an unlimited number of requests.
+	maxReaders  = 4
+	slotTimeout = 10 * time.Second
 )
 
-// Config is what an Editor works with.
+// Config holds the dependencies of an Editor.
 type Config struct {
 	Supervisor *supervisor.Supervisor
 	Flags      config.Flags
-	// Locked returns why this node allows no editing, with the cure; "" if it does.
+	// Locked returns the reason why editing is disabled on this node, with a hint for enabling it. It returns
+	// "" if editing is allowed.
 	Locked func() string
-	// WriteFile and SyncDir are Write and SyncDir of the package disk.
+	// WriteFile and SyncDir are normally disk.Write and disk.SyncDir.
 	WriteFile func(path string, data []byte, mode fs.FileMode, uid, gid int) error
 	SyncDir   func(dir string) error
 }
 
-// Editor serves the programs of one node. Any goroutine may call its methods.
+// Editor shows and changes the program sections in the configuration files of one node. It is safe for
+// concurrent use.
 type Editor struct {
 	Config
+	// readers and writer are semaphores that limit the number of concurrent calls.
 	readers, writer chan struct{}
 
-	mu   sync.Mutex
-	past []*edit // the last change of each program, oldest first
+	mu sync.Mutex
+	// past holds the last change of each program, oldest first. It is guarded by mu.
+	past []*edit
 }
 
 // New returns an Editor.
@@ -56,24 +60,28 @@ func New(cfg Config) *Editor {
 // Action is the kind of a Change.
 type Action string
 
-// The actions.
+// These are the actions that a Change can request.
 const (
-	Write  Action = "write" // replaces the section, or adds it in a new file
+	// Write replaces the section of a program, or adds the section in a new file.
+	Write  Action = "write"
 	Remove Action = "remove"
-	Undo   Action = "undo" // gives the file its content from before the last change of the program
+	// Undo restores the content that the file had before the last change of the program.
+	Undo Action = "undo"
 )
 
-// Change is what a client asks for.
+// Change is a client's request to write or remove the section of one program, or to undo its last change.
 type Change struct {
 	Action  Action
 	Program string
-	Version string // from Section; "" for a program without a section
-	Text    string // for Write
+	// Version is the file version that Editor.Section returned. It is "" for a new program.
+	Version string
+	// Text is the new section. Only the action Write uses it.
+	Text string
 }
 
-// Check returns the findings and the plan for a change, and writes nothing.
+// Check validates a change and returns the findings and the update plan. It writes nothing.
 func (e *Editor) Check(ctx context.Context, c Change) (*Preview, error) {
-	return inTurn(ctx, e.readers, func() (*Preview, error) {
+	return withSlot(ctx, e.readers, func() (*Preview, error) {
 		ed, err := e.prepare(ctx, c)
 		if err != nil {
 			return nil, err
@@ -82,9 +90,10 @@ func (e *Editor) Check(ctx context.Context, c Change) (*Preview, error) {
 	})
 }
 
-// Apply checks a change, writes it, and updates the groups of the program. It returns the plan that it has carried out.
+// Apply validates a change, writes the file, and updates the groups that contain the program. It returns the
+// steps of the update.
 func (e *Editor) Apply(ctx context.Context, c Change) ([]Step, error) {
-	return inTurn(ctx, e.writer, func() ([]Step, error) {
+	return withSlot(ctx, e.writer, func() ([]Step, error) {
 		ed, err := e.prepare(ctx, c)
 		if err != nil {
 			return nil, err
@@ -93,7 +102,8 @@ func (e *Editor) Apply(ctx context.Context, c Change) ([]Step, error) {
 		switch {
 		case err != nil:
 			return nil, err
-		case !p.Valid: // without the findings: they may quote a secret, and every reader sees the history
+		case !p.Valid:
+			// The findings are omitted, because they may quote a secret and all users can read the history.
 			return nil, rpc.NewFault(rpc.CantReread,
 				"the configuration would have errors, so nothing was written. ops.config_check lists them")
 		case e.Supervisor.State() != supervisor.Running:
@@ -118,35 +128,36 @@ func (e *Editor) update(ctx context.Context, groups []string) error {
 		if err == nil {
 			err = e.Supervisor.UpdateGroup(ctx, group, func() {})
 		}
-		if err != nil && !errors.Is(err, supervisor.ErrBadName) { // a removed group may never have been active
+		// ErrBadName is expected for a removed group that was never active.
+		if err != nil && !errors.Is(err, supervisor.ErrBadName) {
 			return err
 		}
 	}
 	return nil
 }
 
-func inTurn[T any](ctx context.Context, slots chan struct{}, work func() (T, error)) (none T, err error) {
+func withSlot[T any](ctx context.Context, slots chan struct{}, work func() (T, error)) (none T, err error) {
 	select {
 	case slots <- struct{}{}:
 		defer func() { <-slots }()
 		return work()
-	case <-time.After(patience):
+	case <-time.After(slotTimeout):
 		return none, rpc.NewFault(rpc.Failed, "other calls still work on the configuration. Try again later")
 	case <-ctx.Done():
 		return none, ctx.Err()
 	}
 }
 
-// lockedFor returns why the caller cannot edit on this node, "" if the caller can. It looks at the caller itself, because the node that forwards a call
-// may have a port without a login.
-func (e *Editor) lockedFor(ctx context.Context) string {
-	switch who, why := caller.From(ctx), e.Locked(); {
-	case who.Role != "" && who.Role != rpc.Admin.Role():
+// lockReason returns the reason why the caller may not edit on this node, or "" if the caller may. It checks
+// the caller's own login, because a node that forwards the call may have a port without authentication.
+func (e *Editor) lockReason(ctx context.Context) string {
+	switch client, reason := caller.From(ctx), e.Locked(); {
+	case client.Role != "" && client.Role != rpc.Admin.Role():
 		return "Editing takes the role admin."
-	case why == "" && who.User == "" && who.Address != caller.Unix:
+	case reason == "" && client.User == "" && client.Address != caller.Unix:
 		return "Editing takes a login. Use a node whose port asks for one."
 	default:
-		return why
+		return reason
 	}
 }
 

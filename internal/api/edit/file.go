@@ -15,18 +15,20 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// file is a configuration file at one moment.
+// file is a snapshot of the content and the metadata of a configuration file.
 type file struct {
-	path     string
-	data     []byte // nil if the file does not exist
-	mode     fs.FileMode
-	uid, gid int // -1 leaves the owner to the system
+	path string
+	data []byte // data is nil if the file does not exist.
+	mode fs.FileMode
+	// uid and gid are -1 if a new file should get the default owner.
+	uid, gid int
 }
 
 // readFile reads a regular file of maxFile bytes at most. A missing file is no error.
 func readFile(path string) (file, error) {
 	f := file{path: path}
-	opened, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a FIFO would block
+	// Without O_NONBLOCK, opening a FIFO would block.
+	opened, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return f, nil
 	} else if err != nil {
@@ -48,7 +50,8 @@ func readFile(path string) (file, error) {
 	return f, err
 }
 
-// version identifies the path and the content.
+// version returns a hash of the path and the content, which detects concurrent changes. It returns "" for a
+// missing file.
 func (f file) version() string {
 	if f.data == nil {
 		return ""
@@ -56,17 +59,19 @@ func (f file) version() string {
 	return fmt.Sprintf("%.12x", sha256.Sum256(append([]byte(f.path+"\x00"), f.data...)))
 }
 
-// target returns the path behind symbolic links, so that a link stays a link.
-func (f file) target() string {
+// resolvedPath returns the path with symbolic links resolved, so that replacing the file does not replace a
+// link.
+func (f file) resolvedPath() string {
 	if path, err := filepath.EvalSymlinks(f.path); err == nil {
 		return path
 	}
 	return f.path
 }
 
-// locked returns why the daemon cannot write the file, "" if it can. A mode without write permission also holds for root.
-func (f file) locked() string {
-	path, self := f.target(), os.Geteuid()
+// lockReason returns the reason why the daemon cannot write the file, or "" if it can. A read-only mode is
+// respected even if the daemon runs as root.
+func (f file) lockReason() string {
+	path, self := f.resolvedPath(), os.Geteuid()
 	switch dir := filepath.Dir(path); {
 	case f.data != nil && (f.mode&0o200 == 0 || unix.Access(path, unix.W_OK) != nil):
 		return fmt.Sprintf("%s is read-only. Let the daemon write it, or edit it on the host.", f.path)
@@ -82,18 +87,21 @@ func changedFault(path string) error {
 	return rpc.NewFault(rpc.Failed, path+" has changed since it was read. Read it again, and repeat the change")
 }
 
-// store puts the new file in place of the old one, unless that has changed.
+// store atomically replaces or removes the file. It fails if the file has changed since it was read.
 func (e *Editor) store(ed *edit) error {
-	path := ed.old.target()
+	path := ed.old.resolvedPath()
 	dir := filepath.Dir(path)
-	temp := filepath.Join(dir, "."+filepath.Base(path)+".new") // hidden, so that a pattern such as conf.d/* does not include it
+	// The temporary file is hidden, so that an include pattern such as conf.d/* does not match it.
+	temp := filepath.Join(dir, "."+filepath.Base(path)+".new")
 	if f := ed.new; f.data != nil {
-		defer os.Remove(temp) // after a rename there is none
+		// After a successful rename, the temporary file no longer exists and Remove has no effect.
+		defer os.Remove(temp)
 		if err := e.WriteFile(temp, f.data, f.mode, f.uid, f.gid); err != nil {
 			return fmt.Errorf("write %s: %w", path, err)
 		}
 	}
-	now, err := readFile(ed.old.path) // as late as possible: other writers take no lock
+	// Check for concurrent changes as late as possible, because other writers take no lock.
+	now, err := readFile(ed.old.path)
 	switch {
 	case err != nil:
 		return err

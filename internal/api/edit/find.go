@@ -14,18 +14,21 @@ func (e *Editor) mainFile() string {
 	return filepath.Join(cfg.Here, filepath.Base(cfg.Path))
 }
 
-// onDisk returns the configuration as the files have it now. If they have errors, it returns the loaded one.
-func (e *Editor) onDisk() *config.Config {
+// loadFromDisk parses the current configuration files. If they have errors, it returns the configuration that
+// the daemon has loaded.
+func (e *Editor) loadFromDisk() *config.Config {
 	if cfg, err := config.LoadDraft(e.mainFile(), e.Flags, nil); err == nil {
 		return cfg
 	}
 	return e.Supervisor.Loaded()
 }
 
-// source is a file of the configuration. set is "" for a file of the node.
+// source is the path of a configuration file and the name of the configuration set that installed it. set is ""
+// for a local file.
 type source struct{ path, set string }
 
-// sources returns the main file, the files that its patterns match now, and then the files of the sets.
+// sources returns the main file, the files that its include patterns currently match, and the files of the
+// configuration sets.
 func (e *Editor) sources() (all []source) {
 	seen := map[string]bool{}
 	add := func(set string, paths ...string) {
@@ -41,33 +44,36 @@ func (e *Editor) sources() (all []source) {
 	for _, pattern := range cfg.IncludePatterns() {
 		add("", ini.Glob(pattern)...)
 	}
-	if cfg.Supervisord.Fleet && len(cfg.Sets) == 0 { // an upgrade in place does not hand the list over
-		cfg = e.onDisk()
+	// After an in-place upgrade, the loaded configuration lacks the list of sets, so it is read from disk.
+	if cfg.Supervisord.Fleet && len(cfg.Sets) == 0 {
+		cfg = e.loadFromDisk()
 	}
 	for _, set := range cfg.Sets {
-		paths, _ := set.ConfigFiles() // Check reports a set that cannot be read
+		// The error is ignored here, because Editor.Check reports a set that cannot be read.
+		paths, _ := set.ConfigFiles()
 		add(set.Name, paths...)
 	}
 	return all
 }
 
-// place is a section in its file.
-type place struct {
+// occurrence is one occurrence of a program's section in a configuration file.
+type occurrence struct {
 	file
-	set       string
-	written   *ini.Written
-	span      ini.Span
-	elsewhere bool // its option nodes leaves this node out
+	set     string
+	written *ini.Written
+	span    ini.Span
+	// isForOtherNodes is true if the section's nodes option excludes this node.
+	isForOtherNodes bool
 }
 
-func (p place) isHere() bool { return !p.elsewhere }
+func (p occurrence) appliesLocally() bool { return !p.isForOtherNodes }
 
-func (p place) isLimited() bool {
+func (p occurrence) hasNodesOption() bool {
 	return slices.ContainsFunc(p.written.Lines[p.span.From:p.span.To],
 		func(l ini.Line) bool { return l.Key == ini.NodesKey })
 }
 
-func (p place) contains(pos ini.Position) bool {
+func (p occurrence) contains(pos ini.Position) bool {
 	return pos.File == p.path && p.span.From < pos.Line && pos.Line <= p.span.To
 }
 
@@ -80,35 +86,36 @@ func readWritten(path string) (file, *ini.Written, error) {
 	return f, w, err
 }
 
-// find returns the sections that a program has on this node. Without any, it returns those for other nodes. It skips files that it cannot read; Files
-// reports them.
-func (e *Editor) find(program string) (places []place) {
+// findSections returns the sections of a program that apply to this node. If there are none, it returns the
+// sections for other nodes. It skips unreadable files, which Editor.Files reports.
+func (e *Editor) findSections(program string) (sections []occurrence) {
 	for _, from := range e.sources() {
 		if f, w, err := readWritten(from.path); err == nil {
 			for _, s := range w.Sections {
 				if program != "" && config.ProgramOf(s.Name) == program {
-					places = append(places, place{file: f, set: from.set, written: w, span: s})
+					sections = append(sections, occurrence{file: f, set: from.set, written: w, span: s})
 				}
 			}
 		}
 	}
-	if !slices.ContainsFunc(places, place.isLimited) {
-		return places
+	if !slices.ContainsFunc(sections, occurrence.hasNodesOption) {
+		return sections
 	}
-	doc := e.onDisk().Document()
-	for i, p := range places {
+	doc := e.loadFromDisk().Document()
+	for i, p := range sections {
 		nodes, _ := doc.Lookup(p.span.Name, ini.NodesKey)
-		places[i].elsewhere = p.isLimited() && !p.contains(doc.Header(p.span.Name)) && !p.contains(nodes.Pos)
+		sections[i].isForOtherNodes = p.hasNodesOption() && !p.contains(doc.Header(p.span.Name)) &&
+			!p.contains(nodes.Pos)
 	}
-	if !slices.ContainsFunc(places, place.isHere) {
-		return places
+	if !slices.ContainsFunc(sections, occurrence.appliesLocally) {
+		return sections
 	}
-	return slices.DeleteFunc(places, func(p place) bool { return p.elsewhere })
+	return slices.DeleteFunc(sections, func(p occurrence) bool { return p.isForOtherNodes })
 }
 
-// ownedBySet says which set has one of the sections, "" if none has.
-func ownedBySet(places []place) string {
-	for _, p := range places {
+// ownedBySet returns a message if one of the sections belongs to a configuration set, and "" otherwise.
+func ownedBySet(sections []occurrence) string {
+	for _, p := range sections {
 		if p.set != "" {
 			return fmt.Sprintf("The program belongs to the set %s. Change %s in the folder of that set, then run supervisorctl apply --set %[1]s FOLDER.",
 				p.set, filepath.Base(p.path))
@@ -117,12 +124,12 @@ func ownedBySet(places []place) string {
 	return ""
 }
 
-// locked returns why the section in these places cannot be changed, "" if it can.
-func locked(places []place) string {
+// sectionLockReason returns the reason why a program with these sections cannot be edited, or "" if it can.
+func sectionLockReason(sections []occurrence) string {
 	switch {
-	case len(places) == 1:
-		return places[0].locked()
-	case places[0].elsewhere:
+	case len(sections) == 1:
+		return sections[0].lockReason()
+	case sections[0].isForOtherNodes:
 		return "The program has several sections, and all are for other nodes. Edit them on the host."
 	}
 	return "The program has several sections. Join them on the host to edit it here."

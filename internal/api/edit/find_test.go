@@ -12,7 +12,8 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 )
 
-// node is the daemon "tester" with its own file own.ini and the set shop. As after an upgrade in place, its loaded configuration names no set.
+// node is a test daemon named "tester" with the local file own.ini and the configuration set shop. Its loaded
+// configuration lists no sets, as after an in-place upgrade.
 type node struct {
 	*Editor
 	sup *supervisortest.Supervisor
@@ -53,7 +54,7 @@ func (n *node) section(program string) *Section {
 	return s
 }
 
-// change applies a change that is refused for a reason, or succeeds for "".
+// change applies c and expects an error that contains reason, or success if reason is empty.
 func (n *node) change(c Change, reason string) {
 	n.t.Helper()
 	if _, err := n.Apply(n.ctx, c); (err == nil) != (reason == "") ||
@@ -83,7 +84,7 @@ func TestProgramOfSet(t *testing.T) {
 		all.Files[2].Set != "shop" || len(all.Files[2].Programs) != 1 {
 		t.Errorf("%+v %v", all, err)
 	}
-	version := n.find("web")[0].version()
+	version := n.findSections("web")[0].version()
 	for _, c := range []Change{
 		{Write, "web", "", web("")},
 		{Write, "web", version, web("")},
@@ -124,7 +125,7 @@ func TestSectionsForSeveralNodes(t *testing.T) {
 		len(n.sup.Processes()) != 0 {
 		t.Errorf("%+v %+v", s, n.sup.Processes())
 	}
-	n.change(Change{Undo, "web", n.find("web")[0].version(), ""}, "")
+	n.change(Change{Undo, "web", n.findSections("web")[0].version(), ""}, "")
 	n.holds("own.ini", before+mine+after)
 
 	n.sup.Write("own.ini", "[program:web]\n  command=/bin/cat\n  nodes=tester\n  "+after)

@@ -13,31 +13,40 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Preview is the answer of ops.config_check.
+// Preview is the result of ops.config_check. It shows the effect of a change before the change is applied.
 type Preview struct {
-	File     string    `xmlrpc:"file"`
-	Line     int       `xmlrpc:"line"`   // of the header
-	Before   string    `xmlrpc:"before"` // the section; "" for none
-	After    string    `xmlrpc:"after"`
-	Valid    bool      `xmlrpc:"valid"` // no finding is an error
+	File string `xmlrpc:"file"`
+	// Line is the line number of the section header.
+	Line int `xmlrpc:"line"`
+	// Before and After are the old and the new text of the section. An empty text means that the section does
+	// not exist.
+	Before string `xmlrpc:"before"`
+	After  string `xmlrpc:"after"`
+	// Valid is true if none of the findings is an error.
+	Valid    bool      `xmlrpc:"valid"`
 	Findings []Finding `xmlrpc:"findings"`
 	Steps    []Step    `xmlrpc:"steps"`
 
-	groups []string // that have the program, before or after
+	// groups lists the groups that contain the program before or after the change.
+	groups []string
 }
 
-// Finding is one line of supvisors check.
+// Finding is one message about the configuration, as the command "supvisors check" prints it.
 type Finding struct {
-	Level string `xmlrpc:"level"` // error, warning or note
-	Text  string `xmlrpc:"text"`  // with file, line and cure
+	// Level is "error", "warning" or "note".
+	Level string `xmlrpc:"level"`
+	// Text includes the file, the line and a hint for fixing the problem.
+	Text string `xmlrpc:"text"`
 }
 
-// Step is what the update does to one process, as in ops.plan.
+// Step describes the change that the update makes to one process, as in ops.plan.
 type Step struct {
-	Name    string   `xmlrpc:"name"`
-	Action  string   `xmlrpc:"action"`
-	Running bool     `xmlrpc:"running"` // it is stopped
-	Starts  bool     `xmlrpc:"starts"`  // it is started afterwards
+	Name   string `xmlrpc:"name"`
+	Action string `xmlrpc:"action"`
+	// Running is true if the process is running, so that the update stops it.
+	Running bool `xmlrpc:"running"`
+	// Starts is true if the update starts the process afterwards.
+	Starts  bool     `xmlrpc:"starts"`
 	Options []string `xmlrpc:"options"`
 }
 
@@ -52,7 +61,7 @@ func (p *Preview) report(level slog.Level, problem config.Problem) {
 	p.Findings = append(p.Findings, Finding{Level: word, Text: problem.Reveal().String()})
 }
 
-// preview checks and plans the configuration with the new file.
+// preview validates the configuration as it would be after the edit, and plans the update.
 func (e *Editor) preview(ed *edit) (*Preview, error) {
 	p := &Preview{
 		File:     ed.new.path,
@@ -77,7 +86,7 @@ func (e *Editor) preview(ed *edit) (*Preview, error) {
 	if cfg.Agent != nil && cfg.Agent.SignedConfig {
 		return nil, rpc.NewFault(rpc.Forbidden, Signed)
 	}
-	was, included := e.onDisk(), cfg.Included
+	was, included := e.loadFromDisk(), cfg.Included
 	if ed.new.data == nil {
 		included = was.Included
 	}
@@ -93,24 +102,25 @@ func (e *Editor) preview(ed *edit) (*Preview, error) {
 	return p, nil
 }
 
-// Signed says why a configuration with signatures cannot be edited.
+// Signed is the message that explains why a signed configuration cannot be edited.
 const Signed = "The configuration must be signed, and the daemon cannot sign it. Edit and sign it on the host."
 
-// check reports the findings in the section of the program. Errors of other groups count only if the edit causes them.
+// check adds the findings for the edited program to p. It adds errors in other groups only if the edit causes
+// them.
 func (p *Preview) check(ed *edit, was, cfg *config.Config, draft ini.Draft) {
-	var wrong []config.Problem
+	var errs []config.Problem
 	for _, b := range cfg.Broken {
 		if b.Name == ed.program || slices.Contains(b.Programs, ed.program) || slices.Contains(p.groups, b.Name) ||
 			was.MistakesOf(b.Name) == nil {
-			wrong = append(wrong, b.Problems...)
+			errs = append(errs, b.Problems...)
 		}
 	}
 	doc, machine := cfg.Document(), lint.ThisMachine()
-	wrong, warnings := lint.Explain(doc, cfg.Here, machine, wrong,
+	errs, warnings := lint.Explain(doc, cfg.Here, machine, errs,
 		slices.DeleteFunc(slices.Clone(cfg.Warnings), func(w config.Problem) bool {
 			return config.ProgramOf(w.Section) != ed.program && (w.Section != "" || slices.Contains(was.Warnings, w))
 		}))
-	for _, problem := range wrong {
+	for _, problem := range errs {
 		p.report(slog.LevelError, problem)
 	}
 	for _, problem := range warnings {
@@ -121,14 +131,15 @@ func (p *Preview) check(ed *edit, was, cfg *config.Config, draft ini.Draft) {
 			continue
 		}
 		for _, f := range lint.CheckSection(doc, cfg.Here, machine, draft, section) {
-			if !slices.ContainsFunc(wrong, func(q config.Problem) bool { return q.Pos == f.Pos && q.Key == f.Key }) {
+			if !slices.ContainsFunc(errs, func(q config.Problem) bool { return q.Pos == f.Pos && q.Key == f.Key }) {
 				p.report(f.Level, f.Problem)
 			}
 		}
 	}
 }
 
-// groupsOf returns the groups that have the program now, then those that have it in a configuration.
+// groupsOf returns the names of the groups that contain the program, first in the daemon's current
+// configuration and then in cfg.
 func (e *Editor) groupsOf(program string, cfg *config.Config) (names []string) {
 	for _, g := range slices.Concat(e.Supervisor.Active(), e.Supervisor.Loaded().Groups, cfg.Groups) {
 		has := slices.ContainsFunc(g.Specs, func(s *process.Spec) bool {

@@ -12,67 +12,77 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Files is the answer of ops.config_files.
+// Files is the result of ops.config_files. It lists the configuration files and their programs.
 type Files struct {
-	Files  []File `xmlrpc:"files"`
-	Locked string `xmlrpc:"locked"` // why the caller cannot add a program; "" if the caller can
-	Undo   []Past `xmlrpc:"undo"`   // newest first
+	Files []File `xmlrpc:"files"`
+	// Locked explains why the caller cannot add a program. It is "" if the caller can.
+	Locked string `xmlrpc:"locked"`
+	// Undo lists the changes that can be undone, newest first.
+	Undo []Past `xmlrpc:"undo"`
 }
 
 // File is a configuration file with its programs.
 type File struct {
-	File     string    `xmlrpc:"file"`
-	Set      string    `xmlrpc:"set"`     // that has brought it; "" for a file of the node
-	Problem  string    `xmlrpc:"problem"` // why it cannot be read
+	File string `xmlrpc:"file"`
+	// Set names the configuration set that installed the file. It is "" for a local file of the node.
+	Set string `xmlrpc:"set"`
+	// Problem explains why the file cannot be read. It is "" if the file was read.
+	Problem  string    `xmlrpc:"problem"`
 	Programs []Program `xmlrpc:"programs"`
 }
 
-// Program is the place of a program in its file.
+// Program gives the line at which the section of a program starts in its file.
 type Program struct {
 	Name string `xmlrpc:"name"`
 	Line int    `xmlrpc:"line"`
 }
 
-// Past is the last change of a program.
+// Past describes the last change of a program, which can be undone.
 type Past struct {
 	Program string `xmlrpc:"program"`
-	Action  string `xmlrpc:"action"` // added, changed or removed
-	User    string `xmlrpc:"user"`
-	Time    string `xmlrpc:"time"`
-	Version string `xmlrpc:"version"` // for ops.config_undo
+	// Action is "added", "changed" or "removed".
+	Action string `xmlrpc:"action"`
+	User   string `xmlrpc:"user"`
+	Time   string `xmlrpc:"time"`
+	// Version is the file version that the client must pass to ops.config_undo.
+	Version string `xmlrpc:"version"`
 }
 
-// Section is the answer of ops.config_section.
+// Section is the result of ops.config_section. It has the configuration text of one program.
 type Section struct {
-	Parts   []Part `xmlrpc:"parts"`   // several if the header is repeated
-	Locked  string `xmlrpc:"locked"`  // why the caller cannot change it; "" if the caller can
-	Version string `xmlrpc:"version"` // of its file; "" if it is locked
-	Undo    []Past `xmlrpc:"undo"`    // one at most
+	// Parts has several elements if the section header occurs more than once.
+	Parts []Part `xmlrpc:"parts"`
+	// Locked explains why the caller cannot change the section. It is "" if the caller can.
+	Locked string `xmlrpc:"locked"`
+	// Version identifies the current content of the section's file. It is "" if Locked is set.
+	Version string `xmlrpc:"version"`
+	// Undo has the last change of the program if that change can be undone. It has at most one element.
+	Undo []Past `xmlrpc:"undo"`
 }
 
-// Part is the text of a section in one place.
+// Part is one occurrence of a section in a configuration file.
 type Part struct {
 	File string `xmlrpc:"file"`
 	Line int    `xmlrpc:"line"`
 	Text string `xmlrpc:"text"`
 }
 
-// Files lists the files of the configuration as they are on the disk.
+// Files reads the configuration files from disk and lists the programs in each.
 func (e *Editor) Files(ctx context.Context) (*Files, error) {
-	return inTurn(ctx, e.readers, func() (*Files, error) {
-		all := &Files{Files: []File{}, Locked: e.lockedFor(ctx), Undo: []Past{}}
+	return withSlot(ctx, e.readers, func() (*Files, error) {
+		all := &Files{Files: []File{}, Locked: e.lockReason(ctx), Undo: []Past{}}
 		for _, s := range e.sources() {
-			shown := File{File: s.path, Set: s.set, Programs: []Program{}}
+			entry := File{File: s.path, Set: s.set, Programs: []Program{}}
 			if _, w, err := readWritten(s.path); err != nil {
-				shown.Problem = err.Error()
+				entry.Problem = err.Error()
 			} else {
 				for _, s := range w.Sections {
 					if name := config.ProgramOf(s.Name); name != "" {
-						shown.Programs = append(shown.Programs, Program{Name: name, Line: s.From + 1})
+						entry.Programs = append(entry.Programs, Program{Name: name, Line: s.From + 1})
 					}
 				}
 			}
-			all.Files = append(all.Files, shown)
+			all.Files = append(all.Files, entry)
 		}
 		if all.Locked == "" {
 			_, all.Locked = e.newFile("NAME")
@@ -82,30 +92,31 @@ func (e *Editor) Files(ctx context.Context) (*Files, error) {
 	})
 }
 
-// Section returns the section of a program as it is on the disk. Only a caller that may edit on this node sees its secrets.
+// Section reads the section of a program from disk. Secrets are masked unless the caller may edit the
+// configuration of this node.
 func (e *Editor) Section(ctx context.Context, program string) (*Section, error) {
-	return inTurn(ctx, e.readers, func() (*Section, error) {
-		s := &Section{Locked: e.lockedFor(ctx), Undo: []Past{}}
-		places := e.find(program)
-		if len(places) == 0 {
+	return withSlot(ctx, e.readers, func() (*Section, error) {
+		s := &Section{Locked: e.lockReason(ctx), Undo: []Past{}}
+		sections := e.findSections(program)
+		if len(sections) == 0 {
 			return nil, rpc.NewFault(rpc.BadName, "no configuration file of up to 1 MB has the program "+program)
 		}
-		for _, p := range places {
+		for _, p := range sections {
 			text := p.written.Text(p.span)
 			if s.Locked != "" {
-				text = p.masked()
+				text = p.maskedText()
 			}
 			s.Parts = append(s.Parts, Part{File: p.path, Line: p.span.From + 1, Text: text})
 		}
-		s.Locked = cmp.Or(ownedBySet(places), s.Locked, locked(places))
+		s.Locked = cmp.Or(ownedBySet(sections), s.Locked, sectionLockReason(sections))
 		if s.Locked == "" {
-			s.Version, s.Undo = places[0].version(), e.undoable(func(name string) bool { return name == program })
+			s.Version, s.Undo = sections[0].version(), e.undoable(func(name string) bool { return name == program })
 		}
 		return s, nil
 	})
 }
 
-// undoable returns the changes after which their files have not changed again.
+// undoable returns the changes that can still be undone, because their files have not been modified since.
 func (e *Editor) undoable(wanted func(program string) bool) []Past {
 	all := []Past{}
 	for _, ed := range slices.Backward(e.changes()) {
@@ -131,11 +142,13 @@ func (e *Editor) undoable(wanted func(program string) bool) []Past {
 	return all
 }
 
-// masked returns the text without what may be a secret: the environment, credentials in addresses and commands,
-// and options that are unknown or commented out.
-func (p place) masked() string {
+// maskedText returns the text of the section with possible secrets masked: the environment, credentials in URLs
+// and commands, and options that are unknown or commented out.
+func (p occurrence) maskedText() string {
 	var b strings.Builder
-	indented := false // The current value has a line that is an option, indented by mistake.
+	// indented is true if the current value contains a line that looks like an option that was indented by
+	// mistake.
+	indented := false
 	for _, line := range p.written.Lines[p.span.From:p.span.To] {
 		code, comment := line.Code, line.Comment
 		if strings.TrimSpace(code) != "" {
@@ -147,7 +160,8 @@ func (p place) masked() string {
 		case isSecret && (line.Continues || line.Key == ""):
 			code = "    " + secret.Mask
 			comment = ""
-		case isSecret: // a comment sign may have cut a password in two
+		case isSecret:
+			// The comment is dropped too, because a password may contain a comment character.
 			code = code[:strings.IndexAny(code, "=:")+1] + secret.Mask
 			comment = ""
 		case line.Continues:

@@ -13,7 +13,7 @@ func TestMaskedHidesIndentedOptions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := place{written: written, span: written.Sections[0]}.masked()
+	got := occurrence{written: written, span: written.Sections[0]}.maskedText()
 	if want := "[program:p]\ncommand=app\n  -v\n    ***\n\n    ***\nready_check=***@host/\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

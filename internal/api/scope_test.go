@@ -9,7 +9,8 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// TestPrograms has somebody call each method who has no process of the cluster: he is refused, or gets an answer in which there is none.
+// TestPrograms calls each method as a user who may access no process. Each call must be rejected or reveal no
+// process.
 func TestPrograms(t *testing.T) {
 	d, _ := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
 	all, err := d.table.Call(t.Context(), "supvisors.get_all_process_info", nil)
@@ -60,7 +61,7 @@ func TestPrograms(t *testing.T) {
 	}
 }
 
-// TestSomeOfAGroup: what acts on a group acts on the processes that the caller has.
+// TestSomeOfAGroup checks that a method for a group affects only the processes that the caller may access.
 func TestSomeOfAGroup(t *testing.T) {
 	d := newDaemon(t,
 		"[program:web]\ncommand=PLAY idle\nstartsecs=0\n[program:db]\ncommand=PLAY idle\nstartsecs=0\n[group:shop]\nprograms=web,db\n", nil)

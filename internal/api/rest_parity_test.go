@@ -18,7 +18,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// plainArguments are arguments for all parameters that a path can carry.
+// plainArguments returns sample arguments for the parameters of m that can be passed in a URL path.
 func plainArguments(m *rpc.Method) (args []any, words []string) {
 	for _, p := range m.Params {
 		if p.Optional || p.Name == "extra_args" && m.Name != "supvisors.start_args" {
@@ -49,7 +49,8 @@ func plainArguments(m *rpc.Method) (args []any, words []string) {
 	return args, words
 }
 
-// timeless removes what differs from one moment, and from one daemon, to the next.
+// timeless removes the values that depend on the time or on the daemon instance, so that results can be
+// compared.
 func timeless(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
@@ -72,19 +73,20 @@ func timeless(v any) any {
 	return v
 }
 
-// Each row gives the same value or the same fault through XML-RPC and through REST, on its own route and on the general one, and the
-// value is what the OpenAPI document promises.
+// Each method must return the same value or fault through XML-RPC, its own REST route and the generic REST
+// route. The value must match the OpenAPI document.
 func TestRowsThroughBothDoors(t *testing.T) {
-	rows, _ := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
-	for _, name := range rows.table.Names() {
-		m, _ := rows.table.Lookup(name)
+	methods, _ := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
+	for _, name := range methods.table.Names() {
+		m, _ := methods.table.Lookup(name)
 		if strings.HasSuffix(name, ".shutdown") || strings.HasSuffix(name, ".restart") || name == "system.multicall" ||
 			strings.Contains(name, "PID") {
 			continue
 		}
 		args, words := plainArguments(m)
 		t.Run(name, func(t *testing.T) {
-			// a daemon for each door: what one call has done would be in the way of the next
+			// Each API gets its own daemon, because the effects of one call would change the result of the
+			// next.
 			xml, _ := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
 			var want any
 			code, text := 0, ""
@@ -137,7 +139,7 @@ func TestRowsThroughBothDoors(t *testing.T) {
 	}
 }
 
-// check sends a request to a daemon of its own and compares the answer with what XML-RPC gave.
+// check sends a REST request to a new daemon and compares the response with the XML-RPC result.
 func check(t *testing.T, verb, path, body string, want any, code int, text string, m *rpc.Method) {
 	t.Helper()
 	d, _ := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
@@ -179,7 +181,7 @@ func check(t *testing.T, verb, path, body string, want any, code int, text strin
 	}
 }
 
-// promised compares a value with the schema that the document has for the route.
+// promised checks a value against the schema of the route in the OpenAPI document.
 func promised(t *testing.T, server, verb, path string, value any) {
 	t.Helper()
 	resp, err := http.Get(server + "/openapi.json")

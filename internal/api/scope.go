@@ -1,0 +1,244 @@
+package api
+
+import (
+	"context"
+	"encoding/json"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/history/crash"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/output"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// unscopedMethods lists the methods that take no process name but that users restricted to some programs may
+// still call. These methods either reveal nothing about processes or filter their results themselves.
+var unscopedMethods = []string{
+	"supervisor.getAPIVersion", "supervisor.getVersion", "supervisor.getSupervisorVersion",
+	"supervisor.getIdentification", "supervisor.getState", "supervisor.getPID", "supervisor.startAllProcesses",
+	"supervisor.stopAllProcesses", "supervisor.signalAllProcesses", "supervisor.clearAllProcessLogs",
+	"supvisors.start_any_process", "supvisors.get_api_version", "supvisors.get_supvisors_state",
+	"supvisors.get_master_identifier", "supvisors.get_all_instances_info", "supvisors.get_instance_info",
+	"supvisors.get_strategies", "ops.info", "ops.on", "ops.services", "ops.releases", "ops.deploy", "ops.rollout",
+	"ops.rollout_output", "ops.voters",
+}
+
+// processScoped is implemented by the result types that describe a single process or group.
+type processScoped interface{ namespec() process.Namespec }
+
+func (i ProcessInfo) namespec() process.Namespec {
+	return process.Namespec{Group: i.Group, Process: i.Name}
+}
+func (i ConfigInfo) namespec() process.Namespec {
+	return process.Namespec{Group: i.Group, Process: i.Name}
+}
+func (r ProcessResult) namespec() process.Namespec {
+	return process.Namespec{Group: r.Group, Process: r.Name}
+}
+func (i LocalProcessInfo) namespec() process.Namespec {
+	return process.Namespec{Group: i.Group, Process: i.Name}
+}
+func (i ClusterProcessInfo) namespec() process.Namespec {
+	return process.Namespec{Group: i.Application, Process: i.Name}
+}
+func (r ProcessRules) namespec() process.Namespec {
+	return process.Namespec{Group: r.Application, Process: r.Name}
+}
+func (r ProcessReason) namespec() process.Namespec {
+	return process.Namespec{Group: r.Application, Process: r.Name}
+}
+func (p Prediction) namespec() process.Namespec {
+	return process.Namespec{Group: p.Application, Process: p.Name}
+}
+func (i ApplicationInfo) namespec() process.Namespec { return process.Namespec{Group: i.Name} }
+
+// subjectName returns the name of the process that an element of a result list describes. ok is false if the
+// element's type does not describe a process.
+func subjectName(item any) (name string, ok bool) {
+	switch item := item.(type) {
+	case processScoped:
+		return item.namespec().String(), true
+	case history.Record:
+		return item.Name, true
+	case output.Line:
+		return item.Name, true
+	case crash.Report:
+		return item.Name, true
+	case doctor.Problem:
+		return item.Name, true
+	case PlanStep:
+		return item.Name, true
+	}
+	return "", false
+}
+
+// withScope wraps the handler of a method for users who are restricted to some programs, so that they cannot
+// see or affect other processes. The wrapper denies by default: the call must name a process or group, the
+// method must return a list that can be filtered by process, or the method must be in unscopedMethods.
+func (o *operations) withScope(m rpc.Method) handlerFunc {
+	listed := false
+	if t := reflect.TypeOf(m.Result.Type); m.Access == rpc.Read && t != nil && t.Kind() == reflect.Slice {
+		_, listed = subjectName(reflect.Zero(t.Elem()).Interface())
+	}
+	return func(ctx context.Context, a rpc.Args) (any, error) {
+		client := caller.From(ctx)
+		named, err := o.checkScope(client, &m, a)
+		if err != nil {
+			return nil, err
+		}
+		if !named && !listed && !slices.Contains(unscopedMethods, m.Name) {
+			return nil, rpc.NewFault(rpc.Forbidden,
+				"this user has only some programs, and "+m.Name+" is about more than them")
+		}
+		value, err := m.Fn(ctx, a)
+		if err != nil {
+			return nil, err
+		}
+		return filterByScope(value, m.Result.Type, client), nil
+	}
+}
+
+// checkScope returns a FORBIDDEN fault if an argument names a process that the caller may not access. named
+// reports whether a parameter names a process, a program or an application.
+func (o *operations) checkScope(client caller.Caller, m *rpc.Method, a rpc.Args) (named bool, err error) {
+	for i := range m.Params {
+		p := &m.Params[i]
+		// The names that these two methods take are services and releases, not processes.
+		if m.Name == servicesMethod || m.Name == releasesMethod {
+			continue
+		}
+		if p.Members != nil {
+			names, _ := a.Struct(i).Get(namesMember.Name)
+			list, _ := names.([]any)
+			for _, name := range list {
+				if text := asText(name); !strings.ContainsAny(text, "!*?[") && !o.mayAccess(client, text) {
+					return false, outOfScopeFault(text)
+				}
+			}
+			continue
+		}
+		text, isText := a.Value(i).(string)
+		if !isText {
+			continue
+		}
+		isAllowed := true
+		switch p.Name {
+		case "name", "namespec":
+			ns := process.ParseNamespec(text)
+			named = true
+			// The cluster acts on the whole group, so the caller needs access to all of its processes.
+			if ns.WholeGroup() && m.Access != rpc.Read && strings.HasPrefix(m.Name, "supvisors.") {
+				isAllowed = client.MayAll(ns.Group)
+			} else {
+				isAllowed = o.mayAccess(client, text)
+			}
+		case programParam.Name:
+			named, isAllowed = true, o.mayAccessProgram(client, text)
+		case applicationParam.Name:
+			named, isAllowed = true, client.MayAll(text)
+		}
+		if !isAllowed {
+			return false, outOfScopeFault(text)
+		}
+	}
+	return named, nil
+}
+
+// mayAccess reports whether the caller may access the named process, or at least one process of the named
+// group. A permitted name is accepted even if no such process exists.
+func (o *operations) mayAccess(client caller.Caller, name string) bool {
+	ns := process.ParseNamespec(name)
+	if client.May(ns.String()) {
+		return true
+	}
+	g, err := o.sup.Group(ns.Group)
+	if err != nil || !ns.WholeGroup() && ns.Group != ns.Process {
+		return false
+	}
+	return slices.ContainsFunc(g.Processes, func(p supervisor.Process) bool {
+		return client.May(p.Info.Namespec().String())
+	})
+}
+
+// mayAccessProgram reports whether the caller may access all processes of a program.
+func (o *operations) mayAccessProgram(client caller.Caller, program string) bool {
+	found := false
+	for _, p := range o.sup.Processes() {
+		if p.Spec.Program == program {
+			found = true
+			if !client.May(p.Info.Namespec().String()) {
+				return false
+			}
+		}
+	}
+	return found || client.May(program)
+}
+
+func outOfScopeFault(name string) error {
+	return rpc.NewFault(rpc.Forbidden, "this user has no "+name)
+}
+
+// filterByScope removes the elements of a result list that describe processes which the caller may not access.
+// kind is a value of the list's declared type. It is needed to decode elements from other nodes, which arrive
+// as rpc.Map values.
+func filterByScope(value, kind any, client caller.Caller) any {
+	list := reflect.ValueOf(value)
+	t := reflect.TypeOf(kind)
+	if t == nil || t.Kind() != reflect.Slice || list.Kind() != reflect.Slice {
+		return value
+	}
+	if _, about := subjectName(reflect.Zero(t.Elem()).Interface()); !about {
+		return value
+	}
+	visible := reflect.MakeSlice(list.Type(), 0, list.Len())
+	for i := range list.Len() {
+		item := list.Index(i).Interface()
+		if fields, ok := item.(rpc.Map); ok {
+			typed := reflect.New(t.Elem())
+			if rpc.Assign(typed.Interface(), fields) != nil {
+				continue
+			}
+			item = typed.Elem().Interface()
+		}
+		if name, about := subjectName(item); about && name != "" && client.May(name) {
+			visible = reflect.Append(visible, list.Index(i))
+		}
+	}
+	return visible.Interface()
+}
+
+// MessageFilter returns a function that reports whether the caller may receive a JSON message of the event
+// interface. It returns nil if the caller may receive all messages.
+func MessagesOf(client caller.Caller) func(body []byte) bool {
+	if client.Programs == "" {
+		return nil
+	}
+	return func(body []byte) bool {
+		var about struct {
+			Application string `json:"application_name"`
+			Process     string `json:"process_name"`
+			Group       string `json:"group"`
+			Name        string `json:"name"`
+			Namespec    string `json:"namespec"`
+		}
+		if json.Unmarshal(body, &about) != nil {
+			return false
+		}
+		switch {
+		case about.Namespec != "":
+			return client.May(process.ParseNamespec(about.Namespec).String())
+		case about.Application != "":
+			return client.May(process.Namespec{Group: about.Application, Process: about.Process}.String())
+		case about.Group != "":
+			return client.May(process.Namespec{Group: about.Group, Process: about.Name}.String())
+		}
+		// The message is about a node, not about a process.
+		return true
+	}
+}
