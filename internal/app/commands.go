@@ -82,7 +82,8 @@ func answerArguments(name string, args []string, stdout, stderr io.Writer) (stat
 }
 
 // ofSupervisorctl are commands that users look for here, as systemctl and docker have them in one program.
-var ofSupervisorctl = []string{"status", "start", "stop", "restart", "reload", "update", "shutdown", "tail", "logs", "why", "doctor"}
+var ofSupervisorctl = []string{"status", "start", "stop", "restart", "reload", "update", "shutdown", "tail", "logs",
+	"why", "doctor"}
 
 // suggest names the command that a user may have meant, after the error of Supervisor.
 func suggest(word string, stderr io.Writer) {

@@ -23,7 +23,8 @@ func TestCommands(t *testing.T) {
 		"xyzzy":  "For help, use supvisors -h\n",
 	} {
 		var out, errs bytes.Buffer
-		if code := command([]string{"supvisors", word}, &out, &errs); code != 2 || out.Len() > 0 || !strings.HasSuffix(errs.String(), want) {
+		if code := command([]string{"supvisors", word}, &out, &errs); code != 2 || out.Len() > 0 ||
+			!strings.HasSuffix(errs.String(), want) {
 			t.Errorf("%s: %d %s%s", word, code, &out, &errs)
 		}
 	}
@@ -33,9 +34,13 @@ func TestCommands(t *testing.T) {
 func TestCommandsCheckTheirArguments(t *testing.T) {
 	conf := []string{"-c", "/no/such/file"}
 	valid := map[string][]string{
-		"check": conf, "cluster": append([]string{"init", "--yes"}, conf...), "join": append([]string{"svj_x"}, conf...),
-		"restore": append([]string{"/no/such/backup"}, conf...), "import": {"/no/such/Procfile"},
-		"rest": {"-u", "unix:///no/such/socket"}, "pidproxy": {"/no/such/pidfile", "/no/such/command"},
+		"check":    conf,
+		"cluster":  append([]string{"init", "--yes"}, conf...),
+		"join":     append([]string{"svj_x"}, conf...),
+		"restore":  append([]string{"/no/such/backup"}, conf...),
+		"import":   {"/no/such/Procfile"},
+		"rest":     {"-u", "unix:///no/such/socket"},
+		"pidproxy": {"/no/such/pidfile", "/no/such/command"},
 	}
 	for _, c := range config.Commands {
 		for word, want := range map[string]int{"--help": 0, "-h": 0, "--bogus": 2, "--version": 2, "surplus": 2} {
@@ -47,7 +52,8 @@ func TestCommandsCheckTheirArguments(t *testing.T) {
 				var out, errs bytes.Buffer
 				got := command(args, &out, &errs)
 				isHelp := strings.Contains(out.String(), "Usage: ") && errs.Len() == 0
-				isRefusal := out.Len() == 0 && errs.Len() > 0 && !strings.Contains(errs.String(), "could not find config")
+				isRefusal := out.Len() == 0 && errs.Len() > 0 &&
+					!strings.Contains(errs.String(), "could not find config")
 				if got != want || want == 0 && !isHelp || want == 2 && !isRefusal {
 					t.Errorf("got status %d, output %q and errors %q, want status %d", got, &out, &errs, want)
 				}

@@ -53,7 +53,8 @@ func pidproxy(name string, args []string, stdout, stderr io.Writer) int {
 	}
 	args = words
 	signals := make(chan os.Signal, 8)
-	signal.Notify(signals, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGINT, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGQUIT)
+	signal.Notify(signals, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGINT, syscall.SIGUSR1, syscall.SIGUSR2,
+		syscall.SIGQUIT)
 	defer signal.Stop(signals)
 	path, err := filepath.Abs(args[1]) // PATH is not searched
 	if err != nil {

@@ -94,8 +94,10 @@ func ruleFlag(args []string) (rule string, rest []string, err error) {
 			continue
 		}
 		rest = slices.Clone(args[:i])
-		if args = args[i+1:]; !ok && len(args) > 0 {
-			value, args = args[0], args[1:]
+		args = args[i+1:]
+		if !ok && len(args) > 0 {
+			value = args[0]
+			args = args[1:]
 		}
 		if n := process.ParseNamespec(value); n.Group == "" || n.Process == "" {
 			return "", nil, fmt.Errorf("--rule wants a process, as group:process")
@@ -115,9 +117,11 @@ func (p *problems) tell(level slog.Level, problem string) {
 	word, status := "note:", 0
 	switch {
 	case level >= slog.LevelError:
-		word, status = "error:", 2
+		word = "error:"
+		status = 2
 	case level >= slog.LevelWarn:
-		word, status = "warning:", 1
+		word = "warning:"
+		status = 1
 	}
 	p.status = max(p.status, status)
 	fmt.Fprintln(p.out, word, strings.ReplaceAll(strings.TrimSpace(problem), "\n", " "))
@@ -159,7 +163,8 @@ func (p *problems) load(path string, flags config.Flags) *config.Config {
 
 // exposures prints how the configuration leaves the node open.
 func (p *problems) exposures(cfg *config.Config, options cluster.Config) {
-	node, lacksSecret := cfg.Supervisord.Identifier, false
+	node := cfg.Supervisord.Identifier
+	lacksSecret := false
 	if cfg.Supvisors != nil {
 		node = (&base.Cluster{Options: options}).Nick()
 		lacksSecret = !cfg.Supvisors.Identity && base.ClusterSecret(cfg) == ""
@@ -169,7 +174,11 @@ func (p *problems) exposures(cfg *config.Config, options cluster.Config) {
 		if e.Severity == doctor.Error {
 			level = slog.LevelError
 		}
-		p.tell(level, config.Problem{Pos: cfg.Document().Header(e.Section), Section: e.Section, Text: e.String()}.String())
+		p.tell(level, config.Problem{
+			Pos:     cfg.Document().Header(e.Section),
+			Section: e.Section,
+			Text:    e.String(),
+		}.String())
 	}
 }
 
@@ -191,7 +200,8 @@ func (p *problems) cluster(cfg *config.Config) cluster.Config {
 	if err != nil {
 		p.tell(slog.LevelError, err.Error())
 	}
-	set, _ := base.LoadRules(cfg.Supvisors, base.RulesPaths(cfg.Supvisors.RulesFiles, cfg.Sets), read, slog.New(p), base.NoneManaged)
+	set, _ := base.LoadRules(cfg.Supvisors, base.RulesPaths(cfg.Supvisors.RulesFiles, cfg.Sets), read, slog.New(p),
+		base.NoneManaged)
 	options, err := base.ClusterOptions(context.Background(), cfg, set, slog.New(p))
 	if err != nil {
 		for line := range strings.Lines(err.Error()) {

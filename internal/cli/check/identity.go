@@ -25,9 +25,11 @@ func (p *problems) identity(cfg *config.Config) {
 		case err != nil:
 			text = err.Error()
 		case left <= 0:
-			text = fmt.Sprintf("%s in %s ended on %s: it is renewed when a node with %s is in reach", name, dir, end.Format(time.DateTime), certs.AuthorityKey)
+			text = fmt.Sprintf("%s in %s ended on %s: it is renewed when a node with %s is in reach", name, dir,
+				end.Format(time.DateTime), certs.AuthorityKey)
 		case left < end.Sub(begin)/4: // it should have been renewed when a third was left
-			text = fmt.Sprintf("%s in %s ends on %s, and was not renewed: bring a node with %s in reach", name, dir, end.Format(time.DateTime), certs.AuthorityKey)
+			text = fmt.Sprintf("%s in %s ends on %s, and was not renewed: bring a node with %s in reach", name, dir,
+				end.Format(time.DateTime), certs.AuthorityKey)
 		}
 		if text != "" {
 			p.tell(slog.LevelWarn, cfg.SupvisorsProblem("cluster_identity", text).String())

@@ -30,18 +30,27 @@ func (p *problems) voters(cfg *config.Config, options cluster.Config) {
 
 // stopTimes warns once for each program under QUORUM that sets a stopwaitsecs too long for the lease.
 func (p *problems) stopTimes(cfg *config.Config, set *rules.Set) {
-	doc, limit, warned := cfg.Document(), cfg.Supvisors.LeaseStopTime(), map[string]bool{}
+	doc := cfg.Document()
+	limit := cfg.Supvisors.LeaseStopTime()
+	warned := map[string]bool{}
 	for _, group := range cfg.Groups {
 		for _, spec := range group.Specs {
-			if warned[spec.Program] || process.Seconds(spec.StopWaitSecs) <= limit || set.Program(group.Name, spec.Name).Partition != rules.Quorum {
+			if warned[spec.Program] || process.Seconds(spec.StopWaitSecs) <= limit ||
+				set.Program(group.Name, spec.Name).Partition != rules.Quorum {
 				continue
 			}
 			warned[spec.Program] = true
 			for _, section := range doc.Sections() {
-				if value, given := doc.Lookup(section, "stopwaitsecs"); given && doc.Header(section) == cfg.ProgramSection(spec.Program) {
-					p.tell(slog.LevelWarn, config.Problem{Pos: value.Pos, Section: section, Key: "stopwaitsecs", Text: fmt.Sprintf(
-						"%d s do not fit into the lease. If the node cannot renew it, the program has %g s to stop. Lower stopwaitsecs, or raise ownership_lease.",
-						spec.StopWaitSecs, limit.Seconds())}.String())
+				if value, given := doc.Lookup(section, "stopwaitsecs"); given &&
+					doc.Header(section) == cfg.ProgramSection(spec.Program) {
+					p.tell(slog.LevelWarn, config.Problem{
+						Pos:     value.Pos,
+						Section: section,
+						Key:     "stopwaitsecs",
+						Text: fmt.Sprintf(
+							"%d s do not fit into the lease. If the node cannot renew it, the program has %g s to stop. Lower stopwaitsecs, or raise ownership_lease.",
+							spec.StopWaitSecs, limit.Seconds()),
+					}.String())
 				}
 			}
 		}

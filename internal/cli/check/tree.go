@@ -21,7 +21,8 @@ var delegatingCommand = regexp.MustCompile(
 
 // leaseCoverage warns of programs under QUORUM whose process tree or pre_stop the lease cannot cover.
 func (p *problems) leaseCoverage(cfg *config.Config, set *rules.Set) {
-	limit, seen := cfg.Supvisors.LeaseStopTime(), map[string]bool{}
+	limit := cfg.Supvisors.LeaseStopTime()
+	seen := map[string]bool{}
 	for _, group := range cfg.Groups {
 		for _, spec := range group.Specs {
 			if seen[spec.Program] || set.Program(group.Name, spec.Name).Partition != rules.Quorum {
@@ -52,7 +53,8 @@ func (p *problems) warnOfOption(cfg *config.Config, spec *process.Spec, key, tex
 	problem := config.Problem{Section: "program:" + spec.Program, Key: key, Text: text}
 	for _, section := range doc.Sections() {
 		if value, given := doc.Lookup(section, key); given && doc.Header(section) == cfg.ProgramSection(spec.Program) {
-			problem.Pos, problem.Section = value.Pos, section
+			problem.Pos = value.Pos
+			problem.Section = section
 		}
 	}
 	p.tell(slog.LevelWarn, problem.String())

@@ -40,6 +40,7 @@ func FuzzCrontab(f *testing.F) {
 func FuzzUnit(f *testing.F) {
 	fuzzFormat(f, "a@b.service",
 		"[Unit]\nAfter=a.service\n[Service]\nType=oneshot\nEnvironment=\"A=b c\"\nRestart=always\n"+
+
 			"ExecStart=-@/a %i ${A} $B \\\n \\x41 ; b\nLimitAS=1G:2G\nMemoryMax=1M\nRestartSec=1s\nCapabilityBoundingSet=~A\n")
 }
 

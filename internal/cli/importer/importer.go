@@ -73,7 +73,8 @@ func parseRequest(args []string) (r request, err error) {
 	for len(args) > 0 {
 		var given []config.GivenFlag
 		before := args
-		if given, args, err = config.Getopt(args, flags); err != nil {
+		given, args, err = config.Getopt(args, flags)
+		if err != nil {
 			return r, err
 		}
 		for _, f := range given {
@@ -86,14 +87,17 @@ func parseRequest(args []string) (r request, err error) {
 				if f.Arg != "json" {
 					return r, fmt.Errorf("%s takes json, not %q", f.Name, f.Arg)
 				}
-				r.report, r.json = true, true
+				r.report = true
+				r.json = true
 			}
 		}
 		if read := len(before) - len(args); read > 0 && before[read-1] == "--" { // no later word is a flag
-			r.paths, args = append(r.paths, args...), nil
+			r.paths = append(r.paths, args...)
+			args = nil
 		}
 		if len(args) > 0 {
-			r.paths, args = append(r.paths, args[0]), args[1:]
+			r.paths = append(r.paths, args[0])
+			args = args[1:]
 		}
 	}
 	if r.paths == nil && !r.help {
@@ -128,7 +132,7 @@ func write(t *draft.Translation, w io.Writer, r request) error {
 		}
 		rows := []row{}
 		for _, s := range t.Settings {
-			rows = append(rows, row{s.File, s.Line, s.Name, s.Result.String(), s.Text})
+			rows = append(rows, row{File: s.File, Line: s.Line, Name: s.Name, Result: s.Result.String(), Text: s.Text})
 		}
 		encoder := json.NewEncoder(w)
 		encoder.SetIndent("", "  ")

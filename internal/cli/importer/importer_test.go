@@ -33,9 +33,12 @@ func TestRefusedOptions(t *testing.T) {
 		{Name: "wrong values",
 			Files: importertest.Files{"a.service": "[Service]\nExecStart=/bin/true\nNice=99\nStandardOutput=file:/no/such/a\n"},
 			Want:  "; left out: Nice=99: the daemon refuses\n; left out: StandardOutput="},
-		{Name: "a cycle", Files: importertest.Files{"a.service": "[Unit]\nRequires=a2.service\n[Service]\nExecStart=/bin/true\n",
-			"a2.service": "[Unit]\nRequires=a.service\n[Service]\nExecStart=/bin/true\n"},
-			Want: "; left out: Requires=a2.service: the daemon refuses\ndepends_on=a"},
+		{
+			Name: "a cycle",
+			Files: importertest.Files{"a.service": "[Unit]\nRequires=a2.service\n[Service]\nExecStart=/bin/true\n",
+				"a2.service": "[Unit]\nRequires=a.service\n[Service]\nExecStart=/bin/true\n"},
+			Want: "; left out: Requires=a2.service: the daemon refuses\ndepends_on=a",
+		},
 	})
 }
 

@@ -48,10 +48,12 @@ func newEdit(path string, cfg *config.Config, flags config.Flags) (*edit, error)
 	after := 0 // the line behind which they stand; 0 is the last one
 	if doc.Has(section) {
 		at := doc.Header(section)
-		e.path, after = at.File, at.Line
+		e.path = at.File
+		after = at.Line
 	}
 	var err error
-	if e.path, err = filepath.EvalSymlinks(e.path); err != nil {
+	e.path, err = filepath.EvalSymlinks(e.path)
+	if err != nil {
 		return nil, err
 	}
 	text, err := os.ReadFile(e.path)
@@ -75,7 +77,8 @@ func (e *edit) insert(text string, after int) []byte {
 	}
 	added := strings.Join(e.lines, "\n") + "\n"
 	if after == 0 {
-		after, added = len(lines), "\n["+section+"]\n"+added
+		after = len(lines)
+		added = "\n[" + section + "]\n" + added
 	}
 	if len(lines) > 0 && strings.HasSuffix(lines[0], "\r\n") {
 		added = strings.ReplaceAll(added, "\n", "\r\n")

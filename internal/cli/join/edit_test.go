@@ -15,14 +15,24 @@ const conf = "[inet_http_server]\nport=127.0.0.1:9001\n[supervisord]\n"
 func TestEdit(t *testing.T) {
 	const added = "cluster_identity = true\n"
 	for _, c := range []struct{ name, main, included, want, wantIncluded string }{
-		{"no section", conf, "", conf + "\n[rpcinterface:supvisors]\nsupervisor.rpcinterface_factory = supvisors.plugin:make_supvisors_rpcinterface\n" + added +
-			"synchro_options = LIST,TIMEOUT\n", ""},
-		{"no last line", strings.TrimSuffix(conf, "\n") + "\n[rpcinterface:supvisors]\nsupervisor.rpcinterface_factory=x\nsynchro_options=TIMEOUT", "",
-			conf + "[rpcinterface:supvisors]\n" + added + "supervisor.rpcinterface_factory=x\nsynchro_options=TIMEOUT\n", ""},
-		{"lines of Windows", strings.ReplaceAll(conf+"[rpcinterface:supvisors]\nsynchro_options=TIMEOUT\nsupervisor.rpcinterface_factory=x\n", "\n", "\r\n"), "",
-			strings.ReplaceAll(conf+"[rpcinterface:supvisors]\n"+added+"synchro_options=TIMEOUT\nsupervisor.rpcinterface_factory=x\n", "\n", "\r\n"), ""},
-		{"included", conf + "[include]\nfiles=more.conf\n", "; a section\n[rpcinterface:supvisors] ; of ours\nsupervisor.rpcinterface_factory=x\nsynchro_options=TIMEOUT\n",
-			conf + "[include]\nfiles=more.conf\n", "; a section\n[rpcinterface:supvisors] ; of ours\n" + added + "supervisor.rpcinterface_factory=x\nsynchro_options=TIMEOUT\n"},
+		{"no section", conf, "",
+			conf +
+
+				"\n[rpcinterface:supvisors]\nsupervisor.rpcinterface_factory = supvisors.plugin:make_supvisors_rpcinterface\n" + added +
+				"synchro_options = LIST,TIMEOUT\n", ""},
+		{"no last line", strings.TrimSuffix(conf, "\n") +
+			"\n[rpcinterface:supvisors]\nsupervisor.rpcinterface_factory=x\nsynchro_options=TIMEOUT", "",
+			conf + "[rpcinterface:supvisors]\n" + added +
+				"supervisor.rpcinterface_factory=x\nsynchro_options=TIMEOUT\n", ""},
+		{"lines of Windows", strings.ReplaceAll(conf+
+			"[rpcinterface:supvisors]\nsynchro_options=TIMEOUT\nsupervisor.rpcinterface_factory=x\n", "\n", "\r\n"), "",
+			strings.ReplaceAll(conf+"[rpcinterface:supvisors]\n"+added+
+				"synchro_options=TIMEOUT\nsupervisor.rpcinterface_factory=x\n", "\n", "\r\n"), ""},
+		{"included", conf + "[include]\nfiles=more.conf\n",
+			"; a section\n[rpcinterface:supvisors] ; of ours\nsupervisor.rpcinterface_factory=x\nsynchro_options=TIMEOUT\n",
+			conf + "[include]\nfiles=more.conf\n",
+			"; a section\n[rpcinterface:supvisors] ; of ours\n" + added +
+				"supervisor.rpcinterface_factory=x\nsynchro_options=TIMEOUT\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -68,7 +78,8 @@ func TestEdit(t *testing.T) {
 
 func TestParse(t *testing.T) {
 	c := &command{}
-	if err := c.parse([]string{"svj_x", "--yes", "-c", "file", "--lifetime=2d"}); err != nil || len(c.words) != 1 || !c.yes || c.flags.Configuration != "file" ||
+	if err := c.parse([]string{"svj_x", "--yes", "-c", "file", "--lifetime=2d"}); err != nil || len(c.words) != 1 ||
+		!c.yes || c.flags.Configuration != "file" ||
 		c.lifetime.Hours() != 48 {
 		t.Errorf("%+v, %v", c, err)
 	}

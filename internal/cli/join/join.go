@@ -126,12 +126,14 @@ func (c *command) parse(args []string) (err error) {
 			c.yes = true
 		case name == "--lifetime":
 			if !attached {
-				if i++; i == len(args) {
+				i++
+				if i == len(args) {
 					return errors.New("option --lifetime requires argument")
 				}
 				value = args[i]
 			}
-			if c.lifetime, err = timespec.Span(value); err == nil && c.lifetime < certs.MinLifetime {
+			c.lifetime, err = timespec.Span(value)
+			if err == nil && c.lifetime < certs.MinLifetime {
 				err = errors.New("certificates hold a minute at least")
 			}
 			if err != nil {
@@ -179,17 +181,24 @@ func (c *command) examineHost() (*host, error) {
 		return nil, fmt.Errorf("%s has no [inet_http_server] section with a port that other nodes reach", path)
 	}
 	if cfg.Agent != nil && cfg.Agent.SignedConfig {
-		return nil, fmt.Errorf("%s is signed: write cluster_identity=true into [rpcinterface:supvisors] and sign it again, then call this command", path)
+		return nil,
+			fmt.Errorf("%s is signed: write cluster_identity=true into [rpcinterface:supvisors] and sign it again, then call this command", path)
 	}
 	h := &host{cfg: cfg, state: base.StateDir(cfg)}
-	if h.uid, h.gid, err = owner(cfg, h.state); err != nil {
+	h.uid, h.gid, err = owner(cfg, h.state)
+	if err != nil {
 		return nil, err
 	}
 	self, err := base.NodeOf(cfg)
 	if err != nil {
 		return nil, err
 	}
-	h.who = enroll.Newcomer{Nick: self.Nick, Identifier: self.Identifier, Port: self.Port, Hosts: hostsOf(cfg.Inet[0].Host, self.Host)}
+	h.who = enroll.Newcomer{
+		Nick:       self.Nick,
+		Identifier: self.Identifier,
+		Port:       self.Port,
+		Hosts:      hostsOf(cfg.Inet[0].Host, self.Host),
+	}
 	h.edit, err = newEdit(path, cfg, c.flags)
 	return h, err
 }
@@ -250,15 +259,18 @@ func (c *command) found() error {
 	}
 	files := map[string][]byte{}
 	if !member {
-		if files, err = enroll.Found(h.who, c.lifetime); err != nil {
+		files, err = enroll.Found(h.who, c.lifetime)
+		if err != nil {
 			return err
 		}
 	}
 	if err := h.write(files); err != nil {
 		return err
 	}
-	fmt.Fprintf(c.out, "%s is the first node of a new cluster. Restart its daemon. Then supervisorctl join-token prints a token for other hosts.\n"+
-		"Copy %s to a second node, with its owner and mode. Without this key, no host can join and no certificate can be renewed.\n",
+	fmt.Fprintf(c.out,
+		"%s is the first node of a new cluster. Restart its daemon. Then supervisorctl join-token prints a token for other hosts.\n"+
+
+			"Copy %s to a second node, with its owner and mode. Without this key, no host can join and no certificate can be renewed.\n",
 		h.who.Nick, filepath.Join(h.state, certs.AuthorityKey))
 	return nil
 }
@@ -274,7 +286,8 @@ func (c *command) join(text string) error {
 	}
 	if h.has(certs.AuthorityKey) {
 		if own, err := certs.FingerprintIn(h.state); err != nil || own != token.CA {
-			return fmt.Errorf("this host has the authority of another cluster: move %s away first", filepath.Join(h.state, certs.AuthorityKey))
+			return fmt.Errorf("this host has the authority of another cluster: move %s away first",
+				filepath.Join(h.state, certs.AuthorityKey))
 		}
 	}
 	if err := c.ask(h.edit); err != nil {

@@ -155,7 +155,8 @@ func reportAbsentFiles(out io.Writer, m backup.Manifest) {
 	}
 	for _, path := range paths {
 		if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-			fmt.Fprintf(out, "warning: the configuration needs %q, which is neither in the backup nor on this host\n", path)
+			fmt.Fprintf(out, "warning: the configuration needs %q, which is neither in the backup nor on this host\n",
+				path)
 		}
 	}
 }

@@ -81,7 +81,8 @@ func (r *revocations) keepTokensRevoked(staged string) error {
 	// A node that was away may still hold a token that was both made and revoked after the backup.
 	for _, name := range slices.Sorted(maps.Keys(later)) {
 		if token := later[name]; token.Sum == "" {
-			restored.Tokens, changed = append(restored.Tokens, token), true
+			restored.Tokens = append(restored.Tokens, token)
+			changed = true
 		}
 	}
 	if len(revoked) > 0 {
@@ -131,7 +132,8 @@ func (r *revocations) keepNodesRevoked(staged string) error {
 	}
 	if len(nicks) > 0 {
 		slices.Sort(nicks)
-		r.reportf("the keys of these nodes were revoked after the backup, and stay revoked: %s", strings.Join(nicks, ", "))
+		r.reportf("the keys of these nodes were revoked after the backup, and stay revoked: %s",
+			strings.Join(nicks, ", "))
 	}
 	return store(staged, certs.SharedFile, merged)
 }

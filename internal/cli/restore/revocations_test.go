@@ -57,7 +57,11 @@ func TestTokensStayRevoked(t *testing.T) {
 		{name: "unchanged", replaced: map[string]any{tokensFile: saved}, valid: true},
 		{name: "revoked", replaced: map[string]any{tokensFile: list("", now)}, report: kept},
 		{name: "made anew", replaced: map[string]any{tokensFile: list("2", now)}, report: kept},
-		{name: "damaged", replaced: map[string]any{tokensFile: "{", "copies/" + tokensFile: list("", now)}, report: kept},
+		{
+			name:     "damaged",
+			replaced: map[string]any{tokensFile: "{", "copies/" + tokensFile: list("", now)},
+			report:   kept,
+		},
 		{name: "empty host", valid: true, report: revived},
 		{name: "older state", replaced: map[string]any{tokensFile: list("", now.Add(-2*time.Hour))}, valid: true,
 			report: revived},

@@ -25,7 +25,8 @@ type key struct {
 func parse(data []byte) (keys []key, err error) {
 	for {
 		var block *pem.Block
-		if block, data = pem.Decode(data); block == nil {
+		block, data = pem.Decode(data)
+		if block == nil {
 			break
 		}
 		k, err := parseBlock(block)
@@ -43,7 +44,8 @@ func parse(data []byte) (keys []key, err error) {
 func parseBlock(block *pem.Block) (k key, err error) {
 	switch block.Type {
 	case "CERTIFICATE":
-		if k.certificate, err = x509.ParseCertificate(block.Bytes); err == nil {
+		k.certificate, err = x509.ParseCertificate(block.Bytes)
+		if err == nil {
 			k.public = k.certificate.PublicKey
 		}
 	case "PUBLIC KEY":

@@ -59,7 +59,11 @@ func TestModes(t *testing.T) {
 	if err := s.Write("dev.pem", sample(t, "rsa.pem")); err != nil {
 		t.Fatal(err)
 	}
-	for path, want := range map[string]fs.FileMode{filepath.Dir(s.dir): 0o700, s.dir + "/ops.pem": 0o644, s.dir + "/dev.pem": 0o644} {
+	for path, want := range map[string]fs.FileMode{
+		filepath.Dir(s.dir): 0o700,
+		s.dir + "/ops.pem":  0o644,
+		s.dir + "/dev.pem":  0o644,
+	} {
 		if info, err := os.Stat(path); err != nil || info.Mode().Perm() != want {
 			t.Errorf("%s: %v, %v", path, info.Mode(), err)
 		}
@@ -76,7 +80,8 @@ func TestDirectoryThatOthersMayWrite(t *testing.T) {
 		if _, listed := s.Names(); (listed == nil) != ok {
 			t.Errorf("mode %04o: names: %v", mode, listed)
 		}
-		if (err == nil) != ok || err != nil && !strings.Contains(err.Error(), fmt.Sprintf("%s may be written by others (mode %04o)", dir, mode)) {
+		if (err == nil) != ok || err != nil &&
+			!strings.Contains(err.Error(), fmt.Sprintf("%s may be written by others (mode %04o)", dir, mode)) {
 			t.Errorf("mode %04o: %v", mode, err)
 		}
 	}
@@ -125,7 +130,10 @@ func TestFiles(t *testing.T) {
 	if err := s.Remove(long); err != nil {
 		t.Error(err)
 	}
-	for what, err := range map[string]error{"removed again": s.Remove(long), "read": func() error { _, err := s.Read(long); return err }()} {
+	for what, err := range map[string]error{
+		"removed again": s.Remove(long),
+		"read":          func() error { _, err := s.Read(long); return err }(),
+	} {
 		if !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), long) {
 			t.Errorf("%s: %v", what, err)
 		}
@@ -146,7 +154,8 @@ func TestNamesThatNoFileHas(t *testing.T) {
 	if err := os.Mkdir(s.dir+"/d", 0o755); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"", ".pem", "x", "x.pem\n", "x.PEM", "../out.pem", "d/../../out.pem", "/etc/x.pem", "a b.pem", "ä.pem", "x\x00.pem",
+	for _, name := range []string{"", ".pem", "x", "x.pem\n", "x.PEM", "../out.pem", "d/../../out.pem", "/etc/x.pem",
+		"a b.pem", "ä.pem", "x\x00.pem",
 		strings.Repeat("x", 129) + ".pem"} {
 		if err := s.Write(name, sample(t, "rsa.pem")); !errors.Is(err, fs.ErrInvalid) {
 			t.Errorf("%q is written: %v", name, err)
@@ -180,7 +189,8 @@ func TestContents(t *testing.T) {
 		"a broken cert": {block("CERTIFICATE", nil), "x509:"},
 		"a broken rsa":  {block("RSA PUBLIC KEY", []byte{1}), "asn1:"},
 	} {
-		if err := s.Write("x.pem", c.data); err == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "/x.pem: ") {
+		if err := s.Write("x.pem", c.data); err == nil || !strings.Contains(err.Error(), c.want) ||
+			!strings.Contains(err.Error(), "/x.pem: ") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -199,7 +209,8 @@ func TestLimits(t *testing.T) {
 	if got, err := s.Read("most.pem"); err != nil || len(got) != maxFile {
 		t.Errorf("got %d bytes, %v", len(got), err)
 	}
-	if err := s.Write("most.pem", append(most, '\n')); !errors.Is(err, ErrLimit) || !strings.Contains(err.Error(), "/most.pem: ") {
+	if err := s.Write("most.pem", append(most, '\n')); !errors.Is(err, ErrLimit) ||
+		!strings.Contains(err.Error(), "/most.pem: ") {
 		t.Errorf("one more byte: %v", err)
 	}
 	put(t, s.dir+"/more.pem", append(most, '\n'))
@@ -228,7 +239,8 @@ func TestWhatIsNoFileOfOurs(t *testing.T) {
 	put(t, s.dir+"/open.pem", sample(t, "ed25519.pem"))
 	put(t, s.dir+"/README", sample(t, "ed25519.pem"))
 	for _, err := range []error{os.Symlink(outside, s.dir+"/link.pem"), syscall.Mkfifo(s.dir+"/pipe.pem", 0o600),
-		os.Mkdir(s.dir+"/dir.pem", 0o700), os.Chmod(s.dir+"/open.pem", 0o666), os.Symlink(outside, s.dir+"/new.pem.new")} {
+		os.Mkdir(s.dir+"/dir.pem", 0o700), os.Chmod(s.dir+"/open.pem", 0o666),
+		os.Symlink(outside, s.dir+"/new.pem.new")} {
 		if err != nil {
 			t.Fatal(err)
 		}

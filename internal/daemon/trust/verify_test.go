@@ -41,7 +41,11 @@ func publicKey(t testing.TB, private crypto.Signer) []byte {
 // certificate returns the file of a certificate that is valid from one time, relative to now, to the other.
 func certificate(t testing.TB, private crypto.Signer, from, to time.Duration) []byte {
 	t.Helper()
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), NotBefore: time.Now().Add(from), NotAfter: time.Now().Add(to)}
+	template := &x509.Certificate{
+		SerialNumber: big.NewInt(1),
+		NotBefore:    time.Now().Add(from),
+		NotAfter:     time.Now().Add(to),
+	}
 	data, err := x509.CreateCertificate(rand.Reader, template, template, private.Public(), private)
 	if err != nil {
 		t.Fatal(err)
@@ -120,7 +124,8 @@ func TestOpenSSL(t *testing.T) {
 		if signer, err := s.Verify(text, sample(t, key+".sig")); signer != "ops.pem" || err != nil {
 			t.Errorf("%s: %q, %v", key, signer, err)
 		}
-		if signer, err := s.Verify(append(text, '\n'), sample(t, key+".sig")); signer != "" || !errors.Is(err, ErrUntrusted) {
+		if signer, err := s.Verify(append(text, '\n'), sample(t, key+".sig")); signer != "" ||
+			!errors.Is(err, ErrUntrusted) {
 			t.Errorf("%s of another text: %q, %v", key, signer, err)
 		}
 		for _, other := range keys {
@@ -137,8 +142,10 @@ func TestSignerIsFound(t *testing.T) {
 	text, private := []byte("text"), newECDSA(t)
 	s := open(t)
 	for name, data := range map[string][]byte{
-		"a.pem": publicKey(t, newECDSA(t)), "b.pem": certificate(t, newEd25519(t), -time.Hour, time.Hour),
-		"c.pem": slices.Concat(publicKey(t, newEd25519(t)), certificate(t, private, -time.Hour, time.Hour)), "d.pem": publicKey(t, newRSA(t, 2048)),
+		"a.pem": publicKey(t, newECDSA(t)),
+		"b.pem": certificate(t, newEd25519(t), -time.Hour, time.Hour),
+		"c.pem": slices.Concat(publicKey(t, newEd25519(t)), certificate(t, private, -time.Hour, time.Hour)),
+		"d.pem": publicKey(t, newRSA(t, 2048)),
 	} {
 		if err := s.Write(name, data); err != nil {
 			t.Fatal(err)
@@ -170,13 +177,17 @@ func TestKeysThatAreNotUsed(t *testing.T) {
 		file    []byte
 		want    string
 	}{
-		{"expired", good, certificate(t, good, -2*time.Hour, -time.Hour), "ops.pem would have fitted, but the certificate has expired at 20"},
-		{"not yet", good, certificate(t, good, time.Hour, 2*time.Hour), "ops.pem would have fitted, but the certificate is not valid before 20"},
+		{"expired", good, certificate(t, good, -2*time.Hour, -time.Hour),
+			"ops.pem would have fitted, but the certificate has expired at 20"},
+		{"not yet", good, certificate(t, good, time.Hour, 2*time.Hour),
+			"ops.pem would have fitted, but the certificate is not valid before 20"},
 		{"expired, of another", newEd25519(t), certificate(t, good, -2*time.Hour, -time.Hour), ""},
 		{"short", weak, publicKey(t, weak), "ops.pem would have fitted, but its RSA key has 1024 bits only"},
-		{"short, certified", weak, certificate(t, weak, -time.Hour, time.Hour), "ops.pem would have fitted, but its RSA key has 1024 bits only"},
+		{"short, certified", weak, certificate(t, weak, -time.Hour, time.Hour),
+			"ops.pem would have fitted, but its RSA key has 1024 bits only"},
 		{"valid", good, certificate(t, good, -time.Hour, time.Hour), "none"},
-		{"expired and renewed", good, slices.Concat(certificate(t, good, -2*time.Hour, -time.Hour), certificate(t, good, -time.Hour, time.Hour)), "none"},
+		{"expired and renewed", good, slices.Concat(certificate(t, good, -2*time.Hour, -time.Hour),
+			certificate(t, good, -time.Hour, time.Hour)), "none"},
 		{"for no signatures", good, publicKeyX25519(t), ""},
 	} {
 		s := open(t)
@@ -189,7 +200,8 @@ func TestKeysThatAreNotUsed(t *testing.T) {
 			if signer != "ops.pem" || err != nil {
 				t.Errorf("%s: got %q, %v", c.name, signer, err)
 			}
-		case signer != "" || !errors.Is(err, ErrUntrusted) || !strings.Contains(err.Error(), c.want) || c.want == "" && err != ErrUntrusted:
+		case signer != "" || !errors.Is(err, ErrUntrusted) || !strings.Contains(err.Error(), c.want) ||
+			c.want == "" && err != ErrUntrusted:
 			t.Errorf("%s: got %q, %v", c.name, signer, err)
 		}
 	}
@@ -199,7 +211,8 @@ func TestKeysThatAreNotUsed(t *testing.T) {
 func TestHugeKey(t *testing.T) {
 	n := new(big.Int).Sub(new(big.Int).Lsh(big.NewInt(1), 1<<21), big.NewInt(1))
 	s := open(t)
-	if err := s.Write("huge.pem", block("RSA PUBLIC KEY", x509.MarshalPKCS1PublicKey(&rsa.PublicKey{N: n, E: 65537}))); err != nil {
+	if err := s.Write("huge.pem", block("RSA PUBLIC KEY",
+		x509.MarshalPKCS1PublicKey(&rsa.PublicKey{N: n, E: 65537}))); err != nil {
 		t.Fatal(err)
 	}
 	start := time.Now()
@@ -210,7 +223,8 @@ func TestHugeKey(t *testing.T) {
 
 func TestTextOfASignature(t *testing.T) {
 	s := open(t)
-	if _, err := s.Verify(nil, []byte("AAAA")); err == nil || err.Error() != "not signed by anyone trusted: no key is trusted" {
+	if _, err := s.Verify(nil, []byte("AAAA")); err == nil ||
+		err.Error() != "not signed by anyone trusted: no key is trusted" {
 		t.Errorf("got %v", err)
 	}
 	private := newEd25519(t)
@@ -229,7 +243,8 @@ func TestTextOfASignature(t *testing.T) {
 		"too long":     {strings.Repeat(" ", maxSignature) + string(text), "the signature has more than"},
 	} {
 		_, err := s.Verify([]byte("x"), []byte(c.text))
-		if c.want == "" && err != nil || c.want != "" && (!errors.Is(err, ErrUntrusted) || !strings.Contains(err.Error(), c.want)) {
+		if c.want == "" && err != nil || c.want != "" &&
+			(!errors.Is(err, ErrUntrusted) || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -246,7 +261,8 @@ func TestReadSigned(t *testing.T) {
 		t.Helper()
 		data, err := s.ReadSigned(path)
 		var system *fs.PathError
-		if data != nil || !errors.Is(err, ErrUntrusted) || errors.As(err, &system) || !strings.HasPrefix(err.Error(), path+": not signed by anyone trusted") ||
+		if data != nil || !errors.Is(err, ErrUntrusted) || errors.As(err, &system) ||
+			!strings.HasPrefix(err.Error(), path+": not signed by anyone trusted") ||
 			!strings.Contains(err.Error(), want) {
 			t.Errorf("got %q, %v", data, err)
 		}
@@ -302,7 +318,8 @@ func FuzzVerify(f *testing.F) {
 		put(t, s.dir+"/x.pem", file)
 		_, broken := parse(file)
 		signer, err := s.Verify(text, signature)
-		if (signer == "x.pem") != (err == nil) || err != nil && !errors.Is(err, ErrUntrusted) || err == nil && broken != nil {
+		if (signer == "x.pem") != (err == nil) || err != nil && !errors.Is(err, ErrUntrusted) ||
+			err == nil && broken != nil {
 			t.Fatalf("got %q, %v; the file: %v", signer, err, broken)
 		}
 		if signer, err := other.Verify(text, signature); err == nil {

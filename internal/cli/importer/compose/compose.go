@@ -17,22 +17,39 @@ const composeParts = `availability shutdown schedule shell depends_on readiness_
 	readiness_probe.exec readiness_probe.http_get liveness_probe.exec liveness_probe.http_get`
 
 var composeVerdicts = []draft.Verdict{
-	{Names: "version name description namespace x-* is_strict is_tui_disabled log_level log_length disable_ansi_colors",
+	{
+		Names:  "version name description namespace x-* is_strict is_tui_disabled log_level log_length disable_ansi_colors",
 		Result: draft.Same,
-		Text:   "it does not change how a program runs"},
-	{Names: "vars disable_env_expansion is_template_disabled is_dotenv_disabled", Result: draft.Same,
-		Text: "the import has applied it"},
+		Text:   "it does not change how a program runs",
+	},
+	{
+		Names:  "vars disable_env_expansion is_template_disabled is_dotenv_disabled",
+		Result: draft.Same,
+		Text:   "the import has applied it",
+	},
 	{Names: "ordered_shutdown", Result: draft.Same, Text: "the daemon stops dependents first"},
 	{Names: "log_*", Result: draft.LeftOut, Text: "each program has its own log. Set stdout_logfile and log_format"},
-	{Names: "is_tty is_foreground is_interactive", Result: draft.LeftOut,
-		Text: "programs have no terminal. Run this one by hand if it needs one"},
-	{Names: "is_elevated", Result: draft.LeftOut,
-		Text: "the program has the user of the daemon. Run the daemon as root for this one"},
+	{
+		Names:  "is_tty is_foreground is_interactive",
+		Result: draft.LeftOut,
+		Text:   "programs have no terminal. Run this one by hand if it needs one",
+	},
+	{
+		Names:  "is_elevated",
+		Result: draft.LeftOut,
+		Text:   "the program has the user of the daemon. Run the daemon as root for this one",
+	},
 	{Names: "env_cmds", Result: draft.LeftOut, Text: "the daemon runs no commands for variables. Set them in command"},
-	{Names: "extends", Result: draft.LeftOut,
-		Text: "the import does not merge definitions. Copy the missing options into this section"},
-	{Names: "readiness_probe.* liveness_probe.*", Result: draft.LeftOut,
-		Text: "checks have no such setting. Write the check as a command if it matters"},
+	{
+		Names:  "extends",
+		Result: draft.LeftOut,
+		Text:   "the import does not merge definitions. Copy the missing options into this section",
+	},
+	{
+		Names:  "readiness_probe.* liveness_probe.*",
+		Result: draft.LeftOut,
+		Text:   "checks have no such setting. Write the check as a command if it matters",
+	},
 }
 
 func Matches(f draft.Source) bool { return f.HasKey("processes") }
@@ -171,7 +188,8 @@ func (c *composeProcess) setEnvironment(folder string) {
 	s := c.Last("working_dir")
 	directory, variable := c.literal(c.render(s.Or("."), s))
 	if variable {
-		c.setup, directory = "cd "+directory+" || exit; ", "."
+		c.setup = "cd " + directory + " || exit; "
+		directory = "."
 	}
 	directory = draft.Within(folder, directory)
 	c.p.Set("directory", directory, s)
@@ -214,7 +232,8 @@ func (c *composeProcess) setCommand() {
 	replicas := c.Last("replicas")
 	c.p.Replicate(replicas.Number(1), replicas)
 	for _, s := range c.Named("disabled", "is_disabled") {
-		if s.Keep("autostart"); s.IsTrue() {
+		s.Keep("autostart")
+		if s.IsTrue() {
 			c.p.Set("autostart", "false", s)
 		}
 	}

@@ -13,7 +13,8 @@ import (
 
 func (c *composeProcess) setAvailability() {
 	s := c.Last("availability.restart")
-	delay, limit := c.Last("availability.backoff_seconds"), c.Last("availability.max_restarts")
+	delay := c.Last("availability.backoff_seconds")
+	limit := c.Last("availability.max_restarts")
 	c.p.RunOnce()
 	switch policy := s.Or("no"); policy {
 	case "always", "on_failure":
@@ -23,7 +24,8 @@ func (c *composeProcess) setAvailability() {
 		}
 		c.p.Set("startretries", draft.Unlimited)
 		c.p.Set("restart_delay", strconv.Itoa(max(delay.Number(1), 1)), delay)
-		if limit.Keep("no limit"); limit.Number(0) > 0 {
+		limit.Keep("no limit")
+		if limit.Number(0) > 0 {
 			c.p.Set("restart_limit", limit.Value+"/"+draft.Unlimited, limit)
 		}
 	case "exit_on_failure":
@@ -31,8 +33,11 @@ func (c *composeProcess) setAvailability() {
 	case "no":
 		s.Keep("autorestart")
 	}
-	draft.Settings{delay, limit}.JudgeRest([]draft.Verdict{{Names: "*", Result: draft.Same,
-		Text: "the program does not restart"}})
+	draft.Settings{delay, limit}.JudgeRest([]draft.Verdict{{
+		Names:  "*",
+		Result: draft.Same,
+		Text:   "the program does not restart",
+	}})
 	if end := c.Last("availability.exit_on_end"); end.IsTrue() {
 		c.p.Set("end_daemon", "exited", end)
 		end.Differ("the daemon ends with this program, and stops the programs of other files too")
@@ -45,7 +50,9 @@ func (c *composeProcess) setAvailability() {
 }
 
 func (c *composeProcess) setSchedule() {
-	cron, interval, atStart := c.Last("schedule.cron"), c.Last("schedule.interval"), c.Last("schedule.run_on_start")
+	cron := c.Last("schedule.cron")
+	interval := c.Last("schedule.interval")
+	atStart := c.Last("schedule.run_on_start")
 	if cron == nil && interval == nil {
 		return
 	}
@@ -60,7 +67,8 @@ func (c *composeProcess) setSchedule() {
 
 func (c *composeProcess) setProbes() {
 	if c.setCheck("ready_check", "readiness_probe.") {
-		delay, period := c.Last("readiness_probe.initial_delay_seconds"), c.Last("readiness_probe.period_seconds")
+		delay := c.Last("readiness_probe.initial_delay_seconds")
+		period := c.Last("readiness_probe.period_seconds")
 		failures := c.Last("readiness_probe.failure_threshold")
 		patience := delay.Number(0) + max(period.Number(10), 1)*max(failures.Number(3), 1)
 		c.p.Set("ready_timeout", strconv.Itoa(patience), delay, period, failures)
@@ -83,7 +91,8 @@ func (c *composeProcess) setProbes() {
 				"only logs that, except with is_daemon", action)
 		}
 	}
-	timeouts, longest := c.Named("readiness_probe.timeout_seconds", "liveness_probe.timeout_seconds"), 1
+	timeouts := c.Named("readiness_probe.timeout_seconds", "liveness_probe.timeout_seconds")
+	longest := 1
 	for _, s := range timeouts {
 		longest = max(longest, s.Number(1))
 	}
@@ -142,7 +151,8 @@ func (c *composeProcess) setShutdown() {
 		c.p.Set("hook_timeout", timeout.Or("10"), timeout)
 	}
 	alone := c.Last("shutdown.parent_only")
-	if alone.Keep("stopasgroup"); !alone.IsTrue() {
+	alone.Keep("stopasgroup")
+	if !alone.IsTrue() {
 		c.p.StopTree()
 	}
 }

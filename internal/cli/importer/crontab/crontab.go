@@ -111,7 +111,8 @@ func (tab *table) addJob(s *draft.Setting) error {
 		if rest == "" || !isUserName(fields[0]) {
 			return s.Errorf("a job of a system crontab needs a user and a command. Write the user after the time")
 		}
-		userName, line = fields[0], rest
+		userName = fields[0]
+		line = rest
 	} else if userName == "" {
 		noteDoubtfulUser(s, searchPath(tab.variables))
 	}

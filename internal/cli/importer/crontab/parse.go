@@ -33,7 +33,8 @@ func cutTime(line string) (when []string, rest string) {
 func parse(f draft.Source) (all draft.Settings, err error) {
 	for _, s := range f.Statements() {
 		name, value, assigns := strings.Cut(s.Value, "=")
-		if name = draft.Unquote(strings.TrimSpace(name)); assigns && draft.IsVariableName(name) {
+		name = draft.Unquote(strings.TrimSpace(name))
+		if assigns && draft.IsVariableName(name) {
 			s.Name, s.Value = name, draft.Unquote(strings.TrimSpace(value))
 			all = append(all, s)
 			continue

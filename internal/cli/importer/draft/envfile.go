@@ -42,8 +42,10 @@ func ReadEnvFile(path string) (EnvFile, error) {
 		return file, ReadError(path, err)
 	}
 	if slices.Contains(data, 0) {
-		file.warnings = []envfile.Warning{{Line: 1,
-			Text: "the file has a zero byte, so each start fails: save it as UTF-8"}}
+		file.warnings = []envfile.Warning{{
+			Line: 1,
+			Text: "the file has a zero byte, so each start fails: save it as UTF-8",
+		}}
 		return file, nil
 	}
 	file.Variables, file.warnings = envfile.Parse(string(data))

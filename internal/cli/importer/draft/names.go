@@ -47,7 +47,8 @@ func (t *Translation) assignNames() {
 			p.section = sections.claim(groups.claim(name))
 		}
 	}
-	groupOf, processes := map[[2]string]string{}, namespace{}
+	groupOf := map[[2]string]string{}
+	processes := namespace{}
 	for _, p := range t.Programs {
 		name := SafeName(p.Name)
 		if p.section == "" {

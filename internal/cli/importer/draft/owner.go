@@ -40,7 +40,8 @@ type ownerEvidence struct {
 func (e ownerEvidence) owner() Owner {
 	caller, doubt := e.callerUID, ""
 	if caller == 0 && e.sudoUID > 0 {
-		caller, doubt = e.sudoUID, "the program runs as the user who called sudo"
+		caller = e.sudoUID
+		doubt = "the program runs as the user who called sudo"
 	}
 	switch {
 	case e.fileUID == e.callerUID && e.fileUID != 0, e.fileUID > 0 && e.callerUID == 0 && hasAccount(e.fileUID):

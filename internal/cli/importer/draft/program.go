@@ -159,7 +159,8 @@ func (p *Program) StopTree(from ...*Setting) {
 
 // Replicate sets numprocs if there is more than one process.
 func (p *Program) Replicate(count int, from *Setting) {
-	if from.Keep("numprocs"); count > 1 {
+	from.Keep("numprocs")
+	if count > 1 {
 		p.Set("numprocs", strconv.Itoa(count), from)
 	}
 }

@@ -133,7 +133,8 @@ func escape(value, filler string) string {
 		if afterBlank && (r == ';' || r == '#' || r == '\n') || last == '\n' && blank {
 			b.WriteString(filler)
 		}
-		switch last = r; r {
+		last = r
+		switch r {
 		case '%':
 			b.WriteString("%%")
 		case 0:

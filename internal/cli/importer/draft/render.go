@@ -88,13 +88,14 @@ func (p *Program) environment() (options []*Option, prefix string) {
 	byOrder := func(a, b variable) int { return a.order - b.order }
 	for _, v := range slices.SortedFunc(maps.Values(p.env), byOrder) {
 		if pair, ok := v.pair(); ok {
-			pairs, from = append(pairs, pair), append(from, v.from)
+			pairs = append(pairs, pair)
+			from = append(from, v.from)
 		} else {
 			words = append(words, v.name+"="+v.value)
 		}
 	}
 	if pairs != nil {
-		options = []*Option{{"environment", strings.Join(pairs, ","), from}}
+		options = []*Option{{Key: "environment", Value: strings.Join(pairs, ","), From: from}}
 	}
 	if words != nil {
 		prefix = "/usr/bin/env " + JoinWords(words...) + " "

@@ -41,7 +41,8 @@ func (s *Setting) judge(r Result, format string, args ...any) {
 	switch {
 	case s == nil || r < s.Result:
 	case r > s.Result:
-		s.Result, s.Text = r, text
+		s.Result = r
+		s.Text = text
 	case !strings.Contains(s.Text, text):
 		s.Text += "; " + text
 	}

@@ -33,7 +33,8 @@ func (f Source) Folder() string { return filepath.Dir(Absolute(f.Path)) }
 // Statements returns the lines that are neither empty nor comments, as settings without a name.
 func (f Source) Statements() (all Settings) {
 	for i, line := range f.Lines {
-		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+		line = strings.TrimSpace(line)
+		if line != "" && line[0] != '#' {
 			all = append(all, &Setting{File: f.Path, Line: i + 1, Value: line})
 		}
 	}
@@ -100,7 +101,8 @@ func Absolute(path string) string {
 
 // Within resolves a path that can be relative to a folder.
 func Within(folder, path string) string {
-	if path = ini.ExpandUser(path); filepath.IsAbs(path) {
+	path = ini.ExpandUser(path)
+	if filepath.IsAbs(path) {
 		return path
 	}
 	return filepath.Join(folder, path)

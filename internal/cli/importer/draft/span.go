@@ -14,10 +14,18 @@ var spanUnits = []struct {
 	names  string
 	length time.Duration
 }{
-	{"us usec µs", time.Microsecond}, {"ms msec", time.Millisecond}, {"s sec second seconds", time.Second},
-	{"m min minute minutes", time.Minute}, {"h hr hour hours", time.Hour}, {"d day days", 24 * time.Hour},
-	{"w week weeks", 7 * 24 * time.Hour}, {"M month months", 2629800 * time.Second}, {"y year years",
-		31557600 * time.Second},
+	{names: "us usec µs", length: time.Microsecond},
+	{names: "ms msec", length: time.Millisecond},
+	{names: "s sec second seconds", length: time.Second},
+	{names: "m min minute minutes", length: time.Minute},
+	{names: "h hr hour hours", length: time.Hour},
+	{names: "d day days", length: 24 * time.Hour},
+	{names: "w week weeks", length: 7 * 24 * time.Hour},
+	{names: "M month months", length: 2629800 * time.Second},
+	{
+		names:  "y year years",
+		length: 31557600 * time.Second,
+	},
 }
 
 // ParseSpan reads a time span of systemd.time(7), such as "1min 5s". A bare number is seconds.
@@ -37,7 +45,8 @@ func ParseSpan(text string) (time.Duration, error) {
 				length = unit.length
 			}
 		}
-		if total += n * float64(length); err != nil || length == 0 || total >= 1<<62 {
+		total += n * float64(length)
+		if err != nil || length == 0 || total >= 1<<62 {
 			return 0, errors.New("the value is no time span such as 1min 30s")
 		}
 		if rest == "" {

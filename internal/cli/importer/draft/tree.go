@@ -24,7 +24,8 @@ func ParseYAML(f Source) (*Setting, error) {
 		err = document.Decode(new(any)) // finds repeated keys, and aliases that contain themselves or explode
 	}
 	if err != nil {
-		reason, line := strings.TrimPrefix(OneLine(err.Error()), "yaml: "), 1
+		reason := strings.TrimPrefix(OneLine(err.Error()), "yaml: ")
+		line := 1
 		reason = strings.TrimPrefix(reason, "unmarshal errors: ")
 		if _, err := fmt.Sscanf(reason, "line %d:", &line); err == nil {
 			_, reason, _ = strings.Cut(reason, ": ")

@@ -41,20 +41,50 @@ var listeners = []struct {
 	replace      func(*listener) error
 	instead      string
 }{
-	{"supervisord-dependent-startup supervisord_dependent_startup*", "c/config= /log-level= /error-action=",
-		(*listener).dependentStartup, "depends_on"},
-	{"memmon", mailFlags + "c/cumulative p/program= g/group= a/any= n/name= u/uptime=", (*listener).memmon,
-		"memory_restart"},
-	{"httpok", mailFlags + "p/program= a/any t/timeout= c/code= e/eager E/not-eager n/name=", (*listener).httpok,
-		"alive_check"},
-	{"crashmail", mailFlags + "p/program= a/any o/optionalheader=", (*listener).crashmail, "[notify:x]"},
-	{"fatalmailbatch crashmailbatch", batchFlags, (*listener).mailBatch, "[notify:x]"},
-	{"supervisor_http_check", portFlags + "u/url=", (*listener).portCheck, "alive_check"},
-	{"supervisor_tcp_check", portFlags, (*listener).portCheck, "alive_check"},
-	{"supervisor_memory_check", checkFlags + "m/max-rss= /msx-rss= c/cumulative", (*listener).memoryCheck,
-		"memory_restart"},
-	{"supervisor_cpu_check supervisor_xmlrpc_check supervisor_file_check supervisor_complex_check", "",
-		func(*listener) error { return errors.New("no option makes this check") }, "a command as alive_check"},
+	{
+		names:   "supervisord-dependent-startup supervisord_dependent_startup*",
+		flags:   "c/config= /log-level= /error-action=",
+		replace: (*listener).dependentStartup,
+		instead: "depends_on",
+	},
+	{
+		names:   "memmon",
+		flags:   mailFlags + "c/cumulative p/program= g/group= a/any= n/name= u/uptime=",
+		replace: (*listener).memmon,
+		instead: "memory_restart",
+	},
+	{
+		names:   "httpok",
+		flags:   mailFlags + "p/program= a/any t/timeout= c/code= e/eager E/not-eager n/name=",
+		replace: (*listener).httpok,
+		instead: "alive_check",
+	},
+	{
+		names:   "crashmail",
+		flags:   mailFlags + "p/program= a/any o/optionalheader=",
+		replace: (*listener).crashmail,
+		instead: "[notify:x]",
+	},
+	{names: "fatalmailbatch crashmailbatch", flags: batchFlags, replace: (*listener).mailBatch, instead: "[notify:x]"},
+	{
+		names:   "supervisor_http_check",
+		flags:   portFlags + "u/url=",
+		replace: (*listener).portCheck,
+		instead: "alive_check",
+	},
+	{names: "supervisor_tcp_check", flags: portFlags, replace: (*listener).portCheck, instead: "alive_check"},
+	{
+		names:   "supervisor_memory_check",
+		flags:   checkFlags + "m/max-rss= /msx-rss= c/cumulative",
+		replace: (*listener).memoryCheck,
+		instead: "memory_restart",
+	},
+	{
+		names:   "supervisor_cpu_check supervisor_xmlrpc_check supervisor_file_check supervisor_complex_check",
+		flags:   "",
+		replace: func(*listener) error { return errors.New("no option makes this check") },
+		instead: "a command as alive_check",
+	},
 }
 
 // translateListener replaces a listener that it knows. One that it cannot replace completely stays, and still works.
@@ -122,7 +152,7 @@ func (l *listener) plan(pattern string, pairs ...string) error {
 		// Of two limits for one program, the caller plans the lower one last.
 		l.changes = slices.DeleteFunc(l.changes, func(ch change) bool { return ch.section == section })
 		for pair := range slices.Chunk(pairs, 2) {
-			l.changes = append(l.changes, change{section, pair[0], pair[1]})
+			l.changes = append(l.changes, change{section: section, key: pair[0], value: pair[1]})
 		}
 	}
 	return err
@@ -167,7 +197,8 @@ func (l *listener) memmon() error {
 	for _, f := range l.flags.Named("program", "group", "any") {
 		pattern, size, _ := strings.Cut(f.Value, "=")
 		if f.Name == "any" {
-			pattern, size = "*", f.Value
+			pattern = "*"
+			size = f.Value
 		} else if f.Name == "group" {
 			pattern += ":*"
 		}
@@ -175,7 +206,7 @@ func (l *listener) memmon() error {
 		if err != nil || bytes <= 0 {
 			return fmt.Errorf("%s is no size", size)
 		}
-		limits = append(limits, limit{pattern, size, bytes})
+		limits = append(limits, limit{pattern: pattern, size: size, bytes: bytes})
 	}
 	sort.SliceStable(limits, func(i, j int) bool { return limits[i].bytes > limits[j].bytes })
 	for _, limit := range limits {

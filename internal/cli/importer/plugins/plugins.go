@@ -35,17 +35,21 @@ type supervisorConf struct {
 // Translate adds a copy of the file in which options replace the plugins.
 func Translate(t *draft.Translation, f draft.Source) (err error) {
 	c := &supervisorConf{t: t, removed: map[int]bool{}, before: map[int]string{}, added: map[string][]*draft.Option{}}
-	if c.own, err = ini.Parse(f.Path, f.Text()); err != nil {
+	c.own, err = ini.Parse(f.Path, f.Text())
+	if err != nil {
 		if syntax, ok := errors.AsType[*ini.SyntaxError](err); ok {
 			return fmt.Errorf("%s:%d: the line is no option of a section. Correct it", f.Path, syntax.Lines[0].Line)
 		}
 		return err
 	}
-	if c.written, err = ini.ReadWritten([]byte(f.Text())); err != nil {
+	c.written, err = ini.ReadWritten([]byte(f.Text()))
+	if err != nil {
 		return err
 	}
-	if c.all = c.own; c.own.Has("include") {
-		if c.all, err = ini.Load(f.Path, ini.EnvVars(os.Environ())); err != nil {
+	c.all = c.own
+	if c.own.Has("include") {
+		c.all, err = ini.Load(f.Path, ini.EnvVars(os.Environ()))
+		if err != nil {
 			return fmt.Errorf("%s: %w", c.own.Header("include"), err)
 		}
 	}
@@ -132,7 +136,8 @@ func (c *supervisorConf) render() string {
 	}
 	var b strings.Builder
 	for i, line := range c.written.Lines {
-		if b.WriteString(c.before[i]); !c.removed[i] {
+		b.WriteString(c.before[i])
+		if !c.removed[i] {
 			b.WriteString(line.Code + line.Comment + "\n")
 		}
 	}
@@ -141,7 +146,8 @@ func (c *supervisorConf) render() string {
 
 // translateStartup replaces the options of supervisord-dependent-startup in a program.
 func (c *supervisorConf) translateStartup(section string) {
-	enabled, wait := c.takeOption(section, "dependent_startup"), c.takeOption(section, "dependent_startup_wait_for")
+	enabled := c.takeOption(section, "dependent_startup")
+	wait := c.takeOption(section, "dependent_startup_wait_for")
 	c.takeOption(section, "dependent_startup_inherit_priority").Keep("dependencies come before priority")
 	if !enabled.IsTrue() {
 		draft.Settings{enabled, wait}.Judge(draft.Same, "the plugin does not start this program")
@@ -155,7 +161,8 @@ func (c *supervisorConf) translateStartup(section string) {
 	for item := range strings.FieldsSeq(wait.Or("")) {
 		name, states, _ := strings.Cut(item, ":")
 		target := "program:" + name
-		switch states = strings.ToLower(states); {
+		states = strings.ToLower(states)
+		switch {
 		case !c.all.Has(target) && c.all.Has("supervisord"):
 			wait.LeaveOut("there is no program %s. Correct the name, and add it to depends_on", name)
 			continue
@@ -170,7 +177,8 @@ func (c *supervisorConf) translateStartup(section string) {
 		}
 		needs = append(needs, name)
 	}
-	if wait.Keep("depends_on"); needs != nil && wait != nil {
+	wait.Keep("depends_on")
+	if needs != nil && wait != nil {
 		c.add(section, "depends_on", strings.Join(needs, ", "), wait)
 	} else if wait != nil {
 		c.before[wait.Line-1] += wait.Note()

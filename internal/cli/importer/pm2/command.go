@@ -23,7 +23,8 @@ var interpreters = map[string][]string{
 
 // setCommand returns the executable of the program. For a shell line, it returns the first word of the line.
 func (a app) setCommand() string {
-	script, args := findScript(a.Settings), a.Last("args")
+	script := findScript(a.Settings)
+	args := a.Last("args")
 	given := a.Last("interpreter", "exec_interpreter")
 	flags := a.Last("node_args", "interpreter_args", "interpreterArgs")
 	a.Named("script").Judge(draft.Same, "command")
@@ -129,7 +130,8 @@ func splitArguments(s *draft.Setting) []string {
 	}
 	var words []string
 	for _, word := range argument().FindAllString(s.Or(""), -1) {
-		if word = draft.Unquote(word); strings.TrimSpace(word) != "" {
+		word = draft.Unquote(word)
+		if strings.TrimSpace(word) != "" {
 			words = append(words, word)
 		}
 	}

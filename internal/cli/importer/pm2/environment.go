@@ -85,7 +85,8 @@ func isTransient(name string) bool {
 }
 
 func (a app) setInstanceVariables(first int) {
-	name, counter := a.Last("instance_var"), a.Last("increment_var")
+	name := a.Last("instance_var")
+	counter := a.Last("increment_var")
 	if a.p.Has("numprocs") {
 		a.p.SetEnv(instanceVariable(a.Settings), draft.ProcessNumber, name)
 		counter.LeaveOut("environment cannot add numbers. End the value with %%(process_num)d")

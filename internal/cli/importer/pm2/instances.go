@@ -30,7 +30,8 @@ func groupInstances(entries draft.Settings) []*instanceSet {
 			sets = append(sets, &instanceSet{settings: all, entries: 1})
 			continue
 		}
-		key, number := identity(all), all.Last(instanceVariable(all))
+		key := identity(all)
+		number := all.Last(instanceVariable(all))
 		number.Keep("environment")
 		// numprocs numbers its processes without gaps.
 		if set := byIdentity[key]; set != nil &&
@@ -97,7 +98,8 @@ func (a app) countInstances(set *instanceSet) int {
 
 // isCluster reports whether PM2 runs the app in its cluster mode, which is the default for node with instances.
 func (a app) isCluster(command string) bool {
-	mode, instances := a.Last("exec_mode"), a.Last("instances")
+	mode := a.Last("exec_mode")
+	instances := a.Last("instances")
 	mode.Keep("each instance is a process")
 	if mode != nil || a.isDump || instances == nil {
 		return isClusterMode(a.Settings)

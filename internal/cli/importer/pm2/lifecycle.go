@@ -29,8 +29,12 @@ func duration(s *draft.Setting, fallback time.Duration) time.Duration {
 }
 
 func (a app) setRestart() {
-	restart, uptime, limit := a.Last("autorestart"), a.Last("min_uptime"), a.Last("max_restarts")
-	codes, delay, backoff := a.Last("stop_exit_codes"), a.Last("restart_delay"), a.Last("exp_backoff_restart_delay")
+	restart := a.Last("autorestart")
+	uptime := a.Last("min_uptime")
+	limit := a.Last("max_restarts")
+	codes := a.Last("stop_exit_codes")
+	delay := a.Last("restart_delay")
+	backoff := a.Last("exp_backoff_restart_delay")
 	if restart.IsFalse() {
 		a.p.RunOnce()
 		a.p.Set("autorestart", "false", restart, uptime, limit, codes, delay, backoff)
@@ -111,7 +115,8 @@ func (a app) setMemoryLimit() {
 func isStopped(entry draft.Settings) bool { return entry.Last("status").Or("") == "stopped" }
 
 func (a app) setStart() {
-	autostart, cron := a.Last("autostart"), a.Last("cron_restart", "cron")
+	autostart := a.Last("autostart")
+	cron := a.Last("cron_restart", "cron")
 	draft.Settings{autostart, a.Last("status")}.Judge(draft.Same, "autostart")
 	starts := !autostart.IsFalse() && !(a.isDump && isStopped(a.Settings))
 	hasSchedule := cron.Or("0") != "0"
@@ -125,7 +130,8 @@ func (a app) setStart() {
 		a.p.Set("autostart", strconv.FormatBool(starts))
 	}
 
-	ready, timeout := a.Last("wait_ready"), a.Last("listen_timeout")
+	ready := a.Last("wait_ready")
+	timeout := a.Last("listen_timeout")
 	draft.Settings{ready, timeout}.Judge(draft.Same, "startsecs")
 	if ready.IsTrue() {
 		if a.p.Option("autorestart").Value == "true" { // Otherwise startsecs must stay 0.
@@ -153,7 +159,8 @@ func (a app) setWatch() {
 		s.LeaveOut("the daemon watches no whole trees. List files and folders in restart_on_change")
 	default:
 		for _, path := range s.Words() {
-			if path = draft.Within(a.directory, path); !draft.IsFile(path) &&
+			path = draft.Within(a.directory, path)
+			if !draft.IsFile(path) &&
 				filepath.Ext(path) == "" {
 				path += "/"
 			}
@@ -171,7 +178,8 @@ func (a app) setStop() {
 		signal, fallback = env.Last("PM2_KILL_SIGNAL"), env.Last("PM2_KILL_TIMEOUT")
 	}
 	a.p.Set("stopsignal", signal.Or("INT"))
-	timeout, tree := a.Last("kill_timeout"), a.Last("treekill")
+	timeout := a.Last("kill_timeout")
+	tree := a.Last("treekill")
 	a.p.SetWholeSeconds("stopwaitsecs", duration(timeout, duration(fallback, defaultKillTimeout)), timeout)
 	tree.Keep("stopasgroup")
 	if !tree.IsFalse() {

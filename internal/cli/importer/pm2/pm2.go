@@ -16,19 +16,34 @@ const stateKeys = `pm_* axm_* PM2_* _pm2_version _tree_pids created_at restart_t
 
 var verdicts = []draft.Verdict{
 	{Names: stateKeys + " $schema", Result: draft.Same, Text: "PM2 needs it for itself"},
-	{Names: "vizion pmx automation windowsHide kill_retry_time namespace force", Result: draft.Same,
-		Text: "it does not change how the program runs"},
+	{
+		Names:  "vizion pmx automation windowsHide kill_retry_time namespace force",
+		Result: draft.Same,
+		Text:   "it does not change how the program runs",
+	},
 	{Names: "username", Result: draft.Same, Text: "PM2 replaces it with the user who calls it"},
 	{Names: "merge_logs combine_logs", Result: draft.Same, Text: "it names the logs"},
-	{Names: "env_*", Result: draft.LeftOut,
-		Text: "PM2 uses it only with --env. If you use that, add its variables to environment"},
-	{Names: "ignore_watch watch_delay watch_options", Result: draft.LeftOut,
-		Text: "restart_on_change has no such setting. List single files there"},
-	{Names: "kill_signal", Result: draft.LeftOut,
-		Text: "PM2 ignores it, and sends SIGINT. To send another signal, change stopsignal"},
+	{
+		Names:  "env_*",
+		Result: draft.LeftOut,
+		Text:   "PM2 uses it only with --env. If you use that, add its variables to environment",
+	},
+	{
+		Names:  "ignore_watch watch_delay watch_options",
+		Result: draft.LeftOut,
+		Text:   "restart_on_change has no such setting. List single files there",
+	},
+	{
+		Names:  "kill_signal",
+		Result: draft.LeftOut,
+		Text:   "PM2 ignores it, and sends SIGINT. To send another signal, change stopsignal",
+	},
 	{Names: "gid", Result: draft.LeftOut, Text: "the program has the primary group of its user. Add groups for more"},
-	{Names: "shutdown_with_message", Result: draft.LeftOut,
-		Text: "the daemon has no channel for messages. Let the program handle SIGINT"},
+	{
+		Names:  "shutdown_with_message",
+		Result: draft.LeftOut,
+		Text:   "the daemon has no channel for messages. Let the program handle SIGINT",
+	},
 	{Names: "deploy", Result: draft.LeftOut, Text: "use supervisorctl deploy with a [release:x] section"},
 }
 
@@ -62,7 +77,8 @@ func Translate(t *draft.Translation, f draft.Source) error {
 	}
 	nextInstance := map[string]int{} // PM2 numbers the processes of all apps with one name together.
 	for _, set := range sets {
-		name, cwd := appName(set.settings), cmp.Or(set.settings.Last("pm_cwd"), set.settings.Last("cwd"))
+		name := appName(set.settings)
+		cwd := cmp.Or(set.settings.Last("pm_cwd"), set.settings.Last("cwd"))
 		a := app{
 			Settings:  set.settings,
 			t:         t,
@@ -96,7 +112,8 @@ func (a app) translate(set *instanceSet) int {
 	a.Last("name").Keep("the name of the program")
 	command := a.setCommand()
 	a.p.Set("directory", a.directory, a.Named("pm_cwd", "cwd")...)
-	count, isCluster := a.countInstances(set), a.isCluster(command)
+	count := a.countInstances(set)
+	isCluster := a.isCluster(command)
 	a.setInstances(set.first, count, isCluster)
 	a.setUser()
 	a.setEnvironment(set.first, command)

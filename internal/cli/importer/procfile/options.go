@@ -65,7 +65,8 @@ func (o *options) setRoot(imported draft.Source, root, procfile *draft.Setting) 
 	folder := imported.Folder()
 	o.root = draft.Within(folder, root.Or("."))
 	draft.Settings{root, procfile}.Judge(draft.Same, "directory")
-	chooser, chosen := root, filepath.Join(o.root, "Procfile")
+	chooser := root
+	chosen := filepath.Join(o.root, "Procfile")
 	if procfile != nil {
 		chooser, chosen = procfile, draft.Within(folder, procfile.Value)
 	}

@@ -61,7 +61,8 @@ func Translate(t *draft.Translation, f draft.Source) error {
 	app.env = readEnvironment(t, f, app.options)
 
 	var programs []*draft.Program
-	port, last := app.options.firstPort(app.env), lines.LastByName()
+	port := app.options.firstPort(app.env)
+	last := lines.LastByName()
 	for _, line := range lines {
 		if strings.Contains(line.Name, ".") || !strings.HasPrefix(f.Lines[line.Line-1], line.Name+":") {
 			line.Differ("foreman ignores a line with a dot in the name, or with a blank before or after the name, " +

@@ -17,14 +17,26 @@ const serviceFiles = `run finish log/run down check notification-fd down-signal 
 	timeout-down max-death-tally type dependencies dependencies.d control producer-for consumer-for lock-fd flag-*`
 
 var serviceVerdicts = []draft.Verdict{
-	{Names: "notification-fd", Result: draft.LeftOut,
-		Text: "the daemon passes no such descriptor. Remove its use, and add a ready_check"},
-	{Names: "control", Result: draft.LeftOut,
-		Text: "the daemon sends signals itself. Write the script for a stop as stop_command"},
-	{Names: "dependencies dependencies.d", Result: draft.LeftOut,
-		Text: "add depends_on with the programs that it names"},
-	{Names: "producer-for consumer-for", Result: draft.LeftOut,
-		Text: "the daemon logs the output itself. Set stdout_logfile"},
+	{
+		Names:  "notification-fd",
+		Result: draft.LeftOut,
+		Text:   "the daemon passes no such descriptor. Remove its use, and add a ready_check",
+	},
+	{
+		Names:  "control",
+		Result: draft.LeftOut,
+		Text:   "the daemon sends signals itself. Write the script for a stop as stop_command",
+	},
+	{
+		Names:  "dependencies dependencies.d",
+		Result: draft.LeftOut,
+		Text:   "add depends_on with the programs that it names",
+	},
+	{
+		Names:  "producer-for consumer-for",
+		Result: draft.LeftOut,
+		Text:   "the daemon logs the output itself. Set stdout_logfile",
+	},
 	{Names: "type", Result: draft.Same, Text: "a long-running program"},
 	{Names: "max-death-tally", Result: draft.Same, Text: "the history of the daemon records all ends"},
 }
@@ -49,7 +61,8 @@ func readServiceFolder(folder string) (all draft.Settings, err error) {
 		} else if f, err := draft.ReadSource(s.File); err != nil {
 			return nil, err
 		} else if lines := f.Statements(); lines != nil {
-			s.Line, s.Value = lines[len(lines)-1].Line, lines[len(lines)-1].Value
+			s.Line = lines[len(lines)-1].Line
+			s.Value = lines[len(lines)-1].Value
 		}
 		all = append(all, s)
 	}
@@ -134,7 +147,9 @@ func setTimeout(p *draft.Program, key string, s *draft.Setting, fallback int) {
 // 256. Only s6 passes the name of the service, and limits the time by default.
 func setFinish(p *draft.Program, s6 bool) {
 	finish := p.Settings.Last("finish")
-	killed, name, milliseconds := -1, "", 0
+	killed := -1
+	name := ""
+	milliseconds := 0
 	if s6 {
 		killed, name, milliseconds = 256, " "+draft.Quote(p.Name), 5000
 	}

@@ -13,7 +13,8 @@ var installKeys = []string{"WantedBy", "RequiredBy", "UpheldBy"}
 
 // setAutostart makes the program start with the daemon only if systemd starts the service at boot.
 func (v *service) setAutostart() {
-	g, install := v.graph, v.section("Install").List(installKeys...)
+	g := v.graph
+	install := v.section("Install").List(installKeys...)
 	hasTimer := g.hasTrigger(v.name, ".timer")
 	switch {
 	case v.p.Has("autostart"): // The program cannot run as it is.

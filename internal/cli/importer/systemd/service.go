@@ -45,11 +45,13 @@ func (t *Units) translateService(u *unit) {
 	v.setResources()
 	v.setProtection()
 	v.noteHost()
-	u.service, u.program = v, v.p
+	u.service = v
+	u.program = v.p
 }
 
 func (v *service) setAccount() {
-	s, dynamic := v.Last("User"), v.Last("DynamicUser")
+	s := v.Last("User")
+	dynamic := v.Last("DynamicUser")
 	name := v.expand(s.Or(""), s)
 	if dynamic.IsTrue() && draft.LookupUser(name) == nil {
 		name = "nobody"
@@ -135,7 +137,8 @@ func (v *service) noteHost() {
 }
 
 func (v *service) setLogs() {
-	out, err := v.Last("StandardOutput"), v.Last("StandardError")
+	out := v.Last("StandardOutput")
+	err := v.Last("StandardError")
 	v.setLog("stdout", out)
 	if target := err.Or("inherit"); target == "inherit" || target == out.Or("journal") {
 		v.p.Set("redirect_stderr", "true", err)

@@ -48,15 +48,18 @@ func (v *service) setRestart() {
 		v.p.Set("autorestart", "unexpected", s)
 		s.Differ("the daemon restarts the program after every failure. List final exit statuses in exitcodes")
 	default:
-		if v.p.Set("autorestart", "false", s); policy != "no" {
+		v.p.Set("autorestart", "false", s)
+		if policy != "no" {
 			s.LeaveOut("autorestart has no such value. Choose true or unexpected")
 		}
 		policy = "no"
 	}
 	v.setExitCodes(policy)
 	both := v.section("Unit", "Service")
-	delay, longest := v.Last("RestartSec"), v.Last("RestartMaxDelaySec")
-	burst, interval := both.Last("StartLimitBurst"), both.Last("StartLimitIntervalSec", "StartLimitInterval")
+	delay := v.Last("RestartSec")
+	longest := v.Last("RestartMaxDelaySec")
+	burst := both.Last("StartLimitBurst")
+	interval := both.Last("StartLimitIntervalSec", "StartLimitInterval")
 	if policy == "no" {
 		v.p.Set("startretries", "0")
 		draft.Settings{delay, longest, burst, interval}.Judge(draft.Same, "the program does not restart")
@@ -91,12 +94,14 @@ func (v *service) setRestartLimit(burst, interval *draft.Setting, pause time.Dur
 
 // setExitCodes lists the statuses after which autorestart=unexpected leaves the program down.
 func (v *service) setExitCodes(policy string) {
-	all, final := v.List("SuccessExitStatus"), v.List("RestartPreventExitStatus")
+	all := v.List("SuccessExitStatus")
+	final := v.List("RestartPreventExitStatus")
 	codes := []string{"0"}
 	if policy == "always" && final != nil {
 		v.p.Set("autorestart", "unexpected")
 		all.Judge(draft.Differs, "the program restarts after these statuses, so they count as unexpected")
-		all, codes = nil, nil
+		all = nil
+		codes = nil
 	}
 	final.Judge(draft.Differs, "these statuses count as expected")
 	for _, s := range append(all, final...) {
@@ -141,7 +146,8 @@ func (v *service) setHookTimeout() {
 }
 
 func (v *service) setTimeouts() {
-	start, stop := v.Last("TimeoutStartSec", "TimeoutSec"), v.Last("TimeoutStopSec", "TimeoutSec")
+	start := v.Last("TimeoutStartSec", "TimeoutSec")
+	stop := v.Last("TimeoutStopSec", "TimeoutSec")
 	v.p.SetWholeSeconds("stopwaitsecs", timeout(stop, unitTimeout), stop)
 	if v.p.Has("ready_check") {
 		v.p.Set("ready_timeout", draft.Seconds(timeout(start, unitTimeout)), start)
@@ -149,7 +155,8 @@ func (v *service) setTimeouts() {
 	v.setHookTimeout()
 	start.Keep("the start waits for nothing else")
 	limit := v.Last("RuntimeMaxSec")
-	if limit.Keep("no limit"); v.p.OneShot {
+	limit.Keep("no limit")
+	if v.p.OneShot {
 		limit = start
 	}
 	if d := limit.Span(0); d > 0 {

@@ -83,7 +83,8 @@ func (v *service) extendWithWords(key string, all draft.Settings) {
 	for _, s := range all {
 		for _, word := range v.words(s) {
 			name, link, _ := strings.Cut(word, ":")
-			if v.p.Extend(key, strings.TrimSuffix(name, "/"), s); link != "" {
+			v.p.Extend(key, strings.TrimSuffix(name, "/"), s)
+			if link != "" {
 				s.Differ("the daemon makes no link %s. Make it in pre_start", link)
 			}
 		}
@@ -94,7 +95,8 @@ const noExceptions = "capabilities takes no list of exceptions. List those that 
 
 // setCapabilities never grants more than systemd does. Root has the bounding set, and other users the ambient one.
 func (v *service) setCapabilities() {
-	bounding, ambient := v.List("CapabilityBoundingSet"), v.List("AmbientCapabilities")
+	bounding := v.List("CapabilityBoundingSet")
+	ambient := v.List("AmbientCapabilities")
 	limits := v.Named("CapabilityBoundingSet")
 	allowed, open := capabilityNames(bounding)
 	granted, from := allowed, limits
@@ -103,7 +105,8 @@ func (v *service) setCapabilities() {
 		granted = slices.DeleteFunc(wanted, func(name string) bool {
 			return len(limits) > 0 && slices.Contains(allowed, name) == open
 		})
-		if from = append(ambient, limits...); inverted {
+		from = append(ambient, limits...)
+		if inverted {
 			granted = nil
 			ambient.Judge(draft.LeftOut, noExceptions)
 		}
@@ -160,7 +163,8 @@ func (v *service) isOn(name string) bool {
 
 // setWritable translates ProtectSystem=strict. The weaker levels forbid some folders, and Landlock only grants.
 func (v *service) setWritable() {
-	s, paths := v.Last("ProtectSystem"), v.List("ReadWritePaths", "ReadWriteDirectories")
+	s := v.Last("ProtectSystem")
+	paths := v.List("ReadWritePaths", "ReadWriteDirectories")
 	if s.Or("") != "strict" {
 		if !s.IsFalse() {
 			s.LeaveOut(onlyGrants)

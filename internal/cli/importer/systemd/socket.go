@@ -13,14 +13,16 @@ func addSocket(p *draft.Program, u *unit) {
 	all := u.section("Socket")
 	name := all.Last("FileDescriptorName")
 	name.Keep("sockets")
-	prefix, files := u.expand(name.Or("%n"), name)+"=", false
+	prefix := u.expand(name.Or("%n"), name) + "="
+	files := false
 	for _, s := range all.List("ListenStream") {
 		address := u.expand(s.Value, s)
 		switch {
 		case draft.ConsistsOf(address, draft.Digits):
 			address = "tcp://[::]:" + address
 		case strings.HasPrefix(address, "/"):
-			address, files = "unix://"+address, true
+			address = "unix://" + address
+			files = true
 		case strings.Contains(address, ":") && !draft.Among(address, "@* vsock*"):
 			address = "tcp://" + address
 		default:
@@ -36,7 +38,9 @@ func addSocket(p *draft.Program, u *unit) {
 	if p.Has("sockets") {
 		p.Copy("socket_backlog", all.Last("Backlog"))
 	}
-	mode, owner, group := all.Last("SocketMode"), all.Last("SocketUser"), all.Last("SocketGroup")
+	mode := all.Last("SocketMode")
+	owner := all.Last("SocketUser")
+	group := all.Last("SocketGroup")
 	if !files {
 		draft.Settings{mode, owner, group}.Judge(draft.Same, "only a Unix socket has an owner and a mode")
 		return

@@ -83,7 +83,9 @@ func parseCalendar(text string) (plan, zone string, err error) {
 		}
 		words, zone = words[:n], words[n]
 	}
-	weekdays, date, clock := "*", []string{"*", "*"}, []string{"0", "0"}
+	weekdays := "*"
+	date := []string{"*", "*"}
+	clock := []string{"0", "0"}
 	for _, word := range words {
 		for _, short := range calendarWords {
 			if strings.EqualFold(word, short[0]) {

@@ -92,7 +92,8 @@ func findUnitFile(path string) string {
 
 // dropIns returns the drop-ins of a unit in the order of their names. Of two with one name, the more specific counts.
 func dropIns(path string) (files []string) {
-	name, kind := filepath.Base(path), filepath.Ext(path)
+	name := filepath.Base(path)
+	kind := filepath.Ext(path)
 	owners := []string{name, templateOf(name)}
 	for i := len(name) - 1; i > 0; i-- {
 		if name[i] == '-' {
@@ -185,7 +186,8 @@ func parseUnit(f draft.Source) (all draft.Settings, err error) {
 	section := ""
 	var open *draft.Setting // its last line has ended with a backslash
 	for i, line := range append(slices.Clone(f.Lines), "") {
-		if line = strings.TrimSpace(line); strings.IndexAny(line, "#;") == 0 || line == "" && open == nil {
+		line = strings.TrimSpace(line)
+		if strings.IndexAny(line, "#;") == 0 || line == "" && open == nil {
 			continue
 		}
 		if open == nil {
@@ -195,7 +197,8 @@ func parseUnit(f draft.Source) (all draft.Settings, err error) {
 			open.Value += line[:len(line)-1] + " "
 			continue
 		}
-		s, text := open, strings.TrimSpace(open.Value+line)
+		s := open
+		text := strings.TrimSpace(open.Value + line)
 		open = nil
 		if strings.HasPrefix(text, "[") && strings.HasSuffix(text, "]") {
 			section = text[1 : len(text)-1]

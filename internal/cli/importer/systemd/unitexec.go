@@ -31,7 +31,8 @@ func (v *service) steps(all draft.Settings) (steps []step) {
 
 func (v *service) step(s *draft.Setting, words []string) step {
 	path := strings.TrimLeft(words[0], "-@:+!|")
-	prefixes, args := strings.TrimSuffix(words[0], path), words[1:]
+	prefixes := strings.TrimSuffix(words[0], path)
+	args := words[1:]
 	c := step{words: []string{draft.Quote(findCommand(path))}, mayFail: strings.Contains(prefixes, "-")}
 	if strings.Contains(prefixes, "@") && len(args) > 0 {
 		s.Differ("the program gets its path as its name, not %s", args[0])
@@ -70,7 +71,8 @@ func (v *service) addSplitVariable(c *step, s *draft.Setting, name string) {
 	if strings.ContainsAny(v.presentValue(name), `"'\`) {
 		s.Differ("the shell splits $%s at every blank and keeps its quotes. Write its words into the command", name)
 	}
-	c.words, c.variable = append(c.words, "$"+daemonVariable(name)), true
+	c.words = append(c.words, "$"+daemonVariable(name))
+	c.variable = true
 }
 
 // addArgument adds one word, in which ${NAME} is a variable and $$ a dollar sign.
@@ -80,16 +82,22 @@ func (v *service) addArgument(c *step, arg string) {
 		name, rest, closed := strings.Cut(strings.TrimPrefix(arg, "${"), "}")
 		switch value, known := v.fixedValue(name); {
 		case strings.HasPrefix(arg, "$$"):
-			literal, arg = literal+"$", arg[2:]
+			literal += "$"
+			arg = arg[2:]
 		case !strings.HasPrefix(arg, "${") || !closed || !draft.IsVariableName(name):
-			literal, arg = literal+arg[:1], arg[1:]
+			literal += arg[:1]
+			arg = arg[1:]
 		case known:
-			literal, arg = literal+value, rest
+			literal += value
+			arg = rest
 		default:
 			if literal != "" {
 				word += draft.Quote(literal)
 			}
-			word, literal, arg, c.variable = word+`"${`+daemonVariable(name)+`}"`, "", rest, true
+			word = word + `"${` + daemonVariable(name) + `}"`
+			literal = ""
+			arg = rest
+			c.variable = true
 		}
 	}
 	if literal != "" || word == "" {
@@ -124,7 +132,8 @@ func chain(steps []step) string {
 		} else if i == len(steps)-1 {
 			line = "exec " + line
 		}
-		if lines = append(lines, line); c.variable {
+		lines = append(lines, line)
+		if c.variable {
 			setup = "set -f; "
 		}
 	}
@@ -140,9 +149,11 @@ func (v *service) hasCommand() bool {
 
 // setCommands translates the Exec… settings of a service that has a command.
 func (v *service) setCommands() {
-	start, after := v.List("ExecStart"), v.List("ExecStartPost")
+	start := v.List("ExecStart")
+	after := v.List("ExecStartPost")
 	if v.p.OneShot { // its ExecStartPost runs after the end
-		start, after = append(start, after...), nil
+		start = append(start, after...)
+		after = nil
 	}
 	v.start = v.steps(start)
 	if last := &v.start[len(v.start)-1]; last.mayFail && !v.p.OneShot {
@@ -151,14 +162,17 @@ func (v *service) setCommands() {
 	}
 	v.p.Set("command", chain(v.start), start...)
 
-	conditions, stop, stopped := v.List("ExecCondition"), v.List("ExecStop"), v.List("ExecStopPost")
+	conditions := v.List("ExecCondition")
+	stop := v.List("ExecStop")
+	stopped := v.List("ExecStopPost")
 	conditions.Judge(draft.Differs, "if the condition does not hold, the start has failed")
 	if remains := v.Last("RemainAfterExit"); remains.IsTrue() {
 		remains.Differ("the program is EXITED after its command has ended")
 		append(stop, stopped...).Judge(draft.LeftOut,
 			"the daemon cannot stop a program that has ended. Make this command "+
 				"a program with autostart=false")
-		stop, stopped = nil, nil
+		stop = nil
+		stopped = nil
 	} else if remains.Keep("the default"); v.p.OneShot {
 		stop, stopped = nil, append(stop, stopped...)
 	}

@@ -20,15 +20,20 @@ func splitUnitWords(text string) (words []string) {
 		case c == '\\':
 			var decoded string
 			decoded, rest = cutEscape(text)
-			word, begun = append(word, decoded...), true
+			word = append(word, decoded...)
+			begun = true
 		case mark != 0 && c == mark:
 			mark = 0
 		case mark == 0 && (c == '"' || c == '\'') && strings.IndexByte(rest, c) >= 0:
-			mark, begun = c, true
+			mark = c
+			begun = true
 		case (mark != 0 && rest != "") || c != ' ' && c != '\t':
-			word, begun = append(word, c), true
+			word = append(word, c)
+			begun = true
 		case begun:
-			words, word, begun = append(words, string(word)), nil, false
+			words = append(words, string(word))
+			word = nil
+			begun = false
 		}
 		text = rest
 	}
@@ -58,7 +63,8 @@ func (u *unit) words(s *draft.Setting) []string {
 	words := splitUnitWords(s.Or(""))
 	for i, word := range words {
 		fit := strings.ToValidUTF8(strings.ReplaceAll(word, "\r", ""), "")
-		if words[i] = u.expand(fit, s); fit != word {
+		words[i] = u.expand(fit, s)
+		if fit != word {
 			s.Differ("supervisord.conf cannot hold a carriage return or bytes that are not UTF-8. Use a script")
 		}
 	}
