@@ -1,5 +1,3 @@
-// Package app is the supvisors command: its subcommands, and the list of the daemon's parts. It is separate from
-// package main so that a test binary can run as the daemon.
 package app
 
 import (
@@ -9,29 +7,31 @@ import (
 	"runtime"
 	"strings"
 	"time"
-	_ "time/tzdata" // hosts and containers may have no time zones of their own
+	_ "time/tzdata" // Some hosts and containers have no time zone database.
 
+	"github.com/supvisors/supvisors/internal/cli/pidproxy"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/daemon"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
 )
 
-// The kernel gives the signals of a process to its main thread first. It only waits in the daemon: a thread that hangs on a frozen disk acts on no signal.
+// init reserves the main thread for the main goroutine, which in the daemon only waits. The kernel prefers the
+// main thread for delivering signals, and a thread that is stuck on a frozen disk would not handle them.
 func init() { runtime.LockOSThread() }
 
-// Main runs the command line of this process, and exits.
+// Main runs the command that os.Args names, and exits the process.
 func Main() {
 	time.Local = ini.LocalTime()
-	os.Exit(command(os.Args, os.Stdout, os.Stderr))
+	os.Exit(runCommand(os.Args, os.Stdout, os.Stderr))
 }
 
-// command runs a sub-command, or the daemon when none is named, and returns the exit status. Two can also be called by a link of their name, as the
-// programs of Supervisor that they are.
-func command(args []string, stdout, stderr io.Writer) int {
+// runCommand runs a subcommand, or the daemon if args name none, and returns the exit status. Supervisor's
+// pidproxy and echo_supervisord_conf can also be invoked through a symbolic link with that name.
+func runCommand(args []string, stdout, stderr io.Writer) int {
 	switch filepath.Base(args[0]) {
 	case "pidproxy":
-		return pidproxy(args[0], args[1:], stdout, stderr)
+		return pidproxy.Main(args[0], args[1:], stdout, stderr)
 	case "echo_supervisord_conf":
 		return echoSampleConf(args[1:], stdout, stderr)
 	}
@@ -46,7 +46,7 @@ func command(args []string, stdout, stderr io.Writer) int {
 	}
 	status := daemon.Main(args, stdout, stderr, Parts)
 	if len(args) > 1 && !strings.HasPrefix(args[1], "-") {
-		suggest(args[1], stderr)
+		suggestCommand(args[1], stderr)
 	}
 	return status
 }

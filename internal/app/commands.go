@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cli/check"
 	"github.com/supvisors/supvisors/internal/cli/importer"
 	"github.com/supvisors/supvisors/internal/cli/join"
+	"github.com/supvisors/supvisors/internal/cli/pidproxy"
 	"github.com/supvisors/supvisors/internal/cli/restore"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon"
@@ -17,7 +18,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process/pattern"
 )
 
-// commands are those of config.Commands. Each gets the whole command line, and returns the exit status.
+// commands implements the subcommands listed in config.Commands. Each function receives the full command line
+// and returns the exit status.
 var commands = map[string]func(args []string, stdout, stderr io.Writer) int{
 	"check": func(args []string, stdout, stderr io.Writer) int {
 		if len(args) > 2 && args[2] == daemon.UpgradeFlag {
@@ -37,20 +39,20 @@ var commands = map[string]func(args []string, stdout, stderr io.Writer) int{
 	},
 	"rest": func(args []string, stdout, stderr io.Writer) int { return restapi.Main(args[2:], stdout, stderr) },
 	"pidproxy": func(args []string, stdout, stderr io.Writer) int {
-		return pidproxy(args[0]+" pidproxy", args[2:], stdout, stderr)
+		return pidproxy.Main(args[0]+" pidproxy", args[2:], stdout, stderr)
 	},
 	"echo_supervisord_conf": func(args []string, stdout, stderr io.Writer) int {
 		return echoSampleConf(args[2:], stdout, stderr)
 	},
 	"version": func(args []string, stdout, stderr io.Writer) int {
-		if status, isDone := answerArguments("version", args[2:], stdout, stderr); isDone {
+		if status, isDone := handleHelpOnly("version", args[2:], stdout, stderr); isDone {
 			return status
 		}
 		fmt.Fprintln(stdout, "supvisors", build.String())
 		return 0
 	},
 	"help": func(args []string, stdout, stderr io.Writer) int {
-		if status, isDone := answerArguments("help", args[2:], stdout, stderr); isDone {
+		if status, isDone := handleHelpOnly("help", args[2:], stdout, stderr); isDone {
 			return status
 		}
 		fmt.Fprint(stdout, config.Usage(args[0]))
@@ -58,12 +60,23 @@ var commands = map[string]func(args []string, stdout, stderr io.Writer) int{
 	},
 }
 
+// echoSampleConf prints a sample configuration, like Supervisor's echo_supervisord_conf.
+func echoSampleConf(args []string, stdout, stderr io.Writer) int {
+	if status, isDone := handleHelpOnly("echo_supervisord_conf", args, stdout, stderr); isDone {
+		return status
+	}
+	if _, err := io.WriteString(stdout, config.Sample()); err != nil {
+		return 1
+	}
+	return 0
+}
+
 // helpFlags are the flags of a command that has only --help.
 var helpFlags = []config.CommandFlag{{Short: "h", Long: "help"}}
 
-// answerArguments prints the help or the refusal of a command that takes no arguments. isDone is false if there are no
-// arguments, so that the command may run.
-func answerArguments(name string, args []string, stdout, stderr io.Writer) (status int, isDone bool) {
+// handleHelpOnly handles the arguments of a command that accepts only --help: it prints the help or a usage
+// error. isDone is false if there are no arguments, in which case the command should run.
+func handleHelpOnly(name string, args []string, stdout, stderr io.Writer) (status int, isDone bool) {
 	flags, words, err := config.Getopt(args, helpFlags)
 	switch {
 	case err != nil:
@@ -81,19 +94,21 @@ func answerArguments(name string, args []string, stdout, stderr io.Writer) (stat
 	return 2, true
 }
 
-// ofSupervisorctl are commands that users look for here, as systemctl and docker have them in one program.
-var ofSupervisorctl = []string{"status", "start", "stop", "restart", "reload", "update", "shutdown", "tail", "logs",
+// supervisorctlCommands lists commands of supervisorctl that users may mistakenly pass to supvisors, because
+// systemctl and docker have a single executable for everything.
+var supervisorctlCommands = []string{"status", "start", "stop", "restart", "reload", "update", "shutdown", "tail",
+	"logs",
 	"why", "doctor"}
 
-// suggest names the command that a user may have meant, after the error of Supervisor.
-func suggest(word string, stderr io.Writer) {
+// suggestCommand prints a "Did you mean" hint for an unknown command, after Supervisor's error message.
+func suggestCommand(word string, stderr io.Writer) {
 	var names []string
 	for _, c := range config.Commands {
 		names = append(names, c.Name)
 	}
 	if name := pattern.Nearest(word, names); name != "" {
 		fmt.Fprintf(stderr, "Did you mean supvisors %s?\n", name)
-	} else if name := pattern.Nearest(word, ofSupervisorctl); name != "" {
+	} else if name := pattern.Nearest(word, supervisorctlCommands); name != "" {
 		fmt.Fprintf(stderr, "Did you mean supervisorctl %s?\n", name)
 	}
 }

@@ -23,14 +23,15 @@ func TestCommands(t *testing.T) {
 		"xyzzy":  "For help, use supvisors -h\n",
 	} {
 		var out, errs bytes.Buffer
-		if code := command([]string{"supvisors", word}, &out, &errs); code != 2 || out.Len() > 0 ||
+		if code := runCommand([]string{"supvisors", word}, &out, &errs); code != 2 || out.Len() > 0 ||
 			!strings.HasSuffix(errs.String(), want) {
 			t.Errorf("%s: %d %s%s", word, code, &out, &errs)
 		}
 	}
 }
 
-// No command may get as far as its configuration, which does not exist.
+// TestCommandsCheckTheirArguments checks that each command handles help and invalid flags before it reads its
+// configuration, which does not exist here.
 func TestCommandsCheckTheirArguments(t *testing.T) {
 	conf := []string{"-c", "/no/such/file"}
 	valid := map[string][]string{
@@ -44,13 +45,14 @@ func TestCommandsCheckTheirArguments(t *testing.T) {
 	}
 	for _, c := range config.Commands {
 		for word, want := range map[string]int{"--help": 0, "-h": 0, "--bogus": 2, "--version": 2, "surplus": 2} {
-			if word == "surplus" && (c.Name == "import" || c.Name == "pidproxy") { // they take any number of words
+			// These two commands accept any number of arguments.
+			if word == "surplus" && (c.Name == "import" || c.Name == "pidproxy") {
 				continue
 			}
 			t.Run(c.Name+" "+word, func(t *testing.T) {
 				args := append([]string{"supvisors", c.Name, word}, valid[c.Name]...)
 				var out, errs bytes.Buffer
-				got := command(args, &out, &errs)
+				got := runCommand(args, &out, &errs)
 				isHelp := strings.Contains(out.String(), "Usage: ") && errs.Len() == 0
 				isRefusal := out.Len() == 0 && errs.Len() > 0 &&
 					!strings.Contains(errs.String(), "could not find config")

@@ -12,9 +12,9 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// autostarts reports managed programs that each node of a cluster would start by itself. It leaves out programs with
-// the option nodes, which may exist on this node only.
-func (p *problems) autostarts(cfg *config.Config, set *rules.Set) {
+// checkAutostarts reports cluster-managed programs that every node would also start because of autostart. It
+// skips programs with the nodes option, which may exist only on this node.
+func (p *checker) checkAutostarts(cfg *config.Config, set *rules.Set) {
 	doc := cfg.Document()
 	sections := map[ini.Position]string{}
 	for _, section := range doc.Sections() {
@@ -27,10 +27,12 @@ func (p *problems) autostarts(cfg *config.Config, set *rules.Set) {
 		}
 		text := fmt.Sprintf("the cluster manages %s, but each node that has this program also starts it: "+
 			"add autostart=false", spec.Group)
-		level := slog.LevelInfo // Only a set shows that other nodes have the program too.
+		// The finding is a warning only for a program in a deployed set, which other nodes are known to have
+		// too.
+		level := slog.LevelInfo
 		if slices.ContainsFunc(cfg.Sets, func(s config.Set) bool { return s.Dir == filepath.Dir(pos.File) }) {
 			level = slog.LevelWarn
 		}
-		p.tell(level, config.Problem{Pos: pos, Section: sections[pos], Key: "autostart", Text: text}.String())
+		p.report(level, config.Problem{Pos: pos, Section: sections[pos], Key: "autostart", Text: text}.String())
 	}
 }

@@ -1,4 +1,3 @@
-// Package check is the command "supvisors check".
 package check
 
 import (
@@ -28,12 +27,13 @@ Usage: supvisors check [-c FILENAME] [--rule NAMESPEC] [options of the daemon]
 --rule NAMESPEC -- print the rules that hold for a process, group:process, and what has decided each of them
 -h/--help -- print this text and exit
 
-Each problem is a line on the standard output, with file:line and the cure: an error, a warning, or a note. Commands, paths and names are
-looked for on this machine, with the environment of the check: run it where the daemon runs, as it runs.
+Each problem is printed on standard output as an error, a warning or a note, with file:line and how to fix it.
+Commands, paths and names are resolved on this machine, in the environment of the check. Run the check on the
+same host and in the same way as the daemon.
 
-Elements of the rules files that apply to no group and no process of this configuration, and names that are no node of supvisors_list, no
-alias and no stereotype of this node, are warned of when the node is alone; when there are others, which may have them, they are notes. So
-is a pattern that matches nothing.
+On a single node, the check warns about rules that apply to no group or process of this configuration, and about
+names that are neither a node of supvisors_list, an alias, nor a stereotype of this node. In a cluster these are
+only notes, because other nodes may have them. A pattern that matches nothing is always a note.
 
 Exit status:
 0 -- nothing is wrong; there may be notes
@@ -41,9 +41,10 @@ Exit status:
 2 -- the daemon would not start, would not apply the rules files, or would refuse requests of other nodes
 `
 
-// Main reports every problem of a configuration and its rules files. checkUsage says what it prints and returns.
+// Main runs "supvisors check", which reports every problem in a configuration and its rules files. checkUsage
+// describes the output and the exit status.
 func Main(args []string, stdout, stderr io.Writer) int {
-	rule, args, err := ruleFlag(args)
+	rule, args, err := extractRuleFlag(args)
 	var flags config.Flags
 	if err == nil {
 		flags, err = config.ParseCommandFlags(args)
@@ -60,34 +61,34 @@ func Main(args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stderr, "Error:", err)
 		return 2
 	}
-	p := &problems{out: stdout}
+	p := &checker{out: stdout}
 	cfg := p.load(path, flags)
 	if cfg == nil {
 		return p.status
 	}
-	p.links(cfg)
+	p.checkLinks(cfg)
 	if _, err := render.Load(cfg); err != nil {
-		p.fail(err.(*config.Error).Problems)
+		p.reportErrors(err.(*config.Error).Problems)
 	}
 	var options cluster.Config
 	if cfg.Supvisors != nil {
-		options = p.cluster(cfg)
+		options = p.checkCluster(cfg)
 		if cfg.Supvisors.Identity {
-			p.identity(cfg)
+			p.checkCertificates(cfg)
 		}
 	} else {
-		p.warn(config.Unfit(cfg.Limits, []string{cfg.Supervisord.Identifier}))
+		p.reportWarnings(config.Unfit(cfg.Limits, []string{cfg.Supervisord.Identifier}))
 	}
-	p.quorumOptions(cfg, options.Rules)
-	p.exposures(cfg, options)
+	p.checkQuorumOptions(cfg, options.Rules)
+	p.checkExposures(cfg, options)
 	if rule != "" && p.status < 2 {
 		explain(stdout, cfg, options.Rules, process.ParseNamespec(rule))
 	}
 	return p.status
 }
 
-// ruleFlag takes --rule out of the arguments.
-func ruleFlag(args []string) (rule string, rest []string, err error) {
+// extractRuleFlag returns the value of the --rule flag, and the remaining arguments.
+func extractRuleFlag(args []string) (rule string, rest []string, err error) {
 	for i, arg := range args {
 		name, value, ok := strings.Cut(arg, "=")
 		if name != "--rule" {
@@ -107,13 +108,14 @@ func ruleFlag(args []string) (rule string, rest []string, err error) {
 	return "", args, nil
 }
 
-// problems prints problems and keeps the exit status. As a log handler it prints log records.
-type problems struct {
+// checker prints the problems that it finds, and tracks the exit status. It also implements slog.Handler, so
+// that warnings logged by shared code are printed as problems.
+type checker struct {
 	out    io.Writer
 	status int
 }
 
-func (p *problems) tell(level slog.Level, problem string) {
+func (p *checker) report(level slog.Level, problem string) {
 	word, status := "note:", 0
 	switch {
 	case level >= slog.LevelError:
@@ -127,42 +129,42 @@ func (p *problems) tell(level slog.Level, problem string) {
 	fmt.Fprintln(p.out, word, strings.ReplaceAll(strings.TrimSpace(problem), "\n", " "))
 }
 
-// load prints the problems of a configuration and returns it, nil if the daemon could not use it.
-func (p *problems) load(path string, flags config.Flags) *config.Config {
+// load reads the configuration and prints its problems. It returns nil if the daemon could not start with it.
+func (p *checker) load(path string, flags config.Flags) *config.Config {
 	cfg, err := base.LoadConfig(config.LoadWith, path, flags)
 	bad := &config.Error{}
 	switch {
 	case err == nil:
 		bad.Warnings, bad.Document = cfg.Warnings, cfg.Document()
 	case !errors.As(err, &bad):
-		p.tell(slog.LevelError, err.Error())
+		p.report(slog.LevelError, err.Error())
 		return nil
 	}
 	found, warnings := bad.Problems, bad.Warnings
 	here, err := filepath.Abs(filepath.Dir(path))
 	if bad.Document == nil || err != nil {
-		p.fail(found)
+		p.reportErrors(found)
 		return nil
 	}
 	machine := lint.ThisMachine()
 	found, warnings = lint.Explain(bad.Document, here, machine, found, warnings)
-	p.warn(warnings)
-	p.fail(found)
+	p.reportWarnings(warnings)
+	p.reportErrors(found)
 	for _, f := range lint.Check(context.Background(), bad.Document, here, machine) {
 		if !slices.ContainsFunc(found, func(q config.Problem) bool { return q.Pos == f.Pos && q.Key == f.Key }) {
-			p.tell(f.Level, f.String())
+			p.report(f.Level, f.String())
 		}
 	}
 	if cfg != nil {
 		for _, set := range cfg.Sets {
-			p.warn(lint.Passwords(bad.Document, set))
+			p.reportWarnings(lint.Passwords(bad.Document, set))
 		}
 	}
 	return cfg
 }
 
-// exposures prints how the configuration leaves the node open.
-func (p *problems) exposures(cfg *config.Config, options cluster.Config) {
+// checkExposures reports insecure settings, such as a port without authentication.
+func (p *checker) checkExposures(cfg *config.Config, options cluster.Config) {
 	node := cfg.Supervisord.Identifier
 	lacksSecret := false
 	if cfg.Supvisors != nil {
@@ -174,7 +176,7 @@ func (p *problems) exposures(cfg *config.Config, options cluster.Config) {
 		if e.Severity == doctor.Error {
 			level = slog.LevelError
 		}
-		p.tell(level, config.Problem{
+		p.report(level, config.Problem{
 			Pos:     cfg.Document().Header(e.Section),
 			Section: e.Section,
 			Text:    e.String(),
@@ -182,40 +184,40 @@ func (p *problems) exposures(cfg *config.Config, options cluster.Config) {
 	}
 }
 
-func (p *problems) warn(warnings []config.Problem) {
+func (p *checker) reportWarnings(warnings []config.Problem) {
 	for _, w := range warnings {
-		p.tell(slog.LevelWarn, w.Reveal().String())
+		p.report(slog.LevelWarn, w.Reveal().String())
 	}
 }
 
-func (p *problems) fail(errors []config.Problem) {
+func (p *checker) reportErrors(errors []config.Problem) {
 	for _, e := range errors {
-		p.tell(slog.LevelError, e.Reveal().String())
+		p.report(slog.LevelError, e.Reveal().String())
 	}
 }
 
-// cluster checks the rules and the other options of the cluster.
-func (p *problems) cluster(cfg *config.Config) cluster.Config {
+// checkCluster checks the rules files and the cluster options, and returns the resulting cluster configuration.
+func (p *checker) checkCluster(cfg *config.Config) cluster.Config {
 	read, err := base.RulesReader(cfg)
 	if err != nil {
-		p.tell(slog.LevelError, err.Error())
+		p.report(slog.LevelError, err.Error())
 	}
 	set, _ := base.LoadRules(cfg.Supvisors, base.RulesPaths(cfg.Supvisors.RulesFiles, cfg.Sets), read, slog.New(p),
 		base.NoneManaged)
 	options, err := base.ClusterOptions(context.Background(), cfg, set, slog.New(p))
 	if err != nil {
 		for line := range strings.Lines(err.Error()) {
-			p.tell(slog.LevelError, cfg.SupvisorsProblem("supvisors_list", strings.TrimSpace(line)).String())
+			p.report(slog.LevelError, cfg.SupvisorsProblem("supvisors_list", strings.TrimSpace(line)).String())
 		}
 		return options
 	}
 	if set.HasQuorum() {
-		p.voters(cfg, options)
-		p.stopTimes(cfg, set)
-		p.leaseCoverage(cfg, set)
+		p.checkVoters(cfg, options)
+		p.checkStopTimes(cfg, set)
+		p.checkLeaseCoverage(cfg, set)
 	}
 	if len(options.Instances) > 1 || options.Discovery {
-		p.autostarts(cfg, set)
+		p.checkAutostarts(cfg, set)
 	}
 	names := slices.Clone(cfg.Supvisors.Stereotypes)
 	for _, id := range options.Instances {
@@ -223,27 +225,30 @@ func (p *problems) cluster(cfg *config.Config) cluster.Config {
 	}
 	known := func(name string) bool { return slices.Contains(names, name) }
 	level := slog.LevelWarn
-	if len(options.Instances) > 1 || options.Discovery { // other nodes may have what is missing here
+	// In a cluster, a name that is unknown here may exist on another node, so it yields only a note.
+	if len(options.Instances) > 1 || options.Discovery {
 		level = slog.LevelInfo
 	}
 	for _, problem := range slices.Concat(cfg.UnknownCoreIdentifiers(known), config.Unfit(cfg.Limits, names)) {
-		p.tell(level, problem.String())
+		p.report(level, problem.String())
 	}
-	unmatched := options.Rules.UnmatchedPatterns(processes(cfg))
-	for _, problem := range slices.Concat(options.Rules.UnknownNames(known), options.Rules.Unused(processes(cfg))) {
+	unmatched := options.Rules.UnmatchedPatterns(processNames(cfg))
+	for _, problem := range slices.Concat(options.Rules.UnknownNames(known), options.Rules.Unused(processNames(cfg))) {
 		isUnmatched := slices.Contains(unmatched, problem)
-		problem.Warning = false // tell says it
-		if isUnmatched {        // it is written for what may come
-			p.tell(slog.LevelInfo, problem.String())
+		// The flag is cleared because report adds its own "warning:" prefix.
+		problem.Warning = false
+		// A pattern without matches is only a note, because it may be meant for programs that are added later.
+		if isUnmatched {
+			p.report(slog.LevelInfo, problem.String())
 		} else {
-			p.tell(level, problem.String())
+			p.report(level, problem.String())
 		}
 	}
 	return options
 }
 
-// processes returns the names of the processes of each group.
-func processes(cfg *config.Config) map[string][]string {
+// processNames returns the names of the processes of each group.
+func processNames(cfg *config.Config) map[string][]string {
 	all := map[string][]string{}
 	for _, group := range cfg.Groups {
 		all[group.Name] = nil
@@ -254,13 +259,13 @@ func processes(cfg *config.Config) map[string][]string {
 	return all
 }
 
-// Enabled, Handle, WithAttrs and WithGroup make the log of base.ClusterOptions a list of problems.
-func (p *problems) Enabled(_ context.Context, level slog.Level) bool { return level >= slog.LevelWarn }
+// Enabled implements slog.Handler. Only warnings and errors count as problems.
+func (p *checker) Enabled(_ context.Context, level slog.Level) bool { return level >= slog.LevelWarn }
 
-func (p *problems) Handle(_ context.Context, r slog.Record) error {
-	p.tell(r.Level, r.Message)
+func (p *checker) Handle(_ context.Context, r slog.Record) error {
+	p.report(r.Level, r.Message)
 	return nil
 }
 
-func (p *problems) WithAttrs([]slog.Attr) slog.Handler { return p }
-func (p *problems) WithGroup(string) slog.Handler      { return p }
+func (p *checker) WithAttrs([]slog.Attr) slog.Handler { return p }
+func (p *checker) WithGroup(string) slog.Handler      { return p }

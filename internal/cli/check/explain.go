@@ -11,7 +11,7 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// explain prints the rules that hold for a process, and what has decided each of them.
+// explain prints the effective rules of a process, and where each value comes from.
 func explain(out io.Writer, cfg *config.Config, set *rules.Set, name process.Namespec) {
 	starting := rules.Config
 	if cfg.Supvisors != nil {
@@ -19,32 +19,32 @@ func explain(out io.Writer, cfg *config.Config, set *rules.Set, name process.Nam
 	}
 	e := set.Explain(name.Group, name.Process, starting)
 	fmt.Fprintf(out, "%s:%s\n", name.Group, name.Process)
-	if names, ok := processes(cfg)[name.Group]; !ok || !slices.Contains(names, name.Process) {
+	if names, ok := processNames(cfg)[name.Group]; !ok || !slices.Contains(names, name.Process) {
 		fmt.Fprintln(out, "  is not defined by this configuration")
 	}
 	if e.Application == (rules.Source{}) {
 		fmt.Fprintf(out, "application %s: no element applies, it is not managed\n", name.Group)
 	} else {
 		fmt.Fprintf(out, "application %s: %s: %s\n", name.Group, e.Application, e.Application.Name)
-		tellDecisions(out, e.ApplicationRules)
+		printDecisions(out, e.ApplicationRules)
 	}
 	if len(e.Program) == 0 {
 		fmt.Fprintf(out, "process %s: no element applies\n", name.Process)
 	}
 	for i, source := range e.Program {
-		what := "process " + name.Process
+		label := "process " + name.Process
 		if i > 0 {
-			what = "referring to"
+			label = "referring to"
 		}
-		fmt.Fprintf(out, "%s: %s: %s\n", what, source, source.Name)
+		fmt.Fprintf(out, "%s: %s: %s\n", label, source, source.Name)
 	}
-	tellDecisions(out, e.ProgramRules)
+	printDecisions(out, e.ProgramRules)
 	for _, note := range e.Notes {
 		fmt.Fprintf(out, "note: %s\n", note)
 	}
 }
 
-func tellDecisions(out io.Writer, decisions []rules.Decision) {
+func printDecisions(out io.Writer, decisions []rules.Decision) {
 	for _, d := range decisions {
 		by := d.By
 		if d.Source != (rules.Source{}) {

@@ -13,26 +13,27 @@ import (
 	"github.com/supvisors/supvisors/internal/node/certs"
 )
 
-// identity looks at the certificates by which a node is known.
-func (p *problems) identity(cfg *config.Config) {
+// checkCertificates warns if the node or CA certificate is missing, unreadable, expired or overdue for renewal.
+func (p *checker) checkCertificates(cfg *config.Config) {
 	dir := base.StateDir(cfg)
 	for _, name := range []string{certs.NodeCert, certs.AuthorityCert} {
 		begin, end, err := certs.Validity(filepath.Join(dir, name))
 		text := ""
-		switch left := time.Until(end); {
+		switch remaining := time.Until(end); {
 		case errors.Is(err, fs.ErrNotExist):
 			text = fmt.Sprintf("there is no %s in %s, and the node takes no part in its cluster: supvisors join gets a certificate", name, dir)
 		case err != nil:
 			text = err.Error()
-		case left <= 0:
+		case remaining <= 0:
 			text = fmt.Sprintf("%s in %s ended on %s: it is renewed when a node with %s is in reach", name, dir,
 				end.Format(time.DateTime), certs.AuthorityKey)
-		case left < end.Sub(begin)/4: // it should have been renewed when a third was left
+		// Certificates are normally renewed when a third of their lifetime remains.
+		case remaining < end.Sub(begin)/4:
 			text = fmt.Sprintf("%s in %s ends on %s, and was not renewed: bring a node with %s in reach", name, dir,
 				end.Format(time.DateTime), certs.AuthorityKey)
 		}
 		if text != "" {
-			p.tell(slog.LevelWarn, cfg.SupvisorsProblem("cluster_identity", text).String())
+			p.report(slog.LevelWarn, cfg.SupvisorsProblem("cluster_identity", text).String())
 			return
 		}
 	}

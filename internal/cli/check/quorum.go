@@ -11,25 +11,26 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// voters checks that a majority can grant the leases of QUORUM.
-func (p *problems) voters(cfg *config.Config, options cluster.Config) {
+// checkVoters checks that the configured voters can form a majority that grants leases for
+// partition_policy=QUORUM.
+func (p *checker) checkVoters(cfg *config.Config, options cluster.Config) {
 	nicks := base.Voters(cfg, options)
 	hasStereotype := nicks == nil && len(cfg.Supvisors.CoreIdentifiers) > 0
 	if hasStereotype && len(cfg.Supvisors.Instances) == 0 {
-		p.tell(slog.LevelError, cfg.SupvisorsProblem("core_identifiers",
+		p.report(slog.LevelError, cfg.SupvisorsProblem("core_identifiers",
 			"a stereotype names the voters of QUORUM only with supvisors_list. Name three nodes instead.").String())
 	}
 	if nicks == nil && !hasStereotype && !cfg.Supvisors.Identity {
-		p.tell(slog.LevelError, cfg.SupvisorsProblem("core_identifiers",
+		p.report(slog.LevelError, cfg.SupvisorsProblem("core_identifiers",
 			"the partition_policy QUORUM needs voters, and join or multicast_group names none. Name three nodes in core_identifiers.").String())
 	}
 	if text := base.VotersWarning(nicks); text != "" {
-		p.tell(slog.LevelWarn, cfg.SupvisorsProblem("core_identifiers", text).String())
+		p.report(slog.LevelWarn, cfg.SupvisorsProblem("core_identifiers", text).String())
 	}
 }
 
-// stopTimes warns once for each program under QUORUM that sets a stopwaitsecs too long for the lease.
-func (p *problems) stopTimes(cfg *config.Config, set *rules.Set) {
+// checkStopTimes warns once for each QUORUM program whose stopwaitsecs is longer than its lease allows.
+func (p *checker) checkStopTimes(cfg *config.Config, set *rules.Set) {
 	doc := cfg.Document()
 	limit := cfg.Supvisors.LeaseStopTime()
 	warned := map[string]bool{}
@@ -43,7 +44,7 @@ func (p *problems) stopTimes(cfg *config.Config, set *rules.Set) {
 			for _, section := range doc.Sections() {
 				if value, given := doc.Lookup(section, "stopwaitsecs"); given &&
 					doc.Header(section) == cfg.ProgramSection(spec.Program) {
-					p.tell(slog.LevelWarn, config.Problem{
+					p.report(slog.LevelWarn, config.Problem{
 						Pos:     value.Pos,
 						Section: section,
 						Key:     "stopwaitsecs",

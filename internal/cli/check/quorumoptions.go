@@ -6,9 +6,9 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// quorumOptions warns once for each program with an option that needs the rule QUORUM, or that the rule overrides. The
-// rules may be nil.
-func (p *problems) quorumOptions(cfg *config.Config, set *rules.Set) {
+// checkQuorumOptions warns once for each program with an option that requires partition_policy=QUORUM but lacks
+// it, or that conflicts with it. set may be nil.
+func (p *checker) checkQuorumOptions(cfg *config.Config, set *rules.Set) {
 	warned := map[string]bool{}
 	for _, group := range cfg.Groups {
 		for _, spec := range group.Specs {

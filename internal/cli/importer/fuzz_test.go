@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// fuzzFormat demands that a file is either refused at its own line, or translated into text that the daemon accepts.
+// fuzzFormat checks that any input is either rejected with a line number, or translated into a valid
+// configuration.
 func fuzzFormat(f *testing.F, name string, seeds ...string) {
 	for _, seed := range seeds {
 		f.Add(seed)

@@ -1,10 +1,3 @@
-// Package importer is the command "supvisors import", which translates the files of other process managers.
-//
-// A parser turns its file into settings, and a translator turns settings into the options of programs. A setting that
-// no translator has judged counts as left out, so none is lost in silence. The daemon's own configuration reader then
-// checks the result, and an option that it refuses becomes a note.
-//
-// This package recognises the files. Each source has a package below it, and draft has what they share.
 package importer
 
 import (
@@ -42,7 +35,7 @@ type request struct {
 	report, json, help bool
 }
 
-// Main is "supvisors import".
+// Main runs "supvisors import" and returns the exit status.
 func Main(args []string, stdout, stderr io.Writer) int {
 	r, err := parseRequest(args)
 	if err != nil {
@@ -67,7 +60,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	return 0
 }
 
-// parseRequest also accepts flags after a path.
+// parseRequest parses the command line. Flags may also follow the paths.
 func parseRequest(args []string) (r request, err error) {
 	flags := []config.CommandFlag{{Long: "report"}, {Short: "o", Long: "output", Arg: true}, {Short: "h", Long: "help"}}
 	for len(args) > 0 {
@@ -91,7 +84,8 @@ func parseRequest(args []string) (r request, err error) {
 				r.json = true
 			}
 		}
-		if read := len(before) - len(args); read > 0 && before[read-1] == "--" { // no later word is a flag
+		// After "--", all remaining arguments are paths.
+		if read := len(before) - len(args); read > 0 && before[read-1] == "--" {
 			r.paths = append(r.paths, args...)
 			args = nil
 		}
@@ -106,7 +100,7 @@ func parseRequest(args []string) (r request, err error) {
 	return r, nil
 }
 
-// translate reports every path that it cannot read.
+// translate imports all paths. The error lists every path that could not be imported, not only the first.
 func translate(paths []string) (*draft.Translation, error) {
 	t := draft.NewTranslation()
 	r := reader{t: t, units: systemd.NewUnits(t)}

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// largeSources are files that grow by a line or an entry, in which %[1]d is its number.
+// largeSources are templates for input files of any size. In each repeated entry, %[1]d is the entry's number.
 var largeSources = []struct{ name, file, head, entry, tail string }{
 	{"Procfile", "Procfile", "", "p%[1]d: sleep 1\n", ""},
 	{"Procfile with one name", "Procfile", "", "web: sleep %[1]d\n", ""},
@@ -45,7 +45,7 @@ func writeLarge(tb testing.TB, i, n int) string {
 	return dir + path
 }
 
-// The bytes that an import allocates stand for its work, because they do not depend on the load of the machine.
+// TestImportIsLinear measures work in allocated bytes, which do not depend on the load of the machine.
 func TestImportIsLinear(t *testing.T) {
 	for i, source := range largeSources {
 		t.Run(source.name, func(t *testing.T) {

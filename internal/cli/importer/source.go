@@ -20,13 +20,13 @@ import (
 
 var errUnrecognised = errors.New("not recognised. supvisors import --help lists the formats")
 
-// reader recognises files, and hands each to the package of its source.
+// reader detects the format of each file, and passes the file to the package for that format.
 type reader struct {
 	t     *draft.Translation
 	units *systemd.Units
 }
 
-// addPath translates a path of the command line.
+// addPath translates a file or folder that was named on the command line.
 func (r reader) addPath(path string) error {
 	var err error
 	switch info, _ := os.Stat(path); {
@@ -45,7 +45,8 @@ func (r reader) addPath(path string) error {
 	return err
 }
 
-// addFolder translates the recognised files and the service folders in a folder. It goes no deeper.
+// addFolder translates the recognised files and the runit or s6 service folders in a folder. It does not
+// recurse.
 func (r reader) addFolder(folder string) error {
 	entries, err := os.ReadDir(folder)
 	if err != nil {
@@ -76,8 +77,8 @@ func isBackup(name string) bool {
 	return strings.HasSuffix(name, "~") || draft.Among(filepath.Ext(name), ".bak .orig .old .disabled .dpkg-* .rpm*")
 }
 
-// addFile recognises a file by its name, then by its content. Many texts have lines "name: text", so these make a
-// Procfile only if the user has named the file.
+// addFile detects a file's format by its name, and then by its content. Many files have lines like "name:
+// text", so such content counts as a Procfile only if the user named the file on the command line.
 func (r reader) addFile(path string, named bool) error {
 	if unit := systemd.UnitOf(path); unit != "" {
 		return r.units.Add(unit)

@@ -1,3 +1,4 @@
-// Package join is the commands "supvisors cluster init" and "supvisors join", by which a host becomes a node of a cluster with an identity of its own. They
-// write files for the next start of the daemon, all of them or none.
+// Package join implements the commands "supvisors cluster init" ([Found]) and "supvisors join" ([Main]), which
+// make a host a node of a cluster that authenticates nodes by certificates. Both commands only write files for
+// the next start of the daemon, and they change nothing if they fail.
 package join

@@ -17,27 +17,29 @@ import (
 
 const section = "rpcinterface:supvisors"
 
-// options are what a node with certificates needs in its section, and has where the user has said nothing else.
-var options = [][2]string{
+// requiredOptions lists the keys that a node with certificates needs in [rpcinterface:supvisors], with the
+// values to add if the user has not set them.
+var requiredOptions = [][2]string{
 	{"supervisor.rpcinterface_factory", "supvisors.plugin:make_supvisors_rpcinterface"},
 	{"cluster_identity", "true"},
 	{"synchro_options", "LIST,TIMEOUT"},
 }
 
-// edit is a file of the configuration with some lines more.
+// edit is a pending change that adds lines to a configuration file.
 type edit struct {
 	path  string
 	lines []string
-	text  []byte // of the whole file
+	text  []byte // new content of the entire file
 }
 
-// newEdit returns what has the daemon go by its certificate, nil when it does so already. The result was read as the daemon will.
+// newEdit returns the change that enables cluster_identity, or nil if it is already enabled. It checks that the
+// daemon could load the changed configuration.
 func newEdit(path string, cfg *config.Config, flags config.Flags) (*edit, error) {
 	if cfg.Supvisors != nil && cfg.Supvisors.Identity {
 		return nil, nil
 	}
 	doc, e := cfg.Document(), &edit{path: path}
-	for _, o := range options {
+	for _, o := range requiredOptions {
 		if _, given := doc.Lookup(section, o[0]); !given || o[0] == "cluster_identity" {
 			e.lines = append(e.lines, o[0]+" = "+o[1])
 		}
@@ -45,7 +47,8 @@ func newEdit(path string, cfg *config.Config, flags config.Flags) (*edit, error)
 	if value, given := doc.Lookup(section, "cluster_identity"); given {
 		return nil, fmt.Errorf("%s says cluster_identity = %s: take that line away first", value.Pos, value.Text)
 	}
-	after := 0 // the line behind which they stand; 0 is the last one
+	// after is the line number after which the new lines are inserted. 0 means the end of the file.
+	after := 0
 	if doc.Has(section) {
 		at := doc.Header(section)
 		e.path = at.File
@@ -86,12 +89,12 @@ func (e *edit) insert(text string, after int) []byte {
 	return []byte(strings.Join(slices.Insert(lines, after, added), ""))
 }
 
-// shown returns the lines as the user is to see them.
-func (e *edit) shown() string {
+// preview returns the added lines, formatted for the confirmation prompt.
+func (e *edit) preview() string {
 	return "    [" + section + "]\n    " + strings.Join(e.lines, "\n    ") + "\n"
 }
 
-// write replaces the file in one go. Its owner and mode stay.
+// write replaces the file atomically. It preserves the mode, and when run as root also the owner.
 func (e *edit) write() error {
 	info, err := os.Stat(e.path)
 	if err != nil {
@@ -117,7 +120,8 @@ func isTerminal(f *os.File) bool {
 	return err == nil
 }
 
-func saysYes(f *os.File) bool {
-	line, _ := bufio.NewReader(f).ReadString('\n') // an end without an answer is none
+func readConfirmation(f *os.File) bool {
+	// The end of input counts as "no".
+	line, _ := bufio.NewReader(f).ReadString('\n')
 	return strings.HasPrefix(strings.ToLower(strings.TrimSpace(line)), "y")
 }

@@ -11,7 +11,7 @@ import (
 
 const conf = "[inet_http_server]\nport=127.0.0.1:9001\n[supervisord]\n"
 
-// TestEdit adds what is missing where it belongs, and nothing that the user has decided.
+// TestEdit checks that missing options are added to the right section, and that the user's own values are kept.
 func TestEdit(t *testing.T) {
 	const added = "cluster_identity = true\n"
 	for _, c := range []struct{ name, main, included, want, wantIncluded string }{

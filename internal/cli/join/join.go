@@ -20,7 +20,7 @@ import (
 	"github.com/supvisors/supvisors/internal/timespec"
 )
 
-const foundUsage = `supvisors cluster init -- make this host the first node of a cluster that knows its nodes by certificates.
+const initUsage = `supvisors cluster init -- make this host the first node of a cluster that knows its nodes by certificates.
 
 Usage: supvisors cluster init [-c FILENAME] [--yes] [--lifetime 90d] [options of the daemon]
 
@@ -29,8 +29,9 @@ Usage: supvisors cluster init [-c FILENAME] [--yes] [--lifetime 90d] [options of
 --lifetime 90d -- how long the certificates of nodes hold, from 1m; they are renewed after two thirds
 -h/--help -- print this text and exit
 
-It makes an authority in the state folder of the daemon, and changes files only, for the next start of the daemon. On a host that has one already it
-changes nothing. The status is 1 when something keeps it from that, and nothing is changed then.
+The command creates a certificate authority in the state folder of the daemon. It only changes files, which take
+effect at the next start of the daemon. On a host that already has an authority, it changes nothing. On failure,
+the exit status is 1 and nothing is changed.
 `
 
 const joinUsage = `supvisors join -- make this host a node of a cluster.
@@ -42,76 +43,78 @@ TOKEN -- what "supervisorctl join-token" has printed on a node of the cluster
 --yes -- do not ask before the lines are added that the command shows
 -h/--help -- print this text and exit
 
-It changes files only, for the next start of the daemon. The status is 1 when something keeps it from that, and nothing is changed then.
+The command only changes files, which take effect at the next start of the daemon. On failure, the exit status
+is 1 and nothing is changed.
 `
 
-// The exit statuses.
+// These constants are the exit statuses of both commands.
 const (
-	done, failed, misused = 0, 1, 2
+	exitOK, exitFailure, exitUsage = 0, 1, 2
 )
 
-// joinTimeout is how long the cluster may take.
+// joinTimeout limits how long the join command waits for the cluster to issue a certificate.
 const joinTimeout = 30 * time.Second
 
-// command is one of the two as it was called.
+// command holds the parsed arguments and the streams of "supvisors cluster init" or "supvisors join".
 type command struct {
 	in       *os.File
 	out      io.Writer
 	yes      bool
 	lifetime time.Duration
-	words    []string // that are no flags
+	words    []string // positional arguments
 	flags    config.Flags
 }
 
-// Found is "supvisors cluster init".
+// Found runs "supvisors cluster init", which creates a new cluster, and returns the exit status.
 func Found(args []string, in *os.File, out, errOut io.Writer) int {
 	c := &command{in: in, out: out, lifetime: certs.DefaultLifetime}
 	err := c.parse(args)
 	if err == nil && c.flags.Help {
-		fmt.Fprint(out, foundUsage)
-		return done
+		fmt.Fprint(out, initUsage)
+		return exitOK
 	}
 	if err == nil && !slices.Equal(c.words, []string{"init"}) {
 		err = errors.New("there is supvisors cluster init, and no other")
 	}
 	if err != nil {
 		fmt.Fprintf(errOut, "Error: %s\n", err)
-		return misused
+		return exitUsage
 	}
-	return status(c.found(), errOut)
+	return reportResult(c.initCluster(), errOut)
 }
 
-// Main is "supvisors join".
+// Main runs "supvisors join", which adds this host to an existing cluster, and returns the exit status.
 func Main(args []string, in *os.File, out, errOut io.Writer) int {
 	c := &command{in: in, out: out}
 	err := c.parse(args)
 	if err == nil && c.flags.Help {
 		fmt.Fprint(out, joinUsage)
-		return done
+		return exitOK
 	}
 	if err == nil && (len(c.words) != 1 || c.lifetime != 0) {
 		err = errors.New("supvisors join takes one token, which supervisorctl join-token prints on a node of the cluster")
 	}
 	if err != nil {
 		fmt.Fprintf(errOut, "Error: %s\n", err)
-		return misused
+		return exitUsage
 	}
-	return status(c.join(c.words[0]), errOut)
+	return reportResult(c.join(c.words[0]), errOut)
 }
 
-func status(err error, errOut io.Writer) int {
+func reportResult(err error, errOut io.Writer) int {
 	if err == nil {
-		return done
+		return exitOK
 	}
 	text := err.Error()
 	if bad, ok := errors.AsType[*config.Error](err); ok {
 		text = bad.Reveal().Explained()
 	}
 	fmt.Fprintf(errOut, "Error: %s\nNothing was changed.\n", text)
-	return failed
+	return exitFailure
 }
 
-// parse reads the words behind the command. Those that are not its own are the daemon's.
+// parse parses the command's arguments. Flags other than --yes and --lifetime are parsed as flags of the
+// daemon.
 func (c *command) parse(args []string) (err error) {
 	var rest []string
 	for i := 0; i < len(args); i++ {
@@ -149,22 +152,23 @@ func (c *command) parse(args []string) (err error) {
 	return err
 }
 
-// takesValue reports whether a word is an option of the daemon whose value is the next word.
+// takesValue reports whether word is a flag of the daemon that takes the next argument as its value.
 func takesValue(word string) bool {
 	_, err := config.ParseFlags([]string{word})
 	return errors.Is(err, config.ErrMissingArgument)
 }
 
-// host is a host that may become a node.
+// host describes the local host, which is about to become a cluster node.
 type host struct {
 	cfg      *config.Config
 	edit     *edit
-	state    string // the folder
-	uid, gid int    // of the daemon; -1 for who runs this
-	who      enroll.Newcomer
+	stateDir string // path of the state folder
+	uid, gid int    // owner of the daemon's files; -1 means the current user
+	newcomer enroll.Newcomer
 }
 
-// examineHost reads the configuration, and finds what keeps the host from being a node.
+// examineHost reads the configuration, and returns an error if this host cannot become a node with a
+// certificate.
 func (c *command) examineHost() (*host, error) {
 	path, err := config.Find(c.flags)
 	if err != nil {
@@ -184,8 +188,8 @@ func (c *command) examineHost() (*host, error) {
 		return nil,
 			fmt.Errorf("%s is signed: write cluster_identity=true into [rpcinterface:supvisors] and sign it again, then call this command", path)
 	}
-	h := &host{cfg: cfg, state: base.StateDir(cfg)}
-	h.uid, h.gid, err = owner(cfg, h.state)
+	h := &host{cfg: cfg, stateDir: base.StateDir(cfg)}
+	h.uid, h.gid, err = stateOwner(cfg, h.stateDir)
 	if err != nil {
 		return nil, err
 	}
@@ -193,7 +197,7 @@ func (c *command) examineHost() (*host, error) {
 	if err != nil {
 		return nil, err
 	}
-	h.who = enroll.Newcomer{
+	h.newcomer = enroll.Newcomer{
 		Nick:       self.Nick,
 		Identifier: self.Identifier,
 		Port:       self.Port,
@@ -203,8 +207,9 @@ func (c *command) examineHost() (*host, error) {
 	return h, err
 }
 
-// owner returns to whom the files of the daemon belong.
-func owner(cfg *config.Config, state string) (uid, gid int, err error) {
+// stateOwner returns the uid and gid that the daemon's files must have, or -1 to leave them to the current
+// user.
+func stateOwner(cfg *config.Config, state string) (uid, gid int, err error) {
 	if os.Getuid() != 0 {
 		return -1, -1, nil
 	}
@@ -218,7 +223,8 @@ func owner(cfg *config.Config, state string) (uid, gid int, err error) {
 	return cfg.Supervisord.UID, gid, err
 }
 
-// hostsOf returns by which names and addresses others may call a host that listens at an address.
+// hostsOf returns the host names and IP addresses under which clients can reach a server that listens on
+// address.
 func hostsOf(address, name string) []string {
 	hosts := []string{name, "localhost", "127.0.0.1", "::1"}
 	if address != "" {
@@ -236,30 +242,30 @@ func hostsOf(address, name string) []string {
 	return hosts
 }
 
-func (h *host) has(name string) bool {
-	_, err := os.Lstat(filepath.Join(h.state, name))
+func (h *host) hasStateFile(name string) bool {
+	_, err := os.Lstat(filepath.Join(h.stateDir, name))
 	return err == nil
 }
 
-func (c *command) found() error {
+func (c *command) initCluster() error {
 	h, err := c.examineHost()
 	if err != nil {
 		return err
 	}
-	member := h.has(certs.NodeCert)
-	if member && !h.has(certs.AuthorityKey) {
-		return fmt.Errorf("this host has joined a cluster already: its certificate is in %s", h.state)
+	member := h.hasStateFile(certs.NodeCert)
+	if member && !h.hasStateFile(certs.AuthorityKey) {
+		return fmt.Errorf("this host has joined a cluster already: its certificate is in %s", h.stateDir)
 	}
 	if member && h.edit == nil {
-		fmt.Fprintf(c.out, "The authority of a cluster is in %s already: nothing was changed.\n", h.state)
+		fmt.Fprintf(c.out, "The authority of a cluster is in %s already: nothing was changed.\n", h.stateDir)
 		return nil
 	}
-	if err := c.ask(h.edit); err != nil {
+	if err := c.confirm(h.edit); err != nil {
 		return err
 	}
 	files := map[string][]byte{}
 	if !member {
-		files, err = enroll.Found(h.who, c.lifetime)
+		files, err = enroll.Found(h.newcomer, c.lifetime)
 		if err != nil {
 			return err
 		}
@@ -271,7 +277,7 @@ func (c *command) found() error {
 		"%s is the first node of a new cluster. Restart its daemon. Then supervisorctl join-token prints a token for other hosts.\n"+
 
 			"Copy %s to a second node, with its owner and mode. Without this key, no host can join and no certificate can be renewed.\n",
-		h.who.Nick, filepath.Join(h.state, certs.AuthorityKey))
+		h.newcomer.Nick, filepath.Join(h.stateDir, certs.AuthorityKey))
 	return nil
 }
 
@@ -284,34 +290,34 @@ func (c *command) join(text string) error {
 	if err != nil {
 		return err
 	}
-	if h.has(certs.AuthorityKey) {
-		if own, err := certs.FingerprintIn(h.state); err != nil || own != token.CA {
+	if h.hasStateFile(certs.AuthorityKey) {
+		if own, err := certs.FingerprintIn(h.stateDir); err != nil || own != token.CA {
 			return fmt.Errorf("this host has the authority of another cluster: move %s away first",
-				filepath.Join(h.state, certs.AuthorityKey))
+				filepath.Join(h.stateDir, certs.AuthorityKey))
 		}
 	}
-	if err := c.ask(h.edit); err != nil {
+	if err := c.confirm(h.edit); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), joinTimeout)
 	defer cancel()
-	files, err := enroll.Join(ctx, token, h.who)
+	files, err := enroll.Join(ctx, token, h.newcomer)
 	if err != nil {
 		return err
 	}
 	if err := h.write(files); err != nil {
 		return err
 	}
-	fmt.Fprintf(c.out, "%s is a node of the cluster. Restart its daemon.\n", h.who.Nick)
+	fmt.Fprintf(c.out, "%s is a node of the cluster. Restart its daemon.\n", h.newcomer.Nick)
 	return nil
 }
 
-// ask shows the lines that are added, and returns an error unless that is wanted.
-func (c *command) ask(e *edit) error {
+// confirm shows the lines to be added to the configuration, and returns an error unless the user agrees.
+func (c *command) confirm(e *edit) error {
 	if e == nil {
 		return nil
 	}
-	fmt.Fprintf(c.out, "These lines are added to %s:\n\n%s\n", e.path, e.shown())
+	fmt.Fprintf(c.out, "These lines are added to %s:\n\n%s\n", e.path, e.preview())
 	switch {
 	case c.yes:
 		return nil
@@ -319,15 +325,16 @@ func (c *command) ask(e *edit) error {
 		return errors.New("without a terminal to ask on, it needs --yes")
 	}
 	fmt.Fprint(c.out, "Add them y/N? ")
-	if !saysYes(c.in) {
+	if !readConfirmation(c.in) {
 		return errors.New("you said no")
 	}
 	return nil
 }
 
-// write writes the files of the node and the configuration, or nothing.
+// write installs the node's certificates and changes the configuration. If the change fails, it undoes the
+// installation.
 func (h *host) write(files map[string][]byte) error {
-	installed, err := certs.Install(h.state, files, h.uid, h.gid)
+	installed, err := certs.Install(h.stateDir, files, h.uid, h.gid)
 	if err != nil {
 		return err
 	}
@@ -336,6 +343,7 @@ func (h *host) write(files map[string][]byte) error {
 			return errors.Join(err, installed.Undo())
 		}
 	}
-	_ = installed.Keep() // an error leaves a file that nobody reads
+	// An error is ignored, because it only leaves an unused file behind.
+	_ = installed.Keep()
 	return nil
 }

@@ -1,4 +1,3 @@
-// Package restore is the command that puts a backup of a node back.
 package restore
 
 import (
@@ -19,45 +18,48 @@ const usage = `supvisors restore -- put the state of a node back that supervisor
 Usage: supvisors restore FILE [-c FILENAME] [options of the daemon]
 
 FILE -- the backup, or - for standard input
--c/--configuration FILENAME -- the configuration file, which says where the state lies (looked for in well-known places if not given)
+-c/--configuration FILENAME -- the configuration file, which determines the state folder (looked for in well-known
+    places if not given)
 -h/--help -- print this text and exit
 
-The daemon must not run. The state of the backup replaces what is there, which is kept beside it. On another host the node has its old identity, so
-the old host must not come back. The backup has the configuration files of the node too: tar xzf FILE config
+The daemon must not run. The backup replaces the current state, which is kept beside it. On another host the node
+keeps its old identity, so the old host must not come back. The backup also has the configuration files of the
+node: tar xzf FILE config
 
-Tokens and nodes that were revoked in the replaced state stay revoked. The command lists the tokens of which it cannot know that.
+Tokens and nodes that were revoked in the replaced state stay revoked. The command lists the tokens for which it
+cannot determine whether they were revoked.
 
 Processes under QUORUM wait until the node hears one that was not restored, or until supervisorctl confirm-voters.
 
-The status is 1 when something keeps it from that, and nothing is changed then.
+On failure, the exit status is 1 and nothing is changed.
 `
 
-// leasesFile holds the voters of QUORUM.
+// leasesFile is the file in the state folder that stores the voters for partition_policy=QUORUM.
 const leasesFile = "leases.json"
 
-// restoredMark tells the daemon that the voters in leasesFile may be out of date.
+// restoredMark is added to leasesFile so that the daemon knows that the stored voters may be out of date.
 type restoredMark struct {
 	Restored bool `json:"restored"`
 }
 
-// The exit statuses.
+// These constants are the exit statuses of the command.
 const (
-	done, failed, misused = 0, 1, 2
+	exitOK, exitFailure, exitUsage = 0, 1, 2
 )
 
-// Main is "supvisors restore".
+// Main runs "supvisors restore" and returns the exit status.
 func Main(args []string, in io.Reader, out, errOut io.Writer) int {
 	name, flags, err := parse(args)
 	switch {
 	case err == nil && flags.Help:
 		fmt.Fprint(out, usage)
-		return done
+		return exitOK
 	case err == nil && name == "":
 		err = errors.New("supvisors restore takes one file, which supervisorctl backup has written")
 	}
 	if err != nil {
 		fmt.Fprintf(errOut, "Error: %s\n", err)
-		return misused
+		return exitUsage
 	}
 	if err := restore(name, flags, in, out); err != nil {
 		text := err.Error()
@@ -65,18 +67,19 @@ func Main(args []string, in io.Reader, out, errOut io.Writer) int {
 			text = bad.Reveal().Explained()
 		}
 		fmt.Fprintf(errOut, "Error: %s\nNothing was changed.\n", text)
-		return failed
+		return exitFailure
 	}
-	return done
+	return exitOK
 }
 
-// parse takes the name of the backup out of the words. The others are the daemon's.
+// parse returns the name of the backup file, and parses the other arguments as flags of the daemon.
 func parse(args []string) (name string, flags config.Flags, err error) {
 	for i, word := range args {
 		if word != "-" && strings.HasPrefix(word, "-") {
 			continue
 		}
-		if i > 0 && strings.HasPrefix(args[i-1], "-") && args[i-1] != "-" { // it may be the value of an option
+		// An argument that follows a flag may be the value of that flag, and not the file name.
+		if i > 0 && strings.HasPrefix(args[i-1], "-") && args[i-1] != "-" {
 			if _, err := config.ParseFlags(args[i-1 : i]); err != nil {
 				continue
 			}
@@ -135,7 +138,8 @@ func restore(name string, flags config.Flags, in io.Reader, out io.Writer) error
 		fmt.Fprintf(out, "what was there is in %s\n", kept)
 	}
 	for _, state := range earlier {
-		if _, err := os.Stat(state.Path); err != nil { // It lay inside the folder that was just set aside.
+		// An earlier copy may have been inside the folder that this restore has just renamed.
+		if _, err := os.Stat(state.Path); err != nil {
 			continue
 		}
 		fmt.Fprintf(out, "an earlier restore has left %s: remove it if you no longer need it\n", state.Path)

@@ -17,7 +17,7 @@ import (
 	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
-// The files of the state folder that grant access.
+// These files in the state folder hold credentials.
 const (
 	tokensFile     = "tokens.json"
 	joinTokensFile = "join-tokens.json"
@@ -25,17 +25,18 @@ const (
 	trustFolder    = "trust"
 )
 
-// revocations carries what was revoked after a backup over into the restored state.
+// revocations applies revocations that happened after a backup to the restored state, so that a restore does
+// not make revoked credentials valid again.
 type revocations struct {
 	replaced string   // the state folder that the restore replaces; it may not exist
-	report   []string // the lines that tell the user what was done, and what could not be known
+	report   []string // messages for the user about the result
 }
 
 func (r *revocations) reportf(format string, args ...any) {
 	r.report = append(r.report, fmt.Sprintf(format, args...))
 }
 
-// carryOver changes the state that was extracted to the folder staged.
+// carryOver applies the later revocations to the backup, which has been extracted into the folder staged.
 func (r *revocations) carryOver(staged string) error {
 	for _, step := range []func(staged string) error{r.keepTokensRevoked, r.keepNodesRevoked, r.dropUsedJoinTokens} {
 		if err := step(staged); err != nil {
@@ -78,7 +79,8 @@ func (r *revocations) keepTokensRevoked(staged string) error {
 			revoked = append(revoked, token.Name)
 		}
 	}
-	// A node that was away may still hold a token that was both made and revoked after the backup.
+	// Later revocations are kept too, because an offline node may still hold a token that was created and
+	// revoked after the backup.
 	for _, name := range slices.Sorted(maps.Keys(later)) {
 		if token := later[name]; token.Sum == "" {
 			restored.Tokens = append(restored.Tokens, token)
@@ -99,8 +101,8 @@ func (r *revocations) keepTokensRevoked(staged string) error {
 	return store(staged, tokensFile, restored)
 }
 
-// revocationOf returns the entry that revokes all earlier tokens with the name of successor. If successor is itself not
-// revoked, the entry is dated just before it, so that the other nodes of a cluster keep successor.
+// revocationOf returns an entry that revokes all earlier tokens with the same name as successor. If successor
+// is still valid, the entry is dated just before it, so that the other nodes of a cluster keep successor.
 func revocationOf(successor auth.Token) auth.Token {
 	if successor.Sum != "" {
 		successor.Changed = successor.Changed.Add(-time.Nanosecond)
@@ -108,8 +110,8 @@ func revocationOf(successor auth.Token) auth.Token {
 	return successor.Revoked()
 }
 
-// keepNodesRevoked merges what the replaced state knew of the cluster, as the node would with the news of a peer. That
-// includes the newer secret of gossip, because a revoked node knows the older one.
+// keepNodesRevoked merges the member list of the replaced state into the backup's, like an update from a peer.
+// The merge includes the newer gossip secret, because a revoked node knows the older secret.
 func (r *revocations) keepNodesRevoked(staged string) error {
 	restored, ok := load[certs.Shared](staged, certs.SharedFile)
 	if !ok {
@@ -160,12 +162,14 @@ func (r *revocations) dropUsedJoinTokens(staged string) error {
 	return store(staged, joinTokensFile, restored)
 }
 
-// reportRevivedKeys names the other credentials that the backup brings back. They leave no record of a revocation.
+// reportRevivedKeys warns about API keys and signing keys that the backup brings back. Revoking such a key
+// leaves no record that could be carried over.
 func (r *revocations) reportRevivedKeys(staged string) {
 	if _, err := os.Stat(filepath.Join(staged, apiKeysFile)); err == nil && !r.isUnchanged(staged, apiKeysFile) {
 		r.reportf("warning: the device and agent APIs have the keys of the backup again: replace any that have leaked")
 	}
-	entries, _ := os.ReadDir(filepath.Join(staged, trustFolder)) // Most nodes trust no key.
+	// The error is ignored, because most nodes have no trust store.
+	entries, _ := os.ReadDir(filepath.Join(staged, trustFolder))
 	for _, entry := range entries {
 		if name := filepath.Join(trustFolder, entry.Name()); !r.isUnchanged(staged, name) {
 			r.reportf("warning: the node trusts the signing key %q of the backup again", name)
@@ -187,8 +191,8 @@ func (r *revocations) isUnchanged(staged, name string) bool {
 	return false
 }
 
-// load reads a state file, or its second copy if the file is damaged or lost. Unlike a state.Folder, it changes
-// nothing, and lets root read the folder of another user.
+// load reads a JSON state file, or its second copy if the file is damaged or missing. Unlike state.Folder,
+// it never writes, and it lets root read the folder of another user.
 func load[T any](dir, name string) (content T, ok bool) {
 	for _, path := range state.Locations(dir, name) {
 		var parsed T
@@ -199,7 +203,8 @@ func load[T any](dir, name string) (content T, ok bool) {
 	return content, false
 }
 
-// store writes the members of content into a state file. The other members of the file, such as its version, stay.
+// store writes the JSON fields of content into a state file, and preserves the file's other fields, such as its
+// version.
 func store(dir, name string, content any) error {
 	object, _ := load[map[string]json.RawMessage](dir, name)
 	if object == nil {

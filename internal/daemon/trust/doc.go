@@ -1,11 +1,18 @@
-// Package trust keeps the certificates and public keys whose signatures a node believes, and checks files against them.
+// Package trust stores the certificates and public keys that a node trusts, and verifies signed files against
+// them. Start reading at [Store] and [Store.ReadSigned].
 //
-// The store is a directory of PEM files, which only the user of the daemon (or root) may write. A signature is detached: FILE.sig beside
-// FILE holds the base64 of an RSA-PSS (SHA-256), ECDSA (ASN.1, SHA-256) or Ed25519 signature. Every key in every file of the store is
-// trusted equally, for any file: a signature tells neither the name of what was signed nor when. No chain is followed: a certificate
-// stands for its own key and for nothing that it has signed.
+// The store is a directory of PEM files that only the daemon's user or root may write. Signatures are detached:
+// FILE.sig holds the base64 encoding of an RSA-PSS (SHA-256), ECDSA (ASN.1, SHA-256) or Ed25519 signature of
+// FILE. Every key in the store is trusted equally for any file, and a signature covers neither the file's name
+// nor the time of signing. Certificate chains are not followed: a certificate only vouches for its own key.
 //
-// It guarantees that what ReadSigned returns are the very bytes that were verified, that expired and weak keys verify nothing, that no
-// private key is kept, and that a file of the store is either the old one or the new one, whatever happens in between. All methods may be
-// called from any goroutine. It never asks the network, and it caches nothing: what was removed is not trusted any more.
+// The package guarantees that:
+//
+//   - ReadSigned returns exactly the bytes that were verified.
+//   - Expired certificates and weak keys are never accepted.
+//   - Private keys are never stored.
+//   - Files in the store are replaced atomically.
+//
+// All methods are safe for concurrent use. The package uses neither the network nor a cache, so removing a key
+// takes effect at once.
 package trust

@@ -12,16 +12,18 @@ import (
 	"time"
 )
 
-// The sizes of RSA keys that are used, in bits: a smaller one can be broken, a larger one takes its time.
+// minRSA and maxRSA limit the size of RSA keys, in bits. Smaller keys can be broken, and larger keys are too
+// slow.
 const minRSA, maxRSA = 2048, 16384
 
-// key is a public key of a file.
+// key is one public key from a file in the trust store.
 type key struct {
 	public      any
-	certificate *x509.Certificate // that it is from; nil for a bare key
+	certificate *x509.Certificate // source of the key; nil for a bare public key
 }
 
-// parse reads a file of the store: certificates and public keys, at least one of them, and nothing else. Text around them is no matter.
+// parse returns the keys in a PEM file. The file must contain at least one certificate or public key, and no
+// other kind of PEM block. Text outside the blocks is ignored.
 func parse(data []byte) (keys []key, err error) {
 	for {
 		var block *pem.Block
@@ -58,8 +60,8 @@ func parseBlock(block *pem.Block) (k key, err error) {
 	return k, err
 }
 
-// made reports whether a signature of data was made with the private key; digest is the SHA-256 of data.
-func (k key) made(signature, data, digest []byte) bool {
+// verifies reports whether signature is a valid signature of data for this key. digest is the SHA-256 of data.
+func (k key) verifies(signature, data, digest []byte) bool {
 	switch public := k.public.(type) {
 	case *rsa.PublicKey:
 		return public.N.BitLen() <= maxRSA && rsa.VerifyPSS(public, crypto.SHA256, digest, signature, nil) == nil
@@ -68,11 +70,11 @@ func (k key) made(signature, data, digest []byte) bool {
 	case ed25519.PublicKey:
 		return ed25519.Verify(public, data, signature)
 	}
-	return false // a kind that makes no signatures we know
+	return false // The key type is not supported for signatures.
 }
 
-// unfit returns why a key may not be used, "" when it may.
-func (k key) unfit(now time.Time) string {
+// rejectionReason returns why the key is too weak or outside its validity period, or "" if it may be used.
+func (k key) rejectionReason(now time.Time) string {
 	if public, ok := k.public.(*rsa.PublicKey); ok && public.N.BitLen() < minRSA {
 		return fmt.Sprintf("its RSA key has %d bits only", public.N.BitLen())
 	}

@@ -17,33 +17,35 @@ import (
 
 const (
 	maxFiles  = 256
-	maxFile   = 1 << 20  // bytes of a file of the store
-	maxSigned = 64 << 20 // bytes of a file that is signed
+	maxFile   = 1 << 20  // maximum size of a file in the store, in bytes
+	maxSigned = 64 << 20 // maximum size of a signed file, in bytes
 )
 
-// ErrLimit is in the error about a file that is too large, or one too many.
+// ErrLimit is wrapped by the error for a file that is too large, or for a store that has too many files.
 var ErrLimit = errors.New("over the limit")
 
-// fileName is what a file of the store may be called.
+// fileName matches the valid names of files in the store.
 var fileName = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^[A-Za-z0-9._-]{1,128}\.pem$`)
 })
 
-// Store is the directory with what the node trusts. One process at a time writes to it.
+// Store is a directory of trusted certificates and public keys. Only one process may write to it at a time.
 type Store struct {
 	dir string
-	mu  sync.Mutex // one Write or Remove at a time
+	mu  sync.Mutex // serializes Write and Remove
 }
 
-// Open returns the store, whose directory is made when there is something to write. It refuses one that others may write, or whose parent they may: they
-// could add a key. The store that is returned with such an error trusts no key, and returns this error from every call.
+// Open returns the store in dir, which is created by the first Write. It fails if other users may write to dir
+// or its parent, because they could add a key. Even then it returns a Store, which trusts no key and reports
+// the same error when it is read or written.
 func Open(dir string) (*Store, error) {
 	s := &Store{dir: dir}
-	return s, s.usable()
+	return s, s.checkDirs()
 }
 
-// usable returns why the store cannot be used.
-func (s *Store) usable() error {
+// checkDirs returns an error if the store's directory or its parent is not a directory or has unsafe
+// permissions.
+func (s *Store) checkDirs() error {
 	for _, dir := range []string{s.dir, filepath.Dir(s.dir)} {
 		info, err := os.Stat(dir)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -53,7 +55,7 @@ func (s *Store) usable() error {
 			err = fmt.Errorf("%s is not a directory", dir)
 		}
 		if err == nil {
-			err = ownOnly(dir, info)
+			err = checkOwnership(dir, info)
 		}
 		if err != nil {
 			return fmt.Errorf("trust store: %w", err)
@@ -62,8 +64,8 @@ func (s *Store) usable() error {
 	return nil
 }
 
-// prepare makes the directory.
-func (s *Store) prepare() error {
+// createDir creates the store's directory if it does not exist.
+func (s *Store) createDir() error {
 	if err := os.MkdirAll(filepath.Dir(s.dir), 0o700); err != nil {
 		return err
 	}
@@ -73,8 +75,8 @@ func (s *Store) prepare() error {
 	return disk.SyncDir(filepath.Dir(s.dir))
 }
 
-// ownOnly refuses what somebody else than the user of this process, or root, may write.
-func ownOnly(path string, info fs.FileInfo) error {
+// checkOwnership returns an error if a user other than root or the user of this process can write to the file.
+func checkOwnership(path string, info fs.FileInfo) error {
 	if mode := info.Mode().Perm(); mode&0o022 != 0 {
 		return fmt.Errorf("%s may be written by others (mode %04o): take that away with chmod go-w", path, mode)
 	}
@@ -84,9 +86,10 @@ func ownOnly(path string, info fs.FileInfo) error {
 	return nil
 }
 
-// Names returns the names of the files, sorted. What is not a regular file, links too, or is called otherwise does not count.
+// Names returns the sorted names of the files in the store. It skips invalid names, symbolic links and other
+// entries that are not regular files.
 func (s *Store) Names() ([]string, error) {
-	if err := s.usable(); err != nil {
+	if err := s.checkDirs(); err != nil {
 		return nil, err
 	}
 	entries, err := os.ReadDir(s.dir)
@@ -102,11 +105,12 @@ func (s *Store) Names() ([]string, error) {
 	return names, nil
 }
 
-// Read returns the content of a file. The error is fs.ErrNotExist when there is none, or none can be called so.
+// Read returns the content of a file. The error is fs.ErrNotExist if the file is missing or the name is
+// invalid.
 func (s *Store) Read(name string) ([]byte, error) {
 	path, err := s.path("read", name, fs.ErrNotExist)
 	if err == nil {
-		err = s.usable()
+		err = s.checkDirs()
 	}
 	if err != nil {
 		return nil, err
@@ -114,9 +118,9 @@ func (s *Store) Read(name string) ([]byte, error) {
 	return readFile(path, maxFile, true)
 }
 
-// Write makes data the content of a file, which everybody may read. It survives a power loss once Write has returned nil. The error is
-// fs.ErrInvalid for a name that no file may have, and ErrLimit for too much; data that is anything but certificates and public keys in
-// PEM form is refused.
+// Write stores data in a world-readable file, and syncs it to disk. The data must consist of certificates and
+// public keys in PEM form. The error is fs.ErrInvalid for an invalid name, and ErrLimit if the file is too
+// large or the store is full.
 func (s *Store) Write(name string, data []byte) error {
 	path, err := s.path("write", name, fs.ErrInvalid)
 	if err != nil {
@@ -137,13 +141,14 @@ func (s *Store) Write(name string, data []byte) error {
 	if len(names) >= maxFiles && !slices.Contains(names, name) {
 		return fmt.Errorf("write %s: %w of %d files", path, ErrLimit, maxFiles)
 	}
-	if err := s.prepare(); err != nil {
+	if err := s.createDir(); err != nil {
 		return fmt.Errorf("trust store: %w", err)
 	}
 	return disk.Replace(path, data, 0o644)
 }
 
-// Remove removes a file, for good once it has returned nil. It returns the same errors as Read.
+// Remove deletes a file and syncs the directory. The error is fs.ErrNotExist for a missing file or an invalid
+// name.
 func (s *Store) Remove(name string) error {
 	path, err := s.path("remove", name, fs.ErrNotExist)
 	if err != nil {
@@ -157,18 +162,20 @@ func (s *Store) Remove(name string) error {
 	return disk.SyncDir(s.dir)
 }
 
-// path returns where the file of that name is; wrong is the error of a name that no file may have.
-func (s *Store) path(op, name string, wrong error) (string, error) {
+// path returns the path of the named file in the store. For an invalid name, it returns an error that wraps
+// nameErr.
+func (s *Store) path(op, name string, nameErr error) (string, error) {
 	if !fileName().MatchString(name) {
-		return "", &fs.PathError{Op: op, Path: name, Err: wrong}
+		return "", &fs.PathError{Op: op, Path: name, Err: nameErr}
 	}
 	return filepath.Join(s.dir, name), nil
 }
 
-// readFile reads a regular file of at most limit bytes. One of our own is no link, and nobody else may write it. It waits for no pipe.
-func readFile(path string, limit int64, own bool) ([]byte, error) {
+// readFile reads a regular file of at most limit bytes, and never blocks on a named pipe. If isStoreFile is
+// set, it also rejects symbolic links and files that other users can write.
+func readFile(path string, limit int64, isStoreFile bool) ([]byte, error) {
 	flags := os.O_RDONLY | syscall.O_NONBLOCK
-	if own {
+	if isStoreFile {
 		flags |= syscall.O_NOFOLLOW
 	}
 	f, err := os.OpenFile(path, flags, 0)
@@ -182,8 +189,8 @@ func readFile(path string, limit int64, own bool) ([]byte, error) {
 		return nil, err
 	case !info.Mode().IsRegular():
 		return nil, &fs.PathError{Op: "read", Path: path, Err: errors.New("not a regular file")}
-	case own:
-		if err := ownOnly(path, info); err != nil {
+	case isStoreFile:
+		if err := checkOwnership(path, info); err != nil {
 			return nil, err
 		}
 	}

@@ -24,13 +24,14 @@ func open(t testing.TB) *Store {
 	if names, err := s.Names(); names != nil || err != nil {
 		t.Errorf("without a directory: %q, %v", names, err)
 	}
-	if err := s.prepare(); err != nil { // tests put files past the store
+	// The directory must exist, because tests write files into it directly.
+	if err := s.createDir(); err != nil {
 		t.Fatal(err)
 	}
 	return s
 }
 
-// put writes a file past the store.
+// put writes a file directly, bypassing the checks of Store.
 func put(t testing.TB, path string, data []byte) {
 	t.Helper()
 	if err := os.WriteFile(path, data, 0o644); err != nil {
@@ -104,7 +105,7 @@ func TestDirectoryThatOthersMayWrite(t *testing.T) {
 	}
 }
 
-// TestFiles writes, lists, reads and removes.
+// TestFiles writes, lists, reads and removes files of the store.
 func TestFiles(t *testing.T) {
 	s := open(t)
 	names := func(want ...string) {
@@ -231,7 +232,7 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// TestWhatIsNoFileOfOurs puts into the directory what nobody should find there.
+// TestWhatIsNoFileOfOurs checks that the store rejects links, pipes, directories and world-writable files.
 func TestWhatIsNoFileOfOurs(t *testing.T) {
 	s := open(t)
 	outside := filepath.Join(t.TempDir(), "outside.pem")
@@ -265,7 +266,7 @@ func TestWhatIsNoFileOfOurs(t *testing.T) {
 	}
 }
 
-// TestManyWritesAtOnce has readers that must find a whole file.
+// TestManyWritesAtOnce checks that readers always see a complete file during concurrent writes.
 func TestManyWritesAtOnce(t *testing.T) {
 	s := open(t)
 	contents := [][]byte{sample(t, "rsa.pem"), sample(t, "ed25519.pem"), sample(t, "ec384.pem")}

@@ -10,16 +10,17 @@ import (
 	"time"
 )
 
-// maxSignature bounds the text of a signature, in bytes.
+// maxSignature is the maximum size of a base64-encoded signature, in bytes.
 const maxSignature = 8 << 10
 
-// ErrUntrusted is in the error about a file without a signature by a trusted key.
+// ErrUntrusted is wrapped by the error for a file that has no valid signature from a trusted key.
 var ErrUntrusted = errors.New("not signed by anyone trusted")
 
-// Verify returns the name of the first file with a key that has made the signature. The signature is base64 text, in which white space
-// is no matter. The error is ErrUntrusted; it names the files whose keys would have fitted, and those that could not be read.
+// Verify returns the name of the first file in the store with a key that verifies the signature of data. The
+// signature is base64 text, in which white space is ignored. The error wraps ErrUntrusted, and names the
+// unreadable files and the files whose key matches but is weak or expired.
 func (s *Store) Verify(data, signature []byte) (signer string, err error) {
-	raw, err := decode(signature)
+	raw, err := decodeSignature(signature)
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", ErrUntrusted, err)
 	}
@@ -30,19 +31,20 @@ func (s *Store) Verify(data, signature []byte) (signer string, err error) {
 	digest, now := sha256.Sum256(data), time.Now()
 	var notes []string
 	for _, name := range names {
-		keys, err := s.keys(name)
-		if err != nil && !errors.Is(err, fs.ErrNotExist) { // when not removed just now
+		keys, err := s.readKeys(name)
+		// A file that was removed after the directory was listed is skipped silently.
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			notes = append(notes, fmt.Sprintf("%s cannot be used: %v", name, err))
 		}
 		for _, k := range keys {
-			if !k.made(raw, data, digest[:]) {
+			if !k.verifies(raw, data, digest[:]) {
 				continue
 			}
-			why := k.unfit(now)
-			if why == "" {
+			reason := k.rejectionReason(now)
+			if reason == "" {
 				return name, nil
 			}
-			notes = append(notes, fmt.Sprintf("%s would have fitted, but %s", name, why))
+			notes = append(notes, fmt.Sprintf("%s would have fitted, but %s", name, reason))
 		}
 	}
 	if names == nil {
@@ -58,8 +60,8 @@ func untrusted(notes []string) error {
 	return fmt.Errorf("%w: %s", ErrUntrusted, strings.Join(notes, "; "))
 }
 
-// keys returns the keys of a file of the store.
-func (s *Store) keys(name string) ([]key, error) {
+// readKeys returns the keys in the named file of the store.
+func (s *Store) readKeys(name string) ([]key, error) {
 	data, err := s.Read(name)
 	if err != nil {
 		return nil, err
@@ -67,8 +69,8 @@ func (s *Store) keys(name string) ([]key, error) {
 	return parse(data)
 }
 
-// decode reads the text of a signature.
-func decode(signature []byte) ([]byte, error) {
+// decodeSignature decodes a base64 signature, ignoring white space.
+func decodeSignature(signature []byte) ([]byte, error) {
 	if len(signature) > maxSignature {
 		return nil, fmt.Errorf("the signature has more than %d bytes", maxSignature)
 	}
@@ -82,15 +84,17 @@ func decode(signature []byte) ([]byte, error) {
 	return raw, nil
 }
 
-// ReadSigned returns the content of a file that the signature in path.sig is of. An *fs.PathError is about the file itself, any other
-// error refuses it; it is ErrUntrusted when the signature is not there or does not fit.
+// ReadSigned returns the content of the file at path after verifying the signature in path.sig. An
+// *fs.PathError means that the file itself could not be read. The error wraps ErrUntrusted if the signature is
+// missing or invalid.
 func (s *Store) ReadSigned(path string) ([]byte, error) {
 	data, err := readFile(path, maxSigned, false)
 	if err != nil {
 		return nil, err
 	}
 	signature, err := readFile(path+".sig", maxSignature, false)
-	if err != nil { // not wrapped: that the signature does not exist does not mean that the file does not
+	// err is not wrapped, so that callers do not mistake a missing signature for a missing file.
+	if err != nil {
 		return nil, fmt.Errorf("%s: %w: %v", path, ErrUntrusted, err)
 	}
 	if _, err := s.Verify(data, signature); err != nil {

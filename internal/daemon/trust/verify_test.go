@@ -28,7 +28,7 @@ func block(kind string, data []byte) []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: data})
 }
 
-// publicKey returns the file of a bare key.
+// publicKey returns the PEM encoding of the signer's public key.
 func publicKey(t testing.TB, private crypto.Signer) []byte {
 	t.Helper()
 	data, err := x509.MarshalPKIXPublicKey(private.Public())
@@ -38,7 +38,7 @@ func publicKey(t testing.TB, private crypto.Signer) []byte {
 	return block("PUBLIC KEY", data)
 }
 
-// certificate returns the file of a certificate that is valid from one time, relative to now, to the other.
+// certificate returns a self-signed PEM certificate. from and to give its validity period, relative to now.
 func certificate(t testing.TB, private crypto.Signer, from, to time.Duration) []byte {
 	t.Helper()
 	template := &x509.Certificate{
@@ -53,7 +53,7 @@ func certificate(t testing.TB, private crypto.Signer, from, to time.Duration) []
 	return block("CERTIFICATE", data)
 }
 
-// publicKeyX25519 returns the file of a key that agrees on secrets and signs nothing.
+// publicKeyX25519 returns a PEM key that is only good for key agreement, not for signatures.
 func publicKeyX25519(t testing.TB) []byte {
 	t.Helper()
 	private, err := ecdh.X25519().GenerateKey(rand.Reader)
@@ -67,7 +67,7 @@ func publicKeyX25519(t testing.TB) []byte {
 	return block("PUBLIC KEY", data)
 }
 
-// sign returns the text of a signature.
+// sign returns the base64 signature of data.
 func sign(t testing.TB, private crypto.Signer, data []byte) []byte {
 	t.Helper()
 	digest := sha256.Sum256(data)
@@ -112,7 +112,7 @@ func newRSA(t testing.TB, bits int) crypto.Signer {
 	return private
 }
 
-// TestOpenSSL verifies what openssl has signed: x.sig with the key of x.pem.
+// TestOpenSSL verifies signatures that openssl made: each x.sig in testdata belongs to the key in x.pem.
 func TestOpenSSL(t *testing.T) {
 	text := sample(t, "rules.xml")
 	keys := []string{"rsa", "pkcs1", "ec384", "ed25519"}
@@ -129,7 +129,8 @@ func TestOpenSSL(t *testing.T) {
 			t.Errorf("%s of another text: %q, %v", key, signer, err)
 		}
 		for _, other := range keys {
-			fits := other == key || key+other == "rsapkcs1" || key+other == "pkcs1rsa" // the same key
+			// The files rsa and pkcs1 hold the same key in two encodings.
+			fits := other == key || key+other == "rsapkcs1" || key+other == "pkcs1rsa"
 			if _, err := s.Verify(text, sample(t, other+".sig")); (err == nil) != fits {
 				t.Errorf("the signature %s with the key %s: %v", other, key, err)
 			}
@@ -137,7 +138,7 @@ func TestOpenSSL(t *testing.T) {
 	}
 }
 
-// TestSignerIsFound looks for the one file of many whose second key has signed.
+// TestSignerIsFound checks that Verify finds the signer when it is the second key in one of several files.
 func TestSignerIsFound(t *testing.T) {
 	text, private := []byte("text"), newECDSA(t)
 	s := open(t)
@@ -167,7 +168,7 @@ func TestSignerIsFound(t *testing.T) {
 	}
 }
 
-// TestKeysThatAreNotUsed has keys that fit.
+// TestKeysThatAreNotUsed checks that unusable keys are rejected even though they match the signature.
 func TestKeysThatAreNotUsed(t *testing.T) {
 	text := []byte("text")
 	good, weak := newEd25519(t), newRSA(t, 1024)
@@ -207,7 +208,7 @@ func TestKeysThatAreNotUsed(t *testing.T) {
 	}
 }
 
-// TestHugeKey is about a key that would keep a verification busy for minutes.
+// TestHugeKey checks that an oversized RSA key, which would take minutes to verify with, is rejected quickly.
 func TestHugeKey(t *testing.T) {
 	n := new(big.Int).Sub(new(big.Int).Lsh(big.NewInt(1), 1<<21), big.NewInt(1))
 	s := open(t)
@@ -299,7 +300,7 @@ func TestReadSigned(t *testing.T) {
 	}
 }
 
-// FuzzVerify looks for a file of the store, or a signature, that is taken for what it is not, or makes the parsers fail.
+// FuzzVerify looks for key files and signatures that are wrongly accepted or that crash the parsers.
 func FuzzVerify(f *testing.F) {
 	for _, key := range []string{"rsa", "pkcs1", "ec384", "ed25519"} {
 		f.Add(sample(f, key+".pem"), sample(f, key+".sig"))
@@ -309,8 +310,8 @@ func FuzzVerify(f *testing.F) {
 	f.Add(certificate(f, private, -time.Hour, -time.Minute), []byte("AA=="))
 	f.Add(publicKeyX25519(f), []byte(" \n"))
 	text, other := sample(f, "rules.xml"), open(f)
-	own := newEd25519(f)
-	if err := other.Write("own.pem", publicKey(f, own)); err != nil {
+	isStoreFile := newEd25519(f)
+	if err := other.Write("own.pem", publicKey(f, isStoreFile)); err != nil {
 		f.Fatal(err)
 	}
 	s := open(f)

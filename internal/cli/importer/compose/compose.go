@@ -1,5 +1,3 @@
-// Package compose imports the files of process-compose. docs/import-defaults.md lists what process-compose does
-// without a setting.
 package compose
 
 import (
@@ -12,7 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cli/importer/draft"
 )
 
-// composeParts are the mappings whose keys are settings of their own.
+// composeParts lists the YAML mappings whose keys are reported as separate settings.
 const composeParts = `availability shutdown schedule shell depends_on readiness_probe liveness_probe
 	readiness_probe.exec readiness_probe.http_get liveness_probe.exec liveness_probe.http_get`
 
@@ -52,6 +50,7 @@ var composeVerdicts = []draft.Verdict{
 	},
 }
 
+// Matches reports whether the content of a file looks like a process-compose file.
 func Matches(f draft.Source) bool { return f.HasKey("processes") }
 
 // composeProcess translates one process of process-compose.
@@ -60,9 +59,12 @@ type composeProcess struct {
 	p       *draft.Program
 	project draft.Settings
 	dotEnv  draft.EnvFile
-	setup   string // shell code for what depends on variables, which stay in their files
+	// setup is shell code that runs before the command. It expands variables at run time, so that their values
+	// stay out of the generated configuration.
+	setup string
 }
 
+// Translate adds a program for each process in a process-compose file.
 func Translate(t *draft.Translation, f draft.Source) error {
 	root, err := draft.ParseYAML(f)
 	if err != nil {
@@ -93,7 +95,9 @@ func Translate(t *draft.Translation, f draft.Source) error {
 		}
 		c.p = t.NewProgram(entry.Name, f.Path, c.Settings)
 		programs = append(programs, c.p)
-		c.p.Set("command", "") // it comes first, but needs the environment
+		// The command is set early so that it is the first option in the output. Its value needs the
+		// environment.
+		c.p.Set("command", "")
 		c.p.Remark = "unlike process-compose, the daemon passes on its own variables, not those of your shell"
 		t.RunAsOwner(c.p, owner)
 		c.p.SetLogin(owner.Account)
@@ -113,7 +117,7 @@ func Translate(t *draft.Translation, f draft.Source) error {
 	return nil
 }
 
-// noteOverrideFile reports a file that process-compose merges into the imported one without being told to.
+// noteOverrideFile reports an override file, which process-compose automatically merges into the imported file.
 func noteOverrideFile(t *draft.Translation, f draft.Source) {
 	if !draft.Among(filepath.Base(f.Path), "compose.yml compose.yaml process-compose.yml process-compose.yaml") {
 		return
@@ -131,7 +135,8 @@ func noteOverrideFile(t *draft.Translation, f draft.Source) {
 	}
 }
 
-// render replaces {{.NAME}} in a text of a setting by its entry in vars. It also reports doubtful references.
+// render replaces each {{.NAME}} in text with its value from vars. It notes references that may expand
+// differently.
 func (c *composeProcess) render(text string, s *draft.Setting) string {
 	c.noteReferences(text, s)
 	if c.Last("is_template_disabled").IsTrue() {
@@ -149,7 +154,7 @@ func (c *composeProcess) render(text string, s *draft.Setting) string {
 
 func (c *composeProcess) expands() bool { return !c.project.Last("disable_env_expansion").IsTrue() }
 
-// literal returns a text without its escapes. If it refers to variables, it returns a word for a shell instead.
+// literal unescapes text. If text refers to variables, literal returns it as a shell word and sets variable.
 func (c *composeProcess) literal(text string) (value string, variable bool) {
 	switch {
 	case !c.expands():
@@ -161,7 +166,7 @@ func (c *composeProcess) literal(text string) (value string, variable bool) {
 	return `"` + escaper.Replace(text) + `"`, true
 }
 
-// script returns the shell line of a setting. process-compose replaces ${NAME} before the shell sees it.
+// script returns the shell command line of a setting. process-compose expands ${NAME} before the shell sees it.
 func (c *composeProcess) script(s *draft.Setting) string {
 	line := strings.TrimSpace(c.render(s.Value, s))
 	if !c.expands() {
@@ -237,7 +242,8 @@ func (c *composeProcess) setCommand() {
 			c.p.Set("autostart", "false", s)
 		}
 	}
-	if c.Last("is_foreground").IsTrue() || c.Last("mcp") != nil { // Such a process starts only on request.
+	// Foreground and MCP processes start only on request.
+	if c.Last("is_foreground").IsTrue() || c.Last("mcp") != nil {
 		c.p.Set("autostart", "false")
 	}
 	if s := c.Last("is_daemon"); s.IsTrue() {

@@ -111,7 +111,8 @@ func (c *composeProcess) setProbes() {
 	}
 }
 
-// setCheck translates the target of a probe, and reports whether there is one.
+// setCheck translates the command or URL of a probe into the option key. It reports whether the probe has
+// either.
 func (c *composeProcess) setCheck(key, probe string) bool {
 	if s := c.Last(probe + "exec.command"); s.Or("") != "" {
 		c.p.Set(key, draft.ShellCommand(c.shell(), c.setup, c.script(s)), s)

@@ -7,13 +7,14 @@ import (
 	"github.com/supvisors/supvisors/internal/cli/importer/draft"
 )
 
-// defaultPriority is the priority of a program without that option.
+// defaultPriority is the priority of a program that does not set the priority option.
 const defaultPriority = 999
 
 // dependencyResolver translates the depends_on of all processes of a file.
 //
-// A condition of process-compose holds for good once it was met, while the option depends_on needs its target RUNNING
-// at the moment of the start. So a target that may have ended by then is ordered by priority where that is enough.
+// In process-compose, a condition stays satisfied once it was met. The daemon's depends_on instead requires the
+// target to be RUNNING when the dependent starts. So a target that may have exited by then is ordered by
+// priority where that is sufficient.
 type dependencyResolver struct {
 	programs map[string]*draft.Program
 	// priorities has an entry for each program whose translation has begun.
@@ -58,7 +59,7 @@ func (r dependencyResolver) resolve(p *draft.Program) {
 	}
 }
 
-// mayEnd reports whether a program can stay down after it has ended.
+// mayEnd reports whether a program can exit without being restarted.
 func mayEnd(p *draft.Program) bool {
 	return p.Option("autorestart").Value != "true" || p.Has("restart_limit")
 }
@@ -82,7 +83,7 @@ func addDependsOn(p, target *draft.Program, s *draft.Setting) {
 	}
 }
 
-// noteEndingTargets reports the targets that may end while a program still waits for another one.
+// noteEndingTargets reports dependencies that may exit while the program still waits for another dependency.
 func noteEndingTargets(p *draft.Program) {
 	for _, d := range p.Needs {
 		if !d.Exited && mayEnd(d.Target) {

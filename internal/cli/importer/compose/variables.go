@@ -8,8 +8,8 @@ import (
 	"github.com/supvisors/supvisors/internal/cli/importer/draft"
 )
 
-// setDotEnv makes the program read .env.
-// Without such a file, dotEnv is nil, and the program reads one that comes later.
+// setDotEnv makes the program read the .env file. If that file does not exist yet, dotEnv is nil, and the
+// program reads the file once it is created.
 func (c *composeProcess) setDotEnv(dotEnv *draft.Setting, folder string) {
 	switch {
 	case c.Last("is_dotenv_disabled").IsTrue():
@@ -21,8 +21,9 @@ func (c *composeProcess) setDotEnv(dotEnv *draft.Setting, folder string) {
 	}
 }
 
-// noteReferences reports each ${NAME} in a text that gets another value under the daemon. process-compose replaces it
-// when it loads the file, from .env or else from the shell of its user. It does not look at the key environment.
+// noteReferences reports each ${NAME} in text that would get a different value under the daemon.
+// process-compose expands it while loading the file, from .env or else from the user's shell, and ignores the
+// "environment" key.
 func (c *composeProcess) noteReferences(text string, s *draft.Setting) {
 	if !c.expands() {
 		return
@@ -45,8 +46,9 @@ func (c *composeProcess) noteReferences(text string, s *draft.Setting) {
 	}
 }
 
-// addEnvFile translates env_file. The file overrides the variables of the project, but the option environment would
-// override the file. So the option keeps only the variables that the file lacks.
+// addEnvFile translates env_file. In process-compose the file overrides the project's variables, but the
+// daemon's environment option overrides the file. So the option keeps only the variables that the file does not
+// define.
 func (c *composeProcess) addEnvFile(s *draft.Setting, path string) {
 	c.p.Extend("env_files", path, s)
 	file, err := draft.ReadEnvFile(path)

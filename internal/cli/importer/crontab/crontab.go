@@ -1,5 +1,3 @@
-// Package crontab imports the crontabs of users and of the system. docs/import-defaults.md lists what cron does
-// without a setting.
 package crontab
 
 import (
@@ -25,13 +23,13 @@ const (
 	defaultShell = "/bin/sh"
 	defaultPath  = "/usr/bin:/bin"
 
-	// preludeWords begin a command that only prepares the real one.
+	// preludeWords lists shell commands that usually only prepare for the main command of a job.
 	preludeWords = "cd test [ [[ . source sleep export command if"
 	// wrapperWords are programs that run the program in their arguments.
 	wrapperWords = "sh bash env exec nice ionice nohup timeout flock sudo then php* python* perl ruby node"
 )
 
-// Matches reports whether a file with any name has the content of a crontab.
+// Matches reports whether the content of a file looks like a crontab, regardless of its name.
 func Matches(f draft.Source) bool {
 	all, _ := parse(f)
 	return len(all.Named(cronJob)) > 0
@@ -47,12 +45,16 @@ type table struct {
 	host host
 
 	hasUserField bool
-	spoolUser    string      // spoolUser is the user whose installed crontab this is, or "" if that is unknown.
-	owner        draft.Owner // owner runs the jobs if neither the lines nor the spool name a user.
-	group        string
-	ignored      string // ignored is the reason why cron does not run the file, or "".
+	// spoolUser is the user whose installed crontab this is, or "" if that is unknown.
+	spoolUser string
+	// owner is the user for jobs if neither the job's line nor the cron spool names one.
+	owner draft.Owner
+	group string
+	// ignored is the reason why cron does not run the file, or "".
+	ignored string
 
-	variables draft.Settings // variables are those in force at the current line.
+	// variables holds the variable assignments that are in effect at the current line.
+	variables draft.Settings
 }
 
 func translate(t *draft.Translation, f draft.Source, h host) error {
@@ -65,7 +67,7 @@ func translate(t *draft.Translation, f draft.Source, h host) error {
 	if len(jobs) == 0 {
 		t.NoteEmptyFile(f, "job")
 	}
-	tab := &table{t: t, file: f, host: h, owner: f.Owner(), ignored: h.whyIgnored(f.Path)}
+	tab := &table{t: t, file: f, host: h, owner: f.Owner(), ignored: h.ignoreReason(f.Path)}
 	tab.spoolUser = h.findSpoolUser(f)
 	tab.hasUserField = tab.spoolUser == "" && hasUserField(f, all)
 	tab.group = tab.groupName()
@@ -143,8 +145,8 @@ func (tab *table) setCommand(p *draft.Program, s *draft.Setting, line, input str
 	p.Set("command", command, s)
 }
 
-// setUser makes a job run as the named user, or else as the owner of the file. It returns nil for a user that this
-// host lacks.
+// setUser makes a job run as the named user, or else as the owner of the file. It returns nil if the user does
+// not exist on this host.
 func (tab *table) setUser(p *draft.Program, s *draft.Setting, name string) *user.User {
 	if name == "" {
 		tab.t.RunAsOwner(p, tab.owner)
@@ -165,7 +167,8 @@ func (tab *table) setEnvironment(p *draft.Program, account *user.User) {
 	for _, v := range tab.variables {
 		value := v.Value
 		if !tab.host.isCronie {
-			value = strings.TrimRight(value, " \t") // Debian's cron does this also within quotes.
+			// Debian's cron trims trailing blanks even inside quotes.
+			value = strings.TrimRight(value, " \t")
 		}
 		if v.Name == "LOGNAME" {
 			v.Keep("cron ignores it too")
@@ -184,7 +187,8 @@ func (tab *table) setEnvironment(p *draft.Program, account *user.User) {
 	}
 }
 
-// setDirectory runs a job in its home folder. Without one, Debian's cron leaves the job in its own folder.
+// setDirectory runs a job in the user's home folder. If that is missing, Debian's cron uses its own working
+// directory.
 func (tab *table) setDirectory(p *draft.Program) {
 	home, _ := p.Getenv("HOME")
 	if !isDir(home) {
@@ -193,12 +197,12 @@ func (tab *table) setDirectory(p *draft.Program) {
 	p.Set("directory", home)
 }
 
-// redirectsAll matches a line whose end sends both outputs elsewhere.
+// redirectsAll matches a command line that ends by redirecting both stdout and stderr.
 var redirectsAll = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(^|[^2])>>?\s*\S+\s+2>(&1|>?\s*[^\s&]+)\s*(#.*)?$`)
 })
 
-// noteMail reports that the user does not get the output by mail. A MAILTO has its own row in the report.
+// noteMail reports that the daemon, unlike cron, does not mail a job's output. MAILTO is reported separately.
 func (tab *table) noteMail(p *draft.Program, line string) {
 	if tab.host.sendsMail && tab.variables.Last("MAILTO") == nil && !redirectsAll().MatchString(line) {
 		tab.t.NoteDefault(p, "output", "mail").Differ("cron mails the output to the user, and the daemon logs it. %s",
@@ -206,7 +210,7 @@ func (tab *table) noteMail(p *draft.Program, line string) {
 	}
 }
 
-// notePAM reports what cron's PAM session does to a job and the daemon does not.
+// notePAM reports the variables and limits that cron's PAM session applies to a job, but the daemon does not.
 func (tab *table) notePAM(p *draft.Program, account *user.User) {
 	if place := tab.host.findLimit(account); place != "" {
 		note := tab.t.NoteDefault(p, "limits", place)
@@ -239,7 +243,7 @@ func (tab *table) setSchedule(p *draft.Program, s *draft.Setting, when []string)
 	}
 }
 
-// jobName names a job after the first program in its line that is more than a helper.
+// jobName names a job after the first program in its command line that is not a helper such as cd or nice.
 func jobName(line string) string {
 	for part := range strings.FieldsFuncSeq(line, func(r rune) bool { return strings.ContainsRune(";&|(){}", r) }) {
 		for _, word := range strings.Fields(part) {

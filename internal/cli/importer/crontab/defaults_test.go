@@ -61,7 +61,7 @@ func TestDefaults(t *testing.T) {
 		host       files
 		path, text string
 		mode       fs.FileMode
-		// want has a regular expression in each line. One after a ! must not match.
+		// want has one regular expression per line. An expression that starts with ! must not match.
 		want string
 	}{
 		{name: "start: on schedule", text: job, want: "^autostart=false\n^schedule=@daily\n!^; (differs|left out)"},

@@ -14,16 +14,21 @@ import (
 	"github.com/supvisors/supvisors/internal/config/envfile"
 )
 
-// A host is what cron's behaviour depends on outside the crontab.
+// A host describes the system settings outside the crontab that affect how cron runs jobs.
 type host struct {
 	root string // root is "/" except in tests.
 
-	isCronie       bool   // isCronie means the cron of Red Hat and its relatives, as opposed to Debian's.
-	cronDirectory  string // cronDirectory is the working directory of Debian's cron, or "" if that is not installed.
-	sendsMail      bool
-	envFiles       []string       // envFiles are those that pam_env reads.
-	envDifferences []string       // envDifferences has FILE:LINE for variables of PAM that envFiles do not reproduce.
-	limits         draft.Settings // limits are the lines that pam_limits reads.
+	// isCronie is true for the cron of Red Hat and related systems, and false for Debian's.
+	isCronie bool
+	// cronDirectory is the working directory of Debian's cron, or "" if that is not installed.
+	cronDirectory string
+	sendsMail     bool
+	// envFiles lists the files that pam_env reads.
+	envFiles []string
+	// envDifferences lists FILE:LINE for each PAM variable that reading envFiles does not reproduce.
+	envDifferences []string
+	// limits holds the lines that pam_limits reads.
+	limits draft.Settings
 }
 
 func readHost(root string) host {
@@ -33,7 +38,7 @@ func readHost(root string) host {
 	if draft.IsFile(h.path("/usr/sbin/cron")) && isDir(h.path("/var/spool/cron")) {
 		h.cronDirectory = h.path("/var/spool/cron")
 	}
-	// The file of cronie includes password-auth, which has the modules.
+	// The PAM file of cronie includes password-auth, which lists the actual modules.
 	services := []string{"/etc/pam.d/cron"}
 	if h.isCronie {
 		services = []string{"/etc/pam.d/crond", "/etc/pam.d/password-auth"}
@@ -84,7 +89,8 @@ func (h *host) addPAMEnv(words []string) {
 		return
 	}
 	h.envFiles = append(h.envFiles, path)
-	file, _ := draft.ReadEnvFile(path) // pam_env also goes on without the file.
+	// The error is ignored, because pam_env also continues without the file.
+	file, _ := draft.ReadEnvFile(path)
 	for _, v := range file.Variables {
 		if !pamAgrees(v) {
 			addDifference(path, v.Line)
@@ -144,8 +150,8 @@ func (h host) findSpoolUser(f draft.Source) string {
 	return ""
 }
 
-// whyIgnored returns the reason why cron does not run an installed system crontab, or "" if it does.
-func (h host) whyIgnored(path string) string {
+// ignoreReason returns the reason why cron does not run an installed system crontab, or "" if it does.
+func (h host) ignoreReason(path string) string {
 	path = draft.Absolute(path)
 	isInFolder := filepath.Dir(path) == h.path("/etc/cron.d")
 	info, err := os.Stat(path)

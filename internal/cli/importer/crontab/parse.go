@@ -21,7 +21,7 @@ func cutFields(line string, count int) (fields []string, rest string) {
 	return fields, rest
 }
 
-// cutTime splits the line of a job.
+// cutTime splits a job's line into the schedule fields and the rest.
 func cutTime(line string) (when []string, rest string) {
 	if line[0] == '@' {
 		return cutFields(line, 1)
@@ -29,7 +29,8 @@ func cutTime(line string) (when []string, rest string) {
 	return cutFields(line, 5)
 }
 
-// parse returns variables and jobs. With an error, it also returns those before the mistake.
+// parse returns the variables and jobs of a crontab. On an error, it also returns the settings before the bad
+// line.
 func parse(f draft.Source) (all draft.Settings, err error) {
 	for _, s := range f.Statements() {
 		name, value, assigns := strings.Cut(s.Value, "=")
@@ -52,8 +53,8 @@ func parse(f draft.Source) (all draft.Settings, err error) {
 	return all, nil
 }
 
-// checkCronTime accepts what cron does, which is more than schedule does: cronie's random times with a tilde, and a
-// day that its month does not have, with which users turn a job off.
+// checkCronTime validates a schedule as cron does. That allows more than the daemon's schedule option: cronie's
+// random times with a tilde, and impossible dates such as February 30, which users write to disable a job.
 func checkCronTime(when []string) error {
 	text := strings.Join(when, " ")
 	if text == "@reboot" || strings.Contains(text, "~") {
@@ -66,8 +67,8 @@ func checkCronTime(when []string) error {
 	return err
 }
 
-// cutInput splits a command at its first unescaped percent sign. The rest is the standard input, with more of them
-// as line ends.
+// cutInput splits a command at its first unescaped percent sign. The rest is the job's standard input, in which
+// further percent signs stand for newlines.
 func cutInput(line string) (command, input string) {
 	command, input, _ = strings.Cut(strings.NewReplacer(`\\`, `\\`, `\%`, "%", "%", "\n").Replace(line), "\n")
 	if input != "" && !strings.HasSuffix(input, "\n") {

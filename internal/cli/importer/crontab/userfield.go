@@ -49,7 +49,7 @@ func isUserName(word string) bool { return draft.ConsistsOf(word, draft.Letters+
 // searchPath returns the last PATH among the settings of a crontab, or cron's default.
 func searchPath(all draft.Settings) string { return all.LastByName()["PATH"].Or(defaultPath) }
 
-// isCommand reports whether a shell with a PATH finds a word.
+// isCommand reports whether a shell with the given PATH would find word as a command.
 func isCommand(word, path string) bool {
 	return draft.Among(word, preludeWords+" exec eval set umask ulimit") ||
 		slices.ContainsFunc(filepath.SplitList(path), func(folder string) bool {

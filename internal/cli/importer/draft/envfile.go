@@ -11,14 +11,14 @@ import (
 	"github.com/supvisors/supvisors/internal/config/envfile"
 )
 
-// EnvFile is an env file as the daemon reads it. Its values never reach the output.
+// EnvFile is an environment file as the daemon parses it. Its values never appear in the importer's output.
 type EnvFile struct {
 	Values    map[string]string
 	Variables []envfile.Variable
 	warnings  []envfile.Warning
 }
 
-// EnvDialect describes how another manager reads env files.
+// EnvDialect describes how another process manager parses environment files.
 type EnvDialect struct {
 	// Agrees reports whether the manager gives a variable the same value as the daemon does.
 	Agrees func(envfile.Variable) bool
@@ -26,7 +26,7 @@ type EnvDialect struct {
 	Differences string
 }
 
-// ReadEnvFile reads a file with the reader of the daemon.
+// ReadEnvFile reads an environment file with the daemon's parser.
 func ReadEnvFile(path string) (EnvFile, error) {
 	file := EnvFile{Values: map[string]string{}}
 	info, err := os.Stat(path)
@@ -55,7 +55,7 @@ func ReadEnvFile(path string) (EnvFile, error) {
 	return file, nil
 }
 
-// NoteDifferences notes at a setting the lines that the daemon cannot read, or reads differently than a dialect does.
+// NoteDifferences records in s the lines that the daemon cannot parse, or parses differently from dialect.
 func (file EnvFile) NoteDifferences(s *Setting, dialect EnvDialect) {
 	const maxLines = 10
 	var lines []string
@@ -83,7 +83,7 @@ func Unquote(text string) string {
 	return text
 }
 
-// AddDotEnv reads the file .env of a folder. The setting is nil if there is none.
+// AddDotEnv reads the .env file next to a source file. The returned setting is nil if there is no such file.
 func (t *Translation) AddDotEnv(beside Source, dialect EnvDialect) (*Setting, EnvFile) {
 	path := filepath.Join(filepath.Dir(beside.Path), ".env")
 	if !IsFile(path) {

@@ -19,7 +19,7 @@ func SafeName(name string) string {
 	}, name), "app")
 }
 
-// namespace hands out each name once. For a name that is taken, it has the last number that was appended to it.
+// namespace hands out unique names. It maps each name in use to the last number that was appended to it.
 type namespace map[string]int
 
 func (taken namespace) claim(name string) string {
@@ -32,8 +32,9 @@ func (taken namespace) claim(name string) string {
 	return unique
 }
 
-// assignNames makes sections and groups unique. Programs that share a name keep it, each in a group named after its
-// folder. The section of a group's member begins with the group, so that the outputs of separate runs fit together.
+// assignNames makes the names of sections and groups unique. Programs with the same name keep it, but each goes
+// into a group named after its folder. The section name of a group member starts with the group's name, so that
+// the output of separate imports can be combined.
 func (t *Translation) assignNames() {
 	count := map[string]int{}
 	for _, p := range t.Programs {
@@ -69,7 +70,8 @@ func (t *Translation) assignNames() {
 	}
 }
 
-// AlsoStarts is the format of the note for a dependency that starts its target only here.
+// AlsoStarts is the format of the note for a dependency that starts its target under the daemon, but did not
+// under the original process manager.
 const AlsoStarts = "the program also starts %s, and waits until that succeeds"
 
 // Dependency is an item of depends_on or restart_with. Its target has a section name only after all files are read.
@@ -77,7 +79,7 @@ type Dependency struct {
 	Key    string
 	Target *Program
 	From   *Setting
-	Exited bool // the target must have ended
+	Exited bool // the dependent waits until the target has exited
 }
 
 func (t *Translation) resolveDependencies() {

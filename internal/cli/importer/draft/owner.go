@@ -12,7 +12,7 @@ import (
 // Owner is the user who runs the programs of a file that names no user.
 type Owner struct {
 	Account *user.User
-	// Doubt says why another user may be the right one. It is "" if the evidence agrees.
+	// Doubt explains why a different user may be correct. It is "" if all evidence points to the same user.
 	Doubt string
 }
 
@@ -29,7 +29,7 @@ func (f Source) Owner() Owner {
 	return seen.owner()
 }
 
-// noUID stands for the owner of a pipe, and for the caller of sudo in an import without sudo.
+// noUID marks an unknown user: the input is a pipe without an owner, or the import does not run under sudo.
 const noUID = -1
 
 // ownerEvidence holds the users that may have run the programs of a file.
@@ -81,8 +81,8 @@ func (t *Translation) RunAsOwner(p *Program, owner Owner) {
 	}
 }
 
-// NoteDefault adds a row to the report for something that the old manager does to a program without a setting. The
-// caller judges the returned setting.
+// NoteDefault adds a row to the report for a default behaviour of the original process manager. The caller must
+// set the result of the returned setting.
 func (t *Translation) NoteDefault(p *Program, name, value string) *Setting {
 	s := &Setting{File: p.File, Line: 1, Name: name, Value: value}
 	if len(p.Settings) > 0 {

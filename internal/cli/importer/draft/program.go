@@ -17,22 +17,22 @@ const Unlimited = "999999"
 const StayInForeground = "the daemon cannot follow a program into the background. Add the flag that keeps it in the " +
 	"foreground to command, and remove autostart=false"
 
-// Program is a [program:x] section in the making. Its values are plain text; render escapes them.
+// Program is a [program:x] section under construction. Its values are unescaped until render writes them.
 type Program struct {
-	Name     string // as in the source
+	Name     string // name in the source file
 	File     string
-	Group    string // "" for none
-	section  string // assignNames makes it unique
-	Remark   string // a difference that all programs of this source have
+	Group    string // "" if the program is in no group
+	section  string // section name, which assignNames makes unique
+	Remark   string // comment on a difference shared by all programs of this format
 	Settings Settings
 	options  []*Option
 	env      map[string]variable
 	envCount int // how many variables were set so far
 	Needs    []Dependency
-	OneShot  bool // a systemd service whose dependents wait for its end
+	OneShot  bool // set for a systemd service whose dependents wait for it to exit
 }
 
-// Option is one line of a section. From lists the settings whose notes stand above it.
+// Option is one key and value of a section. From lists the source settings whose notes are printed above it.
 type Option struct {
 	Key, Value string
 	From       Settings
@@ -44,14 +44,14 @@ type variable struct {
 	order       int // variables are written in the order in which they were last set
 }
 
-// NewProgram adds a program. The notes of its own settings appear in its section.
+// NewProgram adds a program. The notes of the given settings are printed in its section.
 func (t *Translation) NewProgram(name, file string, own Settings) *Program {
 	p := &Program{Name: name, File: file, Settings: own}
 	t.Programs = append(t.Programs, p)
 	return p
 }
 
-// Option returns the option with a key, or nil.
+// Option returns the option with the given key, or nil if it is not set.
 func (p *Program) Option(key string) *Option {
 	if i := slices.IndexFunc(p.options, func(o *Option) bool { return o.Key == key }); i >= 0 {
 		return p.options[i]
@@ -78,7 +78,7 @@ func (p *Program) Set(key, value string, from ...*Setting) {
 	}
 }
 
-// Copy sets an option to the value of a setting, if there is one.
+// Copy sets an option to the value of the setting s. It does nothing if s is nil or empty.
 func (p *Program) Copy(key string, s *Setting) {
 	if s.Or("") != "" {
 		p.Set(key, s.Value, s)
@@ -101,7 +101,7 @@ func (p *Program) Extend(key, item string, from *Setting) {
 	}
 }
 
-// Remove takes an option out, and gives its settings the reason.
+// Remove deletes an option, and records the reason in the settings that it was translated from.
 func (p *Program) Remove(key, reason string) {
 	if o := p.Option(key); o != nil {
 		o.From.Judge(LeftOut, "%s", reason)
@@ -109,7 +109,8 @@ func (p *Program) Remove(key, reason string) {
 	}
 }
 
-// SetEnv sets a variable. The setting is nil for a default of the source.
+// SetEnv sets an environment variable. from is nil if the variable is a default of the original process
+// manager.
 func (p *Program) SetEnv(name, value string, from *Setting) {
 	if p.env == nil {
 		p.env = map[string]variable{}
@@ -128,7 +129,7 @@ func (p *Program) Getenv(name string) (string, bool) {
 	return v.value, ok
 }
 
-// SetLogin sets the variables of an account, which the daemon does not set for user.
+// SetLogin sets the login variables of an account, such as HOME, which the daemon's user option does not set.
 func (p *Program) SetLogin(account *user.User) {
 	p.SetEnv("HOME", account.HomeDir, nil)
 	p.SetEnv("LOGNAME", account.Username, nil)
@@ -144,14 +145,14 @@ func LookupUser(name string) *user.User {
 	return account
 }
 
-// RunOnce keeps the daemon from repeating a program that ends at once.
+// RunOnce configures a program to run once: the daemon does not restart it, even if it exits immediately.
 func (p *Program) RunOnce() {
 	p.Set("autorestart", "false")
 	p.Set("startsecs", "0")
 	p.Set("startretries", "0")
 }
 
-// StopTree makes a stop reach all descendants.
+// StopTree makes the daemon stop all descendants of the program together with it.
 func (p *Program) StopTree(from ...*Setting) {
 	p.Set("stopasgroup", "true", from...)
 	p.Set("kill_tree", "true")
@@ -165,7 +166,7 @@ func (p *Program) Replicate(count int, from *Setting) {
 	}
 }
 
-// SetWholeSeconds sets an option that takes no fraction.
+// SetWholeSeconds sets an option that accepts only whole seconds.
 func (p *Program) SetWholeSeconds(key string, d time.Duration, from *Setting) {
 	whole := int(math.Ceil(d.Seconds()))
 	p.Set(key, strconv.Itoa(whole), from)
@@ -174,10 +175,11 @@ func (p *Program) SetWholeSeconds(key string, d time.Duration, from *Setting) {
 	}
 }
 
-// Seconds formats a duration for an option that takes a fraction.
+// Seconds formats a duration for an option that accepts fractional seconds.
 func Seconds(d time.Duration) string { return strconv.FormatFloat(d.Seconds(), 'f', -1, 64) }
 
-// ByteSize rewrites a size such as 1.5G, with steps of 1024, as the daemon reads it. Other text stays as it is.
+// ByteSize converts a size such as 1.5G, in powers of 1024, to the daemon's syntax. Other text is returned
+// unchanged.
 func ByteSize(text string) string {
 	number := strings.TrimRight(strings.ToUpper(text), "BKMGT ")
 	n, err := strconv.ParseFloat(number, 64)

@@ -10,8 +10,8 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// In the values of a program, percent begins an expansion of the daemon, while % is an ordinary character. No source
-// can contain this byte.
+// In option values, the marker byte percent starts an expansion by the daemon, while % is an ordinary
+// character. No source file can contain the marker byte.
 const (
 	percent       = "\x00"
 	ProcessNumber = percent + "(process_num)d"
@@ -24,7 +24,7 @@ const Letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 // Digits are the decimal digits, in their order.
 const Digits = "0123456789"
 
-// ConsistsOf reports whether a text is not empty and has only some characters.
+// ConsistsOf reports whether text is not empty and contains only the given characters.
 func ConsistsOf(text, characters string) bool {
 	return text != "" && strings.Trim(text, characters) == ""
 }
@@ -37,8 +37,8 @@ func IsVariableName(name string) bool {
 	return ConsistsOf(name, Letters+Digits+"_") && !ConsistsOf(name[:1], Digits)
 }
 
-// Quote makes one word of a text, for the daemon and for a shell. Double quotes are only for a text in which escape
-// needs no filler.
+// Quote quotes a word for both the daemon and a shell. It uses double quotes only if escape will not have to
+// insert a filler, because the filler for commands works only inside single quotes.
 func Quote(word string) string {
 	switch {
 	case IsPlainWord(word):
@@ -79,8 +79,8 @@ func execLine(line string) (rewritten string, simple bool) {
 	}
 }
 
-// ShellCommand returns the command that runs a line as a shell does. A setup, if any, ends with a semicolon. The
-// command has no shell if the line only names an executable and plain arguments.
+// ShellCommand returns a command that runs line as the shell would. setup is optional shell code that must end
+// with a semicolon. If line only names an executable and plain arguments, the command runs it without a shell.
 func ShellCommand(shell, setup, line string) string {
 	words := strings.FieldsFunc(line, func(r rune) bool { return r == ' ' })
 	isPlain := setup == "" && strings.HasPrefix(line, "/") && IsPlainWord(strings.Join(words, ""))
@@ -114,8 +114,9 @@ func runsWithoutShell(path string) bool {
 	return string(magic) == "\x7fELF" || strings.HasPrefix(string(magic), "#!")
 }
 
-// ServerCommand is shellCommand for a program with kill_tree. The trap makes the shell wait for its children after
-// the stop signal. Otherwise it would end first, and the daemon would kill them in the middle of their shutdown.
+// ServerCommand is ShellCommand for a program with kill_tree. It adds a trap that makes the shell wait for its
+// children after the stop signal. Otherwise the shell would exit first, and the daemon would kill the children
+// in the middle of their shutdown.
 func ServerCommand(shell, setup, line string) string {
 	if _, simple := execLine(line); !simple {
 		setup = "trap exit INT TERM; " + setup
@@ -123,8 +124,9 @@ func ServerCommand(shell, setup, line string) string {
 	return ShellCommand(shell, setup, line)
 }
 
-// escape writes a value so that the daemon reads it unchanged. The reader drops " ;", " #" and the blanks at the ends
-// of lines, and has no escape for them. A filler that stands for nothing keeps them apart.
+// escape encodes a value so that the daemon's INI parser reads it unchanged. The parser drops comments that
+// start with " ;" or " #" and blanks at the ends of lines, and has no escapes for them. So escape protects
+// those characters by inserting filler, a text that expands to nothing.
 func escape(value, filler string) string {
 	var b strings.Builder
 	last := '\n'
@@ -148,25 +150,27 @@ func escape(value, filler string) string {
 	if value != "" && isBlank(last) {
 		b.WriteString(filler)
 	}
-	// The reader replaces %(here)s before it looks at %%.
+	// The INI parser expands %(here)s before it unescapes %%, so the sequence must be broken up.
 	return strings.ReplaceAll(b.String(), "%%(here)s", "%%"+filler+"(here)s")
 }
 
-// isBlank is Python's idea of white space, which the reader shares.
+// isBlank reports whether Python, and therefore the daemon's INI parser, treats r as white space.
 func isBlank(r rune) bool { return unicode.IsSpace(r) || r >= 0x1c && r <= 0x1f }
 
 const (
-	commandFiller = "''"                 // ends a quotation and begins the next
-	textFiller    = "%(program_name).0s" // no character of a name
+	commandFiller = "''"                 // closes a single-quoted string and opens the next
+	textFiller    = "%(program_name).0s" // expands to the empty string
 )
 
-// FitsEnvironment reports whether the option environment can hold a variable. Otherwise each command sets it.
+// FitsEnvironment reports whether the environment option can express a variable. If not, each command must set
+// it.
 func FitsEnvironment(name, value string) bool {
 	_, fits := variable{name: name, value: value}.pair()
 	return fits
 }
 
-// pair writes a variable for the option environment, which cannot hold every name or every mix of quotes.
+// pair formats a variable for the environment option. It reports false if the option cannot express the
+// variable's name or its mix of quotes.
 func (v variable) pair() (string, bool) {
 	for _, mark := range []string{`"`, `'`} {
 		text := v.name + "=" + mark + v.value + mark

@@ -10,7 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// FuzzEscape demands that the daemon reads every word and every variable as the source has it.
+// FuzzEscape checks that every escaped word and variable is read back unchanged by the daemon.
 func FuzzEscape(f *testing.F) {
 	for _, seed := range []string{"", "a ;b #c", "it's", `'a' "b"`, "50%(here)s", " a\n\n #b \n", `\`, "a\u00a0;\x1c"} {
 		f.Add(seed)

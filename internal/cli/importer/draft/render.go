@@ -12,7 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Render returns the output. Notes that belong to no program come first.
+// Render returns the generated configuration. Notes that belong to no program come first.
 func (t *Translation) Render() string {
 	owned := map[*Setting]bool{}
 	for _, p := range t.Programs {
@@ -81,7 +81,8 @@ func (p *Program) render() string {
 	return b.String()
 }
 
-// environment returns the option for the variables, if any. Those that it cannot hold become a prefix for commands.
+// environment returns the environment option, if any, and a command prefix that sets the variables which the
+// option cannot express.
 func (p *Program) environment() (options []*Option, prefix string) {
 	var pairs, words []string
 	var from Settings
@@ -111,10 +112,11 @@ func (o *Option) isCommand() bool {
 	return Among(o.Key, "command stop_command pre_* post_*")
 }
 
-// removeRefused loads the sections as the daemon does, and turns each option that it refuses into a note. The daemon
-// hides some mistakes behind others, so this takes several rounds.
+// removeRefused loads the generated sections as the daemon would, and replaces each rejected option with a
+// note. It repeats this, because the loader reports some errors only after others are fixed.
 func (t *Translation) removeRefused() error {
-	const path = os.DevNull // it must exist, and is not read
+	// The loader requires an existing path, but the file is never read.
+	const path = os.DevNull
 	bySection := make(map[string]*Program, len(t.Programs))
 	for _, p := range t.Programs {
 		bySection["program:"+p.section] = p
@@ -128,7 +130,7 @@ func (t *Translation) removeRefused() error {
 		}
 		changed := false
 		for _, problem := range refusal.Problems {
-			if p := bySection[problem.Section]; p != nil && p.giveUp(problem.Key, problem.BriefText()) {
+			if p := bySection[problem.Section]; p != nil && p.neutralizeOption(problem.Key, problem.BriefText()) {
 				changed = true
 			}
 		}
@@ -138,9 +140,9 @@ func (t *Translation) removeRefused() error {
 	}
 }
 
-// giveUp changes an option that the daemon refuses, and reports whether it could. A program whose user is missing
-// must not run as root instead.
-func (p *Program) giveUp(key, reason string) bool {
+// neutralizeOption removes or changes an option that the daemon rejects, and reports whether it could. A
+// program whose user does not exist must not fall back to running as root.
+func (p *Program) neutralizeOption(key, reason string) bool {
 	o := p.Option(key)
 	switch {
 	case o == nil || key == "command" || key == "user" && o.Value == "nobody":

@@ -10,9 +10,9 @@ import (
 // systemPath is the PATH that systemd gives the daemon.
 const systemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-// KeepCommandInPath is for managers that pass on the PATH of their caller. If the PATH of the import finds a command
-// outside the system's folders, as with nvm or rbenv, the program gets a PATH that begins with that folder. A PATH that
-// the program already has stays.
+// KeepCommandInPath keeps a command findable for process managers that pass on their caller's PATH. If the
+// importer's own PATH finds the command outside the system folders, as with nvm or rbenv, the program gets a
+// PATH that starts with that folder. A PATH that the program already has is not changed.
 func (p *Program) KeepCommandInPath(command string) {
 	if _, isSet := p.Getenv("PATH"); isSet || strings.Contains(command, "/") {
 		return

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Result is the outcome of the translation of one setting. A larger one is worse.
+// Result is the outcome of translating one setting. Larger values are worse outcomes.
 type Result int
 
 const (
@@ -18,15 +18,17 @@ const (
 
 func (r Result) String() string { return [...]string{"unjudged", "same", "differs", "left out"}[r] }
 
-// Setting is one thing that a source file says, and one row of the report. Its methods accept nil, which stands for a
-// default of the source.
+// Setting is one setting in a source file, and one row of the report. Its methods accept a nil receiver, which
+// stands for a default of the original process manager.
 type Setting struct {
 	File        string
 	Line        int
-	Section     string // of a systemd unit
+	Section     string // section name, for a systemd unit
 	Name, Value string
-	Children    Settings // of a mapping or a list in JSON or YAML; the items of a list have no name
-	InPlace     bool     // its note is part of an edited supervisord.conf
+	// Children holds the entries of a JSON or YAML mapping or list. List items have no name.
+	Children Settings
+	// InPlace is set if the setting's note is printed inside an edited supervisord.conf.
+	InPlace bool
 
 	// Covered means that the note of another setting explains this one too, so it appears only in the report.
 	Covered bool
@@ -35,8 +37,8 @@ type Setting struct {
 	Text   string
 }
 
-// judge keeps the worst result, with all its reasons.
-func (s *Setting) judge(r Result, format string, args ...any) {
+// setResult records a result for the setting. The worst result wins, and all reasons for it are kept.
+func (s *Setting) setResult(r Result, format string, args ...any) {
 	text := OneLine(fmt.Sprintf(format, args...))
 	switch {
 	case s == nil || r < s.Result:
@@ -49,13 +51,13 @@ func (s *Setting) judge(r Result, format string, args ...any) {
 }
 
 // Keep records that the setting has the same effect, unless it has a worse result.
-func (s *Setting) Keep(format string, args ...any) { s.judge(Same, format, args...) }
+func (s *Setting) Keep(format string, args ...any) { s.setResult(Same, format, args...) }
 
 // Differ records that the translation has a similar effect, and how it differs.
-func (s *Setting) Differ(format string, args ...any) { s.judge(Differs, format, args...) }
+func (s *Setting) Differ(format string, args ...any) { s.setResult(Differs, format, args...) }
 
 // LeaveOut records that the setting is not translated, with the reason and the remedy.
-func (s *Setting) LeaveOut(format string, args ...any) { s.judge(LeftOut, format, args...) }
+func (s *Setting) LeaveOut(format string, args ...any) { s.setResult(LeftOut, format, args...) }
 
 // Or returns the value, or a default if there is none.
 func (s *Setting) Or(fallback string) string {
@@ -65,17 +67,18 @@ func (s *Setting) Or(fallback string) string {
 	return s.Value
 }
 
-// IsTrue reports whether the value is a word for yes. A missing setting is neither true nor false.
+// IsTrue reports whether the value is a word such as "yes" or "true". A missing setting is neither true nor
+// false.
 func (s *Setting) IsTrue() bool {
 	return slices.Contains([]string{"1", "y", "yes", "true", "on"}, strings.ToLower(s.Or("")))
 }
 
-// IsFalse reports whether the value is a word for no.
+// IsFalse reports whether the value is a word such as "no" or "false".
 func (s *Setting) IsFalse() bool {
 	return slices.Contains([]string{"0", "n", "no", "false", "off"}, strings.ToLower(s.Or("")))
 }
 
-// Errorf returns an error that begins with the place of the setting.
+// Errorf returns an error that starts with the file and line of the setting.
 func (s *Setting) Errorf(format string, args ...any) error {
 	return fmt.Errorf("%s:%d: %s", s.File, s.Line, fmt.Sprintf(format, args...))
 }
@@ -107,7 +110,8 @@ func (all Settings) Named(names ...string) Settings {
 	return found
 }
 
-// LastByName returns the last setting of each name. A loop over settings uses it in place of named and last.
+// LastByName maps each name to its last setting. Loops use it to avoid repeated linear searches with Named or
+// Last.
 func (all Settings) LastByName() map[string]*Setting {
 	last := make(map[string]*Setting, len(all))
 	for _, s := range all {
@@ -116,7 +120,7 @@ func (all Settings) LastByName() map[string]*Setting {
 	return last
 }
 
-// Last returns the setting that counts among those with one of the names, nil if there is none.
+// Last returns the last setting that has one of the names, or nil if there is none.
 func (all Settings) Last(names ...string) *Setting {
 	found := all.Named(names...)
 	if len(found) == 0 {
@@ -132,32 +136,33 @@ func (all Settings) ReplacedBy(later *Setting) {
 	all.Judge(Same, "%s:%d replaces it", later.File, later.Line)
 }
 
-// Judge gives each setting a result, unless it has a worse one.
+// Judge records the result r for each setting that does not already have a worse result.
 func (all Settings) Judge(r Result, format string, args ...any) {
 	for _, s := range all {
-		s.judge(r, format, args...)
+		s.setResult(r, format, args...)
 	}
 }
 
-// Verdict is the fixed result of settings that become no option. A name that ends with a star is a prefix.
+// Verdict is the predefined result for settings that have no equivalent option. A name that ends with * is a
+// prefix.
 type Verdict struct {
 	Names  string // separated by blanks
 	Result Result
 	Text   string
 }
 
-// JudgeRest gives each setting without a result the first verdict that names it.
+// JudgeRest applies the first matching verdict to each setting that has no result yet.
 func (all Settings) JudgeRest(verdicts []Verdict) {
 	for _, v := range verdicts {
 		for _, s := range all {
 			if s != nil && s.Result == Unjudged && Among(s.Name, v.Names) {
-				s.judge(v.Result, "%s", v.Text)
+				s.setResult(v.Result, "%s", v.Text)
 			}
 		}
 	}
 }
 
-// Among reports whether a name is in a list that blanks separate. An item that ends with a star is a prefix.
+// Among reports whether name is in a space-separated list. An item that ends with * matches as a prefix.
 func Among(name, list string) bool {
 	for item := range strings.FieldsSeq(list) {
 		if prefix, open := strings.CutSuffix(item, "*"); name == item || open && strings.HasPrefix(name, prefix) {
@@ -167,7 +172,7 @@ func Among(name, list string) bool {
 	return false
 }
 
-// List returns the settings of a list that count: those after the last empty one.
+// List returns the effective entries of a list setting. An empty value resets the list, as in systemd.
 func (all Settings) List(names ...string) (kept Settings) {
 	for _, s := range all.Named(names...) {
 		if s.Value != "" {

@@ -15,10 +15,10 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// maxFileSize keeps a log or an archive in a folder out of the memory.
+// maxFileSize limits the size of an input file, so that a large log or archive is not loaded into memory.
 const maxFileSize = 16 << 20
 
-// Source is a text file, in UTF-8 and without line ends.
+// Source is an input file, decoded to UTF-8 and split into lines without line terminators.
 type Source struct {
 	Path  string // as the user wrote it
 	Lines []string
@@ -60,16 +60,19 @@ func ReadError(path string, err error) error {
 	return fmt.Errorf("%s: cannot read it: %w", path, cmp.Or(errors.Unwrap(err), err))
 }
 
-// decode accepts UTF-8 and UTF-16. It accepts a code page only in comments, because a wrong guess changes a command.
+// decode converts UTF-8 or UTF-16 data to a Source. It tolerates other encodings only in comments, because
+// guessing the wrong encoding would change a command.
 func decode(path string, data []byte) (f Source, err error) {
 	f.Path = path
 	if len(data) > maxFileSize {
 		return f, fmt.Errorf("%s: it has more than %d MB. Check the path", path, maxFileSize>>20)
 	}
 	text := string(data)
-	if zero := strings.IndexByte(text, 0); zero >= 0 && zero < 4 { // UTF-16, with or without a byte-order mark
+	// A zero byte near the start indicates UTF-16, with or without a byte-order mark.
+	if zero := strings.IndexByte(text, 0); zero >= 0 && zero < 4 {
 		order := unicode.Endianness(zero%2 == 1)
-		text, _ = unicode.UTF16(order, unicode.UseBOM).NewDecoder().String(text) // it marks damage as U+FFFD
+		// The decoder replaces invalid input with U+FFFD instead of failing.
+		text, _ = unicode.UTF16(order, unicode.UseBOM).NewDecoder().String(text)
 		text = strings.ReplaceAll(text, "\ufffd", "\xff")
 	}
 	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)

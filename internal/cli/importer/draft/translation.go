@@ -1,20 +1,18 @@
-// Package draft has what all sources of an import share: the settings of their files with the result for each, the
-// programs that these become, and the quoting and rendering of the output.
 package draft
 
 // Translation is the state of one import. Each source adds its settings and programs to it.
 type Translation struct {
-	Settings Settings // of all files, in the order of reading
+	Settings Settings // settings of all files, in reading order
 	Programs []*Program
-	Edited   []string        // the texts of supervisord.conf files
-	seen     map[string]bool // absolute paths
+	Edited   []string        // contents of the edited supervisord.conf files
+	seen     map[string]bool // absolute paths of the files already imported
 }
 
 // NewTranslation returns an empty translation.
 func NewTranslation() *Translation { return &Translation{seen: map[string]bool{}} }
 
-// Finish completes the translation after all files are read. It names the sections, reports the settings that no
-// source has judged, and removes the options that the daemon refuses.
+// Finish completes the translation after all files are read. It names the sections, reports the settings that
+// no translator has handled, and removes the options that the daemon rejects.
 func (t *Translation) Finish() error {
 	t.assignNames()
 	t.resolveDependencies()
@@ -33,8 +31,8 @@ func (t *Translation) FirstVisit(path string) bool {
 	return first
 }
 
-// NoteEmptyFile reports a file that yields no program, so that an import of the wrong file does not pass for a success.
-// The entry is the source's word for a program.
+// NoteEmptyFile reports a file that yields no program, so that importing the wrong file does not look like a
+// success. entry is the term that the file format uses for a program.
 func (t *Translation) NoteEmptyFile(f Source, entry string) {
 	s := &Setting{File: f.Path, Line: 1, Name: "file", Value: f.Path}
 	s.LeaveOut("the file has no %s. Check the path", entry)

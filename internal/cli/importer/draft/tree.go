@@ -13,15 +13,18 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Nested is the value of a mapping or a list. Notes do not repeat its content, which can have secrets.
+// Nested is the placeholder value of a mapping or a list. Notes do not show the content, which may contain
+// secrets.
 const Nested = "…"
 
 // ParseYAML returns the document as a tree of settings, with aliases and merge keys resolved.
 func ParseYAML(f Source) (*Setting, error) {
 	var document yaml.Node
-	err := yaml.Unmarshal([]byte(strings.ToValidUTF8(f.Text(), "?")), &document) // comments can have a code page
+	// Invalid UTF-8 is replaced, because comments may be in a legacy encoding.
+	err := yaml.Unmarshal([]byte(strings.ToValidUTF8(f.Text(), "?")), &document)
 	if err == nil {
-		err = document.Decode(new(any)) // finds repeated keys, and aliases that contain themselves or explode
+		// Decoding detects duplicate keys, recursive aliases and excessive alias expansion.
+		err = document.Decode(new(any))
 	}
 	if err != nil {
 		reason := strings.TrimPrefix(OneLine(err.Error()), "yaml: ")
@@ -79,7 +82,8 @@ func (s *Setting) fillFromYAML(node *yaml.Node) {
 	}
 }
 
-// ParseJSON returns the document as a tree of settings. YAML would do, but it lacks some escapes of JSON.
+// ParseJSON returns the document as a tree of settings. The YAML parser is not used, because it lacks some JSON
+// escapes.
 func ParseJSON(f Source) (*Setting, error) {
 	text := f.Text()
 	if syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal([]byte(text), new(json.RawMessage))); ok {
@@ -90,7 +94,8 @@ func ParseJSON(f Source) (*Setting, error) {
 	decoder.UseNumber()
 	line, counted := 1, int64(0)
 	next := func() json.Token {
-		token, _ := decoder.Token() // the text is valid
+		// Token cannot fail, because the text has already been validated.
+		token, _ := decoder.Token()
 		line, counted = line+strings.Count(text[counted:decoder.InputOffset()], "\n"), decoder.InputOffset()
 		return token
 	}
@@ -115,7 +120,8 @@ func ParseJSON(f Source) (*Setting, error) {
 	return root, root.checkValues()
 }
 
-// checkValues refuses characters that only an escape can put into a tree, and that no configuration can hold.
+// checkValues rejects characters that a JSON or YAML escape can produce, but a configuration file cannot
+// contain.
 func (s *Setting) checkValues() error {
 	if strings.ContainsAny(s.Name+s.Value, "\x00\r") {
 		return s.Errorf("the value has a NUL or a carriage return, which supervisord.conf cannot hold. Remove it")
@@ -128,7 +134,7 @@ func (s *Setting) checkValues() error {
 	return nil
 }
 
-// Items returns the children of a setting, which can be nil.
+// Items returns the children of s, or nil if s is nil.
 func (s *Setting) Items() Settings {
 	if s == nil {
 		return nil
@@ -141,7 +147,7 @@ func (all Settings) Without(one *Setting) Settings {
 	return slices.DeleteFunc(slices.Clone(all), func(s *Setting) bool { return s == one })
 }
 
-// Flatten replaces the mappings that are in a list by their children, named PARENT.CHILD.
+// Flatten replaces each mapping named in parents with its children, which are renamed to PARENT.CHILD.
 func (all Settings) Flatten(parents string) (flat Settings) {
 	for _, s := range all {
 		if !Among(s.Name, parents) || s.Children == nil {
@@ -156,7 +162,7 @@ func (all Settings) Flatten(parents string) (flat Settings) {
 	return flat
 }
 
-// Words reads a list, or a text with words.
+// Words returns the items of a list setting, or the words of a text setting.
 func (s *Setting) Words() (words []string) {
 	if s.Or("") != Nested {
 		words, err := process.SplitCommand(s.Or(""))

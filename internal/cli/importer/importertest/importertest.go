@@ -1,5 +1,3 @@
-// Package importertest runs imports for the tests of the sources. It imports all sources, so its users must be
-// external test packages.
 package importertest
 
 import (
@@ -14,7 +12,8 @@ import (
 // Files maps the names of files to their texts, in which DIR stands for the working directory.
 type Files map[string]string
 
-// Run imports in a new working directory with the files. In the output, DIR stands for that directory.
+// Run writes the files into a new working directory and runs the import. In the output, DIR stands for that
+// directory.
 func Run(t *testing.T, given Files, args ...string) (stdout, stderr string, status int) {
 	t.Helper()
 	dir := t.TempDir()
@@ -33,16 +32,16 @@ func Run(t *testing.T, given Files, args ...string) (stdout, stderr string, stat
 	return strings.ReplaceAll(out.String(), dir, "DIR"), err.String(), status
 }
 
-// Case is an import, and what its output must have. Each line of want begins a line of the output. With a ! before
-// it, it is nowhere in the output.
+// Case describes an import and its expected output. Each line of Want must start a line of the output. A line
+// with a leading ! must not appear anywhere in the output.
 type Case struct {
 	Name  string
 	Files Files
-	Args  string // "" for the folder
+	Args  string // arguments of the import; "" imports the whole folder
 	Want  string
 }
 
-// Check runs each case as a subtest. It also demands status 1 exactly if the output has a note.
+// Check runs each case as a subtest. It also checks that the exit status is 1 exactly if the output has a note.
 func Check(t *testing.T, cases []Case) {
 	for _, s := range cases {
 		t.Run(s.Name, func(t *testing.T) {

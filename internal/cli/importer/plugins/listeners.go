@@ -15,15 +15,15 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// listener is an event listener whose work the daemon can do itself.
+// listener is a Supervisor event listener that built-in options of the daemon can replace.
 type listener struct {
 	conf *supervisorConf
 	*draft.Setting
 	section string
-	flags   draft.Settings // by their long names
+	flags   draft.Settings // command-line flags, named by their long form
 	args    []string
-	changes []change // carried out only if the whole listener can be replaced
-	notify  string   // a section that takes its place
+	changes []change // applied only if the whole listener can be replaced
+	notify  string   // text of the [notify:x] section that replaces the listener
 }
 
 type change struct{ section, key, value string }
@@ -35,7 +35,8 @@ const (
 	batchFlags = "i/interval= t/toEmail= f/fromEmail= s/subject= H/smtpHost= e/tickEvent= u/userName= p/password= /tls"
 )
 
-// listeners has the flags of each as SHORT/LONG, with = for an argument. A listener with another flag stays.
+// listeners describes the known event listeners. Flags are written as SHORT/LONG, with = if they take an
+// argument. A listener that uses any other flag is not replaced.
 var listeners = []struct {
 	names, flags string
 	replace      func(*listener) error
@@ -87,7 +88,8 @@ var listeners = []struct {
 	},
 }
 
-// translateListener replaces a listener that it knows. One that it cannot replace completely stays, and still works.
+// translateListener replaces a known event listener with options. A listener that cannot be replaced completely
+// is left in the file, where it still works.
 func (c *supervisorConf) translateListener(section string) {
 	command, _ := c.own.Lookup(section, "command")
 	words, _ := process.SplitCommand(command.Text)
@@ -142,14 +144,15 @@ func (l *listener) parseFlags(words []string, table string) error {
 	return nil
 }
 
-// plan notes options, as pairs of key and value, for the programs of a pattern. None may have the first one already.
+// plan queues options, given as key and value pairs, for the programs that match pattern. It fails if one of
+// those programs already sets the first key.
 func (l *listener) plan(pattern string, pairs ...string) error {
 	sections, err := l.conf.programs(pattern)
 	for _, section := range sections {
 		if l.conf.has(section, pairs[0]) {
 			return fmt.Errorf("[%s] has %s already", section, pairs[0])
 		}
-		// Of two limits for one program, the caller plans the lower one last.
+		// The last planned value wins. If a program has two limits, the caller plans the lower limit last.
 		l.changes = slices.DeleteFunc(l.changes, func(ch change) bool { return ch.section == section })
 		for pair := range slices.Chunk(pairs, 2) {
 			l.changes = append(l.changes, change{section: section, key: pair[0], value: pair[1]})
@@ -166,7 +169,8 @@ func (l *listener) period() string {
 			return seconds
 		}
 	}
-	return "5" // TICK stands for all three
+	// A subscription to TICK includes TICK_5, TICK_60 and TICK_3600, so the shortest period applies.
+	return "5"
 }
 
 func (l *listener) noteMail() {
@@ -230,11 +234,11 @@ func (l *listener) memoryCheck() error {
 	if !draft.ConsistsOf(kilobytes, draft.Digits) {
 		return errors.New("the limit is no number")
 	}
-	return l.planMemory(l.checked(), draft.ByteSize(kilobytes+"K"))
+	return l.planMemory(l.checkedPrograms(), draft.ByteSize(kilobytes+"K"))
 }
 
-// checked returns the pattern for the programs of a listener of supervisor_checks.
-func (l *listener) checked() string {
+// checkedPrograms returns the pattern of the programs that a supervisor_checks listener monitors.
+func (l *listener) checkedPrograms() string {
 	return l.flags.Last("process-name").Or(l.flags.Last("process-group").Or("") + ":*")
 }
 
@@ -278,7 +282,8 @@ func (l *listener) portCheck() error {
 		url = "http://127.0.0.1:" + port + "/" + strings.TrimPrefix(path.Value, "/")
 	}
 	l.Differ("a failed check is repeated after alive_period, not at once")
-	return l.planCheck(l.checked(), url, l.flags.Last("timeout").Or("15"), 1+l.flags.Last("num-retries").Number(2))
+	return l.planCheck(l.checkedPrograms(), url, l.flags.Last("timeout").Or("15"),
+		1+l.flags.Last("num-retries").Number(2))
 }
 
 func (l *listener) crashmail() error {

@@ -1,4 +1,3 @@
-// Package plugins replaces the plugins and event listeners in a supervisord.conf by options.
 package plugins
 
 import (
@@ -21,13 +20,13 @@ func Matches(f draft.Source) bool {
 	})
 }
 
-// supervisorConf edits a configuration of Supervisor. The lines that no plugin concerns stay as they are.
+// supervisorConf edits a Supervisor configuration file. Lines that are unrelated to plugins are left unchanged.
 type supervisorConf struct {
 	t       *draft.Translation
 	written *ini.Written
-	own     *ini.Document // this file
-	all     *ini.Document // with the files that it includes
-	removed map[int]bool  // lines, counted from 0
+	own     *ini.Document // the file being edited
+	all     *ini.Document // the file together with its includes
+	removed map[int]bool  // zero-based numbers of the removed lines
 	before  map[int]string
 	added   map[string][]*draft.Option // by section
 }
@@ -97,7 +96,7 @@ func (c *supervisorConf) remove(section string, keys ...string) {
 	}
 }
 
-// add appends an option to a section. The value is written as it is, so that the expansions of the file go on working.
+// add appends an option to a section. The value is not escaped, so that its %(name)s expansions keep working.
 func (c *supervisorConf) add(section, key, value string, from *draft.Setting) {
 	c.remove(section, key)
 	c.added[section] = append(c.added[section], &draft.Option{Key: key, Value: value, From: draft.Settings{from}})
@@ -109,8 +108,8 @@ func (c *supervisorConf) has(section, key string) bool {
 	return given || slices.ContainsFunc(c.added[section], func(o *draft.Option) bool { return o.Key == key })
 }
 
-// indent aligns new lines with the last option or header up to a line. With less indentation, they would take the
-// lines below them as their continuation.
+// indent indents text like the last option or header up to the given line. If the new lines were indented less,
+// the parser would treat the following lines as their continuation.
 func (c *supervisorConf) indent(at int, text string) (indented string) {
 	for at > 0 && !c.written.Lines[at].Header && (c.written.Lines[at].Key == "" || c.written.Lines[at].Continues) {
 		at--

@@ -14,7 +14,8 @@ import (
 	"github.com/supvisors/supvisors/internal/cli/importer/draft"
 )
 
-// interpreters has the commands for the endings that PM2 knows. The second of two is used if the first is missing.
+// interpreters maps the file extensions that PM2 knows to interpreters. A second entry is the fallback for the
+// first.
 var interpreters = map[string][]string{
 	".js": {"node"}, ".cjs": {"node"}, ".mjs": {"node"}, ".ts": {"bun", "node"}, ".tsx": {"bun"},
 	".py": {"python", "python3"}, ".sh": {"bash"}, ".rb": {"ruby"}, ".php": {"php"}, ".pl": {"perl"},
@@ -73,14 +74,15 @@ func (a app) findScriptFile(script *draft.Setting) (path string, isInPath bool) 
 	if found, err := exec.LookPath(script.Value); err == nil {
 		return found, true
 	}
-	if filepath.Ext(path) == "" { // It is probably a command that is not installed, such as npm.
+	// A name without an extension is probably a command that is not installed here, such as npm.
+	if filepath.Ext(path) == "" {
 		return script.Value, true
 	}
 	return path, false
 }
 
-// chooseInterpreter returns the interpreter for a script that names none, or "none" to execute the script. PM2 runs
-// each text file with an unknown ending with node, whatever its first line says.
+// chooseInterpreter returns the interpreter for an app that does not name one, or "none" to execute the script
+// directly. PM2 runs any text file with an unknown extension with node, regardless of its #! line.
 func chooseInterpreter(script *draft.Setting, path string, isInPath bool) string {
 	if known := interpreters[filepath.Ext(path)]; known != nil {
 		if _, err := exec.LookPath(known[0]); err != nil {
@@ -103,7 +105,7 @@ func chooseInterpreter(script *draft.Setting, path string, isInPath bool) string
 	return "node"
 }
 
-// readHead returns the bytes by which PM2 tells a text from a binary file.
+// readHead returns the first bytes of a file, which PM2 uses to distinguish text from binary files.
 func readHead(path string) (head []byte, isReadable bool) {
 	const size = 512
 	if !filepath.IsAbs(path) || !draft.IsFile(path) {

@@ -8,7 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cli/importer/draft"
 )
 
-// sessionVariables belong to the login in which a user has called PM2.
+// sessionVariables lists the variables that describe the login session from which a user ran PM2.
 const sessionVariables = "_ SSH_* XDG_SESSION_* SUDO_* TERM TMUX* SHLVL PWD OLDPWD LS_COLORS"
 
 // setUser sets the user that the app names, or else the user who calls PM2. A dump records that user.
@@ -43,7 +43,8 @@ func (a app) setEnvironment(firstInstance int, command string) {
 	}
 	account := a.namedAccount()
 	switch {
-	case a.isDump: // Its env has the variables of the login.
+	// In a dump, the "env" key already contains the login variables.
+	case a.isDump:
 	case a.Last("uid", "user").Or("") != "": // Only root can name a user, and PM2 changes only HOME for that user.
 		a.p.SetEnv("LOGNAME", "root", nil)
 		a.p.SetEnv("USER", "root", nil)

@@ -14,8 +14,8 @@ import (
 
 // An instanceSet is an app of an ecosystem file, or the entries of a dump that are instances of one app.
 type instanceSet struct {
-	settings draft.Settings // settings are those of the first entry.
-	first    int            // first is the instance number of that entry.
+	settings draft.Settings // settings of the first entry
+	first    int            // instance number of the first entry
 	entries  int
 }
 
@@ -54,7 +54,7 @@ func isClusterMode(entry draft.Settings) bool {
 	return strings.HasPrefix(entry.Last("exec_mode").Or(""), "cluster")
 }
 
-// identity returns a text that is equal for two entries of a dump if one program can stand for both.
+// identity returns a key that is equal for two entries of a dump if they can become instances of one program.
 func identity(entry draft.Settings) string {
 	ignored := stateKeys + " status " + sessionVariables + " " + instanceVariable(entry)
 	if isClusterMode(entry) { // Only one instance will run, even if each has its own value of this variable.

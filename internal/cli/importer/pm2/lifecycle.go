@@ -11,7 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cli/importer/draft"
 )
 
-// The defaults of PM2.
+// These constants are PM2's default values.
 const (
 	defaultKillTimeout   = 1600 * time.Millisecond
 	defaultListenTimeout = 3 * time.Second
@@ -74,8 +74,9 @@ func (a app) setRestartDelay(delay, backoff *draft.Setting) time.Duration {
 	return 0
 }
 
-// setRestartLimit makes the daemon try for ever. PM2 counts failed starts only within min_uptime * max_restarts after a
-// user has started the app, so an app that has run for that long outlasts any outage. No option has such a window.
+// setRestartLimit translates max_restarts by making the daemon retry forever. PM2 counts failed
+// starts only within min_uptime * max_restarts after a user has started the app, so an app that has run that
+// long is always restarted. The daemon has no option for such a time window.
 func (a app) setRestartLimit(limit *draft.Setting, minUptime, delay time.Duration) {
 	count := cmp.Or(limit.Number(0), defaultMaxRestarts)
 	window := minUptime.Seconds() * float64(count)
@@ -111,7 +112,8 @@ func (a app) setMemoryLimit() {
 		"every 30 seconds")
 }
 
-// isStopped reports whether "pm2 resurrect" leaves an entry of a dump stopped. It starts those in all other states.
+// isStopped reports whether "pm2 resurrect" leaves an entry of a dump stopped. It starts entries in any other
+// state.
 func isStopped(entry draft.Settings) bool { return entry.Last("status").Or("") == "stopped" }
 
 func (a app) setStart() {
@@ -134,7 +136,8 @@ func (a app) setStart() {
 	timeout := a.Last("listen_timeout")
 	draft.Settings{ready, timeout}.Judge(draft.Same, "startsecs")
 	if ready.IsTrue() {
-		if a.p.Option("autorestart").Value == "true" { // Otherwise startsecs must stay 0.
+		// A program that is not always restarted must keep startsecs=0.
+		if a.p.Option("autorestart").Value == "true" {
 			a.p.SetWholeSeconds("startsecs", duration(timeout, defaultListenTimeout), ready)
 		}
 		ready.Differ("process.send does not exist here, so the program counts as ready after startsecs. Guard that " +
@@ -146,7 +149,7 @@ func (a app) setStart() {
 func (a app) setStdin(isCluster bool) {
 	if isCluster {
 		a.p.Set("stdin", "null")
-	} else if a.p.Has("schedule") { // The default of a job is null.
+	} else if a.p.Has("schedule") { // Scheduled jobs default to stdin=null.
 		a.p.Set("stdin", "pipe")
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cli/importer/draft"
 )
 
-func javaScriptCure(path string) string {
+func javaScriptHint(path string) string {
 	script := fmt.Sprintf(`import(%q).then(m => console.log(JSON.stringify(m.default ?? m, null, 2)))`,
 		draft.Absolute(path))
 	return fmt.Sprintf("supvisors runs no JavaScript. Make JSON of the file, and import that: node -e %s > %s",
@@ -19,19 +19,19 @@ func javaScriptCure(path string) string {
 }
 
 // JavaScriptError returns the error for an ecosystem file in JavaScript, which names the command that converts it.
-func JavaScriptError(path string) error { return fmt.Errorf("%s:1: %s", path, javaScriptCure(path)) }
+func JavaScriptError(path string) error { return fmt.Errorf("%s:1: %s", path, javaScriptHint(path)) }
 
 // NoteJavaScript reports an ecosystem file in JavaScript without an error, so that the rest of its folder is imported.
 func NoteJavaScript(t *draft.Translation, path string) {
 	if !draft.IsFile(filepath.Join(filepath.Dir(path), "ecosystem.config.json")) {
 		s := &draft.Setting{File: path, Line: 1, Name: "file", Value: path}
-		s.LeaveOut("%s", javaScriptCure(path))
+		s.LeaveOut("%s", javaScriptHint(path))
 		t.Settings = append(t.Settings, s)
 	}
 }
 
-// Matches reports whether a file with another name has the content of an ecosystem file or a dump. It also accepts a
-// file with a syntax error, so that the user learns the line.
+// Matches reports whether the content of a file looks like a PM2 ecosystem file or dump. It also accepts a file
+// with a syntax error, so that the user gets an error with the line number.
 func Matches(f draft.Source) bool {
 	if isYAML(f) {
 		apps, _, err := parse(f)
@@ -50,7 +50,8 @@ func Matches(f draft.Source) bool {
 
 func isYAML(f draft.Source) bool { return draft.Among(filepath.Ext(f.Path), ".yaml .yml") }
 
-// parse returns the apps, and the settings beside them. A file has a list of apps, one app, or either under "apps".
+// parse returns the apps in a file, and the other top-level settings. The file holds one app or a list of apps,
+// either at the top level or under the key "apps".
 func parse(f draft.Source) (apps, others draft.Settings, err error) {
 	var root *draft.Setting
 	switch text := strictJSON(f.Text()); {

@@ -1,5 +1,3 @@
-// Package pm2 imports the ecosystem files of PM2, and the file dump.pm2 that "pm2 save" writes. docs/import-defaults.md
-// lists what PM2 does without a setting.
 package pm2
 
 import (
@@ -107,7 +105,8 @@ func appName(entry draft.Settings) string {
 	return entry.Last("name").Or(strings.TrimSuffix(script, filepath.Ext(script)))
 }
 
-// translate sets all options of the program, judges all settings, and returns the number of PM2's processes.
+// translate sets all options of the program, records a result for each setting, and returns PM2's process
+// count.
 func (a app) translate(set *instanceSet) int {
 	a.Last("name").Keep("the name of the program")
 	command := a.setCommand()

@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cli/importer/draft"
 )
 
-// environment holds the env files of a Procfile. Their values never reach the output.
+// environment holds the environment files of a Procfile. Their values never appear in the importer's output.
 type environment struct {
 	files  draft.Settings    // The value of each setting is an absolute path.
 	values map[string]string // values has the variables as the daemon reads them.

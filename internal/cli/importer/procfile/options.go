@@ -9,7 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cli/importer/draft"
 )
 
-// The defaults of foreman.
+// These constants are foreman's default values.
 const (
 	defaultPort    = 5000
 	defaultTimeout = 5 * time.Second
@@ -75,7 +75,7 @@ func (o *options) setRoot(imported draft.Source, root, procfile *draft.Setting) 
 	}
 }
 
-// parseFormation reads a text such as "all=1,web=2". A name that it lacks has no process, unless it has "all".
+// parseFormation parses process counts such as "all=1,web=2". Unlisted names get the count of "all", or else 0.
 func parseFormation(s *draft.Setting) map[string]int {
 	counts := map[string]int{}
 	for pair := range strings.SplitSeq(strings.Join(strings.Fields(s.Value), ""), ",") {
@@ -100,7 +100,7 @@ func (o options) count(name string) int {
 	return o.counts["all"]
 }
 
-// firstPort returns the port of the first line.
+// firstPort returns the value of PORT for the first line of the Procfile.
 func (o options) firstPort(env environment) int {
 	port, err := strconv.Atoi(env.values["PORT"])
 	if err != nil {

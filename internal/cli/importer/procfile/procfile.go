@@ -1,5 +1,3 @@
-// Package procfile imports a Procfile as foreman runs it. docs/import-defaults.md lists what foreman does without a
-// setting.
 package procfile
 
 import (
@@ -11,7 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cli/importer/draft"
 )
 
-// portStep is the distance between the ports of two lines.
+// portStep is the difference between the PORT values of two consecutive Procfile lines.
 const portStep = 100
 
 // parse returns a setting for each line, with the name of the process and its command.
@@ -27,7 +25,7 @@ func parse(f draft.Source) (draft.Settings, error) {
 	return all, nil
 }
 
-// Matches reports whether a file with another name has the content of a Procfile.
+// Matches reports whether the content of a file looks like a Procfile, regardless of its name.
 func Matches(f draft.Source) bool {
 	all, _ := parse(f)
 	return all != nil && !draft.Among(filepath.Ext(f.Path), ".yaml .yml")
@@ -80,7 +78,8 @@ func Translate(t *draft.Translation, f draft.Source) error {
 	return nil
 }
 
-// addProcesses adds the processes of one line. Each is a program, because numprocs cannot count up PORT.
+// addProcesses adds the processes of one Procfile line. Each becomes a separate program, because numprocs
+// cannot give each process its own PORT.
 func (app application) addProcesses(line *draft.Setting, port int) []*draft.Program {
 	command := draft.ServerCommand("/bin/sh", "", app.env.substitute(line))
 	count := app.options.count(line.Name)
@@ -103,7 +102,8 @@ func (app application) addProcesses(line *draft.Setting, port int) []*draft.Prog
 		p.SetEnv("PS", fmt.Sprintf("%s.%d", line.Name, i+1), nil)
 		p.KeepCommandInPath(firstCommand(line.Value))
 		for _, name := range []string{"HOME", "LOGNAME", "USER", "PATH"} {
-			if app.env.defines(name) { // The option environment would override the file.
+			// The variable is unset, because the environment option would override the value from the file.
+			if app.env.defines(name) {
 				p.UnsetEnv(name)
 			}
 		}
@@ -149,7 +149,8 @@ func firstCommand(line string) string {
 	return ""
 }
 
-// runReleaseFirst treats the process "release" as Heroku does, unless the formation turns it off.
+// runReleaseFirst runs the "release" process before all others, as Heroku does, unless the formation disables
+// it.
 func runReleaseFirst(programs []*draft.Program) {
 	var releases []draft.Dependency
 	for _, p := range programs {

@@ -1,4 +1,3 @@
-// Package runit imports the service folders of runit and s6.
 package runit
 
 import (
@@ -12,7 +11,8 @@ import (
 	"github.com/supvisors/supvisors/internal/cli/importer/draft"
 )
 
-// serviceFiles have a meaning for runit or s6. Other files in a service folder belong to its scripts.
+// serviceFiles lists the files in a service folder that runit or s6 interprets. Other files belong to the
+// scripts.
 const serviceFiles = `run finish log/run down check notification-fd down-signal timeout-kill timeout-finish timeout-up
 	timeout-down max-death-tally type dependencies dependencies.d control producer-for consumer-for lock-fd flag-*`
 
@@ -41,7 +41,8 @@ var serviceVerdicts = []draft.Verdict{
 	{Names: "max-death-tally", Result: draft.Same, Text: "the history of the daemon records all ends"},
 }
 
-// readServiceFolder returns a setting for each file that has a meaning. Its value is the text of a small file.
+// readServiceFolder returns a setting for each file in serviceFiles. For a small file, the value is its
+// content.
 func readServiceFolder(folder string) (all draft.Settings, err error) {
 	entries, err := os.ReadDir(folder)
 	if err != nil {
@@ -81,7 +82,8 @@ func Translate(t *draft.Translation, folder string) error {
 	t.Settings = append(t.Settings, all...)
 	p := t.NewProgram(filepath.Base(draft.Absolute(folder)), folder, all)
 	run, s6 := all.Last("run"), isS6(all)
-	if s6 { // s6 passes the name of the service.
+	// s6 passes the name of the service as the first argument of the run script.
+	if s6 {
 		p.Set("command", draft.JoinWords(run.Value, p.Name), run)
 	} else {
 		p.Set("command", draft.Quote(run.Value), run)
@@ -116,7 +118,8 @@ func Translate(t *draft.Translation, folder string) error {
 	return nil
 }
 
-// isS6 reports whether a service shows a sign of s6. All other services count as those of runit.
+// isS6 reports whether a service folder has features specific to s6. Any other folder is treated as a runit
+// service.
 func isS6(all draft.Settings) bool {
 	finish := scriptText(all.Last("finish"))
 	scripts := scriptText(all.Last("run")) + finish
@@ -125,7 +128,7 @@ func isS6(all draft.Settings) bool {
 		len(all.Named("type", "notification-fd", "down-signal", "timeout-kill", "timeout-finish")) > 0
 }
 
-// scriptText returns the text of the file of a setting. It is empty if there is none or it cannot be read.
+// scriptText returns the content of the file that a setting refers to, or "" if it is missing or unreadable.
 func scriptText(s *draft.Setting) string {
 	if s == nil || !draft.IsFile(s.File) {
 		return ""
@@ -134,7 +137,7 @@ func scriptText(s *draft.Setting) string {
 	return script.Text()
 }
 
-// setTimeout sets an option to the milliseconds of a file, or to a default. Zero means no limit.
+// setTimeout sets a timeout option from a file that holds milliseconds, or from fallback. Zero means no limit.
 func setTimeout(p *draft.Program, key string, s *draft.Setting, fallback int) {
 	if n := s.Number(fallback); n > 0 {
 		p.SetWholeSeconds(key, time.Duration(n)*time.Millisecond, s)
@@ -143,8 +146,8 @@ func setTimeout(p *draft.Program, key string, s *draft.Setting, fallback int) {
 	}
 }
 
-// setFinish passes the exit status and the signal to finish. For the status after a signal, runit has -1 and s6 has
-// 256. Only s6 passes the name of the service, and limits the time by default.
+// setFinish translates the finish script, which receives the exit status and the signal. After a signal, the
+// status is -1 in runit and 256 in s6. Only s6 also passes the service name and has a default timeout.
 func setFinish(p *draft.Program, s6 bool) {
 	finish := p.Settings.Last("finish")
 	killed := -1

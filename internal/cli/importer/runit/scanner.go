@@ -16,7 +16,7 @@ import (
 const scanFolders = `../service ../runit/runsvdir/current ../runit/runsvdir/default ../runsvdir/current
 	../runsvdir/default ../../var/service ../../service`
 
-// setAutostart keeps a service down if it has a file down, or if it is only defined and no scan folder links to it.
+// setAutostart disables autostart if the service has a "down" file, or if no scan folder links to it.
 func setAutostart(t *draft.Translation, p *draft.Program, folder string) {
 	if down := p.Settings.Last("down"); down != nil {
 		p.Set("autostart", "false", down)
@@ -59,7 +59,7 @@ func resolveLinks(path string) string {
 	return path
 }
 
-// setUser makes the program run as the user of its supervisor.
+// setUser makes the program run as the same user as its runsv or s6-supervise process.
 func setUser(t *draft.Translation, p *draft.Program, folder string) {
 	owner, ok := findSupervisorUser(p, folder)
 	if !ok {

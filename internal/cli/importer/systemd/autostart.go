@@ -17,7 +17,8 @@ func (v *service) setAutostart() {
 	install := v.section("Install").List(installKeys...)
 	hasTimer := g.hasTrigger(v.name, ".timer")
 	switch {
-	case v.p.Has("autostart"): // The program cannot run as it is.
+	// An earlier step has already disabled autostart, because the program cannot run as translated.
+	case v.p.Has("autostart"):
 	case g.atBoot[v.name] && hasTimer && !g.usesLinks && install != nil:
 		v.p.Set("autostart", "false")
 		install.Judge(draft.Differs, "only the timer starts the job. If the service is enabled too, set autostart=true")
@@ -27,9 +28,11 @@ func (v *service) setAutostart() {
 		v.noteAssumedStart(install)
 	case hasTimer:
 		v.p.Set("autostart", "false")
-	case g.hasTrigger(v.name, ".socket") && !g.masked[v.name]: // The socket has the note.
+	// The start by socket activation is explained in the note of the socket unit.
+	case g.hasTrigger(v.name, ".socket") && !g.masked[v.name]:
 	case !g.usesLinks && !v.p.OneShot && g.starters[v.name] == nil:
-		// A server is of no use unless something starts it, and loose files do not show how a host does that.
+		// Unit files outside systemd's folders do not show how a server is started, so assume that it starts at
+		// boot.
 		note := v.noteDefault("autostart", "true")
 		v.p.Set("autostart", "true", note)
 		note.Differ("the unit has no [Install], so systemd does not start it at boot. If you start it by hand, " +
@@ -57,7 +60,8 @@ func (v *service) noteAssumedStart(install draft.Settings) {
 
 // noteOtherStarters reports the units that can start the service later, and that the daemon does not replace.
 func (v *service) noteOtherStarters() {
-	if v.graph.atBoot[v.name] && !v.p.OneShot { // It runs already.
+	// A service that runs since boot is not affected by units that would start it later.
+	if v.graph.atBoot[v.name] && !v.p.OneShot {
 		return
 	}
 	var others []string

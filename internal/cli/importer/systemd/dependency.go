@@ -8,7 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cli/importer/draft"
 )
 
-// bootUnits are up before the daemon starts any program.
+// bootUnits lists the systemd targets that are already reached before the daemon starts any program.
 const bootUnits = "network.target basic.target sysinit.target local-fs.target syslog.target sockets.target"
 
 func (t *Units) addDependencies(u *unit) {
@@ -48,7 +48,7 @@ func (v *service) addDependency(s *draft.Setting, other *service) {
 		}
 		return
 	case "After":
-		if v.lists(other, "Requires", "Requisite", "BindsTo", "PartOf") {
+		if v.listsService(other, "Requires", "Requisite", "BindsTo", "PartOf") {
 			s.Keep("the dependency gives the order")
 			return
 		}
@@ -79,8 +79,8 @@ func (v *service) addDependency(s *draft.Setting, other *service) {
 	p.Needs = append(p.Needs, draft.Dependency{Key: key, Target: target, From: s, Exited: target.OneShot})
 }
 
-// lists reports whether one of some settings in [Unit] names another service.
-func (v *service) lists(other *service, keys ...string) bool {
+// listsService reports whether any of the given keys in [Unit] names the other service.
+func (v *service) listsService(other *service, keys ...string) bool {
 	return slices.Contains(v.listedUnits("Unit", keys...), other.name)
 }
 
@@ -91,7 +91,7 @@ func (v *service) runsAgain() bool { return v.p.OneShot && !v.Last("RemainAfterE
 // needs a service that consists only of commands, that nothing else starts, and that has the same user, environment
 // and limits.
 func (v *service) canRunFirst(other *service) bool {
-	if !other.runsAgain() || !v.lists(other, "After") ||
+	if !other.runsAgain() || !v.listsService(other, "After") ||
 		!slices.Equal(other.graph.starters[other.name], []string{v.name}) {
 		return false
 	}

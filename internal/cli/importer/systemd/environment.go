@@ -14,7 +14,7 @@ import (
 // sets.
 const systemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-// managerVariables are set by systemd, and have no counterpart.
+// managerVariables lists the variables that systemd sets and that have no equivalent in the daemon.
 const managerVariables = `INVOCATION_ID JOURNAL_STREAM SERVICE_RESULT EXIT_CODE MANAGERPID SYSTEMD_EXEC_PID
 	MONITOR_* TRIGGER_*`
 

@@ -10,7 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// The folders in which systemd looks for units, the strongest first.
+// These are the folders in which systemd looks for units, in order of decreasing precedence.
 const (
 	systemFolders = `/etc/systemd/system /run/systemd/system /usr/local/lib/systemd/system /usr/lib/systemd/system
 		/lib/systemd/system`
@@ -18,8 +18,9 @@ const (
 	sharedUserFolders = "/etc/systemd/user /usr/local/lib/systemd/user /usr/lib/systemd/user /lib/systemd/user"
 )
 
-// searchFolders returns the folders with the parts of a unit. A unit in one of systemd's folders can have parts in
-// all of them. That also holds for a copy of these folders, such as a mounted disk.
+// searchFolders returns the folders that may hold the files and drop-ins of a unit. For a unit in one of
+// systemd's folders, these are all of systemd's folders. The same applies below another root, such as a mounted
+// disk.
 func searchFolders(path string) []string {
 	if root, ok := cutFolder(path, systemFolders); ok {
 		return foldersBelow(root, systemFolders)
@@ -57,7 +58,7 @@ func isLinkFolder(name string) bool {
 	return draft.Among(filepath.Ext(name), ".wants .requires .upholds")
 }
 
-// isPersonal reports whether the unit is one of systemctl --user.
+// isPersonal reports whether the unit is a user unit, as managed by systemctl --user.
 func (u *unit) isPersonal() bool { return strings.Contains(draft.Absolute(u.path), "/systemd/user/") }
 
 // findManager returns the user whose systemd runs the unit. For a personal unit, that is root only if the unit is in
@@ -90,8 +91,8 @@ const (
 	passwdShell = 6
 )
 
-// findPasswdEntry returns the fields of the first account with a value in a field, or nil. The package os/user
-// neither searches by the home folder nor returns the shell.
+// findPasswdEntry returns the first line of /etc/passwd in which the given field equals value, split into fields,
+// or nil. Package os/user can neither search by home folder nor return the shell.
 func findPasswdEntry(field int, value string) []string {
 	data, _ := os.ReadFile("/etc/passwd") // Without the file, no account is found.
 	for line := range strings.Lines(string(data)) {
@@ -104,7 +105,8 @@ func findPasswdEntry(field int, value string) []string {
 
 // managerDefaults returns the settings in system.conf or user.conf that change a default of all units.
 func managerDefaults(folders []string) (changed draft.Settings) {
-	if len(folders) == 1 { // The units are loose files.
+	// A single folder means that the units are not installed, so no system defaults apply.
+	if len(folders) == 1 {
 		return nil
 	}
 	for _, folder := range folders {

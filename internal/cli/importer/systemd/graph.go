@@ -19,17 +19,18 @@ const eventTargets = `shutdown.target reboot.target poweroff.target halt.target 
 	exit.target sleep.target suspend* hibernate.target hybrid-sleep.target rescue.target emergency.target
 	system-update* graphical-session*`
 
-// These limits end a chain of templates that want ever new instances of each other.
+// These limits stop the endless expansion of template units that want new instances of each other.
 const (
 	maxUnitName   = 255 // as in systemd
 	maxGraphUnits = 5000
 )
 
-// A graph says which units start which. It has all units of some folders, also those that are not imported.
+// A graph records which systemd units start which others. It covers all units in its folders, imported or not.
 type graph struct {
 	folders []string
-	// usesLinks means that links in folders such as multi-user.target.wants say what is enabled. Otherwise the units
-	// are loose files, as in a repository, and a unit counts as enabled if its [Install] section names a target.
+	// usesLinks is set if links in folders such as multi-user.target.wants determine which units are enabled.
+	// Otherwise the units are not installed, as in a repository, and a unit counts as enabled if its [Install]
+	// section names a target.
 	usesLinks bool
 	known     map[string]bool     // the units that were looked for
 	masked    map[string]bool     // the units that are empty or linked to /dev/null
@@ -37,7 +38,8 @@ type graph struct {
 	starters  map[string][]string // the units that can start a unit in any way
 	triggers  map[string][]string // the timers and sockets of a service
 	atBoot    map[string]bool     // the units that start at boot
-	assumed   map[string]bool     // the units without a file that count as started, because loose files name them
+	// assumed holds the units that have no file, but count as started because uninstalled units refer to them.
+	assumed map[string]bool
 }
 
 // readGraph reads the units and the links in some folders. It skips what it cannot read, as systemd does.
@@ -73,7 +75,8 @@ func readGraph(folders []string) *graph {
 	return g
 }
 
-// addWithPartners adds a unit, and the timer and the socket of its name. No folder lists the instances of a template.
+// addWithPartners adds a unit, and the timer and socket with the same name. They are looked up by name, because
+// instances of a template do not appear in folder listings.
 func (g *graph) addWithPartners(name string) {
 	stem := strings.TrimSuffix(name, filepath.Ext(name))
 	for _, name := range []string{name, stem + ".timer", stem + ".socket"} {
@@ -170,7 +173,7 @@ func (g *graph) startedInstances(template string) []string {
 	})
 }
 
-// hasTrigger reports whether a service has a trigger that starts at boot and is of one of some kinds.
+// hasTrigger reports whether a timer or socket of the given kinds starts at boot and activates the service.
 func (g *graph) hasTrigger(service, kinds string) bool {
 	return slices.ContainsFunc(g.triggers[service], func(name string) bool {
 		return g.atBoot[name] && draft.Among(filepath.Ext(name), kinds)

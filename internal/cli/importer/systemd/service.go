@@ -14,7 +14,7 @@ import (
 // service translates the section [Service] of a unit.
 type service struct {
 	*unit
-	draft.Settings // of the section
+	draft.Settings // settings of the [Service] section
 
 	units              *Units
 	p                  *draft.Program
@@ -22,7 +22,7 @@ type service struct {
 	start, beforeStart []step            // the steps of command and of pre_start
 }
 
-// translateService sets the program of a unit, unless it cannot run.
+// translateService builds the program for a service unit, unless the service cannot run under the daemon.
 func (t *Units) translateService(u *unit) {
 	v := &service{unit: u, Settings: u.section("Service"), units: t, fromFiles: map[string]string{}}
 	if !v.hasCommand() {
@@ -31,7 +31,8 @@ func (t *Units) translateService(u *unit) {
 	}
 	v.p = t.NewProgram(u.stem(), u.path, u.settings)
 	v.p.OneShot = v.Last("Type").Or("") == "oneshot"
-	v.p.Set("command", "") // It comes first in the output, but needs the environment.
+	// The command is set early so that it is the first option in the output. Its value needs the environment.
+	v.p.Set("command", "")
 	v.setAccount()
 	v.setEnvironment()
 	v.setCommands()

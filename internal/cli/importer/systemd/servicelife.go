@@ -184,7 +184,8 @@ func (v *service) setStop() {
 	default:
 		v.p.StopTree(s)
 	}
-	if v.Last("RemainAfterExit").IsTrue() { // what the command has started must go on
+	// With RemainAfterExit, the processes that the command has started must keep running.
+	if v.Last("RemainAfterExit").IsTrue() {
 		v.p.Remove("kill_tree", "the daemon cannot stop what a program leaves behind. Keep that in the foreground")
 	}
 	if s := v.Last("SendSIGKILL"); s.IsTrue() {

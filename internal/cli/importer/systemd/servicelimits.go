@@ -161,7 +161,8 @@ func (v *service) isOn(name string) bool {
 	return s.Or("") != "" && !s.IsFalse()
 }
 
-// setWritable translates ProtectSystem=strict. The weaker levels forbid some folders, and Landlock only grants.
+// setWritable translates ProtectSystem=strict. The weaker levels cannot be translated, because they deny access
+// to some folders, while Landlock can only grant access.
 func (v *service) setWritable() {
 	s := v.Last("ProtectSystem")
 	paths := v.List("ReadWritePaths", "ReadWriteDirectories")

@@ -1,4 +1,3 @@
-// Package systemd imports the services, timers and sockets of systemd.
 package systemd
 
 import (
@@ -14,7 +13,7 @@ type Units struct {
 	*draft.Translation
 	units  []*unit
 	unitAt map[string]*unit  // by absolute path and name
-	graphs map[string]*graph // by the strongest of their folders
+	graphs map[string]*graph // by their folder with the highest precedence
 }
 
 // NewUnits returns an empty set that adds its programs to t.
@@ -136,7 +135,8 @@ func (t *Units) graphOf(u *unit) *graph {
 	return t.graphs[key]
 }
 
-// findUnit returns the unit that another one means by a name: the one beside it, or else any. It is nil for none.
+// findUnit resolves a unit name that from refers to. It prefers a unit in the same folder, and returns nil if
+// no unit has the name.
 func (t *Units) findUnit(from *unit, name string) (found *unit) {
 	for _, u := range t.units {
 		if u.name == name && (found == nil || filepath.Dir(u.path) == filepath.Dir(from.path)) {

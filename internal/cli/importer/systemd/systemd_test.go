@@ -21,7 +21,7 @@ const (
 	timerEnabled = "[Install]\nWantedBy=timers.target\n"
 )
 
-// noNotes is the end of the Want of an import with status 0.
+// noNotes is appended to Want for an import that must have no notes, and therefore exit status 0.
 const noNotes = "\n!; differs\n!; left out"
 
 func serviceWith(lines string) files { return files{"a.service": server + lines + "\n" + enabled} }

@@ -121,7 +121,8 @@ func parseCalendar(text string) (plan, zone string, err error) {
 	return plan, zone, nil
 }
 
-// cronField rewrites a list of numbers, ranges and steps. Both read 5/10 as "from 5 on, every tenth".
+// cronField converts a list of numbers, ranges and steps to cron syntax. In both syntaxes, 5/10 means "every
+// tenth value, starting at 5".
 func cronField(field string) string {
 	items := strings.Split(field, ",")
 	for i, item := range items {

@@ -14,7 +14,7 @@ import (
 // unit is a systemd unit with its drop-ins.
 type unit struct {
 	path     string
-	name     string         // web@blue.service
+	name     string         // for example web@blue.service
 	settings draft.Settings // nil if the unit is empty or masked
 	manager  draft.Owner    // the user whose systemd runs the unit
 
@@ -27,16 +27,17 @@ func (u *unit) isTemplate() bool { return strings.HasSuffix(u.stem(), "@") }
 func (u *unit) kind() string     { return filepath.Ext(u.name) }
 func (u *unit) stem() string     { return strings.TrimSuffix(u.name, u.kind()) }
 
-// section returns the settings of some sections.
+// section returns the settings in the named sections of the unit.
 func (u *unit) section(names ...string) draft.Settings {
 	elsewhere := func(s *draft.Setting) bool { return !slices.Contains(names, s.Section) }
 	return slices.DeleteFunc(slices.Clone(u.settings), elsewhere)
 }
 
-// listedUnits returns the names in some lists of units in a section.
+// listedUnits returns the unit names that the given keys of a section list.
 func (u *unit) listedUnits(section string, keys ...string) (names []string) {
 	for _, s := range u.section(section).Named(keys...) {
-		if s.Value == "" && section == "Install" { // The lists of [Unit] cannot be emptied.
+		// An empty value resets a list in [Install], but not a dependency list in [Unit].
+		if s.Value == "" && section == "Install" {
 			names = nil
 		}
 		names = append(names, u.words(s)...)
@@ -51,7 +52,7 @@ func (u *unit) triggered() string {
 	return u.expand(s.Or(u.stem()+".service"), s)
 }
 
-// UnitOf returns the path of the unit that a file is, or is a drop-in of. It is "" for other files.
+// UnitOf returns path if it is a unit file, the path of the unit if it is a drop-in, and "" otherwise.
 func UnitOf(path string) string {
 	if filepath.Ext(path) == ".conf" {
 		folder := filepath.Dir(path)
@@ -90,7 +91,8 @@ func findUnitFile(path string) string {
 	return ""
 }
 
-// dropIns returns the drop-ins of a unit in the order of their names. Of two with one name, the more specific counts.
+// dropIns returns the drop-in files of a unit, sorted by name. If two have the same name, the more specific one
+// wins.
 func dropIns(path string) (files []string) {
 	name := filepath.Base(path)
 	kind := filepath.Ext(path)
@@ -117,7 +119,7 @@ func dropIns(path string) (files []string) {
 	return files
 }
 
-// aliasTarget returns the file that a link with another name stands for. It is "" for all other paths.
+// aliasTarget returns the target of path if path is a link to a unit with a different name, and "" otherwise.
 func aliasTarget(path string) string {
 	target, err := filepath.EvalSymlinks(path)
 	if err != nil || filepath.Ext(target) != filepath.Ext(path) ||
@@ -184,7 +186,8 @@ func readUnit(path string) (*unit, error) {
 // parseUnit follows systemd.syntax(7). Like systemd, it goes on after a line that it does not understand.
 func parseUnit(f draft.Source) (all draft.Settings, err error) {
 	section := ""
-	var open *draft.Setting // its last line has ended with a backslash
+	// open is the setting that continues on the next line, because its last line ended with a backslash.
+	var open *draft.Setting
 	for i, line := range append(slices.Clone(f.Lines), "") {
 		line = strings.TrimSpace(line)
 		if strings.IndexAny(line, "#;") == 0 || line == "" && open == nil {
@@ -210,7 +213,8 @@ func parseUnit(f draft.Source) (all draft.Settings, err error) {
 		name, value, assigns := strings.Cut(text, "=")
 		s.Name, s.Value = strings.TrimSpace(name), strings.TrimSpace(value)
 		if draft.Among(s.Name, "SetCredential*") {
-			s.Value = draft.Nested // a secret
+			// The value is hidden, because it is a secret.
+			s.Value = draft.Nested
 		}
 		if !assigns {
 			s.Section = ""

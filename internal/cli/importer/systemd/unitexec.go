@@ -10,7 +10,7 @@ import (
 // step is one command of an Exec… setting.
 type step struct {
 	words    []string // quoted for a shell
-	variable bool     // it has a variable whose value is known only at the start
+	variable bool     // set if the command has a variable that is only known at start time
 	mayFail  bool
 }
 
@@ -117,8 +117,8 @@ func daemonVariable(name string) string {
 	return name
 }
 
-// chain returns one command that runs the steps in turn, until one fails. A shell reads the variables of environment
-// files at the start, so their values stay out of the output.
+// chain returns one command that runs the steps in order until one fails. A shell expands the variables from
+// environment files at start time, so that their values stay out of the generated configuration.
 func chain(steps []step) string {
 	if first := steps[0]; len(steps) == 1 && !first.variable && !first.mayFail {
 		return strings.Join(first.words, " ")
@@ -151,13 +151,15 @@ func (v *service) hasCommand() bool {
 func (v *service) setCommands() {
 	start := v.List("ExecStart")
 	after := v.List("ExecStartPost")
-	if v.p.OneShot { // its ExecStartPost runs after the end
+	// For a oneshot service, ExecStartPost runs after the main command has exited.
+	if v.p.OneShot {
 		start = append(start, after...)
 		after = nil
 	}
 	v.start = v.steps(start)
 	if last := &v.start[len(v.start)-1]; last.mayFail && !v.p.OneShot {
-		last.mayFail = false // a shell must not stand between the daemon and the program
+		// Ignoring the failure would require a shell between the daemon and the main process.
+		last.mayFail = false
 		start.Judge(draft.Differs, "a failure counts as one. List harmless exit statuses in exitcodes")
 	}
 	v.p.Set("command", chain(v.start), start...)
@@ -178,7 +180,8 @@ func (v *service) setCommands() {
 	}
 	v.beforeStart = v.setHook("pre_start", append(conditions, v.List("ExecStartPre")...))
 	v.setHook("post_start", after)
-	v.setHook("pre_stop", stop) // not stop_command, because systemd sends the signal afterwards
+	// ExecStop becomes pre_stop and not stop_command, because systemd still sends the stop signal afterwards.
+	v.setHook("pre_stop", stop)
 	v.setHook("post_stop", stopped)
 	if s := v.Last("PermissionsStartOnly"); s.IsTrue() {
 		s.LeaveOut("all commands have the user of the program. For folders, use runtime_directory")

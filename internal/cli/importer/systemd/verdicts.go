@@ -4,7 +4,7 @@ import "github.com/supvisors/supvisors/internal/cli/importer/draft"
 
 const onlyGrants = "the daemon can only grant paths. List those that the program needs in writable or readable"
 
-// sandboxing are the protections without a counterpart.
+// sandboxing lists systemd's sandboxing settings that have no equivalent in the daemon.
 const sandboxing = `Protect* Private* Restrict* SystemCall* LockPersonality MemoryDenyWriteExecute RemoveIPC
 	KeyringMode ProcSubset DevicePolicy DeviceAllow SecureBits Root* BindPaths BindReadOnlyPaths Mount*
 	TemporaryFileSystem ExecPaths NoExecPaths AppArmorProfile SELinuxContext SmackProcessLabel NetworkNamespacePath`
@@ -112,7 +112,8 @@ var unitVerdicts = []draft.Verdict{
 	},
 }
 
-// isUnitDefault reports whether a setting only restates a default. Other zeros and blanks can be limits.
+// isUnitDefault reports whether a setting only restates systemd's default. In other settings, a zero or empty
+// value can be a real limit.
 func isUnitDefault(s *draft.Setting) bool {
 	const switches = `Protect* Private* Restrict* LockPersonality MemoryDenyWriteExecute RemoveIPC NoNewPrivileges
 		DynamicUser PermissionsStartOnly Persistent Accept RuntimeDirectoryPreserve RandomizedDelaySec`

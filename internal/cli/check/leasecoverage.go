@@ -19,8 +19,9 @@ import (
 var delegatingCommand = regexp.MustCompile(
 	`(?:^|[\s/"';])((?:docker|podman|nerdctl)(?:[ -]compose| container)? (?:run|start|up|exec)|systemd-run)\s`)
 
-// leaseCoverage warns of programs under QUORUM whose process tree or pre_stop the lease cannot cover.
-func (p *problems) leaseCoverage(cfg *config.Config, set *rules.Set) {
+// checkLeaseCoverage warns about QUORUM programs whose descendants could outlive the lease, or whose pre_stop
+// hook could be killed before it finishes.
+func (p *checker) checkLeaseCoverage(cfg *config.Config, set *rules.Set) {
 	limit := cfg.Supvisors.LeaseStopTime()
 	seen := map[string]bool{}
 	for _, group := range cfg.Groups {
@@ -42,13 +43,14 @@ func (p *problems) leaseCoverage(cfg *config.Config, set *rules.Set) {
 		}
 	}
 	if err := cgroup.Check(daemonOrSelf(cfg)); err != nil && len(seen) > 0 {
-		p.tell(slog.LevelWarn, "programs under QUORUM get no cgroup here, so a descendant that hides from the "+
+		p.report(slog.LevelWarn, "programs under QUORUM get no cgroup here, so a descendant that hides from the "+
 			"daemon can outlive the lease: "+err.Error())
 	}
 }
 
-// warnOfOption warns of an option of a program, with its position if the program's own section has it.
-func (p *problems) warnOfOption(cfg *config.Config, spec *process.Spec, key, text string) {
+// warnOfOption prints a warning about a program's option, with its file position if the program's section sets
+// it.
+func (p *checker) warnOfOption(cfg *config.Config, spec *process.Spec, key, text string) {
 	doc := cfg.Document()
 	problem := config.Problem{Section: "program:" + spec.Program, Key: key, Text: text}
 	for _, section := range doc.Sections() {
@@ -57,14 +59,16 @@ func (p *problems) warnOfOption(cfg *config.Config, spec *process.Spec, key, tex
 			problem.Section = section
 		}
 	}
-	p.tell(slog.LevelWarn, problem.String())
+	p.report(slog.LevelWarn, problem.String())
 }
 
-// daemonOrSelf returns the pid of the running daemon, or else of this process, which stands for a daemon started here.
+// daemonOrSelf returns the pid of the running daemon. If none runs, it returns the pid of this process, as a
+// stand-in for a daemon started from the same environment.
 func daemonOrSelf(cfg *config.Config) int {
-	text, _ := os.ReadFile(cfg.Supervisord.Pidfile) // Without the file, no daemon runs.
+	// A missing pid file means that no daemon runs.
+	text, _ := os.ReadFile(cfg.Supervisord.Pidfile)
 	pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
-	if _, gone := os.Stat(filepath.Join("/proc", strconv.Itoa(pid))); err != nil || gone != nil {
+	if _, statErr := os.Stat(filepath.Join("/proc", strconv.Itoa(pid))); err != nil || statErr != nil {
 		return os.Getpid()
 	}
 	return pid

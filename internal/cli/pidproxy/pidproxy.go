@@ -1,4 +1,4 @@
-package app
+package pidproxy
 
 import (
 	"errors"
@@ -15,18 +15,10 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 )
 
-// echoSampleConf is Supervisor's echo_supervisord_conf.
-func echoSampleConf(args []string, stdout, stderr io.Writer) int {
-	if status, isDone := answerArguments("echo_supervisord_conf", args, stdout, stderr); isDone {
-		return status
-	}
-	if _, err := io.WriteString(stdout, config.Sample()); err != nil {
-		return 1
-	}
-	return 0
-}
+// helpFlags lists the only flag that pidproxy accepts.
+var helpFlags = []config.CommandFlag{{Short: "h", Long: "help"}}
 
-const pidproxyUsage = `pidproxy -- run command and proxy signals to it via its pidfile.
+const usage = `pidproxy -- run command and proxy signals to it via its pidfile.
 
 This executable runs a command and then monitors a pidfile.  When this
 executable receives a signal, it sends the same signal to the pid
@@ -36,19 +28,21 @@ Usage: %s <pidfile name> <command> [<cmdarg1> ...]
 
 `
 
-// pidproxy is Supervisor's program of that name: it runs a command that leaves the foreground to another process, and sends the signals it gets
-// to the process that the pidfile names. Its exit status does not tell that of the command, as there. name is how it was called.
-func pidproxy(name string, args []string, stdout, stderr io.Writer) int {
-	flags, words, err := config.Getopt(args, helpFlags) // the words after the pidfile belong to the command
+// Main runs the command in args, and forwards signals to the process whose pid is in the pid file. As in
+// Supervisor, the exit status does not reflect that of the command. name is the program name for the usage
+// text.
+func Main(name string, args []string, stdout, stderr io.Writer) int {
+	// Getopt stops at the pid file, so later flags are passed to the command.
+	flags, words, err := config.Getopt(args, helpFlags)
 	switch {
 	case len(flags) > 0:
-		fmt.Fprintf(stdout, pidproxyUsage, name)
+		fmt.Fprintf(stdout, usage, name)
 		return 0
 	case err != nil && len(args) >= 2:
 		fmt.Fprintf(stderr, "Error: %v. See %s --help\n", err, name)
 		return 2
 	case len(words) < 2:
-		fmt.Fprintf(stdout, pidproxyUsage, name)
+		fmt.Fprintf(stdout, usage, name)
 		return 1
 	}
 	args = words
@@ -56,7 +50,8 @@ func pidproxy(name string, args []string, stdout, stderr io.Writer) int {
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGINT, syscall.SIGUSR1, syscall.SIGUSR2,
 		syscall.SIGQUIT)
 	defer signal.Stop(signals)
-	path, err := filepath.Abs(args[1]) // PATH is not searched
+	// The command is resolved against the working directory, not searched in PATH.
+	path, err := filepath.Abs(args[1])
 	if err != nil {
 		fmt.Fprintln(stderr, "pidproxy:", err)
 		return 1
@@ -92,7 +87,7 @@ func pidproxy(name string, args []string, stdout, stderr io.Writer) int {
 	}
 }
 
-// readPID reads a pidfile. 0 and negative numbers are no process but groups, up to all that there are.
+// readPID reads a pid file. It rejects 0 and negative numbers, for which kill would signal many processes.
 func readPID(path string) (int, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {

@@ -1,0 +1,3 @@
+// Package procfile imports a Procfile as foreman would run it. docs/import-defaults.md lists the default behaviour of
+// foreman that the import reproduces. Start reading at [Translate].
+package procfile
