@@ -16,10 +16,11 @@ var clientPackages = []string{"rest", "internal/ctl", "internal/cli/importer", "
 // untraceable lists the packages that pass a value to encoding/json whose type the analysis cannot find, with the
 // number of such places. Each of these values must be covered in another way.
 var untraceable = map[string]int{
-	"internal/history/eventlog": 2, // A fresh value of the type that Load got, and the Source of a Record.
-	"internal/node":             1, // A service.Action, which the peer decodes.
+	"internal/history/eventlog": 1, // The Source of a Record.
+	"internal/state":            1, // A fresh value of the type that Load got.
+	"internal/node":             1, // A api.Action, which the peer decodes.
 	"internal/parts/cluster":    1, // A stats.Sample. Its package pins both kinds.
-	"rest/agent":                2, // A journal.Record.
+	"rest/agent":                2, // An eventlog.Record.
 	"rest/device":               1, // Parts of the documents of the device API.
 }
 
