@@ -54,7 +54,7 @@ type Stream struct {
 	listeners atomic.Int32
 	// demands holds the listener count of each event type. The map does not change after NewStream.
 	demands map[string]*demand
-	// changed holds a value when the result of Listening has changed for some event type.
+	// changed signals that the result of Listening has changed for at least one event type.
 	changed chan struct{}
 
 	// mu guards the fields below.

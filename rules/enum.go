@@ -9,14 +9,15 @@ import (
 // StartingStrategy selects the node on which a process starts. The numeric values match Supvisors' XML-RPC API.
 type StartingStrategy int
 
-// The starting strategies.
+// The starting strategies. A host can run several daemons, each of which is a node of the cluster. The last two
+// strategies first compare whole hosts, and then the daemons on the chosen host.
 const (
 	Config         StartingStrategy = 0 // Config picks the first eligible node in the identifiers rule.
 	LessLoaded     StartingStrategy = 1 // LessLoaded picks the node with the lowest load.
 	MostLoaded     StartingStrategy = 2 // MostLoaded picks the busiest node that has room for the process.
 	Local          StartingStrategy = 3 // Local picks the node that received the request.
-	LessLoadedNode StartingStrategy = 4 // LessLoadedNode picks the least loaded host's least loaded instance.
-	MostLoadedNode StartingStrategy = 5 // MostLoadedNode picks the most loaded host's most loaded instance.
+	LessLoadedNode StartingStrategy = 4 // LessLoadedNode picks the least busy daemon on the least busy host.
+	MostLoadedNode StartingStrategy = 5 // MostLoadedNode picks the busiest host, then its busiest daemon.
 )
 
 var startingStrategies = []string{"CONFIG", "LESS_LOADED", "MOST_LOADED", "LOCAL", "LESS_LOADED_NODE",
@@ -133,7 +134,7 @@ type Distribution int
 const (
 	AllInstances   Distribution = 0 // Each process runs wherever its own rules allow.
 	SingleInstance Distribution = 1 // All processes run on one Supvisors instance.
-	SingleNode     Distribution = 2 // All processes run on the instances of one host.
+	SingleNode     Distribution = 2 // All processes run on one host, which may have several instances (daemons).
 )
 
 var distributions = []string{"ALL_INSTANCES", "SINGLE_INSTANCE", "SINGLE_NODE"}

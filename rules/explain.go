@@ -39,8 +39,9 @@ type Explanation struct {
 // byDefault is the value of Decision.By for a rule that no element sets.
 const byDefault = "default"
 
-// Explain reports which XML elements determine the rules of a process. The values equal the results of
-// [Set.Application] and [Set.Program], and starting has the same meaning as in Set.Application.
+// Explain reports which XML elements determine the rules of a process. The rule values in the Explanation are
+// the same that [Set.Application] and [Set.Program] return. The parameter named starting is the default
+// starting strategy, as in Set.Application.
 func (s *Set) Explain(applicationName, processName string, starting StartingStrategy) Explanation {
 	if s.fallsBackForApplication(applicationName) {
 		return s.fallback.Explain(applicationName, processName, starting)

@@ -34,8 +34,9 @@ func (s *Set) fallsBackForProgram(applicationName, processName string) bool {
 	return own == nil && former != nil || s.fallsBackForApplication(applicationName)
 }
 
-// explainKeptQuorum corrects the partition policy in decisions if the effective policy comes from the other of
-// two combined sets.
+// explainKeptQuorum corrects the partition_policy entry in decisions for a Set that has a fallback. The policy
+// in force is Quorum if either the new rules or the fallback rules say so. It can therefore differ from the
+// policy of the set that decisions was computed from.
 func explainKeptQuorum(decisions []Decision, inForce PartitionPolicy) {
 	for i, d := range decisions {
 		if d.Rule == "partition_policy" && d.Value != inForce.String() {

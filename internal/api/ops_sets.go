@@ -28,8 +28,8 @@ type SetPlan struct {
 	Sum   string `xmlrpc:"sum"`
 	// New is true if at least one node does not have these files yet.
 	New bool `xmlrpc:"new"`
-	// Ends describes the roll-out in progress that a rollback would abort. If it is set, the rest of the plan
-	// is empty.
+	// Ends is set if the request is a rollback that would abort a roll-out in progress, and describes that
+	// roll-out. The other fields of the SetPlan are then empty.
 	Ends  string     `xmlrpc:"ends"`
 	Nodes []NodePlan `xmlrpc:"nodes"`
 	// Rules has one line for each application whose rules change.

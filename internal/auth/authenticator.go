@@ -46,8 +46,8 @@ type Route struct {
 	// AuthorizesItself is true if the handler checks the caller's role and programs. Otherwise changes need the
 	// admin role (see [Operable]), and users who are limited to some programs are rejected.
 	Judges bool
-	// HasAPIKeys is true if the handler has its own API keys, and authenticates the requests that have no
-	// login.
+	// HasAPIKeys is true if the handler has its own API keys. Requests without a login are then passed to the
+	// handler, which must authenticate them itself.
 	Keys bool
 	// NeedsVerifiedCaller restricts the route to verified callers; see [RequireVerified].
 	Verified bool
@@ -207,8 +207,8 @@ func parseCredentials(r *http.Request) (name, password string) {
 	return name, password
 }
 
-// requiresLogin reports whether a request must have valid credentials. A request that names a configured user
-// always must. If no login is required, any credentials in the request are ignored.
+// requiresLogin reports whether a request must have valid credentials. The result is always true if name is a
+// configured user. When the result is false, any credentials that the request carries are ignored.
 func (a *Authenticator) requiresLogin(users map[string]*principal, name, password string, keys bool) bool {
 	switch {
 	case users[name] != nil:

@@ -64,8 +64,11 @@ func (g *Gate) AdmitContext(ctx context.Context) (context.Context, error) {
 	return Limited(caller.With(ctx, client)), nil
 }
 
-// ProtectPeer authorizes the requests of peers, whose signatures have been checked already. An essential route is
-// needed to keep programs running, so it stays open while the node distrusts its peers.
+// ProtectPeer authorizes the requests of peers, whose signatures have been checked already.
+//
+// A node distrusts its peers if it has users who must log in, but does not authenticate the peers. It then
+// rejects their requests, unless isEssential is true. Set isEssential for routes that the cluster needs to keep
+// programs running.
 func (g *Gate) ProtectPeer(h http.Handler, isEssential bool) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, err := g.AdmitContext(r.Context())

@@ -19,9 +19,9 @@ func (t *Token) encodedSize() int {
 	return len(data) + len(",")
 }
 
-// fitsInList reports whether the token list stays within its size limit if fresh is added. A token that reuses
-// the name of a revoked or expired token may exceed the limit by a quarter, so that reusing a name works on a
-// full list.
+// fitsInList reports whether the token list has room for the new token fresh. If the new token reuses the name
+// of a revoked or expired token, the list may exceed its size limit by a quarter, so that a name can be reused
+// even when the list is full.
 func fitsInList(fresh Token, all []Token) bool {
 	const slack = maxListBytes / 4
 	size, limit := fresh.encodedSize(), maxListBytes

@@ -201,8 +201,8 @@ type SaveTerm struct{ Term uint64 }
 // SaveFrozen replaces the Frozen records on disk. The next run of the node passes them in Config.Frozen.
 type SaveFrozen struct{ Frozen []Frozen }
 
-// DisableAutorestart turns off the local autorestart of a process, because the cluster handles its crashes with
-// a running failure strategy for the whole application.
+// DisableAutorestart turns off the local autorestart of a process. When the process crashes, the cluster reacts
+// instead: it applies the process's running_failure_strategy, which acts on the whole application.
 type DisableAutorestart struct{ Namespec process.Namespec }
 
 // EnableAutorestart reverts DisableAutorestart when the node leaves the cluster and runs standalone.

@@ -155,8 +155,8 @@ func (c *Core) dropHandledLosses() {
 	})
 }
 
-// takeOverLost copies the lost processes and pending starts of all running nodes when the local node becomes
-// Master.
+// takeOverLost runs when the local node becomes Master. Each running node publishes the processes that it knows
+// to be lost, and the starts that are still pending. takeOverLost adds both to the local node's own lists.
 func (c *Core) takeOverLost() {
 	for _, n := range c.runningNodes() {
 		for _, ns := range n.modes.Lost {

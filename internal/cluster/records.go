@@ -64,8 +64,9 @@ func (c *Core) writeRecord(name process.Namespec, intent Intent) {
 	c.publishRecord(Record{Name: name, Intent: intent, Clock: max(c.records.clock+1, int64(c.wallNow()*1e6))})
 }
 
-// amendRecord publishes a record that is derived from the current records of a process. Its clock is just above
-// theirs, so it loses against a later user request that the local node has not received yet.
+// amendRecord publishes a record that is derived from the current records of a process. When records conflict,
+// the higher clock wins. The new record's clock is only one above that of the current records, so that a later
+// user request still wins, even if the local node has not received that request yet.
 func (c *Core) amendRecord(p *proc, intent Intent) {
 	clock := max(c.records.byName[p.ns].Clock, c.records.byName[p.app.placeholder.ns].Clock)
 	c.publishRecord(Record{Name: p.ns, Intent: intent, Clock: clock + 1})

@@ -50,8 +50,8 @@ func (c *Core) ordersInFlight(n *node) (count int) {
 // again, because the loads may have changed.
 func (c *Core) resumeQueuedCommands() {
 	freeSlots := map[*node]int{}
-	// full remembers the last node found without a free slot, which saves a map lookup for each of its
-	// commands.
+	// full is the last node that was found to have no free slot. Further commands for that node are skipped
+	// without a lookup in freeSlots.
 	var full *node
 	next := func(cmd *command) bool {
 		if !cmd.isQueued || full != nil && cmd.node == full {

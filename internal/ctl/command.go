@@ -53,8 +53,8 @@ type command struct {
 	summary string
 	tool    toolSpec
 	flags   []flag
-	// passesArgs is set if the words after the name argument go to a program or subcommand, and are not parsed
-	// as flags.
+	// passesArgs is set if the command takes the name of a program or subcommand, and forwards all words after
+	// that name to it. Those words are not parsed as flags.
 	passesArgs bool
 	// strategies lists the valid values of the first argument. It is nil if the command takes no strategy.
 	strategies []string
@@ -63,7 +63,8 @@ type command struct {
 	firstPatternArg int
 	// minArgs is the minimum number of arguments.
 	minArgs int
-	// maxArgs is the maximum number of arguments, or unlimited. A value below minArgs means exactly minArgs.
+	// maxArgs is the maximum number of arguments. Use the constant "unlimited" for no maximum. If maxArgs is
+	// less than minArgs, the command takes exactly minArgs arguments.
 	maxArgs int
 	// argCountMessage is the error text for too few or too many arguments.
 	argCountMessage string

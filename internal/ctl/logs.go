@@ -131,9 +131,9 @@ func (c *control) listLines(ctx context.Context, in *invocation, members rpc.Map
 	return cmp.Or(c.reportBadArgument(err), out.Flush())
 }
 
-// copyLines prints the log lines of one HTTP response. It returns the position at which an upgraded daemon can
-// resume the stream. It also stores the time of the last line in since, for a daemon that cannot use that
-// position.
+// copyLines prints the log lines of one HTTP response. It returns the position at which the daemon can resume
+// the stream after an upgrade. It also sets *since to the time of the last line, so that the caller can resume
+// by time if the daemon cannot use the position.
 func (c *control) copyLines(
 	ctx context.Context, query url.Values, in *invocation, since *string,
 ) (resume string, err error) {

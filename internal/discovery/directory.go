@@ -60,7 +60,7 @@ type Directory struct {
 	localProcesses func() []supervisor.Process
 	cluster        Cluster // cluster is nil on a standalone daemon.
 
-	// running has the Namespec of each local process that is an endpoint as a key.
+	// running is the set of local processes that are currently service endpoints. The keys are their Namespecs.
 	running sync.Map
 	// changes counts the changes of local processes. An increment invalidates the cached snapshot.
 	changes atomic.Uint64
@@ -76,8 +76,9 @@ type cachedSnapshot struct {
 	snapshot *Snapshot
 }
 
-// New returns the Directory of a node. It must be called before any process changes its state. After an
-// in-place upgrade, some processes are already running.
+// New returns the Directory of a node. It reads the current state of the local processes, because some are
+// already running after an in-place upgrade. The Directory learns of later changes through events, so New must
+// be called before any process changes its state.
 func New(node string, localProcesses func() []supervisor.Process, c Cluster) *Directory {
 	d := &Directory{node: node, localProcesses: localProcesses, cluster: c}
 	for _, p := range localProcesses() {

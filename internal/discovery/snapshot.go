@@ -18,8 +18,8 @@ type Snapshot struct {
 	Unheard []string
 	// Doubtful holds the services that the unreachable peers offered when this node last had contact with them.
 	Doubtful map[string]bool
-	// HasStrangers is true if there may be a peer from which this node has never received state, so that its
-	// services are unknown.
+	// HasStrangers is true if the cluster may contain a peer that has never sent its state to this node. Such a
+	// peer could offer any service.
 	HasStrangers bool
 }
 

@@ -30,8 +30,8 @@ func (w *Worker) Sub(name string) *Worker {
 	return w.registry.findOrAdd(&w.subs, w.name, name)
 }
 
-// Set changes the status of the worker. It ignores the current status and invalid transitions; for example, a
-// Terminating worker can only become Terminated.
+// Set changes the status of the worker to s. It does nothing if the worker already has that status, or if the
+// transition is invalid; for example, a Terminating worker can only become Terminated.
 func (w *Worker) Set(s Status) {
 	if w == nil || !w.set(s) {
 		return

@@ -119,8 +119,9 @@ func (s *Sockets) add(address string, socket io.Closer) {
 	}
 }
 
-// unlessFrozen calls f while Freeze is blocked, so that the next binary inherits the changes of f. If Freeze
-// has already run, unlessFrozen returns false without calling f.
+// unlessFrozen calls f and returns true. It holds the lock during the call, so that Freeze cannot run
+// concurrently and the next binary inherits the changes that f makes. If Freeze has already run, unlessFrozen
+// returns false without calling f.
 func (s *Sockets) unlessFrozen(f func()) bool {
 	if s != nil {
 		s.mu.Lock()

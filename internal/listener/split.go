@@ -89,8 +89,9 @@ func (s *Split) Drain(timeout time.Duration) {
 	}
 }
 
-// Close closes the listener, the outlets, and the connections that have not been accepted from an outlet yet.
-// It returns when all goroutines of the Split have ended. It may be called more than once.
+// Close closes the underlying listener and the three listeners that it feeds (HTTP, Streams and Packets). It
+// also closes the connections that are still waiting to be accepted from those three. It returns when all
+// goroutines of the Split have ended. It may be called more than once.
 func (s *Split) Close() error {
 	s.stop()
 	err := s.ln.Close()

@@ -6,8 +6,9 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
-// availability holds the inputs that determine this node's cluster.Availability. The result is the value that
-// the daemon wants, or Draining while a user drains the node.
+// availability holds the two inputs that determine this node's cluster.Availability: the value that the daemon
+// has set (wanted), and a drain that a user has requested. The drain raises the effective value to at least
+// Draining.
 type availability struct {
 	// mu is held while the events for the core are queued, so that changes arrive in order.
 	mu     sync.Mutex

@@ -14,8 +14,8 @@ import (
 const (
 	// leaveTimeout limits the time spent announcing to the peers that this node leaves.
 	leaveTimeout = 500 * time.Millisecond
-	// instanceDeltaDelay is how long a change in this node's view of a peer may be delayed for batching, per
-	// gossip.NodesPerScaleStep nodes in the cluster.
+	// Changes in this node's view of its peers are delayed so that they can be sent in batches. The maximum
+	// delay grows with the cluster: every gossip.NodesPerScaleStep nodes add one instanceDeltaDelay.
 	instanceDeltaDelay = 400 * time.Millisecond
 	// A discovered node is forgotten when it has been down for forgetAfter. The driver checks that every
 	// forgetTicks ticks.

@@ -121,8 +121,8 @@ func hasChanged(current, published cluster.ProcessInfo) bool {
 	return current != published
 }
 
-// reportMissingPeers reports to the core that peers have left if they did not join again after an in-place
-// upgrade.
+// reportMissingPeers finds the peers that have not rejoined since this node's in-place upgrade, and sends the
+// core a PeerLeft event for each.
 func (n *Node) reportMissingPeers(driverCtx context.Context) {
 	for _, i := range n.View().Instances {
 		if !n.member(i.Identifier).Joined {

@@ -60,7 +60,8 @@ func (s *step) runClusterJob(due time.Time) {
 		s.m.Due = latest
 		s.emit(ClaimLease{})
 	case isLate && s.m.PendingRun == latest:
-		// A daemon that has just started does not know yet whether the run was missed, or which node is chosen.
+		// Do not start the overdue run yet; it stays in PendingRun. A daemon that has just started does not
+		// know yet whether the cluster really missed that run, or which node should run the job.
 	case isChosen:
 		s.runNow(latest)
 	}

@@ -43,8 +43,9 @@ func LegacySpawnErrKind(text string) SpawnErrKind {
 	return SpawnErrOther
 }
 
-// LegacyWaitKind returns what a start waits for, given the text of an earlier release. For dependencies, which were
-// written as "db (BACKOFF), cache (unknown)", it also returns their names.
+// LegacyWaitKind parses the free text with which earlier releases described why a start is waiting, and returns
+// the matching WaitKind. If the text lists dependencies, as in "db (BACKOFF), cache (unknown)", it also returns
+// their names.
 func LegacyWaitKind(text string) (WaitKind, NameList) {
 	var names []string
 	for item := range strings.SplitSeq(text, ", ") {

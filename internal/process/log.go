@@ -44,7 +44,8 @@ type LogSpec struct {
 	RotateAt string `json:"RotateAt,omitempty"`
 	// Owner owns new files. Nil means the owner of the previous file, and at first the user of the daemon.
 	Owner *Owner `json:"Owner,omitempty"`
-	// Mode has the permissions of new files. 0 means those of the previous file, and at first what the umask leaves.
+	// Mode holds the permission bits of new log files. If Mode is 0, a new file gets the permissions of the
+	// previous file. If there is no previous file, the umask determines them.
 	Mode int `json:"Mode,omitempty"`
 }
 

@@ -94,7 +94,8 @@ type Memory struct {
 	NextRun time.Time `json:"next_run,omitzero"`
 	// Due is the scheduled time of the current run in Unix seconds, or 0 if a user started the run.
 	Due int64 `json:"due,omitempty"`
-	// Planned is true while NextRun is only displayed, because the daemon has not finished starting.
+	// Planned is true while the daemon is still starting. NextRun is then shown to users, but does not trigger
+	// a run yet.
 	Planned bool `json:"planned,omitempty"`
 	// RunQueued is true if another scheduled run starts as soon as the current run ends.
 	RunWaits bool `json:"run_waits,omitempty"`

@@ -15,9 +15,10 @@ type Rollout struct {
 	Rollback string `json:"rollback,omitempty"`
 }
 
-// recordRollout remembers the deployment that causes a start. A restart keeps the last deployment. A requested
-// start after more than a minute of downtime clears it, because other versions may have been installed in the
-// meantime.
+// recordRollout updates the record of which deployment the process is running. If a deployment caused the
+// current start, that deployment is recorded. An ordinary restart leaves the record unchanged. A requested
+// start after more than a minute of downtime clears the record, because another version may have been installed
+// while the process was down.
 func (s *step) recordRollout() {
 	switch by := s.cause.By; {
 	case by.Rollout != "":

@@ -88,8 +88,9 @@ func (s *step) logMissedRuns(due time.Time) {
 }
 
 // handleClockJump adjusts the next run after the wall clock was set. After a forward jump, a skipped run is due
-// immediately. After a backward jump, the next run is the scheduled time closest to the originally planned
-// moment, so that finished runs are not repeated. An interval keeps its remaining time.
+// immediately. After a backward jump, the remaining wait stays about the same, so that finished runs are not
+// repeated: NextRun is shifted by the jump, and then rounded to the nearest future time in the schedule. A job
+// that runs at a fixed interval keeps its remaining wait exactly.
 func (s *step) handleClockJump(by time.Duration) {
 	planned := s.m.NextRun.Add(by)
 	switch {

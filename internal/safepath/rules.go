@@ -31,7 +31,9 @@ func (w *walker) checkOpened(st *unix.Stat_t, access Access) error {
 	if err := w.checkFile(st, access); err != nil || w.procLink {
 		return err
 	}
-	// A user who removes a hard link right after the open makes the file look as if it had only one name.
+	// An attacker could remove a hard link just after the file was opened through it, so that st shows only one
+	// link. To detect this, look up the name again. If the name no longer leads to the same file, count the
+	// removed link in the check.
 	named, err := w.statName()
 	if err == nil && sameFile(&named, st) {
 		return w.checkHardLink(&named, access)
@@ -84,9 +86,12 @@ func (w *walker) allowsLink(link foreignLink, dir, file *unix.Stat_t, access Acc
 	return owner.canAccess(access, file, w.path())
 }
 
-// isOutputSink reports whether a file is /dev/null, or is this process's stdout or stderr pipe or terminal and
-// is only written to. Container images often link log files to these, and chown -R makes the program's user the
-// owner of the links.
+// isOutputSink reports whether one of the following is true:
+//
+//   - The file is /dev/null.
+//   - The access is write-only, and the file is the pipe or terminal of this process's stdout or stderr.
+//
+// Container images often link log files to these, and chown -R makes the program's user the owner of the links.
 func isOutputSink(file *unix.Stat_t, access Access) bool {
 	if fileType(file) == unix.S_IFCHR && uint64(file.Rdev) == unix.Mkdev(1, 3) {
 		return true

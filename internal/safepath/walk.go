@@ -125,8 +125,9 @@ func (w *walker) enter(name string, flag int) error {
 	return nil
 }
 
-// updateForeignLinks checks the followed links of untrusted users against the current directory. It runs before
-// each component of the remaining path is looked up.
+// updateForeignLinks updates the list of followed symbolic links that untrusted users own. It marks a link as
+// blocked if the link's owner may not search the current directory, and drops links that need no more checks.
+// It runs before each component of the remaining path is looked up.
 func (w *walker) updateForeignLinks(rest string) error {
 	if len(w.foreign) == 0 {
 		return nil

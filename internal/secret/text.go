@@ -13,12 +13,15 @@ var (
 	plainAuthority = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`^(\[[^\]@]*\]|[^:@/?#]*)(:[0-9]+)?(/|$)`)
 	})
-	// loginWithSlash matches a URL after its scheme if it seems to begin with a host, but an "@" follows. The "host" is
-	// then probably a login with a slash in it: a user and the digits that begin a password, or a token without dots.
+	// loginWithSlash is applied to the part of a URL after "://". It matches a login that contains a slash, and
+	// whose beginning could therefore be mistaken for a host. There are two forms: a password that starts with
+	// digits and looks like a port ("user:123/abc@host"), and a token without dots before the slash
+	// ("abc/def@host").
 	loginWithSlash = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`^[^:@/?#\[]*:[0-9]+[/?#].*@|^[^.:@/?#\[]+/[^?#]*@`)
 	})
-	// userPage matches a URL after its scheme if its only "@" begins the last element of the path, as in /users/@me.
+	// userPage is applied to the part of a URL after "://". It matches addresses such as "host/users/@me",
+	// where the only "@" starts the last path element and so does not indicate a login.
 	userPage = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[^@]*/@\w+$`) })
 	// bareLogin matches user:password@ in an address that lacks its scheme.
 	bareLogin = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`[^'"=@]*:.*@`) })
@@ -91,10 +94,15 @@ func redactAddress(word string) string {
 	return strings.Join(parts, "://") + maskedQuery
 }
 
-// RedactCommand masks the secrets that can be recognized in a command line: the parts of URLs that [RedactURLs]
-// masks, the path of each web address because it may be a webhook, HTTP headers with credentials, and the values of
-// flags and variables that are named like passwords, and what [RedactIndented] masks. It cannot recognize a password
-// that is an ordinary argument.
+// RedactCommand masks the secrets that can be recognized in a command line:
+//
+//   - the parts of URLs that [RedactURLs] masks
+//   - the path of each web address, because the address may be a webhook
+//   - HTTP headers with credentials
+//   - the values of flags and variables that are named like passwords
+//   - everything that [RedactIndented] masks
+//
+// It cannot recognize a password that is an ordinary argument.
 func RedactCommand(line string) string {
 	var redactor argRedactor
 	return shellWord().ReplaceAllStringFunc(RedactIndented(line), redactor.redact)
@@ -113,7 +121,8 @@ func RedactArgs(args []string) []string {
 // argRedactor redacts the words of one command, in their order.
 type argRedactor struct {
 	previous string // previous is the word before the current one.
-	// passwordFlag is the password flag of the most recent program in the command that passwordFlags lists.
+	// passwordFlag is the flag that introduces a password, such as "-p" after the word "mysql". It is set
+	// whenever a word names a program in passwordFlags.
 	passwordFlag string
 	// inVariables is true after the start of an environment option that was indented by mistake, and so became
 	// part of the command. All remaining words are masked.

@@ -42,7 +42,8 @@ type Folder struct {
 	isStarting bool
 	// unwritten holds the content that could not be written yet, by file name.
 	unwritten map[string][]byte
-	// ignored maps the names of files that must be neither read nor written to the reason.
+	// ignored lists the files that must be neither read nor written. The key is the file name, and the value is
+	// the reason.
 	ignored map[string]error
 	// needsSync is true if the directory was just created and its parent has not been synced.
 	needsSync bool

@@ -94,7 +94,8 @@ func (f *Folder) migrate() {
 	}
 }
 
-// copyFrom writes the migration marker and copies the directory from into the state directory.
+// copyFrom writes the migration marker, and then copies the contents of the given directory to the state
+// directory.
 func (f *Folder) copyFrom(from string) error {
 	err := f.claim(true)
 	if err == nil {

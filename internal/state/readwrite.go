@@ -120,7 +120,8 @@ func (f *Folder) restore(name string, check func([]byte) error, cause error) ([]
 		return nil, damaged
 	}
 	f.logger.Error("state file was damaged: its copy is used", "file", path, "kept", movedTo, "error", damaged.Err)
-	// A write error is either logged or occurs again on the next write.
+	// Restore the file from its copy. It is safe to ignore an error here: either write logs the error, or the
+	// next write fails in the same way and reports it.
 	f.write(name, data, false)
 	return data, nil
 }

@@ -6,9 +6,10 @@ import (
 	"strings"
 )
 
-// keepUnknown copies the fields of old that the type of from does not declare into object, which is the JSON of
-// from. It recurses into nested structs. Declared fields that were omitted because they are empty are not
-// copied.
+// keepUnknown preserves JSON fields that a Go type does not know. The map "object" is the JSON encoding of the
+// value "from", and "old" is the JSON that was stored before. Each field of "old" that the value's type does
+// not declare is copied to "object", also within nested structs. Declared fields that were omitted because they
+// are empty are not copied.
 func keepUnknown(object, old map[string]json.RawMessage, from any) {
 	mergeUnknown(object, old, reflect.TypeOf(from))
 }

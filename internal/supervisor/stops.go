@@ -6,7 +6,8 @@ import (
 
 // A roll-out never starts a process that was stopped on request, so a replacement process inherits the stop.
 
-// inheritedStop describes the requested stop of a process that is about to be replaced.
+// inheritedStop records whether a process was stopped on request before a roll-out replaces it. The new process
+// inherits this state, so that it stays stopped too.
 type inheritedStop struct {
 	stopped bool // stopped is true if a request has stopped the process.
 	// byUser is true if the stop is also persisted across daemon restarts, through restore_state or the job

@@ -26,7 +26,8 @@ type TrialConfig struct {
 	Sequenced func(process.Namespec) bool
 	// OneShot reports whether a process is meant to exit (the rule wait_exit).
 	OneShot func(process.Namespec) bool
-	// Drained keeps the trial from starting a process that is down, unless the process is in Ran.
+	// Drained is true if this node is drained, and so should not take on new work. The [Trial] then does not
+	// start a process that is down, unless the process is listed in Ran.
 	Drained bool
 	// WaitUnlocked blocks until the processes of a group may be stopped.
 	Unlocked func(ctx context.Context, group string)

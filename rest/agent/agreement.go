@@ -33,7 +33,8 @@ type Agreement struct {
 	WorkloadEnded Seconds `json:"WorkloadEnded"`
 	// ProtocolEnded is when the Master was notified of the end.
 	ProtocolEnded Seconds `json:"ProtocolEnded"`
-	// ForceTerminated is when a starting daemon found the agreement still open and ended it.
+	// ForceTerminated is set if the daemon's previous run never recorded the end of this Agreement. It is the
+	// time at which the daemon, during its next startup, marked the Agreement as ended.
 	ForceTerminated Seconds `json:"ForceTerminated"`
 	// Reason is the code for why the agreement ended, or 0 while it is active.
 	Reason            int    `json:"Reason"`

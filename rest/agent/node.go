@@ -161,8 +161,9 @@ func register(c *call) error {
 	return c.writeJSON(http.StatusCreated, c.nodeBody(c.agent.Node()))
 }
 
-// rejoinID repairs the id and the token that "hzn register -n ID:TOKEN" sends for a node whose id has a colon, as
-// HOST:PORT does. hzn splits its argument at the first colon, so the rest of the id arrives in front of the token.
+// rejoinID returns the correct node ID and token for a request from "hzn register -n ID:TOKEN". hzn splits that
+// argument at the first colon, which is wrong if the ID itself contains a colon. For example,
+// "host:9001:secret" arrives as the ID "host" and the token "9001:secret".
 func rejoinID(nodeID, id, token string) (string, string) {
 	first, rest, hasColon := strings.Cut(nodeID, ":")
 	if own, found := strings.CutPrefix(token, rest+":"); hasColon && id == first && found {

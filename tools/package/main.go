@@ -25,13 +25,15 @@ func main() {
 	}
 }
 
-// architecture is a build target, with its names in file names, in Go and in nfpm.
+// architecture is a build target. The field name appears in the names of release files, goarch and goarm are
+// the values of GOARCH and GOARM, and nfpm is the target's name in the packaging tool nfpm.
 type architecture struct{ name, goarch, goarm, nfpm string }
 
 var architectures = []architecture{
 	{name: "amd64", goarch: "amd64", goarm: "", nfpm: "amd64"},
 	{name: "arm64", goarch: "arm64", goarm: "", nfpm: "arm64"},
-	// The build targets ARMv6, because Raspberry Pi OS also installs armhf packages on it, as on a Pi Zero.
+	// The armv7 package is compiled for ARMv6, because Raspberry Pi OS also installs armhf packages on ARMv6
+	// boards such as the Pi Zero.
 	{name: "armv7", goarch: "arm", goarm: "6", nfpm: "arm7"},
 }
 

@@ -261,9 +261,11 @@ func (s *Story) runStep(t *testing.T, step step) {
 // startCommandPattern matches the commands that start a node.
 var startCommandPattern = regexp.MustCompile(`(?m)^((?:\w+=\S+ )*(?:bin/)?supvisors)( -c .*)?$`)
 
-// checkConfigs runs "supvisors check" for each node that the commands start, and fails on any finding except
-// two kinds. Notes are allowed, because the shared rules may match no program on one node. A standalone node
-// reports the same as a warning that ends in "here".
+// checkConfigs runs "supvisors check" for each node that the commands start, and fails the test on any finding.
+//
+// There are two exceptions, because the nodes share their rules, and a rule may match no program on a given
+// node. A cluster node reports this as a note, so all "note:" lines are allowed. A standalone node reports it
+// as a warning, so "warning:" lines that end with the word "here" are allowed too.
 func (s *Story) checkConfigs(t *testing.T, commands string) {
 	t.Helper()
 	for _, node := range startCommandPattern.FindAllStringSubmatch(commands, -1) {

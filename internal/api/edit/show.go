@@ -56,7 +56,8 @@ type Section struct {
 	Locked string `xmlrpc:"locked"`
 	// Version identifies the current content of the section's file. It is "" if Locked is set.
 	Version string `xmlrpc:"version"`
-	// Undo has the last change of the program if that change can be undone. It has at most one element.
+	// Undo is a list of at most one element: the program's most recent change. The list is empty if there is no
+	// change that can be undone.
 	Undo []Past `xmlrpc:"undo"`
 }
 

@@ -70,7 +70,8 @@ func formatReply(r cluster.Reply) string {
 // checkShare checks a state change that the node publishes: the state transition is allowed, the Master is a
 // running instance, no node is admitted during a distribution, and the term never decreases.
 func (n *Node) checkShare(s cluster.Share) {
-	// The cluster has given up on stopping this process, even if a later update hides that fact.
+	// A forced state means that the cluster has given up on stopping the process. Stop tracking the process
+	// now, because a later update of its state may replace the forced state.
 	if f := s.Delta.Forced; f != nil {
 		maps.DeleteFunc(n.runningAtShutdown, func(p placement, _ int) bool { return p.Namespec == f.Namespec })
 	}

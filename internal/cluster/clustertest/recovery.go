@@ -224,9 +224,11 @@ var departures = []struct {
 	{name: "end", of: func(n *Node) { n.End(false) }},
 }
 
-// loseMasterDuringMove removes the Master while it is moving or restarting a process that runs on n. If n is
-// the Master, another node gets the restart request and is removed instead. The process must run again
-// afterwards.
+// loseMasterDuringMove checks that a process on n runs again after an interrupted move or restart. It drains n
+// or asks the Master for a restart, and then removes the Master by calling depart.
+//
+// If n itself is the Master, the drain case is skipped. In the restart case, the next node stands in for the
+// Master: that node receives the request, and that node is removed.
 func (w *World) loseMasterDuringMove(n *Node, name string, drain bool, after time.Duration, depart func(*Node)) error {
 	m := w.master()
 	if m == n {

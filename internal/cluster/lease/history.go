@@ -5,10 +5,13 @@ import (
 	"maps"
 )
 
-// A new Raft group starts with an empty ledger, so every node keeps the process histories on its disk. Merging
-// histories gives the same result in any order. A node proposes everything that it knows and the ledger lacks,
-// at the latest together with its lease report. A new group therefore has the histories of a majority before it
-// grants a lease.
+// The ledger is the lease state that Raft replicates. A new Raft group starts with an empty ledger, so every
+// node also keeps the History of each process on its own disk.
+//
+// A node proposes to the group all history that it knows and the ledger lacks. It does so no later than when it
+// reports its leases. A new group therefore has the histories of a majority of the nodes before it grants a
+// lease. The order of the proposals does not matter, because merging histories gives the same result in any
+// order.
 //
 // Histories influence only what a node proposes, never how an entry is applied, because older daemons ignore
 // them.

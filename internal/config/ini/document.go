@@ -170,8 +170,9 @@ func (d *Document) With(section, key, text string) *Document {
 const formatHere = "%(here)s"
 
 // expandHere replaces %(here)s in all values read so far. Like Supervisor, the loader calls it after each
-// included file, so the placeholder refers to the file that contains the value. An affected option of [DEFAULT]
-// is copied into each section. Each value is processed only once, regardless of the number of files.
+// included file, so the placeholder refers to the file that contains the value. If a section inherits a value
+// with the placeholder from [DEFAULT], the section gets its own expanded copy, and [DEFAULT] stays unchanged.
+// Each value is processed only once, regardless of the number of files.
 func (d *Document) expandHere(here string) {
 	expand := func(section string, v Value, key string) {
 		d.set(section, key, strings.ReplaceAll(v.Text, formatHere, here), v.Pos)

@@ -89,7 +89,8 @@ func checkPrivateTmp(p *program) {
 	}
 }
 
-// checkSocketFolders warns of a Unix socket in the option sockets whose folder is missing, if nothing can create it.
+// checkSocketFolders checks the Unix sockets that a program lists in its "sockets" option. It warns if the
+// folder of a socket does not exist, and neither the daemon nor a pre_start command can create that folder.
 func checkSocketFolders(p *program) {
 	if v, _ := p.option("pre_start"); v.Text != "" { // The command may create the folder.
 		return

@@ -1,14 +1,15 @@
 package eventlog
 
-// These are the event codes of the Open Horizon agent that the daemon logs. The comments give the source type,
-// and the severity if it is not Info.
+// These are the event codes of the Open Horizon agent that the daemon logs. Each event has a source, which is
+// the object that the event is about. The comments give the type of the source, and the severity if it is not
+// Info.
 const (
 	CodeRegistered            = "node_configuration_registration_complete" // The source is a Node.
 	CodeUnregistrationStarted = "start_node_unregistration"                // The source is a Node.
 	CodeUnregistered          = "node_unregistration_complete"             // The source is a Node.
 	CodePeerLost              = "node_heartbeat_failed"                    // This warning has the peer Node as source.
 	CodePeerBack              = "node_heartbeat_restored"                  // The source is the peer Node.
-	CodeUserInputRefused      = "api_user_input_error"                     // This warning has a Node as source.
+	CodeUserInputRefused      = "api_user_input_error"                     // A warning about a Node (the source).
 
 	CodeProposalReceived   = "received_proposal"                  // The source is an Agreement.
 	CodeProposalRejected   = "reject_proposal"                    // This warning has an Agreement as source.

@@ -16,7 +16,8 @@ type Source interface {
 	attribute(name string) ([]string, bool)
 }
 
-// Workload names the application of an agreement.
+// Workload identifies the application that runs under an agreement. An agreement is Open Horizon's term for the
+// Master's decision to run processes of an application on a node.
 type Workload struct {
 	URL     string `json:"url"`
 	Org     string `json:"org"`

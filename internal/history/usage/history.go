@@ -88,8 +88,8 @@ func (r *Recorder) Read(ctx context.Context, names []string, during time.Duratio
 	return h, nil
 }
 
-// unwritten returns a copy of the values of the named programs and the host that are not merged into the file
-// yet, counted up to the current time.
+// unwritten returns a copy of the values that have not been merged into the file yet, for the named programs
+// and for the host. It first brings the uptime and downtime of those programs up to date.
 func (r *Recorder) unwritten(names []string) map[int64]periodData {
 	now := time.Now()
 	r.mu.Lock()

@@ -28,7 +28,8 @@ type HostSeries struct {
 
 func isHostSeries(name string) bool { return strings.HasPrefix(name, hostPrefix) }
 
-// hostSlots returns the slots of a measurement by the names of their series.
+// hostSlots converts one measurement of the host into the stored form, which is one slot (data point) per time
+// series. The map is keyed by series name: one for memory, one for CPU if known, and one for each disk.
 func hostSlots(use stats.HostUse) map[string]slot {
 	slots := map[string]slot{hostMemory: {cpu: encodePercent(use.Memory)}}
 	if use.CPU >= 0 {

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// minute is the finest time step, in milliseconds. periodSteps is the number of such steps in a period,
-	// which is the unit of merging and one step of the coarse level.
+	// minute is the finest time step, in milliseconds. A period consists of periodSteps such steps. New values
+	// are merged into the file one period at a time, and the week-long history keeps one value per period.
 	minute      = 60_000
 	periodSteps = 10
 	// maxPrograms is the maximum number of programs recorded per period. Further programs are ignored.

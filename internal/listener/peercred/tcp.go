@@ -30,8 +30,9 @@ func querySockDiag(remote, local netip.AddrPort) (uid uint32, err error) {
 	case err != nil:
 		return 0, err
 	case found.Peer != local.Port() || found.Inode == 0:
-		// A different peer port means that Find matched a listening socket. Inode 0 means that the socket is closed.
-		// The kernel reads the inode after the user, so a non-zero inode proves that the user is valid.
+		// A different peer port means that Find matched a listening socket. Inode 0 means that the socket is
+		// closed, and a closed socket may report the wrong user. The kernel reads the user first and the inode
+		// second, so a non-zero inode proves that the socket was still open when the user was read.
 		return 0, errClosed
 	}
 	return found.User, nil

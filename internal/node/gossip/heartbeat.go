@@ -70,7 +70,9 @@ func (m *heartbeatMonitor) waitForTimeout(ctx context.Context) bool {
 	step := half / confirmSteps
 	timer := time.NewTimer(half)
 	defer timer.Stop()
-	// stepBegan is zero during the first half of the timeout.
+	// The first half of the timeout is a single wait. The second half is split into confirmSteps short waits
+	// (steps), so that a pause of this node shows up as a late step and is not blamed on the peer. stepBegan is
+	// when the current step began. It is zero during the first half.
 	var stepBegan time.Time
 	for steps := 0; steps < confirmSteps; {
 		select {

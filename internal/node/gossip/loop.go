@@ -288,9 +288,11 @@ func (l *loop) reportLeft(p *peer, reason Reason) {
 	}
 }
 
-// handleStreamDown sends StreamDown if the stream was open, and otherwise logs and reports why it cannot be
-// opened. If gossip shows a later epoch, the peer is reported as restarted even though its new stream is
-// unreachable.
+// handleStreamDown handles a failure of the event stream from a peer. If the stream was open, it sends
+// StreamDown. Otherwise it logs and reports why the stream cannot be opened.
+//
+// In the second case, gossip may show that the peer has a later epoch, which means that the peer has restarted.
+// The restart is then reported at once, without waiting for a stream to open.
 func (l *loop) handleStreamDown(p *peer, err error) {
 	if p.isStreamUp {
 		p.isStreamUp = false

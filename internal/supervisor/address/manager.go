@@ -169,7 +169,8 @@ func (k *Keeper) Release(holder any) {
 	k.removeUnused()
 }
 
-// RemoveUnused removes the added addresses that have no holder. Call it after the last Resume.
+// RemoveUnused removes the IP addresses that the daemon added to the host and that no process claims any more.
+// Call it after the last Resume.
 func (k *Keeper) RemoveUnused() { k.Release(nil) }
 
 // RemoveAll removes all added addresses, even those of a holder that hangs.

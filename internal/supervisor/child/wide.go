@@ -50,7 +50,8 @@ func (o *output) countRead(size int) {
 	}
 }
 
-// widen implements widener. The pipe stays as it is if too many are wide, or if the kernel refuses.
+// widen implements widener: it enlarges the kernel buffer of the stream's pipe to wideSize. The pipe keeps its
+// size if maxWide pipes are already enlarged, or if the kernel refuses.
 func (c *osChild) widen(stream Stream) {
 	if c.system.widePipeCount.Add(1) <= maxWide && growPipe(c.fds[stream]) {
 		c.wide[stream] = true

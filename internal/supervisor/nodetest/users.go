@@ -53,7 +53,8 @@ func (n *node) sendRequest(r *request) {
 			err = n.operate(r, r.verb)
 		case "update", "update --rolling":
 			err = n.update(r)
-			// The admin retries, because a process may have been started between its stop and its replacement.
+			// An update first stops a process and then replaces it. The update fails if another simulated user
+			// starts the process in between, so the admin user retries up to three times.
 			for range 3 {
 				if err != nil && r.user == "admin" {
 					err = n.update(r)

@@ -13,8 +13,9 @@ import (
 // daemonVariable is set in the environment of a test binary that runs as the daemon.
 const daemonVariable = "SUPVISORS_TEST_AS_DAEMON"
 
-// IsDaemon reports whether a host has started this test binary as its daemon. The programs of that daemon inherit the
-// property, so TestMain must call fakeprog.Dispatch first.
+// IsDaemon reports whether a [Host] started this test binary to run as the daemon. It checks an environment
+// variable that the daemon's child processes inherit, so it is true in those too. TestMain must therefore call
+// fakeprog.Dispatch before IsDaemon.
 func IsDaemon() bool { return os.Getenv(daemonVariable) != "" }
 
 // Command returns a command that runs the host's binary with args, in the host's directory and with its tag. The caller

@@ -114,7 +114,8 @@ func announceAndStopSlowly(args []string) {
 func traceLife(args []string) {
 	stop := catch(syscall.SIGTERM)
 	note := func(step string) {
-		file := openForAppend(args[0]) // Tests remove the file between the steps.
+		// Reopen the file for each line, because a test may have removed it since the previous line.
+		file := openForAppend(args[0])
 		defer file.Close()
 		fmt.Fprintln(file, args[1], step)
 	}

@@ -35,7 +35,8 @@ func Kill(t testing.TB, tag string, timeout time.Duration) {
 	}
 }
 
-// eachMatching yields the live processes in whose environment isTag accepts an entry.
+// eachMatching yields the PID and the environment of each live process that has a tag. A process has a tag if
+// isTag returns true for one of its "NAME=value" environment entries.
 func eachMatching(isTag func(entry string) bool) iter.Seq2[int, []string] {
 	return func(yield func(int, []string) bool) {
 		files, _ := filepath.Glob("/proc/[0-9]*/environ")
