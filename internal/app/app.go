@@ -44,7 +44,7 @@ func runCommand(args []string, stdout, stderr io.Writer) int {
 	if len(args) > 1 && commands[args[1]] != nil {
 		return commands[args[1]](args, stdout, stderr)
 	}
-	status := daemon.Main(args, stdout, stderr, Parts)
+	status := daemon.Main(args, stdout, stderr, OpenParts)
 	if len(args) > 1 && !strings.HasPrefix(args[1], "-") {
 		suggestCommand(args[1], stderr)
 	}

@@ -1,9 +1,15 @@
 package app
 
 import (
+	rpcapi "github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/auth/key"
+	"github.com/supvisors/supvisors/internal/daemon"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/parts/access"
 	"github.com/supvisors/supvisors/internal/parts/api"
+	"github.com/supvisors/supvisors/internal/parts/apikeys"
 	"github.com/supvisors/supvisors/internal/parts/audit"
 	"github.com/supvisors/supvisors/internal/parts/balena"
 	"github.com/supvisors/supvisors/internal/parts/cluster"
@@ -21,35 +27,382 @@ import (
 	"github.com/supvisors/supvisors/internal/parts/restapi"
 	"github.com/supvisors/supvisors/internal/parts/state"
 	"github.com/supvisors/supvisors/internal/parts/supervisor"
+	statefolder "github.com/supvisors/supvisors/internal/state"
+	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// Parts returns the parts of the daemon, in the order in which they are opened. They are closed in reverse.
-func Parts() []base.Part {
-	plan, certificates, node, membership := cluster.Parts()
-	ports, server := port.Parts()
-	return []base.Part{
-		&state.Part{},
-		&history.Part{},
-		&access.Part{},
-		plan,
-		certificates,
-		ports, // before anything touches files that a daemon with the same configuration uses
-		&leases.Part{},
-		&supervisor.Part{}, // needs the names of the node, for users and logs
-		node,
-		&deploy.Part{},
-		&notify.Part{}, // before the methods, which test its receivers
-		&api.Part{},
-		&audit.Part{}, // closed after those that act
-		&events.Part{},
-		&restapi.Part{},
-		&legacyui.Part{},
-		&dashboard.Part{},
-		&balena.Part{},
-		&horizon.Part{},
-		&dns.Part{}, // writes its files before programs start
-		&metrics.Part{},
-		server,
-		membership, // last, as only its Run ends what it begins
+// OpenParts is the daemon.Wiring of the real daemon. It creates each part from the results of earlier parts and opens
+// it. The daemon closes the parts in reverse order.
+//
+// Where two parts need each other, the earlier part has a Connect method. All Connect calls come before the HTTP
+// server opens and before any part runs.
+func OpenParts(env *base.Env, hooks *base.Hooks, opener daemon.Opener) error {
+	w := wiring{env: env, hooks: hooks, opener: opener}
+	store, err := w.openStorage()
+	if err != nil {
+		return err
 	}
+	node, err := w.openNode(store)
+	if err != nil {
+		return err
+	}
+	return w.openServices(store, node)
+}
+
+// wiring holds the arguments of OpenParts.
+type wiring struct {
+	env    *base.Env
+	hooks  *base.Hooks
+	opener daemon.Opener
+}
+
+// storageParts holds the parts that load the daemon's stored state.
+type storageParts struct {
+	state        *state.Part
+	folder       *statefolder.Folder
+	keys         *key.Keys
+	history      *history.Part
+	access       *access.Part
+	registration *horizon.RegistrationPart
+}
+
+// openStorage opens the state folder and the parts that need nothing else.
+func (w wiring) openStorage() (*storageParts, error) {
+	statePart := state.NewPart(state.Deps{Env: w.env, Hooks: w.hooks})
+	if err := w.opener.Open(statePart); err != nil {
+		return nil, err
+	}
+	folder := statePart.Folder()
+	keys := apikeys.NewPart(w.env, folder)
+	if err := w.opener.Open(keys); err != nil {
+		return nil, err
+	}
+	historyPart := history.NewPart(history.Deps{Env: w.env, Hooks: w.hooks, State: folder})
+	if err := w.opener.Open(historyPart); err != nil {
+		return nil, err
+	}
+	accessPart := access.NewPart(access.Deps{Env: w.env, Hooks: w.hooks, State: folder, Actions: historyPart.Actions()})
+	if err := w.opener.Open(accessPart); err != nil {
+		return nil, err
+	}
+	registration := horizon.NewRegistration(w.env, w.hooks, folder)
+	if err := w.opener.Open(registration); err != nil {
+		return nil, err
+	}
+	return &storageParts{
+		state:        statePart,
+		folder:       folder,
+		keys:         keys.Keys(),
+		history:      historyPart,
+		access:       accessPart,
+		registration: registration,
+	}, nil
+}
+
+// nodeParts holds the process manager, the ports and the cluster node.
+type nodeParts struct {
+	name    string
+	loader  *configfiles.Loader
+	ports   *port.Part
+	manager *supervisor.Part
+	// service holds the contributions of these parts to the RPC methods.
+	service rpcapi.Deps
+
+	// cluster, clusterNode and leases are nil for a standalone daemon.
+	cluster     *clusternode.Cluster
+	clusterNode *cluster.NodePart
+	leases      child.Leases
+}
+
+// openNode opens the ports, the process manager and, unless the daemon is standalone, the cluster node.
+func (w wiring) openNode(store *storageParts) (*nodeParts, error) {
+	plan := cluster.NewPlan(cluster.Deps{
+		Env:     w.env,
+		Hooks:   w.hooks,
+		State:   store.folder,
+		History: store.history.Log(),
+		Actions: store.history.Actions(),
+		Gate:    store.access.Gate(),
+		Joining: store.registration.Joining(),
+	})
+	if err := w.opener.Open(plan); err != nil {
+		return nil, err
+	}
+	node := &nodeParts{cluster: plan.Cluster(), name: clusternode.NodeName(w.env.Config, plan.Cluster())}
+	node.loader = configfiles.NewLoader(w.env, w.hooks, node.name)
+
+	identity := cluster.NewIdentity(plan)
+	if err := w.opener.Open(identity); err != nil {
+		return nil, err
+	}
+	node.service.Members = identity.Members()
+
+	// The ports open before any part touches files that another daemon with the same configuration may be using.
+	node.ports = port.NewPart(port.Deps{
+		Env:    w.env,
+		Hooks:  w.hooks,
+		State:  store.folder,
+		Gate:   store.access.Gate(),
+		Secure: identity.TLS(),
+	})
+	if err := w.opener.Open(node.ports); err != nil {
+		return nil, err
+	}
+
+	var leasesPart *leases.Part
+	if node.cluster != nil {
+		leasesPart = leases.NewPart(leases.Deps{
+			Env:      w.env,
+			Hooks:    w.hooks,
+			State:    store.folder,
+			History:  store.history.Log(),
+			Cluster:  node.cluster,
+			Identity: identity.Certificates(),
+		})
+		if err := w.opener.Open(leasesPart); err != nil {
+			return nil, err
+		}
+		node.leases = leasesPart
+		node.service.Owners = leasesPart
+	}
+
+	node.manager = supervisor.NewPart(supervisor.Deps{
+		Env:          w.env,
+		Hooks:        w.hooks,
+		State:        store.folder,
+		Marks:        store.history.Marks(),
+		Crashes:      store.history.Crashes(),
+		Gate:         store.access.Gate(),
+		Loader:       node.loader,
+		NodeName:     node.name,
+		Leases:       node.leases,
+		RemoteStates: plan.RemoteStates(),
+		ChildRecords: store.state.ChildRecords(),
+		Leftovers:    store.state.Leftovers(),
+		IsExclusive:  store.state.IsExclusive(),
+	})
+	if err := w.opener.Open(node.manager); err != nil {
+		return nil, err
+	}
+	store.history.Connect(node.manager.Supervisor())
+	store.access.Connect(node.cluster, node.manager.Supervisor())
+
+	if node.cluster == nil {
+		cluster.RejectPeers(w.hooks)
+		return node, nil
+	}
+	leasesPart.Connect(node.manager.Supervisor(), node.manager.Children())
+	node.clusterNode = cluster.NewNode(plan, cluster.NodeDeps{
+		Supervisor: node.manager.Supervisor(),
+		Loader:     node.loader,
+		Port:       node.ports.FirstPort(),
+	})
+	if err := w.opener.Open(node.clusterNode); err != nil {
+		return nil, err
+	}
+	node.service.Place = node.clusterNode.Place()
+	node.service.CheckRestarts = node.clusterNode.CheckRestarts
+	node.service.AuthorizeOnPeer = node.cluster.Authorize
+	return node, nil
+}
+
+// openServices opens the roll-outs, the APIs and the HTTP server, and then joins the cluster.
+func (w wiring) openServices(store *storageParts, node *nodeParts) error {
+	rollouts := deploy.NewPart(deploy.Deps{
+		Env:        w.env,
+		Hooks:      w.hooks,
+		State:      store.folder,
+		History:    store.history.Log(),
+		Actions:    store.history.Actions(),
+		Gate:       store.access.Gate(),
+		Cluster:    node.cluster,
+		NodeName:   node.name,
+		Loader:     node.loader,
+		Supervisor: node.manager.Supervisor(),
+		Children:   node.manager.Children(),
+	})
+	if err := w.opener.Open(rollouts); err != nil {
+		return err
+	}
+	if node.cluster != nil {
+		node.clusterNode.DelayStarts(rollouts.CaughtUp())
+	}
+
+	notifier := notify.NewPart(notify.Deps{
+		Env:        w.env,
+		Hooks:      w.hooks,
+		State:      store.folder,
+		History:    store.history.Log(),
+		Cluster:    node.cluster,
+		Supervisor: node.manager.Supervisor(),
+		Children:   node.manager.Children(),
+	})
+	if err := w.opener.Open(notifier); err != nil {
+		return err
+	}
+
+	service := node.service
+	service.Image = w.env.DescribeBinary
+	service.Upgrade = w.env.Upgrade
+	service.Rollouts = rollouts
+	service.CatchUp = rollouts.DescribeCatchUp
+	service.Receivers = notifier
+	methods := api.NewPart(api.Deps{
+		Env:        w.env,
+		Hooks:      w.hooks,
+		State:      store.folder,
+		History:    store.history.Log(),
+		Actions:    store.history.Actions(),
+		Marks:      store.history.Marks(),
+		Crashes:    store.history.Crashes(),
+		Gate:       store.access.Gate(),
+		Cluster:    node.cluster,
+		NodeName:   node.name,
+		Loader:     node.loader,
+		Leases:     node.leases,
+		Supervisor: node.manager.Supervisor(),
+		Children:   node.manager.Children(),
+		Disabled:   node.manager.Disabled(),
+		Service:    service,
+	})
+	if err := w.opener.Open(methods); err != nil {
+		return err
+	}
+	notifier.Connect(methods.FindErrors)
+
+	// The audit trail opens before the APIs, so that it is closed after them.
+	auditTrail := audit.NewPart(audit.Deps{
+		Env:     w.env,
+		Hooks:   w.hooks,
+		State:   store.folder,
+		History: store.history.Log(),
+		Actions: store.history.Actions(),
+		Cluster: node.cluster,
+	})
+	if err := w.opener.Open(auditTrail); err != nil {
+		return err
+	}
+	if err := w.openClientAPIs(store, node, methods, rollouts); err != nil {
+		return err
+	}
+
+	// The DNS part writes the template files before any program starts.
+	discovery := dns.NewPart(dns.Deps{
+		Env:        w.env,
+		Hooks:      w.hooks,
+		History:    store.history.Log(),
+		Cluster:    node.cluster,
+		NodeName:   node.name,
+		Supervisor: node.manager.Supervisor(),
+		Children:   node.manager.Children(),
+		Directory:  methods.Directory(),
+	})
+	if err := w.opener.Open(discovery); err != nil {
+		return err
+	}
+	rollouts.Connect(methods.Table(), methods.Directory(), discovery.Templates())
+
+	// The metrics part includes only the collectors of the parts that opened before it.
+	metricsPart := metrics.NewPart(metrics.Deps{
+		Env:        w.env,
+		Hooks:      w.hooks,
+		Cluster:    node.cluster,
+		Supervisor: node.manager.Supervisor(),
+		Rollouts:   rollouts,
+	})
+	if err := w.opener.Open(metricsPart); err != nil {
+		return err
+	}
+
+	w.opener.SetComponents(daemon.Components{
+		State:      store.folder,
+		Actions:    store.history.Actions(),
+		Loader:     node.loader,
+		Supervisor: node.manager.Supervisor(),
+		Children:   node.manager.Children(),
+		Cluster:    node.cluster,
+		CaughtUp:   rollouts.CaughtUp(),
+		CheckLoops: methods.CheckLoops,
+	})
+	server := port.NewServer(node.ports, node.cluster, node.manager.Supervisor())
+	if err := w.opener.Open(server); err != nil {
+		return err
+	}
+	if node.cluster == nil {
+		return nil
+	}
+	// The membership opens last, because only its Run method can stop what its Open method starts.
+	return w.opener.Open(cluster.NewMembership(node.clusterNode, methods.Service()))
+}
+
+// openClientAPIs opens the event interface, the REST API, the web pages, the device API and the agent API.
+func (w wiring) openClientAPIs(store *storageParts, node *nodeParts, methods *api.Part, rollouts *deploy.Part) error {
+	if node.cluster != nil {
+		eventLink := events.NewPart(events.Deps{
+			Env:     w.env,
+			Hooks:   w.hooks,
+			Gate:    store.access.Gate(),
+			Cluster: node.cluster,
+		})
+		if err := w.opener.Open(eventLink); err != nil {
+			return err
+		}
+	}
+	rest := restapi.NewPart(restapi.Deps{
+		Env:     w.env,
+		Hooks:   w.hooks,
+		Table:   methods.Table(),
+		Cluster: node.cluster,
+	})
+	if err := w.opener.Open(rest); err != nil {
+		return err
+	}
+	legacyPages := legacyui.NewPart(legacyui.Deps{
+		Env:        w.env,
+		Hooks:      w.hooks,
+		Table:      methods.Table(),
+		Cluster:    node.cluster,
+		Supervisor: node.manager.Supervisor(),
+	})
+	if err := w.opener.Open(legacyPages); err != nil {
+		return err
+	}
+	name, icon, styles := legacyPages.Branding()
+	dashboardPart := dashboard.NewPart(dashboard.Deps{
+		Env:        w.env,
+		Hooks:      w.hooks,
+		State:      store.folder,
+		Table:      methods.Table(),
+		Cluster:    node.cluster,
+		Supervisor: node.manager.Supervisor(),
+		Rollouts:   rollouts,
+		Theme:      dashboard.Look{Name: name, Icon: icon, Styles: styles},
+	})
+	if err := w.opener.Open(dashboardPart); err != nil {
+		return err
+	}
+	device := balena.NewPart(balena.Deps{
+		Env:        w.env,
+		Hooks:      w.hooks,
+		State:      store.folder,
+		Keys:       store.keys,
+		Cluster:    node.cluster,
+		Loader:     node.loader,
+		Supervisor: node.manager.Supervisor(),
+		Children:   node.manager.Children(),
+	})
+	if err := w.opener.Open(device); err != nil {
+		return err
+	}
+	return w.opener.Open(horizon.NewPart(store.registration, horizon.Deps{
+		Env:          w.env,
+		Hooks:        w.hooks,
+		State:        store.folder,
+		Keys:         store.keys,
+		Cluster:      node.cluster,
+		Supervisor:   node.manager.Supervisor(),
+		Disabled:     node.manager.Disabled(),
+		ContainerID:  device.ContainerID,
+		ReachedPeers: device.ReachedPeers,
+	}))
 }

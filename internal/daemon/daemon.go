@@ -19,6 +19,8 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/locale"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
+	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
@@ -28,7 +30,7 @@ import (
 // Main runs supervisord: it reads the flags and the configuration, and runs until a shutdown is requested. If
 // the daemon cannot start, Main prints Supervisor's error text on stderr and returns the exit status 2. A
 // detached daemon passes the error to the command that started it, which prints it.
-func Main(args []string, stdout, stderr io.Writer, parts func() []base.Part) int {
+func Main(args []string, stdout, stderr io.Writer, wiring Wiring) int {
 	saved, err := takeState()
 	if err != nil {
 		fmt.Fprintf(stderr, "Error: %s\n", err)
@@ -68,7 +70,7 @@ func Main(args []string, stdout, stderr io.Writer, parts func() []base.Part) int
 		signals:  signals.Caught,
 		upgrades: make(chan string, 1),
 		notify:   notify,
-		newParts: parts,
+		wiring:   wiring,
 		binary:   initialBinary(args[0]),
 		sockets:  supervisor.NewSockets(),
 	}
@@ -125,8 +127,8 @@ type daemonProcess struct {
 	// exitStatus is the status that the process exits with.
 	exitStatus int
 	// newParts creates the parts for a new session.
-	newParts func() []base.Part
-	sockets  *supervisor.Sockets
+	wiring  Wiring
+	sockets *supervisor.Sockets
 	// notify is nil if no service manager asked for sd_notify messages.
 	notify *notifier
 	mu     sync.Mutex
@@ -146,7 +148,7 @@ type daemonProcess struct {
 
 // loadConfig reads the configuration. The error may quote secrets, so it must go only to the daemon's stderr.
 func (p *daemonProcess) loadConfig() (*config.Config, error) {
-	cfg, err := base.LoadConfig(config.LoadWith, p.path, p.flags)
+	cfg, err := configfiles.Load(config.LoadWith, p.path, p.flags)
 	if bad, ok := errors.AsType[*config.Error](err); ok {
 		return nil, startError(bad.Reveal())
 	}
@@ -217,7 +219,7 @@ func (p *daemonProcess) logEarly(level slog.Level, text string) {
 func (p *daemonProcess) prepare(cfg *config.Config) error {
 	o := cfg.Supervisord
 	if os.Getuid() == 0 && o.User != "" && o.UID != 0 {
-		if err := base.MakeStateFolder(cfg); err != nil {
+		if err := statedir.Create(cfg); err != nil {
 			p.logEarly(slog.LevelWarn, "state directory cannot be made: "+err.Error())
 		}
 	}
@@ -303,7 +305,7 @@ func (s *session) reopenLogs(ctx context.Context) {
 func (s *session) handleSignal(ctx context.Context, sig os.Signal) {
 	name := unix.SignalName(sig.(syscall.Signal))
 	by := caller.With(ctx, caller.Caller{Door: caller.Signal})
-	s.Acted(by, name, "ok", false)
+	s.Actions.RecordAction(by, name, "ok", false)
 	switch {
 	case sig == syscall.SIGUSR1 && s.Supervisor.State() == supervisor.Shutdown:
 		s.Log.Warn(fmt.Sprintf("ignored %s indicating upgrade request (shutdown in progress)", name))
@@ -311,7 +313,7 @@ func (s *session) handleSignal(ctx context.Context, sig os.Signal) {
 		s.Log.Info(fmt.Sprintf("received %s indicating upgrade request", name))
 		s.pendingUpgrades.Add(1)
 		go func() {
-			err := s.Service.Upgrade(ctx, "")
+			err := s.Upgrade(ctx, "")
 			if err != nil && s.isHandingOver.Load() {
 				// The request stays pending, so that leaveRequests passes it to the new binary.
 				return
@@ -340,7 +342,7 @@ func (s *session) handleSignal(ctx context.Context, sig os.Signal) {
 		// The configuration is checked in the background, so that slow file I/O cannot delay a shutdown.
 		go func() {
 			defer s.pendingRestarts.Add(-1)
-			if err := s.CheckRestart(); err != nil {
+			if err := s.Loader.CheckRestart(); err != nil {
 				s.Log.Error("restart refused: " + base.OneLine(err.Error()))
 				return
 			}

@@ -27,6 +27,7 @@ import (
 	"github.com/supvisors/supvisors/internal/build"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/fork"
@@ -236,7 +237,7 @@ func (s *session) checkUpgrade(ctx context.Context, path string) error {
 // checkReopen returns an error if the new binary could not open the TLS files, the state folder or the log
 // files.
 func (s *session) checkReopen(ctx context.Context) error {
-	if err := base.CheckTLS(s.Config); err != nil {
+	if err := configfiles.CheckTLS(s.Config); err != nil {
 		return &api.UpgradeError{Kind: api.BadConfig, Text: err.Error()}
 	}
 	if err := s.State.Answers(ctx); err != nil {
@@ -266,7 +267,7 @@ func CheckUpgrade(args []string, in io.Reader, out io.Writer) int {
 		p.path, err = config.Find(flags)
 	}
 	if err == nil {
-		_, err = base.LoadConfig(config.LoadWith, p.path, flags)
+		_, err = configfiles.Load(config.LoadWith, p.path, flags)
 	}
 	if err == nil {
 		_, err = config.Restore(s.Config, p.path, flags)

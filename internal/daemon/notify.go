@@ -83,7 +83,7 @@ func (n *notifier) sendReady(s *session) {
 
 // feedWatchdog sends a keep-alive to the service manager if the daemon's internal loops are healthy.
 func (n *notifier) feedWatchdog(s *session) {
-	if n != nil && n.watchdog > 0 && s.Loops().OK {
+	if n != nil && n.watchdog > 0 && s.CheckLoops().OK {
 		n.send("WATCHDOG=1")
 	}
 }

@@ -44,8 +44,9 @@ func managedSession(t *testing.T, dir string) (*net.UnixConn, *session) {
 	}
 	t.Cleanup(func() { sup.Shutdown(context.Background()) })
 	return manager, &session{
-		Base:      base.Base{Config: cfg, Log: log, Supervisor: sup, Sockets: listener.NewSockets(nil)},
-		handovers: make(chan bool, 2),
+		Env:        base.Env{Config: cfg, Log: log, Sockets: listener.NewSockets(nil)},
+		Components: Components{Supervisor: sup},
+		handovers:  make(chan bool, 2),
 		process: &daemonProcess{notify: &notifier{
 			socket:  filepath.Join(dir, "notify"),
 			changes: make(chan struct{}, 1),

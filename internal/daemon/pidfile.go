@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/build"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -21,8 +22,8 @@ func (p *daemonProcess) writePIDFile(s *session) {
 		return
 	}
 	p.pidfile = path
-	if s.Before != "" {
-		s.Log.Info(fmt.Sprintf("supervisord upgraded from %s to %s", s.Before, build.Version))
+	if s.PreviousVersion != "" {
+		s.Log.Info(fmt.Sprintf("supervisord upgraded from %s to %s", s.PreviousVersion, build.Version))
 	} else {
 		s.Log.Info(fmt.Sprintf("supervisord started with pid %d", os.Getpid()))
 	}
@@ -49,6 +50,7 @@ func (s *session) maintainFiles(ctx context.Context) {
 		if supervisor.TendPIDFile(s.process.pidfile) {
 			s.Log.Warn("the pid file was removed, and was written again", "path", s.process.pidfile)
 		}
-		s.Ticked()
+		clockSet := s.clock.Set(time.Now()) != 0
+		s.hooks.EmitTick(clockSet)
 	}
 }

@@ -13,7 +13,11 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
+	"github.com/supvisors/supvisors/internal/heartbeat"
+	"github.com/supvisors/supvisors/internal/listener"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/schedule"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
@@ -21,10 +25,18 @@ import (
 // session is one run of the daemon with one configuration, from a start or restart until the next restart,
 // upgrade or shutdown. It opens its parts in order, runs them concurrently, and closes them in reverse order.
 type session struct {
-	base.Base
+	base.Env
+	Components
+	hooks   base.Hooks
 	process *daemonProcess
 	parts   []base.Part
-	opened  int // number of parts that open has reached, including one that failed
+
+	// admitClients closes Env.ClientsAdmitted. It may be called more than once.
+	admitClients func()
+	// started is the same channel as Env.Started.
+	started chan struct{}
+	// clock detects that the host's clock was set between two ticks.
+	clock schedule.Clock
 
 	trimmer *memoryTrimmer
 	// tick wakes maintainFiles every 5 seconds.
@@ -52,7 +64,7 @@ func (p *daemonProcess) runSession(cfg *config.Config) (next *config.Config, err
 	saved := p.saved
 	p.saved = nil
 	s := &session{
-		Base:      base.Base{Config: cfg, Path: p.path, Flags: p.flags, Bus: p.bus, Programs: p.sockets},
+		Env:       base.Env{Config: cfg, Path: p.path, Flags: p.flags, Bus: p.bus, ProgramSockets: p.sockets},
 		process:   p,
 		handovers: make(chan bool),
 		tick:      make(chan struct{}, 1),
@@ -91,30 +103,26 @@ func (s *session) open(saved *savedState) error {
 	if saved == nil {
 		saved = &savedState{}
 	} else {
-		s.Before = saved.Image.Version
+		s.PreviousVersion = saved.Image.Version
 		s.Bus.Resume(saved.Serial)
 	}
-	s.Begin(saved.Sockets)
-	s.OnChange(s.handleEvent)
-	s.OnRestart(func(_ context.Context, next *config.Config) error { return base.CheckLog(next.Supervisord.Logfile) })
-	s.Service.Image = s.describeBinary
-	s.Service.Upgrade = s.requestUpgrade
-	s.parts = s.process.newParts()
-	for _, part := range s.parts {
-		if m, ok := part.(base.Member); ok {
-			s.Members = append(s.Members, m)
-		}
-	}
-	for _, part := range s.parts {
-		s.opened++
-		if f, ok := part.(base.Freezer); ok && saved.parts[f.FrozenAs()] != nil {
-			if err := f.Thaw(saved.parts[f.FrozenAs()]); err != nil {
-				return err
-			}
-		}
-		if err := part.Open(&s.Base); err != nil {
-			return err
-		}
+	s.Workers = heartbeat.New(s.Log.Logger)
+	s.ManagerWorker = s.Workers.Add("ProcessManager")
+	s.Sockets = listener.NewSockets(saved.Sockets)
+	s.DescribeBinary = s.describeBinary
+	s.Upgrade = s.requestUpgrade
+	s.clock = schedule.NewClock(time.Now())
+	admitted := make(chan struct{})
+	s.ClientsAdmitted = admitted
+	s.admitClients = sync.OnceFunc(func() { close(admitted) })
+	s.started = make(chan struct{})
+	s.Started = s.started
+	s.hooks.OnChange(s.handleEvent)
+	s.hooks.OnRestart(func(_ context.Context, next *config.Config) error {
+		return configfiles.CheckLog(next.Supervisord.Logfile)
+	})
+	if err := s.process.wiring(&s.Env, &s.hooks, partOpener{session: s, frozen: saved.parts}); err != nil {
+		return err
 	}
 	s.Sockets.Release()
 	saved.commitUpgrade()
@@ -188,14 +196,14 @@ func (s *session) runParts(ctx context.Context) {
 		work.Go(func() { part.Run(working) })
 	}
 	work.Go(func() { s.maintainFiles(working) })
-	admitTimer := time.AfterFunc(maxStartWait, s.LetIn)
+	admitTimer := time.AfterFunc(maxStartWait, s.admitClients)
 	ready := sync.OnceFunc(func() { p.notify.sendReady(s) })
 	if s.awaitCatchUp(ready) {
 		s.Supervisor.Start()
 	}
 	admitTimer.Stop()
-	s.LetIn()
-	close(s.Started)
+	s.admitClients()
+	close(s.started)
 	ready()
 	work.Go(func() { p.notify.run(working, s) })
 	for ending := false; !ending; {
@@ -245,10 +253,7 @@ func (s *session) awaitCatchUp(ready func()) bool {
 // close closes the parts in reverse order. In an upgrade, it freezes the parts that have state to hand over.
 func (s *session) close(ctx context.Context) {
 	s.trimmer.stop()
-	for i, part := range slices.Backward(s.parts) {
-		if _, isMember := part.(base.Member); i >= s.opened && !isMember {
-			continue
-		}
+	for _, part := range slices.Backward(s.parts) {
 		var err error
 		if f, ok := part.(base.Freezer); ok && s.frozen != nil {
 			s.frozen.parts[f.FrozenAs()], err = f.Freeze(ctx)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/supvisors/supvisors/internal/app"
 	"github.com/supvisors/supvisors/internal/daemon"
-	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/fakeprog"
@@ -26,8 +25,7 @@ func TestMain(m *testing.M) {
 	case daemontest.IsDaemon():
 		go dumpGoroutinesOnSignal()
 		if os.Getenv(withTrial) != "" && os.Args[1] != "check" {
-			parts := func() []base.Part { return append([]base.Part{&trial{}}, app.Parts()...) }
-			os.Exit(daemon.Main(os.Args, os.Stdout, os.Stderr, parts))
+			os.Exit(daemon.Main(os.Args, os.Stdout, os.Stderr, openPartsWithTrial))
 		}
 		app.Main()
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/heartbeat/health"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
@@ -30,39 +31,40 @@ const withTrial = "SUPVISORS_TEST_TRIAL"
 
 // trial is a part with one contribution of each kind.
 type trial struct {
-	base *base.Base
-	fail bool
-	runs int // in all images of the daemon
+	env    *base.Env
+	hooks  *base.Hooks
+	folder *state.Folder
+	fail   bool
+	runs   int // in all images of the daemon
 }
 
-func (t *trial) Open(b *base.Base) error {
-	t.base = b
+func (t *trial) Open() error {
 	t.runs++
 	if t.fail || os.Remove("fail") == nil {
 		return errors.New("the trial has failed")
 	}
-	b.Handle("/trial", base.Login, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, "tried %d", t.runs) }))
-	b.Handle("/trial/routes", base.Login, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	t.hooks.Handle("/trial", base.Login, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, "tried %d", t.runs) }))
+	t.hooks.Handle("/trial/routes", base.Login, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		var patterns []string
-		for _, route := range b.Routes {
+		for _, route := range t.hooks.Routes() {
 			patterns = append(patterns, route.Patterns...)
 		}
 		json.NewEncoder(w).Encode(patterns)
 	}))
-	b.AddEnvironment(func(ns process.Namespec) []string { return []string{"TRIAL=" + ns.Group} })
-	b.AddHealth(func() []health.Check { return []health.Check{{Name: "trial", OK: true}} })
-	b.AddMetrics(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "trials", Help: "Trials."}, func() float64 { return 7 }))
+	t.hooks.AddEnvironment(func(ns process.Namespec) []string { return []string{"TRIAL=" + ns.Group} })
+	t.hooks.AddHealth(func() []health.Check { return []health.Check{{Name: "trial", OK: true}} })
+	t.hooks.AddMetrics(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "trials", Help: "Trials."}, func() float64 { return 7 }))
 	return nil
 }
 
 func (t *trial) Run(ctx context.Context) {
 	<-ctx.Done()
-	t.base.State.Save("trial.json", map[string]string{"ran": "to its end"})
+	t.folder.Save("trial.json", map[string]string{"ran": "to its end"})
 }
 
 func (t *trial) Close() error {
-	if t.base != nil && !t.fail {
-		t.base.Log.Info("the trial is closed")
+	if !t.fail {
+		t.env.Log.Info("the trial is closed")
 	}
 	return nil
 }
@@ -72,6 +74,34 @@ func (t *trial) FrozenAs() string { return "trial" }
 func (t *trial) Freeze(context.Context) (json.RawMessage, error) { return json.Marshal(t.runs) }
 
 func (t *trial) Thaw(runs json.RawMessage) error { return json.Unmarshal(runs, &t.runs) }
+
+// trialInserter is a daemon.Opener that opens a trial part before the part at the given position.
+type trialInserter struct {
+	daemon.Opener
+	trial    *trial
+	position int
+	opened   int
+}
+
+func (i *trialInserter) Open(part base.Part) error {
+	if i.opened == i.position {
+		if err := i.Opener.Open(i.trial); err != nil {
+			return err
+		}
+	}
+	i.opened++
+	return i.Opener.Open(part)
+}
+
+func (i *trialInserter) SetComponents(c daemon.Components) {
+	i.trial.folder = c.State
+	i.Opener.SetComponents(c)
+}
+
+// openPartsWithTrial is a daemon.Wiring that opens a trial part before the real parts.
+func openPartsWithTrial(env *base.Env, hooks *base.Hooks, opener daemon.Opener) error {
+	return app.OpenParts(env, hooks, &trialInserter{Opener: opener, trial: &trial{env: env, hooks: hooks}})
+}
 
 // TestPart: one line in the list of parts brings a route, a variable, a check of health, a metric, a file of the state, a goroutine, and what an upgrade
 // keeps.
@@ -109,7 +139,7 @@ func TestPart(t *testing.T) {
 // TestPartsThatFail: wherever a start fails, nothing is left behind.
 func TestPartsThatFail(t *testing.T) {
 	h := daemontest.NewHost(t)
-	state := func() (open []string, running int) {
+	resources := func() (open []string, running int) {
 		entries, err := os.ReadDir("/proc/self/fd")
 		if err != nil {
 			t.Fatal(err)
@@ -127,20 +157,25 @@ func TestPartsThatFail(t *testing.T) {
 	h.Write("rules.xml", "<root/>\n")
 	var open []string
 	var running int
-	for at := range len(app.Parts()) + 1 {
-		start := func() []base.Part {
-			return slices.Insert(app.Parts(), at, base.Part(&trial{fail: true}))
+	for at, isLast := 0, false; !isLast; at++ {
+		start := func(env *base.Env, hooks *base.Hooks, opener daemon.Opener) error {
+			inserter := &trialInserter{Opener: opener, trial: &trial{fail: true}, position: at}
+			if err := app.OpenParts(env, hooks, inserter); err != nil {
+				return err
+			}
+			isLast = true
+			return opener.Open(inserter.trial)
 		}
 		if code := daemon.Main([]string{"supvisors", "-c", h.Path("conf")}, io.Discard, io.Discard, start); code != 2 || !strings.Contains(h.Read("log"), "the trial has failed") {
 			t.Fatalf("%d: exit status %d, log\n%s", at, code, h.Read("log"))
 		}
 		if at == 0 { // the first one finds out what stays for the life of a process
-			open, running = state()
+			open, running = resources()
 			continue
 		}
 		wait.UntilNoProblem(t, timeout, "nothing is left", func() string {
 			runtime.GC()
-			now, more := state()
+			now, more := resources()
 			if more > running || !slices.Equal(now, open) {
 				return fmt.Sprintf("got %d goroutines and the files %q, want %d and %q", more, now, running, open)
 			}

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/api"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -49,7 +49,7 @@ func TestRulesAreReread(t *testing.T) {
 	rules("later.xml", "<root><application name=\"idle\"/></root>") // the pattern did not find it at the start
 	wantManaged(true)
 	d.Stop()
-	if log := h.Read("log"); strings.Contains(log, base.NoneManaged) || !strings.Contains(log, "the rules stay as they were") {
+	if log := h.Read("log"); strings.Contains(log, configfiles.NoneManaged) || !strings.Contains(log, "the rules stay as they were") {
 		t.Error("the log does not say which rules are in force")
 	}
 }

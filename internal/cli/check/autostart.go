@@ -8,7 +8,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -20,7 +20,7 @@ func (p *checker) checkAutostarts(cfg *config.Config, set *rules.Set) {
 	for _, section := range doc.Sections() {
 		sections[doc.Header(section)] = section
 	}
-	for _, spec := range base.ManagedAutostarts(cfg, set) {
+	for _, spec := range configfiles.ManagedAutostarts(cfg, set) {
 		pos := cfg.ProgramSection(spec.Program)
 		if _, isLimited := doc.Lookup(sections[pos], ini.NodesKey); isLimited {
 			continue

@@ -14,7 +14,8 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/lint"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/discovery/render"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -131,7 +132,7 @@ func (p *checker) report(level slog.Level, problem string) {
 
 // load reads the configuration and prints its problems. It returns nil if the daemon could not start with it.
 func (p *checker) load(path string, flags config.Flags) *config.Config {
-	cfg, err := base.LoadConfig(config.LoadWith, path, flags)
+	cfg, err := configfiles.Load(config.LoadWith, path, flags)
 	bad := &config.Error{}
 	switch {
 	case err == nil:
@@ -168,8 +169,8 @@ func (p *checker) checkExposures(cfg *config.Config, options cluster.Config) {
 	node := cfg.Supervisord.Identifier
 	lacksSecret := false
 	if cfg.Supvisors != nil {
-		node = (&base.Cluster{Options: options}).Nick()
-		lacksSecret = !cfg.Supvisors.Identity && base.ClusterSecret(cfg) == ""
+		node = configfiles.LocalNick(options)
+		lacksSecret = !cfg.Supvisors.Identity && clusternode.Secret(cfg) == ""
 	}
 	for _, e := range doctor.Exposures(cfg, cfg, node, lacksSecret) {
 		level := slog.LevelWarn
@@ -198,13 +199,14 @@ func (p *checker) reportErrors(errors []config.Problem) {
 
 // checkCluster checks the rules files and the cluster options, and returns the resulting cluster configuration.
 func (p *checker) checkCluster(cfg *config.Config) cluster.Config {
-	read, err := base.RulesReader(cfg)
+	read, err := configfiles.RulesReader(cfg)
 	if err != nil {
 		p.report(slog.LevelError, err.Error())
 	}
-	set, _ := base.LoadRules(cfg.Supvisors, base.RulesPaths(cfg.Supvisors.RulesFiles, cfg.Sets), read, slog.New(p),
-		base.NoneManaged)
-	options, err := base.ClusterOptions(context.Background(), cfg, set, slog.New(p))
+	set, _ := configfiles.LoadRules(cfg.Supvisors, configfiles.RulesPaths(cfg.Supvisors.RulesFiles, cfg.Sets), read,
+		slog.New(p),
+		configfiles.NoneManaged)
+	options, err := configfiles.ClusterOptions(context.Background(), cfg, set, slog.New(p))
 	if err != nil {
 		for line := range strings.Lines(err.Error()) {
 			p.report(slog.LevelError, cfg.SupvisorsProblem("supvisors_list", strings.TrimSpace(line)).String())

@@ -9,13 +9,13 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/node/certs"
 )
 
 // checkCertificates warns if the node or CA certificate is missing, unreadable, expired or overdue for renewal.
 func (p *checker) checkCertificates(cfg *config.Config) {
-	dir := base.StateDir(cfg)
+	dir := statedir.Current(cfg)
 	for _, name := range []string{certs.NodeCert, certs.AuthorityCert} {
 		begin, end, err := certs.Validity(filepath.Join(dir, name))
 		text := ""

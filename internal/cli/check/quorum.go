@@ -6,7 +6,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
 )
@@ -14,7 +14,7 @@ import (
 // checkVoters checks that the configured voters can form a majority that grants leases for
 // partition_policy=QUORUM.
 func (p *checker) checkVoters(cfg *config.Config, options cluster.Config) {
-	nicks := base.Voters(cfg, options)
+	nicks := clusternode.Voters(cfg, options)
 	hasStereotype := nicks == nil && len(cfg.Supvisors.CoreIdentifiers) > 0
 	if hasStereotype && len(cfg.Supvisors.Instances) == 0 {
 		p.report(slog.LevelError, cfg.SupvisorsProblem("core_identifiers",
@@ -24,7 +24,7 @@ func (p *checker) checkVoters(cfg *config.Config, options cluster.Config) {
 		p.report(slog.LevelError, cfg.SupvisorsProblem("core_identifiers",
 			"the partition_policy QUORUM needs voters, and join or multicast_group names none. Name three nodes in core_identifiers.").String())
 	}
-	if text := base.VotersWarning(nicks); text != "" {
+	if text := clusternode.VotersWarning(nicks); text != "" {
 		p.report(slog.LevelWarn, cfg.SupvisorsProblem("core_identifiers", text).String())
 	}
 }

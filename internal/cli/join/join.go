@@ -14,7 +14,8 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
+	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/node/certs"
 	"github.com/supvisors/supvisors/internal/node/enroll"
 	"github.com/supvisors/supvisors/internal/timespec"
@@ -174,7 +175,7 @@ func (c *command) examineHost() (*host, error) {
 	if err != nil {
 		return nil, err
 	}
-	cfg, err := base.LoadConfig(config.LoadWith, path, c.flags)
+	cfg, err := configfiles.Load(config.LoadWith, path, c.flags)
 	if err != nil {
 		return nil, err
 	}
@@ -188,12 +189,12 @@ func (c *command) examineHost() (*host, error) {
 		return nil,
 			fmt.Errorf("%s is signed: write cluster_identity=true into [rpcinterface:supvisors] and sign it again, then call this command", path)
 	}
-	h := &host{cfg: cfg, stateDir: base.StateDir(cfg)}
+	h := &host{cfg: cfg, stateDir: statedir.Current(cfg)}
 	h.uid, h.gid, err = stateOwner(cfg, h.stateDir)
 	if err != nil {
 		return nil, err
 	}
-	self, err := base.NodeOf(cfg)
+	self, err := configfiles.UnlistedIdentity(cfg)
 	if err != nil {
 		return nil, err
 	}

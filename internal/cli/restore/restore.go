@@ -9,7 +9,8 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
+	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/state/backup"
 )
 
@@ -97,11 +98,11 @@ func restore(name string, flags config.Flags, in io.Reader, out io.Writer) error
 	if err != nil {
 		return fmt.Errorf("%w\nThe backup has the configuration files of its node: tar xzf %s config", err, name)
 	}
-	cfg, err := base.LoadConfig(config.LoadPartly, path, flags)
+	cfg, err := configfiles.Load(config.LoadPartly, path, flags)
 	if err != nil {
 		return err
 	}
-	dir, pid := base.NewStateDir(cfg)
+	dir, pid := statedir.Target(cfg)
 	if pid != 0 {
 		return fmt.Errorf("supervisord runs with this configuration, with pid %d: stop it first, with supervisorctl shutdown", pid)
 	}
@@ -119,10 +120,10 @@ func restore(name string, flags config.Flags, in io.Reader, out io.Writer) error
 	}
 	outside := map[string]string{}
 	if cfg.Supvisors != nil && cfg.Supvisors.DisabilitiesFile != "" {
-		outside[base.OutsideFile] = cfg.Supvisors.DisabilitiesFile
+		outside[statedir.DisabilitiesBackupName] = cfg.Supvisors.DisabilitiesFile
 	}
 	earlier := backup.Replaced(dir)
-	revoked := revocations{replaced: base.StateDir(cfg)}
+	revoked := revocations{replaced: statedir.Current(cfg)}
 	amend := func(staged string) error {
 		if err := revoked.carryOver(staged); err != nil {
 			return err

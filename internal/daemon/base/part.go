@@ -1,26 +1,25 @@
-// Package base has what the parts of the daemon, and the commands beside it, have in common.
 package base
 
 import (
 	"context"
 	"encoding/json"
-
-	"github.com/supvisors/supvisors/internal/cluster"
 )
 
-// Part is a part of the daemon: the state folder, the port, the process manager, an API. The daemon opens its parts in the order of their list, runs them
-// together, and closes them in reverse, whether the start failed or the session has ended. A part does not know the others: what it has for them, it
-// puts into the Base.
+// A Part is a component of the daemon, such as the state folder, the process manager or an API.
+//
+// The daemon opens its parts one after the other and runs them concurrently. It closes them in reverse order, both at
+// shutdown and after a failed start. A part receives its dependencies through its constructor, and offers its results
+// through accessor methods, which are valid after Open has succeeded.
 type Part interface {
-	// Open makes what can fail and registers what the part contributes. It starts nothing.
-	Open(*Base) error
-	// Run works until ctx ends.
+	// Open does the setup that can fail, and registers the part's callbacks with Hooks. It starts no programs.
+	Open() error
+	// Run does the part's work until ctx is done.
 	Run(ctx context.Context)
-	// Close gives back what Open took, also after an Open that failed.
+	// Close releases the resources that Open acquired. It is also called after Open has failed.
 	Close() error
 }
 
-// Idle is for a part that has nothing to run or nothing to close.
+// Idle can be embedded in a part that has nothing to do in Run or Close.
 type Idle struct{}
 
 // Run implements Part.
@@ -29,44 +28,32 @@ func (Idle) Run(context.Context) {}
 // Close implements Part.
 func (Idle) Close() error { return nil }
 
-// Yielder is a Part that has to end its work with clients or peers for an upgrade in place while all parts still run. They yield in the order of their list.
+// A Yielder is a Part that must finish its work with clients or peers before an in-place upgrade.
 type Yielder interface {
 	Part
+	// Yield is called while all parts still run, in the order in which the parts were opened.
 	Yield(ctx context.Context)
 }
 
-// Pauser is a Part with work that an upgrade in place must not interrupt.
+// A Pauser is a Part with work that an in-place upgrade must not interrupt.
 type Pauser interface {
 	Part
-	// PauseForUpgrade waits for the end of such work, and begins no more of it until resume is called. Several pauses
-	// may overlap. If ctx ends first, the error says what the part is busy with, and the part is not paused.
+	// PauseForUpgrade waits for uninterruptible work to finish, and starts no more of it until resume is called.
+	// Several pauses may overlap. If ctx is done first, the error describes the work, and the part is not paused.
 	PauseForUpgrade(ctx context.Context) (resume func(), err error)
 }
 
-// Freezer is a Part that another image of the daemon goes on with after an upgrade in place.
+// A Freezer is a Part that passes its state to the new binary in an in-place upgrade.
 type Freezer interface {
 	Part
-	// FrozenAs names what Freeze returns among the state that one image leaves to the next. The name stays in all releases.
+	// FrozenAs returns the JSON key under which the part's state is passed on. The key must be the same in all
+	// releases.
 	FrozenAs() string
-	// Freeze comes in place of Close.
+	// Freeze is called instead of Close during an upgrade, and returns the state for the new binary.
 	Freeze(ctx context.Context) (json.RawMessage, error)
-	// Thaw comes before Open if the image before has left something.
+	// Thaw restores the state from the previous binary. It is called before Open, and only if there is such state.
 	Thaw(json.RawMessage) error
 }
 
-// Member is a Part that has a say in how the node joins its cluster. It is asked before there is a node, and closed even if Open never came.
-type Member interface {
-	Part
-	Joining(*Base) (Joining, error)
-}
-
-// Joining is how the node joins its cluster. The zero value is as the configuration has it.
-type Joining struct {
-	Standing    cluster.Standing // Serving, Reserved or Withdrawn
-	Secret      string           // "" means the secret in the configuration
-	Peers       []string         // host:port of those to be met first, beside those of the configuration
-	Stereotypes []string         // of the node, in addition to those in the configuration
-}
-
-// FrozenSupervisor is what the process manager is called among the state that one image leaves to the next.
+// FrozenSupervisor is the JSON key under which an in-place upgrade passes on the state of the process manager.
 const FrozenSupervisor = "supervisor"

@@ -13,21 +13,22 @@ import (
 type Access int
 
 const (
-	// Login admits clients that may log in at the listener; pages of other sites may only look.
+	// Login admits clients that may log in at the listener. Cross-site requests may only read.
 	Login Access = iota
-	// Site is the same, but that the handler itself looks after pages of other sites.
+	// Site is like Login, but the handler itself deals with cross-site requests.
 	Site
-	// XMLRPC is as Login, for clients of XML-RPC.
+	// XMLRPC is like Login, for XML-RPC clients.
 	XMLRPC
-	// REST is the same for programs: they are told in JSON, and pages of cors_origins may use it.
+	// REST is like Login, but errors are sent as JSON, and pages from cors_origins may use the route.
 	REST
-	// Key admits clients with a key. The handler asks for it.
+	// Key is for routes whose handler checks an API key or another credential itself.
 	Key
-	// Peer is for requests of other nodes of the cluster, which are signed. Without a cluster it admits no request.
+	// Peer admits only signed requests from other cluster nodes. A standalone daemon rejects all requests.
 	Peer
 
-	// Judges marks a handler that checks the role and the processes of its caller itself: Login|Judges. On all other routes, users may only read, admins
-	// may do the rest, and users that are limited to some processes are refused.
+	// SelfAuthorizing marks a handler that checks the caller's role and permitted processes itself, as in
+	// Login|SelfAuthorizing. On all other routes, users may only read, admins may do everything, and users that are
+	// limited to some processes are rejected.
 	Judges Access = 1 << 8
 	// Verified marks a route that reveals files of the host: REST|Verified. See [auth.RequireVerified].
 	Verified Access = 1 << 9
@@ -39,37 +40,44 @@ const (
 // Kind returns the access without its flags.
 func (a Access) Kind() Access { return a &^ (Judges | Verified | Essential) }
 
-// Route is what a part serves.
+// A Route is an HTTP endpoint that a part serves.
 type Route struct {
-	Access   Access
-	At       func(*Listener) (http.Handler, error) // its handler at a listener, nil for none
+	Access Access
+	// At returns the route's handler for a listener, or nil if that listener does not serve the route.
+	At       func(*Listener) (http.Handler, error)
 	Patterns []string
 }
 
-// Handle serves a pattern on the ports and sockets of the node: a path, or with a star at its end all that begin with it. The longest one counts.
-func (b *Base) Handle(pattern string, a Access, h http.Handler) {
-	b.HandleAt(a, func(l *Listener) (http.Handler, error) {
+// Handle registers a handler on all listeners except dedicated REST listeners. The pattern is an exact path, or a
+// prefix followed by "*". The longest matching pattern wins.
+func (h *Hooks) Handle(pattern string, a Access, handler http.Handler) {
+	h.HandleAt(a, func(l *Listener) (http.Handler, error) {
 		if l.Alone {
 			return nil, nil
 		}
-		return h, nil
+		return handler, nil
 	}, pattern)
 }
 
-// HandleAt serves patterns with a handler of its own at each listener, nil for none.
-func (b *Base) HandleAt(a Access, at func(*Listener) (http.Handler, error), patterns ...string) {
-	b.Routes = append(b.Routes, Route{a, at, patterns})
+// HandleAt registers patterns whose handler depends on the listener. The function at returns nil for a listener that
+// does not serve them.
+func (h *Hooks) HandleAt(a Access, at func(*Listener) (http.Handler, error), patterns ...string) {
+	h.routes = append(h.routes, Route{Access: a, At: at, Patterns: patterns})
 }
 
-// HandleAPI serves an API that asks for keys, at the listeners that have it (apis). It answers all other paths as well where the gateway does not.
-func (b *Base) HandleAPI(api string, at func(*Listener) (http.Handler, error), roots []string) {
-	b.HandleAt(Key, func(l *Listener) (http.Handler, error) {
+// Routes returns the routes that have been registered so far.
+func (h *Hooks) Routes() []Route { return h.routes }
+
+// HandleAPI registers a key-protected API on the listeners that name it in their apis option. On listeners without the
+// Supvisors REST API, the handler also receives all unknown paths.
+func (h *Hooks) HandleAPI(api string, at func(*Listener) (http.Handler, error), roots []string) {
+	h.HandleAt(Key, func(l *Listener) (http.Handler, error) {
 		if !l.Serves(api) {
 			return nil, nil
 		}
 		return at(l)
 	}, Below(roots)...)
-	b.HandleAt(Key, func(l *Listener) (http.Handler, error) {
+	h.HandleAt(Key, func(l *Listener) (http.Handler, error) {
 		if !l.Serves(api) || l.Serves("supvisors") {
 			return nil, nil
 		}
@@ -77,7 +85,7 @@ func (b *Base) HandleAPI(api string, at func(*Listener) (http.Handler, error), r
 	}, "*")
 }
 
-// Below returns the patterns of all paths that begin with one of these first segments.
+// PatternsBelow returns patterns that match all paths whose first segment is one of roots.
 func Below(roots []string) (patterns []string) {
 	for _, root := range roots {
 		patterns = append(patterns, "/"+root, "/"+root+"/*")
@@ -85,21 +93,31 @@ func Below(roots []string) (patterns []string) {
 	return patterns
 }
 
-// Listener is a port or a socket, as its routes see it.
+// A Listener describes a TCP port or Unix socket to the routes that it serves.
 type Listener struct {
-	config.InetServer              // a Unix socket has a login alone
-	Alone             bool         // it serves REST clients alone: a section [rest:x]
-	Rest              *config.Rest // the options for them; nil for the defaults
-	Names             []string     // by which browsers may call it without a login
-	Asks              func() bool  // reports whether there are users, so that it asks for a login
+	// InetServer holds the listener's options. The address and TLS options are empty for a Unix socket.
+	config.InetServer
+	// IsRESTOnly is true for a dedicated REST listener, which a [rest:x] section configures.
+	Alone bool
+	// Rest holds the options for REST clients. It is nil if the defaults apply.
+	Rest *config.Rest
+	// Names lists the host names by which browsers may reach the listener without a login.
+	Names []string
+	// RequiresLogin reports whether any users are configured, in which case clients must log in.
+	Asks func() bool
 }
 
-// Serves reports whether a listener for REST clients alone has an API (apis).
+// Serves reports whether l is a dedicated REST listener whose apis option names the API.
 func (l *Listener) Serves(api string) bool { return l.Alone && slices.Contains(l.Rest.APIs, api) }
 
-// Door tells an API that has keys whom it may let in beside those.
+// AuthPolicy returns the rules by which a key-protected API admits clients that have no key.
 func (l *Listener) Door() device.Door {
-	d := device.Door{Known: auth.Known, TrustLoopback: l.Rest.TrustLoopback, Hosts: append(slices.Clone(l.Names), l.AllowedHosts...), Origins: l.Rest.Origins}
+	d := device.Door{
+		Known:         auth.Known,
+		TrustLoopback: l.Rest.TrustLoopback,
+		Hosts:         append(slices.Clone(l.Names), l.AllowedHosts...),
+		Origins:       l.Rest.Origins,
+	}
 	if !l.Rest.TrustAsked {
 		d.Asks = l.Asks
 	}

@@ -8,13 +8,13 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
 // exposures reports insecure settings of the configuration to the doctor command and to the log.
 type exposures struct {
-	base *base.Base
+	deps *Deps
 
 	mu       sync.Mutex
 	logged   []doctor.Exposure // exposures of the last configuration, which are already logged
@@ -22,13 +22,13 @@ type exposures struct {
 }
 
 func (e *exposures) find(loaded *config.Config) []doctor.Exposure {
-	b := e.base
-	lacksSecret := b.Cluster != nil && !b.Cluster.HasSecret()
-	return doctor.Exposures(b.Config, loaded, b.NodeName(), lacksSecret)
+	deps := e.deps
+	lacksSecret := deps.cluster != nil && !deps.cluster.HasSecret()
+	return doctor.Exposures(deps.Config, loaded, clusternode.NodeName(deps.Config, deps.cluster), lacksSecret)
 }
 
 func (e *exposures) problems() (found []doctor.Problem) {
-	for _, exposure := range e.find(e.base.Supervisor.Loaded()) {
+	for _, exposure := range e.find(e.deps.supervisor.Loaded()) {
 		found = append(found, exposure.AsProblem())
 	}
 	return found
@@ -37,7 +37,7 @@ func (e *exposures) problems() (found []doctor.Problem) {
 // logNew logs the insecure settings that a newly loaded configuration adds. If the last user was removed, it
 // also logs each port that is left without authentication.
 func (e *exposures) logNew(loaded *config.Config) {
-	b := e.base
+	deps := e.deps
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	found := e.find(loaded)
@@ -49,15 +49,15 @@ func (e *exposures) logNew(loaded *config.Config) {
 		if exposure.Severity == doctor.Error {
 			level = slog.LevelError
 		}
-		b.Log.Log(context.Background(), level, exposure.String())
+		deps.Log.Log(context.Background(), level, exposure.String())
 	}
 	e.logged = found
 
-	if e.hadUsers && !b.Gate.Asks() {
-		for _, port := range b.Config.PortsWithoutLogin() {
-			b.Log.Log(context.Background(), supervisor.LevelCritical, "the last user of this node was removed: "+
+	if e.hadUsers && !deps.gate.Asks() {
+		for _, port := range deps.Config.PortsWithoutLogin() {
+			deps.Log.Log(context.Background(), supervisor.LevelCritical, "the last user of this node was removed: "+
 				"Server '"+port.Section+"' running without any HTTP authentication checking")
 		}
 	}
-	e.hadUsers = b.Gate.Asks()
+	e.hadUsers = deps.gate.Asks()
 }

@@ -34,51 +34,51 @@ type tokenList struct {
 
 // Part sets up authentication for the node, and replicates the API tokens to the other nodes.
 type Part struct {
-	base       *base.Base
+	deps       *Deps
 	stalePeers sync.Map // identifiers of the peers to which sending the tokens failed
 
 	exposures exposures
 }
 
 // Open implements base.Part.
-func (a *Part) Open(b *base.Base) error {
-	a.base = b
+func (a *Part) Open() error {
+	deps := a.deps
 	var stored tokenList
-	if err := b.State.Load(tokensFile, &stored); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		b.Log.Warn("tokens cannot be read: " + base.OneLine(err.Error()))
+	if err := deps.State.Load(tokensFile, &stored); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		deps.Log.Warn("tokens cannot be read: " + base.OneLine(err.Error()))
 	}
-	b.Gate = auth.NewGate(b.Acted)
-	b.Gate.ProgramOf = a.programOf
-	b.Gate.HasOpenPort = len(b.Config.PortsWithoutLogin()) > 0
-	a.exposures.base = b
-	b.AddProblems(a.exposures.problems)
-	b.OnReread(a.exposures.logNew)
-	b.Gate.Tokens = auth.NewTokens(stored.Tokens, func(all []auth.Token) error {
+	deps.gate = auth.NewGate(deps.Actions.RecordAction)
+	deps.gate.ProgramOf = a.programOf
+	deps.gate.HasOpenPort = len(deps.Config.PortsWithoutLogin()) > 0
+	a.exposures.deps = deps
+	deps.AddProblems(a.exposures.problems)
+	deps.OnReread(a.exposures.logNew)
+	deps.gate.Tokens = auth.NewTokens(stored.Tokens, func(all []auth.Token) error {
 		// Keep never fails, so a revocation takes effect even if the file cannot be written.
-		b.State.Keep(tokensFile, tokenList{all})
+		deps.State.Keep(tokensFile, tokenList{all})
 		return nil
 	})
-	b.OnTick(func(clockSet bool) {
+	deps.OnTick(func(clockSet bool) {
 		if clockSet {
-			b.Gate.Tokens.ClockSet()
+			deps.gate.Tokens.ClockSet()
 		}
 	})
-	if b.Config.Supvisors != nil {
-		b.Gate.Tokens.Share = a.share
-		b.Handle(tokensPath, base.Peer|base.Essential, http.HandlerFunc(a.receiveTokens))
+	if deps.Config.Supvisors != nil {
+		deps.gate.Tokens.Share = a.share
+		deps.Handle(tokensPath, base.Peer|base.Essential, http.HandlerFunc(a.receiveTokens))
 	}
 	return nil
 }
 
 // Run sends all tokens to each node that joins the cluster, and retries the peers for which sending failed.
 func (a *Part) Run(ctx context.Context) {
-	a.exposures.logNew(a.base.Supervisor.Loaded())
-	if a.base.Cluster == nil {
+	a.exposures.logNew(a.deps.supervisor.Loaded())
+	if a.deps.cluster == nil {
 		return
 	}
-	a.base.Cluster.MeetNodes(ctx, func(i *cluster.InstanceView, fresh bool) {
+	a.deps.cluster.MeetNodes(ctx, func(i *cluster.InstanceView, fresh bool) {
 		if _, isStale := a.stalePeers.LoadAndDelete(i.Identifier); fresh || isStale {
-			if all := a.base.Gate.Tokens.All(); len(all) > 0 {
+			if all := a.deps.gate.Tokens.All(); len(all) > 0 {
 				go a.syncPeer(i.Identifier, all)
 			}
 		}
@@ -96,7 +96,7 @@ func (a *Part) syncPeer(identifier string, all []auth.Token) {
 		return
 	}
 	if err != nil {
-		a.base.Log.Warn("node does not know of the newest tokens yet", "node", identifier, "error", err)
+		a.deps.Log.Warn("node does not know of the newest tokens yet", "node", identifier, "error", err)
 		a.stalePeers.Store(identifier, true)
 	}
 }
@@ -105,7 +105,7 @@ func (a *Part) syncPeer(identifier string, all []auth.Token) {
 func (a *Part) sendTokens(identifier string, tokens []auth.Token) error {
 	for _, batch := range auth.Batches(tokens) {
 		ctx, cancel := context.WithTimeout(context.Background(), shareTimeout)
-		err := a.base.Cluster.Tell(ctx, identifier, tokensPath, tokenList{Tokens: batch})
+		err := a.deps.cluster.Tell(ctx, identifier, tokensPath, tokenList{Tokens: batch})
 		cancel()
 		if err != nil {
 			return err
@@ -117,7 +117,7 @@ func (a *Part) sendTokens(identifier string, tokens []auth.Token) error {
 // shareable returns the tokens that the node may send to a peer or accept from one. A node that distrusts its peers
 // exchanges only revocations, so that a stranger can neither add a token nor learn the names of the valid ones.
 func (a *Part) shareable(all []auth.Token) []auth.Token {
-	if !a.base.Gate.DistrustsPeers() {
+	if !a.deps.gate.DistrustsPeers() {
 		return all
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(t auth.Token) bool { return t.Sum != "" })
@@ -125,7 +125,7 @@ func (a *Part) shareable(all []auth.Token) []auth.Token {
 
 // share sends the tokens to all running peers, and waits at most maxShareWait for the requests to finish.
 func (a *Part) share(all []auth.Token) {
-	view := a.base.Cluster.View()
+	view := a.deps.cluster.View()
 	var requests sync.WaitGroup
 	for _, i := range view.Instances {
 		if i != view.Self && i.State == cluster.InstanceRunning {
@@ -151,7 +151,7 @@ func (a *Part) receiveTokens(w http.ResponseWriter, r *http.Request) {
 		err = json.Unmarshal(data, &got)
 	}
 	if err == nil {
-		err = a.base.Gate.Tokens.Merge(a.shareable(got.Tokens))
+		err = a.deps.gate.Tokens.Merge(a.shareable(got.Tokens))
 	}
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)

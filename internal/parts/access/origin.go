@@ -22,5 +22,5 @@ func (a *Part) programOf(pid int) string {
 		}
 		pid = parent
 	}
-	return a.base.Supervisor.NameOf(pid)
+	return a.deps.supervisor.NameOf(pid)
 }

@@ -5,7 +5,6 @@ import (
 	"os/exec"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
@@ -16,7 +15,7 @@ import (
 func TestProgramOf(t *testing.T) {
 	sup := supervisortest.New(t, "[program:memmon]\ncommand=sh -c 'cat; true'\nstartsecs=0\n", nil)
 	sup.Start()
-	a := &Part{base: &base.Base{Supervisor: sup.Supervisor}}
+	a := &Part{deps: &Deps{supervisor: sup.Supervisor}}
 	pid := sup.Wait("memmon", process.Running).PID
 	var below []leftover.Process
 	supervisortest.Until(t, "a process below it", func() bool { below = leftover.Below(pid); return len(below) > 0 })

@@ -15,7 +15,8 @@ import (
 	"github.com/supvisors/supvisors/internal/build"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
+	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/state/backup"
 )
 
@@ -34,7 +35,7 @@ const (
 
 // serveBackup streams a snapshot of the node's state and configuration, while the daemon keeps running.
 func (m *Part) serveBackup(w http.ResponseWriter, r *http.Request) {
-	b := m.base
+	deps := m.deps
 	refuse := func(status int, text string) {
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(status)
@@ -47,10 +48,10 @@ func (m *Part) serveBackup(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	var state *backup.Snapshot
-	err := b.State.Snapshot(func(dir string, held map[string][]byte) (err error) {
+	err := deps.State.Snapshot(func(dir string, held map[string][]byte) (err error) {
 		state, err = backup.Take(dir, held)
-		if path := base.DisabilitiesFile(b.Config); err == nil && filepath.IsAbs(path) {
-			err = state.AddOutside(base.OutsideFile, path, held[path])
+		if path := statedir.DisabilitiesFile(deps.Config); err == nil && filepath.IsAbs(path) {
+			err = state.AddOutside(statedir.DisabilitiesBackupName, path, held[path])
 		}
 		return err
 	})
@@ -62,24 +63,24 @@ func (m *Part) serveBackup(w http.ResponseWriter, r *http.Request) {
 		refuse(http.StatusInternalServerError, "the state cannot be read: "+err.Error())
 		return
 	}
-	files, environmentFiles := configFiles(b)
+	files, environmentFiles := configFiles(deps)
 	missing := state.AddConfig(files)
 	w.Header().Set("Content-Type", "application/gzip")
 	w.Header().Set("Cache-Control", "no-store")
 	reportMissing(w.Header(), missing)
 	about := backup.Manifest{
 		Version:          build.Version,
-		Node:             b.NodeName(),
+		Node:             deps.NodeName,
 		Time:             time.Now().UTC(),
-		StateDir:         b.State.Path(""),
-		Configuration:    b.Path,
+		StateDir:         deps.State.Path(""),
+		Configuration:    deps.Path,
 		EnvironmentFiles: environmentFiles,
 	}
 	// The backup is recorded before the first byte is sent, because even an aborted download may reveal the
 	// keys.
 	m.recordBackup(r.Context(), "begun")
 	if len(missing) > 0 {
-		b.Log.Warn("backup lacks files of the configuration",
+		deps.Log.Warn("backup lacks files of the configuration",
 			"count", len(missing), "first", missing[0].Path, "error", missing[0].Reason)
 	}
 	if err := state.Write(&deadlineWriter{w: w, r: r}, about); err != nil {
@@ -92,8 +93,8 @@ func (m *Part) serveBackup(w http.ResponseWriter, r *http.Request) {
 
 // recordBackup writes the caller and the result of a backup to the log, the history and the audit log.
 func (m *Part) recordBackup(ctx context.Context, result string) {
-	m.base.Log.Info("backup", "by", caller.From(ctx).String(), "result", result)
-	m.base.Acted(ctx, "backup", result, false)
+	m.deps.Log.Info("backup", "by", caller.From(ctx).String(), "result", result)
+	m.deps.Actions.RecordAction(ctx, "backup", result, false)
 }
 
 // reportMissing adds response headers that list the files missing from the backup.
@@ -108,20 +109,20 @@ func reportMissing(h http.Header, missing []backup.MissingFile) {
 
 // configFiles returns the configuration files that a backup saves, and the environment files that it only
 // lists. It covers both the loaded configuration and the one on disk, which a restart would read.
-func configFiles(b *base.Base) (files, environmentFiles []string) {
-	configs := []*config.Config{b.Supervisor.Loaded()}
-	if onDisk, err := b.RereadPartly(); err == nil {
+func configFiles(deps *Deps) (files, environmentFiles []string) {
+	configs := []*config.Config{deps.Supervisor.Loaded()}
+	if onDisk, err := deps.Loader.RereadPartly(); err == nil {
 		configs = append(configs, onDisk)
 	}
 	// The open ports still use the TLS files of the configuration that the session started with.
-	files = append(b.Config.TLSFiles(), b.Path)
+	files = append(deps.Config.TLSFiles(), deps.Path)
 	for _, cfg := range configs {
 		sources := cfg.SourceFiles()
 		files = slices.Concat(files, sources, cfg.TLSFiles(), signaturesOf(sources))
 		environmentFiles = append(environmentFiles, cfg.EnvironmentFiles()...)
 	}
 	// The files of deployed sets are skipped, because the backup contains them as part of the state folder.
-	sets := b.State.Path(base.SetsFolder) + "/"
+	sets := deps.State.Path(configfiles.SetsFolder) + "/"
 	files = slices.DeleteFunc(files, func(path string) bool {
 		return !filepath.IsAbs(path) || strings.HasPrefix(path, sets)
 	})

@@ -12,7 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/build"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -24,19 +24,19 @@ const peerTimeout = 3 * time.Second
 func (m *Part) examine(ctx context.Context) []doctor.Problem {
 	var unreachable []doctor.Problem
 	var probing sync.WaitGroup
-	if receivers := m.base.Service.Receivers; receivers != nil {
+	if receivers := m.deps.Service.Receivers; receivers != nil {
 		probing.Go(func() { unreachable = receivers.Probe(ctx) })
 	}
 	found := m.findProblems(ctx, true)
-	found = append(found, doctor.ReplacedFiles(m.base.Supervisor.Counted(), m.base.Config.StateDir())...)
-	found = append(found, doctor.KernelFeatures(ctx, m.base.Children, m.base.Cluster != nil)...)
+	found = append(found, doctor.ReplacedFiles(m.deps.Supervisor.Counted(), m.deps.Config.StateDir())...)
+	found = append(found, doctor.KernelFeatures(ctx, m.deps.Children, m.deps.Cluster != nil)...)
 	probing.Wait()
 	return append(found, unreachable...)
 }
 
-// findErrors returns the errors for notifications. It is called periodically on every node, so it does not compare the
+// FindErrors returns the errors for notifications. It is called periodically on every node, so it does not compare the
 // rules, which costs a request to each node and yields only a warning.
-func (m *Part) findErrors(ctx context.Context) []doctor.Problem {
+func (m *Part) FindErrors(ctx context.Context) []doctor.Problem {
 	found := m.findProblems(ctx, false)
 	return slices.DeleteFunc(found, func(p doctor.Problem) bool { return p.Severity != doctor.Error })
 }
@@ -44,38 +44,38 @@ func (m *Part) findErrors(ctx context.Context) []doctor.Problem {
 // findProblems runs the doctor checks for this node and for its view of the cluster. Unless withWarnings is
 // set, it skips expensive checks that yield only warnings.
 func (m *Part) findProblems(ctx context.Context, withWarnings bool) []doctor.Problem {
-	b := m.base
+	deps := m.deps
 	now := time.Now()
-	processes := b.Supervisor.Counted()
-	o := b.Config.Supervisord
-	paths := []string{b.Config.StateDir(), o.Logfile, o.ChildLogDir}
+	processes := deps.Supervisor.Counted()
+	o := deps.Config.Supervisord
+	paths := []string{deps.Config.StateDir(), o.Logfile, o.ChildLogDir}
 	for _, one := range processes {
 		paths = append(append(paths, one.Info.StdoutLog), one.Info.StderrLog)
 	}
 	slices.Sort(paths)
 	paths = slices.DeleteFunc(slices.Compact(paths), func(path string) bool { return path == "" || path[0] != '/' })
 	disks, missing := doctor.Disks(paths)
-	found := slices.Concat(doctor.Survivors(b.Supervisor.Survivors()), doctor.Silent(b.Supervisor.Silent(ctx)),
+	found := slices.Concat(doctor.Survivors(deps.Supervisor.Survivors()), doctor.Silent(deps.Supervisor.Silent(ctx)),
 		doctor.Outputs(processes, missing), disks, doctor.Files(), m.writeFailures(), m.changedFiles(withWarnings),
-		b.Problems())
+		deps.Problems())
 	for i := range processes {
 		spec := processes[i].Spec
 		found = append(found, doctor.Protection(spec)...)
 		if withWarnings {
 			found = append(found, doctor.UnenforcedLimits(&processes[i].Process)...)
 		}
-		isUnderQuorum := b.Leases != nil && b.Leases.Ownership(spec.Namespec()).Leased
+		isUnderQuorum := deps.Leases != nil && deps.Leases.Ownership(spec.Namespec()).Leased
 		found = append(found, doctor.TakeoverCheck(spec, isUnderQuorum)...)
 		found = append(found, doctor.ParallelRuns(spec, isUnderQuorum)...)
 	}
 	found = append(found, doctor.RecreatedLogs(processes, now)...)
-	found = append(found, doctor.Links(b.Supervisor.Loaded())...)
+	found = append(found, doctor.Links(deps.Supervisor.Loaded())...)
 	if used, err := stats.MemoryUsed(); err == nil {
 		found = append(found, doctor.Used(used)...)
 	}
-	if b.Cluster != nil {
-		return slices.Concat(found, doctor.Programs(b.Cluster.View(), now),
-			examineCluster(ctx, b.Cluster, withWarnings))
+	if deps.Cluster != nil {
+		return slices.Concat(found, doctor.Programs(deps.Cluster.View(), now),
+			examineCluster(ctx, deps.Cluster, withWarnings))
 	}
 	for i := range processes {
 		found = append(found, doctor.Process(&processes[i].Info, now)...)
@@ -85,8 +85,8 @@ func (m *Part) findProblems(ctx context.Context, withWarnings bool) []doctor.Pro
 
 // writeFailures reports a problem if the daemon cannot write its activity log or its state folder.
 func (m *Part) writeFailures() (found []doctor.Problem) {
-	b := m.base
-	if err := b.Log.Failed(); err != nil {
+	deps := m.deps
+	if err := deps.Log.Failed(); err != nil {
 		found = append(found, doctor.Problem{
 			Severity: doctor.Error,
 			Check:    doctor.Log,
@@ -94,7 +94,7 @@ func (m *Part) writeFailures() (found []doctor.Problem) {
 			Cure:     "make room, or give logfile= of [supervisord] another place",
 		})
 	}
-	if err := b.State.Failed(); err != nil {
+	if err := deps.State.Failed(); err != nil {
 		found = append(found, doctor.Problem{
 			Severity: doctor.Error,
 			Check:    doctor.Disk,
@@ -108,7 +108,7 @@ func (m *Part) writeFailures() (found []doctor.Problem) {
 // changedFiles reports the configuration and rules files that have changed since they were read. With
 // withWarnings, it also reports configured options that are not applied yet.
 func (m *Part) changedFiles(withWarnings bool) (found []doctor.Problem) {
-	b := m.base
+	deps := m.deps
 	changed := func(severity doctor.Severity, hint, format string, args ...any) {
 		found = append(found, doctor.Problem{
 			Severity: severity,
@@ -117,7 +117,7 @@ func (m *Part) changedFiles(withWarnings bool) (found []doctor.Problem) {
 			Cure:     hint,
 		})
 	}
-	fresh, err := b.RereadPartly()
+	fresh, err := deps.Loader.RereadPartly()
 	var invalid *config.Error
 	switch {
 	case errors.As(err, &invalid):
@@ -127,22 +127,22 @@ func (m *Part) changedFiles(withWarnings bool) (found []doctor.Problem) {
 		changed(doctor.Error, "correct it: supervisord would not start again", "the configuration cannot be read: %v",
 			err)
 	default:
-		for _, file := range config.ChangedFiles(b.Supervisor.Loaded(), fresh) {
+		for _, file := range config.ChangedFiles(deps.Supervisor.Loaded(), fresh) {
 			changed(doctor.Warning, "supervisorctl plan shows what update would do; supervisorctl update applies it",
 				"%s was changed since it was read", file)
 		}
 		if withWarnings {
 			found = append(found, m.unappliedGroups(fresh)...)
-			found = append(found, doctor.UnappliedDaemonOptions(b.Launch, b.Config, fresh)...)
+			found = append(found, doctor.UnappliedDaemonOptions(deps.Launch, deps.Config, fresh)...)
 		}
 	}
-	if b.Cluster == nil {
+	if deps.Cluster == nil {
 		return found
 	}
-	for _, file := range b.Cluster.Rules.Changed() {
+	for _, file := range deps.Cluster.Rules.Changed() {
 		changed(doctor.Warning, "supervisorctl reread_rules", "%s was changed since it was read", file)
 	}
-	for _, problem := range *b.Cluster.Rules.Problems() {
+	for _, problem := range *deps.Cluster.Rules.Problems() {
 		severity := doctor.Error
 		if problem.Warning {
 			severity = doctor.Warning
@@ -162,7 +162,7 @@ func (m *Part) changedFiles(withWarnings bool) (found []doctor.Problem) {
 // group that matches the loaded configuration is skipped: either its file is already reported as changed, or a
 // user has set its numprocs.
 func (m *Part) unappliedGroups(fresh *config.Config) []doctor.Problem {
-	sup := m.base.Supervisor
+	sup := m.deps.Supervisor
 	loaded := sup.Loaded()
 	// PlanGroups fails only for a group with configuration errors, or for a group that an update is just
 	// removing.
@@ -179,7 +179,7 @@ func (m *Part) unappliedGroups(fresh *config.Config) []doctor.Problem {
 
 // examineCluster runs the doctor checks for the cluster. It probes the nodes that are not running, and if
 // compareRules is set, it fetches the rules checksum of the running nodes.
-func examineCluster(ctx context.Context, c *base.Cluster, compareRules bool) []doctor.Problem {
+func examineCluster(ctx context.Context, c *clusternode.Cluster, compareRules bool) []doctor.Problem {
 	ctx, end := context.WithTimeout(ctx, peerTimeout)
 	defer end()
 	v := c.View()

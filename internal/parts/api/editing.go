@@ -10,8 +10,8 @@ import (
 // unauthenticated interface disables editing on all interfaces: a client of a port without a login could create
 // an admin token, and a cluster without a secret accepts calls from any host.
 func (m *Part) editingLocked() string {
-	b := m.base
-	cfg := b.Config
+	deps := m.deps
+	cfg := deps.Config
 	servers := slices.Clone(cfg.Inet)
 	for _, r := range cfg.Rest {
 		if r.Socket == "" && slices.Contains(r.APIs, "supvisors") {
@@ -23,11 +23,11 @@ func (m *Part) editingLocked() string {
 		return edit.Signed
 	case !cfg.Supervisord.EditPrograms:
 		return "Editing is off. To turn it on, set edit_programs=true in [supervisord] and restart the daemon."
-	case b.Cluster != nil && !b.Cluster.HasSecret():
+	case deps.Cluster != nil && !deps.Cluster.HasSecret():
 		return "Editing is off, because the cluster has no secret. Set cluster_secret on all nodes."
 	}
 	for _, s := range servers {
-		if s.Username == "" && !b.Gate.Asks() {
+		if s.Username == "" && !deps.Gate.Asks() {
 			return "Editing is off, because [" + s.Section +
 				"] has no login. Add username and password, or a section [user:NAME]."
 		}

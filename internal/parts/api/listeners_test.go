@@ -13,7 +13,8 @@ import (
 // started.
 func TestCallsAfterStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := &base.Base{Begun: make(chan struct{})}
+		admitted := make(chan struct{})
+		env := &base.Env{ClientsAdmitted: admitted}
 		yes := func(context.Context, rpc.Args) (any, error) { return true, nil }
 		table, err := rpc.NewTable(rpc.Method{Name: "supervisor.getState", Fn: yes},
 			rpc.Method{Name: "supervisor.getAllProcessInfo", Fn: yes})
@@ -21,7 +22,7 @@ func TestCallsAfterStart(t *testing.T) {
 			t.Fatal(err)
 		}
 		table.Guard = func(context.Context, *rpc.Method) error { return nil }
-		callsAfterStart(table, b.AwaitStart)
+		callsAfterStart(table, env.AwaitStart)
 		answered := map[string]bool{}
 		for _, name := range []string{"supervisor.getState", "supervisor.getAllProcessInfo"} {
 			go func() {
@@ -33,7 +34,7 @@ func TestCallsAfterStart(t *testing.T) {
 		if !answered["supervisor.getState"] || answered["supervisor.getAllProcessInfo"] {
 			t.Errorf("before the programs were started: %v", answered)
 		}
-		close(b.Begun)
+		close(admitted)
 		synctest.Wait()
 		if !answered["supervisor.getAllProcessInfo"] {
 			t.Error("never answered")

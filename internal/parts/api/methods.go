@@ -24,41 +24,48 @@ import (
 // Part builds the table of RPC methods, and registers the XML-RPC, log and backup endpoints.
 type Part struct {
 	base.Idle
-	base *base.Base
+	deps *Deps
+
+	table      *rpc.Table
+	checkLoops func() health.Check
 }
 
 // Open implements base.Part.
-func (m *Part) Open(b *base.Base) (err error) {
-	m.base = b
-	watched := health.Daemon{Supervisor: b.Supervisor, Manager: b.Manager, State: b.State, Begun: time.Now()}
-	d := &b.Service
-	d.Supervisor = b.Supervisor
-	d.History = b.History
-	d.Crashes = b.Crashes
-	d.Marks = b.Marks
-	d.Tokens = b.Gate.Tokens
-	d.Running = b.Config
-	d.Log = b.Log
+func (m *Part) Open() (err error) {
+	deps := m.deps
+	watched := health.Daemon{
+		Supervisor: deps.Supervisor,
+		Manager:    deps.ManagerWorker,
+		State:      deps.State,
+		Begun:      time.Now(),
+	}
+	d := &deps.Service
+	d.Supervisor = deps.Supervisor
+	d.History = deps.History
+	d.Crashes = deps.Crashes
+	d.Marks = deps.Marks
+	d.Tokens = deps.Gate.Tokens
+	d.Running = deps.Config
+	d.Log = deps.Log
 	d.SupervisorVersion = base.SupervisorVersion
 	d.PID = os.Getpid()
 	d.Examine = m.examine
-	d.CheckRestart = b.CheckRestart
-	b.FindErrors = m.findErrors
+	d.CheckRestart = deps.Loader.CheckRestart
 	d.ReadConfig = func(file string) (*config.Config, error) {
 		if file == "" {
-			file = b.Path
+			file = deps.Path
 		}
-		return b.Read(file, config.LoadPartly)
+		return deps.Loader.Read(file, config.LoadPartly)
 	}
 	d.Editor = edit.New(edit.Config{
-		Supervisor: b.Supervisor,
-		Flags:      b.Flags,
+		Supervisor: deps.Supervisor,
+		Flags:      deps.Loader.Flags(),
 		Locked:     m.editingLocked,
 		WriteFile:  disk.Write,
 		SyncDir:    disk.SyncDir,
 	})
 	var others discovery.Cluster
-	if c := b.Cluster; c != nil {
+	if c := deps.Cluster; c != nil {
 		watched.Cluster = clusterLoop{c.Node}
 		watched.Collector = c.Collector
 		watched.Statistics = c.Statistics
@@ -66,31 +73,32 @@ func (m *Part) Open(b *base.Base) (err error) {
 		d.Options = c.Options
 		d.Level = &c.Log.Level
 		d.Statistics = c.Statistics
-		d.Disabilities = b.Disabled
+		d.Disabilities = deps.Disabled
 		others = c.Node
-		d.TailfLimit = b.Config.Supvisors.TailfLimit
+		d.TailfLimit = deps.Config.Supvisors.TailfLimit
 		d.ReloadRules = c.Rules.Reload
 		d.RulesProblems = c.Rules.Problems
 	}
-	d.Directory = discovery.New(b.NodeName(), b.Supervisor.Processes, others)
-	b.OnChange(d.Directory.Heard)
-	b.Loops = watched.Loops
-	b.AddHealth(watched.Checks)
-	b.Table, err = api.Table(*d)
+	d.Directory = discovery.New(deps.NodeName, deps.Supervisor.Processes, others)
+	deps.OnChange(d.Directory.Heard)
+	m.checkLoops = watched.Loops
+	deps.AddHealth(watched.Checks)
+	m.table, err = api.Table(*d)
 	if err != nil {
 		return err
 	}
-	b.Table.Done = m.recordCall
-	callsAfterStart(b.Table, b.AwaitStart)
-	b.Handle(rpc.Path+"*", base.XMLRPC|base.Judges, &rpc.Handler{Table: b.Table, Observe: b.Observe("xmlrpc")})
-	logs := api.Logs(b.Table, *d)
-	b.Handle(api.LogsPath, base.REST|base.Judges, logs)
-	if b.Cluster != nil {
-		b.Handle(api.PeerLogsPath, base.Peer, logs)
+	m.table.Done = m.recordCall
+	callsAfterStart(m.table, deps.AwaitStart)
+	deps.Handle(rpc.Path+"*", base.XMLRPC|base.Judges,
+		&rpc.Handler{Table: m.table, Observe: deps.CallObserver("xmlrpc")})
+	logs := api.Logs(m.table, *d)
+	deps.Handle(api.LogsPath, base.REST|base.Judges, logs)
+	if deps.Cluster != nil {
+		deps.Handle(api.PeerLogsPath, base.Peer, logs)
 	}
-	b.Handle(backupPath, base.REST|base.Verified, http.HandlerFunc(m.serveBackup))
-	b.Handle("/logtail*", base.Login|base.Judges, api.LogTail(*d))
-	b.Handle("/mainlogtail*", base.Login|base.Judges, api.MainLogTail(*d))
+	deps.Handle(backupPath, base.REST|base.Verified, http.HandlerFunc(m.serveBackup))
+	deps.Handle("/logtail*", base.Login|base.Judges, api.LogTail(*d))
+	deps.Handle("/mainlogtail*", base.Login|base.Judges, api.MainLogTail(*d))
 	return nil
 }
 
@@ -131,7 +139,7 @@ func (m *Part) recordCall(ctx context.Context, method *rpc.Method, args rpc.Args
 			}
 		}
 	}
-	m.base.Did(ctx, r, method, args)
+	m.deps.Actions.RecordCall(ctx, r, method, args)
 }
 
 // daemonInfoMethods lists the methods that describe only the daemon itself. They do not wait for programs to

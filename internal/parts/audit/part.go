@@ -37,7 +37,7 @@ type state struct {
 
 // Part writes the audit log and exchanges its seals with the other nodes.
 type Part struct {
-	base *base.Base
+	deps *Deps
 	// trail is the audit log. It is nil unless audit=true.
 	trail  *auditlog.Trail
 	sealed chan struct{}
@@ -49,38 +49,38 @@ type Part struct {
 }
 
 // Open implements base.Part.
-func (p *Part) Open(b *base.Base) error {
-	p.base = b
+func (p *Part) Open() error {
+	deps := p.deps
 	p.sealed = make(chan struct{}, 1)
-	o := b.Config.Supervisord
-	if b.Cluster != nil {
-		b.Handle(sealsPath, base.Peer, http.HandlerFunc(p.serveSeals))
+	o := deps.Config.Supervisord
+	if deps.Cluster != nil {
+		deps.Handle(sealsPath, base.Peer, http.HandlerFunc(p.serveSeals))
 	}
-	b.Handle(trailPath, base.REST, http.HandlerFunc(p.serveTrail))
-	b.Handle(knownPath, base.REST, http.HandlerFunc(p.serveKnown))
-	if !o.Audit && b.Cluster == nil {
+	deps.Handle(trailPath, base.REST, http.HandlerFunc(p.serveTrail))
+	deps.Handle(knownPath, base.REST, http.HandlerFunc(p.serveKnown))
+	if !o.Audit && deps.Cluster == nil {
 		return nil
 	}
-	if err := b.State.Load(stateFile, &p.state); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		b.Log.Error("what is known of audit trails cannot be read", "error", err)
+	if err := deps.State.Load(stateFile, &p.state); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		deps.Log.Error("what is known of audit trails cannot be read", "error", err)
 	}
 	if !o.Audit {
 		return nil
 	}
 	if err := p.openTrail(); err != nil {
-		b.Log.Error("no audit trail is kept", "error", err)
+		deps.Log.Error("no audit trail is kept", "error", err)
 		return nil
 	}
-	b.OnAct(func(r history.Record, args []byte) { p.trail.Add(auditlog.New(r, args)) })
+	deps.Actions.Subscribe(func(r history.Record, args []byte) { p.trail.Add(auditlog.New(r, args)) })
 	return nil
 }
 
 func (p *Part) openTrail() error {
-	b := p.base
-	if err := b.State.Claim(); err != nil {
+	deps := p.deps
+	if err := deps.State.Claim(); err != nil {
 		return err
 	}
-	key, err := auditlog.OpenKey(b.State.Path(keyFile))
+	key, err := auditlog.OpenKey(deps.State.Path(keyFile))
 	if err != nil {
 		return err
 	}
@@ -88,17 +88,17 @@ func (p *Part) openTrail() error {
 		p.state.Keys = append(p.state.Keys, key.Public)
 	}
 	p.state.First = max(p.state.First, 1)
-	if err := b.State.Save(stateFile, p.state); err != nil {
+	if err := deps.State.Save(stateFile, p.state); err != nil {
 		return err
 	}
-	o := b.Config.Supervisord
+	o := deps.Config.Supervisord
 	p.trail, err = auditlog.Open(auditlog.Options{
-		Path:     b.State.Path(trailFile),
+		Path:     deps.State.Path(trailFile),
 		MaxBytes: o.AuditBytes,
 		Backups:  o.AuditBackups,
-		Node:     b.History.Node(),
+		Node:     deps.History.Node(),
 		Key:      key,
-		Log:      b.Log.Logger,
+		Log:      deps.Log.Logger,
 		Sealed:   p.handleNewSeal,
 	})
 	return err
@@ -122,7 +122,7 @@ func (p *Part) handleNewSeal(s auditchain.Seal, first int) {
 
 // save writes the state file. The caller must hold mu.
 func (p *Part) save() {
-	p.base.State.Keep(stateFile, p.state)
+	p.deps.State.Keep(stateFile, p.state)
 }
 
 // storePeerSeal stores the seal of another node, unless a seal with the same key is at least as new.
@@ -154,10 +154,10 @@ func (p *Part) storePeerSeal(s auditchain.Seal) {
 
 // Run sends the newest seal to each running node that lacks it, until ctx ends.
 func (p *Part) Run(ctx context.Context) {
-	if p.trail == nil || p.base.Cluster == nil {
+	if p.trail == nil || p.deps.Cluster == nil {
 		return
 	}
-	watch := p.base.Cluster.Watch(1)
+	watch := p.deps.Cluster.Watch(1)
 	defer watch.Close()
 	sent := map[string]int{}
 	for view := (*cluster.View)(nil); ; {
@@ -187,7 +187,7 @@ func (p *Part) sendSeal(ctx context.Context, v *cluster.View, sent map[string]in
 			continue
 		}
 		sendCtx, cancel := context.WithTimeout(ctx, peerTimeout)
-		if p.base.Cluster.Tell(sendCtx, i.Identifier, sealsPath, seal) == nil {
+		if p.deps.Cluster.Tell(sendCtx, i.Identifier, sealsPath, seal) == nil {
 			sent[i.Identifier] = seal.ID
 		}
 		cancel()
@@ -199,6 +199,6 @@ func (p *Part) Close() error {
 	if p.trail == nil {
 		return nil
 	}
-	p.base.FlushRefusals()
+	p.deps.Actions.FlushRefusals()
 	return p.trail.Close()
 }

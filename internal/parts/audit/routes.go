@@ -73,7 +73,7 @@ func (p *Part) serveTrail(w http.ResponseWriter, r *http.Request) {
 // have stored. For another node's log, it responds with the seals stored here.
 func (p *Part) serveKnown(w http.ResponseWriter, r *http.Request) {
 	node := r.URL.Query().Get("node")
-	if seals := p.sealsOf(node); node != p.base.History.Node() && len(seals) > 0 {
+	if seals := p.sealsOf(node); node != p.deps.History.Node() && len(seals) > 0 {
 		others := auditchain.Known{Seals: seals}
 		for _, s := range seals {
 			others.Keys = append(others.Keys, s.Key)
@@ -88,7 +88,7 @@ func (p *Part) serveKnown(w http.ResponseWriter, r *http.Request) {
 	p.mu.Lock()
 	known := auditchain.Known{Keys: p.state.Keys, First: p.state.First}
 	p.mu.Unlock()
-	if c := p.base.Cluster; c != nil {
+	if c := p.deps.Cluster; c != nil {
 		v := c.View()
 		for _, i := range v.Instances {
 			if i == v.Self || i.State != cluster.InstanceRunning {
@@ -141,7 +141,7 @@ func (p *Part) serveSeals(w http.ResponseWriter, r *http.Request) {
 func (p *Part) getFromPeer(ctx context.Context, identifier, path string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
-	resp, err := p.base.Cluster.Request(ctx, http.MethodGet, identifier, path, nil)
+	resp, err := p.deps.Cluster.Request(ctx, http.MethodGet, identifier, path, nil)
 	if err != nil {
 		return nil, err
 	}

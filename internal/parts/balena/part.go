@@ -15,6 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/parts/host"
 	"github.com/supvisors/supvisors/internal/process"
@@ -27,44 +28,49 @@ const drainTimeout = time.Minute
 
 // Part serves the device API on the listeners that enable it.
 type Part struct {
+	deps *Deps
 	// device is nil if no listener serves the device API.
 	device  *Device
-	cluster *base.Cluster
+	cluster *clusternode.Cluster
 	// savedAvailability is the node's availability before leave drained it.
 	savedAvailability cluster.Standing
+
+	containerID  func(process.Info) string
+	reachedPeers func() map[string]bool
 }
 
 // Open implements base.Part.
-func (p *Part) Open(b *base.Base) (err error) {
-	o := b.Config.Device
+func (p *Part) Open() (err error) {
+	deps := p.deps
+	o := deps.Config.Device
 	if o == nil {
-		identifier := b.Config.Supervisord.Identifier
-		if b.Cluster != nil {
-			identifier = b.Cluster.View().Self.Identifier
+		identifier := deps.Config.Supervisord.Identifier
+		if deps.Cluster != nil {
+			identifier = deps.Cluster.View().Self.Identifier
 		}
 		// The Open Horizon API reports container IDs too, even if the device API is off.
-		b.Container = func(i process.Info) string { return containerID(identifier, i) }
+		p.containerID = func(i process.Info) string { return containerID(identifier, i) }
 		return nil
 	}
-	p.cluster = b.Cluster
+	p.cluster = deps.Cluster
 	c := Config{
 		Options:    *o,
-		Supervisor: b.Supervisor,
-		Bus:        b.Bus,
-		Started:    b.Config,
-		Folder:     b.State,
-		Keys:       b.Keys,
-		System:     host.New(b.Children, b.Log.Logger),
+		Supervisor: deps.Supervisor,
+		Bus:        deps.Bus,
+		Started:    deps.Config,
+		Folder:     deps.State,
+		Keys:       deps.Keys,
+		System:     host.New(deps.Children, deps.Log.Logger),
 		Version:    build.Version,
-		Load:       b.Reread,
-		Protected:  []string{b.State.Path("")},
-		Workers:    b.Workers,
-		Health:     b.Health,
-		Identify:   func() { b.Supervisor.SendRemoteComm("identify", b.Config.Supervisord.Identifier) },
-		Logger:     b.Log.Logger,
-		Tell:       func(n Note) { b.Note(base.Note(n)) },
+		Load:       deps.Loader.Reread,
+		Protected:  []string{deps.State.Path("")},
+		Workers:    deps.Workers,
+		Health:     deps.Health,
+		Identify:   func() { deps.Supervisor.SendRemoteComm("identify", deps.Config.Supervisord.Identifier) },
+		Logger:     deps.Log.Logger,
+		Tell:       func(n Note) { deps.EmitNote(base.Note(n)) },
 	}
-	for _, r := range b.Config.Rest {
+	for _, r := range deps.Config.Rest {
 		if slices.Contains(r.APIs, "device") && r.Socket == "" && c.APIPort == 0 {
 			c.APIPort = r.Server.Port
 			c.Address = localURL(r)
@@ -81,17 +87,17 @@ func (p *Part) Open(b *base.Base) (err error) {
 	if err != nil {
 		return err
 	}
-	b.AddEnvironment(p.device.Environment)
-	b.AddHealth(p.device.Checks)
-	b.Container, b.Reached = p.device.ContainerID, func() map[string]bool { return p.device.Reach().Targets }
-	b.HandleAPI("device", func(l *base.Listener) (http.Handler, error) {
-		return device.New(device.Config{Device: p.device, Log: b.Log.Logger, Door: l.Door()})
+	deps.AddEnvironment(p.device.Environment)
+	deps.AddHealth(p.device.Checks)
+	p.containerID, p.reachedPeers = p.device.ContainerID, func() map[string]bool { return p.device.Reach().Targets }
+	deps.HandleAPI("device", func(l *base.Listener) (http.Handler, error) {
+		return device.New(device.Config{Device: p.device, Log: deps.Log.Logger, Door: l.Door()})
 	}, device.Roots())
 	if p.cluster == nil {
 		return nil
 	}
-	h, err := device.New(device.Config{Device: p.device, Log: b.Log.Logger})
-	b.Handle(fleetPath, base.Peer, serveForwarded(h))
+	h, err := device.New(device.Config{Device: p.device, Log: deps.Log.Logger})
+	deps.Handle(fleetPath, base.Peer, serveForwarded(h))
 	return err
 }
 

@@ -17,13 +17,14 @@ func (l *localNode) authorizeOrder(o cluster.Order) error {
 	ctx := caller.With(context.Background(), o.Cause.By)
 	err := l.checkOrder(ctx, o)
 	if err != nil {
-		l.base.Acted(ctx, fmt.Sprintf("%s %s from node %s", o.Action, o.Namespec, o.From), rpc.AsFault(err).Text, true)
+		l.deps.Actions.RecordAction(ctx, fmt.Sprintf("%s %s from node %s", o.Action, o.Namespec, o.From),
+			rpc.AsFault(err).Text, true)
 	}
 	return err
 }
 
 func (l *localNode) checkOrder(ctx context.Context, o cluster.Order) error {
-	gate := l.base.Gate
+	gate := l.deps.Gate
 	if err := gate.RequireTrustedPeers(); err != nil && !l.isEssential(o) {
 		return err
 	}
@@ -33,11 +34,11 @@ func (l *localNode) checkOrder(ctx context.Context, o cluster.Order) error {
 	}
 	// Only the role is checked, because a user's start may include dependencies outside that user's
 	// permissions.
-	if err := api.Authorize(ctx, l.base.Supervisor, api.Action{Role: rpc.Act.Role()}); err != nil {
+	if err := api.Authorize(ctx, l.deps.Supervisor, api.Action{Role: rpc.Act.Role()}); err != nil {
 		return err
 	}
 	if o.Action == cluster.StartProcess && o.ExtraArgs != "" && o.ExtraArgs != l.extraArgs(o.Namespec) {
-		return api.AuthorizeExtraArgs(ctx, l.base.Supervisor, o.Namespec)
+		return api.AuthorizeExtraArgs(ctx, l.deps.Supervisor, o.Namespec)
 	}
 	return nil
 }
@@ -49,7 +50,7 @@ func (l *localNode) isEssential(o cluster.Order) bool {
 	if !l.Managed(o.Namespec.Group) {
 		return false
 	}
-	view := l.base.Cluster.View()
+	view := l.deps.Cluster.View()
 	switch {
 	case o.Action == cluster.StartProcess:
 		return o.Cause.Why != cluster.ByRequest
@@ -59,7 +60,7 @@ func (l *localNode) isEssential(o cluster.Order) bool {
 		return true
 	}
 	p := view.Process(o.Namespec)
-	runsOnListedPeer := p != nil && slices.ContainsFunc(l.base.Cluster.Options.Instances,
+	runsOnListedPeer := p != nil && slices.ContainsFunc(l.deps.Cluster.Options.Instances,
 		func(id cluster.Identity) bool {
 			return id.Identifier != view.Self.Identifier && slices.Contains(p.Running, id.Identifier)
 		})
@@ -68,7 +69,7 @@ func (l *localNode) isEssential(o cluster.Order) bool {
 
 // extraArgs returns the extra arguments that a process has on this node.
 func (l *localNode) extraArgs(ns process.Namespec) string {
-	p, _ := l.base.Supervisor.Process(ns) // An unknown process has no extra arguments.
+	p, _ := l.deps.Supervisor.Process(ns) // An unknown process has no extra arguments.
 	return p.Info.ExtraArgs
 }
 
@@ -77,7 +78,7 @@ func (l *localNode) extraArgs(ns process.Namespec) string {
 func (l *localNode) trustedArgs(ctx context.Context, ns process.Namespec, ordered string) string {
 	kind, _ := caller.Reason(ctx)
 	isRequest := kind == ""
-	if isRequest || !l.base.Gate.DistrustsPeers() {
+	if isRequest || !l.deps.Gate.DistrustsPeers() {
 		return ordered
 	}
 	return l.extraArgs(ns)

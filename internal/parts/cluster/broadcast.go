@@ -9,21 +9,22 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 )
 
-// broadcast publishes cluster events and the statistics of all nodes to the subscribers in Base.Audiences.
+// broadcast publishes cluster events and the statistics of all nodes to the registered subscribers.
 type broadcast struct {
-	base *base.Base
+	deps *resources
 	feed *api.Feed
 }
 
 // initStatistics creates the statistics collector of this node. The collector does not start until run is
 // called.
-func (b *broadcast) initStatistics(base *base.Base) {
-	b.base = base
-	cfg, c := base.Config.Supvisors, base.Cluster
-	c.Collector = b.base.Workers.Add("Statistics")
+func (b *broadcast) initStatistics(deps *resources) {
+	b.deps = deps
+	cfg, c := deps.Config.Supvisors, deps.Cluster
+	c.Collector = b.deps.Workers.Add("Statistics")
 	c.Statistics = stats.New(stats.Config{
 		Identifier: c.Options.Self,
 		Host:       cfg.HostStats,
@@ -32,7 +33,7 @@ func (b *broadcast) initStatistics(base *base.Base) {
 		Period:     cfg.CollectingPeriod,
 		Periods:    cfg.StatsPeriods,
 		Depth:      cfg.StatsHisto,
-		Processes:  b.base.Targets,
+		Processes:  func() []stats.Target { return base.StatsTargets(b.deps.Supervisor) },
 		Publish:    b.publishSample,
 		Logger:     c.Log.Logger,
 		Worker:     c.Collector,
@@ -41,19 +42,19 @@ func (b *broadcast) initStatistics(base *base.Base) {
 
 // Wants implements api.Audience.
 func (b *broadcast) Wants(header string) bool {
-	return slices.ContainsFunc(b.base.Audiences, func(a base.Audience) bool { return a.Wants(header) })
+	return slices.ContainsFunc(b.deps.Subscribers(), func(a base.Subscriber) bool { return a.Wants(header) })
 }
 
 // Publish implements api.Audience.
 func (b *broadcast) Publish(header string, body []byte) {
-	for _, a := range b.base.Audiences {
+	for _, a := range b.deps.Subscribers() {
 		a.Publish(header, body)
 	}
 }
 
 // publishSample sends a statistics sample of this node to local subscribers and to the peers that requested it.
 func (b *broadcast) publishSample(s stats.Sample) {
-	header, c := s.Header(), b.base.Cluster
+	header, c := s.Header(), b.deps.Cluster
 	if !b.Wants(header) && !c.SamplesWanted() {
 		return
 	}
@@ -69,11 +70,11 @@ func (b *broadcast) publishSample(s stats.Sample) {
 // run publishes events until ctx is done. It follows the statistics of peers only while a client subscribes to
 // them.
 func (b *broadcast) run(ctx context.Context) {
-	c := b.base.Cluster
+	c := b.deps.Cluster
 	var group sync.WaitGroup
 	defer group.Wait()
 	group.Go(func() { c.Collector.Supervise(ctx, c.Statistics.Run) })
-	group.Go(func() { b.feed.Run(ctx, c.Watch(base.ViewQueue)) })
+	group.Go(func() { b.feed.Run(ctx, c.Watch(clusternode.ViewQueue)) })
 	for b.awaitDemand(ctx, true) {
 		c.Statistics.Wake()
 		peers, stop := context.WithCancel(ctx)
@@ -88,7 +89,7 @@ func (b *broadcast) run(ctx context.Context) {
 // awaitDemand waits until statisticsWanted equals wanted. It returns false if ctx is done first.
 func (b *broadcast) awaitDemand(ctx context.Context, wanted bool) bool {
 	cases := []reflect.SelectCase{{Dir: reflect.SelectRecv, Chan: reflect.ValueOf(ctx.Done())}}
-	for _, a := range b.base.Audiences {
+	for _, a := range b.deps.Subscribers() {
 		cases = append(cases, reflect.SelectCase{Dir: reflect.SelectRecv, Chan: reflect.ValueOf(a.Demand())})
 	}
 	for b.statisticsWanted() != wanted {
@@ -100,7 +101,7 @@ func (b *broadcast) awaitDemand(ctx context.Context, wanted bool) bool {
 }
 
 func (b *broadcast) statisticsWanted() bool {
-	return slices.ContainsFunc(b.base.Audiences, func(a base.Audience) bool {
+	return slices.ContainsFunc(b.deps.Subscribers(), func(a base.Subscriber) bool {
 		return a.Listens("hstats") || a.Listens("pstats")
 	})
 }

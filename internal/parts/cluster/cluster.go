@@ -8,6 +8,8 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rules"
@@ -15,7 +17,7 @@ import (
 
 // sharedState holds the state that the parts of this package share.
 type sharedState struct {
-	base      *base.Base
+	deps      *resources
 	local     *localNode
 	decisions *decisions
 	broadcast broadcast
@@ -23,15 +25,9 @@ type sharedState struct {
 	saved *node.Saved
 }
 
-// Parts returns the four cluster parts, in the order in which they must be opened.
-func Parts() (plan, certificates, node, membership base.Part) {
-	c := &sharedState{}
-	return &configPart{sharedState: c}, &identityPart{}, &clusterNode{sharedState: c}, &membershipPart{sharedState: c}
-}
-
-// configPart is the part that reads the cluster options and the rules files. The node itself is created by a
+// PlanPart is the part that reads the cluster options and the rules files. The node itself is created by a
 // later part, because it needs the open port and the process manager.
-type configPart struct {
+type PlanPart struct {
 	base.Idle
 	*sharedState
 	frozen *SavedCluster // state from the previous binary; nil unless the daemon was upgraded
@@ -54,58 +50,52 @@ func (c *SavedCluster) readRules(path string) ([]byte, error) {
 }
 
 // Open implements base.Part.
-func (p *configPart) Open(b *base.Base) (err error) {
-	p.base = b
-	b.OnRestart(checkCluster)
-	for _, m := range b.Members {
-		b.Joining, err = m.Joining(b)
-		if err != nil {
-			return err
-		}
-	}
-	if b.Config.Supvisors == nil {
+func (p *PlanPart) Open() (err error) {
+	deps := p.deps
+	deps.OnRestart(checkCluster)
+	if deps.Config.Supvisors == nil {
 		return nil
 	}
-	c := &base.Cluster{Secret: base.ClusterSecret(b.Config), Secure: b.Config.Inet[0].CertFile != ""}
-	c.Log, err = openClusterLog(b.Config, b.Log)
+	c := &clusternode.Cluster{Secret: clusternode.Secret(deps.Config), Secure: deps.Config.Inet[0].CertFile != ""}
+	c.Log, err = openClusterLog(deps.Config, deps.Log)
 	if err != nil {
 		return err
 	}
 	// The field is set early, so that Close closes the log even if the rest of Open fails.
-	b.Cluster = c
-	c.Rules = &base.RulesFiles{
-		Cfg:   b.Config,
-		Log:   c.Log.Logger,
-		Note:  b.Noting,
-		Apply: func(set *rules.Set) { c.SetRules(set) },
+	deps.Cluster = c
+	c.Rules = &configfiles.RulesFiles{
+		Config: deps.Config,
+		Log:    c.Log.Logger,
+		Hooks:  deps.Hooks,
+		Apply:  func(set *rules.Set) { c.SetRules(set) },
 	}
-	var before base.Reader
+	var before configfiles.ReadFunc
 	var paths []string
 	if p.frozen != nil {
 		p.saved = &p.frozen.Node
 		before = p.frozen.readRules
 		paths = p.frozen.Paths
 	}
-	if err = c.Rules.Begin(paths, before); err != nil {
+	if err = c.Rules.Open(paths, before); err != nil {
 		return err
 	}
-	c.Options, err = base.ClusterOptions(b.Sockets.With(context.Background()), b.Config, c.Rules.Set(), c.Log.Logger)
+	c.Options, err = configfiles.ClusterOptions(deps.Sockets.With(context.Background()), deps.Config, c.Rules.Set(),
+		c.Log.Logger)
 	if err != nil {
 		return err
 	}
-	p.local = &localNode{base: b}
-	b.OnChange(p.local.forwardEvent)
-	b.OnWait(p.local.forwardWait)
-	b.Elsewhere = p.local
+	p.local = &localNode{deps: deps}
+	deps.OnChange(p.local.forwardEvent)
+	deps.OnWait(p.local.forwardWait)
 	return nil
 }
 
 // FrozenAs implements base.Freezer.
-func (p *configPart) FrozenAs() string { return "cluster" }
+func (p *PlanPart) FrozenAs() string { return "cluster" }
 
 // Freeze implements base.Freezer.
-func (p *configPart) Freeze(context.Context) (json.RawMessage, error) {
-	c := p.base.Cluster
+func (p *PlanPart) Freeze(context.Context) (json.RawMessage, error) {
+	c := p.deps.Cluster
 	if c == nil {
 		return nil, nil
 	}
@@ -119,11 +109,11 @@ func (p *configPart) Freeze(context.Context) (json.RawMessage, error) {
 }
 
 // Thaw implements base.Freezer.
-func (p *configPart) Thaw(frozen json.RawMessage) error { return json.Unmarshal(frozen, &p.frozen) }
+func (p *PlanPart) Thaw(frozen json.RawMessage) error { return json.Unmarshal(frozen, &p.frozen) }
 
 // Close implements base.Part.
-func (p *configPart) Close() error {
-	if c := p.base.Cluster; c != nil && c.Log != p.base.Log {
+func (p *PlanPart) Close() error {
+	if c := p.deps.Cluster; c != nil && c.Log != p.deps.Log {
 		return c.Log.Close()
 	}
 	return nil
@@ -136,9 +126,9 @@ func checkCluster(ctx context.Context, next *config.Config) error {
 	if c == nil {
 		return nil
 	}
-	_, err := base.ClusterOptions(ctx, next, nil, slog.New(slog.DiscardHandler))
+	_, err := configfiles.ClusterOptions(ctx, next, nil, slog.New(slog.DiscardHandler))
 	if err == nil && c.Log.Own {
-		err = base.CheckLog(c.Log.File)
+		err = configfiles.CheckLog(c.Log.File)
 	}
 	return err
 }

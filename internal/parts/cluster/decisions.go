@@ -12,7 +12,8 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/actionlog"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -29,14 +30,14 @@ const (
 // decisions records cluster decisions in the Master's history, where users look for them, regardless of which
 // node made them. A record that cannot be delivered to the Master goes into the local history.
 type decisions struct {
-	base   *base.Base
+	deps   *resources
 	queue  chan history.Record
 	master string // nickname of the last known Master, or ""
 	cursor uint64 // cursor position for View.News
 }
 
-func newDecisions(b *base.Base) *decisions {
-	return &decisions{base: b, queue: make(chan history.Record, decisionQueue)}
+func newDecisions(deps *resources) *decisions {
+	return &decisions{deps: deps, queue: make(chan history.Record, decisionQueue)}
 }
 
 // recordOrder records that this node has sent a start or stop command to a node.
@@ -53,7 +54,7 @@ func (d *decisions) recordOrder(o cluster.Order) {
 	if o.Cause.Why == cluster.ByFailure {
 		by.Door = caller.Repair
 	}
-	d.enqueue(base.CausedBy(by, history.Record{Name: o.Namespec.String(), Text: text}))
+	d.enqueue(actionlog.CausedBy(by, history.Record{Name: o.Namespec.String(), Text: text}))
 }
 
 // recordForced records that the cluster forced the state of a process, because it could not start or stop it.
@@ -67,7 +68,7 @@ func (d *decisions) recordForced(f cluster.Forced) {
 }
 
 func (d *decisions) nick(identifier string) string {
-	if i := d.base.Cluster.View().Instance(identifier); i != nil {
+	if i := d.deps.Cluster.View().Instance(identifier); i != nil {
 		return i.Nick
 	}
 	return identifier
@@ -78,13 +79,13 @@ func (d *decisions) enqueue(r history.Record) {
 	select {
 	case d.queue <- r:
 	default:
-		d.base.History.Add(r)
+		d.deps.History.Add(r)
 	}
 }
 
 // run forwards decisions to the Master until ctx is done. On the Master, it also records node state changes.
 func (d *decisions) run(ctx context.Context) {
-	watch := d.base.Cluster.Watch(base.ViewQueue)
+	watch := d.deps.Cluster.Watch(clusternode.ViewQueue)
 	defer watch.Close()
 	for {
 		select {
@@ -100,7 +101,7 @@ func (d *decisions) run(ctx context.Context) {
 
 // forwardToMaster sends a record to the Master. If that fails or this node is the Master, it is stored locally.
 func (d *decisions) forwardToMaster(ctx context.Context, r history.Record) {
-	c := d.base.Cluster
+	c := d.deps.Cluster
 	v := c.View()
 	if m := v.Master(); m != nil && m != v.Self {
 		ctx, cancel := context.WithTimeout(ctx, decisionTimeout)
@@ -109,7 +110,7 @@ func (d *decisions) forwardToMaster(ctx context.Context, r history.Record) {
 			return
 		}
 	}
-	d.base.History.Add(r)
+	d.deps.History.Add(r)
 }
 
 // ServeHTTP receives a decision record from a peer and adds it to the local history.
@@ -123,7 +124,7 @@ func (d *decisions) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		http.Error(w, "this is no decision", http.StatusBadRequest)
 		return
 	}
-	d.base.History.Add(r)
+	d.deps.History.Add(r)
 	w.WriteHeader(http.StatusNoContent)
 }
 
@@ -138,7 +139,7 @@ func (d *decisions) recordNodeChanges(v *cluster.View) {
 		r := history.Record{Kind: history.Master, Name: f.Node.Nick, Text: f.String()}
 		switch {
 		case f.Kind == cluster.PartChanged:
-			r = base.CausedBy(f.Absence.By, r)
+			r = actionlog.CausedBy(f.Absence.By, r)
 			r.State = f.State.String()
 			if f.Absence.Missed() {
 				r.Alarm = config.NotifyNodeLost
@@ -156,7 +157,7 @@ func (d *decisions) recordNodeChanges(v *cluster.View) {
 			continue
 		}
 		if master == v.Self {
-			d.base.History.Add(r)
+			d.deps.History.Add(r)
 		}
 	}
 }

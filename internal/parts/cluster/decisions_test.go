@@ -7,7 +7,6 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/history"
 )
 
@@ -19,7 +18,7 @@ func TestNodesInHistory(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer log.Close()
-	d := newDecisions(&base.Base{History: log})
+	d := newDecisions(&resources{Deps: Deps{History: log}})
 	v := &cluster.View{}
 	for _, nick := range []string{"n1", "n2", "n3", "n4"} {
 		v.Instances = append(v.Instances, &cluster.InstanceView{Identity: cluster.Identity{Identifier: nick,

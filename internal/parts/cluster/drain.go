@@ -20,7 +20,7 @@ import (
 const availabilityFile = "place.json"
 
 // drainer implements api.Place: it drains and undrains the node, and removes it from the cluster.
-type drainer struct{ *base.Base }
+type drainer struct{ *resources }
 
 // availabilityRecord is the content of availabilityFile.
 type availabilityRecord struct {
@@ -120,17 +120,17 @@ func (p drainer) startAgain(ctx context.Context, names []string) error {
 	return nil
 }
 
-// Leave implements api.Place. If another part has set Base.Unregister, Leave delegates the removal to it.
+// Leave implements api.Place. If another part has called Hooks.OverrideLeave, Leave delegates the removal to it.
 func (p drainer) Leave(ctx context.Context) error {
-	leave := p.Unregister
+	leave := p.LeaveOverride()
 	if leave == nil {
 		leave = func(ctx context.Context) error { return p.Cluster.Withdraw(ctx, true) }
 	}
 	if err := leave(ctx); err != nil && !errors.Is(err, node.ErrNoMember) {
 		return err
 	}
-	p.State.Keep(availabilityFile, availabilityRecord{Removed: p.Unregister == nil, Since: time.Now()})
-	if p.Unregister == nil {
+	p.State.Keep(availabilityFile, availabilityRecord{Removed: p.LeaveOverride() == nil, Since: time.Now()})
+	if p.LeaveOverride() == nil {
 		p.Gate.Detach(time.Now())
 	}
 	p.Cluster.SetDrained(nil)

@@ -15,14 +15,14 @@ type frozenRecords struct {
 	Frozen []cluster.Frozen `json:"frozen"`
 }
 
-func (c *clusterNode) loadFrozen() []cluster.Frozen {
+func (c *NodePart) loadFrozen() []cluster.Frozen {
 	var records frozenRecords
-	if err := c.base.State.Load(frozenFile, &records); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		c.base.Cluster.Log.Warn("it is not known which lost nodes may run the processes under FREEZE", "error", err)
+	if err := c.deps.State.Load(frozenFile, &records); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		c.deps.Cluster.Log.Warn("it is not known which lost nodes may run the processes under FREEZE", "error", err)
 	}
 	return records.Frozen
 }
 
-func (c *clusterNode) saveFrozen(list []cluster.Frozen) {
-	c.base.State.Keep(frozenFile, frozenRecords{Frozen: list})
+func (c *NodePart) saveFrozen(list []cluster.Frozen) {
+	c.deps.State.Keep(frozenFile, frozenRecords{Frozen: list})
 }

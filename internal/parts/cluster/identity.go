@@ -26,38 +26,37 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// identityPart is the part that loads the node's certificate if identity=true is set. Without a valid
+// IdentityPart is the part that loads the node's certificate if identity=true is set. Without a valid
 // certificate, the local programs still start, but the node does not join the cluster.
-type identityPart struct{ base *base.Base }
+type IdentityPart struct{ deps *resources }
 
 // Open implements base.Part.
-func (p *identityPart) Open(b *base.Base) error {
-	p.base = b
-	b.Service.Members = members{b}
-	if b.Config.Supvisors == nil || !b.Config.Supvisors.Identity {
+func (p *IdentityPart) Open() error {
+	deps := p.deps
+	if deps.Config.Supvisors == nil || !deps.Config.Supvisors.Identity {
 		return nil
 	}
-	k, err := enroll.Open(bestEffortFolder{b.State}, b.Cluster.Log.Logger)
+	k, err := enroll.Open(bestEffortFolder{deps.State}, deps.Cluster.Log.Logger)
 	if err == nil {
 		err = k.Refused()
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		err = fmt.Errorf("it has no certificate in %s, supvisors join gets one: %w", b.State.Path(""), err)
+		err = fmt.Errorf("it has no certificate in %s, supvisors join gets one: %w", deps.State.Path(""), err)
 	}
 	if err != nil {
-		b.Cluster.Log.Log(context.Background(), supervisor.LevelCritical,
+		deps.Cluster.Log.Log(context.Background(), supervisor.LevelCritical,
 			"this node takes no part in its cluster: "+base.OneLine(err.Error()))
-		b.Joining.Standing = cluster.Withdrawn
+		deps.Joining.Standing = cluster.Withdrawn
 	}
 	if k == nil {
-		b.AddProblems(func() []doctor.Problem { return doctor.Excluded(err) })
+		deps.AddProblems(func() []doctor.Problem { return doctor.Excluded(err) })
 		return nil
 	}
-	b.AddProblems(func() []doctor.Problem { return doctor.Excluded(k.Refused()) })
-	b.Identity, b.Secure, b.Cluster.Secure = k, tlsSettings(k), true
-	b.Handle(enroll.Path, base.Key, k)
-	b.Handle(enroll.JoinPath, base.Key, k.Joins())
-	b.OnTick(func(clockSet bool) {
+	deps.AddProblems(func() []doctor.Problem { return doctor.Excluded(k.Refused()) })
+	deps.Identity, deps.Secure, deps.Cluster.Secure = k, tlsSettings(k), true
+	deps.Handle(enroll.Path, base.Key, k)
+	deps.Handle(enroll.JoinPath, base.Key, k.Joins())
+	deps.OnTick(func(clockSet bool) {
 		if clockSet {
 			k.ClockSet()
 		}
@@ -66,15 +65,15 @@ func (p *identityPart) Open(b *base.Base) error {
 }
 
 // Run renews the certificate, and exchanges the list of members with each node that joins the cluster.
-func (p *identityPart) Run(ctx context.Context) {
-	k := p.base.Identity
+func (p *IdentityPart) Run(ctx context.Context) {
+	k := p.deps.Identity
 	if k == nil {
 		return
 	}
 	var work sync.WaitGroup
 	defer work.Wait()
 	work.Go(func() { k.Run(ctx) })
-	p.base.Cluster.MeetNodes(ctx, func(i *cluster.InstanceView, fresh bool) {
+	p.deps.Cluster.MeetNodes(ctx, func(i *cluster.InstanceView, fresh bool) {
 		if fresh {
 			work.Go(func() { k.MeetNode(ctx, i.Identifier) })
 		}
@@ -82,7 +81,7 @@ func (p *identityPart) Run(ctx context.Context) {
 }
 
 // Close implements base.Part.
-func (p *identityPart) Close() error { return nil }
+func (p *IdentityPart) Close() error { return nil }
 
 // bestEffortFolder wraps the state folder so that Save never fails: a value applies even if it cannot be
 // written.
@@ -125,11 +124,11 @@ func useCertificates(g *gossip.Config, k *enroll.Keeper) {
 
 // startIdentity announces this node in the shared member list, and applies changes of that list: new cluster
 // secrets and revoked nodes. If this node is revoked, it withdraws from the cluster.
-func (c *clusterNode) startIdentity(trust *gossip.Trust, address string) {
-	n, k := c.base.Cluster, c.base.Identity
+func (c *NodePart) startIdentity(trust *gossip.Trust, address string) {
+	n, k := c.deps.Cluster, c.deps.Identity
 	isExcluded := k.Refused() != nil
 	if isExcluded {
-		c.base.Gate.Detach(time.Now())
+		c.deps.Gate.Detach(time.Now())
 		n.Refuse(k.Refused().Error())
 	}
 	self := certs.Member{Nick: n.Nick(), Identifier: n.Options.Self, Address: address}
@@ -140,7 +139,7 @@ func (c *clusterNode) startIdentity(trust *gossip.Trust, address string) {
 		n.ShutOut(revokedNodes(known))
 		if !isExcluded && k.Refused() != nil {
 			isExcluded = true
-			c.base.Gate.Detach(time.Now())
+			c.deps.Gate.Detach(time.Now())
 			go func() {
 				// An error means that the node has already stopped.
 				_ = n.Withdraw(context.Background(), false)
@@ -151,8 +150,8 @@ func (c *clusterNode) startIdentity(trust *gossip.Trust, address string) {
 }
 
 // announceAddress publishes this node's new address in the member list, if the cluster uses certificates.
-func (c *clusterNode) announceAddress(address string) {
-	if k := c.base.Identity; k != nil {
+func (c *NodePart) announceAddress(address string) {
+	if k := c.deps.Identity; k != nil {
 		k.Move(address)
 	}
 }
@@ -172,7 +171,7 @@ func revokedNodes(known certs.Shared) []cluster.Identity {
 }
 
 // members implements api.Members.
-type members struct{ *base.Base }
+type members struct{ *resources }
 
 // keeper returns the manager of this node's certificate, or an error that explains why membership cannot be
 // managed.

@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/node/certs"
 	"github.com/supvisors/supvisors/internal/node/enroll"
 	"github.com/supvisors/supvisors/internal/state"
@@ -34,15 +35,18 @@ func TestDoctorReportsExcludedNode(t *testing.T) {
 			if test.joined {
 				installIdentity(t, folder.Path(""), test.revoked)
 			}
-			b := &base.Base{
-				Config:  &config.Config{Supvisors: &config.Supvisors{Identity: true}},
-				State:   folder,
-				Cluster: &base.Cluster{Log: &supervisor.ActivityLog{Logger: slog.New(slog.DiscardHandler)}},
+			deps := &resources{
+				Deps: Deps{
+					Env:   &base.Env{Config: &config.Config{Supvisors: &config.Supvisors{Identity: true}}},
+					Hooks: &base.Hooks{},
+					State: folder,
+				},
+				Cluster: &clusternode.Cluster{Log: &supervisor.ActivityLog{Logger: slog.New(slog.DiscardHandler)}},
 			}
-			if err := new(identityPart).Open(b); err != nil {
+			if err := (&IdentityPart{deps: deps}).Open(); err != nil {
 				t.Fatal(err)
 			}
-			got := b.Problems()
+			got := deps.Problems()
 			if test.want == "" {
 				if got != nil {
 					t.Errorf("got %+v, want no problem", got)

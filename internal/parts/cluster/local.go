@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/dependency"
@@ -19,7 +18,7 @@ const startTimeout = 10 * time.Second
 
 // localNode is the adapter between the local process manager and the cluster node. Calls go in both directions.
 type localNode struct {
-	base *base.Base
+	deps *resources
 	node atomic.Pointer[node.Node] // nil before attach and after detach
 }
 
@@ -51,7 +50,7 @@ func (l *localNode) forwardEvent(ev event.Event) {
 	case event.ProcessRemoved:
 		n.Removed(ev.Info.Namespec())
 	case event.GroupAdded:
-		if g, err := l.base.Supervisor.Group(ev.Group); err == nil {
+		if g, err := l.deps.Supervisor.Group(ev.Group); err == nil {
 			for _, p := range g.Processes {
 				n.Changed(node.LocalProcess(p))
 			}
@@ -116,7 +115,7 @@ func (l *localNode) Sequence(ns process.Namespec) int {
 // watchDependencies rechecks the dependencies of waiting processes whenever the cluster view changes.
 func (l *localNode) watchDependencies(ctx context.Context, n *node.Node) {
 	select {
-	case <-l.base.Supervisor.HasNeeds():
+	case <-l.deps.Supervisor.HasNeeds():
 	case <-ctx.Done():
 		return
 	}
@@ -125,7 +124,7 @@ func (l *localNode) watchDependencies(ctx context.Context, n *node.Node) {
 	for {
 		select {
 		case <-views.C:
-			l.base.Supervisor.CheckNeeds()
+			l.deps.Supervisor.CheckNeeds()
 		case <-ctx.Done():
 			return
 		}
@@ -135,7 +134,7 @@ func (l *localNode) watchDependencies(ctx context.Context, n *node.Node) {
 // All implements node.Local.
 func (l *localNode) All() []node.LocalProcess {
 	var all []node.LocalProcess
-	for _, p := range l.base.Supervisor.Processes() {
+	for _, p := range l.deps.Supervisor.Processes() {
 		all = append(all, node.LocalProcess(p))
 	}
 	return all
@@ -146,22 +145,22 @@ func (l *localNode) Start(ctx context.Context, ns process.Namespec, extraArgs st
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	select {
-	case <-l.base.CaughtUp:
+	case <-l.deps.CaughtUp:
 	case <-ctx.Done():
 		return errors.New("the node still fetches a set or a release that it has missed")
 	}
-	return l.base.Supervisor.StartProcessArgs(supervisor.ForCluster(ctx), ns, l.trustedArgs(ctx, ns, extraArgs), false)
+	return l.deps.Supervisor.StartProcessArgs(supervisor.ForCluster(ctx), ns, l.trustedArgs(ctx, ns, extraArgs), false)
 }
 
 // Stop implements node.Local.
 func (l *localNode) Stop(ctx context.Context, ns process.Namespec) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	err := l.base.Supervisor.StopProcess(supervisor.ForCluster(ctx), ns, false)
+	err := l.deps.Supervisor.StopProcess(supervisor.ForCluster(ctx), ns, false)
 	if !errors.Is(err, process.ErrNotRunning) {
 		return err
 	}
-	if p, _ := l.base.Supervisor.Process(ns); p.Info.State == process.Stopping {
+	if p, _ := l.deps.Supervisor.Process(ns); p.Info.State == process.Stopping {
 		// The process was already stopping, and this request keeps it from being restarted.
 		return nil
 	}
@@ -170,13 +169,13 @@ func (l *localNode) Stop(ctx context.Context, ns process.Namespec) error {
 
 // UseArgs implements node.Local.
 func (l *localNode) UseArgs(ns process.Namespec, extraArgs string) {
-	if l.base.Gate.DistrustsPeers() {
+	if l.deps.Gate.DistrustsPeers() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()
 	// An error means that the process has been removed.
-	_ = l.base.Supervisor.SetExtraArgs(ctx, ns, extraArgs)
+	_ = l.deps.Supervisor.SetExtraArgs(ctx, ns, extraArgs)
 }
 
 // DisableAutorestart implements node.Local.
@@ -184,7 +183,7 @@ func (l *localNode) DisableAutorestart(ns process.Namespec) {
 	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()
 	// An error means that the process has been removed.
-	_ = l.base.Supervisor.DisableAutorestart(ctx, ns)
+	_ = l.deps.Supervisor.DisableAutorestart(ctx, ns)
 }
 
 // EnableAutorestart implements node.Local.
@@ -192,5 +191,5 @@ func (l *localNode) EnableAutorestart(ns process.Namespec) {
 	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()
 	// An error means that the process has been removed.
-	_ = l.base.Supervisor.EnableAutorestart(ctx, ns)
+	_ = l.deps.Supervisor.EnableAutorestart(ctx, ns)
 }

@@ -19,6 +19,8 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
+	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/listener"
 	"github.com/supvisors/supvisors/internal/node"
@@ -27,47 +29,41 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
-// clusterNode is the part that creates the cluster node, using the port and the process manager of earlier
+// NodePart is the part that creates the cluster node, using the port and the process manager of earlier
 // parts.
-type clusterNode struct {
+type NodePart struct {
 	base.Idle
 	*sharedState
 }
 
 // Open implements base.Part.
-func (c *clusterNode) Open(b *base.Base) error {
-	if b.Cluster == nil {
-		b.Handle("/cluster/*", base.Peer, http.NotFoundHandler())
-		return nil
-	}
-	c.decisions = newDecisions(b)
-	b.Handle(decisionsPath, base.Peer, c.decisions)
-	b.History.SetNode(b.Cluster.Nick())
-	b.Service.Place = drainer{b}
-	b.Service.CheckRestarts = c.checkRestarts
-	c.broadcast.initStatistics(b)
+func (c *NodePart) Open() error {
+	deps := c.deps
+	c.decisions = newDecisions(deps)
+	deps.Handle(decisionsPath, base.Peer, c.decisions)
+	deps.History.SetNode(deps.Cluster.Nick())
+	c.broadcast.initStatistics(deps)
 	if err := c.newNode(); err != nil {
 		return err
 	}
-	c.local.attach(b.Cluster.Node)
-	b.Gate.HasSecret = b.Cluster.HasSecret
-	b.Cluster.SetDistrust(b.Gate.DistrustsPeers())
-	b.OnReread(func(*config.Config) { b.Cluster.SetDistrust(b.Gate.DistrustsPeers()) })
-	peers := b.Cluster.Handler()
-	b.Handle("/cluster/*", base.Peer|base.Essential, peers)
-	b.Handle(node.SamplesPath, base.Peer, peers)
-	b.Handle(node.AuthorizePath, base.Peer, api.AuthorizeHandler(b.Supervisor))
-	b.Service.AuthorizeOnPeer = b.Cluster.Authorize
-	b.Handle(base.RestartPath, base.Peer, http.HandlerFunc(c.serveRestartCheck))
+	c.local.attach(deps.Cluster.Node)
+	deps.Gate.HasSecret = deps.Cluster.HasSecret
+	deps.Cluster.SetDistrust(deps.Gate.DistrustsPeers())
+	deps.OnReread(func(*config.Config) { deps.Cluster.SetDistrust(deps.Gate.DistrustsPeers()) })
+	peers := deps.Cluster.Handler()
+	deps.Handle("/cluster/*", base.Peer|base.Essential, peers)
+	deps.Handle(node.SamplesPath, base.Peer, peers)
+	deps.Handle(node.AuthorizePath, base.Peer, api.AuthorizeHandler(deps.Supervisor))
+	deps.Handle(configfiles.RestartPath, base.Peer, http.HandlerFunc(c.serveRestartCheck))
 	return nil
 }
 
 // newNode creates the cluster node on the daemon's open port, and restores its drained or removed state.
-func (c *clusterNode) newNode() error {
-	b := c.base
-	cfg := c.base.Config
-	options := c.base.Cluster.Options
-	port, inet := b.Port, cfg.Inet[0]
+func (c *NodePart) newNode() error {
+	deps := c.deps
+	cfg := c.deps.Config
+	options := c.deps.Cluster.Options
+	port, inet := deps.Port, cfg.Inet[0]
 	advertise, err := gossip.ResolveAdvertise(context.Background(), options.Self, port.Addr())
 	if err != nil {
 		return err
@@ -80,13 +76,13 @@ func (c *clusterNode) newNode() error {
 			return err
 		}
 	}
-	trust := gossip.NewTrust(cmp.Or(b.Joining.Secret, b.Cluster.Secret), options.Self)
+	trust := gossip.NewTrust(cmp.Or(deps.Joining.Secret, deps.Cluster.Secret), options.Self)
 	trust.RequireCert = files.Enabled() && files.CA != ""
 	peers := seedPeers(cfg, options)
 	for _, p := range peers {
-		b.Cluster.Peers = append(b.Cluster.Peers, p.Addr)
+		deps.Cluster.Peers = append(deps.Cluster.Peers, p.Addr)
 	}
-	for _, addr := range b.Joining.Peers {
+	for _, addr := range deps.Joining.Peers {
 		peers = append(peers, gossip.Peer{Addr: addr})
 	}
 	options.Term, options.Frozen = c.loadTerm(), c.loadFrozen()
@@ -106,62 +102,62 @@ func (c *clusterNode) newNode() error {
 		Streams:         port.Streams,
 		Packets:         port.Packets,
 		TLS:             client,
-		Logger:          b.Cluster.Log.Logger,
+		Logger:          deps.Cluster.Log.Logger,
 		InactivityTicks: cfg.Supvisors.InactivityTicks,
 		NodeTimeout:     cfg.Supvisors.NodeTimeout,
 	}
 	if cfg.Supvisors.Identity {
-		useCertificates(&g, b.Identity)
+		useCertificates(&g, deps.Identity)
 	}
-	availability := drainer{b}.load()
+	availability := drainer{deps}.load()
 	n, err := node.New(node.Config{
 		Core:           options,
-		Withdrawn:      b.Joining.Standing == cluster.Withdrawn || availability.Removed,
-		Stereotypes:    b.Joining.Stereotypes,
-		Ordered:        b.Ordered,
+		Withdrawn:      deps.Joining.Standing == cluster.Withdrawn || availability.Removed,
+		Stereotypes:    deps.Joining.Stereotypes,
+		Ordered:        deps.EmitOrder,
 		Sent:           c.decisions.recordOrder,
 		Forced:         c.decisions.recordForced,
 		Saved:          c.saved,
 		Gossip:         g,
-		Token:          b.Cluster.Secret,
+		Token:          deps.Cluster.Secret,
 		Local:          c.local,
 		TLS:            g.TLS,
 		End:            c.endDaemon,
-		Logger:         b.Cluster.Log.Logger,
+		Logger:         deps.Cluster.Log.Logger,
 		Moved:          c.announceAddress,
 		SaveTerm:       c.saveTerm,
-		ReadRules:      b.Cluster.Rules.Reload,
-		SamplesAsked:   func() { b.Cluster.Statistics.Wake() },
-		HasSecret:      cmp.Or(b.Joining.Secret, b.Cluster.Secret) != "" || cfg.Supvisors.Identity,
+		ReadRules:      deps.Cluster.Rules.Reload,
+		SamplesAsked:   func() { deps.Cluster.Statistics.Wake() },
+		HasSecret:      cmp.Or(deps.Joining.Secret, deps.Cluster.Secret) != "" || cfg.Supvisors.Identity,
 		SaveFrozen:     c.saveFrozen,
 		AuthorizeOrder: c.local.authorizeOrder,
 	})
 	if err != nil {
 		return err
 	}
-	b.Cluster.Node = n
-	if b.Joining.Standing == cluster.Reserved && b.Before == "" {
+	deps.Cluster.Node = n
+	if deps.Joining.Standing == cluster.Reserved && deps.PreviousVersion == "" {
 		n.SetStanding(cluster.Reserved)
 	}
 	if availability.Removed {
-		b.Gate.Detach(availability.Since)
+		deps.Gate.Detach(availability.Since)
 	}
 	if availability.Drained {
 		n.SetDrained(availability.drain())
 	}
-	if b.Identity != nil {
+	if deps.Identity != nil {
 		c.startIdentity(trust, advertise.String())
 	}
 	return nil
 }
 
 // endDaemon shuts down or restarts this daemon at the request of the cluster.
-func (c *clusterNode) endDaemon(restart bool) {
+func (c *NodePart) endDaemon(restart bool) {
 	state := supervisor.Shutdown
 	if restart {
 		state = supervisor.Restarting
 	}
-	c.base.Supervisor.End(context.Background(), state)
+	c.deps.Supervisor.End(context.Background(), state)
 }
 
 func multicastOf(o *config.Supvisors) (m *gossip.Multicast, err error) {
@@ -202,11 +198,11 @@ const termFile = "term"
 
 // loadTerm returns the highest election term stored in termFile or in the file of earlier releases, so that the
 // term never decreases.
-func (c *clusterNode) loadTerm() uint64 {
+func (c *NodePart) loadTerm() uint64 {
 	var term uint64
 	damaged := false
 	read := func(name string) (found bool) {
-		_, err := c.base.State.Read(name, func(data []byte) error {
+		_, err := c.deps.State.Read(name, func(data []byte) error {
 			n, err := strconv.ParseUint(strings.TrimSpace(string(data)), 10, 64)
 			if err == nil {
 				term = max(term, n)
@@ -218,25 +214,26 @@ func (c *clusterNode) loadTerm() uint64 {
 		return err == nil
 	}
 	read(termFile)
-	if former := base.BesidePidfile(c.base.Config, ".term"); read(former) && c.saveTerm(term) == nil &&
-		c.base.State.Failed() == nil {
+	if former := statedir.BesidePidfile(c.deps.Config, ".term"); read(former) && c.saveTerm(term) == nil &&
+		c.deps.State.Failed() == nil {
 		// If the removal fails, the old file is simply read again at the next start.
 		os.Remove(former)
 	}
 	if damaged && term == 0 {
-		c.base.Cluster.Log.Warn("the term of the cluster was lost with its file: it is learned from the other nodes")
+		c.deps.Cluster.Log.Warn("the term of the cluster was lost with its file: it is learned from the other nodes")
 	}
 	return term
 }
 
-func (c *clusterNode) saveTerm(term uint64) error {
-	return c.base.State.Write(termFile, []byte(strconv.FormatUint(term, 10)+"\n"))
+func (c *NodePart) saveTerm(term uint64) error {
+	return c.deps.State.Write(termFile, []byte(strconv.FormatUint(term, 10)+"\n"))
 }
 
-// membershipPart is the part that starts and runs the cluster node. It opens last, because only Run can stop a
+// MembershipPart is the part that starts and runs the cluster node. It opens last, because only Run can stop a
 // node that was started.
-type membershipPart struct {
+type MembershipPart struct {
 	*sharedState
+	service api.Deps
 	// workers are the heartbeat entries of the components that run on the node's event loop.
 	workers []*heartbeat.Worker
 	// needsRun is set between a successful start of the node and the call of Run.
@@ -244,26 +241,21 @@ type membershipPart struct {
 }
 
 // Open implements base.Part.
-func (m *membershipPart) Open(b *base.Base) error {
-	if b.Cluster == nil {
-		return nil
-	}
-	m.broadcast.feed = api.NewFeed(b.Service, &m.broadcast)
-	gossip := b.Workers.Add("Gossip", "Membership", "Sync")
-	m.workers = []*heartbeat.Worker{gossip, gossip.Sub("Membership"), gossip.Sub("Sync"), b.Workers.Add("FSM"),
-		b.Workers.Add("Starter"), b.Workers.Add("Stopper"),
-		b.Workers.Add("Conciliator")}
-	err := b.Cluster.Start()
+func (m *MembershipPart) Open() error {
+	deps := m.deps
+	m.broadcast.feed = api.NewFeed(m.service, &m.broadcast)
+	gossip := deps.Workers.Add("Gossip", "Membership", "Sync")
+	m.workers = []*heartbeat.Worker{gossip, gossip.Sub("Membership"), gossip.Sub("Sync"), deps.Workers.Add("FSM"),
+		deps.Workers.Add("Starter"), deps.Workers.Add("Stopper"),
+		deps.Workers.Add("Conciliator")}
+	err := deps.Cluster.Start()
 	m.needsRun = err == nil
 	return err
 }
 
 // Run implements base.Part.
-func (m *membershipPart) Run(ctx context.Context) {
-	c := m.base.Cluster
-	if c == nil {
-		return
-	}
+func (m *MembershipPart) Run(ctx context.Context) {
+	c := m.deps.Cluster
 	m.needsRun = false
 	var work sync.WaitGroup
 	defer work.Wait()
@@ -275,26 +267,23 @@ func (m *membershipPart) Run(ctx context.Context) {
 }
 
 // Yield implements base.Yielder.
-func (m *membershipPart) Yield(ctx context.Context) {
-	c := m.base.Cluster
-	if c == nil {
-		return
-	}
+func (m *MembershipPart) Yield(ctx context.Context) {
+	c := m.deps.Cluster
 	saved, err := c.Freeze(ctx)
 	if err != nil {
-		m.base.Log.Error("upgrade: " + err.Error())
+		m.deps.Log.Error("upgrade: " + err.Error())
 	}
 	m.saved = &saved
 	m.local.detach()
 }
 
 // Close implements base.Part.
-func (m *membershipPart) Close() error {
+func (m *MembershipPart) Close() error {
 	// Only Run can stop a started node, so Run is called with a context that is already canceled.
 	if m.needsRun {
 		over, end := context.WithCancel(context.Background())
 		end()
-		m.base.Cluster.Run(over)
+		m.deps.Cluster.Run(over)
 	}
 	return nil
 }

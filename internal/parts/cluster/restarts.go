@@ -10,24 +10,24 @@ import (
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 )
 
 // checkRestarts checks that every running node could restart with its configuration files. A node that fails
 // the check would be missing from the cluster after a restart.
-func (c *clusterNode) checkRestarts(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*base.RestartTimeout)
+func (c *NodePart) checkRestarts(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*configfiles.RestartTimeout)
 	defer cancel()
-	running := c.base.Cluster.Others()
-	instances := c.base.Cluster.View().Instances
+	running := c.deps.Cluster.Others()
+	instances := c.deps.Cluster.View().Instances
 	failures := make([]string, len(instances)) // indexed like instances
 	var requests sync.WaitGroup
 	for i, instance := range instances {
 		requests.Go(func() {
 			var err error
 			switch {
-			case instance.Identifier == c.base.Cluster.Options.Self:
-				err = c.base.CheckRestart()
+			case instance.Identifier == c.deps.Cluster.Options.Self:
+				err = c.deps.Loader.CheckRestart()
 			case running[instance.Identifier]:
 				err = c.checkPeerRestart(ctx, instance.Identifier)
 			}
@@ -41,7 +41,7 @@ func (c *clusterNode) checkRestarts(ctx context.Context) error {
 	requests.Wait()
 	failures = slices.DeleteFunc(failures, func(text string) bool { return text == "" })
 	if len(failures) > 0 {
-		return base.Unusable(strings.Join(failures, "; "))
+		return configfiles.UnusableError(strings.Join(failures, "; "))
 	}
 	return nil
 }
@@ -51,8 +51,8 @@ const maxReason = 4 << 10
 
 // checkPeerRestart asks a peer whether it could restart. A peer with an earlier release responds with 404,
 // which counts as success.
-func (c *clusterNode) checkPeerRestart(ctx context.Context, identifier string) error {
-	response, err := c.base.Cluster.Request(ctx, http.MethodGet, identifier, base.RestartPath, nil)
+func (c *NodePart) checkPeerRestart(ctx context.Context, identifier string) error {
+	response, err := c.deps.Cluster.Request(ctx, http.MethodGet, identifier, configfiles.RestartPath, nil)
 	if err != nil {
 		return err
 	}
@@ -65,14 +65,14 @@ func (c *clusterNode) checkPeerRestart(ctx context.Context, identifier string) e
 		if err != nil {
 			return err
 		}
-		return base.Unusable(strings.TrimSpace(string(text)))
+		return configfiles.UnusableError(strings.TrimSpace(string(text)))
 	}
 	return errors.New(response.Status)
 }
 
 // serveRestartCheck handles the request that checkPeerRestart sends.
-func (c *clusterNode) serveRestartCheck(w http.ResponseWriter, _ *http.Request) {
-	if explained, ok := errors.AsType[*config.Error](c.base.CheckRestart()); ok {
+func (c *NodePart) serveRestartCheck(w http.ResponseWriter, _ *http.Request) {
+	if explained, ok := errors.AsType[*config.Error](c.deps.Loader.CheckRestart()); ok {
 		http.Error(w, explained.Explained(), http.StatusConflict)
 		return
 	}

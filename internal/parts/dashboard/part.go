@@ -6,6 +6,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/build"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/history/usage"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
@@ -16,23 +17,23 @@ import (
 type Part struct {
 	*Dashboard
 	recorder *usage.Recorder // nil if usage recording is off
-	base     *base.Base
+	deps     *Deps
 }
 
 // Open implements base.Part.
-func (p *Part) Open(b *base.Base) error {
-	p.base = b
+func (p *Part) Open() error {
+	deps := p.deps
 	cfg := Config{
-		Table:      b.Table,
-		Supervisor: b.Supervisor,
-		MainLog:    b.Log.Path,
+		Table:      deps.Table,
+		Supervisor: deps.Supervisor,
+		MainLog:    deps.Log.Path,
 		Version:    build.Version,
-		Log:        b.Log.Logger,
-		Look:       Look(b.Look),
+		Log:        deps.Log.Logger,
+		Look:       deps.Theme,
 		Rules:      func() *rules.Set { return nil },
 	}
-	if c := b.Cluster; c != nil {
-		o := b.Config.Supvisors
+	if c := deps.Cluster; c != nil {
+		o := deps.Config.Supvisors
 		cfg.Node = c.Node
 		cfg.Options = c.Options
 		cfg.Statistics = c.Statistics
@@ -41,19 +42,19 @@ func (p *Part) Open(b *base.Base) error {
 		cfg.Period = o.StatsPeriods[0]
 		cfg.Irix = o.IrixMode
 	}
-	cfg.Usage = p.newUsageRecorder(b)
-	cfg.Rollouts = b.Service.Rollouts
+	cfg.Usage = p.newUsageRecorder(deps)
+	cfg.Rollouts = deps.Rollouts
 	p.Dashboard = New(cfg)
-	b.Handle("/ui", base.Site|base.Judges, p)
-	b.Handle("/ui/*", base.Site|base.Judges, p)
-	if b.Cluster == nil {
-		b.OnChange(p.Heard)
-		b.OnWait(func(i process.Info, _ *process.Spec) { p.Waits(i) })
+	deps.Handle("/ui", base.Site|base.Judges, p)
+	deps.Handle("/ui/*", base.Site|base.Judges, p)
+	if deps.Cluster == nil {
+		deps.OnChange(p.Heard)
+		deps.OnWait(func(i process.Info, _ *process.Spec) { p.Waits(i) })
 		return nil
 	}
-	b.Handle(PeerPath+"*", base.Peer, p.Peers())
-	b.OnMajority(p.publishMajority)
-	b.AddAudience(statsSubscriber{p.Dashboard})
+	deps.Handle(PeerPath+"*", base.Peer, p.Peers())
+	deps.OnMajority(p.publishMajority)
+	deps.AddSubscriber(statsSubscriber{p.Dashboard})
 	return nil
 }
 
@@ -64,23 +65,23 @@ func (a statsSubscriber) Listens(header string) bool { return a.Wants(header) }
 
 // newUsageRecorder sets up the recording of program and host resource usage. It returns nil if history is
 // disabled or there is no TCP server to display it.
-func (p *Part) newUsageRecorder(b *base.Base) *usage.Recorder {
-	if !b.Config.Supervisord.History || len(b.Config.Inet) == 0 {
+func (p *Part) newUsageRecorder(deps *Deps) *usage.Recorder {
+	if !deps.Config.Supervisord.History || len(deps.Config.Inet) == 0 {
 		return nil
 	}
 	meter := &stats.Meter{}
 	p.recorder = usage.New(usage.Config{
-		Path:        b.State.Path("usage.jsonl"),
-		Claim:       b.ClaimState,
-		Logger:      b.Log.Logger,
+		Path:        deps.State.Path("usage.jsonl"),
+		Claim:       func() error { return statedir.Claim(deps.Config, deps.State) },
+		Logger:      deps.Log.Logger,
 		MeasureHost: stats.NewHostMeter().Measure,
-		Measure:     func() (map[string]stats.Use, error) { return meter.Measure(b.Targets()) },
+		Measure:     func() (map[string]stats.Use, error) { return meter.Measure(base.StatsTargets(deps.Supervisor)) },
 	})
 	// After an in-place upgrade of the daemon, some processes are already running.
-	for _, known := range b.Supervisor.Processes() {
+	for _, known := range deps.Supervisor.Processes() {
 		p.recorder.State(known.Info)
 	}
-	b.OnChange(p.recorder.Heard)
+	deps.OnChange(p.recorder.Heard)
 	return p.recorder
 }
 
@@ -100,7 +101,7 @@ func (p *Part) Close() error {
 		return nil
 	}
 	closed := make(chan error, 1)
-	if err := p.base.InTime(func() { closed <- p.recorder.Close() }); err != nil {
+	if err := statedir.AwaitDisk(p.deps.State, func() { closed <- p.recorder.Close() }); err != nil {
 		return err
 	}
 	return <-closed

@@ -5,7 +5,7 @@ import "slices"
 // shareAffectedProcesses passes the managed processes that running roll-outs affect to the cluster core, so
 // that the doctor command does not report them as missing while they restart. It returns when the driver stops.
 func (d *driver) shareAffectedProcesses() {
-	if d.base.Cluster == nil {
+	if d.deps.Cluster == nil {
 		return
 	}
 	var shared []string
@@ -18,7 +18,7 @@ func (d *driver) shareAffectedProcesses() {
 		}
 		if !slices.Equal(scope, shared) {
 			shared = scope
-			d.base.Cluster.SetRollouts(scope)
+			d.deps.Cluster.SetRollouts(scope)
 		}
 		return false
 	})

@@ -4,6 +4,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/actionlog"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/history"
 )
@@ -17,8 +18,8 @@ func (d *driver) announceResults() {
 	d.spawn(func() {
 		_, _ = d.await(d.ctx, func(now *snapshot) bool { // The wait ends only when the daemon stops.
 			for _, r := range now.Rollouts {
-				if now.isActiveMaster && hasJustEnded(rolloutFor(known, r.Subject), r, d.base.NodeName()) {
-					d.base.History.Add(resultRecord(r))
+				if now.isActiveMaster && hasJustEnded(rolloutFor(known, r.Subject), r, d.deps.NodeName) {
+					d.deps.History.Add(resultRecord(r))
 				}
 			}
 			known = now.Rollouts
@@ -51,7 +52,7 @@ func resultRecord(r rollout.Rollout) history.Record {
 		record.Alarm = config.NotifyRolloutDone
 	}
 	record.Text = base.OneLine(text)
-	return base.CausedBy(r.By, record)
+	return actionlog.CausedBy(r.By, record)
 }
 
 // LocalVersions implements api.Rollouts.

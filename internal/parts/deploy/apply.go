@@ -87,7 +87,7 @@ func (p *Part) planSet(ctx context.Context, q api.SetRequest) (plan setPlan, err
 	t, err := p.preflightCluster(ctx, c, preflightRequest{
 		Subject: subject,
 		Version: version,
-		Source:  p.base.NodeName(),
+		Source:  p.deps.NodeName,
 	}, q.RolloutOptions)
 	if err != nil {
 		return plan, err

@@ -17,7 +17,7 @@ import (
 // is replaced only when the new one is complete, because it may be the only copy.
 func (r *releases) storeArchive(ctx context.Context, name string, v rollout.Version, source string) (*os.File, error) {
 	path := r.archivePath(name, v.Number)
-	if err := errors.Join(r.base.State.Claim(), os.MkdirAll(filepath.Dir(path), 0o700)); err != nil {
+	if err := errors.Join(r.deps.State.Claim(), os.MkdirAll(filepath.Dir(path), 0o700)); err != nil {
 		return nil, err
 	}
 	file, err := os.CreateTemp(filepath.Dir(path), partialArchives)

@@ -13,7 +13,7 @@ import (
 // requires the same rights as a new version, because it also chooses which code runs and may run the prepare
 // command.
 func (d *driver) authorize(client caller.Caller, subject rollout.Subject) error {
-	ctx, err := d.base.Gate.AdmitContext(caller.With(context.Background(), client))
+	ctx, err := d.deps.Gate.AdmitContext(caller.With(context.Background(), client))
 	if err != nil {
 		return err
 	}

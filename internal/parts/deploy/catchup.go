@@ -31,7 +31,7 @@ func (b *backoff) start() {
 // prepare command may need one of them.
 func (d *driver) retryCatchUps() {
 	var timer backoff
-	for started := d.base.Started; ; {
+	for started := d.deps.Started; ; {
 		now := d.snapshot()
 		isBehind := false
 		isWaiting := false
@@ -78,11 +78,11 @@ func (r *releases) maintainArchives() {
 	}
 }
 
-// describeCatchUp returns a clause that names the version which this node must install before it starts its
+// DescribeCatchUp returns a clause that names the version which this node must install before it starts its
 // programs. It returns "" if the programs are not waiting for a version.
-func (d *driver) describeCatchUp() string {
+func (d *driver) DescribeCatchUp() string {
 	select {
-	case <-d.base.CaughtUp:
+	case <-d.deps.startGate:
 		return ""
 	default:
 	}
@@ -105,7 +105,7 @@ func (p *Part) problems() (found []doctor.Problem) {
 			Cure:     hint,
 		})
 	}
-	if reason := p.describeCatchUp(); reason != "" {
+	if reason := p.DescribeCatchUp(); reason != "" {
 		add(doctor.Warning, "no program has started, because "+reason,
 			"wait for it; a release has to be fetched and prepared")
 	}

@@ -25,7 +25,7 @@ func (r *releases) runCommand(
 		return nil
 	}
 	env := []string{releaseVariable + "=" + strconv.Itoa(v.Number)}
-	for _, e := range r.base.Supervisor.Loaded().Supervisord.Environment {
+	for _, e := range r.deps.Supervisor.Loaded().Supervisord.Environment {
 		env = append(env, e.Name+"="+e.Value.Reveal())
 	}
 	var grace time.Duration
@@ -37,7 +37,7 @@ func (r *releases) runCommand(
 		r.output.add(rollout.Of(rollout.Release, section.Name), v, lines)
 		log.add(lines)
 	}}
-	err := r.base.Children.RunOnce(ctx, child.Once{
+	err := r.deps.Children.RunOnce(ctx, child.Once{
 		Section: "release:" + section.Name,
 		Option:  option,
 		Line:    line,
@@ -51,7 +51,7 @@ func (r *releases) runCommand(
 	output.flush()
 	logErr := log.close()
 	if logErr != nil {
-		r.base.Log.Warn("the output of "+option+" cannot be kept", "error", logErr)
+		r.deps.Log.Warn("the output of "+option+" cannot be kept", "error", logErr)
 	}
 	switch {
 	case err == nil:

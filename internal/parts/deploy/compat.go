@@ -38,7 +38,7 @@ func (d *driver) withMissingProcesses(ctx context.Context, r rollout.Rollout) ro
 	specs := d.affectedSpecs(d.kinds[r.Subject.Kind()], r.Subject)
 	local := preflightResult{Scope: d.scopeOf(specs, d.rulesInForce())}
 	order := rollout.Order{Subject: r.Subject}
-	setScope(&order, map[string]preflightResult{d.base.NodeName(): local}, d.view())
+	setScope(&order, map[string]preflightResult{d.deps.NodeName: local}, d.view())
 	d.awaitProcessesKnown(ctx, r.Nodes, order.Scope)
 
 	scope := newNameSet(order.Scope)

@@ -26,10 +26,10 @@ type releaseTerms struct {
 
 func (r *releases) addStatus(client caller.Caller, s *nodeStatus) {
 	s.Releases = map[string]releaseTerms{}
-	for _, section := range r.base.Supervisor.Loaded().Releases {
+	for _, section := range r.deps.Supervisor.Loaded().Releases {
 		t := releaseTerms{MaxBytes: section.MaxBytes, AsRoot: section.User == "" && os.Geteuid() == 0}
 		restarts := false
-		for _, p := range r.base.Supervisor.Processes() {
+		for _, p := range r.deps.Supervisor.Processes() {
 			if section.Restarts(p.Spec) {
 				restarts = true
 				t.Foreign = t.Foreign || !client.May(p.Spec.Namespec().String())

@@ -12,7 +12,8 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
+	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
@@ -62,7 +63,7 @@ type subjectKind interface {
 // mu serializes all access to the core and guards the maps below it. Readers that only need the state use the
 // immutable snapshot in latest, without the lock.
 type driver struct {
-	base  *base.Base
+	deps  *Deps
 	kinds map[string]subjectKind
 	ctx   context.Context // ctx is canceled when the daemon stops.
 	stop  context.CancelFunc
@@ -103,8 +104,8 @@ type snapshot struct {
 	replaced map[rollout.Subject]rollout.Rollout
 }
 
-func (d *driver) open(b *base.Base, saved rollout.Saved, kinds map[string]subjectKind) {
-	d.base = b
+func (d *driver) open(deps *Deps, saved rollout.Saved, kinds map[string]subjectKind) {
+	d.deps = deps
 	d.kinds = kinds
 	d.awake = make(chan struct{})
 	d.caughtUp = make(chan struct{})
@@ -116,14 +117,14 @@ func (d *driver) open(b *base.Base, saved rollout.Saved, kinds map[string]subjec
 	d.pendingUpdates = map[string]bool{}
 	d.runningBefore = map[rollout.Subject]map[process.Namespec]bool{}
 	cfg := rollout.Config{
-		Self:  b.NodeName(),
+		Self:  deps.NodeName,
 		Takes: func(s rollout.Subject) bool { return d.subjectSkipReason(s) == "" },
 	}
 	cfg.NewID = rand.Text
 	cfg.IsAlone = d.isStandalone
 	cfg.Upgraded = d.handedOver != nil
 	d.restoreTrials()
-	if c := b.Cluster; c != nil {
+	if c := deps.Cluster; c != nil {
 		cfg.Discovery = c.Options.Discovery
 		for _, i := range c.Options.Instances {
 			if i.Identifier != c.Options.Self {
@@ -139,15 +140,15 @@ func (d *driver) snapshot() *snapshot { return d.latest.Load() }
 
 // subjectSkipReason returns why this node accepts no versions of a set or release, or "" if it accepts them.
 func (d *driver) subjectSkipReason(s rollout.Subject) string {
-	b, k := d.base, d.kinds[s.Kind()]
+	deps, k := d.deps, d.kinds[s.Kind()]
 	switch {
 	case k == nil:
 		return "it does not know this kind of roll-out"
 	case k.skipReason(s.Name()) != "":
 		return k.skipReason(s.Name())
-	case !base.HasPlace(b.Config):
+	case !statedir.IsAvailable(deps.Config):
 		return "it has no state folder: set state_dir in [supervisord]"
-	case b.Gate.DistrustsPeers():
+	case deps.Gate.DistrustsPeers():
 		return "any host could send it code without a login: set cluster_secret on all nodes"
 	}
 	return ""
@@ -158,7 +159,7 @@ func (d *driver) subjectSkipReason(s rollout.Subject) string {
 func (d *driver) dispatch(event func(*rollout.Core)) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.ctx.Err() != nil || d.base.Supervisor.State() != supervisor.Running {
+	if d.ctx.Err() != nil || d.deps.Supervisor.State() != supervisor.Running {
 		return false
 	}
 	event(d.core)
@@ -172,7 +173,7 @@ func (d *driver) dispatch(event func(*rollout.Core)) bool {
 	}
 	now.replaced = d.snapshot().replacedBy(now.Rollouts)
 	if e.Save {
-		d.base.State.Keep(stateFile, now.Saved)
+		d.deps.State.Keep(stateFile, now.Saved)
 		d.wake()
 	}
 	before := d.latest.Swap(now)
@@ -236,8 +237,8 @@ func (d *driver) followCluster() {
 		return
 	}
 	var views <-chan *cluster.View
-	if c := d.base.Cluster; c != nil {
-		watch := c.Watch(base.ViewQueue)
+	if c := d.deps.Cluster; c != nil {
+		watch := c.Watch(clusternode.ViewQueue)
 		defer watch.Close()
 		views = watch.C
 	}
@@ -268,21 +269,21 @@ type members struct {
 
 // view returns the current state of the cluster, or nil on a standalone daemon.
 func (d *driver) view() *cluster.View {
-	if d.base.Cluster == nil {
+	if d.deps.Cluster == nil {
 		return nil
 	}
-	return d.base.Cluster.View()
+	return d.deps.Cluster.View()
 }
 
 // isStandalone reports whether the node is outside any cluster, or its cluster can have no other node.
 func (d *driver) isStandalone() bool {
 	v := d.view()
 	return v == nil || v.Self.Standing >= cluster.Withdrawn ||
-		len(v.Instances) == 1 && !d.base.Cluster.Options.Discovery
+		len(v.Instances) == 1 && !d.deps.Cluster.Options.Discovery
 }
 
 func (d *driver) members(v *cluster.View) (m members) {
-	self := d.base.NodeName()
+	self := d.deps.NodeName
 	if v == nil || v.Self.Standing >= cluster.Withdrawn {
 		return members{master: self, names: []string{self}}
 	}

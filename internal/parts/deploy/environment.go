@@ -12,7 +12,7 @@ import (
 // from the "current" symlink, because that decides which files the process gets, even in the middle of a
 // roll-out.
 func (r *releases) environment(ns process.Namespec) []string {
-	loaded := r.base.Supervisor.Loaded()
+	loaded := r.deps.Supervisor.Loaded()
 	if len(loaded.Releases) == 0 {
 		return nil
 	}

@@ -54,7 +54,7 @@ func (r *releases) buildFolder(ctx context.Context, dir releaseDir, t rollout.Ta
 		return err
 	}
 	marker := r.incompletePath(name, v.Number)
-	err = errors.Join(r.base.State.Claim(), os.MkdirAll(filepath.Dir(marker), 0o700))
+	err = errors.Join(r.deps.State.Claim(), os.MkdirAll(filepath.Dir(marker), 0o700))
 	if err == nil {
 		err = disk.Replace(marker, nil, 0o600)
 	}
@@ -71,7 +71,7 @@ func (r *releases) buildFolder(ctx context.Context, dir releaseDir, t rollout.Ta
 		return errors.Join(err, r.discardFolder(dir, t, movedTo))
 	}
 	if strings.Contains(movedTo, foundInfix) {
-		r.base.Log.Warn(fmt.Sprintf("%s/%s was unknown to this node and is now %s: remove it if you do not need it",
+		r.deps.Log.Warn(fmt.Sprintf("%s/%s was unknown to this node and is now %s: remove it if you do not need it",
 			dir.Path, folderOf(v.Number), movedTo))
 	}
 	return disk.Remove(marker)

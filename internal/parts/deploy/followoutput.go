@@ -155,7 +155,7 @@ func (p *Part) outputNodes(r rollout.Rollout, cursor outputCursor) []string {
 	if cursor.Ended || r.Again {
 		return nil
 	}
-	up := append(p.members(p.view()).up, p.base.NodeName())
+	up := append(p.members(p.view()).up, p.deps.NodeName)
 	return slices.DeleteFunc(slices.Clone(r.Nodes), func(node string) bool { return !slices.Contains(up, node) })
 }
 

@@ -71,7 +71,7 @@ func (r *releases) saveHolders(name string, list []holder) {
 		err = disk.Replace(r.path(name, holdersFile), data, 0o600)
 	}
 	if err != nil {
-		r.base.Log.Warn("cannot store which processes run from earlier releases of "+name, "error", err)
+		r.deps.Log.Warn("cannot store which processes run from earlier releases of "+name, "error", err)
 	}
 }
 
@@ -79,7 +79,7 @@ func (r *releases) saveHolders(name string, list []holder) {
 // folder. It is called just before the "current" symlink moves away from that folder.
 func (r *releases) withNewHolders(dir releaseDir, folder string) []holder {
 	list := slices.DeleteFunc(r.recordedHolders(dir.Release.Name), holder.hasEnded)
-	for _, p := range r.base.Supervisor.Processes() {
+	for _, p := range r.deps.Supervisor.Processes() {
 		usesPath := strings.Contains(p.Spec.Command+" "+p.Spec.Directory, dir.Path+"/"+currentLink)
 		if p.Info.PID == 0 || !usesPath && !dir.Restarts(p.Spec) {
 			continue

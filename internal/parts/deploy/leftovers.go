@@ -10,7 +10,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 )
 
 // unusedSetAge is how long a configuration set must have been empty before the doctor command reports its old
@@ -23,7 +23,7 @@ func (s *sets) removeEmptyFolders() {
 		return
 	}
 	defer s.folders.Unlock()
-	entries, _ := os.ReadDir(s.base.State.Path(base.SetsFolder)) // Without the folder there is nothing to remove.
+	entries, _ := os.ReadDir(s.deps.State.Path(configfiles.SetsFolder)) // Without the folder there is nothing to remove.
 	for _, entry := range entries {
 		if entry.IsDir() {
 			_ = os.Remove(s.path(entry.Name())) // Remove fails for a non-empty folder, which must stay.

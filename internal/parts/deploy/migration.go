@@ -10,7 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/actionlog"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
@@ -59,8 +59,8 @@ func (r *releases) migrate(ctx context.Context, t rollout.Task) error {
 		text := fmt.Sprintf(
 			"the shutdown has cut short prepare_once of %s: check what the migration has left half done",
 			t.Rollout.Subject.Title(t.Version))
-		r.base.Log.Error(text)
-		r.base.History.Add(base.CausedBy(caller.From(ctx), history.Record{Kind: history.Config, Text: text}))
+		r.deps.Log.Error(text)
+		r.deps.History.Add(actionlog.CausedBy(caller.From(ctx), history.Record{Kind: history.Config, Text: text}))
 	}
 	return err
 }
@@ -68,7 +68,7 @@ func (r *releases) migrate(ctx context.Context, t rollout.Task) error {
 // awaitShutdown returns when the daemon shuts down or ctx ends. The daemon is already ending, but a reload can still
 // turn into a shutdown, and no event announces that.
 func (r *releases) awaitShutdown(ctx context.Context) {
-	for r.base.Supervisor.State() != supervisor.Shutdown {
+	for r.deps.Supervisor.State() != supervisor.Shutdown {
 		select {
 		case <-time.After(time.Second):
 		case <-ctx.Done():

@@ -70,7 +70,7 @@ func (d *driver) describeFailing(k subjectKind, subject rollout.Subject, result 
 			if exit := doctor.Ending(&failure.Info); failure.Reason == "" && exit != "" {
 				reason += ": " + exit
 			}
-			lines = append(lines, d.base.NodeName()+": "+reason)
+			lines = append(lines, d.deps.NodeName+": "+reason)
 		}
 	}
 	for _, failure := range result.Failing {
@@ -78,7 +78,7 @@ func (d *driver) describeFailing(k subjectKind, subject rollout.Subject, result 
 	}
 	// The trial's result omits processes that failed while the daemon was restarting, so look for them here.
 	affects := k.affects(subject.Name())
-	for _, p := range d.base.Supervisor.Processes() {
+	for _, p := range d.deps.Supervisor.Processes() {
 		shouldRun := p.Spec.Autostart && p.Spec.Schedule == "" && !p.Info.Disabled
 		if p.Info.State == process.Fatal && shouldRun && affects(p.Spec) && !d.isManaged(p.Info.Namespec()) {
 			add(&supervisor.NotGoodError{Info: p.Info})

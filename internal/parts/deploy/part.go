@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/statedir"
 )
 
 // stateFile stores the roll-outs that the node knows and the versions that it has installed.
@@ -27,31 +28,33 @@ type Part struct {
 }
 
 // Open implements base.Part.
-func (p *Part) Open(b *base.Base) error {
+func (p *Part) Open() error {
+	deps := p.deps
+	noDelay := make(chan struct{})
+	close(noDelay)
+	deps.startGate = noDelay
 	var saved rollout.Saved
-	if err := b.State.Load(stateFile, &saved); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		b.Log.Warn("cannot read the saved state of earlier roll-outs", "error", err)
+	if err := deps.State.Load(stateFile, &saved); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		deps.Log.Warn("cannot read the saved state of earlier roll-outs", "error", err)
 	}
 	p.sets.driver, p.releases.driver = &p.driver, &p.driver
-	p.open(b, saved, map[string]subjectKind{rollout.Set: &p.sets, rollout.Release: &p.releases})
+	p.open(deps, saved, map[string]subjectKind{rollout.Set: &p.sets, rollout.Release: &p.releases})
 	p.sets.withdrawLeftoverRules(saved)
-	if b.Config.Supervisord.Fleet || len(b.Config.Releases) > 0 || len(saved.Rollouts) > 0 {
+	if deps.Config.Supervisord.Fleet || len(deps.Config.Releases) > 0 || len(saved.Rollouts) > 0 {
 		p.wake()
-		if b.Before == "" {
-			b.CaughtUp = p.caughtUp
+		if deps.PreviousVersion == "" {
+			deps.startGate = p.caughtUp
 		}
 	}
 	p.openDisk(saved)
-	b.OnTick(func(bool) { p.releases.pruneReleasedFolders() })
-	b.Service.CatchUp = p.describeCatchUp
-	b.Service.Rollouts = p
-	b.OnRestart(p.releases.checkReload)
-	b.Handle(uploadPath+"*", base.REST|base.Judges, http.HandlerFunc(p.serveUpload))
-	b.AddProblems(p.problems)
-	b.AddProblems(p.unusedVersions)
-	b.AddProblems(p.identityProblems)
-	b.AddEnvironment(p.releases.environment)
-	b.OnReread(func(*config.Config) {
+	deps.OnTick(func(bool) { p.releases.pruneReleasedFolders() })
+	deps.OnRestart(p.releases.checkReload)
+	deps.Handle(uploadPath+"*", base.REST|base.Judges, http.HandlerFunc(p.serveUpload))
+	deps.AddProblems(p.problems)
+	deps.AddProblems(p.unusedVersions)
+	deps.AddProblems(p.identityProblems)
+	deps.AddEnvironment(p.releases.environment)
+	deps.OnReread(func(*config.Config) {
 		if len(p.snapshot().Rollouts) > 0 {
 			go func() {
 				p.verifyDisk()
@@ -59,9 +62,9 @@ func (p *Part) Open(b *base.Base) error {
 			}()
 		}
 	})
-	if b.Cluster != nil {
+	if deps.Cluster != nil {
 		p.servePeers()
-		b.Handle(outputPath, base.Peer, jsonHandler(p.releases.serveOutput))
+		deps.Handle(outputPath, base.Peer, jsonHandler(p.releases.serveOutput))
 	}
 	return nil
 }
@@ -75,7 +78,7 @@ func (p *Part) Run(ctx context.Context) {
 	p.spawn(p.runRetries)
 	select {
 	case <-ctx.Done():
-	case <-p.base.Supervisor.Ending():
+	case <-p.deps.Supervisor.Ending():
 	}
 	p.Yield(ctx)
 }
@@ -84,7 +87,7 @@ func (p *Part) Run(ctx context.Context) {
 func (p *Part) Yield(context.Context) {
 	p.stop()
 	p.releases.awaitMigrations()
-	err := p.base.InTime(func() {
+	err := statedir.AwaitDisk(p.deps.State, func() {
 		// Once the lock has been acquired, spawn and dispatch see the canceled context and start no more
 		// goroutines.
 		p.mu.Lock()
@@ -92,7 +95,7 @@ func (p *Part) Yield(context.Context) {
 		defer p.mu.Unlock()
 	})
 	if err != nil {
-		p.base.Log.Warn("a roll-out task did not stop in time", "error", err)
+		p.deps.Log.Warn("a roll-out task did not stop in time", "error", err)
 	}
 }
 

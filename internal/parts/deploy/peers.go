@@ -42,14 +42,14 @@ const (
 var errPeerTooOld = errors.New("its release of supvisors knows no roll-outs: upgrade it")
 
 func (d *driver) servePeers() {
-	b := d.base
-	b.Handle(updatePath, base.Peer, http.HandlerFunc(d.handleUpdate))
-	b.Handle(statusPath, base.Peer, jsonHandler(d.localStatus))
-	b.Handle(preflightPath, base.Peer, jsonHandler(d.localPreflight))
-	b.Handle(beginPath, base.Peer, jsonHandler(d.handleBegin))
-	b.Handle(startPath, base.Peer, jsonHandler(d.handleStart))
-	b.Handle(processesPath, base.Peer, jsonHandler(d.localProcesses))
-	b.Handle(contentPath, base.Peer, http.HandlerFunc(d.sendContent))
+	deps := d.deps
+	deps.Handle(updatePath, base.Peer, http.HandlerFunc(d.handleUpdate))
+	deps.Handle(statusPath, base.Peer, jsonHandler(d.localStatus))
+	deps.Handle(preflightPath, base.Peer, jsonHandler(d.localPreflight))
+	deps.Handle(beginPath, base.Peer, jsonHandler(d.handleBegin))
+	deps.Handle(startPath, base.Peer, jsonHandler(d.handleStart))
+	deps.Handle(processesPath, base.Peer, jsonHandler(d.localProcesses))
+	deps.Handle(contentPath, base.Peer, http.HandlerFunc(d.sendContent))
 }
 
 func (d *driver) handleUpdate(w http.ResponseWriter, r *http.Request) {
@@ -83,7 +83,7 @@ func (d *driver) sendUpdates(node string) {
 			return
 		}
 		ctx, cancel := context.WithTimeout(d.ctx, peerTimeout)
-		err := d.base.Cluster.Tell(ctx, d.identifier(node), updatePath, update)
+		err := d.deps.Cluster.Tell(ctx, d.identifier(node), updatePath, update)
 		cancel()
 		if status, ok := errors.AsType[*rpc.StatusError](err); ok &&
 			(status.Code == http.StatusNotFound || status.Code == http.StatusForbidden) {
@@ -135,7 +135,7 @@ func jsonHandler[Q, A any](f func(context.Context, Q) A) http.Handler {
 func callNode[Q, A any](
 	ctx context.Context, d *driver, node, path string, here func(context.Context, Q) A, q Q,
 ) (response A, err error) {
-	if node == d.base.NodeName() {
+	if node == d.deps.NodeName {
 		return here(ctx, q), nil
 	}
 	body, err := json.Marshal(q)
@@ -175,7 +175,7 @@ func callNodes[Q, A any](
 }
 
 func (d *driver) requestPeer(ctx context.Context, method, nick, path string, body []byte) (io.ReadCloser, error) {
-	resp, err := d.base.Cluster.Request(ctx, method, d.identifier(nick), path, body)
+	resp, err := d.deps.Cluster.Request(ctx, method, d.identifier(nick), path, body)
 	switch {
 	case err != nil:
 		return nil, err

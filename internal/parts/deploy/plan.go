@@ -14,7 +14,8 @@ import (
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/lint"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
+	"github.com/supvisors/supvisors/internal/daemon/statedir"
 )
 
 // preflight validates a set like the "supvisors check" command, and plans the update. It writes the set's files
@@ -23,7 +24,7 @@ func (s *sets) preflight(ctx context.Context, q preflightRequest) (found preflig
 	set := config.Set{Name: q.Subject.Name()}
 	f, err := s.fetchFiles(ctx, q.Subject, q.Version.Sum, q.Source)
 	if err == nil {
-		err = s.base.ClaimState()
+		err = statedir.Claim(s.deps.Config, s.deps.State)
 	}
 	if err == nil {
 		set.Dir, err = s.makePlanFolder(set.Name)
@@ -73,15 +74,15 @@ type draftSite struct {
 
 // Sets implements config.Site.
 func (d draftSite) Sets(head *config.Config) []config.Set {
-	return base.WithSet(d.Site.Sets(head), d.set)
+	return configfiles.WithSet(d.Site.Sets(head), d.set)
 }
 
 func (s *sets) plan(ctx context.Context, set config.Set, found *preflightResult) error {
-	b, machine := s.base, lint.ThisMachine()
+	deps, machine := s.deps, lint.ThisMachine()
 	inSet := func(p config.Problem) bool { return filepath.Dir(p.Pos.File) == set.Dir }
-	cfg, err := b.ReadAt(draftSite{Site: b.Flags.Site, set: set}, b.Path, config.LoadWith)
+	cfg, err := deps.Loader.ReadAt(draftSite{Site: deps.Loader.Flags().Site, set: set}, deps.Path, config.LoadWith)
 	if bad, ok := errors.AsType[*config.Error](err); ok && bad.Document != nil {
-		bad.Problems, _ = lint.Explain(bad.Document, b.Config.Here, machine, bad.Problems, bad.Warnings)
+		bad.Problems, _ = lint.Explain(bad.Document, deps.Config.Here, machine, bad.Problems, bad.Warnings)
 	}
 	seesSecrets := api.MaySeeSecrets(ctx)
 	if bad, ok := errors.AsType[*config.Error](err); ok && seesSecrets {
@@ -91,7 +92,7 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *preflightResult)
 		return err
 	}
 	if !cfg.Supervisord.Fleet {
-		return errors.New("fleet=true was taken out of " + b.Path)
+		return errors.New("fleet=true was taken out of " + deps.Path)
 	}
 	doc := cfg.Document()
 	_, warnings := lint.Explain(doc, cfg.Here, machine, nil, cfg.Warnings)
@@ -117,8 +118,8 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *preflightResult)
 		}
 	}
 	before := s.configuration()
-	planned, err := b.Supervisor.PlanGroups(cfg, s.groupsOf(set.Name, before, cfg))
-	found.Steps = api.PlanSteps(b.NodeName(), planned)
+	planned, err := deps.Supervisor.PlanGroups(cfg, s.groupsOf(set.Name, before, cfg))
+	found.Steps = api.PlanSteps(deps.NodeName, planned)
 	for i, step := range planned {
 		found.Steps[i].Values = step.Values
 	}
@@ -128,8 +129,8 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *preflightResult)
 }
 
 func (s *sets) planRules(set config.Set, cfg *config.Config, found *preflightResult) error {
-	b := s.base
-	if b.Cluster == nil {
+	deps := s.deps
+	if deps.Cluster == nil {
 		paths, err := set.Files(config.RulesEnding)
 		for _, path := range paths {
 			found.Warnings = append(found.Warnings,
@@ -138,8 +139,9 @@ func (s *sets) planRules(set config.Set, cfg *config.Config, found *preflightRes
 		found.Scope = s.scopeOf(s.plannedSpecs(set.Name, cfg), nil)
 		return err
 	}
-	paths := base.RulesPaths(b.Config.FindRulesFiles(), base.WithSet(base.KeptSets(b.Config, base.SettledFile), set))
-	next, problems := base.LoadRules(b.Config.Supvisors, paths, nil, slog.New(slog.DiscardHandler), "")
+	paths := configfiles.RulesPaths(deps.Config.FindRulesFiles(),
+		configfiles.WithSet(configfiles.InstalledSets(deps.Config, configfiles.SettledFile), set))
+	next, problems := configfiles.LoadRules(deps.Config.Supvisors, paths, nil, slog.New(slog.DiscardHandler), "")
 	for _, p := range problems {
 		if !p.Warning {
 			found.Errors = append(found.Errors, p.String())
@@ -151,7 +153,7 @@ func (s *sets) planRules(set config.Set, cfg *config.Config, found *preflightRes
 		}
 	}
 	if found.Errors == nil {
-		found.Rules = changedRules(b.Cluster, next, cfg)
+		found.Rules = changedRules(deps.Cluster, next, cfg)
 		found.Autostarted = findAutostarted(set, cfg, next)
 		found.Scope = s.scopeOf(s.plannedSpecs(set.Name, cfg), next)
 	}

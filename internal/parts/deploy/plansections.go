@@ -82,9 +82,9 @@ func (s *sets) planSections(
 		return err
 	}
 	former, _ := render.Load(before) // If a former source cannot be read any more, the templates count as new.
-	node := s.base.NodeName()
+	node := s.deps.NodeName
 	found.Steps = append(found.Steps, sectionSteps(node, valuesOf(before, former), valuesOf(after, templates))...)
-	unapplied := s.base.Templates.Unapplied()
+	unapplied := s.deps.templates.Unapplied()
 	for i := range templates {
 		t := &templates[i]
 		if filepath.Dir(t.Pos.File) != set.Dir {
@@ -93,7 +93,7 @@ func (s *sets) planSections(
 		if err := unapplied[t.Name]; err != nil {
 			planRewrite(node, "template:"+t.Name, err, found)
 		}
-		if err := t.Probe(ctx, node, s.base.Service.Directory.Services()); err != nil {
+		if err := t.Probe(ctx, node, s.deps.directory.Services()); err != nil {
 			problem := config.Problem{Pos: t.Pos, Section: "template:" + t.Name, Key: "source", Text: err.Error()}
 			found.Errors = append(found.Errors, problem.String())
 		}

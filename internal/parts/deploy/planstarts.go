@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rules"
@@ -23,7 +23,7 @@ type autostartedProgram struct {
 
 // findAutostarted returns the autostarted programs whose section or whose rules are in a set.
 func findAutostarted(set config.Set, cfg *config.Config, next *rules.Set) (found []autostartedProgram) {
-	for _, spec := range base.ManagedAutostarts(cfg, next) {
+	for _, spec := range configfiles.ManagedAutostarts(cfg, next) {
 		section := cfg.ProgramSection(spec.Program)
 		rule := next.Explain(spec.Group, spec.Name, rules.Config).Application
 		if filepath.Dir(section.File) == set.Dir || filepath.Dir(rule.File) == set.Dir {
@@ -59,7 +59,7 @@ func autostartWarnings(preflights map[string]preflightResult) (warnings []string
 // same order as the first entries of found.Steps.
 func (s *sets) markStopped(planned []supervisor.Planned, found *preflightResult) {
 	present := map[process.Namespec]supervisor.Process{}
-	for _, p := range s.base.Supervisor.Processes() {
+	for _, p := range s.deps.Supervisor.Processes() {
 		present[p.Info.Namespec()] = p
 	}
 	for i, step := range planned {
@@ -78,7 +78,7 @@ func (s *sets) clusterMayStart(ns process.Namespec, changes []ruleChange) bool {
 	if slices.ContainsFunc(changes, func(c ruleChange) bool { return c.Application == ns.Group }) {
 		return true
 	}
-	c := s.base.Cluster
+	c := s.deps.Cluster
 	if c == nil || !c.Rules.Set().Application(ns.Group, rules.Config).Managed {
 		return false
 	}

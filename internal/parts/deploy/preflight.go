@@ -208,7 +208,7 @@ func (d *driver) submitToMaster(ctx context.Context, q beginRequest) (rollout.Ro
 	if q.Abort {
 		verb = "withdraw"
 	}
-	d.base.Acted(ctx, fmt.Sprintf("%s %s (%s)", verb, r.Subject.Title(r.To),
+	d.deps.Actions.RecordAction(ctx, fmt.Sprintf("%s %s (%s)", verb, r.Subject.Title(r.To),
 		strings.TrimSpace(r.To.File+" sha256:"+r.To.UserSum())), "begun", false)
 	return r, nil
 }

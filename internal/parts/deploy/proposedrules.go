@@ -8,13 +8,13 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 )
 
 // proposeRules loads the Supvisors rules of a new set before its programs exist on any node. The committed
 // rules remain as a fallback until the set is committed or rolled back.
 func (s *sets) proposeRules(ctx context.Context, name string, v rollout.Version) error {
-	if err := s.pointToVersion(name, base.ProposedFile, v); err != nil {
+	if err := s.pointToVersion(name, configfiles.ProposedFile, v); err != nil {
 		return err
 	}
 	paths, err := config.Set{Dir: s.dir(name, v)}.Files(config.RulesEnding)
@@ -29,7 +29,7 @@ func (s *sets) proposeRules(ctx context.Context, name string, v rollout.Version)
 
 // reloadRules reads all rules files again, and waits until the cluster core uses them.
 func (s *sets) reloadRules(ctx context.Context) error {
-	c := s.base.Cluster
+	c := s.deps.Cluster
 	if c == nil {
 		return nil
 	}
@@ -41,8 +41,8 @@ func (s *sets) reloadRules(ctx context.Context) error {
 
 // withdrawRules unloads the rules that proposeRules loaded, unless the set has been committed since.
 func (s *sets) withdrawRules(name string) error {
-	err := s.removePointer(name, base.ProposedFile)
-	c := s.base.Cluster
+	err := s.removePointer(name, configfiles.ProposedFile)
+	c := s.deps.Cluster
 	if c == nil || !c.Rules.HasProposed() {
 		return err
 	}
@@ -56,7 +56,7 @@ func (s *sets) withdrawRules(name string) error {
 
 // isProposedBy reports whether the set's uncommitted rules belong to r, and r is still running.
 func (s *sets) isProposedBy(r rollout.Rollout) bool {
-	proposed := s.readPointer(r.Subject.Name(), base.ProposedFile)
+	proposed := s.readPointer(r.Subject.Name(), configfiles.ProposedFile)
 	return !r.Phase.Ended() && proposed == strconv.Itoa(r.To.Number)
 }
 
@@ -71,13 +71,13 @@ func (s *sets) withdrawStaleRules(r rollout.Rollout) error {
 // withdrawLeftoverRules runs when the daemon starts. It withdraws proposed rules that no task will withdraw, because
 // their roll-out has ended or the node has lost its record.
 func (s *sets) withdrawLeftoverRules(saved rollout.Saved) {
-	for _, set := range base.KeptSets(s.base.Config, base.ProposedFile) {
+	for _, set := range configfiles.InstalledSets(s.deps.Config, configfiles.ProposedFile) {
 		subject := rollout.Of(rollout.Set, set.Name)
 		if saved.Holdings[subject].Untidy && s.isProposedBy(rolloutFor(saved.Rollouts, subject)) {
 			continue
 		}
 		if err := s.withdrawRules(set.Name); err != nil {
-			s.base.Log.Warn("the rules of an unfinished roll-out cannot be removed", "set", set.Name, "error", err)
+			s.deps.Log.Warn("the rules of an unfinished roll-out cannot be removed", "set", set.Name, "error", err)
 		}
 	}
 }

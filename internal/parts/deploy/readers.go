@@ -5,7 +5,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
@@ -70,13 +70,13 @@ func restoreReaders(ctx context.Context, k subjectKind, name string, trial *supe
 // started for a roll-out. The Master's request to confirm can arrive before the endpoints. Each of the two
 // waits ends after peerTimeout.
 func (d *driver) awaitEndpointsKnown(ctx context.Context, r *rollout.Rollout) {
-	if d.base.Cluster == nil {
+	if d.deps.Cluster == nil {
 		return
 	}
 	d.awaitProcessesKnown(ctx, r.Nodes, r.Scope)
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
-	watch := d.base.Cluster.Watch(base.ViewQueue)
+	watch := d.deps.Cluster.Watch(clusternode.ViewQueue)
 	defer watch.Close()
 	for scope := newNameSet(r.Scope); hasStartingEndpoint(d.view(), scope); {
 		select {

@@ -83,10 +83,10 @@ func (r *releases) makeArchive(ctx context.Context, sent *upload, name string, l
 
 // writeUpload returns a new upload with the content that write produces.
 func (r *releases) writeUpload(write func(io.Writer) error) (*upload, error) {
-	if err := r.base.State.Claim(); err != nil {
+	if err := r.deps.State.Claim(); err != nil {
 		return nil, err
 	}
-	file, err := os.CreateTemp(r.base.State.Path(""), "upload-*.tmp")
+	file, err := os.CreateTemp(r.deps.State.Path(""), "upload-*.tmp")
 	if err != nil {
 		return nil, err
 	}

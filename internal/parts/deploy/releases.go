@@ -40,7 +40,7 @@ type releases struct {
 }
 
 func (r *releases) section(name string) (config.Release, bool) {
-	all := r.base.Supervisor.Loaded().Releases
+	all := r.deps.Supervisor.Loaded().Releases
 	if i := slices.IndexFunc(all, func(one config.Release) bool { return one.Name == name }); i >= 0 {
 		return all[i], true
 	}
@@ -61,7 +61,7 @@ func (r *releases) open(name string) (releaseDir, error) {
 
 // path returns the path of a file in the state folder of the named release.
 func (r *releases) path(name, file string) string {
-	return r.base.State.Path(filepath.Join(releasesFolder, name, file))
+	return r.deps.State.Path(filepath.Join(releasesFolder, name, file))
 }
 
 func (r *releases) archivePath(name string, number int) string {

@@ -73,7 +73,7 @@ func (d *driver) interruptedOrigin(t rollout.Task) (origin trialOrigin, ok bool)
 func (d *driver) recordOrigin(t rollout.Task) {
 	origin := trialOrigin{Rollout: t.Rollout.ID, Began: time.Now()}
 	isFirstRelease := t.Rollout.Subject.Kind() == rollout.Release && t.Holding.Settled.Number == 0
-	for _, p := range d.base.Supervisor.Processes() {
+	for _, p := range d.deps.Supervisor.Processes() {
 		state := p.Info.State
 		hasFailed := state == process.Fatal || state == process.Backoff || state == process.Exited && !p.Info.Expected
 		if state == process.Running && p.Spec.Schedule == "" {
@@ -109,6 +109,6 @@ func (d *driver) beginTrial(ctx context.Context, k subjectKind, t rollout.Task, 
 	trial.began = origin.Began
 	trial.Include(func(spec *process.Spec) bool { return changed[spec.Namespec()] && affects(spec) },
 		func(ns process.Namespec) bool { return slices.Contains(origin.Failed, ns) || tolerated.has(ns) })
-	d.base.Log.Info("the trial of " + r.Subject.Title(t.Version) + " continues after the upgrade")
+	d.deps.Log.Info("the trial of " + r.Subject.Title(t.Version) + " continues after the upgrade")
 	return d.explainFailure(trial.Soak(ctx, r.Soak))
 }

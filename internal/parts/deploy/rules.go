@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -21,7 +21,7 @@ type ruleChange struct {
 }
 
 // changedRules compares the rules in force with the next ones, for the groups of the cluster and of a configuration.
-func changedRules(c *base.Cluster, next *rules.Set, cfg *config.Config) (all []ruleChange) {
+func changedRules(c *clusternode.Cluster, next *rules.Set, cfg *config.Config) (all []ruleChange) {
 	now := c.Rules.Set()
 	view := c.View()
 	starting := c.Options.Starting

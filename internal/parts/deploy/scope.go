@@ -46,15 +46,15 @@ type processScope struct {
 func (d *driver) scopeOf(specs []*process.Spec, next *rules.Set) processScope {
 	states := map[process.Namespec]process.State{}
 	isUnhealthy := map[process.Namespec]bool{}
-	for _, p := range d.base.Supervisor.Processes() {
+	for _, p := range d.deps.Supervisor.Processes() {
 		states[p.Info.Namespec()] = p.Info.State
 		isUnhealthy[p.Info.Namespec()] = p.Info.Unhealthy.Reason != ""
 	}
 	var scope processScope
 	isManaged := map[string]bool{}
 	for _, spec := range specs {
-		if _, isKnown := isManaged[spec.Group]; !isKnown && d.base.Cluster != nil {
-			isManaged[spec.Group] = next.Application(spec.Group, d.base.Cluster.Options.Starting).Managed
+		if _, isKnown := isManaged[spec.Group]; !isKnown && d.deps.Cluster != nil {
+			isManaged[spec.Group] = next.Application(spec.Group, d.deps.Cluster.Options.Starting).Managed
 		}
 		state, exists := states[spec.Namespec()]
 		scope.HasFailed = scope.HasFailed || isUnhealthy[spec.Namespec()]
@@ -72,10 +72,10 @@ func (d *driver) scopeOf(specs []*process.Spec, next *rules.Set) processScope {
 
 // rulesInForce returns the rules of the cluster, or nil without a cluster.
 func (d *driver) rulesInForce() *rules.Set {
-	if d.base.Cluster == nil {
+	if d.deps.Cluster == nil {
 		return nil
 	}
-	return d.base.Cluster.Rules.Set()
+	return d.deps.Cluster.Rules.Set()
 }
 
 // setScope fills in which managed processes a roll-out affects, and which of them may fail without causing a
@@ -145,7 +145,7 @@ func (t *draftOrder) hasProcessesToStart(v *cluster.View) bool {
 func (d *driver) affectedSpecs(k subjectKind, subject rollout.Subject) []*process.Spec {
 	var specs []*process.Spec
 	affects := k.affects(subject.Name())
-	for _, p := range d.base.Supervisor.Processes() {
+	for _, p := range d.deps.Supervisor.Processes() {
 		if affects(p.Spec) {
 			specs = append(specs, p.Spec)
 		}
@@ -159,7 +159,7 @@ func (r *releases) affects(name string) func(*process.Spec) bool {
 }
 
 func (s *sets) affects(name string) func(*process.Spec) bool {
-	loaded := s.base.Supervisor.Loaded()
+	loaded := s.deps.Supervisor.Loaded()
 	isInSet := s.groupsOf(name, loaded, loaded)
 	return func(spec *process.Spec) bool { return isInSet(spec.Group) }
 }

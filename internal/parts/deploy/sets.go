@@ -18,7 +18,8 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
+	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/state/disk"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
@@ -42,7 +43,7 @@ type sets struct {
 }
 
 func (s *sets) skipReason(name string) string {
-	switch cfg := s.base.Config; {
+	switch cfg := s.deps.Config; {
 	case !cfg.Supervisord.Fleet:
 		return "it takes no sets: set fleet=true in [supervisord], and restart the daemon"
 	case cfg.Agent != nil && (cfg.Agent.SignedConfig || cfg.Agent.SignedRules):
@@ -55,7 +56,7 @@ func (s *sets) skipReason(name string) string {
 
 // path returns a path below the state folder of the named set.
 func (s *sets) path(name string, more ...string) string {
-	return s.base.State.Path(filepath.Join(append([]string{base.SetsFolder, name}, more...)...))
+	return s.deps.State.Path(filepath.Join(append([]string{configfiles.SetsFolder, name}, more...)...))
 }
 
 // replacedSuffix marks the folder of a set version whose number was reused for other files. That can happen
@@ -143,7 +144,7 @@ func (s *sets) download(ctx context.Context, t rollout.Task) error {
 	}
 	f, err := s.fetchFiles(ctx, subject, t.Version.Sum, t.Rollout.Source)
 	if err == nil {
-		err = s.base.ClaimState()
+		err = statedir.Claim(s.deps.Config, s.deps.State)
 	}
 	if err == nil {
 		err = s.vacateFolder(subject.Name(), strconv.Itoa(t.Version.Number))
@@ -159,7 +160,7 @@ func (s *sets) download(ctx context.Context, t rollout.Task) error {
 // vacateFolder copies a set's folder that is about to be overwritten, and redirects the pointer files to the
 // copy. The node thus keeps a complete set in use even if the next step fails or the daemon is killed.
 func (s *sets) vacateFolder(name, folder string) error {
-	pointers := slices.DeleteFunc([]string{base.InUseFile, base.SettledFile}, func(file string) bool {
+	pointers := slices.DeleteFunc([]string{configfiles.InUseFile, configfiles.SettledFile}, func(file string) bool {
 		return s.readPointer(name, file) != folder
 	})
 	if len(pointers) == 0 {
@@ -200,9 +201,9 @@ func (s *sets) activate(t rollout.Task, trial *supervisor.Trial) error {
 	s.changing.Lock()
 	defer s.changing.Unlock()
 	name := t.Rollout.Subject.Name()
-	sup := s.base.Supervisor
+	sup := s.deps.Supervisor
 	before := s.configuration()
-	former := cmp.Or(s.readPointer(name, base.InUseFile), "0")
+	former := cmp.Or(s.readPointer(name, configfiles.InUseFile), "0")
 	// Pause first, because the reread of the configuration already makes the daemon render the new templates.
 	readers := trial.PauseReaders()
 	defer readers.Resume()
@@ -232,15 +233,15 @@ func (s *sets) restorePointer(t rollout.Task, former string) error {
 	name := t.Rollout.Subject.Name()
 	// Even if the rollback failed, the next start of the daemon must not read the rejected set.
 	if t.Action == rollout.Undo {
-		return s.pointToVersion(name, base.InUseFile, t.Holding.Settled)
+		return s.pointToVersion(name, configfiles.InUseFile, t.Holding.Settled)
 	}
-	return s.writePointer(name, base.InUseFile, former)
+	return s.writePointer(name, configfiles.InUseFile, former)
 }
 
 // switchTo makes the daemon read the set of a task.
 func (s *sets) switchTo(t rollout.Task, before *config.Config) error {
 	name := t.Rollout.Subject.Name()
-	if err := s.pointToVersion(name, base.InUseFile, t.Version); err != nil {
+	if err := s.pointToVersion(name, configfiles.InUseFile, t.Version); err != nil {
 		return err
 	}
 	if t.Action == rollout.Try {
@@ -248,16 +249,16 @@ func (s *sets) switchTo(t rollout.Task, before *config.Config) error {
 			return err
 		}
 	}
-	_, err := s.base.Supervisor.Reread()
+	_, err := s.deps.Supervisor.Reread()
 	return err
 }
 
 // configuration reads the configuration files again. If that fails, it returns the last loaded configuration.
 func (s *sets) configuration() *config.Config {
-	if cfg, err := s.base.RereadPartly(); err == nil {
+	if cfg, err := s.deps.Loader.RereadPartly(); err == nil {
 		return cfg
 	}
-	return s.base.Supervisor.Loaded()
+	return s.deps.Supervisor.Loaded()
 }
 
 // groupsOf returns a predicate for the process groups that a change of the named set affects. Changes in other
@@ -269,7 +270,7 @@ func (s *sets) groupsOf(name string, before, after *config.Config) func(group st
 		wanted[group] = true
 	}
 	folder := s.path(name) + "/"
-	for _, g := range slices.Concat(s.base.Supervisor.Active(), after.Groups) {
+	for _, g := range slices.Concat(s.deps.Supervisor.Active(), after.Groups) {
 		wanted[g.Name] = wanted[g.Name] || strings.HasPrefix(g.Pos.File, folder)
 	}
 	return func(group string) bool { return wanted[group] }
@@ -290,11 +291,11 @@ func (s *sets) commitRules(t rollout.Task) error {
 		return s.withdrawStaleRules(t.Rollout)
 	}
 	name := t.Rollout.Subject.Name()
-	if err := s.pointToVersion(name, base.SettledFile, t.Version); err != nil {
+	if err := s.pointToVersion(name, configfiles.SettledFile, t.Version); err != nil {
 		return err
 	}
 	if t.Action != rollout.Undo || !s.isProposedBy(t.Rollout) {
-		if err := s.removePointer(name, base.ProposedFile); err != nil {
+		if err := s.removePointer(name, configfiles.ProposedFile); err != nil {
 			return err
 		}
 	}
@@ -321,9 +322,10 @@ func (s *sets) prune(t rollout.Task) ([]rollout.Version, error) {
 // isPointedAt reports whether a pointer file refers to the folder of a set version. After the loss of the state
 // file, this can be true for a version that the daemon has no record of.
 func (s *sets) isPointedAt(name, number string) bool {
-	return slices.ContainsFunc([]string{base.InUseFile, base.SettledFile, base.ProposedFile}, func(file string) bool {
-		return s.readPointer(name, file) == number
-	})
+	return slices.ContainsFunc([]string{configfiles.InUseFile, configfiles.SettledFile, configfiles.ProposedFile},
+		func(file string) bool {
+			return s.readPointer(name, file) == number
+		})
 }
 
 // readPointer returns the folder that a pointer file names, or "" if there is no such file.

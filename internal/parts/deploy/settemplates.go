@@ -34,7 +34,7 @@ func targetsOnlyOf(templates []config.Template, other *config.Config) (targets [
 }
 
 func (s *sets) targets(name string) (targets []string) {
-	for _, t := range s.templatesOf(name, s.base.Supervisor.Loaded()) {
+	for _, t := range s.templatesOf(name, s.deps.Supervisor.Loaded()) {
 		targets = append(targets, t.Target)
 	}
 	return targets
@@ -44,7 +44,7 @@ func (s *sets) targets(name string) (targets []string) {
 // rollback needs the backups, because no previous template can regenerate these files.
 func (s *sets) saveTargets(name string, before *config.Config) error {
 	for _, target := range targetsOnlyOf(s.templatesOf(name, s.configuration()), before) {
-		if err := s.base.Templates.SaveTarget(target, s.path(name, formerTargets)); err != nil {
+		if err := s.deps.templates.SaveTarget(target, s.path(name, formerTargets)); err != nil {
 			return fmt.Errorf("the target %s cannot be saved for a rollback: %w", target, err)
 		}
 	}
@@ -85,7 +85,7 @@ func (s *sets) writeTemplates(t rollout.Task, before, after *config.Config) erro
 // writeAndCheck renders all templates of the node, and returns the outcome for those in checked.
 func (s *sets) writeAndCheck(ctx context.Context, name string, checked []config.Template,
 	restore []string) templateOutcome {
-	failed, err := s.base.Templates.Write(ctx, restore, s.path(name, formerTargets))
+	failed, err := s.deps.templates.Write(ctx, restore, s.path(name, formerTargets))
 	outcome := templateOutcome{err: err}
 	if err != nil {
 		return outcome
@@ -113,7 +113,7 @@ func (s *sets) writtenTargets(name string) []string { return s.lastTemplates(nam
 // checkTemplates renders the templates of a set again with the current service endpoints, and returns their
 // errors.
 func (s *sets) checkTemplates(ctx context.Context, name string) error {
-	checked := s.templatesOf(name, s.base.Supervisor.Loaded())
+	checked := s.templatesOf(name, s.deps.Supervisor.Loaded())
 	if len(checked) == 0 {
 		return nil
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -116,7 +116,7 @@ func (d *driver) askMasterToStart(ctx context.Context, q startRequest) {
 	if master == "" || len(q.Scope) == 0 {
 		return
 	}
-	q.Changed = []string{d.base.NodeName()}
+	q.Changed = []string{d.deps.NodeName}
 	response, err := callNode(ctx, d, master, startPath, d.handleStart, q)
 	if errors.Is(err, errPeerTooOld) {
 		response = d.handleStart(ctx, q)
@@ -126,7 +126,7 @@ func (d *driver) askMasterToStart(ctx context.Context, q startRequest) {
 		err = errors.New(response.Error)
 	}
 	if err != nil && ctx.Err() == nil {
-		d.base.Log.Warn("the Master did not start "+listNames(q.Scope), "error", err)
+		d.deps.Log.Warn("the Master did not start "+listNames(q.Scope), "error", err)
 	}
 }
 
@@ -135,7 +135,7 @@ func (d *driver) handleStart(ctx context.Context, q startRequest) startResponse 
 	if len(q.Scope) == 0 || d.view() == nil || d.view().Self.Standing >= cluster.Withdrawn {
 		return startResponse{}
 	}
-	if d.base.Gate.DistrustsPeers() {
+	if d.deps.Gate.DistrustsPeers() {
 		return startResponse{Error: "the node cannot trust its peers: set cluster_secret on all nodes"}
 	}
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
@@ -145,7 +145,7 @@ func (d *driver) handleStart(ctx context.Context, q startRequest) startResponse 
 	for _, name := range q.Also {
 		request.Also = append(request.Also, process.ParseNamespec(name))
 	}
-	value, err := d.base.Cluster.Ask(ctx, request)
+	value, err := d.deps.Cluster.Ask(ctx, request)
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = fmt.Errorf("the starts did not end within %s; supervisorctl doctor says why", startTimeout)
 	}
@@ -167,7 +167,7 @@ func (d *driver) handleStart(ctx context.Context, q startRequest) startResponse 
 // Roll-out reports and process changes travel separately, so a report can arrive first. The wait ends after
 // peerTimeout, and skips nodes that do not respond.
 func (d *driver) awaitProcessesKnown(ctx context.Context, nodes, scope []string) {
-	if d.base.Cluster == nil || len(scope) == 0 {
+	if d.deps.Cluster == nil || len(scope) == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
@@ -175,7 +175,7 @@ func (d *driver) awaitProcessesKnown(ctx context.Context, nodes, scope []string)
 	down := d.members(d.view()).down
 	nodes = slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return slices.Contains(down, node) })
 	actual, _ := callNodes(ctx, d, nodes, processesPath, d.localProcesses, scope)
-	watch := d.base.Cluster.Watch(base.ViewQueue)
+	watch := d.deps.Cluster.Watch(clusternode.ViewQueue)
 	defer watch.Close()
 	for node, processes := range actual {
 		for !knowsProcesses(d.view(), d.identifier(node), newNameSet(scope), processes) {
@@ -192,7 +192,7 @@ func (d *driver) awaitProcessesKnown(ctx context.Context, nodes, scope []string)
 func (d *driver) localProcesses(_ context.Context, scope []string) map[string]bool {
 	wanted := newNameSet(scope)
 	isUp := map[string]bool{}
-	for _, p := range d.base.Supervisor.Processes() {
+	for _, p := range d.deps.Supervisor.Processes() {
 		if ns := p.Info.Namespec(); wanted.has(ns) {
 			isUp[fullName(ns)] = p.Info.State.IsRunning()
 		}
@@ -244,7 +244,7 @@ func (d *driver) startReplacements(ctx context.Context, r *rollout.Rollout, befo
 // restoreManaged asks the Master to start on this node the managed processes that ran here before a failed trial.
 // It leaves out those that the trial had removed, because their replacements may still run on other nodes.
 func (d *driver) restoreManaged(ctx context.Context, existed, ran map[process.Namespec]bool) {
-	q := startRequest{Node: d.base.NodeName()}
+	q := startRequest{Node: d.deps.NodeName}
 	for ns := range d.processSet(func(info *process.Info) bool { return info.State.IsStopped() }) {
 		if existed[ns] && ran[ns] && d.isManaged(ns) {
 			q.Scope = append(q.Scope, fullName(ns))
@@ -259,5 +259,5 @@ func (d *driver) restoreManaged(ctx context.Context, existed, ran map[process.Na
 func (d *driver) isManaged(ns process.Namespec) bool {
 	v := d.view()
 	return v != nil && v.Self.Standing < cluster.Withdrawn &&
-		d.rulesInForce().Application(ns.Group, d.base.Cluster.Options.Starting).Managed
+		d.rulesInForce().Application(ns.Group, d.deps.Cluster.Options.Starting).Managed
 }

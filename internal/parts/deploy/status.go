@@ -57,7 +57,7 @@ func (d *driver) collectStatus(ctx context.Context) clusterStatus {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	c := clusterStatus{members: d.members(d.view())}
-	self := d.base.NodeName()
+	self := d.deps.NodeName
 	c.nodes, c.unreachable = callNodes(ctx, d, append([]string{self}, c.up...), statusPath, d.localStatus, struct{}{})
 	for _, node := range c.down {
 		c.unreachable[node] = errors.New("it is down")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/daemon/actionlog"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/history"
 )
@@ -92,11 +93,11 @@ func (d *driver) recordResult(ctx context.Context, text, failure string, err err
 	}
 	if err != nil {
 		text = base.OneLine(failure + ": " + err.Error())
-		d.base.Log.Error(text)
+		d.deps.Log.Error(text)
 	} else {
-		d.base.Log.Info(text)
+		d.deps.Log.Info(text)
 	}
-	d.base.History.Add(base.CausedBy(caller.From(ctx), history.Record{Kind: history.Config, Text: text}))
+	d.deps.History.Add(actionlog.CausedBy(caller.From(ctx), history.Record{Kind: history.Config, Text: text}))
 }
 
 // causeOf names the version that a task puts in use, as the history of a process shows it.

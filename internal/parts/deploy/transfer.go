@@ -51,7 +51,7 @@ func (d *driver) fetchOnce(
 		}
 	}
 	nodes := d.members(d.view()).up
-	if source != "" && source != d.base.NodeName() && d.base.Cluster != nil {
+	if source != "" && source != d.deps.NodeName && d.deps.Cluster != nil {
 		nodes = append([]string{source}, slices.DeleteFunc(nodes, func(node string) bool { return node == source })...)
 	}
 	failed := rollout.ErrNoSource

@@ -40,7 +40,7 @@ func (d *driver) newTrial(ctx context.Context, lenient bool, ran map[process.Nam
 		},
 	}
 	trialCtx, cancel := context.WithCancel(detached)
-	return &openTrial{Trial: d.base.Supervisor.NewTrial(trialCtx, cfg), began: time.Now(), cancel: cancel}
+	return &openTrial{Trial: d.deps.Supervisor.NewTrial(trialCtx, cfg), began: time.Now(), cancel: cancel}
 }
 
 func (t *openTrial) close() {
@@ -95,7 +95,7 @@ func (d *driver) closeTrial(subject rollout.Subject) {
 // time.
 func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) rollout.Outcome {
 	select {
-	case <-d.base.Started:
+	case <-d.deps.Started:
 	case <-ctx.Done():
 		return rollout.Outcome{Err: ctx.Err()}
 	}
@@ -175,7 +175,7 @@ func (d *driver) includeStarted(k subjectKind, r *rollout.Rollout, trial *openTr
 // running but are not.
 func (d *driver) confirm(ctx context.Context, k subjectKind, t rollout.Task) rollout.Outcome {
 	select {
-	case <-d.base.Started:
+	case <-d.deps.Started:
 	case <-ctx.Done():
 		return rollout.Outcome{Err: ctx.Err()}
 	}
@@ -239,7 +239,7 @@ func (d *driver) adopt(ctx context.Context, k subjectKind, t rollout.Task) error
 func (d *driver) failedManagedProcesses(k subjectKind, subject rollout.Subject) []string {
 	var names []string
 	affects := k.affects(subject.Name())
-	for _, p := range d.base.Supervisor.Processes() {
+	for _, p := range d.deps.Supervisor.Processes() {
 		if p.Info.State == process.Fatal && affects(p.Spec) && d.isManaged(p.Info.Namespec()) {
 			names = append(names, fullName(p.Info.Namespec()))
 		}
@@ -250,7 +250,7 @@ func (d *driver) failedManagedProcesses(k subjectKind, subject rollout.Subject) 
 // processSet returns the processes of this node that match, except jobs.
 func (d *driver) processSet(matches func(*process.Info) bool) map[process.Namespec]bool {
 	set := map[process.Namespec]bool{}
-	for _, p := range d.base.Supervisor.Processes() {
+	for _, p := range d.deps.Supervisor.Processes() {
 		if p.Spec.Schedule == "" && matches(&p.Info) {
 			set[p.Info.Namespec()] = true
 		}
@@ -269,11 +269,11 @@ func (d *driver) runningProcesses() map[process.Namespec]bool {
 // awaitUnlocked waits until an application has released its update lock. It gives up after the LockLimit that
 // also applies to stops by the cluster.
 func (d *driver) awaitUnlocked(ctx context.Context, group string) {
-	c := d.base.Cluster
+	c := d.deps.Cluster
 	if c == nil || !slices.Contains(c.View().Self.Locks, group) {
 		return
 	}
-	d.base.Log.Info("the roll-out waits for the update lock of " + group)
+	d.deps.Log.Info("the roll-out waits for the update lock of " + group)
 	watch := c.Watch(1)
 	defer watch.Close()
 	for limit := time.After(c.Options.LockLimit); slices.Contains(c.View().Self.Locks, group); {
@@ -294,7 +294,7 @@ func (d *driver) explainFailure(err error) error {
 	if !ok || bad.Reason != "" {
 		return err
 	}
-	value, err := d.base.Table.Call(d.ctx, "ops.why", []any{bad.Info.Namespec().String(), true})
+	value, err := d.deps.table.Call(d.ctx, "ops.why", []any{bad.Info.Namespec().String(), true})
 	reason, _ := value.(api.Why)
 	text, _, _ := strings.Cut(reason.Text, "\n\n")
 	exit := doctor.Ending(&bad.Info)

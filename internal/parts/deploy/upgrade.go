@@ -19,7 +19,7 @@ const offersFolder = "offers"
 // PauseForUpgrade implements base.Pauser. It waits for the tasks that the new binary cannot simply repeat.
 func (p *Part) PauseForUpgrade(ctx context.Context) (resume func(), err error) {
 	select {
-	case <-p.base.CaughtUp:
+	case <-p.deps.startGate:
 	case <-ctx.Done():
 		return nil, errors.New("the node still catches up with a set or a release")
 	}
@@ -30,7 +30,7 @@ func (p *Part) PauseForUpgrade(ctx context.Context) (resume func(), err error) {
 		tasks := slices.DeleteFunc(p.runningTasks(), isRepeatedAfterUpgrade)
 		if len(tasks) > 0 && tasks[0].Action != blocking.Action {
 			blocking = tasks[0]
-			p.base.Log.Info("the upgrade waits, because " + describeTask(blocking))
+			p.deps.Log.Info("the upgrade waits, because " + describeTask(blocking))
 		}
 		return len(tasks) == 0
 	})
@@ -85,7 +85,7 @@ func describeTask(t rollout.Task) string {
 // offerPath returns the path at which an upgrade saves the content with a SHA-256. The suffix keeps the file
 // out of backups.
 func (d *driver) offerPath(sum string) string {
-	return d.base.State.Path(filepath.Join(offersFolder, filepath.Base("/"+sum+archiveSuffix)))
+	return d.deps.State.Path(filepath.Join(offersFolder, filepath.Base("/"+sum+archiveSuffix)))
 }
 
 // openAnyContent opens the content of a version for transfer. It also finds content that was saved before an
@@ -104,7 +104,7 @@ func (d *driver) openAnyContent(subject rollout.Subject, sum string) (io.ReadClo
 // offeredRollouts returns the roll-outs whose content the nodes are fetching from this node.
 func (d *driver) offeredRollouts() []rollout.Rollout {
 	return slices.DeleteFunc(slices.Clone(d.snapshot().Rollouts), func(r rollout.Rollout) bool {
-		return r.Phase != rollout.Preparing || r.Source != d.base.NodeName()
+		return r.Phase != rollout.Preparing || r.Source != d.deps.NodeName
 	})
 }
 
@@ -130,7 +130,7 @@ func (d *driver) storeOffer(r rollout.Rollout) error {
 		return nil // The offer has just ended, or a restart has lost it.
 	}
 	defer content.Close()
-	if err := errors.Join(d.base.State.Claim(), os.MkdirAll(filepath.Dir(path), 0o700)); err != nil {
+	if err := errors.Join(d.deps.State.Claim(), os.MkdirAll(filepath.Dir(path), 0o700)); err != nil {
 		return err
 	}
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
@@ -157,10 +157,10 @@ func (d *driver) removeOfferLater(r rollout.Rollout) {
 // resumeOffers continues to serve the content that was saved before an in-place upgrade, and removes the files
 // that no node needs.
 func (d *driver) resumeOffers() {
-	entries, _ := os.ReadDir(d.base.State.Path(offersFolder)) // Most nodes have no such folder.
+	entries, _ := os.ReadDir(d.deps.State.Path(offersFolder)) // Most nodes have no such folder.
 	offered := d.offeredRollouts()
 	for _, entry := range entries {
-		path := d.base.State.Path(filepath.Join(offersFolder, entry.Name()))
+		path := d.deps.State.Path(filepath.Join(offersFolder, entry.Name()))
 		i := slices.IndexFunc(offered, func(r rollout.Rollout) bool { return d.offerPath(r.To.Sum) == path })
 		if i >= 0 {
 			d.removeOfferLater(offered[i])

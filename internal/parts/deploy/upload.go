@@ -51,7 +51,7 @@ func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
 	}
 	if err != nil {
 		fault := rpc.AsFault(err)
-		p.base.Acted(r.Context(), "deploy "+q.file+" to "+name, fault.Text, fault.Code == rpc.Forbidden)
+		p.deps.Actions.RecordAction(r.Context(), "deploy "+q.file+" to "+name, fault.Text, fault.Code == rpc.Forbidden)
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(cmp.Or(map[int]int{
 			rpc.Forbidden:           403,
@@ -208,7 +208,7 @@ func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *upl
 		return none, err
 	}
 	defer free() // Once the roll-out has begun, rollout.Busy refuses further uploads.
-	order, err := p.draftRelease(ctx, c, preflightRequest{Subject: subject, Source: p.base.NodeName()},
+	order, err := p.draftRelease(ctx, c, preflightRequest{Subject: subject, Source: p.deps.NodeName},
 		q.RolloutOptions)
 	if err != nil {
 		return none, err

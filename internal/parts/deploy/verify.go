@@ -12,6 +12,8 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
+	"github.com/supvisors/supvisors/internal/daemon/statedir"
 )
 
 // A diskDifference describes how the files on disk differ from the version that the node has recorded. The zero
@@ -66,7 +68,7 @@ func (r *releases) inspect(name string, v rollout.Version) diskDifference {
 // inspect compares the files and the pointer files of a set with its committed version.
 func (s *sets) inspect(name string, v rollout.Version) diskDifference {
 	const hint = "apply the set again"
-	for _, file := range []string{base.InUseFile, base.SettledFile} {
+	for _, file := range []string{configfiles.InUseFile, configfiles.SettledFile} {
 		text, _ := os.ReadFile(s.path(name, file)) // An unreadable pointer names no set.
 		number, err := strconv.Atoi(strings.TrimSpace(string(text)))
 		if err == nil && number == v.Number {
@@ -76,7 +78,7 @@ func (s *sets) inspect(name string, v rollout.Version) diskDifference {
 			number != 0 && statErr != nil {
 			return diskDifference{missing: s.path(name, file) + " is missing or names no set"}
 		}
-		if file == base.InUseFile {
+		if file == configfiles.InUseFile {
 			return diskDifference{
 				changed: fmt.Sprintf("%s names set %d instead of %d", s.path(name, file), number, v.Number),
 				hint:    hint,
@@ -132,8 +134,8 @@ func (d *driver) verifyDisk() map[rollout.Subject]diskDifference {
 // do not start until the repair is done.
 func (d *driver) verifyDiskAtStart() {
 	var found map[rollout.Subject]diskDifference
-	if err := d.base.InTime(func() { found = d.inspectDisk(d.snapshot()) }); err != nil {
-		d.base.Log.Warn("the disk does not answer, so the sets and releases of this node are not verified")
+	if err := statedir.AwaitDisk(d.deps.State, func() { found = d.inspectDisk(d.snapshot()) }); err != nil {
+		d.deps.Log.Warn("the disk does not answer, so the sets and releases of this node are not verified")
 		return
 	}
 	for subject, f := range found {
@@ -145,14 +147,14 @@ func (d *driver) verifyDiskAtStart() {
 
 func (d *driver) requestRepair(c *rollout.Core, subject rollout.Subject, f diskDifference) {
 	title := subject.Title(d.snapshot().Holdings[subject].Settled)
-	d.base.Log.Warn(base.OneLine("the node repairs " + title + ": " + f.missing))
+	d.deps.Log.Warn(base.OneLine("the node repairs " + title + ": " + f.missing))
 	c.Repair(subject)
 }
 
 // restoreArchives fetches the archives of the releases in use that the node lacks, as after a restored backup. Programs
 // do not need them, but later nodes and repairs do. It reports whether it should be called again.
 func (r *releases) restoreArchives() (isIncomplete bool) {
-	if r.base.Cluster == nil {
+	if r.deps.Cluster == nil {
 		return false
 	}
 	for subject, h := range r.snapshot().Holdings {
@@ -170,7 +172,7 @@ func (r *releases) restoreArchives() (isIncomplete bool) {
 		}
 		if file, err := r.storeArchive(r.ctx, name, v, ""); err == nil {
 			file.Close()
-			r.base.Log.Info("the node has restored the archive of " + subject.Title(v))
+			r.deps.Log.Info("the node has restored the archive of " + subject.Title(v))
 		}
 	}
 	return isIncomplete

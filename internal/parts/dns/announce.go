@@ -6,7 +6,6 @@ import (
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
@@ -14,25 +13,25 @@ import (
 // announcer announces this node's floating IP addresses on the network whenever clients may have associated
 // them with another host.
 type announcer struct {
-	base *base.Base
+	deps *Deps
 	// needed is closed when the first program with a floating address is seen. It is nil without a cluster.
 	needed chan struct{}
 }
 
-func (a *announcer) open(b *base.Base) {
-	if b.Cluster == nil {
+func (a *announcer) open(deps *Deps) {
+	if deps.Cluster == nil {
 		return
 	}
-	a.base = b
+	a.deps = deps
 	a.needed = make(chan struct{})
 	activate := sync.OnceFunc(func() { close(a.needed) })
-	b.OnChange(func(ev event.Event) {
+	deps.OnChange(func(ev event.Event) {
 		if changed, ok := ev.(event.StateChanged); ok && changed.Spec.Addresses != nil {
 			activate()
 		}
 	})
 	hasAddress := func(p supervisor.Process) bool { return p.Spec.Addresses != nil }
-	if slices.ContainsFunc(b.Supervisor.Processes(), hasAddress) {
+	if slices.ContainsFunc(deps.Supervisor.Processes(), hasAddress) {
 		activate()
 	}
 }
@@ -44,14 +43,14 @@ func (a *announcer) run(ctx context.Context) {
 	case <-ctx.Done():
 		return
 	}
-	watch := a.base.Cluster.Watch(1)
+	watch := a.deps.Cluster.Watch(1)
 	defer watch.Close()
 	var read uint64
 	for {
 		select {
 		case view := <-watch.C:
 			if slices.ContainsFunc(view.News(&read), func(f cluster.Fact) bool { return endsPartition(view, f) }) {
-				a.base.Supervisor.AnnounceAddresses()
+				a.deps.Supervisor.AnnounceAddresses()
 			}
 		case <-ctx.Done():
 			return

@@ -118,7 +118,7 @@ func (a *appliedTarget) verify() error {
 }
 
 // driftProblems reports the generated files that were edited or removed to the doctor command.
-func (t *templates) driftProblems() (found []doctor.Problem) {
+func (t *Templates) driftProblems() (found []doctor.Problem) {
 	drift := t.applied.findDrift()
 	for _, name := range slices.Sorted(maps.Keys(drift)) {
 		found = append(found, doctor.Problem{
@@ -131,8 +131,8 @@ func (t *templates) driftProblems() (found []doctor.Problem) {
 	return found
 }
 
-// Unapplied implements base.Templates.
-func (t *templates) Unapplied() map[string]error {
+// Unapplied implements deploy.Templates.
+func (t *Templates) Unapplied() map[string]error {
 	unapplied := t.applied.findDrift()
 	if errs := t.lastErrors.Load(); errs != nil {
 		maps.Copy(unapplied, *errs)

@@ -20,7 +20,7 @@ var errTargetRetained = errors.New(
 // mustKeep reports whether an existing generated file may be more complete than a new rendering with the given
 // services. That is possible only for a file that this daemon has not written yet, because it does not know the
 // endpoints in that file.
-func (t *templates) mustKeep(target string, services []string) bool {
+func (t *Templates) mustKeep(target string, services []string) bool {
 	if t.owned[target] || !slices.ContainsFunc(services, t.snapshot.MayLack) {
 		return false
 	}

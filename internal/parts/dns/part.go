@@ -5,29 +5,30 @@ import (
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
-	"github.com/supvisors/supvisors/internal/daemon/base"
 )
 
 // Part runs the DNS server of the [dns_server] section, and generates the files of the [template:x] sections.
 type Part struct {
+	deps      *Deps
 	dns       nameServer
-	templates templates
+	templates Templates
 	announcer announcer
 }
 
 // Open implements base.Part.
-func (p *Part) Open(b *base.Base) error {
-	if b.Config.DNS != nil {
-		p.dns.open(b)
+func (p *Part) Open() error {
+	deps := p.deps
+	if deps.Config.DNS != nil {
+		p.dns.open(deps)
 	}
-	p.announcer.open(b)
-	b.AddProblems(func() []doctor.Problem {
-		if b.Config.DNS == nil && !p.templates.active.Load() {
+	p.announcer.open(deps)
+	deps.AddProblems(func() []doctor.Problem {
+		if deps.Config.DNS == nil && !p.templates.active.Load() {
 			return nil
 		}
-		return unresponsivePeerProblems(b.Service.Directory.Snapshot())
+		return unresponsivePeerProblems(deps.Directory.Snapshot())
 	})
-	return p.templates.open(b)
+	return p.templates.open(deps)
 }
 
 // Run implements base.Part.

@@ -22,8 +22,8 @@ func savedPath(target, folder string) string {
 	return filepath.Join(folder, fmt.Sprintf("%x", sha256.Sum256([]byte(target))))
 }
 
-// SaveTarget implements base.Templates.
-func (t *templates) SaveTarget(target, folder string) error {
+// SaveTarget implements deploy.Templates.
+func (t *Templates) SaveTarget(target, folder string) error {
 	saved := savedPath(target, folder)
 	for _, path := range []string{saved, saved + missingSuffix} {
 		if _, err := os.Stat(path); err == nil {
@@ -64,11 +64,11 @@ func restoreTarget(target, folder string) error {
 	return file.replace(text)
 }
 
-// Write implements base.Templates.
-func (t *templates) Write(ctx context.Context, restore []string, folder string) (map[string]error, error) {
+// Write implements deploy.Templates.
+func (t *Templates) Write(ctx context.Context, restore []string, folder string) (map[string]error, error) {
 	// The timeout allows for two rounds of rendering, because the writer goroutine may first have to finish a
 	// round that is in progress.
-	round := time.Duration(len(t.base.Supervisor.Loaded().Templates)+len(restore)) * (render.Timeout + checkTimeout)
+	round := time.Duration(len(t.deps.Supervisor.Loaded().Templates)+len(restore)) * (render.Timeout + checkTimeout)
 	ctx, cancel := context.WithTimeoutCause(ctx, 2*(round+diskTimeout)+checkTimeout, errDiskHangs)
 	defer cancel()
 	var failed map[string]error

@@ -12,7 +12,6 @@ import (
 	"golang.org/x/net/netutil"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
-	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/listener"
 )
 
@@ -29,11 +28,11 @@ type nameServer struct {
 
 // open opens the UDP and TCP ports. A failure is logged and reported by the doctor command, but does not stop
 // the daemon.
-func (s *nameServer) open(b *base.Base) {
-	cfg := b.Config.DNS
-	s.zone = &zone{domain: cfg.Domain + ".", ttl: uint32(cfg.TTL), snapshot: b.Service.Directory.Snapshot}
-	s.log = b.Log.Logger
-	ctx := b.Sockets.With(context.Background())
+func (s *nameServer) open(deps *Deps) {
+	cfg := deps.Config.DNS
+	s.zone = &zone{domain: cfg.Domain + ".", ttl: uint32(cfg.TTL), snapshot: deps.Directory.Snapshot}
+	s.log = deps.Log.Logger
+	ctx := deps.Sockets.With(context.Background())
 	address := listener.Address{Host: cfg.Host, Port: cfg.Port}
 	tcp, err := address.Listen(ctx)
 	if err == nil {
@@ -51,7 +50,7 @@ func (s *nameServer) open(b *base.Base) {
 		Cure:     "free the port or choose another one, then restart the daemon",
 	}
 	s.log.Error(problem.Problem)
-	b.AddProblems(func() []doctor.Problem { return []doctor.Problem{problem} })
+	deps.AddProblems(func() []doctor.Problem { return []doctor.Problem{problem} })
 }
 
 // rootCause returns the innermost wrapped error, which has the operating system's message.

@@ -22,8 +22,8 @@ const checkTimeout = 10 * time.Second
 
 // write renders a template and replaces its target file if the content has changed. If the check command fails,
 // the previous file is restored.
-func (t *templates) write(ctx context.Context, tmpl *render.Template) (err error) {
-	text, services, err := tmpl.TextWithLookups(ctx, t.base.NodeName(), t.renderedServices)
+func (t *Templates) write(ctx context.Context, tmpl *render.Template) (err error) {
+	text, services, err := tmpl.TextWithLookups(ctx, t.deps.NodeName, t.renderedServices)
 	t.applied.forget(func(name string) bool { return name == tmpl.Name })
 	if err != nil {
 		return err
@@ -45,12 +45,12 @@ func (t *templates) write(ctx context.Context, tmpl *render.Template) (err error
 	if isSame {
 		return nil
 	}
-	defer t.base.Supervisor.HoldFiles(filepath.Dir(file.path))()
+	defer t.deps.Supervisor.HoldFiles(filepath.Dir(file.path))()
 	if tmpl.Check == "" {
 		return file.replace(text)
 	}
 	return file.replaceAndCheck(text, func() error {
-		err := t.base.Children.RunOnce(ctx, child.Once{
+		err := t.deps.Children.RunOnce(ctx, child.Once{
 			Section: "template:" + tmpl.Name,
 			Option:  "check",
 			Line:    tmpl.Check,

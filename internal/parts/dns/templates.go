@@ -25,10 +25,10 @@ const (
 	diskTimeout = 2 * time.Second
 )
 
-// templates keeps the output files of the [template:x] sections up to date. A single goroutine writes them one
+// Templates keeps the output files of the [template:x] sections up to date. A single goroutine writes them one
 // after the other, because one check command may read several of them.
-type templates struct {
-	base *base.Base
+type Templates struct {
+	deps *Deps
 	// changed is signaled when a local process or the configuration changes.
 	changed chan struct{}
 	// calls carries functions to run on the goroutine that writes the files.
@@ -59,33 +59,32 @@ type templates struct {
 
 // open renders the templates before any program starts, and registers the callbacks that keep the files up to
 // date.
-func (t *templates) open(b *base.Base) (err error) {
-	t.base = b
+func (t *Templates) open(deps *Deps) (err error) {
+	t.deps = deps
 	t.changed = make(chan struct{}, 1)
 	t.calls = make(chan func(context.Context))
 	t.owned = map[string]bool{}
-	if b.Cluster != nil {
+	if deps.Cluster != nil {
 		t.peerTimer = time.After(peerTimeout)
 	}
-	b.Templates = t
-	if b.Before != "" {
+	if deps.PreviousVersion != "" {
 		// After an in-place upgrade the programs are already running. Load the templates later, so that a broken
 		// template source cannot fail the upgrade.
-		t.pendingConfig.Store(b.Config)
+		t.pendingConfig.Store(deps.Config)
 	} else {
-		t.list, err = render.Load(b.Config)
+		t.list, err = render.Load(deps.Config)
 		if err != nil {
 			return err
 		}
 	}
 	t.problems.Store(new([]doctor.Problem))
-	b.AddProblems(func() []doctor.Problem { return *t.problems.Load() })
-	b.AddProblems(t.driftProblems)
-	b.OnReread(func(cfg *config.Config) {
+	deps.AddProblems(func() []doctor.Problem { return *t.problems.Load() })
+	deps.AddProblems(t.driftProblems)
+	deps.OnReread(func(cfg *config.Config) {
 		t.pendingConfig.Store(cfg)
 		t.wake()
 	})
-	b.OnChange(func(ev event.Event) {
+	deps.OnChange(func(ev event.Event) {
 		switch ev.(type) {
 		case event.StateChanged, event.HealthChanged:
 			if t.active.Load() {
@@ -98,13 +97,13 @@ func (t *templates) open(b *base.Base) (err error) {
 		select {
 		case <-firstUpdateDone:
 		case <-time.After(time.Duration(len(t.list))*(render.Timeout+checkTimeout) + diskTimeout):
-			b.Log.Warn("the programs start before all templates are written: a disk does not answer")
+			deps.Log.Warn("the programs start before all templates are written: a disk does not answer")
 		}
 	}
 	return nil
 }
 
-func (t *templates) wake() {
+func (t *Templates) wake() {
 	select {
 	case t.changed <- struct{}{}:
 	default:
@@ -113,7 +112,7 @@ func (t *templates) wake() {
 
 // start launches the writer goroutine, and returns a channel that is closed after the first update. It returns
 // nil if the goroutine is already running.
-func (t *templates) start() <-chan struct{} {
+func (t *Templates) start() <-chan struct{} {
 	if t.stop != nil {
 		return nil
 	}
@@ -133,7 +132,7 @@ func (t *templates) start() <-chan struct{} {
 }
 
 // shutdown stops the writer goroutine. A running check command is canceled, which restores the previous file.
-func (t *templates) shutdown() {
+func (t *Templates) shutdown() {
 	if t.stop == nil {
 		return
 	}
@@ -146,10 +145,10 @@ func (t *templates) shutdown() {
 
 // awaitWork waits for the writer goroutine's next job and returns it. That is either a function from t.calls,
 // or an update debounceDelay after the files became stale.
-func (t *templates) awaitWork(ctx context.Context) func(context.Context) {
+func (t *Templates) awaitWork(ctx context.Context) func(context.Context) {
 	nothing := func(context.Context) {}
 	var views <-chan *cluster.View
-	if c := t.base.Cluster; c != nil && len(t.list) > 0 {
+	if c := t.deps.Cluster; c != nil && len(t.list) > 0 {
 		watch := c.Node.Watch(1)
 		defer watch.Close()
 		views = watch.C
@@ -159,7 +158,7 @@ func (t *templates) awaitWork(ctx context.Context) func(context.Context) {
 		case <-views:
 		case <-t.peerTimer:
 			t.peerTimer = nil
-			if len(t.list) > 0 && !t.snapshot.IsComplete() && t.base.Supervisor.State() == supervisor.Running {
+			if len(t.list) > 0 && !t.snapshot.IsComplete() && t.deps.Supervisor.State() == supervisor.Running {
 				return func(ctx context.Context) { t.update(ctx) }
 			}
 		case <-t.changed:
@@ -181,13 +180,13 @@ func (t *templates) awaitWork(ctx context.Context) func(context.Context) {
 
 // isCurrent reports whether the generated files have the current endpoints. It also returns true while the
 // daemon shuts down, so that the files stay as they were while the programs ran.
-func (t *templates) isCurrent() bool {
-	return t.base.Supervisor.State() != supervisor.Running || t.snapshot.Equal(t.base.Service.Directory.Snapshot())
+func (t *Templates) isCurrent() bool {
+	return t.deps.Supervisor.State() != supervisor.Running || t.snapshot.Equal(t.deps.Directory.Snapshot())
 }
 
 // update loads the templates of a newly read configuration, if any, and renders all templates. It returns the
 // error of each template that was not applied, by template name.
-func (t *templates) update(ctx context.Context) map[string]error {
+func (t *Templates) update(ctx context.Context) map[string]error {
 	errs := map[string]error{}
 	var failed []doctor.Problem
 	if cfg := t.pendingConfig.Swap(nil); cfg != nil {
@@ -203,7 +202,7 @@ func (t *templates) update(ctx context.Context) map[string]error {
 	}
 	t.active.Store(len(t.list) > 0)
 	if len(t.list) > 0 {
-		t.snapshot = t.base.Service.Directory.Snapshot()
+		t.snapshot = t.deps.Directory.Snapshot()
 		t.renderedServices = t.snapshot.WithLastKnown(t.renderedServices)
 	}
 	for i := range t.list {
@@ -223,7 +222,7 @@ func (t *templates) update(ctx context.Context) map[string]error {
 
 // report returns the problem for a template failure. It also writes the failure to the log and the history,
 // unless the last update had the same failure.
-func (t *templates) report(text string) doctor.Problem {
+func (t *Templates) report(text string) doctor.Problem {
 	p := doctor.Problem{
 		Severity: doctor.Error,
 		Check:    doctor.Services,
@@ -231,8 +230,8 @@ func (t *templates) report(text string) doctor.Problem {
 		Cure:     "correct the template or its target, then run supervisorctl reread",
 	}
 	if !slices.Contains(*t.problems.Load(), p) {
-		t.base.Log.Error(text)
-		t.base.History.Add(history.Record{Kind: history.Config, Text: text})
+		t.deps.Log.Error(text)
+		t.deps.History.Add(history.Record{Kind: history.Config, Text: text})
 	}
 	return p
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/listener"
 )
@@ -22,7 +21,8 @@ const firstRetry, lastRetry = time.Second, 30 * time.Second
 
 // Part serves the event interface of Supvisors (event_link) on a dedicated port.
 type Part struct {
-	hub     *Hub // nil without a cluster
+	deps    *Deps
+	hub     *Hub
 	link    config.EventLink
 	address listener.Address
 	gate    *auth.Gate
@@ -32,23 +32,25 @@ type Part struct {
 }
 
 // Open implements base.Part.
-func (p *Part) Open(b *base.Base) error {
-	if b.Cluster == nil {
-		return nil
-	}
+func (p *Part) Open() error {
+	deps := p.deps
 	*p = Part{
-		hub:     NewHub(),
-		link:    b.Config.Supvisors.EventLink,
-		worker:  b.Workers.Add("EventPublisher"),
-		log:     b.Cluster.Log.Logger,
-		address: listener.Address{Host: b.Config.Inet[0].Host, Port: eventPort(b.Config, b.Cluster.Options.Self)},
+		deps:   deps,
+		hub:    NewHub(),
+		link:   deps.Config.Supvisors.EventLink,
+		worker: deps.Workers.Add("EventPublisher"),
+		log:    deps.Cluster.Log.Logger,
+		address: listener.Address{
+			Host: deps.Config.Inet[0].Host,
+			Port: eventPort(deps.Config, deps.Cluster.Options.Self),
+		},
 	}
-	p.gate = b.Gate
-	p.login = b.Config.Inet[0].Login
+	p.gate = deps.Gate
+	p.login = deps.Config.Inet[0].Login
 	if p.link == config.ZMQ && p.gate.Asks() {
 		p.log.Warn("event_link=ZMQ asks for no login: every client that reaches its port gets all events; event_link=WS asks for a login", "port", p.address.Port)
 	}
-	b.AddAudience(subscribers{p.hub})
+	deps.AddSubscriber(subscribers{p.hub})
 	return nil
 }
 
@@ -82,13 +84,11 @@ func (a subscribers) Demand() <-chan struct{} { return a.hub.Demand() }
 
 // Run serves event clients until ctx is done.
 func (p *Part) Run(ctx context.Context) {
-	switch {
-	case p.hub == nil:
-	case p.link == config.NoEventLink:
+	if p.link == config.NoEventLink {
 		p.worker.Set(heartbeat.Terminated)
-	default:
-		p.worker.Supervise(ctx, p.serve)
+		return
 	}
+	p.worker.Supervise(ctx, p.serve)
 }
 
 // serve runs the event server and retries with backoff if it fails. The node keeps working without the event

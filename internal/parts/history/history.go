@@ -14,10 +14,12 @@ import (
 	"github.com/supvisors/supvisors/internal/build"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/actionlog"
+	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
@@ -30,36 +32,46 @@ const crashesFile = "crashes.jsonl"
 
 // Part records the history of the node. Without a state folder, or with history=false, the history is kept in
 // memory.
-type Part struct{ base *base.Base }
+type Part struct {
+	deps *Deps
+
+	log     *history.Log
+	actions *actionlog.Recorder
+	marks   *logfile.Marks
+	crashes *crash.Store
+	// supervisor is nil until the process manager has opened.
+	supervisor *supervisor.Supervisor
+}
 
 // Open implements base.Part.
-func (h *Part) Open(b *base.Base) (err error) {
-	h.base = b
-	o := b.Config.Supervisord
+func (h *Part) Open() (err error) {
+	deps := h.deps
+	o := deps.Config.Supervisord
 	dir := ""
 	crashes := ""
-	if o.History && base.HasPlace(b.Config) && b.State.Claim() == nil {
-		dir = b.State.Path(historyFolder)
+	if o.History && statedir.IsAvailable(deps.Config) && deps.State.Claim() == nil {
+		dir = deps.State.Path(historyFolder)
 		crashes = filepath.Join(dir, crashesFile)
-		b.Marks = logfile.OpenMarks(b.State.Path("times"), b.Log.Logger)
+		h.marks = logfile.OpenMarks(deps.State.Path("times"), deps.Log.Logger)
 	}
-	b.History, err = history.Open(dir, history.Limits{Bytes: o.HistoryBytes, Days: o.HistoryDays}, b.Log.Logger)
+	h.log, err = history.Open(dir, history.Limits{Bytes: o.HistoryBytes, Days: o.HistoryDays}, deps.Log.Logger)
 	if err != nil {
-		b.Log.Warn("history cannot be kept: " + err.Error())
+		deps.Log.Warn("history cannot be kept: " + err.Error())
 	}
-	b.History.SetNode(o.Identifier)
-	b.Crashes = crash.Open(crashes, b.Log.Logger)
+	h.actions = actionlog.NewRecorder(h.log)
+	h.log.SetNode(o.Identifier)
+	h.crashes = crash.Open(crashes, deps.Log.Logger)
 	verb := "started"
-	if b.Before != "" {
-		verb = "upgraded from " + b.Before
+	if deps.PreviousVersion != "" {
+		verb = "upgraded from " + deps.PreviousVersion
 	} else {
-		b.Crashes.SkipOldKills()
+		h.crashes.SkipOldKills()
 	}
-	b.History.Add(history.Record{
+	h.log.Add(history.Record{
 		Kind: history.Daemon,
 		Text: fmt.Sprintf("supervisord %s %s, with pid %d", build.Version, verb, os.Getpid()),
 	})
-	b.OnChange(h.recordEvent)
+	deps.OnChange(h.recordEvent)
 	return nil
 }
 
@@ -69,24 +81,24 @@ func (h *Part) Run(context.Context) {}
 // Close implements base.Part.
 func (h *Part) Close() error {
 	r := history.Record{Kind: history.Daemon, Text: "supervisord ended"}
-	if h.base.Supervisor != nil {
-		by := h.base.Supervisor.EndedBy()
-		r = base.CausedBy(by, r)
+	if h.supervisor != nil {
+		by := h.supervisor.EndedBy()
+		r = actionlog.CausedBy(by, r)
 		if callerName := by.String(); callerName != "" {
 			r.Text += " by " + callerName
 		}
 	}
-	h.base.History.Add(r)
+	h.log.Add(r)
 	return h.close()
 }
 
 func (h *Part) close() error {
-	h.base.FlushRefusals()
-	return h.base.InTime(func() {
-		h.base.History.Close()
-		h.base.Crashes.Close()
-		if h.base.Marks != nil {
-			h.base.Marks.Close()
+	h.actions.FlushRefusals()
+	return statedir.AwaitDisk(h.deps.State, func() {
+		h.log.Close()
+		h.crashes.Close()
+		if h.marks != nil {
+			h.marks.Close()
 		}
 	})
 }
@@ -106,7 +118,7 @@ func (h *Part) recordEvent(ev event.Event) {
 	switch ev := ev.(type) {
 	case event.StateChanged:
 		i := &ev.Change.Info
-		h.base.History.Add(base.CausedBy(i.Cause.By, history.Record{
+		h.log.Add(actionlog.CausedBy(i.Cause.By, history.Record{
 			Kind:    history.Process,
 			Name:    i.Namespec().String(),
 			State:   i.State.String(),
@@ -120,7 +132,7 @@ func (h *Part) recordEvent(ev event.Event) {
 				i.State == process.Stopping,
 		}))
 	case event.RunChanged:
-		h.base.History.Add(base.CausedBy(ev.Run.Cause.By, runRecord(&ev.RunChanged)))
+		h.log.Add(actionlog.CausedBy(ev.Run.Cause.By, runRecord(&ev.RunChanged)))
 	case event.HealthChanged:
 		i := &ev.Info
 		text := i.Namespec().String() + " is healthy again"
@@ -129,7 +141,7 @@ func (h *Part) recordEvent(ev event.Event) {
 			text = i.Namespec().String() + " is unhealthy: " + i.Unhealthy.Reason
 			kind = history.EventUnhealthy
 		}
-		h.base.History.Add(history.Record{
+		h.log.Add(history.Record{
 			Kind:  history.Process,
 			Name:  i.Namespec().String(),
 			State: i.State.String(),
@@ -139,7 +151,7 @@ func (h *Part) recordEvent(ev event.Event) {
 		})
 	case event.GroupAdded:
 		// The groups that are added while the daemon starts are not recorded. Supervisor is still nil then.
-		if h.base.Supervisor != nil {
+		if h.supervisor != nil {
 			h.recordConfigChange(ev.Group+":*", "group "+ev.Group+" was added: "+h.programsOf(ev.Group), ev.By)
 		}
 	case event.GroupRemoved:
@@ -169,11 +181,11 @@ func (h *Part) recordConfigChange(name, text string, by caller.Caller) {
 	if callerName := by.String(); callerName != "" {
 		text += ", by " + callerName
 	}
-	h.base.History.Add(base.CausedBy(by, history.Record{Kind: history.Config, Name: name, Text: text}))
+	h.log.Add(actionlog.CausedBy(by, history.Record{Kind: history.Config, Name: name, Text: text}))
 }
 
 func (h *Part) programsOf(group string) string {
-	g, err := h.base.Supervisor.Group(group)
+	g, err := h.supervisor.Group(group)
 	// The group may have been removed again in the meantime.
 	if err != nil {
 		return ""

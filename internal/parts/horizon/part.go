@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/build"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/daemon/trust"
 	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/history/eventlog"
@@ -41,30 +42,34 @@ type Part struct {
 	events *event.Subscription
 	// watch is nil on a standalone node.
 	watch *node.Watch
+
+	deps *Deps
+	// isOpened is true once Open has been called.
+	isOpened bool
 }
 
-// Joining returns the parameters with which the node joins its cluster. A registration that a client saved
-// overrides the configuration.
-func (p *Part) Joining(b *base.Base) (j base.Joining, err error) {
-	if b.Config.Agent == nil {
+// loadRegistration opens the event log, and returns how the node joins its cluster according to the last registration
+// that a client has made.
+func (p *Part) loadRegistration(deps *Deps) (j clusternode.Joining, err error) {
+	if deps.Config.Agent == nil {
 		return j, nil
 	}
-	p.worker = b.Workers.Add("AgreementLedger")
-	p.trust, err = trust.Open(b.State.Path("trust"))
+	p.worker = deps.Workers.Add("AgreementLedger")
+	p.trust, err = trust.Open(deps.State.Path("trust"))
 	if err != nil {
-		b.Log.Error("no signature is trusted: " + base.OneLine(err.Error()))
+		deps.Log.Error("no signature is trusted: " + base.OneLine(err.Error()))
 	}
-	p.start, err = Initial(b.State, *b.Config.Agent)
+	p.start, err = Initial(deps.State, *deps.Config.Agent)
 	if err != nil {
-		b.Log.Error("the node begins as the options say: " + base.OneLine(err.Error()))
-		p.start, err = Initial(emptyFolder{b.State}, *b.Config.Agent)
+		deps.Log.Error("the node begins as the options say: " + base.OneLine(err.Error()))
+		p.start, err = Initial(emptyFolder{deps.State}, *deps.Config.Agent)
 	}
 	if err != nil {
 		return j, err
 	}
-	p.log = eventlog.Open(b.State.Path("events.jsonl"), eventlog.Limits{}, b.Log.Logger)
-	b.OnNote(p.handleNote)
-	return base.Joining{
+	p.log = eventlog.Open(deps.State.Path("events.jsonl"), eventlog.Limits{}, deps.Log.Logger)
+	deps.OnNote(p.handleNote)
+	return clusternode.Joining{
 		Standing:    p.start.Standing,
 		Secret:      p.start.Secret,
 		Peers:       p.start.Join,
@@ -78,78 +83,80 @@ type emptyFolder struct{ Folder }
 func (emptyFolder) Load(string, any) error { return fs.ErrNotExist }
 
 // Open implements base.Part.
-func (p *Part) Open(b *base.Base) (err error) {
+func (p *Part) Open() (err error) {
+	p.isOpened = true
+	deps := p.deps
 	if p.log == nil {
 		return nil
 	}
 	l := agreement.Config{
-		Path:        b.State.Path("ledger.jsonl"),
+		Path:        deps.State.Path("ledger.jsonl"),
 		Log:         p.log,
-		Supervisor:  b.Supervisor,
+		Supervisor:  deps.Supervisor,
 		Node:        func() eventlog.Node { return p.agent.Source() },
 		Application: func(group string) agent.Application { return p.agent.Application(group) },
 		Definition:  func(group string) string { return p.agent.Definition(group) },
 		Environment: environmentOf,
-		All:         b.Config.Agent.AllAgreements,
-		Logger:      b.Log.Logger,
-		ContainerID: b.Container,
+		All:         deps.Config.Agent.AllAgreements,
+		Logger:      deps.Log.Logger,
+		ContainerID: deps.ContainerID,
 	}
-	if c := b.Cluster; c != nil {
+	if c := deps.Cluster; c != nil {
 		l.Cluster = c.Node
 		l.Exchange = c.MasterURL
 	}
 	p.history = agreement.Open(l)
-	b.OnOrder(p.history.Ordered)
-	p.agent, err = New(p.config(b))
+	deps.OnOrder(p.history.Ordered)
+	p.agent, err = New(p.config(deps))
 	if err != nil {
 		return err
 	}
-	b.AddEnvironment(func(ns process.Namespec) []string { return p.agent.Environment(ns.Group) })
-	b.SyslogName = p.agent.SyslogName
-	if b.Cluster != nil {
-		b.Unregister = func(ctx context.Context) error {
+	deps.AddEnvironment(func(ns process.Namespec) []string { return p.agent.Environment(ns.Group) })
+	deps.OverrideSyslogName(p.agent.SyslogName)
+	if deps.Cluster != nil {
+		deps.OverrideLeave(func(ctx context.Context) error {
 			return p.agent.Unregister(ctx, agent.Unregistration{Block: true, RemoveNode: true})
-		}
+		})
 	}
-	b.HandleAPI("agent", func(at *base.Listener) (http.Handler, error) {
-		o := b.Config.Agent
+	deps.HandleAPI("agent", func(at *base.Listener) (http.Handler, error) {
+		o := deps.Config.Agent
 		return agent.New(agent.Config{
 			Agent:        p.agent,
 			Organization: o.Organization,
 			InputNames:   o.InputNames,
 			NodeGone404:  o.NodeGone404,
 			Door:         at.Door(),
-			Log:          b.Log.Logger,
+			Log:          deps.Log.Logger,
 		})
 	}, agent.Roots())
-	p.events = b.Bus.Subscribe(historyQueue, agreement.Events()...)
-	if b.Cluster != nil {
-		p.watch = b.Cluster.Watch(viewQueue)
+	p.events = deps.Bus.Subscribe(historyQueue, agreement.Events()...)
+	if deps.Cluster != nil {
+		p.watch = deps.Cluster.Watch(viewQueue)
 	}
 	return nil
 }
 
-func (p *Part) config(b *base.Base) Config {
+func (p *Part) config(deps *Deps) Config {
 	c := Config{
-		Options:    *b.Config.Agent,
+		Options:    *deps.Config.Agent,
 		Start:      p.start,
-		Supervisor: b.Supervisor,
-		Bus:        b.Bus,
+		Supervisor: deps.Supervisor,
+		Bus:        deps.Bus,
 		Log:        p.log,
-		Folder:     b.State,
+		Folder:     deps.State,
 		History:    p.history,
 		Trust:      p.trust,
-		Workers:    func() agent.Workers { return workersOf(b.Workers) },
+		Workers:    func() agent.Workers { return workersOf(deps.Workers) },
 		Version:    build.Version,
 		Started:    time.Now(),
-		Logger:     b.Log.Logger,
-		Key:        func(given string) agent.Scope { return scopeOf(b.Keys, given) },
-		Reach:      b.Reached,
+		Logger:     deps.Log.Logger,
+		Key:        func(given string) agent.Scope { return scopeOf(deps.Keys, given) },
+		Reach:      deps.ReachedPeers,
 		Disable: func(ctx context.Context, program string, on bool) error {
-			return errors.Join(b.Supervisor.SetDisabled(ctx, program, on), b.Disabled.Save(b.Supervisor))
+			return errors.Join(deps.Supervisor.SetDisabled(ctx, program, on), deps.Disabled.Save(deps.Supervisor))
 		},
 	}
-	if n := b.Cluster; n != nil {
+	if n := deps.Cluster; n != nil {
 		c.Cluster = OfNode(n.Node)
 		c.Membership = n.Node
 		c.Secret = n.Secret

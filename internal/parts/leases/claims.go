@@ -96,7 +96,7 @@ func (p *Part) Release(ns process.Namespec) {
 
 // Inherited implements child.Leases. It does not depend on the loop, which may not run yet.
 func (p *Part) Inherited(ns process.Namespec) *child.Grant {
-	all, _ := locateFolders(p.base)
+	all, _ := locateFolders(p.deps)
 	folder := all.folderOf(ns.String())
 	token, _, err := folder.Lease()
 	if err != nil {
@@ -113,7 +113,7 @@ const lateRenewal = time.Second
 // computeGrant decides whether a process may run, must wait, or is rejected. The caller must hold p.mu.
 func (p *Part) computeGrant(name string, c *claim) (g child.Grant) {
 	v, now := p.view.Load(), fence.Now()
-	g.StopTime = min(c.Spec.StopTime(), p.base.Config.Supvisors.LeaseStopTime())
+	g.StopTime = min(c.Spec.StopTime(), p.deps.Config.Supvisors.LeaseStopTime())
 	stop := g.StopTime + fence.Margin + lease.TickPeriod(p.lease)
 	if c.Due != 0 && c.PID == 0 && p.histories.get()[name].Schedule.Stopped {
 		g.Refusal = "the job is stopped"
@@ -172,9 +172,9 @@ func formatSeconds(d time.Duration) string {
 // waits for the lease.
 func (p *Part) describeLiveOwner(v *lease.View, ns process.Namespec) string {
 	owner := v.Owners[ns.String()]
-	cluster := p.base.Cluster.View()
+	cluster := p.deps.Cluster.View()
 	processView := cluster.Process(ns)
-	if !v.Majority || owner.Node == "" || owner.Node == p.base.NodeName() || owner.Until <= fence.Now() ||
+	if !v.Majority || owner.Node == "" || owner.Node == p.deps.Cluster.Nick() || owner.Until <= fence.Now() ||
 		processView == nil {
 		return ""
 	}
@@ -216,7 +216,7 @@ func (d *driver) syncClaims() {
 	d.core.AddHistories(d.histories.get())
 	for name, c := range d.claims {
 		if c.Spec == nil && d.isStarted() {
-			p, lookupErr := d.base.Supervisor.Process(process.ParseNamespec(name))
+			p, lookupErr := d.deps.supervisor.Process(process.ParseNamespec(name))
 			c.released = lookupErr != nil || p.Info.PID == 0 || !d.Ownership(p.Spec.Namespec()).Leased
 		}
 		if c.released || c.folder != "" && c.held.Until-fence.Margin <= fence.Now() {
@@ -232,7 +232,7 @@ func (d *driver) syncClaims() {
 
 func (d *driver) isStarted() bool {
 	select {
-	case <-d.base.Started:
+	case <-d.deps.Started:
 		return true
 	default:
 		return false
@@ -245,7 +245,7 @@ func (d *driver) endLease(name string, c *claim) {
 	}
 	if c.folder != "" && (c.Spec == nil || !c.released) {
 		if err := c.folder.Kill(); err != nil {
-			d.base.Cluster.Log.Error("cannot remove the addresses of "+name+" after its lease ended", "error", err)
+			d.deps.Cluster.Log.Error("cannot remove the addresses of "+name+" after its lease ended", "error", err)
 		}
 	} else if c.folder != "" {
 		c.folder.KillProcesses() // Hooks such as pre_start may have left processes behind.
@@ -256,7 +256,7 @@ func (d *driver) endLease(name string, c *claim) {
 	c.refreshedAt = 0
 	c.watchdogStartedAt = 0
 	if err := d.folders.folderOf(name).Remove(); err != nil {
-		d.base.Cluster.Log.Warn("the folder of the lease of "+name+" stays", "error", err)
+		d.deps.Cluster.Log.Warn("the folder of the lease of "+name+" stays", "error", err)
 	}
 	c.folder = ""
 	c.held = lease.Held{}
@@ -289,7 +289,7 @@ func (d *driver) updateClaims(v *lease.View) {
 			c.lastCutOffAt = fence.Now()
 		}
 		if c.Spec != nil && d.computeGrant(name, c) != c.lastGrant {
-			d.base.Supervisor.CheckLease(c.Spec.Namespec())
+			d.deps.supervisor.CheckLease(c.Spec.Namespec())
 		}
 	}
 }

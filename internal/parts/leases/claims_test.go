@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/lease"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -26,15 +27,16 @@ func newTestDriver(t *testing.T, dir string) *driver {
 	logger := slog.New(slog.DiscardHandler)
 	folder := state.NewFolder(state.FolderConfig{Dir: t.TempDir(), Logger: logger})
 	t.Cleanup(func() { folder.Close() })
-	b := &base.Base{
-		Config:  &config.Config{Supvisors: &config.Supvisors{OwnershipLease: testLease}},
+	deps := &Deps{
+		Env:     &base.Env{Config: &config.Config{Supvisors: &config.Supvisors{OwnershipLease: testLease}}},
+		Hooks:   &base.Hooks{},
 		State:   folder,
-		Cluster: &base.Cluster{Log: &supervisor.ActivityLog{Logger: logger}},
+		Cluster: &clusternode.Cluster{Log: &supervisor.ActivityLog{Logger: logger}},
 	}
-	p := &Part{base: b, lease: testLease, claims: map[string]*claim{}, histories: openHistoryStore(b)}
+	p := &Part{deps: deps, lease: testLease, claims: map[string]*claim{}, histories: openHistoryStore(deps)}
 	p.policy.Store(&policy{})
 	t.Cleanup(func() { _ = p.Close() })
-	return &driver{Part: p, folders: folders{base: b, path: dir}}
+	return &driver{Part: p, folders: folders{deps: deps, path: dir}}
 }
 
 func TestAnswer(t *testing.T) {

@@ -15,7 +15,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
 	"github.com/supvisors/supvisors/internal/supervisor/procstat"
@@ -24,28 +23,28 @@ import (
 // folders manages the directory that contains one folder for each lease of this node. The path is derived from
 // the node's identity, so that the daemon finds its leases after a restart or an upgrade.
 type folders struct {
-	base *base.Base
+	deps *Deps
 	path string
 }
 
 // locateFolders chooses the directory for lease folders, preferably on a memory file system. The path consists
 // of a prefix for the node and the boot ID, because the times stored in the folders are meaningless after a
 // reboot.
-func locateFolders(b *base.Base) (f folders, prefix string) {
-	parent := cmp.Or(os.Getenv("XDG_RUNTIME_DIR"), b.State.Path(""))
+func locateFolders(deps *Deps) (f folders, prefix string) {
+	parent := cmp.Or(os.Getenv("XDG_RUNTIME_DIR"), deps.State.Path(""))
 	if unix.Access("/run", unix.W_OK) == nil {
 		parent = "/run"
 	}
 	// The error is ignored, because the watchdog also needs /proc and reports its absence.
 	boot, _ := procstat.BootID()
-	node := sha256.Sum256([]byte(b.Cluster.Options.Self + b.State.Path("")))
+	node := sha256.Sum256([]byte(deps.Cluster.Options.Self + deps.State.Path("")))
 	prefix = filepath.Join(parent, fmt.Sprintf("supvisors-leases-%.6x-", node))
-	return folders{base: b, path: fmt.Sprintf("%s%.8s", prefix, boot)}, prefix
+	return folders{deps: deps, path: fmt.Sprintf("%s%.8s", prefix, boot)}, prefix
 }
 
 // openFolders locates the directory for lease folders, and removes the directories of earlier boots.
-func openFolders(b *base.Base) folders {
-	f, prefix := locateFolders(b)
+func openFolders(deps *Deps) folders {
+	f, prefix := locateFolders(deps)
 	others, _ := filepath.Glob(prefix + "*")
 	for _, path := range others {
 		if path != f.path {
@@ -61,8 +60,8 @@ func (f folders) folderOf(name string) fence.Folder {
 
 func (f folders) create(name string) (fence.Folder, error) {
 	var err error
-	if filepath.Dir(f.path) == f.base.State.Path("") {
-		err = f.base.State.Claim()
+	if filepath.Dir(f.path) == f.deps.State.Path("") {
+		err = f.deps.State.Claim()
 	}
 	if err == nil {
 		err = errors.Join(os.MkdirAll(f.path, 0o755), os.Chmod(f.path, 0o755), f.folderOf(name).Make())
@@ -110,7 +109,7 @@ func (p *Part) startWatchdog(folder fence.Folder, tripwire *fence.Tripwire) (w *
 	w = &watchdog{wakeLoop: p.wakeLoop}
 	ctx, cancel := context.WithTimeout(context.Background(), p.lease/10)
 	defer cancel()
-	w.child, err = p.base.Children.Spawn(ctx, child.Command{
+	w.child, err = p.deps.children.Spawn(ctx, child.Command{
 		Path:    child.Self(),
 		Args:    []string{"supvisors", fence.WatchdogCommand, string(folder)},
 		Env:     []string{"GOMAXPROCS=1"},

@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/cluster/lease"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/statedir"
 )
 
 // historyFile is the state file that holds savedHistories. It is separate from leases.json, which changes only
@@ -21,7 +21,7 @@ type savedHistories struct {
 // historyStore holds each process's previous lease owners and job runs as far as this node knows them, and
 // persists them.
 type historyStore struct {
-	base    *base.Base
+	deps    *Deps
 	changed chan struct{} // changed is signaled when there are unsaved changes.
 
 	mu        sync.Mutex
@@ -31,13 +31,13 @@ type historyStore struct {
 	writing sync.Mutex // writing keeps the writes to disk in order.
 }
 
-func openHistoryStore(b *base.Base) *historyStore {
+func openHistoryStore(deps *Deps) *historyStore {
 	var saved savedHistories
-	if err := b.State.Load(historyFile, &saved); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		b.Cluster.Log.Warn("the last owners and runs under QUORUM are not known until other nodes send them",
+	if err := deps.State.Load(historyFile, &saved); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		deps.Cluster.Log.Warn("the last owners and runs under QUORUM are not known until other nodes send them",
 			"error", err)
 	}
-	return &historyStore{base: b, changed: make(chan struct{}, 1), histories: saved.Processes, isSaved: true}
+	return &historyStore{deps: deps, changed: make(chan struct{}, 1), histories: saved.Processes, isSaved: true}
 }
 
 func (s *historyStore) get() lease.Histories {
@@ -71,7 +71,7 @@ func (s *historyStore) save() {
 	s.isSaved = true
 	s.mu.Unlock()
 	if !isSaved {
-		s.base.State.Keep(historyFile, savedHistories{Processes: histories})
+		s.deps.State.Keep(historyFile, savedHistories{Processes: histories})
 	}
 }
 
@@ -91,6 +91,6 @@ func (s *historyStore) saveInBackground() (stop func()) {
 	}()
 	return func() {
 		cancel()
-		_ = s.base.InTime(s.save) // The state folder itself reports an unresponsive disk.
+		_ = statedir.AwaitDisk(s.deps.State, s.save) // The state folder itself reports an unresponsive disk.
 	}
 }

@@ -49,14 +49,14 @@ func (d *driver) updateJobs(v *lease.View) {
 	}
 	j := &d.jobs
 	policy := d.policy.Load()
-	view := d.base.Cluster.View()
+	view := d.deps.Cluster.View()
 	if j.policy != policy || j.view != view {
 		d.placeJobs(policy, view)
 	}
 	for ns, notified := range j.notified {
 		if now := d.Ownership(ns); now != notified {
 			j.notified[ns] = now
-			d.base.Supervisor.CheckLease(ns)
+			d.deps.supervisor.CheckLease(ns)
 		}
 	}
 	for _, ns := range j.catchUps {
@@ -70,7 +70,7 @@ func (d *driver) placeJobs(policy *policy, view *cluster.View) {
 	notified := map[process.Namespec]process.Ownership{}
 	var withNewRules []process.Namespec
 	j.catchUps = nil
-	for _, p := range d.base.Supervisor.Processes() {
+	for _, p := range d.deps.supervisor.Processes() {
 		ns := p.Spec.Namespec()
 		before, wasJob := j.notified[ns]
 		isLeased := d.Ownership(ns).Leased
@@ -95,7 +95,7 @@ func (d *driver) placeJobs(policy *policy, view *cluster.View) {
 	j.notified = notified
 	policy.placements.Store(&placements)
 	for _, ns := range withNewRules {
-		d.base.Supervisor.CheckLease(ns)
+		d.deps.supervisor.CheckLease(ns)
 	}
 }
 
@@ -106,7 +106,7 @@ func (d *driver) catchUp(v *lease.View, ns process.Namespec) {
 	if d.claims[name] != nil || v.Histories[name].Schedule.Stopped || !isFree(v, name, now) {
 		return
 	}
-	p, err := d.base.Supervisor.Process(ns)
+	p, err := d.deps.supervisor.Process(ns)
 	if err != nil || !p.Info.State.IsStopped() || p.Info.NextRun.IsZero() {
 		return
 	}
@@ -124,7 +124,7 @@ func (d *driver) catchUp(v *lease.View, ns process.Namespec) {
 		d.jobs.attempts = map[process.Namespec]catchUpAttempt{}
 	}
 	d.jobs.attempts[ns] = catchUpAttempt{due: due, stamp: owner.Stamp, at: now}
-	d.base.Supervisor.RunMissed(ns, due)
+	d.deps.supervisor.RunMissed(ns, due)
 }
 
 // isRunOver reports whether the cluster has finished the run of a job for a scheduled time.

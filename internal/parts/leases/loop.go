@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/lease"
+	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
@@ -34,10 +35,10 @@ type driver struct {
 }
 
 func (p *Part) loop(ctx context.Context) {
-	b := p.base
+	deps := p.deps
 	d := &driver{
 		Part:    p,
-		folders: openFolders(b),
+		folders: openFolders(deps),
 		senders: senders{Part: p, queues: map[string]chan lease.Message{}},
 		saves:   make(chan lease.Saved, 1),
 	}
@@ -67,13 +68,13 @@ func (p *Part) loop(ctx context.Context) {
 	d.mu.Unlock()
 	d.senders.close()
 	close(d.saves)
-	_ = b.InTime(func() { <-saved }) // The state folder itself reports an unresponsive disk.
+	_ = statedir.AwaitDisk(deps.State, func() { <-saved }) // The state folder itself reports an unresponsive disk.
 	d.folders.close()
 }
 
 // startCore creates a new lease core that starts out holding the given leases.
 func (d *driver) startCore(held map[string]lease.Held) {
-	c := d.base.Cluster
+	c := d.deps.Cluster
 	cfg := lease.Config{Self: c.Nick(), Lease: d.lease, Random: rand.Uint64}
 	for _, i := range c.Options.Instances {
 		if !c.Options.Discovery {
@@ -96,7 +97,7 @@ func (d *driver) step(event func()) {
 	}
 	defer func() {
 		if fault := recover(); fault != nil {
-			d.base.Cluster.Log.Error("panic, please report it", "in", "leases", "panic", fmt.Sprint(fault), "stack",
+			d.deps.Cluster.Log.Error("panic, please report it", "in", "leases", "panic", fmt.Sprint(fault), "stack",
 				string(debug.Stack()))
 			held := map[string]lease.Held{}
 			for name, c := range d.claims {
@@ -109,7 +110,7 @@ func (d *driver) step(event func()) {
 		}
 	}()
 	event()
-	if d.isYielding.Load() || d.base.Supervisor.State() != supervisor.Running {
+	if d.isYielding.Load() || d.deps.supervisor.State() != supervisor.Running {
 		d.core.Resign()
 	}
 	if fence.Now()-d.votersCheckedAt >= lease.TickPeriod(d.lease) {
@@ -141,7 +142,7 @@ func (d *driver) logMajority() {
 	}
 	d.lacksMajority = !d.lacksMajority
 	text := cmp.Or(reason, "there is a majority of the voters again")
-	d.base.TellMajority(reason)
-	d.base.Cluster.Log.Warn(text)
-	d.base.History.Add(history.Record{Kind: history.Daemon, Name: d.base.NodeName(), Text: text})
+	d.deps.EmitMajority(reason)
+	d.deps.Cluster.Log.Warn(text)
+	d.deps.History.Add(history.Record{Kind: history.Daemon, Name: d.deps.Cluster.Nick(), Text: text})
 }

@@ -25,7 +25,7 @@ const resignTime = 300 * time.Millisecond
 // the claims; other goroutines read the immutable view without the lock.
 type Part struct {
 	base.Idle
-	base   *base.Base
+	deps   *Deps
 	lease  time.Duration
 	policy atomic.Pointer[policy]
 	// awake is closed by wake when a QUORUM rule is loaded or another node sends a lease message.
@@ -65,30 +65,22 @@ type policy struct {
 
 // Open implements base.Part. It must run before the process manager opens, so that no process starts without a
 // lease check.
-func (p *Part) Open(b *base.Base) error {
-	c := b.Cluster
-	if c == nil {
-		return nil
-	}
-	p.base, p.lease, p.claims = b, b.Config.Supvisors.OwnershipLease, map[string]*claim{}
+func (p *Part) Open() error {
+	deps := p.deps
+	c := deps.Cluster
+	p.lease, p.claims = deps.Config.Supvisors.OwnershipLease, map[string]*claim{}
 	p.awake = make(chan struct{})
 	p.wakeups = make(chan struct{}, 1)
 	p.running, p.stop = context.WithCancel(context.Background())
 	p.wake = sync.OnceFunc(func() { close(p.awake) })
-	p.histories = openHistoryStore(b)
+	p.histories = openHistoryStore(deps)
 	p.useRules(c.Rules.Set())
-	apply := c.Rules.Apply
-	c.Rules.Apply = func(set *rules.Set) {
-		p.useRules(set)
-		apply(set)
-	}
-	b.Leases = p
-	b.Service.Owners = p
-	b.Handle(messagesPath, base.Peer|base.Essential, http.HandlerFunc(p.receiveBatch))
-	b.Handle(linkPath, base.Peer|base.Essential, http.HandlerFunc(p.receiveLink))
-	b.AddProblems(p.problems)
-	b.AddProblems(p.folderProblems)
-	b.AddMetrics(voterMetrics{part: p})
+	c.Rules.BeforeApply(p.useRules)
+	deps.Handle(messagesPath, base.Peer|base.Essential, http.HandlerFunc(p.receiveBatch))
+	deps.Handle(linkPath, base.Peer|base.Essential, http.HandlerFunc(p.receiveLink))
+	deps.AddProblems(p.problems)
+	deps.AddProblems(p.folderProblems)
+	deps.AddMetrics(voterMetrics{part: p})
 	return nil
 }
 
@@ -139,16 +131,13 @@ func (p *Part) wakeLoop() {
 
 // Run implements base.Part. It keeps renewing leases while the daemon stops its programs.
 func (p *Part) Run(ctx context.Context) {
-	if p.base == nil {
-		return
-	}
 	defer p.stop()
 	select {
 	case <-p.awake:
 		var err error
 		p.alarm, err = fence.NewAlarm()
 		if err != nil {
-			p.base.Cluster.Log.Error("this node takes no part in leases until it is restarted", "error", err)
+			p.deps.Cluster.Log.Error("this node takes no part in leases until it is restarted", "error", err)
 			return
 		}
 		defer p.alarm.Close()

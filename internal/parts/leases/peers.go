@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/lease"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/node/gossip"
 )
 
@@ -27,14 +27,14 @@ const (
 // nickOf returns the nickname of the node that sent a request, or "" if the node is unknown or another node
 // owns that nickname.
 func (p *Part) nickOf(r *http.Request) string {
-	if from := p.base.Cluster.View().Instance(gossip.PeerOf(r.Context())); from != nil && from.Rival == "" {
+	if from := p.deps.Cluster.View().Instance(gossip.PeerOf(r.Context())); from != nil && from.Rival == "" {
 		return from.Nick
 	}
 	return ""
 }
 
 func (p *Part) receiveLink(w http.ResponseWriter, r *http.Request) {
-	link, err := p.base.Cluster.AcceptLink(w, r)
+	link, err := p.deps.Cluster.AcceptLink(w, r)
 	if err != nil {
 		return
 	}
@@ -105,7 +105,7 @@ func (s *senders) send(messages []lease.Message) {
 }
 
 func (s *senders) serve(nick string, queue chan lease.Message) {
-	to := route{node: s.base.Cluster, timeout: min(s.lease/5, 2*time.Second)}
+	to := route{node: s.deps.Cluster, timeout: min(s.lease/5, 2*time.Second)}
 	defer to.close()
 	for m := range queue {
 		batch := []lease.Message{m}
@@ -122,7 +122,7 @@ func (s *senders) serve(nick string, queue chan lease.Message) {
 
 // route is the connection to one node. It ignores send errors, because Raft recovers from lost messages.
 type route struct {
-	node          *base.Cluster
+	node          *clusternode.Cluster
 	timeout       time.Duration
 	identifier    string
 	link          *gossip.Link

@@ -17,7 +17,7 @@ func (p *Part) checkRejoined(c *claim, now time.Duration) (g child.Grant, isHeld
 	if c.lastCutOffAt == 0 || c.PID != 0 || c.Due != 0 || c.seized {
 		return g, false
 	}
-	processView := p.base.Cluster.View().Process(c.Spec.Namespec())
+	processView := p.deps.Cluster.View().Process(c.Spec.Namespec())
 	if processView != nil && processView.StoppedByUser {
 		g.Refusal = "a user has stopped it while this node was cut off"
 		return g, true

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/lease"
+	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -28,7 +29,7 @@ func (p *Part) StopJobs(ctx context.Context, names []process.Namespec) error {
 		}
 	}
 	reason := cmp.Or(p.NoMajority(), "the voters have not confirmed the stop")
-	return rpc.NewFault(rpc.Failed, "the job is stopped only on "+p.base.NodeName()+", because "+reason+
+	return rpc.NewFault(rpc.Failed, "the job is stopped only on "+p.deps.Cluster.Nick()+", because "+reason+
 		". The other nodes keep running it until they hear of the stop; or stop it on one of them")
 }
 
@@ -40,7 +41,7 @@ func (p *Part) WithdrawStops(names []process.Namespec) {
 	histories := p.histories.get()
 	p.ResumeJobs(slices.DeleteFunc(slices.Clone(names), func(ns process.Namespec) bool {
 		state := histories[ns.String()].Schedule
-		return !state.Stopped || state.Node != p.base.NodeName()
+		return !state.Stopped || state.Node != p.deps.Cluster.Nick()
 	}))
 }
 
@@ -52,16 +53,16 @@ func (p *Part) requestSchedules(names []process.Namespec, stopped bool) lease.Hi
 	known := p.histories.get()
 	for _, ns := range names {
 		clock := max(time.Now().UnixMicro(), known[ns.String()].Schedule.Clock+1)
-		state := lease.ScheduleState{Stopped: stopped, Clock: clock, Node: p.base.NodeName()}
+		state := lease.ScheduleState{Stopped: stopped, Clock: clock, Node: p.deps.Cluster.Nick()}
 		requests[ns.String()] = lease.History{Schedule: state}
 	}
 	p.histories.add(requests)
 	p.mu.Unlock()
 	p.wakeLoop()
 	for _, ns := range names {
-		p.base.Supervisor.CheckLease(ns)
+		p.deps.supervisor.CheckLease(ns)
 	}
-	_ = p.base.InTime(p.histories.save) // The state folder itself reports an unresponsive disk.
+	_ = statedir.AwaitDisk(p.deps.State, p.histories.save) // The state folder itself reports an unresponsive disk.
 	return requests
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/lease"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
@@ -81,7 +81,7 @@ func (p *Part) List() (all []api.Owner) {
 
 // Seize implements api.Owners.
 func (p *Part) Seize(ctx context.Context, ns process.Namespec) error {
-	sup, name := p.base.Supervisor, ns.String()
+	sup, name := p.deps.supervisor, ns.String()
 	found, err := sup.Process(ns)
 	switch v := p.view.Load(); {
 	case err != nil:
@@ -110,7 +110,7 @@ func (p *Part) markSeized(spec *process.Spec) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	name := spec.Namespec().String()
-	folders := openFolders(p.base)
+	folders := openFolders(p.deps)
 	c := p.claims[name]
 	if c == nil {
 		c = &claim{Claim: child.Claim{Spec: spec}}
@@ -142,7 +142,7 @@ func (p *Part) problems() (found []doctor.Problem) {
 		configured, _ := p.configuredVoters()
 		found = voterWarnings(v.Voters, configured, p.absentVoters(v.Voters))
 	}
-	if reason := base.VotersWarning(p.Voters()); reason != "" {
+	if reason := clusternode.VotersWarning(p.Voters()); reason != "" {
 		found = append(found, doctor.Problem{
 			Severity: doctor.Warning,
 			Check:    doctor.Majority,

@@ -15,18 +15,18 @@ const saveRetry = 5 * time.Second
 // authority returns the fingerprint of the cluster's certificate authority, or "" for a node without
 // certificates.
 func (p *Part) authority() string {
-	if p.base.Identity == nil {
+	if p.deps.Identity == nil {
 		return ""
 	}
-	return p.base.Identity.Node.Fingerprint()
+	return p.deps.Identity.Node.Fingerprint()
 }
 
 // loadSaved reads the node's lease state from disk. It discards the saved voters if they belong to another
 // cluster.
 func (p *Part) loadSaved() (saved lease.Saved) {
-	err := p.base.State.Load(stateFile, &saved)
+	err := p.deps.State.Load(stateFile, &saved)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		p.base.Cluster.Log.Warn("the voters and the last fencing token are not known", "error", err)
+		p.deps.Cluster.Log.Warn("the voters and the last fencing token are not known", "error", err)
 	}
 	if current := p.authority(); saved.Authority != "" && current != "" && saved.Authority != current {
 		saved.Voters = lease.VoterSet{}
@@ -64,7 +64,7 @@ func (d *driver) writeSaves() {
 
 // write saves the lease state, and reports whether it has reached the disk.
 func (d *driver) write(saved lease.Saved) bool {
-	c, state := d.base.Cluster, d.base.State
+	c, state := d.deps.Cluster, d.deps.State
 	isStandalone := !c.Options.Discovery && len(c.Options.Instances) == 1
 	if isStandalone && slices.Equal(saved.Voters.Nicks, []string{c.Options.Instances[0].Nick}) {
 		// A single node does not persist itself as the only voter, because that must not last when it joins a

@@ -14,7 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/lease"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/node/certs"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
 	"github.com/supvisors/supvisors/rpc"
@@ -34,12 +34,12 @@ func (p *Part) Voters() []string {
 // voters are the first three or five nodes that joined; only in that case first is set, to the oldest node.
 // Nodes that have left the cluster are excluded.
 func (p *Part) configuredVoters() (voters []string, first string) {
-	b := p.base
-	cfg := b.Supervisor.Loaded()
-	options := b.Cluster.Options
-	view := b.Cluster.View()
+	deps := p.deps
+	cfg := deps.supervisor.Loaded()
+	options := deps.Cluster.Options
+	view := deps.Cluster.View()
 	if cfg.Supvisors == nil {
-		cfg = b.Config
+		cfg = deps.Config
 	}
 	var known []cluster.Identity
 	var departed []string
@@ -53,9 +53,9 @@ func (p *Part) configuredVoters() (voters []string, first string) {
 	if len(cfg.Supvisors.CoreIdentifiers) > 0 {
 		options.Instances = known
 	}
-	voters = base.Voters(cfg, options)
-	if voters == nil && b.Identity != nil && len(cfg.Supvisors.CoreIdentifiers) == 0 {
-		return oldestMembers(b.Identity.Shared().Nodes)
+	voters = clusternode.Voters(cfg, options)
+	if voters == nil && deps.Identity != nil && len(cfg.Supvisors.CoreIdentifiers) == 0 {
+		return oldestMembers(deps.Identity.Shared().Nodes)
 	}
 	return slices.DeleteFunc(voters, func(nick string) bool { return slices.Contains(departed, nick) }), ""
 }
@@ -88,9 +88,9 @@ func (d *driver) followVoters() {
 		return
 	}
 	d.voters = voters
-	d.base.Cluster.Log.Info("the voters are " + strings.Join(voters, ", "))
-	if warning := base.VotersWarning(voters); warning != "" {
-		d.base.Cluster.Log.Warn(warning)
+	d.deps.Cluster.Log.Info("the voters are " + strings.Join(voters, ", "))
+	if warning := clusternode.VotersWarning(voters); warning != "" {
+		d.deps.Cluster.Log.Warn(warning)
 	}
 }
 
@@ -141,7 +141,7 @@ const retireTimeout = 5 * time.Second
 // RetireVoter implements api.Owners.
 func (p *Part) RetireVoter(ctx context.Context, nick string) error {
 	isVoter := func() bool { return p.policy.Load().rules != nil && slices.Contains(p.Voters(), nick) }
-	if identity := p.base.Identity; identity != nil {
+	if identity := p.deps.Identity; identity != nil {
 		identity.SetRemoved(nick, true)
 	}
 	ctx, cancel := context.WithTimeout(ctx, p.lease+retireTimeout)
@@ -155,10 +155,10 @@ func (p *Part) RetireVoter(ctx context.Context, nick string) error {
 	voters := p.Voters()
 	absent := p.absentVoters(voters)
 	isNeeded := !slices.Contains(absent, nick) && spareVoters(len(voters), len(absent)) == 0
-	if !isVoter() || !isNeeded || len(voters) == 1 && len(p.base.Cluster.View().Instances) == 1 {
+	if !isVoter() || !isNeeded || len(voters) == 1 && len(p.deps.Cluster.View().Instances) == 1 {
 		return nil
 	}
-	if identity := p.base.Identity; identity != nil {
+	if identity := p.deps.Identity; identity != nil {
 		identity.SetRemoved(nick, false)
 	}
 	return errors.New("it is not removed, because the voters " + strings.Join(voters, ", ") +
@@ -167,7 +167,7 @@ func (p *Part) RetireVoter(ctx context.Context, nick string) error {
 
 // absentVoters returns the voters with which this node has no completed handshake.
 func (p *Part) absentVoters(voters []string) []string {
-	view := p.base.Cluster.View()
+	view := p.deps.Cluster.View()
 	return slices.DeleteFunc(slices.Clone(voters), func(nick string) bool {
 		return nick == view.Self.Nick || slices.ContainsFunc(view.Instances, func(i *cluster.InstanceView) bool {
 			return i.Nick == nick && (i.State == cluster.InstanceRunning || i.State == cluster.InstanceChecked)

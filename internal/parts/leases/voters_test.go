@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/cluster/lease"
-	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/node/certs"
 	"github.com/supvisors/supvisors/internal/state"
 )
@@ -70,7 +70,7 @@ func TestWriteReportsOnlyDurableVoters(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			folder := state.NewFolder(state.FolderConfig{Dir: tc.dir, Logger: slog.New(slog.DiscardHandler)})
 			defer folder.Close()
-			d := &driver{Part: &Part{base: &base.Base{State: folder, Cluster: &base.Cluster{}}}}
+			d := &driver{Part: &Part{deps: &Deps{State: folder, Cluster: &clusternode.Cluster{}}}}
 			voters := lease.VoterSet{Nicks: []string{"n1", "n2", "n3"}, Version: 2, Reserved: 3}
 			if got := d.write(lease.Saved{Voters: voters}); got != tc.want {
 				t.Errorf("write() = %v, want %v", got, tc.want)

@@ -57,7 +57,7 @@ func (d *driver) createFolder(name string, c *claim, held lease.Held) error {
 		return err
 	}
 	if c.folder != "" {
-		d.base.Cluster.Log.Warn("the folder of the lease of " + name + " was missing, and has been created again")
+		d.deps.Cluster.Log.Warn("the folder of the lease of " + name + " was missing, and has been created again")
 	}
 	_ = os.Remove(d.folders.seizedFile(name)) // The marker exists only after supervisorctl seize.
 	c.folder = folder
@@ -97,10 +97,10 @@ func (d *driver) recordProblem(name string, c *claim, err error) {
 	switch {
 	case err != nil && c.problem == "":
 		c.problem = err.Error()
-		d.base.Cluster.Log.Error(name + ": its lease cannot be kept: " + c.problem)
+		d.deps.Cluster.Log.Error(name + ": its lease cannot be kept: " + c.problem)
 	case err == nil && c.problem != "":
 		c.problem = ""
-		d.base.Cluster.Log.Info(name + ": its lease can be kept again")
+		d.deps.Cluster.Log.Info(name + ": its lease can be kept again")
 	}
 }
 

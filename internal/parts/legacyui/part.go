@@ -10,33 +10,40 @@ import (
 
 // Part serves Supervisor's web pages. In a cluster, it redirects the start page and the URLs of Supvisors'
 // pages to the dashboard.
-type Part struct{}
+type Part struct {
+	deps *Deps
+
+	themeName   string
+	themeIcon   string
+	themeStyles []string
+}
 
 // Open implements base.Part.
-func (Part) Open(b *base.Base) error {
+func (p *Part) Open() error {
+	deps := p.deps
 	cfg := Config{
-		Table:     b.Table,
-		Processes: b.Supervisor.Processes,
-		Version:   b.Service.SupervisorVersion,
-		Log:       b.Log.Logger,
+		Table:     deps.Table,
+		Processes: deps.Supervisor.Processes,
+		Version:   base.SupervisorVersion,
+		Log:       deps.Log.Logger,
 	}
-	if o := b.Config.Supvisors; o != nil {
+	if o := deps.Config.Supvisors; o != nil {
 		cfg.TailLimit = int(min(o.TailLimit, math.MaxInt))
 		cfg.Look = Look{SoftwareName: o.SoftwareName, SoftwareIcon: o.SoftwareIcon, CSSFiles: o.CSSFiles}
 	}
-	b.Look.Name = cfg.Look.SoftwareName
-	b.Look.Icon, b.Look.Styles = New(cfg).Looks()
-	b.HandleAt(base.Login|base.Judges, func(l *base.Listener) (http.Handler, error) {
+	p.themeName = cfg.Look.SoftwareName
+	p.themeIcon, p.themeStyles = New(cfg).Looks()
+	deps.HandleAt(base.Login|base.Judges, func(l *base.Listener) (http.Handler, error) {
 		if l.Alone {
 			return nil, nil
 		}
 		cfg := cfg
 		cfg.GetActions = l.GetActions
 		pages := New(cfg)
-		if b.Cluster == nil {
+		if deps.Cluster == nil {
 			return pages, nil
 		}
-		self := b.Cluster.Options.Self
+		self := deps.Cluster.Options.Self
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if to := redirectTarget(r, self); to != "" {
 				w.Header().Set("Location", to) // relative, because a proxy may add a path prefix
@@ -50,7 +57,7 @@ func (Part) Open(b *base.Base) error {
 }
 
 // Run implements base.Part.
-func (Part) Run(context.Context) {}
+func (*Part) Run(context.Context) {}
 
 // Close implements base.Part.
-func (Part) Close() error { return nil }
+func (*Part) Close() error { return nil }

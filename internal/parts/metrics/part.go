@@ -10,29 +10,30 @@ import (
 
 // Part serves /metrics on the node's ports and on REST listeners with metrics=true. It includes the collectors
 // of all parts that were opened before it.
-type Part struct{}
+type Part struct {
+	deps *Deps
+}
 
 // Open implements base.Part.
-func (Part) Open(b *base.Base) error {
+func (p *Part) Open() error {
+	deps := p.deps
 	cfg := Config{
-		Supervisor: b.Supervisor,
-		Health:     b.Health,
-		More:       b.Metrics(),
+		Supervisor: deps.Supervisor,
+		Health:     deps.Health,
+		More:       deps.Metrics(),
 		Version:    build.Version,
-		Log:        b.Log.Logger,
+		Log:        deps.Log.Logger,
 	}
-	if c := b.Cluster; c != nil {
+	if c := deps.Cluster; c != nil {
 		cfg.Node = c.Node
 		cfg.Statistics = c.Statistics
-		cfg.Period = b.Config.Supvisors.StatsPeriods[0]
+		cfg.Period = deps.Config.Supvisors.StatsPeriods[0]
 	}
-	if r := b.Service.Rollouts; r != nil {
-		cfg.Versions = r.LocalVersions
-	}
+	cfg.Versions = deps.Rollouts.LocalVersions
 	m := New(cfg)
-	b.OnCall(m.ObserveRPC)
+	deps.OnCall(m.ObserveRPC)
 	scrape := m.Handler()
-	b.HandleAt(base.Login|base.Judges, func(l *base.Listener) (http.Handler, error) {
+	deps.HandleAt(base.Login|base.Judges, func(l *base.Listener) (http.Handler, error) {
 		if l.Alone && !l.Rest.Metrics {
 			return nil, nil
 		}
@@ -42,7 +43,7 @@ func (Part) Open(b *base.Base) error {
 }
 
 // Run implements base.Part.
-func (Part) Run(context.Context) {}
+func (*Part) Run(context.Context) {}
 
 // Close implements base.Part.
-func (Part) Close() error { return nil }
+func (*Part) Close() error { return nil }

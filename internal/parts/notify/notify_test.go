@@ -91,15 +91,15 @@ func (n *node) run(t *testing.T, c config.Notify) (end func()) {
 	}
 	s := supervisortest.New(t, "",
 		func(s *supervisortest.Supervisor, _ *supervisor.Deps) { s.Started.Notify = []config.Notify{c} })
-	p := &Part{}
-	if err := p.Open(&base.Base{
-		Config:     s.Started,
+	p := NewPart(Deps{
+		Env:        &base.Env{Config: s.Started, Log: s.Log},
+		Hooks:      &base.Hooks{},
 		Supervisor: s.Supervisor,
-		Log:        s.Log,
 		Children:   supervisortest.Children(t),
 		State:      n.state,
 		History:    n.history,
-	}); err != nil {
+	})
+	if err := p.Open(); err != nil {
 		t.Fatal(err)
 	}
 	done := make(chan struct{})

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/history"
 )
 
@@ -22,7 +21,7 @@ const firstRetry, lastRetry = 5 * time.Second, 10 * time.Minute
 
 // Part sends notifications to the receivers that the [notify:x] sections configure.
 type Part struct {
-	base     *base.Base
+	deps     *Deps
 	log      *slog.Logger
 	progress progress
 	// receivers has the receivers of the current configuration.
@@ -32,19 +31,18 @@ type Part struct {
 }
 
 // Open implements base.Part.
-func (p *Part) Open(b *base.Base) error {
-	p.base = b
-	p.log = b.Log.Logger
+func (p *Part) Open() error {
+	deps := p.deps
+	p.log = deps.Log.Logger
 	p.reread = make(chan struct{}, 1)
-	p.progress.open(b, b.Supervisor.Loaded().Notify)
+	p.progress.open(deps, deps.Supervisor.Loaded().Notify)
 	p.receivers.Store(new([]*receiver))
-	p.setReceivers(b.Supervisor.Loaded().Notify)
-	b.OnReread(func(cfg *config.Config) {
+	p.setReceivers(deps.Supervisor.Loaded().Notify)
+	deps.OnReread(func(cfg *config.Config) {
 		p.setReceivers(cfg.Notify)
 		signal(p.reread)
 	})
-	b.Service.Receivers = p
-	b.AddProblems(p.failedReceivers)
+	deps.AddProblems(p.failedReceivers)
 	return nil
 }
 
@@ -77,7 +75,7 @@ func (p *Part) Run(ctx context.Context) {
 		for _, r := range receivers {
 			all.Go(func() { p.serve(serving, r) })
 		}
-		if p.base.Cluster != nil && isWatched(sections, config.NotifyConflict) {
+		if p.deps.Cluster != nil && isWatched(sections, config.NotifyConflict) {
 			all.Go(func() { p.watchConflicts(serving) })
 		}
 		if isWatched(sections, config.NotifyProblem) {
@@ -106,7 +104,7 @@ func (p *Part) Close() error { return nil }
 
 // serve sends notifications to one receiver until ctx ends. Unsent records are delivered after the next start.
 func (p *Part) serve(ctx context.Context, n *receiver) {
-	h := p.base.History
+	h := p.deps.History
 	seen, alarms := p.progress.position(n.Name)
 	w := &recordFilter{when: n.When, names: n.Names, activeAlarms: alarms}
 	waiting := &backlog{

@@ -36,7 +36,7 @@ var (
 // the cluster changes or a conflict is due.
 func (p *Part) watchConflicts(ctx context.Context) {
 	t := newTracker(conflictDelay, p.progress.problems(config.NotifyConflict), time.Now())
-	watch := p.base.Cluster.Watch(1)
+	watch := p.deps.Cluster.Watch(1)
 	defer watch.Close()
 	for {
 		var due <-chan time.Time
@@ -49,7 +49,7 @@ func (p *Part) watchConflicts(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		view := p.base.Cluster.View()
+		view := p.deps.Cluster.View()
 		p.recordProblems(t, config.NotifyConflict, openConflicts(view), view)
 	}
 }
@@ -81,14 +81,14 @@ func openConflicts(view *cluster.View) []doctor.Problem {
 func (p *Part) watchErrors(ctx context.Context) {
 	t := newTracker(problemDelay, p.progress.problems(config.NotifyProblem), time.Now())
 	for {
-		lastRecord := p.base.History.Last()
+		lastRecord := p.deps.History.Last()
 		result := make(chan []doctor.Problem, 1)
-		go func() { result <- p.base.FindErrors(ctx) }() // A disk that hangs must not keep the daemon from ending.
+		go func() { result <- p.deps.findErrors(ctx) }() // A disk that hangs must not keep the daemon from ending.
 		select {
 		case found := <-result:
 			var view *cluster.View
-			if p.base.Cluster != nil {
-				view = p.base.Cluster.View()
+			if p.deps.Cluster != nil {
+				view = p.deps.Cluster.View()
 			}
 			found = slices.DeleteFunc(found, func(problem doctor.Problem) bool {
 				return problem.Check == doctor.Conflict || !reportsProblem(view, problem)
@@ -102,7 +102,7 @@ func (p *Part) watchErrors(ctx context.Context) {
 		}
 		if t.nextDeadline().IsZero() {
 			idle, cancel := context.WithTimeout(ctx, maxScanInterval-minScanInterval)
-			_ = p.base.History.Wait(idle, lastRecord) // A new record and the timeout both lead to the next scan.
+			_ = p.deps.History.Wait(idle, lastRecord) // A new record and the timeout both lead to the next scan.
 			cancel()
 		}
 		if ctx.Err() != nil {
@@ -140,7 +140,7 @@ func speaksForCluster(view *cluster.View) bool {
 // recordProblems adds the problems that have lasted long enough to the history, from which the receivers are served.
 func (p *Part) recordProblems(t *tracker, event string, found []doctor.Problem, view *cluster.View) {
 	for _, problem := range t.observe(found, time.Now()) {
-		p.base.History.Add(problemRecord(problem, event, view))
+		p.deps.History.Add(problemRecord(problem, event, view))
 	}
 	p.progress.keepProblems(event, t.reported())
 }

@@ -35,7 +35,7 @@ func TestProblemIsSentOnceIfItLasts(t *testing.T) {
 		n := newNode(t, "")
 		start := func() (stop func()) {
 			p := newBubblePart(n, config.Notify{Name: "ops", URL: "http://chat.invalid", When: []string{"problem"}})
-			p.base.FindErrors = func(context.Context) []doctor.Problem {
+			p.deps.findErrors = func(context.Context) []doctor.Problem {
 				mu.Lock()
 				defer mu.Unlock()
 				return slices.Clone(problems)
@@ -86,7 +86,7 @@ func TestProblemIsSentOnceIfItLasts(t *testing.T) {
 func TestNoScanUnlessRequested(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newBubblePart(newNode(t, ""), config.Notify{Name: "ops", When: []string{"fatal", "conflict"}})
-		p.base.FindErrors = func(context.Context) []doctor.Problem {
+		p.deps.findErrors = func(context.Context) []doctor.Problem {
 			t.Error("the checks of doctor ran, although no receiver has when=problem")
 			return nil
 		}

@@ -7,7 +7,6 @@ import (
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/daemon/base"
 )
 
 // stateFile stores how far each receiver has been notified.
@@ -16,7 +15,7 @@ const stateFile = "notify.json"
 // progress tracks which records and alarms each receiver has been sent. It is persisted, so that a restarted
 // daemon continues where the previous one stopped.
 type progress struct {
-	base *base.Base
+	deps *Deps
 
 	mu    sync.Mutex
 	state state
@@ -34,13 +33,13 @@ type state struct {
 }
 
 // open loads the state file, unless there are no receivers.
-func (d *progress) open(b *base.Base, receivers []config.Notify) {
-	d.base = b
+func (d *progress) open(deps *Deps, receivers []config.Notify) {
+	d.deps = deps
 	if len(receivers) == 0 {
 		return
 	}
-	if err := b.State.Load(stateFile, &d.state); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		b.Log.Warn("what was told before is not known", "error", err)
+	if err := deps.State.Load(stateFile, &d.state); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		deps.Log.Warn("what was told before is not known", "error", err)
 	}
 	d.keepOnly(receivers)
 }
@@ -56,7 +55,7 @@ func (d *progress) keepOnly(receivers []config.Notify) {
 	for _, n := range receivers {
 		position, known := before.Told[n.Name]
 		// A position beyond the last record means that the history was lost.
-		if last := d.base.History.Last(); !known || position > last {
+		if last := d.deps.History.Last(); !known || position > last {
 			position = last
 		}
 		d.state.Told[n.Name], d.state.Alarms[n.Name] = position, before.Alarms[n.Name]
@@ -110,5 +109,5 @@ func (d *progress) keepProblems(event string, reported map[string]string) {
 }
 
 func (d *progress) save() {
-	d.base.State.Keep(stateFile, d.state)
+	d.deps.State.Keep(stateFile, d.state)
 }

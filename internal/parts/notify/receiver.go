@@ -32,12 +32,12 @@ type receiver struct {
 
 // deliver sends one message and records the outcome.
 func (p *Part) deliver(ctx context.Context, r *receiver, b batch) error {
-	node := p.base.History.Node()
+	node := p.deps.History.Node()
 	var err error
 	if r.URL != "" {
 		err = post(ctx, r.URL, newMessage(node, b, chatText))
 	} else {
-		err = runCommand(ctx, p.base.Children, r.Notify, newMessage(node, b, plainText))
+		err = runCommand(ctx, p.deps.Children, r.Notify, newMessage(node, b, plainText))
 	}
 	switch {
 	case err == nil:
@@ -60,7 +60,7 @@ func (p *Part) SendTest(ctx context.Context, name string) error {
 	r := receivers[i]
 	record := history.Record{
 		Time: history.At(time.Now()),
-		Node: p.base.History.Node(),
+		Node: p.deps.History.Node(),
 		Kind: history.Command,
 		Text: "this is a test of [notify:" + name + "]",
 	}

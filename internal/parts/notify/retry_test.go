@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/daemon/base"
 )
 
 // An old message that fails right after a newer one has arrived must be tried again, if the error can pass.
@@ -56,8 +55,8 @@ func TestTemporaryErrorDropsNoMessage(t *testing.T) {
 
 // newBubblePart returns a part without a supervisor, for a test in a synctest bubble.
 func newBubblePart(n *node, section config.Notify) *Part {
-	p := &Part{base: &base.Base{State: n.state, History: n.history}, log: slog.New(slog.DiscardHandler)}
-	p.progress.open(p.base, []config.Notify{section})
+	p := &Part{deps: &Deps{State: n.state, History: n.history}, log: slog.New(slog.DiscardHandler)}
+	p.progress.open(p.deps, []config.Notify{section})
 	p.receivers.Store(new([]*receiver))
 	p.setReceivers([]config.Notify{section})
 	return p

@@ -23,6 +23,9 @@ import (
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
+	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/listener"
 	"github.com/supvisors/supvisors/internal/listener/peercred"
@@ -31,49 +34,41 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// port is the part that opens the TCP ports and Unix sockets. A second daemon with the same configuration fails
+// Part opens the TCP ports and Unix sockets. A second daemon with the same configuration fails
 // here, before it touches any file that the first daemon uses.
-type port struct {
+type Part struct {
 	base.Idle
 	*ports
 }
 
 // ports holds the state that the port and server parts share.
 type ports struct {
-	base      *base.Base
+	deps      *Deps
 	listeners *listeners
 }
 
-// Parts returns two parts. The first opens the ports early in startup. The second serves HTTP on them, after
-// the other parts have registered their routes.
-func Parts() (opened, served base.Part) {
-	p := &ports{}
-	return &port{ports: p}, &server{ports: p}
-}
-
 // Open implements base.Part.
-func (p *port) Open(b *base.Base) (err error) {
-	p.base = b
-	p.listeners, err = openListeners(b)
+func (p *Part) Open() (err error) {
+	deps := p.deps
+	p.listeners, err = openListeners(deps)
 	if err != nil {
 		return err
 	}
-	b.Port = p.listeners.split
-	if other := otherDaemon(b); other != 0 {
+	if other := otherDaemon(deps); other != 0 {
 		return fmt.Errorf("supervisord runs already, with pid %d and the same pidfile: shut it down first, or give this one another pidfile", other)
 	}
-	b.OnTick(func(bool) { b.Sockets.Tend() })
-	b.OnRestart(func(ctx context.Context, next *config.Config) error {
-		if err := base.CheckTLS(next); err != nil {
+	deps.OnTick(func(bool) { deps.Sockets.Tend() })
+	deps.OnRestart(func(ctx context.Context, next *config.Config) error {
+		if err := configfiles.CheckTLS(next); err != nil {
 			return err
 		}
-		return checkAddresses(ctx, b.Config, next)
+		return checkAddresses(ctx, deps.Config, next)
 	})
 	return nil
 }
 
 // Close implements base.Part.
-func (p *port) Close() error {
+func (p *Part) Close() error {
 	if p.listeners != nil {
 		p.listeners.close()
 	}
@@ -82,11 +77,11 @@ func (p *port) Close() error {
 
 // otherDaemon returns the pid of a running daemon with the same pid file, or 0. A port or socket in use
 // normally stops a second daemon, but a /tmp cleaner may have removed the socket.
-func otherDaemon(b *base.Base) int {
-	other := leftover.Daemon(b.State.Path(base.RecordsFile))
+func otherDaemon(deps *Deps) int {
+	other := leftover.Daemon(deps.State.Path(statedir.ChildrenFile))
 	// Several daemons may name the same state_dir, so the pid file must match as well.
-	if b.Config.StateDir() != "" {
-		text, _ := os.ReadFile(b.Config.Supervisord.Pidfile)
+	if deps.Config.StateDir() != "" {
+		text, _ := os.ReadFile(deps.Config.Supervisord.Pidfile)
 		if pid, err := strconv.Atoi(strings.TrimSpace(string(text))); err != nil || pid != other {
 			return 0
 		}
@@ -94,45 +89,49 @@ func otherDaemon(b *base.Base) int {
 	return other
 }
 
-// server is the part that serves the HTTP routes that earlier parts have registered.
-type server struct {
+// Server is the part that serves the HTTP routes that earlier parts have registered.
+type Server struct {
 	base.Idle
 	*ports
+	// cluster is nil for a standalone daemon.
+	cluster    *clusternode.Cluster
+	supervisor *supervisor.Supervisor
 }
 
 // Open implements base.Part.
-func (s *server) Open(b *base.Base) error {
-	if b.Cluster != nil {
-		s.listeners.verifyPeer = b.Cluster.Verified
+func (s *Server) Open() error {
+	deps := s.deps
+	if s.cluster != nil {
+		s.listeners.verifyPeer = s.cluster.Verified
 	}
 	s.listeners.logMissingLogins()
-	b.Log.Info("RPC interface 'supervisor' initialized")
-	if b.Cluster != nil {
-		b.Log.Info("RPC interface 'supvisors' initialized")
+	deps.Log.Info("RPC interface 'supervisor' initialized")
+	if s.cluster != nil {
+		deps.Log.Info("RPC interface 'supvisors' initialized")
 	}
-	b.State.Started()
-	return s.listeners.serve(b.Routes)
+	deps.State.Started()
+	return s.listeners.serve(deps.Routes())
 }
 
 // Yield implements base.Yielder.
-func (s *server) Yield(context.Context) {
-	s.base.Supervisor.Yield()
+func (s *Server) Yield(context.Context) {
+	s.supervisor.Yield()
 	endStreams := func() {}
-	if s.base.Cluster != nil {
-		endStreams = s.base.Cluster.EndStreams
+	if s.cluster != nil {
+		endStreams = s.cluster.EndStreams
 	}
 	s.listeners.freeze(endStreams)
 }
 
 // Close implements base.Part.
-func (s *server) Close() error {
+func (s *Server) Close() error {
 	s.listeners.close()
 	return nil
 }
 
 // listeners holds the open ports and sockets of a session, and their HTTP servers.
 type listeners struct {
-	*base.Base
+	*Deps
 	ctx   context.Context // base context of all requests
 	stop  context.CancelCauseFunc
 	list  []*openListener
@@ -162,11 +161,11 @@ type openListener struct {
 }
 
 // openListeners opens all configured ports and sockets. If one fails, it closes the others.
-func openListeners(b *base.Base) (*listeners, error) {
-	l := &listeners{Base: b, verifyPeer: rejectAll}
-	l.ctx, l.stop = context.WithCancelCause(b.Sockets.With(context.Background()))
+func openListeners(deps *Deps) (*listeners, error) {
+	l := &listeners{Deps: deps, verifyPeer: rejectAll}
+	l.ctx, l.stop = context.WithCancelCause(deps.Sockets.With(context.Background()))
 	l.close = sync.OnceFunc(l.shutDown)
-	if err := l.open(b.Config); err != nil {
+	if err := l.open(deps.Config); err != nil {
 		l.close()
 		return nil, err
 	}
@@ -264,7 +263,7 @@ func (l *listeners) openRest(r *config.Rest) (net.Listener, error) {
 		}
 		return netutil.LimitListener(peercred.Listener(ln), listener.RestClients), nil
 	}
-	secure, err := base.ServerTLS(r.Server)
+	secure, err := configfiles.ServerTLS(r.Server)
 	if err != nil {
 		return nil, err
 	}
@@ -281,7 +280,7 @@ func (l *listeners) openRest(r *config.Rest) (net.Listener, error) {
 
 // openPort opens a TCP port. The first port is shared between HTTP and the gossip protocol.
 func (l *listeners) openPort(i config.InetServer) (net.Listener, error) {
-	secure, err := base.ServerTLS(i)
+	secure, err := configfiles.ServerTLS(i)
 	if err != nil {
 		return nil, err
 	}

@@ -12,23 +12,26 @@ import (
 )
 
 // Part serves the REST API and its event stream on the node's ports and on dedicated REST listeners.
-type Part struct{}
+type Part struct {
+	deps *Deps
+}
 
 // Open implements base.Part.
-func (Part) Open(b *base.Base) error {
+func (p *Part) Open() error {
+	deps := p.deps
 	stream := rest.NewStream()
 	stream.Visible = func(r *http.Request) func([]byte) bool { return api.MessagesOf(caller.From(r.Context())) }
-	b.AddAudience(subscribers{stream})
-	if b.Cluster == nil {
-		b.OnChange(api.LocalEvents(b.Config.Supervisord.Identifier, stream))
+	deps.AddSubscriber(subscribers{stream})
+	if deps.Cluster == nil {
+		deps.OnChange(api.LocalEvents(deps.Config.Supervisord.Identifier, stream))
 	}
 	gateway := func(l *base.Listener) (http.Handler, error) {
 		cfg := rest.Config{
-			Table:   b.Table,
+			Table:   deps.Table,
 			Version: build.Version,
 			Events:  stream,
-			Observe: b.Observe("rest"),
-			Log:     b.Log.Logger,
+			Observe: deps.CallObserver("rest"),
+			Log:     deps.Log.Logger,
 		}
 		if l.Rest != nil {
 			cfg.Rich = l.Rest.Rich
@@ -39,13 +42,13 @@ func (Part) Open(b *base.Base) error {
 		}
 		return rest.New(cfg)
 	}
-	b.HandleAt(base.REST|base.Judges, func(l *base.Listener) (http.Handler, error) {
+	deps.HandleAt(base.REST|base.Judges, func(l *base.Listener) (http.Handler, error) {
 		if l.Alone {
 			return nil, nil
 		}
 		return gateway(l)
 	}, base.Below(rest.Roots())...)
-	b.HandleAt(base.REST|base.Judges, func(l *base.Listener) (http.Handler, error) {
+	deps.HandleAt(base.REST|base.Judges, func(l *base.Listener) (http.Handler, error) {
 		if !l.Serves("supvisors") {
 			return nil, nil
 		}
@@ -81,7 +84,7 @@ type subscribers struct{ *rest.Stream }
 func (a subscribers) Listens(header string) bool { return a.Listening(header) }
 
 // Run implements base.Part.
-func (Part) Run(context.Context) {}
+func (*Part) Run(context.Context) {}
 
 // Close implements base.Part.
-func (Part) Close() error { return nil }
+func (*Part) Close() error { return nil }

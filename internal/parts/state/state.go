@@ -6,10 +6,8 @@ import (
 	"errors"
 	"os"
 
-	"github.com/supvisors/supvisors/internal/auth/key"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/daemon/base"
-	"github.com/supvisors/supvisors/internal/heartbeat"
+	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/state/disk"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
@@ -17,13 +15,16 @@ import (
 
 // Part opens the state folder of the node. A problem with the folder never prevents the programs from running.
 type Part struct {
-	base *base.Base
-	// store is the heartbeat entry of the API key store.
-	store *heartbeat.Worker
+	deps *Deps
 	// unwritten holds the contents of the files that the previous binary could not write, by file name.
 	unwritten map[string][]byte
 	// isTemporary is set if Close should remove the state folder when it is empty.
 	isTemporary bool
+
+	folder       *state.Folder
+	childRecords *leftover.File
+	leftovers    []leftover.Child
+	isExclusive  bool
 }
 
 // FrozenAs implements base.Freezer.
@@ -33,26 +34,17 @@ func (s *Part) FrozenAs() string { return "held" }
 func (s *Part) Thaw(held json.RawMessage) error { return json.Unmarshal(held, &s.unwritten) }
 
 // Open implements base.Part.
-func (s *Part) Open(b *base.Base) (err error) {
-	s.base = b
-	where := base.StateFolder(b.Config)
-	where.Logger = b.Log.Logger
+func (s *Part) Open() (err error) {
+	deps := s.deps
+	where := statedir.Locate(deps.Config)
+	where.Logger = deps.Log.Logger
 	where.Held = s.unwritten
-	b.State = state.NewFolder(where)
-	if b.Config.Device != nil || b.Config.Agent != nil {
-		s.store = b.Workers.Add("Store")
-		b.Keys, err = key.Open(b.State, b.State.Path(""))
-		if err != nil {
-			b.Log.Warn("the files with the keys cannot be written: " + base.OneLine(err.Error()))
-		}
-		s.store.Set(heartbeat.Started)
-		s.store.Set(heartbeat.Initialized)
-	}
+	s.folder = state.NewFolder(where)
 	s.findOrphans()
-	b.AddProblems(replacedStates(b.State.Path("")))
-	b.OnTick(func(bool) {
-		b.State.Retry()
-		b.Records.Retry()
+	deps.AddProblems(replacedStates(s.folder.Path("")))
+	deps.OnTick(func(bool) {
+		s.folder.Retry()
+		s.childRecords.Retry()
 	})
 	return nil
 }
@@ -60,28 +52,29 @@ func (s *Part) Open(b *base.Base) (err error) {
 // findOrphans finds the processes that a killed daemon left running, and opens the file in which this daemon
 // records its own children.
 func (s *Part) findOrphans() {
-	b := s.base
-	b.Left.Alone = true
-	if b.Config.Supervisord.Leftovers == config.IgnoreLeftovers || !base.HasPlace(b.Config) {
+	deps := s.deps
+	s.isExclusive = true
+	if deps.Config.Supervisord.Leftovers == config.IgnoreLeftovers || !statedir.IsAvailable(deps.Config) {
 		return
 	}
-	_, statErr := os.Stat(b.State.Path(""))
-	s.isTemporary = statErr != nil || b.Config.StateDir() == ""
-	err := b.State.Claim()
+	_, statErr := os.Stat(s.folder.Path(""))
+	s.isTemporary = statErr != nil || deps.Config.StateDir() == ""
+	err := s.folder.Claim()
 	if err == nil {
-		b.Records, b.Left.Children, err = leftover.Open(b.State.Path(base.RecordsFile), b.Log.Logger)
+		s.childRecords, s.leftovers, err = leftover.Open(s.folder.Path(statedir.ChildrenFile), deps.Log.Logger)
 	}
 	if err != nil {
-		b.Log.Warn("children are not written down: if the daemon is killed, the next one will not find them", "error",
+		deps.Log.Warn("children are not written down: if the daemon is killed, the next one will not find them",
+			"error",
 			err)
-		b.Left.Alone = !errors.Is(err, disk.ErrInUse) && !errors.Is(err, leftover.ErrInUse)
+		s.isExclusive = !errors.Is(err, disk.ErrInUse) && !errors.Is(err, leftover.ErrInUse)
 	}
 }
 
 // Freeze implements base.Freezer.
 func (s *Part) Freeze(context.Context) (json.RawMessage, error) {
 	err := s.Close()
-	held, marshalErr := json.Marshal(s.base.State.Held())
+	held, marshalErr := json.Marshal(s.folder.Held())
 	return held, errors.Join(err, marshalErr)
 }
 
@@ -91,15 +84,14 @@ func (s *Part) Run(context.Context) {}
 // Close closes the state folder. It removes a temporary folder that is empty, so that a clean exit leaves no
 // files.
 func (s *Part) Close() error {
-	defer s.store.Set(heartbeat.Terminated)
-	return s.base.InTime(func() {
-		if s.base.Records != nil {
-			s.base.Records.Close()
+	return statedir.AwaitDisk(s.folder, func() {
+		if s.childRecords != nil {
+			s.childRecords.Close()
 			if s.isTemporary {
 				// Remove fails if the folder is not empty, which is intended.
-				os.Remove(s.base.State.Path(""))
+				os.Remove(s.folder.Path(""))
 			}
 		}
-		s.base.State.Close()
+		s.folder.Close()
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/state"
@@ -21,109 +22,116 @@ import (
 
 // Part owns the process manager and the reaper of its child processes.
 type Part struct {
-	base        *base.Base
+	deps        *Deps
 	saved       *supervisor.Saved // state from the previous binary; nil unless the daemon was upgraded
 	startReaper func()
 	sandbox     *sandbox.Keeper
 	stopReaper  func()
+
+	supervisor *supervisor.Supervisor
+	children   *child.System
+	disabled   *api.Disabilities
 }
 
 // Open implements base.Part.
-func (m *Part) Open(b *base.Base) (err error) {
-	m.base, m.stopReaper = b, func() {}
-	b.Flags.Site = base.LocalSite{Name: b.NodeName()}
+func (m *Part) Open() (err error) {
+	deps := m.deps
+	m.stopReaper = func() {}
 	if err = m.openChildren(); err != nil {
 		return err
 	}
-	b.Disabled, err = api.OpenDisabilities(b.State, base.DisabilitiesFile(b.Config))
+	m.disabled, err = api.OpenDisabilities(deps.State, statedir.DisabilitiesFile(deps.Config))
 	if err != nil {
 		return err
 	}
-	o := b.Config.Supervisord
-	if !o.NoCleanup && m.saved == nil && b.Left.Alone {
-		for _, err := range supervisor.ClearChildLogs(o.ChildLogDir, o.Identifier, supervisor.LogOwners(b.Config)...) {
-			b.Log.Warn(err.Error())
+	o := deps.Config.Supervisord
+	if !o.NoCleanup && m.saved == nil && deps.IsExclusive {
+		for _, err := range supervisor.ClearChildLogs(o.ChildLogDir, o.Identifier,
+			supervisor.LogOwners(deps.Config)...) {
+			deps.Log.Warn(err.Error())
 		}
 	}
 	m.sandbox = sandbox.NewKeeper(sandbox.Config{
-		Daemon: b.Config.Here + "\x00" + b.State.Path("") + "\x00" + o.Identifier,
-		Log:    b.Log.Logger,
-		State:  func() (string, error) { return b.State.Path(""), b.State.Claim() },
+		Daemon: deps.Config.Here + "\x00" + deps.State.Path("") + "\x00" + o.Identifier,
+		Log:    deps.Log.Logger,
+		State:  func() (string, error) { return deps.State.Path(""), deps.State.Claim() },
 	})
-	deps := supervisor.Deps{
-		Leases:     b.Leases,
+	managerDeps := supervisor.Deps{
+		Leases:     deps.Leases,
 		Sandbox:    m.sandbox,
-		Spawner:    b.Children,
-		Log:        b.Log,
-		Bus:        b.Bus,
+		Spawner:    m.children,
+		Log:        deps.Log,
+		Bus:        deps.Bus,
 		Env:        os.Environ(),
-		Worker:     b.Manager,
-		Disabled:   b.Disabled.Disabled(),
-		Inject:     b.Inject,
-		SyslogName: b.NameInSyslog,
-		Left:       b.Left.Children,
-		Records:    b.Records,
-		Marks:      b.Marks,
-		Jobs:       stateStore{b.State},
-		Sockets:    b.Programs,
-		Notify:     b.Changed,
-		Waits:      b.Waited,
-		Reload:     b.RereadPartly,
-		Reloaded:   b.Reloaded,
-		Node:       b.NodeName(),
-		Elsewhere:  b.Elsewhere,
+		Worker:     deps.ManagerWorker,
+		Disabled:   m.disabled.Disabled(),
+		Inject:     deps.Environment,
+		SyslogName: deps.SyslogName,
+		Left:       deps.Leftovers,
+		Records:    deps.ChildRecords,
+		Marks:      deps.Marks,
+		Jobs:       stateStore{deps.State},
+		Sockets:    deps.ProgramSockets,
+		Notify:     deps.EmitChange,
+		Waits:      deps.EmitWait,
+		Reload:     deps.Loader.RereadPartly,
+		Reloaded:   m.applyConfig,
+		Node:       deps.NodeName,
+		Elsewhere:  deps.RemoteStates,
 	}
 	if o.RestoreState {
-		deps.Wishes = stateStore{b.State}
+		managerDeps.Wishes = stateStore{deps.State}
 	}
 	if o.History {
-		deps.Crashed = func(c child.Crash) { b.Crashes.Add(crash.Of(c)) }
+		managerDeps.Crashed = func(c child.Crash) { deps.Crashes.Add(crash.Of(c)) }
 	}
-	loaded := b.Config
+	loaded := deps.Config
 	if m.saved != nil {
-		loaded, err = config.Restore(m.saved.Loaded, b.Path, b.Flags)
+		loaded, err = config.Restore(m.saved.Loaded, deps.Path, deps.Loader.Flags())
 		if err != nil {
 			return err
 		}
-		deps.Saved = m.saved
-		deps.Loaded = loaded
+		managerDeps.Saved = m.saved
+		managerDeps.Loaded = loaded
 	}
-	b.UseUsers(loaded)
-	b.Supervisor, err = supervisor.New(b.Config, deps)
+	deps.Gate.Use(loaded.Users, deps.NodeName)
+	m.supervisor, err = supervisor.New(deps.Config, managerDeps)
 	if err != nil {
 		return err
 	}
-	return b.Disabled.Save(b.Supervisor)
+	return m.disabled.Save(m.supervisor)
 }
 
 // openChildren sets up the reaper of child processes. After an upgrade, the reaper is not started until Run,
 // because the inherited children must be registered first.
 func (m *Part) openChildren() (err error) {
-	b := m.base
-	b.Children, err = child.NewSystem(b.Log.Logger)
+	deps := m.deps
+	m.children, err = child.NewSystem(deps.Log.Logger)
 	if err != nil {
 		return err
 	}
-	if err := b.Children.Subreaper(); err != nil {
-		b.Log.Warn(child.NoSubreaper, "error", err)
+	if err := m.children.Subreaper(); err != nil {
+		deps.Log.Warn(child.NoSubreaper, "error", err)
 	}
-	if b.Records != nil {
-		b.Children.WriteDown(b.Records)
+	if deps.ChildRecords != nil {
+		m.children.WriteDown(deps.ChildRecords)
 	}
 	var watching sync.WaitGroup
 	ctx, stop := context.WithCancel(context.Background())
 	reap := func(context.Context) {
-		if err := b.Children.Run(); err != nil {
-			b.Log.Error("children are not watched any more", "error", err)
+		if err := m.children.Run(); err != nil {
+			deps.Log.Error("children are not watched any more", "error", err)
 		}
 	}
 	m.startReaper = func() {
-		watching.Go(func() { heartbeat.Run(ctx, reap, b.Manager.Sub("Reaper"), b.Manager.Sub("LogPump")) })
+		watching.Go(func() {
+			heartbeat.Run(ctx, reap, deps.ManagerWorker.Sub("Reaper"), deps.ManagerWorker.Sub("LogPump"))
+		})
 	}
 	m.stopReaper = sync.OnceFunc(func() {
 		stop()
 		// An error is ignored, because it only leaves a descriptor open.
-		b.Children.Close()
+		m.children.Close()
 		watching.Wait()
 	})
 	if m.saved == nil {
@@ -138,8 +146,8 @@ func (m *Part) Run(context.Context) {
 		m.startReaper()
 	}
 	private := func(p supervisor.Process) bool { return p.Spec.Protection.Protect || p.Spec.Protection.PrivateTmp }
-	if b := m.base; b.Left.Alone && (len(b.Left.Children) > 0 ||
-		slices.ContainsFunc(b.Supervisor.Processes(), private)) {
+	if deps := m.deps; deps.IsExclusive && (len(deps.Leftovers) > 0 ||
+		slices.ContainsFunc(m.supervisor.Processes(), private)) {
 		m.sandbox.Sweep()
 	}
 }
@@ -154,8 +162,8 @@ func (m *Part) Close() error {
 		defer m.sandbox.Wait(removalTimeout)
 	}
 	// The state is still Running only if the daemon failed to start. No program runs in that case.
-	if m.base.Supervisor != nil && m.base.Supervisor.State() == supervisor.Running {
-		return m.base.Supervisor.Shutdown(context.Background())
+	if m.supervisor != nil && m.supervisor.State() == supervisor.Running {
+		return m.supervisor.Shutdown(context.Background())
 	}
 	return nil
 }
@@ -166,9 +174,9 @@ func (m *Part) FrozenAs() string { return base.FrozenSupervisor }
 // Freeze implements base.Freezer. Children that exit after this call are reaped by the new binary.
 func (m *Part) Freeze(ctx context.Context) (json.RawMessage, error) {
 	m.stopReaper()
-	saved, err := m.base.Supervisor.Freeze(ctx)
+	saved, err := m.supervisor.Freeze(ctx)
 	if err != nil {
-		m.base.Log.Error("upgrade: " + err.Error())
+		m.deps.Log.Error("upgrade: " + err.Error())
 	}
 	return json.Marshal(saved)
 }

@@ -1,4 +1,4 @@
-package base
+package statedir
 
 import (
 	"os"
@@ -8,21 +8,22 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 )
 
-// TestStateFolder: what lies below /run does not survive the end of the host.
+// TestStateFolder checks that the state is not stored below /run, which does not survive a reboot.
 func TestStateFolder(t *testing.T) {
 	for _, c := range []struct{ pidfile, given, dir, former string }{
 		{"/run/supervisord.pid", "", "/var/lib/supvisors/supervisord.state", "/run/supervisord.state"},
 		{"/var/run/supervisord.pid", "", "/var/lib/supvisors/supervisord.state", "/var/run/supervisord.state"},
-		{"/run/radar/supervisord.pid", "", "/var/lib/supvisors/radar/supervisord.state", "/run/radar/supervisord.state"},
+		{"/run/radar/supervisord.pid", "", "/var/lib/supvisors/radar/supervisord.state",
+			"/run/radar/supervisord.state"},
 		{"/srv/run/supervisord.pid", "", "/srv/run/supervisord.state", ""},
 		{"/runner/supervisord", "", "/runner/supervisord.state", ""},
 		{"/run/supervisord.pid", "/data", "/data", "/var/lib/supvisors/supervisord.state /run/supervisord.state"},
 	} {
 		if os.Geteuid() != 0 && strings.HasPrefix(c.dir, "/var/lib") {
-			continue // that depends on who may make it
+			continue // The result depends on whether the user may create the folder.
 		}
 		cfg := &config.Config{Supervisord: config.Supervisord{Pidfile: c.pidfile, StateDir: c.given}}
-		if got := StateFolder(cfg); got.Dir != c.dir || strings.Join(got.Former, " ") != c.former {
+		if got := Locate(cfg); got.Dir != c.dir || strings.Join(got.Former, " ") != c.former {
 			t.Errorf("%s, state_dir=%s: %+v", c.pidfile, c.given, got)
 		}
 	}

@@ -1,4 +1,4 @@
-package base
+package configfiles
 
 import (
 	"slices"
@@ -18,7 +18,9 @@ func ManagedAutostarts(cfg *config.Config, set *rules.Set) (specs []*process.Spe
 		}
 		first := len(specs)
 		for _, spec := range group.Specs {
-			isListed := slices.ContainsFunc(specs[first:], func(s *process.Spec) bool { return s.Program == spec.Program })
+			isListed := slices.ContainsFunc(specs[first:], func(s *process.Spec) bool {
+				return s.Program == spec.Program
+			})
 			if isListed || !spec.Autostart || spec.Schedule != "" {
 				continue
 			}

@@ -1,4 +1,4 @@
-package base
+package clusternode
 
 import (
 	"fmt"
@@ -9,20 +9,22 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 )
 
-// Voters returns the sorted nicks of the nodes that grant leases: core_identifiers, else supvisors_list. A node that cannot have peers is its own voter.
-// A name that options does not know stays as it is written. The result is nil if the configuration names no voters.
-// A stereotype stands for the nodes of supvisors_list that have it. The result is nil until all of those were met.
+// Voters returns the sorted nicks of the nodes that grant leases: those in core_identifiers, or else those in
+// supvisors_list. A node that cannot have peers is its own voter. Unknown names are returned unchanged, and a
+// stereotype expands to the listed nodes that have it. The result is nil if the configuration names no voters, or if a
+// stereotype is used and some listed nodes have not been contacted yet.
 func Voters(cfg *config.Config, options cluster.Config) (nicks []string) {
 	for _, name := range cfg.Supvisors.CoreIdentifiers {
-		if i := slices.IndexFunc(options.Instances, func(id cluster.Identity) bool { return id.Identifier == name }); i >= 0 {
+		if i := slices.IndexFunc(options.Instances,
+			func(id cluster.Identity) bool { return id.Identifier == name }); i >= 0 {
 			name = options.Instances[i].Nick
 		}
 		isNick := slices.ContainsFunc(options.Instances, func(id cluster.Identity) bool { return id.Nick == name })
-		if having, isComplete := nodesOfStereotype(cfg, options.Instances, name); !isNick && len(having) > 0 {
+		if matching, isComplete := nodesOfStereotype(cfg, options.Instances, name); !isNick && len(matching) > 0 {
 			if !isComplete {
 				return nil
 			}
-			nicks = append(nicks, having...)
+			nicks = append(nicks, matching...)
 			continue
 		}
 		nicks = append(nicks, name)
@@ -36,7 +38,8 @@ func Voters(cfg *config.Config, options cluster.Config) (nicks []string) {
 	return slices.Compact(nicks)
 }
 
-// nodesOfStereotype returns the nicks of the listed nodes that have a stereotype, and whether no other can have it.
+// nodesOfStereotype returns the nicks of the listed nodes that have a stereotype. isComplete is false if nodes that
+// have not been contacted yet could also have it.
 func nodesOfStereotype(cfg *config.Config, known []cluster.Identity, name string) (nicks []string, isComplete bool) {
 	isComplete = len(cfg.Supvisors.Instances) > 0 || len(known) == 1 && cfg.Supvisors.MulticastGroup == "" &&
 		len(cfg.Supvisors.Join) == 0 && !cfg.Supvisors.Identity
@@ -56,14 +59,17 @@ func nodesOfStereotype(cfg *config.Config, known []cluster.Identity, name string
 	return nicks, isComplete
 }
 
-// VotersWarning returns the weakness of a set of voters and its cure, "" if it has none or is empty.
+// VotersWarning returns a warning with advice if there is only one voter or an even number of them, and "" otherwise.
 func VotersWarning(nicks []string) string {
 	switch n := len(nicks); {
 	case n == 1:
-		return nicks[0] + " is the only voter, so all processes under QUORUM stop when it is lost. Name three nodes in core_identifiers."
+		return nicks[0] +
+
+			" is the only voter, so all processes under QUORUM stop when it is lost. Name three nodes in core_identifiers."
 	case n > 0 && n%2 == 0:
 		return fmt.Sprintf("the number of voters is even (%s), so neither half has a majority after an even split. "+
-			"Name an odd number of nodes in core_identifiers; a node without programs can be one of them.", strings.Join(nicks, ", "))
+			"Name an odd number of nodes in core_identifiers; a node without programs can be one of them.",
+			strings.Join(nicks, ", "))
 	}
 	return ""
 }

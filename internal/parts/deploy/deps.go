@@ -1,0 +1,67 @@
+package deploy
+
+import (
+	"context"
+
+	"github.com/supvisors/supvisors/internal/auth"
+	"github.com/supvisors/supvisors/internal/daemon/actionlog"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
+	"github.com/supvisors/supvisors/internal/discovery"
+	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/state"
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/child"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// Deps holds the dependencies of the part.
+type Deps struct {
+	*base.Env
+	*base.Hooks
+	State      *state.Folder
+	History    *history.Log
+	Actions    *actionlog.Recorder
+	Gate       *auth.Gate
+	Cluster    *clusternode.Cluster // Cluster is nil for a standalone daemon.
+	NodeName   string
+	Loader     *configfiles.Loader
+	Supervisor *supervisor.Supervisor
+	Children   *child.System
+
+	// startGate is the result of CaughtUp. It is set by Open.
+	startGate <-chan struct{}
+	// table, directory and templates are set by Connect.
+	table     *rpc.Table
+	directory *discovery.Directory
+	templates Templates
+}
+
+// Templates lets a roll-out write the target files of [template:x] sections at the right moment, and roll them back.
+type Templates interface {
+	// SaveTarget stores the current content of a target file in folder, or records that the file is missing. It
+	// keeps an earlier copy in that folder.
+	SaveTarget(target, folder string) error
+	// Write restores the targets in restore from folder, loads the templates of the last reread, and updates all
+	// targets. It returns the error of each template that was not applied, by template name.
+	Write(ctx context.Context, restore []string, folder string) (map[string]error, error)
+	// Unapplied returns, by template name, why templates are not applied: the last write failed, or the target has
+	// been edited or removed since then. It changes no files.
+	Unapplied() map[string]error
+}
+
+// NewPart returns a part that is ready to be opened.
+func NewPart(deps Deps) *Part { return &Part{driver: driver{deps: &deps}} }
+
+// Connect supplies the results of the parts that open later because they depend on this part. It must be called
+// before the daemon serves requests.
+func (p *Part) Connect(table *rpc.Table, directory *discovery.Directory, templates Templates) {
+	p.deps.table = table
+	p.deps.directory = directory
+	p.deps.templates = templates
+}
+
+// CaughtUp returns a channel that is closed when the node has fetched the sets and releases that it missed. Neither
+// autostart nor the cluster may start a program before then.
+func (p *Part) CaughtUp() <-chan struct{} { return p.deps.startGate }

@@ -1,0 +1,18 @@
+package events
+
+import (
+	"github.com/supvisors/supvisors/internal/auth"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
+)
+
+// Deps holds the dependencies of the part.
+type Deps struct {
+	*base.Env
+	*base.Hooks
+	Gate    *auth.Gate
+	Cluster *clusternode.Cluster
+}
+
+// NewPart returns a part that is ready to be opened.
+func NewPart(deps Deps) *Part { return &Part{deps: &deps} }

@@ -1,0 +1,20 @@
+package metrics
+
+import (
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
+	"github.com/supvisors/supvisors/internal/supervisor"
+)
+
+// Deps holds the dependencies of the part.
+type Deps struct {
+	*base.Env
+	*base.Hooks
+	Cluster    *clusternode.Cluster // Cluster is nil for a standalone daemon.
+	Supervisor *supervisor.Supervisor
+	Rollouts   api.Rollouts
+}
+
+// NewPart returns a part that is ready to be opened.
+func NewPart(deps Deps) *Part { return &Part{deps: &deps} }

@@ -1,0 +1,36 @@
+package notify
+
+import (
+	"context"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
+	"github.com/supvisors/supvisors/internal/history"
+	statefolder "github.com/supvisors/supvisors/internal/state"
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/child"
+)
+
+// Deps holds the dependencies of the part.
+type Deps struct {
+	*base.Env
+	*base.Hooks
+	State      *statefolder.Folder
+	History    *history.Log
+	Cluster    *clusternode.Cluster // Cluster is nil for a standalone daemon.
+	Supervisor *supervisor.Supervisor
+	Children   *child.System
+
+	// findErrors is set by Connect.
+	findErrors func(context.Context) []doctor.Problem
+}
+
+// NewPart returns a part that is ready to be opened.
+func NewPart(deps Deps) *Part { return &Part{deps: &deps} }
+
+// Connect supplies the function that finds the errors that the doctor command reports, which may take seconds. It
+// must be called before Run.
+func (p *Part) Connect(findErrors func(context.Context) []doctor.Problem) {
+	p.deps.findErrors = findErrors
+}
