@@ -71,6 +71,14 @@ func (c *Core) surplusCopies(p *proc) []*node {
 		return c.uptime(p, n) < longest-2*seconds(doubleStartWindow)
 	})
 	stays := slices.MinFunc(alike, byIdentifier)
+	// A node may be lost right after a user's start, so that the failover is about as old as the user's copy. The
+	// cluster never stops a user's copy, so that copy has to stay. A younger copy is left to resolveDoubleStart.
+	usersCopies := matching(alike, func(n *node) bool {
+		return !p.infos[n].ByCluster && c.uptime(p, n) > 2*seconds(doubleStartWindow)
+	})
+	if len(usersCopies) > 0 {
+		stays = usersCopies[0]
+	}
 	return slices.DeleteFunc(up, func(n *node) bool { return n == stays || !p.infos[n].ByCluster })
 }
 
@@ -95,7 +103,8 @@ func (c *Core) conciliateAgain() {
 }
 
 // isSameStart reports whether p still belongs to the same start request as the previous info. Automatic
-// restarts by the node count as part of the original start.
+// restarts by the node count as part of the original start. A failover also increments Restarts, but is a new
+// start by the cluster.
 func (p *ProcessInfo) isSameStart(before *ProcessInfo) bool {
-	return !before.State.IsStopped() || !p.State.IsRunning() || p.Restarts > 0
+	return !before.State.IsStopped() || !p.State.IsRunning() || p.Restarts > 0 && !p.ByCluster
 }
