@@ -151,15 +151,25 @@ func environmentByName(s *process.Spec) map[string]secret.String {
 // configuration. One of the two loads may have used a relative path.
 func ChangedFiles(old, new *Config) []string {
 	relative := old
-	if filepath.IsAbs(old.Path) {
+	if filepath.IsAbs(old.pathAsRead()) {
 		relative = new
 	}
 	files := old.source.packed.Differ(new.source.packed)
+	folder := filepath.Dir(relative.pathAsRead())
 	for i, file := range files {
-		if beside, err := filepath.Rel(filepath.Dir(relative.Path), file); err == nil && !filepath.IsAbs(file) {
+		if beside, err := filepath.Rel(folder, file); err == nil && !filepath.IsAbs(file) {
 			files[i] = filepath.Join(relative.Here, beside)
 		}
 	}
 	slices.Sort(files)
 	return slices.Compact(files)
+}
+
+// pathAsRead returns the path of the main file as the positions in the document spell it. It may be relative although
+// Path is absolute, because Restore keeps the positions of the first reading.
+func (c *Config) pathAsRead() string {
+	if main := c.source.packed.Header("include").File; main != "" {
+		return main
+	}
+	return c.source.packed.Header("supervisord").File
 }

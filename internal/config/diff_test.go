@@ -181,6 +181,10 @@ func TestChangedFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	restored, err := Restore(old.Save(), main, Flags{})
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, c := range []struct {
 		name, text string
 		want       []string
@@ -193,6 +197,9 @@ func TestChangedFiles(t *testing.T) {
 		write(c.name, c.text)
 		if got := ChangedFiles(old, read(dir)); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %q, want %q", c.name, got, c.want)
+		}
+		if got := ChangedFiles(restored, read(dir)); !slices.Equal(got, c.want) {
+			t.Errorf("%s after an upgrade in place: %q, want %q", c.name, got, c.want)
 		}
 	}
 }
