@@ -67,6 +67,11 @@ func (c *control) callAndPrint(ctx context.Context, subject, text, method string
 		}
 		return c.reportFault(subject, err)
 	}
+	return c.printCallResult(text, result)
+}
+
+// printCallResult prints text followed by the result of a call, or only the result if the user asked for JSON.
+func (c *control) printCallResult(text string, result any) error {
 	if c.printsJSON {
 		return c.printJSON(result)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/rpc"
 )
 
 // callMethod runs a command that has no run function: it calls the command's RPC method and prints the result.
@@ -20,6 +21,22 @@ func (c *control) callMethod(ctx context.Context, in *invocation) error {
 		args = append(args, name)
 	}
 	return c.callAndPrint(ctx, "", done, in.method, args...)
+}
+
+// restartSequence is the command restart_sequence. Like Supvisors, the daemon responds with a fault if it starts
+// nothing. The text of that fault gives no reason, so the command adds one.
+func restartSequence(ctx context.Context, c *control, in *invocation) error {
+	var result any
+	err := c.call(ctx, in.method, &result)
+	if fault, ok := asFault(err); ok && fault.Code == rpc.AbnormalTermination {
+		c.failWithHint(exitGeneric, "ERROR ("+fault.Text+")", in.name, "there is nothing that the cluster can start; "+
+			"this command starts only applications that have failed or were never started")
+		return nil
+	}
+	if err != nil {
+		return c.reportFault("", err)
+	}
+	return c.printCallResult(in.resultPrefix, result)
 }
 
 func endSync(ctx context.Context, c *control, in *invocation) error {

@@ -6,8 +6,11 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"strings"
 	"testing"
 	"time"
+
+	"github.com/supvisors/supvisors/rpc"
 )
 
 func TestMayStartTogether(t *testing.T) {
@@ -55,5 +58,20 @@ func TestStartProcessStartsOneSequenceTogether(t *testing.T) {
 	}
 	if calls := daemon.takeCalls(); slices.Index(calls, `supvisors.start_process [0, "shop:db"]`) != len(calls)-3 {
 		t.Errorf("got the requests %q, want the start of db before those of web", calls)
+	}
+}
+
+func TestRestartSequenceExplainsThatNothingStarted(t *testing.T) {
+	server := httptest.NewServer(&fake{replies: map[string]any{
+		"supvisors.get_api_version": supvisorsVersion,
+		"supvisors.restart_sequence": map[string]any{
+			"fault": []any{rpc.AbnormalTermination, "ABNORMAL_TERMINATION: failed to trigger start sequence"},
+		},
+	}})
+	defer server.Close()
+	got := runWith(t, "", "-s", server.URL, "restart_sequence")
+	if got.out != "ERROR (ABNORMAL_TERMINATION: failed to trigger start sequence)\n" || got.exit != exitGeneric ||
+		!strings.Contains(got.errOut, "nothing that the cluster can start") {
+		t.Errorf("got %+v, want Supvisors' error, and the reason on standard error", got)
 	}
 }

@@ -871,6 +871,7 @@ var commands = commandTable{
 				summary:      "run the whole start sequence again",
 				method:       "supvisors.restart_sequence",
 				resultPrefix: "Start sequence completed: ",
+				run:          restartSequence,
 			},
 			{
 				name:                     "end_sync",
