@@ -56,8 +56,10 @@ func (s *supvisors) stopWithJobs(ctx context.Context, r cluster.Request, jobs []
 func (s *supvisors) startProcessesWithJobs(ctx context.Context, r cluster.Request, ns process.Namespec) (any, error) {
 	s.resumeJobs(clusterJobs(s.deps.Owners, s.node.View(), ns))
 	result, err := s.node.Ask(ctx, r)
-	if ns.WholeGroup() && (err == nil || hasReason(err, cluster.AlreadyStarted)) {
-		_, resumeErr := s.resumeJobsOf(ctx, ns.Group)
+	// A job that the request names may have finished or failed its run already, which does not end a schedule.
+	hasRunEnded := !ns.WholeGroup() && hasReason(err, cluster.NotRunning)
+	if err == nil || hasRunEnded || hasReason(err, cluster.AlreadyStarted) {
+		_, resumeErr := s.resumeJobsOf(ctx, ns)
 		err = cmp.Or(err, resumeErr)
 	}
 	return result, err
@@ -76,7 +78,7 @@ func (s *supvisors) startWithJobs(ctx context.Context, r cluster.Request, app *c
 		return result, err
 	}
 	// A restart has just stopped the schedules of the jobs that were running, so they must be resumed.
-	hasJobs, resumeErr := s.resumeJobsOf(ctx, app.Name)
+	hasJobs, resumeErr := s.resumeJobsOf(ctx, process.Namespec{Group: app.Name})
 	hasStartedNothing := hasReason(err, cluster.AbnormalTermination) || hasReason(err, cluster.NotRunning)
 	if (hasResumed || hasJobs) && hasStartedNothing && !slices.ContainsFunc(app.Processes, isSequenced) {
 		result = true

@@ -14,7 +14,7 @@ import (
 func (s *supvisors) stopAndConfirm(ctx context.Context, r cluster.Request, wanted process.Namespec) (any, error) {
 	owners, view := s.deps.Owners, s.node.View()
 	doubt := unconfirmedStop(owners, view, wanted)
-	result, err := s.stopWithJobs(ctx, r, clusterJobs(owners, view, wanted))
+	result, err := s.stopWithSchedules(ctx, r, wanted)
 	if err == nil && doubt != nil {
 		return nil, doubt
 	}

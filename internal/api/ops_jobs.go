@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -99,14 +98,12 @@ func describeResumed(info *process.Info) string {
 func resumeEverywhere(ctx context.Context, sup *supervisor.Supervisor, c Cluster, job *cluster.ProcessView) error {
 	view := c.View()
 	var failed []error
-	for _, at := range job.Infos {
+	for _, node := range nodesOfJob(view, job) {
 		var err error
-		switch node := view.Instance(at.Identifier); {
-		case !at.Info.Job || at.Info.Disabled || node == nil || node.State != cluster.InstanceRunning:
-		case node == view.Self:
+		if node == view.Self {
 			_, err = sup.ResumeJob(ctx, job.Namespec)
-		default:
-			_, err = c.Call(ctx, at.Identifier, "ops.resumeJob", job.Namespec.String())
+		} else {
+			_, err = c.Call(ctx, node.Identifier, "ops.resumeJob", job.Namespec.String())
 		}
 		if err != nil && rpc.AsFault(err).Code != rpc.UnknownMethod {
 			failed = append(failed, err)
@@ -115,19 +112,12 @@ func resumeEverywhere(ctx context.Context, sup *supervisor.Supervisor, c Cluster
 	return errors.Join(failed...)
 }
 
-// resumeJobsOf resumes those jobs of an application that do not need a cluster lease (policy QUORUM). It
-// reports whether the application has such jobs.
-func (s *supvisors) resumeJobsOf(ctx context.Context, application string) (hasJobs bool, err error) {
-	view := s.node.View()
-	app := view.Application(application)
-	if app == nil {
-		return false, nil
+// resumeJobsOf resumes the jobs without QUORUM that the name of a process or a group selects, and reports whether
+// there are such jobs.
+func (s *supvisors) resumeJobsOf(ctx context.Context, wanted process.Namespec) (hasJobs bool, err error) {
+	jobs := unleasedJobs(s.deps.Owners, s.node.View(), wanted)
+	for _, job := range jobs {
+		err = errors.Join(err, resumeEverywhere(ctx, s.deps.Supervisor, s.node, job))
 	}
-	leased := clusterJobs(s.deps.Owners, view, process.Namespec{Group: application})
-	for _, p := range app.Processes {
-		if p.RunsOnSchedule() && !slices.Contains(leased, p.Namespec) {
-			hasJobs, err = true, errors.Join(err, resumeEverywhere(ctx, s.deps.Supervisor, s.node, p))
-		}
-	}
-	return hasJobs, err
+	return len(jobs) > 0, err
 }

@@ -50,6 +50,9 @@ func (o *operations) explain(ctx context.Context, name string, localOnly bool) (
 		if err != nil && !localOnly {
 			return Why{}, rpc.NewFault(rpc.BadName, name)
 		}
+		if !localOnly {
+			lines = append(lines, o.explainStoppedSchedule(ns)...)
+		}
 		w.Text = strings.Join(append(lines, formatCauses(w.Causes, now, false)...), "\n")
 		return w, nil
 	}
@@ -99,6 +102,7 @@ func (o *operations) explain(ctx context.Context, name string, localOnly bool) (
 		lines = append(lines, "it is RUNNING on "+strings.Join(running, ", "))
 	}
 	lines = append(lines, describeLease(o.owners, ns)...)
+	lines = append(lines, o.explainStoppedSchedule(ns)...)
 	if clusterProcess != nil {
 		for _, p := range doctor.Member(view, view.Application(ns.Group), clusterProcess, now) {
 			if p.Check == doctor.Conflict || p.Check == doctor.Missing {

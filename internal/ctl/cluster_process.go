@@ -1,6 +1,7 @@
 package ctl
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -34,13 +35,23 @@ func callForProcesses(ctx context.Context, c *control, in *invocation) error {
 }
 
 func stopProcess(ctx context.Context, c *control, in *invocation) error {
-	running := func(info record) bool { return process.State(info.number("statecode")).IsRunning() }
-	names, err := c.resolveClusterNames(ctx, in.names, running)
-	if err != nil {
+	var jobsErr error
+	if wantsAll(in.names) { // A job has a schedule to stop even between two runs.
+		jobsErr = c.findUnnamedJobs(ctx, in)
+	}
+	isActive := func(info record) bool {
+		return process.State(info.number("statecode")).IsRunning() || c.isUnnamedJob(info.clusterName())
+	}
+	names, err := c.resolveClusterNames(ctx, in.names, isActive)
+	if err := cmp.Or(err, jobsErr); err != nil {
 		return err
 	}
 	for _, name := range names {
-		if err := c.call(ctx, "supvisors.stop_process", nil, name); err != nil {
+		err := c.call(ctx, "supvisors.stop_process", nil, name)
+		if c.isUnnamedJob(name) && isFault(err, rpc.NotRunning) { // Its schedule was already stopped.
+			continue
+		}
+		if err != nil {
 			if err := c.reportFault(name, err); err != nil {
 				return err
 			}

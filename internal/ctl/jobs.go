@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rpc"
 )
 
 // findUnnamedJobs sets c.unnamedJobs to the scheduled jobs that the user did not name explicitly. Supervisor
@@ -46,4 +47,17 @@ func (c *control) prepareClusterStart(ctx context.Context, in *invocation) error
 
 func (c *control) isUnnamedJob(name string) bool {
 	return c.unnamedJobs[process.ParseNamespec(name).String()]
+}
+
+// resumeJob resumes the schedule of a job on the node of its route, and returns that node's description of the
+// result. It also resumes the schedule on the node that c addresses, where the stop of a restart may have ended it.
+func (c *control) resumeJob(ctx context.Context, r route) (description string, err error) {
+	if r.node != c.node {
+		err = c.call(ctx, "ops.resumeJob", nil, r.name)
+		if err != nil && !isFault(err, rpc.BadName) && !isFault(err, rpc.Disabled) {
+			return "", err
+		}
+	}
+	err = c.forNode(r.node).call(ctx, "ops.resumeJob", &description, r.name)
+	return description, err
 }

@@ -39,10 +39,14 @@ func (c *control) restartRolling(ctx context.Context, names []string) error {
 		}
 		for _, member := range list {
 			l, isManaged := c.locations.find(member)
+			var done bool
+			var err error
 			if isManaged && name == "all" && c.node == "" && !slices.Contains(l.Running, l.Server) {
-				continue // "all" never includes processes on other nodes.
+				done, err = c.resumeIfJob(ctx, member) // "all" never includes processes on other nodes.
+			} else {
+				done, err = c.restartOne(ctx, member, isMany)
 			}
-			if done, err := c.restartOne(ctx, member, isMany); err != nil || !done {
+			if err != nil || !done {
 				return err
 			}
 		}
@@ -107,14 +111,17 @@ func (c *control) restartOne(ctx context.Context, name string, quiet bool) (done
 		c.confirmLocations(ctx, []string{name})
 	}
 	r := c.routeOf(stopAction, name)
+	if r.rejection != "" && c.isUnnamedJob(name) {
+		return c.resumeIfJob(ctx, name)
+	}
 	if r.rejection != "" {
 		c.reportRejectedRoute(stopAction, r)
 		return false, nil
 	}
 	info, err := c.forNode(r.node).callRecord(ctx, "supervisor.getProcessInfo", name)
 	if state := process.State(info.number("state")); err == nil && (!state.IsRunning() || state == process.Backoff) {
-		if quiet {
-			return true, nil
+		if quiet || c.isUnnamedJob(name) {
+			return c.resumeIfJob(ctx, name)
 		}
 		return true, c.printResult(stopAction, process.ParseNamespec(name).String(), rpc.NotRunning, "")
 	}
@@ -128,4 +135,17 @@ func (c *control) restartOne(ctx context.Context, name string, quiet bool) (done
 	}
 	c.exitStatus = before
 	return true, nil
+}
+
+// resumeIfJob resumes the schedule of a job that a rolling restart does not stop. It ignores other processes, and
+// jobs that are disabled or exist only on other nodes. If it fails, it prints the failure and returns false.
+func (c *control) resumeIfJob(ctx context.Context, name string) (done bool, err error) {
+	if !c.isUnnamedJob(name) {
+		return true, nil
+	}
+	result, err := c.callRoute(ctx, startAction, route{name: name, node: c.node})
+	if err != nil || result.Code == rpc.Disabled || result.Code == rpc.BadName {
+		return err == nil, err
+	}
+	return result.Code == rpc.Success, c.printResult(startAction, name, result.Code, result.Text)
 }

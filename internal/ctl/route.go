@@ -54,6 +54,9 @@ func (c *control) routeOf(a action, name string) route {
 	case a.followsLastNode && c.node == "" && l.Last != here:
 		r.node = l.Last
 	}
+	if a.startsProcess && c.isUnnamedJob(name) { // The start only resumes a schedule, so it makes no second copy.
+		return route{name: name, node: r.node}
+	}
 	return r
 }
 
@@ -85,7 +88,7 @@ func (c *control) callRoute(ctx context.Context, a action, r route) (rpc.Fault, 
 	var err error
 	success := rpc.Fault{Code: rpc.Success}
 	if a.startsProcess && c.isUnnamedJob(r.name) {
-		err = c.forNode(r.node).call(ctx, "ops.resumeJob", &success.Text, r.name)
+		success.Text, err = c.resumeJob(ctx, r)
 		success.Text = "OK; " + success.Text // The results of startAllProcesses have the same format.
 	} else {
 		err = c.forNode(r.node).call(ctx, a.processMethod, nil, append([]any{r.name}, a.args...)...)

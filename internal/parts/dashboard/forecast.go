@@ -163,7 +163,8 @@ func (s scenario) restartApplication() Forecast {
 	f := s.stopApplication()
 	f.usesSequence = !s.isStandalone && hasStartSequence(s.app)
 	for _, p := range s.app.Processes {
-		if f.usesSequence && p.Rules.StartSequence > 0 {
+		// In a cluster, the stop ends the schedule of a job on all nodes, even between two runs.
+		if f.usesSequence && p.Rules.StartSequence > 0 || !f.usesSequence && !s.isStandalone && p.RunsOnSchedule() {
 			f.Starts = append(f.Starts, Place{Process: p.Namespec.String()})
 		} else {
 			f.Starts = append(f.Starts, s.limitToOneCopy(runningPlacements([]*cluster.ProcessView{p}, ""))...)

@@ -119,3 +119,13 @@ func TestForecastOfRules(t *testing.T) {
 		}
 	}
 }
+
+// The stop of an application ends the schedules of its idle jobs, so a restart has to resume them.
+func TestRestartWithoutSequenceResumesIdleJobs(t *testing.T) {
+	l := newLab(t, `<application name="set"/>`, "set:backup")
+	l.info("n1", "set:backup", func(i *cluster.ProcessInfo) { i.Job = true })
+	f := l.forecast(l.current(), JobRequest{Action: "restart_application", Target: "set"})
+	if len(f.resumes) != 1 || f.resumes[0].Node != "" {
+		t.Errorf("the restart resumes %+v, want the job on all nodes", f.resumes)
+	}
+}

@@ -79,14 +79,15 @@ func startAllExcept(ctx context.Context, t Table, obstacles map[process.Namespec
 	}
 	var starts sync.WaitGroup
 	for _, info := range infos {
-		if name := (process.Namespec{Group: info.Group, Process: info.Name}); obstacles[name] == "" {
-			method := "supervisor.startProcess"
-			if slices.Contains(jobs, api.JobName{Group: info.Group, Name: info.Name}) {
-				method = "ops.resumeJob"
-			}
-			// As with startAllProcesses, the table on the page shows which starts have failed.
-			starts.Go(func() { _, _ = t.Call(ctx, method, []any{name.String()}) })
+		name := process.Namespec{Group: info.Group, Process: info.Name}
+		method := "supervisor.startProcess"
+		if slices.Contains(jobs, api.JobName{Group: info.Group, Name: info.Name}) {
+			method = "ops.resumeJob" // Resuming a schedule makes no second copy.
+		} else if obstacles[name] != "" {
+			continue
 		}
+		// As with startAllProcesses, the table on the page shows which starts have failed.
+		starts.Go(func() { _, _ = t.Call(ctx, method, []any{name.String()}) })
 	}
 	starts.Wait()
 	return nil

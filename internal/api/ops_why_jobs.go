@@ -1,0 +1,50 @@
+package api
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// explainStoppedSchedule returns a line for ops.why if the schedule of a job is stopped on any node. It leaves out
+// jobs under QUORUM, whose schedule belongs to the whole cluster.
+func (o *operations) explainStoppedSchedule(ns process.Namespec) []string {
+	if o.owners != nil && o.owners.Ownership(ns).Leased {
+		return nil
+	}
+	p, err := o.sup.Process(ns)
+	isStoppedHere := err == nil && p.Spec.RunsOnSchedule() && !p.Info.Disabled && p.Info.NextRun.IsZero()
+	var nodes []string
+	if o.cluster != nil {
+		nodes = findPeersWithStoppedSchedule(o.cluster.View(), ns)
+	}
+	if isStoppedHere && (o.cluster == nil || len(o.cluster.View().Instances) == 1) {
+		return []string{"its schedule is stopped: supervisorctl start " + ns.String() + " runs it and resumes the schedule"}
+	}
+	if isStoppedHere {
+		nodes = append(nodes, o.history.Node())
+	}
+	if len(nodes) == 0 {
+		return nil
+	}
+	slices.Sort(nodes)
+	return []string{"its schedule is stopped on " + strings.Join(nodes, ", ") +
+		": supervisorctl start_process CONFIG " + ns.String() + " runs it and resumes the schedule on all nodes"}
+}
+
+// findPeersWithStoppedSchedule returns the nicks of the other nodes on which the schedule of a job is stopped.
+func findPeersWithStoppedSchedule(view *cluster.View, ns process.Namespec) (nicks []string) {
+	job := view.Process(ns)
+	if job == nil || !job.RunsOnSchedule() {
+		return nil
+	}
+	for _, node := range nodesOfJob(view, job) {
+		if node != view.Self && job.At(node.Identifier).NextRun == 0 {
+			nicks = append(nicks, cmp.Or(node.Nick, node.Identifier))
+		}
+	}
+	return nicks
+}
