@@ -56,7 +56,7 @@ func newSite(t *testing.T, change func(*rest.Config)) *site {
 }
 
 // do sends a request. Header names and values alternate in headers.
-func (s *site) do(verb, target, body string, headers ...string) handlertest.Answer {
+func (s *site) do(verb, target, body string, headers ...string) handlertest.Reply {
 	s.t.Helper()
 	return handlertest.Do(s.t, verb, s.url, target, body, headers...)
 }

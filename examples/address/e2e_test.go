@@ -30,6 +30,6 @@ func TestReadme(t *testing.T) {
 		s.Play(t, section)
 	}
 	s.End(t)
-	s.InOrder(t, "run/node2.log", 0, "added address 10.0.0.50/24@eth0", "spawned: 'db'",
+	s.AwaitInOrder(t, "run/node2.log", 0, "added address 10.0.0.50/24@eth0", "spawned: 'db'",
 		"removed address 10.0.0.50/24@eth0", "stopped: db")
 }

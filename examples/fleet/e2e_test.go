@@ -13,7 +13,7 @@ func TestReadme(t *testing.T) {
 	for _, title := range []string{"Start", "A merge request", "The merge", "A bad change"} {
 		s.Play(t, title)
 	}
-	s.InOrder(t, "run/back.log", 0, "the trial of set 2 begins", "success: mailer entered RUNNING",
+	s.AwaitInOrder(t, "run/back.log", 0, "the trial of set 2 begins", "success: mailer entered RUNNING",
 		"went back to set 1")
 	for _, node := range []string{"web1", "web2"} {
 		if starts := strings.Count(s.Read("run/"+node+".log"), "spawned: 'web'"); starts != 1 {

@@ -169,7 +169,7 @@ func TestReadme(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.Play(t, "Start the three nodes")
-	s.Settled(t, "61401")
+	s.AwaitOperation(t, "61401")
 	s.Play(t, "Check the files")
 	s.Play(t, "Start Prometheus")
 	p := prometheus{"http://127.0.0.1:" + s.Port("61409")}

@@ -78,7 +78,7 @@ func TestReadme(t *testing.T) {
 		t.Errorf("without the disk, %q has happened", j)
 	}
 	s.Play(t, "Mount the disk")
-	s.Settled(t, "61103")
+	s.AwaitOperation(t, "61103")
 	checkPlacement(t, s)
 	awaitEvents(t, s, "run/nfs/journal", "", "works")
 
@@ -94,20 +94,20 @@ func TestReadme(t *testing.T) {
 	}
 	s.Play(t, "Break something")
 	s.Play(t, "Restart the application")
-	s.Settled(t, "61103")
+	s.AwaitOperation(t, "61103")
 	checkPlacement(t, s)
 	life := []string{"works", "stops", "works"}
 	// Wait for the "works" events first. A program that is stopped before it writes one would be missing from
 	// the journal.
 	awaitEvents(t, s, "run/nfs/journal", "scen1_hci", life...)
 	s.Play(t, "Restart it from a script")
-	if story.Python() {
+	if story.HasPython() {
 		life = append(life, "stops", "works")
 	}
 	awaitEvents(t, s, "run/nfs/journal", "scen1_hci", life...)
 
 	s.Play(t, "Stop the nodes")
-	s.Await(t, "the nodes have ended", s.Quiet)
+	s.Await(t, "the nodes have ended", s.AllExited)
 	awaitEvents(t, s, "run/nfs/journal", "scen1_hci", append(life, "stops")...)
 
 	s.Play(t, "Develop on one node")
@@ -124,11 +124,11 @@ func TestRulesByNode(t *testing.T) {
 	}
 	s.Play(t, "Start the three nodes")
 	s.Play(t, "Mount the disk")
-	s.Settled(t, "61101")
+	s.AwaitOperation(t, "61101")
 	checkPlacement(t, s)
 	awaitEvents(t, s, "run/nfs/journal", "", "works")
 	if out, err := s.Run("bin/supervisorctl -s http://127.0.0.1:" + s.Port("61102") + " sshutdown"); err != nil {
 		t.Fatalf("sshutdown: %v\n%s", err, out)
 	}
-	s.Await(t, "the nodes have ended", s.Quiet)
+	s.Await(t, "the nodes have ended", s.AllExited)
 }

@@ -11,7 +11,7 @@ import (
 // checkRunsOnlyOn checks that an application runs only on the node with the given port.
 func checkRunsOnlyOn(t *testing.T, s *story.Story, application, port string) {
 	t.Helper()
-	if where := s.Where(t, "61201", application); !slices.Equal(where, []string{port}) {
+	if where := s.RunningPorts(t, "61201", application); !slices.Equal(where, []string{port}) {
 		t.Errorf("%s runs on %q, wanted %s", application, where, port)
 	}
 }
@@ -21,7 +21,7 @@ func checkRunsOnlyOn(t *testing.T, s *story.Story, application, port string) {
 func checkStartOrder(t *testing.T, s *story.Story, since int, application string, programs ...string) {
 	t.Helper()
 	for _, program := range programs {
-		s.InOrder(t, "run/journal", since, application+":scen2_internal_data_bus starts",
+		s.AwaitInOrder(t, "run/journal", since, application+":scen2_internal_data_bus starts",
 			application+":scen2_internal_data_bus is operational",
 			application+":scen2_check_internal_data_bus found the bus",
 			application+":"+program+" works")
@@ -34,7 +34,7 @@ func checkServiceOrder(t *testing.T, s *story.Story, since int, application stri
 	t.Helper()
 	checkStartOrder(t, s, since, application, "scen2_config_manager", "scen2_data_processing",
 		"scen2_sensor_acquisition")
-	s.InOrder(t, "run/journal", since, application+":scen2_check_common_data_bus found the bus",
+	s.AwaitInOrder(t, "run/journal", since, application+":scen2_check_common_data_bus found the bus",
 		application+":scen2_common_bus_interface works")
 }
 
@@ -74,7 +74,7 @@ func TestReadme(t *testing.T) {
 	length := func() int { return len(s.Read("run/journal")) }
 
 	s.Play(t, "Start servers and consoles")
-	s.Settled(t, "61201")
+	s.AwaitOperation(t, "61201")
 	for application, port := range map[string]string{
 		"scen2_srv_01": "61201",
 		"scen2_srv_02": "61202",
@@ -84,7 +84,7 @@ func TestReadme(t *testing.T) {
 		checkServiceOrder(t, s, 0, application)
 		checkHistoryOrder(t, s, port)
 	}
-	s.InOrder(t, "run/journal", 0, "common_data_bus:common_data_bus is operational",
+	s.AwaitInOrder(t, "run/journal", 0, "common_data_bus:common_data_bus is operational",
 		"scen2_srv_01:scen2_check_common_data_bus found the bus")
 	if strings.Contains(s.Read("run/journal"), "scen2_hci") {
 		t.Errorf("windows have opened without a request:\n%s", s.Read("run/journal"))
@@ -112,32 +112,32 @@ func TestReadme(t *testing.T) {
 
 	since := length()
 	s.Play(t, "Crash a bus")
-	s.Settled(t, "61201")
+	s.AwaitOperation(t, "61201")
 	checkRunsOnlyOn(t, s, "scen2_srv_01", "61201")
 	checkServiceOrder(t, s, since, "scen2_srv_01")
 
 	since = length()
 	s.Play(t, "Start services without their configuration")
-	s.Settled(t, "61201")
-	s.InOrder(t, "run/journal", since, "scen2_srv_03:scen2_internal_data_bus is operational",
+	s.AwaitOperation(t, "61201")
+	s.AwaitInOrder(t, "run/journal", since, "scen2_srv_03:scen2_internal_data_bus is operational",
 		"scen2_srv_03:scen2_internal_data_bus stops", "scen2_srv_03:scen2_config_manager works")
 	checkRunsOnlyOn(t, s, "scen2_srv_03", "61203")
 	checkServiceOrder(t, s, since, "scen2_srv_03")
 
 	since = length()
 	s.Play(t, "Lose servers")
-	s.Settled(t, "61201")
+	s.AwaitOperation(t, "61201")
 	checkRunsOnlyOn(t, s, "scen2_srv_01", "61201")
 	checkRunsOnlyOn(t, s, "scen2_srv_02", "61203")
 	checkRunsOnlyOn(t, s, "scen2_srv_03", "61201")
 	checkServiceOrder(t, s, since, "scen2_srv_02")
 	// After an orderly shutdown, the application must have stopped before it starts on another node.
-	s.InOrder(t, "run/journal", since, "scen2_srv_03:scen2_common_bus_interface stops",
+	s.AwaitInOrder(t, "run/journal", since, "scen2_srv_03:scen2_common_bus_interface stops",
 		"scen2_srv_03:scen2_internal_data_bus starts")
 
 	s.Play(t, "Lose a console")
 	s.Play(t, "Stop the nodes")
-	s.Await(t, "the nodes have ended", s.Quiet)
+	s.Await(t, "the nodes have ended", s.AllExited)
 
 	s.Play(t, "Do without a list")
 	s.End(t)

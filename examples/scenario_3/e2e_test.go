@@ -16,22 +16,22 @@ func checkStartOrder(t *testing.T, s *story.Story) {
 	for i := range 3 {
 		found := fmt.Sprintf("scen3_srv:scen3_check_%%s_data_bus_%d found the bus", i+1)
 		for _, service := range []string{"scen3_item_manager", "scen3_track_manager", "scen3_system_health"} {
-			s.InOrder(t, "run/journal", 0, fmt.Sprintf(found, "internal"), "scen3_srv:"+service+" works")
+			s.AwaitInOrder(t, "run/journal", 0, fmt.Sprintf(found, "internal"), "scen3_srv:"+service+" works")
 		}
-		s.InOrder(t, "run/journal", 0, fmt.Sprintf(found, "common"), "scen3_srv:scen3_common_bus_interface works")
+		s.AwaitInOrder(t, "run/journal", 0, fmt.Sprintf(found, "common"), "scen3_srv:scen3_common_bus_interface works")
 		windows := fmt.Sprintf("scen3_hci_%02d:", i+1)
 		for _, window := range []string{"scen3_item_control", "scen3_chart_view"} {
-			s.InOrder(t, "run/journal", 0, windows+"scen3_check_internal_data_bus found the bus",
+			s.AwaitInOrder(t, "run/journal", 0, windows+"scen3_check_internal_data_bus found the bus",
 				windows+window+" works")
 		}
 	}
-	running := s.When(t, "server_1", "success: scen3_common_bus_interface entered RUNNING")
-	if core := s.When(t, "server_3", "success: scen3_track_manager entered RUNNING"); core > s.When(t, "server_1",
+	running := s.LogTime(t, "server_1", "success: scen3_common_bus_interface entered RUNNING")
+	if core := s.LogTime(t, "server_3", "success: scen3_track_manager entered RUNNING"); core > s.LogTime(t, "server_1",
 		"spawned: 'scen3_check_common_data_bus_1'") {
 		t.Errorf("the common bus was of interest before the services were up, at %s", core)
 	}
 	for _, console := range []string{"console_1", "console_2", "console_3"} {
-		if windows := s.When(t, console, "spawned: 'scen3_check_internal_data_bus'"); windows < running {
+		if windows := s.LogTime(t, console, "spawned: 'scen3_check_internal_data_bus'"); windows < running {
 			t.Errorf("%s has opened windows at %s, before the services were up, at %s", console, windows, running)
 		}
 	}
@@ -42,7 +42,7 @@ func checkStartOrder(t *testing.T, s *story.Story) {
 func TestReadme(t *testing.T) {
 	s := story.Open(t)
 	s.Play(t, "Start servers and consoles")
-	s.Settled(t, "61301")
+	s.AwaitOperation(t, "61301")
 	checkStartOrder(t, s)
 	if journal := s.Read("run/journal"); strings.Contains(journal, "stops") {
 		t.Errorf("something has ended:\n%s", journal)
@@ -68,20 +68,20 @@ func TestReadme(t *testing.T) {
 
 	before := windowEvents(s)
 	s.Play(t, "Lose servers")
-	s.Settled(t, "61301")
+	s.AwaitOperation(t, "61301")
 	if after := windowEvents(s); !slices.Equal(after, before) {
 		t.Errorf("a lost server has touched the windows: %q, before %q", after, before)
 	}
 
 	s.Play(t, "Lose a console")
-	s.Settled(t, "61301")
+	s.AwaitOperation(t, "61301")
 	for i, port := range []string{"61304", "61305", "61306"} {
-		if where := s.Where(t, "61301", fmt.Sprintf("scen3_hci_%02d", i+1)); !slices.Equal(where, []string{port}) {
+		if where := s.RunningPorts(t, "61301", fmt.Sprintf("scen3_hci_%02d", i+1)); !slices.Equal(where, []string{port}) {
 			t.Errorf("the windows of console_%d are on %q", i+1, where)
 		}
 	}
 	s.Play(t, "Stop the nodes")
-	s.Await(t, "the nodes have ended", s.Quiet)
+	s.Await(t, "the nodes have ended", s.AllExited)
 
 	s.Play(t, "Do without a list")
 	s.End(t)

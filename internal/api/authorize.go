@@ -34,7 +34,7 @@ func Authorize(ctx context.Context, sup *supervisor.Supervisor, action Action) e
 	}
 	client := caller.From(ctx)
 	for _, name := range action.Processes {
-		if !client.May(name) {
+		if !client.MayAccess(name) {
 			return outOfScopeFault(name)
 		}
 		if !action.HasExtraArgs {

@@ -230,7 +230,7 @@ func (s *supvisors) startAny(ctx context.Context, a rpc.Args) (any, error) {
 				ns := process.ParseNamespec(name)
 				p := view.Process(ns)
 				// A job that runs on a schedule must be named explicitly, so a pattern never selects it.
-				return client.May(ns.String()) && (p == nil || !p.RunsOnSchedule()) && fits(name)
+				return client.MayAccess(ns.String()) && (p == nil || !p.RunsOnSchedule()) && fits(name)
 			}
 		} else {
 			err = rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("invalid regex=%s - %v", request.Regex, err))

@@ -303,7 +303,7 @@ func (f *fakeCluster) Ask(ctx context.Context, r cluster.Request) (any, error) {
 	defer f.mu.Unlock()
 	f.asked++
 	id := f.asked
-	f.step(f.nodes[0], cluster.Ask{ID: id, Request: r})
+	f.step(f.nodes[0], cluster.ClientRequest{ID: id, Request: r})
 	for range 100 {
 		f.drain()
 		if reply, ok := f.replies[id]; ok {

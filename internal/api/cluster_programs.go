@@ -86,7 +86,7 @@ func ignoreDisconnect(fn handlerFunc) handlerFunc {
 // nodes also call it during the DISTRIBUTION state.
 func (s *supvisors) startArgs(ctx context.Context, a rpc.Args) (any, error) {
 	if s.deps.Supervisor.State() < supervisor.Running {
-		return nil, supervisor.ErrEnding
+		return nil, supervisor.ErrShuttingDown
 	}
 	name := a.String(0)
 	if _, err := findProcesses(s.node.View(), name); err != nil {
@@ -157,7 +157,7 @@ func pythonInt(v any) int {
 func (s *supvisors) removeObsolete(
 	ctx context.Context, program string, n int, obsolete []process.Namespec, wait bool,
 ) error {
-	if err := s.stop(caller.Updating(ctx), obsolete, wait); err != nil || !wait {
+	if err := s.stop(caller.WithUpdateReason(ctx), obsolete, wait); err != nil || !wait {
 		return err
 	}
 	// Setting the same number again immediately removes the processes that have stopped in the meantime.

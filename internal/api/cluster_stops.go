@@ -39,7 +39,7 @@ func unconfirmedStop(owners Owners, view *cluster.View, wanted process.Namespec)
 		return nil
 	}
 	reason := owners.NoMajority()
-	isWaiting := func(at cluster.ProcessAt) bool { return at.Info.State == process.Starting && at.Info.Needy }
+	isWaiting := func(at cluster.ProcessAt) bool { return at.Info.State == process.Starting && at.Info.WaitsForOthers }
 	for _, p := range app.Processes {
 		isWanted := wanted.WholeGroup() || p.Namespec == wanted
 		if reason == "" || !isWanted || p.IsJob() || !slices.ContainsFunc(p.Infos, isWaiting) {

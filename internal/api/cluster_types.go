@@ -102,7 +102,7 @@ func (s *supvisors) instanceInfo(n *cluster.InstanceView) InstanceInfo {
 		LocalCounter:  n.LocalTick.Counter,
 		LocalTime:     clampSeconds(node.Wall(n.TickAt)),
 		LocalMono:     s.node.Clock().Mono(n.TickAt),
-		Reason:        n.Absence.Clause(),
+		Reason:        n.DownReason.Clause(),
 	}
 }
 
@@ -217,7 +217,7 @@ func (s *supvisors) processInfo(p *cluster.ProcessView) ClusterProcessInfo {
 		StateCode:    int(p.Shown),
 		StateName:    p.Shown.String(),
 		Expected:     p.Expected,
-		LastEvent:    s.node.Clock().Mono(p.Heard),
+		LastEvent:    s.node.Clock().Mono(p.UpdatedAt),
 		Identifiers:  p.Running,
 		ExtraArgs:    p.ExtraArgs,
 	}
@@ -363,7 +363,7 @@ func (s *supvisors) innerInfo(
 	now.NowMono = max(info.NowMono, n.Tick.Mono)
 	return InnerProcessInfo{
 		LocalProcessInfo: localInfo(&now, now.Now, now.NowMono),
-		LocalMono:        s.node.Clock().Mono(p.Heard),
+		LocalMono:        s.node.Clock().Mono(p.UpdatedAt),
 		EventTime:        info.NowMono,
 		Uptime:           now.Uptime(),
 		HasCrashed:       info.HasCrashed,

@@ -15,7 +15,7 @@ import (
 func MaySeeSecrets(ctx context.Context) bool {
 	client := caller.From(ctx)
 	isAdmin := rpc.Permit(ctx, rpc.Admin) == nil && (client.Role == "" || client.Role == rpc.Admin.Role())
-	return isAdmin && client.Door != caller.Page && client.Door != caller.MCP
+	return isAdmin && client.API != caller.Page && client.API != caller.MCP
 }
 
 // sensitiveFault is an RPC fault whose text may quote a secret. The client receives the revealed fault, which
@@ -72,7 +72,7 @@ func configFault(ctx context.Context, bad *config.Error, describe func(*config.E
 func visibleProblems(bad *config.Error, client caller.Caller) *config.Error {
 	var visible []config.Problem
 	for _, p := range bad.Problems {
-		if program := config.ProgramOf(p.Section); program != "" && client.May(program) {
+		if program := config.ProgramOf(p.Section); program != "" && client.MayAccess(program) {
 			p.Sensitive = true
 			visible = append(visible, p)
 		}

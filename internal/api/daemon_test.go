@@ -41,8 +41,8 @@ func newDaemon(t *testing.T, programs string, change func(*daemon)) *daemon {
 	t.Cleanup(d.deps.Crashes.Close)
 	d.sup = supervisortest.New(t, programs, func(s *supervisortest.Supervisor, deps *supervisor.Deps) {
 		deps.Notify, deps.Disabled = d.heard, d.disabled(s.Path("disabilities.json"))
-		deps.Crashed = func(c child.Crash) { d.deps.Crashes.Add(crash.Of(c)) }
-		deps.Marks = logfile.OpenMarks(s.Path("times"), slog.New(slog.DiscardHandler))
+		deps.Crashed = func(c child.Crash) { d.deps.Crashes.Add(crash.NewReport(c)) }
+		deps.Marks = logfile.OpenTimeIndex(s.Path("times"), slog.New(slog.DiscardHandler))
 		t.Cleanup(deps.Marks.Close)
 		d.deps.Marks = deps.Marks
 	})

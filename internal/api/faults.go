@@ -73,7 +73,7 @@ var bareFaults = []struct {
 	err  error
 	code int
 }{
-	{err: supervisor.ErrEnding, code: rpc.ShutdownState},
+	{err: supervisor.ErrShuttingDown, code: rpc.ShutdownState},
 	{err: logfile.ErrBadArguments, code: rpc.BadArguments},
 	{err: logfile.ErrFailed, code: rpc.Failed},
 }
@@ -93,7 +93,7 @@ func asFault(err error) error {
 		bad     *config.Error
 		spawn   *child.SpawnError
 		refused *child.RefusedError
-		waits   *supervisor.WaitsError
+		waits   *supervisor.DependencyError
 		upgrade *UpgradeError
 	)
 	name := ""
@@ -120,12 +120,12 @@ func asFault(err error) error {
 	case errors.As(err, &spawn):
 		return rpc.NewFault(rpc.SpawnError, spawn.Explain(name))
 	case errors.As(err, &refused):
-		return rpc.NewFault(rpc.SpawnError, name+"; "+refused.Why)
+		return rpc.NewFault(rpc.SpawnError, name+"; "+refused.Reason)
 	case errors.As(err, &upgrade):
 		return rpc.NewFault(upgradeFaults[upgrade.Kind], upgrade.Text)
 	case errors.As(err, &waits):
 		return rpc.NewFault(rpc.AbnormalTermination, name+": "+waits.Error())
-	case errors.Is(err, child.ErrSilent) && errors.Is(err, supervisor.ErrAbnormalTermination):
+	case errors.Is(err, child.ErrUnresponsive) && errors.Is(err, supervisor.ErrAbnormalTermination):
 		return rpc.NewFault(rpc.AbnormalTermination,
 			name+"; it does not answer: one of its files may be on a disk that stands still")
 	case errors.Is(err, child.ErrNullStdin):

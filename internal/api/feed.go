@@ -35,7 +35,7 @@ const (
 
 // Subscribers receives the messages of the event interface. Publish must not block, and must not retain body
 // after it returns.
-type Audience interface {
+type Subscribers interface {
 	Wants(header string) bool
 	Publish(header string, body []byte)
 }
@@ -45,7 +45,7 @@ type Audience interface {
 // It only encodes messages that a subscriber wants.
 type Feed struct {
 	s           *supvisors
-	subscribers Audience
+	subscribers Subscribers
 	last        *cluster.View
 	// read is the cursor that marks which facts of the cluster views have been consumed.
 	read uint64
@@ -56,7 +56,7 @@ type Feed struct {
 }
 
 // NewFeed returns the Feed of the node in deps.
-func NewFeed(deps Deps, to Audience) *Feed {
+func NewFeed(deps Deps, to Subscribers) *Feed {
 	return &Feed{s: &supvisors{node: deps.Cluster, options: deps.Options, deps: deps}, subscribers: to}
 }
 
@@ -75,7 +75,7 @@ func (f *Feed) Run(ctx context.Context, views *node.Watch) {
 
 // publishChanges publishes the differences between v and the previous cluster view.
 func (f *Feed) publishChanges(v *cluster.View) {
-	before, facts := f.last, v.News(&f.read)
+	before, facts := f.last, v.UnreadFacts(&f.read)
 	f.last = v
 	if before == nil || !slices.ContainsFunc(feedHeaders, f.subscribers.Wants) {
 		f.isStateStale = true
@@ -122,7 +122,7 @@ func (f *Feed) publishProcesses(before, v *cluster.View, facts []cluster.Fact) {
 	for _, fact := range facts {
 		factsByProcess[fact.Process] = append(factsByProcess[fact.Process], fact)
 	}
-	for old, app := range cluster.Different(before.Applications, v.Applications,
+	for old, app := range cluster.DiffSorted(before.Applications, v.Applications,
 		func(a, b *cluster.ApplicationView) int {
 			return strings.Compare(a.Name, b.Name)
 		}) {
@@ -136,7 +136,7 @@ func (f *Feed) publishProcesses(before, v *cluster.View, facts []cluster.Fact) {
 		// isPublished is true once the application status was published. changed is true if a process was added or
 		// removed, in which case the application status must be published after the loop.
 		isPublished, changed := false, false
-		for was, is := range cluster.Different(oldList, list, func(a, b *cluster.ProcessView) int {
+		for was, is := range cluster.DiffSorted(oldList, list, func(a, b *cluster.ProcessView) int {
 			return strings.Compare(a.Namespec.Process, b.Namespec.Process)
 		}) {
 			happened := was != nil && f.publishEvents(factsByProcess[was.Namespec], is)
@@ -200,7 +200,7 @@ type ProcessEvent struct {
 
 // LocalEvents returns an event handler for a daemon without a cluster. The handler publishes a ProcessEvent for
 // each state change of a process, and no status messages.
-func LocalEvents(identifier string, to Audience) func(event.Event) {
+func LocalEvents(identifier string, to Subscribers) func(event.Event) {
 	clock := node.NewClock()
 	return func(ev event.Event) {
 		change, ok := ev.(event.StateChanged)
@@ -251,7 +251,7 @@ func (f *Feed) publishEvents(facts []cluster.Fact, is *cluster.ProcessView) (hap
 				State:     int(fact.Forced.State),
 				SpawnErr:  fact.Forced.Reason,
 				Now:       node.Wall(now),
-				NowMono:   mono.Mono(is.Heard),
+				NowMono:   mono.Mono(is.UpdatedAt),
 				EventMono: mono.Mono(now),
 				ExtraArgs: is.ExtraArgs,
 			})

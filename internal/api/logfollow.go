@@ -22,22 +22,22 @@ func (s *logStream) follow(
 	stop := s.sup.Tap(s.tap(caller.From(ctx), logs, f))
 	defer stop()
 	// Output before this time is read from the files. Later output arrives through the tap callback.
-	f.After = s.marks.Now()
+	f.After = s.marks.Cutoff()
 	before := q
 	if q.Until.IsZero() || q.Until.After(f.After) {
 		before.Until = f.After
 	}
-	before.Begun = func(l *output.Line) bool {
+	before.OnPartial = func(l *output.Line) bool {
 		p, err := s.sup.Process(process.ParseNamespec(l.Name))
 		writes := err == nil && l.PID != 0 && p.Info.PID == l.PID
 		if writes {
-			f.Begin(l)
+			f.AddPartial(l)
 		}
 		return writes
 	}
 	// Wait briefly so that output with an earlier timestamp has reached the files.
 	select {
-	case <-time.After(output.Moment):
+	case <-time.After(output.DeliveryDelay):
 	case <-ctx.Done():
 	}
 	if err := logs.Each(ctx, before, yield); err != nil {
@@ -48,8 +48,8 @@ func (s *logStream) follow(
 	}
 	err := f.Each(ctx, logs.Node, yield)
 	if errors.Is(err, context.Canceled) && context.Cause(ctx) == rpc.ErrTryAgain {
-		end := s.marks.Now()
-		err = f.Rest(end, logs.Node, yield)
+		end := s.marks.Cutoff()
+		err = f.Drain(end, logs.Node, yield)
 		s.setResumeTime(logs.Node, timestampAfter(end))
 	}
 	return err
@@ -60,22 +60,22 @@ func (s *logStream) tap(
 	client caller.Caller, logs *output.Logs, f *output.Follower,
 ) func(process.Namespec, event.Channel, int, []byte) {
 	type stream struct{ name, stream string }
-	marks := map[stream]*logfile.MarkedLog{}
+	marks := map[stream]*logfile.LogIndex{}
 	for _, source := range logs.Sources {
 		if !source.Formatted && source.Path != "" {
-			marks[stream{name: source.Name, stream: source.Stream}] = s.marks.Of(source.Path)
+			marks[stream{name: source.Name, stream: source.Stream}] = s.marks.ForLog(source.Path)
 		}
 	}
 	return func(ns process.Namespec, c event.Channel, pid int, data []byte) {
 		name := ns.String()
-		if !client.May(name) {
+		if !client.MayAccess(name) {
 			return
 		}
-		p := output.Piece{Name: name, Stream: "stdout", PID: pid, Data: data}
+		p := output.Chunk{Name: name, Stream: "stdout", PID: pid, Data: data}
 		if c == event.Stderr {
 			p.Stream = "stderr"
 		}
 		p.At = marks[stream{name: name, stream: p.Stream}].Time()
-		f.Take(p)
+		f.Add(p)
 	}
 }

@@ -62,7 +62,7 @@ func (s *logStream) writeMerged(ctx context.Context, targets []target, query url
 	if rejection := s.rejection.Load(); rejection != nil && len(all) == 0 {
 		return rejection
 	}
-	if err := s.merge(all, q.Most); err != nil || !s.follows {
+	if err := s.merge(all, q.Limit); err != nil || !s.follows {
 		return err
 	}
 	s.flushesEachLine = true

@@ -56,7 +56,7 @@ func Logs(table *rpc.Table, deps Deps) http.Handler {
 		// This header stops a reverse proxy from buffering the stream.
 		w.Header().Set("X-Accel-Buffering", "no")
 		if s.follows {
-			s.setResumeTime(o.history.Node(), timestampAfter(o.marks.Now()))
+			s.setResumeTime(o.history.Node(), timestampAfter(o.marks.Cutoff()))
 			w.Header().Set(rpc.ResumeTrailer, s.resume.Encode())
 		}
 		if len(targets) == 0 {

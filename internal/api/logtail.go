@@ -44,7 +44,7 @@ func LogTail(deps Deps) http.Handler {
 			return
 		}
 		ns := process.ParseNamespec(name)
-		if !caller.From(r.Context()).May(ns.String()) {
+		if !caller.From(r.Context()).MayAccess(ns.String()) {
 			http.Error(w, rpc.AsFault(outOfScopeFault(name)).Text, http.StatusForbidden)
 			return
 		}
@@ -86,9 +86,9 @@ func serveTail(w http.ResponseWriter, r *http.Request, path string, start int64,
 		return
 	}
 	if err != nil {
-		if refused := safepath.Refusal(err); refused != nil {
+		if refused := safepath.AsRefused(err); refused != nil {
 			w.Header().Set(rpc.ReasonHeader, refused.Error())
-		} else if !logfile.Kept(path) {
+		} else if !logfile.IsPersistent(path) {
 			w.Header().Set(rpc.ReasonHeader, describeUnreadableLog(path))
 		}
 		http.NotFound(w, r)
@@ -107,13 +107,13 @@ func serveTail(w http.ResponseWriter, r *http.Request, path string, start int64,
 	// An error means that the client or the log is gone. Ending the response is the only way to report it.
 	_ = log.Follow(r.Context(), emit)
 	if context.Cause(r.Context()) == rpc.ErrTryAgain {
-		h.Set(http.TrailerPrefix+rpc.ResumeTrailer, resumeQuery(log.Place(), time.Now()))
+		h.Set(http.TrailerPrefix+rpc.ResumeTrailer, resumeQuery(log.Position(), time.Now()))
 	}
 }
 
 // resumeQuery returns the text that a client appends to "?from=" to continue reading a log at the given
 // position.
-func resumeQuery(at logfile.Place, now time.Time) string {
+func resumeQuery(at logfile.Position, now time.Time) string {
 	return fmt.Sprintf("%d&file=%d&since=%d", at.Offset, at.File, now.UnixMicro())
 }
 
@@ -128,5 +128,5 @@ func openTail(r *http.Request, path string, start int64) (*logfile.Follower, err
 	// A resume position from version 0.1.0 has only the offset, so file and since may be missing.
 	file, _ := strconv.ParseUint(q.Get("file"), 10, 64)
 	since, _ := strconv.ParseInt(q.Get("since"), 10, 64)
-	return logfile.OpenAt(path, logfile.Place{File: file, Offset: from}, time.UnixMicro(since))
+	return logfile.OpenAt(path, logfile.Position{File: file, Offset: from}, time.UnixMicro(since))
 }

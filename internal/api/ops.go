@@ -21,7 +21,7 @@ import (
 )
 
 // Binary describes the executable that the daemon is running, and the daemon's in-place upgrades.
-type Image struct {
+type Binary struct {
 	Version string
 	// Commit is the version control commit of the build, or "" if it is unknown.
 	Commit string
@@ -51,7 +51,7 @@ type ImageInfo struct {
 
 // UpgradeError explains why the daemon rejects an in-place upgrade to another binary.
 type UpgradeError struct {
-	Kind UpgradeRefusal
+	Kind UpgradeErrorKind
 	Text string
 }
 
@@ -59,11 +59,11 @@ type UpgradeError struct {
 func (e *UpgradeError) Error() string { return e.Text }
 
 // UpgradeErrorKind classifies an UpgradeError.
-type UpgradeRefusal int
+type UpgradeErrorKind int
 
 // Each kind of UpgradeError maps to a different RPC fault code.
 const (
-	BadPath UpgradeRefusal = iota
+	BadPath UpgradeErrorKind = iota
 	NoBinary
 	NotExecutable
 	BadConfig
@@ -90,7 +90,7 @@ func opsMethods(deps Deps) []rpc.Method {
 				Type: ImageInfo{},
 			},
 			Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
-				i := deps.Image()
+				i := deps.Binary()
 				if i.LastError != "" && caller.From(ctx).Programs != "" { // The reason may name other programs.
 					i.LastError = "the last upgrade failed; ask an admin for the reason"
 				}
@@ -132,14 +132,14 @@ type operations struct {
 	sup        *supervisor.Supervisor
 	cluster    Cluster // cluster is nil for a standalone daemon.
 	history    *history.Log
-	marks      *logfile.Marks
+	marks      *logfile.TimeIndex
 	crashes    *crash.Store
 	directory  *discovery.Directory
 	examine    func(context.Context) []doctor.Problem
 	readConfig func(file string) (*config.Config, error)
 	running    *config.Config
 	tokens     *auth.Tokens
-	membership Place
+	membership Membership
 	owners     Owners
 	catchUp    func() string
 	// configured lists the nodes in the option supvisors_list.
@@ -168,7 +168,7 @@ func newOperations(deps Deps) *operations {
 		running:         deps.Running,
 		marks:           deps.Marks,
 		tokens:          deps.Tokens,
-		membership:      deps.Place,
+		membership:      deps.Membership,
 		owners:          deps.Owners,
 		configured:      deps.Options.Instances,
 		secretReadSlot:  make(chan struct{}, 1),
@@ -217,7 +217,7 @@ func updateMethods(deps Deps) []rpc.Method {
 			Access: rpc.Read,
 			Result: rpc.Result{Kind: rpc.Array, Doc: "their names", Type: []string(nil)},
 			Fn: func(context.Context, rpc.Args) (any, error) {
-				return process.Names(deps.Supervisor.Begins()), nil
+				return process.Names(deps.Supervisor.StartupProcesses()), nil
 			},
 		},
 		{

@@ -58,7 +58,7 @@ func (o *operations) listCrashReports(ctx context.Context, a rpc.Args) ([]crash.
 	}
 	client := caller.From(ctx)
 	found := o.crashes.SelectNewest(maxReports, func(name string) bool {
-		return (len(names) == 0 || names.Has(name)) && client.May(name)
+		return (len(names) == 0 || names.Has(name)) && client.MayAccess(name)
 	})
 	o.addCrashContext(ctx, found)
 	return found, nil
@@ -105,7 +105,9 @@ func (o *operations) addCrashContext(ctx context.Context, reports []crash.Report
 	q := history.Query{
 		Since: reports[len(reports)-1].When().Add(-crashContextTime),
 		Until: reports[0].When().Add(crashContextTime),
-		Keep:  func(r *history.Record) bool { return client.Programs == "" || r.Name != "" && client.May(r.Name) },
+		Filter: func(r *history.Record) bool {
+			return client.Programs == "" || r.Name != "" && client.MayAccess(r.Name)
+		},
 	}
 	// The crashes may be days apart, so the loop streams the history instead of loading all records in between.
 	for r := range o.history.Backward(q) {
@@ -130,9 +132,9 @@ type crashWindow struct {
 
 func newCrashWindow(moment time.Time) crashWindow {
 	return crashWindow{
-		from:   history.At(moment.Add(-crashContextTime)),
-		moment: history.At(moment),
-		to:     history.At(moment.Add(crashContextTime)),
+		from:   history.FormatTime(moment.Add(-crashContextTime)),
+		moment: history.FormatTime(moment),
+		to:     history.FormatTime(moment.Add(crashContextTime)),
 	}
 }
 

@@ -26,7 +26,7 @@ func TestCrashWindow(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			w := newCrashWindow(crashed)
 			for id := 2 * crashID; id > 0; id-- {
-				w.offer(&history.Record{ID: id, Time: history.At(crashed.Add(time.Duration(id-crashID) * tt.interval))})
+				w.offer(&history.Record{ID: id, Time: history.FormatTime(crashed.Add(time.Duration(id-crashID) * tt.interval))})
 			}
 			got := w.records()
 			if len(got) != tt.lastID-tt.firstID+1 || got[0].ID != tt.firstID || got[len(got)-1].ID != tt.lastID {

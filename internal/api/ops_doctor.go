@@ -38,7 +38,7 @@ func mergeProblems(list []rpc.Map, _ rpc.Args) []rpc.Map {
 	known := map[problem]bool{}
 	list = slices.DeleteFunc(list, func(m rpc.Map) bool {
 		p := problem{check: text(m, "check"), name: text(m, "name"), text: text(m, "problem")}
-		isDuplicate := known[p] && doctor.OfNodes(doctor.Check(p.check))
+		isDuplicate := known[p] && doctor.IsClusterWide(doctor.Check(p.check))
 		known[p] = true
 		return isDuplicate
 	})

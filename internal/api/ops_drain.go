@@ -17,7 +17,7 @@ import (
 
 // Membership drains the local node or removes it from its cluster. The changes persist across restarts of the
 // daemon.
-type Place interface {
+type Membership interface {
 	// Drain makes the cluster move its managed processes off this node until Undrain is called. It returns the
 	// processes that were running when the drain began.
 	Drain(ctx context.Context) (processes []string, err error)
@@ -238,7 +238,7 @@ func (o *operations) awaitDrain(ctx context.Context, t target, names []string) N
 	views, end := o.membership.Watch()
 	defer end()
 	change := NodeChange{Node: t.name, State: nodeDrained}
-	if err := node.Moved(ctx, views, t.identifier); err != nil {
+	if err := node.WaitDrain(ctx, views, t.identifier); err != nil {
 		change.State, change.Error = nodeDraining, err.Error()
 	}
 	change.Processes = o.locateMoved(ctx, t, names)
@@ -312,7 +312,7 @@ func (o *operations) predictMove(
 		return "", err.Error()
 	}
 	var rejections []string
-	for _, item := range value.([]cluster.Prospect) {
+	for _, item := range value.([]cluster.PredictedStart) {
 		if item.Namespec != p.Namespec {
 			continue
 		}
@@ -330,7 +330,7 @@ func (o *operations) predictMove(
 
 // drainedText returns a message for a node that a user has drained, and "" for any other node.
 func drainedText(n *cluster.InstanceView) string {
-	if !n.Spares || n.State != cluster.InstanceRunning {
+	if !n.KeepUnmovable || n.State != cluster.InstanceRunning {
 		return ""
 	}
 	return "it is drained: the cluster starts nothing there until supervisorctl undrain " + n.Nick

@@ -69,7 +69,7 @@ func (o *operations) selectNames(a rpc.Args, known func(name string) bool) (list
 		case !pattern.Is(name) && !known(name):
 			return nil, rpc.NewFault(rpc.BadName, out+name)
 		}
-		for _, form := range pattern.Whole(name) {
+		for _, form := range pattern.ExpandGroup(name) {
 			list = append(list, out+form)
 		}
 	}
@@ -82,7 +82,7 @@ func parseTimeRange(a rpc.Args) (since, until time.Time, err error) {
 	now, ends := time.Now(), [2]time.Time{}
 	for i, name := range []string{"since", "until"} {
 		if text := optionValue[string](a, name); text != "" {
-			ends[i], err = timespec.End(text, ends[0], now)
+			ends[i], err = timespec.ParseEnd(text, ends[0], now)
 			if err != nil {
 				return since, until, rpc.NewFault(rpc.IncorrectParameters, name+": "+err.Error())
 			}
@@ -138,8 +138,8 @@ func (o *operations) queryHistory(ctx context.Context, a rpc.Args) ([]history.Re
 	}
 	names, err := o.selectNames(a, func(name string) bool {
 		return len(o.history.Select(history.Query{
-			Most: 1,
-			Keep: func(r *history.Record) bool {
+			Limit: 1,
+			Filter: func(r *history.Record) bool {
 				// A record of a call that failed with BAD_NAME does not prove that the name ever existed.
 				return r.Name == name && !strings.HasPrefix(r.Result, rpc.FaultName(rpc.BadName))
 			},
@@ -151,20 +151,20 @@ func (o *operations) queryHistory(ctx context.Context, a rpc.Args) ([]history.Re
 	by := optionValue[string](a, "by")
 	client := caller.From(ctx)
 	q := history.Query{
-		Most:  optionValue[int](a, "n"),
+		Limit: optionValue[int](a, "n"),
 		After: optionValue[int](a, "after"),
 		Since: since,
 		Until: until,
-		Keep: func(r *history.Record) bool {
+		Filter: func(r *history.Record) bool {
 			return (by == "" || r.User == by) && (len(names) == 0 || names.Has(r.Name)) &&
-				(client.Programs == "" || r.Name != "" && client.May(r.Name))
+				(client.Programs == "" || r.Name != "" && client.MayAccess(r.Name))
 		},
 	}
-	if q.Most < 0 {
+	if q.Limit < 0 {
 		return nil, rpc.NewFault(rpc.IncorrectParameters, "n is less than 0")
 	}
-	if q.Most == 0 && q.After == 0 && since.IsZero() && until.IsZero() {
-		q.Most = defaultRecords
+	if q.Limit == 0 && q.After == 0 && since.IsZero() && until.IsZero() {
+		q.Limit = defaultRecords
 	}
 	waiting, end := context.WithTimeout(ctx, time.Duration(min(optionValue[int](a, "wait"), maxWait))*time.Second)
 	defer end()

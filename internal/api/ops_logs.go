@@ -76,7 +76,7 @@ func (o *operations) logs(ctx context.Context) *output.Logs {
 	l := &output.Logs{Node: o.history.Node(), Marks: o.marks}
 	for _, p := range o.sup.Processes() {
 		name := p.Info.Namespec().String()
-		if !client.May(name) {
+		if !client.MayAccess(name) {
 			continue
 		}
 		// The stdout of an event listener carries the listener protocol, not log output.
@@ -121,13 +121,13 @@ func (o *operations) logQuery(a rpc.Args) (q output.Query, err error) {
 	if stdout != stderr {
 		q.Stream = map[bool]string{true: "stdout", false: "stderr"}[stdout]
 	}
-	q.Most = -1
+	q.Limit = -1
 	if limit, given, err := parseLineLimit(a); err != nil {
 		return q, err
 	} else if given {
-		q.Most = limit
+		q.Limit = limit
 	} else if q.Since.IsZero() && q.Until.IsZero() && q.Grep == nil {
-		q.Most = defaultLines
+		q.Limit = defaultLines
 	}
 	return q, nil
 }

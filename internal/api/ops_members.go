@@ -42,7 +42,7 @@ func memberMethods(deps Deps) []rpc.Method {
 				rpc.Param{Name: "uses", Kind: rpc.Int, Default: tokenUses, Doc: "how many hosts may join with it"}),
 			Result: rpc.Result{Kind: rpc.String, Doc: "the token", Type: ""},
 			Fn: func(_ context.Context, a rpc.Args) (any, error) {
-				life, err := timespec.Span(optionValue[string](a, "expires"))
+				life, err := timespec.ParseDuration(optionValue[string](a, "expires"))
 				if err != nil {
 					return nil, rpc.NewFault(rpc.IncorrectParameters, "expires: "+err.Error())
 				}

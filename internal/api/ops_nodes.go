@@ -62,7 +62,7 @@ func (o *operations) resolveTargets(names []any) ([]target, error) {
 			case i.Identifier == view.Self.Identifier:
 				t.identifier = ""
 			case !isReachable(i):
-				t.problem = cmp.Or(i.Absence.Clause(), "it is "+i.State.String())
+				t.problem = cmp.Or(i.DownReason.Clause(), "it is "+i.State.String())
 			}
 			if !slices.ContainsFunc(list, func(known target) bool { return known.name == t.name }) {
 				list = append(list, t)
@@ -108,7 +108,7 @@ func (o *operations) callOn(ctx context.Context, t target, method string, args [
 	if err != nil {
 		return nil, err
 	}
-	return node.Plain(value)
+	return node.NormalizeValue(value)
 }
 
 // forwardCall implements ops.on. The caller must have permission for the method on this node too, so that

@@ -94,7 +94,7 @@ func (o *operations) plan(ctx context.Context, cfg *config.Config) ([]PlanStep, 
 	}
 	steps := PlanSteps(o.history.Node(), planned)
 	if o.running != nil {
-		for _, p := range config.Waiting(o.running, cfg) {
+		for _, p := range config.PendingRestart(o.running, cfg) {
 			name := "[" + p.Section + "]"
 			if len(steps) == 0 || steps[len(steps)-1].Name != name {
 				steps = append(steps, PlanStep{Node: o.history.Node(), Name: name, Action: reloadAction})

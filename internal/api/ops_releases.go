@@ -89,7 +89,7 @@ func releaseMethods(r Rollouts) []rpc.Method {
 					return nil, rpc.NewFault(rpc.IncorrectParameters,
 						"back is needed; a new release comes by PUT /ops/releases/NAME")
 				}
-				return r.DeployBack(ctx, a.String(0), number, o)
+				return r.RollBackRelease(ctx, a.String(0), number, o)
 			},
 		},
 	}

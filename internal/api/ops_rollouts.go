@@ -20,7 +20,7 @@ type Rollouts interface {
 	Fleet(context.Context) FleetStatus
 	// RollBackRelease starts the roll-out of a retained version of a release, or aborts the roll-out in
 	// progress. The number 0 selects the previous version.
-	DeployBack(ctx context.Context, name string, number int, o RolloutOptions) (Rollout, error)
+	RollBackRelease(ctx context.Context, name string, number int, o RolloutOptions) (Rollout, error)
 	// Releases returns the status of the named releases. Without names, it returns all releases that the caller
 	// may access.
 	Releases(ctx context.Context, names []string) (ReleaseStatus, error)
@@ -45,7 +45,7 @@ type LocalVersion struct {
 	State string
 	// Participates is true if the node takes part in the roll-outs of Subject. Otherwise the other fields are
 	// zero.
-	Takes bool
+	Participates bool
 	// Number is the number of the version in use, or 0 if there is none.
 	Number int
 	// Behind is true if the node lacks the version that the cluster has agreed on.
@@ -89,8 +89,8 @@ func RolloutOf(r rollout.Rollout) Rollout {
 		Text:      r.Cause(),
 		State:     r.State(),
 		Failing:   r.Failing,
-		Withdrawn: rollout.Reverting <= r.Phase && r.Phase <= rollout.Failed,
-		Lines:     r.Lines(),
+		Withdrawn: rollout.RollingBack <= r.Phase && r.Phase <= rollout.RollbackFailed,
+		Lines:     r.ProgressLines(),
 	}
 	if r.Subject.Kind() == rollout.Set {
 		result.Set = r.To.Number
@@ -162,10 +162,10 @@ func rolloutMethods(r Rollouts) []rpc.Method {
 			rpc.Param{Name: "seen", Kind: rpc.Int, Doc: "how many lines the client has"}),
 		Result: rpc.Result{Kind: rpc.Struct, Doc: "the roll-out with all its lines so far", Type: Rollout{}},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-			subject := rollout.Of(rollout.Set, optionValue[string](a, "set"))
+			subject := rollout.NewSubject(rollout.Set, optionValue[string](a, "set"))
 			release := optionValue[string](a, "release")
 			if release != "" {
-				subject = rollout.Of(rollout.Release, release)
+				subject = rollout.NewSubject(rollout.Release, release)
 			}
 			if caller.From(ctx).Programs != "" {
 				if release == "" {

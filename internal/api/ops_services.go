@@ -70,7 +70,7 @@ func (o *operations) endpoints(client caller.Caller, wanted []any) ([]discovery.
 	if len(wanted) == 0 && len(found) == 0 && (snapshot.HasStrangers || len(snapshot.Doubtful) > 0) {
 		return nil, unknownEndpoints("all services")
 	}
-	return slices.DeleteFunc(found, func(e discovery.Endpoint) bool { return !client.May(e.Name) }), nil
+	return slices.DeleteFunc(found, func(e discovery.Endpoint) bool { return !client.MayAccess(e.Name) }), nil
 }
 
 func unknownEndpoints(of string) error {

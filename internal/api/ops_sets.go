@@ -16,7 +16,7 @@ type SetRequest struct {
 	// Files maps file names to their content. It is nil for a rollback to a retained version.
 	Files map[string][]byte
 	// RollbackTo is the number of the retained version to roll back to. 0 selects the previous version.
-	Back int
+	RollbackTo int
 	// Plan is the ID of the plan that the user has reviewed, or "" if there is none.
 	Plan string
 }
@@ -141,21 +141,21 @@ const noRollback = -1
 
 func parseSetRequest(a rpc.Args) (q SetRequest, err error) {
 	q = SetRequest{
-		Name: optionValue[string](a, "set"),
-		Back: optionValue[int](a, "back"),
-		Plan: optionValue[string](a, "plan"),
+		Name:       optionValue[string](a, "set"),
+		RollbackTo: optionValue[int](a, "back"),
+		Plan:       optionValue[string](a, "plan"),
 	}
 	q.RolloutOptions, err = parseRolloutOptions(a)
 	if err != nil {
 		return q, err
 	}
-	if q.Back < 0 || len(a.Struct(1)) > 0 {
+	if q.RollbackTo < 0 || len(a.Struct(1)) > 0 {
 		q.Files = map[string][]byte{}
 		for _, file := range a.Struct(1) {
 			data, binary := file.Value.([]byte)
 			text, plain := file.Value.(string)
 			q.Files[file.Name] = append(data, text...)
-			if !binary && !plain || q.Back >= 0 {
+			if !binary && !plain || q.RollbackTo >= 0 {
 				return q, rpc.NewFault(rpc.IncorrectParameters, "give either back, or files that are strings or base64")
 			}
 		}

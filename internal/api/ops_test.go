@@ -218,7 +218,7 @@ func TestWhyWhereItRuns(t *testing.T) {
 	d, w, _ := newOpsWorld(t)
 	w.calls = func(string, []any) (any, error) {
 		record := rpc.Map{
-			{Name: "time", Value: history.At(time.Now().Add(time.Hour))},
+			{Name: "time", Value: history.FormatTime(time.Now().Add(time.Hour))},
 			{Name: "kind", Value: "process"},
 			{Name: "text", Value: "cat is STOPPED"},
 		}

@@ -64,12 +64,12 @@ func (o *operations) tokenMethods() []rpc.Method {
 						Name:     t.Name,
 						Role:     t.Role,
 						Programs: strings.Join(t.Programs, ","),
-						Created:  history.At(t.Created),
+						Created:  history.FormatTime(t.Created),
 						By:       t.By,
 						Node:     t.Node,
 					}
 					if !t.Expires.IsZero() {
-						i.Expires = history.At(t.Expires)
+						i.Expires = history.FormatTime(t.Expires)
 					}
 					all = append(all, i)
 				}
@@ -123,7 +123,7 @@ func (o *operations) createToken(ctx context.Context, a rpc.Args) (any, error) {
 		return nil, invalid("programs: an admin has all of them")
 	}
 	if text := option("expires").(string); text != "" {
-		span, err := timespec.Span(text)
+		span, err := timespec.ParseDuration(text)
 		if err != nil {
 			return nil, invalid("expires: " + text + " is no time such as 12h or 30d")
 		}

@@ -104,9 +104,9 @@ func (o *operations) explain(ctx context.Context, name string, localOnly bool) (
 	lines = append(lines, describeLease(o.owners, ns)...)
 	lines = append(lines, o.explainStoppedSchedule(ns)...)
 	if clusterProcess != nil {
-		for _, p := range doctor.Member(view, view.Application(ns.Group), clusterProcess, now) {
+		for _, p := range doctor.ClusterProcess(view, view.Application(ns.Group), clusterProcess, now) {
 			if p.Check == doctor.Conflict || p.Check == doctor.Missing {
-				lines = append(lines, p.Problem+": "+p.Cure)
+				lines = append(lines, p.Problem+": "+p.Hint)
 			}
 		}
 	}
@@ -141,10 +141,10 @@ func (o *operations) findCauses(ctx context.Context, name string) []history.Reco
 	client := caller.From(ctx)
 	groupName := process.Namespec{Group: ns.Group}.String()
 	records := o.history.Select(history.Query{
-		Most: 5 * maxCauses,
-		Keep: func(r *history.Record) bool {
+		Limit: 5 * maxCauses,
+		Filter: func(r *history.Record) bool {
 			return r.Name == name || r.Kind != history.Process && (r.Name == groupName || r.Name == ns.Group) &&
-				client.May(r.Name)
+				client.MayAccess(r.Name)
 		},
 	})
 	causes, begin := []history.Record{}, ""
@@ -154,14 +154,14 @@ func (o *operations) findCauses(ctx context.Context, name string) []history.Reco
 		}
 		causes = append(causes, r)
 		if r.First {
-			begin = history.At(r.When().Add(-causeLookback))
+			begin = history.FormatTime(r.When().Add(-causeLookback))
 		}
 	}
 	// In a crash loop, automatic restarts fill the list. The record of the original start is added anyway.
 	if len(causes) == maxCauses && !slices.ContainsFunc(causes, isInitialStart) {
 		first := o.history.Select(history.Query{
-			Most: 1,
-			Keep: func(r *history.Record) bool { return r.Name == name && isInitialStart(*r) },
+			Limit:  1,
+			Filter: func(r *history.Record) bool { return r.Name == name && isInitialStart(*r) },
 		})
 		causes = append(causes[:maxCauses-len(first)], first...)
 	}
@@ -209,7 +209,7 @@ func (o *operations) summarize(ctx context.Context, p *supervisor.Process, now t
 		} else if i.Waiting != "" {
 			reasons = append(reasons, "waits for "+i.Waiting)
 		}
-		if how := doctor.Ending(i); how != "" {
+		if how := doctor.DescribeExit(i); how != "" {
 			reasons = append(reasons, how)
 		}
 		if by := i.Cause.By.String(); by != "" && i.State == process.Stopped && !i.Stop.IsZero() {
@@ -250,15 +250,15 @@ func (o *operations) summarize(ctx context.Context, p *supervisor.Process, now t
 	if hint := doctor.DenialHint(&p.Spec.Protection, slices.Concat(output, []string{i.SpawnErr})); hint != "" {
 		lines = append(lines, hint)
 	}
-	if lost := o.sup.Lost(i.Namespec()); lost != "" {
+	if lost := o.sup.LogProblem(i.Namespec()); lost != "" {
 		lines = append(lines, "its output is lost: "+lost)
 	}
 	for _, problem := range doctor.UnenforcedLimits(p) {
-		lines = append(lines, problem.Problem+": "+problem.Cure)
+		lines = append(lines, problem.Problem+": "+problem.Hint)
 	}
 	for _, p := range doctor.Survivors(o.sup.Survivors()) {
 		if p.Name == i.Namespec().String() {
-			lines = append(lines, p.Problem+": "+p.Cure)
+			lines = append(lines, p.Problem+": "+p.Hint)
 		}
 	}
 	return lines
@@ -277,7 +277,7 @@ func (o *operations) explainNode(ctx context.Context, view *cluster.View, name s
 		switch {
 		case i.TickAt.IsZero():
 			line += ": nothing was heard of it yet"
-		case i.Absence.Planned():
+		case i.DownReason.IsPlanned():
 			line += ", and was last heard at " + formatTime(i.TickAt, now)
 		default:
 			line += ": nothing was heard of it since " + formatTime(i.TickAt, now)
@@ -285,8 +285,8 @@ func (o *operations) explainNode(ctx context.Context, view *cluster.View, name s
 	}
 	lines := []string{line}
 	for _, p := range o.examine(ctx) {
-		if p.Name == i.Nick && doctor.OfNodes(p.Check) {
-			lines = append(lines, p.Problem+": "+p.Cure)
+		if p.Name == i.Nick && doctor.IsClusterWide(p.Check) {
+			lines = append(lines, p.Problem+": "+p.Hint)
 		}
 	}
 	w.Text = strings.Join(append(lines, formatCauses(w.Causes, now, true)...), "\n")

@@ -31,7 +31,7 @@ func findAbsentCopy(view *cluster.View, p *cluster.ProcessView, responders []tar
 	if p == nil || slices.ContainsFunc(p.Running, hasAnswered) {
 		return nil
 	}
-	at := doctor.Last(p)
+	at := doctor.LatestCopy(p)
 	if at == nil && !hasState && len(p.Infos) > 0 { // The process was never started, and only absent nodes have it.
 		at = &p.Infos[0]
 	}
@@ -56,7 +56,7 @@ func (c *absentCopy) headline(p *cluster.ProcessView, loss []history.Record, now
 	case info.SpawnErrKind == process.SpawnErrNodeLost:
 		since = c.node.TickAt
 	case info.State.IsStopped():
-		since, ending = fromEpoch(info.Stop), doctor.EndingAt(c.at)
+		since, ending = fromEpoch(info.Stop), doctor.DescribeExitAt(c.at)
 	default:
 		since = fromEpoch(info.Start)
 	}
@@ -69,10 +69,10 @@ func (c *absentCopy) headline(p *cluster.ProcessView, loss []history.Record, now
 		text += ending + ", and "
 	}
 	text += "its node " + cmp.Or(c.node.Nick, c.node.Identifier)
-	if c.node.Absence.Kind == cluster.Present {
+	if c.node.DownReason.Kind == cluster.Present {
 		return text + " does not answer, so this is the last known state"
 	}
-	return text + " " + c.node.Absence.String()
+	return text + " " + c.node.DownReason.String()
 }
 
 // fromEpoch converts seconds since the Unix epoch. It returns the zero Time for 0.
@@ -86,7 +86,7 @@ func fromEpoch(seconds float64) time.Time {
 // findLoss returns the history record of the current outage of a node, or an empty list. The node that was the
 // Master at that time wrote the record, so findLoss also queries the peers.
 func (o *operations) findLoss(ctx context.Context, node *cluster.InstanceView, peers []target) []history.Record {
-	if node.Absence.Kind != cluster.WasLost {
+	if node.DownReason.Kind != cluster.WasLost {
 		return nil
 	}
 	records := o.findCauses(ctx, node.Nick)

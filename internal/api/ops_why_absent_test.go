@@ -15,13 +15,13 @@ import (
 // absentWorld is an opsWorld in which n3 has a copy of the process "idle".
 type absentWorld struct {
 	opsWorld
-	absence cluster.Absence
+	absence cluster.DownReason
 	info    cluster.ProcessInfo
 }
 
 func (w *absentWorld) View() *cluster.View {
 	v := w.opsWorld.View()
-	v.Instances[2].Absence = w.absence
+	v.Instances[2].DownReason = w.absence
 	p := &cluster.ProcessView{
 		Namespec: process.ParseNamespec("idle"),
 		Shown:    w.info.State,
@@ -33,10 +33,10 @@ func (w *absentWorld) View() *cluster.View {
 
 func TestWhyOnAbsentNode(t *testing.T) {
 	const idleCopy = "[program:idle]\ncommand=cat\nautostart=false\n"
-	lost := cluster.Absence{Kind: cluster.WasLost, Reason: "it does not answer"}
+	lost := cluster.DownReason{Kind: cluster.WasLost, Reason: "it does not answer"}
 	for _, tt := range []struct {
 		name, config string
-		absence      cluster.Absence
+		absence      cluster.DownReason
 		info         cluster.ProcessInfo
 		want         string // want is the expected end of the first line.
 	}{
@@ -51,7 +51,7 @@ func TestWhyOnAbsentNode(t *testing.T) {
 			want: ": exit status 3, and its node n3 is lost: it does not answer",
 		},
 		{
-			name: "shut down", config: idleCopy, absence: cluster.Absence{Kind: cluster.WasShutDown},
+			name: "shut down", config: idleCopy, absence: cluster.DownReason{Kind: cluster.WasShutDown},
 			info: cluster.ProcessInfo{State: process.Stopped, Start: 1, Stop: 2},
 			want: ": its node n3 was shut down",
 		},
@@ -66,7 +66,7 @@ func TestWhyOnAbsentNode(t *testing.T) {
 			want: "idle is STOPPED: its node n3 is lost: it does not answer",
 		},
 		{
-			name: "never started anywhere", config: idleCopy, absence: cluster.Absence{Kind: cluster.WasShutDown},
+			name: "never started anywhere", config: idleCopy, absence: cluster.DownReason{Kind: cluster.WasShutDown},
 			info: cluster.ProcessInfo{State: process.Stopped},
 			want: "no user has started it, and it has autostart=false",
 		},
@@ -82,7 +82,7 @@ func TestWhyOnAbsentNode(t *testing.T) {
 				causes := []any{}
 				if args[0] == "n3" {
 					causes = append(causes, rpc.Map{
-						{Name: "time", Value: history.At(time.Now())},
+						{Name: "time", Value: history.FormatTime(time.Now())},
 						{Name: "event", Value: string(history.EventNodeLost)},
 						{Name: "text", Value: "the record of the loss"},
 					})

@@ -67,7 +67,7 @@ type processesByNode map[string][]string
 func allNodes(c call) processesByNode {
 	nodes := processesByNode{}
 	for _, node := range c.view.Instances {
-		if node.Standing != cluster.Gone {
+		if node.Availability != cluster.Gone {
 			nodes[node.Identifier] = nil
 		}
 	}
@@ -134,7 +134,7 @@ func (c call) candidates(regex string) (found []*cluster.ProcessView) {
 	for _, app := range c.view.Applications {
 		for _, p := range app.Processes {
 			name := p.Namespec.String()
-			if !p.State.IsRunning() && client.May(name) && matches(name) {
+			if !p.State.IsRunning() && client.MayAccess(name) && matches(name) {
 				found = append(found, p)
 			}
 		}

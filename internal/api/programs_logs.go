@@ -129,11 +129,11 @@ func (p *programs) readLog(c event.Channel) handlerFunc {
 	return func(_ context.Context, a rpc.Args) (any, error) {
 		ns := process.ParseNamespec(a.String(0))
 		part, err := p.sup.ReadLog(ns, c, a.Int64(1), a.Int64(2))
-		if refused := safepath.Refusal(err); refused != nil {
+		if refused := safepath.AsRefused(err); refused != nil {
 			return nil, rpc.NewFault(rpc.Failed, a.String(0)+"; "+refused.Error())
 		}
 		if errors.Is(err, logfile.ErrFailed) {
-			if path, err := p.sup.LogPath(ns, c); err == nil && !logfile.Kept(path) {
+			if path, err := p.sup.LogPath(ns, c); err == nil && !logfile.IsPersistent(path) {
 				return nil, rpc.NewFault(rpc.Failed, a.String(0)+"; "+describeUnreadableLog(path))
 			}
 		}
@@ -152,7 +152,7 @@ func describeUnreadableLog(path string) string {
 func (p *programs) tailLog(c event.Channel) handlerFunc {
 	return func(_ context.Context, a rpc.Args) (any, error) {
 		part, next, overflow, err := p.sup.TailLog(process.ParseNamespec(a.String(0)), c, a.Int64(1), a.Int64(2))
-		if refused := safepath.Refusal(err); refused != nil {
+		if refused := safepath.AsRefused(err); refused != nil {
 			return nil, rpc.NewFault(rpc.Failed, a.String(0)+"; "+refused.Error())
 		}
 		end := []any{"", rpc.Integer(next), overflow}

@@ -134,14 +134,14 @@ func (o *operations) checkScope(client caller.Caller, m *rpc.Method, a rpc.Args)
 			named = true
 			// The cluster acts on the whole group, so the caller needs access to all of its processes.
 			if ns.WholeGroup() && m.Access != rpc.Read && strings.HasPrefix(m.Name, "supvisors.") {
-				isAllowed = client.MayAll(ns.Group)
+				isAllowed = client.MayAccessAll(ns.Group)
 			} else {
 				isAllowed = o.mayAccess(client, text)
 			}
 		case programParam.Name:
 			named, isAllowed = true, o.mayAccessProgram(client, text)
 		case applicationParam.Name:
-			named, isAllowed = true, client.MayAll(text)
+			named, isAllowed = true, client.MayAccessAll(text)
 		}
 		if !isAllowed {
 			return false, outOfScopeFault(text)
@@ -154,7 +154,7 @@ func (o *operations) checkScope(client caller.Caller, m *rpc.Method, a rpc.Args)
 // group. A permitted name is accepted even if no such process exists.
 func (o *operations) mayAccess(client caller.Caller, name string) bool {
 	ns := process.ParseNamespec(name)
-	if client.May(ns.String()) {
+	if client.MayAccess(ns.String()) {
 		return true
 	}
 	g, err := o.sup.Group(ns.Group)
@@ -162,7 +162,7 @@ func (o *operations) mayAccess(client caller.Caller, name string) bool {
 		return false
 	}
 	return slices.ContainsFunc(g.Processes, func(p supervisor.Process) bool {
-		return client.May(p.Info.Namespec().String())
+		return client.MayAccess(p.Info.Namespec().String())
 	})
 }
 
@@ -172,12 +172,12 @@ func (o *operations) mayAccessProgram(client caller.Caller, program string) bool
 	for _, p := range o.sup.Processes() {
 		if p.Spec.Program == program {
 			found = true
-			if !client.May(p.Info.Namespec().String()) {
+			if !client.MayAccess(p.Info.Namespec().String()) {
 				return false
 			}
 		}
 	}
-	return found || client.May(program)
+	return found || client.MayAccess(program)
 }
 
 func outOfScopeFault(name string) error {
@@ -206,7 +206,7 @@ func filterByScope(value, kind any, client caller.Caller) any {
 			}
 			item = typed.Elem().Interface()
 		}
-		if name, about := subjectName(item); about && name != "" && client.May(name) {
+		if name, about := subjectName(item); about && name != "" && client.MayAccess(name) {
 			visible = reflect.Append(visible, list.Index(i))
 		}
 	}
@@ -215,7 +215,7 @@ func filterByScope(value, kind any, client caller.Caller) any {
 
 // MessageFilter returns a function that reports whether the caller may receive a JSON message of the event
 // interface. It returns nil if the caller may receive all messages.
-func MessagesOf(client caller.Caller) func(body []byte) bool {
+func MessageFilter(client caller.Caller) func(body []byte) bool {
 	if client.Programs == "" {
 		return nil
 	}
@@ -232,11 +232,11 @@ func MessagesOf(client caller.Caller) func(body []byte) bool {
 		}
 		switch {
 		case about.Namespec != "":
-			return client.May(process.ParseNamespec(about.Namespec).String())
+			return client.MayAccess(process.ParseNamespec(about.Namespec).String())
 		case about.Application != "":
-			return client.May(process.Namespec{Group: about.Application, Process: about.Process}.String())
+			return client.MayAccess(process.Namespec{Group: about.Application, Process: about.Process}.String())
 		case about.Group != "":
-			return client.May(process.Namespec{Group: about.Group, Process: about.Name}.String())
+			return client.MayAccess(process.Namespec{Group: about.Group, Process: about.Name}.String())
 		}
 		// The message is about a node, not about a process.
 		return true

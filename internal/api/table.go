@@ -32,7 +32,7 @@ type Deps struct {
 	Log *supervisor.ActivityLog
 
 	// Marks records when the lines of logs without timestamps were written. It is nil if the times are unknown.
-	Marks *logfile.Marks
+	Marks *logfile.TimeIndex
 	// History is the log of past events. If it is nil, ops.history, ops.why and most other ops.* queries are
 	// not registered.
 	History *history.Log
@@ -62,7 +62,7 @@ type Deps struct {
 	// otherwise. It may be nil.
 	CatchUp func() string
 	// Binary describes the executable that the daemon is running.
-	Image func() Image
+	Binary func() Binary
 	// Upgrade requests an in-place upgrade to the binary at path. An empty path selects the path from which the
 	// daemon was started. Upgrade returns nil once the checks have passed and the upgrade will be attempted. If
 	// Upgrade is nil, ops.info, ops.upgrade and the methods that use Members are not registered.
@@ -81,7 +81,7 @@ type Deps struct {
 	Members Members
 	// Membership drains or removes this node. If it is nil, ops.drain, ops.undrain and ops.remove_node are not
 	// registered.
-	Place Place
+	Membership Membership
 	// Cluster is nil if the configuration has no [rpcinterface:supvisors] section. The supvisors.* methods are
 	// then not registered.
 	Cluster Cluster
@@ -142,7 +142,7 @@ func Table(deps Deps) (*rpc.Table, error) {
 	if deps.Receivers != nil {
 		methods = append(methods, notifyMethods(deps.Receivers)...)
 	}
-	if deps.Place != nil {
+	if deps.Membership != nil {
 		methods = append(methods, ops.drainMethods()...)
 	}
 	for i := range methods {
@@ -156,7 +156,7 @@ func Table(deps Deps) (*rpc.Table, error) {
 	table.Guard = func(ctx context.Context, m *rpc.Method) error {
 		if (strings.HasPrefix(m.Name, "supervisor.") || m.Name == "ops.upgrade" || m.Name == "ops.updateGroup") &&
 			deps.Supervisor.State() < supervisor.Running {
-			return asFault(supervisor.ErrEnding)
+			return asFault(supervisor.ErrShuttingDown)
 		}
 		return nil
 	}
@@ -182,7 +182,7 @@ func (o *operations) wrapHandler(m rpc.Method) handlerFunc {
 		return value, nil
 	}
 	return func(ctx context.Context, a rpc.Args) (any, error) {
-		if caller.From(ctx).Door == caller.MCP {
+		if caller.From(ctx).API == caller.MCP {
 			return o.withoutSecrets(ctx, func(ctx context.Context) (any, error) { return serve(ctx, a) })
 		}
 		return serve(ctx, a)
@@ -194,7 +194,7 @@ func (o *operations) wrapHandler(m rpc.Method) handlerFunc {
 func (o *operations) addGroupHint(ctx context.Context, err error) error {
 	fault := rpc.AsFault(err)
 	client := caller.From(ctx)
-	if fault.Code != rpc.BadName || client.Door != caller.REST || client.Programs != "" {
+	if fault.Code != rpc.BadName || client.API != caller.REST || client.Programs != "" {
 		return err
 	}
 	name := strings.TrimPrefix(fault.Text, "BAD_NAME: ")

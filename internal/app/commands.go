@@ -29,7 +29,7 @@ var commands = map[string]func(args []string, stdout, stderr io.Writer) int{
 	},
 	"import": func(args []string, stdout, stderr io.Writer) int { return importer.Main(args[2:], stdout, stderr) },
 	"cluster": func(args []string, stdout, stderr io.Writer) int {
-		return join.Found(args[2:], os.Stdin, stdout, stderr)
+		return join.InitCluster(args[2:], os.Stdin, stdout, stderr)
 	},
 	"join": func(args []string, stdout, stderr io.Writer) int {
 		return join.Main(args[2:], os.Stdin, stdout, stderr)

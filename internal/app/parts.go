@@ -200,7 +200,7 @@ func (w wiring) openNode(store *storageParts) (*nodeParts, error) {
 	if err := w.opener.Open(node.clusterNode); err != nil {
 		return nil, err
 	}
-	node.service.Place = node.clusterNode.Place()
+	node.service.Membership = node.clusterNode.Place()
 	node.service.CheckRestarts = node.clusterNode.CheckRestarts
 	node.service.AuthorizeOnPeer = node.cluster.Authorize
 	return node, nil
@@ -242,7 +242,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 	}
 
 	service := node.service
-	service.Image = w.env.DescribeBinary
+	service.Binary = w.env.DescribeBinary
 	service.Upgrade = w.env.Upgrade
 	service.Rollouts = rollouts
 	service.CatchUp = rollouts.DescribeCatchUp
@@ -376,7 +376,7 @@ func (w wiring) openClientAPIs(store *storageParts, node *nodeParts, methods *ap
 		Cluster:    node.cluster,
 		Supervisor: node.manager.Supervisor(),
 		Rollouts:   rollouts,
-		Theme:      dashboard.Look{Name: name, Icon: icon, Styles: styles},
+		Theme:      dashboard.Theme{Name: name, Icon: icon, Styles: styles},
 	})
 	if err := w.opener.Open(dashboardPart); err != nil {
 		return err

@@ -76,7 +76,7 @@ func require(h http.Handler, l config.Login, json bool) http.Handler {
 	return (&Authenticator{
 		Gate:  NewGate(func(context.Context, string, string, bool) {}),
 		Login: l,
-	}).Protect(h, Route{JSON: json, Judges: true})
+	}).Protect(h, Route{JSON: json, AuthorizesItself: true})
 }
 
 // A wrong login is recorded in the audit log, but a request without credentials is not.

@@ -27,9 +27,9 @@ type Authenticator struct {
 	// Unix is true for a Unix socket, where the file mode decides which users may connect.
 	Unix bool
 	// AlwaysRequiresLogin makes a TCP port require a login even if the node has no users.
-	Guarded bool
+	AlwaysRequiresLogin bool
 	// IsLoginOptional lets clients omit the username and password that are configured for this listener.
-	Optional bool
+	IsLoginOptional bool
 	// Hosts lists the host names that browsers may use while no login is required. Nil allows all names.
 	Hosts *KnownHosts
 }
@@ -37,7 +37,7 @@ type Authenticator struct {
 // A Route describes how the requests for one HTTP handler are authenticated and authorized.
 type Route struct {
 	// API is the interface that the route belongs to, such as REST or XML-RPC.
-	Door caller.Door
+	API caller.API
 	// JSON makes rejections use a JSON body, for clients that are programs.
 	JSON bool
 	// SameSite rejects cross-origin browser requests unless they are read-only. If it is false, the handler
@@ -45,12 +45,12 @@ type Route struct {
 	SameSite bool
 	// AuthorizesItself is true if the handler checks the caller's role and programs. Otherwise changes need the
 	// admin role (see [Operable]), and users who are limited to some programs are rejected.
-	Judges bool
+	AuthorizesItself bool
 	// HasAPIKeys is true if the handler has its own API keys. Requests without a login are then passed to the
 	// handler, which must authenticate them itself.
-	Keys bool
+	HasAPIKeys bool
 	// NeedsVerifiedCaller restricts the route to verified callers; see [RequireVerified].
-	Verified bool
+	NeedsVerifiedCaller bool
 	// Origins lists the origins that are exempt from SameSite. It comes from the option cors_origins.
 	Origins []string
 	// Wait, if not nil, is called before the handler and may block to delay the request.
@@ -74,7 +74,7 @@ func (a *Authenticator) Protect(h http.Handler, route Route) http.Handler {
 			rejected.write(w)
 			return
 		}
-		ctx := Limited(caller.Noting(r.Context(), client))
+		ctx := WithRoleLimit(caller.WithRequest(r.Context(), client))
 		stop := func() bool { return true }
 		if !a.isVerifiedLogin(login) {
 			request := r
@@ -118,18 +118,18 @@ func (a *Authenticator) authenticate(
 	r *http.Request, route *Route,
 ) (client caller.Caller, login *principal, rejected *rejection) {
 	client = a.identifyPeer(r)
-	client.Door = route.Door
+	client.API = route.API
 	if r.UserAgent() == caller.MCPAgent {
-		client.Door = caller.MCP
+		client.API = caller.MCP
 	}
 	name, password := parseCredentials(r)
 	users := a.users.Load().byName
-	if !a.requiresLogin(users, name, password, route.Keys) {
+	if !a.requiresLogin(users, name, password, route.HasAPIKeys) {
 		// Only browsers are checked, because DNS rebinding cannot make other programs send requests.
-		if a.Hosts != nil && !route.Keys && isBrowser(r) {
+		if a.Hosts != nil && !route.HasAPIKeys && isBrowser(r) {
 			rejected = a.Hosts.checkHost(r)
 		}
-		client.Anonymous = !a.Unix && !route.Keys
+		client.Anonymous = !a.Unix && !route.HasAPIKeys
 		return client, nil, rejected
 	}
 	account := client.User
@@ -151,10 +151,10 @@ func (a *Authenticator) authenticate(
 		client.Role = m.Role
 		client.Programs, client.Nodes = strings.Join(m.Programs, ","), strings.Join(m.Nodes, ",")
 		// A non-empty role shows the handler that this caller has logged in and needs no API key.
-		if route.Keys && client.Role == "" {
+		if route.HasAPIKeys && client.Role == "" {
 			client.Role = rpc.Admin.Role()
 		}
-	case route.Keys && len(users) == 0:
+	case route.HasAPIKeys && len(users) == 0:
 		client.User = account // The handler rejects the credentials with its own error message.
 	default:
 		rejected = &rejection{status: http.StatusUnauthorized, reason: "Unauthorized", asJSON: route.JSON}
@@ -215,17 +215,17 @@ func (a *Authenticator) requiresLogin(users map[string]*principal, name, passwor
 		return true
 	case keys:
 		return name != "" && name == a.Username || name == config.TokenUser && strings.HasPrefix(password, tokenPrefix)
-	case a.Username+a.Password.Reveal() != "" && !a.Optional, name == config.TokenUser && !a.Tokens.isEmpty():
+	case a.Username+a.Password.Reveal() != "" && !a.IsLoginOptional, name == config.TokenUser && !a.Tokens.isEmpty():
 		return true
 	}
-	return !a.Unix && (a.Guarded || len(users) > 0)
+	return !a.Unix && (a.AlwaysRequiresLogin || len(users) > 0)
 }
 
 // authorize returns the reason why the authenticated caller may not send r to h, or nil if the request is
 // allowed.
 func (route *Route) authorize(r *http.Request, h http.Handler, sites *http.CrossOriginProtection) *rejection {
 	if route.SameSite {
-		if err := sites.Check(r); err != nil && route.Door == caller.REST {
+		if err := sites.Check(r); err != nil && route.API == caller.REST {
 			return &rejection{
 				status: http.StatusForbidden,
 				reason: "a page of another site must not do this",
@@ -235,7 +235,7 @@ func (route *Route) authorize(r *http.Request, h http.Handler, sites *http.Cross
 			return &rejection{status: http.StatusForbidden, reason: err.Error()}
 		}
 	}
-	if route.Judges {
+	if route.AuthorizesItself {
 		return nil
 	}
 	if caller.From(r.Context()).Programs != "" {
@@ -250,7 +250,7 @@ func (route *Route) authorize(r *http.Request, h http.Handler, sites *http.Cross
 	if fault := rpc.Permit(r.Context(), need); fault != nil {
 		return &rejection{status: http.StatusForbidden, reason: reasonOf(fault), asJSON: true}
 	}
-	if route.Verified {
+	if route.NeedsVerifiedCaller {
 		if err := RequireVerified(r.Context()); err != nil {
 			return &rejection{status: http.StatusForbidden, reason: reasonOf(err), asJSON: true}
 		}
@@ -292,12 +292,12 @@ func (g *Gate) recordRequest(r *http.Request, route *Route, status int, rejected
 		r.URL.Query().Get("apikey") == ""
 	result := "ok"
 	switch {
-	case !route.Keys && (status != http.StatusForbidden || caller.Note(r.Context())),
+	case !route.HasAPIKeys && (status != http.StatusForbidden || caller.MarkAudited(r.Context())),
 		isReadOnlyRequest(r) && !forbidden,
 		caller.From(r.Context()).Role == "" && precedesKeyCheck(status),
 		lacksCredentials:
 		return
-	case route.Keys && rejected != nil:
+	case route.HasAPIKeys && rejected != nil:
 		result = "FORBIDDEN: " + rejected.reason
 	case status >= http.StatusBadRequest:
 		result = fmt.Sprintf("%d %s", status, http.StatusText(status))
@@ -317,14 +317,14 @@ func precedesKeyCheck(status int) bool {
 
 // LoginStatus is for handlers that have their own API keys. It reports whether the caller has logged in, and
 // whether r is a read-only request of a caller who is not an admin.
-func Known(r *http.Request) (known, readOnly bool) {
+func LoginStatus(r *http.Request) (known, readOnly bool) {
 	role := caller.From(r.Context()).Role
 	return role != "", isReadOnlyRequest(r) && role != rpc.Admin.Role()
 }
 
 // WithRoleLimit returns a context that permits only the RPC methods that the caller's role allows. It returns
 // ctx unchanged if the caller has no role.
-func Limited(ctx context.Context) context.Context {
+func WithRoleLimit(ctx context.Context) context.Context {
 	if role := caller.From(ctx).Role; role != "" {
 		return rpc.WithAccess(ctx, rpc.AccessOf(role))
 	}

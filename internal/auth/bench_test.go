@@ -24,7 +24,7 @@ func BenchmarkCall(b *testing.B) {
 	}
 	call, _ := rpc.EncodeCall("test.getPID")
 	h := (&Authenticator{Gate: NewGate(nil)}).Protect(&rpc.Handler{Table: table},
-		Route{Door: caller.XMLRPC, SameSite: true, Judges: true})
+		Route{API: caller.XMLRPC, SameSite: true, AuthorizesItself: true})
 	body := bytes.NewReader(call)
 	r := httptest.NewRequest(http.MethodPost, rpc.Path, body)
 	r.Header.Set("Content-Length", "1")

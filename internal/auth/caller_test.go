@@ -20,7 +20,7 @@ func TestBy(t *testing.T) {
 	}
 	h := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		client := caller.From(r.Context())
-		fmt.Fprintf(w, "%s by %s", client, client.Door)
+		fmt.Fprintf(w, "%s by %s", client, client.API)
 	})
 	open, closed := config.Login{}, config.Login{
 		Username:         "ops",
@@ -41,7 +41,7 @@ func TestBy(t *testing.T) {
 		{closed, true, "ops", "p", "ops from unix by rest"},
 	} {
 		client, site := http.DefaultClient, "http://localhost"
-		h := (&Authenticator{Gate: NewGate(nil), Login: tt.login, Unix: tt.unix}).Protect(h, Route{Door: caller.REST})
+		h := (&Authenticator{Gate: NewGate(nil), Login: tt.login, Unix: tt.unix}).Protect(h, Route{API: caller.REST})
 		if tt.unix {
 			client = handlertest.ServeUnix(t, h)
 		} else {

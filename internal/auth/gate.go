@@ -68,7 +68,7 @@ func NewGate(record func(ctx context.Context, action, result string, rejected bo
 
 // SetUsers replaces the configured users. It cancels the open requests of each user that was removed or
 // changed. node is the nickname of the local node.
-func (g *Gate) Use(all []config.User, node string) {
+func (g *Gate) SetUsers(all []config.User, node string) {
 	before := g.users.Load().byName
 	updated := map[string]*principal{}
 	onOtherNodes := map[string]bool{}
@@ -92,7 +92,7 @@ func (g *Gate) Use(all []config.User, node string) {
 }
 
 // HasUsers reports whether any [user:NAME] section applies to the node. If so, every TCP port requires a login.
-func (g *Gate) Asks() bool { return len(g.users.Load().byName) > 0 }
+func (g *Gate) HasUsers() bool { return len(g.users.Load().byName) > 0 }
 
 // logIn checks the password of the caller in ctx. It returns the principal, or nil if the login fails. If the
 // user name is locked out, it also returns the remaining time.

@@ -39,7 +39,7 @@ func gateOf(all []config.User) (g *Gate, rejected *[]string) {
 		}
 	})
 	g.Tokens = NewTokens(nil, func([]Token) error { return nil })
-	g.Use(all, "one")
+	g.SetUsers(all, "one")
 	return g, rejected
 }
 
@@ -88,7 +88,7 @@ func TestEntrances(t *testing.T) {
 		{"an open port without users", nobody, Authenticator{}, "", 200, "all"},
 		{"it ignores logins", nobody, Authenticator{}, "rita:x", 200, "all"},
 		{"and tokens, as long as there is none", nobody, Authenticator{}, "Bearer svt_x", 200, "all"},
-		{"a port that is never open", nobody, Authenticator{Guarded: true}, "", 401, "Unauthorized"},
+		{"a port that is never open", nobody, Authenticator{AlwaysRequiresLogin: true}, "", 401, "Unauthorized"},
 		{"an open port with users", g, Authenticator{}, "", 401, "Unauthorized"},
 		{"a reader", g, Authenticator{}, "rita:pw-rita", 200, "rita less than operate"},
 		{"a wrong password", g, Authenticator{}, "rita:pw-otto", 401, "Unauthorized"},
@@ -114,7 +114,7 @@ func TestEntrances(t *testing.T) {
 		{"a socket with a login", g, Authenticator{Unix: true, Login: old}, "", 401, "Unauthorized"},
 	} {
 		tt.at.Gate = tt.gate
-		if code, text, _ := ask(t, tt.at.Protect(whoami, Route{Judges: true}), tt.login); code != tt.code ||
+		if code, text, _ := ask(t, tt.at.Protect(whoami, Route{AuthorizesItself: true}), tt.login); code != tt.code ||
 			text != tt.text {
 			t.Errorf("%s: %d %q, want %d %q", tt.name, code, text, tt.code, tt.text)
 		}
@@ -125,7 +125,7 @@ func TestEntrances(t *testing.T) {
 func TestGuesses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g, rejected := gateOf(users)
-		h := (&Authenticator{Gate: g}).Protect(whoami, Route{Judges: true})
+		h := (&Authenticator{Gate: g}).Protect(whoami, Route{AuthorizesItself: true})
 		status := func(login string) int { code, _, _ := ask(t, h, login); return code }
 		for i := range 9 {
 			if got := status("rita:x"); got != 401 {
@@ -175,7 +175,7 @@ func TestGuessesAtOnce(t *testing.T) {
 		defer telling.Unlock()
 		*rejected = append(*rejected, reason)
 	}
-	h := (&Authenticator{Gate: g}).Protect(whoami, Route{Judges: true})
+	h := (&Authenticator{Gate: g}).Protect(whoami, Route{AuthorizesItself: true})
 	var codes [maxFailures + 3]int
 	var guessing sync.WaitGroup
 	for i := range codes {
@@ -201,16 +201,16 @@ func TestGuessesOfTheOneLogin(t *testing.T) {
 		at          func(g *Gate) http.Handler
 	}{
 		"port": {"ops", "p", func(g *Gate) http.Handler {
-			return (&Authenticator{Gate: g, Login: login}).Protect(whoami, Route{Judges: true})
+			return (&Authenticator{Gate: g, Login: login}).Protect(whoami, Route{AuthorizesItself: true})
 		}},
 		"read only": {"look", "l", func(g *Gate) http.Handler {
 			return (&Authenticator{Gate: g, Login: login}).Protect(whoami, Route{JSON: true})
 		}},
 		"socket": {"ops", "p", func(g *Gate) http.Handler {
-			return (&Authenticator{Gate: g, Login: login, Unix: true}).Protect(whoami, Route{Judges: true})
+			return (&Authenticator{Gate: g, Login: login, Unix: true}).Protect(whoami, Route{AuthorizesItself: true})
 		}},
 		"device API": {"ops", "p", func(g *Gate) http.Handler {
-			return (&Authenticator{Gate: g, Login: login}).Protect(refuses, Route{JSON: true, Keys: true})
+			return (&Authenticator{Gate: g, Login: login}).Protect(refuses, Route{JSON: true, HasAPIKeys: true})
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -239,7 +239,7 @@ func TestGuessesOfTheOneLogin(t *testing.T) {
 // A login with an unknown name takes as long as one with a known name, because both compare a bcrypt hash.
 func TestUnknownUser(t *testing.T) {
 	g, _ := gateOf(users)
-	h := (&Authenticator{Gate: g}).Protect(whoami, Route{Judges: true})
+	h := (&Authenticator{Gate: g}).Protect(whoami, Route{AuthorizesItself: true})
 	took := func(login string) time.Duration {
 		begin := time.Now()
 		ask(t, h, login)
@@ -275,14 +275,14 @@ func TestGone(t *testing.T) {
 			server := httptest.NewServer(
 				(&Authenticator{Gate: g}).Protect(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 					if r.URL.Path == "/change" {
-						g.Use(change.to, "one")
+						g.SetUsers(change.to, "one")
 						io.WriteString(w, "done")
 						return
 					}
 					http.NewResponseController(w).Flush()
 					close(open)
 					<-r.Context().Done()
-				}), Route{Judges: true}))
+				}), Route{AuthorizesItself: true}))
 			defer server.Close()
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
@@ -328,7 +328,7 @@ type keyed struct{}
 func (keyed) Operates(r *http.Request) bool { return r.URL.Path == "/v1/blink" }
 
 func (keyed) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	known, looks := Known(r)
+	known, looks := LoginStatus(r)
 	fmt.Fprint(w, caller.From(r.Context()).User, " ", known, " ", looks)
 }
 
@@ -339,7 +339,7 @@ func TestKeyAPIs(t *testing.T) {
 	h := (&Authenticator{
 		Gate:  g,
 		Login: config.Login{Username: "ops", Password: "p"},
-	}).Protect(keyed{}, Route{JSON: true, Keys: true})
+	}).Protect(keyed{}, Route{JSON: true, HasAPIKeys: true})
 	for _, tt := range []struct {
 		login, verb, path string
 		code              int

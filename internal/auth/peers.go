@@ -17,7 +17,7 @@ func (g *Gate) peersAreAuthenticated() bool { return g.HasSecret == nil || g.Has
 
 // DistrustsPeers reports whether the node has users while its cluster has no secret. Any host can then pose as a
 // peer, so the node accepts from peers only the requests that keep its programs running.
-func (g *Gate) DistrustsPeers() bool { return g.Asks() && !g.peersAreAuthenticated() }
+func (g *Gate) DistrustsPeers() bool { return g.HasUsers() && !g.peersAreAuthenticated() }
 
 // RequireTrustedPeers returns a FORBIDDEN fault if the node distrusts its peers.
 func (g *Gate) RequireTrustedPeers() error {
@@ -61,7 +61,7 @@ func (g *Gate) AdmitContext(ctx context.Context) (context.Context, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Limited(caller.With(ctx, client)), nil
+	return WithRoleLimit(caller.With(ctx, client)), nil
 }
 
 // ProtectPeer authorizes the requests of peers, whose signatures have been checked already.

@@ -16,7 +16,7 @@ func TestStrangersLeaveNoCommandRecords(t *testing.T) {
 			a := Authenticator{Gate: NewGate(func(context.Context, string, string, bool) { got++ })}
 			h := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) })
 			request := httptest.NewRequest(http.MethodPost, "/v1/x", nil)
-			a.Protect(h, Route{Keys: true, Judges: true}).ServeHTTP(httptest.NewRecorder(), request)
+			a.Protect(h, Route{HasAPIKeys: true, AuthorizesItself: true}).ServeHTTP(httptest.NewRecorder(), request)
 			if got != want {
 				t.Errorf("got %d records, want %d", got, want)
 			}

@@ -25,7 +25,7 @@ var tokenPattern = sync.OnceValue(func() *regexp.Regexp {
 
 // RedactTokens replaces each token in text with "***". Users sometimes enter a token where a user name or the
 // token's name is expected.
-func Hide(text string) string {
+func RedactTokens(text string) string {
 	if !strings.Contains(text, tokenPrefix) {
 		return text
 	}
@@ -198,7 +198,7 @@ func (t *Tokens) activate(token Token, now time.Time) {
 
 // HandleClockChange updates the expiry timers after the system clock was set. The clock may have jumped past
 // the expiry of a token, or back to a time when an expired token was valid.
-func (t *Tokens) ClockSet() {
+func (t *Tokens) HandleClockChange() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := time.Now()

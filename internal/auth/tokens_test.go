@@ -98,7 +98,7 @@ func TestClockSet(t *testing.T) {
 			h := tokens.active[one.Sum]
 			h.Token = one
 			tokens.all["a"], tokens.active[one.Sum] = one, h
-			tokens.ClockSet()
+			tokens.HandleClockChange()
 			synctest.Wait()
 		}
 		m := tokens.find(secret)

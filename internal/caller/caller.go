@@ -15,7 +15,7 @@ type Caller struct {
 	User string `json:"user,omitempty"`
 	// Address is the IP address of the client, or the constant Unix.
 	Address string `json:"address,omitempty"`
-	Door    Door   `json:"door,omitempty"`
+	API     API    `json:"door,omitempty"`
 	// Program names the supervised process that sent the request, such as an event listener. It is empty for
 	// other callers.
 	Program string `json:"program,omitempty"`
@@ -43,12 +43,12 @@ func (c Caller) MayUseNode(nick string) bool {
 
 // MayAccess reports whether the caller may access a process. The name has the form that status displays:
 // "group:name", or just "name" if the group has the same name.
-func (c Caller) May(name string) bool {
+func (c Caller) MayAccess(name string) bool {
 	if c.Programs == "" {
 		return true
 	}
 	if group, whole := strings.CutSuffix(name, ":*"); whole {
-		return c.MayAll(group)
+		return c.MayAccessAll(group)
 	}
 	if !strings.Contains(name, ":") {
 		return c.programs().Has(name, name+":"+name)
@@ -58,10 +58,14 @@ func (c Caller) May(name string) bool {
 
 // MayAccessAll reports whether the caller may access all processes of a group, including any that are added
 // later.
-func (c Caller) MayAll(group string) bool { return c.Programs == "" || c.programs().HasAll(group) }
+func (c Caller) MayAccessAll(group string) bool {
+	return c.Programs == "" || c.programs().HasAll(group)
+}
 
 // MayAccessSome reports whether the caller might have access to at least one process of a group.
-func (c Caller) MaySome(group string) bool { return c.Programs == "" || c.programs().HasSome(group) }
+func (c Caller) MayAccessSome(group string) bool {
+	return c.Programs == "" || c.programs().HasSome(group)
+}
 
 func (c Caller) programs() pattern.List { return strings.Split(c.Programs, ",") }
 
@@ -69,16 +73,16 @@ func (c Caller) programs() pattern.List { return strings.Split(c.Programs, ",") 
 const Unix = "unix"
 
 // API identifies the interface through which a request arrived.
-type Door string
+type API string
 
 // The values of API.
 const (
-	XMLRPC Door = "xmlrpc"
-	REST   Door = "rest"
-	Page   Door = "page"
-	MCP    Door = "mcp" // MCP is an AI assistant that connects through supervisorctl.
-	Signal Door = "signal"
-	Repair Door = "repair" // Repair is the cluster itself, when it recovers from a failure.
+	XMLRPC API = "xmlrpc"
+	REST   API = "rest"
+	Page   API = "page"
+	MCP    API = "mcp" // MCP is an AI assistant that connects through supervisorctl.
+	Signal API = "signal"
+	Repair API = "repair" // Repair is the cluster itself, when it recovers from a failure.
 )
 
 // MCPAgent is the User-Agent header of requests that arrive through the MCP server.
@@ -96,7 +100,7 @@ func (c Caller) String() string {
 }
 
 func (c Caller) client() string {
-	if c.Door == MCP {
+	if c.API == MCP {
 		c.User = strings.TrimSpace(c.User + " (mcp)")
 	}
 	client := c.User + c.Address
@@ -118,7 +122,9 @@ type auditedKey struct{}
 
 // WithRequest is like With, but the context also tracks whether the request has been recorded in the history.
 // See MarkAudited.
-func Noting(ctx context.Context, c Caller) context.Context { return &request{Context: ctx, caller: c} }
+func WithRequest(ctx context.Context, c Caller) context.Context {
+	return &request{Context: ctx, caller: c}
+}
 
 type request struct {
 	context.Context
@@ -138,7 +144,7 @@ func (r *request) Value(k any) any {
 }
 
 // MarkAudited marks the request in ctx as recorded in the history, and reports whether it was already marked.
-func Note(ctx context.Context) (before bool) {
+func MarkAudited(ctx context.Context) (before bool) {
 	audited, ok := ctx.Value(auditedKey{}).(*atomic.Bool)
 	return ok && audited.Swap(true)
 }
@@ -146,10 +152,12 @@ func Note(ctx context.Context) (before bool) {
 type failoverKey struct{}
 
 // WithFailover returns a context for starting a process that was running on a lost node.
-func Moving(ctx context.Context) context.Context { return context.WithValue(ctx, failoverKey{}, true) }
+func WithFailover(ctx context.Context) context.Context {
+	return context.WithValue(ctx, failoverKey{}, true)
+}
 
 // IsFailover reports whether ctx is derived from WithFailover.
-func Moved(ctx context.Context) bool { return ctx.Value(failoverKey{}) != nil }
+func IsFailover(ctx context.Context) bool { return ctx.Value(failoverKey{}) != nil }
 
 // From returns the caller stored in ctx, or the zero Caller if there is none.
 func From(ctx context.Context) Caller {

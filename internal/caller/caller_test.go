@@ -21,7 +21,7 @@ func TestMay(t *testing.T) {
 		{"*,!shop:*", "shop", false},
 		{"*,!shop:db", "shop:web", true},
 	} {
-		if got := (Caller{Programs: tt.programs}).May(tt.name); got != tt.want {
+		if got := (Caller{Programs: tt.programs}).MayAccess(tt.name); got != tt.want {
 			t.Errorf("programs=%s, %s: %v", tt.programs, tt.name, got)
 		}
 	}

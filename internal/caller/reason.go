@@ -34,18 +34,18 @@ type reason struct {
 
 // WithReason returns a context that carries the reason for an action that is not a plain user request. The text
 // explains the reason to users.
-func Because(ctx context.Context, kind ReasonKind, text string) context.Context {
+func WithReason(ctx context.Context, kind ReasonKind, text string) context.Context {
 	return context.WithValue(ctx, reasonKey{}, reason{kind: kind, text: text})
 }
 
 // WithUpdateReason returns a context for stopping processes whose configuration is being replaced. The cluster
 // does not treat such a stop as a user's decision to keep the processes down. An existing reason in ctx is
 // kept.
-func Updating(ctx context.Context) context.Context {
+func WithUpdateReason(ctx context.Context) context.Context {
 	if kind, _ := Reason(ctx); kind != "" {
 		return ctx
 	}
-	return Because(ctx, ReasonUpdate, "")
+	return WithReason(ctx, ReasonUpdate, "")
 }
 
 // Reason returns the values that were passed to WithReason. Both are empty if the context has no reason.

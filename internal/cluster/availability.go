@@ -8,13 +8,13 @@ import (
 
 // setLocalAvailability changes and publishes the availability of the local node, which may make it leave or
 // rejoin the cluster.
-func (c *Core) setLocalAvailability(s Standing) {
+func (c *Core) setLocalAvailability(s Availability) {
 	before := c.self.availability
 	if s == before {
 		return
 	}
 	c.log(Info, "this instance is %s", s)
-	c.share(Delta{Standing: &s})
+	c.share(Delta{Availability: &s})
 	c.setAvailability(c.self, s)
 	switch {
 	case !s.isMember():
@@ -81,12 +81,12 @@ func (c *Core) leaveCluster() {
 
 // setAvailability stores the availability of a node, and notes whether the node has become available for starts
 // again.
-func (c *Core) setAvailability(n *node, s Standing) {
+func (c *Core) setAvailability(n *node, s Availability) {
 	before := n.availability
 	n.availability = s
 	// A shutdown also changes the availability, but that is not recorded as a separate fact.
 	if s != before && n.state == InstanceRunning && n.shutdown == nil {
-		c.recordFact(Fact{Kind: StandingChanged, Node: n.id, Standing: s})
+		c.recordFact(Fact{Kind: AvailabilityChanged, Node: n.id, Availability: s})
 	}
 	c.touchNode(n)
 	c.hasNewCapacity = c.hasNewCapacity || s == Serving && before != Serving && n.state == InstanceRunning
@@ -142,11 +142,11 @@ func (c *Core) drainNodes() {
 				c.afterStop = append(c.afterStop, restart{
 					app:      app,
 					proc:     p,
-					cause:    Cause{Why: ByDrain},
+					cause:    Cause{Kind: ByDrain},
 					strategy: app.rules.StartingStrategy,
 					args:     p.args,
 				})
-				c.stopProcess(p, from, true, Cause{Why: ByDrain})
+				c.stopProcess(p, from, true, Cause{Kind: ByDrain})
 			}
 		}
 	}

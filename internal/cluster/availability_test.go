@@ -8,13 +8,13 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-func (l *lab) stand(nick string, s Standing) {
+func (l *lab) stand(nick string, s Availability) {
 	l.t.Helper()
 	if nick == "n1" {
-		l.step(LocalStanding{s})
+		l.step(LocalAvailability{s})
 		return
 	}
-	l.delta(nick, Delta{Standing: &s})
+	l.delta(nick, Delta{Availability: &s})
 }
 
 // causes returns the Cause of each order from the last Step.
@@ -37,7 +37,7 @@ func TestDrain(t *testing.T) {
 	l.process("n3", "loose", process.Starting, process.Running) // The Master ignores copies of unmanaged processes.
 	l.stand("n2", Draining)
 	l.wantOrders("stop_process shop:db on n2")
-	if got := l.causes(); !slices.Equal(got, []Cause{{Why: ByDrain}}) {
+	if got := l.causes(); !slices.Equal(got, []Cause{{Kind: ByDrain}}) {
 		t.Errorf("causes %v", got)
 	}
 	l.process("n2", "shop:db", process.Stopping, process.Stopped)
@@ -65,7 +65,7 @@ func TestDrainSpares(t *testing.T) {
 	for _, name := range []string{"shop:disk", "shop:web", "pair:a", "pair:b"} {
 		l.process("n2", name, process.Starting, process.Running)
 	}
-	l.delta("n2", Delta{Spares: new(true)})
+	l.delta("n2", Delta{KeepUnmovable: new(true)})
 	l.stand("n2", Draining)
 	l.wantOrders("stop_process shop:web on n2")
 	l.process("n2", "shop:web", process.Stopping, process.Stopped)
@@ -73,7 +73,7 @@ func TestDrainSpares(t *testing.T) {
 	l.process("n1", "shop:web", process.Starting, process.Running)
 	l.wait(time.Hour)
 	l.wantOrders()
-	l.delta("n2", Delta{Spares: new(false)}) // The node is about to leave.
+	l.delta("n2", Delta{KeepUnmovable: new(false)}) // The node is about to leave.
 	l.wantOrders("stop_process pair:a on n2", "stop_process pair:b on n2", "stop_process shop:disk on n2")
 }
 
@@ -124,10 +124,10 @@ func TestWithdraw(t *testing.T) {
 	if got := l.ask(RestartApplication{Name: "shop", Wait: true}); got != "pending" {
 		t.Fatal(got)
 	}
-	shared := l.step(LocalStanding{Withdrawn})
+	shared := l.step(LocalAvailability{Withdrawn})
 	if first, ok := shared[slices.IndexFunc(shared,
 		func(e Effect) bool { _, ok := e.(Share); return ok })].(Share); !ok ||
-		first.Delta.Standing == nil || *first.Delta.Standing != Withdrawn {
+		first.Delta.Availability == nil || *first.Delta.Availability != Withdrawn {
 		t.Errorf("shared first: %+v", shared)
 	}
 	replied := slices.ContainsFunc(shared, func(e Effect) bool { _, ok := e.(Reply); return ok })
@@ -154,9 +154,9 @@ func TestWithdraw(t *testing.T) {
 	}
 	l.wait(time.Minute)
 	l.wantState(Off)
-	l.step(LocalStanding{Reserved})
+	l.step(LocalAvailability{Reserved})
 	l.wantState(Synchronization)
-	if got := l.c.Report().Standing; got != Reserved {
+	if got := l.c.Report().Availability; got != Reserved {
 		t.Errorf("it reports %s", got)
 	}
 }
@@ -167,8 +167,8 @@ func TestLeftIsNotFenced(t *testing.T) {
 	l := operation(t, lockRules, func(cfg *Config) { cfg.AutoFence = true }, "shop:db", "shop:web")
 	l.stand("n2", Withdrawn)
 	l.step(PeerLeft{Identifier: "n2", Reason: "left"})
-	if got := l.c.View().Instance("n2"); got.State != InstanceStopped || got.Standing != Serving {
-		t.Errorf("n2 is %s and %s", got.State, got.Standing)
+	if got := l.c.View().Instance("n2"); got.State != InstanceStopped || got.Availability != Serving {
+		t.Errorf("n2 is %s and %s", got.State, got.Availability)
 	}
 	l.step(PeerLeft{Identifier: "n3", Reason: "lost"})
 	if got := l.c.View().Instance("n3").State; got != InstanceIsolated {
@@ -196,7 +196,7 @@ func TestWhatIfDrained(t *testing.T) {
 		l.wantOrders()
 	}
 	forecast(true, Move{Namespec: process.ParseNamespec("shop:web"), From: "n2", To: "n1"})
-	l.delta("n2", Delta{Spares: new(true), Drain: &Drain{By: "alice", Held: []string{"shop:disk", "shop:web"}}})
+	l.delta("n2", Delta{KeepUnmovable: new(true), Drain: &Drain{By: "alice", Held: []string{"shop:disk", "shop:web"}}})
 	l.stand("n2", Draining)
 	l.wantOrders("stop_process shop:web on n2")
 	l.process("n2", "shop:web", process.Stopping, process.Stopped)

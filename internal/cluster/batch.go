@@ -20,7 +20,7 @@ const (
 
 // IsBatching reports whether the Core has applied events that it has not reconciled yet. The next Timer event
 // ends the batch. Until then, View and Save must not be called.
-func (c *Core) Gathers() bool { return c.isBatching }
+func (c *Core) IsBatching() bool { return c.isBatching }
 
 // NeedsTimer reports whether the caller must end the current batch with a Timer event before passing ev to
 // Step.
@@ -61,7 +61,7 @@ func (c *Core) isLarge(name string) bool {
 }
 
 func (c *Core) exceedsBatchThreshold(n int) bool {
-	return n > cmp.Or(c.cfg.Many, defaultBatchThreshold)
+	return n > cmp.Or(c.cfg.BatchThreshold, defaultBatchThreshold)
 }
 
 // reconcile runs the state machine and the jobs for all events applied so far, publishes the resulting changes,

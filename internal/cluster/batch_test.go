@@ -24,13 +24,13 @@ func TestGather(t *testing.T) {
 		return len(matching(effects, func(e Effect) bool { _, is := e.(Send); return is }))
 	}
 	l, names := largeStart(t, defaultBatchThreshold)
-	if l.process("n3", names[0], process.Starting); l.c.Gathers() || orders(l.effects) != 1 {
+	if l.process("n3", names[0], process.Starting); l.c.IsBatching() || orders(l.effects) != 1 {
 		t.Errorf("a small application waits: %v", l.effects)
 	}
 
 	l, names = largeStart(t, defaultBatchThreshold+1)
 	for _, name := range names[:3] {
-		if l.process("n3", name, process.Starting); !l.c.Gathers() || len(l.effects) > 0 {
+		if l.process("n3", name, process.Starting); !l.c.IsBatching() || len(l.effects) > 0 {
 			t.Fatalf("%s is not gathered: %v", name, l.effects)
 		}
 	}
@@ -43,7 +43,7 @@ func TestGather(t *testing.T) {
 	}
 
 	l.process("n3", names[0], process.Running)
-	if l.process("n3", names[0], process.Exited); l.c.Gathers() {
+	if l.process("n3", names[0], process.Exited); l.c.IsBatching() {
 		t.Error("a crash waits")
 	}
 }
@@ -52,8 +52,8 @@ func TestGather(t *testing.T) {
 // after each tick.
 func TestGatherTicks(t *testing.T) {
 	for many, gathered := range map[int]bool{3 * 3: false, 3*3 - 1: true} {
-		l := operation(t, "", func(c *Config) { c.Many = many })
-		if l.delta("n2", Delta{Tick: &Tick{Counter: 1}}); l.c.Gathers() != gathered {
+		l := operation(t, "", func(c *Config) { c.BatchThreshold = many })
+		if l.delta("n2", Delta{Tick: &Tick{Counter: 1}}); l.c.IsBatching() != gathered {
 			t.Errorf("with Many %d, a tick is gathered: %v", many, !gathered)
 		}
 	}

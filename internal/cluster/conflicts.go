@@ -85,7 +85,7 @@ func (c *Core) surplusCopies(p *proc) []*node {
 // stopSurplusCopies stops the redundant copies that the cluster started. The user has to resolve all others.
 func (c *Core) stopSurplusCopies(p *proc) {
 	if on := c.surplusCopies(p); len(on) > 0 {
-		c.stopProcess(p, on, true, Cause{Why: ByConflict})
+		c.stopProcess(p, on, true, Cause{Kind: ByConflict})
 	}
 }
 

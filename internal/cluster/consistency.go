@@ -137,7 +137,7 @@ func (c *Core) logMismatches(n *node, infos []ProcessInfo) {
 
 // DiffSorted walks two sorted lists and yields each pair of old and new elements that are not the same pointer.
 // The old element is nil for an addition, and the new element is nil for a removal.
-func Different[T any](before, after []*T, compare func(a, b *T) int) iter.Seq2[*T, *T] {
+func DiffSorted[T any](before, after []*T, compare func(a, b *T) int) iter.Seq2[*T, *T] {
 	return func(yield func(*T, *T) bool) {
 		for len(before) > 0 || len(after) > 0 {
 			order := 0

@@ -48,9 +48,9 @@ type Config struct {
 	LockLimit time.Duration
 	// BatchThreshold is the number of processes in an application, or of node pairs in the cluster, above which
 	// routine events are batched. Zero selects the default of 400.
-	Many      int
-	Rules     *rules.Set // Rules is nil if there is no rules file.
-	Processes []ProcessInfo
+	BatchThreshold int
+	Rules          *rules.Set // Rules is nil if there is no rules file.
+	Processes      []ProcessInfo
 	// Frozen holds the records from the last SaveFrozen effect of the previous run.
 	Frozen []Frozen
 }
@@ -277,7 +277,7 @@ func (c *Core) apply(ev Event) {
 		c.handlePeerJoined(ev)
 	case PeerLeft:
 		c.handlePeerLeft(ev)
-	case PeerUnheard:
+	case PeerUnresponsive:
 		c.handlePeerUnresponsive(ev)
 	case NameTaken:
 		c.handleNameTaken(ev)
@@ -298,25 +298,25 @@ func (c *Core) apply(ev Event) {
 	case LocalRevoked:
 		c.handleRevoked(ev.Nodes)
 	case LocalRefused:
-		c.setDownReason(c.self, Absence{Kind: WasRefused, Reason: ev.Reason})
+		c.setDownReason(c.self, DownReason{Kind: WasRefused, Reason: ev.Reason})
 	case LocalDistrust:
 		c.distrustsPeers = ev.On
 	case LocalRollouts:
 		c.rollingOut = parseScope(ev.Scope)
-	case LocalStanding:
-		c.setLocalAvailability(ev.Standing)
-	case LocalEnding:
-		c.handleLocalShutdown(ev.Ending)
-	case LocalSpares:
+	case LocalAvailability:
+		c.setLocalAvailability(ev.Availability)
+	case LocalShutdown:
+		c.handleLocalShutdown(ev.Shutdown)
+	case LocalKeepUnmovable:
 		if ev.On != c.self.keepsUnmovable || ev.Drain != c.self.drain {
 			c.self.keepsUnmovable = ev.On
 			c.self.drain = ev.Drain
 			c.touchNode(c.self)
-			c.share(Delta{Spares: &ev.On, Drain: ev.Drain})
+			c.share(Delta{KeepUnmovable: &ev.On, Drain: ev.Drain})
 		}
 	case LocalStereotypes:
-		c.setLocalStereotypes(ev.Beside)
-	case Ask:
+		c.setLocalStereotypes(ev.Extra)
+	case ClientRequest:
 		c.handleRequest(ev)
 	case Cancel:
 		c.cancelRequest(ev.ID)
@@ -370,13 +370,13 @@ func (c *Core) Deadline() (time.Time, bool) {
 // Report returns the full state that the local node publishes to its peers.
 func (c *Core) Report() Report {
 	r := Report{
-		Identity:   c.self.id,
-		Epoch:      c.cfg.Epoch,
-		Seq:        c.seq,
-		Consistent: c.sharedOptions(),
-		Core:       c.self.coreIdentifiers,
-		Modes:      c.sharedModes,
-		Tick:       c.self.tick,
+		Identity: c.self.id,
+		Epoch:    c.cfg.Epoch,
+		Seq:      c.seq,
+		Options:  c.sharedOptions(),
+		Core:     c.self.coreIdentifiers,
+		Modes:    c.sharedModes,
+		Tick:     c.self.tick,
 	}
 	for _, app := range c.apps {
 		for _, p := range app.procs {
@@ -387,16 +387,16 @@ func (c *Core) Report() Report {
 	}
 	r.Forced = append(r.Forced, c.self.forced...)
 	r.Locks = slices.Clone(c.self.locks)
-	r.Standing = c.self.availability
-	r.Ending = c.self.shutdown
-	r.Spares = c.self.keepsUnmovable
+	r.Availability = c.self.availability
+	r.Shutdown = c.self.shutdown
+	r.KeepUnmovable = c.self.keepsUnmovable
 	r.Drain = c.self.drain
 	r.Records = c.records.sorted()
 	return r
 }
 
-func (c *Core) sharedOptions() Consistent {
-	return Consistent{
+func (c *Core) sharedOptions() SharedOptions {
+	return SharedOptions{
 		AutoFence:    c.cfg.AutoFence,
 		Starting:     c.cfg.Starting.String(),
 		Conciliation: c.cfg.Conciliation.String(),
@@ -417,7 +417,7 @@ func (c *Core) shareModes() {
 	m.Starting = c.starter.isBusy()
 	m.Stopping = c.stopper.isBusy()
 	m.Lost = c.lostNames()
-	m.Owed = c.updatePendingStarts(m.Owed)
+	m.PendingStarts = c.updatePendingStarts(m.PendingStarts)
 	m.Jobs = c.jobNames()
 	if d, ok := diffModes(&c.sharedModes, m); ok {
 		c.sharedModes = *m

@@ -72,7 +72,7 @@ func (c *Core) resumeDeferred() {
 		for _, p := range resumed {
 			c.amendRecord(p, IntentRun)
 		}
-		c.planMissing(app, matching(resumed, (*proc).isDown), Cause{Why: BySequence}, "")
+		c.planMissing(app, matching(resumed, (*proc).isDown), Cause{Kind: BySequence}, "")
 		c.runJobs()
 	}
 }

@@ -33,18 +33,18 @@ func (l *lab) wantDeadline(want time.Duration) {
 func TestTimeOfOptions(t *testing.T) {
 	l := operation(t, needyRules, nil, "shop:db")
 	l.ask(StartApplication{Name: "shop"})
-	l.tell("shop:db", func(p *ProcessInfo) { p.State, p.Needy, p.StartTime = process.Starting, true, 90 })
+	l.tell("shop:db", func(p *ProcessInfo) { p.State, p.WaitsForOthers, p.StartTime = process.Starting, true, 90 })
 	l.wantDeadline(0)
 	l.wait(time.Hour)
-	l.tell("shop:db", func(p *ProcessInfo) { p.Needy = false })
+	l.tell("shop:db", func(p *ProcessInfo) { p.WaitsForOthers = false })
 	l.wantDeadline(90*time.Second + orderMargin)
 	l.tell("shop:db", func(p *ProcessInfo) { p.State = process.Running })
 	l.wantDeadline(0)
 
 	l.ask(StopProcesses{Namespec: "shop:db"})
-	l.tell("shop:db", func(p *ProcessInfo) { p.State, p.Needy, p.StopTime = process.Stopping, true, 40 })
+	l.tell("shop:db", func(p *ProcessInfo) { p.State, p.WaitsForOthers, p.StopTime = process.Stopping, true, 40 })
 	l.wantDeadline(0)
-	l.tell("shop:db", func(p *ProcessInfo) { p.Needy = false })
+	l.tell("shop:db", func(p *ProcessInfo) { p.WaitsForOthers = false })
 	l.wantDeadline(40*time.Second + orderMargin)
 }
 
@@ -54,7 +54,7 @@ func TestHopeless(t *testing.T) {
 	l := operation(t, needyRules, nil, "shop:api", "shop:db", "shop:web")
 	l.ask(StartApplication{Name: "shop", Wait: true})
 	l.wantOrders("start_process shop:api on n1", "start_process shop:db on n1")
-	l.tell("shop:api", func(p *ProcessInfo) { p.State, p.Needy, p.Culprit = process.Starting, true, "shop:db" })
+	l.tell("shop:api", func(p *ProcessInfo) { p.State, p.WaitsForOthers, p.BlockedBy = process.Starting, true, "shop:db" })
 	if l.c.starter.size() != 3 {
 		t.Fatalf("%d starts are left", l.c.starter.size())
 	}
@@ -81,7 +81,7 @@ func TestCircle(t *testing.T) {
 	l.ask(StartApplication{Name: "shop", Wait: true})
 	waits := func(namespec, missing string) {
 		l.tell(namespec, func(p *ProcessInfo) { // An earlier release sends only the text.
-			p.State, p.Needy, p.Waiting, p.WaitKind = process.Starting, true, missing, ""
+			p.State, p.WaitsForOthers, p.Waiting, p.WaitKind = process.Starting, true, missing, ""
 		})
 	}
 	waits("shop:api", "shop:db (STARTING)")

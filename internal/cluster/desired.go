@@ -78,7 +78,7 @@ func (c *Core) eligibleNodes(p *proc) []*node {
 
 // isUser reports whether the cause is a direct request from a user, as opposed to a roll-out or an automatic
 // action.
-func (c Cause) isUser() bool { return c.Why == ByRequest && c.By.Rollout == "" }
+func (c Cause) isUser() bool { return c.Kind == ByRequest && c.By.Rollout == "" }
 
 // recordProcessRequest records that a user has asked to start or stop processes.
 func (c *Core) recordProcessRequest(procs []*proc, intent Intent, cause Cause) {
@@ -114,7 +114,7 @@ func (c *Core) observeChange(n *node, info *ProcessInfo) {
 		return
 	}
 	before := p.infos[n]
-	if before == nil || before.State == info.State && before.Returns == info.Returns {
+	if before == nil || before.State == info.State && before.WillRestart == info.WillRestart {
 		return
 	}
 	intent := c.intentOf(p)
@@ -141,7 +141,7 @@ func (c *Core) observeChange(n *node, info *ProcessInfo) {
 
 // isUserStop reports whether a user has stopped the process on its node.
 func (p *ProcessInfo) isUserStop() bool {
-	if p.State != process.Stopping && p.State != process.Stopped || p.Returns || p.Ends {
+	if p.State != process.Stopping && p.State != process.Stopped || p.WillRestart || p.EndsWithNode {
 		return false
 	}
 	return p.Origin == OriginUser || p.Origin == OriginUnknown && p.By != ""
@@ -155,7 +155,7 @@ func (c *Core) hasPendingStart(p *proc) bool {
 	}
 	return slices.ContainsFunc(c.afterStop, isRestarted) ||
 		slices.ContainsFunc(c.lost, func(l loss) bool { return l.proc == p && l.isPendingStart }) ||
-		slices.ContainsFunc(c.nodes, func(n *node) bool { return slices.Contains(n.modes.Owed, p.ns) })
+		slices.ContainsFunc(c.nodes, func(n *node) bool { return slices.Contains(n.modes.PendingStarts, p.ns) })
 }
 
 // deriveRecords writes the records that a node of an earlier release would have written for its processes.

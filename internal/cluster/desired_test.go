@@ -128,9 +128,11 @@ func TestUpgradeDerivesRecords(t *testing.T) {
 func TestSequenceContinuesAfterWait(t *testing.T) {
 	l := operation(t, manualShopRules, nil, "shop:db", "shop:web")
 	l.ask(StartApplication{Name: "shop"})
-	l.tell("shop:db", func(p *ProcessInfo) { p.State, p.Needy, p.Culprit = process.Starting, true, process.Majority })
+	l.tell("shop:db", func(p *ProcessInfo) {
+		p.State, p.WaitsForOthers, p.BlockedBy = process.Starting, true, process.Majority
+	})
 	l.wantMissing("shop:db waiting", "shop:web blocked")
-	l.tell("shop:db", func(p *ProcessInfo) { p.Needy, p.Culprit = false, "" })
+	l.tell("shop:db", func(p *ProcessInfo) { p.WaitsForOthers, p.BlockedBy = false, "" })
 	l.wantOrders()
 	l.wantMissing()
 	l.process("n1", "shop:db", process.Running)

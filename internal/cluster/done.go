@@ -62,12 +62,12 @@ func (c *Core) mergeDone() {
 // has stopped start only for a client's request. A restart of the application does not name its scheduled jobs, so
 // those do not run.
 func (c *Core) processesToStart(app *application, cause Cause) []*proc {
-	startsAll := cause.Why == ByRequest || cause.Why == ByFailure &&
+	startsAll := cause.Kind == ByRequest || cause.Kind == ByFailure &&
 		slices.ContainsFunc(c.failures.open, func(p *proc) bool {
 			return p.app == app && p.rules.RunningFailure == rules.RunningFailureRestartApplication
 		})
 	return slices.DeleteFunc(app.sequencedProcs(), func(p *proc) bool {
 		return startsAll && p.runsOnSchedule() || !startsAll && c.isDone(p) ||
-			cause.Why != ByRequest && c.isStoppedByUser(p)
+			cause.Kind != ByRequest && c.isStoppedByUser(p)
 	})
 }

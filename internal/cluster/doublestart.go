@@ -56,7 +56,7 @@ func (c *Core) resolveDoubleStart(cmd *command) bool {
 		return false
 	}
 	c.log(Warn, "process %s was started on %s and %s at the same time: it stays on %[2]s", cmd.proc.ns, stays, cmd.node)
-	c.stopProcess(cmd.proc, []*node{cmd.node}, true, Cause{Why: ByConflict})
+	c.stopProcess(cmd.proc, []*node{cmd.node}, true, Cause{Kind: ByConflict})
 	cmd.node = stays
 	cmd.isOrderedHere = false
 	return true

@@ -10,61 +10,61 @@ import (
 
 // DownReason describes why a node does not participate in the cluster. The Core derives it in one place, and
 // all status output and notifications read this value.
-type Absence struct {
-	Kind AbsenceKind `json:"kind,omitempty"`
+type DownReason struct {
+	Kind DownKind `json:"kind,omitempty"`
 	// By is the client that shut down or restarted the node, if the node reported one.
 	By caller.Caller `json:"by,omitzero"`
 	// Reason explains an unplanned outage, for example "it does not answer".
 	Reason string `json:"reason,omitempty"`
 	// WasRunning lists the processes that were up on the node when it went down.
-	Held []process.Namespec `json:"held,omitempty"`
+	WasRunning []process.Namespec `json:"held,omitempty"`
 }
 
 // DownKind classifies a DownReason.
-type AbsenceKind int
+type DownKind int
 
 // The values of DownKind. Present also applies to a node that the local node has never been in contact with.
 const (
-	Present      AbsenceKind = 0
-	WasShutDown  AbsenceKind = 1
-	WasRestarted AbsenceKind = 2 // The node is expected to return shortly.
-	TookLeave    AbsenceKind = 3 // The node gave up its membership.
-	WasRevoked   AbsenceKind = 4
-	WasLost      AbsenceKind = 5
-	WasRefused   AbsenceKind = 6 // The node failed the handshake, or its name is in use.
-	IsUnheard    AbsenceKind = 7 // Gossip sees the node, but its Report does not arrive.
+	Present        DownKind = 0
+	WasShutDown    DownKind = 1
+	WasRestarted   DownKind = 2 // The node is expected to return shortly.
+	HasLeft        DownKind = 3 // The node gave up its membership.
+	WasRevoked     DownKind = 4
+	WasLost        DownKind = 5
+	WasRefused     DownKind = 6 // The node failed the handshake, or its name is in use.
+	IsUnresponsive DownKind = 7 // Gossip sees the node, but its Report does not arrive.
 )
 
 var downTexts = [...]string{
-	WasShutDown:  "was shut down",
-	WasRestarted: "is being restarted",
-	TookLeave:    "has left the cluster",
-	WasRevoked:   "was revoked",
-	WasLost:      "is lost",
-	WasRefused:   "is refused",
-	IsUnheard:    "is not heard",
+	WasShutDown:    "was shut down",
+	WasRestarted:   "is being restarted",
+	HasLeft:        "has left the cluster",
+	WasRevoked:     "was revoked",
+	WasLost:        "is lost",
+	WasRefused:     "is refused",
+	IsUnresponsive: "is not heard",
 }
 
 // IsUnplanned reports whether the node is down although no user requested that.
-func (a Absence) Missed() bool { return a.Kind >= WasLost }
+func (a DownReason) IsUnplanned() bool { return a.Kind >= WasLost }
 
 // IsPlanned reports whether the node is down because a user requested that.
-func (a Absence) Planned() bool { return a.Kind != Present && !a.Missed() }
+func (a DownReason) IsPlanned() bool { return a.Kind != Present && !a.IsUnplanned() }
 
 // String returns text that can follow the name of the node in a sentence, such as "was shut down by alice" or
 // "is lost: it does not answer".
-func (a Absence) String() string {
-	if a.Missed() && a.Reason != "" {
+func (a DownReason) String() string {
+	if a.IsUnplanned() && a.Reason != "" {
 		return downTexts[a.Kind] + ": " + a.Reason
 	}
 	return downTexts[a.Kind] + callerSuffix(a.By)
 }
 
 // downLabels holds shorter wordings for some entries of downTexts.
-var downLabels = map[AbsenceKind]string{WasShutDown: "shut down", WasRevoked: "revoked"}
+var downLabels = map[DownKind]string{WasShutDown: "shut down", WasRevoked: "revoked"}
 
 // Label returns the short text to display next to the name of the node, such as "shut down by alice".
-func (a Absence) Label() string {
+func (a DownReason) Label() string {
 	if label, ok := downLabels[a.Kind]; ok {
 		return label + callerSuffix(a.By)
 	}
@@ -76,7 +76,7 @@ func callerSuffix(by caller.Caller) string {
 	switch name := by.String(); {
 	case name != "":
 		return " by " + name
-	case by.Door == caller.Signal:
+	case by.API == caller.Signal:
 		return " by a signal"
 	}
 	return ""
@@ -84,7 +84,7 @@ func callerSuffix(by caller.Caller) string {
 
 // Clause returns the reason as a clause, such as "it was shut down by alice". It returns "" if the node is
 // present.
-func (a Absence) Clause() string {
+func (a DownReason) Clause() string {
 	if a.Kind == Present {
 		return ""
 	}
@@ -93,15 +93,15 @@ func (a Absence) Clause() string {
 
 // Explanation is like Clause, but omits the statement that the node is lost. It is for output that already
 // shows the state of the node.
-func (a Absence) Why() string {
-	if a.Missed() {
+func (a DownReason) Explanation() string {
+	if a.IsUnplanned() {
 		return a.Reason
 	}
 	return a.Clause()
 }
 
 // setDownReason stores why a node is down and records the change as a Fact.
-func (c *Core) setDownReason(n *node, a Absence) {
+func (c *Core) setDownReason(n *node, a DownReason) {
 	n.downReason = a
 	c.touchNode(n)
 	c.recordFact(c.participationFact(n))
@@ -110,9 +110,9 @@ func (c *Core) setDownReason(n *node, a Absence) {
 // recordDeparture stores why a node went down, unless a better reason is already known. Gossip may briefly
 // report a stopped node as alive and then lose it again, so the first reason stays until the node sends a new
 // Report. Only a planned reason, or any reason after IsUnresponsive, replaces it.
-func (c *Core) recordDeparture(n *node, a Absence) {
+func (c *Core) recordDeparture(n *node, a DownReason) {
 	was := n.downReason.Kind
-	if a.Kind != was && (a.Planned() || was == Present || was == IsUnheard) {
+	if a.Kind != was && (a.IsPlanned() || was == Present || was == IsUnresponsive) {
 		c.setDownReason(n, a)
 	}
 }
@@ -124,10 +124,10 @@ const restartTimeout = 60 * time.Second
 func (c *Core) expireRestartingNodes() {
 	for _, n := range c.nodes {
 		if a := n.downReason; a.Kind == WasRestarted && c.now.Sub(n.tickAt) > restartTimeout {
-			c.setDownReason(n, Absence{
-				Kind:   WasLost,
-				Reason: "it has not come back since it was restarted" + callerSuffix(a.By),
-				Held:   a.Held,
+			c.setDownReason(n, DownReason{
+				Kind:       WasLost,
+				Reason:     "it has not come back since it was restarted" + callerSuffix(a.By),
+				WasRunning: a.WasRunning,
 			})
 		}
 	}
@@ -135,13 +135,17 @@ func (c *Core) expireRestartingNodes() {
 
 // deriveDownReason determines why a FAILED node went down. It must be called before loseProcesses, because it
 // lists the processes that were up on the node.
-func (c *Core) deriveDownReason(n *node, fence bool) Absence {
-	a := Absence{Kind: WasLost, Reason: n.lossReason, Held: distinct(append(c.processesUpOn(n), n.upAtShutdown...))}
+func (c *Core) deriveDownReason(n *node, fence bool) DownReason {
+	a := DownReason{
+		Kind:       WasLost,
+		Reason:     n.lossReason,
+		WasRunning: distinct(append(c.processesUpOn(n), n.upAtShutdown...)),
+	}
 	switch {
 	case n.isRevoked:
 		a.Kind = WasRevoked
 	case !n.availability.isMember():
-		a.Kind = TookLeave
+		a.Kind = HasLeft
 	case n.shutdown != nil && n.shutdown.Restart:
 		a.Kind = WasRestarted
 		a.By = n.shutdown.By

@@ -25,13 +25,13 @@ func TestAbsence(t *testing.T) {
 			l.step(PeerLeft{"n2", "it is shutting down", true})
 		}, "n2 was shut down", false},
 		{"alice shuts it down", nil, func(l *lab) {
-			l.delta("n2", Delta{Ending: &Ending{By: caller.Caller{User: "alice"}}})
+			l.delta("n2", Delta{Shutdown: &NodeShutdown{By: caller.Caller{User: "alice"}}})
 			l.process("n2", "loose", process.Stopping, process.Stopped)
 			// The host may disappear before its exit message arrives.
 			l.step(PeerLeft{"n2", "it does not answer", false})
 		}, "n2 was shut down by alice", false},
 		{"alice restarts it", nil, func(l *lab) {
-			l.delta("n2", Delta{Ending: &Ending{Restart: true, By: caller.Caller{User: "alice"}}})
+			l.delta("n2", Delta{Shutdown: &NodeShutdown{Restart: true, By: caller.Caller{User: "alice"}}})
 			l.step(PeerJoined{Identity: Identity{Identifier: "n2"}, Run: "n2#2"})
 		}, "n2 is being restarted by alice", false},
 		{"it is silent", nil, func(l *lab) {
@@ -61,18 +61,18 @@ func TestAbsence(t *testing.T) {
 			l := operation(t, "", tt.tune, "loose")
 			l.process("n2", "loose", process.Starting, process.Running)
 			var read uint64
-			l.c.View().News(&read)
+			l.c.View().UnreadFacts(&read)
 			tt.leave(l)
 			v := l.c.View()
-			news := slices.DeleteFunc(slices.Clone(v.News(&read)), func(f Fact) bool { return f.Kind != PartChanged })
-			if len(news) != 1 || news[0].String() != tt.want || news[0].Absence.Missed() != tt.missed ||
-				!slices.Equal(news[0].Absence.Held, []process.Namespec{{Group: "loose", Process: "loose"}}) {
+			news := slices.DeleteFunc(slices.Clone(v.UnreadFacts(&read)), func(f Fact) bool { return f.Kind != ParticipationChanged })
+			if len(news) != 1 || news[0].String() != tt.want || news[0].DownReason.IsUnplanned() != tt.missed ||
+				!slices.Equal(news[0].DownReason.WasRunning, []process.Namespec{{Group: "loose", Process: "loose"}}) {
 				t.Errorf("facts %+v, want %q", news, tt.want)
 			}
-			if n := v.Instance("n2"); n.State != InstanceChecking && n.Absence.String() != news[0].Absence.String() {
-				t.Errorf("the View has %q", n.Absence)
+			if n := v.Instance("n2"); n.State != InstanceChecking && n.DownReason.String() != news[0].DownReason.String() {
+				t.Errorf("the View has %q", n.DownReason)
 			}
-			if more := v.News(&read); len(more) > 0 {
+			if more := v.UnreadFacts(&read); len(more) > 0 {
 				t.Errorf("told again: %v", more)
 			}
 		})
@@ -82,14 +82,14 @@ func TestAbsence(t *testing.T) {
 // TestRefusedHere checks that a node which the cluster rejects shows the reason.
 func TestRefusedHere(t *testing.T) {
 	l := operation(t, "", nil, "loose")
-	l.step(LocalStanding{Standing: Withdrawn})
+	l.step(LocalAvailability{Availability: Withdrawn})
 	l.step(LocalRefused{Reason: "this host is a copy"})
-	if self := l.c.View().Self; self.Absence.String() != "is refused: this host is a copy" {
-		t.Errorf("it says that it %s", self.Absence)
+	if self := l.c.View().Self; self.DownReason.String() != "is refused: this host is a copy" {
+		t.Errorf("it says that it %s", self.DownReason)
 	}
-	l.step(LocalStanding{Standing: Serving})
-	if self := l.c.View().Self; self.Absence.Kind != Present {
-		t.Errorf("it takes part again, and says that it %s", self.Absence)
+	l.step(LocalAvailability{Availability: Serving})
+	if self := l.c.View().Self; self.DownReason.Kind != Present {
+		t.Errorf("it takes part again, and says that it %s", self.DownReason)
 	}
 }
 
@@ -99,15 +99,15 @@ func TestStaleGossip(t *testing.T) {
 	l := operation(t, "", nil)
 	l.step(PeerLeft{"n2", "it is shutting down", true})
 	var read uint64
-	l.c.View().News(&read)
+	l.c.View().UnreadFacts(&read)
 	l.step(PeerJoined{Identity: Identity{Identifier: "n2"}})
 	l.step(PeerLeft{"n2", "it does not answer", false})
-	if v := l.c.View(); len(v.News(&read)) > 0 || v.Instance("n2").Absence.Kind != WasShutDown {
-		t.Errorf("%+v", v.Instance("n2").Absence)
+	if v := l.c.View(); len(v.UnreadFacts(&read)) > 0 || v.Instance("n2").DownReason.Kind != WasShutDown {
+		t.Errorf("%+v", v.Instance("n2").DownReason)
 	}
 	l.join("n2")
-	if v := l.c.View(); v.Instance("n2").Absence.Kind != Present {
-		t.Errorf("it is back: %+v", v.Instance("n2").Absence)
+	if v := l.c.View(); v.Instance("n2").DownReason.Kind != Present {
+		t.Errorf("it is back: %+v", v.Instance("n2").DownReason)
 	}
 }
 
@@ -115,15 +115,15 @@ func TestStaleGossip(t *testing.T) {
 func TestNoReturn(t *testing.T) {
 	l := operation(t, "", nil)
 	l.delta("n2", Delta{Tick: &Tick{Counter: 1}})
-	l.delta("n2", Delta{Ending: &Ending{Restart: true, By: caller.Caller{User: "alice"}}})
+	l.delta("n2", Delta{Shutdown: &NodeShutdown{Restart: true, By: caller.Caller{User: "alice"}}})
 	l.step(PeerLeft{"n2", "it is shutting down", true})
 	var read uint64
-	l.c.View().News(&read)
+	l.c.View().UnreadFacts(&read)
 	var got []string
 	for range 30 {
 		l.wait(tickPeriod)
 		l.step(LocalTick{})
-		for _, f := range l.c.View().News(&read) {
+		for _, f := range l.c.View().UnreadFacts(&read) {
 			if f.Node.Nick == "n2" {
 				got = append(got, f.String())
 			}
@@ -139,12 +139,12 @@ func TestNoReturn(t *testing.T) {
 
 // TestAbsenceBy checks that the reason names the user who shut the node down.
 func TestAbsenceBy(t *testing.T) {
-	for want, a := range map[string]Absence{
+	for want, a := range map[string]DownReason{
 		"was shut down by alice from 10.0.0.7": {
 			Kind: WasShutDown,
 			By:   caller.Caller{User: "alice", Address: "10.0.0.7"},
 		},
-		"was shut down by a signal":   {Kind: WasShutDown, By: caller.Caller{Door: caller.Signal}},
+		"was shut down by a signal":   {Kind: WasShutDown, By: caller.Caller{API: caller.Signal}},
 		"is being restarted by alice": {Kind: WasRestarted, By: caller.Caller{User: "alice"}},
 	} {
 		if got := a.String(); got != want {
@@ -174,8 +174,8 @@ func TestAbsenceSaved(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if v := c.View(); v.Instance("n2").Absence.String() != want || v.Instance("n3").Absence.Kind != Present {
-			t.Errorf("n2 %q, want %q; n3 %+v", v.Instance("n2").Absence, want, v.Instance("n3").Absence)
+		if v := c.View(); v.Instance("n2").DownReason.String() != want || v.Instance("n3").DownReason.Kind != Present {
+			t.Errorf("n2 %q, want %q; n3 %+v", v.Instance("n2").DownReason, want, v.Instance("n3").DownReason)
 		}
 	}
 }
@@ -194,7 +194,7 @@ func TestNewsOfMany(t *testing.T) {
 	}
 	var read uint64
 	v := l.c.View()
-	if n := len(v.News(&read)); n < maxFacts || n > 2*maxFacts || len(v.News(&read)) > 0 {
+	if n := len(v.UnreadFacts(&read)); n < maxFacts || n > 2*maxFacts || len(v.UnreadFacts(&read)) > 0 {
 		t.Errorf("%d facts", n)
 	}
 	if len(was) != len(first.Facts) || was[0].Number != first.Facts[0].Number {

@@ -277,8 +277,8 @@ func TestNoVote(t *testing.T) {
 	l.peerModes("n2", l.modes(Operation, "n1").with("n3", InstanceChecked))
 	for _, when := range []string{"at first", "after it was lost"} {
 		l.wait(disagreementTimeout)
-		if v := l.c.View(); v.Instance("n3").Trouble != "n2 does not hear it" || v.Instance("n2").Trouble != "" {
-			t.Errorf("%s: n3 has the trouble %q, n2 %q", when, v.Instance("n3").Trouble, v.Instance("n2").Trouble)
+		if v := l.c.View(); v.Instance("n3").Problem != "n2 does not hear it" || v.Instance("n2").Problem != "" {
+			t.Errorf("%s: n3 has the trouble %q, n2 %q", when, v.Instance("n3").Problem, v.Instance("n2").Problem)
 		}
 		l.step(PeerLeft{Identifier: "n3", Reason: "gone"})
 		l.join("n3")
@@ -298,7 +298,7 @@ func TestSilentNode(t *testing.T) {
 		l := operation(t, text, nil, "shop:db")
 		l.process("n2", "shop:db", process.Starting, process.Running)
 		if reason != "" {
-			l.step(PeerUnheard{Identifier: "n2", Reason: reason})
+			l.step(PeerUnresponsive{Identifier: "n2", Reason: reason})
 		}
 		for n := 1; n <= 3; n++ {
 			tick(l, n)

@@ -30,9 +30,9 @@ type PeerLeft struct {
 // PeerUnresponsive reports why the Report of a peer cannot be fetched although gossip sees the peer. RejectsUs
 // is true if the peer does not know the local node. ReceivesUs is true if the peer does receive the updates of
 // the local node.
-type PeerUnheard struct {
-	Identifier, Reason string
-	Stranger, Hears    bool
+type PeerUnresponsive struct {
+	Identifier, Reason    string
+	RejectsUs, ReceivesUs bool
 }
 
 // NameTaken reports that another node uses the name of the local node. Here is the local address, and There is
@@ -65,22 +65,22 @@ type LocalLocks struct{ Applications []string }
 
 // LocalAvailability sets the availability of the local node, which is Serving initially. A change to Withdrawn
 // or Gone is the last update that the peers receive.
-type LocalStanding struct{ Standing Standing }
+type LocalAvailability struct{ Availability Availability }
 
 // LocalShutdown reports that the local node is shutting down. The node starts no more processes, and leaves the
 // cluster when its last process has stopped.
-type LocalEnding struct{ Ending Ending }
+type LocalShutdown struct{ Shutdown NodeShutdown }
 
 // LocalKeepUnmovable sets whether the local node, while Draining, keeps the processes that no other node can
 // run. Otherwise those processes are stopped, because the node is about to leave.
-type LocalSpares struct {
+type LocalKeepUnmovable struct {
 	On    bool
 	Drain *Drain // Drain is nil if On is false.
 }
 
 // LocalStereotypes gives the local node stereotypes (labels that rules can select) in addition to the
 // configured ones. Peers learn them only from a full Report, so this event must come before the node joins.
-type LocalStereotypes struct{ Beside []string }
+type LocalStereotypes struct{ Extra []string }
 
 // LocalRules replaces the rules from Config. Rules is nil if there are no rules files.
 type LocalRules struct{ Rules *rules.Set }
@@ -104,7 +104,7 @@ type LocalRemoved struct{ Namespec process.Namespec }
 
 // ClientRequest delivers a request from a client. The Core emits exactly one Reply with the same ID, either
 // immediately or when the job for the request ends.
-type Ask struct {
+type ClientRequest struct {
 	ID      uint64
 	Request Request
 	By      caller.Caller
@@ -130,31 +130,31 @@ type OrderReceived struct {
 	Order Order
 }
 
-func (LocalTick) event()        {}
-func (Timer) event()            {}
-func (PeerJoined) event()       {}
-func (PeerLeft) event()         {}
-func (PeerUnheard) event()      {}
-func (NameTaken) event()        {}
-func (PeerReport) event()       {}
-func (PeerDelta) event()        {}
-func (LocalProcess) event()     {}
-func (LocalProcesses) event()   {}
-func (LocalRemoved) event()     {}
-func (LocalLocks) event()       {}
-func (LocalStanding) event()    {}
-func (LocalEnding) event()      {}
-func (LocalSpares) event()      {}
-func (LocalStereotypes) event() {}
-func (LocalRules) event()       {}
-func (LocalRevoked) event()     {}
-func (LocalRefused) event()     {}
-func (LocalDistrust) event()    {}
-func (LocalRollouts) event()    {}
-func (Ask) event()              {}
-func (Cancel) event()           {}
-func (OrderFailed) event()      {}
-func (OrderReceived) event()    {}
+func (LocalTick) event()          {}
+func (Timer) event()              {}
+func (PeerJoined) event()         {}
+func (PeerLeft) event()           {}
+func (PeerUnresponsive) event()   {}
+func (NameTaken) event()          {}
+func (PeerReport) event()         {}
+func (PeerDelta) event()          {}
+func (LocalProcess) event()       {}
+func (LocalProcesses) event()     {}
+func (LocalRemoved) event()       {}
+func (LocalLocks) event()         {}
+func (LocalAvailability) event()  {}
+func (LocalShutdown) event()      {}
+func (LocalKeepUnmovable) event() {}
+func (LocalStereotypes) event()   {}
+func (LocalRules) event()         {}
+func (LocalRevoked) event()       {}
+func (LocalRefused) event()       {}
+func (LocalDistrust) event()      {}
+func (LocalRollouts) event()      {}
+func (ClientRequest) event()      {}
+func (Cancel) event()             {}
+func (OrderFailed) event()        {}
+func (OrderReceived) event()      {}
 
 // Effect is an action that the caller of [Core.Step] must carry out. All implementations are in this file.
 type Effect interface{ effect() }
@@ -295,44 +295,46 @@ type Order struct {
 
 // Cause describes why a process is started or stopped, and which client requested that.
 type Cause struct {
-	Why Why           `json:"why"`
-	By  caller.Caller `json:"by,omitzero"` // By is set only if a client made the request.
+	Kind CauseKind     `json:"why"`
+	By   caller.Caller `json:"by,omitzero"` // By is set only if a client made the request.
 }
 
 // String returns the reason, with the caller if there is one.
 func (c Cause) String() string {
 	if by := c.By.String(); by != "" {
-		return c.Why.String() + " of " + by
+		return c.Kind.String() + " of " + by
 	}
-	return c.Why.String()
+	return c.Kind.String()
 }
 
 // CauseKind classifies a Cause.
-type Why int
+type CauseKind int
 
 // The values of CauseKind. The numbers are part of the protocol between nodes.
 const (
 	// ByRequest means that a client requested the action.
-	ByRequest Why = 0
+	ByRequest CauseKind = 0
 	// BySequence means the automatic start in DISTRIBUTION, or the stop sequence of a cluster shutdown.
-	BySequence Why = 1
+	BySequence CauseKind = 1
 	// ByFailure means a starting or running failure strategy, or the repair after the loss of a node.
-	ByFailure Why = 2
+	ByFailure CauseKind = 2
 	// ByConflict means the resolution of a conflict between copies of a process.
-	ByConflict Why = 3
+	ByConflict CauseKind = 3
 	// ByDrain means that the process moves because its node is being drained.
-	ByDrain Why = 4
+	ByDrain CauseKind = 4
 	// ByRollout means a StartMissing request. Earlier releases treat this value like ByRequest.
-	ByRollout Why = 5
+	ByRollout CauseKind = 5
 )
 
 var causeKindNames = []string{"request", "sequence", "failure", "conciliation", "drain", "roll-out"}
 
 // String returns the name of the kind.
-func (w Why) String() string { return enumName(causeKindNames, int(w)) }
+func (w CauseKind) String() string { return enumName(causeKindNames, int(w)) }
 
 // ParseCauseKind returns the CauseKind with the given name.
-func ParseWhy(name string) (Why, error) { return parseEnum[Why]("cause", causeKindNames, name) }
+func ParseCauseKind(name string) (CauseKind, error) {
+	return parseEnum[CauseKind]("cause", causeKindNames, name)
+}
 
 // Request is an operation that a client can submit in a ClientRequest. Only this package implements it.
 type Request interface{ request() }
@@ -445,17 +447,17 @@ type Prediction struct {
 }
 
 // PredictedStart is the outcome of a WhatIf request for one process. The reply lists them in start order.
-type Prospect struct {
+type PredictedStart struct {
 	Namespec process.Namespec
 	Number   int           // Number is the start_sequence of the process.
 	State    process.State // State is RUNNING, EXITED or FATAL.
 	Node     string        // Node is the chosen node, or "" if no node can run the process.
 	Reason   string        // Reason explains the state FATAL.
-	Choices  []Choice      // Choices has one entry for each node of the cluster.
+	Choices  []NodeChoice  // Choices has one entry for each node of the cluster.
 }
 
 // NodeChoice describes how one node was rated as a candidate for a start.
-type Choice struct {
+type NodeChoice struct {
 	Node   string
 	Load   int    // Load is the load of the node before the start, in percent.
 	Reason string // Reason says why the node was rejected. It is empty if the node is suitable.

@@ -22,9 +22,9 @@ type Fact struct {
 	// State is the state of Node. It is set for ParticipationChanged and ProcessChanged.
 	State InstanceState
 	// DownReason is set for ParticipationChanged.
-	Absence Absence
+	DownReason DownReason
 	// Availability is set for AvailabilityChanged.
-	Standing Standing
+	Availability Availability
 	// Cluster is the new cluster state of a StateChanged fact.
 	Cluster State
 	// Before is the previous cluster state of a StateChanged fact.
@@ -47,8 +47,8 @@ type FactKind int
 
 // The values of FactKind.
 const (
-	PartChanged     FactKind = iota // A node has joined the cluster or gone down.
-	StandingChanged                 // A user has changed the availability of a node.
+	ParticipationChanged FactKind = iota // A node has joined the cluster or gone down.
+	AvailabilityChanged                  // A user has changed the availability of a node.
 	NodeForgotten
 	MasterChanged
 	StateChanged // The cluster state has changed.
@@ -63,8 +63,8 @@ const (
 // String returns the fact in a sentence.
 func (f Fact) String() string {
 	switch f.Kind {
-	case StandingChanged:
-		return f.Node.Nick + " is " + f.Standing.String()
+	case AvailabilityChanged:
+		return f.Node.Nick + " is " + f.Availability.String()
 	case NodeForgotten:
 		return f.Node.Nick + " has left the cluster for good"
 	case MasterChanged:
@@ -94,10 +94,10 @@ func (f Fact) String() string {
 		}
 		return fmt.Sprintf("%s is %s on %s", f.Process, f.Is.State, f.Node.Nick)
 	}
-	if f.Absence.Kind == Present {
+	if f.DownReason.Kind == Present {
 		return f.Node.Nick + " is " + f.State.String()
 	}
-	return f.Node.Nick + " " + f.Absence.String()
+	return f.Node.Nick + " " + f.DownReason.String()
 }
 
 // A View contains at least the latest maxFacts facts, and all facts younger than factRetention. A consumer that
@@ -140,7 +140,7 @@ func (c *Core) recordForced(p *proc, was *Forced) {
 
 // participationFact returns a ParticipationChanged fact with the current state of a node.
 func (c *Core) participationFact(n *node) Fact {
-	return Fact{Node: n.id, State: n.state, Absence: n.downReason}
+	return Fact{Node: n.id, State: n.state, DownReason: n.downReason}
 }
 
 // recordModes records a fact if the Master or the cluster state has changed since the last call.
@@ -183,7 +183,7 @@ func (c *Core) recordConflict(p *proc) {
 
 // UnreadFacts returns the facts with a Number above *read, oldest first, and advances *read to the last of
 // them.
-func (v *View) News(read *uint64) []Fact {
+func (v *View) UnreadFacts(read *uint64) []Fact {
 	i := len(v.Facts)
 	for i > 0 && v.Facts[i-1].Number > *read {
 		i--

@@ -16,7 +16,7 @@ func TestNews(t *testing.T) {
 	}{
 		{"a node is drained", func(l *lab) { l.stand("n2", Draining) }, []string{"n2 is DRAINING"}},
 		{"a node ends", func(l *lab) {
-			l.delta("n2", Delta{Ending: &Ending{}})
+			l.delta("n2", Delta{Shutdown: &NodeShutdown{}})
 			l.stand("n2", Reserved)
 		}, nil},
 		{"a second copy comes and goes", func(l *lab) {
@@ -29,7 +29,7 @@ func TestNews(t *testing.T) {
 			"shop:web is STOPPED on n2",
 			"shop:web is not in conflict any more", "the cluster is in OPERATION"}},
 		{"a start fails everywhere", func(l *lab) {
-			l.step(LocalStanding{Standing: Draining})
+			l.step(LocalAvailability{Availability: Draining})
 			l.stand("n2", Draining)
 			l.stand("n3", Draining)
 			l.ask(StartProcesses{Namespec: "shop:web"})
@@ -40,18 +40,18 @@ func TestNews(t *testing.T) {
 		}, []string{"tools is configured", "tools:probe is RUNNING on n2",
 			"tools:probe is not configured on n2 any more", "tools is not configured any more"}},
 		{"the Master leaves", func(l *lab) {
-			l.step(LocalStanding{Standing: Withdrawn})
+			l.step(LocalAvailability{Availability: Withdrawn})
 		}, []string{"n1 is WITHDRAWN", "there is no Master", "the cluster is in OFF"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			l := operation(t, `<application name="shop"><programs><program name="web"/></programs></application>`, nil,
 				"shop:web")
 			var read uint64
-			l.c.View().News(&read)
+			l.c.View().UnreadFacts(&read)
 			tt.do(l)
 			var got []string
-			for _, f := range l.c.View().News(&read) {
-				if f.Kind != PartChanged {
+			for _, f := range l.c.View().UnreadFacts(&read) {
+				if f.Kind != ParticipationChanged {
 					got = append(got, f.String())
 				}
 			}

@@ -40,7 +40,7 @@ type failover struct {
 // hasFailedHere reports whether the process is FATAL for a reason other than the loss or shutdown of its node.
 // The receiver may be nil.
 func (p *ProcessInfo) hasFailedHere() bool {
-	return p != nil && p.State == process.Fatal && p.SpawnErrKind != process.SpawnErrNodeLost && !p.Ends
+	return p != nil && p.State == process.Fatal && p.SpawnErrKind != process.SpawnErrNodeLost && !p.EndsWithNode
 }
 
 func (p *ProcessInfo) hasFailedTakeoverCheck() bool {
@@ -136,7 +136,7 @@ func (c *Core) planFailover(p *proc, isExcluded func(*node) bool) {
 	p.failover.isDue = false
 	p.failover.since = c.now
 	strategy := p.app.rules.StartingStrategy
-	cmd := &command{proc: p, cause: Cause{Why: ByFailure}, strategy: strategy, args: p.args, ignoreExit: true}
+	cmd := &command{proc: p, cause: Cause{Kind: ByFailure}, strategy: strategy, args: p.args, ignoreExit: true}
 	for _, n := range matching(c.failoverNodes(p), isExcluded) {
 		cmd.failedOn.add(n, p.infos[n].failureReason())
 	}
@@ -177,7 +177,7 @@ func (v *View) allowedInstances(p *ProcessView) []*InstanceView {
 	return slices.DeleteFunc(distinct(nodes), func(n *InstanceView) bool {
 		info := p.At(n.Identifier)
 		isUp := n.State == InstanceRunning || n.State == InstanceChecked
-		return !isUp || n.Standing != Serving || info == nil || info.Disabled
+		return !isUp || n.Availability != Serving || info == nil || info.Disabled
 	})
 }
 

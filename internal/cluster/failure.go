@@ -151,7 +151,7 @@ func (c *Core) dropHandledLosses() {
 	}
 	c.lost = slices.DeleteFunc(c.lost, func(l loss) bool {
 		return m.tickAt.Sub(l.at) >= tickPeriod && !slices.Contains(m.modes.Lost, l.proc.ns) &&
-			!slices.Contains(m.modes.Owed, l.proc.ns)
+			!slices.Contains(m.modes.PendingStarts, l.proc.ns)
 	})
 }
 
@@ -164,7 +164,7 @@ func (c *Core) takeOverLost() {
 				c.recordLoss(p)
 			}
 		}
-		for _, ns := range n.modes.Owed {
+		for _, ns := range n.modes.PendingStarts {
 			c.recordPendingStart(ns)
 		}
 	}
@@ -252,14 +252,14 @@ func (c *Core) triggerFailures() {
 	h := &c.failures
 	h.stop = slices.DeleteFunc(h.stop, func(app *application) bool {
 		if idle(app) {
-			c.stopApplication(app, true, Cause{Why: ByFailure})
+			c.stopApplication(app, true, Cause{Kind: ByFailure})
 			return true
 		}
 		return false
 	})
 	h.restart = slices.DeleteFunc(h.restart, func(app *application) bool {
 		if idle(app) {
-			c.restartApplication(app, app.rules.StartingStrategy, Cause{Why: ByFailure})
+			c.restartApplication(app, app.rules.StartingStrategy, Cause{Kind: ByFailure})
 			return true
 		}
 		return false
@@ -274,7 +274,7 @@ func (c *Core) triggerFailures() {
 	})
 	// Plan the restarts only after the selection, so that all processes of one application share one job.
 	for _, p := range ready {
-		c.restartProcess(p, p.app.rules.StartingStrategy, p.args, true, Cause{Why: ByFailure})
+		c.restartProcess(p, p.app.rules.StartingStrategy, p.args, true, Cause{Kind: ByFailure})
 	}
 	h.open = slices.DeleteFunc(h.open, func(p *proc) bool { return idle(p.app) && !h.hasWorkFor(p.app) })
 }
@@ -323,11 +323,11 @@ func (c *Core) conciliate(strategy rules.ConciliationStrategy) {
 		case rules.Infanticide: // The copy with the longest uptime stays.
 			c.keepOne(p, slices.MaxFunc)
 		case rules.ConciliationStop:
-			c.stopProcess(p, nil, true, Cause{Why: ByConflict})
+			c.stopProcess(p, nil, true, Cause{Kind: ByConflict})
 		case rules.ConciliationRestart:
-			c.restartProcess(p, p.app.rules.StartingStrategy, p.args, true, Cause{Why: ByConflict})
+			c.restartProcess(p, p.app.rules.StartingStrategy, p.args, true, Cause{Kind: ByConflict})
 		case rules.ConciliationRunningFailure:
-			c.stopProcess(p, nil, true, Cause{Why: ByConflict})
+			c.stopProcess(p, nil, true, Cause{Kind: ByConflict})
 			c.failures.add(p)
 		}
 	}
@@ -342,7 +342,7 @@ func (c *Core) keepOne(p *proc, choose func([]*node, func(a, b *node) int) *node
 		return
 	}
 	keep := choose(up, func(a, b *node) int { return cmp.Compare(c.uptime(p, a), c.uptime(p, b)) })
-	c.stopProcess(p, slices.DeleteFunc(up, func(n *node) bool { return n == keep }), true, Cause{Why: ByConflict})
+	c.stopProcess(p, slices.DeleteFunc(up, func(n *node) bool { return n == keep }), true, Cause{Kind: ByConflict})
 }
 
 // uptime returns how many seconds a process has been up on a node, measured with that node's clock.

@@ -296,7 +296,7 @@ func TestOwed(t *testing.T) {
 	const rules = `<application name="shop"><programs>
 		<program name="db"><start_sequence>1</start_sequence></program><program name="web"><start_sequence>2</start_sequence></program></programs></application>`
 	pendingStarts := func(l *lab) (names []string) {
-		for _, ns := range l.c.Report().Modes.Owed {
+		for _, ns := range l.c.Report().Modes.PendingStarts {
 			names = append(names, ns.String())
 		}
 		return names
@@ -329,7 +329,7 @@ func TestOwed(t *testing.T) {
 	// The node that ran the job is lost.
 	l = operation(t, rules, nil, both...)
 	m := l.modes(Operation, "n1")
-	m.Owed = []process.Namespec{process.ParseNamespec("shop:db"), process.ParseNamespec("shop:gone")}
+	m.PendingStarts = []process.Namespec{process.ParseNamespec("shop:db"), process.ParseNamespec("shop:gone")}
 	l.peerModes("n3", m)
 	l.wantOrders()
 	l.step(PeerLeft{Identifier: "n3"})
@@ -509,7 +509,7 @@ func TestAutorestartAlone(t *testing.T) {
 		}
 		return names
 	}
-	l.step(LocalStanding{Standing: Withdrawn})
+	l.step(LocalAvailability{Availability: Withdrawn})
 	if got := list(); !slices.Contains(got, "on restart") || slices.Contains(got, "on process") {
 		t.Errorf("alone: %q", got)
 	}
@@ -517,7 +517,7 @@ func TestAutorestartAlone(t *testing.T) {
 	if got := list(); got != nil {
 		t.Errorf("a new process: %q", got)
 	}
-	l.step(LocalStanding{Standing: Serving})
+	l.step(LocalAvailability{Availability: Serving})
 	if got := list(); !slices.Contains(got, "off restart") {
 		t.Errorf("a member again: %q", got)
 	}

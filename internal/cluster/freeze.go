@@ -126,7 +126,7 @@ func (c *Core) namesUnknownNode(f Frozen) bool { return c.byID[f.Node] == nil }
 // isBlockedByFreeze reports whether a start must be skipped because its process is frozen. A user's request
 // overrides the freeze, unless the request was made before the node was lost.
 func (cmd *command) isBlockedByFreeze() bool {
-	return cmd.proc.frozen != nil && (cmd.cause.Why != ByRequest || cmd.proc.hasJobFromBeforeLoss)
+	return cmd.proc.frozen != nil && (cmd.cause.Kind != ByRequest || cmd.proc.hasJobFromBeforeLoss)
 }
 
 // postponeFrozenStart keeps the start of a frozen process pending until the lost node returns. If the process

@@ -65,7 +65,7 @@ func TestUserStartsFrozenProcess(t *testing.T) {
 }
 
 func TestOrderlyEndFreezesNothing(t *testing.T) {
-	for _, leave := range []Delta{{Ending: &Ending{}}, {Standing: new(Withdrawn)}} {
+	for _, leave := range []Delta{{Shutdown: &NodeShutdown{}}, {Availability: new(Withdrawn)}} {
 		l := operation(t, policyRules("FREEZE"), nil, "a:p")
 		l.process("n2", "a:p", process.Starting, process.Running)
 		l.delta("n2", leave)

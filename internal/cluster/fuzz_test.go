@@ -70,15 +70,15 @@ func (c *choices) event(l *lab) Event {
 		return PeerLeft{Identifier: nick, Reason: "gone"}
 	case 3:
 		r := Report{
-			Identity:   Identity{Identifier: nick, Nick: nick},
-			Epoch:      fmt.Sprint(nick, "#", c.next(2)),
-			Seq:        uint64(c.next(20)),
-			Consistent: l.c.sharedOptions(),
-			Modes:      modes,
-			Processes:  []ProcessInfo{info, stopped("shop:web")},
+			Identity:  Identity{Identifier: nick, Nick: nick},
+			Epoch:     fmt.Sprint(nick, "#", c.next(2)),
+			Seq:       uint64(c.next(20)),
+			Options:   l.c.sharedOptions(),
+			Modes:     modes,
+			Processes: []ProcessInfo{info, stopped("shop:web")},
 		}
 		if c.next(8) == 0 {
-			r.Consistent.Starting = "LOCAL"
+			r.Options.Starting = "LOCAL"
 		}
 		return PeerReport{Report: r}
 	case 4, 5, 6, 7:
@@ -95,9 +95,9 @@ func (c *choices) event(l *lab) Event {
 		case 3:
 			ev.Delta.Instance = &SeenInstance{nick, modes.Instances[nick]}
 		case 4:
-			switch standing, locks := Standing(c.next(7)), []string{ns.Group}[:c.next(2)]; c.next(3) {
+			switch standing, locks := Availability(c.next(7)), []string{ns.Group}[:c.next(2)]; c.next(3) {
 			case 0:
-				ev.Delta.Standing = &standing
+				ev.Delta.Availability = &standing
 			case 1:
 				ev.Delta.Locks = &locks
 			default:
@@ -120,16 +120,16 @@ func (c *choices) event(l *lab) Event {
 	case 14:
 		switch c.next(4) {
 		case 0:
-			return LocalStanding{Standing(c.next(5))}
+			return LocalAvailability{Availability(c.next(5))}
 		case 1:
 			return LocalLocks{Applications: []string{ns.Group}[:c.next(2)]}
 		case 2:
-			return LocalStereotypes{Beside: []string{"edge", "edge"}[:c.next(3)]}
+			return LocalStereotypes{Extra: []string{"edge", "edge"}[:c.next(3)]}
 		}
 		return Timer{}
 	}
 	l.asked++
-	return Ask{ID: l.asked, Request: c.request(ns)}
+	return ClientRequest{ID: l.asked, Request: c.request(ns)}
 }
 
 func (c *choices) request(ns process.Namespec) Request {
@@ -206,7 +206,7 @@ func fuzzed(t *testing.T, data []byte) {
 	}
 	// Remove the peers, locks and drains, so that every remaining wait must time out.
 	look(l.c.Step(l.now, LocalLocks{}))
-	look(l.c.Step(l.now, LocalStanding{Serving}))
+	look(l.c.Step(l.now, LocalAvailability{Serving}))
 	for _, nick := range []string{"n2", "n3", "n4"} {
 		look(l.c.Step(l.now, PeerLeft{Identifier: nick}))
 	}

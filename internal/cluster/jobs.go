@@ -440,7 +440,7 @@ func (c *Core) loseCommands(isLost func(*command) bool) {
 				c.clearLoss(cmd.proc)
 				switch {
 				case s == &c.stopper:
-				case cmd.cause.Why == ByFailure:
+				case cmd.cause.Kind == ByFailure:
 					c.recordLoss(cmd.proc)
 				default:
 					c.applyStartingFailure(j, cmd.proc)
@@ -564,7 +564,7 @@ func (c *Core) expectRestart(o Order) {
 	case !c.isMaster():
 		c.recordPendingStart(o.Namespec)
 	case n != nil && n.state == InstanceRunning && p != nil && p.runsOn(c.self):
-		n.modes.Owed = appendNew(slices.Clip(n.modes.Owed), o.Namespec)
+		n.modes.PendingStarts = appendNew(slices.Clip(n.modes.PendingStarts), o.Namespec)
 	}
 }
 

@@ -200,7 +200,7 @@ func TestStartGroup(t *testing.T) {
 	l := operation(t, text, nil, names...)
 	l.process("n3", "shop:up", process.Starting)
 	l.process("n2", "shop:down", process.Starting, process.Running, process.Stopping)
-	l.c.planStart(l.app("shop"), rules.Config, Cause{Why: ByRequest})
+	l.c.planStart(l.app("shop"), rules.Config, Cause{Kind: ByRequest})
 	l.step(Timer{})
 	l.wantOrders()
 	if p := l.proc("shop:lost"); p.displayState() != process.Fatal || p.forced.Reason != "No resource available" {
@@ -586,7 +586,7 @@ func TestStopToStartAgain(t *testing.T) {
 	l.process("n1", "shop:db", process.Starting, process.Running)
 	o.From, o.To, o.Term, o.Until = "n2", "n1", 7, 0
 	l.step(OrderReceived{ID: 1, Order: o})
-	if got := l.c.Report().Modes.Owed; !slices.Equal(got, []process.Namespec{o.Namespec}) {
+	if got := l.c.Report().Modes.PendingStarts; !slices.Equal(got, []process.Namespec{o.Namespec}) {
 		t.Errorf("owed: %v", got)
 	}
 }

@@ -110,11 +110,11 @@ func (l *lab) wait(d time.Duration) []Effect {
 func (l *lab) report(nick string, programs ...string) Report {
 	l.seq[nick] = 10
 	r := Report{
-		Identity:   Identity{Identifier: nick, Nick: nick, Machine: "host of " + nick},
-		Epoch:      nick + "#1",
-		Seq:        10,
-		Consistent: l.c.sharedOptions(),
-		Modes:      l.modes(Synchronization, "n1"),
+		Identity: Identity{Identifier: nick, Nick: nick, Machine: "host of " + nick},
+		Epoch:    nick + "#1",
+		Seq:      10,
+		Options:  l.c.sharedOptions(),
+		Modes:    l.modes(Synchronization, "n1"),
 	}
 	for _, name := range programs {
 		r.Processes = append(r.Processes, stopped(name))
@@ -271,7 +271,7 @@ func (l *lab) wantOrders(want ...string) {
 func (l *lab) ask(r Request) string {
 	l.t.Helper()
 	l.asked++
-	l.step(Ask{ID: l.asked, Request: r})
+	l.step(ClientRequest{ID: l.asked, Request: r})
 	return l.answer(l.asked)
 }
 

@@ -13,7 +13,7 @@ func (p *ProcessInfo) fillLegacyKinds() {
 	if p.SpawnErr != "" && p.SpawnErrKind == "" {
 		p.SpawnErrKind = process.LegacySpawnErrKind(p.SpawnErr)
 	}
-	if p.Needy && p.Waiting != "" && p.WaitKind == "" {
+	if p.WaitsForOthers && p.Waiting != "" && p.WaitKind == "" {
 		p.WaitKind, p.Awaited = process.LegacyWaitKind(p.Waiting)
 	}
 	if login := legacyLogin(p.By); p.ByLogin == "" && login != "" {

@@ -12,7 +12,7 @@ func TestInfoOfEarlierReleaseGetsKinds(t *testing.T) {
 		sent, want ProcessInfo
 	}{
 		{"lost node", ProcessInfo{SpawnErr: "Supervisor n3 lost"}, ProcessInfo{SpawnErrKind: process.SpawnErrNodeLost}},
-		{"dependencies", ProcessInfo{Needy: true, Waiting: "shop:db (STARTING), other (unknown)"},
+		{"dependencies", ProcessInfo{WaitsForOthers: true, Waiting: "shop:db (STARTING), other (unknown)"},
 			ProcessInfo{WaitKind: process.WaitForDependencies, Awaited: "shop:db other"}},
 		{"ready check", ProcessInfo{Waiting: "notify (loading)"}, ProcessInfo{}},
 		{"user", ProcessInfo{By: "alice from 10.0.0.7"}, ProcessInfo{ByLogin: "alice"}},
@@ -45,7 +45,7 @@ func TestCycleIsFoundInAnyWording(t *testing.T) {
 	l.ask(StartApplication{Name: "shop", Wait: true})
 	for _, edge := range [][2]string{{"shop:api", "shop:db"}, {"shop:db", "shop:web"}, {"shop:web", "shop:api"}} {
 		l.tell(edge[0], func(p *ProcessInfo) {
-			p.State, p.Needy, p.Waiting = process.Starting, true, "another process"
+			p.State, p.WaitsForOthers, p.Waiting = process.Starting, true, "another process"
 			p.WaitKind, p.Awaited = process.WaitForDependencies, process.NewNameList(edge[1])
 		})
 	}

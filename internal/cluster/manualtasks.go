@@ -47,7 +47,7 @@ func (p *proc) runsOnce() bool {
 // status.
 func (p *proc) isFinishedBy(info *ProcessInfo) bool {
 	if info.State == process.Exited {
-		return !info.Returns && !info.Ends && (info.Expected || p.rules.StartSequence <= 0)
+		return !info.WillRestart && !info.EndsWithNode && (info.Expected || p.rules.StartSequence <= 0)
 	}
 	if !info.hasFailedHere() || p.rules.StartSequence > 0 || info.RunPolicy == RunAlways {
 		return false

@@ -80,7 +80,7 @@ func (a *ApplicationView) isChanging() bool {
 	return slices.ContainsFunc(a.Processes, func(p *ProcessView) bool {
 		return slices.ContainsFunc(p.Infos, func(at ProcessAt) bool {
 			info := at.Info
-			isMoving := info.State == process.Stopping || info.State == process.Starting && !info.Needy
+			isMoving := info.State == process.Stopping || info.State == process.Starting && !info.WaitsForOthers
 			return isMoving && !info.Job && info.Restarts == 0
 		})
 	})
@@ -88,7 +88,9 @@ func (a *ApplicationView) isChanging() bool {
 
 // hasChild reports whether a copy of the process runs, or starts without waiting for anything.
 func (p *ProcessView) hasChild() bool {
-	return slices.ContainsFunc(p.Infos, func(at ProcessAt) bool { return at.Info.State.IsRunning() && !at.Info.Needy })
+	return slices.ContainsFunc(p.Infos, func(at ProcessAt) bool {
+		return at.Info.State.IsRunning() && !at.Info.WaitsForOthers
+	})
 }
 
 // latest returns the report that determines the state of the process.
@@ -129,7 +131,7 @@ func (v *View) explainMissing(app *ApplicationView, p *ProcessView) (MissingKind
 		return MissingFailed, "it did not start: " + p.Explanation()
 	case info.SpawnErrKind == process.SpawnErrNodeLost:
 		return MissingLost, "it ran on " + nick + ", which was lost"
-	case info.Ends:
+	case info.EndsWithNode:
 		return MissingLost, "it ran on " + nick + ", which was shut down"
 	case info.State == process.Fatal:
 		return MissingFailed, "it is FATAL on " + nick + ": " + info.failureReason()
@@ -171,10 +173,10 @@ func (v *View) isRepairing(p *ProcessView) bool {
 		case n.State != InstanceRunning:
 		case n.Modes.worksOn(p.Namespec.Group):
 			return true
-		case info != nil && (info.Returns || info.State == process.Stopping || info.waitsBriefly()):
+		case info != nil && (info.WillRestart || info.State == process.Stopping || info.waitsBriefly()):
 			return true
 		case n == v.Self || n == master:
-			if slices.Contains(n.Modes.Lost, p.Namespec) || slices.Contains(n.Modes.Owed, p.Namespec) {
+			if slices.Contains(n.Modes.Lost, p.Namespec) || slices.Contains(n.Modes.PendingStarts, p.Namespec) {
 				return true
 			}
 		}
@@ -191,7 +193,7 @@ func (v *View) isRepairing(p *ProcessView) bool {
 // waitsBriefly reports whether the process waits for something that is expected to arrive soon. An IP address
 // does not qualify, because another host may hold it forever.
 func (p *ProcessInfo) waitsBriefly() bool {
-	return p.Needy && p.Culprit == "" && p.WaitKind != process.WaitForAddress
+	return p.WaitsForOthers && p.BlockedBy == "" && p.WaitKind != process.WaitForAddress
 }
 
 // worksOn reports whether the node has jobs for an application. An earlier release does not name the applications, so

@@ -33,7 +33,7 @@ func (c *Core) setSuspended(reason string) {
 	c.lost = nil
 	c.setInstance(c.self, InstanceStopped)
 	c.self.problem = reason
-	c.setDownReason(c.self, Absence{Kind: WasRefused, Reason: reason})
+	c.setDownReason(c.self, DownReason{Kind: WasRefused, Reason: reason})
 }
 
 // resolveNickConflict reports whether the discovered node n may use the nick in its Report. If two nodes have
@@ -56,7 +56,7 @@ func (c *Core) resolveNickConflict(n *node, r *Report) bool {
 		n.nickOwner = m
 		n.id.Nick = n.id.Identifier
 		c.setProblem(n, fmt.Sprintf("its nick %s is that of %s", r.Identity.Nick, m.id.Identifier))
-		c.setDownReason(n, Absence{Kind: WasRefused, Reason: n.problem})
+		c.setDownReason(n, DownReason{Kind: WasRefused, Reason: n.problem})
 		return false
 	case m == c.self:
 		m.nickOwner = n

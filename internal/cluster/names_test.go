@@ -44,7 +44,7 @@ func TestNameTaken(t *testing.T) {
 	l.step(NameTaken{Here: "10.0.0.9:1", There: "10.0.0.1:1"})
 	l.wantState(Off)
 	const reason = "its name is in use at 10.0.0.1:1, and it is at 10.0.0.9:1"
-	if got := l.c.View().Self.Trouble; got != reason || !l.logged(reason) {
+	if got := l.c.View().Self.Problem; got != reason || !l.logged(reason) {
 		t.Errorf("it says %q", got)
 	}
 	l.step(LocalTick{})
@@ -53,7 +53,7 @@ func TestNameTaken(t *testing.T) {
 		t.Errorf("an order: %+v", l.effects)
 	}
 	l.step(NameTaken{})
-	if l.c.self.state != InstanceRunning || l.c.View().Self.Trouble != "" {
-		t.Errorf("it is %s: %s", l.c.self.state, l.c.View().Self.Trouble)
+	if l.c.self.state != InstanceRunning || l.c.View().Self.Problem != "" {
+		t.Errorf("it is %s: %s", l.c.self.state, l.c.View().Self.Problem)
 	}
 }

@@ -84,9 +84,9 @@ type node struct {
 	locks []string
 	// coreIdentifiers is the node's core_identifiers option, or nil if the node does not send it.
 	coreIdentifiers []string
-	availability    Standing
+	availability    Availability
 	// shutdown is nil unless the node has announced its shutdown or restart.
-	shutdown *Ending
+	shutdown *NodeShutdown
 	// keepsUnmovable is true if the node, while draining, keeps the processes that no other node can run.
 	keepsUnmovable bool
 	drain          *Drain
@@ -113,7 +113,7 @@ type node struct {
 	// lossReason says why contact with the node was last lost.
 	lossReason string
 	// downReason says why the node does not participate in the cluster.
-	downReason Absence
+	downReason DownReason
 	// upAtShutdown lists the processes that were up on the node when it began to shut down.
 	upAtShutdown []process.Namespec
 	// problem says why the node has no vote in elections. It is empty if the node votes or is simply stopped.
@@ -256,7 +256,7 @@ func (c *Core) setInstance(n *node, s InstanceState) {
 		c.recordFact(c.participationFact(n))
 	}
 	if s == InstanceChecked {
-		n.downReason = Absence{}
+		n.downReason = DownReason{}
 	}
 	if s == InstanceChecking {
 		n.handshakeDeadline = c.now.Add(handshakeTimeout + 2*c.grace())
@@ -322,8 +322,8 @@ func (c *Core) handlePeerLeft(ev PeerLeft) {
 			c.setInstance(n, InstanceStopped)
 		}
 	}
-	if ev.Ended && n.state != InstanceFailed && n.downReason.Missed() {
-		c.setDownReason(n, Absence{Kind: WasShutDown, Held: n.downReason.Held})
+	if ev.Ended && n.state != InstanceFailed && n.downReason.IsUnplanned() {
+		c.setDownReason(n, DownReason{Kind: WasShutDown, WasRunning: n.downReason.WasRunning})
 	}
 }
 
@@ -373,7 +373,7 @@ func (c *Core) handlePeerReport(r *Report) {
 			n.contact = contactRejected
 			n.hasIsolatedUs = reason == reasonFenced
 			n.problem = reason
-			c.setDownReason(n, Absence{Kind: WasRefused, Reason: reason})
+			c.setDownReason(n, DownReason{Kind: WasRefused, Reason: reason})
 			return
 		}
 		if n.isDiscovered && !c.resolveNickConflict(n, r) {
@@ -404,10 +404,10 @@ func (c *Core) handlePeerReport(r *Report) {
 	c.replaceProcesses(n, r.Processes)
 	n.forced = slices.Clone(r.Forced)
 	n.locks = slices.Clone(r.Locks)
-	n.keepsUnmovable = r.Spares
+	n.keepsUnmovable = r.KeepUnmovable
 	n.drain = r.Drain
-	c.setAvailability(n, r.Standing)
-	c.setShutdown(n, r.Ending)
+	c.setAvailability(n, r.Availability)
+	c.setShutdown(n, r.Shutdown)
 	c.refreshForced(n)
 	if n.state == InstanceChecking {
 		c.setInstance(n, InstanceChecked)
@@ -428,7 +428,7 @@ func (c *Core) checkHandshake(r *Report) string {
 	if r.Modes.Instances[c.cfg.Self] == InstanceIsolated {
 		isolated = reasonFenced
 	}
-	mine, theirs := c.sharedOptions(), r.Consistent
+	mine, theirs := c.sharedOptions(), r.Options
 	var diff []string
 	for _, o := range []struct {
 		name         string
@@ -496,19 +496,19 @@ func (c *Core) handlePeerDelta(ev PeerDelta) {
 		c.handleProcessChange(n, &info)
 	case d.Records != nil:
 		c.mergeRecords(d.Records)
-	case d.Ending != nil:
-		c.setShutdown(n, d.Ending)
+	case d.Shutdown != nil:
+		c.setShutdown(n, d.Shutdown)
 	case d.Removed != nil:
 		c.removeProcess(n, *d.Removed)
 	case d.Locks != nil:
 		n.locks = slices.Clone(*d.Locks)
 		c.touchNode(n)
-	case d.Spares != nil:
-		n.keepsUnmovable = *d.Spares
+	case d.KeepUnmovable != nil:
+		n.keepsUnmovable = *d.KeepUnmovable
 		n.drain = d.Drain
 		c.touchNode(n)
-	case d.Standing != nil:
-		c.setAvailability(n, *d.Standing)
+	case d.Availability != nil:
+		c.setAvailability(n, *d.Availability)
 	case d.Forced != nil:
 		n.forced = mergeForced(n.forced, *d.Forced)
 		c.refreshProcess(c.find(d.Forced.Namespec))
@@ -576,7 +576,7 @@ func (c *Core) retireFailedNodes() []*node {
 		}
 		n.hasIsolatedUs = n.modes.Instances[c.cfg.Self] == InstanceIsolated
 		absence := c.deriveDownReason(n, fence)
-		if absence.Missed() {
+		if absence.IsUnplanned() {
 			c.freezeProcessesOf(n)
 		}
 		c.loseProcesses(n)

@@ -206,7 +206,7 @@ func TestIsolatedNode(t *testing.T) {
 	l := newLab(t, "", func(cfg *Config) { cfg.AutoFence = true }, "shop:db")
 	l.step(PeerJoined{Identity: Identity{Identifier: "n2", Nick: "n2"}})
 	r := l.report("n2", "shop:db")
-	r.Consistent.Starting = "LOCAL"
+	r.Options.Starting = "LOCAL"
 	l.step(PeerReport{Report: r})
 	if !l.logged("its options are inconsistent: starting_strategy is CONFIG here and LOCAL there") {
 		t.Error("the reason is not in the log")
@@ -239,12 +239,12 @@ func TestIsolatedNode(t *testing.T) {
 // TestConsistency checks each option that must be equal on all nodes. With strict_consistency = false, a
 // difference is only a warning.
 func TestConsistency(t *testing.T) {
-	for name, change := range map[string]func(*Consistent){
-		"auto_fence is false here and true there":                        func(o *Consistent) { o.AutoFence = true },
-		"starting_strategy is CONFIG here and LOCAL there":               func(o *Consistent) { o.Starting = "LOCAL" },
-		"conciliation_strategy is USER here and STOP there":              func(o *Consistent) { o.Conciliation = "STOP" },
-		"supvisors_failure_strategy is CONTINUE here and SHUTDOWN there": func(o *Consistent) { o.Failure = "SHUTDOWN" },
-		"auto_fence is false here and true there, starting_strategy is CONFIG here and nonsense there": func(o *Consistent) {
+	for name, change := range map[string]func(*SharedOptions){
+		"auto_fence is false here and true there":                        func(o *SharedOptions) { o.AutoFence = true },
+		"starting_strategy is CONFIG here and LOCAL there":               func(o *SharedOptions) { o.Starting = "LOCAL" },
+		"conciliation_strategy is USER here and STOP there":              func(o *SharedOptions) { o.Conciliation = "STOP" },
+		"supvisors_failure_strategy is CONTINUE here and SHUTDOWN there": func(o *SharedOptions) { o.Failure = "SHUTDOWN" },
+		"auto_fence is false here and true there, starting_strategy is CONFIG here and nonsense there": func(o *SharedOptions) {
 			o.AutoFence, o.Starting = true, "nonsense"
 		},
 	} {
@@ -252,7 +252,7 @@ func TestConsistency(t *testing.T) {
 			l := newLab(t, "", func(cfg *Config) { cfg.Strict = strict })
 			l.step(PeerJoined{Identity: Identity{Identifier: "n2", Nick: "n2"}})
 			r := l.report("n2")
-			change(&r.Consistent)
+			change(&r.Options)
 			l.step(PeerReport{Report: r})
 			if got := l.c.byID["n2"].state; got != want || !l.logged(name) {
 				t.Errorf("strict=%v, %s: n2 is %s", strict, name, got)
@@ -393,7 +393,7 @@ func TestOwnReport(t *testing.T) {
 		r.Processes[0].State != process.Starting {
 		t.Errorf("%+v", r)
 	}
-	if !reflect.DeepEqual(r.Modes, l.c.sharedModes) || r.Consistent != l.c.sharedOptions() || r.Tick != l.c.self.tick {
+	if !reflect.DeepEqual(r.Modes, l.c.sharedModes) || r.Options != l.c.sharedOptions() || r.Tick != l.c.self.tick {
 		t.Errorf("%+v", r)
 	}
 	l.c.forceState(l.proc("shop:db"), process.Fatal, "because")

@@ -41,7 +41,7 @@ func (c *Core) collectPendingStarts() (procs []*proc) {
 	for j := range c.starter.jobs() {
 		for cmd := range j.commands() {
 			switch {
-			case cmd.cause.Why == BySequence:
+			case cmd.cause.Kind == BySequence:
 				add(j.app.placeholder)
 			case !cmd.hasStarted:
 				add(cmd.proc)

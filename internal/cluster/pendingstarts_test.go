@@ -27,7 +27,7 @@ func TestLongOwed(t *testing.T) {
 				sent += len(data)
 			}
 		}
-		if got := slices.Sorted(slices.Values(process.Names(known.Owed))); !slices.Equal(got, names[i+1:]) {
+		if got := slices.Sorted(slices.Values(process.Names(known.PendingStarts))); !slices.Equal(got, names[i+1:]) {
 			t.Fatalf("after %s the peer has %d names", name, len(got))
 		}
 	}

@@ -247,7 +247,7 @@ func (c *Core) placeStart(j *job, cmd *command) (*node, rejections) {
 		}
 		return n, nil
 	}
-	if cmd.cause.Why == ByRollout {
+	if cmd.cause.Kind == ByRollout {
 		nodes = j.restrict(nodes)
 	}
 	return c.chooseNode(nodes, strategy, p.rules.ExpectedLoad, triedFilter(cmd), c.runningFilter, configuredFilter(p))

@@ -22,7 +22,7 @@ func (c *Core) testStartApplication(r TestStartApplication) ([]Prediction, error
 	// As in Supvisors, the assignment is made on the real Core, so that a later start uses the predicted nodes.
 	c.assignNumbered(app)
 	t := c.clone()
-	t.startApplication(t.byApp[r.Name], r.Strategy, Cause{Why: ByRequest})
+	t.startApplication(t.byApp[r.Name], r.Strategy, Cause{Kind: ByRequest})
 	return t.predict(), nil
 }
 
@@ -39,14 +39,14 @@ func (c *Core) testStartProcess(r TestStartProcess) ([]Prediction, error) {
 	c.assignNumbered(procs[0].app)
 	t := c.clone()
 	for _, p := range procs {
-		t.startProcess(t.find(p.ns), r.Strategy, "", Cause{Why: ByRequest})
+		t.startProcess(t.find(p.ns), r.Strategy, "", Cause{Kind: ByRequest})
 	}
 	return t.predict(), nil
 }
 
 // whatIf simulates a start on a copy of the Core in which the processes are stopped and the nodes in r.Down are
 // down.
-func (c *Core) whatIf(r WhatIf) ([]Prospect, error) {
+func (c *Core) whatIf(r WhatIf) ([]PredictedStart, error) {
 	var app *application
 	var procs []*proc
 	for _, namespec := range r.Processes {
@@ -76,15 +76,15 @@ func (c *Core) whatIf(r WhatIf) ([]Prospect, error) {
 	for _, p := range procs {
 		t.simulateStopped(t.find(p.ns))
 	}
-	var starts []Prospect
+	var starts []PredictedStart
 	t.onPlaced = func(j *job, cmd *command, n *node, rejected rejections) {
 		starts = append(starts, t.describePlacement(j, cmd, n, rejected))
 	}
 	if app != nil {
-		t.startApplication(t.byApp[app.name], r.Strategy, Cause{Why: ByRequest})
+		t.startApplication(t.byApp[app.name], r.Strategy, Cause{Kind: ByRequest})
 	} else {
 		for _, p := range procs {
-			t.startProcess(t.find(p.ns), r.Strategy, "", Cause{Why: ByRequest})
+			t.startProcess(t.find(p.ns), r.Strategy, "", Cause{Kind: ByRequest})
 		}
 	}
 	t.predict()
@@ -113,9 +113,9 @@ func (c *Core) simulateStopped(p *proc) {
 
 // describePlacement converts the outcome of one placement into a PredictedStart. If the application stays
 // together, it includes the rejections from the earlier choice of the application's nodes.
-func (c *Core) describePlacement(j *job, cmd *command, chosen *node, rejected rejections) Prospect {
+func (c *Core) describePlacement(j *job, cmd *command, chosen *node, rejected rejections) PredictedStart {
 	p := cmd.proc
-	list := Prospect{Namespec: p.ns, Number: p.rules.StartSequence}
+	list := PredictedStart{Namespec: p.ns, Number: p.rules.StartSequence}
 	if chosen != nil {
 		list.Node = chosen.id.Identifier
 	}
@@ -129,7 +129,7 @@ func (c *Core) describePlacement(j *job, cmd *command, chosen *node, rejected re
 		requested[cmd.node] -= p.rules.ExpectedLoad // Show the load without the command's own reservation.
 	}
 	for _, n := range c.nodes {
-		choice := Choice{Node: n.id.Identifier, Load: n.load + requested[n]}
+		choice := NodeChoice{Node: n.id.Identifier, Load: n.load + requested[n]}
 		i := slices.IndexFunc(rejected, func(r rejection) bool { return r.node == n })
 		switch {
 		case i >= 0:

@@ -58,7 +58,7 @@ func (c *Core) simulateUndrain(n *node) []Move {
 				_, _, _ = c.requestStartProcesses(StartProcesses{
 					Strategy: app.rules.StartingStrategy,
 					Namespec: p.ns.String(),
-				}, Cause{Why: ByRequest})
+				}, Cause{Kind: ByRequest})
 				moves = c.simulateOrders(moves)
 			}
 		}

@@ -9,9 +9,9 @@ import (
 // WhatIfEnds predicts which processes stop or move if a node shuts down or restarts. The result is a []Move.
 // The request changes nothing and is allowed in every state.
 type WhatIfEnds struct {
-	Node    string
-	Returns bool               // Returns is true if the node restarts.
-	Begins  []process.Namespec // Autostart lists the processes that the node starts by itself after the restart.
+	Node      string
+	Returns   bool               // Returns is true if the node restarts.
+	Autostart []process.Namespec // Autostart lists the processes that the node starts by itself after the restart.
 }
 
 func (WhatIfEnds) request() {}
@@ -53,7 +53,7 @@ func (c *Core) whatIfEnds(r WhatIfEnds) ([]Move, error) {
 		moves = t.simulateOrders(moves)
 	}
 	if r.Returns {
-		moves = t.simulateReturn(n, r.Begins, moves)
+		moves = t.simulateReturn(n, r.Autostart, moves)
 	}
 	for i, m := range moves {
 		if p := t.find(m.Namespec); m.To == "" && m.From == r.Node && p.app.rules.Managed && len(p.running) == 0 {

@@ -41,14 +41,14 @@ func TestWhatIfEnds(t *testing.T) {
 		{"its application begins anew", WhatIfEnds{Node: "n2"}, "pair:a", []string{"pair:a n2>n1", "pair:b n3>n3"}},
 		{"the node that is asked", WhatIfEnds{Node: "n1"}, "shop:db loose", nil},
 		{"it comes back", WhatIfEnds{
-			Node:    "n2",
-			Returns: true,
-			Begins:  autostart("loose", "shop:web"),
+			Node:      "n2",
+			Returns:   true,
+			Autostart: autostart("loose", "shop:web"),
 		}, "shop:web loose", []string{"loose n2>n2", "shop:web n2>n2"}},
 		{"it comes back to a second copy", WhatIfEnds{
-			Node:    "n2",
-			Returns: true,
-			Begins:  autostart("shop:db"),
+			Node:      "n2",
+			Returns:   true,
+			Autostart: autostart("shop:db"),
 		}, "shop:db",
 			[]string{"shop:db >n2 it is up on n3", "shop:db n2>n3 it also starts on n2"}},
 	} {
@@ -62,7 +62,7 @@ func TestWhatIfEnds(t *testing.T) {
 				l.process("n3", "pair:a", process.Starting, process.Running)
 			}
 			before := l.c.View()
-			l.step(Ask{ID: 1, Request: tt.request})
+			l.step(ClientRequest{ID: 1, Request: tt.request})
 			var got []string
 			for _, e := range l.effects {
 				switch e := e.(type) {

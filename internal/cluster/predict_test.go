@@ -56,7 +56,7 @@ func TestPredictions(t *testing.T) {
 	} {
 		l := operation(t, predictRules, nil, "shop:migrate", "shop:db", "shop:web", "shop:big", "shop:tool")
 		before := l.c.View()
-		l.step(Ask{ID: 1, Request: c.request})
+		l.step(ClientRequest{ID: 1, Request: c.request})
 		var list []Prediction
 		for _, e := range l.effects {
 			switch e := e.(type) {
@@ -113,9 +113,9 @@ func TestPredictionComesTrue(t *testing.T) {
 	for strategy := rules.Config; strategy <= rules.MostLoadedNode; strategy++ {
 		l := operation(t, predictRules, nil, names...)
 		l.process("n2", "shop:tool", process.Starting, process.Running, process.Stopping, process.Stopped)
-		l.step(Ask{ID: 1, Request: TestStartApplication{strategy, "shop"}})
+		l.step(ClientRequest{ID: 1, Request: TestStartApplication{strategy, "shop"}})
 		predicted := l.effects[len(l.effects)-1].(Reply).Result.([]Prediction)
-		l.step(Ask{ID: 2, Request: StartApplication{Strategy: strategy, Name: "shop"}})
+		l.step(ClientRequest{ID: 2, Request: StartApplication{Strategy: strategy, Name: "shop"}})
 		for range 3 {
 			for _, e := range slices.Clone(l.effects) {
 				if send, ok := e.(Send); ok {
@@ -147,14 +147,14 @@ func TestWhatIf(t *testing.T) {
 	before := l.c.View()
 	ask := func(r WhatIf) (lines []string) {
 		t.Helper()
-		l.step(Ask{ID: 9, Request: r})
+		l.step(ClientRequest{ID: 9, Request: r})
 		for _, e := range l.effects {
 			switch e := e.(type) {
 			case Reply:
 				if e.Err != nil {
 					return []string{e.Err.Error()}
 				}
-				for _, p := range e.Result.([]Prospect) {
+				for _, p := range e.Result.([]PredictedStart) {
 					line := fmt.Sprintf("%d %s %s %s %s", p.Number, p.Namespec.Process, p.State, p.Node, p.Reason)
 					for _, c := range p.Choices {
 						line += fmt.Sprintf(" | %s %d %s", c.Node, c.Load, c.Reason)

@@ -233,7 +233,7 @@ func (c *Core) handleProcessChange(n *node, info *ProcessInfo) {
 	p = c.storeProcess(n, info)
 	if known && before.State == info.State {
 		// The deadline of a command depends on whether its process waits for other processes.
-		if before.Needy || info.Needy {
+		if before.WaitsForOthers || info.WaitsForOthers {
 			c.notifyJobs(p, n)
 		}
 		if n.endsWithNode(before, info) {
@@ -336,7 +336,7 @@ func (c *Core) removeProcess(n *node, ns process.Namespec) {
 // pending starts for the Master.
 func (c *Core) loseProcesses(n *node) {
 	n.silentEpoch = ""
-	for _, ns := range n.modes.Owed {
+	for _, ns := range n.modes.PendingStarts {
 		c.recordPendingStart(ns)
 	}
 	for _, app := range c.apps {
@@ -356,7 +356,7 @@ func (c *Core) loseProcess(p *proc, n *node) {
 	gone.State = process.Fatal
 	gone.PID = 0
 	gone.Expected = false
-	gone.Returns = false
+	gone.WillRestart = false
 	gone.SpawnErr = n.lostText()
 	gone.SpawnErrKind = process.SpawnErrNodeLost
 	gone.Change = p.changeCount() + 1

@@ -14,7 +14,7 @@ import (
 // waitsForLease reports whether the copy on a node is waiting for its lease and has not been spawned yet.
 func (p *proc) waitsForLease(n *node) bool {
 	info := p.infos[n]
-	return p.rules.Partition == rules.Quorum && info != nil && info.State == process.Starting && info.Needy
+	return p.rules.Partition == rules.Quorum && info != nil && info.State == process.Starting && info.WaitsForOthers
 }
 
 // leadingCopy returns the node whose copy a start command should follow, preferring a copy that is not waiting

@@ -12,7 +12,7 @@ import (
 func (l *lab) waitForLease(nick, culprit string) {
 	l.t.Helper()
 	info := stopped("a:p")
-	info.State, info.Needy, info.Waiting, info.Culprit = process.Starting, true, "the lease of n3, 3 s", culprit
+	info.State, info.WaitsForOthers, info.Waiting, info.BlockedBy = process.Starting, true, "the lease of n3, 3 s", culprit
 	l.info(nick, info)
 }
 

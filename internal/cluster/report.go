@@ -72,7 +72,7 @@ type Modes struct {
 	Lost []process.Namespec `json:"lost,omitempty"`
 	// PendingStarts lists the processes that this node plans to start once other starts or stops have finished.
 	// If the node is lost, the Master starts them.
-	Owed []process.Namespec `json:"owed,omitempty"`
+	PendingStarts []process.Namespec `json:"owed,omitempty"`
 	// Jobs names the applications for which this node has start or stop jobs. Earlier releases do not send it.
 	Jobs []string `json:"jobs,omitempty"`
 	// Done lists the wait_exit programs that have exited as expected.
@@ -176,9 +176,9 @@ type ProcessInfo struct {
 	Waiting string `json:"waiting,omitempty"`
 	// WaitsForOthers is true if a STARTING or STOPPING process is waiting for other processes, a lease or an
 	// address. Such a wait can take any length of time.
-	Needy bool `json:"needy,omitempty"`
+	WaitsForOthers bool `json:"needy,omitempty"`
 	// BlockedBy names a dependency of a STARTING process that will not become ready without intervention.
-	Culprit string `json:"culprit,omitempty"`
+	BlockedBy string `json:"culprit,omitempty"`
 
 	// The following fields are machine-readable forms of SpawnErr, Waiting and By. Earlier releases do not send
 	// them, so fillLegacyKinds derives them from the texts.
@@ -196,9 +196,9 @@ type ProcessInfo struct {
 	Rollout process.Rollout `json:"rollout,omitzero"`
 
 	// WillRestart is true if the process is STOPPING, STOPPED or EXITED and its node will start it again.
-	Returns bool `json:"returns,omitempty"`
+	WillRestart bool `json:"returns,omitempty"`
 	// EndsWithNode is true if the process is STOPPING or STOPPED because its node is shutting down.
-	Ends bool `json:"ends,omitempty"`
+	EndsWithNode bool `json:"ends,omitempty"`
 
 	// StartTime is how many seconds a start may take. If it is 0, StartSecs applies.
 	StartTime float64 `json:"start_time,omitempty"`
@@ -230,7 +230,7 @@ func (p *ProcessInfo) Namespec() process.Namespec {
 
 // isRestarting reports whether the node is stopping the process in order to start it again.
 func (p *ProcessInfo) isRestarting() bool {
-	return p.Returns && (p.State == process.Stopping || p.State == process.Stopped)
+	return p.WillRestart && (p.State == process.Stopping || p.State == process.Stopped)
 }
 
 // isDown reports whether the process is stopped and is not being restarted. It also returns true for a nil
@@ -283,7 +283,7 @@ func joinExplanation(reason, detail string) string { return strings.Trim(reason+
 
 // SharedOptions holds the options that should be equal on all nodes. As in Supvisors, the handshake compares
 // them.
-type Consistent struct {
+type SharedOptions struct {
 	AutoFence    bool   `json:"auto_fence"`
 	Starting     string `json:"starting_strategy"`
 	Conciliation string `json:"conciliation_strategy"`
@@ -293,10 +293,10 @@ type Consistent struct {
 // Report is the complete state that a node publishes about itself. A peer receives the full Report when it
 // connects, and then deltas numbered from Seq+1. Epoch identifies one run of the node.
 type Report struct {
-	Identity   Identity   `json:"identity"`
-	Epoch      string     `json:"epoch"`
-	Seq        uint64     `json:"seq"`
-	Consistent Consistent `json:"options"`
+	Identity Identity      `json:"identity"`
+	Epoch    string        `json:"epoch"`
+	Seq      uint64        `json:"seq"`
+	Options  SharedOptions `json:"options"`
 	// Core is the core_identifiers option. It is nil if the node runs a release that does not send it.
 	Core      []string      `json:"core_identifiers"`
 	Modes     Modes         `json:"modes"`
@@ -304,13 +304,13 @@ type Report struct {
 	Processes []ProcessInfo `json:"processes"`
 	Forced    []Forced      `json:"forced,omitempty"`
 	// Locks lists the applications that hold an update lock on the node.
-	Locks    []string `json:"locks,omitempty"`
-	Standing Standing `json:"standing,omitempty"`
+	Locks        []string     `json:"locks,omitempty"`
+	Availability Availability `json:"standing,omitempty"`
 	// Shutdown is nil unless the node is shutting down or restarting.
-	Ending *Ending `json:"ending,omitempty"`
+	Shutdown *NodeShutdown `json:"ending,omitempty"`
 	// KeepUnmovable is true if the node, while draining, keeps the processes that no other node can run.
-	Spares bool   `json:"spares,omitempty"`
-	Drain  *Drain `json:"drain,omitempty"`
+	KeepUnmovable bool   `json:"spares,omitempty"`
+	Drain         *Drain `json:"drain,omitempty"`
 	// Records is the desired state of the cluster, including the records that other nodes wrote.
 	Records []Record `json:"records,omitempty"`
 }
@@ -330,7 +330,7 @@ type Delta struct {
 	Instance *SeenInstance `json:"instance,omitempty"`
 	// ResolvedStarts replaces Modes if the only change is that these entries were removed from a long
 	// Modes.PendingStarts. Earlier releases ignore it and keep the entries until the next full Modes.
-	Paid []process.Namespec `json:"paid,omitempty"`
+	ResolvedStarts []process.Namespec `json:"paid,omitempty"`
 
 	Tick *Tick `json:"tick,omitempty"`
 	// Process is the status of a process that was added, changed, enabled or disabled.
@@ -339,13 +339,13 @@ type Delta struct {
 	Forced  *Forced           `json:"forced,omitempty"`
 	Locks   *[]string         `json:"locks,omitempty"`
 
-	Standing *Standing `json:"standing,omitempty"`
+	Availability *Availability `json:"standing,omitempty"`
 
-	Ending *Ending `json:"ending,omitempty"`
+	Shutdown *NodeShutdown `json:"ending,omitempty"`
 	// Ended replaces Process for a process that is stopping or stopped while its node shuts down.
-	Ended  *ProcessInfo `json:"ended,omitempty"`
-	Spares *bool        `json:"spares,omitempty"`
-	Drain  *Drain       `json:"drain,omitempty"`
+	Ended         *ProcessInfo `json:"ended,omitempty"`
+	KeepUnmovable *bool        `json:"spares,omitempty"`
+	Drain         *Drain       `json:"drain,omitempty"`
 
 	// Records holds new records of the desired state. Earlier releases ignore them.
 	Records []Record `json:"records,omitempty"`
@@ -365,9 +365,9 @@ func (d *Delta) ModesAfter(old Modes) (m Modes, ok bool) {
 		return *d.Modes, true
 	case d.Instance != nil:
 		return old.with(d.Instance.Identifier, d.Instance.State), true
-	case d.Paid != nil:
-		old.Owed = slices.DeleteFunc(slices.Clone(old.Owed),
-			func(ns process.Namespec) bool { return slices.Contains(d.Paid, ns) })
+	case d.ResolvedStarts != nil:
+		old.PendingStarts = slices.DeleteFunc(slices.Clone(old.PendingStarts),
+			func(ns process.Namespec) bool { return slices.Contains(d.ResolvedStarts, ns) })
 		return old, true
 	}
 	return old, false
@@ -389,9 +389,9 @@ func diffModes(a, b *Modes) (d Delta, ok bool) {
 			}
 		}
 	}
-	if !slices.Equal(a.Owed, b.Owed) {
-		if resolved := resolvedStarts(a.Owed, b.Owed); resolved != nil && !whole && seen == nil {
-			return Delta{Paid: resolved}, true
+	if !slices.Equal(a.PendingStarts, b.PendingStarts) {
+		if resolved := resolvedStarts(a.PendingStarts, b.PendingStarts); resolved != nil && !whole && seen == nil {
+			return Delta{ResolvedStarts: resolved}, true
 		}
 		whole = true
 	}

@@ -25,7 +25,7 @@ func fault(reason Reason, format string, args ...any) error {
 }
 
 // handleRequest replies to a request immediately, or keeps the request until its job has finished.
-func (c *Core) handleRequest(ev Ask) {
+func (c *Core) handleRequest(ev ClientRequest) {
 	// Update hasJobFromBeforeLoss first, because the last Step may have finished the jobs that it refers to.
 	c.reviewFrozen()
 	if r, ok := ev.Request.(StartMissing); ok {
@@ -79,7 +79,7 @@ func (c *Core) dispatchRequest(r Request, by caller.Caller) (*pendingRequest, an
 	if err := checkRequest(c.state(), r); err != nil {
 		return nil, nil, err
 	}
-	cause := Cause{Why: ByRequest, By: by}
+	cause := Cause{Kind: ByRequest, By: by}
 	switch r := r.(type) {
 	case StartApplication:
 		return c.requestStartApplication(r, cause)

@@ -23,7 +23,7 @@ func (c *Core) handleRevoked(list []Identity) {
 		if n.state != InstanceFailed {
 			c.setInstance(n, InstanceIsolated)
 			n.problem = reasonRevoked
-			c.setDownReason(n, Absence{Kind: WasRevoked})
+			c.setDownReason(n, DownReason{Kind: WasRevoked})
 		}
 	}
 	for _, n := range c.nodes {
@@ -35,7 +35,7 @@ func (c *Core) handleRevoked(list []Identity) {
 		n.isRevoked = false
 		if n.state == InstanceIsolated {
 			c.setInstance(n, InstanceStopped)
-			n.downReason = Absence{}
+			n.downReason = DownReason{}
 			c.startHandshake(n)
 		}
 	}

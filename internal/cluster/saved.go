@@ -12,31 +12,31 @@ import (
 // Saved is the serializable state of a Core, which the daemon hands to its new binary during an upgrade. Times
 // are relative to the call of Save. Pending client requests are not included, so clients have to repeat them.
 type Saved struct {
-	Now           relativeTime       `json:"now"`
-	Start         relativeTime       `json:"start"`
-	Thawed        relativeTime       `json:"thawed,omitempty"`
-	Wall          float64            `json:"wall"`
-	Ticks         relativeTime       `json:"ticks"`
-	Seq           uint64             `json:"seq"`
-	Shared        Modes              `json:"shared"`
-	Aside         string             `json:"aside,omitempty"`
-	SightAt       relativeTime       `json:"sight_at"`
-	Judged        bool               `json:"judged,omitempty"`
-	Voters        []string           `json:"voters,omitempty"`
-	TellBy        relativeTime       `json:"tell_by"`
-	Returned      bool               `json:"returned,omitempty"`
-	Nodes         []savedNode        `json:"nodes"`
-	Applications  []savedApplication `json:"applications"`
-	Starter       savedSequencer     `json:"starter"`
-	Stopper       savedSequencer     `json:"stopper"`
-	AfterStop     []savedRestart     `json:"after_stop,omitempty"`
-	Failures      savedFailures      `json:"failures"`
-	Lost          []savedLoss        `json:"lost,omitempty"`
-	Conciliated   []process.Namespec `json:"conciliated,omitempty"`
-	ConciliatedAt relativeTime       `json:"conciliated_at"`
+	Now               relativeTime       `json:"now"`
+	Start             relativeTime       `json:"start"`
+	ResumedAt         relativeTime       `json:"thawed,omitempty"`
+	Wall              float64            `json:"wall"`
+	LastTickAt        relativeTime       `json:"ticks"`
+	Seq               uint64             `json:"seq"`
+	Shared            Modes              `json:"shared"`
+	SuspendReason     string             `json:"aside,omitempty"`
+	TopologyChangedAt relativeTime       `json:"sight_at"`
+	HasChosenVoters   bool               `json:"judged,omitempty"`
+	Voters            []string           `json:"voters,omitempty"`
+	FollowDeadline    relativeTime       `json:"tell_by"`
+	HasNewCapacity    bool               `json:"returned,omitempty"`
+	Nodes             []savedNode        `json:"nodes"`
+	Applications      []savedApplication `json:"applications"`
+	Starter           savedSequencer     `json:"starter"`
+	Stopper           savedSequencer     `json:"stopper"`
+	AfterStop         []savedRestart     `json:"after_stop,omitempty"`
+	Failures          savedFailures      `json:"failures"`
+	Lost              []savedLoss        `json:"lost,omitempty"`
+	Conciliated       []process.Namespec `json:"conciliated,omitempty"`
+	ConciliatedAt     relativeTime       `json:"conciliated_at"`
 	// Records is nil if an earlier release saved the state.
-	Records  *savedRecords `json:"records,omitempty"`
-	Recalled []Frozen      `json:"recalled,omitempty"`
+	Records        *savedRecords `json:"records,omitempty"`
+	RestoredFrozen []Frozen      `json:"recalled,omitempty"`
 }
 
 // relativeTime is a time as an offset from the call of Save. It is nil for the zero time.
@@ -62,8 +62,8 @@ type savedNode struct {
 	Forced    []Forced      `json:"forced,omitempty"`
 	Locks     []string      `json:"locks,omitempty"`
 	Core      []string      `json:"core"`
-	Standing  Standing      `json:"standing"`
-	Ending    *Ending       `json:"ending,omitempty"`
+	Standing  Availability  `json:"standing"`
+	Ending    *NodeShutdown `json:"ending,omitempty"`
 	Spares    bool          `json:"spares,omitempty"`
 	Drain     *Drain        `json:"drain,omitempty"`
 	Found     bool          `json:"found,omitempty"`
@@ -75,7 +75,7 @@ type savedNode struct {
 	Listens   bool          `json:"listens,omitempty"`
 	Muted     string        `json:"muted,omitempty"`
 	// Absence is nil if an earlier release saved the state.
-	Absence *Absence     `json:"absence,omitempty"`
+	Absence *DownReason  `json:"absence,omitempty"`
 	Trouble string       `json:"trouble,omitempty"`
 	Differs string       `json:"differs,omitempty"`
 	Rival   string       `json:"rival,omitempty"`
@@ -177,14 +177,14 @@ type savedLoss struct {
 
 // downReason returns the saved DownReason. Earlier releases saved none; an inactive node then counts as lost if
 // it was in contact before or has a problem.
-func (n *savedNode) downReason() Absence {
+func (n *savedNode) downReason() DownReason {
 	switch {
 	case n.Absence != nil:
 		return *n.Absence
 	case n.State.isActive() || n.TickAt == nil && n.Trouble == "":
-		return Absence{}
+		return DownReason{}
 	}
-	return Absence{Kind: WasLost, Reason: n.Trouble}
+	return DownReason{Kind: WasLost, Reason: n.Trouble}
 }
 
 // contact returns the contactState of the node. The saved format keeps two flags, so that earlier releases can read it.
@@ -278,21 +278,21 @@ func (c *Core) Save(now time.Time) Saved {
 		}
 	}
 	s := Saved{
-		Now:           since(c.now),
-		Start:         since(c.start),
-		Thawed:        since(c.resumedAt),
-		Wall:          c.wall,
-		Ticks:         since(c.lastTickAt),
-		Seq:           c.seq,
-		Shared:        c.sharedModes,
-		Aside:         c.suspendReason,
-		SightAt:       since(c.topologyChangedAt),
-		Judged:        c.hasChosenVoters,
-		Voters:        mapSlice(c.voters, identifierOf),
-		TellBy:        since(c.followDeadline),
-		Returned:      c.hasNewCapacity,
-		Conciliated:   mapSlice(c.conciliated, namespecOf),
-		ConciliatedAt: since(c.conciliatedAt),
+		Now:               since(c.now),
+		Start:             since(c.start),
+		ResumedAt:         since(c.resumedAt),
+		Wall:              c.wall,
+		LastTickAt:        since(c.lastTickAt),
+		Seq:               c.seq,
+		Shared:            c.sharedModes,
+		SuspendReason:     c.suspendReason,
+		TopologyChangedAt: since(c.topologyChangedAt),
+		HasChosenVoters:   c.hasChosenVoters,
+		Voters:            mapSlice(c.voters, identifierOf),
+		FollowDeadline:    since(c.followDeadline),
+		HasNewCapacity:    c.hasNewCapacity,
+		Conciliated:       mapSlice(c.conciliated, namespecOf),
+		ConciliatedAt:     since(c.conciliatedAt),
 		Starter: savedSequencer{
 			Planned: mapPlanned(c.starter.planned, job),
 			Current: mapSlice(c.starter.current, job),
@@ -330,7 +330,7 @@ func (c *Core) Save(now time.Time) Saved {
 			}
 		}),
 	}
-	s.Recalled = slices.Clone(c.restoredFrozen)
+	s.RestoredFrozen = slices.Clone(c.restoredFrozen)
 	s.Records = &savedRecords{List: c.records.sorted(), Clock: c.records.clock, ReviewAt: since(c.records.reviewAt)}
 	for _, n := range c.nodes {
 		s.Nodes = append(s.Nodes, savedNode{
@@ -420,7 +420,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 	c = New(now, cfg)
 	c.nodes = nil
 	c.byID = map[string]*node{}
-	c.restoredFrozen = s.Recalled
+	c.restoredFrozen = s.RestoredFrozen
 	for _, n := range s.Nodes {
 		restored := c.addNode(n.Identity)
 		restored.state = n.State
@@ -538,18 +538,18 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 		}
 	}
 	c.now = at(s.Now)
-	c.resumedAt = at(s.Thawed)
+	c.resumedAt = at(s.ResumedAt)
 	c.start = at(s.Start)
 	c.wall = s.Wall
-	c.lastTickAt = at(s.Ticks)
+	c.lastTickAt = at(s.LastTickAt)
 	c.seq = s.Seq
 	c.sharedModes = s.Shared
-	c.suspendReason = s.Aside
-	c.topologyChangedAt = at(s.SightAt)
-	c.hasChosenVoters = s.Judged
+	c.suspendReason = s.SuspendReason
+	c.topologyChangedAt = at(s.TopologyChangedAt)
+	c.hasChosenVoters = s.HasChosenVoters
 	c.voters = mapSlice(s.Voters, lookup)
-	c.followDeadline = at(s.TellBy)
-	c.hasNewCapacity = s.Returned
+	c.followDeadline = at(s.FollowDeadline)
+	c.hasNewCapacity = s.HasNewCapacity
 	c.conciliated = mapSlice(s.Conciliated, find)
 	c.conciliatedAt = at(s.ConciliatedAt)
 	c.starter.planned = mapPlanned(s.Starter.Planned, restoreJob)

@@ -8,13 +8,13 @@ import (
 
 // NodeShutdown describes the orderly shutdown or restart of one node. The node starts no more processes, stops
 // its processes in sequence, and leaves the cluster when the last process has stopped.
-type Ending struct {
+type NodeShutdown struct {
 	Restart bool          `json:"restart,omitempty"` // Restart is true if the node will start again.
 	By      caller.Caller `json:"by,omitzero"`
 }
 
 // String returns "it is shutting down", or "it is restarting".
-func (e Ending) String() string {
+func (e NodeShutdown) String() string {
 	if e.Restart {
 		return "it is restarting"
 	}
@@ -23,15 +23,15 @@ func (e Ending) String() string {
 
 // handleLocalShutdown announces the shutdown of the local node. It also makes the node Reserved, because
 // earlier releases ignore the announcement and understand only the availability.
-func (c *Core) handleLocalShutdown(e Ending) {
-	c.share(Delta{Ending: &e})
+func (c *Core) handleLocalShutdown(e NodeShutdown) {
+	c.share(Delta{Shutdown: &e})
 	c.setShutdown(c.self, &e)
 	if c.self.availability == Serving {
 		c.setLocalAvailability(Reserved)
 	}
 }
 
-func (c *Core) setShutdown(n *node, e *Ending) {
+func (c *Core) setShutdown(n *node, e *NodeShutdown) {
 	n.upAtShutdown = nil
 	if e != nil {
 		n.upAtShutdown = c.processesUpOn(n)
@@ -44,7 +44,7 @@ func (c *Core) setShutdown(n *node, e *Ending) {
 // cluster repairs such a process as if the node had been lost.
 func (n *node) endsWithNode(before, info *ProcessInfo) bool {
 	return n.shutdown != nil && !info.State.IsRunning() && !info.isRestarting() &&
-		(before.isRestarting() || before.State.IsRunning() && (info.Ends || info.crashed()))
+		(before.isRestarting() || before.State.IsRunning() && (info.EndsWithNode || info.crashed()))
 }
 
 // processDelta returns the Delta that publishes a change of a local process. Stops during a shutdown use

@@ -16,7 +16,7 @@ const endingRules = `<application name="shop"><running_failure_strategy>RESTART_
 func (l *lab) end(namespec string, byNode bool, states ...process.State) {
 	for _, s := range states {
 		info := *l.proc(namespec).infos[l.c.byID["n2"]]
-		info.State, info.Ends = s, byNode
+		info.State, info.EndsWithNode = s, byNode
 		l.delta("n2", Delta{Ended: &info})
 	}
 }
@@ -28,7 +28,7 @@ func TestEndOfNode(t *testing.T) {
 	for _, name := range []string{"shop:db", "shop:web", "shop:own"} {
 		l.process("n2", name, process.Starting, process.Running)
 	}
-	l.delta("n2", Delta{Ending: &Ending{By: caller.Caller{User: "ann"}}})
+	l.delta("n2", Delta{Shutdown: &NodeShutdown{By: caller.Caller{User: "ann"}}})
 	l.end("shop:web", true, process.Stopping, process.Stopped)
 	l.wantOrders() // The repair waits for db, which is earlier in the sequence and has yet to stop.
 	l.end("shop:own", false, process.Stopping, process.Stopped)
@@ -39,7 +39,7 @@ func TestEndOfNode(t *testing.T) {
 	l.wantOrders("start_process shop:db on n1")
 	l.process("n1", "shop:db", process.Starting, process.Running)
 	l.wantOrders("start_process shop:web on n1")
-	if e := l.c.View().Instance("n2").Ending; e == nil || e.By.User != "ann" {
+	if e := l.c.View().Instance("n2").Shutdown; e == nil || e.By.User != "ann" {
 		t.Errorf("n2 ends by %+v", e)
 	}
 	if p := l.proc("shop:own"); len(l.c.lost) > 0 || p.displayState() != process.Stopped {
@@ -104,7 +104,7 @@ func TestLostWhileWaiting(t *testing.T) {
 // db returns the status of shop:db in the given state, as n2 would report it.
 func (l *lab) db(s process.State, returns bool) *ProcessInfo {
 	info := *l.proc("shop:db").infos[l.c.byID["n2"]]
-	info.State, info.Returns = s, returns
+	info.State, info.WillRestart = s, returns
 	return &info
 }
 
@@ -121,7 +121,7 @@ func TestLossAmidRestart(t *testing.T) {
 			l.loseN2()
 		}, []string{"start_process shop:db on n1"}},
 		"shut down": {func(l *lab) {
-			l.delta("n2", Delta{Ending: &Ending{}})
+			l.delta("n2", Delta{Shutdown: &NodeShutdown{}})
 			l.delta("n2", Delta{Ended: l.db(process.Stopping, false)})
 			l.wantOrders()
 			l.delta("n2", Delta{Ended: l.db(process.Stopped, false)})

@@ -13,7 +13,7 @@ import (
 func (c *Core) startApplications() {
 	for _, app := range c.apps {
 		if c.needsDistribution(app) {
-			c.planStart(app, app.rules.StartingStrategy, Cause{Why: BySequence})
+			c.planStart(app, app.rules.StartingStrategy, Cause{Kind: BySequence})
 		}
 	}
 }
@@ -29,7 +29,7 @@ func (c *Core) isHalfStarted(app *application) bool {
 
 // planStart plans the start sequence of an application.
 func (c *Core) planStart(app *application, strategy rules.StartingStrategy, cause Cause) {
-	j := &job{app: app, strategy: strategy, planned: map[int][]*command{}, isUrgent: cause.Why.isUrgent()}
+	j := &job{app: app, strategy: strategy, planned: map[int][]*command{}, isUrgent: cause.Kind.isUrgent()}
 	for _, p := range c.processesToStart(app, cause) {
 		seq := p.rules.StartSequence
 		j.planned[seq] = append(j.planned[seq], &command{proc: p, cause: cause, strategy: strategy, args: p.args})
@@ -58,7 +58,7 @@ func (c *Core) startProcess(p *proc, strategy rules.StartingStrategy, args strin
 		return
 	}
 	c.assignNumbered(p.app)
-	cmd := &command{proc: p, cause: cause, strategy: strategy, ignoreExit: !cause.Why.isUrgent(), args: args}
+	cmd := &command{proc: p, cause: cause, strategy: strategy, ignoreExit: !cause.Kind.isUrgent(), args: args}
 	if j := c.starter.jobOf(p.app); j != nil {
 		j.add(p.rules.StartSequence, cmd)
 		return
@@ -67,13 +67,13 @@ func (c *Core) startProcess(p *proc, strategy rules.StartingStrategy, args strin
 		app:      p.app,
 		strategy: strategy,
 		planned:  map[int][]*command{p.rules.StartSequence: {cmd}},
-		isUrgent: cause.Why.isUrgent(),
+		isUrgent: cause.Kind.isUrgent(),
 	}
 	c.starter.plan(p.app.rules.StartSequence, j)
 }
 
 // isUrgent reports whether a start with this cause restores a process that was running before.
-func (w Why) isUrgent() bool { return w == ByFailure || w == ByConflict || w == ByDrain }
+func (w CauseKind) isUrgent() bool { return w == ByFailure || w == ByConflict || w == ByDrain }
 
 // startGroup places and starts the processes of one sequence number. Each start adds to the load that the next
 // placement sees, so commands with a reserved node go first.
@@ -88,7 +88,7 @@ func (c *Core) startGroup(j *job, group []*command) {
 			c.updateStart(j, cmd)
 			continue
 		}
-		if p.state == process.Stopping || cmd.cause.Why != ByRequest && c.isStoppedByUser(p) {
+		if p.state == process.Stopping || cmd.cause.Kind != ByRequest && c.isStoppedByUser(p) {
 			continue
 		}
 		if cmd.isBlockedByFreeze() {
@@ -132,7 +132,7 @@ func (c *Core) updateStart(j *job, cmd *command) (failed bool) {
 	switch info.State {
 	case process.Starting, process.Backoff:
 		cmd.deadline = c.now.Add(info.startTime() + orderMargin)
-		if info.Needy {
+		if info.WaitsForOthers {
 			cmd.deadline = c.exitDeadline()
 		}
 		if cmd.proc.waitsForLease(cmd.node) {
@@ -149,13 +149,13 @@ func (c *Core) updateStart(j *job, cmd *command) (failed bool) {
 	case process.Stopping:
 		// The node is shutting down. Wait for STOPPED before retrying elsewhere, so that the process never runs
 		// twice.
-		if info.Ends {
+		if info.EndsWithNode {
 			cmd.deadline = c.now.Add(info.stopTime() + orderMargin)
 			return false
 		}
 		failed = true
 	default:
-		if info.Ends || info.State == process.Fatal {
+		if info.EndsWithNode || info.State == process.Fatal {
 			c.retryOnOtherNode(j, cmd, info.failureReason())
 			return true
 		}
@@ -193,8 +193,8 @@ func (c *Core) abortBlockedStarts() {
 				ordered = map[string]bool{}
 				c.starter.eachCurrent(func(cmd *command) { ordered[cmd.proc.ns.String()] = true })
 			}
-			if info := cmd.waitingInfo(); info.Culprit != "" && !ordered[info.Culprit] {
-				c.endWait(j, cmd, info.Culprit)
+			if info := cmd.waitingInfo(); info.BlockedBy != "" && !ordered[info.BlockedBy] {
+				c.endWait(j, cmd, info.BlockedBy)
 			} else if c.hasWaitCycle(cmd.proc, map[*proc]bool{}) {
 				c.endWait(j, cmd, info.Waiting+", in a circle")
 			}
@@ -210,7 +210,7 @@ func (c *Core) hasWaitCycle(p *proc, seen map[*proc]bool) bool {
 	}
 	seen[p] = true
 	for _, info := range p.infos {
-		if info.State != process.Starting || !info.Needy {
+		if info.State != process.Starting || !info.WaitsForOthers {
 			continue
 		}
 		for _, name := range info.Awaited.Names() {
@@ -229,7 +229,7 @@ func (cmd *command) waitingInfo() *ProcessInfo {
 	if !cmd.hasStarted {
 		return nil
 	}
-	if info := cmd.proc.infos[cmd.node]; info != nil && info.Needy {
+	if info := cmd.proc.infos[cmd.node]; info != nil && info.WaitsForOthers {
 		return info
 	}
 	return nil
@@ -272,6 +272,6 @@ func (c *Core) applyStartingFailure(j *job, p *proc) {
 // finishStartJob stops the application if starting_failure_strategy STOP was triggered during the job.
 func (c *Core) finishStartJob(j *job) {
 	if j.stopAfter {
-		c.stopApplication(j.app, true, Cause{Why: ByFailure})
+		c.stopApplication(j.app, true, Cause{Kind: ByFailure})
 	}
 }

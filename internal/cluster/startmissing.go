@@ -52,7 +52,7 @@ func (c *Core) requestStartMissing(id uint64, r StartMissing, by caller.Caller) 
 		StartMissing: r,
 		id:           id,
 		scope:        parseScope(r.Scope),
-		cause:        Cause{Why: ByRollout, By: by},
+		cause:        Cause{Kind: ByRollout, By: by},
 	}
 	c.missingRequests = append(c.missingRequests, request)
 }
@@ -156,7 +156,7 @@ func (c *Core) mayRunOn(p *proc, n *node) bool {
 // isDown reports whether a process is not up anywhere, and no node is about to restart it.
 func (p *proc) isDown() bool {
 	for n, info := range p.infos {
-		if info.Returns && n.state.isActive() {
+		if info.WillRestart && n.state.isActive() {
 			return false
 		}
 	}

@@ -81,29 +81,29 @@ func (s State) isClosing() bool { return s == Restarting || s == ShuttingDown ||
 
 // Availability says whether a node is a cluster member and accepts processes. Each node publishes its own
 // value.
-type Standing int
+type Availability int
 
 // The values of Availability. The numbers are part of the protocol between nodes.
 const (
-	Serving   Standing = 0 // The node accepts new processes.
-	Reserved  Standing = 1 // The node is a member, but is not chosen for any start.
-	Draining  Standing = 2 // The node is reserved, and its managed processes move to other nodes.
-	Withdrawn Standing = 3 // The node is not a member. It runs standalone, in the state OFF.
-	Gone      Standing = 4 // The node has withdrawn permanently, so other nodes may forget it.
+	Serving   Availability = 0 // The node accepts new processes.
+	Reserved  Availability = 1 // The node is a member, but is not chosen for any start.
+	Draining  Availability = 2 // The node is reserved, and its managed processes move to other nodes.
+	Withdrawn Availability = 3 // The node is not a member. It runs standalone, in the state OFF.
+	Gone      Availability = 4 // The node has withdrawn permanently, so other nodes may forget it.
 )
 
 var availabilityNames = []string{"SERVING", "RESERVED", "DRAINING", "WITHDRAWN", "GONE"}
 
 // String returns the upper-case name of the availability.
-func (s Standing) String() string { return enumName(availabilityNames, int(s)) }
+func (s Availability) String() string { return enumName(availabilityNames, int(s)) }
 
 // ParseAvailability returns the Availability with the given name.
-func ParseStanding(name string) (Standing, error) {
-	return parseEnum[Standing]("standing", availabilityNames, name)
+func ParseAvailability(name string) (Availability, error) {
+	return parseEnum[Availability]("standing", availabilityNames, name)
 }
 
 // isMember reports whether a node with this availability belongs to the cluster.
-func (s Standing) isMember() bool { return s < Withdrawn }
+func (s Availability) isMember() bool { return s < Withdrawn }
 
 // InstanceState is the state of a node as another node sees it.
 type InstanceState int

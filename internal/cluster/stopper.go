@@ -23,7 +23,7 @@ type restart struct {
 // stopApplications plans the stop of all running processes in the cluster.
 func (c *Core) stopApplications() {
 	for _, app := range c.apps {
-		c.stopApplication(app, false, Cause{Why: BySequence})
+		c.stopApplication(app, false, Cause{Kind: BySequence})
 	}
 }
 
@@ -154,7 +154,7 @@ func (c *Core) updateStop(cmd *command) bool {
 		cmd.waitsForLock = false
 		cmd.isQueued = false // The process is stopping without this command's order.
 		cmd.deadline = c.now.Add(info.stopTime() + orderMargin)
-		if info.Needy {
+		if info.WaitsForOthers {
 			cmd.deadline = noDeadline
 		}
 	}

@@ -19,7 +19,7 @@ func (c *Core) stopUnseenDuplicates() {
 		}
 		if up := p.upNodes(); slices.Contains(up, c.self) && slices.ContainsFunc(up, elsewhere) && !c.hasJob(p.app) {
 			c.log(Warn, "process %s runs elsewhere too, where this instance is not heard: it stops here", p.ns)
-			c.stopProcess(p, []*node{c.self}, true, Cause{Why: ByConflict})
+			c.stopProcess(p, []*node{c.self}, true, Cause{Kind: ByConflict})
 		}
 	}
 	c.runJobs()

@@ -35,23 +35,23 @@ type InstanceView struct {
 	TickAt    time.Time
 	LocalTick Tick
 	// Locks lists the applications that hold an update lock on the node.
-	Locks    []string
-	Standing Standing
+	Locks        []string
+	Availability Availability
 	// Shutdown is the shutdown or restart that the node has announced. It is nil if the node keeps running or
 	// was lost unexpectedly.
-	Ending  *Ending
-	Absence Absence
+	Shutdown   *NodeShutdown
+	DownReason DownReason
 	// KeepUnmovable is true while a user drains the node. See LocalKeepUnmovable.
-	Spares bool
+	KeepUnmovable bool
 	// Drain describes that drain. It is nil if KeepUnmovable is false or the node runs an earlier release.
 	Drain *Drain
 	// Problem says why the node has no vote in elections, for example because it cannot reach some nodes.
-	Trouble string
+	Problem string
 	// NickOwner is the identifier of another node with the same nick, which keeps this node out of the cluster.
 	// It is normally empty.
-	Rival string
+	NickOwner string
 	// ConfigMismatch describes the tolerated differences between the node's configuration and the local one.
-	Differs string
+	ConfigMismatch string
 	// Load is the sum of the expected_loading of the processes that are up on the node, in percent.
 	Load int
 	// Failure is true if a process on the node is FATAL or has exited unexpectedly.
@@ -80,7 +80,7 @@ type ProcessView struct {
 	Detail      string        // Detail adds information that Reason lacks.
 	Forced      float64       // Forced is when the state was forced, in Unix seconds, or 0.
 	Expected    bool
-	Heard       time.Time // UpdatedAt is when the state was last reported or forced.
+	UpdatedAt   time.Time // UpdatedAt is when the state was last reported or forced.
 	ExtraArgs   string
 	Running     []string // Running lists the identifiers of the nodes on which the process is up.
 	Infos       []ProcessAt
@@ -153,23 +153,23 @@ func (n *node) buildView() *InstanceView {
 		rival = n.nickOwner.id.Identifier
 	}
 	return &InstanceView{
-		Identity:  n.id,
-		State:     n.state,
-		Rival:     rival,
-		Modes:     n.modes,
-		Tick:      n.tick,
-		TickAt:    n.tickAt,
-		LocalTick: n.localTick,
-		Locks:     n.locks,
-		Standing:  n.availability,
-		Ending:    n.shutdown,
-		Spares:    n.keepsUnmovable,
-		Drain:     n.drain,
-		Absence:   n.downReason,
-		Trouble:   n.problem,
-		Differs:   n.configMismatch,
-		Load:      n.load,
-		Failure:   n.state == InstanceRunning && n.crashes > 0,
+		Identity:       n.id,
+		State:          n.state,
+		NickOwner:      rival,
+		Modes:          n.modes,
+		Tick:           n.tick,
+		TickAt:         n.tickAt,
+		LocalTick:      n.localTick,
+		Locks:          n.locks,
+		Availability:   n.availability,
+		Shutdown:       n.shutdown,
+		KeepUnmovable:  n.keepsUnmovable,
+		Drain:          n.drain,
+		DownReason:     n.downReason,
+		Problem:        n.problem,
+		ConfigMismatch: n.configMismatch,
+		Load:           n.load,
+		Failure:        n.state == InstanceRunning && n.crashes > 0,
 	}
 }
 
@@ -213,7 +213,7 @@ func (c *Core) buildProcessView(p *proc) *ProcessView {
 		State:     p.state,
 		Shown:     p.displayState(),
 		Expected:  p.expected,
-		Heard:     p.updatedAt,
+		UpdatedAt: p.updatedAt,
 		ExtraArgs: p.args,
 		Running:   make([]string, len(p.running)),
 		Infos:     make([]ProcessAt, 0, len(p.infos)),
@@ -272,9 +272,9 @@ func (p *ProcessView) At(identifier string) *ProcessInfo {
 func (p *ProcessView) Status() dependency.Status {
 	s := dependency.Status{State: p.Shown, Expected: p.Expected}
 	for _, at := range p.Infos {
-		s.Returns = s.Returns || at.Info.Returns
+		s.WillRestart = s.WillRestart || at.Info.WillRestart
 		if at.Info.State == p.State {
-			s.Culprit = cmp.Or(s.Culprit, at.Info.Culprit)
+			s.BlockedBy = cmp.Or(s.BlockedBy, at.Info.BlockedBy)
 		}
 	}
 	return s
@@ -282,10 +282,10 @@ func (p *ProcessView) Status() dependency.Status {
 
 // AddMissing checks a dependency against the matching processes that exist only on other nodes, and adds the
 // unsatisfied ones to missing. It reports whether any such process exists.
-func (v *View) AddMissing(missing *dependency.Missing, need process.Need) (known bool) {
+func (v *View) AddMissing(missing *dependency.Missing, need process.Dependency) (known bool) {
 	for _, app := range v.Applications {
 		for _, p := range app.Processes {
-			if len(p.Infos) > 0 && need.Means(p.Infos[0].Info.Program, p.Namespec) && p.At(v.Self.Identifier) == nil {
+			if len(p.Infos) > 0 && need.Matches(p.Infos[0].Info.Program, p.Namespec) && p.At(v.Self.Identifier) == nil {
 				known = true
 				missing.Add(p.Namespec.String(), need.Exited, p.Status())
 			}
@@ -325,7 +325,7 @@ func (v *View) Process(ns process.Namespec) *ProcessView {
 
 // OtherNodeRunning returns the identifier of another node on which a managed process is up, or "". Starting the
 // process locally would then cause a conflict.
-func (v *View) Elsewhere(ns process.Namespec) string {
+func (v *View) OtherNodeRunning(ns process.Namespec) string {
 	p := v.Process(ns)
 	if p == nil || !v.Application(ns.Group).Rules.Managed {
 		return ""
@@ -368,20 +368,20 @@ func (v *View) Resolve(name string) []*InstanceView {
 
 // ShutdownText returns text such as "it is being shut down by alice" while the node shuts down or restarts, and
 // "" otherwise.
-func (n *InstanceView) EndsFor() string {
+func (n *InstanceView) ShutdownText() string {
 	switch {
-	case n.Ending == nil || n.State != InstanceRunning:
+	case n.Shutdown == nil || n.State != InstanceRunning:
 		return ""
-	case n.Ending.Restart:
-		return "it is being restarted" + callerSuffix(n.Ending.By)
+	case n.Shutdown.Restart:
+		return "it is being restarted" + callerSuffix(n.Shutdown.By)
 	}
-	return "it is being shut down" + callerSuffix(n.Ending.By)
+	return "it is being shut down" + callerSuffix(n.Shutdown.By)
 }
 
 // Reasons returns messages for users that say why the node is down or has no vote, and how its configuration
 // differs.
 func (n *InstanceView) Reasons() []string {
-	return slices.DeleteFunc([]string{cmp.Or(n.Absence.Clause(), n.EndsFor(), n.Trouble), n.Differs},
+	return slices.DeleteFunc([]string{cmp.Or(n.DownReason.Clause(), n.ShutdownText(), n.Problem), n.ConfigMismatch},
 		func(reason string) bool { return reason == "" })
 }
 

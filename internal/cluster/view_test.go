@@ -107,7 +107,7 @@ func TestViewContents(t *testing.T) {
 	v := l.c.View()
 	db := v.Application("shop").Process("db")
 	if db.State != process.Running || db.Shown != process.Running || !slices.Equal(db.Running, []string{"n2"}) ||
-		db.Heard != l.now ||
+		db.UpdatedAt != l.now ||
 		!slices.Equal(db.Identifiers, []string{"n3", "n1"}) || len(db.Infos) != 3 {
 		t.Errorf("%+v", db)
 	}

@@ -208,14 +208,14 @@ func (c *Core) setProblem(n *node, reason string) {
 
 // handlePeerUnresponsive stores why the Report of a peer cannot be fetched, and shortens a handshake in
 // progress.
-func (c *Core) handlePeerUnresponsive(ev PeerUnheard) {
+func (c *Core) handlePeerUnresponsive(ev PeerUnresponsive) {
 	n := c.byID[ev.Identifier]
 	if n == nil || n == c.self || !n.isInGossip {
 		return
 	}
 	n.silenceReason = ev.Reason
-	n.rejectsUs = ev.Stranger
-	n.receivesUs = ev.Hears
+	n.rejectsUs = ev.RejectsUs
+	n.receivesUs = ev.ReceivesUs
 	if n.contact == contactUnresponsive {
 		c.setProblem(n, n.silenceReason)
 	} else if by := c.now.Add(knownFailureTimeout + c.grace()); n.state == InstanceChecking &&
@@ -236,7 +236,7 @@ func (c *Core) markUnresponsive(n *node) {
 	c.setInstance(n, InstanceStopped)
 	n.contact = contactUnresponsive
 	c.setProblem(n, cmp.Or(n.silenceReason, "its report does not come"))
-	if a := (Absence{Kind: IsUnheard, Reason: n.problem, Held: c.processesUpOn(n)}); n.isInGossip {
+	if a := (DownReason{Kind: IsUnresponsive, Reason: n.problem, WasRunning: c.processesUpOn(n)}); n.isInGossip {
 		c.setDownReason(n, a)
 	} else {
 		c.recordDeparture(n, a)
@@ -256,7 +256,7 @@ func (c *Core) expireSilentPeers() {
 			continue
 		}
 		run := n.epoch
-		for _, ns := range n.modes.Owed {
+		for _, ns := range n.modes.PendingStarts {
 			c.recordPendingStart(ns)
 		}
 		c.markUnresponsive(n)

@@ -13,11 +13,11 @@ type Broken struct {
 }
 
 // BrokenError returns an *Error with the problems of all broken groups, or nil if no group is broken.
-func (c *Config) Mistakes() error { return c.brokenGroupsError(func(Broken) bool { return true }) }
+func (c *Config) BrokenError() error { return c.brokenGroupsError(func(Broken) bool { return true }) }
 
 // GroupError returns the errors that make the named group unusable, or nil. The name may also be that of a
 // program inside a broken [group:x].
-func (c *Config) MistakesOf(group string) error {
+func (c *Config) GroupError(group string) error {
 	return c.brokenGroupsError(func(b Broken) bool { return b.Name == group || slices.Contains(b.Programs, group) })
 }
 

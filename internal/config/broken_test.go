@@ -50,8 +50,8 @@ func TestLoadPartly(t *testing.T) {
 				fmt.Sprint("added ", changes.Added, " changed ", changes.Changed, " removed ", changes.Removed)}
 			same(t, c.text, got, []string{c.groups, c.broken, c.changes})
 			_, strict := Load(path, Flags{})
-			if fmt.Sprint(strict) != fmt.Sprint(cfg.Mistakes()) {
-				t.Errorf("Load says\n%v\nMistakes\n%v", strict, cfg.Mistakes())
+			if fmt.Sprint(strict) != fmt.Sprint(cfg.BrokenError()) {
+				t.Errorf("Load says\n%v\nMistakes\n%v", strict, cfg.BrokenError())
 			}
 		})
 	}

@@ -9,7 +9,7 @@ import (
 
 // ChangedOptions returns the sorted names of the options in which the named process differs between two
 // versions of a group.
-func Options(old, new Group, name string) []string {
+func ChangedOptions(old, new Group, name string) []string {
 	before := old.program(name)
 	after := new.program(name)
 	names := []string{}

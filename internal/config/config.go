@@ -24,7 +24,7 @@ type Config struct {
 	Sets []Set
 	// Limits holds the values of all "nodes" options, including those of sections meant for other nodes. It is
 	// empty after Restore.
-	Limits []Limit
+	Limits []NodeSelector
 
 	Supervisord Supervisord
 	// Inet holds the [inet_http_server] and [inet_http_server:x] sections in file order.

@@ -95,7 +95,7 @@ func TestProgramDefaultProblems(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if bad, _ := cfg.Mistakes().(*Error); (bad != nil) != (c.wrong != nil) ||
+			if bad, _ := cfg.BrokenError().(*Error); (bad != nil) != (c.wrong != nil) ||
 				bad != nil && (len(bad.Problems) != 1 || len(cfg.Broken) != 2) {
 				t.Errorf("read partly: %v, broken %v", bad, cfg.Broken)
 			}

@@ -45,9 +45,9 @@ func (l *loader) checkDependencies(groups []Group, invalid groupProblems) {
 		for _, need := range graph.Unknown[i] {
 			n.reportUnknown(spec, need)
 		}
-		for _, e := range graph.Needs(i) {
+		for _, e := range graph.Dependencies(i) {
 			if job := n.specs[e.To]; e.Exited && job.StartSecs > 0 && job.Ready.Kind == process.NoCheck {
-				l.warn(n.newProblem(spec, e.Along,
+				l.warn(n.newProblem(spec, e.RestartWith,
 					fmt.Sprintf("a start of %s that ends within startsecs=%d has failed: set startsecs=0 there",
 						job.Program, job.StartSecs)))
 			}
@@ -70,9 +70,9 @@ func (n *dependencyChecker) newProblem(spec *process.Spec, restartsWith bool, te
 // reportUnknown reports a dependency that matches no process. In a cluster this is only a warning, because
 // another node may have the process. A configured group that is broken or has no processes is a valid
 // dependency.
-func (n *dependencyChecker) reportUnknown(spec *process.Spec, need process.Need) {
+func (n *dependencyChecker) reportUnknown(spec *process.Spec, need process.Dependency) {
 	if n.doc.Has(supvisorsSection) {
-		n.warn(n.newProblem(spec, need.Along, fmt.Sprintf("%s is not known here, so another node must have it",
+		n.warn(n.newProblem(spec, need.RestartWith, fmt.Sprintf("%s is not known here, so another node must have it",
 			need.Name)))
 		return
 	}
@@ -81,7 +81,7 @@ func (n *dependencyChecker) reportUnknown(spec *process.Spec, need process.Need)
 		n.empty[name] = n.isEmpty(name)
 	}
 	if !n.empty[name] {
-		n.invalid.add(spec.Group, n.newProblem(spec, need.Along,
+		n.invalid.add(spec.Group, n.newProblem(spec, need.RestartWith,
 			fmt.Sprintf("there is no program, process or group %s%s", need.Name, n.suggestName(need.Name))))
 	}
 }
@@ -120,8 +120,8 @@ func (n *dependencyChecker) reportCycles(graph *dependency.Graph) {
 			text += " -> " + graph.Name(i)
 		}
 		next := cycle[1%len(cycle)]
-		restartsWith := slices.ContainsFunc(graph.Needs(cycle[0]),
-			func(e dependency.Edge) bool { return e.To == next && e.Along })
+		restartsWith := slices.ContainsFunc(graph.Dependencies(cycle[0]),
+			func(e dependency.Edge) bool { return e.To == next && e.RestartWith })
 		p := n.newProblem(first, restartsWith, "processes wait for each other: "+text)
 		// The programs of this cycle are removed before the search for the next cycle.
 		reported := map[string]bool{}

@@ -91,7 +91,7 @@ func TestDiffSeesEveryOption(t *testing.T) {
 		name, _, _ := strings.Cut(option, "=")
 		before, _ := old.Group("a")
 		after, _ := new.Group("a")
-		if got := Options(before, after, "a"); name != "process_name" && !slices.Equal(got, []string{name}) {
+		if got := ChangedOptions(before, after, "a"); name != "process_name" && !slices.Equal(got, []string{name}) {
 			t.Errorf("%s changes the options %q", option, got)
 		}
 	}
@@ -147,10 +147,10 @@ func TestOptionsOfAGroup(t *testing.T) {
 	for name, want := range map[string][]string{"l": {"buffer_size", "events"}, "f": {"socket"}} {
 		before, _ := old.Group(name)
 		after, _ := new.Group(name)
-		if got := Options(before, after, name); !slices.Equal(got, want) {
+		if got := ChangedOptions(before, after, name); !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", name, got, want)
 		}
-		if got := Options(before, before, name); len(got) > 0 {
+		if got := ChangedOptions(before, before, name); len(got) > 0 {
 			t.Errorf("%s: nothing differs, got %q", name, got)
 		}
 	}

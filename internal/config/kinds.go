@@ -287,7 +287,7 @@ func IsOption(section, key string) bool { return optionsOf(section)[key] != nil 
 
 // Prerequisites returns the options, including aliases, of which at least one must be set for key to have an
 // effect.
-func Needs(section, key string) (needs []string) {
+func Prerequisites(section, key string) (needs []string) {
 	options := optionsOf(section)
 	if options[key] == nil {
 		return nil

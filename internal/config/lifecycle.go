@@ -107,7 +107,7 @@ func (p *programSpec) extensionOptions(s *section) []option {
 				return s.executablePaths(&p.Spec), nil
 			})).aliasOf("restart_on_change"),
 		newOption("restart_on_change_signal", "HUP", "e.g. a signal instead of the restart",
-			&p.ChangeSig, ini.Signal).requiring("restart_on_change"),
+			&p.ChangeSignal, ini.Signal).requiring("restart_on_change"),
 		newOption("schedule", "30 3 * * *",
 			"e.g. start times: minute, hour, day, month and weekday, or @every 90s; autostart is then false by default",
 			&p.Schedule, process.ParseSchedule),
@@ -181,7 +181,7 @@ func (s section) readExtensions(p *programReader) *process.Spec {
 	}
 	p.copyLogOptions()
 	spec := p.Spec
-	if spec.Needs != nil {
+	if spec.Dependencies != nil {
 		s.dependents[&spec] = &s
 	}
 	if spec.Protection.Protect {
@@ -231,19 +231,19 @@ func (p *programSpec) dependencyOption(name, value, text string, restartsWith bo
 		text:  text,
 		field: funcField{
 			write: func(text string) error {
-				needs, err := process.ParseNeeds(text)
+				needs, err := process.ParseDependencies(text)
 				for _, n := range needs {
-					n.Along = true
-					if !slices.Contains(p.Needs, n) {
-						n.Along = restartsWith
-						p.Needs = append(p.Needs, n)
+					n.RestartWith = true
+					if !slices.Contains(p.Dependencies, n) {
+						n.RestartWith = restartsWith
+						p.Dependencies = append(p.Dependencies, n)
 					}
 				}
 				return err
 			},
 			read: func() any {
-				return slices.DeleteFunc(slices.Clone(p.Needs),
-					func(n process.Need) bool { return n.Along != restartsWith })
+				return slices.DeleteFunc(slices.Clone(p.Dependencies),
+					func(n process.Dependency) bool { return n.RestartWith != restartsWith })
 			},
 		},
 	}

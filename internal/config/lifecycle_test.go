@@ -17,86 +17,86 @@ func TestCare(t *testing.T) {
 	t.Setenv("PATH", "/usr/bin:/bin")
 	for _, c := range []struct {
 		name, options string
-		want          process.Care
+		want          process.Lifecycle
 	}{
-		{"nothing", "", process.Care{}},
+		{"nothing", "", process.Lifecycle{}},
 		{"defaults without effect",
-			"ready_timeout=60\nalive_period=10\nalive_timeout=3\nalive_failures=3\nalive_action=restart\nhook_timeout=30\nrestart_delay_max=0\nrestart_file_pattern=*.x\n", process.Care{}},
+			"ready_timeout=60\nalive_period=10\nalive_timeout=3\nalive_failures=3\nalive_action=restart\nhook_timeout=30\nrestart_delay_max=0\nrestart_file_pattern=*.x\n", process.Lifecycle{}},
 		{"empty", "ready_check=\nalive_check=\ndepends_on=\npre_start=\nenv_files=\nsecret_env=\nrestart_on_change=\n",
-			process.Care{}},
-		{"ready", "ready_check=tcp://127.0.0.1:80\n", process.Care{
+			process.Lifecycle{}},
+		{"ready", "ready_check=tcp://127.0.0.1:80\n", process.Lifecycle{
 			Ready:        process.Check{Kind: process.CheckTCP, Target: "tcp://127.0.0.1:80"},
 			ReadyTimeout: time.Minute,
 			AliveTimeout: 3 * time.Second,
 		}},
-		{"not ready in time", "ready_check=notify\nready_timeout=0.25\nalive_timeout=1\n", process.Care{
+		{"not ready in time", "ready_check=notify\nready_timeout=0.25\nalive_timeout=1\n", process.Lifecycle{
 			Ready:        process.Check{Kind: process.CheckNotify, Target: "notify"},
 			ReadyTimeout: 250 * time.Millisecond,
 			AliveTimeout: time.Second,
 		}},
-		{"alive", "alive_check=/bin/test -e %(here)s/%(program_name)s\n", process.Care{Alive: process.Check{
+		{"alive", "alive_check=/bin/test -e %(here)s/%(program_name)s\n", process.Lifecycle{Alive: process.Check{
 			Kind:   process.CheckCommand,
 			Target: "/bin/test -e @DIR@/p",
 		},
 			AlivePeriod: 10 * time.Second, AliveTimeout: 3 * time.Second, AliveFailures: 3}},
 		{"alive by other names",
 			"liveness_check_script=script:///x.sh\nliveness_check_period=1\nliveness_check_timeout=2\nliveness_check_failure_threshold=4\nliveness_check_failure_action=Stop\n",
-			process.Care{
+			process.Lifecycle{
 				Alive:         process.Check{Kind: process.CheckCommand, Target: "/x.sh"},
 				AlivePeriod:   time.Second,
 				AliveTimeout:  2 * time.Second,
 				AliveFailures: 4,
 				AliveAction:   process.AliveStop,
 			}},
-		{"watchdog", "watchdog_secs=5\nalive_action=none\n", process.Care{
+		{"watchdog", "watchdog_secs=5\nalive_action=none\n", process.Lifecycle{
 			Watchdog:    5 * time.Second,
 			AliveAction: process.AliveNone,
 		}},
 		{"restarts", "restart_delay=0.5\nrestart_limit=5/600\nretry_fatal=60\n",
-			process.Care{
+			process.Lifecycle{
 				RestartDelay:    time.Second / 2,
 				RestartDelayMax: time.Second / 2,
 				RestartLimit:    process.RestartLimit{Count: 5, Within: 10 * time.Minute},
 				RetryFatal:      time.Minute,
 			}},
-		{"growing delay", "restart_delay=1\nrestart_delay_max=60\n", process.Care{
+		{"growing delay", "restart_delay=1\nrestart_delay_max=60\n", process.Lifecycle{
 			RestartDelay:    time.Second,
 			RestartDelayMax: time.Minute,
 		}},
-		{"delay that cannot grow", "restart_delay=9\nrestart_delay_max=8\n", process.Care{
+		{"delay that cannot grow", "restart_delay=9\nrestart_delay_max=8\n", process.Lifecycle{
 			RestartDelay:    9 * time.Second,
 			RestartDelayMax: 9 * time.Second,
 		}},
 		{"hooks", "pre_start=a 1\npost_start=b\npre_stop=c\npost_stop=d\nstop_command=e\n",
-			process.Care{Hooks: [process.HookKinds]string{"a 1", "b", "c", "d", "e"}, HookTimeout: 30 * time.Second}},
-		{"hooks by other names", "pre_start_hook=a\npre_stop_hook=c\nhook_timeout=2\n", process.Care{
+			process.Lifecycle{Hooks: [process.HookKinds]string{"a 1", "b", "c", "d", "e"}, HookTimeout: 30 * time.Second}},
+		{"hooks by other names", "pre_start_hook=a\npre_stop_hook=c\nhook_timeout=2\n", process.Lifecycle{
 			Hooks:       [process.HookKinds]string{process.PreStart: "a", process.PreStop: "c"},
 			HookTimeout: 2 * time.Second,
 		}},
 		{"variables from files", "env_files=~/a.env, -b.env\nsecret_env=KEY:/run/key, PASS : ~/pass\n",
-			process.Care{EnvFiles: []process.EnvFile{
+			process.Lifecycle{EnvFiles: []process.EnvFile{
 				{Path: "/home/joe/a.env"},
 				{Path: "b.env", Optional: true},
 			},
 				Secrets: []process.Secret{{Name: "KEY", Path: "/run/key"}, {Name: "PASS", Path: "/home/joe/pass"}}}},
-		{"variables by another name", "envFiles=a.env,/b.env\n", process.Care{EnvFiles: []process.EnvFile{
+		{"variables by another name", "envFiles=a.env,/b.env\n", process.Lifecycle{EnvFiles: []process.EnvFile{
 			{Path: "a.env", Optional: true},
 			{Path: "/b.env", Optional: true},
 		}}},
-		{"files that restart it", "restart_on_change=~/etc/, /x/*.conf\nrestart_on_change_signal=HUP\n", process.Care{
-			OnChange:  []string{"/home/joe/etc/*", "/x/*.conf"},
-			ChangeSig: 1,
+		{"files that restart it", "restart_on_change=~/etc/, /x/*.conf\nrestart_on_change_signal=HUP\n", process.Lifecycle{
+			OnChange:     []string{"/home/joe/etc/*", "/x/*.conf"},
+			ChangeSignal: 1,
 		}},
-		{"folder", "restart_directory_monitor=/etc/app\n", process.Care{OnChange: []string{"/etc/app/*"}}},
+		{"folder", "restart_directory_monitor=/etc/app\n", process.Lifecycle{OnChange: []string{"/etc/app/*"}}},
 		{"folder and pattern", "restart_directory_monitor=/etc/app\nrestart_file_pattern=*.conf\n",
-			process.Care{OnChange: []string{"/etc/app/*.conf"}}},
-		{"binary", "restart_when_binary_changed=true\n", process.Care{OnChange: []string{"/bin/true"}}},
+			process.Lifecycle{OnChange: []string{"/etc/app/*.conf"}}},
+		{"binary", "restart_when_binary_changed=true\n", process.Lifecycle{OnChange: []string{"/bin/true"}}},
 		{"binary in PATH", "command=true 1\nrestart_when_binary_changed=true\n",
-			process.Care{OnChange: []string{"/usr/bin/true", "/bin/true"}}},
+			process.Lifecycle{OnChange: []string{"/usr/bin/true", "/bin/true"}}},
 		{"binary in a PATH of its own", "command=true\nenvironment=PATH=/x\nrestart_when_binary_changed=true\n",
-			process.Care{OnChange: []string{"/x/true"}}},
+			process.Lifecycle{OnChange: []string{"/x/true"}}},
 		{"sockets",
-			"numprocs=1\nsockets=tcp://H:80, admin=unix:///run/%(program_name)s%(process_num)d.sock,tcp://[::1]:81,\nsocket_mode=0600\nsocket_backlog=5\n", process.Care{Sockets: []process.Socket{
+			"numprocs=1\nsockets=tcp://H:80, admin=unix:///run/%(program_name)s%(process_num)d.sock,tcp://[::1]:81,\nsocket_mode=0600\nsocket_backlog=5\n", process.Lifecycle{Sockets: []process.Socket{
 				{Name: "p", URL: "tcp://h:80", Network: "tcp4", Address: "h:80", UID: -1, GID: -1, Backlog: 5},
 				{
 					Name:    "admin",
@@ -118,12 +118,12 @@ func TestCare(t *testing.T) {
 					Backlog: 5,
 				}}}},
 		{"addresses", "address=10.0.0.5%(process_num)d/24, FD00:0::50/64@eth0\n  10.0.0.0/31\n",
-			process.Care{Addresses: []process.Address{
+			process.Lifecycle{Addresses: []process.Address{
 				{IP: "10.0.0.50", Bits: 24},
 				{IP: "fd00::50", Bits: 64, Interface: "eth0"},
 				{IP: "10.0.0.0", Bits: 31},
 			}}},
-		{"binary that may change", "restart_when_binary_changed=false\n", process.Care{}},
+		{"binary that may change", "restart_when_binary_changed=false\n", process.Lifecycle{}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			text := daemon + program + c.options
@@ -137,7 +137,7 @@ func TestCare(t *testing.T) {
 			if c.name == "alive" {
 				c.want.Alive.Target = "/bin/test -e " + dir + "/p"
 			}
-			if got := only(t, cfg).Care; !reflect.DeepEqual(got, c.want) {
+			if got := only(t, cfg).Lifecycle; !reflect.DeepEqual(got, c.want) {
 				t.Errorf("got  %+v\nwant %+v", got, c.want)
 			}
 		})

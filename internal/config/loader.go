@@ -24,7 +24,7 @@ type loader struct {
 	isPartial bool
 
 	sets   []Set
-	limits []Limit
+	limits []NodeSelector
 
 	// environ holds the daemon's environment variables, with ENV_ before each name.
 	environ ini.Vars

@@ -22,7 +22,7 @@ type Site interface {
 
 // NodeSelector is one element of a "nodes" option: a node's nickname, a pattern, or a stereotype (a node
 // label).
-type Limit struct {
+type NodeSelector struct {
 	Pos     ini.Position `json:"Pos"`
 	Section string       `json:"Section"`
 	Value   string       `json:"Value"`
@@ -30,7 +30,7 @@ type Limit struct {
 
 // UnmatchedSelectors returns a warning for each selector that matches none of the given node names and
 // stereotypes.
-func Unfit(limits []Limit, names []string) (all []Problem) {
+func UnmatchedSelectors(limits []NodeSelector, names []string) (all []Problem) {
 	for _, l := range limits {
 		if !(pattern.List{strings.TrimPrefix(l.Value, "!")}).Has(names...) {
 			all = append(all, Problem{
@@ -120,7 +120,7 @@ func (l *loader) parseNodesOption(section string, nodes ini.Value) pattern.List 
 		l.fail(problemOf(err).at(nodes.Pos, section, ini.NodesKey))
 	}
 	for _, value := range values {
-		l.limits = append(l.limits, Limit{Pos: nodes.Pos, Section: section, Value: value})
+		l.limits = append(l.limits, NodeSelector{Pos: nodes.Pos, Section: section, Value: value})
 	}
 	return values
 }

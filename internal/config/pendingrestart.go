@@ -8,7 +8,7 @@ import (
 
 // PendingRestart returns a problem for each changed option that takes effect only after the daemon restarts.
 // The positions refer to the new configuration.
-func Waiting(running, fresh *Config) (all []Problem) {
+func PendingRestart(running, fresh *Config) (all []Problem) {
 	old, now := running.Document(), fresh.Document()
 	live := map[string]bool{}
 	for _, k := range sectionTypes {

@@ -30,7 +30,7 @@ func TestWaiting(t *testing.T) {
 		{"[rpcinterface:supvisors]\n", "", ""}, // This section has no options.
 	} {
 		var got []string
-		for _, p := range Waiting(running, load(strings.Replace(before, c.old, c.new, 1))) {
+		for _, p := range PendingRestart(running, load(strings.Replace(before, c.old, c.new, 1))) {
 			got = append(got, "["+p.Section+"] "+p.Key)
 		}
 		if text := strings.Join(got, ", "); text != c.want {

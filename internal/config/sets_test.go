@@ -200,7 +200,7 @@ func TestNodesWithoutCluster(t *testing.T) {
 	if only(t, c).Name != "p" || len(c.Notify) > 0 {
 		t.Errorf("%+v", c)
 	}
-	if unfit := Unfit(c.Limits, []string{"n1", "n2"}); len(unfit) != 1 ||
+	if unfit := UnmatchedSelectors(c.Limits, []string{"n1", "n2"}); len(unfit) != 1 ||
 		!strings.Contains(unfit[0].String(), ":5: [program:p] nodes: 'typo*' fits no node") {
 		t.Error(unfit)
 	}

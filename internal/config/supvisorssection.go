@@ -193,7 +193,7 @@ var manualClusterOptions = []string{"supvisors_list", "join", "multicast_group",
 
 // ManualClusterOption returns the section and name of the first option that conflicts with cluster_identity, or
 // empty strings if there is none.
-func (c *Config) ByHand() (section, key string) {
+func (c *Config) ManualClusterOption() (section, key string) {
 	for _, key := range manualClusterOptions {
 		if _, given := c.Document().Lookup(supvisorsSection, key); given {
 			return supvisorsSection, key

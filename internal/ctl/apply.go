@@ -49,7 +49,7 @@ func applySet(ctx context.Context, c *control, in *invocation) error {
 	options, err := rolloutOptions(in, in.names)
 	files, wait := rpc.Map{}, time.Duration(0)
 	if err == nil && in.text("wait") != "" {
-		wait, err = timespec.Span(in.text("wait"))
+		wait, err = timespec.ParseDuration(in.text("wait"))
 	}
 	if err == nil && !in.isSet("back") {
 		files, err = c.readSet(in.names)

@@ -303,7 +303,7 @@ func (in *invocation) resolveTimes() error {
 		if i < 0 {
 			continue
 		}
-		t, err := timespec.End(in.text(name), since, time.Now())
+		t, err := timespec.ParseEnd(in.text(name), since, time.Now())
 		if err != nil {
 			return fmt.Errorf("--%s: %w", name, err)
 		}

@@ -71,7 +71,7 @@ func selectNames(names, words []string) []string {
 		if name := process.ParseNamespec(text).String(); slices.Contains(names, name) {
 			text = pattern.Quote(name)
 		}
-		forms := pattern.Whole(text)
+		forms := pattern.ExpandGroup(text)
 		switch {
 		case !slices.ContainsFunc(names, func(name string) bool { return forms.Has(name) }):
 			unknown = append(unknown, word)

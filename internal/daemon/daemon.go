@@ -304,7 +304,7 @@ func (s *session) reopenLogs(ctx context.Context) {
 // handleSignal carries out the upgrade, log reopening, restart or shutdown that a signal requests.
 func (s *session) handleSignal(ctx context.Context, sig os.Signal) {
 	name := unix.SignalName(sig.(syscall.Signal))
-	by := caller.With(ctx, caller.Caller{Door: caller.Signal})
+	by := caller.With(ctx, caller.Caller{API: caller.Signal})
 	s.Actions.RecordAction(by, name, "ok", false)
 	switch {
 	case sig == syscall.SIGUSR1 && s.Supervisor.State() == supervisor.Shutdown:

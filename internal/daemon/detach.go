@@ -65,7 +65,7 @@ func (r *readyPipe) send(report string) bool {
 // waits until the new daemon reports success or an error, and returns the daemon's pid.
 func detach(args []string, notify *notifier) (pid int, err error) {
 	// The daemon must not keep a lock or a pipe open that it inherited from the calling script.
-	if err := child.KeepDescriptors(); err != nil {
+	if err := child.SetCloseOnExec(); err != nil {
 		return 0, fmt.Errorf("detach: %w", err)
 	}
 	r, w, err := os.Pipe()

@@ -240,7 +240,7 @@ func (s *session) checkReopen(ctx context.Context) error {
 	if err := configfiles.CheckTLS(s.Config); err != nil {
 		return &api.UpgradeError{Kind: api.BadConfig, Text: err.Error()}
 	}
-	if err := s.State.Answers(ctx); err != nil {
+	if err := s.State.Ping(ctx); err != nil {
 		return err
 	}
 	return s.Supervisor.CheckLogs(ctx)

@@ -159,7 +159,7 @@ func timeoutExtension(sup *supervisor.Supervisor) []string {
 	var longest time.Duration
 	for _, p := range sup.Processes() {
 		if p.Info.State == process.Stopping || p.Info.PostStop {
-			longest = max(longest, p.Spec.StopTime()+p.Spec.HookTimeout)
+			longest = max(longest, p.Spec.StopTimeout()+p.Spec.HookTimeout)
 		}
 	}
 	return []string{fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", (longest + stopMargin).Microseconds())}

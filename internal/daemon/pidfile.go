@@ -47,10 +47,10 @@ func (s *session) maintainFiles(ctx context.Context) {
 			return
 		case <-s.tick:
 		}
-		if supervisor.TendPIDFile(s.process.pidfile) {
+		if supervisor.MaintainPIDFile(s.process.pidfile) {
 			s.Log.Warn("the pid file was removed, and was written again", "path", s.process.pidfile)
 		}
-		clockSet := s.clock.Set(time.Now()) != 0
+		clockSet := s.clock.DetectJump(time.Now()) != 0
 		s.hooks.EmitTick(clockSet)
 	}
 }

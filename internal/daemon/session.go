@@ -216,12 +216,12 @@ func (s *session) runParts(ctx context.Context) {
 			}
 		}
 	}
-	s.Log.Hurry()
+	s.Log.SetAsync()
 	p.notify.sendStopping(s)
 	if c := s.Cluster; c != nil {
-		c.Ends(s.Supervisor.State() == supervisor.Restarting, s.Supervisor.EndedBy())
+		c.AnnounceShutdown(s.Supervisor.State() == supervisor.Restarting, s.Supervisor.EndedBy())
 	}
-	if err := s.Supervisor.Shutdown(caller.Because(ctx, caller.ReasonDaemonEnds, process.DaemonEnds)); err != nil {
+	if err := s.Supervisor.Shutdown(caller.WithReason(ctx, caller.ReasonDaemonEnds, process.DaemonEnds)); err != nil {
 		s.Log.Error("shutdown: " + err.Error())
 	}
 	leave()

@@ -16,7 +16,7 @@ import (
 var errUpgrading = errors.New("an upgrade is under way")
 
 // describeBinary returns the version and upgrade history of the running binary, for the ops.info method.
-func (s *session) describeBinary() api.Image {
+func (s *session) describeBinary() api.Binary {
 	p := s.process
 	rules := ""
 	if s.Cluster != nil {
@@ -24,7 +24,7 @@ func (s *session) describeBinary() api.Image {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return api.Image{
+	return api.Binary{
 		Version:   build.Version,
 		Commit:    build.Commit(),
 		Path:      p.binary.Path,

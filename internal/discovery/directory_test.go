@@ -41,7 +41,7 @@ func TestSnapshot(t *testing.T) {
 			n2.State, n2.TickAt, n3.Modes = stopped, time.Time{}, cluster.Modes{State: cluster.Synchronization}
 		}},
 		{name: "shut down", want: "none", change: func(n2, n3 node, _ info) {
-			n2.State, n3.State, n2.Absence.Kind = stopped, stopped, cluster.WasShutDown
+			n2.State, n3.State, n2.DownReason.Kind = stopped, stopped, cluster.WasShutDown
 		}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

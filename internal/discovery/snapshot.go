@@ -73,7 +73,7 @@ func (s *Snapshot) markUnresponsive(nick string) {
 // findUnresponsive sets s.Unheard and s.HasStrangers from the cluster view. A node that has withdrawn from its
 // cluster expects no peers.
 func (s *Snapshot) findUnresponsive(v *cluster.View) {
-	if v.Self.Standing >= cluster.Withdrawn {
+	if v.Self.Availability >= cluster.Withdrawn {
 		return
 	}
 	var witnesses []*cluster.InstanceView
@@ -96,7 +96,7 @@ func (s *Snapshot) findUnresponsive(v *cluster.View) {
 // isGone reports whether an absent peer has shut down cleanly, or the reachable peers (the witnesses) have lost
 // it too. Without a witness, this node itself may be cut off from the cluster.
 func isGone(v *cluster.View, n *cluster.InstanceView, witnesses []*cluster.InstanceView) bool {
-	if n.Absence.Planned() || slices.Contains(v.Self.Modes.Left, n.Identifier) {
+	if n.DownReason.IsPlanned() || slices.Contains(v.Self.Modes.Left, n.Identifier) {
 		return true
 	}
 	isConfirmed := false

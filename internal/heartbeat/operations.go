@@ -8,7 +8,7 @@ import (
 )
 
 // ErrShuttingDown is returned for operations that are requested after the daemon has begun to shut down.
-var ErrEnding = errors.New("the daemon is ending")
+var ErrShuttingDown = errors.New("the daemon is ending")
 
 // Operations tracks running client operations. Each operation runs to completion, even if its client stops
 // waiting.
@@ -63,7 +63,7 @@ func (o *Operations) Do(ctx context.Context, op func(context.Context) error) err
 		done <- err
 	})
 	if !accepted {
-		return ErrEnding
+		return ErrShuttingDown
 	}
 	select {
 	case err := <-done:

@@ -66,7 +66,7 @@ func (w *Worker) Beat() {
 }
 
 // LastBeat returns the time of the last heartbeat, with a monotonic clock reading, or zero if there was none.
-func (w *Worker) Turned() time.Time {
+func (w *Worker) LastBeat() time.Time {
 	if w == nil {
 		return time.Time{}
 	}

@@ -162,22 +162,22 @@ func TestSnapshotIsACopy(t *testing.T) {
 func TestHeartbeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := New(nil).Add("W")
-		if at := w.Turned(); !at.IsZero() {
+		if at := w.LastBeat(); !at.IsZero() {
 			t.Errorf("it has turned at %v", at)
 		}
 		w.Beat() // This heartbeat has the same time as the creation of the registry.
-		if age := time.Since(w.Turned()); age != 0 {
+		if age := time.Since(w.LastBeat()); age != 0 {
 			t.Errorf("it has turned %v ago", age)
 		}
 		time.Sleep(time.Minute)
 		w.Beat()
 		time.Sleep(7 * time.Second)
-		if age := time.Since(w.Turned()); age != 7*time.Second {
+		if age := time.Since(w.LastBeat()); age != 7*time.Second {
 			t.Errorf("it has turned %v ago, want 7s", age)
 		}
 	})
 	w := New(nil).Add("W")
-	if n := testing.AllocsPerRun(100, func() { w.Beat(); w.Turned() }); n != 0 {
+	if n := testing.AllocsPerRun(100, func() { w.Beat(); w.LastBeat() }); n != 0 {
 		t.Errorf("a heartbeat makes %v allocations", n)
 	}
 }
@@ -189,7 +189,7 @@ func TestHeartbeatWaitsForNobody(t *testing.T) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	w.Beat()
-	if w.Turned().IsZero() {
+	if w.LastBeat().IsZero() {
 		t.Error("it has not turned")
 	}
 }
@@ -291,7 +291,7 @@ func TestNothingAtAll(t *testing.T) {
 	w.Set(Started)
 	w.Sub("S").Set(Started)
 	w.Beat()
-	if at := w.Turned(); w != nil || !at.IsZero() || len(r.Snapshot().Workers) > 0 {
+	if at := w.LastBeat(); w != nil || !at.IsZero() || len(r.Snapshot().Workers) > 0 {
 		t.Errorf("%v, %v, %+v", w, at, r.Snapshot())
 	}
 	ran := 0
@@ -319,7 +319,7 @@ func TestManyGoroutines(t *testing.T) {
 				w.Set(Status(i % len(statuses)))
 				w.Sub("S").Set(Started)
 				w.Beat()
-				w.Turned()
+				w.LastBeat()
 				r.Snapshot()
 			}
 		})

@@ -57,7 +57,7 @@ var layout = [partitionCount]struct {
 
 func partitionOf(r *Record) int {
 	switch {
-	case r.Kind == Process || r.Door == string(caller.Repair):
+	case r.Kind == Process || r.API == string(caller.Repair):
 		return processPartition
 	case r.Kind == Refused:
 		return refusedPartition
@@ -107,7 +107,7 @@ func (f *files) open(dir string, limits Limits, logger *slog.Logger) (next int, 
 		p := &f.partitions[i]
 		p.prefix = spec.prefix
 		p.maxBytes = f.limits.Bytes / 16 * spec.sixteenths
-		p.last.Hold = maxBuffered
+		p.last.MaxBuffered = maxBuffered
 		p.last.Log = logger
 	}
 	if dir == "" {
@@ -205,7 +205,7 @@ func (f *files) append(records []Record) (failed error) {
 		f.mu.Lock()
 		wait := minSyncInterval - time.Since(f.lastSync)
 		f.mu.Unlock()
-		f.syncing.Soon(max(0, wait))
+		f.syncing.Schedule(max(0, wait))
 	}
 	return failed
 }
@@ -220,7 +220,7 @@ func (f *files) appendTo(p *partition, first int, newLines [][]byte) error {
 	if f.dir != "" && size > 0 && needsNewFile {
 		path := filepath.Join(f.dir, fmt.Sprintf("%s%012d.jsonl", p.prefix, first))
 		f.mu.Lock()
-		closePrevious := p.last.Continue(path)
+		closePrevious := p.last.SwitchTo(path)
 		p.list = append(p.list, file{path: path, first: first})
 		f.mu.Unlock()
 		closePrevious()

@@ -28,7 +28,7 @@ func open(t *testing.T, dir string, limits Limits) *Log {
 }
 
 // written waits until all pending records are written or the write has failed.
-func written(t testing.TB, l *Log) { _ = l.writing.Now(t.Context()) }
+func written(t testing.TB, l *Log) { _ = l.writing.RunNow(t.Context()) }
 
 func texts(records []Record) string {
 	var all []string
@@ -63,9 +63,9 @@ func TestKeptOverRestarts(t *testing.T) {
 		want string
 	}{
 		{Query{}, "1a 2b 3c 4d 5e"},
-		{Query{Most: 2}, "4d 5e"},
+		{Query{Limit: 2}, "4d 5e"},
 		{Query{After: 3}, "4d 5e"},
-		{Query{Most: 1, Keep: func(r *Record) bool { return r.Kind == Command }}, "3c"},
+		{Query{Limit: 1, Filter: func(r *Record) bool { return r.Kind == Command }}, "3c"},
 		{Query{Since: time.Now().Add(time.Hour)}, ""},
 		{Query{Until: time.Now().Add(-time.Hour)}, ""},
 	} {
@@ -112,7 +112,7 @@ func TestBounds(t *testing.T) {
 	for i := range changes {
 		r := Record{Kind: Process, Name: fmt.Sprint("flaps", i%1000), Text: strings.Repeat("x", 100)}
 		if i%5 == 0 {
-			r.Kind, r.Door = Master, string(caller.Repair)
+			r.Kind, r.API = Master, string(caller.Repair)
 		}
 		l.Add(r)
 		if i%100 == 0 {
@@ -244,7 +244,7 @@ func TestLongPast(t *testing.T) {
 	l := open(t, dir, Limits{Bytes: 1 << 30, Days: 10_000})
 	l.Add(Record{Kind: Process, Text: "new"})
 	l.Add(Record{Kind: Command, Text: "new"})
-	found := l.Select(Query{Most: 3})
+	found := l.Select(Query{Limit: 3})
 	l.Close()
 	runtime.ReadMemStats(&after)
 	if used := after.TotalAlloc - before.TotalAlloc; len(found) != 3 || used > size/8 {

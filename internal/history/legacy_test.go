@@ -30,7 +30,7 @@ func TestRecordOfEarlierReleaseGetsEvent(t *testing.T) {
 			dir := t.TempDir()
 			line, err := json.Marshal(Record{
 				ID:    1,
-				Time:  At(time.Now()),
+				Time:  FormatTime(time.Now()),
 				Kind:  tt.kind,
 				State: tt.state,
 				Text:  tt.text,

@@ -71,7 +71,7 @@ func (l *Log) Node() string {
 
 // Add assigns the record its ID, time and node name, queues it for writing, and returns the completed record.
 func (l *Log) Add(r Record) Record {
-	r.Time = At(time.Now())
+	r.Time = FormatTime(time.Now())
 	r.Event = cmp.Or(r.Event, EventOther)
 	for _, member := range []*string{&r.Name, &r.User, &r.Method, &r.Result, &r.Text, &r.Outcome} {
 		if len(*member) > maxText {
@@ -88,7 +88,7 @@ func (l *Log) Add(r Record) Record {
 	l.next++
 	l.pending = append(l.pending, r)
 	if len(l.pending) == 1 {
-		l.writing.Soon(writeDelay)
+		l.writing.Schedule(writeDelay)
 	}
 	if l.added != nil {
 		close(l.added)
@@ -149,6 +149,6 @@ func (l *Log) Close() {
 	l.closed = true
 	l.mu.Unlock()
 	// The write method has already logged any error.
-	_ = l.writing.Now(context.Background())
+	_ = l.writing.RunNow(context.Background())
 	l.files.close()
 }

@@ -18,7 +18,7 @@ type Record struct {
 	// Address is the client's IP address, or "unix" for a Unix socket.
 	Address string `json:"address,omitempty" xmlrpc:"address"`
 	// API names the interface through which the request arrived.
-	Door string `json:"door,omitempty" xmlrpc:"door"`
+	API string `json:"door,omitempty" xmlrpc:"door"`
 	// Method is the API method that was called.
 	Method string `json:"method,omitempty" xmlrpc:"method"`
 	// Result is "ok" or the fault that the call returned.
@@ -82,7 +82,7 @@ const (
 const TimeFormat = "2006-01-02T15:04:05.000000Z"
 
 // FormatTime formats t in UTC with TimeFormat, as it appears in Record.Time.
-func At(t time.Time) string { return t.UTC().Format(TimeFormat) }
+func FormatTime(t time.Time) string { return t.UTC().Format(TimeFormat) }
 
 // When returns the record's Time as a time.Time.
 func (r *Record) When() time.Time {

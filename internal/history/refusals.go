@@ -76,7 +76,7 @@ func (c *RefusalCounter) Admit(r *Record) bool {
 		c.periodEnd = now.Add(refusalPeriod)
 		clear(c.admitted)
 	}
-	if key := r.Door + " " + r.Text; !c.admitted[key] && len(c.admitted) < maxAdmitted {
+	if key := r.API + " " + r.Text; !c.admitted[key] && len(c.admitted) < maxAdmitted {
 		c.admitted[key] = true
 		return true
 	}
@@ -101,7 +101,7 @@ func (c *RefusalCounter) count(r *Record, now time.Time) {
 	keepIfEqual(&c.common.Name, r.Name)
 	keepIfEqual(&c.common.User, r.User)
 	keepIfEqual(&c.common.Address, r.Address)
-	keepIfEqual(&c.common.Door, r.Door)
+	keepIfEqual(&c.common.API, r.API)
 	keepIfEqual(&c.common.Method, r.Method)
 	keepIfEqual(&c.common.Result, r.Result)
 }

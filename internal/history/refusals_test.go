@@ -106,11 +106,11 @@ func TestRefusalsDoNotEvictOtherRecords(t *testing.T) {
 	l = open(t, dir, Limits{Bytes: limit, Days: 30})
 	defer l.Close()
 	l.Add(Record{Kind: Command, Text: "c"})
-	others := l.Select(Query{Keep: func(r *Record) bool { return r.Kind != Refused }})
+	others := l.Select(Query{Filter: func(r *Record) bool { return r.Kind != Refused }})
 	if got, want := texts(others), "1a 2b 2003c"; got != want {
 		t.Errorf("got the records %q, want %q", got, want)
 	}
-	if got := l.Select(Query{Most: 2})[0]; got.ID != 2002 {
+	if got := l.Select(Query{Limit: 2})[0]; got.ID != 2002 {
 		t.Errorf("got %+v, want the newest refusal, 2002", got)
 	}
 	entries, _ := os.ReadDir(dir)

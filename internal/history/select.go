@@ -12,7 +12,7 @@ import (
 // A Query selects records from the history.
 type Query struct {
 	// Limit restricts the result to this many of the newest matching records. Zero means no limit.
-	Most int
+	Limit int
 	// After selects only records with a greater ID.
 	After int
 	// Since excludes earlier records. The zero value means no lower bound.
@@ -20,7 +20,7 @@ type Query struct {
 	// Until excludes later records. The zero value means no upper bound.
 	Until time.Time
 	// Filter reports whether to include a record. If it is nil, all records are included.
-	Keep func(*Record) bool
+	Filter func(*Record) bool
 }
 
 // Select returns the matching records, oldest first. It holds all of them in memory, so use Backward for a
@@ -34,7 +34,7 @@ func (l *Log) Select(q Query) []Record {
 // Backward returns the records of a query, newest first. It reads the files as the caller iterates.
 func (l *Log) Backward(q Query) iter.Seq[Record] {
 	return func(yield func(Record) bool) {
-		l.writing.Try()
+		l.writing.RunWithTimeout()
 		node := l.Node()
 		l.files.mu.Lock()
 		if oldest := time.Now().AddDate(0, 0, -l.files.limits.Days); q.Since.Before(oldest) {
@@ -46,11 +46,11 @@ func (l *Log) Backward(q Query) iter.Seq[Record] {
 			defer cursors[i].stop()
 		}
 		l.files.mu.Unlock()
-		since, until := At(q.Since), ""
+		since, until := FormatTime(q.Since), ""
 		if !q.Until.IsZero() {
-			until = At(q.Until)
+			until = FormatTime(q.Until)
 		}
-		for count := 0; q.Most == 0 || count < q.Most; {
+		for count := 0; q.Limit == 0 || count < q.Limit; {
 			newest := slices.MaxFunc(cursors[:], func(a, b *cursor) int {
 				return cmp.Compare(a.record.ID, b.record.ID)
 			})
@@ -66,7 +66,7 @@ func (l *Log) Backward(q Query) iter.Seq[Record] {
 				continue
 			}
 			r.Node = node
-			if q.Keep != nil && !q.Keep(&r) {
+			if q.Filter != nil && !q.Filter(&r) {
 				continue
 			}
 			if !yield(r) {
@@ -103,8 +103,8 @@ func (l *Log) SelectReserved(ctx context.Context, q Query, reserve func(size int
 		}
 		// Records that were added since the measurement have no reservation.
 		measured := q
-		measured.Most = count
-		measured.Keep = func(r *Record) bool { return r.ID <= newestID && (q.Keep == nil || q.Keep(r)) }
+		measured.Limit = count
+		measured.Filter = func(r *Record) bool { return r.ID <= newestID && (q.Filter == nil || q.Filter(r)) }
 		found = slices.AppendSeq(make([]Record, 0, count), l.Backward(measured))
 	}
 	slices.Reverse(found)
@@ -115,7 +115,7 @@ func (l *Log) SelectReserved(ctx context.Context, q Query, reserve func(size int
 func (r *Record) size() int64 {
 	size := int64(reflect.TypeFor[Record]().Size())
 	for _, text := range [...]string{
-		r.Time, string(r.Kind), r.Name, r.State, r.User, r.Address, r.Door, r.Method, r.Result, r.Text, r.Alarm,
+		r.Time, string(r.Kind), r.Name, r.State, r.User, r.Address, r.API, r.Method, r.Result, r.Text, r.Alarm,
 		string(r.Event), r.Outcome, r.Repeats,
 	} {
 		size += int64(len(text))

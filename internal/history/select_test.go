@@ -18,14 +18,14 @@ func TestSelectReserved(t *testing.T) {
 	for range count {
 		l.Add(Record{Kind: Process, Text: strings.Repeat("x", textSize)})
 	}
-	if err := l.writing.Now(t.Context()); err != nil {
+	if err := l.writing.RunNow(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	errNoRoom := errors.New("no room")
 	refuse := func(int64) error { return errNoRoom }
 
-	found, err := l.SelectReserved(t.Context(), Query{Most: 10}, refuse)
-	if err != nil || !reflect.DeepEqual(found, l.Select(Query{Most: 10})) {
+	found, err := l.SelectReserved(t.Context(), Query{Limit: 10}, refuse)
+	if err != nil || !reflect.DeepEqual(found, l.Select(Query{Limit: 10})) {
 		t.Errorf("a small result: got %d records and %v, want the newest 10 without a reservation", len(found), err)
 	}
 
@@ -39,7 +39,7 @@ func TestSelectReserved(t *testing.T) {
 	found, err = l.SelectReserved(t.Context(), Query{}, func(size int64) error {
 		reserved = size
 		l.Add(Record{Kind: Process, Text: "added after the measurement"})
-		return l.writing.Now(t.Context())
+		return l.writing.RunNow(t.Context())
 	})
 	if err != nil || !reflect.DeepEqual(found, want) || reserved < count*textSize {
 		t.Errorf("a large result: got %d records for %d bytes and %v, want the %d that were measured",

@@ -136,7 +136,7 @@ func (s *Sockets) unlessFrozen(f func()) bool {
 
 // MaintainFiles recreates each Unix socket whose file was removed. It also refreshes the timestamps of the
 // other socket files, because programs that clean /tmp remove old files.
-func (s *Sockets) Tend() {
+func (s *Sockets) MaintainFiles() {
 	s.mu.Lock()
 	open := slices.Collect(maps.Values(s.open))
 	s.mu.Unlock()

@@ -11,7 +11,7 @@ import (
 // PendingConns tracks the connections of an HTTP server whose first request has not reached a handler yet.
 // [http.Server.Shutdown] drops such requests. To serve them all, close the listener, call Wait, and then shut
 // the server down.
-type Arrivals struct {
+type PendingConns struct {
 	mu      sync.Mutex
 	pending map[net.Conn]struct{}
 	// drained is closed when the last pending connection is removed. It is nil unless Wait has been called.
@@ -22,8 +22,8 @@ type arrivalKey struct{}
 
 // TrackPendingConns starts tracking the connections of server, which must not be serving yet. It sets the
 // server's ConnContext and ConnState, and wraps its Handler.
-func Track(server *http.Server) *Arrivals {
-	a := &Arrivals{pending: map[net.Conn]struct{}{}}
+func TrackPendingConns(server *http.Server) *PendingConns {
+	a := &PendingConns{pending: map[net.Conn]struct{}{}}
 	server.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
 		a.mu.Lock()
 		defer a.mu.Unlock()
@@ -45,7 +45,7 @@ func Track(server *http.Server) *Arrivals {
 	return a
 }
 
-func (a *Arrivals) remove(c net.Conn) {
+func (a *PendingConns) remove(c net.Conn) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	delete(a.pending, c)
@@ -57,7 +57,7 @@ func (a *Arrivals) remove(c net.Conn) {
 
 // Wait blocks until no connection is pending or the timeout expires. A client that is silent for that long is
 // assumed to have no request. Wait must be called only once.
-func (a *Arrivals) Wait(timeout time.Duration) {
+func (a *PendingConns) Wait(timeout time.Duration) {
 	a.mu.Lock()
 	if len(a.pending) == 0 {
 		a.mu.Unlock()

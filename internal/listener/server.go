@@ -17,10 +17,10 @@ const (
 
 const (
 	// MaxRESTClients limits the number of connections to a listener that serves only the REST API.
-	RestClients = 256
+	MaxRESTClients = 256
 	// ShutdownTimeout is how long a stopping server waits for responses in progress, such as the response to
 	// supervisor.shutdown.
-	Goodbye = 500 * time.Millisecond
+	ShutdownTimeout = 500 * time.Millisecond
 )
 
 // NewServer returns an HTTP server for h with limits against idle clients, slow clients and oversized headers.

@@ -18,7 +18,7 @@ const (
 )
 
 // FirstByteTimeout is how long a new connection may take to send its first byte.
-const Silence = 10 * time.Second
+const FirstByteTimeout = 10 * time.Second
 
 // maxAcceptDelay limits the backoff after a failed Accept. Accept fails when file descriptors or memory run
 // out.
@@ -34,7 +34,7 @@ type Split struct {
 	HTTP, Streams, Packets *Outlet
 
 	ln               net.Listener
-	secure           *Secure // secure is nil if the Split does not handle TLS.
+	secure           *TLSOptions // secure is nil if the Split does not handle TLS.
 	firstByteTimeout time.Duration
 	log              *slog.Logger
 
@@ -53,7 +53,7 @@ func NewSplit(ln net.Listener, firstByteTimeout time.Duration, logger *slog.Logg
 
 // NewSecureSplit is like NewSplit, but also serves TLS to clients that begin a handshake, and requires TLS for
 // gossip. If secure is nil, it is the same as NewSplit.
-func NewSecureSplit(ln net.Listener, secure *Secure, firstByteTimeout time.Duration, logger *slog.Logger) *Split {
+func NewSecureSplit(ln net.Listener, secure *TLSOptions, firstByteTimeout time.Duration, logger *slog.Logger) *Split {
 	s := &Split{
 		ln:               ln,
 		secure:           secure,

@@ -62,7 +62,7 @@ func get(t *testing.T, addr string) string {
 }
 
 func TestSplitByFirstByte(t *testing.T) {
-	s, addr := start(t, Silence)
+	s, addr := start(t, FirstByteTimeout)
 	for _, c := range []struct {
 		first byte
 		ln    net.Listener
@@ -118,12 +118,12 @@ const waitTimeout = 10 * time.Second
 func TestSilentConnectionIsClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ln := newPipeListener()
-		s := NewSplit(ln, Silence, discard())
+		s := NewSplit(ln, FirstByteTimeout, discard())
 		defer s.Close()
 		began := time.Now()
 		near, far := net.Pipe()
 		ln.results <- far
-		if _, err := near.Read(make([]byte, 1)); err != io.EOF || time.Since(began) != Silence {
+		if _, err := near.Read(make([]byte, 1)); err != io.EOF || time.Since(began) != FirstByteTimeout {
 			t.Errorf("after %v: %v", time.Since(began), err)
 		}
 		// The deadline applies only to the first byte. The owner of the connection sets any later deadline.
@@ -134,7 +134,7 @@ func TestSilentConnectionIsClosed(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		time.AfterFunc(10*Silence, func() { near.Write([]byte("x")) })
+		time.AfterFunc(10*FirstByteTimeout, func() { near.Write([]byte("x")) })
 		if n, err := in.Read(make([]byte, 1)); n != 1 {
 			t.Errorf("read %d: %v", n, err)
 		}
@@ -171,7 +171,7 @@ func (l *pipeListener) Addr() net.Addr { return &net.TCPAddr{} }
 func TestCloseLeavesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ln := newPipeListener()
-		s := NewSplit(ln, Silence, discard())
+		s := NewSplit(ln, FirstByteTimeout, discard())
 		var ends []net.Conn
 		// One connection stays silent, and the other three are never accepted from their outlets.
 		for _, first := range []string{"", "\xfe", "\xfd", "G"} {
@@ -202,7 +202,7 @@ func TestCloseLeavesNothing(t *testing.T) {
 func TestClosedOutletRefusesItsKindOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ln := newPipeListener()
-		s := NewSplit(ln, Silence, discard())
+		s := NewSplit(ln, FirstByteTimeout, discard())
 		defer s.Close()
 		s.HTTP.Close()
 		near, far := net.Pipe()
@@ -224,7 +224,7 @@ func TestClosedOutletRefusesItsKindOnly(t *testing.T) {
 
 // Closing and reopening the gossip outlets does not affect HTTP on the same port.
 func TestOutletIsOpenedAgain(t *testing.T) {
-	s, addr := start(t, Silence)
+	s, addr := start(t, FirstByteTimeout)
 	say := func(first byte) net.Conn {
 		t.Helper()
 		c := dial(t, addr)
@@ -289,7 +289,7 @@ func TestAcceptErrors(t *testing.T) {
 		near, far := net.Pipe()
 		ln.results <- far
 		began := time.Now()
-		s := NewSplit(ln, Silence, discard())
+		s := NewSplit(ln, FirstByteTimeout, discard())
 		defer s.Close()
 		near.Write([]byte{PacketByte})
 		c, err := s.Packets.Accept()
@@ -325,7 +325,7 @@ func TestPeekedReadsTheFirstByteAgain(t *testing.T) {
 }
 
 func TestServerLimits(t *testing.T) {
-	_, addr := start(t, Silence)
+	_, addr := start(t, FirstByteTimeout)
 	big := dial(t, addr)
 	go io.Copy(big, io.MultiReader(bytes.NewReader([]byte("GET / HTTP/1.1\r\nX: ")),
 		bytes.NewReader(bytes.Repeat([]byte("x"), 200<<10))))

@@ -10,12 +10,12 @@ import (
 const tlsHandshakeByte = 0x16
 
 // TLSOptions configures a port that accepts TLS in addition to plain HTTP.
-type Secure struct {
+type TLSOptions struct {
 	TLS *tls.Config
 	// Streams and Packets are the ALPN protocol names for gossip. Only connections that pass VerifyPeer may use
 	// them.
 	Streams, Packets string
-	Peer             func(tls.ConnectionState) error
+	VerifyPeer       func(tls.ConnectionState) error
 }
 
 // handshake performs the TLS handshake, and delivers the connection to the outlet for the negotiated protocol.
@@ -38,7 +38,7 @@ func (s *Split) handshake(c net.Conn) {
 		outlet = s.Packets
 	}
 	if outlet != s.HTTP {
-		if err := s.secure.Peer(state); err != nil {
+		if err := s.secure.VerifyPeer(state); err != nil {
 			s.log.Debug("gossip connection refused", "from", c.RemoteAddr().String(), "error", err)
 			c.Close()
 			return

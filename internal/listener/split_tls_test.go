@@ -29,11 +29,11 @@ func TestSecureSplit(t *testing.T) {
 		}
 		return refuse
 	}
-	s := NewSecureSplit(ln, &Secure{TLS: &tls.Config{
+	s := NewSecureSplit(ln, &TLSOptions{TLS: &tls.Config{
 		Certificates: []tls.Certificate{cert},
 		NextProtos:   []string{"h2", "http/1.1", "s", "p"},
 	},
-		Streams: "s", Packets: "p", Peer: peer}, Silence, discard())
+		Streams: "s", Packets: "p", VerifyPeer: peer}, FirstByteTimeout, discard())
 	srv := NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.TLS != nil {
 			io.WriteString(w, r.TLS.NegotiatedProtocol)

@@ -16,7 +16,7 @@ import (
 
 // MaxFileAge is the age at which the daemon refreshes the timestamps of its files. Programs that clean
 // temporary directories remove files after about ten days.
-const Youth = 24 * time.Hour
+const MaxFileAge = 24 * time.Hour
 
 // A unixListener listens at the path of a Unix socket. If the file is removed, maintainFile replaces the
 // underlying socket without interrupting Accept.
@@ -77,7 +77,7 @@ func (l *unixListener) Close() error {
 // Only one goroutine may call it.
 func (l *unixListener) maintainFile() {
 	info, err := os.Lstat(l.Path)
-	if err == nil && time.Since(info.ModTime()) > Youth {
+	if err == nil && time.Since(info.ModTime()) > MaxFileAge {
 		// If Touch fails, the worst outcome is that the file is removed and then recreated.
 		_ = safepath.Touch(l.Path, time.Now())
 	}

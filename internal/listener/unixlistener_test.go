@@ -47,19 +47,19 @@ func TestSocketIsTended(t *testing.T) {
 		if err := os.Remove(u.Path); err != nil {
 			t.Fatal(err)
 		}
-		sockets.Tend()
+		sockets.MaintainFiles()
 		serves("after its removal")
 	}
 	if info, err := os.Stat(u.Path); err != nil || info.Mode().Perm() != u.Mode {
 		t.Errorf("mode %v, %v", info.Mode(), err)
 	}
 
-	old := time.Now().Add(-2 * Youth)
+	old := time.Now().Add(-2 * MaxFileAge)
 	if err := os.Chtimes(u.Path, old, old); err != nil {
 		t.Fatal(err)
 	}
-	sockets.Tend()
-	if info, err := os.Stat(u.Path); err != nil || time.Since(info.ModTime()) > Youth {
+	sockets.MaintainFiles()
+	if info, err := os.Stat(u.Path); err != nil || time.Since(info.ModTime()) > MaxFileAge {
 		t.Errorf("the file has become old: %v", err)
 	}
 	serves("once it is young again")
@@ -71,7 +71,7 @@ func TestSocketIsTended(t *testing.T) {
 	if _, err := os.Lstat(u.Path); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the socket is left: %v", err)
 	}
-	if sockets.Tend(); len(names(t, filepath.Dir(u.Path))) > 0 {
+	if sockets.MaintainFiles(); len(names(t, filepath.Dir(u.Path))) > 0 {
 		t.Error("the socket of a closed listener was made")
 	}
 }
@@ -88,7 +88,7 @@ func TestFrozenSocketIsNotTended(t *testing.T) {
 	if err = errors.Join(err, os.Remove(u.Path)); err != nil {
 		t.Fatal(err)
 	}
-	if sockets.Tend(); len(names(t, filepath.Dir(u.Path))) > 0 {
+	if sockets.MaintainFiles(); len(names(t, filepath.Dir(u.Path))) > 0 {
 		t.Error("the socket of a daemon that is going was made")
 	}
 	next := NewSockets(saved)

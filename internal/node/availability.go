@@ -12,11 +12,11 @@ import (
 type availability struct {
 	// mu is held while the events for the core are queued, so that changes arrive in order.
 	mu     sync.Mutex
-	wanted cluster.Standing
+	wanted cluster.Availability
 	drain  *cluster.Drain // drain is nil unless a user is draining the node.
 }
 
-func (s *availability) effective() cluster.Standing {
+func (s *availability) effective() cluster.Availability {
 	if s.drain != nil && s.wanted < cluster.Draining {
 		return cluster.Draining
 	}
@@ -25,7 +25,7 @@ func (s *availability) effective() cluster.Standing {
 
 // SetAvailability changes the availability of a cluster member. It has no effect on the cluster while the node
 // is not a member. Use Join and Withdraw to change the membership itself.
-func (n *Node) SetStanding(s cluster.Standing) {
+func (n *Node) SetAvailability(s cluster.Availability) {
 	if s < cluster.Withdrawn {
 		n.changeAvailability(func(local *availability) { local.wanted = s })
 	}
@@ -39,7 +39,7 @@ func (n *Node) SetDrained(d *cluster.Drain) {
 }
 
 // Availability returns the availability that the daemon has requested, ignoring any drain by a user.
-func (n *Node) Standing() cluster.Standing {
+func (n *Node) Availability() cluster.Availability {
 	n.availability.mu.Lock()
 	defer n.availability.mu.Unlock()
 	return n.availability.wanted
@@ -53,14 +53,14 @@ func (n *Node) changeAvailability(change func(*availability)) {
 	if s.effective() >= cluster.Withdrawn {
 		return
 	}
-	keepUnmovable := cluster.LocalSpares{On: s.drain != nil && s.wanted < cluster.Draining}
+	keepUnmovable := cluster.LocalKeepUnmovable{On: s.drain != nil && s.wanted < cluster.Draining}
 	// The flag is queued first, because the Master would stop the unmovable processes if it saw the node
 	// Draining without the flag.
 	if keepUnmovable.On {
 		keepUnmovable.Drain = s.drain
 		n.inbox.put(keepUnmovable)
 	}
-	n.inbox.put(cluster.LocalStanding{Standing: s.effective()})
+	n.inbox.put(cluster.LocalAvailability{Availability: s.effective()})
 	if !keepUnmovable.On {
 		n.inbox.put(keepUnmovable)
 	}
@@ -68,7 +68,7 @@ func (n *Node) changeAvailability(change func(*availability)) {
 
 // setWantedAvailability stores the requested availability and returns the effective one. The driver calls it
 // and passes the result to the core.
-func (n *Node) setWantedAvailability(wanted cluster.Standing) cluster.Standing {
+func (n *Node) setWantedAvailability(wanted cluster.Availability) cluster.Availability {
 	n.availability.mu.Lock()
 	defer n.availability.mu.Unlock()
 	n.availability.wanted = wanted

@@ -31,7 +31,7 @@ func benchProcess(i int) cluster.ProcessInfo {
 		Start:    now,
 		Expected: true,
 	}
-	return NewClock().Fact(LocalProcess{Info: info, Spec: &spec}, now.Add(time.Second))
+	return NewClock().ProcessInfo(LocalProcess{Info: info, Spec: &spec}, now.Add(time.Second))
 }
 
 // payloads returns typical messages between nodes: a process change, a tick, and the full report of a node with

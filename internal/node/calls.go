@@ -62,7 +62,7 @@ func (n *Node) Call(ctx context.Context, identifier, method string, args ...any)
 
 // CallHandler returns the handler for RPC calls from peers. It sends the response headers before it calls the
 // method, so that a slow method does not run into the peer's header timeout.
-func TakeCalls(table Table) http.Handler {
+func CallHandler(table Table) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxCall))
 		if err != nil {
@@ -97,7 +97,7 @@ func TakeCalls(table Table) http.Handler {
 
 // NormalizeValue encodes a value as XML-RPC and decodes it again, so that the result of a local method has the
 // same Go types as a result received from a peer.
-func Plain(value any) (any, error) {
+func NormalizeValue(value any) (any, error) {
 	reply, err := rpc.EncodeLenientReply(value)
 	if err != nil {
 		return nil, err

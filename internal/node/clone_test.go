@@ -16,7 +16,7 @@ func TestClone(t *testing.T) {
 		cfg.Core.Instances, cfg.Gossip.Peers = cfg.Core.Instances[:2], cfg.Gossip.Peers[:2]
 		if i == 2 {
 			cfg.Core.Self = cfg.Core.Instances[1].Identifier
-			cfg.Gossip.Trust = gossip.NewTrust(sameSecret(i), cfg.Core.Self)
+			cfg.Gossip.Keyring = gossip.NewKeyring(sameSecret(i), cfg.Core.Self)
 		}
 	})
 	first, clone := members[1], members[2]
@@ -29,8 +29,8 @@ func TestClone(t *testing.T) {
 	clone.run(t)
 	await(t, "the clone takes no part", clone, func(v *cluster.View) bool {
 		return v.Self.Modes.State == cluster.Off &&
-			strings.Contains(v.Self.Trouble, first.cfg.Gossip.Advertise.String()) &&
-			strings.Contains(v.Self.Trouble, clone.cfg.Gossip.Advertise.String())
+			strings.Contains(v.Self.Problem, first.cfg.Gossip.Advertise.String()) &&
+			strings.Contains(v.Self.Problem, clone.cfg.Gossip.Advertise.String())
 	})
 	for _, p := range clone.local.All() {
 		if p.Info.State.IsRunning() {

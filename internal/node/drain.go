@@ -11,12 +11,12 @@ import (
 )
 
 // ErrNodeDown means that a node went down while it was being drained.
-var ErrAway = errors.New("the node does not answer any more")
+var ErrNodeDown = errors.New("the node does not answer any more")
 
 // WaitDrain waits until the Master has moved all movable processes away from a node that a user is draining.
 // The views may come from any node. WaitDrain does not wait for processes that no other node can run, or whose
 // application holds an update lock. The error is ErrNodeDown, ErrNoMaster, or the error of ctx.
-func Moved(ctx context.Context, views <-chan *cluster.View, identifier string) error {
+func WaitDrain(ctx context.Context, views <-chan *cluster.View, identifier string) error {
 	seenRunning := map[process.Namespec]bool{}
 	// quietTimer runs while no process is moving. The wait covers the case that the Master has not yet learned
 	// of the drain.
@@ -26,7 +26,7 @@ func Moved(ctx context.Context, views <-chan *cluster.View, identifier string) e
 		case v := <-views:
 			n := v.Instance(identifier)
 			if n == nil || n.State != cluster.InstanceRunning {
-				return ErrAway
+				return ErrNodeDown
 			}
 			remaining, moving := drainProgress(v, n, seenRunning)
 			switch state := v.Self.Modes.State; {
@@ -68,14 +68,14 @@ func drainProgress(
 				}
 			}
 			// A process that waits for its dependencies does not count as moving, because they may never start.
-			waits := slices.ContainsFunc(p.Infos, func(at cluster.ProcessAt) bool { return at.Info.Needy })
+			waits := slices.ContainsFunc(p.Infos, func(at cluster.ProcessAt) bool { return at.Info.WaitsForOthers })
 			isChanging := p.State == process.Starting || p.State == process.Backoff || p.State == process.Stopping
 			moving = moving || seenRunning[p.Namespec] && !waits && isChanging
 		}
 	}
 	isMovable := func(ns process.Namespec) bool { return seenRunning[ns] && !slices.Contains(n.Locks, ns.Group) }
 	hasPendingStart := func(m *cluster.InstanceView) bool {
-		return m.State == cluster.InstanceRunning && slices.ContainsFunc(m.Modes.Owed, isMovable)
+		return m.State == cluster.InstanceRunning && slices.ContainsFunc(m.Modes.PendingStarts, isMovable)
 	}
 	return remaining, moving || slices.ContainsFunc(v.Instances, hasPendingStart)
 }

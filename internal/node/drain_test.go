@@ -33,7 +33,7 @@ func TestMoved(t *testing.T) {
 				for i, d := range tt.views {
 					time.AfterFunc(time.Duration(i)*time.Second, func() { views <- d.view() })
 				}
-				if err := Moved(t.Context(), views, "n1"); !errors.Is(err, tt.want) || time.Since(began) != tt.after {
+				if err := WaitDrain(t.Context(), views, "n1"); !errors.Is(err, tt.want) || time.Since(began) != tt.after {
 					t.Errorf("%v after %s, want %v after %s", err, time.Since(began), tt.want, tt.after)
 				}
 			})

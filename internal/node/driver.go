@@ -62,7 +62,7 @@ func (n *Node) Run(ctx context.Context) {
 			n.reportMissingPeers(driverCtx)
 		}
 		if n.ticks%forgetTicks == 0 {
-			n.step(driverCtx, cluster.Ask{Request: cluster.ForgetOld{Since: now.Add(-forgetAfter)}})
+			n.step(driverCtx, cluster.ClientRequest{Request: cluster.ForgetOld{Since: now.Add(-forgetAfter)}})
 		}
 	}
 	tick()
@@ -110,7 +110,7 @@ func (n *Node) processInbox(driverCtx context.Context) {
 // flushEvents is like processInbox, but also makes the core act on the events that it is batching.
 func (n *Node) flushEvents(driverCtx context.Context) {
 	n.processInbox(driverCtx)
-	if n.core.Gathers() {
+	if n.core.IsBatching() {
 		n.step(driverCtx, cluster.Timer{})
 	}
 }
@@ -121,7 +121,7 @@ func (n *Node) step(ctx context.Context, ev cluster.Event) {
 		n.step(ctx, cluster.Timer{})
 	}
 	effects := n.core.Step(time.Now(), ev)
-	if !n.core.Gathers() {
+	if !n.core.IsBatching() {
 		n.publishView(n.core.View())
 	}
 	for _, e := range effects {
@@ -150,8 +150,8 @@ func (n *Node) applyEffect(ctx context.Context, e cluster.Effect) {
 			s.members.Forget(e.Identifier)
 		}
 	case cluster.Send:
-		if n.cfg.Sent != nil {
-			n.cfg.Sent(e.Order)
+		if n.cfg.OnOrderSent != nil {
+			n.cfg.OnOrderSent(e.Order)
 		}
 		n.sendOrder(ctx, e.Order)
 	case cluster.Execute:
@@ -175,15 +175,15 @@ func (n *Node) applyEffect(ctx context.Context, e cluster.Effect) {
 	case cluster.UseArgs:
 		n.cfg.Local.UseArgs(e.Namespec, e.Args)
 	case cluster.End:
-		n.cfg.End(e.Restart)
+		n.cfg.Shutdown(e.Restart)
 	case cluster.Log:
 		n.cfg.Logger.Log(ctx, logLevels[e.Level], e.Message)
 	}
 }
 
 func (n *Node) publishDelta(e cluster.Share) {
-	if e.Delta.Forced != nil && n.cfg.Forced != nil {
-		n.cfg.Forced(*e.Delta.Forced)
+	if e.Delta.Forced != nil && n.cfg.OnForced != nil {
+		n.cfg.OnForced(*e.Delta.Forced)
 	}
 	s := n.membership.Load()
 	if s == nil {
@@ -206,7 +206,7 @@ func (n *Node) publishDelay(d cluster.Delta) time.Duration {
 	if d.Instance == nil {
 		return 0
 	}
-	return time.Duration(len(n.View().Instances)/gossip.Crowd) * instanceDeltaDelay
+	return time.Duration(len(n.View().Instances)/gossip.NodesPerScaleStep) * instanceDeltaDelay
 }
 
 func (n *Node) deliverReply(r cluster.Reply) {

@@ -24,12 +24,12 @@ func (n *Node) OpenLink(identifier, path string, timeout time.Duration) (*gossip
 	if err != nil {
 		return nil, err
 	}
-	return n.cfg.Gossip.Trust.OpenLink(resp)
+	return n.cfg.Gossip.Keyring.OpenLink(resp)
 }
 
 // AcceptLink returns the receiving end of a link, given an upgrade request that has passed [Node.Verified].
 func (n *Node) AcceptLink(w http.ResponseWriter, r *http.Request) (*gossip.Link, error) {
-	return n.cfg.Gossip.Trust.AcceptLink(w, r)
+	return n.cfg.Gossip.Keyring.AcceptLink(w, r)
 }
 
 // upgrader is an http.RoundTripper that adds the headers that request an upgrade to a link.

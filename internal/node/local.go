@@ -37,47 +37,47 @@ type LocalProcess struct {
 }
 
 // ProcessInfo converts a local process to the description that is published to the cluster.
-func (c Clock) Fact(p LocalProcess, now time.Time) cluster.ProcessInfo {
+func (c Clock) ProcessInfo(p LocalProcess, now time.Time) cluster.ProcessInfo {
 	info := cluster.ProcessInfo{
-		Group:         p.Info.Group,
-		Name:          p.Info.Name,
-		Program:       p.Spec.Program,
-		Index:         p.Spec.Index,
-		State:         p.Info.State,
-		PID:           p.Info.PID,
-		Start:         Wall(p.Info.Start),
-		Stop:          Wall(p.Info.Stop),
-		Now:           Wall(now),
-		StartMono:     c.Mono(p.Info.Start),
-		StopMono:      c.Mono(p.Info.Stop),
-		NowMono:       c.Mono(now),
-		Expected:      p.Info.Expected || !hasExited(p.Info.State),
-		SpawnErr:      p.Info.SpawnErr,
-		How:           p.Info.How,
-		By:            p.Info.Cause.By.String(),
-		ExtraArgs:     p.Info.ExtraArgs,
-		Disabled:      p.Info.Disabled,
-		ByCluster:     p.Info.Cause.Kind == caller.ReasonCluster,
-		ByLogin:       p.Info.Cause.By.User,
-		Origin:        originOf(p.Info.Cause),
-		SpawnErrKind:  p.Info.SpawnErrKind,
-		WaitKind:      p.Info.WaitKind,
-		Awaited:       p.Info.Awaited,
-		Unhealthy:     p.Info.Unhealthy.Reason,
-		Restarts:      p.Info.Restarts,
-		FlappingUntil: Wall(p.Info.FlappingUntil),
-		NextRun:       Wall(p.Info.NextRun),
-		Job:           p.Spec.Schedule != "",
-		StartSecs:     p.Spec.StartSecs,
-		StopWaitSecs:  p.Spec.StopWaitSecs,
-		Services:      process.JoinServices(p.Spec.Services),
-		HasStdout:     p.Spec.Stdout.File != "" || p.Spec.Stdout.Syslog,
-		HasStderr:     p.Spec.Stderr.File != "" || p.Spec.Stderr.Syslog,
-		Waiting:       p.Info.Waiting,
-		Needy:         p.Info.Needy,
-		Culprit:       p.Info.Culprit,
-		Returns:       p.Info.ComesBack(p.Spec),
-		Ends:          p.Info.Cause.Kind == caller.ReasonDaemonEnds && !p.Info.State.IsRunning(),
+		Group:          p.Info.Group,
+		Name:           p.Info.Name,
+		Program:        p.Spec.Program,
+		Index:          p.Spec.Index,
+		State:          p.Info.State,
+		PID:            p.Info.PID,
+		Start:          Wall(p.Info.Start),
+		Stop:           Wall(p.Info.Stop),
+		Now:            Wall(now),
+		StartMono:      c.Mono(p.Info.Start),
+		StopMono:       c.Mono(p.Info.Stop),
+		NowMono:        c.Mono(now),
+		Expected:       p.Info.Expected || !hasExited(p.Info.State),
+		SpawnErr:       p.Info.SpawnErr,
+		How:            p.Info.How,
+		By:             p.Info.Cause.By.String(),
+		ExtraArgs:      p.Info.ExtraArgs,
+		Disabled:       p.Info.Disabled,
+		ByCluster:      p.Info.Cause.Kind == caller.ReasonCluster,
+		ByLogin:        p.Info.Cause.By.User,
+		Origin:         originOf(p.Info.Cause),
+		SpawnErrKind:   p.Info.SpawnErrKind,
+		WaitKind:       p.Info.WaitKind,
+		Awaited:        p.Info.Awaited,
+		Unhealthy:      p.Info.Unhealthy.Reason,
+		Restarts:       p.Info.Restarts,
+		FlappingUntil:  Wall(p.Info.FlappingUntil),
+		NextRun:        Wall(p.Info.NextRun),
+		Job:            p.Spec.Schedule != "",
+		StartSecs:      p.Spec.StartSecs,
+		StopWaitSecs:   p.Spec.StopWaitSecs,
+		Services:       process.JoinServices(p.Spec.Services),
+		HasStdout:      p.Spec.Stdout.File != "" || p.Spec.Stdout.Syslog,
+		HasStderr:      p.Spec.Stderr.File != "" || p.Spec.Stderr.Syslog,
+		Waiting:        p.Info.Waiting,
+		WaitsForOthers: p.Info.Needy,
+		BlockedBy:      p.Info.Culprit,
+		WillRestart:    p.Info.WillRestart(p.Spec),
+		EndsWithNode:   p.Info.Cause.Kind == caller.ReasonDaemonEnds && !p.Info.State.IsRunning(),
 	}
 	info.RunPolicy = cluster.RunPolicyOf(p.Spec)
 	info.Leased = p.Info.Leased
@@ -88,14 +88,14 @@ func (c Clock) Fact(p LocalProcess, now time.Time) cluster.ProcessInfo {
 	if hasExited(p.Info.State) || !p.Info.FlappingUntil.IsZero() {
 		info.Rollout = p.Info.Rollout
 	}
-	d := p.Spec.StartTime()
+	d := p.Spec.StartTimeout()
 	if p.Info.State == process.Backoff && p.Spec.RestartDelay > 0 {
 		d += p.Info.NextRetry.Sub(now)
 	}
 	if d != process.Seconds(p.Spec.StartSecs) {
 		info.StartTime = d.Seconds()
 	}
-	if d := p.Spec.StopTime(); d != process.Seconds(p.Spec.StopWaitSecs) {
+	if d := p.Spec.StopTimeout(); d != process.Seconds(p.Spec.StopWaitSecs) {
 		info.StopTime = d.Seconds()
 	}
 	return info
@@ -125,7 +125,7 @@ func (n *Node) syncLocalProcesses(driverCtx context.Context, first bool) {
 	now := time.Now()
 	ev := cluster.LocalProcesses{First: first}
 	for _, p := range n.cfg.Local.All() {
-		ev.Processes = append(ev.Processes, n.clock.Fact(p, now))
+		ev.Processes = append(ev.Processes, n.clock.ProcessInfo(p, now))
 	}
 	n.step(driverCtx, ev)
 }

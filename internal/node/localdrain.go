@@ -21,7 +21,7 @@ const orderTransitTime = tickPeriod
 // node's own views. The drain is complete when none of those processes runs on the node or is about to start
 // elsewhere. It does not wait for unrelated activity on other nodes or for conflicts to be resolved. The error
 // is ErrNoMaster or the error of ctx.
-func Drained(ctx context.Context, views <-chan *cluster.View) error {
+func WaitLocalDrain(ctx context.Context, views <-chan *cluster.View) error {
 	seenRunning := map[process.Namespec]bool{}
 	// quietTimer runs while the drain looks complete but the cluster is still busy with other work.
 	var quietTimer <-chan time.Time
@@ -72,6 +72,6 @@ func hasPendingMoves(v *cluster.View, seenRunning map[process.Namespec]bool) boo
 	}
 	return remaining || slices.ContainsFunc(v.Instances, func(n *cluster.InstanceView) bool {
 		return n.State == cluster.InstanceRunning &&
-			slices.ContainsFunc(n.Modes.Owed, func(ns process.Namespec) bool { return seenRunning[ns] })
+			slices.ContainsFunc(n.Modes.PendingStarts, func(ns process.Namespec) bool { return seenRunning[ns] })
 	})
 }

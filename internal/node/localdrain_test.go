@@ -40,7 +40,7 @@ func (d drainView) view() *cluster.View {
 	v.Self.Modes.State, v.Self.Modes.Master = cmp.Or(d.state, cluster.Operation), "n2"
 	master := &v.Instances[1].Modes
 	if master.Starting = d.busy || d.owes; d.owes {
-		master.Owed = []process.Namespec{web}
+		master.PendingStarts = []process.Namespec{web}
 	}
 	return v
 }
@@ -90,7 +90,7 @@ func TestDrained(t *testing.T) {
 				}
 				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 				defer cancel()
-				if err := Drained(ctx, views); !errors.Is(err, tt.want) || time.Since(began) != tt.after {
+				if err := WaitLocalDrain(ctx, views); !errors.Is(err, tt.want) || time.Since(began) != tt.after {
 					t.Errorf("%v after %s, want %v after %s", err, time.Since(began), tt.want, tt.after)
 				}
 			})

@@ -15,25 +15,25 @@ import (
 
 // These errors explain why a node cannot join or leave a cluster.
 var (
-	ErrMember   = errors.New("the node is a member of its cluster already")
-	ErrNoMember = errors.New("the node is not a member of a cluster")
-	ErrSecret   = errors.New("the cluster has another secret")
-	ErrStranger = errors.New("the node is not configured in the cluster")
-	ErrUnproven = errors.New("no member of the cluster answers that knows the secret")
+	ErrMember           = errors.New("the node is a member of its cluster already")
+	ErrNoMember         = errors.New("the node is not a member of a cluster")
+	ErrSecret           = errors.New("the cluster has another secret")
+	ErrNotConfigured    = errors.New("the node is not configured in the cluster")
+	ErrSecretUnverified = errors.New("no member of the cluster answers that knows the secret")
 )
 
 // JoinOptions holds the parameters of [Node.Join].
-type Joining struct {
+type JoinOptions struct {
 	Secret string // Secret is the shared secret of the cluster.
 	// Peers lists nodes to contact in addition to the configured nodes.
-	Peers    []gossip.Peer
-	Standing cluster.Standing
+	Peers        []gossip.Peer
+	Availability cluster.Availability
 	// Stereotypes lists stereotypes (Supvisors' node labels) that this node has in addition to the configured
 	// ones.
 	Stereotypes []string
 	// IsSecretVerified is true if no existing member has to confirm the secret. If no member responds, this
 	// node then becomes the first member of the cluster.
-	Proven bool
+	IsSecretVerified bool
 }
 
 // membership holds the state that lasts from joining a cluster until leaving it.
@@ -66,7 +66,7 @@ func (n *Node) newMembership(seq uint64, extraPeers []gossip.Peer) (*membership,
 		return nil, fmt.Errorf("gossip: %w", err)
 	}
 	if out := n.revoked.Load(); out != nil {
-		s.members.ShutOut(*out)
+		s.members.SetRevoked(*out)
 	}
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	return s, nil
@@ -84,16 +84,16 @@ func (s *membership) waitForFirstPeer() {
 
 // SetRevoked isolates the revoked nodes and cancels their active requests. Each call replaces the previous
 // list.
-func (n *Node) ShutOut(revoked []cluster.Identity) {
+func (n *Node) SetRevoked(revoked []cluster.Identity) {
 	names := map[string]bool{}
 	for _, id := range revoked {
 		names[id.Identifier] = true
 	}
 	n.revoked.Store(&names)
 	if s := n.membership.Load(); s != nil {
-		s.members.ShutOut(names)
+		s.members.SetRevoked(names)
 	}
-	n.cfg.Gossip.Trust.ShutOut(names)
+	n.cfg.Gossip.Keyring.CancelRequests(names)
 	n.inbox.put(cluster.LocalRevoked{Nodes: revoked})
 }
 
@@ -108,9 +108,9 @@ func (n *Node) Refuse(reason string) { n.inbox.put(cluster.LocalRefused{Reason: 
 // Join returns ErrMember if the node is already a member. After any other error, the node is not a member:
 // ErrSecret or ErrNotConfigured if the peers reject it, ErrSecretUnverified if no peer responds, and the error
 // of ctx if no peer joined in time.
-func (n *Node) Join(ctx context.Context, j Joining) error {
-	if j.Standing < cluster.Serving || j.Standing >= cluster.Withdrawn {
-		return fmt.Errorf("join as %s: not a valid availability for a member", j.Standing)
+func (n *Node) Join(ctx context.Context, j JoinOptions) error {
+	if j.Availability < cluster.Serving || j.Availability >= cluster.Withdrawn {
+		return fmt.Errorf("join as %s: not a valid availability for a member", j.Availability)
 	}
 	release, err := n.lockMembership(ctx)
 	if err != nil {
@@ -121,10 +121,10 @@ func (n *Node) Join(ctx context.Context, j Joining) error {
 		return ErrMember
 	}
 	err = n.checkJoin(ctx, j)
-	hasNoPeers := errors.Is(err, gossip.ErrAlone)
+	hasNoPeers := errors.Is(err, gossip.ErrNoPeers)
 	switch {
-	case hasNoPeers && !j.Proven:
-		return ErrUnproven
+	case hasNoPeers && !j.IsSecretVerified:
+		return ErrSecretUnverified
 	case err != nil && !hasNoPeers:
 		return err
 	}
@@ -136,7 +136,7 @@ func (n *Node) Join(ctx context.Context, j Joining) error {
 	case <-s.firstPeerJoined:
 		return nil
 	case <-s.ctx.Done():
-		return ErrEnded
+		return ErrShuttingDown
 	case <-ctx.Done():
 		err := fmt.Errorf("join: no peer joined: %w", ctx.Err())
 		return errors.Join(err, n.leaveCluster(context.WithoutCancel(ctx), cluster.Withdrawn))
@@ -169,11 +169,11 @@ func (n *Node) lockMembership(ctx context.Context) (release func(), err error) {
 }
 
 // checkJoin asks the peers whether they would accept this node. It changes no state on any node.
-func (n *Node) checkJoin(ctx context.Context, j Joining) error {
+func (n *Node) checkJoin(ctx context.Context, j JoinOptions) error {
 	g := n.cfg.Gossip
 	g.Name, g.Peers = n.cfg.Core.Self, slices.Concat(g.Peers, j.Peers)
 	if g.Secure == nil {
-		g.Trust = gossip.NewTrust(j.Secret, n.cfg.Core.Self)
+		g.Keyring = gossip.NewKeyring(j.Secret, n.cfg.Core.Self)
 	} else if j.Secret != n.cfg.Token {
 		return ErrSecret
 	}
@@ -181,8 +181,8 @@ func (n *Node) checkJoin(ctx context.Context, j Joining) error {
 	switch {
 	case errors.Is(err, gossip.ErrSignature):
 		return fmt.Errorf("%w: %w", ErrSecret, err)
-	case errors.Is(err, gossip.ErrStranger):
-		return fmt.Errorf("%w: %w", ErrStranger, err)
+	case errors.Is(err, gossip.ErrNotConfigured):
+		return fmt.Errorf("%w: %w", ErrNotConfigured, err)
 	}
 	return err
 }
@@ -190,10 +190,10 @@ func (n *Node) checkJoin(ctx context.Context, j Joining) error {
 // CheckPeer asks a configured node whether it would accept this node, regardless of the current membership
 // state. A nil result shows that the node belongs to this cluster. Otherwise the error is a network error or
 // one of the errors of [gossip.CheckJoin].
-func (n *Node) Reach(ctx context.Context, identifier string) error {
+func (n *Node) CheckPeer(ctx context.Context, identifier string) error {
 	g := n.cfg.Gossip
 	g.Name = n.cfg.Core.Self
-	return gossip.Reach(ctx, g, gossip.Peer{Name: identifier, Addr: identifier})
+	return gossip.CheckPeer(ctx, g, gossip.Peer{Name: identifier, Addr: identifier})
 }
 
 // Builds returns the version and the Git commit of this node and of each joined peer, keyed by identifier.
@@ -228,7 +228,7 @@ func (n *Node) Addresses() map[string]netip.Addr {
 				all[m.Name] = at.Addr().Unmap()
 			}
 		}
-		if local := s.members.Place(); local.IsValid() {
+		if local := s.members.CurrentAddr(); local.IsValid() {
 			all[n.cfg.Core.Self] = local.Addr().Unmap()
 		}
 	}
@@ -236,10 +236,10 @@ func (n *Node) Addresses() map[string]netip.Addr {
 }
 
 // startMembership creates and starts a new membership on the driver goroutine.
-func (n *Node) startMembership(ctx context.Context, j Joining) (s *membership, err error) {
+func (n *Node) startMembership(ctx context.Context, j JoinOptions) (s *membership, err error) {
 	if cerr := n.runOnDriver(ctx, func(driverCtx context.Context) {
 		if n.cfg.Gossip.Secure == nil {
-			n.cfg.Gossip.Trust.SetSecret(j.Secret)
+			n.cfg.Gossip.Keyring.SetSecret(j.Secret)
 			n.hasSecret.Store(j.Secret != "")
 		}
 		s, err = n.newMembership(n.core.Report().Seq, j.Peers)
@@ -251,8 +251,8 @@ func (n *Node) startMembership(ctx context.Context, j Joining) (s *membership, e
 			return
 		}
 		n.membership.Store(s)
-		n.step(driverCtx, cluster.LocalStereotypes{Beside: j.Stereotypes})
-		n.step(driverCtx, cluster.LocalStanding{Standing: n.setWantedAvailability(j.Standing)})
+		n.step(driverCtx, cluster.LocalStereotypes{Extra: j.Stereotypes})
+		n.step(driverCtx, cluster.LocalAvailability{Availability: n.setWantedAvailability(j.Availability)})
 	}); cerr != nil {
 		return nil, cerr
 	}
@@ -260,12 +260,12 @@ func (n *Node) startMembership(ctx context.Context, j Joining) (s *membership, e
 }
 
 // leaveCluster publishes final as this node's last availability, and then ends the membership.
-func (n *Node) leaveCluster(ctx context.Context, final cluster.Standing) error {
+func (n *Node) leaveCluster(ctx context.Context, final cluster.Availability) error {
 	var s *membership
 	if err := n.runOnDriver(ctx, func(driverCtx context.Context) {
 		s = n.membership.Load()
 		if s != nil {
-			n.step(driverCtx, cluster.LocalStanding{Standing: n.setWantedAvailability(final)})
+			n.step(driverCtx, cluster.LocalAvailability{Availability: n.setWantedAvailability(final)})
 			n.detachMembership()
 			n.step(driverCtx, cluster.LocalStereotypes{})
 		}
@@ -288,7 +288,7 @@ func (n *Node) detachMembership() *membership {
 		return nil
 	}
 	n.leaving.Add(1)
-	s.log.Bye()
+	s.log.CloseWithGoodbye()
 	n.membership.Store(nil)
 	s.stop()
 	n.closeSenders(false)
@@ -312,8 +312,8 @@ func (n *Node) shutDownMembership(s *membership) {
 // requiresMembership reports whether an event is relevant only while this node is a cluster member.
 func requiresMembership(ev cluster.Event) bool {
 	switch ev.(type) {
-	case cluster.PeerJoined, cluster.PeerLeft, cluster.PeerUnheard, cluster.NameTaken, cluster.PeerReport,
-		cluster.PeerDelta, cluster.LocalStanding:
+	case cluster.PeerJoined, cluster.PeerLeft, cluster.PeerUnresponsive, cluster.NameTaken, cluster.PeerReport,
+		cluster.PeerDelta, cluster.LocalAvailability:
 		return true
 	}
 	return false

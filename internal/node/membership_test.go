@@ -25,7 +25,7 @@ import (
 const soon = time.Second
 
 // joining returns the options with which a node rejoins a cluster made by newCluster.
-func joining(secret string) Joining { return Joining{Secret: secret, Proven: true} }
+func joining(secret string) JoinOptions { return JoinOptions{Secret: secret, IsSecretVerified: true} }
 
 // within returns a context that times out after d.
 func within(t *testing.T, d time.Duration) context.Context {
@@ -103,8 +103,8 @@ func TestWithdrawAndJoin(t *testing.T) {
 	}
 	v := n3.View()
 	if !sees(v, cluster.InstanceStopped, members...) || v.Self.Modes.State != cluster.Off ||
-		v.Self.Standing != cluster.Withdrawn {
-		t.Errorf("n3 is %s in %s and sees %v", v.Self.Standing, v.Self.Modes.State, v.Self.Modes.Instances)
+		v.Self.Availability != cluster.Withdrawn {
+		t.Errorf("n3 is %s in %s and sees %v", v.Self.Availability, v.Self.Modes.State, v.Self.Modes.Instances)
 	}
 	if got := runningOn(v, "two"); !slices.Equal(got, []string{"n3"}) {
 		t.Errorf("two runs on %v, as n3 sees it", got)
@@ -251,7 +251,7 @@ func TestStrangerMayNotJoin(t *testing.T) {
 	for _, m := range members {
 		m.run(t)
 	}
-	if err := members[1].Join(within(t, 10*time.Second), joining("s3cret")); !errors.Is(err, ErrStranger) {
+	if err := members[1].Join(within(t, 10*time.Second), joining("s3cret")); !errors.Is(err, ErrNotConfigured) {
 		t.Errorf("join of a stranger: %v", err)
 	}
 }
@@ -260,8 +260,8 @@ func TestStrangerMayNotJoin(t *testing.T) {
 func TestBeginWithdrawn(t *testing.T) {
 	members := newClusterOf(t, 2, sameSecret, func(i int, cfg *Config) { cfg.Withdrawn = i == 1 })
 	n1, n2 := members[0], members[1]
-	if v := n2.View(); v.Self.Standing != cluster.Withdrawn {
-		t.Errorf("before the start it is %s", v.Self.Standing)
+	if v := n2.View(); v.Self.Availability != cluster.Withdrawn {
+		t.Errorf("before the start it is %s", v.Self.Availability)
 	}
 	for _, m := range members {
 		m.run(t)
@@ -286,19 +286,19 @@ func TestBeginWithdrawn(t *testing.T) {
 		t.Errorf("it is in %s and sees %v", v.Self.Modes.State, v.Self.Modes.Instances)
 	}
 	// Setting the availability does not make the node a member.
-	n2.SetStanding(cluster.Serving)
-	if err := n2.Join(within(t, 10*time.Second), Joining{Secret: "s3cret", Standing: cluster.Withdrawn}); err == nil {
+	n2.SetAvailability(cluster.Serving)
+	if err := n2.Join(within(t, 10*time.Second), JoinOptions{Secret: "s3cret", Availability: cluster.Withdrawn}); err == nil {
 		t.Error("joined as no member")
 	}
-	if err := n2.Join(within(t, 10*time.Second), Joining{Secret: "s3cret", Standing: cluster.Reserved}); err != nil {
+	if err := n2.Join(within(t, 10*time.Second), JoinOptions{Secret: "s3cret", Availability: cluster.Reserved}); err != nil {
 		t.Fatal(err)
 	}
-	for _, standing := range []cluster.Standing{cluster.Reserved, cluster.Serving, cluster.Draining} {
+	for _, standing := range []cluster.Availability{cluster.Reserved, cluster.Serving, cluster.Draining} {
 		if standing != cluster.Reserved {
-			n2.SetStanding(standing)
+			n2.SetAvailability(standing)
 		}
 		await(t, standing.String(), n1, func(v *cluster.View) bool {
-			return sees(v, cluster.InstanceRunning, members...) && v.Instance(n2.cfg.Core.Self).Standing == standing
+			return sees(v, cluster.InstanceRunning, members...) && v.Instance(n2.cfg.Core.Self).Availability == standing
 		})
 	}
 }
@@ -309,14 +309,14 @@ func TestJoinAlone(t *testing.T) {
 	n1, n2 := members[0], members[1]
 	n2.port.Close()
 	n1.run(t)
-	if err := n1.Join(within(t, 10*time.Second), Joining{Secret: "s3cret"}); !errors.Is(err, ErrUnproven) ||
-		n1.View().Self.Standing != cluster.Withdrawn {
-		t.Errorf("join with a secret that nobody knows: %v, and it is %s", err, n1.View().Self.Standing)
+	if err := n1.Join(within(t, 10*time.Second), JoinOptions{Secret: "s3cret"}); !errors.Is(err, ErrSecretUnverified) ||
+		n1.View().Self.Availability != cluster.Withdrawn {
+		t.Errorf("join with a secret that nobody knows: %v, and it is %s", err, n1.View().Self.Availability)
 	}
-	if err := n1.Join(within(t, 10*time.Second), Joining{
-		Secret:      "s3cret",
-		Proven:      true,
-		Stereotypes: []string{"edge"},
+	if err := n1.Join(within(t, 10*time.Second), JoinOptions{
+		Secret:           "s3cret",
+		IsSecretVerified: true,
+		Stereotypes:      []string{"edge"},
 	}); err != nil {
 		t.Fatal(err)
 	}
@@ -369,8 +369,8 @@ func TestJoinInVain(t *testing.T) {
 	if err := n2.Join(within(t, 300*time.Millisecond), joining("s3cret")); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("join: %v", err)
 	}
-	if v := n2.View(); v.Self.Standing != cluster.Withdrawn || v.Self.Modes.State != cluster.Off {
-		t.Errorf("it is %s in %s", v.Self.Standing, v.Self.Modes.State)
+	if v := n2.View(); v.Self.Availability != cluster.Withdrawn || v.Self.Modes.State != cluster.Off {
+		t.Errorf("it is %s in %s", v.Self.Availability, v.Self.Modes.State)
 	}
 	if err := n2.Withdraw(t.Context(), false); !errors.Is(err, ErrNoMember) {
 		t.Errorf("withdraw: %v", err)
@@ -417,7 +417,7 @@ func TestEndOfNoMember(t *testing.T) {
 	}
 	var leaving sync.WaitGroup
 	leaving.Go(func() {
-		if err := members[2].Withdraw(t.Context(), false); err != nil && !errors.Is(err, ErrEnded) {
+		if err := members[2].Withdraw(t.Context(), false); err != nil && !errors.Is(err, ErrShuttingDown) {
 			t.Error(err)
 		}
 	})
@@ -428,7 +428,7 @@ func TestEndOfNoMember(t *testing.T) {
 		case <-time.After(20 * time.Second):
 			t.Fatalf("%s does not end", m.View().Self.Nick)
 		}
-		if err := m.Join(within(t, 10*time.Second), joining("s3cret")); !errors.Is(err, ErrEnded) {
+		if err := m.Join(within(t, 10*time.Second), joining("s3cret")); !errors.Is(err, ErrShuttingDown) {
 			t.Errorf("join after the end: %v", err)
 		}
 	}
@@ -500,7 +500,7 @@ func TestWithdrawAndJoinForEver(t *testing.T) {
 		for ctx.Err() == nil {
 			n2.Health()
 			n2.PublishSample("hstats", []byte("{}"))
-			n2.SetStanding(cluster.Serving)
+			n2.SetAvailability(cluster.Serving)
 			if resp, err := n2.Request(ctx, http.MethodGet, n1.cfg.Core.Self, "/cluster/nothing", nil); err == nil {
 				resp.Body.Close()
 			}
@@ -547,10 +547,10 @@ func openFiles(t *testing.T) int {
 func TestOrdered(t *testing.T) {
 	orders := make(chan cluster.Order, 100)
 	members := newClusterOf(t, 2, sameSecret, func(i int, cfg *Config) {
-		cfg.Ordered = func(o cluster.Order) { orders <- o }
+		cfg.BeforeOrder = func(o cluster.Order) { orders <- o }
 	})
 	runAll(t, members)
-	expect := func(node int, name string, action cluster.Action, why cluster.Why) (o cluster.Order) {
+	expect := func(node int, name string, action cluster.Action, why cluster.CauseKind) (o cluster.Order) {
 		t.Helper()
 		select {
 		case o = <-orders:
@@ -558,14 +558,14 @@ func TestOrdered(t *testing.T) {
 			t.Fatalf("%s of %s was not told", action, name)
 		}
 		if o.To != members[node].cfg.Core.Self || o.Namespec.Process != name || o.Action != action ||
-			o.Cause.Why != why {
+			o.Cause.Kind != why {
 			t.Errorf("told of %+v, expected %s of %s on n%d because of a %s", o, action, name, node+1, why)
 		}
 		return o
 	}
 	expect(0, "one", cluster.StartProcess, cluster.BySequence)
 	expect(1, "two", cluster.StartProcess, cluster.BySequence)
-	ops := caller.Caller{User: "ops", Address: "10.0.0.7", Door: caller.REST}
+	ops := caller.Caller{User: "ops", Address: "10.0.0.7", API: caller.REST}
 	// The first process runs on the local node, and the second on a peer.
 	for node, name := range []string{"one", "two"} {
 		if _, err := members[0].Ask(caller.With(t.Context(), ops),
@@ -627,7 +627,7 @@ func TestOrderOnTheWire(t *testing.T) {
 		Action:    cluster.StopProcess,
 		Namespec:  process.Namespec{Group: "g", Process: "p"},
 		ExtraArgs: "-x",
-		Cause:     cluster.Cause{Why: cluster.ByConflict},
+		Cause:     cluster.Cause{Kind: cluster.ByConflict},
 		Strategy:  rules.MostLoaded,
 	}
 	plain := o

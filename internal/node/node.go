@@ -23,7 +23,7 @@ import (
 const tickPeriod = 5 * time.Second
 
 // ErrShuttingDown is returned for requests to a node whose driver has stopped.
-var ErrEnded = errors.New("the node is shutting down")
+var ErrShuttingDown = errors.New("the node is shutting down")
 
 // Config configures a [Node].
 type Config struct {
@@ -53,20 +53,20 @@ type Config struct {
 	// SaveFrozen persists the records that the next run of the daemon receives in Core.Frozen. It may be nil.
 	SaveFrozen func([]cluster.Frozen)
 	// OnAddressChange is called with each new "ip:port" of this node. It may be nil, and must not block.
-	Moved func(address string)
+	OnAddressChange func(address string)
 	// Shutdown shuts down or restarts the daemon. It must not wait for the Node.
-	End func(restart bool)
+	Shutdown func(restart bool)
 	// BeforeOrder is called just before this node executes an order to start or stop a process, and the order
 	// waits for it. It may be nil, and must be safe for concurrent use.
-	Ordered func(cluster.Order)
+	BeforeOrder func(cluster.Order)
 	// OnOrderSent is called with each order that this node issues. OnForced is called for each process that
 	// this node failed to get started or stopped. Both may be nil. They run on the driver goroutine and must
 	// not block.
-	Sent   func(cluster.Order)
-	Forced func(cluster.Forced)
+	OnOrderSent func(cluster.Order)
+	OnForced    func(cluster.Forced)
 	// OnSamplesRequested is called when a peer subscribes to the statistics of this node. It may be nil, and
 	// must not block.
-	SamplesAsked func()
+	OnSamplesRequested func()
 	// ReadRules reloads and applies the rules files of this node. It is nil if the node has no rules files. If
 	// it returns an error, the old rules stay in effect.
 	ReadRules func() error
@@ -146,7 +146,7 @@ func New(cfg Config) (*Node, error) {
 	n.cfg.Core.InactivityTicks = max(cfg.Gossip.InactivityTicks, timeoutTicks)
 	n.cfg.Core.Processes = nil
 	for _, p := range cfg.Local.All() {
-		n.cfg.Core.Processes = append(n.cfg.Core.Processes, n.clock.Fact(p, now))
+		n.cfg.Core.Processes = append(n.cfg.Core.Processes, n.clock.ProcessInfo(p, now))
 	}
 	seq, extraPeers := uint64(0), []gossip.Peer(nil)
 	if cfg.Saved == nil {
@@ -156,12 +156,13 @@ func New(cfg Config) (*Node, error) {
 	} else {
 		seq = n.core.Report().Seq
 		extraPeers = cfg.Saved.Peers
-		n.cfg.Gossip.Home = cfg.Saved.Home
+		n.cfg.Gossip.InitialAddr = cfg.Saved.InitialAddr
 	}
 	n.view.Store(n.core.View())
-	n.inbox.put(cluster.LocalStereotypes{Beside: cfg.Stereotypes})
+	n.inbox.put(cluster.LocalStereotypes{Extra: cfg.Stereotypes})
 	if cfg.Withdrawn {
-		n.step(context.Background(), cluster.LocalStanding{Standing: n.setWantedAvailability(cluster.Withdrawn)})
+		n.step(context.Background(),
+			cluster.LocalAvailability{Availability: n.setWantedAvailability(cluster.Withdrawn)})
 		return n, errors.Join(cfg.Gossip.Streams.Close(), cfg.Gossip.Packets.Close())
 	}
 	s, err := n.newMembership(seq, extraPeers)
@@ -201,7 +202,7 @@ func (n *Node) Health() Health {
 
 // LastTick returns when the driver last handled a tick, or the zero time before the first tick. Health checks
 // use it. It never blocks.
-func (n *Node) Ticked() time.Time {
+func (n *Node) LastTick() time.Time {
 	if at := n.lastTick.Load(); at != nil {
 		return *at
 	}
@@ -210,7 +211,7 @@ func (n *Node) Ticked() time.Time {
 
 // Changed notifies the cluster that a local process was added, changed, enabled or disabled.
 func (n *Node) Changed(p LocalProcess) {
-	n.inbox.put(cluster.LocalProcess{Info: n.clock.Fact(p, time.Now())})
+	n.inbox.put(cluster.LocalProcess{Info: n.clock.ProcessInfo(p, time.Now())})
 }
 
 // Removed notifies the cluster that a local process was removed from the configuration.
@@ -218,8 +219,8 @@ func (n *Node) Removed(ns process.Namespec) { n.inbox.put(cluster.LocalRemoved{N
 
 // AnnounceShutdown notifies the cluster that this node is shutting down or restarting. The node starts no more
 // processes, and its running processes are about to stop.
-func (n *Node) Ends(restart bool, by caller.Caller) {
-	n.inbox.put(cluster.LocalEnding{Ending: cluster.Ending{Restart: restart, By: by}})
+func (n *Node) AnnounceShutdown(restart bool, by caller.Caller) {
+	n.inbox.put(cluster.LocalShutdown{Shutdown: cluster.NodeShutdown{Restart: restart, By: by}})
 }
 
 // Locked notifies the cluster of the applications that hold an update lock on this node.
@@ -248,7 +249,7 @@ func (n *Node) Ask(ctx context.Context, r cluster.Request) (any, error) {
 		delete(n.pendingReplies, id)
 		n.mu.Unlock()
 	}()
-	n.inbox.put(cluster.Ask{ID: id, Request: r, By: caller.From(ctx)})
+	n.inbox.put(cluster.ClientRequest{ID: id, Request: r, By: caller.From(ctx)})
 	select {
 	case a := <-reply:
 		return a.Result, a.Err
@@ -256,7 +257,7 @@ func (n *Node) Ask(ctx context.Context, r cluster.Request) (any, error) {
 		n.inbox.put(cluster.Cancel{ID: id})
 		return nil, ctx.Err()
 	case <-n.done:
-		return nil, ErrEnded
+		return nil, ErrShuttingDown
 	}
 }
 
@@ -282,7 +283,7 @@ func (n *Node) runOnDriver(ctx context.Context, f func(driverCtx context.Context
 	case <-ctx.Done():
 		return ctx.Err()
 	case <-n.done:
-		return ErrEnded
+		return ErrShuttingDown
 	}
 	<-ran
 	return nil
@@ -301,19 +302,19 @@ func (n *Node) handleGossipEvent(s *membership, ev gossip.Event) {
 			Ended:      ev.Reason == gossip.Leaving,
 		})
 	case gossip.StreamFailed:
-		n.inbox.put(cluster.PeerUnheard{
+		n.inbox.put(cluster.PeerUnresponsive{
 			Identifier: ev.Name,
 			Reason:     ev.Err.Error(),
-			Stranger:   errors.Is(ev.Err, gossip.ErrStranger),
-			Hears:      ev.Reads,
+			RejectsUs:  errors.Is(ev.Err, gossip.ErrNotConfigured),
+			ReceivesUs: ev.FollowsUs,
 		})
 	case gossip.Updated:
 		// The peer may have a new address, and orders sent on a connection to the old address would be lost.
 		n.orderClient.CloseIdleConnections()
-	case gossip.Moved:
+	case gossip.AddressChanged:
 		n.orderClient.CloseIdleConnections()
-		if n.cfg.Moved != nil {
-			n.cfg.Moved(ev.Addr)
+		if n.cfg.OnAddressChange != nil {
+			n.cfg.OnAddressChange(ev.Addr)
 		}
 	case gossip.NameTaken:
 		n.inbox.put(cluster.NameTaken{Here: ev.Here, There: ev.There})

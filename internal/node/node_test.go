@@ -122,7 +122,7 @@ func newClusterOf(t *testing.T, size int, secret func(i int) string, edit func(i
 	members := make([]*member, size)
 	for i := range size {
 		logger := slog.New(slog.NewTextHandler(testWriter{t, ids[i].Nick}, nil))
-		m := &member{port: listener.NewSplit(ports[i], listener.Silence, logger), ended: make(chan struct{})}
+		m := &member{port: listener.NewSplit(ports[i], listener.FirstByteTimeout, logger), ended: make(chan struct{})}
 		m.local = &fakeLocal{}
 		for _, name := range []string{"one", "two"} {
 			m.local.procs = append(m.local.procs, LocalProcess{
@@ -138,9 +138,9 @@ func newClusterOf(t *testing.T, size int, secret func(i int) string, edit func(i
 		}
 		core.Sync[rules.SyncStrict] = true
 		cfg := Config{Core: core, Local: m.local, Logger: logger, SaveTerm: func(uint64) error { return nil },
-			End: func(bool) { m.stop() },
+			Shutdown: func(bool) { m.stop() },
 			Gossip: gossip.Config{Advertise: netip.MustParseAddrPort(ids[i].Identifier), Peers: peers, Logger: logger,
-				Trust: gossip.NewTrust(secret(i), ids[i].Identifier), Streams: m.port.Streams, Packets: m.port.Packets}}
+				Keyring: gossip.NewKeyring(secret(i), ids[i].Identifier), Streams: m.port.Streams, Packets: m.port.Packets}}
 		edit(i, &cfg)
 		var err error
 		if m.Node, err = New(cfg); err != nil {

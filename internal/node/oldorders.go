@@ -46,7 +46,7 @@ func toOld(o cluster.Order) oldOrder {
 		ExtraArgs: o.ExtraArgs,
 		Until:     o.Until,
 		Again:     o.Again,
-		Cause:     o.Cause.Why.String(),
+		Cause:     o.Cause.Kind.String(),
 		Strategy:  o.Strategy.String(),
 	}
 }
@@ -61,7 +61,7 @@ func (w oldOrder) order(self string) (cluster.Order, error) {
 	if action < cluster.StartProcess || action > cluster.ReadRules {
 		return cluster.Order{}, fmt.Errorf("unknown action %d", w.Action)
 	}
-	why, err := cluster.ParseWhy(w.Cause)
+	why, err := cluster.ParseCauseKind(w.Cause)
 	if err != nil {
 		// Older nodes may send no known cause. The cause and the strategy are only recorded, so defaults are
 		// safe.
@@ -80,7 +80,7 @@ func (w oldOrder) order(self string) (cluster.Order, error) {
 		ExtraArgs: w.ExtraArgs,
 		Until:     w.Until,
 		Again:     w.Again,
-		Cause:     cluster.Cause{Why: why},
+		Cause:     cluster.Cause{Kind: why},
 		Strategy:  strategy,
 	}, nil
 }

@@ -45,7 +45,7 @@ func (n *Node) serveOrders(w http.ResponseWriter, r *http.Request) {
 		}
 		o.To = n.cfg.Core.Self
 		err := n.handleOrder(o)
-		if errors.Is(err, ErrEnded) {
+		if errors.Is(err, ErrShuttingDown) {
 			return
 		}
 		if results.Encode(encodeOrderResult(err, typed)) != nil || rc.Flush() != nil {

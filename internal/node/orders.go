@@ -58,7 +58,7 @@ func (n *Node) serveOrder(w http.ResponseWriter, r *http.Request) {
 	}
 	o.To = n.cfg.Core.Self
 	switch err := n.handleOrder(o); {
-	case errors.Is(err, ErrEnded):
+	case errors.Is(err, ErrShuttingDown):
 		// The node stopped before it attempted the order.
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 	case err != nil:
@@ -89,7 +89,7 @@ func (n *Node) handleOrder(o cluster.Order) error {
 		}
 		return n.execute(a.order)
 	case <-n.done:
-		return ErrEnded
+		return ErrShuttingDown
 	}
 }
 

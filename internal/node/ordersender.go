@@ -177,7 +177,7 @@ func (n *Node) dialAddress(identifier string) string {
 }
 
 // reasons holds the texts that the process history shows for orders that the cluster issues by itself.
-var reasons = map[cluster.Why]string{
+var reasons = map[cluster.CauseKind]string{
 	cluster.BySequence: "the cluster's sequence",
 	cluster.ByFailure:  "the cluster restarted the failed process",
 	cluster.ByConflict: "the cluster ends a conflict",
@@ -188,27 +188,27 @@ var reasons = map[cluster.Why]string{
 // orderReason returns the reason for an order as shown in the process history, or "" if a user requested the
 // order.
 func orderReason(o cluster.Order) string {
-	if o.Cause.Why == cluster.ByFailure && o.Action == cluster.StopProcess {
+	if o.Cause.Kind == cluster.ByFailure && o.Action == cluster.StopProcess {
 		return "the cluster handles a failure in its application"
 	}
-	return reasons[o.Cause.Why]
+	return reasons[o.Cause.Kind]
 }
 
 // execute executes an order on this node.
 func (n *Node) execute(o cluster.Order) error {
-	if n.cfg.Ordered != nil && (o.Action == cluster.StartProcess || o.Action == cluster.StopProcess) {
-		n.cfg.Ordered(o)
+	if n.cfg.BeforeOrder != nil && (o.Action == cluster.StartProcess || o.Action == cluster.StopProcess) {
+		n.cfg.BeforeOrder(o)
 	}
 	by := o.Cause.By
-	if o.Cause.Why == cluster.ByFailure {
-		by.Door = caller.Repair
+	if o.Cause.Kind == cluster.ByFailure {
+		by.API = caller.Repair
 	}
 	ctx := caller.With(context.Background(), by)
 	if reason := orderReason(o); reason != "" {
-		ctx = caller.Because(ctx, caller.ReasonCluster, reason)
+		ctx = caller.WithReason(ctx, caller.ReasonCluster, reason)
 	}
 	if o.Moved {
-		ctx = caller.Moving(ctx)
+		ctx = caller.WithFailover(ctx)
 	}
 	switch o.Action {
 	case cluster.StartProcess:

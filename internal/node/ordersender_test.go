@@ -18,17 +18,17 @@ import (
 func believeOldClock(t *testing.T, n1, n3 *member) {
 	t.Helper()
 	r := httptest.NewRequest(http.MethodGet, ordersPath, nil)
-	n1.cfg.Gossip.Trust.Sign(r, n3.cfg.Core.Self, nil)
+	n1.cfg.Gossip.Keyring.Sign(r, n3.cfg.Core.Self, nil)
 	var answer *http.Response
 	synctest.Test(t, func(t *testing.T) {
 		w := httptest.NewRecorder()
-		if _, err := gossip.NewTrust(sameSecret(0), n3.cfg.Core.Self).Verify(w, r); !errors.Is(err, gossip.ErrClock) {
+		if _, err := gossip.NewKeyring(sameSecret(0), n3.cfg.Core.Self).Verify(w, r); !errors.Is(err, gossip.ErrClock) {
 			t.Errorf("a request from another time: %v", err)
 		}
 		answer = w.Result()
 	})
 	answer.Request = r
-	if err := n1.cfg.Gossip.Trust.Confirm(answer); err != nil {
+	if err := n1.cfg.Gossip.Keyring.VerifyResponse(answer); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -111,12 +111,12 @@ func (n *Node) sendSignedOnce(
 	if err != nil {
 		return nil, err
 	}
-	n.cfg.Gossip.Trust.Sign(r, identifier, body)
+	n.cfg.Gossip.Keyring.Sign(r, identifier, body)
 	resp, err := client.Do(r)
 	if err != nil {
 		return nil, err
 	}
-	if err := n.cfg.Gossip.Trust.Confirm(resp); err != nil {
+	if err := n.cfg.Gossip.Keyring.VerifyResponse(resp); err != nil {
 		resp.Body.Close()
 		return nil, fmt.Errorf("%w (it answered %s)", err, resp.Status)
 	}
@@ -126,7 +126,7 @@ func (n *Node) sendSignedOnce(
 // Verified returns a handler that passes only requests signed with the cluster secret to h, and adds the
 // forwarded caller to their context. While this node is not a cluster member, the handler responds with 503.
 func (n *Node) Verified(h http.Handler) http.Handler {
-	verified := n.cfg.Gossip.Trust.Verified(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	verified := n.cfg.Gossip.Keyring.RequireSignature(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var by forwardedCaller
 		if json.Unmarshal([]byte(r.URL.Query().Get(callerParam)), &by) == nil {
 			ctx := caller.With(r.Context(), by.Caller)

@@ -67,8 +67,8 @@ func (n *Node) serveSamples(w http.ResponseWriter, r *http.Request) {
 	n.samples.all[c] = struct{}{}
 	n.samples.mu.Unlock()
 	n.samples.count.Add(1)
-	if n.cfg.SamplesAsked != nil {
-		n.cfg.SamplesAsked()
+	if n.cfg.OnSamplesRequested != nil {
+		n.cfg.OnSamplesRequested()
 	}
 	defer func() {
 		n.samples.count.Add(-1)

@@ -27,13 +27,13 @@ type Saved struct {
 	Peers []gossip.Peer `json:"peers,omitempty"`
 	// InitialAddr is the address under which memberlist knows this node, even if the node's address has changed
 	// since.
-	Home netip.AddrPort `json:"home,omitzero"`
-	Core cluster.Saved  `json:"core"`
+	InitialAddr netip.AddrPort `json:"home,omitzero"`
+	Core        cluster.Saved  `json:"core"`
 	// Orders lists the orders that were issued but not yet sent.
 	Orders []cluster.Order `json:"orders,omitempty"`
 	// Availability is the value from SetAvailability if a user's drain overrides it. Otherwise it is nil, and
 	// Core has the value.
-	Standing *cluster.Standing `json:"standing,omitempty"`
+	Availability *cluster.Availability `json:"standing,omitempty"`
 }
 
 // EndStreams closes the log streams to the peers, which reconnect immediately. Call it during an in-place
@@ -50,7 +50,7 @@ func (n *Node) EndStreams() {
 func (n *Node) Freeze(ctx context.Context) (saved Saved, err error) {
 	err = n.runOnDriver(ctx, func(driverCtx context.Context) {
 		if s := n.membership.Load(); s != nil {
-			saved.Home = s.members.Home()
+			saved.InitialAddr = s.members.InitialAddr()
 			for _, m := range s.members.Members() {
 				if m.Joined {
 					saved.Peers = append(saved.Peers, gossip.Peer{Name: m.Name, Addr: m.Addr})
@@ -70,8 +70,8 @@ func (n *Node) Freeze(ctx context.Context) (saved Saved, err error) {
 		}
 		n.isFrozen, saved.Epoch, saved.Ticks, saved.Core = true, n.cfg.Core.Epoch, n.ticks, n.core.Save(time.Now())
 		saved.Orders = n.takeHeldOrders()
-		if wanted := n.Standing(); wanted != n.core.Report().Standing {
-			saved.Standing = &wanted
+		if wanted := n.Availability(); wanted != n.core.Report().Availability {
+			saved.Availability = &wanted
 		}
 	})
 	return saved, err
@@ -91,10 +91,10 @@ func (n *Node) restore(now time.Time, saved *Saved) (err error) {
 	n.heldOrders = saved.Orders
 	known := map[process.Namespec]cluster.ProcessInfo{}
 	report := n.core.Report()
-	n.availability.wanted = report.Standing
-	if saved.Standing != nil {
+	n.availability.wanted = report.Availability
+	if saved.Availability != nil {
 		// Earlier releases do not save the details of a drain, so an empty Drain stands in for them.
-		n.availability.wanted, n.availability.drain = *saved.Standing, cmp.Or(report.Drain, &cluster.Drain{})
+		n.availability.wanted, n.availability.drain = *saved.Availability, cmp.Or(report.Drain, &cluster.Drain{})
 	}
 	for _, p := range report.Processes {
 		known[p.Namespec()] = p

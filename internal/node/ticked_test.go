@@ -9,12 +9,12 @@ import (
 
 func TestTicked(t *testing.T) {
 	m := newCluster(t, 1, func(int) string { return "s" })[0]
-	if at := m.Ticked(); !at.IsZero() {
+	if at := m.LastTick(); !at.IsZero() {
 		t.Errorf("before the first tick: %v", at)
 	}
 	m.run(t)
-	wait.Until(t, 10*time.Second, "the driver ticks", func() bool { return !m.Ticked().IsZero() })
-	if age := time.Since(m.Ticked()); age < 0 || age > 2*tickPeriod {
+	wait.Until(t, 10*time.Second, "the driver ticks", func() bool { return !m.LastTick().IsZero() })
+	if age := time.Since(m.LastTick()); age < 0 || age > 2*tickPeriod {
 		t.Errorf("it has ticked %v ago", age)
 	}
 }

@@ -47,12 +47,12 @@ func (r StopRules) With(spec *Spec) *Spec {
 // AdoptedSnapshot returns the Snapshot for a child that was orphaned by a killed daemon. If keep is true, the
 // process is RUNNING. Otherwise it is STOPPING, and the stop sequence begins with the UsersStopped event; again
 // then starts the process again afterwards.
-func LeftMemory(pid int, start time.Time, rules StopRules, keep, again bool) Memory {
-	m := Memory{State: Running, PID: pid, Start: start, Left: &rules}
+func AdoptedSnapshot(pid int, start time.Time, rules StopRules, keep, again bool) Snapshot {
+	m := Snapshot{State: Running, PID: pid, Start: start, AdoptedRules: &rules}
 	if !keep {
 		m.State = Stopping
-		m.Phase = AwaitUsers
-		m.Again = again
+		m.Phase = AwaitDependents
+		m.StartAgain = again
 		m.ReportAt = start // A time in the past makes the first log line due immediately.
 	}
 	return m

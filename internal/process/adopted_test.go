@@ -41,11 +41,11 @@ func TestLeft(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			text, err := json.Marshal(LeftMemory(7, epoch.Add(-time.Hour), rules, c.keep, c.again))
+			text, err := json.Marshal(AdoptedSnapshot(7, epoch.Add(-time.Hour), rules, c.keep, c.again))
 			if err != nil {
 				t.Fatal(err)
 			}
-			var saved Memory
+			var saved Snapshot
 			if err := json.Unmarshal(text, &saved); err != nil {
 				t.Fatal(err)
 			}
@@ -73,7 +73,7 @@ func TestLeft(t *testing.T) {
 func TestLeftJobStarted(t *testing.T) {
 	spec := testSpec()
 	job(nil)(spec)
-	s := &stage{t, Restore(spec, LeftMemory(7, epoch.Add(-time.Hour), spec.StopRules(), false, true), epoch), epoch}
+	s := &stage{t, Restore(spec, AdoptedSnapshot(7, epoch.Add(-time.Hour), spec.StopRules(), false, true), epoch), epoch}
 	s.play(UsersStopped{}, DoStart{}, ChildExited{Status: Unwatched})
 	if s.m.Info().NextRun.IsZero() {
 		t.Error("the job has no next run")

@@ -58,7 +58,7 @@ func (s *step) releaseUnused(restarts bool) {
 	if s.m.Addresses == nil || s.m.PID != 0 || s.m.State == Starting {
 		return
 	}
-	returns := s.m.State == Backoff || s.m.State == Stopped && s.m.Again || s.m.State == Exited && restarts
+	returns := s.m.State == Backoff || s.m.State == Stopped && s.m.StartAgain || s.m.State == Exited && restarts
 	if !returns || s.checkStartAllowed() != nil || !slices.Equal(s.m.Addresses, s.spec.Addresses) {
 		s.releaseAddresses()
 	}

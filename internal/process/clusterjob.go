@@ -27,7 +27,7 @@ func (s *step) followClusterJob() {
 	case s.plan == nil:
 	case job.Stopped && !s.m.NextRun.IsZero():
 		s.m.NextRun = time.Time{}
-		s.m.RunWaits = false
+		s.m.RunQueued = false
 		s.log(slog.LevelInfo, "the schedule of '%s' has ended in the whole cluster until it is started", s.spec.Name)
 	case !job.Stopped && job.Request != 0 && job.Request != followed.Request && !s.m.Disabled:
 		s.startSchedule()

@@ -53,6 +53,6 @@ func (s *step) clearFlapping() {
 func (i *Info) Flapping(now time.Time) bool { return now.Before(i.FlappingUntil) }
 
 // WillRestart reports whether a process that is down will be started again automatically.
-func (i *Info) ComesBack(s *Spec) bool {
+func (i *Info) WillRestart(s *Spec) bool {
 	return i.Again || i.State == Exited && !i.Disabled && s.Restarts(i.ExitStatus)
 }

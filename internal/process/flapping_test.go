@@ -109,10 +109,10 @@ func TestFlappingIsRemembered(t *testing.T) {
 // Restarts by the cluster after a failure count towards flapping, like local automatic restarts.
 func TestFlappingRepairs(t *testing.T) {
 	s := newStage(t, func(s *Spec) { s.Autorestart = RestartNever })
-	s.play(DoStart{For: Cause{By: caller.Caller{Door: caller.Repair}}}, ChildSpawned{12}, time.Second, TimerFired{})
+	s.play(DoStart{For: Cause{By: caller.Caller{API: caller.Repair}}}, ChildSpawned{12}, time.Second, TimerFired{})
 	s.expect("a first start on another node", 0, false)
 	for range 3 {
-		s.play(time.Minute, exit(1), DoStart{For: Cause{By: caller.Caller{Door: caller.Repair}}}, ChildSpawned{12},
+		s.play(time.Minute, exit(1), DoStart{For: Cause{By: caller.Caller{API: caller.Repair}}}, ChildSpawned{12},
 			time.Second, TimerFired{})
 	}
 	s.expect("three repairs", 3, true)

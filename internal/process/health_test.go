@@ -47,7 +47,7 @@ func TestUnhealthy(t *testing.T) {
 	}
 
 	text, err := json.Marshal(s.m.Save(s.now))
-	var saved Memory
+	var saved Snapshot
 	if err == nil {
 		err = json.Unmarshal(text, &saved)
 	}

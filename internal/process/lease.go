@@ -27,7 +27,7 @@ func (m *Machine) Due() int64 { return m.m.Due }
 // claimLease requests the cluster lease for a starting process, if it needs one. This step follows the
 // dependency check and precedes the claim of IP addresses.
 func (s *step) claimLease() {
-	if !s.ownership.Leased && s.spec.TakeoverCheck != "" && s.m.Asked {
+	if !s.ownership.Leased && s.spec.TakeoverCheck != "" && s.m.IsRequested {
 		s.log(slog.LevelWarn, "takeover_check of '%s' is ignored: it needs the partition_policy QUORUM", s.spec.Name)
 	}
 	if !s.ownership.Leased || s.checkStartAllowed() != nil {
@@ -56,19 +56,19 @@ func (s *step) handleLeaseChecked(response LeaseChecked) error {
 	case response.Refusal != "":
 		s.setSpawnErr(SpawnErrRefused, reason)
 		s.setMissing("", "", "")
-		s.m.Culprit = ""
+		s.m.BlockedBy = ""
 		s.cause = Cause{Why: reason, Kind: caller.ReasonOther}
 		return cancelStart(s)
 	case reason == "":
 		s.setMissing("", "", "")
-		s.m.Culprit = ""
+		s.m.BlockedBy = ""
 		if s.m.Cause.Kind == caller.ReasonNoLease { // The reason for the stop is no longer true.
 			s.m.Cause = Cause{Why: "started again after a stop for lack of a lease", Kind: caller.ReasonOther}
 		}
 		s.claimAddresses()
 	default:
 		s.setMissing(cmp.Or(response.Kind, WaitForLease), reason, "")
-		s.m.Culprit = response.Culprit
+		s.m.BlockedBy = response.Culprit
 		if s.m.Addresses != nil {
 			s.releaseAddresses()
 		}
@@ -81,7 +81,7 @@ func (s *step) failTakeover(reason string) {
 	s.setSpawnErr(SpawnErrTakeoverCheck, TakeoverCheckOption+" failed: "+reason)
 	s.setMissing("", "", "")
 	s.m.Phase = NoPhase
-	s.m.Culprit = ""
+	s.m.BlockedBy = ""
 	s.m.State = Backoff // Event listeners expect FATAL to follow BACKOFF.
 	_ = enterFatal(s, nil)
 	s.log(slog.LevelWarn, "gave up: %s entered FATAL state, %s", s.spec.Name, s.m.SpawnErr)

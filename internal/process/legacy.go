@@ -14,12 +14,12 @@ import (
 // strings are frozen copies of what those releases wrote: do not update them when a message changes.
 
 // fillLegacyKinds completes the state that an earlier release has handed over in an upgrade.
-func (m *Memory) fillLegacyKinds() {
+func (m *Snapshot) fillLegacyKinds() {
 	if m.SpawnErrKind == "" {
 		m.SpawnErrKind = LegacySpawnErrKind(m.SpawnErr)
 	}
 	if m.ShellStatus == 0 {
-		m.ShellStatus = legacyShellStatus(m.How)
+		m.ShellStatus = legacyShellStatus(m.ExitText)
 	}
 	if m.MissingKind == "" {
 		m.MissingKind, m.MissingNames = LegacyWaitKind(m.Missing)

@@ -28,29 +28,29 @@ func kindsOf(i Info) infoKinds {
 }
 
 func TestRestoreDerivesKindsOfEarlierReleases(t *testing.T) {
-	waiting := func(phase Phase, text string) Memory { return Memory{State: Starting, Phase: phase, Missing: text} }
+	waiting := func(phase Phase, text string) Snapshot { return Snapshot{State: Starting, Phase: phase, Missing: text} }
 	for _, tt := range []struct {
 		name  string
-		saved Memory
+		saved Snapshot
 		want  infoKinds
 	}{
-		{"nothing", Memory{}, infoKinds{}},
-		{"bad exit", Memory{SpawnErr: "Bad exit code 3", How: "exit status 3"},
+		{"nothing", Snapshot{}, infoKinds{}},
+		{"bad exit", Snapshot{SpawnErr: "Bad exit code 3", ExitText: "exit status 3"},
 			infoKinds{SpawnErr: SpawnErrBadExit, ShellStatus: 3}},
-		{"time limit", Memory{SpawnErr: "time_limit: stopped after 60 seconds"},
+		{"time limit", Snapshot{SpawnErr: "time_limit: stopped after 60 seconds"},
 			infoKinds{SpawnErr: SpawnErrTimeLimit}},
-		{"restart limit", Memory{SpawnErr: "restart_limit: restarted 2 times within 60 seconds"},
+		{"restart limit", Snapshot{SpawnErr: "restart_limit: restarted 2 times within 60 seconds"},
 			infoKinds{SpawnErr: SpawnErrRestartLimit}},
-		{"other error", Memory{SpawnErr: "can't find command 'x'"}, infoKinds{SpawnErr: SpawnErrOther}},
-		{"kind wins", Memory{
+		{"other error", Snapshot{SpawnErr: "can't find command 'x'"}, infoKinds{SpawnErr: SpawnErrOther}},
+		{"kind wins", Snapshot{
 			SpawnErr:     "Bad exit code 3",
 			SpawnErrKind: SpawnErrOther,
 		}, infoKinds{SpawnErr: SpawnErrOther}},
-		{"killed", Memory{How: "terminated by SIGKILL, as it did not end within 1 s (stopwaitsecs)"},
+		{"killed", Snapshot{ExitText: "terminated by SIGKILL, as it did not end within 1 s (stopwaitsecs)"},
 			infoKinds{ShellStatus: 137}},
-		{"core dump", Memory{How: "terminated by SIGSEGV (core dumped)"}, infoKinds{ShellStatus: 139}},
-		{"unnamed signal", Memory{How: "terminated by signal 40"}, infoKinds{ShellStatus: 168}},
-		{"dependencies", waiting(AwaitNeeds, "shop:db (BACKOFF), gone(exited) (unknown)"),
+		{"core dump", Snapshot{ExitText: "terminated by SIGSEGV (core dumped)"}, infoKinds{ShellStatus: 139}},
+		{"unnamed signal", Snapshot{ExitText: "terminated by signal 40"}, infoKinds{ShellStatus: 168}},
+		{"dependencies", waiting(AwaitDependencies, "shop:db (BACKOFF), gone(exited) (unknown)"),
 			infoKinds{Wait: WaitForDependencies, Awaited: "shop:db gone"}},
 		{"lease", waiting(AwaitLease, "the lease of n1, 3 s"), infoKinds{Wait: WaitForLease}},
 		{"majority", waiting(AwaitLease, "a majority of the voters"), infoKinds{Wait: WaitForMajority}},

@@ -16,7 +16,7 @@ import (
 //
 // An option that depends on another option is zero if that option is not set. Relative paths are resolved
 // against the working directory of the daemon, like the paths of log files.
-type Care struct {
+type Lifecycle struct {
 	// Ready is the ready_check. If it is set, it replaces startsecs as the condition for entering RUNNING.
 	Ready Check `json:"Ready"`
 	// ReadyTimeout is the time after the spawn at which a start fails if the process is not ready.
@@ -33,7 +33,7 @@ type Care struct {
 	Watchdog time.Duration `json:"Watchdog"`
 
 	// Dependencies combines the options depends_on and restart_with.
-	Needs []Need `json:"Needs"`
+	Dependencies []Dependency `json:"Needs"`
 
 	// RestartDelay is the initial delay before an automatic restart. Zero selects Supervisor's timing.
 	RestartDelay time.Duration `json:"RestartDelay"`
@@ -52,7 +52,7 @@ type Care struct {
 	OnChange []string `json:"OnChange"`
 	// ChangeSignal (restart_on_change_signal) is sent when a watched file changes. Zero restarts the process
 	// instead.
-	ChangeSig syscall.Signal `json:"ChangeSig"`
+	ChangeSignal syscall.Signal `json:"ChangeSig"`
 
 	// EnvFilesOverride makes the variables of EnvFiles override those of Spec.Environment.
 	EnvFilesOverride bool `json:"EnvFilesOverride,omitempty"`
@@ -128,40 +128,40 @@ func ParseAliveAction(s string) (AliveAction, error) {
 }
 
 // Dependency is a condition on another process that must hold before each spawn of a process.
-type Need struct {
+type Dependency struct {
 	// Name is the name of a program, a process (group:process) or a group (group:*).
 	Name string `json:"Name"`
 	// Exited requires the dependency to have exited with an expected status. Otherwise it must be RUNNING.
 	Exited bool `json:"Exited"`
 	// RestartWith stops the dependent process when the dependency leaves RUNNING. The dependent process then
 	// waits for the dependency and starts again.
-	Along bool `json:"Along"`
+	RestartWith bool `json:"Along"`
 }
 
 // Matches reports whether the dependency refers to the process ns of the given program.
-func (n Need) Means(program string, ns Namespec) bool {
+func (n Dependency) Matches(program string, ns Namespec) bool {
 	group, name, long := strings.Cut(n.Name, ":")
 	return n.Name == program || group == ns.Group &&
 		(long && (name == "*" || name == ns.Process) || !long && group == ns.Process)
 }
 
 // String returns the dependency in the syntax of depends_on.
-func (n Need) String() string {
+func (n Dependency) String() string {
 	if n.Exited {
 		return n.Name + "(exited)"
 	}
 	return n.Name
 }
 
-// ParseNeeds parses the depends_on option.
-func ParseNeeds(s string) (needs []Need, err error) {
+// ParseDependencies parses the depends_on option.
+func ParseDependencies(s string) (needs []Dependency, err error) {
 	for _, item := range splitList(s) {
-		n := Need{Name: item}
+		n := Dependency{Name: item}
 		if name, how, ok := strings.Cut(item, "("); ok {
 			if !strings.EqualFold(strings.TrimSpace(how), "exited)") {
 				return nil, fmt.Errorf("%q: only (exited) may follow a name", item)
 			}
-			n = Need{Name: strings.TrimSpace(name), Exited: true}
+			n = Dependency{Name: strings.TrimSpace(name), Exited: true}
 		}
 		if !slices.Contains(needs, n) {
 			needs = append(needs, n)

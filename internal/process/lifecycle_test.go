@@ -12,7 +12,7 @@ import (
 
 // careful configures a process with dependencies, health checks and hooks.
 func careful(s *Spec) {
-	s.Needs = []Need{{Name: "db"}}
+	s.Dependencies = []Dependency{{Name: "db"}}
 	s.Ready, s.ReadyTimeout = Check{CheckTCP, "tcp://127.0.0.1:80"}, time.Minute
 	s.Hooks = [HookKinds]string{"a", "b", "c", "d", "e"}
 }

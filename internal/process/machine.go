@@ -38,14 +38,14 @@ const (
 
 // Snapshot is the persistent state of a Machine. It can be encoded as JSON and passed to Restore in another
 // daemon process. Fields that also exist in Info are documented there.
-type Memory struct {
+type Snapshot struct {
 	State      State     `json:"state"`
 	PID        int       `json:"pid,omitempty"`
 	Start      time.Time `json:"start,omitzero"`
 	Stop       time.Time `json:"stop,omitzero"`
 	ExitStatus int       `json:"exit_status,omitempty"`
 	Expected   bool      `json:"expected,omitempty"`
-	How        string    `json:"how,omitempty"`
+	ExitText   string    `json:"how,omitempty"`
 	SpawnErr   string    `json:"spawn_err,omitempty"`
 	Backoff    int       `json:"backoff,omitempty"`
 	Killing    bool      `json:"killing,omitempty"`
@@ -59,27 +59,27 @@ type Memory struct {
 
 	Phase Phase `json:"phase,omitempty"`
 	// IsRequested is true if the current start was requested, and false for an automatic restart.
-	Asked bool `json:"asked,omitempty"`
+	IsRequested bool `json:"asked,omitempty"`
 	// StartAgain is true if a STOPPING process will be started again after its child exits.
-	Again bool `json:"again,omitempty"`
+	StartAgain bool `json:"again,omitempty"`
 	// PendingStart is the start request that arrived while the process was STOPPING, or nil.
-	Wish *DoStart `json:"wish,omitempty"`
+	PendingStart *DoStart `json:"wish,omitempty"`
 	// Hung is true if the process is being restarted because it failed a health check.
 	Hung bool `json:"hung,omitempty"`
 	// Missing describes the dependencies, lease or IP address that a STARTING process waits for.
 	Missing string `json:"missing,omitempty"`
 	// BlockedBy names the dependency that will not become ready without user action.
-	Culprit string `json:"culprit,omitempty"`
+	BlockedBy string `json:"culprit,omitempty"`
 	// ReadyError is the error of the latest ready check, or "" if the check passed.
-	Answer string `json:"answer,omitempty"`
+	ReadyError string `json:"answer,omitempty"`
 	// Status is the text that the program reported through sd_notify (STATUS=).
 	Status string `json:"status,omitempty"`
 	// RunningHooks records which hook commands are currently running.
-	Commands [HookKinds]bool `json:"commands"`
+	RunningHooks [HookKinds]bool `json:"commands"`
 	// Delay is the latest restart delay, without jitter.
 	Delay time.Duration `json:"delay,omitempty"`
 	// CountedRestarts holds the times of the automatic restarts that count towards restart_limit.
-	Counted []time.Time `json:"counted,omitempty"`
+	CountedRestarts []time.Time `json:"counted,omitempty"`
 
 	// RetryAt is the time of the next attempt in BACKOFF, in FATAL, or while an IP address is in use.
 	RetryAt time.Time `json:"retry_at,omitzero"`
@@ -98,7 +98,7 @@ type Memory struct {
 	// a run yet.
 	Planned bool `json:"planned,omitempty"`
 	// RunQueued is true if another scheduled run starts as soon as the current run ends.
-	RunWaits bool `json:"run_waits,omitempty"`
+	RunQueued bool `json:"run_waits,omitempty"`
 	// LastRun is the result of the last run of a scheduled process.
 	LastRun Run `json:"last_run,omitzero"`
 	// Extended is the deadline that the program requested through sd_notify (EXTEND_TIMEOUT_USEC=).
@@ -118,7 +118,7 @@ type Memory struct {
 
 	// AdoptedRules holds the stop options of a child adopted from a killed daemon. It is nil for other
 	// children.
-	Left *StopRules `json:"left,omitempty"`
+	AdoptedRules *StopRules `json:"left,omitempty"`
 
 	// Addresses lists the IP addresses that the process has claimed and not yet released.
 	Addresses []Address `json:"addresses,omitempty"`
@@ -160,7 +160,7 @@ type Machine struct {
 	specAfterAdopted *Spec
 	// plan is the parsed schedule, or nil if the process has none.
 	plan      *schedule.Schedule
-	m         Memory
+	m         Snapshot
 	ownership Ownership
 	timer     time.Time // timer is the time of the last SetTimer effect.
 
@@ -179,7 +179,7 @@ func NewMachine(spec *Spec) *Machine {
 
 // Restore returns a machine that continues from a saved snapshot. The caller must then call Resume to set the
 // timer.
-func Restore(spec *Spec, saved Memory, now time.Time) *Machine {
+func Restore(spec *Spec, saved Snapshot, now time.Time) *Machine {
 	for _, t := range saved.times() {
 		if !t.IsZero() {
 			*t = now.Add(t.Sub(now)) // Attach a monotonic clock reading of this daemon process.
@@ -202,14 +202,14 @@ func (m *Machine) setSpec(spec *Spec) {
 	}
 	m.spec = spec
 	m.specAfterAdopted = nil
-	if m.m.Left != nil {
-		m.spec, m.specAfterAdopted = m.m.Left.With(spec), spec
+	if m.m.AdoptedRules != nil {
+		m.spec, m.specAfterAdopted = m.m.AdoptedRules.With(spec), spec
 	}
 }
 
 // Save returns a snapshot of the machine. Its times are converted to wall-clock times, which are valid in
 // another daemon process.
-func (m *Machine) Save(now time.Time) Memory {
+func (m *Machine) Save(now time.Time) Snapshot {
 	saved := m.m
 	for _, t := range saved.times() {
 		if !t.IsZero() {
@@ -221,7 +221,7 @@ func (m *Machine) Save(now time.Time) Memory {
 
 // times returns pointers to the times that Save and Restore convert. It clones the slices first, so that writes
 // through the pointers do not affect other copies of the snapshot.
-func (m *Memory) times() []*time.Time {
+func (m *Snapshot) times() []*time.Time {
 	all := []*time.Time{&m.Start, &m.Stop, &m.RetryAt, &m.RestartAt, &m.KillAt, &m.ReportAt, &m.Extended}
 	for i := range m.Restarts.Latest {
 		all = append(all, &m.Restarts.Latest[i])
@@ -229,9 +229,9 @@ func (m *Memory) times() []*time.Time {
 	for i := range m.Unhealthy {
 		all = append(all, &m.Unhealthy[i].Since)
 	}
-	m.Counted = slices.Clone(m.Counted)
-	for i := range m.Counted {
-		all = append(all, &m.Counted[i])
+	m.CountedRestarts = slices.Clone(m.CountedRestarts)
+	for i := range m.CountedRestarts {
+		all = append(all, &m.CountedRestarts[i])
 	}
 	m.Parallel = slices.Clone(m.Parallel)
 	for i := range m.Parallel {
@@ -246,7 +246,7 @@ func (m *Machine) Resume() []Effect {
 	m.timer = m.deadline()
 	effects := []Effect{SetTimer{At: m.timer}}
 	if m.m.State == Starting && m.m.Phase == NoPhase && m.m.PID == 0 {
-		effects = append(effects, Spawn{Asked: m.m.Asked})
+		effects = append(effects, Spawn{Asked: m.m.IsRequested})
 	}
 	if m.m.Phase == AwaitLease {
 		effects = append(effects, ClaimLease{})
@@ -264,7 +264,7 @@ func (m *Machine) State() State { return m.m.State }
 func (m *Machine) PID() int { return m.m.PID }
 
 // IsStopping reports whether the child is being stopped, on request or because of a timeout.
-func (m *Machine) Ending() bool { return m.m.State == Stopping || m.m.Overtime }
+func (m *Machine) IsStopping() bool { return m.m.State == Stopping || m.m.Overtime }
 
 // WillRestart reports whether an automatic restart is planned.
 func (m *Machine) WillRestart() bool { return !m.m.RestartAt.IsZero() && m.checkStartAllowed() == nil }
@@ -286,12 +286,12 @@ func (m *Machine) Info() Info {
 		ExitStatus:   m.m.ExitStatus,
 		Expected:     m.m.Expected,
 		SpawnErr:     m.m.SpawnErr,
-		How:          m.m.How,
+		How:          m.m.ExitText,
 		Backoff:      m.m.Backoff,
 		Killing:      m.m.Killing,
 		ShellStatus:  m.m.ShellStatus,
 		SpawnErrKind: m.m.SpawnErrKind,
-		Left:         m.m.Left != nil,
+		Left:         m.m.AdoptedRules != nil,
 		Cause:        m.m.Cause,
 		Waiting:      m.waitingFor(),
 		Restarts:     m.m.Restarts.Count,
@@ -303,8 +303,8 @@ func (m *Machine) Info() Info {
 		Unhealthy:    m.unhealthy(),
 		Rollout:      m.m.Rollout,
 	}
-	isRestarting := m.m.Again && m.m.Wish == nil
-	if info.State.IsRunning() || isRestarting || info.ComesBack(m.spec) {
+	isRestarting := m.m.StartAgain && m.m.PendingStart == nil
+	if info.State.IsRunning() || isRestarting || info.WillRestart(m.spec) {
 		info.FlappingUntil = m.m.Restarts.flappingUntil()
 	}
 	info.Leased = m.ownership.Leased && m.m.PID != 0
@@ -312,12 +312,12 @@ func (m *Machine) Info() Info {
 		info.Runs = len(m.m.Parallel) + 1
 	}
 	info.PendingRun = m.m.PendingRun
-	info.PostStop = m.m.Commands[PostStop]
-	info.Again = m.m.Again || m.startExpected && (info.State == Stopping || info.State == Stopped)
-	info.Needy = m.m.Phase == AwaitNeeds || m.m.Phase == AwaitUsers ||
+	info.PostStop = m.m.RunningHooks[PostStop]
+	info.Again = m.m.StartAgain || m.startExpected && (info.State == Stopping || info.State == Stopped)
+	info.Needy = m.m.Phase == AwaitDependencies || m.m.Phase == AwaitDependents ||
 		(m.m.Phase == AwaitAddresses || m.m.Phase == AwaitLease) && m.m.Missing != ""
-	if m.m.Phase == AwaitNeeds || m.m.Phase == AwaitLease {
-		info.Culprit = m.m.Culprit
+	if m.m.Phase == AwaitDependencies || m.m.Phase == AwaitLease {
+		info.Culprit = m.m.BlockedBy
 	}
 	if info.Needy && info.State == Starting {
 		info.WaitKind = m.m.MissingKind
@@ -429,7 +429,7 @@ func earlier(a, b time.Time) time.Time {
 
 // CurrentCheck returns the check to run in the current state: the alive check in RUNNING, or the ready check in
 // STARTING. The result alive is true for the alive check.
-func (m *Machine) Question() (c Check, alive bool) {
+func (m *Machine) CurrentCheck() (c Check, alive bool) {
 	switch {
 	case m.m.State == Running && !m.m.Overtime:
 		return m.spec.Alive, true
@@ -444,9 +444,9 @@ func (m *Machine) Question() (c Check, alive bool) {
 func (m *Machine) waitingFor() string {
 	switch {
 	case m.m.State != Starting:
-	case m.m.Phase == AwaitCommands:
-		return Hook(slices.Index(m.m.Commands[:], true)).String()
-	case m.m.Phase == AwaitNeeds, m.m.Phase == AwaitLease:
+	case m.m.Phase == AwaitHooks:
+		return Hook(slices.Index(m.m.RunningHooks[:], true)).String()
+	case m.m.Phase == AwaitDependencies, m.m.Phase == AwaitLease:
 		return m.m.Missing
 	case m.m.Phase == AwaitAddresses:
 		return cmp.Or(m.m.Missing, "address")

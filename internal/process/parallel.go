@@ -85,7 +85,7 @@ func (s *step) runInParallel() {
 	case s.ownership.Leased:
 		s.skipRun("overlap=allow does not work under QUORUM, because a lease covers one run: use overlap=wait or skip")
 	case s.m.State == Stopping:
-		s.m.RunWaits = true
+		s.m.RunQueued = true
 	case s.m.State != Running:
 		s.skipRun("the one before has not started yet")
 	case len(s.m.Parallel)+1 >= MaxParallelRuns:

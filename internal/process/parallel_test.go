@@ -14,7 +14,7 @@ func hasEffect[E Effect](effects []Effect) bool {
 // exist.
 func TestNoParallelRunsUnderQuorum(t *testing.T) {
 	spec := &Spec{Name: "p", Job: Job{Schedule: "@every 1m", Overlap: OverlapAllow}}
-	running := Memory{State: Running, PID: 1, Start: epoch}
+	running := Snapshot{State: Running, PID: 1, Start: epoch}
 
 	m := Restore(spec, running, epoch)
 	m.SetOwnership(Ownership{Leased: true})

@@ -46,8 +46,8 @@ func (s *step) runDueSchedule() {
 			s.runNow(due.Unix())
 		}
 	}
-	if s.m.RunWaits && s.m.State.IsStopped() {
-		s.m.RunWaits = false
+	if s.m.RunQueued && s.m.State.IsStopped() {
+		s.m.RunQueued = false
 		s.runNow(0)
 	}
 }
@@ -116,7 +116,7 @@ func handleOverlap(s *step, ev Event) error {
 		s.log(slog.LevelInfo, "a run of '%s' is skipped: the one before has not ended", s.spec.Name)
 		return nil
 	}
-	s.m.RunWaits = true
+	s.m.RunQueued = true
 	if s.spec.Overlap == OverlapReplace && s.m.State != Stopping {
 		s.log(slog.LevelInfo, "stopping %s for its next run", s.spec.Name)
 		s.cause = Cause{Why: "its next run is due", Kind: caller.ReasonOther}
@@ -130,13 +130,13 @@ func handleOverlap(s *step, ev Event) error {
 func endSchedule(stop action) action {
 	return func(s *step, ev Event) error {
 		if ev.(DoStop).KeepSchedule {
-			s.m.RunWaits = false
+			s.m.RunQueued = false
 			return stop(s, ev)
 		}
 		ended := !s.m.NextRun.IsZero() && !s.m.Held
 		if ended {
 			s.m.NextRun = time.Time{}
-			s.m.RunWaits = false
+			s.m.RunQueued = false
 		}
 		if err := stop(s, ev); !ended || err != ErrNotRunning {
 			return err

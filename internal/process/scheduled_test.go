@@ -371,7 +371,7 @@ func TestJobIsSaved(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var saved Memory
+		var saved Snapshot
 		if err := json.Unmarshal(text, &saved); err != nil {
 			t.Fatal(err)
 		}

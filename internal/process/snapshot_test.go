@@ -18,7 +18,7 @@ func TestSaveAndRestore(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			var saved Memory
+			var saved Snapshot
 			if err := json.Unmarshal(text, &saved); err != nil {
 				t.Fatal(err)
 			}
@@ -48,7 +48,7 @@ func TestResumeSetsTheTimer(t *testing.T) {
 // Earlier releases saved a separate phase for a child that exceeded ready_timeout.
 func TestRestoreOfOneThatWasNotReady(t *testing.T) {
 	s := newStage(t, careful)
-	s.m = Restore(s.m.Spec(), Memory{
+	s.m = Restore(s.m.Spec(), Snapshot{
 		State:    Starting,
 		PID:      12,
 		Start:    epoch,

@@ -110,7 +110,7 @@ type Spec struct {
 	StopAsGroup  bool      `json:"StopAsGroup"`
 	KillAsGroup  bool      `json:"KillAsGroup"`
 	EndDaemon    EndDaemon `json:"EndDaemon"`
-	Care
+	Lifecycle
 	Resources
 	Job
 	Protection Protection `json:"Protection,omitzero"`
@@ -137,7 +137,7 @@ func (s *Spec) Namespec() Namespec { return Namespec{Group: s.Group, Process: s.
 
 // StartTimeout returns the longest time from a start request until the process is RUNNING or the attempt fails.
 // It excludes time spent waiting for dependencies, leases or addresses.
-func (s *Spec) StartTime() time.Duration {
+func (s *Spec) StartTimeout() time.Duration {
 	d := Seconds(s.StartSecs)
 	if s.Ready.Kind != NoCheck {
 		d = s.ReadyTimeout
@@ -151,7 +151,7 @@ func (s *Spec) StartTime() time.Duration {
 
 // StopTimeout returns how long a stop may take before SIGKILL. It excludes the time for dependent processes,
 // which stop first.
-func (s *Spec) StopTime() time.Duration { return Seconds(s.StopWaitSecs) + s.hookTime(PreStop) }
+func (s *Spec) StopTimeout() time.Duration { return Seconds(s.StopWaitSecs) + s.hookTime(PreStop) }
 
 func (s *Spec) hookTime(h Hook) time.Duration {
 	if s.Hooks[h] == "" {

@@ -15,15 +15,15 @@ type Phase int
 // The values of Phase. The numbers are saved in snapshots and must not change. A start waits for hooks,
 // dependencies, the lease, IP addresses and pre_start, in that order.
 const (
-	NoPhase        Phase = 0
-	AwaitCommands  Phase = 1 // The start waits for the hooks of the previous run to exit.
-	AwaitNeeds     Phase = 2 // The start waits for the dependencies of the process.
-	AwaitPreStart  Phase = 3 // The start waits for the pre_start hook.
-	legacyNotReady Phase = 4 // Earlier releases saved this phase instead of Snapshot.Overtime.
-	AwaitUsers     Phase = 5 // The stop waits for dependent processes to stop.
-	AwaitPreStop   Phase = 6 // The stop waits for the pre_stop hook.
-	AwaitAddresses Phase = 7 // The start waits for its virtual IP addresses.
-	AwaitLease     Phase = 8 // The start waits for the cluster lease.
+	NoPhase           Phase = 0
+	AwaitHooks        Phase = 1 // The start waits for the hooks of the previous run to exit.
+	AwaitDependencies Phase = 2 // The start waits for the dependencies of the process.
+	AwaitPreStart     Phase = 3 // The start waits for the pre_start hook.
+	legacyNotReady    Phase = 4 // Earlier releases saved this phase instead of Snapshot.Overtime.
+	AwaitDependents   Phase = 5 // The stop waits for dependent processes to stop.
+	AwaitPreStop      Phase = 6 // The stop waits for the pre_stop hook.
+	AwaitAddresses    Phase = 7 // The start waits for its virtual IP addresses.
+	AwaitLease        Phase = 8 // The start waits for the cluster lease.
 )
 
 // startProcess moves the process to STARTING and updates its restart counters. It returns an error if starts
@@ -33,23 +33,23 @@ func startProcess(s *step, ev Event) error {
 		return err
 	}
 	request, _ := ev.(DoStart)
-	repair := request.For.By.Door == caller.Repair && !s.m.Start.IsZero()
-	s.m.Asked = !repair
+	repair := request.For.By.API == caller.Repair && !s.m.Start.IsZero()
+	s.m.IsRequested = !repair
 	switch {
 	case repair:
 		s.m.Restarts.add(s.now)
 	case ev.kind() == onStart || ev.kind() == onAutoStart || ev.kind() == onRun:
 		run, _ := ev.(DoRun)
 		s.m.Restarts = Restarts{}
-		s.m.Counted = nil
+		s.m.CountedRestarts = nil
 		s.m.Delay = 0
 		s.m.Due = run.Due
 	case ev.kind() == onRestart && s.cause.Kind.IsAutomaticRestart(): // restart_limit only counts failures.
-		s.m.Asked = false
+		s.m.IsRequested = false
 		s.m.Restarts.add(s.now)
 	case ev.kind() == onRestart: // A requested restart is not a failure.
 	default:
-		s.m.Asked = false
+		s.m.IsRequested = false
 		if !s.countRestart() {
 			return nil
 		}
@@ -63,26 +63,26 @@ func startProcess(s *step, ev Event) error {
 	s.recordRollout()
 	s.setSpawnErr("", "")
 	s.setMissing("", "", "")
-	s.m.How = ""
+	s.m.ExitText = ""
 	s.m.ExitStatus = 0
 	s.m.ShellStatus = 0
 	s.m.Expected = false
 	s.m.Killing = false
-	s.m.Answer = ""
+	s.m.ReadyError = ""
 	s.m.Status = ""
-	s.m.Culprit = ""
+	s.m.BlockedBy = ""
 	s.m.Phase = NoPhase
 	s.m.Moved = request.Moved
 	if s.hasRunningHooks() {
-		s.m.Phase = AwaitCommands
-	} else if len(s.spec.Needs) > 0 {
-		s.m.Phase = AwaitNeeds
+		s.m.Phase = AwaitHooks
+	} else if len(s.spec.Dependencies) > 0 {
+		s.m.Phase = AwaitDependencies
 	}
 	s.changeState(Starting, 0)
-	if ev.kind() == onRun && len(s.spec.Needs) > 0 {
+	if ev.kind() == onRun && len(s.spec.Dependencies) > 0 {
 		s.emit(StartNeeds{})
 	}
-	if s.m.Phase != AwaitCommands {
+	if s.m.Phase != AwaitHooks {
 		s.checkDependencies()
 	}
 	return nil
@@ -115,13 +115,13 @@ func retryIfDue(s *step, ev Event) error {
 
 // hasRunningHooks reports whether a hook command is still running. Hooks must exit before the next start
 // proceeds.
-func (m *Machine) hasRunningHooks() bool { return m.m.Commands != [HookKinds]bool{} }
+func (m *Machine) hasRunningHooks() bool { return m.m.RunningHooks != [HookKinds]bool{} }
 
 // checkDependencies is the first step of a start. The steps that follow are the lease, the IP addresses,
 // pre_start and the spawn.
 func (s *step) checkDependencies() {
-	if len(s.spec.Needs) > 0 {
-		s.m.Phase = AwaitNeeds
+	if len(s.spec.Dependencies) > 0 {
+		s.m.Phase = AwaitDependencies
 		s.emit(CheckNeeds{})
 		return
 	}
@@ -132,12 +132,12 @@ func handleDependenciesChecked(s *step, ev Event) error {
 	if response, ok := ev.(LeaseChecked); ok {
 		return s.handleLeaseChecked(response)
 	}
-	if s.m.Phase != AwaitNeeds {
+	if s.m.Phase != AwaitDependencies {
 		return nil
 	}
 	checked := ev.(NeedsChecked)
 	s.setMissing(WaitForDependencies, checked.Missing, checked.Names)
-	s.m.Culprit = checked.Culprit
+	s.m.BlockedBy = checked.Culprit
 	if s.m.Missing == "" {
 		s.claimLease()
 	}
@@ -161,23 +161,23 @@ func (s *step) preStart() {
 func (s *step) spawn() {
 	s.m.Phase = NoPhase
 	s.m.Start = s.now
-	s.emit(Spawn{Asked: s.m.Asked})
+	s.emit(Spawn{Asked: s.m.IsRequested})
 }
 
 // runHook marks a hook as running and requests its execution.
 func (s *step) runHook(h RunHook) {
-	s.m.Commands[h.Hook] = true
+	s.m.RunningHooks[h.Hook] = true
 	s.emit(h)
 }
 
 func handleHookEnded(s *step, ev Event) error {
 	ended := ev.(HookEnded)
-	s.m.Commands[ended.Hook] = false
+	s.m.RunningHooks[ended.Hook] = false
 	if ended.Err != "" {
 		s.log(slog.LevelWarn, "%s of '%s' failed: %s", ended.Hook, s.spec.Name, ended.Err)
 	}
 	switch phase := s.m.Phase; {
-	case phase == AwaitCommands && !s.hasRunningHooks():
+	case phase == AwaitHooks && !s.hasRunningHooks():
 		s.checkDependencies()
 	case phase == AwaitPreStart && ended.Hook == PreStart && ended.Err == "":
 		s.spawn()
@@ -249,8 +249,8 @@ func handleReadyChecked(s *step, ev Event) error {
 	if s.m.PID == 0 || s.m.Overtime || s.spec.Ready.Kind == NoCheck {
 		return nil // Ignore a result that arrives after the start has ended.
 	}
-	s.m.Answer = ev.(ReadyChecked).Err
-	if s.m.Answer == "" {
+	s.m.ReadyError = ev.(ReadyChecked).Err
+	if s.m.ReadyError == "" {
 		s.enterRunning("it is ready (%s)", s.spec.Ready)
 	}
 	return nil
@@ -260,8 +260,8 @@ func handleReadyChecked(s *step, ev Event) error {
 func (s *step) handleReadyTimeout() {
 	s.setSpawnErr(SpawnErrOther, fmt.Sprintf("not ready after %v seconds: %s", s.spec.ReadyTimeout.Seconds(),
 		s.spec.Ready))
-	if s.m.Answer != "" {
-		s.m.SpawnErr += ": " + s.m.Answer
+	if s.m.ReadyError != "" {
+		s.m.SpawnErr += ": " + s.m.ReadyError
 	}
 	s.log(slog.LevelInfo, "spawnerr: %s", s.m.SpawnErr)
 	s.stopForTimeout()
@@ -350,10 +350,10 @@ func failImmediately(s *step, ev Event) error {
 func retryFatal(s *step, ev Event) error {
 	_, hasLink := ev.(LinkReturned)
 	if s.isDue(s.m.RetryAt) || hasLink && s.AwaitsLink() {
-		s.m.Counted = nil
+		s.m.CountedRestarts = nil
 		s.m.Delay = 0
 		_ = startProcess(s, ev)
-		s.m.Counted = nil // This start does not count towards restart_limit.
+		s.m.CountedRestarts = nil // This start does not count towards restart_limit.
 	}
 	return nil
 }

@@ -20,10 +20,10 @@ func recordExit(s *step, ev Event) (pid int, how string) {
 	s.m.PID, s.m.Stop, s.m.Phase = 0, s.aliveUntil(ev), NoPhase
 	s.m.ExitStatus, how = ExitText(ev.(ChildExited).Status)
 	s.m.Expected = s.spec.Expects(s.m.ExitStatus)
-	s.m.How = how
+	s.m.ExitText = how
 	s.m.ShellStatus = shellStatus(ev.(ChildExited).Status)
 	if s.m.Killing && s.m.ExitStatus < 0 {
-		s.m.How += fmt.Sprintf(", as it did not end within %d s (stopwaitsecs)", s.spec.StopWaitSecs)
+		s.m.ExitText += fmt.Sprintf(", as it did not end within %d s (stopwaitsecs)", s.spec.StopWaitSecs)
 	}
 	timedOut := s.m.Overtime && s.m.State == Running
 	s.m.Overtime = false
@@ -36,15 +36,15 @@ func recordExit(s *step, ev Event) (pid int, how string) {
 		}
 	}
 	s.forgetProvenRollout()
-	if s.m.Left != nil {
-		s.m.Left = nil
+	if s.m.AdoptedRules != nil {
+		s.m.AdoptedRules = nil
 		s.setSpec(s.specAfterAdopted)
 	}
-	if s.m.Commands[PostStart] {
+	if s.m.RunningHooks[PostStart] {
 		s.emit(KillHook{Hook: PostStart})
 	}
 	// Mark post_stop as running before the exit is announced, so that observers know to wait for the hook.
-	s.m.Commands[PostStop] = s.spec.Hooks[PostStop] != ""
+	s.m.RunningHooks[PostStop] = s.spec.Hooks[PostStop] != ""
 	return pid, how
 }
 
@@ -123,15 +123,15 @@ func (s *step) countRestart() bool {
 	if limit.Count == 0 {
 		return true
 	}
-	counted := s.m.Counted[:0:0]
-	for _, at := range s.m.Counted {
+	counted := s.m.CountedRestarts[:0:0]
+	for _, at := range s.m.CountedRestarts {
 		if s.now.Sub(at) < limit.Within {
 			counted = append(counted, at)
 		}
 	}
-	s.m.Counted = counted
+	s.m.CountedRestarts = counted
 	if len(counted) < limit.Count {
-		s.m.Counted = append(counted, s.now)
+		s.m.CountedRestarts = append(counted, s.now)
 		return true
 	}
 	s.setSpawnErr(SpawnErrRestartLimit,
@@ -171,18 +171,18 @@ func startAfterStop(s *step, ev Event) error {
 	}
 	// A direct start request replaces a queued start as a dependency, because only a direct start activates the
 	// schedule.
-	if request := ev.(DoStart); s.m.Wish == nil || !request.Needed {
-		s.m.Wish = &request
+	if request := ev.(DoStart); s.m.PendingStart == nil || !request.Needed {
+		s.m.PendingStart = &request
 	}
-	s.m.Again = true
+	s.m.StartAgain = true
 	return nil
 }
 
 // cancelStartAfterStop handles a stop request for a process that is already STOPPING: it cancels any queued
 // start.
 func cancelStartAfterStop(s *step, _ Event) error {
-	s.m.Again = false
-	s.m.Wish = nil
+	s.m.StartAgain = false
+	s.m.PendingStart = nil
 	return ErrNotRunning
 }
 
@@ -197,8 +197,8 @@ func stop(s *step, ev Event) error {
 // stopChild begins to stop the child. If hold is true, it first waits for the dependent processes to stop. If
 // again is true, the process is started again afterwards.
 func (s *step) stopChild(hold, again bool) {
-	s.m.Again = again
-	s.m.Wish = nil
+	s.m.StartAgain = again
+	s.m.PendingStart = nil
 	s.m.Hung = false
 	// After a timeout, the stop sequence is already in progress, so only the state changes.
 	if s.m.Overtime {
@@ -210,7 +210,7 @@ func (s *step) stopChild(hold, again bool) {
 	s.m.ReportAt = s.now.Add(reportPeriod)
 	switch {
 	case hold:
-		s.m.Phase = AwaitUsers
+		s.m.Phase = AwaitDependents
 		s.changeState(Stopping, s.m.PID)
 	default:
 		s.preStop()
@@ -220,7 +220,7 @@ func (s *step) stopChild(hold, again bool) {
 
 // cancelStart aborts a start that has not spawned a child yet.
 func cancelStart(s *step) error {
-	if s.m.Commands[PreStart] {
+	if s.m.RunningHooks[PreStart] {
 		s.emit(KillHook{Hook: PreStart})
 	}
 	s.m.Phase = NoPhase
@@ -232,7 +232,7 @@ func cancelStart(s *step) error {
 }
 
 func handleDependentsStopped(s *step, _ Event) error {
-	if s.m.Phase == AwaitUsers {
+	if s.m.Phase == AwaitDependents {
 		s.preStop()
 	}
 	return nil
@@ -327,9 +327,9 @@ func enterStopped(s *step, ev Event) error {
 	}
 	s.log(level, "stopped: %s (%s)", s.spec.Name, how)
 	s.postStop(ev, true)
-	if s.m.Again {
-		s.m.Again = false
-		s.m.Wish = nil
+	if s.m.StartAgain {
+		s.m.StartAgain = false
+		s.m.PendingStart = nil
 		s.cause = cause
 		// An error means that starts are not allowed, so the process stays stopped.
 		_ = startProcess(s, next)
@@ -340,11 +340,11 @@ func enterStopped(s *step, ev Event) error {
 // nextStart returns the event and the cause with which a STOPPING process will be started again.
 func (s *step) nextStart() (Event, Cause) {
 	switch {
-	case s.m.Wish != nil:
-		return *s.m.Wish, s.m.Wish.For
+	case s.m.PendingStart != nil:
+		return *s.m.PendingStart, s.m.PendingStart.For
 	case s.m.Hung:
 		return NotAlive{}, s.m.Cause
-	case s.m.Left != nil && !s.m.Cause.Kind.IsAutomaticRestart():
+	case s.m.AdoptedRules != nil && !s.m.Cause.Kind.IsAutomaticRestart():
 		// For a child adopted from a killed daemon, the next start counts as this daemon's autostart.
 		return DoAutoStart{}, s.m.Cause
 	}
@@ -365,8 +365,8 @@ func stopRetrying(s *step, _ Event) error {
 
 func enterUnknown(s *step, ev Event) error {
 	s.log(LevelCritical, "unknown problem killing %s (%d): %s", s.spec.Name, s.m.PID, ev.(SignalRefused).Reason)
-	s.m.Again = false
-	s.m.Wish = nil
+	s.m.StartAgain = false
+	s.m.PendingStart = nil
 	s.changeState(Unknown, s.m.PID)
 	return nil
 }

@@ -246,7 +246,7 @@ func applySetting(s *step, ev Event) error {
 		s.m.Disabled = ev.On
 		if ev.On {
 			s.m.NextRun = time.Time{}
-			s.m.RunWaits = false
+			s.m.RunQueued = false
 		} else if was {
 			s.startSchedule()
 		}

@@ -13,7 +13,7 @@ func (EndedUnwatched) kind() kind { return onSetting }
 
 // catchUpPostStop runs the post_stop hook that the previous daemon missed because it was killed.
 func (s *step) catchUpPostStop() {
-	if s.spec.Hooks[PostStop] == "" || s.m.PID != 0 || s.m.Commands[PostStop] {
+	if s.spec.Hooks[PostStop] == "" || s.m.PID != 0 || s.m.RunningHooks[PostStop] {
 		return
 	}
 	s.log(slog.LevelInfo, "running post_stop of '%s', which ended after the last daemon was killed", s.spec.Name)

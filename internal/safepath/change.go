@@ -66,7 +66,7 @@ func MkdirAll(path string, perm fs.FileMode) error {
 		return nil
 	case err == nil:
 		return pathError("mkdir", path, unix.ENOTDIR)
-	case Refusal(err) != nil:
+	case AsRefused(err) != nil:
 		return err
 	}
 	if parent := filepath.Dir(path); parent != path {

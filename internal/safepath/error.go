@@ -13,7 +13,7 @@ type RefusedError struct {
 	Hard bool   // Hard is true for a hard link.
 }
 
-func (e *RefusedError) Error() string { return e.Reason() + "; " + e.Remedy() }
+func (e *RefusedError) Error() string { return e.Reason() + "; " + e.Hint() }
 
 // Is reports whether target is [fs.ErrPermission].
 func (e *RefusedError) Is(target error) bool { return target == fs.ErrPermission }
@@ -29,7 +29,7 @@ func (e *RefusedError) Reason() string {
 }
 
 // Hint returns the part of the error message that explains how to fix the problem.
-func (e *RefusedError) Remedy() string {
+func (e *RefusedError) Hint() string {
 	if e.Hard {
 		return "remove it, or replace it by a copy if it is intended"
 	}
@@ -37,7 +37,7 @@ func (e *RefusedError) Remedy() string {
 }
 
 // AsRefused returns the [*RefusedError] that err wraps, or nil.
-func Refusal(err error) *RefusedError {
+func AsRefused(err error) *RefusedError {
 	refused, _ := errors.AsType[*RefusedError](err)
 	return refused
 }

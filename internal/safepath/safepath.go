@@ -138,7 +138,7 @@ func Resolve(path string, access Access) (string, error) {
 // ignores all other errors.
 func Check(path string, access Access) *RefusedError {
 	_, err := Resolve(path, access)
-	return Refusal(err)
+	return AsRefused(err)
 }
 
 // OpenRoot is like [os.OpenRoot], for a directory in which the caller will create and remove files.

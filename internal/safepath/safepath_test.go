@@ -104,7 +104,7 @@ func TestSymbolicLinks(t *testing.T) {
 			if err == nil {
 				file.Close()
 			}
-			refused := Refusal(err)
+			refused := AsRefused(err)
 			if (refused != nil) != tc.refused || err != nil && refused == nil {
 				t.Fatalf("got error %v, want refused = %v", err, tc.refused)
 			}
@@ -147,7 +147,7 @@ func TestHardLinks(t *testing.T) {
 			if err == nil {
 				file.Close()
 			}
-			if refused := Refusal(err); (refused != nil) != tc.refused || err != nil && refused == nil {
+			if refused := AsRefused(err); (refused != nil) != tc.refused || err != nil && refused == nil {
 				t.Errorf("got error %v, want refused = %v", err, tc.refused)
 			}
 		})
@@ -177,7 +177,7 @@ func TestChangesThroughLinks(t *testing.T) {
 			must(t, os.WriteFile("etc/log", nil, 0o644), makeSocket("etc/socket"), makeSocket("ann/shared/socket"))
 			plant(t, ann, "../etc", "ann/planted")
 			plant(t, ann, "shared", "ann/usual")
-			if err := change("ann/planted"); Refusal(err) == nil {
+			if err := change("ann/planted"); AsRefused(err) == nil {
 				t.Errorf("in a directory of root: got %v, want a refusal", err)
 			}
 			if err := change("ann/usual"); err != nil {

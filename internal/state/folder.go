@@ -61,26 +61,26 @@ type FolderConfig struct {
 	// Dir is the absolute path of the state directory. It is created on the first write.
 	Dir string
 	// FormerDirs lists earlier locations of the state. The first one that contains state is migrated to Dir.
-	Former []string
+	FormerDirs []string
 	// Unwritten holds the content that the daemon could not write before an upgrade, by file name.
-	Held   map[string][]byte
-	Logger *slog.Logger
+	Unwritten map[string][]byte
+	Logger    *slog.Logger
 }
 
 // DamagedError reports a corrupt state file that could not be recovered. It matches [fs.ErrNotExist], because
 // the caller must continue as if the file were missing.
 type DamagedError struct {
-	Path string // Path is the original location of the file.
-	Kept string // MovedTo is the new location, or "" if the file could not be moved aside.
-	Err  error  // Err describes the damage.
+	Path    string // Path is the original location of the file.
+	MovedTo string // MovedTo is the new location, or "" if the file could not be moved aside.
+	Err     error  // Err describes the damage.
 }
 
 // Error implements error.
 func (e *DamagedError) Error() string {
-	if e.Kept == "" {
+	if e.MovedTo == "" {
 		return fmt.Sprintf("%s is damaged and could not be moved aside: %v", e.Path, e.Err)
 	}
-	return fmt.Sprintf("%s is damaged and is kept as %s: %v", e.Path, e.Kept, e.Err)
+	return fmt.Sprintf("%s is damaged and is kept as %s: %v", e.Path, e.MovedTo, e.Err)
 }
 
 // Unwrap returns the cause of the damage and [fs.ErrNotExist].
@@ -104,7 +104,7 @@ func NewFolder(c FolderConfig) *Folder {
 		unwritten:  map[string][]byte{},
 		ignored:    map[string]error{},
 	}
-	maps.Copy(f.unwritten, c.Held)
+	maps.Copy(f.unwritten, c.Unwritten)
 	f.migrate()
 	return f
 }
@@ -282,7 +282,7 @@ func (f *Folder) Close() {
 
 // Unwritten returns the content that could not be written, by file name. During an upgrade, the daemon calls it
 // after Close and passes the result to the new binary.
-func (f *Folder) Held() map[string][]byte {
+func (f *Folder) Unwritten() map[string][]byte {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return maps.Clone(f.unwritten)
@@ -305,7 +305,7 @@ func (f *Folder) unlock() {
 
 // Ping checks that the disk responds by writing a temporary file. It returns an error only if the write is
 // still blocked when ctx is done.
-func (f *Folder) Answers(ctx context.Context) error {
+func (f *Folder) Ping(ctx context.Context) error {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)

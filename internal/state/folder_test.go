@@ -151,8 +151,8 @@ func TestDamagedStateFile(t *testing.T) {
 			if !errors.As(err, &damaged) || into.State != "as before" {
 				t.Fatalf("got %v, %+v", err, into)
 			}
-			if kept, _ := os.ReadFile(damaged.Kept); string(kept) != content ||
-				!strings.Contains(err.Error(), damaged.Kept) {
+			if kept, _ := os.ReadFile(damaged.MovedTo); string(kept) != content ||
+				!strings.Contains(err.Error(), damaged.MovedTo) {
 				t.Errorf("kept is %q, the error %v", kept, err)
 			}
 			if err := f.Load("node.json", &into); !errors.Is(err, fs.ErrNotExist) {

@@ -19,7 +19,7 @@ import (
 const migrationMarker = "taken-from"
 
 // CurrentDir returns the directory that currently holds the valid state. It does not change anything on disk.
-func (c FolderConfig) Where() string {
+func (c FolderConfig) CurrentDir() string {
 	if from := c.migrationSource(); from != "" {
 		return from
 	}
@@ -36,7 +36,7 @@ func (c FolderConfig) migrationSource() string {
 
 // findFormerDir returns the first former directory that contains state, or "" if there is none.
 func (c FolderConfig) findFormerDir() string {
-	for _, from := range c.Former {
+	for _, from := range c.FormerDirs {
 		if info, err := os.Stat(from); err == nil && info.IsDir() && !isWithin(c.Dir, from) && !c.hasNoState(from) {
 			return from
 		}
@@ -57,7 +57,7 @@ func (c FolderConfig) hasNoState(dir string) bool {
 // it contains a former state directory.
 func (c FolderConfig) isUnrelated(path string) bool {
 	return filepath.Base(path) == "lost+found" ||
-		slices.ContainsFunc(c.Former, func(from string) bool { return isWithin(from, path) })
+		slices.ContainsFunc(c.FormerDirs, func(from string) bool { return isWithin(from, path) })
 }
 
 // isWithin reports whether path is dir or lies below dir.
@@ -135,7 +135,7 @@ func (f *Folder) finishMigration() {
 	if err = disk.Remove(f.Path(migrationMarker)); err == nil {
 		err = disk.SyncDir(f.dir)
 	}
-	if err == nil && slices.Contains(f.config.Former, from) {
+	if err == nil && slices.Contains(f.config.FormerDirs, from) {
 		err = os.RemoveAll(from)
 	}
 	if err != nil {

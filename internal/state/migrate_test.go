@@ -96,22 +96,22 @@ func TestTakenAlong(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			dir, log := t.TempDir(), &logCapture{}
 			cfg := FolderConfig{
-				Dir:    filepath.Join(dir, "new/state"),
-				Former: []string{filepath.Join(dir, "none"), filepath.Join(dir, "old")},
-				Logger: slog.New(slog.NewTextHandler(log, nil)),
+				Dir:        filepath.Join(dir, "new/state"),
+				FormerDirs: []string{filepath.Join(dir, "none"), filepath.Join(dir, "old")},
+				Logger:     slog.New(slog.NewTextHandler(log, nil)),
 			}
-			layout(t, cfg.Former[1], old)
+			layout(t, cfg.FormerDirs[1], old)
 			if c.before != nil {
 				layout(t, cfg.Dir, c.before)
 			}
 			if c.harm != nil {
 				c.harm(t, dir)
 			}
-			want := cfg.Former[1]
+			want := cfg.FormerDirs[1]
 			if c.before["keys.json"] == "newer" {
 				want = cfg.Dir
 			}
-			if got := cfg.Where(); got != want {
+			if got := cfg.CurrentDir(); got != want {
 				t.Errorf("it is at %s, want %s", got, want)
 			}
 			// Open the folder twice, as if the first start had failed.
@@ -123,10 +123,10 @@ func TestTakenAlong(t *testing.T) {
 						t.Errorf("taken are %v", got)
 					}
 				}
-				if (f.Path("") == cfg.Former[1]) != c.stays {
+				if (f.Path("") == cfg.FormerDirs[1]) != c.stays {
 					t.Errorf("it works in %s", f.Path(""))
 				}
-				if got := contentsOf(t, cfg.Former[1]); len(got) != len(old) {
+				if got := contentsOf(t, cfg.FormerDirs[1]); len(got) != len(old) {
 					t.Errorf("the former place has %v", got)
 				}
 				f.Close()
@@ -134,10 +134,10 @@ func TestTakenAlong(t *testing.T) {
 			f := NewFolder(cfg)
 			f.Started()
 			defer f.Close()
-			if got := contentsOf(t, cfg.Former[1]); (len(got) == 0) != c.taken {
+			if got := contentsOf(t, cfg.FormerDirs[1]); (len(got) == 0) != c.taken {
 				t.Errorf("the former place has %v", got)
 			}
-			if got := contentsOf(t, cfg.Dir); c.taken && (len(got) != 3 || cfg.Where() != cfg.Dir) {
+			if got := contentsOf(t, cfg.Dir); c.taken && (len(got) != 3 || cfg.CurrentDir() != cfg.Dir) {
 				t.Errorf("in the end there are %v", got)
 			}
 			if c.says != "" && log.count(c.says) == 0 || c.says == "" && log.count("level=INFO") != 1 {
@@ -157,11 +157,11 @@ func TestPlacesWithinEachOther(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		cfg := FolderConfig{
-			Dir:    filepath.Join(dir, c.dir),
-			Former: []string{filepath.Join(dir, c.former)},
-			Logger: slog.New(slog.DiscardHandler),
+			Dir:        filepath.Join(dir, c.dir),
+			FormerDirs: []string{filepath.Join(dir, c.former)},
+			Logger:     slog.New(slog.DiscardHandler),
 		}
-		layout(t, cfg.Former[0], map[string]string{"keys.json": "keys", "trust/ops.pem": "pem"})
+		layout(t, cfg.FormerDirs[0], map[string]string{"keys.json": "keys", "trust/ops.pem": "pem"})
 		for range 2 {
 			f := NewFolder(cfg)
 			f.Started()

@@ -109,7 +109,7 @@ func readRegular(path string) ([]byte, error) {
 func (f *Folder) restore(name string, check func([]byte) error, cause error) ([]byte, error) {
 	path := f.Path(name)
 	movedTo, err := MoveAside(path)
-	damaged := &DamagedError{Path: path, Kept: movedTo, Err: errors.Join(cause, err)}
+	damaged := &DamagedError{Path: path, MovedTo: movedTo, Err: errors.Join(cause, err)}
 	data, err := readRegular(f.copyPath(name))
 	if err == nil {
 		err = check(data)

@@ -221,7 +221,7 @@ func TestKeep(t *testing.T) {
 	}
 	f.Retry()
 	f.Close()
-	next := NewFolder(FolderConfig{Dir: dir, Held: f.Held(), Logger: slog.New(slog.NewTextHandler(log, nil))})
+	next := NewFolder(FolderConfig{Dir: dir, Unwritten: f.Unwritten(), Logger: slog.New(slog.NewTextHandler(log, nil))})
 	next.Started()
 	expect(next, "second")
 	if err := os.Remove(dir); err != nil {

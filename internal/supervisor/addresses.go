@@ -8,9 +8,9 @@ func (s *Supervisor) AnnounceAddresses() { s.addresses.AnnounceAll() }
 // hasMoved reports whether a managed process that is FATAL here has another state in the cluster. It then runs on
 // another node, or was stopped there.
 func (s *Supervisor) hasMoved(ns process.Namespec) bool {
-	if s.deps.Elsewhere == nil || !s.deps.Elsewhere.Managed(ns.Group) {
+	if s.deps.Remote == nil || !s.deps.Remote.Managed(ns.Group) {
 		return false
 	}
-	status, known := s.deps.Elsewhere.Status(ns)
+	status, known := s.deps.Remote.Status(ns)
 	return known && status.State != process.Fatal
 }

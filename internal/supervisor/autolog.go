@@ -84,7 +84,7 @@ func (s *Supervisor) prepareAutoLog(spec *process.Spec, l process.LogSpec, chann
 		defer file.Close()
 		l.File = file.Name()
 		l.Auto = true
-		child.LogAccess(spec.Name, &l, l.File, s.deps.Log.Logger).Give(file)
+		child.LogAccess(spec.Name, &l, l.File, s.deps.Log.Logger).Apply(file)
 		made <- result{name: file.Name()}
 	}()
 	timer := time.NewTimer(diskTimeout)

@@ -43,11 +43,11 @@ func (l *loadedConfig) Group(name string) (config.Group, bool) {
 // change the active groups, but later calls of AddGroup and Configured use the new configuration. If the
 // configuration cannot be read or a group is invalid, Reread returns a *config.Error and keeps the old
 // configuration.
-func (s *Supervisor) Reread() (config.Changes, error) { return s.reread((*config.Config).Mistakes) }
+func (s *Supervisor) Reread() (config.Changes, error) { return s.reread((*config.Config).BrokenError) }
 
 // RereadGroup is like Reread for a single group. It ignores errors and changes in other groups.
 func (s *Supervisor) RereadGroup(name string) (config.Changes, error) {
-	c, err := s.reread(func(cfg *config.Config) error { return cfg.MistakesOf(name) })
+	c, err := s.reread(func(cfg *config.Config) error { return cfg.GroupError(name) })
 	for _, names := range []*[]string{&c.Added, &c.Changed, &c.Removed} {
 		*names = slices.DeleteFunc(*names, func(other string) bool { return other != name })
 	}
@@ -117,7 +117,7 @@ func (s *Supervisor) addGroup(ctx context.Context, name string) (*group, error) 
 	cfg, ok := s.loaded.Load().Group(name)
 	switch {
 	case s.State() != Running:
-		return nil, fmt.Errorf("add group %s: %w", name, ErrEnding)
+		return nil, fmt.Errorf("add group %s: %w", name, ErrShuttingDown)
 	case !ok:
 		return nil, fmt.Errorf("add group %s: %w", name, ErrBadName)
 	case s.current.Load().named(name) != nil:
@@ -150,7 +150,7 @@ func (s *Supervisor) RemoveGroup(ctx context.Context, name string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.State() != Running {
-		return fmt.Errorf("remove group %s: %w", name, ErrEnding)
+		return fmt.Errorf("remove group %s: %w", name, ErrShuttingDown)
 	}
 	g, err := s.current.Load().group(name)
 	if err != nil {

@@ -145,7 +145,7 @@ func TestAddGroupThatCannotBeMade(t *testing.T) {
 // hangs.
 func TestAutoLogOnDeadDisk(t *testing.T) {
 	dir := t.TempDir()
-	release, err := holdtest.Folder(dir)
+	release, err := holdtest.BlockFolder(dir)
 	if err != nil {
 		t.Skip(err)
 	}

@@ -31,20 +31,20 @@ func (p *depGraph) status(i int) dependency.Status {
 	m := p.procs[i]
 	info := m.Info()
 	return dependency.Status{
-		State:    info.State,
-		Expected: info.Expected,
-		Returns:  info.ComesBack(m.spec),
-		Culprit:  info.Culprit,
+		State:       info.State,
+		Expected:    info.Expected,
+		WillRestart: info.WillRestart(m.spec),
+		BlockedBy:   info.Culprit,
 	}
 }
 
 // RemoteStates provides the cluster's view of processes, for dependencies that run on other nodes.
-type Elsewhere interface {
+type RemoteStates interface {
 	// Status returns the cluster-wide state of a process, or false if no other node has the process.
 	Status(process.Namespec) (dependency.Status, bool)
 	// Add records which of the remote processes that match a dependency are not ready. It returns false if no
 	// remote process matches.
-	Add(*dependency.Missing, process.Need) bool
+	Add(*dependency.Missing, process.Dependency) bool
 	// Managed reports whether only the cluster's Master may start the processes of a group.
 	Managed(group string) bool
 	// Sequence returns the position of a process in the start sequence of its group, or 0 if it has none.
@@ -53,14 +53,14 @@ type Elsewhere interface {
 
 // statuses returns a function that looks up the state of a process. For a process that is stopped on this node,
 // the function prefers the cluster-wide state.
-func (s *Supervisor) statuses(p *depGraph) dependency.Look {
-	if s.deps.Elsewhere == nil {
+func (s *Supervisor) statuses(p *depGraph) dependency.StatusFunc {
+	if s.deps.Remote == nil {
 		return p.status
 	}
 	return func(i int) dependency.Status {
 		own := p.status(i)
 		if own.State.IsStopped() {
-			if remote, known := s.deps.Elsewhere.Status(p.procs[i].namespec()); known {
+			if remote, known := s.deps.Remote.Status(p.procs[i].namespec()); known {
 				return remote
 			}
 		}
@@ -69,7 +69,7 @@ func (s *Supervisor) statuses(p *depGraph) dependency.Look {
 }
 
 // DependenciesSeen returns a channel that is closed when the first process with a dependency becomes active.
-func (s *Supervisor) HasNeeds() <-chan struct{} { return s.dependenciesSeen }
+func (s *Supervisor) DependenciesSeen() <-chan struct{} { return s.dependenciesSeen }
 
 // CheckNeeds makes all processes with dependencies check them again, for example after the cluster has changed.
 // Waiting processes may then start. A running process is restarted if a restart_with dependency on another node
@@ -77,11 +77,11 @@ func (s *Supervisor) HasNeeds() <-chan struct{} { return s.dependenciesSeen }
 func (s *Supervisor) CheckNeeds() {
 	for _, g := range s.current.Load().added() {
 		for _, m := range g.procs {
-			if len(m.spec.Needs) == 0 {
+			if len(m.spec.Dependencies) == 0 {
 				continue
 			}
-			m.CheckNeeds()
-			if s.deps.Elsewhere != nil && m.Info().State == process.Running {
+			m.CheckDependencies()
+			if s.deps.Remote != nil && m.Info().State == process.Running {
 				if missing := s.missingDependencies(m, true); missing.String() != "" {
 					m.restartWithDependency(restartWithKind(missing.HasEnded), "it needs "+missing.String())
 				}
@@ -122,7 +122,7 @@ func (s *Supervisor) findInGraph(m *proc) (p *depGraph, i int, active bool) {
 // published state of other processes and never blocks.
 func (s *Supervisor) checkNeeds(m *proc) process.NeedsChecked {
 	missing := s.missingDependencies(m, false)
-	return process.NeedsChecked{Missing: missing.String(), Culprit: missing.Culprit, Names: missing.Names()}
+	return process.NeedsChecked{Missing: missing.String(), Culprit: missing.BlockedBy, Names: missing.Names()}
 }
 
 // missingDependencies returns the unmet dependencies of m. If restartWith is true, it considers only the
@@ -133,17 +133,17 @@ func (s *Supervisor) missingDependencies(m *proc, restartWith bool) (missing dep
 		return missing
 	}
 	statusOf := s.statuses(p)
-	for _, e := range p.Needs(i) {
-		if !restartWith || e.Along && p.status(e.To).State.IsStopped() {
+	for _, e := range p.Dependencies(i) {
+		if !restartWith || e.RestartWith && p.status(e.To).State.IsStopped() {
 			missing.Add(p.Name(e.To), e.Exited, statusOf(e.To))
 		}
 	}
-	for _, need := range m.spec.Needs {
-		if restartWith && !need.Along {
+	for _, need := range m.spec.Dependencies {
+		if restartWith && !need.RestartWith {
 			continue
 		}
 		// The program or group that a dependency names may also have processes on other nodes.
-		known := s.deps.Elsewhere != nil && s.deps.Elsewhere.Add(&missing, need)
+		known := s.deps.Remote != nil && s.deps.Remote.Add(&missing, need)
 		if !known && slices.Contains(p.Unknown[i], need) {
 			missing.AddUnknown(need)
 		}
@@ -160,7 +160,7 @@ func (s *Supervisor) findFlappingDependency(m *proc) string {
 	}
 	seen := map[int]bool{i: true}
 	for open := []int{i}; len(open) > 0; open = open[1:] {
-		for _, e := range p.Needs(open[0]) {
+		for _, e := range p.Dependencies(open[0]) {
 			info := p.procs[e.To].Info()
 			if info.Flapping(time.Now()) {
 				return p.Name(e.To)
@@ -183,8 +183,8 @@ func (s *Supervisor) handleInfoChange(m *proc, before, now process.Info) {
 	waitChanged := before.Waiting != now.Waiting || before.Needy != now.Needy || before.Culprit != now.Culprit
 	// An outdated state would overwrite the newer state that the cluster has already received, such as FATAL
 	// after BACKOFF.
-	if s.deps.Waits != nil && (waitChanged || replanned) && !m.IsOutdated(now) {
-		s.deps.Waits(now, m.spec)
+	if s.deps.WaitChanged != nil && (waitChanged || replanned) && !m.IsOutdated(now) {
+		s.deps.WaitChanged(now, m.spec)
 	}
 	if m.spec.CatchUp && firstOpenRun(before) != firstOpenRun(now) {
 		s.jobs.recordNextRun(s.work, m.spec, firstOpenRun(now))
@@ -193,15 +193,15 @@ func (s *Supervisor) handleInfoChange(m *proc, before, now process.Info) {
 	if !active {
 		return
 	}
-	for _, e := range p.Users(i) {
-		if e.Along && isServing(before) && !isServing(now) {
+	for _, e := range p.Dependents(i) {
+		if e.RestartWith && isServing(before) && !isServing(now) {
 			p.procs[e.To].restartWithDependency(restartWithKind(isDownWithoutRequest(now)),
 				p.Name(i)+" is "+now.State.String())
 		}
-		p.procs[e.To].CheckNeeds()
+		p.procs[e.To].CheckDependencies()
 	}
 	if isStopping(before) && !isStopping(now) {
-		for _, e := range p.Needs(i) {
+		for _, e := range p.Dependencies(i) {
 			p.releaseStop(e.To)
 		}
 	}
@@ -244,13 +244,15 @@ func isStopping(info process.Info) bool { return info.State == process.Stopping 
 
 // hasStoppingDependent reports whether any process that depends on process i is still stopping.
 func (p *depGraph) hasStoppingDependent(i int) bool {
-	return slices.ContainsFunc(p.Users(i), func(e dependency.Edge) bool { return isStopping(p.procs[e.To].Info()) })
+	return slices.ContainsFunc(p.Dependents(i), func(e dependency.Edge) bool {
+		return isStopping(p.procs[e.To].Info())
+	})
 }
 
 // releaseStop continues the delayed stop of process i once none of its dependents is stopping.
 func (p *depGraph) releaseStop(i int) {
 	if info := p.procs[i].Info(); info.Needy && info.State == process.Stopping && !p.hasStoppingDependent(i) {
-		p.procs[i].UsersStopped()
+		p.procs[i].DependentsStopped()
 	}
 }
 
@@ -278,8 +280,8 @@ func (s *Supervisor) startDependencies(ctx context.Context, m *proc) {
 		if n.retiring.Load() > 0 {
 			continue
 		}
-		if s.deps.Elsewhere == nil || !s.deps.Elsewhere.Managed(n.spec.Group) {
-			_ = n.StartNeeded(ctx) // An error means that the dependency is disabled or on hold.
+		if s.deps.Remote == nil || !s.deps.Remote.Managed(n.spec.Group) {
+			_ = n.StartAsDependency(ctx) // An error means that the dependency is disabled or on hold.
 		}
 	}
 }
@@ -321,8 +323,8 @@ func (s *Supervisor) stopWithDependents(ctx context.Context, m *proc, stop func(
 // mustWaitForDependents reports whether the stop of process i has to wait, because a dependent is stopping or
 // will be stopped by restart_with.
 func (p *depGraph) mustWaitForDependents(i int) bool {
-	return p.hasStoppingDependent(i) || slices.ContainsFunc(p.Users(i), func(e dependency.Edge) bool {
-		return e.Along && p.procs[e.To].Info().PID != 0
+	return p.hasStoppingDependent(i) || slices.ContainsFunc(p.Dependents(i), func(e dependency.Edge) bool {
+		return e.RestartWith && p.procs[e.To].Info().PID != 0
 	})
 }
 
@@ -332,8 +334,8 @@ func (p *depGraph) restartWithClosure(i int) (list []int) {
 	seen := map[int]bool{i: true}
 	var visit func(int)
 	visit = func(i int) {
-		for _, e := range p.Users(i) {
-			if e.Along && !seen[e.To] {
+		for _, e := range p.Dependents(i) {
+			if e.RestartWith && !seen[e.To] {
 				seen[e.To] = true
 				visit(e.To)
 				list = append(list, e.To)
@@ -346,12 +348,12 @@ func (p *depGraph) restartWithClosure(i int) (list []int) {
 
 // dependentsFirst sorts list so that each process comes before its dependencies. It otherwise keeps the order.
 func (s *Supervisor) dependentsFirst(list []*proc) []*proc {
-	return s.sortByEdges(list, (*dependency.Graph).Users)
+	return s.sortByEdges(list, (*dependency.Graph).Dependents)
 }
 
 // dependenciesFirst sorts list so that each process comes after its dependencies. It otherwise keeps the order.
 func (s *Supervisor) dependenciesFirst(list []*proc) []*proc {
-	return s.sortByEdges(list, (*dependency.Graph).Needs)
+	return s.sortByEdges(list, (*dependency.Graph).Dependencies)
 }
 
 // sortByEdges sorts list topologically, so that each process comes after the processes that its edges lead to.
@@ -399,7 +401,7 @@ func (s *Supervisor) withDependents(list []*proc) []*proc {
 			all = append(all, m)
 		}
 	}
-	for _, i := range p.WithUsers(known) {
+	for _, i := range p.WithDependents(known) {
 		all = append(all, p.procs[i])
 	}
 	return all

@@ -12,14 +12,14 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-func dependingOn(needs ...process.Need) func(*process.Spec) {
-	return func(s *process.Spec) { s.Needs = needs }
+func dependingOn(needs ...process.Dependency) func(*process.Spec) {
+	return func(s *process.Spec) { s.Dependencies = needs }
 }
 
 // TestRemovalIsNotUndoneByJob checks that a job does not start a dependency that an update is removing.
 func TestRemovalIsNotUndoneByJob(t *testing.T) {
 	report := job("report", "exit 0 0.1", "@every 2s")
-	report.Specs[0].Needs = []process.Need{{Name: "db"}}
+	report.Specs[0].Dependencies = []process.Dependency{{Name: "db"}}
 	old := groupOf("old", 999, member1("db", "run"), member1("slow", "linger 8"))
 	inWorld(t, []config.Group{old, report}, func(t *testing.T, w *world) {
 		w.Start()
@@ -42,7 +42,7 @@ func TestStartWithFlappingDependencies(t *testing.T) {
 	groups := []config.Group{
 		program("db", "exit 1 4.1", startSecs(4), manual),
 		program("cache", "exit 1 4.1", startSecs(4), manual),
-		program("web", "run", dependingOn(process.Need{Name: "db"}, process.Need{Name: "cache"}), manual),
+		program("web", "run", dependingOn(process.Dependency{Name: "db"}, process.Dependency{Name: "cache"}), manual),
 	}
 	inWorld(t, groups, func(t *testing.T, w *world) {
 		w.Start()
@@ -54,7 +54,7 @@ func TestStartWithFlappingDependencies(t *testing.T) {
 		go func() { result <- w.StartProcess(t.Context(), ns("web"), true) }()
 		select {
 		case err := <-result:
-			if waits, ok := errors.AsType[*WaitsError](err); !ok || waits.Culprit != "db" {
+			if waits, ok := errors.AsType[*DependencyError](err); !ok || waits.BlockedBy != "db" {
 				t.Errorf("got %v, want an error that names db", err)
 			}
 		case <-time.After(2 * flappingWait):
@@ -65,7 +65,7 @@ func TestStartWithFlappingDependencies(t *testing.T) {
 
 // TestRestartWithCountsAfterFailure checks that restart_with counts as a restart unless a user has caused it.
 func TestRestartWithCountsAfterFailure(t *testing.T) {
-	web := program("web", "run", dependingOn(process.Need{Name: "db", Along: true}))
+	web := program("web", "run", dependingOn(process.Dependency{Name: "db", RestartWith: true}))
 	inWorld(t, []config.Group{program("db", "run"), web}, func(t *testing.T, w *world) {
 		expectRestarts := func(after string, err error, want int) {
 			t.Helper()

@@ -13,13 +13,13 @@ import (
 )
 
 // DesiredState records the latest requests of users. With restore_state, the daemon applies it at every start.
-type Wishes struct {
-	Processes map[string]Wish     `json:"processes"` // Processes is keyed by namespec.
-	Numprocs  map[string]Numprocs `json:"numprocs"`  // Numprocs is keyed by program name.
+type DesiredState struct {
+	Processes map[string]DesiredProcess `json:"processes"` // Processes is keyed by namespec.
+	Numprocs  map[string]Numprocs       `json:"numprocs"`  // Numprocs is keyed by program name.
 }
 
 // DesiredProcess records whether a user last started or stopped a process.
-type Wish struct {
+type DesiredProcess struct {
 	Run  bool   `json:"run"`
 	Args string `json:"args,omitempty"` // Args is appended to the command line.
 }
@@ -32,26 +32,26 @@ type Numprocs struct {
 }
 
 // DesiredStore persists the DesiredState across daemon restarts.
-type Memory interface {
-	Load() Wishes
-	Save(Wishes)
+type DesiredStore interface {
+	Load() DesiredState
+	Save(DesiredState)
 }
 
 // desiredStore holds the current DesiredState and its persistent store. mu guards current and serializes the
 // saves.
 type desiredStore struct {
-	store   Memory
+	store   DesiredStore
 	mu      lock
-	current Wishes
+	current DesiredState
 }
 
-func loadDesired(memory Memory) *desiredStore {
+func loadDesired(memory DesiredStore) *desiredStore {
 	if memory == nil {
 		return nil
 	}
 	w := &desiredStore{store: memory, mu: newLock(), current: memory.Load()}
 	if w.current.Processes == nil {
-		w.current.Processes = map[string]Wish{}
+		w.current.Processes = map[string]DesiredProcess{}
 	}
 	if w.current.Numprocs == nil {
 		w.current.Numprocs = map[string]Numprocs{}
@@ -61,14 +61,14 @@ func loadDesired(memory Memory) *desiredStore {
 
 // updateDesired applies change to a copy of the desired state, and saves the result if it differs. It does
 // nothing without restore_state.
-func (s *Supervisor) updateDesired(change func(*Wishes)) {
+func (s *Supervisor) updateDesired(change func(*DesiredState)) {
 	w := s.desired
 	if w == nil {
 		return
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	next := Wishes{Processes: maps.Clone(w.current.Processes), Numprocs: maps.Clone(w.current.Numprocs)}
+	next := DesiredState{Processes: maps.Clone(w.current.Processes), Numprocs: maps.Clone(w.current.Numprocs)}
 	change(&next)
 	if maps.Equal(next.Processes, w.current.Processes) && maps.Equal(next.Numprocs, w.current.Numprocs) {
 		return
@@ -116,10 +116,10 @@ func (s *Supervisor) recordDesiredRun(ctx context.Context, run bool, list ...*pr
 		return
 	}
 	s.jobs.setStopped(!run, list...)
-	s.updateDesired(func(w *Wishes) {
+	s.updateDesired(func(w *DesiredState) {
 		for _, m := range list {
 			if !m.isRemoved.Load() {
-				w.Processes[m.namespec().String()] = Wish{Run: run, Args: m.Info().ExtraArgs}
+				w.Processes[m.namespec().String()] = DesiredProcess{Run: run, Args: m.Info().ExtraArgs}
 			}
 		}
 	})
@@ -128,7 +128,7 @@ func (s *Supervisor) recordDesiredRun(ctx context.Context, run bool, list ...*pr
 // recordDesiredNumprocs records the requested number of processes of a program. before is the configuration
 // from before the request.
 func (s *Supervisor) recordDesiredNumprocs(program string, n int, before *config.Config) {
-	s.updateDesired(func(w *Wishes) {
+	s.updateDesired(func(w *DesiredState) {
 		desired, known := w.Numprocs[program]
 		if !known {
 			desired.Configured = countProcesses(before, program)
@@ -151,7 +151,7 @@ func (s *Supervisor) markRemoved(list ...*proc) {
 // whether they run.
 func (s *Supervisor) forgetDesired(list ...*proc) {
 	s.jobs.clearStops(list...)
-	s.updateDesired(func(w *Wishes) {
+	s.updateDesired(func(w *DesiredState) {
 		for _, m := range list {
 			delete(w.Processes, m.namespec().String())
 		}
@@ -161,7 +161,7 @@ func (s *Supervisor) forgetDesired(list ...*proc) {
 // forgetNumprocs deletes the requested process count of each program that is not active any more, or to which
 // an update has just given a different count. now holds the specs of the updated group.
 func (s *Supervisor) forgetNumprocs(now []*process.Spec) {
-	s.updateDesired(func(w *Wishes) {
+	s.updateDesired(func(w *DesiredState) {
 		if len(w.Numprocs) == 0 {
 			return
 		}
@@ -185,16 +185,16 @@ func (s *Supervisor) forgetRemoved() {
 		return err != nil
 	}
 	s.jobs.drop(gone)
-	s.updateDesired(func(w *Wishes) {
-		maps.DeleteFunc(w.Processes, func(name string, _ Wish) bool { return gone(name) })
+	s.updateDesired(func(w *DesiredState) {
+		maps.DeleteFunc(w.Processes, func(name string, _ DesiredProcess) bool { return gone(name) })
 	})
 }
 
 // lookupDesired returns the desired state of a process, and whether any is recorded.
-func (s *Supervisor) lookupDesired(spec *process.Spec) (Wish, bool) {
+func (s *Supervisor) lookupDesired(spec *process.Spec) (DesiredProcess, bool) {
 	w := s.desired
 	if w == nil {
-		return Wish{}, false
+		return DesiredProcess{}, false
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -226,7 +226,7 @@ func (s *Supervisor) withDesiredNumprocs(cfg *config.Config) *config.Config {
 			}
 			s.deps.Log.Warn(fmt.Sprintf("restore_state: %s does not get %d processes", program, n.Wanted), "error", err)
 		}
-		s.updateDesired(func(w *Wishes) { delete(w.Numprocs, program) })
+		s.updateDesired(func(w *DesiredState) { delete(w.Numprocs, program) })
 	}
 	return cfg
 }

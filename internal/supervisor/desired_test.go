@@ -16,14 +16,14 @@ import (
 
 // keeper is an in-memory DesiredStore that counts its saves.
 type keeper struct {
-	Wishes
+	DesiredState
 	saved int
 }
 
-func (k *keeper) Load() Wishes { return k.Wishes }
+func (k *keeper) Load() DesiredState { return k.DesiredState }
 
-func (k *keeper) Save(w Wishes) {
-	k.Wishes = w
+func (k *keeper) Save(w DesiredState) {
+	k.DesiredState = w
 	k.saved++
 }
 
@@ -120,7 +120,7 @@ func TestWishes(t *testing.T) {
 					t.Fatal(err)
 				}
 				inWorldOf(t, cfg, func(d *Deps) {
-					d.Wishes, d.Reload = memory, func() (*config.Config, error) { return cfg, nil }
+					d.Desired, d.Reload = memory, func() (*config.Config, error) { return cfg, nil }
 				}, func(t *testing.T, w *world) {
 					w.Start()
 					f(t, w)
@@ -147,7 +147,7 @@ func TestWishedArguments(t *testing.T) {
 	memory := &keeper{}
 	for _, started := range []bool{false, true} {
 		inWorldOf(t, &config.Config{Groups: []config.Group{program("p", "run", manual)}},
-			func(d *Deps) { d.Wishes = memory }, func(t *testing.T, w *world) {
+			func(d *Deps) { d.Desired = memory }, func(t *testing.T, w *world) {
 				w.Start()
 				if !started {
 					if err := w.StartProcessArgs(t.Context(), ns("p"), "--fast", true); err != nil {
@@ -165,7 +165,7 @@ func TestWishedArguments(t *testing.T) {
 // the same name.
 func TestWishForARemovedProcess(t *testing.T) {
 	wishes := &keeper{}
-	remember := func(d *Deps) { d.Wishes, d.Jobs = wishes, &jobKeeper{} }
+	remember := func(d *Deps) { d.Desired, d.Jobs = wishes, &jobKeeper{} }
 	inWorldOf(t, &config.Config{Groups: []config.Group{job("a", "exit 0 1", "@every 10s")}}, remember,
 		func(t *testing.T, w *world) {
 			w.Start()

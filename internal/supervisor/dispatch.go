@@ -226,7 +226,7 @@ func (d *dispatcher) handleOutput(m *member, data []byte) {
 	d.dispatch()
 }
 
-func (d *dispatcher) handleReaction(m *member, r event.Reaction) {
+func (d *dispatcher) handleReaction(m *member, r event.Transition) {
 	switch r.Outcome {
 	case event.Processed:
 		d.debug("%s: event was processed", m.name)

@@ -14,7 +14,7 @@ var (
 	ErrAlreadyAdded        = errors.New("group is already active")
 	ErrStillRunning        = errors.New("group has processes that run")
 	ErrAbnormalTermination = errors.New("process ended before it was running")
-	ErrEnding              = errors.New("the daemon is shutting down")
+	ErrShuttingDown        = errors.New("the daemon is shutting down")
 )
 
 // ErrNoSchedule is returned by ResumeJob for a process that has no schedule.
@@ -33,22 +33,22 @@ func (e *NoFileError) Error() string {
 
 // DependencyError reports that a start waits for a dependency that will not become ready unless a user
 // intervenes. The start request stays pending.
-type WaitsError struct {
-	Missing string
-	Names   process.NameList // Names are the dependencies that Missing describes.
-	Culprit string           // BlockedBy is the direct or indirect dependency that blocks the start.
+type DependencyError struct {
+	Missing   string
+	Names     process.NameList // Names are the dependencies that Missing describes.
+	BlockedBy string           // BlockedBy is the direct or indirect dependency that blocks the start.
 }
 
 // Error implements error.
-func (e *WaitsError) Error() string {
-	if slices.Contains(e.Names.Names(), e.Culprit) {
+func (e *DependencyError) Error() string {
+	if slices.Contains(e.Names.Names(), e.BlockedBy) {
 		return "it waits for " + e.Missing
 	}
-	return "it waits for " + e.Missing + ", and that for " + e.Culprit
+	return "it waits for " + e.Missing + ", and that for " + e.BlockedBy
 }
 
 // Unwrap returns ErrAbnormalTermination, which is the error that clients of Supervisor expect.
-func (e *WaitsError) Unwrap() error { return ErrAbnormalTermination }
+func (e *DependencyError) Unwrap() error { return ErrAbnormalTermination }
 
 // Result is the outcome for one process of an operation on several processes.
 type Result struct {

@@ -24,7 +24,7 @@ const sequentialPhase = 20 * time.Millisecond
 // unresponsiveError reports that the actor of a process did not respond in time.
 type unresponsiveError struct {
 	*proc
-	err error // err is child.ErrSilent, an error that wraps it, or nil.
+	err error // err is child.ErrUnresponsive, an error that wraps it, or nil.
 }
 
 func (e *unresponsiveError) Error() string {
@@ -73,7 +73,7 @@ func callAllIndexed(ctx context.Context, list []*proc, do func(*proc, context.Co
 			}
 		}
 		if errors.Is(err, context.DeadlineExceeded) {
-			all[i] = &unresponsiveError{proc: m, err: child.ErrSilent}
+			all[i] = &unresponsiveError{proc: m, err: child.ErrUnresponsive}
 		} else if err != nil {
 			all[i] = fmt.Errorf("%s: %w", m.namespec(), err)
 		}
@@ -83,7 +83,7 @@ func callAllIndexed(ctx context.Context, list []*proc, do func(*proc, context.Co
 
 // UnresponsiveProcesses returns the processes whose actor or log writer does not respond within one second. The
 // usual cause is a file on a hanging disk.
-func (s *Supervisor) Silent(ctx context.Context) (names []process.Namespec) {
+func (s *Supervisor) UnresponsiveProcesses(ctx context.Context) (names []process.Namespec) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	for _, err := range callAll(ctx, s.current.Load().all(), (*proc).FlushLogs) {
@@ -100,7 +100,7 @@ func checkResponsive(ctx context.Context, list []*proc) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	if silent := callAll(ctx, list, (*proc).Answers); len(silent) > 0 {
+	if silent := callAll(ctx, list, (*proc).Ping); len(silent) > 0 {
 		return cmp.Or(ctx.Err(), silent[0])
 	}
 	return nil

@@ -108,12 +108,12 @@ func LogOwners(cfg *config.Config) (users []int) {
 
 // MaintainPIDFile refreshes the modification time of the pid file, so that cleaners of temporary files keep it.
 // If the file has been removed, it writes the file again and returns true.
-func TendPIDFile(path string) (again bool) {
+func MaintainPIDFile(path string) (again bool) {
 	if path == "" {
 		return false
 	}
 	info, err := os.Stat(path)
-	if err == nil && info.Mode().IsRegular() && time.Since(info.ModTime()) > listener.Youth {
+	if err == nil && info.Mode().IsRegular() && time.Since(info.ModTime()) > listener.MaxFileAge {
 		// If this fails, a cleaner may remove the file, and a later call recreates it.
 		_ = safepath.Touch(path, time.Now())
 	}

@@ -50,7 +50,7 @@ func pendingRestart(ctx context.Context) *pendingStart {
 // DeferStarts makes operations that start many processes leave the remaining starts to the new binary, so that
 // their callers still get a response. An in-place upgrade calls it before it cancels running requests and
 // before Freeze.
-func (s *Supervisor) Yield() { s.isHandingOver.Store(true) }
+func (s *Supervisor) DeferStarts() { s.isHandingOver.Store(true) }
 
 // deferStart records the start of m for the new binary if DeferStarts was called, and reports whether it did
 // so.
@@ -83,10 +83,10 @@ func (s *Supervisor) startPending(all []*proc) {
 			s.startSchedule(m)
 		}
 		if d != nil {
-			ctx := caller.Because(caller.With(s.work, d.cause.By), d.cause.Kind, d.cause.Why)
+			ctx := caller.WithReason(caller.With(s.work, d.cause.By), d.cause.Kind, d.cause.Why)
 			s.startDependencies(ctx, m)
 			// If the process is still stopping, it starts after the stop. A failure shows in the process state.
-			_ = m.StartNeeded(ctx)
+			_ = m.StartAsDependency(ctx)
 			m.pendingStart.Store(nil)
 		}
 	}

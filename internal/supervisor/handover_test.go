@@ -49,7 +49,7 @@ func TestUpgradeAmidStarts(t *testing.T) {
 			if _, err := w.StopGroup(ctx, "g", true); err != nil {
 				return err
 			}
-			w.spawner.spawned = w.Yield
+			w.spawner.spawned = w.DeferStarts
 			return w.SetDisabled(ctx, "p", false)
 		}, strings.Replace(all, "g:job EXITED", "g:job STOPPED", 1)},
 	} {
@@ -63,7 +63,7 @@ func TestUpgradeAmidStarts(t *testing.T) {
 					t.Fatal(err)
 				}
 				if c.name != "a program is enabled" {
-					w.spawner.spawned = w.Yield
+					w.spawner.spawned = w.DeferStarts
 				}
 				if err := c.change(caller.With(t.Context(), caller.Caller{User: "alice"}), w); err != nil {
 					t.Fatal(err)
@@ -99,7 +99,7 @@ func TestUpgradeAmidRestart(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * time.Second)
-		w.Yield()
+		w.DeferStarts()
 		w.upgrade(func() {})
 		done()
 		w.Start()
@@ -129,7 +129,7 @@ func TestUpgradeAmidOverlappingRestarts(t *testing.T) {
 			}
 		}
 		finishFirst()
-		w.Yield()
+		w.DeferStarts()
 		w.upgrade(func() {})
 		w.Start()
 		time.Sleep(2 * time.Second)
@@ -148,7 +148,7 @@ func TestRestartTakesOverAutostart(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		expectText(t, "states before the upgrade", w.states(), "a RUNNING, b STOPPED")
 		w.spawner.spawned = nil
-		w.Yield()
+		w.DeferStarts()
 		w.upgrade(func() {})
 		w.Start()
 		time.Sleep(2 * time.Second)
@@ -173,7 +173,7 @@ func TestUpgradeAmidRestartOfJob(t *testing.T) {
 		if err := w.StopProcess(ctx, ns("job"), false); err != nil {
 			t.Fatal(err)
 		}
-		w.Yield()
+		w.DeferStarts()
 		w.upgrade(func() {})
 		done()
 		w.Start()

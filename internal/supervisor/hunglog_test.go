@@ -115,20 +115,20 @@ func TestRestartWaitsForHungLog(t *testing.T) {
 
 func TestHungLogIsReported(t *testing.T) {
 	withHungLog(t, func(t *testing.T, w *world, thaw func() string) {
-		if got := w.Silent(t.Context()); !slices.Equal(got, []process.Namespec{ns("web")}) {
+		if got := w.UnresponsiveProcesses(t.Context()); !slices.Equal(got, []process.Namespec{ns("web")}) {
 			t.Errorf("doctor names %v, want web", got)
 		}
 		for name, err := range map[string]error{
 			"upgrade": w.CheckLogs(t.Context()),
 			"clear":   w.ClearLogs(t.Context(), ns("web")),
-			"reopen":  w.current.Load().all()[0].ReopenLogs(child.WithPatience(t.Context(), time.Second)),
+			"reopen":  w.current.Load().all()[0].ReopenLogs(child.WithBusyTimeout(t.Context(), time.Second)),
 		} {
-			if !errors.Is(err, child.ErrSilent) {
+			if !errors.Is(err, child.ErrUnresponsive) {
 				t.Errorf("%s: got %v, want ErrSilent", name, err)
 			}
 		}
 		expectText(t, "the log after a clear that has failed", thaw(), "first")
-		if got := w.Silent(t.Context()); len(got) > 0 {
+		if got := w.UnresponsiveProcesses(t.Context()); len(got) > 0 {
 			t.Errorf("doctor still names %v", got)
 		}
 	})

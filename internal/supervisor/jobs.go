@@ -25,7 +25,7 @@ type Job struct {
 }
 
 // JobStore persists the state of scheduled processes.
-type JobMemory interface {
+type JobStore interface {
 	LoadJobs() Jobs
 	SaveJobs(Jobs)
 }
@@ -36,7 +36,7 @@ const saveInterval = time.Second
 
 // jobs tracks the state of the active scheduled processes. If store is nil, the state is not persisted.
 type jobs struct {
-	store JobMemory
+	store JobStore
 
 	mu     sync.Mutex
 	byName map[string]Job
@@ -47,7 +47,7 @@ type jobs struct {
 	writing lock
 }
 
-func loadJobs(memory JobMemory) *jobs {
+func loadJobs(memory JobStore) *jobs {
 	j := &jobs{store: memory, writing: newLock(), byName: map[string]Job{}}
 	if memory != nil {
 		maps.Copy(j.byName, memory.LoadJobs().Jobs)
@@ -198,7 +198,7 @@ func (s *Supervisor) storedNextRun(m *proc) (due time.Time, holds bool) {
 func (s *Supervisor) handleClockChange() {
 	for _, m := range s.current.Load().lexical() {
 		if m.spec.Schedule != "" {
-			m.LookAtClock()
+			m.CheckClock()
 		}
 	}
 }

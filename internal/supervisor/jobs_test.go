@@ -74,7 +74,7 @@ func TestStopBetweenRuns(t *testing.T) {
 
 // TestJobStartsWhatItNeeds checks that a scheduled run starts the job's dependencies, as a manual start does.
 func TestJobStartsWhatItNeeds(t *testing.T) {
-	needs := func(s *process.Spec) { s.Needs = []process.Need{{Name: "db"}} }
+	needs := func(s *process.Spec) { s.Dependencies = []process.Dependency{{Name: "db"}} }
 	inWorld(t, []config.Group{program("db", "run", manual), job("a", "exit 0 1", "@every 10s", needs)},
 		func(t *testing.T, w *world) {
 			w.Start()
@@ -86,7 +86,7 @@ func TestJobStartsWhatItNeeds(t *testing.T) {
 // TestStartAllBeginsSchedules checks that StartAll resumes a stopped schedule, even while the job runs as a
 // dependency.
 func TestStartAllBeginsSchedules(t *testing.T) {
-	needs := func(s *process.Spec) { s.Needs, s.Autostart = []process.Need{{Name: "a"}}, false }
+	needs := func(s *process.Spec) { s.Dependencies, s.Autostart = []process.Dependency{{Name: "a"}}, false }
 	inWorld(t, []config.Group{job("a", "exit 0 5", "@every 10s"), program("web", "run", needs)},
 		func(t *testing.T, w *world) {
 			w.Start()
@@ -147,7 +147,7 @@ func TestJobsOfTheNextDaemon(t *testing.T) {
 				job("other", "exit 0 1", "@every 50m")}
 			deps := func(d *Deps) {
 				if d.Jobs = memory; c.wishes {
-					d.Wishes = wishes
+					d.Desired = wishes
 				}
 			}
 			inWorldOf(t, &config.Config{Groups: groups}, deps, func(t *testing.T, w *world) {

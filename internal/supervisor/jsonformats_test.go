@@ -8,6 +8,6 @@ import (
 
 func TestJSONFormats(t *testing.T) {
 	formattest.Check[Jobs](t, "jobs")
-	formattest.Check[Wishes](t, "wishes")
+	formattest.Check[DesiredState](t, "wishes")
 	formattest.Check[Saved](t, "handover")
 }

@@ -26,14 +26,14 @@ type orphan struct {
 }
 
 // SavedOrphan is the state of an orphan during an in-place upgrade.
-type SavedStray struct {
+type SavedOrphan struct {
 	Spec  *process.Spec `json:"spec"`
 	Actor child.Saved   `json:"actor"`
 }
 
 // loadLeftovers copies the list of children that a killed daemon left running, and logs a warning for each.
 func (s *Supervisor) loadLeftovers() {
-	s.leftovers = slices.Clone(s.deps.Left)
+	s.leftovers = slices.Clone(s.deps.Leftovers)
 	for _, c := range s.leftovers {
 		what := ""
 		if c.Hook != "" {
@@ -61,11 +61,11 @@ func (s *Supervisor) adoptLeftover(spec, running *process.Spec) (*child.Saved, f
 	desired, isRecorded := s.lookupDesired(spec)
 	keep := s.daemon.Leftovers == config.KeepLeftovers && !c.Listener && c.Section == config.Fingerprint(spec) &&
 		(desired.Run || !isRecorded)
-	saved := child.TakeUp(c, running, keep, s.startsWithDaemon(spec) && !s.disabled[spec.Program])
+	saved := child.AdoptLeftover(c, running, keep, s.startsWithDaemon(spec) && !s.disabled[spec.Program])
 	saved.Memory.Disabled = s.disabled[spec.Program]
 	for _, other := range s.leftovers {
 		if isRun(other) {
-			saved.AddLeftRun(other)
+			saved.AddLeftoverRun(other)
 		}
 	}
 	s.leftovers = slices.DeleteFunc(s.leftovers, isRun)
@@ -88,7 +88,7 @@ func (s *Supervisor) adoptFastCGISocket(socket *sharedSocket, specs []*process.S
 		}
 		socket.users++
 		if socket.file == nil && c.Socket == specs[0].FastCGI {
-			socket.file = child.TakeUpSocket(s.deps.Spawner, c)
+			socket.file = child.RecoverFastCGISocket(s.deps.Spawner, c)
 		}
 	}
 	return socket.users > 0
@@ -98,7 +98,7 @@ func (s *Supervisor) adoptFastCGISocket(socket *sharedSocket, specs []*process.S
 func (s *Supervisor) adoptOrphans() error {
 	for _, c := range s.leftovers {
 		spec := &process.Spec{Group: c.Group, Name: c.Name, Program: c.Program, Directory: c.Dir, UID: c.UID, Umask: -1}
-		if err := s.addOrphan(SavedStray{Spec: spec, Actor: *child.TakeUp(c, spec, false, false)}); err != nil {
+		if err := s.addOrphan(SavedOrphan{Spec: spec, Actor: *child.AdoptLeftover(c, spec, false, false)}); err != nil {
 			return err
 		}
 	}
@@ -106,7 +106,7 @@ func (s *Supervisor) adoptOrphans() error {
 	return nil
 }
 
-func (s *Supervisor) addOrphan(saved SavedStray) error {
+func (s *Supervisor) addOrphan(saved SavedOrphan) error {
 	shared := &child.Shared{
 		Spawner:   s.deps.Spawner,
 		Logger:    s.deps.Log.Logger,
@@ -122,20 +122,20 @@ func (s *Supervisor) addOrphan(saved SavedStray) error {
 	return nil
 }
 
-func (a *orphan) freeze(ctx context.Context) (SavedStray, error) {
+func (a *orphan) freeze(ctx context.Context) (SavedOrphan, error) {
 	saved, err := a.Freeze(ctx)
-	return SavedStray{Spec: a.spec, Actor: saved}, err
+	return SavedOrphan{Spec: a.spec, Actor: saved}, err
 }
 
 // stopLeftovers begins to stop all leftover children that are not kept, without waiting for them.
 func (s *Supervisor) stopLeftovers(all []*proc) {
 	for _, m := range all {
 		if info := m.Info(); info.Left && info.State == process.Stopping {
-			m.UsersStopped()
+			m.DependentsStopped()
 		}
 	}
 	for _, a := range s.orphans {
-		a.UsersStopped()
+		a.DependentsStopped()
 	}
 }
 

@@ -46,7 +46,7 @@ func (s *Supervisor) Start() {
 			s.publish(ev)
 			s.deps.Worker.Beat()
 			logs.rotate(time.Now(), s.current.Load().lexical())
-			if clock.Set(time.Now()) != 0 {
+			if clock.DetectJump(time.Now()) != 0 {
 				s.handleClockChange()
 			}
 		})
@@ -81,7 +81,7 @@ func (s *Supervisor) autostart(list []*proc) {
 }
 
 func (s *Supervisor) startMatching(list []*proc, wanted func(*proc) bool) {
-	ctx := caller.Because(s.work, caller.ReasonOther, process.Autostarted)
+	ctx := caller.WithReason(s.work, caller.ReasonOther, process.Autostarted)
 	d := newPendingStart(ctx)
 	// All starts are marked as pending first, because the loop below can take long. A stop request then cancels
 	// a pending start, and an in-place upgrade passes it to the new binary.
@@ -150,7 +150,7 @@ func (s *Supervisor) End(ctx context.Context, to State) bool {
 		if s.state.CompareAndSwap(int32(now), int32(to)) {
 			if now == Running {
 				by := caller.From(ctx)
-				s.endedBy = caller.Caller{User: by.User, Address: by.Address, Door: by.Door}
+				s.endedBy = caller.Caller{User: by.User, Address: by.Address, API: by.API}
 				s.deps.Worker.Set(heartbeat.Terminating)
 				close(s.ending)
 			}
@@ -184,7 +184,7 @@ func (s *Supervisor) Shutdown(ctx context.Context) error {
 		return nil
 	}
 	// Before Start, only the children of a killed daemon can be running. They are left for the next daemon.
-	if !s.started.Load() && len(s.deps.Left) > 0 {
+	if !s.started.Load() && len(s.deps.Leftovers) > 0 {
 		defer s.mu.Unlock()
 		s.closeAll()
 		return nil
@@ -325,7 +325,7 @@ func drainPools(ctx context.Context, list []*group) {
 
 // stopTogether sends a stop to each process in list, dependents first, and then waits for all of them.
 func (s *Supervisor) stopTogether(ctx context.Context, list []*proc) error {
-	stopCtx := child.WithPatience(ctx, actorTimeout)
+	stopCtx := child.WithBusyTimeout(ctx, actorTimeout)
 	for _, m := range s.dependentsFirst(list) {
 		if m.bypassed.Load() {
 			continue
@@ -341,7 +341,7 @@ func (s *Supervisor) stopTogether(ctx context.Context, list []*proc) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if errors.Is(stopErr, child.ErrSilent) {
+		if errors.Is(stopErr, child.ErrUnresponsive) {
 			s.stopBypassingActor(ctx, m)
 		}
 	}
@@ -363,7 +363,7 @@ func (s *Supervisor) awaitStop(ctx context.Context, m *proc) error {
 			return cmp.Or(ctx.Err(), err)
 		}
 		// If the actor still responds, the process is merely slow to stop, and the wait continues.
-		if len(callAll(ctx, []*proc{m}, (*proc).Answers)) > 0 && ctx.Err() == nil {
+		if len(callAll(ctx, []*proc{m}, (*proc).Ping)) > 0 && ctx.Err() == nil {
 			s.stopBypassingActor(ctx, m)
 		}
 	}
@@ -375,7 +375,7 @@ func (s *Supervisor) awaitStop(ctx context.Context, m *proc) error {
 func (s *Supervisor) stopBypassingActor(ctx context.Context, m *proc) {
 	if !m.bypassed.Swap(true) {
 		s.deps.Log.Warn((&unresponsiveError{proc: m, err: nil}).Error() + "; stopping it anyway")
-		s.bypassStops.Go(func() { _ = m.StopAside(ctx) }) // The call fails only if ctx ends.
+		s.bypassStops.Go(func() { _ = m.StopDirectly(ctx) }) // The call fails only if ctx ends.
 	}
 }
 

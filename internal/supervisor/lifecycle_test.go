@@ -127,10 +127,10 @@ func TestNothingStartsDuringShutdown(t *testing.T) {
 		if !errors.Is(err, process.ErrHeld) {
 			t.Errorf("a start during the shutdown: %v", err)
 		}
-		if err := w.AddGroup(t.Context(), "slow"); !errors.Is(err, ErrEnding) {
+		if err := w.AddGroup(t.Context(), "slow"); !errors.Is(err, ErrShuttingDown) {
 			t.Errorf("a group was added during the shutdown: %v", err)
 		}
-		if err := w.RemoveGroup(t.Context(), "manual"); !errors.Is(err, ErrEnding) {
+		if err := w.RemoveGroup(t.Context(), "manual"); !errors.Is(err, ErrShuttingDown) {
 			t.Errorf("a group was removed during the shutdown: %v", err)
 		}
 		if err := <-done; err != nil {
@@ -231,7 +231,7 @@ func TestNoChangesOnceItEnds(t *testing.T) {
 			"RemoveGroup": w.RemoveGroup(t.Context(), "p"),
 			"SetNumprocs": numprocs,
 		} {
-			if !errors.Is(err, ErrEnding) {
+			if !errors.Is(err, ErrShuttingDown) {
 				t.Errorf("%s: %v", what, err)
 			}
 		}
@@ -292,12 +292,12 @@ func TestWorker(t *testing.T) {
 		expectText(t, "before", status().String(), "added")
 		world.Start()
 		expectText(t, "started", status().String(), "initialized")
-		if at := w.Turned(); !at.IsZero() {
+		if at := w.LastBeat(); !at.IsZero() {
 			t.Errorf("it has turned at %v, before the first tick", at)
 		}
 		time.Sleep(time.Minute + 2*time.Second)
 		synctest.Wait()
-		if age := time.Since(w.Turned()); age != 2*time.Second {
+		if age := time.Since(w.LastBeat()); age != 2*time.Second {
 			t.Errorf("it has turned %v ago, want 2s", age)
 		}
 		world.End(t.Context(), Restarting)

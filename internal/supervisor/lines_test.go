@@ -120,7 +120,7 @@ func TestHurriedLog(t *testing.T) {
 		var log ActivityLog
 		g := &gate{open: make(chan struct{})}
 		w := log.addOutput(g, nil, file)
-		log.Hurry()
+		log.SetAsync()
 		var logged atomic.Int32
 		go func() {
 			for range 2 * lineQueueSize {

@@ -20,7 +20,7 @@ const listTimeout = time.Minute
 // StopTime returns how long the slowest of these processes may take to stop.
 func StopTime(list []Process) (longest time.Duration) {
 	for _, p := range list {
-		longest = max(longest, p.Spec.StopTime())
+		longest = max(longest, p.Spec.StopTimeout())
 	}
 	return longest
 }
@@ -31,7 +31,7 @@ func StopTime(list []Process) (longest time.Duration) {
 func (s *Supervisor) StartList(ctx context.Context, list []Process) error {
 	longest := time.Duration(0)
 	for _, p := range list {
-		longest = max(longest, p.Spec.StartTime())
+		longest = max(longest, p.Spec.StartTimeout())
 	}
 	ctx, cancel := context.WithTimeout(ctx, longest+listTimeout)
 	defer cancel()
@@ -75,7 +75,7 @@ func (s *Supervisor) StartList(ctx context.Context, list []Process) error {
 // describeStartFailure returns a message that explains why a process did not reach RUNNING.
 func describeStartFailure(i process.Info) string {
 	if i.Culprit != "" {
-		return (&WaitsError{Missing: i.Waiting, Names: i.Awaited, Culprit: i.Culprit}).Error()
+		return (&DependencyError{Missing: i.Waiting, Names: i.Awaited, BlockedBy: i.Culprit}).Error()
 	}
 	return strings.TrimSuffix(cmp.Or(i.SpawnErr, "it is "+i.State.String())+", "+i.How, ", ")
 }

@@ -119,7 +119,7 @@ func (a *ActivityLog) addOutput(w io.Writer, closer io.Closer, info fs.FileInfo)
 
 // SetAsync lets logging calls return before their lines are in the files. It speeds up the shutdown, which logs
 // a line for each program.
-func (a *ActivityLog) Hurry() {
+func (a *ActivityLog) SetAsync() {
 	for _, q := range a.syncQueues {
 		q.isAsync.Store(true)
 	}

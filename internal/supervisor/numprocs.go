@@ -53,7 +53,7 @@ func (s *Supervisor) setNumprocs(
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.State() != Running {
-		return nil, nil, ErrEnding
+		return nil, nil, ErrShuttingDown
 	}
 	if !slices.Contains(s.Programs(), program) {
 		return nil, nil, ErrBadName
@@ -166,7 +166,7 @@ func isAwaitingStart(i process.Info) bool {
 // cancelStartAttempts stops a process on hold that is still waiting to start.
 func cancelStartAttempts(ctx context.Context, m *proc) {
 	if isAwaitingStart(m.Info()) {
-		_ = m.Stop(caller.Updating(ctx), false) // An error means that the process has already stopped.
+		_ = m.Stop(caller.WithUpdateReason(ctx), false) // An error means that the process has already stopped.
 	}
 }
 
@@ -180,7 +180,7 @@ func (s *Supervisor) removeStopped(m *proc) {
 		}); err != nil {
 			return
 		}
-		if m.Answers(s.work) != nil || s.removeObsolete(m) {
+		if m.Ping(s.work) != nil || s.removeObsolete(m) {
 			return
 		}
 	}

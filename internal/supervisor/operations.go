@@ -24,8 +24,8 @@ type waitFunc func(context.Context) error
 // begin runs the operation on m. It returns an *unresponsiveError if the actor does not respond within
 // actorTimeout.
 func (op operation) begin(ctx context.Context, m *proc) (waitFunc, error) {
-	finish, err := op(child.WithPatience(context.WithoutCancel(ctx), actorTimeout), m)
-	if errors.Is(err, child.ErrSilent) {
+	finish, err := op(child.WithBusyTimeout(context.WithoutCancel(ctx), actorTimeout), m)
+	if errors.Is(err, child.ErrUnresponsive) {
 		err = &unresponsiveError{proc: m, err: err}
 	}
 	return finish, err
@@ -185,7 +185,7 @@ func applyToMany(
 	var rests []waitFunc
 	var done []*proc
 	for _, m := range list {
-		if !caller.From(ctx).May(m.spec.Namespec().String()) {
+		if !caller.From(ctx).MayAccess(m.spec.Namespec().String()) {
 			continue
 		}
 		if !wanted(m) {
@@ -286,7 +286,7 @@ func (s *Supervisor) start(ctx context.Context, m *proc) (waitFunc, error) {
 		s.startDependencies(ctx, m)
 	}
 	watch, err := m.StartWatched(ctx)
-	if errors.Is(err, child.ErrSilent) {
+	if errors.Is(err, child.ErrUnresponsive) {
 		// The error is wrapped because clients of Supervisor know no other error for a failed start.
 		err = fmt.Errorf("%w: %w", ErrAbnormalTermination, err)
 	}
@@ -307,7 +307,7 @@ func (s *Supervisor) awaitStart(ctx context.Context, m *proc, watch *child.Watch
 		again = i.Again
 		return begun && (i.State != process.Starting || i.Culprit != "")
 	}
-	if len(m.spec.Needs) == 0 {
+	if len(m.spec.Dependencies) == 0 {
 		return watch.Until(ctx, isOver)
 	}
 	for {
@@ -341,7 +341,7 @@ func (s *Supervisor) startWaiter(m *proc, watch *child.Watch) waitFunc {
 		case info.State == process.Running:
 			return nil
 		case info.Culprit != "":
-			return &WaitsError{Missing: info.Waiting, Names: info.Awaited, Culprit: info.Culprit}
+			return &DependencyError{Missing: info.Waiting, Names: info.Awaited, BlockedBy: info.Culprit}
 		case info.SpawnErr != "":
 			return child.StartError(info)
 		}

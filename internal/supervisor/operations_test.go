@@ -267,7 +267,7 @@ func TestGroupOperations(t *testing.T) {
 // TestManyWithCare checks that a group start also reports processes started as dependencies, and that a group
 // stop cancels pending restarts without reporting them.
 func TestManyWithCare(t *testing.T) {
-	onDB := func(s *process.Spec) { s.Needs = []process.Need{{Name: "db"}} }
+	onDB := func(s *process.Spec) { s.Dependencies = []process.Dependency{{Name: "db"}} }
 	again := func(s *process.Spec) {
 		s.RestartDelay, s.RestartDelayMax, s.RetryFatal = time.Minute, time.Minute, time.Minute
 	}
@@ -298,7 +298,7 @@ func TestManyWithCare(t *testing.T) {
 
 // TestNeededIsBroughtBack checks that a dependency is started regardless of its previous state.
 func TestNeededIsBroughtBack(t *testing.T) {
-	onDB := func(s *process.Spec) { s.Needs = []process.Need{{Name: "db"}} }
+	onDB := func(s *process.Spec) { s.Dependencies = []process.Dependency{{Name: "db"}} }
 	inWorld(t, []config.Group{program("db", "linger 5", manual), program("web", "run", manual, onDB)},
 		func(t *testing.T, w *world) {
 			_ = w.StartProcess(t.Context(), ns("db"), true)
@@ -318,7 +318,7 @@ func TestNeededIsBroughtBack(t *testing.T) {
 // TestCulpritIsNamed checks that the error of a start names the direct or indirect dependency that failed.
 func TestCulpritIsNamed(t *testing.T) {
 	needs := func(name string) func(*process.Spec) {
-		return func(s *process.Spec) { s.Needs = []process.Need{{Name: name}} }
+		return func(s *process.Spec) { s.Dependencies = []process.Dependency{{Name: name}} }
 	}
 	groups := []config.Group{program("web", "run", manual, needs("db")), program("db", "run", manual, needs("disk")),
 		program("disk", "exit 1 0.1", manual, retries(0))}
@@ -487,7 +487,7 @@ func TestStopTellsWhetherAStartFollows(t *testing.T) {
 		}
 	}
 	listen := func(d *Deps) {
-		d.Waits, d.Notify = tell, func(ev event.Event) {
+		d.WaitChanged, d.Notify = tell, func(ev event.Event) {
 			if c, ok := ev.(event.StateChanged); ok {
 				tell(c.Info, nil)
 			}

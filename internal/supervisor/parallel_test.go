@@ -116,7 +116,9 @@ func TestRunsThatEndDuringUpgradeAreReported(t *testing.T) {
 }
 
 func TestParallelRunNeedsItsDependencies(t *testing.T) {
-	allow := func(s *process.Spec) { s.Overlap, s.Needs = process.OverlapAllow, []process.Need{{Name: "db"}} }
+	allow := func(s *process.Spec) {
+		s.Overlap, s.Dependencies = process.OverlapAllow, []process.Dependency{{Name: "db"}}
+	}
 	inWorld(t, []config.Group{program("db", "run"), job("a", "run", "@every 10s", allow)},
 		func(t *testing.T, w *world) {
 			w.Start()

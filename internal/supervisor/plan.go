@@ -31,7 +31,7 @@ const (
 // Plan is a dry run: it returns the steps of an update to cfg, in order, without changing anything. It fails if
 // any group of cfg is invalid.
 func (s *Supervisor) Plan(cfg *config.Config) ([]Planned, error) {
-	if err := cfg.Mistakes(); err != nil {
+	if err := cfg.BrokenError(); err != nil {
 		return nil, err
 	}
 	return s.PlanGroups(cfg, func(string) bool { return true })
@@ -64,7 +64,7 @@ func (u *update) planProcess(name string) Planned {
 	m, err := u.current.Load().find(p.Namespec)
 	p.Running = err == nil && m.Info().State.IsRunning()
 	p.Starts = spec != nil && (spec.Autostart ||
-		p.Running && u.deps.Elsewhere != nil && u.deps.Elsewhere.Managed(u.name))
+		p.Running && u.deps.Remote != nil && u.deps.Remote.Managed(u.name))
 	switch {
 	case err != nil:
 		return p
@@ -77,6 +77,6 @@ func (u *update) planProcess(name string) Planned {
 		p.Action = ChangeAction
 	}
 	before := u.current.Load().named(u.name).config
-	p.Options, p.Values = config.Options(before, *u.target, name), config.ChangedValues(before, *u.target, name)
+	p.Options, p.Values = config.ChangedOptions(before, *u.target, name), config.ChangedValues(before, *u.target, name)
 	return p
 }

@@ -99,21 +99,21 @@ func (s *Supervisor) newProc(g *group, spec *process.Spec, saved *SavedProcess) 
 			m.pendingStart.Store(&pendingStart{cause: *saved.Due})
 		}
 	}
-	if len(spec.Needs) > 0 && !s.hasDependencies() {
+	if len(spec.Dependencies) > 0 && !s.hasDependencies() {
 		close(s.dependenciesSeen)
 	}
 	// The callbacks below must not capture g, because that value is about to be replaced.
 	listeners := g.pool
 	cfg := child.Config{
 		Shared: s.shared, Spec: activeSpec, Saved: state, Socket: g.socket,
-		Sockets:    s.sockets.hold(spec, left, s.deps.Sandbox, s.deps.Log.Logger),
-		Notify:     func(c process.Change) { s.handleStateChange(listeners, m, c) },
-		Health:     func(i process.Info) { s.notify(event.HealthChanged{Info: i, Spec: m.spec}) },
-		RunChanged: func(c process.RunChanged) { s.notify(event.RunChanged{RunChanged: c, Spec: m.spec}) },
-		Hooks:      s.hooks(listeners, m),
-		Needs:      func() process.NeedsChecked { return s.checkNeeds(m) },
-		Shown:      func(before, now process.Info) { s.handleInfoChange(m, before, now) },
-		StartNeeds: func() { s.startDependencies(s.work, m) },
+		Sockets:           s.sockets.hold(spec, left, s.deps.Sandbox, s.deps.Log.Logger),
+		Notify:            func(c process.Change) { s.handleStateChange(listeners, m, c) },
+		Health:            func(i process.Info) { s.notify(event.HealthChanged{Info: i, Spec: m.spec}) },
+		RunChanged:        func(c process.RunChanged) { s.notify(event.RunChanged{RunChanged: c, Spec: m.spec}) },
+		Hooks:             s.hooks(listeners, m),
+		CheckDependencies: func() process.NeedsChecked { return s.checkNeeds(m) },
+		Published:         func(before, now process.Info) { s.handleInfoChange(m, before, now) },
+		StartDependencies: func() { s.startDependencies(s.work, m) },
 	}
 	if old, replaces := s.predecessors.Load(spec.Namespec()); replaces {
 		cfg.StartExpected = old.(*proc).Info().Again
@@ -171,7 +171,7 @@ func (m *proc) encodeWatchedFiles() []byte {
 }
 
 func (m *proc) handleFileChange(path string) {
-	if sig := m.spec.ChangeSig; sig != 0 {
+	if sig := m.spec.ChangeSignal; sig != 0 {
 		m.SignalSoon(sig, path+" has changed")
 	} else {
 		m.RestartSoon(caller.ReasonRestart, path+" has changed")

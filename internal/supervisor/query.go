@@ -39,7 +39,7 @@ func Infos[T any](s *Supervisor, f func(*process.Info) T) []T {
 	list := s.current.Load().lexical()
 	all := make([]T, len(list))
 	for i, m := range list {
-		m.Look(func(info *process.Info) { all[i] = f(info) })
+		m.ReadInfo(func(info *process.Info) { all[i] = f(info) })
 	}
 	return all
 }
@@ -124,7 +124,7 @@ func (s *Supervisor) CheckResults(ns process.Namespec) ([]child.CheckResult, err
 }
 
 // LogProblem returns the reason why output of a process cannot be written to its log, or "" if logging works.
-func (s *Supervisor) Lost(ns process.Namespec) string {
+func (s *Supervisor) LogProblem(ns process.Namespec) string {
 	m, err := s.current.Load().find(ns)
 	if err != nil {
 		return ""

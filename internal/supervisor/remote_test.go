@@ -23,8 +23,8 @@ func (e *elsewhere) Status(process.Namespec) (dependency.Status, bool) {
 	return dependency.Status{}, false
 }
 
-func (e *elsewhere) Add(missing *dependency.Missing, need process.Need) bool {
-	if !need.Means("pay", ns("shop:pay")) {
+func (e *elsewhere) Add(missing *dependency.Missing, need process.Dependency) bool {
+	if !need.Matches("pay", ns("shop:pay")) {
 		return false
 	}
 	missing.Add("shop:pay", need.Exited, e.status())
@@ -34,7 +34,7 @@ func (e *elsewhere) Add(missing *dependency.Missing, need process.Need) bool {
 // TestGroupOnSeveralNodes checks that a dependency on a group covers both its local and its remote processes.
 func TestGroupOnSeveralNodes(t *testing.T) {
 	needing := func(name string, restartWith bool) func(*process.Spec) {
-		return func(s *process.Spec) { s.Needs = []process.Need{{Name: name, Along: restartWith}} }
+		return func(s *process.Spec) { s.Dependencies = []process.Dependency{{Name: name, RestartWith: restartWith}} }
 	}
 	cfg := &config.Config{Groups: []config.Group{
 		groupOf("shop", 999, member1("cart", "run")),
@@ -44,7 +44,7 @@ func TestGroupOnSeveralNodes(t *testing.T) {
 	}}
 	var other elsewhere
 	other.pay.Store(int64(process.Starting))
-	inWorldOf(t, cfg, func(d *Deps) { d.Elsewhere = &other }, func(t *testing.T, w *world) {
+	inWorldOf(t, cfg, func(d *Deps) { d.Remote = &other }, func(t *testing.T, w *world) {
 		w.Start()
 		time.Sleep(5 * time.Second)
 		expectText(t, "while shop:pay starts", w.states(),

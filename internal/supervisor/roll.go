@@ -88,10 +88,10 @@ func sortNamesByDependency(names []string, specs map[string][]*process.Spec) (so
 		}
 		seen[name] = true
 		for _, spec := range specs[name] {
-			for _, need := range spec.Needs {
+			for _, need := range spec.Dependencies {
 				for _, other := range names {
 					if slices.ContainsFunc(specs[other], func(s *process.Spec) bool {
-						return need.Means(s.Program, s.Namespec())
+						return need.Matches(s.Program, s.Namespec())
 					}) {
 						visit(other)
 					}

@@ -19,11 +19,11 @@ import (
 // new binary.
 type Saved struct {
 	// Loaded is the most recently read configuration, from which later groups are created.
-	Loaded   config.Saved `json:"loaded"`
-	Disabled []string     `json:"disabled,omitempty"`
-	Groups   []SavedGroup `json:"groups"` // Groups is in order of activation.
-	Strays   []SavedStray `json:"strays,omitempty"`
-	Sockets  []SavedHeld  `json:"sockets,omitempty"`
+	Loaded   config.Saved      `json:"loaded"`
+	Disabled []string          `json:"disabled,omitempty"`
+	Groups   []SavedGroup      `json:"groups"` // Groups is in order of activation.
+	Strays   []SavedOrphan     `json:"strays,omitempty"`
+	Sockets  []SavedHeldSocket `json:"sockets,omitempty"`
 	// Syslog holds the messages that have not yet been sent to remote syslog servers.
 	Syslog map[string][][]byte `json:"syslog,omitempty"`
 
@@ -168,7 +168,7 @@ func (s *Saved) KeepOpen() error {
 	sockets := slices.Clone(s.Sockets)
 	for _, g := range s.Groups {
 		if g.Socket != nil {
-			sockets = append(sockets, SavedHeld{SavedSocket: *g.Socket})
+			sockets = append(sockets, SavedHeldSocket{SavedSocket: *g.Socket})
 		}
 	}
 	failed := []error{child.KeepOpen(all)}

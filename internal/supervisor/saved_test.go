@@ -94,7 +94,7 @@ func TestKeptChildBeforeStart(t *testing.T) {
 	cfg := &config.Config{Groups: groups, Supervisord: config.Supervisord{Leftovers: config.KeepLeftovers}}
 	left := leftover.Child{Group: "web", Name: "web", PID: firstPID, Section: config.Fingerprint(groups[0].Specs[0])}
 	inWorldOf(t, cfg, func(d *Deps) {
-		d.Left, d.Disabled = []leftover.Child{left}, []string{"web"}
+		d.Leftovers, d.Disabled = []leftover.Child{left}, []string{"web"}
 		d.Spawner.(*fakeSpawner).children = []*fakeChild{{gone: true, status: process.Unwatched}}
 	}, func(t *testing.T, w *world) {
 		expect(t, "events before the start", w.events(), []string{"GROUP_ADDED web", "GROUP_ADDED ears"})

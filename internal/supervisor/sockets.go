@@ -29,7 +29,7 @@ func NewSockets() *Sockets { return &Sockets{open: map[string]*sharedSocket{}} }
 // hold registers and returns the sockets of a process. New sockets are opened later, by openAll or by the first
 // start, because a process that is being removed may still use the port. If left is true, a child of a killed
 // daemon already has the sockets and is counted as a user.
-func (s *Sockets) hold(spec *process.Spec, left bool, keeper *sandbox.Keeper, log *slog.Logger) (all []child.Socket) {
+func (s *Sockets) hold(spec *process.Spec, left bool, keeper *sandbox.Manager, log *slog.Logger) (all []child.Socket) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, socket := range spec.Sockets {
@@ -148,23 +148,24 @@ func (s *sharedSocket) recordFile() {
 }
 
 // SavedHeldSocket is the state of a member of Sockets during an in-place upgrade.
-type SavedHeld struct {
+type SavedHeldSocket struct {
 	Config process.Socket `json:"config"`
 	SavedSocket
 }
 
-func (s *Sockets) freeze() (saved []SavedHeld, failed error) {
+func (s *Sockets) freeze() (saved []SavedHeldSocket, failed error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, one := range s.open {
 		socket, err := one.freeze()
-		saved, failed = append(saved, SavedHeld{Config: one.config, SavedSocket: socket}), errors.Join(failed, err)
+		saved, failed = append(saved, SavedHeldSocket{Config: one.config, SavedSocket: socket}), errors.Join(failed,
+			err)
 	}
 	clear(s.open)
 	return saved, failed
 }
 
-func (s *Sockets) restore(saved []SavedHeld, log *slog.Logger) {
+func (s *Sockets) restore(saved []SavedHeldSocket, log *slog.Logger) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, socket := range saved {
@@ -185,7 +186,7 @@ func (s *Sockets) adoptLeftovers(spawner child.Spawner, left []leftover.Child, l
 			if s.open[url] != nil {
 				continue
 			}
-			if file := child.TakeUpHeld(spawner, c, url); file != nil {
+			if file := child.RecoverSocket(spawner, c, url); file != nil {
 				log.Info("Taking up socket " + url)
 				s.open[url] = &sharedSocket{config: process.Socket{URL: url}, log: log, held: true, file: file}
 			}

@@ -10,7 +10,9 @@ import (
 )
 
 func needing(name string, restartWith bool) func(*process.Spec) {
-	return func(s *process.Spec) { s.Needs = append(s.Needs, process.Need{Name: name, Along: restartWith}) }
+	return func(s *process.Spec) {
+		s.Dependencies = append(s.Dependencies, process.Dependency{Name: name, RestartWith: restartWith})
+	}
 }
 
 // Dependents that exit at the first signal must neither restart too early nor leave the stop of their

@@ -30,8 +30,8 @@ import (
 
 // Deps holds the dependencies of a Supervisor. Spawner, Log and Bus are required.
 type Deps struct {
-	Leases  child.Leases    // Leases is nil if the node is not in a cluster.
-	Sandbox *sandbox.Keeper // Sandbox is required only for sandboxed programs.
+	Leases  child.Leases     // Leases is nil if the node is not in a cluster.
+	Sandbox *sandbox.Manager // Sandbox is required only for sandboxed programs.
 	Spawner child.Spawner
 	Log     *ActivityLog
 	Bus     *event.Bus
@@ -44,10 +44,10 @@ type Deps struct {
 	Crashed func(child.Crash)
 	// WaitChanged is called when the next run of a process changes, or the reason why its start is waiting. The
 	// restrictions of Notify apply.
-	Waits func(process.Info, *process.Spec)
+	WaitChanged func(process.Info, *process.Spec)
 	// Remote provides the states of processes on other nodes, and is nil without a cluster. Its methods read
 	// only published snapshots.
-	Elsewhere Elsewhere
+	Remote RemoteStates
 	// Reload reads the configuration again for Reread. The result may omit invalid groups if it lists them in
 	// Broken.
 	Reload func() (*config.Config, error)
@@ -74,19 +74,19 @@ type Deps struct {
 	Disabled []string
 
 	// Leftovers are the children that a killed daemon left running.
-	Left []leftover.Child
+	Leftovers []leftover.Child
 	// Records, if not nil, persists the children and IP addresses of this daemon, in case it is killed.
 	Records *leftover.File
 	// Desired persists the starts and stops that users request. If it is nil, they are not recorded.
-	Wishes Memory
+	Desired DesiredStore
 	// Jobs persists the state of scheduled processes. If it is nil, that state is kept only in memory.
-	Jobs JobMemory
+	Jobs JobStore
 
 	// Files is the watcher for restart_on_change. If it is nil, the Supervisor creates its own.
 	Files *filewatch.Watcher
 
 	// Marks, if not nil, records the times at which log output was written.
-	Marks *logfile.Marks
+	Marks *logfile.TimeIndex
 
 	// Sockets holds the listening sockets of the previous Supervisor after a daemon restart. It may be nil.
 	Sockets *Sockets
@@ -163,7 +163,7 @@ type Supervisor struct {
 
 	// shared holds the dependencies that all actors have in common.
 	shared     *child.Shared
-	addresses  *address.Keeper
+	addresses  *address.Manager
 	compressor *logfile.Compressor    // compressor compresses rotated log files.
 	forwarder  *logfile.Forwarder     // forwarder sends output to remote syslog servers.
 	taps       atomic.Pointer[[]*tap] // taps are the subscribers that Tap has registered.
@@ -217,7 +217,7 @@ func New(cfg *config.Config, deps Deps) (*Supervisor, error) {
 	if cfg.Supvisors != nil {
 		s.memoryInterval = cfg.Supvisors.CollectingPeriod
 	}
-	s.desired, s.jobs = loadDesired(deps.Wishes), loadJobs(deps.Jobs)
+	s.desired, s.jobs = loadDesired(deps.Desired), loadJobs(deps.Jobs)
 	s.compressor = logfile.NewCompressor(deps.Log.Logger)
 	s.forwarder = logfile.NewForwarder(deps.Log.Logger, deps.Saved.syslog())
 	s.work, s.stopWork = context.WithCancel(context.Background())
@@ -228,7 +228,7 @@ func New(cfg *config.Config, deps Deps) (*Supervisor, error) {
 	} else {
 		added = deps.Saved.Addresses
 	}
-	s.addresses = address.NewKeeper(deps.Log.Logger, added, deps.Records.SetAddresses)
+	s.addresses = address.NewManager(deps.Log.Logger, added, deps.Records.SetAddresses)
 	s.loaded.Store(newLoadedConfig(cfg))
 	s.current.Store(newGroups())
 	for _, program := range deps.Disabled {

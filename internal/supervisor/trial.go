@@ -30,10 +30,10 @@ type TrialConfig struct {
 	// start a process that is down, unless the process is listed in Ran.
 	Drained bool
 	// WaitUnlocked blocks until the processes of a group may be stopped.
-	Unlocked func(ctx context.Context, group string)
+	WaitUnlocked func(ctx context.Context, group string)
 	// DaemonCtx ends when the daemon does, and carries the caller that is recorded in the history. Only the end
 	// of this context can interrupt a restart between the stop and the start.
-	Whole context.Context
+	DaemonCtx context.Context
 }
 
 // A Trial applies a change to one process at a time, and then monitors the changed processes until Close. A
@@ -69,11 +69,11 @@ func (s *Supervisor) NewTrial(ctx context.Context, cfg TrialConfig) *Trial {
 	if cfg.OneShot == nil {
 		cfg.OneShot = never
 	}
-	if cfg.Unlocked == nil {
-		cfg.Unlocked = func(context.Context, string) {}
+	if cfg.WaitUnlocked == nil {
+		cfg.WaitUnlocked = func(context.Context, string) {}
 	}
-	if cfg.Whole == nil {
-		cfg.Whole = context.WithoutCancel(ctx)
+	if cfg.DaemonCtx == nil {
+		cfg.DaemonCtx = context.WithoutCancel(ctx)
 	}
 	t := &Trial{cfg: cfg, s: s, failed: make(chan struct{}), progress: make(chan struct{})}
 	t.ctx, t.cancel = context.WithCancel(ctx)

@@ -29,7 +29,7 @@ func (s *Supervisor) readState(m *proc) processState {
 	info := &state.info
 	state.stopped = s.isStoppedOnRequest(m, info)
 	state.failed = !state.stopped && (hasFailed(info) ||
-		info.State == process.Exited && (m.isService.Load() || info.ComesBack(m.spec)) ||
+		info.State == process.Exited && (m.isService.Load() || info.WillRestart(m.spec)) ||
 		info.State == process.Stopped && info.Cause.Kind == caller.ReasonNotAlive)
 	return state
 }
@@ -98,7 +98,7 @@ func (t *Trial) isOneShot(m *proc) bool {
 		return true
 	}
 	p, i, active := t.s.findInGraph(m)
-	return active && slices.ContainsFunc(p.Users(i), func(e dependency.Edge) bool { return e.Exited })
+	return active && slices.ContainsFunc(p.Dependents(i), func(e dependency.Edge) bool { return e.Exited })
 }
 
 // mayExit reports whether the trial accepts an expected exit of m. Besides declared one-shot programs, this
@@ -163,7 +163,7 @@ func (t *Trial) checkDependencies(m *proc) error {
 // startAnew starts m and its dependencies, or restarts m if it is up. It does not start a process that a
 // request has stopped in the meantime. See child.Actor.StartAnew for wanted and the results.
 func (t *Trial) startAnew(m *proc, wanted func(process.Info) bool) (watch *child.Watch, err error) {
-	ctx := child.WithPatience(t.cfg.Whole, actorTimeout)
+	ctx := child.WithBusyTimeout(t.cfg.DaemonCtx, actorTimeout)
 	start := func(hold bool) error {
 		watch, err = m.StartAnew(ctx, hold, func(info process.Info) bool {
 			return (info.State.IsRunning() || !m.stopRequested.Load()) && wanted(info)
@@ -193,7 +193,7 @@ func (t *Trial) startDependencies(ctx context.Context, m *proc) {
 	}
 	for _, needed := range p.ToStart(i, t.s.statuses(p)) {
 		if dependency := p.procs[needed]; !t.cfg.Managed(dependency.namespec()) {
-			_ = dependency.StartNeeded(ctx) // A failure shows in the state of m.
+			_ = dependency.StartAsDependency(ctx) // A failure shows in the state of m.
 		}
 	}
 }

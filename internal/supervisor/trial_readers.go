@@ -78,7 +78,7 @@ func (r *Readers) Update(paths []string, wanted func(group string) bool) {
 	if wanted != nil {
 		stale := t.s.Stale()
 		r.reload(changed, func(m *proc) bool {
-			return len(m.spec.Needs) == 0 && !(wanted(m.spec.Group) && slices.Contains(stale, m.namespec()))
+			return len(m.spec.Dependencies) == 0 && !(wanted(m.spec.Group) && slices.Contains(stale, m.namespec()))
 		})
 		if t.ctx.Err() == nil {
 			t.Update(wanted)
@@ -98,7 +98,7 @@ func (r *Readers) reload(changed map[*proc]string, isDue func(*proc) bool) {
 			continue
 		}
 		state := t.s.readState(m)
-		takesSignal := m.spec.ChangeSig != 0 && state.info.State == process.Running
+		takesSignal := m.spec.ChangeSignal != 0 && state.info.State == process.Running
 		if !takesSignal && !(t.runsOnce(m.spec) && state.isUp()) {
 			restarts[m.spec] = true
 			continue

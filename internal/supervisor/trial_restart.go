@@ -22,7 +22,7 @@ func (t *Trial) restartInOrder(wanted func(*process.Spec) bool, restart func(m *
 	list := slices.DeleteFunc(t.s.current.Load().all(), func(m *proc) bool { return !wanted(m.spec) })
 	for _, listed := range t.s.dependenciesFirst(list) {
 		if listed.PID() != 0 && !isJob(listed.spec) {
-			t.cfg.Unlocked(t.ctx, listed.spec.Group)
+			t.cfg.WaitUnlocked(t.ctx, listed.spec.Group)
 		}
 		if t.ctx.Err() != nil {
 			return
@@ -55,7 +55,7 @@ func (t *Trial) restartProcess(m *proc, before processState, required bool) bool
 		return false
 	}
 
-	t.s.releaseLeftovers(t.cfg.Whole, []*proc{m})
+	t.s.releaseLeftovers(t.cfg.DaemonCtx, []*proc{m})
 	managedByMaster := t.cfg.Managed(m.namespec())
 	watch, err := t.startAnew(m, func(info process.Info) bool { return info.State.IsRunning() || !managedByMaster })
 	if watch == nil {

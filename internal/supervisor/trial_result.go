@@ -13,18 +13,18 @@ type TrialResult struct {
 	// Started lists the processes that were down or new, including those that Include has found.
 	Started []process.Namespec
 	// Checked lists the monitored processes, whether or not their failure is tolerated.
-	Judged []process.Namespec
+	Checked []process.Namespec
 	// Added lists the cluster-managed processes that are new on this node.
 	Added []process.Namespec
 	// Removed lists the cluster-managed processes that were up on this node and have been removed.
 	Removed []process.Namespec
 	Left    []LeftAlone
 	// Failing lists the failures that were tolerated and so did not fail the trial.
-	Failing []*NotGoodError
+	Failing []*UnhealthyError
 }
 
 // UnhealthyError reports that a process has failed during a Trial.
-type NotGoodError struct {
+type UnhealthyError struct {
 	Info process.Info // Info is the state of the process at the time of the failure.
 	// Reason explains a failure that is not visible in the process state, and that the "why" command therefore
 	// cannot explain. An example is a RUNNING process that has never passed its alive_check.
@@ -32,7 +32,7 @@ type NotGoodError struct {
 }
 
 // Error implements error.
-func (e *NotGoodError) Error() string {
+func (e *UnhealthyError) Error() string {
 	text := e.Info.Namespec().String() + " is " + e.Info.State.String()
 	if e.Reason != "" {
 		text += ", but " + e.Reason
@@ -92,7 +92,7 @@ func (t *Trial) Result() TrialResult {
 			result.Left = append(result.Left, LeftAlone{Namespec: w.name, Reason: LeftStopped})
 			continue
 		}
-		result.Judged = append(result.Judged, w.name)
+		result.Checked = append(result.Checked, w.name)
 		if w.tolerated && w.failure != nil {
 			result.Failing = append(result.Failing, w.failure)
 		}

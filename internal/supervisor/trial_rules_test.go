@@ -26,7 +26,7 @@ func summarize(r TrialResult) string {
 		failing = append(failing, f.Info.Namespec())
 	}
 	text := fmt.Sprintf("restarted%v started%v judged%v added%v removed%v left%v failing%v",
-		r.Restarted, r.Started, r.Judged, r.Added, r.Removed, left, failing)
+		r.Restarted, r.Started, r.Checked, r.Added, r.Removed, left, failing)
 	for _, label := range []string{"restarted", "started", "judged", "added", "removed", "left", "failing"} {
 		text = strings.Replace(text, label+"[]", "", 1)
 	}

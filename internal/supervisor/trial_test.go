@@ -95,7 +95,7 @@ func TestTrialIsCancelled(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
 			var locked []string
-			trial := w.trial(ctx, TrialConfig{Unlocked: func(ctx context.Context, group string) {
+			trial := w.trial(ctx, TrialConfig{WaitUnlocked: func(ctx context.Context, group string) {
 				locked = append(locked, group)
 				<-ctx.Done()
 			}})

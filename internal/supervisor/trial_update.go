@@ -52,7 +52,7 @@ type replacement struct {
 
 func (r *replacement) updateGroup(u *update, isNew bool) error {
 	for _, names := range u.batches() {
-		r.cfg.Unlocked(r.ctx, u.name)
+		r.cfg.WaitUnlocked(r.ctx, u.name)
 		if r.ctx.Err() != nil {
 			return nil
 		}
@@ -83,7 +83,7 @@ func (r *replacement) replaceBatch(u *update, names []string, together bool) err
 		defer r.s.predecessors.Delete(m.namespec())
 	}
 	users := r.suspendStaleDependents(old)
-	fresh, err := u.replace(r.cfg.Whole, names)
+	fresh, err := u.replace(r.cfg.DaemonCtx, names)
 	if err != nil {
 		return err
 	}
@@ -134,7 +134,7 @@ func (r *replacement) suspendStaleDependents(old []*proc) (others []*proc) {
 			switch {
 			case slices.Contains(old, user) || slices.Contains(stale, user):
 			case r.stale[user.namespec()]:
-				r.cfg.Unlocked(r.ctx, user.spec.Group)
+				r.cfg.WaitUnlocked(r.ctx, user.spec.Group)
 				r.suspend(user, true)
 				stale = append(stale, user)
 			default:
@@ -143,7 +143,7 @@ func (r *replacement) suspendStaleDependents(old []*proc) (others []*proc) {
 		}
 	}
 	// The start stays pending until the successor starts, so that an in-place upgrade does not lose it.
-	ctx, _ := ForRestart(r.cfg.Whole)
+	ctx, _ := ForRestart(r.cfg.DaemonCtx)
 	// Any error occurs again, and is reported, when the update reaches the process.
 	_ = (&update{Supervisor: r.s}).stopOld(ctx, stale)
 	return others
@@ -151,7 +151,7 @@ func (r *replacement) suspendStaleDependents(old []*proc) (others []*proc) {
 
 // resumeSuspended restarts the old processes that the trial stopped but did not replace because it ended early.
 func (r *replacement) resumeSuspended() {
-	if r.cfg.Whole.Err() != nil {
+	if r.cfg.DaemonCtx.Err() != nil {
 		return
 	}
 	for _, m := range r.s.dependenciesFirst(slices.Collect(maps.Keys(r.suspended))) {
@@ -190,7 +190,7 @@ func (r *replacement) inheritStop(m *proc, states map[string]processState, stops
 		stop = inheritedStop{stopped: true, byUser: true}
 	}
 	if stop.stopped {
-		r.s.keepStopped(r.cfg.Whole, m, stop)
+		r.s.keepStopped(r.cfg.DaemonCtx, m, stop)
 		state := states[name]
 		state.stopped = true
 		states[name] = state
@@ -219,7 +219,7 @@ func (r *replacement) startSuccessors(fresh []*proc, states map[string]processSt
 		r.s.startSchedule(m)
 		if r.startsSuccessor(m, states[m.spec.Name]) {
 			// If an in-place upgrade intervenes, the new binary carries out this start.
-			m.pendingStart.Store(newPendingStart(r.cfg.Whole))
+			m.pendingStart.Store(newPendingStart(r.cfg.DaemonCtx))
 			starting = append(starting, m)
 		} else {
 			m.cancelStart()
@@ -232,7 +232,7 @@ func (r *replacement) startSuccessors(fresh []*proc, states map[string]processSt
 		if r.ctx.Err() == nil || r.cfg.Managed(m.namespec()) {
 			w = r.startSuccessor(m, states[m.spec.Name])
 		}
-		if r.cfg.Whole.Err() == nil {
+		if r.cfg.DaemonCtx.Err() == nil {
 			m.cancelStart()
 		}
 		if !together {
@@ -260,7 +260,7 @@ func (r *replacement) startsSuccessor(m *proc, predecessor processState) bool {
 
 func (r *replacement) startSuccessor(m *proc, predecessor processState) *watcher {
 	if args := predecessor.info.ExtraArgs; args != "" && predecessor.isUp() {
-		_ = m.SetExtraArgs(r.cfg.Whole, args) // The start below reports the same error.
+		_ = m.SetExtraArgs(r.cfg.DaemonCtx, args) // The start below reports the same error.
 	}
 	watch, err := r.startAnew(m, isDown)
 	if err != nil {

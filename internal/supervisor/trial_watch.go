@@ -47,7 +47,7 @@ type watcher struct {
 	// Trial.mu guards these fields.
 	phase        phase
 	runningSince time.Time
-	failure      *NotGoodError
+	failure      *UnhealthyError
 
 	// Only the goroutine that executes run uses these fields.
 	last        observation
@@ -179,7 +179,7 @@ func (w *watcher) handleStep(ctx context.Context, now observation) (over bool) {
 		w.timeout = time.After(restartGrace)
 	default:
 		w.enter(phaseStarting)
-		w.timeout = time.After(max(spec.StartTime(), spec.StopTime()) + startLimit)
+		w.timeout = time.After(max(spec.StartTimeout(), spec.StopTimeout()) + startLimit)
 	}
 	return false
 }
@@ -254,7 +254,7 @@ func (w *watcher) enter(next phase) {
 // fail ends the watch with a failure, and returns true.
 func (w *watcher) fail(info process.Info, reason string) (over bool) {
 	t := w.trial
-	failure := &NotGoodError{Info: info, Reason: reason}
+	failure := &UnhealthyError{Info: info, Reason: reason}
 	if t.ctx.Err() != nil {
 		return true
 	}

@@ -154,7 +154,7 @@ func TestRequestsBesideAHungProcess(t *testing.T) {
 // TestStartsBesideAHungProcess checks that a start involving an unresponsive actor is carried out when the
 // actor recovers.
 func TestStartsBesideAHungProcess(t *testing.T) {
-	needs := func(s *process.Spec) { s.Needs, s.Autostart = []process.Need{{Name: "db"}}, false }
+	needs := func(s *process.Spec) { s.Dependencies, s.Autostart = []process.Dependency{{Name: "db"}}, false }
 	groups := []config.Group{program("db", "run", manual), job("job", "exit 0 2", "@every 10s"),
 		program("web", "run", needs)}
 	for _, c := range []struct {
@@ -186,7 +186,7 @@ func TestStartsBesideAHungProcess(t *testing.T) {
 			m, _ := w.current.Load().find(ns(c.hangs))
 			_ = w.StopProcess(t.Context(), ns("job"), true) // From here on, the job has no schedule.
 			go func() {
-				if err := m.StartNeeded(t.Context()); err == nil && c.at == "STOPPED" {
+				if err := m.StartAsDependency(t.Context()); err == nil && c.at == "STOPPED" {
 					_ = m.Stop(t.Context(), false)
 				}
 			}()

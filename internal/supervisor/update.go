@@ -51,7 +51,7 @@ type update struct {
 // newUpdate prepares the update of a group to a configuration.
 func (s *Supervisor) newUpdate(cfg *loadedConfig, name string) (*update, error) {
 	// An invalid group is missing from cfg, which must not be mistaken for a removal.
-	if err := cfg.MistakesOf(name); err != nil {
+	if err := cfg.GroupError(name); err != nil {
 		return nil, err
 	}
 	u := &update{Supervisor: s, name: name, ran: map[string]string{}}
@@ -106,13 +106,13 @@ func (u *update) spec(name string) *process.Spec {
 // keepsDependencies reports whether a process has a successor with the same dependencies.
 func (u *update) keepsDependencies(m *proc) bool {
 	next := u.spec(m.spec.Name)
-	return next != nil && slices.Equal(next.Needs, m.spec.Needs)
+	return next != nil && slices.Equal(next.Dependencies, m.spec.Dependencies)
 }
 
 // replace stops the named processes and replaces them according to the new configuration. It returns the new
 // processes in start order, without starting them.
 func (u *update) replace(ctx context.Context, names []string) (fresh []*proc, err error) {
-	clustered := u.deps.Elsewhere != nil && u.deps.Elsewhere.Managed(u.name)
+	clustered := u.deps.Remote != nil && u.deps.Remote.Managed(u.name)
 	for _, m := range u.active(names) {
 		if info := m.Info(); clustered && info.State.IsRunning() {
 			u.ran[m.spec.Name] = info.ExtraArgs
@@ -179,11 +179,12 @@ func (u *update) stopAndReplace(ctx context.Context, names []string) (fresh []*p
 // stopOld stops the processes that are to be replaced, and waits until each has stopped or has been started
 // again.
 func (u *update) stopOld(ctx context.Context, old []*proc) error {
-	results, err := applyToMany(caller.Updating(ctx), u.dependentsFirst(old), canStop, u.Supervisor.stop, false, nil)
+	results, err := applyToMany(caller.WithUpdateReason(ctx), u.dependentsFirst(old), canStop, u.Supervisor.stop, false,
+		nil)
 	for _, result := range results {
 		_, isDenied := errors.AsType[*child.SignalError](result.Err)
 		// Any other error means that the process has already stopped.
-		if isDenied || errors.Is(result.Err, child.ErrSilent) {
+		if isDenied || errors.Is(result.Err, child.ErrUnresponsive) {
 			return result.Err
 		}
 	}
@@ -209,7 +210,7 @@ func (u *update) shouldStart(m *proc) bool {
 // sequence returns the position of m in its application's start sequence. A process without a position sorts
 // last.
 func (u *update) sequence(m *proc) int {
-	return cmp.Or(u.deps.Elsewhere.Sequence(m.namespec()), math.MaxInt)
+	return cmp.Or(u.deps.Remote.Sequence(m.namespec()), math.MaxInt)
 }
 
 // recreateGroup removes the active group, if any, and adds the configured group, if any.
@@ -234,7 +235,7 @@ func (u *update) exchange(ctx context.Context, old []*proc, names []string) (fre
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.State() != Running || u.ended {
-		return nil, fmt.Errorf("update group %s: %w", u.name, ErrEnding)
+		return nil, fmt.Errorf("update group %s: %w", u.name, ErrShuttingDown)
 	}
 	g, err := u.current.Load().group(u.name)
 	// An obsolete process may have been removed in the meantime.
@@ -311,7 +312,7 @@ func (u *update) exchange(ctx context.Context, old []*proc, names []string) (fre
 }
 
 // StartupProcesses returns the processes that a restarted daemon would start without any client request.
-func (s *Supervisor) Begins() (all []process.Namespec) {
+func (s *Supervisor) StartupProcesses() (all []process.Namespec) {
 	for _, m := range s.current.Load().all() {
 		if s.startsWithDaemon(m.spec) {
 			all = append(all, m.namespec())

@@ -179,7 +179,7 @@ func TestUpdateAfterKill(t *testing.T) {
 			pid:       firstPID,
 			behaviour: []string{"linger", "3"},
 		}}
-		d.Left, d.Reload = []leftover.Child{left}, func() (*config.Config, error) {
+		d.Leftovers, d.Reload = []leftover.Child{left}, func() (*config.Config, error) {
 			return &config.Config{Groups: []config.Group{after}}, nil
 		}
 	}, func(t *testing.T, w *world) {
@@ -214,7 +214,7 @@ func TestNumprocsAfterKill(t *testing.T) {
 			pid:       firstPID,
 			behaviour: []string{"linger", "3"},
 		}}
-		d.Left = []leftover.Child{{Group: "p", Name: "p_1", PID: firstPID, Stop: cfg.Groups[0].Specs[0].StopRules()}}
+		d.Leftovers = []leftover.Child{{Group: "p", Name: "p_1", PID: firstPID, Stop: cfg.Groups[0].Specs[0].StopRules()}}
 	}, func(t *testing.T, w *world) {
 		w.Start()
 		if _, _, err := w.SetNumprocs(t.Context(), "p", 2); err != nil {

@@ -67,7 +67,7 @@ func parseTimeOfDay(text string, day time.Time) (t time.Time, ok bool) {
 
 // ParseEnd is like Parse, but for the end of a period. A time of day that would fall before beginning means its
 // first occurrence after beginning instead.
-func End(text string, beginning, now time.Time) (time.Time, error) {
+func ParseEnd(text string, beginning, now time.Time) (time.Time, error) {
 	end, err := Parse(text, now)
 	if err != nil || !end.Before(beginning) {
 		return end, err
@@ -82,7 +82,7 @@ func End(text string, beginning, now time.Time) (time.Time, error) {
 }
 
 // ParseDuration parses a positive duration such as 90s, 12h or 30d.
-func Span(text string) (time.Duration, error) {
+func ParseDuration(text string) (time.Duration, error) {
 	now := time.Now()
 	before, err := Parse(text, now)
 	// Parse also accepts dates and times of day, which contain "-" or ":".

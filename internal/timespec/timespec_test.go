@@ -51,7 +51,7 @@ func TestEnd(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		to, err := End(tt.until, from, now)
+		to, err := ParseEnd(tt.until, from, now)
 		if got := from.In(zone).Format("02 15:04"); got != tt.from || err != nil {
 			t.Errorf("from %s is %s, %v", tt.since, got, err)
 		}
@@ -59,7 +59,7 @@ func TestEnd(t *testing.T) {
 			t.Errorf("%s to %s ends at %s", tt.since, tt.until, got)
 		}
 	}
-	if _, err := End("soon", now, now); err == nil {
+	if _, err := ParseEnd("soon", now, now); err == nil {
 		t.Error("soon is a time")
 	}
 }
@@ -74,7 +74,7 @@ func TestSpan(t *testing.T) {
 		"":           0,
 		"soon":       0,
 	} {
-		if got, err := Span(text); got != want || (err == nil) != (want > 0) {
+		if got, err := ParseDuration(text); got != want || (err == nil) != (want > 0) {
 			t.Errorf("%q: %v, %v", text, got, err)
 		}
 	}

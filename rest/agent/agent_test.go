@@ -22,7 +22,7 @@ import (
 // fake is an Agent for a configured node with the applications web and speed. It records the calls that it
 // receives.
 type fake struct {
-	handlertest.Notes
+	handlertest.Recorder
 
 	mu           sync.Mutex
 	node         agent.Node
@@ -113,7 +113,7 @@ func (f *fake) setNode(change func(*agent.Node)) {
 func (f *fake) HasPattern(pattern string) bool { return pattern == "rack" }
 
 func (f *fake) Register(_ context.Context, r agent.Registration) error {
-	if err := f.Note("Register %s %q %q %d %t %v", r.ID, r.Name, r.Pattern, len(r.Token), r.HA, r.Join); err != nil {
+	if err := f.Record("Register %s %q %q %d %t %v", r.ID, r.Name, r.Pattern, len(r.Token), r.HA, r.Join); err != nil {
 		return err
 	}
 	f.setNode(func(n *agent.Node) {
@@ -131,11 +131,11 @@ func (f *fake) Register(_ context.Context, r agent.Registration) error {
 }
 
 func (f *fake) SetToken(_ context.Context, token string) error {
-	return f.Note("SetToken %d", len(token))
+	return f.Record("SetToken %d", len(token))
 }
 
 func (f *fake) SetState(_ context.Context, state agent.State) error {
-	if err := f.Note("SetState %s", state); err != nil {
+	if err := f.Record("SetState %s", state); err != nil {
 		return err
 	}
 	f.setNode(func(n *agent.Node) { n.State, n.Updated = state, 3000 })
@@ -143,7 +143,7 @@ func (f *fake) SetState(_ context.Context, state agent.State) error {
 }
 
 func (f *fake) Unregister(_ context.Context, u agent.Unregistration) error {
-	return f.Note("Unregister %t %t %t %t", u.Block, u.RemoveNode, u.DeepClean, u.StopAll)
+	return f.Record("Unregister %t %t %t %t", u.Block, u.RemoveNode, u.DeepClean, u.StopAll)
 }
 
 func (f *fake) Applications() []agent.Application { return f.applications }
@@ -161,7 +161,7 @@ func (f *fake) Edit(_ context.Context, change func(*agent.Settings) error) error
 	if err := change(&edited); err != nil {
 		return err
 	}
-	if err := f.Note("Edit"); err != nil {
+	if err := f.Record("Edit"); err != nil {
 		return err
 	}
 	f.settings = edited
@@ -171,7 +171,7 @@ func (f *fake) Edit(_ context.Context, change func(*agent.Settings) error) error
 func (f *fake) Services(context.Context) (agent.Services, error) { return f.services, f.Err }
 
 func (f *fake) Suspend(_ context.Context, names []string, suspended bool) error {
-	return f.Note("Suspend %s %t", strings.Join(names, ","), suspended)
+	return f.Record("Suspend %s %t", strings.Join(names, ","), suspended)
 }
 
 func (f *fake) Policies(context.Context) ([]agent.Policy, error) {
@@ -190,7 +190,7 @@ func (f *fake) Cancel(_ context.Context, id string, avoid bool) error {
 	if !slices.ContainsFunc(f.agreements, func(a agent.Agreement) bool { return a.ID == id }) && f.Err == nil {
 		return &agent.NotFound{Input: "agreement", Text: "there is no such agreement"}
 	}
-	return f.Note("Cancel %s %t", id, avoid)
+	return f.Record("Cancel %s %t", id, avoid)
 }
 
 func (f *fake) Trusted(context.Context) ([]string, error) {
@@ -210,7 +210,7 @@ func (f *fake) ReadTrusted(_ context.Context, name string) ([]byte, error) {
 }
 
 func (f *fake) WriteTrusted(_ context.Context, name string, data []byte) error {
-	if err := f.Note("WriteTrusted %s", name); err != nil {
+	if err := f.Record("WriteTrusted %s", name); err != nil {
 		return err
 	}
 	f.mu.Lock()
@@ -227,11 +227,11 @@ func (f *fake) RemoveTrusted(_ context.Context, name string) error {
 	if !ok && f.Err == nil {
 		return &agent.NotFound{Input: "filename", Text: "there is no such file"}
 	}
-	return f.Note("RemoveTrusted %s", name)
+	return f.Record("RemoveTrusted %s", name)
 }
 
 func (f *fake) Events(_ context.Context, selection url.Values, all bool) (iter.Seq2[json.Marshaler, error], error) {
-	if err := f.Note("Events %s %t", selection.Encode(), all); err != nil {
+	if err := f.Record("Events %s %t", selection.Encode(), all); err != nil {
 		return nil, err
 	}
 	return func(yield func(json.Marshaler, error) bool) {
@@ -247,10 +247,12 @@ func (f *fake) Events(_ context.Context, selection url.Values, all bool) (iter.S
 }
 
 func (f *fake) DeleteEvents(_ context.Context, selection url.Values) (int, error) {
-	return len(f.events), f.Note("DeleteEvents %s", selection.Encode())
+	return len(f.events), f.Record("DeleteEvents %s", selection.Encode())
 }
 
-func (f *fake) PruneEvents(context.Context) (int, error) { return len(f.events), f.Note("PruneEvents") }
+func (f *fake) PruneEvents(context.Context) (int, error) {
+	return len(f.events), f.Record("PruneEvents")
+}
 
 func (f *fake) InputRefused(input string) {
 	f.mu.Lock()
@@ -290,7 +292,7 @@ func newSite(t *testing.T, change func(*agent.Config)) *site {
 
 // do sends a request, with the global key unless headers has an Authorization. Header names and values
 // alternate.
-func (s *site) do(verb, target, body string, headers ...string) handlertest.Answer {
+func (s *site) do(verb, target, body string, headers ...string) handlertest.Reply {
 	s.t.Helper()
 	return handlertest.Do(s.t, verb, s.url, target, body,
 		append([]string{"Authorization", "Bearer global"}, headers...)...)
@@ -304,7 +306,7 @@ func (s *site) try(examples []example) {
 	for _, e := range examples {
 		verb, target, _ := strings.Cut(e.Request, " ")
 		got := s.do(verb, target, e.Body)
-		handlertest.Example(e).Check(s.t, got, s.Taken())
+		handlertest.Example(e).Check(s.t, got, s.TakeCalls())
 		if got.Header.Get("Cache-Control") != "no-cache, no-store, must-revalidate" ||
 			got.Header.Get("Pragma") != "no-cache, no-store" {
 			s.t.Errorf("%s: %v", e.Request, got.Header)

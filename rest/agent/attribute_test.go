@@ -29,7 +29,7 @@ func (s *site) created(body string) string {
 	if got.StatusCode != 201 || id == nil {
 		s.t.Fatalf("%s: %s %s", body, got.Status, got.Text)
 	}
-	s.Taken()
+	s.TakeCalls()
 	return id[1]
 }
 
@@ -150,7 +150,7 @@ func TestAttributeTypes(t *testing.T) {
 		s := newSite(t, func(c *agent.Config) { c.InputNames = []string{"PATH"} })
 		body := fmt.Sprintf(`{"type":"%sAttributes","label":"l","publishable":true,"mappings":%s}`, tt.kind,
 			tt.mappings)
-		got, calls, inputs := s.do("POST", "/attribute", body), s.Taken(), strings.Join(s.inputs(), "; ")
+		got, calls, inputs := s.do("POST", "/attribute", body), s.TakeCalls(), strings.Join(s.inputs(), "; ")
 		if tt.want == "" {
 			if got.StatusCode != 201 || !slices.Equal(calls, []string{"Edit"}) || inputs != "" {
 				t.Errorf("%.200s: %s %.200s %v", body, got.Status, got.Text, calls)
@@ -189,7 +189,7 @@ func TestAttributeFields(t *testing.T) {
 	} {
 		s := newSite(t, nil)
 		got := s.do("POST", "/attribute", tt.body)
-		if got.StatusCode != 400 || !strings.HasSuffix(got.Text, `","input":"`+tt.want+`"}`) || s.Taken() != nil {
+		if got.StatusCode != 400 || !strings.HasSuffix(got.Text, `","input":"`+tt.want+`"}`) || s.TakeCalls() != nil {
 			t.Errorf("%s: %s %s", tt.body, got.Status, got.Text)
 		}
 	}
@@ -343,7 +343,7 @@ func fuzzed(t *testing.T, h *agent.Handler, node *fake, verb, target, body strin
 	r.Header.Set("Authorization", "Bearer global")
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, r)
-	calls := node.Taken()
+	calls := node.TakeCalls()
 	if w.Code < 200 || w.Code >= 500 || w.Code >= 400 && len(calls) > 0 || len(calls) > 1 {
 		t.Errorf("%s %s: %d %q", verb, target, w.Code, calls)
 	}

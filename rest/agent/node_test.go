@@ -131,7 +131,7 @@ func TestRegistration(t *testing.T) {
 	} {
 		s := newSite(t, nil)
 		s.setNode(func(n *agent.Node) { *n = agent.Node{ID: "sup01"} })
-		got, calls, inputs := s.do("POST", "/node", tt.body), strings.Join(s.Taken(), "; "), strings.Join(s.inputs(),
+		got, calls, inputs := s.do("POST", "/node", tt.body), strings.Join(s.TakeCalls(), "; "), strings.Join(s.inputs(),
 			"; ")
 		if strings.HasPrefix(tt.want, "Register") {
 			if got.StatusCode != 201 || calls != tt.want || inputs != "" {
@@ -157,7 +157,7 @@ func TestIDWithColon(t *testing.T) {
 		s.setNode(func(n *agent.Node) { *n = agent.Node{ID: "host:9001"} })
 		s.do("POST", "/node", body+`,"organization":"supvisors"}`)
 		s.do("PATCH", "/node", body+"}")
-		if got := strings.Join(s.Taken(), "; "); got != want {
+		if got := strings.Join(s.TakeCalls(), "; "); got != want {
 			t.Errorf("%s: got the calls %s, want %s", body, got, want)
 		}
 	}

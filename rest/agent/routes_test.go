@@ -69,7 +69,7 @@ func TestVerbs(t *testing.T) {
 			for _, key := range []string{"", "wrong", "read", "global"} {
 				s := newFull(t, nil)
 				got := s.do(verb, p.path, p.body, "Authorization", strings.TrimSpace("ApiKey "+key))
-				acted := slices.ContainsFunc(s.Taken(), func(call string) bool {
+				acted := slices.ContainsFunc(s.TakeCalls(), func(call string) bool {
 					return !strings.HasPrefix(call, "Events")
 				})
 				looks := verb == "GET" || verb == "HEAD"
@@ -247,7 +247,7 @@ func TestBodies(t *testing.T) {
 			t.Errorf("%q: %s %s", kind, got.Status, got.Text)
 		}
 	}
-	s.Taken()
+	s.TakeCalls()
 	s.try([]example{
 		{"POST /service/configstate", "{\"configState\":\"act\xffive\"}", 400, "json", `{"error":"Supported…`, ""},
 		{"POST /service/configstate", `{"configState":` + strings.Repeat("[", 20000), 400, "json",
@@ -311,7 +311,7 @@ func TestSlowBodies(t *testing.T) {
 	cut := handlertest.Dial(t, s.url,
 		"PUT /node/configstate?apikey=global HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\nnonsense\r\n")
 	line := make([]byte, len("HTTP/1.1 400"))
-	if _, err := io.ReadFull(cut, line); err != nil || string(line) != "HTTP/1.1 400" || s.Taken() != nil {
+	if _, err := io.ReadFull(cut, line); err != nil || string(line) != "HTTP/1.1 400" || s.TakeCalls() != nil {
 		t.Errorf("%q %v", line, err)
 	}
 }
@@ -360,11 +360,11 @@ func TestCallers(t *testing.T) {
 			r.Header.Set(tt.header, tt.content)
 		}
 		if net.ParseIP(tt.remote) != nil {
-			r = handlertest.Within(t, r, tt.remote)
+			r = handlertest.FromLocalHost(t, r, tt.remote)
 		}
 		w := httptest.NewRecorder()
 		s.h.ServeHTTP(w, r)
-		if w.Code != tt.status || (s.Taken() != nil) != (tt.status == 200) {
+		if w.Code != tt.status || (s.TakeCalls() != nil) != (tt.status == 200) {
 			t.Errorf("%+v: %d %s", tt, w.Code, w.Body)
 		}
 		if log := s.log.String(); strings.Contains(log, "apikey") || strings.Contains(log, "dTp") ||
@@ -417,14 +417,14 @@ func TestUnixSocket(t *testing.T) {
 // waiting is a fake node whose Unregister blocks until its context is canceled.
 type waiting struct {
 	*fake
-	handlertest.Wait
+	handlertest.BlockingCall
 }
 
-func (w waiting) Unregister(ctx context.Context, _ agent.Unregistration) error { return w.For(ctx) }
+func (w waiting) Unregister(ctx context.Context, _ agent.Unregistration) error { return w.Block(ctx) }
 
 // TestLeavingClients checks that a client's disconnect cancels the context of its call.
 func TestLeavingClients(t *testing.T) {
-	node := waiting{newFake(), handlertest.NewWait()}
+	node := waiting{newFake(), handlertest.NewBlockingCall()}
 	s := newSite(t, func(c *agent.Config) { c.Agent = node })
-	node.Leave(t, "DELETE", s.url+"/node?apikey=global", "")
+	node.CheckCanceled(t, "DELETE", s.url+"/node?apikey=global", "")
 }

@@ -154,7 +154,7 @@ func TestServiceConfig(t *testing.T) {
 	if first.StatusCode != 201 || id == nil {
 		t.Fatal(first.Status, first.Text)
 	}
-	s.Taken()
+	s.TakeCalls()
 	arch := `"arch":"` + runtime.GOARCH + `"`
 	other := map[string]string{"amd64": "x86_64", "arm64": "aarch64", "arm": "armhf"}[runtime.GOARCH]
 	stored := `{"sensor_url":"web","sensor_org":"supvisors","sensor_version":"[1.0,2)","auto_upgrade":false,"active_upgrade":true,"attributes":[{"lat":1,"lon":2,"meta":{"id":`

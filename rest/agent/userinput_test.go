@@ -100,7 +100,7 @@ func TestNodePolicy(t *testing.T) {
 		`{"name":"room","value":["a"]},{"name":"x","value":1}]`) {
 		t.Error(got)
 	}
-	s.Taken()
+	s.TakeCalls()
 	s.try([]example{
 		{"DELETE /node/policy", "", 204, "", "", "Edit"},
 		{"GET /node/policy", "", 200, "json", `{"properties":[],"constraints":[],` + none, ""},

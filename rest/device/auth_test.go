@@ -64,7 +64,7 @@ func TestKeys(t *testing.T) {
 					path += "?apikey=" + headers[len(headers)-1]
 				}
 				got := s.do(verb, path, tt.body, headers...)
-				acted := s.Taken() != nil
+				acted := s.TakeCalls() != nil
 				if got.StatusCode != tt.statuses[i] || got.StatusCode == 401 && acted {
 					t.Errorf("%s with %q by %v: %s %q, wanted %d", tt.request, key, headers, got.Status, got.Text,
 						tt.statuses[i])
@@ -196,21 +196,21 @@ func TestLoopback(t *testing.T) {
 			r.Header.Set(tt.header, tt.content)
 		}
 		if net.ParseIP(tt.remote) != nil {
-			r = handlertest.Within(t, r, tt.remote)
+			r = handlertest.FromLocalHost(t, r, tt.remote)
 		}
 		w := httptest.NewRecorder()
 		s.h.ServeHTTP(w, r)
-		if w.Code != tt.status || (s.Taken() != nil) != (tt.status == 204) ||
+		if w.Code != tt.status || (s.TakeCalls() != nil) != (tt.status == 204) ||
 			w.Code == 401 && (w.Body.String() != "Unauthorized" ||
 				!strings.Contains(w.Header().Get("WWW-Authenticate"), ` error_description="`)) {
 			t.Errorf("%s to %q, %s %s: %d %s", tt.remote, tt.host, tt.header, tt.content, w.Code, w.Body)
 		}
 	}
 	s := newSite(t, trust)
-	if got := s.do("POST", "/v1/update?apikey=", ""); got.StatusCode != 204 || s.Taken() == nil {
+	if got := s.do("POST", "/v1/update?apikey=", ""); got.StatusCode != 204 || s.TakeCalls() == nil {
 		t.Errorf("an empty key is none: %s %s", got.Status, got.Text)
 	}
-	if got := s.do("POST", "/v1/regenerate-api-key", ""); got.StatusCode != 401 || s.Taken() != nil {
+	if got := s.do("POST", "/v1/regenerate-api-key", ""); got.StatusCode != 401 || s.TakeCalls() != nil {
 		t.Errorf("a key for nobody: %s %s", got.Status, got.Text)
 	}
 }
@@ -223,7 +223,7 @@ func TestUnixSocket(t *testing.T) {
 		t.Fatal(err)
 	}
 	resp.Body.Close()
-	if calls := s.Taken(); resp.StatusCode != 200 || len(calls) != 1 {
+	if calls := s.TakeCalls(); resp.StatusCode != 200 || len(calls) != 1 {
 		t.Errorf("%s %v", resp.Status, calls)
 	}
 }
@@ -247,7 +247,7 @@ func TestOrigins(t *testing.T) {
 		{"GET", "/v1/device?apikey=global", "Origin", "http://evil.example", 200},
 	} {
 		got := s.do(tt.verb, tt.target, "", tt.header, tt.value)
-		if acted := s.Taken() != nil; got.StatusCode != tt.status || acted != (tt.status == 200) {
+		if acted := s.TakeCalls() != nil; got.StatusCode != tt.status || acted != (tt.status == 200) {
 			t.Errorf("%s %s %s: %s", tt.verb, tt.target, tt.value, got.Status)
 		}
 	}

@@ -16,7 +16,7 @@ import (
 
 // fake is a Device with the applications web (ID 1002) and grp (ID 7). It records the calls that it receives.
 type fake struct {
-	handlertest.Notes
+	handlertest.Recorder
 
 	mu      sync.Mutex // mu guards the keys.
 	allowed []string   // allowed holds the values of the allow option.
@@ -64,7 +64,7 @@ func (f *fake) State(context.Context) (device.State, error) {
 		Arch:          "aarch64",
 		Type:          "generic-aarch64",
 		Probing:       true,
-	}, f.Note("State")
+	}, f.Record("State")
 }
 
 func (f *fake) App(_ context.Context, app string, secrets bool) (device.App, error) {
@@ -89,7 +89,7 @@ func (f *fake) App(_ context.Context, app string, secrets bool) (device.App, err
 		Services: []device.Service{one, two},
 		UUID:     "a1",
 		Release:  5,
-	}, f.Note("App %s", app)
+	}, f.Record("App %s", app)
 }
 
 func (f *fake) AppName(app string) (string, error) {
@@ -113,47 +113,49 @@ func (f *fake) StartApp(_ context.Context, app string) (device.Containers, error
 		First:     "id1",
 		IDs:       map[string]string{"p1": "id1"},
 		Elsewhere: map[string]string{"p2": "n2"},
-	}, f.Note("StartApp %s", app)
+	}, f.Record("StartApp %s", app)
 }
 
 func (f *fake) StopApp(_ context.Context, app string, force bool) (device.Containers, error) {
 	return device.Containers{
 		First: "id1",
 		IDs:   map[string]string{"p1": "id1", "p2": "id2"},
-	}, f.Note("StopApp %s %s", app, forced(force))
+	}, f.Record("StopApp %s %s", app, forced(force))
 }
 
 func (f *fake) RestartApp(_ context.Context, app string, force bool) error {
-	return f.Note("RestartApp %s %s", app, forced(force))
+	return f.Record("RestartApp %s %s", app, forced(force))
 }
 
 func (f *fake) StartService(_ context.Context, app, service string) error {
-	return f.Note("StartService %s %s", app, service)
+	return f.Record("StartService %s %s", app, service)
 }
 
 func (f *fake) StopService(_ context.Context, app, service string, force bool) error {
-	return f.Note("StopService %s %s %s", app, service, forced(force))
+	return f.Record("StopService %s %s %s", app, service, forced(force))
 }
 
 func (f *fake) RestartService(_ context.Context, app, service string, force bool) error {
-	return f.Note("RestartService %s %s %s", app, service, forced(force))
+	return f.Record("RestartService %s %s %s", app, service, forced(force))
 }
 
 func (f *fake) Purge(_ context.Context, app string, force bool) error {
-	return f.Note("Purge %s %s", app, forced(force))
+	return f.Record("Purge %s %s", app, forced(force))
 }
 
-func (f *fake) Update(force, cancel bool) { f.Note("Update %t %t", force, cancel) }
+func (f *fake) Update(force, cancel bool) { f.Record("Update %t %t", force, cancel) }
 
-func (f *fake) Reboot(_ context.Context, force bool) error { return f.Note("Reboot %s", forced(force)) }
+func (f *fake) Reboot(_ context.Context, force bool) error {
+	return f.Record("Reboot %s", forced(force))
+}
 
 func (f *fake) Shutdown(_ context.Context, force bool) error {
-	return f.Note("Shutdown %s", forced(force))
+	return f.Record("Shutdown %s", forced(force))
 }
 
-func (f *fake) Blink() { f.Note("Blink") }
+func (f *fake) Blink() { f.Record("Blink") }
 
-func (f *fake) SetProbe(on bool) { f.Note("SetProbe %t", on) }
+func (f *fake) SetProbe(on bool) { f.Record("SetProbe %t", on) }
 
 func (f *fake) HostConfig(_ context.Context, secrets bool) (device.HostConfig, error) {
 	p := f.proxy
@@ -173,7 +175,7 @@ func (f *fake) SetHostConfig(_ context.Context, change device.HostConfigChange, 
 	if change.Proxy != nil {
 		text += fmt.Sprintf(" %v", *change.Proxy)
 	}
-	return f.Note("%s %s", text, forced(force))
+	return f.Record("%s %s", text, forced(force))
 }
 
 func (f *fake) Scope(key string) (device.Scope, bool) {
@@ -185,7 +187,7 @@ func (f *fake) Scope(key string) (device.Scope, bool) {
 
 // RegenerateKey replaces the key KEY with new-KEY.
 func (f *fake) RegenerateKey(_ context.Context, scope device.Scope) (string, error) {
-	if err := f.Note("RegenerateKey %t %s", scope.Global, scope.App); err != nil {
+	if err := f.Record("RegenerateKey %t %s", scope.Global, scope.App); err != nil {
 		return "", err
 	}
 	f.mu.Lock()
@@ -222,7 +224,7 @@ func (f *fake) Resolve(to device.Target) ([]device.Node, error) {
 func (f *fake) Forward(
 	ctx context.Context, node device.Node, scope device.Scope, r device.Request,
 ) (device.Answer, error) {
-	f.Note("Forward %s %s %s?%s %s", node.UUID, r.Method, r.Path, r.Query, r.Body)
+	f.Record("Forward %s %s %s?%s %s", node.UUID, r.Method, r.Path, r.Query, r.Body)
 	return f.forward(ctx, node, scope, r)
 }
 
@@ -250,7 +252,7 @@ func newSite(t *testing.T, change func(*device.Config)) *site {
 }
 
 // do sends a request. Header names and values alternate in headers.
-func (s *site) do(verb, target, body string, headers ...string) handlertest.Answer {
+func (s *site) do(verb, target, body string, headers ...string) handlertest.Reply {
 	s.t.Helper()
 	return handlertest.Do(s.t, verb, s.url, target, body, headers...)
 }
@@ -264,7 +266,7 @@ func (s *site) try(examples []example) {
 	for _, e := range examples {
 		verb, target, _ := strings.Cut(e.Request, " ")
 		got := s.do(verb, strings.Replace(target, "{}", "?apikey=global", 1), e.Body)
-		handlertest.Example(e).Check(s.t, got, s.Taken())
+		handlertest.Example(e).Check(s.t, got, s.TakeCalls())
 	}
 }
 

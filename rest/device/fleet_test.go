@@ -84,7 +84,7 @@ func TestFleetOne(t *testing.T) {
 	})
 	want := []string{"State", "RestartApp web force", "StopApp a/b c%", "SetProbe false", "SetProbe false",
 		"Update true false", `SetHostConfig "h2"`, "Reboot"}
-	if calls := all[1].Taken(); !slices.Equal(calls, want) {
+	if calls := all[1].TakeCalls(); !slices.Equal(calls, want) {
 		t.Errorf("%q", calls)
 	}
 	got := s.do("POST", "/supervisor/v1/blink?apikey=global", `{"uuid":"u2","method":"GET"}`)
@@ -143,7 +143,7 @@ func TestFleetBadRequests(t *testing.T) {
 			t.Errorf("%s: %s %s", body, got.Status, got.Text)
 		}
 	}
-	if calls := s.Taken(); calls != nil {
+	if calls := s.TakeCalls(); calls != nil {
 		t.Error(calls)
 	}
 }
@@ -167,7 +167,7 @@ func TestFleetEnds(t *testing.T) {
 		t.Errorf("%s %s", got.Status, got.Text)
 	}
 	for i, node := range all {
-		if calls := node.Taken(); !slices.Contains(calls, "Reboot force") {
+		if calls := node.TakeCalls(); !slices.Contains(calls, "Reboot force") {
 			t.Errorf("node %d: %q", i+1, calls)
 		}
 	}
@@ -284,7 +284,7 @@ func TestForwarded(t *testing.T) {
 			t.Errorf("%s %s: %d %s", tt.verb, tt.target, status, text)
 		}
 	}
-	if calls := s.Taken(); calls != nil {
+	if calls := s.TakeCalls(); calls != nil {
 		t.Error(calls)
 	}
 }
@@ -309,7 +309,7 @@ func TestFleetScope(t *testing.T) {
 			}
 			r := httptest.NewRequest("POST", "/supervisor/v1/apps/web", strings.NewReader(body))
 			r.Host = "localhost"
-			r = handlertest.Within(t, r, "127.0.0.1")
+			r = handlertest.FromLocalHost(t, r, "127.0.0.1")
 			if key != "" {
 				r.Header.Set("Authorization", "Bearer "+key)
 			}
@@ -370,7 +370,7 @@ func TestFleetLimits(t *testing.T) {
 // TestFleetLocalLimit checks that the timeout also applies to the local node.
 func TestFleetLocalLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		node := waiting{newFake(), handlertest.NewWait()}
+		node := waiting{newFake(), handlertest.NewBlockingCall()}
 		node.nodes = []device.Node{{UUID: "u1", Identifier: "n1", Local: true}}
 		h, err := device.New(device.Config{Device: node, Log: slog.New(slog.DiscardHandler)})
 		if err != nil {

@@ -74,7 +74,7 @@ func TestBodies(t *testing.T) {
 	} {
 		s := newSite(t, nil)
 		got := s.do("POST", "/v1/restart?apikey=global", tt.body, "Content-Type", tt.kind)
-		calls := strings.Join(s.Taken(), "; ")
+		calls := strings.Join(s.TakeCalls(), "; ")
 		if status, text, _ := strings.Cut(tt.want, " "); status == "RestartApp" {
 			if got.StatusCode != 200 || calls != tt.want {
 				t.Errorf("%s %.60s: %s %q [%s]", tt.kind, tt.body, got.Status, got.Text, calls)
@@ -109,7 +109,7 @@ func TestBrokenBodies(t *testing.T) {
 	} {
 		verb, target, _ := strings.Cut(tt.request, " ")
 		got := s.do(verb, target+"?apikey=global", "{", "Content-Type", jsonKind)
-		if calls := s.Taken(); got.StatusCode != tt.status || got.Kind() != tt.kind ||
+		if calls := s.TakeCalls(); got.StatusCode != tt.status || got.Kind() != tt.kind ||
 			(calls == nil) != (tt.status == 400) {
 			t.Errorf("%s: %s %s %q %q", tt.request, got.Status, got.Kind(), got.Text, calls)
 		}
@@ -194,7 +194,7 @@ func TestHostConfigChanges(t *testing.T) {
 			NoProxy:  []string{"10.0.0.0/8"},
 		}
 		got := s.do("PATCH", "/v1/device/host-config?apikey=global", `{"network":`+tt.network+`}`)
-		calls := strings.Join(s.Taken(), "; ")
+		calls := strings.Join(s.TakeCalls(), "; ")
 		if strings.HasPrefix(tt.want, "Set") {
 			if got.StatusCode != 200 || got.Text != "OK" || calls != tt.want {
 				t.Errorf("%s: %s %q [%s]", tt.network, got.Status, got.Text, calls)
@@ -244,7 +244,7 @@ func TestSlowBodies(t *testing.T) {
 	if _, err := io.ReadFull(stranger, line); err != nil || string(line) != "HTTP/1.1 401" {
 		t.Errorf("%q %v", line, err)
 	}
-	if calls := s.Taken(); calls != nil {
+	if calls := s.TakeCalls(); calls != nil {
 		t.Error(calls)
 	}
 }
@@ -252,16 +252,16 @@ func TestSlowBodies(t *testing.T) {
 // waiting is a fake node whose restarts block until their context is canceled.
 type waiting struct {
 	*fake
-	handlertest.Wait
+	handlertest.BlockingCall
 }
 
-func (w waiting) RestartApp(ctx context.Context, _ string, _ bool) error { return w.For(ctx) }
+func (w waiting) RestartApp(ctx context.Context, _ string, _ bool) error { return w.Block(ctx) }
 
 // TestLeavingClients checks that a client's disconnect cancels the context of its call.
 func TestLeavingClients(t *testing.T) {
-	node := waiting{newFake(), handlertest.NewWait()}
+	node := waiting{newFake(), handlertest.NewBlockingCall()}
 	s := newSite(t, func(c *device.Config) { c.Device = node })
-	node.Leave(t, "POST", s.url+"/v1/restart?apikey=global", `{"appId":7}`)
+	node.CheckCanceled(t, "POST", s.url+"/v1/restart?apikey=global", `{"appId":7}`)
 }
 
 // FuzzBody checks that no body causes a panic, an unexpected status, or a call for an unknown application.
@@ -299,7 +299,7 @@ func FuzzBody(f *testing.F) {
 			r.Header.Set("Content-Type", kind)
 			w := httptest.NewRecorder()
 			h.ServeHTTP(w, r)
-			calls := node.Taken()
+			calls := node.TakeCalls()
 			if w.Code < 200 || w.Code >= 500 || len(calls) > 1 || w.Code >= 400 && len(calls) > 0 {
 				t.Errorf("%s: %d %q", request, w.Code, calls)
 			}

@@ -29,7 +29,7 @@ func (p *placer) Placed(app, service string) ([]string, bool) {
 }
 
 func (p *placer) Place(_ context.Context, app, service string) error {
-	p.Note("Place %s %s", app, service)
+	p.Record("Place %s %s", app, service)
 	return p.err
 }
 
@@ -70,7 +70,7 @@ func TestFleetPlaces(t *testing.T) {
 	} {
 		p.on, p.err = tt.on, tt.err
 		got := handlertest.Do(t, "POST", url, "/supervisor/v1/"+tt.request+"?apikey=global", tt.body)
-		calls := p.Taken()
+		calls := p.TakeCalls()
 		slices.Sort(calls)
 		if got.StatusCode != tt.status || !slices.Equal(calls, tt.calls) {
 			t.Errorf("%s %s: %s %s\n%s", tt.request, tt.body, got.Status, got.Text, strings.Join(calls, "\n"))

@@ -213,7 +213,7 @@ func TestUnknown(t *testing.T) {
 				options.Header.Get("Allow"))
 		}
 	}
-	if calls := s.Taken(); calls != nil {
+	if calls := s.TakeCalls(); calls != nil {
 		t.Error(calls)
 	}
 }

@@ -92,7 +92,7 @@ func TestRewrittenPast(t *testing.T) {
 	if err := os.Remove(path); err != nil {
 		t.Fatal(err)
 	}
-	forged, err := auditlog.Open(auditlog.Options{Path: path, Node: "node1", Key: key, Log: slog.New(slog.DiscardHandler), Sealed: func(auditchain.Seal, int) {}})
+	forged, err := auditlog.Open(auditlog.Options{Path: path, Node: "node1", Key: key, Log: slog.New(slog.DiscardHandler), OnSeal: func(auditchain.Seal, int) {}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -127,7 +127,7 @@ func TestActsByKey(t *testing.T) {
 	var got []string
 	for _, r := range records {
 		if strings.Contains(r.Method, "/v1/") {
-			got = append(got, string(r.Kind)+" "+r.Method+" "+r.Door+": "+r.Result)
+			got = append(got, string(r.Kind)+" "+r.Method+" "+r.API+": "+r.Result)
 		}
 	}
 	if want := []string{"command POST /v1/blink rest: ok", "refused POST /v1/restart rest: 401 Unauthorized"}; !slices.Equal(got, want) {

@@ -27,7 +27,7 @@ func TestSignedRequests(t *testing.T) {
 			t.Fatal(err)
 		}
 		if secret != "" {
-			gossip.NewTrust(secret, self).Sign(r, self, nil)
+			gossip.NewKeyring(secret, self).Sign(r, self, nil)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), timeout)
 		defer cancel()

@@ -340,7 +340,7 @@ func TestRouteAuthorization(t *testing.T) {
 	}
 
 	self := "127.0.0.1:" + h.Port
-	stranger := gossip.NewTrust("", "127.0.0.1:1")
+	stranger := gossip.NewKeyring("", "127.0.0.1:1")
 	for _, rule := range routeRules {
 		if rule.isForPeers {
 			status := statusOf(t, h.URL(), rule.request, func(r *http.Request) { stranger.Sign(r, self, nil) })

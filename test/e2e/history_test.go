@@ -41,7 +41,7 @@ func TestWhoDidIt(t *testing.T) {
 	for _, want := range []history.Record{{Kind: history.Config, Name: "two:1"}, {Kind: history.Config, Name: "new:*"}, {Kind: history.Process, Name: "idle", State: "STOPPED"},
 		{Kind: history.Daemon}} {
 		if !slices.ContainsFunc(records, func(r history.Record) bool {
-			return r.Kind == want.Kind && r.Name == want.Name && r.State == want.State && r.User == me.Username && r.Address == "unix" && r.Door == "xmlrpc" &&
+			return r.Kind == want.Kind && r.Name == want.Name && r.State == want.State && r.User == me.Username && r.Address == "unix" && r.API == "xmlrpc" &&
 				strings.HasSuffix(r.Text, "by "+me.Username+" from unix")
 		}) {
 			t.Errorf("nobody is said to have caused %+v in %+v", want, records)

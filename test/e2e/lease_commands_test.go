@@ -71,7 +71,7 @@ func awaitStay(h *daemontest.Host, name string) (pid int, token string) {
 }
 
 func isAlive(pid int) bool {
-	_, _, lives := leftover.Look(pid)
+	_, _, lives := leftover.Lookup(pid)
 	return lives
 }
 

@@ -134,7 +134,7 @@ func TestCertificateEnds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	request, err := node.Request()
+	request, err := node.RenewalRequest()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -32,7 +32,7 @@ func postAsPeer(h *daemontest.Host, secret, path string, value any) (int, string
 	if err != nil {
 		h.T.Fatal(err)
 	}
-	gossip.NewTrust(secret, "127.0.0.1:1").Sign(r, "127.0.0.1:"+h.Port, body)
+	gossip.NewKeyring(secret, "127.0.0.1:1").Sign(r, "127.0.0.1:"+h.Port, body)
 	resp, err := http.DefaultClient.Do(r)
 	if err != nil {
 		h.T.Fatal(err)
@@ -64,7 +64,7 @@ func hasProblem(h *daemontest.Host, check doctor.Check, severity doctor.Severity
 		h.T.Fatal(err)
 	}
 	return slices.ContainsFunc(problems, func(found doctor.Problem) bool {
-		return found.Check == check && found.Severity == severity && strings.Contains(found.Problem+found.Cure, text)
+		return found.Check == check && found.Severity == severity && strings.Contains(found.Problem+found.Hint, text)
 	})
 }
 
@@ -92,7 +92,7 @@ func TestClusterWithUsersAndNoSecret(t *testing.T) {
 		t.Error("doctor lists no error that names cluster_secret")
 	}
 
-	repair := cluster.Cause{Why: cluster.ByFailure}
+	repair := cluster.Cause{Kind: cluster.ByFailure}
 	for name, o := range map[string]cluster.Order{
 		"stop":                          order(cluster.StopProcess, "other", repair),
 		"start on request":              order(cluster.StartProcess, "app:only", cluster.Cause{}),

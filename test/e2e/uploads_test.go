@@ -76,7 +76,7 @@ func TestDoctorNamesArchivesOfRemovedRelease(t *testing.T) {
 		h.MustCall(nil, "supervisor.reloadConfig")
 		var found []doctor.Problem
 		h.MustCall(&found, "ops.doctor")
-		got := slices.ContainsFunc(found, func(p doctor.Problem) bool { return strings.Contains(p.Cure, archive) })
+		got := slices.ContainsFunc(found, func(p doctor.Problem) bool { return strings.Contains(p.Hint, archive) })
 		if got != step.want {
 			t.Errorf("doctor names the archive: got %v, want %v; it finds %v", got, step.want, found)
 		}

@@ -124,7 +124,7 @@ func TestHealthyWhileDriverStands(t *testing.T) {
 	if !healthy() {
 		t.Error("unhealthy at the beginning")
 	}
-	release, err := holdtest.Folder(n.Path("state"))
+	release, err := holdtest.BlockFolder(n.Path("state"))
 	if err != nil {
 		n.d.Stop()
 		t.Skip(err)

@@ -34,7 +34,7 @@ func TestOrdersOfOtherVersions(t *testing.T) {
 		}
 		return order
 	}
-	trust := gossip.NewTrust(secret, from.identifier)
+	trust := gossip.NewKeyring(secret, from.identifier)
 	client, err := rpc.NewClient(rpc.ClientConfig{URL: "http://" + to.identifier + "/cluster/rpc", Prepare: func(r *http.Request, body []byte) error {
 		trust.Sign(r, to.identifier, body)
 		return nil
@@ -131,7 +131,7 @@ type otherVersion struct {
 // something left out and something unknown added.
 func newOtherVersion(w *world, place *host) *otherVersion {
 	w.t.Helper()
-	trust := gossip.NewTrust(secret, place.identifier)
+	trust := gossip.NewKeyring(secret, place.identifier)
 	report := reportOf(w, trust, w.nodes[0])
 	for key, value := range map[string]string{
 		"identity": `{"identifier":"` + place.identifier + `","nick":"` + place.name + `","host":"127.0.0.1","port":` + place.Port + `,"colour":"blue"}`,
@@ -147,17 +147,17 @@ func newOtherVersion(w *world, place *host) *otherVersion {
 	ln, err := net.Listen("tcp", place.identifier)
 	w.must(err)
 	quiet := slog.New(slog.DiscardHandler)
-	o.split = listener.NewSplit(ln, listener.Silence, quiet)
+	o.split = listener.NewSplit(ln, listener.FirstByteTimeout, quiet)
 	var peers []gossip.Peer
 	for _, h := range w.nodes {
 		peers = append(peers, gossip.Peer{Name: h.identifier, Addr: h.identifier})
 	}
 	o.members, err = gossip.New(gossip.Config{Name: place.identifier, Advertise: netip.MustParseAddrPort(place.identifier),
-		Meta: gossip.Meta{Version: "99.0.0-moon", Epoch: "other"}, Peers: peers, Trust: trust, Log: o.log, Streams: o.split.Streams,
+		Meta: gossip.Meta{Version: "99.0.0-moon", Epoch: "other"}, Peers: peers, Keyring: trust, Log: o.log, Streams: o.split.Streams,
 		Packets: o.split.Packets, Notify: func(gossip.Event) {}, Logger: quiet})
 	w.must(err)
 	mux := http.NewServeMux()
-	mux.Handle("/cluster/events", trust.Verified(o.members.Handler(), quiet))
+	mux.Handle("/cluster/events", trust.RequireSignature(o.members.Handler(), quiet))
 	o.server = listener.NewServer(mux, quiet)
 	go o.server.Serve(o.split.HTTP)
 	w.must(o.members.Start())
@@ -165,7 +165,7 @@ func newOtherVersion(w *world, place *host) *otherVersion {
 }
 
 // reportOf reads what a node says of itself from its stream, as a peer does.
-func reportOf(w *world, trust *gossip.Trust, h *host) map[string]json.RawMessage {
+func reportOf(w *world, trust *gossip.Keyring, h *host) map[string]json.RawMessage {
 	w.t.Helper()
 	ctx, cancel := context.WithTimeout(w.t.Context(), timeout)
 	defer cancel()
@@ -202,7 +202,7 @@ func (o *otherVersion) tell(text string) {
 }
 
 func (o *otherVersion) end() {
-	o.log.Bye()
+	o.log.CloseWithGoodbye()
 	o.must(o.members.Shutdown())
 	o.must(o.server.Close())
 	o.must(o.split.Close())

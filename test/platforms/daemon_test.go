@@ -45,7 +45,7 @@ func TestLeaseOfFrozenDaemon(t *testing.T) {
 	}
 	pid := awaitState(h, "a", "RUNNING").PID
 	isAlive := func() bool {
-		_, _, lives := leftover.Look(pid)
+		_, _, lives := leftover.Lookup(pid)
 		return lives
 	}
 	d.Signal(syscall.SIGSTOP)

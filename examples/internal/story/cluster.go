@@ -40,7 +40,7 @@ func (s *Story) Await(t *testing.T, description string, holds func() bool) {
 
 // AwaitOperation waits until the cluster is in the state OPERATION, has a Master, and has no start or stop in
 // progress. The port selects the node to query, as it is written in the README.
-func (s *Story) Settled(t *testing.T, port string) {
+func (s *Story) AwaitOperation(t *testing.T, port string) {
 	t.Helper()
 	s.Await(t, "the cluster is in OPERATION, with nothing to do", func() bool {
 		var state struct {
@@ -70,7 +70,7 @@ func (s *Story) Processes(t *testing.T, port, application string) map[string]Pro
 }
 
 // RunningPorts returns the sorted README ports of the nodes on which processes of an application run.
-func (s *Story) Where(t *testing.T, port, application string) []string {
+func (s *Story) RunningPorts(t *testing.T, port, application string) []string {
 	t.Helper()
 	ports := map[string]bool{}
 	for _, p := range s.Processes(t, port, application) {
@@ -99,7 +99,7 @@ func (s *Story) readmePort(identifier string) string {
 
 // AwaitInOrder waits until a file of the example contains the texts in this order, starting at offset. Other
 // text may come between them.
-func (s *Story) InOrder(t *testing.T, path string, offset int, texts ...string) {
+func (s *Story) AwaitInOrder(t *testing.T, path string, offset int, texts ...string) {
 	t.Helper()
 	missing := ""
 	found := func() bool {
@@ -120,7 +120,7 @@ func (s *Story) InOrder(t *testing.T, path string, offset int, texts ...string) 
 
 // LogTime returns the timestamp of the first line in a node's log that contains text. Timestamps of different
 // nodes can be compared, because all nodes run on this host.
-func (s *Story) When(t *testing.T, node, text string) string {
+func (s *Story) LogTime(t *testing.T, node, text string) string {
 	t.Helper()
 	for line := range strings.Lines(s.Read("run/" + node + ".log")) {
 		if strings.Contains(line, text) {

@@ -126,7 +126,7 @@ func prepare(t *testing.T, exampleDir string, texts map[string]string, readme st
 	}
 	t.Cleanup(s.showLogs)
 	// The shutdown command returns before the daemon has ended. Package tagtest reports what is left after this wait.
-	t.Cleanup(func() { wait.Poll(defaultTimeout, func() bool { return t.Failed() || t.Skipped() || s.Quiet() }) })
+	t.Cleanup(func() { wait.Poll(defaultTimeout, func() bool { return t.Failed() || t.Skipped() || s.AllExited() }) })
 	return s
 }
 
@@ -220,15 +220,15 @@ func (s *Story) End(t *testing.T) {
 	for _, section := range s.sections {
 		t.Errorf("the section %q of the README is not played", section.title)
 	}
-	s.Await(t, "all processes have ended", s.Quiet)
+	s.Await(t, "all processes have ended", s.AllExited)
 }
 
 // AllExited reports whether all processes of the story have exited.
-func (s *Story) Quiet() bool { return len(tagtest.Find(s.tag)) == 0 }
+func (s *Story) AllExited() bool { return len(tagtest.Find(s.tag)) == 0 }
 
 // runStep runs the commands of one step and checks their output.
 func (s *Story) runStep(t *testing.T, step step) {
-	if strings.Contains(step.commands, "python3") && !Python() {
+	if strings.Contains(step.commands, "python3") && !HasPython() {
 		t.Skip("needs python3: sudo apt-get install python3")
 	}
 	commands := step.commands
@@ -281,7 +281,7 @@ func (s *Story) checkConfigs(t *testing.T, commands string) {
 }
 
 // HasPython reports whether Python is installed. Steps that need it are skipped otherwise.
-func Python() bool {
+func HasPython() bool {
 	_, err := os.Stat("/usr/bin/python3")
 	return err == nil
 }

@@ -14,7 +14,7 @@ type Exposure struct {
 	// Section is the section of the configuration that needs the change.
 	Section string
 	Problem string
-	Cure    string
+	Hint    string
 }
 
 // Exposures returns the access control weaknesses of a node, for the check and doctor commands and for the log.
@@ -31,7 +31,7 @@ func Exposures(running, loaded *config.Config, node string, lacksSecret bool) (f
 			Section:  "rpcinterface:supvisors",
 			Problem: "this node has users, but the cluster has no secret, so any host can pose as a node. " +
 				"Programs keep running, but the node refuses commands, logs, tokens and roll-outs from other nodes",
-			Cure: "set the same cluster_secret in [rpcinterface:supvisors] on all nodes, stop all of them, and then start them. " +
+			Hint: "set the same cluster_secret in [rpcinterface:supvisors] on all nodes, stop all of them, and then start them. " +
 				"Restarting one after the other would run managed programs twice",
 		}}
 	}
@@ -49,7 +49,7 @@ func Exposures(running, loaded *config.Config, node string, lacksSecret bool) (f
 				Section:  port.Section,
 				Problem: "no [user:] section applies to the node " + node + ", so [" + port.Section +
 					"] asks for no login",
-				Cure: "add " + node + " to the option nodes of a user, or give the port a username and a password",
+				Hint: "add " + node + " to the option nodes of a user, or give the port a username and a password",
 			})
 		}
 		if len(commands) > 0 {
@@ -58,7 +58,7 @@ func Exposures(running, loaded *config.Config, node string, lacksSecret bool) (f
 				Section:  port.Section,
 				Problem: "[" + port.Section + "] has no login, so anyone who reaches the port can run code by " +
 					strings.Join(commands, " and "),
-				Cure: "give the port a username and a password, or add a section [user:NAME]",
+				Hint: "give the port a username and a password, or add a section [user:NAME]",
 			})
 		}
 	}
@@ -67,8 +67,8 @@ func Exposures(running, loaded *config.Config, node string, lacksSecret bool) (f
 
 // AsProblem converts the exposure to a Problem of the Access check.
 func (e Exposure) AsProblem() Problem {
-	return Problem{Severity: e.Severity, Check: Access, Problem: e.Problem, Cure: e.Cure}
+	return Problem{Severity: e.Severity, Check: Access, Problem: e.Problem, Hint: e.Hint}
 }
 
 // String returns the problem and the hint for fixing it in one line.
-func (e Exposure) String() string { return e.Problem + ": " + e.Cure }
+func (e Exposure) String() string { return e.Problem + ": " + e.Hint }

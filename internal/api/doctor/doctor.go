@@ -15,7 +15,7 @@ type Problem struct {
 	Name    string `xmlrpc:"name"`
 	Check   Check  `xmlrpc:"check"`
 	Problem string `xmlrpc:"problem"`
-	Cure    string `xmlrpc:"cure"`
+	Hint    string `xmlrpc:"cure"`
 
 	// At is the identifier of the node on which a process has the problem. It is "" if the problem is not
 	// specific to a node.
@@ -77,7 +77,7 @@ const (
 
 // IsClusterWide reports whether a check concerns the whole cluster, so that several nodes may report the same
 // problem.
-func OfNodes(c Check) bool {
+func IsClusterWide(c Check) bool {
 	return slices.Contains([]Check{Fatal, Exited, Flapping, Unhealthy, Needs, Missing, Conflict, Lost, Ports, Secret,
 		Versions, Options, Rules, Clock, Names, Drained}, c)
 }

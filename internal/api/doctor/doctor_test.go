@@ -24,7 +24,7 @@ func show(found []Problem) string {
 	slices.SortStableFunc(found, Compare)
 	var lines []string
 	for _, p := range found {
-		if p.Cure == "" {
+		if p.Hint == "" {
 			lines = append(lines, "no cure for:")
 		}
 		lines = append(lines, strings.TrimSpace(fmt.Sprintf("%s %s %s", p.Severity, p.Check, p.Name))+": "+p.Problem)
@@ -118,7 +118,7 @@ func TestPrograms(t *testing.T) {
 	now := time.Now()
 	v := nodes()
 	v.Instances[2].State = cluster.InstanceStopped
-	v.Instances[3].State, v.Instances[3].Absence.Kind = cluster.InstanceStopped, cluster.WasShutDown
+	v.Instances[3].State, v.Instances[3].DownReason.Kind = cluster.InstanceStopped, cluster.WasShutDown
 	at := func(node int, state process.State, now float64) cluster.ProcessAt {
 		return cluster.ProcessAt{
 			Identifier: fmt.Sprintf("h%d:61000", node),
@@ -230,10 +230,10 @@ func TestHangingDiskIsQueriedOnce(t *testing.T) {
 }
 
 func TestUse(t *testing.T) {
-	want(t, append(checkOpenFiles(899, 1000), Used(89)...))
-	want(t, append(checkOpenFiles(900, 1000), Used(97.2)...), "error memory: 97 % of the memory is used",
+	want(t, append(checkOpenFiles(899, 1000), MemoryUsage(89)...))
+	want(t, append(checkOpenFiles(900, 1000), MemoryUsage(97.2)...), "error memory: 97 % of the memory is used",
 		"warning descriptors: supervisord has 900 of the 1000 files open that it may have")
-	if found := Files(); len(found) > 0 {
+	if found := OpenFiles(); len(found) > 0 {
 		t.Error(show(found))
 	}
 }
@@ -269,17 +269,17 @@ func TestNodes(t *testing.T) {
 	want(t, Nodes(v, Peers{Versions: same, Rules: same}))
 
 	v.Instances[1].Tick.Wall += 60
-	v.Instances[1].Differs = "starting_strategy is CONFIG here and LOCAL there"
+	v.Instances[1].ConfigMismatch = "starting_strategy is CONFIG here and LOCAL there"
 	v.Instances[2].Modes.Instances = map[string]cluster.InstanceState{
 		"h2:61000": cluster.InstanceStopped,
 		"h4:61000": cluster.InstanceStopped,
 	}
 	v.Instances[3].State = cluster.InstanceStopped
-	v.Instances[4].State, v.Instances[4].Absence = cluster.InstanceIsolated, cluster.Absence{
+	v.Instances[4].State, v.Instances[4].DownReason = cluster.InstanceIsolated, cluster.DownReason{
 		Kind:   cluster.WasRefused,
 		Reason: "its options are inconsistent",
 	}
-	v.Instances[5].State, v.Instances[5].Rival, v.Instances[5].Trouble = cluster.InstanceStopped, "h2:61000", "its nick n2 is that of h2:61000"
+	v.Instances[5].State, v.Instances[5].NickOwner, v.Instances[5].Problem = cluster.InstanceStopped, "h2:61000", "its nick n2 is that of h2:61000"
 	refused := &url.Error{Op: "Get", URL: "x", Err: syscall.ECONNREFUSED}
 	want(t, Nodes(v, Peers{
 		Versions: map[string]string{"h1:61000": "1.0", "h2:61000": "1.1", "h3:61000": "1.0"},
@@ -296,8 +296,8 @@ func TestNodes(t *testing.T) {
 		"warning versions: the nodes have different versions: 1.0 on n1, n3; 1.1 on n2")
 
 	for err, line := range map[error]string{
-		gossip.ErrSignature: "error secret n4: n4 has another secret than n1",
-		gossip.ErrStranger:  "error options n4: n4 does not know n1",
+		gossip.ErrSignature:                                 "error secret n4: n4 has another secret than n1",
+		gossip.ErrNotConfigured:                             "error options n4: n4 does not know n1",
 		fmt.Errorf("node h4: %w", context.DeadlineExceeded): "error ports n4: n1 does not reach n4: it does not answer",
 		nil: "warning ports n4: n4 answers, and is STOPPED",
 	} {
@@ -307,16 +307,16 @@ func TestNodes(t *testing.T) {
 	}
 
 	v = nodes()
-	v.Instances[3].State, v.Instances[3].Standing = cluster.InstanceStopped, cluster.Withdrawn
-	v.Instances[4].State, v.Instances[4].Absence.Kind = cluster.InstanceStopped, cluster.WasShutDown
+	v.Instances[3].State, v.Instances[3].Availability = cluster.InstanceStopped, cluster.Withdrawn
+	v.Instances[4].State, v.Instances[4].DownReason.Kind = cluster.InstanceStopped, cluster.WasShutDown
 	want(t, Nodes(v, Peers{Reached: map[string]error{"h5:61000": refused}}))
-	v.Self.State, v.Self.Trouble = cluster.InstanceStopped, "its name is in use at 10.0.0.7"
+	v.Self.State, v.Self.Problem = cluster.InstanceStopped, "its name is in use at 10.0.0.7"
 	want(t, Nodes(v, Peers{}), "error names n1: n1 takes no part in its cluster: its name is in use at 10.0.0.7")
 }
 
 func TestLostNode(t *testing.T) {
 	v := nodes()
-	v.Instances[3].State, v.Instances[3].Absence.Kind = cluster.InstanceStopped, cluster.WasLost
+	v.Instances[3].State, v.Instances[3].DownReason.Kind = cluster.InstanceStopped, cluster.WasLost
 	want(t, Nodes(v, Peers{Reached: map[string]error{"h4:61000": syscall.ECONNREFUSED}}),
 		"error lost n4: n1 does not reach n4: connection refused")
 	want(t, Nodes(v, Peers{Reached: map[string]error{"h4:61000": gossip.ErrSignature}}),

@@ -83,7 +83,7 @@ func checkDisks(paths []string, spaceOf func(string) (space, error)) (found []Pr
 				Severity: Error,
 				Check:    Disk,
 				Problem:  fmt.Sprintf("the file system of %s does not answer", path),
-				Cure:     "look at its server, or mount it anew",
+				Hint:     "look at its server, or mount it anew",
 			}
 			return append(found, p), missing
 		}
@@ -109,21 +109,21 @@ func (s *space) problems(path string) []Problem {
 			Severity: Error,
 			Check:    Disk,
 			Problem:  fmt.Sprintf("the file system of %s can have no more files", path),
-			Cure:     hint,
+			Hint:     hint,
 		}}
 	case s.free < fullBytes && float64(s.free) < lowShare*float64(s.size):
 		return []Problem{{
 			Severity: Error,
 			Check:    Disk,
 			Problem:  fmt.Sprintf("the file system of %s is full", path),
-			Cure:     hint,
+			Hint:     hint,
 		}}
 	case s.free < lowBytes && float64(s.free) < lowShare*float64(s.size):
 		return []Problem{{
 			Severity: Warning,
 			Check:    Disk,
 			Problem:  fmt.Sprintf("the file system of %s has %d MB left", path, s.free>>20),
-			Cure:     hint,
+			Hint:     hint,
 		}}
 	}
 	return nil
@@ -158,7 +158,7 @@ func statSpace(path string) (space, error) {
 }
 
 // OpenFiles reports a problem if the daemon is close to its limit of open files.
-func Files() []Problem {
+func OpenFiles() []Problem {
 	var limit unix.Rlimit
 	open, err := os.ReadDir("/proc/self/fd")
 	if err != nil || unix.Getrlimit(unix.RLIMIT_NOFILE, &limit) != nil {
@@ -176,12 +176,12 @@ func checkOpenFiles(open, limit uint64) []Problem {
 		Severity: severity,
 		Check:    Descriptors,
 		Problem:  fmt.Sprintf("supervisord has %d of the %d files open that it may have", open, limit),
-		Cure:     "raise minfds of [supervisord], and LimitNOFILE where systemd starts it",
+		Hint:     "raise minfds of [supervisord], and LimitNOFILE where systemd starts it",
 	}}
 }
 
 // MemoryUsage reports a problem if the host's memory is nearly exhausted. memory is the usage in percent.
-func Used(memory float64) []Problem {
+func MemoryUsage(memory float64) []Problem {
 	severity := usageSeverity(memory)
 	if severity == "" {
 		return nil
@@ -190,7 +190,7 @@ func Used(memory float64) []Problem {
 		Severity: severity,
 		Check:    Memory,
 		Problem:  fmt.Sprintf("%.0f %% of the memory is used", memory),
-		Cure:     "supervisorctl top shows which programs use it; memory_max and memory_restart bound a program",
+		Hint:     "supervisorctl top shows which programs use it; memory_max and memory_restart bound a program",
 	}}
 }
 

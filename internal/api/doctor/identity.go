@@ -20,6 +20,6 @@ func Excluded(reason error) []Problem {
 		Severity: Error,
 		Check:    Identity,
 		Problem:  "this node takes no part in its cluster: " + reason.Error(),
-		Cure:     hint,
+		Hint:     hint,
 	}}
 }

@@ -18,8 +18,8 @@ func UnenforcedLimits(p *supervisor.Process) (found []Problem) {
 			Severity: Warning,
 			Check:    Limits,
 			Name:     name,
-			Problem:  "it runs without " + strings.Join(u.Options, " and ") + ", because " + u.Reason.Why,
-			Cure:     u.Reason.Cure,
+			Problem:  "it runs without " + strings.Join(u.Options, " and ") + ", because " + u.Reason.Reason,
+			Hint:     u.Reason.Hint,
 		})
 	}
 	return found

@@ -25,7 +25,7 @@ func Links(cfg *config.Config) (found []Problem) {
 			Severity: Error,
 			Check:    Link,
 			Problem:  r.Option + " of [" + r.Section + "] cannot be used: " + r.Err.Reason(),
-			Cure:     r.Err.Remedy(),
+			Hint:     r.Err.Hint(),
 		})
 	}
 	return found

@@ -22,7 +22,7 @@ func Outputs(all []supervisor.Counted, missing []string) (found []Problem) {
 				Name:     name,
 				Check:    Log,
 				Problem:  "its output is lost: " + p.Counts.Logs[t].Lost,
-				Cure:     "make room, or let the user of supervisord write there; else give it another stdout_logfile or stderr_logfile",
+				Hint:     "make room, or let the user of supervisord write there; else give it another stdout_logfile or stderr_logfile",
 			})
 			continue
 		}
@@ -34,7 +34,7 @@ func Outputs(all []supervisor.Counted, missing []string) (found []Problem) {
 					Name:     name,
 					Check:    Log,
 					Problem:  "its log " + file + " was removed",
-					Cure:     "its next output begins a new one, as does supervisorctl clear " + name,
+					Hint:     "its next output begins a new one, as does supervisorctl clear " + name,
 				})
 			}
 		}
@@ -59,7 +59,7 @@ func RecreatedLogs(all []supervisor.Counted, now time.Time) (found []Problem) {
 			Check:    Log,
 			Name:     name,
 			Problem:  "its log " + secret.RedactIndented(removed.Path) + " was removed, so its earlier output is lost",
-			Cure: "new output goes to a new file. If a cleaner of /tmp removed the log, choose another " +
+			Hint: "new output goes to a new file. If a cleaner of /tmp removed the log, choose another " +
 				"stdout_logfile, stderr_logfile or childlogdir",
 			Until: removed.At.Add(removedLogNotice),
 		})
@@ -68,14 +68,14 @@ func RecreatedLogs(all []supervisor.Counted, now time.Time) (found []Problem) {
 }
 
 // Unresponsive returns a problem for each of the named processes, whose log output is blocked by a hung disk.
-func Silent(names []process.Namespec) (found []Problem) {
+func Unresponsive(names []process.Namespec) (found []Problem) {
 	for _, name := range names {
 		found = append(found, Problem{
 			Severity: Error,
 			Name:     name.String(),
 			Check:    Log,
 			Problem:  "it waits for a disk that does not answer, as does its output",
-			Cure:     "look at the disk or the server of its logs, or give it another stdout_logfile or stderr_logfile",
+			Hint:     "look at the disk or the server of its logs, or give it another stdout_logfile or stderr_logfile",
 		})
 	}
 	return found

@@ -13,7 +13,7 @@ import (
 func missingProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessView) []Problem {
 	m, isMissing := v.MissingProcess(app, p)
 	// Each node reports the lack of a majority once, and not for each process.
-	if !isMissing || m.Repairing || p.Status().Culprit == process.Majority {
+	if !isMissing || m.Repairing || p.Status().BlockedBy == process.Majority {
 		return nil
 	}
 	name := p.Namespec.String()
@@ -34,7 +34,7 @@ func missingProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.P
 		Name:     name,
 		Check:    Missing,
 		Problem:  "it should run, but " + m.Reason,
-		Cure:     hint,
+		Hint:     hint,
 	}}
 }
 
@@ -51,7 +51,7 @@ func quorumProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.Pr
 			Check:    Missing,
 			Problem: "no node can run the job: those that its rules allow are down or drained, " +
 				"or do not have its schedule",
-			Cure: "bring one of these nodes back, or change the identifiers of the job",
+			Hint: "bring one of these nodes back, or change the identifiers of the job",
 		}}
 	}
 	if m, _ := v.MissingProcess(app, p); m.Kind == cluster.MissingFailedEverywhere {
@@ -71,7 +71,7 @@ func ParallelRuns(spec *process.Spec, isUnderQuorum bool) []Problem {
 		Name:     spec.Namespec().String(),
 		Check:    Rules,
 		Problem:  "overlap=allow does not work under QUORUM, so runs that overlap are skipped",
-		Cure:     "use overlap=wait or skip, or remove the partition_policy QUORUM",
+		Hint:     "use overlap=wait or skip, or remove the partition_policy QUORUM",
 	}}
 }
 
@@ -86,6 +86,6 @@ func TakeoverCheck(spec *process.Spec, isUnderQuorum bool) []Problem {
 		Name:     spec.Namespec().String(),
 		Check:    Rules,
 		Problem:  "its takeover_check is ignored, because it is not under QUORUM",
-		Cure:     "give it the partition_policy QUORUM in the rules, or use pre_start",
+		Hint:     "give it the partition_policy QUORUM in the rules, or use pre_start",
 	}}
 }

@@ -45,36 +45,36 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 			Name:     name,
 			Check:    check,
 			Problem:  fmt.Sprintf(format, args...),
-			Cure:     hint,
+			Hint:     hint,
 		})
 	}
 	const ownName = "give each node a nick and an identifier of its own, in supvisors_list or [supervisord]"
 	self := v.Self
-	if self.State == cluster.InstanceStopped && self.Trouble != "" {
-		add(Error, Names, self.Nick, ownName, "%s takes no part in its cluster: %s", self.Nick, self.Trouble)
+	if self.State == cluster.InstanceStopped && self.Problem != "" {
+		add(Error, Names, self.Nick, ownName, "%s takes no part in its cluster: %s", self.Nick, self.Problem)
 		return found
 	}
 	for _, i := range v.Instances {
-		if i.Spares && i.State == cluster.InstanceRunning {
+		if i.KeepUnmovable && i.State == cluster.InstanceRunning {
 			add(Warning, Drained, i.Nick, "when it is to take programs again: supervisorctl undrain "+i.Nick,
 				"%s is drained: the cluster starts nothing there", i.Nick)
 		}
 		switch {
-		case i == self || i.Standing >= cluster.Withdrawn || i.Absence.Planned():
-		case i.Rival != "":
-			add(Error, Names, i.Nick, ownName, "%s takes no part: %s", i.Nick, i.Trouble)
+		case i == self || i.Availability >= cluster.Withdrawn || i.DownReason.IsPlanned():
+		case i.NickOwner != "":
+			add(Error, Names, i.Nick, ownName, "%s takes no part: %s", i.Nick, i.Problem)
 		case i.State == cluster.InstanceIsolated:
 			add(Error, Options, i.Nick,
 				"make the options of [rpcinterface:supvisors] alike, and restart supervisord there",
-				"%s is ISOLATED: %s", i.Nick, i.Absence.Reason)
+				"%s is ISOLATED: %s", i.Nick, i.DownReason.Reason)
 		case i.State != cluster.InstanceRunning:
 			if err, asked := peers.Reached[i.Identifier]; asked {
 				found = append(found, diagnoseAbsentNode(self, i, err))
 			}
 		default:
-			if i.Differs != "" {
+			if i.ConfigMismatch != "" {
 				add(Warning, Options, i.Nick, "make the options of [rpcinterface:supvisors] alike", "%s: %s", i.Nick,
-					i.Differs)
+					i.ConfigMismatch)
 			}
 			if apart := time.Duration(
 				(i.Tick.Wall - unixSeconds(i.TickAt)) * float64(time.Second)); apart.Abs() > maxClockSkew {
@@ -117,10 +117,10 @@ func diagnoseAbsentNode(self, i *cluster.InstanceView, err error) Problem {
 		Severity: Error,
 		Name:     i.Nick,
 		Check:    Ports,
-		Cure: fmt.Sprintf("start supervisord there, and let %s connect to port %d of %s", self.Nick, i.Port,
+		Hint: fmt.Sprintf("start supervisord there, and let %s connect to port %d of %s", self.Nick, i.Port,
 			i.Host),
 	}
-	if err != nil && i.Absence.Kind == cluster.WasLost {
+	if err != nil && i.DownReason.Kind == cluster.WasLost {
 		p.Check = Lost
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
@@ -130,20 +130,20 @@ func diagnoseAbsentNode(self, i *cluster.InstanceView, err error) Problem {
 	switch {
 	case errors.Is(err, gossip.ErrSignature):
 		p.Check, p.Problem = Secret, fmt.Sprintf("%s has another secret than %s", i.Nick, self.Nick)
-		p.Cure = "give all nodes the same cluster_secret, or without one the same username and password of [inet_http_server]"
-	case errors.Is(err, gossip.ErrStranger):
+		p.Hint = "give all nodes the same cluster_secret, or without one the same username and password of [inet_http_server]"
+	case errors.Is(err, gossip.ErrNotConfigured):
 		p.Check, p.Problem = Options, fmt.Sprintf("%s does not know %s", i.Nick, self.Nick)
-		p.Cure = fmt.Sprintf("name %s in the supvisors_list there, and restart it", self.Nick)
+		p.Hint = fmt.Sprintf("name %s in the supvisors_list there, and restart it", self.Nick)
 	case errors.As(err, &request):
 		p.Problem = fmt.Sprintf("%s does not reach %s: %v", self.Nick, i.Nick, request.Err)
 	case err != nil:
 		p.Problem = fmt.Sprintf("%s does not reach %s: %v", self.Nick, i.Nick, err)
 	default:
 		p.Severity, p.Problem = Warning, fmt.Sprintf("%s answers, and is %s", i.Nick, i.State)
-		if i.Trouble != "" {
-			p.Problem += ": " + i.Trouble
+		if i.Problem != "" {
+			p.Problem += ": " + i.Problem
 		}
-		p.Cure = "wait some seconds; if it stays so, let both connect to the port of the other by TCP"
+		p.Hint = "wait some seconds; if it stays so, let both connect to the port of the other by TCP"
 	}
 	return p
 }

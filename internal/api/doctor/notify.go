@@ -16,6 +16,6 @@ func FailedReceiver(name string, err error, isLost bool) Problem {
 		Severity: Error,
 		Check:    Notify,
 		Problem:  fmt.Sprintf("[notify:%s] %s: %v", name, what, err),
-		Cure:     "correct the section or repair the receiver, then run supervisorctl notify-test " + name,
+		Hint:     "correct the section or repair the receiver, then run supervisorctl notify-test " + name,
 	}
 }

@@ -25,7 +25,7 @@ func Process(i *process.Info, now time.Time) (found []Problem) {
 			Name:     name,
 			Check:    check,
 			Problem:  problem,
-			Cure:     fmt.Sprintf(hint, args...),
+			Hint:     fmt.Sprintf(hint, args...),
 		})
 	}
 	switch {
@@ -33,7 +33,7 @@ func Process(i *process.Info, now time.Time) (found []Problem) {
 		add(Flapping, "it is flapping, started again and again by itself",
 			"supervisorctl why %s tells how it ends; restart_delay has it come back less often", name)
 		if i.Cause.Kind.IsAutomaticRestart() { // restart_delay does not apply to such a restart.
-			found[0].Cure = "remove the reason for its restarts: " + i.Cause.Why
+			found[0].Hint = "remove the reason for its restarts: " + i.Cause.Why
 		}
 		found[0].Until = i.FlappingUntil
 		suggestRollback(&found[0], i)
@@ -45,7 +45,7 @@ func Process(i *process.Info, now time.Time) (found []Problem) {
 		if !i.NextRun.IsZero() {
 			problem = "its last run has failed"
 		}
-		if how := Ending(i); how != "" {
+		if how := DescribeExit(i); how != "" {
 			problem += ": " + how
 		}
 		add(check, problem, "supervisorctl why %s tells more; supervisorctl start %[1]s tries again", name)
@@ -71,12 +71,12 @@ func suggestRollback(problem *Problem, i *process.Info) {
 	if i.Rollout.Rollback == "" {
 		return
 	}
-	problem.Cure = fmt.Sprintf("this began with %s: supervisorctl why %s tells more; supervisorctl %s rolls back",
+	problem.Hint = fmt.Sprintf("this began with %s: supervisorctl why %s tells more; supervisorctl %s rolls back",
 		i.Rollout.Name, i.Namespec(), i.Rollout.Rollback)
 }
 
 // DescribeExit returns a text that says why a process could not be started and how its last run ended.
-func Ending(i *process.Info) string {
+func DescribeExit(i *process.Info) string {
 	if i.SpawnErrKind == process.SpawnErrNodeLost {
 		// Neither field helps here: SpawnErr has the generic text of Supvisors, and How describes an earlier
 		// run.
@@ -94,7 +94,7 @@ func Ending(i *process.Info) string {
 func Programs(v *cluster.View, now time.Time) (found []Problem) {
 	for _, app := range v.Applications {
 		for _, p := range app.Processes {
-			for _, problem := range Member(v, app, p, now) {
+			for _, problem := range ClusterProcess(v, app, p, now) {
 				if len(v.Instances) > 1 && problem.At != "" {
 					problem.Problem = "on " + nick(v, problem.At) + " " + problem.Problem
 				}
@@ -108,7 +108,9 @@ func Programs(v *cluster.View, now time.Time) (found []Problem) {
 // ClusterProcess returns the problems of one process across the cluster, including conflicts between nodes. For
 // a managed application, it checks the nodes where the process is running, or else the node where it ran last.
 // For an application without rules, it checks every running node, because their processes are independent.
-func Member(v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessView, now time.Time) (found []Problem) {
+func ClusterProcess(
+	v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessView, now time.Time,
+) (found []Problem) {
 	name := p.Namespec.String()
 	switch {
 	case p.Duplicates != nil:
@@ -119,10 +121,10 @@ func Member(v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessVie
 			Name:     name,
 			Check:    Conflict,
 			Problem:  "it runs more than once: on " + strings.Join(nicks(v, p.Running), ", "),
-			Cure:     "supervisorctl conciliate SENICIDE keeps the youngest one, INFANTICIDE the oldest",
+			Hint:     "supervisorctl conciliate SENICIDE keeps the youngest one, INFANTICIDE the oldest",
 		})
 	}
-	last := Last(p)
+	last := LatestCopy(p)
 	if p.Reason != "" && Failed(p.Shown, p.Expected) {
 		problem := fmt.Sprintf("it is %s: %s", p.Shown, p.Reason)
 		if p.Detail != "" {
@@ -133,7 +135,7 @@ func Member(v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessVie
 			Name:     name,
 			Check:    Fatal,
 			Problem:  problem,
-			Cure:     "supervisorctl why " + name + " tells more",
+			Hint:     "supervisorctl why " + name + " tells more",
 		})
 		last = nil
 	}
@@ -164,7 +166,7 @@ func duplicatesProblem(v *cluster.View, p *cluster.ProcessView) Problem {
 		Name:     name,
 		Check:    Conflict,
 		Problem:  "it runs more than once in spite of QUORUM: on " + strings.Join(nicks(v, p.Duplicates), ", "),
-		Cure: "stop all copies but one with supervisorctl stop --nodes NODE " + name +
+		Hint: "stop all copies but one with supervisorctl stop --nodes NODE " + name +
 			", check its data, and give all nodes the same rules and voters",
 		Urgent: true,
 	}
@@ -172,7 +174,7 @@ func duplicatesProblem(v *cluster.View, p *cluster.ProcessView) Problem {
 
 // LatestCopy returns the copy of a process on a node where it is running, or else on the node where it last ran
 // or failed to start. It returns nil if no start was ever attempted.
-func Last(p *cluster.ProcessView) *cluster.ProcessAt {
+func LatestCopy(p *cluster.ProcessView) *cluster.ProcessAt {
 	var last *cluster.ProcessAt
 	for i := range p.Infos {
 		at := &p.Infos[i]
@@ -188,7 +190,7 @@ func Last(p *cluster.ProcessView) *cluster.ProcessAt {
 }
 
 // DescribeExitAt is like DescribeExit for the copy of a process on one node of the cluster.
-func EndingAt(at *cluster.ProcessAt) string { return Ending(toProcessInfo(at.Info)) }
+func DescribeExitAt(at *cluster.ProcessAt) string { return DescribeExit(toProcessInfo(at.Info)) }
 
 // toProcessInfo converts the process state that a node reported to the cluster into a process.Info.
 func toProcessInfo(c *cluster.ProcessInfo) *process.Info {
@@ -200,7 +202,7 @@ func toProcessInfo(c *cluster.ProcessInfo) *process.Info {
 		SpawnErr:      c.SpawnErr,
 		How:           c.How,
 		Restarts:      c.Restarts,
-		Culprit:       c.Culprit,
+		Culprit:       c.BlockedBy,
 		SpawnErrKind:  c.SpawnErrKind,
 		FlappingUntil: fromUnixSeconds(c.FlappingUntil),
 		NextRun:       fromUnixSeconds(c.NextRun),
@@ -228,7 +230,7 @@ func isNodeRunning(v *cluster.View, identifier string) bool {
 // programs are then no problem.
 func isPlannedShutdown(v *cluster.View, identifier string) bool {
 	i := v.Instance(identifier)
-	return i != nil && (i.Absence.Planned() || i.EndsFor() != "")
+	return i != nil && (i.DownReason.IsPlanned() || i.ShutdownText() != "")
 }
 
 func nick(v *cluster.View, identifier string) string {

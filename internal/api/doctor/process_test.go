@@ -32,7 +32,7 @@ func TestCureNamesRollback(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			tt.info.Group, tt.info.Name = "shop", "web"
 			got := Process(toProcessInfo(&tt.info), now)
-			if len(got) != 1 || !strings.HasSuffix(got[0].Cure, tt.want) {
+			if len(got) != 1 || !strings.HasSuffix(got[0].Hint, tt.want) {
 				t.Errorf("got %+v, want one problem whose cure ends with %q", got, tt.want)
 			}
 		})

@@ -24,7 +24,7 @@ func Protection(spec *process.Spec) (found []Problem) {
 				Check:    Protected,
 				Name:     name,
 				Problem:  name + " cannot start with " + option,
-				Cure:     reason,
+				Hint:     reason,
 			})
 		} else if weak := sandbox.ThisSystem().Weakness(option); weak != "" {
 			found = append(found, Problem{
@@ -32,7 +32,7 @@ func Protection(spec *process.Spec) (found []Problem) {
 				Check:    Protected,
 				Name:     name,
 				Problem:  option + " of " + name + " is incomplete: " + weak,
-				Cure:     "use a later kernel",
+				Hint:     "use a later kernel",
 			})
 		}
 	}
@@ -72,7 +72,7 @@ func replacedFileProblem(name string, grant sandbox.Grant) Problem {
 		Check:    Protected,
 		Name:     name,
 		Problem:  grant.Path + " was created or replaced after its start, so " + grant.Option + " does not cover it",
-		Cure:     "supervisorctl restart " + name + "; to prevent this, name the file's folder in " + grant.Option,
+		Hint:     "supervisorctl restart " + name + "; to prevent this, name the file's folder in " + grant.Option,
 	}
 }
 

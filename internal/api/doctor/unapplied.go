@@ -27,7 +27,7 @@ func UnappliedGroups(plan []supervisor.Planned) (found []Problem) {
 
 // unappliedGroup returns the warning for the steps of one group. It names options, but no values, which may be secret.
 func unappliedGroup(group string, steps []supervisor.Planned) Problem {
-	p := Problem{Severity: Warning, Check: Changed, Cure: "supervisorctl update " + group}
+	p := Problem{Severity: Warning, Check: Changed, Hint: "supervisorctl update " + group}
 	p.Name = process.Namespec{Group: group}.String()
 	if len(steps) == 1 {
 		p.Name = steps[0].Namespec.String()
@@ -60,7 +60,7 @@ func unappliedGroup(group string, steps []supervisor.Planned) Problem {
 		p.Problem += ": " + strings.Join(parts, "; ")
 	}
 	if stopsProcess {
-		p.Cure += " applies them, and stops or restarts the affected processes"
+		p.Hint += " applies them, and stops or restarts the affected processes"
 	}
 	return p
 }
@@ -70,7 +70,7 @@ func unappliedGroup(group string, steps []supervisor.Planned) Problem {
 // when the daemon process started.
 func UnappliedDaemonOptions(launch config.Launch, running, fresh *config.Config) (found []Problem) {
 	warn := func(problem, hint string) {
-		found = append(found, Problem{Severity: Warning, Check: Changed, Problem: problem, Cure: hint})
+		found = append(found, Problem{Severity: Warning, Check: Changed, Problem: problem, Hint: hint})
 	}
 	launchDiffers := launch.Compare(fresh.Launch())
 	for _, key := range slices.Sorted(maps.Keys(launchDiffers)) {
@@ -79,7 +79,7 @@ func UnappliedDaemonOptions(launch config.Launch, running, fresh *config.Config)
 				"systemctl restart supervisor, or supervisorctl shutdown and a new start of supervisord")
 		}
 	}
-	for _, option := range config.Waiting(running, fresh) {
+	for _, option := range config.PendingRestart(running, fresh) {
 		_, isLaunchOption := launchDiffers[option.Key]
 		switch {
 		case isLaunchOption && option.Section == "supervisord":

@@ -107,7 +107,7 @@ func (e *Editor) Apply(ctx context.Context, c Change) ([]Step, error) {
 			return nil, rpc.NewFault(rpc.CantReread,
 				"the configuration would have errors, so nothing was written. ops.config_check lists them")
 		case e.Supervisor.State() != supervisor.Running:
-			return nil, supervisor.ErrEnding
+			return nil, supervisor.ErrShuttingDown
 		}
 		if err := e.store(ed); err != nil {
 			return nil, err

@@ -111,7 +111,7 @@ func (p *Preview) check(ed *edit, was, cfg *config.Config, draft ini.Draft) {
 	var errs []config.Problem
 	for _, b := range cfg.Broken {
 		if b.Name == ed.program || slices.Contains(b.Programs, ed.program) || slices.Contains(p.groups, b.Name) ||
-			was.MistakesOf(b.Name) == nil {
+			was.GroupError(b.Name) == nil {
 			errs = append(errs, b.Problems...)
 		}
 	}

@@ -135,7 +135,7 @@ func (e *Editor) undoable(wanted func(program string) bool) []Past {
 				Program: ed.program,
 				Action:  action,
 				User:    ed.user,
-				Time:    history.At(ed.time),
+				Time:    history.FormatTime(ed.time),
 				Version: now.version(),
 			})
 		}

@@ -29,7 +29,7 @@ const (
 )
 
 // AppScope returns the scope for the operations on one application, that is, one process group.
-func Of(group string) Scope { return appPrefix + Scope(group) }
+func AppScope(group string) Scope { return appPrefix + Scope(group) }
 
 const appPrefix = "app:"
 
@@ -165,7 +165,7 @@ func (k *Keys) Find(key string, groups []string) (found Scope, ok bool) {
 	try(Global)
 	try(Read)
 	for _, group := range groups {
-		try(Of(group))
+		try(AppScope(group))
 	}
 	return found, ok
 }

@@ -48,7 +48,7 @@ func TestKeys(t *testing.T) {
 	folder := newMemory()
 	k, groups := open(t, folder, ""), []string{"web", "grp"}
 	all := map[string]Scope{}
-	for _, s := range []Scope{Global, Read, Of("web"), Of("grp")} {
+	for _, s := range []Scope{Global, Read, AppScope("web"), AppScope("grp")} {
 		all[k.Key(s)] = s
 	}
 	if len(all) != 4 {
@@ -61,12 +61,12 @@ func TestKeys(t *testing.T) {
 		}
 	}
 	for _, key := range []string{"", "x", strings.Repeat("0", 64), strings.ToUpper(k.Key(Global)), k.Key(Global) + "0",
-		k.Key(Of("gone"))} {
+		k.Key(AppScope("gone"))} {
 		if scope, ok := k.Find(key, groups); ok || scope != "" {
 			t.Errorf("%q opens %q", key, scope)
 		}
 	}
-	if Of("web").Group() != "web" || Read.Group() != "" {
+	if AppScope("web").Group() != "web" || Read.Group() != "" {
 		t.Error("scopes and their groups")
 	}
 	if open(t, newMemory(), "").Key(Global) == k.Key(Global) {
@@ -85,8 +85,8 @@ func TestKeys(t *testing.T) {
 func TestRegenerate(t *testing.T) {
 	folder := newMemory()
 	k, groups := open(t, folder, ""), []string{"web"}
-	old, global := k.Key(Of("web")), k.Key(Global)
-	next, err := k.Regenerate(Of("web"))
+	old, global := k.Key(AppScope("web")), k.Key(Global)
+	next, err := k.Regenerate(AppScope("web"))
 	if err != nil || next == old {
 		t.Fatal(next, err)
 	}
@@ -94,7 +94,7 @@ func TestRegenerate(t *testing.T) {
 		if _, ok := keys.Find(old, groups); ok {
 			t.Error("the old key opens")
 		}
-		if scope, ok := keys.Find(next, groups); !ok || scope != Of("web") {
+		if scope, ok := keys.Find(next, groups); !ok || scope != AppScope("web") {
 			t.Error("the new key does not open")
 		}
 		if keys.Key(Global) != global {

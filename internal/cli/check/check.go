@@ -78,7 +78,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 			p.checkCertificates(cfg)
 		}
 	} else {
-		p.reportWarnings(config.Unfit(cfg.Limits, []string{cfg.Supervisord.Identifier}))
+		p.reportWarnings(config.UnmatchedSelectors(cfg.Limits, []string{cfg.Supervisord.Identifier}))
 	}
 	p.checkQuorumOptions(cfg, options.Rules)
 	p.checkExposures(cfg, options)
@@ -231,7 +231,8 @@ func (p *checker) checkCluster(cfg *config.Config) cluster.Config {
 	if len(options.Instances) > 1 || options.Discovery {
 		level = slog.LevelInfo
 	}
-	for _, problem := range slices.Concat(cfg.UnknownCoreIdentifiers(known), config.Unfit(cfg.Limits, names)) {
+	for _, problem := range slices.Concat(cfg.UnknownCoreIdentifiers(known),
+		config.UnmatchedSelectors(cfg.Limits, names)) {
 		p.report(level, problem.String())
 	}
 	unmatched := options.Rules.UnmatchedPatterns(processNames(cfg))

@@ -66,8 +66,8 @@ type command struct {
 	flags    config.Flags
 }
 
-// Found runs "supvisors cluster init", which creates a new cluster, and returns the exit status.
-func Found(args []string, in *os.File, out, errOut io.Writer) int {
+// InitCluster runs "supvisors cluster init", which creates a new cluster, and returns the exit status.
+func InitCluster(args []string, in *os.File, out, errOut io.Writer) int {
 	c := &command{in: in, out: out, lifetime: certs.DefaultLifetime}
 	err := c.parse(args)
 	if err == nil && c.flags.Help {
@@ -136,7 +136,7 @@ func (c *command) parse(args []string) (err error) {
 				}
 				value = args[i]
 			}
-			c.lifetime, err = timespec.Span(value)
+			c.lifetime, err = timespec.ParseDuration(value)
 			if err == nil && c.lifetime < certs.MinLifetime {
 				err = errors.New("certificates hold a minute at least")
 			}
@@ -179,7 +179,7 @@ func (c *command) examineHost() (*host, error) {
 	if err != nil {
 		return nil, err
 	}
-	if section, key := cfg.ByHand(); key != "" {
+	if section, key := cfg.ManualClusterOption(); key != "" {
 		return nil, fmt.Errorf("%s is for a cluster that is configured by hand: it has %s in [%s]", path, key, section)
 	}
 	if len(cfg.Inet) == 0 {
@@ -266,7 +266,7 @@ func (c *command) initCluster() error {
 	}
 	files := map[string][]byte{}
 	if !member {
-		files, err = enroll.Found(h.newcomer, c.lifetime)
+		files, err = enroll.CreateCluster(h.newcomer, c.lifetime)
 		if err != nil {
 			return err
 		}
@@ -341,10 +341,10 @@ func (h *host) write(files map[string][]byte) error {
 	}
 	if h.edit != nil {
 		if err := h.edit.write(); err != nil {
-			return errors.Join(err, installed.Undo())
+			return errors.Join(err, installed.Rollback())
 		}
 	}
 	// An error is ignored, because it only leaves an unused file behind.
-	_ = installed.Keep()
+	_ = installed.Commit()
 	return nil
 }

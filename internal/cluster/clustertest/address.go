@@ -31,7 +31,7 @@ func (w *World) reaches(a, b *Node) bool { return w.linked(a, b) && b.isReachabl
 
 // ChangeAddress gives the node's host a new IP address. Its connections break, and its peers keep using the old
 // address until the node advertises the new address.
-func (n *Node) Move() {
+func (n *Node) ChangeAddress() {
 	if n.core == nil {
 		return
 	}
@@ -45,7 +45,11 @@ func (n *Node) Move() {
 		}
 		// DNS still returns the old address at this point.
 		named := []netip.Addr{n.address.advertised}
-		host := gossip.Whereabouts{Own: []netip.Addr{n.address.actual}, Named: named, Route: n.address.actual}
+		host := gossip.HostAddresses{
+			Interfaces: []netip.Addr{n.address.actual},
+			Resolved:   named,
+			Route:      n.address.actual,
+		}
 		n.address.advertised = host.Choose(n.address.advertised, true)
 		w.gossip()
 	})
@@ -100,6 +104,6 @@ func (p *plan) addAddressChanges(rnd *rand.Rand) {
 	}
 	for range 1 + rnd.IntN(3) {
 		p.acts = slices.Insert(p.acts, rnd.IntN(len(p.acts)),
-			nodeAction(pick(rnd, p.cfg.Nodes...), "another address for", (*Node).Move))
+			nodeAction(pick(rnd, p.cfg.Nodes...), "another address for", (*Node).ChangeAddress))
 	}
 }

@@ -58,7 +58,7 @@ func playUnreached(t *testing.T, seed uint64, quiet bool) (*World, error) {
 		}
 		master = m.Master
 	}
-	if hidden.core.View().Self.Trouble == "" {
+	if hidden.core.View().Self.Problem == "" {
 		return w, fmt.Errorf("%s does not know that nobody reaches it", hidden.label)
 	}
 	if up := w.nodesRunning("shop:db"); len(up) != 1 || up[0] == hidden.label {

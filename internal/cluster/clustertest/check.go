@@ -14,7 +14,7 @@ import (
 )
 
 // SendRequest sends a client request to the node.
-func (n *Node) Ask(r cluster.Request) { n.requestWithCallback(r, nil) }
+func (n *Node) SendRequest(r cluster.Request) { n.requestWithCallback(r, nil) }
 
 func (n *Node) requestWithCallback(r cluster.Request, onReply func(cluster.Reply)) {
 	if n.core == nil || n.frozen {
@@ -24,7 +24,7 @@ func (n *Node) requestWithCallback(r cluster.Request, onReply func(cluster.Reply
 	w.lastRequestID++
 	w.requests[w.lastRequestID] = &clientRequest{node: n, run: n.run, onReply: onReply}
 	w.logf(n, "is asked %T %+v", r, r)
-	n.step(cluster.Ask{ID: w.lastRequestID, Request: r})
+	n.step(cluster.ClientRequest{ID: w.lastRequestID, Request: r})
 }
 
 // checkReply checks that a reply belongs to a known request, and that no request gets two replies.
@@ -116,7 +116,7 @@ func (n *Node) checkShare(s cluster.Share) {
 func (n *Node) checkElection(old, chosen string) {
 	v := n.core.View()
 	running := func(in *cluster.InstanceView) bool {
-		return in != nil && in.State == cluster.InstanceRunning && in.Trouble == ""
+		return in != nil && in.State == cluster.InstanceRunning && in.Problem == ""
 	}
 	var candidates []*cluster.InstanceView
 	for _, in := range v.Instances {
@@ -184,8 +184,8 @@ func (n *Node) checkOrder(o cluster.Order) {
 		if own.At(o.To).Disabled {
 			n.w.violate("%s starts the disabled %s on %s", n.id.Nick, o.Namespec, o.To)
 		}
-		if to.Standing != cluster.Serving {
-			n.w.violate("%s starts %s on %s, which is %s", n.id.Nick, o.Namespec, o.To, to.Standing)
+		if to.Availability != cluster.Serving {
+			n.w.violate("%s starts %s on %s, which is %s", n.id.Nick, o.Namespec, o.To, to.Availability)
 		}
 		if n.orderedAt != n.w.now {
 			n.orderedAt = n.w.now
@@ -206,7 +206,7 @@ func (n *Node) checkOrder(o cluster.Order) {
 	case cluster.StopProcess:
 		at := placement{Namespec: o.Namespec, on: o.To}
 		// An update lock does not protect a duplicate that this node has started itself.
-		isOwnDuplicate := o.Cause.Why == cluster.ByConflict && n.started[at]
+		isOwnDuplicate := o.Cause.Kind == cluster.ByConflict && n.started[at]
 		// After the stop, no start sequence waits for this process any more.
 		delete(n.started, at)
 		if m := v.Self.Modes.State; m == cluster.Restarting || m == cluster.ShuttingDown {
@@ -279,12 +279,12 @@ func (n *Node) checkStartOrder(v *cluster.View, app *cluster.ApplicationView, ow
 		}
 		failed := slices.ContainsFunc(p.Infos,
 			func(at cluster.ProcessAt) bool { return at.Info.State == process.Fatal })
-		isBlocked := slices.ContainsFunc(p.Infos, func(at cluster.ProcessAt) bool { return at.Info.Culprit != "" })
+		isBlocked := slices.ContainsFunc(p.Infos, func(at cluster.ProcessAt) bool { return at.Info.BlockedBy != "" })
 		for _, at := range p.Infos {
 			s := at.Info.State
 			// This second copy waits for the same failed dependency, but its node has not noticed the failure
 			// yet.
-			if isBlocked && at.Info.Needy && at.Info.Culprit == "" {
+			if isBlocked && at.Info.WaitsForOthers && at.Info.BlockedBy == "" {
 				continue
 			}
 			// The copy that was meant to stay has failed, and this duplicate is waiting to be stopped.
@@ -346,7 +346,7 @@ func (n *Node) checkTerms() {
 
 // checkStep checks the invariants that must hold after every step of a core.
 func (n *Node) checkStep() {
-	if n.core.Gathers() {
+	if n.core.IsBatching() {
 		return
 	}
 	if n.w.revoked != nil {
@@ -485,7 +485,7 @@ func (w *World) checkViewsMatchReality() error {
 			if !w.linked(a, b) {
 				continue
 			}
-			if s := v.Instance(b.id.Identifier).Standing; s != b.availability {
+			if s := v.Instance(b.id.Identifier).Availability; s != b.availability {
 				return fmt.Errorf("%s believes that %s is %s, not %s", a.id.Nick, b.id.Nick, s, b.availability)
 			}
 			if locks := v.Instance(b.id.Identifier).Locks; !slices.Equal(locks, b.locks) {

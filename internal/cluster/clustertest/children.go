@@ -35,7 +35,7 @@ func (n *Node) execute(o cluster.Order, from *Node) error {
 		return fmt.Errorf("%s: %w", o.Namespec, process.ErrAlreadyStarted)
 	}
 	ch.info.ExtraArgs = o.ExtraArgs
-	ch.info.ByCluster = o.Cause.Why != cluster.ByRequest
+	ch.info.ByCluster = o.Cause.Kind != cluster.ByRequest
 	ch.info.Origin = originOf(o)
 	ch.starter = from
 	ch.launched = n.w.now
@@ -50,7 +50,7 @@ func (n *Node) launch(ch *child) {
 		return
 	}
 	missing := n.missingDependencies(ch)
-	ch.isStartOver = ch.isStartOver || missing.Culprit != ""
+	ch.isStartOver = ch.isStartOver || missing.BlockedBy != ""
 	if missing.String() != "" {
 		ch.waitFor(missing)
 		n.setState(ch, process.Starting)
@@ -66,10 +66,10 @@ func (n *Node) spawnChild(ch *child) {
 	}
 	p := ch.prog
 	up := time.Duration(p.StartSecs) * time.Second
-	if p.Ready > 0 {
-		up = p.Ready
+	if p.ReadyAfter > 0 {
+		up = p.ReadyAfter
 		ch.readyDeadline = n.w.now + p.ReadyTimeout
-		if p.Ready > p.ReadyTimeout {
+		if p.ReadyAfter > p.ReadyTimeout {
 			n.afterForChild(ch, p.ReadyTimeout, func() { n.failReadyCheck(ch) })
 			return
 		}
@@ -84,8 +84,8 @@ func (n *Node) spawnChild(ch *child) {
 	n.afterForChild(ch, up+time.Millisecond, func() {
 		ch.tries = 0
 		n.setState(ch, process.Running)
-		if p.Exits > 0 {
-			n.afterForChild(ch, p.Exits, func() {
+		if p.ExitsAfter > 0 {
+			n.afterForChild(ch, p.ExitsAfter, func() {
 				ch.info.Expected = p.ExitCode == 0
 				n.setState(ch, process.Exited)
 			})
@@ -95,8 +95,8 @@ func (n *Node) spawnChild(ch *child) {
 
 func (n *Node) stop(ch *child, origin cluster.Origin) error {
 	// The stop cancels the pending restart.
-	if ch.info.Returns {
-		ch.info.Returns = false
+	if ch.info.WillRestart {
+		ch.info.WillRestart = false
 		ch.info.Now = n.wall()
 		ch.info.NowMono = n.mono()
 		n.step(cluster.LocalProcess{Info: ch.info})
@@ -111,20 +111,20 @@ func (n *Node) stop(ch *child, origin cluster.Origin) error {
 		return nil
 	}
 	n.setState(ch, process.Stopping)
-	n.afterForChild(ch, ch.prog.StopTakes+time.Millisecond, func() { n.setState(ch, process.Stopped) })
+	n.afterForChild(ch, ch.prog.StopDuration+time.Millisecond, func() { n.setState(ch, process.Stopped) })
 	return nil
 }
 
 // restart stops a child slowly and starts it again, as a node does when a health check fails or a lease
 // expires.
 func (n *Node) restart(ch *child) {
-	ch.info.Returns = true
+	ch.info.WillRestart = true
 	ch.info.Origin = cluster.OriginNode
 	n.setState(ch, process.Stopping)
 	n.afterForChild(ch, minLoss, func() {
 		n.setState(ch, process.Stopped)
-		if ch.info.Returns {
-			ch.info.Returns = false
+		if ch.info.WillRestart {
+			ch.info.WillRestart = false
 			ch.launched = n.w.now
 			ch.isStartOver = false
 			n.launch(ch)
@@ -234,7 +234,7 @@ func (n *Node) setState(ch *child, s process.State) {
 		ch.info.StartMono = mono
 		ch.info.Expected = true
 		ch.info.PID = 100 + ch.gen
-		if ch.info.Needy {
+		if ch.info.WaitsForOthers {
 			ch.info.PID = 0
 		}
 		if ch.isStartOver {

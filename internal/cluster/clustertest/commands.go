@@ -57,22 +57,22 @@ var actionCommands = map[string]func(w *World, args []string) error{
 	"freeze": eachNode((*Node).Freeze),
 	"thaw":   eachNode((*Node).Thaw),
 	"deaf": func(w *World, args []string) error {
-		w.Node(args[0]).Deafen(w.Node(args[1]), true)
+		w.Node(args[0]).BlockStream(w.Node(args[1]), true)
 		return nil
 	},
 	"sever": func(w *World, args []string) error {
 		for _, nick := range args[1:] {
-			w.Node(nick).Sever(w.Node(args[0]))
+			w.Node(nick).BreakStream(w.Node(args[0]))
 		}
 		return nil
 	},
 	"list": func(w *World, args []string) error {
-		w.Node(args[0]).List(args[1:])
+		w.Node(args[0]).SetNodeList(args[1:])
 		return nil
 	},
 	"take": func(w *World, args []string) error {
-		s, err := cluster.ParseStanding(args[1])
-		w.Node(args[0]).Take(s)
+		s, err := cluster.ParseAvailability(args[1])
+		w.Node(args[0]).SetAvailability(s)
 		return err
 	},
 	"revoke": func(w *World, args []string) error {
@@ -93,7 +93,7 @@ var actionCommands = map[string]func(w *World, args []string) error{
 	},
 	"clock": func(w *World, args []string) error {
 		d, err := time.ParseDuration(args[1])
-		w.Node(args[0]).Jump(d)
+		w.Node(args[0]).JumpClock(d)
 		return err
 	},
 	"crash": func(w *World, args []string) error {
@@ -111,7 +111,7 @@ var actionCommands = map[string]func(w *World, args []string) error{
 	"ask": func(w *World, args []string) error {
 		r, err := parseRequest(args[1:])
 		if err == nil {
-			w.Node(args[0]).Ask(r)
+			w.Node(args[0]).SendRequest(r)
 		}
 		return err
 	},
@@ -157,7 +157,7 @@ func (s *scriptRunner) parseProgram(args []string, _ string) error {
 		case "startsecs":
 			p.StartSecs, err = strconv.Atoi(value)
 		case "exits":
-			p.Exits, err = time.ParseDuration(value)
+			p.ExitsAfter, err = time.ParseDuration(value)
 		case "code":
 			p.ExitCode, err = strconv.Atoi(value)
 		case "every":
@@ -165,7 +165,7 @@ func (s *scriptRunner) parseProgram(args []string, _ string) error {
 		case "fails":
 			p.FailStart = true
 		case "takes":
-			p.StopTakes, err = time.ParseDuration(value)
+			p.StopDuration, err = time.ParseDuration(value)
 		case "count":
 			count, err = strconv.Atoi(value)
 		default:
@@ -180,7 +180,7 @@ func (s *scriptRunner) parseProgram(args []string, _ string) error {
 	}
 	for i := range count {
 		q := p
-		q.Of, q.Index, q.Name = name, i, fmt.Sprintf("%s_%02d", name, i)
+		q.ProgramName, q.Index, q.Name = name, i, fmt.Sprintf("%s_%02d", name, i)
 		s.cfg.Programs = append(s.cfg.Programs, q)
 	}
 	return nil
@@ -193,10 +193,10 @@ func (s *scriptRunner) parseOption(args []string, _ string) error {
 	cfg := &s.cfg.Core
 	if nick := args[0]; slices.Contains(s.cfg.Nodes, nick) {
 		args = args[1:]
-		cfg = s.cfg.Own[nick]
+		cfg = s.cfg.Overrides[nick]
 		if cfg == nil {
 			cfg = new(s.cfg.Core)
-			s.cfg.Own[nick] = cfg
+			s.cfg.Overrides[nick] = cfg
 		}
 	}
 	if len(args) != 2 {

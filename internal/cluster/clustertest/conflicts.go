@@ -42,8 +42,8 @@ func (p *plan) addSchedules(rnd *rand.Rand) {
 	}
 	p.cfg.Programs = slices.Clone(p.cfg.Programs)
 	for i := range p.cfg.Programs {
-		if prog := &p.cfg.Programs[i]; prog.Exits > 0 {
-			prog.Every = prog.Exits + time.Duration(1+rnd.IntN(20))*time.Second
+		if prog := &p.cfg.Programs[i]; prog.ExitsAfter > 0 {
+			prog.Every = prog.ExitsAfter + time.Duration(1+rnd.IntN(20))*time.Second
 		}
 	}
 }
@@ -53,7 +53,7 @@ func (p *plan) addSchedules(rnd *rand.Rand) {
 func (p *plan) useManualConciliation(rnd *rand.Rand) {
 	if p.hasNoClients && rnd.IntN(3) == 0 {
 		p.cfg.Core.Conciliation = rules.ConciliationUser
-		for _, own := range p.cfg.Own {
+		for _, own := range p.cfg.Overrides {
 			own.Conciliation = rules.ConciliationUser
 		}
 	}
@@ -61,7 +61,7 @@ func (p *plan) useManualConciliation(rnd *rand.Rand) {
 
 // checkJob checks that the cluster never stops a run of a periodic job to resolve a conflict.
 func (n *Node) checkJob(o cluster.Order) {
-	if o.Cause.Why == cluster.ByConflict && n.w.isJob(o.Namespec) {
+	if o.Cause.Kind == cluster.ByConflict && n.w.isJob(o.Namespec) {
 		n.w.violate("%s ends a conflict of the job %s", n.id.Nick, o.Namespec)
 	}
 }

@@ -16,7 +16,7 @@ import (
 // nodes. The rules start the programs in a random order. Few other faults occur, so the checks are stricter: no
 // start is abandoned before its timeout, no program starts before its dependencies, and every program that can
 // run does run.
-type Needs struct {
+type Dependencies struct {
 	Seed  uint64
 	Quiet bool
 }
@@ -26,21 +26,28 @@ type Needs struct {
 func dependentPrograms(rnd *rand.Rand, nicks []string) []Program {
 	within := func(most int) time.Duration { return time.Duration(1+rnd.IntN(most)) * time.Second }
 	return []Program{
-		{Group: "store", Name: "db", StartSecs: 1, Ready: within(50), ReadyTimeout: time.Minute, StopTakes: within(5)},
-		{Group: "store", Name: "broken", StartSecs: 1, Ready: time.Hour, ReadyTimeout: within(20)},
-		{Group: "shop", Name: "api", StartSecs: 1, Needs: []string{"store:db"}},
 		{
-			Group: "shop",
-			Name:  "web",
-			Needs: []string{"shop:api", "store:db"},
-			On:    []string{pick(rnd, nicks...), pick(rnd, nicks...)},
+			Group:        "store",
+			Name:         "db",
+			StartSecs:    1,
+			ReadyAfter:   within(50),
+			ReadyTimeout: time.Minute,
+			StopDuration: within(5),
 		},
-		{Group: "shop", Name: "report", Needs: []string{"store:broken"}},
+		{Group: "store", Name: "broken", StartSecs: 1, ReadyAfter: time.Hour, ReadyTimeout: within(20)},
+		{Group: "shop", Name: "api", StartSecs: 1, DependsOn: []string{"store:db"}},
+		{
+			Group:     "shop",
+			Name:      "web",
+			DependsOn: []string{"shop:api", "store:db"},
+			On:        []string{pick(rnd, nicks...), pick(rnd, nicks...)},
+		},
+		{Group: "shop", Name: "report", DependsOn: []string{"store:broken"}},
 		{Group: "farm", Name: "barn", On: nicks[:1]},
-		{Group: "farm", Name: "field", Ready: 20 * time.Second, ReadyTimeout: time.Minute, On: nicks[1:]},
-		{Group: "mall", Name: "fruit", Needs: []string{"farm:*"}},
-		{Group: "ring", Name: "hen", Needs: []string{"ring:egg"}, On: nicks[:1]},
-		{Group: "ring", Name: "egg", Needs: []string{"ring:hen"}, On: nicks[1:]},
+		{Group: "farm", Name: "field", ReadyAfter: 20 * time.Second, ReadyTimeout: time.Minute, On: nicks[1:]},
+		{Group: "mall", Name: "fruit", DependsOn: []string{"farm:*"}},
+		{Group: "ring", Name: "hen", DependsOn: []string{"ring:egg"}, On: nicks[:1]},
+		{Group: "ring", Name: "egg", DependsOn: []string{"ring:hen"}, On: nicks[1:]},
 	}
 }
 
@@ -63,7 +70,7 @@ func dependentRules(rnd *rand.Rand, programs []Program) *rules.Set {
 }
 
 // Faulty returns a Sim that subjects the programs of this scenario to all kinds of faults.
-func (s Needs) Faulty() Sim {
+func (s Dependencies) Faulty() Sim {
 	rnd := rand.New(rand.NewPCG(s.Seed, 6))
 	programs := dependentPrograms(rnd, []string{"n1", "n2", "n3", "n4"})
 	return Sim{
@@ -88,7 +95,7 @@ func (p *plan) addHangs(rnd *rand.Rand) {
 }
 
 // Run runs the scenario, and returns the final world and the first failed check.
-func (s Needs) Run() (*World, error) {
+func (s Dependencies) Run() (*World, error) {
 	rnd := rand.New(rand.NewPCG(s.Seed, 5))
 	cfg := Config{
 		Seed: s.Seed,
@@ -116,7 +123,7 @@ func (w *World) playDependencies(rnd *rand.Rand) error {
 	// Allow enough time for several consecutive start attempts.
 	long := longQuietTime + time.Duration(len(w.nodes))*tryTime
 	check := func(when string, want ...string) error {
-		w.Rest(long)
+		w.RunUntilIdle(long)
 		if err := w.CheckSettled(); err != nil {
 			return fmt.Errorf("%s: %w", when, err)
 		}
@@ -144,11 +151,11 @@ func (w *World) playDependencies(rnd *rand.Rand) error {
 	if on := w.nodesRunning("store:db")[0]; on != at {
 		return fmt.Errorf("store:db was restarted by %s and runs on %s", at, on)
 	}
-	w.cfg.Programs[1].Ready = time.Second
+	w.cfg.Programs[1].ReadyAfter = time.Second
 	// Two nodes may get the same request before they learn of each other's start, so a duplicate is acceptable.
 	w.forbidsDuplicates = false
 	for range 2 {
-		pick(rnd, w.nodes...).Ask(cluster.StartProcesses{
+		pick(rnd, w.nodes...).SendRequest(cluster.StartProcesses{
 			Strategy: pick(rnd, rules.LessLoaded, rules.Local),
 			Namespec: "store:broken",
 		})

@@ -11,7 +11,7 @@ import (
 func TestSimulationNeeds(t *testing.T) {
 	t.Parallel()
 	for n := range uint64(*seeds) {
-		story := Needs{Seed: *first + n, Quiet: true}
+		story := Dependencies{Seed: *first + n, Quiet: true}
 		if _, err := story.Run(); err != nil {
 			story.Quiet = false
 			w, _ := story.Run()
@@ -19,7 +19,7 @@ func TestSimulationNeeds(t *testing.T) {
 			t.Fatal(fmt.Sprintf("-run Needs -seeds 1 -first %d: %v\n", story.Seed, err) +
 				strings.Join(lines[max(0, len(lines)-80):], "\n"))
 		}
-		sim := Needs{Seed: *first + n, Quiet: true}.Faulty()
+		sim := Dependencies{Seed: *first + n, Quiet: true}.Faulty()
 		if _, err := sim.Run(); err != nil {
 			t.Fatalf("-run Needs -seeds 1 -first %d, with faults: %v\n%s", sim.Seed, err, sim.Shrink())
 		}
@@ -39,7 +39,7 @@ func TestNeedsAgain(t *testing.T) {
 		200008751: "a node thaws and hears that the other copy of a program waits in vain, before its own copy has looked",
 		203562:    "a program that was up is restarted by its node: the start sequence goes on",
 	} {
-		sim := Needs{Seed: seed, Quiet: true}.Faulty()
+		sim := Dependencies{Seed: seed, Quiet: true}.Faulty()
 		if _, err := sim.Run(); err != nil {
 			t.Errorf("%s: %v\n%s", what, err, sim.Shrink())
 		}

@@ -20,7 +20,7 @@ type Desired struct {
 }
 
 var desiredPrograms = []Program{
-	{Group: "shop", Name: "db", StartSecs: 1, StopTakes: time.Second},
+	{Group: "shop", Name: "db", StartSecs: 1, StopDuration: time.Second},
 	{Group: "shop", Name: "web", StartSecs: 2},
 	{Group: "shop", Name: "worker", StartSecs: 1},
 	{Group: "shop", Name: "tool", StartSecs: 1},
@@ -52,7 +52,7 @@ func (s Desired) Run() (*World, error) {
 	w.upgrades = pick(rnd, 0, 29)
 	w.wanted = map[string]bool{"shop:db": true, "shop:web": true, "shop:worker": true}
 	for _, n := range w.nodes {
-		n.Jump(time.Duration(rnd.IntN(3)-1) * time.Hour)
+		n.JumpClock(time.Duration(rnd.IntN(3)-1) * time.Hour)
 	}
 	w.repair()
 	for range 8 {
@@ -83,10 +83,10 @@ func (w *World) actAsUser(rnd *rand.Rand) {
 	up := w.nodesRunning(name)
 	switch choice := rnd.IntN(6); {
 	case choice == 0:
-		n.Ask(cluster.StopApplication{Name: "shop"})
+		n.SendRequest(cluster.StopApplication{Name: "shop"})
 		clear(w.wanted)
 	case choice == 1:
-		n.Ask(cluster.RestartApplication{Name: "shop"})
+		n.SendRequest(cluster.RestartApplication{Name: "shop"})
 		w.wanted = map[string]bool{"shop:db": true, "shop:web": true, "shop:worker": true}
 	case choice < 4 && len(up) > 0:
 		w.Node(up[0]).StopLocal(name)
@@ -95,10 +95,10 @@ func (w *World) actAsUser(rnd *rand.Rand) {
 		n.StartLocal(name)
 		w.wanted[name] = true
 	case choice == 4:
-		n.Ask(cluster.StopProcesses{Namespec: name})
+		n.SendRequest(cluster.StopProcesses{Namespec: name})
 		delete(w.wanted, name)
 	default:
-		n.Ask(cluster.RestartProcesses{Namespec: name})
+		n.SendRequest(cluster.RestartProcesses{Namespec: name})
 		w.wanted[name] = true
 	}
 }
@@ -140,23 +140,23 @@ func (w *World) rollOut(rnd *rand.Rand) {
 		w.Run(time.Millisecond << rnd.IntN(13))
 		for _, n := range w.nodes {
 			if n.modes.Master == n.id.Identifier {
-				n.Ask(cluster.StartMissing{Scope: []string{"shop:*"}})
+				n.SendRequest(cluster.StartMissing{Scope: []string{"shop:*"}})
 			}
 		}
 	}
-	w.Rest(w.quietTime)
+	w.RunUntilIdle(w.quietTime)
 	if rnd.IntN(2) == 0 {
 		w.replaceGroup(0)
 	}
 	for range 2 {
-		pick(rnd, w.nodes...).Ask(cluster.StartMissing{Scope: []string{"shop:*"}})
+		pick(rnd, w.nodes...).SendRequest(cluster.StartMissing{Scope: []string{"shop:*"}})
 		w.Run(100 * time.Millisecond)
 	}
 }
 
 // checkDesiredOrder checks that the cluster starts only processes that the users want to run.
 func (n *Node) checkDesiredOrder(o cluster.Order) {
-	if n.w.wanted == nil || o.Action != cluster.StartProcess || o.Cause.Why == cluster.ByRequest {
+	if n.w.wanted == nil || o.Action != cluster.StartProcess || o.Cause.Kind == cluster.ByRequest {
 		return
 	}
 	name := o.Namespec.String()
@@ -168,7 +168,7 @@ func (n *Node) checkDesiredOrder(o cluster.Order) {
 // checkRolloutStart checks that a roll-out never commands the start of a process that is already running on any
 // node.
 func (n *Node) checkRolloutStart(o cluster.Order) {
-	if o.Cause.Why != cluster.ByRollout {
+	if o.Cause.Kind != cluster.ByRollout {
 		return
 	}
 	if up := n.w.nodesRunning(o.Namespec.String()); len(up) > 0 {
@@ -223,7 +223,7 @@ func (w *World) checkDesiredState() error {
 }
 
 func originOf(o cluster.Order) cluster.Origin {
-	switch o.Cause.Why {
+	switch o.Cause.Kind {
 	case cluster.ByRequest:
 		return cluster.OriginUser
 	case cluster.ByRollout:

@@ -19,7 +19,7 @@ type Freeze struct {
 }
 
 var frozenPrograms = []Program{
-	{Group: "ice", Name: "db", StartSecs: 1, StopTakes: time.Second},
+	{Group: "ice", Name: "db", StartSecs: 1, StopDuration: time.Second},
 	{Group: "ice", Name: "web", StartSecs: 2},
 }
 
@@ -74,7 +74,7 @@ func (w *World) breakNetwork(rnd *rand.Rand) {
 		name := pick(rnd, "ice:db", "ice:web")
 		for _, nick := range w.nodesRunning(name) {
 			if n := w.Node(nick); rnd.IntN(2) == 0 {
-				n.Take(cluster.Draining)
+				n.SetAvailability(cluster.Draining)
 			} else if n.processView(name).Rules.RunningFailure == rules.RunningFailureRestartApplication {
 				n.Crash(name)
 			}
@@ -112,7 +112,7 @@ func (w *World) breakNetwork(rnd *rand.Rand) {
 // checkFrozen checks that the cluster never automatically starts a process with the policy FREEZE while the
 // process runs on another node.
 func (n *Node) checkFrozen(o cluster.Order) {
-	if o.Action != cluster.StartProcess || o.Cause.Why == cluster.ByRequest ||
+	if o.Action != cluster.StartProcess || o.Cause.Kind == cluster.ByRequest ||
 		n.cfg.Rules.Program(o.Namespec.Group, o.Namespec.Process).Partition != rules.Freeze {
 		return
 	}

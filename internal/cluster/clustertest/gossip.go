@@ -33,7 +33,7 @@ func (w *World) spreadDeaths(from, to *Node) {
 		run := to.run
 		w.after(w.gossipDelay(minProbe, maxProbe), func() {
 			if to.core != nil && to.run == run && !to.frozen && to.sees[peer.index] {
-				to.applyVerdict(peer, to.contacts[peer.index].Died())
+				to.applyVerdict(peer, to.contacts[peer.index].DeclaredDead())
 			}
 		})
 	}
@@ -46,14 +46,14 @@ func (w *World) gossipDelay(a, b time.Duration) time.Duration {
 
 // applyVerdict acts on gossip's verdict about a peer that other nodes have declared dead: it either drops the
 // peer or probes it.
-func (n *Node) applyVerdict(peer *Node, v gossip.Verdict) {
+func (n *Node) applyVerdict(peer *Node, v gossip.ContactAction) {
 	w, run := n.w, n.run
 	switch v {
-	case gossip.Lose:
+	case gossip.RemovePeer:
 		n.peerLeft(peer, "others have given it up")
 		// If the peer is alive, it refutes the rumor and is detected again.
 		w.gossip()
-	case gossip.Ask:
+	case gossip.ProbePeer:
 		w.after(w.gossipDelay(minProbe, maxProbe), func() {
 			if n.core == nil || n.run != run || !n.sees[peer.index] {
 				return
@@ -61,9 +61,9 @@ func (n *Node) applyVerdict(peer *Node, v gossip.Verdict) {
 			answers := w.reaches(n, peer) && !peer.frozen && !peer.isDuplicate
 			c := &n.contacts[peer.index]
 			if answers {
-				c.Revived()
+				c.DeclaredAlive()
 			}
-			n.applyVerdict(peer, c.Answered(answers))
+			n.applyVerdict(peer, c.ProbeFinished(answers))
 		})
 	}
 }
@@ -79,7 +79,7 @@ func (c *contact) setConnected(together bool, now time.Duration) {
 // peerJoined notifies the node that gossip has found a peer.
 func (n *Node) peerJoined(peer *Node) {
 	c := &n.contacts[peer.index]
-	c.There = true
+	c.IsJoined = true
 	c.lost = false
 	n.sees[peer.index] = true
 	n.step(cluster.PeerJoined{Identity: peer.declared()})
@@ -88,7 +88,7 @@ func (n *Node) peerJoined(peer *Node) {
 // peerLeft notifies the node that gossip has lost a peer.
 func (n *Node) peerLeft(peer *Node, reason string) {
 	c := &n.contacts[peer.index]
-	c.There = false
+	c.IsJoined = false
 	c.lost = true
 	n.sees[peer.index] = false
 	n.streams[peer.index] = 0

@@ -14,7 +14,7 @@ func TestRestLasts(t *testing.T) {
 	for s := uint64(1); s <= 40; s++ {
 		sim := newSim(t, 5*int(s%2), s)
 		if s%4 == 0 {
-			sim = Needs{Seed: s, Quiet: true}.Faulty()
+			sim = Dependencies{Seed: s, Quiet: true}.Faulty()
 		}
 		p := sim.plan()
 		p.last = action{}

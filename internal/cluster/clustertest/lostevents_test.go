@@ -18,7 +18,7 @@ func TestLostEvents(t *testing.T) {
 		nick, core := pick(rnd, p.cfg.Nodes...), rnd.IntN(2) == 0
 		name := pick(rnd, "shop:db", "shop:web", "loose:loose")
 		// An unreported start may create a conflict, so every node needs an automatic conciliation strategy.
-		for _, cfg := range append(slices.Collect(maps.Values(p.cfg.Own)), &p.cfg.Core) {
+		for _, cfg := range append(slices.Collect(maps.Values(p.cfg.Overrides)), &p.cfg.Core) {
 			cfg.Conciliation = rules.Senicide
 		}
 		p.last = action{do: func(w *World) error {

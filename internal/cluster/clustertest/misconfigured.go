@@ -17,7 +17,7 @@ import (
 //
 // Nodes start late, one node leaves and returns, and the Master is lost. No other faults occur, so the checks
 // are stricter: no program is started while it already runs, and the remaining nodes recover within seconds.
-type Odd struct {
+type Misconfigured struct {
 	Seed  uint64
 	Rules *rules.Set
 	Quiet bool
@@ -44,12 +44,12 @@ type misconfiguredRun struct {
 }
 
 // Run runs the scenario, and returns the final world and the first failed check.
-func (s Odd) Run() (*World, error) {
+func (s Misconfigured) Run() (*World, error) {
 	rnd := rand.New(rand.NewPCG(s.Seed, 3))
 	cfg := Config{
-		Seed:     s.Seed,
-		Programs: misconfiguredPrograms,
-		Own:      map[string]*cluster.Config{},
+		Seed:      s.Seed,
+		Programs:  misconfiguredPrograms,
+		Overrides: map[string]*cluster.Config{},
 		Core: cluster.Config{
 			Rules:        s.Rules,
 			Strict:       true,
@@ -76,7 +76,7 @@ func (s Odd) Run() (*World, error) {
 		own := *core
 		core.Core = []string{pick(rnd, cfg.Nodes...)}
 		own.Core = []string{pick(rnd, cfg.Nodes...)}
-		cfg.Own[pick(rnd, cfg.Nodes...)] = &own
+		cfg.Overrides[pick(rnd, cfg.Nodes...)] = &own
 	}
 	o := misconfiguredRun{w: New(cfg), rnd: rnd, hasDuplicateNick: kind == 6, hasTwins: kind == 5}
 	if o.hasDuplicateNick {
@@ -106,9 +106,9 @@ func (o *misconfiguredRun) separate(blockStream bool) {
 		switch {
 		case n == o.outsider || i > 0 && o.rnd.IntN(2) == 0:
 		case blockStream:
-			n.Deafen(o.outsider, true)
+			n.BlockStream(o.outsider, true)
 		default:
-			n.List(nicks)
+			n.SetNodeList(nicks)
 		}
 	}
 }
@@ -119,7 +119,7 @@ func (o *misconfiguredRun) breakOneStream() {
 	o.outsider = pick(o.rnd, o.w.nodes...)
 	for _, n := range o.w.nodes {
 		if n != o.outsider {
-			n.Sever(o.outsider)
+			n.BreakStream(o.outsider)
 		}
 	}
 	o.w.severed = o.outsider
@@ -146,8 +146,8 @@ func (o *misconfiguredRun) play(lose bool) error {
 	if o.hasDuplicateNick {
 		leaver = w.nodes[1]
 	}
-	for _, s := range []cluster.Standing{cluster.Draining, cluster.Withdrawn, cluster.Serving} {
-		leaver.Take(s)
+	for _, s := range []cluster.Availability{cluster.Draining, cluster.Withdrawn, cluster.Serving} {
+		leaver.SetAvailability(s)
 		w.Run(30 * time.Second)
 		if err := o.check(fmt.Sprintf("while %s is %s", leaver.label, s)); err != nil {
 			return err

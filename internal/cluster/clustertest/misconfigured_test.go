@@ -11,7 +11,7 @@ import (
 func TestSimulationOdd(t *testing.T) {
 	t.Parallel()
 	for n := range uint64(*seeds) {
-		story := Odd{Seed: *first + n, Rules: simRules(t), Quiet: true}
+		story := Misconfigured{Seed: *first + n, Rules: simRules(t), Quiet: true}
 		if _, err := story.Run(); err != nil {
 			story.Quiet = false
 			w, _ := story.Run()
@@ -25,7 +25,7 @@ func TestSimulationOdd(t *testing.T) {
 // TestOddAgain replays a seed in which the Master's stream breaks, and the Master fails a process over half a
 // second before the last node notices the broken stream.
 func TestOddAgain(t *testing.T) {
-	if _, err := (Odd{Seed: 3055207, Rules: simRules(t), Quiet: true}).Run(); err != nil {
+	if _, err := (Misconfigured{Seed: 3055207, Rules: simRules(t), Quiet: true}).Run(); err != nil {
 		t.Error(err)
 	}
 }

@@ -52,7 +52,7 @@ func (n *Node) checkDelivered(s cluster.Share) {
 
 // ManyProcesses is a scenario with an application of up to 200 processes, on nodes that handle each command
 // slowly. No faults occur, so all processes must start and stop, regardless of their number.
-type Crowd struct {
+type ManyProcesses struct {
 	Seed  uint64
 	Quiet bool
 	// Upgrades has the same meaning as Sim.Upgrades.
@@ -60,7 +60,7 @@ type Crowd struct {
 }
 
 // Run runs the scenario, and returns the final world and the first failed check.
-func (s Crowd) Run() (*World, error) {
+func (s ManyProcesses) Run() (*World, error) {
 	rnd := rand.New(rand.NewPCG(s.Seed, 6))
 	set, problems := rules.Parse("crowd.xml",
 		[]byte(`<root><application name="crowd"><programs><program pattern="p"/></programs></application></root>`))
@@ -72,23 +72,23 @@ func (s Crowd) Run() (*World, error) {
 		Nodes:     []string{"n1", "n2", "n3"}[:1+rnd.IntN(3)],
 		OrderTime: time.Duration(1+rnd.IntN(600)) * time.Millisecond,
 		Core: cluster.Config{
-			Rules:        set,
-			Strict:       true,
-			SyncTimeout:  15 * time.Second,
-			Conciliation: rules.Senicide,
-			Many:         100,
+			Rules:          set,
+			Strict:         true,
+			SyncTimeout:    15 * time.Second,
+			Conciliation:   rules.Senicide,
+			BatchThreshold: 100,
 		},
 	}
 	cfg.Core.Sync[rules.SyncStrict] = true
 	count := 1 + rnd.IntN(200)
 	for i := range count {
 		p := Program{
-			Group:     "crowd",
-			Name:      fmt.Sprintf("p%03d", i),
-			Of:        "p",
-			Index:     i,
-			StartSecs: rnd.IntN(3),
-			StopTakes: time.Duration(rnd.IntN(3)) * time.Second,
+			Group:        "crowd",
+			Name:         fmt.Sprintf("p%03d", i),
+			ProgramName:  "p",
+			Index:        i,
+			StartSecs:    rnd.IntN(3),
+			StopDuration: time.Duration(rnd.IntN(3)) * time.Second,
 		}
 		cfg.Programs = append(cfg.Programs, p)
 	}
@@ -107,7 +107,7 @@ func (s Crowd) Run() (*World, error) {
 		cluster.RestartProcesses{Strategy: strategy, Namespec: "crowd:*"},
 		cluster.StopProcesses{Namespec: "crowd:*"},
 	} {
-		w.nodes[rnd.IntN(len(w.nodes))].Ask(r)
+		w.nodes[rnd.IntN(len(w.nodes))].SendRequest(r)
 		w.Run(2*time.Duration(count)*cfg.OrderTime + 20*time.Second)
 		_, stops := r.(cluster.StopProcesses)
 		if err := cmp.Or(w.CheckSettled(), w.checkAllRunning(!stops)); err != nil {

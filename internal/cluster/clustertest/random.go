@@ -27,7 +27,7 @@ func randomPrograms(rnd *rand.Rand, nicks []string) ([]Program, *rules.Set) {
 			for k := range count {
 				p.Group = group
 				p.Name = name
-				p.Of = name
+				p.ProgramName = name
 				p.Index = k
 				if count > 1 {
 					p.Name = fmt.Sprintf("%s_%02d", name, k)
@@ -57,12 +57,12 @@ func randomPrograms(rnd *rand.Rand, nicks []string) ([]Program, *rules.Set) {
 }
 
 func randomProgram(rnd *rand.Rand, nicks []string) Program {
-	p := Program{StartSecs: rnd.IntN(4), StopTakes: time.Duration(rnd.Int64N(int64(9 * time.Second)))}
+	p := Program{StartSecs: rnd.IntN(4), StopDuration: time.Duration(rnd.Int64N(int64(9 * time.Second)))}
 	switch rnd.IntN(8) {
 	case 0:
 		p.FailStart = true
 	case 1, 2:
-		p.Exits = time.Duration(1+rnd.IntN(10)) * time.Second
+		p.ExitsAfter = time.Duration(1+rnd.IntN(10)) * time.Second
 		p.ExitCode = rnd.IntN(2)
 	}
 	if rnd.IntN(5) == 0 {
@@ -75,14 +75,14 @@ func randomProgram(rnd *rand.Rand, nicks []string) Program {
 // endlessly.
 func randomRules(rnd *rand.Rand, p *Program, name string, nicks []string) string {
 	failure := rules.RunningFailureStrategy(rnd.IntN(4))
-	if (p.Exits > 0 || p.FailStart) && failure != rules.RunningFailureStopApplication {
+	if (p.ExitsAfter > 0 || p.FailStart) && failure != rules.RunningFailureStopApplication {
 		failure = rules.RunningFailureContinue
 	}
 	return fmt.Sprintf("<program pattern=%q>%s%s%s%s%s%s%s%s</program>", "^"+name,
 		identifiers(rnd, nicks, pick(rnd, "*", "#", "@")),
 		element("start_sequence", rnd.IntN(4)), element("stop_sequence", rnd.IntN(4)),
 		element("required", rnd.IntN(3) == 0),
-		element("wait_exit", p.Exits > 0 && rnd.IntN(2) == 0), element("expected_loading", rnd.IntN(60)),
+		element("wait_exit", p.ExitsAfter > 0 && rnd.IntN(2) == 0), element("expected_loading", rnd.IntN(60)),
 		element("starting_failure_strategy", rules.StartingFailureStrategy(rnd.IntN(3))),
 		element("running_failure_strategy", failure))
 }

@@ -75,18 +75,18 @@ func (n *Node) processView(name string) *cluster.ProcessView {
 // stopAfterSkewedCrash crashes a process on a node whose clock is wrong. It checks that a later start and stop
 // by the user take precedence over the crash, despite its timestamp.
 func (w *World) stopAfterSkewedCrash(n *Node, name string, by time.Duration) error {
-	n.Jump(by)
+	n.JumpClock(by)
 	stop := func() {
-		w.nodes[0].Ask(cluster.StopProcesses{Namespec: name})
-		w.Rest(w.quietTime / 4)
+		w.nodes[0].SendRequest(cluster.StopProcesses{Namespec: name})
+		w.RunUntilIdle(w.quietTime / 4)
 	}
 	stop()
 	n.StartLocal(name)
-	w.Rest(w.quietTime / 4)
+	w.RunUntilIdle(w.quietTime / 4)
 	n.Crash(name)
-	w.Rest(w.quietTime / 4)
-	w.nodes[0].Ask(cluster.StartProcesses{Namespec: name})
-	w.Rest(w.quietTime / 4)
+	w.RunUntilIdle(w.quietTime / 4)
+	w.nodes[0].SendRequest(cluster.StartProcesses{Namespec: name})
+	w.RunUntilIdle(w.quietTime / 4)
 	if w.nodes[0].processView(name).State != process.Running {
 		// No node can run the process, so there is nothing more to test.
 		return w.CheckSettled()
@@ -149,10 +149,10 @@ func useRules(set *rules.Set, nodes ...*Node) {
 // runOnlyOn gives all nodes the onDemandRules, and moves the named process to node n.
 func (w *World) runOnlyOn(n *Node, name string) {
 	useRules(onDemandRules(), w.nodes...)
-	n.Ask(cluster.StopProcesses{Namespec: name})
-	w.Rest(w.quietTime / 4)
+	n.SendRequest(cluster.StopProcesses{Namespec: name})
+	w.RunUntilIdle(w.quietTime / 4)
 	n.StartLocal(name)
-	w.Rest(w.quietTime / 4)
+	w.RunUntilIdle(w.quietTime / 4)
 }
 
 // crashWithoutMaster crashes a process after the Master has died, but before the other nodes have noticed. It
@@ -167,7 +167,7 @@ func (w *World) crashWithoutMaster(n *Node) error {
 	m.Kill()
 	w.Run(minLoss / 2)
 	n.Crash(name)
-	w.Rest(w.quietTime / 2)
+	w.RunUntilIdle(w.quietTime / 2)
 	if !w.isUp(name) {
 		return fmt.Errorf("%s crashed when the Master was lost, and stays down", name)
 	}
@@ -192,8 +192,8 @@ func (w *World) stopDuringRestart(n *Node, name string) error {
 	if !w.beginRestart(n, name) {
 		return nil
 	}
-	w.nodes[0].Ask(cluster.StopProcesses{Namespec: name})
-	w.Rest(w.quietTime / 2)
+	w.nodes[0].SendRequest(cluster.StopProcesses{Namespec: name})
+	w.RunUntilIdle(w.quietTime / 2)
 	if w.isUp(name) {
 		return fmt.Errorf("%s was stopped during its restart, and is up again", name)
 	}
@@ -207,7 +207,7 @@ func (w *World) loseDuringRestart(n *Node, name string, depart func(*Node)) erro
 		return nil
 	}
 	depart(n)
-	w.Rest(w.quietTime / 2)
+	w.RunUntilIdle(w.quietTime / 2)
 	if !w.isUp(name) {
 		return fmt.Errorf("%s was being restarted by its node, and stays down", name)
 	}
@@ -220,8 +220,8 @@ var departures = []struct {
 	of   func(*Node)
 }{
 	{name: "loss", of: (*Node).Kill},
-	{name: "withdrawal", of: func(n *Node) { n.Take(cluster.Withdrawn) }},
-	{name: "end", of: func(n *Node) { n.End(false) }},
+	{name: "withdrawal", of: func(n *Node) { n.SetAvailability(cluster.Withdrawn) }},
+	{name: "end", of: func(n *Node) { n.Shutdown(false) }},
 }
 
 // loseMasterDuringMove checks that a process on n runs again after an interrupted move or restart. It drains n
@@ -239,13 +239,13 @@ func (w *World) loseMasterDuringMove(n *Node, name string, drain bool, after tim
 	}
 	w.runOnlyOn(n, name)
 	if drain {
-		n.Take(cluster.Draining)
+		n.SetAvailability(cluster.Draining)
 	} else {
-		m.Ask(cluster.RestartProcesses{Namespec: name})
+		m.SendRequest(cluster.RestartProcesses{Namespec: name})
 	}
 	w.Run(after)
 	depart(m)
-	w.Rest(w.quietTime / 2)
+	w.RunUntilIdle(w.quietTime / 2)
 	if !w.isUp(name) {
 		return fmt.Errorf("%s was to be started again when the Master was lost, and stays down", name)
 	}
@@ -258,10 +258,10 @@ func (w *World) loseMasterAfterWaitExit(returnsAtOnce bool) error {
 	const name = "shop:load"
 	useRules(waitExitRules(), w.nodes...)
 	m := w.master()
-	m.Ask(cluster.StopProcesses{Namespec: "shop:*"})
-	w.Rest(w.quietTime / 4)
-	m.Ask(cluster.StartApplication{Name: "shop"})
-	w.Rest(w.quietTime / 4)
+	m.SendRequest(cluster.StopProcesses{Namespec: "shop:*"})
+	w.RunUntilIdle(w.quietTime / 4)
+	m.SendRequest(cluster.StartApplication{Name: "shop"})
+	w.RunUntilIdle(w.quietTime / 4)
 	if w.nodes[0].processView(name).Shown != process.Exited {
 		// No node can run the process, so there is nothing more to test.
 		return w.CheckSettled()
@@ -276,11 +276,11 @@ func (w *World) loseMasterAfterWaitExit(returnsAtOnce bool) error {
 	m.Kill()
 	w.Run(minLoss / 2)
 	if !returnsAtOnce {
-		w.Rest(w.quietTime / 4)
+		w.RunUntilIdle(w.quietTime / 4)
 	}
 	m.Start()
 	useRules(waitExitRules(), m)
-	w.Rest(w.quietTime / 2)
+	w.RunUntilIdle(w.quietTime / 2)
 	for i, at := range starts() {
 		if at != 0 && at != before[i] {
 			return fmt.Errorf("%s was done, and ran again on %s after the loss of the Master", name, w.nodes[i].id.Nick)
@@ -299,8 +299,8 @@ func (w *World) restartSingleInstance() error {
 		cluster.StartApplication{Strategy: rules.LessLoaded, Name: "shop"},
 		cluster.RestartProcesses{Strategy: rules.LessLoaded, Namespec: "shop:web"},
 	} {
-		m.Ask(r)
-		w.Rest(w.quietTime / 4)
+		m.SendRequest(r)
+		w.RunUntilIdle(w.quietTime / 4)
 	}
 	if db, web := m.processView("shop:db").Running, m.processView("shop:web").Running; !slices.Equal(db, web) {
 		return fmt.Errorf("shop:db runs on %q and shop:web on %q", db, web)

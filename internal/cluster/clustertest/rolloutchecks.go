@@ -82,7 +82,7 @@ func (s *rolloutRun) observeRollout(d *rolloutDriver) {
 		return
 	}
 	s.ended = r.ID
-	s.logf(d.Node, "ends the roll-out as %s: %q", r.State(), append([]string{r.Text, r.Stuck}, r.Failing...))
+	s.logf(d.Node, "ends the roll-out as %s: %q", r.State(), append([]string{r.Reason, r.RollbackErrors}, r.Failing...))
 	if r.State() != rollout.Done.State() {
 		return
 	}

@@ -43,10 +43,10 @@ func (d *rolloutDriver) boot() {
 	w.cfg.Programs = d.inUse.programs()
 	d.Start()
 	cfg := rollout.Config{
-		Self:  d.label,
-		Peers: slices.DeleteFunc(slices.Clone(w.cfg.Nodes), func(nick string) bool { return nick == d.label }),
-		Takes: func(rollout.Subject) bool { return true },
-		NewID: func() string { return fmt.Sprint(w.rnd.Uint64()) },
+		Self:    d.label,
+		Peers:   slices.DeleteFunc(slices.Clone(w.cfg.Nodes), func(nick string) bool { return nick == d.label }),
+		Accepts: func(rollout.Subject) bool { return true },
+		NewID:   func() string { return fmt.Sprint(w.rnd.Uint64()) },
 	}
 	var saved rollout.Saved
 	if err := json.Unmarshal(d.saved, &saved); err != nil {
@@ -89,7 +89,7 @@ func (d *rolloutDriver) syncMembers() {
 	if master != d.master || !slices.Equal(peers, d.peers) {
 		d.master = master
 		d.peers = peers
-		d.dispatch(func(c *rollout.Core) { c.See(master, peers) })
+		d.dispatch(func(c *rollout.Core) { c.SetMembers(master, peers) })
 	}
 }
 
@@ -100,7 +100,7 @@ func (d *rolloutDriver) dispatch(event func(*rollout.Core)) {
 	if effects.Save {
 		d.save()
 	}
-	for _, nick := range effects.Tell {
+	for _, nick := range effects.Notify {
 		d.sendUpdate(d.scenario.driver(nick))
 	}
 	for _, task := range effects.Start {
@@ -132,10 +132,10 @@ func (d *rolloutDriver) save() {
 
 // sendUpdate sends the roll-out state to another node, and retries for as long as that node appears to be up.
 func (d *rolloutDriver) sendUpdate(to *rolloutDriver) {
-	news := d.rollouts.NewsFor(to.label)
+	news := d.rollouts.UpdateFor(to.label)
 	d.afterInRun(d.w.delay(), func() {
 		if to.rollouts != nil {
-			to.dispatch(func(c *rollout.Core) { c.Hear(news) })
+			to.dispatch(func(c *rollout.Core) { c.Receive(news) })
 		} else if slices.Contains(d.peers, to.label) {
 			d.afterInRun(200*time.Millisecond, func() { d.sendUpdate(to) })
 		}

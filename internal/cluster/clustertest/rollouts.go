@@ -41,10 +41,10 @@ type version struct {
 
 func (v *version) program(name string) Program {
 	ns := process.ParseNamespec(name)
-	p := Program{Group: ns.Group, Name: ns.Process, StartSecs: 1, StopTakes: 500 * time.Millisecond}
+	p := Program{Group: ns.Group, Name: ns.Process, StartSecs: 1, StopDuration: 500 * time.Millisecond}
 	if name == v.flawed {
 		p.FailStart = v.crashesAfter == 0
-		p.Exits = v.crashesAfter
+		p.ExitsAfter = v.crashesAfter
 		p.ExitCode = 1
 	}
 	return p
@@ -162,7 +162,7 @@ func (s *rolloutRun) spawn(n *Node, ch *child) {
 	program := v.program(ch.name())
 	program.FailStart = program.FailStart || ch.name() == s.broken
 	if s.isHealthy {
-		program.Exits = 0
+		program.ExitsAfter = 0
 	}
 	ch.prog = &program
 	s.checkSpawn(n, ch, v)
@@ -186,11 +186,11 @@ func (s *rolloutRun) deploy(r *routine) {
 // requestRollout plans a roll-out like setScope in internal/parts/deploy, and reports whether node d has
 // accepted it.
 func (s *rolloutRun) requestRollout(d *rolloutDriver, v *version) bool {
-	if d.rollouts == nil || !d.rollouts.Leads() {
+	if d.rollouts == nil || !d.rollouts.IsActiveMaster() {
 		return false
 	}
-	order := rollout.Order{
-		Subject:  rollout.Of(rollout.Set, rollout.MainSet),
+	order := rollout.Request{
+		Subject:  rollout.NewSubject(rollout.Set, rollout.MainSet),
 		To:       rollout.Version{Sum: v.sum},
 		Nodes:    append([]string{d.label}, d.peers...),
 		Parallel: 1 + s.choices.IntN(2),
@@ -210,7 +210,7 @@ func (s *rolloutRun) requestRollout(d *rolloutDriver, v *version) bool {
 	}
 	var err error
 	d.dispatch(func(c *rollout.Core) {
-		_, err = c.Begin(order, rollout.Epoch(c.Saved().Rollouts, order.Subject), d.clock())
+		_, err = c.Start(order, rollout.Epoch(c.Saved().Rollouts, order.Subject), d.clock())
 	})
 	s.logf(d.Node, "is asked to roll out %+v on %v, tolerating %v: %v", *v, order.Nodes, order.Tolerated, err)
 	return err == nil
@@ -271,7 +271,7 @@ func (s *rolloutRun) loseNode(r *routine) {
 	isDue := func() bool { return isLate && d.latest.Stage == rollout.Confirming }
 	r.awaitFor(s.between(time.Second, 30*time.Second), isDue)
 	for _, ch := range d.children() {
-		if ch.info.State.IsRunning() || ch.info.Returns {
+		if ch.info.State.IsRunning() || ch.info.WillRestart {
 			s.lostWith[ch.name()] = d.label
 		}
 	}

@@ -33,29 +33,29 @@ func TestPlantedRollouts(t *testing.T) {
 	planttest.Find(t, []planttest.Bug{
 		{
 			Fault: "a roll-out does not start the processes that it adds",
-			File:  master, Cure: "r.Stage = Starting\n\t}\n}", Without: "r.Stage = Confirming\n\t}\n}",
+			File:  master, Fix: "r.Stage = Starting\n\t}\n}", Without: "r.Stage = Confirming\n\t}\n}",
 			Test: test, Violation: "is done, but .* does not run",
 		},
 		{
 			Fault: "a roll-out is done although processes have ended with a lost node",
-			File:  master, Cure: "return !c.isUp(node) })", Without: "return false })",
+			File:  master, Fix: "return !c.isUp(node) })", Without: "return false })",
 			Test: test, Violation: "is done, but .* does not run",
 		},
 		{
 			Fault: "a job starts a process that has started elsewhere since the job was planned",
-			File:  "internal/cluster/starter.go", Cure: "if p.state.IsRunning() {", Without: "if false {",
+			File:  "internal/cluster/starter.go", Fix: "if p.state.IsRunning() {", Without: "if false {",
 			Test: test, Violation: "runs twice",
 		},
 		{
 			Fault: "a roll-out starts a process that a user has stopped",
 			File:  "internal/cluster/startmissing.go",
-			Cure:  "if c.becomesDesired(p, ", Without: "if c.isStoppedByUser(p) || c.becomesDesired(p, ",
+			Fix:   "if c.becomesDesired(p, ", Without: "if c.isStoppedByUser(p) || c.becomesDesired(p, ",
 			Test: test, Violation: "which a user has stopped",
 		},
 		{
 			Fault: "a process that has failed is not listed as missing",
 			File:  "internal/cluster/missing.go",
-			Cure:  "!p.Desired || p.hasChild()", Without: "!p.Desired || p.hasChild() || p.State == process.Exited",
+			Fix:   "!p.Desired || p.hasChild()", Without: "!p.Desired || p.hasChild() || p.State == process.Exited",
 			Test: test, Violation: "as missing: got false, want true",
 		},
 	})

@@ -68,7 +68,7 @@ func (d *rolloutDriver) watchTrial() {
 				t.err = cmp.Or(t.err, err)
 			}
 		}
-		return w.info.State.IsStopped() && !w.info.Returns
+		return w.info.State.IsStopped() && !w.info.WillRestart
 	})
 	if t.isOpen && t.err != nil {
 		t.isOpen = false
@@ -90,13 +90,13 @@ func (d *rolloutDriver) runTask(r *routine, task rollout.Task) rollout.Outcome {
 		return d.launchMissing(r, &task.Rollout)
 	case rollout.Confirm:
 		return d.confirm(r, &task.Rollout)
-	case rollout.Undo:
+	case rollout.Rollback:
 		return rollout.Outcome{Err: d.rollBack(r, task)}
 	case rollout.Adopt:
 		d.adopt(r, task)
 	}
 	d.trial = nil
-	return rollout.Outcome{Kept: task.Holding.Kept}
+	return rollout.Outcome{Retained: task.Inventory.Retained}
 }
 
 func (d *rolloutDriver) try(r *routine, task rollout.Task) error {
@@ -141,7 +141,7 @@ func (d *rolloutDriver) rollBack(r *routine, task rollout.Task) error {
 			}
 		}
 		d.askMasterToStart(r, restore)
-		if task.Rollout.Phase != rollout.Reverting {
+		if task.Rollout.Phase != rollout.RollingBack {
 			d.startReplacements(r, before, ranInTrial)
 		}
 	}
@@ -198,13 +198,13 @@ func (d *rolloutDriver) changeVersion(r *routine, to rollout.Version, ran map[st
 
 // replaceChild restarts a child in place, unless a request stops the child in the meantime.
 func (d *rolloutDriver) replaceChild(r *routine, ch *child) {
-	ch.info.Returns = true
+	ch.info.WillRestart = true
 	ch.info.Origin = cluster.OriginRollout
 	d.setState(ch, process.Stopping)
-	r.sleep(ch.prog.StopTakes)
+	r.sleep(ch.prog.StopDuration)
 	d.setState(ch, process.Stopped)
-	if ch.info.Returns {
-		ch.info.Returns = false
+	if ch.info.WillRestart {
+		ch.info.WillRestart = false
 		ch.launched = d.w.now
 		d.launch(ch)
 	}
@@ -253,7 +253,7 @@ func isTolerated(ro *rollout.Rollout, name string) bool {
 // launchMissing performs the task Launch: it starts the managed processes that should run but do not.
 func (d *rolloutDriver) launchMissing(r *routine, ro *rollout.Rollout) rollout.Outcome {
 	request := cluster.StartMissing{Scope: ro.Scope}
-	if ro.Phase == rollout.Reverting {
+	if ro.Phase == rollout.RollingBack {
 		wasDown := func(name string) bool { return isTolerated(ro, name) }
 		request.Scope = slices.DeleteFunc(slices.Clone(shopNames), wasDown)
 	}
@@ -277,7 +277,7 @@ func (d *rolloutDriver) launchMissing(r *routine, ro *rollout.Rollout) rollout.O
 func (d *rolloutDriver) startReplacements(r *routine, before *version, ran map[string]bool) {
 	hasStoppedOld := false
 	for _, name := range before.namesNotIn(d.inUse) {
-		if d.core.View().Elsewhere(process.ParseNamespec(name)) != "" {
+		if d.core.View().OtherNodeRunning(process.ParseNamespec(name)) != "" {
 			return
 		}
 		hasStoppedOld = hasStoppedOld || ran[name]

@@ -28,7 +28,7 @@ type Sim struct {
 	// Upgrades simulates an in-place daemon upgrade every Upgrades steps, by saving and restoring a node's
 	// Core. The value 0 disables upgrades.
 	Upgrades int
-	// Many is passed on as cluster.Config.Many.
+	// Many is passed on as cluster.Config.BatchThreshold.
 	Many  int
 	Quiet bool
 }
@@ -45,14 +45,14 @@ const (
 // Programs are the default programs of a simulated cluster. Tests supply the rules for the groups shop, tools
 // and batch.
 var Programs = []Program{
-	{Group: "shop", Name: "db", StartSecs: 1, StopTakes: 300 * time.Millisecond},
-	{Group: "shop", Name: "load", Exits: 2 * time.Second},
+	{Group: "shop", Name: "db", StartSecs: 1, StopDuration: 300 * time.Millisecond},
+	{Group: "shop", Name: "load", ExitsAfter: 2 * time.Second},
 	{Group: "shop", Name: "web", StartSecs: 1},
-	{Group: "shop", Name: "work_00", Of: "work"},
-	{Group: "shop", Name: "work_01", Of: "work", Index: 1},
+	{Group: "shop", Name: "work_00", ProgramName: "work"},
+	{Group: "shop", Name: "work_01", ProgramName: "work", Index: 1},
 	{Group: "tools", Name: "probe", StartSecs: 2},
 	{Group: "tools", Name: "broken", StartSecs: 1, FailStart: true},
-	{Group: "batch", Name: "job", Exits: 7 * time.Second, ExitCode: 1},
+	{Group: "batch", Name: "job", ExitsAfter: 7 * time.Second, ExitCode: 1},
 	{Group: "loose", Name: "loose"},
 }
 
@@ -94,16 +94,16 @@ func (s Sim) plan() plan {
 		quietTime: quietTime,
 		upgrades:  s.Upgrades,
 		cfg: Config{
-			Seed:     s.Seed,
-			Programs: Programs,
-			Own:      map[string]*cluster.Config{},
+			Seed:      s.Seed,
+			Programs:  Programs,
+			Overrides: map[string]*cluster.Config{},
 			Core: cluster.Config{
-				Rules:         s.Rules,
-				Strict:        true,
-				SyncTimeout:   15 * time.Second,
-				LockLimit:     s.Length + longQuietTime,
-				WaitExitLimit: 30 * time.Second,
-				Many:          s.Many,
+				Rules:          s.Rules,
+				Strict:         true,
+				SyncTimeout:    15 * time.Second,
+				LockLimit:      s.Length + longQuietTime,
+				WaitExitLimit:  30 * time.Second,
+				BatchThreshold: s.Many,
 			},
 		},
 	}
@@ -148,7 +148,7 @@ func (s Sim) plan() plan {
 		own.Sync[rules.SyncStrict] = rnd.IntN(2) == 0
 		own.SyncTimeout = time.Duration(1+rnd.IntN(30)) * time.Second
 		own.LockLimit = time.Duration(rnd.IntN(60)+1) * time.Second
-		p.cfg.Own[p.cfg.Nodes[rnd.IntN(s.Nodes)]] = &own
+		p.cfg.Overrides[p.cfg.Nodes[rnd.IntN(s.Nodes)]] = &own
 	}
 	for at := time.Duration(0); at < s.Length; {
 		a := p.drawFault(rnd)
@@ -259,7 +259,7 @@ func (w *World) repair() {
 		n.Thaw()
 		n.Start()
 		n.willRestart = true
-		n.Take(cluster.Serving)
+		n.SetAvailability(cluster.Serving)
 		for _, app := range n.locks {
 			n.Lock(app, false)
 		}
@@ -269,7 +269,7 @@ func (w *World) repair() {
 			}
 		}
 	}
-	w.Rest(w.quietTime)
+	w.RunUntilIdle(w.quietTime)
 }
 
 // survivors lists the processes that must fail over when their node is lost. Their failure strategies require a
@@ -295,11 +295,11 @@ func (w *World) loseOne(n *Node, returnsAtOnce bool, secondLoss time.Duration) e
 		n.Start()
 	}
 	if secondLoss > 0 {
-		w.Rest(w.quietTime / 4)
+		w.RunUntilIdle(w.quietTime / 4)
 		// Restart the first node now, so that the second node can learn which processes ended there.
 		n.Start()
 	}
-	w.Rest(w.quietTime / 2)
+	w.RunUntilIdle(w.quietTime / 2)
 	if err := w.CheckSettled(); err != nil {
 		return fmt.Errorf("after the loss of %s: %w", n.id.Nick, err)
 	}
@@ -311,7 +311,7 @@ func (w *World) loseOne(n *Node, returnsAtOnce bool, secondLoss time.Duration) e
 		}
 	}
 	n.Start()
-	w.Rest(w.quietTime / 2)
+	w.RunUntilIdle(w.quietTime / 2)
 	return w.CheckSettled()
 }
 
@@ -323,12 +323,12 @@ func (w *World) drainOne(n *Node, movable bool) error {
 		return n.core.View().Application(ch.prog.Group).Rules.Managed
 	}
 	for _, ch := range n.procs {
-		if movable && ch.info.State == process.Running && managed(ch) && ch.prog.Exits == 0 {
+		if movable && ch.info.State == process.Running && managed(ch) && ch.prog.ExitsAfter == 0 {
 			ran = append(ran, ch.info.Namespec().String())
 		}
 	}
-	n.Take(cluster.Draining)
-	w.Rest(w.quietTime / 2)
+	n.SetAvailability(cluster.Draining)
+	w.RunUntilIdle(w.quietTime / 2)
 	if err := w.CheckSettled(); err != nil {
 		return fmt.Errorf("while %s is drained: %w", n.id.Nick, err)
 	}
@@ -345,9 +345,9 @@ func (w *World) drainOne(n *Node, movable bool) error {
 				shown.Reason)
 		}
 	}
-	for _, s := range []cluster.Standing{cluster.Withdrawn, cluster.Reserved, cluster.Serving} {
-		n.Take(s)
-		w.Rest(w.quietTime / 2)
+	for _, s := range []cluster.Availability{cluster.Withdrawn, cluster.Reserved, cluster.Serving} {
+		n.SetAvailability(s)
+		w.RunUntilIdle(w.quietTime / 2)
 		if err := w.CheckSettled(); err != nil {
 			return fmt.Errorf("while %s is %s: %w", n.id.Nick, s, err)
 		}
@@ -374,7 +374,7 @@ func (p *plan) addBrokenStream(rnd *rand.Rand) {
 		text: fmt.Sprintf("the stream of %s breaks for %v", nick, deaf),
 		do: func(w *World) error {
 			for _, other := range deaf {
-				w.Node(other).Sever(w.Node(nick))
+				w.Node(other).BreakStream(w.Node(nick))
 			}
 			return nil
 		},
@@ -428,14 +428,14 @@ func (p *plan) drawFault(rnd *rand.Rand) action {
 		if rnd.IntN(4) > 0 {
 			return unless(true, action{})
 		}
-		return nodeAction(nick, "restart of the cluster asked of", func(n *Node) { n.Ask(cluster.Restart{}) })
+		return nodeAction(nick, "restart of the cluster asked of", func(n *Node) { n.SendRequest(cluster.Restart{}) })
 	case 12, 13:
 		hold := rnd.IntN(3) > 0
 		return nodeAction(nick, fmt.Sprintf("lock %s %v on", prog.Group, hold),
 			func(n *Node) { n.Lock(prog.Group, hold) })
 	case 14:
-		standing := cluster.Standing(rnd.IntN(int(cluster.Gone)))
-		return nodeAction(nick, "standing "+standing.String()+" of", func(n *Node) { n.Take(standing) })
+		standing := cluster.Availability(rnd.IntN(int(cluster.Gone)))
+		return nodeAction(nick, "standing "+standing.String()+" of", func(n *Node) { n.SetAvailability(standing) })
 	case 15:
 		return action{
 			text: "cut " + nick + " " + other,
@@ -443,14 +443,14 @@ func (p *plan) drawFault(rnd *rand.Rand) action {
 		}
 	case 16:
 		by := time.Duration(rnd.Int64N(int64(2*time.Hour))) - time.Hour
-		return nodeAction(nick, "clock jump of "+by.String()+" of", func(n *Node) { n.Jump(by) })
+		return nodeAction(nick, "clock jump of "+by.String()+" of", func(n *Node) { n.JumpClock(by) })
 	case 17:
 		return nodeAction(nick, "lost disk of", (*Node).LoseDisk)
 	}
 	r := randomRequest(rnd, &p.cfg)
 	cancel := rnd.IntN(6) == 0
 	return unless(p.hasNoClients, nodeAction(nick, fmt.Sprintf("%T%+v asked of", r, r), func(n *Node) {
-		n.Ask(r)
+		n.SendRequest(r)
 		if cancel {
 			n.Cancel()
 		}

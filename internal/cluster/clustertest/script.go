@@ -42,10 +42,10 @@ type scriptRunner struct {
 
 // RunScript runs a script, and returns the script's text with the output of each command inserted below the
 // command.
-func Tell(script string) (string, error) {
+func RunScript(script string) (string, error) {
 	s := &scriptRunner{cfg: Config{
 		Seed:        1,
-		Own:         map[string]*cluster.Config{},
+		Overrides:   map[string]*cluster.Config{},
 		Machines:    map[string]string{},
 		Stereotypes: map[string][]string{},
 		Core:        cluster.Config{Strict: true, SyncTimeout: 15 * time.Second, Conciliation: rules.ConciliationUser},
@@ -111,7 +111,7 @@ func (s *scriptRunner) runCommand(words []string, body string) (string, error) {
 
 // createWorld creates the simulated cluster, with all nodes down.
 func (s *scriptRunner) createWorld() {
-	for _, own := range s.cfg.Own {
+	for _, own := range s.cfg.Overrides {
 		own.Rules = s.cfg.Core.Rules
 	}
 	s.world = New(s.cfg)

@@ -21,7 +21,7 @@ func TestStories(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got, err := Tell(string(want))
+			got, err := RunScript(string(want))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -59,10 +59,10 @@ func showNode(n *Node) string {
 	add(m.Starting, "starting")
 	add(m.Stopping, "stopping")
 	add(v.Self.Load > 0, "load %d", v.Self.Load)
-	add(v.Self.State != cluster.InstanceRunning && v.Self.Trouble != "", "%s", v.Self.Trouble)
+	add(v.Self.State != cluster.InstanceRunning && v.Self.Problem != "", "%s", v.Self.Problem)
 	for _, other := range v.Instances {
 		add(other.State != cluster.InstanceRunning, "sees %s %s", other.Nick, other.State)
-		add(other.Standing != cluster.Serving, "sees %s %s", other.Nick, other.Standing)
+		add(other.Availability != cluster.Serving, "sees %s %s", other.Nick, other.Availability)
 	}
 	return strings.Join(parts, ", ")
 }

@@ -13,19 +13,19 @@ import (
 // Shutdown shuts the node down gracefully, as SIGTERM does, and starts it again if restart is true. The node
 // starts no further processes, reports each stopped process to its peers, and exits when the last process has
 // stopped.
-func (n *Node) End(restart bool) {
+func (n *Node) Shutdown(restart bool) {
 	if n.core == nil || n.frozen || n.isShuttingDown {
 		return
 	}
 	n.w.logf(n, "begins to end")
 	n.isShuttingDown = true
 	n.willRestart = restart
-	n.step(cluster.LocalEnding{Ending: cluster.Ending{Restart: restart}})
+	n.step(cluster.LocalShutdown{Shutdown: cluster.NodeShutdown{Restart: restart}})
 	if n.availability == cluster.Serving {
 		n.availability = cluster.Reserved
 	}
 	for _, ch := range slices.Clone(n.procs) {
-		ch.info.Ends = true
+		ch.info.EndsWithNode = true
 		if ch.info.State == process.Backoff {
 			n.setState(ch, process.Fatal)
 		}
@@ -58,7 +58,8 @@ func (p *plan) addShutdowns(rnd *rand.Rand) {
 	for range 1 + rnd.IntN(4) {
 		nick := pick(rnd, p.cfg.Nodes...)
 		restart := rnd.IntN(2) == 0
-		a := nodeAction(nick, fmt.Sprintf("end (with a restart: %v) of", restart), func(n *Node) { n.End(restart) })
+		a := nodeAction(nick, fmt.Sprintf("end (with a restart: %v) of", restart),
+			func(n *Node) { n.Shutdown(restart) })
 		a.pause = time.Duration(rnd.Int64N(int64(3 * time.Second)))
 		p.acts = slices.Insert(p.acts, rnd.IntN(len(p.acts)+1), a)
 	}
@@ -68,10 +69,10 @@ func (p *plan) addShutdowns(rnd *rand.Rand) {
 // processes run on a remaining node afterwards.
 func (w *World) loseDuringShutdown(ends, lost *Node) error {
 	ran := slices.DeleteFunc(slices.Clone(survivors), func(name string) bool { return !w.isUp(name) })
-	ends.End(false)
+	ends.Shutdown(false)
 	w.Run(time.Second)
 	lost.Kill()
-	w.Rest(w.quietTime)
+	w.RunUntilIdle(w.quietTime)
 	for _, name := range ran {
 		if !w.isUp(name) {
 			p := w.liveNodes()[0].processView(name)

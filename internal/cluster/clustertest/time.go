@@ -67,7 +67,7 @@ func (w *World) Run(d time.Duration) {
 }
 
 // RunUntilIdle advances the simulated time until the cluster is idle, but by no more than d.
-func (w *World) Rest(d time.Duration) {
+func (w *World) RunUntilIdle(d time.Duration) {
 	end := w.now + d
 	w.lastActivity = w.now
 	coming := func(e event) bool { return !e.tick && e.at <= end }

@@ -11,19 +11,19 @@ import (
 
 // missingDependencies returns the dependencies of a child that are not satisfied in this node's view.
 func (n *Node) missingDependencies(ch *child) (m dependency.Missing) {
-	if len(ch.prog.Needs) == 0 {
+	if len(ch.prog.DependsOn) == 0 {
 		return m
 	}
 	v := n.core.View()
-	for _, name := range ch.prog.Needs {
-		need := process.Need{Name: name}
+	for _, name := range ch.prog.DependsOn {
+		need := process.Dependency{Name: name}
 		known := v.AddMissing(&m, need)
 		for _, own := range n.procs {
-			if own.isRemoved || !need.Means(own.info.Program, own.info.Namespec()) {
+			if own.isRemoved || !need.Matches(own.info.Program, own.info.Namespec()) {
 				continue
 			}
 			known = true
-			status := dependency.Status{State: own.info.State, Culprit: own.info.Culprit}
+			status := dependency.Status{State: own.info.State, BlockedBy: own.info.BlockedBy}
 			if p := v.Process(own.info.Namespec()); own.info.State.IsStopped() && p != nil {
 				status = p.Status()
 			}
@@ -41,11 +41,11 @@ func (ch *child) waitFor(missing dependency.Missing) {
 	info := &ch.info
 	info.Waiting = missing.String()
 	info.Awaited = missing.Names()
-	info.Culprit = missing.Culprit
-	info.Needy = false
+	info.BlockedBy = missing.BlockedBy
+	info.WaitsForOthers = false
 	info.WaitKind = ""
 	if info.Waiting != "" {
-		info.Needy = true
+		info.WaitsForOthers = true
 		info.WaitKind = process.WaitForDependencies
 	}
 }
@@ -53,7 +53,7 @@ func (ch *child) waitFor(missing dependency.Missing) {
 // scheduleDependencyCheck makes the waiting children recheck their dependencies shortly, if the node's view has
 // changed.
 func (n *Node) scheduleDependencyCheck() {
-	waits := func(ch *child) bool { return ch.info.Needy }
+	waits := func(ch *child) bool { return ch.info.WaitsForOthers }
 	if n.isCheckScheduled || !slices.ContainsFunc(n.procs, waits) {
 		return
 	}
@@ -83,11 +83,11 @@ func (n *Node) scheduleDependencyCheck() {
 func (n *Node) recheckDependencies(ch *child) {
 	missing := n.missingDependencies(ch)
 	text := missing.String()
-	if text == ch.info.Waiting && missing.Culprit == ch.info.Culprit {
+	if text == ch.info.Waiting && missing.BlockedBy == ch.info.BlockedBy {
 		return
 	}
 	ch.waitFor(missing)
-	ch.isStartOver = ch.isStartOver || missing.Culprit != ""
+	ch.isStartOver = ch.isStartOver || missing.BlockedBy != ""
 	if text == "" {
 		n.checkDependencies(ch)
 	} else {
@@ -133,7 +133,7 @@ func (n *Node) Hang(namespec string) {
 	}
 	n.w.logf(n, "%s is not alive", namespec)
 	n.setState(ch, process.Stopping)
-	n.afterForChild(ch, ch.prog.StopTakes+time.Millisecond, func() {
+	n.afterForChild(ch, ch.prog.StopDuration+time.Millisecond, func() {
 		n.setState(ch, process.Stopped)
 		n.launch(ch)
 	})
@@ -147,8 +147,8 @@ func (n *Node) checkDependencies(ch *child) {
 	w := n.w
 	for _, p := range w.cfg.Programs {
 		ns := process.Namespec{Group: p.Group, Process: p.Name}
-		needed := slices.ContainsFunc(ch.prog.Needs, func(name string) bool {
-			return process.Need{Name: name}.Means(p.Of, ns)
+		needed := slices.ContainsFunc(ch.prog.DependsOn, func(name string) bool {
+			return process.Dependency{Name: name}.Matches(p.ProgramName, ns)
 		})
 		if w.isCalm && needed && !slices.ContainsFunc(w.nodes, func(m *Node) bool {
 			ch := m.find(ns)
@@ -169,7 +169,7 @@ func (n *Node) checkNoEarlyTimeout(s cluster.Share) {
 	}
 	for _, m := range n.w.liveNodes() {
 		if ch := m.find(f.Namespec); ch != nil && ch.info.State == process.Starting &&
-			(ch.info.Needy || n.w.now < ch.readyDeadline) {
+			(ch.info.WaitsForOthers || n.w.now < ch.readyDeadline) {
 			n.w.violate("%s gives %s up, which has time: %s", n.id.Nick, f.Namespec, f.Reason)
 		}
 	}

@@ -17,7 +17,7 @@ type wiring struct {
 
 // BlockStream sets whether this node fails to open the stream of another node, as with an expired certificate.
 // A stream that is already open stays open.
-func (n *Node) Deafen(to *Node, deaf bool) {
+func (n *Node) BlockStream(to *Node, deaf bool) {
 	if n.w.wiring.blocked == nil {
 		n.w.wiring.blocked = map[[2]int]bool{}
 	}
@@ -26,8 +26,8 @@ func (n *Node) Deafen(to *Node, deaf bool) {
 
 // BreakStream closes this node's stream from another node. The stream cannot be reopened until BlockStream
 // unblocks it.
-func (n *Node) Sever(from *Node) {
-	n.Deafen(from, true)
+func (n *Node) BreakStream(from *Node) {
+	n.BlockStream(from, true)
 	if n.core != nil && n.streams[from.index] != 0 {
 		n.streams[from.index] = 0
 		n.reconnect(from)
@@ -35,7 +35,7 @@ func (n *Node) Sever(from *Node) {
 }
 
 // SetNodeList sets the node's supvisors_list. The list takes effect at the node's next start.
-func (n *Node) List(nicks []string) {
+func (n *Node) SetNodeList(nicks []string) {
 	if n.w.wiring.lists == nil {
 		n.w.wiring.lists = map[int][]string{}
 	}
@@ -59,11 +59,11 @@ func (n *Node) tryStream(peer *Node) bool {
 	default:
 		return true
 	}
-	n.step(cluster.PeerUnheard{
+	n.step(cluster.PeerUnresponsive{
 		Identifier: peer.id.Identifier,
 		Reason:     reason,
-		Stranger:   !peer.knows(n),
-		Hears:      peer.core != nil && peer.streams[n.index] != 0,
+		RejectsUs:  !peer.knows(n),
+		ReceivesUs: peer.core != nil && peer.streams[n.index] != 0,
 	})
 	return false
 }
@@ -87,7 +87,7 @@ func (n *Node) inheritName() {
 
 // coreOf returns the core_identifiers of a node.
 func (w *World) coreOf(nick string) []string {
-	if own := w.cfg.Own[nick]; own != nil {
+	if own := w.cfg.Overrides[nick]; own != nil {
 		return own.Core
 	}
 	return w.cfg.Core.Core

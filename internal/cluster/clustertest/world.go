@@ -17,26 +17,26 @@ import (
 type Program struct {
 	Group, Name string
 	// ProgramName is the name of the program if the program has several processes. It defaults to Name.
-	Of string
+	ProgramName string
 	// Index is the number of this process among the processes of its program.
 	Index int
 	// On lists the nicknames of the nodes that have the program. Nil means all nodes.
 	On        []string
 	StartSecs int
 	// ExitsAfter is how long the process runs before it exits by itself. Zero means that it never exits.
-	Exits    time.Duration
-	ExitCode int
+	ExitsAfter time.Duration
+	ExitCode   int
 	// FailStart makes every start of the process fail before startsecs have passed.
 	FailStart bool
 	// StopDuration is how long the process takes to exit after the stop signal.
-	StopTakes time.Duration
+	StopDuration time.Duration
 
 	// ReadyAfter is the time from the spawn until the ready_check passes, and replaces StartSecs. Zero means
 	// that the program has no ready_check.
-	Ready        time.Duration
+	ReadyAfter   time.Duration
 	ReadyTimeout time.Duration
 	// DependsOn lists the processes, as "group:name", that must be RUNNING before each spawn.
-	Needs []string
+	DependsOn []string
 
 	// Every, if not zero, makes the program a periodic job that runs on all nodes at this interval.
 	Every time.Duration
@@ -53,7 +53,7 @@ type Config struct {
 	// processes.
 	Core cluster.Config
 	// Overrides holds, by nickname, the options of the nodes that do not use the shared options in Core.
-	Own map[string]*cluster.Config
+	Overrides map[string]*cluster.Config
 	// Machines maps nicknames to machine names, for nodes that share a machine.
 	Machines map[string]string
 	// Stereotypes maps each nickname to the node's Supvisors stereotypes (labels that rules can refer to).
@@ -185,7 +185,7 @@ type Node struct {
 	checkedView []*cluster.ApplicationView
 	// locks lists the applications that hold their update lock on this node.
 	locks        []string
-	availability cluster.Standing
+	availability cluster.Availability
 	// nodeList is the node's supvisors_list. Nil means all nodes.
 	nodeList []string
 	tick     int
@@ -358,7 +358,7 @@ func (n *Node) until(at time.Time) time.Duration {
 }
 
 // JumpClock moves the node's wall clock forward or backward, as an administrator might.
-func (n *Node) Jump(d time.Duration) {
+func (n *Node) JumpClock(d time.Duration) {
 	n.w.logf(n, "has its clock set by %s", d)
 	n.wallOffset += d
 }
@@ -396,7 +396,7 @@ func (n *Node) Start() {
 	n.address.advertised = n.address.actual
 	n.claimName()
 	cfg := w.cfg.Core
-	if own := w.cfg.Own[n.id.Nick]; own != nil {
+	if own := w.cfg.Overrides[n.id.Nick]; own != nil {
 		cfg = *own
 	}
 	cfg.Self = n.id.Identifier
@@ -444,7 +444,7 @@ func (n *Node) initialInfo(p *Program) cluster.ProcessInfo {
 	return cluster.ProcessInfo{
 		Group:        p.Group,
 		Name:         p.Name,
-		Program:      cmp.Or(p.Of, p.Name),
+		Program:      cmp.Or(p.ProgramName, p.Name),
 		Index:        p.Index,
 		StartSecs:    p.StartSecs,
 		StartTime:    p.ReadyTimeout.Seconds(),
@@ -480,12 +480,12 @@ func (n *Node) Kill() {
 
 // SetAvailability changes the node's availability, for example to draining. A node that leaves the cluster
 // receives no further messages.
-func (n *Node) Take(s cluster.Standing) {
+func (n *Node) SetAvailability(s cluster.Availability) {
 	if n.core == nil || n.frozen || n.availability == s {
 		return
 	}
 	n.w.logf(n, "is to be %s", s)
-	n.step(cluster.LocalStanding{Standing: s})
+	n.step(cluster.LocalAvailability{Availability: s})
 	// The change completed the shutdown of the cluster.
 	if n.core == nil {
 		return
@@ -590,7 +590,7 @@ func (n *Node) step(ev cluster.Event) {
 		return
 	}
 	n.w.Steps++
-	if n.w.upgrades > 0 && n.w.Steps%n.w.upgrades == 0 && !n.core.Gathers() {
+	if n.w.upgrades > 0 && n.w.Steps%n.w.upgrades == 0 && !n.core.IsBatching() {
 		n.upgrade()
 	}
 	for _, e := range n.core.Step(n.clock(), ev) {

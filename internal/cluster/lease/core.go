@@ -167,7 +167,7 @@ func (c *Core) SetVoters(voters []string, first string) {
 
 // Acquire keeps requesting the lease of a process until Release is called. For a scheduled job, due is the Unix
 // time of the run, which only one node may perform. For any other start, due is 0.
-func (c *Core) Want(name string, due int64) {
+func (c *Core) Acquire(name string, due int64) {
 	if before, ok := c.wanted[name]; !ok || before != due {
 		c.wanted[name] = due
 		c.proposeNow = true

@@ -20,14 +20,14 @@ type Message struct {
 	Raft  []byte `json:"raft,omitempty"`
 	Hello *Hello `json:"hello,omitempty"`
 	// Response carries the sender's stored voters in response to a Hello.
-	Answer *VoterSet `json:"answer,omitempty"`
-	Relay  *Relay    `json:"relay,omitempty"`
+	Response *VoterSet `json:"answer,omitempty"`
+	Relay    *Relay    `json:"relay,omitempty"`
 }
 
 // Encode serializes a message without its recipient. A Raft message is encoded as a zero byte, the group number
 // and the Raft payload. All other messages are encoded as JSON.
 func (m Message) Encode() []byte {
-	if m.Hello == nil && m.Answer == nil && m.Relay == nil {
+	if m.Hello == nil && m.Response == nil && m.Relay == nil {
 		return append(binary.BigEndian.AppendUint64([]byte{0}, m.Group), m.Raft...)
 	}
 	// Marshal cannot fail, because a message contains only strings, numbers and bytes.
@@ -81,9 +81,9 @@ func (c *Core) Receive(now Time, m Message) {
 }
 
 func (c *Core) deliver(m Message) {
-	if m.Answer != nil {
-		if c.peerVoters == nil || m.Answer.Version >= c.peerVoters.Version {
-			c.peerVoters = m.Answer
+	if m.Response != nil {
+		if c.peerVoters == nil || m.Response.Version >= c.peerVoters.Version {
+			c.peerVoters = m.Response
 		}
 		return
 	}

@@ -14,7 +14,7 @@ type Relay struct {
 	Origin string `json:"origin"`
 	Target string `json:"target"`
 	// WantsRelay is true if Origin receives no direct messages from Target, and asks for relayed messages.
-	Deaf bool `json:"deaf,omitempty"`
+	WantsRelay bool `json:"deaf,omitempty"`
 	// Data is the output of Message.Encode for the forwarded message.
 	Data []byte `json:"data"`
 }
@@ -39,7 +39,7 @@ func (c *Core) send(m Message) {
 	if !hasAsked && !slices.Contains(voters, m.To) {
 		count = min(1, count)
 	}
-	relay := &Relay{Origin: c.cfg.Self, Target: m.To, Deaf: isSilent, Data: m.Encode()}
+	relay := &Relay{Origin: c.cfg.Self, Target: m.To, WantsRelay: isSilent, Data: m.Encode()}
 	// Rotate through the relays, so that a relay that is down cannot swallow every copy.
 	for range count {
 		c.nextRelay[m.To] = (c.nextRelay[m.To] + 1) % len(relays)
@@ -60,7 +60,7 @@ func (c *Core) receiveRelayed(from string, r *Relay) {
 	if err != nil || r.Origin == c.cfg.Self {
 		return
 	}
-	if r.Deaf {
+	if r.WantsRelay {
 		c.askedForRelay[r.Origin] = c.now.Mono
 	}
 	c.deliver(m)

@@ -135,7 +135,7 @@ func TestPlanted(t *testing.T) {
 		{
 			Fault:     "there is no margin",
 			File:      dir + "core.go",
-			Cure:      "seen + lease + lease/100 + 100*time.Millisecond",
+			Fix:       "seen + lease + lease/100 + 100*time.Millisecond",
 			Without:   "seen + lease",
 			Seeds:     "20000",
 			Violation: "runs twice",
@@ -143,7 +143,7 @@ func TestPlanted(t *testing.T) {
 		{
 			Fault:     "a token is not checked",
 			File:      dir + "ledger.go",
-			Cure:      "own := r.Node == q.Node && r.Token == s.Token",
+			Fix:       "own := r.Node == q.Node && r.Token == s.Token",
 			Without:   "own := known",
 			Seeds:     "20000",
 			Violation: "runs twice",
@@ -151,14 +151,14 @@ func TestPlanted(t *testing.T) {
 		{
 			Fault:     "a renewal needs no majority",
 			File:      dir + "core.go",
-			Cure:      "q.Steps = append(q.Steps, step{Verb: renew, Name: name, Token: c.held[name].Token})",
+			Fix:       "q.Steps = append(q.Steps, step{Verb: renew, Name: name, Token: c.held[name].Token})",
 			Without:   "c.held[name] = Held{c.held[name].Token, c.now.Mono + c.cfg.Lease}",
 			Violation: "runs twice",
 		},
 		{
 			Fault:     "voters that have lost their memory grant at once",
 			File:      dir + "ledger.go",
-			Cure:      "!all && !q.Open || ",
+			Fix:       "!all && !q.Open || ",
 			Without:   "_ = all; ",
 			Seeds:     "20000",
 			Violation: "runs twice",
@@ -166,7 +166,7 @@ func TestPlanted(t *testing.T) {
 		{
 			Fault:     "a takeover does not notice a renewal",
 			File:      dir + "ledger.go",
-			Cure:      " && s.Stamp == r.Stamp",
+			Fix:       " && s.Stamp == r.Stamp",
 			Without:   "",
 			Seeds:     "20000",
 			Violation: "runs twice",
@@ -174,7 +174,7 @@ func TestPlanted(t *testing.T) {
 		{
 			Fault:     "an owner counts from the answer",
 			File:      dir + "core.go",
-			Cure:      "requestedAt+c.cfg.Lease)",
+			Fix:       "requestedAt+c.cfg.Lease)",
 			Without:   "requestedAt-requestedAt+c.now.Mono+c.cfg.Lease)",
 			Seeds:     "20000",
 			Violation: "runs twice",
@@ -182,16 +182,16 @@ func TestPlanted(t *testing.T) {
 		{
 			Fault:     "tokens are forgotten with a group",
 			File:      dir + "ledger.go",
-			Cure:      "max(l.Floor, q.Floor)",
+			Fix:       "max(l.Floor, q.Floor)",
 			Without:   "0",
 			Violation: "is not above",
 		},
 		// Lower seeds also detect this bug, but as voters that never converge.
 		{Fault: "a restarted node forgets the voters", File: dir + "core.go", Violation: "runs twice", First: "63",
-			Cure: "maps.Copy(c.held, held)", Without: "maps.Copy(c.held, held); c.saved.Voters = VoterSet{}"},
+			Fix: "maps.Copy(c.held, held)", Without: "maps.Copy(c.held, held); c.saved.Voters = VoterSet{}"},
 		{Fault: "a restored node trusts its backup", File: dir + "voters.go", Violation: "runs twice", Seeds: "20000",
-			Cure: "case c.saved.Restored && !isConfirmed:", Without: "case false && !isConfirmed:"},
+			Fix: "case c.saved.Restored && !isConfirmed:", Without: "case false && !isConfirmed:"},
 		{Fault: "no message takes a detour", File: dir + "relay.go", Violation: "one cut link",
-			Cure: "if !isSilent && !hasAsked {", Without: "if true {"},
+			Fix: "if !isSilent && !hasAsked {", Without: "if true {"},
 	})
 }

@@ -10,14 +10,14 @@ type View struct {
 	// Majority is true if the node is the leader or has recently received a message from the leader.
 	Majority bool
 	// LeaderSeenAt is the last time at which the node was the leader or received a message from the leader.
-	Led   time.Duration
-	Leads bool
+	LeaderSeenAt time.Duration
+	IsLeader     bool
 	// Joined is true once the node has received the ledger of its group.
 	Joined bool
 	// GrantsAt is the time at which a new group starts to grant leases, or 0 if the group already grants them.
-	Opens  time.Duration
-	Owners map[string]Owner
-	Held   map[string]Held
+	GrantsAt time.Duration
+	Owners   map[string]Owner
+	Held     map[string]Held
 
 	// Voters lists the effective voters, or is nil if they are unknown.
 	Voters []string
@@ -43,7 +43,12 @@ type Owner struct {
 
 // View returns a snapshot of the current lease state.
 func (c *Core) View() *View {
-	v := &View{Majority: c.hasMajority(), Led: c.leaderSeenAt, Held: maps.Clone(c.held), Owners: map[string]Owner{}}
+	v := &View{
+		Majority:     c.hasMajority(),
+		LeaderSeenAt: c.leaderSeenAt,
+		Held:         maps.Clone(c.held),
+		Owners:       map[string]Owner{},
+	}
 	v.Histories = c.histories
 	v.Voters = c.soughtVoters
 	v.Obstacle = c.obstacle
@@ -52,10 +57,10 @@ func (c *Core) View() *View {
 		return v
 	}
 	v.Committed = g.Histories
-	v.Leads = g.isLeader()
+	v.IsLeader = g.isLeader()
 	v.Joined = true
 	if g.Wait > 0 {
-		v.Opens = safeExpiry(*g.since, g.Wait)
+		v.GrantsAt = safeExpiry(*g.since, g.Wait)
 	}
 	if v.Majority || v.Voters == nil {
 		v.Voters = g.voters()

@@ -185,7 +185,7 @@ func (c *Core) newestVoters() VoterSet {
 func (c *Core) respondToHello(from string, h *Hello) {
 	local := c.saved.Voters
 	if local.Nicks != nil && !c.saved.Restored && (local.Version > h.Version || h.Former == nil || h.Restored) {
-		c.send(Message{To: from, From: c.cfg.Self, Answer: &local})
+		c.send(Message{To: from, From: c.cfg.Self, Response: &local})
 	}
 }
 

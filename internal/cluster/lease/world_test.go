@@ -168,7 +168,7 @@ func (w *world) boot(h *host) {
 	}, h.disk, kept, w.time(h))
 	h.core, h.thaws = core, 0
 	for name, due := range h.wants {
-		core.Want(name, due)
+		core.Acquire(name, due)
 	}
 	w.setTimer(h, w.time(h).Mono)
 }
@@ -274,7 +274,7 @@ func (w *world) start(h *host, name string, token int64) {
 func (w *world) want(h *host, name string, due int64) {
 	w.event(h, h.core, func() {
 		h.wants[name] = due
-		h.core.Want(name, due)
+		h.core.Acquire(name, due)
 	})
 }
 

@@ -12,9 +12,9 @@ type Config struct {
 	Peers     []string
 	Discovery bool
 	// Accepts reports whether this node is configured to receive versions of the given subject.
-	Takes func(Subject) bool
+	Accepts func(Subject) bool
 	// IsStandalone reports whether the node runs without a cluster. A nil function means that it never does.
-	IsAlone func() bool
+	IsStandalone func() bool
 	// NewID returns a new random string.
 	NewID func() string
 	// Upgraded is true after an in-place upgrade of the daemon. The node then repeats a Prepare or Try task
@@ -24,19 +24,19 @@ type Config struct {
 
 // Saved is the roll-out state that a node persists on disk.
 type Saved struct {
-	Rollouts []Rollout           `json:"rollouts"`
-	Holdings map[Subject]Holding `json:"holdings"`
-	Identity Identity            `json:"identity,omitzero"`
+	Rollouts    []Rollout             `json:"rollouts"`
+	Inventories map[Subject]Inventory `json:"holdings"`
+	Identity    Identity              `json:"identity,omitzero"`
 }
 
 // Update is the only message that nodes exchange about roll-outs. Each update carries the sender's full state
 // and replaces all earlier updates, so it is safe to lose, duplicate or delay one.
-type News struct {
+type Update struct {
 	From string `json:"from"`
 	// WantsReply asks the receiver to send its own update in return.
-	Asks bool `json:"asks,omitempty"`
+	WantsReply bool `json:"asks,omitempty"`
 	// IsSynced is true if the sender has caught up with the cluster's roll-out state.
-	Informed bool               `json:"informed,omitempty"`
+	IsSynced bool               `json:"informed,omitempty"`
 	Rollouts []Rollout          `json:"rollouts,omitempty"`
 	Reports  map[Subject]Report `json:"reports,omitempty"`
 
@@ -58,8 +58,8 @@ type Effects struct {
 	// Save asks the driver to write the result of Core.Saved to disk.
 	Save bool
 	// Notify lists the nodes that need an Update. The driver retries for as long as a node is up.
-	Tell  []string
-	Start []Task
+	Notify []string
+	Start  []Task
 	// Cancel lists the subjects whose running task must end early. The driver still calls Finished for them.
 	Cancel []Subject
 }
@@ -69,7 +69,7 @@ type Effects struct {
 type Core struct {
 	cfg         Config
 	rollouts    map[Subject]*Rollout
-	inventories map[Subject]Holding
+	inventories map[Subject]Inventory
 	// tasks holds the running task of each subject.
 	tasks map[Subject]Task
 	// resumed marks the subjects whose Prepare or Try task was interrupted by an in-place upgrade.
@@ -92,7 +92,7 @@ type Core struct {
 	ready       bool
 
 	// updates holds the latest update from each node.
-	updates map[string]News
+	updates map[string]Update
 	// foreign marks the nodes whose latest update was not merged because they have a different cluster
 	// identity.
 	foreign map[string]bool
@@ -105,7 +105,7 @@ func New(cfg Config, saved Saved) *Core {
 	c := &Core{
 		cfg:         cfg,
 		rollouts:    map[Subject]*Rollout{},
-		inventories: map[Subject]Holding{},
+		inventories: map[Subject]Inventory{},
 		tasks:       map[Subject]Task{},
 		received:    map[string]bool{},
 		unsupported: map[string]bool{},
@@ -113,13 +113,13 @@ func New(cfg Config, saved Saved) *Core {
 		resumed:     map[Subject]bool{},
 		identity:    saved.Identity,
 		run:         cfg.NewID(),
-		updates:     map[string]News{},
+		updates:     map[string]Update{},
 		foreign:     map[string]bool{},
 	}
 	for _, r := range saved.Rollouts {
 		c.merge(r)
 	}
-	for subject, inventory := range saved.Holdings {
+	for subject, inventory := range saved.Inventories {
 		inventory.Behind = ""
 		if cfg.Upgraded && inventory.Report.Error == interrupted && inventory.Report.Phase != Migrating {
 			inventory.Report = Report{}
@@ -133,7 +133,7 @@ func New(cfg Config, saved Saved) *Core {
 
 // Saved returns a snapshot of the state to persist. Later calls on the Core do not modify the snapshot.
 func (c *Core) Saved() Saved {
-	s := Saved{Holdings: maps.Clone(c.inventories), Identity: c.identity}
+	s := Saved{Inventories: maps.Clone(c.inventories), Identity: c.identity}
 	for _, subject := range c.subjects() {
 		s.Rollouts = append(s.Rollouts, *c.rollouts[subject])
 	}
@@ -175,7 +175,7 @@ func (c *Core) NodesBehind() map[Subject]map[string]string {
 }
 
 // SetMembers sets the current Master ("" if there is none) and the list of other nodes that are up.
-func (c *Core) See(master string, up []string) {
+func (c *Core) SetMembers(master string, up []string) {
 	elected := master == c.cfg.Self && c.master != master
 	before := c.up
 	c.up = map[string]bool{}
@@ -186,7 +186,7 @@ func (c *Core) See(master string, up []string) {
 			c.notify(node)
 		}
 		if !before[node] {
-			c.retry(func(inventory Holding) bool { return inventory.Lacks })
+			c.retry(func(inventory Inventory) bool { return inventory.HasNoSource })
 		}
 	}
 	if master != c.master {
@@ -196,14 +196,14 @@ func (c *Core) See(master string, up []string) {
 }
 
 // UpdateFor builds the update to send to the given node.
-func (c *Core) NewsFor(node string) News {
+func (c *Core) UpdateFor(node string) Update {
 	c.sent++
-	n := News{
+	n := Update{
 		From:        c.cfg.Self,
 		Run:         c.run,
 		Seq:         c.sent,
-		Asks:        !c.received[node],
-		Informed:    c.isSynced,
+		WantsReply:  !c.received[node],
+		IsSynced:    c.isSynced,
 		Rollouts:    c.Saved().Rollouts,
 		Reports:     map[Subject]Report{},
 		Identity:    c.identity,
@@ -223,7 +223,7 @@ func (c *Core) NewsFor(node string) News {
 }
 
 // Receive handles an update from another node.
-func (c *Core) Hear(n News) {
+func (c *Core) Receive(n Update) {
 	wasHiding := c.hidesRolloutsFrom(n.From)
 	n.Rollouts = slices.Concat(n.Rollouts, n.OwnRollouts)
 	n.OwnRollouts = nil
@@ -234,20 +234,20 @@ func (c *Core) Hear(n News) {
 	c.received[n.From] = true
 	delete(c.unsupported, n.From)
 	c.mergeUpdate(c.updates[n.From])
-	if n.Asks || wasHiding && !c.hidesRolloutsFrom(n.From) {
+	if n.WantsReply || wasHiding && !c.hidesRolloutsFrom(n.From) {
 		c.notify(n.From)
 	}
 }
 
 // mergeUpdate merges the roll-outs and reports in an update, unless its sender belongs to another cluster.
-func (c *Core) mergeUpdate(n News) {
+func (c *Core) mergeUpdate(n Update) {
 	if !c.isSameCluster(n) {
 		c.foreign[n.From] = true
 		return
 	}
 	delete(c.foreign, n.From)
 	c.mergeIdentity(n.Identity)
-	c.isSynced = c.isSynced || n.Informed
+	c.isSynced = c.isSynced || n.IsSynced
 	for _, r := range n.Rollouts {
 		c.merge(r)
 	}
@@ -263,7 +263,7 @@ func (c *Core) mergeUpdate(n News) {
 }
 
 // MarkUnsupported records that a node runs a daemon version without support for roll-outs.
-func (c *Core) Unable(node string) {
+func (c *Core) MarkUnsupported(node string) {
 	c.received[node] = true
 	c.unsupported[node] = true
 }
@@ -315,7 +315,7 @@ func (c *Core) notifyAll() {
 }
 
 func (c *Core) notify(node string) {
-	if node != "" && node != c.cfg.Self && !slices.Contains(c.out.Tell, node) {
-		c.out.Tell = append(c.out.Tell, node)
+	if node != "" && node != c.cfg.Self && !slices.Contains(c.out.Notify, node) {
+		c.out.Notify = append(c.out.Notify, node)
 	}
 }

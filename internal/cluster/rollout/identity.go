@@ -16,11 +16,11 @@ type Identity struct {
 	Shared bool `json:"shared,omitempty"`
 	// Standalone is true if the node created the ID while it ran without a cluster, and has not shared the ID
 	// since.
-	Alone bool `json:"alone,omitempty"`
+	Standalone bool `json:"alone,omitempty"`
 }
 
 // ForeignNodes returns the sorted nicknames of the live nodes that hold the roll-outs of another cluster.
-func (c *Core) Strangers() []string {
+func (c *Core) ForeignNodes() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.foreign)), func(node string) bool {
 		return !c.up[node] || !c.isForeign(node)
 	})
@@ -37,11 +37,11 @@ func (c *Core) isForeign(node string) bool {
 // if the receiver may belong to another cluster, whose state an older daemon would overwrite.
 func (c *Core) hidesRolloutsFrom(node string) bool {
 	n, isKnown := c.updates[node]
-	return c.isForeign(node) || c.identity.Alone && (!isKnown || len(n.Rollouts) > 0)
+	return c.isForeign(node) || c.identity.Standalone && (!isKnown || len(n.Rollouts) > 0)
 }
 
 // isSameCluster reports whether the sender of an update belongs to the same cluster as this node.
-func (c *Core) isSameCluster(n News) bool {
+func (c *Core) isSameCluster(n Update) bool {
 	mine, theirs := c.identity, n.Identity
 	switch {
 	case mine.ID != "" && mine.ID == theirs.ID:
@@ -51,7 +51,7 @@ func (c *Core) isSameCluster(n News) bool {
 		return theirs.ID == ""
 	case theirs.ID == "" && len(n.Rollouts) == 0:
 		return true
-	case mine.Alone || theirs.Alone || len(c.rollouts) == 0 || len(n.Rollouts) == 0:
+	case mine.Standalone || theirs.Standalone || len(c.rollouts) == 0 || len(n.Rollouts) == 0:
 		return false
 	case c.sharesRolloutWith(n):
 		return true
@@ -64,7 +64,7 @@ func (c *Core) isSameCluster(n News) bool {
 }
 
 // sharesRolloutWith reports whether this node and the sender of an update have a roll-out in common.
-func (c *Core) sharesRolloutWith(n News) bool {
+func (c *Core) sharesRolloutWith(n Update) bool {
 	return slices.ContainsFunc(n.Rollouts, func(theirs Rollout) bool {
 		mine := c.rollouts[theirs.Subject]
 		return mine != nil && (mine.ID == theirs.ID || mine.ID == theirs.FromID || mine.FromID == theirs.ID ||
@@ -104,9 +104,9 @@ func (c *Core) setIdentity(id Identity) {
 // member that runs standalone gets a new identity, so that the cluster does not accept its standalone roll-outs
 // when the node returns.
 func (c *Core) ensureIdentity() {
-	isStandalone := c.cfg.IsAlone != nil && c.cfg.IsAlone()
-	if c.identity.ID == "" || isStandalone && !c.identity.Alone {
-		c.setIdentity(Identity{ID: c.cfg.NewID(), Alone: isStandalone})
+	isStandalone := c.cfg.IsStandalone != nil && c.cfg.IsStandalone()
+	if c.identity.ID == "" || isStandalone && !c.identity.Standalone {
+		c.setIdentity(Identity{ID: c.cfg.NewID(), Standalone: isStandalone})
 	}
 }
 
@@ -122,7 +122,7 @@ func (c *Core) reconcileIdentity() {
 			}
 		}
 	}
-	if c.identity.ID == "" && len(c.up) > 0 && len(c.Strangers()) == 0 && c.Leads() {
+	if c.identity.ID == "" && len(c.up) > 0 && len(c.ForeignNodes()) == 0 && c.IsActiveMaster() {
 		c.setIdentity(Identity{ID: c.cfg.NewID()})
 	}
 }
@@ -130,7 +130,7 @@ func (c *Core) reconcileIdentity() {
 // shouldJoin reports whether this node should give up its cluster identity and adopt that of the update's
 // sender. It returns true only if the sender's side is clearly the real cluster. Otherwise both sides keep
 // their identities, and the user must resolve the conflict.
-func (c *Core) shouldJoin(n News) bool {
+func (c *Core) shouldJoin(n Update) bool {
 	holders, hasAllies := 0, false
 	for node := range c.up {
 		other, isKnown := c.updates[node]
@@ -147,7 +147,7 @@ func (c *Core) shouldJoin(n News) bool {
 		return len(c.rollouts) == 0 && (c.identity.ID == "" || n.Identity.ID < c.identity.ID)
 	case len(c.rollouts) == 0:
 		return !c.identity.Shared || holders > 1
-	case c.identity.Alone && !n.Identity.Alone:
+	case c.identity.Standalone && !n.Identity.Standalone:
 		return true
 	}
 	return !hasAllies && 2*holders > 1+max(len(c.up), len(c.cfg.Peers))
@@ -156,14 +156,14 @@ func (c *Core) shouldJoin(n News) bool {
 // joinCluster discards the local roll-outs and adopts the identity and roll-outs of the sender's cluster. The
 // versions in use keep running until the node has installed the cluster's versions. The node forgets its older
 // versions, so that no rollback can return to them.
-func (c *Core) joinCluster(n News) {
+func (c *Core) joinCluster(n Update) {
 	clear(c.rollouts)
 	clear(c.reports)
 	for subject, inventory := range c.inventories {
-		inventory.Kept = nil
+		inventory.Retained = nil
 		inventory.Report = Report{}
 		inventory.Behind = ""
-		inventory.Untidy = true
+		inventory.NeedsPrune = true
 		c.inventories[subject] = inventory
 	}
 	c.identity = Identity{ID: n.Identity.ID, Shared: n.Identity.ID != ""}

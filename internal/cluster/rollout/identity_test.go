@@ -99,7 +99,7 @@ func TestNewcomerFollowsTheCluster(t *testing.T) {
 				if want := []string{test.newcomer + ":1"}; !slices.Equal(s.changes, want) {
 					t.Errorf("the changes are %q, want %q", s.changes, want)
 				}
-				if kept := s.host(test.newcomer).core.Saved().Holdings[mainSet].Kept; len(kept) != 1 {
+				if kept := s.host(test.newcomer).core.Saved().Inventories[mainSet].Retained; len(kept) != 1 {
 					t.Errorf("the newcomer keeps %+v for a rollback, want only the cluster's set", kept)
 				}
 				s.checkIdle()
@@ -118,7 +118,7 @@ func TestTwoClustersKeepTheirOwnSets(t *testing.T) {
 		s.rejoin("n3", "n4")
 		s.wantSum(production, "n1", "n2")
 		s.wantSum(staging, "n3", "n4")
-		if got := s.host("n2").core.Strangers(); !slices.Equal(got, []string{"n3", "n4"}) {
+		if got := s.host("n2").core.ForeignNodes(); !slices.Equal(got, []string{"n3", "n4"}) {
 			t.Errorf("the strangers of n2 are %q, want n3 and n4", got)
 		}
 		if _, err := s.order(s.host("n1"), mainSet, 1, ""); err == nil {
@@ -166,7 +166,7 @@ func TestUpgradeGivesAClusterOneIdentity(t *testing.T) {
 			if saved.Identity.ID == "" || saved.Identity.ID != identity.ID {
 				t.Errorf("%s has the identity %+v, want %+v", h.name, saved.Identity, identity)
 			}
-			if kept := saved.Holdings[mainSet].Kept; kept[0].Number != 1 {
+			if kept := saved.Inventories[mainSet].Retained; kept[0].Number != 1 {
 				t.Errorf("%s keeps %+v, want set 1 first", h.name, kept)
 			}
 		}

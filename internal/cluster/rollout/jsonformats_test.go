@@ -8,5 +8,5 @@ import (
 
 func TestJSONFormats(t *testing.T) {
 	formattest.Check[Saved](t, "rollouts")
-	formattest.Check[News](t, "news")
+	formattest.Check[Update](t, "news")
 }

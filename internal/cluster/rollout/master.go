@@ -11,7 +11,7 @@ import (
 var ErrNoMaster = errors.New("the cluster has no Master that has heard from all nodes")
 
 // ErrStalePlan means that another roll-out started after the request was planned.
-var ErrOvertaken = errors.New("another roll-out came after the plan")
+var ErrStalePlan = errors.New("another roll-out came after the plan")
 
 // BusyError reports the running roll-out that must end before a new roll-out can start.
 type BusyError struct{ Rollout }
@@ -27,7 +27,7 @@ func (e *BusyError) Error() string {
 
 // CheckBusy returns a *BusyError if an unfinished roll-out prevents a new roll-out of subject, and nil
 // otherwise.
-func Busy(all []Rollout, subject Subject) error {
+func CheckBusy(all []Rollout, subject Subject) error {
 	for _, r := range all {
 		if !r.Phase.Ended() && r.Subject.conflictsWith(subject) {
 			return &BusyError{r}
@@ -48,39 +48,40 @@ func Epoch(all []Rollout, subject Subject) (epoch int) {
 
 // Start starts the roll-out of a request that was planned at the given Epoch. A new version gets a number that
 // is greater than all earlier numbers and not less than the number in the request.
-func (c *Core) Begin(request Order, epoch int, now time.Time) (Rollout, error) {
+func (c *Core) Start(request Request, epoch int, now time.Time) (Rollout, error) {
 	all := c.Saved().Rollouts
-	switch busy := Busy(all, request.Subject); {
+	switch busy := CheckBusy(all, request.Subject); {
 	case len(request.Nodes) == 0:
 		return Rollout{}, errors.New("no node takes part")
 	case busy != nil:
 		return Rollout{}, busy
-	case !c.Leads():
+	case !c.IsActiveMaster():
 		return Rollout{}, ErrNoMaster
 	case epoch != Epoch(all, request.Subject):
-		return Rollout{}, ErrOvertaken
+		return Rollout{}, ErrStalePlan
 	}
-	for _, node := range c.Strangers() {
+	for _, node := range c.ForeignNodes() {
 		if slices.Contains(request.Nodes, node) {
 			return Rollout{}, fmt.Errorf("%s and the Master have sets or releases of different clusters", node)
 		}
 	}
 	c.ensureIdentity()
-	r := Rollout{ID: ID{Serial: 1, Began: now.UnixMilli(), Master: c.cfg.Self}, Order: request, Phase: Preparing}
+	r := Rollout{ID: ID{Serial: 1, StartedAt: now.UnixMilli(), Master: c.cfg.Self}, Request: request, Phase: Preparing}
 	if last := c.rollouts[request.Subject]; last != nil {
-		r.ID.Serial, r.From, r.FromID, r.Greatest = last.ID.Serial+1, last.Complete(), last.completeID(), last.Greatest
+		r.ID.Serial, r.From, r.FromID, r.MaxNumber = last.ID.Serial+
+			1, last.Complete(), last.completeID(), last.MaxNumber
 		r.From.Author = last.AuthorOf(r.From)
 	}
 	r.To.Author = request.By
-	if request.Again {
+	if request.ReusesVersion {
 		r.Phase = Changing
 	} else {
-		r.To.Number, r.To.User, r.To.Since = max(request.To.Number, r.Greatest+1), request.By.User, now.Unix()
+		r.To.Number, r.To.User, r.To.Since = max(request.To.Number, r.MaxNumber+1), request.By.User, now.Unix()
 		if request.To.Restores == 0 {
 			r.To.Replaces = r.From.Number
 		}
 	}
-	r.Greatest = max(r.Greatest, r.To.Number)
+	r.MaxNumber = max(r.MaxNumber, r.To.Number)
 	// These nodes responded while the roll-out was planned, so their daemons support roll-outs.
 	for _, node := range request.Nodes {
 		delete(c.unsupported, node)
@@ -90,7 +91,7 @@ func (c *Core) Begin(request Order, epoch int, now time.Time) (Rollout, error) {
 }
 
 // IsActiveMaster reports whether this node is the Master and has received an update from every live node.
-func (c *Core) Leads() bool {
+func (c *Core) IsActiveMaster() bool {
 	for node := range c.up {
 		if !c.received[node] {
 			return false
@@ -106,7 +107,7 @@ func (c *Core) isUp(node string) bool {
 // advanceRollouts advances each roll-out by at most one step, and reports whether any roll-out changed. It does
 // nothing unless this node is the active Master.
 func (c *Core) advanceRollouts() (moved bool) {
-	if !c.Leads() {
+	if !c.IsActiveMaster() {
 		return false
 	}
 	for _, subject := range c.subjects() {
@@ -134,9 +135,9 @@ func (c *Core) advance(r *Rollout) {
 		}
 	case Changing:
 		c.advanceOrRollBack(r)
-	case Reverting:
+	case RollingBack:
 		c.advanceRollback(r)
-	case Settling:
+	case Committing:
 		if !slices.ContainsFunc(r.Nodes, func(node string) bool {
 			return c.isUp(node) && !c.reportOf(node, r.Subject).isCurrent(r)
 		}) {
@@ -150,7 +151,7 @@ func (c *Core) advance(r *Rollout) {
 			r.Phase = Done
 		} else if report := c.reportOf(c.cfg.Self, r.Subject); report.isCurrent(r) {
 			r.Phase = Done
-			r.Text = report.Error
+			r.Reason = report.Error
 			r.addReport(c.cfg.Self, report)
 		}
 	}
@@ -159,7 +160,7 @@ func (c *Core) advance(r *Rollout) {
 // addReport adds the notes and failing processes of a node's report to the roll-out. It does not modify the
 // existing slices, because snapshots share them.
 func (r *Rollout) addReport(node string, report Report) {
-	r.Judged += report.Judged
+	r.Checked += report.Checked
 	for _, text := range report.Notes {
 		r.Notes = append(slices.Clip(r.Notes), Note{Node: node, Stage: r.Stage, Text: text})
 	}
@@ -193,7 +194,7 @@ func (c *Core) countDoneOrRollBack(r *Rollout, nodes []string) (done int) {
 // from the moment a node starts to change until the phase ends, so a node that has already passed its health
 // check can still cause a rollback.
 func (c *Core) advanceOrRollBack(r *Rollout) {
-	for _, node := range r.Nodes[:r.Turn] {
+	for _, node := range r.Nodes[:r.StartedNodes] {
 		report := c.reportOf(node, r.Subject)
 		if report.Rollout == r.ID && report.Phase == Changing && report.Stage != Starting && report.Error != "" {
 			r.startRollback(node, report.Error)
@@ -213,25 +214,25 @@ func (c *Core) advanceOrRollBack(r *Rollout) {
 // startNextNodes lets further nodes change to the new version. The first node changes on its own; after it, up
 // to r.Parallel nodes change at a time.
 func (c *Core) startNextNodes(r *Rollout) {
-	done := c.countDoneOrRollBack(r, r.Nodes[r.Good:r.Turn])
+	done := c.countDoneOrRollBack(r, r.Nodes[r.HealthyNodes:r.StartedNodes])
 	if done < 0 {
 		return
 	}
-	busy := r.Turn - r.Good - done
-	for _, node := range r.Nodes[r.Good:r.Turn] {
+	busy := r.StartedNodes - r.HealthyNodes - done
+	for _, node := range r.Nodes[r.HealthyNodes:r.StartedNodes] {
 		report := c.reportOf(node, r.Subject)
 		if !report.isCurrent(r) {
 			break
 		}
 		r.addReport(node, report)
-		r.Good++
+		r.HealthyNodes++
 	}
 	limit := 1
-	if r.Good > 0 {
+	if r.HealthyNodes > 0 {
 		limit = max(1, r.Parallel)
 	}
-	r.Turn += max(0, min(limit-busy, len(r.Nodes)-r.Turn))
-	if r.Good == len(r.Nodes) {
+	r.StartedNodes += max(0, min(limit-busy, len(r.Nodes)-r.StartedNodes))
+	if r.HealthyNodes == len(r.Nodes) {
 		r.Stage = Starting
 	}
 }
@@ -271,7 +272,7 @@ func (c *Core) awaitConfirmations(r *Rollout) {
 			r.addReport(node, Report{Notes: []string{warning}})
 		}
 	}
-	r.Phase = Settling
+	r.Phase = Committing
 	r.Stage = InTurn
 	r.Confirmed = !c.hasLostNode(r)
 }

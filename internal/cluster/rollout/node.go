@@ -8,44 +8,44 @@ import (
 
 // Inventory describes which versions of a subject a node has. Its slices and its Trial are never modified in
 // place, so copies may share them.
-type Holding struct {
+type Inventory struct {
 	// Committed is the latest complete version that the node has installed.
-	Settled Version `json:"settled"`
+	Committed Version `json:"settled"`
 	// Trial, if not nil, is the version that the node runs instead of Committed.
 	Trial *Trial `json:"trial,omitempty"`
 	// Retained lists the complete versions on disk, from the least to the most recently used.
-	Kept []Version `json:"kept,omitempty"`
+	Retained []Version `json:"kept,omitempty"`
 	// Since is the Unix time at which the node last changed its version.
 	Since int64 `json:"since,omitempty"`
 	// Unsure is true while a Rollback or Adopt task is unfinished, so either version may be in use.
 	Unsure bool `json:"unsure,omitempty"`
 	// NeedsPrune is true if the disk may hold versions that are not listed in Retained.
-	Untidy bool   `json:"untidy,omitempty"`
-	Report Report `json:"report"`
+	NeedsPrune bool   `json:"untidy,omitempty"`
+	Report     Report `json:"report"`
 	// Repair is true while the Committed version is missing from the disk.
 	Repair bool `json:"repair,omitempty"`
 	// MayRetry is true if the node may try again to catch up, although Behind is set.
-	Retries bool `json:"-"`
+	MayRetry bool `json:"-"`
 	// Behind is the reason why the node failed to install the complete version of the roll-out BehindOf.
 	// HasNoSource is true if the reason is that no node could send the content.
-	Behind   string `json:"-"`
-	BehindOf ID     `json:"-"`
-	Lacks    bool   `json:"-"`
+	Behind      string `json:"-"`
+	BehindOf    ID     `json:"-"`
+	HasNoSource bool   `json:"-"`
 }
 
 // Trial is a version that a node runs tentatively, until all nodes have proved healthy with it.
 type Trial struct {
-	Rollout ID      `json:"rollout"`
-	Version Version `json:"version"`
-	Good    bool    `json:"good,omitempty"`
+	Rollout   ID      `json:"rollout"`
+	Version   Version `json:"version"`
+	IsHealthy bool    `json:"good,omitempty"`
 }
 
 // InUse returns the version that the node's programs currently run.
-func (h Holding) InUse() Version {
+func (h Inventory) InUse() Version {
 	if h.Trial != nil {
 		return h.Trial.Version
 	}
-	return h.Settled
+	return h.Committed
 }
 
 // Report is the result of a node's task in one phase and stage of a roll-out.
@@ -55,7 +55,7 @@ type Report struct {
 	Error   string `json:"error,omitempty"`
 	Stage   Stage  `json:"stage,omitempty"`
 	// The Master adds Checked, Notes and Failing to the Rollout fields of the same names.
-	Judged  int      `json:"judged,omitempty"`
+	Checked int      `json:"judged,omitempty"`
 	Notes   []string `json:"notes,omitempty"`
 	Failing []string `json:"failing,omitempty"`
 }
@@ -90,14 +90,14 @@ const (
 	// Try switches to the new version, and fails unless the programs stay healthy for the soak time.
 	Try
 	// Rollback switches the node back to its committed version.
-	Undo
+	Rollback
 	// Commit makes the trial version permanent and applies the rules that come with it.
-	Settle
+	Commit
 	// Adopt catches up with a complete version: it prepares the version unless it is already on disk, switches
 	// to it and commits it.
 	Adopt
 	// Prune removes old and rolled-back versions from the disk.
-	Tidy
+	Prune
 	// Launch starts the managed processes that should run but do not. Only the Master runs this task.
 	Launch
 	// Confirm checks the health of the processes that have started on this node since its Try task.
@@ -115,19 +115,19 @@ type Task struct {
 	Version Version
 	Rollout Rollout
 	// Inventory is the node's inventory before the task started.
-	Holding Holding
+	Inventory Inventory
 }
 
 // Outcome is the result of a task.
 type Outcome struct {
 	Err error
 	// Retained lists the versions that a Prune task has left on disk.
-	Kept []Version
+	Retained []Version
 	// Time is the Unix time at which the task ended.
 	Time int64
 	// Notes, Failing and Checked are copied into the node's Report.
 	Notes, Failing []string
-	Judged         int
+	Checked        int
 }
 
 // ErrNoSource is wrapped by the error of a task that failed because no node could send the version's content.
@@ -176,7 +176,7 @@ func (c *Core) scheduleTasks() {
 		}
 		switch {
 		case action != 0 && !c.paused:
-			c.startTask(Task{Action: action, Version: version, Rollout: *r, Holding: h})
+			c.startTask(Task{Action: action, Version: version, Rollout: *r, Inventory: h})
 		case action == 0 && c.needsIdleReport(r, h):
 			c.report(r, h, Outcome{})
 		}
@@ -186,36 +186,36 @@ func (c *Core) scheduleTasks() {
 // catchUpTask returns the action and version that bring this node to the version it should run, or action 0 if
 // the node needs none. This is where a node decides on its own rollback. After a daemon start, programs do not
 // start until no such task remains.
-func (c *Core) catchUpTask(r *Rollout, h Holding) (Action, Version) {
+func (c *Core) catchUpTask(r *Rollout, h Inventory) (Action, Version) {
 	complete := r.Complete()
 	switch t := h.Trial; {
 	case h.Unsure:
-		return Undo, h.Settled
+		return Rollback, h.Committed
 	case t == nil:
-	case t.Good && t.Version.Is(complete) && (t.Rollout != r.ID || r.Phase >= Settling):
-		return Settle, complete
+	case t.IsHealthy && t.Version.Is(complete) && (t.Rollout != r.ID || r.Phase >= Committing):
+		return Commit, complete
 	// The trial version needs a rollback if it belongs to another roll-out, missed the commit, is being rolled
 	// back by the Master, or was cut short by a restart of the daemon.
-	case t.Rollout != r.ID, r.Phase >= Settling, r.isRollbackDue(c.cfg.Self),
-		!t.Good && !c.ready && !c.resumed[r.Subject]:
-		return Undo, h.Settled
+	case t.Rollout != r.ID, r.Phase >= Committing, r.isRollbackDue(c.cfg.Self),
+		!t.IsHealthy && !c.ready && !c.resumed[r.Subject]:
+		return Rollback, h.Committed
 	default:
 		return 0, Version{}
 	}
-	takesPart := r.Phase <= Reverting && slices.Contains(r.Nodes, c.cfg.Self) && c.ready
-	awaitsRetry := h.Behind != "" && h.BehindOf == r.ID && !h.Retries
-	if h.Settled.Is(complete) && !h.Repair || takesPart || awaitsRetry || !c.cfg.Takes(r.Subject) {
+	takesPart := r.Phase <= RollingBack && slices.Contains(r.Nodes, c.cfg.Self) && c.ready
+	awaitsRetry := h.Behind != "" && h.BehindOf == r.ID && !h.MayRetry
+	if h.Committed.Is(complete) && !h.Repair || takesPart || awaitsRetry || !c.cfg.Accepts(r.Subject) {
 		return 0, Version{}
 	}
 	return Adopt, complete
 }
 
 // phaseTask returns the action that the current phase of the roll-out requires from this node, or 0 for none.
-func (c *Core) phaseTask(r *Rollout, h Holding) Action {
+func (c *Core) phaseTask(r *Rollout, h Inventory) Action {
 	turn := slices.Index(r.Nodes, c.cfg.Self)
 	switch {
-	case h.Untidy && h.Trial == nil && r.Phase > Reverting:
-		return Tidy
+	case h.NeedsPrune && h.Trial == nil && r.Phase > RollingBack:
+		return Prune
 	case h.Report.covers(r):
 	case r.Stage == Starting, r.Phase == Launching && !r.Confirmed:
 		if c.master == c.cfg.Self {
@@ -228,7 +228,7 @@ func (c *Core) phaseTask(r *Rollout, h Holding) Action {
 		return Prepare
 	case r.Phase == Migrating && r.migrator() == c.cfg.Self:
 		return Migrate
-	case r.Phase == Changing && turn < r.Turn:
+	case r.Phase == Changing && turn < r.StartedNodes:
 		return Try
 	}
 	return 0
@@ -236,21 +236,21 @@ func (c *Core) phaseTask(r *Rollout, h Holding) Action {
 
 // needsIdleReport reports whether the Master is waiting for this node to report that it has nothing left to do
 // in a rollback or commit.
-func (c *Core) needsIdleReport(r *Rollout, h Holding) bool {
-	isAwaited := (r.Phase == Reverting || r.Phase == Settling) && r.Stage == InTurn
+func (c *Core) needsIdleReport(r *Rollout, h Inventory) bool {
+	isAwaited := (r.Phase == RollingBack || r.Phase == Committing) && r.Stage == InTurn
 	return isAwaited && h.Trial == nil && !h.Report.covers(r) && slices.Contains(r.Nodes, c.cfg.Self)
 }
 
 func (c *Core) startTask(t Task) {
-	r, h := &t.Rollout, t.Holding
+	r, h := &t.Rollout, t.Inventory
 	if t.Action <= Try {
 		h.Report = Report{Rollout: r.ID, Phase: r.Phase, Error: interrupted}
 	}
 	if t.Action == Try {
 		h.Trial = &Trial{Rollout: r.ID, Version: t.Version}
 	}
-	h.Unsure = t.Action == Undo || t.Action == Adopt
-	h.Untidy = h.Untidy || t.Action <= Try || t.Action == Adopt
+	h.Unsure = t.Action == Rollback || t.Action == Adopt
+	h.NeedsPrune = h.NeedsPrune || t.Action <= Try || t.Action == Adopt
 	c.tasks[r.Subject] = t
 	c.inventories[r.Subject] = h
 	c.out.Start = append(c.out.Start, t)
@@ -265,16 +265,16 @@ func (c *Core) Finished(subject Subject, o Outcome) {
 	h.Unsure = false
 	switch t.Action {
 	case Try:
-		h.Trial = &Trial{Rollout: r.ID, Version: t.Version, Good: o.Err == nil}
+		h.Trial = &Trial{Rollout: r.ID, Version: t.Version, IsHealthy: o.Err == nil}
 		h.Since = o.Time
-	case Undo:
+	case Rollback:
 		h.Trial = nil
 		h.Since = o.Time
 		if errors.Is(o.Err, ErrUnchanged) {
 			h.Repair = true
 			h.markBehind(r.ID, o.Err)
 		}
-	case Settle:
+	case Commit:
 		h.commit(t.Version)
 	case Adopt:
 		if o.Err != nil {
@@ -286,9 +286,9 @@ func (c *Core) Finished(subject Subject, o Outcome) {
 		// A configuration section may have moved out of this set into another set, which was rejected as a
 		// duplicate and can be installed now.
 		defer c.Retry()
-	case Tidy:
-		h.Kept = o.Kept
-		h.Untidy = false
+	case Prune:
+		h.Retained = o.Retained
+		h.NeedsPrune = false
 	}
 	c.inventories[subject] = h
 	c.out.Save = true
@@ -296,7 +296,7 @@ func (c *Core) Finished(subject Subject, o Outcome) {
 		c.notifyAll()
 	}
 	switch {
-	case t.Action <= Try, t.Action == Undo && r.Phase == Reverting && r.Stage == InTurn:
+	case t.Action <= Try, t.Action == Rollback && r.Phase == RollingBack && r.Stage == InTurn:
 		c.report(r, h, o)
 	// Do not overwrite a failure that ProcessFailed has already reported.
 	case (t.Action == Launch || t.Action == Confirm) && !h.Report.covers(r):
@@ -308,7 +308,7 @@ func (c *Core) Finished(subject Subject, o Outcome) {
 // causes a rollback, unless the trial of the version has already ended.
 func (c *Core) ProcessFailed(subject Subject, id ID, err error) {
 	r, h := c.rollouts[subject], c.inventories[subject]
-	if r == nil || r.ID != id || r.Phase != Changing || h.Trial == nil || !h.Trial.Good {
+	if r == nil || r.ID != id || r.Phase != Changing || h.Trial == nil || !h.Trial.IsHealthy {
 		return
 	}
 	// A report for the last stage covers all earlier stages, so the node gets no further task in this phase.
@@ -318,34 +318,34 @@ func (c *Core) ProcessFailed(subject Subject, id ID, err error) {
 	c.notify(c.master)
 }
 
-func (h *Holding) markBehind(of ID, err error) {
+func (h *Inventory) markBehind(of ID, err error) {
 	h.Behind = err.Error()
 	h.BehindOf = of
-	h.Lacks = errors.Is(err, ErrNoSource)
-	h.Retries = false
+	h.HasNoSource = errors.Is(err, ErrNoSource)
+	h.MayRetry = false
 }
 
-func (h *Holding) commit(v Version) {
-	h.Settled = v
+func (h *Inventory) commit(v Version) {
+	h.Committed = v
 	h.Trial = nil
 	h.Behind = ""
 	h.Repair = false
-	h.Retries = false
-	h.Kept = slices.DeleteFunc(slices.Clone(h.Kept), func(kept Version) bool { return kept.Number == v.Number })
+	h.MayRetry = false
+	h.Retained = slices.DeleteFunc(slices.Clone(h.Retained), func(kept Version) bool { return kept.Number == v.Number })
 	if v.Number > 0 {
-		h.Kept = append(h.Kept, v)
+		h.Retained = append(h.Retained, v)
 	}
 }
 
 // report stores this node's result for the current stage, and schedules an update to the Master.
-func (c *Core) report(r *Rollout, h Holding, o Outcome) {
+func (c *Core) report(r *Rollout, h Inventory, o Outcome) {
 	h.Report = Report{
 		Rollout: r.ID,
 		Phase:   r.Phase,
 		Stage:   r.Stage,
 		Notes:   o.Notes,
 		Failing: o.Failing,
-		Judged:  o.Judged,
+		Checked: o.Checked,
 	}
 	if o.Err != nil {
 		h.Report.Error = o.Err.Error()
@@ -369,12 +369,12 @@ func (c *Core) Repair(subject Subject) {
 }
 
 // Retry allows the node to try again to install the versions that it failed to catch up with.
-func (c *Core) Retry() { c.retry(func(Holding) bool { return true }) }
+func (c *Core) Retry() { c.retry(func(Inventory) bool { return true }) }
 
-func (c *Core) retry(wanted func(Holding) bool) {
+func (c *Core) retry(wanted func(Inventory) bool) {
 	for subject, h := range c.inventories {
 		if h.Behind != "" && wanted(h) {
-			h.Retries = true
+			h.MayRetry = true
 			c.inventories[subject] = h
 		}
 	}

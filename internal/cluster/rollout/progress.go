@@ -10,17 +10,17 @@ const noScopeWarning = "warning: an earlier version of supvisors has led this ro
 
 // ProgressLines describes the progress of the roll-out for users. Every line is unique, so a client that polls
 // can print just the lines that it has not printed yet.
-func (r *Rollout) Lines() []string {
+func (r *Rollout) ProgressLines() []string {
 	title := r.Subject.Title(r.To)
 	lines := []string{title + " goes to " + strings.Join(r.Nodes, ", ")}
-	for i, node := range r.Nodes[:r.Turn] {
+	for i, node := range r.Nodes[:r.StartedNodes] {
 		lines = append(lines, node+": changing")
 		for _, note := range r.Notes {
 			if note.Node == node && note.Stage == InTurn {
 				lines = append(lines, node+": "+note.Text)
 			}
 		}
-		if i < r.Good {
+		if i < r.HealthyNodes {
 			lines = append(lines, node+": good")
 		}
 	}
@@ -29,11 +29,11 @@ func (r *Rollout) Lines() []string {
 			lines = append(lines, line)
 		}
 	}
-	if r.Text != "" {
+	if r.Reason != "" {
 		lines = append(lines, r.Cause())
 	}
-	for _, node := range slices.Backward(r.Nodes[:r.Turn]) {
-		if r.Phase < Settling && r.isRollbackDue(node) {
+	for _, node := range slices.Backward(r.Nodes[:r.StartedNodes]) {
+		if r.Phase < Committing && r.isRollbackDue(node) {
 			lines = append(lines, node+": going back")
 		}
 	}
@@ -42,7 +42,7 @@ func (r *Rollout) Lines() []string {
 		if !r.HasScope {
 			lines = append(lines, noScopeWarning)
 		}
-		if r.Confirmed && r.Judged == 0 {
+		if r.Confirmed && r.Checked == 0 {
 			lines = append(lines, "warning: no node has restarted or judged a process, so "+title+
 				" was not seen to work")
 		}
@@ -50,29 +50,29 @@ func (r *Rollout) Lines() []string {
 		if len(r.Failing) > 0 {
 			lines[len(lines)-1] += ", but some processes that should run do not:\n" + strings.Join(r.Failing, "\n")
 		}
-	case Back:
+	case RolledBack:
 		lines = append(lines, title+" is withdrawn")
 		if r.From.Number > 0 {
 			lines[len(lines)-1] += "; " + r.Subject.Title(r.From) + " is in use"
 		}
-	case Failed:
-		lines = append(lines, title+" is withdrawn, but not all nodes could go back:\n"+r.Stuck)
+	case RollbackFailed:
+		lines = append(lines, title+" is withdrawn, but not all nodes could go back:\n"+r.RollbackErrors)
 	}
 	return lines
 }
 
 // Cause returns Reason, prefixed with the name of the failed node if there is one.
 func (r *Rollout) Cause() string {
-	if r.Culprit == "" {
-		return r.Text
+	if r.FailedNode == "" {
+		return r.Reason
 	}
-	return r.Culprit + ": " + r.Text
+	return r.FailedNode + ": " + r.Reason
 }
 
 // Node returns the node that is currently changing its version, or else the node that caused the rollback.
 func (r *Rollout) Node() string {
-	if r.Phase == Changing && r.Good < r.Turn {
-		return r.Nodes[r.Good]
+	if r.Phase == Changing && r.HealthyNodes < r.StartedNodes {
+		return r.Nodes[r.HealthyNodes]
 	}
-	return r.Culprit
+	return r.FailedNode
 }

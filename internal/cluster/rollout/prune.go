@@ -2,12 +2,12 @@ package rollout
 
 // RequestPrune schedules another Prune task, because the disk holds a version that the last one could not
 // remove yet.
-func (c *Core) RequestTidy(subject Subject) {
+func (c *Core) RequestPrune(subject Subject) {
 	inventory, isHeld := c.inventories[subject]
-	if !isHeld || inventory.Untidy {
+	if !isHeld || inventory.NeedsPrune {
 		return
 	}
-	inventory.Untidy = true
+	inventory.NeedsPrune = true
 	c.inventories[subject] = inventory
 	c.out.Save = true
 }

@@ -12,24 +12,24 @@ import (
 // startRollback switches the roll-out to the phase RollingBack. Every rollback starts here. failedNode is the
 // node that caused the rollback, or "" if no single node did.
 func (r *Rollout) startRollback(failedNode, reason string) {
-	r.Phase = Reverting
+	r.Phase = RollingBack
 	r.Stage = InTurn
-	r.Culprit = failedNode
-	r.Text = reason
+	r.FailedNode = failedNode
+	r.Reason = reason
 	r.Failing = nil
 }
 
 // Abort starts the rollback of the subject's current roll-out at a user's request, and returns the roll-out.
 func (c *Core) Abort(subject Subject, by caller.Caller) (r Rollout, err error) {
 	known := c.rollouts[subject]
-	if known == nil || known.Phase > Reverting {
+	if known == nil || known.Phase > RollingBack {
 		return r, errors.New("the roll-out is ending or has ended; try again")
 	}
 	r = *known
 	if r.Phase.allowsRollback() {
 		r.startRollback("", "--back was asked for")
 		if name := by.String(); name != "" {
-			r.Text += " by " + name
+			r.Reason += " by " + name
 		}
 		c.merge(r)
 	}
@@ -39,16 +39,16 @@ func (c *Core) Abort(subject Subject, by caller.Caller) (r Rollout, err error) {
 // advanceRollback waits for the changed nodes to roll back one at a time, starting with the node that changed
 // last. A node that is down is skipped, and performs its rollback when it returns.
 func (c *Core) advanceRollback(r *Rollout) {
-	if r.Undone == r.Turn {
+	if r.RolledBackNodes == r.StartedNodes {
 		c.endRollback(r)
 		return
 	}
-	node := r.Nodes[r.Turn-r.Undone-1]
+	node := r.Nodes[r.StartedNodes-r.RolledBackNodes-1]
 	report := c.reportOf(node, r.Subject)
 	if !report.isCurrent(r) && c.isUp(node) {
 		return
 	}
-	r.Undone++
+	r.RolledBackNodes++
 	switch {
 	case !report.isCurrent(r):
 		warning := "warning: the node is lost, and goes back when it returns; if only its daemon ended, its programs " +
@@ -62,7 +62,7 @@ func (c *Core) advanceRollback(r *Rollout) {
 // endRollback ends the rollback once the Master has restarted the processes that ran before the roll-out.
 func (c *Core) endRollback(r *Rollout) {
 	switch {
-	case r.Turn == 0:
+	case r.StartedNodes == 0:
 		// No node has changed its version, but a migration may still be running. Wait for it, because
 		// migrations are never cancelled.
 		if c.isUp(r.migrator()) && !c.reportOf(r.migrator(), r.Subject).isCurrent(r) {
@@ -80,20 +80,20 @@ func (c *Core) endRollback(r *Rollout) {
 			r.addRollbackError(c.cfg.Self, report.Error)
 		}
 	}
-	r.Phase = Back
+	r.Phase = RolledBack
 	r.Stage = InTurn
-	if r.Stuck != "" {
-		r.Phase = Failed
+	if r.RollbackErrors != "" {
+		r.Phase = RollbackFailed
 	}
 }
 
 func (r *Rollout) addRollbackError(node, reason string) {
-	r.Stuck = strings.TrimSpace(fmt.Sprintf("%s\n%s: %s", r.Stuck, node, reason))
+	r.RollbackErrors = strings.TrimSpace(fmt.Sprintf("%s\n%s: %s", r.RollbackErrors, node, reason))
 }
 
 // isRollbackDue reports whether the rollback has reached the given node, so that it must run the previous
 // version.
 func (r *Rollout) isRollbackDue(node string) bool {
-	return r.Phase == Back || r.Phase == Failed ||
-		r.Phase == Reverting && slices.Index(r.Nodes, node) >= r.Turn-r.Undone-1
+	return r.Phase == RolledBack || r.Phase == RollbackFailed ||
+		r.Phase == RollingBack && slices.Index(r.Nodes, node) >= r.StartedNodes-r.RolledBackNodes-1
 }

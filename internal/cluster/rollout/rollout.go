@@ -23,7 +23,7 @@ const (
 const MainSet = "main"
 
 // NewSubject returns the subject with the given kind (Set or Release) and name.
-func Of(kind, name string) Subject { return Subject(kind + " " + name) }
+func NewSubject(kind, name string) Subject { return Subject(kind + " " + name) }
 
 // Kind returns Set or Release.
 func (s Subject) Kind() string {
@@ -43,7 +43,7 @@ func (s Subject) Title(v Version) string {
 		return "the state before the first " + s.Kind()
 	}
 	title := s.Kind() + " " + strconv.Itoa(v.Number)
-	if s != Of(Set, MainSet) {
+	if s != NewSubject(Set, MainSet) {
 		title += " of " + s.Name()
 	}
 	return title
@@ -93,13 +93,13 @@ func (v Version) Is(other Version) bool { return v.Number == other.Number && v.S
 type ID struct {
 	Serial int `json:"serial"`
 	// StartedAt is the Unix time in milliseconds at which the roll-out started.
-	Began int64 `json:"began"`
+	StartedAt int64 `json:"began"`
 	// Master is the nickname of the Master that started the roll-out.
 	Master string `json:"master"`
 }
 
 func (id ID) compare(other ID) int {
-	return cmp.Or(cmp.Compare(id.Serial, other.Serial), cmp.Compare(id.Began, other.Began),
+	return cmp.Or(cmp.Compare(id.Serial, other.Serial), cmp.Compare(id.StartedAt, other.StartedAt),
 		cmp.Compare(id.Master, other.Master))
 }
 
@@ -116,13 +116,13 @@ const (
 	// In the phase Changing, the nodes switch to the new version one after the other.
 	Changing Phase = 3
 	// In the phase RollingBack, the changed nodes perform their rollback in reverse order.
-	Reverting Phase = 4
+	RollingBack Phase = 4
 	// RolledBack means that the rollback has finished without errors.
-	Back Phase = 5
+	RolledBack Phase = 5
 	// RollbackFailed means that the rollback has failed on at least one node.
-	Failed Phase = 6
+	RollbackFailed Phase = 6
 	// In the phase Committing, all nodes have proved healthy and make the new version permanent.
-	Settling Phase = 7
+	Committing Phase = 7
 	// In the phase Launching, the Master starts the new applications.
 	Launching Phase = 8
 	// Done means that the roll-out has finished and the new version is in use.
@@ -130,14 +130,14 @@ const (
 )
 
 // Ended reports whether the roll-out has finished, successfully or not.
-func (p Phase) Ended() bool { return p == Back || p == Failed || p == Done }
+func (p Phase) Ended() bool { return p == RolledBack || p == RollbackFailed || p == Done }
 
 // allowsRollback reports whether the version is still on trial, so that a rollback can start.
 func (p Phase) allowsRollback() bool { return p <= Changing }
 
 // State returns the name of the phase as users see it: "running", "done", "back" or "failed".
 func (p Phase) State() string {
-	return cmp.Or(map[Phase]string{Back: "back", Failed: "failed", Done: "done"}[p], "running")
+	return cmp.Or(map[Phase]string{RolledBack: "back", RollbackFailed: "failed", Done: "done"}[p], "running")
 }
 
 // Degraded is the state of a roll-out whose version is in use although some processes that should run do not.
@@ -165,12 +165,12 @@ type Note struct {
 }
 
 // Request describes the roll-out that a user asks for. Nodes are named by their nicknames.
-type Order struct {
+type Request struct {
 	Subject Subject `json:"subject"`
 	To      Version `json:"to"`
 	// ReusesVersion is true if the nodes already have the version To on disk, as in a manual rollback. The
 	// version then keeps its number and is not prepared again.
-	Again bool `json:"again,omitempty"`
+	ReusesVersion bool `json:"again,omitempty"`
 	// Source is the node that initially holds the content.
 	Source string `json:"source,omitempty"`
 	// Nodes lists the participating nodes, in the order in which they switch versions.
@@ -198,31 +198,31 @@ type Order struct {
 }
 
 // migrator returns the node that runs prepare_once.
-func (o *Order) migrator() string { return cmp.Or(o.Migrator, o.Nodes[0]) }
+func (o *Request) migrator() string { return cmp.Or(o.Migrator, o.Nodes[0]) }
 
 // Rollout is the replicated state of the latest roll-out of a subject. Its slices are never modified in place,
 // so copies may share them.
 type Rollout struct {
 	ID ID `json:"id"`
-	Order
+	Request
 	From Version `json:"from"`
 	// FromID identifies the roll-out that installed the version From.
 	FromID ID `json:"from_id"`
 	// MaxNumber is the greatest version number that has been assigned for this subject.
-	Greatest int   `json:"greatest"`
-	Phase    Phase `json:"phase"`
+	MaxNumber int   `json:"greatest"`
+	Phase     Phase `json:"phase"`
 	// StartedNodes is the number of leading entries of Nodes that have started to switch versions.
-	Turn int `json:"turn"`
+	StartedNodes int `json:"turn"`
 	// HealthyNodes is the number of leading entries of Nodes that have passed their health check.
-	Good int `json:"good"`
+	HealthyNodes int `json:"good"`
 	// RolledBackNodes is the number of started nodes, counted from the end, whose rollback is over.
-	Undone int `json:"undone"`
+	RolledBackNodes int `json:"undone"`
 	// FailedNode is the node that caused the rollback, if any.
-	Culprit string `json:"culprit,omitempty"`
+	FailedNode string `json:"culprit,omitempty"`
 	// Reason explains why the rollback started, or which application failed to start.
-	Text string `json:"text,omitempty"`
+	Reason string `json:"text,omitempty"`
 	// RollbackErrors has one line for each node on which the rollback failed.
-	Stuck string `json:"stuck,omitempty"`
+	RollbackErrors string `json:"stuck,omitempty"`
 
 	Stage Stage `json:"stage,omitempty"`
 	// Confirmed is true if the stage Confirming has completed. It is false if the Master was an older daemon or
@@ -231,7 +231,7 @@ type Rollout struct {
 	// Notes describe which processes the nodes have restarted and checked.
 	Notes []Note `json:"notes,omitempty"`
 	// Checked counts the processes and templates that the nodes have restarted or health-checked.
-	Judged int `json:"judged,omitempty"`
+	Checked int `json:"judged,omitempty"`
 	// Failing describes the processes that should run and do not, but caused no rollback.
 	Failing []string `json:"failing,omitempty"`
 }
@@ -246,7 +246,7 @@ func (r *Rollout) State() string {
 
 // Complete returns the newest version that has proved healthy on all participating nodes.
 func (r *Rollout) Complete() Version {
-	if r.Phase >= Settling {
+	if r.Phase >= Committing {
 		return r.To
 	}
 	return r.From
@@ -263,7 +263,7 @@ func (r *Rollout) AuthorOf(v Version) caller.Caller {
 }
 
 func (r *Rollout) completeID() ID {
-	if r.Phase >= Settling {
+	if r.Phase >= Committing {
 		return r.ID
 	}
 	return r.FromID
@@ -274,8 +274,10 @@ func (r *Rollout) completeID() ID {
 func (r *Rollout) compare(o *Rollout) int {
 	return cmp.Or(
 		r.completeID().compare(o.completeID()), r.ID.compare(o.ID), cmp.Compare(r.Phase, o.Phase),
-		cmp.Compare(r.Turn, o.Turn), cmp.Compare(r.Good, o.Good), cmp.Compare(r.Undone, o.Undone),
-		cmp.Compare(r.Culprit, o.Culprit), cmp.Compare(r.Text, o.Text), cmp.Compare(r.Stuck, o.Stuck),
+		cmp.Compare(r.StartedNodes, o.StartedNodes), cmp.Compare(r.HealthyNodes, o.HealthyNodes),
+		cmp.Compare(r.RolledBackNodes, o.RolledBackNodes),
+		cmp.Compare(r.FailedNode, o.FailedNode), cmp.Compare(r.Reason, o.Reason),
+		cmp.Compare(r.RollbackErrors, o.RollbackErrors),
 		// Older daemons drop the following fields, so these fields must be compared last.
 		cmp.Compare(r.Stage, o.Stage), slices.Compare(r.Failing, o.Failing), cmp.Compare(len(r.Notes), len(o.Notes)),
 	)
@@ -285,5 +287,6 @@ func (r *Rollout) compare(o *Rollout) int {
 // arbitrary values.
 func (r *Rollout) isValid() bool {
 	return len(r.Nodes) > 0 && Preparing <= r.Phase && r.Phase <= Done &&
-		0 <= r.Good && r.Good <= r.Turn && 0 <= r.Undone && r.Undone <= r.Turn && r.Turn <= len(r.Nodes)
+		0 <= r.HealthyNodes && r.HealthyNodes <= r.StartedNodes && 0 <= r.RolledBackNodes &&
+		r.RolledBackNodes <= r.StartedNodes && r.StartedNodes <= len(r.Nodes)
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 )
 
-var mainSet = Of(Set, MainSet)
+var mainSet = NewSubject(Set, MainSet)
 
 // scenario is a simulated cluster that starts with set 1 installed. It records the later version changes of its
 // nodes.
@@ -30,7 +30,7 @@ func runScenarios(t *testing.T, size int, play func(*scenario)) {
 		s.begin("n1", 1, "")
 		s.run()
 		s.check = func(h *host, task Task) {
-			if task.Action == Try || task.Action == Undo || task.Action == Adopt {
+			if task.Action == Try || task.Action == Rollback || task.Action == Adopt {
 				s.changes = append(s.changes, fmt.Sprintf("%s:%d", h.name, task.Version.Number))
 			}
 		}
@@ -70,8 +70,8 @@ func TestNewestGoesBackFirst(t *testing.T) {
 		want := []string{"set 2 goes to n1, n2, n3, n4", "n1: changing", "n1: good", "n2: changing", "n2: good",
 			"n3: changing", "n3: web is FATAL",
 			"n3: going back", "n2: going back", "n1: going back", "set 2 is withdrawn; set 1 is in use"}
-		if !slices.Equal(r.Lines(), want) {
-			t.Errorf("lines: %q", r.Lines())
+		if !slices.Equal(r.ProgressLines(), want) {
+			t.Errorf("lines: %q", r.ProgressLines())
 		}
 		s.changes = nil
 		s.begin("n1", 1, "")
@@ -138,8 +138,8 @@ func TestLoss(t *testing.T) {
 			s.until("n1:2")
 			s.kill(s.nodes[0])
 			s.boot(s.nodes[0])
-			if r := s.want("n1", "back", "n1:2 n1:1"); r.Text != interrupted {
-				t.Error(r.Text)
+			if r := s.want("n1", "back", "n1:2 n1:1"); r.Reason != interrupted {
+				t.Error(r.Reason)
 			}
 		})
 	})
@@ -166,18 +166,18 @@ func TestTwoUsers(t *testing.T) {
 		planned := Epoch(n1.core.Saved().Rollouts, mainSet)
 		s.begin("n1", 1, "")
 		s.until("n2:2")
-		for _, subject := range []Subject{mainSet, Of(Set, "shop"), Of(Release, "shop")} {
+		for _, subject := range []Subject{mainSet, NewSubject(Set, "shop"), NewSubject(Release, "shop")} {
 			if _, err := s.order(n1, subject, 1, ""); err == nil || err.Error() != "set 2 is being rolled out" {
 				t.Errorf("%s: %v", subject, err)
 			}
 		}
 		s.host("n2").core.Abort(mainSet, caller.Caller{User: "bob"})
 		s.applyEffects(s.host("n2"))
-		if r := s.want("n3", "back", "n1:2 n2:2 n2:1 n1:1"); r.Text != "--back was asked for by bob" {
-			t.Error(r.Text)
+		if r := s.want("n3", "back", "n1:2 n2:2 n2:1 n1:1"); r.Reason != "--back was asked for by bob" {
+			t.Error(r.Reason)
 		}
-		if _, err := n1.core.Begin(Order{Subject: mainSet, Nodes: []string{"n1"}}, planned,
-			time.Time{}); !errors.Is(err, ErrOvertaken) {
+		if _, err := n1.core.Start(Request{Subject: mainSet, Nodes: []string{"n1"}}, planned,
+			time.Time{}); !errors.Is(err, ErrStalePlan) {
 			t.Errorf("an order with an old plan: %v", err)
 		}
 	})

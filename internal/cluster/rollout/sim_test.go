@@ -29,7 +29,7 @@ func play(seed uint64) *world {
 	w := newWorld(seed, 1+int(seed%5))
 	w.nodes[0].takes = seed%7 != 0
 	w.run() // the nodes meet, and get one identity
-	subjects := []Subject{Of(Set, MainSet), Of(Release, "shop"), Of(Release, "mail")}
+	subjects := []Subject{NewSubject(Set, MainSet), NewSubject(Release, "shop"), NewSubject(Release, "mail")}
 	for range 40 {
 		w.after(w.upTo(90*time.Second), func() {
 			h, subject := w.nodes[w.rand.IntN(len(w.nodes))], subjects[w.rand.IntN(len(subjects))]
@@ -80,31 +80,31 @@ func TestPlanted(t *testing.T) {
 		{
 			Fault:     "a lost node is waited for",
 			File:      master,
-			Cure:      "case !c.isUp(node):",
+			Fix:       "case !c.isUp(node):",
 			Without:   "case false:",
 			Test:      "TestLoss",
 			Violation: "another end",
 		},
-		{Fault: "a task that was cut short counts as good", File: node, Cure: ", Error: interrupted}", Without: "}",
+		{Fault: "a task that was cut short counts as good", File: node, Fix: ", Error: interrupted}", Without: "}",
 			Violation: "is complete, but was good on"},
 		{
 			Fault:     "a task that was cut short is repeated",
 			File:      node,
-			Cure:      "h.Report = Report{Rollout: r.ID, Phase: r.Phase, Error: interrupted}",
+			Fix:       "h.Report = Report{Rollout: r.ID, Phase: r.Phase, Error: interrupted}",
 			Without:   "_ = r",
 			Violation: "runs twice",
 		},
 		{
 			Fault:     "late news replaces a later report",
 			File:      "internal/cluster/rollout/core.go",
-			Cure:      " && report.supersedes(c.reports[n.From][subject])",
+			Fix:       " && report.supersedes(c.reports[n.From][subject])",
 			Without:   "",
 			Violation: "does not end",
 		},
 		{
 			Fault:     "a node trusts a change that was cut short",
 			File:      node,
-			Cure:      "case h.Unsure:",
+			Fix:       "case h.Unsure:",
 			Without:   "case false:",
 			Seeds:     "5000",
 			Violation: "stays at",

@@ -76,8 +76,8 @@ func TestRolloutSurvivesUpgrade(t *testing.T) {
 func TestRollbackWaitsForMigration(t *testing.T) {
 	runScenarios(t, 2, func(s *scenario) {
 		n1, n2 := s.host("n1"), s.host("n2")
-		order := Order{Subject: mainSet, To: Version{Sum: "new"}, Nodes: []string{"n1", "n2"}, Migrator: "n2"}
-		if _, err := n1.core.Begin(order, 1, time.Unix(100, 0)); err != nil {
+		order := Request{Subject: mainSet, To: Version{Sum: "new"}, Nodes: []string{"n1", "n2"}, Migrator: "n2"}
+		if _, err := n1.core.Start(order, 1, time.Unix(100, 0)); err != nil {
 			t.Fatal(err)
 		}
 		s.applyEffects(n1)
@@ -102,7 +102,7 @@ func TestRollbackWaitsForMigration(t *testing.T) {
 func TestFailedUndoIsRepaired(t *testing.T) {
 	runScenarios(t, 2, func(s *scenario) {
 		s.decide = func(task Task, outcome *Outcome) {
-			if task.Action == Undo {
+			if task.Action == Rollback {
 				outcome.Err = ErrUnchanged
 			}
 		}
@@ -125,8 +125,8 @@ func TestFailedUndoIsRepaired(t *testing.T) {
 func TestGoingBackChangesAuthor(t *testing.T) {
 	runScenarios(t, 1, func(s *scenario) {
 		kept := Version{Number: 1, Sum: "old", Author: caller.Caller{User: "admin"}}
-		order := Order{Subject: mainSet, To: kept, Again: true, Nodes: []string{"n1"}, By: caller.Caller{User: "bob"}}
-		r, err := s.host("n1").core.Begin(order, 1, time.Unix(100, 0))
+		order := Request{Subject: mainSet, To: kept, ReusesVersion: true, Nodes: []string{"n1"}, By: caller.Caller{User: "bob"}}
+		r, err := s.host("n1").core.Start(order, 1, time.Unix(100, 0))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -138,8 +138,8 @@ func TestGoingBackChangesAuthor(t *testing.T) {
 
 func TestRolloutWithoutScopeWarns(t *testing.T) {
 	for _, hasScope := range []bool{false, true} {
-		r := Rollout{Order: Order{Subject: mainSet, Nodes: []string{"n1"}, HasScope: hasScope}, Phase: Done}
-		if got := slices.Contains(r.Lines(), noScopeWarning); got == hasScope {
+		r := Rollout{Request: Request{Subject: mainSet, Nodes: []string{"n1"}, HasScope: hasScope}, Phase: Done}
+		if got := slices.Contains(r.ProgressLines(), noScopeWarning); got == hasScope {
 			t.Errorf("warning with HasScope=%t: got %t, want %t", hasScope, got, !hasScope)
 		}
 	}
@@ -152,7 +152,7 @@ func TestRollbackNamesLostNode(t *testing.T) {
 		s.kill(s.host("n2"))
 		r := s.want("n3", "back", "n1:2 n2:2 n1:1")
 		const want = "n2: warning: the node is lost, and goes back when it returns"
-		if got := strings.Join(r.Lines(), "\n"); !strings.Contains(got, want) {
+		if got := strings.Join(r.ProgressLines(), "\n"); !strings.Contains(got, want) {
 			t.Errorf("lines: got\n%s\nwant them to contain %q", got, want)
 		}
 	})

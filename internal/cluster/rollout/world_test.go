@@ -136,11 +136,11 @@ func (w *world) boot(h *host) {
 		panic(err)
 	}
 	cfg := Config{
-		Self:  h.name,
-		NewID: func() string { return fmt.Sprint(w.rand.Uint64()) },
-		Takes: func(Subject) bool { return h.takes },
+		Self:    h.name,
+		NewID:   func() string { return fmt.Sprint(w.rand.Uint64()) },
+		Accepts: func(Subject) bool { return h.takes },
 	}
-	cfg.IsAlone, cfg.Upgraded = func() bool { return h.isStandalone }, h.isUpgraded
+	cfg.IsStandalone, cfg.Upgraded = func() bool { return h.isStandalone }, h.isUpgraded
 	for _, other := range w.nodes {
 		if other != h {
 			cfg.Peers = append(cfg.Peers, other.name)
@@ -170,7 +170,7 @@ func (w *world) regroup() {
 					h.seen, master = append(h.seen, other.name), min(master, other.name)
 				}
 			}
-			h.core.See(master, h.seen)
+			h.core.SetMembers(master, h.seen)
 		})
 	}
 }
@@ -192,7 +192,7 @@ func (w *world) applyEffects(h *host) {
 	if e.Save {
 		h.disk, _ = json.Marshal(h.core.Saved())
 	}
-	for _, name := range e.Tell {
+	for _, name := range e.Notify {
 		w.send(h, w.host(name), 0)
 	}
 	for _, t := range e.Start {
@@ -202,7 +202,7 @@ func (w *world) applyEffects(h *host) {
 		h.tasks[subject].cancel()
 	}
 	for _, r := range h.core.Saved().Rollouts {
-		if r.Phase >= Settling && slices.ContainsFunc(r.Nodes, func(node string) bool {
+		if r.Phase >= Committing && slices.ContainsFunc(r.Nodes, func(node string) bool {
 			return !slices.Contains(w.tried[r.To.Sum], node)
 		}) {
 			w.violate("%s is complete, but was good on %v only", r.Subject.Title(r.To), w.tried[r.To.Sum])
@@ -217,10 +217,10 @@ func (w *world) applyEffects(h *host) {
 // as long as the receiver appears to be up.
 func (w *world) send(from, to *host, attempt int) {
 	if w.reaches(from, to) && w.rand.IntN(10) > 0 {
-		news := from.core.NewsFor(to.name)
-		w.later(to, w.upTo(50*time.Millisecond), func() { to.core.Hear(news) })
+		news := from.core.UpdateFor(to.name)
+		w.later(to, w.upTo(50*time.Millisecond), func() { to.core.Receive(news) })
 		if w.rand.IntN(10) == 0 {
-			w.later(to, w.upTo(5*time.Second), func() { to.core.Hear(news) })
+			w.later(to, w.upTo(5*time.Second), func() { to.core.Receive(news) })
 		}
 	} else if attempt < 20 || slices.Contains(from.seen, to.name) {
 		w.later(from, 200*time.Millisecond, func() { w.send(from, to, attempt+1) })
@@ -234,7 +234,7 @@ func (w *world) start(h *host, t Task) {
 		w.violate("%s has two tasks for %s", h.name, subject)
 	}
 	w.check(h, t)
-	out, takes := Outcome{Kept: t.Holding.Kept}, w.upTo(time.Second)
+	out, takes := Outcome{Retained: t.Inventory.Retained}, w.upTo(time.Second)
 	switch t.Action {
 	case Prepare:
 		h.prepared[t.Version.Sum] = true
@@ -251,7 +251,7 @@ func (w *world) start(h *host, t Task) {
 		if w.bad[t.Version.Sum] == h.name {
 			out.Err = errors.New("web is FATAL")
 		}
-	case Undo, Adopt:
+	case Rollback, Adopt:
 		h.uses[subject], h.prepared[t.Version.Sum] = t.Version, true
 	}
 	if w.decide != nil {
@@ -278,7 +278,7 @@ func (w *world) start(h *host, t Task) {
 
 // order requests the roll-out of a new version on h, for all nodes that h can reach.
 func (w *world) order(h *host, subject Subject, parallel int, bad string) (Rollout, error) {
-	o := Order{
+	o := Request{
 		Subject:  subject,
 		To:       Version{Sum: fmt.Sprint("sum", len(w.bad))},
 		Parallel: parallel,
@@ -291,7 +291,7 @@ func (w *world) order(h *host, subject Subject, parallel int, bad string) (Rollo
 			o.Nodes = append(o.Nodes, other.name)
 		}
 	}
-	r, err := h.core.Begin(o, Epoch(h.core.Saved().Rollouts, subject), time.Unix(0, 0).Add(w.now))
+	r, err := h.core.Start(o, Epoch(h.core.Saved().Rollouts, subject), time.Unix(0, 0).Add(w.now))
 	w.note("%s is asked for %s, bad on %q: %v, %v", h.name, subject, bad, r.ID, err)
 	w.applyEffects(h)
 	return r, err
@@ -306,13 +306,13 @@ func (w *world) checkIdle() {
 			w.violate("%s and n1 do not agree: %+v, %+v", h.name, saved.Rollouts, want)
 		}
 		for _, r := range saved.Rollouts {
-			held := saved.Holdings[r.Subject]
+			held := saved.Inventories[r.Subject]
 			switch {
 			case !r.Phase.Ended():
 				w.violate("%s does not end: %+v", r.Subject, r)
 			case h.takes && (!h.uses[r.Subject].Is(r.Complete()) || !held.InUse().Is(r.Complete())):
 				w.violate("%s stays at %+v in place of %+v", h.name, h.uses[r.Subject], r.Complete())
-			case held.Trial != nil || held.Untidy || !h.core.Ready():
+			case held.Trial != nil || held.NeedsPrune || !h.core.Ready():
 				w.violate("%s has not finished: %+v", h.name, held)
 			}
 		}

@@ -14,7 +14,8 @@ import (
 // checkHooks lints the commands of hooks and health checks, which are the options that hook_timeout or
 // alive_timeout applies to. A health check may be a URL instead of a command.
 func checkHooks(p *program) {
-	for _, key := range slices.Concat(config.Needs(p.name, "hook_timeout"), config.Needs(p.name, "alive_timeout")) {
+	for _, key := range slices.Concat(config.Prerequisites(p.name, "hook_timeout"),
+		config.Prerequisites(p.name, "alive_timeout")) {
 		hook := *p
 		hook.selectCommand(key)
 		if strings.Contains(key, "check") {
@@ -33,7 +34,7 @@ func checkHooks(p *program) {
 // from [program-default], which may be meant for other programs.
 func checkCompanions(p *program) {
 	for _, key := range p.doc.Keys(p.name) {
-		needs := config.Needs(p.name, key)
+		needs := config.Prerequisites(p.name, key)
 		if len(needs) > 0 && !slices.ContainsFunc(needs, func(key string) bool { _, ok := p.option(key); return ok }) {
 			p.warn(key, "it has no effect without %s: add that, or leave it out", needs[0])
 		}

@@ -42,11 +42,11 @@ func (rec *Recorder) Subscribe(f func(r history.Record, args []byte)) {
 // RecordCall records an RPC method call by the caller that is stored in ctx.
 func (rec *Recorder) RecordCall(ctx context.Context, r history.Record, m *rpc.Method, args rpc.Args) {
 	by := caller.From(ctx)
-	caller.Note(ctx)
-	by.User = auth.Hide(by.User)
-	r.Name = auth.Hide(r.Name)
-	r.Method = auth.Hide(r.Method)
-	r.Result = auth.Hide(r.Result)
+	caller.MarkAudited(ctx)
+	by.User = auth.RedactTokens(by.User)
+	r.Name = auth.RedactTokens(r.Name)
+	r.Method = auth.RedactTokens(r.Method)
+	r.Result = auth.RedactTokens(r.Result)
 	r = CausedBy(by, r)
 	r.Text = r.Method
 	if r.Name != "" {
@@ -90,7 +90,7 @@ func (rec *Recorder) refusalCounter(by caller.Caller) *history.RefusalCounter {
 func (rec *Recorder) store(r history.Record, m *rpc.Method, args rpc.Args) {
 	r = rec.history.Add(r)
 	for _, f := range rec.subscribers {
-		encoded := auth.Hide(string(encodeArgs(m, args)))
+		encoded := auth.RedactTokens(string(encodeArgs(m, args)))
 		if r.Kind == history.Refused && len(encoded) > maxArgumentBytes {
 			encoded = `["…"]`
 		}
@@ -102,7 +102,7 @@ func (rec *Recorder) store(r history.Record, m *rpc.Method, args rpc.Args) {
 func CausedBy(by caller.Caller, r history.Record) history.Record {
 	r.User = by.User
 	r.Address = by.Address
-	r.Door = string(by.Door)
+	r.API = string(by.API)
 	return r
 }
 

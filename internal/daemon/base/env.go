@@ -48,7 +48,7 @@ type Env struct {
 	Started <-chan struct{}
 
 	// DescribeBinary returns the information about the running binary that ops.info reports.
-	DescribeBinary func() api.Image
+	DescribeBinary func() api.Binary
 	// Upgrade requests an in-place upgrade to the binary at path. An empty path means the path by which the daemon
 	// was started.
 	Upgrade func(ctx context.Context, path string) error

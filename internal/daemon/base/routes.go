@@ -29,7 +29,7 @@ const (
 	// SelfAuthorizing marks a handler that checks the caller's role and permitted processes itself, as in
 	// Login|SelfAuthorizing. On all other routes, users may only read, admins may do everything, and users that are
 	// limited to some processes are rejected.
-	Judges Access = 1 << 8
+	SelfAuthorizing Access = 1 << 8
 	// Verified marks a route that reveals files of the host: REST|Verified. See [auth.RequireVerified].
 	Verified Access = 1 << 9
 	// Essential marks a route without which the cluster cannot keep programs running: Peer|Essential. It stays open
@@ -38,7 +38,7 @@ const (
 )
 
 // Kind returns the access without its flags.
-func (a Access) Kind() Access { return a &^ (Judges | Verified | Essential) }
+func (a Access) Kind() Access { return a &^ (SelfAuthorizing | Verified | Essential) }
 
 // A Route is an HTTP endpoint that a part serves.
 type Route struct {
@@ -52,7 +52,7 @@ type Route struct {
 // prefix followed by "*". The longest matching pattern wins.
 func (h *Hooks) Handle(pattern string, a Access, handler http.Handler) {
 	h.HandleAt(a, func(l *Listener) (http.Handler, error) {
-		if l.Alone {
+		if l.IsRESTOnly {
 			return nil, nil
 		}
 		return handler, nil
@@ -76,7 +76,7 @@ func (h *Hooks) HandleAPI(api string, at func(*Listener) (http.Handler, error), 
 			return nil, nil
 		}
 		return at(l)
-	}, Below(roots)...)
+	}, PatternsBelow(roots)...)
 	h.HandleAt(Key, func(l *Listener) (http.Handler, error) {
 		if !l.Serves(api) || l.Serves("supvisors") {
 			return nil, nil
@@ -86,7 +86,7 @@ func (h *Hooks) HandleAPI(api string, at func(*Listener) (http.Handler, error), 
 }
 
 // PatternsBelow returns patterns that match all paths whose first segment is one of roots.
-func Below(roots []string) (patterns []string) {
+func PatternsBelow(roots []string) (patterns []string) {
 	for _, root := range roots {
 		patterns = append(patterns, "/"+root, "/"+root+"/*")
 	}
@@ -98,28 +98,28 @@ type Listener struct {
 	// InetServer holds the listener's options. The address and TLS options are empty for a Unix socket.
 	config.InetServer
 	// IsRESTOnly is true for a dedicated REST listener, which a [rest:x] section configures.
-	Alone bool
+	IsRESTOnly bool
 	// Rest holds the options for REST clients. It is nil if the defaults apply.
 	Rest *config.Rest
 	// Names lists the host names by which browsers may reach the listener without a login.
 	Names []string
 	// RequiresLogin reports whether any users are configured, in which case clients must log in.
-	Asks func() bool
+	RequiresLogin func() bool
 }
 
 // Serves reports whether l is a dedicated REST listener whose apis option names the API.
-func (l *Listener) Serves(api string) bool { return l.Alone && slices.Contains(l.Rest.APIs, api) }
+func (l *Listener) Serves(api string) bool { return l.IsRESTOnly && slices.Contains(l.Rest.APIs, api) }
 
 // AuthPolicy returns the rules by which a key-protected API admits clients that have no key.
-func (l *Listener) Door() device.Door {
+func (l *Listener) AuthPolicy() device.Door {
 	d := device.Door{
-		Known:         auth.Known,
+		Known:         auth.LoginStatus,
 		TrustLoopback: l.Rest.TrustLoopback,
 		Hosts:         append(slices.Clone(l.Names), l.AllowedHosts...),
 		Origins:       l.Rest.Origins,
 	}
 	if !l.Rest.TrustAsked {
-		d.Asks = l.Asks
+		d.Asks = l.RequiresLogin
 	}
 	return d
 }

@@ -40,7 +40,7 @@ type Cluster struct {
 // Joining overrides how the node joins its cluster. With the zero value, the node joins as its configuration says.
 type Joining struct {
 	// Standing is Serving, Reserved or Withdrawn.
-	Standing cluster.Standing
+	Standing cluster.Availability
 	// Secret replaces the cluster secret from the configuration, unless it is empty.
 	Secret string
 	// Peers holds host:port addresses to contact at startup, in addition to the configured peers.
@@ -91,7 +91,7 @@ func Secret(cfg *config.Config) string {
 func (c *Cluster) Nick() string { return configfiles.LocalNick(c.Options) }
 
 // PostJSON sends a value to another node as JSON. It returns an *rpc.StatusError if the response status is not 204.
-func (c *Cluster) Tell(ctx context.Context, identifier, path string, value any) error {
+func (c *Cluster) PostJSON(ctx context.Context, identifier, path string, value any) error {
 	body, err := json.Marshal(value)
 	if err != nil {
 		return err
@@ -109,7 +109,7 @@ func (c *Cluster) Tell(ctx context.Context, identifier, path string, value any) 
 
 // ActivePeers returns a map from node identifiers that is true for the other nodes in the state RUNNING, CHECKED or
 // CHECKING.
-func (c *Cluster) Others() map[string]bool {
+func (c *Cluster) ActivePeers() map[string]bool {
 	all := map[string]bool{}
 	v := c.View()
 	for _, i := range v.Instances {
@@ -122,7 +122,7 @@ func (c *Cluster) Others() map[string]bool {
 
 // WatchPeers calls onPeer whenever another RUNNING node has changed or sent a tick, until ctx is done. isNew is true if
 // the node was not RUNNING before.
-func (c *Cluster) MeetNodes(ctx context.Context, onPeer func(i *cluster.InstanceView, isNew bool)) {
+func (c *Cluster) WatchPeers(ctx context.Context, onPeer func(i *cluster.InstanceView, isNew bool)) {
 	watch := c.Watch(ViewQueue)
 	defer watch.Close()
 	known := map[string]bool{}

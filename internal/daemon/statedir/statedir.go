@@ -17,7 +17,7 @@ import (
 )
 
 // Current returns the directory that currently holds the state of a daemon with this configuration.
-func Current(cfg *config.Config) string { return Locate(cfg).Where() }
+func Current(cfg *config.Config) string { return Locate(cfg).CurrentDir() }
 
 // Target returns the directory in which a daemon with this configuration will store its state. It also returns the PID
 // of the daemon that is using the current state, or 0 if none is running.
@@ -38,11 +38,11 @@ func Locate(cfg *config.Config) state.FolderConfig {
 	}
 	switch dir := cfg.StateDir(); {
 	case dir != "":
-		return state.FolderConfig{Dir: dir, Former: []string{persistent, beside}}
+		return state.FolderConfig{Dir: dir, FormerDirs: []string{persistent, beside}}
 	case persistent == beside || isMounted(beside) || !canCreate(persistent): // Usually only root may write to /var/lib.
 		return state.FolderConfig{Dir: beside}
 	}
-	return state.FolderConfig{Dir: persistent, Former: []string{beside}}
+	return state.FolderConfig{Dir: persistent, FormerDirs: []string{beside}}
 }
 
 // BesidePidfile returns the path of the pid file with its extension replaced.

@@ -23,7 +23,7 @@ func TestStateFolder(t *testing.T) {
 			continue // The result depends on whether the user may create the folder.
 		}
 		cfg := &config.Config{Supervisord: config.Supervisord{Pidfile: c.pidfile, StateDir: c.given}}
-		if got := Locate(cfg); got.Dir != c.dir || strings.Join(got.Former, " ") != c.former {
+		if got := Locate(cfg); got.Dir != c.dir || strings.Join(got.FormerDirs, " ") != c.former {
 			t.Errorf("%s, state_dir=%s: %+v", c.pidfile, c.given, got)
 		}
 	}

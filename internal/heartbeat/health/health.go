@@ -27,7 +27,7 @@ type Check struct {
 // Loop is a component of the daemon that sends periodic heartbeats. *heartbeat.Worker implements it.
 type Loop interface {
 	// LastBeat returns the time of the last heartbeat, or zero if there was none.
-	Turned() time.Time
+	LastBeat() time.Time
 }
 
 // Daemon holds the components that the health checks inspect.
@@ -38,17 +38,17 @@ type Daemon struct {
 	Collector  Loop // Collector is the loop that collects statistics.
 	Statistics interface{ Status() stats.Status }
 	State      interface{ Failed() error } // State reports failed writes to the state directory.
-	Begun      time.Time
+	StartedAt  time.Time
 }
 
 // Checks runs the health checks named "loop", "collector" and "store".
 func (d *Daemon) Checks() []Check {
 	now := time.Now()
-	return []Check{d.Loops(), d.collector(now), d.store()}
+	return []Check{d.CheckLoops(), d.collector(now), d.store()}
 }
 
 // CheckLoops checks that the loops of the process manager and the cluster have sent a recent heartbeat.
-func (d *Daemon) Loops() Check {
+func (d *Daemon) CheckLoops() Check {
 	now := time.Now()
 	c := Check{Name: "loop", OK: true, Detail: "the loops turn"}
 	// During shutdown, the loops exit while processes may still be stopping.
@@ -73,10 +73,10 @@ func (d *Daemon) Loops() Check {
 
 // age returns the time since the loop's last heartbeat, or since the daemon started if there was none.
 func (d *Daemon) age(now time.Time, l Loop) time.Duration {
-	if lastBeat := l.Turned(); !lastBeat.IsZero() {
+	if lastBeat := l.LastBeat(); !lastBeat.IsZero() {
 		return now.Sub(lastBeat)
 	}
-	return now.Sub(d.Begun)
+	return now.Sub(d.StartedAt)
 }
 
 func (d *Daemon) collector(now time.Time) Check {

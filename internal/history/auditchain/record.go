@@ -20,7 +20,7 @@ type Record struct {
 	State   string `json:"state"`
 	User    string `json:"user"`
 	Address string `json:"address"`
-	Door    string `json:"door"`
+	API     string `json:"door"`
 	Method  string `json:"method"`
 	Result  string `json:"result"`
 	Text    string `json:"text"`

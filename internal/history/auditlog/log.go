@@ -39,11 +39,11 @@ type Options struct {
 	Key      *Key
 	Log      *slog.Logger
 	// OnSeal is called with each new seal and the ID of the oldest retained line. It must not block.
-	Sealed func(s auditchain.Seal, first int)
+	OnSeal func(s auditchain.Seal, first int)
 }
 
 // Log is an audit log: a rotated file with one hash-chained line per Record. It is safe for concurrent use.
-type Trail struct {
+type Log struct {
 	options Options
 	// writing writes the pending records in the background.
 	writing *lines.Background
@@ -69,8 +69,8 @@ type Trail struct {
 
 // Open opens or creates an audit log. It truncates a partial last line that a full disk or a host crash has
 // left.
-func Open(o Options) (*Trail, error) {
-	t := &Trail{options: o}
+func Open(o Options) (*Log, error) {
+	t := &Log{options: o}
 	t.writing = lines.NewBackground(t.flush)
 	if err := t.findEnd(); err != nil {
 		return nil, fmt.Errorf("audit trail: %w", err)
@@ -91,7 +91,7 @@ func Open(o Options) (*Trail, error) {
 }
 
 // readOldestID returns the ID of the first line of the oldest file, or 1 if there is no such line.
-func (t *Trail) readOldestID() int {
+func (t *Log) readOldestID() int {
 	r := auditchain.Record{ID: 1}
 	if h, err := logfile.OpenHistory(t.options.Path); err == nil {
 		if content, err := h.Open(h.Files()[len(h.Files())-1]); err == nil {
@@ -104,7 +104,7 @@ func (t *Trail) readOldestID() int {
 }
 
 // findEnd truncates a partial last line, and loads the ID and hash of the last complete line.
-func (t *Trail) findEnd() error {
+func (t *Log) findEnd() error {
 	h, err := logfile.OpenHistory(t.options.Path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -154,7 +154,7 @@ func New(r history.Record, args json.RawMessage) auditchain.Record {
 		State:   r.State,
 		User:    r.User,
 		Address: r.Address,
-		Door:    r.Door,
+		API:     r.API,
 		Method:  r.Method,
 		Result:  r.Result,
 		Text:    r.Text,
@@ -164,7 +164,7 @@ func New(r history.Record, args json.RawMessage) auditchain.Record {
 
 // Add queues a Record, which gets its ID when it is written. Add waits for the write, but only for a few
 // seconds if the disk hangs.
-func (t *Trail) Add(r auditchain.Record) {
+func (t *Log) Add(r auditchain.Record) {
 	t.queueMu.Lock()
 	full := t.closed || len(t.pending) == maxPending
 	if full {
@@ -174,11 +174,11 @@ func (t *Trail) Add(r auditchain.Record) {
 	}
 	t.queueMu.Unlock()
 	if !full {
-		t.writing.Try()
+		t.writing.RunWithTimeout()
 	}
 }
 
-func (t *Trail) flush() error {
+func (t *Log) flush() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	err := t.write()
@@ -191,7 +191,7 @@ func (t *Trail) flush() error {
 
 // write writes the pending records in order, followed by a record that reports any dropped ones. The caller
 // holds t.mu.
-func (t *Trail) write() (err error) {
+func (t *Log) write() (err error) {
 	defer func() {
 		if err != nil && !t.failing {
 			t.options.Log.Error("audit trail cannot be written: its records wait", "error", err)
@@ -209,7 +209,7 @@ func (t *Trail) write() (err error) {
 			lost = 0
 		case lost > 0:
 			r = auditchain.Record{
-				Time: history.At(time.Now()),
+				Time: history.FormatTime(time.Now()),
 				Node: t.options.Node,
 				Kind: string(history.Daemon),
 				Text: fmt.Sprintf("%d records are missing here: they could not be written", lost),
@@ -228,7 +228,7 @@ func (t *Trail) write() (err error) {
 }
 
 // append links r to the previous line, signs it if it is a seal, and writes it. The caller holds t.mu.
-func (t *Trail) append(r *auditchain.Record) error {
+func (t *Log) append(r *auditchain.Record) error {
 	r.ID = t.last + 1
 	r.Prev = t.hash
 	if r.Kind == auditchain.SealKind {
@@ -260,7 +260,7 @@ func (t *Trail) append(r *auditchain.Record) error {
 }
 
 // sync commits the written lines to stable storage.
-func (t *Trail) sync() {
+func (t *Log) sync() {
 	t.mu.Lock()
 	t.syncing = false
 	t.mu.Unlock()
@@ -272,7 +272,7 @@ func (t *Trail) sync() {
 }
 
 // Seal appends a signature that covers the lines written since the last seal.
-func (t *Trail) Seal() error {
+func (t *Log) Seal() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.closed {
@@ -281,7 +281,7 @@ func (t *Trail) Seal() error {
 	return t.seal()
 }
 
-func (t *Trail) seal() error {
+func (t *Log) seal() error {
 	if t.sealing != nil {
 		t.sealing.Stop()
 		t.sealing = nil
@@ -289,7 +289,7 @@ func (t *Trail) seal() error {
 	if err := t.write(); err != nil || t.sealed {
 		return err
 	}
-	r := auditchain.NewSeal(t.last+1, history.At(time.Now()), t.options.Node)
+	r := auditchain.NewSeal(t.last+1, history.FormatTime(time.Now()), t.options.Node)
 	if err := t.append(&r); err != nil {
 		t.options.Log.Error("audit trail cannot be sealed", "error", err)
 		return err
@@ -297,13 +297,18 @@ func (t *Trail) seal() error {
 	if t.rotated {
 		t.rotated, t.first = false, t.readOldestID()
 	}
-	t.options.Sealed(auditchain.Seal{Node: t.options.Node, ID: t.last, Hash: t.hash, Key: t.options.Key.Public}, t.first)
+	t.options.OnSeal(auditchain.Seal{
+		Node: t.options.Node,
+		ID:   t.last,
+		Hash: t.hash,
+		Key:  t.options.Key.Public,
+	}, t.first)
 	return nil
 }
 
 // Export seals the log and writes the lines between since and until to w. It continues up to the next seal so
 // that the output can be verified. The times are in history.TimeFormat, and "" means no limit.
-func (t *Trail) Export(w io.Writer, since, until string) error {
+func (t *Log) Export(w io.Writer, since, until string) error {
 	files, err := t.openSealed()
 	defer func() {
 		for _, f := range files {
@@ -324,7 +329,7 @@ func (t *Trail) Export(w io.Writer, since, until string) error {
 
 // openSealed seals the log and opens its files, oldest first. Later writes and rotations do not affect the
 // returned files.
-func (t *Trail) openSealed() (files []*logfile.Content, err error) {
+func (t *Log) openSealed() (files []*logfile.Content, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if !t.closed {
@@ -376,7 +381,7 @@ func (e *export) copy(r io.Reader) error {
 }
 
 // Close seals the log and closes the file. Records that are added later are dropped.
-func (t *Trail) Close() error {
+func (t *Log) Close() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	err := t.seal()

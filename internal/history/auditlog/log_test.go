@@ -21,7 +21,7 @@ import (
 
 // opened wraps a Log under test and collects its seals.
 type opened struct {
-	*Trail
+	*Log
 	t     *testing.T
 	known auditchain.Known
 	seals []auditchain.Seal // The Log's mutex guards seals.
@@ -34,14 +34,14 @@ func open(t *testing.T, dir string, maxBytes int64) *opened {
 		t.Fatal(err)
 	}
 	o := &opened{t: t, known: auditchain.Known{Keys: []string{key.Public}}}
-	o.Trail, err = Open(Options{
+	o.Log, err = Open(Options{
 		Path:     filepath.Join(dir, "audit.jsonl"),
 		MaxBytes: maxBytes,
 		Backups:  2,
 		Node:     "box",
 		Key:      key,
 		Log:      slog.New(slog.DiscardHandler),
-		Sealed:   func(s auditchain.Seal, first int) { o.seals, o.known.First = append(o.seals, s), first },
+		OnSeal:   func(s auditchain.Seal, first int) { o.seals, o.known.First = append(o.seals, s), first },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -52,7 +52,7 @@ func open(t *testing.T, dir string, maxBytes int64) *opened {
 func (o *opened) acts(n int) {
 	for i := range n {
 		o.Add(New(history.Record{
-			Time: history.At(time.Now()),
+			Time: history.FormatTime(time.Now()),
 			Node: "box",
 			Kind: history.Command,
 			User: "<b>&\x1b",
@@ -279,7 +279,7 @@ func TestSealedAfterAMinute(t *testing.T) {
 		}
 		o.acts(3)
 		var out bytes.Buffer
-		if err := o.Export(&out, "", history.At(time.Now().Add(-time.Minute))); err != nil ||
+		if err := o.Export(&out, "", history.FormatTime(time.Now().Add(-time.Minute))); err != nil ||
 			strings.Count(out.String(), "\n") != 3 {
 			t.Errorf("%v: %s", err, out.String())
 		}

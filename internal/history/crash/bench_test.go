@@ -16,6 +16,6 @@ func BenchmarkKilled(b *testing.B) {
 	defer s.Close()
 	costtest.Guard(b, costtest.Budget{Allocs: 40, Calls: 15}, func() {
 		s.Add(Report{Name: "p", PID: 7, killedAt: time.Now()})
-		s.writing.Try()
+		s.writing.RunWithTimeout()
 	})
 }

@@ -170,7 +170,7 @@ func TestOf(t *testing.T) {
 			"-1 : shop:web crashed after 1.2s: exit status unknown",
 		},
 	} {
-		r := Of(c.crash)
+		r := NewReport(c.crash)
 		if got := fmt.Sprintf("%d %s: %s", r.Status, r.Signal, r.Text); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}

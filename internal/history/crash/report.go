@@ -78,7 +78,7 @@ func LastLine(output []string) string {
 }
 
 // NewReport returns the report for a crash.
-func Of(c child.Crash) Report {
+func NewReport(c child.Crash) Report {
 	i := &c.Info
 	uptime := i.Stop.Sub(i.Start)
 	status, exitText := process.ExitText(c.Status)

@@ -15,7 +15,7 @@ import (
 
 const (
 	// MaxPerProcess is the number of reports that are retained for each process.
-	Kept = 10
+	MaxPerProcess = 10
 	// maxBytes bounds the total size of the retained reports. The oldest reports are removed first.
 	maxBytes = 16 << 20
 	// maxBuffered is the number of reports that stay in memory while writes fail.
@@ -45,7 +45,7 @@ type Store struct {
 func Open(path string, logger *slog.Logger) *Store {
 	s := &Store{
 		logger: logger,
-		file:   lines.File{Path: path, Hold: maxBuffered, Log: logger, Wanted: newRetentionFilter},
+		file:   lines.File{Path: path, MaxBuffered: maxBuffered, Log: logger, NewFilter: newRetentionFilter},
 	}
 	s.writing = lines.NewBackground(s.write)
 	return s
@@ -63,7 +63,8 @@ func newRetentionFilter() func(line []byte) bool {
 		var r struct {
 			Name string `json:"Name"`
 		}
-		if json.Unmarshal(line, &r) != nil || r.Name == "" || numbers[r.Name] == Kept || size+len(line) > maxBytes {
+		if json.Unmarshal(line, &r) != nil || r.Name == "" || numbers[r.Name] == MaxPerProcess ||
+			size+len(line) > maxBytes {
 			return false
 		}
 		numbers[r.Name]++
@@ -79,10 +80,10 @@ func (s *Store) Add(r Report) {
 	if s.closed {
 		return
 	}
-	r.Time = history.At(time.Now())
+	r.Time = history.FormatTime(time.Now())
 	s.pending = append(s.pending, r)
 	s.pending = s.pending[max(0, len(s.pending)-maxBuffered):]
-	s.writing.Soon(writeDelay)
+	s.writing.Schedule(writeDelay)
 }
 
 // Close writes the pending reports and closes the file.
@@ -91,7 +92,7 @@ func (s *Store) Close() {
 	s.closed = true
 	s.mu.Unlock()
 	// The write method has already logged any error.
-	_ = s.writing.Now(context.Background())
+	_ = s.writing.RunNow(context.Background())
 	_ = s.file.Close()
 	s.kernel.close()
 }
@@ -103,11 +104,11 @@ func (s *Store) Select(wanted func(name string) bool) []Report {
 
 // SelectNewest is like Select but returns at most limit reports.
 func (s *Store) SelectNewest(limit int, wanted func(name string) bool) []Report {
-	s.writing.Try()
+	s.writing.RunWithTimeout()
 	found, numbers := []Report{}, map[string]int{}
 	for line := range s.file.Backward() {
 		r := Report{Output: []string{}}
-		if json.Unmarshal(line, &r) != nil || r.Name == "" || numbers[r.Name] == Kept || !wanted(r.Name) {
+		if json.Unmarshal(line, &r) != nil || r.Name == "" || numbers[r.Name] == MaxPerProcess || !wanted(r.Name) {
 			continue
 		}
 		numbers[r.Name]++

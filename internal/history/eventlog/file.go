@@ -20,7 +20,7 @@ import (
 type File struct {
 	lines.File
 	// PersistErr is the reason why the lines are kept in memory only. It is nil if they are written to disk.
-	Unkept error
+	PersistErr error
 	// Damage is set if OpenFile moved a damaged file aside.
 	Damage *Damage
 	// legacy is the bbolt database of an earlier release, or nil if there is none.
@@ -29,8 +29,8 @@ type File struct {
 
 // Damage describes a damaged file that was moved aside.
 type Damage struct {
-	Kept  string // MovedTo is the new path of the file.
-	Cause error
+	MovedTo string // MovedTo is the new path of the file.
+	Cause   error
 }
 
 // OpenFile opens or creates the file at path. A file without any readable line is moved aside and replaced with
@@ -44,21 +44,21 @@ type Damage struct {
 func OpenFile(
 	path string, maxBuffered int, convert func(bucket string, key, value []byte) []byte, logger *slog.Logger,
 ) *File {
-	f := &File{File: lines.File{Path: path, Hold: maxBuffered, Log: logger}}
+	f := &File{File: lines.File{Path: path, MaxBuffered: maxBuffered, Log: logger}}
 	f.legacy = findLegacyDB(path)
-	f.Unkept = f.claim()
-	if errors.Is(f.Unkept, disk.ErrInUse) || errors.Is(f.Unkept, state.ErrUntrusted) {
+	f.PersistErr = f.claim()
+	if errors.Is(f.PersistErr, disk.ErrInUse) || errors.Is(f.PersistErr, state.ErrUntrusted) {
 		f.Path = ""
 		// Data that other users or processes control is neither read nor overwritten.
 		f.legacy = nil
 	}
 	if f.legacy != nil {
-		if err := f.legacy.importInto(&f.File, convert); err != nil && f.Unkept == nil {
-			f.Unkept = err
+		if err := f.legacy.importInto(&f.File, convert); err != nil && f.PersistErr == nil {
+			f.PersistErr = err
 		}
 	}
-	if f.Unkept == nil {
-		f.Hold = 0
+	if f.PersistErr == nil {
+		f.MaxBuffered = 0
 	}
 	return f
 }
@@ -89,7 +89,7 @@ func (f *File) claim() error {
 		return err
 	}
 	for line := range f.Backward() {
-		if lines.Sound(line) {
+		if lines.HasValidChecksum(line) {
 			return nil
 		}
 	}
@@ -103,7 +103,7 @@ func (f *File) claim() error {
 func (f *File) moveAside(cause error) error {
 	movedTo, err := state.MoveAside(f.Path)
 	if err == nil {
-		f.Damage = &Damage{Kept: movedTo, Cause: cause}
+		f.Damage = &Damage{MovedTo: movedTo, Cause: cause}
 	}
 	return err
 }
@@ -114,7 +114,7 @@ func (f *File) Write(lines ...[]byte) error {
 	if err == nil {
 		err = f.Sync()
 	}
-	if f.Unkept != nil {
+	if f.PersistErr != nil {
 		return nil
 	}
 	return err
@@ -124,7 +124,7 @@ func (f *File) Write(lines ...[]byte) error {
 // nil, because PersistErr has already reported the problem.
 func (f *File) Close() error {
 	err := f.File.Close()
-	if f.Unkept != nil {
+	if f.PersistErr != nil {
 		return nil
 	}
 	return err
@@ -132,8 +132,8 @@ func (f *File) Close() error {
 
 // RemoveLegacyDB removes the imported database of an earlier release. Call it once the daemon has started
 // successfully.
-func (f *File) Settle() {
-	if f.legacy != nil && f.Unkept == nil {
+func (f *File) RemoveLegacyDB() {
+	if f.legacy != nil && f.PersistErr == nil {
 		f.legacy.remove(f.Log)
 		f.legacy = nil
 	}

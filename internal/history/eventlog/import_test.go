@@ -84,7 +84,7 @@ func TestTakenOver(t *testing.T) {
 			}
 			last = id
 			if start == 2 {
-				l.Settle()
+				l.RemoveLegacyDB()
 			}
 			if _, err := os.Stat(database); (err == nil) != (start < 2) {
 				t.Errorf("%s, start %d: %v", release, start, err)
@@ -119,7 +119,7 @@ func TestTakenOverDamaged(t *testing.T) {
 			if id := l.Append(numbered(0)); id < 45 {
 				t.Errorf("the number %d comes again", id)
 			}
-			l.Settle()
+			l.RemoveLegacyDB()
 			if kept := damagedFiles(t, database); !c.whole &&
 				(len(kept) != 1 || w.count(kept[0]) != 1 || w.count("level=ERROR") != 1) {
 				t.Errorf("kept %v, told: %s", kept, &w.all)
@@ -132,7 +132,7 @@ func TestTakenOverDamaged(t *testing.T) {
 // writes fail.
 func TestTakenOverWithoutRoom(t *testing.T) {
 	path, told := inherited(t, "acf45e1")
-	full := lines.File{Path: "/dev/full", Hold: DefaultCount, Log: slog.New(slog.DiscardHandler)}
+	full := lines.File{Path: "/dev/full", MaxBuffered: DefaultCount, Log: slog.New(slog.DiscardHandler)}
 	if err := findLegacyDB(path).importInto(&full, fromDatabase(0)); !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("got %v", err)
 	}
@@ -149,7 +149,7 @@ func TestTakenOverWithoutRoom(t *testing.T) {
 	}
 	l, w := open(t, path, forever)
 	checkImported(t, l, told)
-	l.Settle()
+	l.RemoveLegacyDB()
 	l.Close()
 	if _, err := os.Stat(strings.TrimSuffix(path, ".jsonl") + ".db"); err != nil || w.count("kept in memory") != 1 {
 		t.Errorf("%v, told: %s", err, &w.all)

@@ -92,14 +92,14 @@ func Open(path string, limits Limits, logger *slog.Logger) *Log {
 	l.flapEnd = time.AfterFunc(time.Hour, l.write)
 	l.timer.Stop()
 	l.flapEnd.Stop()
-	if err := l.file.Unkept; err != nil {
+	if err := l.file.PersistErr; err != nil {
 		logger.Warn("event log is not on disk: it is kept in memory until the daemon ends", "error", err)
 	}
 	if d := l.file.Damage; d != nil {
-		logger.Error("event log was damaged: a new one is begun", "kept", d.Kept, "error", d.Cause)
+		logger.Error("event log was damaged: a new one is begun", "kept", d.MovedTo, "error", d.Cause)
 		l.Append(Record{
 			Severity: Error, Code: CodeDatabaseError, Source: Database{},
-			Message: fmt.Sprintf("the event log was damaged, its file was moved to %s", d.Kept),
+			Message: fmt.Sprintf("the event log was damaged, its file was moved to %s", d.MovedTo),
 		})
 	}
 	return l
@@ -113,13 +113,13 @@ func (l *Log) initIDs() {
 	mark, markErr := readMark(l.path)
 	l.next = firstID(found, l.file.Damage != nil, mark, markErr)
 	l.reserved = l.next - 1 + reserveStep
-	if l.file.Unkept == nil {
-		l.file.Unkept = writeMark(l.path, l.reserved)
+	if l.file.PersistErr == nil {
+		l.file.PersistErr = writeMark(l.path, l.reserved)
 	}
 	// The reservation is not on disk. Use the time in milliseconds as the next ID, which stays ahead of any ID
 	// that was stored.
-	if l.file.Unkept != nil {
-		l.file.Hold = l.limits.Count
+	if l.file.PersistErr != nil {
+		l.file.MaxBuffered = l.limits.Count
 		l.next = max(l.next, uint64(time.Now().UnixMilli()))
 		l.reserved = l.next - 1 + reserveStep
 		return
@@ -135,7 +135,7 @@ func (l *Log) initIDs() {
 
 // RemoveLegacyDB removes the imported database of an earlier release. Call it once the daemon has started
 // successfully.
-func (l *Log) Settle() { l.file.Settle() }
+func (l *Log) RemoveLegacyDB() { l.file.RemoveLegacyDB() }
 
 // Append queues the event and returns its ID without waiting for the disk. The record is written shortly
 // afterwards. Append returns 0 if the event is only counted because it is flapping, or if it is dropped because

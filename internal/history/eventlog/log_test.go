@@ -81,7 +81,7 @@ func flush(t testing.TB, l *Log) {
 // blockDisk simulates a hung disk until release is called. The log must have a record.
 func blockDisk(l *Log) (release func()) {
 	answer, stands := make(chan struct{}), make(chan struct{})
-	go l.file.Keep(func([]byte) bool {
+	go l.file.Compact(func([]byte) bool {
 		select {
 		case <-stands:
 		default:

@@ -17,7 +17,7 @@ func (l *Log) Select(sel *Selection, since time.Time) iter.Seq[Record] {
 		for line := range l.file.Select(func(line []byte) (take, more bool) {
 			r, err := decode(line)
 			if err != nil {
-				if !lines.Sound(line) {
+				if !lines.HasValidChecksum(line) {
 					l.logDamageOnce.Do(func() {
 						l.logger.Error("event log was damaged while it was in use: what cannot be read is left out")
 					})
@@ -69,7 +69,7 @@ func (l *Log) remove(ctx context.Context, sel *Selection, shouldRemove func(*Rec
 		return 0, err
 	}
 	wanted, more := sel.newMatcher(shouldRemove), true
-	err = l.file.Keep(func(line []byte) bool {
+	err = l.file.Compact(func(line []byte) bool {
 		r, err := decode(line)
 		if err != nil || !more {
 			return true

@@ -131,7 +131,7 @@ func formatLine(id uint64, body []byte) []byte {
 // decode verifies and parses the line of a record.
 func decode(line []byte) (Record, error) {
 	var s stored
-	if err := lines.Open(line, &s); err != nil {
+	if err := lines.Unseal(line, &s); err != nil {
 		return Record{}, err
 	}
 	severity, err := ParseSeverity(s.Severity)

@@ -30,11 +30,11 @@ type lineHeader struct {
 // parseHeader parses only the leading fields of a line, which is much faster than decoding the JSON.
 func parseHeader(line []byte) (h lineHeader, ok bool) {
 	if closed, _, ok := cutNumber(line, `{"closed":`); ok {
-		return lineHeader{closed: closed}, lines.Sound(line)
+		return lineHeader{closed: closed}, lines.HasValidChecksum(line)
 	}
 	id, rest, numbered := cutNumber(line, `{"id":`)
 	at, _, timed := cutNumber(rest, `,"time":`)
-	return lineHeader{id: id, time: int64(at)}, numbered && timed && lines.Sound(line)
+	return lineHeader{id: id, time: int64(at)}, numbered && timed && lines.HasValidChecksum(line)
 }
 
 // cutNumber parses the decimal number that follows the prefix text at the start of line. It also returns the
@@ -52,7 +52,7 @@ func cutNumber(line []byte, text string) (n uint64, rest []byte, ok bool) {
 // error, the file is unchanged.
 func (l *Log) compact() (found scanResult, err error) {
 	oldest := time.Now().Add(-l.limits.Age).UnixNano()
-	err = l.file.Keep(func(line []byte) bool {
+	err = l.file.Compact(func(line []byte) bool {
 		h, ok := parseHeader(line)
 		if !ok {
 			found.unreadable++

@@ -68,7 +68,7 @@ func (l *Log) commit(b *batch, reserve uint64) error {
 	// The batch is written even if this reservation fails, because its IDs are from the previous range.
 	if reserve > l.reserved {
 		var err error
-		if l.file.Unkept == nil {
+		if l.file.PersistErr == nil {
 			err = writeMark(l.path, reserve)
 		}
 		if err != nil && !w.reserveFailed {
@@ -160,7 +160,7 @@ func (l *Log) Close() error {
 	}
 	err = errors.Join(err, l.file.Close())
 	// Open has already logged that the event log cannot be written to disk.
-	if l.file.Unkept != nil {
+	if l.file.PersistErr != nil {
 		return nil
 	}
 	return err

@@ -31,7 +31,7 @@ func NewBackground(do func() error) *Background {
 }
 
 // Schedule arranges for the function to be called after delay, unless a call is already scheduled.
-func (b *Background) Soon(delay time.Duration) { b.request(delay) }
+func (b *Background) Schedule(delay time.Duration) { b.request(delay) }
 
 func (b *Background) request(delay time.Duration) *call {
 	b.mu.Lock()
@@ -57,7 +57,7 @@ func (b *Background) run() {
 }
 
 // RunNow triggers a call of the function and returns its error. If ctx is done first, RunNow returns ctx.Err().
-func (b *Background) Now(ctx context.Context) error {
+func (b *Background) RunNow(ctx context.Context) error {
 	c := b.request(0)
 	select {
 	case <-c.done:
@@ -72,9 +72,9 @@ const runTimeout = 5 * time.Second
 
 // RunWithTimeout is like RunNow but gives up after runTimeout and ignores errors. Readers use it to flush
 // pending writes, and then read whatever is available.
-func (b *Background) Try() {
+func (b *Background) RunWithTimeout() {
 	ctx, cancel := context.WithTimeout(context.Background(), runTimeout)
 	defer cancel()
 	// The background function logs its own errors.
-	_ = b.Now(ctx)
+	_ = b.RunNow(ctx)
 }

@@ -15,7 +15,7 @@ type Entry struct {
 
 // EncodeEntry returns the checksummed line that sets key to value. The key must be plain ASCII without quotes.
 // A nil value deletes the key.
-func EntryOf(key string, value any) ([]byte, error) {
+func EncodeEntry(key string, value any) ([]byte, error) {
 	line := fmt.Appendf(nil, `{"key":"%s"`, key)
 	if value != nil {
 		data, err := json.Marshal(value)
@@ -32,7 +32,7 @@ func EntryOf(key string, value any) ([]byte, error) {
 func Newest() func(line []byte) (Entry, bool) {
 	seen := map[string]bool{}
 	return func(line []byte) (e Entry, isCurrent bool) {
-		if !Sound(line) {
+		if !HasValidChecksum(line) {
 			return e, false
 		}
 		rest, ok := bytes.CutPrefix(line[:len(line)-sumSize], []byte(`{"key":"`))

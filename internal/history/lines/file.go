@@ -23,11 +23,11 @@ type File struct {
 	// Path is the location of the file. If it is empty, the lines are kept in memory only.
 	Path string
 	// MaxBuffered is the number of newest lines that stay in memory while writes fail.
-	Hold int
-	Log  *slog.Logger
+	MaxBuffered int
+	Log         *slog.Logger
 	// NewFilter, if not nil, enables automatic compaction whenever the file has doubled in size. It returns the
 	// filter to pass to Compact.
-	Wanted func() func(line []byte) bool
+	NewFilter func() func(line []byte) bool
 
 	// writing serializes all changes. It is acquired before mu.
 	writing sync.Mutex
@@ -82,11 +82,11 @@ func (f *File) Append(lines ...[]byte) error {
 	for _, line := range lines {
 		f.appendedSize += int64(len(line))
 	}
-	if f.Wanted != nil && f.appendedSize > f.compactedSize+minGrowth {
+	if f.NewFilter != nil && f.appendedSize > f.compactedSize+minGrowth {
 		// A failed compaction is retried when the file has doubled again.
-		_ = f.compact(f.Wanted())
+		_ = f.compact(f.NewFilter())
 	}
-	if more := len(f.buffered) - f.Hold; more > 0 {
+	if more := len(f.buffered) - f.MaxBuffered; more > 0 {
 		f.publish(f.file, f.size, slices.Clone(f.buffered[more:]))
 	}
 	return err
@@ -175,7 +175,7 @@ func (f *File) close() {
 
 // SwitchTo directs later lines, and those that are still buffered, to the file at path. The caller must call
 // closePrevious, which syncs and closes the previous file and may block.
-func (f *File) Continue(path string) (closePrevious func()) {
+func (f *File) SwitchTo(path string) (closePrevious func()) {
 	f.writing.Lock()
 	defer f.writing.Unlock()
 	before := File{file: f.file}
@@ -211,7 +211,7 @@ func (f *File) Close() error {
 
 // Compact removes the lines for which wanted returns false. It calls wanted from the newest line to the oldest.
 // The file is replaced atomically, so a crash leaves either the old or the new content.
-func (f *File) Keep(wanted func(line []byte) bool) error {
+func (f *File) Compact(wanted func(line []byte) bool) error {
 	f.writing.Lock()
 	defer f.writing.Unlock()
 	return f.compact(wanted)

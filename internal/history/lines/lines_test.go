@@ -20,7 +20,7 @@ import (
 )
 
 func newFile(t *testing.T) *File {
-	f := &File{Path: filepath.Join(t.TempDir(), "x.jsonl"), Hold: 3, Log: slog.New(slog.DiscardHandler)}
+	f := &File{Path: filepath.Join(t.TempDir(), "x.jsonl"), MaxBuffered: 3, Log: slog.New(slog.DiscardHandler)}
 	t.Cleanup(func() { f.Close() })
 	return f
 }
@@ -111,7 +111,7 @@ func TestKeep(t *testing.T) {
 	var read []string
 	for line := range reader {
 		if read = append(read, string(line[:1])); len(read) == 1 {
-			if err := f.Keep(func(line []byte) bool { return line[0]%2 == 0 }); err != nil {
+			if err := f.Compact(func(line []byte) bool { return line[0]%2 == 0 }); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -124,7 +124,7 @@ func TestKeep(t *testing.T) {
 	if err := os.MkdirAll(f.Path+".tmp/in the way", 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := f.Keep(func(line []byte) bool { return line[0] == 'f' }); err == nil {
+	if err := f.Compact(func(line []byte) bool { return line[0] == 'f' }); err == nil {
 		t.Error("no error")
 	}
 	add(t, f, "g")
@@ -137,7 +137,7 @@ func TestLock(t *testing.T) {
 		t.Fatal(err)
 	}
 	add(t, f, "a", "b")
-	if err := f.Keep(func(line []byte) bool { return line[0] == 'b' }); err != nil {
+	if err := f.Compact(func(line []byte) bool { return line[0] == 'b' }); err != nil {
 		t.Fatal(err)
 	}
 	other := &File{Path: f.Path}
@@ -193,13 +193,13 @@ func TestLongest(t *testing.T) {
 // memory.
 func TestEntries(t *testing.T) {
 	for _, path := range []string{"", newFile(t).Path} {
-		f := &File{Path: path, Hold: 1 << 20, Wanted: NewestEntries, Log: slog.New(slog.DiscardHandler)}
+		f := &File{Path: path, MaxBuffered: 1 << 20, NewFilter: NewestEntries, Log: slog.New(slog.DiscardHandler)}
 		for i := range 10_000 {
 			var value any = fmt.Sprint(i, strings.Repeat("x", 100))
 			if i%10 == 9 {
 				value = nil
 			}
-			line, err := EntryOf(fmt.Sprint("k", i%10), value)
+			line, err := EncodeEntry(fmt.Sprint("k", i%10), value)
 			if err == nil {
 				err = f.Append(line)
 			}
@@ -227,13 +227,13 @@ func TestEntries(t *testing.T) {
 func TestSeal(t *testing.T) {
 	line := Seal([]byte(`{"a":1}`))
 	var v struct{ A int }
-	if err := Open(line, &v); err != nil || v.A != 1 {
+	if err := Unseal(line, &v); err != nil || v.A != 1 {
 		t.Fatalf("%s: %v", line, err)
 	}
 	for i := range line {
 		damaged := bytes.Clone(line)
 		damaged[i] ^= 1
-		if Sound(damaged) || Sound(line[:i]) {
+		if HasValidChecksum(damaged) || HasValidChecksum(line[:i]) {
 			t.Errorf("damage at %d is not found", i)
 		}
 	}
@@ -246,12 +246,12 @@ func TestBackground(t *testing.T) {
 		calls, answer := 0, make(chan error)
 		b := NewBackground(func() error { calls++; return <-answer })
 		begin := time.Now()
-		b.Soon(time.Minute)
-		b.Soon(time.Second)
+		b.Schedule(time.Minute)
+		b.Schedule(time.Second)
 		time.Sleep(time.Minute + time.Second)
 		for range 10 {
-			b.Try()
-			b.Soon(0)
+			b.RunWithTimeout()
+			b.Schedule(0)
 		}
 		synctest.Wait()
 		if took := time.Since(begin); calls != 1 || took != time.Minute+time.Second+10*runTimeout {
@@ -259,7 +259,7 @@ func TestBackground(t *testing.T) {
 		}
 		answer <- nil
 		go func() { answer <- io.EOF }()
-		if err := b.Now(t.Context()); err != io.EOF || calls != 2 {
+		if err := b.RunNow(t.Context()); err != io.EOF || calls != 2 {
 			t.Errorf("%d calls, %v", calls, err)
 		}
 	})

@@ -23,14 +23,14 @@ func Seal(object []byte) []byte {
 }
 
 // HasValidChecksum reports whether a line from Seal still matches its checksum.
-func Sound(line []byte) bool {
+func HasValidChecksum(line []byte) bool {
 	body := line[:max(0, len(line)-sumSize)]
 	return string(line[len(body):]) == fmt.Sprintf(sum, crc32.Checksum(body, castagnoli()))
 }
 
 // Unseal verifies the checksum of a line from Seal and decodes its JSON.
-func Open(line []byte, into any) error {
-	if !Sound(line) {
+func Unseal(line []byte, into any) error {
+	if !HasValidChecksum(line) {
 		return errors.New("wrong checksum")
 	}
 	return json.Unmarshal(line, into)

@@ -30,7 +30,7 @@ func isHostSeries(name string) bool { return strings.HasPrefix(name, hostPrefix)
 
 // hostSlots converts one measurement of the host into the stored form, which is one slot (data point) per time
 // series. The map is keyed by series name: one for memory, one for CPU if known, and one for each disk.
-func hostSlots(use stats.HostUse) map[string]slot {
+func hostSlots(use stats.HostUsage) map[string]slot {
 	slots := map[string]slot{hostMemory: {cpu: encodePercent(use.Memory)}}
 	if use.CPU >= 0 {
 		slots[hostCPU] = slot{cpu: encodePercent(use.CPU)}

@@ -35,11 +35,11 @@ type Config struct {
 	// Claim prepares the directory of the file. If it fails, the data is kept in memory only.
 	Claim func() error
 	// Measure returns the usage of each process since the previous call, by namespec.
-	Measure func() (map[string]stats.Use, error)
+	Measure func() (map[string]stats.Usage, error)
 	Logger  *slog.Logger
 
 	// MeasureHost is called once when Run begins, and then every minute. If it is nil, the host is not recorded.
-	MeasureHost func() (stats.HostUse, error)
+	MeasureHost func() (stats.HostUsage, error)
 }
 
 // Recorder collects and stores the usage and availability of programs. It is safe for concurrent use.
@@ -85,12 +85,12 @@ func New(cfg Config) *Recorder {
 }
 
 // HandleEvent updates the Recorder with an event from the process manager.
-func (r *Recorder) Heard(ev event.Event) {
+func (r *Recorder) HandleEvent(ev event.Event) {
 	switch ev := ev.(type) {
 	case event.StateChanged:
-		r.State(ev.Info)
+		r.SetState(ev.Info)
 	case event.HealthChanged:
-		r.State(ev.Info)
+		r.SetState(ev.Info)
 	case event.ProcessRemoved:
 		r.forget(func(ns process.Namespec) bool { return ns == ev.Info.Namespec() })
 	case event.GroupRemoved:
@@ -106,7 +106,7 @@ func (r *Recorder) Heard(ev event.Event) {
 }
 
 // SetState records the current state of a process.
-func (r *Recorder) State(info process.Info) {
+func (r *Recorder) SetState(info process.Info) {
 	now, name := time.Now(), info.Namespec().String()
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -130,7 +130,7 @@ func (r *Recorder) State(info process.Info) {
 }
 
 // MarkRunningElsewhere ends the downtime of a process on this node, because the process is up on another node.
-func (r *Recorder) Elsewhere(ns process.Namespec) {
+func (r *Recorder) MarkRunningElsewhere(ns process.Namespec) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	name := ns.String()

@@ -10,7 +10,7 @@ func (r *Recorder) saveWhenDue(due <-chan struct{}) {
 	r.lockDisk()
 	if r.store.exists() {
 		r.openStore()
-		r.store.file.Settle()
+		r.store.file.RemoveLegacyDB()
 	}
 	r.unlockDisk()
 	for range due {

@@ -46,14 +46,14 @@ func (s *store) open() {
 	}
 	claimErr := s.cfg.Claim()
 	s.file = eventlog.OpenFile(s.cfg.Path, maxBuffered, fromDatabase, s.cfg.Logger)
-	s.file.Wanted = lines.NewestEntries
+	s.file.NewFilter = lines.NewestEntries
 	if d := s.file.Damage; d != nil {
-		s.cfg.Logger.Warn("usage of the programs: the file was damaged, a new one is begun", "kept", d.Kept, "error",
+		s.cfg.Logger.Warn("usage of the programs: the file was damaged, a new one is begun", "kept", d.MovedTo, "error",
 			d.Cause)
 	}
-	if s.file.Unkept != nil && !errors.Is(claimErr, fs.ErrNotExist) {
+	if s.file.PersistErr != nil && !errors.Is(claimErr, fs.ErrNotExist) {
 		s.cfg.Logger.Warn("usage of the programs is not on disk: it is kept in memory until the daemon ends", "error",
-			errors.Join(claimErr, s.file.Unkept))
+			errors.Join(claimErr, s.file.PersistErr))
 	}
 }
 
@@ -83,7 +83,7 @@ func (b block) line(at blockID) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return lines.EntryOf(at.key(), data)
+	return lines.EncodeEntry(at.key(), data)
 }
 
 // fromDatabase converts a block from the bbolt database of an earlier release to a line. It returns nil for
@@ -92,7 +92,7 @@ func fromDatabase(bucket string, key, value []byte) []byte {
 	if bucket != "1" || len(key) != 9 {
 		return nil
 	}
-	line, err := lines.EntryOf(blockID{
+	line, err := lines.EncodeEntry(blockID{
 		level:  int(key[0]),
 		number: int64(binary.BigEndian.Uint64(key[1:])),
 	}.key(), value)
@@ -181,7 +181,7 @@ func (s *store) write(recent map[int64]periodData, now time.Time) error {
 		p.encoded[at] = nil
 	}
 	for _, at := range findExpired(p.encoded, now) {
-		line, err := lines.EntryOf(at.key(), nil)
+		line, err := lines.EncodeEntry(at.key(), nil)
 		if err != nil {
 			return err
 		}

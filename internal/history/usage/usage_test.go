@@ -53,14 +53,14 @@ func start(t *testing.T, dir string) *node {
 	return n
 }
 
-func measureHost() (stats.HostUse, error) {
-	return stats.HostUse{CPU: 37.5, Memory: 60, Disks: map[string]float64{"/": 80, "/var/my data": 0}}, nil
+func measureHost() (stats.HostUsage, error) {
+	return stats.HostUsage{CPU: 37.5, Memory: 60, Disks: map[string]float64{"/": 80, "/var/my data": 0}}, nil
 }
 
-func (n *node) measured() (map[string]stats.Use, error) {
-	uses := map[string]stats.Use{}
+func (n *node) measured() (map[string]stats.Usage, error) {
+	uses := map[string]stats.Usage{}
 	for name, load := range n.work {
-		uses[name] = stats.Use{CPU: load * 100, Memory: memory}
+		uses[name] = stats.Usage{CPU: load * 100, Memory: memory}
 	}
 	return uses, nil
 }
@@ -74,7 +74,7 @@ func (n *node) advance(d time.Duration) {
 			return
 		}
 		time.Sleep(time.Until(next))
-		n.Heard(event.Tick{Period: event.Every60, When: next})
+		n.HandleEvent(event.Tick{Period: event.Every60, When: next})
 		synctest.Wait()
 	}
 }
@@ -89,7 +89,7 @@ func (n *node) ends() {
 
 func (n *node) is(name string, state process.State) {
 	ns := process.ParseNamespec(name)
-	n.Heard(event.StateChanged{Change: process.Change{Info: process.Info{
+	n.HandleEvent(event.StateChanged{Change: process.Change{Info: process.Info{
 		Group:    ns.Group,
 		Name:     ns.Process,
 		State:    state,
@@ -124,7 +124,7 @@ func TestExpected(t *testing.T) {
 			if change != nil {
 				change(&i)
 			}
-			n.Heard(event.StateChanged{Change: process.Change{Info: i}})
+			n.HandleEvent(event.StateChanged{Change: process.Change{Info: i}})
 			time.Sleep(10 * time.Second)
 		}
 		planned := func(i *process.Info) { i.NextRun = time.Now().Add(time.Hour) }
@@ -140,10 +140,10 @@ func TestExpected(t *testing.T) {
 			State:     process.Running,
 			Unhealthy: process.Unhealthy{Reason: "no answer"},
 		}
-		n.Heard(event.HealthChanged{Info: sick})
+		n.HandleEvent(event.HealthChanged{Info: sick})
 		time.Sleep(10 * time.Second)
 		sick.Unhealthy = process.Unhealthy{}
-		n.Heard(event.HealthChanged{Info: sick})
+		n.HandleEvent(event.HealthChanged{Info: sick})
 		time.Sleep(10 * time.Second)
 		h := n.read(time.Hour, "job", "web")
 		for name, want := range map[string][2]float64{"job": {50, 10}, "web": {20, 10}} {
@@ -192,7 +192,7 @@ func TestAvailability(t *testing.T) {
 			}
 		}
 		// After the group is removed, its processes accumulate no more downtime.
-		n.Heard(event.GroupRemoved{Group: "shop"})
+		n.HandleEvent(event.GroupRemoved{Group: "shop"})
 		n.advance(time.Hour)
 		if missed := sum(n.read(24*time.Hour, "shop:web").Programs["shop:web"].Missed); missed != 67 {
 			t.Errorf("after its group was removed, it is missed for %v s", missed)

@@ -47,7 +47,7 @@ func Install(dir string, files map[string][]byte, uid, gid int) (*Installation, 
 	for _, name := range names {
 		err = errors.Join(err, disk.Remove(filepath.Join(dir, name)+newSuffix))
 	}
-	return nil, errors.Join(err, i.Undo())
+	return nil, errors.Join(err, i.Rollback())
 }
 
 // replace backs up the file at path and moves the new version into its place.
@@ -66,7 +66,7 @@ func (i *Installation) replace(path string) error {
 }
 
 // Rollback restores the files that existed before Install, and removes what Install created.
-func (i *Installation) Undo() (err error) {
+func (i *Installation) Rollback() (err error) {
 	for _, path := range i.replaced {
 		restoreErr := os.Rename(path+backupSuffix, path)
 		if errors.Is(restoreErr, fs.ErrNotExist) {
@@ -81,7 +81,7 @@ func (i *Installation) Undo() (err error) {
 }
 
 // Commit deletes the backups of the replaced files.
-func (i *Installation) Keep() (err error) {
+func (i *Installation) Commit() (err error) {
 	for _, path := range i.replaced {
 		err = errors.Join(err, disk.Remove(path+backupSuffix))
 	}

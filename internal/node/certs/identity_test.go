@@ -86,7 +86,7 @@ func TestNodesKnowEachOther(t *testing.T) {
 	if err != nil {
 		t.Errorf("a browser is refused: %v", err)
 	}
-	if _, err := one.Peer(&stranger); !errors.Is(err, ErrNone) {
+	if _, err := one.Peer(&stranger); !errors.Is(err, ErrNoCertificate) {
 		t.Errorf("who has shown nothing: %v", err)
 	}
 	foreign := newFounder(t).node("two", time.Hour)
@@ -97,7 +97,7 @@ func TestNodesKnowEachOther(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := one.Peer(&seen); !errors.Is(err, ErrNone) {
+	if _, err := one.Peer(&seen); !errors.Is(err, ErrNoCertificate) {
 		t.Errorf("a certificate of another cluster: %v", err)
 	}
 }
@@ -113,7 +113,7 @@ func TestRevokedNode(t *testing.T) {
 	if _, err := one.Peer(&seen); !errors.Is(err, ErrRevoked) {
 		t.Errorf("a call of a revoked node: %v", err)
 	}
-	if _, err := shake(t, two.Server(), one.Client()); !errors.Is(err, ErrOther) || errors.Is(err, ErrRevoked) {
+	if _, err := shake(t, two.Server(), one.Client()); !errors.Is(err, ErrPeerRevoked) || errors.Is(err, ErrRevoked) {
 		t.Errorf("a call to a revoked node: %v", err)
 	}
 }
@@ -132,17 +132,17 @@ func TestRenewal(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if cert, err := one.Peer(&seen); !errors.Is(err, ErrEnded) || KeyOf(cert) != two.Key() {
+		if cert, err := one.Peer(&seen); !errors.Is(err, ErrExpired) || KeyOf(cert) != two.Key() {
 			t.Errorf("a certificate that has ended: %v, %v", cert, err)
 		}
 		if _, err := shake(t, two.Server(), one.Client()); err == nil {
 			t.Error("a node was called whose certificate has ended")
 		}
-		request, err := two.Request()
+		request, err := two.RenewalRequest()
 		if err != nil {
 			t.Fatal(err)
 		}
-		key, before := two.Key(), two.End()
+		key, before := two.Key(), two.ExpiresAt()
 		cert, err := f.Sign(request, time.Minute)
 		if err == nil {
 			err = two.Use(cert)
@@ -150,7 +150,7 @@ func TestRenewal(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if two.Key() != key || !two.End().After(before) {
+		if two.Key() != key || !two.ExpiresAt().After(before) {
 			t.Error("the certificate is not the next one of the same key")
 		}
 		if _, err := shake(t, two.Server(), one.Client()); err != nil {
@@ -166,10 +166,10 @@ func TestJoining(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := shake(t, one.Server(), token.Joining()); err != nil {
+	if _, err := shake(t, one.Server(), token.ClientTLS()); err != nil {
 		t.Error(err)
 	}
-	if _, err := shake(t, newFounder(t).node("one", time.Hour).Server(), token.Joining()); err == nil ||
+	if _, err := shake(t, newFounder(t).node("one", time.Hour).Server(), token.ClientTLS()); err == nil ||
 		!strings.Contains(err.Error(), "another cluster") {
 		t.Errorf("a host that plays the cluster: %v", err)
 	}
@@ -195,7 +195,7 @@ func TestTokens(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := tokens.Use(late, now.Add(2*time.Hour)); !errors.Is(err, ErrTokenOver) {
+	if err := tokens.Use(late, now.Add(2*time.Hour)); !errors.Is(err, ErrTokenExpired) {
 		t.Error(err)
 	}
 	if _, err := tokens.Add(Grant{Until: now.Add(4 * time.Hour), Uses: 1}, now.Add(3*time.Hour)); err != nil ||
@@ -239,7 +239,7 @@ func TestMerge(t *testing.T) {
 	renamed := notBefore.With("k2", Member{Change: 1, Nick: "zwei", Identifier: "i2"})
 	for _, pair := range [][2]Shared{{revoked, renamed}, {renamed, revoked}} {
 		both, _ := pair[0].Merge(pair[1])
-		if len(both.Nodes) != 1 || len(both.Out()) != 1 || both.Secrets.List[0] != "b" {
+		if len(both.Nodes) != 1 || len(both.RevokedByIdentifier()) != 1 || both.Secrets.List[0] != "b" {
 			t.Errorf("merged: %+v", both)
 		}
 		if again, changed := both.Merge(pair[1]); changed || len(again.Nodes) != 1 {
@@ -249,12 +249,12 @@ func TestMerge(t *testing.T) {
 	if _, changed := revoked.Merge(notBefore); changed {
 		t.Error("the past is news")
 	}
-	restoreErr := revoked.Enter("k3", Member{Nick: "two", Identifier: "i2"})
-	if len(restoreErr.Out()) != 0 {
-		t.Errorf("who joined anew is still out: %v", restoreErr.Out())
+	restoreErr := revoked.WithJoined("k3", Member{Nick: "two", Identifier: "i2"})
+	if len(restoreErr.RevokedByIdentifier()) != 0 {
+		t.Errorf("who joined anew is still out: %v", restoreErr.RevokedByIdentifier())
 	}
-	if again := restoreErr.Enter("k4", Member{Nick: "two", Identifier: "i2"}); len(again.Find("two")) != 1 ||
-		len(again.Revoked) != 2 || len(again.Out()) != 0 {
+	if again := restoreErr.WithJoined("k4", Member{Nick: "two", Identifier: "i2"}); len(again.Find("two")) != 1 ||
+		len(again.Revoked) != 2 || len(again.RevokedByIdentifier()) != 0 {
 		t.Errorf("joined twice: %+v", again)
 	}
 	if len(notBefore.Nodes) != 2 || len(notBefore.Revoked) != 0 {
@@ -275,7 +275,7 @@ func TestInstall(t *testing.T) {
 	if info, err := os.Stat(filepath.Join(dir, "a")); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("%v, %v", info, err)
 	}
-	if err := first.Undo(); err != nil {
+	if err := first.Rollback(); err != nil {
 		t.Error(err)
 	}
 	if _, err := os.Stat(dir); err == nil {
@@ -284,14 +284,14 @@ func TestInstall(t *testing.T) {
 	if first, err = Install(dir, map[string][]byte{"a": []byte("1")}, -1, -1); err != nil {
 		t.Fatal(err)
 	}
-	if err := first.Keep(); err != nil {
+	if err := first.Commit(); err != nil {
 		t.Error(err)
 	}
 	second, err := Install(dir, map[string][]byte{"a": []byte("2"), "b": []byte("2")}, -1, -1)
 	if err != nil || content("a") != "2" {
 		t.Fatal(content("a"), err)
 	}
-	if err := second.Undo(); err != nil || content("a") != "1" || content("b") != "" {
+	if err := second.Rollback(); err != nil || content("a") != "1" || content("b") != "" {
 		t.Error(content("a"), content("b"), err)
 	}
 	if err := os.MkdirAll(filepath.Join(dir, "b", "in the way"), 0o700); err != nil {

@@ -29,11 +29,11 @@ const (
 
 // These errors explain why a certificate is rejected.
 var (
-	ErrNone    = errors.New("the caller has shown no certificate of the cluster")
-	ErrEnded   = errors.New("the certificate of the caller has ended")
-	ErrRevoked = errors.New("the node was revoked: supvisors join brings it back")
+	ErrNoCertificate = errors.New("the caller has shown no certificate of the cluster")
+	ErrExpired       = errors.New("the certificate of the caller has ended")
+	ErrRevoked       = errors.New("the node was revoked: supvisors join brings it back")
 	// ErrPeerRevoked is the error that a client gets when the server's certificate was revoked.
-	ErrOther = errors.New("the other node was revoked")
+	ErrPeerRevoked = errors.New("the other node was revoked")
 )
 
 // Node holds the certificate of this node and verifies the certificates of its peers. It is safe for concurrent
@@ -96,7 +96,7 @@ func (n *Node) Nick() string { return n.cert.Load().Leaf.Subject.CommonName }
 
 // IsIssuedFor reports whether the certificate contains the nick and the host name of m. Renewal does not change
 // the names in a certificate.
-func (n *Node) Names(m Member) bool {
+func (n *Node) IsIssuedFor(m Member) bool {
 	leaf := n.cert.Load().Leaf
 	host, _, err := net.SplitHostPort(m.Identifier)
 	return err == nil && leaf.Subject.CommonName == m.Nick && slices.Contains(hostsOf(leaf), host)
@@ -112,15 +112,15 @@ func (n *Node) Authority() []byte { return encodeCert(n.ca.Raw) }
 func (n *Node) Lifetime() time.Duration { return lifetimeOf(n.cert.Load().Leaf) }
 
 // ExpiresAt returns the time at which the certificate expires.
-func (n *Node) End() time.Time { return n.cert.Load().Leaf.NotAfter }
+func (n *Node) ExpiresAt() time.Time { return n.cert.Load().Leaf.NotAfter }
 
 func lifetimeOf(cert *x509.Certificate) time.Duration { return cert.NotAfter.Sub(cert.NotBefore) }
 
 // RenewAt returns the time at which a third of the certificate's lifetime remains.
-func (n *Node) RenewAt() time.Time { return n.End().Add(-n.Lifetime() / 3) }
+func (n *Node) RenewAt() time.Time { return n.ExpiresAt().Add(-n.Lifetime() / 3) }
 
 // RenewalRequest returns a certificate request with the same key and names as the current certificate.
-func (n *Node) Request() ([]byte, error) {
+func (n *Node) RenewalRequest() ([]byte, error) {
 	leaf := n.cert.Load().Leaf
 	return requestWith(n.signer, leaf.Subject.CommonName, hostsOf(leaf))
 }
@@ -157,7 +157,7 @@ func (n *Node) Client() *tls.Config {
 				return err
 			}
 			if n.Revoked(KeyOf(c.PeerCertificates[0])) {
-				return ErrOther
+				return ErrPeerRevoked
 			}
 			return nil
 		},
@@ -169,7 +169,7 @@ func (n *Node) Client() *tls.Config {
 // returns it together with ErrExpired. Such a client may request a renewal, but nothing else.
 func (n *Node) Peer(c *tls.ConnectionState) (*x509.Certificate, error) {
 	if c == nil || len(c.PeerCertificates) == 0 {
-		return nil, ErrNone
+		return nil, ErrNoCertificate
 	}
 	leaf := c.PeerCertificates[0]
 	now := time.Now()
@@ -180,13 +180,13 @@ func (n *Node) Peer(c *tls.ConnectionState) (*x509.Certificate, error) {
 		o.CurrentTime = leaf.NotAfter
 	}
 	if _, err := leaf.Verify(o); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrNone, err)
+		return nil, fmt.Errorf("%w: %w", ErrNoCertificate, err)
 	}
 	switch {
 	case n.Revoked(KeyOf(leaf)):
 		return nil, ErrRevoked
 	case isExpired:
-		return leaf, ErrEnded
+		return leaf, ErrExpired
 	}
 	return leaf, nil
 }
@@ -202,7 +202,7 @@ func verify(c tls.ConnectionState, pool *x509.CertPool) error {
 
 // ClientTLS returns the TLS configuration with which a joining host connects to the node that issued the token.
 // The server's certificate must be signed by the CA whose fingerprint is in the token.
-func (t Token) Joining() *tls.Config {
+func (t Token) ClientTLS() *tls.Config {
 	return &tls.Config{
 		InsecureSkipVerify: true, // VerifyConnection performs the checks instead.
 		VerifyConnection: func(c tls.ConnectionState) error {

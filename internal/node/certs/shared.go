@@ -49,7 +49,7 @@ type Member struct {
 }
 
 // HasSameEndpoint reports whether two entries have the same identifier and the same address.
-func (m Member) SamePlace(other Member) bool {
+func (m Member) HasSameEndpoint(other Member) bool {
 	return m.Identifier == other.Identifier && m.Address == other.Address
 }
 
@@ -136,7 +136,7 @@ func (s Shared) Revoke(key string, m Member) Shared {
 
 // WithJoined returns a copy of s that includes a node that has just joined. Any previous key with the same
 // identifier is revoked.
-func (s Shared) Enter(key string, m Member) Shared {
+func (s Shared) WithJoined(key string, m Member) Shared {
 	for old, known := range s.Nodes {
 		if known.Identifier == m.Identifier && old != key {
 			s = s.Revoke(old, known)
@@ -162,7 +162,7 @@ func (s Shared) Find(name string) (keys []string) {
 }
 
 // RevokedByIdentifier returns the nodes that were revoked and have not joined again, keyed by identifier.
-func (s Shared) Out() map[string]Member {
+func (s Shared) RevokedByIdentifier() map[string]Member {
 	out := map[string]Member{}
 	for _, m := range s.Revoked {
 		out[m.Identifier] = m

@@ -45,8 +45,8 @@ func ParseToken(text string) (t Token, err error) {
 
 // These errors explain why a join token is rejected.
 var (
-	ErrToken     = errors.New("the join token is not known here, or it was used")
-	ErrTokenOver = errors.New("the join token is over")
+	ErrToken        = errors.New("the join token is not known here, or it was used")
+	ErrTokenExpired = errors.New("the join token is over")
 )
 
 // Tokens holds the join tokens that a node has issued, keyed by the SHA-256 hash of their secrets.
@@ -77,13 +77,13 @@ func (t Tokens) Add(g Grant, now time.Time) (string, error) {
 }
 
 // Validate returns an error unless the secret belongs to a valid token.
-func (t Tokens) Knows(secret string, now time.Time) error {
+func (t Tokens) Validate(secret string, now time.Time) error {
 	g, known := t[fingerprint([]byte(secret))]
 	switch {
 	case !known:
 		return ErrToken
 	case now.After(g.Until):
-		return ErrTokenOver
+		return ErrTokenExpired
 	}
 	return nil
 }
@@ -91,7 +91,7 @@ func (t Tokens) Knows(secret string, now time.Time) error {
 // Use consumes one use of the token with the given secret.
 func (t Tokens) Use(secret string, now time.Time) error {
 	id := fingerprint([]byte(secret))
-	if err := t.Knows(secret, now); err != nil {
+	if err := t.Validate(secret, now); err != nil {
 		return err
 	}
 	g := t[id]

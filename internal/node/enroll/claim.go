@@ -18,7 +18,7 @@ const claimTimeout = 15 * time.Second
 
 // runClaims claims this node's name and address at startup, and again whenever the shared state has a different
 // entry for its key. It returns when ctx ends.
-func (k *Keeper) runClaims(ctx context.Context) {
+func (k *Manager) runClaims(ctx context.Context) {
 	for {
 		if err := k.claimIdentity(ctx); err != nil {
 			k.log.Debug("cannot claim the identity of this node", "error", err)
@@ -34,19 +34,19 @@ func (k *Keeper) runClaims(ctx context.Context) {
 // claimIdentity records this node's current name and address in the shared state. The state may list the key
 // under another name or address if the host was renamed, moved, restored from old state, or cloned. If another
 // host with this key is running at the listed address, that host keeps the entry.
-func (k *Keeper) claimIdentity(ctx context.Context) error {
+func (k *Manager) claimIdentity(ctx context.Context) error {
 	k.claimMu.Lock()
 	defer k.claimMu.Unlock()
-	if err := k.Refused(); err != nil {
+	if err := k.ExclusionReason(); err != nil {
 		return err
 	}
 	known := k.Shared().Nodes[k.Node.Key()]
-	if known.SamePlace(k.self()) {
+	if known.HasSameEndpoint(k.self()) {
 		return nil
 	}
 	// Earlier releases let a copy overwrite the entry of its original. The original, whose name is in the
 	// certificate, takes such an unchecked entry back without probing the other host.
-	if known.Checked || k.Node.Names(known) || !k.Node.Names(k.self()) {
+	if known.Checked || k.Node.IsIssuedFor(known) || !k.Node.IsIssuedFor(k.self()) {
 		isRunning, err := k.isKeyInUseAt(ctx, known.Address)
 		switch {
 		case err != nil:
@@ -70,7 +70,7 @@ func (k *Keeper) claimIdentity(ctx context.Context) error {
 }
 
 // isKeyInUseAt reports whether another host that has this node's key responds at address.
-func (k *Keeper) isKeyInUseAt(ctx context.Context, address string) (bool, error) {
+func (k *Manager) isKeyInUseAt(ctx context.Context, address string) (bool, error) {
 	var same atomic.Bool
 	settings := k.Node.Client()
 	verify := settings.VerifyConnection
@@ -95,10 +95,10 @@ func (k *Keeper) isKeyInUseAt(ctx context.Context, address string) (bool, error)
 // resolveRejectedClaim handles the case that peers reject this node's claim because they still see the previous
 // owner of its key. It marks this host as a copy if that owner is running, or if the rejection lasts for
 // claimTimeout.
-func (k *Keeper) resolveRejectedClaim(ctx context.Context, known certs.Member) error {
+func (k *Manager) resolveRejectedClaim(ctx context.Context, known certs.Member) error {
 	k.claimMu.Lock()
 	defer k.claimMu.Unlock()
-	if err := k.Refused(); err != nil {
+	if err := k.ExclusionReason(); err != nil {
 		return err
 	}
 	isRunning, err := k.isKeyInUseAt(ctx, known.Address)
@@ -117,7 +117,7 @@ func (k *Keeper) resolveRejectedClaim(ctx context.Context, known certs.Member) e
 
 // withoutCopies filters a peer's shared state. It drops the entries that would give the key of a running node
 // to a host with another identifier. The caller must hold k.mu.
-func (k *Keeper) withoutCopies(other certs.Shared) certs.Shared {
+func (k *Manager) withoutCopies(other certs.Shared) certs.Shared {
 	nodes := maps.Clone(other.Nodes)
 	maps.DeleteFunc(nodes, func(key string, m certs.Member) bool {
 		known, exists := k.Shared().Nodes[key]

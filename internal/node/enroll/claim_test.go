@@ -27,13 +27,13 @@ func (h *host) copied(nick string) *host {
 }
 
 // again reopens the host's identity, as after a restart.
-func (h *host) again() *Keeper {
+func (h *host) again() *Manager {
 	h.t.Helper()
 	k, err := Open(h.dir, slog.New(slog.DiscardHandler))
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	k.Begin(h.self(), func(string) bool { return false }, func(certs.Shared) {})
+	k.SetSelf(h.self(), func(string) bool { return false }, func(certs.Shared) {})
 	return k
 }
 
@@ -57,11 +57,11 @@ func TestCopiedHost(t *testing.T) {
 	two := one.add("two")
 	one.present["two:1"] = true
 	four := two.copied("four")
-	if err := four.Meet(t.Context(), one.address); !isCopy(err) || !strings.Contains(err.Error(), "supvisors join") {
+	if err := four.Sync(t.Context(), one.address); !isCopy(err) || !strings.Contains(err.Error(), "supvisors join") {
 		t.Errorf("the copy: %v", err)
 	}
 	one.knows(two, "after the copy came")
-	if err := two.Meet(t.Context(), one.address); err != nil {
+	if err := two.Sync(t.Context(), one.address); err != nil {
 		t.Errorf("the original: %v", err)
 	}
 	four.announceCopy(t.Context(), two.self())
@@ -69,7 +69,7 @@ func TestCopiedHost(t *testing.T) {
 		!strings.Contains(err.Error(), "copy of two") {
 		t.Errorf("the copy is revoked: %v", err)
 	}
-	if two.Refused() != nil || one.Shared().Nodes[two.Node.Key()].Nick != "two" {
+	if two.ExclusionReason() != nil || one.Shared().Nodes[two.Node.Key()].Nick != "two" {
 		t.Error("the original was revoked")
 	}
 	// This clone has the nick of its original. Only its identifier, which contains the host name, differs.
@@ -77,11 +77,11 @@ func TestCopiedHost(t *testing.T) {
 	namesake.me.Load().Nick = "two"
 	namesake.announceCopy(t.Context(), two.self())
 	if err := one.Revoke(t.Context(), "two", one.present); err == nil ||
-		!strings.Contains(err.Error(), "revoke two:1") || two.Refused() != nil {
+		!strings.Contains(err.Error(), "revoke two:1") || two.ExclusionReason() != nil {
 		t.Errorf("the name of the node and of its copy is revoked: %v", err)
 	}
 	two.ln.Close()
-	if err := four.again().Meet(t.Context(), one.address); !isCopy(err) {
+	if err := four.again().Sync(t.Context(), one.address); !isCopy(err) {
 		t.Errorf("the copy, up before its original after a power cut: %v", err)
 	}
 	files, err := one.join("four", four.ln)
@@ -91,7 +91,7 @@ func TestCopiedHost(t *testing.T) {
 	if _, err := certs.Install(string(four.dir), files, -1, -1); err != nil {
 		t.Fatal(err)
 	}
-	if err := four.again().Meet(t.Context(), one.address); err != nil {
+	if err := four.again().Sync(t.Context(), one.address); err != nil {
 		t.Errorf("the copy has joined: %v", err)
 	}
 	one.knows(two, "after the copy has joined")
@@ -104,12 +104,12 @@ func TestUnreachableOriginal(t *testing.T) {
 	one.present["two:1"] = true
 	two.ln.Close()
 	four := two.copied("four")
-	if err := four.Meet(t.Context(), one.address); err == nil {
+	if err := four.Sync(t.Context(), one.address); err == nil {
 		t.Error("the copy is a node")
 	}
 	one.knows(two, "while it runs")
 	one.present["two:1"] = false
-	if err := four.Meet(t.Context(), one.address); err != nil {
+	if err := four.Sync(t.Context(), one.address); err != nil {
 		t.Errorf("a host that was renamed: %v", err)
 	}
 	one.knows(four, "after two has ended")
@@ -122,12 +122,12 @@ func TestReplaced(t *testing.T) {
 	two := one.add("two")
 	two.ln.Close()
 	four := two.copied("four")
-	if err := four.Meet(t.Context(), one.address); err != nil {
+	if err := four.Sync(t.Context(), one.address); err != nil {
 		t.Fatal(err)
 	}
 	one.knows(four, "in the place of two")
 	one.present["four:1"] = true
-	if err := two.again().Meet(t.Context(), one.address); !isCopy(err) {
+	if err := two.again().Sync(t.Context(), one.address); !isCopy(err) {
 		t.Errorf("the original is back: %v", err)
 	}
 	one.knows(four, "after two was back")
@@ -139,12 +139,12 @@ func TestCopyOfOneName(t *testing.T) {
 	one := founder(t)
 	two := one.add("two")
 	restored := two.copied("two")
-	if err := restored.Meet(t.Context(), one.address); err != nil {
+	if err := restored.Sync(t.Context(), one.address); err != nil {
 		t.Fatal(err)
 	}
 	one.knows(two, "while it runs")
 	two.ln.Close()
-	if err := restored.Meet(t.Context(), one.address); err != nil {
+	if err := restored.Sync(t.Context(), one.address); err != nil {
 		t.Fatal(err)
 	}
 	one.knows(restored, "in the place of two")
@@ -166,7 +166,7 @@ func TestOldState(t *testing.T) {
 	ended := make(chan struct{})
 	go func() { two.Run(ctx); close(ended) }()
 	defer func() { stop(); <-ended }()
-	if err := two.Meet(t.Context(), one.address); err != nil {
+	if err := two.Sync(t.Context(), one.address); err != nil {
 		t.Fatal(err)
 	}
 	deadline, tick := time.After(20*time.Second), time.NewTicker(10*time.Millisecond)
@@ -199,15 +199,15 @@ func TestStolenPlace(t *testing.T) {
 	}
 	one.present["four:1"] = true
 	// The clone starts with the current release before the original does.
-	four.Keeper.Begin(four.self(), four.isRunning, func(certs.Shared) {})
-	if err := four.Meet(t.Context(), one.address); err != nil {
+	four.Manager.SetSelf(four.self(), four.isRunning, func(certs.Shared) {})
+	if err := four.Sync(t.Context(), one.address); err != nil {
 		t.Fatal(err)
 	}
-	if err := two.again().Meet(t.Context(), one.address); err != nil {
+	if err := two.again().Sync(t.Context(), one.address); err != nil {
 		t.Errorf("the original: %v", err)
 	}
 	one.knows(two, "after it has begun")
-	if err := four.Meet(t.Context(), one.address); !isCopy(err) {
+	if err := four.Sync(t.Context(), one.address); !isCopy(err) {
 		t.Errorf("the copy: %v", err)
 	}
 }
@@ -220,11 +220,11 @@ func TestMove(t *testing.T) {
 	one.present["two:1"] = true
 	two.ln.Close()
 	two.address = "127.0.0.1:1"
-	two.Move(two.address)
+	two.SetAddress(two.address)
 	if err := two.claimIdentity(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if err := two.Meet(t.Context(), one.address); err != nil {
+	if err := two.Sync(t.Context(), one.address); err != nil {
 		t.Fatal(err)
 	}
 	one.knows(two, "after the move")

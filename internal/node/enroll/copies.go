@@ -19,7 +19,7 @@ func (e *CopyError) Error() string {
 
 // ExclusionReason returns [certs.ErrRevoked] or a [*CopyError] if this node may not take part in its cluster,
 // and nil otherwise.
-func (k *Keeper) Refused() error {
+func (k *Manager) ExclusionReason() error {
 	if k.Node.Revoked(k.Node.Key()) {
 		return certs.ErrRevoked
 	}
@@ -42,9 +42,9 @@ type copyRecord struct {
 
 // markAsCopy excludes this node from the cluster because it is a copy of another node. The caller must hold
 // k.claimMu.
-func (k *Keeper) markAsCopy(original certs.Member) error {
+func (k *Manager) markAsCopy(original certs.Member) error {
 	k.copyOf.Store(&original)
-	err := k.Refused()
+	err := k.ExclusionReason()
 	k.log.Error("this node takes no part in its cluster: " + err.Error())
 	record := copyRecord{Key: k.Node.Key(), Identifier: k.self().Identifier, Of: original}
 	if err := k.folder.Save(copyFile, record); err != nil {
@@ -59,20 +59,20 @@ func (k *Keeper) markAsCopy(original certs.Member) error {
 
 // loadCopyRecord reports whether an earlier run marked this host as a copy, with the same key and identifier.
 // If so, it excludes this node again. The caller must hold k.mu.
-func (k *Keeper) loadCopyRecord() bool {
+func (k *Manager) loadCopyRecord() bool {
 	var record copyRecord
 	if k.folder.Load(copyFile, &record) != nil || record.Key != k.Node.Key() ||
 		record.Identifier != k.self().Identifier {
 		return false
 	}
 	k.copyOf.Store(&record.Of)
-	k.log.Error("this node takes no part in its cluster: " + k.Refused().Error())
+	k.log.Error("this node takes no part in its cluster: " + k.ExclusionReason().Error())
 	k.announce()
 	return true
 }
 
 // announceCopy notifies all nodes that this host is a copy, so that they can warn the operator.
-func (k *Keeper) announceCopy(ctx context.Context, original certs.Member) {
+func (k *Manager) announceCopy(ctx context.Context, original certs.Member) {
 	var all sync.WaitGroup
 	for _, m := range append(k.Others(), original) {
 		all.Go(func() {
@@ -88,7 +88,7 @@ func (k *Keeper) announceCopy(ctx context.Context, original certs.Member) {
 const maxCopies = 100
 
 // recordCopy records that host is a copy of the node with the given key, and logs a warning once.
-func (k *Keeper) recordCopy(host certs.Member, key string) {
+func (k *Manager) recordCopy(host certs.Member, key string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	original := k.Shared().Nodes[key]
@@ -105,7 +105,7 @@ type knownCopy struct{ host, of certs.Member }
 
 // rejectCopyName returns an error if name refers to a cloned host. Revoking that name would also lock out the
 // original node, which has the same key.
-func (k *Keeper) rejectCopyName(name string, s certs.Shared) error {
+func (k *Manager) rejectCopyName(name string, s certs.Shared) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, c := range k.copies {

@@ -53,7 +53,7 @@ func (d dir) Save(name string, from any) error {
 
 // host is a test node that listens on its own port.
 type host struct {
-	*Keeper
+	*Manager
 	t       *testing.T
 	dir     dir
 	ln      net.Listener
@@ -88,17 +88,17 @@ func run(t *testing.T, nick string, ln net.Listener, files map[string][]byte) *h
 		t.Fatal(err)
 	}
 	var err error
-	if h.Keeper, err = Open(h.dir, slog.New(slog.DiscardHandler)); err != nil {
+	if h.Manager, err = Open(h.dir, slog.New(slog.DiscardHandler)); err != nil {
 		t.Fatal(err)
 	}
-	h.Begin(certs.Member{
+	h.SetSelf(certs.Member{
 		Nick:       nick,
 		Identifier: nick + ":1",
 		Address:    h.address,
 	}, func(identifier string) bool { return h.present[identifier] }, func(certs.Shared) {})
 	mux := http.NewServeMux()
 	mux.Handle(Path, h)
-	mux.Handle(JoinPath, h.Joins())
+	mux.Handle(JoinPath, h.JoinHandler())
 	server := &http.Server{Handler: mux, ErrorLog: slog.NewLogLogger(slog.DiscardHandler, 0)}
 	go server.Serve(tls.NewListener(ln, h.Node.Server()))
 	t.Cleanup(func() { server.Close() })
@@ -108,7 +108,7 @@ func run(t *testing.T, nick string, ln net.Listener, files map[string][]byte) *h
 func founder(t *testing.T) *host {
 	t.Helper()
 	ln := listen(t)
-	files, err := Found(newcomer("one", ln), time.Hour)
+	files, err := CreateCluster(newcomer("one", ln), time.Hour)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -190,7 +190,7 @@ func TestRenewed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	request, err := two.Node.Request()
+	request, err := two.Node.RenewalRequest()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -204,20 +204,20 @@ func TestRenewed(t *testing.T) {
 	if err := one.Rotate(t.Context(), map[string]bool{"three:1": true}); err != nil {
 		t.Fatal(err)
 	}
-	if err := two.Meet(t.Context(), three.address); err == nil || !strings.Contains(err.Error(), "has ended") {
+	if err := two.Sync(t.Context(), three.address); err == nil || !strings.Contains(err.Error(), "has ended") {
 		t.Errorf("who cannot renew it: %v", err)
 	}
 	if len(two.Shared().Secrets.List) != 1 || two.Shared().Secrets.List[0] == one.Shared().Secrets.List[0] {
 		t.Error("a certificate that has ended was good for the secret")
 	}
-	if err := two.Meet(t.Context(), one.address); err != nil {
+	if err := two.Sync(t.Context(), one.address); err != nil {
 		t.Fatal(err)
 	}
-	if two.Shared().Secrets.List[0] != one.Shared().Secrets.List[0] || !two.Node.End().After(time.Now()) {
+	if two.Shared().Secrets.List[0] != one.Shared().Secrets.List[0] || !two.Node.ExpiresAt().After(time.Now()) {
 		t.Error("the certificate or the secret is the old one")
 	}
 	if again, err := Open(two.dir, slog.New(slog.DiscardHandler)); err != nil ||
-		!again.Node.End().Equal(two.Node.End()) {
+		!again.Node.ExpiresAt().Equal(two.Node.ExpiresAt()) {
 		t.Errorf("the certificate is not kept: %v", err)
 	}
 }
@@ -226,7 +226,7 @@ func TestRenewed(t *testing.T) {
 // time, which the timer does not notice.
 func TestRenewsAfterClockSet(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		files, err := Found(Newcomer{Nick: "one", Identifier: "one:1"}, time.Hour)
+		files, err := CreateCluster(Newcomer{Nick: "one", Identifier: "one:1"}, time.Hour)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -246,7 +246,7 @@ func TestRenewsAfterClockSet(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		request, err := k.Node.Request()
+		request, err := k.Node.RenewalRequest()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -259,9 +259,9 @@ func TestRenewsAfterClockSet(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * time.Minute)
-		before := k.Node.End()
+		before := k.Node.ExpiresAt()
 		k.ClockSet()
-		if synctest.Wait(); !k.Node.End().After(before) {
+		if synctest.Wait(); !k.Node.ExpiresAt().After(before) {
 			t.Error("the certificate was not renewed")
 		}
 	})
@@ -275,7 +275,7 @@ func TestRenewsInTime(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	request, err := two.Node.Request()
+	request, err := two.Node.RenewalRequest()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -310,14 +310,14 @@ func TestRevoke(t *testing.T) {
 	if err := one.Revoke(t.Context(), "three", running); err != nil {
 		t.Fatal(err)
 	}
-	if len(two.Shared().Out()) != 1 || slices.Equal(two.Shared().Secrets.List, before) ||
+	if len(two.Shared().RevokedByIdentifier()) != 1 || slices.Equal(two.Shared().Secrets.List, before) ||
 		!slices.Equal(two.Shared().Secrets.List, one.Shared().Secrets.List) {
 		t.Errorf("two knows %+v", two.Shared())
 	}
-	if three.Refused() == nil || !slices.Equal(three.Shared().Secrets.List, before) {
+	if three.ExclusionReason() == nil || !slices.Equal(three.Shared().Secrets.List, before) {
 		t.Error("who was revoked does not know it, or knows too much")
 	}
-	if err := two.Meet(t.Context(), three.address); !errors.Is(err, certs.ErrOther) || two.Refused() != nil {
+	if err := two.Sync(t.Context(), three.address); !errors.Is(err, certs.ErrPeerRevoked) || two.ExclusionReason() != nil {
 		t.Errorf("who calls a revoked node takes itself for one: %v", err)
 	}
 	for name, want := range map[string]error{"three": ErrUnknown, "one": ErrSelf} {
@@ -331,10 +331,10 @@ func TestRevoke(t *testing.T) {
 		t.Fatal(err)
 	}
 	back := run(t, "three", listen(t), files)
-	if len(two.Shared().Out()) != 0 || back.Refused() != nil {
+	if len(two.Shared().RevokedByIdentifier()) != 0 || back.ExclusionReason() != nil {
 		t.Error("who joined anew is still out")
 	}
-	if err := back.Meet(t.Context(), two.address); err != nil {
+	if err := back.Sync(t.Context(), two.address); err != nil {
 		t.Error(err)
 	}
 }
@@ -350,7 +350,7 @@ func TestRevokedAway(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if err := two.Meet(t.Context(), one.address); !errors.Is(err, certs.ErrRevoked) || two.Refused() == nil {
+	if err := two.Sync(t.Context(), one.address); !errors.Is(err, certs.ErrRevoked) || two.ExclusionReason() == nil {
 		t.Errorf("the revoked node: %v", err)
 	}
 }
@@ -377,10 +377,10 @@ func TestRotateWithoutAnswer(t *testing.T) {
 func TestStrangers(t *testing.T) {
 	one, other := founder(t), founder(t)
 	if _, err := post(t.Context(), &tls.Config{InsecureSkipVerify: true}, one.address, Path, message{}); err == nil ||
-		!strings.Contains(err.Error(), certs.ErrNone.Error()) {
+		!strings.Contains(err.Error(), certs.ErrNoCertificate.Error()) {
 		t.Errorf("without a certificate: %v", err)
 	}
-	if err := other.Meet(t.Context(), one.address); err == nil {
+	if err := other.Sync(t.Context(), one.address); err == nil {
 		t.Error("nodes of two clusters have met")
 	}
 	if _, err := Open(dir(t.TempDir()), slog.New(slog.DiscardHandler)); !errors.Is(err, fs.ErrNotExist) {

@@ -72,7 +72,7 @@ func post(ctx context.Context, settings *tls.Config, address, path string, m any
 // Sync synchronizes the shared state with the node at address. If this node's certificate is due for renewal
 // and the other node has the CA key, Sync also renews the certificate. It returns [certs.ErrRevoked] if this
 // node was revoked.
-func (k *Keeper) Meet(ctx context.Context, address string) error {
+func (k *Manager) Sync(ctx context.Context, address string) error {
 	var known certs.Member
 	for range maxSyncRounds {
 		err := k.claimIdentity(ctx)
@@ -91,11 +91,11 @@ func (k *Keeper) Meet(ctx context.Context, address string) error {
 const maxSyncRounds = 3
 
 // syncOnce performs one exchange and returns the other node's entry for this node.
-func (k *Keeper) syncOnce(ctx context.Context, address string) (known certs.Member, err error) {
+func (k *Manager) syncOnce(ctx context.Context, address string) (known certs.Member, err error) {
 	s := k.Shared()
 	m := message{Shared: &s}
 	if k.isRenewalDue() {
-		request, err := k.Node.Request()
+		request, err := k.Node.RenewalRequest()
 		if err != nil {
 			return known, err
 		}
@@ -127,14 +127,14 @@ func (k *Keeper) syncOnce(ctx context.Context, address string) (known certs.Memb
 }
 
 // markSelfRevoked records that this node was revoked, after a peer has reported that.
-func (k *Keeper) markSelfRevoked() {
+func (k *Manager) markSelfRevoked() {
 	k.log.Error(certs.ErrRevoked.Error())
 	_ = k.update(func(s certs.Shared) (certs.Shared, error) { return s.Revoke(k.Node.Key(), k.self()), nil })
 }
 
 // ServeHTTP handles the requests that Sync sends. It responds with 410 to a revoked node, and with 401 to a
 // client that is not a cluster node.
-func (k *Keeper) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (k *Manager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	cert, refused := k.Node.Peer(r.TLS)
 	switch {
 	case errors.Is(refused, certs.ErrRevoked):
@@ -196,7 +196,7 @@ func reply(w http.ResponseWriter, response any) {
 }
 
 // announce schedules sending the shared state to some peers. It never blocks.
-func (k *Keeper) announce() {
+func (k *Manager) announce() {
 	select {
 	case k.announceWanted <- struct{}{}:
 	default:
@@ -205,7 +205,7 @@ func (k *Keeper) announce() {
 
 // runAnnouncements forwards changes of the shared state to a few random peers until ctx ends. A change thus
 // reaches all nodes, even those that its origin cannot reach directly.
-func (k *Keeper) runAnnouncements(ctx context.Context) {
+func (k *Manager) runAnnouncements(ctx context.Context) {
 	for {
 		select {
 		case <-k.announceWanted:
@@ -224,13 +224,13 @@ func (k *Keeper) runAnnouncements(ctx context.Context) {
 
 // SyncNode calls Sync for the node with the given identifier, if its address is known. Errors are only logged,
 // because synchronization is repeated later.
-func (k *Keeper) MeetNode(ctx context.Context, identifier string) {
+func (k *Manager) SyncNode(ctx context.Context, identifier string) {
 	k.syncAll(ctx, k.selectPeers(map[string]bool{identifier: true}))
 }
 
 // CheckCertificate returns an error if the client certificate of a connection is invalid, or is known to belong
 // to a node with a different identifier.
-func (k *Keeper) Certified(c *tls.ConnectionState, identifier string) error {
+func (k *Manager) CheckCertificate(c *tls.ConnectionState, identifier string) error {
 	cert, err := k.Node.Peer(c)
 	if err != nil {
 		return err
@@ -247,7 +247,7 @@ func (k *Keeper) Certified(c *tls.ConnectionState, identifier string) error {
 }
 
 // Others returns all members of the cluster except this node.
-func (k *Keeper) Others() []certs.Member {
+func (k *Manager) Others() []certs.Member {
 	var list []certs.Member
 	for key, m := range k.Shared().Nodes {
 		if key != k.Node.Key() {
@@ -258,11 +258,11 @@ func (k *Keeper) Others() []certs.Member {
 }
 
 // syncAll calls Sync for the given nodes concurrently, and returns the errors keyed by identifier.
-func (k *Keeper) syncAll(ctx context.Context, members []certs.Member) map[string]error {
+func (k *Manager) syncAll(ctx context.Context, members []certs.Member) map[string]error {
 	var all sync.WaitGroup
 	errs := make([]error, len(members))
 	for i, m := range members {
-		all.Go(func() { errs[i] = k.Meet(ctx, m.Address) })
+		all.Go(func() { errs[i] = k.Sync(ctx, m.Address) })
 	}
 	all.Wait()
 	failed := map[string]error{}

@@ -48,7 +48,7 @@ func Join(ctx context.Context, t certs.Token, host Newcomer) (map[string][]byte,
 	if err != nil {
 		return nil, err
 	}
-	data, err := post(ctx, t.Joining(), t.Address, JoinPath, joinRequest{
+	data, err := post(ctx, t.ClientTLS(), t.Address, JoinPath, joinRequest{
 		Newcomer: host,
 		Token:    t.Secret,
 		Request:  string(request),
@@ -79,7 +79,7 @@ func Join(ctx context.Context, t certs.Token, host Newcomer) (map[string][]byte,
 
 // CreateCluster creates a certificate authority and makes host the first node of a new cluster. It returns the
 // identity files to install, keyed by file name.
-func Found(host Newcomer, lifetime time.Duration) (map[string][]byte, error) {
+func CreateCluster(host Newcomer, lifetime time.Duration) (map[string][]byte, error) {
 	authority, cert, key, err := certs.NewAuthority()
 	if err != nil {
 		return nil, err
@@ -112,7 +112,7 @@ func Files(s certs.Shared, files map[string][]byte) (map[string][]byte, error) {
 }
 
 // JoinHandler returns the handler that admits new hosts that present a valid join token.
-func (k *Keeper) Joins() http.Handler {
+func (k *Manager) JoinHandler() http.Handler {
 	var warnings loglimit.Limiter
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.TLS == nil {
@@ -142,7 +142,7 @@ func (k *Keeper) Joins() http.Handler {
 	})
 }
 
-func (k *Keeper) runningPeers() []certs.Member {
+func (k *Manager) runningPeers() []certs.Member {
 	present := map[string]bool{}
 	for _, m := range k.Others() {
 		present[m.Identifier] = k.isRunning(m.Identifier)
@@ -152,7 +152,7 @@ func (k *Keeper) runningPeers() []certs.Member {
 
 // admit validates a join request, issues the certificate and adds the host to the shared state. It consumes a
 // use of the token only after the request has passed the checks.
-func (k *Keeper) admit(ctx context.Context, j joinRequest, from string) (a joinResponse, err error) {
+func (k *Manager) admit(ctx context.Context, j joinRequest, from string) (a joinResponse, err error) {
 	authority, err := certs.OpenAuthority(k.folder.Path(""))
 	if err != nil {
 		return a, err
@@ -171,11 +171,11 @@ func (k *Keeper) admit(ctx context.Context, j joinRequest, from string) (a joinR
 	switch {
 	case nick != j.Nick || j.Identifier == "" || member.Address == "":
 		return a, errors.New("the request lacks a valid nick, identifier or port")
-	case k.Refused() != nil:
-		return a, k.Refused()
+	case k.ExclusionReason() != nil:
+		return a, k.ExclusionReason()
 	}
 	// Only a host with a valid token learns which names are taken.
-	if err := k.withTokens(func(t certs.Tokens) error { return t.Knows(j.Token, time.Now()) }); err != nil {
+	if err := k.withTokens(func(t certs.Tokens) error { return t.Validate(j.Token, time.Now()) }); err != nil {
 		return a, err
 	}
 	if err := k.checkNames(ctx, member); err != nil {
@@ -186,7 +186,7 @@ func (k *Keeper) admit(ctx context.Context, j joinRequest, from string) (a joinR
 	}
 	cert, err := authority.Sign([]byte(j.Request), k.Node.Lifetime())
 	if err == nil {
-		err = k.update(func(s certs.Shared) (certs.Shared, error) { return s.Enter(key, member), nil })
+		err = k.update(func(s certs.Shared) (certs.Shared, error) { return s.WithJoined(key, member), nil })
 	}
 	if err != nil {
 		return a, err

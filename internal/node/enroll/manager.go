@@ -34,7 +34,7 @@ type tokensRecord struct {
 
 // Manager maintains the certificate and the shared cluster state of a running node. Its methods are safe for
 // concurrent use.
-type Keeper struct {
+type Manager struct {
 	// Node holds this node's certificate and verifies the certificates of peers.
 	Node *certs.Node
 
@@ -72,7 +72,7 @@ type Keeper struct {
 
 // Open loads the identity of a node from folder. The error matches [fs.ErrNotExist] if the node has none. If
 // the certificate is due for renewal and this node has the CA key, Open renews it.
-func Open(folder Folder, logger *slog.Logger) (*Keeper, error) {
+func Open(folder Folder, logger *slog.Logger) (*Manager, error) {
 	files := map[string][]byte{}
 	for _, name := range []string{certs.AuthorityCert, certs.NodeCert, certs.NodeKey} {
 		data, err := folder.Read(name, certs.CheckPEM)
@@ -89,7 +89,7 @@ func Open(folder Folder, logger *slog.Logger) (*Keeper, error) {
 	if err != nil {
 		return nil, err
 	}
-	k := &Keeper{
+	k := &Manager{
 		Node:           node,
 		folder:         folder,
 		log:            logger,
@@ -114,26 +114,26 @@ func Open(folder Folder, logger *slog.Logger) (*Keeper, error) {
 }
 
 // Shared returns this node's current copy of the shared cluster state.
-func (k *Keeper) Shared() certs.Shared { return *k.shared.Load() }
+func (k *Manager) Shared() certs.Shared { return *k.shared.Load() }
 
 // SetSelf sets the name and address of this node, and installs two callbacks. The running callback reports
 // whether this node currently sees the node with an identifier. The changed callback is called with the current
 // state and after each change. It may call ExclusionReason, and must not block.
-func (k *Keeper) Begin(self certs.Member, running func(identifier string) bool, changed func(certs.Shared)) {
+func (k *Manager) SetSelf(self certs.Member, running func(identifier string) bool, changed func(certs.Shared)) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	_, authorityErr := certs.OpenAuthority(k.folder.Path(""))
 	self.Authority = authorityErr == nil
 	s := k.Shared()
 	known, exists := s.Nodes[k.Node.Key()]
-	self.Checked = !exists || known.Checked || k.Node.Names(self)
+	self.Checked = !exists || known.Checked || k.Node.IsIssuedFor(self)
 	self.Joined = known.Joined
 	self.Removed = known.Removed
 	k.me.Store(&self)
 	k.isRunning = running
 	k.changed = changed
 	// If the key is listed under another name or address, claimIdentity updates the entry later instead.
-	if k.Refused() == nil && !k.loadCopyRecord() && (!exists || known.SamePlace(self)) {
+	if k.ExclusionReason() == nil && !k.loadCopyRecord() && (!exists || known.HasSameEndpoint(self)) {
 		self.Change = known.Change
 		if self != known {
 			self.Change++
@@ -145,7 +145,7 @@ func (k *Keeper) Begin(self certs.Member, running func(identifier string) bool, 
 }
 
 // SetAddress records a new address for this node and schedules publishing it to the peers.
-func (k *Keeper) Move(address string) {
+func (k *Manager) SetAddress(address string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	self := k.self()
@@ -155,7 +155,7 @@ func (k *Keeper) Move(address string) {
 }
 
 // self returns the entry that this node wants to have in the shared state. It is the zero value before SetSelf.
-func (k *Keeper) self() (self certs.Member) {
+func (k *Manager) self() (self certs.Member) {
 	if me := k.me.Load(); me != nil {
 		self = *me
 	}
@@ -163,7 +163,7 @@ func (k *Keeper) self() (self certs.Member) {
 }
 
 // requestClaim makes runClaims claim this node's name and address again. It never blocks.
-func (k *Keeper) requestClaim() {
+func (k *Manager) requestClaim() {
 	select {
 	case k.claimWanted <- struct{}{}:
 	default:
@@ -171,7 +171,7 @@ func (k *Keeper) requestClaim() {
 }
 
 // store replaces and persists the shared state, and calls the changed callback. The caller must hold k.mu.
-func (k *Keeper) store(s certs.Shared) {
+func (k *Manager) store(s certs.Shared) {
 	k.shared.Store(&s)
 	if err := k.folder.Save(certs.SharedFile, s); err != nil {
 		k.log.Error("cannot save the shared cluster state", "error", err)
@@ -180,21 +180,21 @@ func (k *Keeper) store(s certs.Shared) {
 }
 
 // mergeShared merges a peer's shared state into the local state, and reports whether the local state changed.
-func (k *Keeper) mergeShared(other certs.Shared) bool {
+func (k *Manager) mergeShared(other certs.Shared) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	merged, changed := k.Shared().Merge(k.withoutCopies(other))
 	if changed {
 		k.store(merged)
 	}
-	if known, exists := merged.Nodes[k.Node.Key()]; exists && !known.SamePlace(k.self()) {
+	if known, exists := merged.Nodes[k.Node.Key()]; exists && !known.HasSameEndpoint(k.self()) {
 		k.requestClaim()
 	}
 	return changed
 }
 
 // update replaces the shared state with the result of f, unless f returns an error.
-func (k *Keeper) update(f func(certs.Shared) (certs.Shared, error)) error {
+func (k *Manager) update(f func(certs.Shared) (certs.Shared, error)) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	s, err := f(k.Shared())
@@ -206,7 +206,7 @@ func (k *Keeper) update(f func(certs.Shared) (certs.Shared, error)) error {
 
 // JoinToken issues a join token that is valid for the given duration and number of uses. If this node does not
 // have the CA key, the error matches [certs.ErrNoAuthority] and names a node that has the key.
-func (k *Keeper) JoinToken(expires time.Duration, uses int) (string, error) {
+func (k *Manager) JoinToken(expires time.Duration, uses int) (string, error) {
 	if _, err := certs.OpenAuthority(k.folder.Path("")); err != nil {
 		if errors.Is(err, certs.ErrNoAuthority) {
 			err = fmt.Errorf("%w%s", err, k.signerHint())
@@ -222,7 +222,7 @@ func (k *Keeper) JoinToken(expires time.Duration, uses int) (string, error) {
 	return certs.Token{Address: k.self().Address, CA: k.Node.Fingerprint(), Secret: secret}.String(), err
 }
 
-func (k *Keeper) signerHint() string {
+func (k *Manager) signerHint() string {
 	for _, m := range k.Shared().Nodes {
 		if m.Authority && m.Identifier != k.self().Identifier {
 			return ": ask " + m.Nick
@@ -232,7 +232,7 @@ func (k *Keeper) signerHint() string {
 }
 
 // withTokens loads the join tokens of this node, calls f, and saves the tokens if f succeeds.
-func (k *Keeper) withTokens(f func(certs.Tokens) error) error {
+func (k *Manager) withTokens(f func(certs.Tokens) error) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	record := tokensRecord{certs.Tokens{}}
@@ -249,7 +249,7 @@ func (k *Keeper) withTokens(f func(certs.Tokens) error) error {
 }
 
 // Run renews the certificate when it is due and propagates changes of the shared state, until ctx ends.
-func (k *Keeper) Run(ctx context.Context) {
+func (k *Manager) Run(ctx context.Context) {
 	var work sync.WaitGroup
 	work.Go(func() { k.runAnnouncements(ctx) })
 	work.Go(func() { k.runClaims(ctx) })

@@ -14,7 +14,7 @@ const probeTimeout = time.Second
 
 // checkNames returns an error if a newcomer would take the nick of another node, or the identifier of a node that runs.
 // It may take the identifier of a node that is down, whose certificate is then revoked.
-func (k *Keeper) checkNames(ctx context.Context, newcomer certs.Member) error {
+func (k *Manager) checkNames(ctx context.Context, newcomer certs.Member) error {
 	self := k.self()
 	if self.Identifier == newcomer.Identifier {
 		return fmt.Errorf("%s, the node that gave the token, has the identifier %s too: %s",
@@ -48,7 +48,7 @@ const (
 )
 
 // respondsWithKey reports whether the node with the given key accepts a connection at address.
-func (k *Keeper) respondsWithKey(ctx context.Context, address, key string) bool {
+func (k *Manager) respondsWithKey(ctx context.Context, address, key string) bool {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	dialer := tls.Dialer{Config: k.Node.Client()}

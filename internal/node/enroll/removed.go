@@ -2,7 +2,7 @@ package enroll
 
 // SetRemoved records that a user has removed a node from the cluster or has readmitted it, and notifies the
 // peers.
-func (k *Keeper) SetRemoved(name string, isRemoved bool) {
+func (k *Manager) SetRemoved(name string, isRemoved bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, key := range k.Shared().Find(name) {

@@ -15,10 +15,10 @@ const retryDivisor = 60
 // minRetry is the minimum pause between two renewal attempts.
 const minRetry = time.Second
 
-func (k *Keeper) isRenewalDue() bool { return !time.Now().Before(k.Node.RenewAt()) }
+func (k *Manager) isRenewalDue() bool { return !time.Now().Before(k.Node.RenewAt()) }
 
 // runRenewals renews the certificate whenever it is due, locally or through a peer, until ctx ends.
-func (k *Keeper) runRenewals(ctx context.Context) {
+func (k *Manager) runRenewals(ctx context.Context) {
 	timer := time.NewTimer(time.Until(k.Node.RenewAt()))
 	defer timer.Stop()
 	for {
@@ -28,14 +28,14 @@ func (k *Keeper) runRenewals(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		if k.isRenewalDue() && k.Refused() == nil && !k.renewLocally() {
+		if k.isRenewalDue() && k.ExclusionReason() == nil && !k.renewLocally() {
 			k.syncAll(ctx, k.Others())
 		}
 		pause := time.Until(k.Node.RenewAt())
 		if pause <= 0 {
 			pause = max(k.Node.Lifetime()/retryDivisor, minRetry)
 			k.log.Warn("certificate of this node is not renewed yet: no node with "+certs.AuthorityKey+" is in reach",
-				"ends", k.Node.End())
+				"ends", k.Node.ExpiresAt())
 		}
 		timer.Reset(pause)
 	}
@@ -43,7 +43,7 @@ func (k *Keeper) runRenewals(ctx context.Context) {
 
 // ClockSet reschedules the next renewal after the wall clock has jumped. Certificates expire by the wall clock,
 // whereas timers use the monotonic clock.
-func (k *Keeper) ClockSet() {
+func (k *Manager) ClockSet() {
 	select {
 	case k.clockChanged <- struct{}{}:
 	default:
@@ -51,8 +51,8 @@ func (k *Keeper) ClockSet() {
 }
 
 // renewLocally renews the certificate if this node has the CA key, and reports whether it succeeded.
-func (k *Keeper) renewLocally() bool {
-	request, err := k.Node.Request()
+func (k *Manager) renewLocally() bool {
+	request, err := k.Node.RenewalRequest()
 	var cert []byte
 	if err == nil {
 		cert, err = k.sign(request, k.Node.Key(), k.Node.Nick())
@@ -68,7 +68,7 @@ func (k *Keeper) renewLocally() bool {
 
 // sign issues a renewed certificate. The request must have the given key and nick, so that a node cannot change
 // its identity by renewing.
-func (k *Keeper) sign(request []byte, key, nick string) ([]byte, error) {
+func (k *Manager) sign(request []byte, key, nick string) ([]byte, error) {
 	authority, err := certs.OpenAuthority(k.folder.Path(""))
 	if err != nil {
 		return nil, err
@@ -84,13 +84,13 @@ func (k *Keeper) sign(request []byte, key, nick string) ([]byte, error) {
 }
 
 // installCertificate starts using a renewed certificate and saves it to disk.
-func (k *Keeper) installCertificate(cert []byte) error {
+func (k *Manager) installCertificate(cert []byte) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if err := k.Node.Use(cert); err != nil {
 		return err
 	}
-	k.log.Info("certificate of this node was renewed", "ends", k.Node.End())
+	k.log.Info("certificate of this node was renewed", "ends", k.Node.ExpiresAt())
 	if err := k.folder.Write(certs.NodeCert, cert); err != nil {
 		k.log.Error("cannot save the certificate of this node", "error", err)
 	}

@@ -30,7 +30,7 @@ var (
 
 // Revoke permanently revokes the node with the given nick or identifier, notifies the running nodes, and
 // rotates the gossip secret. If the rotation fails, the node stays revoked.
-func (k *Keeper) Revoke(ctx context.Context, name string, running map[string]bool) error {
+func (k *Manager) Revoke(ctx context.Context, name string, running map[string]bool) error {
 	revoke := func(s certs.Shared) (certs.Shared, error) {
 		keys := s.Find(name)
 		if len(keys) == 0 {
@@ -68,7 +68,7 @@ func (k *Keeper) Revoke(ctx context.Context, name string, running map[string]boo
 
 // notifyRevoked notifies a node that it is about to be revoked, so that it does not conclude that its peers
 // have failed. The timeout is short because the node may be down or compromised.
-func (k *Keeper) notifyRevoked(ctx context.Context, address string, after certs.Shared) {
+func (k *Manager) notifyRevoked(ctx context.Context, address string, after certs.Shared) {
 	ctx, cancel := context.WithTimeout(ctx, revocationNoticeTimeout)
 	defer cancel()
 	if _, err := post(ctx, k.Node.Client(), address, Path, message{Shared: &after}); err != nil {
@@ -79,7 +79,7 @@ func (k *Keeper) notifyRevoked(ctx context.Context, address string, after certs.
 // Rotate replaces the gossip secret in three steps, each of which must reach all running nodes: the nodes
 // accept the new secret, then use it, and then drop the old secret. A node that is down receives the secret
 // when it returns. The map running holds the identifiers of the running nodes.
-func (k *Keeper) Rotate(ctx context.Context, running map[string]bool) error {
+func (k *Manager) Rotate(ctx context.Context, running map[string]bool) error {
 	select {
 	case k.rotationLock <- struct{}{}:
 		defer func() { <-k.rotationLock }()
@@ -125,12 +125,12 @@ func (k *Keeper) Rotate(ctx context.Context, running map[string]bool) error {
 }
 
 // selectPeers returns the members whose identifiers are in running, except this node.
-func (k *Keeper) selectPeers(running map[string]bool) []certs.Member {
+func (k *Manager) selectPeers(running map[string]bool) []certs.Member {
 	return slices.DeleteFunc(k.Others(), func(m certs.Member) bool { return !running[m.Identifier] })
 }
 
 // syncRunning sends the shared state to all running nodes. The error names the nodes that could not be updated.
-func (k *Keeper) syncRunning(ctx context.Context, running map[string]bool) error {
+func (k *Manager) syncRunning(ctx context.Context, running map[string]bool) error {
 	members := k.selectPeers(running)
 	failed := k.syncAll(ctx, members)
 	var names []string

@@ -93,12 +93,12 @@ func FuzzMeta(f *testing.F) {
 }
 
 func TestReasonTexts(t *testing.T) {
-	for r := Lost; r <= Restarted; r++ {
+	for r := Unresponsive; r <= Restarted; r++ {
 		if r.String() == "" || strings.HasPrefix(r.String(), "reason") {
 			t.Errorf("%d has no text", r)
 		}
 	}
-	if got := Reason(99).String(); got != "reason 99" {
+	if got := LeaveReason(99).String(); got != "reason 99" {
 		t.Error(got)
 	}
 }

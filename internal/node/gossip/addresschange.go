@@ -15,15 +15,15 @@ import (
 const addressChangeDelay = 200 * time.Millisecond
 
 // HostWatcher lets a node detect that the IP address of its host has changed.
-type Host struct {
+type HostWatcher struct {
 	// Changes returns a channel that signals address changes until ctx ends. If Changes fails, the node calls
 	// Lookup at each tick instead.
 	Changes func(ctx context.Context) (<-chan struct{}, error)
 	// Lookup returns the addresses of the host. The name is the node's name, or "" if only the interface
 	// addresses are needed.
-	Look func(ctx context.Context, name string, peers []Member) (Whereabouts, error)
+	Lookup func(ctx context.Context, name string, peers []Member) (HostAddresses, error)
 	// IsBound is true if the daemon listens on one specific address, so that the node cannot switch to another.
-	Bound bool
+	IsBound bool
 }
 
 // addressState holds the current address of this node. Because memberlist fixes a node's address for its
@@ -40,10 +40,10 @@ type addressState struct {
 }
 
 // CurrentAddr returns the address at which peers currently reach this node.
-func (m *Membership) Place() netip.AddrPort { return *m.address.current.Load() }
+func (m *Membership) CurrentAddr() netip.AddrPort { return *m.address.current.Load() }
 
 // InitialAddr returns the address under which memberlist knows this node.
-func (m *Membership) Home() netip.AddrPort { return m.cfg.Home }
+func (m *Membership) InitialAddr() netip.AddrPort { return m.cfg.InitialAddr }
 
 // Tick triggers a check of this node's address if the address may be wrong, for example when this node follows
 // peers but no peer follows it. Only the node's driver goroutine may call Tick, once per tick.
@@ -63,10 +63,10 @@ func (m *Membership) Tick() {
 
 // watchAddress keeps the advertised address of this node up to date until Shutdown.
 func (m *Membership) watchAddress() {
-	changes, err := m.cfg.Host.Changes(m.ctx)
+	changes, err := m.cfg.HostWatcher.Changes(m.ctx)
 	hasNoSignals := err != nil
 	m.address.needsPolling.Store(hasNoSignals)
-	hadAddress := m.hostHasAddress(m.Place().Addr())
+	hadAddress := m.hostHasAddress(m.CurrentAddr().Addr())
 	for {
 		select {
 		case <-changes:
@@ -75,21 +75,21 @@ func (m *Membership) watchAddress() {
 		case <-m.ctx.Done():
 			return
 		}
-		if current := m.Place(); !m.hostHasAddress(current.Addr()) || current.Addr().IsLoopback() {
-			w, err := m.cfg.Host.Look(m.ctx, m.cfg.Name, m.Members())
+		if current := m.CurrentAddr(); !m.hostHasAddress(current.Addr()) || current.Addr().IsLoopback() {
+			w, err := m.cfg.HostWatcher.Lookup(m.ctx, m.cfg.Name, m.Members())
 			to := w.Choose(current.Addr(), hadAddress)
-			if m.ctx.Err() == nil && err == nil && to != current.Addr() && !m.cfg.Host.Bound {
+			if m.ctx.Err() == nil && err == nil && to != current.Addr() && !m.cfg.HostWatcher.IsBound {
 				m.changeAddress(netip.AddrPortFrom(to, current.Port()))
 			}
 		}
-		m.warnIfAddressLost(hadAddress && !m.hostHasAddress(m.Place().Addr()), hasNoSignals)
+		m.warnIfAddressLost(hadAddress && !m.hostHasAddress(m.CurrentAddr().Addr()), hasNoSignals)
 	}
 }
 
 // hostHasAddress reports whether ip belongs to this host. It returns true if the lookup fails.
 func (m *Membership) hostHasAddress(ip netip.Addr) bool {
-	w, err := m.cfg.Host.Look(m.ctx, "", nil)
-	return err != nil || ip.IsLoopback() || slices.Contains(w.Own, ip)
+	w, err := m.cfg.HostWatcher.Lookup(m.ctx, "", nil)
+	return err != nil || ip.IsLoopback() || slices.Contains(w.Interfaces, ip)
 }
 
 // warnIfAddressLost logs one warning when the host loses this node's address, and updates needsPolling.
@@ -98,16 +98,17 @@ func (m *Membership) warnIfAddressLost(lost, hasNoSignals bool) {
 		return
 	}
 	hint := "waiting for another one"
-	if m.cfg.Host.Bound {
+	if m.cfg.HostWatcher.IsBound {
 		hint = "give it back, or change port and supvisors_list and restart the daemon"
 	}
-	m.cfg.Logger.Warn("other nodes cannot reach this one: its host has lost the address", "address", m.Place().String(),
+	m.cfg.Logger.Warn("other nodes cannot reach this one: its host has lost the address", "address",
+		m.CurrentAddr().String(),
 		"cure", hint)
 }
 
 // changeAddress advertises a new address for this node and notifies the event loop.
 func (m *Membership) changeAddress(to netip.AddrPort) {
-	m.cfg.Logger.Warn("this node has another address", "old", m.Place().String(), "new", to.String())
+	m.cfg.Logger.Warn("this node has another address", "old", m.CurrentAddr().String(), "new", to.String())
 	if literal, err := netip.ParseAddrPort(m.cfg.Name); err == nil && literal.Addr() != to.Addr() {
 		m.cfg.Logger.Warn("supvisors_list has the old address of this node. "+
 			"Correct it on all nodes before one of them restarts", "node", m.cfg.Name)
@@ -117,7 +118,7 @@ func (m *Membership) changeAddress(to netip.AddrPort) {
 		m.cfg.Logger.Error("cannot advertise the new address", "error", err)
 	}
 	m.signalMetaChanged()
-	m.loop.inbox.put(Moved{to.String()})
+	m.loop.inbox.put(AddressChanged{to.String()})
 }
 
 // locate returns the current address of a node, which may differ from the address that memberlist knows.

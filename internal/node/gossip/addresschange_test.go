@@ -53,7 +53,7 @@ func TestChoose(t *testing.T) {
 		{"a port mapping whose name is gone for a while", "192.0.2.7", false, ips("172.17.0.2"), nil, "172.17.0.2",
 			"192.0.2.7"},
 	} {
-		w := Whereabouts{Own: c.own, Named: c.named, Route: netip.MustParseAddr(c.route)}
+		w := HostAddresses{Interfaces: c.own, Resolved: c.named, Route: netip.MustParseAddr(c.route)}
 		if got := w.Choose(netip.MustParseAddr(c.now), c.had); got.String() != c.want {
 			t.Errorf("%s: %s, want %s", c.what, got, c.want)
 		}
@@ -76,10 +76,10 @@ func (h *mobile) dial(ctx context.Context, network, address string) (net.Conn, e
 	return h.c.net.dialer(from)(ctx, network, address)
 }
 
-func (h *mobile) look(context.Context, string, []Member) (Whereabouts, error) {
+func (h *mobile) look(context.Context, string, []Member) (HostAddresses, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return Whereabouts{Own: []netip.Addr{h.at.Addr()}, Route: h.at.Addr()}, nil
+	return HostAddresses{Interfaces: []netip.Addr{h.at.Addr()}, Route: h.at.Addr()}, nil
 }
 
 // move gives the host a new address. Traffic to or from the old address is lost.
@@ -113,7 +113,7 @@ func TestAddressChanges(t *testing.T) {
 					return
 				}
 				cfg.Dial = h.dial
-				cfg.Host = &Host{Look: h.look, Changes: func(context.Context) (<-chan struct{}, error) {
+				cfg.HostWatcher = &HostWatcher{Lookup: h.look, Changes: func(context.Context) (<-chan struct{}, error) {
 					if h.changes == nil {
 						return nil, errors.New("no signals here")
 					}

@@ -206,10 +206,10 @@ func (c *testCluster) build(i int, epoch string) *testNode {
 	logger := slog.New(slog.NewTextHandler(c.logs, nil)).With("node", i)
 	n := &testNode{name: testName(i), state: &testState{}, events: &recorder{began: time.Now()}}
 	n.log = NewLog(epoch, 0, n.state.snapshot)
-	n.split = listener.NewSplit(c.net.listen(testAddr(i)), listener.Silence, logger)
+	n.split = listener.NewSplit(c.net.listen(testAddr(i)), listener.FirstByteTimeout, logger)
 	cfg := Config{
 		Name: n.name, Advertise: testAddr(i), Meta: Meta{Version: "1", HTTPPort: 9001, Epoch: epoch},
-		Trust: NewTrust("secret", n.name), Log: n.log, Streams: n.split.Streams, Packets: n.split.Packets,
+		Keyring: NewKeyring("secret", n.name), Log: n.log, Streams: n.split.Streams, Packets: n.split.Packets,
 		Notify: n.events.notify, Logger: logger, Dial: c.net.dialer(testAddr(i).Addr()),
 		Resolve: func(context.Context, string) ([]netip.Addr, error) { return nil, &net.DNSError{IsNotFound: true} },
 	}
@@ -224,7 +224,7 @@ func (c *testCluster) build(i int, epoch string) *testNode {
 	mux := http.NewServeMux()
 	mux.HandleFunc(eventsPath, func(w http.ResponseWriter, r *http.Request) {
 		m := n.serves.Load()
-		m.cfg.Trust.Verified(m.Handler(), logger).ServeHTTP(w, r)
+		m.cfg.Keyring.RequireSignature(m.Handler(), logger).ServeHTTP(w, r)
 	})
 	n.server = listener.NewServer(mux, logger)
 	go n.server.Serve(n.split.HTTP)

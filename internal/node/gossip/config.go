@@ -30,9 +30,9 @@ type Config struct {
 	Advertise netip.AddrPort
 	// InitialAddr is the address under which memberlist knew this node before an in-place upgrade of the
 	// daemon. The zero value means Advertise.
-	Home netip.AddrPort
+	InitialAddr netip.AddrPort
 	// HostWatcher detects changes of the advertised address. If it is nil, the address never changes.
-	Host *Host
+	HostWatcher *HostWatcher
 	// Meta is the metadata that this node advertises initially. Meta.Epoch must equal Log.Epoch.
 	Meta Meta
 	// Peers lists the configured nodes and the addresses to join. It may include this node.
@@ -42,7 +42,7 @@ type Config struct {
 	// Multicast is the UDP group in which nodes discover each other, or nil. It requires Discovery.
 	Multicast *Multicast
 	// Keyring holds the cluster secrets.
-	Trust *Trust
+	Keyring *Keyring
 	// Log holds the entries that this node publishes to its peers.
 	Log *Log
 
@@ -85,7 +85,7 @@ type Secure struct {
 	Streams, Packets string
 	// BeforeJoin is called before each attempt to join a missing peer, so that the two nodes can exchange the
 	// current gossip secret. If it returns an error, the attempt fails.
-	Meet func(ctx context.Context, addr string) error
+	BeforeJoin func(ctx context.Context, addr string) error
 }
 
 // Timings holds the timing parameters of memberlist and of the rejoin loop. See memberlist.Config for their
@@ -111,7 +111,7 @@ type Timings struct {
 // The log streams detect a killed node immediately, so a healthy cluster needs little more than one probe per
 // second. Periodic gossip only repeats messages that Membership.pingRandomPeers has already sent. It has the
 // same interval as the probes, so that a node wakes up once for both.
-func Calm() Timings {
+func DefaultTimings() Timings {
 	const period = 800 * time.Millisecond
 	return Timings{
 		Probe: period, ProbeTimeout: 300 * time.Millisecond,
@@ -126,7 +126,7 @@ const (
 	defaultTicks = 2
 	// NodesPerScaleStep is the number of nodes for which a cluster lengthens its timeouts and reduces its
 	// message rate by one step.
-	Crowd = 20
+	NodesPerScaleStep = 20
 )
 
 // validateAndSetDefaults checks the configuration and fills in the defaults.
@@ -136,7 +136,7 @@ func (c *Config) validateAndSetDefaults() error {
 		return errors.New("the node has no name")
 	case !c.Advertise.IsValid() || c.Advertise.Addr().IsUnspecified() || c.Advertise.Port() == 0:
 		return fmt.Errorf("advertise %s: not an address that others can reach", c.Advertise)
-	case c.Trust == nil || c.Log == nil || c.Streams == nil || c.Packets == nil || c.Notify == nil || c.Logger == nil:
+	case c.Keyring == nil || c.Log == nil || c.Streams == nil || c.Packets == nil || c.Notify == nil || c.Logger == nil:
 		return errors.New("the configuration is incomplete")
 	case c.Meta.Epoch != c.Log.Epoch:
 		return fmt.Errorf("epoch %q differs from the epoch of the log, %q", c.Meta.Epoch, c.Log.Epoch)
@@ -144,11 +144,11 @@ func (c *Config) validateAndSetDefaults() error {
 	if err := c.Meta.check(); err != nil {
 		return err
 	}
-	if !c.Home.IsValid() {
-		c.Home = c.Advertise
+	if !c.InitialAddr.IsValid() {
+		c.InitialAddr = c.Advertise
 	}
 	if c.Timings == (Timings{}) {
-		c.Timings = Calm()
+		c.Timings = DefaultTimings()
 	}
 	c.known = newKnownNodes(c.Name, c.Peers)
 	c.setNetworkDefaults()
@@ -184,9 +184,9 @@ func (c *Config) suspicionWindow(nodes int) time.Duration {
 // scaleFactor returns 1 for a small cluster, plus 1 for every NodesPerScaleStep nodes.
 func (c *Config) scaleFactor() int {
 	if c.known == nil {
-		return 1 + len(c.Peers)/Crowd
+		return 1 + len(c.Peers)/NodesPerScaleStep
 	}
-	return 1 + c.known.count()/Crowd
+	return 1 + c.known.count()/NodesPerScaleStep
 }
 
 // scaleTimeout scales a timeout that suits a small cluster to the current cluster size. In a large cluster,

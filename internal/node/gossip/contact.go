@@ -13,7 +13,7 @@ import (
 // this node probes the peer directly, and removes it only if it does not respond.
 type Contact struct {
 	// IsJoined is true from the peer's Joined event until its Left event.
-	There bool
+	IsJoined bool
 	// isDeclaredDead is true while memberlist considers the peer dead.
 	isDeclaredDead bool
 	// isProbing is true while a direct probe of the peer is in progress.
@@ -21,46 +21,46 @@ type Contact struct {
 }
 
 // ContactAction is the action that the caller of a [Contact] method must take for the peer.
-type Verdict int
+type ContactAction int
 
 // These are the values of ContactAction.
 const (
-	Keep Verdict = iota // KeepPeer requires no action.
-	Ask                 // ProbePeer means: ping the peer directly, then call ProbeFinished.
-	Lose                // RemovePeer means: report the peer as Left and delete its state.
+	KeepPeer   ContactAction = iota // KeepPeer requires no action.
+	ProbePeer                       // ProbePeer means: ping the peer directly, then call ProbeFinished.
+	RemovePeer                      // RemovePeer means: report the peer as Left and delete its state.
 )
 
 // DeclaredAlive records that memberlist considers the peer alive again, because the peer has refuted its death.
 // It reports whether the peer stayed joined the whole time.
-func (c *Contact) Revived() bool {
+func (c *Contact) DeclaredAlive() bool {
 	c.isDeclaredDead = false
-	return c.There
+	return c.IsJoined
 }
 
 // DeclaredDead records that memberlist has declared the peer dead, and returns the action to take.
-func (c *Contact) Died() Verdict {
+func (c *Contact) DeclaredDead() ContactAction {
 	c.isDeclaredDead = true
 	switch {
-	case !c.There:
-		return Lose
+	case !c.IsJoined:
+		return RemovePeer
 	case c.isProbing:
-		return Keep
+		return KeepPeer
 	}
 	c.isProbing = true
-	return Ask
+	return ProbePeer
 }
 
 // ProbeFinished records the result of a direct probe. A responsive peer is probed repeatedly until memberlist
 // declares it alive and thus monitors it again.
-func (c *Contact) Answered(isResponsive bool) Verdict {
+func (c *Contact) ProbeFinished(isResponsive bool) ContactAction {
 	c.isProbing = c.isDeclaredDead && isResponsive
 	switch {
 	case c.isProbing:
-		return Ask
+		return ProbePeer
 	case c.isDeclaredDead:
-		return Lose
+		return RemovePeer
 	}
-	return Keep
+	return KeepPeer
 }
 
 // probePeer waits for pause, probes a peer that memberlist has declared dead, and sends the result to the event

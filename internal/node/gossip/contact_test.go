@@ -43,7 +43,7 @@ func TestPeerThatOnlyItsStreamProvesAlive(t *testing.T) {
 		}
 		for range 100 {
 			c.nodes[3].publish(t)
-			settle(Calm().Probe / 2)
+			settle(DefaultTimings().Probe / 2)
 		}
 		if lost() {
 			t.Error("it is lost while it publishes")
@@ -58,21 +58,21 @@ func TestContact(t *testing.T) {
 	for _, c := range []struct {
 		what   string
 		before Contact
-		event  func(c *Contact) Verdict
-		want   Verdict
+		event  func(c *Contact) ContactAction
+		want   ContactAction
 		after  Contact
 	}{
-		{"a peer that is there is called dead", Contact{There: true}, (*Contact).Died, Ask,
-			Contact{There: true, isDeclaredDead: true, isProbing: true}},
-		{"again, before it has answered", Contact{There: true, isProbing: true}, (*Contact).Died, Keep,
-			Contact{There: true, isDeclaredDead: true, isProbing: true}},
-		{"a peer that took leave is called dead", Contact{}, (*Contact).Died, Lose, Contact{isDeclaredDead: true}},
-		{"it answers", Contact{There: true, isDeclaredDead: true, isProbing: true}, answer(true), Ask,
-			Contact{There: true, isDeclaredDead: true, isProbing: true}},
-		{"it does not", Contact{There: true, isDeclaredDead: true, isProbing: true}, answer(false), Lose,
-			Contact{There: true, isDeclaredDead: true}},
-		{"it does not, but has contradicted", Contact{There: true, isProbing: true}, answer(false), Keep,
-			Contact{There: true}},
+		{"a peer that is there is called dead", Contact{IsJoined: true}, (*Contact).DeclaredDead, ProbePeer,
+			Contact{IsJoined: true, isDeclaredDead: true, isProbing: true}},
+		{"again, before it has answered", Contact{IsJoined: true, isProbing: true}, (*Contact).DeclaredDead, KeepPeer,
+			Contact{IsJoined: true, isDeclaredDead: true, isProbing: true}},
+		{"a peer that took leave is called dead", Contact{}, (*Contact).DeclaredDead, RemovePeer, Contact{isDeclaredDead: true}},
+		{"it answers", Contact{IsJoined: true, isDeclaredDead: true, isProbing: true}, answer(true), ProbePeer,
+			Contact{IsJoined: true, isDeclaredDead: true, isProbing: true}},
+		{"it does not", Contact{IsJoined: true, isDeclaredDead: true, isProbing: true}, answer(false), RemovePeer,
+			Contact{IsJoined: true, isDeclaredDead: true}},
+		{"it does not, but has contradicted", Contact{IsJoined: true, isProbing: true}, answer(false), KeepPeer,
+			Contact{IsJoined: true}},
 	} {
 		after := c.before
 		if got := c.event(&after); got != c.want || after != c.after {
@@ -81,6 +81,6 @@ func TestContact(t *testing.T) {
 	}
 }
 
-func answer(answers bool) func(c *Contact) Verdict {
-	return func(c *Contact) Verdict { return c.Answered(answers) }
+func answer(answers bool) func(c *Contact) ContactAction {
+	return func(c *Contact) ContactAction { return c.ProbeFinished(answers) }
 }

@@ -24,7 +24,7 @@ type Updated struct {
 // Left reports that a peer has left the cluster, whether deliberately or by failure.
 type Left struct {
 	Name   string
-	Reason Reason
+	Reason LeaveReason
 }
 
 // StreamUp reports that this node is following the log of a peer. Epoch identifies the current run of the
@@ -40,9 +40,9 @@ type StreamDown struct {
 // StreamFailed reports why the log stream of a peer cannot be opened. Err is [ErrNotConfigured] if the peer
 // does not know this node. FollowsUs is true if the peer nevertheless follows this node's log.
 type StreamFailed struct {
-	Name  string
-	Err   error
-	Reads bool
+	Name      string
+	Err       error
+	FollowsUs bool
 }
 
 // NameTaken reports that another host uses this node's name. Only the node that started later receives it, and
@@ -51,7 +51,7 @@ type StreamFailed struct {
 type NameTaken struct{ Here, There string }
 
 // AddressChanged reports that this node has a new "ip:port". Connections from the old address no longer work.
-type Moved struct{ Addr string }
+type AddressChanged struct{ Addr string }
 
 // NameFree reports that the name conflict announced by NameTaken has ended.
 type NameFree struct{}
@@ -78,30 +78,30 @@ func (StreamDown) event()     {}
 func (StreamFailed) event()   {}
 func (NameTaken) event()      {}
 func (NameFree) event()       {}
-func (Moved) event()          {}
+func (AddressChanged) event() {}
 func (StreamSnapshot) event() {}
 func (StreamEntry) event()    {}
 
 // LeaveReason is the reason why a peer has left the cluster.
-type Reason int
+type LeaveReason int
 
 // These are the values of Left.Reason.
 const (
-	Lost      Reason = iota // The peer does not respond.
-	Refused                 // The peer's port is closed, so its daemon is dead.
-	Leaving                 // The peer has announced its shutdown.
-	Restarted               // A new run of the peer's daemon has replaced the known run.
+	Unresponsive LeaveReason = iota // The peer does not respond.
+	Refused                         // The peer's port is closed, so its daemon is dead.
+	Leaving                         // The peer has announced its shutdown.
+	Restarted                       // A new run of the peer's daemon has replaced the known run.
 )
 
 var reasonTexts = [...]string{
-	Lost:      "it does not answer",
-	Refused:   "nothing listens on its port",
-	Leaving:   "it is shutting down",
-	Restarted: "it was restarted",
+	Unresponsive: "it does not answer",
+	Refused:      "nothing listens on its port",
+	Leaving:      "it is shutting down",
+	Restarted:    "it was restarted",
 }
 
 // String returns the reason as a clause about the peer, such as "it was restarted".
-func (r Reason) String() string {
+func (r LeaveReason) String() string {
 	if r < 0 || int(r) >= len(reasonTexts) {
 		return fmt.Sprintf("reason %d", int(r))
 	}

@@ -50,7 +50,7 @@ type (
 	streamDown struct{ err error }
 	// peerLeft reports that the peer has said goodbye, that its port is closed, or that its heartbeats have
 	// stopped.
-	peerLeft struct{ reason Reason }
+	peerLeft struct{ reason LeaveReason }
 )
 
 // followerReport is a message from a follower to the event loop.
@@ -64,7 +64,7 @@ type followerReport struct {
 type follower struct {
 	name, addr string
 	localEpoch string
-	keyring    *Trust
+	keyring    *Keyring
 	dial       func(ctx context.Context, network, addr string) (net.Conn, error)
 	// newClient returns an HTTP client whose timeouts fit the current cluster size.
 	newClient func() *http.Client
@@ -86,7 +86,7 @@ func newFollower(cfg *Config, name, addr, epoch string, next uint64, out chan<- 
 		name:       name,
 		addr:       addr,
 		localEpoch: cfg.Meta.Epoch,
-		keyring:    cfg.Trust,
+		keyring:    cfg.Keyring,
 		dial:       cfg.Dial,
 		scheme:     cfg.scheme(),
 		out:        out,
@@ -138,7 +138,7 @@ func (f *follower) run(ctx context.Context) {
 		} else if errors.Is(err, errNodeTimeout) {
 			f.epoch = ""
 			hasLeft = true
-			f.report(ctx, peerLeft{reason: Lost})
+			f.report(ctx, peerLeft{reason: Unresponsive})
 		} else if !hasLeft && f.isPortClosed(ctx) {
 			f.epoch = ""
 			hasLeft = true
@@ -266,7 +266,7 @@ func (f *follower) open(ctx context.Context) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err = f.keyring.Confirm(resp); err == nil && resp.StatusCode == http.StatusOK {
+	if err = f.keyring.VerifyResponse(resp); err == nil && resp.StatusCode == http.StatusOK {
 		return resp, nil
 	}
 	defer resp.Body.Close()
@@ -274,7 +274,7 @@ func (f *follower) open(ctx context.Context) (*http.Response, error) {
 	case err == nil && resp.StatusCode == http.StatusGone:
 		err = errBye
 	case err == nil && resp.StatusCode == http.StatusForbidden:
-		err = ErrStranger
+		err = ErrNotConfigured
 	case resp.StatusCode != http.StatusOK:
 		text, _ := io.ReadAll(io.LimitReader(resp.Body, 200))
 		err = fmt.Errorf("answer %q: %.200q", resp.Status, text)

@@ -190,7 +190,7 @@ func TestPausedNodeDoesNotBlameItsPeer(t *testing.T) {
 
 // followWithTimeout follows node 1 for a while, and returns what the follower has reported.
 func followWithTimeout(s *streamTest, duration time.Duration) (reports []any) {
-	cfg := Config{Trust: NewTrust("secret", testName(2)), Dial: s.net.dialer(testAddr(2).Addr())}
+	cfg := Config{Keyring: NewKeyring("secret", testName(2)), Dial: s.net.dialer(testAddr(2).Addr())}
 	f := newFollower(&cfg, testName(1), testName(1), "", 0, s.reports)
 	f.monitor = newHeartbeatMonitor(testTimeout, func() {})
 	ctx, cancel := context.WithTimeout(s.t.Context(), duration)
@@ -216,10 +216,10 @@ func TestEarlierReleaseIsNotTimed(t *testing.T) {
 		current.ServeHTTP(w, r)
 	}
 	handler := func(w http.ResponseWriter, r *http.Request) {
-		NewTrust("secret", testName(1)).Verified(http.HandlerFunc(earlier), discard()).ServeHTTP(w, r)
+		NewKeyring("secret", testName(1)).RequireSignature(http.HandlerFunc(earlier), discard()).ServeHTTP(w, r)
 	}
 	streamBubble(t, handler, func(t *testing.T, s *streamTest) {
-		current = newLogServer(s.node.log, NewTrust("secret", testName(1)), func(string) bool { return true },
+		current = newLogServer(s.node.log, NewKeyring("secret", testName(1)), func(string) bool { return true },
 			discard())
 		reports := followWithTimeout(s, time.Minute)
 		if len(reports) != 3 || reports[1] != (streamWithoutHeartbeats{}) {

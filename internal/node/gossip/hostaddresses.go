@@ -11,11 +11,11 @@ import (
 )
 
 // HostAddresses holds the IP addresses that a host knows for itself.
-type Whereabouts struct {
+type HostAddresses struct {
 	// Interfaces lists the addresses of the host's network interfaces.
-	Own []netip.Addr
+	Interfaces []netip.Addr
 	// Resolved lists the addresses that the host's name resolves to. DNS may lag behind the interfaces.
-	Named []netip.Addr
+	Resolved []netip.Addr
 	// Route is the source address of the packets that the host sends to its peers.
 	Route netip.Addr
 }
@@ -25,16 +25,16 @@ type Whereabouts struct {
 // If hadAddress is true, the current address belonged to an interface. When it disappears, another interface
 // address replaces it, preferably one that the host's name resolves to. If hadAddress is false, as behind a
 // port mapping, only the resolved addresses count. If no address is usable, Choose returns now.
-func (w Whereabouts) Choose(now netip.Addr, hadAddress bool) netip.Addr {
-	all := w.Own
+func (w HostAddresses) Choose(now netip.Addr, hadAddress bool) netip.Addr {
+	all := w.Interfaces
 	if !hadAddress {
-		all = w.Named
+		all = w.Resolved
 	}
 	usable := func(list []netip.Addr, ip netip.Addr) bool { return slices.Contains(list, ip) && !ip.IsLoopback() }
 	if usable(all, now) {
 		return now
 	}
-	named := slices.DeleteFunc(slices.Clone(w.Named), func(ip netip.Addr) bool { return !usable(all, ip) })
+	named := slices.DeleteFunc(slices.Clone(w.Resolved), func(ip netip.Addr) bool { return !usable(all, ip) })
 	for _, list := range [][]netip.Addr{named, all} {
 		for _, ip := range []netip.Addr{w.Route, bestAddr(list)} {
 			if usable(list, ip) {
@@ -47,12 +47,12 @@ func (w Whereabouts) Choose(now netip.Addr, hadAddress bool) netip.Addr {
 
 // NewHostWatcher returns the watcher for the node called name ("host:port") that listens on bound. It returns
 // nil if the node uses a loopback address, which cannot change.
-func ThisHost(name string, bound net.Addr) *Host {
+func NewHostWatcher(name string, bound net.Addr) *HostWatcher {
 	host, _, _ := net.SplitHostPort(name)
-	h := &Host{Changes: watchAddressChanges, Look: lookupHostAddresses}
+	h := &HostWatcher{Changes: watchAddressChanges, Lookup: lookupHostAddresses}
 	if tcp, ok := bound.(*net.TCPAddr); ok && len(tcp.IP) > 0 && !tcp.IP.IsUnspecified() {
 		host = tcp.IP.String()
-		h.Bound = true
+		h.IsBound = true
 	}
 	if ip := net.ParseIP(host); host == "localhost" || ip.IsLoopback() {
 		return nil
@@ -60,13 +60,13 @@ func ThisHost(name string, bound net.Addr) *Host {
 	return h
 }
 
-func lookupHostAddresses(ctx context.Context, name string, peers []Member) (w Whereabouts, err error) {
+func lookupHostAddresses(ctx context.Context, name string, peers []Member) (w HostAddresses, err error) {
 	ifs, err := net.InterfaceAddrs()
 	if err != nil {
 		return w, err
 	}
 	for _, ip := range prefixAddrs(ifs) {
-		w.Own = append(w.Own, ip.Unmap())
+		w.Interfaces = append(w.Interfaces, ip.Unmap())
 	}
 	if host, _, err := net.SplitHostPort(name); err == nil {
 		ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
@@ -74,7 +74,7 @@ func lookupHostAddresses(ctx context.Context, name string, peers []Member) (w Wh
 		// The error is ignored because a name may temporarily fail to resolve.
 		found, _ := lookup(ctx, host)
 		for _, ip := range found {
-			w.Named = append(w.Named, ip.Unmap())
+			w.Resolved = append(w.Resolved, ip.Unmap())
 		}
 	}
 	for _, p := range peers {

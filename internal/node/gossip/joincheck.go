@@ -17,8 +17,8 @@ const joinCheckParam = "knock"
 
 // These errors explain why a node cannot join a cluster.
 var (
-	ErrAlone    = errors.New("no other node of the cluster answers")
-	ErrStranger = errors.New("the node is not configured there")
+	ErrNoPeers       = errors.New("no other node of the cluster answers")
+	ErrNotConfigured = errors.New("the node is not configured there")
 )
 
 // CheckJoin asks all configured peers concurrently whether this node may join. It needs no Membership, and
@@ -34,7 +34,7 @@ func CheckJoin(ctx context.Context, cfg Config) error {
 	for _, p := range cfg.Peers {
 		go func() { results <- cfg.checkJoin(ctx, p) }()
 	}
-	reason := ErrAlone
+	reason := ErrNoPeers
 	for range cfg.Peers {
 		select {
 		case err := <-results:
@@ -43,7 +43,7 @@ func CheckJoin(ctx context.Context, cfg Config) error {
 			}
 			cfg.Logger.Debug("join check failed", "error", err)
 			// A wrong secret takes precedence over other errors, because the user should fix it first.
-			for _, known := range []error{ErrStranger, ErrSignature} {
+			for _, known := range []error{ErrNotConfigured, ErrSignature} {
 				if errors.Is(err, known) && !errors.Is(reason, ErrSignature) {
 					reason = err
 				}
@@ -56,7 +56,7 @@ func CheckJoin(ctx context.Context, cfg Config) error {
 }
 
 // CheckPeer is like [CheckJoin], but asks only the peer p. A nil result shows that p belongs to this cluster.
-func Reach(ctx context.Context, cfg Config, p Peer) error {
+func CheckPeer(ctx context.Context, cfg Config, p Peer) error {
 	cfg.setNetworkDefaults()
 	return cfg.checkJoin(ctx, p)
 }
@@ -64,7 +64,7 @@ func Reach(ctx context.Context, cfg Config, p Peer) error {
 // checkJoin tries each address of a peer until one of them accepts this node.
 func (c *Config) checkJoin(ctx context.Context, p Peer) error {
 	if p.Name == c.Name {
-		return ErrAlone
+		return ErrNoPeers
 	}
 	targets, err := c.resolve(ctx, p.Addr)
 	if err != nil {
@@ -86,7 +86,7 @@ func (c *Config) checkJoin(ctx context.Context, p Peer) error {
 		errs = append(errs, fmt.Errorf("node %s at %s: %w", name, addr, err))
 	}
 	if len(errs) == 0 {
-		return ErrAlone
+		return ErrNoPeers
 	}
 	return errors.Join(errs...)
 }
@@ -100,18 +100,18 @@ func (c *Config) sendJoinCheck(ctx context.Context, name string, addr netip.Addr
 	if err != nil {
 		return err
 	}
-	c.Trust.Sign(req, name, nil)
+	c.Keyring.Sign(req, name, nil)
 	resp, err := c.newClient(addr.String()).Do(req)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
-	isVerified := c.Trust.Confirm(resp) == nil
+	isVerified := c.Keyring.VerifyResponse(resp) == nil
 	switch {
 	case isVerified && resp.StatusCode/100 == 2:
 		return nil
 	case isVerified && resp.StatusCode == http.StatusForbidden:
-		return ErrStranger
+		return ErrNotConfigured
 	case resp.StatusCode == http.StatusUnauthorized:
 		return parseAuthError(resp)
 	}
@@ -126,7 +126,7 @@ func parseAuthError(resp *http.Response) error {
 		return err
 	}
 	switch text := strings.TrimSpace(string(b)); text {
-	case ErrTo.Error(), ErrClock.Error():
+	case ErrWrongRecipient.Error(), ErrClock.Error():
 		// A peer returns these errors only after it has verified the signature.
 		return nil
 	case ErrSignature.Error():

@@ -28,7 +28,7 @@ var ErrNoLink = errors.New("the node does not accept a link")
 // authentication tag. The key of the tag is unique to the request, so frames cannot be modified, dropped or
 // replayed unnoticed. A Link is not safe for concurrent use.
 type Link struct {
-	keyring *Trust
+	keyring *Keyring
 	secret  keys
 	mac     hash.Hash
 	// frameCount is the number of frames so far. It is part of each tag.
@@ -41,7 +41,7 @@ type Link struct {
 
 // newLink derives the key of a link from the sender's nonce and the receiver's timestamp. The signature of the
 // response covers both.
-func (t *Trust) newLink(request, response http.Header, conn io.Closer) (*Link, error) {
+func (t *Keyring) newLink(request, response http.Header, conn io.Closer) (*Link, error) {
 	to := request.Get(headerTo)
 	nonce := request.Get(headerNonce)
 	stamp := response.Get(headerTime)
@@ -60,7 +60,7 @@ func (t *Trust) newLink(request, response http.Header, conn io.Closer) (*Link, e
 
 // OpenLink returns the sending end of a link, given the response to a signed upgrade request. The link closes
 // itself when the peer closes the connection.
-func (t *Trust) OpenLink(resp *http.Response) (*Link, error) {
+func (t *Keyring) OpenLink(resp *http.Response) (*Link, error) {
 	conn, upgraded := resp.Body.(io.ReadWriteCloser)
 	if !upgraded {
 		resp.Body.Close()
@@ -80,7 +80,7 @@ func (t *Trust) OpenLink(resp *http.Response) (*Link, error) {
 }
 
 // AcceptLink returns the receiving end of a link for a request that has passed [Keyring.RequireSignature].
-func (t *Trust) AcceptLink(w http.ResponseWriter, r *http.Request) (*Link, error) {
+func (t *Keyring) AcceptLink(w http.ResponseWriter, r *http.Request) (*Link, error) {
 	if r.Header.Get("Upgrade") != LinkProtocol {
 		http.Error(w, "ask for an upgrade to "+LinkProtocol, http.StatusUpgradeRequired)
 		return nil, ErrNoLink

@@ -12,10 +12,10 @@ import (
 )
 
 // linked returns both ends of a link from a to b, and the keyring of b.
-func linked(t *testing.T) (out, in *Link, b *Trust) {
-	a, b := NewTrust("secret", "a:1"), NewTrust("secret", "b:1")
+func linked(t *testing.T) (out, in *Link, b *Keyring) {
+	a, b := NewKeyring("secret", "a:1"), NewKeyring("secret", "b:1")
 	accepted := make(chan *Link, 1)
-	server := httptest.NewServer(b.Verified(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewServer(b.RequireSignature(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		link, _ := b.AcceptLink(w, r)
 		accepted <- link
 	}), slog.New(slog.DiscardHandler)))
@@ -67,13 +67,13 @@ func TestLinkSendsDifferences(t *testing.T) {
 }
 
 func TestLinkRefuses(t *testing.T) {
-	for name, spoil := range map[string]func(frames [][]byte, b *Trust) []byte{
-		"a frame that was changed": func(f [][]byte, _ *Trust) []byte {
+	for name, spoil := range map[string]func(frames [][]byte, b *Keyring) []byte{
+		"a frame that was changed": func(f [][]byte, _ *Keyring) []byte {
 			return bytes.Replace(f[1], []byte("two"), []byte("owt"), 1)
 		},
-		"a frame that is repeated": func(f [][]byte, _ *Trust) []byte { return f[0] },
-		"a frame after a gap":      func(f [][]byte, _ *Trust) []byte { return f[2] },
-		"a secret that has ended": func(f [][]byte, b *Trust) []byte {
+		"a frame that is repeated": func(f [][]byte, _ *Keyring) []byte { return f[0] },
+		"a frame after a gap":      func(f [][]byte, _ *Keyring) []byte { return f[2] },
+		"a secret that has ended": func(f [][]byte, b *Keyring) []byte {
 			b.SetSecret("another")
 			return f[1]
 		},

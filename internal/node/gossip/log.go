@@ -85,7 +85,7 @@ func (l *Log) Head() uint64 {
 
 // CloseWithGoodbye ends the streams of all readers. After the remaining entries, each reader receives a line
 // that announces the shutdown of this node.
-func (l *Log) Bye() { l.end(true) }
+func (l *Log) CloseWithGoodbye() { l.end(true) }
 
 // Close ends the streams of all readers without announcing a shutdown.
 func (l *Log) Close() { l.end(false) }

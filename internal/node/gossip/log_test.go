@@ -103,8 +103,8 @@ func TestLogWakesReaders(t *testing.T) {
 		closed, bye bool
 	}{
 		{func(l *Log) { appendN(t, l, 1, 2) }, 2, false, false},
-		{func(l *Log) { l.Close(); l.Bye() }, 0, true, false},
-		{func(l *Log) { l.Bye(); l.Close() }, 0, true, true},
+		{func(l *Log) { l.Close(); l.CloseWithGoodbye() }, 0, true, false},
+		{func(l *Log) { l.CloseWithGoodbye(); l.Close() }, 0, true, true},
 	} {
 		l := NewLog("A", 0, nil)
 		p, q := l.read(1), l.read(1)

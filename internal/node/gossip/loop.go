@@ -128,7 +128,7 @@ func (l *loop) handle(message any) {
 	defer l.publishMembers()
 	switch w := message.(type) {
 	case memberJoined:
-		if old := l.peers[w.name]; old != nil && old.Revived() {
+		if old := l.peers[w.name]; old != nil && old.DeclaredAlive() {
 			l.updatePeer(old, w.member)
 			return
 		} else if old != nil {
@@ -145,17 +145,17 @@ func (l *loop) handle(message any) {
 		}
 	case memberDeclaredDead:
 		if p := l.peers[w.name]; p != nil {
-			l.applyAction(p, p.Died(), 0)
+			l.applyAction(p, p.DeclaredDead(), 0)
 		}
 	case probeResult:
 		if p := w.peer; l.peers[p.name] == p {
-			l.applyAction(p, p.Answered(w.isResponsive), l.cfg.scaleTimeout(l.cfg.Timings.Probe))
+			l.applyAction(p, p.ProbeFinished(w.isResponsive), l.cfg.scaleTimeout(l.cfg.Timings.Probe))
 		}
 	case witnessConfirmed:
 		if p := l.peers[w.name]; p != nil && p.follower != nil && p.follower.monitor != nil {
 			p.follower.monitor.recordSignOfLife()
 		}
-	case Moved:
+	case AddressChanged:
 		// Connections from this node's old address no longer work, so all of them are reopened.
 		for _, p := range l.peers {
 			l.closeConnection(p.addr)
@@ -176,11 +176,11 @@ func (l *loop) handle(message any) {
 }
 
 // applyAction performs the action for a peer that memberlist has declared dead. A probe starts after pause.
-func (l *loop) applyAction(p *peer, v Verdict, pause time.Duration) {
+func (l *loop) applyAction(p *peer, v ContactAction, pause time.Duration) {
 	switch v {
-	case Ask:
+	case ProbePeer:
 		go l.probePeer(p, p.member, pause)
-	case Lose:
+	case RemovePeer:
 		l.removePeer(p)
 	}
 }
@@ -188,7 +188,7 @@ func (l *loop) applyAction(p *peer, v Verdict, pause time.Duration) {
 // removePeer stops following a peer, reports it as Left if it is still joined, and deletes its state.
 func (l *loop) removePeer(p *peer) {
 	l.unfollow(p, errNotMember)
-	l.reportLeft(p, Lost)
+	l.reportLeft(p, Unresponsive)
 	delete(l.peers, p.name)
 	l.closeConnection(p.addr)
 }
@@ -204,7 +204,7 @@ func (l *loop) updatePeer(p *peer, latest member) {
 	p.meta.Epoch = before.meta.Epoch
 	p.gossipedEpoch = latest.meta.Epoch
 	l.remember(p.name, p.addr)
-	if p.There && !isSameExceptSeq(p.member, before) {
+	if p.IsJoined && !isSameExceptSeq(p.member, before) {
 		l.notify(Updated{Name: p.name, Addr: p.addr, Meta: p.meta})
 	}
 	// Gossip updates are at least a second apart, so a stream that is behind and has not advanced since the
@@ -217,7 +217,7 @@ func (l *loop) updatePeer(p *peer, latest member) {
 	if latest.addr != before.addr {
 		l.closeConnection(before.addr)
 	}
-	if isStuck || !p.There || latest.meta.Epoch != before.meta.Epoch || latest.addr != before.addr {
+	if isStuck || !p.IsJoined || latest.meta.Epoch != before.meta.Epoch || latest.addr != before.addr {
 		l.follow(p)
 	}
 }
@@ -247,7 +247,7 @@ func (l *loop) handleFollowerReport(p *peer, message any) {
 			l.reportLeft(p, Restarted)
 		}
 		p.meta.Epoch = w.epoch
-		if !p.There {
+		if !p.IsJoined {
 			l.reportJoined(p)
 		}
 		p.isStreamUp = true
@@ -272,17 +272,17 @@ func (l *loop) handleFollowerReport(p *peer, message any) {
 // reportJoined sends the Joined event for a peer. A snapshot follows, because no follower has a position in the
 // peer's log yet.
 func (l *loop) reportJoined(p *peer) {
-	p.There = true
+	p.IsJoined = true
 	l.log.Info("node joined", "node", p.name, "address", p.addr, "epoch", p.meta.Epoch)
 	l.notify(Joined{Name: p.name, Addr: p.addr, Meta: p.meta})
 }
 
 // reportLeft resets the position in a peer's log, and sends the Left event if the peer is still joined.
-func (l *loop) reportLeft(p *peer, reason Reason) {
+func (l *loop) reportLeft(p *peer, reason LeaveReason) {
 	p.epoch = ""
 	p.seq = 0
-	if p.There {
-		p.There = false
+	if p.IsJoined {
+		p.IsJoined = false
 		l.log.Info("node left", "node", p.name, "reason", reason.String())
 		l.notify(Left{Name: p.name, Reason: reason})
 	}
@@ -299,7 +299,7 @@ func (l *loop) handleStreamDown(p *peer, err error) {
 		l.notify(StreamDown{Name: p.name, Err: err})
 		return
 	}
-	if p.There && p.gossipedEpoch != "" && isLaterEpoch(p.gossipedEpoch, p.meta.Epoch) {
+	if p.IsJoined && p.gossipedEpoch != "" && isLaterEpoch(p.gossipedEpoch, p.meta.Epoch) {
 		l.reportLeft(p, Restarted)
 		p.meta.Epoch = p.gossipedEpoch
 		p.lastStreamError = ""
@@ -315,8 +315,8 @@ func (l *loop) handleStreamDown(p *peer, err error) {
 	}
 	p.lastStreamError = text
 	p.followsUs = followsUs
-	if p.There {
-		l.notify(StreamFailed{Name: p.name, Err: err, Reads: followsUs})
+	if p.IsJoined {
+		l.notify(StreamFailed{Name: p.name, Err: err, FollowsUs: followsUs})
 	}
 }
 
@@ -348,7 +348,13 @@ func (l *loop) unfollow(p *peer, reason error) {
 func (l *loop) publishMembers() {
 	list := make([]Member, 0, len(l.peers))
 	for _, p := range l.peers {
-		list = append(list, Member{Name: p.name, Addr: p.addr, Meta: p.meta, Joined: p.There, StreamUp: p.isStreamUp})
+		list = append(list, Member{
+			Name:     p.name,
+			Addr:     p.addr,
+			Meta:     p.meta,
+			Joined:   p.IsJoined,
+			StreamUp: p.isStreamUp,
+		})
 	}
 	sort.Slice(list, func(i, j int) bool { return list[i].Name < list[j].Name })
 	l.view.Store(&list)

@@ -92,7 +92,7 @@ func New(cfg Config) (*Membership, error) {
 		return nil, fmt.Errorf("configure gossip: %w", err)
 	}
 	m.ctx, m.stop = context.WithCancel(context.Background())
-	m.logServer = newLogServer(cfg.Log, cfg.Trust, m.isAllowed, cfg.Logger)
+	m.logServer = newLogServer(cfg.Log, cfg.Keyring, m.isAllowed, cfg.Logger)
 	m.rejoiner = newRejoiner(&m.cfg, m.isAllowed, m.liveNodes, m.join)
 	m.loop = newLoop(m.ctx, &m.cfg, m.rejoiner.remember)
 	return m, nil
@@ -117,7 +117,7 @@ func (m *Membership) Start() error {
 	m.loop.probePeer = m.probePeer
 	m.loop.askWitnesses = m.askWitnesses
 	settings := m.memberlistConfig()
-	settings.Keyring, err = m.cfg.Trust.newRing()
+	settings.Keyring, err = m.cfg.Keyring.newRing()
 	var list *memberlist.Memberlist
 	if err == nil {
 		list, err = memberlist.Create(settings)
@@ -132,14 +132,14 @@ func (m *Membership) Start() error {
 	m.wg.Go(m.loop.run)
 	m.wg.Go(m.runMetaUpdates)
 	m.wg.Go(m.runBroadcasts)
-	if m.cfg.Host != nil {
+	if m.cfg.HostWatcher != nil {
 		m.wg.Go(m.watchAddress)
 	}
 	m.wg.Go(func() { m.rejoiner.run(rctx) })
 	if m.cfg.Multicast != nil {
 		a := announcer{
 			cfg:            &m.cfg,
-			currentAddr:    m.Place,
+			currentAddr:    m.CurrentAddr,
 			log:            m.cfg.Logger,
 			onAnnouncement: m.rejoiner.handleAnnouncement,
 		}
@@ -222,8 +222,8 @@ func (m *Membership) setMeta(newMeta *Meta) error {
 	}
 	meta := *newMeta
 	meta.Addr = ""
-	if m.Place() != m.cfg.Home {
-		meta.Addr = m.Place().String()
+	if m.CurrentAddr() != m.cfg.InitialAddr {
+		meta.Addr = m.CurrentAddr().String()
 	}
 	b, err := meta.encode()
 	if err == nil {
@@ -298,7 +298,7 @@ func (m *Membership) Health() Health {
 // immediately, and the others by gossip. Leave waits at most for timeout. The caller must call Shutdown
 // afterwards.
 func (m *Membership) Leave(timeout time.Duration) error {
-	m.cfg.Log.Bye()
+	m.cfg.Log.CloseWithGoodbye()
 	list := m.list.Load()
 	if list == nil {
 		return nil
@@ -391,7 +391,7 @@ func (m *Membership) Shutdown() error {
 // liveNodes returns the names and addresses of all members, including this node. It does not use memberlist's
 // own list, because memberlist modifies those nodes concurrently.
 func (m *Membership) liveNodes() (names map[string]bool, addrs map[netip.AddrPort]bool) {
-	names, addrs = map[string]bool{m.cfg.Name: true}, map[netip.AddrPort]bool{m.Place(): true}
+	names, addrs = map[string]bool{m.cfg.Name: true}, map[netip.AddrPort]bool{m.CurrentAddr(): true}
 	for _, member := range m.Members() {
 		names[member.Name] = true
 		if addr, err := netip.ParseAddrPort(member.Addr); err == nil {

@@ -288,7 +288,7 @@ func TestInactivityTicksStretchTheSuspicion(t *testing.T) {
 
 func TestLargeClustersAreMorePatient(t *testing.T) {
 	for peers, want := range map[int]int{0: 1, 19: 1, 20: 2, 100: 6} {
-		c := Config{Peers: make([]Peer, peers), Timings: Calm()}
+		c := Config{Peers: make([]Peer, peers), Timings: DefaultTimings()}
 		if got := c.suspicionMult(); got != want {
 			t.Errorf("%d peers: %d, want %d", peers, got, want)
 		}
@@ -302,7 +302,7 @@ func TestOtherSecretIsIgnored(t *testing.T) {
 	bubble(t, 3, func(t *testing.T, c *testCluster) {
 		c.edit = func(i int, cfg *Config) {
 			if i == 3 {
-				cfg.Trust = NewTrust("another secret", cfg.Name)
+				cfg.Keyring = NewKeyring("another secret", cfg.Name)
 			}
 		}
 		meet(c)
@@ -472,7 +472,7 @@ func TestSlowOwner(t *testing.T) {
 func TestRestartUnheard(t *testing.T) {
 	bubble(t, 2, func(t *testing.T, c *testCluster) {
 		// After its restart, node 2 requires a certificate, which node 1 does not have.
-		c.edit = func(_ int, cfg *Config) { cfg.Trust.RequireCert = cfg.Log.Epoch == "B" }
+		c.edit = func(_ int, cfg *Config) { cfg.Keyring.RequireCert = cfg.Log.Epoch == "B" }
 		meet(c)
 		c.kill(2)
 		c.forget()
@@ -533,7 +533,7 @@ func TestStartTwiceTheSameName(t *testing.T) {
 		c.edit = func(i int, cfg *Config) {
 			if i == 3 {
 				cfg.Name = testName(2)
-				cfg.Trust = NewTrust("secret", cfg.Name)
+				cfg.Keyring = NewKeyring("secret", cfg.Name)
 			}
 		}
 		stopPinging := func(i int, want ...string) {
@@ -584,7 +584,7 @@ func TestEndBeforeTheBeginning(t *testing.T) {
 func TestBadConfigurations(t *testing.T) {
 	good := func() Config {
 		log := NewLog("A", 0, nil)
-		return Config{Name: "a:1", Advertise: testAddr(1), Meta: Meta{Epoch: "A"}, Trust: NewTrust("", "a:1"), Log: log,
+		return Config{Name: "a:1", Advertise: testAddr(1), Meta: Meta{Epoch: "A"}, Keyring: NewKeyring("", "a:1"), Log: log,
 			Streams: &listener.Outlet{}, Packets: &listener.Outlet{}, Notify: func(Event) {}, Logger: discard()}
 	}
 	if _, err := New(good()); err != nil {

@@ -147,7 +147,7 @@ func withRaw(raw syscall.RawConn, f func(fd int) error) error {
 
 func (a *announcer) announce(out *net.UDPConn) error {
 	msg := announcement{Name: a.cfg.Name, Address: a.currentAddr().String(), Nonce: rand.Text()}
-	msg.Signature = msg.mac(a.cfg.Trust.primaryKeys())
+	msg.Signature = msg.mac(a.cfg.Keyring.primaryKeys())
 	b, err := json.Marshal(msg)
 	if err != nil {
 		return err
@@ -167,7 +167,7 @@ func (a *announcer) listen(in *net.UDPConn) error {
 		if err != nil {
 			return err
 		}
-		msg, err := readAnnouncement(buf[:n], a.cfg.Trust)
+		msg, err := readAnnouncement(buf[:n], a.cfg.Keyring)
 		switch {
 		case err != nil:
 			a.warnOnce("announcement is not of this cluster", fmt.Errorf("from %s: %w", from.Addr(), err))
@@ -178,7 +178,7 @@ func (a *announcer) listen(in *net.UDPConn) error {
 }
 
 // readAnnouncement decodes a datagram and verifies its signature.
-func readAnnouncement(b []byte, keyring *Trust) (announcement, error) {
+func readAnnouncement(b []byte, keyring *Keyring) (announcement, error) {
 	var msg announcement
 	if len(b) > maxAnnouncement {
 		return msg, errors.New("it is too long")

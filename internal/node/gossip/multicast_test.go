@@ -39,8 +39,8 @@ func announceAs(t *testing.T, m *Multicast, name, secret string, heard chan<- he
 		Name:      name,
 		Advertise: netip.MustParseAddrPort(name),
 		Multicast: m,
-		Trust:     NewTrust(secret, name),
-		Timings:   Calm(),
+		Keyring:   NewKeyring(secret, name),
+		Timings:   DefaultTimings(),
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	done := make(chan struct{})
@@ -111,7 +111,7 @@ func TestAnnouncerWithoutNetwork(t *testing.T) {
 }
 
 func TestReadAnnouncement(t *testing.T) {
-	keyring := NewTrust("s", "me")
+	keyring := NewKeyring("s", "me")
 	good := announcement{Name: "n", Address: "10.0.0.1:1", Nonce: "x"}
 	good.Signature = good.mac(keyring.primaryKeys())
 	forged, nowhere := good, good
@@ -142,7 +142,7 @@ func TestReadAnnouncement(t *testing.T) {
 
 func FuzzReadAnnouncement(f *testing.F) {
 	f.Add([]byte(`{"name":"n","address":"10.0.0.1:1","nonce":"","signature":""}`))
-	keyring := NewTrust("s", "me")
+	keyring := NewKeyring("s", "me")
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if msg, err := readAnnouncement(b, keyring); err == nil {
 			t.Errorf("%+v was believed", msg)

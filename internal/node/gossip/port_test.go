@@ -36,25 +36,25 @@ func realNodes(t *testing.T, n int) []*realNode {
 		}
 		addr := netip.MustParseAddrPort(ln.Addr().String())
 		nodes[i] = &realNode{&testNode{name: addr.String(), state: &testState{}, events: &recorder{began: time.Now()},
-			split: listener.NewSplit(ln, listener.Silence, discard())}, addr}
+			split: listener.NewSplit(ln, listener.FirstByteTimeout, discard())}, addr}
 		peers = append(peers, Peer{addr.String(), addr.String()})
 	}
 	// The timings are generous because the test machine may be slow, and these tests do not depend on
 	// memberlist's timeouts.
-	patient := Calm()
+	patient := DefaultTimings()
 	patient.Probe, patient.ProbeTimeout, patient.SuspicionMult = 2*time.Second, time.Second, 10
 	for _, r := range nodes {
 		r.log = NewLog("A", 0, r.state.snapshot)
-		keyring := NewTrust("secret", r.name)
+		keyring := NewKeyring("secret", r.name)
 		m, err := New(Config{Name: r.name, Advertise: r.addr, Meta: Meta{Version: "1", Epoch: "A"}, Peers: peers,
-			Trust: keyring, Log: r.log, Streams: r.split.Streams, Packets: r.split.Packets,
+			Keyring: keyring, Log: r.log, Streams: r.split.Streams, Packets: r.split.Packets,
 			Notify: r.events.notify, Logger: discard(), Timings: patient})
 		if err != nil {
 			t.Fatal(err)
 		}
 		r.member = m
 		mux := http.NewServeMux()
-		mux.Handle(eventsPath, keyring.Verified(m.Handler(), discard()))
+		mux.Handle(eventsPath, keyring.RequireSignature(m.Handler(), discard()))
 		r.server = listener.NewServer(mux, discard())
 		go r.server.Serve(r.split.HTTP)
 		if err := m.Start(); err != nil {
@@ -139,7 +139,7 @@ func benchmarkFanOut(b *testing.B, peers int) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	server := listener.NewServer(verifiedEvents(log, NewTrust("secret", "a:1"), func(string) bool { return true }),
+	server := listener.NewServer(verifiedEvents(log, NewKeyring("secret", "a:1"), func(string) bool { return true }),
 		discard())
 	go server.Serve(ln)
 	defer server.Close()
@@ -154,7 +154,7 @@ func benchmarkFanOut(b *testing.B, peers int) {
 	ready.Add(peers)
 	for i := range peers {
 		reports := make(chan followerReport, streamBuffer)
-		cfg := Config{Trust: NewTrust("secret", fmt.Sprint("peer", i)), Dial: Dialer(ackTimeout)}
+		cfg := Config{Keyring: NewKeyring("secret", fmt.Sprint("peer", i)), Dial: Dialer(ackTimeout)}
 		followers.Go(func() { newFollower(&cfg, "a:1", ln.Addr().String(), "", 0, reports).run(ctx) })
 		followers.Go(func() {
 			for {

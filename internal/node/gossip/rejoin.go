@@ -211,7 +211,7 @@ func (r *rejoiner) beforeJoin(ctx context.Context, addr netip.AddrPort) error {
 	if r.cfg.Secure == nil {
 		return nil
 	}
-	return r.cfg.Secure.Meet(ctx, addr.String())
+	return r.cfg.Secure.BeforeJoin(ctx, addr.String())
 }
 
 // resolve returns the IP addresses that "host:port" currently resolves to.

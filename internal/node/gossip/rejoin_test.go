@@ -82,7 +82,7 @@ func TestComeBackWithAnotherSecret(t *testing.T) {
 	bubble(t, 3, func(t *testing.T, c *testCluster) {
 		c.edit = func(i int, cfg *Config) {
 			if i == 1 {
-				cfg.Trust = NewTrust("another secret", cfg.Name)
+				cfg.Keyring = NewKeyring("another secret", cfg.Name)
 			}
 		}
 		meet(c)
@@ -93,7 +93,7 @@ func TestComeBackWithAnotherSecret(t *testing.T) {
 		}{{"another secret", 1, 2}, {"secret", 2, 1}} {
 			c.forget()
 			n.leave(t)
-			n.cfg.Trust.SetSecret(round.secret)
+			n.cfg.Keyring.SetSecret(round.secret)
 			n.rejoin(t)
 			settle(5 * time.Second)
 			c.expect(round.met, 3, "joined A", "up A", `snapshot A 0 "all of 0"`)
@@ -175,7 +175,7 @@ func TestKnock(t *testing.T) {
 		c.edit = func(i int, cfg *Config) {
 			switch i {
 			case 2:
-				cfg.Trust = NewTrust("another secret", cfg.Name)
+				cfg.Keyring = NewKeyring("another secret", cfg.Name)
 			case 3:
 				cfg.Peers = cfg.Peers[:3]
 			case 4:
@@ -197,10 +197,10 @@ func TestKnock(t *testing.T) {
 			peers []Peer
 			want  error
 		}{
-			"nobody configured": {nil, ErrAlone},
-			"itself":            {[]Peer{{testName(4), testName(4)}, {"", testName(4)}}, ErrAlone},
-			"a dead host":       {[]Peer{{testName(9), testName(9)}}, ErrAlone},
-			"one that has left": {[]Peer{{testName(5), testName(5)}}, ErrAlone},
+			"nobody configured": {nil, ErrNoPeers},
+			"itself":            {[]Peer{{testName(4), testName(4)}, {"", testName(4)}}, ErrNoPeers},
+			"a dead host":       {[]Peer{{testName(9), testName(9)}}, ErrNoPeers},
+			"one that has left": {[]Peer{{testName(5), testName(5)}}, ErrNoPeers},
 			"a friend": {
 				[]Peer{{testName(1), testName(1)}, {testName(2), testName(2)}, {testName(9), testName(9)}},
 				nil,
@@ -210,13 +210,13 @@ func TestKnock(t *testing.T) {
 			"another secret":        {[]Peer{{testName(2), testName(2)}, {testName(9), testName(9)}}, ErrSignature},
 			"both":                  {[]Peer{{testName(3), testName(3)}, {testName(2), testName(2)}}, ErrSignature},
 			"another at an address": {[]Peer{{"", testName(2)}}, ErrSignature},
-			"not wanted":            {[]Peer{{testName(3), testName(3)}}, ErrStranger},
+			"not wanted":            {[]Peer{{testName(3), testName(3)}}, ErrNotConfigured},
 		} {
 			cfg := n.cfg
 			cfg.Peers = test.peers
 			startedAt := time.Now()
 			if err := CheckJoin(t.Context(), cfg); !errors.Is(err, test.want) ||
-				errors.Is(err, ErrAlone) != (test.want == ErrAlone) {
+				errors.Is(err, ErrNoPeers) != (test.want == ErrNoPeers) {
 				t.Errorf("%s: %v, expected %v", name, err, test.want)
 			}
 			if d := time.Since(startedAt); d > dialTimeout {

@@ -43,7 +43,7 @@ func (c *activeRequests) register(ctx context.Context, name string) (context.Con
 
 // CancelRequests cancels the active requests of the named peers, including their streams. Rejecting their
 // future requests is the job of CheckCertificate.
-func (t *Trust) ShutOut(names map[string]bool) {
+func (t *Keyring) CancelRequests(names map[string]bool) {
 	t.requests.mu.Lock()
 	defer t.requests.mu.Unlock()
 	for _, c := range t.requests.all {
@@ -54,7 +54,7 @@ func (t *Trust) ShutOut(names map[string]bool) {
 }
 
 // SetRevoked excludes the named nodes from the membership. Each call replaces the previous set.
-func (m *Membership) ShutOut(names map[string]bool) { m.revoked.Store(&names) }
+func (m *Membership) SetRevoked(names map[string]bool) { m.revoked.Store(&names) }
 
 // isAllowed reports whether a node with the given name may be a member.
 func (m *Membership) isAllowed(name string) bool { return m.allow(name) && !m.isRevoked(name) }

@@ -10,7 +10,7 @@ import (
 // SetSecrets replaces the cluster secrets, also for a running [Membership]. The first secret signs and
 // encrypts, and the others are only accepted. This allows rotation without downtime: all nodes accept the new
 // secret before any node uses it.
-func (t *Trust) SetSecrets(secrets []string) error {
+func (t *Keyring) SetSecrets(secrets []string) error {
 	if len(secrets) == 0 {
 		return errors.New("a cluster needs a secret")
 	}
@@ -28,7 +28,7 @@ func (t *Trust) SetSecrets(secrets []string) error {
 }
 
 // newRing creates the memberlist keyring for a Membership that is starting.
-func (t *Trust) newRing() (*memberlist.Keyring, error) {
+func (t *Keyring) newRing() (*memberlist.Keyring, error) {
 	t.ringMu.Lock()
 	defer t.ringMu.Unlock()
 	t.ring = &memberlist.Keyring{}

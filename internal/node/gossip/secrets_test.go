@@ -12,17 +12,17 @@ import (
 // TestSecretsChange rotates the secret on two nodes, one node at a time, and checks that they accept each other
 // at every step.
 func TestSecretsChange(t *testing.T) {
-	a, b := NewTrust("old", "a"), NewTrust("old", "b")
+	a, b := NewKeyring("old", "a"), NewKeyring("old", "b")
 	ring, err := a.newRing()
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i, step := range [][]string{{"old", "new"}, {"new", "old"}, {"new"}} {
-		for _, changed := range []*Trust{a, b} {
+		for _, changed := range []*Keyring{a, b} {
 			if err := changed.SetSecrets(step); err != nil {
 				t.Fatal(err)
 			}
-			for _, way := range [][2]*Trust{{a, b}, {b, a}} {
+			for _, way := range [][2]*Keyring{{a, b}, {b, a}} {
 				if err := ask(way[0], way[1]); err != nil {
 					t.Errorf("step %d: %v", i+1, err)
 				}
@@ -40,7 +40,7 @@ func TestSecretsChange(t *testing.T) {
 			t.Errorf("step %d: memberlist has other keys", i+1)
 		}
 	}
-	if err := ask(NewTrust("old", "c"), a); !errors.Is(err, ErrSignature) {
+	if err := ask(NewKeyring("old", "c"), a); !errors.Is(err, ErrSignature) {
 		t.Errorf("the old secret: %v", err)
 	}
 	if a.SetSecrets(nil) == nil {
@@ -49,7 +49,7 @@ func TestSecretsChange(t *testing.T) {
 }
 
 // ask sends a signed request from one node to another.
-func ask(from, to *Trust) error {
+func ask(from, to *Keyring) error {
 	r := httptest.NewRequest(http.MethodGet, "/cluster/x", nil)
 	from.Sign(r, to.self, nil)
 	w := httptest.NewRecorder()
@@ -58,7 +58,7 @@ func ask(from, to *Trust) error {
 	}
 	resp := w.Result()
 	resp.Request = r
-	return from.Confirm(resp)
+	return from.VerifyResponse(resp)
 }
 
 // TestShutOut checks that only the requests of the revoked node are canceled.
@@ -68,8 +68,8 @@ func TestShutOut(t *testing.T) {
 	defer leave()
 	two, leave := c.register(t.Context(), "two")
 	defer leave()
-	keyring := &Trust{requests: activeRequests{all: c.all}}
-	keyring.ShutOut(map[string]bool{"one": true})
+	keyring := &Keyring{requests: activeRequests{all: c.all}}
+	keyring.CancelRequests(map[string]bool{"one": true})
 	if !errors.Is(context.Cause(one), errRevoked) || two.Err() != nil {
 		t.Errorf("%v, %v", context.Cause(one), two.Err())
 	}

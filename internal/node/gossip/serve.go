@@ -38,7 +38,7 @@ var (
 // other.
 type logServer struct {
 	log     *Log
-	keyring *Trust
+	keyring *Keyring
 	allow   func(name string) bool
 	logger  *slog.Logger
 
@@ -46,7 +46,7 @@ type logServer struct {
 	readers map[readerID]*stream
 }
 
-func newLogServer(log *Log, keyring *Trust, allow func(string) bool, logger *slog.Logger) *logServer {
+func newLogServer(log *Log, keyring *Keyring, allow func(string) bool, logger *slog.Logger) *logServer {
 	return &logServer{log: log, keyring: keyring, allow: allow, logger: logger, readers: map[readerID]*stream{}}
 }
 

@@ -43,12 +43,12 @@ const (
 
 // These errors explain why a request failed verification.
 var (
-	ErrUnsigned  = errors.New("the request is not signed")
-	ErrSignature = errors.New("the signature is wrong")
-	ErrClock     = errors.New("the time of the request is too far off")
-	ErrReplay    = errors.New("the request was seen before")
-	ErrTo        = errors.New("the request is for another node")
-	ErrCert      = errors.New("the request comes without a certificate")
+	ErrUnsigned       = errors.New("the request is not signed")
+	ErrSignature      = errors.New("the signature is wrong")
+	ErrClock          = errors.New("the time of the request is too far off")
+	ErrReplay         = errors.New("the request was seen before")
+	ErrWrongRecipient = errors.New("the request is for another node")
+	ErrCert           = errors.New("the request comes without a certificate")
 )
 
 // Keyring holds the shared secrets that encrypt a cluster's gossip and sign the requests between its nodes. It
@@ -56,13 +56,13 @@ var (
 //
 // A signature covers the method, path, query, body, sender, recipient, time and nonce, so a request cannot be
 // modified, replayed or redirected to another node. An empty secret is valid, but offers no protection.
-type Trust struct {
+type Keyring struct {
 	// RequireCert requires signed requests to arrive over TLS with a verified certificate. Set it before first
 	// use.
 	RequireCert bool
 	// CheckCertificate returns an error if the certificate of a request does not belong to the named sender. If
 	// it is nil, no such check is made. Set it before first use.
-	Certified func(r *http.Request, from string) error
+	CheckCertificate func(r *http.Request, from string) error
 
 	self string
 	// keys holds the keys of all secrets. The first entry signs, and the others are only accepted.
@@ -86,8 +86,8 @@ type Trust struct {
 type keys struct{ gossip, sign [sha256.Size]byte }
 
 // NewKeyring returns a Keyring with one secret. The argument self is the identifier of this node.
-func NewTrust(secret, self string) *Trust {
-	t := &Trust{
+func NewKeyring(secret, self string) *Keyring {
+	t := &Keyring{
 		self:   self,
 		skews:  map[string]time.Duration{},
 		nonces: nonceCache{limit: maxNonces, window: 2 * replayWindow},
@@ -98,7 +98,7 @@ func NewTrust(secret, self string) *Trust {
 
 // SetSecret replaces the secret for requests and gossip connections that start afterwards. A running
 // [Membership] would keep encrypting with the old secret, so the caller must replace it too.
-func (t *Trust) SetSecret(secret string) { t.keys.Store(&[]keys{keysOf(secret)}) }
+func (t *Keyring) SetSecret(secret string) { t.keys.Store(&[]keys{keysOf(secret)}) }
 
 func keysOf(secret string) keys {
 	return keys{
@@ -109,7 +109,7 @@ func keysOf(secret string) keys {
 
 // Sign signs a request from this node to the node named to. The body must be the request's body, or nil if it
 // has none.
-func (t *Trust) Sign(r *http.Request, to string, body []byte) {
+func (t *Keyring) Sign(r *http.Request, to string, body []byte) {
 	t.mu.Lock()
 	now := time.Now().Add(t.skews[to])
 	t.mu.Unlock()
@@ -126,7 +126,7 @@ func Signed(r *http.Request) bool { return r.Header.Get(headerSignature) != "" }
 // Verify checks the signature of a request and returns the identifier of the sender. It reads up to 4 MiB of
 // the body, which stays readable. The response must be written to w, because Verify sets the headers that prove
 // that this node also knows the secret.
-func (t *Trust) Verify(w http.ResponseWriter, r *http.Request) (from string, err error) {
+func (t *Keyring) Verify(w http.ResponseWriter, r *http.Request) (from string, err error) {
 	if !Signed(r) {
 		return "", ErrUnsigned
 	}
@@ -145,7 +145,7 @@ func (t *Trust) Verify(w http.ResponseWriter, r *http.Request) (from string, err
 		return "", ErrSignature
 	}
 	if r.Header.Get(headerTo) != t.self {
-		return "", ErrTo
+		return "", ErrWrongRecipient
 	}
 	now := time.Now()
 	nonce := r.Header.Get(headerNonce)
@@ -155,8 +155,8 @@ func (t *Trust) Verify(w http.ResponseWriter, r *http.Request) (from string, err
 		return "", ErrClock
 	}
 	from = r.Header.Get(headerFrom)
-	if t.Certified != nil {
-		if err := t.Certified(r, from); err != nil {
+	if t.CheckCertificate != nil {
+		if err := t.CheckCertificate(r, from); err != nil {
 			return "", err
 		}
 	}
@@ -172,7 +172,7 @@ func (t *Trust) Verify(w http.ResponseWriter, r *http.Request) (from string, err
 // VerifyResponse checks that the response to a signed request comes from the intended recipient. It also
 // records that node's clock skew, to correct the timestamp of the next request. Call it for error responses
 // too.
-func (t *Trust) Confirm(resp *http.Response) error {
+func (t *Keyring) VerifyResponse(resp *http.Response) error {
 	to := resp.Request.Header.Get(headerTo)
 	ms, err := strconv.ParseInt(resp.Header.Get(headerTime), 10, 64)
 	if err != nil || t.responseKeys(resp.Request.Header, resp.Header) == nil {
@@ -190,7 +190,7 @@ func (t *Trust) Confirm(resp *http.Response) error {
 }
 
 // responseKeys returns the keys that signed the response to a request, or nil if no known key did.
-func (t *Trust) responseKeys(request, response http.Header) *keys {
+func (t *Keyring) responseKeys(request, response http.Header) *keys {
 	return t.findKeys(func(k *keys) bool {
 		want := k.responseSignature(request.Get(headerTo), request.Get(headerNonce), response.Get(headerTime))
 		return hmac.Equal([]byte(want), []byte(response.Get(headerSignature)))
@@ -198,10 +198,10 @@ func (t *Trust) responseKeys(request, response http.Header) *keys {
 }
 
 // primaryKeys returns the keys that this node signs with.
-func (t *Trust) primaryKeys() *keys { return &(*t.keys.Load())[0] }
+func (t *Keyring) primaryKeys() *keys { return &(*t.keys.Load())[0] }
 
 // findKeys returns the first keys for which fits returns true, or nil.
-func (t *Trust) findKeys(fits func(*keys) bool) *keys {
+func (t *Keyring) findKeys(fits func(*keys) bool) *keys {
 	all := *t.keys.Load()
 	for i := range all {
 		if fits(&all[i]) {
@@ -241,7 +241,7 @@ const helloSize = 32
 // hello returns the opening message for a gossip connection of the given kind: 16 random bytes, and 16 bytes
 // that prove knowledge of the secret. It prevents outsiders from using up the limited connection slots. A
 // replayed hello gains only a slot, because all later data is encrypted.
-func (t *Trust) hello(kind byte) []byte {
+func (t *Keyring) hello(kind byte) []byte {
 	b := make([]byte, helloSize)
 	rand.Read(b[:helloSize/2])
 	copy(b[helloSize/2:], t.primaryKeys().hello(kind, b))
@@ -249,7 +249,7 @@ func (t *Trust) hello(kind byte) []byte {
 }
 
 // isValidHello reports whether the hello message of a gossip connection was made with a known secret.
-func (t *Trust) isValidHello(kind byte, hello []byte) bool {
+func (t *Keyring) isValidHello(kind byte, hello []byte) bool {
 	matches := func(k *keys) bool {
 		return hmac.Equal([]byte(k.hello(kind, hello))[:helloSize/2], hello[helloSize/2:])
 	}

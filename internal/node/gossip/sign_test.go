@@ -17,7 +17,7 @@ import (
 )
 
 // signed returns a request of node a to node b as b's server sees it.
-func signed(t *testing.T, keyring *Trust, method, target, body string) *http.Request {
+func signed(t *testing.T, keyring *Keyring, method, target, body string) *http.Request {
 	t.Helper()
 	out, err := http.NewRequest(method, "http://b:1"+target, strings.NewReader(body))
 	if err != nil {
@@ -30,7 +30,7 @@ func signed(t *testing.T, keyring *Trust, method, target, body string) *http.Req
 }
 
 func TestSignedRequest(t *testing.T) {
-	a, b := NewTrust("secret", "a:1"), NewTrust("secret", "b:1")
+	a, b := NewKeyring("secret", "a:1"), NewKeyring("secret", "b:1")
 	for _, c := range []struct{ method, target, body string }{
 		{"GET", "/cluster/events?epoch=E&from=7", ""},
 		{"POST", "/RPC2", "<methodCall/>"},
@@ -50,17 +50,17 @@ func TestSignedRequest(t *testing.T) {
 		}
 		resp := w.Result()
 		resp.Request = in
-		if err := a.Confirm(resp); err != nil {
+		if err := a.VerifyResponse(resp); err != nil {
 			t.Errorf("answer: %v", err)
 		}
-		if err := NewTrust("other", "a:1").Confirm(resp); !errors.Is(err, ErrSignature) {
+		if err := NewKeyring("other", "a:1").VerifyResponse(resp); !errors.Is(err, ErrSignature) {
 			t.Errorf("answer with another secret: %v", err)
 		}
 	}
 }
 
 func TestTamperedRequests(t *testing.T) {
-	a, b := NewTrust("secret", "a:1"), NewTrust("secret", "b:1")
+	a, b := NewKeyring("secret", "a:1"), NewKeyring("secret", "b:1")
 	for name, c := range map[string]struct {
 		tamper func(r *http.Request)
 		want   error
@@ -76,9 +76,9 @@ func TestTamperedRequests(t *testing.T) {
 		"nonce":      {func(r *http.Request) { r.Header.Set(headerNonce, "x") }, ErrSignature},
 		"signature":  {func(r *http.Request) { r.Header.Set(headerSignature, strings.Repeat("0", 64)) }, ErrSignature},
 		"unsigned":   {func(r *http.Request) { r.Header.Del(headerSignature) }, ErrUnsigned},
-		"other node": {func(r *http.Request) { a.Sign(r, "c:1", []byte("body")) }, ErrTo},
+		"other node": {func(r *http.Request) { a.Sign(r, "c:1", []byte("body")) }, ErrWrongRecipient},
 		"other trust": {func(r *http.Request) {
-			NewTrust("other", "a:1").Sign(r, "b:1", []byte("body"))
+			NewKeyring("other", "a:1").Sign(r, "b:1", []byte("body"))
 		}, ErrSignature},
 	} {
 		r := signed(t, a, "POST", "/x?x=1", "body")
@@ -91,16 +91,16 @@ func TestTamperedRequests(t *testing.T) {
 }
 
 func TestHugeBodyIsRefused(t *testing.T) {
-	r := signed(t, NewTrust("", "a:1"), "POST", "/x", strings.Repeat("x", maxSignedBody+1))
+	r := signed(t, NewKeyring("", "a:1"), "POST", "/x", strings.Repeat("x", maxSignedBody+1))
 	var tooBig *http.MaxBytesError
-	if _, err := NewTrust("", "b:1").Verify(httptest.NewRecorder(), r); !errors.As(err, &tooBig) {
+	if _, err := NewKeyring("", "b:1").Verify(httptest.NewRecorder(), r); !errors.As(err, &tooBig) {
 		t.Errorf("error %v", err)
 	}
 }
 
 func TestReplayAndAge(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, b := NewTrust("secret", "a:1"), NewTrust("secret", "b:1")
+		a, b := NewKeyring("secret", "a:1"), NewKeyring("secret", "b:1")
 		verify := func(r *http.Request) error {
 			_, err := b.Verify(httptest.NewRecorder(), r)
 			return err
@@ -126,7 +126,7 @@ func TestReplayAndAge(t *testing.T) {
 // The clock of node a is an hour behind. The first response of b reveals the skew, and the second request
 // succeeds.
 func TestClockSkewIsLearned(t *testing.T) {
-	a, b := NewTrust("secret", "a:1"), NewTrust("secret", "b:1")
+	a, b := NewKeyring("secret", "a:1"), NewKeyring("secret", "b:1")
 	a.skews["b:1"] = -time.Hour
 	for i, want := range []error{ErrClock, nil, nil} {
 		r := signed(t, a, "GET", "/x", "")
@@ -136,7 +136,7 @@ func TestClockSkewIsLearned(t *testing.T) {
 		}
 		resp := w.Result()
 		resp.Request = r
-		if err := a.Confirm(resp); err != nil {
+		if err := a.VerifyResponse(resp); err != nil {
 			t.Errorf("answer %d: %v", i, err)
 		}
 	}
@@ -146,13 +146,13 @@ func TestClockSkewIsLearned(t *testing.T) {
 		Request: r,
 		Header:  http.Header{headerTime: {strconv.FormatInt(time.Now().Add(time.Hour).UnixMilli(), 10)}},
 	}
-	if err := a.Confirm(forged); !errors.Is(err, ErrSignature) || a.skews["b:1"] != 0 {
+	if err := a.VerifyResponse(forged); !errors.Is(err, ErrSignature) || a.skews["b:1"] != 0 {
 		t.Errorf("forged answer: %v, skew %v", err, a.skews["b:1"])
 	}
 }
 
 func TestRequiredCertificate(t *testing.T) {
-	a, b := NewTrust("secret", "a:1"), NewTrust("secret", "b:1")
+	a, b := NewKeyring("secret", "a:1"), NewKeyring("secret", "b:1")
 	b.RequireCert = true
 	for _, c := range []struct {
 		state *tls.ConnectionState
@@ -199,7 +199,7 @@ func TestNonceCache(t *testing.T) {
 
 // BenchmarkSignAndVerify signs one request and checks it.
 func BenchmarkSignAndVerify(b *testing.B) {
-	x, y := NewTrust("secret", "a:1"), NewTrust("secret", "b:1")
+	x, y := NewKeyring("secret", "a:1"), NewKeyring("secret", "b:1")
 	y.nonces.limit = 1 << 30
 	for i := range b.N {
 		r := httptest.NewRequest("GET", fmt.Sprintf("/cluster/events?epoch=E&from=%d", i), nil)
@@ -213,7 +213,7 @@ func BenchmarkSignAndVerify(b *testing.B) {
 // The secret may change while requests are signed and verified. Each request must either pass or fail with
 // ErrSignature.
 func TestSetSecret(t *testing.T) {
-	a, b := NewTrust("one", "a:1"), NewTrust("one", "b:1")
+	a, b := NewKeyring("one", "a:1"), NewKeyring("one", "b:1")
 	var group sync.WaitGroup
 	for range 4 {
 		group.Go(func() {

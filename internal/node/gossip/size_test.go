@@ -10,13 +10,13 @@ import (
 )
 
 func TestDiscoveredNodesCountForTheTimings(t *testing.T) {
-	bubble(t, Crowd, func(t *testing.T, c *testCluster) {
+	bubble(t, NodesPerScaleStep, func(t *testing.T, c *testCluster) {
 		c.edit = func(_ int, cfg *Config) {
 			cfg.Discovery, cfg.Peers = true, []Peer{{Addr: testName(1)}}
 		}
 		meet(c)
 		settle(30 * time.Second)
-		listed := Config{Peers: make([]Peer, Crowd), Timings: Calm()}
+		listed := Config{Peers: make([]Peer, NodesPerScaleStep), Timings: DefaultTimings()}
 		for i, n := range c.nodes {
 			if got, want := n.member.cfg.scaleTimeout(time.Second), listed.scaleTimeout(time.Second); got != want {
 				t.Errorf("node %d stretches a second to %v, want %v", i, got, want)
@@ -34,11 +34,11 @@ func TestSuspicionGrowsWithEachCrowdThatJoins(t *testing.T) {
 	bubble(t, 1, func(t *testing.T, c *testCluster) {
 		settings := c.start(1, "A").member.memberlistConfig()
 		small := settings.SuspicionMult
-		for i := 2; i <= 2*Crowd; i++ {
+		for i := 2; i <= 2*NodesPerScaleStep; i++ {
 			settings.Events.(eventDelegate).countNode(testName(i))
 		}
 		if got := settings.SuspicionMult; got != small+2 {
-			t.Errorf("the multiplier of %d nodes is %d, want %d", 2*Crowd, got, small+2)
+			t.Errorf("the multiplier of %d nodes is %d, want %d", 2*NodesPerScaleStep, got, small+2)
 		}
 	})
 }
@@ -55,8 +55,8 @@ func TestEachNodeCountsOnce(t *testing.T) {
 func TestStreamTimeoutFollowsTheSize(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cfg := Config{known: newKnownNodes(testName(1), nil)}
-		tr := transport{scaleTimeout: cfg.scaleTimeout, timeout: Calm().Stream}
-		for i := 2; i <= Crowd; i++ {
+		tr := transport{scaleTimeout: cfg.scaleTimeout, timeout: DefaultTimings().Stream}
+		for i := 2; i <= NodesPerScaleStep; i++ {
 			cfg.known.add(testName(i))
 		}
 		near, far := net.Pipe()

@@ -59,24 +59,24 @@ func (s *streamTest) serve(epoch string, handler http.Handler) {
 	s.node.log = NewLog(epoch, 0, s.node.state.snapshot)
 	if f, ok := handler.(http.HandlerFunc); !ok || f == nil {
 		allow := func(name string) bool { return name != "stranger" }
-		keyring := NewTrust("secret", testName(1))
+		keyring := NewKeyring("secret", testName(1))
 		s.events = newLogServer(s.node.log, keyring, allow, discard())
-		handler = keyring.Verified(s.events, discard())
+		handler = keyring.RequireSignature(s.events, discard())
 	}
 	s.server = listener.NewServer(handler, discard())
 	s.wg.Go(func() { s.server.Serve(s.net.listen(testAddr(1))) })
 }
 
 // follow starts a follower at the given log position.
-func (s *streamTest) follow(keyring *Trust, epoch string, next uint64) {
-	cfg := Config{Trust: keyring, Dial: s.net.dialer(testAddr(2).Addr())}
+func (s *streamTest) follow(keyring *Keyring, epoch string, next uint64) {
+	cfg := Config{Keyring: keyring, Dial: s.net.dialer(testAddr(2).Addr())}
 	f := newFollower(&cfg, testName(1), testName(1), epoch, next, s.reports)
 	ctx, stop := context.WithCancel(s.t.Context())
 	s.stop = stop
 	s.wg.Go(func() { f.run(ctx) })
 }
 
-func (s *streamTest) trust() *Trust { return NewTrust("secret", testName(2)) }
+func (s *streamTest) trust() *Keyring { return NewKeyring("secret", testName(2)) }
 
 // next returns the follower's next report as a string.
 func (s *streamTest) next() string {
@@ -198,7 +198,7 @@ func TestPublisherEnds(t *testing.T) {
 		s.follow(s.trust(), "", 0)
 		s.expect("up A", "snapshot A 0")
 		s.node.publish(t)
-		s.node.log.Bye()
+		s.node.log.CloseWithGoodbye()
 		s.expect("entry A 1", "down: "+errBye.Error(), "gone: it is shutting down")
 		// The port is still open, so the next request gets status 410.
 		s.expect("down: "+errBye.Error(), "gone: it is shutting down")
@@ -370,8 +370,8 @@ func TestSlowReader(t *testing.T) {
 // open requests the log stream as the named peer.
 func (s *streamTest) open(t *testing.T, name string) *http.Response {
 	t.Helper()
-	keyring := NewTrust("secret", name)
-	f := newFollower(&Config{Trust: keyring, Dial: s.net.dialer(testAddr(3).Addr())}, testName(1), testName(1), "", 0,
+	keyring := NewKeyring("secret", name)
+	f := newFollower(&Config{Keyring: keyring, Dial: s.net.dialer(testAddr(3).Addr())}, testName(1), testName(1), "", 0,
 		nil)
 	resp, err := f.open(t.Context())
 	if err != nil {
@@ -425,11 +425,11 @@ func TestNewStreamReplacesTheOneBefore(t *testing.T) {
 func TestRefusedStreams(t *testing.T) {
 	for _, c := range []struct {
 		name  string
-		trust *Trust
+		trust *Keyring
 		want  string
 	}{
-		{"other secret", NewTrust("other", testName(2)), `down: answer "401 Unauthorized": "the signature is wrong\n"`},
-		{"stranger", NewTrust("secret", "stranger"), "down: the node is not configured there"},
+		{"other secret", NewKeyring("other", testName(2)), `down: answer "401 Unauthorized": "the signature is wrong\n"`},
+		{"stranger", NewKeyring("secret", "stranger"), "down: the node is not configured there"},
 	} {
 		streamBubble(t, nil, func(t *testing.T, s *streamTest) {
 			s.follow(c.trust, "", 0)
@@ -459,7 +459,7 @@ func TestRefusedStreams(t *testing.T) {
 
 // No line from a foreign or malfunctioning server may reach the event loop.
 func TestStrangeAnswers(t *testing.T) {
-	keyring := NewTrust("secret", testName(1))
+	keyring := NewKeyring("secret", testName(1))
 	good := func(body string) http.HandlerFunc {
 		return func(w http.ResponseWriter, r *http.Request) {
 			if _, err := keyring.Verify(w, r); err != nil {
@@ -539,13 +539,13 @@ func TestStreamOverTLS(t *testing.T) {
 		return 7, json.RawMessage(`1`),
 			nil
 	})
-	server := httptest.NewTLSServer(verifiedEvents(log, NewTrust("secret", "example.com:9001"),
+	server := httptest.NewTLSServer(verifiedEvents(log, NewKeyring("secret", "example.com:9001"),
 		func(string) bool { return true }))
 	defer server.Close()
 	defer log.Close()
 	pool := x509.NewCertPool()
 	pool.AddCert(server.Certificate())
-	cfg := Config{Trust: NewTrust("secret", "a:1"), TLS: &tls.Config{RootCAs: pool}, Dial: (&net.Dialer{}).DialContext}
+	cfg := Config{Keyring: NewKeyring("secret", "a:1"), TLS: &tls.Config{RootCAs: pool}, Dial: (&net.Dialer{}).DialContext}
 	for name, want := range map[string][]string{
 		"example.com:9001": {"up A", "snapshot A 7"},
 		"elsewhere:9001":   {"down: "},
@@ -590,6 +590,6 @@ func FuzzStream(f *testing.F) {
 }
 
 // verifiedEvents serves a log as a node does.
-func verifiedEvents(log *Log, keyring *Trust, allow func(string) bool) http.Handler {
-	return keyring.Verified(newLogServer(log, keyring, allow, discard()), discard())
+func verifiedEvents(log *Log, keyring *Keyring, allow func(string) bool) http.Handler {
+	return keyring.RequireSignature(newLogServer(log, keyring, allow, discard()), discard())
 }

@@ -54,7 +54,7 @@ type transport struct {
 	scaleTimeout func(time.Duration) time.Duration
 	// timeout limits one exchange over a memberlist stream in a small cluster.
 	timeout  time.Duration
-	keyring  *Trust
+	keyring  *Keyring
 	tls      *tls.Config // tls is nil if gossip does not use TLS.
 	secure   *Secure
 	log      *slog.Logger
@@ -76,14 +76,14 @@ func newTransport(cfg *Config) (*transport, error) {
 		return nil, err
 	}
 	t := &transport{
-		initialAddr:  cfg.Home,
+		initialAddr:  cfg.InitialAddr,
 		locate:       func(to memberlist.Address) string { return to.Addr },
 		dial:         cfg.Dial,
 		scaleTimeout: cfg.scaleTimeout,
-		keyring:      cfg.Trust,
+		keyring:      cfg.Keyring,
 		log:          cfg.Logger,
 		once:         &onceSet{},
-		timeout:      cmp.Or(cfg.Timings, Calm()).Stream,
+		timeout:      cmp.Or(cfg.Timings, DefaultTimings()).Stream,
 		outlets:      [2]*listener.Outlet{cfg.Streams, cfg.Packets},
 		packets:      make(chan *memberlist.Packet, 64),
 		streams:      make(chan net.Conn),

@@ -23,13 +23,13 @@ type testTransport struct {
 }
 
 func newTestTransport(n *memNet, i int) *testTransport {
-	split := listener.NewSplit(n.listen(testAddr(i)), listener.Silence, discard())
+	split := listener.NewSplit(n.listen(testAddr(i)), listener.FirstByteTimeout, discard())
 	t, err := newTransport(&Config{
 		Advertise: testAddr(i),
 		Logger:    discard(),
 		Streams:   split.Streams,
 		Packets:   split.Packets,
-		Trust:     NewTrust("secret", testName(i)),
+		Keyring:   NewKeyring("secret", testName(i)),
 		Dial:      n.dialer(testAddr(i).Addr()),
 	})
 	if err != nil {
@@ -308,7 +308,7 @@ func TestTooManyStreams(t *testing.T) {
 func TestStrangersGetNoGossipConnection(t *testing.T) {
 	transportBubble(t, func(t *testing.T, n *memNet, a, b *testTransport) {
 		dial := n.dialer(testAddr(3).Addr())
-		other, own := NewTrust("other", "x"), NewTrust("secret", "x")
+		other, own := NewKeyring("other", "x"), NewKeyring("secret", "x")
 		for name, first := range map[string][]byte{
 			"nothing":      {},
 			"half":         own.hello(listener.StreamByte)[:20],

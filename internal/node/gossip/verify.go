@@ -17,7 +17,7 @@ func PeerOf(ctx context.Context) string {
 
 // RequireSignature returns a handler that passes correctly signed peer requests to h. It rejects other requests
 // with status 401 and logs the reason.
-func (t *Trust) Verified(h http.Handler, logger *slog.Logger) http.Handler {
+func (t *Keyring) RequireSignature(h http.Handler, logger *slog.Logger) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		from, err := t.Verify(w, r)
 		if err != nil {
@@ -32,7 +32,7 @@ func (t *Trust) Verified(h http.Handler, logger *slog.Logger) http.Handler {
 
 // rejectRequest responds with an error. It logs a warning the first time that a host gets this error, and a
 // debug message afterwards.
-func (t *Trust) rejectRequest(w http.ResponseWriter, r *http.Request, status int, err error, logger *slog.Logger) {
+func (t *Keyring) rejectRequest(w http.ResponseWriter, r *http.Request, status int, err error, logger *slog.Logger) {
 	const message = "request of a peer refused"
 	attrs := []any{"path", r.URL.Path, "address", r.RemoteAddr, "from", r.Header.Get(headerFrom), "error", err.Error()}
 	if t.warned.isFirst(r.RemoteAddr, err.Error()) {

@@ -53,11 +53,11 @@ func (e *exposures) logNew(loaded *config.Config) {
 	}
 	e.logged = found
 
-	if e.hadUsers && !deps.gate.Asks() {
+	if e.hadUsers && !deps.gate.HasUsers() {
 		for _, port := range deps.Config.PortsWithoutLogin() {
 			deps.Log.Log(context.Background(), supervisor.LevelCritical, "the last user of this node was removed: "+
 				"Server '"+port.Section+"' running without any HTTP authentication checking")
 		}
 	}
-	e.hadUsers = deps.gate.Asks()
+	e.hadUsers = deps.gate.HasUsers()
 }

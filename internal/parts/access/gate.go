@@ -60,7 +60,7 @@ func (a *Part) Open() error {
 	})
 	deps.OnTick(func(clockSet bool) {
 		if clockSet {
-			deps.gate.Tokens.ClockSet()
+			deps.gate.Tokens.HandleClockChange()
 		}
 	})
 	if deps.Config.Supvisors != nil {
@@ -76,7 +76,7 @@ func (a *Part) Run(ctx context.Context) {
 	if a.deps.cluster == nil {
 		return
 	}
-	a.deps.cluster.MeetNodes(ctx, func(i *cluster.InstanceView, fresh bool) {
+	a.deps.cluster.WatchPeers(ctx, func(i *cluster.InstanceView, fresh bool) {
 		if _, isStale := a.stalePeers.LoadAndDelete(i.Identifier); fresh || isStale {
 			if all := a.deps.gate.Tokens.All(); len(all) > 0 {
 				go a.syncPeer(i.Identifier, all)
@@ -105,7 +105,7 @@ func (a *Part) syncPeer(identifier string, all []auth.Token) {
 func (a *Part) sendTokens(identifier string, tokens []auth.Token) error {
 	for _, batch := range auth.Batches(tokens) {
 		ctx, cancel := context.WithTimeout(context.Background(), shareTimeout)
-		err := a.deps.cluster.Tell(ctx, identifier, tokensPath, tokenList{Tokens: batch})
+		err := a.deps.cluster.PostJSON(ctx, identifier, tokensPath, tokenList{Tokens: batch})
 		cancel()
 		if err != nil {
 			return err

@@ -13,7 +13,7 @@ const maxDepth = 20
 // returns "" if this daemon supervises no such process.
 func (a *Part) programOf(pid int) string {
 	for range maxDepth {
-		_, parent, ok := leftover.Look(pid)
+		_, parent, ok := leftover.Lookup(pid)
 		if !ok || pid <= 1 {
 			return ""
 		}

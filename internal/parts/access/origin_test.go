@@ -18,7 +18,7 @@ func TestProgramOf(t *testing.T) {
 	a := &Part{deps: &Deps{supervisor: sup.Supervisor}}
 	pid := sup.Wait("memmon", process.Running).PID
 	var below []leftover.Process
-	supervisortest.Until(t, "a process below it", func() bool { below = leftover.Below(pid); return len(below) > 0 })
+	supervisortest.Until(t, "a process below it", func() bool { below = leftover.DescendantsOf(pid); return len(below) > 0 })
 	other := exec.Command("cat")
 	if _, err := other.StdinPipe(); err != nil {
 		t.Fatal(err)

@@ -25,7 +25,7 @@ type Deps struct {
 	State      *state.Folder
 	History    *history.Log
 	Actions    *actionlog.Recorder
-	Marks      *logfile.Marks // Marks is nil if the history is not stored on disk.
+	Marks      *logfile.TimeIndex // Marks is nil if the history is not stored on disk.
 	Crashes    *crash.Store
 	Gate       *auth.Gate
 	Cluster    *clusternode.Cluster // Cluster is nil for a standalone daemon.

@@ -55,8 +55,9 @@ func (m *Part) findProblems(ctx context.Context, withWarnings bool) []doctor.Pro
 	slices.Sort(paths)
 	paths = slices.DeleteFunc(slices.Compact(paths), func(path string) bool { return path == "" || path[0] != '/' })
 	disks, missing := doctor.Disks(paths)
-	found := slices.Concat(doctor.Survivors(deps.Supervisor.Survivors()), doctor.Silent(deps.Supervisor.Silent(ctx)),
-		doctor.Outputs(processes, missing), disks, doctor.Files(), m.writeFailures(), m.changedFiles(withWarnings),
+	found := slices.Concat(doctor.Survivors(deps.Supervisor.Survivors()),
+		doctor.Unresponsive(deps.Supervisor.UnresponsiveProcesses(ctx)),
+		doctor.Outputs(processes, missing), disks, doctor.OpenFiles(), m.writeFailures(), m.changedFiles(withWarnings),
 		deps.Problems())
 	for i := range processes {
 		spec := processes[i].Spec
@@ -71,7 +72,7 @@ func (m *Part) findProblems(ctx context.Context, withWarnings bool) []doctor.Pro
 	found = append(found, doctor.RecreatedLogs(processes, now)...)
 	found = append(found, doctor.Links(deps.Supervisor.Loaded())...)
 	if used, err := stats.MemoryUsed(); err == nil {
-		found = append(found, doctor.Used(used)...)
+		found = append(found, doctor.MemoryUsage(used)...)
 	}
 	if deps.Cluster != nil {
 		return slices.Concat(found, doctor.Programs(deps.Cluster.View(), now),
@@ -91,7 +92,7 @@ func (m *Part) writeFailures() (found []doctor.Problem) {
 			Severity: doctor.Error,
 			Check:    doctor.Log,
 			Problem:  "the log of supervisord cannot be written: " + err.Error(),
-			Cure:     "make room, or give logfile= of [supervisord] another place",
+			Hint:     "make room, or give logfile= of [supervisord] another place",
 		})
 	}
 	if err := deps.State.Failed(); err != nil {
@@ -99,7 +100,7 @@ func (m *Part) writeFailures() (found []doctor.Problem) {
 			Severity: doctor.Error,
 			Check:    doctor.Disk,
 			Problem:  "state is not kept: " + err.Error(),
-			Cure:     "make room, or give state_dir= of [supervisord] another place",
+			Hint:     "make room, or give state_dir= of [supervisord] another place",
 		})
 	}
 	return found
@@ -114,7 +115,7 @@ func (m *Part) changedFiles(withWarnings bool) (found []doctor.Problem) {
 			Severity: severity,
 			Check:    doctor.Changed,
 			Problem:  fmt.Sprintf(format, args...),
-			Cure:     hint,
+			Hint:     hint,
 		})
 	}
 	fresh, err := deps.Loader.RereadPartly()
@@ -151,7 +152,7 @@ func (m *Part) changedFiles(withWarnings bool) (found []doctor.Problem) {
 			Severity: severity,
 			Check:    doctor.Rules,
 			Problem:  problem.String(),
-			Cure:     "correct it, then supervisorctl reread_rules",
+			Hint:     "correct it, then supervisorctl reread_rules",
 		})
 	}
 	return found
@@ -166,13 +167,13 @@ func (m *Part) unappliedGroups(fresh *config.Config) []doctor.Problem {
 	loaded := sup.Loaded()
 	// PlanGroups fails only for a group with configuration errors, or for a group that an update is just
 	// removing.
-	plan, _ := sup.PlanGroups(loaded, func(group string) bool { return loaded.MistakesOf(group) == nil })
+	plan, _ := sup.PlanGroups(loaded, func(group string) bool { return loaded.GroupError(group) == nil })
 	isUnapplied := map[string]bool{}
 	for _, step := range plan {
 		isUnapplied[step.Namespec.Group] = true
 	}
 	plan, _ = sup.PlanGroups(fresh, func(group string) bool {
-		return isUnapplied[group] && fresh.MistakesOf(group) == nil
+		return isUnapplied[group] && fresh.GroupError(group) == nil
 	})
 	return doctor.UnappliedGroups(plan)
 }
@@ -194,7 +195,7 @@ func examineCluster(ctx context.Context, c *clusternode.Cluster, compareRules bo
 		}
 		all.Go(func() {
 			if i.State != cluster.InstanceRunning {
-				err := c.Reach(ctx, i.Identifier)
+				err := c.CheckPeer(ctx, i.Identifier)
 				mu.Lock()
 				defer mu.Unlock()
 				peers.Reached[i.Identifier] = err

@@ -37,7 +37,7 @@ func (m *Part) Open() (err error) {
 		Supervisor: deps.Supervisor,
 		Manager:    deps.ManagerWorker,
 		State:      deps.State,
-		Begun:      time.Now(),
+		StartedAt:  time.Now(),
 	}
 	d := &deps.Service
 	d.Supervisor = deps.Supervisor
@@ -81,7 +81,7 @@ func (m *Part) Open() (err error) {
 	}
 	d.Directory = discovery.New(deps.NodeName, deps.Supervisor.Processes, others)
 	deps.OnChange(d.Directory.Heard)
-	m.checkLoops = watched.Loops
+	m.checkLoops = watched.CheckLoops
 	deps.AddHealth(watched.Checks)
 	m.table, err = api.Table(*d)
 	if err != nil {
@@ -89,24 +89,24 @@ func (m *Part) Open() (err error) {
 	}
 	m.table.Done = m.recordCall
 	callsAfterStart(m.table, deps.AwaitStart)
-	deps.Handle(rpc.Path+"*", base.XMLRPC|base.Judges,
+	deps.Handle(rpc.Path+"*", base.XMLRPC|base.SelfAuthorizing,
 		&rpc.Handler{Table: m.table, Observe: deps.CallObserver("xmlrpc")})
 	logs := api.Logs(m.table, *d)
-	deps.Handle(api.LogsPath, base.REST|base.Judges, logs)
+	deps.Handle(api.LogsPath, base.REST|base.SelfAuthorizing, logs)
 	if deps.Cluster != nil {
 		deps.Handle(api.PeerLogsPath, base.Peer, logs)
 	}
 	deps.Handle(backupPath, base.REST|base.Verified, http.HandlerFunc(m.serveBackup))
-	deps.Handle("/logtail*", base.Login|base.Judges, api.LogTail(*d))
-	deps.Handle("/mainlogtail*", base.Login|base.Judges, api.MainLogTail(*d))
+	deps.Handle("/logtail*", base.Login|base.SelfAuthorizing, api.LogTail(*d))
+	deps.Handle("/mainlogtail*", base.Login|base.SelfAuthorizing, api.MainLogTail(*d))
 	return nil
 }
 
 // clusterLoop adapts the event loop of the cluster node to health.Loop.
 type clusterLoop struct{ *node.Node }
 
-// Turned implements health.Loop.
-func (d clusterLoop) Turned() time.Time { return d.Ticked() }
+// LastBeat implements health.Loop.
+func (d clusterLoop) LastBeat() time.Time { return d.LastTick() }
 
 // targetParams lists the RPC parameters that name the target of a call, in order of preference.
 var targetParams = []string{"name", "namespec", "application_name", "program_name", "identifier"}

@@ -39,7 +39,7 @@ type state struct {
 type Part struct {
 	deps *Deps
 	// trail is the audit log. It is nil unless audit=true.
-	trail  *auditlog.Trail
+	trail  *auditlog.Log
 	sealed chan struct{}
 
 	mu    sync.Mutex
@@ -99,7 +99,7 @@ func (p *Part) openTrail() error {
 		Node:     deps.History.Node(),
 		Key:      key,
 		Log:      deps.Log.Logger,
-		Sealed:   p.handleNewSeal,
+		OnSeal:   p.handleNewSeal,
 	})
 	return err
 }
@@ -187,7 +187,7 @@ func (p *Part) sendSeal(ctx context.Context, v *cluster.View, sent map[string]in
 			continue
 		}
 		sendCtx, cancel := context.WithTimeout(ctx, peerTimeout)
-		if p.deps.Cluster.Tell(sendCtx, i.Identifier, sealsPath, seal) == nil {
+		if p.deps.Cluster.PostJSON(sendCtx, i.Identifier, sealsPath, seal) == nil {
 			sent[i.Identifier] = seal.ID
 		}
 		cancel()

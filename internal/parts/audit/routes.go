@@ -53,12 +53,12 @@ func (p *Part) serveTrail(w http.ResponseWriter, r *http.Request) {
 	var since time.Time
 	for i, name := range []string{"since", "until"} {
 		if text := r.URL.Query().Get(name); text != "" {
-			at, err := timespec.End(text, since, time.Now())
+			at, err := timespec.ParseEnd(text, since, time.Now())
 			if err != nil {
 				writeError(w, http.StatusBadRequest, name+": "+err.Error())
 				return
 			}
-			span[i], since = history.At(at), at
+			span[i], since = history.FormatTime(at), at
 		}
 	}
 	w.Header().Set("Content-Type", "application/x-ndjson")

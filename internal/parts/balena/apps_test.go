@@ -346,7 +346,7 @@ func TestEnded(t *testing.T) {
 	w.sup.Wait("web", process.Running)
 	w.Close()
 	begin := time.Now()
-	if err := w.RestartApp(t.Context(), "web", false); err != heartbeat.ErrEnding {
+	if err := w.RestartApp(t.Context(), "web", false); err != heartbeat.ErrShuttingDown {
 		t.Errorf("restart: %v", err)
 	}
 	if time.Since(begin) > 5*time.Second {

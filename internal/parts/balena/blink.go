@@ -40,7 +40,7 @@ func (d *Device) Blink() {
 func (d *Device) blinkLED(ctx context.Context) {
 	before := ""
 	for i := range int(blinkTime / blinkHalf) {
-		was, err := d.system.Light(d.options.LEDPath, []string{"1", "0"}[i%2])
+		was, err := d.system.SetLED(d.options.LEDPath, []string{"1", "0"}[i%2])
 		if err != nil {
 			d.log.Warn("device does not blink", "error", err)
 			return
@@ -55,7 +55,7 @@ func (d *Device) blinkLED(ctx context.Context) {
 		}
 		break
 	}
-	if _, err := d.system.Light(d.options.LEDPath, before); err != nil {
+	if _, err := d.system.SetLED(d.options.LEDPath, before); err != nil {
 		d.log.Warn("the LED is not as it was", "error", err)
 	}
 }

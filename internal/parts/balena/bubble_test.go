@@ -116,8 +116,8 @@ func inBubble(t *testing.T, change func(*Config), f func(*testing.T, *bubble)) {
 			Workers:    b.workers,
 			Health:     func() []health.Check { return append(b.watched.Checks(), b.Checks()...) },
 		}
-		b.watched = health.Daemon{Supervisor: b.sup, Manager: manager, State: folder, Begun: time.Now()}
-		c.Tell = func(n Note) {
+		b.watched = health.Daemon{Supervisor: b.sup, Manager: manager, State: folder, StartedAt: time.Now()}
+		c.LogEvent = func(n Note) {
 			if n.Code == UpdateLocked {
 				b.mu.Lock()
 				defer b.mu.Unlock()
@@ -289,7 +289,7 @@ type statistics struct {
 }
 
 func (s *statistics) Status() stats.Status { return s.status }
-func (s *statistics) Turned() time.Time    { return s.sampled }
+func (s *statistics) LastBeat() time.Time  { return s.sampled }
 
 // unhealthy returns the names of the failing health checks.
 func (d *Device) unhealthy() string {

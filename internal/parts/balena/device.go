@@ -66,7 +66,7 @@ type Config struct {
 	// fails.
 	Call func(ctx context.Context, identifier string, r device.Request, scope device.Scope) (device.Answer, error)
 	// LogEvent receives the device's actions for the event log. It must not block, and may be nil.
-	Tell func(Note)
+	LogEvent func(Note)
 	// Identify highlights the node on the dashboard for 15 s. It must not block, and may be nil.
 	Identify func()
 	Logger   *slog.Logger
@@ -277,7 +277,7 @@ func (d *Device) RegenerateKey(_ context.Context, scope device.Scope) (string, e
 		d.report(Note{Code: KeyRegenerated, Err: err, Text: "regeneration of the global key"})
 		return next, err
 	case scope.App != "":
-		next, err := d.keys.Regenerate(key.Of(scope.App))
+		next, err := d.keys.Regenerate(key.AppScope(scope.App))
 		d.report(Note{Code: KeyRegenerated, App: scope.App, Err: err, Text: "regeneration of the key of " + scope.App})
 		if err == nil && d.options.Injects(scope.App) {
 			d.update.markStale(scope.App)

@@ -42,7 +42,7 @@ func (d *Device) Environment(ns process.Namespec) []string {
 		return nil
 	}
 	lock := d.locks.Path(ns.Group)
-	own := d.keys.Key(key.Of(ns.Group))
+	own := d.keys.Key(key.AppScope(ns.Group))
 	vars := [][2]string{
 		{"", "1"},
 		{"_APP_ID", strconv.Itoa(d.appIDs.of(ns.Group))},

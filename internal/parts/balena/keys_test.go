@@ -28,7 +28,7 @@ func TestRegenerate(t *testing.T) {
 	want(t, "file", string(file), next+"\n")
 	want(t, "pid", w.pids()["web"], before) // No process has the global key, so none restarts.
 
-	old := w.keys.Key(key.Of("web"))
+	old := w.keys.Key(key.AppScope("web"))
 	w.lock("web")
 	next, err = w.RegenerateKey(t.Context(), device.Scope{App: "web"})
 	if err != nil {

@@ -34,7 +34,7 @@ func (d *Device) report(n Note) {
 	} else {
 		d.log.Info("device: " + n.Text)
 	}
-	if d.cfg.Tell != nil {
-		d.cfg.Tell(n)
+	if d.cfg.LogEvent != nil {
+		d.cfg.LogEvent(n)
 	}
 }

@@ -33,7 +33,7 @@ type Part struct {
 	device  *Device
 	cluster *clusternode.Cluster
 	// savedAvailability is the node's availability before leave drained it.
-	savedAvailability cluster.Standing
+	savedAvailability cluster.Availability
 
 	containerID  func(process.Info) string
 	reachedPeers func() map[string]bool
@@ -68,7 +68,7 @@ func (p *Part) Open() (err error) {
 		Health:     deps.Health,
 		Identify:   func() { deps.Supervisor.SendRemoteComm("identify", deps.Config.Supervisord.Identifier) },
 		Logger:     deps.Log.Logger,
-		Tell:       func(n Note) { deps.EmitNote(base.Note(n)) },
+		LogEvent:   func(n Note) { deps.EmitNote(base.Note(n)) },
 	}
 	for _, r := range deps.Config.Rest {
 		if slices.Contains(r.APIs, "device") && r.Socket == "" && c.APIPort == 0 {
@@ -91,7 +91,7 @@ func (p *Part) Open() (err error) {
 	deps.AddHealth(p.device.Checks)
 	p.containerID, p.reachedPeers = p.device.ContainerID, func() map[string]bool { return p.device.Reach().Targets }
 	deps.HandleAPI("device", func(l *base.Listener) (http.Handler, error) {
-		return device.New(device.Config{Device: p.device, Log: deps.Log.Logger, Door: l.Door()})
+		return device.New(device.Config{Device: p.device, Log: deps.Log.Logger, Door: l.AuthPolicy()})
 	}, device.Roots())
 	if p.cluster == nil {
 		return nil
@@ -142,16 +142,16 @@ func (p *Part) Close() error {
 // leave drains this node and waits up to drainTimeout for managed applications to move. rejoin undoes the
 // drain.
 func (p *Part) leave(ctx context.Context) error {
-	p.savedAvailability = p.cluster.Standing()
+	p.savedAvailability = p.cluster.Availability()
 	ctx, cancel := context.WithTimeout(ctx, drainTimeout)
 	defer cancel()
 	watch := p.cluster.Watch(1)
 	defer watch.Close()
-	p.cluster.SetStanding(cluster.Draining)
-	return node.Drained(ctx, watch.C)
+	p.cluster.SetAvailability(cluster.Draining)
+	return node.WaitLocalDrain(ctx, watch.C)
 }
 
 func (p *Part) rejoin(context.Context) error {
-	p.cluster.SetStanding(p.savedAvailability)
+	p.cluster.SetAvailability(p.savedAvailability)
 	return nil
 }

@@ -62,7 +62,7 @@ func (d *Device) beginPowerAction(ctx context.Context, e powerAction, force bool
 	if _, err := exec.LookPath(e.command[0]); err != nil {
 		return &device.NotPossible{Text: fmt.Sprintf("%s_command: %v", e.name, err)}
 	}
-	if err := d.system.CanEnd(); err != nil {
+	if err := d.system.CheckPowerControl(); err != nil {
 		return &device.NotPossible{Text: err.Error()}
 	}
 	return d.operations.Do(ctx, func(ctx context.Context) error {
@@ -77,7 +77,7 @@ func (d *Device) beginPowerAction(ctx context.Context, e powerAction, force bool
 		}
 		if !d.operations.Go(func(ctx context.Context) { d.runPowerCommand(ctx, e, op, before) }) {
 			op.end()
-			return heartbeat.ErrEnding
+			return heartbeat.ErrShuttingDown
 		}
 		return nil
 	})

@@ -43,7 +43,7 @@ func (d *Device) splitByLocation(list []supervisor.Process) (here []supervisor.P
 	elsewhere = map[string]string{}
 	for _, p := range list {
 		if d.cluster != nil {
-			if node := d.cluster.View().Elsewhere(p.Spec.Namespec()); node != "" {
+			if node := d.cluster.View().OtherNodeRunning(p.Spec.Namespec()); node != "" {
 				elsewhere[p.Spec.Name] = node
 				continue
 			}

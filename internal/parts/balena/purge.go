@@ -57,7 +57,7 @@ func (d *Device) Purge(ctx context.Context, app string, force bool) error {
 
 // checkDataDir returns an error if a purge must not empty the directory.
 func (d *Device) checkDataDir(dir string) error {
-	err := host.MayEmpty(dir, d.options.DataRoot, d.protectedPaths())
+	err := host.CheckSafeToEmpty(dir, d.options.DataRoot, d.protectedPaths())
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return &device.NotFound{Text: "there is no data directory " + dir}

@@ -51,7 +51,7 @@ func newWorld(t *testing.T, programs string, change func(*Config)) *world {
 	manager := heartbeat.New(nil).Add("ProcessManager")
 	w.sup = supervisortest.New(t, programs,
 		func(_ *supervisortest.Supervisor, deps *supervisor.Deps) { deps.Worker = manager })
-	watched := health.Daemon{Supervisor: w.sup.Supervisor, Manager: manager, State: w.folder, Begun: time.Now()}
+	watched := health.Daemon{Supervisor: w.sup.Supervisor, Manager: manager, State: w.folder, StartedAt: time.Now()}
 	c := Config{
 		Supervisor: w.sup.Supervisor,
 		Bus:        w.sup.Bus,
@@ -62,7 +62,7 @@ func newWorld(t *testing.T, programs string, change func(*Config)) *world {
 		Version:    "1.0",
 		APIPort:    48484,
 		Address:    "http://127.0.0.1:48484/api",
-		Tell:       w.tell,
+		LogEvent:   w.tell,
 		Logger:     slog.New(slog.NewTextHandler(w.log, nil)),
 		Health:     func() []health.Check { return append(watched.Checks(), w.Checks()...) },
 	}
@@ -206,7 +206,7 @@ func (r *recorder) took() []string {
 }
 
 func (r *recorder) Hostname() (string, error) { return r.name, nil }
-func (r *recorder) CanEnd() error             { return r.cannot }
+func (r *recorder) CheckPowerControl() error  { return r.cannot }
 
 func (r *recorder) Run(_ context.Context, argv []string) error {
 	r.record("run %s", strings.Join(argv, " "))
@@ -224,7 +224,7 @@ func (r *recorder) Replace(path string, data []byte) error {
 	return nil
 }
 
-func (r *recorder) Light(path, value string) (string, error) {
+func (r *recorder) SetLED(path, value string) (string, error) {
 	r.record("light %s", value)
 	return "7", nil
 }
@@ -280,7 +280,7 @@ func (c *team) Ask(_ context.Context, r cluster.Request) (any, error) {
 	return true, c.refusal
 }
 
-func (c *team) Turned() time.Time { return *c.ticked.Load() }
+func (c *team) LastBeat() time.Time { return *c.ticked.Load() }
 
 // application adds an application to the view: the nodes where each process is up, and those that have it.
 func (c *team) application(name string, managed bool, up map[string][]string, having ...string) {

@@ -53,10 +53,10 @@ func (l *localNode) isEssential(o cluster.Order) bool {
 	view := l.deps.Cluster.View()
 	switch {
 	case o.Action == cluster.StartProcess:
-		return o.Cause.Why != cluster.ByRequest
+		return o.Cause.Kind != cluster.ByRequest
 	case o.Action != cluster.StopProcess:
 		return false
-	case view.Self.Standing == cluster.Draining:
+	case view.Self.Availability == cluster.Draining:
 		return true
 	}
 	p := view.Process(o.Namespec)
@@ -64,7 +64,7 @@ func (l *localNode) isEssential(o cluster.Order) bool {
 		func(id cluster.Identity) bool {
 			return id.Identifier != view.Self.Identifier && slices.Contains(p.Running, id.Identifier)
 		})
-	return o.Cause.Why == cluster.ByConflict && runsOnListedPeer
+	return o.Cause.Kind == cluster.ByConflict && runsOnListedPeer
 }
 
 // extraArgs returns the extra arguments that a process has on this node.

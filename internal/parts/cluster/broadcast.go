@@ -40,12 +40,12 @@ func (b *broadcast) initStatistics(deps *resources) {
 	})
 }
 
-// Wants implements api.Audience.
+// Wants implements api.Subscribers.
 func (b *broadcast) Wants(header string) bool {
 	return slices.ContainsFunc(b.deps.Subscribers(), func(a base.Subscriber) bool { return a.Wants(header) })
 }
 
-// Publish implements api.Audience.
+// Publish implements api.Subscribers.
 func (b *broadcast) Publish(header string, body []byte) {
 	for _, a := range b.deps.Subscribers() {
 		a.Publish(header, body)

@@ -33,7 +33,7 @@ type decisions struct {
 	deps   *resources
 	queue  chan history.Record
 	master string // nickname of the last known Master, or ""
-	cursor uint64 // cursor position for View.News
+	cursor uint64 // cursor position for View.UnreadFacts
 }
 
 func newDecisions(deps *resources) *decisions {
@@ -51,8 +51,8 @@ func (d *decisions) recordOrder(o cluster.Order) {
 		text += ", strategy " + o.Strategy.String()
 	}
 	by := o.Cause.By
-	if o.Cause.Why == cluster.ByFailure {
-		by.Door = caller.Repair
+	if o.Cause.Kind == cluster.ByFailure {
+		by.API = caller.Repair
 	}
 	d.enqueue(actionlog.CausedBy(by, history.Record{Name: o.Namespec.String(), Text: text}))
 }
@@ -106,7 +106,7 @@ func (d *decisions) forwardToMaster(ctx context.Context, r history.Record) {
 	if m := v.Master(); m != nil && m != v.Self {
 		ctx, cancel := context.WithTimeout(ctx, decisionTimeout)
 		defer cancel()
-		if c.Tell(ctx, m.Identifier, decisionsPath, r) == nil {
+		if c.PostJSON(ctx, m.Identifier, decisionsPath, r) == nil {
 			return
 		}
 	}
@@ -135,16 +135,16 @@ func (d *decisions) recordNodeChanges(v *cluster.View) {
 	if master == nil {
 		return
 	}
-	for _, f := range v.News(&d.cursor) {
+	for _, f := range v.UnreadFacts(&d.cursor) {
 		r := history.Record{Kind: history.Master, Name: f.Node.Nick, Text: f.String()}
 		switch {
-		case f.Kind == cluster.PartChanged:
-			r = actionlog.CausedBy(f.Absence.By, r)
+		case f.Kind == cluster.ParticipationChanged:
+			r = actionlog.CausedBy(f.DownReason.By, r)
 			r.State = f.State.String()
-			if f.Absence.Missed() {
+			if f.DownReason.IsUnplanned() {
 				r.Alarm = config.NotifyNodeLost
 			}
-			if f.Absence.Kind == cluster.WasLost {
+			if f.DownReason.Kind == cluster.WasLost {
 				r.Event = history.EventNodeLost
 			}
 		case f.Kind == cluster.MasterChanged && f.Node.Nick != "" && f.Node.Nick != d.master:

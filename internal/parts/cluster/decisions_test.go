@@ -24,7 +24,7 @@ func TestNodesInHistory(t *testing.T) {
 		v.Instances = append(v.Instances, &cluster.InstanceView{Identity: cluster.Identity{Identifier: nick,
 			Nick: nick}})
 	}
-	look := func(master string, node int, why cluster.Absence) {
+	look := func(master string, node int, why cluster.DownReason) {
 		next := *v
 		self := *v.Instances[0]
 		self.Modes.Master = master
@@ -34,7 +34,7 @@ func TestNodesInHistory(t *testing.T) {
 			next.Facts = append(slices.Clip(next.Facts), f)
 		}
 		if why.Kind != cluster.Present {
-			happens(cluster.Fact{Node: v.Instances[node].Identity, Absence: why})
+			happens(cluster.Fact{Node: v.Instances[node].Identity, DownReason: why})
 		}
 		if v.Self == nil || v.Self.Modes.Master != master {
 			happens(cluster.Fact{Kind: cluster.MasterChanged, Node: cluster.Identity{Identifier: master, Nick: master}})
@@ -44,12 +44,12 @@ func TestNodesInHistory(t *testing.T) {
 	}
 	alice := caller.Caller{User: "alice"}
 	// While n2 is the Master, this node records nothing.
-	look("n2", 3, cluster.Absence{Kind: cluster.WasLost})
-	look("", 1, cluster.Absence{Kind: cluster.WasShutDown, By: alice})
-	look("n1", 0, cluster.Absence{})
-	look("n1", 2, cluster.Absence{Kind: cluster.WasLost, Reason: "it does not answer"})
+	look("n2", 3, cluster.DownReason{Kind: cluster.WasLost})
+	look("", 1, cluster.DownReason{Kind: cluster.WasShutDown, By: alice})
+	look("n1", 0, cluster.DownReason{})
+	look("n1", 2, cluster.DownReason{Kind: cluster.WasLost, Reason: "it does not answer"})
 	var got []string
-	for _, r := range log.Select(history.Query{Most: 10}) {
+	for _, r := range log.Select(history.Query{Limit: 10}) {
 		got = append(got, r.Text+" "+r.User+" "+r.Alarm)
 	}
 	if want := []string{"n2 was shut down by alice alice ", "n1 is the Master, after n2  ",

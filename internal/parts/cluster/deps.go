@@ -44,8 +44,8 @@ type resources struct {
 	// Cluster is nil for a standalone daemon.
 	Cluster *clusternode.Cluster
 	// Identity and Secure are nil for a node without a certificate.
-	Identity *enroll.Keeper
-	Secure   *listener.Secure
+	Identity *enroll.Manager
+	Secure   *listener.TLSOptions
 	// CaughtUp is closed when the cluster may start processes on this node.
 	CaughtUp <-chan struct{}
 }
@@ -59,7 +59,7 @@ func NewPlan(deps Deps) *PlanPart {
 func (p *PlanPart) Cluster() *clusternode.Cluster { return p.deps.Cluster }
 
 // RemoteStates returns the source of the states of processes on other nodes, or nil for a standalone daemon.
-func (p *PlanPart) RemoteStates() supervisor.Elsewhere {
+func (p *PlanPart) RemoteStates() supervisor.RemoteStates {
 	if p.local == nil {
 		return nil
 	}
@@ -70,10 +70,10 @@ func (p *PlanPart) RemoteStates() supervisor.Elsewhere {
 func NewIdentity(plan *PlanPart) *IdentityPart { return &IdentityPart{deps: plan.deps} }
 
 // Certificates returns the manager of the node's certificate, or nil if the node has no certificate.
-func (p *IdentityPart) Certificates() *enroll.Keeper { return p.deps.Identity }
+func (p *IdentityPart) Certificates() *enroll.Manager { return p.deps.Identity }
 
 // TLS returns the TLS settings that use the node's certificate, or nil if the node has no certificate.
-func (p *IdentityPart) TLS() *listener.Secure { return p.deps.Secure }
+func (p *IdentityPart) TLS() *listener.TLSOptions { return p.deps.Secure }
 
 // Members returns the implementation of the RPC methods that add and remove cluster members.
 func (p *IdentityPart) Members() api.Members { return members{resources: p.deps} }
@@ -89,7 +89,7 @@ func NewNode(plan *PlanPart, deps NodeDeps) *NodePart {
 }
 
 // Place returns the implementation of the RPC methods that drain the node or remove it from the cluster.
-func (p *NodePart) Place() api.Place { return drainer{resources: p.deps} }
+func (p *NodePart) Place() api.Membership { return drainer{resources: p.deps} }
 
 // CheckRestarts returns an error if any running node could not start again with its current files.
 func (p *NodePart) CheckRestarts(ctx context.Context) error { return p.checkRestarts(ctx) }

@@ -19,7 +19,7 @@ import (
 // exist until that first happens.
 const availabilityFile = "place.json"
 
-// drainer implements api.Place: it drains and undrains the node, and removes it from the cluster.
+// drainer implements api.Membership: it drains and undrains the node, and removes it from the cluster.
 type drainer struct{ *resources }
 
 // availabilityRecord is the content of availabilityFile.
@@ -47,10 +47,10 @@ func (p drainer) load() (r availabilityRecord) {
 	return r
 }
 
-// Drain implements api.Place.
+// Drain implements api.Membership.
 func (p drainer) Drain(ctx context.Context) ([]string, error) {
 	v := p.Cluster.View()
-	if v.Self.Standing >= cluster.Withdrawn {
+	if v.Self.Availability >= cluster.Withdrawn {
 		return nil, node.ErrNoMember
 	}
 	r := p.load()
@@ -76,16 +76,20 @@ func (p drainer) Drain(ctx context.Context) ([]string, error) {
 	return r.Processes, nil
 }
 
-// Undrain implements api.Place.
+// Undrain implements api.Membership.
 func (p drainer) Undrain(ctx context.Context) error {
 	r := p.load()
 	if r.Removed {
-		err := p.Cluster.Join(ctx, node.Joining{Secret: p.Cluster.Secret, Standing: cluster.Serving, Proven: true})
+		err := p.Cluster.Join(ctx, node.JoinOptions{
+			Secret:           p.Cluster.Secret,
+			Availability:     cluster.Serving,
+			IsSecretVerified: true,
+		})
 		if err != nil && !errors.Is(err, node.ErrMember) {
 			return err
 		}
 		p.Gate.Attach()
-	} else if p.Cluster.View().Self.Standing >= cluster.Withdrawn {
+	} else if p.Cluster.View().Self.Availability >= cluster.Withdrawn {
 		return node.ErrNoMember
 	}
 	if p.Identity != nil {
@@ -120,7 +124,7 @@ func (p drainer) startAgain(ctx context.Context, names []string) error {
 	return nil
 }
 
-// Leave implements api.Place. If another part has called Hooks.OverrideLeave, Leave delegates the removal to it.
+// Leave implements api.Membership. If another part has called Hooks.OverrideLeave, Leave delegates the removal to it.
 func (p drainer) Leave(ctx context.Context) error {
 	leave := p.LeaveOverride()
 	if leave == nil {
@@ -137,7 +141,7 @@ func (p drainer) Leave(ctx context.Context) error {
 	return nil
 }
 
-// Watch implements api.Place.
+// Watch implements api.Membership.
 func (p drainer) Watch() (<-chan *cluster.View, func()) {
 	w := p.Cluster.Watch(1)
 	return w.C, w.Close

@@ -38,7 +38,7 @@ func (p *IdentityPart) Open() error {
 	}
 	k, err := enroll.Open(bestEffortFolder{deps.State}, deps.Cluster.Log.Logger)
 	if err == nil {
-		err = k.Refused()
+		err = k.ExclusionReason()
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		err = fmt.Errorf("it has no certificate in %s, supvisors join gets one: %w", deps.State.Path(""), err)
@@ -52,10 +52,10 @@ func (p *IdentityPart) Open() error {
 		deps.AddProblems(func() []doctor.Problem { return doctor.Excluded(err) })
 		return nil
 	}
-	deps.AddProblems(func() []doctor.Problem { return doctor.Excluded(k.Refused()) })
+	deps.AddProblems(func() []doctor.Problem { return doctor.Excluded(k.ExclusionReason()) })
 	deps.Identity, deps.Secure, deps.Cluster.Secure = k, tlsSettings(k), true
 	deps.Handle(enroll.Path, base.Key, k)
-	deps.Handle(enroll.JoinPath, base.Key, k.Joins())
+	deps.Handle(enroll.JoinPath, base.Key, k.JoinHandler())
 	deps.OnTick(func(clockSet bool) {
 		if clockSet {
 			k.ClockSet()
@@ -73,9 +73,9 @@ func (p *IdentityPart) Run(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
 	work.Go(func() { k.Run(ctx) })
-	p.deps.Cluster.MeetNodes(ctx, func(i *cluster.InstanceView, fresh bool) {
+	p.deps.Cluster.WatchPeers(ctx, func(i *cluster.InstanceView, fresh bool) {
 		if fresh {
-			work.Go(func() { k.MeetNode(ctx, i.Identifier) })
+			work.Go(func() { k.SyncNode(ctx, i.Identifier) })
 		}
 	})
 }
@@ -93,12 +93,12 @@ func (k bestEffortFolder) Save(name string, from any) error {
 }
 
 // tlsSettings returns the TLS settings with which the ports present the node's certificate and verify peers.
-func tlsSettings(k *enroll.Keeper) *listener.Secure {
-	return &listener.Secure{
+func tlsSettings(k *enroll.Manager) *listener.TLSOptions {
+	return &listener.TLSOptions{
 		TLS:     k.Node.Server(),
 		Streams: certs.StreamProtocol,
 		Packets: certs.PacketProtocol,
-		Peer: func(c tls.ConnectionState) error {
+		VerifyPeer: func(c tls.ConnectionState) error {
 			_, err := k.Node.Peer(&c)
 			return err
 		},
@@ -107,16 +107,16 @@ func tlsSettings(k *enroll.Keeper) *listener.Secure {
 
 // useCertificates configures gossip to authenticate nodes by their certificates. If k is nil, the node has no
 // certificate, and every attempt to contact a peer fails.
-func useCertificates(g *gossip.Config, k *enroll.Keeper) {
+func useCertificates(g *gossip.Config, k *enroll.Manager) {
 	g.Secure = &gossip.Secure{Streams: certs.StreamProtocol, Packets: certs.PacketProtocol}
 	if k == nil {
 		g.TLS = &tls.Config{MinVersion: tls.VersionTLS13}
-		g.Secure.Meet = func(context.Context, string) error { return certs.ErrNone }
+		g.Secure.BeforeJoin = func(context.Context, string) error { return certs.ErrNoCertificate }
 		return
 	}
 	g.TLS = k.Node.Client()
-	g.Secure.Meet = k.Meet
-	g.Trust.Certified = func(r *http.Request, from string) error { return k.Certified(r.TLS, from) }
+	g.Secure.BeforeJoin = k.Sync
+	g.Keyring.CheckCertificate = func(r *http.Request, from string) error { return k.CheckCertificate(r.TLS, from) }
 	for _, m := range k.Others() {
 		g.Peers = append(g.Peers, gossip.Peer{Name: m.Identifier, Addr: m.Address})
 	}
@@ -124,26 +124,26 @@ func useCertificates(g *gossip.Config, k *enroll.Keeper) {
 
 // startIdentity announces this node in the shared member list, and applies changes of that list: new cluster
 // secrets and revoked nodes. If this node is revoked, it withdraws from the cluster.
-func (c *NodePart) startIdentity(trust *gossip.Trust, address string) {
+func (c *NodePart) startIdentity(trust *gossip.Keyring, address string) {
 	n, k := c.deps.Cluster, c.deps.Identity
-	isExcluded := k.Refused() != nil
+	isExcluded := k.ExclusionReason() != nil
 	if isExcluded {
 		c.deps.Gate.Detach(time.Now())
-		n.Refuse(k.Refused().Error())
+		n.Refuse(k.ExclusionReason().Error())
 	}
 	self := certs.Member{Nick: n.Nick(), Identifier: n.Options.Self, Address: address}
-	k.Begin(self, func(identifier string) bool { return n.Others()[identifier] }, func(known certs.Shared) {
+	k.SetSelf(self, func(identifier string) bool { return n.ActivePeers()[identifier] }, func(known certs.Shared) {
 		if err := trust.SetSecrets(known.Secrets.List); err != nil {
 			n.Log.Error("the secret of the cluster is not changed: " + err.Error())
 		}
-		n.ShutOut(revokedNodes(known))
-		if !isExcluded && k.Refused() != nil {
+		n.SetRevoked(revokedNodes(known))
+		if !isExcluded && k.ExclusionReason() != nil {
 			isExcluded = true
 			c.deps.Gate.Detach(time.Now())
 			go func() {
 				// An error means that the node has already stopped.
 				_ = n.Withdraw(context.Background(), false)
-				n.Refuse(k.Refused().Error())
+				n.Refuse(k.ExclusionReason().Error())
 			}()
 		}
 	})
@@ -152,13 +152,13 @@ func (c *NodePart) startIdentity(trust *gossip.Trust, address string) {
 // announceAddress publishes this node's new address in the member list, if the cluster uses certificates.
 func (c *NodePart) announceAddress(address string) {
 	if k := c.deps.Identity; k != nil {
-		k.Move(address)
+		k.SetAddress(address)
 	}
 }
 
 func revokedNodes(known certs.Shared) []cluster.Identity {
 	var list []cluster.Identity
-	for _, m := range known.Out() {
+	for _, m := range known.RevokedByIdentifier() {
 		id := cluster.Identity{Identifier: m.Identifier, Nick: m.Nick}
 		if host, port, err := net.SplitHostPort(m.Identifier); err == nil {
 			id.Host = host
@@ -175,9 +175,9 @@ type members struct{ *resources }
 
 // keeper returns the manager of this node's certificate, or an error that explains why membership cannot be
 // managed.
-func (f members) keeper() (*enroll.Keeper, error) {
+func (f members) keeper() (*enroll.Manager, error) {
 	cfg := f.Config
-	section, key := cfg.ByHand()
+	section, key := cfg.ManualClusterOption()
 	switch {
 	case cfg.Supvisors == nil:
 		return nil,
@@ -190,7 +190,7 @@ func (f members) keeper() (*enroll.Keeper, error) {
 	case f.Identity == nil:
 		return nil, errors.New("this node has no certificate: supvisors join gets one")
 	}
-	return f.Identity, f.Identity.Refused()
+	return f.Identity, f.Identity.ExclusionReason()
 }
 
 // JoinToken implements api.Members.
@@ -208,7 +208,7 @@ func (f members) Revoke(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	if err = k.Revoke(ctx, name, f.Cluster.Others()); errors.Is(err, enroll.ErrUnknown) {
+	if err = k.Revoke(ctx, name, f.Cluster.ActivePeers()); errors.Is(err, enroll.ErrUnknown) {
 		return rpc.NewFault(rpc.BadName, name)
 	}
 	return err
@@ -220,5 +220,5 @@ func (f members) RotateSecret(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return k.Rotate(ctx, f.Cluster.Others())
+	return k.Rotate(ctx, f.Cluster.ActivePeers())
 }

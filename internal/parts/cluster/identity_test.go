@@ -63,7 +63,7 @@ func TestDoctorReportsExcludedNode(t *testing.T) {
 // installIdentity writes the files of the first node of a cluster into dir.
 func installIdentity(t *testing.T, dir string, revoked bool) {
 	t.Helper()
-	files, err := enroll.Found(enroll.Newcomer{Nick: "one", Identifier: "one:1"}, time.Hour)
+	files, err := enroll.CreateCluster(enroll.Newcomer{Nick: "one", Identifier: "one:1"}, time.Hour)
 	if err != nil {
 		t.Fatal(err)
 	}

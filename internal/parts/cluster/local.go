@@ -87,7 +87,7 @@ func (l *localNode) Status(ns process.Namespec) (dependency.Status, bool) {
 }
 
 // Add implements supervisor.RemoteStates.
-func (l *localNode) Add(missing *dependency.Missing, need process.Need) bool {
+func (l *localNode) Add(missing *dependency.Missing, need process.Dependency) bool {
 	n := l.node.Load()
 	return n != nil && n.View().AddMissing(missing, need)
 }
@@ -115,7 +115,7 @@ func (l *localNode) Sequence(ns process.Namespec) int {
 // watchDependencies rechecks the dependencies of waiting processes whenever the cluster view changes.
 func (l *localNode) watchDependencies(ctx context.Context, n *node.Node) {
 	select {
-	case <-l.deps.Supervisor.HasNeeds():
+	case <-l.deps.Supervisor.DependenciesSeen():
 	case <-ctx.Done():
 		return
 	}

@@ -76,7 +76,7 @@ func (c *NodePart) newNode() error {
 			return err
 		}
 	}
-	trust := gossip.NewTrust(cmp.Or(deps.Joining.Secret, deps.Cluster.Secret), options.Self)
+	trust := gossip.NewKeyring(cmp.Or(deps.Joining.Secret, deps.Cluster.Secret), options.Self)
 	trust.RequireCert = files.Enabled() && files.CA != ""
 	peers := seedPeers(cfg, options)
 	for _, p := range peers {
@@ -93,12 +93,12 @@ func (c *NodePart) newNode() error {
 	meta := gossip.Meta{Version: build.Version, Commit: build.ShortCommit(), HTTPPort: inet.Port}
 	g := gossip.Config{
 		Advertise:       advertise,
-		Host:            gossip.ThisHost(options.Self, port.Addr()),
+		HostWatcher:     gossip.NewHostWatcher(options.Self, port.Addr()),
 		Meta:            meta,
 		Peers:           peers,
 		Discovery:       options.Discovery,
 		Multicast:       multicast,
-		Trust:           trust,
+		Keyring:         trust,
 		Streams:         port.Streams,
 		Packets:         port.Packets,
 		TLS:             client,
@@ -111,33 +111,33 @@ func (c *NodePart) newNode() error {
 	}
 	availability := drainer{deps}.load()
 	n, err := node.New(node.Config{
-		Core:           options,
-		Withdrawn:      deps.Joining.Standing == cluster.Withdrawn || availability.Removed,
-		Stereotypes:    deps.Joining.Stereotypes,
-		Ordered:        deps.EmitOrder,
-		Sent:           c.decisions.recordOrder,
-		Forced:         c.decisions.recordForced,
-		Saved:          c.saved,
-		Gossip:         g,
-		Token:          deps.Cluster.Secret,
-		Local:          c.local,
-		TLS:            g.TLS,
-		End:            c.endDaemon,
-		Logger:         deps.Cluster.Log.Logger,
-		Moved:          c.announceAddress,
-		SaveTerm:       c.saveTerm,
-		ReadRules:      deps.Cluster.Rules.Reload,
-		SamplesAsked:   func() { deps.Cluster.Statistics.Wake() },
-		HasSecret:      cmp.Or(deps.Joining.Secret, deps.Cluster.Secret) != "" || cfg.Supvisors.Identity,
-		SaveFrozen:     c.saveFrozen,
-		AuthorizeOrder: c.local.authorizeOrder,
+		Core:               options,
+		Withdrawn:          deps.Joining.Standing == cluster.Withdrawn || availability.Removed,
+		Stereotypes:        deps.Joining.Stereotypes,
+		BeforeOrder:        deps.EmitOrder,
+		OnOrderSent:        c.decisions.recordOrder,
+		OnForced:           c.decisions.recordForced,
+		Saved:              c.saved,
+		Gossip:             g,
+		Token:              deps.Cluster.Secret,
+		Local:              c.local,
+		TLS:                g.TLS,
+		Shutdown:           c.endDaemon,
+		Logger:             deps.Cluster.Log.Logger,
+		OnAddressChange:    c.announceAddress,
+		SaveTerm:           c.saveTerm,
+		ReadRules:          deps.Cluster.Rules.Reload,
+		OnSamplesRequested: func() { deps.Cluster.Statistics.Wake() },
+		HasSecret:          cmp.Or(deps.Joining.Secret, deps.Cluster.Secret) != "" || cfg.Supvisors.Identity,
+		SaveFrozen:         c.saveFrozen,
+		AuthorizeOrder:     c.local.authorizeOrder,
 	})
 	if err != nil {
 		return err
 	}
 	deps.Cluster.Node = n
 	if deps.Joining.Standing == cluster.Reserved && deps.PreviousVersion == "" {
-		n.SetStanding(cluster.Reserved)
+		n.SetAvailability(cluster.Reserved)
 	}
 	if availability.Removed {
 		deps.Gate.Detach(availability.Since)

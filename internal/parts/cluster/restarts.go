@@ -18,7 +18,7 @@ import (
 func (c *NodePart) checkRestarts(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*configfiles.RestartTimeout)
 	defer cancel()
-	running := c.deps.Cluster.Others()
+	running := c.deps.Cluster.ActivePeers()
 	instances := c.deps.Cluster.View().Instances
 	failures := make([]string, len(instances)) // indexed like instances
 	var requests sync.WaitGroup

@@ -157,7 +157,7 @@ func (d *Dashboard) serveRules(w http.ResponseWriter, r *http.Request) {
 	if userScope := scopeOf(r); !userScope.isUnrestricted() {
 		files = nil
 		problems = nil
-		programs = filter(userScope, programs, func(p *ruledProcess) bool { return userScope.May(p.Process) })
+		programs = filter(userScope, programs, func(p *ruledProcess) bool { return userScope.MayAccess(p.Process) })
 	}
 	lines := make([]string, len(problems))
 	for i, p := range problems {
@@ -206,7 +206,7 @@ func (d *Dashboard) servePlan(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	plan := Plan{Steps: []PlanStep{}}
-	for _, p := range value.([]cluster.Prospect) {
+	for _, p := range value.([]cluster.PredictedStart) {
 		step := PlanStep{
 			Process: p.Namespec.String(),
 			Number:  p.Number,

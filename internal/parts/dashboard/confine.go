@@ -57,7 +57,8 @@ var restrictedRoutes = map[string]func(user caller.Caller, q url.Values) bool{
 	},
 	"GET /ui/api/plan": func(user caller.Caller, q url.Values) bool {
 		return (q.Get("process") != "" || q.Get("app") != "") &&
-			(q.Get("process") == "" || user.May(q.Get("process"))) && (q.Get("app") == "" || user.MayAll(q.Get("app")))
+			(q.Get("process") == "" || user.MayAccess(q.Get("process"))) &&
+			(q.Get("app") == "" || user.MayAccessAll(q.Get("app")))
 	},
 }
 
@@ -70,7 +71,8 @@ func allowNamedProcess(user caller.Caller, q url.Values) bool {
 // mayReadLog reports whether the user may read a log. Users restricted to some programs may never read the
 // daemon's log.
 func mayReadLog(user caller.Caller, name, channel string) bool {
-	return user.Programs == "" || name != "" && channel != "main" && user.May(process.ParseNamespec(name).String())
+	return user.Programs == "" || name != "" && channel != "main" &&
+		user.MayAccess(process.ParseNamespec(name).String())
 }
 
 // requirePermission wraps h so that it responds with 403 to users who may not use the route.
@@ -130,29 +132,29 @@ func (o scope) filterSnapshot(s *Snapshot) *Snapshot {
 }
 
 func (o scope) filterNode(n *Node) bool {
-	n.Held = filter(o, n.Held, func(name *string) bool { return o.May(*name) })
-	n.Locks = filter(o, n.Locks, func(name *string) bool { return o.MayAll(*name) })
+	n.Held = filter(o, n.Held, func(name *string) bool { return o.MayAccess(*name) })
+	n.Locks = filter(o, n.Locks, func(name *string) bool { return o.MayAccessAll(*name) })
 	return true
 }
 
 // filterApplication removes the processes that the user may not access, and reports whether any remain. It also
 // clears the application-wide status unless the user may access the whole application.
 func (o scope) filterApplication(a *Application) bool {
-	if !o.MayAll(a.Name) {
+	if !o.MayAccessAll(a.Name) {
 		a.Verdict = ""
 		a.Formula = ""
 		a.Partial = true
 	}
-	a.Processes = filter(o, a.Processes, func(p *Process) bool { return o.May(p.Name) })
+	a.Processes = filter(o, a.Processes, func(p *Process) bool { return o.MayAccess(p.Name) })
 	return len(a.Processes) > 0
 }
 
 func (o scope) allowsEvent(m *Moment) bool {
 	switch {
 	case m.Process != "":
-		return o.May(m.Process)
+		return o.MayAccess(m.Process)
 	case m.App != "":
-		return o.MayAll(m.App)
+		return o.MayAccessAll(m.App)
 	}
 	return m.Kind == "cluster"
 }
@@ -169,22 +171,22 @@ func (o scope) allowsRequest(r JobRequest) bool {
 		return true
 	}
 	if name := processOf(r); name != "" {
-		return o.May(process.ParseNamespec(name).String())
+		return o.MayAccess(process.ParseNamespec(name).String())
 	}
 	switch r.Action {
 	case "start_all", "stop_all", "start_group", "stop_group", "restart_group", "enable", "disable":
 		// The RPC methods themselves skip or reject programs that the user may not access.
 		return true
 	}
-	return appOf(r) != "" && o.MayAll(appOf(r))
+	return appOf(r) != "" && o.MayAccessAll(appOf(r))
 }
 
 func (o scope) filterSequence(s *Sequence) bool {
-	s.Steps = filter(o, s.Steps, func(one *Step) bool { return o.May(one.Process) })
+	s.Steps = filter(o, s.Steps, func(one *Step) bool { return o.MayAccess(one.Process) })
 	return len(s.Steps) > 0
 }
 
-func (o scope) allowsPlacement(p *Place) bool { return o.May(p.Process) }
+func (o scope) allowsPlacement(p *Place) bool { return o.MayAccess(p.Process) }
 
 // filterMessage returns a stream event reduced to what the user may see. It returns false if the event must not
 // be sent at all.
@@ -196,7 +198,7 @@ func (o scope) filterMessage(m message) (message, bool) {
 	case "change":
 		return filterDocument(m, func(c *Change) bool {
 			c.Nodes, c.Applications = filter(o, c.Nodes, o.filterNode), filter(o, c.Applications, o.filterApplication)
-			c.Gone = filter(o, c.Gone, func(name *string) bool { return o.MaySome(*name) })
+			c.Gone = filter(o, c.Gone, func(name *string) bool { return o.MayAccessSome(*name) })
 			return true
 		})
 	case "moment":
@@ -208,7 +210,7 @@ func (o scope) filterMessage(m message) (message, bool) {
 	case "stats":
 		return filterDocument(m, func(s *Stats) bool {
 			for name := range s.Processes {
-				if !o.May(name) {
+				if !o.MayAccess(name) {
 					delete(s.Processes, name)
 				}
 			}

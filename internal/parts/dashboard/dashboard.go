@@ -50,12 +50,12 @@ type Config struct {
 	MainLog   func() (path string, err error)
 	Version   string
 	Rollouts  api.Rollouts // if nil, no roll-outs are shown
-	Look      Look
+	Theme     Theme
 	Log       *slog.Logger
 }
 
 // Theme is the custom name, icon and style sheets of the pages. The paths are relative to the root of the site.
-type Look struct {
+type Theme struct {
 	Name   string
 	Icon   string
 	Styles []string
@@ -112,7 +112,7 @@ func newDashboard(cfg Config, first *cluster.View) *Dashboard {
 		showTimeout: 2 * time.Second,
 		searches:    make(chan struct{}, maxSearches),
 	}
-	d.fixed = Cluster{Name: cfg.Look.Name, Icon: cfg.Look.Icon, Version: cfg.Version, Clustered: first != nil}
+	d.fixed = Cluster{Name: cfg.Theme.Name, Icon: cfg.Theme.Icon, Version: cfg.Version, Clustered: first != nil}
 	d.jobs, d.routes = newJobs(d), sync.OnceValue(d.newRoutes)
 	if first == nil {
 		launched := now()
@@ -282,12 +282,12 @@ func (d *Dashboard) diffViews(before, v *cluster.View) (c Change, changed bool) 
 			known = nil
 		}
 	}
-	for was, is := range cluster.Different(before.Applications, v.Applications, byName) {
+	for was, is := range cluster.DiffSorted(before.Applications, v.Applications, byName) {
 		if is == nil {
 			c.Gone = append(c.Gone, was.Name)
 		}
 	}
-	for _, is := range cluster.Different(known, v.Applications, byName) {
+	for _, is := range cluster.DiffSorted(known, v.Applications, byName) {
 		if is != nil {
 			c.Applications = append(c.Applications, s.application(is))
 		}

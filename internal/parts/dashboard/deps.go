@@ -18,7 +18,7 @@ type Deps struct {
 	Cluster    *clusternode.Cluster // Cluster is nil for a standalone daemon.
 	Supervisor *supervisor.Supervisor
 	Rollouts   api.Rollouts
-	Theme      Look
+	Theme      Theme
 }
 
 // NewPart returns a part that is ready to be opened.

@@ -11,7 +11,9 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-func drained(n *cluster.InstanceView) bool { return n.Spares && n.State == cluster.InstanceRunning }
+func drained(n *cluster.InstanceView) bool {
+	return n.KeepUnmovable && n.State == cluster.InstanceRunning
+}
 
 // drainedBy returns the user who drained a node, or "" if the node does not report one.
 func drainedBy(n *cluster.InstanceView) string {

@@ -10,12 +10,12 @@ import (
 // A drained node names its user, unless its release does not send one.
 func TestDrainedBy(t *testing.T) {
 	l := newLab(t, "", "loose")
-	l.delta("n2", cluster.Delta{Spares: new(true), Drain: &cluster.Drain{By: "alice"}})
-	l.delta("n2", cluster.Delta{Standing: new(cluster.Draining)})
+	l.delta("n2", cluster.Delta{KeepUnmovable: new(true), Drain: &cluster.Drain{By: "alice"}})
+	l.delta("n2", cluster.Delta{Availability: new(cluster.Draining)})
 	if m := l.past.latest(1)[0]; m.Text != "the-n2 is DRAINING" || m.User != "alice" {
 		t.Errorf("%+v", m)
 	}
-	l.delta("n3", cluster.Delta{Spares: new(true)})
+	l.delta("n3", cluster.Delta{KeepUnmovable: new(true)})
 	for id, want := range map[string]string{"n1": "", "n2": "drained by alice", "n3": "drained"} {
 		if n := l.node(id); n.Planned != want || n.Drained != (want != "") {
 			t.Errorf("%+v", n)

@@ -60,7 +60,7 @@ func (d *Dashboard) parseFilter(q url.Values) (f *entryFilter, err error) {
 	}
 	for name, end := range map[string]*time.Time{"since": &f.since, "until": &f.until} {
 		if text := q.Get(name); text != "" {
-			*end, err = timespec.End(text, time.Time{}, time.Now())
+			*end, err = timespec.ParseEnd(text, time.Time{}, time.Now())
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", name, err)
 			}
@@ -74,7 +74,7 @@ func (f *entryFilter) passes(e *Entry) bool {
 	text := strings.ToLower(e.Text + " " + e.User + " " + e.Process)
 	return is(f.kind, e.Kind) && is(f.node, e.Node) && is(f.app, e.App) && is(f.login, e.Login) &&
 		slices.Index(levels, e.Level) >= f.level &&
-		(f.names == "" || e.Process != "" && pattern.List(pattern.Whole(f.names)).Has(e.Process)) &&
+		(f.names == "" || e.Process != "" && pattern.List(pattern.ExpandGroup(f.names)).Has(e.Process)) &&
 		e.Time >= node.Wall(f.since) && (f.until.IsZero() || e.Time <= node.Wall(f.until)) &&
 		!slices.ContainsFunc(f.words, func(word string) bool { return !strings.Contains(text, word) })
 }
@@ -91,7 +91,7 @@ func (f *entryFilter) historyOptions(until time.Time, n int) rpc.Map {
 	}
 	for name, end := range map[string]time.Time{"since": f.since, "until": until} {
 		if !end.IsZero() {
-			options = append(options, rpc.Member{Name: name, Value: records.At(end)})
+			options = append(options, rpc.Member{Name: name, Value: records.FormatTime(end)})
 		}
 	}
 	return options

@@ -124,7 +124,7 @@ func (d *Dashboard) openTail(l LogWatch, send func(LogChunk) error) (*tail, erro
 	if l.Offset < 0 {
 		t.log, err = logfile.Open(path, 0)
 	} else {
-		at := logfile.Place{Offset: l.Offset}
+		at := logfile.Position{Offset: l.Offset}
 		at.File, _ = strconv.ParseUint(l.File, 10, 64) // pages of older releases omit the file
 		t.log, err = logfile.OpenAt(path, at, time.UnixMicro(int64(l.Time*1e6)))
 	}
@@ -133,8 +133,8 @@ func (d *Dashboard) openTail(l LogWatch, send func(LogChunk) error) (*tail, erro
 
 // follow sends new log output until ctx is done, and then closes the log.
 func (t *tail) follow(ctx context.Context) error {
-	return t.log.Each(ctx, func(p logfile.Piece) error {
-		reset := p.Anew || len(p.Data) == 0
+	return t.log.Each(ctx, func(p logfile.Chunk) error {
+		reset := p.IsTruncated || len(p.Data) == 0
 		if reset {
 			t.rest = nil
 		}

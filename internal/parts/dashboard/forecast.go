@@ -366,11 +366,11 @@ func (d *Dashboard) forecastShutdown(ctx context.Context, f Forecast, r JobReque
 			_ = rpc.Assign(&names, value)
 		}
 		for _, name := range names {
-			ends.Begins = append(ends.Begins, process.ParseNamespec(name))
+			ends.Autostart = append(ends.Autostart, process.ParseNamespec(name))
 		}
 	}
 	if d.cfg.Node == nil {
-		for _, ns := range ends.Begins {
+		for _, ns := range ends.Autostart {
 			f.Starts = append(f.Starts, Place{Process: ns.String(), Node: ends.Node})
 		}
 		return f
@@ -408,7 +408,7 @@ func (d *Dashboard) addPredictedStarts(
 	if err != nil {
 		return err
 	}
-	for _, p := range value.([]cluster.Prospect) {
+	for _, p := range value.([]cluster.PredictedStart) {
 		place := Place{Process: p.Namespec.String(), Node: p.Node, Why: p.Reason}
 		if p.Node == "" {
 			f.Leaves = append(f.Leaves, place)

@@ -93,7 +93,7 @@ func (h *history) addEvent(n *additions, m Moment) {
 // update records the changes since the previous View. For the first View it only records the initial states.
 func (h *history) update(v *cluster.View, now float64) (n additions) {
 	t := &historyUpdate{history: h, added: &n, view: v, now: now}
-	facts := v.News(&h.read)
+	facts := v.UnreadFacts(&h.read)
 	for _, i := range v.Instances {
 		if past, known := h.nodes[i.Identifier]; !known || past.state != i.State {
 			h.nodes[i.Identifier] = nodePast{state: i.State, since: now}
@@ -164,13 +164,13 @@ func (t *historyUpdate) recordFact(f cluster.Fact) {
 		}
 	}
 	switch f.Kind {
-	case cluster.PartChanged:
+	case cluster.ParticipationChanged:
 		m = t.describeParticipation(m, f)
-	case cluster.StandingChanged:
-		if f.Standing != cluster.Serving {
+	case cluster.AvailabilityChanged:
+		if f.Availability != cluster.Serving {
 			m.Level = "warn"
 		}
-		if n := t.view.Instance(m.Node); n != nil && f.Standing == cluster.Draining && n.Drain != nil {
+		if n := t.view.Instance(m.Node); n != nil && f.Availability == cluster.Draining && n.Drain != nil {
 			m.User, m.login = n.Drain.By, n.Drain.Login()
 		}
 	case cluster.NodeForgotten:
@@ -210,14 +210,14 @@ func (t *historyUpdate) recordFact(f cluster.Fact) {
 
 // describeParticipation completes the event for a node that joins or leaves the cluster.
 func (t *historyUpdate) describeParticipation(m Moment, f cluster.Fact) Moment {
-	m.User, m.login = f.Absence.By.String(), f.Absence.By.User
+	m.User, m.login = f.DownReason.By.String(), f.DownReason.By.User
 	switch {
-	case f.Absence.Missed():
+	case f.DownReason.IsUnplanned():
 		m.Level = "bad"
-	case !f.Absence.Planned():
+	case !f.DownReason.IsPlanned():
 		m.Level = "good"
 	}
-	if held := process.Names(f.Absence.Held); len(held) > 0 {
+	if held := process.Names(f.DownReason.WasRunning); len(held) > 0 {
 		m.Text += "; it held " + strings.Join(held, ", ")
 	}
 	return m
@@ -251,7 +251,7 @@ func (t *historyUpdate) recordApplication(is *cluster.ApplicationView) {
 func (t *historyUpdate) recordProcess(about Moment, f cluster.Fact) {
 	was, is := f.Was, f.Is
 	// If a node leaves as planned, the node's own event already lists its processes.
-	if n := t.view.Instance(f.Node.Identifier); is == nil || n != nil && n.Absence.Planned() {
+	if n := t.view.Instance(f.Node.Identifier); is == nil || n != nil && n.DownReason.IsPlanned() {
 		return
 	}
 	if was != nil && was.Disabled != is.Disabled {

@@ -69,8 +69,8 @@ func TestShutdown(t *testing.T) {
 	l := newLab(t, "", "loose")
 	l.process("n2", "loose", process.Starting, process.Running)
 	l.moments()
-	l.delta("n2", cluster.Delta{Ending: &cluster.Ending{By: caller.Caller{User: "alice"}}})
-	l.delta("n2", cluster.Delta{Standing: new(cluster.Reserved)})
+	l.delta("n2", cluster.Delta{Shutdown: &cluster.NodeShutdown{By: caller.Caller{User: "alice"}}})
+	l.delta("n2", cluster.Delta{Availability: new(cluster.Reserved)})
 	if n := l.node("n2"); n.Missed != "it is being shut down by alice" {
 		t.Errorf("%+v", n)
 	}
@@ -88,11 +88,11 @@ func TestShutdown(t *testing.T) {
 // A fenced node is shown as lost for that reason. A node that left permanently is removed.
 func TestNodeLeaves(t *testing.T) {
 	l := startLab(t, "", func(cfg *cluster.Config) { cfg.AutoFence = true })
-	fence := func(r *cluster.Report) { r.Consistent.AutoFence = true }
+	fence := func(r *cluster.Report) { r.Options.AutoFence = true }
 	for _, nick := range []string{"n2", "n3"} {
 		l.step(cluster.PeerJoined{Identity: cluster.Identity{Identifier: nick, Nick: nick}})
 		r := cluster.Report{Identity: cluster.Identity{Identifier: nick, Nick: nick}, Epoch: nick + "#1", Seq: 10,
-			Consistent: cluster.Consistent{Starting: "CONFIG", Conciliation: "USER", Failure: "CONTINUE"},
+			Options: cluster.SharedOptions{Starting: "CONFIG", Conciliation: "USER", Failure: "CONTINUE"},
 			Modes: cluster.Modes{
 				State:  cluster.Synchronization,
 				Master: "n1",
@@ -144,7 +144,7 @@ func TestClusterMoments(t *testing.T) {
 		c.Starting != "CONFIG" || c.Term != 1 {
 		t.Errorf("%+v", c)
 	}
-	l.delta("n2", cluster.Delta{Standing: new(cluster.Draining)})
+	l.delta("n2", cluster.Delta{Availability: new(cluster.Draining)})
 	l.noted("node warn: the-n2 is DRAINING")
 }
 
@@ -217,7 +217,7 @@ func TestForcedMoment(t *testing.T) {
 </programs></application>`, "shop:db")
 	l.step(cluster.PeerLeft{Identifier: "n3"})
 	l.moments()
-	l.step(cluster.Ask{ID: 1, Request: cluster.StartProcesses{Namespec: "shop:db"}})
+	l.step(cluster.ClientRequest{ID: 1, Request: cluster.StartProcesses{Namespec: "shop:db"}})
 	l.wait(8e9)
 	l.noted("process bad: shop:db is FATAL: No resource available")
 	if p := l.shown("shop:db"); p.State != "FATAL" || p.Real != "STOPPED" || p.Why != "No resource available" ||

@@ -97,7 +97,7 @@ func TestActions(t *testing.T) {
 		`"end_sync","node":"n2"`:                                          "n1 supvisors.end_sync [" + n2 + "]",
 	} {
 		job := nodes[0].done(`{"action":` + request + `}`)
-		if calls := strings.Join(nodes[0].calls.Taken(), "; "); calls != want {
+		if calls := strings.Join(nodes[0].calls.TakeCalls(), "; "); calls != want {
 			t.Errorf("%s: %s, %s\nwanted %s", request, calls, job.Text, want)
 		}
 	}
@@ -106,7 +106,7 @@ func TestActions(t *testing.T) {
 		`"conciliate","strategy":"SENICIDE","target":"app:bad"`:        "app:bad is not in conflict",
 	} {
 		if job := nodes[0].done(`{"action":` + request + `}`); job.State != "failed" || job.Text != want ||
-			len(nodes[0].calls.Taken()) > 0 {
+			len(nodes[0].calls.TakeCalls()) > 0 {
 			t.Errorf("%s: %+v", request, job)
 		}
 	}
@@ -157,7 +157,7 @@ func TestActions(t *testing.T) {
 			t.Errorf("%s: %+v", request, job)
 		}
 	}
-	if calls := nodes[0].calls.Taken(); len(calls) != 5 {
+	if calls := nodes[0].calls.TakeCalls(); len(calls) != 5 {
 		t.Errorf("refused requests have called %q", calls)
 	}
 }

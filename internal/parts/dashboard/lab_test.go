@@ -121,11 +121,11 @@ func (l *lab) join(nick string, programs ...string) {
 		modes.Instances[n.Identifier] = cluster.InstanceRunning
 	}
 	r := cluster.Report{
-		Identity:   cluster.Identity{Identifier: nick, Nick: "the-" + nick, Machine: nick},
-		Epoch:      nick + "#1",
-		Seq:        10,
-		Modes:      modes,
-		Consistent: cluster.Consistent{Starting: "CONFIG", Conciliation: "USER", Failure: "CONTINUE"},
+		Identity: cluster.Identity{Identifier: nick, Nick: "the-" + nick, Machine: nick},
+		Epoch:    nick + "#1",
+		Seq:      10,
+		Modes:    modes,
+		Options:  cluster.SharedOptions{Starting: "CONFIG", Conciliation: "USER", Failure: "CONTINUE"},
 	}
 	for _, name := range programs {
 		r.Processes = append(r.Processes, stopped(name))

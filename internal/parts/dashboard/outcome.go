@@ -99,7 +99,7 @@ func checkStarted(before, now *cluster.View, p Place) (up, isFinal bool, at Plac
 	if shown == nil {
 		return false, true, p
 	}
-	last := doctor.Last(shown)
+	last := doctor.LatestCopy(shown)
 	if p.Node != "" {
 		last = &cluster.ProcessAt{Identifier: p.Node, Info: shown.At(p.Node)}
 	}
@@ -113,7 +113,7 @@ func checkStarted(before, now *cluster.View, p Place) (up, isFinal bool, at Plac
 	was := infoAt(before, Place{Process: p.Process, Node: last.Identifier})
 	reset := was == nil || was.Start != info.Start
 	up = reset && (info.State == process.Running || info.State == process.Exited && info.Expected)
-	isFinal = reset && (info.State != process.Starting || info.Culprit != "") && info.State != process.Stopping
+	isFinal = reset && (info.State != process.Starting || info.BlockedBy != "") && info.State != process.Stopping
 	at = Place{Process: p.Process, Node: last.Identifier}
 	switch {
 	case !reset: // the available information is about an earlier start
@@ -211,7 +211,7 @@ func (s renderer) outcome(r task) string {
 	}
 	at := map[string][]string{} // process names by node
 	for _, p := range r.Starts {
-		if last := doctor.Last(s.view.Process(process.ParseNamespec(p.Process))); last != nil {
+		if last := doctor.LatestCopy(s.view.Process(process.ParseNamespec(p.Process))); last != nil {
 			id := cmp.Or(p.Node, last.Identifier)
 			at[id] = append(at[id], p.Process)
 		}

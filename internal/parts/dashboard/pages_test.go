@@ -116,7 +116,7 @@ func TestHostileNames(t *testing.T) {
 	l.info("n2", evil+":x", func(*cluster.ProcessInfo) {})
 	l.process("n1", "loose", process.Starting)
 	l.fails("n1", "loose", process.Fatal, "</td>"+evil, "</main>")
-	l.cfg.Look.Name, l.cfg.Look.Styles = "</title>"+evil, []string{`x" onload="` + evil}
+	l.cfg.Theme.Name, l.cfg.Theme.Styles = "</title>"+evil, []string{`x" onload="` + evil}
 	site := handlertest.Serve(t, l)
 	for _, path := range []string{"", "nodes/%22%3E%3Cscript%3E", "apps/%22%3E%3Cscript%3Ealert(1)%3C%2Fscript%3E",
 		"%3Cscript%3E", "processes/%3Cscript%3E/y"} {

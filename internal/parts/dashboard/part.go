@@ -29,7 +29,7 @@ func (p *Part) Open() error {
 		MainLog:    deps.Log.Path,
 		Version:    build.Version,
 		Log:        deps.Log.Logger,
-		Look:       deps.Theme,
+		Theme:      deps.Theme,
 		Rules:      func() *rules.Set { return nil },
 	}
 	if c := deps.Cluster; c != nil {
@@ -45,11 +45,11 @@ func (p *Part) Open() error {
 	cfg.Usage = p.newUsageRecorder(deps)
 	cfg.Rollouts = deps.Rollouts
 	p.Dashboard = New(cfg)
-	deps.Handle("/ui", base.Site|base.Judges, p)
-	deps.Handle("/ui/*", base.Site|base.Judges, p)
+	deps.Handle("/ui", base.Site|base.SelfAuthorizing, p)
+	deps.Handle("/ui/*", base.Site|base.SelfAuthorizing, p)
 	if deps.Cluster == nil {
-		deps.OnChange(p.Heard)
-		deps.OnWait(func(i process.Info, _ *process.Spec) { p.Waits(i) })
+		deps.OnChange(p.HandleEvent)
+		deps.OnWait(func(i process.Info, _ *process.Spec) { p.HandleWait(i) })
 		return nil
 	}
 	deps.Handle(PeerPath+"*", base.Peer, p.Peers())
@@ -75,13 +75,15 @@ func (p *Part) newUsageRecorder(deps *Deps) *usage.Recorder {
 		Claim:       func() error { return statedir.Claim(deps.Config, deps.State) },
 		Logger:      deps.Log.Logger,
 		MeasureHost: stats.NewHostMeter().Measure,
-		Measure:     func() (map[string]stats.Use, error) { return meter.Measure(base.StatsTargets(deps.Supervisor)) },
+		Measure: func() (map[string]stats.Usage, error) {
+			return meter.Measure(base.StatsTargets(deps.Supervisor))
+		},
 	})
 	// After an in-place upgrade of the daemon, some processes are already running.
 	for _, known := range deps.Supervisor.Processes() {
-		p.recorder.State(known.Info)
+		p.recorder.SetState(known.Info)
 	}
-	deps.OnChange(p.recorder.Heard)
+	deps.OnChange(p.recorder.HandleEvent)
 	return p.recorder
 }
 

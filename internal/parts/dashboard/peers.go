@@ -24,7 +24,7 @@ const maxPeerResponse = 64 << 20
 // and statistics.
 func (d *Dashboard) Peers() http.Handler {
 	mux := http.NewServeMux()
-	mux.Handle("POST "+node.CallPath, node.TakeCalls(d.cfg.Table))
+	mux.Handle("POST "+node.CallPath, node.CallHandler(d.cfg.Table))
 	mux.HandleFunc("GET "+PeerPath+"follow", d.servePeerFollow)
 	mux.HandleFunc("GET "+PeerPath+"log", d.serveLog)
 	mux.HandleFunc("GET "+PeerPath+"file", d.servePeerFile)
@@ -44,7 +44,7 @@ func (d *Dashboard) call(ctx context.Context, identifier, method string, args ..
 		if err != nil {
 			return nil, err
 		}
-		return node.Plain(value)
+		return node.NormalizeValue(value)
 	}
 	value, err := d.cfg.Node.Call(ctx, identifier, method, args...)
 	var fault *rpc.Fault

@@ -39,7 +39,7 @@ func (s renderer) node(n *cluster.InstanceView) Node {
 		Host:     n.Host,
 		Port:     n.Port,
 		State:    n.State.String(),
-		Standing: n.Standing.String(),
+		Standing: n.Availability.String(),
 		Since:    held.since,
 		Tick:     n.Tick.Wall,
 		Load:     n.Load,
@@ -49,9 +49,9 @@ func (s renderer) node(n *cluster.InstanceView) Node {
 		Locks:    list(n.Locks),
 		Core:     slices.Contains(s.past.core, n.Identifier) || slices.Contains(s.past.core, n.Nick),
 		Stereos:  list(n.Stereotypes),
-		Held:     process.Names(n.Absence.Held),
-		Missed:   cmp.Or(n.Absence.Why(), n.EndsFor(), n.Trouble, n.Differs),
-		Lost:     n.Absence.Missed(),
+		Held:     process.Names(n.DownReason.WasRunning),
+		Missed:   cmp.Or(n.DownReason.Explanation(), n.ShutdownText(), n.Problem, n.ConfigMismatch),
+		Lost:     n.DownReason.IsUnplanned(),
 		Drained:  drained(n),
 		Planned:  planned(n),
 		Machine:  n.Machine,
@@ -61,8 +61,8 @@ func (s renderer) node(n *cluster.InstanceView) Node {
 // planned describes a shutdown or drain of the node that a user requested, or returns "".
 func planned(n *cluster.InstanceView) string {
 	switch {
-	case n.Absence.Planned():
-		return n.Absence.Label()
+	case n.DownReason.IsPlanned():
+		return n.DownReason.Label()
 	case !drained(n):
 		return ""
 	case drainedBy(n) == "":
@@ -118,7 +118,7 @@ func (s renderer) process(a *cluster.ApplicationView, p *cluster.ProcessView) Pr
 		OnCrash:   p.Rules.RunningFailure.String(),
 		At:        make([]Copy, len(p.Infos)),
 	}
-	last := doctor.Last(p)
+	last := doctor.LatestCopy(p)
 	if last != nil {
 		show.Where = last.Identifier
 	}
@@ -154,7 +154,7 @@ func (s renderer) process(a *cluster.ApplicationView, p *cluster.ProcessView) Pr
 // problems returns the findings of package doctor for a process, with details from the history.
 func (s renderer) problems(a *cluster.ApplicationView, p *cluster.ProcessView) []Trouble {
 	all := []Trouble{}
-	for _, problem := range doctor.Member(s.view, a, p, time.Now()) {
+	for _, problem := range doctor.ClusterProcess(s.view, a, p, time.Now()) {
 		t := Trouble{
 			Check: string(problem.Check),
 			Node:  problem.At,

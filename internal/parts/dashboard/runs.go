@@ -150,8 +150,8 @@ func (d *Dashboard) lastLine(ctx context.Context, name string, run *Run) string 
 		{Name: "names", Value: []any{name}},
 		{Name: "n", Value: 1},
 		{Name: "grep", Value: `\S`},
-		{Name: "since", Value: records.At(run.since)},
-		{Name: "until", Value: records.At(cmp.Or(run.until, time.Now().Add(time.Hour)))},
+		{Name: "since", Value: records.FormatTime(run.since)},
+		{Name: "until", Value: records.FormatTime(cmp.Or(run.until, time.Now().Add(time.Hour)))},
 	}
 	var lines []output.Line
 	if d.callInto(ctx, &lines, run.Node, "ops.logs", options) != nil || len(lines) == 0 {

@@ -50,7 +50,7 @@ func (d *Dashboard) serveStats(w http.ResponseWriter, r *http.Request) {
 	}
 	reader := scopeOf(r)
 	for _, s := range all.Samples {
-		maps.DeleteFunc(s.Processes, func(name string, _ [2]Cell) bool { return !reader.May(name) })
+		maps.DeleteFunc(s.Processes, func(name string, _ [2]Cell) bool { return !reader.MayAccess(name) })
 	}
 	writeJSON(w, http.StatusOK, all)
 }

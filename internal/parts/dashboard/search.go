@@ -34,8 +34,8 @@ const (
 type search struct {
 	process, channel string
 	lines            *matcher
-	since, until     time.Time     // zero for no bound
-	before           logfile.Place // position at which to continue; zero means the end of the log
+	since, until     time.Time        // zero for no bound
+	before           logfile.Position // position at which to continue; zero means the end of the log
 }
 
 // newSearch parses the search parameters of a query.
@@ -186,7 +186,7 @@ func newFoundLine(h *logfile.History, line logfile.Line) FoundLine {
 
 // timeOf returns the timestamp at the start of a log line, or 0 if there is none.
 func timeOf(h *logfile.History, line logfile.Line) float64 {
-	t, ok := logfile.Stamp(line.Text, h.Files()[h.Index(line.File)].Changed)
+	t, ok := logfile.ParseTimestamp(line.Text, h.Files()[h.Index(line.File)].Changed)
 	if !ok {
 		return 0
 	}

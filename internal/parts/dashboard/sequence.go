@@ -47,7 +47,7 @@ func (t *historyUpdate) recordSequence(was cluster.ApplicationState, is *cluster
 
 // isFreshStart reports whether a process is starting for a reason other than an automatic restart.
 func isFreshStart(p *cluster.ProcessView) bool {
-	last := doctor.Last(p)
+	last := doctor.LatestCopy(p)
 	return (p.Shown == process.Starting || p.Shown == process.Backoff) && last != nil && last.Info.Restarts == 0
 }
 
@@ -120,7 +120,7 @@ func (t *historyUpdate) beginSequence(app *cluster.ApplicationView, kind string)
 			step := Step{Process: p.Namespec.String(), Number: number, State: p.Shown.String()}
 			if isInTransition(p) {
 				step.Began = t.now
-				if last := doctor.Last(p); last != nil {
+				if last := doctor.LatestCopy(p); last != nil {
 					step.Node = last.Identifier
 				}
 			}
@@ -140,12 +140,12 @@ func isInTransition(p *cluster.ProcessView) bool {
 func (t *historyUpdate) updateSteps(s *openSequence, app *cluster.ApplicationView) {
 	before := s.seen
 	s.seen = app.Processes
-	for _, p := range cluster.Different(before, app.Processes, byProcess) {
+	for _, p := range cluster.DiffSorted(before, app.Processes, byProcess) {
 		if p == nil {
 			continue
 		}
 		i, known := s.stepIndex[p.Namespec]
-		last := doctor.Last(p)
+		last := doctor.LatestCopy(p)
 		if last != nil && last.Info.Restarts > 0 && (!known || s.Steps[i].Ended > 0) {
 			continue // an automatic restart is not part of the sequence
 		}

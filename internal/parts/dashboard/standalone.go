@@ -33,7 +33,7 @@ type changeQueue struct {
 }
 
 // HandleEvent queues an event of a standalone supervisor. It never blocks.
-func (d *Dashboard) Heard(ev event.Event) {
+func (d *Dashboard) HandleEvent(ev event.Event) {
 	switch ev := ev.(type) {
 	case event.StateChanged:
 		d.queue.add(&ev.Info)
@@ -47,7 +47,7 @@ func (d *Dashboard) Heard(ev event.Event) {
 
 // HandleWait queues the update of a standalone process that has begun to wait for something different. It never
 // blocks.
-func (d *Dashboard) Waits(info process.Info) { d.queue.add(&info) }
+func (d *Dashboard) HandleWait(info process.Info) { d.queue.add(&info) }
 
 // add queues a change of a process. A nil change stands for any other event and forces a rescan.
 func (h *changeQueue) add(change *process.Info) {
@@ -96,7 +96,7 @@ func (d *Dashboard) initStandalone(launched float64) {
 	ends := d.queue.startQueueing()
 	// The supervisor announces a change before the change is visible, so wait for changes that were just
 	// announced.
-	d.cfg.Supervisor.Silent(context.Background())
+	d.cfg.Supervisor.UnresponsiveProcesses(context.Background())
 	v := d.standaloneView(nil)
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -150,7 +150,7 @@ func (d *Dashboard) applyStandaloneView(v *cluster.View) {
 		f.State = v.Self.State
 		v.Facts = append(v.Facts, f)
 	}
-	for was, is := range cluster.Different(d.current().Applications, v.Applications, byName) {
+	for was, is := range cluster.DiffSorted(d.current().Applications, v.Applications, byName) {
 		var before []*cluster.ProcessView
 		switch {
 		case was == nil:
@@ -161,7 +161,7 @@ func (d *Dashboard) applyStandaloneView(v *cluster.View) {
 		default:
 			before = was.Processes
 		}
-		for old, p := range cluster.Different(before, is.Processes, byProcess) {
+		for old, p := range cluster.DiffSorted(before, is.Processes, byProcess) {
 			f := cluster.Fact{Kind: cluster.ProcessChanged}
 			if old != nil {
 				f.Process = old.Namespec
@@ -247,7 +247,7 @@ func (d *Dashboard) standaloneView(before *cluster.View) *cluster.View {
 
 // localProcessInfo converts p to a ProcessInfo, omitting fields that change merely because time passes.
 func localProcessInfo(p supervisor.Process) *cluster.ProcessInfo {
-	return new(node.Clock{}.Fact(node.LocalProcess(p), time.Time{}))
+	return new(node.Clock{}.ProcessInfo(node.LocalProcess(p), time.Time{}))
 }
 
 func localProcessView(self string, p supervisor.Process) *cluster.ProcessView {

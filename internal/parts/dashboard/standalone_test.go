@@ -64,23 +64,23 @@ func TestHeard(t *testing.T) {
 		t.Error("a process is shown that is not there")
 	}
 	alone := Dashboard{queue: changeQueue{wake: make(chan struct{}, 1)}}
-	alone.Heard(event.ProcessLog{})
-	alone.Heard(event.Tick{})
+	alone.HandleEvent(event.ProcessLog{})
+	alone.HandleEvent(event.Tick{})
 	if len(alone.queue.wake) > 0 {
 		t.Error("it wakes up for what does not show")
 	}
 	for range 2 * maxQueuedChanges {
-		alone.Heard(event.StateChanged{Change: process.Change{Info: a}})
+		alone.HandleEvent(event.StateChanged{Change: process.Change{Info: a}})
 	}
 	<-alone.queue.wake
-	alone.Heard(event.StateChanged{Change: process.Change{Info: a}})
+	alone.HandleEvent(event.StateChanged{Change: process.Change{Info: a}})
 	if len(alone.queue.wake) > 0 {
 		t.Error("it is woken up for each of many")
 	}
 	if changes, reset := alone.queue.take(); len(changes) > 0 || !reset {
 		t.Errorf("%d changes wait, anew %v", len(changes), reset)
 	}
-	alone.Heard(event.GroupAdded{Group: "c"})
+	alone.HandleEvent(event.GroupAdded{Group: "c"})
 	if changes, reset := alone.queue.take(); len(changes) > 0 || !reset {
 		t.Errorf("%d changes wait, anew %v", len(changes), reset)
 	}

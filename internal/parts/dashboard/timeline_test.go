@@ -21,7 +21,7 @@ func story(lines ...string) (list []records.Record) {
 		state, _, _ := strings.Cut(text, ":")
 		list = append(list, records.Record{
 			ID:    i + 1,
-			Time:  records.At(time.Unix(labWall+int64(i), 0)),
+			Time:  records.FormatTime(time.Unix(labWall+int64(i), 0)),
 			Node:  "the-" + node,
 			Kind:  records.Process,
 			Name:  "job",

@@ -49,7 +49,7 @@ func TestTokens(t *testing.T) {
 		{"", list, "", 200, `[{"name": "nightly", "role": "read", "programs": "", "expires": "", "created": "2`},
 	} {
 		verb, name, _ := strings.Cut(c.request, " ")
-		ctx := auth.Limited(caller.With(t.Context(), caller.Caller{User: c.role, Role: c.role}))
+		ctx := auth.WithRoleLimit(caller.With(t.Context(), caller.Caller{User: c.role, Role: c.role}))
 		r := httptest.NewRequestWithContext(ctx, verb, "/ui/api/ops/"+name, strings.NewReader(c.body))
 		r.Header.Set("Content-Type", "application/json")
 		w := httptest.NewRecorder()

@@ -88,14 +88,14 @@ func (d *Dashboard) markRemoteProcesses(before, v *cluster.View) {
 	if d.cfg.Usage == nil {
 		return
 	}
-	for was, app := range cluster.Different(before.Applications, v.Applications, byName) {
+	for was, app := range cluster.DiffSorted(before.Applications, v.Applications, byName) {
 		if app == nil {
 			continue
 		}
-		for _, p := range cluster.Different(cmp.Or(was, &cluster.ApplicationView{}).Processes, app.Processes,
+		for _, p := range cluster.DiffSorted(cmp.Or(was, &cluster.ApplicationView{}).Processes, app.Processes,
 			byProcess) {
 			if p != nil && len(p.Running) > 0 && !slices.Contains(p.Running, v.Self.Identifier) {
-				d.cfg.Usage.Elsewhere(p.Namespec)
+				d.cfg.Usage.MarkRunningElsewhere(p.Namespec)
 			}
 		}
 	}

@@ -24,7 +24,7 @@ func newUsage(t *testing.T) *usage.Recorder {
 		Path:    filepath.Join(t.TempDir(), "usage.jsonl"),
 		Claim:   func() error { return nil },
 		Logger:  slog.New(slog.DiscardHandler),
-		Measure: func() (map[string]stats.Use, error) { return nil, nil },
+		Measure: func() (map[string]stats.Usage, error) { return nil, nil },
 	})
 }
 
@@ -62,7 +62,7 @@ func TestUsage(t *testing.T) {
 			{process.Running, 25 * time.Second},
 			{process.Fatal, 10 * time.Second},
 		} {
-			l.cfg.Usage.State(process.Info{Group: "shop", Name: "db", State: step.state})
+			l.cfg.Usage.SetState(process.Info{Group: "shop", Name: "db", State: step.state})
 			time.Sleep(step.lasts)
 		}
 		l.process("n2", "shop:db", process.Starting, process.Running)
@@ -93,7 +93,7 @@ func TestUsage(t *testing.T) {
 // The usage history of a node can be read through any other node.
 func TestUsageElsewhere(t *testing.T) {
 	desks := newNodes(t, "[program:one]\ncommand=PLAY idle\nautostart=false\n")
-	desks[1].cfg.Usage.State(process.Info{Group: "one", Name: "one", State: process.Running})
+	desks[1].cfg.Usage.SetState(process.Info{Group: "one", Name: "one", State: process.Running})
 	supervisortest.Until(t, "some time has passed there", func() bool {
 		var here, there Usage
 		desks[0].get("/ui/api/usage?process=one&seconds=3600", &here)

@@ -33,8 +33,8 @@ type desk struct {
 	sup   *supervisortest.Supervisor
 	local *local
 	site  string
-	calls handlertest.Notes
-	notes *handlertest.Notes // records the RPC calls
+	calls handlertest.Recorder
+	notes *handlertest.Recorder // records the RPC calls
 	nick  string
 	fake  atomic.Bool // if set, RPC calls are recorded but not executed
 	table Table
@@ -81,7 +81,7 @@ func (d *desk) Call(ctx context.Context, name string, params []any) (any, error)
 	if !d.fake.Load() {
 		return d.table.Call(ctx, name, params)
 	}
-	if err := d.notes.Note("%s %s %v", d.nick, name, params); err != nil {
+	if err := d.notes.Record("%s %s %v", d.nick, name, params); err != nil {
 		return nil, err
 	}
 	switch {
@@ -111,7 +111,7 @@ func newUnvisited(t *testing.T, programs string) *desk {
 	d.sup = supervisortest.New(t, programs, func(_ *supervisortest.Supervisor, deps *supervisor.Deps) {
 		deps.Notify = func(ev event.Event) {
 			if b := board.Load(); b != nil {
-				b.Heard(ev)
+				b.HandleEvent(ev)
 			}
 		}
 	})
@@ -132,7 +132,7 @@ func (d *desk) begin(cfg Config, deps api.Deps) {
 	set := cfg.Options.Rules
 	cfg.Table, cfg.Supervisor, cfg.Rules, cfg.MainLog, cfg.Version = d, d.sup.Supervisor, func() *rules.Set { return set }, d.sup.Log.Path, "1.2.3"
 	cfg.Usage = newUsage(d.t)
-	cfg.Look, cfg.Log = Look{Name: "My <cluster>", Styles: []string{"ui/mine.css"}}, slog.New(slog.DiscardHandler)
+	cfg.Theme, cfg.Log = Theme{Name: "My <cluster>", Styles: []string{"ui/mine.css"}}, slog.New(slog.DiscardHandler)
 	d.Dashboard = New(cfg)
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan struct{})
@@ -200,15 +200,15 @@ func newNodes(t *testing.T, programs string, more ...string) [2]*desk {
 			Conciliation: rules.ConciliationUser,
 		}
 		core.Sync[rules.SyncStrict] = true
-		split := listener.NewSplit(ports[i], listener.Silence, logger)
+		split := listener.NewSplit(ports[i], listener.FirstByteTimeout, logger)
 		n, err := node.New(node.Config{
 			Core:     core,
 			Local:    d.local,
 			Logger:   logger,
 			SaveTerm: func(uint64) error { return nil },
-			End:      func(bool) {},
+			Shutdown: func(bool) {},
 			Gossip: gossip.Config{Advertise: netip.MustParseAddrPort(id.Identifier), Peers: peers, Logger: logger,
-				Trust: gossip.NewTrust("s3cret", id.Identifier), Streams: split.Streams, Packets: split.Packets},
+				Keyring: gossip.NewKeyring("s3cret", id.Identifier), Streams: split.Streams, Packets: split.Packets},
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -280,7 +280,7 @@ func (d *desk) shows(name, state string) {
 }
 
 // do sends a request; one with a body is of JSON.
-func (d *desk) do(verb, path, body string) handlertest.Answer {
+func (d *desk) do(verb, path, body string) handlertest.Reply {
 	d.t.Helper()
 	if body == "" {
 		return handlertest.Do(d.t, verb, d.site, path, "")

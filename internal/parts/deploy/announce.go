@@ -42,10 +42,10 @@ func hasJustEnded(before, now rollout.Rollout, self string) bool {
 
 // resultRecord returns the history record of a roll-out that has ended.
 func resultRecord(r rollout.Rollout) history.Record {
-	lines := r.Lines()
+	lines := r.ProgressLines()
 	record := history.Record{Kind: history.Config, Alarm: config.NotifyRolloutFailed}
 	text := "the roll-out has ended: " + lines[len(lines)-1]
-	if r.Text != "" {
+	if r.Reason != "" {
 		text += "; " + r.Cause()
 	}
 	if r.State() == rollout.Done.State() {
@@ -59,8 +59,8 @@ func resultRecord(r rollout.Rollout) history.Record {
 func (d *driver) LocalVersions() (all []api.LocalVersion) {
 	now := d.snapshot()
 	for _, r := range now.Rollouts {
-		v := api.LocalVersion{Subject: r.Subject, State: r.State(), Takes: d.subjectSkipReason(r.Subject) == ""}
-		if h := now.Holdings[r.Subject]; v.Takes {
+		v := api.LocalVersion{Subject: r.Subject, State: r.State(), Participates: d.subjectSkipReason(r.Subject) == ""}
+		if h := now.Inventories[r.Subject]; v.Participates {
 			v.Number = h.InUse().Number
 			v.Behind = h.Behind != "" || h.Repair || r.Phase.Ended() && !h.InUse().Is(r.Complete())
 		}

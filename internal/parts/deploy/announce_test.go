@@ -19,10 +19,10 @@ func TestHasJustEnded(t *testing.T) {
 	}{
 		{"still running", at(1, "n1", rollout.Preparing), at(1, "n1", rollout.Changing), false},
 		{"ended", at(1, "n1", rollout.Changing), at(1, "n1", rollout.Done), true},
-		{"taken over from a lost Master", at(1, "n2", rollout.Changing), at(1, "n2", rollout.Back), true},
+		{"taken over from a lost Master", at(1, "n2", rollout.Changing), at(1, "n2", rollout.RolledBack), true},
 		{"ended before", at(1, "n1", rollout.Done), at(1, "n1", rollout.Done), false},
-		{"begun and ended between two looks", at(1, "n1", rollout.Done), at(2, "n1", rollout.Back), true},
-		{"ended while this node was away", at(1, "n1", rollout.Done), at(2, "n2", rollout.Back), false},
+		{"begun and ended between two looks", at(1, "n1", rollout.Done), at(2, "n1", rollout.RolledBack), true},
+		{"ended while this node was away", at(1, "n1", rollout.Done), at(2, "n2", rollout.RolledBack), false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			if got := hasJustEnded(tc.before, tc.now, "n1"); got != tc.want {
@@ -39,11 +39,11 @@ func TestResultRecord(t *testing.T) {
 	}{
 		{rollout.Rollout{Phase: rollout.Done}, config.NotifyRolloutDone, "release 3 of shop is in use"},
 		{rollout.Rollout{Phase: rollout.Done, Failing: []string{"web ends"}}, config.NotifyRolloutFailed, "web ends"},
-		{rollout.Rollout{Phase: rollout.Back, Culprit: "n1", Text: "exits"}, config.NotifyRolloutFailed, "n1: exits"},
-		{rollout.Rollout{Phase: rollout.Failed, Stuck: "n1: disk full"}, config.NotifyRolloutFailed, "n1: disk full"},
+		{rollout.Rollout{Phase: rollout.RolledBack, FailedNode: "n1", Reason: "exits"}, config.NotifyRolloutFailed, "n1: exits"},
+		{rollout.Rollout{Phase: rollout.RollbackFailed, RollbackErrors: "n1: disk full"}, config.NotifyRolloutFailed, "n1: disk full"},
 	} {
 		t.Run(tc.rollout.State(), func(t *testing.T) {
-			tc.rollout.Order = rollout.Order{Subject: "release shop", To: rollout.Version{Number: 3}}
+			tc.rollout.Request = rollout.Request{Subject: "release shop", To: rollout.Version{Number: 3}}
 			if got := resultRecord(tc.rollout); got.Alarm != tc.alarm || !strings.Contains(got.Text, tc.text) {
 				t.Errorf("got %s %q, want %s and %q", got.Alarm, got.Text, tc.alarm, tc.text)
 			}

@@ -18,7 +18,7 @@ import (
 // setPlan is the plan for applying a configuration set, after all nodes have checked the set.
 type setPlan struct {
 	api.SetPlan
-	order rollout.Order
+	order rollout.Request
 	// endOffer stops serving the set's files to other nodes.
 	endOffer func()
 }
@@ -36,7 +36,7 @@ func (p *Part) ApplySet(ctx context.Context, q api.SetRequest) (api.Rollout, err
 	switch {
 	case err != nil:
 	case q.Plan != "" && q.Plan != plan.ID:
-		err = asFault(rollout.ErrOvertaken)
+		err = asFault(rollout.ErrStalePlan)
 	case len(plan.Errors) > 0:
 		err = api.SensitiveFault(ctx, rpc.Failed, strings.Join(plan.Errors, "\n"),
 			"the set has errors and was not applied; supervisorctl apply --plan lists them")
@@ -56,22 +56,22 @@ func (p *Part) ApplySet(ctx context.Context, q api.SetRequest) (api.Rollout, err
 // rollback: it aborts the set's running roll-out, or else restores an earlier version. The caller must call
 // plan.endOffer, even after an error.
 func (p *Part) planSet(ctx context.Context, q api.SetRequest) (plan setPlan, err error) {
-	subject := rollout.Of(rollout.Set, q.Name)
+	subject := rollout.NewSubject(rollout.Set, q.Name)
 	c := p.collectStatus(ctx)
 	plan.endOffer, plan.Epoch = func() {}, rollout.Epoch(c.rollouts, subject)
 	plan.ID = fmt.Sprint(plan.Epoch)
-	if busy, ok := errors.AsType[*rollout.BusyError](rollout.Busy(c.rollouts, subject)); ok {
+	if busy, ok := errors.AsType[*rollout.BusyError](rollout.CheckBusy(c.rollouts, subject)); ok {
 		if q.Files != nil || busy.Subject != subject {
 			return plan, asFault(busy)
 		}
-		plan.order = rollout.Order{Subject: subject, By: caller.From(ctx)}
+		plan.order = rollout.Request{Subject: subject, By: caller.From(ctx)}
 		plan.Ends = busy.Error()
 		plan.ID += "-running"
 		return plan, nil
 	}
 	set, version := files(q.Files), rollout.Version{}
 	if set == nil {
-		v, err := c.earlierVersion(subject, q.Back)
+		v, err := c.earlierVersion(subject, q.RollbackTo)
 		if err != nil {
 			return plan, err
 		}
@@ -93,11 +93,11 @@ func (p *Part) planSet(ctx context.Context, q api.SetRequest) (plan setPlan, err
 		return plan, err
 	}
 	var rules []ruleChange
-	var limits []config.Limit
+	var limits []config.NodeSelector
 	for _, node := range slices.Sorted(maps.Keys(t.preflights)) {
 		s, has := t.preflights[node], c.nodes[node]
 		plan.Nodes = append(plan.Nodes, api.NodePlan{Node: node, Steps: s.Steps})
-		plan.New = plan.New || has.Holdings[subject].InUse().Sum != plan.Sum || has.Differs[subject] != "" ||
+		plan.New = plan.New || has.Inventories[subject].InUse().Sum != plan.Sum || has.Differs[subject] != "" ||
 			len(s.Steps)+len(s.Rules) > 0
 		rules = append(rules, s.Rules...)
 		if limits == nil { // All nodes report the same limits.
@@ -109,9 +109,9 @@ func (p *Part) planSet(ctx context.Context, q api.SetRequest) (plan setPlan, err
 	if _, takesPart := t.preflights[c.master]; !takesPart && len(rules) > 0 {
 		t.warnings.add(c.master, "the Master takes no part, so it will not act by these rules: set fleet=true there")
 	}
-	plan.order, plan.Errors, plan.Warnings = t.Order, t.errors.lines(), t.warnings.lines()
+	plan.order, plan.Errors, plan.Warnings = t.Request, t.errors.lines(), t.warnings.lines()
 	plan.Warnings = append(plan.Warnings, autostartWarnings(t.preflights)...)
-	for _, problem := range config.Unfit(limits, c.names) {
+	for _, problem := range config.UnmatchedSelectors(limits, c.names) {
 		plan.Warnings = append(plan.Warnings, problem.String())
 	}
 	return plan, nil
@@ -120,7 +120,7 @@ func (p *Part) planSet(ctx context.Context, q api.SetRequest) (plan setPlan, err
 // Fleet implements api.Rollouts.
 func (p *Part) Fleet(ctx context.Context) (f api.FleetStatus) {
 	c := p.collectStatus(ctx)
-	subjects := []rollout.Subject{rollout.Of(rollout.Set, rollout.MainSet)}
+	subjects := []rollout.Subject{rollout.NewSubject(rollout.Set, rollout.MainSet)}
 	newest := rollout.Rollout{}
 	for _, r := range c.rollouts {
 		if r.Subject.Kind() != rollout.Set {
@@ -129,7 +129,7 @@ func (p *Part) Fleet(ctx context.Context) (f api.FleetStatus) {
 		if r.Subject != subjects[0] {
 			subjects = append(subjects, r.Subject)
 		}
-		if newest.Phase == 0 || newest.Phase.Ended() && (r.ID.Began > newest.ID.Began || !r.Phase.Ended()) {
+		if newest.Phase == 0 || newest.Phase.Ended() && (r.ID.StartedAt > newest.ID.StartedAt || !r.Phase.Ended()) {
 			newest = r
 		}
 	}
@@ -138,7 +138,7 @@ func (p *Part) Fleet(ctx context.Context) (f api.FleetStatus) {
 	slices.Sort(nodes)
 	for _, subject := range subjects {
 		for _, node := range nodes {
-			h := c.nodes[node].Holdings[subject]
+			h := c.nodes[node].Inventories[subject]
 			v := h.InUse()
 			f.Nodes = append(f.Nodes, api.NodeSet{
 				Node:    node,
@@ -159,7 +159,7 @@ func (p *Part) Fleet(ctx context.Context) (f api.FleetStatus) {
 func (c clusterStatus) describeSetDifference(node string, subject rollout.Subject) string {
 	r := rolloutFor(c.rollouts, subject)
 	has := c.nodes[node]
-	switch v := has.Holdings[subject].InUse(); {
+	switch v := has.Inventories[subject].InUse(); {
 	case errors.Is(c.unreachable[node], errForeignCluster):
 		return errForeignCluster.Error()
 	case c.unreachable[node] != nil:

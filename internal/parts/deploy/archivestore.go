@@ -24,7 +24,7 @@ func (r *releases) storeArchive(ctx context.Context, name string, v rollout.Vers
 	if err != nil {
 		return nil, err
 	}
-	err = r.fetch(ctx, rollout.Of(rollout.Release, name), v.Sum, source, func(from io.Reader) error {
+	err = r.fetch(ctx, rollout.NewSubject(rollout.Release, name), v.Sum, source, func(from io.Reader) error {
 		sum := sha256.New()
 		_, err := io.Copy(io.MultiWriter(io.NewOffsetWriter(file, 0), sum), io.LimitReader(from, v.Size))
 		if err == nil && hex.EncodeToString(sum.Sum(nil)) != v.Sum {

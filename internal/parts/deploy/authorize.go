@@ -46,7 +46,7 @@ func (t releaseTerms) authorize(ctx context.Context, name string) error {
 
 // authorizeReading returns a FORBIDDEN fault if the named release includes programs outside the caller's scope.
 func (t releaseTerms) authorizeReading(name string) error {
-	if t.Foreign {
+	if t.IsOutOfScope {
 		return rpc.NewFault(rpc.Forbidden, "this user does not have all programs of the release "+name)
 	}
 	return nil
@@ -56,7 +56,7 @@ func (t releaseTerms) authorizeReading(name string) error {
 // node may have been down, or not yet in the cluster, when the other nodes checked the request.
 func (d *driver) authorizeTask(t rollout.Task) error {
 	takesVersion := t.Action == rollout.Prepare ||
-		t.Action == rollout.Adopt && (t.Version.Number > 0 || t.Rollout.Again)
+		t.Action == rollout.Adopt && (t.Version.Number > 0 || t.Rollout.ReusesVersion)
 	if !takesVersion {
 		return nil
 	}

@@ -35,9 +35,9 @@ func (d *driver) retryCatchUps() {
 		now := d.snapshot()
 		isBehind := false
 		isWaiting := false
-		for _, h := range now.Holdings {
+		for _, h := range now.Inventories {
 			isBehind = isBehind || h.Behind != ""
-			isWaiting = isWaiting || h.Behind != "" && !h.Retries
+			isWaiting = isWaiting || h.Behind != "" && !h.MayRetry
 		}
 		if isWaiting {
 			timer.start()
@@ -88,7 +88,7 @@ func (d *driver) DescribeCatchUp() string {
 	}
 	now := d.snapshot()
 	for _, r := range now.Rollouts {
-		if now.Holdings[r.Subject].Unsure {
+		if now.Inventories[r.Subject].Unsure {
 			return "the node first catches up with " + r.Subject.Title(r.Complete())
 		}
 	}
@@ -102,7 +102,7 @@ func (p *Part) problems() (found []doctor.Problem) {
 			Severity: severity,
 			Check:    doctor.Behind,
 			Problem:  base.OneLine(problem),
-			Cure:     hint,
+			Hint:     hint,
 		})
 	}
 	if reason := p.DescribeCatchUp(); reason != "" {
@@ -115,7 +115,7 @@ func (p *Part) problems() (found []doctor.Problem) {
 	p.mu.Unlock()
 	const hint = "remove the cause; the node tries again by itself, and at once after supervisorctl reread there"
 	for _, r := range now.Rollouts {
-		h := now.Holdings[r.Subject]
+		h := now.Inventories[r.Subject]
 		f := findings[r.Subject]
 		title := r.Subject.Title(r.Complete())
 		switch {

@@ -34,7 +34,7 @@ func (r *releases) runCommand(
 	}
 	log := &outputLog{path: r.path(section.Name, filepath.Join(logsFolder, fmt.Sprintf("%d.%s.log", v.Number, option)))}
 	output := &lineSplitter{emit: func(lines []string) {
-		r.output.add(rollout.Of(rollout.Release, section.Name), v, lines)
+		r.output.add(rollout.NewSubject(rollout.Release, section.Name), v, lines)
 		log.add(lines)
 	}}
 	err := r.deps.Children.RunOnce(ctx, child.Once{

@@ -12,12 +12,12 @@ import (
 
 // completeOrder fills in the affected processes of a roll-out request that came from an older daemon. It runs
 // on the Master.
-func (d *driver) completeOrder(ctx context.Context, o *rollout.Order) {
+func (d *driver) completeOrder(ctx context.Context, o *rollout.Request) {
 	// The timeout leaves time to respond, because the requesting node waits only slightly longer than
 	// masterWait.
 	ctx, cancel := context.WithTimeout(ctx, masterWait/2)
 	defer cancel()
-	q := preflightRequest{Subject: o.Subject, Version: o.To, Source: o.Source, Again: o.Again}
+	q := preflightRequest{Subject: o.Subject, Version: o.To, Source: o.Source, ReusesVersion: o.ReusesVersion}
 	preflights, failures := callNodes(ctx, d, o.Nodes, preflightPath, d.localPreflight, q)
 	isComplete := len(failures) == 0
 	for _, s := range preflights {
@@ -37,7 +37,7 @@ func (d *driver) withMissingProcesses(ctx context.Context, r rollout.Rollout) ro
 	}
 	specs := d.affectedSpecs(d.kinds[r.Subject.Kind()], r.Subject)
 	local := preflightResult{Scope: d.scopeOf(specs, d.rulesInForce())}
-	order := rollout.Order{Subject: r.Subject}
+	order := rollout.Request{Subject: r.Subject}
 	setScope(&order, map[string]preflightResult{d.deps.NodeName: local}, d.view())
 	d.awaitProcessesKnown(ctx, r.Nodes, order.Scope)
 

@@ -19,7 +19,7 @@ import (
 type releaseTerms struct {
 	MaxBytes int64 `json:"max_bytes"`
 	// IsOutOfScope is true if the release restarts a process that the caller may not control.
-	Foreign bool `json:"foreign,omitempty"`
+	IsOutOfScope bool `json:"foreign,omitempty"`
 	// AsRoot is true if the release's commands would run as root only because the section names no user.
 	AsRoot bool `json:"as_root,omitempty"`
 }
@@ -32,10 +32,10 @@ func (r *releases) addStatus(client caller.Caller, s *nodeStatus) {
 		for _, p := range r.deps.Supervisor.Processes() {
 			if section.Restarts(p.Spec) {
 				restarts = true
-				t.Foreign = t.Foreign || !client.May(p.Spec.Namespec().String())
+				t.IsOutOfScope = t.IsOutOfScope || !client.MayAccess(p.Spec.Namespec().String())
 			}
 		}
-		t.Foreign = t.Foreign || !restarts && !client.MayAll(section.Name)
+		t.IsOutOfScope = t.IsOutOfScope || !restarts && !client.MayAccessAll(section.Name)
 		s.Releases[section.Name] = t
 	}
 }
@@ -50,7 +50,7 @@ func (c clusterStatus) releaseTerms(name string) (all releaseTerms, err error) {
 				all.MaxBytes = t.MaxBytes
 			}
 			found = true
-			all.Foreign = all.Foreign || t.Foreign
+			all.IsOutOfScope = all.IsOutOfScope || t.IsOutOfScope
 			all.AsRoot = all.AsRoot || t.AsRoot
 		}
 	}
@@ -72,13 +72,13 @@ func (p *Part) draftRelease(
 	if lines := t.errors.lines(); len(lines) > 0 {
 		return beginRequest{}, failedFault("%s", strings.Join(lines, "\n"))
 	}
-	if !q.Again {
+	if !q.ReusesVersion {
 		t.Migrator, err = t.chooseMigrator(c.master)
 		if err != nil {
 			return beginRequest{}, err
 		}
 	}
-	return beginRequest{Order: t.Order, Epoch: rollout.Epoch(c.rollouts, q.Subject)}, nil
+	return beginRequest{Order: t.Request, Epoch: rollout.Epoch(c.rollouts, q.Subject)}, nil
 }
 
 // requireArchive adds an error for each node that lacks the folder of a rollback target, if no node has the
@@ -109,7 +109,7 @@ func (p *Part) Releases(ctx context.Context, names []string) (list api.ReleaseSt
 		} else if err != nil {
 			continue
 		}
-		subject := rollout.Of(rollout.Release, name)
+		subject := rollout.NewSubject(rollout.Release, name)
 		if r := rolloutFor(c.rollouts, subject); r.Phase != 0 {
 			list.Rollouts = append(list.Rollouts, api.RolloutOf(r))
 		}
@@ -122,9 +122,9 @@ func (p *Part) Releases(ctx context.Context, names []string) (list api.ReleaseSt
 // listReleases returns the releases that any node uses or retains, newest first.
 func (c clusterStatus) listReleases(subject rollout.Subject) (rows []api.Release) {
 	for _, node := range slices.Sorted(maps.Keys(c.nodes)) {
-		h := c.nodes[node].Holdings[subject]
+		h := c.nodes[node].Inventories[subject]
 		used := c.nodes[node].releaseInUse(subject)
-		for _, v := range append([]rollout.Version{h.InUse()}, h.Kept...) {
+		for _, v := range append([]rollout.Version{h.InUse()}, h.Retained...) {
 			if v.Number == 0 {
 				continue
 			}
@@ -154,13 +154,13 @@ func (c clusterStatus) listReleases(subject rollout.Subject) (rows []api.Release
 // releaseInUse returns the release that the node's "current" symlink points to. It returns the zero value if
 // the symlink or the folder is missing, or if the node does not know the target.
 func (s nodeStatus) releaseInUse(subject rollout.Subject) rollout.Version {
-	h := s.Holdings[subject]
+	h := s.Inventories[subject]
 	target, isRedirected := s.Links[subject]
 	if !isRedirected && (!h.Repair || h.Trial != nil) {
 		return h.InUse()
 	}
-	if i := slices.IndexFunc(h.Kept, func(v rollout.Version) bool { return folderOf(v.Number) == target }); i >= 0 {
-		return h.Kept[i]
+	if i := slices.IndexFunc(h.Retained, func(v rollout.Version) bool { return folderOf(v.Number) == target }); i >= 0 {
+		return h.Retained[i]
 	}
 	return rollout.Version{}
 }
@@ -172,7 +172,7 @@ func (c clusterStatus) releaseDifferences(subject rollout.Subject) (all []api.Re
 	for _, node := range slices.Sorted(slices.Values(nodes)) {
 		has := c.nodes[node]
 		_, hasSection := has.Releases[subject.Name()]
-		v := has.Holdings[subject].InUse()
+		v := has.Inventories[subject].InUse()
 		text := has.Differs[subject]
 		switch {
 		case r.Phase == 0, c.unreachable[node] == nil && !hasSection:

@@ -117,11 +117,11 @@ func (d *driver) open(deps *Deps, saved rollout.Saved, kinds map[string]subjectK
 	d.pendingUpdates = map[string]bool{}
 	d.runningBefore = map[rollout.Subject]map[process.Namespec]bool{}
 	cfg := rollout.Config{
-		Self:  deps.NodeName,
-		Takes: func(s rollout.Subject) bool { return d.subjectSkipReason(s) == "" },
+		Self:    deps.NodeName,
+		Accepts: func(s rollout.Subject) bool { return d.subjectSkipReason(s) == "" },
 	}
 	cfg.NewID = rand.Text
-	cfg.IsAlone = d.isStandalone
+	cfg.IsStandalone = d.isStandalone
 	cfg.Upgraded = d.handedOver != nil
 	d.restoreTrials()
 	if c := deps.Cluster; c != nil {
@@ -167,8 +167,8 @@ func (d *driver) dispatch(event func(*rollout.Core)) bool {
 	now := &snapshot{
 		Saved:          d.core.Saved(),
 		isReady:        d.core.Ready(),
-		isActiveMaster: d.core.Leads(),
-		foreignNodes:   d.core.Strangers(),
+		isActiveMaster: d.core.IsActiveMaster(),
+		foreignNodes:   d.core.ForeignNodes(),
 		stale:          make(chan struct{}),
 	}
 	now.replaced = d.snapshot().replacedBy(now.Rollouts)
@@ -181,7 +181,7 @@ func (d *driver) dispatch(event func(*rollout.Core)) bool {
 	if now.isReady && !before.isReady {
 		close(d.caughtUp)
 	}
-	for _, node := range e.Tell {
+	for _, node := range e.Notify {
 		if _, sending := d.pendingUpdates[node]; !sending {
 			d.work.Go(func() { d.sendUpdates(node) })
 		}
@@ -223,7 +223,7 @@ func (d *driver) await(ctx context.Context, done func(*snapshot) bool) (*snapsho
 		case <-ctx.Done():
 			return now, ctx.Err()
 		case <-d.ctx.Done():
-			return now, supervisor.ErrEnding
+			return now, supervisor.ErrShuttingDown
 		}
 	}
 }
@@ -246,7 +246,7 @@ func (d *driver) followCluster() {
 	defer timeout.Stop()
 	for seen, now := (members{master: "?"}), d.members(d.view()); ; {
 		if now.master != seen.master || !slices.Equal(now.up, seen.up) {
-			d.dispatch(func(c *rollout.Core) { c.See(now.master, now.up) })
+			d.dispatch(func(c *rollout.Core) { c.SetMembers(now.master, now.up) })
 			seen = now
 		}
 		select {
@@ -278,13 +278,13 @@ func (d *driver) view() *cluster.View {
 // isStandalone reports whether the node is outside any cluster, or its cluster can have no other node.
 func (d *driver) isStandalone() bool {
 	v := d.view()
-	return v == nil || v.Self.Standing >= cluster.Withdrawn ||
+	return v == nil || v.Self.Availability >= cluster.Withdrawn ||
 		len(v.Instances) == 1 && !d.deps.Cluster.Options.Discovery
 }
 
 func (d *driver) members(v *cluster.View) (m members) {
 	self := d.deps.NodeName
-	if v == nil || v.Self.Standing >= cluster.Withdrawn {
+	if v == nil || v.Self.Availability >= cluster.Withdrawn {
 		return members{master: self, names: []string{self}}
 	}
 	if master := v.Master(); master != nil {
@@ -293,7 +293,7 @@ func (d *driver) members(v *cluster.View) (m members) {
 	for _, i := range v.Instances {
 		m.names = append(append(m.names, i.Nick), i.Stereotypes...)
 		switch {
-		case i == v.Self, i.Standing == cluster.Gone, i.Rival != "":
+		case i == v.Self, i.Availability == cluster.Gone, i.NickOwner != "":
 		case i.State == cluster.InstanceRunning || i.State == cluster.InstanceChecked:
 			m.up = append(m.up, i.Nick)
 		default:

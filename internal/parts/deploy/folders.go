@@ -40,16 +40,16 @@ func (r *releases) hasFolder(dir releaseDir, number int) bool {
 }
 
 // isPrepared reports whether the disk has a version, ready for use.
-func (r *releases) isPrepared(dir releaseDir, h rollout.Holding, v rollout.Version) bool {
+func (r *releases) isPrepared(dir releaseDir, h rollout.Inventory, v rollout.Version) bool {
 	isOnTrial := h.Trial != nil && h.Trial.Version.Is(v) && r.isLinked(dir, folderOf(v.Number))
-	return (isOnTrial || h.Settled.Is(v) || slices.ContainsFunc(h.Kept, v.Is)) && r.hasFolder(dir, v.Number)
+	return (isOnTrial || h.Committed.Is(v) || slices.ContainsFunc(h.Retained, v.Is)) && r.hasFolder(dir, v.Number)
 }
 
 // buildFolder unpacks a release and runs its prepare command. After a failure, it restores the previous
 // folders.
 func (r *releases) buildFolder(ctx context.Context, dir releaseDir, t rollout.Task) error {
 	name, v := dir.Release.Name, t.Version
-	movedTo, err := r.freeNumber(dir, t.Holding, v.Number)
+	movedTo, err := r.freeNumber(dir, t.Inventory, v.Number)
 	if err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func (r *releases) buildFolder(ctx context.Context, dir releaseDir, t rollout.Ta
 func (r *releases) discardFolder(dir releaseDir, t rollout.Task, movedTo string) error {
 	name, v := dir.Release.Name, t.Version
 	err := dir.remove(v.Number)
-	if err == nil && !slices.ContainsFunc(t.Holding.Kept, v.Is) {
+	if err == nil && !slices.ContainsFunc(t.Inventory.Retained, v.Is) {
 		err = disk.Remove(r.archivePath(name, v.Number))
 	}
 	if err == nil && movedTo != "" {
@@ -97,7 +97,7 @@ func (r *releases) discardFolder(dir releaseDir, t rollout.Task, movedTo string)
 // freeNumber removes or renames the existing folder with a release number, and returns the new name if it
 // renamed the folder. It renames a folder that is in use or that this daemon did not create, for example after
 // a backup was restored or the node changed clusters.
-func (r *releases) freeNumber(dir releaseDir, h rollout.Holding, number int) (movedTo string, err error) {
+func (r *releases) freeNumber(dir releaseDir, h rollout.Inventory, number int) (movedTo string, err error) {
 	name, folder := dir.Release.Name, folderOf(number)
 	if !r.hasFolder(dir, number) {
 		return "", dir.remove(number)

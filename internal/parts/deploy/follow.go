@@ -32,7 +32,7 @@ func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, se
 	now, err := d.await(timeout, func(now *snapshot) bool {
 		r := rolloutFor(now.Rollouts, subject)
 		return r.ID.Serial > serial || r.ID.Serial == serial &&
-			(serial == 0 || r.Phase.Ended() || len(r.Lines()) > seen)
+			(serial == 0 || r.Phase.Ended() || len(r.ProgressLines()) > seen)
 	})
 	switch r := rolloutFor(now.Rollouts, subject); {
 	case err != nil && (ctx.Err() != nil || timeout.Err() == nil):
@@ -51,7 +51,7 @@ func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, se
 		}, nil
 	default:
 		const text = "a later roll-out has taken its place"
-		return api.Rollout{Serial: serial, State: rollout.Back.State(), Text: text, Lines: []string{text}}, nil
+		return api.Rollout{Serial: serial, State: rollout.RolledBack.State(), Text: text, Lines: []string{text}}, nil
 	}
 }
 

@@ -39,7 +39,7 @@ func (p *Part) FollowOutput(
 	if cursorText != "" && json.Unmarshal([]byte(cursorText), &cursor) != nil {
 		return api.RolloutOutput{}, rpc.NewFault(rpc.IncorrectParameters, "cursor is not from a response")
 	}
-	subject := rollout.Of(rollout.Release, name)
+	subject := rollout.NewSubject(rollout.Release, name)
 	if serial == 0 {
 		serial = rolloutFor(p.snapshot().Rollouts, subject).ID.Serial
 		seen = 0
@@ -58,7 +58,7 @@ func (p *Part) FollowOutput(
 	r := rolloutFor(p.snapshot().Rollouts, subject)
 	switch {
 	case p.ctx.Err() != nil && !r.Phase.Ended():
-		return result, supervisor.ErrEnding
+		return result, supervisor.ErrShuttingDown
 	case r.ID.Serial < serial: // This node has not learned of the roll-out yet.
 		result.Rollout = api.Rollout{Serial: serial, State: rollout.Preparing.State()}
 	case r.ID.Serial > serial:
@@ -86,7 +86,7 @@ func (p *Part) awaitProgress(ctx context.Context, subject rollout.Subject, seria
 	now, err := p.await(ctx, func(now *snapshot) bool { return rolloutFor(now.Rollouts, subject).ID.Serial >= serial })
 	hasProgressed := func(now *snapshot) bool {
 		r := rolloutFor(now.Rollouts, subject)
-		return serial == 0 || r.ID.Serial != serial || r.Phase.Ended() || len(r.Lines()) > seen
+		return serial == 0 || r.ID.Serial != serial || r.Phase.Ended() || len(r.ProgressLines()) > seen
 	}
 	if err != nil || hasProgressed(now) {
 		return
@@ -152,7 +152,7 @@ func (p *Part) collectOutput(
 
 // outputNodes returns the nodes of a roll-out that may have output beyond a cursor, and can be asked for it.
 func (p *Part) outputNodes(r rollout.Rollout, cursor outputCursor) []string {
-	if cursor.Ended || r.Again {
+	if cursor.Ended || r.ReusesVersion {
 		return nil
 	}
 	up := append(p.members(p.view()).up, p.deps.NodeName)

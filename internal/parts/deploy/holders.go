@@ -25,7 +25,7 @@ type holder struct {
 	// Started is the start time of the process in clock ticks since boot. It guards against PID reuse.
 	Started uint64 `json:"started"`
 	// DelaysRemoval is true if the folder is due for removal and is kept only because processes still use it.
-	Delays bool `json:"delays,omitempty"`
+	DelaysRemoval bool `json:"delays,omitempty"`
 }
 
 func (h holder) hasEnded() bool { return !leftover.Alive(h.PID, h.Started) }
@@ -36,7 +36,7 @@ func (h holder) isSameProcess(other holder) bool {
 
 func withoutDelays(list []holder) []holder {
 	for i := range list {
-		list[i].Delays = false
+		list[i].DelaysRemoval = false
 	}
 	return list
 }
@@ -84,7 +84,7 @@ func (r *releases) withNewHolders(dir releaseDir, folder string) []holder {
 		if p.Info.PID == 0 || !usesPath && !dir.Restarts(p.Spec) {
 			continue
 		}
-		found, _, isAlive := leftover.Look(p.Info.PID)
+		found, _, isAlive := leftover.Lookup(p.Info.PID)
 		h := holder{Folder: folder, PID: found.PID, Started: found.Started}
 		if isAlive && !slices.ContainsFunc(list, h.isSameProcess) {
 			list = append(list, h)
@@ -119,7 +119,7 @@ func (r *releases) findHolders(dir releaseDir) map[string][]holder {
 	if err != nil {
 		return all
 	}
-	for _, p := range leftover.Below(os.Getpid()) {
+	for _, p := range leftover.DescendantsOf(os.Getpid()) {
 		for _, link := range []string{"cwd", "exe"} {
 			target, _ := os.Readlink(fmt.Sprintf("/proc/%d/%s", p.PID, link)) // The process may have ended.
 			if rest, isBelow := strings.CutPrefix(target, parent+"/"); isBelow {
@@ -137,13 +137,13 @@ func (r *releases) pruneReleasedFolders() {
 	for key := range r.holders.Range {
 		name, isHeld := key.(string), map[string]bool{}
 		for _, h := range r.recordedHolders(name) {
-			if h.Delays {
+			if h.DelaysRemoval {
 				isHeld[h.Folder] = isHeld[h.Folder] || !h.hasEnded()
 			}
 		}
-		subject := rollout.Of(rollout.Release, name)
+		subject := rollout.NewSubject(rollout.Release, name)
 		if slices.Contains(slices.Collect(maps.Values(isHeld)), false) && r.driver.subjectSkipReason(subject) == "" {
-			r.dispatch(func(c *rollout.Core) { c.RequestTidy(subject) })
+			r.dispatch(func(c *rollout.Core) { c.RequestPrune(subject) })
 		}
 	}
 }

@@ -23,13 +23,13 @@ func (d *driver) identityProblems() []doctor.Problem {
 	now := d.snapshot()
 	for _, node := range now.foreignNodes {
 		found = append(found, doctor.Problem{
-			Severity: doctor.Error, Check: doctor.Behind, Name: node, Cure: foreignClusterHint,
+			Severity: doctor.Error, Check: doctor.Behind, Name: node, Hint: foreignClusterHint,
 			Problem: node +
 				" and this node have the sets or releases of different clusters, so neither takes the other's",
 		})
 	}
-	for _, subject := range slices.Sorted(maps.Keys(now.Holdings)) {
-		used := now.Holdings[subject].InUse()
+	for _, subject := range slices.Sorted(maps.Keys(now.Inventories)) {
+		used := now.Inventories[subject].InUse()
 		if used.Number == 0 || rolloutFor(now.Rollouts, subject).Phase != 0 {
 			continue
 		}
@@ -39,7 +39,7 @@ func (d *driver) identityProblems() []doctor.Problem {
 				"; an empty *.conf removes the programs of the set"
 		}
 		found = append(found, doctor.Problem{
-			Severity: doctor.Warning, Check: doctor.Behind, Cure: hint,
+			Severity: doctor.Warning, Check: doctor.Behind, Hint: hint,
 			Problem: "this node uses " + subject.Title(used) + " from before it joined; the cluster has no such " +
 				subject.Kind(),
 		})

@@ -38,7 +38,7 @@ func (p *Part) unusedVersions() (found []doctor.Problem) {
 	for _, r := range now.Rollouts {
 		var paths []string
 		name := r.Subject.Name()
-		holding := now.Holdings[r.Subject]
+		holding := now.Inventories[r.Subject]
 		state := ""
 		switch r.Subject.Kind() {
 		case rollout.Set:
@@ -56,23 +56,23 @@ func (p *Part) unusedVersions() (found []doctor.Problem) {
 			Check:    doctor.Disk,
 			Problem: fmt.Sprintf("the %s %s %s, and this node still keeps its versions", r.Subject.Kind(), name,
 				state),
-			Cure: "if you need no rollback, remove " + strings.Join(paths, " "),
+			Hint: "if you need no rollback, remove " + strings.Join(paths, " "),
 		})
 	}
 	return found
 }
 
 // unusedFolders returns the folders of the earlier versions of a set that has been empty for unusedSetAge.
-func (s *sets) unusedFolders(name string, h rollout.Holding) (dirs []string) {
+func (s *sets) unusedFolders(name string, h rollout.Inventory) (dirs []string) {
 	current := h.InUse()
-	if len(h.Kept) < 2 || time.Since(time.Unix(h.Since, 0)) < unusedSetAge {
+	if len(h.Retained) < 2 || time.Since(time.Unix(h.Since, 0)) < unusedSetAge {
 		return nil
 	}
 	content, err := readFiles(s.dir(name, current))
 	if err != nil || !content.isBlank() {
 		return nil
 	}
-	for _, v := range h.Kept {
+	for _, v := range h.Retained {
 		if _, err := os.Stat(s.dir(name, v)); err == nil && v.Number != current.Number {
 			dirs = append(dirs, s.dir(name, v))
 		}

@@ -30,7 +30,7 @@ func (d *driver) describeTrial(k subjectKind, subject rollout.Subject, result su
 	}
 	add("restarted", result.Restarted)
 	add("started", result.Started)
-	add("judged", result.Judged)
+	add("judged", result.Checked)
 	notes := []string{strings.Join(parts, "; ")}
 	switch {
 	case len(parts) > 0:
@@ -63,11 +63,11 @@ func describeSkipped(l supervisor.LeftAlone, v *cluster.View) string {
 func (d *driver) describeFailing(k subjectKind, subject rollout.Subject, result supervisor.TrialResult) []string {
 	var lines []string
 	isListed := map[process.Namespec]bool{}
-	add := func(failure *supervisor.NotGoodError) {
+	add := func(failure *supervisor.UnhealthyError) {
 		if ns := failure.Info.Namespec(); !isListed[ns] {
 			isListed[ns] = true
 			reason := failure.Error()
-			if exit := doctor.Ending(&failure.Info); failure.Reason == "" && exit != "" {
+			if exit := doctor.DescribeExit(&failure.Info); failure.Reason == "" && exit != "" {
 				reason += ": " + exit
 			}
 			lines = append(lines, d.deps.NodeName+": "+reason)
@@ -81,11 +81,11 @@ func (d *driver) describeFailing(k subjectKind, subject rollout.Subject, result 
 	for _, p := range d.deps.Supervisor.Processes() {
 		shouldRun := p.Spec.Autostart && p.Spec.Schedule == "" && !p.Info.Disabled
 		if p.Info.State == process.Fatal && shouldRun && affects(p.Spec) && !d.isManaged(p.Info.Namespec()) {
-			add(&supervisor.NotGoodError{Info: p.Info})
+			add(&supervisor.UnhealthyError{Info: p.Info})
 		}
 		// The trial does not monitor processes that a set leaves unchanged, so check their health here.
 		if reason := p.Info.Unhealthy.Reason; reason != "" && affects(p.Spec) {
-			add(&supervisor.NotGoodError{Info: p.Info, Reason: "it is unhealthy: " + reason})
+			add(&supervisor.UnhealthyError{Info: p.Info, Reason: "it is unhealthy: " + reason})
 		}
 	}
 	return limitLines(lines)

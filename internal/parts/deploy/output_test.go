@@ -73,7 +73,7 @@ func TestOldLogsAreRemoved(t *testing.T) {
 
 func TestLiveOutput(t *testing.T) {
 	var o liveOutput
-	q := outputRequest{Subject: rollout.Of(rollout.Release, "shop"), Number: 2}
+	q := outputRequest{Subject: rollout.NewSubject(rollout.Release, "shop"), Number: 2}
 	expect := func(want ...string) {
 		t.Helper()
 		got, _ := o.read(q)

@@ -49,7 +49,7 @@ func (p *Part) Open() error {
 	p.openDisk(saved)
 	deps.OnTick(func(bool) { p.releases.pruneReleasedFolders() })
 	deps.OnRestart(p.releases.checkReload)
-	deps.Handle(uploadPath+"*", base.REST|base.Judges, http.HandlerFunc(p.serveUpload))
+	deps.Handle(uploadPath+"*", base.REST|base.SelfAuthorizing, http.HandlerFunc(p.serveUpload))
 	deps.AddProblems(p.problems)
 	deps.AddProblems(p.unusedVersions)
 	deps.AddProblems(p.identityProblems)
@@ -101,10 +101,10 @@ func (p *Part) Yield(context.Context) {
 
 // openDisk reads the files of earlier runs of the daemon, and compares them with the saved state.
 func (p *Part) openDisk(saved rollout.Saved) {
-	if len(saved.Holdings) == 0 {
+	if len(saved.Inventories) == 0 {
 		return
 	}
-	for subject := range saved.Holdings {
+	for subject := range saved.Inventories {
 		if subject.Kind() == rollout.Release {
 			p.releases.removePartialArchives(subject.Name())
 			p.releases.loadHolders(subject.Name())

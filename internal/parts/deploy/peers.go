@@ -53,14 +53,14 @@ func (d *driver) servePeers() {
 }
 
 func (d *driver) handleUpdate(w http.ResponseWriter, r *http.Request) {
-	var update rollout.News
+	var update rollout.Update
 	from := d.view().Instance(gossip.PeerOf(r.Context()))
 	switch err := json.NewDecoder(r.Body).Decode(&update); {
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusBadRequest)
-	case from == nil || from.Nick != update.From || from.Rival != "":
+	case from == nil || from.Nick != update.From || from.NickOwner != "":
 		http.Error(w, "the sender is not known under this nick", http.StatusConflict)
-	case !d.dispatch(func(c *rollout.Core) { c.Hear(update) }):
+	case !d.dispatch(func(c *rollout.Core) { c.Receive(update) }):
 		http.Error(w, "the daemon ends", http.StatusServiceUnavailable)
 	default:
 		w.WriteHeader(http.StatusNoContent)
@@ -72,7 +72,7 @@ func (d *driver) handleUpdate(w http.ResponseWriter, r *http.Request) {
 func (d *driver) sendUpdates(node string) {
 	for pause, begin := firstRetry, time.Now(); ; {
 		d.mu.Lock()
-		update := d.core.NewsFor(node)
+		update := d.core.UpdateFor(node)
 		due := d.pendingUpdates[node] && d.ctx.Err() == nil
 		d.pendingUpdates[node] = false
 		if !due {
@@ -83,11 +83,11 @@ func (d *driver) sendUpdates(node string) {
 			return
 		}
 		ctx, cancel := context.WithTimeout(d.ctx, peerTimeout)
-		err := d.deps.Cluster.Tell(ctx, d.identifier(node), updatePath, update)
+		err := d.deps.Cluster.PostJSON(ctx, d.identifier(node), updatePath, update)
 		cancel()
 		if status, ok := errors.AsType[*rpc.StatusError](err); ok &&
 			(status.Code == http.StatusNotFound || status.Code == http.StatusForbidden) {
-			d.dispatch(func(c *rollout.Core) { c.Unable(node) })
+			d.dispatch(func(c *rollout.Core) { c.MarkUnsupported(node) })
 		} else if err != nil && (time.Since(begin) < peerStartupWait || slices.Contains(d.members(d.view()).up, node)) {
 			select {
 			case <-time.After(pause):
@@ -105,7 +105,7 @@ func (d *driver) sendUpdates(node string) {
 // unknown.
 func (d *driver) identifier(nick string) string {
 	for _, i := range d.view().Instances {
-		if i.Nick == nick && i.Rival == "" {
+		if i.Nick == nick && i.NickOwner == "" {
 			return i.Identifier
 		}
 	}

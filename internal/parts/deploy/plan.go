@@ -51,7 +51,7 @@ func (s *sets) preflight(ctx context.Context, q preflightRequest) (found preflig
 	entries, _ := os.ReadDir(s.path(set.Name))
 	for _, e := range entries {
 		number, _ := strconv.Atoi(e.Name())
-		found.Least = max(found.Least, number+1)
+		found.MinNumber = max(found.MinNumber, number+1)
 	}
 	return found
 }

@@ -35,21 +35,21 @@ type preflightRequest struct {
 	Version rollout.Version `json:"version"`
 	Source  string          `json:"source"`
 	// ReusesVersion is true for a rollback to a release that was deployed before.
-	Again bool `json:"again,omitempty"`
+	ReusesVersion bool `json:"again,omitempty"`
 }
 
 // preflightResult describes what a new version would change on one node.
 type preflightResult struct {
 	// SkipReason is the reason why the node does not take part, or "" if it does.
-	Refusal  string   `json:"refusal,omitempty"`
-	Errors   []string `json:"errors,omitempty"`
-	Warnings []string `json:"warnings,omitempty"`
+	SkipReason string   `json:"refusal,omitempty"`
+	Errors     []string `json:"errors,omitempty"`
+	Warnings   []string `json:"warnings,omitempty"`
 	// MinNumber is the lowest version number above all those that exist on the node.
-	Least  int            `json:"least,omitempty"`
-	Steps  []api.PlanStep `json:"steps,omitempty"`
-	Limits []config.Limit `json:"limits,omitempty"`
-	Rules  []ruleChange   `json:"rules,omitempty"`
-	Scope  processScope   `json:"scope,omitzero"`
+	MinNumber int                   `json:"least,omitempty"`
+	Steps     []api.PlanStep        `json:"steps,omitempty"`
+	Limits    []config.NodeSelector `json:"limits,omitempty"`
+	Rules     []ruleChange          `json:"rules,omitempty"`
+	Scope     processScope          `json:"scope,omitzero"`
 
 	// Autostarted lists the programs of a set that the node starts by itself although the cluster manages them.
 	Autostarted []autostartedProgram `json:"autostarted,omitempty"`
@@ -64,7 +64,7 @@ type preflightResult struct {
 
 func (d *driver) localPreflight(ctx context.Context, q preflightRequest) preflightResult {
 	if reason := d.subjectSkipReason(q.Subject); reason != "" {
-		return preflightResult{Refusal: reason}
+		return preflightResult{SkipReason: reason}
 	}
 	if err := d.authorize(caller.From(ctx), q.Subject); err != nil {
 		return preflightResult{Errors: []string{rpc.AsFault(err).Text}}
@@ -81,7 +81,7 @@ func (d *driver) localPreflight(ctx context.Context, q preflightRequest) preflig
 
 // draftOrder is a roll-out request together with the results of its preflight check on all nodes.
 type draftOrder struct {
-	rollout.Order
+	rollout.Request
 	// preflights holds the result of each node that takes part.
 	preflights       map[string]preflightResult
 	errors, warnings nodeMessages
@@ -97,14 +97,14 @@ func (d *driver) preflightCluster(
 	maps.Copy(missing, c.unreachable)
 	t := &draftOrder{
 		preflights: preflights,
-		Order: rollout.Order{
-			Subject:  q.Subject,
-			To:       q.Version,
-			Again:    q.Again,
-			Source:   q.Source,
-			Parallel: o.Parallel,
-			Soak:     o.Soak,
-			By:       caller.From(ctx),
+		Request: rollout.Request{
+			Subject:       q.Subject,
+			To:            q.Version,
+			ReusesVersion: q.ReusesVersion,
+			Source:        q.Source,
+			Parallel:      o.Parallel,
+			Soak:          o.Soak,
+			By:            caller.From(ctx),
 		},
 	}
 	for _, node := range slices.Sorted(maps.Keys(missing)) {
@@ -125,13 +125,13 @@ func (d *driver) preflightCluster(
 	var skipReasons nodeMessages
 	for _, node := range slices.Sorted(maps.Keys(preflights)) {
 		s := preflights[node]
-		if s.Refusal != "" {
-			skipReasons.add(node, s.Refusal)
+		if s.SkipReason != "" {
+			skipReasons.add(node, s.SkipReason)
 			delete(preflights, node)
 			continue
 		}
 		t.Nodes = append(t.Nodes, node)
-		t.To.Number = max(t.To.Number, s.Least)
+		t.To.Number = max(t.To.Number, s.MinNumber)
 		t.errors.add(node, s.Errors...)
 		t.warnings.add(node, s.Warnings...)
 	}
@@ -145,7 +145,7 @@ func (d *driver) preflightCluster(
 	case first > 0:
 		t.Nodes = slices.Insert(slices.Delete(t.Nodes, first, first+1), 0, o.First)
 	}
-	setScope(&t.Order, preflights, d.view())
+	setScope(&t.Request, preflights, d.view())
 	return t, nil
 }
 
@@ -179,9 +179,9 @@ func (r *nodeMessages) lines() (lines []string) {
 // beginRequest asks the Master to start a roll-out or, if Abort is set, to abort and roll back the subject's
 // running roll-out.
 type beginRequest struct {
-	Order rollout.Order `json:"order"`
-	Epoch int           `json:"epoch"`
-	Abort bool          `json:"abort,omitempty"`
+	Order rollout.Request `json:"order"`
+	Epoch int             `json:"epoch"`
+	Abort bool            `json:"abort,omitempty"`
 }
 
 type beginResponse struct {
@@ -229,12 +229,12 @@ func (d *driver) handleBegin(ctx context.Context, q beginRequest) (v beginRespon
 	d.wake()
 	// After a timeout, the call to the core below returns the reason why the roll-out cannot start.
 	_, _ = d.await(ctx, func(now *snapshot) bool { return now.isActiveMaster || q.Abort })
-	err := supervisor.ErrEnding
+	err := supervisor.ErrShuttingDown
 	d.dispatch(func(c *rollout.Core) {
 		if q.Abort {
 			v.Rollout, err = c.Abort(q.Order.Subject, q.Order.By)
 		} else {
-			v.Rollout, err = c.Begin(q.Order, q.Epoch, time.Now())
+			v.Rollout, err = c.Start(q.Order, q.Epoch, time.Now())
 		}
 	})
 	if err != nil {
@@ -246,7 +246,7 @@ func (d *driver) handleBegin(ctx context.Context, q beginRequest) (v beginRespon
 // asFault converts an error to an RPC fault. Temporary conflicts get the code STILL_RUNNING, so that clients
 // can retry.
 func asFault(err error) *rpc.Fault {
-	if _, busy := errors.AsType[*rollout.BusyError](err); busy || errors.Is(err, rollout.ErrOvertaken) {
+	if _, busy := errors.AsType[*rollout.BusyError](err); busy || errors.Is(err, rollout.ErrStalePlan) {
 		return rpc.NewFault(rpc.StillRunning, err.Error())
 	}
 	return rpc.NewFault(rpc.Failed, err.Error())

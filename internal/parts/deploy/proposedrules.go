@@ -72,8 +72,8 @@ func (s *sets) withdrawStaleRules(r rollout.Rollout) error {
 // their roll-out has ended or the node has lost its record.
 func (s *sets) withdrawLeftoverRules(saved rollout.Saved) {
 	for _, set := range configfiles.InstalledSets(s.deps.Config, configfiles.ProposedFile) {
-		subject := rollout.Of(rollout.Set, set.Name)
-		if saved.Holdings[subject].Untidy && s.isProposedBy(rolloutFor(saved.Rollouts, subject)) {
+		subject := rollout.NewSubject(rollout.Set, set.Name)
+		if saved.Inventories[subject].NeedsPrune && s.isProposedBy(rolloutFor(saved.Rollouts, subject)) {
 			continue
 		}
 		if err := s.withdrawRules(set.Name); err != nil {

@@ -92,7 +92,7 @@ func hasStartingEndpoint(v *cluster.View, scope nameSet) bool {
 	for _, application := range v.Applications {
 		for _, p := range application.Processes {
 			for _, at := range p.Infos {
-				isStarting := at.Info.State == process.Starting && !at.Info.Needy
+				isStarting := at.Info.State == process.Starting && !at.Info.WaitsForOthers
 				if isStarting && at.Info.Services != "" && scope.has(p.Namespec) {
 					return true
 				}

@@ -27,7 +27,7 @@ type releaseDir struct {
 
 func openReleaseDir(r config.Release) (releaseDir, error) {
 	root, err := safepath.OpenRoot(r.Path)
-	if safepath.Refusal(err) != nil {
+	if safepath.AsRefused(err) != nil {
 		err = fmt.Errorf("path of [release:%s]: %w", r.Name, err)
 	} else if err != nil {
 		err = fmt.Errorf("path of [release:%s]: %w; make the folder", r.Name, err)
@@ -115,7 +115,7 @@ func (d releaseDir) openReleasesFolder() (*os.Root, error) {
 // remove deletes the folder of a release, whether or not it is complete. It renames the folder first, so that a
 // half-deleted folder is never mistaken for the release.
 func (d releaseDir) remove(number int) error {
-	unfinished := releasesFolder + "/" + archive.Unfinished(strconv.Itoa(number))
+	unfinished := releasesFolder + "/" + archive.TempName(strconv.Itoa(number))
 	err := archive.Remove(d.Root, unfinished)
 	if err == nil && d.has(number) {
 		if err = d.Rename(folderOf(number), unfinished); err == nil {

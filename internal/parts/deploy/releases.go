@@ -79,12 +79,12 @@ func (r *releases) preflight(_ context.Context, q preflightRequest) (found prefl
 	switch {
 	case err != nil:
 		found.Errors = []string{err.Error()}
-	case !q.Again:
-		found.Least = dir.highestNumber() + 1
+	case !q.ReusesVersion:
+		found.MinNumber = dir.highestNumber() + 1
 	case q.Version.Number == 0 && r.originalLink(name) == "":
 		found.Errors = []string{"there is no release before this one"}
 	case q.Version.Number > 0:
-		found.LacksFolder = !r.isPrepared(dir, r.snapshot().Holdings[q.Subject], q.Version)
+		found.LacksFolder = !r.isPrepared(dir, r.snapshot().Inventories[q.Subject], q.Version)
 		found.LacksArchive = !r.hasArchive(name, q.Version)
 	}
 	return found
@@ -102,8 +102,8 @@ func (r *releases) openContent(name, sum string) (io.ReadCloser, error) {
 			return io.NopCloser(io.NewSectionReader(u.file, 0, u.size)), nil
 		}
 	}
-	h := r.snapshot().Holdings[rollout.Of(rollout.Release, name)]
-	for _, v := range append([]rollout.Version{h.InUse()}, h.Kept...) {
+	h := r.snapshot().Inventories[rollout.NewSubject(rollout.Release, name)]
+	for _, v := range append([]rollout.Version{h.InUse()}, h.Retained...) {
 		if v.Sum == sum {
 			return os.Open(r.archivePath(name, v.Number))
 		}
@@ -119,7 +119,7 @@ func (r *releases) prepare(ctx context.Context, t rollout.Task) error {
 	}
 	defer dir.Close()
 	switch {
-	case r.isPrepared(dir, t.Holding, v):
+	case r.isPrepared(dir, t.Inventory, v):
 		return nil
 	// This is a rollback to a release that the node lacks, so no Prepare task has checked the permissions of
 	// its author.
@@ -128,8 +128,8 @@ func (r *releases) prepare(ctx context.Context, t rollout.Task) error {
 			return err
 		}
 	case t.Action == rollout.Adopt:
-	case v.Number == t.Holding.Settled.Number ||
-		dir.has(v.Number) && !slices.Contains(r.ownedNumbers(name, t.Holding), v.Number):
+	case v.Number == t.Inventory.Committed.Number ||
+		dir.has(v.Number) && !slices.Contains(r.ownedNumbers(name, t.Inventory), v.Number):
 		return fmt.Errorf("%s/%s has other files: deploy the archive again, which gives it a new number", dir.Path,
 			folderOf(v.Number))
 	}
@@ -147,7 +147,7 @@ func (r *releases) activate(t rollout.Task, trial *supervisor.Trial) error {
 	if err != nil {
 		return err
 	}
-	first := t.Holding.Settled.Number == 0 && t.Action != rollout.Undo
+	first := t.Inventory.Committed.Number == 0 && t.Action != rollout.Rollback
 	target := folderOf(t.Version.Number)
 	switch {
 	case t.Version.Number == 0:
@@ -167,7 +167,7 @@ func (r *releases) activate(t rollout.Task, trial *supervisor.Trial) error {
 		changed = r.changedSince(origin)
 	}
 	// A rollback needs no restart if the trial failed before it switched the symlink.
-	needsRestart := before != target || t.Action != rollout.Undo || t.Holding.Unsure
+	needsRestart := before != target || t.Action != rollout.Rollback || t.Inventory.Unsure
 	if err == nil && needsRestart {
 		trial.Restart(func(spec *process.Spec) bool { return dir.Restarts(spec) && !changed[spec.Namespec()] }, first)
 	}
@@ -188,8 +188,8 @@ func (r *releases) switchLink(dir releaseDir, before, target string) error {
 func (r *releases) commit(rollout.Task) error { return nil }
 
 // ownedNumbers returns the numbers of the release folders that this daemon created.
-func (r *releases) ownedNumbers(name string, h rollout.Holding) (numbers []int) {
-	for _, v := range h.Kept {
+func (r *releases) ownedNumbers(name string, h rollout.Inventory) (numbers []int) {
+	for _, v := range h.Retained {
 		numbers = append(numbers, v.Number)
 	}
 	entries, _ := os.ReadDir(r.path(name, "")) // The folder may not exist yet.
@@ -212,16 +212,16 @@ func (r *releases) remove(dir releaseDir, number int) error {
 
 func (r *releases) prune(t rollout.Task) (retained []rollout.Version, err error) {
 	name := t.Rollout.Subject.Name()
-	used := t.Holding.Settled
+	used := t.Inventory.Committed
 	dir, err := r.open(name)
 	if err != nil {
 		// Clear the delay flags, or every tick would request this task again.
 		r.saveHolders(name, withoutDelays(r.recordedHolders(name)))
-		return t.Holding.Kept, err
+		return t.Inventory.Retained, err
 	}
 	defer dir.Close()
 	others := 0
-	for _, v := range slices.Backward(t.Holding.Kept) {
+	for _, v := range slices.Backward(t.Inventory.Retained) {
 		if v.Number != used.Number && v.Number != used.Replaces {
 			others++
 			if others > dir.Keep {
@@ -231,14 +231,14 @@ func (r *releases) prune(t rollout.Task) (retained []rollout.Version, err error)
 		retained = slices.Insert(retained, 0, v)
 	}
 	unwanted := dir.replacedFolders()
-	for _, number := range r.ownedNumbers(name, t.Holding) {
+	for _, number := range r.ownedNumbers(name, t.Inventory) {
 		if !slices.ContainsFunc(retained, func(v rollout.Version) bool { return v.Number == number }) &&
 			number != used.Number {
 			unwanted = append(unwanted, folderOf(number))
 		}
 	}
 	found := r.findHolders(dir)
-	if isRolledBack := !t.Rollout.Again && !t.Rollout.Complete().Is(t.Rollout.To); isRolledBack {
+	if isRolledBack := !t.Rollout.ReusesVersion && !t.Rollout.Complete().Is(t.Rollout.To); isRolledBack {
 		// Orphans of a rolled-back release may never exit, so only the recorded processes may keep its folder
 		// from being removed.
 		folder := folderOf(t.Rollout.To.Number)
@@ -261,7 +261,7 @@ func (r *releases) removeUnused(dir releaseDir, folders []string, found map[stri
 		case len(found[folder]) > 0:
 			holders = slices.DeleteFunc(holders, func(h holder) bool { return h.Folder == folder })
 			for _, h := range found[folder] {
-				h.Delays = true
+				h.DelaysRemoval = true
 				holders = append(holders, h)
 			}
 		case number > 0:

@@ -34,7 +34,7 @@ func (p *Part) Freeze(context.Context) (json.RawMessage, error) {
 	defer p.mu.Unlock()
 	trials := maps.Clone(p.origins)
 	maps.DeleteFunc(trials, func(subject rollout.Subject, origin trialOrigin) bool {
-		trial := p.snapshot().Holdings[subject].Trial
+		trial := p.snapshot().Inventories[subject].Trial
 		return trial == nil || trial.Rollout != origin.Rollout
 	})
 	return json.Marshal(handover{Trials: trials})
@@ -72,7 +72,7 @@ func (d *driver) interruptedOrigin(t rollout.Task) (origin trialOrigin, ok bool)
 // recordOrigin notes the state of the processes before a trial changes them.
 func (d *driver) recordOrigin(t rollout.Task) {
 	origin := trialOrigin{Rollout: t.Rollout.ID, Began: time.Now()}
-	isFirstRelease := t.Rollout.Subject.Kind() == rollout.Release && t.Holding.Settled.Number == 0
+	isFirstRelease := t.Rollout.Subject.Kind() == rollout.Release && t.Inventory.Committed.Number == 0
 	for _, p := range d.deps.Supervisor.Processes() {
 		state := p.Info.State
 		hasFailed := state == process.Fatal || state == process.Backoff || state == process.Exited && !p.Info.Expected

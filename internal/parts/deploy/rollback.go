@@ -40,7 +40,7 @@ func (d *driver) rollback(ctx context.Context, k subjectKind, t rollout.Task) er
 	if d.snapshot().isReady {
 		d.restoreManaged(ctx, before, ran)
 		// While the whole roll-out is rolling back, the Master's Launch task starts these processes instead.
-		if t.Rollout.Phase != rollout.Reverting {
+		if t.Rollout.Phase != rollout.RollingBack {
 			d.startReplacements(ctx, &t.Rollout, before, ranInTrial)
 		}
 	}
@@ -52,10 +52,12 @@ type unchangedError struct{ error }
 
 func (e unchangedError) Unwrap() []error { return []error{e.error, rollout.ErrUnchanged} }
 
-// DeployBack implements api.Rollouts. It starts the rollback of a release to the given number, or to the
+// RollBackRelease implements api.Rollouts. It starts the rollback of a release to the given number, or to the
 // previous release if number is 0. Each node then carries it out as a roll-out of that earlier version.
-func (p *Part) DeployBack(ctx context.Context, name string, number int, o api.RolloutOptions) (api.Rollout, error) {
-	subject := rollout.Of(rollout.Release, name)
+func (p *Part) RollBackRelease(
+	ctx context.Context, name string, number int, o api.RolloutOptions,
+) (api.Rollout, error) {
+	subject := rollout.NewSubject(rollout.Release, name)
 	c := p.collectStatus(ctx)
 	terms, err := c.releaseTerms(name)
 	if err != nil {
@@ -80,7 +82,7 @@ func (p *Part) DeployBack(ctx context.Context, name string, number int, o api.Ro
 
 // wasRolledBack reports whether the roll-out of a new version ended in a rollback, successful or not.
 func wasRolledBack(r rollout.Rollout) bool {
-	return !r.Again && (r.Phase == rollout.Back || r.Phase == rollout.Failed)
+	return !r.ReusesVersion && (r.Phase == rollout.RolledBack || r.Phase == rollout.RollbackFailed)
 }
 
 // draftRollback returns the request that rolls a release back. If a roll-out of the release is still running,
@@ -90,9 +92,9 @@ func (p *Part) draftRollback(
 ) (beginRequest, error) {
 	last := rolloutFor(c.rollouts, subject)
 	if last.Phase != 0 && !last.Phase.Ended() {
-		return beginRequest{Order: rollout.Order{Subject: subject, By: caller.From(ctx)}, Abort: true}, nil
+		return beginRequest{Order: rollout.Request{Subject: subject, By: caller.From(ctx)}, Abort: true}, nil
 	}
-	if number == 0 && wasRolledBack(last) && last.Turn > 0 {
+	if number == 0 && wasRolledBack(last) && last.StartedNodes > 0 {
 		return beginRequest{}, refuseSecondRollback(last)
 	}
 	v, err := c.earlierVersion(subject, number)
@@ -102,7 +104,7 @@ func (p *Part) draftRollback(
 	if err != nil && !restoresOriginalLink {
 		return beginRequest{}, err
 	}
-	return p.draftRelease(ctx, c, preflightRequest{Subject: subject, Version: v, Again: true}, o)
+	return p.draftRelease(ctx, c, preflightRequest{Subject: subject, Version: v, ReusesVersion: true}, o)
 }
 
 // refuseSecondRollback returns the error for a rollback without a number that follows an automatic one. A pipeline

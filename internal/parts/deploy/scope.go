@@ -81,7 +81,7 @@ func (d *driver) rulesInForce() *rules.Set {
 // setScope fills in which managed processes a roll-out affects, and which of them may fail without causing a
 // rollback. A set can rename the processes of an application and change its rules, so the scope of a set
 // consists of whole applications.
-func setScope(o *rollout.Order, preflights map[string]preflightResult, v *cluster.View) {
+func setScope(o *rollout.Request, preflights map[string]preflightResult, v *cluster.View) {
 	scope := nameSet{}
 	autostart := nameSet{}
 	groups := map[string]bool{}

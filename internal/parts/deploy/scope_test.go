@@ -32,41 +32,41 @@ func TestSetScope(t *testing.T) {
 		wantScope, wantTolerated []string
 	}{
 		{
-			name: "a release affects its own processes", subject: rollout.Of(rollout.Release, "shop"),
+			name: "a release affects its own processes", subject: rollout.NewSubject(rollout.Release, "shop"),
 			survey: web, view: shopView(process.Running, process.Running),
 			wantScope: []string{"shop:web"},
 		},
 		{
-			name: "a set affects whole applications", subject: rollout.Of(rollout.Set, "main"),
+			name: "a set affects whole applications", subject: rollout.NewSubject(rollout.Set, "main"),
 			survey: web, view: shopView(process.Running, process.Running),
 			wantScope: []string{"shop:*"},
 		},
 		{
 			name:      "a change of rules affects the application",
-			subject:   rollout.Of(rollout.Set, "main"),
+			subject:   rollout.NewSubject(rollout.Set, "main"),
 			survey:    preflightResult{Rules: []ruleChange{{Application: "shop"}}},
 			view:      shopView(process.Running, process.Running),
 			wantScope: []string{"shop:*"},
 		},
 		{
-			name: "a process that was down may fail again", subject: rollout.Of(rollout.Release, "shop"),
+			name: "a process that was down may fail again", subject: rollout.NewSubject(rollout.Release, "shop"),
 			survey: web, view: shopView(process.Fatal, process.Running),
 			wantScope: []string{"shop:web"}, wantTolerated: []string{"shop:web"},
 		},
 		{
-			name: "an application that was down may fail as a whole", subject: rollout.Of(rollout.Set, "main"),
+			name: "an application that was down may fail as a whole", subject: rollout.NewSubject(rollout.Set, "main"),
 			survey: web, view: shopView(process.Fatal, process.Stopped),
 			wantScope: []string{"shop:*"}, wantTolerated: []string{"shop:*"},
 		},
 		{
-			name: "a new application may fail as a whole", subject: rollout.Of(rollout.Set, "main"),
+			name: "a new application may fail as a whole", subject: rollout.NewSubject(rollout.Set, "main"),
 			survey: web, view: &cluster.View{},
 			wantScope: []string{"shop:*"}, wantTolerated: []string{"shop:*"},
 		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			order := rollout.Order{Subject: tt.subject}
+			order := rollout.Request{Subject: tt.subject}
 			setScope(&order, map[string]preflightResult{"n1": tt.survey}, tt.view)
 			if !slices.Equal(order.Scope, tt.wantScope) {
 				t.Errorf("got the scope %q, want %q", order.Scope, tt.wantScope)

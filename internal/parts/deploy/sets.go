@@ -78,8 +78,8 @@ func (s *sets) isIntact(name string, v rollout.Version) bool {
 }
 
 func (s *sets) addStatus(_ caller.Caller, of *nodeStatus) {
-	of.NoSets = s.driver.subjectSkipReason(rollout.Of(rollout.Set, rollout.MainSet))
-	for subject, h := range of.Holdings {
+	of.NoSets = s.driver.subjectSkipReason(rollout.NewSubject(rollout.Set, rollout.MainSet))
+	for subject, h := range of.Inventories {
 		if v := h.InUse(); subject.Kind() == rollout.Set && v.Number > 0 && !s.isIntact(subject.Name(), v) {
 			of.Differs[subject] = "its kept files were changed by hand"
 		}
@@ -99,8 +99,8 @@ func (s *sets) openContent(name, sum string) (io.ReadCloser, error) {
 			found = *offered.(*files)
 		}
 	}
-	h := s.snapshot().Holdings[rollout.Of(rollout.Set, name)]
-	for _, v := range append([]rollout.Version{h.InUse()}, h.Kept...) {
+	h := s.snapshot().Inventories[rollout.NewSubject(rollout.Set, name)]
+	for _, v := range append([]rollout.Version{h.InUse()}, h.Retained...) {
 		if found == nil && v.Sum == sum && s.isIntact(name, v) {
 			found, _ = readFiles(s.dir(name, v)) // The receiver detects a read error by the checksum.
 		}
@@ -214,7 +214,7 @@ func (s *sets) activate(t rollout.Task, trial *supervisor.Trial) error {
 	after := sup.Loaded()
 	err := s.writeTemplates(t, before, after)
 	targets := s.targets(name)
-	if t.Action == rollout.Undo {
+	if t.Action == rollout.Rollback {
 		targets = append(targets, targetsOnlyOf(s.templatesOf(name, before), after)...)
 	}
 	// If a template fails during a trial, no program is changed. The rollback that follows restores the
@@ -232,8 +232,8 @@ func (s *sets) activate(t rollout.Task, trial *supervisor.Trial) error {
 func (s *sets) restorePointer(t rollout.Task, former string) error {
 	name := t.Rollout.Subject.Name()
 	// Even if the rollback failed, the next start of the daemon must not read the rejected set.
-	if t.Action == rollout.Undo {
-		return s.pointToVersion(name, configfiles.InUseFile, t.Holding.Settled)
+	if t.Action == rollout.Rollback {
+		return s.pointToVersion(name, configfiles.InUseFile, t.Inventory.Committed)
 	}
 	return s.writePointer(name, configfiles.InUseFile, former)
 }
@@ -278,7 +278,7 @@ func (s *sets) groupsOf(name string, before, after *config.Config) func(group st
 
 func (s *sets) commit(t rollout.Task) error {
 	err := s.commitRules(t)
-	if t.Action == rollout.Undo || t.Action == rollout.Adopt {
+	if t.Action == rollout.Rollback || t.Action == rollout.Adopt {
 		err = errors.Join(s.lastTemplates(t.Rollout.Subject.Name()).err, err)
 	}
 	return err
@@ -287,14 +287,14 @@ func (s *sets) commit(t rollout.Task) error {
 // commitRules marks the task's set as committed, and drops the proposed rules once no node needs them.
 func (s *sets) commitRules(t rollout.Task) error {
 	// During a rollback, other nodes may still run the programs of the new set and need its rules.
-	if t.Action == rollout.Undo && !t.Holding.Unsure {
+	if t.Action == rollout.Rollback && !t.Inventory.Unsure {
 		return s.withdrawStaleRules(t.Rollout)
 	}
 	name := t.Rollout.Subject.Name()
 	if err := s.pointToVersion(name, configfiles.SettledFile, t.Version); err != nil {
 		return err
 	}
-	if t.Action != rollout.Undo || !s.isProposedBy(t.Rollout) {
+	if t.Action != rollout.Rollback || !s.isProposedBy(t.Rollout) {
 		if err := s.removePointer(name, configfiles.ProposedFile); err != nil {
 			return err
 		}
@@ -304,7 +304,7 @@ func (s *sets) commitRules(t rollout.Task) error {
 
 func (s *sets) prune(t rollout.Task) ([]rollout.Version, error) {
 	name := t.Rollout.Subject.Name()
-	retained := t.Holding.Kept
+	retained := t.Inventory.Retained
 	retained = retained[max(0, len(retained)-maxRetainedSets):]
 	entries, _ := os.ReadDir(s.path(name)) // Without the folder there is nothing to remove.
 	errs := []error{s.withdrawRules(name), os.RemoveAll(s.path(name, formerTargets))}

@@ -64,13 +64,13 @@ func (s *sets) writeTemplates(t rollout.Task, before, after *config.Config) erro
 	checked := s.templatesOf(name, after)
 	var restore []string
 	var outcome templateOutcome
-	if t.Action == rollout.Undo {
+	if t.Action == rollout.Rollback {
 		restore = targetsOnlyOf(s.templatesOf(name, before), after)
 	}
 	if len(checked)+len(restore) > 0 {
 		// A rollback checks only the files that the trial wrote. The other files still have their previous
 		// content.
-		if t.Action == rollout.Undo {
+		if t.Action == rollout.Rollback {
 			changed := s.writtenTargets(name)
 			checked = slices.DeleteFunc(checked, func(t config.Template) bool {
 				return !slices.Contains(changed, t.Target)

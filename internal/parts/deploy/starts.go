@@ -53,7 +53,7 @@ func (d *driver) launch(ctx context.Context, r *rollout.Rollout) rollout.Outcome
 		q.Scope = append(slices.Clip(q.Scope), wholeGroup(application))
 	}
 	tolerated := newNameSet(r.Tolerated)
-	if r.Phase == rollout.Reverting {
+	if r.Phase == rollout.RollingBack {
 		d.awaitProcessesKnown(ctx, r.Nodes, r.Scope)
 		q = startRequest{Scope: namesToRestore(d.view(), newNameSet(r.Scope), tolerated)}
 	}
@@ -132,7 +132,7 @@ func (d *driver) askMasterToStart(ctx context.Context, q startRequest) {
 
 // handleStart passes a start request to the cluster core of this node, and waits for the result.
 func (d *driver) handleStart(ctx context.Context, q startRequest) startResponse {
-	if len(q.Scope) == 0 || d.view() == nil || d.view().Self.Standing >= cluster.Withdrawn {
+	if len(q.Scope) == 0 || d.view() == nil || d.view().Self.Availability >= cluster.Withdrawn {
 		return startResponse{}
 	}
 	if d.deps.Gate.DistrustsPeers() {
@@ -228,7 +228,7 @@ func (d *driver) startReplacements(ctx context.Context, r *rollout.Rollout, befo
 	for ns := range before {
 		if !now[ns] && d.isManaged(ns) {
 			hasStoppedOld[ns.Group] = hasStoppedOld[ns.Group] || ran[ns]
-			stillRunsOld[ns.Group] = stillRunsOld[ns.Group] || d.view().Elsewhere(ns) != ""
+			stillRunsOld[ns.Group] = stillRunsOld[ns.Group] || d.view().OtherNodeRunning(ns) != ""
 		}
 	}
 	q := startRequest{Also: r.Autostart}
@@ -258,6 +258,6 @@ func (d *driver) restoreManaged(ctx context.Context, existed, ran map[process.Na
 // isManaged reports whether the Master decides where a process runs.
 func (d *driver) isManaged(ns process.Namespec) bool {
 	v := d.view()
-	return v != nil && v.Self.Standing < cluster.Withdrawn &&
+	return v != nil && v.Self.Availability < cluster.Withdrawn &&
 		d.rulesInForce().Application(ns.Group, d.deps.Cluster.Options.Starting).Managed
 }

@@ -31,7 +31,7 @@ func (d *driver) localStatus(ctx context.Context, _ struct{}) nodeStatus {
 		Differs: map[rollout.Subject]string{},
 		Links:   map[rollout.Subject]string{},
 	}
-	for subject, h := range s.Holdings {
+	for subject, h := range s.Inventories {
 		f := findings[subject]
 		s.Differs[subject] = cmp.Or(h.Behind, f.missing, f.changed)
 		if f.link != "" {
@@ -90,7 +90,7 @@ func (c clusterStatus) earlierVersion(subject rollout.Subject, number int) (roll
 		return rollout.Version{}, failedFault("there is no %s before this one", subject.Kind())
 	}
 	for _, node := range slices.Sorted(maps.Keys(c.nodes)) {
-		for _, v := range c.nodes[node].Holdings[subject].Kept {
+		for _, v := range c.nodes[node].Inventories[subject].Retained {
 			if v.Number == number {
 				return v, nil
 			}

@@ -21,7 +21,7 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 	by := caller.Caller{
 		User:    r.By.User,
 		Address: r.By.Address,
-		Door:    r.By.Door,
+		API:     r.By.API,
 		Program: r.By.Program,
 		Rollout: causeOf(t),
 	}
@@ -31,15 +31,15 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 		d.closeTrial(r.Subject)
 	}
 	if reason := d.subjectSkipReason(r.Subject); reason != "" && t.Action != rollout.Launch {
-		return rollout.Outcome{Err: errors.New(reason), Kept: t.Holding.Kept}
+		return rollout.Outcome{Err: errors.New(reason), Retained: t.Inventory.Retained}
 	}
 	if err := d.authorizeTask(t); err != nil {
 		d.recordResult(ctx, "", "the node refuses "+title, err)
-		return rollout.Outcome{Err: err, Kept: t.Holding.Kept}
+		return rollout.Outcome{Err: err, Retained: t.Inventory.Retained}
 	}
 	// A rollback to an earlier release has no Prepare phase, but a node that joined later must still fetch that
 	// release.
-	if t.Action == rollout.Try && r.Again && t.Version.Number > 0 {
+	if t.Action == rollout.Try && r.ReusesVersion && t.Version.Number > 0 {
 		if err := k.prepare(ctx, t); err != nil {
 			d.recordResult(ctx, "", "the node cannot take "+title, err)
 			return rollout.Outcome{Err: err}
@@ -56,16 +56,16 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 		d.recordResult(ctx, "the trial of "+title+" begins", "", nil)
 		o = d.runTrial(ctx, k, t)
 		d.recordResult(ctx, title+" is good", title+" is not good", o.Err)
-	case rollout.Undo:
+	case rollout.Rollback:
 		o.Err = d.rollback(ctx, k, t)
 		d.recordResult(ctx, "the node went back to "+title, "the node could not go back to "+title, o.Err)
-	case rollout.Settle:
+	case rollout.Commit:
 		d.recordResult(ctx, title+" is in use", "the rules of "+title+" are not in force", k.commit(t))
 	case rollout.Adopt:
 		o.Err = d.adopt(ctx, k, t)
 		d.recordResult(ctx, "the node has caught up with "+title, "the node cannot take "+title, o.Err)
-	case rollout.Tidy:
-		o.Kept, o.Err = k.prune(t)
+	case rollout.Prune:
+		o.Retained, o.Err = k.prune(t)
 		if o.Err != nil {
 			d.recordResult(ctx, "", "old versions of "+string(r.Subject)+" cannot be removed", o.Err)
 		}
@@ -103,7 +103,7 @@ func (d *driver) recordResult(ctx context.Context, text, failure string, err err
 // causeOf names the version that a task puts in use, as the history of a process shows it.
 func causeOf(t rollout.Task) string {
 	v := t.Version
-	if t.Action == rollout.Launch && t.Rollout.Phase == rollout.Reverting {
+	if t.Action == rollout.Launch && t.Rollout.Phase == rollout.RollingBack {
 		v = t.Rollout.From
 	}
 	if v.File == "" {

@@ -30,8 +30,8 @@ func (d *driver) newTrial(ctx context.Context, lenient bool, ran map[process.Nam
 	detached := caller.With(d.ctx, caller.From(ctx))
 	v := d.view()
 	cfg := supervisor.TrialConfig{
-		Lenient: lenient, Ran: ran, Whole: detached, Unlocked: d.awaitUnlocked, Managed: d.isManaged,
-		Drained: v != nil && v.Self.Standing == cluster.Draining,
+		Lenient: lenient, Ran: ran, DaemonCtx: detached, WaitUnlocked: d.awaitUnlocked, Managed: d.isManaged,
+		Drained: v != nil && v.Self.Availability == cluster.Draining,
 		Sequenced: func(ns process.Namespec) bool {
 			return d.isManaged(ns) && d.rulesInForce().Program(ns.Group, ns.Process).StartSequence > 0
 		},
@@ -69,8 +69,8 @@ func (d *driver) keepWatching(r *rollout.Rollout, trial *openTrial) {
 		// Wait until the core has recorded the trial as passed, because the core ignores a process failure
 		// before that.
 		_, err := d.await(ctx, func(now *snapshot) bool {
-			held := now.Holdings[r.Subject].Trial
-			return held != nil && held.Good
+			held := now.Inventories[r.Subject].Trial
+			return held != nil && held.IsHealthy
 		})
 		if err == nil {
 			failure := d.explainFailure(trial.Err())
@@ -102,7 +102,7 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	r := &t.Rollout
 	d.mu.Lock()
 	var ranBeforeUpgrade map[process.Namespec]bool
-	if t.Holding.Trial != nil {
+	if t.Inventory.Trial != nil {
 		ranBeforeUpgrade = d.runningBefore[r.Subject]
 	}
 	if ranBeforeUpgrade == nil {
@@ -137,8 +137,8 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	d.keepWatching(r, trial)
 	templates := k.writtenTargets(r.Subject.Name())
 	return rollout.Outcome{
-		Notes:  d.describeTrial(k, r.Subject, result, templates),
-		Judged: len(result.Judged) + len(templates),
+		Notes:   d.describeTrial(k, r.Subject, result, templates),
+		Checked: len(result.Checked) + len(templates),
 	}
 }
 
@@ -187,10 +187,10 @@ func (d *driver) confirm(ctx context.Context, k subjectKind, t rollout.Task) rol
 	wasRestarted := trial == nil
 	if wasRestarted {
 		trial = d.newTrial(ctx, false, nil)
-		trial.began = time.UnixMilli(r.ID.Began)
+		trial.began = time.UnixMilli(r.ID.StartedAt)
 		d.keepWatching(r, trial)
 	}
-	checkedBefore := trial.Result().Judged
+	checkedBefore := trial.Result().Checked
 	d.includeStarted(k, r, trial, wasRestarted)
 	if len(k.targets(r.Subject.Name())) > 0 {
 		d.awaitEndpointsKnown(ctx, r)
@@ -200,12 +200,12 @@ func (d *driver) confirm(ctx context.Context, k subjectKind, t rollout.Task) rol
 	}
 	result := trial.Result()
 	outcome := rollout.Outcome{Failing: d.describeFailing(k, r.Subject, result)}
-	checked := slices.DeleteFunc(slices.Clone(result.Judged), func(ns process.Namespec) bool {
+	checked := slices.DeleteFunc(slices.Clone(result.Checked), func(ns process.Namespec) bool {
 		return slices.Contains(checkedBefore, ns)
 	})
 	if len(checked) > 0 {
 		outcome.Notes = []string{"judged " + listProcesses(checked)}
-		outcome.Judged = len(checked)
+		outcome.Checked = len(checked)
 	}
 	return outcome
 }
@@ -290,14 +290,14 @@ func (d *driver) awaitUnlocked(ctx context.Context, group string) {
 // explainFailure replaces the error for a process that failed a trial with the diagnosis of the ops.why method.
 // It returns other errors unchanged.
 func (d *driver) explainFailure(err error) error {
-	bad, ok := errors.AsType[*supervisor.NotGoodError](err)
+	bad, ok := errors.AsType[*supervisor.UnhealthyError](err)
 	if !ok || bad.Reason != "" {
 		return err
 	}
 	value, err := d.deps.table.Call(d.ctx, "ops.why", []any{bad.Info.Namespec().String(), true})
 	reason, _ := value.(api.Why)
 	text, _, _ := strings.Cut(reason.Text, "\n\n")
-	exit := doctor.Ending(&bad.Info)
+	exit := doctor.DescribeExit(&bad.Info)
 	// If the process has been started again, the diagnosis may not mention the original failure.
 	if err != nil || reason.State != bad.Info.State.String() && !strings.Contains(text, exit) {
 		text = strings.TrimSuffix(bad.Error()+": "+exit, ": ") + "\n" + text

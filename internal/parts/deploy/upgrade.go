@@ -74,7 +74,7 @@ func describeTask(t rollout.Task) string {
 	switch t.Action {
 	case rollout.Migrate:
 		return "prepare_once of " + title + " is running"
-	case rollout.Undo:
+	case rollout.Rollback:
 		return "the node is rolling back to " + title
 	case rollout.Adopt:
 		return "the node is catching up with " + title

@@ -188,13 +188,13 @@ func parseUploadQuery(values url.Values) (q uploadQuery, err error) {
 
 // deploy receives an archive and starts its roll-out. It runs all possible checks before it reads the archive.
 func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *uploadBody) (none api.Rollout, err error) {
-	subject := rollout.Of(rollout.Release, name)
+	subject := rollout.NewSubject(rollout.Release, name)
 	c := p.collectStatus(ctx)
 	terms, err := c.releaseTerms(name)
 	if err != nil {
 		return none, err
 	}
-	if busy := rollout.Busy(c.rollouts, subject); busy != nil {
+	if busy := rollout.CheckBusy(c.rollouts, subject); busy != nil {
 		return none, asFault(busy)
 	}
 	if err := terms.authorize(ctx, name); err != nil {
@@ -207,7 +207,7 @@ func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *upl
 	if err != nil {
 		return none, err
 	}
-	defer free() // Once the roll-out has begun, rollout.Busy refuses further uploads.
+	defer free() // Once the roll-out has begun, rollout.CheckBusy refuses further uploads.
 	order, err := p.draftRelease(ctx, c, preflightRequest{Subject: subject, Source: p.deps.NodeName},
 		q.RolloutOptions)
 	if err != nil {

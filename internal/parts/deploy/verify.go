@@ -98,11 +98,11 @@ func (s *sets) inspect(name string, v rollout.Version) diskDifference {
 // that are being changed.
 func (d *driver) inspectDisk(now *snapshot) map[rollout.Subject]diskDifference {
 	found := map[rollout.Subject]diskDifference{}
-	for subject, h := range now.Holdings {
-		if h.Settled.Number == 0 || h.Trial != nil || h.Unsure || d.subjectSkipReason(subject) != "" {
+	for subject, h := range now.Inventories {
+		if h.Committed.Number == 0 || h.Trial != nil || h.Unsure || d.subjectSkipReason(subject) != "" {
 			continue
 		}
-		if f := d.kinds[subject.Kind()].inspect(subject.Name(), h.Settled); f != (diskDifference{}) {
+		if f := d.kinds[subject.Kind()].inspect(subject.Name(), h.Committed); f != (diskDifference{}) {
 			found[subject] = f
 		}
 	}
@@ -115,9 +115,9 @@ func (d *driver) verifyDisk() map[rollout.Subject]diskDifference {
 	before := d.snapshot()
 	found := d.inspectDisk(before)
 	for subject, f := range found {
-		was := before.Holdings[subject]
-		is := d.snapshot().Holdings[subject]
-		if is.Trial != nil || is.Unsure || is.Repair != was.Repair || !is.Settled.Is(was.Settled) {
+		was := before.Inventories[subject]
+		is := d.snapshot().Inventories[subject]
+		if is.Trial != nil || is.Unsure || is.Repair != was.Repair || !is.Committed.Is(was.Committed) {
 			delete(found, subject) // A task has changed the disk during the inspection.
 		} else if f.missing != "" && !is.Repair {
 			d.dispatch(func(c *rollout.Core) { d.requestRepair(c, subject, f) })
@@ -146,7 +146,7 @@ func (d *driver) verifyDiskAtStart() {
 }
 
 func (d *driver) requestRepair(c *rollout.Core, subject rollout.Subject, f diskDifference) {
-	title := subject.Title(d.snapshot().Holdings[subject].Settled)
+	title := subject.Title(d.snapshot().Inventories[subject].Committed)
 	d.deps.Log.Warn(base.OneLine("the node repairs " + title + ": " + f.missing))
 	c.Repair(subject)
 }
@@ -157,10 +157,10 @@ func (r *releases) restoreArchives() (isIncomplete bool) {
 	if r.deps.Cluster == nil {
 		return false
 	}
-	for subject, h := range r.snapshot().Holdings {
-		name, v := subject.Name(), h.Settled
+	for subject, h := range r.snapshot().Inventories {
+		name, v := subject.Name(), h.Committed
 		if subject.Kind() != rollout.Release || r.driver.subjectSkipReason(subject) != "" ||
-			!slices.ContainsFunc(h.Kept, v.Is) ||
+			!slices.ContainsFunc(h.Retained, v.Is) ||
 			r.hasArchive(name, v) {
 			continue
 		}

@@ -49,7 +49,8 @@ func (a *announcer) run(ctx context.Context) {
 	for {
 		select {
 		case view := <-watch.C:
-			if slices.ContainsFunc(view.News(&read), func(f cluster.Fact) bool { return endsPartition(view, f) }) {
+			if slices.ContainsFunc(view.UnreadFacts(&read),
+				func(f cluster.Fact) bool { return endsPartition(view, f) }) {
 				a.deps.Supervisor.AnnounceAddresses()
 			}
 		case <-ctx.Done():
@@ -64,7 +65,7 @@ func endsPartition(v *cluster.View, f cluster.Fact) bool {
 	if f.Node.Identifier == v.Self.Identifier {
 		return false
 	}
-	if f.Kind == cluster.PartChanged {
+	if f.Kind == cluster.ParticipationChanged {
 		return f.State == cluster.InstanceRunning
 	}
 	if f.Kind != cluster.ProcessChanged || f.Was == nil || f.Was.State.IsStopped() {

@@ -125,7 +125,7 @@ func (t *Templates) driftProblems() (found []doctor.Problem) {
 			Severity: doctor.Error,
 			Check:    doctor.Services,
 			Problem:  fmt.Sprintf("template:%s is not applied: %v", name, drift[name]),
-			Cure:     "supervisorctl reread writes the target again; make lasting changes in the template's source",
+			Hint:     "supervisorctl reread writes the target again; make lasting changes in the template's source",
 		})
 	}
 	return found

@@ -39,6 +39,6 @@ func unresponsivePeerProblems(s *discovery.Snapshot) []doctor.Problem {
 		Check:    doctor.Services,
 		Problem: "the endpoints on " + strings.Join(s.Unheard, ", ") + " are unknown: for a service without other " +
 			"endpoints, templates keep the last ones and DNS answers SERVFAIL",
-		Cure: "restore the connection, or run supervisorctl remove-node for a node that is gone for good",
+		Hint: "restore the connection, or run supervisorctl remove-node for a node that is gone for good",
 	}}
 }

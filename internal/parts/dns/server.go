@@ -47,7 +47,7 @@ func (s *nameServer) open(deps *Deps) {
 		Severity: doctor.Error,
 		Check:    doctor.Services,
 		Problem:  fmt.Sprintf("[dns_server] cannot use the port %s: %v", address, rootCause(err)),
-		Cure:     "free the port or choose another one, then restart the daemon",
+		Hint:     "free the port or choose another one, then restart the daemon",
 	}
 	s.log.Error(problem.Problem)
 	deps.AddProblems(func() []doctor.Problem { return []doctor.Problem{problem} })

@@ -227,7 +227,7 @@ func (t *Templates) report(text string) doctor.Problem {
 		Severity: doctor.Error,
 		Check:    doctor.Services,
 		Problem:  text,
-		Cure:     "correct the template or its target, then run supervisorctl reread",
+		Hint:     "correct the template or its target, then run supervisorctl reread",
 	}
 	if !slices.Contains(*t.problems.Load(), p) {
 		t.deps.Log.Error(text)

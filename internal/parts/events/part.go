@@ -47,7 +47,7 @@ func (p *Part) Open() error {
 	}
 	p.gate = deps.Gate
 	p.login = deps.Config.Inet[0].Login
-	if p.link == config.ZMQ && p.gate.Asks() {
+	if p.link == config.ZMQ && p.gate.HasUsers() {
 		p.log.Warn("event_link=ZMQ asks for no login: every client that reaches its port gets all events; event_link=WS asks for a login", "port", p.address.Port)
 	}
 	deps.AddSubscriber(subscribers{p.hub})
@@ -119,11 +119,11 @@ func (p *Part) open(ctx context.Context) error {
 	p.worker.Set(heartbeat.Initialized)
 	p.log.Info("event interface is open", "event_link", p.link, "port", ln.Addr().(*net.TCPAddr).Port)
 	ws := NewWebSocket(p.hub, p.log)
-	callers := auth.Authenticator{Gate: p.gate, Login: p.login, Optional: true}
+	callers := auth.Authenticator{Gate: p.gate, Login: p.login, IsLoginOptional: true}
 	ws.Require = func(h http.Handler) http.Handler {
-		return callers.Protect(h, auth.Route{Door: caller.REST, Judges: true})
+		return callers.Protect(h, auth.Route{API: caller.REST, AuthorizesItself: true})
 	}
-	ws.Visible = func(r *http.Request) func([]byte) bool { return api.MessagesOf(caller.From(r.Context())) }
+	ws.Visible = func(r *http.Request) func([]byte) bool { return api.MessageFilter(caller.From(r.Context())) }
 	serve := ws.Serve
 	if p.link == config.ZMQ {
 		serve = NewZMQ(p.hub, p.log).Serve

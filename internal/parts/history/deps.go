@@ -27,7 +27,7 @@ func (p *Part) Log() *history.Log { return p.log }
 func (p *Part) Actions() *actionlog.Recorder { return p.actions }
 
 // Marks returns the index of when log output was written, or nil if the history is not stored on disk.
-func (p *Part) Marks() *logfile.Marks { return p.marks }
+func (p *Part) Marks() *logfile.TimeIndex { return p.marks }
 
 // Crashes returns the store of crash reports.
 func (p *Part) Crashes() *crash.Store { return p.crashes }

@@ -37,7 +37,7 @@ type Part struct {
 
 	log     *history.Log
 	actions *actionlog.Recorder
-	marks   *logfile.Marks
+	marks   *logfile.TimeIndex
 	crashes *crash.Store
 	// supervisor is nil until the process manager has opened.
 	supervisor *supervisor.Supervisor
@@ -52,7 +52,7 @@ func (h *Part) Open() (err error) {
 	if o.History && statedir.IsAvailable(deps.Config) && deps.State.Claim() == nil {
 		dir = deps.State.Path(historyFolder)
 		crashes = filepath.Join(dir, crashesFile)
-		h.marks = logfile.OpenMarks(deps.State.Path("times"), deps.Log.Logger)
+		h.marks = logfile.OpenTimeIndex(deps.State.Path("times"), deps.Log.Logger)
 	}
 	h.log, err = history.Open(dir, history.Limits{Bytes: o.HistoryBytes, Days: o.HistoryDays}, deps.Log.Logger)
 	if err != nil {
@@ -128,7 +128,7 @@ func (h *Part) recordEvent(ev event.Event) {
 			Outcome: outcome(i),
 			PID:     ev.Change.PID,
 			Job:     !i.NextRun.IsZero(),
-			First: i.State == process.Starting && i.Cause != (process.Cause{}) && i.Cause.By.Door != caller.Repair ||
+			First: i.State == process.Starting && i.Cause != (process.Cause{}) && i.Cause.By.API != caller.Repair ||
 				i.State == process.Stopping,
 		}))
 	case event.RunChanged:

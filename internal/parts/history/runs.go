@@ -28,7 +28,7 @@ func runRecord(c *process.RunChanged) history.Record {
 		r.Text = "a run of " + name + " could not start: " + run.SpawnErr
 	default:
 		r.Event = changeEvent(run)
-		r.Text = fmt.Sprintf("a run of %s has ended: pid %d, %s", name, run.PID, doctor.Ending(run))
+		r.Text = fmt.Sprintf("a run of %s has ended: pid %d, %s", name, run.PID, doctor.DescribeExit(run))
 		if r.Event == history.EventUnexpectedExit {
 			r.Text += ", not expected"
 		}

@@ -115,13 +115,13 @@ type Cluster interface {
 type Membership interface {
 	// Join adds the node to the cluster. On error, for example if the peers have a different secret, the node
 	// stays outside.
-	Join(context.Context, node.Joining) error
+	Join(context.Context, node.JoinOptions) error
 	// Withdraw leaves the cluster, and makes the peers forget the node if forget is true. It returns
 	// node.ErrNoMember if the node is not a member.
 	Withdraw(ctx context.Context, forget bool) error
-	// SetStanding changes the availability of the node. It does not block, but takes effect before later
+	// SetAvailability changes the availability of the node. It does not block, but takes effect before later
 	// requests to the cluster.
-	SetStanding(s cluster.Standing)
+	SetAvailability(s cluster.Availability)
 }
 
 type nodeCluster struct{ *node.Node }
@@ -220,7 +220,7 @@ func (a *Agent) runLocked(ctx context.Context, t ctxMutex, op func(context.Conte
 	return a.operations.Do(ctx, func(work context.Context) error {
 		unlock, err := t.lock(work)
 		if err != nil {
-			return heartbeat.ErrEnding
+			return heartbeat.ErrShuttingDown
 		}
 		defer unlock()
 		return op(work)

@@ -35,7 +35,7 @@ func (a *Agent) Cancel(_ context.Context, id string, avoid bool) error {
 		defer a.registry.endCancel(id)
 		a.relocateGroup(ctx, group, avoid)
 	}) {
-		return heartbeat.ErrEnding
+		return heartbeat.ErrShuttingDown
 	}
 	return nil
 }
@@ -101,7 +101,7 @@ func (a *Agent) startAgain(ctx context.Context, group string, ran []supervisor.P
 	// The timeout is one minute plus the start times of the programs.
 	limit := time.Minute
 	for _, p := range ran {
-		limit += p.Spec.StartTime()
+		limit += p.Spec.StartTimeout()
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

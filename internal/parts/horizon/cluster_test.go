@@ -121,7 +121,7 @@ func (w *world) realNodes() (nodes [2]*node.Node) {
 	t.Cleanup(stop)
 	for i, local := range []node.Local{supLocal{w}, easy} {
 		logger := slog.New(slog.DiscardHandler)
-		port := listener.NewSplit(ports[i], listener.Silence, logger)
+		port := listener.NewSplit(ports[i], listener.FirstByteTimeout, logger)
 		core := cluster.Config{
 			Self:        ids[i].Identifier,
 			Instances:   ids,
@@ -135,9 +135,9 @@ func (w *world) realNodes() (nodes [2]*node.Node) {
 			Local:    local,
 			Logger:   logger,
 			SaveTerm: func(uint64) error { return nil },
-			End:      func(bool) {},
+			Shutdown: func(bool) {},
 			Gossip: gossip.Config{Advertise: netip.MustParseAddrPort(ids[i].Identifier), Peers: peers, Logger: logger,
-				Trust: gossip.NewTrust("s3cret", ids[i].Identifier), Streams: port.Streams, Packets: port.Packets},
+				Keyring: gossip.NewKeyring("s3cret", ids[i].Identifier), Streams: port.Streams, Packets: port.Packets},
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -208,7 +208,7 @@ func TestRealCluster(t *testing.T) {
 	}
 	placed("a n2, b n2")
 	supervisortest.Until(t, "the node serves again", func() bool {
-		return nodes[1].View().Instances[0].Standing == cluster.Serving && !w.cancelling("1")
+		return nodes[1].View().Instances[0].Availability == cluster.Serving && !w.cancelling("1")
 	})
 	for _, p := range []string{"web:a", "web:b"} {
 		if _, err := nodes[0].Ask(ctx, cluster.RestartProcesses{Strategy: rules.Config, Namespec: p,
@@ -247,13 +247,13 @@ func TestRealCluster(t *testing.T) {
 		t.Error(err)
 	}
 	supervisortest.Until(t, "back with the old token", func() bool {
-		return nodes[1].View().Instances[0].Standing == cluster.Reserved && w.Node().TokenValid
+		return nodes[1].View().Instances[0].Availability == cluster.Reserved && w.Node().TokenValid
 	})
 	operation()
 	if err := w.SetState(ctx, agent.Configured); err != nil {
 		t.Fatal(err)
 	}
 	supervisortest.Until(t, "n2 sees n1 serve", func() bool {
-		return nodes[1].View().Instances[0].Standing == cluster.Serving
+		return nodes[1].View().Instances[0].Availability == cluster.Serving
 	})
 }

@@ -125,7 +125,7 @@ func (p *Part) Open() (err error) {
 			Organization: o.Organization,
 			InputNames:   o.InputNames,
 			NodeGone404:  o.NodeGone404,
-			Door:         at.Door(),
+			Door:         at.AuthPolicy(),
 			Log:          deps.Log.Logger,
 		})
 	}, agent.Roots())
@@ -196,7 +196,7 @@ func (p *Part) Run(ctx context.Context) {
 	if p.log == nil {
 		return
 	}
-	p.log.Settle()
+	p.log.RemoveLegacyDB()
 	var work sync.WaitGroup
 	defer work.Wait()
 	work.Go(func() {

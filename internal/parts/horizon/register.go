@@ -92,17 +92,17 @@ func (a *Agent) tokenToSave(token string, join []string) string {
 func (a *Agent) join(ctx context.Context, m *registration, proven bool) error {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
-	j := node.Joining{
-		Secret:      cmp.Or(m.Token, a.cfg.Secret),
-		Standing:    m.availability(0),
-		Stereotypes: m.stereotypes(),
-		Proven:      proven,
+	j := node.JoinOptions{
+		Secret:           cmp.Or(m.Token, a.cfg.Secret),
+		Availability:     m.availability(0),
+		Stereotypes:      m.stereotypes(),
+		IsSecretVerified: proven,
 	}
 	for _, addr := range m.Join {
 		j.Peers = append(j.Peers, gossip.Peer{Addr: addr})
 	}
 	err := a.cfg.Membership.Join(ctx, j)
-	if errors.Is(err, node.ErrSecret) || errors.Is(err, node.ErrUnproven) {
+	if errors.Is(err, node.ErrSecret) || errors.Is(err, node.ErrSecretUnverified) {
 		return &agent.WrongToken{Err: err}
 	}
 	if err != nil {

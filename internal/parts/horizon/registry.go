@@ -51,7 +51,7 @@ type registration struct {
 // Start holds the parameters with which a node joins its cluster at startup.
 type Start struct {
 	// Standing is Serving, Reserved or Withdrawn. A Withdrawn node must not join.
-	Standing cluster.Standing
+	Standing cluster.Availability
 	// Secret overrides the configured cluster secret, unless it is empty.
 	Secret string
 	// Join lists host:port addresses in addition to the configured peers.
@@ -96,7 +96,7 @@ func Initial(folder Folder, o config.Agent) (Start, error) {
 
 // availability returns the cluster availability that matches the registration state. avoiding is the number of
 // starts in progress that must not choose this node.
-func (m *registration) availability(avoiding int) cluster.Standing {
+func (m *registration) availability(avoiding int) cluster.Availability {
 	switch m.state {
 	case agent.Configuring:
 		return cluster.Reserved
@@ -172,7 +172,7 @@ func (a *Agent) updateRegistry(change func(*registry)) {
 	before := r.now.availability(r.avoiding)
 	change(r)
 	if after := r.now.availability(r.avoiding); after != before && after != cluster.Withdrawn {
-		a.cfg.Membership.SetStanding(after)
+		a.cfg.Membership.SetAvailability(after)
 	}
 }
 

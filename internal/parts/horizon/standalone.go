@@ -38,13 +38,13 @@ func (a standalone) Watch(int) (<-chan *cluster.View, func()) {
 }
 
 // Join accepts only the configured token, because there is no peer that could verify another token.
-func (standalone) Join(_ context.Context, j node.Joining) error {
-	if !j.Proven {
-		return node.ErrUnproven
+func (standalone) Join(_ context.Context, j node.JoinOptions) error {
+	if !j.IsSecretVerified {
+		return node.ErrSecretUnverified
 	}
 	return nil
 }
 
 func (standalone) Withdraw(context.Context, bool) error { return nil }
 
-func (standalone) SetStanding(cluster.Standing) {}
+func (standalone) SetAvailability(cluster.Availability) {}

@@ -111,7 +111,7 @@ func (a *Agent) setSuspended(ctx context.Context, g supervisor.Group, suspend bo
 // sequence, it also asks the cluster to start the application.
 func (a *Agent) resume(ctx context.Context, g supervisor.Group) {
 	a.start(ctx, slices.DeleteFunc(slices.Clone(g.Processes), func(p supervisor.Process) bool {
-		return !p.Spec.Autostart || a.cluster.View().Elsewhere(p.Spec.Namespec()) != ""
+		return !p.Spec.Autostart || a.cluster.View().OtherNodeRunning(p.Spec.Namespec()) != ""
 	}))
 	app := a.cluster.View().Application(g.Name)
 	if app == nil || !app.Rules.Managed || app.Rules.StartSequence == 0 {

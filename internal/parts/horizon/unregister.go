@@ -33,7 +33,7 @@ func (a *Agent) Unregister(ctx context.Context, u agent.Unregistration) error {
 			}
 			left <- err
 		}) {
-			return heartbeat.ErrEnding
+			return heartbeat.ErrShuttingDown
 		}
 		return nil
 	})
@@ -91,7 +91,7 @@ func (a *Agent) leave(ctx context.Context, u agent.Unregistration) error {
 		err = errors.Join(err, a.withdraw(ctx, u.RemoveNode))
 	}
 	if ctx.Err() != nil {
-		return heartbeat.ErrEnding
+		return heartbeat.ErrShuttingDown
 	}
 	a.updateRegistry(func(r *registry) { r.now.hasLeft = true })
 	if u.DeepClean {
@@ -142,7 +142,7 @@ func (a *Agent) drain(ctx context.Context) {
 	defer cancel()
 	views, end := a.cluster.Watch(1)
 	defer end()
-	if err := node.Drained(limited, views); err != nil && ctx.Err() == nil {
+	if err := node.WaitLocalDrain(limited, views); err != nil && ctx.Err() == nil {
 		a.log.Warn("the cluster has not moved everything; what is left is stopped", "error", err)
 	}
 }

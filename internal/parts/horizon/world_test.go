@@ -320,7 +320,7 @@ func (c *club) took() []string {
 	return calls
 }
 
-func (c *club) Join(_ context.Context, j node.Joining) error {
+func (c *club) Join(_ context.Context, j node.JoinOptions) error {
 	call := "join " + j.Secret
 	for _, p := range j.Peers {
 		call += " " + p.Addr
@@ -328,10 +328,10 @@ func (c *club) Join(_ context.Context, j node.Joining) error {
 	for _, name := range j.Stereotypes {
 		call += " as " + name
 	}
-	if j.Proven {
+	if j.IsSecretVerified {
 		call += " proven"
 	}
-	c.note("%s %s", call, j.Standing)
+	c.note("%s %s", call, j.Availability)
 	return c.refuse[j.Secret]
 }
 
@@ -340,7 +340,7 @@ func (c *club) Withdraw(_ context.Context, forget bool) error {
 	return c.stuck
 }
 
-func (c *club) SetStanding(s cluster.Standing) { c.note("%s", s) }
+func (c *club) SetAvailability(s cluster.Availability) { c.note("%s", s) }
 
 // team is a fake Cluster.
 type team struct {

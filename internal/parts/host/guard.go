@@ -10,7 +10,7 @@ import (
 
 // CheckSafeToEmpty returns an error if dir must not be emptied, because of its location or because it contains
 // a protected path. If root is not empty, dir must be below it. A missing directory yields fs.ErrNotExist.
-func MayEmpty(dir, root string, protected []string) error {
+func CheckSafeToEmpty(dir, root string, protected []string) error {
 	switch {
 	case !filepath.IsAbs(dir) || filepath.Clean(dir) != dir:
 		return errors.New("its path is not absolute and clean")

@@ -16,13 +16,13 @@ import (
 type System interface {
 	Hostname() (string, error)
 	// CheckPowerControl returns an error if the daemon cannot reboot or shut down this host.
-	CanEnd() error
+	CheckPowerControl() error
 	// Run runs a command without a shell, for at most 30 s.
 	Run(ctx context.Context, argv []string) error
 	// Replace writes data to a file that only its owner can read. Nil data removes the file.
 	Replace(path string, data []byte) error
 	// SetLED writes value to the brightness file of an LED and returns the previous value.
-	Light(path, value string) (before string, err error)
+	SetLED(path, value string) (before string, err error)
 	// Empty removes the contents of a directory. It stops early when ctx is done.
 	Empty(ctx context.Context, dir string) error
 }
@@ -41,7 +41,7 @@ func New(spawner child.Spawner, log *slog.Logger) System { return machine{spawne
 func (machine) Hostname() (string, error) { return os.Hostname() }
 
 // CheckPowerControl implements System. It fails inside a container, which does not control its host.
-func (machine) CanEnd() error {
+func (machine) CheckPowerControl() error {
 	for _, mark := range []string{"/.dockerenv", "/run/.containerenv", "/run/systemd/container"} {
 		if _, err := os.Stat(mark); err == nil {
 			return errors.New("this node lives in a container")
@@ -67,7 +67,7 @@ func (machine) Replace(path string, data []byte) error {
 }
 
 // SetLED implements System.
-func (machine) Light(path, value string) (string, error) {
+func (machine) SetLED(path, value string) (string, error) {
 	before, err := os.ReadFile(path)
 	if err == nil {
 		err = os.WriteFile(path, []byte(value), 0)
@@ -88,7 +88,7 @@ type dryRun struct {
 func DryRun(s System, report func(what string)) System { return dryRun{System: s, report: report} }
 
 // CheckPowerControl implements System.
-func (dryRun) CanEnd() error { return nil }
+func (dryRun) CheckPowerControl() error { return nil }
 
 // Run implements System.
 func (s dryRun) Run(_ context.Context, argv []string) error {
@@ -107,7 +107,7 @@ func (s dryRun) Replace(path string, data []byte) error {
 }
 
 // SetLED implements System.
-func (s dryRun) Light(path, value string) (string, error) {
+func (s dryRun) SetLED(path, value string) (string, error) {
 	s.report("light " + path)
 	return "0", nil
 }

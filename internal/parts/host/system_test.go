@@ -94,7 +94,7 @@ func TestFilesOfTheHost(t *testing.T) {
 			t.Errorf("%q, %v, %v", data, info.Mode(), err)
 		}
 	}
-	if before, err := h.Light(path, "1"); err != nil || before != "two" {
+	if before, err := h.SetLED(path, "1"); err != nil || before != "two" {
 		t.Errorf("light: %q, %v", before, err)
 	}
 	for range 2 { // removing what is not there is done
@@ -102,7 +102,7 @@ func TestFilesOfTheHost(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if _, err := h.Light(path, "1"); err == nil || there(path) {
+	if _, err := h.SetLED(path, "1"); err == nil || there(path) {
 		t.Error("a LED was made")
 	}
 	if err := h.Replace(filepath.Join(dir, "none", "file"), []byte("x")); err == nil {

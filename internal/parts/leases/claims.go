@@ -113,7 +113,7 @@ const lateRenewal = time.Second
 // computeGrant decides whether a process may run, must wait, or is rejected. The caller must hold p.mu.
 func (p *Part) computeGrant(name string, c *claim) (g child.Grant) {
 	v, now := p.view.Load(), fence.Now()
-	g.StopTime = min(c.Spec.StopTime(), p.deps.Config.Supvisors.LeaseStopTime())
+	g.StopTime = min(c.Spec.StopTimeout(), p.deps.Config.Supvisors.LeaseStopTime())
 	stop := g.StopTime + fence.Margin + lease.TickPeriod(p.lease)
 	if c.Due != 0 && c.PID == 0 && p.histories.get()[name].Schedule.Stopped {
 		g.Refusal = "the job is stopped"
@@ -149,8 +149,8 @@ func (p *Part) computeGrant(name string, c *claim) (g child.Grant) {
 			g.Kind = process.WaitForLease
 			g.Culprit = process.Majority
 		}
-	case v.Opens > now:
-		g.Missing = "the end of earlier leases, " + formatSeconds(v.Opens-now)
+	case v.GrantsAt > now:
+		g.Missing = "the end of earlier leases, " + formatSeconds(v.GrantsAt-now)
 		g.Kind = process.WaitForEarlierLeases
 	case isFree(v, name, now) && p.needsTakeoverCheck(name, c):
 		g.Missing = process.TakeoverCheckOption
@@ -180,7 +180,7 @@ func (p *Part) describeLiveOwner(v *lease.View, ns process.Namespec) string {
 	}
 	for _, identifier := range processView.Running {
 		if info := processView.At(identifier); cluster.Instance(identifier).Nick == owner.Node && info != nil &&
-			info.State.IsRunning() && !info.Needy {
+			info.State.IsRunning() && !info.WaitsForOthers {
 			return owner.Node + " owns it"
 		}
 	}
@@ -271,7 +271,7 @@ func (d *driver) requestLease(name string, c *claim) {
 	wasWanted := c.isWanted
 	c.isWanted = !d.needsTakeoverCheck(name, c)
 	if c.isWanted {
-		d.core.Want(name, c.Due)
+		d.core.Acquire(name, c.Due)
 	} else if wasWanted {
 		d.core.Release(name)
 	}
@@ -283,7 +283,7 @@ func (d *driver) updateClaims(v *lease.View) {
 		if held, has := v.Held[name]; has {
 			d.recordProblem(name, c, d.maintainLease(name, c, held))
 		} else if owner := v.Owners[name]; !owner.Mine {
-			c.takeover = owner.Node != "" || c.takeover && !v.Majority || v.Opens != 0
+			c.takeover = owner.Node != "" || c.takeover && !v.Majority || v.GrantsAt != 0
 		}
 		if c.PID == 0 && d.NoMajority() != "" {
 			c.lastCutOffAt = fence.Now()

@@ -67,7 +67,7 @@ func TestAnswer(t *testing.T) {
 		{name: "no lease yet", view: majority, wantMissing: "the lease"},
 		{name: "no majority", view: &lease.View{}, wantMissing: "majority"},
 		{name: "seized", claim: claim{seized: true}, view: &lease.View{}},
-		{name: "new group", view: &lease.View{Majority: true, Opens: now + testLease}, wantMissing: "earlier leases"},
+		{name: "new group", view: &lease.View{Majority: true, GrantsAt: now + testLease}, wantMissing: "earlier leases"},
 		{name: "takeover check", check: "true", view: majority, wantMissing: "takeover_check"},
 		{
 			name:        "broken folder",

@@ -18,7 +18,7 @@ type Deps struct {
 	History *history.Log
 	Cluster *clusternode.Cluster
 	// Identity is nil for a node without a certificate.
-	Identity *enroll.Keeper
+	Identity *enroll.Manager
 
 	// supervisor and children are set by Connect.
 	supervisor *supervisor.Supervisor

@@ -154,7 +154,7 @@ func (p *Part) Yield(context.Context) {
 	if v := p.view.Load(); v != nil {
 		p.isYielding.Store(true)
 		p.wakeLoop()
-		if v.Leads {
+		if v.IsLeader {
 			time.Sleep(resignTime)
 		}
 	}

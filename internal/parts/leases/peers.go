@@ -27,7 +27,7 @@ const (
 // nickOf returns the nickname of the node that sent a request, or "" if the node is unknown or another node
 // owns that nickname.
 func (p *Part) nickOf(r *http.Request) string {
-	if from := p.deps.Cluster.View().Instance(gossip.PeerOf(r.Context())); from != nil && from.Rival == "" {
+	if from := p.deps.Cluster.View().Instance(gossip.PeerOf(r.Context())); from != nil && from.NickOwner == "" {
 		return from.Nick
 	}
 	return ""
@@ -113,7 +113,7 @@ func (s *senders) serve(nick string, queue chan lease.Message) {
 			batch = append(batch, <-queue)
 		}
 		for _, i := range to.node.View().Instances {
-			if i.Nick == nick && i.Rival == "" {
+			if i.Nick == nick && i.NickOwner == "" {
 				to.send(i.Identifier, batch)
 			}
 		}

@@ -32,7 +32,7 @@ func (p *Part) NoMajority() string {
 	if !v.Joined && v.Obstacle != lease.Unconfirmed {
 		timeout = majorityWait
 	}
-	if fence.Now()-v.Led < timeout {
+	if fence.Now()-v.LeaderSeenAt < timeout {
 		return ""
 	}
 	configured, _ := p.configuredVoters()
@@ -97,7 +97,7 @@ func (p *Part) Seize(ctx context.Context, ns process.Namespec) error {
 		return err
 	}
 	sup.CheckLease(ns)
-	err = sup.StartProcess(caller.Because(ctx, caller.ReasonOther, "it was seized"), ns, false)
+	err = sup.StartProcess(caller.WithReason(ctx, caller.ReasonOther, "it was seized"), ns, false)
 	if errors.Is(err, process.ErrAlreadyStarted) { // The process was already waiting for the lease.
 		return nil
 	} else if err != nil {
@@ -136,7 +136,7 @@ func (p *Part) problems() (found []doctor.Problem) {
 			Severity: doctor.Error,
 			Check:    doctor.Majority,
 			Problem:  reason + ", so no process under QUORUM runs here",
-			Cure:     "bring the voters back; supervisorctl seize starts a process all the same",
+			Hint:     "bring the voters back; supervisorctl seize starts a process all the same",
 		})
 	} else if v := p.view.Load(); v != nil && v.Majority {
 		configured, _ := p.configuredVoters()
@@ -147,7 +147,7 @@ func (p *Part) problems() (found []doctor.Problem) {
 			Severity: doctor.Warning,
 			Check:    doctor.Majority,
 			Problem:  reason,
-			Cure:     "name three or five voters in core_identifiers",
+			Hint:     "name three or five voters in core_identifiers",
 		})
 	}
 	return found

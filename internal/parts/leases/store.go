@@ -75,6 +75,6 @@ func (d *driver) write(saved lease.Saved) bool {
 		state.Keep(stateFile, saved)
 		return false
 	}
-	_, isInMemory := state.Held()[stateFile]
+	_, isInMemory := state.Unwritten()[stateFile]
 	return !isInMemory
 }

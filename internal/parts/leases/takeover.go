@@ -30,5 +30,5 @@ func (p *Part) needsTakeoverCheck(name string, c *claim) bool {
 // the process.
 func isFree(v *lease.View, name string, now time.Duration) bool {
 	owner := v.Owners[name]
-	return v.Majority && v.Joined && v.Opens == 0 && (owner.Node == "" || !owner.Mine && owner.Free <= now)
+	return v.Majority && v.Joined && v.GrantsAt == 0 && (owner.Node == "" || !owner.Mine && owner.Free <= now)
 }

@@ -45,7 +45,7 @@ func (p *Part) configuredVoters() (voters []string, first string) {
 	var departed []string
 	for _, i := range view.Instances {
 		known = append(known, i.Identity)
-		if i.Absence.Kind == cluster.TookLeave {
+		if i.DownReason.Kind == cluster.HasLeft {
 			departed = append(departed, i.Nick)
 		}
 	}
@@ -185,7 +185,7 @@ func voterWarnings(voters, configured, absent []string) (found []doctor.Problem)
 			Severity: doctor.Warning,
 			Check:    doctor.Majority,
 			Problem:  "the loss of one more voter ends the majority; out of reach: " + strings.Join(absent, ", "),
-			Cure: "bring the voters back, or replace them: " +
+			Hint: "bring the voters back, or replace them: " +
 				"edit core_identifiers and run reread, or use remove-node",
 		})
 	}
@@ -194,7 +194,7 @@ func voterWarnings(voters, configured, absent []string) (found []doctor.Problem)
 			Severity: doctor.Warning,
 			Check:    doctor.Majority,
 			Problem:  "the voters are still " + strings.Join(voters, ", ") + ", not " + strings.Join(configured, ", "),
-			Cure: "run supervisorctl reread on all nodes, with the same voters in each file; " +
+			Hint: "run supervisorctl reread on all nodes, with the same voters in each file; " +
 				"the new voters must be up, run this release and be able to write their state folders",
 		})
 	}

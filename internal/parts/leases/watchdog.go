@@ -127,7 +127,7 @@ func (p *Part) folderProblems() []doctor.Problem {
 				Severity: doctor.Error,
 				Check:    doctor.Disk,
 				Problem:  "the lease of " + name + " cannot be kept, so the process cannot run here: " + problem,
-				Cure: "remove that cause; the daemon keeps trying. If XDG_RUNTIME_DIR ends at logout, " +
+				Hint: "remove that cause; the daemon keeps trying. If XDG_RUNTIME_DIR ends at logout, " +
 					"run loginctl enable-linger",
 			})
 		}

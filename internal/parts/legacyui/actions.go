@@ -47,7 +47,7 @@ func (p *Pages) runAction(w http.ResponseWriter, r *http.Request, actionName str
 		p.fail(w, http.StatusForbidden, fault.Text)
 		return
 	}
-	if a.needsProcess && !caller.From(r.Context()).May(name) {
+	if a.needsProcess && !caller.From(r.Context()).MayAccess(name) {
 		p.fail(w, http.StatusForbidden, rpc.NewFault(rpc.Forbidden, "this user has no "+name).Text)
 		return
 	}

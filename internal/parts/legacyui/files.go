@@ -82,7 +82,7 @@ type frame struct {
 
 // loadTheme reads the custom icon and style sheets and adds them to the static files. It skips unreadable
 // files.
-func (p *Pages) loadTheme(look Look) frame {
+func (p *Pages) loadTheme(look Theme) frame {
 	f := frame{Software: look.SoftwareName}
 	if look.SoftwareIcon != "" {
 		name := "images/software" + path.Ext(look.SoftwareIcon)

@@ -247,7 +247,7 @@ func TestClientGoes(t *testing.T) {
 	} {
 		w := httptest.NewRecorder()
 		s.handler.ServeHTTP(w, httptest.NewRequestWithContext(gone, http.MethodGet, "/?"+query, nil))
-		message := answer{handlertest.Answer{Response: w.Result()}}.message(t)
+		message := answer{handlertest.Reply{Response: w.Result()}}.message(t)
 		if got := strings.Join(s.taken(), ","); got != want ||
 			strings.Contains(message, "fault") != (query == "action=stopall") {
 			t.Errorf("%s: %s, %s", query, got, message)
@@ -266,7 +266,7 @@ func TestBrokenMethod(t *testing.T) {
 	w := httptest.NewRecorder()
 	New(Config{Table: table}).ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet,
 		"/?action=stopall", nil))
-	if got := (answer{handlertest.Answer{Response: w.Result()}}).message(
+	if got := (answer{handlertest.Reply{Response: w.Result()}}).message(
 		t); got != "unexpected rpc fault [30] FAILED: internal error" {
 		t.Error(got)
 	}

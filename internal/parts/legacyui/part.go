@@ -29,12 +29,12 @@ func (p *Part) Open() error {
 	}
 	if o := deps.Config.Supvisors; o != nil {
 		cfg.TailLimit = int(min(o.TailLimit, math.MaxInt))
-		cfg.Look = Look{SoftwareName: o.SoftwareName, SoftwareIcon: o.SoftwareIcon, CSSFiles: o.CSSFiles}
+		cfg.Theme = Theme{SoftwareName: o.SoftwareName, SoftwareIcon: o.SoftwareIcon, CSSFiles: o.CSSFiles}
 	}
-	p.themeName = cfg.Look.SoftwareName
-	p.themeIcon, p.themeStyles = New(cfg).Looks()
-	deps.HandleAt(base.Login|base.Judges, func(l *base.Listener) (http.Handler, error) {
-		if l.Alone {
+	p.themeName = cfg.Theme.SoftwareName
+	p.themeIcon, p.themeStyles = New(cfg).ThemePaths()
+	deps.HandleAt(base.Login|base.SelfAuthorizing, func(l *base.Listener) (http.Handler, error) {
+		if l.IsRESTOnly {
 			return nil, nil
 		}
 		cfg := cfg

@@ -54,7 +54,7 @@ func (p *Pages) status(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	for _, proc := range processes {
-		if user.May(proc.Info.Namespec().String()) {
+		if user.MayAccess(proc.Info.Namespec().String()) {
 			page.Rows = append(page.Rows, newRow(proc.Info, now, len(page.Rows)%2 == 1))
 		}
 	}

@@ -40,11 +40,11 @@ type Config struct {
 	GetActions config.GetActions
 	// TailLimit is the default number of log bytes on the tail page (tail_limit).
 	TailLimit int
-	Look      Look
+	Theme     Theme
 }
 
 // Theme is the custom name, icon and style sheets of the pages.
-type Look struct {
+type Theme struct {
 	SoftwareName string   // optional
 	SoftwareIcon string   // optional path of an image file
 	CSSFiles     []string // style sheet paths, applied in order after the built-in one
@@ -55,7 +55,7 @@ func New(c Config) *Pages {
 	p := &Pages{Config: c}
 	p.views = map[string]http.HandlerFunc{"": p.status, "index.html": p.status, "tail.html": p.tail, "ok.html": p.ok}
 	p.files = readFiles(time.Now())
-	p.frame = p.loadTheme(c.Look)
+	p.frame = p.loadTheme(c.Theme)
 	return p
 }
 
@@ -71,7 +71,7 @@ type Pages struct {
 
 // ThemePaths returns the URL paths of the custom icon, if any, and of the custom style sheets, for use by the
 // dashboard.
-func (p *Pages) Looks() (icon string, styles []string) { return p.frame.Icon, p.frame.Styles }
+func (p *Pages) ThemePaths() (icon string, styles []string) { return p.frame.Icon, p.frame.Styles }
 
 // ServeHTTP serves a page or a static file. Like Supervisor, it ignores leading slashes and responds to
 // unsupported methods with 400.

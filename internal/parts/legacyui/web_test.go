@@ -134,7 +134,7 @@ func namespec(i process.Info) process.Namespec {
 }
 
 // answer is a recorded HTTP response.
-type answer struct{ handlertest.Answer }
+type answer struct{ handlertest.Reply }
 
 // do sends a request; headers are names and values in turn.
 func (s *site) do(method, path, body string, headers ...string) answer {
@@ -368,7 +368,7 @@ func TestLook(t *testing.T) {
 		Table:     newSite(t).handler.(*Pages).Table,
 		Processes: func() []supervisor.Process { return nil },
 		Log:       slog.New(slog.NewTextHandler(&log, nil)),
-		Look: Look{SoftwareName: "Radar <3>", SoftwareIcon: filepath.Join(dir, "logo.svg"),
+		Theme: Theme{SoftwareName: "Radar <3>", SoftwareIcon: filepath.Join(dir, "logo.svg"),
 			CSSFiles: []string{filepath.Join(dir, "none.css"), filepath.Join(dir, "large.css"),
 				filepath.Join(dir, "a.css")}},
 	})

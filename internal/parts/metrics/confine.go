@@ -31,17 +31,17 @@ func maySeeSeries(user caller.Caller, m *dto.Metric) bool {
 		labels[l.GetName()] = l.GetValue()
 	}
 	if group, ok := labels["group"]; ok {
-		return user.May(process.Namespec{Group: group, Process: labels["name"]}.String())
+		return user.MayAccess(process.Namespec{Group: group, Process: labels["name"]}.String())
 	}
 	switch labels["kind"] {
 	case rollout.Set: // a deployment set can contain any program
 		return false
 	case rollout.Release:
-		return user.MayAll(labels["name"])
+		return user.MayAccessAll(labels["name"])
 	}
 	for _, name := range []string{"application", "pool"} {
 		if group, ok := labels[name]; ok {
-			return user.MayAll(group)
+			return user.MayAccessAll(group)
 		}
 	}
 	return true

@@ -33,8 +33,8 @@ func (p *Part) Open() error {
 	m := New(cfg)
 	deps.OnCall(m.ObserveRPC)
 	scrape := m.Handler()
-	deps.HandleAt(base.Login|base.Judges, func(l *base.Listener) (http.Handler, error) {
-		if l.Alone && !l.Rest.Metrics {
+	deps.HandleAt(base.Login|base.SelfAuthorizing, func(l *base.Listener) (http.Handler, error) {
+		if l.IsRESTOnly && !l.Rest.Metrics {
 			return nil, nil
 		}
 		return scrape, nil

@@ -8,7 +8,8 @@ import (
 // rolloutStates are the values of the label "state". Each always has a series, so that alerts see 0 rather than
 // a gap.
 var rolloutStates = []string{
-	rollout.Changing.State(), rollout.Done.State(), rollout.Degraded, rollout.Back.State(), rollout.Failed.State(),
+	rollout.Changing.State(), rollout.Done.State(), rollout.Degraded, rollout.RolledBack.State(),
+	rollout.RollbackFailed.State(),
 }
 
 func (s sink) rollouts(versions []api.LocalVersion) {
@@ -17,7 +18,7 @@ func (s sink) rollouts(versions []api.LocalVersion) {
 		for _, state := range rolloutStates {
 			s.flag(rolloutState, v.State == state, kind, name, state)
 		}
-		if v.Takes {
+		if v.Participates {
 			s.put(rolloutVersion, float64(v.Number), kind, name)
 			s.flag(rolloutBehind, v.Behind, kind, name)
 		}

@@ -190,7 +190,7 @@ func TestRecoveredLater(t *testing.T) {
 		if err := n.state.Load(stateFile, &kept); err != nil {
 			t.Fatal(err)
 		}
-		if kept.Told["ops"] == 2 && kept.Alarms["ops"]["a"] != "" && len(kept.Told) == 1 {
+		if kept.LastRecord["ops"] == 2 && kept.Alarms["ops"]["a"] != "" && len(kept.LastRecord) == 1 {
 			return ""
 		}
 		return fmt.Sprintf("the disk has %+v", kept)

@@ -117,7 +117,7 @@ func reportsProblem(view *cluster.View, p doctor.Problem) bool {
 	if p.Check == doctor.Behind && p.At != "" { // The node that is behind sends that itself.
 		return false
 	}
-	if view == nil || !doctor.OfNodes(p.Check) || p.Check == doctor.Rules { // Each node reads its own rules files.
+	if view == nil || !doctor.IsClusterWide(p.Check) || p.Check == doctor.Rules { // Each node reads its own rules files.
 		return true
 	}
 	if host := view.Instance(p.At); host != nil && host.State == cluster.InstanceRunning {
@@ -147,11 +147,11 @@ func (p *Part) recordProblems(t *tracker, event string, found []doctor.Problem, 
 
 // problemRecord returns the history record of a problem. The view is nil on a standalone node.
 func problemRecord(p doctor.Problem, event string, view *cluster.View) history.Record {
-	r := history.Record{Kind: history.Problem, Alarm: event, Text: p.Problem + "; " + p.Cure}
+	r := history.Record{Kind: history.Problem, Alarm: event, Text: p.Problem + "; " + p.Hint}
 	if p.Name != "" && !slices.Contains(nodeChecks, p.Check) {
 		r.Name, r.Text = p.Name, p.Name+": "+r.Text
 	}
-	isLostNode := func(i *cluster.InstanceView) bool { return i.Nick == p.Name && i.Absence.Missed() }
+	isLostNode := func(i *cluster.InstanceView) bool { return i.Nick == p.Name && i.DownReason.IsUnplanned() }
 	switch {
 	case slices.Contains(processAlarms, p.Check) && (view == nil || p.At == view.Self.Identifier):
 		r.Repeats = string(p.Check)

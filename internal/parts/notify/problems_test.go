@@ -67,7 +67,7 @@ func TestProblemIsSentOnceIfItLasts(t *testing.T) {
 			mu.Lock()
 			problems, sent = nil, nil
 			for text := range strings.FieldsSeq(step.disks) {
-				problems = append(problems, doctor.Problem{Check: doctor.Disk, Problem: text, Cure: "cure"})
+				problems = append(problems, doctor.Problem{Check: doctor.Disk, Problem: text, Hint: "cure"})
 			}
 			mu.Unlock()
 			if step.restart {
@@ -105,7 +105,7 @@ func viewsOf(master string) (views []*cluster.View) {
 			Modes:    cluster.Modes{Master: master},
 		})
 	}
-	nodes[3].State, nodes[3].Absence.Kind = cluster.InstanceStopped, cluster.WasLost
+	nodes[3].State, nodes[3].DownReason.Kind = cluster.InstanceStopped, cluster.WasLost
 	for _, self := range nodes[:3] {
 		views = append(views, &cluster.View{Self: self, Instances: nodes})
 	}

@@ -23,7 +23,7 @@ type progress struct {
 
 type state struct {
 	// LastRecord has the ID of the last history record that was processed, by receiver name.
-	Told map[string]int `json:"told"`
+	LastRecord map[string]int `json:"told"`
 	// Alarms has, by receiver and process, the last alarm that was sent, until the process recovers. Files of
 	// earlier releases lack it.
 	Alarms map[string]map[string]string `json:"alarms"`
@@ -48,19 +48,19 @@ func (d *progress) open(deps *Deps, receivers []config.Notify) {
 // history, and that position is saved. No receiver may be served during the call.
 func (d *progress) keepOnly(receivers []config.Notify) {
 	before := d.state
-	d.state = state{Told: map[string]int{}, Alarms: map[string]map[string]string{}, Problems: before.Problems}
+	d.state = state{LastRecord: map[string]int{}, Alarms: map[string]map[string]string{}, Problems: before.Problems}
 	maps.DeleteFunc(d.state.Problems, func(event string, _ map[string]string) bool {
 		return !isWatched(receivers, event)
 	})
 	for _, n := range receivers {
-		position, known := before.Told[n.Name]
+		position, known := before.LastRecord[n.Name]
 		// A position beyond the last record means that the history was lost.
 		if last := d.deps.History.Last(); !known || position > last {
 			position = last
 		}
-		d.state.Told[n.Name], d.state.Alarms[n.Name] = position, before.Alarms[n.Name]
+		d.state.LastRecord[n.Name], d.state.Alarms[n.Name] = position, before.Alarms[n.Name]
 	}
-	if !maps.Equal(before.Told, d.state.Told) {
+	if !maps.Equal(before.LastRecord, d.state.LastRecord) {
 		d.save()
 	}
 }
@@ -71,7 +71,7 @@ func (d *progress) position(name string) (last int, alarms map[string]string) {
 	defer d.mu.Unlock()
 	alarms = map[string]string{}
 	maps.Copy(alarms, d.state.Alarms[name])
-	return d.state.Told[name], alarms
+	return d.state.LastRecord[name], alarms
 }
 
 // advance records that a receiver is up to date until record last. It writes the state file only if a message
@@ -79,7 +79,7 @@ func (d *progress) position(name string) (last int, alarms map[string]string) {
 func (d *progress) advance(name string, last int, alarms map[string]string, sent bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.state.Told[name] = last
+	d.state.LastRecord[name] = last
 	if !sent && maps.Equal(d.state.Alarms[name], alarms) {
 		return
 	}

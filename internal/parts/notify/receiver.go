@@ -59,7 +59,7 @@ func (p *Part) SendTest(ctx context.Context, name string) error {
 	}
 	r := receivers[i]
 	record := history.Record{
-		Time: history.At(time.Now()),
+		Time: history.FormatTime(time.Now()),
 		Node: p.deps.History.Node(),
 		Kind: history.Command,
 		Text: "this is a test of [notify:" + name + "]",

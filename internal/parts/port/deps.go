@@ -16,7 +16,7 @@ type Deps struct {
 	State *state.Folder
 	Gate  *auth.Gate
 	// Secure enables TLS with the node's certificate. It is nil for a node without a certificate.
-	Secure *listener.Secure
+	Secure *listener.TLSOptions
 }
 
 // NewPart returns the part that opens the ports and sockets.

@@ -57,7 +57,7 @@ func (p *Part) Open() (err error) {
 	if other := otherDaemon(deps); other != 0 {
 		return fmt.Errorf("supervisord runs already, with pid %d and the same pidfile: shut it down first, or give this one another pidfile", other)
 	}
-	deps.OnTick(func(bool) { deps.Sockets.Tend() })
+	deps.OnTick(func(bool) { deps.Sockets.MaintainFiles() })
 	deps.OnRestart(func(ctx context.Context, next *config.Config) error {
 		if err := configfiles.CheckTLS(next); err != nil {
 			return err
@@ -115,7 +115,7 @@ func (s *Server) Open() error {
 
 // Yield implements base.Yielder.
 func (s *Server) Yield(context.Context) {
-	s.supervisor.Yield()
+	s.supervisor.DeferStarts()
 	endStreams := func() {}
 	if s.cluster != nil {
 		endStreams = s.cluster.EndStreams
@@ -155,7 +155,7 @@ type openListener struct {
 	authenticator auth.Authenticator
 	ln            net.Listener
 	server        *http.Server
-	arrivals      *listener.Arrivals
+	arrivals      *listener.PendingConns
 	// isClosing is set when ln is closed for an upgrade, while the server still finishes its requests.
 	isClosing atomic.Bool
 }
@@ -204,7 +204,7 @@ func (l *listeners) open(cfg *config.Config) error {
 		if err != nil {
 			return err
 		}
-		l.append(base.Listener{InetServer: r.Server, Alone: true, Rest: r, Names: names}, ln)
+		l.append(base.Listener{InetServer: r.Server, IsRESTOnly: true, Rest: r, Names: names}, ln)
 	}
 	return nil
 }
@@ -261,7 +261,7 @@ func (l *listeners) openRest(r *config.Rest) (net.Listener, error) {
 		if err != nil {
 			return nil, err
 		}
-		return netutil.LimitListener(peercred.Listener(ln), listener.RestClients), nil
+		return netutil.LimitListener(peercred.Listener(ln), listener.MaxRESTClients), nil
 	}
 	secure, err := configfiles.ServerTLS(r.Server)
 	if err != nil {
@@ -271,7 +271,7 @@ func (l *listeners) openRest(r *config.Rest) (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
-	ln = netutil.LimitListener(peercred.Listener(ln), listener.RestClients)
+	ln = netutil.LimitListener(peercred.Listener(ln), listener.MaxRESTClients)
 	if secure != nil {
 		ln = tls.NewListener(ln, secure)
 	}
@@ -288,7 +288,7 @@ func (l *listeners) openPort(i config.InetServer) (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
-	split := listener.NewSecureSplit(ln, l.Secure, listener.Silence, l.Log.Logger)
+	split := listener.NewSecureSplit(ln, l.Secure, listener.FirstByteTimeout, l.Log.Logger)
 	l.ports = append(l.ports, split)
 	if l.split == nil {
 		l.split = split
@@ -320,7 +320,7 @@ func (l *listeners) addFull(at base.Listener, ln net.Listener) {
 
 func (l *listeners) append(at base.Listener, ln net.Listener) {
 	l.rest = l.Workers.Add("Rest", at.Section)
-	at.Asks = l.Gate.Asks
+	at.RequiresLogin = l.Gate.HasUsers
 	l.list = append(l.list, &openListener{Listener: at, port: l, authenticator: l.authenticatorOf(&at), ln: ln})
 }
 
@@ -328,10 +328,10 @@ func (l *listeners) append(at base.Listener, ln net.Listener) {
 // the node's host names or a name in allowed_hosts, which prevents DNS rebinding. A port with a login needs no
 // such check, because a page from another origin has no credentials.
 func (l *listeners) authenticatorOf(at *base.Listener) auth.Authenticator {
-	socket := at.Alone && at.Rest.Socket != ""
-	a := auth.Authenticator{Gate: l.Gate, Login: at.Login, Unix: at.Names == nil || socket, Optional: socket}
+	socket := at.IsRESTOnly && at.Rest.Socket != ""
+	a := auth.Authenticator{Gate: l.Gate, Login: at.Login, Unix: at.Names == nil || socket, IsLoginOptional: socket}
 	if at.Username == "" && !a.Unix {
-		a.Guarded = at.Alone && at.Rest.Guarded
+		a.AlwaysRequiresLogin = at.IsRESTOnly && at.Rest.Guarded
 		a.Hosts = &auth.KnownHosts{
 			Names:   append(slices.Clone(at.Names), at.Host),
 			Allowed: at.AllowedHosts,
@@ -344,7 +344,7 @@ func (l *listeners) authenticatorOf(at *base.Listener) auth.Authenticator {
 // logMissingLogins writes Supervisor's line for each server without a login. The users must have been loaded.
 func (l *listeners) logMissingLogins() {
 	for _, open := range l.list {
-		if !open.Alone && open.Username == "" && (open.authenticator.Unix || !l.Gate.Asks()) {
+		if !open.IsRESTOnly && open.Username == "" && (open.authenticator.Unix || !l.Gate.HasUsers()) {
 			l.Log.Log(context.Background(), supervisor.LevelCritical,
 				"Server '"+open.Section+"' running without any HTTP authentication checking")
 		}
@@ -360,11 +360,11 @@ func (l *listeners) serve(routes []base.Route) error {
 		if err != nil {
 			return err
 		}
-		if tlsOnly && open.Port > 0 && !open.Alone && !open.PlainHTTP {
+		if tlsOnly && open.Port > 0 && !open.IsRESTOnly && !open.PlainHTTP {
 			h = requireTLSForRemote(h)
 		}
 		open.server = listener.NewServer(open.withConnectionClose(h), l.Log.Logger)
-		open.arrivals = listener.Track(open.server)
+		open.arrivals = listener.TrackPendingConns(open.server)
 		open.server.BaseContext = func(net.Listener) context.Context { return l.ctx }
 		serve := func(context.Context) {
 			if err := open.server.Serve(open.ln); !errors.Is(err, http.ErrServerClosed) && !open.isClosing.Load() {
@@ -426,7 +426,7 @@ func (l *listeners) freeze(endStreams func()) {
 	}
 	end(freezeTimeout)
 	l.stop(rpc.ErrTryAgain)
-	end(listener.Goodbye)
+	end(listener.ShutdownTimeout)
 	l.close()
 }
 
@@ -440,7 +440,7 @@ const requestPause = 10 * time.Millisecond
 func (l *listeners) shutDown() {
 	l.publishStatus(heartbeat.Terminating)
 	l.stop(nil)
-	ctx, cancel := context.WithTimeout(context.Background(), listener.Goodbye)
+	ctx, cancel := context.WithTimeout(context.Background(), listener.ShutdownTimeout)
 	defer cancel()
 	for _, open := range l.list {
 		if open.server != nil && open.server.Shutdown(ctx) != nil {

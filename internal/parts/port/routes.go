@@ -16,11 +16,11 @@ import (
 
 // authRoutes maps each kind of access to the authentication settings of its routes.
 var authRoutes = map[base.Access]auth.Route{
-	base.Login:  {Door: caller.Page, SameSite: true},
-	base.Site:   {Door: caller.Page},
-	base.XMLRPC: {Door: caller.XMLRPC, SameSite: true},
-	base.REST:   {Door: caller.REST, JSON: true, SameSite: true},
-	base.Key:    {Door: caller.REST, JSON: true, Keys: true},
+	base.Login:  {API: caller.Page, SameSite: true},
+	base.Site:   {API: caller.Page},
+	base.XMLRPC: {API: caller.XMLRPC, SameSite: true},
+	base.REST:   {API: caller.REST, JSON: true, SameSite: true},
+	base.Key:    {API: caller.REST, JSON: true, HasAPIKeys: true},
 }
 
 // handler builds the HTTP handler with all routes that are served on this listener.
@@ -40,7 +40,7 @@ func (o *openListener) handler(routes []base.Route) (http.Handler, error) {
 		}
 	}
 	router := newRouter(handlers)
-	if o.Alone {
+	if o.IsRESTOnly {
 		return rest.CORS(o.Rest.Origins, http.StripPrefix(o.Rest.Prefix, router)), nil
 	}
 	return router, nil
@@ -81,19 +81,19 @@ func (o *openListener) protect(h http.Handler, a base.Access) http.Handler {
 		return o.port.verifyPeer(o.port.Gate.ProtectPeer(h, a&base.Essential != 0))
 	}
 	route := authRoutes[a.Kind()]
-	route.Judges = a&base.Judges != 0
-	route.Verified = a&base.Verified != 0
+	route.AuthorizesItself = a&base.SelfAuthorizing != 0
+	route.NeedsVerifiedCaller = a&base.Verified != 0
 	if a.Kind() == base.REST && o.Rest != nil {
 		route.Origins = o.Rest.Origins
 	}
-	route.JSON = route.JSON || o.Alone
+	route.JSON = route.JSON || o.IsRESTOnly
 	// XML-RPC requests are not held back during startup here, because each call waits separately
 	// (callsAfterStart).
-	if route.Door != caller.XMLRPC {
+	if route.API != caller.XMLRPC {
 		route.Wait = o.port.AwaitStart
 	}
 	h = o.authenticator.Protect(h, route)
-	if a.Kind() == base.REST && o.Rest != nil && !o.Alone {
+	if a.Kind() == base.REST && o.Rest != nil && !o.IsRESTOnly {
 		h = rest.CORS(o.Rest.Origins, h)
 	}
 	return h

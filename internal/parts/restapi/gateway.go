@@ -166,15 +166,15 @@ func (o gatewayOptions) serve(ctx context.Context, logger *slog.Logger) error {
 			return
 		}
 		handler.ServeHTTP(w, r)
-	}), auth.Route{Door: caller.REST, Judges: true}), logger)
+	}), auth.Route{API: caller.REST, AuthorizesItself: true}), logger)
 	context.AfterFunc(ctx, func() {
-		shutdownCtx, cancel := context.WithTimeout(context.Background(), listener.Goodbye)
+		shutdownCtx, cancel := context.WithTimeout(context.Background(), listener.ShutdownTimeout)
 		defer cancel()
 		if server.Shutdown(shutdownCtx) != nil {
 			server.Close() // abort requests that still wait for the daemon
 		}
 	})
-	if err := server.Serve(netutil.LimitListener(ln, listener.RestClients)); !errors.Is(err, http.ErrServerClosed) {
+	if err := server.Serve(netutil.LimitListener(ln, listener.MaxRESTClients)); !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}
 	return nil

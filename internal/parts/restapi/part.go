@@ -20,7 +20,7 @@ type Part struct {
 func (p *Part) Open() error {
 	deps := p.deps
 	stream := rest.NewStream()
-	stream.Visible = func(r *http.Request) func([]byte) bool { return api.MessagesOf(caller.From(r.Context())) }
+	stream.Visible = func(r *http.Request) func([]byte) bool { return api.MessageFilter(caller.From(r.Context())) }
 	deps.AddSubscriber(subscribers{stream})
 	if deps.Cluster == nil {
 		deps.OnChange(api.LocalEvents(deps.Config.Supervisord.Identifier, stream))
@@ -37,18 +37,18 @@ func (p *Part) Open() error {
 			cfg.Rich = l.Rest.Rich
 			cfg.Origins = l.Rest.Origins
 		}
-		if l.Alone {
+		if l.IsRESTOnly {
 			cfg.Prefix = l.Rest.Prefix
 		}
 		return rest.New(cfg)
 	}
-	deps.HandleAt(base.REST|base.Judges, func(l *base.Listener) (http.Handler, error) {
-		if l.Alone {
+	deps.HandleAt(base.REST|base.SelfAuthorizing, func(l *base.Listener) (http.Handler, error) {
+		if l.IsRESTOnly {
 			return nil, nil
 		}
 		return gateway(l)
-	}, base.Below(rest.Roots())...)
-	deps.HandleAt(base.REST|base.Judges, func(l *base.Listener) (http.Handler, error) {
+	}, base.PatternsBelow(rest.Roots())...)
+	deps.HandleAt(base.REST|base.SelfAuthorizing, func(l *base.Listener) (http.Handler, error) {
 		if !l.Serves("supvisors") {
 			return nil, nil
 		}

@@ -27,7 +27,7 @@ func replacedStates(dir string) func() []doctor.Problem {
 				Severity: doctor.Warning,
 				Check:    doctor.Disk,
 				Problem:  folder.Path + " has the state and the keys from before a restore",
-				Cure:     "remove the folder if you no longer need it",
+				Hint:     "remove the folder if you no longer need it",
 			})
 		}
 		return found

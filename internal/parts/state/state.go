@@ -38,7 +38,7 @@ func (s *Part) Open() (err error) {
 	deps := s.deps
 	where := statedir.Locate(deps.Config)
 	where.Logger = deps.Log.Logger
-	where.Held = s.unwritten
+	where.Unwritten = s.unwritten
 	s.folder = state.NewFolder(where)
 	s.findOrphans()
 	deps.AddProblems(replacedStates(s.folder.Path("")))
@@ -74,7 +74,7 @@ func (s *Part) findOrphans() {
 // Freeze implements base.Freezer.
 func (s *Part) Freeze(context.Context) (json.RawMessage, error) {
 	err := s.Close()
-	held, marshalErr := json.Marshal(s.folder.Held())
+	held, marshalErr := json.Marshal(s.folder.Unwritten())
 	return held, errors.Join(err, marshalErr)
 }
 

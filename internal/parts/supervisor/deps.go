@@ -19,14 +19,14 @@ type Deps struct {
 	*base.Env
 	*base.Hooks
 	State    *state.Folder
-	Marks    *logfile.Marks // Marks is nil if the history is not stored on disk.
+	Marks    *logfile.TimeIndex // Marks is nil if the history is not stored on disk.
 	Crashes  *crash.Store
 	Gate     *auth.Gate
 	Loader   *configfiles.Loader
 	NodeName string
 	Leases   child.Leases // Leases is nil for a standalone daemon.
 	// RemoteStates reports the states of processes on other nodes. It is nil for a standalone daemon.
-	RemoteStates supervisor.Elsewhere
+	RemoteStates supervisor.RemoteStates
 	// ChildRecords lists the children for the next daemon. It is nil if they are not recorded.
 	ChildRecords *leftover.File
 	// Leftovers are the processes that a killed daemon has left running.
@@ -49,6 +49,6 @@ func (p *Part) Disabled() *api.Disabilities { return p.disabled }
 
 // applyConfig activates the users of a configuration that was just reread, and passes it to the other parts.
 func (p *Part) applyConfig(cfg *config.Config) {
-	p.deps.Gate.Use(cfg.Users, p.deps.NodeName)
+	p.deps.Gate.SetUsers(cfg.Users, p.deps.NodeName)
 	p.deps.EmitReread(cfg)
 }

@@ -25,7 +25,7 @@ type Part struct {
 	deps        *Deps
 	saved       *supervisor.Saved // state from the previous binary; nil unless the daemon was upgraded
 	startReaper func()
-	sandbox     *sandbox.Keeper
+	sandbox     *sandbox.Manager
 	stopReaper  func()
 
 	supervisor *supervisor.Supervisor
@@ -51,39 +51,39 @@ func (m *Part) Open() (err error) {
 			deps.Log.Warn(err.Error())
 		}
 	}
-	m.sandbox = sandbox.NewKeeper(sandbox.Config{
+	m.sandbox = sandbox.NewManager(sandbox.Config{
 		Daemon: deps.Config.Here + "\x00" + deps.State.Path("") + "\x00" + o.Identifier,
 		Log:    deps.Log.Logger,
 		State:  func() (string, error) { return deps.State.Path(""), deps.State.Claim() },
 	})
 	managerDeps := supervisor.Deps{
-		Leases:     deps.Leases,
-		Sandbox:    m.sandbox,
-		Spawner:    m.children,
-		Log:        deps.Log,
-		Bus:        deps.Bus,
-		Env:        os.Environ(),
-		Worker:     deps.ManagerWorker,
-		Disabled:   m.disabled.Disabled(),
-		Inject:     deps.Environment,
-		SyslogName: deps.SyslogName,
-		Left:       deps.Leftovers,
-		Records:    deps.ChildRecords,
-		Marks:      deps.Marks,
-		Jobs:       stateStore{deps.State},
-		Sockets:    deps.ProgramSockets,
-		Notify:     deps.EmitChange,
-		Waits:      deps.EmitWait,
-		Reload:     deps.Loader.RereadPartly,
-		Reloaded:   m.applyConfig,
-		Node:       deps.NodeName,
-		Elsewhere:  deps.RemoteStates,
+		Leases:      deps.Leases,
+		Sandbox:     m.sandbox,
+		Spawner:     m.children,
+		Log:         deps.Log,
+		Bus:         deps.Bus,
+		Env:         os.Environ(),
+		Worker:      deps.ManagerWorker,
+		Disabled:    m.disabled.Disabled(),
+		Inject:      deps.Environment,
+		SyslogName:  deps.SyslogName,
+		Leftovers:   deps.Leftovers,
+		Records:     deps.ChildRecords,
+		Marks:       deps.Marks,
+		Jobs:        stateStore{deps.State},
+		Sockets:     deps.ProgramSockets,
+		Notify:      deps.EmitChange,
+		WaitChanged: deps.EmitWait,
+		Reload:      deps.Loader.RereadPartly,
+		Reloaded:    m.applyConfig,
+		Node:        deps.NodeName,
+		Remote:      deps.RemoteStates,
 	}
 	if o.RestoreState {
-		managerDeps.Wishes = stateStore{deps.State}
+		managerDeps.Desired = stateStore{deps.State}
 	}
 	if o.History {
-		managerDeps.Crashed = func(c child.Crash) { deps.Crashes.Add(crash.Of(c)) }
+		managerDeps.Crashed = func(c child.Crash) { deps.Crashes.Add(crash.NewReport(c)) }
 	}
 	loaded := deps.Config
 	if m.saved != nil {
@@ -94,7 +94,7 @@ func (m *Part) Open() (err error) {
 		managerDeps.Saved = m.saved
 		managerDeps.Loaded = loaded
 	}
-	deps.Gate.Use(loaded.Users, deps.NodeName)
+	deps.Gate.SetUsers(loaded.Users, deps.NodeName)
 	m.supervisor, err = supervisor.New(deps.Config, managerDeps)
 	if err != nil {
 		return err
@@ -114,7 +114,7 @@ func (m *Part) openChildren() (err error) {
 		deps.Log.Warn(child.NoSubreaper, "error", err)
 	}
 	if deps.ChildRecords != nil {
-		m.children.WriteDown(deps.ChildRecords)
+		m.children.SetRecords(deps.ChildRecords)
 	}
 	var watching sync.WaitGroup
 	ctx, stop := context.WithCancel(context.Background())
@@ -204,11 +204,11 @@ func (m stateStore) LoadJobs() (j supervisor.Jobs) {
 func (m stateStore) SaveJobs(j supervisor.Jobs) { m.Folder.Keep(jobsFile, j) }
 
 // Load implements supervisor.DesiredStore.
-func (m stateStore) Load() (w supervisor.Wishes) {
+func (m stateStore) Load() (w supervisor.DesiredState) {
 	// A missing file means that there is no saved state. The folder itself logs a damaged file.
 	_ = m.Folder.Load(desiredStateFile, &w)
 	return w
 }
 
 // Save implements supervisor.DesiredStore.
-func (m stateStore) Save(w supervisor.Wishes) { m.Folder.Keep(desiredStateFile, w) }
+func (m stateStore) Save(w supervisor.DesiredState) { m.Folder.Keep(desiredStateFile, w) }

@@ -15,13 +15,13 @@ type Graph struct {
 	dependencies [][]Edge // dependencies is indexed by process.
 	dependents   [][]Edge // dependents holds the reverse edges, indexed by process.
 	// Unknown lists the dependencies that match no process, by the index of the process that declares them.
-	Unknown map[int][]process.Need
+	Unknown map[int][]process.Dependency
 }
 
 // Edge points to a dependency or a dependent of a process.
 type Edge struct {
-	To            int
-	Exited, Along bool
+	To                  int
+	Exited, RestartWith bool
 }
 
 // New builds the graph by resolving the dependency names in specs.
@@ -30,11 +30,11 @@ func New(specs []*process.Spec) *Graph {
 		specs:        specs,
 		dependencies: make([][]Edge, len(specs)),
 		dependents:   make([][]Edge, len(specs)),
-		Unknown:      map[int][]process.Need{},
+		Unknown:      map[int][]process.Dependency{},
 	}
 	var names map[string][]int
 	for i, s := range specs {
-		for _, need := range s.Needs {
+		for _, need := range s.Dependencies {
 			if names == nil { // Build the index lazily, because most configurations have no dependencies.
 				names = indexByName(specs)
 			}
@@ -43,8 +43,16 @@ func New(specs []*process.Spec) *Graph {
 				g.Unknown[i] = append(g.Unknown[i], need)
 			}
 			for _, to := range found {
-				g.dependencies[i] = append(g.dependencies[i], Edge{To: to, Exited: need.Exited, Along: need.Along})
-				g.dependents[to] = append(g.dependents[to], Edge{To: i, Exited: need.Exited, Along: need.Along})
+				g.dependencies[i] = append(g.dependencies[i], Edge{
+					To:          to,
+					Exited:      need.Exited,
+					RestartWith: need.RestartWith,
+				})
+				g.dependents[to] = append(g.dependents[to], Edge{
+					To:          i,
+					Exited:      need.Exited,
+					RestartWith: need.RestartWith,
+				})
 			}
 		}
 	}
@@ -69,10 +77,10 @@ func indexByName(specs []*process.Spec) map[string][]int {
 }
 
 // Dependencies returns the direct dependencies of process i.
-func (g *Graph) Needs(i int) []Edge { return g.dependencies[i] }
+func (g *Graph) Dependencies(i int) []Edge { return g.dependencies[i] }
 
 // Dependents returns the processes that depend directly on process i.
-func (g *Graph) Users(i int) []Edge { return g.dependents[i] }
+func (g *Graph) Dependents(i int) []Edge { return g.dependents[i] }
 
 // Cycle returns a dependency cycle, or nil if there is none. Each process depends on the next, and the last
 // depends on the first.
@@ -109,14 +117,14 @@ func (g *Graph) Cycle() []int {
 
 // Status is the part of a process's status that matters to its dependents.
 type Status struct {
-	State    process.State
-	Expected bool   // Expected is true if an EXITED process had an expected exit status.
-	Returns  bool   // WillRestart is true if an EXITED process will restart automatically.
-	Culprit  string // BlockedBy names the dependency that blocks a STARTING process until a user acts.
+	State       process.State
+	Expected    bool   // Expected is true if an EXITED process had an expected exit status.
+	WillRestart bool   // WillRestart is true if an EXITED process will restart automatically.
+	BlockedBy   string // BlockedBy names the dependency that blocks a STARTING process until a user acts.
 }
 
 // StatusFunc returns the current status of process i.
-type Look func(i int) Status
+type StatusFunc func(i int) Status
 
 // satisfies reports whether the status satisfies a dependency: an expected exit if exited is true, and RUNNING
 // otherwise.
@@ -132,7 +140,7 @@ type Missing struct {
 	list  []string
 	names []string
 	// BlockedBy is the first direct or indirect dependency that will not become ready without user action.
-	Culprit string
+	BlockedBy string
 	// HasEnded is true if one of the missing processes has ended by itself, and not because it was stopped.
 	HasEnded bool
 }
@@ -148,9 +156,9 @@ func (m *Missing) Add(name string, exited bool, s Status) {
 	if s.satisfies(exited) {
 		return
 	}
-	blockedBy := s.Culprit
+	blockedBy := s.BlockedBy
 	switch {
-	case s.State.IsStopped() && !s.Returns:
+	case s.State.IsStopped() && !s.WillRestart:
 		blockedBy = name
 	// The dependency reports that it is blocked by itself, which is stale information from a dependency cycle.
 	// Drop the name so that it does not circulate forever.
@@ -162,7 +170,7 @@ func (m *Missing) Add(name string, exited bool, s Status) {
 }
 
 // AddUnknown adds a dependency that matches no known process.
-func (m *Missing) AddUnknown(need process.Need) {
+func (m *Missing) AddUnknown(need process.Dependency) {
 	m.add(need.Name, need.String()+" (unknown)", need.Name)
 }
 
@@ -171,7 +179,7 @@ func (m *Missing) add(name, text, blockedBy string) {
 		m.list = append(m.list, text)
 		m.names = append(m.names, name)
 	}
-	m.Culprit = cmp.Or(m.Culprit, blockedBy)
+	m.BlockedBy = cmp.Or(m.BlockedBy, blockedBy)
 }
 
 // Name returns the short name of a process.
@@ -182,7 +190,7 @@ func (g *Graph) Name(i int) string {
 
 // ToStart returns the direct and indirect dependencies that must be started for process i, in start order. It
 // omits those that are already starting or running, or have exited as required.
-func (g *Graph) ToStart(i int, statusOf Look) []int {
+func (g *Graph) ToStart(i int, statusOf StatusFunc) []int {
 	var list []int
 	seen := map[int]bool{i: true}
 	var visit func(int)
@@ -204,7 +212,7 @@ func (g *Graph) ToStart(i int, statusOf Look) []int {
 }
 
 // WithDependents returns the given processes and all their direct and indirect dependents.
-func (g *Graph) WithUsers(list []int) []int {
+func (g *Graph) WithDependents(list []int) []int {
 	all := slices.Clone(list)
 	seen := map[int]bool{}
 	for _, i := range list {

@@ -30,12 +30,12 @@ func graph(t *testing.T, text string) *Graph {
 			}
 			if i > 0 {
 				name, along := strings.CutPrefix(word, "+")
-				needs, err := process.ParseNeeds(name)
+				needs, err := process.ParseDependencies(name)
 				if err != nil {
 					t.Fatal(err)
 				}
-				needs[0].Along = along
-				s.Needs = append(s.Needs, needs...)
+				needs[0].RestartWith = along
+				s.Dependencies = append(s.Dependencies, needs...)
 			}
 		}
 		specs = append(specs, s)
@@ -85,9 +85,9 @@ func TestNames(t *testing.T) {
 	} {
 		g := graph(t, "web - "+need+others)
 		var found []int
-		for _, e := range g.Needs(0) {
+		for _, e := range g.Dependencies(0) {
 			found = append(found, e.To)
-			if users := g.Users(e.To); !slices.Equal(users, []Edge{{To: 0}}) {
+			if users := g.Dependents(e.To); !slices.Equal(users, []Edge{{To: 0}}) {
 				t.Errorf("%s: users of %s are %v", need, g.Name(e.To), users)
 			}
 		}
@@ -105,8 +105,8 @@ func TestNameOfProcess(t *testing.T) {
 	g := graph(t, `
 		web - front
 		front www`)
-	if got := names(g, indexes(g, "front")); len(g.Needs(0)) != 1 || got != "front" {
-		t.Errorf("needs %v", g.Needs(0))
+	if got := names(g, indexes(g, "front")); len(g.Dependencies(0)) != 1 || got != "front" {
+		t.Errorf("needs %v", g.Dependencies(0))
 	}
 }
 
@@ -115,7 +115,7 @@ func TestKindsOfNeeds(t *testing.T) {
 		web - migrate(exited) +db
 		migrate
 		db`)
-	if got, want := g.Needs(0), []Edge{{To: 1, Exited: true}, {To: 2, Along: true}}; !slices.Equal(got, want) {
+	if got, want := g.Dependencies(0), []Edge{{To: 1, Exited: true}, {To: 2, RestartWith: true}}; !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}
 }
@@ -138,7 +138,7 @@ func TestCycle(t *testing.T) {
 }
 
 // look builds a StatusFunc from text such as "db RUNNING, job EXITED expected". Unlisted processes are STOPPED.
-func look(t *testing.T, g *Graph, text string) Look {
+func look(t *testing.T, g *Graph, text string) StatusFunc {
 	t.Helper()
 	found := map[string]Status{}
 	for part := range strings.SplitSeq(text, ",") {
@@ -156,9 +156,9 @@ func look(t *testing.T, g *Graph, text string) Look {
 			case "expected":
 				s.Expected = true
 			case "returns":
-				s.Returns = true
+				s.WillRestart = true
 			default:
-				s.Culprit = word
+				s.BlockedBy = word
 			}
 		}
 		found[words[0]] = s
@@ -167,8 +167,8 @@ func look(t *testing.T, g *Graph, text string) Look {
 }
 
 // missing returns the unsatisfied dependencies of process i.
-func missing(g *Graph, i int, statusOf Look) (m Missing) {
-	for _, e := range g.Needs(i) {
+func missing(g *Graph, i int, statusOf StatusFunc) (m Missing) {
+	for _, e := range g.Dependencies(i) {
 		m.Add(g.Name(e.To), e.Exited, statusOf(e.To))
 	}
 	return m
@@ -200,8 +200,8 @@ func TestMissing(t *testing.T) {
 		{"db FATAL, migrate FATAL", "db (FATAL), migrate (FATAL)", "db"},
 	} {
 		m := missing(g, 0, look(t, g, c.now))
-		if m.String() != c.missing || m.Culprit != c.culprit {
-			t.Errorf("%s: waits for %q because of %q, want %q because of %q", c.now, m.String(), m.Culprit, c.missing,
+		if m.String() != c.missing || m.BlockedBy != c.culprit {
+			t.Errorf("%s: waits for %q because of %q, want %q because of %q", c.now, m.String(), m.BlockedBy, c.missing,
 				c.culprit)
 		}
 	}
@@ -215,7 +215,7 @@ func TestMissingNames(t *testing.T) {
 		m.AddUnknown(need)
 	}
 	if got, want := fmt.Sprintf("%s because of %s", &m,
-		m.Culprit), "shop:db (BACKOFF), gone(exited) (unknown) because of gone"; got != want {
+		m.BlockedBy), "shop:db (BACKOFF), gone(exited) (unknown) because of gone"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 	if got := m.Names().Names(); !slices.Equal(got, []string{"shop:db", "gone"}) || new(Missing).Names() != "" {
@@ -262,7 +262,7 @@ func TestWithUsers(t *testing.T) {
 		"db":          "db api job web",
 		"disk api db": "disk api db web job",
 	} {
-		if got := names(g, g.WithUsers(indexes(g, list))); got != want {
+		if got := names(g, g.WithDependents(indexes(g, list))); got != want {
 			t.Errorf("%q with users is %q, want %q", list, got, want)
 		}
 	}

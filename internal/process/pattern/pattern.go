@@ -29,7 +29,7 @@ func Exact(name string) string {
 
 // ExpandGroup returns the patterns that give "group:*" its meaning in Supervisor. It adds the bare group name,
 // because a process with the same name as its group is displayed without the group prefix.
-func Whole(pattern string) List {
+func ExpandGroup(pattern string) List {
 	group, whole := strings.CutSuffix(pattern, ":*")
 	if !whole || strings.ContainsAny(group, `*?[:\`) {
 		return List{pattern}

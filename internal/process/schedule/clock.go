@@ -16,7 +16,7 @@ const minJump = time.Second
 func NewClock(now time.Time) Clock { return Clock{monotonic: now, wall: now.Round(0)} }
 
 // DetectJump returns how far the wall clock has jumped since the last reported jump, or 0 if it has not jumped.
-func (c *Clock) Set(now time.Time) time.Duration { return c.detectJump(now, now.Round(0)) }
+func (c *Clock) DetectJump(now time.Time) time.Duration { return c.detectJump(now, now.Round(0)) }
 
 func (c *Clock) detectJump(monotonic, wall time.Time) time.Duration {
 	by := wall.Sub(c.wall) - monotonic.Sub(c.monotonic)

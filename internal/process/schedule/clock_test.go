@@ -23,7 +23,7 @@ func TestClock(t *testing.T) {
 			t.Errorf("set by %v after %v: told %v, want %v", step.set, step.passes, by, step.told)
 		}
 	}
-	if by := c.Set(time.Now()); by.Abs() < time.Hour {
+	if by := c.DetectJump(time.Now()); by.Abs() < time.Hour {
 		t.Errorf("back at the present: %v", by)
 	}
 }

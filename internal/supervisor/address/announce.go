@@ -19,7 +19,7 @@ type announcement struct {
 }
 
 // AnnounceAll announces all added addresses again.
-func (k *Keeper) AnnounceAll() {
+func (k *Manager) AnnounceAll() {
 	for _, a := range k.Added() {
 		k.announce(a, true)
 	}
@@ -27,7 +27,7 @@ func (k *Keeper) AnnounceAll() {
 
 // announce announces an address to the neighbouring hosts, immediately and after each of repeatDelays. Unless
 // always is true, it does so only if the link has changed since the last announcement.
-func (k *Keeper) announce(a process.Address, always bool) {
+func (k *Manager) announce(a process.Address, always bool) {
 	l, state := k.activeLink(a)
 	if l == nil {
 		return
@@ -56,7 +56,7 @@ func (k *Keeper) announce(a process.Address, always bool) {
 
 // activeLink returns nil unless the daemon has added the address and the host still has it on a working
 // interface. The check is needed because the lease watchdog removes addresses without notifying the Manager.
-func (k *Keeper) activeLink(a process.Address) (*link, linkState) {
+func (k *Manager) activeLink(a process.Address) (*link, linkState) {
 	ip, err := netip.ParseAddr(a.IP)
 	if err != nil || !slices.Contains(k.Added(), a) {
 		return nil, linkState{}
@@ -72,7 +72,7 @@ func (k *Keeper) activeLink(a process.Address) (*link, linkState) {
 	return &link{Address: a, ip: ip, nic: *nic}, state
 }
 
-func (k *Keeper) sendAnnouncement(l *link) {
+func (k *Manager) sendAnnouncement(l *link) {
 	if err := l.announce(); err != nil {
 		k.log.Warn("cannot announce an address: neighbours find it when their caches expire",
 			"address", l.String(), "error", err)

@@ -14,7 +14,7 @@ import (
 
 // A Manager adds and removes the addresses of one daemon. It is safe for concurrent use. The holder argument of
 // its methods is any comparable value that identifies a process.
-type Keeper struct {
+type Manager struct {
 	log     *slog.Logger
 	record  func([]process.Address)
 	monitor monitor
@@ -29,8 +29,8 @@ type Keeper struct {
 
 // NewManager returns a Manager that takes over the addresses added by an earlier daemon or before an in-place
 // upgrade. It calls record with the updated list before it adds an address and after it removes an address.
-func NewKeeper(log *slog.Logger, added []process.Address, record func([]process.Address)) *Keeper {
-	return &Keeper{
+func NewManager(log *slog.Logger, added []process.Address, record func([]process.Address)) *Manager {
+	return &Manager{
 		log:       log,
 		record:    record,
 		monitor:   monitor{log: log},
@@ -53,17 +53,17 @@ func (e *InUseError) Error() string {
 
 // Claim ensures that the host has all wanted addresses. It stops adding addresses once ctx is cancelled. After
 // an error, the caller must call Release.
-func (k *Keeper) Claim(ctx context.Context, holder any, wanted []process.Address) error {
+func (k *Manager) Claim(ctx context.Context, holder any, wanted []process.Address) error {
 	return k.claim(ctx, holder, wanted, findAndProbe)
 }
 
 // ClaimWithoutProbe is like Claim, but skips conflict detection. It is for addresses whose previous host has
 // lost its lease.
-func (k *Keeper) Take(ctx context.Context, holder any, wanted []process.Address) error {
+func (k *Manager) ClaimWithoutProbe(ctx context.Context, holder any, wanted []process.Address) error {
 	return k.claim(ctx, holder, wanted, findLink)
 }
 
-func (k *Keeper) claim(
+func (k *Manager) claim(
 	ctx context.Context, holder any, wanted []process.Address, examine func(process.Address) (*link, error),
 ) error {
 	k.mu.Lock()
@@ -113,7 +113,7 @@ func findAndProbe(a process.Address) (*link, error) {
 
 // addAll adds each address that has a link. It adds nothing if a probe has failed, and stops at the first
 // error.
-func (k *Keeper) addAll(ctx context.Context, wanted []process.Address, links []*link, failed []error) error {
+func (k *Manager) addAll(ctx context.Context, wanted []process.Address, links []*link, failed []error) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if err := ctx.Err(); err != nil {
@@ -134,7 +134,7 @@ func (k *Keeper) addAll(ctx context.Context, wanted []process.Address, links []*
 
 // add records an address before adding it, so that the next daemon knows about it even if this daemon is
 // killed. The caller must hold mu.
-func (k *Keeper) add(l *link) error {
+func (k *Manager) add(l *link) error {
 	// The address may have been added during the probe.
 	if still, err := findLink(l.Address); still == nil {
 		return err
@@ -149,20 +149,20 @@ func (k *Keeper) add(l *link) error {
 	return nil
 }
 
-func (k *Keeper) setAdded(added []process.Address) {
+func (k *Manager) setAdded(added []process.Address) {
 	k.added = added
 	k.record(added)
 }
 
 // Resume registers the addresses that a process held under an earlier daemon or before an in-place upgrade.
-func (k *Keeper) Resume(holder any, held []process.Address) {
+func (k *Manager) Resume(holder any, held []process.Address) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.holders[holder] = held
 }
 
 // Release removes the addresses of a holder that no other holder needs.
-func (k *Keeper) Release(holder any) {
+func (k *Manager) Release(holder any) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	delete(k.holders, holder)
@@ -171,10 +171,10 @@ func (k *Keeper) Release(holder any) {
 
 // RemoveUnused removes the IP addresses that the daemon added to the host and that no process claims any more.
 // Call it after the last Resume.
-func (k *Keeper) RemoveUnused() { k.Release(nil) }
+func (k *Manager) RemoveUnused() { k.Release(nil) }
 
 // RemoveAll removes all added addresses, even those of a holder that hangs.
-func (k *Keeper) RemoveAll() {
+func (k *Manager) RemoveAll() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	clear(k.holders)
@@ -183,7 +183,7 @@ func (k *Keeper) RemoveAll() {
 
 // removeUnused removes the added addresses that have no holder. An address that cannot be removed stays in the
 // list, so the next call retries. The caller must hold mu.
-func (k *Keeper) removeUnused() {
+func (k *Manager) removeUnused() {
 	unused := k.added
 	for _, held := range k.holders {
 		for _, a := range held {
@@ -203,7 +203,7 @@ func (k *Keeper) removeUnused() {
 
 // Added returns the addresses that the daemon has added, for use with NewManager. The caller must not modify
 // the list.
-func (k *Keeper) Added() []process.Address {
+func (k *Manager) Added() []process.Address {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.added

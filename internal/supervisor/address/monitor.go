@@ -33,7 +33,7 @@ type monitor struct {
 
 // Watch calls changed shortly after each change of the host's network, until stop is called. The callback must not
 // block, and may run once more after stop.
-func (k *Keeper) Watch(changed func()) (stop func()) {
+func (k *Manager) Watch(changed func()) (stop func()) {
 	m := &k.monitor
 	m.mu.Lock()
 	defer m.mu.Unlock()

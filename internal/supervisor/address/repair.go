@@ -13,7 +13,7 @@ import (
 // Repair restores claimed addresses that the host has lost, and announces those whose link has changed. It
 // returns the first error. If hasLease is true, it does not probe for conflicts. It stops adding addresses once
 // ctx is cancelled.
-func (k *Keeper) Repair(ctx context.Context, claimed []process.Address, hasLease bool) (first error) {
+func (k *Manager) Repair(ctx context.Context, claimed []process.Address, hasLease bool) (first error) {
 	find := findAndProbe
 	if hasLease {
 		find = findLink
@@ -26,7 +26,7 @@ func (k *Keeper) Repair(ctx context.Context, claimed []process.Address, hasLease
 	return first
 }
 
-func (k *Keeper) repair(ctx context.Context, a process.Address, find func(process.Address) (*link, error)) error {
+func (k *Manager) repair(ctx context.Context, a process.Address, find func(process.Address) (*link, error)) error {
 	added := k.Added()
 	i := slices.IndexFunc(added, func(other process.Address) bool { return other.IP == a.IP })
 	if i < 0 {
@@ -47,7 +47,7 @@ func (k *Keeper) repair(ctx context.Context, a process.Address, find func(proces
 	return err
 }
 
-func (k *Keeper) addAgain(ctx context.Context, l *link) error {
+func (k *Manager) addAgain(ctx context.Context, l *link) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	// The address may have been released during the probe.

@@ -16,9 +16,9 @@ import (
 
 // Unavailable is an error that explains why cgroups or their limits cannot be used, with a hint on how to fix
 // that.
-type Unavailable struct{ Why, Cure string }
+type Unavailable struct{ Reason, Hint string }
 
-func (u *Unavailable) Error() string { return u.Why + ": " + u.Cure }
+func (u *Unavailable) Error() string { return u.Reason + ": " + u.Hint }
 
 // These hints apply to several kinds of problem.
 const (
@@ -80,7 +80,7 @@ func (g *Groups) locate(root string, pid int) (string, error) {
 	}
 	mounts, err := os.ReadFile(filepath.Join(root, "proc/self/mounts"))
 	if err != nil {
-		return "", &Unavailable{Why: err.Error(), Cure: "mount /proc"}
+		return "", &Unavailable{Reason: err.Error(), Hint: "mount /proc"}
 	}
 	mount := ""
 	for line := range strings.Lines(string(mounts)) {
@@ -89,11 +89,11 @@ func (g *Groups) locate(root string, pid int) (string, error) {
 		}
 	}
 	if mount == "" {
-		return "", &Unavailable{Why: "version 2 is not mounted", Cure: hintUnified}
+		return "", &Unavailable{Reason: "version 2 is not mounted", Hint: hintUnified}
 	}
 	own, err := os.ReadFile(filepath.Join(root, proc, "cgroup"))
 	if err != nil {
-		return "", &Unavailable{Why: err.Error(), Cure: "mount /proc"}
+		return "", &Unavailable{Reason: err.Error(), Hint: "mount /proc"}
 	}
 	_, path, _ := strings.Cut("\n"+string(own), "\n0::")
 	path, _, _ = strings.Cut(path, "\n")
@@ -106,7 +106,7 @@ func (g *Groups) locate(root string, pid int) (string, error) {
 	}
 	unit := unitOf(dir)
 	if unit != "" && !isDelegated(unit) {
-		return "", &Unavailable{Why: filepath.Base(unit) + " belongs to systemd", Cure: hintDelegate}
+		return "", &Unavailable{Reason: filepath.Base(unit) + " belongs to systemd", Hint: hintDelegate}
 	}
 	if unit != "" && dir == filepath.Join(unit, Subgroup) {
 		dir = unit
@@ -114,8 +114,8 @@ func (g *Groups) locate(root string, pid int) (string, error) {
 	for _, file := range []string{dir, filepath.Join(dir, "cgroup.procs")} {
 		if err := unix.Access(file, unix.W_OK); err != nil {
 			return "", &Unavailable{
-				Why:  fmt.Sprintf("%s cannot be written: %v", file, err),
-				Cure: hintDelegate + ", or mount it writable in the container",
+				Reason: fmt.Sprintf("%s cannot be written: %v", file, err),
+				Hint:   hintDelegate + ", or mount it writable in the container",
 			}
 		}
 	}
@@ -161,7 +161,7 @@ func (g *Groups) Make(name string, limits process.Cgroup) (string, error) {
 	}
 	dir := filepath.Join(base, g.name()+"-"+name)
 	if err := os.Mkdir(dir, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
-		return "", &Unavailable{Why: err.Error(), Cure: "see the limits of the cgroup above"}
+		return "", &Unavailable{Reason: err.Error(), Hint: "see the limits of the cgroup above"}
 	}
 	for _, s := range all {
 		file := filepath.Join(dir, s.file)

@@ -52,7 +52,7 @@ func (g *Groups) enable(base string, all []setting) error {
 		err = g.write(file, text)
 	}
 	if err != nil {
-		return &Unavailable{Why: err.Error(), Cure: hintDelegate}
+		return &Unavailable{Reason: err.Error(), Hint: hintDelegate}
 	}
 	return nil
 }
@@ -73,7 +73,7 @@ func (g *Groups) vacate(base string, enabled []string) (again []string, err erro
 	for tries := 0; len(readFields(base, "cgroup.procs")) > 0 && tries < maxTries; tries++ {
 		if tries == 0 && len(enabled) > 0 {
 			if err := g.write(filepath.Join(base, subtreeControl), "-"+strings.Join(enabled, " -")); err != nil {
-				return nil, &Unavailable{Why: err.Error(), Cure: hintDelegate}
+				return nil, &Unavailable{Reason: err.Error(), Hint: hintDelegate}
 			}
 			for _, c := range enabled {
 				again = append(again, "+"+c)
@@ -94,11 +94,11 @@ func (g *Groups) moveOut(base string) error {
 	}
 	own := filepath.Join(base, g.name())
 	if err := os.Mkdir(own, 0o755); err != nil && !errors.Is(err, os.ErrExist) {
-		return &Unavailable{Why: err.Error(), Cure: hintDelegate}
+		return &Unavailable{Reason: err.Error(), Hint: hintDelegate}
 	}
 	for _, pid := range pids {
 		if err := g.write(filepath.Join(own, "cgroup.procs"), pid); err != nil && !errors.Is(err, unix.ESRCH) {
-			return &Unavailable{Why: err.Error(), Cure: hintDelegate}
+			return &Unavailable{Reason: err.Error(), Hint: hintDelegate}
 		}
 	}
 	return nil
@@ -108,10 +108,10 @@ func (g *Groups) moveOut(base string) error {
 // move them.
 func (g *Groups) checkExclusive(base string, pids []string) *Unavailable {
 	for _, text := range pids {
-		if pid, _ := strconv.Atoi(text); !g.isNamespaceRoot && !leftover.Descends(pid, g.pid) {
+		if pid, _ := strconv.Atoi(text); !g.isNamespaceRoot && !leftover.IsDescendant(pid, g.pid) {
 			return &Unavailable{
-				Why:  fmt.Sprintf("%s has processes of others, such as %d", base, pid),
-				Cure: "start the daemon as a service of its own, with Delegate=yes",
+				Reason: fmt.Sprintf("%s has processes of others, such as %d", base, pid),
+				Hint:   "start the daemon as a service of its own, with Delegate=yes",
 			}
 		}
 	}

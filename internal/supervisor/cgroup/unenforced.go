@@ -66,22 +66,22 @@ func (g *Groups) checkController(base, controller string) *Unavailable {
 	if slices.Contains(readFields(base, "cgroup.controllers"), controller) {
 		return nil
 	}
-	reason := &Unavailable{Why: fmt.Sprintf("%s has no controller %s", base, controller)}
+	reason := &Unavailable{Reason: fmt.Sprintf("%s has no controller %s", base, controller)}
 	_, err := os.Stat(filepath.Join(g.mount, "cgroup.type")) // Only the root cgroup of the host lacks this file.
 	isInContainer := err == nil
 	isAtTop := slices.Contains(readFields(g.mount, "cgroup.controllers"), controller)
 	switch {
 	case isAtTop && unitOf(base) != "":
-		reason.Cure = hintDelegate + "; for a unit of a user, also in user@.service"
+		reason.Hint = hintDelegate + "; for a unit of a user, also in user@.service"
 	case isAtTop:
-		reason.Cure = fmt.Sprintf("write +%s to %s of the cgroups above it", controller, subtreeControl)
+		reason.Hint = fmt.Sprintf("write +%s to %s of the cgroups above it", controller, subtreeControl)
 	case g.isUsedByVersion1(controller):
-		reason.Cure = hintUnified
+		reason.Hint = hintUnified
 	case isInContainer:
-		reason.Cure = "enable the controller on the host, and delegate it to the container"
+		reason.Hint = "enable the controller on the host, and delegate it to the container"
 	default:
-		reason.Why = fmt.Sprintf("the kernel has disabled the cgroup controller %s, or lacks it", controller)
-		reason.Cure = fmt.Sprintf("boot with cgroup_enable=%s (on a Raspberry Pi, add it to cmdline.txt), and "+
+		reason.Reason = fmt.Sprintf("the kernel has disabled the cgroup controller %s, or lacks it", controller)
+		reason.Hint = fmt.Sprintf("boot with cgroup_enable=%s (on a Raspberry Pi, add it to cmdline.txt), and "+
 			"without cgroup_disable=%[1]s", controller)
 	}
 	return reason
@@ -149,7 +149,7 @@ func (g *Groups) explainUnenforced(base, name, controller string) *Unavailable {
 		return reason
 	}
 	return &Unavailable{
-		Why:  "the limit was not set at its start, or was removed since",
-		Cure: "supervisorctl restart " + name + "; if that does not help, the log of supervisord has the reason",
+		Reason: "the limit was not set at its start, or was removed since",
+		Hint:   "supervisorctl restart " + name + "; if that does not help, the log of supervisord has the reason",
 	}
 }

@@ -13,7 +13,7 @@ import (
 // wantUnenforced checks that got has one entry, with these options and a hint that contains the text.
 func wantUnenforced(t *testing.T, got []Unenforced, cure string, options ...string) {
 	t.Helper()
-	if len(got) != 1 || !slices.Equal(got[0].Options, options) || !strings.Contains(got[0].Reason.Cure, cure) {
+	if len(got) != 1 || !slices.Equal(got[0].Options, options) || !strings.Contains(got[0].Reason.Hint, cure) {
 		t.Errorf("got %+v, want %q with the cure %q", got, options, cure)
 	}
 }

@@ -164,8 +164,8 @@ func (a *Actor) sendEvent(ctx context.Context, ev process.Event) error {
 // sendEventReliably sends an event that must not be lost. If one job has blocked the actor for 5 seconds, for
 // example on file I/O, it queues the event and returns nil.
 func (a *Actor) sendEventReliably(ctx context.Context, ev process.Event) error {
-	err := a.sendEvent(WithPatience(ctx, 5*time.Second), ev)
-	if errors.Is(err, ErrSilent) {
+	err := a.sendEvent(WithBusyTimeout(ctx, 5*time.Second), ev)
+	if errors.Is(err, ErrUnresponsive) {
 		a.postEvent(ev)
 		return nil
 	}
@@ -207,7 +207,7 @@ func (a *Actor) StartWatched(ctx context.Context) (*Watch, error) {
 			a.resolvedCommand = &cmd
 		}
 		defer func() { a.resolvedCommand = nil }()
-		if err := a.step(process.DoStart{For: causeOf(ctx), Moved: caller.Moved(ctx)}); err != nil {
+		if err := a.step(process.DoStart{For: causeOf(ctx), Moved: caller.IsFailover(ctx)}); err != nil {
 			return err
 		}
 		if info := a.machine.Info(); info.SpawnErr != "" && info.State != process.Stopping {
@@ -224,7 +224,7 @@ func (a *Actor) StartWatched(ctx context.Context) (*Watch, error) {
 
 // StartAsDependency starts the process because another process depends on it. Failures show only in the process
 // state. A process that is stopping is started after it has stopped.
-func (a *Actor) StartNeeded(ctx context.Context) error {
+func (a *Actor) StartAsDependency(ctx context.Context) error {
 	return a.sendEventReliably(ctx, process.DoStart{For: causeOf(ctx), Needed: true})
 }
 
@@ -246,7 +246,7 @@ func (a *Actor) PlanSchedule(ctx context.Context, due time.Time) error {
 }
 
 // CheckClock makes a scheduled process check whether the wall clock was changed. It does not block.
-func (a *Actor) LookAtClock() { a.postEvent(process.TimerFired{}) }
+func (a *Actor) CheckClock() { a.postEvent(process.TimerFired{}) }
 
 // Stop sends the stop signal and returns. SIGKILL follows after stopwaitsecs. In BACKOFF, Stop cancels the
 // retries, and between two scheduled runs it only ends the schedule. If hold is true, no signal is sent until
@@ -324,10 +324,10 @@ func (a *Actor) SignalSoon(sig syscall.Signal, reason string) {
 }
 
 // DependentsStopped reports that the dependents of the process have stopped. It does not block.
-func (a *Actor) UsersStopped() { a.postEvent(process.UsersStopped{}) }
+func (a *Actor) DependentsStopped() { a.postEvent(process.UsersStopped{}) }
 
 // CheckDependencies makes a process that waits for its dependencies check them again. It does not block.
-func (a *Actor) CheckNeeds() {
+func (a *Actor) CheckDependencies() {
 	if a.Info().Needy {
 		a.mailbox.post(func() error { return a.step(a.dependencyStatus()) })
 	}
@@ -349,10 +349,10 @@ func (a *Actor) postEvent(ev process.Event) { a.mailbox.post(func() error { retu
 
 // dependencyStatus returns the dependencies that the process still has to wait for.
 func (a *Actor) dependencyStatus() process.NeedsChecked {
-	if a.cfg.Needs == nil {
+	if a.cfg.CheckDependencies == nil {
 		return process.NeedsChecked{}
 	}
-	return a.cfg.Needs()
+	return a.cfg.CheckDependencies()
 }
 
 // Signal sends the child a signal that is not meant to stop it.

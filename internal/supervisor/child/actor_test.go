@@ -520,15 +520,15 @@ func TestStartIsSeenWhole(t *testing.T) {
 	} {
 		var seen []string
 		onStage(t, func(s *stage, cfg *Config) {
-			s.spec.Needs, s.spec.Ready, s.spec.ReadyTimeout = []process.Need{{Name: "db"}}, process.Check{Kind: process.CheckNotify, Target: "tcp://h:80"}, time.Minute
-			cfg.Needs = func() process.NeedsChecked { return process.NeedsChecked{Missing: missing} }
-			cfg.Shown = func(_, now process.Info) {
+			s.spec.Dependencies, s.spec.Ready, s.spec.ReadyTimeout = []process.Dependency{{Name: "db"}}, process.Check{Kind: process.CheckNotify, Target: "tcp://h:80"}, time.Minute
+			cfg.CheckDependencies = func() process.NeedsChecked { return process.NeedsChecked{Missing: missing} }
+			cfg.Published = func(_, now process.Info) {
 				seen = append(seen, fmt.Sprintf("%s %d %s", now.State, now.PID, now.Waiting))
 			}
 		}, func(s *stage) {
 			s.start()
 			missing = ""
-			s.CheckNeeds()
+			s.CheckDependencies()
 			synctest.Wait()
 			if got := strings.Join(seen, ", "); got != want {
 				s.t.Errorf("seen: %s, want %s", got, want)

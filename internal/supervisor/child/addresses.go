@@ -15,7 +15,7 @@ func (a *Actor) claimAddresses(wanted []process.Address) {
 	a.cancelAddresses = cancel
 	claim := a.cfg.Addresses.Claim
 	if a.grant != nil && a.grant.Takeover {
-		claim = a.cfg.Addresses.Take
+		claim = a.cfg.Addresses.ClaimWithoutProbe
 	}
 	a.goAsync(func() {
 		var result process.Event = process.AddressesClaimed{Err: errPanicked.Error()}

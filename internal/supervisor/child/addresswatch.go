@@ -75,7 +75,7 @@ func (w *addressWatch) repair() {
 	if a.machine.State() == process.Starting && a.machine.PID() == 0 {
 		w.scheduleRecheck() // The child is about to start.
 	}
-	if a.machine.PID() == 0 || a.machine.Ending() {
+	if a.machine.PID() == 0 || a.machine.IsStopping() {
 		return
 	}
 	claimed := a.machine.Addresses()

@@ -29,7 +29,7 @@ type activeCheck struct {
 
 // updateChecks starts the health check and watchdog that the current state requires, and stops any others.
 func (a *Actor) updateChecks() {
-	check, alive := a.machine.Question()
+	check, alive := a.machine.CurrentCheck()
 	a.updateWatchdog(alive)
 	if now := a.activeCheck; now != nil {
 		if now.check == check && now.isAliveCheck == alive && now.pid == a.machine.PID() &&
@@ -46,7 +46,7 @@ func (a *Actor) updateChecks() {
 	spec := a.machine.Spec()
 	asked := &activeCheck{check: check, pid: a.machine.PID(), token: a.leaseToken(), isAliveCheck: alive}
 	a.counters.silent.Store(alive && a.machine.Lacks(process.AliveCheck))
-	q := probe.Question{Check: check, Timeout: spec.AliveTimeout}
+	q := probe.Request{Check: check, Timeout: spec.AliveTimeout}
 	if alive {
 		q.Period = spec.AlivePeriod
 	}
@@ -61,7 +61,7 @@ func (a *Actor) updateChecks() {
 		q.HostPath = a.run.HostPath
 	}
 	a.activeCheck = asked
-	asked.task = a.cfg.Prober.Ask(q, func(err error) {
+	asked.task = a.cfg.Prober.Start(q, func(err error) {
 		a.mailbox.post(func() error {
 			if a.activeCheck == asked {
 				a.handleCheckResult(asked, err)
@@ -72,7 +72,7 @@ func (a *Actor) updateChecks() {
 }
 
 func (a *Actor) handleCheckResult(q *activeCheck, err error) {
-	if q.isAliveCheck && !errors.Is(err, probe.ErrUnasked) {
+	if q.isAliveCheck && !errors.Is(err, probe.ErrNotPerformed) {
 		a.recordCheck(err)
 	}
 	switch {
@@ -84,7 +84,7 @@ func (a *Actor) handleCheckResult(q *activeCheck, err error) {
 		q.failures = 0
 		a.counters.silent.Store(false)
 		a.reportAlive(process.AliveCheck)
-	case errors.Is(err, probe.ErrUnasked):
+	case errors.Is(err, probe.ErrNotPerformed):
 		a.cfg.Logger.Warn("alive_check of '"+a.machine.Spec().Name+"' was left out", "error", err)
 	default:
 		a.counters.silent.Store(true)

@@ -32,9 +32,9 @@ type Shared struct {
 	// nil.
 	Records *leftover.File
 	// Sandbox is needed for a process with Spec.Protection.
-	Sandbox *sandbox.Keeper
+	Sandbox *sandbox.Manager
 	// Addresses manages IP addresses. It is required if the Spec or the Saved state of a process has any.
-	Addresses *address.Keeper
+	Addresses *address.Manager
 
 	// Env is the base environment of all programs as "NAME=value": the daemon's own plus [supervisord]
 	// environment.
@@ -57,7 +57,7 @@ type Shared struct {
 	// Disks limits how many threads may block on each log disk. If it is nil, there is no limit.
 	Disks *logfile.Disks
 	// Marks indexes log offsets by the time of writing. It may be nil.
-	Marks *logfile.Marks
+	Marks *logfile.TimeIndex
 	// Forwarder sends output lines to remote syslog servers.
 	Forwarder *logfile.Forwarder
 
@@ -86,11 +86,11 @@ type Config struct {
 	RunChanged func(process.RunChanged)
 	Hooks      Hooks
 	// CheckDependencies returns the dependencies that the process is missing. It must not block.
-	Needs func() process.NeedsChecked
+	CheckDependencies func() process.NeedsChecked
 	// Published is called whenever the result of Actor.Info changes. It must not block.
-	Shown func(before, now process.Info)
+	Published func(before, now process.Info)
 	// StartDependencies starts the dependencies of the process before a scheduled run. It may block.
-	StartNeeds func()
+	StartDependencies func()
 	// Socket is the FastCGI socket that a process with Spec.FastCGI gets as its stdin.
 	Socket Socket
 	// Sockets correspond to Spec.Sockets. The child inherits them as in systemd's socket activation.

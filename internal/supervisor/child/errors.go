@@ -22,7 +22,7 @@ var (
 	// ErrStdinFull means that the child has not read earlier input and the buffer is full.
 	ErrStdinFull = errors.New("stdin takes no more")
 	// ErrUnresponsive means that the timeout set by WithBusyTimeout has expired.
-	ErrSilent = errors.New("process does not answer")
+	ErrUnresponsive = errors.New("process does not answer")
 )
 
 // ErrNullStdin is returned for input to a process whose stdin is /dev/null.
@@ -89,7 +89,7 @@ func spawnErrText(name string, err error) string {
 	if errors.As(err, &refused) {
 		return refused.Text
 	}
-	if safepath.Refusal(err) != nil {
+	if safepath.AsRefused(err) != nil {
 		return fmt.Sprintf("cannot start '%s': %v", name, redactError(err))
 	}
 	var errno syscall.Errno

@@ -194,7 +194,7 @@ func (job *shim) run(path string, argv []string) error {
 		return errors.New(job.Refuse)
 	}
 	if job.Guard != nil {
-		if err := job.Guard.Enter(os.Getpid()); err != nil {
+		if err := job.Guard.Register(os.Getpid()); err != nil {
 			return &setupError{"couldn't come under its lease: " + err.Error()}
 		}
 		// The error is ignored, because descendants can also be found without the marker.

@@ -163,7 +163,7 @@ func (s *Shared) FlushLogs(ctx context.Context) error {
 // FlushLogs waits until the actor has run all earlier jobs and its queued output has been written to the log
 // files.
 func (a *Actor) FlushLogs(ctx context.Context) error {
-	if err := a.Answers(ctx); err != nil {
+	if err := a.Ping(ctx); err != nil {
 		return err
 	}
 	return a.cfg.awaitBacklogs(ctx, func(q *fileQueue) bool { return q.actor == a })

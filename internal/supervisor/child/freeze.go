@@ -16,7 +16,7 @@ import (
 // Saved is the state of a frozen actor. During an in-place upgrade it is encoded as JSON and passed to New in
 // the new binary, which has inherited the same children and descriptors.
 type Saved struct {
-	Memory process.Memory `json:"memory"`
+	Memory process.Snapshot `json:"memory"`
 	// Autorestart is the policy in effect, which may differ from the configuration file.
 	Autorestart process.Autorestart `json:"autorestart"`
 	Counts      Counts              `json:"counts"`
@@ -30,9 +30,9 @@ type Saved struct {
 	// Lines holds the incomplete lines of a pending log-based ready_check.
 	Lines *[3][]byte `json:"lines,omitempty"`
 	// PartialLines holds the incomplete lines of logs that are written line by line.
-	Begun    *[3]SavedLine   `json:"begun,omitempty"`
-	Tail     *SavedTail      `json:"tail,omitempty"`
-	Parallel []SavedParallel `json:"parallel,omitempty"`
+	PartialLines *[3]SavedLine   `json:"begun,omitempty"`
+	Tail         *SavedTail      `json:"tail,omitempty"`
+	Parallel     []SavedParallel `json:"parallel,omitempty"`
 }
 
 // SavedHook is the saved state of a running hook command, such as pre_stop.
@@ -40,8 +40,8 @@ type SavedHook struct {
 	Hook  process.Hook `json:"hook"`
 	Child SavedChild   `json:"child"`
 	// End is the deadline at which the command is killed.
-	End   time.Time     `json:"end"`
-	Begun *[3]SavedLine `json:"begun,omitempty"`
+	End          time.Time     `json:"end"`
+	PartialLines *[3]SavedLine `json:"begun,omitempty"`
 }
 
 // SavedGroup describes the process group of a child that has exited, for a process with killasgroup.
@@ -96,10 +96,10 @@ func (a *Actor) Freeze(ctx context.Context) (Saved, error) {
 				a.killHook(process.Hook(kind))
 			} else if h != nil {
 				saved.Hooks = append(saved.Hooks, SavedHook{
-					Hook:  process.Hook(kind),
-					Child: h.child.Save(),
-					End:   time.Now().Round(0).Add(time.Until(h.deadline)),
-					Begun: h.partialLines(),
+					Hook:         process.Hook(kind),
+					Child:        h.child.Save(),
+					End:          time.Now().Round(0).Add(time.Until(h.deadline)),
+					PartialLines: h.partialLines(),
 				})
 				h.timer.Stop()
 			}
@@ -131,7 +131,7 @@ func (s *session) save(saved *Saved) {
 	}
 	saved.Child = &child
 	saved.Stdin = s.stdin
-	saved.Begun = s.partialLines()
+	saved.PartialLines = s.partialLines()
 	for stream, out := range s.outputs {
 		if out != nil && out.capture != nil {
 			saved.Outputs[stream] = &SavedCapture{
@@ -214,7 +214,7 @@ func (a *Actor) restore(saved *Saved) error {
 		var discard [3]bool
 		var err error
 		a.logs, err = a.openLogs(spec, func(string) {})
-		if err != nil && saved.Memory.Left == nil {
+		if err != nil && saved.Memory.AdoptedRules == nil {
 			return fmt.Errorf("take up %s: %w", spec.Name, err)
 		} else if err != nil {
 			// A log error must not prevent the daemon from starting after a crash.
@@ -232,7 +232,7 @@ func (a *Actor) restore(saved *Saved) error {
 				out.capture.text = capture.Text
 			}
 		}
-		s.restorePartialLines(saved.Begun)
+		s.restorePartialLines(saved.PartialLines)
 		child, err := a.cfg.Spawner.Adopt(*saved.Child, s)
 		if err != nil {
 			a.closeLogs()
@@ -242,7 +242,7 @@ func (a *Actor) restore(saved *Saved) error {
 		if !s.hasExited {
 			a.sharedSession.Store(s)
 		}
-		if saved.Memory.Left != nil {
+		if saved.Memory.AdoptedRules != nil {
 			s.closeUnread()
 		}
 		if !s.hasExited {
@@ -300,14 +300,14 @@ func (a *Actor) restoreAuxiliary(saved *Saved) (err error) {
 		}
 		h.session = newHookSession(a, a.cfg.Spec, a.logs, [3]bool{})
 		h.pid = s.Child.PID
-		h.restorePartialLines(s.Begun)
+		h.restorePartialLines(s.PartialLines)
 		h.child, err = a.cfg.Spawner.Adopt(s.Child, h.session)
 		if err != nil {
 			return err
 		}
 		a.watchHook(h)
 	}
-	for kind, runs := range saved.Memory.Commands {
+	for kind, runs := range saved.Memory.RunningHooks {
 		if hook := process.Hook(kind); runs && a.hooks[hook] == nil {
 			a.mailbox.post(func() error {
 				// An interrupted pre_start is run again, because reporting it as failed would fail the start.

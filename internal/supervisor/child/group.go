@@ -166,7 +166,7 @@ func (a *Actor) killSurvivorsAndWait() bool {
 // group has exited.
 func (a *Actor) handleChildExit(status syscall.WaitStatus) {
 	spec := a.machine.Spec()
-	stopping := a.machine.Ending()
+	stopping := a.machine.IsStopping()
 	if spec.KillAsGroup && (stopping || !a.killsTree()) {
 		a.watchSurvivors(a.machine.PID(), status, stopping)
 		if stopping && a.survivors != nil {

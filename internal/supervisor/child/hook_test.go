@@ -217,7 +217,7 @@ func TestVariables(t *testing.T) {
 		Name:        "p",
 		Group:       "g",
 		Environment: []process.EnvVar{{Name: "B", Value: "own"}},
-		Care: process.Care{
+		Lifecycle: process.Lifecycle{
 			EnvFiles: []process.EnvFile{
 				{Path: one},
 				{Path: filepath.Join(dir, "missing"), Optional: true},

@@ -12,7 +12,7 @@ import (
 
 // SetCloseOnExec marks all descriptors from 3 upwards as close-on-exec. Otherwise the children would inherit
 // the locks and pipes of the script that started the daemon, and keep them open.
-func KeepDescriptors() error {
+func SetCloseOnExec() error {
 	// CloseRange fails on Linux before 5.11 and under the seccomp profile of old Docker versions.
 	if unix.CloseRange(3, ^uint(0), unix.CLOSE_RANGE_CLOEXEC) == nil {
 		return nil

@@ -64,10 +64,10 @@ type Grant struct {
 }
 
 // RefusedError says why the process may not start on this node.
-type RefusedError struct{ Why string }
+type RefusedError struct{ Reason string }
 
 // Error implements error.
-func (e *RefusedError) Error() string { return e.Why }
+func (e *RefusedError) Error() string { return e.Reason }
 
 // StartError returns the error for a start that has ended with a SpawnErr. Clients are shown the whole text of a
 // refusal, but only Supervisor's words for other failures.

@@ -51,8 +51,8 @@ func CommandRecord(section, option string) *leftover.Child {
 // AdoptLeftover returns the state with which an Actor adopts a child of a daemon that was killed. If keep is
 // false, the process is STOPPING and gets its stop signal when DependentsStopped is called. If restart is true,
 // it is started again after that stop.
-func TakeUp(c leftover.Child, spec *process.Spec, keep, restart bool) *Saved {
-	memory := process.LeftMemory(c.PID, c.Since(), c.Stop, keep && c.Ended == 0, restart)
+func AdoptLeftover(c leftover.Child, spec *process.Spec, keep, restart bool) *Saved {
+	memory := process.AdoptedSnapshot(c.PID, c.Since(), c.Stop, keep && c.Ended == 0, restart)
 	memory.Addresses = c.Addresses
 	// The child has exited, but the rest of its process group still has to be stopped.
 	if c.Ended != 0 {
@@ -152,13 +152,13 @@ func (l *foreignProcess) close(s *System) {
 
 // RecoverFastCGISocket retrieves the listening socket from a FastCGI child of a daemon that was killed. It
 // returns nil if the system does not allow that.
-func TakeUpSocket(spawner Spawner, c leftover.Child) *os.File {
+func RecoverFastCGISocket(spawner Spawner, c leftover.Child) *os.File {
 	return copyDescriptor(spawner, c, int(Stdin), c.Socket)
 }
 
 // RecoverSocket is like RecoverFastCGISocket for the socket with the given URL that the old daemon passed to
 // the child.
-func TakeUpHeld(spawner Spawner, c leftover.Child, url string) *os.File {
+func RecoverSocket(spawner Spawner, c leftover.Child, url string) *os.File {
 	return copyDescriptor(spawner, c, c.Descriptor(url), url)
 }
 

@@ -43,7 +43,7 @@ func (a *Actor) openLogs(spec *process.Spec, waitFor func(string)) (all logs, er
 			}
 			t := &target{out: file, file: file, formatted: to.Format != process.FormatRaw}
 			if !isMarked && !t.formatted {
-				isMarked, t.marks = true, a.cfg.Marks.Of(path)
+				isMarked, t.marks = true, a.cfg.Marks.ForLog(path)
 			}
 			add(t, file.MayWait())
 		}
@@ -95,7 +95,7 @@ func (a *Actor) openLogFile(
 		return nil, err
 	}
 	if disk, simulated := a.cfg.Spawner.(logDisk); simulated {
-		file.Through(disk.WriteLog)
+		file.SetWriteFunc(disk.WriteLog)
 	}
 	file.OnRotate(func() { a.counters.logs[stream].rotations.Add(1) })
 	file.OnRecreate(func() { a.counters.removedLog.Store(&RemovedLog{Path: path, At: time.Now()}) })
@@ -213,7 +213,7 @@ func (a *Actor) ReopenLogs(ctx context.Context) error {
 
 // ReplaceLogs creates new files for open logs whose files were removed.
 func (a *Actor) ReplaceLogs(ctx context.Context) error {
-	return a.changeLogFiles(ctx, func(t *target) error { return t.file.Replace() }, nil)
+	return a.changeLogFiles(ctx, func(t *target) error { return t.file.Recreate() }, nil)
 }
 
 // ClearLogs empties the log files, also those of a process that does not run. If it gives up waiting for a disk, the
@@ -262,7 +262,7 @@ func (a *Actor) changeLogFiles(ctx context.Context, change func(*target) error, 
 		case failure := <-result:
 			err = errors.Join(err, failure)
 		case <-timeout:
-			return ErrSilent
+			return ErrUnresponsive
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -281,7 +281,7 @@ func (a *Actor) clearClosedLogs() error {
 		}
 		for _, path := range to.Files() {
 			if len(a.cfg.findBacklogs(writesTo(path))) > 0 {
-				return ErrSilent
+				return ErrUnresponsive
 			}
 			file, err := a.cfg.Disks.Open(LogAccess(spec.Name, to, path, a.cfg.Logger), path, to.MaxBytes, to.Backups)
 			if err == nil {

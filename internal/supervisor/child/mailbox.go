@@ -48,7 +48,7 @@ type busyTimeoutKey struct{}
 // WithBusyTimeout returns a context that limits how long calls wait for a busy actor, which may be blocked on a
 // file. The timeout counts from the start of the actor's current job. When it expires, the call returns
 // ErrUnresponsive.
-func WithPatience(ctx context.Context, timeout time.Duration) context.Context {
+func WithBusyTimeout(ctx context.Context, timeout time.Duration) context.Context {
 	return context.WithValue(ctx, busyTimeoutKey{}, timeout)
 }
 
@@ -76,7 +76,7 @@ func (m *mailbox) do(ctx context.Context, f func() error) error {
 			timeout -= time.Since(m.since)
 		}
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, timeout, ErrSilent)
+		ctx, cancel = context.WithTimeoutCause(ctx, timeout, ErrUnresponsive)
 		defer cancel()
 	}
 	j := job{ctx: ctx, f: f, result: make(chan error, 1)}
@@ -86,8 +86,8 @@ func (m *mailbox) do(ctx context.Context, f func() error) error {
 	case err := <-j.result:
 		return err
 	case <-ctx.Done():
-		if context.Cause(ctx) == ErrSilent {
-			return ErrSilent
+		if context.Cause(ctx) == ErrUnresponsive {
+			return ErrUnresponsive
 		}
 		return ctx.Err()
 	}

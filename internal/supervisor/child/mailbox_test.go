@@ -120,12 +120,12 @@ func TestJobsThatNobodyWaitsForAreNotRun(t *testing.T) {
 func TestPatience(t *testing.T) {
 	at(t, func(t *testing.T, w *worker, box *mailbox) {
 		nothing := func() error { t.Error("done for nobody"); return nil }
-		ctx := WithPatience(t.Context(), 5*time.Second)
+		ctx := WithBusyTimeout(t.Context(), 5*time.Second)
 		release := hold(box)
 		time.Sleep(time.Second)
 		for _, timeout := range []time.Duration{4 * time.Second, 0, 0} {
 			begin := time.Now()
-			if err := box.do(ctx, nothing); !errors.Is(err, ErrSilent) || time.Since(begin) != timeout {
+			if err := box.do(ctx, nothing); !errors.Is(err, ErrUnresponsive) || time.Since(begin) != timeout {
 				t.Errorf("after %v, not %v: %v", time.Since(begin), timeout, err)
 			}
 		}

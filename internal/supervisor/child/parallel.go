@@ -34,9 +34,9 @@ type parallelRun struct {
 
 // SavedParallel is the state of a parallel run that is passed on in an in-place upgrade.
 type SavedParallel struct {
-	Child SavedChild    `json:"child"`
-	Begun *[3]SavedLine `json:"begun,omitempty"`
-	Rest  *SavedGroup   `json:"rest,omitempty"`
+	Child        SavedChild    `json:"child"`
+	PartialLines *[3]SavedLine `json:"begun,omitempty"`
+	Rest         *SavedGroup   `json:"rest,omitempty"`
 }
 
 func (p *parallelRuns) set(runs []*parallelRun) {
@@ -245,7 +245,7 @@ func (a *Actor) killParallel(run *parallelRun, k process.Kill) {
 func (a *Actor) freezeParallel() (all []SavedParallel) {
 	a.parallel.closeEnded()
 	for _, run := range a.parallel.runs {
-		saved := SavedParallel{Child: run.child.Save(), Begun: run.partialLines()}
+		saved := SavedParallel{Child: run.child.Save(), PartialLines: run.partialLines()}
 		if run.survivors != nil {
 			saved.Child.PID = 0
 			saved.Rest = &SavedGroup{Leader: run.pid, Status: run.survivors.status, Stopping: true}
@@ -262,7 +262,7 @@ func (a *Actor) restoreParallel(all []SavedParallel) (err error) {
 	for _, saved := range all {
 		run := &parallelRun{session: newSession(a, a.cfg.Spec, a.logs, [3]bool{isUnread, isUnread, isUnread})}
 		run.pid = saved.Child.PID
-		run.restorePartialLines(saved.Begun)
+		run.restorePartialLines(saved.PartialLines)
 		run.child, err = a.cfg.Spawner.Adopt(saved.Child, run.session)
 		if err != nil {
 			return err
@@ -293,7 +293,7 @@ func (a *Actor) closeParallel() {
 }
 
 // AddLeftoverRun adds another run of the same job to a state that AdoptLeftover returned.
-func (s *Saved) AddLeftRun(c leftover.Child) {
+func (s *Saved) AddLeftoverRun(c leftover.Child) {
 	s.Memory.Parallel = append(s.Memory.Parallel, process.ParallelRun{PID: c.PID, Start: c.Since()})
 	s.Parallel = append(s.Parallel, SavedParallel{Child: openLeftoverPipes(c)})
 }

@@ -61,7 +61,7 @@ func (a *Actor) AwaitAlive(ctx context.Context) error {
 	passed := make(chan struct{})
 	var failure atomic.Pointer[error]
 	err := a.call(ctx, func() error {
-		check, running := a.machine.Question()
+		check, running := a.machine.CurrentCheck()
 		if !running {
 			return process.ErrNotRunning
 		}
@@ -69,11 +69,11 @@ func (a *Actor) AwaitAlive(ctx context.Context) error {
 			close(passed)
 			return nil
 		}
-		question := probe.Question{Check: check, Timeout: a.machine.Spec().AliveTimeout}
+		question := probe.Request{Check: check, Timeout: a.machine.Spec().AliveTimeout}
 		if check.Kind == process.CheckCommand {
 			question.Run = a.newCheckRunner(check.Target, "alive_check")
 		}
-		task := a.cfg.Prober.Ask(question, func(err error) {
+		task := a.cfg.Prober.Start(question, func(err error) {
 			if err == nil {
 				close(passed) // A probe without a period stops after its first success.
 				return

@@ -19,7 +19,7 @@ import (
 func (a *Actor) step(ev process.Event) error {
 	a.machine.SetOwnership(a.ownership())
 	if a.machine.Spec().Schedule != "" {
-		if by := a.clock.Set(time.Now()); by != 0 {
+		if by := a.clock.DetectJump(time.Now()); by != 0 {
 			_ = a.step(process.ClockSet{By: by})
 		}
 	}
@@ -134,8 +134,8 @@ func (a *Actor) perform(e process.Effect) {
 	case process.ClaimLease:
 		a.pendingEvents = append(a.pendingEvents, a.claimLease())
 	case process.StartNeeds:
-		if a.cfg.StartNeeds != nil {
-			a.goAsync(a.cfg.StartNeeds)
+		if a.cfg.StartDependencies != nil {
+			a.goAsync(a.cfg.StartDependencies)
 		}
 	case process.ClaimAddresses:
 		a.claimAddresses(e.Addresses)
@@ -296,7 +296,7 @@ func (a *Actor) reportExit(status syscall.WaitStatus) {
 	a.reportReadyLine()
 	// Ago is omitted during a stop, which lasts until the descendants have exited too. The exit time is also
 	// unknown if the child was reaped before an in-place upgrade.
-	if at := a.session.exitedAt; !a.machine.Ending() && !at.IsZero() {
+	if at := a.session.exitedAt; !a.machine.IsStopping() && !at.IsZero() {
 		exit.Ago = time.Since(at)
 	}
 	_ = a.step(exit)

@@ -50,7 +50,7 @@ const readSize = 64 << 10
 // NewSystem returns a System, which the caller must start with Run. It marks the descriptors that the daemon
 // inherited as close-on-exec.
 func NewSystem(logger *slog.Logger) (*System, error) {
-	if err := KeepDescriptors(); err != nil {
+	if err := SetCloseOnExec(); err != nil {
 		return nil, err
 	}
 	poller, err := newPoller()
@@ -92,7 +92,7 @@ func (s *System) SubreaperError() error { return s.subreaperErr }
 
 // SetRecords sets the file in which children are recorded for recovery after a daemon crash. Call it before the
 // first Spawn or Adopt.
-func (s *System) WriteDown(records *leftover.File) { s.records = records }
+func (s *System) SetRecords(records *leftover.File) { s.records = records }
 
 // Run reaps children and polls their pipes until Close is called. Children inherited through an in-place
 // upgrade must be adopted before Run.
@@ -272,7 +272,7 @@ func (s *System) Adopt(saved SavedChild, sink Sink) (Child, error) {
 	}
 	switch {
 	case saved.Started != 0 && c.pid != 0:
-		_, c.parent, _ = leftover.Look(c.pid)
+		_, c.parent, _ = leftover.Lookup(c.pid)
 		c.foreign = s.watchForeign(c.pid, saved.Started,
 			func(status syscall.WaitStatus) { exited(status, syscall.Rusage{}) })
 	case c.pid != 0:

@@ -122,7 +122,7 @@ func BenchmarkTail(b *testing.B) {
 
 // TestTailMasksSecrets checks that the values of secret_env stay masked after an upgrade in place.
 func TestTailMasksSecrets(t *testing.T) {
-	spec := &process.Spec{Care: process.Care{Secrets: []process.Secret{{Name: "KEY"}}}}
+	spec := &process.Spec{Lifecycle: process.Lifecycle{Secrets: []process.Secret{{Name: "KEY"}}}}
 	before := tail{Secrets: secretsIn([]string{"KEYS=plain", "KEY=hunter2"}, spec)}
 	before.consume(Stdout, []byte("plain hun"))
 	data, err := json.Marshal(before.save())

@@ -24,7 +24,7 @@ type target struct {
 	// queue performs the writes to a regular file. It is nil for other targets.
 	queue *fileQueue
 	// marks is the time index of the log. Only the first raw file of a stream has one.
-	marks *logfile.MarkedLog
+	marks *logfile.LogIndex
 
 	name   string // name is the name of the process.
 	logger *slog.Logger

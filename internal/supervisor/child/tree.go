@@ -67,7 +67,7 @@ func (a *Actor) recordDescendants() {
 // tree tracks the descendants of an exited child while they are being killed.
 type tree struct {
 	system     *System
-	kin        leftover.Kin
+	kin        leftover.Lineage
 	cgroup     string
 	isFinished atomic.Bool
 	timer      *time.Timer
@@ -77,7 +77,7 @@ type tree struct {
 // recordDescendants implements treeKiller.
 func (c *osChild) recordDescendants() {
 	if c.cgroup == "" {
-		c.descendants = leftover.Below(c.pid)
+		c.descendants = leftover.DescendantsOf(c.pid)
 	}
 }
 
@@ -86,7 +86,7 @@ func (c *osChild) killTree(group, name string, gone func()) {
 	t := &tree{
 		system: c.system,
 		cgroup: c.cgroup,
-		kin:    leftover.Kin{Group: group, Name: name, Leader: c.pid, Parent: c.parent, Seen: c.descendants},
+		kin:    leftover.Lineage{Group: group, Name: name, Leader: c.pid, Parent: c.parent, Seen: c.descendants},
 	}
 	t.kin.Marker = c.marker
 	t.gone = sync.OnceFunc(func() {
@@ -133,7 +133,7 @@ func (t *tree) findRemaining() []leftover.Process {
 	all := t.kin.Descendants(t.system.reaper.isTracked)
 	if t.cgroup != "" {
 		for _, pid := range cgroup.Processes(t.cgroup) {
-			if p, _, lives := leftover.Look(pid); lives {
+			if p, _, lives := leftover.Lookup(pid); lives {
 				all = append(all, p)
 			}
 		}

@@ -37,7 +37,7 @@ func (heldChild) killTree(string, string, func()) {}
 
 // runs reports whether a process is still alive. A zombie counts as exited.
 func runs(pid int) bool {
-	_, _, ok := leftover.Look(pid)
+	_, _, ok := leftover.Lookup(pid)
 	return ok
 }
 

@@ -10,11 +10,11 @@ import (
 
 // Ping waits until the actor has run all earlier jobs. It fails if ctx ends first, which can happen when the
 // actor is blocked on file I/O, or if the actor is closed.
-func (a *Actor) Answers(ctx context.Context) error { return a.call(ctx, func() error { return nil }) }
+func (a *Actor) Ping(ctx context.Context) error { return a.call(ctx, func() error { return nil }) }
 
 // StopDirectly stops the child of an unresponsive actor by signalling it without going through the mailbox. It
 // returns when the child has exited, and fails only if ctx ends first.
-func (a *Actor) StopAside(ctx context.Context) error {
+func (a *Actor) StopDirectly(ctx context.Context) error {
 	var stops sync.WaitGroup
 	if runs := a.parallel.snapshot.Load(); runs != nil {
 		for _, run := range *runs {

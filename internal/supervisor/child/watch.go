@@ -63,8 +63,8 @@ func (a *Actor) publish(info process.Info) {
 		close(last.ready)
 	}
 	p.mu.Unlock()
-	if a.cfg.Shown != nil {
-		a.cfg.Shown(before, info)
+	if a.cfg.Published != nil {
+		a.cfg.Published(before, info)
 	}
 }
 
@@ -75,7 +75,7 @@ func (a *Actor) IsOutdated(info process.Info) bool { return info.State != a.mach
 
 // ReadInfo calls f with the current Info without copying it. f must not block, call the Actor or retain the
 // pointer.
-func (a *Actor) Look(f func(*process.Info)) {
+func (a *Actor) ReadInfo(f func(*process.Info)) {
 	a.published.mu.Lock()
 	defer a.published.mu.Unlock()
 	f(&a.published.info)
@@ -83,13 +83,13 @@ func (a *Actor) Look(f func(*process.Info)) {
 
 // Info returns the latest published state of the process. It never waits for the actor.
 func (a *Actor) Info() (info process.Info) {
-	a.Look(func(i *process.Info) { info = *i })
+	a.ReadInfo(func(i *process.Info) { info = *i })
 	return info
 }
 
 // PID returns the pid in the latest Info.
 func (a *Actor) PID() (pid int) {
-	a.Look(func(i *process.Info) { pid = i.PID })
+	a.ReadInfo(func(i *process.Info) { pid = i.PID })
 	return pid
 }
 

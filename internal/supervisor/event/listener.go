@@ -47,7 +47,7 @@ const (
 )
 
 // A Transition is a state change caused by a listener's output.
-type Reaction struct {
+type Transition struct {
 	From, To ListenerState
 	Outcome  Outcome
 	// Line is the malformed line if Outcome is BadResult.
@@ -104,10 +104,10 @@ func (l *Listener) Send() bool {
 
 // Feed processes output of the listener and returns the resulting state changes in order. The result does not
 // depend on how the output is split across calls.
-func (l *Listener) Feed(data []byte) []Reaction {
-	var out []Reaction
+func (l *Listener) Feed(data []byte) []Transition {
+	var out []Transition
 	for len(data) > 0 && l.state != ListenerUnknown {
-		var r Reaction
+		var r Transition
 		var done bool
 		switch {
 		case l.state == ListenerAcknowledged:
@@ -131,12 +131,12 @@ func (l *Listener) Feed(data []byte) []Reaction {
 }
 
 // feedReady waits for "READY\n". Like Supervisor, it compares only once it has as many bytes as the token.
-func (l *Listener) feedReady(data []byte) ([]byte, Reaction, bool) {
+func (l *Listener) feedReady(data []byte) ([]byte, Transition, bool) {
 	n := min(len(readyToken)-len(l.line), len(data))
 	l.line = append(l.line, data[:n]...)
 	data = data[n:]
 	if len(l.line) < len(readyToken) {
-		return data, Reaction{}, false
+		return data, Transition{}, false
 	}
 	to := ListenerUnknown
 	if string(l.line) == readyToken {
@@ -147,14 +147,14 @@ func (l *Listener) feedReady(data []byte) ([]byte, Reaction, bool) {
 
 // feedResultLine waits for "RESULT <length>\n". Like Supervisor, it parses the number after the seventh byte
 // and ignores the word before it.
-func (l *Listener) feedResultLine(data []byte) ([]byte, Reaction, bool) {
+func (l *Listener) feedResultLine(data []byte) ([]byte, Transition, bool) {
 	end := bytes.IndexByte(data, '\n')
 	if end < 0 {
 		l.line = append(l.line, data...)
 		if len(l.line) > maxResultLine {
 			return nil, l.badResult(l.line[:maxResultLine]), true
 		}
-		return nil, Reaction{}, false
+		return nil, Transition{}, false
 	}
 	line := append(l.line, data[:end]...)
 	data = data[end+1:]
@@ -169,24 +169,24 @@ func (l *Listener) feedResultLine(data []byte) ([]byte, Reaction, bool) {
 	if length == 0 {
 		return data, l.finish(), true
 	}
-	return data, Reaction{}, false
+	return data, Transition{}, false
 }
 
 // feedResult waits for the end of the result. It stores only the first bytes, which suffice to recognize "OK".
-func (l *Listener) feedResult(data []byte) ([]byte, Reaction, bool) {
+func (l *Listener) feedResult(data []byte) ([]byte, Transition, bool) {
 	n := min(l.missing, len(data))
 	l.missing -= n
 	keep := min(n, len(resultOK)-len(l.result))
 	l.result = append(l.result, data[:keep]...)
 	if l.missing > 0 {
-		return data[n:], Reaction{}, false
+		return data[n:], Transition{}, false
 	}
 	return data[n:], l.finish(), true
 }
 
 // feedText waits for the end of a relay's result. Python listeners give the length in characters, and others in
 // bytes. The two cases are distinguished by the position of the "READY\n" that must follow.
-func (l *Listener) feedText(data []byte) ([]byte, Reaction, bool) {
+func (l *Listener) feedText(data []byte) ([]byte, Transition, bool) {
 	l.result = append(l.result, data...)
 	for l.missing > 0 && utf8.FullRune(l.result[l.counted:]) {
 		_, size := utf8.DecodeRune(l.result[l.counted:])
@@ -201,18 +201,18 @@ func (l *Listener) feedText(data []byte) ([]byte, Reaction, bool) {
 			l.missing = 0
 		case strings.HasPrefix(readyToken, string(next)):
 			// More data is needed to decide whether the length counts bytes.
-			return nil, Reaction{}, false
+			return nil, Transition{}, false
 		}
 	}
 	if l.missing > 0 {
-		return nil, Reaction{}, false
+		return nil, Transition{}, false
 	}
 	rest := l.result[end:]
 	l.result = l.result[:end]
 	return rest, l.finish(), true
 }
 
-func (l *Listener) finish() Reaction {
+func (l *Listener) finish() Transition {
 	if l.relay {
 		text := string(l.result)
 		r := l.transitionTo(ListenerAcknowledged, Processed)
@@ -225,7 +225,7 @@ func (l *Listener) finish() Reaction {
 	return l.transitionTo(ListenerAcknowledged, Rejected)
 }
 
-func (l *Listener) badResult(line []byte) Reaction {
+func (l *Listener) badResult(line []byte) Transition {
 	// Convert the line first, because transitionTo resets the buffer.
 	text := Text(line)
 	r := l.transitionTo(ListenerUnknown, BadResult)
@@ -234,8 +234,8 @@ func (l *Listener) badResult(line []byte) Reaction {
 }
 
 // transitionTo enters a new state and resets the parser.
-func (l *Listener) transitionTo(to ListenerState, outcome Outcome) Reaction {
-	r := Reaction{From: l.state, To: to, Outcome: outcome}
+func (l *Listener) transitionTo(to ListenerState, outcome Outcome) Transition {
+	r := Transition{From: l.state, To: to, Outcome: outcome}
 	*l = Listener{state: to, relay: l.relay}
 	return r
 }

@@ -26,7 +26,7 @@ func talk(l *Listener, script []string) []string {
 	return out
 }
 
-func words(rs []Reaction) []string {
+func words(rs []Transition) []string {
 	var out []string
 	for _, r := range rs {
 		w := r.To.String()
@@ -106,7 +106,7 @@ func TestRelay(t *testing.T) {
 				l.Feed([]byte("READY\n"))
 				l.Send()
 				got := append(l.Feed([]byte(answer[:cut])), l.Feed([]byte(answer[cut:]))...)
-				want := []Reaction{
+				want := []Transition{
 					{From: ListenerBusy, To: ListenerAcknowledged, Outcome: Processed, Text: text},
 					{From: ListenerAcknowledged, To: ListenerReady},
 				}
@@ -127,7 +127,7 @@ func TestReactionsSayWhereTheyCameFrom(t *testing.T) {
 	got := l.Feed([]byte("READY\n"))
 	l.Send()
 	got = append(got, l.Feed([]byte("RESULT 2\nOKREADY\n!"))...)
-	want := []Reaction{
+	want := []Transition{
 		{From: ListenerAcknowledged, To: ListenerReady},
 		{From: ListenerBusy, To: ListenerAcknowledged, Outcome: Processed},
 		{From: ListenerAcknowledged, To: ListenerReady},

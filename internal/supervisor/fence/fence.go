@@ -96,8 +96,8 @@ type Guard struct {
 
 // Register arranges for a process to be killed when the lease expires. It fails if the lease has another token,
 // or is so close to expiry that the watchdog may already have read the registrations.
-func (g Guard) Enter(pid int) error {
-	p, _, isAlive := leftover.Look(pid)
+func (g Guard) Register(pid int) error {
+	p, _, isAlive := leftover.Lookup(pid)
 	if !isAlive {
 		return errors.New("the process is not in /proc")
 	}
@@ -118,7 +118,7 @@ func (g Guard) Adopt(pid int) error {
 	if _, err := os.Stat(filepath.Join(g.Folder.path(guardedFolder), strconv.Itoa(pid))); err == nil {
 		return nil
 	}
-	return g.Enter(pid)
+	return g.Register(pid)
 }
 
 // forEachGuard calls do for each registered process. isReused means that the process has exited and another
@@ -130,7 +130,7 @@ func (f Folder) forEachGuard(do func(pid int, g Guard, isAlive, isReused bool)) 
 		pid, err := strconv.Atoi(e.Name())
 		if data, _ := os.ReadFile(filepath.Join(f.path(guardedFolder), e.Name())); err == nil && pid > 1 &&
 			json.Unmarshal(data, &g) == nil {
-			p, _, exists := leftover.Look(pid)
+			p, _, exists := leftover.Lookup(pid)
 			do(pid, g, exists && p.Started == g.Started, exists && p.Started != g.Started)
 		}
 	}

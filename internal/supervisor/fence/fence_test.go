@@ -62,7 +62,7 @@ func TestEnterNeedsTheLease(t *testing.T) {
 		"another token":   {Folder: leased(t, 2, time.Hour), Token: 1},
 		"its end is near": {Folder: leased(t, 1, Margin), Token: 1},
 	} {
-		if g.Enter(cmd.Process.Pid) == nil {
+		if g.Register(cmd.Process.Pid) == nil {
 			t.Errorf("%s: the process may start", name)
 		}
 	}
@@ -71,7 +71,7 @@ func TestEnterNeedsTheLease(t *testing.T) {
 func TestWatchdogKillsTheGroup(t *testing.T) {
 	f := leased(t, 1, time.Hour)
 	cmd, out := family(t)
-	if err := (Guard{Folder: f, Token: 1, Group: true}).Enter(cmd.Process.Pid); err != nil {
+	if err := (Guard{Folder: f, Token: 1, Group: true}).Register(cmd.Process.Pid); err != nil {
 		t.Fatal(err)
 	}
 	until := Now() + 2*Margin

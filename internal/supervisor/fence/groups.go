@@ -76,7 +76,7 @@ func (s *groupSearch) findOrphans(guards map[int]Guard, groups []int) {
 		if _, isGuarded := guards[pid]; isGuarded || s.examined[pid] || pid == os.Getpid() {
 			continue
 		}
-		p, _, isAlive := leftover.Look(pid)
+		p, _, isAlive := leftover.Lookup(pid)
 		group, _ := unix.Getpgid(pid) // An error means that the process has ended.
 		if isAlive && !slices.Contains(s.orphans, p) && (slices.Contains(groups, group) || isMarked(pid)) {
 			s.orphans = append(s.orphans, p)
@@ -103,7 +103,7 @@ func groupsOfTrees(open []int) (groups []int) {
 		if err != nil || group <= 1 || group == unix.Getpgrp() || slices.Contains(groups, group) {
 			continue
 		}
-		if _, _, hasLeader := leftover.Look(group); group == pid || !hasLeader {
+		if _, _, hasLeader := leftover.Lookup(group); group == pid || !hasLeader {
 			groups = append(groups, group)
 		}
 	}

@@ -56,7 +56,7 @@ func killFamilies(guards map[int]Guard) {
 	for pid, g := range guards {
 		// A pid is not reused while its process group has members. If it has been reused, the original group is
 		// empty.
-		if p, _, exists := leftover.Look(pid); !exists || p.Started == g.Started {
+		if p, _, exists := leftover.Lookup(pid); !exists || p.Started == g.Started {
 			groups[pid] = true
 			// Stop the group at once, because the search below is slow on a busy host. An empty group gives a
 			// harmless error.

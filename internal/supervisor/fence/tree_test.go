@@ -32,13 +32,13 @@ func startGuarded(t *testing.T, f Folder, script string) (workerPID int, out *os
 	}
 	line, _ := bufio.NewReader(pipe).ReadString('\n')
 	workerPID, _ = strconv.Atoi(strings.TrimSpace(line))
-	p, _, _ := leftover.Look(workerPID)
+	p, _, _ := leftover.Lookup(workerPID)
 	t.Cleanup(func() {
 		p.Signal(syscall.SIGKILL)
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 	})
-	if err := (Guard{Folder: f, Token: 1}).Enter(cmd.Process.Pid); err != nil {
+	if err := (Guard{Folder: f, Token: 1}).Register(cmd.Process.Pid); err != nil {
 		t.Fatal(err)
 	}
 	return workerPID, pipe.(*os.File)
@@ -101,7 +101,7 @@ func TestTripwire(t *testing.T) {
 				_ = out.SetReadDeadline(time.Now().Add(100 * time.Millisecond))
 				_, _ = io.Copy(io.Discard, out)
 				for _, pid := range []int{groups[0], pid} {
-					if _, _, isAlive := leftover.Look(pid); !isAlive {
+					if _, _, isAlive := leftover.Lookup(pid); !isAlive {
 						t.Errorf("process %d: got killed, want alive", pid)
 					}
 				}

@@ -78,7 +78,7 @@ func New(log *slog.Logger) *Watcher {
 }
 
 // NewManual returns a Watcher that learns of changes only through Changed. It is for tests with a fake clock.
-func NewDeaf(log *slog.Logger) *Watcher {
+func NewManual(log *slog.Logger) *Watcher {
 	w := New(log)
 	w.isManual = true
 	return w

@@ -217,7 +217,7 @@ func TestDiskThatStandsStill(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.write("held/z", "written while no daemon ran")
-	release, err := holdtest.Folder(held)
+	release, err := holdtest.BlockFolder(held)
 	if err != nil {
 		t.Skip(err)
 	}

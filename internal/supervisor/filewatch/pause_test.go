@@ -20,7 +20,7 @@ func TestPause(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := NewDeaf(slog.New(slog.DiscardHandler))
+				w := NewManual(slog.New(slog.DiscardHandler))
 				defer w.Close()
 				f := &folder{t: t, path: t.TempDir(), told: make(chan string, 10)}
 				path := filepath.Join(f.path, "a")
@@ -50,7 +50,7 @@ func TestPause(t *testing.T) {
 
 func TestInspect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := NewDeaf(slog.New(slog.DiscardHandler))
+		w := NewManual(slog.New(slog.DiscardHandler))
 		defer w.Close()
 		f := &folder{t: t, path: t.TempDir()}
 		in := func(name string) string { return filepath.Join(f.path, name) }

@@ -12,7 +12,7 @@ import (
 
 // A Lineage identifies the descendants of a child that has exited. Descendants whose own parent has also exited
 // are found among the children of the subreaper.
-type Kin struct {
+type Lineage struct {
 	// Group and Name are the values of SUPERVISOR_GROUP_NAME and SUPERVISOR_PROCESS_NAME in the descendants'
 	// environment.
 	Group, Name string
@@ -27,7 +27,7 @@ type Kin struct {
 }
 
 // DescendantsOf returns the descendants of a process by following parent pids.
-func Below(pid int) []Process {
+func DescendantsOf(pid int) []Process {
 	known, children := scanProcesses()
 	return collectTrees(slices.Clone(children[pid]), known, children)
 }
@@ -35,7 +35,7 @@ func Below(pid int) []Process {
 // Descendants returns the child's orphaned descendants and all their descendants, skipping orphans for which
 // unrelated returns true. A process that has left the process group and hides its environment is found only
 // through Seen or Marker.
-func (k Kin) Descendants(unrelated func(pid int) bool) (all []Process) {
+func (k Lineage) Descendants(unrelated func(pid int) bool) (all []Process) {
 	known, children := scanProcesses()
 	var open []int
 	for _, p := range k.Seen {
@@ -88,7 +88,7 @@ func collectTrees(open []int, known map[int]procstat.Stat, children map[int][]in
 }
 
 // matchesEnvironment reports whether a process has the child's group and process name in its environment.
-func (k Kin) matchesEnvironment(pid int) bool {
+func (k Lineage) matchesEnvironment(pid int) bool {
 	env := append([]byte{0}, environ(pid)...)
 	return bytes.Contains(env, []byte("\x00SUPERVISOR_PROCESS_NAME="+k.Name+"\x00")) &&
 		bytes.Contains(env, []byte("\x00SUPERVISOR_GROUP_NAME="+k.Group+"\x00"))
@@ -115,13 +115,13 @@ func environ(pid int) []byte {
 const execTries = 500
 
 // Lookup returns the process with the given pid, and its parent's pid. ok is false if no such process is alive.
-func Look(pid int) (p Process, parent int, ok bool) {
+func Lookup(pid int) (p Process, parent int, ok bool) {
 	s, err := readStat(pid)
 	return Process{PID: pid, Started: s.StartTicks}, s.Parent, err == nil && !s.IsZombie
 }
 
 // IsDescendant reports whether pid is ancestor itself or one of its descendants.
-func Descends(pid, ancestor int) bool {
+func IsDescendant(pid, ancestor int) bool {
 	// The depth is limited because reused pids may form a cycle.
 	for range 1000 {
 		if pid == ancestor {

@@ -18,7 +18,7 @@ func TestNamedAmidExec(t *testing.T) {
 		cmd.Process.Kill()
 		cmd.Wait()
 	})
-	kin := Kin{Group: "g", Name: "p"}
+	kin := Lineage{Group: "g", Name: "p"}
 	for range 2000 {
 		if !kin.matchesEnvironment(cmd.Process.Pid) {
 			t.Fatal("a process is not known in the middle of an exec")

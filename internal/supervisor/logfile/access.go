@@ -55,13 +55,13 @@ func (a Access) create(path string, flags int) (*os.File, error) {
 		return safepath.OpenFile(path, flags|os.O_CREATE, mode)
 	}
 	if err == nil {
-		a.Give(f)
+		a.Apply(f)
 	}
 	return f, err
 }
 
 // Apply sets the owner and permissions of f. If chown fails, the file keeps its current owner.
-func (a Access) Give(f *os.File) {
+func (a Access) Apply(f *os.File) {
 	if a.UID >= 0 || a.GID >= 0 {
 		if err := f.Chown(a.UID, a.GID); err != nil && a.Refused != nil {
 			a.Refused(err)

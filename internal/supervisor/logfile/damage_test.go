@@ -68,7 +68,7 @@ func TestDamaged(t *testing.T) {
 				}
 			}
 			rested, failuresRested := readAll(func(yield func(Line, error) bool) {
-				for r, more := h.Reader(Place{}), true; more; {
+				for r, more := h.Reader(Position{}), true; more; {
 					more = false
 					for l, err := range r.Lines() {
 						if more = err == nil && more; more { // Pause the reader after each line.

@@ -39,15 +39,15 @@ type Follower struct {
 	// watch is the inotify watch descriptor of the current file.
 	watch int
 	// at is the position of the next byte to read.
-	at Place
+	at Position
 }
 
 // A Chunk is data that was appended to a followed log. Data is valid only until the next Chunk is emitted.
-type Piece struct {
-	Place
+type Chunk struct {
+	Position
 	Data []byte
 	// IsTruncated reports that the file was truncated and its earlier content is lost.
-	Anew bool
+	IsTruncated bool
 }
 
 // Open returns a Follower that starts back bytes before the end of the log. Follow closes the Follower.
@@ -62,7 +62,7 @@ func Open(path string, back int64) (*Follower, error) {
 // OpenAt is like Open, but resumes at a position, even if that file has since been rotated. If the file has
 // been deleted, reading resumes with the files modified after since, the time at which the client disconnected.
 // If at.File is 0, the offset refers to the current file.
-func OpenAt(path string, at Place, since time.Time) (*Follower, error) {
+func OpenAt(path string, at Position, since time.Time) (*Follower, error) {
 	f, err := open(path)
 	if err != nil {
 		return nil, err
@@ -105,7 +105,7 @@ func (h *History) indexAfter(id uint64, since time.Time) int {
 }
 
 // Position returns the position of the first byte that was not emitted. Call it only after Follow has returned.
-func (f *Follower) Place() Place { return f.at }
+func (f *Follower) Position() Position { return f.at }
 
 func open(path string) (*Follower, error) {
 	f := &Follower{path: path, buffer: make([]byte, 32<<10)}
@@ -118,8 +118,8 @@ func open(path string) (*Follower, error) {
 
 // Follow is like Each, but emits plain bytes, and the Truncated notice where data was lost.
 func (f *Follower) Follow(ctx context.Context, emit func([]byte) error) error {
-	return f.Each(ctx, func(p Piece) error {
-		if p.Anew {
+	return f.Each(ctx, func(p Chunk) error {
+		if p.IsTruncated {
 			if err := emit([]byte(Truncated)); err != nil {
 				return err
 			}
@@ -137,7 +137,7 @@ func (f *Follower) Follow(ctx context.Context, emit func([]byte) error) error {
 // When the file is rotated or removed, Each emits the rest of the old file and then the new file, as soon as it
 // exists. If several rotations happen while emit blocks, Each emits all files that still exist. A Chunk without
 // data announces a new or truncated file.
-func (f *Follower) Each(ctx context.Context, emit func(Piece) error) error {
+func (f *Follower) Each(ctx context.Context, emit func(Chunk) error) error {
 	defer f.close()
 	stop := context.AfterFunc(ctx, func() { f.events.SetReadDeadline(time.Unix(1, 0)) })
 	defer stop()
@@ -148,7 +148,7 @@ func (f *Follower) Each(ctx context.Context, emit func(Piece) error) error {
 		if replaced, err := f.followRotation(ctx, emit); err != nil {
 			return err
 		} else if replaced {
-			if err := emit(Piece{Place: f.at}); err != nil {
+			if err := emit(Chunk{Position: f.at}); err != nil {
 				return err
 			}
 			continue
@@ -203,7 +203,7 @@ func (f *Follower) setFile(c *Content, id uint64) error {
 		f.content.Close()
 	}
 	f.content = c
-	f.at = Place{File: id}
+	f.at = Position{File: id}
 	var err error
 	f.info, err = c.file.Stat()
 	if err != nil {
@@ -235,11 +235,11 @@ func (f *Follower) control(call func(fd int) error) error {
 }
 
 // catchUp emits the data between the current position and the end of the file.
-func (f *Follower) catchUp(ctx context.Context, emit func(Piece) error) error {
+func (f *Follower) catchUp(ctx context.Context, emit func(Chunk) error) error {
 	for ctx.Err() == nil {
 		n, err := f.content.ReadAt(f.buffer, f.at.Offset)
 		if n > 0 {
-			p := Piece{Place: f.at, Data: f.buffer[:n]}
+			p := Chunk{Position: f.at, Data: f.buffer[:n]}
 			f.at.Offset += int64(n)
 			if err := emit(p); err != nil {
 				return err
@@ -261,7 +261,7 @@ func (f *Follower) catchUp(ctx context.Context, emit func(Piece) error) error {
 			return nil
 		}
 		f.at.Offset = 0
-		if err := emit(Piece{Place: f.at, Anew: true}); err != nil {
+		if err := emit(Chunk{Position: f.at, IsTruncated: true}); err != nil {
 			return err
 		}
 	}
@@ -269,7 +269,7 @@ func (f *Follower) catchUp(ctx context.Context, emit func(Piece) error) error {
 }
 
 // followRotation switches to the next file if the path refers to a different file, and reports whether it did.
-func (f *Follower) followRotation(ctx context.Context, emit func(Piece) error) (bool, error) {
+func (f *Follower) followRotation(ctx context.Context, emit func(Chunk) error) (bool, error) {
 	named, err := os.Stat(f.path)
 	if err != nil || os.SameFile(named, f.info) {
 		return false, nil

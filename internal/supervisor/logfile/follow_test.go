@@ -164,7 +164,7 @@ func TestOpenAt(t *testing.T) {
 			write(t, w, "more ")
 			tt.meanwhile(w)
 			write(t, w, "new")
-			f, err := OpenAt(path, Place{File: file, Offset: 5}, since)
+			f, err := OpenAt(path, Position{File: file, Offset: 5}, since)
 			if err != nil {
 				t.Fatal(err)
 			}

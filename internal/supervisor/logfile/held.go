@@ -16,7 +16,7 @@ var ErrHeld = errors.New("up to 1 MiB is kept in memory until the log can be ope
 
 // hold buffers output while safepath refuses to open the log. It returns the results for Write.
 func (w *Writer) hold(p []byte, cause error) (int, error) {
-	if safepath.Refusal(cause) == nil || len(w.held)+len(p) > maxHeld {
+	if safepath.AsRefused(cause) == nil || len(w.held)+len(p) > maxHeld {
 		return 0, cause
 	}
 	w.held = append(w.held, p...)

@@ -31,7 +31,7 @@ type History struct {
 
 // SetFormatted declares that a Format wrote the log. It raises the line limit so that MaxLine bytes of text
 // stay unsplit after formatting. JSON escaping expands a byte to at most six.
-func (h *History) Formatted() { h.maxLineLen = 7 * MaxLine }
+func (h *History) SetFormatted() { h.maxLineLen = 7 * MaxLine }
 
 // File is one file of a History.
 type File struct {
@@ -52,7 +52,7 @@ type File struct {
 }
 
 // A Position identifies a byte in a History. The zero value stands for the beginning or the end.
-type Place struct {
+type Position struct {
 	// File is the ID of the file that contains the byte.
 	File   uint64
 	Offset int64
@@ -225,7 +225,7 @@ func (h *History) content(file *os.File, f File) (*Content, error) {
 }
 
 // A Span is a range of whole lines in a History. The zero value covers the entire history.
-type Span struct{ From, To Place }
+type Span struct{ From, To Position }
 
 // offsetsIn returns the byte range of the i-th file that lies within the span.
 func (s Span) offsetsIn(h *History, i int) (from, to int64) {
@@ -240,7 +240,7 @@ func (s Span) offsetsIn(h *History, i int) (from, to int64) {
 	case at == i:
 		to = s.To.Offset
 	// The file is newer than the end of the span. That is true of all files if the end's file was deleted.
-	case s.To != (Place{}) && (at < 0 || at > i):
+	case s.To != (Position{}) && (at < 0 || at > i):
 		return 0, 0
 	}
 	return from, to

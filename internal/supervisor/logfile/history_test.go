@@ -61,19 +61,19 @@ func openHistory(t testing.TB, path string) *History {
 }
 
 // collect returns the texts of lines, and where they begin.
-func collect(t testing.TB, lines iter.Seq2[Line, error]) (texts []string, places []Place) {
+func collect(t testing.TB, lines iter.Seq2[Line, error]) (texts []string, places []Position) {
 	t.Helper()
 	for l, err := range lines {
 		if err != nil {
 			t.Fatal(err)
 		}
-		texts, places = append(texts, string(l.Text)), append(places, l.Place)
+		texts, places = append(texts, string(l.Text)), append(places, l.Position)
 	}
 	return texts, places
 }
 
 // same checks that a span has the same lines in both directions, and returns them.
-func same(t testing.TB, h *History, s Span) (texts []string, places []Place) {
+func same(t testing.TB, h *History, s Span) (texts []string, places []Position) {
 	t.Helper()
 	texts, places = collect(t, h.Lines(s))
 	back, backPlaces := collect(t, h.LinesBack(s))
@@ -345,7 +345,7 @@ func FuzzLines(f *testing.F) {
 		}
 		id := h.Files()[0].ID
 		// The iteration must terminate for any offsets.
-		for range h.LinesBack(Span{Place{id, from}, Place{id, to}}) {
+		for range h.LinesBack(Span{Position{id, from}, Position{id, to}}) {
 		}
 	})
 }

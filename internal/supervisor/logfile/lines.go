@@ -19,11 +19,11 @@ const (
 // Line is a line of a log.
 type Line struct {
 	// Position is where the line starts.
-	Place
+	Position
 	// Text excludes the line ending. It is valid only until the next line is yielded.
 	Text []byte
 	// IsPartial reports that this is the last line of the log and has no newline yet.
-	Open bool
+	IsPartial bool
 }
 
 // Lines yields the lines of a span, oldest first. If a file cannot be read completely, Lines yields an error
@@ -79,9 +79,9 @@ func (h *History) yieldFileLines(
 		err = lines(c, from, to, h.maxLineLen, func(at int64, text []byte) bool {
 			open := i == 0 && at+int64(len(text)) == c.Size
 			more = yield(Line{
-				Place: Place{File: h.files[i].ID, Offset: at},
-				Text:  bytes.TrimSuffix(text, []byte("\r")),
-				Open:  open,
+				Position:  Position{File: h.files[i].ID, Offset: at},
+				Text:      bytes.TrimSuffix(text, []byte("\r")),
+				IsPartial: open,
 			}, nil)
 			return more
 		})

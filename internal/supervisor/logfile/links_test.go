@@ -29,13 +29,13 @@ func TestPlantedLinkIsRefused(t *testing.T) {
 		"New":         func(path string) error { _, err := New(path, 0, 0); return err },
 		"Read":        func(path string) error { _, err := Read(path, 0, 0); return err },
 		"Open":        func(path string) error { _, err := Open(path, 10); return err },
-		"OpenAt":      func(path string) error { _, err := OpenAt(path, Place{}, time.Time{}); return err },
+		"OpenAt":      func(path string) error { _, err := OpenAt(path, Position{}, time.Time{}); return err },
 		"OpenHistory": func(path string) error { _, err := OpenHistory(path); return err },
 	} {
 		t.Run(name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "log")
 			plantLink(t, path)
-			if err := open(path); safepath.Refusal(err) == nil {
+			if err := open(path); safepath.AsRefused(err) == nil {
 				t.Errorf("got error %v, want a refusal", err)
 			}
 		})

@@ -38,13 +38,13 @@ const (
 
 // A TimeIndex stores the marks of all logs of a daemon in a directory, with one file per log. A failure of the
 // index never affects the logs.
-type Marks struct {
+type TimeIndex struct {
 	dir    string
 	logger *slog.Logger
 
 	mu sync.Mutex
 	// logs is keyed by the path of the log.
-	logs map[string]*MarkedLog
+	logs map[string]*LogIndex
 	// cutoff is the time of the last call of Cutoff. Marks that are added afterwards always get a later time.
 	cutoff           time.Time
 	isFlushScheduled bool
@@ -59,13 +59,13 @@ type Marks struct {
 }
 
 // OpenTimeIndex returns the index stored in dir. The directory is created on the first write.
-func OpenMarks(dir string, logger *slog.Logger) *Marks {
-	return &Marks{dir: dir, logger: logger, logs: map[string]*MarkedLog{}}
+func OpenTimeIndex(dir string, logger *slog.Logger) *TimeIndex {
+	return &TimeIndex{dir: dir, logger: logger, logs: map[string]*LogIndex{}}
 }
 
 // A LogIndex holds the marks of one log.
-type MarkedLog struct {
-	index *Marks
+type LogIndex struct {
+	index *TimeIndex
 	path  string
 	// last is the most recent mark, whether or not it has been written.
 	last      Mark
@@ -76,7 +76,7 @@ type MarkedLog struct {
 }
 
 // ForLog returns the index of one log. If m is nil, it returns nil, on which Add does nothing.
-func (m *Marks) Of(path string) *MarkedLog {
+func (m *TimeIndex) ForLog(path string) *LogIndex {
 	if m == nil {
 		return nil
 	}
@@ -84,7 +84,7 @@ func (m *Marks) Of(path string) *MarkedLog {
 	defer m.mu.Unlock()
 	l := m.logs[path]
 	if l == nil {
-		l = &MarkedLog{index: m, path: path, count: -1}
+		l = &LogIndex{index: m, path: path, count: -1}
 		m.logs[path] = l
 	}
 	return l
@@ -92,7 +92,7 @@ func (m *Marks) Of(path string) *MarkedLog {
 
 // Add records that the output starting at the given file and offset was read from process pid at the given
 // time.
-func (l *MarkedLog) Add(file uint64, offset int64, at time.Time, pid int) {
+func (l *LogIndex) Add(file uint64, offset int64, at time.Time, pid int) {
 	if l == nil {
 		return
 	}
@@ -123,7 +123,7 @@ func (l *MarkedLog) Add(file uint64, offset int64, at time.Time, pid int) {
 
 // Cutoff returns a time that separates past from future output: existing marks are not after it, and all later
 // marks are. It forces a new mark for the next chunk of every log.
-func (m *Marks) Now() time.Time {
+func (m *TimeIndex) Cutoff() time.Time {
 	if m == nil {
 		return time.Now()
 	}
@@ -138,7 +138,7 @@ func (m *Marks) Now() time.Time {
 }
 
 // Time returns the time of the chunk that was just written: the time of its mark, or else the current time.
-func (l *MarkedLog) Time() time.Time {
+func (l *LogIndex) Time() time.Time {
 	now := time.Now()
 	if l == nil {
 		return now
@@ -153,10 +153,10 @@ func (l *MarkedLog) Time() time.Time {
 }
 
 // Flush writes the buffered marks to disk.
-func (m *Marks) Flush() {
+func (m *TimeIndex) Flush() {
 	m.fileMu.Lock()
 	defer m.fileMu.Unlock()
-	fresh := map[*MarkedLog][]Mark{}
+	fresh := map[*LogIndex][]Mark{}
 	m.mu.Lock()
 	m.isFlushScheduled = false
 	for _, l := range m.logs {
@@ -176,7 +176,7 @@ func (m *Marks) Flush() {
 }
 
 // Close flushes the marks and deletes the index files of logs that do not exist anymore.
-func (m *Marks) Close() {
+func (m *TimeIndex) Close() {
 	m.Flush()
 	m.mu.Lock()
 	m.closed = true
@@ -196,13 +196,13 @@ func (m *Marks) Close() {
 	}
 }
 
-func (m *Marks) name(path string) string {
+func (m *TimeIndex) name(path string) string {
 	sum := sha256.Sum256([]byte(path))
 	return filepath.Join(m.dir, hex.EncodeToString(sum[:8])+".times")
 }
 
 // write appends the fresh marks to the file, which begins with the path of the log.
-func (l *MarkedLog) write(fresh []Mark) error {
+func (l *LogIndex) write(fresh []Mark) error {
 	name := l.index.name(l.path)
 	if l.count < 0 {
 		l.count = len(readMarks(name, l.path))
@@ -277,7 +277,7 @@ func readMarks(name, path string) (marks []Mark) {
 }
 
 // Read returns the marks of a log, grouped by file ID and sorted by offset.
-func (m *Marks) Read(path string) map[uint64][]Mark {
+func (m *TimeIndex) Read(path string) map[uint64][]Mark {
 	if m == nil {
 		return nil
 	}

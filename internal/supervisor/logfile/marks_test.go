@@ -15,18 +15,18 @@ func TestMarks(t *testing.T) {
 		t.Fatal(err)
 	}
 	begin := time.UnixMicro(1_700_000_000_000_000)
-	m := OpenMarks(filepath.Join(dir, "marks"), slog.New(slog.DiscardHandler))
-	l := m.Of(log)
+	m := OpenTimeIndex(filepath.Join(dir, "marks"), slog.New(slog.DiscardHandler))
+	l := m.ForLog(log)
 	for i, after := range []time.Duration{0, 100 * time.Microsecond, 2 * time.Millisecond} {
 		l.Add(7, int64(10*i), begin.Add(after), 42)
 	}
-	m.Now()
+	m.Cutoff()
 	l.Add(7, 30, begin.Add(2*time.Millisecond), 42)
 	l.Add(8, 0, begin.Add(3*time.Millisecond), 43)
-	m.Of(filepath.Join(dir, "gone.log")).Add(9, 0, begin, 1)
+	m.ForLog(filepath.Join(dir, "gone.log")).Add(9, 0, begin, 1)
 	m.Close()
 	l.Add(8, 5, begin.Add(time.Hour), 43) // A mark added after Close is ignored.
-	m = OpenMarks(m.dir, m.logger)
+	m = OpenTimeIndex(m.dir, m.logger)
 	got := m.Read(log)
 	if len(got) != 2 || len(got[7]) != 3 || got[7][1] != (Mark{7, 20, begin.Add(2 * time.Millisecond), 42}) ||
 		got[7][2].Offset != 30 || got[8][0].PID != 43 {
@@ -35,15 +35,15 @@ func TestMarks(t *testing.T) {
 	if names, err := filepath.Glob(filepath.Join(m.dir, "*")); err != nil || len(names) != 1 {
 		t.Errorf("%v, %v: a log that is gone is forgotten", names, err)
 	}
-	(*MarkedLog)(nil).Add(1, 0, begin, 1)
+	(*LogIndex)(nil).Add(1, 0, begin, 1)
 }
 
 // TestManyMarks checks that old marks are thinned out and the newest marks are all kept.
 func TestManyMarks(t *testing.T) {
 	dir := t.TempDir()
-	m := OpenMarks(dir, slog.New(slog.DiscardHandler))
+	m := OpenTimeIndex(dir, slog.New(slog.DiscardHandler))
 	defer m.Close()
-	l := m.Of("/x")
+	l := m.ForLog("/x")
 	begin := time.UnixMicro(1_700_000_000_000_000)
 	const n = 5 * maxMarks
 	for i := range n {

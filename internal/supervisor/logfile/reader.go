@@ -11,7 +11,7 @@ import (
 type Reader struct {
 	history *History
 	// at is the line at which reading resumes. The zero value means the beginning.
-	at Place
+	at Position
 
 	// gzip is the decompressor of the file with the ID below, or nil if that file is not compressed.
 	gzip *gzipReader
@@ -20,7 +20,7 @@ type Reader struct {
 }
 
 // Reader returns a Reader that starts at the given line.
-func (h *History) Reader(at Place) *Reader { return &Reader{history: h, at: at} }
+func (h *History) Reader(at Position) *Reader { return &Reader{history: h, at: at} }
 
 // Lines yields the remaining lines. If the caller stops early, the next call starts with the last line yielded.
 func (r *Reader) Lines() iter.Seq2[Line, error] {
@@ -29,7 +29,7 @@ func (r *Reader) Lines() iter.Seq2[Line, error] {
 		for i := range slices.Backward(h.files) {
 			more := h.yieldFileLines(i, from, r.open, scanForward, func(l Line, err error) bool {
 				if err == nil {
-					r.at = l.Place
+					r.at = l.Position
 				}
 				return yield(l, err)
 			})
@@ -70,4 +70,4 @@ func (r *Reader) open(f File) (*Content, error) {
 }
 
 // Release frees the retained decompressor state.
-func (r *Reader) Forget() { r.gzip = nil }
+func (r *Reader) Release() { r.gzip = nil }

@@ -35,7 +35,7 @@ func TestReader(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	r := openHistory(t, path).Reader(Place{})
+	r := openHistory(t, path).Reader(Position{})
 	var streams int
 	var last any
 	for i := 0; i < len(want); {

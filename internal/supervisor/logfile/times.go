@@ -15,11 +15,11 @@ import (
 // span may be larger than requested.
 func (h *History) Between(since, until time.Time) (s Span, exact bool) {
 	exact = true
-	bound := func(t time.Time, end bool) Place {
-		last := Place{}
+	bound := func(t time.Time, end bool) Position {
+		last := Position{}
 		for _, f := range slices.Backward(h.files) {
 			if f.Changed.Before(t) {
-				last = Place{File: f.ID, Offset: math.MaxInt64}
+				last = Position{File: f.ID, Offset: math.MaxInt64}
 				// The whole file is older than t.
 				continue
 			}
@@ -34,7 +34,7 @@ func (h *History) Between(since, until time.Time) (s Span, exact bool) {
 			case end:
 				offset = math.MaxInt64
 			}
-			return Place{File: f.ID, Offset: offset}
+			return Position{File: f.ID, Offset: offset}
 		}
 		return last
 	}
@@ -71,7 +71,7 @@ func (h *History) seekTime(f File, t time.Time, end bool) (offset int64, known b
 			if line == from && from != low {
 				return true
 			}
-			stamp, stamped := Stamp(text, f.Changed)
+			stamp, stamped := ParseTimestamp(text, f.Changed)
 			if stamped {
 				at, newer, ok = line, !stamp.Before(t), true
 			}

@@ -50,7 +50,7 @@ func lazyRegexp(pattern string) func() *regexp.Regexp {
 // ParseTimestamp returns the timestamp at the start of a line, if any. A timestamp without a zone is local
 // time. changed is the file's modification time. It supplies a missing year, and timestamps 25 hours or more
 // after it are rejected.
-func Stamp(line []byte, changed time.Time) (t time.Time, ok bool) {
+func ParseTimestamp(line []byte, changed time.Time) (t time.Time, ok bool) {
 	text := string(line[:min(len(line), maxTimestampEnd)])
 	for _, f := range timestampFormats {
 		if part := f.pattern().FindStringSubmatch(text); part != nil {

@@ -43,7 +43,7 @@ func TestStamp(t *testing.T) {
 		"10:32:07 no day":                        {},
 		"order 1766053927 was paid at 10:32:07":  {},
 	} {
-		got, ok := Stamp([]byte(line), changed)
+		got, ok := ParseTimestamp([]byte(line), changed)
 		if ok == want.IsZero() || ok && !got.Equal(want) {
 			t.Errorf("%q: %v %v, wanted %v", line, got, ok, want)
 		}
@@ -58,7 +58,7 @@ func BenchmarkStamp(b *testing.B) {
 	} {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
-				Stamp([]byte(line), changed)
+				ParseTimestamp([]byte(line), changed)
 			}
 		})
 	}

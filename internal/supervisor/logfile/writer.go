@@ -72,7 +72,7 @@ func (w *Writer) OnRecreate(f func()) { w.onRecreate = f }
 
 // SetWriteFunc replaces the function that writes to regular files, for example to simulate a disk. Call it
 // before the first Write.
-func (w *Writer) Through(write func(*os.File, []byte) (int, error)) { w.write = write }
+func (w *Writer) SetWriteFunc(write func(*os.File, []byte) (int, error)) { w.write = write }
 
 // Compress enables compression of rotated files. Call it before the first Write. Files that were rotated before
 // Close are still compressed afterwards.
@@ -122,7 +122,7 @@ func (w *Writer) Write(p []byte) (n int, err error) {
 
 // Recreate creates a new file if the current file was removed. A file that was only moved stays in use until
 // Reopen.
-func (w *Writer) Replace() error {
+func (w *Writer) Recreate() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	defer w.disk.acquire().release()
@@ -158,7 +158,7 @@ func (w *Writer) recreateIfRemoved() error {
 }
 
 // Mark records in the index that the next chunk of this log was read from process pid just now.
-func (w *Writer) Mark(l *MarkedLog, pid int) {
+func (w *Writer) Mark(l *LogIndex, pid int) {
 	w.mu.Lock()
 	id := w.id
 	size := w.size
@@ -241,7 +241,7 @@ func (w *Writer) open() error {
 
 // IsPersistent reports whether output written to path can be read back. It cannot from a pipe or device, nor
 // from /dev/stdout, where it is mixed with other output.
-func Kept(path string) bool {
+func IsPersistent(path string) bool {
 	_, inherited := descriptor(path)
 	info, err := os.Stat(path)
 	return !inherited && (err != nil || info.Mode().IsRegular())

@@ -477,10 +477,10 @@ func TestOnRecreate(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "log")
 	w, calls := newWriter(t, path, 0, 0), 0
 	w.OnRecreate(func() { calls++ })
-	if err := errors.Join(os.Remove(path), os.WriteFile(path, nil, 0o644), w.Replace()); err != nil || calls != 0 {
+	if err := errors.Join(os.Remove(path), os.WriteFile(path, nil, 0o644), w.Recreate()); err != nil || calls != 0 {
 		t.Errorf("after a replacement: got %d calls and the error %v, want none", calls, err)
 	}
-	if err := errors.Join(os.Remove(path), w.Replace()); err != nil || calls != 1 {
+	if err := errors.Join(os.Remove(path), w.Recreate()); err != nil || calls != 1 {
 		t.Errorf("after a removal: got %d calls and the error %v, want one call", calls, err)
 	}
 }

@@ -104,9 +104,9 @@ func (d *daemon) newGeneration(saved *supervisor.Saved) (*generation, error) {
 	if err != nil {
 		return nil, err
 	}
-	i.state = state.NewFolder(state.FolderConfig{Dir: n.disk.dir, Held: d.held, Logger: slog.New(activity{i})})
+	i.state = state.NewFolder(state.FolderConfig{Dir: n.disk.dir, Unwritten: d.held, Logger: slog.New(activity{i})})
 	n.mu.Lock()
-	d.state, n.watcher = i.state, filewatch.NewDeaf(slog.New(activity{i}))
+	d.state, n.watcher = i.state, filewatch.NewManual(slog.New(activity{i}))
 	n.mu.Unlock()
 	bus := event.NewBus()
 	context.AfterFunc(i.ctx, bus.Close)
@@ -123,11 +123,11 @@ func (d *daemon) newGeneration(saved *supervisor.Saved) (*generation, error) {
 		Files:   n.watcher,
 	}
 	if cfg.Supervisord.RestoreState {
-		deps.Wishes = stateStore{i}
+		deps.Desired = stateStore{i}
 	}
 	left := n.leftovers()
 	if saved == nil {
-		deps.Left = left
+		deps.Leftovers = left
 		n.setReaps(i, true)
 	} else {
 		deps.Saved = saved
@@ -160,7 +160,7 @@ func (i *generation) run(d *daemon) *supervisor.Saved {
 		defer close(heard)
 		select {
 		case <-d.signals:
-			i.sup.End(caller.With(i.ctx, caller.Caller{Door: caller.Signal}), supervisor.Shutdown)
+			i.sup.End(caller.With(i.ctx, caller.Caller{API: caller.Signal}), supervisor.Shutdown)
 		case <-stopSignals:
 		}
 	}()
@@ -224,7 +224,7 @@ func (i *generation) awaitUpgrade(d *daemon) <-chan struct{} {
 func (i *generation) freeze(d *daemon) *supervisor.Saved {
 	n := i.node
 	n.logf("daemon", "is upgraded")
-	i.sup.Yield()
+	i.sup.DeferStarts()
 	d.gate.suspend()
 	n.setReaps(i, false)
 	frozen, err := i.sup.Freeze(context.Background())
@@ -233,7 +233,7 @@ func (i *generation) freeze(d *daemon) *supervisor.Saved {
 		return nil
 	}
 	i.state.Close()
-	d.held = i.state.Held()
+	d.held = i.state.Unwritten()
 	i.kill() // Killing the generation simulates the exec.
 	text, bad := json.Marshal(frozen)
 	saved := &supervisor.Saved{}

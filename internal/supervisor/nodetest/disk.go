@@ -72,13 +72,13 @@ func (m stateStore) keep(name string, from any) {
 }
 
 // Load implements supervisor.DesiredStore.
-func (m stateStore) Load() (w supervisor.Wishes) {
+func (m stateStore) Load() (w supervisor.DesiredState) {
 	_ = m.state.Load("wishes.json", &w) // A missing file means an empty state.
 	return w
 }
 
 // Save implements supervisor.DesiredStore.
-func (m stateStore) Save(w supervisor.Wishes) { m.keep("wishes.json", w) }
+func (m stateStore) Save(w supervisor.DesiredState) { m.keep("wishes.json", w) }
 
 // LoadJobs implements supervisor.JobStore.
 func (m stateStore) LoadJobs() (j supervisor.Jobs) {

@@ -172,7 +172,7 @@ func (u *users) mayRun(s *supervisor.Supervisor, started []process.Namespec) {
 		if i < 0 { // The process has been removed in the meantime.
 			continue
 		}
-		for _, need := range all[i].Spec.Needs {
+		for _, need := range all[i].Spec.Dependencies {
 			for _, p := range all {
 				if ns := p.Info.Namespec(); ns.Group == need.Name {
 					if w := u.expectationFor(ns); w.want != up {

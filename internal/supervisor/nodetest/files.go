@@ -76,7 +76,7 @@ func (n *node) isRepeatedRestart(ns process.Namespec, h *observedState, cause pr
 
 // checkFresh checks that a program with restart_on_change does not keep running with an outdated file.
 func (n *node) checkFresh(info process.Info, spec *process.Spec) {
-	if info.PID == 0 || len(spec.OnChange) == 0 || spec.ChangeSig != 0 {
+	if info.PID == 0 || len(spec.OnChange) == 0 || spec.ChangeSignal != 0 {
 		return
 	}
 	n.mu.Lock()

@@ -19,7 +19,7 @@ type observedState struct {
 	leftRunningAt  time.Time // leftRunningAt is the time at which the process last left RUNNING.
 	failures       int       // failures counts consecutive failed starts.
 	unplannedExits int       // unplannedExits counts exits and failed starts that no user requested.
-	needs          []process.Need
+	needs          []process.Dependency
 	// formerNeeds maps each dependency that an update has removed to the last start that used it. Such a
 	// dependency keeps running.
 	formerNeeds map[string]time.Time
@@ -37,7 +37,7 @@ func (n *node) recordInitialStates(all []supervisor.Process) {
 			state:     p.Info.State,
 			since:     time.Now(),
 			startedAt: time.Now(),
-			needs:     p.Spec.Needs,
+			needs:     p.Spec.Dependencies,
 		}
 	}
 }
@@ -88,10 +88,10 @@ func (i *generation) checkStateChange(ev event.StateChanged) {
 		n.observed[ns] = h
 	}
 	last := h.state
-	h.keepFormerNeeds(ev.Spec.Needs)
+	h.keepFormerNeeds(ev.Spec.Dependencies)
 	h.state = now
 	h.since = time.Now()
-	h.needs = ev.Spec.Needs
+	h.needs = ev.Spec.Dependencies
 	if last == process.Running {
 		h.leftRunningAt = h.since
 	}
@@ -140,7 +140,7 @@ func (i *generation) checkStateChange(ev event.StateChanged) {
 }
 
 // keepFormerNeeds remembers the dependencies of the last start that are not among the present ones.
-func (h *observedState) keepFormerNeeds(present []process.Need) {
+func (h *observedState) keepFormerNeeds(present []process.Dependency) {
 	for _, need := range h.needs {
 		if slices.Contains(present, need) {
 			continue
@@ -170,7 +170,7 @@ func (n *node) unmetDependency(h *observedState) string {
 	return ""
 }
 
-func (n *node) observedMatching(need process.Need) (all []*observedState) {
+func (n *node) observedMatching(need process.Dependency) (all []*observedState) {
 	for ns, h := range n.observed {
 		if ns.Group == need.Name {
 			all = append(all, h)
@@ -324,7 +324,7 @@ func (n *node) neededSince(name string, then time.Time) bool {
 	var users []string
 	begun := false
 	for ns, h := range n.observed {
-		if slices.ContainsFunc(h.needs, func(need process.Need) bool { return need.Name == name }) {
+		if slices.ContainsFunc(h.needs, func(need process.Dependency) bool { return need.Name == name }) {
 			users = append(users, ns.Group)
 			begun = begun || h.startedAt.After(then)
 		}

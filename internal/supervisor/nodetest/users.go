@@ -194,11 +194,11 @@ func restart(ctx context.Context, s *supervisor.Supervisor, ns process.Namespec)
 // expectedAfter returns the process state that a user may expect after a request has returned err.
 func expectedAfter(verb string, err error) want {
 	switch {
-	case errors.Is(err, errNoAnswer), errors.Is(err, child.ErrClosed), errors.Is(err, supervisor.ErrEnding):
+	case errors.Is(err, errNoAnswer), errors.Is(err, child.ErrClosed), errors.Is(err, supervisor.ErrShuttingDown):
 		return either
-	case errors.Is(err, child.ErrSilent) && verb == "restart from a page":
+	case errors.Is(err, child.ErrUnresponsive) && verb == "restart from a page":
 		return either // The stop may have succeeded before the timeout.
-	case errors.Is(err, child.ErrSilent):
+	case errors.Is(err, child.ErrUnresponsive):
 		return before
 	case verb == "stop":
 		return down
@@ -211,7 +211,7 @@ func (r *request) affectedProcesses(s *supervisor.Supervisor) (all []process.Nam
 	may := caller.Caller{Programs: r.programs}
 	for _, p := range s.Processes() {
 		if ns := p.Info.Namespec(); (r.target == "all" || r.target == name(ns) || r.target == ns.Group+":*") &&
-			may.May(ns.String()) {
+			may.MayAccess(ns.String()) {
 			all = append(all, ns)
 		}
 	}

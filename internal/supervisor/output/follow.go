@@ -11,7 +11,7 @@ import (
 )
 
 // A Chunk is output that the daemon has just read from a process.
-type Piece struct {
+type Chunk struct {
 	Name, Stream string
 	PID          int
 	At           time.Time
@@ -19,7 +19,7 @@ type Piece struct {
 }
 
 // DeliveryDelay is the time allowed for a chunk to reach its log file and a Follower after it was timestamped.
-const Moment = 20 * time.Millisecond
+const DeliveryDelay = 20 * time.Millisecond
 
 // maxQueued limits a Follower's queue in bytes. Further chunks are dropped and counted.
 const maxQueued = 8 << 20
@@ -27,7 +27,7 @@ const maxQueued = 8 << 20
 // A Follower assembles the live output of many processes into lines.
 type Follower struct {
 	q        Query
-	chunks   chan Piece
+	chunks   chan Chunk
 	queued   atomic.Int64
 	lost     atomic.Int64
 	partials map[streamKey]partialLine
@@ -47,11 +47,11 @@ type partialLine struct {
 
 // NewFollower returns a Follower for the output that matches q.
 func NewFollower(q Query) *Follower {
-	return &Follower{q: q, chunks: make(chan Piece, 4096), partials: map[streamKey]partialLine{}}
+	return &Follower{q: q, chunks: make(chan Chunk, 4096), partials: map[streamKey]partialLine{}}
 }
 
 // Add queues a copy of a chunk, unless the query excludes its process or stream. It does not block.
-func (f *Follower) Take(p Piece) {
+func (f *Follower) Add(p Chunk) {
 	if !f.q.Names.Has(p.Name) || f.q.Stream != "" && f.q.Stream != p.Stream {
 		return
 	}
@@ -70,7 +70,7 @@ func (f *Follower) Take(p Piece) {
 }
 
 // AddPartial sets the unterminated line that the next chunk of the same stream continues.
-func (f *Follower) Begin(l *Line) {
+func (f *Follower) AddPartial(l *Line) {
 	f.partials[streamKey{name: l.Name, stream: l.Stream}] = partialLine{pid: l.PID, text: []byte(l.Text)}
 }
 
@@ -89,8 +89,8 @@ func (f *Follower) Each(ctx context.Context, node string, yield func(*Line) erro
 }
 
 // Drain yields the lines of the chunks read up to the given time. It waits DeliveryDelay for chunks in transit.
-func (f *Follower) Rest(until time.Time, node string, yield func(*Line) error) error {
-	over := time.After(Moment)
+func (f *Follower) Drain(until time.Time, node string, yield func(*Line) error) error {
+	over := time.After(DeliveryDelay)
 	for {
 		select {
 		case <-over:
@@ -107,7 +107,7 @@ func (f *Follower) Rest(until time.Time, node string, yield func(*Line) error) e
 }
 
 // yieldLines yields the matching lines that a chunk completes.
-func (f *Follower) yieldLines(p Piece, node string, yield func(*Line) error) error {
+func (f *Follower) yieldLines(p Chunk, node string, yield func(*Line) error) error {
 	f.queued.Add(-int64(len(p.Data)))
 	if !f.After.IsZero() && !p.At.After(f.After) {
 		return nil
@@ -135,7 +135,7 @@ func (f *Follower) yieldLines(p Piece, node string, yield func(*Line) error) err
 }
 
 // splitLines returns the lines that a chunk completes, and stores the unterminated rest.
-func (f *Follower) splitLines(p Piece) (all []string) {
+func (f *Follower) splitLines(p Chunk) (all []string) {
 	key := streamKey{name: p.Name, stream: p.Stream}
 	data := p.Data
 	if b, ok := f.partials[key]; ok && b.pid == p.PID {

@@ -43,10 +43,10 @@ type Query struct {
 	// Hider masks secrets before Grep is applied, so that a search cannot confirm a guessed secret.
 	Hider secret.Hider
 	// Limit restricts the result to that many of the newest lines. -1 means no limit.
-	Most int
+	Limit int
 	// OnPartial, if not nil, receives each line that was still unterminated at Until. If it returns true, the
 	// line is omitted from the result.
-	Begun func(*Line) (taken bool)
+	OnPartial func(*Line) (taken bool)
 }
 
 // bounds holds a Query's time range in TimeFormat, for comparison with Line.Time.

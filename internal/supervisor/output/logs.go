@@ -22,7 +22,7 @@ const (
 // Logs is the set of process logs on one node.
 type Logs struct {
 	Node    string
-	Marks   *logfile.Marks
+	Marks   *logfile.TimeIndex
 	Sources []Source
 }
 
@@ -31,7 +31,7 @@ func (l *Logs) Each(ctx context.Context, q Query, yield func(*Line) error) error
 	sources := slices.DeleteFunc(slices.Clone(l.Sources), func(s Source) bool {
 		return !q.Names.Has(s.Name) || q.Stream != "" && q.Stream != s.Stream || s.Path == ""
 	})
-	if q.Most >= 0 {
+	if q.Limit >= 0 {
 		return l.yieldNewest(ctx, sources, q, yield)
 	}
 	return l.yieldAll(ctx, sources, q, yield)
@@ -39,7 +39,7 @@ func (l *Logs) Each(ctx context.Context, q Query, yield func(*Line) error) error
 
 // yieldNewest yields the newest matching lines. It reads each log backwards only as far as necessary.
 func (l *Logs) yieldNewest(ctx context.Context, sources []Source, q Query, yield func(*Line) error) error {
-	if q.Most == 0 && q.Begun == nil {
+	if q.Limit == 0 && q.OnPartial == nil {
 		return nil
 	}
 	// found holds the best candidates so far, oldest first.
@@ -56,7 +56,7 @@ func (l *Logs) yieldNewest(ctx context.Context, sources []Source, q Query, yield
 		}
 		found = append(found, lines...)
 		slices.SortStableFunc(found, byTime)
-		found = found[max(0, len(found)-q.Most):]
+		found = found[max(0, len(found)-q.Limit):]
 	}
 	for i := range found {
 		if err := yield(&found[i]); err != nil {
@@ -92,7 +92,7 @@ func (l *Logs) newestOf(
 		if f.b.until != "" && one.Time > f.b.until {
 			continue
 		}
-		if one.Time < f.b.since || len(lines) == q.Most || len(found) == q.Most && one.Time < found[0].Time {
+		if one.Time < f.b.since || len(lines) == q.Limit || len(found) == q.Limit && one.Time < found[0].Time {
 			break
 		}
 		if wanted {

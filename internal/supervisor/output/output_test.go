@@ -22,7 +22,7 @@ var begin = time.UnixMicro(1_700_000_000_000_000)
 type lab struct {
 	t       *testing.T
 	dir     string
-	marks   *logfile.Marks
+	marks   *logfile.TimeIndex
 	writers map[string]*logfile.Writer
 	logs    Logs
 }
@@ -32,7 +32,7 @@ func newLab(t *testing.T) *lab {
 	l := &lab{
 		t:       t,
 		dir:     dir,
-		marks:   logfile.OpenMarks(filepath.Join(dir, "times"), slog.New(slog.DiscardHandler)),
+		marks:   logfile.OpenTimeIndex(filepath.Join(dir, "times"), slog.New(slog.DiscardHandler)),
 		writers: map[string]*logfile.Writer{},
 	}
 	l.logs = Logs{Node: "n1", Marks: l.marks}
@@ -62,7 +62,7 @@ func (l *lab) write(name string, ms int, text string) {
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	l.marks.Of(w.Path()).Add(logfile.ID(file), info.Size(), begin.Add(time.Duration(ms)*time.Millisecond), 7)
+	l.marks.ForLog(w.Path()).Add(logfile.ID(file), info.Size(), begin.Add(time.Duration(ms)*time.Millisecond), 7)
 	if _, err := w.Write([]byte(text)); err != nil {
 		l.t.Fatal(err)
 	}
@@ -102,16 +102,16 @@ func TestEach(t *testing.T) {
 		q    Query
 		want string
 	}{
-		{Query{Most: -1}, "b:before a:1 a:2 b:3 a:4 c:5 c:open"},
-		{Query{Most: 100}, "b:before a:1 a:2 b:3 a:4 c:5 c:open"},
-		{Query{Most: 3}, "a:4 c:5 c:open"},
-		{Query{Most: 0}, ""},
-		{Query{Most: -1, Names: []string{"!a"}}, "b:before b:3 c:5 c:open"},
-		{Query{Most: 1, Names: []string{"a", "b"}, Grep: regexp.MustCompile("[13]")}, "b:3"},
-		{Query{Most: -1, Since: at(20)}, "b:3 a:4 c:5 c:open"},
-		{Query{Most: -1, Since: at(11), Until: at(30)}, "b:3 a:4"},
-		{Query{Most: 9, Until: at(10)}, "b:before a:1 a:2"},
-		{Query{Most: -1, Stream: "stderr"}, ""},
+		{Query{Limit: -1}, "b:before a:1 a:2 b:3 a:4 c:5 c:open"},
+		{Query{Limit: 100}, "b:before a:1 a:2 b:3 a:4 c:5 c:open"},
+		{Query{Limit: 3}, "a:4 c:5 c:open"},
+		{Query{Limit: 0}, ""},
+		{Query{Limit: -1, Names: []string{"!a"}}, "b:before b:3 c:5 c:open"},
+		{Query{Limit: 1, Names: []string{"a", "b"}, Grep: regexp.MustCompile("[13]")}, "b:3"},
+		{Query{Limit: -1, Since: at(20)}, "b:3 a:4 c:5 c:open"},
+		{Query{Limit: -1, Since: at(11), Until: at(30)}, "b:3 a:4"},
+		{Query{Limit: 9, Until: at(10)}, "b:before a:1 a:2"},
+		{Query{Limit: -1, Stream: "stderr"}, ""},
 	} {
 		if got := l.read(tt.q); got != tt.want {
 			t.Errorf("%+v: %s, want %s", tt.q, got, tt.want)
@@ -133,11 +133,11 @@ func TestRotated(t *testing.T) {
 		t.Fatalf("%v, %v", old, err)
 	}
 	for _, most := range []int{-1, 1000} {
-		if got := l.read(Query{Most: most}); got != strings.Join(want, " ") {
+		if got := l.read(Query{Limit: most}); got != strings.Join(want, " ") {
 			t.Errorf("%d: %s", most, got)
 		}
 	}
-	if got := l.read(Query{Most: -1, Since: begin.Add(2500 * time.Millisecond)}); got != strings.Join(want[250:], " ") {
+	if got := l.read(Query{Limit: -1, Since: begin.Add(2500 * time.Millisecond)}); got != strings.Join(want[250:], " ") {
 		t.Errorf("since: %s", got)
 	}
 }
@@ -161,7 +161,7 @@ func TestLongestLine(t *testing.T) {
 		logs := Logs{Node: "n1", Sources: []Source{{Name: "a", Stream: "stdout", Path: path, Formatted: format != nil}}}
 		for _, most := range []int{-1, 5} {
 			var sizes []int
-			if err := logs.Each(t.Context(), Query{Most: most}, func(l *Line) error {
+			if err := logs.Each(t.Context(), Query{Limit: most}, func(l *Line) error {
 				sizes = append(sizes, len(l.Text))
 				return nil
 			}); err != nil {
@@ -178,35 +178,35 @@ func TestEachEnds(t *testing.T) {
 	l := newLab(t)
 	l.write("a", 0, "1\n2\n")
 	enough := errors.New("enough")
-	if err := l.logs.Each(t.Context(), Query{Most: -1}, func(*Line) error { return enough }); err != enough {
+	if err := l.logs.Each(t.Context(), Query{Limit: -1}, func(*Line) error { return enough }); err != enough {
 		t.Errorf("got %v", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := l.logs.Each(ctx, Query{Most: -1}, func(*Line) error { return nil }); err != context.Canceled {
+	if err := l.logs.Each(ctx, Query{Limit: -1}, func(*Line) error { return nil }); err != context.Canceled {
 		t.Errorf("got %v", err)
 	}
 }
 
 func TestFollower(t *testing.T) {
 	whole := NewFollower(Query{})
-	if lines := append(whole.splitLines(Piece{Data: make([]byte, logfile.MaxLine)}),
-		whole.splitLines(Piece{Data: []byte("\n")})...); len(lines) != 1 || len(lines[0]) != logfile.MaxLine {
+	if lines := append(whole.splitLines(Chunk{Data: make([]byte, logfile.MaxLine)}),
+		whole.splitLines(Chunk{Data: []byte("\n")})...); len(lines) != 1 || len(lines[0]) != logfile.MaxLine {
 		t.Errorf("the longest line has become %d", len(lines))
 	}
 	f := NewFollower(Query{Names: []string{"a"}})
 	// Output of processes outside the query must not use up the queue.
 	for range 10_000 {
-		f.Take(Piece{Name: "b", Stream: "stdout", PID: 2, Data: []byte("noise\n")})
+		f.Add(Chunk{Name: "b", Stream: "stdout", PID: 2, Data: []byte("noise\n")})
 	}
-	for _, p := range []Piece{
+	for _, p := range []Chunk{
 		{Name: "a", Stream: "stdout", PID: 1, Data: []byte("one\r\ntw")},
 		{Name: "b", Stream: "stdout", PID: 2, Data: []byte("other\n")},
 		{Name: "a", Stream: "stdout", PID: 1, Data: []byte("o\nlast words")},
 		{Name: "a", Stream: "stderr", PID: 1, Data: []byte("trouble\n")},
 		{Name: "a", Stream: "stdout", PID: 3, Data: []byte("again\n")},
 	} {
-		f.Take(p)
+		f.Add(p)
 	}
 	var got []string
 	err := f.Each(t.Context(), "n1", func(l *Line) error {
@@ -220,7 +220,7 @@ func TestFollower(t *testing.T) {
 		t.Errorf("%q, %v", got, err)
 	}
 	for range 100 { // The queue overflows because nothing reads it.
-		f.Take(Piece{Name: "a", Stream: "stdout", PID: 3, Data: make([]byte, 1<<20)})
+		f.Add(Chunk{Name: "a", Stream: "stdout", PID: 3, Data: make([]byte, 1<<20)})
 	}
 	err = f.Each(t.Context(), "n1", func(l *Line) error { return errors.New(l.Text) })
 	if err == nil || !strings.Contains(err.Error(), "came too fast") {

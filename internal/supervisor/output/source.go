@@ -21,7 +21,7 @@ type Source struct {
 
 // open returns the history of the log, or nil if the log does not exist or cannot be read back.
 func (s Source) open() (*logfile.History, error) {
-	if !logfile.Kept(s.Path) {
+	if !logfile.IsPersistent(s.Path) {
 		return nil, nil
 	}
 	h, err := logfile.OpenHistory(s.Path)
@@ -29,7 +29,7 @@ func (s Source) open() (*logfile.History, error) {
 		return nil, nil
 	}
 	if err == nil && s.Formatted {
-		h.Formatted()
+		h.SetFormatted()
 	}
 	return h, err
 }
@@ -38,7 +38,7 @@ func (s Source) open() (*logfile.History, error) {
 type lineFilter struct {
 	Source
 	node  string
-	index *logfile.Marks
+	index *logfile.TimeIndex
 	q     *Query
 	b     bounds
 
@@ -92,9 +92,9 @@ func (f *lineFilter) convert(l logfile.Line) (line Line, wanted bool) {
 		line.Time = f.time
 		line.PID = f.last.PID
 	}
-	if f.q.Begun != nil && l.Offset < f.cutoff && (l.Open || end >= f.cutoff) {
+	if f.q.OnPartial != nil && l.Offset < f.cutoff && (l.IsPartial || end >= f.cutoff) {
 		line.Text = string(l.Text[:min(int64(len(l.Text)), f.cutoff-l.Offset)])
-		if f.q.Begun(&line) {
+		if f.q.OnPartial(&line) {
 			return line, false
 		}
 	}
@@ -134,9 +134,9 @@ func (l *Logs) newReader(number int, s Source, q *Query) (*reader, error) {
 }
 
 // startPosition returns a position before which all lines are older than since.
-func startPosition(h *logfile.History, all map[uint64][]logfile.Mark, since time.Time) logfile.Place {
+func startPosition(h *logfile.History, all map[uint64][]logfile.Mark, since time.Time) logfile.Position {
 	if since.IsZero() {
-		return logfile.Place{}
+		return logfile.Position{}
 	}
 	// A file can be skipped only if all its lines are older, including those after its last mark. That is
 	// certain if the next file starts with a mark that is not after since.
@@ -144,7 +144,7 @@ func startPosition(h *logfile.History, all map[uint64][]logfile.Mark, since time
 		marks := all[id]
 		return len(marks) > 0 && marks[0].Offset == 0 && !marks[0].Time.After(since)
 	}
-	files, first := h.Files(), logfile.Place{}
+	files, first := h.Files(), logfile.Position{}
 	for i := len(files) - 1; i >= 0; i-- { // Start with the oldest file.
 		// Allow a second of slack, because modification times are less precise than marks.
 		if i > 0 && files[i].Changed.Before(since.Add(-time.Second)) {
@@ -157,7 +157,7 @@ func startPosition(h *logfile.History, all map[uint64][]logfile.Mark, since time
 		if len(marks) == 0 || marks[len(marks)-1].Time.Before(since) && i > 0 && begins(files[i-1].ID) {
 			continue
 		}
-		at := logfile.Place{File: files[i].ID}
+		at := logfile.Position{File: files[i].ID}
 		if j := sort.Search(len(marks), func(j int) bool { return !marks[j].Time.Before(since) }); j > 0 {
 			at.Offset = marks[j-1].Offset
 		}
@@ -167,10 +167,10 @@ func startPosition(h *logfile.History, all map[uint64][]logfile.Mark, since time
 }
 
 // lineStart returns the start of the line that contains a position, or of the preceding line.
-func lineStart(h *logfile.History, at logfile.Place) logfile.Place {
+func lineStart(h *logfile.History, at logfile.Position) logfile.Position {
 	for l, err := range h.LinesBack(logfile.Span{To: at}) {
 		if err == nil && l.File == at.File {
-			return l.Place
+			return l.Position
 		}
 		break
 	}
@@ -215,7 +215,7 @@ func (r *reader) fill(ctx context.Context, budget int) error {
 		}
 	}
 	if r.number >= maxDecompressors {
-		r.lines.Forget()
+		r.lines.Release()
 	}
 	return nil
 }

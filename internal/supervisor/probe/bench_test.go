@@ -115,7 +115,7 @@ func benchmark(b *testing.B, checks []process.Check) {
 	p.mu.Lock()
 	for i := range programs {
 		t := &Task{
-			request: Question{Check: checks[i%len(checks)], Period: period, Timeout: time.Second},
+			request: Request{Check: checks[i%len(checks)], Period: period, Timeout: time.Second},
 			prober:  p,
 			ctx:     p.ctx,
 		}

@@ -10,7 +10,7 @@ import (
 
 // newCheckFuncs returns the two implementations of a check. tryCheck never blocks. blockingCheck is needed only
 // if tryCheck returns errWouldBlock.
-func newCheckFuncs(q Question) (tryCheck func() error, blockingCheck func(context.Context) error) {
+func newCheckFuncs(q Request) (tryCheck func() error, blockingCheck func(context.Context) error) {
 	_, address, _ := strings.Cut(q.Check.Target, "://")
 	switch q.Check.Kind {
 	case process.CheckTCP:
@@ -25,5 +25,5 @@ func newCheckFuncs(q Question) (tryCheck func() error, blockingCheck func(contex
 	case process.CheckCommand:
 		return alwaysWouldBlock, (&command{run: q.Run}).wait
 	}
-	return func() error { return fmt.Errorf("%w: %s", ErrUnasked, q.Check) }, nil
+	return func() error { return fmt.Errorf("%w: %s", ErrNotPerformed, q.Check) }, nil
 }

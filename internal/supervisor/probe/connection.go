@@ -59,7 +59,7 @@ func newPrivateUnixCheck(path string, hostPath func(string) (string, bool)) func
 		host, ok := hostPath(path)
 		switch {
 		case !ok:
-			return fmt.Errorf("%w: the private /tmp is not known yet", ErrUnasked)
+			return fmt.Errorf("%w: the private /tmp is not known yet", ErrNotPerformed)
 		case host == path:
 			return direct()
 		}

@@ -25,7 +25,7 @@ func answer(t *testing.T, check string) error {
 	p := New()
 	defer p.Close()
 	told := make(chan error, 100)
-	p.Ask(Question{Check: c, Timeout: 500 * time.Millisecond}, func(err error) { told <- err })
+	p.Start(Request{Check: c, Timeout: 500 * time.Millisecond}, func(err error) { told <- err })
 	select {
 	case err := <-told:
 		return err
@@ -200,7 +200,7 @@ func TestUnixInPrivateTmp(t *testing.T) {
 	}
 	isKnown := false
 	look := newPrivateUnixCheck("/tmp/app.sock", func(string) (string, bool) { return dir + "/app.sock", isKnown })
-	if err := look(); !errors.Is(err, ErrUnasked) {
+	if err := look(); !errors.Is(err, ErrNotPerformed) {
 		t.Errorf("before the folder is known: got %v, want ErrUnasked", err)
 	}
 	isKnown = true
@@ -232,7 +232,7 @@ func TestUnasked(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, err := range answers {
-		if !errors.Is(err, ErrUnasked) || err.Error() != "could not be asked: too many open files, raise minfds" {
+		if !errors.Is(err, ErrNotPerformed) || err.Error() != "could not be asked: too many open files, raise minfds" {
 			t.Errorf("%v", err)
 		}
 	}

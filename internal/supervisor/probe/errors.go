@@ -12,7 +12,7 @@ import (
 
 // ErrNotPerformed is wrapped by errors that say nothing about the program, because the daemon could not run the
 // check.
-var ErrUnasked = errors.New("could not be asked")
+var ErrNotPerformed = errors.New("could not be asked")
 
 // errWouldBlock is returned by a non-blocking check that cannot get a result without waiting.
 var errWouldBlock = errors.New("no answer yet")
@@ -33,9 +33,9 @@ func simplifyError(err error) error {
 	case unix.ECONNREFUSED:
 		return errors.New("refused")
 	case unix.EMFILE:
-		return fmt.Errorf("%w: %w, raise minfds", ErrUnasked, err)
+		return fmt.Errorf("%w: %w, raise minfds", ErrNotPerformed, err)
 	case unix.ENFILE, unix.ENOMEM, unix.ENOBUFS, unix.EAGAIN:
-		return fmt.Errorf("%w: %w", ErrUnasked, err)
+		return fmt.Errorf("%w: %w", ErrNotPerformed, err)
 	case io.EOF, io.ErrUnexpectedEOF:
 		return errors.New("closed without an answer")
 	}

@@ -89,7 +89,7 @@ func TestCloseWhileAsked(t *testing.T) {
 	l := listen(t, "tcp", "127.0.0.1:0")
 	before := descriptors(t)
 	p := New()
-	p.Ask(Question{
+	p.Start(Request{
 		Check:   process.Check{Kind: process.CheckHTTP, Target: "http://" + l.Addr().String()},
 		Timeout: time.Hour,
 	}, func(err error) {

@@ -31,7 +31,7 @@ type Prober struct {
 }
 
 // Request describes a health check and how often to run it.
-type Question struct {
+type Request struct {
 	// Check must not be of the kind CheckNotify or CheckLog.
 	Check process.Check
 	// Run starts the command of a check of the kind CheckCommand.
@@ -48,7 +48,7 @@ type Question struct {
 
 // Task is a health check that runs repeatedly.
 type Task struct {
-	request  Question
+	request  Request
 	onResult func(error)
 	prober   *Prober
 	ctx      context.Context // ctx is cancelled by Stop.
@@ -83,7 +83,7 @@ func New() *Prober {
 // onResult receives the results one at a time, from any goroutine, and must not block. A success is passed as
 // nil, and only if the previous check did not succeed too. Errors have a short text for users, such as
 // "refused", "HTTP status 503", "exit status 1" or "no answer within 3 s".
-func (p *Prober) Ask(q Question, onResult func(error)) *Task {
+func (p *Prober) Start(q Request, onResult func(error)) *Task {
 	t := &Task{request: q, onResult: onResult, prober: p, startedAt: time.Now()}
 	t.ctx, t.cancel = context.WithCancel(p.ctx)
 	t.tryCheck, t.blockingCheck = newCheckFuncs(q)

@@ -29,7 +29,7 @@ type program struct {
 // ask begins a check of the program.
 func (g *program) ask(p *Prober, period, timeout time.Duration) *Task {
 	g.begun = time.Now()
-	return p.Ask(Question{
+	return p.Start(Request{
 		Check:   process.Check{Kind: process.CheckCommand},
 		Run:     g.run,
 		Period:  period,
@@ -220,7 +220,7 @@ func TestStopWhenTold(t *testing.T) {
 		tasks := make(chan *Task, 1)
 		var told []error
 		check, _ := process.ParseCheck("unix:///nowhere/at/all")
-		tasks <- p.Ask(Question{Check: check, Period: time.Second}, func(err error) {
+		tasks <- p.Start(Request{Check: check, Period: time.Second}, func(err error) {
 			told = append(told, err)
 			(<-tasks).Stop()
 		})

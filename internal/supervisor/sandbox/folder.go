@@ -40,7 +40,7 @@ func (kind folderKind) names(p *process.Protection) []string {
 }
 
 // parent returns the folder that holds the folders of a kind.
-func (k *Keeper) parent(kind folderKind) (string, error) {
+func (k *Manager) parent(kind folderKind) (string, error) {
 	if ThisSystem().Root {
 		return kind.rootParent, nil
 	}
@@ -49,7 +49,7 @@ func (k *Keeper) parent(kind folderKind) (string, error) {
 }
 
 // makeFolders makes folders for the user of a process, and returns their paths.
-func (k *Keeper) makeFolders(spec *process.Spec, kind folderKind, names []string) (paths []string, err error) {
+func (k *Manager) makeFolders(spec *process.Spec, kind folderKind, names []string) (paths []string, err error) {
 	if names == nil {
 		return nil, nil
 	}

@@ -21,7 +21,7 @@ type Config struct {
 
 // A Manager creates and removes the directories of all runs of a daemon. Their names derive from the daemon and
 // the process, so they can be found again after an upgrade or a crash.
-type Keeper struct {
+type Manager struct {
 	Config
 	removing sync.WaitGroup
 	// These locks are held while folders that several runs may share are made or removed. State folders have their
@@ -38,8 +38,8 @@ type Keeper struct {
 }
 
 // NewManager returns a Manager without runs.
-func NewKeeper(c Config) *Keeper {
-	return &Keeper{
+func NewManager(c Config) *Manager {
+	return &Manager{
 		Config:  c,
 		latest:  map[process.Namespec]*Run{},
 		runtime: map[string]int{},
@@ -49,7 +49,7 @@ func NewKeeper(c Config) *Keeper {
 
 // Begin returns a new run of a process, or nil if the process has no sandbox options. inherited is true if the
 // process was already running before an upgrade or a crash. Begin does not block.
-func (k *Keeper) Begin(spec *process.Spec, inherited bool) *Run {
+func (k *Manager) Begin(spec *process.Spec, inherited bool) *Run {
 	if spec.Protection.Options() == nil {
 		return nil
 	}
@@ -70,7 +70,7 @@ func (k *Keeper) Begin(spec *process.Spec, inherited bool) *Run {
 }
 
 // release removes the directories of an ended run that no other process uses.
-func (k *Keeper) release(r *Run) {
+func (k *Manager) release(r *Run) {
 	ns, p := r.spec.Namespec(), &r.spec.Protection
 	var err error
 	if p.Protect || p.PrivateTmp {
@@ -91,7 +91,7 @@ func (k *Keeper) release(r *Run) {
 
 // forget unregisters a run and returns the runtime directories that no other process uses. The next run of the
 // same process waits for their removal, so it starts with empty directories.
-func (k *Keeper) forget(r *Run) (names []string) {
+func (k *Manager) forget(r *Run) (names []string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	next := k.latest[r.spec.Namespec()]
@@ -109,7 +109,7 @@ func (k *Keeper) forget(r *Run) (names []string) {
 }
 
 // Wait waits until the folders of ended runs are removed, but not longer than limit.
-func (k *Keeper) Wait(limit time.Duration) {
+func (k *Manager) Wait(limit time.Duration) {
 	done := make(chan struct{})
 	go func() {
 		k.removing.Wait()

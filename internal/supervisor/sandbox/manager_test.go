@@ -33,8 +33,8 @@ func useSystem(t *testing.T, system System) (tmp string) {
 	return tmpFolders[0]
 }
 
-func newKeeper(state string) *Keeper {
-	return NewKeeper(Config{
+func newKeeper(state string) *Manager {
+	return NewManager(Config{
 		Daemon: state,
 		State:  func() (string, error) { return state, nil },
 		Log:    slog.New(slog.DiscardHandler),
@@ -48,7 +48,7 @@ func newSpec(name string, p process.Protection) *process.Spec {
 }
 
 // start begins a run and makes its folders.
-func start(t *testing.T, k *Keeper, spec *process.Spec) *Run {
+func start(t *testing.T, k *Manager, spec *process.Spec) *Run {
 	t.Helper()
 	run := k.Begin(spec, false)
 	_, _, err := run.Prepare()
@@ -123,7 +123,7 @@ func TestRuntimeFolderGoesWithLastRun(t *testing.T) {
 }
 
 // hold opens a socket as the daemon does, and returns a function that drops it.
-func hold(t *testing.T, k *Keeper, spec *process.Spec, path string) (drop func()) {
+func hold(t *testing.T, k *Manager, spec *process.Spec, path string) (drop func()) {
 	t.Helper()
 	held := k.HoldSocket(spec, process.Socket{Network: "unix", Address: path})
 	must(t, held.MakeFolder())

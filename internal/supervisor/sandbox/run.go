@@ -13,7 +13,7 @@ import (
 // A Run is one run of a process together with its hook and check commands, which share its directories. A nil
 // Run imposes no restrictions.
 type Run struct {
-	manager *Keeper
+	manager *Manager
 	spec    *process.Spec
 	// isInherited is true if the run began before an upgrade or a crash, so its directories already exist.
 	isInherited bool

@@ -14,14 +14,14 @@ import (
 // A HeldSocket is the file of a Unix socket that the daemon keeps open between the runs of a process. If the file is in
 // a runtime folder, that folder exists as long as the socket does. The methods of a nil HeldSocket do nothing.
 type HeldSocket struct {
-	manager *Keeper
+	manager *Manager
 	spec    *process.Spec
 	path    string
 }
 
 // HoldSocket protects a socket's file from the cleanup after each run, until Release is called. It returns nil
 // for a TCP socket and for a nil Manager. It does not block.
-func (k *Keeper) HoldSocket(spec *process.Spec, socket process.Socket) *HeldSocket {
+func (k *Manager) HoldSocket(spec *process.Spec, socket process.Socket) *HeldSocket {
 	if k == nil || socket.Network != "unix" {
 		return nil
 	}
@@ -32,7 +32,7 @@ func (k *Keeper) HoldSocket(spec *process.Spec, socket process.Socket) *HeldSock
 }
 
 // statSockets returns the files of the held sockets that exist.
-func (k *Keeper) statSockets() (files []fs.FileInfo) {
+func (k *Manager) statSockets() (files []fs.FileInfo) {
 	k.mu.Lock()
 	paths := slices.Collect(maps.Keys(k.sockets))
 	k.mu.Unlock()

@@ -88,7 +88,7 @@ func IsInTmp(path string) bool {
 
 // Sweep removes, in the background, the private /tmp directories that a killed daemon left behind. Call it
 // after Begin has been called for all runs that continue.
-func (k *Keeper) Sweep() {
+func (k *Manager) Sweep() {
 	k.removing.Go(func() {
 		found := k.findTmp(k.daemonPrefix())
 		k.mu.Lock()
@@ -105,17 +105,17 @@ func (k *Keeper) Sweep() {
 	})
 }
 
-func (k *Keeper) daemonPrefix() string {
+func (k *Manager) daemonPrefix() string {
 	return fmt.Sprintf("supvisors-private-%.4x-", sha256.Sum256([]byte(k.Daemon)))
 }
 
-func (k *Keeper) tmpPrefix(ns process.Namespec) string {
+func (k *Manager) tmpPrefix(ns process.Namespec) string {
 	return fmt.Sprintf("%s%.8x-", k.daemonPrefix(), sha256.Sum256([]byte(ns.Group+":"+ns.Process)))
 }
 
 // findTmp returns the temporary directories whose names start with prefix. It checks their owner and mode,
 // because any user can create a directory with such a name.
-func (k *Keeper) findTmp(prefix string) (own []string) {
+func (k *Manager) findTmp(prefix string) (own []string) {
 	for _, tmp := range tmpFolders {
 		paths, _ := filepath.Glob(filepath.Join(tmp, prefix+"*")) // The pattern is always valid.
 		for _, path := range paths {
@@ -139,7 +139,7 @@ func mountsOf(found []string) map[string]string {
 
 // makeTmp returns the directories that replace /tmp and /var/tmp. Each lies in an outer directory that only
 // root can enter. An inherited run keeps its existing directories.
-func (k *Keeper) makeTmp(ns process.Namespec, inherited bool) (map[string]string, error) {
+func (k *Manager) makeTmp(ns process.Namespec, inherited bool) (map[string]string, error) {
 	found := k.findTmp(k.tmpPrefix(ns))
 	if !inherited {
 		if err := removeAll(found); err != nil {

@@ -108,7 +108,7 @@ func TestRunSamplesAndIntegrates(t *testing.T) {
 			h.Points[0].NowMonotonic != 6 {
 			t.Errorf("history of the daemon: %+v", h)
 		}
-		if since := time.Since(b.worker.Turned()); since != 500*time.Millisecond {
+		if since := time.Since(b.worker.LastBeat()); since != 500*time.Millisecond {
 			t.Errorf("the last sample is %v ago, want 500ms", since)
 		}
 	})
@@ -118,7 +118,7 @@ func TestRunSleepsWhenNothingIsCollected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := run(t, Config{Period: time.Second, Periods: []time.Duration{time.Second}})
 		b.expect("ten years", 87600*time.Hour)
-		if at := b.worker.Turned(); !at.IsZero() {
+		if at := b.worker.LastBeat(); !at.IsZero() {
 			t.Errorf("a sample at %v", at)
 		}
 	})
@@ -316,7 +316,7 @@ func TestRunGoesOnAfterFailures(t *testing.T) {
 				t.Errorf("failures of %s are logged %d times, want once:\n%s", what, n, b.log())
 			}
 		}
-		if age := time.Since(b.worker.Turned()); age != 3500*time.Millisecond {
+		if age := time.Since(b.worker.LastBeat()); age != 3500*time.Millisecond {
 			t.Errorf("the last sample is %v old, want 3.5s: those that failed do not count", age)
 		}
 		b.write("meminfo", "MemTotal: 1000 kB\nMemAvailable: 100 kB\n")

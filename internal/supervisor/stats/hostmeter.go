@@ -12,7 +12,7 @@ const maxMeteredDisks = 16
 
 // HostUsage is the resource usage of the host, in percent. In a container with limits, CPU and Memory are
 // relative to those limits.
-type HostUse struct {
+type HostUsage struct {
 	CPU    float64 // mean of all processors since the previous measurement; -1 if there was none
 	Memory float64
 	Disks  map[string]float64 // used space by mount point; a file system that does not answer is missing
@@ -32,16 +32,16 @@ func newHostMeter(proc string, cgroups container) *HostMeter {
 }
 
 // Measure returns the current usage of the host. It waits at most statfsTimeout for the file systems.
-func (m *HostMeter) Measure() (HostUse, error) {
+func (m *HostMeter) Measure() (HostUsage, error) {
 	proc, err := procfs.NewFS(m.sampler.proc)
 	if err != nil {
-		return HostUse{}, err
+		return HostUsage{}, err
 	}
 	present, err := m.sampler.measureCPUAndMemory(proc, instant{time: time.Now()})
 	if err != nil {
-		return HostUse{}, err
+		return HostUsage{}, err
 	}
-	use := HostUse{CPU: -1, Memory: float64(present.mem), Disks: map[string]float64{}}
+	use := HostUsage{CPU: -1, Memory: float64(present.mem), Disks: map[string]float64{}}
 	if m.last != nil {
 		use.CPU = float64(present.loadsSince(m.last, present.at.time.Sub(m.last.at.time).Seconds())[0])
 	}

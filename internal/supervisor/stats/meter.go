@@ -8,7 +8,7 @@ import (
 )
 
 // Usage is the current resource usage of a program and all its descendants.
-type Use struct {
+type Usage struct {
 	CPU    float64 // percent of one processor
 	Memory float64 // resident memory in bytes
 }
@@ -29,7 +29,7 @@ type Meter struct {
 
 // Measure returns the usage of each target by namespec, omitting programs that have exited. It does not read
 // /proc if there are no targets.
-func (m *Meter) Measure(targets []Target) (map[string]Use, error) {
+func (m *Meter) Measure(targets []Target) (map[string]Usage, error) {
 	if len(targets) == 0 {
 		return nil, nil
 	}
@@ -51,7 +51,7 @@ func (m *Meter) Measure(targets []Target) (map[string]Use, error) {
 	now := time.Now()
 	since := now.Sub(m.at)
 	measured := make(map[int]process, len(targets))
-	uses := make(map[string]Use, len(targets))
+	uses := make(map[string]Usage, len(targets))
 	for _, t := range targets {
 		use, found := all.totalUsage(t.PID)
 		if !found {
@@ -62,7 +62,7 @@ func (m *Meter) Measure(targets []Target) (map[string]Use, error) {
 		if b, known := m.before[t.PID]; known && b.start == use.start && since >= minInterval && since <= maxInterval {
 			work, span = work-b.cpuSeconds-b.childCPUSeconds, since.Seconds()
 		}
-		uses[t.Namespec] = Use{CPU: max(0, 100*work/max(span, 1.0/userHZ)), Memory: use.resident}
+		uses[t.Namespec] = Usage{CPU: max(0, 100*work/max(span, 1.0/userHZ)), Memory: use.resident}
 		measured[t.PID] = use
 	}
 	if since >= minInterval {

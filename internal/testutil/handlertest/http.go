@@ -46,7 +46,7 @@ func ServeUnix(t *testing.T, h http.Handler) *http.Client {
 
 // FromLocalHost returns r with the addresses of a real TCP connection to host, which must be an address of this
 // machine. It skips the test if it cannot listen on host.
-func Within(t *testing.T, r *http.Request, host string) *http.Request {
+func FromLocalHost(t *testing.T, r *http.Request, host string) *http.Request {
 	t.Helper()
 	ln, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
 	if err != nil {
@@ -67,13 +67,13 @@ func Within(t *testing.T, r *http.Request, host string) *http.Request {
 }
 
 // Reply is an HTTP response together with its complete body.
-type Answer struct {
+type Reply struct {
 	*http.Response
 	Text string
 }
 
 // Kind returns "json" or "text" for these media types, and otherwise the Content-Type header.
-func (a Answer) Kind() string {
+func (a Reply) Kind() string {
 	switch kind := a.Header.Get("Content-Type"); kind {
 	case "application/json":
 		return "json"
@@ -86,7 +86,7 @@ func (a Answer) Kind() string {
 
 // Do sends a request the way curl does. A body is labelled as a form by default, redirects are not followed,
 // and a target with invalid escapes is sent unchanged. The headers are alternating names and values.
-func Do(t *testing.T, method, site, target, body string, headers ...string) Answer {
+func Do(t *testing.T, method, site, target, body string, headers ...string) Reply {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), method, site, strings.NewReader(body))
 	if err != nil {
@@ -115,7 +115,7 @@ func Do(t *testing.T, method, site, target, body string, headers ...string) Answ
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Answer{Response: resp, Text: string(data)}
+	return Reply{Response: resp, Text: string(data)}
 }
 
 // Dial connects to site, sends text unchanged, and returns the connection with a deadline of 10 seconds.
@@ -144,7 +144,7 @@ type Example struct {
 }
 
 // Check fails the test unless the response and the recorded calls match the example.
-func (e Example) Check(t *testing.T, got Answer, recorded []string) {
+func (e Example) Check(t *testing.T, got Reply, recorded []string) {
 	t.Helper()
 	calls := strings.Join(recorded, "; ")
 	start, open := strings.CutSuffix(e.Text, "…")

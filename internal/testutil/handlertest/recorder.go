@@ -11,7 +11,7 @@ import (
 )
 
 // Recorder records the calls that a fake receives. It is safe for concurrent use.
-type Notes struct {
+type Recorder struct {
 	Err error // Err is returned by Record, so setting it makes every call of the fake fail.
 
 	mu    sync.Mutex
@@ -19,7 +19,7 @@ type Notes struct {
 }
 
 // Record adds a formatted description of a call, and returns n.Err.
-func (n *Notes) Note(format string, args ...any) error {
+func (n *Recorder) Record(format string, args ...any) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.calls = append(n.calls, strings.TrimSpace(fmt.Sprintf(format, args...)))
@@ -27,7 +27,7 @@ func (n *Notes) Note(format string, args ...any) error {
 }
 
 // TakeCalls returns the recorded calls and clears the list.
-func (n *Notes) Taken() []string {
+func (n *Recorder) TakeCalls() []string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	calls := n.calls
@@ -36,16 +36,18 @@ func (n *Notes) Taken() []string {
 }
 
 // BlockingCall is a fake backend call that blocks until its context is canceled.
-type Wait struct {
+type BlockingCall struct {
 	started chan struct{}
 	ended   chan error
 }
 
 // NewBlockingCall returns a call that has not started yet.
-func NewWait() Wait { return Wait{started: make(chan struct{}), ended: make(chan error, 1)} }
+func NewBlockingCall() BlockingCall {
+	return BlockingCall{started: make(chan struct{}), ended: make(chan error, 1)}
+}
 
 // Block waits until ctx is canceled and returns its error. It may be called only once.
-func (w Wait) For(ctx context.Context) error {
+func (w BlockingCall) Block(ctx context.Context) error {
 	close(w.started)
 	<-ctx.Done()
 	w.ended <- ctx.Err()
@@ -54,7 +56,7 @@ func (w Wait) For(ctx context.Context) error {
 
 // CheckCanceled sends a request whose handler calls Block, and disconnects as soon as Block has started. The
 // test fails unless the disconnect cancels the call within 10 seconds.
-func (w Wait) Leave(t *testing.T, method, url, body string) {
+func (w BlockingCall) CheckCanceled(t *testing.T, method, url, body string) {
 	t.Helper()
 	ctx, disconnect := context.WithCancel(t.Context())
 	go func() {

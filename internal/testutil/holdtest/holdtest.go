@@ -9,7 +9,7 @@ import (
 
 // BlockFolder blocks every attempt to open the folder or a file in it until release is called. It uses fanotify
 // permission events and never answers them. If these are unavailable, the error names what is missing.
-func Folder(path string) (release func(), err error) {
+func BlockFolder(path string) (release func(), err error) {
 	fd, err := unix.FanotifyInit(unix.FAN_CLASS_CONTENT|unix.FAN_CLOEXEC, unix.O_RDONLY)
 	if err != nil {
 		return nil, fmt.Errorf("needs root, and a kernel that asks before a file is opened: %w", err)

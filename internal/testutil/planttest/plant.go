@@ -15,7 +15,7 @@ import (
 type Bug struct {
 	Fault     string // Fault says in one sentence how the product misbehaves without the fix.
 	File      string // File is the path of the fixed file, relative to the repository root.
-	Cure      string // Fix is the source text of the fix. It must occur exactly once in File.
+	Fix       string // Fix is the source text of the fix. It must occur exactly once in File.
 	Without   string // Without is the source text that replaces the fix.
 	Test      string // Test names the simulation test. The default is TestSimulation.
 	First     string // First is the first random seed to try. The default is 1.
@@ -76,11 +76,11 @@ func (b Bug) sourceWithoutFix(root string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if n := strings.Count(string(text), b.Cure); n != 1 {
+	if n := strings.Count(string(text), b.Fix); n != 1 {
 		return nil, fmt.Errorf("%s contains this fix %d times, not once. Copy it again from the current code:\n%s",
-			b.File, n, b.Cure)
+			b.File, n, b.Fix)
 	}
-	return []byte(strings.Replace(string(text), b.Cure, b.Without, 1)), nil
+	return []byte(strings.Replace(string(text), b.Fix, b.Without, 1)), nil
 }
 
 // writeOverlay writes a file for "go test -overlay" that removes the fix, and returns its path.

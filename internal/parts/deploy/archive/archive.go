@@ -27,7 +27,7 @@ type Options struct {
 // folder and nothing else, that level is stripped. The new folder appears atomically: Unpack works in the
 // temporary folder that TempName returns, and renames the result.
 func Unpack(ctx context.Context, archive *os.File, parent *os.Root, name string, o Options) error {
-	unfinished := Unfinished(name)
+	unfinished := TempName(name)
 	// Mode 0700 keeps other users out until the extraction is complete.
 	if err := errors.Join(Remove(parent, unfinished), parent.Mkdir(unfinished, 0o700)); err != nil {
 		return err
@@ -71,7 +71,7 @@ func makeReadable(root *os.Root, folder string) error {
 }
 
 // TempName returns the temporary name that a folder has while it is being unpacked.
-func Unfinished(name string) string { return "." + name + ".tmp" }
+func TempName(name string) string { return "." + name + ".tmp" }
 
 // Remove removes a folder recursively, including read-only subfolders such as those of the Go module cache.
 func Remove(parent *os.Root, name string) error {

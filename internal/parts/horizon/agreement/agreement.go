@@ -140,7 +140,7 @@ func (h *History) propose(group string, s start) *liveAgreement {
 		Proposal: agent.Proposal{
 			Strategy:   o.Strategy.String(),
 			Chosen:     chosen,
-			Trigger:    triggers[o.Cause.Why],
+			Trigger:    triggers[o.Cause.Kind],
 			Candidates: []string{},
 			Processes:  []string{},
 		},
@@ -151,7 +151,7 @@ func (h *History) propose(group string, s start) *liveAgreement {
 }
 
 // triggers maps the cause of a start command to its name in the agent API.
-var triggers = map[cluster.Why]string{
+var triggers = map[cluster.CauseKind]string{
 	cluster.ByRequest: "start_application", cluster.BySequence: "restart_sequence", cluster.ByFailure: "failure",
 	cluster.ByConflict: "conciliation", cluster.ByDrain: "re-place", cluster.ByRollout: "start_application",
 }

@@ -255,7 +255,7 @@ func (h *History) Run(ctx context.Context, sub *event.Subscription, watch *node.
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 	defer h.publish()
-	h.store.file.Settle()
+	h.store.file.RemoveLegacyDB()
 	h.resumeAgreements()
 	if !h.drain(sub) {
 		return

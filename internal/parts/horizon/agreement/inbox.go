@@ -63,7 +63,7 @@ func (h *History) Ordered(o cluster.Order) {
 // causeOfOrder returns the stop reason for a stop command of the cluster.
 func causeOfOrder(o cluster.Order, now time.Time) cause {
 	c := cause{at: now, reason: Requested, text: o.Cause.String()}
-	switch o.Cause.Why {
+	switch o.Cause.Kind {
 	case cluster.ByDrain:
 		c.reason = Unconfigured
 	case cluster.ByFailure:

@@ -62,25 +62,25 @@ func openStore(cfg Config) (s *store, agreements []*agent.Agreement, instances [
 		log:     cfg.Logger,
 		pending: map[string]change{},
 	}
-	s.file.Wanted = lines.NewestEntries
+	s.file.NewFilter = lines.NewestEntries
 	s.timer = time.AfterFunc(time.Hour, func() { _ = s.flush() })
 	s.timer.Stop()
 	if d := s.file.Damage; d != nil {
-		s.log.Error("agreement history was damaged: a new one is begun", "kept", d.Kept, "error", d.Cause)
+		s.log.Error("agreement history was damaged: a new one is begun", "kept", d.MovedTo, "error", d.Cause)
 		cfg.Log.Append(eventlog.Record{
 			Severity: eventlog.Error,
 			Code:     eventlog.CodeDatabaseError,
 			Source:   eventlog.Database{},
-			Message:  fmt.Sprintf("the history of agreements was damaged, its file was moved to %s", d.Kept),
+			Message:  fmt.Sprintf("the history of agreements was damaged, its file was moved to %s", d.MovedTo),
 		})
 	}
-	if err := s.file.Unkept; err != nil {
+	if err := s.file.PersistErr; err != nil {
 		s.log.Warn("agreement history is not on disk: it is kept in memory until the daemon ends", "error", err)
 	}
 	unreadable, newest := 0, lines.Newest()
 	// Keep reads the entries even if it cannot write the file, so its error is ignored.
-	_ = s.file.Keep(func(line []byte) bool {
-		if !lines.Sound(line) {
+	_ = s.file.Compact(func(line []byte) bool {
+		if !lines.HasValidChecksum(line) {
 			unreadable++
 		}
 		e, counts := newest(line)
@@ -120,7 +120,7 @@ func fromDatabase(bucket string, _, value []byte) []byte {
 	if json.Unmarshal(value, &named) != nil {
 		return nil
 	}
-	line, err := lines.EntryOf(strings.TrimSuffix(bucket, "s")+"/"+named.ID, json.RawMessage(value))
+	line, err := lines.EncodeEntry(strings.TrimSuffix(bucket, "s")+"/"+named.ID, json.RawMessage(value))
 	if err != nil {
 		return nil
 	}
@@ -181,7 +181,7 @@ func (s *store) write(changes map[string]change) error {
 	for _, key := range slices.SortedFunc(maps.Keys(changes), func(a, b string) int {
 		return changes[a].number - changes[b].number
 	}) {
-		line, err := lines.EntryOf(key, changes[key].value)
+		line, err := lines.EncodeEntry(key, changes[key].value)
 		if err != nil {
 			return err
 		}

@@ -216,7 +216,7 @@ func TestSlowDisk(t *testing.T) {
 		}
 		return false
 	})
-	go w.history.store.file.Keep(func([]byte) bool { close(holds); <-answer; return false })
+	go w.history.store.file.Compact(func([]byte) bool { close(holds); <-answer; return false })
 	<-holds
 	for n := range 2 * queue {
 		w.doAtOnce("order web:b request; start web:b; stop web:b; exit web:b 0")

@@ -23,7 +23,7 @@ type watched struct {
 func (h *History) handleView(v *cluster.View) {
 	before := h.watched.view
 	h.watched.view = v
-	facts := v.News(&h.watched.read)
+	facts := v.UnreadFacts(&h.watched.read)
 	if before == nil || before == v {
 		return
 	}
@@ -41,7 +41,7 @@ func (h *History) logFact(v *cluster.View, f cluster.Fact) {
 			f.Cluster, f.Before)
 	case cluster.MasterChanged:
 		h.logMasterChange(v, f.Node)
-	case cluster.PartChanged:
+	case cluster.ParticipationChanged:
 		if f.Node.Identifier != v.Self.Identifier {
 			h.logPeerChange(f)
 		}
@@ -59,7 +59,7 @@ func (h *History) logMasterChange(v *cluster.View, master cluster.Identity) {
 	case master.Identifier != "":
 		h.record(eventlog.Info, eventlog.CodeMasterElected, h.peer(master), "%s is the Master.", master.Nick)
 	// A missing Master is not an error for a node that has left the cluster.
-	case v.Self.Standing < cluster.Withdrawn:
+	case v.Self.Availability < cluster.Withdrawn:
 		url := ""
 		if h.cfg.Exchange != nil {
 			url = h.cfg.Exchange()
@@ -80,9 +80,9 @@ func (h *History) peer(n cluster.Identity) eventlog.Node {
 // logPeerChange logs that a peer has left, with the reason, or that it has returned.
 func (h *History) logPeerChange(f cluster.Fact) {
 	peer := h.peer(f.Node)
-	gone := f.Absence.Kind != cluster.Present
+	gone := f.DownReason.Kind != cluster.Present
 	switch {
-	case f.Absence.Missed():
+	case f.DownReason.IsUnplanned():
 		h.record(eventlog.Warning, eventlog.CodePeerLost, peer, "Node %s.", f)
 	case gone:
 		h.record(eventlog.Info, eventlog.CodePeerEnded, peer, "Node %s.", f)

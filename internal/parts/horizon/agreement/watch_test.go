@@ -38,15 +38,15 @@ func happens(f cluster.Fact) func(*cluster.View) {
 }
 
 // becomes returns a change that moves a node to a state, with a reason if the node is down.
-func becomes(i int, s cluster.InstanceState, why cluster.Absence) func(*cluster.View) {
+func becomes(i int, s cluster.InstanceState, why cluster.DownReason) func(*cluster.View) {
 	return func(v *cluster.View) {
 		state(i, s)(v)
-		happens(cluster.Fact{Node: v.Instances[i].Identity, State: s, Absence: why})(v)
+		happens(cluster.Fact{Node: v.Instances[i].Identity, State: s, DownReason: why})(v)
 	}
 }
 
-func standing(i int, s cluster.Standing) func(*cluster.View) {
-	return instance(i, func(n *cluster.InstanceView) { n.Standing = s })
+func standing(i int, s cluster.Availability) func(*cluster.View) {
+	return instance(i, func(n *cluster.InstanceView) { n.Availability = s })
 }
 
 func modes(master string, s cluster.State) func(*cluster.View) {
@@ -93,18 +93,18 @@ func TestLook(t *testing.T) {
 			[]string{"fsm_state_changed n1", "exchange_error", "master_elected n1", "fsm_state_changed n1"}},
 		{"another Master", []func(*cluster.View){modes("n3:1", cluster.Operation)}, []string{"master_elected n3"}},
 		{"a peer is lost and comes back", []func(*cluster.View){becomes(1, cluster.InstanceStopped,
-			cluster.Absence{Kind: cluster.WasLost}),
-			state(1, cluster.InstanceChecking), becomes(1, cluster.InstanceRunning, cluster.Absence{})},
+			cluster.DownReason{Kind: cluster.WasLost}),
+			state(1, cluster.InstanceChecking), becomes(1, cluster.InstanceRunning, cluster.DownReason{})},
 			[]string{"node_heartbeat_failed n2", "node_heartbeat_restored n2"}},
 		{"a peer is shut down", []func(*cluster.View){becomes(1, cluster.InstanceStopped,
-			cluster.Absence{Kind: cluster.WasShutDown})}, []string{"node_ended n2"}},
+			cluster.DownReason{Kind: cluster.WasShutDown})}, []string{"node_ended n2"}},
 		{"a peer leaves", []func(*cluster.View){standing(2, cluster.Withdrawn),
-			becomes(2, cluster.InstanceStopped, cluster.Absence{Kind: cluster.TookLeave}), removed(2)},
+			becomes(2, cluster.InstanceStopped, cluster.DownReason{Kind: cluster.HasLeft}), removed(2)},
 			[]string{"node_ended n3"}},
 		{"this node leaves", []func(*cluster.View){standing(0, cluster.Withdrawn), state(1, cluster.InstanceStopped),
 			state(2, cluster.InstanceStopped), modes("", cluster.Off)}, []string{"fsm_state_changed n1"}},
 		{"a peer is forgotten", []func(*cluster.View){removed(1),
-			becomes(1, cluster.InstanceStopped, cluster.Absence{Kind: cluster.WasLost})},
+			becomes(1, cluster.InstanceStopped, cluster.DownReason{Kind: cluster.WasLost})},
 			[]string{"node_heartbeat_failed n3"}},
 		{"conflicts", []func(*cluster.View){happens(cluster.Fact{
 			Kind:    cluster.ConflictBegan,

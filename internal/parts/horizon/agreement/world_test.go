@@ -245,7 +245,7 @@ func (w *world) step(name string, ev process.Event, reason string) {
 	w.t.Fatalf("there is no process %s", name)
 }
 
-var orderCauses = []cluster.Why{cluster.ByRequest, cluster.BySequence, cluster.ByFailure, cluster.ByConflict,
+var orderCauses = []cluster.CauseKind{cluster.ByRequest, cluster.BySequence, cluster.ByFailure, cluster.ByConflict,
 	cluster.ByDrain}
 
 // do executes a script and waits until the history is idle. The lines of one script run without pauses.
@@ -267,8 +267,8 @@ func (w *world) doLine(words []string) {
 	w.t.Helper()
 	words = append(words, "", "", "")
 	order := cluster.Order{From: "n2:1", Strategy: rules.LessLoaded, Namespec: process.ParseNamespec(words[1])}
-	if i := slices.IndexFunc(orderCauses, func(c cluster.Why) bool { return c.String() == words[2] }); i >= 0 {
-		order.Cause.Why = orderCauses[i]
+	if i := slices.IndexFunc(orderCauses, func(c cluster.CauseKind) bool { return c.String() == words[2] }); i >= 0 {
+		order.Cause.Kind = orderCauses[i]
 	}
 	number, _ := strconv.Atoi(words[2])
 	switch words[0] {
