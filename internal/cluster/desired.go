@@ -123,7 +123,11 @@ func (c *Core) observeChange(n *node, info *ProcessInfo) {
 		// An automatic start may race with a user's stop, and must not overwrite the record of that stop. If
 		// the process stays up, reviewRecords corrects the record later.
 		isAutomatic := info.ByCluster || info.Origin == OriginRollout || info.Restarts > 0
-		if !before.State.IsRunning() && intent != IntentRun && (intent != IntentStop || !isAutomatic) {
+		isOutdated := intent != IntentRun && (intent != IntentStop || !isAutomatic)
+		// A user's start is recorded even if the process should run already, because the record of an earlier
+		// stop on another node may still be on its way.
+		isUserStart := info.Origin == OriginUser && !isAutomatic
+		if !before.State.IsRunning() && (isOutdated || isUserStart) {
 			c.writeRecord(p.ns, IntentRun)
 		}
 	case slices.ContainsFunc(p.upNodes(), func(other *node) bool { return other != n }):

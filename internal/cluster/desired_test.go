@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -65,6 +66,24 @@ func TestOnlyAUsersStopIsDesired(t *testing.T) {
 			l.stopFor("n1", "shop:web", tt.origin, tt.by)
 			l.wantMissing(tt.want...)
 		})
+	}
+}
+
+func TestUserStartSupersedesDelayedStopRecord(t *testing.T) {
+	l := operation(t, manualShopRules, nil, "shop:db")
+	l.ask(StartApplication{Name: "shop"})
+	l.process("n1", "shop:db", process.Starting, process.Running)
+	l.stopFor("n1", "shop:db", OriginCluster, "")
+
+	// A user stops the process on n2 and then starts it on n1, before the record of n2 has arrived.
+	l.wait(time.Second)
+	stop := Record{Name: l.proc("shop:db").ns, Intent: IntentStop, Clock: l.now.UnixMicro(), Node: "n2"}
+	l.wait(time.Millisecond)
+	l.tell("shop:db", func(p *ProcessInfo) { p.State, p.Origin = process.Starting, OriginUser })
+	l.delta("n2", Delta{Records: []Record{stop}})
+
+	if db := l.c.View().Application("shop").Process("db"); !db.Desired || db.StoppedByUser {
+		t.Errorf("Desired and StoppedByUser: got %t and %t, want true and false", db.Desired, db.StoppedByUser)
 	}
 }
 
