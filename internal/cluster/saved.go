@@ -137,7 +137,7 @@ type savedCommand struct {
 	IgnoreExit bool                   `json:"ignore_exit,omitempty"`
 	Args       string                 `json:"args,omitempty"`
 	Begun      bool                   `json:"begun,omitempty"`
-	Own        bool                   `json:"restored,omitempty"`
+	Own        bool                   `json:"own,omitempty"`
 	Yields     bool                   `json:"yields,omitempty"`
 	Held       bool                   `json:"held,omitempty"`
 	Waiting    bool                   `json:"waiting,omitempty"`
