@@ -195,6 +195,9 @@ const DefaultPath = "/bin:/usr/bin:/usr/local/bin"
 // ErrNoClosingQuotation is the error for a command line with a quote that is never closed.
 var ErrNoClosingQuotation = errors.New("No closing quotation") //nolint:staticcheck // Python's words, shown to users
 
+// ErrNoEscapedCharacter is the error for a command line that ends with a backslash.
+var ErrNoEscapedCharacter = errors.New("No escaped character") //nolint:staticcheck // Python's words, shown to users
+
 // SplitCommand splits a command line into words the way Supervisor does (Python's shlex.split): blanks separate, quotes
 // group, a backslash keeps the next character, inside double quotes only before a quote or a backslash. There are no
 // variables, wildcards or comments.
@@ -214,7 +217,7 @@ func SplitCommand(line string) ([]string, error) {
 		case '\\':
 			i++
 			if i == len(line) {
-				return nil, errors.New("No escaped character") //nolint:staticcheck // Python's words, shown to users
+				return nil, ErrNoEscapedCharacter
 			}
 			word.WriteByte(line[i])
 		case '\'', '"':
@@ -251,7 +254,7 @@ func readQuoted(s string, quote byte, word *strings.Builder) (int, error) {
 		case c == '\\' && quote == '"':
 			i++
 			if i == len(s) {
-				return 0, errors.New("No escaped character") //nolint:staticcheck // Python's words, shown to users
+				return 0, ErrNoEscapedCharacter
 			}
 			if s[i] != '"' && s[i] != '\\' {
 				word.WriteByte('\\')

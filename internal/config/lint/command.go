@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // checkCommand looks for mistakes that keep a command from starting or from staying in the foreground.
@@ -42,7 +42,7 @@ func checkCommand(p *program) {
 
 // warnUnsplittable explains why a command cannot be split into words.
 func (p *program) warnUnsplittable(err error) bool {
-	if errors.Is(err, ini.ErrNoEscapedCharacter) {
+	if errors.Is(err, process.ErrNoEscapedCharacter) {
 		return p.warn(p.key,
 			"the command cannot start, it ends with a backslash that escapes nothing: leave it out, "+
 				"an indented line continues the command")
