@@ -39,7 +39,9 @@ func formatConfig(options []string, programs []program) string {
 // load parses the current contents of the simulated configuration file.
 func (n *node) load() (*config.Config, error) {
 	n.mu.Lock()
-	text := strings.ReplaceAll(formatConfig(n.scenario.options, n.file), filesPlaceholder, n.files.dir+"/")
+	// AUTO logs must not be in the shared temporary folder, from which every daemon that starts removes them.
+	options := append([]string{"childlogdir=" + n.files.dir}, n.scenario.options...)
+	text := strings.ReplaceAll(formatConfig(options, n.file), filesPlaceholder, n.files.dir+"/")
 	n.mu.Unlock()
 	return config.LoadPartly(confPath, config.Flags{}, func(string) ([]byte, error) { return []byte(text), nil })
 }

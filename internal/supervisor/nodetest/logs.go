@@ -120,9 +120,11 @@ func (n *node) checkLogged(info process.Info) {
 	n.mu.Lock()
 	line := p.line()
 	wrote := p.wrote
+	// The last line of a paused process may date from a time when the disk was full, and such output is lost.
+	isWriting := p.chats && !p.paused
 	taken := n.files.logged[info.StdoutLog]
 	n.mu.Unlock()
-	if p.chats && time.Since(wrote) > time.Second && !strings.Contains(taken, line) {
+	if isWriting && time.Since(wrote) > time.Second && !strings.Contains(taken, line) {
 		n.violate("%s has written %q, which is not in its log", p, line)
 	}
 }

@@ -37,14 +37,14 @@ func TestPlanted(t *testing.T) {
 		{
 			Fault:     "what a user requests of all programs counts for those that the user may not operate",
 			File:      "internal/supervisor/operations.go",
-			Fix:       "May(m.spec.Namespec().String()) {\n",
-			Without:   "May(m.spec.Namespec().String()) {\n\t\t\tdone = append(done, m)\n",
+			Fix:       "MayAccess(m.spec.Namespec().String()) {\n",
+			Without:   "MayAccess(m.spec.Namespec().String()) {\n\t\t\tdone = append(done, m)\n",
 			Violation: "was to be (up|down)",
 		},
 		{
 			Fault:     "processes of a group outlive the time_limit of their program",
 			File:      "internal/supervisor/child/group.go",
-			Fix:       "a.machine.Ending()",
+			Fix:       "a.machine.IsStopping()",
 			Without:   "a.machine.State() == process.Stopping",
 			Violation: "is left by the stop of its program",
 		},
