@@ -3,7 +3,7 @@
 // cluster.View, and then performs the effects that the core returns.
 //
 // Only one goroutine, called the driver, accesses the core. Readers get the current view without locking.
-// Submitting an event never blocks; only [Node.SendRequest] waits for the cluster's reply. An order is a command from
+// Submitting an event never blocks; only [Node.Ask] waits for the cluster's reply. An order is a command from
 // one node to another, such as "start this process". An unresponsive peer delays only the orders addressed to
 // it.
 //

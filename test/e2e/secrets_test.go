@@ -320,7 +320,7 @@ func (s *secretSearch) readingURLs(t *testing.T, programs []string) (urls []stri
 	for _, path := range paths {
 		urls = append(urls, s.site+path)
 	}
-	const edgeRoute = `\{"GET", "(/[^"]*)"`
+	const edgeRoute = `verb:\s+"GET",\s+path:\s+"([^"]+)"`
 	for _, route := range slices.Concat(routesIn(t, "../../rest/device", edgeRoute), routesIn(t, "../../rest/agent", edgeRoute)) {
 		urls = append(urls, s.edge+strings.Replace(route, "{appId}", "7", 1))
 	}
