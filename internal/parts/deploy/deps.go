@@ -52,7 +52,9 @@ type Templates interface {
 }
 
 // NewPart returns a part that is ready to be opened.
-func NewPart(deps Deps) *Part { return &Part{driver: driver{deps: &deps}} }
+func NewPart(deps Deps) *Part {
+	return &Part{driver: driver{topology: newTopology(deps), deps: &deps}}
+}
 
 // Connect supplies the results of the parts that open later because they depend on this part. It must be called
 // before the daemon serves requests.

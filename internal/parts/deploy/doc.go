@@ -16,6 +16,7 @@
 //   - Sets: sets.go, setfiles.go, settemplates.go, proposedrules.go and plan*.go.
 //   - Releases: releases.go, releasedir.go, folders.go, holders.go and archivestore.go.
 //   - Communication between nodes: peers.go and transfer.go.
+//   - The differences between a cluster and a standalone daemon: topology.go.
 //   - Progress and command output: follow*.go, output*.go and notes.go.
 //   - In-place upgrades and older daemons: upgrade.go, resume.go and compat.go.
 //   - Checks for the doctor command: verify.go, identity.go and leftovers.go.

@@ -12,7 +12,6 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
-	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -63,6 +62,7 @@ type subjectKind interface {
 // mu serializes all access to the core and guards the maps below it. Readers that only need the state use the
 // immutable snapshot in latest, without the lock.
 type driver struct {
+	topology
 	deps  *Deps
 	kinds map[string]subjectKind
 	ctx   context.Context // ctx is canceled when the daemon stops.
@@ -124,14 +124,8 @@ func (d *driver) open(deps *Deps, saved rollout.Saved, kinds map[string]subjectK
 	cfg.IsStandalone = d.isStandalone
 	cfg.Upgraded = d.handedOver != nil
 	d.restoreTrials()
-	if c := deps.Cluster; c != nil {
-		cfg.Discovery = c.Options.Discovery
-		for _, i := range c.Options.Instances {
-			if i.Identifier != c.Options.Self {
-				cfg.Peers = append(cfg.Peers, i.Nick)
-			}
-		}
-	}
+	cfg.Discovery = d.discoversPeers()
+	cfg.Peers = d.configuredPeers()
 	d.core = rollout.New(cfg, saved)
 	d.latest.Store(&snapshot{Saved: d.core.Saved(), stale: make(chan struct{})})
 }
@@ -236,12 +230,8 @@ func (d *driver) followCluster() {
 	case <-d.ctx.Done():
 		return
 	}
-	var views <-chan *cluster.View
-	if c := d.deps.Cluster; c != nil {
-		watch := c.Watch(clusternode.ViewQueue)
-		defer watch.Close()
-		views = watch.C
-	}
+	views, stopWatching := d.watchViews()
+	defer stopWatching()
 	timeout := time.NewTimer(peerStartupWait)
 	defer timeout.Stop()
 	for seen, now := (members{master: "?"}), d.members(d.view()); ; {
@@ -267,19 +257,11 @@ type members struct {
 	names    []string // names holds the nicknames and stereotypes of all nodes.
 }
 
-// view returns the current state of the cluster, or nil on a standalone daemon.
-func (d *driver) view() *cluster.View {
-	if d.deps.Cluster == nil {
-		return nil
-	}
-	return d.deps.Cluster.View()
-}
-
 // isStandalone reports whether the node is outside any cluster, or its cluster can have no other node.
 func (d *driver) isStandalone() bool {
 	v := d.view()
 	return v == nil || v.Self.Availability >= cluster.Withdrawn ||
-		len(v.Instances) == 1 && !d.deps.Cluster.Options.Discovery
+		len(v.Instances) == 1 && !d.discoversPeers()
 }
 
 func (d *driver) members(v *cluster.View) (m members) {

@@ -5,7 +5,6 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
-	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
@@ -70,21 +69,11 @@ func restoreReaders(ctx context.Context, k subjectKind, name string, trial *supe
 // started for a roll-out. The Master's request to confirm can arrive before the endpoints. Each of the two
 // waits ends after peerTimeout.
 func (d *driver) awaitEndpointsKnown(ctx context.Context, r *rollout.Rollout) {
-	if d.deps.Cluster == nil {
-		return
-	}
 	d.awaitProcessesKnown(ctx, r.Nodes, r.Scope)
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
-	watch := d.deps.Cluster.Watch(clusternode.ViewQueue)
-	defer watch.Close()
-	for scope := newNameSet(r.Scope); hasStartingEndpoint(d.view(), scope); {
-		select {
-		case <-watch.C:
-		case <-ctx.Done():
-			return
-		}
-	}
+	scope := newNameSet(r.Scope)
+	d.waitWhile(ctx, func(v *cluster.View) bool { return hasStartingEndpoint(v, scope) })
 }
 
 // hasStartingEndpoint reports whether a process of a scope offers a service and is about to become RUNNING.

@@ -53,8 +53,8 @@ func (d *driver) scopeOf(specs []*process.Spec, next *rules.Set) processScope {
 	var scope processScope
 	isManaged := map[string]bool{}
 	for _, spec := range specs {
-		if _, isKnown := isManaged[spec.Group]; !isKnown && d.deps.Cluster != nil {
-			isManaged[spec.Group] = next.Application(spec.Group, d.deps.Cluster.Options.Starting).Managed
+		if _, isKnown := isManaged[spec.Group]; !isKnown {
+			isManaged[spec.Group] = d.isManagedBy(next, spec.Group)
 		}
 		state, exists := states[spec.Namespec()]
 		scope.HasFailed = scope.HasFailed || isUnhealthy[spec.Namespec()]
@@ -68,14 +68,6 @@ func (d *driver) scopeOf(specs []*process.Spec, next *rules.Set) processScope {
 		}
 	}
 	return scope
-}
-
-// rulesInForce returns the rules of the cluster, or nil without a cluster.
-func (d *driver) rulesInForce() *rules.Set {
-	if d.deps.Cluster == nil {
-		return nil
-	}
-	return d.deps.Cluster.Rules.Set()
 }
 
 // setScope fills in which managed processes a roll-out affects, and which of them may fail without causing a

@@ -258,6 +258,5 @@ func (d *driver) restoreManaged(ctx context.Context, existed, ran map[process.Na
 // isManaged reports whether the Master decides where a process runs.
 func (d *driver) isManaged(ns process.Namespec) bool {
 	v := d.view()
-	return v != nil && v.Self.Availability < cluster.Withdrawn &&
-		d.rulesInForce().Application(ns.Group, d.deps.Cluster.Options.Starting).Managed
+	return v != nil && v.Self.Availability < cluster.Withdrawn && d.isManagedBy(d.rulesInForce(), ns.Group)
 }

@@ -51,7 +51,7 @@ func (d *driver) fetchOnce(
 		}
 	}
 	nodes := d.members(d.view()).up
-	if source != "" && source != d.deps.NodeName && d.deps.Cluster != nil {
+	if d.canBePeer(source) {
 		nodes = append([]string{source}, slices.DeleteFunc(nodes, func(node string) bool { return node == source })...)
 	}
 	failed := rollout.ErrNoSource

@@ -1,0 +1,93 @@
+package deploy
+
+import (
+	"context"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
+	"github.com/supvisors/supvisors/rules"
+)
+
+// topology answers the driver's questions about the cluster. Its implementations are clustered and standalone.
+type topology interface {
+	// view returns the current state of the cluster, or nil on a standalone daemon.
+	view() *cluster.View
+	// watchViews returns a channel that receives the changing views of the cluster until stop is called.
+	watchViews() (views <-chan *cluster.View, stop func())
+	// waitWhile blocks as long as isPending is true for the current view of the cluster, or until ctx is done.
+	waitWhile(ctx context.Context, isPending func(*cluster.View) bool)
+	// configuredPeers returns the nicknames of the other nodes that the configuration names.
+	configuredPeers() []string
+	// discoversPeers reports whether nodes that the configuration does not name can join the cluster.
+	discoversPeers() bool
+	// canBePeer reports whether a nickname can refer to another node.
+	canBePeer(nick string) bool
+	// rulesInForce returns the rules of the cluster, or nil on a standalone daemon.
+	rulesInForce() *rules.Set
+	// isManagedBy reports whether the given rules let the Master place the processes of an application.
+	isManagedBy(set *rules.Set, application string) bool
+}
+
+func newTopology(deps Deps) topology {
+	if deps.Cluster == nil {
+		return standalone{}
+	}
+	return clustered{node: deps.Cluster, nick: deps.NodeName}
+}
+
+// clustered is the topology of a node in a cluster.
+type clustered struct {
+	node *clusternode.Cluster
+	nick string
+}
+
+func (c clustered) view() *cluster.View { return c.node.View() }
+
+func (c clustered) watchViews() (views <-chan *cluster.View, stop func()) {
+	watch := c.node.Watch(clusternode.ViewQueue)
+	return watch.C, func() { watch.Close() }
+}
+
+func (c clustered) waitWhile(ctx context.Context, isPending func(*cluster.View) bool) {
+	views, stop := c.watchViews()
+	defer stop()
+	for isPending(c.view()) {
+		select {
+		case <-views:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (c clustered) configuredPeers() []string {
+	var nicks []string
+	for _, i := range c.node.Options.Instances {
+		if i.Identifier != c.node.Options.Self {
+			nicks = append(nicks, i.Nick)
+		}
+	}
+	return nicks
+}
+
+func (c clustered) discoversPeers() bool { return c.node.Options.Discovery }
+
+func (c clustered) canBePeer(nick string) bool { return nick != "" && nick != c.nick }
+
+func (c clustered) rulesInForce() *rules.Set { return c.node.Rules.Set() }
+
+func (c clustered) isManagedBy(set *rules.Set, application string) bool {
+	return set.Application(application, c.node.Options.Starting).Managed
+}
+
+// standalone is the topology of a daemon without a cluster. It has no peers, no rules and no managed applications.
+type standalone struct{}
+
+func (standalone) view() *cluster.View                                 { return nil }
+func (standalone) watchViews() (<-chan *cluster.View, func())          { return nil, func() {} }
+func (standalone) waitWhile(context.Context, func(*cluster.View) bool) {}
+func (standalone) configuredPeers() []string                           { return nil }
+func (standalone) discoversPeers() bool                                { return false }
+func (standalone) canBePeer(string) bool                               { return false }
+func (standalone) rulesInForce() *rules.Set                            { return nil }
+func (standalone) isManagedBy(*rules.Set, string) bool                 { return false }
