@@ -91,6 +91,7 @@ type Folder interface {
 
 // Device implements balena's device API for this node. Its methods are safe for concurrent use.
 type Device struct {
+	topology
 	cfg     Config
 	options config.Device
 	sup     *supervisor.Supervisor
@@ -125,15 +126,16 @@ var (
 // applications have the same numeric ID.
 func New(cfg Config) (*Device, error) {
 	d := &Device{
-		cfg:     cfg,
-		options: cfg.Options,
-		sup:     cfg.Supervisor,
-		cluster: cfg.Cluster,
-		folder:  cfg.Folder,
-		system:  cfg.System,
-		appIDs:  cfg.Options.Apps,
-		mutex:   appMutex{busy: map[string]chan struct{}{}},
-		begun:   time.Now(),
+		topology: newTopology(cfg),
+		cfg:      cfg,
+		options:  cfg.Options,
+		sup:      cfg.Supervisor,
+		cluster:  cfg.Cluster,
+		folder:   cfg.Folder,
+		system:   cfg.System,
+		appIDs:   cfg.Options.Apps,
+		mutex:    appMutex{busy: map[string]chan struct{}{}},
+		begun:    time.Now(),
 	}
 	d.log = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	if d.options.DryRun {
@@ -219,14 +221,6 @@ func (d *Device) checkAllowed(what string) error {
 		return nil
 	}
 	return &device.NotAllowed{What: what}
-}
-
-// identifier returns the node's identifier in the cluster, or the daemon's identifier on a standalone node.
-func (d *Device) identifier() string {
-	if d.cluster != nil {
-		return d.cluster.View().Self.Identifier
-	}
-	return d.sup.Identifier()
 }
 
 // groups returns the names of the active groups by priority.

@@ -7,6 +7,7 @@
 //   - update.go, apply.go, files.go: applying changes of the configuration files
 //   - power.go, hostconfig.go, blink.go: actions on the host
 //   - fleet.go, forward.go: requests for other nodes
+//   - topology.go: the differences between a cluster and a standalone daemon
 //   - identity.go, state.go, health.go, probe.go: the device's IDs, state and health
 //
 // The package guarantees that:

@@ -77,36 +77,6 @@ func (d *Device) Resolve(to device.Target) ([]device.Node, error) {
 	return nodes, nil
 }
 
-// members returns the identifiers of all nodes, this one first.
-func (d *Device) members() []string {
-	all := []string{d.identifier()}
-	if d.cluster != nil {
-		for _, i := range d.cluster.View().Instances {
-			if i.Identifier != all[0] {
-				all = append(all, i.Identifier)
-			}
-		}
-	}
-	return all
-}
-
-// resolveNodeName returns the identifier of the node with the given identifier or nickname.
-func (d *Device) resolveNodeName(name string) (string, error) {
-	if d.cluster == nil {
-		if name != d.identifier() {
-			return "", &device.NotFound{Text: "no node " + name + " in the fleet"}
-		}
-		return name, nil
-	}
-	switch found := d.cluster.View().Resolve(name); len(found) {
-	case 0:
-		return "", &device.NotFound{Text: "no node " + name + " in the fleet"}
-	case 1:
-		return found[0].Identifier, nil
-	}
-	return "", &device.BadRequest{Text: name + " stands for several nodes"}
-}
-
 // nodesWithApp returns the identifiers of the nodes that are known to have an application.
 func (d *Device) nodesWithApp(app string) ([]string, error) {
 	name, view, err := d.application(app)
@@ -129,10 +99,7 @@ func (d *Device) nodesWithApp(app string) ([]string, error) {
 // cluster's view of the application.
 func (d *Device) application(app string) (string, cluster.ApplicationView, error) {
 	names := d.groups()
-	var all []*cluster.ApplicationView
-	if d.cluster != nil {
-		all = d.cluster.View().Applications
-	}
+	all := d.clusterApplications()
 	for _, a := range all {
 		names = append(names, a.Name)
 	}

@@ -94,17 +94,10 @@ func (d *Device) checkHostname(name string, force bool) error {
 	if len(d.options.HostnameCommand) == 0 {
 		return &device.NotPossible{Text: "no hostname_command is configured"}
 	}
-	if d.cluster == nil || force {
+	if force {
 		return nil
 	}
-	now, err := d.system.Hostname()
-	self := d.cluster.View().Self
-	if err == nil && now != name && strings.EqualFold(shortHostname(self.Host), shortHostname(now)) {
-		return &device.BadRequest{Text: fmt.Sprintf(
-			"the identifier %s of this node is made of the name of the host: only force changes it",
-			self.Identifier)}
-	}
-	return nil
+	return d.checkKeepsIdentifier(d.system, name)
 }
 
 // shortHostname returns the first label of a host name. It returns an IP address unchanged.

@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/heartbeat"
 )
 
@@ -143,43 +142,18 @@ func (p *probe) isReachable(ctx context.Context, address string) bool {
 // countLaggingPeers updates laggingRounds from the results of one probe round.
 func (p *probe) countLaggingPeers(answers map[string]bool) {
 	unread := map[string]int{}
-	if p.d.cluster != nil {
-		before := *p.laggingRounds.Load()
-		behind := map[string]bool{}
-		for name := range p.d.peers() {
-			behind[name] = answers[name]
-		}
-		for _, r := range p.d.cluster.Health().Readers {
-			if r.Behind == 0 {
-				delete(behind, r.Name)
-			}
-		}
-		for name, failed := range behind {
-			if failed {
-				unread[name] = before[name] + 1
-			}
+	before := *p.laggingRounds.Load()
+	behind := map[string]bool{}
+	for name := range p.d.peers() {
+		behind[name] = answers[name]
+	}
+	for _, name := range p.d.upToDatePeers() {
+		delete(behind, name)
+	}
+	for name, failed := range behind {
+		if failed {
+			unread[name] = before[name] + 1
 		}
 	}
 	p.laggingRounds.Store(&unread)
-}
-
-// peers returns the addresses of the other RUNNING nodes, by identifier. It prefers the gossip address, because
-// the host name in an identifier may resolve only on that peer.
-func (d *Device) peers() map[string]string {
-	peers := map[string]string{}
-	if d.cluster == nil {
-		return peers
-	}
-	view := d.cluster.View()
-	for _, i := range view.Instances {
-		if i.State == cluster.InstanceRunning && i.Identifier != view.Self.Identifier {
-			peers[i.Identifier] = i.Identifier
-		}
-	}
-	for _, m := range d.cluster.Health().Members {
-		if _, ok := peers[m.Name]; ok && m.Addr != "" {
-			peers[m.Name] = m.Addr
-		}
-	}
-	return peers
 }

@@ -42,11 +42,9 @@ func (d *Device) processes() (all []supervisor.Process) {
 func (d *Device) splitByLocation(list []supervisor.Process) (here []supervisor.Process, elsewhere map[string]string) {
 	elsewhere = map[string]string{}
 	for _, p := range list {
-		if d.cluster != nil {
-			if node := d.cluster.View().OtherNodeRunning(p.Spec.Namespec()); node != "" {
-				elsewhere[p.Spec.Name] = node
-				continue
-			}
+		if node := d.otherNodeRunning(p.Spec.Namespec()); node != "" {
+			elsewhere[p.Spec.Name] = node
+			continue
 		}
 		here = append(here, p)
 	}

@@ -37,9 +37,7 @@ func (d *Device) State(context.Context) (device.State, error) {
 		Connected:     slices.Contains(slices.Collect(maps.Values(reach.Targets)), true),
 	}
 	s.UpdateDownloaded = s.UpdatePending && parses
-	if d.cluster != nil {
-		s.FSMState = d.cluster.View().Self.Modes.State.String()
-	}
+	s.FSMState = d.clusterState()
 	if update.running {
 		s.Status = "Installing"
 	}
