@@ -129,6 +129,9 @@ func opsMethods(deps Deps) []rpc.Method {
 // operations implements most ops.* methods, such as history, logs and diagnosis. It also wraps every method
 // with the permission checks. Most fields are copied from Deps, where they are documented.
 type operations struct {
+	// view returns the current state of the cluster. On a standalone daemon, the view has no nodes and no applications.
+	view func() *cluster.View
+
 	sup        *supervisor.Supervisor
 	cluster    Cluster // cluster is nil for a standalone daemon.
 	history    *history.Log
@@ -157,7 +160,12 @@ func newOperations(deps Deps) *operations {
 	if deps.Examine == nil {
 		deps.Examine = func(context.Context) []doctor.Problem { return nil }
 	}
+	view := func() *cluster.View { return &cluster.View{} }
+	if deps.Cluster != nil {
+		view = deps.Cluster.View
+	}
 	return &operations{
+		view:            view,
 		sup:             deps.Supervisor,
 		cluster:         deps.Cluster,
 		history:         deps.History,

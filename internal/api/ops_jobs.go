@@ -61,11 +61,9 @@ func (o *operations) listJobs() []JobName {
 	for _, p := range o.sup.Processes() {
 		add(p.Spec.Namespec(), p.Spec.RunsOnSchedule())
 	}
-	if o.cluster != nil {
-		for _, app := range o.cluster.View().Applications {
-			for _, p := range app.Processes {
-				add(p.Namespec, p.RunsOnSchedule())
-			}
+	for _, app := range o.view().Applications {
+		for _, p := range app.Processes {
+			add(p.Namespec, p.RunsOnSchedule())
 		}
 	}
 	return jobs
@@ -74,8 +72,8 @@ func (o *operations) listJobs() []JobName {
 func (o *operations) resumeJob(ctx context.Context, a rpc.Args) (any, error) {
 	name := a.String(0)
 	ns := process.ParseNamespec(a.String(0))
-	if a.Bool(1) && o.cluster != nil && o.cluster.View().Process(ns) != nil {
-		return "schedule resumed", resumeEverywhere(ctx, o.sup, o.cluster, o.cluster.View().Process(ns))
+	if a.Bool(1) && o.view().Process(ns) != nil {
+		return "schedule resumed", resumeEverywhere(ctx, o.sup, o.cluster, o.view().Process(ns))
 	}
 	info, err := o.sup.ResumeJob(ctx, ns)
 	return describeResumed(&info), withSubject(name, err)

@@ -41,10 +41,7 @@ func (o *operations) locateMethod() rpc.Method {
 		Result: rpc.Result{Kind: rpc.Array, Doc: "the location of each managed process", Type: []ProcessLocation(nil)},
 		Fn: func(context.Context, rpc.Args) (any, error) {
 			locations := []ProcessLocation{}
-			if o.cluster == nil {
-				return locations, nil
-			}
-			view := o.cluster.View()
+			view := o.view()
 			for _, app := range view.Applications {
 				if !app.Rules.Managed {
 					continue

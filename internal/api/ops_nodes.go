@@ -180,7 +180,7 @@ func (o *operations) withNodesOption(m rpc.Method, merge func(list []rpc.Map, a 
 
 // inCluster reports whether any node of the cluster has a process with this name.
 func (o *operations) inCluster(name string) bool {
-	return o.cluster != nil && o.cluster.View().Process(process.ParseNamespec(name)) != nil
+	return o.view().Process(process.ParseNamespec(name)) != nil
 }
 
 // nameForPeers converts the name of a process that exists in the cluster to an equivalent pattern. A node that

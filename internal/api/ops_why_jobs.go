@@ -17,11 +17,8 @@ func (o *operations) explainStoppedSchedule(ns process.Namespec) []string {
 	}
 	p, err := o.sup.Process(ns)
 	isStoppedHere := err == nil && p.Spec.RunsOnSchedule() && !p.Info.Disabled && p.Info.NextRun.IsZero()
-	var nodes []string
-	if o.cluster != nil {
-		nodes = findPeersWithStoppedSchedule(o.cluster.View(), ns)
-	}
-	if isStoppedHere && (o.cluster == nil || len(o.cluster.View().Instances) == 1) {
+	nodes := findPeersWithStoppedSchedule(o.view(), ns)
+	if isStoppedHere && len(o.view().Instances) <= 1 {
 		return []string{"its schedule is stopped: supervisorctl start " + ns.String() + " runs it and resumes the schedule"}
 	}
 	if isStoppedHere {
