@@ -54,7 +54,8 @@ type Config struct {
 	Log       *slog.Logger
 }
 
-// Theme is the custom name, icon and style sheets of the pages. The paths are relative to the root of the site.
+// Theme is the custom name, icon and style sheets of the pages. Icon and Styles are URL paths, relative to the root of
+// the site.
 type Theme struct {
 	Name   string
 	Icon   string

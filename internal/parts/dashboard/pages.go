@@ -136,7 +136,7 @@ func (d *Dashboard) serveFile(w http.ResponseWriter, r *http.Request) {
 type page struct {
 	Base    string // relative path to the root of the site
 	Title   string
-	Look    Theme
+	Theme   Theme
 	Path    string // first path segment below /ui/
 	Self    string // URL of the page, relative to the root of the site
 	All     *Snapshot
@@ -180,7 +180,7 @@ func (d *Dashboard) servePage(w http.ResponseWriter, r *http.Request) {
 	p := page{
 		Base:     "./" + strings.Repeat("../", len(parts)),
 		Title:    "Cluster",
-		Look:     d.cfg.Theme,
+		Theme:    d.cfg.Theme,
 		Path:     parts[0],
 		Self:     strings.TrimPrefix(r.URL.RequestURI(), "/"),
 		All:      scopeOf(r).filterSnapshot(d.Snapshot()),

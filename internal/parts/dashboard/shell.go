@@ -11,7 +11,7 @@ import (
 
 // write renders the HTML shell of the page, which is readable without JavaScript.
 func (p page) write(w *markup.Page) {
-	name := p.Look.Name
+	name := p.Theme.Name
 	if name == "" {
 		name = "Supvisors"
 	}
@@ -31,7 +31,7 @@ func (p page) write(w *markup.Page) {
 	for _, style := range p.Styles {
 		w.Add("<link rel=\"stylesheet\" href=\"ui/static/{}\">\n", style)
 	}
-	for _, style := range p.Look.Styles {
+	for _, style := range p.Theme.Styles {
 		w.Add("<link rel=\"stylesheet\" href=\"{}\">\n", style)
 	}
 	for _, module := range p.Modules {
