@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/supvisors/supvisors/rpc"
 )
 
 // helpTimeout limits how long the command help waits to learn whether the server has the Supvisors API.
@@ -46,15 +48,17 @@ func (c *control) reportFault(subject string, err error) error {
 	return nil
 }
 
-// reportStartFault is like reportFault for a failed start. It adds the cluster's reasons for the failure as a
-// hint.
+// reportStartFault is like reportFault for a failed start. It adds the cluster's reasons for the failure to the
+// text of the fault.
 func (c *control) reportStartFault(ctx context.Context, name string, err error) error {
 	fault, ok := asFault(err)
 	if !ok || name == "" {
 		return c.reportFault(name, err)
 	}
-	c.failWithHint(exitGeneric, name+": ERROR ("+fault.Text+")", name, c.explainFailedStart(ctx, name))
-	return nil
+	if reasons := c.explainFailedStart(ctx, name); reasons != "" {
+		err = &rpc.Fault{Code: fault.Code, Text: fault.Text + "; " + reasons}
+	}
+	return c.reportFault(name, err)
 }
 
 // callAndPrint calls a method, and prints text followed by the result. If the call returns a fault, the error

@@ -35,11 +35,11 @@ func sstate(ctx context.Context, c *control, in *invocation) error {
 	// The error is ignored, because the original Supvisors lacks this method.
 	reasons, _ := c.callRecords(ctx, "supvisors.get_instance_reasons")
 	for _, r := range reasons {
-		c.printHint(r.text("nick_identifier"), r.text("reason"))
+		c.printf("%s: %s", r.text("nick_identifier"), r.text("reason"))
 	}
 	// The original Supvisors lacks ops.voters too, so an error is ignored.
 	if voting, err := c.callRecord(ctx, "ops.voters"); err == nil && voting.text("problem") != "" {
-		c.notef("%s", voting.text("problem"))
+		c.printf("%s", voting.text("problem"))
 	}
 	return nil
 }
@@ -179,13 +179,13 @@ func sstatus(ctx context.Context, c *control, in *invocation) error {
 		columns = append(columns, column{title: "Owner"}, column{title: "Token"})
 		leases = c.fetchLeases(ctx)
 	}
-	err = c.showRecords(infos, nil, append(columns, column{title: "Supervisor", width: ragged}),
+	return c.showRecords(infos, nil, append(columns, column{title: "Supervisor", width: ragged}),
 		func(info record) []string {
 			expected, where := "n/a", info.text("identifiers")
 			if process.State(info.number("statecode")) == process.Exited {
 				expected = info.text("expected_exit")
 			}
-			if reason := reasons[info.clusterName()]; reason != "" && leases != nil {
+			if reason := reasons[info.clusterName()]; reason != "" {
 				where += "; " + reason
 			}
 			cells := append(info.texts("application_name", "process_name", "statename"), expected)
@@ -196,13 +196,6 @@ func sstatus(ctx context.Context, c *control, in *invocation) error {
 			}
 			return append(cells, where)
 		})
-	// The narrow table must match the output of Supvisors, so the reasons go to standard error.
-	if leases == nil {
-		for _, info := range infos {
-			c.printHint(info.clusterName(), reasons[info.clusterName()])
-		}
-	}
-	return err
 }
 
 // fetchLeases returns the owner node and the fencing token of each process that has a lease.

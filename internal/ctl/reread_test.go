@@ -40,17 +40,17 @@ func TestReasons(t *testing.T) {
 		"*": map[string]any{"fault": []any{40,
 			"ABNORMAL_TERMINATION: failed to start"}},
 	})
-	const failed = ": ERROR (ABNORMAL_TERMINATION: failed to start)\n"
+	const failed = ": ERROR (ABNORMAL_TERMINATION: failed to start"
 	hint := "shop:db: " + no + "\n"
 	for command, want := range map[string]result{
 		"status":                          {out: "STOPPED   Not started\n", errOut: hint},
-		"sstate":                          {errOut: "n3: n2 does not hear it\n"},
-		"sstatus shop:db":                 {out: "[]\n", errOut: hint},
+		"sstate":                          {out: "\nn3: n2 does not hear it\n"},
+		"sstatus shop:db":                 {out: "[]; " + no + "\n"},
 		"sstatus -o wide shop:db":         {out: "[]; " + no + "\n"},
-		"start_process CONFIG shop:db":    {out: "shop:db" + failed, errOut: hint},
-		"start_process CONFIG shop:*":     {out: "shop:*" + failed, errOut: "shop:*: " + hint},
-		"start_process CONFIG shop:web":   {out: "shop:web" + failed},
-		"restart_application CONFIG shop": {out: "shop" + failed, errOut: "shop: " + hint},
+		"start_process CONFIG shop:db":    {out: "shop:db" + failed + "; " + no + ")\n"},
+		"start_process CONFIG shop:*":     {out: "shop:*" + failed + "; shop:db: " + no + ")\n"},
+		"start_process CONFIG shop:web":   {out: "shop:web" + failed + ")\n"},
+		"restart_application CONFIG shop": {out: "shop" + failed + "; shop:db: " + no + ")\n"},
 	} {
 		got := runWith(t, "", append([]string{"-s", server.url}, strings.Fields(command)...)...)
 		if !strings.HasSuffix(got.out, want.out) || got.errOut != want.errOut {
