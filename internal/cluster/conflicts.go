@@ -72,9 +72,11 @@ func (c *Core) surplusCopies(p *proc) []*node {
 	})
 	stays := slices.MinFunc(alike, byIdentifier)
 	// A node may be lost right after a user's start, so that the failover is about as old as the user's copy. The
-	// cluster never stops a user's copy, so that copy has to stay. A younger copy is left to resolveDoubleStart.
+	// cluster never stops a user's copy, so that copy has to stay if it came first. A copy that a user has added
+	// later is the user's conflict, and one that has just started is left to resolveDoubleStart.
 	usersCopies := matching(alike, func(n *node) bool {
-		return !p.infos[n].ByCluster && c.uptime(p, n) > 2*seconds(doubleStartWindow)
+		uptime := c.uptime(p, n)
+		return !p.infos[n].ByCluster && uptime == longest && uptime > 2*seconds(doubleStartWindow)
 	})
 	if len(usersCopies) > 0 {
 		stays = usersCopies[0]
