@@ -152,8 +152,9 @@ func (s *Supervisor) missingDependencies(m *proc, restartWith bool) (missing dep
 }
 
 // findFlappingDependency returns the name of a direct or indirect dependency of m that keeps restarting, or ""
-// if there is none.
-func (s *Supervisor) findFlappingDependency(m *proc) string {
+// if there is none. That includes a job that each next run replaces before it is up. To notice such a job, the
+// function stores the pids that it sees in pids, which the caller passes again after a while.
+func (s *Supervisor) findFlappingDependency(m *proc, pids map[*proc]int) string {
 	p, i, active := s.findInGraph(m)
 	if !active {
 		return ""
@@ -161,9 +162,16 @@ func (s *Supervisor) findFlappingDependency(m *proc) string {
 	seen := map[int]bool{i: true}
 	for open := []int{i}; len(open) > 0; open = open[1:] {
 		for _, e := range p.Dependencies(open[0]) {
-			info := p.procs[e.To].Info()
+			needed := p.procs[e.To]
+			info := needed.Info()
 			if info.Flapping(time.Now()) {
 				return p.Name(e.To)
+			}
+			if needed.spec.Overlap == process.OverlapReplace && info.PID != 0 && info.State != process.Running {
+				if earlier, wasSeen := pids[needed]; wasSeen && earlier != info.PID {
+					return p.Name(e.To)
+				}
+				pids[needed] = info.PID
 			}
 			if info.WaitKind == process.WaitForDependencies && !seen[e.To] {
 				seen[e.To] = true

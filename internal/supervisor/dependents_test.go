@@ -1,6 +1,7 @@
 package supervisor
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"strings"
@@ -59,6 +60,27 @@ func TestStartWithFlappingDependencies(t *testing.T) {
 			}
 		case <-time.After(2 * flappingWait):
 			t.Error("the start has no answer")
+		}
+	})
+}
+
+func TestStartWithDependencyThatIsAlwaysReplaced(t *testing.T) {
+	// Each run of the job is stopped by the next one before startsecs has passed.
+	replaced := func(spec *process.Spec) {
+		spec.Schedule = "@every 7s"
+		spec.Overlap = process.OverlapReplace
+	}
+	groups := []config.Group{
+		program("db", "run", startSecs(10), manual, replaced),
+		program("web", "run", dependingOn(process.Dependency{Name: "db"}), manual),
+	}
+	inWorld(t, groups, func(t *testing.T, w *world) {
+		w.Start()
+		ctx, cancel := context.WithTimeout(t.Context(), 5*flappingWait)
+		defer cancel()
+		err := w.StartProcess(ctx, ns("web"), true)
+		if waits, ok := errors.AsType[*DependencyError](err); !ok || waits.BlockedBy != "db" {
+			t.Errorf("got %v, want an error that names db", err)
 		}
 	})
 }

@@ -310,6 +310,7 @@ func (s *Supervisor) awaitStart(ctx context.Context, m *proc, watch *child.Watch
 	if len(m.spec.Dependencies) == 0 {
 		return watch.Until(ctx, isOver)
 	}
+	pids := map[*proc]int{}
 	for {
 		period, cancel := context.WithTimeout(ctx, flappingWait)
 		info, err := watch.Until(period, isOver)
@@ -318,7 +319,7 @@ func (s *Supervisor) awaitStart(ctx context.Context, m *proc, watch *child.Watch
 			return info, err
 		}
 		if info.WaitKind == process.WaitForDependencies {
-			info.Culprit = s.findFlappingDependency(m)
+			info.Culprit = s.findFlappingDependency(m, pids)
 		}
 		if info.Culprit != "" {
 			return info, nil
