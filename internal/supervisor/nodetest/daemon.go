@@ -55,6 +55,7 @@ func (n *node) start() {
 
 // markExited records that the daemon process has exited.
 func (d *daemon) markExited() {
+	d.kill() // This silences the activity log, which needs mu and which the state folder uses when it closes.
 	d.node.mu.Lock()
 	defer d.node.mu.Unlock()
 	if d.node.daemon == d {
