@@ -114,6 +114,8 @@ type Spec struct {
 	Resources
 	Job
 	Protection Protection `json:"Protection,omitzero"`
+	// Replica is nil unless the process is a replica.
+	Replica *Replica `json:"Replica,omitempty"`
 
 	RedirectStderr bool    `json:"RedirectStderr"`
 	Stdout         LogSpec `json:"Stdout"`
