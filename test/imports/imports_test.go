@@ -66,7 +66,7 @@ var leaves = []string{
 }
 
 // shared lists the helper packages in internal/parts. Apart from these, a part never imports another part.
-var shared = []string{"internal/parts/host", "internal/parts/markup"}
+var shared = []string{"internal/parts/host", "internal/parts/keypolicy", "internal/parts/markup"}
 
 // daemonLayers returns the subsystems of the daemon that are lower than the named one.
 func daemonLayers(above string) []string {

@@ -83,7 +83,7 @@ func (e *Editor) preview(ed *edit) (*Preview, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	if cfg.Agent != nil && cfg.Agent.SignedConfig {
+	if cfg.RequiresSignedConfig() {
 		return nil, rpc.NewFault(rpc.Forbidden, Signed)
 	}
 	was, included := e.loadFromDisk(), cfg.Included

@@ -185,7 +185,7 @@ func (c *command) examineHost() (*host, error) {
 	if len(cfg.Inet) == 0 {
 		return nil, fmt.Errorf("%s has no [inet_http_server] section with a port that other nodes reach", path)
 	}
-	if cfg.Agent != nil && cfg.Agent.SignedConfig {
+	if cfg.RequiresSignedConfig() {
 		return nil,
 			fmt.Errorf("%s is signed: write cluster_identity=true into [rpcinterface:supvisors] and sign it again, then call this command", path)
 	}

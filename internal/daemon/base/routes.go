@@ -4,9 +4,7 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/rest/device"
 )
 
 // Access says which clients may use a route.
@@ -109,17 +107,3 @@ type Listener struct {
 
 // Serves reports whether l is a dedicated REST listener whose apis option names the API.
 func (l *Listener) Serves(api string) bool { return l.IsRESTOnly && slices.Contains(l.Rest.APIs, api) }
-
-// AuthPolicy returns the rules by which a key-protected API admits clients that have no key.
-func (l *Listener) AuthPolicy() device.Door {
-	d := device.Door{
-		Known:         auth.LoginStatus,
-		TrustLoopback: l.Rest.TrustLoopback,
-		Hosts:         append(slices.Clone(l.Names), l.AllowedHosts...),
-		Origins:       l.Rest.Origins,
-	}
-	if !l.Rest.TrustAsked {
-		d.Asks = l.RequiresLogin
-	}
-	return d
-}

@@ -27,7 +27,7 @@ func Load(parse ParseFunc, path string, flags config.Flags) (*config.Config, err
 		flags.Site = LocalSite{}
 	}
 	cfg, err := parse(path, flags, nil)
-	if err != nil || cfg.Agent == nil || !cfg.Agent.SignedConfig {
+	if err != nil || !cfg.RequiresSignedConfig() {
 		return cfg, err
 	}
 	read, err := signedReader(cfg)
@@ -83,7 +83,7 @@ func (l *Loader) ReadAt(site config.Site, path string, parse ParseFunc) (*config
 
 func (l *Loader) read(path string, flags config.Flags, parse ParseFunc) (*config.Config, error) {
 	current := l.env.Config
-	if current.Agent == nil || !current.Agent.SignedConfig {
+	if !current.RequiresSignedConfig() {
 		return Load(parse, path, flags)
 	}
 	read, err := signedReader(current)
@@ -104,7 +104,7 @@ func signedReader(cfg *config.Config) (ReadFunc, error) {
 
 // RulesReader returns the ReadFunc for rules files. It is nil unless the configuration requires signed rules.
 func RulesReader(cfg *config.Config) (ReadFunc, error) {
-	if cfg.Agent == nil || !cfg.Agent.SignedRules {
+	if !cfg.RequiresSignedRules() {
 		return nil, nil
 	}
 	return signedReader(cfg)

@@ -107,21 +107,21 @@ func Claim(cfg *config.Config, folder *state.Folder) error {
 
 // isNeeded reports whether the daemon needs a state folder.
 func isNeeded(cfg *config.Config) bool {
-	o := cfg.Supervisord
-	if cfg.Supvisors != nil || cfg.Device != nil || cfg.Agent != nil || o.RestoreState || cfg.HasJobs() {
+	if cfg.RequiresStateDir() {
 		return true
 	}
+	o := cfg.Supervisord
 	isUseful := o.Fleet || len(cfg.Releases) > 0 || o.History || o.Leftovers != config.IgnoreLeftovers
 	return isUseful && IsAvailable(cfg)
 }
 
 // DisabilitiesFile returns the file that lists the disabled programs: disabilities_file if that is set, or else a file
-// in the state folder if the agent API is enabled. It returns "" if the list is not stored.
+// in the state folder if the configuration requires one. It returns "" if the list is not stored.
 func DisabilitiesFile(cfg *config.Config) string {
 	switch {
 	case cfg.Supvisors != nil && cfg.Supvisors.DisabilitiesFile != "":
 		return cfg.Supvisors.DisabilitiesFile
-	case cfg.Agent != nil:
+	case cfg.RequiresStoredDisabilities():
 		return "disabilities.json"
 	}
 	return ""

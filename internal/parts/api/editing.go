@@ -19,7 +19,7 @@ func (m *Part) editingLocked() string {
 		}
 	}
 	switch {
-	case cfg.Agent != nil && cfg.Agent.SignedConfig:
+	case cfg.RequiresSignedConfig():
 		return edit.Signed
 	case !cfg.Supervisord.EditPrograms:
 		return "Editing is off. To turn it on, set edit_programs=true in [supervisord] and restart the daemon."

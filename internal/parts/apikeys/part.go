@@ -21,7 +21,7 @@ func NewPart(env *base.Env, folder *state.Folder) *Part { return &Part{env: env,
 
 // Open implements base.Part.
 func (p *Part) Open() (err error) {
-	if p.env.Config.Device == nil && p.env.Config.Agent == nil {
+	if !p.env.Config.RequiresAPIKeys() {
 		return nil
 	}
 	p.worker = p.env.Workers.Add("Store")

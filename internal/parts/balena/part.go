@@ -18,6 +18,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/parts/host"
+	"github.com/supvisors/supvisors/internal/parts/keypolicy"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rest/device"
 )
@@ -91,7 +92,7 @@ func (p *Part) Open() (err error) {
 	deps.AddHealth(p.device.Checks)
 	p.containerID, p.reachedPeers = p.device.ContainerID, func() map[string]bool { return p.device.Reach().Targets }
 	deps.HandleAPI("device", func(l *base.Listener) (http.Handler, error) {
-		return device.New(device.Config{Device: p.device, Log: deps.Log.Logger, Door: l.AuthPolicy()})
+		return device.New(device.Config{Device: p.device, Log: deps.Log.Logger, Door: keypolicy.For(l)})
 	}, device.Roots())
 	if p.cluster == nil {
 		return nil

@@ -46,7 +46,7 @@ func (s *sets) skipReason(name string) string {
 	switch cfg := s.deps.Config; {
 	case !cfg.Supervisord.Fleet:
 		return "it takes no sets: set fleet=true in [supervisord], and restart the daemon"
-	case cfg.Agent != nil && (cfg.Agent.SignedConfig || cfg.Agent.SignedRules):
+	case cfg.RequiresSignedConfig() || cfg.RequiresSignedRules():
 		return "it takes no sets, because it reads signed files only"
 	case config.CheckName(name) != nil:
 		return config.CheckName(name).Error()

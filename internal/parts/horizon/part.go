@@ -17,6 +17,7 @@ import (
 	"github.com/supvisors/supvisors/internal/history/eventlog"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/parts/horizon/agreement"
+	"github.com/supvisors/supvisors/internal/parts/keypolicy"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/rest/agent"
@@ -125,7 +126,7 @@ func (p *Part) Open() (err error) {
 			Organization: o.Organization,
 			InputNames:   o.InputNames,
 			NodeGone404:  o.NodeGone404,
-			Door:         at.AuthPolicy(),
+			Door:         keypolicy.For(at),
 			Log:          deps.Log.Logger,
 		})
 	}, agent.Roots())
