@@ -10,7 +10,7 @@
 //
 // Start reading at [Main] in run.go. The other files are organized as follows:
 //
-//   - commands.go is the table of all commands, and command.go describes its entries.
+//   - commands.go and commands_*.go are the table of all commands, and command.go describes its entries.
 //   - options.go and credentials.go read the global options. flags.go and usage.go parse and validate a command.
 //   - control.go runs a command line, and shell.go is the interactive loop.
 //   - call.go makes RPC calls, record.go reads their results, and nodes.go runs a command on several nodes.

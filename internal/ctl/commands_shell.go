@@ -1,0 +1,40 @@
+package ctl
+
+// shellTopic has the commands that concern the client itself.
+var shellTopic = topic{
+	title: "This shell",
+	commands: []command{
+		{
+			name:      "help",
+			family:    familyShell,
+			completes: argAction,
+			summary:   "list the commands, or explain one",
+			run:       help,
+			maxArgs:   unlimited,
+		},
+		{
+			name:     "open",
+			family:   familySupervisor,
+			summary:  "connect to another daemon",
+			run:      openServer,
+			maxArgs:  1,
+			validate: validateOpen,
+		},
+		{
+			name:            "mcp",
+			summary:         "let an AI assistant look at the programs, by the Model Context Protocol",
+			flags:           []flag{allowActionsFlag},
+			argCountMessage: "takes no names",
+			run:             serveMCP,
+		},
+		{
+			name:    "completion",
+			summary: "print a script that completes commands in bash, zsh or fish",
+			run:     printCompletion,
+			maxArgs: 1,
+		},
+		{name: "EOF", family: familyShell, run: quit},
+		{name: "exit", family: familySupervisor, summary: "leave the shell", run: quit, maxArgs: unlimited},
+		{name: "quit", family: familySupervisor, summary: "leave the shell", run: quit, maxArgs: unlimited},
+	},
+}
