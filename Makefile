@@ -9,7 +9,7 @@ TIME ?= 1m
 RUFF ?= ruff
 MYPY ?= mypy
 
-.PHONY: go build demo test race conformance sim sim-new planted fuzz e2e upgrade-test systemd platforms webui bench nightly
+.PHONY: cross-client go build demo test race conformance sim sim-new planted fuzz e2e upgrade-test systemd platforms webui bench nightly
 .PHONY: lint lint-go lint-scripts lint-workflows format vulncheck dist packages packages-test
 
 # The messages of an older Go do not help: before 1.21 it cannot read go.mod, and some distributions have it fetch no other version
@@ -95,8 +95,12 @@ bench:
 
 # what takes too long for each change. It goes on after a failure, and takes hours
 nightly:
-	$(MAKE) --keep-going test race e2e systemd platforms sim planted fuzz bench vulncheck SEEDS=1700; \
+	$(MAKE) --keep-going test race e2e systemd platforms cross-client sim planted fuzz bench vulncheck SEEDS=1700; \
 		status=$$?; $(MAKE) sim-new && exit $$status
+
+cross-client:
+	CGO_ENABLED=0 GOOS=darwin GOARCH=arm64 $(GO) build -o /dev/null ./supervisorctl
+	CGO_ENABLED=0 GOOS=windows GOARCH=amd64 $(GO) build -o /dev/null ./supervisorctl
 
 lint: lint-go lint-scripts lint-workflows
 

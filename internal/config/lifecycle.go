@@ -6,9 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/posix"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -130,14 +129,14 @@ func (p *programSpec) extensionOptions(s *section) []option {
 		newOption("log_owner", "nobody:adm", "e.g. the owner of new logs; only root can set another user",
 			&p.Stdout.Owner, parseLogOwner),
 		newOption("log_mode", "0640", "e.g. the permissions of new logs", &p.Stdout.Mode, parseLogMode),
-		p.rlimitOption("rlimit_nofile", unix.RLIMIT_NOFILE, "1024:4096", "open files"),
-		p.rlimitOption("rlimit_nproc", unix.RLIMIT_NPROC, "100", "the processes of the user"),
-		p.rlimitOption("rlimit_core", unix.RLIMIT_CORE, "0", "the size of a core dump"),
-		p.rlimitOption("rlimit_memlock", unix.RLIMIT_MEMLOCK, "64KB", "locked memory"),
-		p.rlimitOption("rlimit_stack", unix.RLIMIT_STACK, "8MB", "the stack"),
-		p.rlimitOption("rlimit_as", unix.RLIMIT_AS, "unlimited", "the address space"),
-		p.rlimitOption("rlimit_cpu", unix.RLIMIT_CPU, "unlimited", "the CPU time in seconds"),
-		p.rlimitOption("rlimit_fsize", unix.RLIMIT_FSIZE, "unlimited", "the size of written files"),
+		p.rlimitOption("rlimit_nofile", posix.RlimitNofile, "1024:4096", "open files"),
+		p.rlimitOption("rlimit_nproc", posix.RlimitNproc, "100", "the processes of the user"),
+		p.rlimitOption("rlimit_core", posix.RlimitCore, "0", "the size of a core dump"),
+		p.rlimitOption("rlimit_memlock", posix.RlimitMemlock, "64KB", "locked memory"),
+		p.rlimitOption("rlimit_stack", posix.RlimitStack, "8MB", "the stack"),
+		p.rlimitOption("rlimit_as", posix.RlimitAS, "unlimited", "the address space"),
+		p.rlimitOption("rlimit_cpu", posix.RlimitCPU, "unlimited", "the CPU time in seconds"),
+		p.rlimitOption("rlimit_fsize", posix.RlimitFsize, "unlimited", "the size of written files"),
 		newOption("nice", "10", "e.g. the CPU priority, from -20 (first) to 19", &p.Nice, numberParser(-20, 19)),
 		newOption("oom_score_adj", "500",
 			"e.g. from -1000 to 1000; the kernel kills the highest first when memory runs out",

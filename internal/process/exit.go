@@ -4,12 +4,8 @@ import (
 	"fmt"
 	"syscall"
 
-	"golang.org/x/sys/unix"
+	"github.com/supvisors/supvisors/internal/posix"
 )
-
-// Unwatched is the wait status of a process that was not a child of this daemon, so that its real exit status
-// is unknown.
-const Unwatched = ^syscall.WaitStatus(0)
 
 // ExitText returns the exit code that clients see, which is -1 if a signal killed the process, and the text for
 // Supervisor's log: "exit status 3" or "terminated by SIGSEGV (core dumped)".
@@ -26,7 +22,7 @@ func ExitText(status syscall.WaitStatus) (code int, text string) {
 		}
 		return -1, text
 	}
-	return -1, fmt.Sprintf("unknown termination cause 0x%04x", uint32(status))
+	return -1, fmt.Sprintf("unknown termination cause 0x%04x", rawStatus(status))
 }
 
 // shellSignalBase is added to a signal number to form the exit status that a shell reports for a killed
@@ -46,7 +42,7 @@ func shellStatus(status syscall.WaitStatus) int {
 
 // SignalName returns the name of a signal with its "SIG", or "signal 42" for one without a name.
 func SignalName(sig syscall.Signal) string {
-	if name := unix.SignalName(sig); name != "" {
+	if name := posix.SignalName(sig); name != "" {
 		return name
 	}
 	return fmt.Sprintf("signal %d", int(sig))

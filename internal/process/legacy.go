@@ -5,9 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/posix"
 )
 
 // Earlier releases stored and sent texts without their kinds. This file derives the kinds from those texts. Its
@@ -75,7 +74,7 @@ func legacyShellStatus(how string) int {
 		name, _, _ = strings.Cut(name, ",")
 		name, _, _ = strings.Cut(name, " (")
 		if _, err := fmt.Sscanf(name, "signal %d", &code); err != nil {
-			code = int(unix.SignalNum(name))
+			code = int(posix.SignalNum(name))
 		}
 		return shellSignalBase + code
 	}

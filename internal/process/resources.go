@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"golang.org/x/sys/unix"
+	"github.com/supvisors/supvisors/internal/posix"
 )
 
 // Resources holds the CPU and memory options of a program, other than Spec.Limits. For nil and zero values, the
@@ -35,14 +35,14 @@ var limits = []struct {
 	name     string
 	resource int
 }{
-	{name: "nofile", resource: unix.RLIMIT_NOFILE},
-	{name: "nproc", resource: unix.RLIMIT_NPROC},
-	{name: "core", resource: unix.RLIMIT_CORE},
-	{name: "memlock", resource: unix.RLIMIT_MEMLOCK},
-	{name: "stack", resource: unix.RLIMIT_STACK},
-	{name: "as", resource: unix.RLIMIT_AS},
-	{name: "cpu", resource: unix.RLIMIT_CPU},
-	{name: "fsize", resource: unix.RLIMIT_FSIZE},
+	{name: "nofile", resource: posix.RlimitNofile},
+	{name: "nproc", resource: posix.RlimitNproc},
+	{name: "core", resource: posix.RlimitCore},
+	{name: "memlock", resource: posix.RlimitMemlock},
+	{name: "stack", resource: posix.RlimitStack},
+	{name: "as", resource: posix.RlimitAS},
+	{name: "cpu", resource: posix.RlimitCPU},
+	{name: "fsize", resource: posix.RlimitFsize},
 }
 
 // Unlimited is the value of Limit.Soft or Limit.Hard that means no limit.

@@ -31,6 +31,7 @@ var imports = []subsystem{
 	{"internal/caller", []string{"internal/process/pattern"}},
 	{"internal/timespec", nil},
 	{"internal/hostport", nil},
+	{"internal/posix", nil},
 	{"internal/legacy", nil},
 	{"internal/heartbeat/health", []string{"internal/supervisor"}},
 	{"internal/heartbeat", nil},
@@ -62,7 +63,7 @@ var imports = []subsystem{
 // leaves are small packages that every package may import, except rpc, rules and the examples.
 var leaves = []string{
 	"internal/build", "internal/caller", "internal/safepath", "internal/secret", "internal/state/disk",
-	"internal/timespec", "internal/hostport",
+	"internal/timespec", "internal/hostport", "internal/posix",
 }
 
 // shared lists the helper packages in internal/parts. Apart from these, a part never imports another part.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"syscall"
 
-	"golang.org/x/sys/unix"
+	"github.com/supvisors/supvisors/internal/posix"
 )
 
 // intText matches the syntax that Python's int function accepts, except for non-ASCII digits.
@@ -110,10 +110,8 @@ func Octal(s string) (int, error) {
 	return int(n), nil
 }
 
-// signalAliases holds the signal names that Python accepts but unix.SignalNum does not know.
-var signalAliases = map[string]syscall.Signal{
-	"SIGCLD": unix.SIGCHLD, "SIGIOT": unix.SIGABRT, "SIGPOLL": unix.SIGIO, "SIGRTMIN": sigRTMin, "SIGRTMAX": sigRTMax,
-}
+// signalAliases maps the alternative signal names that Python accepts to the usual names.
+var signalAliases = map[string]string{"SIGCLD": "SIGCHLD", "SIGIOT": "SIGABRT", "SIGPOLL": "SIGIO"}
 
 // Python has names for these two real-time signals, so Supervisor also accepts their numbers.
 const (
@@ -125,7 +123,7 @@ const (
 func Signal(s string) (syscall.Signal, error) {
 	if n, err := Int(s); err == nil {
 		sig := syscall.Signal(n)
-		if n == 0 || unix.SignalName(sig) != "" || sig == sigRTMin || sig == sigRTMax {
+		if n == 0 || posix.SignalName(sig) != "" || sig == sigRTMin || sig == sigRTMax {
 			return sig, nil
 		}
 		return 0, Errorf(KindBadSignal, "value %s is not a valid signal number", Repr(s))
@@ -134,10 +132,16 @@ func Signal(s string) (syscall.Signal, error) {
 	if !strings.HasPrefix(name, "SIG") {
 		name = "SIG" + name
 	}
-	if sig := unix.SignalNum(name); sig != 0 {
-		return sig, nil
+	switch name {
+	case "SIGRTMIN":
+		return sigRTMin, nil
+	case "SIGRTMAX":
+		return sigRTMax, nil
 	}
-	if sig, ok := signalAliases[name]; ok {
+	if usual, ok := signalAliases[name]; ok {
+		name = usual
+	}
+	if sig := posix.SignalNum(name); sig != 0 {
 		return sig, nil
 	}
 	return 0, Errorf(KindBadSignal, "value %s is not a valid signal name", Repr(s))

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/peterh/liner"
-	"golang.org/x/sys/unix"
 )
 
 // Console reads the user's input. On a terminal, it offers line editing, completion and a history. Otherwise it
@@ -63,12 +62,6 @@ func (c *Console) IsFullTerminal() bool { return c.terminal }
 // SetCompleter sets the function for tab completion. It has no effect once the line editor has been opened.
 func (c *Console) SetCompleter(completer liner.WordCompleter) { c.completer = completer }
 
-// IsTerminal reports whether f is a terminal.
-func IsTerminal(f *os.File) bool {
-	_, err := unix.IoctlGetTermios(int(f.Fd()), getTermios)
-	return err == nil
-}
-
 // ReadLine prints a prompt, and returns the next line without its newline. It returns io.EOF at the end of the
 // input, and context.Canceled after Ctrl-C.
 func (c *Console) ReadLine(ctx context.Context, prompt string) (string, error) {
@@ -104,14 +97,7 @@ func (c *Console) disableEcho() (restore func()) {
 	if !ok {
 		return func() {}
 	}
-	mode, err := unix.IoctlGetTermios(int(f.Fd()), getTermios)
-	if err != nil {
-		return func() {}
-	}
-	silent := *mode
-	silent.Lflag &^= unix.ECHO
-	unix.IoctlSetTermios(int(f.Fd()), setTermios, &silent)
-	return func() { unix.IoctlSetTermios(int(f.Fd()), setTermios, mode) }
+	return disableTerminalEcho(f)
 }
 
 // edit runs one prompt of the line editor, and then restores the terminal mode.
@@ -156,11 +142,7 @@ func (c *Console) openEditor() (err error) {
 	if err != nil {
 		return fmt.Errorf("terminal: %w", err)
 	}
-	// In a container, a terminal may start with a size of 0. The editor does not work with that size, so a
-	// default size is set.
-	if size, err := unix.IoctlGetWinsize(int(os.Stdout.Fd()), unix.TIOCGWINSZ); err == nil && size.Col == 0 {
-		_ = unix.IoctlSetWinsize(int(os.Stdout.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Row: 24, Col: 80})
-	}
+	ensureWindowSize()
 	c.editor = liner.NewLiner()
 	c.raw, err = liner.TerminalMode()
 	if err != nil {

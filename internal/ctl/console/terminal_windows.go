@@ -1,0 +1,27 @@
+package console
+
+import (
+	"os"
+
+	"golang.org/x/sys/windows"
+)
+
+// IsTerminal reports whether f is a terminal.
+func IsTerminal(f *os.File) bool {
+	var mode uint32
+	return windows.GetConsoleMode(windows.Handle(f.Fd()), &mode) == nil
+}
+
+// disableTerminalEcho turns the echo off if f is a terminal, and returns a function that restores it.
+func disableTerminalEcho(f *os.File) (restore func()) {
+	handle := windows.Handle(f.Fd())
+	var mode uint32
+	if err := windows.GetConsoleMode(handle, &mode); err != nil {
+		return func() {}
+	}
+	windows.SetConsoleMode(handle, mode&^windows.ENABLE_ECHO_INPUT)
+	return func() { windows.SetConsoleMode(handle, mode) }
+}
+
+// ensureWindowSize does nothing, because a Windows console always has a size.
+func ensureWindowSize() {}
