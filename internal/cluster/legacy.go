@@ -2,8 +2,8 @@ package cluster
 
 import (
 	"cmp"
-	"strings"
 
+	"github.com/supvisors/supvisors/internal/legacy"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -16,19 +16,11 @@ func (p *ProcessInfo) fillLegacyKinds() {
 	if p.WaitsForOthers && p.Waiting != "" && p.WaitKind == "" {
 		p.WaitKind, p.Awaited = process.LegacyWaitKind(p.Waiting)
 	}
-	if login := legacyLogin(p.By); p.ByLogin == "" && login != "" {
+	if login := legacy.Login(p.By); p.ByLogin == "" && login != "" {
 		p.ByLogin = login
 	}
 }
 
 // Login returns the login name of the user who drained the node. It also works for a Drain from an earlier
 // release.
-func (d *Drain) Login() string { return cmp.Or(d.ByLogin, legacyLogin(d.By)) }
-
-// legacyLogin returns the login in a text such as "alice from 10.0.0.7", which is how earlier releases name a caller.
-func legacyLogin(by string) string {
-	if login, _, found := strings.Cut(by, " from "); found {
-		return login
-	}
-	return ""
-}
+func (d *Drain) Login() string { return cmp.Or(d.ByLogin, legacy.Login(d.By)) }

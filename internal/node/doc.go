@@ -16,7 +16,7 @@
 //   - node.go defines Node, and driver.go its main loop. Start reading there.
 //   - membership.go joins and leaves the cluster. availability.go, localdrain.go and drain.go handle draining.
 //   - ordersender.go queues outgoing orders. orders.go, orderlists.go and refusal.go define their HTTP
-//     protocol, and oldorders.go and legacy.go support earlier releases.
+//     protocol, and legacy.go supports earlier releases.
 //   - peerhttp.go, calls.go, authorize.go, link.go, samples.go and rules.go make other requests to peers.
 //   - local.go connects the local process manager, and self.go identifies this host.
 //   - saved.go preserves the state across an in-place upgrade of the daemon.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/legacy/rpcorder"
 	"github.com/supvisors/supvisors/internal/listener"
 	"github.com/supvisors/supvisors/internal/node/gossip"
 	"github.com/supvisors/supvisors/internal/process"
@@ -115,7 +116,7 @@ func TestWithdrawAndJoin(t *testing.T) {
 	if err := n3.Withdraw(t.Context(), false); !errors.Is(err, ErrNoMember) {
 		t.Errorf("withdraw of no member: %v", err)
 	}
-	for _, path := range []string{"/cluster/events", SamplesPath, ordersPath, oldOrdersPath} {
+	for _, path := range []string{"/cluster/events", SamplesPath, ordersPath, rpcorder.Path} {
 		resp, err := http.Get("http://" + id + path)
 		if err != nil {
 			t.Fatal(err)
@@ -613,37 +614,6 @@ func TestOldOrders(t *testing.T) {
 		"JSON": n1.deliverOrder} {
 		if err := deliver(t.Context(), o); !errors.As(err, new(refusal)) || !strings.Contains(err.Error(), "term") {
 			t.Errorf("an order of an old term by %s: %v", form, err)
-		}
-	}
-}
-
-// TestOrderOnTheWire checks that XML-RPC orders preserve the cause and the strategy, and tolerate missing or
-// unknown values.
-func TestOrderOnTheWire(t *testing.T) {
-	o := cluster.Order{
-		From:      "a:1",
-		To:        "b:1",
-		Term:      7,
-		Action:    cluster.StopProcess,
-		Namespec:  process.Namespec{Group: "g", Process: "p"},
-		ExtraArgs: "-x",
-		Cause:     cluster.Cause{Kind: cluster.ByConflict},
-		Strategy:  rules.MostLoaded,
-	}
-	plain := o
-	plain.Cause, plain.Strategy = cluster.Cause{}, rules.Config
-	for name, test := range map[string]struct {
-		edit func(*oldOrder)
-		want cluster.Order
-	}{
-		"as it is":   {func(*oldOrder) {}, o},
-		"from older": {func(w *oldOrder) { w.Cause, w.Strategy = "", "" }, plain},
-		"from newer": {func(w *oldOrder) { w.Cause, w.Strategy = "boredom", "ANYWHERE" }, plain},
-	} {
-		w := toOld(o)
-		test.edit(&w)
-		if got, err := w.order("b:1"); err != nil || got != test.want {
-			t.Errorf("%s: %+v %v", name, got, err)
 		}
 	}
 }

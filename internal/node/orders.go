@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/legacy/rpcorder"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -40,7 +41,7 @@ func (n *Node) Handler() http.Handler {
 	mux.HandleFunc(SamplesPath, n.serveSamples)
 	mux.HandleFunc("POST "+ordersPath, n.serveOrder)
 	mux.HandleFunc("POST "+orderListPath, n.serveOrders)
-	mux.Handle(oldOrdersPath, n.oldOrders())
+	mux.Handle(rpcorder.Path, n.oldOrders())
 	return mux
 }
 

@@ -2,11 +2,9 @@ package process
 
 import (
 	"encoding/json"
-	"fmt"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/caller"
-	"github.com/supvisors/supvisors/internal/posix"
+	"github.com/supvisors/supvisors/internal/legacy"
 )
 
 // Earlier releases stored and sent texts without their kinds. This file derives the kinds from those texts. Its
@@ -18,7 +16,7 @@ func (m *Snapshot) fillLegacyKinds() {
 		m.SpawnErrKind = LegacySpawnErrKind(m.SpawnErr)
 	}
 	if m.ShellStatus == 0 {
-		m.ShellStatus = legacyShellStatus(m.ExitText)
+		m.ShellStatus = legacy.ShellStatus(m.ExitText)
 	}
 	if m.MissingKind == "" {
 		m.MissingKind, m.MissingNames = LegacyWaitKind(m.Missing)
@@ -67,21 +65,6 @@ func LegacyWaitKind(text string) (WaitKind, NameList) {
 	return "", ""
 }
 
-// legacyShellStatus derives Info.ShellStatus from the How of an earlier release.
-func legacyShellStatus(how string) int {
-	code := 0
-	if name, ok := strings.CutPrefix(how, "terminated by "); ok {
-		name, _, _ = strings.Cut(name, ",")
-		name, _, _ = strings.Cut(name, " (")
-		if _, err := fmt.Sscanf(name, "signal %d", &code); err != nil {
-			code = int(posix.SignalNum(name))
-		}
-		return shellSignalBase + code
-	}
-	_, _ = fmt.Sscanf(how, "exit status %d", &code) // Other texts have no status.
-	return code
-}
-
 // UnmarshalJSON decodes a cause, and derives its kind if an earlier release has written it.
 func (c *Cause) UnmarshalJSON(data []byte) error {
 	type plain Cause
@@ -89,25 +72,7 @@ func (c *Cause) UnmarshalJSON(data []byte) error {
 		return err
 	}
 	if c.Kind == "" {
-		c.Kind = legacyReasonKind(c.Why)
+		c.Kind = legacy.ReasonKind(c.Why)
 	}
 	return nil
-}
-
-func legacyReasonKind(reason string) caller.ReasonKind {
-	switch reason {
-	case "":
-		return ""
-	case "supervisord ends":
-		return caller.ReasonDaemonEnds
-	case "started by its schedule":
-		return caller.ReasonSchedule
-	case "the cluster's sequence", "the cluster has back what has failed", "the cluster ends a conflict",
-		"its node is being drained":
-		return caller.ReasonCluster
-	}
-	if strings.HasPrefix(reason, "it was not alive: ") {
-		return caller.ReasonNotAlive
-	}
-	return caller.ReasonOther
 }

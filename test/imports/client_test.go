@@ -18,6 +18,7 @@ var clientDependencies = []string{
 	"internal/config/ini",
 	"internal/history/auditchain",
 	"internal/hostport",
+	"internal/legacy",
 	"internal/posix",
 	"internal/process",
 	"internal/process/dependency",

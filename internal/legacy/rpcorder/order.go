@@ -1,10 +1,8 @@
-package node
+package rpcorder
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"strconv"
 
@@ -14,17 +12,13 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// This file supports peers of earlier releases, which do not advertise gossip.Meta.Orders. Those peers send and
-// accept orders by XML-RPC.
+// Path is the URL path at which a node accepts the calls.
+const Path = "/cluster/rpc"
 
-const (
-	oldOrdersPath = "/cluster/rpc"
-	orderMethod   = "cluster.order"
-	maxOldAnswer  = 64 << 10 // The limit is in bytes.
-)
+const orderMethod = "cluster.order"
 
-// oldOrder is the XML-RPC encoding of a cluster.Order.
-type oldOrder struct {
+// wireOrder is the XML-RPC encoding of a cluster.Order.
+type wireOrder struct {
 	From string `xmlrpc:"from"`
 	// Term is a decimal string, because XML-RPC integers have only 32 bits.
 	Term      string  `xmlrpc:"term"`
@@ -37,8 +31,8 @@ type oldOrder struct {
 	Strategy  string  `xmlrpc:"strategy"`
 }
 
-func toOld(o cluster.Order) oldOrder {
-	return oldOrder{
+func toWire(o cluster.Order) wireOrder {
+	return wireOrder{
 		From:      o.From,
 		Term:      strconv.FormatUint(o.Term, 10),
 		Action:    int(o.Action),
@@ -52,7 +46,7 @@ func toOld(o cluster.Order) oldOrder {
 }
 
 // order converts w to a cluster.Order that is addressed to the node self.
-func (w oldOrder) order(self string) (cluster.Order, error) {
+func (w wireOrder) order(self string) (cluster.Order, error) {
 	term, err := strconv.ParseUint(w.Term, 10, 64)
 	if err != nil {
 		return cluster.Order{}, fmt.Errorf("term: %w", err)
@@ -85,26 +79,26 @@ func (w oldOrder) order(self string) (cluster.Order, error) {
 	}, nil
 }
 
-// oldOrders returns the handler for XML-RPC orders from peers of earlier releases.
-func (n *Node) oldOrders() http.Handler {
+// Encode returns the body of the request that sends an order.
+func Encode(o cluster.Order) ([]byte, error) { return rpc.EncodeCall(orderMethod, toWire(o)) }
+
+// NewHandler returns a handler that decodes orders for the node self and passes them to handle. An error from handle
+// becomes the fault of the call.
+func NewHandler(self string, handle func(cluster.Order) error) http.Handler {
 	table, err := rpc.NewTable(rpc.Method{
 		Name: orderMethod, Doc: "Carry out an order of another node.", Access: rpc.Admin,
 		Params: []rpc.Param{{Name: "order", Kind: rpc.Struct, Doc: "sender, term, action and process"}},
 		Result: rpc.Result{Kind: rpc.Boolean, Doc: "always true unless error", Type: false},
 		Fn: func(_ context.Context, args rpc.Args) (any, error) {
-			var wire oldOrder
+			var wire wireOrder
 			if err := rpc.Assign(&wire, args.Struct(0)); err != nil {
 				return nil, rpc.NewFault(rpc.IncorrectParameters, err.Error())
 			}
-			o, err := wire.order(n.cfg.Core.Self)
+			o, err := wire.order(self)
 			if err != nil {
 				return nil, rpc.NewFault(rpc.IncorrectParameters, err.Error())
 			}
-			err = n.handleOrder(o)
-			if refused, ok := errors.AsType[refusal](err); ok {
-				return nil, rpc.NewFault(rpc.BadSupvisorsState, refused.Text)
-			}
-			return true, err
+			return true, handle(o)
 		},
 	})
 	if err != nil {
@@ -112,29 +106,4 @@ func (n *Node) oldOrders() http.Handler {
 		panic(err)
 	}
 	return &rpc.Handler{Table: table}
-}
-
-// deliverOldOrder sends an order by XML-RPC to a peer of an earlier release, and returns the result.
-func (n *Node) deliverOldOrder(ctx context.Context, o cluster.Order) error {
-	body, err := rpc.EncodeCall(orderMethod, toOld(o))
-	if err != nil {
-		return err
-	}
-	resp, err := n.sendSigned(ctx, n.orderClient, http.MethodPost, o.To, oldOrdersPath, body)
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	answer, err := io.ReadAll(io.LimitReader(resp.Body, maxOldAnswer))
-	switch {
-	case err != nil:
-		return err
-	case resp.StatusCode != http.StatusOK:
-		return errors.New(resp.Status)
-	}
-	_, err = rpc.DecodeReply(answer)
-	if fault, failed := errors.AsType[*rpc.Fault](err); failed {
-		return legacyRefusal(fault.Text)
-	}
-	return err
 }
