@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/supvisors/supvisors/rest/internal/door"
 	"github.com/supvisors/supvisors/rest/internal/ingress"
 	"github.com/supvisors/supvisors/rest/internal/respond"
 )
@@ -20,7 +21,7 @@ type Config struct {
 // Door is the authentication policy. It can admit clients without a key (Login, Known, TrustLoopback and
 // Hosts), trust other web origins (Origins), and limit the time to read a request body (BodyTimeout). The zero
 // value admits clients with a valid key and, on a Unix socket, root and the user that runs this process.
-type Door = ingress.Door
+type Door = door.Door
 
 // A Handler is an [http.Handler] that serves the device API.
 type Handler struct {
