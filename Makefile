@@ -9,8 +9,8 @@ TIME ?= 1m
 RUFF ?= ruff
 MYPY ?= mypy
 
-.PHONY: cross-client go build demo test race conformance sim sim-new planted fuzz e2e upgrade-test systemd platforms webui bench nightly
-.PHONY: lint lint-go lint-scripts lint-workflows format vulncheck dist packages packages-test
+.PHONY: go build demo test race conformance sim sim-new planted fuzz e2e upgrade-test systemd platforms webui bench nightly
+.PHONY: lint lint-go lint-scripts lint-workflows format vulncheck cross-client dist packages packages-test
 
 # The messages of an older Go do not help: before 1.21 it cannot read go.mod, and some distributions have it fetch no other version
 go:

@@ -27,6 +27,7 @@ jobs:
           - fuzz
           - bench
           - vulncheck
+          - cross-client
           - conformance PEER=1
     steps:
       - uses: actions/checkout@v4
