@@ -80,10 +80,11 @@ func packFolder(to io.Writer, folder string) error {
 		if err != nil {
 			return fmt.Errorf("%s: a release cannot have devices, sockets or FIFOs", path)
 		}
-		h.Name, err = filepath.Rel(top, path)
+		name, err := filepath.Rel(top, path)
 		if err != nil {
 			return err
 		}
+		h.Name = filepath.ToSlash(name)
 		if err := w.WriteHeader(h); err != nil || !info.Mode().IsRegular() {
 			return err
 		}
