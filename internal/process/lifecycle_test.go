@@ -295,3 +295,16 @@ func TestNotAlive(t *testing.T) {
 		t.Errorf("a stop amid a restart: %s", s.m.State())
 	}
 }
+
+// TestStartForbiddenDuringPreStart checks that a start is canceled if the process is disabled, or the daemon begins
+// to shut down, while pre_start runs.
+func TestStartForbiddenDuringPreStart(t *testing.T) {
+	for _, forbid := range []Event{SetDisabled{On: true}, SetHeld{On: true}} {
+		s := newStage(t, careful)
+		s.play(DoStart{}, NeedsChecked{}, forbid)
+		effects := s.play(HookEnded{Hook: PreStart})
+		if s.m.State() != Stopped {
+			t.Errorf("after %#v, the process is %s, want STOPPED: %s", forbid, s.m.State(), effects)
+		}
+	}
+}

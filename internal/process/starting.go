@@ -146,7 +146,7 @@ func handleDependenciesChecked(s *step, ev Event) error {
 
 func (s *step) preStart() {
 	// Starts may have been forbidden while this start was waiting.
-	if s.m.Disabled || s.m.Held {
+	if s.checkStartAllowed() != nil {
 		_ = cancelStart(s)
 		return
 	}
@@ -180,6 +180,9 @@ func handleHookEnded(s *step, ev Event) error {
 	case phase == AwaitHooks && !s.hasRunningHooks():
 		s.checkDependencies()
 	case phase == AwaitPreStart && ended.Hook == PreStart && ended.Err == "":
+		if s.checkStartAllowed() != nil { // Starts were forbidden while the hook ran.
+			return cancelStart(s)
+		}
 		s.spawn()
 	case phase == AwaitPreStart && ended.Hook == PreStart:
 		s.m.Phase = NoPhase
