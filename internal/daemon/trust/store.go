@@ -156,6 +156,9 @@ func (s *Store) Remove(name string) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if err := s.checkDirs(); err != nil {
+		return err
+	}
 	if err := os.Remove(path); err != nil {
 		return err
 	}

@@ -292,3 +292,22 @@ func TestManyWritesAtOnce(t *testing.T) {
 		t.Errorf("there are %v, %v", entries, err)
 	}
 }
+
+// TestRemoveFromUnsafeDirectory checks that Remove deletes nothing if other users may write to the store or its
+// parent. They could have replaced the store with a link to another directory.
+func TestRemoveFromUnsafeDirectory(t *testing.T) {
+	for _, dir := range []string{".", ".."} {
+		s := open(t)
+		err := errors.Join(s.Write("ops.pem", sample(t, "rsa.pem")), os.Chmod(filepath.Join(s.dir, dir), 0o777))
+		if err != nil {
+			t.Fatal(err)
+		}
+		err = s.Remove("ops.pem")
+		if err == nil || !strings.Contains(err.Error(), "may be written by others") {
+			t.Errorf("%q is writable, and Remove returned %v", dir, err)
+		}
+		if _, err := os.Stat(filepath.Join(s.dir, "ops.pem")); err != nil {
+			t.Error(err)
+		}
+	}
+}
