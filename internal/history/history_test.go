@@ -251,3 +251,15 @@ func TestLongPast(t *testing.T) {
 		t.Errorf("%d records, %d bytes for a past of %d", len(found), used, 2*size)
 	}
 }
+
+// TestLongTextIsCutBetweenCharacters adds a text whose last character straddles the size limit.
+func TestLongTextIsCutBetweenCharacters(t *testing.T) {
+	l := open(t, t.TempDir(), usual)
+	defer l.Close()
+	prefix := strings.Repeat("a", maxText-1)
+	l.Add(Record{Kind: Daemon, Text: prefix + "€"})
+	written(t, l)
+	if end := strings.TrimPrefix(l.Select(Query{})[0].Text, prefix); end != "…" {
+		t.Errorf("the text ends with %q, want only an ellipsis", end)
+	}
+}

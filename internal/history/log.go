@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"strings"
 	"sync"
 	"time"
 
@@ -75,7 +76,7 @@ func (l *Log) Add(r Record) Record {
 	r.Event = cmp.Or(r.Event, EventOther)
 	for _, member := range []*string{&r.Name, &r.User, &r.Method, &r.Result, &r.Text, &r.Outcome} {
 		if len(*member) > maxText {
-			*member = (*member)[:maxText] + "…"
+			*member = strings.ToValidUTF8((*member)[:maxText], "") + "…"
 		}
 	}
 	l.mu.Lock()
