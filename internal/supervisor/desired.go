@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
@@ -84,9 +85,12 @@ func ForCluster(ctx context.Context) context.Context {
 }
 
 // withDesiredState wraps a start or stop operation, so that an accepted request is recorded as the desired
-// state of the process.
+// state of the process. It rejects the start of a restart that a later stop has canceled.
 func (s *Supervisor) withDesiredState(run bool, op operation) operation {
 	return func(ctx context.Context, m *proc) (waitFunc, error) {
+		if run && m.isRestartCanceled(ctx) {
+			return nil, errRestartCanceled
+		}
 		finish, err := op(ctx, m)
 		if !isRejected(err) {
 			s.recordDesiredRun(ctx, run, m)
@@ -107,8 +111,16 @@ func isRejected(err error) bool {
 // their desired state instead.
 func (s *Supervisor) recordDesiredRun(ctx context.Context, run bool, list ...*proc) {
 	// The stop of a restart counts as "run", because a start follows, possibly after an in-place upgrade.
-	run = run || pendingRestart(ctx) != nil
+	if restart := pendingRestart(ctx); restart != nil && !run {
+		run = true
+		for _, m := range list {
+			restart.covered.Store(m.namespec(), true)
+		}
+	}
 	for _, m := range list {
+		if !run {
+			m.lastStop.Store(&stopRequest{by: caller.From(ctx), isPersisted: !child.IsForCluster(ctx)})
+		}
 		m.stopRequested.Store(!run)
 	}
 	if child.IsForCluster(ctx) {

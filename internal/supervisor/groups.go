@@ -46,6 +46,8 @@ type proc struct {
 	isRemoved atomic.Bool
 	// stopRequested is true if a user or the cluster has stopped the process and it has not started since.
 	stopRequested atomic.Bool
+	// lastStop is the latest request to stop the process, or nil. It applies only while stopRequested is true.
+	lastStop atomic.Pointer[stopRequest]
 	// isService is true if a Trial expected the process to stay RUNNING, so that even an expected exit is a
 	// failure.
 	isService atomic.Bool

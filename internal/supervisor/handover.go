@@ -2,6 +2,7 @@ package supervisor
 
 import (
 	"context"
+	"sync"
 	"sync/atomic"
 
 	"github.com/supvisors/supvisors/internal/caller"
@@ -17,6 +18,7 @@ import (
 type pendingStart struct {
 	cause    process.Cause
 	canceled atomic.Bool // canceled is set when the start will not happen.
+	covered  sync.Map    // covered is the set of namespecs whose stop a restart has recorded.
 }
 
 // isPending reports whether the start is still expected. d may be nil.
@@ -30,7 +32,8 @@ func newPendingStart(ctx context.Context) *pendingStart {
 type forRestart struct{}
 
 // ForRestart returns a context that marks stops as the first half of a restart. The caller must call done after
-// the last start, or when it gives up.
+// the last start, or when it gives up. If another request stops a process between the two halves, its start fails
+// with ErrAbnormalTermination.
 func ForRestart(ctx context.Context) (_ context.Context, done func()) {
 	d := newPendingStart(ctx)
 	return context.WithValue(ctx, forRestart{}, d), func() {

@@ -176,7 +176,7 @@ func (s *Supervisor) planRuns(list []*proc) {
 
 // startSchedule starts the schedule of a job, unless a user has stopped the job. It ignores other processes.
 func (s *Supervisor) startSchedule(m *proc) {
-	if due, holds := s.storedNextRun(m); holds {
+	if due, holds := s.storedNextRun(m); holds && !m.stopRequested.Load() {
 		_ = m.Schedule(s.work, due)
 	} else if m.spec.Schedule != "" {
 		s.deps.Log.Warn("the schedule of '" + m.spec.Name +

@@ -233,6 +233,9 @@ func (s *Supervisor) startMany(ctx context.Context, list []*proc, wait bool) ([]
 	}
 	resumed := map[process.Namespec]*process.Info{}
 	start := func(ctx context.Context, m *proc) (waitFunc, error) {
+		if m.isRestartCanceled(ctx) {
+			return nil, errRestartCanceled
+		}
 		if m.spec.RunsOnSchedule() {
 			_, err := resumeSchedule(ctx, m)
 			resumed[m.namespec()] = new(m.Info())

@@ -2,9 +2,23 @@ package supervisor
 
 import (
 	"context"
+	"fmt"
+
+	"github.com/supvisors/supvisors/internal/caller"
 )
 
 // A roll-out never starts a process that was stopped on request, so a replacement process inherits the stop.
+// An update or a restart does start such a process, unless the stop was requested after it began.
+
+// stopRequest is one request to stop a process. An update compares pointers to tell a new request from an old one.
+type stopRequest struct {
+	by          caller.Caller
+	isPersisted bool // isPersisted is true if the request was recorded as the desired state.
+}
+
+// errRestartCanceled is the result of a restart whose process another caller has stopped.
+var errRestartCanceled = fmt.Errorf("%w: another request stopped the process during the restart",
+	ErrAbnormalTermination)
 
 // inheritedStop records whether a process was stopped on request before a roll-out replaces it. The new process
 // inherits this state, so that it stays stopped too.
@@ -33,12 +47,52 @@ func (s *Supervisor) keepStopped(ctx context.Context, m *proc, stop inheritedSto
 	}
 }
 
+// inheritLaterStops keeps each new process stopped if a request has stopped its predecessor since the update began.
+func (u *update) inheritLaterStops(old, fresh []*proc) {
+	stops := map[string]*stopRequest{}
+	for _, m := range old {
+		if stop := m.lastStop.Load(); m.stopRequested.Load() && stop != u.earlierStops[m.spec.Name] {
+			stops[m.spec.Name] = stop
+		}
+	}
+	for _, m := range fresh {
+		stop := stops[m.spec.Name]
+		if stop == nil || m.Info().State.IsRunning() { // A still later request may have started the new process.
+			continue
+		}
+		ctx := caller.With(u.work, stop.by)
+		u.keepStopped(ctx, m, inheritedStop{stopped: true, byUser: stop.isPersisted})
+		m.lastStop.Store(stop)
+		if !stop.isPersisted {
+			continue
+		}
+		// The removal of a group withdraws the cluster-wide stops of its jobs, so the stop is shared again.
+		err := u.shareSchedules(ctx, false, m)
+		if err != nil {
+			u.deps.Log.Warn("cannot keep the job stopped on the other nodes; stop it again",
+				"process", m.namespec().String(), "error", err)
+		}
+	}
+}
+
+// isRestartCanceled reports whether ctx belongs to a restart, and another request has stopped the process since the
+// restart's own stop.
+func (m *proc) isRestartCanceled(ctx context.Context) bool {
+	restart := pendingRestart(ctx)
+	if restart == nil {
+		return false
+	}
+	_, isCovered := restart.covered.Load(m.namespec())
+	return isCovered && m.stopRequested.Load()
+}
+
 // recordStopRequest records a request to stop a process. It is called before the stop, so that a Trial either
 // sees the request or starts the process before the stop arrives.
 func (m *proc) recordStopRequest(ctx context.Context) {
 	if pendingRestart(ctx) != nil {
 		return
 	}
+	m.lastStop.Store(&stopRequest{by: caller.From(ctx)})
 	m.stopRequested.Store(true)
 	if m.Info().Again {
 		m.ExpectStart(false)

@@ -17,7 +17,8 @@ import (
 
 // UpdateGroup adds, changes or removes a group so that it matches the most recently read configuration. It
 // touches only the processes that are new, changed or removed. It stops the old processes together, calls
-// stopped, and then starts the new processes that have autostart or that the cluster had started.
+// stopped, and then starts the new processes that have autostart or that the cluster had started. A process that
+// another request stops during the update stays stopped.
 //
 // If ctx ends before the old processes have stopped, the group keeps its configuration. After that point, ctx
 // is ignored. UpdateGroup returns the errors of AddGroup and RemoveGroup, or the configuration errors of the
@@ -46,6 +47,8 @@ type update struct {
 	recreate bool
 	// ran maps the names of the cluster-managed processes that were running to their extra arguments.
 	ran map[string]string
+	// earlierStops maps process names to their latest stop requests from before the update, which it overrides.
+	earlierStops map[string]*stopRequest
 }
 
 // newUpdate prepares the update of a group to a configuration.
@@ -54,7 +57,7 @@ func (s *Supervisor) newUpdate(cfg *loadedConfig, name string) (*update, error) 
 	if err := cfg.GroupError(name); err != nil {
 		return nil, err
 	}
-	u := &update{Supervisor: s, name: name, ran: map[string]string{}}
+	u := &update{Supervisor: s, name: name, ran: map[string]string{}, earlierStops: map[string]*stopRequest{}}
 	now, configured := cfg.Group(name)
 	if configured {
 		u.target = &now
@@ -62,6 +65,11 @@ func (s *Supervisor) newUpdate(cfg *loadedConfig, name string) (*update, error) 
 	g := s.current.Load().named(name)
 	if g == nil && !configured {
 		return nil, fmt.Errorf("update group %s: %w", name, ErrBadName)
+	}
+	if g != nil {
+		for _, m := range g.procs {
+			u.earlierStops[m.spec.Name] = m.lastStop.Load()
+		}
 	}
 	if g != nil && configured {
 		u.unchanged, u.recreate = config.Unchanged(g.config, now)
@@ -171,9 +179,12 @@ func (u *update) stopAndReplace(ctx context.Context, names []string) (fresh []*p
 	}
 	ctx = context.WithoutCancel(ctx)
 	if u.recreate {
-		return u.recreateGroup(ctx)
+		fresh, err = u.recreateGroup(ctx)
+	} else {
+		fresh, err = u.exchange(ctx, old, names)
 	}
-	return u.exchange(ctx, old, names)
+	u.inheritLaterStops(old, fresh)
+	return fresh, err
 }
 
 // stopOld stops the processes that are to be replaced, and waits until each has stopped or has been started
@@ -204,7 +215,7 @@ func (u *update) stopOld(ctx context.Context, old []*proc) error {
 // shouldStart reports whether the update starts the new process m.
 func (u *update) shouldStart(m *proc) bool {
 	_, ran := u.ran[m.spec.Name]
-	return ran || m.spec.Autostart
+	return (ran || m.spec.Autostart) && !m.stopRequested.Load()
 }
 
 // sequence returns the position of m in its application's start sequence. A process without a position sorts
@@ -239,7 +250,7 @@ func (u *update) exchange(ctx context.Context, old []*proc, names []string) (fre
 	}
 	g, err := u.current.Load().group(u.name)
 	// An obsolete process may have been removed in the meantime.
-	old = slices.DeleteFunc(old, func(m *proc) bool {
+	old = slices.DeleteFunc(slices.Clone(old), func(m *proc) bool {
 		_, gone := u.current.Load().find(m.namespec())
 		return gone != nil
 	})

@@ -115,16 +115,30 @@ func (u *users) members(group string, active []supervisor.Process) (all []proces
 }
 
 // renew resets the expectation for a process that was added or removed, because it does not carry over to a new
-// process with the same name.
+// process with the same name. Only a stop during an update does, if the update had already reached the group.
 func (u *users) renew(ns process.Namespec) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	w := u.expectationFor(ns)
-	w.want = configured
-	if w.inFlight > 0 {
+	switch {
+	case w.inFlight > 0:
 		w.want = either
 		w.overlapped = true
+	case (w.want == down || w.want == either) && u.isUpdatingSince(w.since):
+		w.want = either
+	default:
+		w.want = configured
 	}
+}
+
+// isUpdatingSince reports whether an unfinished update was requested at or before t. The caller must hold mu.
+func (u *users) isUpdatingSince(t time.Time) bool {
+	for r := range u.waiting {
+		if strings.HasPrefix(r.verb, "update") && !r.sentAt.After(t) {
+			return true
+		}
+	}
+	return false
 }
 
 // begin records the start of a request for the given processes.
