@@ -8,7 +8,7 @@ import (
 )
 
 // ChangedOptions returns the sorted names of the options in which the named process differs between two
-// versions of a group.
+// versions of a group. The name may also be that of a program with replicas, even if it has no process.
 func ChangedOptions(old, new Group, name string) []string {
 	before := old.program(name)
 	after := new.program(name)
@@ -28,13 +28,28 @@ func ChangedOptions(old, new Group, name string) []string {
 	return slices.Compact(names)
 }
 
+// program returns the options of the named process or program with replicas, or nil if the group has neither.
 func (g *Group) program(name string) *programSpec {
-	for _, spec := range g.Specs {
-		if spec.Name == name {
-			return &programSpec{Spec: *spec}
-		}
+	var p programSpec
+	t := g.Template(name)
+	switch i := slices.IndexFunc(g.Specs, func(spec *process.Spec) bool { return spec.Name == name }); {
+	case i >= 0:
+		p.Spec = *g.Specs[i]
+	case t != nil && t.Program == name:
+		p.Spec = *t.First
+	default:
+		return nil
 	}
-	return nil
+	if t != nil {
+		p.Name = name
+		p.replicas = t.ReplicaOptions
+		p.Autostart = !t.BeginsStopped && !t.IsJob
+	}
+	if assignedPort(&p.Spec) != 0 { // PORT comes from the port option, not from the environment option.
+		p.Environment = slices.DeleteFunc(slices.Clone(p.Environment),
+			func(v process.EnvVar) bool { return v.Name == portVariable })
+	}
+	return &p
 }
 
 // ignoreSideEffects removes differences between two specs that merely follow from a change to another option.

@@ -38,7 +38,7 @@ func (l *loader) checkDependencies(groups []Group, invalid groupProblems) {
 	}
 	n := dependencyChecker{loader: l, empty: map[string]bool{}, invalid: invalid}
 	for _, g := range groups {
-		n.specs = append(n.specs, g.Specs...)
+		n.specs = append(n.specs, g.SpecsToCheck()...)
 	}
 	graph := dependency.New(n.specs)
 	for i, spec := range n.specs {

@@ -63,6 +63,10 @@ func sameGroup(old, new Group) bool {
 	if !slices.EqualFunc(old.Specs, new.Specs, sameSpec) || !sameSocket(old.Socket, new.Socket) {
 		return false
 	}
+	if !slices.EqualFunc(old.Replicated, new.Replicated, (*ReplicaTemplate).Equal) {
+		return false
+	}
+	old.Replicated = new.Replicated
 	old.Specs = new.Specs
 	old.Socket = new.Socket
 	old.Pos = new.Pos
@@ -70,7 +74,8 @@ func sameGroup(old, new Group) bool {
 }
 
 // Unchanged returns the names of the processes that are equal in two versions of a group. groupDiffers is true,
-// and the map is nil, if the group's kind, socket or event listener settings changed.
+// and the map is nil, if the group's kind, socket or event listener settings changed. A change to the
+// count or the placement of replicas leaves the remaining replicas unchanged.
 func Unchanged(old, new Group) (same map[string]bool, groupDiffers bool) {
 	if old.Kind != new.Kind || !sameSocket(old.Socket, new.Socket) || !reflect.DeepEqual(old.Listener, new.Listener) {
 		return nil, true

@@ -1,6 +1,8 @@
 package config
 
 import (
+	"slices"
+
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -32,6 +34,9 @@ type Group struct {
 	// Specs holds the processes and is read-only. Programs are in the order in which [group:x] lists them, and
 	// the processes of one program are sorted by name.
 	Specs []*process.Spec `json:"Specs"`
+	// Replicated holds one template for each program with replicas. In a loaded Config, Specs has their replicas for
+	// the count in the files, which need not be the replicas that this node runs.
+	Replicated []*ReplicaTemplate `json:"Replicated,omitempty"`
 	// Listener is nil unless Kind is EventListener.
 	Listener *Listener `json:"Listener"`
 	// Socket is the socket that the processes share. It is nil unless Kind is FastCGI.
@@ -48,4 +53,37 @@ type Listener struct {
 	BufferSize int `json:"BufferSize"`
 	// ResultHandler names Supervisor's default handler or StdoutHandler.
 	ResultHandler string `json:"ResultHandler"`
+}
+
+// Template returns the template of the program with replicas that has the given name, or that can have a replica of
+// that name. It returns nil if there is none.
+func (g *Group) Template(name string) *ReplicaTemplate {
+	for _, t := range g.Replicated {
+		if t.Program == name || t.HasReplica(name) {
+			return t
+		}
+	}
+	return nil
+}
+
+// SpecsToCheck returns Specs and the first replica of each program with replicas=0, so that every program of the
+// group is represented.
+func (g *Group) SpecsToCheck() []*process.Spec {
+	specs := slices.Clip(g.Specs)
+	for _, t := range g.Replicated {
+		if configuredCount(t.ReplicaOptions) == 0 {
+			specs = append(specs, t.First)
+		}
+	}
+	return specs
+}
+
+// ReplicaTemplates returns the templates of all programs with replicas.
+func (c *Config) ReplicaTemplates() []*ReplicaTemplate { return templatesOf(c.Groups) }
+
+func templatesOf(groups []Group) (all []*ReplicaTemplate) {
+	for _, g := range groups {
+		all = append(all, g.Replicated...)
+	}
+	return all
 }

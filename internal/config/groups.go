@@ -64,6 +64,7 @@ func (l *loader) readGroups(env []process.EnvVar) (groups []Group, broken []Brok
 	invalid := groupProblems{}
 	l.checkDependencies(groups, invalid)
 	l.checkSockets(groups, invalid)
+	l.checkReplicaPorts(groups, invalid)
 	for _, g := range groups {
 		reject(g, invalid[g.Name])
 	}
@@ -108,9 +109,20 @@ func (l *loader) readGroup(name string, env []process.EnvVar, taken map[string]s
 		}
 		taken[section] = g.Name
 		l.checkName(section)
-		g.Specs = append(g.Specs, l.readSpecs(section, g.Name, env)...)
+		l.addProgram(&g, section, env)
 	}
+	l.checkReplicaNames(&g)
 	return g
+}
+
+// addProgram reads a section and adds its processes to g.
+func (l *loader) addProgram(g *Group, section string, env []process.EnvVar) {
+	specs, template := l.readSpecs(section, g.Name, env)
+	g.Specs = append(g.Specs, specs...)
+	// A group may list a program twice. removeDuplicates warns about its processes.
+	if template != nil && !slices.ContainsFunc(g.Replicated, template.Equal) {
+		g.Replicated = append(g.Replicated, template)
+	}
 }
 
 // memberList holds the names of the programs that a [group:x] section lists.
@@ -156,7 +168,7 @@ func (l *loader) findMemberSection(group, program string) (section string, err e
 
 func (l *loader) readProgramGroup(name string, env []process.EnvVar) Group {
 	g := l.section(name).readGroupHeader(defaultPriority)
-	g.Specs = l.readSpecs(name, g.Name, env)
+	l.addProgram(&g, name, env)
 	return g
 }
 
@@ -194,9 +206,9 @@ func (l *loader) readListenerGroup(name string, env []process.EnvVar) Group {
 	if pos, ok := s.nullStdinPosition(); ok {
 		s.failAt(pos, "stdin", "an event listener reads its events from its standard input: remove stdin=null")
 	}
-	for _, spec := range l.readSpecs(name, g.Name, env) {
+	l.addProgram(&g, name, env)
+	for _, spec := range g.Specs {
 		spec.Listener = true
-		g.Specs = append(g.Specs, spec)
 	}
 	return g
 }
@@ -211,9 +223,9 @@ func (l *loader) readFastCGIGroup(name string, env []process.EnvVar) Group {
 	if pos, ok := s.nullStdinPosition(); ok {
 		s.warnAt(pos, "stdin", "it is ignored, as the standard input of a FastCGI program is its socket")
 	}
-	for _, spec := range l.readSpecs(name, g.Name, env) {
+	l.addProgram(&g, name, env)
+	for _, spec := range g.Specs {
 		spec.FastCGI = g.Socket.URL
-		g.Specs = append(g.Specs, spec)
 	}
 	return g
 }
@@ -263,7 +275,7 @@ func (l *loader) removeDuplicates(groups []Group, broken []Broken) []Group {
 // resolveServerURL gives each process with serverurl=AUTO the address of the daemon.
 func resolveServerURL(groups []Group, url string) {
 	for _, g := range groups {
-		for _, spec := range g.Specs {
+		for _, spec := range g.SpecsToCheck() {
 			if spec.AutoServerURL {
 				spec.ServerURL = url
 			}

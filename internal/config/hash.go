@@ -64,7 +64,23 @@ func HashGroups(groups []Group) []byte {
 
 func groupValue(g Group) hashValue {
 	g.Pos = ini.Position{}
+	g.Replicated = canonicalTemplates(g.Replicated)
 	return hashValue{value: reflect.ValueOf(g), layout: &layout{members: groupMembers}}
+}
+
+// canonicalTemplates returns copies of the templates, sorted by program, without the fields that Equal ignores.
+func canonicalTemplates(templates []*ReplicaTemplate) (all []*ReplicaTemplate) {
+	for _, t := range templates {
+		all = append(all, &ReplicaTemplate{
+			Program:        t.Program,
+			ReplicaOptions: t.ReplicaOptions,
+			Version:        t.Version,
+			First:          Canonical([]*process.Spec{t.First})[0],
+			Source:         ReplicaSource{Options: t.Source.varyingOptions()},
+		})
+	}
+	slices.SortFunc(all, func(a, b *ReplicaTemplate) int { return strings.Compare(a.Program, b.Program) })
+	return all
 }
 
 // writeCompact writes the notation that Fingerprint hashes: Name{value} for each member that is not zero, and a comma

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
@@ -37,6 +38,7 @@ func load(path string, flags Flags, files ini.Loader, isPartial bool) (*Config, 
 	l, err := newLoader(path, flags)
 	if err == nil {
 		l.isPartial = isPartial
+		l.readAt = time.Now().UnixMicro()
 		l.doc, err = files.Load(path, l.globalVars())
 	}
 	if err == nil {
@@ -225,8 +227,14 @@ func ProgramOf(section string) string {
 }
 
 // WithNumprocs returns a new Config in which the program has numprocs=n. It does not read the configuration
-// files again.
+// files again. It returns an *Error for a program with replicas.
 func (c *Config) WithNumprocs(program string, n int) (*Config, error) {
+	for _, t := range c.ReplicaTemplates() {
+		if t.Program == program {
+			text := fmt.Sprintf("%s has replicas instead of numprocs: use supervisorctl scale %s=%d", program, t.Name(), n)
+			return nil, &Error{Problems: []Problem{t.Problem(text)}}
+		}
+	}
 	l := c.source.newLoader()
 	for _, kind := range kindNames {
 		if section := kind + ":" + program; l.doc.Has(section) {

@@ -22,6 +22,10 @@ type loader struct {
 	flags Flags
 	// isPartial keeps an error in a program or group from failing the whole load.
 	isPartial bool
+	// skipsLogFolders omits the check that the folders of log files exist, which would block on a hanging disk.
+	skipsLogFolders bool
+	// readAt is when the files were read, in microseconds since the Unix epoch.
+	readAt int64
 
 	sets   []Set
 	limits []NodeSelector
@@ -43,6 +47,8 @@ type loader struct {
 	reader     *programReader
 	// socketUsers maps each process with the sockets option to its section.
 	socketUsers map[*process.Spec]*section
+	// templates maps each program with replicas to its section.
+	templates map[*ReplicaTemplate]*section
 }
 
 // source holds the input of a load, so that the configuration can be evaluated again without reading the files.
@@ -61,6 +67,7 @@ func (l *loader) saveSource() *source {
 			host:      l.host,
 			flags:     l.flags,
 			isPartial: l.isPartial,
+			readAt:    l.readAt,
 			environ:   l.environ,
 		},
 		packed: l.doc.Pack(),
@@ -84,6 +91,7 @@ func (l *loader) reset() {
 	l.warned = map[Problem]bool{}
 	l.visited = map[string]bool{}
 	l.dependents = map[*process.Spec]*section{}
+	l.templates = map[*ReplicaTemplate]*section{}
 	l.socketUsers = map[*process.Spec]*section{}
 }
 

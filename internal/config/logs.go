@@ -86,7 +86,7 @@ func (s *section) setLogFiles(key, text string, spec *process.LogSpec) error {
 			}
 			continue
 		}
-		file, err := parseLogFile(target)
+		file, err := s.parseLogTarget(target)
 		switch {
 		case err != nil:
 			return err
@@ -122,6 +122,14 @@ func (s *section) setLogFiles(key, text string, spec *process.LogSpec) error {
 		spec.Copies = slices.Delete(files, max(first, 0), max(first, 0)+1)
 	}
 	return nil
+}
+
+// parseLogTarget is like parseLogFile, but honors skipsLogFolders.
+func (l *loader) parseLogTarget(target string) (string, error) {
+	if l.skipsLogFolders && strings.Contains(target, "/") {
+		return ini.ExpandUser(target), nil
+	}
+	return parseLogFile(target)
 }
 
 // syslogFile is the file name that stands for syslog.

@@ -21,11 +21,13 @@ type programSpec struct {
 	numprocs, numprocsStart int
 	// pattern is the restart_file_pattern option.
 	pattern string
+	// replicas is zero unless the program has replicas.
+	replicas process.ReplicaOptions
 }
 
 // options returns all options of a [program:x].
 func (p *programSpec) options(s *section) []option {
-	return slices.Concat(p.sharedOptions(), p.perProcessOptions(s), p.extensionOptions(s),
+	return slices.Concat(p.sharedOptions(), p.perProcessOptions(s), p.replicaOptions(), p.extensionOptions(s),
 		new(socketOptions).options(s))
 }
 
@@ -88,9 +90,9 @@ func (p *programSpec) perProcessOptions(s *section) []option {
 	})
 }
 
-// readSpecs reads a program, eventlistener or fcgi-program section. It returns one Spec per process, sorted by
-// name. env holds the variables from [supervisord] environment.
-func (l *loader) readSpecs(name, group string, env []process.EnvVar) []*process.Spec {
+// readSharedOptions begins to read a program, eventlistener or fcgi-program section. It returns the section's reader
+// and the options that all its processes have in common.
+func (l *loader) readSharedOptions(name, group string) (*section, programSpec) {
 	s := l.section(name)
 	s.appendsLocation = true
 	short, _ := parseGroupName(sectionName(name)) // The caller has already reported an invalid name.
@@ -98,12 +100,15 @@ func (l *loader) readSpecs(name, group string, env []process.EnvVar) []*process.
 	s.vars["group_name"] = group
 	s.vars["host_node_name"] = l.host
 
-	before := len(l.problems)
 	r := l.programReader()
 	r.programSpec = r.defaults
 	r.section = *s
 	r.Program = short
 	r.Group = group
+	hasReplicas := HasReplicas(l.doc, name)
+	if hasReplicas {
+		r.Autorestart = process.RestartAlways
+	}
 	if s.isScheduled() {
 		r.Autostart = false
 		r.Autorestart = process.RestartNever
@@ -114,11 +119,26 @@ func (l *loader) readSpecs(name, group string, env []process.EnvVar) []*process.
 	if _, given := s.lookup("killasgroup"); !given {
 		all.KillAsGroup = all.StopAsGroup
 	}
-	s.readProcessName(&all)
+	if !hasReplicas {
+		s.readProcessName(&all)
+	}
 	if all.StopAsGroup && !all.KillAsGroup {
 		s.failWith(s.pos(), "",
 			ini.Errorf(ini.KindStopWithoutKillAsGroup, "Cannot set stopasgroup=true and killasgroup=false"))
 	}
+	return s, all
+}
+
+// readSpecs reads a program, eventlistener or fcgi-program section. It returns one Spec per process, sorted by
+// name, and a template if the program has replicas. env holds the variables from [supervisord] environment.
+func (l *loader) readSpecs(name, group string, env []process.EnvVar) ([]*process.Spec, *ReplicaTemplate) {
+	before := len(l.problems)
+	s, all := l.readSharedOptions(name, group)
+	if HasReplicas(l.doc, name) {
+		return s.readReplicas(&all, env)
+	}
+	s.checkWithoutReplicas()
+	r := l.programReader()
 	var specs []*process.Spec
 	for i := range all.numprocs {
 		one := *s
@@ -129,12 +149,16 @@ func (l *loader) readSpecs(name, group string, env []process.EnvVar) []*process.
 		r.Index = i
 		spec := one.readProcess(r, env)
 		if len(l.problems) > before {
-			return nil // The remaining processes would have the same problems.
+			return nil, nil // The remaining processes would have the same problems.
 		}
 		specs = append(specs, spec)
 	}
+	sortByName(specs)
+	return specs, nil
+}
+
+func sortByName(specs []*process.Spec) {
 	slices.SortStableFunc(specs, func(a, b *process.Spec) int { return strings.Compare(a.Name, b.Name) })
-	return specs
 }
 
 // programReader reads all processes, one at a time, into the same programSpec. The option tables point into
@@ -203,6 +227,9 @@ func (s *section) readProcessName(p *programSpec) {
 func (s *section) readProcess(p *programReader, env []process.EnvVar) *process.Spec {
 	own, ok := s.readEnvironment(s.expandOnce)
 	s.hasBadEnvironment = !ok
+	if port := assignedPort(&p.Spec); port != 0 {
+		own = s.withPortVariable(own, port)
+	}
 	for _, e := range own {
 		s.vars["ENV_"+e.Name] = e.Value.Reveal()
 	}

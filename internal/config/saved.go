@@ -8,11 +8,13 @@ type Saved struct {
 	Document *ini.Packed `json:"document"`
 	// Partly is true if the load tolerated broken groups, as LoadPartly does.
 	Partly bool `json:"partly,omitempty"`
+	// ReadAt is when the files were read, in microseconds since the Unix epoch. Earlier releases leave it 0.
+	ReadAt int64 `json:"read_at,omitempty"`
 }
 
 // Save returns a snapshot of the files from which c was loaded.
 func (c *Config) Save() Saved {
-	return Saved{Document: c.source.packed, Partly: c.source.loader.isPartial}
+	return Saved{Document: c.source.packed, Partly: c.source.loader.isPartial, ReadAt: c.source.loader.readAt}
 }
 
 // Restore builds a Config from a snapshot, which an older version of the daemon may have saved. path and flags
@@ -23,6 +25,7 @@ func Restore(s Saved, path string, flags Flags) (*Config, error) {
 		return nil, err
 	}
 	l.isPartial = s.Partly
+	l.readAt = s.ReadAt
 	l.doc = s.Document.Unpack()
 	return l.load()
 }

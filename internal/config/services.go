@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"net/netip"
@@ -13,10 +14,10 @@ import (
 )
 
 // readServices reads the service option. It must run after readSockets, because the first TCP socket supplies
-// the default port.
+// the default port of a process without the port option.
 func (s *section) readServices(spec *process.Spec) {
 	s.readGiven([]option{newOption("service", "", "", &spec.Services, func(text string) ([]process.Service, error) {
-		return process.ParseServices(text, firstPort(spec.Sockets))
+		return process.ParseServices(text, cmp.Or(assignedPort(spec), firstPort(spec.Sockets)))
 	})})
 }
 

@@ -118,10 +118,18 @@ func (l *loader) checkSockets(groups []Group, invalid groupProblems) {
 				visit(spec, *g.Socket)
 			}
 			for _, socket := range spec.Sockets {
-				visit(spec, socket)
+				if !g.hasPlaceholderPort(spec, socket) {
+					visit(spec, socket)
+				}
 			}
 		}
 	}
+}
+
+// hasPlaceholderPort reports whether a socket of a process listens on the port that port=auto has yet to choose.
+func (g *Group) hasPlaceholderPort(spec *process.Spec, socket process.Socket) bool {
+	t := g.Template(spec.Name)
+	return t != nil && t.HasAutoPort && firstPort([]process.Socket{socket}) == assignedPort(spec)
 }
 
 // addressesConflict reports whether two sockets cannot be bound at the same time, such as a wildcard address

@@ -1,6 +1,7 @@
 package ini
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -80,6 +81,18 @@ func Parse(name, text string) (*Document, error) {
 		return nil, err
 	}
 	return d, nil
+}
+
+// FromMap returns a document with the given options of each section, all at the same position. No name may be empty.
+func FromMap(sections map[string]map[string]string, pos Position) *Document {
+	d := newDocument()
+	for _, section := range slices.Sorted(maps.Keys(sections)) {
+		d.addSection(section, pos)
+		for _, key := range slices.Sorted(maps.Keys(sections[section])) {
+			d.set(section, key, sections[section][key], pos)
+		}
+	}
+	return d
 }
 
 func (d *Document) add(name, text string) error {
