@@ -12,6 +12,7 @@
 //   - program.go, lifecycle.go, groups.go and dependencies.go: programs and groups
 //   - supervisord.go, servers.go, rest.go and supvisorssection.go: the daemon, its servers and the cluster
 //   - nodes.go and sets.go: sections limited to some nodes, and configuration sets from "supervisorctl apply"
+//   - requirements.go: what a configuration requires of the daemon, such as signatures or a state folder
 //   - problem.go and hints.go: errors and warnings
 //   - diff.go and hash.go: comparison and stable hashes of configurations
 //   - flags.go, usage.go and sample.go: the command line, its help text and the sample configuration
