@@ -320,7 +320,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		Loader:     node.loader,
 		Supervisor: node.manager.Supervisor(),
 		Children:   node.manager.Children(),
-		Cluster:    node.cluster,
+		Topology:   clusternode.NewTopology(node.cluster),
 		CaughtUp:   rollouts.CaughtUp(),
 		CheckLoops: methods.CheckLoops,
 	})

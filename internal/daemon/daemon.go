@@ -292,11 +292,8 @@ func (p *daemonProcess) flushEarlyLogs(s *session) {
 
 // reopenLogs closes and reopens all log files, to support tools such as logrotate.
 func (s *session) reopenLogs(ctx context.Context) {
-	failed := []error{s.Log.Reopen(), s.Supervisor.ReopenLogs(ctx)}
-	if c := s.Cluster; c != nil && c.Log != s.Log {
-		failed = append(failed, c.Log.Reopen())
-	}
-	if err := errors.Join(failed...); err != nil {
+	err := errors.Join(s.Log.Reopen(), s.Supervisor.ReopenLogs(ctx), s.Topology.ReopenLog(s.Log))
+	if err != nil {
 		s.Log.Error("reopen logs: " + err.Error())
 	}
 }

@@ -218,9 +218,7 @@ func (s *session) runParts(ctx context.Context) {
 	}
 	s.Log.SetAsync()
 	p.notify.sendStopping(s)
-	if c := s.Cluster; c != nil {
-		c.AnnounceShutdown(s.Supervisor.State() == supervisor.Restarting, s.Supervisor.EndedBy())
-	}
+	s.Topology.AnnounceShutdown(s.Supervisor.State() == supervisor.Restarting, s.Supervisor.EndedBy())
 	if err := s.Supervisor.Shutdown(caller.WithReason(ctx, caller.ReasonDaemonEnds, process.DaemonEnds)); err != nil {
 		s.Log.Error("shutdown: " + err.Error())
 	}

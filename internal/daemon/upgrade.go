@@ -18,10 +18,7 @@ var errUpgrading = errors.New("an upgrade is under way")
 // describeBinary returns the version and upgrade history of the running binary, for the ops.info method.
 func (s *session) describeBinary() api.Binary {
 	p := s.process
-	rules := ""
-	if s.Cluster != nil {
-		rules = s.Cluster.Rules.Sum()
-	}
+	rules := s.Topology.RulesSum()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return api.Binary{

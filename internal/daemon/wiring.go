@@ -34,8 +34,7 @@ type Components struct {
 	Loader     *configfiles.Loader
 	Supervisor *supervisor.Supervisor
 	Children   *child.System
-	// Cluster is nil for a standalone daemon.
-	Cluster *clusternode.Cluster
+	Topology   clusternode.Topology
 	// CaughtUp is closed when the node has fetched the deployments that it missed, so that programs may start.
 	CaughtUp <-chan struct{}
 	// CheckLoops checks that the daemon's main loops are still responsive.

@@ -18,13 +18,17 @@ type Deps struct {
 
 	// gate is set by Open.
 	gate *auth.Gate
-	// cluster and supervisor are set by Connect. cluster is nil for a standalone daemon.
+	// cluster, topology and supervisor are set by Connect. cluster is nil for a standalone daemon.
 	cluster    *clusternode.Cluster
+	topology   clusternode.Topology
 	supervisor *supervisor.Supervisor
 }
 
 // NewPart returns a part that is ready to be opened.
-func NewPart(deps Deps) *Part { return &Part{deps: &deps} }
+func NewPart(deps Deps) *Part {
+	deps.topology = clusternode.NewTopology(nil) // The part knows no peers until Connect.
+	return &Part{deps: &deps}
+}
 
 // Gate returns the gate that checks logins, roles and tokens.
 func (p *Part) Gate() *auth.Gate { return p.deps.gate }
@@ -33,5 +37,6 @@ func (p *Part) Gate() *auth.Gate { return p.deps.gate }
 // called before the daemon serves requests.
 func (p *Part) Connect(c *clusternode.Cluster, sup *supervisor.Supervisor) {
 	p.deps.cluster = c
+	p.deps.topology = clusternode.NewTopology(c)
 	p.deps.supervisor = sup
 }

@@ -23,7 +23,7 @@ type exposures struct {
 
 func (e *exposures) find(loaded *config.Config) []doctor.Exposure {
 	deps := e.deps
-	lacksSecret := deps.cluster != nil && !deps.cluster.HasSecret()
+	lacksSecret := deps.topology.LacksSecret()
 	return doctor.Exposures(deps.Config, loaded, clusternode.NodeName(deps.Config, deps.cluster), lacksSecret)
 }
 

@@ -73,10 +73,7 @@ func (a *Part) Open() error {
 // Run sends all tokens to each node that joins the cluster, and retries the peers for which sending failed.
 func (a *Part) Run(ctx context.Context) {
 	a.exposures.logNew(a.deps.supervisor.Loaded())
-	if a.deps.cluster == nil {
-		return
-	}
-	a.deps.cluster.WatchPeers(ctx, func(i *cluster.InstanceView, fresh bool) {
+	a.deps.topology.WatchPeers(ctx, func(i *cluster.InstanceView, fresh bool) {
 		if _, isStale := a.stalePeers.LoadAndDelete(i.Identifier); fresh || isStale {
 			if all := a.deps.gate.Tokens.All(); len(all) > 0 {
 				go a.syncPeer(i.Identifier, all)
@@ -125,12 +122,9 @@ func (a *Part) shareable(all []auth.Token) []auth.Token {
 
 // share sends the tokens to all running peers, and waits at most maxShareWait for the requests to finish.
 func (a *Part) share(all []auth.Token) {
-	view := a.deps.cluster.View()
 	var requests sync.WaitGroup
-	for _, i := range view.Instances {
-		if i != view.Self && i.State == cluster.InstanceRunning {
-			requests.Go(func() { a.syncPeer(i.Identifier, all) })
-		}
+	for _, identifier := range a.deps.topology.RunningPeers() {
+		requests.Go(func() { a.syncPeer(identifier, all) })
 	}
 	done := make(chan struct{})
 	go func() {

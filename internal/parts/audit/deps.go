@@ -19,4 +19,6 @@ type Deps struct {
 }
 
 // NewPart returns a part that is ready to be opened.
-func NewPart(deps Deps) *Part { return &Part{deps: &deps} }
+func NewPart(deps Deps) *Part {
+	return &Part{deps: &deps, topology: clusternode.NewTopology(deps.Cluster)}
+}

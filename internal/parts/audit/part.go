@@ -10,6 +10,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/history/auditchain"
 	"github.com/supvisors/supvisors/internal/history/auditlog"
@@ -37,7 +38,8 @@ type state struct {
 
 // Part writes the audit log and exchanges its seals with the other nodes.
 type Part struct {
-	deps *Deps
+	deps     *Deps
+	topology clusternode.Topology
 	// trail is the audit log. It is nil unless audit=true.
 	trail  *auditlog.Log
 	sealed chan struct{}
@@ -53,12 +55,14 @@ func (p *Part) Open() error {
 	deps := p.deps
 	p.sealed = make(chan struct{}, 1)
 	o := deps.Config.Supervisord
+	needsState := o.Audit
 	if deps.Cluster != nil {
+		needsState = true // The node stores the seals of its peers even if it has no audit log.
 		deps.Handle(sealsPath, base.Peer, http.HandlerFunc(p.serveSeals))
 	}
 	deps.Handle(trailPath, base.REST, http.HandlerFunc(p.serveTrail))
 	deps.Handle(knownPath, base.REST, http.HandlerFunc(p.serveKnown))
-	if !o.Audit && deps.Cluster == nil {
+	if !needsState {
 		return nil
 	}
 	if err := deps.State.Load(stateFile, &p.state); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -154,15 +158,15 @@ func (p *Part) storePeerSeal(s auditchain.Seal) {
 
 // Run sends the newest seal to each running node that lacks it, until ctx ends.
 func (p *Part) Run(ctx context.Context) {
-	if p.trail == nil || p.deps.Cluster == nil {
+	if p.trail == nil {
 		return
 	}
-	watch := p.deps.Cluster.Watch(1)
-	defer watch.Close()
+	views, stop := p.topology.WatchViews(1)
+	defer stop()
 	sent := map[string]int{}
 	for view := (*cluster.View)(nil); ; {
 		select {
-		case view = <-watch.C:
+		case view = <-views:
 		case <-p.sealed:
 		case <-ctx.Done():
 			return

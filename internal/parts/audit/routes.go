@@ -9,7 +9,6 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/history/auditchain"
 	"github.com/supvisors/supvisors/internal/timespec"
@@ -88,18 +87,13 @@ func (p *Part) serveKnown(w http.ResponseWriter, r *http.Request) {
 	p.mu.Lock()
 	known := auditchain.Known{Keys: p.state.Keys, First: p.state.First}
 	p.mu.Unlock()
-	if c := p.deps.Cluster; c != nil {
-		v := c.View()
-		for _, i := range v.Instances {
-			if i == v.Self || i.State != cluster.InstanceRunning {
-				continue
-			}
-			var seals []auditchain.Seal
-			body, err := p.getFromPeer(r.Context(), i.Identifier, sealsPath+"?node="+url.QueryEscape(v.Self.Nick))
-			// A peer that fails is skipped, because the other peers have the seals too.
-			if err == nil && json.Unmarshal(body, &seals) == nil {
-				known.Seals = append(known.Seals, seals...)
-			}
+	for _, identifier := range p.topology.RunningPeers() {
+		nick := p.topology.View().Self.Nick
+		var seals []auditchain.Seal
+		body, err := p.getFromPeer(r.Context(), identifier, sealsPath+"?node="+url.QueryEscape(nick))
+		// A peer that fails is skipped, because the other peers have the seals too.
+		if err == nil && json.Unmarshal(body, &seals) == nil {
+			known.Seals = append(known.Seals, seals...)
 		}
 	}
 	w.Header().Set("Content-Type", "application/json")

@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/discovery"
 	"github.com/supvisors/supvisors/internal/discovery/render"
 	"github.com/supvisors/supvisors/internal/history"
@@ -28,7 +29,8 @@ const (
 // Templates keeps the output files of the [template:x] sections up to date. A single goroutine writes them one
 // after the other, because one check command may read several of them.
 type Templates struct {
-	deps *Deps
+	deps     *Deps
+	topology clusternode.Topology
 	// changed is signaled when a local process or the configuration changes.
 	changed chan struct{}
 	// calls carries functions to run on the goroutine that writes the files.
@@ -61,6 +63,7 @@ type Templates struct {
 // date.
 func (t *Templates) open(deps *Deps) (err error) {
 	t.deps = deps
+	t.topology = clusternode.NewTopology(deps.Cluster)
 	t.changed = make(chan struct{}, 1)
 	t.calls = make(chan func(context.Context))
 	t.owned = map[string]bool{}
@@ -148,10 +151,10 @@ func (t *Templates) shutdown() {
 func (t *Templates) awaitWork(ctx context.Context) func(context.Context) {
 	nothing := func(context.Context) {}
 	var views <-chan *cluster.View
-	if c := t.deps.Cluster; c != nil && len(t.list) > 0 {
-		watch := c.Node.Watch(1)
-		defer watch.Close()
-		views = watch.C
+	if len(t.list) > 0 {
+		var stop func()
+		views, stop = t.topology.WatchViews(1)
+		defer stop()
 	}
 	for t.pendingConfig.Load() == nil && (len(t.list) == 0 || t.isCurrent()) {
 		select {

@@ -27,7 +27,9 @@ type Deps struct {
 }
 
 // NewPart returns a part that is ready to be opened.
-func NewPart(deps Deps) *Part { return &Part{deps: &deps} }
+func NewPart(deps Deps) *Part {
+	return &Part{deps: &deps, topology: clusternode.NewTopology(deps.Cluster)}
+}
 
 // Connect supplies the function that finds the errors that the doctor command reports, which may take seconds. It
 // must be called before Run.

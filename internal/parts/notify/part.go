@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/history"
 )
 
@@ -22,6 +23,7 @@ const firstRetry, lastRetry = 5 * time.Second, 10 * time.Minute
 // Part sends notifications to the receivers that the [notify:x] sections configure.
 type Part struct {
 	deps     *Deps
+	topology clusternode.Topology
 	log      *slog.Logger
 	progress progress
 	// receivers has the receivers of the current configuration.
@@ -75,7 +77,7 @@ func (p *Part) Run(ctx context.Context) {
 		for _, r := range receivers {
 			all.Go(func() { p.serve(serving, r) })
 		}
-		if p.deps.Cluster != nil && isWatched(sections, config.NotifyConflict) {
+		if isWatched(sections, config.NotifyConflict) {
 			all.Go(func() { p.watchConflicts(serving) })
 		}
 		if isWatched(sections, config.NotifyProblem) {

@@ -33,24 +33,25 @@ var (
 )
 
 // watchConflicts records the conflicts of the cluster in the history until ctx ends. It wakes only when the view of
-// the cluster changes or a conflict is due.
+// the cluster changes or a conflict is due. Nothing is due before the first view, which a standalone daemon never gets.
 func (p *Part) watchConflicts(ctx context.Context) {
 	t := newTracker(conflictDelay, p.progress.problems(config.NotifyConflict), time.Now())
-	watch := p.deps.Cluster.Watch(1)
-	defer watch.Close()
+	views, stop := p.topology.WatchViews(1)
+	defer stop()
+	var due <-chan time.Time
 	for {
-		var due <-chan time.Time
-		if deadline := t.nextDeadline(); !deadline.IsZero() {
-			due = time.After(time.Until(deadline))
-		}
 		select {
-		case <-watch.C:
+		case <-views:
 		case <-due:
 		case <-ctx.Done():
 			return
 		}
-		view := p.deps.Cluster.View()
+		view := p.topology.View()
 		p.recordProblems(t, config.NotifyConflict, openConflicts(view), view)
+		due = nil
+		if deadline := t.nextDeadline(); !deadline.IsZero() {
+			due = time.After(time.Until(deadline))
+		}
 	}
 }
 
@@ -86,10 +87,7 @@ func (p *Part) watchErrors(ctx context.Context) {
 		go func() { result <- p.deps.findErrors(ctx) }() // A disk that hangs must not keep the daemon from ending.
 		select {
 		case found := <-result:
-			var view *cluster.View
-			if p.deps.Cluster != nil {
-				view = p.deps.Cluster.View()
-			}
+			view := p.topology.View()
 			found = slices.DeleteFunc(found, func(problem doctor.Problem) bool {
 				return problem.Check == doctor.Conflict || !reportsProblem(view, problem)
 			})

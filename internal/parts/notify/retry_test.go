@@ -55,7 +55,8 @@ func TestTemporaryErrorDropsNoMessage(t *testing.T) {
 
 // newBubblePart returns a part without a supervisor, for a test in a synctest bubble.
 func newBubblePart(n *node, section config.Notify) *Part {
-	p := &Part{deps: &Deps{State: n.state, History: n.history}, log: slog.New(slog.DiscardHandler)}
+	p := NewPart(Deps{State: n.state, History: n.history})
+	p.log = slog.New(slog.DiscardHandler)
 	p.progress.open(p.deps, []config.Notify{section})
 	p.receivers.Store(new([]*receiver))
 	p.setReceivers([]config.Notify{section})

@@ -27,5 +27,5 @@ func (p *Part) FirstPort() *listener.Split { return p.listeners.split }
 
 // NewServer returns the part that serves the routes of all earlier parts. c is nil for a standalone daemon.
 func NewServer(p *Part, c *clusternode.Cluster, sup *supervisor.Supervisor) *Server {
-	return &Server{ports: p.ports, cluster: c, supervisor: sup}
+	return &Server{ports: p.ports, cluster: c, supervisor: sup, endStreams: func() {}}
 }

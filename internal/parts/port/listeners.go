@@ -96,17 +96,18 @@ type Server struct {
 	// cluster is nil for a standalone daemon.
 	cluster    *clusternode.Cluster
 	supervisor *supervisor.Supervisor
+	// endStreams ends the streams that peers are reading from this node.
+	endStreams func()
 }
 
 // Open implements base.Part.
 func (s *Server) Open() error {
 	deps := s.deps
-	if s.cluster != nil {
-		s.listeners.verifyPeer = s.cluster.Verified
-	}
 	s.listeners.logMissingLogins()
 	deps.Log.Info("RPC interface 'supervisor' initialized")
 	if s.cluster != nil {
+		s.listeners.verifyPeer = s.cluster.Verified
+		s.endStreams = s.cluster.EndStreams
 		deps.Log.Info("RPC interface 'supvisors' initialized")
 	}
 	deps.State.Started()
@@ -116,11 +117,7 @@ func (s *Server) Open() error {
 // Yield implements base.Yielder.
 func (s *Server) Yield(context.Context) {
 	s.supervisor.DeferStarts()
-	endStreams := func() {}
-	if s.cluster != nil {
-		endStreams = s.cluster.EndStreams
-	}
-	s.listeners.freeze(endStreams)
+	s.listeners.freeze(s.endStreams)
 }
 
 // Close implements base.Part.
