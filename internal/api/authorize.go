@@ -96,12 +96,12 @@ func (o *operations) authorizeCall(ctx context.Context, m *rpc.Method, p policy,
 			return err
 		}
 	}
-	if p.affects == nil || o.cluster == nil {
+	if p.affects == nil {
 		return nil
 	}
 	hasExtraArgs := stringArg(m, args, argsParam.Name) != ""
 	actions := map[string]Action{}
-	for identifier, processes := range p.affects(call{ctx: ctx, view: o.cluster.View(), method: m, args: args}) {
+	for identifier, processes := range o.affectedProcesses(p, call{ctx: ctx, view: o.view(), method: m, args: args}) {
 		actions[identifier] = Action{Role: m.Access.Role(), Processes: processes, HasExtraArgs: hasExtraArgs}
 	}
 	return o.authorizeOnNodes(ctx, actions)
@@ -111,7 +111,7 @@ func (o *operations) authorizeCall(ctx context.Context, m *rpc.Method, p policy,
 // Otherwise a node could reject the request halfway, for example between the stop and the start of a restart.
 // The keys of actions are node identifiers.
 func (o *operations) authorizeOnNodes(ctx context.Context, actions map[string]Action) error {
-	view, client := o.cluster.View(), caller.From(ctx)
+	view, client := o.view(), caller.From(ctx)
 	identifiers := slices.Sorted(maps.Keys(actions))
 	rejections := make([]error, len(identifiers))
 	var requests sync.WaitGroup

@@ -12,6 +12,7 @@
 //   - cluster*.go and disabilities.go: the supvisors.* methods.
 //   - ops*.go: the ops.* methods.
 //   - authorize.go and policies.go: authorization of calls that affect other nodes.
+//   - topology.go: the differences between a cluster and a standalone daemon.
 //   - scope.go: filtering for users who are restricted to some programs.
 //   - secrets.go: masking of secrets in responses to MCP clients.
 //   - faults.go and config_faults.go: conversion of errors to RPC faults.

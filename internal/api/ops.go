@@ -129,8 +129,7 @@ func opsMethods(deps Deps) []rpc.Method {
 // operations implements most ops.* methods, such as history, logs and diagnosis. It also wraps every method
 // with the permission checks. Most fields are copied from Deps, where they are documented.
 type operations struct {
-	// view returns the current state of the cluster. On a standalone daemon, the view has no nodes and no applications.
-	view func() *cluster.View
+	topology
 
 	sup        *supervisor.Supervisor
 	cluster    Cluster // cluster is nil for a standalone daemon.
@@ -160,12 +159,8 @@ func newOperations(deps Deps) *operations {
 	if deps.Examine == nil {
 		deps.Examine = func(context.Context) []doctor.Problem { return nil }
 	}
-	view := func() *cluster.View { return &cluster.View{} }
-	if deps.Cluster != nil {
-		view = deps.Cluster.View
-	}
 	return &operations{
-		view:            view,
+		topology:        newTopology(deps),
 		sup:             deps.Supervisor,
 		cluster:         deps.Cluster,
 		history:         deps.History,
@@ -252,7 +247,7 @@ func updateMethods(deps Deps) []rpc.Method {
 						deps.Supervisor.UpdateGroup(rpc.Whole(ctx), name, func() {}))
 				}
 				list, err := deps.Supervisor.RollGroup(ctx, rpc.Whole(ctx), a.String(0))
-				return (&programs{sup: deps.Supervisor, deps: deps}).convertResults(a.String(0), list, err)
+				return newPrograms(deps).convertResults(a.String(0), list, err)
 			},
 		},
 	}

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -97,54 +96,6 @@ func (o *operations) drainMethods() []rpc.Method {
 			},
 		},
 	}
-}
-
-// selectNodes returns the nodes that match a comma-separated list of names and patterns. A leading "!" excludes
-// nodes. It returns a BAD_NAME fault if any entry matches no node.
-func (o *operations) selectNodes(selection string) (list []target, err error) {
-	if o.cluster == nil {
-		return nil, rpc.NewFault(rpc.Failed, "this node is in no cluster")
-	}
-	view := o.cluster.View()
-	var nicks []string
-	var chosen pattern.List
-	for _, n := range view.Instances {
-		nicks = append(nicks, n.Nick)
-	}
-	for word := range strings.SplitSeq(selection, ",") {
-		word = strings.TrimSpace(word)
-		name, out := strings.CutPrefix(word, "!")
-		found := view.Resolve(name)
-		switch {
-		case len(found) > 0:
-		case name == "all":
-			found = view.Instances
-		case pattern.Is(name):
-			found = slices.DeleteFunc(slices.Clone(view.Instances), func(n *cluster.InstanceView) bool {
-				return !pattern.List{name}.Has(n.Nick, n.Identifier)
-			})
-		}
-		if len(found) == 0 {
-			hint := "the nodes are " + strings.Join(nicks, ", ")
-			if near := pattern.Nearest(name, nicks); near != "" {
-				hint = "did you mean " + near + "?"
-			}
-			return nil, rpc.NewUnknownNodeFault(word + "; " + hint)
-		}
-		for _, n := range found {
-			form := pattern.Quote(n.Identifier)
-			if out {
-				form = "!" + form
-			}
-			chosen = append(chosen, form)
-		}
-	}
-	for _, n := range view.Instances {
-		if chosen.Has(n.Identifier) {
-			list = append(list, target{identifier: n.Identifier, name: cmp.Or(n.Nick, n.Identifier)})
-		}
-	}
-	return list, nil
 }
 
 // eachNode calls do for each selected node in turn and collects the outcomes.

@@ -35,43 +35,6 @@ type target struct {
 
 var nodesMember = rpc.Param{Name: "nodes", Kind: rpc.Array, Doc: "nicks of nodes, or all; this one without it"}
 
-// resolveTargets returns the named nodes without duplicates. The name "all" selects every node.
-func (o *operations) resolveTargets(names []any) ([]target, error) {
-	self := []target{{name: o.history.Node()}}
-	if o.cluster == nil {
-		for _, name := range names {
-			if name != "all" && name != self[0].name {
-				return nil, rpc.NewUnknownNodeFault(asText(name))
-			}
-		}
-		return self, nil
-	}
-	view := o.cluster.View()
-	var list []target
-	for _, name := range names {
-		found := view.Instances
-		if name != "all" {
-			found = view.Resolve(asText(name))
-			if len(found) == 0 {
-				return nil, rpc.NewUnknownNodeFault(asText(name))
-			}
-		}
-		for _, i := range found {
-			t := target{identifier: i.Identifier, name: cmp.Or(i.Nick, i.Identifier)}
-			switch {
-			case i.Identifier == view.Self.Identifier:
-				t.identifier = ""
-			case !isReachable(i):
-				t.problem = cmp.Or(i.DownReason.Clause(), "it is "+i.State.String())
-			}
-			if !slices.ContainsFunc(list, func(known target) bool { return known.name == t.name }) {
-				list = append(list, t)
-			}
-		}
-	}
-	return list, nil
-}
-
 func asText(v any) string {
 	text, _ := v.(string)
 	return text

@@ -38,27 +38,48 @@ const (
 // explain implements ops.why, which explains the state of a process or a node. If localOnly is true, it does
 // not query other nodes.
 func (o *operations) explain(ctx context.Context, name string, localOnly bool) (Why, error) {
-	ns, now := process.ParseNamespec(name), time.Now()
-	w := Why{Name: ns.String(), Causes: o.findCauses(ctx, ns.String())}
-	var lines []string
+	if !localOnly {
+		return o.topology.explainEverywhere(ctx, o, name)
+	}
+	now := time.Now()
+	w, lines, _ := o.describeLocally(ctx, process.ParseNamespec(name), now)
+	w.Text = strings.Join(append(lines, formatCauses(w.Causes, now, false)...), "\n")
+	return w, nil
+}
+
+// describeLocally returns what this node knows about a process: a Why without its text, and the lines of the summary.
+// The history can have causes even if the process does not exist on this node.
+func (o *operations) describeLocally(
+	ctx context.Context, ns process.Namespec, now time.Time,
+) (w Why, lines []string, exists bool) {
+	w = Why{Name: ns.String(), Causes: o.findCauses(ctx, ns.String())}
 	p, err := o.sup.Process(ns)
-	if err == nil {
-		w.State = p.Info.State.String()
-		lines = o.summarize(ctx, &p, now)
+	if err != nil {
+		return w, nil, false
 	}
-	if o.cluster == nil || localOnly {
-		if err != nil && !localOnly {
-			return Why{}, rpc.NewFault(rpc.BadName, name)
-		}
-		if !localOnly {
-			lines = append(lines, o.explainStoppedSchedule(ns)...)
-		}
-		w.Text = strings.Join(append(lines, formatCauses(w.Causes, now, false)...), "\n")
-		return w, nil
+	w.State = p.Info.State.String()
+	return w, o.summarize(ctx, &p, now), true
+}
+
+// explainEverywhere explains a process of this daemon, which is the only node.
+func (standalone) explainEverywhere(ctx context.Context, o *operations, name string) (Why, error) {
+	ns, now := process.ParseNamespec(name), time.Now()
+	w, lines, exists := o.describeLocally(ctx, ns, now)
+	if !exists {
+		return Why{}, rpc.NewFault(rpc.BadName, name)
 	}
-	view := o.cluster.View()
+	lines = append(lines, o.explainStoppedSchedule(ns)...)
+	w.Text = strings.Join(append(lines, formatCauses(w.Causes, now, false)...), "\n")
+	return w, nil
+}
+
+// explainEverywhere merges what all nodes know about a process. If no node has the process, name refers to a node.
+func (c clustered) explainEverywhere(ctx context.Context, o *operations, name string) (Why, error) {
+	ns, now := process.ParseNamespec(name), time.Now()
+	w, lines, exists := o.describeLocally(ctx, ns, now)
+	view := c.view()
 	clusterProcess := view.Process(ns)
-	if clusterProcess == nil && err != nil {
+	if clusterProcess == nil && !exists {
 		return o.explainNode(ctx, view, name, now)
 	}
 	// The name "all" is always valid, so the error can be ignored.

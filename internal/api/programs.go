@@ -21,12 +21,17 @@ const supervisorAPI = "3.0"
 
 // programs implements the RPC methods of the supervisor.* namespace.
 type programs struct {
-	sup  *supervisor.Supervisor
-	deps Deps
+	topology topology
+	sup      *supervisor.Supervisor
+	deps     Deps
 
 	// mu guards lastInfos, the cached result of getAllProcessInfo.
 	mu        sync.Mutex
 	lastInfos weak.Pointer[cachedInfos]
+}
+
+func newPrograms(deps Deps) *programs {
+	return &programs{topology: newTopology(deps), sup: deps.Supervisor, deps: deps}
 }
 
 // These results and parameters are shared by several RPC methods.
@@ -243,10 +248,10 @@ func (p *programs) convertResults(name string, list []supervisor.Result, err err
 // withLocation is like withSubject. If the process is unknown or stopped locally but runs on other nodes, the
 // error also names those nodes.
 func (p *programs) withLocation(name string, err error) error {
-	if p.deps.Cluster == nil || !errors.Is(err, process.ErrNotRunning) && !errors.Is(err, supervisor.ErrBadName) {
+	if !errors.Is(err, process.ErrNotRunning) && !errors.Is(err, supervisor.ErrBadName) {
 		return withSubject(name, err)
 	}
-	view := p.deps.Cluster.View()
+	view := p.topology.view()
 	clusterProcess := view.Process(process.ParseNamespec(name))
 	if clusterProcess == nil || len(clusterProcess.Running) == 0 {
 		return withSubject(name, err)

@@ -121,7 +121,7 @@ func Table(deps Deps) (*rpc.Table, error) {
 	if deps.Level == nil {
 		deps.Level = &deps.Log.Level
 	}
-	p := &programs{sup: deps.Supervisor, deps: deps}
+	p := newPrograms(deps)
 	methods := append(p.methods(), updateMethods(deps)...)
 	if deps.Cluster != nil {
 		methods = append(methods, clusterMethods(deps)...)

@@ -41,7 +41,7 @@ type Deps struct {
 }
 
 // NewPart returns a part that is ready to be opened.
-func NewPart(deps Deps) *Part { return &Part{deps: &deps} }
+func NewPart(deps Deps) *Part { return &Part{deps: &deps, topology: newTopology(deps)} }
 
 // Table returns the table of all RPC methods.
 func (p *Part) Table() *rpc.Table { return p.table }

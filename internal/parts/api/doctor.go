@@ -29,7 +29,7 @@ func (m *Part) examine(ctx context.Context) []doctor.Problem {
 	}
 	found := m.findProblems(ctx, true)
 	found = append(found, doctor.ReplacedFiles(m.deps.Supervisor.Counted(), m.deps.Config.StateDir())...)
-	found = append(found, doctor.KernelFeatures(ctx, m.deps.Children, m.deps.Cluster != nil)...)
+	found = append(found, m.topology.kernelProblems(ctx, m.deps.Children)...)
 	probing.Wait()
 	return append(found, unreachable...)
 }
@@ -74,14 +74,8 @@ func (m *Part) findProblems(ctx context.Context, withWarnings bool) []doctor.Pro
 	if used, err := stats.MemoryUsed(); err == nil {
 		found = append(found, doctor.MemoryUsage(used)...)
 	}
-	if deps.Cluster != nil {
-		return slices.Concat(found, doctor.Programs(deps.Cluster.View(), now),
-			examineCluster(ctx, deps.Cluster, withWarnings))
-	}
-	for i := range processes {
-		found = append(found, doctor.Process(&processes[i].Info, now)...)
-	}
-	return found
+	found = append(found, m.topology.processProblems(processes, now)...)
+	return append(found, m.topology.nodeProblems(ctx, withWarnings)...)
 }
 
 // writeFailures reports a problem if the daemon cannot write its activity log or its state folder.
@@ -137,25 +131,7 @@ func (m *Part) changedFiles(withWarnings bool) (found []doctor.Problem) {
 			found = append(found, doctor.UnappliedDaemonOptions(deps.Launch, deps.Config, fresh)...)
 		}
 	}
-	if deps.Cluster == nil {
-		return found
-	}
-	for _, file := range deps.Cluster.Rules.Changed() {
-		changed(doctor.Warning, "supervisorctl reread_rules", "%s was changed since it was read", file)
-	}
-	for _, problem := range *deps.Cluster.Rules.Problems() {
-		severity := doctor.Error
-		if problem.Warning {
-			severity = doctor.Warning
-		}
-		found = append(found, doctor.Problem{
-			Severity: severity,
-			Check:    doctor.Rules,
-			Problem:  problem.String(),
-			Hint:     "correct it, then supervisorctl reread_rules",
-		})
-	}
-	return found
+	return append(found, m.topology.rulesProblems()...)
 }
 
 // unappliedGroups reports the groups whose running options differ from both the loaded configuration and fresh.

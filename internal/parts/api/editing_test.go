@@ -17,7 +17,7 @@ func TestEditingLocked(t *testing.T) {
 		"":                    {Rest: []config.Rest{{Server: port, APIs: []string{"device"}}}},
 	} {
 		cfg.Supervisord.EditPrograms = true
-		m := Part{deps: &Deps{Env: &base.Env{Config: &cfg}, Gate: auth.NewGate(nil)}}
+		m := NewPart(Deps{Env: &base.Env{Config: &cfg}, Gate: auth.NewGate(nil)})
 		if got := m.editingLocked(); !strings.Contains(got, reason) || reason == "" && got != "" {
 			t.Errorf("got %q, want %q", got, reason)
 		}

@@ -24,7 +24,8 @@ import (
 // Part builds the table of RPC methods, and registers the XML-RPC, log and backup endpoints.
 type Part struct {
 	base.Idle
-	deps *Deps
+	deps     *Deps
+	topology topology
 
 	table      *rpc.Table
 	checkLoops func() health.Check

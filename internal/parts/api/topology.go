@@ -1,0 +1,94 @@
+package api
+
+import (
+	"context"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/child"
+)
+
+// topology has the checks that differ between a cluster and a standalone daemon. Its implementations are clustered
+// and standalone.
+type topology interface {
+	// lacksSecret reports whether the node is in a cluster that has no secret.
+	lacksSecret() bool
+	// kernelProblems reports the features that the daemon needs and the kernel lacks.
+	kernelProblems(ctx context.Context, children *child.System) []doctor.Problem
+	// processProblems checks the processes of the whole cluster, or the local ones on a standalone daemon.
+	processProblems(local []supervisor.Counted, now time.Time) []doctor.Problem
+	// nodeProblems checks the nodes of the cluster. If compareRules is set, it also compares their rules.
+	nodeProblems(ctx context.Context, compareRules bool) []doctor.Problem
+	// rulesProblems reports the rules files that have changed since they were read, and the mistakes in the rules.
+	rulesProblems() []doctor.Problem
+}
+
+func newTopology(deps Deps) topology {
+	if deps.Cluster == nil {
+		return standalone{}
+	}
+	return clustered{node: deps.Cluster}
+}
+
+// clustered is the topology of a node in a cluster.
+type clustered struct {
+	node *clusternode.Cluster
+}
+
+func (c clustered) lacksSecret() bool { return !c.node.HasSecret() }
+
+func (clustered) kernelProblems(ctx context.Context, children *child.System) []doctor.Problem {
+	return doctor.KernelFeatures(ctx, children, true)
+}
+
+func (c clustered) processProblems(_ []supervisor.Counted, now time.Time) []doctor.Problem {
+	return doctor.Programs(c.node.View(), now)
+}
+
+func (c clustered) nodeProblems(ctx context.Context, compareRules bool) []doctor.Problem {
+	return examineCluster(ctx, c.node, compareRules)
+}
+
+func (c clustered) rulesProblems() (found []doctor.Problem) {
+	for _, file := range c.node.Rules.Changed() {
+		found = append(found, doctor.Problem{
+			Severity: doctor.Warning,
+			Check:    doctor.Changed,
+			Problem:  file + " was changed since it was read",
+			Hint:     "supervisorctl reread_rules",
+		})
+	}
+	for _, problem := range *c.node.Rules.Problems() {
+		severity := doctor.Error
+		if problem.Warning {
+			severity = doctor.Warning
+		}
+		found = append(found, doctor.Problem{
+			Severity: severity,
+			Check:    doctor.Rules,
+			Problem:  problem.String(),
+			Hint:     "correct it, then supervisorctl reread_rules",
+		})
+	}
+	return found
+}
+
+// standalone is the topology of a daemon without a cluster. It has no peers and no rules.
+type standalone struct{}
+
+func (standalone) kernelProblems(ctx context.Context, children *child.System) []doctor.Problem {
+	return doctor.KernelFeatures(ctx, children, false)
+}
+
+func (standalone) processProblems(local []supervisor.Counted, now time.Time) (found []doctor.Problem) {
+	for i := range local {
+		found = append(found, doctor.Process(&local[i].Info, now)...)
+	}
+	return found
+}
+
+func (standalone) lacksSecret() bool                                   { return false }
+func (standalone) nodeProblems(context.Context, bool) []doctor.Problem { return nil }
+func (standalone) rulesProblems() []doctor.Problem                     { return nil }
