@@ -1,6 +1,8 @@
 package balena
 
 import (
+	"context"
+
 	"github.com/supvisors/supvisors/internal/auth/key"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
@@ -24,7 +26,7 @@ type Deps struct {
 }
 
 // NewPart returns a part that is ready to be opened.
-func NewPart(deps Deps) *Part { return &Part{deps: &deps} }
+func NewPart(deps Deps) *Part { return &Part{deps: &deps, followLocks: func(context.Context) {}} }
 
 // ContainerID returns the ID by which the device API presents a process as a container.
 func (p *Part) ContainerID(info process.Info) string { return p.containerID(info) }

@@ -193,7 +193,7 @@ func (d *Device) Forward(
 	if err != nil || path != "/ping" && !strings.HasPrefix(path, "/v1/") && !strings.HasPrefix(path, "/v2/") {
 		return device.Answer{}, &device.BadRequest{Text: "only ping, v1/… and v2/… go to other nodes"}
 	}
-	if d.cluster == nil || d.cfg.Call == nil {
+	if !d.canHavePeers() || d.cfg.Call == nil {
 		return device.Answer{}, &device.Unreachable{Text: "there is no way to other nodes"}
 	}
 	i := d.cluster.View().Instance(n.Identifier)

@@ -46,7 +46,7 @@ func (d *Device) checkReport() health.Check {
 	c := health.Check{Name: "report", OK: true, Detail: "the peers that can be reached know the state of this node"}
 	reach := d.Reach()
 	switch {
-	case d.cluster == nil:
+	case !d.canHavePeers():
 		c.Detail = "there is no cluster"
 		return c
 	case !reach.On:

@@ -19,6 +19,8 @@ type topology interface {
 	members() []string
 	// resolveNodeName returns the identifier of the node with the given identifier or nickname.
 	resolveNodeName(name string) (string, error)
+	// canHavePeers reports whether other nodes can exist, whether or not any is known now.
+	canHavePeers() bool
 	// peers returns the addresses of the other RUNNING nodes, by identifier.
 	peers() map[string]string
 	// upToDatePeers returns the identifiers of the peers that have replicated the whole state of this node.
@@ -66,6 +68,8 @@ func (c clustered) resolveNodeName(name string) (string, error) {
 	}
 	return "", &device.BadRequest{Text: name + " stands for several nodes"}
 }
+
+func (clustered) canHavePeers() bool { return true }
 
 // peers prefers the gossip address of a node, because the host name in an identifier may resolve only on that node.
 func (c clustered) peers() map[string]string {
@@ -131,6 +135,7 @@ func (s standalone) resolveNodeName(name string) (string, error) {
 	return name, nil
 }
 
+func (standalone) canHavePeers() bool                              { return false }
 func (standalone) peers() map[string]string                        { return map[string]string{} }
 func (standalone) upToDatePeers() []string                         { return nil }
 func (standalone) clusterApplications() []*cluster.ApplicationView { return nil }

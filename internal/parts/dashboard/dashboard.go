@@ -65,6 +65,7 @@ type Theme struct {
 // Dashboard tracks the state of the cluster and serves the web pages and their API. It is safe for concurrent
 // use.
 type Dashboard struct {
+	topology
 	cfg           Config
 	fixed         Cluster // the fields of Cluster that never change
 	routes        func() *http.ServeMux
@@ -113,6 +114,7 @@ func newDashboard(cfg Config, first *cluster.View) *Dashboard {
 		showTimeout: 2 * time.Second,
 		searches:    make(chan struct{}, maxSearches),
 	}
+	d.topology = newTopology(d)
 	d.fixed = Cluster{Name: cfg.Theme.Name, Icon: cfg.Theme.Icon, Version: cfg.Version, Clustered: first != nil}
 	d.jobs, d.routes = newJobs(d), sync.OnceValue(d.newRoutes)
 	if first == nil {
@@ -141,12 +143,8 @@ func (d *Dashboard) Run(ctx context.Context) {
 	case <-ctx.Done():
 		return
 	}
-	var views <-chan *cluster.View // stays nil for a standalone supervisor
-	if d.cfg.Node != nil {
-		watch := d.cfg.Node.Watch(viewQueue)
-		defer watch.Close()
-		views = watch.C
-	}
+	views, stop := d.watchViews(viewQueue)
+	defer stop()
 	flush := time.NewTimer(0)
 	defer flush.Stop()
 	pending := true
@@ -346,14 +344,6 @@ func (d *Dashboard) current() *cluster.View {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.view
-}
-
-// newest returns an up-to-date View, which the dashboard may not have applied yet.
-func (d *Dashboard) newest() *cluster.View {
-	if d.cfg.Node != nil {
-		return d.cfg.Node.View()
-	}
-	return d.standaloneView(d.current())
 }
 
 // identifier resolves a node's identifier or nick to its identifier. The empty name means the local node.

@@ -17,6 +17,7 @@
 //   - Routes and access control: pages.go, shell.go, api.go, confine.go, peers.go.
 //   - API documents: model.go, logmodel.go, render.go.
 //   - State tracking: standalone.go, history.go, sequence.go, timeline.go, stream.go.
+//   - The differences between a cluster and a standalone daemon: topology.go.
 //   - User actions: jobs.go, actions.go, bulk.go, forecast.go, outcome.go.
 //   - Logs: logs.go, follow.go, search.go.
 //   - Statistics: stats.go, samples.go, usage.go.

@@ -27,14 +27,13 @@ func drainedBy(n *cluster.InstanceView) string {
 // the drained node.
 func (d *Dashboard) forecastDrain(ctx context.Context, v *cluster.View, r JobRequest) (Forecast, error) {
 	n := v.Instance(r.Node)
-	if d.cfg.Node == nil || n == nil {
-		return Forecast{}, errors.New(r.Action + " needs a node of a cluster")
+	if n == nil {
+		return Forecast{}, needsClusterNodeError(r)
 	}
-	value, err := d.cfg.Node.Ask(ctx, cluster.WhatIfDrained{Node: r.Node, On: r.Action == "drain"})
+	f, err := d.predictDrain(ctx, r)
 	if err != nil {
 		return Forecast{}, err
 	}
-	f := forecastOf(value.([]cluster.Move))
 	if r.Action != "drain" {
 		return f, nil
 	}

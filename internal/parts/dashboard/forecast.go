@@ -369,17 +369,7 @@ func (d *Dashboard) forecastShutdown(ctx context.Context, f Forecast, r JobReque
 			ends.Autostart = append(ends.Autostart, process.ParseNamespec(name))
 		}
 	}
-	if d.cfg.Node == nil {
-		for _, ns := range ends.Autostart {
-			f.Starts = append(f.Starts, Place{Process: ns.String(), Node: ends.Node})
-		}
-		return f
-	}
-	value, err := d.cfg.Node.Ask(ctx, ends)
-	if err != nil {
-		return f
-	}
-	return forecastOf(value.([]cluster.Move))
+	return d.predictShutdown(ctx, f, ends)
 }
 
 func forecastOf(moves []cluster.Move) (f Forecast) {

@@ -156,26 +156,6 @@ func (d *Dashboard) explainFailedStarts(ctx context.Context, s renderer, r task,
 	return f
 }
 
-// waitForView waits until a View satisfies check, and reports whether that happened before ctx was done. In
-// standalone mode the View is always current, so it checks only once.
-func (d *Dashboard) waitForView(ctx context.Context, check func(*cluster.View) bool) bool {
-	if d.cfg.Node == nil {
-		return check(d.newest())
-	}
-	watch := d.cfg.Node.Watch(1)
-	defer watch.Close()
-	for {
-		select {
-		case v := <-watch.C:
-			if check(v) {
-				return true
-			}
-		case <-ctx.Done():
-			return false
-		}
-	}
-}
-
 func lastLines(text string, n int) string {
 	lines := strings.Split(strings.TrimRight(text, "\n"), "\n")
 	return strings.Join(lines[max(0, len(lines)-n):], "\n")

@@ -5,9 +5,6 @@ import "slices"
 // shareAffectedProcesses passes the managed processes that running roll-outs affect to the cluster core, so
 // that the doctor command does not report them as missing while they restart. It returns when the driver stops.
 func (d *driver) shareAffectedProcesses() {
-	if d.deps.Cluster == nil {
-		return
-	}
 	var shared []string
 	_, _ = d.await(d.ctx, func(now *snapshot) bool { // The only error is the end of the driver.
 		var scope []string
@@ -18,7 +15,7 @@ func (d *driver) shareAffectedProcesses() {
 		}
 		if !slices.Equal(scope, shared) {
 			shared = scope
-			d.deps.Cluster.SetRollouts(scope)
+			d.setAffected(scope)
 		}
 		return false
 	})

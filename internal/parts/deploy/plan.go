@@ -123,22 +123,25 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *preflightResult)
 	for i, step := range planned {
 		found.Steps[i].Values = step.Values
 	}
-	err = errors.Join(err, s.planRules(set, cfg, found), s.planSections(ctx, set, before, cfg, found))
+	err = errors.Join(err, s.topology.planRules(s, set, cfg, found), s.planSections(ctx, set, before, cfg, found))
 	s.markStopped(planned, found)
 	return err
 }
 
-func (s *sets) planRules(set config.Set, cfg *config.Config, found *preflightResult) error {
-	deps := s.deps
-	if deps.Cluster == nil {
-		paths, err := set.Files(config.RulesEnding)
-		for _, path := range paths {
-			found.Warnings = append(found.Warnings,
-				path+": rules have no effect on a node without [rpcinterface:supvisors]")
-		}
-		found.Scope = s.scopeOf(s.plannedSpecs(set.Name, cfg), nil)
-		return err
+// planRules warns that the rules files of the set have no effect.
+func (standalone) planRules(s *sets, set config.Set, cfg *config.Config, found *preflightResult) error {
+	paths, err := set.Files(config.RulesEnding)
+	for _, path := range paths {
+		found.Warnings = append(found.Warnings,
+			path+": rules have no effect on a node without [rpcinterface:supvisors]")
 	}
+	found.Scope = s.scopeOf(s.plannedSpecs(set.Name, cfg), nil)
+	return err
+}
+
+// planRules loads the rules as they would be with the set, and compares them with the rules in force.
+func (c clustered) planRules(s *sets, set config.Set, cfg *config.Config, found *preflightResult) error {
+	deps := s.deps
 	paths := configfiles.RulesPaths(deps.Config.FindRulesFiles(),
 		configfiles.WithSet(configfiles.InstalledSets(deps.Config, configfiles.SettledFile), set))
 	next, problems := configfiles.LoadRules(deps.Config.Supvisors, paths, nil, slog.New(slog.DiscardHandler), "")
@@ -153,7 +156,7 @@ func (s *sets) planRules(set config.Set, cfg *config.Config, found *preflightRes
 		}
 	}
 	if found.Errors == nil {
-		found.Rules = changedRules(deps.Cluster, next, cfg)
+		found.Rules = changedRules(c.node, next, cfg)
 		found.Autostarted = findAutostarted(set, cfg, next)
 		found.Scope = s.scopeOf(s.plannedSpecs(set.Name, cfg), next)
 	}

@@ -78,10 +78,9 @@ func (s *sets) clusterMayStart(ns process.Namespec, changes []ruleChange) bool {
 	if slices.ContainsFunc(changes, func(c ruleChange) bool { return c.Application == ns.Group }) {
 		return true
 	}
-	c := s.deps.Cluster
-	if c == nil || !c.Rules.Set().Application(ns.Group, rules.Config).Managed {
+	if !s.isManagedBy(s.rulesInForce(), ns.Group) {
 		return false
 	}
-	p := c.View().Process(ns)
+	p := s.view().Process(ns)
 	return p != nil && p.State != process.Stopped
 }

@@ -27,30 +27,10 @@ func (s *sets) proposeRules(ctx context.Context, name string, v rollout.Version)
 	return nil
 }
 
-// reloadRules reads all rules files again, and waits until the cluster core uses them.
-func (s *sets) reloadRules(ctx context.Context) error {
-	c := s.deps.Cluster
-	if c == nil {
-		return nil
-	}
-	if err := c.Rules.Reload(); err != nil {
-		return err
-	}
-	return c.AwaitRules(ctx)
-}
-
 // withdrawRules unloads the rules that proposeRules loaded, unless the set has been committed since.
 func (s *sets) withdrawRules(name string) error {
 	err := s.removePointer(name, configfiles.ProposedFile)
-	c := s.deps.Cluster
-	if c == nil || !c.Rules.HasProposed() {
-		return err
-	}
-	// An error in the node's own rules files makes the reload fail. The withdrawn rules must be dropped even
-	// then.
-	if err != nil || c.Rules.Reload() != nil {
-		c.Rules.DropProposed()
-	}
+	s.unloadProposedRules(err == nil)
 	return err
 }
 

@@ -167,7 +167,7 @@ func (d *driver) handleStart(ctx context.Context, q startRequest) startResponse 
 // Roll-out reports and process changes travel separately, so a report can arrive first. The wait ends after
 // peerTimeout, and skips nodes that do not respond.
 func (d *driver) awaitProcessesKnown(ctx context.Context, nodes, scope []string) {
-	if d.deps.Cluster == nil || len(scope) == 0 {
+	if !d.canHavePeers() || len(scope) == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)

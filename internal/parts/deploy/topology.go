@@ -2,8 +2,10 @@ package deploy
 
 import (
 	"context"
+	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/rules"
 )
@@ -20,12 +22,25 @@ type topology interface {
 	configuredPeers() []string
 	// discoversPeers reports whether nodes that the configuration does not name can join the cluster.
 	discoversPeers() bool
+	// canHavePeers reports whether other nodes can exist, whether or not any is known now.
+	canHavePeers() bool
 	// canBePeer reports whether a nickname can refer to another node.
 	canBePeer(nick string) bool
 	// rulesInForce returns the rules of the cluster, or nil on a standalone daemon.
 	rulesInForce() *rules.Set
 	// isManagedBy reports whether the given rules let the Master place the processes of an application.
 	isManagedBy(set *rules.Set, application string) bool
+	// planRules adds to found what the rules files of a set would change. The implementations are in plan.go.
+	planRules(s *sets, set config.Set, cfg *config.Config, found *preflightResult) error
+	// reloadRules reads all rules files again, and waits until the cluster core uses them.
+	reloadRules(ctx context.Context) error
+	// unloadProposedRules takes uncommitted rules out of force. It reads the rules files again only if the pointer to
+	// the proposed rules has been removed from the disk.
+	unloadProposedRules(isPointerRemoved bool)
+	// setAffected passes the managed processes that running roll-outs affect to the cluster core.
+	setAffected(scope []string)
+	// holdsUpdateLock reports whether the cluster knows of an update lock that an application holds on this node.
+	holdsUpdateLock(application string) bool
 }
 
 func newTopology(deps Deps) topology {
@@ -72,12 +87,37 @@ func (c clustered) configuredPeers() []string {
 
 func (c clustered) discoversPeers() bool { return c.node.Options.Discovery }
 
+func (clustered) canHavePeers() bool { return true }
+
 func (c clustered) canBePeer(nick string) bool { return nick != "" && nick != c.nick }
 
 func (c clustered) rulesInForce() *rules.Set { return c.node.Rules.Set() }
 
 func (c clustered) isManagedBy(set *rules.Set, application string) bool {
 	return set.Application(application, c.node.Options.Starting).Managed
+}
+
+func (c clustered) reloadRules(ctx context.Context) error {
+	if err := c.node.Rules.Reload(); err != nil {
+		return err
+	}
+	return c.node.AwaitRules(ctx)
+}
+
+func (c clustered) unloadProposedRules(isPointerRemoved bool) {
+	if !c.node.Rules.HasProposed() {
+		return
+	}
+	// An error in the node's own rules files makes the reload fail. The withdrawn rules must be dropped even then.
+	if !isPointerRemoved || c.node.Rules.Reload() != nil {
+		c.node.Rules.DropProposed()
+	}
+}
+
+func (c clustered) setAffected(scope []string) { c.node.SetRollouts(scope) }
+
+func (c clustered) holdsUpdateLock(application string) bool {
+	return slices.Contains(c.view().Self.Locks, application)
 }
 
 // standalone is the topology of a daemon without a cluster. It has no peers, no rules and no managed applications.
@@ -88,6 +128,11 @@ func (standalone) watchViews() (<-chan *cluster.View, func())          { return 
 func (standalone) waitWhile(context.Context, func(*cluster.View) bool) {}
 func (standalone) configuredPeers() []string                           { return nil }
 func (standalone) discoversPeers() bool                                { return false }
+func (standalone) canHavePeers() bool                                  { return false }
 func (standalone) canBePeer(string) bool                               { return false }
 func (standalone) rulesInForce() *rules.Set                            { return nil }
 func (standalone) isManagedBy(*rules.Set, string) bool                 { return false }
+func (standalone) reloadRules(context.Context) error                   { return nil }
+func (standalone) unloadProposedRules(bool)                            {}
+func (standalone) setAffected([]string)                                {}
+func (standalone) holdsUpdateLock(string) bool                         { return false }

@@ -269,22 +269,13 @@ func (d *driver) runningProcesses() map[process.Namespec]bool {
 // awaitUnlocked waits until an application has released its update lock. It gives up after the LockLimit that
 // also applies to stops by the cluster.
 func (d *driver) awaitUnlocked(ctx context.Context, group string) {
-	c := d.deps.Cluster
-	if c == nil || !slices.Contains(c.View().Self.Locks, group) {
+	if !d.holdsUpdateLock(group) {
 		return
 	}
 	d.deps.Log.Info("the roll-out waits for the update lock of " + group)
-	watch := c.Watch(1)
-	defer watch.Close()
-	for limit := time.After(c.Options.LockLimit); slices.Contains(c.View().Self.Locks, group); {
-		select {
-		case <-watch.C:
-		case <-limit:
-			return
-		case <-ctx.Done():
-			return
-		}
-	}
+	ctx, cancel := context.WithTimeout(ctx, d.deps.Cluster.Options.LockLimit)
+	defer cancel()
+	d.waitWhile(ctx, func(*cluster.View) bool { return d.holdsUpdateLock(group) })
 }
 
 // explainFailure replaces the error for a process that failed a trial with the diagnosis of the ops.why method.

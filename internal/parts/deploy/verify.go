@@ -154,7 +154,7 @@ func (d *driver) requestRepair(c *rollout.Core, subject rollout.Subject, f diskD
 // restoreArchives fetches the archives of the releases in use that the node lacks, as after a restored backup. Programs
 // do not need them, but later nodes and repairs do. It reports whether it should be called again.
 func (r *releases) restoreArchives() (isIncomplete bool) {
-	if r.deps.Cluster == nil {
+	if !r.canHavePeers() {
 		return false
 	}
 	for subject, h := range r.snapshot().Inventories {

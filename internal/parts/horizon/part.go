@@ -114,11 +114,6 @@ func (p *Part) Open() (err error) {
 	}
 	deps.AddEnvironment(func(ns process.Namespec) []string { return p.agent.Environment(ns.Group) })
 	deps.OverrideSyslogName(p.agent.SyslogName)
-	if deps.Cluster != nil {
-		deps.OverrideLeave(func(ctx context.Context) error {
-			return p.agent.Unregister(ctx, agent.Unregistration{Block: true, RemoveNode: true})
-		})
-	}
 	deps.HandleAPI("agent", func(at *base.Listener) (http.Handler, error) {
 		o := deps.Config.Agent
 		return agent.New(agent.Config{
@@ -132,6 +127,9 @@ func (p *Part) Open() (err error) {
 	}, agent.Roots())
 	p.events = deps.Bus.Subscribe(historyQueue, agreement.Events()...)
 	if deps.Cluster != nil {
+		deps.OverrideLeave(func(ctx context.Context) error {
+			return p.agent.Unregister(ctx, agent.Unregistration{Block: true, RemoveNode: true})
+		})
 		p.watch = deps.Cluster.Watch(viewQueue)
 	}
 	return nil

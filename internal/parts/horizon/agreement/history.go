@@ -59,6 +59,11 @@ type Supervisor interface {
 // Cluster is the subset of *node.Node that a History uses.
 type Cluster interface{ View() *cluster.View }
 
+// standalone is the Cluster of a daemon without a cluster. Its view has no applications.
+type standalone struct{}
+
+func (standalone) View() *cluster.View { return &cluster.View{Self: &cluster.InstanceView{}} }
+
 // Events returns the event types that the subscription passed to Run must deliver.
 func Events() []event.Type {
 	return []event.Type{event.TypeProcessState, event.TypeProcessGroupRemoved, event.TypeProcessRemoved,
@@ -119,6 +124,9 @@ type live struct {
 func Open(cfg Config) *History {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
+	}
+	if cfg.Cluster == nil {
+		cfg.Cluster = standalone{}
 	}
 	h := &History{
 		cfg:   cfg,
@@ -239,12 +247,7 @@ func (h *History) needsAgreement(group string) bool {
 	return h.cfg.All || app != nil && app.Rules.Managed
 }
 
-func (h *History) view() *cluster.View {
-	if h.cfg.Cluster == nil {
-		return &cluster.View{Self: &cluster.InstanceView{}}
-	}
-	return h.cfg.Cluster.View()
-}
+func (h *History) view() *cluster.View { return h.cfg.Cluster.View() }
 
 // Run records the history until ctx ends or sub is closed. watch may be nil.
 func (h *History) Run(ctx context.Context, sub *event.Subscription, watch *node.Watch) {
