@@ -27,7 +27,7 @@ func systemMethods(t *Table) []Method {
 		{
 			Name:   "system.methodHelp",
 			Access: Read,
-			Doc:    "Tells what a method does, takes and returns.",
+			Doc:    "Returns the description of a method, its parameters and its result.",
 			Params: name,
 			Result: Result{Kind: String, Doc: "The text.", Type: ""},
 			Fn: func(_ context.Context, args Args) (any, error) {
@@ -41,7 +41,7 @@ func systemMethods(t *Table) []Method {
 		{
 			Name:   "system.methodSignature",
 			Access: Read,
-			Doc:    "Tells the type that a method returns and then, in order, the types that it takes.",
+			Doc:    "Returns the result type of a method, followed by the types of its parameters.",
 			Params: name,
 			Result: Result{Kind: Array, Doc: "The names of the types.", Type: []string(nil)},
 			Fn: func(_ context.Context, args Args) (any, error) {

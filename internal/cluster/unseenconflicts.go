@@ -18,7 +18,7 @@ func (c *Core) stopUnseenDuplicates() {
 			return n != c.self && !n.seesRunning(c.self) && p.infos[n].State == process.Running
 		}
 		if up := p.upNodes(); slices.Contains(up, c.self) && slices.ContainsFunc(up, elsewhere) && !c.hasJob(p.app) {
-			c.log(Warn, "process %s runs elsewhere too, where this instance is not heard: it stops here", p.ns)
+			c.log(Warn, "process %s also runs on a node that cannot reach this one: stopping the local copy", p.ns)
 			c.stopProcess(p, []*node{c.self}, true, Cause{Kind: ByConflict})
 		}
 	}

@@ -168,7 +168,7 @@ func TestCareProblems(t *testing.T) {
 		"ready_check=ftp://127.0.0.1/":             `ftp:// is not one of tcp://, unix://, http://, https://`,
 		"ready_check=%(nope":                       "Format string '%(nope' for 'program:p.ready_check' is badly formatted: incomplete format key",
 		"ready_timeout=soon":                       `"soon" is not 0.1 or more seconds, such as 90 or 0.5`,
-		"alive_check=log:fine":                     `log:fine is for ready_check alone: watchdog_secs is for what a program tells of itself`,
+		"alive_check=log:fine":                     `log:fine works only in ready_check: use watchdog_secs if the program reports its own health`,
 		"liveness_check_script=http://h/ -H A:b":   `"http://h/ -H A:b" is an address with something after it: what needs more than an address is a command, such as curl`,
 		"alive_period=0":                           `"0" is not 0.1 or more seconds, such as 90 or 0.5`,
 		"alive_timeout=3s":                         `"3s" is not 0.1 or more seconds, such as 90 or 0.5`,

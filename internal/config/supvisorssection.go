@@ -114,7 +114,7 @@ func (v *Supvisors) options(s *section) []option {
 		newOption("synchro_timeout", "15", "seconds for TIMEOUT",
 			&v.SynchroTimeout, secondsParser(rangeParserWithUnit("synchro_timeout", 15, 1200, " (seconds)"))),
 		newOption("inactivity_ticks", strconv.Itoa(defaultInactivityTicks),
-			"ticks of 5 seconds without news after which a node counts as lost",
+			"ticks of 5 seconds without a message after which a node counts as lost",
 			&v.InactivityTicks, rangeParserWithUnit("inactivity_ticks", 2, 720, "")),
 		newOption("core_identifiers", "one", "e.g. the nodes that the cluster needs to begin",
 			&v.CoreIdentifiers, parseNames),

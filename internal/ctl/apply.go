@@ -204,7 +204,7 @@ func (c *control) printSetPlan(plan record) (changes bool) {
 		}
 	}
 	if ends := plan.text("ends"); ends != "" {
-		c.printf("%s, and would go back", console.Sanitize(ends))
+		c.printf("%s, and would be rolled back", console.Sanitize(ends))
 		return true
 	}
 	if len(plan.strings("errors")) > 0 {

@@ -117,7 +117,7 @@ func parseLogCheck(expr string) (Check, error) {
 func ParseAliveCheck(s string) (Check, error) {
 	c, err := ParseCheck(s)
 	if err == nil && (c.Kind == CheckNotify || c.Kind == CheckLog) {
-		err = fmt.Errorf("%s is for ready_check alone: watchdog_secs is for what a program tells of itself", c)
+		err = fmt.Errorf("%s works only in ready_check: use watchdog_secs if the program reports its own health", c)
 	}
 	return c, err
 }

@@ -119,7 +119,7 @@ func (r *revocations) keepNodesRevoked(staged string) error {
 	}
 	replaced, ok := load[certs.Shared](r.replaced, certs.SharedFile)
 	if !ok || replaced.Check() != nil || !r.isUnchanged(staged, certs.AuthorityCert) {
-		r.reportf("warning: this node accepts nodes that were revoked after the backup, until another node tells it")
+		r.reportf("warning: this node accepts nodes that were revoked after the backup, until it syncs with another node")
 		return nil
 	}
 	merged, changed := restored.Merge(replaced)

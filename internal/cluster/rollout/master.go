@@ -8,7 +8,7 @@ import (
 )
 
 // ErrNoMaster means that this node is not the Master, or has not yet received an update from every live node.
-var ErrNoMaster = errors.New("the cluster has no Master that has heard from all nodes")
+var ErrNoMaster = errors.New("the cluster has no Master that has received the state of all nodes")
 
 // ErrStalePlan means that another roll-out started after the request was planned.
 var ErrStalePlan = errors.New("another roll-out came after the plan")

@@ -56,7 +56,7 @@ func (r *Rollout) ProgressLines() []string {
 			lines[len(lines)-1] += "; " + r.Subject.Title(r.From) + " is in use"
 		}
 	case RollbackFailed:
-		lines = append(lines, title+" is withdrawn, but not all nodes could go back:\n"+r.RollbackErrors)
+		lines = append(lines, title+" is withdrawn, but not all nodes could roll back:\n"+r.RollbackErrors)
 	}
 	return lines
 }

@@ -51,7 +51,7 @@ func (c *Core) advanceRollback(r *Rollout) {
 	r.RolledBackNodes++
 	switch {
 	case !report.isCurrent(r):
-		warning := "warning: the node is lost, and goes back when it returns; if only its daemon ended, its programs " +
+		warning := "warning: the node is lost, and rolls back when it returns; if only its daemon ended, its programs " +
 			"may still run " + r.Subject.Title(r.To)
 		r.addReport(node, Report{Notes: []string{warning}})
 	case report.Error != "":

@@ -151,7 +151,7 @@ func TestRollbackNamesLostNode(t *testing.T) {
 		s.until("n2:2")
 		s.kill(s.host("n2"))
 		r := s.want("n3", "back", "n1:2 n2:2 n1:1")
-		const want = "n2: warning: the node is lost, and goes back when it returns"
+		const want = "n2: warning: the node is lost, and rolls back when it returns"
 		if got := strings.Join(r.ProgressLines(), "\n"); !strings.Contains(got, want) {
 			t.Errorf("lines: got\n%s\nwant them to contain %q", got, want)
 		}

@@ -140,7 +140,7 @@ func (k *Manager) syncRunning(ctx context.Context, running map[string]bool) erro
 		}
 	}
 	if names != nil {
-		return fmt.Errorf("not told: %s", strings.Join(names, ", "))
+		return fmt.Errorf("could not send the secret to these nodes: %s", strings.Join(names, ", "))
 	}
 	return nil
 }
