@@ -51,8 +51,9 @@ func TestDrain(t *testing.T) {
 	l.wantOrders()
 }
 
-// TestDrainSpares checks that a node drained by a user keeps each process until another node can run it.
-func TestDrainSpares(t *testing.T) {
+// TestDrainKeepsUnmovableProcesses checks that a node drained by a user keeps each process until another node can run
+// it.
+func TestDrainKeepsUnmovableProcesses(t *testing.T) {
 	const text = `<application name="shop"><programs>
 		<program name="disk"><identifiers>n2,n3</identifiers><start_sequence>1</start_sequence></program>
 		<program name="web"><identifiers>*</identifiers><start_sequence>1</start_sequence><expected_loading>60</expected_loading></program></programs></application>

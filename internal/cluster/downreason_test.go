@@ -11,9 +11,9 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// TestAbsence checks that each way of going down has its own reason, is recorded once, and counts as unplanned
+// TestDownReasons checks that each way of going down has its own reason, is recorded once, and counts as unplanned
 // only if no user requested it.
-func TestAbsence(t *testing.T) {
+func TestDownReasons(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		tune   func(*Config)
@@ -137,8 +137,8 @@ func TestNoReturn(t *testing.T) {
 	}
 }
 
-// TestAbsenceBy checks that the reason names the user who shut the node down.
-func TestAbsenceBy(t *testing.T) {
+// TestDownReasonNamesUser checks that the reason names the user who shut the node down.
+func TestDownReasonNamesUser(t *testing.T) {
 	for want, a := range map[string]DownReason{
 		"was shut down by alice from 10.0.0.7": {
 			Kind: WasShutDown,
@@ -153,9 +153,9 @@ func TestAbsenceBy(t *testing.T) {
 	}
 }
 
-// TestAbsenceSaved checks that down reasons survive Save and Restore. In a state from an earlier release, a
-// node that was in contact before counts as lost.
-func TestAbsenceSaved(t *testing.T) {
+// TestDownReasonSurvivesRestore checks that down reasons survive Save and Restore. In a state from an earlier release,
+// a node that was in contact before counts as lost.
+func TestDownReasonSurvivesRestore(t *testing.T) {
 	l := operation(t, "", nil)
 	l.step(PeerLeft{"n2", "it is shutting down", true})
 	data, err := json.Marshal(l.c.Save(l.now))
@@ -180,9 +180,9 @@ func TestAbsenceSaved(t *testing.T) {
 	}
 }
 
-// TestNewsOfMany checks that the list of facts is bounded, and that a reader far behind gets the latest facts
+// TestFactsAreBounded checks that the list of facts is bounded, and that a reader far behind gets the latest facts
 // once.
-func TestNewsOfMany(t *testing.T) {
+func TestFactsAreBounded(t *testing.T) {
 	l := operation(t, "", nil)
 	first := l.c.View()
 	was := slices.Clone(first.Facts)

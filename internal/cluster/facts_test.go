@@ -7,8 +7,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// TestNews checks one fact of each kind except ParticipationChanged, which TestAbsence covers.
-func TestNews(t *testing.T) {
+// TestFactsOfEachKind checks one fact of each kind except ParticipationChanged, which TestDownReasons covers.
+func TestFactsOfEachKind(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		do   func(l *lab)

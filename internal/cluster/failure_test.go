@@ -290,9 +290,9 @@ func TestCrashUnseenByMaster(t *testing.T) {
 	}
 }
 
-// TestOwed checks that the Master takes over the pending starts of a job that an election or a node loss
-// interrupted, and that no client is told the job succeeded.
-func TestOwed(t *testing.T) {
+// TestMasterTakesOverPendingStarts checks that the Master takes over the pending starts of a job that an election or a
+// node loss interrupted, and that no client is told the job succeeded.
+func TestMasterTakesOverPendingStarts(t *testing.T) {
 	const rules = `<application name="shop"><programs>
 		<program name="db"><start_sequence>1</start_sequence></program><program name="web"><start_sequence>2</start_sequence></program></programs></application>`
 	pendingStarts := func(l *lab) (names []string) {

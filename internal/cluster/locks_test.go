@@ -138,9 +138,9 @@ func TestMasterWaitsForLock(t *testing.T) {
 	l.wantOrders("stop_process shop:web on n1")
 }
 
-// TestLocksAreTold checks that lock changes are published once, appear in the Report, and vanish with a lost
+// TestLocksArePublished checks that lock changes are published once, appear in the Report, and vanish with a lost
 // node.
-func TestLocksAreTold(t *testing.T) {
+func TestLocksArePublished(t *testing.T) {
 	l := locked(t, 0)
 	l.lock("n1", "shop", "tool")
 	if s := l.shares(); len(s) != 1 || s[0].Delta.Locks == nil ||

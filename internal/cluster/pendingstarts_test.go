@@ -8,9 +8,9 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// TestLongOwed checks that a peer always knows the pending starts, and that the traffic is linear in the number
-// of starts.
-func TestLongOwed(t *testing.T) {
+// TestManyPendingStarts checks that a peer always knows the pending starts, and that the traffic is linear in the
+// number of starts.
+func TestManyPendingStarts(t *testing.T) {
 	l, names := largeStart(t, 1000)
 	known, sent := l.c.Report().Modes, 0
 	for i, name := range names {

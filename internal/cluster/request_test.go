@@ -447,9 +447,9 @@ func TestStartWhileStopping(t *testing.T) {
 	}
 }
 
-// TestEndIsToldToAll checks that the Master exits only after its peers have followed the shutdown, or after a
+// TestShutdownReachesAllPeers checks that the Master exits only after its peers have followed the shutdown, or after a
 // timeout.
-func TestEndIsToldToAll(t *testing.T) {
+func TestShutdownReachesAllPeers(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		then func(l *lab)

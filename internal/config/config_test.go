@@ -65,7 +65,7 @@ func problems(t *testing.T, text string) (wrong, warnings []string) {
 	show := func(all []Problem) (lines []string) {
 		for _, p := range all {
 			p = p.Reveal()
-			line := strings.TrimSuffix(p.String(), " ("+p.hint()+")") // TestCures checks the hints.
+			line := strings.TrimSuffix(p.String(), " ("+p.hint()+")") // TestHintsForErrors checks the hints.
 			line = strings.TrimLeft(strings.TrimPrefix(line, filepath.Join(dir, conf)), ": ")
 			lines = append(lines, strings.ReplaceAll(line, dir, "@DIR@"))
 		}

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestCures checks complete error messages: Supervisor's text, followed by the position and a hint.
-func TestCures(t *testing.T) {
+// TestHintsForErrors checks complete error messages: Supervisor's text, followed by the position and a hint.
+func TestHintsForErrors(t *testing.T) {
 	for text, want := range map[string][2]string{
 		"[program:p]\ncommand=x\nautostart=maybe": {
 			"@F@:4: [program:p] autostart: not a valid boolean value: 'maybe' in section 'program:p' (file: '@F@') (expected true or false)",

@@ -11,8 +11,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// TestCare checks the parsed value of every lifecycle option.
-func TestCare(t *testing.T) {
+// TestLifecycleOptions checks the parsed value of every lifecycle option.
+func TestLifecycleOptions(t *testing.T) {
 	t.Setenv("HOME", "/home/joe")
 	t.Setenv("PATH", "/usr/bin:/bin")
 	for _, c := range []struct {
@@ -144,9 +144,9 @@ func TestCare(t *testing.T) {
 	}
 }
 
-// TestCareOfEach checks lifecycle options that differ between processes, and in sections other than
+// TestLifecycleOptionsPerProcess checks lifecycle options that differ between processes, and in sections other than
 // [program:x].
-func TestCareOfEach(t *testing.T) {
+func TestLifecycleOptionsPerProcess(t *testing.T) {
 	c := mustLoad(t,
 		daemon+
 
@@ -161,8 +161,8 @@ func TestCareOfEach(t *testing.T) {
 	same(t, "hooks", got, []string{"l0", "l1", "f1"})
 }
 
-// TestCareProblems checks the errors for invalid lifecycle options.
-func TestCareProblems(t *testing.T) {
+// TestInvalidLifecycleOptions checks the errors for invalid lifecycle options.
+func TestInvalidLifecycleOptions(t *testing.T) {
 	long := strings.Repeat("x", 110)
 	for option, want := range map[string]string{
 		"ready_check=ftp://127.0.0.1/":             `ftp:// is not one of tcp://, unix://, http://, https://`,
@@ -215,8 +215,8 @@ func TestCareProblems(t *testing.T) {
 	}
 }
 
-// TestCareFault checks that the error message of reread names the file, line, section and option.
-func TestCareFault(t *testing.T) {
+// TestLifecycleErrorNamesPosition checks that the error message of reread names the file, line, section and option.
+func TestLifecycleErrorNamesPosition(t *testing.T) {
 	for _, section := range []string{"program:p", ProgramDefault} {
 		_, dir, err := loadText(t, daemon+program+"["+section+"]\nready_timeout=soon\n", Flags{})
 		var bad *Error
@@ -230,8 +230,8 @@ func TestCareFault(t *testing.T) {
 	}
 }
 
-// TestCareFaultOfEndDaemon checks the error message for end_daemon, an option that Supervisor does not have.
-func TestCareFaultOfEndDaemon(t *testing.T) {
+// TestEndDaemonErrorNamesPosition checks the error message for end_daemon, an option that Supervisor does not have.
+func TestEndDaemonErrorNamesPosition(t *testing.T) {
 	_, dir, err := loadText(t, daemon+program+"end_daemon=true\n", Flags{})
 	var bad *Error
 	if want := dir + "/supervisord.conf:4: [program:p] end_daemon)"; !errors.As(err, &bad) ||
@@ -240,8 +240,8 @@ func TestCareFaultOfEndDaemon(t *testing.T) {
 	}
 }
 
-// TestDefaultThatNobodyHas checks that an invalid default is reported even if every program overrides it.
-func TestDefaultThatNobodyHas(t *testing.T) {
+// TestUnusedDefaultIsValidated checks that an invalid default is reported even if every program overrides it.
+func TestUnusedDefaultIsValidated(t *testing.T) {
 	wrong, warnings := problems(t, daemon+program+"ready_timeout=5\n["+ProgramDefault+
 
 		"]\nready_timeout=soon\nrestart_delay=%(ENV_OF_A_PROGRAM)s\n[program:q]\ncommand=x\nready_timeout=5\nrestart_delay=1\n[program:p]\nrestart_delay=1\n")

@@ -8,7 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-func TestCureFollowsKindAndNotText(t *testing.T) {
+func TestHintFollowsKindAndNotText(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		err  error

@@ -76,7 +76,7 @@ func TestLifeOfAWorker(t *testing.T) {
 }
 
 // A worker that returns by itself never passes through the Terminating status.
-func TestEndWithoutBeingTold(t *testing.T) {
+func TestWorkerReturnsWithoutCancel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := New(nil)
 		Run(t.Context(), func(context.Context) { time.Sleep(time.Second) }, r.Add("Reaper"))
@@ -182,8 +182,8 @@ func TestHeartbeat(t *testing.T) {
 	}
 }
 
-// TestHeartbeatWaitsForNobody records and reads a heartbeat while the registry's lock is held.
-func TestHeartbeatWaitsForNobody(t *testing.T) {
+// TestHeartbeatNeverBlocks records and reads a heartbeat while the registry's lock is held.
+func TestHeartbeatNeverBlocks(t *testing.T) {
 	r := New(nil)
 	w := r.Add("W")
 	r.mu.Lock()
@@ -358,9 +358,9 @@ type slowNews struct{ context.Context }
 
 func (slowNews) AfterFunc(func()) (stop func() bool) { return func() bool { return true } }
 
-// TestEndBeforeItIsTold lets the work return after its context is canceled, but before the AfterFunc callback
-// runs.
-func TestEndBeforeItIsTold(t *testing.T) {
+// TestWorkerReturnsBeforeCancelCallback lets the work return after its context is canceled, but before the AfterFunc
+// callback runs.
+func TestWorkerReturnsBeforeCancelCallback(t *testing.T) {
 	r := New(nil)
 	ctx, cancel := context.WithCancel(t.Context())
 	Run(slowNews{ctx}, func(context.Context) { cancel() }, r.Add("FSM"))

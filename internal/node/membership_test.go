@@ -436,8 +436,9 @@ func TestEndOfNoMember(t *testing.T) {
 	leaving.Wait()
 }
 
-// TestOrdersToNobody checks that queued orders fail and are no longer counted when the node leaves its cluster.
-func TestOrdersToNobody(t *testing.T) {
+// TestQueuedOrdersFailAfterLeaving checks that queued orders fail and are no longer counted when the node leaves its
+// cluster.
+func TestQueuedOrdersFailAfterLeaving(t *testing.T) {
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -481,7 +481,7 @@ func TestHugeAndNegativeSeconds(t *testing.T) {
 	}
 }
 
-func TestRefusalsCanBeToldApart(t *testing.T) {
+func TestRejectionsAreDistinguishable(t *testing.T) {
 	s := newStage(t, nil)
 	s.play(DoStart{}, ChildSpawned{12})
 	if _, err := s.m.Step(s.now, DoStart{}); !errors.Is(err, ErrAlreadyStarted) {

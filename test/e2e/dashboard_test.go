@@ -187,7 +187,7 @@ func TestDashboard(t *testing.T) {
 }
 
 // The pages need the login of the node, no other site can do anything with them, and what Supvisors' pages were called leads to them.
-func TestDashboardDoor(t *testing.T) {
+func TestDashboardAccessControl(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1)
 	c.Start(0)

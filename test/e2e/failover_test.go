@@ -117,7 +117,7 @@ restart_limit=1/600
 	}
 }
 
-func TestLosersOfStartAreToldTheOwner(t *testing.T) {
+func TestLosersOfStartLearnTheOwner(t *testing.T) {
 	t.Parallel()
 	c := startPolicyCluster(t, 3, "QUORUM", "command=cat\n")
 	awaitDB(c.Nodes[0], "RUNNING")

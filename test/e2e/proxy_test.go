@@ -51,7 +51,7 @@ func startProxy(h *daemontest.Host, port, servers string) {
 }
 
 // A plain proxy_pass opens the device and agent APIs to nobody, by whichever way it reaches them.
-func TestProxyIsNobody(t *testing.T) {
+func TestProxyIsNotTrusted(t *testing.T) {
 	t.Parallel()
 	needRoot(t, nginx)
 	h := daemontest.NewHost(t)

@@ -133,8 +133,9 @@ func post(t *testing.T, url, user, body string) (int, string) {
 	return resp.StatusCode, string(data)
 }
 
-// TestEveryDoorAsks: with one user, nothing of a node answers who has no login, but what nodes ask each other, which has a signature.
-func TestEveryDoorAsks(t *testing.T) {
+// TestEveryAPIRequiresLogin checks that once a user is configured, every route requires a login, except the signed
+// requests between nodes.
+func TestEveryAPIRequiresLogin(t *testing.T) {
 	t.Parallel()
 	h := daemontest.NewHost(t)
 	h.Write("conf", clustered+members+idle)
@@ -228,8 +229,9 @@ func TestTokenCost(t *testing.T) {
 	d.Stop()
 }
 
-// TestTokensAreNotTold: who takes a token for a name does not find it in the history, nor in the audit trail.
-func TestTokensAreNotTold(t *testing.T) {
+// TestTokensAreNotRecorded checks that a token given in place of a name appears in neither the history nor the
+// audit log.
+func TestTokensAreNotRecorded(t *testing.T) {
 	t.Parallel()
 	h := daemontest.NewHost(t)
 	h.Write("conf", strings.Replace(basics, "user=root", "user=root\naudit=true", 1)+members+idle)

@@ -99,7 +99,7 @@ startsecs=0
 }
 
 // A port that is taken, or a mistake that shows only with an endpoint, costs no program.
-func TestServicesInTrouble(t *testing.T) {
+func TestServiceErrorsStopNoProgram(t *testing.T) {
 	t.Parallel()
 	h := daemontest.NewHost(t)
 	address := "127.0.0.1:" + porttest.Free(t, 1)[0]

@@ -262,8 +262,9 @@ func TestNewNodeGetsSets(t *testing.T) {
 	awaitSetNumbers(first.Host, 2, 2, 1, 1)
 }
 
-// TestManagedApplicationGoesBack: the rules of the nodes manage app, and have the cluster restart its program when it fails.
-func TestManagedApplicationGoesBack(t *testing.T) {
+// TestManagedApplicationRollsBack: the rules of the nodes manage app, and have the cluster restart its program when it
+// fails.
+func TestManagedApplicationRollsBack(t *testing.T) {
 	t.Parallel()
 	c, _ := newFleet(t, 2, "")
 	const group, options = "[group:app]\nprograms=only\n", "autostart=false\nautorestart=false\nstartretries=0\n"

@@ -63,7 +63,7 @@ func (s *scenario) want(node, state, changes string) Rollout {
 	return r
 }
 
-func TestNewestGoesBackFirst(t *testing.T) {
+func TestNewestRollsBackFirst(t *testing.T) {
 	runScenarios(t, 4, func(s *scenario) {
 		s.begin("n1", 1, "n3")
 		r := s.want("n4", "back", "n1:2 n2:2 n3:2 n3:1 n2:1 n1:1")

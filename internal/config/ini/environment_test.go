@@ -115,7 +115,7 @@ func TestRecordedEnvironments(t *testing.T) {
 	checkEnviron(t, recorded(t, "environment.json", func() []environ { return askEnviron(t, environTexts(60)) }))
 }
 
-func TestReadPairsTellsWhatIsLost(t *testing.T) {
+func TestReadPairsReportsLostText(t *testing.T) {
 	for text, want := range map[string][]string{
 		"A=1,B=2":   nil,
 		"A=100%":    {"%"},

@@ -8,7 +8,7 @@ import (
 
 // A partitioned node declares all other nodes dead, and spreads that when it reconnects. The other nodes, which
 // never lost contact, must not report each other as Left.
-func TestHealingLosesNobody(t *testing.T) {
+func TestHealingLosesNoPeer(t *testing.T) {
 	for _, cancel := range []time.Duration{4 * time.Second, 6 * time.Second, 9 * time.Second, time.Minute} {
 		t.Run(cancel.String(), func(t *testing.T) {
 			bubble(t, 4, func(t *testing.T, c *testCluster) {

@@ -176,7 +176,7 @@ func TestSplitAndHeal(t *testing.T) {
 	})
 }
 
-func TestLeaveIsToldAtOnce(t *testing.T) {
+func TestLeaveIsReportedAtOnce(t *testing.T) {
 	bubble(t, 3, func(t *testing.T, c *testCluster) {
 		meet(c)
 		c.nodes[3].publish(t)
@@ -286,7 +286,7 @@ func TestInactivityTicksStretchTheSuspicion(t *testing.T) {
 	}
 }
 
-func TestLargeClustersAreMorePatient(t *testing.T) {
+func TestLargeClustersHaveLongerTimeouts(t *testing.T) {
 	for peers, want := range map[int]int{0: 1, 19: 1, 20: 2, 100: 6} {
 		c := Config{Peers: make([]Peer, peers), Timings: DefaultTimings()}
 		if got := c.suspicionMult(); got != want {
@@ -369,7 +369,7 @@ func TestDiscoveredPeersAreRemembered(t *testing.T) {
 	})
 }
 
-func TestOneSlowNameDelaysNobody(t *testing.T) {
+func TestOneSlowNameDelaysNoOtherPeer(t *testing.T) {
 	bubble(t, 3, func(t *testing.T, c *testCluster) {
 		c.edit = func(i int, cfg *Config) {
 			cfg.Peers = []Peer{
@@ -469,7 +469,7 @@ func TestSlowOwner(t *testing.T) {
 
 // A peer restarts before its failure is detected, and its new stream cannot be opened. The old run must still
 // be reported as Left.
-func TestRestartUnheard(t *testing.T) {
+func TestRestartWithoutNewStream(t *testing.T) {
 	bubble(t, 2, func(t *testing.T, c *testCluster) {
 		// After its restart, node 2 requires a certificate, which node 1 does not have.
 		c.edit = func(_ int, cfg *Config) { cfg.Keyring.RequireCert = cfg.Log.Epoch == "B" }

@@ -30,7 +30,7 @@ func TestDiscoveredNodesCountForTheTimings(t *testing.T) {
 	})
 }
 
-func TestSuspicionGrowsWithEachCrowdThatJoins(t *testing.T) {
+func TestSuspicionGrowsAsNodesJoin(t *testing.T) {
 	bubble(t, 1, func(t *testing.T, c *testCluster) {
 		settings := c.start(1, "A").member.memberlistConfig()
 		small := settings.SuspicionMult

@@ -141,7 +141,7 @@ func TestStreamBeginsWithASnapshotAndResumes(t *testing.T) {
 	})
 }
 
-func TestStreamResumesWhereItIsTold(t *testing.T) {
+func TestStreamResumesAtRequestedPosition(t *testing.T) {
 	for _, c := range []struct {
 		epoch string
 		next  uint64
