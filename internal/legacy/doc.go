@@ -4,6 +4,8 @@
 // values from the text. Their strings are frozen copies: do not update them when a message changes. The subpackage
 // bolt reads the old databases, and rpcorder implements the old protocol for orders between nodes.
 //
+// The cores call this package, so its functions must stay pure: they read no clock and do no I/O.
+//
 // A package that calls this one cannot also be imported by it. Code that needs the types of its caller therefore
 // stays with the caller, in a file named legacy.go:
 //
