@@ -25,6 +25,7 @@ func (s *step) followClusterJob() {
 	s.followedJob = job
 	switch {
 	case s.plan == nil:
+	case s.spec.Replica != nil: // The Master begins and ends the schedule of a replica.
 	case job.Stopped && !s.m.NextRun.IsZero():
 		s.m.NextRun = time.Time{}
 		s.m.RunQueued = false

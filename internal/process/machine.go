@@ -82,6 +82,7 @@ type Snapshot struct {
 	CountedRestarts []time.Time `json:"counted,omitempty"`
 
 	// RetryAt is the time of the next attempt in BACKOFF, in FATAL, or while an IP address is in use.
+	// In STOPPING, it is the end of the stop delay of a replica.
 	RetryAt time.Time `json:"retry_at,omitzero"`
 	// RestartAt is the time of the automatic restart of an EXITED process, or zero if there is none.
 	RestartAt time.Time `json:"restart_at,omitzero"`
@@ -395,6 +396,9 @@ func (m *Machine) stateDeadline() time.Time {
 			return m.m.RestartAt
 		}
 	case Stopping:
+		if m.m.Phase == AwaitClients {
+			return m.m.RetryAt
+		}
 		return earlier(m.m.KillAt, m.m.ReportAt)
 	}
 	return time.Time{}

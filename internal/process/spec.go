@@ -153,7 +153,9 @@ func (s *Spec) StartTimeout() time.Duration {
 
 // StopTimeout returns how long a stop may take before SIGKILL. It excludes the time for dependent processes,
 // which stop first.
-func (s *Spec) StopTimeout() time.Duration { return Seconds(s.StopWaitSecs) + s.hookTime(PreStop) }
+func (s *Spec) StopTimeout() time.Duration {
+	return s.stopDelay() + s.hookTime(PreStop) + Seconds(s.StopWaitSecs)
+}
 
 func (s *Spec) hookTime(h Hook) time.Duration {
 	if s.Hooks[h] == "" {

@@ -208,12 +208,13 @@ func (s *step) stopChild(hold, again bool) {
 	}
 	s.m.KillAt = time.Time{}
 	s.m.ReportAt = s.now.Add(reportPeriod)
+	s.planStopDelay()
 	switch {
 	case hold:
 		s.m.Phase = AwaitDependents
 		s.changeState(Stopping, s.m.PID)
 	default:
-		s.preStop()
+		s.awaitClients()
 	}
 	s.logWaiting()
 }
@@ -233,7 +234,7 @@ func cancelStart(s *step) error {
 
 func handleDependentsStopped(s *step, _ Event) error {
 	if s.m.Phase == AwaitDependents {
-		s.preStop()
+		s.awaitClients()
 	}
 	return nil
 }
@@ -302,6 +303,10 @@ func (s *step) logKill(k Kill) {
 // escalateStop sends SIGKILL repeatedly to a child that outlives stopwaitsecs, and periodically logs that the
 // daemon is still waiting.
 func escalateStop(s *step, _ Event) error {
+	if s.m.Phase == AwaitClients {
+		s.awaitClients()
+		return nil
+	}
 	if s.isDue(s.m.KillAt) {
 		s.m.Killing = true
 		s.m.KillAt = s.now.Add(max(Seconds(s.spec.StopWaitSecs), minKillInterval))

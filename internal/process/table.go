@@ -118,7 +118,7 @@ var table = map[State][kindCount]action{
 		onTimer:        escalateStop,
 		onSetting:      applySetting,
 		onAddresses:    ignore,
-		onDependencies: ignore,
+		onDependencies: handleLeaseWhileStopping,
 		onDependents:   handleDependentsStopped,
 		onHook:         handleHookEnded,
 		onReady:        ignore,
@@ -247,7 +247,7 @@ func applySetting(s *step, ev Event) error {
 		if ev.On {
 			s.m.NextRun = time.Time{}
 			s.m.RunQueued = false
-		} else if was {
+		} else if was && s.spec.Replica == nil { // Only the Master begins the schedule of a replica.
 			s.startSchedule()
 		}
 	case DoSchedule:

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 
@@ -20,7 +21,8 @@ import (
 const autoFile = "AUTO"
 
 // resolveAutoLogs returns the spec with each log name AUTO replaced by a newly created file. With print_output,
-// such output is printed instead and no file is created.
+// such output is printed instead and no file is created. A replica that the node has held before gets its
+// earlier files. The caller must hold mu.
 func (s *Supervisor) resolveAutoLogs(configured *process.Spec) (*process.Spec, error) {
 	if configured.Stdout.File != autoFile && configured.Stderr.File != autoFile {
 		return configured, nil
@@ -39,6 +41,12 @@ func (s *Supervisor) resolveAutoLogs(configured *process.Spec) (*process.Spec, e
 			l.Printed = !spec.Listener || l.channel == "stderr"
 			continue
 		}
+		key := replicaLogKey(&spec, l.channel)
+		if path := s.replicaLogs[key]; path != "" && isReplica(&spec) {
+			l.File = path
+			l.Auto = true
+			continue
+		}
 		var err error
 		l.File, err = s.prepareAutoLog(&spec, *l.LogSpec, l.channel)
 		if err != nil {
@@ -46,8 +54,21 @@ func (s *Supervisor) resolveAutoLogs(configured *process.Spec) (*process.Spec, e
 				"and with print_output=true none is needed", spec.Name, err)
 		}
 		l.Auto = true
+		if isReplica(&spec) {
+			s.replicaLogs[key] = l.File
+		}
 	}
 	return &spec, nil
+}
+
+// replicaLogKey returns the key of a log file in Supervisor.replicaLogs. It includes the file's owner, so that one
+// user's file does not pass to another.
+func replicaLogKey(spec *process.Spec, channel string) string {
+	key := spec.Namespec().String() + " " + channel
+	if owner := spec.Stdout.Owner; owner != nil { // Stdout and stderr always have the same owner.
+		key += " " + strconv.Itoa(owner.UID)
+	}
+	return key
 }
 
 // createAutoLog creates the log file NAME-CHANNEL---IDENTIFIER-xxxxxx.log in dir, readable only by its owner.

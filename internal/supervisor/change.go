@@ -65,6 +65,7 @@ func (s *Supervisor) reread(validate func(*config.Config) error) (config.Changes
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.loaded.Store(newLoadedConfig(cfg))
+	s.followReadTimes()
 	if s.deps.Reloaded != nil {
 		s.deps.Reloaded(cfg)
 	}
@@ -85,15 +86,27 @@ func (s *Supervisor) changes(cfg *config.Config) config.Changes {
 	for _, g := range s.current.Load().byPriority() {
 		now := g.config
 		now.Specs = nil
+		var replicas []*process.Spec
 		for _, m := range g.procs {
 			// An obsolete process is about to be removed, so the comparison treats it as absent.
-			if !m.obsolete {
+			switch {
+			case m.obsolete:
+			case m.isReplica():
+				replicas = append(replicas, m.spec)
+			default:
 				now.Specs = append(now.Specs, m.spec)
 			}
 		}
+		now.Specs = append(now.Specs, replicas...)
 		active.Groups = append(active.Groups, now)
 	}
-	return config.Diff(active, cfg)
+	target := &config.Config{Broken: cfg.Broken}
+	for _, configured := range cfg.Groups {
+		// After an error, the group lacks a replica. It then counts as changed, and its update reports the error.
+		g, _ := withHeldReplicas(configured, s.current.Load().named(configured.Name), map[*proc]*process.Spec{})
+		target.Groups = append(target.Groups, g)
+	}
+	return config.Diff(active, target)
 }
 
 // AddGroup activates a configured group and starts its processes that have autostart. It returns ErrBadName,
@@ -167,6 +180,7 @@ func (s *Supervisor) RemoveGroup(ctx context.Context, name string) error {
 	s.resumeRemovedJobs(g.procs)
 	s.forgetNumprocs(nil)
 	s.publish(event.GroupRemoved{Group: name, By: caller.From(ctx)})
+	s.offerPrograms(name, g.config.Replicated)
 	return nil
 }
 
@@ -203,7 +217,7 @@ func isNotStopped(m *proc) bool { return !m.Info().State.IsStopped() }
 // SetDisabled disables or enables a program, like the Supvisors commands of the same names. Disabling forbids
 // new starts but leaves running children alone. Enabling also starts the stopped processes that have autostart.
 // The setting applies to groups that are activated later, too. SetDisabled returns ErrBadName if no active
-// group has a process of the program.
+// group has the program.
 func (s *Supervisor) SetDisabled(ctx context.Context, program string, on bool) error {
 	if err := ctx.Err(); err != nil {
 		return fmt.Errorf("program %s: %w", program, err)
@@ -234,6 +248,11 @@ func (s *Supervisor) SetDisabled(ctx context.Context, program string, on bool) e
 			}
 		}
 	}
+	if !on { // The Master may start replicas only now that their actors are enabled.
+		s.mu.Lock()
+		s.offerAllPrograms()
+		s.mu.Unlock()
+	}
 	return errors.Join(failed...)
 }
 
@@ -246,10 +265,13 @@ func (s *Supervisor) recordDisabled(program string, on bool) (procs []*proc, err
 			procs = append(procs, m)
 		}
 	}
-	if len(procs) == 0 {
+	if !slices.Contains(s.Programs(), program) {
 		return nil, fmt.Errorf("program %s: %w", program, ErrBadName)
 	}
 	s.disabled[program] = on
+	if on {
+		s.offerAllPrograms()
+	}
 	if !on {
 		// Disabling the program stopped these processes, so their recorded stops are dropped.
 		s.forgetDesired(procs...)

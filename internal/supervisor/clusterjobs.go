@@ -42,13 +42,13 @@ func (s *Supervisor) shareSchedules(ctx context.Context, run bool, list ...*proc
 }
 
 // clusterJobs returns the QUORUM jobs in list. It skips disabled jobs, because disabling applies to one node
-// only.
+// only, and replicas, whose stops the scheduler stores.
 func (s *Supervisor) clusterJobs(list []*proc) (jobs []*proc) {
 	if s.deps.Leases == nil {
 		return nil
 	}
 	for _, m := range list {
-		if isJob(m.spec) && s.deps.Leases.Ownership(m.namespec()).Leased && !m.Info().Disabled {
+		if isJob(m.spec) && !m.isReplica() && s.deps.Leases.Ownership(m.namespec()).Leased && !m.Info().Disabled {
 			jobs = append(jobs, m)
 		}
 	}

@@ -3,6 +3,7 @@ package supervisor
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/caller"
@@ -43,7 +44,7 @@ type RemoteStates interface {
 	// Status returns the cluster-wide state of a process, or false if no other node has the process.
 	Status(process.Namespec) (dependency.Status, bool)
 	// Add records which of the remote processes that match a dependency are not ready. It returns false if no
-	// remote process matches.
+	// remote process matches. It must ignore replicas.
 	Add(*dependency.Missing, process.Dependency) bool
 	// Managed reports whether only the cluster's Master may start the processes of a group.
 	Managed(group string) bool
@@ -73,7 +74,7 @@ func (s *Supervisor) DependenciesSeen() <-chan struct{} { return s.dependenciesS
 
 // CheckNeeds makes all processes with dependencies check them again, for example after the cluster has changed.
 // Waiting processes may then start. A running process is restarted if a restart_with dependency on another node
-// is down.
+// is down, or has no RUNNING replica.
 func (s *Supervisor) CheckNeeds() {
 	for _, g := range s.current.Load().added() {
 		for _, m := range g.procs {
@@ -81,13 +82,26 @@ func (s *Supervisor) CheckNeeds() {
 				continue
 			}
 			m.CheckDependencies()
-			if s.deps.Remote != nil && m.Info().State == process.Running {
-				if missing := s.missingDependencies(m, true); missing.String() != "" {
+			if m.Info().State == process.Running {
+				if missing := s.lostDependencies(m); missing.String() != "" {
 					m.restartWithDependency(restartWithKind(missing.HasEnded), "it needs "+missing.String())
 				}
 			}
 		}
 	}
+}
+
+// lostDependencies returns the restart_with dependencies of m that are down according to the cluster.
+func (s *Supervisor) lostDependencies(m *proc) (missing dependency.Missing) {
+	if s.deps.Remote != nil {
+		return s.missingDependencies(m, true)
+	}
+	for _, need := range m.spec.Dependencies {
+		if need.RestartWith && s.deps.Replicas != nil {
+			s.deps.Replicas.AddMissing(&missing, need)
+		}
+	}
+	return missing
 }
 
 // currentGraph returns the dependency graph of the active groups, or nil if no process has ever had a
@@ -134,6 +148,9 @@ func (s *Supervisor) missingDependencies(m *proc, restartWith bool) (missing dep
 	}
 	statusOf := s.statuses(p)
 	for _, e := range p.Dependencies(i) {
+		if p.procs[e.To].isReplica() && s.deps.Replicas != nil {
+			continue
+		}
 		if !restartWith || e.RestartWith && p.status(e.To).State.IsStopped() {
 			missing.Add(p.Name(e.To), e.Exited, statusOf(e.To))
 		}
@@ -142,9 +159,20 @@ func (s *Supervisor) missingDependencies(m *proc, restartWith bool) (missing dep
 		if restartWith && !need.RestartWith {
 			continue
 		}
+		isReplicated := s.deps.Replicas != nil && s.deps.Replicas.AddMissing(&missing, need)
+		if !isReplicated && s.deps.Replicas != nil && s.offers.hasMatch(need) {
+			// The scheduler has yet to learn of the program. A start waits for that, and a running process goes on.
+			isReplicated = true
+			if !restartWith {
+				missing.AddPending(need)
+			}
+		}
+		if isReplicated && !strings.HasSuffix(need.Name, ":*") {
+			continue
+		}
 		// The program or group that a dependency names may also have processes on other nodes.
 		known := s.deps.Remote != nil && s.deps.Remote.Add(&missing, need)
-		if !known && slices.Contains(p.Unknown[i], need) {
+		if !known && !isReplicated && slices.Contains(p.Unknown[i], need) {
 			missing.AddUnknown(need)
 		}
 	}
@@ -264,10 +292,13 @@ func (p *depGraph) releaseStop(i int) {
 	}
 }
 
+// storeGroups publishes a new set of groups that meets the same dependencies as the current set.
+func (s *Supervisor) storeGroups(set *groupSet) { close(s.current.Swap(set).outdated) }
+
 // replaceGroups publishes a new set of groups. Because dependencies may have been added or removed, it makes
 // waiting processes check them again.
 func (s *Supervisor) replaceGroups(set *groupSet) {
-	close(s.current.Swap(set).outdated)
+	s.storeGroups(set)
 	if p := s.currentGraph(); p != nil {
 		for i := range p.procs {
 			p.releaseStop(i)

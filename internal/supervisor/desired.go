@@ -108,8 +108,14 @@ func isRejected(err error) bool {
 }
 
 // recordDesiredRun records whether the processes in list should run. For a request from the cluster, it clears
-// their desired state instead.
+// their desired state instead. The scheduler stores the desired state of replicas.
 func (s *Supervisor) recordDesiredRun(ctx context.Context, run bool, list ...*proc) {
+	for _, m := range list {
+		if m.isReplica() {
+			m.recordReplicaRequest(ctx, run)
+		}
+	}
+	list = slices.DeleteFunc(slices.Clone(list), (*proc).isReplica)
 	// The stop of a restart counts as "run", because a start follows, possibly after an in-place upgrade.
 	if restart := pendingRestart(ctx); restart != nil && !run {
 		run = true
@@ -196,7 +202,8 @@ func (s *Supervisor) forgetRemoved() {
 		_, err := active.find(process.ParseNamespec(name))
 		return err != nil
 	}
-	s.jobs.drop(gone)
+	// A replicated job needs its next run for catch_up when the Master assigns it to this node again.
+	s.jobs.drop(func(name string) bool { return gone(name) && !active.isReplicaName(process.ParseNamespec(name)) })
 	s.updateDesired(func(w *DesiredState) {
 		maps.DeleteFunc(w.Processes, func(name string, _ DesiredProcess) bool { return gone(name) })
 	})
@@ -205,7 +212,7 @@ func (s *Supervisor) forgetRemoved() {
 // lookupDesired returns the desired state of a process, and whether any is recorded.
 func (s *Supervisor) lookupDesired(spec *process.Spec) (DesiredProcess, bool) {
 	w := s.desired
-	if w == nil {
+	if w == nil || isReplica(spec) {
 		return DesiredProcess{}, false
 	}
 	w.mu.Lock()

@@ -11,6 +11,7 @@
 //   - An in-place upgrade replaces the daemon's binary through exec, while the children keep running.
 //   - A leftover is a child that survived a killed daemon. An orphan is a leftover that no configured process
 //     adopts.
+//   - A held replica is a replica that the Master has assigned to this node. Only held replicas have a process here.
 //   - A trial applies a change process by process and checks that the processes stay healthy.
 //
 // # Files
@@ -19,6 +20,7 @@
 //   - lifecycle.go, state.go, ticks.go: start and shutdown of the daemon, and TICK events.
 //   - operations.go, list.go, fanout.go, query.go: requests to start, stop, signal and inspect processes.
 //   - change.go, update.go, roll.go, plan.go, numprocs.go: configuration changes.
+//   - replicas*.go: the Master's orders for replicas, users' requests for them, and their replacement in place.
 //   - dependencies.go: depends_on and restart_with.
 //   - desired.go, jobs.go, clusterjobs.go, resume.go: persisted user requests and schedules.
 //   - trial*.go, stops.go: health-checked changes for roll-outs.

@@ -20,6 +20,9 @@ var (
 // ErrNoSchedule is returned by ResumeJob for a process that has no schedule.
 var ErrNoSchedule = errors.New("it has no schedule")
 
+// ErrReplicaArgs is returned by StartProcessArgs for a replica, which would lose the arguments on its next node.
+var ErrReplicaArgs = errors.New("a replica takes no extra arguments; add them to the command option of its program")
+
 // NoFileError reports that there is no log file to read or clear. Path is empty if no file is configured.
 type NoFileError struct{ Path string }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -45,7 +46,11 @@ type proc struct {
 	// state of a new process with the same name.
 	isRemoved atomic.Bool
 	// stopRequested is true if a user or the cluster has stopped the process and it has not started since.
-	stopRequested atomic.Bool
+	// For a replica, it is true until StartReplica, and only a request clears it. A replica shares the flag with its
+	// successor, so that a request during the replacement is not lost.
+	stopRequested *atomic.Bool
+	// isLeaving is true for an obsolete replica. Unlike obsolete, it may be read without Supervisor.mu.
+	isLeaving atomic.Bool
 	// lastStop is the latest request to stop the process, or nil. It applies only while stopRequested is true.
 	lastStop atomic.Pointer[stopRequest]
 	// isService is true if a Trial expected the process to stay RUNNING, so that even an expected exit is a
@@ -86,6 +91,18 @@ func (g *group) withProcs(procs []*proc) *group {
 	for i, m := range procs {
 		n.config.Specs[i] = m.spec
 	}
+	return &n
+}
+
+// withProc returns a copy of the group that has m as its last process. Unlike withProcs, it does not sort.
+func (g *group) withProc(m *proc) *group {
+	n := *g
+	n.procs = append(slices.Clip(g.procs), m)
+	n.config.Specs = append(slices.Clip(g.config.Specs), m.spec)
+	at := sort.Search(len(g.procs), func(i int) bool { return g.byPriority[i].spec.Priority > m.spec.Priority })
+	n.byPriority = slices.Insert(slices.Clip(g.byPriority), at, m)
+	at = sort.Search(len(g.procs), func(i int) bool { return g.byName[i].spec.Name > m.spec.Name })
+	n.byName = slices.Insert(slices.Clip(g.byName), at, m)
 	return &n
 }
 

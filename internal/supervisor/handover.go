@@ -18,6 +18,7 @@ import (
 type pendingStart struct {
 	cause    process.Cause
 	canceled atomic.Bool // canceled is set when the start will not happen.
+	reserved reservation // reserved has the replicas that a restart has stopped.
 	covered  sync.Map    // covered is the set of namespecs whose stop a restart has recorded.
 }
 
@@ -32,7 +33,7 @@ func newPendingStart(ctx context.Context) *pendingStart {
 type forRestart struct{}
 
 // ForRestart returns a context that marks stops as the first half of a restart. The caller must call done after
-// the last start, or when it gives up. If another request stops a process between the two halves, its start fails
+// the last start, or when it gives up. Held replicas restart in place, at the latest when done is called. If another request stops a process between the two halves, its start fails
 // with ErrAbnormalTermination.
 func ForRestart(ctx context.Context) (_ context.Context, done func()) {
 	d := newPendingStart(ctx)
@@ -41,6 +42,7 @@ func ForRestart(ctx context.Context) (_ context.Context, done func()) {
 		if ctx.Err() != context.Canceled {
 			d.canceled.Store(true)
 		}
+		d.reserved.release(ctx)
 	}
 }
 
@@ -87,6 +89,10 @@ func (s *Supervisor) startPending(all []*proc) {
 		}
 		if d != nil {
 			ctx := caller.WithReason(caller.With(s.work, d.cause.By), d.cause.Kind, d.cause.Why)
+			if m.isReplica() {
+				_ = s.startHeld(ctx, m.namespec(), isDown) // A failure shows in the process state.
+				continue
+			}
 			s.startDependencies(ctx, m)
 			// If the process is still stopping, it starts after the stop. A failure shows in the process state.
 			_ = m.StartAsDependency(ctx)

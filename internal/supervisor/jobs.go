@@ -178,20 +178,21 @@ func (s *Supervisor) planRuns(list []*proc) {
 func (s *Supervisor) startSchedule(m *proc) {
 	if due, holds := s.storedNextRun(m); holds && !m.stopRequested.Load() {
 		_ = m.Schedule(s.work, due)
-	} else if m.spec.Schedule != "" {
+	} else if m.spec.Schedule != "" && !m.isReplica() {
 		s.deps.Log.Warn("the schedule of '" + m.spec.Name +
 			"' does not hold, as it was stopped: start it to have it run again")
 	}
 }
 
 // storedNextRun returns the persisted time of a job's next run, or the zero time if it is unknown. holds
-// reports whether the process has a schedule that is not stopped.
+// reports whether the process has a schedule that is not stopped. It is false for a replica, whose
+// schedule startHeld begins.
 func (s *Supervisor) storedNextRun(m *proc) (due time.Time, holds bool) {
 	kept := s.jobs.get(m.namespec().String())
 	if kept.Schedule == m.spec.Schedule {
 		due = kept.Due
 	}
-	return due, m.spec.Schedule != "" && !kept.Stopped
+	return due, m.spec.Schedule != "" && !kept.Stopped && !m.isReplica()
 }
 
 // handleClockChange makes all jobs check their schedules again after the system clock was changed.

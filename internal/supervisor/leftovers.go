@@ -77,6 +77,62 @@ func (s *Supervisor) adoptLeftover(spec, running *process.Spec) (*child.Saved, f
 	return saved, files
 }
 
+// withKeptReplicas returns a configured group whose only replicas are the leftovers that may keep running. The other
+// leftovers of replicas become orphans.
+func (s *Supervisor) withKeptReplicas(cfg config.Group) config.Group {
+	if len(cfg.Replicated) == 0 {
+		return cfg
+	}
+	cfg.Specs = withoutReplicas(cfg.Specs)
+	if s.daemon.Leftovers != config.KeepLeftovers {
+		return cfg
+	}
+	kept := map[string]bool{}
+	for _, c := range s.leftovers {
+		t := findTemplate(cfg.Replicated, c.Program)
+		if t == nil || c.Group != cfg.Name || c.Hook != "" || c.Ended != 0 || kept[c.Name] {
+			continue
+		}
+		index, port := 0, 0
+		if !t.IsOnAllNodes {
+			_, index, _ = process.ParseReplicaName(c.Name)
+		}
+		if t.HasAutoPort {
+			port = c.Port
+		}
+		spec, err := t.Spec(index, port)
+		if err == nil && spec.Name == c.Name && c.Section == config.Fingerprint(spec) {
+			cfg.Specs = append(cfg.Specs, spec)
+			kept[c.Name] = true
+		}
+	}
+	return cfg
+}
+
+// findLiveOrphan returns an orphan with the name or the program of spec that has not stopped yet, or nil.
+func (s *Supervisor) findLiveOrphan(spec *process.Spec) *orphan {
+	for _, a := range s.orphans {
+		isRelated := a.spec.Group == spec.Group && (a.spec.Name == spec.Name || a.spec.Program == spec.Program)
+		if isRelated && !a.Info().State.IsStopped() {
+			return a
+		}
+	}
+	return nil
+}
+
+// startAfterOrphan reserves a replica until an orphan has stopped, and then starts it. It does not wait.
+func (s *Supervisor) startAfterOrphan(ctx context.Context, m *proc, a *orphan) {
+	reserved := &reservation{}
+	s.reserve(reserved, m)
+	m.pendingStart.Store(newPendingStart(ctx)) // An in-place upgrade passes the start to the new binary.
+	go func() {
+		_, err := a.Wait(s.work, func(i process.Info) bool { return i.State.IsStopped() })
+		if err == nil {
+			reserved.release(ctx)
+		}
+	}()
+}
+
 // adoptFastCGISocket takes over the listening socket from FastCGI processes that a killed daemon left running.
 // It reports whether any of specs has such a process.
 func (s *Supervisor) adoptFastCGISocket(socket *sharedSocket, specs []*process.Spec) bool {

@@ -70,7 +70,9 @@ func (s *Supervisor) Start() {
 		}
 		s.restoreArgs(s.work, all)
 		s.stopLeftovers(all)
-		s.startMatching(all, func(m *proc) bool { return s.startsWithDaemon(m.spec) })
+		s.startMatching(all, func(m *proc) bool {
+			return s.startsWithDaemon(m.spec) || m.isReplica() && !m.stopRequested.Load()
+		})
 	}
 	s.deps.Worker.Set(heartbeat.Initialized)
 }
@@ -128,6 +130,12 @@ func (s *Supervisor) mayStartTogether(a, b *proc) bool {
 
 // startOne carries out the pending start d, unless a stop has canceled it or a restart has replaced it.
 func (s *Supervisor) startOne(ctx context.Context, m *proc, d *pendingStart) {
+	if m.isReplica() {
+		if m.pendingStart.Load() == d {
+			_ = s.startHeld(ctx, m.namespec(), isLeftStopped) // A failure shows in the process state.
+		}
+		return
+	}
 	s.startSchedule(m)
 	if m.pendingStart.Load() == d {
 		s.startDependencies(ctx, m)

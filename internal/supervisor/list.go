@@ -96,7 +96,12 @@ func (s *Supervisor) StopList(ctx context.Context, list []Process) error {
 	if namesJobs(ctx) {
 		stop = s.stop
 	}
-	return stopList(ctx, procs, s.withDesiredState(false, stop))
+	reportStops := s.reserveForStop(ctx, procs)
+	err := stopList(ctx, procs, s.withDesiredState(false, stop))
+	for _, failed := range reportStops() {
+		err = errors.Join(err, fmt.Errorf("stop %s:%s: %w", failed.Group, failed.Name, failed.Err))
+	}
+	return err
 }
 
 // StopForHost stops all processes before the host shuts down, in reverse start order and one priority level at

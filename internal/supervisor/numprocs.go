@@ -58,6 +58,11 @@ func (s *Supervisor) setNumprocs(
 	if !slices.Contains(s.Programs(), program) {
 		return nil, nil, ErrBadName
 	}
+	for _, p := range s.ReplicatedPrograms() {
+		if p.Program == program {
+			return nil, nil, fmt.Errorf("the program has replicas; use supervisorctl scale %s:%s=%d", p.Group, program, n)
+		}
+	}
 	cfg, err := s.loaded.Load().WithNumprocs(program, n)
 	if err != nil {
 		return nil, nil, err
@@ -217,9 +222,10 @@ func (s *Supervisor) discard(g *group, m *proc) {
 	s.publish(event.ProcessRemoved{Info: m.Info()})
 }
 
-// cancelRemoval keeps an obsolete process in its group and allows it to start again.
+// cancelRemoval keeps an obsolete process in its group and allows it to start again. It ignores a replica that
+// the Master is removing.
 func (s *Supervisor) cancelRemoval(m *proc) {
-	if m.obsolete {
+	if m.obsolete && !m.isLeaving.Load() {
 		m.obsolete = false
 		m.HoldSoon(false)
 	}

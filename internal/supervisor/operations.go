@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"syscall"
 	"time"
 
@@ -33,14 +34,24 @@ func (op operation) begin(ctx context.Context, m *proc) (waitFunc, error) {
 
 // StartProcess starts a process and, if wait is true, waits until it is RUNNING. It returns ErrBadName or an
 // error of child.Actor.Start. While waiting, it may also return a *child.SpawnError, or ErrAbnormalTermination
-// if another caller stops the process.
+// if another caller stops the process. The name of a replica or a replicated program goes to Deps.Replicas.
 func (s *Supervisor) StartProcess(ctx context.Context, ns process.Namespec, wait bool) error {
+	if s.isForScheduler(ctx, ns, true) {
+		return s.requestStart(ctx, ns, wait)
+	}
 	return s.applyToOne(ctx, "start", ns, s.withClusterSchedule(true, s.withDesiredState(true, s.start)), wait)
 }
 
 // StartProcessArgs is like StartProcess, but appends args to the command line, also for automatic restarts
 // (start_args in Supvisors). As in Supvisors, a command that cannot be executed makes the process FATAL.
 func (s *Supervisor) StartProcessArgs(ctx context.Context, ns process.Namespec, args string, wait bool) error {
+	isForScheduler := s.isForScheduler(ctx, ns, true)
+	if _, err := s.findReplica(ns); args != "" && (err == nil || isForScheduler) {
+		return fmt.Errorf("start %s: %w", ns, ErrReplicaArgs)
+	}
+	if isForScheduler {
+		return s.requestStart(ctx, ns, wait)
+	}
 	return s.applyToOne(ctx, "start", ns, s.withClusterSchedule(true,
 		s.withDesiredState(true, func(ctx context.Context, m *proc) (waitFunc, error) {
 			if err := m.SetStartArgs(ctx, args); err != nil {
@@ -57,6 +68,9 @@ func (s *Supervisor) StartProcessArgs(ctx context.Context, ns process.Namespec, 
 
 // StopProcess stops a process and, if wait is true, waits until it has exited.
 func (s *Supervisor) StopProcess(ctx context.Context, ns process.Namespec, wait bool) error {
+	if s.isForScheduler(ctx, ns, false) {
+		return s.requestStop(ctx, ns, wait)
+	}
 	return s.applyToOne(ctx, "stop", ns, s.withClusterSchedule(false, s.withDesiredState(false, s.stop)), wait)
 }
 
@@ -110,9 +124,12 @@ func (s *Supervisor) SignalAll(ctx context.Context, sig syscall.Signal) ([]Resul
 }
 
 // DisableAutorestart turns off autorestart for a process until its group is added again. Supvisors does this
-// for managed applications, which the cluster restarts.
+// for managed applications, which the cluster restarts. Replicas keep their setting, since their node restarts them.
 func (s *Supervisor) DisableAutorestart(ctx context.Context, ns process.Namespec) error {
 	return s.applyToOne(ctx, "disable autorestart of", ns, func(ctx context.Context, m *proc) (waitFunc, error) {
+		if m.isReplica() {
+			return nil, nil
+		}
 		spec := *m.effectiveSpec
 		spec.Autorestart = process.RestartNever
 		return nil, m.SetSpec(ctx, &spec)
@@ -225,6 +242,19 @@ func canStop(m *proc) bool {
 // startMany starts the processes in list that are not running. A process that is started in the meantime as a
 // dependency still gets a result. For a job, startMany only resumes the schedule.
 func (s *Supervisor) startMany(ctx context.Context, list []*proc, wait bool) ([]Result, error) {
+	replicas, local := s.splitForScheduler(ctx, list, true)
+	if len(replicas) == 0 || ctx.Err() != nil {
+		return s.startLocally(ctx, local, wait)
+	}
+	// Both kinds start side by side, because either may depend on the other.
+	requested := make(chan []Result, 1)
+	go func() { requested <- s.requestStarts(ctx, replicas, wait) }()
+	results, err := s.startLocally(ctx, local, wait)
+	return append(results, <-requested...), err
+}
+
+// startLocally is the part of startMany that does not involve the scheduler of replicas.
+func (s *Supervisor) startLocally(ctx context.Context, list []*proc, wait bool) ([]Result, error) {
 	watch := make(map[*proc]*child.Watch, len(list))
 	for _, m := range list {
 		if !m.Info().State.IsRunning() {
@@ -274,10 +304,16 @@ func (s *Supervisor) startMany(ctx context.Context, list []*proc, wait bool) ([]
 // results for them.
 func (s *Supervisor) stopMany(ctx context.Context, list []*proc, wait bool) ([]Result, error) {
 	var shareErr error
+	reportStops := sync.OnceValue(s.reserveForStop(ctx, list))
 	results, err := applyToMany(ctx, s.dependentsFirst(list), canStop, s.stopUnnamed, wait, func(begun []*proc) {
 		s.recordDesiredRun(ctx, false, begun...)
 		shareErr = s.shareSchedules(ctx, false, begun...)
+		reportStops() // The stops are stored before the wait, which the client may abandon.
 	})
+	for _, failed := range reportStops() {
+		results = slices.DeleteFunc(results, func(r Result) bool { return r.Group == failed.Group && r.Name == failed.Name })
+		results = append(results, failed)
+	}
 	if shareErr != nil {
 		s.failClusterJobs(results, list, shareErr)
 	}
@@ -356,6 +392,9 @@ func (s *Supervisor) startWaiter(m *proc, watch *child.Watch) waitFunc {
 func (s *Supervisor) stop(ctx context.Context, m *proc) (waitFunc, error) {
 	watch := m.Watch()
 	m.recordStopRequest(ctx)
+	if restart := pendingRestart(ctx); restart != nil {
+		s.reserve(&restart.reserved, m)
+	}
 	// A restart inherits a pending start, even if the process is already stopped.
 	wasDue := m.pendingStart.Swap(pendingRestart(ctx)).isPending()
 	if err := s.stopOne(ctx, m); err != nil || m.Info().State.IsStopped() {

@@ -7,7 +7,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Planned is what an update would do to one process.
+// Planned is what an update would do to one process. It describes a whole replicated program if the update
+// changes the program, but touches none of its replicas on this node.
 type Planned struct {
 	Namespec process.Namespec
 	Action   Action
@@ -50,9 +51,11 @@ func (s *Supervisor) PlanGroups(cfg *config.Config, wanted func(group string) bo
 		if err != nil {
 			return nil, err
 		}
-		for _, name := range u.stale() {
+		stale := u.stale()
+		for _, name := range stale {
 			all = append(all, u.planProcess(name))
 		}
+		all = append(all, u.planTemplates(stale)...)
 	}
 	return all, nil
 }
@@ -65,6 +68,9 @@ func (u *update) planProcess(name string) Planned {
 	p.Running = err == nil && m.Info().State.IsRunning()
 	p.Starts = spec != nil && (spec.Autostart ||
 		p.Running && u.deps.Remote != nil && u.deps.Remote.Managed(u.name))
+	if err == nil && spec != nil && isReplica(spec) {
+		p.Starts = !m.stopRequested.Load() && !isJob(spec)
+	}
 	switch {
 	case err != nil:
 		return p
@@ -79,4 +85,36 @@ func (u *update) planProcess(name string) Planned {
 	before := u.current.Load().named(u.name).config
 	p.Options, p.Values = config.ChangedOptions(before, *u.target, name), config.ChangedValues(before, *u.target, name)
 	return p
+}
+
+// planTemplates describes the changes to replicated programs that the plans of the stale processes do not show.
+func (u *update) planTemplates(stale []string) (all []Planned) {
+	var before, after config.Group
+	if g := u.current.Load().named(u.name); g != nil {
+		before = g.config
+	}
+	if u.target != nil {
+		after = *u.target
+	}
+	for _, t := range before.Replicated {
+		if u.template(t.Program) == nil && !slices.ContainsFunc(stale, t.HasReplica) && !slices.Contains(stale, t.Program) {
+			all = append(all, Planned{Namespec: t.Name(), Action: RemoveAction, Options: []string{}})
+		}
+	}
+	for _, t := range after.Replicated {
+		active := findTemplate(before.Replicated, t.Program)
+		switch {
+		case t.Equal(active), keepsReplicas(active, t) && slices.ContainsFunc(stale, t.HasReplica):
+		case active == nil:
+			all = append(all, Planned{Namespec: t.Name(), Action: AddAction, Options: []string{}})
+		default:
+			all = append(all, Planned{
+				Namespec: t.Name(),
+				Action:   ChangeAction,
+				Options:  config.ChangedOptions(before, after, t.Program),
+				Values:   config.ChangedValues(before, after, t.Program),
+			})
+		}
+	}
+	return all
 }

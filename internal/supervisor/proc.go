@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
@@ -91,9 +92,18 @@ func (s *Supervisor) newProc(g *group, spec *process.Spec, saved *SavedProcess) 
 		groupPriority:      g.config.Priority,
 		isRestored:         state != nil,
 		hasPlannedSchedule: state != nil && state.Memory.Planned,
+		stopRequested:      new(atomic.Bool),
+	}
+	if m.isReplica() {
+		// A replica waits for StartReplica, unless it is a service that has survived a killed daemon.
+		m.stopRequested.Store(!left || isJob(spec))
+		if predecessor, err := s.findReplica(spec.Namespec()); err == nil {
+			m.stopRequested = predecessor.stopRequested
+		}
 	}
 	if saved != nil {
 		m.obsolete = saved.Obsolete
+		m.isLeaving.Store(saved.Obsolete && m.isReplica())
 		m.stopRequested.Store(saved.StopRequested)
 		if saved.Due != nil {
 			m.pendingStart.Store(&pendingStart{cause: *saved.Due})
@@ -193,7 +203,7 @@ func (s *Supervisor) handleStateChange(p *pool, m *proc, c process.Change) {
 	if p != nil {
 		p.handleStateChange(m.member, c.Info.State, c.Info.PID)
 	}
-	if c.Info.State == process.Starting {
+	if c.Info.State == process.Starting && !m.isReplica() {
 		m.stopRequested.Store(false)
 	}
 	s.publish(event.StateChanged{Change: c, Spec: m.spec})

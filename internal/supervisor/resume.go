@@ -2,6 +2,7 @@ package supervisor
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
@@ -12,6 +13,12 @@ import (
 
 // ResumeJob resumes the schedule of a job without running it, and returns the job as it is then.
 func (s *Supervisor) ResumeJob(ctx context.Context, ns process.Namespec) (process.Info, error) {
+	if m, err := s.findReplica(ns); err == nil && isJob(m.spec) && s.isForScheduler(ctx, ns, true) {
+		if err := s.requestSchedule(ctx, ns); err != nil {
+			return m.Info(), fmt.Errorf("resume %s: %w", ns, err)
+		}
+		return m.Info(), nil
+	}
 	var info process.Info
 	err := s.applyToOne(ctx, "resume", ns, func(ctx context.Context, m *proc) (waitFunc, error) {
 		if !isJob(m.spec) {
@@ -36,7 +43,7 @@ func resumeSchedule(ctx context.Context, m *proc) (waitFunc, error) {
 // back at once. Otherwise an upgrade between the two steps would run the job.
 func (s *Supervisor) stopUnnamed(ctx context.Context, m *proc) (waitFunc, error) {
 	finish, err := s.stop(ctx, m)
-	if pendingRestart(ctx) != nil && m.spec.RunsOnSchedule() {
+	if pendingRestart(ctx) != nil && m.spec.RunsOnSchedule() && !m.isStoppedReplica() {
 		_, _ = resumeSchedule(ctx, m) // The start that follows reports a failure.
 	}
 	return finish, err

@@ -22,10 +22,17 @@ func (s *Supervisor) RollGroup(ctx, daemonCtx context.Context, name string) ([]R
 	err = u.roll(ctx, daemonCtx, func(m *proc, before *process.Info) bool {
 		finish := s.startWaiter(m, m.Watch())
 		s.startMatching([]*proc{m}, u.shouldStart)
+		u.reserved.release(daemonCtx)
+		if m.isReplica() && isJob(m.spec) { // Only the schedule has begun.
+			return true
+		}
 		if !u.shouldStart(m) || m.Info().Disabled || before != nil && hasFailed(before) {
 			return true
 		}
 		err := finish(daemonCtx)
+		if m.isStoppedReplica() { // A user or the Master has ended the start.
+			return true
+		}
 		if daemonCtx.Err() == nil {
 			results = append(results, Result{Group: name, Name: m.spec.Name, Err: err})
 		}
@@ -42,9 +49,9 @@ func hasFailed(i *process.Info) bool {
 // roll replaces the outdated processes one at a time, until start returns false. start receives each new
 // process and the last state of its predecessor, or nil if it has none.
 func (u *update) roll(ctx, daemonCtx context.Context, start func(m *proc, before *process.Info) bool) error {
-	for _, part := range u.batches() {
+	return u.forEachBatch(daemonCtx, func(part []string) (bool, error) {
 		if err := ctx.Err(); err != nil {
-			return err
+			return false, err
 		}
 		before := map[string]*process.Info{}
 		for _, m := range u.active(part) {
@@ -52,19 +59,45 @@ func (u *update) roll(ctx, daemonCtx context.Context, start func(m *proc, before
 		}
 		fresh, err := u.replace(daemonCtx, part)
 		if err != nil {
-			return err
+			return false, err
 		}
 		for _, m := range fresh {
 			if !start(m, before[m.spec.Name]) {
-				return daemonCtx.Err()
+				return false, daemonCtx.Err()
 			}
+		}
+		return true, nil
+	})
+}
+
+// forEachBatch calls replace with each batch and then with each late replica, until replace returns false or an error.
+func (u *update) forEachBatch(ctx context.Context, replace func(names []string) (goesOn bool, err error)) error {
+	end, err := u.begin()
+	defer end()
+	if err != nil {
+		return err
+	}
+	batches := u.batches()
+	planned := len(batches)
+	for i := 0; i < len(batches); i++ {
+		goesOn, err := replace(batches[i])
+		u.reserved.release(ctx)
+		if !goesOn || err != nil {
+			return err
+		}
+		if i == planned-1 {
+			late, err := u.lateReplicas()
+			if err != nil {
+				return err
+			}
+			batches = slices.AppendSeq(batches, slices.Chunk(late, 1))
 		}
 	}
 	return nil
 }
 
 // batches returns the names of the outdated processes in replacement order. Each batch has one process, unless
-// the whole group has to be recreated.
+// the whole group has to be recreated or a program is converted (see convertedProgram).
 func (u *update) batches() [][]string {
 	stale := u.stale()
 	if len(stale) <= 1 || u.recreate {
@@ -74,7 +107,18 @@ func (u *update) batches() [][]string {
 	for _, spec := range u.target.Specs {
 		specs[spec.Name] = []*process.Spec{spec}
 	}
-	return slices.Collect(slices.Chunk(sortNamesByDependency(stale, specs), 1))
+	var batches [][]string
+	batchOf := map[string]int{}
+	for _, name := range sortNamesByDependency(stale, specs) {
+		program := u.convertedProgram(name)
+		if i, hasBatch := batchOf[program]; hasBatch && program != "" {
+			batches[i] = append(batches[i], name)
+			continue
+		}
+		batchOf[program] = len(batches)
+		batches = append(batches, []string{name})
+	}
+	return batches
 }
 
 // sortNamesByDependency sorts names so that dependencies come first, and no process waits for a process that
@@ -91,7 +135,7 @@ func sortNamesByDependency(names []string, specs map[string][]*process.Spec) (so
 			for _, need := range spec.Dependencies {
 				for _, other := range names {
 					if slices.ContainsFunc(specs[other], func(s *process.Spec) bool {
-						return need.Matches(s.Program, s.Namespec())
+						return need.Matches(s.Program, s.Namespec()) || isReplica(s) && need.Name == s.Group+":"+s.Program
 					}) {
 						visit(other)
 					}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 
@@ -26,6 +27,8 @@ type Saved struct {
 	Sockets  []SavedHeldSocket `json:"sockets,omitempty"`
 	// Syslog holds the messages that have not yet been sent to remote syslog servers.
 	Syslog map[string][][]byte `json:"syslog,omitempty"`
+	// ReplicaLogs has the paths of the AUTO log files of replicas, including those that have left the node.
+	ReplicaLogs map[string]string `json:"replica_logs,omitempty"`
 
 	// Addresses are the virtual IP addresses that the daemon has added to the host.
 	Addresses []process.Address `json:"addresses,omitempty"`
@@ -78,7 +81,7 @@ func (s *Supervisor) Freeze(ctx context.Context) (Saved, error) {
 	s.background.Wait()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	saved := Saved{Loaded: s.loaded.Load().Save()}
+	saved := Saved{Loaded: s.loaded.Load().Save(), ReplicaLogs: s.replicaLogs}
 	for program, on := range s.disabled {
 		if on {
 			saved.Disabled = append(saved.Disabled, program)
@@ -186,6 +189,7 @@ func (s *Supervisor) restore(saved *Saved) error {
 	for _, program := range saved.Disabled {
 		s.disabled[program] = true
 	}
+	maps.Copy(s.replicaLogs, saved.ReplicaLogs)
 	s.sockets.restore(saved.Sockets, s.deps.Log.Logger)
 	var fresh []*group
 	for _, one := range saved.Groups {
@@ -203,6 +207,9 @@ func (s *Supervisor) restore(saved *Saved) error {
 		fresh = append(fresh, g)
 	}
 	s.replaceGroups(s.current.Load().with(fresh...))
+	for _, g := range fresh {
+		s.offerPrograms(g.config.Name, nil)
+	}
 	s.sockets.openAll(s.deps.Log.Logger)
 	for _, one := range saved.Strays {
 		if err := s.addOrphan(one); err != nil {

@@ -2,7 +2,9 @@ package supervisor
 
 import (
 	"context"
+
 	"fmt"
+	"github.com/supvisors/supvisors/internal/supervisor/child"
 
 	"github.com/supvisors/supvisors/internal/caller"
 )
@@ -56,6 +58,9 @@ func (u *update) inheritLaterStops(old, fresh []*proc) {
 		}
 	}
 	for _, m := range fresh {
+		if m.isReplica() { // A replica shares the stop request of its predecessor.
+			continue
+		}
 		stop := stops[m.spec.Name]
 		if stop == nil || m.Info().State.IsRunning() { // A still later request may have started the new process.
 			continue
@@ -89,7 +94,8 @@ func (m *proc) isRestartCanceled(ctx context.Context) bool {
 // recordStopRequest records a request to stop a process. It is called before the stop, so that a Trial either
 // sees the request or starts the process before the stop arrives.
 func (m *proc) recordStopRequest(ctx context.Context) {
-	if pendingRestart(ctx) != nil {
+	// The cluster stops only one run of a replicated job, for example to move it. StopReplica ends the schedule.
+	if pendingRestart(ctx) != nil || m.isReplica() && isJob(m.spec) && child.IsForCluster(ctx) {
 		return
 	}
 	m.lastStop.Store(&stopRequest{by: caller.From(ctx)})

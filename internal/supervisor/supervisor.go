@@ -48,6 +48,8 @@ type Deps struct {
 	// Remote provides the states of processes on other nodes, and is nil without a cluster. Its methods read
 	// only published snapshots.
 	Remote RemoteStates
+	// Replicas decides where replicas run. If it is nil, users start and stop the held replicas like other processes.
+	Replicas ReplicaScheduler
 	// Reload reads the configuration again for Reread. The result may omit invalid groups if it lists them in
 	// Broken.
 	Reload func() (*config.Config, error)
@@ -119,14 +121,14 @@ type Deps struct {
 // # Locking
 //
 // mu serializes all changes to the set of groups and to the loaded configuration. It also guards the fields
-// ended, disabled and memoryTimer, and proc.obsolete. Starting, stopping or signaling a process does not take
-// mu.
+// ended, disabled, updates, replicaLogs and memoryTimer, and proc.obsolete. Starting, stopping or signaling a
+// process does not take mu.
 //
 // The holder of mu may wait for an actor, so callbacks that run on an actor's goroutine must never take mu. An
 // actor can hang on file I/O, so changes use checkResponsive before they take mu, or limit the wait with
 // actorTimeout.
 //
-// disableMu is acquired before mu. The locks of desiredStore, jobs, Sockets and pool may be acquired while mu
+// disableMu is acquired before mu. The locks of desiredStore, jobs, offers, Sockets and pool may be acquired while mu
 // is held, but never the other way round.
 type Supervisor struct {
 	deps    Deps
@@ -153,6 +155,7 @@ type Supervisor struct {
 	// desired holds the requests of users for restore_state. It is nil without that option.
 	desired *desiredStore
 	jobs    *jobs
+	offers  *offers
 	// orphans are the children of a killed daemon that no configured process has adopted. Only New changes the
 	// slice.
 	orphans []*orphan
@@ -180,11 +183,15 @@ type Supervisor struct {
 
 	// disableMu serializes the calls of SetDisabled.
 	disableMu lock
-	// mu serializes changes to the set of groups, and guards ended, disabled and memoryTimer.
+	// mu serializes changes to the set of groups, and guards ended, disabled, updates, replicaLogs and memoryTimer.
 	mu    lock
 	ended bool
 	// disabled records, by program name, which programs must not start.
 	disabled map[string]bool
+	// updates holds the updates in progress of groups that have or get replicas.
+	updates map[*update]bool
+	// replicaLogs has the paths of the AUTO log files of all replicas that this node has held; see replicaLogKey.
+	replicaLogs map[string]string
 	// memoryTimer triggers the next memory check. It is nil if no program has memory_restart.
 	memoryTimer *time.Timer
 	// bypassStops tracks the stops of children whose actors are unresponsive.
@@ -206,6 +213,9 @@ func New(cfg *config.Config, deps Deps) (*Supervisor, error) {
 		mu:               newLock(),
 		disableMu:        newLock(),
 		disabled:         map[string]bool{},
+		updates:          map[*update]bool{},
+		replicaLogs:      map[string]string{},
+		offers:           newOffers(deps.Replicas),
 		prober:           probe.New(),
 		files:            deps.Files,
 		sockets:          cmp.Or(deps.Sockets, NewSockets()),
@@ -306,7 +316,7 @@ func New(cfg *config.Config, deps Deps) (*Supervisor, error) {
 func (s *Supervisor) add(ctx context.Context, configs ...config.Group) error {
 	var fresh []*group
 	for _, cfg := range configs {
-		g, err := s.buildGroup(cfg, nil)
+		g, err := s.buildGroup(s.withKeptReplicas(cfg), nil)
 		if err != nil {
 			for _, g := range fresh {
 				g.close()
@@ -319,6 +329,7 @@ func (s *Supervisor) add(ctx context.Context, configs ...config.Group) error {
 	s.replaceGroups(s.current.Load().with(fresh...))
 	for _, g := range fresh {
 		s.publish(event.GroupAdded{Group: g.config.Name, By: caller.From(ctx)})
+		s.offerPrograms(g.config.Name, nil)
 	}
 	return nil
 }
@@ -471,6 +482,9 @@ func (s *Supervisor) Programs() []string {
 	names := map[string]bool{}
 	for _, m := range s.current.Load().lexical() {
 		names[m.spec.Program] = true
+	}
+	for _, p := range s.ReplicatedPrograms() {
+		names[p.Program] = true
 	}
 	return slices.Sorted(maps.Keys(names))
 }

@@ -45,6 +45,9 @@ func (s *Supervisor) readStates() map[process.Namespec]processState {
 
 // isStoppedOnRequest reports whether a user or the cluster has stopped a process, which has not been started since.
 func (s *Supervisor) isStoppedOnRequest(m *proc, info *process.Info) bool {
+	if m.isReplica() {
+		return m.stopRequested.Load()
+	}
 	if isJob(m.spec) {
 		return s.jobs.get(m.namespec().String()).Stopped
 	}
@@ -79,7 +82,7 @@ func isJob(spec *process.Spec) bool { return spec.Schedule != "" }
 
 // shouldRun reports whether the configuration wants a process to run without a request.
 func shouldRun(spec *process.Spec) bool {
-	return spec.Autostart || spec.Autorestart == process.RestartAlways
+	return spec.Autostart || isReplica(spec) || spec.Autorestart == process.RestartAlways
 }
 
 // isManualTask reports whether a process runs only when a user starts it.
@@ -106,13 +109,17 @@ func (t *Trial) isOneShot(m *proc) bool {
 func (t *Trial) mayExit(m *proc, ran bool) bool {
 	restart := m.spec.Autorestart
 	return t.isOneShot(m) ||
-		!ran && (restart == process.RestartNever || restart == process.RestartUnexpected && m.spec.StartSecs == 0)
+		!ran && !m.isReplica() &&
+			(restart == process.RestartNever || restart == process.RestartUnexpected && m.spec.StartSecs == 0)
 }
 
 // startsWhenDown reports whether the trial should start a process that is down, and otherwise the reason to
 // report, if any. configured is true if the change itself calls for a start, as for a new process with
 // autostart.
 func (t *Trial) startsWhenDown(m *proc, before, now processState, configured bool) (bool, LeftReason) {
+	if m.isReplica() {
+		return startsReplica(m)
+	}
 	name, spec := m.namespec(), m.spec
 	finished := now.info.State == process.Exited && now.info.Expected && t.isOneShot(m)
 	ran := !finished && !t.runsOnce(spec) && (t.cfg.Ran[name] || before.isWorking() && !t.isManualTask(spec))
@@ -130,6 +137,19 @@ func (t *Trial) startsWhenDown(m *proc, before, now processState, configured boo
 		return false, LeftDrained
 	case t.stoppedDependency(m) != nil:
 		return false, LeftNeedsStopped
+	}
+	return true, ""
+}
+
+// startsReplica is startsWhenDown for a replica, which runs unless it was stopped.
+func startsReplica(m *proc) (bool, LeftReason) {
+	switch {
+	case isJob(m.spec), m.isLeaving.Load():
+		return false, ""
+	case m.Info().Disabled:
+		return false, LeftDisabled
+	case m.stopRequested.Load():
+		return false, LeftStopped
 	}
 	return true, ""
 }
@@ -164,9 +184,15 @@ func (t *Trial) checkDependencies(m *proc) error {
 // request has stopped in the meantime. See child.Actor.StartAnew for wanted and the results.
 func (t *Trial) startAnew(m *proc, wanted func(process.Info) bool) (watch *child.Watch, err error) {
 	ctx := child.WithBusyTimeout(t.cfg.DaemonCtx, actorTimeout)
+	if m.isReplica() && m.PID() == 0 && t.s.findLiveOrphan(m.spec) != nil {
+		return nil, nil // The replica starts when the orphan has stopped.
+	}
+	reserved := &reservation{}
+	t.s.reserve(reserved, m)
+	defer reserved.release(t.cfg.DaemonCtx)
 	start := func(hold bool) error {
 		watch, err = m.StartAnew(ctx, hold, func(info process.Info) bool {
-			return (info.State.IsRunning() || !m.stopRequested.Load()) && wanted(info)
+			return (info.State.IsRunning() || !m.stopRequested.Load()) && !m.isStoppedReplica() && wanted(info)
 		})
 		if err == nil && watch == nil {
 			return process.ErrNotRunning // The error keeps stopWithDependents from restarting the dependents.
@@ -179,7 +205,7 @@ func (t *Trial) startAnew(m *proc, wanted func(process.Info) bool) (watch *child
 	} else {
 		_ = t.s.stopWithDependents(ctx, m, start)
 	}
-	if err != nil {
+	if err != nil && !m.isLeaving.Load() {
 		return nil, fmt.Errorf("%s cannot be started: %w", m.namespec(), err)
 	}
 	return watch, nil
@@ -209,7 +235,7 @@ func (t *Trial) monitor(m *proc, watch *child.Watch, before processState, requir
 	if isExempt || t.hasHandled(name) {
 		return nil
 	}
-	hadFinished := before.info.State == process.Exited && !before.failed && !ran
+	hadFinished := before.info.State == process.Exited && !before.failed && !ran && !m.isReplica()
 	return t.watch(m, watch, criteria{tolerated: !ran && !required, mayExit: hadFinished || t.mayExit(m, ran)})
 }
 

@@ -56,7 +56,7 @@ func (t *Trial) restartProcess(m *proc, before processState, required bool) bool
 	}
 
 	t.s.releaseLeftovers(t.cfg.DaemonCtx, []*proc{m})
-	managedByMaster := t.cfg.Managed(m.namespec())
+	managedByMaster := t.cfg.Managed(m.namespec()) && !m.isReplica()
 	watch, err := t.startAnew(m, func(info process.Info) bool { return info.State.IsRunning() || !managedByMaster })
 	if watch == nil {
 		t.fail(err)

@@ -88,6 +88,9 @@ func (t *Trial) Result() TrialResult {
 		Left:      slices.Clone(t.result.Left),
 	}
 	for _, w := range t.watchers {
+		if w.phase == phaseRemoved {
+			continue
+		}
 		if w.phase == phaseStopped {
 			result.Left = append(result.Left, LeftAlone{Namespec: w.name, Reason: LeftStopped})
 			continue

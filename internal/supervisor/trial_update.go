@@ -51,16 +51,13 @@ type replacement struct {
 }
 
 func (r *replacement) updateGroup(u *update, isNew bool) error {
-	for _, names := range u.batches() {
+	return u.forEachBatch(r.cfg.DaemonCtx, func(names []string) (bool, error) {
 		r.cfg.WaitUnlocked(r.ctx, u.name)
 		if r.ctx.Err() != nil {
-			return nil
+			return false, nil
 		}
-		if err := r.replaceBatch(u, names, isNew); err != nil {
-			return err
-		}
-	}
-	return nil
+		return true, r.replaceBatch(u, names, isNew)
+	})
 }
 
 // replaceBatch stops some processes of a group, replaces them, and starts the successors that should run.
@@ -96,14 +93,16 @@ func (r *replacement) replaceBatch(u *update, names []string, together bool) err
 			state.stopped = true
 			states[name], stops[name] = state, inheritedStop{stopped: true, byUser: !r.cfg.Managed(m.namespec())}
 		}
-		if u.spec(name) == nil {
+		if u.spec(name) == nil && !m.isReplica() {
 			r.recordRemoval(m, state, stops[name])
 		}
 	}
 	for _, m := range u.active(names) {
-		r.inheritStop(m, states, stops)
+		if !m.isReplica() { // A replica shares the stop request of its predecessor.
+			r.inheritStop(m, states, stops)
+		}
 	}
-	r.startSuccessors(fresh, states, together)
+	r.startSuccessors(u, fresh, states, together)
 	r.monitorDependents(users, r.before)
 	return nil
 }
@@ -133,6 +132,7 @@ func (r *replacement) suspendStaleDependents(old []*proc) (others []*proc) {
 		for _, user := range r.s.restartedWith(m) {
 			switch {
 			case slices.Contains(old, user) || slices.Contains(stale, user):
+			case r.stale[user.namespec()] && user.isReplica(): // Replicas must not stay down until their turn.
 			case r.stale[user.namespec()]:
 				r.cfg.WaitUnlocked(r.ctx, user.spec.Group)
 				r.suspend(user, true)
@@ -213,7 +213,7 @@ func (r *replacement) wasProgramStopped(spec *process.Spec) bool {
 }
 
 // startSuccessors starts and judges the new processes that should run. states has the states of their predecessors.
-func (r *replacement) startSuccessors(fresh []*proc, states map[string]processState, together bool) {
+func (r *replacement) startSuccessors(u *update, fresh []*proc, states map[string]processState, together bool) {
 	var starting []*proc
 	for _, m := range r.s.dependenciesFirst(fresh) {
 		r.s.startSchedule(m)
@@ -235,6 +235,7 @@ func (r *replacement) startSuccessors(fresh []*proc, states map[string]processSt
 		if r.cfg.DaemonCtx.Err() == nil {
 			m.cancelStart()
 		}
+		u.reserved.release(r.cfg.DaemonCtx)
 		if !together {
 			r.awaitTurn(w, r.before[m.namespec()])
 		}
@@ -243,6 +244,11 @@ func (r *replacement) startSuccessors(fresh []*proc, states map[string]processSt
 
 // startsSuccessor reports whether a new process is started. If not, it records why.
 func (r *replacement) startsSuccessor(m *proc, predecessor processState) bool {
+	if m.isReplica() {
+		starts, reason := startsReplica(m)
+		r.recordSkipped(m.namespec(), reason)
+		return starts
+	}
 	if r.restartsInPlace(m.spec, predecessor) {
 		if m.Info().Disabled {
 			r.recordSkipped(m.namespec(), LeftDisabled)

@@ -34,6 +34,7 @@ const (
 	phaseChecking              // The process is RUNNING, but has not passed its alive_check yet.
 	phaseHealthy               // The process is RUNNING and has passed its alive_check.
 	phaseStopped               // The process was stopped on request. Monitoring resumes if it starts.
+	phaseRemoved               // The Master has removed the replica. Monitoring resumes if it returns.
 	phaseFinal                 // The process has failed or exited as expected. Monitoring has ended.
 )
 
@@ -174,6 +175,8 @@ func (w *watcher) handleStep(ctx context.Context, now observation) (over bool) {
 	case info.State == process.Running:
 		w.enter(phaseChecking)
 		w.startCheck(ctx)
+	case info.State == process.Stopped && now.process.isLeaving.Load():
+		w.enter(phaseRemoved)
 	case isIdle(info):
 		w.enter(phaseStarting)
 		w.timeout = time.After(restartGrace)
@@ -191,6 +194,10 @@ func isIdle(info process.Info) bool {
 
 func (w *watcher) handleTimeout() (over bool) {
 	info := w.last.info
+	if w.last.process.isLeaving.Load() {
+		w.enter(phaseRemoved)
+		return false
+	}
 	// A user who stops a dependency also stops the processes that have restart_with.
 	stoppedAlong := info.Culprit != "" && w.hasRun() && w.trial.stoppedDependency(w.last.process) != nil
 	if info.State == process.Stopped || stoppedAlong {

@@ -28,10 +28,24 @@ func (s *Supervisor) UpdateGroup(ctx context.Context, name string, stopped func(
 	if err != nil {
 		return err
 	}
-	u.recreate = u.recreate || len(u.unchanged) == 0
+	end, err := u.begin()
+	defer end()
+	if err != nil {
+		return err
+	}
+	defer u.reserved.release(ctx)
+	u.recreate = u.recreate || len(u.unchanged) == 0 && !u.hasReplicas
 	fresh, err := u.replace(ctx, u.stale())
 	stopped()
 	s.startMatching(fresh, u.shouldStart)
+	if err != nil {
+		return err
+	}
+	late, err := u.lateReplicas()
+	if len(late) > 0 {
+		fresh, err = u.replace(context.WithoutCancel(ctx), late)
+		s.startMatching(fresh, u.shouldStart)
+	}
 	return err
 }
 
@@ -39,7 +53,9 @@ func (s *Supervisor) UpdateGroup(ctx context.Context, name string, stopped func(
 type update struct {
 	*Supervisor
 	name string
-	// target is the new configuration of the group, or nil if the group is to be removed.
+	// configured is the new configuration of the group, or nil if the group is to be removed. It never changes.
+	configured *config.Group
+	// target is configured with the replicas that this node holds.
 	target *config.Group
 	// unchanged holds the names of the processes that the update leaves alone.
 	unchanged map[string]bool
@@ -47,6 +63,12 @@ type update struct {
 	recreate bool
 	// ran maps the names of the cluster-managed processes that were running to their extra arguments.
 	ran map[string]string
+	// hasReplicas is true if the active or the configured group has a replicated program.
+	hasReplicas bool
+	// successors caches the new specs of the held replicas.
+	successors map[*proc]*process.Spec
+	// reserved has the replicas that replace has stopped. Its caller releases them once it has started the successors.
+	reserved reservation
 	// earlierStops maps process names to their latest stop requests from before the update, which it overrides.
 	earlierStops map[string]*stopRequest
 }
@@ -57,9 +79,16 @@ func (s *Supervisor) newUpdate(cfg *loadedConfig, name string) (*update, error) 
 	if err := cfg.GroupError(name); err != nil {
 		return nil, err
 	}
-	u := &update{Supervisor: s, name: name, ran: map[string]string{}, earlierStops: map[string]*stopRequest{}}
+	u := &update{
+		Supervisor:   s,
+		name:         name,
+		ran:          map[string]string{},
+		earlierStops: map[string]*stopRequest{},
+		successors:   map[*proc]*process.Spec{},
+	}
 	now, configured := cfg.Group(name)
 	if configured {
+		u.configured = &now
 		u.target = &now
 	}
 	g := s.current.Load().named(name)
@@ -76,7 +105,8 @@ func (s *Supervisor) newUpdate(cfg *loadedConfig, name string) (*update, error) 
 	} else {
 		u.recreate = true
 	}
-	return u, nil
+	u.hasReplicas = len(now.Replicated) > 0 || g != nil && len(g.config.Replicated) > 0
+	return u, u.followReplicas()
 }
 
 // stale returns the names of the processes that are to be replaced, added or removed, in this order.
@@ -162,6 +192,7 @@ func (u *update) active(names []string) []*proc {
 // process again.
 func (u *update) stopAndReplace(ctx context.Context, names []string) (fresh []*proc, err error) {
 	old := u.active(names)
+	u.reserve(&u.reserved, old...)
 	for _, m := range old {
 		m.retiring.Add(1)
 		defer m.retiring.Add(-1)
@@ -215,7 +246,7 @@ func (u *update) stopOld(ctx context.Context, old []*proc) error {
 // shouldStart reports whether the update starts the new process m.
 func (u *update) shouldStart(m *proc) bool {
 	_, ran := u.ran[m.spec.Name]
-	return (ran || m.spec.Autostart) && !m.stopRequested.Load()
+	return (ran || m.spec.Autostart || m.isReplica()) && !m.stopRequested.Load()
 }
 
 // sequence returns the position of m in its application's start sequence. A process without a position sorts
@@ -252,8 +283,11 @@ func (u *update) exchange(ctx context.Context, old []*proc, names []string) (fre
 	// An obsolete process may have been removed in the meantime.
 	old = slices.DeleteFunc(slices.Clone(old), func(m *proc) bool {
 		_, gone := u.current.Load().find(m.namespec())
-		return gone != nil
+		return gone != nil || m.isReplica() && !u.current.Load().has(m)
 	})
+	if err == nil {
+		err = u.followReplicas()
+	}
 	if err == nil && slices.ContainsFunc(old, func(m *proc) bool { return !u.current.Load().has(m) }) {
 		err = errors.New("another request has changed it meanwhile")
 	}
@@ -304,12 +338,14 @@ func (u *update) exchange(ctx context.Context, old []*proc, names []string) (fre
 	u.planRuns(fresh)
 	next := *g
 	next.config = *u.target
+	next.config.Replicated = u.templatesAfter(g, old)
 	// The old actors are closed before clients can start the new processes, so that old and new children never
 	// overlap.
 	for _, m := range old {
 		u.discard(g, m)
 	}
 	u.replaceGroups(u.current.Load().replacing(next.withProcs(procs)))
+	u.offerPrograms(u.name, g.config.Replicated)
 	for _, m := range fresh {
 		u.publish(event.ProcessAdded{Info: m.Info(), Spec: m.spec, By: caller.From(ctx)})
 	}

@@ -43,15 +43,17 @@ func New(specs []*process.Spec) *Graph {
 				g.Unknown[i] = append(g.Unknown[i], need)
 			}
 			for _, to := range found {
+				// One replica that goes down restarts no dependent, because another replica may still be RUNNING.
+				restartWith := need.RestartWith && specs[to].Replica == nil
 				g.dependencies[i] = append(g.dependencies[i], Edge{
 					To:          to,
 					Exited:      need.Exited,
-					RestartWith: need.RestartWith,
+					RestartWith: restartWith,
 				})
 				g.dependents[to] = append(g.dependents[to], Edge{
 					To:          i,
 					Exited:      need.Exited,
-					RestartWith: need.RestartWith,
+					RestartWith: restartWith,
 				})
 			}
 		}
@@ -174,6 +176,11 @@ func (m *Missing) AddUnknown(need process.Dependency) {
 	m.add(need.Name, need.String()+" (unknown)", need.Name)
 }
 
+// AddPending adds a dependency on a program whose replicas the Master has yet to start.
+func (m *Missing) AddPending(need process.Dependency) {
+	m.add(need.Name, need.String()+" (PENDING)", "")
+}
+
 func (m *Missing) add(name, text, blockedBy string) {
 	if !slices.Contains(m.list, text) { // A process may be listed both by its name and through its group.
 		m.list = append(m.list, text)
@@ -189,7 +196,8 @@ func (g *Graph) Name(i int) string {
 }
 
 // ToStart returns the direct and indirect dependencies that must be started for process i, in start order. It
-// omits those that are already starting or running, or have exited as required.
+// omits those that are already starting or running, or have exited as required. It also omits replicas, which
+// only the Master starts.
 func (g *Graph) ToStart(i int, statusOf StatusFunc) []int {
 	var list []int
 	seen := map[int]bool{i: true}
@@ -197,7 +205,7 @@ func (g *Graph) ToStart(i int, statusOf StatusFunc) []int {
 	visit = func(i int) {
 		for _, e := range g.dependencies[i] {
 			now := statusOf(e.To)
-			if seen[e.To] || now.State == process.Running || now.satisfies(e.Exited) {
+			if seen[e.To] || g.specs[e.To].Replica != nil || now.State == process.Running || now.satisfies(e.Exited) {
 				continue
 			}
 			seen[e.To] = true

@@ -30,6 +30,9 @@ func (a *Actor) recoveryRecord(hook string) leftover.Child {
 		Addresses: a.machine.Addresses(),
 	}
 	c.Stop.KillTree = a.killsTree()
+	if spec.Replica != nil {
+		c.Port = spec.Replica.Port
+	}
 	if hook != "" {
 		c.Stop = killAtOnce
 		c.Addresses = nil

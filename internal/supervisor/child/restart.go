@@ -2,9 +2,12 @@ package child
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync/atomic"
+	"time"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/probe"
 )
@@ -47,6 +50,33 @@ func (a *Actor) stopAndStart(cause process.Cause, hold bool) error {
 		}
 	}
 	return a.step(process.DoStart{For: cause})
+}
+
+// StartIf starts the process if wanted accepts its state. The actor calls wanted, which must not block. A failed
+// attempt shows in the state of the process and is not returned as an error.
+func (a *Actor) StartIf(ctx context.Context, wanted func(process.Info) bool) error {
+	return a.sendEventIf(ctx, process.DoStart{For: causeOf(ctx), Moved: caller.IsFailover(ctx)}, wanted)
+}
+
+// ScheduleIf is like Schedule, with a condition as for StartIf.
+func (a *Actor) ScheduleIf(ctx context.Context, due time.Time, wanted func(process.Info) bool) error {
+	return a.sendEventIf(ctx, process.DoSchedule{Due: due}, wanted)
+}
+
+// sendEventIf is like sendEventReliably, but drops the event unless wanted returns true.
+func (a *Actor) sendEventIf(ctx context.Context, ev process.Event, wanted func(process.Info) bool) error {
+	job := func() error {
+		if !wanted(a.info()) {
+			return nil
+		}
+		return a.step(ev)
+	}
+	err := a.call(WithBusyTimeout(ctx, 5*time.Second), job)
+	if errors.Is(err, ErrUnresponsive) {
+		a.mailbox.post(job)
+		return nil
+	}
+	return err
 }
 
 // ExpectStart sets whether the process shows as restarting while it is STOPPING or STOPPED. Its next start clears the

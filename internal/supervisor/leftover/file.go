@@ -44,6 +44,8 @@ type Child struct {
 	Section string `json:"section,omitempty"`
 	// Watched is the state of the restart_on_change files when the child started.
 	Watched json.RawMessage `json:"watched,omitempty"`
+	// Port is the port of a replica.
+	Port int `json:"port,omitempty"`
 	// Socket is the socket of a FastCGI program.
 	Socket string `json:"socket,omitempty"`
 	UID    int    `json:"uid"`

@@ -1,0 +1,169 @@
+package supervisor
+
+import (
+	"bufio"
+	"cmp"
+	"maps"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// offers holds the replicated programs that this node offers to run, and reports their changes to the scheduler.
+type offers struct {
+	scheduler ReplicaScheduler // scheduler may be nil.
+
+	// mu guards the maps and keeps the reports in order. Its holder never waits.
+	mu       sync.Mutex
+	programs map[process.Namespec]process.ReplicatedProgram
+	// reserved has the replicas that are being restarted in place, by program and then by process name.
+	reserved map[process.Namespec]map[string]*reservedReplica
+}
+
+func newOffers(scheduler ReplicaScheduler) *offers {
+	return &offers{
+		scheduler: scheduler,
+		programs:  map[process.Namespec]process.ReplicatedProgram{},
+		reserved:  map[process.Namespec]map[string]*reservedReplica{},
+	}
+}
+
+// ReplicatedPrograms returns the active programs that have replicas, sorted by group and name.
+func (s *Supervisor) ReplicatedPrograms() []process.ReplicatedProgram {
+	s.offers.mu.Lock()
+	defer s.offers.mu.Unlock()
+	return slices.SortedFunc(maps.Values(s.offers.programs), func(a, b process.ReplicatedProgram) int {
+		return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Program, b.Program))
+	})
+}
+
+// offerPrograms publishes the active templates of a group, and withdraws the programs that only previous has. The
+// caller must hold mu.
+func (s *Supervisor) offerPrograms(group string, previous []*config.ReplicaTemplate) {
+	var templates []*config.ReplicaTemplate
+	if g := s.current.Load().named(group); g != nil {
+		templates = g.config.Replicated
+	}
+	for _, t := range previous {
+		if findTemplate(templates, t.Program) == nil {
+			s.offers.withdraw(process.Namespec{Group: group, Process: t.Program})
+		}
+	}
+	for _, t := range templates {
+		p := process.ReplicatedProgram{
+			Group:          group,
+			Program:        t.Program,
+			ReplicaOptions: t.ReplicaOptions,
+			Version:        t.Version,
+			ReadAt:         t.ReadAt,
+			IsDisabled:     s.disabled[t.Program],
+		}
+		if before := s.offers.get(p.Name()); p.HasAutoPort && before.HasAutoPort {
+			p.BusyPorts = before.BusyPorts
+		} else if p.HasAutoPort {
+			p.BusyPorts = readBusyPorts()
+		}
+		s.offers.set(p)
+	}
+}
+
+// offerAllPrograms publishes the active templates of all groups. The caller must hold mu.
+func (s *Supervisor) offerAllPrograms() {
+	for _, g := range s.current.Load().added() {
+		s.offerPrograms(g.config.Name, nil)
+	}
+}
+
+// followReadTimes gives the active templates the ReadAt of their equals in the loaded configuration. No update follows
+// such a reread, but the Master must learn which node has read its files last. The caller must hold mu.
+func (s *Supervisor) followReadTimes() {
+	for _, g := range s.current.Load().added() {
+		if len(g.config.Replicated) == 0 {
+			continue
+		}
+		configured, _ := s.loaded.Load().Group(g.config.Name)
+		next := *g
+		next.config.Replicated = slices.Clone(g.config.Replicated)
+		for i, active := range next.config.Replicated {
+			if t := findTemplate(configured.Replicated, active.Program); t != nil && t.Equal(active) {
+				next.config.Replicated[i] = t
+			}
+		}
+		s.storeGroups(s.current.Load().replacing(&next))
+		s.offerPrograms(g.config.Name, nil)
+	}
+}
+
+func (o *offers) get(program process.Namespec) process.ReplicatedProgram {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.programs[program]
+}
+
+func (o *offers) set(p process.ReplicatedProgram) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.publish(p)
+}
+
+// publish stores p with its reserved replicas, and reports it if it has changed. The caller must hold mu.
+func (o *offers) publish(p process.ReplicatedProgram) {
+	p.Replacing = slices.Sorted(maps.Keys(o.reserved[p.Name()]))
+	before := o.programs[p.Name()]
+	o.programs[p.Name()] = p
+	if o.scheduler != nil && !p.Equal(&before) {
+		o.scheduler.ProgramChanged(p)
+	}
+}
+
+func (o *offers) withdraw(program process.Namespec) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	delete(o.programs, program)
+	if o.scheduler != nil {
+		o.scheduler.ProgramRemoved(program)
+	}
+}
+
+// hasMatch reports whether a dependency names an offered program, its group or one of its replicas.
+func (o *offers) hasMatch(need process.Dependency) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	ofReplica, _, _ := process.ParseReplicaName(need.Name)
+	for name := range o.programs {
+		if need.Matches(name.Process, name) || ofReplica == name.Group+":"+name.Process {
+			return true
+		}
+	}
+	return false
+}
+
+// readBusyPorts returns the sorted TCP ports in the range of port=auto that have a socket on this host.
+func readBusyPorts() []int {
+	busy := map[int]bool{}
+	for _, path := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
+		file, err := os.Open(path)
+		if err != nil {
+			continue // A host without IPv6 has no second table.
+		}
+		for lines := bufio.NewScanner(file); lines.Scan(); {
+			// A line begins like "0: 0100007F:3A98 00000000:0000", with the local address first.
+			fields := strings.Fields(lines.Text())
+			if len(fields) < 2 {
+				continue
+			}
+			_, digits, _ := strings.Cut(fields[1], ":")
+			port, err := strconv.ParseUint(digits, 16, 16)
+			if err == nil && port >= process.FirstAutoPort && port <= process.LastAutoPort {
+				busy[int(port)] = true
+			}
+		}
+		file.Close()
+	}
+	return slices.Sorted(maps.Keys(busy))
+}
