@@ -46,10 +46,10 @@ func stateOf(procs []*proc) ApplicationState {
 	return state
 }
 
-// services returns the processes of the application, except scheduled jobs outside the start sequence. A run of
-// such a job does not mean that the application has been started.
+// services returns the processes of the application, except replicas and scheduled jobs outside the start sequence.
+// A run of such a job does not mean that the application has been started.
 func (a *application) services() []*proc {
-	return matching(a.procs, func(p *proc) bool { return p.rules.StartSequence > 0 || !p.isJob() })
+	return matching(a.unreplicated(), func(p *proc) bool { return p.rules.StartSequence > 0 || !p.isJob() })
 }
 
 // hasFailed reports whether the process is FATAL, is UNKNOWN or has exited unexpectedly.
@@ -102,8 +102,9 @@ func (c *Core) evaluateFormula(a *application) {
 }
 
 // isUp reports whether any process of the application is running, including those outside its start sequence.
+// Replicas do not count.
 func (a *application) isUp() bool {
-	return slices.ContainsFunc(a.procs, func(p *proc) bool { return p.state.IsRunning() })
+	return slices.ContainsFunc(a.procs, func(p *proc) bool { return p.state.IsRunning() && !p.isReplica })
 }
 
 // staysTogether reports whether the rules keep all processes of the application on one node or host.

@@ -134,7 +134,7 @@ func (c *Core) drainNodes() {
 		if !app.rules.Managed || c.hasJob(app) {
 			continue
 		}
-		for _, p := range app.procs {
+		for _, p := range app.unreplicated() {
 			from := slices.DeleteFunc(p.upNodes(), func(n *node) bool {
 				return n.availability != Draining || n.keepsUnmovable && !c.isMovable(p)
 			})

@@ -36,6 +36,9 @@ func (c *Core) isBatchable(ev Event) bool {
 	case LocalProcess:
 		return c.isProgress(&ev.Info)
 	case OrderReceived:
+		if ev.Order.Action.ConcernsReplica() {
+			return c.exceedsBatchThreshold(c.replicas.copies)
+		}
 		return orderVerbs[ev.Order.Action] != "" && !ev.Order.Again && c.isLarge(ev.Order.Namespec.Group)
 	case PeerDelta:
 		if ev.Delta.Instance != nil || ev.Delta.Tick != nil {
@@ -50,7 +53,7 @@ func (c *Core) isBatchable(ev Event) bool {
 func (c *Core) isProgress(info *ProcessInfo) bool {
 	switch info.State {
 	case process.Starting, process.Running, process.Stopping, process.Stopped:
-		return c.isLarge(info.Group)
+		return c.isLarge(info.Group) || info.IsReplica && c.exceedsBatchThreshold(c.replicas.copies)
 	}
 	return false
 }
@@ -74,6 +77,7 @@ func (c *Core) reconcile() {
 	c.staleApps = nil
 	c.runStateMachine()
 	c.planMissingRequests()
+	c.reconcileReplicas()
 	c.storeFrozen()
 	c.shareModes()
 	c.shareRecords()

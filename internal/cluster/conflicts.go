@@ -12,7 +12,7 @@ import (
 
 // isInConflict reports whether the process is up on several nodes and the Master has to resolve that.
 func (p *proc) isInConflict() bool {
-	if len(p.running) < 2 || !p.app.rules.Managed || p.rules.Partition == rules.Quorum {
+	if len(p.running) < 2 || !p.isManaged() || p.rules.Partition == rules.Quorum {
 		return false
 	}
 	for _, info := range p.infos {
@@ -25,6 +25,9 @@ func (p *proc) isInConflict() bool {
 
 func (c *Core) conflicts() (list []*proc) {
 	for _, app := range c.apps {
+		if !app.rules.Managed {
+			continue
+		}
 		for _, p := range app.procs {
 			if p.isInConflict() {
 				list = append(list, p)
@@ -39,7 +42,7 @@ func (a *ApplicationView) InConflict(p *ProcessView) bool {
 	if p.Duplicates != nil {
 		return true
 	}
-	if len(p.Running) < 2 || !a.Rules.Managed || p.Rules.Partition == rules.Quorum {
+	if len(p.Running) < 2 || !a.Rules.Managed || p.IsReplica || p.Rules.Partition == rules.Quorum {
 		return false
 	}
 	for _, at := range p.Infos {

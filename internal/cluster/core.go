@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
 )
@@ -53,6 +54,12 @@ type Config struct {
 	Processes      []ProcessInfo
 	// Frozen holds the records from the last SaveFrozen effect of the previous run.
 	Frozen []Frozen
+	// Programs lists the replicated programs of the local node.
+	Programs []process.ReplicatedProgram
+	// Settings is the file from the last SaveSettings effect of the previous run.
+	Settings settings.File
+	// IsStandalone is true for a daemon without a cluster, which uses a Core with one node for its replicas.
+	IsStandalone bool
 }
 
 // Core is the state machine of one node. It holds that node's picture of the cluster and the jobs that the node
@@ -171,6 +178,9 @@ type Core struct {
 	rollingOut      scope
 	missingRequests []*missingRequest
 
+	replicas replicaState
+	settings settingsState
+
 	effects []Effect
 }
 
@@ -196,6 +206,12 @@ func New(now time.Time, cfg Config) *Core {
 	for _, n := range c.nodes {
 		m.Instances[n.id.Identifier] = InstanceStopped
 	}
+	c.replicas.unstarted = map[*node]int{}
+	c.replicas.arriving = map[process.Namespec]ReplicaHistory{}
+	c.loadSettings(cfg.Settings)
+	for _, offer := range cfg.Programs {
+		c.storeOffer(c.self, offer)
+	}
 	for i := range cfg.Processes {
 		c.storeProcess(c.self, &cfg.Processes[i])
 	}
@@ -212,7 +228,7 @@ func (c *Core) Step(now time.Time, ev Event) []Effect {
 	c.isBatching = now.Before(c.reconciledAt.Add(batchInterval)) && c.isBatchable(ev)
 	version := c.topologyVersion
 	c.apply(ev)
-	if !c.isBatching && (!isTick(ev) || c.topologyVersion != version || !c.isIdle()) {
+	if !c.isBatching && (!isTick(ev) || c.topologyVersion != version || !c.isIdle() || c.hasReplicaWork()) {
 		c.reconcile()
 	}
 	// End comes last, so that the updates for peers and the replies to clients are sent before the node exits.
@@ -300,7 +316,15 @@ func (c *Core) apply(ev Event) {
 	case LocalRefused:
 		c.setDownReason(c.self, DownReason{Kind: WasRefused, Reason: ev.Reason})
 	case LocalDistrust:
-		c.distrustsPeers = ev.On
+		c.setDistrust(ev.On)
+	case LocalProgram:
+		c.handleLocalProgram(ev.Program)
+	case LocalProgramRemoved:
+		c.handleLocalProgramRemoved(ev.Name)
+	case LocalReplicaPlans:
+		c.setReplicaPlans(ev.Plans)
+	case SettingsSaved:
+		c.handleSettingsSaved(ev)
 	case LocalRollouts:
 		c.rollingOut = parseScope(ev.Scope)
 	case LocalAvailability:
@@ -364,6 +388,7 @@ func (c *Core) Deadline() (time.Time, bool) {
 	c.starter.eachCurrent(func(cmd *command) { earlier(cmd.deadline) })
 	c.stopper.eachCurrent(func(cmd *command) { earlier(cmd.deadline) })
 	earlier(c.nextFailover())
+	c.replicaDeadlines(earlier)
 	return at, !at.IsZero()
 }
 
@@ -392,6 +417,8 @@ func (c *Core) Report() Report {
 	r.KeepUnmovable = c.self.keepsUnmovable
 	r.Drain = c.self.drain
 	r.Records = c.records.sorted()
+	r.Replicas = c.replicaReport(c.self)
+	r.Replicas.Settings = c.settings.current.All()
 	return r
 }
 
@@ -446,6 +473,7 @@ func (c *Core) handleLocalTick(t Tick) {
 	c.expireRestartingNodes()
 	c.dropFacts()
 	c.reviewRecords()
+	c.retrySave()
 	if t.Counter%ComparePeriod == 0 {
 		t.Sum = c.self.tickChecksum()
 	}
@@ -463,6 +491,9 @@ func (c *Core) wallNow() float64 {
 }
 
 func (c *Core) handleLocalProcess(info ProcessInfo) {
+	if info.IsReplica {
+		c.completeReplicaStatus(&info)
+	}
 	c.observeChange(c.self, &info)
 	if !info.State.IsRunning() {
 		// Peers must receive the desired state before the stop, or they would briefly report the process as

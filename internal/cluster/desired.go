@@ -13,7 +13,7 @@ import (
 // intentOf returns the desired state of a process, or "" if it has none. Unmanaged processes and scheduled jobs
 // never have a desired state.
 func (c *Core) intentOf(p *proc) Intent {
-	if !p.app.rules.Managed || p.isJob() {
+	if !p.isManaged() || p.isJob() {
 		return ""
 	}
 	own := c.records.byName[p.ns]
@@ -86,7 +86,7 @@ func (c *Core) recordProcessRequest(procs []*proc, intent Intent, cause Cause) {
 		return
 	}
 	for _, p := range procs {
-		if p.app.rules.Managed && !p.isJob() {
+		if p.isManaged() && !p.isJob() {
 			c.writeRecord(p.ns, intent)
 		}
 	}
@@ -110,7 +110,7 @@ func (c *Core) recordUnsequencedStop(app *application, cause Cause) {
 // called before storeProcess, because it compares info with the previous status.
 func (c *Core) observeChange(n *node, info *ProcessInfo) {
 	p := c.find(info.Namespec())
-	if p == nil || !p.app.rules.Managed || info.Job || n != c.self && info.Origin != OriginUnknown {
+	if p == nil || !p.isManaged() || info.Job || n != c.self && info.Origin != OriginUnknown {
 		return
 	}
 	before := p.infos[n]
@@ -167,7 +167,7 @@ func (c *Core) deriveRecords(n *node) {
 	for _, app := range c.apps {
 		for _, p := range app.procs {
 			info := p.infos[n]
-			if !app.rules.Managed || info == nil || info.Origin != OriginUnknown || info.Job {
+			if !p.isManaged() || info == nil || info.Origin != OriginUnknown || info.Job {
 				continue
 			}
 			if c.records.byName[p.ns].Intent != "" || c.records.byName[app.placeholder.ns].Intent != "" {
@@ -199,7 +199,7 @@ func (c *Core) reviewRecords() {
 	for _, app := range c.apps {
 		for _, p := range app.procs {
 			info := p.infos[c.self]
-			if app.rules.Managed && info != nil && info.State.IsRunning() && !p.isJob() && c.intentOf(p) != IntentRun {
+			if p.isManaged() && info != nil && info.State.IsRunning() && !p.isJob() && c.intentOf(p) != IntentRun {
 				c.amendRecord(p, IntentRun)
 			}
 		}

@@ -80,6 +80,21 @@
 //	missing.go           processes that should run and do not
 //	startmissing.go      the StartMissing request
 //
+// Replicas, starting with the overview in replica_programs.go:
+//
+//	replica_protocol.go  events, effects and published data
+//	replica_programs.go  the replicated programs, and when they are reviewed
+//	replica_layout.go    which replicas a program should have, and which it has
+//	replica_schedule.go  the Master's decisions: start, failover, drain and removal
+//	replica_placement.go choice of a node
+//	replica_ports.go     port=auto, and overlapping ports
+//	replica_orders.go    orders in flight
+//	replica_local.go     duties of the node that holds a replica
+//	replica_view.go      state and reasons for users; replica_lookup.go has the queries
+//	replica_requests.go  waiting requests; see also replica_control.go, replica_scale.go and replica_rebalance.go
+//	replica_supvisors.go replicas in Supvisors' methods
+//	settings*.go         replication and storage of counts and stops
+//
 // Failures, conflicts and network partitions:
 //
 //	failure.go           running failure strategies and conciliation strategies

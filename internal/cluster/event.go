@@ -6,7 +6,8 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// Event is an input to [Core.Step]. All implementations are in this file.
+// Event is an input to [Core.Step]. The implementations are in this file and in
+// replica_protocol.go.
 type Event interface{ event() }
 
 // LocalTick is the heartbeat of the local node, which occurs every 5 seconds.
@@ -156,7 +157,8 @@ func (Cancel) event()             {}
 func (OrderFailed) event()        {}
 func (OrderReceived) event()      {}
 
-// Effect is an action that the caller of [Core.Step] must carry out. All implementations are in this file.
+// Effect is an action that the caller of [Core.Step] must carry out. The implementations are in this file and in
+// replica_protocol.go.
 type Effect interface{ effect() }
 
 // Share publishes a change of the local Report to the peers. Seq is the sequence number of the change.
@@ -262,9 +264,16 @@ const (
 	ShutdownCluster Action = 3 // The Master must shut down all nodes.
 	ForgetLost      Action = 4 // The receiver must forget the lost node named in ExtraArgs.
 	ReadRules       Action = 5 // The receiver must reload its rules files; package node does that.
+	AddReplica      Action = 6 // The receiver must create the replica in Order.Assignment without starting it.
+	StartReplica    Action = 7 // The receiver must start a replica, or begin its schedule.
+	StopReplica     Action = 8 // The receiver must stop a replica and its schedule.
+	RemoveReplica   Action = 9 // The receiver must stop a replica and then delete it.
 )
 
-var actionNames = []string{"start_process", "stop_process", "restart", "shutdown", "forget", "read_rules"}
+var actionNames = []string{
+	"start_process", "stop_process", "restart", "shutdown", "forget", "read_rules",
+	"add_replica", "start_replica", "stop_replica", "remove_replica",
+}
 
 // String returns the name of the action.
 func (a Action) String() string { return enumName(actionNames, int(a)) }
@@ -291,6 +300,8 @@ type Order struct {
 	// uses them for its history.
 	Cause    Cause                  `json:"cause"`
 	Strategy rules.StartingStrategy `json:"strategy"`
+	// Assignment is set only for the action AddReplica.
+	Assignment *Assignment `json:"assignment,omitempty"`
 }
 
 // Cause describes why a process is started or stopped, and which client requested that.
@@ -324,9 +335,11 @@ const (
 	ByDrain CauseKind = 4
 	// ByRollout means a StartMissing request. Earlier releases treat this value like ByRequest.
 	ByRollout CauseKind = 5
+	// ByScale means that the Master gives a program the number of replicas that it should have.
+	ByScale CauseKind = 6
 )
 
-var causeKindNames = []string{"request", "sequence", "failure", "conciliation", "drain", "roll-out"}
+var causeKindNames = []string{"request", "sequence", "failure", "conciliation", "drain", "roll-out", "scaling"}
 
 // String returns the name of the kind.
 func (w CauseKind) String() string { return enumName(causeKindNames, int(w)) }

@@ -49,7 +49,7 @@ func (p *ProcessInfo) hasFailedTakeoverCheck() bool {
 
 // trackFailover updates the failover of a process for a change on a node. Both infos may be nil.
 func (c *Core) trackFailover(p *proc, n *node, old, info *ProcessInfo) {
-	if p.rules.Partition != rules.Quorum || info == nil || info.Job {
+	if p.rules.Partition != rules.Quorum || info == nil || info.Job || info.IsReplica {
 		return
 	}
 	f, identifier := &p.failover, n.id.Identifier

@@ -120,6 +120,9 @@ func (c *Core) recordPendingStart(ns process.Namespec) {
 }
 
 func (c *Core) storeLoss(l loss) {
+	if l.proc.isReplica {
+		return // The layout of its program shows that the replica is missing.
+	}
 	l.at = c.now
 	l.obsoleteAfter = l.proc.changeCount() + 2 + 2*uint64(len(l.proc.running))
 	if i := slices.IndexFunc(c.lost, func(old loss) bool { return old.proc == l.proc }); i >= 0 {

@@ -55,6 +55,7 @@ func (c *Core) enterState(to State) {
 	case Distribution:
 		if c.isMaster() {
 			c.startNewTerm()
+			c.reviewLineage()
 			c.takeOverLost()
 			c.mergeDone()
 			c.startApplications()

@@ -491,6 +491,10 @@ func (c *Core) loseJobs(gone []*node) {
 // otherwise the command times out.
 func (c *Core) handleOrderFailed(ev OrderFailed) {
 	o := ev.Order
+	if o.Action.ConcernsReplica() {
+		c.handleReplicaOrderFailed(ev)
+		return
+	}
 	c.log(Warn, "order %s %s to %s: %s", o.Action, o.Namespec, o.To, ev.Reason)
 	// With AlreadyStarted, another node's order arrived first, and the events of that start will follow.
 	if ev.Lost || ev.AlreadyStarted {
@@ -539,7 +543,13 @@ func (c *Core) handleOrderReceived(ev OrderReceived) {
 		c.emit(Refuse{ID: ev.ID, Reason: "this instance has left the cluster"})
 		return
 	}
+	if reason := c.checkReplicaOrder(o); reason != "" {
+		c.emit(Refuse{ID: ev.ID, Reason: reason})
+		return
+	}
 	switch o.Action {
+	case AddReplica, RemoveReplica:
+		c.acceptReplicaOrder(o)
 	case StopProcess:
 		if o.Again && o.From != c.cfg.Self {
 			c.expectRestart(o)
@@ -598,4 +608,10 @@ func (c *Core) sendOrder(to *node, o Order) {
 	c.emit(Send{Order: o})
 }
 
-var orderVerbs = map[Action]string{StartProcess: "start", StopProcess: "stop"}
+var orderVerbs = map[Action]string{
+	StartProcess:  "start",
+	StopProcess:   "stop",
+	StartReplica:  "start",
+	StopReplica:   "stop",
+	RemoveReplica: "stop",
+}

@@ -90,6 +90,7 @@ type node struct {
 	// keepsUnmovable is true if the node, while draining, keeps the processes that no other node can run.
 	keepsUnmovable bool
 	drain          *Drain
+	settings       nodeSettings
 
 	// isDiscovered is true if the node is not in supvisors_list. Its nick is then known only from its Report.
 	isDiscovered bool
@@ -414,6 +415,7 @@ func (c *Core) handlePeerReport(r *Report) {
 	}
 	c.mergeDone()
 	c.mergeRecords(r.Records)
+	c.replaceReplicaReport(n, r.Replicas)
 	c.deriveRecords(n)
 	c.touchNode(n)
 }
@@ -496,6 +498,8 @@ func (c *Core) handlePeerDelta(ev PeerDelta) {
 		c.handleProcessChange(n, &info)
 	case d.Records != nil:
 		c.mergeRecords(d.Records)
+	case d.Replicas != nil:
+		c.applyReplicaReport(n, d.Replicas)
 	case d.Shutdown != nil:
 		c.setShutdown(n, d.Shutdown)
 	case d.Removed != nil:

@@ -316,7 +316,7 @@ func (c *Core) nodesTogether(j *job) ([]*node, rejections) {
 // same host. If there are no such nodes, it returns all given nodes.
 func (c *Core) colocatedNodes(j *job, nodes []*node) []*node {
 	var there []*node
-	for _, p := range j.app.procs {
+	for _, p := range j.app.unreplicated() {
 		there = append(there, p.upNodes()...)
 	}
 	with := slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool {
@@ -360,7 +360,7 @@ func (c *Core) moveTogether(gone *node) {
 // allProcessesFilter accepts the nodes on which all processes of an application are configured and enabled.
 func (c *Core) allProcessesFilter(app *application) filter {
 	return func(n *node) string {
-		for _, p := range app.procs {
+		for _, p := range app.unreplicated() {
 			if reason := configuredFilter(p)(n); reason != "" {
 				return reason
 			}
@@ -372,7 +372,7 @@ func (c *Core) allProcessesFilter(app *application) filter {
 // machineFilter accepts a node if the allowed nodes of its host together have all processes of an application.
 func (c *Core) machineFilter(app *application, nodes []*node) filter {
 	return func(n *node) string {
-		for _, p := range app.procs {
+		for _, p := range app.unreplicated() {
 			if !slices.ContainsFunc(nodes, func(m *node) bool {
 				return n.sharesMachine(m) && configuredFilter(p)(m) == ""
 			}) {
@@ -389,7 +389,7 @@ func (c *Core) machineFilter(app *application, nodes []*node) filter {
 func (c *Core) assignNumbered(app *application) {
 	groups := map[string][]*proc{}
 	var programs []string
-	for _, p := range app.procs {
+	for _, p := range app.unreplicated() {
 		if !p.rules.Identifiers.At && !p.rules.Identifiers.Hash {
 			continue
 		}
@@ -433,7 +433,7 @@ func (c *Core) assignGroup(procs []*proc) {
 // pickAny returns the first stopped process that matches and that some node can run, or nil.
 func (c *Core) pickAny(match func(string) bool, strategy rules.StartingStrategy) *proc {
 	for _, app := range c.apps {
-		for _, p := range app.procs {
+		for _, p := range app.unreplicated() {
 			if p.state.IsRunning() || p.state == process.Stopping || !match(p.ns.String()) {
 				continue
 			}

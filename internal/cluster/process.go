@@ -36,6 +36,8 @@ type proc struct {
 	ns    process.Namespec
 	rules rules.Program
 	infos map[*node]*ProcessInfo
+	// isReplica is true if the node that has last reported the process runs it as a replica.
+	isReplica bool
 	// assigned is the node that a # or @ in the identifiers rule gave to this process. It is nil if the process
 	// has no such rule or has not been assigned yet.
 	assigned *node
@@ -142,6 +144,7 @@ func (c *Core) storeProcess(n *node, info *ProcessInfo) *proc {
 		c.hasFreezeRule = c.hasFreezeRule || p.rules.Partition == rules.Freeze
 		app.procs = insertSorted(app.procs, p, func(p *proc) string { return p.ns.Process })
 	}
+	c.updateReplicaRules(p, info)
 	if n == c.self && p.infos[n] == nil && c.self.availability.isMember() && p.rules.RunningFailure.WholeApplication() {
 		c.emit(DisableAutorestart{Namespec: p.ns})
 	}
@@ -157,7 +160,8 @@ func (c *Core) reloadRules(set *rules.Set) {
 	for _, app := range c.apps {
 		app.rules = set.Application(app.name, c.cfg.Starting)
 		app.formulaError = ""
-		for _, p := range app.procs {
+		c.touchApplication(app)
+		for _, p := range app.unreplicated() {
 			c.setRules(p, set.Program(app.name, p.ns.Process))
 		}
 	}
@@ -190,6 +194,7 @@ func (c *Core) setInfo(p *proc, n *node, info *ProcessInfo) {
 	old := p.infos[n]
 	c.recordProcess(p, n, old, info)
 	c.trackFailover(p, n, old, info)
+	c.trackReplica(p, n, old, info)
 	if old != nil {
 		n.checksum -= old.checksum()
 		if old.crashed() {

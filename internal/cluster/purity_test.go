@@ -17,6 +17,7 @@ var allowedImports = []string{"cmp", "errors", "fmt", "hash/fnv", "iter", "maps"
 	"strings", "time",
 	"github.com/supvisors/supvisors/internal/caller", "github.com/supvisors/supvisors/internal/process/dependency",
 	"github.com/supvisors/supvisors/internal/legacy",
+	"github.com/supvisors/supvisors/internal/cluster/settings",
 	"github.com/supvisors/supvisors/internal/process", "github.com/supvisors/supvisors/rules"}
 
 // allowedOfTime lists the permitted identifiers of package time. None of them reads the clock.

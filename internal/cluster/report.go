@@ -191,6 +191,10 @@ type ProcessInfo struct {
 
 	RunPolicy RunPolicy `json:"run_policy,omitempty"`
 
+	// IsReplica is true for a process of a program with replicas. Replica is zero otherwise.
+	IsReplica bool          `json:"is_replica,omitempty"`
+	Replica   ReplicaStatus `json:"replica,omitzero"`
+
 	// Rollout identifies the roll-out with which the failures of the process began. It is sent only for a
 	// process that is flapping or has failed.
 	Rollout process.Rollout `json:"rollout,omitzero"`
@@ -313,6 +317,8 @@ type Report struct {
 	Drain         *Drain `json:"drain,omitempty"`
 	// Records is the desired state of the cluster, including the records that other nodes wrote.
 	Records []Record `json:"records,omitempty"`
+	// Replicas is nil if the node runs a release without replicas.
+	Replicas *ReplicaReport `json:"replicas,omitempty"`
 }
 
 // Drain describes how a user has drained a node. It is immutable.
@@ -349,6 +355,8 @@ type Delta struct {
 
 	// Records holds new records of the desired state. Earlier releases ignore them.
 	Records []Record `json:"records,omitempty"`
+	// Replicas holds changes of replicated programs and of settings. Earlier releases ignore them.
+	Replicas *ReplicaReport `json:"replicas,omitempty"`
 }
 
 // SeenInstance is the state of one instance as a node sees it.

@@ -28,6 +28,9 @@ func fault(reason Reason, format string, args ...any) error {
 func (c *Core) handleRequest(ev ClientRequest) {
 	// Update hasJobFromBeforeLoss first, because the last Step may have finished the jobs that it refers to.
 	c.reviewFrozen()
+	if c.handleReplicaRequest(ev) {
+		return
+	}
 	if r, ok := ev.Request.(StartMissing); ok {
 		c.requestStartMissing(ev.ID, r, ev.By)
 		return
@@ -42,6 +45,7 @@ func (c *Core) handleRequest(ev ClientRequest) {
 }
 
 func (c *Core) cancelRequest(id uint64) {
+	c.replicas.requests = slices.DeleteFunc(c.replicas.requests, func(r *replicaRequest) bool { return r.id == id })
 	c.pending = slices.DeleteFunc(c.pending, func(p pendingRequest) bool { return p.id == id })
 	c.missingRequests = slices.DeleteFunc(c.missingRequests, func(r *missingRequest) bool { return r.id == id })
 }
@@ -138,7 +142,8 @@ func (c *Core) dispatchRequest(r Request, by caller.Caller) (*pendingRequest, an
 func checkRequest(state State, r Request) error {
 	wanted := []State{Operation}
 	switch r.(type) {
-	case WhatIf, WhatIfEnds, WhatIfDrained, ForgetInstance, ForgetOld, StartMissing:
+	case WhatIf, WhatIfEnds, WhatIfDrained, ForgetInstance, ForgetOld, StartMissing,
+		ControlReplicas, Scale, Rebalance, ChangeSettings:
 		return nil
 	case StopApplication, StopProcesses:
 		wanted = []State{Operation, Conciliation}
@@ -174,10 +179,13 @@ func (c *Core) lookupProcesses(namespec string) ([]*proc, error) {
 	if err != nil {
 		return nil, err
 	}
-	if ns.WholeGroup() {
-		return slices.Clone(app.procs), nil
+	if procs := app.unreplicated(); ns.WholeGroup() && len(procs) > 0 {
+		return procs, nil
 	}
 	p := app.find(ns.Process)
+	if ns.WholeGroup() || p != nil && p.isReplica {
+		return nil, fault(NotApplicable, "%s: the Master places replicas by itself, see supervisorctl apps", ns)
+	}
 	if p == nil {
 		return nil, fault(BadName, "process=%s unknown in application=%s", ns.Process, ns.Group)
 	}

@@ -37,6 +37,8 @@ type Saved struct {
 	// Records is nil if an earlier release saved the state.
 	Records        *savedRecords `json:"records,omitempty"`
 	RestoredFrozen []Frozen      `json:"recalled,omitempty"`
+	// Replicas is nil if a release without replicas saved the state.
+	Replicas *savedReplicas `json:"replicas,omitempty"`
 }
 
 // relativeTime is a time as an offset from the call of Save. It is nil for the zero time.
@@ -330,6 +332,7 @@ func (c *Core) Save(now time.Time) Saved {
 			}
 		}),
 	}
+	s.Replicas = c.saveReplicas()
 	s.RestoredFrozen = slices.Clone(c.restoredFrozen)
 	s.Records = &savedRecords{List: c.records.sorted(), Clock: c.records.clock, ReviewAt: since(c.records.reviewAt)}
 	for _, n := range c.nodes {
@@ -401,7 +404,7 @@ func (c *Core) Save(now time.Time) Saved {
 }
 
 // Restore returns a Core that continues from a saved state. cfg is the same as for New, except that
-// cfg.Processes is ignored.
+// cfg.Processes and cfg.Programs are ignored.
 func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 	// An inconsistent state, such as one with an unknown name, causes a panic that is returned as an error.
 	defer func() {
@@ -417,6 +420,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 	}
 	s.Prune()
 	cfg.Processes = nil
+	cfg.Programs = nil
 	c = New(now, cfg)
 	c.nodes = nil
 	c.byID = map[string]*node{}
@@ -584,6 +588,10 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 	c.facts = nil
 	c.recordedMaster = c.self.modes.Master
 	c.recordedState = c.self.modes.State
+	c.restoreReplicas(s.Replicas)
+	if s.Records == nil || s.Replicas == nil {
+		c.resyncPeers()
+	}
 	if s.Records == nil {
 		c.catchUpOnRecords()
 		return c, nil
@@ -599,6 +607,12 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 func (c *Core) catchUpOnRecords() {
 	for _, n := range c.nodes {
 		c.deriveRecords(n)
+	}
+}
+
+// resyncPeers requests the full Reports of all peers, because an earlier release has ignored parts of them.
+func (c *Core) resyncPeers() {
+	for _, n := range c.nodes {
 		if n != c.self && n.state.isActive() {
 			c.emit(Resync{Identifier: n.id.Identifier})
 		}

@@ -115,7 +115,7 @@ func (c *Core) planMissingRequests() {
 func (c *Core) planRequest(r *missingRequest, app *application) {
 	c.assignNumbered(app)
 	var missing []*proc
-	for _, p := range matching(app.procs, r.covers) {
+	for _, p := range matching(app.unreplicated(), r.covers) {
 		if p.runsOnce() {
 			continue
 		}

@@ -32,6 +32,9 @@ func (c *Core) stopApplications() {
 func (c *Core) stopApplication(app *application, respectsLock bool, cause Cause) {
 	j := &job{app: app, planned: map[int][]*command{}}
 	for _, p := range app.procs {
+		if p.isReplica && !c.state().isClosing() {
+			continue // The Master would start the replica again.
+		}
 		for _, n := range p.running {
 			j.planned[p.rules.StopSequence] = append(j.planned[p.rules.StopSequence],
 				&command{proc: p, node: n, cause: cause, respectsLock: respectsLock})
@@ -61,7 +64,7 @@ func (c *Core) stopProcess(p *proc, on []*node, respectsLock bool, cause Cause) 
 // restartApplication stops an application, waiting for its update locks, and starts it again once all its
 // processes are down.
 func (c *Core) restartApplication(app *application, strategy rules.StartingStrategy, cause Cause) {
-	if !slices.ContainsFunc(app.procs, func(p *proc) bool { return len(p.running) > 0 }) {
+	if !slices.ContainsFunc(app.unreplicated(), func(p *proc) bool { return len(p.running) > 0 }) {
 		c.startApplication(app, strategy, cause)
 		return
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/dependency"
 	"github.com/supvisors/supvisors/rules"
@@ -20,6 +21,8 @@ type View struct {
 	Starts       int                // Starts counts the local node's planned and running start commands.
 	Stops        int                // Stops counts the local node's planned and running stop commands.
 	Facts        []Fact             // Facts is the recent history, oldest first. See UnreadFacts.
+	Programs     []*ProgramView     // Programs lists the replicated programs, sorted by group and name.
+	Settings     settings.Set       // Settings holds the durable part of the desired state.
 
 	rollingOut scope
 }
@@ -56,6 +59,8 @@ type InstanceView struct {
 	Load int
 	// Failure is true if a process on the node is FATAL or has exited unexpectedly.
 	Failure bool
+	// SettingsError says why the node does not store the settings. It is normally empty.
+	SettingsError string
 }
 
 // ApplicationView is one application with its processes, sorted by name.
@@ -94,6 +99,8 @@ type ProcessView struct {
 	Desired bool
 	// StoppedByUser is true if a user has stopped the managed process or its application.
 	StoppedByUser bool
+	// IsReplica is true for a replica. View.Programs has its desired state, and the rules do not apply to it.
+	IsReplica bool
 
 	deferred bool // deferred is true if the desired state is IntentDeferred.
 	blocks   bool // blocks is true if later processes of the start sequence must wait for this one.
@@ -128,6 +135,8 @@ func (c *Core) View() *View {
 		Starts:       c.starter.size(),
 		Stops:        c.stopper.size(),
 		Facts:        c.facts,
+		Programs:     c.programViews(),
+		Settings:     c.settings.current,
 		rollingOut:   c.rollingOut,
 	}
 	for i, n := range c.nodes {
@@ -169,6 +178,7 @@ func (n *node) buildView() *InstanceView {
 		Problem:        n.problem,
 		ConfigMismatch: n.configMismatch,
 		Load:           n.load,
+		SettingsError:  n.settings.storeError,
 		Failure:        n.state == InstanceRunning && n.crashes > 0,
 	}
 }
@@ -215,6 +225,7 @@ func (c *Core) buildProcessView(p *proc) *ProcessView {
 		Expected:  p.expected,
 		UpdatedAt: p.updatedAt,
 		ExtraArgs: p.args,
+		IsReplica: p.isReplica,
 		Running:   make([]string, len(p.running)),
 		Infos:     make([]ProcessAt, 0, len(p.infos)),
 	}
@@ -285,7 +296,8 @@ func (p *ProcessView) Status() dependency.Status {
 func (v *View) AddMissing(missing *dependency.Missing, need process.Dependency) (known bool) {
 	for _, app := range v.Applications {
 		for _, p := range app.Processes {
-			if len(p.Infos) > 0 && need.Matches(p.Infos[0].Info.Program, p.Namespec) && p.At(v.Self.Identifier) == nil {
+			isRemote := len(p.Infos) > 0 && !p.IsReplica && p.At(v.Self.Identifier) == nil
+			if isRemote && need.Matches(p.Infos[0].Info.Program, p.Namespec) {
 				known = true
 				missing.Add(p.Namespec.String(), need.Exited, p.Status())
 			}
@@ -327,7 +339,7 @@ func (v *View) Process(ns process.Namespec) *ProcessView {
 // process locally would then cause a conflict.
 func (v *View) OtherNodeRunning(ns process.Namespec) string {
 	p := v.Process(ns)
-	if p == nil || !v.Application(ns.Group).Rules.Managed {
+	if p == nil || p.IsReplica || !v.Application(ns.Group).Rules.Managed {
 		return ""
 	}
 	i := slices.IndexFunc(p.Running, func(identifier string) bool { return identifier != v.Self.Identifier })

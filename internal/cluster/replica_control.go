@@ -1,0 +1,275 @@
+package cluster
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// ControlReplicas starts, stops or restarts replicas, wherever they are. For a job it resumes or stops the schedule.
+// The result is a []ReplicaOutcome.
+type ControlReplicas struct {
+	Verb ReplicaVerb
+	// Names lists replicas, replicated programs, and whole applications.
+	Names []process.Namespec
+	// IsLocal limits the request to the replicas that the local node holds. A job with one replica is still stopped
+	// or resumed in the whole cluster.
+	IsLocal bool
+	// Wait delays the reply until the replicas are RUNNING or have stopped.
+	Wait bool
+}
+
+func (ControlReplicas) request() {}
+
+// ReplicaVerb is the action of a ControlReplicas request.
+type ReplicaVerb int
+
+// The values of ReplicaVerb.
+const (
+	VerbStart ReplicaVerb = iota
+	VerbStop
+	VerbRestart
+)
+
+// selection is the part of one program that a request concerns.
+type selection struct {
+	program process.Namespec
+	// names holds the process names of the selected replicas. It is nil if the whole program is selected.
+	names map[string]bool
+	// node is the identifier of the only selected node of a program with replicas=all, or "".
+	node string
+}
+
+func (s selection) has(r ReplicaView) bool {
+	return (s.names == nil || s.names[r.Name.Process]) && (s.node == "" || s.node == r.Identifier)
+}
+
+// selectReplicas resolves the names of a request. The result has at most one selection for each program.
+func (c *Core) selectReplicas(r ControlReplicas) ([]selection, error) {
+	var programs []*program
+	isWhole := map[*program]bool{}
+	isNamed := map[process.Namespec]bool{}
+	for _, name := range r.Names {
+		found := c.programsNamed(name)
+		if len(found) == 0 {
+			return nil, fault(BadName, "%s is neither a replica nor a program with replicas", name)
+		}
+		isNamed[name] = true
+		for _, p := range found {
+			programs = append(programs, p)
+			isWhole[p] = isWhole[p] || name.WholeGroup() || name == p.name
+		}
+	}
+	return mapSlice(distinct(programs), func(p *program) selection {
+		s := selection{program: p.name}
+		switch {
+		case p.view.Options.IsOnAllNodes && r.IsLocal:
+			s.node = c.cfg.Self
+		case p.layout.isOnEachNode() || isWhole[p] && !r.IsLocal:
+		default:
+			s.names = map[string]bool{}
+			for _, v := range p.view.Replicas {
+				s.names[v.Name.Process] = (isWhole[p] || isNamed[v.Name]) && (!r.IsLocal || v.Identifier == c.cfg.Self)
+			}
+		}
+		return s
+	}), nil
+}
+
+// programsNamed returns the programs of an application, the program of that name, or the program of a replica.
+func (c *Core) programsNamed(name process.Namespec) []*program {
+	isNamed := func(r ReplicaView) bool { return r.Name == name }
+	return matching(c.replicas.ofApplication(name.Group), func(p *program) bool {
+		return p.view != nil && (name.WholeGroup() || p.name == name || slices.ContainsFunc(p.view.Replicas, isNamed))
+	})
+}
+
+// control is a ControlReplicas request in progress.
+type control struct {
+	ControlReplicas
+	by         caller.Caller
+	selections []selection
+	// before holds the selected replicas as they were when the request arrived.
+	before map[controlledID]ReplicaView
+}
+
+// controlledID identifies a replica in a request. It includes the node if the program has a process on each node.
+type controlledID struct {
+	name process.Namespec
+	node string
+}
+
+func (l *layout) controlledID(r ReplicaView) controlledID {
+	if l.isOnEachNode() {
+		return controlledID{name: r.Name, node: r.Identifier}
+	}
+	return controlledID{name: r.Name}
+}
+
+func (c *Core) requestControl(r ControlReplicas, by caller.Caller) (*replicaRequest, error) {
+	selections, err := c.selectReplicas(r)
+	if err != nil {
+		return nil, err
+	}
+	ctl := &control{ControlReplicas: r, by: by, selections: selections, before: map[controlledID]ReplicaView{}}
+	value := settings.Started
+	if r.Verb == VerbStop {
+		value = settings.Stopped
+	}
+	request := &replicaRequest{}
+	newStops := map[settings.Key]*program{}
+	for _, s := range selections {
+		l := c.layoutOf(s.program)
+		l.lastStop = localStop{}
+		var keys []settings.Key
+		if s.names == nil {
+			keys = append(keys, c.selectionKey(s, 0))
+		}
+		for _, v := range matching(l.view.Replicas, s.has) {
+			ctl.before[l.controlledID(v)] = v
+			keys = append(keys, c.selectionKey(s, v.Index))
+			if r.IsLocal && r.Verb == VerbStop && !v.IsStopped {
+				newStops[c.selectionKey(s, v.Index)] = l.program
+			}
+		}
+		for _, key := range distinct(keys) {
+			request.records = append(request.records, settings.Record{Key: key, Value: value})
+		}
+	}
+	request.advance = func() requestState {
+		c.rememberLocalStops(request.records, newStops)
+		return c.advanceControl(ctl)
+	}
+	return request, nil
+}
+
+// selectionKey returns the key under which a request for a selected replica is stored.
+func (c *Core) selectionKey(s selection, index int) settings.Key {
+	switch {
+	case s.names != nil:
+		return runKey(s.program, indexSuffix(index))
+	case s.node != "":
+		return runKey(s.program, nodeSuffix(c.self))
+	}
+	return runKey(s.program, "")
+}
+
+// rememberLocalStops keeps the records of a local stop for undoStopBeforeRemoval, until shortly after its request.
+func (c *Core) rememberLocalStops(records []settings.Record, programs map[settings.Key]*program) {
+	for _, p := range programs {
+		p.lastStop = localStop{until: c.now.Add(requestTimeout)}
+	}
+	for _, r := range records {
+		if p := programs[r.Key]; p != nil {
+			p.lastStop.records = append(p.lastStop.records, r)
+		}
+	}
+}
+
+func (c *Core) advanceControl(ctl *control) requestState {
+	var state requestState
+	outcomes := []ReplicaOutcome{}
+	for _, s := range ctl.selections {
+		l := c.layoutOf(s.program)
+		if l == nil {
+			if ctl.Verb != VerbStop {
+				state.err = fault(AbnormalTermination, "%s was removed", s.program)
+			}
+			continue
+		}
+		for _, v := range matching(l.view.Replicas, s.has) {
+			before, wasKnown := ctl.before[l.controlledID(v)]
+			if !wasKnown {
+				before.Progress = ReplicaChanging
+			}
+			if ctl.Verb == VerbRestart && isSameRun(before, v) {
+				h := &replicaCopy{copyID: copyID{node: c.byID[v.Identifier], name: v.Name.Process}}
+				c.orderReplica(l, h, Order{Action: StopReplica, Cause: Cause{Kind: ByRequest, By: ctl.by}}, 0)
+				v.Progress = ReplicaChanging
+				v.Reason = "it has not stopped on " + v.Nick
+			}
+			if ctl.Wait && c.mayStillChange(v) {
+				state.await(v)
+			} else {
+				state.steps += len(c.nodes)
+			}
+			outcomes = append(outcomes, ReplicaOutcome{ReplicaView: v, Program: s.program, Err: ctl.judge(before, v)})
+		}
+		for _, v := range matching(l.view.Surplus, s.has) {
+			if ctl.Verb == VerbStop && ctl.Wait && !v.Info.isDown() {
+				state.await(v)
+				state.err = fault(StillRunning, "%s: %s", v.Name, v.Reason)
+			}
+		}
+	}
+	state.result = outcomes
+	return state
+}
+
+// mayStillChange reports whether a request should wait for a replica. A replica may report that a dependency blocks
+// it although that dependency has just been started, because its node has not checked again yet.
+func (c *Core) mayStillChange(r ReplicaView) bool {
+	if r.Progress != ReplicaStuck || r.Info == nil || r.Info.BlockedBy == "" {
+		return r.Progress == ReplicaChanging
+	}
+	blocker := process.ParseNamespec(r.Info.BlockedBy)
+	return slices.ContainsFunc(c.programsNamed(blocker), func(p *program) bool {
+		return slices.ContainsFunc(p.view.Replicas, func(v ReplicaView) bool {
+			return (blocker == p.name || blocker == v.Name) && !v.IsStopped && v.Progress != ReplicaStuck
+		})
+	})
+}
+
+// isSameRun reports whether a replica still runs the child that it had before.
+func isSameRun(before, now ReplicaView) bool {
+	return before.Info != nil && now.Info != nil && before.Identifier == now.Identifier && !now.Info.Replica.IsLeaving &&
+		now.Info.State.IsRunning() && now.Info.PID != 0 && now.Info.PID == before.Info.PID
+}
+
+// judge returns the error of the request for one replica, or nil.
+func (ctl *control) judge(before, now ReplicaView) error {
+	isAccepted := !ctl.Wait && now.Progress == ReplicaChanging
+	if ctl.Verb == VerbStop {
+		switch {
+		case now.Progress != ReplicaStopped && !isAccepted:
+			return fault(StillRunning, "%s: %s", now.Name, cmp.Or(now.Reason, "it was started again"))
+		case before.Progress == ReplicaStopped:
+			return fault(NotRunning, "%s", now.Name)
+		}
+		return nil
+	}
+	switch {
+	case now.Progress != ReplicaReady && !isAccepted:
+		return fault(AbnormalTermination, "%s: %s", now.Name, now.Reason)
+	case ctl.Verb == VerbStart && before.Progress == ReplicaReady:
+		return fault(AlreadyStarted, "%s", now.Name)
+	}
+	return nil
+}
+
+// CombineOutcomes returns one error for several replicas: the first failure, else nil if the request has changed any
+// replica, else the error that says that there was nothing to do.
+func CombineOutcomes(outcomes []ReplicaOutcome) error {
+	return combineErrors(mapSlice(outcomes, func(o ReplicaOutcome) error { return o.Err }))
+}
+
+func combineErrors(list []error) error {
+	for _, err := range list {
+		if err != nil && !hasReason(err, AlreadyStarted, NotRunning) {
+			return err
+		}
+	}
+	if len(list) == 0 || slices.Contains(list, nil) {
+		return nil
+	}
+	return list[0]
+}
+
+func hasReason(err error, reasons ...Reason) bool {
+	failure, ok := errors.AsType[*RequestError](err)
+	return ok && slices.Contains(reasons, failure.Reason)
+}

@@ -1,0 +1,375 @@
+package cluster
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// catchUpGrace is how long the Master keeps replicas back for a node that is catching up. Without this wait, the
+// first node to be ready after a power cut would get all replicas.
+const catchUpGrace = 5 * time.Second
+
+// layout compares the replicas that a program should have with the copies that the nodes hold. It is derived from
+// published facts, so all nodes get the same result, apart from the orders that they have in flight.
+type layout struct {
+	*program
+	// definition is the offer that counts, and source is its node.
+	definition *process.ReplicatedProgram
+	source     *node
+	// options holds the options in force. Its Count includes a user's scale, and its Port includes port=auto.
+	options process.ReplicaOptions
+	// isScaled is true if a user has set the count.
+	isScaled bool
+	// plan is nil unless a roll-out is changing the program.
+	plan *ReplicaPlan
+	// nodes lists the nodes that offer the program, including lost ones.
+	nodes []*node
+	// replicas is sorted by number, or by node if the program has a process on each node.
+	replicas []*replica
+	byIndex  map[int]*replica
+	// surplus lists the copies that belong to no replica.
+	surplus []*replicaCopy
+	// active and stopped count the copies on each node that should run and that a user has stopped.
+	active, stopped map[*node]int
+	// leaving counts the copies in active that are being taken from their node.
+	leaving map[*node]int
+	// awaitsOtherPrograms is true if a drain waits for something outside this program.
+	awaitsOtherPrograms bool
+}
+
+// replica is one process that a program should have.
+type replica struct {
+	name  string
+	index int
+	// only is the node of the process if the program has one on each node, and nil otherwise.
+	only *node
+	// request is the user's last start or stop, or the zero Record.
+	request   settings.Record
+	isStopped bool
+	// copies has the copy that should stay first. It normally has one element, and none if the replica is pending.
+	copies []*replicaCopy
+	// wasLost is true if the replica was up on a node that is lost.
+	wasLost bool
+}
+
+// copyID identifies the process of a replica on one node.
+type copyID struct {
+	node *node
+	name string
+}
+
+// replicaCopy is a replica on one node.
+type replicaCopy struct {
+	copyID
+	// info is nil while the node is creating or replacing the process.
+	info *ProcessInfo
+	// isReplacing is true while the node restarts or replaces the process by itself.
+	isReplacing bool
+	// isLeaving is true if the removal of the copy has been ordered.
+	isLeaving bool
+}
+
+// holder returns the copy that should stay, or nil if the replica is pending.
+func (r *replica) holder() *replicaCopy {
+	if len(r.copies) == 0 {
+		return nil
+	}
+	return r.copies[0]
+}
+
+// isActive reports whether a replica is up, or whether its node will start it without an order. The receiver may be
+// nil.
+func (p *ProcessInfo) isActive() bool {
+	return p != nil && (p.State.IsRunning() || p.WillRestart || p.NextRun != 0)
+}
+
+// isReady reports whether a copy is RUNNING or, for a job, has an active schedule. The receiver may be nil.
+func (h *replicaCopy) isReady() bool {
+	return h != nil && h.info != nil && !h.isLeaving && (h.info.State == process.Running || h.info.NextRun != 0)
+}
+
+// hasEnded reports whether a replica is FATAL or has exited for good, and no user has started it since.
+func (r *replica) hasEnded() bool {
+	h := r.holder()
+	if h == nil || h.info == nil || h.isLeaving || h.isReplacing || h.info.Job {
+		return false
+	}
+	state := h.info.State
+	isDown := state == process.Fatal || state == process.Unknown || state == process.Exited && !h.info.WillRestart
+	return isDown && r.request.Clock <= h.info.Replica.Request
+}
+
+// isOnEachNode reports whether each eligible node has a process of the program. That includes a job with one
+// replica, whose lease lets only one node do each run.
+func (l *layout) isOnEachNode() bool { return l.options.IsOnAllNodes || l.options.IsJob }
+
+// buildLayout returns the current layout of a program, or nil if no node offers it.
+func (c *Core) buildLayout(p *program) *layout {
+	l := &layout{
+		program: p,
+		byIndex: map[int]*replica{},
+		active:  map[*node]int{},
+		stopped: map[*node]int{},
+		leaving: map[*node]int{},
+	}
+	l.nodes = matching(c.nodes, func(n *node) bool { return p.offers[n] != nil })
+	if len(l.nodes) == 0 {
+		return nil
+	}
+	if plan, ok := c.replicas.plans[p.name]; ok {
+		l.plan = &plan
+	}
+	c.trackCatchUp(l)
+	c.chooseOptions(l)
+	c.listReplicas(l)
+	for _, r := range l.replicas {
+		slices.SortFunc(r.copies, func(a, b *replicaCopy) int { return c.compareCopies(l, a, b) })
+		r.request = c.lastRequest(p.name, r.index, r.only)
+		h := r.holder()
+		awaitsFirstStart := l.options.BeginsStopped && r.request.Value == "" && (h == nil || !h.info.isActive())
+		r.isStopped = r.request.Value == settings.Stopped || awaitsFirstStart
+		if h != nil {
+			l.countCopy(r, h.node)
+			if h.isLeaving && !r.isStopped {
+				l.leaving[h.node]++
+			}
+		}
+	}
+	return l
+}
+
+func (l *layout) countCopy(r *replica, n *node) {
+	if r.isStopped {
+		l.stopped[n]++
+	} else {
+		l.active[n]++
+	}
+}
+
+// trackCatchUp notes which nodes lack the program's current version or settings.
+func (c *Core) trackCatchUp(l *layout) {
+	for _, n := range l.nodes {
+		if l.plan != nil && !c.mayHoldReplicas(n) && !l.offers[n].IsOutdated {
+			outdated := *l.offers[n] // The lost node misses the roll-out.
+			outdated.IsOutdated = true
+			l.offers[n] = &outdated
+		}
+		isBehind := l.offers[n].IsOutdated || !c.hasSettingsOf(n, l.name.Group)
+		if !isBehind || !c.isConnected(n) || c.replicas.scheduler == nil {
+			delete(l.behindSince, n)
+			continue
+		}
+		if !l.isBehind(n) {
+			l.behindSince[n] = c.now
+		}
+		if end := l.behindSince[n].Add(catchUpGrace); end.After(c.now) {
+			c.replicas.wake(l.program, end)
+		}
+	}
+}
+
+func (l *layout) isBehind(n *node) bool { return !l.behindSince[n].IsZero() }
+
+// chooseOptions takes the options from the node that has read its files last, and applies the settings and the plan.
+func (c *Core) chooseOptions(l *layout) {
+	l.source = slices.MinFunc(l.nodes, func(a, b *node) int {
+		x, y := l.offers[a], l.offers[b]
+		return cmp.Or(trueFirst(!x.IsOutdated, !y.IsOutdated), cmp.Compare(y.ReadAt, x.ReadAt), byIdentifier(a, b))
+	})
+	l.definition = l.offers[l.source]
+	l.options = l.definition.ReplicaOptions
+	if scale, ok := c.settings.current.Get(l.key(settings.Count)); ok && !c.isScaleObsolete(l, scale) {
+		l.options.Count = min(numberOf(scale), process.MaxReplicas)
+		l.isScaled = true
+	}
+	if l.plan != nil {
+		l.options = l.plan.Options
+	}
+	if port, ok := c.settings.current.Get(l.key(settings.Port)); ok && l.options.HasAutoPort {
+		l.options.Port = numberOf(port)
+	}
+}
+
+// isScaleObsolete reports whether the replicas option has changed on all nodes since a user set the count.
+func (c *Core) isScaleObsolete(l *layout, scale settings.Record) bool {
+	if l.plan != nil || l.definition.IsOutdated || !c.isConnected(l.source) {
+		return false
+	}
+	return !slices.ContainsFunc(l.nodes, func(n *node) bool {
+		offer := l.offers[n]
+		isUnchanged := offer.Count == scale.Configured && !offer.IsOnAllNodes && !offer.IsJob
+		return isUnchanged && !offer.IsOutdated
+	})
+}
+
+func (p *program) key(kind settings.Kind) settings.Key {
+	return settings.Key{Application: p.name.Group, Kind: kind, Name: p.name.Process}
+}
+
+// numberOf returns the value of a count or a port. An invalid value counts as 0.
+func numberOf(r settings.Record) int {
+	n, _ := strconv.Atoi(r.Value)
+	return max(n, 0)
+}
+
+// runKey returns the key of the starts and stops of a program. The suffix selects the whole program (""), the replica
+// with a number ("/3"), or the replica on a node ("/@nick"). Program names cannot contain a slash.
+func runKey(program process.Namespec, suffix string) settings.Key {
+	return settings.Key{Application: program.Group, Kind: settings.Run, Name: program.Process + suffix}
+}
+
+func indexSuffix(index int) string { return "/" + strconv.Itoa(index) }
+func nodeSuffix(n *node) string    { return "/@" + n.id.Nick }
+
+// lastRequest returns the latest start or stop that concerns a replica. The node is nil unless the program has a
+// process on each node.
+func (c *Core) lastRequest(program process.Namespec, index int, only *node) settings.Record {
+	suffix := indexSuffix(index)
+	if only != nil {
+		suffix = nodeSuffix(only)
+	}
+	whole, _ := c.settings.current.Get(runKey(program, ""))
+	if own, _ := c.settings.current.Get(runKey(program, suffix)); own.IsLaterThan(whole) {
+		return own
+	}
+	return whole
+}
+
+// listReplicas creates the replicas of a layout and distributes the existing copies over them.
+func (c *Core) listReplicas(l *layout) {
+	byID := map[copyID]*replica{}
+	add := func(index int, only *node) {
+		r := &replica{name: l.options.ReplicaName(l.name.Process, index), index: index, only: only}
+		l.replicas = append(l.replicas, r)
+		byID[copyID{node: only, name: r.name}] = r
+		if only == nil {
+			l.byIndex[index] = r
+		}
+	}
+	if l.isOnEachNode() {
+		for _, n := range l.nodes {
+			if c.mayHoldReplicas(n) && n.availability == Serving && l.rejectOffer(n) == "" {
+				add(0, n)
+			}
+		}
+	} else {
+		for _, index := range l.indexes() {
+			add(index, nil)
+		}
+	}
+	for _, h := range c.listCopies(l) {
+		if r := cmp.Or(byID[h.copyID], byID[copyID{name: h.name}]); r != nil {
+			r.copies = append(r.copies, h)
+		} else {
+			l.surplus = append(l.surplus, h)
+		}
+	}
+	for _, q := range l.procs {
+		if r := byID[copyID{name: q.ns.Process}]; r != nil {
+			r.wasLost = q.lostWithNode()
+		}
+	}
+}
+
+// indexes returns the numbers of the replicas in ascending order.
+func (l *layout) indexes() []int {
+	var list []int
+	for index := range l.options.Count {
+		list = append(list, index)
+	}
+	if l.plan == nil {
+		return list
+	}
+	return append(list, retain(sortedKeys(l.plan.Added), func(index int) bool { return index >= l.options.Count })...)
+}
+
+// listCopies returns the copies that exist, that a node is replacing, or that the local node has just ordered.
+func (c *Core) listCopies(l *layout) []*replicaCopy {
+	copies := map[copyID]*replicaCopy{}
+	copyOf := func(id copyID) *replicaCopy {
+		if copies[id] == nil {
+			copies[id] = &replicaCopy{copyID: id, isLeaving: l.orders[id].action == RemoveReplica}
+		}
+		return copies[id]
+	}
+	for _, q := range l.procs {
+		for n, info := range q.infos {
+			// A node that is shutting down starts nothing, so its replicas are free as soon as they have stopped.
+			isGone := info.SpawnErrKind == process.SpawnErrNodeLost || n.shutdown != nil && info.State.IsStopped()
+			if l.owns(info) && c.mayHoldReplicas(n) && !isGone {
+				h := copyOf(copyID{node: n, name: info.Name})
+				h.info = info
+				h.isLeaving = h.isLeaving || info.Replica.IsLeaving
+			}
+		}
+	}
+	for _, n := range matching(l.nodes, c.mayHoldReplicas) {
+		for _, name := range l.offers[n].Replacing {
+			copyOf(copyID{node: n, name: name}).isReplacing = true
+		}
+	}
+	for id, o := range l.orders {
+		if o.action == AddReplica {
+			copyOf(id)
+		}
+	}
+	return slices.SortedFunc(maps.Values(copies), func(a, b *replicaCopy) int {
+		return cmp.Or(cmp.Compare(a.name, b.name), byIdentifier(a.node, b.node))
+	})
+}
+
+// compareCopies orders the copies of one replica so that the copy to keep comes first: one that has a child, then one
+// of the version in use, then the oldest.
+func (c *Core) compareCopies(l *layout, a, b *replicaCopy) int {
+	hasChild := func(h *replicaCopy) bool { return h.info != nil && h.info.PID != 0 && h.info.State.IsRunning() }
+	isCurrent := func(h *replicaCopy) bool { return h.info != nil && h.info.Replica.Version == l.definition.Version }
+	age := func(h *replicaCopy) float64 {
+		if !hasChild(h) {
+			return 0
+		}
+		return h.node.monotonicAt(c.now) - h.info.StartMono
+	}
+	return cmp.Or(
+		trueFirst(!a.isLeaving, !b.isLeaving),
+		trueFirst(hasChild(a), hasChild(b)),
+		trueFirst(a.isReplacing || a.info.isActive(), b.isReplacing || b.info.isActive()),
+		trueFirst(isCurrent(a), isCurrent(b)),
+		cmp.Compare(age(b), age(a)),
+		byIdentifier(a.node, b.node),
+	)
+}
+
+// trueFirst compares two booleans so that true sorts before false.
+func trueFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	}
+	return 1
+}
+
+// lacksProcess reports whether the program should have the replica with this number, and no node has created it.
+func (l *layout) lacksProcess(index int) bool {
+	r := l.byIndex[index]
+	return r != nil && (r.holder() == nil || r.holder().info == nil)
+}
+
+// unstarted counts, per node, the replicas that are assigned and about to start.
+func (l *layout) unstarted() map[*node]int {
+	counts := map[*node]int{}
+	for _, r := range l.replicas {
+		h := r.holder()
+		if h != nil && !r.isStopped && !l.options.IsJob && (h.info == nil || h.info.State == process.Stopped) {
+			counts[h.node]++
+		}
+	}
+	return counts
+}

@@ -1,0 +1,158 @@
+package cluster
+
+import (
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// This file has the duties of every node for the replicas that it holds.
+
+func (c *Core) handleLocalProgram(offer process.ReplicatedProgram) {
+	if p := c.replicas.find(offer.Name()); p != nil && offer.Equal(p.offers[c.self]) {
+		return
+	}
+	c.storeOffer(c.self, offer)
+	c.share(Delta{Replicas: &ReplicaReport{Programs: []process.ReplicatedProgram{offer}}})
+}
+
+func (c *Core) handleLocalProgramRemoved(name process.Namespec) {
+	p := c.replicas.find(name)
+	if p == nil || p.offers[c.self] == nil {
+		return
+	}
+	c.withdrawOffer(c.self, name)
+	c.share(Delta{Replicas: &ReplicaReport{Withdrawn: []process.Namespec{name}}})
+	c.undoStopBeforeRemoval(p)
+}
+
+// localStop remembers the last stop of a program's replicas on the local node only.
+type localStop struct {
+	// records holds the stops of the replicas that were not stopped before.
+	records []settings.Record
+	// until is when the stop can no longer be a part of a removal.
+	until time.Time
+}
+
+// undoStopBeforeRemoval starts the replicas again that were stopped just before their group was removed from the
+// local node. Supervisor's own client updates a group by stopping, removing and adding it, which is no user's stop.
+func (c *Core) undoStopBeforeRemoval(p *program) {
+	stop := p.lastStop
+	p.lastStop = localStop{}
+	if _, isRollingOut := c.replicas.plans[p.name]; isRollingOut || c.now.After(stop.until) {
+		return
+	}
+	for _, r := range stop.records {
+		r.Value = settings.Started
+		c.amendSetting(r)
+	}
+}
+
+// checkReplicaOrder returns why the local node refuses an order, or "".
+func (c *Core) checkReplicaOrder(o Order) string {
+	info := c.reportedInfo(c.self, o.Namespec)
+	isReplica := info != nil && info.IsReplica
+	switch {
+	case o.Action == StartProcess && isReplica:
+		return "only the Master starts a replica"
+	case o.Action == AddReplica:
+		return c.checkAssignment(o)
+	case o.Action != StartReplica:
+		return ""
+	case !isReplica || info.Replica.IsLeaving:
+		return "the replica is not on this node any more"
+	case c.lastLocalRequest(info).Value == settings.Stopped:
+		return "a user has stopped the replica"
+	}
+	return ""
+}
+
+func (c *Core) checkAssignment(o Order) string {
+	a := o.Assignment
+	if a == nil || a.Index < 0 || a.Index >= process.MaxReplicas {
+		return "the order names no replica"
+	}
+	p := c.replicas.find(process.Namespec{Group: o.Namespec.Group, Process: a.Program})
+	if p == nil || p.offers[c.self] == nil || p.offers[c.self].ReplicaName(a.Program, a.Index) != o.Namespec.Process {
+		return "it does not have the program"
+	}
+	return ""
+}
+
+// acceptReplicaOrder records what the local node has to publish about an order that it executes.
+func (c *Core) acceptReplicaOrder(o Order) {
+	info := c.reportedInfo(c.self, o.Namespec)
+	switch {
+	case o.Action == AddReplica && info == nil:
+		c.replicas.arriving[o.Namespec] = o.Assignment.ReplicaHistory
+	case o.Action == RemoveReplica && info != nil && info.IsReplica && !info.Replica.IsLeaving:
+		leaving := *info
+		leaving.Replica.IsLeaving = true
+		c.handleLocalProcess(leaving)
+	}
+}
+
+func (c *Core) lastLocalRequest(info *ProcessInfo) settings.Record {
+	var only *node
+	if info.Job || info.isOnAllNodes() {
+		only = c.self
+	}
+	return c.lastRequest(info.programName(), info.Index, only)
+}
+
+// completeReplicaStatus adds the values that the process manager does not know to the new status of a local replica.
+func (c *Core) completeReplicaStatus(info *ProcessInfo) {
+	status := &info.Replica
+	request := c.lastLocalRequest(info).Clock
+	old := c.reportedInfo(c.self, info.Namespec())
+	if old == nil {
+		status.ReplicaHistory = c.replicas.arriving[info.Namespec()]
+		status.Request = request
+		delete(c.replicas.arriving, info.Namespec())
+		return
+	}
+	status.ReplicaHistory = old.Replica.ReplicaHistory
+	status.Request = old.Replica.Request
+	status.IsLeaving = status.IsLeaving || old.Replica.IsLeaving
+	if (info.State.IsRunning() || old.State == process.Running) && request > status.Request {
+		status.Request = request
+		status.FailedOn = ""
+	}
+	if info.State == process.Running {
+		status.IsDisplaced = false
+		status.WasLost = false
+	}
+	if old.State == process.Running && info.NowMono-old.StartMono >= seconds(stableUptime) {
+		status.FailedOn = ""
+	}
+}
+
+// stopLocalCopies carries out the stops that need no Master: those that a user has asked for, and the removal of a
+// duplicate that the Master cannot see.
+func (c *Core) stopLocalCopies(l *layout) {
+	master := c.masterNode()
+	isUnseen := c.self.problem != "" && master != nil && !master.seesRunning(c.self)
+	runsElsewhere := func(h *replicaCopy) bool { return h.node != c.self && h.isReady() && master.seesRunning(h.node) }
+	for _, r := range l.replicas {
+		for _, h := range r.copies {
+			if h.node == c.self && isUnseen && slices.ContainsFunc(r.copies, runsElsewhere) {
+				c.removeCopy(l, h, Cause{Kind: ByConflict})
+			}
+			c.stopIfRequested(l, h)
+		}
+	}
+	for _, h := range l.surplus {
+		c.stopIfRequested(l, h)
+	}
+}
+
+func (c *Core) stopIfRequested(l *layout, h *replicaCopy) {
+	if h.node != c.self || h.isLeaving || !h.info.isActive() {
+		return
+	}
+	if request := c.lastLocalRequest(h.info); request.Value == settings.Stopped {
+		c.orderReplica(l, h, Order{Action: StopReplica, Cause: Cause{Kind: ByRequest, By: request.By}}, 0)
+	}
+}

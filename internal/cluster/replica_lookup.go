@@ -1,0 +1,78 @@
+package cluster
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/dependency"
+)
+
+// ProgramsOf returns the replicated programs of an application, sorted by name.
+func (v *View) ProgramsOf(application string) []*ProgramView {
+	first, _ := slices.BinarySearchFunc(v.Programs, application, func(p *ProgramView, name string) int {
+		return cmp.Compare(p.Name.Group, name)
+	})
+	end := first
+	for end < len(v.Programs) && v.Programs[end].Name.Group == application {
+		end++
+	}
+	return v.Programs[first:end:end]
+}
+
+// FindReplicas returns the replicas that a name selects, and their program. The name is that of a replica or of a
+// replicated program. The program is nil if the name is neither.
+func (v *View) FindReplicas(name process.Namespec) (*ProgramView, []ReplicaView) {
+	for _, p := range v.ProgramsOf(name.Group) {
+		if p.Name == name {
+			return p, p.Replicas
+		}
+		if found := matching(p.Replicas, func(r ReplicaView) bool { return r.Name == name }); found != nil {
+			return p, found
+		}
+	}
+	return nil, nil
+}
+
+// AddMissingReplicas checks a dependency against the replicated programs, and adds those to missing of which no
+// replica meets it. It reports whether the dependency names any replicated program or replica.
+func (v *View) AddMissingReplicas(missing *dependency.Missing, need process.Dependency) (known bool) {
+	for _, p := range v.Programs {
+		name, replicas := p.Name, p.Replicas
+		if !need.Matches(p.Name.Process, p.Name) {
+			if !strings.HasPrefix(need.Name, p.Name.Group) {
+				continue
+			}
+			replicas = matching(replicas, func(r ReplicaView) bool { return need.Matches(p.Name.Process, r.Name) })
+			if len(replicas) == 0 {
+				continue
+			}
+			name = replicas[0].Name
+		}
+		known = true
+		missing.Add(name.String(), need.Exited, bestStatus(replicas, need.Exited))
+	}
+	return known
+}
+
+// bestStatus returns the status of the replica that is closest to meeting a dependency.
+func bestStatus(replicas []ReplicaView, needsExit bool) dependency.Status {
+	best := dependency.Status{State: process.Stopped}
+	for _, r := range replicas {
+		s := dependency.Status{State: process.Stopped, WillRestart: r.Progress == ReplicaChanging && !r.IsStopped}
+		if r.Info != nil {
+			s.State = r.Info.State
+			s.Expected = r.Info.Expected
+			s.BlockedBy = r.Info.BlockedBy
+			s.WillRestart = s.WillRestart || r.Info.isActive()
+		}
+		if needsExit && s.State == process.Exited && s.Expected || !needsExit && s.State == process.Running {
+			return s
+		}
+		if !best.WillRestart {
+			best = s
+		}
+	}
+	return best
+}

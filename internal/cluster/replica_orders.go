@@ -1,0 +1,154 @@
+package cluster
+
+import (
+	"time"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// orderPause is the minimum time between two orders that start the same copy, and the time for which a node gets no
+// further order of a kind that has failed there.
+const orderPause = time.Second
+
+// sentOrder is an order about a replica that must not be repeated yet.
+type sentOrder struct {
+	action Action
+	sentAt time.Time
+	// request is the clock of the user's request that a start follows. A later request need not wait for orderPause.
+	request int64
+	// isConfirmed is true for a start whose effect has been seen.
+	isConfirmed bool
+}
+
+func (o sentOrder) expiry() time.Time {
+	if o.isConfirmed {
+		return o.sentAt.Add(orderPause)
+	}
+	return o.sentAt.Add(orderMargin)
+}
+
+// refusal describes an order that has failed on a node.
+type refusal struct {
+	action Action
+	reason string
+	until  time.Time
+}
+
+func (c *Core) addCopy(l *layout, r *replica, n *node, history ReplicaHistory) {
+	assignment := &Assignment{Program: l.name.Process, Index: r.index, ReplicaHistory: history}
+	if l.options.HasAutoPort {
+		assignment.Port = l.options.Port + r.index
+	}
+	h := &replicaCopy{copyID: copyID{node: n, name: r.name}}
+	order := Order{Action: AddReplica, Assignment: assignment, Cause: Cause{Kind: ByScale}}
+	if c.orderReplica(l, h, order, 0) {
+		r.copies = []*replicaCopy{h}
+		l.countCopy(r, n)
+	}
+}
+
+func (c *Core) startCopy(l *layout, r *replica) {
+	h := r.holder()
+	status := h.info.Replica
+	order := Order{Action: StartReplica, Cause: Cause{Kind: ByScale}}
+	_, wasRefused := l.refusals[h.node]
+	switch {
+	case r.request.Clock > status.Request && !wasRefused:
+		// A second attempt names no user. The request is stored, and holds even if its user has been removed.
+		order.Cause = Cause{Kind: ByRequest, By: r.request.By}
+	case status.WasLost || status.FailedOn != "":
+		order.Cause.Kind = ByFailure
+		order.Moved = status.WasLost
+	}
+	c.orderReplica(l, h, order, r.request.Clock)
+}
+
+func (c *Core) removeCopy(l *layout, h *replicaCopy, cause Cause) {
+	// A copy without a process is removed once it has one. A copy that is stopping to leave needs no further order.
+	if h.info == nil || h.info.Replica.IsLeaving && h.info.State == process.Stopping {
+		return
+	}
+	if c.orderReplica(l, h, Order{Action: RemoveReplica, Cause: cause}, 0) {
+		h.isLeaving = true
+	}
+}
+
+// orderReplica sends an order about a copy, unless the same order is in flight or has just failed. It reports
+// whether it has sent the order.
+func (c *Core) orderReplica(l *layout, h *replicaCopy, o Order, request int64) bool {
+	if last := l.orders[h.copyID]; last.action == o.Action && (!last.isConfirmed || last.request == request) {
+		c.replicas.wake(l.program, last.expiry())
+		return false
+	}
+	if refused := l.refusals[h.node]; !c.isConnected(h.node) || refused.action == o.Action && refused.until.After(c.now) {
+		return false
+	}
+	o.Namespec = process.Namespec{Group: l.name.Group, Process: h.name}
+	sent := sentOrder{action: o.Action, sentAt: c.now, request: request}
+	l.orders[h.copyID] = sent
+	c.replicas.wake(l.program, sent.expiry())
+	c.sendOrder(h.node, o)
+	if h.node == c.self {
+		c.acceptReplicaOrder(o) // The driver executes an order to the local node without asking the Core.
+	}
+	return true
+}
+
+// confirmOrder notes that the order about a copy has had its effect. The info is nil if the copy was removed.
+func (c *Core) confirmOrder(p *program, id copyID, info *ProcessInfo) {
+	o, ok := p.orders[id]
+	switch {
+	case !ok:
+		return
+	case info == nil, o.action == AddReplica, o.action == StopReplica && !info.isActive():
+		delete(p.orders, id)
+	case o.action == StartReplica && info.isActive():
+		o.isConfirmed = true
+		p.orders[id] = o
+	default:
+		return
+	}
+	if refused := p.refusals[id.node]; refused.action == o.action && !refused.until.After(c.now) {
+		delete(p.refusals, id.node)
+	}
+}
+
+// expireOrders forgets the orders that have timed out or whose node is gone, and sets the timer for the others.
+func (c *Core) expireOrders(p *program) {
+	for id, o := range p.orders {
+		switch {
+		case !c.isConnected(id.node) || id.node.shutdown != nil && o.action == AddReplica:
+			delete(p.orders, id)
+		case !o.expiry().After(c.now):
+			delete(p.orders, id)
+			if o.action == AddReplica {
+				p.refusals[id.node] = refusal{action: o.action, reason: "it does not respond", until: c.now.Add(orderMargin)}
+			}
+		case !o.isConfirmed:
+			c.replicas.wake(p, o.expiry())
+		}
+	}
+	for _, refused := range p.refusals {
+		if refused.until.After(c.now) {
+			c.replicas.wake(p, refused.until)
+		}
+	}
+}
+
+// handleReplicaOrderFailed lets the order be repeated after a pause. A replica that could not be added goes to
+// another node at once. That is safe even if the order did arrive, because adding a replica does not start it.
+func (c *Core) handleReplicaOrderFailed(ev OrderFailed) {
+	o := ev.Order
+	id := copyID{node: c.byID[o.To], name: o.Namespec.Process}
+	for _, p := range c.replicas.ofApplication(o.Namespec.Group) {
+		if p.orders[id].action != o.Action {
+			continue
+		}
+		if p.refusals[id.node].reason != ev.Reason {
+			c.log(Warn, "order %s %s to %s: %s", o.Action, o.Namespec, o.To, ev.Reason)
+		}
+		delete(p.orders, id)
+		p.refusals[id.node] = refusal{action: o.Action, reason: ev.Reason, until: c.now.Add(orderPause)}
+		c.replicas.touch(p)
+	}
+}

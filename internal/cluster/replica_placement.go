@@ -1,0 +1,155 @@
+package cluster
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// rejectOffer returns why the definition that a node has published does not allow replicas there, or "".
+func (l *layout) rejectOffer(n *node) string {
+	offer := l.offers[n]
+	switch {
+	case offer == nil:
+		return "it does not have the program"
+	case offer.IsDisabled:
+		return "the program is disabled"
+	case offer.IsOnAllNodes != l.options.IsOnAllNodes || offer.IsJob != l.options.IsJob:
+		return "its configuration has another kind of replicas"
+	}
+	return ""
+}
+
+// rejectNode returns why a node cannot start any replica of the program, or "".
+func (c *Core) rejectNode(l *layout, n *node) string {
+	switch {
+	case n.state != InstanceRunning && n.state != InstanceChecked:
+		return "it is " + n.state.String()
+	case n.shutdown != nil:
+		return n.shutdown.String()
+	case n.availability != Serving:
+		return "it is " + n.availability.String()
+	case l.isBehind(n) && c.now.Sub(l.behindSince[n]) >= catchUpGrace:
+		return "it has not caught up with the cluster"
+	}
+	return l.rejectOffer(n)
+}
+
+// rejectTarget returns why a node cannot get one more replica, or "".
+func (c *Core) rejectTarget(l *layout, r *replica, n *node) string {
+	if reason := c.rejectNode(l, n); reason != "" {
+		return reason
+	}
+	if refused := l.refusals[n]; refused.action == AddReplica && refused.until.After(c.now) {
+		return refused.reason
+	}
+	if limit := l.options.MaxPerNode; limit > 0 && l.active[n] >= limit && !r.isStopped {
+		return fmt.Sprintf("it has reached max_per_node=%d", limit)
+	}
+	if l.plannedNode(r) != "" && l.offers[n].Version != l.plan.Version {
+		return fmt.Sprintf("it does not use version %d yet", l.plan.Version)
+	}
+	return ""
+}
+
+// plannedNode returns the nick of the node that a roll-out has fixed for a new replica, or "".
+func (l *layout) plannedNode(r *replica) string {
+	if l.plan == nil || r.only != nil || r.index < l.options.Count {
+		return ""
+	}
+	return l.plan.Added[r.index]
+}
+
+// candidateNodes returns the nodes among which a replica is placed.
+func (c *Core) candidateNodes(l *layout, r *replica) []*node {
+	if r.only != nil {
+		return []*node{r.only}
+	}
+	if nick := l.plannedNode(r); nick != "" {
+		if n := c.nodeByNick(nick); n != nil && c.runningFilter(n) == "" {
+			return []*node{n}
+		}
+	}
+	return l.nodes
+}
+
+// chooseReplicaNode returns the node with the fewest replicas of the program, then with the fewest processes, then
+// with the smallest nick. It skips the nodes whose identifiers are excluded, and returns nil if no node is left.
+func (c *Core) chooseReplicaNode(l *layout, r *replica, excluded []string) *node {
+	nodes := matching(c.candidateNodes(l, r), func(n *node) bool {
+		return !slices.Contains(excluded, n.id.Identifier) && c.rejectTarget(l, r, n) == ""
+	})
+	if len(nodes) == 0 {
+		return nil
+	}
+	// Stopped replicas take no room from running ones, but they are spread too, ready for their start.
+	replicas := func(n *node) int {
+		if r.isStopped {
+			return l.active[n] + l.stopped[n]
+		}
+		return l.active[n]
+	}
+	processes := func(n *node) int { return n.processes + c.replicas.unstarted[n] }
+	return slices.MinFunc(nodes, func(a, b *node) int {
+		return cmp.Or(replicas(a)-replicas(b), l.stopped[a]-l.stopped[b], processes(a)-processes(b),
+			cmp.Compare(a.id.Nick, b.id.Nick))
+	})
+}
+
+// hasOtherNode reports whether a replica that has a holder could move to another node.
+func (c *Core) hasOtherNode(l *layout, r *replica) bool {
+	return c.chooseReplicaNode(l, r, []string{r.holder().node.id.Identifier}) != nil
+}
+
+// failedNodes returns the identifiers of the nodes on which a FATAL replica has been tried, including its holder.
+func (h *replicaCopy) failedNodes() []string {
+	return appendNew(h.info.Replica.FailedOn.Names(), h.node.id.Identifier)
+}
+
+// mayRetryElsewhere reports whether a replica that has ended is tried on another node.
+func (c *Core) mayRetryElsewhere(l *layout, r *replica) bool {
+	h := r.holder()
+	return h.info.State == process.Fatal && l.plan == nil && c.chooseReplicaNode(l, r, h.failedNodes()) != nil
+}
+
+// maxListedNodes limits the nodes that the reason of a pending replica names.
+const maxListedNodes = 5
+
+// explainNoNode returns why none of the nodes can take a replica.
+func (c *Core) explainNoNode(l *layout, r *replica) string {
+	nodes := c.candidateNodes(l, r)
+	var rejected rejections
+	for _, n := range nodes[:min(len(nodes), maxListedNodes)] {
+		rejected.add(n, c.rejectTarget(l, r, n))
+	}
+	text := rejected.String()
+	if len(nodes) > maxListedNodes {
+		text += fmt.Sprintf("; and %d more nodes", len(nodes)-maxListedNodes)
+	}
+	return "no node can take it (" + text + ")"
+}
+
+// findUnbalanced returns the replica that rebalance would move next: the RUNNING one with the highest number on the
+// fullest node. It returns nil if the nodes' counts differ by at most one, or if the replicas must not move.
+func (c *Core) findUnbalanced(l *layout) *replica {
+	if l.isOnEachNode() || l.options.IsExclusive {
+		return nil
+	}
+	var found *replica
+	for _, r := range l.replicas {
+		h := r.holder()
+		if !r.isStopped && h.isReady() && (found == nil || l.active[h.node] >= l.active[found.holder().node]) {
+			found = r
+		}
+	}
+	if found == nil {
+		return nil
+	}
+	target := c.chooseReplicaNode(l, found, nil)
+	if target == nil || l.active[found.holder().node]-l.active[target] < 2 {
+		return nil
+	}
+	return found
+}

@@ -1,0 +1,135 @@
+package cluster
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+const maxPort = 65535
+
+// portRange is the ports from first up to, but not including, end.
+type portRange struct{ first, end int }
+
+// portsOf returns the ports that a program uses. A program without replicas keeps its first port.
+func portsOf(o process.ReplicaOptions) portRange {
+	if o.Port == 0 {
+		return portRange{}
+	}
+	return portRange{first: o.Port, end: o.Port + max(o.Count, 1)}
+}
+
+func (r portRange) overlaps(other portRange) bool { return r.first < other.end && other.first < r.end }
+
+func (r portRange) String() string {
+	if r.end == r.first+1 {
+		return fmt.Sprintf("port %d", r.first)
+	}
+	return fmt.Sprintf("ports %d to %d", r.first, r.end-1)
+}
+
+// needsPort reports whether the program has port=auto and no range yet.
+func (l *layout) needsPort() bool { return l.options.HasAutoPort && l.options.Port == 0 }
+
+// hasWrongPort reports whether a replica has a port outside its program's automatic range. That happens when a
+// running program gets port=auto, or when both sides of a partition have chosen a range.
+func (l *layout) hasWrongPort(r *replica) bool {
+	h := r.holder()
+	offer := l.offers[h.node]
+	return l.options.HasAutoPort && !l.needsPort() && offer != nil && offer.HasAutoPort &&
+		h.info.Replica.Port != l.options.Port+r.index
+}
+
+// allocatePorts stores a range of ports for a program with port=auto, and reports whether it has found one.
+func (c *Core) allocatePorts(l *layout) bool {
+	first := c.findFreePorts(l)
+	if first == 0 {
+		return false
+	}
+	c.log(Info, "program %s gets the ports from %d", l.name, first)
+	c.writeSettings(caller.Caller{}, []settings.Record{{Key: l.key(settings.Port), Value: strconv.Itoa(first)}})
+	return true
+}
+
+// findFreePorts returns the first port of a free range for a program, or 0. Replicas that have ports keep them. A new
+// range lies in the middle of the largest gap, which leaves the most room for scaling both programs beside it.
+func (c *Core) findFreePorts(l *layout) int {
+	for _, r := range l.replicas {
+		if h := r.holder(); h != nil && h.info != nil && h.info.Replica.Port > r.index {
+			return h.info.Replica.Port - r.index
+		}
+	}
+	taken := c.takenPorts(l)
+	taken = append(taken, portRange{first: process.LastAutoPort + 1, end: maxPort + 1})
+	slices.SortFunc(taken, func(a, b portRange) int { return cmp.Compare(a.first, b.first) })
+	var largest portRange
+	next := process.FirstAutoPort
+	for _, r := range taken {
+		if r.first-next > largest.end-largest.first {
+			largest = portRange{first: next, end: r.first}
+		}
+		next = max(next, r.end)
+	}
+	spare := largest.end - largest.first - max(l.options.Count, 1)
+	if spare < 0 {
+		return 0
+	}
+	return largest.first + spare/2
+}
+
+// takenPorts returns the ports of all other programs, and those that are in use on the hosts of a program.
+func (c *Core) takenPorts(l *layout) []portRange {
+	var taken []portRange
+	for _, n := range l.nodes {
+		for _, port := range l.offers[n].BusyPorts {
+			taken = append(taken, portRange{first: port, end: port + 1})
+		}
+	}
+	// The layouts of other programs may be missing or outdated, so the ranges come from the offers and settings.
+	counts := map[settings.Key]int{}
+	for _, p := range c.replicas.programs {
+		scale, _ := c.settings.current.Get(p.key(settings.Count))
+		for _, offer := range p.offers {
+			count := max(offer.Count, numberOf(scale))
+			counts[p.key(settings.Port)] = max(counts[p.key(settings.Port)], count)
+			taken = append(taken, portsOf(process.ReplicaOptions{Port: offer.Port, Count: count}))
+		}
+	}
+	for _, r := range c.settings.current.All() {
+		if r.Kind == settings.Port && !r.IsRemoved {
+			taken = append(taken, portsOf(process.ReplicaOptions{Port: numberOf(r), Count: counts[r.Key]}))
+		}
+	}
+	return taken
+}
+
+// checkPorts returns an error if a program would run out of ports, or take ports of another program on one of its
+// nodes, when the programs in counts get those counts.
+func (c *Core) checkPorts(l *layout, counts map[*program]int) error {
+	portsAfter := func(l *layout) portRange {
+		options := l.options
+		if count, ok := counts[l.program]; ok {
+			options.Count = count
+		}
+		return portsOf(options)
+	}
+	own := portsAfter(l)
+	if own.end > maxPort+1 {
+		return fault(BadParameters, "%s would need the %s: lower its port or the count", l.name, own)
+	}
+	for _, p := range c.replicas.programs {
+		if p == l.program || p.layout == nil || !own.overlaps(portsAfter(p.layout)) {
+			continue
+		}
+		if slices.ContainsFunc(l.nodes, func(n *node) bool { return p.offers[n] != nil }) {
+			return fault(BadParameters, "%s would need the %s, but %s has the %s: change the port of one of them",
+				l.name, own, p.name, portsAfter(p.layout))
+		}
+	}
+	return nil
+}

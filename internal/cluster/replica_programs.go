@@ -1,0 +1,382 @@
+package cluster
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// A node offers a replicated program by publishing its definition. The process of a replica exists only on the node
+// that the Master has assigned it to, which is called its holder. The Master starts a replica only after it has seen
+// a single holder, and assigns it to another node only after the holder has removed it or is lost.
+//
+// The Master keeps no plan of its own. Whenever something about a program changes, every node derives the program's
+// layout again, and the Master sends the orders that are missing. Programs are independent of each other and of the
+// start sequences of Supvisors' rules.
+
+// replicaState holds the replicated programs of the cluster.
+type replicaState struct {
+	programs []*program // programs is sorted by group and name.
+	// changed lists the programs that the next reconciliation must review.
+	changed []*program
+	// haveNodesChanged is true if a change concerns all programs.
+	haveNodesChanged bool
+	// conditions and scheduler are the state of the nodes at the last reconciliation.
+	conditions []nodeCondition
+	scheduler  *node
+	// wakeAt is no later than the earliest program.wakeAt, or zero.
+	wakeAt time.Time
+	plans  map[process.Namespec]ReplicaPlan
+	// copies counts the processes of replicas on all nodes.
+	copies int
+	// unstarted is the sum of program.unstarted over all programs.
+	unstarted map[*node]int
+	// arriving holds the history of the replicas that the local node has agreed to add.
+	arriving map[process.Namespec]ReplicaHistory
+	requests []*replicaRequest
+	// views caches View.Programs. It is nil if it must be rebuilt.
+	views []*ProgramView
+}
+
+// program is a replicated program across the whole cluster.
+type program struct {
+	name process.Namespec
+	// offers holds the definition that each node has published. It keeps the offers of lost nodes, so that a program
+	// whose nodes are all lost is still reported as degraded.
+	offers map[*node]*process.ReplicatedProgram
+	// procs lists the processes of the program's replicas, sorted by name.
+	procs []*proc
+	// orders holds the last order that the local node has sent for each copy, until its effect shows or it expires.
+	orders map[copyID]sentOrder
+	// refusals holds the last failure of an order on each node.
+	refusals map[*node]refusal
+	// moving holds the history of the replicas that the Master has taken from their nodes, by replica number.
+	moving map[int]ReplicaHistory
+	// behindSince holds, for each node that has to catch up, when the local node noticed that.
+	behindSince map[*node]time.Time
+	// unstarted counts, per node, the replicas that are assigned and about to start.
+	unstarted map[*node]int
+	lastStop  localStop
+
+	isChanged bool
+	// wakeAt is when the program must be reviewed even if nothing changes, or zero.
+	wakeAt time.Time
+	// layout and view are the results of the last review. They are nil if no node offers the program.
+	layout *layout
+	view   *ProgramView
+}
+
+// nodeCondition holds the facts about a node on which the placement of all replicas depends.
+type nodeCondition struct {
+	node           *node
+	state          InstanceState
+	availability   Availability
+	isSilent       bool
+	isShuttingDown bool
+	keepsUnmovable bool
+	problem        string
+}
+
+func compareNames(a, b process.Namespec) int {
+	return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Process, b.Process))
+}
+
+func (s *replicaState) search(name process.Namespec) (int, bool) {
+	return slices.BinarySearchFunc(s.programs, name, func(p *program, name process.Namespec) int {
+		return compareNames(p.name, name)
+	})
+}
+
+// find returns the program of that name, or nil.
+func (s *replicaState) find(name process.Namespec) *program {
+	if i, ok := s.search(name); ok {
+		return s.programs[i]
+	}
+	return nil
+}
+
+// ofApplication returns the programs of an application. The caller must not modify the slice.
+func (s *replicaState) ofApplication(name string) []*program {
+	first, _ := s.search(process.Namespec{Group: name})
+	end := first
+	for end < len(s.programs) && s.programs[end].name.Group == name {
+		end++
+	}
+	return s.programs[first:end]
+}
+
+func (s *replicaState) findOrAdd(name process.Namespec) *program {
+	i, ok := s.search(name)
+	if !ok {
+		s.programs = slices.Insert(s.programs, i, &program{
+			name:        name,
+			offers:      map[*node]*process.ReplicatedProgram{},
+			orders:      map[copyID]sentOrder{},
+			refusals:    map[*node]refusal{},
+			moving:      map[int]ReplicaHistory{},
+			behindSince: map[*node]time.Time{},
+		})
+	}
+	return s.programs[i]
+}
+
+// touch makes the next reconciliation review a program.
+func (s *replicaState) touch(p *program) {
+	if !p.isChanged {
+		p.isChanged = true
+		s.changed = append(s.changed, p)
+	}
+}
+
+func (s *replicaState) touchApplications(names []string) {
+	for _, name := range names {
+		for _, p := range s.ofApplication(name) {
+			s.touch(p)
+		}
+	}
+}
+
+func (s *replicaState) touchAll() { s.haveNodesChanged = true }
+
+// wake makes sure that a program is reviewed again at the given time or earlier.
+func (s *replicaState) wake(p *program, at time.Time) {
+	p.wakeAt = earliest(p.wakeAt, at)
+	s.wakeAt = earliest(s.wakeAt, at)
+}
+
+// earliest returns the earlier of two deadlines, where the zero time means no deadline.
+func earliest(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
+}
+
+// mayHoldReplicas reports whether the replicas that a node has reported are assumed to exist.
+func (c *Core) mayHoldReplicas(n *node) bool { return c.isConnected(n) || n.silentEpoch != "" }
+
+func (c *Core) offersPrograms() bool {
+	return slices.ContainsFunc(c.replicas.programs, func(p *program) bool { return p.offers[c.self] != nil })
+}
+
+func (c *Core) storeOffer(n *node, offer process.ReplicatedProgram) {
+	offer.Count = min(max(offer.Count, 0), process.MaxReplicas)
+	p := c.replicas.findOrAdd(offer.Name())
+	p.offers[n] = &offer
+	c.replicas.touch(p)
+}
+
+// withdrawOffer removes the offer of a node. If only lost nodes still offer the program, it counts as removed.
+func (c *Core) withdrawOffer(n *node, name process.Namespec) {
+	p := c.replicas.find(name)
+	if p == nil || p.offers[n] == nil {
+		return
+	}
+	delete(p.offers, n)
+	if !slices.ContainsFunc(c.nodes, func(m *node) bool { return p.offers[m] != nil && c.mayHoldReplicas(m) }) {
+		clear(p.offers)
+	}
+	c.replicas.touch(p)
+}
+
+// forgetReplicaNode removes all references to a node that is permanently gone.
+func (c *Core) forgetReplicaNode(n *node) {
+	for _, p := range c.replicas.programs {
+		delete(p.offers, n)
+		delete(p.refusals, n)
+		delete(p.behindSince, n)
+	}
+}
+
+func (c *Core) setReplicaPlans(plans []ReplicaPlan) {
+	s := &c.replicas
+	before := s.plans
+	s.plans = make(map[process.Namespec]ReplicaPlan, len(plans))
+	for _, plan := range plans {
+		s.plans[plan.Program] = plan
+	}
+	for _, p := range s.programs {
+		if !reflect.DeepEqual(before[p.name], s.plans[p.name]) {
+			s.touch(p)
+		}
+	}
+}
+
+// trackReplica updates the program of a replica after its status on a node has changed. Either info may be nil.
+func (c *Core) trackReplica(p *proc, n *node, old, info *ProcessInfo) {
+	s := &c.replicas
+	if old != nil && old.IsReplica {
+		s.copies--
+		s.touch(s.findOrAdd(old.programName()))
+	}
+	if info != nil && info.IsReplica {
+		s.copies++
+		owner := s.findOrAdd(info.programName())
+		if (old == nil || !old.IsReplica || old.Program != info.Program) && !slices.Contains(owner.procs, p) {
+			owner.procs = insertSorted(owner.procs, p, func(p *proc) string { return p.ns.Process })
+		}
+		s.touch(owner)
+	}
+	if latest := cmp.Or(info, old); latest != nil && latest.IsReplica {
+		c.confirmOrder(s.findOrAdd(latest.programName()), copyID{node: n, name: p.ns.Process}, info)
+	}
+}
+
+func (p *ProcessInfo) programName() process.Namespec {
+	return process.Namespec{Group: p.Group, Process: p.Program}
+}
+
+// reconcileReplicas reviews the programs that have changed, advances the requests, and saves the settings.
+func (c *Core) reconcileReplicas() {
+	c.reviewLineage()
+	c.fetchSettings()
+	c.reviewPrograms()
+	c.advanceReplicaRequests()
+	c.reviewPrograms() // A request may have ordered the removal of a local replica.
+	c.saveSettings()
+}
+
+// reviewPrograms brings the layouts and views of all programs up to date, and sends the orders that are missing.
+func (c *Core) reviewPrograms() {
+	s := &c.replicas
+	if len(s.programs) == 0 && c.self.settings.lineage.ID == "" {
+		return
+	}
+	c.noticeNodeChanges()
+	if !s.wakeAt.IsZero() && !s.wakeAt.After(c.now) {
+		s.wakeAt = noDeadline
+		for _, p := range s.programs {
+			if p.wakeAt.After(c.now) {
+				s.wakeAt = earliest(s.wakeAt, p.wakeAt)
+			} else if !p.wakeAt.IsZero() {
+				s.touch(p)
+			}
+		}
+	}
+	// A review that sends an order or writes a setting touches its program again. It does neither twice.
+	for len(s.changed) > 0 {
+		changed := s.changed
+		s.changed = nil
+		s.views = nil
+		for _, p := range changed {
+			c.reviewProgram(p)
+		}
+	}
+}
+
+// noticeNodeChanges touches all programs if a node has changed in a way that matters for placement.
+func (c *Core) noticeNodeChanges() {
+	s := &c.replicas
+	conditions := mapSlice(c.nodes, func(n *node) nodeCondition {
+		return nodeCondition{
+			node:           n,
+			state:          n.state,
+			availability:   n.availability,
+			isSilent:       n.silentEpoch != "",
+			isShuttingDown: n.shutdown != nil,
+			keepsUnmovable: n.keepsUnmovable,
+			problem:        n.problem,
+		}
+	})
+	scheduler := c.findScheduler()
+	if s.haveNodesChanged || scheduler != s.scheduler || !slices.Equal(conditions, s.conditions) {
+		c.recordLineageMembers()
+		for _, p := range s.programs {
+			s.touch(p)
+		}
+	}
+	s.haveNodesChanged = false
+	s.conditions = conditions
+	s.scheduler = scheduler
+	if slices.ContainsFunc(c.nodes, func(n *node) bool { return n.availability == Draining }) {
+		for _, p := range s.programs {
+			if p.layout != nil && p.layout.awaitsOtherPrograms {
+				s.touch(p)
+			}
+		}
+	}
+}
+
+// findScheduler returns the Master that places the replicas, or nil. Two Masters that meet after a partition may
+// stay in office until their start sequences have ended. The one with the later term then places all replicas.
+func (c *Core) findScheduler() *node {
+	best := c.masterNode()
+	if best == nil || !c.state().hasActiveMaster() {
+		return nil
+	}
+	for _, n := range c.nodes {
+		isRival := n.state == InstanceChecked && n.modes.Master == n.id.Identifier && n.modes.State.hasActiveMaster()
+		if isRival && cmp.Or(cmp.Compare(n.modes.Term, best.modes.Term), byIdentifier(best, n)) > 0 {
+			best = n
+		}
+	}
+	return best
+}
+
+func (c *Core) reviewProgram(p *program) {
+	s := &c.replicas
+	p.isChanged = false
+	p.wakeAt = noDeadline
+	c.expireOrders(p)
+	c.countUnstarted(p, nil)
+	p.layout = c.buildLayout(p)
+	c.dropLostCopies(p)
+	if p.layout == nil {
+		p.view = nil
+		if len(p.procs) == 0 && !p.isChanged {
+			s.programs = without(s.programs, p)
+		}
+		return
+	}
+	c.countUnstarted(p, p.layout.unstarted())
+	c.stopLocalCopies(p.layout)
+	if s.scheduler == c.self && !c.lacksSettingsOf(p.name.Group) {
+		c.scheduleProgram(p.layout)
+		c.countUnstarted(p, p.layout.unstarted())
+	}
+	p.view = c.buildProgramView(p.layout)
+}
+
+// countUnstarted replaces the share of a program in replicaState.unstarted.
+func (c *Core) countUnstarted(p *program, counts map[*node]int) {
+	total := c.replicas.unstarted
+	for n, count := range p.unstarted {
+		total[n] -= count
+		if total[n] == 0 {
+			delete(total, n)
+		}
+	}
+	for n, count := range counts {
+		total[n] += count
+	}
+	p.unstarted = counts
+}
+
+// dropLostCopies forgets the replicas that lost nodes had. A replica without a new node stays, so that Supvisors'
+// methods show it as FATAL.
+func (c *Core) dropLostCopies(p *program) {
+	lost := matching(c.nodes, func(n *node) bool { return !c.mayHoldReplicas(n) })
+	for _, q := range p.procs {
+		for _, n := range lost {
+			if info := q.infos[n]; p.owns(info) && (p.layout == nil || !p.layout.lacksProcess(info.Index)) {
+				c.removeProcess(n, q.ns)
+			}
+		}
+	}
+	p.procs = retain(p.procs, func(q *proc) bool {
+		for _, info := range q.infos {
+			if p.owns(info) {
+				return true
+			}
+		}
+		return false
+	})
+}
+
+// owns reports whether info, which may be nil, describes a replica of the program.
+func (p *program) owns(info *ProcessInfo) bool {
+	return info != nil && info.IsReplica && info.Program == p.name.Process
+}

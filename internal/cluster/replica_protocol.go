@@ -1,0 +1,139 @@
+package cluster
+
+import (
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// This file defines what the Core exchanges with its driver and its peers about replicas and settings.
+
+// LocalProgram reports that a replicated program was added to the local node or has changed.
+type LocalProgram struct{ Program process.ReplicatedProgram }
+
+// LocalProgramRemoved reports that the local node does not have a replicated program any more.
+type LocalProgramRemoved struct{ Name process.Namespec }
+
+// LocalReplicaPlans replaces the plans of the roll-outs that are under way. Every node must receive the same plans.
+type LocalReplicaPlans struct{ Plans []ReplicaPlan }
+
+// SettingsSaved reports the outcome of the last SaveSettings effect. Error is empty if the file is on disk.
+type SettingsSaved struct{ Error string }
+
+func (LocalProgram) event()        {}
+func (LocalProgramRemoved) event() {}
+func (LocalReplicaPlans) event()   {}
+func (SettingsSaved) event()       {}
+
+// SaveSettings replaces the settings on disk. The caller writes the file in the background and then passes a
+// SettingsSaved event. The Core emits no other SaveSettings until then.
+type SaveSettings struct{ File settings.File }
+
+func (SaveSettings) effect() {}
+
+// ReplicaPlan says which replicas a program has while a roll-out changes it, because the nodes' definitions differ
+// during that time. A FATAL replica then stays on its node, so that the roll-out sees the failure.
+type ReplicaPlan struct {
+	Program process.Namespec `json:"program"`
+	// Options replaces the options that the nodes have published. Options.Count also replaces a count that a user
+	// has set.
+	Options process.ReplicaOptions `json:"options"`
+	// Added maps the numbers of further replicas, from Options.Count on, to the nicks of their nodes.
+	Added map[int]string `json:"added,omitempty"`
+	// Version is the version of the app that a node must have before it gets one of the added replicas.
+	Version int `json:"version,omitempty"`
+}
+
+// ReplicaReport is what a node publishes about its replicated programs and its settings. In a Report it is complete,
+// and in a Delta it has only the changes.
+type ReplicaReport struct {
+	Programs  []process.ReplicatedProgram `json:"programs,omitempty"`
+	Withdrawn []process.Namespec          `json:"withdrawn,omitempty"`
+	// Lineage, if not nil, also invalidates all earlier acknowledgments of the node.
+	Lineage  *settings.Lineage `json:"lineage,omitempty"`
+	Settings []settings.Record `json:"settings,omitempty"`
+	Stored   *StoredSettings   `json:"stored,omitempty"`
+}
+
+// StoredSettings acknowledges the settings that a node has on disk.
+type StoredSettings struct {
+	Stamps []settings.Record `json:"stamps,omitempty"`
+	// Error says why the node does not store further settings. It is normally empty.
+	Error string `json:"error,omitempty"`
+}
+
+// ReplicaStatus is the part of a ProcessInfo that only replicas have. The driver fills in the embedded Replica, and
+// the Core of the replica's node adds the rest. A new Master continues from these values.
+type ReplicaStatus struct {
+	process.Replica
+	ReplicaHistory
+	// Request is the clock of the user's last start or stop that the node knew when the replica was last up. A
+	// later start gives a failed replica another try.
+	Request int64 `json:"request,omitempty"`
+	// IsLeaving is true once the node has accepted the order to remove the replica.
+	IsLeaving bool `json:"leaving,omitempty"`
+}
+
+// ReplicaHistory is what a replica takes along when it moves to another node.
+type ReplicaHistory struct {
+	// FailedOn lists the identifiers of the earlier nodes on which the replica was FATAL.
+	FailedOn process.NameList `json:"failed_on,omitempty"`
+	// IsDisplaced is true if the replica had to leave a node on which it ran, and has not been RUNNING since.
+	IsDisplaced bool `json:"displaced,omitempty"`
+	// WasLost is true if the replica was lost with its node, and has not been RUNNING since.
+	WasLost bool `json:"lost,omitempty"`
+}
+
+// Assignment describes the replica that an AddReplica order creates.
+type Assignment struct {
+	Program string `json:"program"`
+	Index   int    `json:"index"`
+	// Port is the port of the replica if the program has port=auto, and 0 otherwise.
+	Port int `json:"port,omitempty"`
+	ReplicaHistory
+}
+
+// ConcernsReplica reports whether the action adds, starts, stops or removes a replica.
+func (a Action) ConcernsReplica() bool { return AddReplica <= a && a <= RemoveReplica }
+
+// replicaReport returns the programs and the settings state of a node, without the settings themselves.
+func (c *Core) replicaReport(n *node) *ReplicaReport {
+	r := &ReplicaReport{}
+	for _, p := range c.replicas.programs {
+		if offer := p.offers[n]; offer != nil {
+			r.Programs = append(r.Programs, *offer)
+		}
+	}
+	if s := n.settings; s.lineage.ID != "" {
+		r.Lineage = &s.lineage
+		r.Stored = &StoredSettings{Stamps: s.stored.All(), Error: s.storeError}
+	}
+	return r
+}
+
+// replaceReplicaReport applies the complete ReplicaReport of a node. It is nil if the node runs an earlier release.
+func (c *Core) replaceReplicaReport(n *node, r *ReplicaReport) {
+	n.settings = nodeSettings{}
+	isListed := map[process.Namespec]bool{}
+	if r != nil {
+		c.applyReplicaReport(n, r)
+		for i := range r.Programs {
+			isListed[r.Programs[i].Name()] = true
+		}
+	}
+	for _, p := range c.replicas.programs {
+		if !isListed[p.name] {
+			c.withdrawOffer(n, p.name)
+		}
+	}
+}
+
+// applyReplicaReport applies the changes that a node has published.
+func (c *Core) applyReplicaReport(n *node, r *ReplicaReport) {
+	for _, program := range r.Programs {
+		c.storeOffer(n, program)
+	}
+	for _, name := range r.Withdrawn {
+		c.withdrawOffer(n, name)
+	}
+	c.applyPeerSettings(n, r)
+}

@@ -1,0 +1,126 @@
+package cluster
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// Rebalance moves replicas, one at a time, until the nodes' counts of each program differ by at most one. It leaves
+// exclusive replicas alone, and ends if its client disconnects. The result is a []ReplicaMove, also beside an error.
+type Rebalance struct {
+	// Applications is empty for all applications.
+	Applications []string
+}
+
+func (Rebalance) request() {}
+
+// ReplicaMove describes a replica that a Rebalance has moved. From and To are nicks.
+type ReplicaMove struct {
+	Name     process.Namespec
+	From, To string
+}
+
+// rebalance is a Rebalance request in progress. It only removes a replica from the fullest node. The Master then
+// places that replica like any other, so the replica runs again even if the requesting node is lost.
+type rebalance struct {
+	by caller.Caller
+	// programs lists the programs that are not finished, starting with the current one.
+	programs []process.Namespec
+	// moving is the replica that is on its way, as it was before the move. It is nil between two moves.
+	moving *ReplicaView
+	moves  []ReplicaMove
+}
+
+func (c *Core) requestRebalance(r Rebalance, by caller.Caller) (*replicaRequest, error) {
+	for _, name := range r.Applications {
+		if len(c.replicas.ofApplication(name)) == 0 {
+			return nil, fault(BadName, "%s is no application with replicas", name)
+		}
+	}
+	b := &rebalance{by: by, moves: []ReplicaMove{}}
+	for _, p := range c.replicas.programs {
+		if len(r.Applications) == 0 || slices.Contains(r.Applications, p.name.Group) {
+			b.programs = append(b.programs, p.name)
+		}
+	}
+	return &replicaRequest{advance: func() requestState { return c.advanceRebalance(b) }}, nil
+}
+
+func (c *Core) advanceRebalance(b *rebalance) requestState {
+	var state requestState
+	for len(b.programs) > 0 {
+		if l := c.layoutOf(b.programs[0]); l != nil {
+			state = c.rebalanceProgram(b, l)
+		}
+		if state.err != nil {
+			break
+		}
+		b.programs = b.programs[1:]
+		b.moving = nil
+	}
+	state.steps += len(b.moves) * len(c.nodes)
+	state.result = slices.Clip(b.moves)
+	return state
+}
+
+// rebalanceProgram does the next step for one program. The state has no error once the program is balanced.
+func (c *Core) rebalanceProgram(b *rebalance, l *layout) requestState {
+	if b.moving != nil {
+		if state := c.followMove(b, l); state.err != nil {
+			return state
+		}
+	}
+	next := c.findUnbalanced(l)
+	switch {
+	case next == nil:
+		return requestState{}
+	case l.plan != nil:
+		return requestState{err: fault(NotApplicable, "a roll-out is changing %s: rebalance it afterwards", l.name)}
+	case c.replicas.scheduler == nil:
+		return requestState{isWaiting: true, err: fault(BadState, "the cluster has no Master")}
+	}
+	for _, r := range l.view.Replicas {
+		if r.Progress == ReplicaChanging {
+			return waitForReplica(r)
+		}
+	}
+	b.moving = new(c.buildReplicaView(l, next))
+	return c.followMove(b, l)
+}
+
+// followMove advances the move of one replica. The state has no error once the replica is RUNNING on its new node.
+func (c *Core) followMove(b *rebalance, l *layout) requestState {
+	before := *b.moving
+	r := l.byIndex[before.Index]
+	if r == nil || r.isStopped {
+		b.moving = nil
+		return requestState{}
+	}
+	now := c.buildReplicaView(l, r)
+	switch {
+	case isSameRun(before, now):
+		c.removeCopy(l, r.holder(), Cause{Kind: ByRequest, By: b.by})
+		now.Reason = cmp.Or(l.refusals[r.holder().node].reason, "it has not left "+now.Nick)
+		return waitForReplica(now)
+	case c.mayStillChange(now):
+		return waitForReplica(now)
+	case now.Progress != ReplicaReady:
+		return requestState{err: fault(AbnormalTermination, "%s does not run after its move: %s", now.Name, now.Reason)}
+	case now.Identifier == before.Identifier || now.Info.Replica.FailedOn != "":
+		return requestState{err: fault(AbnormalTermination,
+			"%s did not start on the node with the fewest replicas, and now runs on %s", now.Name, now.Nick)}
+	}
+	b.moves = append(b.moves, ReplicaMove{Name: now.Name, From: before.Nick, To: now.Nick})
+	b.moving = nil
+	return requestState{}
+}
+
+// waitForReplica returns the state of a request that waits for one replica, with the error for a timeout.
+func waitForReplica(r ReplicaView) requestState {
+	state := requestState{err: fault(AbnormalTermination, "timeout while waiting for %s: %s", r.Name, r.Reason)}
+	state.await(r)
+	return state
+}

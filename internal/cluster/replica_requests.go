@@ -1,0 +1,163 @@
+package cluster
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// Any node handles a request about replicas. It writes settings, and then watches the Master and the holders act on
+// them. The reply comes when all nodes that are up have the settings on disk and the result has been observed. An
+// election does not interrupt such a request.
+
+// requestTimeout is how long a request may make no progress, on top of the time that its replicas may need.
+const requestTimeout = 30 * time.Second
+
+// ChangeSettings stores records as they are, apart from their clock, node and user. The result is true.
+type ChangeSettings struct{ Records []settings.Record }
+
+func (ChangeSettings) request() {}
+
+// ReplicaOutcome is the result of a request for one replica.
+type ReplicaOutcome struct {
+	ReplicaView
+	Program process.Namespec
+	// Err is nil or a *RequestError. It has the reason AlreadyStarted or NotRunning if there was nothing to do.
+	Err error
+}
+
+// replicaRequest is a request that has not been answered yet.
+type replicaRequest struct {
+	id uint64
+	// records holds the settings that the request has written.
+	records []settings.Record
+	// advance does the next step of the request and returns its state. The result in that state is also the reply if
+	// the request times out.
+	advance func() requestState
+	// steps is the highest requestState.steps so far, and progressAt is when it was reached.
+	steps      int
+	progressAt time.Time
+	deadline   time.Time
+}
+
+// requestState describes how far a request has come.
+type requestState struct {
+	isWaiting bool
+	// steps grows as the request makes progress.
+	steps int
+	// needs is the longest time that one of the awaited replicas may take.
+	needs  time.Duration
+	result any
+	err    error
+}
+
+// startAttempts is the number of attempts that a request allows for a start on one node: the first one, and the
+// default of startretries.
+const startAttempts = 4
+
+// await makes the request wait for a replica.
+func (s *requestState) await(r ReplicaView) {
+	s.isWaiting = true
+	if r.Info != nil {
+		s.steps += len(r.Info.Replica.FailedOn.Names())
+		s.needs = max(s.needs, startAttempts*r.Info.startTime()+r.Info.stopTime())
+	}
+}
+
+// handleReplicaRequest handles a request if it concerns replicas or settings, and reports whether it did.
+func (c *Core) handleReplicaRequest(ev ClientRequest) bool {
+	var request *replicaRequest
+	var err error
+	switch r := ev.Request.(type) {
+	case ChangeSettings:
+		request = &replicaRequest{
+			records: slices.Clone(r.Records),
+			advance: func() requestState { return requestState{result: true} },
+		}
+	case ControlReplicas:
+		request, err = c.requestControl(r, ev.By)
+	case Scale:
+		request, err = c.requestScale(r)
+	case Rebalance:
+		request, err = c.requestRebalance(r, ev.By)
+	default:
+		control, ok := c.replicaPartOf(r)
+		if !ok {
+			return false
+		}
+		request, err = c.requestWithReplicas(r, control, ev.By)
+	}
+	if err == nil {
+		err = c.checkSettingsWritable()
+	}
+	if err != nil {
+		c.emit(Reply{ID: ev.ID, Err: err})
+		return true
+	}
+	c.writeSettings(ev.By, request.records)
+	request.id = ev.ID
+	request.progressAt = c.now
+	c.replicas.requests = append(c.replicas.requests, request)
+	return true
+}
+
+// advanceReplicaRequests replies to the requests that have finished or timed out.
+func (c *Core) advanceReplicaRequests() {
+	c.replicas.requests = slices.DeleteFunc(c.replicas.requests, func(r *replicaRequest) bool {
+		state := r.advance()
+		if state.steps > r.steps {
+			r.steps = state.steps
+			r.progressAt = c.now
+		}
+		if deadline := r.progressAt.Add(requestTimeout + state.needs); deadline.After(r.deadline) {
+			r.deadline = deadline
+		}
+		unsaved := c.nodesWithout(r.records)
+		isSaving := slices.ContainsFunc(unsaved, func(n *node) bool { return n.settings.storeError == "" })
+		if (state.isWaiting || isSaving) && r.deadline.After(c.now) && c.state() != Final {
+			return false
+		}
+		c.emit(Reply{ID: r.id, Result: state.result, Err: cmp.Or(unsavedError(unsaved), state.err)})
+		return true
+	})
+}
+
+// unsavedError returns the error for a change that some nodes do not have on disk, or nil if there are none.
+func unsavedError(nodes []*node) error {
+	if len(nodes) == 0 {
+		return nil
+	}
+	var reasons rejections
+	for _, n := range nodes {
+		reasons.add(n, cmp.Or(n.settings.storeError, "it has not confirmed the change"))
+	}
+	return fault(Failed, "the change applies, but may not survive a restart, because not all nodes have stored it (%s)",
+		reasons)
+}
+
+// replicaDeadlines calls earlier with each time at which the replicas or the settings need a Timer event.
+func (c *Core) replicaDeadlines(earlier func(time.Time)) {
+	earlier(c.replicas.wakeAt)
+	earlier(c.settings.fetchAt)
+	for _, r := range c.replicas.requests {
+		earlier(r.deadline)
+	}
+}
+
+// hasReplicaWork reports whether one of the replicaDeadlines has passed.
+func (c *Core) hasReplicaWork() bool {
+	isDue := false
+	c.replicaDeadlines(func(at time.Time) { isDue = isDue || !at.IsZero() && !at.After(c.now) })
+	return isDue
+}
+
+// layoutOf returns the current layout of a program, or nil if no node offers the program.
+func (c *Core) layoutOf(name process.Namespec) *layout {
+	if p := c.replicas.find(name); p != nil {
+		return p.layout
+	}
+	return nil
+}

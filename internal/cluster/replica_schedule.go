@@ -1,0 +1,221 @@
+package cluster
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// scheduleProgram sends the orders that bring a program closer to its desired state. Only the Master calls it.
+func (c *Core) scheduleProgram(l *layout) {
+	if c.maintainSettings(l) {
+		return // The program is reviewed again with the new settings.
+	}
+	maps.DeleteFunc(l.moving, func(index int, _ ReplicaHistory) bool { return l.byIndex[index] == nil })
+	c.removeSurplus(l)
+	for _, r := range l.replicas {
+		switch {
+		case len(r.copies) > 1:
+			for _, h := range r.copies[1:] {
+				c.removeCopy(l, h, Cause{Kind: ByConflict})
+			}
+		case len(r.copies) == 1:
+			c.tendReplica(l, r)
+		}
+	}
+	c.placePending(l)
+	c.displaceOne(l)
+}
+
+// maintainSettings writes the settings that follow from a program's state, and reports whether any has changed.
+func (c *Core) maintainSettings(l *layout) bool {
+	if scale, ok := c.settings.current.Get(l.key(settings.Count)); ok && !l.isScaled {
+		c.log(Info, "the replicas option of %s has changed, and replaces the count that scale has set", l.name)
+		scale.IsRemoved = true
+		c.amendSetting(scale)
+		return true
+	}
+	if l.needsPort() {
+		return c.allocatePorts(l)
+	}
+	// Replicas that were up before their program got autostart=false keep their failover.
+	for _, r := range l.replicas {
+		if l.options.BeginsStopped && !r.isStopped && r.request.Value == "" {
+			reset, _ := c.settings.current.Get(settings.Key{Application: l.name.Group, Kind: settings.Reset})
+			started := settings.Record{Key: runKey(l.name, ""), Value: settings.Started, Clock: reset.Clock + 1}
+			if !c.settings.current.Covers(started) {
+				c.amendSetting(started)
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// removeSurplus removes the copies that belong to no replica.
+func (c *Core) removeSurplus(l *layout) {
+	for _, h := range l.surplus {
+		isDrained := l.isOnEachNode() && h.node.availability == Draining
+		switch {
+		case l.definition.IsOutdated || h.node.shutdown != nil:
+			// The real count is not known yet, or the node stops the copy by itself.
+		case isDrained && !h.isLeaving && c.mustOutlastDrain(l, h):
+			l.awaitsOtherPrograms = true
+		case isDrained:
+			c.removeCopy(l, h, Cause{Kind: ByDrain})
+		default:
+			c.removeCopy(l, h, Cause{Kind: ByScale})
+		}
+	}
+}
+
+// mustOutlastDrain reports whether a copy of a program that is on each node has to stay on a draining node for now. A
+// job finishes its run. Any other such program, like a log shipper, stays until the other processes have left.
+func (c *Core) mustOutlastDrain(l *layout, h *replicaCopy) bool {
+	if l.options.IsJob {
+		return h.info != nil && h.info.PID != 0
+	}
+	if slices.Contains(h.node.locks, l.name.Group) {
+		return true
+	}
+	for _, app := range c.apps {
+		for _, p := range app.procs {
+			info := p.infos[h.node]
+			if info.isDown() || info.Job {
+				continue
+			}
+			if info.IsReplica && !info.isOnAllNodes() || p.isManaged() {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// isOnAllNodes reports whether a replica belongs to a program with replicas=all, whose processes have no number.
+func (p *ProcessInfo) isOnAllNodes() bool { return p.Name == p.Program }
+
+// tendReplica starts a replica that has exactly one copy, or takes it from a node on which it cannot run.
+func (c *Core) tendReplica(l *layout, r *replica) {
+	h := r.holder()
+	if h.info != nil && !h.isLeaving {
+		delete(l.moving, r.index)
+	}
+	switch {
+	case h.isLeaving:
+		c.removeCopy(l, h, Cause{Kind: ByScale}) // The first order may have failed.
+	case h.info == nil || h.isReplacing || r.isStopped:
+	case r.hasEnded():
+		if c.mayRetryElsewhere(l, r) {
+			history := h.info.Replica.ReplicaHistory
+			history.FailedOn = process.NewNameList(h.failedNodes()...)
+			l.moving[r.index] = history
+			c.removeCopy(l, h, Cause{Kind: ByFailure})
+		}
+	case !h.awaitsStart():
+	case c.mustLeave(l, r):
+		c.removeCopy(l, h, Cause{Kind: ByScale})
+		l.leaving[h.node]++
+	case !l.isBehind(h.node) && !c.hasUnknownNodes():
+		c.startCopy(l, r)
+	}
+}
+
+// awaitsStart reports whether a copy is down, or is a job without a schedule, and its node will not change that soon.
+func (h *replicaCopy) awaitsStart() bool {
+	if h.info.Job {
+		return h.info.NextRun == 0 && h.info.State.IsStopped()
+	}
+	return h.info.State == process.Fatal || h.info.State.IsStopped() && !h.info.WillRestart
+}
+
+// mustLeave reports whether a replica has to be taken from its node.
+func (c *Core) mustLeave(l *layout, r *replica) bool {
+	h := r.holder()
+	switch {
+	case l.isOverLimit(h.node) || l.hasWrongPort(r):
+		return true
+	case h.node.availability == Draining:
+		return !h.node.keepsUnmovable || c.hasOtherNode(l, r)
+	case h.info.isActive() || r.only != nil:
+		return false
+	}
+	return c.rejectNode(l, h.node) != ""
+}
+
+func (l *layout) isOverLimit(n *node) bool {
+	return l.plan == nil && l.options.MaxPerNode > 0 && l.active[n]-l.leaving[n] > l.options.MaxPerNode
+}
+
+// hasUnknownNodes reports whether a node has appeared that has not reported its replicas yet.
+func (c *Core) hasUnknownNodes() bool {
+	return slices.ContainsFunc(c.nodes, func(n *node) bool { return n.state == InstanceChecking })
+}
+
+// placePending assigns the pending replicas to nodes, those that should run first.
+func (c *Core) placePending(l *layout) {
+	if l.needsPort() {
+		return
+	}
+	pending := matching(l.replicas, func(r *replica) bool { return r.holder() == nil })
+	slices.SortStableFunc(pending, func(a, b *replica) int { return trueFirst(!a.isStopped, !b.isStopped) })
+	for _, r := range pending {
+		history := l.moving[r.index]
+		history.WasLost = history.WasLost || r.wasLost
+		n := c.chooseReplicaNode(l, r, history.FailedOn.Names())
+		if n == nil && history.FailedOn != "" {
+			n = c.chooseReplicaNode(l, r, nil) // The untried node has become unavailable since the move began.
+		}
+		if n == nil {
+			continue
+		}
+		if !l.isBehind(n) {
+			c.addCopy(l, r, n, history)
+		} else if r.only == nil {
+			return // The node catches up within catchUpGrace, or is skipped after that.
+		}
+	}
+}
+
+// displaceOne takes one replica from a node on which it runs but must not stay, such as a draining node. It waits
+// while another replica of the program is on its way, and stops for good if a displaced replica has failed.
+func (c *Core) displaceOne(l *layout) {
+	var next *replica
+	for _, r := range l.replicas {
+		h := r.holder()
+		switch {
+		case r.isStopped:
+		case h != nil && h.info.isActive() && !h.isLeaving && !h.isReplacing && c.mustLeave(l, r):
+			// Moving a replica that does not serve yet costs nothing, so such a replica goes first.
+			if next == nil || next.holder().isReady() {
+				next = r
+			}
+		case c.blocksMoves(l, r):
+			return
+		}
+	}
+	if next == nil {
+		return
+	}
+	h := next.holder()
+	cause := Cause{Kind: ByScale}
+	if h.node.availability == Draining {
+		cause.Kind = ByDrain
+		if slices.Contains(h.node.locks, l.name.Group) {
+			l.awaitsOtherPrograms = true
+			return
+		}
+	}
+	l.moving[next.index] = ReplicaHistory{IsDisplaced: true}
+	c.removeCopy(l, h, cause)
+}
+
+// blocksMoves reports whether the state of one replica keeps the other replicas of its program from moving.
+func (c *Core) blocksMoves(l *layout, r *replica) bool {
+	progress, _ := c.assessReplica(l, r)
+	h := r.holder()
+	hasMoveFailed := progress == ReplicaStuck && h != nil && h.info != nil && h.info.Replica.IsDisplaced
+	return progress == ReplicaChanging || hasMoveFailed
+}

@@ -1,0 +1,118 @@
+package cluster
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rules"
+)
+
+// Supvisors' requests to start, stop and restart processes and applications also work for replicas. Their strategy
+// applies only to the other processes of the application.
+
+// replicaPartOf returns what one of Supvisors' requests means for replicas, and false if it concerns none.
+func (c *Core) replicaPartOf(request Request) (ControlReplicas, bool) {
+	part := func(verb ReplicaVerb, namespec string, wait bool) (ControlReplicas, bool) {
+		name := process.ParseNamespec(namespec)
+		return ControlReplicas{Verb: verb, Names: []process.Namespec{name}, Wait: wait}, len(c.programsNamed(name)) > 0
+	}
+	switch r := request.(type) {
+	case StartApplication:
+		return part(VerbStart, r.Name+":*", r.Wait)
+	case StopApplication:
+		return part(VerbStop, r.Name+":*", r.Wait)
+	case RestartApplication:
+		return part(VerbRestart, r.Name+":*", r.Wait)
+	case StartProcesses:
+		return part(VerbStart, r.Namespec, r.Wait)
+	case RestartProcesses:
+		return part(VerbRestart, r.Namespec, r.Wait)
+	case StopProcesses:
+		// A stop on certain nodes clears those nodes, and does not mean that the replica should stay down.
+		if r.On == nil {
+			return part(VerbStop, r.Namespec, r.Wait)
+		}
+	}
+	return ControlReplicas{}, false
+}
+
+func hasExtraArgs(request Request) bool {
+	switch r := request.(type) {
+	case StartProcesses:
+		return r.ExtraArgs != ""
+	case RestartProcesses:
+		return r.ExtraArgs != ""
+	}
+	return false
+}
+
+// requestWithReplicas carries out one of Supvisors' requests for the replicas in part, and for the other processes
+// that the request names. The result is true.
+func (c *Core) requestWithReplicas(r Request, part ControlReplicas, by caller.Caller) (*replicaRequest, error) {
+	if hasExtraArgs(r) {
+		return nil, fault(BadParameters, "replicas take no extra arguments: change the command of their program")
+	}
+	if err := c.checkSettingsWritable(); err != nil {
+		return nil, err
+	}
+	var others *pendingRequest
+	var results []error
+	name := part.Names[0]
+	if app := c.byApp[name.Group]; name.WholeGroup() && app != nil && len(app.unreplicated()) > 0 {
+		var err error
+		others, _, err = c.dispatchRequest(r, by)
+		if err != nil && !hasReason(err, AlreadyStarted, NotRunning) {
+			return nil, err
+		}
+		results = append(results, err)
+	}
+	request, err := c.requestControl(part, by)
+	if err != nil {
+		return nil, err
+	}
+	advanceReplicas := request.advance
+	request.advance = func() requestState {
+		state := advanceReplicas()
+		combined := combineErrors(append(slices.Clip(results), CombineOutcomes(state.result.([]ReplicaOutcome))))
+		var othersErr error
+		if others != nil {
+			_, othersErr = others.result()
+			if !others.done() {
+				// Jobs have deadlines of their own.
+				state.isWaiting = true
+				state.needs = max(state.needs, c.now.Sub(request.progressAt))
+			}
+		}
+		state.result = true
+		state.err = cmp.Or(state.err, othersErr, combined)
+		return state
+	}
+	return request, nil
+}
+
+// unreplicated returns the processes of the application that are not replicas.
+func (a *application) unreplicated() []*proc {
+	return matching(a.procs, func(p *proc) bool { return !p.isReplica })
+}
+
+// isManaged reports whether the rules files decide where the process runs.
+func (p *proc) isManaged() bool { return p.app.rules.Managed && !p.isReplica }
+
+// updateReplicaRules gives a process the right rules when it becomes a replica or ceases to be one. The rules files
+// do not apply to a replica, so it has no start sequence, load or failure strategy.
+func (c *Core) updateReplicaRules(p *proc, info *ProcessInfo) {
+	wasReplica := p.isReplica
+	p.isReplica = info.IsReplica
+	switch {
+	case info.IsReplica && (!wasReplica || info.Replica.IsExclusive != (p.rules.Partition == rules.Quorum)):
+		r := rules.Program{Identifiers: rules.Identifiers{All: true}, RunningFailure: rules.RunningFailureContinue}
+		if info.Replica.IsExclusive {
+			r.Partition = rules.Quorum
+		}
+		c.setRules(p, r)
+	case wasReplica && !info.IsReplica:
+		c.setRules(p, c.cfg.Rules.Program(p.ns.Group, p.ns.Process))
+	}
+}

@@ -1,0 +1,272 @@
+package cluster
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// ProgramView is a replicated program in a View.
+type ProgramView struct {
+	// Name holds the application and the name of the program.
+	Name process.Namespec
+	// Options holds the options in force. Its Count includes a user's scale, and its Port includes port=auto.
+	Options process.ReplicaOptions
+	// Definition is the configuration that counts, which is that of the node that has read its files last.
+	Definition Offer
+	// Offers holds the configuration of each node that has the program and is not lost.
+	Offers []Offer
+	// IsScaled is true if a user has set the count.
+	IsScaled bool
+	// IsRollingOut is true while a roll-out changes the program.
+	IsRollingOut bool
+	// Replicas is sorted by number. A job and a program with replicas=all have one entry for each eligible node, in
+	// the order of the nicks, or one pending entry if there is no such node.
+	Replicas []ReplicaView
+	// Surplus lists the copies that exist but should not, such as those that are stopping after a scale.
+	Surplus []ReplicaView
+	// Desired counts the replicas that should run, and Running counts those of them that are RUNNING. Both are 0
+	// for a job.
+	Desired, Running int
+	// DegradedSince is when the local node first saw fewer RUNNING replicas than desired, or a job that no node can
+	// run. It is zero if the program is not degraded. The end of a roll-out restarts it.
+	DegradedSince time.Time
+	// IsUneven is true if a rebalance would move a replica.
+	IsUneven bool
+}
+
+// Offer is the configuration of a replicated program on one node.
+type Offer struct {
+	Identifier string
+	*process.ReplicatedProgram
+}
+
+// ReplicaView is one replica in a View.
+type ReplicaView struct {
+	Name  process.Namespec
+	Index int
+	// Identifier and Nick name the node that holds the replica. They are empty while the replica is pending.
+	Identifier, Nick string
+	// Info is nil while the replica is pending or its node is replacing the process.
+	Info     *ProcessInfo
+	Progress ReplicaProgress
+	// Reason is a clause that says why the replica does not run. It is empty if Progress is ReplicaReady.
+	Reason string
+	// IsStopped is true if the replica should not run until a user starts it.
+	IsStopped bool
+	// WillMove is true if the replica is leaving its node, or will leave when its turn comes.
+	WillMove bool
+}
+
+// ReplicaProgress says how far a replica is from its desired state.
+type ReplicaProgress int
+
+// The values of ReplicaProgress.
+const (
+	ReplicaReady    ReplicaProgress = iota // The replica is RUNNING, or is a job with an active schedule.
+	ReplicaStopped                         // The replica is down, as it should be.
+	ReplicaChanging                        // The cluster is placing, starting, moving or stopping the replica.
+	ReplicaStuck                           // The replica does not run, and the cluster can do nothing about it.
+)
+
+// IsDegraded reports whether the program has fewer RUNNING replicas than desired, or is a job that no node can run.
+func (p *ProgramView) IsDegraded() bool { return !p.DegradedSince.IsZero() }
+
+func (c *Core) programViews() []*ProgramView {
+	s := &c.replicas
+	if s.views == nil {
+		for _, p := range s.programs {
+			if p.view != nil {
+				s.views = append(s.views, p.view)
+			}
+		}
+	}
+	return s.views
+}
+
+func (c *Core) buildProgramView(l *layout) *ProgramView {
+	v := &ProgramView{
+		Name:         l.name,
+		Options:      l.options,
+		Definition:   Offer{Identifier: l.source.id.Identifier, ReplicatedProgram: l.definition},
+		IsScaled:     l.isScaled,
+		IsRollingOut: l.plan != nil,
+		IsUneven:     c.findUnbalanced(l) != nil,
+	}
+	for _, n := range matching(l.nodes, c.mayHoldReplicas) {
+		v.Offers = append(v.Offers, Offer{Identifier: n.id.Identifier, ReplicatedProgram: l.offers[n]})
+	}
+	surplus := slices.Clip(l.surplus)
+	for _, r := range l.replicas {
+		v.Replicas = append(v.Replicas, c.buildReplicaView(l, r))
+		if len(r.copies) > 1 {
+			surplus = append(surplus, r.copies[1:]...)
+		}
+	}
+	if l.isOnEachNode() {
+		slices.SortStableFunc(v.Replicas, func(a, b ReplicaView) int { return cmp.Compare(a.Nick, b.Nick) })
+	}
+	if l.isOnEachNode() && len(l.replicas) == 0 && !l.isDrainedEverywhere() {
+		r := &replica{name: l.options.ReplicaName(l.name.Process, 0), request: c.lastRequest(l.name, 0, nil)}
+		r.isStopped = r.request.Value == settings.Stopped || r.request.Value == "" && l.options.BeginsStopped
+		v.Replicas = []ReplicaView{c.buildReplicaView(l, r)}
+	}
+	for _, h := range surplus {
+		if h.info != nil {
+			v.Surplus = append(v.Surplus, ReplicaView{
+				Name:       h.info.Namespec(),
+				Index:      h.info.Index,
+				Identifier: h.node.id.Identifier,
+				Nick:       h.node.id.Nick,
+				Info:       h.info,
+				Progress:   ReplicaChanging,
+				Reason:     "it is being removed from " + h.node.id.Nick,
+				WillMove:   h.isLeaving,
+			})
+		}
+	}
+	v.summarize(l.view, c.now)
+	return v
+}
+
+// isDrainedEverywhere reports whether a service with replicas=all has no process because users took its nodes away.
+func (l *layout) isDrainedEverywhere() bool {
+	return !l.options.IsJob && !slices.ContainsFunc(l.nodes, func(n *node) bool {
+		return n.availability != Draining && !l.offers[n].IsDisabled
+	})
+}
+
+// summarize counts the replicas and decides whether the program is degraded. The previous view may be nil.
+func (p *ProgramView) summarize(previous *ProgramView, now time.Time) {
+	desired, ready := 0, 0
+	for _, r := range p.Replicas {
+		if !r.IsStopped {
+			desired++
+		}
+		if r.Progress == ReplicaReady {
+			ready++
+		}
+	}
+	isDegraded := desired > 0 && ready == 0
+	if !p.Options.IsJob {
+		p.Desired = desired
+		p.Running = ready
+		isDegraded = ready < desired
+	}
+	switch {
+	case !isDegraded:
+	case previous != nil && previous.IsDegraded() && !previous.IsRollingOut:
+		p.DegradedSince = previous.DegradedSince
+	default:
+		p.DegradedSince = now
+	}
+}
+
+func (c *Core) buildReplicaView(l *layout, r *replica) ReplicaView {
+	v := ReplicaView{Name: process.Namespec{Group: l.name.Group, Process: r.name}, Index: r.index, IsStopped: r.isStopped}
+	v.Progress, v.Reason = c.assessReplica(l, r)
+	if h := r.holder(); h != nil && (h.info != nil || h.isReplacing) {
+		v.Identifier = h.node.id.Identifier
+		v.Nick = h.node.id.Nick
+		v.Info = h.info
+		v.WillMove = h.isLeaving || !r.isStopped && h.info.isActive() && c.mustLeave(l, r)
+	}
+	return v
+}
+
+// assessReplica returns how far a replica is from its desired state, and why it does not run.
+func (c *Core) assessReplica(l *layout, r *replica) (ReplicaProgress, string) {
+	h := r.holder()
+	switch {
+	case h != nil && !c.isConnected(h.node):
+		return ReplicaStuck, "its state is unknown, because " + h.node.id.Nick + " does not respond"
+	case r.isStopped:
+		return assessStopped(r)
+	case h.isReady():
+		return ReplicaReady, ""
+	case h == nil:
+		return c.assessPending(l, r)
+	}
+	nick := h.node.id.Nick
+	switch {
+	case h.isLeaving:
+		return ReplicaChanging, "it is moving away from " + nick
+	case h.isReplacing:
+		return ReplicaChanging, "it is being restarted on " + nick
+	case h.info == nil:
+		return ReplicaChanging, "it is being placed"
+	case r.hasEnded() && c.mayRetryElsewhere(l, r):
+		return ReplicaChanging, "it is FATAL on " + nick + ", and another node will try it"
+	case r.hasEnded():
+		return ReplicaStuck, c.explainEnd(h)
+	case h.info.State == process.Starting && h.info.WaitsForOthers:
+		reason := "it waits on " + nick + " for " + h.info.Waiting
+		if h.info.BlockedBy != "" {
+			return ReplicaStuck, reason
+		}
+		return ReplicaChanging, reason
+	case !h.awaitsStart():
+		return ReplicaChanging, "it is " + h.info.State.String() + " on " + nick
+	case l.refusals[h.node].action == StartReplica:
+		return ReplicaChanging, nick + " has not started it: " + l.refusals[h.node].reason
+	}
+	return c.assessScheduler("it is about to start on " + nick)
+}
+
+func assessStopped(r *replica) (ReplicaProgress, string) {
+	for _, h := range r.copies {
+		if h.isReplacing || h.info.isActive() || !h.info.isDown() {
+			return ReplicaChanging, "it is stopping on " + h.node.id.Nick
+		}
+	}
+	if r.request.Value == "" {
+		return ReplicaStopped, "it has autostart=false, and has not been started"
+	}
+	return ReplicaStopped, "it was stopped by " + cmp.Or(r.request.By.User, "a user")
+}
+
+func (c *Core) assessPending(l *layout, r *replica) (ReplicaProgress, string) {
+	switch {
+	case c.replicas.scheduler == nil:
+	case c.chooseReplicaNode(l, r, nil) == nil:
+		// A roll-out is about to bring the version, or a copy that is leaving is about to make room.
+		if l.plannedNode(r) != "" || len(l.leaving) > 0 {
+			return ReplicaChanging, c.explainNoNode(l, r)
+		}
+		return ReplicaStuck, c.explainNoNode(l, r)
+	case l.needsPort():
+		return ReplicaChanging, "port=auto has not found a free range of ports"
+	}
+	return c.assessScheduler("it is being placed")
+}
+
+// assessScheduler assesses a replica that waits for the Master. The reason applies if the Master is able to act.
+func (c *Core) assessScheduler(reason string) (ReplicaProgress, string) {
+	master := c.replicas.scheduler
+	switch {
+	case !c.self.availability.isMember():
+		return ReplicaStuck, "this node has left its cluster"
+	case master == nil:
+		return ReplicaChanging, "the cluster has no Master"
+	case !master.settings.isSupported:
+		return ReplicaStuck, oldMasterReason(master)
+	}
+	return ReplicaChanging, reason
+}
+
+func oldMasterReason(master *node) string {
+	return "the Master " + master.id.Nick + " runs a release without replicas: upgrade it"
+}
+
+// explainEnd returns why a replica that is FATAL or has exited stays down.
+func (c *Core) explainEnd(h *replicaCopy) string {
+	if h.info.State != process.Fatal {
+		return "it has exited on " + h.node.id.Nick + ": " + cmp.Or(h.info.How, h.info.failureReason())
+	}
+	nicks := mapSlice(c.resolve(h.failedNodes()), func(n *node) string { return n.id.Nick })
+	return "it has failed on " + strings.Join(nicks, ", ") + ": " + h.info.failureReason()
+}

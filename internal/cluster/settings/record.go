@@ -1,0 +1,71 @@
+package settings
+
+import (
+	"cmp"
+
+	"github.com/supvisors/supvisors/internal/caller"
+)
+
+// Kind says what a record is about. Nodes store and replicate kinds that they do not know.
+type Kind string
+
+// The values of Kind.
+const (
+	// Count is the number of replicas that a user has set for the program Key.Name.
+	Count Kind = "count"
+	// Run says whether a user has last started or stopped a program or one of its replicas. The value is Started or
+	// Stopped.
+	Run Kind = "run"
+	// Port is the first port that the Master has chosen for the program Key.Name, which has port=auto.
+	Port Kind = "port"
+	// Reset deletes all earlier records of an application. It has no name and no value.
+	Reset Kind = "reset"
+)
+
+// The values of a record of the kind Run.
+const (
+	Started = "started"
+	Stopped = "stopped"
+)
+
+// Key identifies a setting.
+type Key struct {
+	Application string `json:"application"`
+	Kind        Kind   `json:"kind"`
+	Name        string `json:"name,omitempty"`
+}
+
+func (k Key) compare(other Key) int {
+	return cmp.Or(cmp.Compare(k.Application, other.Application), cmp.Compare(k.Kind, other.Kind),
+		cmp.Compare(k.Name, other.Name))
+}
+
+// Record is the value of a setting, or its removal.
+type Record struct {
+	Key
+	Value     string `json:"value,omitempty"`
+	IsRemoved bool   `json:"removed,omitempty"`
+	// Configured is the value of the replicas option at the time when a Count was set.
+	Configured int `json:"configured,omitempty"`
+	// By is the user who changed the setting. It is zero if the cluster did.
+	By caller.Caller `json:"by,omitzero"`
+	// Clock is the time of the change in microseconds since the Unix epoch, raised above the clock of every record
+	// that the writer knew.
+	Clock int64 `json:"clock"`
+	// Node is the identifier of the writer. It decides between records with the same clock.
+	Node string `json:"node"`
+}
+
+// IsLaterThan reports whether r wins over another record.
+func (r Record) IsLaterThan(other Record) bool {
+	return cmp.Or(cmp.Compare(r.Clock, other.Clock), cmp.Compare(r.Node, other.Node)) > 0
+}
+
+// Stamp returns the record without its content. A node acknowledges a record by publishing its stamp.
+func (r Record) Stamp() Record { return Record{Key: r.Key, Clock: r.Clock, Node: r.Node} }
+
+// File is the stored form of a node's settings.
+type File struct {
+	Lineage Lineage  `json:"lineage"`
+	Records []Record `json:"records"`
+}
