@@ -101,10 +101,11 @@ func (w wiring) openStorage() (*storageParts, error) {
 
 // nodeParts holds the process manager, the ports and the cluster node.
 type nodeParts struct {
-	name    string
-	loader  *configfiles.Loader
-	ports   *port.Part
-	manager *supervisor.Part
+	name      string
+	loader    *configfiles.Loader
+	ports     *port.Part
+	manager   *supervisor.Part
+	scheduler clusternode.Scheduler
 	// service holds the contributions of these parts to the RPC methods.
 	service rpcapi.Deps
 
@@ -200,6 +201,7 @@ func (w wiring) openNode(store *storageParts) (*nodeParts, error) {
 	if err := w.opener.Open(node.clusterNode); err != nil {
 		return nil, err
 	}
+	node.scheduler = node.cluster.Node
 	node.service.Membership = node.clusterNode.Place()
 	node.service.CheckRestarts = node.clusterNode.CheckRestarts
 	node.service.AuthorizeOnPeer = node.cluster.Authorize
@@ -216,6 +218,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		Actions:    store.history.Actions(),
 		Gate:       store.access.Gate(),
 		Cluster:    node.cluster,
+		Scheduler:  node.scheduler,
 		NodeName:   node.name,
 		Loader:     node.loader,
 		Supervisor: node.manager.Supervisor(),
@@ -234,6 +237,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		State:      store.folder,
 		History:    store.history.Log(),
 		Cluster:    node.cluster,
+		Scheduler:  node.scheduler,
 		Supervisor: node.manager.Supervisor(),
 		Children:   node.manager.Children(),
 	})
@@ -257,6 +261,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		Crashes:    store.history.Crashes(),
 		Gate:       store.access.Gate(),
 		Cluster:    node.cluster,
+		Scheduler:  node.scheduler,
 		NodeName:   node.name,
 		Loader:     node.loader,
 		Leases:     node.leases,
@@ -307,6 +312,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		Env:        w.env,
 		Hooks:      w.hooks,
 		Cluster:    node.cluster,
+		Scheduler:  node.scheduler,
 		Supervisor: node.manager.Supervisor(),
 		Rollouts:   rollouts,
 	})

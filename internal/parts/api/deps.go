@@ -29,6 +29,7 @@ type Deps struct {
 	Crashes    *crash.Store
 	Gate       *auth.Gate
 	Cluster    *clusternode.Cluster // Cluster is nil for a standalone daemon.
+	Scheduler  clusternode.Scheduler
 	NodeName   string
 	Loader     *configfiles.Loader
 	Leases     child.Leases // Leases is nil for a standalone daemon.

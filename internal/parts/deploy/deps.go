@@ -25,6 +25,7 @@ type Deps struct {
 	Actions    *actionlog.Recorder
 	Gate       *auth.Gate
 	Cluster    *clusternode.Cluster // Cluster is nil for a standalone daemon.
+	Scheduler  clusternode.Scheduler
 	NodeName   string
 	Loader     *configfiles.Loader
 	Supervisor *supervisor.Supervisor

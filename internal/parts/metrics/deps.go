@@ -12,6 +12,7 @@ type Deps struct {
 	*base.Env
 	*base.Hooks
 	Cluster    *clusternode.Cluster // Cluster is nil for a standalone daemon.
+	Scheduler  clusternode.Scheduler
 	Supervisor *supervisor.Supervisor
 	Rollouts   api.Rollouts
 }

@@ -19,6 +19,7 @@ type Deps struct {
 	State      *statefolder.Folder
 	History    *history.Log
 	Cluster    *clusternode.Cluster // Cluster is nil for a standalone daemon.
+	Scheduler  clusternode.Scheduler
 	Supervisor *supervisor.Supervisor
 	Children   *child.System
 

@@ -1,0 +1,21 @@
+package clusternode
+
+import (
+	"context"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/node"
+)
+
+// Scheduler is the cluster core that places replicas and stores their desired state. Every daemon has one. That of a
+// standalone daemon has a single node, whose nick is the daemon's node name, and knows no processes but replicas.
+type Scheduler interface {
+	// View returns the current state. It is never nil.
+	View() *cluster.View
+	// Watch subscribes to the views. Up to size views are buffered for the reader.
+	Watch(size int) *node.Watch
+	// Ask submits a request and waits for the reply; see [node.Node.Ask].
+	Ask(context.Context, cluster.Request) (any, error)
+	// SetReplicaPlans replaces the plans of the roll-outs that are under way. It never blocks.
+	SetReplicaPlans([]cluster.ReplicaPlan)
+}
