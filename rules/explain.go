@@ -131,6 +131,21 @@ func lastSetting[T any](set []setting[T], name string) *element {
 	return nil
 }
 
+// FindProgram returns the program element that applies to the first of the process names that has one. It ignores
+// the fallback set.
+func (s *Set) FindProgram(applicationName string, processNames ...string) (source Source, found bool) {
+	app := s.findApplication(applicationName)
+	if app == nil {
+		return Source{}, false
+	}
+	for _, name := range processNames {
+		if p, _ := app.findProgram(name); p != nil {
+			return p.source(), true
+		}
+	}
+	return Source{}, false
+}
+
 func (e *element) source(name string) Source {
 	return Source{File: e.file, Line: e.line, Column: e.column, Name: name}
 }

@@ -43,7 +43,47 @@ func (c *Config) brokenGroupsError(isSelected func(Broken) bool) error {
 	return &Error{Problems: all, Warnings: c.Warnings}
 }
 
+// problemsByGroup maps the name of each broken group to its errors.
+func (c *Config) problemsByGroup() groupProblems {
+	problems := groupProblems{}
+	for _, b := range c.Broken {
+		problems[b.Name] = b.Problems
+	}
+	return problems
+}
+
 // hasProblemIn reports whether any problem of the group lies in the given section.
 func (b Broken) hasProblemIn(section string) bool {
 	return slices.ContainsFunc(b.Problems, func(p Problem) bool { return p.Section == section })
+}
+
+// RejectGroups applies errors that were found after the groups were read. invalid maps group names to their errors.
+// After a partial load, RejectGroups returns a copy of c in which those groups are broken. After any other load it
+// returns an *Error. If invalid is empty, it returns c.
+func (c *Config) RejectGroups(invalid map[string][]Problem) (*Config, error) {
+	if len(invalid) == 0 {
+		return c, nil
+	}
+	rest := *c
+	rest.Groups = nil
+	rest.Broken = slices.Clone(c.Broken)
+	var problems []Problem
+	for _, g := range c.Groups {
+		if invalid[g.Name] == nil {
+			rest.Groups = append(rest.Groups, g)
+			continue
+		}
+		var programs []string
+		for _, spec := range g.SpecsToCheck() {
+			programs = append(programs, spec.Program)
+		}
+		slices.Sort(programs)
+		broken := Broken{Name: g.Name, Programs: slices.Compact(programs), Problems: invalid[g.Name]}
+		rest.Broken = append(rest.Broken, broken)
+		problems = append(problems, broken.Problems...)
+	}
+	if !c.source.loader.isPartial {
+		return nil, &Error{Problems: problems, Warnings: c.Warnings, Document: c.Document()}
+	}
+	return &rest, nil
 }

@@ -72,6 +72,9 @@ func (n *dependencyChecker) newProblem(spec *process.Spec, restartsWith bool, te
 // dependency.
 func (n *dependencyChecker) reportUnknown(spec *process.Spec, need process.Dependency) {
 	if n.doc.Has(supvisorsSection) {
+		if n.isOnOtherNodes(need.Name) {
+			return
+		}
 		n.warn(n.newProblem(spec, need.RestartWith, fmt.Sprintf("%s is not known here, so another node must have it",
 			need.Name)))
 		return
@@ -84,6 +87,13 @@ func (n *dependencyChecker) reportUnknown(spec *process.Spec, need process.Depen
 		n.invalid.add(spec.Group, n.newProblem(spec, need.RestartWith,
 			fmt.Sprintf("there is no program, process or group %s%s", need.Name, n.suggestName(need.Name))))
 	}
+}
+
+// isOnOtherNodes reports whether name, as PROGRAM or GROUP:PROGRAM, refers to a section that the nodes option keeps
+// from this node.
+func (n *dependencyChecker) isOnOtherNodes(name string) bool {
+	section := Programs.String() + ":" + process.ParseNamespec(name).Process
+	return !n.doc.Has(section) && slices.ContainsFunc(n.limits, func(s NodeSelector) bool { return s.Section == section })
 }
 
 // suggestName returns a hint with the correct syntax if name is a group or a process, and "" otherwise.

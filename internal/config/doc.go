@@ -10,6 +10,7 @@
 //
 //   - option.go, kinds.go and loader.go: option tables, the list of section kinds, and the code that reads them
 //   - program.go, lifecycle.go, groups.go and dependencies.go: programs and groups
+//   - replicas.go, replicatemplate.go and replicaconflicts.go: programs with replicas
 //   - supervisord.go, servers.go, rest.go and supvisorssection.go: the daemon, its servers and the cluster
 //   - nodes.go and sets.go: sections limited to some nodes, and configuration sets from "supervisorctl apply"
 //   - requirements.go: what a configuration requires of the daemon, such as signatures or a state folder

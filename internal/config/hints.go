@@ -49,6 +49,10 @@ func (p Problem) hint() string {
 		return "a percent sign is written %%%% here"
 	case p.Kind == ini.KindBadMode && p.Key == "log_mode":
 		return "expected digits of 0 to 7, as in 0640"
+	case p.Kind == ini.KindUnknownVariable && p.Subject == "port":
+		return "%(port)d needs the options replicas and port, and works only in options that can differ between processes"
+	case p.Kind == ini.KindUnknownVariable && p.Subject == "numprocs":
+		return "%(numprocs)d works only without replicas, and only in options that can differ between processes"
 	case p.lacksEnvironmentVariable():
 		return "the environment of the daemon has no such variable; [supervisord] environment= can set it"
 	}
@@ -67,7 +71,7 @@ func (p Problem) formatVerbHint() string {
 	}
 	for _, found := range expansion().FindAllStringSubmatch(p.Subject, -1) {
 		name, kind := found[1], found[2]
-		isNumber := strings.HasSuffix(name, "process_num") || name == "numprocs"
+		isNumber := strings.HasSuffix(name, "process_num") || name == "numprocs" || name == "port"
 		if kind == "" || !isNumber && strings.HasSuffix(kind, "d") {
 			return "a letter for the kind of value follows the bracket: write %(" + name + ")s"
 		}

@@ -113,7 +113,7 @@ func (l *loader) load() (*Config, error) {
 		return nil, &Error{Problems: l.problems, Warnings: l.warnings, Document: l.doc}
 	}
 	c.Warnings = l.warnings
-	return c, nil
+	return c.RejectGroups(l.findExclusiveWithoutVoters(c))
 }
 
 // warnAboutSkippedFiles warns about [include] files that are missing or unreadable, using Supervisor's message.
@@ -246,7 +246,8 @@ func (c *Config) WithNumprocs(program string, n int) (*Config, error) {
 			if err != nil {
 				return nil, err
 			}
-			return fresh, nil
+			// The new load does not repeat the checks against the rules files, so their results are carried over.
+			return fresh.RejectGroups(c.problemsByGroup())
 		}
 	}
 	return nil, fmt.Errorf("set numprocs of %s: no such program", program)

@@ -35,15 +35,9 @@ func (l *loader) checkReplicaPorts(groups []Group, invalid groupProblems) {
 	})
 	slices.SortStableFunc(all, func(a, b *ReplicaTemplate) int { return cmp.Compare(a.Port, b.Port) })
 	report := func(t, other *ReplicaTemplate) {
-		s := l.templates[t]
-		pos := s.optionPos("port")
-		invalid.add(t.First.Group, Problem{
-			Pos:     pos,
-			Section: s.definingSection("port", pos),
-			Key:     "port",
-			Text: fmt.Sprintf("the ports of %s (%s) overlap those of %s (%s) at %s: choose another port, or port=auto",
-				t.Name(), t.portRange(), other.Name(), other.portRange(), l.templates[other].optionPos("port")),
-		})
+		text := fmt.Sprintf("the ports of %s (%s) overlap those of %s (%s) at %s: choose another port, or port=auto",
+			t.Name(), t.portRange(), other.Name(), other.portRange(), l.templates[other].optionPos("port"))
+		invalid.add(t.First.Group, l.templates[t].problemAt("port", text))
 	}
 	var highest *ReplicaTemplate // highest is the earlier program whose range ends last.
 	for _, t := range all {
@@ -64,4 +58,33 @@ func (t *ReplicaTemplate) portRange() string {
 		return strconv.Itoa(t.Port)
 	}
 	return fmt.Sprintf("%d to %d", t.Port, t.lastPort())
+}
+
+// findExclusiveWithoutVoters returns an error for each program that needs leases in a cluster that cannot grant any.
+// A node without peers is its own voter, and a cluster with cluster_identity chooses its voters itself.
+func (l *loader) findExclusiveWithoutVoters(c *Config) groupProblems {
+	cluster := c.Supvisors
+	if cluster == nil || len(cluster.CoreIdentifiers) > 0 || len(cluster.Instances) > 0 || cluster.Identity ||
+		cluster.MulticastGroup == "" && len(cluster.Join) == 0 {
+		return nil
+	}
+	invalid := groupProblems{}
+	for _, t := range c.ReplicaTemplates() {
+		if !t.IsExclusive {
+			continue
+		}
+		key, subject := "exclusive", "an exclusive replica"
+		if t.IsJob {
+			key, subject = replicasKey, "a job with replicas=1"
+		}
+		invalid.add(t.First.Group, l.templates[t].problemAt(key, subject+" needs voters for its lease, and join or "+
+			"multicast_group names none: name three nodes in core_identifiers of ["+supvisorsSection+"]"))
+	}
+	return invalid
+}
+
+// problemAt returns a problem that is located at an option of the section.
+func (s *section) problemAt(key, text string) Problem {
+	pos := s.optionPos(key)
+	return Problem{Pos: pos, Section: s.definingSection(key, pos), Key: key, Text: text}
 }

@@ -257,13 +257,21 @@ func (s section) checkWithoutReplicas() {
 			"node that has it: remove replicas, and use nodes and numprocs to choose where and how often it runs")
 	}
 	for _, key := range []string{"max_per_node", "exclusive", "port"} {
+		v, given := s.lookup(key)
+		if !given || key == "exclusive" && isFalse(v.Text) {
+			continue
+		}
 		pos, isOwn := s.ownOptionPos(key)
-		isUnusedDefault := !s.doc.Mentions(replicasKey) && s.doc.Mentions(key) &&
-			s.definingSection(key, pos) == ProgramDefault
+		isUnusedDefault := !s.doc.Mentions(replicasKey) && s.definingSection(key, pos) == ProgramDefault
 		if isOwn || isUnusedDefault {
 			s.warnAt(pos, key, "it has no effect without replicas: add replicas to a [program:x], or remove "+key)
 		}
 	}
+}
+
+func isFalse(text string) bool {
+	value, err := ini.Bool(text)
+	return err == nil && !value
 }
 
 // ownOptionPos returns the position of an option, and whether the section itself gives it a value. An inherited

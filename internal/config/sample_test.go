@@ -66,7 +66,7 @@ func TestSample(t *testing.T) {
 // TestSampleDefaults checks that setting an option to its documented default changes nothing.
 func TestSampleDefaults(t *testing.T) {
 	t.Setenv("TMPDIR", "/tmp")
-	others := regexp.MustCompile(`^(\[|port=|apis=|supvisors_list=|core_identifiers=)|needed`)
+	others := regexp.MustCompile(`^(\[|port=\S*:|apis=|supvisors_list=|core_identifiers=)|needed`)
 	needed := func(line string) bool { return others.MatchString(line) }
 	dir := t.TempDir()
 	bare := loadSample(t, dir, sampleWith(needed))

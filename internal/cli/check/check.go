@@ -213,7 +213,7 @@ func (p *checker) checkCluster(cfg *config.Config) cluster.Config {
 		}
 		return options
 	}
-	if set.HasQuorum() {
+	if set.HasQuorum() || hasExclusiveReplicas(cfg) {
 		p.checkVoters(cfg, options)
 		p.checkStopTimes(cfg, set)
 		p.checkLeaseCoverage(cfg, set)

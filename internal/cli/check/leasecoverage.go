@@ -25,8 +25,8 @@ func (p *checker) checkLeaseCoverage(cfg *config.Config, set *rules.Set) {
 	limit := cfg.Supvisors.LeaseStopTime()
 	seen := map[string]bool{}
 	for _, group := range cfg.Groups {
-		for _, spec := range group.Specs {
-			if seen[spec.Program] || set.Program(group.Name, spec.Name).Partition != rules.Quorum {
+		for _, spec := range group.SpecsToCheck() {
+			if seen[spec.Program] || !needsLease(cfg, set, spec) {
 				continue
 			}
 			seen[spec.Program] = true

@@ -3,6 +3,7 @@ package check
 import (
 	"fmt"
 	"log/slog"
+	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
@@ -12,7 +13,7 @@ import (
 )
 
 // checkVoters checks that the configured voters can form a majority that grants leases for
-// partition_policy=QUORUM.
+// partition_policy=QUORUM and for exclusive replicas.
 func (p *checker) checkVoters(cfg *config.Config, options cluster.Config) {
 	nicks := clusternode.Voters(cfg, options)
 	hasStereotype := nicks == nil && len(cfg.Supvisors.CoreIdentifiers) > 0
@@ -35,9 +36,8 @@ func (p *checker) checkStopTimes(cfg *config.Config, set *rules.Set) {
 	limit := cfg.Supvisors.LeaseStopTime()
 	warned := map[string]bool{}
 	for _, group := range cfg.Groups {
-		for _, spec := range group.Specs {
-			if warned[spec.Program] || process.Seconds(spec.StopWaitSecs) <= limit ||
-				set.Program(group.Name, spec.Name).Partition != rules.Quorum {
+		for _, spec := range group.SpecsToCheck() {
+			if warned[spec.Program] || process.Seconds(spec.StopWaitSecs) <= limit || !needsLease(cfg, set, spec) {
 				continue
 			}
 			warned[spec.Program] = true
@@ -56,4 +56,15 @@ func (p *checker) checkStopTimes(cfg *config.Config, set *rules.Set) {
 			}
 		}
 	}
+}
+
+// needsLease reports whether a process runs under a lease: by the partition_policy QUORUM, or as an exclusive replica
+// in a cluster. set may be nil.
+func needsLease(cfg *config.Config, set *rules.Set, spec *process.Spec) bool {
+	return cfg.Supvisors != nil && spec.Replica != nil && spec.Replica.IsExclusive ||
+		set.Program(spec.Group, spec.Name).Partition == rules.Quorum
+}
+
+func hasExclusiveReplicas(cfg *config.Config) bool {
+	return slices.ContainsFunc(cfg.ReplicaTemplates(), func(t *config.ReplicaTemplate) bool { return t.IsExclusive })
 }

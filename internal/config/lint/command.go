@@ -182,6 +182,8 @@ func (p *program) checkExpansion(i, script int) bool {
 	// expand them.
 	case strings.HasPrefix(name, "SUPERVISOR_"):
 		return p.warn(p.key, "$%s is not expanded, as no shell reads the command: %s", name, inShell)
+	case name == "PORT" && p.localVars["port"] != nil:
+		return p.warn(p.key, "$PORT is not expanded, as no shell reads the command: write %%(port)d, or %s", inShell)
 	case name != "":
 		return p.warn(p.key, "$%s is not expanded, as no shell reads the command: write %%(ENV_%s)s, or %s", name, name,
 			inShell)
@@ -306,7 +308,7 @@ func isCode(option string) bool {
 func checkEnvironment(p *program) {
 	for _, v := range p.environment() {
 		if name := findVariable(v.Value); name != "" &&
-			(name == v.Key || slices.Contains([]string{"PATH", "HOME", "PWD", "USER"}, name)) {
+			(name == v.Key || slices.Contains([]string{"PATH", "HOME", "PWD", "USER", "PORT"}, name)) {
 			p.warn("environment", "$%s in %s is not expanded here: write %%(ENV_%s)s", name, v.Key, name)
 			return
 		}

@@ -6,10 +6,12 @@ import (
 	"log/slog"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // source is the unvalidated text of a configuration. The checks cannot use config.Config, which does not exist
@@ -176,7 +178,16 @@ func (s *source) addProcesses(name string, own ini.Vars, daemon []ini.Pair) {
 	sec := section{source: s, name: name, localVars: own}
 	first := sec.number("numprocs_start", 0)
 	count := sec.number("numprocs", 1)
-	own["numprocs"] = count
+	port := 0
+	if config.HasReplicas(s.doc, name) {
+		first = 0
+		count = max(sec.number("replicas", 1), 1)
+		if v, _ := sec.option("port"); v.Text != "" {
+			port = sec.number("port", process.FirstAutoPort)
+		}
+	} else {
+		own["numprocs"] = count
+	}
 	for i := range min(count, maxProcesses) {
 		p := &program{
 			section: section{source: s, name: name, localVars: ini.Vars{"process_num": first + i}},
@@ -184,6 +195,11 @@ func (s *source) addProcesses(name string, own ini.Vars, daemon []ini.Pair) {
 		}
 		for key, value := range own {
 			p.localVars[key] = value
+		}
+		if port != 0 {
+			p.localVars["port"] = port + i
+			p.env["PORT"] = strconv.Itoa(port + i)
+			p.localVars["ENV_PORT"] = p.env["PORT"]
 		}
 		pairs := p.environment()
 		for _, v := range slices.Concat(daemon, pairs) {

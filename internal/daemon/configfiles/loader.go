@@ -20,9 +20,19 @@ type ReadFunc func(path string) ([]byte, error)
 // A ParseFunc is config.LoadWith or config.LoadPartly.
 type ParseFunc func(path string, flags config.Flags, read func(path string) ([]byte, error)) (*config.Config, error)
 
-// Load reads the configuration at path. If the configuration requires signatures, Load discards the first result and
-// reads all files again with signature checks.
+// Load reads the configuration at path, checks its signatures if it requires them, and checks its programs with
+// replicas against its rules files.
 func Load(parse ParseFunc, path string, flags config.Flags) (*config.Config, error) {
+	cfg, err := loadVerified(parse, path, flags)
+	if err != nil {
+		return nil, err
+	}
+	return rejectRuledReplicas(cfg)
+}
+
+// loadVerified reads the configuration at path. If the configuration requires signatures, loadVerified discards the
+// first result and reads all files again with signature checks.
+func loadVerified(parse ParseFunc, path string, flags config.Flags) (*config.Config, error) {
 	if flags.Site == nil {
 		flags.Site = LocalSite{}
 	}
@@ -62,7 +72,7 @@ func (l *Loader) Reread() (*config.Config, error) { return l.Read(l.env.Path, co
 // affects only that program.
 func (l *Loader) RereadPartly() (*config.Config, error) { return l.Read(l.env.Path, config.LoadPartly) }
 
-// Read reads a configuration file, and checks that the sources of its templates can be loaded.
+// Read reads a configuration file like Load, and checks that the sources of its templates can be loaded.
 func (l *Loader) Read(path string, parse ParseFunc) (*config.Config, error) {
 	return l.ReadAt(l.flags.Site, path, parse)
 }
@@ -72,6 +82,9 @@ func (l *Loader) ReadAt(site config.Site, path string, parse ParseFunc) (*config
 	flags := l.flags
 	flags.Site = site
 	cfg, err := l.read(path, flags, parse)
+	if err == nil {
+		cfg, err = rejectRuledReplicas(cfg)
+	}
 	if err == nil {
 		_, err = render.Load(cfg)
 	}
@@ -84,7 +97,7 @@ func (l *Loader) ReadAt(site config.Site, path string, parse ParseFunc) (*config
 func (l *Loader) read(path string, flags config.Flags, parse ParseFunc) (*config.Config, error) {
 	current := l.env.Config
 	if !current.RequiresSignedConfig() {
-		return Load(parse, path, flags)
+		return loadVerified(parse, path, flags)
 	}
 	read, err := signedReader(current)
 	if err != nil {

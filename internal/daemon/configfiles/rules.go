@@ -30,6 +30,9 @@ type RulesFiles struct {
 	Log    *slog.Logger
 	// Hooks receives a note for each file that fails its signature check.
 	Hooks *base.Hooks
+	// Loader reads the programs that Reload compares the rules with. It needs the nick of the node, so it is set
+	// after Open.
+	Loader *Loader
 	// Apply passes new rules to the cluster node.
 	Apply func(*rules.Set)
 
@@ -167,6 +170,14 @@ func (f *RulesFiles) Reload() error {
 	// A reload rejects files with errors even with strict_rules=false.
 	if slices.ContainsFunc(*f.Problems(), func(p rules.Problem) bool { return !p.Warning }) {
 		return errors.New("the rules files are not applied, see the log")
+	}
+	if conflicts := f.Loader.findReplicaConflicts(set); conflicts != nil {
+		problems := slices.Concat(*f.Problems(), conflicts)
+		f.problems.Store(&problems)
+		for _, p := range conflicts {
+			f.Log.Error(p.String())
+		}
+		return fmt.Errorf("the rules files are not applied: %s", conflicts[0])
 	}
 	f.store(set, texts, read)
 	f.apply(f.Set())

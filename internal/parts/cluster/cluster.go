@@ -84,6 +84,7 @@ func (p *PlanPart) Open() (err error) {
 	if err != nil {
 		return err
 	}
+	c.Rules.Loader = configfiles.NewLoader(deps.Env, deps.Hooks, configfiles.LocalNick(c.Options))
 	p.local = &localNode{deps: deps}
 	deps.OnChange(p.local.forwardEvent)
 	deps.OnWait(p.local.forwardWait)

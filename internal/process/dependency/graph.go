@@ -69,6 +69,9 @@ func indexByName(specs []*process.Spec) map[string][]int {
 		names[s.Program] = append(names[s.Program], i)
 		names[s.Group+":*"] = append(names[s.Group+":*"], i)
 		names[s.Group+":"+s.Name] = []int{i}
+		if s.Replica != nil && s.Name != s.Program {
+			names[s.Group+":"+s.Program] = append(names[s.Group+":"+s.Program], i)
+		}
 	}
 	for i, s := range specs {
 		if _, taken := names[s.Name]; !taken && s.Group == s.Name {
