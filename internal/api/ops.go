@@ -133,6 +133,7 @@ type operations struct {
 
 	sup        *supervisor.Supervisor
 	cluster    Cluster // cluster is nil for a standalone daemon.
+	scheduler  Scheduler
 	history    *history.Log
 	marks      *logfile.TimeIndex
 	crashes    *crash.Store
@@ -163,6 +164,7 @@ func newOperations(deps Deps) *operations {
 		topology:        newTopology(deps),
 		sup:             deps.Supervisor,
 		cluster:         deps.Cluster,
+		scheduler:       deps.Scheduler,
 		history:         deps.History,
 		crashes:         deps.Crashes,
 		directory:       deps.Directory,

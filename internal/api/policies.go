@@ -38,6 +38,8 @@ var policies = map[string]policy{
 	"supvisors.forget_instance":     {affects: allNodes},
 	"supvisors.restart":             {affects: allNodes},
 	"supvisors.shutdown":            {affects: allNodes},
+	scaleMethod:                     {affects: nodesOfScale},
+	rebalanceMethod:                 {affects: nodesOfRebalance},
 	"ops.confirm_voters":            {affects: allNodes},
 	"ops.seize":                     {affects: allNodes},
 	"ops.remove_node":               {affects: allNodes},

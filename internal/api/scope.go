@@ -26,7 +26,7 @@ var unscopedMethods = []string{
 	"supvisors.start_any_process", "supvisors.get_api_version", "supvisors.get_supvisors_state",
 	"supvisors.get_master_identifier", "supvisors.get_all_instances_info", "supvisors.get_instance_info",
 	"supvisors.get_strategies", "ops.info", "ops.on", "ops.services", "ops.releases", "ops.deploy", "ops.rollout",
-	"ops.rollout_output", "ops.voters",
+	"ops.rollout_output", "ops.voters", appsMethod, scaleMethod, rebalanceMethod,
 }
 
 // processScoped is implemented by the result types that describe a single process or group.
@@ -109,8 +109,8 @@ func (o *operations) withScope(m rpc.Method) handlerFunc {
 func (o *operations) checkScope(client caller.Caller, m *rpc.Method, a rpc.Args) (named bool, err error) {
 	for i := range m.Params {
 		p := &m.Params[i]
-		// The names that these two methods take are services and releases, not processes.
-		if m.Name == servicesMethod || m.Name == releasesMethod {
+		// The names that these methods take are services, releases and applications, not processes.
+		if m.Name == servicesMethod || m.Name == releasesMethod || m.Name == appsMethod || m.Name == rebalanceMethod {
 			continue
 		}
 		if p.Members != nil {

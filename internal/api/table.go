@@ -85,6 +85,9 @@ type Deps struct {
 	// Cluster is nil if the configuration has no [rpcinterface:supvisors] section. The supvisors.* methods are
 	// then not registered.
 	Cluster Cluster
+	// Scheduler places the replicas, also on a standalone daemon. If it is nil, the methods for replicas are not
+	// registered.
+	Scheduler Scheduler
 	// Options is the configuration of the cluster.
 	Options cluster.Config
 	// Level is the log level that supvisors.change_log_level changes. If it is nil, the level of Log is used.
@@ -107,7 +110,7 @@ type Deps struct {
 func Remote(call func(ctx context.Context, method string, args rpc.Args) (any, error)) (*rpc.Table, error) {
 	table, err := rpc.NewTable(slices.Concat((&programs{}).methods(), clusterMethods(Deps{}), opsMethods(Deps{}),
 		updateMethods(Deps{}), (&operations{}).methods(), (&operations{}).drainMethods(), configMethods(nil),
-		rolloutMethods(nil), ownerMethods(nil), notifyMethods(nil))...)
+		rolloutMethods(nil), ownerMethods(nil), notifyMethods(nil), (&operations{}).replicaMethods())...)
 	if err != nil {
 		return nil, err
 	}
@@ -144,6 +147,9 @@ func Table(deps Deps) (*rpc.Table, error) {
 	}
 	if deps.Membership != nil {
 		methods = append(methods, ops.drainMethods()...)
+	}
+	if deps.Scheduler != nil {
+		methods = append(methods, ops.replicaMethods()...)
 	}
 	for i := range methods {
 		methods[i].Fn = ops.wrapHandler(methods[i])

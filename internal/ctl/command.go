@@ -32,6 +32,8 @@ const (
 	argGroup
 	argProcess
 	argNode
+	argApplication // An application with replicas.
+	argCount       // A program with replicas, followed by "=".
 )
 
 // topic is a titled group of commands in the overview that appears in help, the manual and the man page.

@@ -7,6 +7,7 @@ package ctl
 // control.commands instead of this variable, which would be an initialization cycle.
 var commands = commandTable{
 	programsTopic,
+	replicasTopic,
 	diagnosisTopic,
 	logsTopic,
 	configurationTopic,

@@ -33,6 +33,8 @@ func describeArgument(name string) string {
 		return "a process, as status shows it"
 	case "names":
 		return "processes as status shows them, group:*, or patterns such as web*"
+	case "applications":
+		return "names of applications; the default is all that have replicas"
 	case "signal":
 		return "such as HUP or USR1"
 	case "nodes":
@@ -99,7 +101,7 @@ func (cmd *command) asTool() mcp.Tool {
 	add := func(name string, kind rpc.Kind) {
 		property := map[string]any{"type": "string", "description": describeArgument(name)}
 		switch {
-		case name == "names":
+		case name == "names", name == "applications":
 			property["type"] = "array"
 			property["items"] = map[string]any{"type": "string", "minLength": 1}
 			if cmd.completes == argGroup {

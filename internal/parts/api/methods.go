@@ -42,6 +42,7 @@ func (m *Part) Open() (err error) {
 	}
 	d := &deps.Service
 	d.Supervisor = deps.Supervisor
+	d.Scheduler = deps.Scheduler
 	d.History = deps.History
 	d.Crashes = deps.Crashes
 	d.Marks = deps.Marks

@@ -1,0 +1,164 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// App is an application with replicas in the result of ops.apps.
+type App struct {
+	Name string `xmlrpc:"name"`
+	// Version is 0 for an application that was not deployed as an app.
+	Version int `xmlrpc:"version"`
+	// State is the first that applies of deploying, degraded, stopped and ok.
+	State    string       `xmlrpc:"state"`
+	Programs []AppProgram `xmlrpc:"programs"`
+}
+
+// AppProgram is a program of an App. Stopped replicas and jobs count neither as desired nor as running.
+type AppProgram struct {
+	Name     string       `xmlrpc:"name"`
+	Desired  int          `xmlrpc:"desired"`
+	Running  int          `xmlrpc:"running"`
+	Replicas []AppReplica `xmlrpc:"replicas"`
+}
+
+// AppReplica is a replica of an AppProgram.
+type AppReplica struct {
+	Name string `xmlrpc:"name"`
+	// Node is the nick of the node that holds the replica, or "" while the replica is pending.
+	Node    string `xmlrpc:"node"`
+	State   string `xmlrpc:"state"`
+	PID     int    `xmlrpc:"pid"`
+	Port    int    `xmlrpc:"port"`
+	Version int    `xmlrpc:"version"`
+	// Reason says why the replica does not run.
+	Reason string `xmlrpc:"reason"`
+}
+
+const appsMethod = "ops.apps"
+
+var applicationsMember = rpc.Param{Name: "names", Kind: rpc.Array, Doc: "names of applications; without them, all"}
+
+// applicationNames returns the value of applicationsMember. It accepts "shop:*" for "shop".
+func applicationNames(a rpc.Args) []string {
+	names := optionTexts(a, applicationsMember.Name)
+	for i, name := range names {
+		names[i] = strings.TrimSuffix(name, ":*")
+	}
+	return names
+}
+
+func (o *operations) appsMethod() rpc.Method {
+	return rpc.Method{
+		Name:   appsMethod,
+		Doc:    "List the applications with replicas: what should run in the whole cluster, and what does.",
+		Access: rpc.Read,
+		Params: optionsParam(applicationsMember),
+		Result: rpc.Result{Kind: rpc.Array, Doc: "the applications, sorted by name", Type: []App(nil)},
+		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
+			view, err := o.awaitReplicaView(ctx)
+			if err != nil {
+				return nil, err
+			}
+			return listApps(view, caller.From(ctx), applicationNames(a))
+		},
+	}
+}
+
+// awaitReplicaView returns the state of the replicas, or a fault if this node does not know it.
+func (o *operations) awaitReplicaView(context.Context) (*cluster.View, error) {
+	view := o.scheduler.View()
+	if view.CheckFromDistribution() != nil {
+		return nil, rpc.NewFault(rpc.BadSupvisorsState, fmt.Sprintf(
+			"this node does not know which replicas run, because the cluster is in the state %s: "+
+				"try again later, or ask another node", view.Self.Modes.State))
+	}
+	return view, nil
+}
+
+// listApps describes the named applications, or all that the caller may see if names is empty.
+func listApps(view *cluster.View, client caller.Caller, names []string) ([]App, error) {
+	isNamed := len(names) > 0
+	if !isNamed {
+		names = replicatedApplications(view)
+	}
+	apps := []App{}
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+		switch app := newApp(name, view.ProgramsOf(name), client); {
+		case len(app.Programs) > 0:
+			apps = append(apps, app)
+		case !isNamed:
+		case !client.MayAccessAll(name):
+			return nil, outOfScopeFault(name)
+		default:
+			return nil, rpc.NewFault(rpc.BadName, name+" is no application with replicas")
+		}
+	}
+	return apps, nil
+}
+
+// replicatedApplications returns the sorted names of the applications that have a program with replicas.
+func replicatedApplications(view *cluster.View) (names []string) {
+	for _, p := range view.Programs {
+		names = append(names, p.Name.Group)
+	}
+	return slices.Compact(names)
+}
+
+// newApp describes an application by those of its programs that the caller may see.
+func newApp(name string, programs []*cluster.ProgramView, client caller.Caller) App {
+	app := App{Name: name}
+	var isDeploying, isDegraded, shouldRun bool
+	for _, p := range programs {
+		replicas, isVisible := visibleReplicas(client, p)
+		if !isVisible {
+			continue
+		}
+		program := AppProgram{Name: p.Name.Process, Desired: p.Desired, Running: p.Running, Replicas: []AppReplica{}}
+		for _, r := range replicas {
+			program.Replicas = append(program.Replicas, newAppReplica(p, r))
+			shouldRun = shouldRun || !r.IsStopped
+		}
+		app.Programs = append(app.Programs, program)
+		app.Version = max(app.Version, p.Definition.Version)
+		isDeploying = isDeploying || p.IsRollingOut
+		isDegraded = isDegraded || p.IsDegraded()
+	}
+	switch {
+	case isDeploying:
+		app.State = "deploying"
+	case isDegraded:
+		app.State = "degraded"
+	case !shouldRun:
+		app.State = "stopped"
+	default:
+		app.State = "ok"
+	}
+	return app
+}
+
+func newAppReplica(p *cluster.ProgramView, r cluster.ReplicaView) AppReplica {
+	replica := AppReplica{
+		Name:    r.Name.Process,
+		Node:    r.Nick,
+		State:   replicaState(r),
+		Version: p.Definition.Version,
+		Reason:  r.Reason,
+	}
+	switch {
+	case r.Info != nil:
+		replica.PID = r.Info.PID
+		replica.Port = r.Info.Replica.Port
+		replica.Version = r.Info.Replica.Version
+	case p.Options.Port != 0:
+		replica.Port = p.Options.Port + r.Index
+	}
+	return replica
+}

@@ -1,0 +1,158 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+const (
+	scaleMethod     = "ops.scale"
+	rebalanceMethod = "ops.rebalance"
+)
+
+// ScaledProgram is an element of the result of ops.scale.
+type ScaledProgram struct {
+	Name string `xmlrpc:"name"`
+	// Before and Count are the number of replicas before and after the call.
+	Before int `xmlrpc:"before"`
+	Count  int `xmlrpc:"count"`
+}
+
+// ReplicaMove is an element of the result of ops.rebalance. From and To are nicks of nodes.
+type ReplicaMove struct {
+	Name string `xmlrpc:"name"`
+	From string `xmlrpc:"from"`
+	To   string `xmlrpc:"to"`
+}
+
+var countsMember = rpc.Param{Name: "counts", Kind: rpc.Array, Doc: "such as shop:web=5, or shop:web=default"}
+
+func (o *operations) scaleMethod() rpc.Method {
+	return rpc.Method{
+		Name:   scaleMethod,
+		Doc:    "Set the number of replicas of programs, and wait until they are RUNNING. A count stays even if they fail.",
+		Access: rpc.Act,
+		Params: optionsParam(countsMember),
+		Result: rpc.Result{Kind: rpc.Array, Doc: "the old and new count of each program", Type: []ScaledProgram(nil)},
+		Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.scale(ctx, a) },
+	}
+}
+
+func (o *operations) scale(ctx context.Context, a rpc.Args) ([]ScaledProgram, error) {
+	counts, err := parseCounts(a)
+	if err != nil {
+		return nil, err
+	}
+	for _, count := range counts {
+		if !caller.From(ctx).MayAccessAll(count.Program.Group) {
+			return nil, outOfScopeFault(count.Program.Group + ":*")
+		}
+	}
+	result, err := o.scheduler.Ask(ctx, cluster.Scale{Counts: counts})
+	if err != nil {
+		return nil, err
+	}
+	var scaled []ScaledProgram
+	var failures []string
+	for _, outcome := range result.([]cluster.ScaleOutcome) {
+		name := outcome.Program.String()
+		scaled = append(scaled, ScaledProgram{Name: name, Before: outcome.Before, Count: outcome.Count})
+		if len(outcome.Failures) > 0 {
+			failures = append(failures, fmt.Sprintf("%s has %d of %d replicas RUNNING (%s)",
+				name, outcome.Running, outcome.Count, summarizeReasons(outcome.Failures)))
+		}
+	}
+	if failures != nil {
+		return nil, rpc.NewFault(rpc.AbnormalTermination, strings.Join(failures, "; ")+"; the count stays as asked")
+	}
+	return scaled, nil
+}
+
+// parseCounts returns the value of countsMember. The scheduler checks the names and the range of the counts.
+func parseCounts(a rpc.Args) (counts []cluster.ReplicaCount, err error) {
+	for _, text := range optionTexts(a, countsMember.Name) {
+		at := strings.LastIndexByte(text, '=')
+		value := text[at+1:]
+		count, err := strconv.Atoi(value)
+		if at < 1 || err != nil && value != "default" {
+			return nil, rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf(
+				"%q is invalid: use PROGRAM=COUNT with a count from 0 to %d, or PROGRAM=default", text, process.MaxReplicas))
+		}
+		counts = append(counts, cluster.ReplicaCount{
+			Program:   process.ParseNamespec(text[:at]),
+			Count:     count,
+			IsDefault: value == "default",
+		})
+	}
+	if counts == nil {
+		return nil, rpc.NewFault(rpc.IncorrectParameters, "the option counts is required, such as shop:web=5")
+	}
+	return counts, nil
+}
+
+// summarizeReasons says why the first few of some replicas do not run.
+func summarizeReasons(replicas []cluster.ReplicaView) string {
+	const limit = 3
+	var reasons []string
+	for _, r := range replicas[:min(limit, len(replicas))] {
+		reasons = append(reasons, r.Name.Process+": "+r.Reason)
+	}
+	if len(replicas) > limit {
+		reasons = append(reasons, fmt.Sprintf("and %d more", len(replicas)-limit))
+	}
+	return strings.Join(reasons, "; ")
+}
+
+func (o *operations) rebalanceMethod() rpc.Method {
+	return rpc.Method{
+		Name:   rebalanceMethod,
+		Doc:    "Move replicas, one at a time, until their counts on the nodes differ by at most one.",
+		Access: rpc.Act,
+		Params: optionsParam(applicationsMember),
+		Result: rpc.Result{Kind: rpc.Array, Doc: "the replicas that have moved", Type: []ReplicaMove(nil)},
+		Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.rebalance(ctx, a) },
+	}
+}
+
+func (o *operations) rebalance(ctx context.Context, a rpc.Args) ([]ReplicaMove, error) {
+	view, err := o.awaitReplicaView(ctx)
+	if err != nil {
+		return nil, err
+	}
+	moves := []ReplicaMove{}
+	names, err := applicationsToRebalance(view, caller.From(ctx), a)
+	if err != nil || len(names) == 0 {
+		return moves, err
+	}
+	result, err := o.scheduler.Ask(ctx, cluster.Rebalance{Applications: names})
+	done, _ := result.([]cluster.ReplicaMove)
+	for _, move := range done {
+		moves = append(moves, ReplicaMove{Name: move.Name.String(), From: move.From, To: move.To})
+	}
+	if err != nil && len(moves) > 0 {
+		fault := rpc.AsFault(asFault(err))
+		err = &rpc.Fault{Code: fault.Code, Text: fmt.Sprintf("%s; replicas moved before that: %d", fault.Text, len(moves))}
+	}
+	return moves, err
+}
+
+// applicationsToRebalance returns the applications that a call names, or else all that the caller may change.
+func applicationsToRebalance(view *cluster.View, client caller.Caller, a rpc.Args) ([]string, error) {
+	isForbidden := func(name string) bool { return !client.MayAccessAll(name) }
+	names := applicationNames(a)
+	if len(names) == 0 {
+		return slices.DeleteFunc(replicatedApplications(view), isForbidden), nil
+	}
+	if i := slices.IndexFunc(names, isForbidden); i >= 0 {
+		return nil, outOfScopeFault(names[i] + ":*")
+	}
+	return names, nil
+}

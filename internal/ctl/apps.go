@@ -1,0 +1,112 @@
+package ctl
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+
+	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// showApps prints the applications with replicas. The exit status is 1 if one of them is degraded.
+func showApps(ctx context.Context, c *control, in *invocation) error {
+	apps, err := c.callRecords(ctx, "ops.apps", listOption("names", in.names))
+	if err != nil {
+		return c.reportPlainly(in, err)
+	}
+	for _, app := range apps {
+		if app.text("state") == "degraded" {
+			c.exitStatus = exitGeneric
+		}
+	}
+	if c.printsJSON {
+		return c.printJSON(apps)
+	}
+	if len(apps) == 0 {
+		c.notef("No program has the option replicas.")
+	}
+	for _, app := range apps {
+		c.printApp(app)
+	}
+	return nil
+}
+
+func (c *control) printApp(app record) {
+	title := app.text("name") + ": " + app.text("state")
+	if version := app.number("version"); version != 0 {
+		title += fmt.Sprintf(", version %d", version)
+	}
+	c.printf("%s", console.Sanitize(title))
+	for _, program := range app.structs("programs") {
+		c.printf("  %s: %d of %d running",
+			console.Sanitize(program.text("name")), program.number("running"), program.number("desired"))
+		var rows [][]string
+		for _, r := range program.structs("replicas") {
+			rows = append(rows, []string{"    " + r.text("name"), cmp.Or(r.text("node"), "-"), r.text("state"), r.text("reason")})
+		}
+		c.printColumns(rows)
+	}
+}
+
+func scale(ctx context.Context, c *control, in *invocation) error {
+	programs, err := c.callRecords(ctx, "ops.scale", listOption("counts", in.names))
+	if err != nil {
+		return c.reportPlainly(in, err)
+	}
+	if c.printsJSON {
+		return c.printJSON(programs)
+	}
+	for _, p := range programs {
+		c.printf("%s: scaled from %d to %d", console.Sanitize(p.text("name")), p.number("before"), p.number("count"))
+	}
+	return nil
+}
+
+func rebalance(ctx context.Context, c *control, in *invocation) error {
+	moves, err := c.callRecords(ctx, "ops.rebalance", listOption("names", in.names))
+	if err != nil {
+		return c.reportPlainly(in, err)
+	}
+	if c.printsJSON {
+		return c.printJSON(moves)
+	}
+	if len(moves) == 0 {
+		c.printf("No replica needs to move.")
+	}
+	for _, move := range moves {
+		c.printf("%s", console.Sanitize(move.text("name")+": moved from "+move.text("from")+" to "+move.text("to")))
+	}
+	return nil
+}
+
+// listOption returns the options of an ops method with one member, which is an array.
+func listOption(name string, values []string) rpc.Map {
+	return rpc.Map{{Name: name, Value: toAnySlice(values)}}
+}
+
+// reportPlainly prints the error of a command on standard error, without Python's exception format. It returns the
+// errors that the shell must handle: a missing login and Ctrl-C.
+func (c *control) reportPlainly(in *invocation, err error) error {
+	status, text := exitGeneric, errorReason(err)
+	network, isNetwork := errors.AsType[*net.OpError](err)
+	switch explained := c.endpoint().ExplainError(err); {
+	case isUnauthorized(err), errors.Is(err, context.Canceled):
+		return err
+	case isFault(err, rpc.UnknownMethod):
+		status = exitUnimplemented
+		text = "the daemon does not have this command: upgrade it"
+	case isFault(err, rpc.IncorrectParameters):
+		status = exitInvalidArgs
+	case explained != "":
+		text = explained
+	case isNetwork && network.Op == "dial":
+		c.isUnreachable = true
+		status = exitStatusUnknown
+		text = fmt.Sprintf("cannot reach the daemon at %s: %s", c.serverURL, network.Err)
+	}
+	c.failOnStderr(status, "%s: %s", in.name, text)
+	return nil
+}

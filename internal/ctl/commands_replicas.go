@@ -1,0 +1,35 @@
+package ctl
+
+// replicasTopic has the commands that show and change the number and the placement of replicas.
+var replicasTopic = topic{
+	title: "Replicas",
+	commands: []command{
+		{
+			name:      "apps",
+			completes: argApplication,
+			summary:   "show which replicas should run in the whole cluster, and which do",
+			tool:      toolSpec{isReadOnly: true, positional: "applications"},
+			flags:     []flag{outputFlag},
+			run:       showApps,
+			maxArgs:   unlimited,
+		},
+		{
+			name:            "scale",
+			completes:       argCount,
+			summary:         "set the number of replicas of programs",
+			flags:           []flag{outputFlag},
+			minArgs:         1,
+			argCountMessage: "requires a program and a count, such as shop:web=5",
+			run:             scale,
+			maxArgs:         unlimited,
+		},
+		{
+			name:      "rebalance",
+			completes: argApplication,
+			summary:   "spread replicas evenly over the nodes",
+			flags:     []flag{outputFlag},
+			run:       rebalance,
+			maxArgs:   unlimited,
+		},
+	},
+}
