@@ -100,7 +100,7 @@ func (s *Supervisor) startHeld(ctx context.Context, name process.Namespec, isDue
 		return nil
 	}
 	ctx = context.WithoutCancel(ctx)
-	if orphan := s.findLiveOrphan(m.spec); orphan != nil {
+	if orphan := s.findLiveOrphan(m.spec); orphan != nil && m.PID() == 0 {
 		s.startAfterOrphan(ctx, m, orphan)
 		return nil
 	}
