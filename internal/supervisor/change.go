@@ -86,18 +86,13 @@ func (s *Supervisor) changes(cfg *config.Config) config.Changes {
 	for _, g := range s.current.Load().byPriority() {
 		now := g.config
 		now.Specs = nil
-		var replicas []*process.Spec
 		for _, m := range g.procs {
 			// An obsolete process is about to be removed, so the comparison treats it as absent.
-			switch {
-			case m.obsolete:
-			case m.isReplica():
-				replicas = append(replicas, m.spec)
-			default:
+			if !m.obsolete {
 				now.Specs = append(now.Specs, m.spec)
 			}
 		}
-		now.Specs = append(now.Specs, replicas...)
+		now.Specs = withReplicasLast(now.Specs)
 		active.Groups = append(active.Groups, now)
 	}
 	target := &config.Config{Broken: cfg.Broken}

@@ -33,8 +33,8 @@ func newPendingStart(ctx context.Context) *pendingStart {
 type forRestart struct{}
 
 // ForRestart returns a context that marks stops as the first half of a restart. The caller must call done after
-// the last start, or when it gives up. Held replicas restart in place, at the latest when done is called. If another request stops a process between the two halves, its start fails
-// with ErrAbnormalTermination.
+// the last start, or when it gives up. If another request stops a process between the two halves, its start fails
+// with ErrAbnormalTermination. Held replicas restart in place, at the latest when done is called.
 func ForRestart(ctx context.Context) (_ context.Context, done func()) {
 	d := newPendingStart(ctx)
 	return context.WithValue(ctx, forRestart{}, d), func() {

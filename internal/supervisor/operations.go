@@ -311,7 +311,9 @@ func (s *Supervisor) stopMany(ctx context.Context, list []*proc, wait bool) ([]R
 		reportStops() // The stops are stored before the wait, which the client may abandon.
 	})
 	for _, failed := range reportStops() {
-		results = slices.DeleteFunc(results, func(r Result) bool { return r.Group == failed.Group && r.Name == failed.Name })
+		results = slices.DeleteFunc(results, func(r Result) bool {
+			return r.Group == failed.Group && r.Name == failed.Name
+		})
 		results = append(results, failed)
 	}
 	if shareErr != nil {

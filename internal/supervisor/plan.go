@@ -97,7 +97,8 @@ func (u *update) planTemplates(stale []string) (all []Planned) {
 		after = *u.target
 	}
 	for _, t := range before.Replicated {
-		if u.template(t.Program) == nil && !slices.ContainsFunc(stale, t.HasReplica) && !slices.Contains(stale, t.Program) {
+		isShown := slices.ContainsFunc(stale, t.HasReplica) || slices.Contains(stale, t.Program)
+		if u.template(t.Program) == nil && !isShown {
 			all = append(all, Planned{Namespec: t.Name(), Action: RemoveAction, Options: []string{}})
 		}
 	}

@@ -23,6 +23,17 @@ func withoutReplicas(specs []*process.Spec) []*process.Spec {
 	return slices.DeleteFunc(slices.Clone(specs), isReplica)
 }
 
+// withReplicasLast returns the specs in the order that withHeldReplicas uses.
+func withReplicasLast(specs []*process.Spec) []*process.Spec {
+	sorted := withoutReplicas(specs)
+	for _, spec := range specs {
+		if isReplica(spec) {
+			sorted = append(sorted, spec)
+		}
+	}
+	return sorted
+}
+
 // withHeldReplicas returns a configured group in which the successors of the replicas of g follow the other processes.
 // g may be nil. successors caches the new specs for further calls with the same configuration.
 func withHeldReplicas(cfg config.Group, g *group, successors map[*proc]*process.Spec) (config.Group, error) {
