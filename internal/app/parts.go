@@ -115,7 +115,7 @@ type nodeParts struct {
 	leases      child.Leases
 }
 
-// openNode opens the ports, the process manager and, unless the daemon is standalone, the cluster node.
+// openNode opens the ports, the process manager and the cluster node or the scheduler of a standalone daemon.
 func (w wiring) openNode(store *storageParts) (*nodeParts, error) {
 	plan := cluster.NewPlan(cluster.Deps{
 		Env:     w.env,
@@ -178,6 +178,7 @@ func (w wiring) openNode(store *storageParts) (*nodeParts, error) {
 		NodeName:     node.name,
 		Leases:       node.leases,
 		RemoteStates: plan.RemoteStates(),
+		Replicas:     plan.Replicas(),
 		ChildRecords: store.state.ChildRecords(),
 		Leftovers:    store.state.Leftovers(),
 		IsExclusive:  store.state.IsExclusive(),
@@ -190,6 +191,11 @@ func (w wiring) openNode(store *storageParts) (*nodeParts, error) {
 
 	if node.cluster == nil {
 		cluster.RejectPeers(w.hooks)
+		standalone := cluster.NewStandalone(plan, node.manager.Supervisor())
+		if err := w.opener.Open(standalone); err != nil {
+			return nil, err
+		}
+		node.scheduler = standalone.Scheduler()
 		return node, nil
 	}
 	leasesPart.Connect(node.manager.Supervisor(), node.manager.Children())

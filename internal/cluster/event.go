@@ -275,6 +275,12 @@ var actionNames = []string{
 	"add_replica", "start_replica", "stop_replica", "remove_replica",
 }
 
+// Starts reports whether the action starts a process, which may be a replica.
+func (a Action) Starts() bool { return a == StartProcess || a == StartReplica }
+
+// Stops reports whether the action stops a process, which may be a replica.
+func (a Action) Stops() bool { return a == StopProcess || a == StopReplica || a == RemoveReplica }
+
 // String returns the name of the action.
 func (a Action) String() string { return enumName(actionNames, int(a)) }
 

@@ -19,6 +19,8 @@
 //     protocol, and legacy.go supports earlier releases.
 //   - peerhttp.go, calls.go, authorize.go, link.go, samples.go and rules.go make other requests to peers.
 //   - local.go connects the local process manager, and self.go identifies this host.
+//   - replicas.go and settings.go connect replicas and store their desired state. standalone.go has what differs for
+//     a daemon without a cluster.
 //   - saved.go preserves the state across an in-place upgrade of the daemon.
 //   - watch.go delivers views to subscribers.
 package node

@@ -35,6 +35,14 @@ func (n *Node) Start() error {
 // leaves. After Freeze, Run returns without that announcement.
 func (n *Node) Run(ctx context.Context) {
 	defer close(n.done)
+	if n.IsDormant() {
+		select {
+		case <-n.awake:
+		case <-ctx.Done():
+			return
+		}
+	}
+	defer n.awaitSettings()
 	driverCtx, stop := context.WithCancel(context.Background())
 	defer n.closeSenders(true)
 	defer stop()
@@ -58,7 +66,7 @@ func (n *Node) Run(ctx context.Context) {
 		if s := n.membership.Load(); s != nil {
 			s.members.Tick()
 		}
-		if n.ticks == n.rejoinDeadlineTick {
+		if n.ticks == n.rejoinDeadlineTick && !n.cfg.Core.IsStandalone {
 			n.reportMissingPeers(driverCtx)
 		}
 		if n.ticks%forgetTicks == 0 {
@@ -67,6 +75,7 @@ func (n *Node) Run(ctx context.Context) {
 	}
 	tick()
 	n.syncLocalProcesses(driverCtx, true)
+	n.syncLocalPrograms(driverCtx)
 	for _, o := range n.takeHeldOrders() {
 		n.sendOrder(driverCtx, o)
 	}
@@ -83,6 +92,11 @@ func (n *Node) Run(ctx context.Context) {
 			if n.isFrozen {
 				return
 			}
+		case <-n.pendingStart:
+			// Queued events may describe the programs as they were before the node caught up.
+			n.flushEvents(driverCtx)
+			n.pendingStart = nil
+			n.syncLocalPrograms(driverCtx)
 		case <-ticker.C:
 			tick()
 		case <-timer.C:
@@ -101,6 +115,9 @@ func (n *Node) Run(ctx context.Context) {
 // events that require membership.
 func (n *Node) processInbox(driverCtx context.Context) {
 	for _, ev := range n.inbox.drain() {
+		if changed, ok := ev.(cluster.LocalProgram); ok {
+			ev = cluster.LocalProgram{Program: n.markOutdated(changed.Program)}
+		}
 		if n.membership.Load() != nil || !requiresMembership(ev) {
 			n.step(driverCtx, ev)
 		}
@@ -168,6 +185,8 @@ func (n *Node) applyEffect(ctx context.Context, e cluster.Effect) {
 		if n.cfg.SaveFrozen != nil {
 			n.cfg.SaveFrozen(e.Frozen)
 		}
+	case cluster.SaveSettings:
+		n.saveSettings(e.File)
 	case cluster.DisableAutorestart:
 		n.cfg.Local.DisableAutorestart(e.Namespec)
 	case cluster.EnableAutorestart:
@@ -177,7 +196,9 @@ func (n *Node) applyEffect(ctx context.Context, e cluster.Effect) {
 	case cluster.End:
 		n.cfg.Shutdown(e.Restart)
 	case cluster.Log:
-		n.cfg.Logger.Log(ctx, logLevels[e.Level], e.Message)
+		if n.shouldLog(e) {
+			n.cfg.Logger.Log(ctx, logLevels[e.Level], e.Message)
+		}
 	}
 }
 

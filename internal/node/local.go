@@ -82,6 +82,10 @@ func (c Clock) ProcessInfo(p LocalProcess, now time.Time) cluster.ProcessInfo {
 	info.RunPolicy = cluster.RunPolicyOf(p.Spec)
 	info.Leased = p.Info.Leased
 	info.AddressLost = p.Info.Unhealthy.IsAddress
+	if p.Spec.Replica != nil {
+		info.IsReplica = true
+		info.Replica.Replica = *p.Spec.Replica
+	}
 	if p.Spec.Services != nil {
 		info.ServiceIPs = process.NewNameList(process.IPs(p.Spec.Addresses)...)
 	}
@@ -122,12 +126,17 @@ func hasExited(s process.State) bool {
 // records.
 func (n *Node) syncLocalProcesses(driverCtx context.Context, first bool) {
 	// The time is taken before the processes are read, so that any later event takes precedence over this list.
-	now := time.Now()
-	ev := cluster.LocalProcesses{First: first}
+	n.step(driverCtx, cluster.LocalProcesses{Processes: n.localProcesses(time.Now()), First: first})
+}
+
+// localProcesses returns the processes of the process manager that the core is told about.
+func (n *Node) localProcesses(now time.Time) (infos []cluster.ProcessInfo) {
 	for _, p := range n.cfg.Local.All() {
-		ev.Processes = append(ev.Processes, n.clock.ProcessInfo(p, now))
+		if n.tracks(p) {
+			infos = append(infos, n.clock.ProcessInfo(p, now))
+		}
 	}
-	n.step(driverCtx, ev)
+	return infos
 }
 
 // Clock converts times to the monotonic timestamps that Supvisors' protocol sends beside wall-clock times. It

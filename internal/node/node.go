@@ -14,6 +14,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/node/gossip"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
@@ -27,7 +28,7 @@ var ErrShuttingDown = errors.New("the node is shutting down")
 
 // Config configures a [Node].
 type Config struct {
-	// Core configures the cluster core. New fills in Epoch, InactivityTicks and Processes.
+	// Core configures the cluster core. New fills in Epoch, InactivityTicks, Processes and Programs.
 	Core cluster.Config
 	// Gossip configures the membership. The Node fills in Name, Meta.Epoch, Meta.Orders, Log and Notify.
 	Gossip gossip.Config
@@ -38,6 +39,11 @@ type Config struct {
 	// Stereotypes lists the node's initial stereotypes (Supvisors' node labels) in addition to those in Core.
 	Stereotypes []string
 	Local       Local
+	// Replicas is nil if the node runs no replicas.
+	Replicas Replicas
+	// Started is closed when the daemon has caught up on roll-outs and has started its process manager. No replica
+	// starts on the node before that. A nil channel counts as closed.
+	Started <-chan struct{}
 	// TLS configures HTTP requests to peers. It is nil if the nodes use plain HTTP.
 	TLS *tls.Config
 	// Token is the value that Join expects as the secret if the nodes have certificates. The real gossip secret
@@ -52,6 +58,9 @@ type Config struct {
 	SaveTerm func(term uint64) error
 	// SaveFrozen persists the records that the next run of the daemon receives in Core.Frozen. It may be nil.
 	SaveFrozen func([]cluster.Frozen)
+	// SaveSettings writes the file that the next run of the daemon receives in Core.Settings, and returns an error
+	// unless it is on disk. It may block. If it is nil, every write fails.
+	SaveSettings func(settings.File) error
 	// OnAddressChange is called with each new "ip:port" of this node. It may be nil, and must not block.
 	OnAddressChange func(address string)
 	// Shutdown shuts down or restarts the daemon. It must not wait for the Node.
@@ -97,6 +106,13 @@ type Node struct {
 	rejoinDeadlineTick int
 	// isFrozen is set by Freeze. Only the driver accesses it.
 	isFrozen bool
+	// pendingStart is Config.Started until the driver has seen it closed, and nil afterwards.
+	pendingStart <-chan struct{}
+	// settingsWritten is closed when the last write of the settings has ended. Only the driver accesses it.
+	settingsWritten chan struct{}
+	// awake is closed by wake; see IsDormant.
+	awake chan struct{}
+	wake  func()
 	// calls carries functions that must run on the driver goroutine.
 	calls chan func(context.Context)
 	// done is closed when the driver has returned.
@@ -130,6 +146,8 @@ func New(cfg Config) (*Node, error) {
 		clock:            NewClock(),
 		inbox:            newInbox(),
 		senders:          map[string]*orderSender{},
+		pendingStart:     cfg.Started,
+		awake:            make(chan struct{}),
 		calls:            make(chan func(context.Context)),
 		done:             make(chan struct{}),
 		membershipLock:   make(chan struct{}, 1),
@@ -144,9 +162,11 @@ func New(cfg Config) (*Node, error) {
 	timeoutTicks := int((cfg.Gossip.NodeTimeout + tickPeriod - 1) / tickPeriod)
 	n.cfg.Core.Epoch = epoch
 	n.cfg.Core.InactivityTicks = max(cfg.Gossip.InactivityTicks, timeoutTicks)
-	n.cfg.Core.Processes = nil
-	for _, p := range cfg.Local.All() {
-		n.cfg.Core.Processes = append(n.cfg.Core.Processes, n.clock.ProcessInfo(p, now))
+	n.cfg.Core.Processes = n.localProcesses(now)
+	n.cfg.Core.Programs = n.localPrograms()
+	n.wake = sync.OnceFunc(func() { close(n.awake) })
+	if !n.cfg.beginsDormant() {
+		n.wake()
 	}
 	seq, extraPeers := uint64(0), []gossip.Peer(nil)
 	if cfg.Saved == nil {
@@ -159,6 +179,9 @@ func New(cfg Config) (*Node, error) {
 		n.cfg.Gossip.InitialAddr = cfg.Saved.InitialAddr
 	}
 	n.view.Store(n.core.View())
+	if cfg.Core.IsStandalone {
+		return n, nil
+	}
 	n.inbox.put(cluster.LocalStereotypes{Extra: cfg.Stereotypes})
 	if cfg.Withdrawn {
 		n.step(context.Background(),
@@ -211,11 +234,17 @@ func (n *Node) LastTick() time.Time {
 
 // Changed notifies the cluster that a local process was added, changed, enabled or disabled.
 func (n *Node) Changed(p LocalProcess) {
-	n.inbox.put(cluster.LocalProcess{Info: n.clock.ProcessInfo(p, time.Now())})
+	if n.tracks(p) {
+		n.inbox.put(cluster.LocalProcess{Info: n.clock.ProcessInfo(p, time.Now())})
+	}
 }
 
 // Removed notifies the cluster that a local process was removed from the configuration.
-func (n *Node) Removed(ns process.Namespec) { n.inbox.put(cluster.LocalRemoved{Namespec: ns}) }
+func (n *Node) Removed(ns process.Namespec) {
+	if !n.IsDormant() {
+		n.inbox.put(cluster.LocalRemoved{Namespec: ns})
+	}
+}
 
 // AnnounceShutdown notifies the cluster that this node is shutting down or restarting. The node starts no more
 // processes, and its running processes are about to stop.
@@ -238,6 +267,7 @@ func (n *Node) SetRollouts(scope []string) { n.inbox.put(cluster.LocalRollouts{S
 // Ask submits a client request to the cluster and waits for the reply, or until ctx ends. The error is a
 // *cluster.RequestError if the cluster rejected the request or could not fulfill it.
 func (n *Node) Ask(ctx context.Context, r cluster.Request) (any, error) {
+	n.wake()
 	reply := make(chan cluster.Reply, 1)
 	n.mu.Lock()
 	n.lastRequestID++

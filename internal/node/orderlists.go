@@ -55,7 +55,7 @@ func (n *Node) serveOrders(w http.ResponseWriter, r *http.Request) {
 }
 
 func checkAction(o cluster.Order) error {
-	if o.Action < cluster.StartProcess || o.Action > cluster.ReadRules {
+	if o.Action < cluster.StartProcess || o.Action > cluster.RemoveReplica {
 		return fmt.Errorf("unknown action %d", o.Action)
 	}
 	return nil

@@ -183,20 +183,28 @@ var reasons = map[cluster.CauseKind]string{
 	cluster.ByConflict: "the cluster ends a conflict",
 	cluster.ByDrain:    "its node is being drained",
 	cluster.ByRollout:  "a roll-out starts what should run",
+	cluster.ByScale:    "the scheduler keeps the desired replicas running",
 }
 
 // orderReason returns the reason for an order as shown in the process history, or "" if a user requested the
 // order.
 func orderReason(o cluster.Order) string {
-	if o.Cause.Kind == cluster.ByFailure && o.Action == cluster.StopProcess {
+	switch kind := o.Cause.Kind; {
+	case kind == cluster.ByFailure && o.Action == cluster.StopProcess:
 		return "the cluster handles a failure in its application"
+	case kind == cluster.ByFailure && o.Action == cluster.RemoveReplica:
+		return "another node tries the failed replica"
+	case kind == cluster.ByConflict && o.Action == cluster.RemoveReplica:
+		return "another node runs the same replica"
+	case kind == cluster.ByScale && o.Action == cluster.RemoveReplica:
+		return "the replica is no longer wanted on this node"
 	}
 	return reasons[o.Cause.Kind]
 }
 
 // execute executes an order on this node.
 func (n *Node) execute(o cluster.Order) error {
-	if n.cfg.BeforeOrder != nil && (o.Action == cluster.StartProcess || o.Action == cluster.StopProcess) {
+	if n.cfg.BeforeOrder != nil && (o.Action.Starts() || o.Action.Stops()) {
 		n.cfg.BeforeOrder(o)
 	}
 	by := o.Cause.By
@@ -209,6 +217,9 @@ func (n *Node) execute(o cluster.Order) error {
 	}
 	if o.Moved {
 		ctx = caller.WithFailover(ctx)
+	}
+	if o.Action.ConcernsReplica() {
+		return n.executeReplicaOrder(ctx, o)
 	}
 	switch o.Action {
 	case cluster.StartProcess:

@@ -115,9 +115,12 @@ func hasChanged(current, published cluster.ProcessInfo) bool {
 	current.StopMono = published.StopMono
 	current.Now = published.Now
 	current.NowMono = published.NowMono
-	// The core maintains these two fields itself, so they are excluded from the comparison.
+	// The core maintains these fields itself, so they are excluded from the comparison.
 	current.Change = published.Change
 	current.HasCrashed = published.HasCrashed
+	current.Replica.ReplicaHistory = published.Replica.ReplicaHistory
+	current.Replica.Request = published.Replica.Request
+	current.Replica.IsLeaving = published.Replica.IsLeaving
 	return current != published
 }
 

@@ -48,7 +48,7 @@ func (s *Supervisor) clusterJobs(list []*proc) (jobs []*proc) {
 		return nil
 	}
 	for _, m := range list {
-		if isJob(m.spec) && !m.isReplica() && s.deps.Leases.Ownership(m.namespec()).Leased && !m.Info().Disabled {
+		if isJob(m.spec) && !m.isReplica() && s.deps.Leases.LocalOwnership(m.spec).Leased && !m.Info().Disabled {
 			jobs = append(jobs, m)
 		}
 	}

@@ -33,6 +33,16 @@ type ReplicaScheduler interface {
 	AddMissing(*dependency.Missing, process.Dependency) (known bool)
 }
 
+type heldReplicasKey struct{}
+
+func forHeldReplicas(ctx context.Context) context.Context {
+	return context.WithValue(ctx, heldReplicasKey{}, true)
+}
+
+// IsForHeldReplicas reports whether a request to the ReplicaScheduler comes from an operation on a group or on all
+// processes of this node. Such a request must leave the processes of the same name on other nodes alone.
+func IsForHeldReplicas(ctx context.Context) bool { return ctx.Value(heldReplicasKey{}) != nil }
+
 // isForScheduler reports whether a request to start (run) or stop the named process belongs to the scheduler.
 func (s *Supervisor) isForScheduler(ctx context.Context, name process.Namespec, run bool) bool {
 	if s.deps.Replicas == nil || child.IsForCluster(ctx) {
@@ -114,7 +124,7 @@ func (s *Supervisor) requestStop(ctx context.Context, name process.Namespec, wai
 
 // requestStarts asks the scheduler to start held replicas. Those that were already running get no result.
 func (s *Supervisor) requestStarts(ctx context.Context, replicas []*proc, wait bool) (results []Result) {
-	for i, err := range s.deps.Replicas.Start(ctx, namespecsOf(replicas), wait) {
+	for i, err := range s.deps.Replicas.Start(forHeldReplicas(ctx), namespecsOf(replicas), wait) {
 		m := replicas[i]
 		result := Result{Group: m.spec.Group, Name: m.spec.Name, Err: err}
 		wasStarted := errors.Is(err, process.ErrAlreadyStarted)
@@ -143,7 +153,7 @@ func (s *Supervisor) reserveForStop(ctx context.Context, list []*proc) (report f
 	s.reserve(reserved, replicas...)
 	return func() (failed []Result) {
 		defer reserved.release(ctx)
-		for i, err := range s.deps.Replicas.Stop(ctx, namespecsOf(replicas), false) {
+		for i, err := range s.deps.Replicas.Stop(forHeldReplicas(ctx), namespecsOf(replicas), false) {
 			if err != nil && !errors.Is(err, process.ErrNotRunning) {
 				failed = append(failed, Result{Group: replicas[i].spec.Group, Name: replicas[i].spec.Name, Err: err})
 			}

@@ -65,7 +65,7 @@ func (m *Part) findProblems(ctx context.Context, withWarnings bool) []doctor.Pro
 		if withWarnings {
 			found = append(found, doctor.UnenforcedLimits(&processes[i].Process)...)
 		}
-		isUnderQuorum := deps.Leases != nil && deps.Leases.Ownership(spec.Namespec()).Leased
+		isUnderQuorum := deps.Leases != nil && deps.Leases.LocalOwnership(spec).Leased
 		found = append(found, doctor.TakeoverCheck(spec, isUnderQuorum)...)
 		found = append(found, doctor.ParallelRuns(spec, isUnderQuorum)...)
 	}

@@ -43,15 +43,16 @@ func (l *localNode) checkOrder(ctx context.Context, o cluster.Order) error {
 	return nil
 }
 
-// isEssential reports whether a command is needed to keep a managed process running exactly once. A node
+// isEssential reports whether a command is needed to keep a managed process or a replica running once. A node
 // executes such commands even if it distrusts its peers. It verifies the reason for a stop against its own
 // state.
 func (l *localNode) isEssential(o cluster.Order) bool {
-	if !l.Managed(o.Namespec.Group) {
-		return false
-	}
 	view := l.deps.Cluster.View()
 	switch {
+	case o.Action.ConcernsReplica():
+		return confirmsReplicaOrder(view, l.deps.Cluster.Options.Instances, o)
+	case !l.Managed(o.Namespec.Group):
+		return false
 	case o.Action == cluster.StartProcess:
 		return o.Cause.Kind != cluster.ByRequest
 	case o.Action != cluster.StopProcess:
@@ -60,7 +61,7 @@ func (l *localNode) isEssential(o cluster.Order) bool {
 		return true
 	}
 	p := view.Process(o.Namespec)
-	runsOnListedPeer := p != nil && slices.ContainsFunc(l.deps.Cluster.Options.Instances,
+	runsOnListedPeer := p != nil && !p.IsReplica && slices.ContainsFunc(l.deps.Cluster.Options.Instances,
 		func(id cluster.Identity) bool {
 			return id.Identifier != view.Self.Identifier && slices.Contains(p.Running, id.Identifier)
 		})

@@ -53,6 +53,9 @@ func (c *SavedCluster) readRules(path string) ([]byte, error) {
 func (p *PlanPart) Open() (err error) {
 	deps := p.deps
 	deps.OnRestart(checkCluster)
+	p.local = &localNode{deps: deps}
+	deps.OnChange(p.local.forwardEvent)
+	deps.OnWait(p.local.forwardWait)
 	if deps.Config.Supvisors == nil {
 		return nil
 	}
@@ -85,9 +88,6 @@ func (p *PlanPart) Open() (err error) {
 		return err
 	}
 	c.Rules.Loader = configfiles.NewLoader(deps.Env, deps.Hooks, configfiles.LocalNick(c.Options))
-	p.local = &localNode{deps: deps}
-	deps.OnChange(p.local.forwardEvent)
-	deps.OnWait(p.local.forwardWait)
 	return nil
 }
 

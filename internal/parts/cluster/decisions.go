@@ -40,13 +40,22 @@ func newDecisions(deps *resources) *decisions {
 	return &decisions{deps: deps, queue: make(chan history.Record, decisionQueue)}
 }
 
+// recordedVerbs describes the orders that the history shows.
+var recordedVerbs = map[cluster.Action]string{
+	cluster.StartProcess:  "started on",
+	cluster.StopProcess:   "stopped on",
+	cluster.StartReplica:  "started on",
+	cluster.StopReplica:   "stopped on",
+	cluster.RemoveReplica: "removed from",
+}
+
 // recordOrder records that this node has sent a start or stop command to a node.
 func (d *decisions) recordOrder(o cluster.Order) {
-	verb := map[cluster.Action]string{cluster.StartProcess: "started", cluster.StopProcess: "stopped"}[o.Action]
+	verb := recordedVerbs[o.Action]
 	if verb == "" {
 		return
 	}
-	text := fmt.Sprintf("%s is to be %s on %s, for the %s", o.Namespec, verb, d.nick(o.To), o.Cause)
+	text := fmt.Sprintf("%s is to be %s %s, for the %s", o.Namespec, verb, d.nick(o.To), o.Cause)
 	if o.Action == cluster.StartProcess {
 		text += ", strategy " + o.Strategy.String()
 	}

@@ -60,11 +60,14 @@ func (p *PlanPart) Cluster() *clusternode.Cluster { return p.deps.Cluster }
 
 // RemoteStates returns the source of the states of processes on other nodes, or nil for a standalone daemon.
 func (p *PlanPart) RemoteStates() supervisor.RemoteStates {
-	if p.local == nil {
+	if p.deps.Cluster == nil {
 		return nil
 	}
 	return p.local
 }
+
+// Replicas returns the receiver of the process manager's requests about replicas.
+func (p *PlanPart) Replicas() supervisor.ReplicaScheduler { return replicaScheduler{local: p.local} }
 
 // NewIdentity returns the part that manages the node's certificate.
 func NewIdentity(plan *PlanPart) *IdentityPart { return &IdentityPart{deps: plan.deps} }

@@ -86,6 +86,7 @@ func (c *NodePart) newNode() error {
 		peers = append(peers, gossip.Peer{Addr: addr})
 	}
 	options.Term, options.Frozen = c.loadTerm(), c.loadFrozen()
+	options.Settings = deps.loadSettings()
 	multicast, err := multicastOf(cfg.Supvisors)
 	if err != nil {
 		return err
@@ -121,6 +122,9 @@ func (c *NodePart) newNode() error {
 		Gossip:             g,
 		Token:              deps.Cluster.Secret,
 		Local:              c.local,
+		Replicas:           deps.Supervisor,
+		Started:            deps.Started,
+		SaveSettings:       deps.saveSettings,
 		TLS:                g.TLS,
 		Shutdown:           c.endDaemon,
 		Logger:             deps.Cluster.Log.Logger,
@@ -152,12 +156,12 @@ func (c *NodePart) newNode() error {
 }
 
 // endDaemon shuts down or restarts this daemon at the request of the cluster.
-func (c *NodePart) endDaemon(restart bool) {
+func (s *sharedState) endDaemon(restart bool) {
 	state := supervisor.Shutdown
 	if restart {
 		state = supervisor.Restarting
 	}
-	c.deps.Supervisor.End(context.Background(), state)
+	s.deps.Supervisor.End(context.Background(), state)
 }
 
 func multicastOf(o *config.Supvisors) (m *gossip.Multicast, err error) {

@@ -79,6 +79,7 @@ func (p *Part) Claim(request child.Claim) child.Grant {
 	c.released = false
 	c.inGrace = c.inGrace && request.PID != 0
 	c.lastGrant = p.computeGrant(name, c)
+	p.wake()
 	p.wakeLoop()
 	return c.lastGrant
 }
@@ -115,7 +116,7 @@ func (p *Part) computeGrant(name string, c *claim) (g child.Grant) {
 	v, now := p.view.Load(), fence.Now()
 	g.StopTime = min(c.Spec.StopTimeout(), p.deps.Config.Supvisors.LeaseStopTime())
 	stop := g.StopTime + fence.Margin + lease.TickPeriod(p.lease)
-	if c.Due != 0 && c.PID == 0 && p.histories.get()[name].Schedule.Stopped {
+	if c.Due != 0 && c.PID == 0 && p.LocalOwnership(c.Spec).Job.Stopped {
 		g.Refusal = "the job is stopped"
 		return g
 	}
@@ -217,7 +218,7 @@ func (d *driver) syncClaims() {
 	for name, c := range d.claims {
 		if c.Spec == nil && d.isStarted() {
 			p, lookupErr := d.deps.supervisor.Process(process.ParseNamespec(name))
-			c.released = lookupErr != nil || p.Info.PID == 0 || !d.Ownership(p.Spec.Namespec()).Leased
+			c.released = lookupErr != nil || p.Info.PID == 0 || !d.LocalOwnership(p.Spec).Leased
 		}
 		if c.released || c.folder != "" && c.held.Until-fence.Margin <= fence.Now() {
 			d.endLease(name, c)

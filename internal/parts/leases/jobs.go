@@ -13,7 +13,7 @@ import (
 // lease.
 const catchUpRetry = 30 * time.Second
 
-// jobs is the driver's state for the scheduled jobs of this node that have a QUORUM rule.
+// jobs is the driver's state for the scheduled jobs of this node that need a lease.
 type jobs struct {
 	// policy and view are the inputs from which placeJobs last chose the node of each job.
 	policy *policy
@@ -73,7 +73,7 @@ func (d *driver) placeJobs(policy *policy, view *cluster.View) {
 	for _, p := range d.deps.supervisor.Processes() {
 		ns := p.Spec.Namespec()
 		before, wasJob := j.notified[ns]
-		isLeased := d.Ownership(ns).Leased
+		isLeased := d.LocalOwnership(p.Spec).Leased
 		if (isLeased || wasJob) && j.policy != policy {
 			withNewRules = append(withNewRules, ns)
 		}
@@ -103,7 +103,7 @@ func (d *driver) placeJobs(policy *policy, view *cluster.View) {
 func (d *driver) catchUp(v *lease.View, ns process.Namespec) {
 	name, now := ns.String(), fence.Now()
 	owner := v.Owners[name]
-	if d.claims[name] != nil || v.Histories[name].Schedule.Stopped || !isFree(v, name, now) {
+	if d.claims[name] != nil || d.Ownership(ns).Job.Stopped || !isFree(v, name, now) {
 		return
 	}
 	p, err := d.deps.supervisor.Process(ns)

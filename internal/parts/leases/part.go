@@ -28,7 +28,7 @@ type Part struct {
 	deps   *Deps
 	lease  time.Duration
 	policy atomic.Pointer[policy]
-	// awake is closed by wake when a QUORUM rule is loaded or another node sends a lease message.
+	// awake is closed by wake when a QUORUM rule is loaded, a process claims a lease, or a lease message arrives.
 	awake chan struct{}
 	wake  func()
 	// wakeups is signaled when the loop has work to do.
@@ -93,35 +93,6 @@ func (p *Part) useRules(set *rules.Set) {
 	p.policy.Store(next)
 }
 
-// Ownership implements child.Leases.
-func (p *Part) Ownership(ns process.Namespec) (o process.Ownership) {
-	policy := p.policy.Load()
-	if policy.rules == nil {
-		return o
-	}
-	leased, known := policy.leased.Load(ns)
-	if !known {
-		leased = policy.rules.Program(ns.Group, ns.Process).Partition == rules.Quorum
-		policy.leased.Store(ns, leased)
-	}
-	if !leased.(bool) {
-		return o
-	}
-	if placements := policy.placements.Load(); placements != nil {
-		at := (*placements)[ns]
-		o.RunsOn = at.runsOn
-		o.Unplaced = at.isUnplaced
-	}
-	h := p.histories.get()[ns.String()]
-	o.Leased = true
-	o.Job = process.ClusterJob{
-		LastDue: h.LastDue(time.Now().Unix()),
-		Stopped: h.Schedule.Stopped,
-		Request: h.Schedule.Clock,
-	}
-	return o
-}
-
 func (p *Part) wakeLoop() {
 	select {
 	case p.wakeups <- struct{}{}:
@@ -132,20 +103,19 @@ func (p *Part) wakeLoop() {
 // Run implements base.Part. It keeps renewing leases while the daemon stops its programs.
 func (p *Part) Run(ctx context.Context) {
 	defer p.stop()
-	select {
-	case <-p.awake:
-		var err error
-		p.alarm, err = fence.NewAlarm()
-		if err != nil {
-			p.deps.Cluster.Log.Error("this node takes no part in leases until it is restarted", "error", err)
-			return
-		}
-		defer p.alarm.Close()
-		stopSaving := p.histories.saveInBackground()
-		defer stopSaving()
-		p.loop(ctx)
-	case <-ctx.Done():
+	if !p.awaitUse(ctx) {
+		return
 	}
+	var err error
+	p.alarm, err = fence.NewAlarm()
+	if err != nil {
+		p.deps.Cluster.Log.Error("this node takes no part in leases until it is restarted", "error", err)
+		return
+	}
+	defer p.alarm.Close()
+	stopSaving := p.histories.saveInBackground()
+	defer stopSaving()
+	p.loop(ctx)
 }
 
 // Yield implements base.Yielder. It gives up the Raft leadership but not the leases, which the new binary

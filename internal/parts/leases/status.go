@@ -25,7 +25,7 @@ const majorityWait = 10 * time.Second
 // NoMajority implements api.Owners. It does not report the short interruption that a leader election causes.
 func (p *Part) NoMajority() string {
 	v := p.view.Load()
-	if v == nil || v.Majority || p.policy.Load().rules == nil {
+	if v == nil || v.Majority || !p.usesLeases() {
 		return ""
 	}
 	timeout := p.lease / 2
@@ -86,7 +86,7 @@ func (p *Part) Seize(ctx context.Context, ns process.Namespec) error {
 	switch v := p.view.Load(); {
 	case err != nil:
 		return err
-	case !p.Ownership(ns).Leased:
+	case !p.LocalOwnership(found.Spec).Leased:
 		return rpc.NewFault(rpc.NotApplicable, name+" is not under QUORUM: start it")
 	case v == nil || v.Majority:
 		return rpc.NewFault(rpc.NotApplicable, "there is a majority of the voters: start "+name)
@@ -128,7 +128,7 @@ func (p *Part) markSeized(spec *process.Spec) error {
 
 // problems reports a missing or fragile majority of the voters to the doctor command.
 func (p *Part) problems() (found []doctor.Problem) {
-	if p.policy.Load().rules == nil {
+	if !p.usesLeases() {
 		return nil
 	}
 	if reason := p.NoMajority(); reason != "" {

@@ -140,7 +140,7 @@ const retireTimeout = 5 * time.Second
 
 // RetireVoter implements api.Owners.
 func (p *Part) RetireVoter(ctx context.Context, nick string) error {
-	isVoter := func() bool { return p.policy.Load().rules != nil && slices.Contains(p.Voters(), nick) }
+	isVoter := func() bool { return p.usesLeases() && slices.Contains(p.Voters(), nick) }
 	if identity := p.deps.Identity; identity != nil {
 		identity.SetRemoved(nick, true)
 	}
@@ -201,7 +201,7 @@ func voterWarnings(voters, configured, absent []string) (found []doctor.Problem)
 	return found
 }
 
-// voterMetrics exports how many more voters can be lost, as long as any program has a QUORUM rule.
+// voterMetrics exports how many more voters can be lost, as long as any program needs a lease.
 type voterMetrics struct{ part *Part }
 
 var spareVotersDesc = prometheus.NewDesc("supvisors_spare_voters",
@@ -212,7 +212,7 @@ func (voterMetrics) Describe(descs chan<- *prometheus.Desc) { descs <- spareVote
 
 // Collect implements prometheus.Collector.
 func (m voterMetrics) Collect(metrics chan<- prometheus.Metric) {
-	if m.part.policy.Load().rules == nil {
+	if !m.part.usesLeases() {
 		return
 	}
 	voters := m.part.Voters()

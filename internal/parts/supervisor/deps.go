@@ -27,6 +27,7 @@ type Deps struct {
 	Leases   child.Leases // Leases is nil for a standalone daemon.
 	// RemoteStates reports the states of processes on other nodes. It is nil for a standalone daemon.
 	RemoteStates supervisor.RemoteStates
+	Replicas     supervisor.ReplicaScheduler
 	// ChildRecords lists the children for the next daemon. It is nil if they are not recorded.
 	ChildRecords *leftover.File
 	// Leftovers are the processes that a killed daemon has left running.

@@ -78,6 +78,7 @@ func (m *Part) Open() (err error) {
 		Reloaded:    m.applyConfig,
 		Node:        deps.NodeName,
 		Remote:      deps.RemoteStates,
+		Replicas:    deps.Replicas,
 	}
 	if o.RestoreState {
 		managerDeps.Desired = stateStore{deps.State}

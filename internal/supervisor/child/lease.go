@@ -13,7 +13,8 @@ import (
 // Leases ensures that a process runs on only one cluster node at a time. Its methods do not block unless they
 // say so. The implementation calls Actor.CheckLease whenever the result of Claim would change.
 type Leases interface {
-	Ownership(process.Namespec) process.Ownership
+	// LocalOwnership returns whether a process of this node needs a lease, and where a job runs next.
+	LocalOwnership(*process.Spec) process.Ownership
 	// Refusal returns the reason why a user cannot start the process on this node, or "" if a start may be
 	// tried.
 	Refusal(process.Namespec) string
@@ -98,7 +99,7 @@ func (a *Actor) ownership() process.Ownership {
 	if a.cfg.Leases == nil {
 		return process.Ownership{}
 	}
-	return a.cfg.Leases.Ownership(a.machine.Spec().Namespec())
+	return a.cfg.Leases.LocalOwnership(a.machine.Spec())
 }
 
 // checkStartAllowed returns a *RefusedError if a user's start must fail at once instead of waiting for the

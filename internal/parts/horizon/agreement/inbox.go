@@ -52,10 +52,10 @@ func newInbox() inbox {
 // Ordered records a command of the cluster that this node is about to execute. It does not block.
 func (h *History) Ordered(o cluster.Order) {
 	now := time.Now()
-	switch o.Action {
-	case cluster.StopProcess:
+	switch {
+	case o.Action.Stops():
 		h.inbox.stop(o.Namespec, causeOfOrder(o, now))
-	case cluster.StartProcess:
+	case o.Action.Starts():
 		h.inbox.start(start{at: now, id: h.newID(o.Namespec.Group), order: o})
 	}
 }
