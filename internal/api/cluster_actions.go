@@ -219,24 +219,29 @@ const regexTimeout = 200 * time.Millisecond
 func (s *supvisors) startAny(ctx context.Context, a rpc.Args) (any, error) {
 	request := cluster.StartAny{Regex: a.String(1), ExtraArgs: a.String(2), Wait: a.Bool(3)}
 	strategy, err := parseStartingStrategy(a.Value(0))
-	if err == nil {
-		var pattern *rules.Pattern
-		pattern, err = rules.CompilePattern(request.Regex)
-		if err == nil {
-			fits := pattern.Searcher(regexTimeout)
-			client := caller.From(ctx)
-			view := s.node.View()
-			request.Strategy, request.Match = strategy, func(name string) bool {
-				ns := process.ParseNamespec(name)
-				p := view.Process(ns)
-				// A job that runs on a schedule must be named explicitly, so a pattern never selects it.
-				return client.MayAccess(ns.String()) && (p == nil || !p.RunsOnSchedule()) && fits(name)
-			}
-		} else {
-			err = rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("invalid regex=%s - %v", request.Regex, err))
-		}
+	if err != nil {
+		return s.submit(ctx, request, err)
 	}
-	return s.submit(ctx, request, err)
+	pattern, err := rules.CompilePattern(request.Regex)
+	if err != nil {
+		return s.submit(ctx, request,
+			rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("invalid regex=%s - %v", request.Regex, err)))
+	}
+	fits := pattern.Searcher(regexTimeout)
+	client := caller.From(ctx)
+	view := s.node.View()
+	matches := func(name string) bool { return client.MayAccess(process.ParseNamespec(name).String()) && fits(name) }
+	if name := findStoppedReplica(view, matches); name != "" && request.ExtraArgs == "" {
+		_, err := s.submit(ctx, cluster.StartProcesses{Strategy: strategy, Namespec: name, Wait: request.Wait}, nil)
+		return name, err
+	}
+	request.Strategy = strategy
+	request.Match = func(name string) bool {
+		p := view.Process(process.ParseNamespec(name))
+		// A job that runs on a schedule must be named explicitly, and only the scheduler may start a replica.
+		return (p == nil || !p.RunsOnSchedule() && !p.IsReplica) && matches(name)
+	}
+	return s.submit(ctx, request, nil)
 }
 
 // submit sends a request to the cluster. err is the error from parsing the arguments, if any. As in Supvisors,

@@ -54,6 +54,9 @@ func (s *supvisors) stopWithJobs(ctx context.Context, r cluster.Request, jobs []
 
 // startProcessesWithJobs resumes the schedules of the jobs that ns selects, and submits the start request.
 func (s *supvisors) startProcessesWithJobs(ctx context.Context, r cluster.Request, ns process.Namespec) (any, error) {
+	if findReplicatedJob(s.node.View(), ns) != nil {
+		return s.startReplicatedJob(ctx, r, ns)
+	}
 	s.resumeJobs(clusterJobs(s.deps.Owners, s.node.View(), ns))
 	result, err := s.node.Ask(ctx, r)
 	// A job that the request names may have finished or failed its run already, which does not end a schedule.
@@ -80,7 +83,8 @@ func (s *supvisors) startWithJobs(ctx context.Context, r cluster.Request, app *c
 	// A restart has just stopped the schedules of the jobs that were running, so they must be resumed.
 	hasJobs, resumeErr := s.resumeJobsOf(ctx, process.Namespec{Group: app.Name})
 	hasStartedNothing := hasReason(err, cluster.AbnormalTermination) || hasReason(err, cluster.NotRunning)
-	if (hasResumed || hasJobs) && hasStartedNothing && !slices.ContainsFunc(app.Processes, isSequenced) {
+	hasReplicas := len(s.node.View().ProgramsOf(app.Name)) > 0
+	if (hasResumed || hasJobs) && hasStartedNothing && !hasReplicas && !slices.ContainsFunc(app.Processes, isSequenced) {
 		result = true
 		err = nil
 	}
@@ -119,14 +123,15 @@ func (p *programs) stopRemoteRun(ctx context.Context, ns process.Namespec, wait 
 }
 
 // clusterJobs returns the scheduled jobs that wanted selects and that need a cluster lease (policy QUORUM).
-// owners may be nil.
+// It omits replicas, whose schedules the scheduler controls. owners may be nil.
 func clusterJobs(owners Owners, view *cluster.View, wanted process.Namespec) (jobs []process.Namespec) {
 	app := view.Application(wanted.Group)
 	if owners == nil || app == nil {
 		return nil
 	}
 	for _, p := range app.Processes {
-		if (wanted.WholeGroup() || p.Namespec == wanted) && p.IsJob() && owners.Ownership(p.Namespec).Leased {
+		if (wanted.WholeGroup() || p.Namespec == wanted) && p.IsJob() && !p.IsReplica &&
+			owners.Ownership(p.Namespec).Leased {
 			jobs = append(jobs, p.Namespec)
 		}
 	}

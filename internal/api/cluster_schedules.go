@@ -20,7 +20,8 @@ type nodeSchedule struct {
 	node *cluster.InstanceView
 }
 
-// unleasedJobs returns the jobs without QUORUM that the name of a process or a group selects. Owners may be nil.
+// unleasedJobs returns the jobs without QUORUM that the name of a process or a group selects, except for replicas.
+// Owners may be nil.
 func unleasedJobs(owners Owners, view *cluster.View, wanted process.Namespec) (jobs []*cluster.ProcessView) {
 	app := view.Application(wanted.Group)
 	if app == nil {
@@ -28,7 +29,8 @@ func unleasedJobs(owners Owners, view *cluster.View, wanted process.Namespec) (j
 	}
 	leased := clusterJobs(owners, view, wanted)
 	for _, p := range app.Processes {
-		if (wanted.WholeGroup() || p.Namespec == wanted) && p.RunsOnSchedule() && !slices.Contains(leased, p.Namespec) {
+		if (wanted.WholeGroup() || p.Namespec == wanted) && p.RunsOnSchedule() && !p.IsReplica &&
+			!slices.Contains(leased, p.Namespec) {
 			jobs = append(jobs, p)
 		}
 	}

@@ -133,7 +133,7 @@ type ApplicationInfo struct {
 func (s *supvisors) applicationInfo(a *cluster.ApplicationView) ApplicationInfo {
 	return ApplicationInfo{
 		Name:         a.Name,
-		Managed:      a.Rules.Managed,
+		Managed:      a.Rules.Managed || hasOnlyReplicas(a), // Clients start and stop only managed applications.
 		NowMonotonic: s.monotonicNow(),
 		StateCode:    int(a.State),
 		StateName:    a.State.String(),

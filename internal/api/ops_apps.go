@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -72,13 +73,28 @@ func (o *operations) appsMethod() rpc.Method {
 	}
 }
 
+// electionTimeout is how long a call waits for the cluster to get a Master, for example after a node has joined.
+const electionTimeout = 2 * time.Second
+
 // awaitReplicaView returns the state of the replicas, or a fault if this node does not know it.
-func (o *operations) awaitReplicaView(context.Context) (*cluster.View, error) {
+func (o *operations) awaitReplicaView(ctx context.Context) (*cluster.View, error) {
 	view := o.scheduler.View()
-	if view.CheckFromDistribution() != nil {
-		return nil, rpc.NewFault(rpc.BadSupvisorsState, fmt.Sprintf(
-			"this node does not know which replicas run, because the cluster is in the state %s: "+
-				"try again later, or ask another node", view.Self.Modes.State))
+	if view.CheckFromDistribution() == nil {
+		return view, nil
+	}
+	watch := o.scheduler.Watch(1)
+	defer watch.Close()
+	timeout := time.After(electionTimeout)
+	for view.CheckFromDistribution() != nil {
+		select {
+		case view = <-watch.C:
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-timeout:
+			return nil, rpc.NewFault(rpc.BadSupvisorsState, fmt.Sprintf(
+				"this node does not know which replicas run, because the cluster is in the state %s: "+
+					"try again later, or ask another node", view.Self.Modes.State))
+		}
 	}
 	return view, nil
 }

@@ -61,6 +61,12 @@ func (o *operations) selectNames(a rpc.Args, known func(name string) bool) (list
 			out = "!"
 			name = name[1:]
 		}
+		if forms := o.replicaPatterns(process.ParseNamespec(name)); forms != nil {
+			for _, form := range forms {
+				list = append(list, out+form)
+			}
+			continue
+		}
 		p, err := o.sup.Process(process.ParseNamespec(name))
 		switch {
 		case err == nil:

@@ -47,7 +47,9 @@ func (o *operations) locateMethod() rpc.Method {
 					continue
 				}
 				for _, p := range app.Processes {
-					locations = append(locations, o.locateProcess(view, p))
+					if !p.IsReplica { // ops.replicas has their locations.
+						locations = append(locations, o.locateProcess(view, p))
+					}
 				}
 			}
 			return locations, nil

@@ -39,6 +39,10 @@ const (
 // not query other nodes.
 func (o *operations) explain(ctx context.Context, name string, localOnly bool) (Why, error) {
 	if !localOnly {
+		ns := process.ParseNamespec(name)
+		if p, _ := o.findReplicas(ns); p != nil {
+			return o.explainReplicas(ctx, ns, p)
+		}
 		return o.topology.explainEverywhere(ctx, o, name)
 	}
 	now := time.Now()
@@ -161,10 +165,14 @@ func (o *operations) findCauses(ctx context.Context, name string) []history.Reco
 	ns := process.ParseNamespec(name)
 	client := caller.From(ctx)
 	groupName := process.Namespec{Group: ns.Group}.String()
+	owners := []string{groupName, ns.Group}
+	if p, _ := o.findReplicas(ns); p != nil {
+		owners = append(owners, p.Name.String())
+	}
 	records := o.history.Select(history.Query{
 		Limit: 5 * maxCauses,
 		Filter: func(r *history.Record) bool {
-			return r.Name == name || r.Kind != history.Process && (r.Name == groupName || r.Name == ns.Group) &&
+			return r.Name == name || r.Kind != history.Process && slices.Contains(owners, r.Name) &&
 				client.MayAccess(r.Name)
 		},
 	})
@@ -252,7 +260,7 @@ func (o *operations) summarize(ctx context.Context, p *supervisor.Process, now t
 			reasons = append(reasons, problem.Problem+", since "+formatTime(i.Unhealthy.Since, now))
 		}
 	}
-	if i.Start.IsZero() && i.State == process.Stopped && !p.Spec.Autostart {
+	if i.Start.IsZero() && i.State == process.Stopped && !p.Spec.Autostart && p.Spec.Replica == nil {
 		reasons = append(reasons, "no user has started it, and it has autostart=false")
 	}
 	if i.Start.IsZero() && i.State == process.Stopped && o.catchUp != nil {

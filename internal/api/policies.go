@@ -40,6 +40,12 @@ var policies = map[string]policy{
 	"supvisors.shutdown":            {affects: allNodes},
 	scaleMethod:                     {affects: nodesOfScale},
 	rebalanceMethod:                 {affects: nodesOfRebalance},
+	startReplicasMethod:             {affects: nodesOfReplicaControl},
+	stopReplicasMethod:              {affects: nodesOfReplicaControl},
+	restartReplicasMethod:           {affects: nodesOfReplicaControl},
+	"supervisor.startProcess":       {affects: nodesOfNamedReplicas},
+	"supervisor.stopProcess":        {affects: nodesOfNamedReplicas},
+	"ops.resumeJob":                 {affects: nodesOfNamedReplicas},
 	"ops.confirm_voters":            {affects: allNodes},
 	"ops.seize":                     {affects: allNodes},
 	"ops.remove_node":               {affects: allNodes},
@@ -77,7 +83,7 @@ func allNodes(c call) processesByNode {
 }
 
 func nodesThatHaveProcesses(c call) processesByNode {
-	nodes := processesByNode{}
+	nodes := c.replicaHolders()
 	for _, p := range c.processes() {
 		for _, at := range p.Infos {
 			nodes[at.Identifier] = append(nodes[at.Identifier], p.Namespec.String())
@@ -87,7 +93,7 @@ func nodesThatHaveProcesses(c call) processesByNode {
 }
 
 func nodesThatRunProcesses(c call) processesByNode {
-	nodes := processesByNode{}
+	nodes := c.replicaHolders()
 	for _, p := range c.processes() {
 		for _, identifier := range p.Running {
 			nodes[identifier] = append(nodes[identifier], p.Namespec.String())
@@ -100,7 +106,7 @@ func nodesThatRunProcesses(c call) processesByNode {
 // the arguments, and uses them on any node that restarts the process after a failure.
 func nodesThatShareArgs(c call) processesByNode {
 	if stringArg(c.method, c.args, argsParam.Name) == "" {
-		return nil
+		return nodesOfNamedReplicas(c)
 	}
 	return nodesThatHaveProcesses(c)
 }

@@ -1,8 +1,11 @@
 package api
 
 import (
+	"cmp"
+
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // This file finds the nodes that must authorize a request about replicas. Invalid arguments select no node, because
@@ -34,5 +37,48 @@ func nodesOfRebalance(c call) processesByNode {
 			nodes.addEligible(p, name+":*")
 		}
 	}
+	return nodes
+}
+
+// addHolders adds the node of each replica that a name selects. For a pending replica, it adds all eligible nodes. If
+// isLocal is true, it adds only the nodes of jobs with one replica, whose schedule belongs to the whole cluster.
+func (nodes processesByNode) addHolders(view *cluster.View, name process.Namespec, isLocal bool) {
+	for p, r := range replicasNamed(view, name) {
+		switch {
+		case isLocal && !isSingleJob(p):
+		case r.Identifier == "":
+			nodes.addEligible(p, r.Name.String())
+		default:
+			nodes[r.Identifier] = append(nodes[r.Identifier], r.Name.String())
+		}
+	}
+}
+
+func nodesOfReplicaControl(c call) processesByNode {
+	nodes := processesByNode{}
+	names, _ := permittedReplicaNames(c.view, caller.From(c.ctx), c.args)
+	for _, name := range names {
+		nodes.addHolders(c.view, name, optionValue[bool](c.args, hereMember.Name))
+	}
+	return nodes
+}
+
+// nodesOfNamedReplicas serves the methods that normally act on this node only. They pass the name of a replica or a
+// replicated program to the scheduler.
+func nodesOfNamedReplicas(c call) processesByNode {
+	name := process.ParseNamespec(c.args.String(0))
+	if name.WholeGroup() {
+		return nil
+	}
+	nodes := processesByNode{}
+	nodes.addHolders(c.view, name, false)
+	return nodes
+}
+
+// replicaHolders returns the nodes of the replicas that a call of a supvisors.* method names.
+func (c call) replicaHolders() processesByNode {
+	name := cmp.Or(stringArg(c.method, c.args, namespecParam.Name), stringArg(c.method, c.args, applicationParam.Name)+":*")
+	nodes := processesByNode{}
+	nodes.addHolders(c.view, process.ParseNamespec(name), false)
 	return nodes
 }

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"slices"
 	"sort"
 	"time"
 	"weak"
@@ -130,6 +131,9 @@ func newConfigInfo(g supervisor.Configured, s *process.Spec, active process.Info
 		StderrSyslog:         s.Stderr.Syslog,
 		ServerURL:            "none",
 	}
+	if t := g.Template(s.Name); t != nil && s.Replica != nil {
+		c.Autostart = !t.BeginsStopped && !t.IsJob
+	}
 	if s.UID >= 0 {
 		c.UID = s.UID
 	}
@@ -234,7 +238,7 @@ func (p *programs) getAllConfigInfo(ctx context.Context, _ rpc.Args) (any, error
 	infos := []ConfigInfo{}
 	seesSecrets := MaySeeSecrets(ctx)
 	for _, g := range p.sup.Configured() {
-		for _, spec := range g.Specs {
+		for _, spec := range p.withScaledReplicas(g) {
 			// active is the zero value if the process is configured but has not been added yet.
 			active, _ := p.sup.Process(process.Namespec{Group: g.Name, Process: spec.Name})
 			info := newConfigInfo(g, spec, active.Info)
@@ -246,4 +250,21 @@ func (p *programs) getAllConfigInfo(ctx context.Context, _ rpc.Args) (any, error
 	}
 	sort.SliceStable(infos, func(i, j int) bool { return infos[i].Name < infos[j].Name })
 	return infos, nil
+}
+
+// withScaledReplicas returns the configured processes of a group, and the further replicas that a scale has put on
+// this node.
+func (p *programs) withScaledReplicas(g supervisor.Configured) []*process.Spec {
+	if len(g.Replicated) == 0 {
+		return g.Specs
+	}
+	specs := slices.Clone(g.Specs)
+	active, _ := p.sup.Group(g.Name) // A group that is not active has no processes.
+	for _, held := range active.Processes {
+		t := g.Template(held.Spec.Name)
+		if t != nil && held.Spec.Replica != nil && !t.IsOnAllNodes && held.Spec.Index >= t.Count {
+			specs = append(specs, held.Spec)
+		}
+	}
+	return specs
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/process"
@@ -26,7 +27,7 @@ var unscopedMethods = []string{
 	"supvisors.start_any_process", "supvisors.get_api_version", "supvisors.get_supvisors_state",
 	"supvisors.get_master_identifier", "supvisors.get_all_instances_info", "supvisors.get_instance_info",
 	"supvisors.get_strategies", "ops.info", "ops.on", "ops.services", "ops.releases", "ops.deploy", "ops.rollout",
-	"ops.rollout_output", "ops.voters", appsMethod, scaleMethod, rebalanceMethod,
+	"ops.rollout_output", "ops.voters",
 }
 
 // processScoped is implemented by the result types that describe a single process or group.
@@ -80,8 +81,12 @@ func subjectName(item any) (name string, ok bool) {
 
 // withScope wraps the handler of a method for users who are restricted to some programs, so that they cannot
 // see or affect other processes. The wrapper denies by default: the call must name a process or group, the
-// method must return a list that can be filtered by process, or the method must be in unscopedMethods.
+// method must return a list that can be filtered by process, or the method must be in unscopedMethods or
+// selfScopedMethods.
 func (o *operations) withScope(m rpc.Method) handlerFunc {
+	if slices.Contains(selfScopedMethods, m.Name) {
+		return m.Fn
+	}
 	listed := false
 	if t := reflect.TypeOf(m.Result.Type); m.Access == rpc.Read && t != nil && t.Kind() == reflect.Slice {
 		_, listed = subjectName(reflect.Zero(t.Elem()).Interface())
@@ -109,8 +114,8 @@ func (o *operations) withScope(m rpc.Method) handlerFunc {
 func (o *operations) checkScope(client caller.Caller, m *rpc.Method, a rpc.Args) (named bool, err error) {
 	for i := range m.Params {
 		p := &m.Params[i]
-		// The names that these methods take are services, releases and applications, not processes.
-		if m.Name == servicesMethod || m.Name == releasesMethod || m.Name == appsMethod || m.Name == rebalanceMethod {
+		// The names that these two methods take are services and releases, not processes.
+		if m.Name == servicesMethod || m.Name == releasesMethod {
 			continue
 		}
 		if p.Members != nil {
@@ -151,9 +156,13 @@ func (o *operations) checkScope(client caller.Caller, m *rpc.Method, a rpc.Args)
 }
 
 // mayAccess reports whether the caller may access the named process, or at least one process of the named
-// group. A permitted name is accepted even if no such process exists.
+// group. A permitted name is accepted even if no such process exists. The name of a replicated program requires
+// access to all of its replicas.
 func (o *operations) mayAccess(client caller.Caller, name string) bool {
 	ns := process.ParseNamespec(name)
+	if _, replicas := o.findReplicas(ns); len(replicas) > 0 {
+		return !slices.ContainsFunc(replicas, func(r cluster.ReplicaView) bool { return !client.MayAccess(r.Name.String()) })
+	}
 	if client.MayAccess(ns.String()) {
 		return true
 	}
@@ -173,6 +182,14 @@ func (o *operations) mayAccessProgram(client caller.Caller, program string) bool
 		if p.Spec.Program == program {
 			found = true
 			if !client.MayAccess(p.Info.Namespec().String()) {
+				return false
+			}
+		}
+	}
+	for _, p := range o.sup.ReplicatedPrograms() {
+		if p.Program == program {
+			found = true
+			if !o.mayAccess(client, p.Name().String()) {
 				return false
 			}
 		}

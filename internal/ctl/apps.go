@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
@@ -28,27 +29,59 @@ func showApps(ctx context.Context, c *control, in *invocation) error {
 	if len(apps) == 0 {
 		c.notef("No program has the option replicas.")
 	}
+	programs, err := c.fetchReplicas(ctx, in.names)
+	if err != nil {
+		return c.reportPlainly(in, err)
+	}
+	details := map[string]replicatedProgram{}
+	for _, p := range programs {
+		details[p.namespec()] = p
+	}
 	for _, app := range apps {
-		c.printApp(app)
+		c.printApp(app, details)
 	}
 	return nil
 }
 
-func (c *control) printApp(app record) {
-	title := app.text("name") + ": " + app.text("state")
+// printApp prints an element of the result of ops.apps. details has the programs by their names.
+func (c *control) printApp(app record, details map[string]replicatedProgram) {
+	name := app.text("name")
+	title := name + ": " + app.text("state")
 	if version := app.number("version"); version != 0 {
 		title += fmt.Sprintf(", version %d", version)
 	}
 	c.printf("%s", console.Sanitize(title))
 	for _, program := range app.structs("programs") {
-		c.printf("  %s: %d of %d running",
-			console.Sanitize(program.text("name")), program.number("running"), program.number("desired"))
+		summary := fmt.Sprintf("%d of %d running", program.number("running"), program.number("desired"))
+		switch p := details[shortName(name, program.text("name"))]; {
+		case p.IsJob:
+			summary = "job"
+		case p.IsUneven:
+			summary += "; the spread is uneven: run supervisorctl rebalance " + name
+		}
+		c.printf("  %s", console.Sanitize(program.text("name")+": "+summary))
 		var rows [][]string
 		for _, r := range program.structs("replicas") {
-			rows = append(rows, []string{"    " + r.text("name"), cmp.Or(r.text("node"), "-"), r.text("state"), r.text("reason")})
+			rows = append(rows, replicaCells(r, app.number("version")))
 		}
 		c.printColumns(rows)
 	}
+}
+
+func replicaCells(r record, appVersion int) []string {
+	var facts []string
+	for _, key := range []string{"pid", "port"} {
+		if r.number(key) != 0 {
+			facts = append(facts, key+" "+r.text(key))
+		}
+	}
+	if r.number("version") != appVersion {
+		facts = append(facts, "version "+r.text("version"))
+	}
+	if reason := r.text("reason"); reason != "" {
+		facts = append(facts, reason)
+	}
+	return []string{"    " + r.text("name"), cmp.Or(r.text("node"), "-"), r.text("state"), strings.Join(facts, ", ")}
 }
 
 func scale(ctx context.Context, c *control, in *invocation) error {

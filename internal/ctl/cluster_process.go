@@ -112,6 +112,10 @@ const (
 // in turn, and does not wait until the process is running.
 func startOnAllNodes(ctx context.Context, c *control, in *invocation) error {
 	name := in.names[0]
+	if c.replicas.has(name) && !isSelection(name) {
+		c.fail(exitGeneric, "%s: ERROR (the cluster chooses the nodes of replicas; use start %s)", name, name)
+		return nil
+	}
 	args := []any{name}
 	if in.passesArgs {
 		args = append(args, strings.Join(in.names[1:], " "))

@@ -73,6 +73,8 @@ type command struct {
 
 	// needsLocations is set if the command must know on which nodes the cluster's managed processes run.
 	needsLocations bool
+	// findsReplicas is set if the names in the arguments also select replicas on other nodes.
+	findsReplicas bool
 	// readsNodes is set if the run function handles --nodes itself. Other commands of Supervisor and Supvisors
 	// are run once on each selected node.
 	readsNodes bool

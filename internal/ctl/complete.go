@@ -38,6 +38,9 @@ func (c *control) listCompletions(before []string, prefix string) []string {
 			all = groupNames(c.knownProcesses(ctx))
 		case argProcess:
 			all = processNames(c.knownProcesses(ctx), strings.Contains(prefix, ":"))
+			all = append(all, c.completeReplicas(ctx, argProcess, all)...)
+		case argApplication, argCount:
+			all = c.completeReplicas(ctx, cmd.completes, nil)
 		case argNode:
 			// If the server does not respond, completion offers no nodes.
 			nodes, _ := c.callRecords(ctx, "supvisors.get_all_instances_info")
@@ -48,11 +51,35 @@ func (c *control) listCompletions(before []string, prefix string) []string {
 	}
 	var words []string
 	for _, word := range all {
-		if strings.HasPrefix(word, prefix) {
+		switch {
+		case !strings.HasPrefix(word, prefix):
+		case strings.HasSuffix(word, "="): // A count follows in the same word.
+			words = append(words, word)
+		default:
 			words = append(words, word+" ")
 		}
 	}
 	return words
+}
+
+// completeReplicas returns the words of a kind that concern replicas on any node, except for the known ones.
+func (c *control) completeReplicas(ctx context.Context, kind argumentKind, known []string) (words []string) {
+	programs, _ := c.fetchReplicas(ctx, nil) // If the server does not respond, completion offers nothing.
+	if kind == argProcess {
+		words = programs.names()
+	}
+	for _, p := range programs {
+		switch {
+		case kind == argProcess:
+			words = append(words, p.namespec(), p.Group+":*")
+		case kind == argApplication:
+			words = append(words, p.Group)
+		case !p.IsJob && !p.IsOnAllNodes:
+			words = append(words, p.namespec()+"=")
+		}
+	}
+	slices.Sort(words)
+	return slices.DeleteFunc(slices.Compact(words), func(word string) bool { return slices.Contains(known, word) })
 }
 
 // availableCommands returns the names of the commands that the server supports.

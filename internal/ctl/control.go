@@ -65,6 +65,9 @@ type control struct {
 	// locations says where the managed processes ran when the command began. It is nil unless the command sets
 	// needsLocations.
 	locations locations
+	// replicas has the replicated programs that the command may concern, as they were when it began. It is nil unless
+	// the command sets findsReplicas.
+	replicas replicatedPrograms
 
 	// unnamedJobs holds the scheduled jobs that the user did not name explicitly. A start only resumes the
 	// schedule of such a job, and does not run the job.
@@ -208,6 +211,7 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 	cmd := in.command
 	c.printsJSON = in.text("output") == "json"
 	c.locations = nil
+	c.replicas = nil
 	if usageErr := in.findUsageError(); usageErr != nil {
 		return c.reportUsageError(ctx, cmd, usageErr)
 	}
@@ -244,6 +248,9 @@ func (c *control) execute(ctx context.Context, in invocation) error {
 		if err != nil {
 			return err
 		}
+	}
+	if err := c.loadReplicas(ctx, &in); err != nil {
+		return err
 	}
 	in.rawNames = in.names
 	c.unnamedJobs = nil

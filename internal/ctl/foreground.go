@@ -31,6 +31,9 @@ func foreground(ctx context.Context, c *control, in *invocation) error {
 	if err != nil || name == "" {
 		return err
 	}
+	if c.replicas.has(name) {
+		return c.attachReplica(ctx, name)
+	}
 	if l, _ := c.locations.find(name); l.isRemote() {
 		c.fail(exitGeneric, "ERROR: process runs on %s; run fg there", strings.Join(l.Running, ", "))
 		return nil
@@ -74,8 +77,13 @@ func (c *control) attach(ctx context.Context, name string) error {
 	defer streams.Wait()
 	following, stop := context.WithCancel(ctx)
 	defer stop()
-	for _, channel := range []string{"stdout", "stderr"} {
-		streams.Go(func() { c.followLog(following, "/logtail/"+name+"/"+channel) })
+	if node := c.node; node != "" {
+		server := c.forNode("")
+		streams.Go(func() { server.followRemote(following, node, name) })
+	} else {
+		for _, channel := range []string{"stdout", "stderr"} {
+			streams.Go(func() { c.followLog(following, "/logtail/"+name+"/"+channel) })
+		}
 	}
 	err := c.forwardInput(ctx, name)
 	if err == nil || errors.Is(err, io.EOF) || errors.Is(err, context.Canceled) {

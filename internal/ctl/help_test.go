@@ -67,7 +67,7 @@ func TestUnknownCommands(t *testing.T) {
 		{
 			[]string{"reboot"},
 			result{"*** Unknown syntax: reboot\n",
-				"Did you mean releases, reload, remove, remove-node, reread, reread_rules, restart, restart_application, restart_process, restart_sequence, revoke?\n", 1},
+				"Did you mean rebalance, releases, reload, remove, remove-node, reread, reread_rules, restart, restart_application, restart_process, restart_sequence, revoke?\n", 1},
 		},
 		{[]string{"sx"}, result{"*** Unknown syntax: sx\n", "Write help for a list of all commands.\n", 1}},
 		{[]string{"bogus"}, result{"*** Unknown syntax: bogus\n", "", 1}},

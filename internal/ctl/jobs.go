@@ -19,7 +19,7 @@ func (c *control) findUnnamedJobs(ctx context.Context, in *invocation) error {
 	for _, job := range jobs {
 		c.unnamedJobs[job.namespec()] = true
 	}
-	for _, word := range in.rawNames {
+	for _, word := range c.replicas.expand(in.rawNames) {
 		delete(c.unnamedJobs, process.ParseNamespec(word).String())
 	}
 	return nil
@@ -28,9 +28,8 @@ func (c *control) findUnnamedJobs(ctx context.Context, in *invocation) error {
 // prepareStart calls findUnnamedJobs if start or restart may expand a pattern, a group or "all" on the client.
 // The daemon's methods for a whole group and for all processes handle scheduled jobs themselves.
 func (c *control) prepareStart(ctx context.Context, in *invocation) error {
-	isMany := func(word string) bool { return word == "all" || process.ParseNamespec(word).WholeGroup() }
-	isOneByOne := len(c.locations) > 0 || in.isSet("rolling")
-	if slices.ContainsFunc(in.rawNames, isPattern) || isOneByOne && slices.ContainsFunc(in.rawNames, isMany) {
+	isOneByOne := len(c.locations) > 0 || len(c.replicas) > 0 || in.isSet("rolling")
+	if slices.ContainsFunc(in.rawNames, isPattern) || isOneByOne && slices.ContainsFunc(in.rawNames, isSelection) {
 		return c.findUnnamedJobs(ctx, in)
 	}
 	return nil

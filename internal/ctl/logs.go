@@ -28,36 +28,47 @@ type logLine struct {
 }
 
 // followOnNodes implements "tail -f" for other nodes by running the command logs. prefix is "node-prefix" or
-// "no-prefix", and selects the text before each line.
+// "no-prefix", and selects the text before each line. Without it, each line names its node and its process.
 func (c *control) followOnNodes(ctx context.Context, nodes, name, channel, prefix string) error {
 	logs, err := c.commands.find("logs").parse([]string{"-f", "-n", "10", "--nodes", nodes, "--" + channel, "--", name})
 	if err != nil {
 		return err
 	}
-	logs.flagValues[prefix] = true
+	if prefix != "" {
+		logs.flagValues[prefix] = true
+	}
 	c.printf("%s", followBanner)
 	return mergeLogs(ctx, c, logs)
 }
 
 // nodesWithLogs returns the nodes that have the current output of the processes that words select. It returns nil if
 // that is only the server.
-func (c *control) nodesWithLogs(ctx context.Context, words []string) ([]string, error) {
+func (c *control) nodesWithLogs(ctx context.Context, words []string, follows bool) ([]string, error) {
 	elsewhere := c.locations.names(func(l location) bool { return len(l.logNodes()) > 0 })
-	if len(words) == 0 || len(elsewhere) == 0 {
+	if len(words) == 0 || len(elsewhere) == 0 && len(c.replicas) == 0 {
 		return nil, nil
 	}
 	infos, err := c.allProcesses(ctx)
 	if err != nil {
 		return nil, err
 	}
-	known := slices.Clone(elsewhere)
+	known := slices.Concat(elsewhere, c.replicas.names())
 	for _, info := range infos {
 		known = append(known, info.namespec())
 	}
-	server := c.locations[elsewhere[0]].Server
+	var server string
+	if len(elsewhere) > 0 {
+		server = c.locations[elsewhere[0]].Server
+	} else {
+		server = c.replicas[0].Server
+	}
 	var nodes []string
-	for _, name := range selectNames(known, words) {
-		if there := c.locations[name].logNodes(); len(there) > 0 {
+	for _, name := range selectNames(known, c.replicas.expand(words)) {
+		replicas, _ := c.replicas.find(name)
+		if len(replicas) == 1 && replicas[0].Node == "" {
+			c.printHint(name, replicas[0].Reason)
+		}
+		if there := slices.Concat(c.locations[name].logNodes(), replicaLogNodes(replicas, follows)); len(there) > 0 {
 			nodes = append(nodes, there...)
 		} else {
 			nodes = append(nodes, server)
@@ -72,7 +83,7 @@ func (c *control) nodesWithLogs(ctx context.Context, words []string) ([]string, 
 
 func mergeLogs(ctx context.Context, c *control, in *invocation) error {
 	if in.text("nodes") == "" {
-		nodes, err := c.nodesWithLogs(ctx, in.names)
+		nodes, err := c.nodesWithLogs(ctx, in.names, in.isSet("follow"))
 		if err != nil {
 			return err
 		}

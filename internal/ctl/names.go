@@ -38,14 +38,14 @@ func (c *control) expandPatterns(
 		for _, info := range infos {
 			names = append(names, info.namespec())
 		}
-		// Managed processes on other nodes are added, because the server's own configuration may lack them.
-		for _, name := range c.locations.names(location.isRemote) {
+		// Managed processes and replicas on other nodes are added, because the server may lack them.
+		for _, name := range append(c.locations.names(location.isRemote), c.replicas.names()...) {
 			if c.node == "" && !slices.Contains(names, name) {
 				names = append(names, name)
 			}
 		}
 	}
-	return selectNames(names, words), err
+	return selectNames(names, c.replicas.expand(words)), err
 }
 
 // resolveSingleName returns the process that a name or pattern selects. If the pattern matches several

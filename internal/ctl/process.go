@@ -18,6 +18,9 @@ type action struct {
 	// These are the RPC methods for one process, for a group and for all processes. group is empty if there is
 	// no group method.
 	processMethod, groupMethod, allMethod string
+	// replicasMethod is the RPC method for replicas on any node. If it is empty, processMethod is called on the node of
+	// each replica.
+	replicasMethod string
 	// args holds the RPC arguments that follow the process name.
 	args []any
 	// successText is printed after the name of the process if the action succeeds.
@@ -46,13 +49,14 @@ type action struct {
 
 var (
 	startAction = action{
-		processMethod: "supervisor.startProcess",
-		groupMethod:   "supervisor.startProcessGroup",
-		allMethod:     "supervisor.startAllProcesses",
-		successText:   "started",
-		startsProcess: true,
-		harmlessFault: rpc.AlreadyStarted,
-		noGroupStatus: exitInvalidArgs,
+		processMethod:  "supervisor.startProcess",
+		groupMethod:    "supervisor.startProcessGroup",
+		allMethod:      "supervisor.startAllProcesses",
+		replicasMethod: "ops.start_replicas",
+		successText:    "started",
+		startsProcess:  true,
+		harmlessFault:  rpc.AlreadyStarted,
+		noGroupStatus:  exitInvalidArgs,
 		faults: map[int]string{
 			rpc.BadName:             "no such process",
 			rpc.NoFile:              "no such file",
@@ -66,6 +70,7 @@ var (
 		processMethod:    "supervisor.stopProcess",
 		groupMethod:      "supervisor.stopProcessGroup",
 		allMethod:        "supervisor.stopAllProcesses",
+		replicasMethod:   "ops.stop_replicas",
 		successText:      "stopped",
 		followsProcess:   true,
 		harmlessFault:    rpc.NotRunning,
@@ -129,10 +134,12 @@ func restart(ctx context.Context, c *control, in *invocation) error {
 }
 
 // restartActions returns the two halves of a restart. The start goes to the node on which the process was stopped.
+// The first half skips replicas, and the second half restarts them.
 func restartActions() (stopping, starting action) {
 	stopping = stopAction
 	starting = startAction
 	stopping.precedesStart = true
+	starting.replicasMethod = restartReplicasMethod
 	starting.followsProcess = true
 	starting.followsLastNode = true
 	return stopping, starting
@@ -152,18 +159,27 @@ func clearLogs(ctx context.Context, c *control, in *invocation) error {
 // performAction performs an action on each named process or group, and prints every result.
 func (c *control) performAction(ctx context.Context, a action, names []string) error {
 	if slices.Contains(names, "all") {
-		return c.actOnSelection(ctx, a, "all")
+		names = []string{"all"}
 	}
-	for _, name := range names {
+	for len(names) > 0 {
+		name, count := names[0], 1
 		var err error
-		if process.ParseNamespec(name).WholeGroup() && a.groupMethod != "" {
+		switch {
+		case c.replicas.has(name):
+			// Adjacent names of replicas share one request, so that they start or stop in parallel.
+			for count < len(names) && c.replicas.has(names[count]) {
+				count++
+			}
+			err = c.actWithReplicas(ctx, a, names[:count])
+		case name == "all", isSelection(name) && a.groupMethod != "":
 			err = c.actOnSelection(ctx, a, name)
-		} else {
+		default:
 			err = c.actOnOne(ctx, a, name)
 		}
 		if err != nil {
 			return err
 		}
+		names = names[count:]
 	}
 	return nil
 }

@@ -129,6 +129,7 @@ func TestRollingRestart(t *testing.T) {
 	a, b, c, d, e := process("g", "a", 20, 3), process("g", "b", 20, 2), process("g", "c", 0, 1), process("d", "d", 20,
 		1), process("g", "e", 30, 1)
 	server := newFake(t, map[string]any{
+		"ops.replicas":                       []any{},
 		"ops.locate":                         []any{},
 		"ops.getJobs":                        []any{},
 		"*":                                  true,

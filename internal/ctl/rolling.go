@@ -28,19 +28,23 @@ func (c *control) updateRolling(ctx context.Context, group string) (done bool, e
 // restartRolling restarts the running processes among names one at a time, and stops at the first failure.
 func (c *control) restartRolling(ctx context.Context, names []string) error {
 	for _, name := range names {
+		done, err := c.restartReplicasRolling(ctx, name)
+		if err != nil || !done {
+			return err
+		}
+		isMany, hasReplicas := isSelection(name), c.replicas.has(name)
+		if hasReplicas && !isMany {
+			continue
+		}
 		list := []string{name}
-		isMany := name == "all" || process.ParseNamespec(name).WholeGroup()
 		if isMany {
-			var err error
 			list, err = c.listMembers(ctx, name)
-			if err != nil || len(list) == 0 {
+			if err != nil || len(list) == 0 && !hasReplicas {
 				return err
 			}
 		}
 		for _, member := range list {
 			l, isManaged := c.locations.find(member)
-			var done bool
-			var err error
 			if isManaged && name == "all" && c.node == "" && !slices.Contains(l.Running, l.Server) {
 				done, err = c.resumeIfJob(ctx, member) // "all" never includes processes on other nodes.
 			} else {
@@ -66,7 +70,7 @@ func (c *control) listMembers(ctx context.Context, word string) ([]string, error
 			list = append(list, name)
 		}
 	}
-	if len(list) == 0 {
+	if len(list) == 0 && !c.replicas.has(word) {
 		c.failUnknownName(exitGeneric, "%s: ERROR (no such group)", process.ParseNamespec(word).Group)
 	}
 	slices.SortStableFunc(list, func(a, b string) int {
@@ -76,6 +80,7 @@ func (c *control) listMembers(ctx context.Context, word string) ([]string, error
 }
 
 // localMembers returns the names of the node's processes that all or group:* selects, in the order of their priority.
+// It omits the replicas in c.replicas.
 func (c *control) localMembers(ctx context.Context, word string) (list []string, err error) {
 	infos, err := c.allProcesses(ctx)
 	if err != nil {
@@ -86,7 +91,7 @@ func (c *control) localMembers(ctx context.Context, word string) (list []string,
 		return nil, err
 	}
 	for _, info := range infos {
-		if selects(word, info.namespec()) {
+		if selects(word, info.namespec()) && !c.replicas.has(info.namespec()) {
 			list = append(list, info.namespec())
 		}
 	}

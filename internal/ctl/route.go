@@ -107,12 +107,13 @@ func (c *control) callRoute(ctx context.Context, a action, r route) (rpc.Fault, 
 	return rpc.Fault{}, err
 }
 
-// codeUnreachable is the result of an action that the server could not pass on to another node. No server sends it.
+// codeUnreachable is the result of an action that the server could not complete on another node. The text of such a
+// result is the reason. No server sends this code.
 const codeUnreachable = -1
 
 // planRoutes returns a route for each process that "all" or "group:*" selects. It returns nil if a single call
 // of Supervisor's method for a group or for all processes suffices. "all" selects only the processes of one
-// node.
+// node. The routes omit the replicas in c.replicas.
 func (c *control) planRoutes(ctx context.Context, a action, word string) ([]route, error) {
 	isAll := word == "all"
 	a.isConfined = isAll
@@ -124,10 +125,11 @@ func (c *control) planRoutes(ctx context.Context, a action, word string) ([]rout
 			c.announceRoute(a, r)
 		}
 	}
-	if len(special) == 0 {
+	hasReplicas := c.replicas.has(word)
+	if len(special) == 0 && !hasReplicas {
 		return nil, nil
 	}
-	if isAll && !a.startsProcess {
+	if isAll && !a.startsProcess && !hasReplicas {
 		if !a.precedesStart {
 			c.notef("all means the processes of this node; managed processes on other nodes are left alone")
 		}
@@ -137,7 +139,11 @@ func (c *control) planRoutes(ctx context.Context, a action, word string) ([]rout
 	if err != nil {
 		return nil, err
 	}
-	var routes []route
+	// The replicas have stopped already, and the method for the group keeps the stop order of the other processes.
+	if len(special) == 0 && len(local) > 0 && a.groupMethod == stopAction.groupMethod && !a.precedesStart {
+		return nil, nil
+	}
+	routes := []route{}
 	for _, name := range local {
 		routes = append(routes, c.routeOf(a, name))
 	}

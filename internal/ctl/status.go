@@ -55,6 +55,8 @@ func (c *control) selectProcesses(all []record, names []string) []record {
 	for _, name := range names {
 		matching := matchProcesses(all, name)
 		switch spec := process.ParseNamespec(name); {
+		case c.replicas.has(name):
+			chosen = append(chosen, c.matchWithReplicas(all, name)...)
 		case len(matching) > 0:
 			chosen = append(chosen, matching...)
 		case spec.WholeGroup():
@@ -125,6 +127,10 @@ func pid(ctx context.Context, c *control, in *invocation) error {
 }
 
 func (c *control) pidOf(ctx context.Context, name string) error {
+	if c.replicas.has(name) {
+		c.printReplicaPIDs(name)
+		return nil
+	}
 	info, err := c.callRecord(ctx, "supervisor.getProcessInfo", name)
 	switch {
 	case isFault(err, rpc.BadName):

@@ -21,10 +21,14 @@ func showStatus(ctx context.Context, c *control, in *invocation) error {
 		return err
 	}
 	all, err := c.callRecords(ctx, "ops.status", options)
+	words := c.replicas.expand(in.names)
+	if err == nil && len(c.replicas) > 0 && in.text("nodes") == "" {
+		all, err = c.withReplicaStatuses(ctx, all, words)
+	}
 	if err != nil {
 		return c.reportBadArgument(err)
 	}
-	list := c.filterProcesses(all, in.names)
+	list := c.filterProcesses(all, words)
 	for _, p := range list {
 		if process.State(p.number("state")).IsStopped() && c.exitStatus == exitSuccess {
 			c.exitStatus = exitStatusNotRunning
@@ -54,7 +58,7 @@ func (c *control) filterProcesses(all []record, words []string) []record {
 	}
 	wanted := selectNames(names, words)
 	for _, word := range words {
-		if !slices.Contains(names, word) && slices.Contains(wanted, word) {
+		if !slices.Contains(names, word) && slices.Contains(wanted, word) && !c.replicas.has(word) {
 			c.sawUnknownName = true
 			c.failOnStderr(exitStatusUnknown, "%s: ERROR (no such process)", word)
 		}

@@ -76,6 +76,9 @@ func tail(ctx context.Context, c *control, in *invocation) error {
 	if err != nil || name == "" {
 		return err
 	}
+	if c.replicas.has(name) {
+		return c.tailReplicas(ctx, in.modifier, name, channel)
+	}
 	l, _ := c.locations.find(name)
 	if nodes := l.logNodes(); c.node == "" && len(nodes) > 0 && !slices.Contains(nodes, l.Server) {
 		c.notef("the log of %s is on %s", name, nodes[0])
@@ -85,11 +88,16 @@ func tail(ctx context.Context, c *control, in *invocation) error {
 		c.node = nodes[0]
 		defer func() { c.node = "" }()
 	}
+	return c.tailProcess(ctx, in.modifier, name, channel)
+}
+
+// tailProcess prints the end of the log of a process on the node that c addresses.
+func (c *control) tailProcess(ctx context.Context, modifier, name, channel string) error {
 	method := "supervisor.readProcessStdoutLog"
 	if channel == "stderr" {
 		method = "supervisor.readProcessStderrLog"
 	}
-	return c.tailLog(ctx, in.modifier, "/logtail/"+name+"/"+channel, name, channel, method, name)
+	return c.tailLog(ctx, modifier, "/logtail/"+name+"/"+channel, name, channel, method, name)
 }
 
 func maintail(ctx context.Context, c *control, in *invocation) error {

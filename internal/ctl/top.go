@@ -88,11 +88,17 @@ func (topBackend) FormatTable(list []top.Process) []string {
 
 // Stop implements top.Backend.
 func (b topBackend) Stop(p top.Process) []string {
+	if lines, isReplica := b.controlReplica(stopAction.replicasMethod, p); isReplica {
+		return lines
+	}
 	return errorLines(b.control.forNode(p.Node).call(b.ctx, "supervisor.stopProcess", nil, p.Name))
 }
 
 // Restart implements top.Backend. It refuses to start a second copy of a process that the cluster manages.
 func (b topBackend) Restart(p top.Process) []string {
+	if lines, isReplica := b.controlReplica(restartReplicasMethod, p); isReplica {
+		return lines
+	}
 	c := b.control.forNode(p.Node)
 	var err error
 	c.locations, err = c.locate(b.ctx)
@@ -117,6 +123,21 @@ func (b topBackend) Log(p top.Process) []string {
 	}
 	text := console.FilterEscapes(fmt.Sprint(tail[0]), false, console.SanitizeLines)
 	return strings.Split(strings.TrimRight(text, "\n"), "\n")
+}
+
+// controlReplica stops or restarts a process on its node only, if it is a replica. It returns the failures.
+func (b topBackend) controlReplica(method string, p top.Process) (lines []string, isReplica bool) {
+	programs, err := b.control.fetchReplicas(b.ctx, []string{process.ParseNamespec(p.Name).Group})
+	if err != nil || !programs.has(p.Name) {
+		return errorLines(err), err != nil
+	}
+	results, err := b.control.forNode(p.Node).callRecords(b.ctx, method, controlOptions([]string{p.Name}, true))
+	for _, r := range results {
+		if r.number("status") != rpc.Success {
+			lines = append(lines, r.text("description"))
+		}
+	}
+	return append(lines, errorLines(err)...), true
 }
 
 // Explain implements top.Backend.

@@ -91,7 +91,7 @@ func transcribe(t *testing.T, server *fake, line string) string {
 	}
 	fmt.Fprintf(&b, "(exit %d)\n", r.exit)
 	for _, call := range server.takeCalls() {
-		if !slices.Contains(unrecorded, call) {
+		if !slices.Contains(unrecorded, call) && !strings.HasPrefix(call, "ops.replicas ") {
 			fmt.Fprintf(&b, "(%s)\n", call)
 		}
 	}

@@ -43,7 +43,15 @@ func (c *control) checkGroups(ctx context.Context, names, added []string) error 
 	}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
 		active := slices.ContainsFunc(infos, func(info record) bool { return info.text("group") == name })
-		if !active && !slices.Contains(added, name) {
+		if active || slices.Contains(added, name) {
+			continue
+		}
+		// A group with replicas is active even if this node holds none of them.
+		programs, err := c.fetchReplicas(ctx, []string{name})
+		if err != nil {
+			return err
+		}
+		if !slices.ContainsFunc(programs, func(p replicatedProgram) bool { return slices.Contains(p.Nodes, p.Server) }) {
 			c.fail(exitGeneric, "ERROR: no such group: %s", name)
 		}
 	}

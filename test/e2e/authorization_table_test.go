@@ -33,7 +33,7 @@ var methodRules = func() map[string]methodRule {
 		"supvisors.get_all_applications_info", "supvisors.get_all_process_info", "supvisors.get_conflicts",
 		"supvisors.get_all_local_process_info", "supvisors.get_all_inner_process_info", "supvisors.get_process_reasons",
 		"ops.info", "ops.on", "ops.status", "ops.logs", "ops.history", "ops.crashes", "ops.doctor", "ops.services",
-		"ops.releases", "ops.owners", "ops.voters", "ops.locate", "ops.getJobs", "ops.apps")
+		"ops.releases", "ops.owners", "ops.voters", "ops.locate", "ops.getJobs", "ops.apps", "ops.replicas")
 	add(methodRule{role: rpc.Read},
 		"supervisor.getProcessInfo", "supervisor.readLog", "supervisor.readMainLog", "supervisor.readProcessLog",
 		"supervisor.readProcessStdoutLog", "supervisor.readProcessStderrLog", "supervisor.tailProcessLog",
@@ -50,7 +50,8 @@ var methodRules = func() map[string]methodRule {
 
 	add(methodRule{role: rpc.Act, forLimitedUsers: true},
 		"supervisor.startAllProcesses", "supervisor.stopAllProcesses", "supervisor.signalAllProcesses",
-		"supervisor.clearAllProcessLogs", "ops.deploy", "ops.scale", "ops.rebalance")
+		"supervisor.clearAllProcessLogs", "ops.deploy", "ops.scale", "ops.rebalance", "ops.start_replicas",
+		"ops.stop_replicas", "ops.restart_replicas")
 	add(methodRule{role: rpc.Act},
 		"supervisor.startProcess", "supervisor.startProcessGroup", "supervisor.stopProcess",
 		"supervisor.stopProcessGroup", "supervisor.signalProcess", "supervisor.signalProcessGroup",

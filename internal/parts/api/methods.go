@@ -127,6 +127,7 @@ func (m *Part) recordCall(ctx context.Context, method *rpc.Method, args rpc.Args
 	if (method.Access == rpc.Read || method.Looks) && r.Kind != history.Refused {
 		return
 	}
+	r.Name = api.ReplicaTarget(method, args)
 	for _, name := range targetParams {
 		for i := range method.Params {
 			if i >= len(args) {

@@ -1,0 +1,167 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/node"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// This file has the methods with which a client finds, starts, stops and restarts replicas on any node.
+
+const (
+	replicasMethod        = "ops.replicas"
+	startReplicasMethod   = "ops.start_replicas"
+	stopReplicasMethod    = "ops.stop_replicas"
+	restartReplicasMethod = "ops.restart_replicas"
+)
+
+// ReplicatedProgram is an element of the result of ops.replicas.
+type ReplicatedProgram struct {
+	Group        string `xmlrpc:"group"`
+	Name         string `xmlrpc:"name"`
+	IsJob        bool   `xmlrpc:"job"`
+	IsOnAllNodes bool   `xmlrpc:"all"`
+	// IsUneven is true if a rebalance would move a replica.
+	IsUneven bool `xmlrpc:"uneven"`
+	// Server is the nick of the node that produced this result.
+	Server string `xmlrpc:"server"`
+	// Nodes lists the nicks of the nodes that have the program, and that the caller may use.
+	Nodes    []string      `xmlrpc:"nodes"`
+	Replicas []ReplicaInfo `xmlrpc:"replicas"`
+}
+
+// ReplicaInfo is a replica of a ReplicatedProgram.
+type ReplicaInfo struct {
+	AppReplica
+	// Description is the text that status shows for the process, or the reason why there is no process.
+	Description string `xmlrpc:"description"`
+}
+
+// ReplicaResult is the outcome of a start, stop or restart for one replica.
+type ReplicaResult struct {
+	ProcessResult
+	// Node is the nick of the node that holds the replica, or "" if the replica is pending.
+	Node string `xmlrpc:"node"`
+}
+
+func (o *operations) replicasMethod() rpc.Method {
+	return rpc.Method{
+		Name:   replicasMethod,
+		Doc:    "List the programs with replicas and their nodes, as far as this node knows them. Other names are ignored.",
+		Access: rpc.Read,
+		Params: optionsParam(applicationsMember),
+		Result: rpc.Result{Kind: rpc.Array, Doc: "the programs, by group and name", Type: []ReplicatedProgram(nil)},
+		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
+			return listReplicatedPrograms(o.scheduler.View(), caller.From(ctx), applicationNames(a)), nil
+		},
+	}
+}
+
+func listReplicatedPrograms(view *cluster.View, client caller.Caller, groups []string) []ReplicatedProgram {
+	list := []ReplicatedProgram{}
+	now := node.Wall(time.Now())
+	for _, p := range view.Programs {
+		replicas, isVisible := visibleReplicas(client, p)
+		if !isVisible || len(groups) > 0 && !slices.Contains(groups, p.Name.Group) {
+			continue
+		}
+		program := ReplicatedProgram{
+			Group:        p.Name.Group,
+			Name:         p.Name.Process,
+			IsJob:        p.Options.IsJob,
+			IsOnAllNodes: p.Options.IsOnAllNodes,
+			IsUneven:     p.IsUneven,
+			Server:       view.Self.Nick,
+		}
+		for _, offer := range p.Offers {
+			if n := view.Instance(offer.Identifier); n != nil && client.MayUseNode(n.Nick) {
+				program.Nodes = append(program.Nodes, n.Nick)
+			}
+		}
+		for _, r := range replicas {
+			info := ReplicaInfo{AppReplica: newAppReplica(p, r), Description: r.Reason}
+			if r.Info != nil && info.State == r.Info.State.String() {
+				info.Description = cmp.Or(describe(r.Info, now), r.Reason)
+			}
+			program.Replicas = append(program.Replicas, info)
+		}
+		list = append(list, program)
+	}
+	return list
+}
+
+var (
+	replicaNamesMember = rpc.Param{Name: "names", Kind: rpc.Array, Doc: "replicas, programs with replicas, or group:*"}
+	hereMember         = rpc.Param{Name: "here", Kind: rpc.Boolean, Doc: "only the replicas that this node holds"}
+)
+
+func (o *operations) controlMethod(name string, verb cluster.ReplicaVerb, doc string) rpc.Method {
+	return rpc.Method{
+		Name:   name,
+		Doc:    doc,
+		Access: rpc.Act,
+		Params: optionsParam(replicaNamesMember, hereMember),
+		Result: rpc.Result{Kind: rpc.Array, Doc: "what became of each replica", Type: []ReplicaResult(nil)},
+		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
+			view := o.scheduler.View()
+			names, err := permittedReplicaNames(view, caller.From(ctx), a)
+			if err != nil {
+				return nil, err
+			}
+			isLocal := optionValue[bool](a, hereMember.Name)
+			result, err := o.scheduler.Ask(ctx, cluster.ControlReplicas{Verb: verb, Names: names, IsLocal: isLocal, Wait: true})
+			if err != nil {
+				return nil, err
+			}
+			return newReplicaResults(view, result.([]cluster.ReplicaOutcome)), nil
+		},
+	}
+}
+
+// permittedReplicaNames returns the value of replicaNamesMember. If the caller may access only a part of a group, it
+// replaces the name of the group or of a program with the names of the permitted replicas.
+func permittedReplicaNames(view *cluster.View, client caller.Caller, a rpc.Args) (names []process.Namespec, err error) {
+	for _, text := range slices.Compact(slices.Sorted(slices.Values(optionTexts(a, replicaNamesMember.Name)))) {
+		name := process.ParseNamespec(text)
+		if client.MayAccessAll(name.Group) {
+			names = append(names, name)
+			continue
+		}
+		before := len(names)
+		for _, r := range replicasNamed(view, name) {
+			if client.MayAccess(r.Name.String()) {
+				names = append(names, r.Name)
+			}
+		}
+		if len(names) == before {
+			return nil, outOfScopeFault(text)
+		}
+	}
+	if names == nil {
+		return nil, rpc.NewFault(rpc.IncorrectParameters, "the option names is required, such as shop:web")
+	}
+	return names, nil
+}
+
+// newReplicaResults converts the outcomes of a request. The processes of a job with one replica share one result.
+func newReplicaResults(view *cluster.View, outcomes []cluster.ReplicaOutcome) []ReplicaResult {
+	results := []ReplicaResult{}
+	for len(outcomes) > 0 {
+		first, count := outcomes[0], 1
+		p, _ := view.FindReplicas(first.Program)
+		for p != nil && isSingleJob(p) && count < len(outcomes) && outcomes[count].Program == first.Program {
+			count++
+		}
+		result := newProcessResult(first.Name.Group, first.Name.Process, cluster.CombineOutcomes(outcomes[:count]))
+		results = append(results, ReplicaResult{ProcessResult: result, Node: first.Nick})
+		outcomes = outcomes[count:]
+	}
+	return results
+}

@@ -1,0 +1,88 @@
+package ctl
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// This file lets tail, logs and fg reach the output of replicas on any node.
+
+// replicaLogNodes returns the nodes that have the output of some replicas. A job may have run on any eligible node, and
+// a replica may move to any of them while a command follows its output.
+func replicaLogNodes(replicas []replica, follows bool) (nodes []string) {
+	for _, r := range replicas {
+		if follows || r.program.IsJob {
+			nodes = append(nodes, r.program.Nodes...)
+		}
+		if r.Node != "" {
+			nodes = append(nodes, r.Node)
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(nodes)))
+}
+
+// tailReplicas implements tail for a name that concerns replicas. The logs of several replicas get a header each.
+func (c *control) tailReplicas(ctx context.Context, modifier, name, channel string) error {
+	found, _ := c.requireReplicas(name)
+	if nodes := replicaLogNodes(found, true); modifier == "-f" && len(nodes) > 0 {
+		switch {
+		case len(found) > 1:
+			return c.followOnNodes(ctx, strings.Join(nodes, ","), name, channel, "")
+		case len(nodes) > 1 || !found[0].isLocal():
+			return c.followOnNodes(ctx, strings.Join(nodes, ","), name, channel, "no-prefix")
+		}
+	}
+	addressed := c.node
+	for _, r := range found {
+		switch {
+		case r.Node == "":
+			c.failWithHint(exitGeneric, r.label()+": ERROR (no log file)", r.label(), r.Reason)
+			continue
+		case len(found) > 1:
+			c.printDiagnostic("==> %s <==", console.Sanitize(r.label()))
+		case !r.isLocal():
+			c.notef("the log of %s is on %s", r.namespec(), r.Node)
+		}
+		c.node = c.routeTo(r).node
+		err := c.tailProcess(ctx, modifier, r.namespec(), channel)
+		c.node = addressed
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// attachReplica implements fg for a name that concerns replicas. For replicas=all, it prefers the server's process.
+func (c *control) attachReplica(ctx context.Context, name string) error {
+	found, _ := c.replicas.find(name)
+	if i := slices.IndexFunc(found, replica.isLocal); i >= 0 && found[i].program.IsOnAllNodes && !isSelection(name) {
+		found = found[i : i+1]
+	}
+	switch {
+	case len(found) > 1:
+		c.fail(exitGeneric, "%s: ERROR (more than one process, such as %s)", name, found[0].label())
+	case len(found) == 0 || found[0].State != process.Running.String():
+		c.fail(exitGeneric, "ERROR: process not running")
+	default:
+		c.node = c.routeTo(found[0]).node
+		defer func() { c.node = "" }()
+		return c.attach(ctx, found[0].namespec())
+	}
+	return nil
+}
+
+// followRemote prints the output of a process on another node, line by line, until ctx is canceled.
+func (c *control) followRemote(ctx context.Context, node, name string) {
+	logs, err := c.commands.find("logs").parse([]string{"-f", "-n", "10", "--no-prefix", "--nodes", node, "--", name})
+	if err == nil {
+		err = mergeLogs(ctx, c, logs)
+	}
+	if err != nil && ctx.Err() == nil {
+		c.notef("cannot read the output of %s on %s: %s", name, node, errorReason(err))
+	}
+}
