@@ -155,6 +155,7 @@ func (c *Core) storeProcess(n *node, info *ProcessInfo) *proc {
 // reloadRules applies a new rule set to all applications and processes. Jobs in progress keep the nodes that
 // they have already chosen.
 func (c *Core) reloadRules(set *rules.Set) {
+	c.replicas.touchAll() // A drain may wait for a process that is not managed any more.
 	c.cfg.Rules = set
 	c.log(Info, "the rules files were read again")
 	for _, app := range c.apps {

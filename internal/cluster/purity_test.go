@@ -4,7 +4,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,18 +29,22 @@ var allowedOfFmt = []string{"Sprintf", "Sprint", "Errorf", "Stringer"}
 // TestPurity checks that the Core depends only on its events. It inspects the source code, because no run could
 // prove that.
 func TestPurity(t *testing.T) {
-	entries, err := os.ReadDir(".")
-	if err != nil {
-		t.Fatal(err)
+	var names []string
+	for _, pattern := range []string{"*.go", "settings/*.go"} {
+		found, err := filepath.Glob(pattern)
+		if len(found) == 0 {
+			t.Fatalf("no file matches %s: %v", pattern, err)
+		}
+		names = append(names, found...)
 	}
 	files := 0
-	for _, e := range entries {
-		if !strings.HasSuffix(e.Name(), ".go") || strings.HasSuffix(e.Name(), "_test.go") {
+	for _, name := range names {
+		if strings.HasSuffix(name, "_test.go") {
 			continue
 		}
 		files++
 		fset := token.NewFileSet()
-		file, err := parser.ParseFile(fset, e.Name(), nil, parser.SkipObjectResolution)
+		file, err := parser.ParseFile(fset, name, nil, parser.SkipObjectResolution)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -201,6 +201,12 @@ func (c *Core) isScaleObsolete(l *layout, scale settings.Record) bool {
 	if l.plan != nil || l.definition.IsOutdated || !c.isConnected(l.source) {
 		return false
 	}
+	// If the files differ, the unchanged option may be on a node that has not returned after a power cut.
+	isUnheard := func(n *node) bool { return n != c.self && n.tickAt.IsZero() && !c.hasLeft(n) }
+	hasSeenChange := l.replacedCount != nil && *l.replacedCount == scale.Configured
+	if !hasSeenChange && slices.ContainsFunc(c.nodes, isUnheard) {
+		return false
+	}
 	return !slices.ContainsFunc(l.nodes, func(n *node) bool {
 		offer := l.offers[n]
 		isUnchanged := offer.Count == scale.Configured && !offer.IsOnAllNodes && !offer.IsJob

@@ -24,9 +24,12 @@ type replicaState struct {
 	changed []*program
 	// haveNodesChanged is true if a change concerns all programs.
 	haveNodesChanged bool
-	// conditions and scheduler are the state of the nodes at the last reconciliation.
+	// conditions, drains and scheduler are the state of the nodes at the last reconciliation.
 	conditions []nodeCondition
+	drains     []drainProgress
 	scheduler  *node
+	// hasHadMaster is true once the node has had a scheduler since the daemon started.
+	hasHadMaster bool
 	// wakeAt is no later than the earliest program.wakeAt, or zero.
 	wakeAt time.Time
 	plans  map[process.Namespec]ReplicaPlan
@@ -47,6 +50,8 @@ type program struct {
 	// offers holds the definition that each node has published. It keeps the offers of lost nodes, so that a program
 	// whose nodes are all lost is still reported as degraded.
 	offers map[*node]*process.ReplicatedProgram
+	// replacedCount is the last value of the replicas option that a node was seen to replace, or nil.
+	replacedCount *int
 	// procs lists the processes of the program's replicas, sorted by name.
 	procs []*proc
 	// orders holds the last order that the local node has sent for each copy, until its effect shows or it expires.
@@ -165,6 +170,9 @@ func (c *Core) offersPrograms() bool {
 func (c *Core) storeOffer(n *node, offer process.ReplicatedProgram) {
 	offer.Count = min(max(offer.Count, 0), process.MaxReplicas)
 	p := c.replicas.findOrAdd(offer.Name())
+	if old := p.offers[n]; old != nil && old.Count != offer.Count {
+		p.replacedCount = &old.Count
+	}
 	p.offers[n] = &offer
 	c.replicas.touch(p)
 }
@@ -246,6 +254,7 @@ func (c *Core) reviewPrograms() {
 		return
 	}
 	c.noticeNodeChanges()
+	c.noticeDrainProgress()
 	if !s.wakeAt.IsZero() && !s.wakeAt.After(c.now) {
 		s.wakeAt = noDeadline
 		for _, p := range s.programs {
@@ -291,11 +300,31 @@ func (c *Core) noticeNodeChanges() {
 	s.haveNodesChanged = false
 	s.conditions = conditions
 	s.scheduler = scheduler
-	if slices.ContainsFunc(c.nodes, func(n *node) bool { return n.availability == Draining }) {
-		for _, p := range s.programs {
-			if p.layout != nil && p.layout.awaitsOtherPrograms {
-				s.touch(p)
-			}
+	s.hasHadMaster = s.hasHadMaster || scheduler != nil
+}
+
+// drainProgress changes whenever a process or an update lock changes on a draining node.
+type drainProgress struct {
+	checksum uint64
+	locks    process.NameList
+}
+
+// noticeDrainProgress touches the programs whose drain waits for other programs, if a draining node has changed.
+func (c *Core) noticeDrainProgress() {
+	s := &c.replicas
+	var drains []drainProgress
+	for _, n := range c.nodes {
+		if n.availability == Draining {
+			drains = append(drains, drainProgress{checksum: n.checksum, locks: process.NewNameList(n.locks...)})
+		}
+	}
+	if slices.Equal(drains, s.drains) {
+		return
+	}
+	s.drains = drains
+	for _, p := range s.programs {
+		if p.layout != nil && p.layout.awaitsOtherPrograms {
+			s.touch(p)
 		}
 	}
 }

@@ -180,19 +180,23 @@ func (c *Core) placePending(l *layout) {
 }
 
 // displaceOne takes one replica from a node on which it runs but must not stay, such as a draining node. It waits
-// while another replica of the program is on its way, and stops for good if a displaced replica has failed.
+// while another replica of the program is on its way. After a move has failed, it only enforces max_per_node.
 func (c *Core) displaceOne(l *layout) {
 	var next *replica
+	hasMoveFailed := c.hasMoveFailed(l)
 	for _, r := range l.replicas {
 		h := r.holder()
 		switch {
 		case r.isStopped:
 		case h != nil && h.info.isActive() && !h.isLeaving && !h.isReplacing && c.mustLeave(l, r):
+			if hasMoveFailed && !l.isOverLimit(h.node) {
+				continue
+			}
 			// Moving a replica that does not serve yet costs nothing, so such a replica goes first.
 			if next == nil || next.holder().isReady() {
 				next = r
 			}
-		case c.blocksMoves(l, r):
+		case c.progressOf(l, r) == ReplicaChanging:
 			return
 		}
 	}
@@ -212,10 +216,15 @@ func (c *Core) displaceOne(l *layout) {
 	c.removeCopy(l, h, cause)
 }
 
-// blocksMoves reports whether the state of one replica keeps the other replicas of its program from moving.
-func (c *Core) blocksMoves(l *layout, r *replica) bool {
+// hasMoveFailed reports whether a replica was taken from a node on which it ran, and cannot start on its new node.
+func (c *Core) hasMoveFailed(l *layout) bool {
+	return slices.ContainsFunc(l.replicas, func(r *replica) bool {
+		h := r.holder()
+		return h != nil && h.info != nil && h.info.Replica.IsDisplaced && c.progressOf(l, r) == ReplicaStuck
+	})
+}
+
+func (c *Core) progressOf(l *layout, r *replica) ReplicaProgress {
 	progress, _ := c.assessReplica(l, r)
-	h := r.holder()
-	hasMoveFailed := progress == ReplicaStuck && h != nil && h.info != nil && h.info.Replica.IsDisplaced
-	return progress == ReplicaChanging || hasMoveFailed
+	return progress
 }

@@ -121,7 +121,8 @@ func (c *Core) checkSettingsWritable() error {
 		return fault(NotApplicable, "%s", oldMasterReason(master))
 	case c.state().isClosing():
 		return fault(BadState, "the cluster is in the state %s", c.state())
-	case c.self.settings.lineage.ID == "" && master == nil && !c.isStandalone():
+	case master == nil && !c.isStandalone() && (c.self.settings.lineage.ID == "" || !c.replicas.hasHadMaster):
+		// A node that has just booted does not know which nodes are up and what they run, so it cannot see the result.
 		return fault(BadState, "the cluster has no Master yet: try again when it has formed")
 	}
 	return nil
