@@ -368,14 +368,18 @@ func (l *layout) lacksProcess(index int) bool {
 	return r != nil && (r.holder() == nil || r.holder().info == nil)
 }
 
-// unstarted counts, per node, the replicas that are assigned and about to start.
-func (l *layout) unstarted() map[*node]int {
+// unstartedPerNode counts the replicas that are assigned and about to start.
+func (l *layout) unstartedPerNode() map[*node]int {
 	counts := map[*node]int{}
 	for _, r := range l.replicas {
-		h := r.holder()
-		if h != nil && !r.isStopped && !l.options.IsJob && (h.info == nil || h.info.State == process.Stopped) {
-			counts[h.node]++
+		if l.isAboutToStart(r) {
+			counts[r.holder().node]++
 		}
 	}
 	return counts
+}
+
+func (l *layout) isAboutToStart(r *replica) bool {
+	h := r.holder()
+	return h != nil && !r.isStopped && !l.options.IsJob && (h.info == nil || h.info.State == process.Stopped)
 }

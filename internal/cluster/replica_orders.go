@@ -44,6 +44,10 @@ func (c *Core) addCopy(l *layout, r *replica, n *node, history ReplicaHistory) {
 	if c.orderReplica(l, h, order, 0) {
 		r.copies = []*replicaCopy{h}
 		l.countCopy(r, n)
+		if l.isAboutToStart(r) {
+			l.unstarted[n]++
+			c.replicas.unstarted[n]++
+		}
 	}
 }
 

@@ -45,6 +45,38 @@ func (l *layout) hasWrongPort(r *replica) bool {
 		h.info.Replica.Port != l.options.Port+r.index
 }
 
+// mustYieldPorts reports whether the automatic range of a program overlaps an older automatic range on one of its
+// nodes. That happens when each side of a partition has chosen a range for another program.
+func (c *Core) mustYieldPorts(l *layout) bool {
+	own, ok := c.settings.current.Get(l.key(settings.Port))
+	if !ok || !l.options.HasAutoPort {
+		return false
+	}
+	for _, p := range c.replicas.programs {
+		other, ok := c.settings.current.Get(p.key(settings.Port))
+		if !ok || !own.IsLaterThan(other) {
+			continue
+		}
+		for _, n := range l.nodes {
+			offer := p.offers[n]
+			if offer == nil || !offer.HasAutoPort {
+				continue
+			}
+			ports := portsOf(process.ReplicaOptions{Port: numberOf(other), Count: c.highestCount(p, offer)})
+			if ports.overlaps(portsOf(l.options)) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// highestCount returns the larger of the count in an offer and the count that a user has set.
+func (c *Core) highestCount(p *program, offer *process.ReplicatedProgram) int {
+	scale, _ := c.settings.current.Get(p.key(settings.Count))
+	return max(offer.Count, numberOf(scale))
+}
+
 // allocatePorts stores a range of ports for a program with port=auto, and reports whether it has found one.
 func (c *Core) allocatePorts(l *layout) bool {
 	first := c.findFreePorts(l)
@@ -56,11 +88,12 @@ func (c *Core) allocatePorts(l *layout) bool {
 	return true
 }
 
-// findFreePorts returns the first port of a free range for a program, or 0. Replicas that have ports keep them. A new
-// range lies in the middle of the largest gap, which leaves the most room for scaling both programs beside it.
+// findFreePorts returns the first port of a free range for a program, or 0. A program that gets its first range keeps
+// the ports of its replicas. A new range lies in the middle of the largest gap, which leaves the most room for scaling
+// both programs beside it.
 func (c *Core) findFreePorts(l *layout) int {
 	for _, r := range l.replicas {
-		if h := r.holder(); h != nil && h.info != nil && h.info.Replica.Port > r.index {
+		if h := r.holder(); l.needsPort() && h != nil && h.info != nil && h.info.Replica.Port > r.index {
 			return h.info.Replica.Port - r.index
 		}
 	}
@@ -93,9 +126,8 @@ func (c *Core) takenPorts(l *layout) []portRange {
 	// The layouts of other programs may be missing or outdated, so the ranges come from the offers and settings.
 	counts := map[settings.Key]int{}
 	for _, p := range c.replicas.programs {
-		scale, _ := c.settings.current.Get(p.key(settings.Count))
 		for _, offer := range p.offers {
-			count := max(offer.Count, numberOf(scale))
+			count := c.highestCount(p, offer)
 			counts[p.key(settings.Port)] = max(counts[p.key(settings.Port)], count)
 			taken = append(taken, portsOf(process.ReplicaOptions{Port: offer.Port, Count: count}))
 		}

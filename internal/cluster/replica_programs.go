@@ -360,11 +360,10 @@ func (c *Core) reviewProgram(p *program) {
 		}
 		return
 	}
-	c.countUnstarted(p, p.layout.unstarted())
+	c.countUnstarted(p, p.layout.unstartedPerNode())
 	c.stopLocalCopies(p.layout)
 	if s.scheduler == c.self && !c.lacksSettingsOf(p.name.Group) {
 		c.scheduleProgram(p.layout)
-		c.countUnstarted(p, p.layout.unstarted())
 	}
 	p.view = c.buildProgramView(p.layout)
 }

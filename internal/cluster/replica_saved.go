@@ -44,4 +44,5 @@ func (c *Core) restoreReplicas(saved *savedReplicas) {
 	c.setReplicaPlans(saved.Plans)
 	c.settings.needsSave = c.self.settings.lineage.ID != ""
 	c.reviewPrograms()
+	c.saveSettings() // The upgrade may have interrupted a write.
 }

@@ -37,7 +37,7 @@ func (c *Core) maintainSettings(l *layout) bool {
 		c.amendSetting(scale)
 		return true
 	}
-	if l.needsPort() {
+	if l.needsPort() || c.mustYieldPorts(l) {
 		return c.allocatePorts(l)
 	}
 	// Replicas that were up before their program got autostart=false keep their failover.

@@ -72,6 +72,10 @@ func (c *Core) applyPeerSettings(n *node, r *ReplicaReport) {
 		c.replicas.touchAll()
 	}
 	if c.sharesLineage(n) {
+		isNewPort := func(r settings.Record) bool { return r.Kind == settings.Port && c.lacksSetting(r) }
+		if slices.ContainsFunc(r.Settings, isNewPort) {
+			c.replicas.touchAll() // The range may overlap that of another application.
+		}
 		c.mergeSettings(matching(r.Settings, c.acceptsFromPeer))
 	}
 	if r.Stored == nil {
