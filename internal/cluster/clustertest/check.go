@@ -51,7 +51,7 @@ func formatReply(r cluster.Reply) string {
 	case errors.As(r.Err, &refused):
 		return fmt.Sprintf("answers %s: %s", refused.Reason, refused.Text)
 	case !ok:
-		return fmt.Sprintf("answers %v", r.Result)
+		return fmt.Sprintf("answers %v", printableResult(r.Result))
 	}
 	var parts []string
 	for _, p := range predictions {
@@ -243,6 +243,9 @@ func (n *Node) unplannedLoad(v *cluster.View, app, identifier string) (load int)
 	for _, app := range v.Applications {
 		for _, p := range app.Processes {
 			ch := on.find(p.Namespec)
+			if p.IsReplica {
+				continue
+			}
 			if slices.Contains(p.Running, identifier) && (ch.starter == nil || ch.starter != n && ch.launched > since) {
 				load += p.Rules.ExpectedLoad
 			}
@@ -311,7 +314,8 @@ func (n *Node) checkStopOrder(v *cluster.View, app *cluster.ApplicationView, own
 			up := p.Reason == "" && slices.ContainsFunc(p.Infos, func(at cluster.ProcessAt) bool {
 				s := at.Info.State
 				pid := n.runningAtShutdown[placement{Namespec: p.Namespec, on: at.Identifier}]
-				return pid != 0 && pid == n.w.find(at.Identifier).find(p.Namespec).info.PID &&
+				ch := n.w.find(at.Identifier).find(p.Namespec)
+				return pid != 0 && ch != nil && pid == ch.info.PID &&
 					(s.IsRunning() || s == process.Stopping) &&
 					v.Instance(at.Identifier).State == cluster.InstanceRunning
 			})
@@ -499,6 +503,7 @@ func (w *World) checkViewsMatchReality() error {
 				reported := *info
 				reported.HasCrashed = ch.info.HasCrashed
 				reported.Change = ch.info.Change
+				reported.Replica = cluster.ReplicaStatus{Replica: info.Replica.Replica} // The core adds the rest.
 				if reported != ch.info {
 					return fmt.Errorf("%s believes %+v of %s, which is %+v", a.id.Nick, reported, b.id.Nick, ch.info)
 				}

@@ -13,6 +13,9 @@ import (
 
 // execute starts or stops a simulated child process as commanded, and returns an error if that is not possible.
 func (n *Node) execute(o cluster.Order, from *Node) error {
+	if o.Action.ConcernsReplica() {
+		return n.executeReplicaOrder(o)
+	}
 	if o.Action != cluster.StartProcess && o.Action != cluster.StopProcess {
 		return nil
 	}
@@ -257,4 +260,8 @@ func (n *Node) setState(ch *child, s process.State) {
 	if n.w.unreported != ch {
 		n.step(cluster.LocalProcess{Info: ch.info})
 	}
+	if n.w.onStateChange != nil {
+		n.w.onStateChange()
+	}
+	n.removeIfLeaving(ch)
 }

@@ -16,5 +16,6 @@
 //     lostevents.go contribute programs, faults and checks to it.
 //   - dependencies.go, desired.go, freeze.go, misconfigured.go and orders.go each define a specialized scenario.
 //   - rollouts.go and the other rollout*.go files test roll-outs together with the cluster core.
+//   - replicas.go and the other replica*.go files test replicas and their durable settings.
 //   - script.go, commands.go and show.go run the handwritten scripts in testdata.
 package clustertest

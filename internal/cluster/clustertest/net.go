@@ -211,6 +211,8 @@ func (n *Node) applyEffect(e cluster.Effect) {
 	case cluster.SaveFrozen:
 		n.cfg.Frozen = e.Frozen
 		n.savedFrozen = e.Frozen
+	case cluster.SaveSettings:
+		n.saveSettings(e.File)
 	case cluster.SaveTerm:
 		n.term = e.Term
 		n.checkTerms()
@@ -251,6 +253,15 @@ func (n *Node) sendOrder(o cluster.Order) {
 	to := w.find(o.To)
 	if o.To == n.id.Identifier {
 		to = n
+	}
+	if to == n && o.Action.ConcernsReplica() {
+		// The driver executes such an order without asking the core.
+		n.afterInRun(n.orderDelay(o, n), func() {
+			if err := n.executeReplicaOrder(o); err != nil {
+				failed(err, false)
+			}
+		})
+		return
 	}
 	if w.secondLoss > 0 && o.Action == cluster.StartProcess && to != n &&
 		slices.Contains(survivors, o.Namespec.String()) {

@@ -67,11 +67,14 @@ func (w *World) Run(d time.Duration) {
 }
 
 // RunUntilIdle advances the simulated time until the cluster is idle, but by no more than d.
-func (w *World) RunUntilIdle(d time.Duration) {
+func (w *World) RunUntilIdle(d time.Duration) { w.runUntilIdleFor(idleTime, d) }
+
+// runUntilIdleFor advances the simulated time until only ticks have occurred for the time idle, but by no more than d.
+func (w *World) runUntilIdleFor(idle, d time.Duration) {
 	end := w.now + d
 	w.lastActivity = w.now
 	coming := func(e event) bool { return !e.tick && e.at <= end }
-	for w.now-w.lastActivity < idleTime || slices.ContainsFunc(w.events, coming) {
+	for w.now-w.lastActivity < idle || slices.ContainsFunc(w.events, coming) {
 		if !w.runNextEvent(end) {
 			w.now = end
 			return

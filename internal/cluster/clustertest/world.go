@@ -132,6 +132,8 @@ type World struct {
 	secondLoss time.Duration
 	// onSpawn, if not nil, is called before each spawn of a child. It may replace the child's program.
 	onSpawn func(*Node, *child)
+	// onStateChange, if not nil, is called after each state change of a child.
+	onStateChange func()
 }
 
 type clientRequest struct {
@@ -161,9 +163,11 @@ type Node struct {
 	cfg   cluster.Config
 	run   int
 	epoch string
-	// term and savedFrozen model the node's disk, so they survive a restart.
+	// term, savedFrozen, sections and disk model the node's files, so they survive a restart.
 	term        uint64
 	savedFrozen []cluster.Frozen
+	sections    []*section
+	disk        disk
 	// terms counts the election terms that the node has written to disk since termsFrom.
 	terms     int
 	termsFrom time.Duration
@@ -236,6 +240,13 @@ type child struct {
 	readyDeadline time.Duration
 	// lastRunningAt is the time at which the process last left the state RUNNING.
 	lastRunningAt time.Duration
+
+	// shouldRun is true if the last order for a replica was a start.
+	shouldRun bool
+	// isLeaving is true if a replica is removed once it has stopped.
+	isLeaving bool
+	// isReplacing is true while the node replaces a replica in place.
+	isReplacing bool
 }
 
 // New returns a world in which every node is down.
@@ -403,6 +414,8 @@ func (n *Node) Start() {
 	cfg.Epoch = n.epoch
 	cfg.Term = n.term
 	cfg.Frozen = n.savedFrozen
+	cfg.Settings = n.disk.file
+	cfg.Programs = n.readSections()
 	cfg.Instances = nil
 	n.nodeList = w.wiring.lists[n.index]
 	for _, m := range w.nodes {
@@ -590,7 +603,8 @@ func (n *Node) step(ev cluster.Event) {
 		return
 	}
 	n.w.Steps++
-	if n.w.upgrades > 0 && n.w.Steps%n.w.upgrades == 0 && !n.core.IsBatching() {
+	_, isSaveResult := ev.(cluster.SettingsSaved) // Only the core that began a write gets its result.
+	if n.w.upgrades > 0 && n.w.Steps%n.w.upgrades == 0 && !isSaveResult && !n.core.IsBatching() {
 		n.upgrade()
 	}
 	for _, e := range n.core.Step(n.clock(), ev) {
