@@ -59,6 +59,8 @@ type Directory struct {
 	node           string // node is the nickname of this node.
 	localProcesses func() []supervisor.Process
 	cluster        Cluster // cluster is nil on a standalone daemon.
+	// schedulerView returns the view with the replicated programs, which a standalone daemon has too.
+	schedulerView func() *cluster.View
 
 	// running is the set of local processes that are currently service endpoints. The keys are their Namespecs.
 	running sync.Map
@@ -71,16 +73,19 @@ type Directory struct {
 // cachedSnapshot is a Snapshot with the inputs that it was built from. It is valid until one of the inputs
 // changes.
 type cachedSnapshot struct {
-	changes  uint64
-	view     *cluster.View
-	snapshot *Snapshot
+	changes       uint64
+	view          *cluster.View
+	schedulerView *cluster.View
+	snapshot      *Snapshot
 }
 
 // New returns the Directory of a node. It reads the current state of the local processes, because some are
 // already running after an in-place upgrade. The Directory learns of later changes through events, so New must
 // be called before any process changes its state.
-func New(node string, localProcesses func() []supervisor.Process, c Cluster) *Directory {
-	d := &Directory{node: node, localProcesses: localProcesses, cluster: c}
+func New(
+	node string, localProcesses func() []supervisor.Process, c Cluster, schedulerView func() *cluster.View,
+) *Directory {
+	d := &Directory{node: node, localProcesses: localProcesses, cluster: c, schedulerView: schedulerView}
 	for _, p := range localProcesses() {
 		d.updateProcess(&p.Info, p.Spec)
 	}
@@ -127,6 +132,7 @@ func (d *Directory) Snapshot() *Snapshot {
 	a, current := d.cached()
 	if !current {
 		a.snapshot = d.buildSnapshot(a.view)
+		a.snapshot.addReplicatedServices(a.schedulerView.Programs)
 		d.last.Store(&a)
 	}
 	return a.snapshot
@@ -139,7 +145,9 @@ func (d *Directory) cached() (a cachedSnapshot, current bool) {
 	if d.cluster != nil {
 		a.view = d.cluster.View()
 	}
-	if last := d.last.Load(); last != nil && last.changes == a.changes && last.view == a.view {
+	a.schedulerView = d.schedulerView()
+	last := d.last.Load()
+	if last != nil && last.changes == a.changes && last.view == a.view && last.schedulerView == a.schedulerView {
 		return *last, true
 	}
 	return a, false
@@ -208,6 +216,22 @@ func (s *Snapshot) addPeers(v *cluster.View, addresses map[string]string) {
 						s.Doubtful[service.Name] = true
 					}
 				}
+			}
+		}
+	}
+}
+
+// addReplicatedServices registers the services of replicated programs. Such a program has no process while its count
+// is 0 or its only replica moves.
+func (s *Snapshot) addReplicatedServices(programs []*cluster.ProgramView) {
+	for _, p := range programs {
+		for _, name := range p.Definition.Services {
+			if _, isKnown := s.Services[name]; !isKnown {
+				s.Services[name] = nil
+			}
+			// The view forgets the replicas of an unreachable peer as soon as they have another node.
+			if len(s.Unheard) > 0 && p.Running < p.Desired {
+				s.Doubtful[name] = true
 			}
 		}
 	}

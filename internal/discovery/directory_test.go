@@ -60,7 +60,8 @@ func TestSnapshot(t *testing.T) {
 			v.Self, v.Applications = v.Instances[0], []*cluster.ApplicationView{{Processes: []*cluster.ProcessView{p}}}
 			tt.change(v.Instances[1], v.Instances[2], db)
 
-			s := New("n1", func() []supervisor.Process { return nil }, fixedCluster{view: v}).Snapshot()
+			c := fixedCluster{view: v}
+			s := New("n1", func() []supervisor.Process { return nil }, c, c.View).Snapshot()
 			got := "none"
 			if s.IsUnknown("db") {
 				got = "unknown"

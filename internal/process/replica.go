@@ -78,6 +78,8 @@ type ReplicatedProgram struct {
 	// Replacing lists the process names of the replicas that the node is restarting or replacing in place. They
 	// stay assigned to the node, even while their processes are stopped or do not exist.
 	Replacing []string `json:"replacing,omitempty"`
+	// Services lists the names of the program's services, which exist even while it has no replica.
+	Services []string `json:"services,omitempty"`
 	// BusyPorts lists the TCP ports from FirstAutoPort to LastAutoPort that were in use on the host when the
 	// program became active. It is set only if HasAutoPort is true.
 	BusyPorts []int `json:"busy_ports,omitempty"`

@@ -63,6 +63,9 @@ func (s *Supervisor) offerPrograms(group string, previous []*config.ReplicaTempl
 			ReadAt:         t.ReadAt,
 			IsDisabled:     s.disabled[t.Program],
 		}
+		for _, service := range t.First.Services {
+			p.Services = append(p.Services, service.Name)
+		}
 		if before := s.offers.get(p.Name()); p.HasAutoPort && before.HasAutoPort {
 			p.BusyPorts = before.BusyPorts
 		} else if p.HasAutoPort {

@@ -81,7 +81,7 @@ func (m *Part) Open() (err error) {
 		d.ReloadRules = c.Rules.Reload
 		d.RulesProblems = c.Rules.Problems
 	}
-	d.Directory = discovery.New(deps.NodeName, deps.Supervisor.Processes, others)
+	d.Directory = discovery.New(deps.NodeName, deps.Supervisor.Processes, others, deps.Scheduler.View)
 	deps.OnChange(d.Directory.Heard)
 	m.checkLoops = watched.CheckLoops
 	deps.AddHealth(watched.Checks)
