@@ -32,6 +32,14 @@ groups:
         annotations:
           summary: The application {{ $labels.application }} lacks a program that it requires
 
+      - alert: SupvisorsReplicasDegraded
+        expr: max by (job, application, program) (supvisors_replicas_desired - supvisors_replicas_running) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.application }}:{{ $labels.program }} lacks {{ $value }} of its replicas'
+          description: supervisorctl apps says why they do not run.
+
   - name: cluster
     rules:
       - alert: SupvisorsNodeDown

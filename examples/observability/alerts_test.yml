@@ -36,6 +36,17 @@ tests:
     promql_expr_test:
       - {expr: *firing, eval_time: 1m, exp_samples: []}
       - {expr: *firing, eval_time: 2m, exp_samples: [{labels: '{alertname="SupvisorsApplicationFailure"}', value: 1}]}
+  - name: a missing replica on which two nodes agree
+    interval: 1m
+    input_series:
+      - {series: 'supvisors_replicas_desired{job="supvisors", instance="a", application="a", program="p"}', values: '3x10'}
+      - {series: 'supvisors_replicas_running{job="supvisors", instance="a", application="a", program="p"}', values: '3 2x6 3x2'}
+      - {series: 'supvisors_replicas_desired{job="supvisors", instance="b", application="a", program="p"}', values: '3x10'}
+      - {series: 'supvisors_replicas_running{job="supvisors", instance="b", application="a", program="p"}', values: '3 2x6 3x2'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 5m, exp_samples: []}
+      - {expr: *firing, eval_time: 6m, exp_samples: [{labels: '{alertname="SupvisorsReplicasDegraded"}', value: 1}]}
+      - {expr: *firing, eval_time: 9m, exp_samples: []}
   - name: a node that cannot be scraped
     interval: 1m
     input_series:

@@ -165,3 +165,30 @@ func (c *Core) checkPorts(l *layout, counts map[*program]int) error {
 	}
 	return nil
 }
+
+// PortOverlap says that Port, the first port of Program, is also a port of Other.
+type PortOverlap struct {
+	Program, Other process.Namespec
+	Port           int
+}
+
+// PortOverlaps returns the programs that share ports with another program on one of their nodes. Changes that are
+// valid by themselves can lead to that, such as a scale on each side of a partition.
+func (v *View) PortOverlaps() (found []PortOverlap) {
+	programs := matching(v.Programs, func(p *ProgramView) bool { return p.Options.Port != 0 && !p.IsRollingOut })
+	slices.SortStableFunc(programs, func(a, b *ProgramView) int { return cmp.Compare(a.Options.Port, b.Options.Port) })
+	for i, lower := range programs {
+		isOnSameNode := func(a Offer) bool {
+			return slices.ContainsFunc(lower.Offers, func(b Offer) bool { return a.Identifier == b.Identifier })
+		}
+		for _, p := range programs[i+1:] {
+			if !portsOf(lower.Options).overlaps(portsOf(p.Options)) {
+				break
+			}
+			if slices.ContainsFunc(p.Offers, isOnSameNode) {
+				found = append(found, PortOverlap{Program: p.Name, Other: lower.Name, Port: p.Options.Port})
+			}
+		}
+	}
+	return found
+}

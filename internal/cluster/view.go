@@ -24,6 +24,10 @@ type View struct {
 	Programs     []*ProgramView     // Programs lists the replicated programs, sorted by group and name.
 	Settings     settings.Set       // Settings holds the durable part of the desired state.
 
+	// RefusesSettings is true if users cannot change the settings on this node, because it has a login and cannot
+	// authenticate its peers.
+	RefusesSettings bool
+
 	rollingOut scope
 }
 
@@ -146,6 +150,7 @@ func (c *Core) View() *View {
 		v.Instances[i] = n.view
 	}
 	v.Self = c.self.view
+	v.RefusesSettings = c.distrustsPeers && len(c.nodes) > 1
 	for i, app := range c.apps {
 		if app.view == nil {
 			app.view = c.buildApplicationView(app)

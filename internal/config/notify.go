@@ -30,6 +30,8 @@ const (
 	NotifyJobFailed = "job_failed"
 	// NotifyConflict means that a process managed by the cluster runs on several nodes at once.
 	NotifyConflict = "conflict"
+	// NotifyDegraded means that a program has had fewer RUNNING replicas than desired for 30 seconds.
+	NotifyDegraded = "degraded"
 	// NotifyProblem means that the "doctor" diagnostics found an error.
 	NotifyProblem = "problem"
 
@@ -42,7 +44,7 @@ const (
 
 var notifyEvents = []string{NotifyFatal, NotifyExited, NotifyFlapping, NotifyUnhealthy, NotifyRecovered,
 	NotifyNodeLost, NotifyRefused, NotifyJobFailed, NotifyConflict, NotifyProblem, NotifyRolloutFailed,
-	NotifyRolloutDone}
+	NotifyRolloutDone, NotifyDegraded}
 
 // Notify is a [notify:name] section, which describes a recipient of notifications.
 type Notify struct {
@@ -61,7 +63,7 @@ type Notify struct {
 
 func (n *Notify) options(*section) []option {
 	return []option{
-		newOption("when", "fatal,flapping,unhealthy,node_lost,job_failed,conflict,rollout_failed",
+		newOption("when", "fatal,flapping,unhealthy,node_lost,job_failed,conflict,rollout_failed,degraded",
 			"the events; also exited, recovered, rollout_done, refused (a wrong login) and problem (any error of doctor)",
 			&n.When, wordListParser(notifyEvents)),
 		newOption("names", "web:*", "e.g. patterns of processes; without it, all processes count",

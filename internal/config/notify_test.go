@@ -22,7 +22,7 @@ func TestNotify(t *testing.T) {
 		{
 			Name: "mail",
 			When: []string{"fatal", "flapping", "unhealthy", "node_lost", "job_failed", "conflict",
-				"rollout_failed"},
+				"rollout_failed", "degraded"},
 			Command: `mail -s "a b" x`,
 			Gather:  10 * time.Second,
 		}}

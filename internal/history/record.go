@@ -55,8 +55,8 @@ const (
 	Master  Kind = "master"  // The cluster's Master made a decision.
 	Config  Kind = "config"  // The configuration changed.
 	Daemon  Kind = "daemon"  // The daemon started or exited.
-	// Problem marks a persistent error that the doctor checks have found. It is recorded only if a [notify:x]
-	// section subscribes to it.
+	// Problem marks a persistent error that the doctor checks have found. A degraded program is always recorded,
+	// and any other error only if a [notify:x] section subscribes to it.
 	Problem Kind = "problem"
 )
 

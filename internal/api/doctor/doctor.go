@@ -73,13 +73,15 @@ const (
 	Link        Check = "link"
 	Identity    Check = "identity"
 	Kernel      Check = "kernel"
+	Degraded    Check = "degraded"
+	Replicas    Check = "replicas"
 )
 
 // IsClusterWide reports whether a check concerns the whole cluster, so that several nodes may report the same
 // problem.
 func IsClusterWide(c Check) bool {
 	return slices.Contains([]Check{Fatal, Exited, Flapping, Unhealthy, Needs, Missing, Conflict, Lost, Ports, Secret,
-		Versions, Options, Rules, Clock, Names, Drained}, c)
+		Versions, Options, Rules, Clock, Names, Drained, Degraded, Replicas}, c)
 }
 
 // urgent lists the checks whose errors are sorted first, in order: failed programs, conflicts, unreachable
@@ -89,7 +91,7 @@ var urgent = [][]Check{
 	{Exited},
 	{Conflict},
 	{Identity, Lost, Ports, Secret, Names, Options},
-	{Missing},
+	{Missing, Degraded},
 	{Unhealthy},
 }
 

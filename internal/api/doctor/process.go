@@ -111,6 +111,9 @@ func Programs(v *cluster.View, now time.Time) (found []Problem) {
 func ClusterProcess(
 	v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessView, now time.Time,
 ) (found []Problem) {
+	if p.IsReplica {
+		return replicaProblems(v, p, now)
+	}
 	name := p.Namespec.String()
 	switch {
 	case p.Duplicates != nil:

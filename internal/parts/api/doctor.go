@@ -75,6 +75,7 @@ func (m *Part) findProblems(ctx context.Context, withWarnings bool) []doctor.Pro
 		found = append(found, doctor.MemoryUsage(used)...)
 	}
 	found = append(found, m.topology.processProblems(processes, now)...)
+	found = append(found, doctor.ReplicatedPrograms(deps.Scheduler.View(), now)...)
 	return append(found, m.topology.nodeProblems(ctx, withWarnings)...)
 }
 

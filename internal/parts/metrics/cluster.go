@@ -42,6 +42,13 @@ func (s sink) applications(v *cluster.View) {
 	}
 }
 
+func (s sink) replicas(programs []*cluster.ProgramView) {
+	for _, p := range programs {
+		s.put(replicasDesired, float64(p.Desired), p.Name.Group, p.Name.Process)
+		s.put(replicasRunning, float64(p.Running), p.Name.Group, p.Name.Process)
+	}
+}
+
 // health reports the state of this node's connections to the other nodes.
 func (s sink) health(v *cluster.View, h node.Health) {
 	s.put(orders, float64(h.Orders))

@@ -44,6 +44,7 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 	}
 	out.processes(f.processes)
 	out.pools(f.pools)
+	out.replicas(f.programs)
 	out.rollouts(f.versions)
 	if f.view != nil {
 		out.cluster(f.view)

@@ -33,6 +33,9 @@ func maySeeSeries(user caller.Caller, m *dto.Metric) bool {
 	if group, ok := labels["group"]; ok {
 		return user.MayAccess(process.Namespec{Group: group, Process: labels["name"]}.String())
 	}
+	if program, ok := labels["program"]; ok {
+		return user.MayAccess(process.Namespec{Group: labels["application"], Process: program}.String())
+	}
 	switch labels["kind"] {
 	case rollout.Set: // a deployment set can contain any program
 		return false

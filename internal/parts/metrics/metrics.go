@@ -15,6 +15,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/heartbeat/health"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -38,10 +39,11 @@ type Config struct {
 	Statistics *stats.Collector // nil if statistics are unavailable
 	// Period selects the integration period of Statistics to export, normally the shortest.
 	Period   time.Duration
-	Health   func() []health.Check     // nil if there are no health checks
-	Versions func() []api.LocalVersion // nil if there are no roll-outs
-	More     []prometheus.Collector    // collectors of other daemon components
-	Version  string                    // the daemon's version
+	Health   func() []health.Check         // nil if there are no health checks
+	Versions func() []api.LocalVersion     // nil if there are no roll-outs
+	Programs func() []*cluster.ProgramView // nil if there are no replicas
+	More     []prometheus.Collector        // collectors of other daemon components
+	Version  string                        // the daemon's version
 	Log      *slog.Logger
 }
 

@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"github.com/supvisors/supvisors/internal/build"
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 )
 
@@ -20,6 +21,7 @@ func (p *Part) Open() error {
 	cfg := Config{
 		Supervisor: deps.Supervisor,
 		Health:     deps.Health,
+		Programs:   func() []*cluster.ProgramView { return deps.Scheduler.View().Programs },
 		More:       deps.Metrics(),
 		Version:    build.Version,
 		Log:        deps.Log.Logger,

@@ -18,6 +18,7 @@ type snapshot struct {
 	processes []supervisor.Counted
 	pools     []supervisor.Pool
 	view      *cluster.View // nil for a standalone supervisor
+	programs  []*cluster.ProgramView
 	health    node.Health
 	versions  []api.LocalVersion
 	host      *stats.HostSample                // nil if there is no sample
@@ -37,6 +38,9 @@ func (c Config) read() snapshot {
 	}
 	if c.Versions != nil {
 		f.versions = c.Versions()
+	}
+	if c.Programs != nil {
+		f.programs = c.Programs()
 	}
 	if c.Node != nil {
 		f.view, f.health = c.Node.View(), c.Node.Health()

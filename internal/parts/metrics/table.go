@@ -64,6 +64,9 @@ const (
 	applicationState
 	applicationFailure
 
+	replicasDesired
+	replicasRunning
+
 	rolloutVersion
 	rolloutState
 	rolloutBehind
@@ -98,6 +101,7 @@ var (
 	ofNames       = []string{"identifier", "nick_identifier"}
 	ofState       = []string{"state"}
 	ofApplication = []string{"application"}
+	ofProgram     = []string{"application", "program"}
 	ofRollout     = []string{"kind", "name"}
 )
 
@@ -415,6 +419,19 @@ var table = [families]definition{
 		kind:   gauge,
 		labels: []string{"application", "severity"},
 		help:   "Whether the application has a major or a minor failure.",
+	},
+
+	replicasDesired: {
+		name:   "supvisors_replicas_desired",
+		kind:   gauge,
+		labels: ofProgram,
+		help:   "Replicas of the program that should run in the cluster, without stopped ones; 0 for a job.",
+	},
+	replicasRunning: {
+		name:   "supvisors_replicas_running",
+		kind:   gauge,
+		labels: ofProgram,
+		help:   "Desired replicas of the program that are RUNNING.",
 	},
 
 	rolloutVersion: {

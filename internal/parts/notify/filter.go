@@ -5,6 +5,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/pattern"
 )
 
@@ -61,8 +62,10 @@ func (w *recordFilter) wants(r *history.Record) bool {
 // wantsProblem reports whether an error found by the doctor command should be sent. It returns false if the
 // receiver already got the same problem as another event.
 func (w *recordFilter) wantsProblem(r *history.Record) bool {
+	// The pattern "web:*", which selects the replicas of a program without a group, must select that program too.
+	name := process.ParseNamespec(r.Name)
 	switch {
-	case r.Name != "" && !w.names.Has(r.Name):
+	case r.Name != "" && !w.names.Has(r.Name, name.Group+":"+name.Process):
 		return false
 	case r.Repeats == config.NotifyNodeLost && w.selects(config.NotifyNodeLost):
 		return false

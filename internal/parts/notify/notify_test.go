@@ -94,6 +94,7 @@ func (n *node) run(t *testing.T, c config.Notify) (end func()) {
 	p := NewPart(Deps{
 		Env:        &base.Env{Config: s.Started, Log: s.Log},
 		Hooks:      &base.Hooks{},
+		Scheduler:  noReplicas{},
 		Supervisor: s.Supervisor,
 		Children:   supervisortest.Children(t),
 		State:      n.state,

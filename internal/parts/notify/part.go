@@ -77,6 +77,7 @@ func (p *Part) Run(ctx context.Context) {
 		for _, r := range receivers {
 			all.Go(func() { p.serve(serving, r) })
 		}
+		all.Go(func() { p.watchDegraded(serving) })
 		if isWatched(sections, config.NotifyConflict) {
 			all.Go(func() { p.watchConflicts(serving) })
 		}

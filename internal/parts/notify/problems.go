@@ -89,7 +89,8 @@ func (p *Part) watchErrors(ctx context.Context) {
 		case found := <-result:
 			view := p.topology.View()
 			found = slices.DeleteFunc(found, func(problem doctor.Problem) bool {
-				return problem.Check == doctor.Conflict || !reportsProblem(view, problem)
+				hasOwnEvent := problem.Check == doctor.Conflict || problem.Check == doctor.Degraded
+				return hasOwnEvent || !reportsProblem(view, problem)
 			})
 			p.recordProblems(t, config.NotifyProblem, found, view)
 		case <-ctx.Done():

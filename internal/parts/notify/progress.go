@@ -28,7 +28,8 @@ type state struct {
 	// earlier releases lack it.
 	Alarms map[string]map[string]string `json:"alarms"`
 
-	// Problems has the result of tracker.reported for the events conflict and problem. Earlier releases lack it.
+	// Problems has the result of tracker.reported for the events conflict, degraded and problem. Earlier releases
+	// lack it.
 	Problems map[string]map[string]string `json:"problems"`
 }
 
@@ -50,7 +51,7 @@ func (d *progress) keepOnly(receivers []config.Notify) {
 	before := d.state
 	d.state = state{LastRecord: map[string]int{}, Alarms: map[string]map[string]string{}, Problems: before.Problems}
 	maps.DeleteFunc(d.state.Problems, func(event string, _ map[string]string) bool {
-		return !isWatched(receivers, event)
+		return event != config.NotifyDegraded && !isWatched(receivers, event)
 	})
 	for _, n := range receivers {
 		position, known := before.LastRecord[n.Name]

@@ -55,7 +55,7 @@ func TestTemporaryErrorDropsNoMessage(t *testing.T) {
 
 // newBubblePart returns a part without a supervisor, for a test in a synctest bubble.
 func newBubblePart(n *node, section config.Notify) *Part {
-	p := NewPart(Deps{State: n.state, History: n.history})
+	p := NewPart(Deps{State: n.state, History: n.history, Scheduler: noReplicas{}})
 	p.log = slog.New(slog.DiscardHandler)
 	p.progress.open(p.deps, []config.Notify{section})
 	p.receivers.Store(new([]*receiver))

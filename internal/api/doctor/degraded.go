@@ -1,0 +1,91 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+)
+
+// DegradedDelay is how long a program must lack replicas before that is an error. It leaves time for a failover.
+const DegradedDelay = 30 * time.Second
+
+// DegradedPrograms returns an error for each program that has lacked replicas for DegradedDelay, outside a roll-out.
+func DegradedPrograms(v *cluster.View, now time.Time) (found []Problem) {
+	for _, p := range v.Programs {
+		if due := degradedErrorTime(p); !due.IsZero() && !due.After(now) {
+			found = append(found, degradedProblem(p, Error))
+		}
+	}
+	return found
+}
+
+// NextDegraded returns the first time after now at which DegradedPrograms finds another program in the same view, or
+// the zero time.
+func NextDegraded(v *cluster.View, now time.Time) (next time.Time) {
+	for _, p := range v.Programs {
+		if due := degradedErrorTime(p); due.After(now) && (next.IsZero() || due.Before(next)) {
+			next = due
+		}
+	}
+	return next
+}
+
+// stuckPrograms warns about the programs that are not an error yet, but that the cluster is unable to repair.
+func stuckPrograms(v *cluster.View, now time.Time) (found []Problem) {
+	for _, p := range v.Programs {
+		if degradedErrorTime(p).After(now) && slices.ContainsFunc(p.Replicas, isStuck) {
+			found = append(found, degradedProblem(p, Warning))
+		}
+	}
+	return found
+}
+
+// degradedErrorTime returns when the missing replicas of a program become an error, or the zero time.
+func degradedErrorTime(p *cluster.ProgramView) time.Time {
+	if !p.IsDegraded() || p.IsRollingOut {
+		return time.Time{}
+	}
+	return p.DegradedSince.Add(DegradedDelay)
+}
+
+func isMissing(r cluster.ReplicaView) bool { return !r.IsStopped && r.Progress != cluster.ReplicaReady }
+func isStuck(r cluster.ReplicaView) bool   { return !r.IsStopped && r.Progress == cluster.ReplicaStuck }
+
+// degradedProblem describes a degraded program by one of its missing replicas, preferably one that is stuck.
+func degradedProblem(p *cluster.ProgramView, severity Severity) Problem {
+	i := slices.IndexFunc(p.Replicas, isStuck)
+	if i < 0 {
+		i = slices.IndexFunc(p.Replicas, isMissing)
+	}
+	r := p.Replicas[i]
+	summary := fmt.Sprintf("%d of %d replicas are RUNNING", p.Running, p.Desired)
+	if p.Options.IsJob {
+		summary = "no node runs the job"
+	}
+	return Problem{
+		Severity: severity,
+		Name:     p.Name.String(),
+		Check:    Degraded,
+		Problem:  fmt.Sprintf("it is degraded, %s; %s: %s", summary, r.Name.Process, r.Reason),
+		Hint:     replicaRemedy(p, r) + "; supervisorctl apps " + p.Name.Group + " lists all replicas",
+		Urgent:   severity == Error,
+	}
+}
+
+// replicaRemedy returns what a user can do about a replica that should run and does not.
+func replicaRemedy(p *cluster.ProgramView, r cluster.ReplicaView) string {
+	hasNoNode := isStuck(r) && r.Identifier == ""
+	switch {
+	case hasNoNode && (p.Options.IsJob || p.Options.IsOnAllNodes):
+		return "make a node available that has the program"
+	case hasNoNode && p.Options.MaxPerNode > 0:
+		return "make another node available, raise max_per_node, or lower the count with supervisorctl scale"
+	case hasNoNode:
+		return "make a node available that has the program, or lower the count with supervisorctl scale"
+	case isStuck(r) && r.Info != nil && r.Info.State.IsStopped():
+		return "remove the cause, then run supervisorctl start " + r.Name.String()
+	}
+	return "supervisorctl why " + r.Name.String() + " tells more"
+}

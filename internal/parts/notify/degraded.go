@@ -1,0 +1,61 @@
+package notify
+
+import (
+	"context"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/config"
+)
+
+// masterReportTime is how long the other nodes give the Master to report a degraded program. After that they count
+// the program as reported, so that a new Master does not repeat the notification. The time covers the default of the
+// option gather and the detection of a lost Master.
+const masterReportTime = 20 * time.Second
+
+// watchDegraded records the degraded programs in the history until ctx ends, even if no receiver wants them. It wakes
+// only when the view changes or a program is due.
+func (p *Part) watchDegraded(ctx context.Context) {
+	t := newTracker(masterReportTime, p.progress.problems(config.NotifyDegraded), time.Now())
+	watch := p.deps.Scheduler.Watch(1)
+	defer watch.Close()
+	var due <-chan time.Time
+	for {
+		select {
+		case <-watch.C:
+		case <-due:
+		case <-ctx.Done():
+			return
+		}
+		view := p.deps.Scheduler.View()
+		report, next := observeDegraded(t, view, time.Now())
+		for _, problem := range report {
+			p.deps.History.Add(problemRecord(problem, config.NotifyDegraded, view))
+		}
+		p.progress.keepProblems(config.NotifyDegraded, t.reported())
+		due = nil
+		if !next.IsZero() {
+			due = time.After(time.Until(next))
+		}
+	}
+}
+
+// observeDegraded passes the degraded programs to t. It returns those that this node must report now, and the time at
+// which it must be called again even if the view is the same. That time is zero if nothing is due.
+func observeDegraded(t *tracker, view *cluster.View, now time.Time) (report []doctor.Problem, next time.Time) {
+	isReporter := len(view.Programs) > 0 && speaksForCluster(view)
+	var lag time.Duration
+	if !isReporter {
+		lag = masterReportTime
+	}
+	report = t.observe(doctor.DegradedPrograms(view, now.Add(-lag)), now)
+	next = t.nextDeadline()
+	if due := doctor.NextDegraded(view, now.Add(-lag)); !due.IsZero() && (next.IsZero() || due.Add(lag).Before(next)) {
+		next = due.Add(lag)
+	}
+	if !isReporter {
+		return nil, next
+	}
+	return report, next
+}
