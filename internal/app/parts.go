@@ -388,6 +388,7 @@ func (w wiring) openClientAPIs(store *storageParts, node *nodeParts, methods *ap
 		Cluster:    node.cluster,
 		Supervisor: node.manager.Supervisor(),
 		Rollouts:   rollouts,
+		Scheduler:  node.scheduler,
 		Theme:      dashboard.Theme{Name: name, Icon: icon, Styles: styles},
 	})
 	if err := w.opener.Open(dashboardPart); err != nil {

@@ -35,7 +35,8 @@ type ReplicaScheduler interface {
 
 type heldReplicasKey struct{}
 
-func forHeldReplicas(ctx context.Context) context.Context {
+// ForHeldReplicas returns a context whose starts and stops concern only the replicas that this node holds.
+func ForHeldReplicas(ctx context.Context) context.Context {
 	return context.WithValue(ctx, heldReplicasKey{}, true)
 }
 
@@ -124,7 +125,7 @@ func (s *Supervisor) requestStop(ctx context.Context, name process.Namespec, wai
 
 // requestStarts asks the scheduler to start held replicas. Those that were already running get no result.
 func (s *Supervisor) requestStarts(ctx context.Context, replicas []*proc, wait bool) (results []Result) {
-	for i, err := range s.deps.Replicas.Start(forHeldReplicas(ctx), namespecsOf(replicas), wait) {
+	for i, err := range s.deps.Replicas.Start(ForHeldReplicas(ctx), namespecsOf(replicas), wait) {
 		m := replicas[i]
 		result := Result{Group: m.spec.Group, Name: m.spec.Name, Err: err}
 		wasStarted := errors.Is(err, process.ErrAlreadyStarted)
@@ -153,7 +154,7 @@ func (s *Supervisor) reserveForStop(ctx context.Context, list []*proc) (report f
 	s.reserve(reserved, replicas...)
 	return func() (failed []Result) {
 		defer reserved.release(ctx)
-		for i, err := range s.deps.Replicas.Stop(forHeldReplicas(ctx), namespecsOf(replicas), false) {
+		for i, err := range s.deps.Replicas.Stop(ForHeldReplicas(ctx), namespecsOf(replicas), false) {
 			if err != nil && !errors.Is(err, process.ErrNotRunning) {
 				failed = append(failed, Result{Group: replicas[i].spec.Group, Name: replicas[i].spec.Name, Err: err})
 			}

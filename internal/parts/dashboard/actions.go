@@ -149,14 +149,14 @@ func (d *Dashboard) start(ctx context.Context, r task) error {
 	case d.fixed.Clustered && r.Args != "":
 		return d.callChecked(ctx, r.Node, "supvisors.start_args", r.Target, r.Args, true)
 	}
-	return d.callChecked(ctx, r.Node, "supervisor.startProcess", r.Target, true)
+	return d.startOnNode(ctx, r.Node, r.Target)
 }
 
 func (d *Dashboard) stop(ctx context.Context, r task) error {
 	if d.fixed.Clustered && r.Node == "" {
 		return d.callChecked(ctx, "", "supvisors.stop_process", r.Target, true)
 	}
-	return d.callChecked(ctx, r.Node, "supervisor.stopProcess", r.Target, true)
+	return d.stopOnNode(ctx, r.Node, r.Target)
 }
 
 // restart restarts a process on its current node, unless the Forecast leaves the choice of node to the rules.

@@ -22,10 +22,10 @@ func (d *Dashboard) startApplication(ctx context.Context, r task) error {
 		return d.startGroup(ctx, r)
 	case r.usesSequence || d.current().Application(r.Target) == nil: // the call rejects an unknown name
 		return d.callChecked(ctx, "", "supvisors.start_application", d.strategy(r.JobRequest), r.Target, true)
-	case len(r.Starts) == 0 && len(r.resumes) == 0:
+	case len(r.Starts) == 0 && len(r.resumes) == 0 && len(d.current().ProgramsOf(r.Target)) == 0:
 		return errors.New("all that starts with it is up")
 	}
-	return d.startPlaces(ctx, r, r.Starts)
+	return d.startWithReplicas(ctx, r)
 }
 
 func (d *Dashboard) stopApplication(ctx context.Context, r task) error {
@@ -48,7 +48,7 @@ func (d *Dashboard) restartApplication(ctx context.Context, r task) error {
 		if err := d.stopApplication(ctx, r); err != nil {
 			return err
 		}
-		return d.startPlaces(ctx, r, r.Starts)
+		return d.startWithReplicas(ctx, r)
 	}
 	err := d.callChecked(ctx, "", "supvisors.restart_application", d.strategy(r.JobRequest), r.Target, true)
 	byHand := slices.DeleteFunc(slices.Clone(r.Starts), func(p Place) bool { return p.Node == "" })
@@ -123,7 +123,7 @@ func (d *Dashboard) startPlaces(ctx context.Context, r task, places []Place) err
 			if p.Node == "" {
 				return d.callChecked(ctx, "", "supvisors.start_process", d.strategy(r.JobRequest), p.Process, "", true)
 			}
-			return d.callChecked(ctx, p.Node, "supervisor.startProcess", p.Process, true)
+			return d.startOnNode(ctx, p.Node, p.Process)
 		})
 		for i, err := range errs {
 			if err != nil {
@@ -140,7 +140,7 @@ func (d *Dashboard) startPlaces(ctx context.Context, r task, places []Place) err
 func (d *Dashboard) stopPlaces(ctx context.Context, places []Place) error {
 	return errors.Join(runConcurrently(places, func(p Place) error {
 		var fault *rpc.Fault
-		err := d.callChecked(ctx, p.Node, "supervisor.stopProcess", p.Process, true)
+		err := d.stopOnNode(ctx, p.Node, p.Process)
 		if errors.As(err, &fault) && fault.Code == rpc.NotRunning {
 			return nil // the process has already exited
 		}

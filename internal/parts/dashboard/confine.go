@@ -127,6 +127,7 @@ func (o scope) filterSnapshot(s *Snapshot) *Snapshot {
 	if s != nil && !o.isUnrestricted() {
 		s.Nodes, s.Applications = filter(o, s.Nodes, o.filterNode), filter(o, s.Applications, o.filterApplication)
 		s.Jobs, s.Moments = filter(o, s.Jobs, o.allowsJob), filter(o, s.Moments, o.allowsEvent)
+		s.ReplicaProblems = filter(o, s.ReplicaProblems, o.allowsReplicaProblem)
 	}
 	return s
 }
@@ -188,6 +189,10 @@ func (o scope) filterSequence(s *Sequence) bool {
 
 func (o scope) allowsPlacement(p *Place) bool { return o.MayAccess(p.Process) }
 
+func (o scope) allowsReplicaProblem(p *ReplicaProblem) bool {
+	return p.Program != "" && o.MayAccess(p.Program)
+}
+
 // filterMessage returns a stream event reduced to what the user may see. It returns false if the event must not
 // be sent at all.
 func (o scope) filterMessage(m message) (message, bool) {
@@ -199,6 +204,9 @@ func (o scope) filterMessage(m message) (message, bool) {
 		return filterDocument(m, func(c *Change) bool {
 			c.Nodes, c.Applications = filter(o, c.Nodes, o.filterNode), filter(o, c.Applications, o.filterApplication)
 			c.Gone = filter(o, c.Gone, func(name *string) bool { return o.MayAccessSome(*name) })
+			if c.ReplicaProblems != nil {
+				c.ReplicaProblems = filter(o, c.ReplicaProblems, o.allowsReplicaProblem)
+			}
 			return true
 		})
 	case "moment":

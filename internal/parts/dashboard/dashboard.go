@@ -11,6 +11,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/history/usage"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
@@ -49,7 +50,8 @@ type Config struct {
 	RulesRead func() (files []string, problems []rules.Problem)
 	MainLog   func() (path string, err error)
 	Version   string
-	Rollouts  api.Rollouts // if nil, no roll-outs are shown
+	Rollouts  api.Rollouts          // if nil, no roll-outs are shown
+	Scheduler clusternode.Scheduler // if nil, no problems of replicas are shown
 	Theme     Theme
 	Log       *slog.Logger
 }
@@ -74,8 +76,8 @@ type Dashboard struct {
 	queue         changeQueue   // used only for a standalone supervisor
 	searches      chan struct{} // semaphore that limits concurrent log searches
 
-	// mu guards past, view, published, noMajority and pendingSequences. The fields stream, jobs and stats have
-	// their own locks.
+	// mu guards past, view, published, noMajority, replicaProblems and pendingSequences. The fields stream, jobs and
+	// stats have their own locks.
 	mu        sync.Mutex
 	past      *history
 	view      *cluster.View // the latest View that was applied
@@ -85,6 +87,7 @@ type Dashboard struct {
 	stats     *gauges
 
 	noMajority       string
+	replicaProblems  []ReplicaProblem
 	pendingSequences []*Sequence // long sequences that the next flush publishes
 
 	// showTimeout limits how long a job waits for its effect to appear in the View, which can lag behind the
@@ -145,6 +148,9 @@ func (d *Dashboard) Run(ctx context.Context) {
 	}
 	views, stop := d.watchViews(viewQueue)
 	defer stop()
+	schedulerViews, stopScheduler := d.watchScheduler()
+	defer stopScheduler()
+	var degraded <-chan time.Time
 	flush := time.NewTimer(0)
 	defer flush.Stop()
 	pending := true
@@ -164,6 +170,10 @@ func (d *Dashboard) Run(ctx context.Context) {
 		case <-due:
 			due = nil
 			d.applyQueuedChanges()
+		case v := <-schedulerViews:
+			degraded = nextDegraded(v)
+		case <-degraded:
+			degraded = nextDegraded(d.cfg.Scheduler.View())
 		case <-d.stats.changed:
 		case <-flush.C:
 			pending = false
@@ -241,6 +251,7 @@ func (d *Dashboard) flush() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.publishChange()
+	d.publishReplicaProblems()
 	for _, s := range d.pendingSequences {
 		d.stream.publish("sequence", s.ordered())
 	}
@@ -314,6 +325,7 @@ func (d *Dashboard) state(clustered string) string {
 // snapshot returns the complete current state. The caller holds d.mu.
 func (d *Dashboard) snapshot() *Snapshot {
 	d.publishChange()
+	d.publishReplicaProblems()
 	s := renderer{view: d.view, past: d.past}
 	all := &Snapshot{
 		Now:          now(),
@@ -322,6 +334,8 @@ func (d *Dashboard) snapshot() *Snapshot {
 		Applications: make([]Application, len(d.view.Applications)),
 		Jobs:         d.jobs.list(),
 		Moments:      d.past.latest(snapshotMoments),
+
+		ReplicaProblems: append([]ReplicaProblem{}, d.replicaProblems...),
 	}
 	for i, n := range d.view.Instances {
 		all.Nodes[i] = s.node(n)

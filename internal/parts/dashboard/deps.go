@@ -16,6 +16,7 @@ type Deps struct {
 	State      *state.Folder
 	Table      *rpc.Table
 	Cluster    *clusternode.Cluster // Cluster is nil for a standalone daemon.
+	Scheduler  clusternode.Scheduler
 	Supervisor *supervisor.Supervisor
 	Rollouts   api.Rollouts
 	Theme      Theme

@@ -73,7 +73,7 @@ func (s scenario) targetNode() string { return cmp.Or(s.Node, s.view.Self.Identi
 
 func (s scenario) startOne() Forecast {
 	place := Place{Process: s.Target, Node: s.Node}
-	if s.app.Rules.Managed && len(s.one) > 0 && s.Node != "" {
+	if s.app.Rules.Managed && len(s.one) > 0 && !s.one[0].IsReplica && s.Node != "" {
 		place.Why = s.describeOtherCopies(s.one[0], s.Node)
 	}
 	return Forecast{Starts: []Place{place}}
@@ -81,11 +81,12 @@ func (s scenario) startOne() Forecast {
 
 func (s scenario) stopOne() Forecast { return Forecast{Stops: runningPlacements(s.one, s.Node)} }
 
-// restartOne restarts a process on the same node, unless the request has a strategy or extra arguments.
+// restartOne restarts a process on the same node, unless the request has a strategy or extra arguments. The
+// restart of a replica is left to the cluster.
 func (s scenario) restartOne() Forecast {
 	f := s.stopOne()
 	f.Starts = s.limitToOneCopy(f.Stops)
-	if s.Strategy != "" || s.Args != "" || len(f.Stops) == 0 {
+	if s.Strategy != "" || s.Args != "" || len(f.Stops) == 0 || isReplica(s.view, s.Target) {
 		f.Starts = s.startOne().Starts
 	}
 	return f
@@ -125,6 +126,8 @@ func (s scenario) startApplication() Forecast {
 	for _, p := range s.app.Processes {
 		place := Place{Process: p.Namespec.String()}
 		switch {
+		case p.IsReplica && len(p.Running) < len(p.Infos):
+			f.Starts = append(f.Starts, place)
 		case len(p.Running) > 0:
 		case hasStartSequence(s.app) && p.Rules.StartSequence <= 0:
 			place.Why = "it has no start_sequence"
@@ -164,7 +167,8 @@ func (s scenario) restartApplication() Forecast {
 	f.usesSequence = !s.isStandalone && hasStartSequence(s.app)
 	for _, p := range s.app.Processes {
 		// In a cluster, the stop ends the schedule of a job on all nodes, even between two runs.
-		if f.usesSequence && p.Rules.StartSequence > 0 || !f.usesSequence && !s.isStandalone && p.RunsOnSchedule() {
+		isClusterWide := !s.isStandalone && (p.IsReplica || !f.usesSequence && p.RunsOnSchedule())
+		if isClusterWide || f.usesSequence && p.Rules.StartSequence > 0 {
 			f.Starts = append(f.Starts, Place{Process: p.Namespec.String()})
 		} else {
 			f.Starts = append(f.Starts, s.limitToOneCopy(runningPlacements([]*cluster.ProcessView{p}, ""))...)
@@ -240,7 +244,7 @@ func (s scenario) startable(apps ...*cluster.ApplicationView) (f Forecast) {
 			place := Place{Process: p.Namespec.String(), Node: s.targetNode()}
 			if info.Disabled {
 				place.Why = "its program is disabled"
-			} else if app.Rules.Managed {
+			} else if app.Rules.Managed && !p.IsReplica {
 				place.Why = s.describeOtherCopies(p, s.targetNode())
 			}
 			if place.Why == "" {
@@ -324,6 +328,10 @@ func (d *Dashboard) serveForecast(w http.ResponseWriter, r *http.Request) {
 		for _, p := range f.Starts {
 			if p.Node != "" {
 				all.Starts = append(all.Starts, p)
+				continue
+			}
+			if isReplica(v, p.Process) {
+				all.addReplicaStarts(v, p.Process)
 				continue
 			}
 			by := rule{strategy: cmp.Or(request.Strategy, d.strategyOf(process.ParseNamespec(p.Process).Group))}

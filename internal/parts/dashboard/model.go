@@ -19,6 +19,8 @@ type Snapshot struct {
 	Applications []Application `json:"applications"` // sorted by name
 	Jobs         []Job         `json:"jobs"`         // oldest first
 	Moments      []Moment      `json:"moments"`      // the latest timeline events, oldest first
+
+	ReplicaProblems []ReplicaProblem `json:"replica_problems"`
 }
 
 // Change holds the objects that changed since the previous snapshot or Change. Each object fully replaces its
@@ -29,6 +31,9 @@ type Change struct {
 	Nodes        []Node        `json:"nodes,omitempty"`
 	Applications []Application `json:"applications,omitempty"`
 	Gone         []string      `json:"gone,omitempty"` // names of applications that are not configured any more
+
+	// ReplicaProblems replaces the whole list, unless it is nil.
+	ReplicaProblems []ReplicaProblem `json:"replica_problems,omitzero"`
 }
 
 // Cluster holds the cluster-wide state and settings.
@@ -112,6 +117,7 @@ type Process struct {
 	Where    string   `json:"where"`    // the node where it runs or last ran, if any
 	On       []string `json:"on"`       // the nodes where it runs; more than one is a conflict
 	Conflict bool     `json:"conflict"` // set if a managed process runs more than once
+	Replica  bool     `json:"replica"`  // set for a replica, which the Master places without rules
 	Crashed  bool     `json:"crashed"`  // set from an unexpected exit until a user stops or starts it
 	Starts   int      `json:"starts"`   // number of successful starts that this node observed
 	Args     string   `json:"extra_args"`

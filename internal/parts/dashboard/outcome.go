@@ -100,7 +100,8 @@ func checkStarted(before, now *cluster.View, p Place) (up, isFinal bool, at Plac
 		return false, true, p
 	}
 	last := doctor.LatestCopy(shown)
-	if p.Node != "" {
+	hasMoved := shown.IsReplica && shown.At(p.Node) == nil
+	if p.Node != "" && !hasMoved {
 		last = &cluster.ProcessAt{Identifier: p.Node, Info: shown.At(p.Node)}
 	}
 	if shown.Reason != "" && len(shown.Running) == 0 { // the process was not placed on any node
@@ -112,6 +113,9 @@ func checkStarted(before, now *cluster.View, p Place) (up, isFinal bool, at Plac
 	info := last.Info
 	was := infoAt(before, Place{Process: p.Process, Node: last.Identifier})
 	reset := was == nil || was.Start != info.Start
+	if shown.IsReplica && p.Node == "" && info.State == process.Running {
+		reset = true // With replicas=all, the start may have concerned only the copies on other nodes.
+	}
 	up = reset && (info.State == process.Running || info.State == process.Exited && info.Expected)
 	isFinal = reset && (info.State != process.Starting || info.BlockedBy != "") && info.State != process.Stopping
 	at = Place{Process: p.Process, Node: last.Identifier}

@@ -105,6 +105,7 @@ func (s renderer) process(a *cluster.ApplicationView, p *cluster.ProcessView) Pr
 		Real:      p.State.String(),
 		On:        list(p.Running),
 		Conflict:  a.InConflict(p),
+		Replica:   p.IsReplica,
 		Crashed:   s.past.crashed[p.Namespec],
 		Starts:    s.past.starts[p.Namespec],
 		Args:      p.ExtraArgs,

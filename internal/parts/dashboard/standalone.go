@@ -259,6 +259,7 @@ func localProcessView(self string, p supervisor.Process) *cluster.ProcessView {
 		Shown:       info.State,
 		Expected:    info.Expected,
 		ExtraArgs:   info.ExtraArgs,
+		IsReplica:   info.IsReplica,
 		Identifiers: []string{self},
 		Infos:       []cluster.ProcessAt{{Identifier: self, Info: info}},
 	}

@@ -263,6 +263,7 @@ func (d *Dashboard) hello(c *client, last string) (from uint64, m message) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.publishChange()
+	d.publishReplicaProblems()
 	var all *Snapshot
 	epoch, number, _ := strings.Cut(last, "-")
 	n, err := strconv.ParseUint(number, 10, 64)

@@ -66,7 +66,8 @@ func (p *Pages) runAction(w http.ResponseWriter, r *http.Request, actionName str
 		message = p.checkProcessName(r.Context(), name)
 	}
 	if message == "" {
-		message = a.run(r.Context(), p.Table, name)
+		// The page lists only this node's processes, so it must leave those of replicas=all on other nodes alone.
+		message = a.run(supervisor.ForHeldReplicas(r.Context()), p.Table, name)
 	}
 	w.Header().Set("Location", "./?message="+quote(message))
 	p.fail(w, http.StatusMovedPermanently, http.StatusText(http.StatusMovedPermanently))

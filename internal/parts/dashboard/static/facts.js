@@ -59,7 +59,7 @@ export const activeProblems = (p) => p.wrong.filter((w) => !w.until || w.until >
 const findProblem = (p, ...checks) => activeProblems(p).find((w) => checks.includes(w.check));
 export const isFailed = (p) => !!findProblem(p, 'fatal', 'exited');
 export const isFlapping = (p) => !!findProblem(p, 'flapping');
-export const isUnhealthy = (p) => !!findProblem(p, 'unhealthy');
+const isUnhealthy = (p) => !!findProblem(p, 'unhealthy');
 
 // copyDisplayState and displayState return the state to show. FLAPPING and UNHEALTHY take precedence over
 // RUNNING.
@@ -96,7 +96,8 @@ export const isLost = (n) => n.lost;
 /** @param {Doc.Node} n */
 export function nodeDisplayState(n) {
   if (n.drained) {
-    return state.apps.some((a) => a.managed && a.processes.some((p) => p.on.includes(n.id))) ? 'DRAINING' : 'DRAINED';
+    return state.apps.some((a) => a.processes.some((p) => (a.managed || p.replica) && p.on.includes(n.id)))
+      ? 'DRAINING' : 'DRAINED';
   }
   return isLost(n) && n.state === 'STOPPED' ? 'LOST' : n.state;
 }
@@ -116,6 +117,7 @@ export function appProblem(a) {
     unhealthy = a.processes.filter(isUnhealthy).length;
   if (a.major) return ['cross', 'bad', 'major failure'];
   if (failed) return a.minor ? ['alert', 'warn', 'minor failure'] : ['cross', 'bad', `${failed} failed`];
+  if (state.replicaProblems.some((w) => w.degrades === a.name)) return ['alert', 'warn', 'degraded'];
   if (flapping) return ['redo', 'warn', `${flapping} flapping`];
   return unhealthy ? ['alert', 'warn', `${unhealthy} unhealthy`] : a.minor ? ['alert', 'warn', 'minor failure'] : null;
 }
@@ -180,7 +182,7 @@ export function disabledReason(action, p, id = '') {
       if (isUp(s)) return `It is ${s} already`;
       if (s === 'STOPPING') return 'It is being stopped';
       if (id ? copy.disabled : p.at.length > 0 && p.at.every((c) => c.disabled)) return 'The program is disabled';
-      return id ? '' : startBlocker();
+      return id || p.replica ? '' : startBlocker();
     case 'stop': case 'restart':
       if (s === 'STOPPING') return 'It is being stopped already';
       return isUp(s) ? '' : `It is not up: ${s}`;
@@ -193,12 +195,12 @@ export function disabledReason(action, p, id = '') {
   }
 }
 
-// startedWithApp returns the processes that start with their application: those with a start_sequence, or all
-// of them if none has one.
+// startedWithApp returns the processes that start with their application: replicas and those with a start_sequence,
+// or all of them if none has one.
 /** @param {Doc.Application} a */
 function startedWithApp(a) {
-  const list = a.managed ? a.processes.filter((p) => p.start > 0) : [];
-  return list.length ? list : a.processes;
+  const hasSequence = a.managed && a.processes.some((p) => p.start > 0);
+  return a.processes.filter((p) => !hasSequence || p.start > 0 || p.replica);
 }
 
 /**

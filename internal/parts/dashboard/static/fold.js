@@ -32,7 +32,7 @@ export function foldRepeats(list) {
 // countRepeats returns the number of starts among the repeats. If a filter has removed all starts, it counts
 // the most frequent text instead.
 /** @param {Doc.Entry[]} repeats */
-export function countRepeats(repeats) {
+function countRepeats(repeats) {
   return countStarts(repeats) || Math.max(0, ...[...Map.groupBy(repeats, (e) => e.text).values()]
     .map((same) => same.length));
 }

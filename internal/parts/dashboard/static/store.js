@@ -7,11 +7,11 @@ import { apiURL, get, post } from './router.js';
  * @type {{ ready: boolean, cluster: Doc.Cluster, nodes: Doc.Node[], apps: Doc.Application[],
  *   processes: Map<string, Doc.Process>, jobs: Map<number, Doc.Job>, moments: Doc.Moment[],
  *   sequences: Map<string, Doc.Sequence[]>, samples: Map<string, Doc.Stats[]>, sets: Map<string, Doc.Rollout>,
- *   connection: string, lastContact: number, skew: number }}
+ *   replicaProblems: Doc.ReplicaProblem[], connection: string, lastContact: number, skew: number }}
  */
 export const state = {
   ready: false, cluster: /** @type {Doc.Cluster} */ ({}), nodes: [], apps: [], processes: new Map(), jobs: new Map(),
-  moments: [], sequences: new Map(),
+  moments: [], replicaProblems: [], sequences: new Map(),
   samples: new Map(), // This holds the latest samples of each node.
   sets: new Map(), // This holds the latest roll-out of each set, by name.
   connection: 'connecting', // The status is live, connecting, polling or lost.
@@ -111,6 +111,7 @@ function applySnapshot(s) {
   state.skew = s.now - Date.now() / 1000;
   state.cluster = s.cluster;
   state.nodes = s.nodes;
+  state.replicaProblems = s.replica_problems;
   state.apps = s.applications.map(reuseUnchanged);
   state.jobs = new Map(s.jobs.map((j) => [j.id, j]));
   state.moments = [];
@@ -123,6 +124,7 @@ function applySnapshot(s) {
 function applyChange(c) {
   state.skew = c.now - Date.now() / 1000;
   if (c.cluster) state.cluster = c.cluster;
+  if (c.replica_problems) state.replicaProblems = c.replica_problems;
   if (c.nodes) {
     const fresh = new Map(c.nodes.map((n) => [n.id, n]));
     state.nodes = state.nodes.map((n) => fresh.get(n.id) || n);

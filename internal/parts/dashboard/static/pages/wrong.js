@@ -43,7 +43,7 @@ export function Problems() {
   const processes = withProblem((w) => w.check !== 'conflict')
     .sort(({ p: a }, { p: b }) => Number(b.required) - Number(a.required) || Number(isFailed(b)) - Number(isFailed(a)));
   const nodes = state.nodes.filter(isLost);
-  if (!processes.length && !conflicts.length && !nodes.length) {
+  if (!processes.length && !conflicts.length && !nodes.length && !state.replicaProblems.length) {
     return html`<p class="fine"><${State} word="good" as="Nothing is wrong" /></p>`;
   }
   return html`<section class="wrong" aria-label="What is wrong"><h2>What is wrong</h2><ul class="plain">
@@ -55,6 +55,8 @@ export function Problems() {
     ${conflicts.slice(0, maxShown).map(({ p, found }) => html`<li key=${p.name}><${State} word="warn" as="conflict" />
       <div class="grow"><b><${ProcessLink} name=${p.name} /></b><p>${found[0].text}</p></div>
       <div class="tools"><a class="b" href="ui/conflicts">Solve</a></div></li>`)}
+    ${state.replicaProblems.map((w) => html`<li><${State} word=${w.level} as=${w.check} />
+      <div class="grow"><b>${w.program}</b><p>${w.text}</p></div></li>`)}
     ${processes.slice(0, maxShown).map(({ p, found }) => html`<${Process} key=${p.name} p=${p} found=${found} />`)}</ul>
     <${More} n=${nodes.length} what="lost nodes" href="ui/?view=nodes" /><${More} n=${conflicts.length} what="conflicts"
       href="ui/conflicts" />

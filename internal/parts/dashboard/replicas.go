@@ -1,0 +1,146 @@
+package dashboard
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// ReplicaProblem is a finding of package doctor about replicas. It belongs to no Process, because a pending replica
+// has none.
+type ReplicaProblem struct {
+	Program  string `json:"program"` // empty if the problem concerns all programs
+	Check    string `json:"check"`
+	Level    string `json:"level"`    // bad or warn
+	Text     string `json:"text"`     // includes the remedy
+	Degrades string `json:"degrades"` // the application that lacks replicas, if any
+}
+
+// watchScheduler returns a channel that receives the Views of the scheduler until stop is called.
+func (d *Dashboard) watchScheduler() (views <-chan *cluster.View, stop func()) {
+	if d.cfg.Scheduler == nil {
+		return nil, func() {}
+	}
+	watch := d.cfg.Scheduler.Watch(1)
+	return watch.C, watch.Close
+}
+
+// nextDegraded returns a channel that receives when the next degraded program of v becomes an error, or nil.
+func nextDegraded(v *cluster.View) <-chan time.Time {
+	next := doctor.NextDegraded(v, time.Now())
+	if next.IsZero() {
+		return nil
+	}
+	return time.After(time.Until(next))
+}
+
+// publishReplicaProblems updates d.replicaProblems, and sends them to the clients if they have changed. The caller
+// holds d.mu.
+func (d *Dashboard) publishReplicaProblems() {
+	if d.cfg.Scheduler == nil {
+		return
+	}
+	problems := []ReplicaProblem{}
+	for _, p := range doctor.ReplicatedPrograms(d.cfg.Scheduler.View(), time.Now()) {
+		shown := ReplicaProblem{Program: p.Name, Check: string(p.Check), Level: "warn", Text: p.Problem + "; " + p.Hint}
+		if p.Severity == doctor.Error {
+			shown.Level = "bad"
+		}
+		if p.Check == doctor.Degraded {
+			shown.Degrades = process.ParseNamespec(p.Name).Group
+		}
+		problems = append(problems, shown)
+	}
+	if !slices.Equal(problems, d.replicaProblems) {
+		d.replicaProblems = problems
+		d.stream.publish("change", Change{Now: now(), ReplicaProblems: problems})
+	}
+}
+
+func isReplica(v *cluster.View, name string) bool {
+	p := v.Process(process.ParseNamespec(name))
+	return p != nil && p.IsReplica
+}
+
+// addReplicaStarts adds the start of a replica to f, on the nodes that hold it. No starting strategy applies.
+func (f *Forecast) addReplicaStarts(v *cluster.View, name string) {
+	_, replicas := v.FindReplicas(process.ParseNamespec(name))
+	for _, r := range replicas {
+		if r.Identifier == "" {
+			f.Leaves = append(f.Leaves, Place{Process: name, Why: r.Reason})
+		} else {
+			f.Starts = append(f.Starts, Place{Process: name, Node: r.Identifier})
+		}
+	}
+}
+
+// startWithReplicas starts the processes in the Forecast of an application. It starts replicated programs as a whole,
+// because the stop of an application also holds for pending replicas and for those that are added later.
+func (d *Dashboard) startWithReplicas(ctx context.Context, r task) error {
+	v := d.current()
+	var programs []Place
+	for _, p := range v.ProgramsOf(r.Target) {
+		if !p.Options.IsJob {
+			programs = append(programs, Place{Process: p.Name.String()})
+		}
+	}
+	// Both kinds of processes start side by side, because either may depend on the other.
+	var starting sync.WaitGroup
+	var failures []error
+	starting.Go(func() {
+		failures = runConcurrently(programs, func(p Place) error {
+			err := d.callChecked(ctx, "", "supvisors.start_process", d.strategy(r.JobRequest), p.Process, "", true)
+			if err != nil && rpc.AsFault(err).Code == rpc.AlreadyStarted {
+				return nil
+			}
+			return err
+		})
+	})
+	others := slices.DeleteFunc(slices.Clone(r.Starts), func(p Place) bool {
+		program, _ := v.FindReplicas(process.ParseNamespec(p.Process))
+		return program != nil && !program.Options.IsJob
+	})
+	err := d.startPlaces(ctx, r, others)
+	starting.Wait()
+	return errors.Join(append(failures, err)...)
+}
+
+// startOnNode starts a process on one node, even if its program has replicas=all.
+func (d *Dashboard) startOnNode(ctx context.Context, node, name string) error {
+	// Only startProcess runs a job at once.
+	if p := d.findRemoteCopy(node, name); p != nil && !p.Options.IsJob {
+		return d.callForMany(ctx, node, "ops.start_replicas", heldReplicaOptions(name))
+	}
+	return d.callChecked(supervisor.ForHeldReplicas(ctx), node, "supervisor.startProcess", name, true)
+}
+
+// stopOnNode stops a process on one node, even if its program has replicas=all.
+func (d *Dashboard) stopOnNode(ctx context.Context, node, name string) error {
+	if d.findRemoteCopy(node, name) != nil {
+		return d.callForMany(ctx, node, "ops.stop_replicas", heldReplicaOptions(name))
+	}
+	return d.callChecked(supervisor.ForHeldReplicas(ctx), node, "supervisor.stopProcess", name, true)
+}
+
+// findRemoteCopy returns the program of a process if it has replicas=all and node is a peer, and nil otherwise. The
+// values of a context do not reach a peer, so Supervisor's methods would act on all nodes.
+func (d *Dashboard) findRemoteCopy(node, name string) *cluster.ProgramView {
+	v := d.current()
+	p, _ := v.FindReplicas(process.ParseNamespec(name))
+	if p == nil || !p.Options.IsOnAllNodes || node == "" || node == v.Self.Identifier {
+		return nil
+	}
+	return p
+}
+
+func heldReplicaOptions(name string) rpc.Map {
+	return rpc.Map{{Name: "names", Value: []string{name}}, {Name: "here", Value: true}}
+}
