@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 	"github.com/supvisors/supvisors/rpc"
@@ -17,6 +18,7 @@ type clusterNode struct {
 	client   *rpc.Client
 	url, dir string
 	pid      int
+	daemon   *daemontest.Daemon
 }
 
 // startCluster starts n nodes, each in a folder of its own and with the sections that more returns, and waits until they are in operation.
@@ -33,7 +35,12 @@ func startCluster(b *testing.B, n int, more func(i int) string) (nodes []cluster
 			b.Fatal(err)
 		}
 		d := startSilently(h, text+more(i))
-		b.Cleanup(d.Stop)
+		b.Cleanup(func() {
+			if !d.Exited() {
+				d.Stop()
+			}
+		})
+		node.daemon = d
 		node.client, node.pid = client, d.Cmd.Process.Pid
 		nodes = append(nodes, node)
 	}
