@@ -35,6 +35,8 @@ func (c *Core) isBatchable(ev Event) bool {
 	switch ev := ev.(type) {
 	case LocalProcess:
 		return c.isProgress(&ev.Info)
+	case LocalRemoved:
+		return c.isOneOfManyReplicas(ev.Namespec)
 	case OrderReceived:
 		if ev.Order.Action.ConcernsReplica() {
 			return c.exceedsBatchThreshold(c.replicas.copies)
@@ -43,6 +45,9 @@ func (c *Core) isBatchable(ev Event) bool {
 	case PeerDelta:
 		if ev.Delta.Instance != nil || ev.Delta.Tick != nil {
 			return c.exceedsBatchThreshold(len(c.nodes) * len(c.nodes))
+		}
+		if ev.Delta.Removed != nil {
+			return c.isOneOfManyReplicas(*ev.Delta.Removed)
 		}
 		return ev.Delta.Process != nil && c.isProgress(ev.Delta.Process)
 	}
@@ -56,6 +61,12 @@ func (c *Core) isProgress(info *ProcessInfo) bool {
 		return c.isLarge(info.Group) || info.IsReplica && c.exceedsBatchThreshold(c.replicas.copies)
 	}
 	return false
+}
+
+// isOneOfManyReplicas reports whether a process is a replica in a large application, which its removal cannot empty.
+func (c *Core) isOneOfManyReplicas(name process.Namespec) bool {
+	p := c.find(name)
+	return p != nil && p.isReplica && c.isLarge(name.Group)
 }
 
 func (c *Core) isLarge(name string) bool {

@@ -39,6 +39,8 @@ type layout struct {
 	active, stopped map[*node]int
 	// leaving counts the copies in active that are being taken from their node.
 	leaving map[*node]int
+	// inFlight counts the orders of the local node that each node has not begun to execute.
+	inFlight map[*node]int
 	// awaitsOtherPrograms is true if a drain waits for something outside this program.
 	awaitsOtherPrograms bool
 }
@@ -112,11 +114,12 @@ func (l *layout) isOnEachNode() bool { return l.options.IsOnAllNodes || l.option
 // buildLayout returns the current layout of a program, or nil if no node offers it.
 func (c *Core) buildLayout(p *program) *layout {
 	l := &layout{
-		program: p,
-		byIndex: map[int]*replica{},
-		active:  map[*node]int{},
-		stopped: map[*node]int{},
-		leaving: map[*node]int{},
+		program:  p,
+		byIndex:  map[int]*replica{},
+		active:   map[*node]int{},
+		stopped:  map[*node]int{},
+		leaving:  map[*node]int{},
+		inFlight: c.countOrdersInFlight(p),
 	}
 	l.nodes = matching(c.nodes, func(n *node) bool { return p.offers[n] != nil })
 	if len(l.nodes) == 0 {

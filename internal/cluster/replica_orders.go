@@ -14,6 +14,8 @@ const orderPause = time.Second
 type sentOrder struct {
 	action Action
 	sentAt time.Time
+	// timeout includes the time for the orders that were ahead of this one.
+	timeout time.Duration
 	// request is the clock of the user's request that a start follows. A later request need not wait for orderPause.
 	request int64
 	// isConfirmed is true for a start whose effect has been seen.
@@ -24,7 +26,7 @@ func (o sentOrder) expiry() time.Time {
 	if o.isConfirmed {
 		return o.sentAt.Add(orderPause)
 	}
-	return o.sentAt.Add(orderMargin)
+	return o.sentAt.Add(o.timeout)
 }
 
 // refusal describes an order that has failed on a node.
@@ -77,8 +79,8 @@ func (c *Core) removeCopy(l *layout, h *replicaCopy, cause Cause) {
 	}
 }
 
-// orderReplica sends an order about a copy, unless the same order is in flight or has just failed. It reports
-// whether it has sent the order.
+// orderReplica sends an order about a copy, unless the same order is in flight or has just failed, or the node has
+// too many orders of the program to work on (see throttle.go). It reports whether it has sent the order.
 func (c *Core) orderReplica(l *layout, h *replicaCopy, o Order, request int64) bool {
 	if last := l.orders[h.copyID]; last.action == o.Action && (!last.isConfirmed || last.request == request) {
 		c.replicas.wake(l.program, last.expiry())
@@ -87,8 +89,13 @@ func (c *Core) orderReplica(l *layout, h *replicaCopy, o Order, request int64) b
 	if refused := l.refusals[h.node]; !c.isConnected(h.node) || refused.action == o.Action && refused.until.After(c.now) {
 		return false
 	}
+	if l.inFlight[h.node] >= maxOrdersInFlight {
+		return false
+	}
 	o.Namespec = process.Namespec{Group: l.name.Group, Process: h.name}
-	sent := sentOrder{action: o.Action, sentAt: c.now, request: request}
+	sent := sentOrder{action: o.Action, sentAt: c.now, timeout: c.replicaOrderTimeout(h.node), request: request}
+	o.Until = c.self.monotonicAt(sent.expiry())
+	l.inFlight[h.node]++
 	l.orders[h.copyID] = sent
 	c.replicas.wake(l.program, sent.expiry())
 	c.sendOrder(h.node, o)
@@ -96,6 +103,29 @@ func (c *Core) orderReplica(l *layout, h *replicaCopy, o Order, request int64) b
 		c.acceptReplicaOrder(o) // The driver executes an order to the local node without asking the Core.
 	}
 	return true
+}
+
+// countOrdersInFlight counts, per node, the orders of a program that the node has not begun to execute.
+func (c *Core) countOrdersInFlight(p *program) map[*node]int {
+	counts := map[*node]int{}
+	for id, o := range p.orders {
+		info := c.reportedInfo(id.node, process.Namespec{Group: p.name.Group, Process: id.name})
+		if !o.isConfirmed && (info == nil || info.State != process.Stopping) {
+			counts[id.node]++
+		}
+	}
+	return counts
+}
+
+// replicaOrderTimeout returns the time that a node gets for its next order, which waits behind those of all programs.
+func (c *Core) replicaOrderTimeout(n *node) time.Duration {
+	timeout := orderMargin
+	for _, p := range c.replicas.programs {
+		if p.layout != nil {
+			timeout += time.Duration(p.layout.inFlight[n]) * timePerOrder
+		}
+	}
+	return timeout
 }
 
 // confirmOrder notes that the order about a copy has had its effect. The info is nil if the copy was removed.

@@ -40,9 +40,10 @@ func (c *Core) maintainSettings(l *layout) bool {
 	if l.needsPort() || c.mustYieldPorts(l) {
 		return c.allocatePorts(l)
 	}
-	// Replicas that were up before their program got autostart=false keep their failover.
+	// Replicas that were up before their program got autostart=false keep their failover. A replica that a user
+	// has started, and whose record a scale has removed, says nothing about the others.
 	for _, r := range l.replicas {
-		if l.options.BeginsStopped && !r.isStopped && r.request.Value == "" {
+		if l.options.BeginsStopped && !r.isStopped && r.request.Value == "" && r.holder().info.Replica.Request == 0 {
 			reset, _ := c.settings.current.Get(settings.Key{Application: l.name.Group, Kind: settings.Reset})
 			started := settings.Record{Key: runKey(l.name, ""), Value: settings.Started, Clock: reset.Clock + 1}
 			if !c.settings.current.Covers(started) {

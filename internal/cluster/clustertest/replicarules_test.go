@@ -265,3 +265,22 @@ func TestSupvisorsRequestsForReplicas(t *testing.T) {
 		}
 	}
 }
+
+// The orders for many replicas take longer than the timeout of a single order.
+func TestManyReplicasOnSlowNodes(t *testing.T) {
+	const count = 180
+	l := newReplicaLab(t)
+	l.w.Quiet()
+	l.w.cfg.OrderTime = 600 * time.Millisecond
+	l.w.cfg.Core.BatchThreshold = count / 10
+	p := l.add("mail:send", process.ReplicaOptions{})
+	l.boot()
+	for _, want := range []int{count, 0} {
+		l.wantSuccess(scaleTo(p, want))
+		for _, n := range l.w.nodes {
+			if got := n.countServing(p.name); got != want/3 {
+				t.Fatalf("%s runs %d of %d replicas", n.label, got, want)
+			}
+		}
+	}
+}

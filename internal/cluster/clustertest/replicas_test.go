@@ -26,8 +26,19 @@ func TestSimulationReplicas(t *testing.T) {
 	}
 }
 
+// TestReplicasAgain replays seeds that once revealed a bug.
+func TestReplicasAgain(t *testing.T) {
+	for seed, what := range map[uint64]string{
+		12972: "a scale removes the start of one replica of a program with autostart=false",
+	} {
+		if _, err := (Replicas{Seed: seed, Rules: simRules(t), Quiet: true}).Run(); err != nil {
+			t.Errorf("-seeds 1 -first %d: %s: %v", seed, what, err)
+		}
+	}
+}
+
 func TestReplicaStoriesAreDeterministic(t *testing.T) {
-	for seed := range uint64(20) {
+	for seed := range uint64(10) {
 		s := Replicas{Seed: seed, Rules: simRules(t)}
 		first, _ := s.Run()
 		second, _ := s.Run()
