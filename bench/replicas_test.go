@@ -70,7 +70,8 @@ func measureFailover(b *testing.B, apps int) {
 	// The benchmark asks a follower for the state, so that its requests do not count as the Master's work.
 	observer, victim := followers[0], followers[1]
 	awaitReplicas(b, observer, apps*replicas, 3)
-	<-time.After(5 * time.Second) // The nodes finish writing their state.
+	// A slow start makes programs degraded, and the nodes store their recovery 20 s after it.
+	<-time.After(25 * time.Second)
 
 	before := processorTime(b, master.pid)
 	<-time.After(watched)

@@ -14,6 +14,10 @@ import (
 // option gather and the detection of a lost Master.
 const masterReportTime = 20 * time.Second
 
+// degradedPause is the shortest time between two checks for degraded programs. When many programs change, they then
+// share one write of the state file.
+const degradedPause = time.Second
+
 // watchDegraded records the degraded programs in the history until ctx ends, even if no receiver wants them. It wakes
 // only when the view changes or a program is due.
 func (p *Part) watchDegraded(ctx context.Context) {
@@ -37,6 +41,9 @@ func (p *Part) watchDegraded(ctx context.Context) {
 		due = nil
 		if !next.IsZero() {
 			due = time.After(time.Until(next))
+		}
+		if !sleep(ctx, degradedPause) {
+			return
 		}
 	}
 }
