@@ -26,8 +26,9 @@ func runReplicatedJob(ctx context.Context, deps *Deps, job *cluster.ProgramView,
 	peers := slices.DeleteFunc(slices.Clone(job.Replicas), func(r cluster.ReplicaView) bool {
 		return r.Info == nil || r.Identifier == self || r.Progress == cluster.ReplicaStuck
 	})
+	isRunning := func(r cluster.ReplicaView) bool { return r.Info.State.IsRunning() }
 	// A second run would wait for the lease, and begin when the first one has ended.
-	if isSingleJob(job) && slices.ContainsFunc(peers, func(r cluster.ReplicaView) bool { return r.Info.State.IsRunning() }) {
+	if isSingleJob(job) && slices.ContainsFunc(peers, isRunning) {
 		return process.ErrAlreadyStarted
 	}
 	if _, err := deps.Supervisor.Process(name); err == nil || len(peers) == 0 {

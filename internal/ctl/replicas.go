@@ -40,7 +40,7 @@ func (r replica) isLocal() bool               { return r.Node == r.program.Serve
 
 // label returns the name of the replica in a line of output. The processes of replicas=all differ only by their node.
 func (r replica) label() string {
-	if r.program.IsOnAllNodes && len(r.program.Nodes) > 1 && r.Node != "" {
+	if r.program.IsOnAllNodes && len(r.program.Replicas) > 1 && r.Node != "" {
 		return r.namespec() + " on " + r.Node
 	}
 	return r.namespec()
@@ -153,7 +153,8 @@ func (c *control) findReplicas(word string) (found []replica, isKnown bool) {
 	}
 	for i, r := range found {
 		// An idle job with one replica is listed on the node of its last run, but a user may choose any of its nodes.
-		if p := r.program; p.IsJob && !p.IsOnAllNodes && r.PID == 0 && !c.isOneOfMany && slices.Contains(p.Nodes, p.Server) {
+		p := r.program
+		if p.IsJob && !p.IsOnAllNodes && r.PID == 0 && !c.isOneOfMany && slices.Contains(p.Nodes, p.Server) {
 			found[i].Node = p.Server
 		}
 	}
@@ -173,6 +174,14 @@ func (c *control) requireReplicas(word string) (found []replica, isKnown bool) {
 		c.fail(exitGeneric, "%s: ERROR (not on this node; leave out --nodes)", word)
 	}
 	return found, isKnown
+}
+
+// otherMembers returns the node's processes that "group:*" selects beside the replicas. It returns nil for other names.
+func (c *control) otherMembers(ctx context.Context, word string) ([]string, error) {
+	if !isSelection(word) {
+		return nil, nil
+	}
+	return c.localMembers(ctx, word)
 }
 
 // routeTo returns the route to the node that holds a replica.

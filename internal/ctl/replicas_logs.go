@@ -25,15 +25,26 @@ func replicaLogNodes(replicas []replica, follows bool) (nodes []string) {
 	return slices.Compact(slices.Sorted(slices.Values(nodes)))
 }
 
-// tailReplicas implements tail for a name that concerns replicas. The logs of several replicas get a header each.
+// tailReplicas implements tail for a name that concerns replicas. The logs of several processes get a header each.
 func (c *control) tailReplicas(ctx context.Context, modifier, name, channel string) error {
 	found, _ := c.requireReplicas(name)
+	others, err := c.otherMembers(ctx, name)
+	if err != nil {
+		return err
+	}
+	isMany := len(found)+len(others) > 1
 	if nodes := replicaLogNodes(found, true); modifier == "-f" && len(nodes) > 0 {
 		switch {
-		case len(found) > 1:
+		case isMany:
 			return c.followOnNodes(ctx, strings.Join(nodes, ","), name, channel, "")
 		case len(nodes) > 1 || !found[0].isLocal():
 			return c.followOnNodes(ctx, strings.Join(nodes, ","), name, channel, "no-prefix")
+		}
+	}
+	for _, other := range others {
+		c.printDiagnostic("==> %s <==", console.Sanitize(other))
+		if err := c.tailProcess(ctx, modifier, other, channel); err != nil {
+			return err
 		}
 	}
 	addressed := c.node
@@ -42,7 +53,7 @@ func (c *control) tailReplicas(ctx context.Context, modifier, name, channel stri
 		case r.Node == "":
 			c.failWithHint(exitGeneric, r.label()+": ERROR (no log file)", r.label(), r.Reason)
 			continue
-		case len(found) > 1:
+		case isMany:
 			c.printDiagnostic("==> %s <==", console.Sanitize(r.label()))
 		case !r.isLocal():
 			c.notef("the log of %s is on %s", r.namespec(), r.Node)

@@ -1,6 +1,7 @@
 package ctl
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -36,7 +37,9 @@ func (r replica) asProcessInfo() record {
 
 // matchWithReplicas is like matchProcesses for a name that concerns replicas. local has the node's own processes.
 func (c *control) matchWithReplicas(local []record, name string) []record {
-	infos := slices.DeleteFunc(matchProcesses(local, name), func(info record) bool { return c.replicas.has(info.namespec()) })
+	infos := slices.DeleteFunc(matchProcesses(local, name), func(info record) bool {
+		return c.replicas.has(info.namespec())
+	})
 	found, _ := c.requireReplicas(name)
 	for _, r := range found {
 		infos = append(infos, r.asProcessInfo())
@@ -82,9 +85,13 @@ func (c *control) withReplicaStatuses(ctx context.Context, local []record, words
 	return all, nil
 }
 
-// printReplicaPIDs prints the process IDs of the replicas that a name selects. It names other nodes on standard error,
+// printReplicaPIDs implements pid for a name that concerns replicas. It names other nodes on standard error,
 // because a process ID means something else on this host.
-func (c *control) printReplicaPIDs(name string) {
+func (c *control) printReplicaPIDs(ctx context.Context, name string) error {
+	others, err := c.otherMembers(ctx, name)
+	for _, other := range others {
+		err = cmp.Or(err, c.pidOf(ctx, other))
+	}
 	found, _ := c.requireReplicas(name)
 	for _, r := range found {
 		c.printf("%d", r.PID)
@@ -95,4 +102,5 @@ func (c *control) printReplicaPIDs(name string) {
 			c.notef("%s runs on %s", r.namespec(), r.Node)
 		}
 	}
+	return err
 }

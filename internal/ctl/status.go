@@ -128,8 +128,7 @@ func pid(ctx context.Context, c *control, in *invocation) error {
 
 func (c *control) pidOf(ctx context.Context, name string) error {
 	if c.replicas.has(name) {
-		c.printReplicaPIDs(name)
-		return nil
+		return c.printReplicaPIDs(ctx, name)
 	}
 	info, err := c.callRecord(ctx, "supervisor.getProcessInfo", name)
 	switch {

@@ -88,7 +88,8 @@ func (topBackend) FormatTable(list []top.Process) []string {
 
 // Stop implements top.Backend.
 func (b topBackend) Stop(p top.Process) []string {
-	if lines, isReplica := b.controlReplica(stopAction.replicasMethod, p); isReplica {
+	lines, isHandled := b.controlReplica(stopAction.replicasMethod, p)
+	if isHandled {
 		return lines
 	}
 	return errorLines(b.control.forNode(p.Node).call(b.ctx, "supervisor.stopProcess", nil, p.Name))
@@ -96,7 +97,8 @@ func (b topBackend) Stop(p top.Process) []string {
 
 // Restart implements top.Backend. It refuses to start a second copy of a process that the cluster manages.
 func (b topBackend) Restart(p top.Process) []string {
-	if lines, isReplica := b.controlReplica(restartReplicasMethod, p); isReplica {
+	lines, isHandled := b.controlReplica(restartReplicasMethod, p)
+	if isHandled {
 		return lines
 	}
 	c := b.control.forNode(p.Node)
@@ -126,7 +128,8 @@ func (b topBackend) Log(p top.Process) []string {
 }
 
 // controlReplica stops or restarts a process on its node only, if it is a replica. It returns the failures.
-func (b topBackend) controlReplica(method string, p top.Process) (lines []string, isReplica bool) {
+// isHandled is false if the process is known to be no replica.
+func (b topBackend) controlReplica(method string, p top.Process) (lines []string, isHandled bool) {
 	programs, err := b.control.fetchReplicas(b.ctx, []string{process.ParseNamespec(p.Name).Group})
 	if err != nil || !programs.has(p.Name) {
 		return errorLines(err), err != nil
