@@ -10,7 +10,7 @@ replicas=2
 nodes=n2
 X
 form
-await 20 "the replicas do not run" sv 1 status echo
+await 20 "the replicas do not run" sv 1 apps echo
 sv 1 tail -f echo:echo_1 >"$d/one" 2>&1 &
 sv 1 tail -f echo >"$d/both" 2>&1 &
 has_echo() { grep -q 'typed$' "$d/fg"; }
