@@ -5,6 +5,8 @@ import "slices"
 // Broken describes a process group that cannot be used because its own sections contain errors.
 type Broken struct {
 	Name string
+	// App names the app that has the errors, if any. Programs then lists the groups of its event listeners.
+	App string
 	// Programs lists the members of a [group:x] section. They do not form groups of their own, although the
 	// group is broken.
 	Programs []string
@@ -59,10 +61,15 @@ func (b Broken) hasProblemIn(section string) bool {
 
 // RejectGroups applies errors that were found after the groups were read. invalid maps group names to their errors.
 // After a partial load, RejectGroups returns a copy of c in which those groups are broken. After any other load it
-// returns an *Error. If invalid is empty, it returns c.
+// returns an *Error, unless all are groups of apps. If invalid is empty, it returns c.
 func (c *Config) RejectGroups(invalid map[string][]Problem) (*Config, error) {
 	if len(invalid) == 0 {
 		return c, nil
+	}
+	for _, g := range c.Groups {
+		if g.App != "" && invalid[g.Name] != nil {
+			c = c.RejectApp(g.App, invalid[g.Name])
+		}
 	}
 	rest := *c
 	rest.Groups = nil
@@ -82,8 +89,19 @@ func (c *Config) RejectGroups(invalid map[string][]Problem) (*Config, error) {
 		rest.Broken = append(rest.Broken, broken)
 		problems = append(problems, broken.Problems...)
 	}
-	if !c.source.loader.isPartial {
+	if problems != nil && !c.source.loader.isPartial {
 		return nil, &Error{Problems: problems, Warnings: c.Warnings, Document: c.Document()}
 	}
 	return &rest, nil
+}
+
+// RejectApp returns a copy of c in which an app is broken, and has no groups, templates or notifications.
+func (c *Config) RejectApp(name string, problems []Problem) *Config {
+	listeners := slices.DeleteFunc(c.AppGroups(name), func(group string) bool { return group == name })
+	rest := *c
+	rest.Broken = append(slices.Clip(c.Broken), Broken{Name: name, App: name, Programs: listeners, Problems: problems})
+	rest.Groups = slices.DeleteFunc(slices.Clone(c.Groups), func(g Group) bool { return g.App == name })
+	rest.Templates = slices.DeleteFunc(slices.Clone(c.Templates), func(t Template) bool { return t.App.Name == name })
+	rest.Notify = slices.DeleteFunc(slices.Clone(c.Notify), func(n Notify) bool { return n.App.Name == name })
+	return &rest
 }

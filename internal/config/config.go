@@ -37,7 +37,7 @@ type Config struct {
 	Ctl *Ctl
 	// Groups holds the valid process groups, sorted by priority and then by name.
 	Groups []Group
-	// Broken holds the groups with configuration errors. Only a partial load, such as LoadPartly, fills it.
+	// Broken holds the groups with configuration errors. Unless the load was partial, it holds only apps.
 	Broken []Broken
 	// Supvisors is the [rpcinterface:supvisors] section. If it is nil, the daemon runs standalone, like
 	// Supervisor.
@@ -48,6 +48,9 @@ type Config struct {
 	DNS       *DNS
 	Templates []Template
 	Releases  []Release
+	// Apps holds the apps whose nodes option admits this node. Their groups, templates and notifications are in the
+	// lists above, unless AppError reports a problem.
+	Apps []App
 	// Rest holds the [rest] and [rest:x] sections in file order.
 	Rest []Rest
 	// Device is the [device] section, or nil if no REST listener serves the device API.

@@ -71,8 +71,11 @@ func (n *dependencyChecker) newProblem(spec *process.Spec, restartsWith bool, te
 // another node may have the process. A configured group that is broken or has no processes is a valid
 // dependency.
 func (n *dependencyChecker) reportUnknown(spec *process.Spec, need process.Dependency) {
-	if n.doc.Has(supvisorsSection) {
-		if n.isOnOtherNodes(need.Name) {
+	if n.isInOtherApp(spec, need.Name) {
+		return
+	}
+	if n.doc.Has(supvisorsSection) || n.isOffline {
+		if n.isOnOtherNodes(spec, need.Name) {
 			return
 		}
 		n.warn(n.newProblem(spec, need.RestartWith, fmt.Sprintf("%s is not known here, so another node must have it",
@@ -89,9 +92,20 @@ func (n *dependencyChecker) reportUnknown(spec *process.Spec, need process.Depen
 	}
 }
 
+// isInOtherApp reports whether name refers to an installed app that spec does not belong to. Such a dependency is
+// always valid, so that no version of an app can break another group.
+func (n *dependencyChecker) isInOtherApp(spec *process.Spec, name string) bool {
+	return slices.ContainsFunc(n.apps, func(app SavedApp) bool {
+		return app.Name != spec.App.Name && strings.HasPrefix(name, app.Name+":")
+	})
+}
+
 // isOnOtherNodes reports whether name, as PROGRAM or GROUP:PROGRAM, refers to a section that the nodes option keeps
 // from this node.
-func (n *dependencyChecker) isOnOtherNodes(name string) bool {
+func (n *dependencyChecker) isOnOtherNodes(spec *process.Spec, name string) bool {
+	if program, isOwn := strings.CutPrefix(name, spec.App.Name+":"); isOwn && spec.IsInApp() {
+		return slices.Contains(n.dependents[spec].scope.Programs, program)
+	}
 	section := Programs.String() + ":" + process.ParseNamespec(name).Process
 	return !n.doc.Has(section) && slices.ContainsFunc(n.limits, func(s NodeSelector) bool { return s.Section == section })
 }
@@ -137,9 +151,9 @@ func (n *dependencyChecker) reportCycles(graph *dependency.Graph) {
 		reported := map[string]bool{}
 		for _, i := range cycle {
 			n.invalid.add(n.specs[i].Group, p)
-			reported[n.specs[i].Program] = true
+			reported[n.specs[i].QualifiedProgram()] = true
 		}
-		n.specs = slices.DeleteFunc(n.specs, func(s *process.Spec) bool { return reported[s.Program] })
+		n.specs = slices.DeleteFunc(n.specs, func(s *process.Spec) bool { return reported[s.QualifiedProgram()] })
 		graph = dependency.New(n.specs)
 	}
 }

@@ -31,6 +31,8 @@ type Group struct {
 	Name     string `json:"Name"`
 	Kind     Kind   `json:"Kind"`
 	Priority int    `json:"Priority"`
+	// App names the app that the group belongs to, if any.
+	App string `json:"App,omitempty"`
 	// Specs holds the processes and is read-only. Programs are in the order in which [group:x] lists them, and
 	// the processes of one program are sorted by name.
 	Specs []*process.Spec `json:"Specs"`

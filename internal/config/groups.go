@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"sort"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
@@ -56,10 +55,7 @@ func (l *loader) readGroups(env []process.EnvVar) (groups []Group, broken []Brok
 			}
 		}
 	}
-	sort.SliceStable(groups, func(i, j int) bool {
-		a, b := &groups[i], &groups[j]
-		return cmp.Or(cmp.Compare(a.Priority, b.Priority), cmp.Compare(a.Name, b.Name)) < 0
-	})
+	slices.SortStableFunc(groups, compareGroups)
 	groups = l.removeDuplicates(groups, broken)
 	invalid := groupProblems{}
 	l.checkDependencies(groups, invalid)
@@ -189,6 +185,10 @@ func (s *section) readGroupHeader(priority string) Group {
 func (l *loader) readListenerGroup(name string, env []process.EnvVar) Group {
 	s := l.section(name)
 	g := s.readGroupHeader(listenerPriority)
+	if l.scope != nil {
+		g.App = l.scope.App.Name
+		g.Name = g.App + "." + g.Name
+	}
 	g.Kind = EventListener
 	g.Listener = &Listener{}
 	s.read(g.Listener.options(s))
@@ -281,4 +281,8 @@ func resolveServerURL(groups []Group, url string) {
 			}
 		}
 	}
+}
+
+func compareGroups(a, b Group) int {
+	return cmp.Or(cmp.Compare(a.Priority, b.Priority), cmp.Compare(a.Name, b.Name))
 }

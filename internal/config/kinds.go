@@ -98,6 +98,13 @@ var sectionTypes = []sectionType{
 		tables:          []optionTable{tableOf((*Release).options)},
 	},
 	{
+		header:          "app:shop",
+		text:            "An app. This section belongs in the file " + AppFile + " beside the code, not in the files of a node.",
+		enabledInSample: "",
+		isReloadable:    true,
+		tables:          []optionTable{tableOf((*App).options)},
+	},
+	{
 		header:          "user:ann",
 		text:            "A user that can log in at all ports.",
 		enabledInSample: "",
@@ -263,12 +270,16 @@ func (k sectionType) options(s *section) (all []option) {
 		all = append(all, t(s)...)
 	}
 	if kind := SectionKind(k.header); supportsNodesOption(kind) && kind != ProgramDefault {
-		all = append(all, option{
+		nodes := option{
 			name:            ini.NodesKey,
 			value:           "web*,n3",
 			text:            "e.g. the section exists only on these nodes: nicks, patterns or stereotypes",
 			isReadElsewhere: true,
-		})
+		}
+		if kind == Programs.String() {
+			nodes = nodes.open()
+		}
+		all = append(all, nodes)
 	}
 	return all
 }

@@ -112,6 +112,7 @@ func (l *loader) load() (*Config, error) {
 	if l.problems != nil {
 		return nil, &Error{Problems: l.problems, Warnings: l.warnings, Document: l.doc}
 	}
+	l.addApps(c)
 	c.Warnings = l.warnings
 	return c.RejectGroups(l.findExclusiveWithoutVoters(c))
 }
@@ -230,7 +231,7 @@ func ProgramOf(section string) string {
 // files again. It returns an *Error for a program with replicas.
 func (c *Config) WithNumprocs(program string, n int) (*Config, error) {
 	for _, t := range c.ReplicaTemplates() {
-		if t.Program == program {
+		if t.First.QualifiedProgram() == program {
 			text := fmt.Sprintf("%s has replicas instead of numprocs: use supervisorctl scale %s=%d", program, t.Name(), n)
 			return nil, &Error{Problems: []Problem{t.Problem(text)}}
 		}

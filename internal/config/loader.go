@@ -29,6 +29,13 @@ type loader struct {
 
 	sets   []Set
 	limits []NodeSelector
+	apps   []SavedApp
+	// localNames holds the names that the nodes options of apps are matched against.
+	localNames []string
+	// scope is nil unless the document is the file of an app.
+	scope *AppScope
+	// isOffline is true if the files are checked for nodes that are not known, so that no daemon will use the result.
+	isOffline bool
 
 	// environ holds the daemon's environment variables, with ENV_ before each name.
 	environ ini.Vars
@@ -62,13 +69,15 @@ type source struct {
 func (l *loader) saveSource() *source {
 	return &source{
 		loader: loader{
-			path:      l.path,
-			here:      l.here,
-			host:      l.host,
-			flags:     l.flags,
-			isPartial: l.isPartial,
-			readAt:    l.readAt,
-			environ:   l.environ,
+			path:       l.path,
+			here:       l.here,
+			host:       l.host,
+			flags:      l.flags,
+			isPartial:  l.isPartial,
+			readAt:     l.readAt,
+			environ:    l.environ,
+			apps:       l.apps,
+			localNames: l.localNames,
 		},
 		packed: l.doc.Pack(),
 	}

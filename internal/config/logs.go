@@ -18,15 +18,16 @@ func (s *section) logOptions(stream string, spec *process.LogSpec) []option {
 	key := stream + "_logfile"
 	return []option{
 		{
-			name:  key,
-			value: autoLog,
-			text:  "a file, NONE, or AUTO for a file in childlogdir; several targets with commas, also syslog@udp:HOST:514",
+			name:     key,
+			value:    autoLog,
+			text:     "a file, NONE, or AUTO for a file in childlogdir; several targets with commas, also syslog@udp:HOST:514",
+			operator: defaultLog(),
 			field: funcField{
 				write: func(text string) error { return s.setLogFiles(key, text, spec) },
 				read:  func() any { return [...]any{spec.File, spec.Copies, spec.Servers} },
 			},
 		},
-		newOption(key+"_backups", "10", "how many rotated logs are kept", &spec.Backups, ini.Int),
+		newOption(key+"_backups", "10", "how many rotated logs are kept", &spec.Backups, ini.Int).open(),
 		newOption(key+"_maxbytes", "50MB", "the size at which the log is rotated; Supervisor needs 0 for /dev/stdout",
 			&spec.MaxBytes, func(text string) (int64, error) {
 				n, err := ini.ByteSize(text)
@@ -40,12 +41,12 @@ func (s *section) logOptions(stream string, spec *process.LogSpec) []option {
 					})
 				}
 				return n, err
-			}),
+			}).open(),
 		newOption(stream+"_syslog", "false", "also write the output to syslog", &spec.Syslog,
 			func(text string) (bool, error) {
 				also, err := ini.Bool(text)
 				return also || spec.Syslog, err
-			}),
+			}).open(),
 	}
 }
 

@@ -18,6 +18,8 @@ type Site interface {
 	Nick(head *Config) string
 	// Sets returns the configuration sets that the node uses, sorted by name.
 	Sets(head *Config) []Set
+	// Apps returns the versions of the apps that the node uses, sorted by name.
+	Apps(head *Config) []AppSource
 }
 
 // NodeSelector is one element of a "nodes" option: a node's nickname, a pattern, or a stereotype (a node
@@ -46,7 +48,7 @@ func UnmatchedSelectors(limits []NodeSelector, names []string) (all []Problem) {
 
 // supportsNodesOption reports whether the "nodes" option can restrict this kind of section to some nodes.
 func supportsNodesOption(kind string) bool {
-	return slices.Contains(setKinds, kind) || kind == "release"
+	return slices.Contains(setKinds, kind) || kind == "release" || kind == appKind
 }
 
 // adaptToNode removes the sections that are meant for other nodes from the document, and adds the node's
@@ -74,6 +76,10 @@ func (l *loader) adaptToNode(files ini.Loader) (err error) {
 	}
 	if head.Supervisord.Fleet && l.flags.Site != nil {
 		l.sets = l.flags.Site.Sets(head)
+		for _, app := range l.flags.Site.Apps(head) {
+			l.apps = append(l.apps, readAppFile(app))
+			l.localNames = names()
+		}
 	}
 	var errs []error
 	for _, set := range l.sets {

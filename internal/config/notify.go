@@ -48,7 +48,10 @@ var notifyEvents = []string{NotifyFatal, NotifyExited, NotifyFlapping, NotifyUnh
 
 // Notify is a [notify:name] section, which describes a recipient of notifications.
 type Notify struct {
+	// Name is APP:NAME in an app.
 	Name string
+	// App is zero unless the section belongs to an app. The recipient then hears only of that app.
+	App process.App
 	// When lists the events that trigger a notification, such as NotifyFatal.
 	When []string
 	// Names holds patterns that select processes. Nil selects all processes.

@@ -26,6 +26,8 @@ type option struct {
 	canonicalName string
 	// isReadElsewhere is true if dedicated code parses the value, so that section.read skips the option.
 	isReadElsewhere bool
+	// operator says how a user with the role operate may change the option in an app.
+	operator operatorRule
 }
 
 // field stores the parsed value of an option.

@@ -27,38 +27,42 @@ type programSpec struct {
 
 // options returns all options of a [program:x].
 func (p *programSpec) options(s *section) []option {
-	return slices.Concat(p.sharedOptions(), p.perProcessOptions(s), p.replicaOptions(), p.extensionOptions(s),
+	return slices.Concat(p.sharedOptions(s), p.perProcessOptions(s), p.replicaOptions(), p.extensionOptions(s),
 		new(socketOptions).options(s))
 }
 
 // sharedOptions returns the options that all processes of a section have in common, in the order in which
 // Supervisor reads them.
-func (p *programSpec) sharedOptions() []option {
+func (p *programSpec) sharedOptions(s *section) []option {
 	return []option{
-		newOption("priority", "999", "lower numbers start first and stop last", &p.Priority, ini.Int),
-		newOption("autostart", "true", "start with the daemon", &p.Autostart, ini.Bool),
+		newOption("priority", "999", "lower numbers start first and stop last", &p.Priority, ini.Int).open(),
+		newOption("autostart", "true", "start with the daemon", &p.Autostart, ini.Bool).open(),
 		newOption("autorestart", "unexpected",
 			"restart after an end: true, false, or unexpected, for statuses that exitcodes does not list",
-			&p.Autorestart, parseAutorestart),
-		newOption("startsecs", "1", "seconds that the program must run to count as started", &p.StartSecs, ini.Int),
+			&p.Autorestart, parseAutorestart).open(),
+		newOption("startsecs", "1", "seconds that the program must run to count as started",
+			&p.StartSecs, ini.Int).open(),
 		newOption("startretries", "3", "how many starts may fail before the program is FATAL",
-			&p.StartRetries, ini.Int),
+			&p.StartRetries, ini.Int).open(),
 		newOption("stopsignal", "TERM", "the signal that stops the program: TERM, HUP, INT, QUIT, KILL, USR1 or USR2",
-			&p.StopSignal, ini.Signal),
-		newOption("stopwaitsecs", "10", "seconds between the stop signal and SIGKILL", &p.StopWaitSecs, ini.Int),
-		newOption("stopasgroup", "false", "send the stop signal to the whole process group", &p.StopAsGroup, ini.Bool),
+			&p.StopSignal, ini.Signal).open(),
+		newOption("stopwaitsecs", "10", "seconds between the stop signal and SIGKILL", &p.StopWaitSecs, ini.Int).open(),
+		newOption("stopasgroup", "false", "send the stop signal to the whole process group",
+			&p.StopAsGroup, ini.Bool).open(),
 		newOption("killasgroup", "false", "send SIGKILL to the whole process group; always true with stopasgroup",
-			&p.KillAsGroup, ini.Bool),
+			&p.KillAsGroup, ini.Bool).open(),
 		newOption("exitcodes", "0", "exit statuses that are no failure, separated by commas",
-			&p.ExitCodes, ini.ExitCodes),
+			&p.ExitCodes, ini.ExitCodes).open(),
 		newOption("redirect_stderr", "false", "write standard error to the log of standard output",
-			&p.RedirectStderr, ini.Bool),
+			&p.RedirectStderr, ini.Bool).open(),
 		newOption("numprocs", "1", "how many processes the program has", &p.numprocs, parseNumprocs),
 		newOption("numprocs_start", "0", "the number of the first process", &p.numprocsStart, ini.Int),
-		newOption("stdout_capture_maxbytes", "0", captureHelp, &p.Stdout.CaptureBytes, ini.ByteSize),
-		newOption("stdout_events_enabled", "false", "send all output as events", &p.Stdout.EventsEnabled, ini.Bool),
-		newOption("stderr_capture_maxbytes", "0", captureHelp, &p.Stderr.CaptureBytes, ini.ByteSize),
-		newOption("stderr_events_enabled", "false", "send all output as events", &p.Stderr.EventsEnabled, ini.Bool),
+		newOption("stdout_capture_maxbytes", "0", captureHelp, &p.Stdout.CaptureBytes, ini.ByteSize).openIf(removed()),
+		newOption("stdout_events_enabled", "false", "send all output as events",
+			&p.Stdout.EventsEnabled, ini.Bool).openIf(removed()),
+		newOption("stderr_capture_maxbytes", "0", captureHelp, &p.Stderr.CaptureBytes, ini.ByteSize).openIf(removed()),
+		newOption("stderr_events_enabled", "false", "send all output as events",
+			&p.Stderr.EventsEnabled, ini.Bool).openIf(removed()),
 		{
 			name:  "serverurl",
 			value: "AUTO",
@@ -69,9 +73,9 @@ func (p *programSpec) sharedOptions() []option {
 			},
 		},
 		newOption("user", "nobody", "e.g. the user that runs the program, if the daemon is root", &p.UID,
-			func(name string) (int, error) { p.User = name; return ini.UID(name) }),
+			func(name string) (int, error) { return p.setUser(s, name) }).openIf(userOfApp()),
 		newOption("umask", "022", "e.g. the umask of the program; without it, the umask of the daemon",
-			&p.Umask, ini.Octal),
+			&p.Umask, ini.Octal).open(),
 		manualOption("process_name", "%(program_name)s",
 			"the name of each process; with numprocs above 1 it must contain %(process_num)d", &p.Name),
 	}
@@ -82,11 +86,12 @@ const captureHelp = "bytes between <!--XSUPERVISOR:BEGIN--> and END that become 
 // perProcessOptions returns the Supervisor options that may differ between the processes of a section.
 func (p *programSpec) perProcessOptions(s *section) []option {
 	return slices.Concat([]option{
-		manualOption("environment", `A="1",B="2"`, "e.g. variables for the program", &p.Environment),
-		newOption("directory", "/tmp", "e.g. the working directory of the program", &p.Directory, parseString),
+		manualOption("environment", `A="1",B="2"`, "e.g. variables for the program", &p.Environment).open(),
+		newOption("directory", "/tmp", "e.g. the working directory of the program",
+			&p.Directory, parseString).openIf(unprotected()),
 	}, s.logOptions("stdout", &p.Stdout), s.logOptions("stderr", &p.Stderr), []option{
 		newOption("command", "/bin/cat", `e.g. needed; runs without a shell; a name without "/" is looked for in PATH`,
-			&p.Command, parseString),
+			&p.Command, parseString).open(),
 	})
 }
 
@@ -116,6 +121,10 @@ func (l *loader) readSharedOptions(name, group string) (*section, programSpec) {
 	}
 	s.readGiven(r.shared)
 	all := r.programSpec
+	if l.scope != nil && all.User == "" {
+		all.User = l.scope.User
+		all.UID = l.scope.App.UID
+	}
 	if _, given := s.lookup("killasgroup"); !given {
 		all.KillAsGroup = all.StopAsGroup
 	}
@@ -148,6 +157,7 @@ func (l *loader) readSpecs(name, group string, env []process.EnvVar) ([]*process
 		r.programSpec = all
 		r.Index = i
 		spec := one.readProcess(r, env)
+		one.completeForApp(spec)
 		if len(l.problems) > before {
 			return nil, nil // The remaining processes would have the same problems.
 		}
@@ -176,7 +186,7 @@ func (l *loader) programReader() *programReader {
 		r := &programReader{section: *blankSection()}
 		r.UID = -1
 		r.Umask = -1
-		r.shared = r.programSpec.sharedOptions()
+		r.shared = r.programSpec.sharedOptions(&r.section)
 		r.perProcess = r.programSpec.perProcessOptions(&r.section)
 		r.extensions = r.programSpec.extensionOptions(&r.section)
 		for _, o := range slices.Concat(r.shared, r.perProcess, r.extensions) {

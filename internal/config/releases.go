@@ -11,6 +11,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process/pattern"
 )
 
+const defaultMaxBytes = "10GB"
+
 // Release is a [release:name] section. It describes an application whose versions "supervisorctl deploy"
 // installs.
 type Release struct {
@@ -25,14 +27,18 @@ type Release struct {
 	UID, GID int
 	// Prepare and PrepareOnce are optional commands that run in a new version, on every node and on one node.
 	Prepare, PrepareOnce string
-	// PrepareTimeout limits each of the two prepare commands, in seconds.
+	// After is an optional command that one node runs when a version is in use on all nodes.
+	After string
+	// Shared lists the relative paths that outlive versions. The path of a folder ends with a slash.
+	Shared []string
+	// PrepareTimeout limits each of the three commands, in seconds.
 	PrepareTimeout int
 	Keep           int
 	MaxBytes       int64
 }
 
 func (r *Release) options(s *section) []option {
-	return []option{
+	return append([]option{
 		newOption("path", "/srv/shop", "e.g. needed; the folder with releases/N/ and the link current",
 			&r.Path, s.resolvePath),
 		newOption("programs", "shop:*,worker",
@@ -41,16 +47,28 @@ func (r *Release) options(s *section) []option {
 		newOption("user", "www-data",
 			"e.g. the user that owns the files and runs the commands; without it, the user of the daemon",
 			&r.User, r.setUser),
+	}, r.versionOptions()...)
+}
+
+// versionOptions returns the options that releases and apps have in common.
+func (r *Release) versionOptions() []option {
+	return []option{
 		newOption("prepare", "./bin/prepare", "e.g. a command that each node runs in the new folder",
-			&r.Prepare, process.ParseCommand),
+			&r.Prepare, process.ParseCommand).open(),
 		newOption("prepare_once", "./bin/migrate",
 			"e.g. a command that runs after that, on the first node that has it; nothing undoes it",
-			&r.PrepareOnce, process.ParseCommand),
-		newOption("prepare_timeout", "600", "seconds for each of the two commands", &r.PrepareTimeout, parseCount),
+			&r.PrepareOnce, process.ParseCommand).open(),
+		newOption("after", "./bin/announce",
+			"e.g. a command that one node runs when the version is in use everywhere; its failure is only reported",
+			&r.After, process.ParseCommand).open(),
+		newOption("prepare_timeout", "600", "seconds for each of these commands", &r.PrepareTimeout, parseCount).open(),
+		newOption("shared", "log/,.env",
+			"e.g. up to 100 files, and folders with a final /, that outlive versions; each node has its own",
+			&r.Shared, parseShared).open(),
 		newOption("keep", "3", "releases that stay on the disk besides the one in use and the one it replaced",
-			&r.Keep, rangeParser("keep", 0, 1000)),
-		newOption("maxbytes", "10GB", "the largest size of a release, packed or unpacked",
-			&r.MaxBytes, minSizeParser(1<<10, ini.ByteSize)),
+			&r.Keep, rangeParser("keep", 0, 1000)).open(),
+		newOption("maxbytes", defaultMaxBytes, "the largest size of a release, packed or unpacked",
+			&r.MaxBytes, minSizeParser(1<<10, ini.ByteSize)).openIf(lowered(ini.ByteSize, defaultMaxBytes)),
 	}
 }
 
@@ -88,7 +106,7 @@ func (l *loader) readReleases(c *Config) (all []Release) {
 		case err != nil || !info.IsDir():
 			s.warnAt(s.optionPos("path"), "path", r.Path+" is no folder, so deploy will fail: make it")
 		}
-		if _, given := s.lookup("user"); !given && os.Geteuid() == 0 && c.Supervisord.UID <= 0 {
+		if _, given := s.lookup("user"); !given && c.RunsAsRoot() {
 			s.warnAt(s.pos(), "user",
 				"a daemon that runs as root needs it: without it, root runs the commands of each release, and only admins may deploy")
 		}

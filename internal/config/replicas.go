@@ -23,22 +23,22 @@ const (
 func (p *programSpec) replicaOptions() []option {
 	o := &p.replicas
 	return []option{
-		{
+		option{
 			name:  replicasKey,
 			value: "3",
 			text:  "e.g. how many processes the cluster keeps running, from 0 to 1000, or all for one on each node; autorestart is then true by default",
 			field: funcField{write: p.setReplicas, read: func() any { return p.replicasText() }},
-		},
+		}.open(),
 		newOption("max_per_node", "1", "e.g. the highest number of replicas on one node", &o.MaxPerNode,
-			parseMaxPerNode),
+			parseMaxPerNode).open(),
 		newOption("exclusive", "false", "run each replica under a lease, so that it never runs twice",
-			&o.IsExclusive, ini.Bool),
-		{
+			&o.IsExclusive, ini.Bool).open(),
+		option{
 			name:  "port",
 			value: "8000",
 			text:  "e.g. replica k gets this port plus k as %(port)d and in the variable PORT; auto picks free ports",
 			field: funcField{write: p.setPort, read: func() any { return p.portText() }},
-		},
+		}.open(),
 	}
 }
 
@@ -150,6 +150,7 @@ func (s *section) readReplicas(shared *programSpec, env []process.EnvVar) ([]*pr
 	t := &ReplicaTemplate{
 		Program:        shared.Program,
 		ReplicaOptions: shared.replicas,
+		Version:        specs[0].App.Version,
 		ReadAt:         s.readAt,
 		Pos:            s.optionPos(replicasKey),
 		First:          specs[0],
@@ -176,6 +177,7 @@ func (s section) readReplica(shared *programSpec, index, port int, env []process
 	r.Replica = &process.Replica{IsExclusive: shared.replicas.IsExclusive, Port: port}
 	spec := s.readProcess(r, env)
 	spec.Name = shared.replicas.ReplicaName(shared.Program, index)
+	s.completeForApp(spec)
 	return spec
 }
 

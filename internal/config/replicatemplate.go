@@ -43,6 +43,8 @@ type ReplicaSource struct {
 	// Here and Host are the values of %(here)s and %(host_node_name)s.
 	Here string `json:"here"`
 	Host string `json:"host"`
+	// Scope is nil outside an app.
+	Scope *AppScope `json:"scope,omitempty"`
 }
 
 // Name returns the group and the name of the program.
@@ -112,6 +114,7 @@ func (t *ReplicaTemplate) newLoader() *loader {
 		here:            t.Source.Here,
 		host:            t.Source.Host,
 		environ:         ini.Vars{},
+		scope:           t.Source.Scope,
 		skipsLogFolders: true,
 	}
 	for _, v := range t.Source.Placeholders {
@@ -123,7 +126,7 @@ func (t *ReplicaTemplate) newLoader() *loader {
 
 // saveReplicaSource returns the input of the section. env holds the variables from [supervisord] environment.
 func (s *section) saveReplicaSource(env []process.EnvVar) ReplicaSource {
-	source := ReplicaSource{Options: map[string]string{}, Environment: env, Here: s.here, Host: s.host}
+	source := ReplicaSource{Options: map[string]string{}, Environment: env, Here: s.here, Host: s.host, Scope: s.scope}
 	for _, key := range slices.Concat(s.doc.Keys("DEFAULT"), s.doc.Keys(ProgramDefault), s.doc.Keys(s.name)) {
 		if v, ok := s.lookup(key); ok {
 			source.Options[key] = v.Text

@@ -22,6 +22,9 @@ func Sample() string {
 	var b strings.Builder
 	b.WriteString(sampleHead)
 	for _, k := range sectionTypes {
+		if SectionKind(k.header) == appKind {
+			continue
+		}
 		b.WriteByte('\n')
 		if k.text != "" {
 			fmt.Fprintf(&b, "; %s\n", k.text)

@@ -10,11 +10,15 @@ type Saved struct {
 	Partly bool `json:"partly,omitempty"`
 	// ReadAt is when the files were read, in microseconds since the Unix epoch. Earlier releases leave it 0.
 	ReadAt int64 `json:"read_at,omitempty"`
+	// Apps holds the files of the apps, and NodeNames the names that their nodes options were matched against.
+	Apps      []SavedApp `json:"apps,omitempty"`
+	NodeNames []string   `json:"node_names,omitempty"`
 }
 
 // Save returns a snapshot of the files from which c was loaded.
 func (c *Config) Save() Saved {
-	return Saved{Document: c.source.packed, Partly: c.source.loader.isPartial, ReadAt: c.source.loader.readAt}
+	l := &c.source.loader
+	return Saved{Document: c.source.packed, Partly: l.isPartial, ReadAt: l.readAt, Apps: l.apps, NodeNames: l.localNames}
 }
 
 // Restore builds a Config from a snapshot, which an older version of the daemon may have saved. path and flags
@@ -26,6 +30,8 @@ func Restore(s Saved, path string, flags Flags) (*Config, error) {
 	}
 	l.isPartial = s.Partly
 	l.readAt = s.ReadAt
+	l.apps = s.Apps
+	l.localNames = s.NodeNames
 	l.doc = s.Document.Unpack()
 	return l.load()
 }

@@ -107,13 +107,18 @@ func parseDomain(text string) (string, error) {
 
 // Template is a [template:name] section. It describes a file that the daemon generates from service endpoints.
 type Template struct {
+	// Name is APP:NAME in an app.
 	Name string
+	App  process.App
 	// Source and Target are the absolute paths of the template and of the generated file.
 	Source, Target string
 	// Check is an optional command that validates the generated file.
 	Check string
 	Pos   ini.Position
 }
+
+// Section returns the name of the template's section in its file.
+func (t *Template) Section() string { return "template:" + strings.TrimPrefix(t.Name, t.App.Name+":") }
 
 func (t *Template) options(s *section) []option {
 	return []option{

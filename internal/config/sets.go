@@ -106,6 +106,8 @@ func (l *loader) addSet(set Set, admits ini.Filter) error {
 	for _, section := range sections {
 		reject := func(text string) { l.fail(Problem{Pos: doc.Header(section), Section: section, Text: text}) }
 		switch kind := SectionKind(section); {
+		case kind == appKind:
+			reject(misplacedAppText)
 		case !slices.Contains(setKinds, kind):
 			reject("a set cannot have this section: it may have " + strings.Join(setKinds, ", "))
 		case section == ProgramDefault:

@@ -16,6 +16,8 @@ type folderSite struct{ nick string }
 
 func (s folderSite) Nick(*Config) string { return s.nick }
 
+func (folderSite) Apps(*Config) []AppSource { return nil }
+
 func (folderSite) Sets(head *Config) (sets []Set) {
 	dirs, _ := filepath.Glob(filepath.Join(head.Here, "sets", "*"))
 	for _, dir := range dirs {

@@ -89,7 +89,7 @@ func (l *loader) checkSockets(groups []Group, invalid groupProblems) {
 			_, place, _ = net.SplitHostPort(place)
 		}
 		for _, other := range users[place] {
-			if other.spec.Program == spec.Program || !addressesConflict(other.socket, socket) {
+			if other.spec.QualifiedProgram() == spec.QualifiedProgram() || !addressesConflict(other.socket, socket) {
 				continue
 			}
 			for _, pair := range [][2]user{
@@ -105,7 +105,7 @@ func (l *loader) checkSockets(groups []Group, invalid groupProblems) {
 						Pos:     v.Pos,
 						Section: s.definingSection("sockets", v.Pos),
 						Key:     "sockets",
-						Text:    fmt.Sprintf("%s has the socket %s, too", also.spec.Program, also.socket.URL),
+						Text:    fmt.Sprintf("%s has the socket %s, too", also.spec.QualifiedProgram(), also.socket.URL),
 					})
 				}
 			}
@@ -169,12 +169,12 @@ func (o *socketOptions) options(*section) []option {
 	const needs = "sockets socket"
 	return []option{
 		newOption("socket_backlog", "128", "e.g. how many connections can wait; without it, what the system allows",
-			&o.backlog, parseBacklog).requiring(needs),
+			&o.backlog, parseBacklog).requiring(needs).open(),
 		newOption("socket_owner", "nobody",
 			"e.g. the owner of Unix sockets, user or user:group; without it, the user of the program",
-			&o.owner, ownerParser("socket_owner")).requiring(needs),
+			&o.owner, ownerParser("socket_owner")).requiring(needs).openIf(removed()),
 		newOption("socket_mode", "0700", "e.g. the permissions of Unix sockets; without it, 0700",
-			&o.mode, modeParser("socket_mode")).requiring(needs),
+			&o.mode, modeParser("socket_mode")).requiring(needs).openIf(removed()),
 	}
 }
 

@@ -33,6 +33,9 @@ func (l *loader) warnAboutUnknown() {
 				Text:    "no [rest] section has " + name + " in its apis: the section has no effect",
 			})
 			continue
+		case SectionKind(name) == appKind && !known:
+			l.warn(Problem{Pos: l.doc.Header(name), Section: name, Text: misplacedAppText})
+			continue
 		case !known:
 			l.warn(Problem{
 				Pos:     l.doc.Header(name),

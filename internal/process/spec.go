@@ -116,6 +116,7 @@ type Spec struct {
 	Protection Protection `json:"Protection,omitzero"`
 	// Replica is nil unless the process is a replica.
 	Replica *Replica `json:"Replica,omitempty"`
+	App     App      `json:"App,omitzero"`
 
 	RedirectStderr bool    `json:"RedirectStderr"`
 	Stdout         LogSpec `json:"Stdout"`

@@ -41,6 +41,8 @@ func newNode(t *testing.T, own, set string) *node {
 
 func (*node) Nick(*config.Config) string { return "tester" }
 
+func (*node) Apps(*config.Config) []config.AppSource { return nil }
+
 func (n *node) Sets(*config.Config) []config.Set {
 	return []config.Set{{Name: "shop", Dir: n.sup.Path("sets/shop/3")}}
 }

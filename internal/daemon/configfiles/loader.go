@@ -27,7 +27,7 @@ func Load(parse ParseFunc, path string, flags config.Flags) (*config.Config, err
 	if err != nil {
 		return nil, err
 	}
-	return rejectRuledReplicas(cfg)
+	return rejectUnusable(cfg)
 }
 
 // loadVerified reads the configuration at path. If the configuration requires signatures, loadVerified discards the
@@ -83,7 +83,7 @@ func (l *Loader) ReadAt(site config.Site, path string, parse ParseFunc) (*config
 	flags.Site = site
 	cfg, err := l.read(path, flags, parse)
 	if err == nil {
-		cfg, err = rejectRuledReplicas(cfg)
+		cfg, err = rejectUnusable(cfg)
 	}
 	if err == nil {
 		_, err = render.Load(cfg)

@@ -30,9 +30,14 @@ const (
 
 // InstalledSets returns, for each set name, the version that the given pointer file selects. It returns nil if other
 // users could write to the state folder.
-func InstalledSets(cfg *config.Config, file string) (sets []config.Set) {
+func InstalledSets(cfg *config.Config, file string) []config.Set {
+	return readPointers(cfg, SetsFolder, file)
+}
+
+// readPointers returns the name and the selected folder of each set or app in a folder of the state.
+func readPointers(cfg *config.Config, parent, file string) (sets []config.Set) {
 	var stat unix.Stat_t
-	folder := filepath.Join(statedir.Current(cfg), SetsFolder)
+	folder := filepath.Join(statedir.Current(cfg), parent)
 	if unix.Stat(filepath.Dir(folder), &stat) != nil {
 		return nil
 	}

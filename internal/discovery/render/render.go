@@ -40,7 +40,7 @@ func Load(cfg *config.Config) (all []Template, err error) {
 		if err := t.parse(); err != nil {
 			problems = append(problems, config.Problem{
 				Pos:     t.Pos,
-				Section: "template:" + t.Name,
+				Section: t.Section(),
 				Key:     "source",
 				Text:    err.Error(),
 			})

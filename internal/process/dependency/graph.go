@@ -66,7 +66,9 @@ func New(specs []*process.Spec) *Graph {
 func indexByName(specs []*process.Spec) map[string][]int {
 	names := map[string][]int{}
 	for i, s := range specs {
-		names[s.Program] = append(names[s.Program], i)
+		if !s.IsInApp() { // The programs of an app are known only as APP:PROGRAM.
+			names[s.Program] = append(names[s.Program], i)
+		}
 		names[s.Group+":*"] = append(names[s.Group+":*"], i)
 		names[s.Group+":"+s.Name] = []int{i}
 		if s.Replica != nil && s.Name != s.Program {

@@ -1,0 +1,144 @@
+package config
+
+import (
+	"fmt"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// These folders are in the path of an app.
+const (
+	AppVersionsFolder = "releases"
+	AppLogsFolder     = "logs"
+)
+
+// maxSharedPaths and maxExcludePatterns limit the options shared and exclude.
+const maxSharedPaths, maxExcludePatterns = 100, 1000
+
+// AppSource locates one version of an app on a node.
+type AppSource struct {
+	Name    string `json:"name"`
+	Version int    `json:"version"`
+	// Dir holds the manifest: a copy of AppFile and of the sources of its templates that only the daemon can write.
+	Dir string `json:"dir"`
+	// DefaultPath is the path of the app if its file names none.
+	DefaultPath string `json:"default_path"`
+}
+
+// App is the [app:name] section of the version that a node uses.
+type App struct {
+	Release
+	Version int
+	// Folder holds the files of the version. It may not exist yet.
+	Folder string
+	// Environment and EnvFiles apply to all programs and commands of the app. The paths are absolute.
+	Environment []process.EnvVar
+	EnvFiles    []process.EnvFile
+	Soak        time.Duration
+	Exclude     []string
+}
+
+func (a *App) options(*section) []option {
+	return slices.Concat([]option{
+		newOption("path", "/srv/shop",
+			"e.g. the folder with releases/N/, current, shared/ and logs/; without it, /srv/NAME for root, else a folder beside the state",
+			&a.Path, parseAppPath),
+		manualOption("user", "www-data",
+			"e.g. owns the files, and runs the commands and the programs that name no user; a root daemon needs it, others ignore it",
+			&a.User),
+		manualOption("environment", `A="1",B="2"`, "e.g. variables for all programs and commands",
+			&a.Environment).open(),
+		newOption("env_files", "-.env", "e.g. files with more such variables, as in [program:x]",
+			&a.EnvFiles, envFilesParser(false)).open(),
+		newOption("soak", "10", "seconds for which each node watches the new version, unless deploy has --soak",
+			&a.Soak, process.ParseSeconds).open(),
+		newOption("exclude", "*.pyc,tmp/", "e.g. patterns as in .gitignore that deploy leaves out of a folder; at most 1000",
+			&a.Exclude, parseExclude).open(),
+	}, a.versionOptions())
+}
+
+func parseAppPath(text string) (string, error) {
+	folder := filepath.Clean(ini.ExpandUser(text))
+	if !filepath.IsAbs(folder) || folder == "/" {
+		return "", fmt.Errorf("%s is not the absolute path of a folder for the app: write it as /srv/NAME", ini.Repr(text))
+	}
+	return folder, nil
+}
+
+// splitItems splits a value at commas and line ends, and drops empty items.
+func splitItems(text string) []string {
+	items := ini.List(strings.ReplaceAll(text, "\n", ","))
+	return slices.DeleteFunc(items, func(item string) bool { return item == "" })
+}
+
+func parseExclude(text string) ([]string, error) {
+	patterns := splitItems(text)
+	if len(patterns) > maxExcludePatterns {
+		return nil, fmt.Errorf("there are more than %d patterns: exclude whole folders", maxExcludePatterns)
+	}
+	return patterns, nil
+}
+
+// parseShared parses the shared option. The paths are clean, and those of folders end with a slash.
+func parseShared(text string) (paths []string, err error) {
+	items := splitItems(text)
+	if len(items) > maxSharedPaths {
+		return nil, fmt.Errorf("there are more than %d paths: share a folder that contains them", maxSharedPaths)
+	}
+	for _, item := range items {
+		name := path.Clean(item)
+		switch {
+		case !filepath.IsLocal(item) || name == ".":
+			return nil, fmt.Errorf("%s is not inside the version's folder: use a relative path such as log/", ini.Repr(item))
+		case name == AppFile:
+			return nil, fmt.Errorf("%s belongs to each version and cannot be shared: remove it", AppFile)
+		}
+		for _, other := range paths {
+			if pathsOverlap(name, path.Clean(other)) {
+				return nil, fmt.Errorf("%s and %s overlap: remove one of the two", other, item)
+			}
+		}
+		if strings.HasSuffix(item, "/") {
+			name += "/"
+		}
+		paths = append(paths, name)
+	}
+	return paths, nil
+}
+
+// pathsOverlap reports whether two clean paths are equal, or one lies inside the other.
+func pathsOverlap(a, b string) bool {
+	return strings.HasPrefix(a+"/", b+"/") || strings.HasPrefix(b+"/", a+"/")
+}
+
+// App returns the app with the given name, and whether the node has it.
+func (c *Config) App(name string) (App, bool) {
+	for _, app := range c.Apps {
+		if app.Name == name {
+			return app, true
+		}
+	}
+	return App{}, false
+}
+
+// AppError returns the errors that make the named app unusable, or nil. Such errors never fail a load.
+func (c *Config) AppError(name string) error {
+	return c.brokenGroupsError(func(b Broken) bool { return b.App == name })
+}
+
+// AppGroups returns the names of an app's groups on this node: that of its programs, and APP.NAME for each of its
+// event listeners.
+func (c *Config) AppGroups(app string) (names []string) {
+	for _, g := range c.Groups {
+		if g.App == app {
+			names = append(names, g.Name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,131 @@
+package config
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/secret"
+)
+
+const restartOnDeployKey = "restart_on_deploy"
+
+// AppScope holds what the programs of an app take from the app.
+type AppScope struct {
+	App process.App `json:"app"`
+	// User runs the programs that name no user. It is empty if the daemon is not root.
+	User string `json:"user,omitempty"`
+	// UserOption is the unexpanded user option of the app, even if the daemon ignores it.
+	UserOption string `json:"user_option,omitempty"`
+	// Logs is the folder of the default logs.
+	Logs     string            `json:"logs"`
+	EnvFiles []process.EnvFile `json:"env_files,omitempty"`
+	// Programs lists the app's programs, including those of other nodes.
+	Programs []string `json:"programs"`
+	// Sum is a hash of the options of [app:x] that affect programs. It does not depend on the version.
+	Sum string `json:"sum"`
+}
+
+// setUser parses the user option of a program. A program that names the user of its app counts as one that names no
+// user, so that the same file works with a daemon that is not root.
+func (p *programSpec) setUser(s *section, name string) (int, error) {
+	if s.scope != nil && (name == "" || name == s.scope.UserOption) {
+		return -1, nil
+	}
+	p.User = name
+	return ini.UID(name)
+}
+
+func (p *programSpec) restartOnDeployOption() option {
+	return option{
+		name:            restartOnDeployKey,
+		value:           "true",
+		text:            "in an app, false keeps the program running through a deploy that does not change its section",
+		field:           funcField{read: func() any { return p.App.SectionSum == "" }},
+		isReadElsewhere: true,
+	}
+}
+
+// completeForApp applies the settings of the app, if the section belongs to one, to a process that has its name.
+func (s *section) completeForApp(spec *process.Spec) {
+	restartsOnDeploy := true
+	s.readGiven([]option{newOption(restartOnDeployKey, "", "", &restartsOnDeploy, ini.Bool)})
+	if s.scope == nil {
+		if !restartsOnDeploy {
+			s.warnAt(s.optionPos(restartOnDeployKey), restartOnDeployKey, "it has an effect only in an app: remove it")
+		}
+		return
+	}
+	spec.App = s.scope.App
+	if !restartsOnDeploy {
+		spec.App.SectionSum = s.hashSection()
+	}
+	if spec.Replica != nil {
+		spec.Replica.Version = spec.App.Version
+	}
+	version := process.EnvVar{Name: process.ReleaseVariable, Value: secret.String(strconv.Itoa(spec.App.Version))}
+	spec.Environment = mergeEnv(spec.Environment, []process.EnvVar{version})
+	spec.EnvFiles = slices.Concat(s.scope.EnvFiles, spec.EnvFiles)
+	for i, need := range spec.Dependencies {
+		if slices.Contains(s.scope.Programs, need.Name) {
+			spec.Dependencies[i].Name = spec.App.Name + ":" + need.Name
+		}
+	}
+	s.resolveProgramPaths(spec)
+}
+
+// resolveProgramPaths makes the paths of an app's process absolute, and names its default logs.
+func (s *section) resolveProgramPaths(spec *process.Spec) {
+	spec.Directory = s.resolveInApp(cmp.Or(spec.Directory, "."))
+	for i, file := range spec.EnvFiles {
+		spec.EnvFiles[i].Path = s.resolveInApp(file.Path)
+	}
+	for i, file := range spec.Secrets {
+		spec.Secrets[i].Path = s.resolveInApp(file.Path)
+	}
+	for i, pattern := range spec.OnChange {
+		spec.OnChange[i] = s.resolveInApp(pattern)
+	}
+	for stream, log := range map[string]*process.LogSpec{"stdout": &spec.Stdout, "stderr": &spec.Stderr} {
+		resolve := func(file string) string {
+			if file == autoLog {
+				return filepath.Join(s.scope.Logs, filepath.Base(spec.Name)+"-"+stream+".log")
+			}
+			return s.resolveInApp(file)
+		}
+		log.File = resolve(log.File)
+		for i, file := range log.Copies {
+			log.Copies[i] = resolve(file)
+		}
+	}
+}
+
+// resolveInApp resolves a relative path in the folder of the app's version.
+func (l *loader) resolveInApp(path string) string {
+	if path == "" || filepath.IsAbs(path) {
+		return path
+	}
+	return filepath.Join(l.here, path)
+}
+
+// hashSection returns a hash of the unexpanded options of an app's program. It omits the options that only place
+// replicas, because those restart no process.
+func (s *section) hashSection() string {
+	source := s.saveReplicaSource(nil)
+	for _, key := range []string{replicasKey, "max_per_node", ini.NodesKey} {
+		delete(source.Options, key)
+	}
+	return hashTexts(s.scope.Sum, source.Options, source.DefaultEnvironment)
+}
+
+// hashTexts hashes strings, numbers and maps of strings.
+func hashTexts(values ...any) string {
+	text, _ := json.Marshal(values) // Encoding these types cannot fail.
+	return fmt.Sprintf("%x", sha256.Sum256(text))
+}

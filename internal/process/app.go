@@ -1,0 +1,35 @@
+package process
+
+// ReleaseVariable is the environment variable that holds the version of an app or a release.
+const ReleaseVariable = "SUPERVISOR_RELEASE"
+
+// App identifies the version of an app that a process, a template or a notification belongs to. It is zero outside
+// an app.
+type App struct {
+	Name    string `json:"name"`
+	Version int    `json:"version"`
+	// Folder holds the files of the version.
+	Folder string `json:"folder"`
+	// UID is the app's user, with whose rights the daemon reads the app's files. It is -1 for the daemon's own user.
+	UID int `json:"uid"`
+	// SectionSum is set only for a program with restart_on_deploy=false. It is a hash of the program's configuration
+	// that does not depend on the version.
+	SectionSum string `json:"section_sum,omitempty"`
+}
+
+// IsInApp reports whether the process belongs to an app.
+func (s *Spec) IsInApp() bool { return s.App.Name != "" }
+
+// QualifiedProgram returns a name of the program that is unique on a node: APP:PROGRAM in an app, and otherwise the
+// name of the section.
+func (s *Spec) QualifiedProgram() string {
+	if s.IsInApp() {
+		return s.App.Name + ":" + s.Program
+	}
+	return s.Program
+}
+
+// SurvivesDeploy reports whether restart_on_deploy=false keeps a process running when next replaces its spec.
+func (s *Spec) SurvivesDeploy(next *Spec) bool {
+	return s.App.SectionSum != "" && s.App.SectionSum == next.App.SectionSum && s.App.Version != next.App.Version
+}
