@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // Kind says what a record is about. Nodes store and replicate kinds that they do not know.
@@ -18,6 +19,8 @@ const (
 	Run Kind = "run"
 	// Port is the first port that the Master has chosen for the program Key.Name, which has port=auto.
 	Port Kind = "port"
+	// Secret is the variable Key.Name for all programs and commands of an app. Its value is in Record.Secret.
+	Secret Kind = "secret"
 	// Reset deletes all earlier records of an application. It has no name and no value.
 	Reset Kind = "reset"
 )
@@ -45,6 +48,8 @@ type Record struct {
 	Key
 	Value     string `json:"value,omitempty"`
 	IsRemoved bool   `json:"removed,omitempty"`
+	// Secret is the value of a record of the kind Secret. It is not part of the record's JSON.
+	Secret secret.String `json:"-"`
 	// Configured is the value of the replicas option at the time when a Count was set.
 	Configured int `json:"configured,omitempty"`
 	// By is the user who changed the setting. It is zero if the cluster did.

@@ -1,0 +1,27 @@
+package settings
+
+import "github.com/supvisors/supvisors/internal/secret"
+
+// SecretEnvironment returns the secrets of an app as "NAME=value", sorted by name. The strings are not redacted.
+func (s Set) SecretEnvironment(app string) (env []string) {
+	for _, r := range s.List(app, Secret) {
+		env = append(env, r.Name+"="+r.Secret.Reveal())
+	}
+	return env
+}
+
+// SecretNames returns the sorted names of the secrets of an app.
+func (s Set) SecretNames(app string) (names []string) {
+	for _, r := range s.List(app, Secret) {
+		names = append(names, r.Name)
+	}
+	return names
+}
+
+// SecretValues returns the values of the secrets of an app, for a [secret.Hider].
+func (s Set) SecretValues(app string) (values []secret.String) {
+	for _, r := range s.List(app, Secret) {
+		values = append(values, r.Secret)
+	}
+	return values
+}
