@@ -366,6 +366,8 @@ type (
 		Strategy rules.StartingStrategy
 		Name     string
 		Wait     bool
+		// SkipsReplicas leaves the replicas of the application as they are, for a start that no user has asked for.
+		SkipsReplicas bool
 	}
 	// StopApplication stops a managed application.
 	StopApplication struct {

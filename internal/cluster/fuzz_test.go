@@ -137,7 +137,7 @@ func (c *choices) request(ns process.Namespec) Request {
 	wait := c.next(2) == 0
 	namespec := []string{ns.String(), ns.Group + ":*", "nothing"}[c.next(3)]
 	return []Request{
-		StartApplication{strategy, ns.Group, wait},
+		StartApplication{Strategy: strategy, Name: ns.Group, Wait: wait},
 		StopApplication{ns.Group, wait},
 		RestartApplication{strategy, ns.Group, wait},
 		StartProcesses{strategy, namespec, "", wait},

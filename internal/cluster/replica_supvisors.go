@@ -20,7 +20,9 @@ func (c *Core) replicaPartOf(request Request) (ControlReplicas, bool) {
 	}
 	switch r := request.(type) {
 	case StartApplication:
-		return part(VerbStart, r.Name+":*", r.Wait)
+		if !r.SkipsReplicas {
+			return part(VerbStart, r.Name+":*", r.Wait)
+		}
 	case StopApplication:
 		return part(VerbStop, r.Name+":*", r.Wait)
 	case RestartApplication:

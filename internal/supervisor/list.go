@@ -33,7 +33,7 @@ func (s *Supervisor) StartList(ctx context.Context, list []Process) error {
 	for _, p := range list {
 		longest = max(longest, p.Spec.StartTimeout())
 	}
-	ctx, cancel := context.WithTimeout(ctx, longest+listTimeout)
+	ctx, cancel := context.WithTimeout(ForHeldReplicas(ctx), longest+listTimeout)
 	defer cancel()
 	var failed []error
 	var begun []*proc

@@ -44,6 +44,14 @@ func ForHeldReplicas(ctx context.Context) context.Context {
 // processes of this node. Such a request must leave the processes of the same name on other nodes alone.
 func IsForHeldReplicas(ctx context.Context) bool { return ctx.Value(heldReplicasKey{}) != nil }
 
+type temporaryStopKey struct{}
+
+// WithTemporaryReplicaStops returns a context for a StopList that no user has asked for. The stops of replicas are
+// then not stored, so the scheduler starts them again, here or elsewhere, once the whole list has stopped.
+func WithTemporaryReplicaStops(ctx context.Context) context.Context {
+	return context.WithValue(ctx, temporaryStopKey{}, true)
+}
+
 // isForScheduler reports whether a request to start (run) or stop the named process belongs to the scheduler.
 func (s *Supervisor) isForScheduler(ctx context.Context, name process.Namespec, run bool) bool {
 	if s.deps.Replicas == nil || child.IsForCluster(ctx) {
@@ -154,6 +162,9 @@ func (s *Supervisor) reserveForStop(ctx context.Context, list []*proc) (report f
 	s.reserve(reserved, replicas...)
 	return func() (failed []Result) {
 		defer reserved.release(ctx)
+		if ctx.Value(temporaryStopKey{}) != nil {
+			return nil
+		}
 		for i, err := range s.deps.Replicas.Stop(ForHeldReplicas(ctx), namespecsOf(replicas), false) {
 			if err != nil && !errors.Is(err, process.ErrNotRunning) {
 				failed = append(failed, Result{Group: replicas[i].spec.Group, Name: replicas[i].spec.Name, Err: err})

@@ -26,6 +26,13 @@ type reservedReplica struct {
 	hasStartOrder bool
 }
 
+// ReserveReplicas keeps the scheduler from starting or moving the replicas of this node until release is called.
+func (s *Supervisor) ReserveReplicas() (release func(context.Context)) {
+	reserved := &reservation{}
+	s.reserve(reserved, s.current.Load().all()...)
+	return reserved.release
+}
+
 // reserve adds the replicas in list to r, and ignores other processes.
 func (s *Supervisor) reserve(r *reservation, list ...*proc) {
 	var replicas []*proc

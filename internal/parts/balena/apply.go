@@ -198,7 +198,8 @@ func (u *updater) restoreProcesses(ctx context.Context, name string) error {
 	delete(u.wasRunning, name)
 	list, _ := d.splitByLocation(filterProcesses(g.Processes, func(p supervisor.Process) bool {
 		_, ran := before[p.Spec.Name]
-		return ran && !isRunning(p) && !p.Spec.RunsOnSchedule() // Scheduled jobs are started by their schedule.
+		// Jobs are started by their schedule, and replicas by the scheduler.
+		return ran && !isRunning(p) && !p.Spec.RunsOnSchedule() && p.Spec.Replica == nil
 	}))
 	failed := []error{d.locks.Prepare(lockOf(g))}
 	for _, p := range list {

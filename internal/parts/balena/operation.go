@@ -17,6 +17,8 @@ type operation struct {
 	// unlockApps lets other operations work on the applications again.
 	unlockApps func()
 	log        *slog.Logger
+	// releaseReplicas lets the replicas start again. Only a reboot or a shutdown of the host sets it.
+	releaseReplicas func(context.Context)
 }
 
 // beginOperation starts an operation on groups. It fails unless it gets the update locks of all groups.

@@ -70,8 +70,11 @@ func (d *Device) beginPowerAction(ctx context.Context, e powerAction, force bool
 		if err != nil {
 			return err
 		}
-		before := filterProcesses(d.processes(), isRunning)
-		if err := d.stopForPowerAction(ctx, e); err != nil {
+		// The scheduler starts the replicas again by itself.
+		before := filterProcesses(d.processes(), func(p supervisor.Process) bool {
+			return isRunning(p) && p.Spec.Replica == nil
+		})
+		if err := d.stopForPowerAction(ctx, e, op); err != nil {
 			defer op.end()
 			return errors.Join(err, d.undoPowerAction(ctx, op, before))
 		}
@@ -85,13 +88,14 @@ func (d *Device) beginPowerAction(ctx context.Context, e powerAction, force bool
 
 // stopForPowerAction drains the node so that other nodes take over its applications at once. It then stops all
 // processes and records the reason.
-func (d *Device) stopForPowerAction(ctx context.Context, e powerAction) error {
+func (d *Device) stopForPowerAction(ctx context.Context, e powerAction, op *operation) error {
 	if d.cfg.Leave != nil {
 		if err := d.cfg.Leave(ctx); err != nil {
 			// The peers will notice on their own that this node is gone.
 			d.log.Warn("the cluster was not left", "error", err)
 		}
 	}
+	op.releaseReplicas = d.sup.ReserveReplicas()
 	if err := d.sup.StopForHost(ctx); err != nil {
 		return err
 	}
@@ -109,6 +113,7 @@ func (d *Device) undoPowerAction(ctx context.Context, op *operation, before []su
 		}
 	}
 	op.unlock()
+	op.releaseReplicas(ctx)
 	return d.startAgain(ctx, before)
 }
 

@@ -79,14 +79,16 @@ func (a *Agent) relocateGroup(ctx context.Context, group string, avoid bool) {
 	}
 }
 
-// stopRunning stops the local processes of a group and returns those that were running. The caller must hold
-// processMu.
+// stopRunning stops the local processes of a group and returns those that were running. It omits replicas, which the
+// scheduler starts again. The caller must hold processMu.
 func (a *Agent) stopRunning(
 	ctx context.Context, group string, reason int, text string,
 ) (ran []supervisor.Process, err error) {
 	// A group that was removed in the meantime has no processes.
 	g, _ := a.sup.Group(group)
-	ran = slices.DeleteFunc(g.Processes, func(p supervisor.Process) bool { return !p.Info.State.IsRunning() })
+	ran = slices.DeleteFunc(g.Processes, func(p supervisor.Process) bool {
+		return !p.Info.State.IsRunning() || p.Spec.Replica != nil
+	})
 	a.cfg.History.Because(group, reason, text)
 	return ran, a.stopGroups(ctx, group)
 }
@@ -107,7 +109,7 @@ func (a *Agent) startAgain(ctx context.Context, group string, ran []supervisor.P
 	defer cancel()
 	strategy := app.Rules.StartingStrategy
 	if isWholeStartSequence(app, ran) {
-		_, err := a.cluster.Ask(ctx, cluster.StartApplication{Strategy: strategy, Name: group, Wait: wait})
+		_, err := a.cluster.Ask(ctx, cluster.StartApplication{Strategy: strategy, Name: group, Wait: wait, SkipsReplicas: true})
 		// If part of the application still runs on another node, start the processes one by one below.
 		if !isRejectedFor(err, cluster.AlreadyStarted) {
 			return err

@@ -29,14 +29,22 @@ func (a *Agent) application(group string) agent.Application {
 func (a *Agent) Application(group string) agent.Application {
 	app := a.application(group)
 	g, err := a.sup.Group(group)
-	app.Suspended = err == nil && isSuspended(g)
+	app.Suspended = err == nil && a.isSuspended(g)
 	return app
 }
 
 // isSuspended reports whether all programs of a group are disabled.
-func isSuspended(g supervisor.Group) bool {
-	return len(g.Processes) > 0 && !slices.ContainsFunc(g.Processes,
-		func(p supervisor.Process) bool { return !p.Info.Disabled })
+func (a *Agent) isSuspended(g supervisor.Group) bool {
+	var disabled []bool
+	for _, p := range g.Processes {
+		disabled = append(disabled, p.Info.Disabled)
+	}
+	for _, p := range a.sup.ReplicatedPrograms() {
+		if p.Group == g.Name {
+			disabled = append(disabled, p.IsDisabled)
+		}
+	}
+	return len(disabled) > 0 && !slices.Contains(disabled, false)
 }
 
 // Applications implements agent.Agent.
@@ -44,7 +52,7 @@ func (a *Agent) Applications() []agent.Application {
 	var all []agent.Application
 	for _, g := range a.sup.Groups() {
 		app := a.application(g.Name)
-		app.Suspended = isSuspended(g)
+		app.Suspended = a.isSuspended(g)
 		all = append(all, app)
 	}
 	sort.Slice(all, func(i, j int) bool { return all[i].Name < all[j].Name })

@@ -34,7 +34,7 @@ func (a *Agent) Suspend(ctx context.Context, applications []string, suspend bool
 			if err != nil {
 				return &agent.BadInput{Input: "url", Text: "there is no application " + name + " on this node any more"}
 			}
-			if isSuspended(g) != suspend {
+			if a.isSuspended(g) != suspend {
 				groups = append(groups, g)
 			}
 		}
@@ -57,8 +57,8 @@ func (a *Agent) checkSharedPrograms(groups []supervisor.Group, requested []strin
 			if slices.Contains(requested, other.Name) {
 				continue
 			}
-			for _, program := range programs(g) {
-				if slices.Contains(programs(other), program) {
+			for _, program := range a.programs(g) {
+				if slices.Contains(a.programs(other), program) {
 					return &agent.BadInput{
 						Input: "url",
 						Text: fmt.Sprintf("the program %s of the application %s is one of the application %s as well",
@@ -71,8 +71,14 @@ func (a *Agent) checkSharedPrograms(groups []supervisor.Group, requested []strin
 	return nil
 }
 
-// programs returns the distinct program names of a group, in the order of its processes.
-func programs(g supervisor.Group) (names []string) {
+// programs returns the distinct program names of a group.
+func (a *Agent) programs(g supervisor.Group) (names []string) {
+	// A replicated program may have no process on this node.
+	for _, p := range a.sup.ReplicatedPrograms() {
+		if p.Group == g.Name {
+			names = append(names, p.Program)
+		}
+	}
 	for _, p := range g.Processes {
 		if !slices.Contains(names, p.Spec.Program) {
 			names = append(names, p.Spec.Program)
@@ -92,14 +98,14 @@ func (a *Agent) setSuspended(ctx context.Context, g supervisor.Group, suspend bo
 	if suspend {
 		a.cfg.History.Because(g.Name, reasonSuspended, "service suspended")
 	}
-	for _, program := range programs(g) {
+	for _, program := range a.programs(g) {
 		if err := a.cfg.Disable(ctx, program, suspend); err != nil {
 			return fmt.Errorf("make %s %s: %w", g.Name, word, err)
 		}
 	}
 	if !suspend {
 		a.resume(ctx, g)
-	} else if err := a.sup.StopList(ctx, g.Processes); err != nil {
+	} else if err := a.sup.StopList(supervisor.WithTemporaryReplicaStops(ctx), g.Processes); err != nil {
 		return err
 	}
 	a.logServiceEvent(eventlog.CodeConfigStateChanged, "Complete changing the state of service "+g.Name+" to "+word+".",
@@ -117,7 +123,11 @@ func (a *Agent) resume(ctx context.Context, g supervisor.Group) {
 	if app == nil || !app.Rules.Managed || app.Rules.StartSequence == 0 {
 		return
 	}
-	_, err := a.cluster.Ask(ctx, cluster.StartApplication{Strategy: app.Rules.StartingStrategy, Name: g.Name})
+	_, err := a.cluster.Ask(ctx, cluster.StartApplication{
+		Strategy:      app.Rules.StartingStrategy,
+		Name:          g.Name,
+		SkipsReplicas: true,
+	})
 	// An application that is already started is not an error.
 	if err != nil && !isRejectedFor(err, cluster.AlreadyStarted) {
 		a.log.Warn("the cluster does not start an application that goes on", "application", g.Name, "error", err)

@@ -51,7 +51,7 @@ func TestSuspend(t *testing.T) {
 	suspend(false, "web", "own")
 	w.sup.Wait("web:a", process.Running)
 	w.sup.Wait("web:b", process.Running)
-	wantList(t, "asked", w.team.took(), []string{"cluster.StartApplication{Strategy:LESS_LOADED Name:web Wait:false}"})
+	wantList(t, "asked", w.team.took(), []string{"cluster.StartApplication{Strategy:LESS_LOADED Name:web Wait:false SkipsReplicas:true}"})
 	want(t, "active", state()["web"], false)
 
 	suspend(true, "web", "own")
@@ -117,7 +117,7 @@ func TestCancel(t *testing.T) {
 		})
 		wantList(t, "asked", all, asked)
 	}
-	cancel(false, "cluster.StartApplication{Strategy:LESS_LOADED Name:web Wait:false}")
+	cancel(false, "cluster.StartApplication{Strategy:LESS_LOADED Name:web Wait:false SkipsReplicas:true}")
 	want(t, "stopped", w.sup.States(), "web:a STOPPED, web:b STOPPED")
 	wantList(t, "reasons", w.history.why(), []string{"web 105 user requested"})
 	cancel(false) // No process is running.
@@ -139,7 +139,7 @@ func TestCancel(t *testing.T) {
 	start("web:a", "web:b")
 	w.team.View().Application("web").Process("a").Rules.StartSequence = 2
 	w.team.answer = func(cluster.Request) error { return &cluster.RequestError{Reason: cluster.AlreadyStarted} }
-	cancel(true, "cluster.StartApplication{Strategy:LESS_LOADED Name:web Wait:true}",
+	cancel(true, "cluster.StartApplication{Strategy:LESS_LOADED Name:web Wait:true SkipsReplicas:true}",
 		"cluster.StartProcesses{Strategy:LESS_LOADED Namespec:web:b ExtraArgs: Wait:true}",
 		"cluster.StartProcesses{Strategy:LESS_LOADED Namespec:web:a ExtraArgs: Wait:true}")
 	calls := w.team.club.took()

@@ -88,7 +88,7 @@ func (a *Agent) leave(ctx context.Context, u agent.Unregistration) error {
 	}
 	err := a.lockAndStopGroups(ctx, groups)
 	if ctx.Err() == nil {
-		err = errors.Join(err, a.withdraw(ctx, u.RemoveNode))
+		err = errors.Join(err, a.withdraw(ctx, u.RemoveNode), a.stopReplicas(ctx))
 	}
 	if ctx.Err() != nil {
 		return heartbeat.ErrShuttingDown
@@ -147,6 +147,15 @@ func (a *Agent) drain(ctx context.Context) {
 	}
 }
 
+// stopReplicas stops the replicas that the Master has not moved before the node left, because it starts them elsewhere.
+func (a *Agent) stopReplicas(ctx context.Context) error {
+	if a.isStandalone() {
+		return nil
+	}
+	replicas := slices.DeleteFunc(a.sup.Processes(), func(p supervisor.Process) bool { return p.Spec.Replica == nil })
+	return a.sup.StopList(supervisor.WithTemporaryReplicaStops(ctx), replicas)
+}
+
 // managedGroups returns the local groups that the cluster manages.
 func (a *Agent) managedGroups() []string {
 	view := a.cluster.View()
@@ -187,7 +196,7 @@ func (a *Agent) stopGroups(ctx context.Context, names ...string) error {
 		g, _ := a.sup.Group(name)
 		all = append(all, g.Processes...)
 	}
-	return a.sup.StopList(ctx, all)
+	return a.sup.StopList(supervisor.WithTemporaryReplicaStops(ctx), all)
 }
 
 // deepClean deletes the settings that clients have made and the saved service definitions.
