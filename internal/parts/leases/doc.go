@@ -1,10 +1,11 @@
 // Package leases ensures that a process with a QUORUM rule runs on at most one node at a time. Such a process needs a
 // lease, which a majority of the voting nodes grants through Raft. The state machine in package lease makes the
-// decisions, and this package connects it to the processes, the disk and the network. Without a QUORUM rule in the
-// cluster, the package stays idle.
+// decisions, and this package connects it to the processes, the disk and the network. An exclusive replica is treated
+// the same way. Without either in the cluster, the package stays idle.
 //
 // Start reading at part.go, loop.go and claims.go. The other files cover these topics:
 //
+//   - ownership.go: which processes need a lease.
 //   - folders.go and watchdog.go: the folders and watchdogs that kill a process when its lease expires.
 //   - voters.go and status.go: the voting nodes, and the status of leases and the majority.
 //   - jobs.go, schedules.go and histories.go: scheduled jobs that run once in the cluster.

@@ -73,11 +73,16 @@ func (p *Part) leasedOwnership(ns process.Namespec) process.Ownership {
 
 // usesLeases reports whether the rules have QUORUM or any node has a program with exclusive replicas.
 func (p *Part) usesLeases() bool {
+	if p.policy.Load().rules != nil {
+		return true
+	}
+	if p.deps.Cluster.Node == nil { // The node is created after this part has opened.
+		return false
+	}
 	isExclusive := func(o cluster.Offer) bool { return o.IsExclusive }
-	return p.policy.Load().rules != nil ||
-		slices.ContainsFunc(p.deps.Cluster.View().Programs, func(program *cluster.ProgramView) bool {
-			return program.Options.IsExclusive || slices.ContainsFunc(program.Offers, isExclusive)
-		})
+	return slices.ContainsFunc(p.deps.Cluster.View().Programs, func(program *cluster.ProgramView) bool {
+		return program.Options.IsExclusive || slices.ContainsFunc(program.Offers, isExclusive)
+	})
 }
 
 // awaitUse waits until this node has to take part in leases. It returns false if ctx is done first.
