@@ -133,7 +133,8 @@ func (o *operations) drain(ctx context.Context, selection string, wait bool) (an
 		if wait {
 			changes[i] = o.awaitDrain(ctx, t, names[i])
 		} else {
-			changes[i] = NodeChange{Node: t.name, State: nodeDraining, Processes: o.locateMoved(ctx, t, names[i])}
+			processes := append(o.locateMoved(ctx, t, names[i]), o.locateReplicas(ctx, t, names[i], false)...)
+			changes[i] = NodeChange{Node: t.name, State: nodeDraining, Processes: processes}
 		}
 	}
 	return changes, ctx.Err()
@@ -184,6 +185,9 @@ func (o *operations) changeRemoteNode(ctx context.Context, t target, method stri
 	return changes[0], nil
 }
 
+// notMovedReason is the reason for a process that could leave a drained node, but is still there.
+const notMovedReason = "the Master has not moved it yet"
+
 // awaitDrain waits until all processes that can move have left the node, and returns the outcome.
 func (o *operations) awaitDrain(ctx context.Context, t target, names []string) NodeChange {
 	views, end := o.membership.Watch()
@@ -197,9 +201,10 @@ func (o *operations) awaitDrain(ctx context.Context, t target, names []string) N
 		if now := o.cluster.View().Process(process.ParseNamespec(p.Name)); now != nil && p.Reason == "" &&
 			slices.Contains(now.Running, t.identifier) {
 			change.Processes[i].Node = t.name
-			change.Processes[i].Reason = "the Master has not moved it yet"
+			change.Processes[i].Reason = notMovedReason
 		}
 	}
+	change.Processes = append(change.Processes, o.locateReplicas(ctx, t, names, true)...)
 	if change.State == nodeDrained && slices.ContainsFunc(change.Processes,
 		func(p ProcessChange) bool { return p.Node == t.name }) {
 		change.State = nodeDraining
@@ -207,7 +212,8 @@ func (o *operations) awaitDrain(ctx context.Context, t target, names []string) N
 	return change
 }
 
-// locateMoved reports where each named process of the drained node t is running or is expected to run.
+// locateMoved reports where each named process of the drained node t is running or is expected to run. It omits
+// replicas.
 func (o *operations) locateMoved(ctx context.Context, t target, names []string) []ProcessChange {
 	view, list := o.cluster.View(), []ProcessChange{}
 	nick := func(identifier string) string {
@@ -218,7 +224,7 @@ func (o *operations) locateMoved(ctx context.Context, t target, names []string) 
 	}
 	for _, name := range names {
 		p := view.Process(process.ParseNamespec(name))
-		if p == nil {
+		if p == nil || p.IsReplica {
 			continue
 		}
 		change := ProcessChange{Name: name}

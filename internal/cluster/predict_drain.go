@@ -7,6 +7,8 @@ import "slices"
 type WhatIfDrained struct {
 	Node string
 	On   bool
+	// ListsStaying adds a Move for each replica that cannot leave the node. Its From and To are that node.
+	ListsStaying bool
 }
 
 func (WhatIfDrained) request() {}
@@ -24,7 +26,7 @@ func (c *Core) whatIfDrained(r WhatIfDrained) ([]Move, error) {
 	}
 	t.self = master
 	if !r.On {
-		return t.simulateUndrain(n), nil
+		return append(t.simulateUndrain(n), c.predictUndrainedReplicas(c.byID[r.Node])...), nil
 	}
 	n.availability = Draining
 	n.keepsUnmovable = true
@@ -36,7 +38,7 @@ func (c *Core) whatIfDrained(r WhatIfDrained) ([]Move, error) {
 			moves[i].Reason = p.forced.Explanation()
 		}
 	}
-	return moves, nil
+	return c.addDrainedReplicas(moves, r), nil
 }
 
 // simulateUndrain simulates the end of a drain. First the Master starts the missing applications, and then the

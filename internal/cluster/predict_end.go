@@ -56,13 +56,14 @@ func (c *Core) whatIfEnds(r WhatIfEnds) ([]Move, error) {
 		moves = t.simulateReturn(n, r.Autostart, moves)
 	}
 	for i, m := range moves {
-		if p := t.find(m.Namespec); m.To == "" && m.From == r.Node && p.app.rules.Managed && len(p.running) == 0 {
+		if p := t.find(m.Namespec); m.To == "" && m.From == r.Node && p.isManaged() && len(p.running) == 0 {
 			moves[i].Reason = "its running_failure_strategy is " + p.rules.RunningFailure.String()
 			if p.forced != nil {
 				moves[i].Reason = p.forced.Reason
 			}
 		}
 	}
+	c.placeEndedReplicas(moves, r)
 	return moves, nil
 }
 
@@ -87,7 +88,7 @@ func (c *Core) simulateReturn(n *node, autostart []process.Namespec, moves []Mov
 			if slices.Contains(autostart, p.ns) && !info.Disabled {
 				info.State = process.Running
 				moves = addArrival(moves, p.ns, n.id.Identifier)
-				if app.rules.Managed && len(p.running) > 0 {
+				if p.isManaged() && len(p.running) > 0 {
 					noteDuplicate(moves, p, n)
 				}
 			}

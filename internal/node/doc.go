@@ -14,7 +14,8 @@
 // # Files
 //
 //   - node.go defines Node, and driver.go its main loop. Start reading there.
-//   - membership.go joins and leaves the cluster. availability.go, localdrain.go and drain.go handle draining.
+//   - membership.go joins and leaves the cluster. availability.go, localdrain.go, drain.go and replicadrain.go
+//     handle draining.
 //   - ordersender.go queues outgoing orders. orders.go, orderlists.go and refusal.go define their HTTP
 //     protocol, and legacy.go supports earlier releases.
 //   - peerhttp.go, calls.go, authorize.go, link.go, samples.go and rules.go make other requests to peers.

@@ -15,12 +15,14 @@ var ErrNodeDown = errors.New("the node does not answer any more")
 
 // WaitDrain waits until the Master has moved all movable processes away from a node that a user is draining.
 // The views may come from any node. WaitDrain does not wait for processes that no other node can run, or whose
-// application holds an update lock. The error is ErrNodeDown, ErrNoMaster, or the error of ctx.
+// application holds an update lock. It waits until each moved replica is RUNNING or has failed. The error is
+// ErrNodeDown, ErrNoMaster or the error of ctx, or names a replica that takes too long.
 func WaitDrain(ctx context.Context, views <-chan *cluster.View, identifier string) error {
 	seenRunning := map[process.Namespec]bool{}
 	// quietTimer runs while no process is moving. The wait covers the case that the Master has not yet learned
 	// of the drain.
 	var quietTimer <-chan time.Time
+	var stall stallTimer
 	for {
 		select {
 		case v := <-views:
@@ -29,8 +31,11 @@ func WaitDrain(ctx context.Context, views <-chan *cluster.View, identifier strin
 				return ErrNodeDown
 			}
 			remaining, moving := drainProgress(v, n, seenRunning)
+			stall.await(movingReplicas(v, n, seenRunning, remaining || hasLockedProcesses(v, n)))
+			moving = moving || len(stall.awaited) > 0
+			remaining = remaining || n.Availability != cluster.Draining && holdsReplicas(v, identifier)
 			switch state := v.Self.Modes.State; {
-			case state == cluster.Election || state == cluster.Distribution || moving:
+			case state == cluster.Election || state == cluster.Distribution || moving && v.Master() != nil:
 				// The drain is in progress, or will continue after this temporary state.
 				quietTimer = nil
 			case state != cluster.Operation && state != cluster.Conciliation || v.Master() == nil:
@@ -42,10 +47,21 @@ func WaitDrain(ctx context.Context, views <-chan *cluster.View, identifier strin
 			}
 		case <-quietTimer:
 			return nil
+		case <-stall.expired:
+			return stall.err()
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
+}
+
+// hasLockedProcesses reports whether an update lock keeps a managed process on the node n.
+func hasLockedProcesses(v *cluster.View, n *cluster.InstanceView) bool {
+	isUpThere := func(p *cluster.ProcessView) bool { return !p.IsReplica && slices.Contains(p.Running, n.Identifier) }
+	return slices.ContainsFunc(n.Locks, func(name string) bool {
+		app := v.Application(name)
+		return app != nil && app.Rules.Managed && slices.ContainsFunc(app.Processes, isUpThere)
+	})
 }
 
 // drainProgress reports whether managed processes remain on the node n, and whether any process is being moved
@@ -60,6 +76,9 @@ func drainProgress(
 		}
 		locked := slices.Contains(n.Locks, app.Name)
 		for _, p := range app.Processes {
+			if p.IsReplica {
+				continue
+			}
 			if info := p.At(n.Identifier); info != nil && !info.State.IsStopped() {
 				seenRunning[p.Namespec] = true
 				if !locked {

@@ -17,9 +17,9 @@ var ErrNoMaster = errors.New("there is no Master")
 // learned that the node is draining.
 const orderTransitTime = tickPeriod
 
-// WaitLocalDrain waits until the Master has moved all managed processes away from a draining node, given that
-// node's own views. The drain is complete when none of those processes runs on the node or is about to start
-// elsewhere. It does not wait for unrelated activity on other nodes or for conflicts to be resolved. The error
+// WaitLocalDrain waits until the Master has moved all managed processes and replicas away from a draining node,
+// given that node's own views. The drain is complete when none of those processes runs on the node or is about to
+// start elsewhere. It does not wait for unrelated activity on other nodes or for conflicts to be resolved. The error
 // is ErrNoMaster or the error of ctx.
 func WaitLocalDrain(ctx context.Context, views <-chan *cluster.View) error {
 	seenRunning := map[process.Namespec]bool{}
@@ -56,12 +56,16 @@ func isClusterBusy(v *cluster.View) bool {
 	})
 }
 
-// hasPendingMoves reports whether a managed process still runs on this node or is being moved away from it. It
+// hasPendingMoves reports whether a managed process or a replica is yet to be moved away from this node. It
 // adds the processes that it finds running here to seenRunning.
 func hasPendingMoves(v *cluster.View, seenRunning map[process.Namespec]bool) bool {
-	remaining := v.Starts+v.Stops > 0
+	remaining := len(movingReplicas(v, v.Self, seenRunning, false)) > 0 || v.Starts+v.Stops > 0 ||
+		v.Self.Availability != cluster.Draining && holdsReplicas(v, v.Self.Identifier)
 	for _, app := range v.Applications {
 		for _, p := range app.Processes {
+			if p.IsReplica {
+				continue
+			}
 			if info := p.At(v.Self.Identifier); app.Rules.Managed && info != nil && !info.State.IsStopped() {
 				seenRunning[p.Namespec] = true
 				remaining = true

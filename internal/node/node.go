@@ -304,6 +304,11 @@ func (n *Node) snapshot(ctx context.Context) (uint64, json.RawMessage, error) {
 	return report.Seq, data, err
 }
 
+// Flush waits until the view includes all changes that were reported to the node before the call.
+func (n *Node) Flush(ctx context.Context) error {
+	return n.runOnDriver(ctx, func(context.Context) {})
+}
+
 // runOnDriver runs f on the driver goroutine after all events queued so far, and waits for f to return. The
 // context passed to f ends when the driver stops.
 func (n *Node) runOnDriver(ctx context.Context, f func(driverCtx context.Context)) error {

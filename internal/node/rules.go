@@ -44,8 +44,3 @@ func (n *Node) ReadRules(ctx context.Context) error {
 	}
 	return errors.New(strings.Join(refused, "; "))
 }
-
-// AwaitRules waits until the cluster core has applied the rules from the last call of SetRules.
-func (n *Node) AwaitRules(ctx context.Context) error {
-	return n.runOnDriver(ctx, func(context.Context) {})
-}

@@ -65,10 +65,15 @@ func (p drainer) Drain(ctx context.Context) ([]string, error) {
 	for _, app := range v.Applications {
 		for _, proc := range app.Processes {
 			name := proc.Namespec.String()
-			if app.Rules.Managed && slices.Contains(proc.Running, v.Self.Identifier) &&
+			if app.Rules.Managed && !proc.IsReplica && slices.Contains(proc.Running, v.Self.Identifier) &&
 				!slices.Contains(r.Processes, name) {
 				r.Processes = append(r.Processes, name)
 			}
+		}
+	}
+	for _, replica := range node.MovableReplicas(v, v.Self.Identifier) {
+		if !slices.Contains(r.Processes, replica.String()) {
+			r.Processes = append(r.Processes, replica.String())
 		}
 	}
 	p.State.Keep(availabilityFile, r)
@@ -97,7 +102,23 @@ func (p drainer) Undrain(ctx context.Context) error {
 	}
 	p.State.Keep(availabilityFile, availabilityRecord{})
 	p.Cluster.SetDrained(nil)
-	return p.startAgain(ctx, r.Processes)
+	if err := p.startAgain(ctx, r.Processes); err != nil {
+		return err
+	}
+	return p.awaitReplicas(ctx)
+}
+
+// awaitReplicas waits for the replicas that the end of a drain brings to this node.
+func (p drainer) awaitReplicas(ctx context.Context) error {
+	if err := p.Cluster.Flush(ctx); err != nil {
+		return err
+	}
+	views, end := p.Watch()
+	defer end()
+	if err := node.WaitUndrain(ctx, views); err != nil {
+		return fmt.Errorf("it serves again, but %w", err)
+	}
+	return nil
 }
 
 // startAgain starts the named processes that no other node took over, and that went down because this daemon or

@@ -7,6 +7,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/pattern"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -50,6 +51,9 @@ func (d *Dashboard) forecastDrain(ctx context.Context, v *cluster.View, r JobReq
 		for _, p := range runningPlacements(app.Processes, r.Node) {
 			if !slices.Contains(f.Stops, p) {
 				p.Why = reason
+				if program, _ := v.FindReplicas(process.ParseNamespec(p.Process)); program != nil && !app.Rules.Managed {
+					p.Why = "it cannot move to another node"
+				}
 				f.Stays = append(f.Stays, p)
 			}
 		}

@@ -101,7 +101,7 @@ func (c clustered) reloadRules(ctx context.Context) error {
 	if err := c.node.Rules.Reload(); err != nil {
 		return err
 	}
-	return c.node.AwaitRules(ctx)
+	return c.node.Flush(ctx)
 }
 
 func (c clustered) unloadProposedRules(isPointerRemoved bool) {

@@ -1,0 +1,78 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/node"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// locateReplicas reports where the replicas among the named processes of the drained node t run or will run. If
+// hasWaited is true, the moves should be over, and the result also has all other replicas that are still on the node.
+func (o *operations) locateReplicas(
+	ctx context.Context, t target, names []string, hasWaited bool,
+) (list []ProcessChange) {
+	if len(o.cluster.View().Programs) == 0 {
+		return nil
+	}
+	// Without a prediction, the replicas that are still on the node are reported as staying.
+	value, _ := o.cluster.Ask(ctx, cluster.WhatIfDrained{Node: t.identifier, On: true, ListsStaying: true})
+	moves, _ := value.([]cluster.Move)
+	predicted := map[process.Namespec]cluster.Move{}
+	for _, m := range moves {
+		predicted[m.Namespec] = m
+	}
+	view := o.cluster.View()
+	held := node.MovableReplicas(view, t.identifier)
+	for _, p := range view.Programs {
+		for _, r := range p.Replicas {
+			if r.IsStopped || !slices.Contains(names, r.Name.String()) && !slices.Contains(held, r.Name) {
+				continue
+			}
+			move := predicted[r.Name]
+			to := view.Instance(move.To)
+			change := ProcessChange{Name: r.Name.String()}
+			isHere := r.Identifier == t.identifier
+			isOnItsWay := !hasWaited && r.Progress == cluster.ReplicaChanging
+			switch {
+			case !isHere && r.Identifier != "" && (r.Progress == cluster.ReplicaReady || isOnItsWay):
+				change.Node = r.Nick
+			case isHere && node.HasFailedMove(p):
+				change.Node = t.name
+				change.Reason = "another replica of its program has failed after its move"
+			case !hasWaited && to != nil && move.Reason == "":
+				change.Node = to.Nick
+			case isHere:
+				change.Node = t.name
+				change.Reason = cmp.Or(move.Reason, r.Reason, notMovedReason)
+			default:
+				change.Reason = r.Reason
+			}
+			list = append(list, change)
+		}
+		if hasWaited {
+			list = append(list, remainingSurplus(p, t)...)
+		}
+	}
+	return list
+}
+
+// remainingSurplus returns the processes of a program that should end with the drain of t, but are still up there.
+func remainingSurplus(p *cluster.ProgramView, t target) (list []ProcessChange) {
+	for _, r := range p.Surplus {
+		if r.Identifier != t.identifier || r.Info.State.IsStopped() {
+			continue
+		}
+		change := ProcessChange{Name: r.Name.String(), Node: t.name, Reason: r.Reason}
+		if p.Options.IsJob {
+			change.Reason = "its run has not ended"
+		} else if p.Options.IsOnAllNodes {
+			change.Reason = "it has replicas=all, and stops when the other programs have left"
+		}
+		list = append(list, change)
+	}
+	return list
+}

@@ -1,0 +1,144 @@
+package cluster
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// predictReplicaMoves returns where the numbered replicas would go if they had to leave a node, and where the pending
+// ones would go. A replica that no other node can take has a Reason and no To.
+func (c *Core) predictReplicaMoves(from *node) (moves []Move) {
+	// Placement only reads the Core, so it is enough to copy the counts that each move changes.
+	t := *c
+	t.replicas.unstarted = maps.Clone(c.replicas.unstarted)
+	for _, p := range c.replicas.programs {
+		if p.layout == nil || p.layout.isOnEachNode() {
+			continue
+		}
+		l := *p.layout
+		l.active = maps.Clone(l.active)
+		l.nodes = matching(l.nodes, func(n *node) bool { return n != from })
+		for _, r := range slices.Backward(l.replicas) { // A drain begins with the highest number.
+			if move, ok := t.predictReplicaMove(&l, r, from); ok {
+				moves = append(moves, move)
+			}
+		}
+	}
+	return moves
+}
+
+// predictReplicaMove places one replica in the counts of l and c. It returns false if the replica is not affected.
+func (c *Core) predictReplicaMove(l *layout, r *replica, from *node) (Move, bool) {
+	move := Move{Namespec: process.Namespec{Group: l.name.Group, Process: r.name}}
+	switch h := r.holder(); {
+	case r.isStopped || r.hasEnded():
+		return Move{}, false
+	case h == nil:
+	case h.node == from:
+		move.From = from.id.Identifier
+	default:
+		move.To = h.node.id.Identifier
+		return move, h.info == nil && !h.isReplacing // The Master has just assigned it.
+	}
+	switch to := c.chooseReplicaNode(l, r, []string{from.id.Identifier}); {
+	case to != nil:
+		move.To = to.id.Identifier
+		l.active[to]++
+		c.replicas.unstarted[to]++
+	case len(l.nodes) == 0:
+		move.Reason = "no other node has the program"
+	default:
+		move.Reason = c.explainNoNode(l, r)
+	}
+	return move, move.From != "" || move.To != ""
+}
+
+// addDrainedReplicas completes the moves of a drain with those of the replicas.
+func (c *Core) addDrainedReplicas(moves []Move, r WhatIfDrained) []Move {
+	n := c.byID[r.Node]
+	var staying []Move
+	for _, m := range c.predictReplicaMoves(n) {
+		if m.From != "" && slices.Contains(n.locks, m.Namespec.Group) {
+			m.Reason = "its application holds an update lock"
+		}
+		if m.Reason == "" {
+			moves = append(moves, m)
+		} else {
+			m.To = m.From
+			staying = append(staying, m)
+		}
+	}
+	var last []Move // The replicas of replicas=all stop only after all other processes have left.
+	isEmptied := len(staying) == 0
+	for _, ns := range c.processesUpOn(n) {
+		p := c.find(ns)
+		switch info := p.infos[n]; {
+		case info.Job:
+		case info.IsReplica && info.isOnAllNodes() && !slices.Contains(n.locks, ns.Group):
+			last = append(last, Move{Namespec: ns, From: r.Node})
+		case p.isManaged():
+			isEmptied = isEmptied && slices.ContainsFunc(moves, func(m Move) bool { return m.Namespec == ns })
+		}
+	}
+	if isEmptied {
+		moves = append(moves, last...)
+	}
+	if r.ListsStaying {
+		moves = append(moves, staying...)
+	}
+	return moves
+}
+
+// predictUndrainedReplicas returns the replicas that would start on a drained node if it served again.
+func (c *Core) predictUndrainedReplicas(n *node) (moves []Move) {
+	for _, p := range c.replicas.programs {
+		l := p.layout
+		if l == nil || l.options.IsJob || l.rejectOffer(n) != "" {
+			continue
+		}
+		if l.options.IsOnAllNodes {
+			if c.shouldRunOn(l, n) && !c.reportedInfo(n, p.name).isActive() {
+				moves = append(moves, Move{Namespec: p.name, To: n.id.Identifier})
+			}
+			continue
+		}
+		pending := matching(l.replicas, func(r *replica) bool { return !r.isStopped && r.holder() == nil })
+		for i, r := range pending {
+			if limit := l.options.MaxPerNode; limit == 0 || l.active[n]+i < limit {
+				name := process.Namespec{Group: p.name.Group, Process: r.name}
+				moves = append(moves, Move{Namespec: name, To: n.id.Identifier})
+			}
+		}
+	}
+	return moves
+}
+
+// shouldRunOn reports whether the Master would start a new process of a program with replicas=all on a node.
+func (c *Core) shouldRunOn(l *layout, n *node) bool {
+	request := c.lastRequest(l.name, 0, n).Value
+	return request == settings.Started || request == "" && !l.options.BeginsStopped
+}
+
+// placeEndedReplicas fills in where the replicas among the moves start again after the end of their node.
+func (c *Core) placeEndedReplicas(moves []Move, r WhatIfEnds) {
+	n := c.byID[r.Node]
+	predicted := map[process.Namespec]Move{}
+	for _, m := range c.predictReplicaMoves(n) {
+		predicted[m.Namespec] = m
+	}
+	for i, m := range moves {
+		info := c.reportedInfo(n, m.Namespec)
+		if m.From != r.Node || info == nil || !info.IsReplica || info.Job {
+			continue
+		}
+		next := predicted[m.Namespec]
+		if next.To == "" && r.Returns {
+			next = Move{To: r.Node}
+		}
+		moves[i].To = next.To
+		moves[i].Reason = next.Reason
+	}
+}
