@@ -201,7 +201,9 @@ func (s *replicaStory) checkActual(p *programModel, v *cluster.ProgramView) erro
 	for _, r := range v.Surplus {
 		// A program with replicas=all outlasts the other replicas on a draining node, which may have no other node.
 		n := s.w.Node(r.Nick)
-		isAwaited := func(ch *child) bool { return ch.isServing() && (!ch.info.IsReplica || ch.info.Name != ch.info.Program) }
+		isAwaited := func(ch *child) bool {
+			return ch.isServing() && (!ch.info.IsReplica || ch.info.Name != ch.info.Program)
+		}
 		if !p.options.IsOnAllNodes || n.availability != cluster.Draining || !slices.ContainsFunc(n.procs, isAwaited) {
 			return fmt.Errorf("a surplus copy of %s stays", r.Name)
 		}

@@ -97,7 +97,7 @@ func TestPlantedInReplicas(t *testing.T) {
 			Fault:   "a FATAL replica is not tried elsewhere",
 			File:    "internal/cluster/replica_placement.go",
 			Fix:     "return h.info.State == process.Fatal &&",
-			Without: "return false &&",
+			Without: "return h.info.State == process.Unknown &&",
 			Test:    "TestSimulationReplicas", Violation: "although a node could run it",
 		},
 		{

@@ -614,7 +614,7 @@ func (n *Node) step(ev cluster.Event) {
 		}
 	}
 	n.checkStep()
-	if _, removed := ev.(cluster.LocalRemoved); removed || n.w.Steps%1024 == 0 {
+	if _, removed := ev.(cluster.LocalRemoved); removed && !n.core.IsBatching() || n.w.Steps%1024 == 0 {
 		n.checkReferences()
 	}
 	if d, ok := ev.(cluster.PeerDelta); !ok || d.Delta.Tick == nil {
