@@ -36,6 +36,8 @@ type SetPlan struct {
 	Rules    []string `xmlrpc:"rules"`
 	Errors   []string `xmlrpc:"errors"`
 	Warnings []string `xmlrpc:"warnings"`
+	// Replicas has one line for each program whose count of replicas changes.
+	Replicas []string `xmlrpc:"replicas,omitempty"`
 }
 
 // NodePlan describes the changes that applying a configuration set would make on one node.

@@ -217,8 +217,10 @@ func (c *Core) isScaleObsolete(l *layout, scale settings.Record) bool {
 	})
 }
 
-func (p *program) key(kind settings.Kind) settings.Key {
-	return settings.Key{Application: p.name.Group, Kind: kind, Name: p.name.Process}
+func (p *program) key(kind settings.Kind) settings.Key { return programKey(p.name, kind) }
+
+func programKey(program process.Namespec, kind settings.Kind) settings.Key {
+	return settings.Key{Application: program.Group, Kind: kind, Name: program.Process}
 }
 
 // numberOf returns the value of a count or a port. An invalid value counts as 0.
@@ -243,8 +245,13 @@ func (c *Core) lastRequest(program process.Namespec, index int, only *node) sett
 	if only != nil {
 		suffix = nodeSuffix(only)
 	}
-	whole, _ := c.settings.current.Get(runKey(program, ""))
-	if own, _ := c.settings.current.Get(runKey(program, suffix)); own.IsLaterThan(whole) {
+	return lastRequestIn(c.settings.current, program, suffix)
+}
+
+// lastRequestIn returns the later of the requests for a whole program and for its replica with a runKey suffix.
+func lastRequestIn(set settings.Set, program process.Namespec, suffix string) settings.Record {
+	whole, _ := set.Get(runKey(program, ""))
+	if own, _ := set.Get(runKey(program, suffix)); own.IsLaterThan(whole) {
 		return own
 	}
 	return whole
@@ -273,7 +280,9 @@ func (c *Core) listReplicas(l *layout) {
 		}
 	}
 	for _, h := range c.listCopies(l) {
-		if r := cmp.Or(byID[h.copyID], byID[copyID{name: h.name}]); r != nil {
+		// A roll-out may turn a job into a service of the same name, or the reverse.
+		isOtherKind := l.plan != nil && h.info != nil && h.info.Job != l.options.IsJob
+		if r := cmp.Or(byID[h.copyID], byID[copyID{name: h.name}]); r != nil && !isOtherKind {
 			r.copies = append(r.copies, h)
 		} else {
 			l.surplus = append(l.surplus, h)

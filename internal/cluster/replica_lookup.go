@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/dependency"
 )
@@ -19,6 +20,23 @@ func (v *View) ProgramsOf(application string) []*ProgramView {
 		end++
 	}
 	return v.Programs[first:end:end]
+}
+
+// Program returns the replicated program of that name, or nil.
+func (v *View) Program(name process.Namespec) *ProgramView {
+	for _, p := range v.ProgramsOf(name.Group) {
+		if p.Name == name {
+			return p
+		}
+	}
+	return nil
+}
+
+// ContradictsScale reports whether scale has set the count of a program, and no node has the replicas option that
+// the program had at that time.
+func (v *View) ContradictsScale(p *ProgramView) bool {
+	scale, ok := v.Settings.Get(programKey(p.Name, settings.Count))
+	return ok && !slices.ContainsFunc(p.Offers, func(o Offer) bool { return o.Count == scale.Configured })
 }
 
 // FindReplicas returns the replicas that a name selects, and their program. The name is that of a replica or of a

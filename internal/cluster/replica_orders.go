@@ -38,7 +38,8 @@ type refusal struct {
 
 func (c *Core) addCopy(l *layout, r *replica, n *node, history ReplicaHistory) {
 	assignment := &Assignment{Program: l.name.Process, Index: r.index, ReplicaHistory: history}
-	if l.options.HasAutoPort {
+	// During a roll-out, only some nodes may have port=auto.
+	if l.options.HasAutoPort && (l.plan == nil || l.offers[n].HasAutoPort) {
 		assignment.Port = l.options.Port + r.index
 	}
 	h := &replicaCopy{copyID: copyID{node: n, name: r.name}}

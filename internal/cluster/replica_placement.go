@@ -14,6 +14,8 @@ func (l *layout) rejectOffer(n *node) string {
 	switch {
 	case offer == nil:
 		return "it does not have the program"
+	case l.isExcluded(n):
+		return "a roll-out removes the program from it"
 	case offer.IsDisabled:
 		return "the program is disabled"
 	case offer.IsOnAllNodes != l.options.IsOnAllNodes || offer.IsJob != l.options.IsJob:
@@ -45,32 +47,52 @@ func (c *Core) rejectTarget(l *layout, r *replica, n *node) string {
 	if refused := l.refusals[n]; refused.action == AddReplica && refused.until.After(c.now) {
 		return refused.reason
 	}
-	if limit := l.options.MaxPerNode; limit > 0 && l.active[n] >= limit && !r.isStopped {
+	isPlanned := l.plannedNode(r) == n.id.Nick
+	if limit := l.options.MaxPerNode; limit > 0 && l.active[n] >= limit && !r.isStopped && !isPlanned {
 		return fmt.Sprintf("it has reached max_per_node=%d", limit)
 	}
-	if l.plannedNode(r) != "" && l.offers[n].Version != l.plan.Version {
-		return fmt.Sprintf("it does not use version %d yet", l.plan.Version)
+	isAdded := l.plannedNode(r) != "" && r.index >= l.options.Count
+	if offer := l.offers[n]; isAdded && (offer.Version != l.plan.Version || offer.Count != l.plan.Configured) {
+		return "it does not use the new version yet"
 	}
 	return ""
 }
 
-// plannedNode returns the nick of the node that a roll-out has fixed for a new replica, or "".
+// plannedNode returns the nick of the node that a roll-out has fixed for a replica, or "".
 func (l *layout) plannedNode(r *replica) string {
-	if l.plan == nil || r.only != nil || r.index < l.options.Count {
+	if l.plan == nil || r.only != nil {
 		return ""
 	}
-	return l.plan.Added[r.index]
+	return cmp.Or(l.plan.Added[r.index], l.plan.Pinned[r.index])
+}
+
+// isExcluded reports whether a roll-out takes all replicas of the program from a node.
+func (l *layout) isExcluded(n *node) bool {
+	return l.plan != nil && slices.Contains(l.plan.Excluded, n.id.Nick)
+}
+
+// destination returns the only node that a replica may go to, or nil. A planned node counts only while it is usable.
+func (c *Core) destination(l *layout, r *replica) *node {
+	nick := l.plannedNode(r)
+	if nick == "" {
+		return r.only
+	}
+	n := c.nodeByNick(nick)
+	if n == nil || c.runningFilter(n) != "" || l.offers[n] != nil && c.isUnusable(l, n) {
+		return nil
+	}
+	return n
+}
+
+// isUnusable reports whether a node that offers the program has disabled it, or has failed to catch up in time.
+func (c *Core) isUnusable(l *layout, n *node) bool {
+	return l.offers[n].IsDisabled || l.isBehind(n) && c.now.Sub(l.behindSince[n]) >= catchUpGrace
 }
 
 // candidateNodes returns the nodes among which a replica is placed.
 func (c *Core) candidateNodes(l *layout, r *replica) []*node {
-	if r.only != nil {
-		return []*node{r.only}
-	}
-	if nick := l.plannedNode(r); nick != "" {
-		if n := c.nodeByNick(nick); n != nil && c.runningFilter(n) == "" {
-			return []*node{n}
-		}
+	if n := c.destination(l, r); n != nil {
+		return []*node{n}
 	}
 	return l.nodes
 }

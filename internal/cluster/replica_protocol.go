@@ -39,8 +39,18 @@ type ReplicaPlan struct {
 	Options process.ReplicaOptions `json:"options"`
 	// Added maps the numbers of further replicas, from Options.Count on, to the nicks of their nodes.
 	Added map[int]string `json:"added,omitempty"`
-	// Version is the version of the app that a node must have before it gets one of the added replicas.
-	Version int `json:"version,omitempty"`
+	// Version and Configured are the app version and the count that a node must have published before it gets one of
+	// the added replicas.
+	Version    int `json:"version,omitempty"`
+	Configured int `json:"configured,omitempty"`
+	// Pinned maps numbers below Options.Count to the nicks of the nodes that those replicas wait for when pending.
+	Pinned map[int]string `json:"pinned,omitempty"`
+	// Excluded lists the nicks of the nodes that the replicas must leave.
+	Excluded []string `json:"excluded,omitempty"`
+	// KeepsSurplus is true while the nodes themselves remove the copies of the program's other form.
+	KeepsSurplus bool `json:"keeps_surplus,omitempty"`
+	// EnforcesLimit is true if replicas leave a node that has more than max_per_node.
+	EnforcesLimit bool `json:"enforces_limit,omitempty"`
 }
 
 // ReplicaReport is what a node publishes about its replicated programs and its settings. In a Report it is complete,

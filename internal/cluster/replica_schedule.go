@@ -62,6 +62,7 @@ func (c *Core) removeSurplus(l *layout) {
 		switch {
 		case l.definition.IsOutdated || h.node.shutdown != nil:
 			// The real count is not known yet, or the node stops the copy by itself.
+		case l.plan != nil && l.plan.KeepsSurplus && !isDrained:
 		case isDrained && !h.isLeaving && c.mustOutlastDrain(l, h):
 			l.awaitsOtherPrograms = true
 		case isDrained:
@@ -136,7 +137,7 @@ func (h *replicaCopy) awaitsStart() bool {
 func (c *Core) mustLeave(l *layout, r *replica) bool {
 	h := r.holder()
 	switch {
-	case l.isOverLimit(h.node) || l.hasWrongPort(r):
+	case l.isOverLimit(h.node) || l.hasWrongPort(r) || l.isExcluded(h.node):
 		return true
 	case h.node.availability == Draining:
 		return !h.node.keepsUnmovable || c.hasOtherNode(l, r)
@@ -147,7 +148,8 @@ func (c *Core) mustLeave(l *layout, r *replica) bool {
 }
 
 func (l *layout) isOverLimit(n *node) bool {
-	return l.plan == nil && l.options.MaxPerNode > 0 && l.active[n]-l.leaving[n] > l.options.MaxPerNode
+	isEnforced := l.plan == nil || l.plan.EnforcesLimit
+	return isEnforced && l.options.MaxPerNode > 0 && l.active[n]-l.leaving[n] > l.options.MaxPerNode
 }
 
 // hasUnknownNodes reports whether a node has appeared that has not reported its replicas yet.

@@ -51,6 +51,8 @@ type ReplicaView struct {
 	Index int
 	// Identifier and Nick name the node that holds the replica. They are empty while the replica is pending.
 	Identifier, Nick string
+	// Destination is the nick of the node that a pending replica waits for, or "" if any node may get it.
+	Destination string
 	// Info is nil while the replica is pending or its node is replacing the process.
 	Info     *ProcessInfo
 	Progress ReplicaProgress
@@ -174,6 +176,8 @@ func (c *Core) buildReplicaView(l *layout, r *replica) ReplicaView {
 		v.Nick = h.node.id.Nick
 		v.Info = h.info
 		v.WillMove = h.isLeaving || !r.isStopped && h.info.isActive() && c.mustLeave(l, r)
+	} else if n := c.destination(l, r); n != nil {
+		v.Destination = n.id.Nick
 	}
 	return v
 }
@@ -234,7 +238,7 @@ func (c *Core) assessPending(l *layout, r *replica) (ReplicaProgress, string) {
 	case c.replicas.scheduler == nil:
 	case c.chooseReplicaNode(l, r, nil) == nil:
 		// A roll-out is about to bring the version, or a copy that is leaving is about to make room.
-		if l.plannedNode(r) != "" || len(l.leaving) > 0 {
+		if r.only == nil && c.destination(l, r) != nil || len(l.leaving) > 0 {
 			return ReplicaChanging, c.explainNoNode(l, r)
 		}
 		return ReplicaStuck, c.explainNoNode(l, r)

@@ -227,6 +227,10 @@ func (c *control) printSetPlan(plan record) (changes bool) {
 	for _, text := range texts {
 		c.printSteps(alike[text])
 	}
+	for _, line := range plan.strings("replicas") {
+		c.printf("replicas of %s", console.Sanitize(line))
+		changes = true
+	}
 	for _, line := range plan.strings("rules") {
 		c.printf("rules: %s", console.Sanitize(line))
 		changes = true

@@ -23,6 +23,8 @@ type offers struct {
 	programs map[process.Namespec]process.ReplicatedProgram
 	// reserved has the replicas that are being restarted in place, by program and then by process name.
 	reserved map[process.Namespec]map[string]*reservedReplica
+	// outdated lists the programs that are published with IsOutdated.
+	outdated []process.Namespec
 }
 
 func newOffers(scheduler ReplicaScheduler) *offers {
@@ -40,6 +42,21 @@ func (s *Supervisor) ReplicatedPrograms() []process.ReplicatedProgram {
 	return slices.SortedFunc(maps.Values(s.offers.programs), func(a, b process.ReplicatedProgram) int {
 		return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Program, b.Program))
 	})
+}
+
+// SetOutdatedPrograms replaces the list of the replicated programs whose current version this node lacks. The Master
+// starts no replicas of them here.
+func (s *Supervisor) SetOutdatedPrograms(names []process.Namespec) {
+	o := s.offers
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	affected := slices.Concat(o.outdated, names)
+	o.outdated = names
+	for _, name := range affected {
+		if p, isOffered := o.programs[name]; isOffered {
+			o.publish(p)
+		}
+	}
 }
 
 // offerPrograms publishes the active templates of a group, and withdraws the programs that only previous has. The
@@ -117,6 +134,7 @@ func (o *offers) set(p process.ReplicatedProgram) {
 // publish stores p with its reserved replicas, and reports it if it has changed. The caller must hold mu.
 func (o *offers) publish(p process.ReplicatedProgram) {
 	p.Replacing = slices.Sorted(maps.Keys(o.reserved[p.Name()]))
+	p.IsOutdated = slices.Contains(o.outdated, p.Name())
 	before := o.programs[p.Name()]
 	o.programs[p.Name()] = p
 	if o.scheduler != nil && !p.Equal(&before) {

@@ -49,6 +49,10 @@ type Trial struct {
 	failed     chan struct{}
 	goroutines sync.WaitGroup
 	needsSoak  bool // needsSoak is true if a process was added after the last complete Soak.
+	// isSurplus is nil unless SkipSurplus was called.
+	isSurplus func(*process.Spec) bool
+	// replicaRestarts has the replicas that the node held when the trial began, with their numbers of restarts.
+	replicaRestarts map[*proc]uint64
 
 	mu       sync.Mutex
 	err      error // err is the first failure of the trial.
@@ -76,6 +80,7 @@ func (s *Supervisor) NewTrial(ctx context.Context, cfg TrialConfig) *Trial {
 		cfg.DaemonCtx = context.WithoutCancel(ctx)
 	}
 	t := &Trial{cfg: cfg, s: s, failed: make(chan struct{}), progress: make(chan struct{})}
+	t.replicaRestarts = s.countReplicaRestarts()
 	t.ctx, t.cancel = context.WithCancel(ctx)
 	return t
 }

@@ -8,11 +8,16 @@ import (
 
 // Restart switches the wanted processes to a new release, dependencies first. It restarts the processes that
 // are up, and starts those that have failed although they should run. first is true for the first release;
-// processes with autostart must then become healthy even if they were not before.
+// processes with autostart must then become healthy even if they were not before. Replicas always must.
 func (t *Trial) Restart(wanted func(*process.Spec) bool, first bool) {
 	t.restartInOrder(wanted, func(m *proc, before processState) bool {
-		return t.restartProcess(m, before, first && m.spec.Autostart)
+		return t.restartProcess(m, before, first && m.spec.Autostart || m.isReplica())
 	})
+}
+
+// Retry starts the wanted processes, which have failed and have not changed. Another failure is tolerated.
+func (t *Trial) Retry(wanted func(*process.Spec) bool) {
+	t.restartInOrder(wanted, func(m *proc, before processState) bool { return t.restartProcess(m, before, false) })
 }
 
 // restartInOrder calls restart for the wanted processes, dependencies first. restart receives the state that

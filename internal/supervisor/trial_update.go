@@ -52,6 +52,10 @@ type replacement struct {
 
 func (r *replacement) updateGroup(u *update, isNew bool) error {
 	return u.forEachBatch(r.cfg.DaemonCtx, func(names []string) (bool, error) {
+		names, isDue := r.withoutSurplus(u, names)
+		if !isDue {
+			return false, nil
+		}
 		r.cfg.WaitUnlocked(r.ctx, u.name)
 		if r.ctx.Err() != nil {
 			return false, nil
@@ -278,5 +282,5 @@ func (r *replacement) startSuccessor(m *proc, predecessor processState) *watcher
 	}
 	before := r.before[m.namespec()]
 	neverRan := !before.exists || before.info.State == process.Stopped && !before.failed
-	return r.monitor(m, watch, before, neverRan)
+	return r.monitor(m, watch, before, neverRan || m.isReplica())
 }

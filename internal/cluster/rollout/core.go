@@ -49,6 +49,8 @@ type Update struct {
 	OwnRollouts []Rollout `json:"own_rollouts,omitempty"`
 	// KnowsStages is false if the sender is an older daemon, which sends no report in the stage Confirming.
 	KnowsStages bool `json:"knows_stages,omitempty"`
+	// KnowsRounds is false if the sender is an older daemon, which has no replicas and confirms only once.
+	KnowsRounds bool `json:"knows_rounds,omitempty"`
 	// Behind holds, for each subject, the reason why the sender lacks the latest complete version.
 	Behind map[Subject]string `json:"behind,omitempty"`
 }
@@ -208,6 +210,7 @@ func (c *Core) UpdateFor(node string) Update {
 		Reports:     map[Subject]Report{},
 		Identity:    c.identity,
 		KnowsStages: true,
+		KnowsRounds: true,
 		Behind:      map[Subject]string{},
 	}
 	if c.hidesRolloutsFrom(node) {

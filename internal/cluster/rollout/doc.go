@@ -13,6 +13,7 @@
 //   - master.go advances a roll-out on the Master, and decides which failures cause a rollback.
 //   - rollback.go starts, advances and ends a rollback on the Master.
 //   - node.go selects the tasks of each node, including its local rollback. prune.go requests disk cleanup.
+//   - replicas.go derives the plans for the scheduler of replicas from a Rollout.
 //   - identity.go prevents nodes from merging the roll-outs of different clusters.
 //   - progress.go formats the progress of a roll-out for users.
 package rollout

@@ -147,7 +147,7 @@ func (c *Core) advance(r *Rollout) {
 			r.Confirmed = r.Confirmed && !c.hasLostNode(r)
 		}
 	case Launching:
-		if r.Confirmed {
+		if !r.needsLaunch() {
 			r.Phase = Done
 		} else if report := c.reportOf(c.cfg.Self, r.Subject); report.isCurrent(r) {
 			r.Phase = Done
@@ -228,7 +228,9 @@ func (c *Core) startNextNodes(r *Rollout) {
 		r.HealthyNodes++
 	}
 	limit := 1
-	if r.HealthyNodes > 0 {
+	if r.IsAllAtOnce {
+		limit = len(r.Nodes)
+	} else if r.HealthyNodes > 0 {
 		limit = max(1, r.Parallel)
 	}
 	r.StartedNodes += max(0, min(limit-busy, len(r.Nodes)-r.StartedNodes))
@@ -255,8 +257,9 @@ func (c *Core) awaitStarts(r *Rollout) {
 // are still healthy.
 func (c *Core) awaitConfirmations(r *Rollout) {
 	for _, node := range r.Nodes {
-		knowsStages := node == c.cfg.Self || c.updates[node].KnowsStages
-		if c.isUp(node) && knowsStages && !c.reportOf(node, r.Subject).isCurrent(r) {
+		update := c.updates[node]
+		confirms := node == c.cfg.Self || update.KnowsStages && (r.Round == 0 || update.KnowsRounds)
+		if c.isUp(node) && confirms && !c.reportOf(node, r.Subject).isCurrent(r) {
 			return
 		}
 	}
@@ -267,17 +270,22 @@ func (c *Core) awaitConfirmations(r *Rollout) {
 			const warning = "warning: the node was lost after it was good; " +
 				"if only its daemon ended, its programs still run"
 			r.addReport(node, Report{Notes: []string{warning}})
-		} else {
+		} else if r.Round == 0 {
 			const warning = "warning: its earlier version of supvisors has judged nothing after its turn; upgrade it"
 			r.addReport(node, Report{Notes: []string{warning}})
 		}
 	}
+	if c.needsAnotherRound(r) {
+		r.Round++
+		r.Stage = Starting
+		r.Lost = c.lostNodes(r)
+		return
+	}
 	r.Phase = Committing
+	r.Round = 0
 	r.Stage = InTurn
 	r.Confirmed = !c.hasLostNode(r)
 }
 
 // hasLostNode reports whether a node that takes part in a roll-out is down.
-func (c *Core) hasLostNode(r *Rollout) bool {
-	return slices.ContainsFunc(r.Nodes, func(node string) bool { return !c.isUp(node) })
-}
+func (c *Core) hasLostNode(r *Rollout) bool { return len(c.lostNodes(r)) > 0 }

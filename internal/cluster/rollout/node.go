@@ -54,6 +54,7 @@ type Report struct {
 	Phase   Phase  `json:"phase"`
 	Error   string `json:"error,omitempty"`
 	Stage   Stage  `json:"stage,omitempty"`
+	Round   int    `json:"round,omitempty"`
 	// The Master adds Checked, Notes and Failing to the Rollout fields of the same names.
 	Checked int      `json:"judged,omitempty"`
 	Notes   []string `json:"notes,omitempty"`
@@ -62,18 +63,19 @@ type Report struct {
 
 // isCurrent reports whether the report belongs to the current phase and stage of the roll-out.
 func (p Report) isCurrent(r *Rollout) bool {
-	return p.Rollout == r.ID && p.Phase == r.Phase && p.Stage == r.Stage
+	return p.Rollout == r.ID && p.Phase == r.Phase && p.Round == r.Round && p.Stage == r.Stage
 }
 
 // covers reports whether the report belongs to the current phase and stage of the roll-out, or to a later one.
 func (p Report) covers(r *Rollout) bool {
-	return p.Rollout == r.ID && cmp.Or(cmp.Compare(p.Phase, r.Phase), cmp.Compare(p.Stage, r.Stage)) >= 0
+	return p.Rollout == r.ID &&
+		cmp.Or(cmp.Compare(p.Phase, r.Phase), cmp.Compare(p.Round, r.Round), cmp.Compare(p.Stage, r.Stage)) >= 0
 }
 
 // supersedes reports whether p replaces an older report from the same node. Within one stage, a failure
 // replaces a success, because a process can still fail after its node has passed the health check.
 func (p Report) supersedes(old Report) bool {
-	order := cmp.Or(cmp.Compare(p.Phase, old.Phase), cmp.Compare(p.Stage, old.Stage))
+	order := cmp.Or(cmp.Compare(p.Phase, old.Phase), cmp.Compare(p.Round, old.Round), cmp.Compare(p.Stage, old.Stage))
 	return p.Rollout != old.Rollout || order > 0 || order == 0 && p.Error != "" && old.Error == ""
 }
 
@@ -217,7 +219,7 @@ func (c *Core) phaseTask(r *Rollout, h Inventory) Action {
 	case h.NeedsPrune && h.Trial == nil && r.Phase > RollingBack:
 		return Prune
 	case h.Report.covers(r):
-	case r.Stage == Starting, r.Phase == Launching && !r.Confirmed:
+	case r.Stage == Starting, r.Phase == Launching && r.needsLaunch():
 		if c.master == c.cfg.Self {
 			return Launch
 		}
@@ -312,7 +314,7 @@ func (c *Core) ProcessFailed(subject Subject, id ID, err error) {
 		return
 	}
 	// A report for the last stage covers all earlier stages, so the node gets no further task in this phase.
-	h.Report = Report{Rollout: id, Phase: Changing, Stage: Confirming, Error: err.Error()}
+	h.Report = Report{Rollout: id, Phase: Changing, Round: r.Round, Stage: Confirming, Error: err.Error()}
 	c.inventories[subject] = h
 	c.out.Save = true
 	c.notify(c.master)
@@ -342,6 +344,7 @@ func (c *Core) report(r *Rollout, h Inventory, o Outcome) {
 	h.Report = Report{
 		Rollout: r.ID,
 		Phase:   r.Phase,
+		Round:   r.Round,
 		Stage:   r.Stage,
 		Notes:   o.Notes,
 		Failing: o.Failing,

@@ -13,6 +13,13 @@ const noScopeWarning = "warning: an earlier version of supvisors has led this ro
 func (r *Rollout) ProgressLines() []string {
 	title := r.Subject.Title(r.To)
 	lines := []string{title + " goes to " + strings.Join(r.Nodes, ", ")}
+	counts, warnings := r.DescribeReplicas()
+	for _, line := range counts {
+		lines = append(lines, "replicas of "+line)
+	}
+	for _, line := range warnings {
+		lines = append(lines, "warning: "+line)
+	}
 	for i, node := range r.Nodes[:r.StartedNodes] {
 		lines = append(lines, node+": changing")
 		for _, note := range r.Notes {

@@ -14,6 +14,7 @@ import (
 func (r *Rollout) startRollback(failedNode, reason string) {
 	r.Phase = RollingBack
 	r.Stage = InTurn
+	r.Round = 0
 	r.FailedNode = failedNode
 	r.Reason = reason
 	r.Failing = nil

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster"
 )
 
 // Subject names a thing that has versions and can be rolled out, such as "set main" or "release shop".
@@ -36,6 +37,9 @@ func (s Subject) Name() string {
 	_, name, _ := strings.Cut(string(s), " ")
 	return name
 }
+
+// HasConfiguration reports whether a version can add, change and remove programs. A release only restarts them.
+func (s Subject) HasConfiguration() bool { return s.Kind() != Release }
 
 // Title formats a version for users, for example "set 12", "set 3 of shop" or "release 7 of shop".
 func (s Subject) Title(v Version) string {
@@ -123,7 +127,7 @@ const (
 	RollbackFailed Phase = 6
 	// In the phase Committing, all nodes have proved healthy and make the new version permanent.
 	Committing Phase = 7
-	// In the phase Launching, the Master starts the new applications.
+	// In the phase Launching, the Master starts the new applications and stores the counts of replicas.
 	Launching Phase = 8
 	// Done means that the roll-out has finished and the new version is in use.
 	Done Phase = 9
@@ -151,7 +155,8 @@ type Stage int
 const (
 	// In the stage InTurn, the nodes switch versions one after the other.
 	InTurn Stage = 0
-	// In the stage Starting, the Master starts the managed processes that should run but do not.
+	// In the stage Starting, the Master starts the managed processes that should run but do not, and waits for
+	// the replicas to reach their final counts.
 	Starting Stage = 1
 	// In the stage Confirming, each node checks the processes that have started since it switched versions.
 	Confirming Stage = 2
@@ -195,6 +200,11 @@ type Request struct {
 	// HasScope is false if an older daemon planned or led the roll-out. Such a daemon drops Scope, Tolerated
 	// and Autostart, so the Master does not know which managed processes to start.
 	HasScope bool `json:"has_scope,omitempty"`
+
+	// Replicas describes the replicated programs that the version affects.
+	Replicas []cluster.ReplicaChange `json:"replicas,omitempty"`
+	// IsAllAtOnce is true if all nodes switch at the same time, because nothing runs yet that could go down.
+	IsAllAtOnce bool `json:"all_at_once,omitempty"`
 }
 
 // migrator returns the node that runs prepare_once.
@@ -225,6 +235,10 @@ type Rollout struct {
 	RollbackErrors string `json:"stuck,omitempty"`
 
 	Stage Stage `json:"stage,omitempty"`
+	// Round counts how often the stages Starting and Confirming have been repeated because replicas may have moved.
+	// It is 0 outside the phase Changing. Lost lists the nodes that were down when the last repetition began.
+	Round int      `json:"round,omitempty"`
+	Lost  []string `json:"lost,omitempty"`
 	// Confirmed is true if the stage Confirming has completed. It is false if the Master was an older daemon or
 	// if a node was lost. In that case, the Master runs the task Launch in the phase Launching.
 	Confirmed bool `json:"confirmed,omitempty"`
@@ -279,7 +293,8 @@ func (r *Rollout) compare(o *Rollout) int {
 		cmp.Compare(r.FailedNode, o.FailedNode), cmp.Compare(r.Reason, o.Reason),
 		cmp.Compare(r.RollbackErrors, o.RollbackErrors),
 		// Older daemons drop the following fields, so these fields must be compared last.
-		cmp.Compare(r.Stage, o.Stage), slices.Compare(r.Failing, o.Failing), cmp.Compare(len(r.Notes), len(o.Notes)),
+		cmp.Compare(r.Round, o.Round), cmp.Compare(r.Stage, o.Stage),
+		slices.Compare(r.Failing, o.Failing), cmp.Compare(len(r.Notes), len(o.Notes)),
 	)
 }
 

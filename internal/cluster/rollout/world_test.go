@@ -8,12 +8,17 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
 )
 
 // world simulates a cluster of cores with one clock and a network that delays, duplicates and loses updates.
 // Elections are simplified: each node notices membership changes after a delay, and treats the reachable node
 // with the smallest name as the Master.
 type world struct {
+	// replicas is copied into each request.
+	replicas []cluster.ReplicaChange
+
 	rand  *rand.Rand
 	now   time.Duration
 	queue []planned
@@ -285,6 +290,7 @@ func (w *world) order(h *host, subject Subject, parallel int, bad string) (Rollo
 		Soak:     2 * time.Second,
 	}
 	o.HasScope = true
+	o.Replicas = w.replicas
 	w.bad[o.To.Sum] = bad
 	for _, other := range w.nodes {
 		if other.takes && (other == h || slices.Contains(h.seen, other.name)) {

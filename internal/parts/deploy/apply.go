@@ -10,6 +10,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/rpc"
@@ -18,7 +19,8 @@ import (
 // setPlan is the plan for applying a configuration set, after all nodes have checked the set.
 type setPlan struct {
 	api.SetPlan
-	order rollout.Request
+	order    rollout.Request
+	proposal cluster.ReplicaProposal
 	// endOffer stops serving the set's files to other nodes.
 	endOffer func()
 }
@@ -42,7 +44,12 @@ func (p *Part) ApplySet(ctx context.Context, q api.SetRequest) (api.Rollout, err
 			"the set has errors and was not applied; supervisorctl apply --plan lists them")
 	case plan.New || plan.Ends != "":
 		var r rollout.Rollout
-		r, err = p.submitToMaster(ctx, beginRequest{plan.order, plan.Epoch, plan.Ends != ""})
+		r, err = p.submitToMaster(ctx, beginRequest{
+			Order:    plan.order,
+			Epoch:    plan.Epoch,
+			Abort:    plan.Ends != "",
+			Proposal: plan.proposal,
+		})
 		if err == nil {
 			p.holdUntilPrepared(r, plan.endOffer)
 			return api.RolloutOf(r), nil
@@ -110,7 +117,10 @@ func (p *Part) planSet(ctx context.Context, q api.SetRequest) (plan setPlan, err
 		t.warnings.add(c.master, "the Master takes no part, so it will not act by these rules: set fleet=true there")
 	}
 	plan.order, plan.Errors, plan.Warnings = t.Request, t.errors.lines(), t.warnings.lines()
-	plan.Warnings = append(plan.Warnings, autostartWarnings(t.preflights)...)
+	counts, pending := t.DescribeReplicas()
+	plan.proposal = t.proposal
+	plan.Replicas = counts
+	plan.Warnings = slices.Concat(plan.Warnings, pending, autostartWarnings(t.preflights))
 	for _, problem := range config.UnmatchedSelectors(limits, c.names) {
 		plan.Warnings = append(plan.Warnings, problem.String())
 	}

@@ -29,11 +29,9 @@ func (r *releases) addStatus(client caller.Caller, s *nodeStatus) {
 	for _, section := range r.deps.Supervisor.Loaded().Releases {
 		t := releaseTerms{MaxBytes: section.MaxBytes, AsRoot: section.User == "" && os.Geteuid() == 0}
 		restarts := false
-		for _, p := range r.deps.Supervisor.Processes() {
-			if section.Restarts(p.Spec) {
-				restarts = true
-				t.IsOutOfScope = t.IsOutOfScope || !client.MayAccess(p.Spec.Namespec().String())
-			}
+		for _, spec := range r.affectedSpecs(r, rollout.NewSubject(rollout.Release, section.Name)) {
+			restarts = true
+			t.IsOutOfScope = t.IsOutOfScope || !client.MayAccess(spec.Namespec().String())
 		}
 		t.IsOutOfScope = t.IsOutOfScope || !restarts && !client.MayAccessAll(section.Name)
 		s.Releases[section.Name] = t
@@ -78,7 +76,7 @@ func (p *Part) draftRelease(
 			return beginRequest{}, err
 		}
 	}
-	return beginRequest{Order: t.Request, Epoch: rollout.Epoch(c.rollouts, q.Subject)}, nil
+	return beginRequest{Order: t.Request, Epoch: rollout.Epoch(c.rollouts, q.Subject), Proposal: t.proposal}, nil
 }
 
 // requireArchive adds an error for each node that lacks the folder of a rollback target, if no node has the

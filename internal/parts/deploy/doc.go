@@ -13,6 +13,7 @@
 //
 //   - Requests: apply.go, deploy.go, upload.go, receive.go, preflight.go, authorize.go and status.go.
 //   - Tasks: trials.go, rollback.go, migration.go, starts.go and catchup.go.
+//   - Replicas: replicaplan.go and replicatasks.go.
 //   - Sets: sets.go, setfiles.go, settemplates.go, proposedrules.go and plan*.go.
 //   - Releases: releases.go, releasedir.go, folders.go, holders.go and archivestore.go.
 //   - Communication between nodes: peers.go and transfer.go.

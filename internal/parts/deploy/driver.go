@@ -89,6 +89,8 @@ type driver struct {
 	origins       map[rollout.Subject]trialOrigin
 	// trials holds the trials that have passed and still monitor their processes for late failures.
 	trials map[rollout.Subject]*openTrial
+	// replicaPlans holds the plans that the scheduler has received last.
+	replicaPlans []cluster.ReplicaPlan
 }
 
 // snapshot is the state of the core after an event.
@@ -127,6 +129,7 @@ func (d *driver) open(deps *Deps, saved rollout.Saved, kinds map[string]subjectK
 	cfg.Discovery = d.discoversPeers()
 	cfg.Peers = d.configuredPeers()
 	d.core = rollout.New(cfg, saved)
+	d.publishReplicaState(d.core.Saved())
 	d.latest.Store(&snapshot{Saved: d.core.Saved(), stale: make(chan struct{})})
 }
 
@@ -168,6 +171,7 @@ func (d *driver) dispatch(event func(*rollout.Core)) bool {
 	now.replaced = d.snapshot().replacedBy(now.Rollouts)
 	if e.Save {
 		d.deps.State.Keep(stateFile, now.Saved)
+		d.publishReplicaState(now.Saved)
 		d.wake()
 	}
 	before := d.latest.Swap(now)

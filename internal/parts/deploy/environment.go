@@ -37,6 +37,10 @@ func findSpec(c *config.Config, ns process.Namespec) *process.Spec {
 				return spec
 			}
 		}
+		// Scale can add replicas beyond the configured count.
+		if t := group.Template(ns.Process); t != nil && group.Name == ns.Group {
+			return &process.Spec{Group: ns.Group, Name: ns.Process, Program: t.Program}
+		}
 	}
 	return &process.Spec{Group: ns.Group, Name: ns.Process}
 }

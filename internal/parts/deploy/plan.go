@@ -13,9 +13,11 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/config/lint"
 	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // preflight validates a set like the "supvisors check" command, and plans the update. It writes the set's files
@@ -118,7 +120,10 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *preflightResult)
 		}
 	}
 	before := s.configuration()
-	planned, err := deps.Supervisor.PlanGroups(cfg, s.groupsOf(set.Name, before, cfg))
+	isAffected := s.groupsOf(set.Name, before, cfg)
+	found.Replicas = s.preflightReplicas(cfg.Groups, func(spec *process.Spec) bool { return isAffected(spec.Group) })
+	found.Replicas.Limits = limitsOfReplicas(set, found.Limits)
+	planned, err := deps.Supervisor.PlanGroups(cfg, isAffected)
 	found.Steps = api.PlanSteps(deps.NodeName, planned)
 	for i, step := range planned {
 		found.Steps[i].Values = step.Values
@@ -126,6 +131,27 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *preflightResult)
 	err = errors.Join(err, s.topology.planRules(s, set, cfg, found), s.planSections(ctx, set, before, cfg, found))
 	s.markStopped(planned, found)
 	return err
+}
+
+// limitsOfReplicas returns the selectors whose sections ask for replicas. It reads their files again, because the
+// node's configuration lacks the sections of other nodes.
+func limitsOfReplicas(set config.Set, limits []config.NodeSelector) []config.NodeSelector {
+	var paths []string
+	for _, limit := range limits {
+		paths = append(paths, filepath.Join(set.Dir, limit.Pos.File))
+	}
+	slices.Sort(paths)
+	variants := map[string]int{}
+	isFirstVariant := func(section string, _ ini.Value) bool {
+		variants[section]++
+		return variants[section] == 1
+	}
+	// A node that has a faulty section reports the error.
+	doc, _ := ini.Loader{Admits: isFirstVariant}.LoadFiles(slices.Compact(paths))
+	return slices.DeleteFunc(slices.Clone(limits), func(limit config.NodeSelector) bool {
+		replicas, _ := doc.Lookup(limit.Section, "replicas")
+		return replicas.Text == "" || replicas.Text == "0"
+	})
 }
 
 // planRules warns that the rules files of the set have no effect.

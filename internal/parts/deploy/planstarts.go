@@ -63,8 +63,8 @@ func (s *sets) markStopped(planned []supervisor.Planned, found *preflightResult)
 		present[p.Info.Namespec()] = p
 	}
 	for i, step := range planned {
-		p := present[step.Namespec]
-		if step.Action != supervisor.ChangeAction || p.Info.State != process.Stopped || p.Spec.Schedule != "" {
+		p, exists := present[step.Namespec] // A step for a whole replicated program has no process.
+		if !exists || step.Action != supervisor.ChangeAction || p.Info.State != process.Stopped || p.Spec.Schedule != "" {
 			continue
 		}
 		gainsAutostart := step.Starts && !p.Spec.Autostart

@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -60,20 +62,26 @@ type preflightResult struct {
 	// LacksFolder and LacksArchive report which files of a rollback's target release are missing on the node.
 	LacksFolder  bool `json:"lacks_folder,omitempty"`
 	LacksArchive bool `json:"lacks_archive,omitempty"`
+
+	Replicas replicaPreflight `json:"replicas,omitzero"`
+	// KnowsReplicas is false in responses from older daemons.
+	KnowsReplicas bool `json:"knows_replicas,omitempty"`
 }
 
 func (d *driver) localPreflight(ctx context.Context, q preflightRequest) preflightResult {
 	if reason := d.subjectSkipReason(q.Subject); reason != "" {
-		return preflightResult{SkipReason: reason}
+		return preflightResult{SkipReason: reason, KnowsReplicas: true}
 	}
 	if err := d.authorize(caller.From(ctx), q.Subject); err != nil {
 		return preflightResult{Errors: []string{rpc.AsFault(err).Text}}
 	}
 	k := d.kinds[q.Subject.Kind()]
 	found := k.preflight(ctx, q)
+	found.KnowsReplicas = true
 	// For a set, preflight has already filled in the scope, because the set's processes are known only during
 	// planning.
-	if q.Subject.Kind() == rollout.Release {
+	if !q.Subject.HasConfiguration() {
+		found.Replicas = d.preflightReplicas(d.deps.Supervisor.Active(), k.affects(q.Subject.Name()))
 		found.Scope = d.scopeOf(d.affectedSpecs(k, q.Subject), d.rulesInForce())
 	}
 	return found
@@ -85,6 +93,8 @@ type draftOrder struct {
 	// preflights holds the result of each node that takes part.
 	preflights       map[string]preflightResult
 	errors, warnings nodeMessages
+	// proposal is empty if the version affects no replicas.
+	proposal cluster.ReplicaProposal
 }
 
 // preflightCluster checks a version on all nodes, and chooses the nodes that take part in its roll-out.
@@ -122,6 +132,7 @@ func (d *driver) preflightCluster(
 			t.errors.add(node, "it does not answer: "+missing[node].Error()+"; --without-missing leaves it out")
 		}
 	}
+	master, hasMaster := preflights[c.master]
 	var skipReasons nodeMessages
 	for _, node := range slices.Sorted(maps.Keys(preflights)) {
 		s := preflights[node]
@@ -146,6 +157,9 @@ func (d *driver) preflightCluster(
 		t.Nodes = slices.Insert(slices.Delete(t.Nodes, first, first+1), 0, o.First)
 	}
 	setScope(&t.Request, preflights, d.view())
+	d.draftReplicas(t, c.master, hasMaster && !master.KnowsReplicas)
+	last := rolloutFor(c.rollouts, q.Subject)
+	t.IsAllAtOnce = last.Complete().Number == 0 && o.First == "" && d.startsOnlyReplicas(t)
 	return t, nil
 }
 
@@ -182,6 +196,8 @@ type beginRequest struct {
 	Order rollout.Request `json:"order"`
 	Epoch int             `json:"epoch"`
 	Abort bool            `json:"abort,omitempty"`
+	// Proposal is the input from which the Master computes Order.Replicas.
+	Proposal cluster.ReplicaProposal `json:"proposal,omitzero"`
 }
 
 type beginResponse struct {
@@ -233,7 +249,11 @@ func (d *driver) handleBegin(ctx context.Context, q beginRequest) (v beginRespon
 	d.dispatch(func(c *rollout.Core) {
 		if q.Abort {
 			v.Rollout, err = c.Abort(q.Order.Subject, q.Order.By)
-		} else {
+			return
+		}
+		// The view of a program that another roll-out is changing is no basis for a plan.
+		err = cmp.Or(rollout.CheckBusy(c.Saved().Rollouts, q.Order.Subject), d.planReplicas(&q.Order, q.Proposal))
+		if err == nil {
 			v.Rollout, err = c.Start(q.Order, q.Epoch, time.Now())
 		}
 	})

@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // This file has both sides of a rollback. DeployBack handles a user's request to roll back a release (planSet does
@@ -29,6 +30,7 @@ func (d *driver) rollback(ctx context.Context, k subjectKind, t rollout.Task) er
 	ranInTrial := d.runningProcesses()
 	trial := d.newTrial(ctx, true, ran)
 	defer trial.close()
+	trial.SkipSurplus(func(spec *process.Spec) bool { return t.Rollout.IsSurplus(d.deps.NodeName, spec) })
 	err := k.activate(t, trial.Trial)
 	if err != nil {
 		err = unchangedError{err}
@@ -42,6 +44,8 @@ func (d *driver) rollback(ctx context.Context, k subjectKind, t rollout.Task) er
 		// While the whole roll-out is rolling back, the Master's Launch task starts these processes instead.
 		if t.Rollout.Phase != rollout.RollingBack {
 			d.startReplacements(ctx, &t.Rollout, before, ranInTrial)
+		} else if err == nil {
+			err = d.awaitReplicas(ctx, &t.Rollout, assignTimeout, findUnstarted).err()
 		}
 	}
 	return errors.Join(err, d.explainFailure(trial.Soak(ctx, 0)))

@@ -58,7 +58,7 @@ func (d *driver) scopeOf(specs []*process.Spec, next *rules.Set) processScope {
 		}
 		state, exists := states[spec.Namespec()]
 		scope.HasFailed = scope.HasFailed || isUnhealthy[spec.Namespec()]
-		if !isManaged[spec.Group] {
+		if !isManaged[spec.Group] || spec.Replica != nil {
 			scope.HasFailed = scope.HasFailed || spec.Autostart && state == process.Fatal
 			continue
 		}
@@ -128,12 +128,16 @@ func (t *draftOrder) hasProcessesToStart(v *cluster.View) bool {
 			return true
 		}
 	}
+	if slices.ContainsFunc(t.Replicas, func(c cluster.ReplicaChange) bool { return len(c.Down) > len(c.Pending) }) {
+		return true
+	}
 	scope := newNameSet(t.Scope)
 	isInScope := func(m cluster.Missing) bool { return scope.has(m.Process) }
 	return v != nil && slices.ContainsFunc(v.MissingForRollout(), isInScope)
 }
 
-// affectedSpecs returns the processes of this node that belong to a set or a release.
+// affectedSpecs returns the processes of this node that belong to a set or a release. It adds the first replica of
+// each replicated program, because the node may hold none at the moment.
 func (d *driver) affectedSpecs(k subjectKind, subject rollout.Subject) []*process.Spec {
 	var specs []*process.Spec
 	affects := k.affects(subject.Name())
@@ -141,6 +145,9 @@ func (d *driver) affectedSpecs(k subjectKind, subject rollout.Subject) []*proces
 		if affects(p.Spec) {
 			specs = append(specs, p.Spec)
 		}
+	}
+	for _, t := range affectedTemplates(d.deps.Supervisor.Active(), affects) {
+		specs = append(specs, t.First)
 	}
 	return specs
 }

@@ -44,9 +44,21 @@ type missingProcess struct {
 // String returns the line that users see.
 func (m missingProcess) String() string { return m.Name + " does not run: " + m.Reason }
 
-// launch carries out the Launch task, in which the Master starts the managed processes of a roll-out. A process
-// that does not start fails the task, unless it is listed in r.Tolerated.
-func (d *driver) launch(ctx context.Context, r *rollout.Rollout) rollout.Outcome {
+// launch carries out the Launch task, in which the Master starts the managed processes of a roll-out and waits for
+// its replicas. The task may be repeated for the replicas alone.
+func (d *driver) launch(ctx context.Context, r *rollout.Rollout) (o rollout.Outcome) {
+	if r.Round == 0 && !r.Confirmed {
+		o = d.startManaged(ctx, r)
+	}
+	if o.Err == nil || r.Phase == rollout.RollingBack {
+		d.settleReplicas(ctx, r, &o)
+	}
+	return o
+}
+
+// startManaged starts the managed processes of a roll-out. A process that does not start is an error, unless it is
+// listed in r.Tolerated.
+func (d *driver) startManaged(ctx context.Context, r *rollout.Rollout) rollout.Outcome {
 	q := startRequest{Scope: r.Scope, Also: r.Autostart, Changed: r.Nodes}
 	// Requests from older daemons have no Scope, and name the applications only in Starts.
 	for _, application := range r.Starts {

@@ -113,6 +113,7 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 
 	before := d.allProcesses()
 	trial := d.newTrial(ctx, false, ranBeforeUpgrade)
+	trial.SkipSurplus(func(spec *process.Spec) bool { return r.IsSurplus(d.deps.NodeName, spec) })
 	stopCancelling := context.AfterFunc(ctx, trial.cancel)
 	err := d.beginTrial(ctx, k, t, trial)
 	if err == nil {
@@ -122,6 +123,7 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 		d.restartFailed(k, r.Subject, trial)
 		d.startReplacements(ctx, r, before, ran)
 		d.includeStarted(k, r, trial, false)
+		err = d.includeReplicas(ctx, r, trial)
 	}
 	if err == nil {
 		err = d.soak(ctx, k, r, trial)
@@ -154,7 +156,7 @@ func (d *driver) restartFailed(k subjectKind, subject rollout.Subject, trial *op
 	for _, ns := range slices.Concat(result.Restarted, result.Started) {
 		delete(isFatal, ns)
 	}
-	trial.Restart(func(spec *process.Spec) bool { return isFatal[spec.Namespec()] && affects(spec) }, false)
+	trial.Retry(func(spec *process.Spec) bool { return isFatal[spec.Namespec()] && affects(spec) })
 }
 
 // includeStarted makes a trial watch the affected processes that the Master has started on this node since the trial
@@ -165,7 +167,8 @@ func (d *driver) includeStarted(k subjectKind, r *rollout.Rollout, trial *openTr
 	isNew := d.processSet(func(info *process.Info) bool { return !info.Start.Before(trial.began) })
 	wanted := func(spec *process.Spec) bool {
 		ns := spec.Namespec()
-		return isNew[ns] && spec.Schedule == "" && (scope.has(ns) || autostarted && spec.Autostart && affects(spec))
+		return isNew[ns] && spec.Schedule == "" && spec.Replica == nil &&
+			(scope.has(ns) || autostarted && spec.Autostart && affects(spec))
 	}
 	trial.Include(wanted, newNameSet(r.Tolerated).has)
 }
@@ -192,6 +195,9 @@ func (d *driver) confirm(ctx context.Context, k subjectKind, t rollout.Task) rol
 	}
 	checkedBefore := trial.Result().Checked
 	d.includeStarted(k, r, trial, wasRestarted)
+	if err := d.includeReplicas(ctx, r, trial); err != nil {
+		return rollout.Outcome{Err: err}
+	}
 	if len(k.targets(r.Subject.Name())) > 0 {
 		d.awaitEndpointsKnown(ctx, r)
 	}

@@ -1,0 +1,172 @@
+package cluster
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// ReplicaChange describes what a roll-out does to one replicated program. The Master fixes it before any node
+// changes, and its methods give the ReplicaPlan for each step of the roll-out. Nodes are named by their nicks.
+type ReplicaChange struct {
+	Program process.Namespec `json:"program"`
+	// Before and After hold the options in force, including a count that scale has set. Before is nil for a new
+	// program, and After is nil for a removed one.
+	Before *process.ReplicaOptions `json:"before,omitempty"`
+	After  *process.ReplicaOptions `json:"after,omitempty"`
+	// Configured and Version are the count and the app version that nodes publish once they have changed.
+	Configured int `json:"configured,omitempty"`
+	Version    int `json:"version,omitempty"`
+	// IsScaled is true if the count in After is one that scale has set.
+	IsScaled bool `json:"scaled,omitempty"`
+	// Holders maps the numbers of the existing replicas to their nodes. Added does so for those that get a node.
+	Holders map[int]string `json:"holders,omitempty"`
+	Added   map[int]string `json:"added,omitempty"`
+	// Excluded lists the nodes from which the version removes the program.
+	Excluded []string `json:"excluded,omitempty"`
+	// Pending lists the numbers of the replicas that had no node and get none.
+	Pending []int `json:"pending,omitempty"`
+	// Down lists the numbers of the replicas that should have been RUNNING before the roll-out, but were not.
+	Down []int `json:"down,omitempty"`
+	// FreesPorts is true if the surplus replicas cannot stop last, because another program needs their ports.
+	FreesPorts bool `json:"frees_ports,omitempty"`
+}
+
+// isNumbered reports whether a program has a count of replicas, and not one process on each node.
+func isNumbered(o process.ReplicaOptions) bool { return !o.IsOnAllNodes && !o.IsJob }
+
+// keepsKind reports whether the program has the same kind of replicas before and after the change.
+func (c *ReplicaChange) keepsKind() bool {
+	return c.Before != nil && c.After != nil &&
+		c.Before.IsOnAllNodes == c.After.IsOnAllNodes && c.Before.IsJob == c.After.IsJob
+}
+
+// StopsLast reports whether a replica keeps running the old version on a node until all nodes have changed.
+func (c *ReplicaChange) StopsLast(node string, index int) bool {
+	if slices.Contains(c.Excluded, node) {
+		return !c.FreesPorts
+	}
+	return c.keepsKind() && isNumbered(*c.After) && index >= c.After.Count
+}
+
+// Adds reports whether a replica exists only because the change raises the count.
+func (c *ReplicaChange) Adds(index int) bool {
+	return c.keepsKind() && isNumbered(*c.Before) && index >= c.Before.Count
+}
+
+// PlanBefore returns the plan that keeps or restores the replicas of the old version.
+func (c *ReplicaChange) PlanBefore() ReplicaPlan {
+	plan := ReplicaPlan{Program: c.Program, Pinned: c.Holders}
+	if c.Before != nil {
+		plan.Options = *c.Before
+	}
+	return plan
+}
+
+// PlanRollback returns the plan for the time in which the nodes return to the old version.
+func (c *ReplicaChange) PlanRollback() ReplicaPlan {
+	plan := c.PlanBefore()
+	plan.KeepsSurplus = !c.keepsKind()
+	plan.Options.HasAutoPort = plan.Options.HasAutoPort || c.keepsKind() && c.After.HasAutoPort
+	return plan
+}
+
+// PlanTurns returns the plan for the time in which the nodes change. started lists the nodes whose turn has come.
+func (c *ReplicaChange) PlanTurns(started []string) ReplicaPlan {
+	if c.After == nil {
+		return c.PlanBefore()
+	}
+	plan := ReplicaPlan{
+		Program:      c.Program,
+		Options:      *c.After,
+		Added:        map[int]string{},
+		Pinned:       map[int]string{},
+		Configured:   c.Configured,
+		Version:      c.Version,
+		KeepsSurplus: !c.keepsKind(),
+	}
+	options := &plan.Options
+	if c.keepsKind() {
+		maps.Copy(plan.Pinned, c.Holders)
+		options.BeginsStopped = c.Before.BeginsStopped
+		options.HasAutoPort = options.HasAutoPort || c.Before.HasAutoPort
+		if !c.FreesPorts || c.Before.Count < options.Count {
+			options.Count = c.Before.Count
+		}
+	} else if isNumbered(*options) {
+		options.Count = 0
+	}
+	for index, node := range c.Added {
+		if index < options.Count {
+			plan.Pinned[index] = node
+		} else if slices.Contains(started, node) {
+			plan.Added[index] = node
+		}
+	}
+	return plan
+}
+
+// PlanAfter returns the plan that applies once all nodes have changed. It removes the surplus replicas, and moves
+// those that cannot stay on their nodes.
+func (c *ReplicaChange) PlanAfter() ReplicaPlan {
+	plan := ReplicaPlan{Program: c.Program, Excluded: c.Excluded, EnforcesLimit: true}
+	if c.After != nil {
+		plan.Options = *c.After
+	}
+	return plan
+}
+
+// ScaleUpdate returns the record that adapts a count from scale to the new version, and false if none is needed. The
+// count of a removed program stays stored, because a rollback may bring the program back.
+func (c *ReplicaChange) ScaleUpdate(current settings.Set) (settings.Record, bool) {
+	scale, ok := current.Get(programKey(c.Program, settings.Count))
+	if !ok || c.After == nil || isNumbered(*c.After) && scale.Configured == c.Configured {
+		return settings.Record{}, false
+	}
+	scale.Configured = c.Configured
+	scale.IsRemoved = !c.IsScaled
+	return scale, true
+}
+
+// DescribeCount returns a line such as "shop:web: 3 -> 5", or "" if the count does not change.
+func (c *ReplicaChange) DescribeCount() string {
+	before, after := formatCount(c.Before), formatCount(c.After)
+	if before == after {
+		return ""
+	}
+	return fmt.Sprintf("%s: %s -> %s", c.Program, before, after)
+}
+
+func formatCount(o *process.ReplicaOptions) string {
+	switch {
+	case o == nil:
+		return "0"
+	case o.IsOnAllNodes:
+		return "all"
+	}
+	return strconv.Itoa(o.Count)
+}
+
+// DescribePending returns a line that names the replicas which stay pending, or "" if there are none.
+func (c *ReplicaChange) DescribePending() string {
+	if len(c.Pending) == 0 || c.After == nil {
+		return ""
+	}
+	const maxNames = 10
+	text := "already pending, and not judged:"
+	for _, index := range c.Pending[:min(len(c.Pending), maxNames)] {
+		text += " " + c.replicaName(index).String()
+	}
+	if len(c.Pending) > maxNames {
+		text += fmt.Sprintf(" and %d more", len(c.Pending)-maxNames)
+	}
+	return text
+}
+
+func (c *ReplicaChange) replicaName(index int) process.Namespec {
+	return process.Namespec{Group: c.Program.Group, Process: c.After.ReplicaName(c.Program.Process, index)}
+}

@@ -1,0 +1,99 @@
+package rollout
+
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// ReplicaPlans returns the replicas that the programs of a roll-out should have in its current state. It returns nil
+// once the roll-out has ended, because the nodes' definitions then agree again.
+func (r *Rollout) ReplicaPlans() []cluster.ReplicaPlan {
+	if r.Phase.Ended() {
+		return nil
+	}
+	var plans []cluster.ReplicaPlan
+	for _, change := range r.Replicas {
+		switch {
+		case r.Phase == Changing && r.Stage == InTurn:
+			plans = append(plans, change.PlanTurns(r.Nodes[:r.StartedNodes]))
+		case r.Phase == RollingBack && r.Stage == InTurn:
+			plans = append(plans, change.PlanRollback())
+		case r.Phase == Changing || r.Phase >= Committing:
+			plans = append(plans, change.PlanAfter())
+		default:
+			plans = append(plans, change.PlanBefore())
+		}
+	}
+	return plans
+}
+
+// ChangeOf returns the change of the program that a replica belongs to. It returns nil for other processes, and for
+// replicas that the roll-out does not affect.
+func (o *Request) ChangeOf(spec *process.Spec) *cluster.ReplicaChange {
+	program := process.Namespec{Group: spec.Group, Process: spec.Program}
+	at := slices.IndexFunc(o.Replicas, func(c cluster.ReplicaChange) bool { return c.Program == program })
+	if at < 0 || spec.Replica == nil {
+		return nil
+	}
+	return &o.Replicas[at]
+}
+
+// IsSurplus reports whether the Master takes a replica from a node during the roll-out or its rollback, so that the
+// node need not restart it.
+func (r *Rollout) IsSurplus(node string, spec *process.Spec) bool {
+	change := r.ChangeOf(spec)
+	switch {
+	case change == nil:
+		return false
+	case r.Phase == RollingBack:
+		return change.Adds(spec.Index)
+	}
+	return r.Phase == Changing && change.StopsLast(node, spec.Index)
+}
+
+// IsOutdated reports whether a node with the inventory h may lack the version that it should run. Such a node must
+// get no replicas of the subject.
+func (r *Rollout) IsOutdated(node string, h Inventory) bool {
+	switch {
+	case h.Trial != nil && h.Trial.Rollout == r.ID && !r.Phase.Ended():
+		return false
+	case r.Phase == Changing && !slices.Contains(r.Nodes, node):
+		return true
+	}
+	return h.Behind != "" || h.Unsure || !h.InUse().Is(r.Complete())
+}
+
+// DescribeReplicas returns a line for each count that changes, and a warning for each program with pending replicas.
+func (o *Request) DescribeReplicas() (counts, warnings []string) {
+	for _, change := range o.Replicas {
+		if line := change.DescribeCount(); line != "" {
+			counts = append(counts, line)
+		}
+		if line := change.DescribePending(); line != "" {
+			warnings = append(warnings, line)
+		}
+	}
+	return counts, warnings
+}
+
+// needsLaunch reports whether the Master has work to do in the phase Launching.
+func (r *Rollout) needsLaunch() bool { return !r.Confirmed || len(r.Replicas) > 0 }
+
+// needsAnotherRound reports whether a replica may have moved to a node that had already confirmed. That is possible
+// if a node was lost during this round, or if the round took time because a node had to soak.
+func (c *Core) needsAnotherRound(r *Rollout) bool {
+	hasSoaked := func(node string) bool {
+		report := c.reportOf(node, r.Subject)
+		return report.isCurrent(r) && report.Checked > 0
+	}
+	isNewlyLost := func(node string) bool { return !slices.Contains(r.Lost, node) }
+	return len(r.Replicas) > 0 &&
+		(slices.ContainsFunc(r.Nodes, hasSoaked) || slices.ContainsFunc(c.lostNodes(r), isNewlyLost))
+}
+
+// lostNodes returns the nodes that take part in a roll-out and are down.
+func (c *Core) lostNodes(r *Rollout) []string {
+	return slices.DeleteFunc(slices.Clone(r.Nodes), c.isUp)
+}

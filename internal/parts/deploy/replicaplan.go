@@ -1,0 +1,175 @@
+package deploy
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// This file plans the replicas of a roll-out, and passes the state of all roll-outs to the scheduler.
+
+// replicaPreflight describes what a version means for the replicated programs of one node.
+type replicaPreflight struct {
+	cluster.NodeProposal
+	// HasOthers is true if the version also affects processes that are not replicas.
+	HasOthers bool `json:"has_others,omitempty"`
+	// Limits holds the nodes options of the programs that need replicas, including programs that this node lacks.
+	Limits []config.NodeSelector `json:"limits,omitempty"`
+}
+
+// preflightReplicas compares the affected programs among the groups of a version with the active ones.
+func (d *driver) preflightReplicas(groups []config.Group, affects func(*process.Spec) bool) replicaPreflight {
+	found := replicaPreflight{NodeProposal: cluster.NodeProposal{Nick: d.deps.NodeName}}
+	for _, g := range groups {
+		for _, spec := range g.Specs {
+			if !affects(spec) {
+				continue
+			}
+			found.HasOthers = found.HasOthers || spec.Replica == nil
+			for _, need := range spec.Dependencies {
+				if !slices.Contains(found.Dependencies, need) {
+					found.Dependencies = append(found.Dependencies, need)
+				}
+			}
+		}
+	}
+	isKept := map[process.Namespec]bool{}
+	for _, t := range affectedTemplates(groups, affects) {
+		isKept[t.Name()] = true
+		found.Programs = append(found.Programs, process.ReplicatedProgram{
+			Group:          t.Name().Group,
+			Program:        t.Program,
+			ReplicaOptions: t.ReplicaOptions,
+			Version:        t.Version,
+		})
+	}
+	for _, t := range affectedTemplates(d.deps.Supervisor.Active(), affects) {
+		if !isKept[t.Name()] {
+			found.Removed = append(found.Removed, t.Name())
+		}
+	}
+	return found
+}
+
+// affectedTemplates returns the replicated programs of the groups that a version affects.
+func affectedTemplates(groups []config.Group, affects func(*process.Spec) bool) []*config.ReplicaTemplate {
+	var templates []*config.ReplicaTemplate
+	for _, g := range groups {
+		for _, t := range g.Replicated {
+			if affects(t.First) {
+				templates = append(templates, t)
+			}
+		}
+	}
+	return templates
+}
+
+// draftReplicas plans the replicas of a roll-out on this node's view, so that the user sees counts and errors early.
+// The Master plans them again when the roll-out begins.
+func (d *driver) draftReplicas(t *draftOrder, master string, isMasterTooOld bool) {
+	proposal := cluster.ReplicaProposal{
+		KeepsOptions: !t.Subject.HasConfiguration(),
+		IsRollback:   t.ReusesVersion || t.To.Restores != 0,
+	}
+	for _, node := range t.Nodes {
+		proposal.Nodes = append(proposal.Nodes, t.preflights[node].Replicas.NodeProposal)
+	}
+	if len(t.errors.texts) > 0 { // A node with errors has not reported all its programs.
+		return
+	}
+	for _, problem := range findNodeless(d.deps.Scheduler.View(), proposal, t.preflights[t.Nodes[0]].Replicas.Limits) {
+		t.errors.add("replicas", problem.String())
+	}
+	if len(proposal.Programs()) == 0 {
+		return
+	}
+	const tooOld = "its release of supvisors knows no replicas: upgrade it"
+	if isMasterTooOld {
+		t.errors.add(master, tooOld)
+	}
+	for _, node := range t.Nodes {
+		if s := t.preflights[node]; !s.KnowsReplicas && len(s.Steps) > 0 {
+			t.errors.add(node, tooOld)
+		}
+	}
+	t.proposal = proposal
+	if err := d.planReplicas(&t.Request, proposal); err != nil {
+		t.errors.add("replicas", strings.Split(err.Error(), "\n")...)
+	}
+}
+
+// findNodeless returns a problem for each replicated program that no node would have because of its nodes option.
+func findNodeless(v *cluster.View, proposal cluster.ReplicaProposal, limits []config.NodeSelector) []config.Problem {
+	hasNode := map[string]bool{}
+	for _, n := range proposal.Nodes {
+		for _, p := range n.Programs {
+			hasNode[p.Program] = true
+		}
+	}
+	affected := proposal.Programs()
+	for _, p := range v.Programs {
+		if !slices.Contains(affected, p.Name) { // The program may be on a node that is left out.
+			hasNode[p.Name.Process] = true
+		}
+	}
+	var problems []config.Problem
+	for _, limit := range limits {
+		if program, ok := strings.CutPrefix(limit.Section, "program:"); ok && !hasNode[program] {
+			problems = append(problems, config.Problem{
+				Pos:     limit.Pos,
+				Section: limit.Section,
+				Key:     "nodes",
+				Text:    "no node can take the replicas: name a node that takes part in the roll-out",
+			})
+		}
+	}
+	return problems
+}
+
+// planReplicas fixes the counts of a request and the nodes of its new replicas.
+func (d *driver) planReplicas(o *rollout.Request, proposal cluster.ReplicaProposal) (err error) {
+	if len(proposal.Nodes) > 0 {
+		o.Replicas, err = d.deps.Scheduler.View().PlanReplicas(proposal)
+	}
+	return err
+}
+
+// startsOnlyReplicas reports whether a roll-out affects nothing but replicas, none of which runs yet.
+func (d *driver) startsOnlyReplicas(t *draftOrder) bool {
+	for _, s := range t.preflights {
+		if s.Replicas.HasOthers || !s.KnowsReplicas {
+			return false
+		}
+	}
+	return len(t.Replicas) > 0 && !slices.ContainsFunc(t.Replicas, func(change cluster.ReplicaChange) bool {
+		p := d.deps.Scheduler.View().Program(change.Program)
+		return p != nil && p.Running > 0
+	})
+}
+
+// publishReplicaState passes the plans of the running roll-outs to the scheduler, and marks the programs whose
+// version this node lacks. The caller must hold mu, unless the driver is still opening.
+func (d *driver) publishReplicaState(state rollout.Saved) {
+	var plans []cluster.ReplicaPlan
+	var outdated []process.Namespec
+	for _, r := range state.Rollouts {
+		plans = append(plans, r.ReplicaPlans()...)
+		if !r.IsOutdated(d.deps.NodeName, state.Inventories[r.Subject]) || d.subjectSkipReason(r.Subject) != "" {
+			continue
+		}
+		affects := d.kinds[r.Subject.Kind()].affects(r.Subject.Name())
+		for _, t := range affectedTemplates(d.deps.Supervisor.Active(), affects) {
+			outdated = append(outdated, t.Name())
+		}
+	}
+	d.deps.Supervisor.SetOutdatedPrograms(outdated)
+	if !reflect.DeepEqual(plans, d.replicaPlans) {
+		d.replicaPlans = plans
+		d.deps.Scheduler.SetReplicaPlans(plans)
+	}
+}

@@ -1,0 +1,218 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// This file has the steps in which the tasks of a roll-out wait for the scheduler.
+
+const (
+	// assignTimeout is how long a node waits for the Master to start the next of its new replicas.
+	assignTimeout = time.Minute
+	// stuckGrace is how long a replica must stay stuck before the Master gives up on it. The report of a node can
+	// arrive before the states of its processes.
+	stuckGrace = 3 * time.Second
+)
+
+// replicaBacklog lists, as lines for users, what keeps the replicas of a roll-out from their planned state.
+type replicaBacklog struct {
+	// changing holds what the cluster is working on, and stuck holds what it cannot repair.
+	changing, stuck []string
+	// tolerated holds the replicas that do not run, and did not run before the roll-out either.
+	tolerated []string
+}
+
+func (b replicaBacklog) size() int { return len(b.changing) + len(b.stuck) }
+
+func (b replicaBacklog) err() error {
+	if b.size() == 0 {
+		return nil
+	}
+	return errors.New(strings.Join(limitLines(slices.Concat(b.stuck, b.changing)), "\n"))
+}
+
+func describeReplica(r cluster.ReplicaView) string {
+	return missingProcess{Name: r.Name.String(), Reason: r.Reason}.String()
+}
+
+// findUnstarted returns the replicas that the Master has yet to start on the local node.
+func findUnstarted(v *cluster.View, r *rollout.Rollout) (b replicaBacklog) {
+	isLocal := func(o cluster.Offer) bool { return o.Identifier == v.Self.Identifier }
+	for _, change := range r.Replicas {
+		p := v.Program(change.Program)
+		if p == nil || p.Options.IsJob || !slices.ContainsFunc(p.Offers, isLocal) {
+			continue
+		}
+		for _, replica := range p.Replicas {
+			isHere := replica.Nick == v.Self.Nick || replica.Destination == v.Self.Nick
+			isUnstarted := replica.Info == nil || replica.Info.State == process.Stopped
+			if isHere && isUnstarted && !replica.IsStopped {
+				b.changing = append(b.changing, describeReplica(replica))
+			}
+		}
+	}
+	return b
+}
+
+// findUnsettled compares the replicas of a roll-out in the whole cluster with their plans.
+func findUnsettled(v *cluster.View, r *rollout.Rollout) (b replicaBacklog) {
+	for _, change := range r.Replicas {
+		wanted := change.After
+		if r.Phase == rollout.RollingBack {
+			wanted = change.Before
+		}
+		p := v.Program(change.Program)
+		if p == nil {
+			if wanted != nil {
+				b.stuck = append(b.stuck, "no node has the program "+change.Program.String())
+			}
+			continue
+		}
+		// Without the plan, the scheduler would take the count of the withdrawn version for a reason to drop the scale.
+		if r.Phase == rollout.RollingBack && wanted != nil && v.ContradictsScale(p) {
+			b.stuck = append(b.stuck, "no node has restored the replicas option of "+p.Name.String())
+		}
+		for _, surplus := range p.Surplus {
+			b.changing = append(b.changing, surplus.Name.String()+" has not stopped on "+surplus.Nick)
+		}
+		if !p.Options.IsJob {
+			for _, replica := range p.Replicas {
+				b.addReplica(v, &change, replica)
+			}
+		}
+	}
+	return b
+}
+
+func (b *replicaBacklog) addReplica(v *cluster.View, change *cluster.ReplicaChange, r cluster.ReplicaView) {
+	holder := v.Instance(r.Identifier)
+	awaitsFailover := holder != nil && holder.State != cluster.InstanceRunning
+	isStuck := r.Progress == cluster.ReplicaStuck && !awaitsFailover
+	isCrashing := r.Info != nil && (r.Info.State == process.Backoff || r.Info.State == process.Exited)
+	switch {
+	case r.IsStopped, r.Progress == cluster.ReplicaReady && !r.WillMove:
+	case r.Nick == "" && slices.Contains(change.Pending, r.Index):
+	case r.Progress == cluster.ReplicaReady:
+		b.changing = append(b.changing, r.Name.String()+" has not left "+r.Nick)
+	case (isStuck || isCrashing) && slices.Contains(change.Down, r.Index):
+		b.tolerated = append(b.tolerated, describeReplica(r))
+	case isStuck:
+		b.stuck = append(b.stuck, describeReplica(r))
+	default:
+		b.changing = append(b.changing, describeReplica(r))
+	}
+}
+
+// awaitReplicas waits until find returns an empty backlog, and returns the last backlog. It gives up if a replica
+// stays stuck, if the backlog does not shrink within the timeout, or if ctx ends.
+func (d *driver) awaitReplicas(
+	ctx context.Context, r *rollout.Rollout, timeout time.Duration,
+	find func(*cluster.View, *rollout.Rollout) replicaBacklog,
+) replicaBacklog {
+	if len(r.Replicas) == 0 {
+		return replicaBacklog{}
+	}
+	scheduler := d.deps.Scheduler
+	// The scheduler handles its events in order. After any reply, its view has this node's latest plans and programs.
+	_, _ = scheduler.Ask(ctx, cluster.ChangeSettings{})
+	watch := scheduler.Watch(clusternode.ViewQueue)
+	defer watch.Close()
+	var stalled, stuck <-chan time.Time
+	smallest := 0
+	for {
+		b := find(scheduler.View(), r)
+		if b.size() == 0 {
+			return b
+		}
+		if stalled == nil || b.size() < smallest {
+			smallest = b.size()
+			stalled = time.After(timeout)
+		}
+		if len(b.stuck) == 0 {
+			stuck = nil
+		} else if stuck == nil {
+			stuck = time.After(stuckGrace)
+		}
+		select {
+		case <-watch.C:
+			continue
+		case <-stuck:
+		case <-stalled:
+		case <-ctx.Done():
+		}
+		return b
+	}
+}
+
+// includeReplicas waits until the Master has started the new replicas of this node, and makes the trial judge all
+// replicas that have started here since it began.
+func (d *driver) includeReplicas(ctx context.Context, r *rollout.Rollout, trial *openTrial) error {
+	if err := d.awaitReplicas(ctx, r, assignTimeout, findUnstarted).err(); err != nil {
+		return err
+	}
+	counts := func(spec *process.Spec) bool { return r.ChangeOf(spec) != nil && !r.IsSurplus(d.deps.NodeName, spec) }
+	wasDown := func(spec *process.Spec) bool { return slices.Contains(r.ChangeOf(spec).Down, spec.Index) }
+	trial.IncludeReplicas(trial.began, counts, wasDown)
+	return nil
+}
+
+// settleReplicas is the part of the Launch task in which the Master waits until all replicas that count are RUNNING
+// and the surplus ones are gone. It adds the result to the task's outcome.
+func (d *driver) settleReplicas(ctx context.Context, r *rollout.Rollout, o *rollout.Outcome) {
+	timeout := startTimeout
+	if r.RollbackErrors != "" {
+		timeout = stuckGrace // Replicas may be waiting for a node that could not roll back.
+	}
+	b := d.awaitReplicas(ctx, r, timeout, findUnsettled)
+	if r.Phase != rollout.Launching {
+		o.Err = errors.Join(o.Err, b.err())
+		return
+	}
+	// It is too late for a rollback, so the failures are only reported.
+	o.Failing = append(o.Failing, limitLines(slices.Concat(b.stuck, b.changing, b.tolerated))...)
+	if err := d.storeCounts(ctx, r); err != nil {
+		o.Failing = append(o.Failing, "the counts of the replicas are not stored: "+err.Error())
+	}
+}
+
+// storeCounts adapts the counts that scale has set to a committed version.
+func (d *driver) storeCounts(ctx context.Context, r *rollout.Rollout) error {
+	var request cluster.ChangeSettings
+	for _, change := range r.Replicas {
+		if record, ok := change.ScaleUpdate(d.deps.Scheduler.View().Settings); ok {
+			request.Records = append(request.Records, record)
+		}
+	}
+	if len(request.Records) == 0 {
+		return nil
+	}
+	_, err := d.deps.Scheduler.Ask(ctx, request)
+	return err
+}
+
+// removeRetiredPrograms removes the replicated programs that a committed version lacks. The node's trial has kept
+// them, so that they could stop last.
+func (d *driver) removeRetiredPrograms(ctx context.Context, k subjectKind, subject rollout.Subject) error {
+	if !subject.HasConfiguration() {
+		return nil
+	}
+	retired := d.preflightReplicas(d.deps.Supervisor.Loaded().Groups, k.affects(subject.Name())).Removed
+	if len(retired) == 0 {
+		return nil
+	}
+	trial := d.newTrial(ctx, true, nil)
+	defer trial.close()
+	trial.Update(func(group string) bool {
+		return slices.ContainsFunc(retired, func(name process.Namespec) bool { return name.Group == group })
+	})
+	return trial.Err()
+}
