@@ -51,6 +51,8 @@ type ReplicaPlan struct {
 	KeepsSurplus bool `json:"keeps_surplus,omitempty"`
 	// EnforcesLimit is true if replicas leave a node that has more than max_per_node.
 	EnforcesLimit bool `json:"enforces_limit,omitempty"`
+	// IsCommitted is true once no rollback can follow. A scale is then accepted, and applies when the plan ends.
+	IsCommitted bool `json:"committed,omitempty"`
 }
 
 // ReplicaReport is what a node publishes about its replicated programs and its settings. In a Report it is complete,

@@ -71,7 +71,7 @@ func checkScale(l *layout, wanted ReplicaCount) error {
 		return fault(NotApplicable, "%s has replicas=all: change that option, or use start or stop", l.name)
 	case !wanted.IsDefault && (wanted.Count < 0 || wanted.Count > process.MaxReplicas):
 		return fault(BadParameters, "the count of %s must be from 0 to %d", l.name, process.MaxReplicas)
-	case l.plan != nil:
+	case l.plan != nil && !l.plan.IsCommitted:
 		return fault(NotApplicable, "a roll-out is changing %s: scale it when the roll-out has ended", l.name)
 	}
 	return nil
@@ -99,6 +99,11 @@ func (c *Core) advanceScale(outcomes []ScaleOutcome) requestState {
 	for i := range outcomes {
 		o := &outcomes[i]
 		l := c.layoutOf(o.Program)
+		if l != nil && l.plan != nil && l.plan.IsCommitted {
+			state.isWaiting = true
+			state.err = fault(Failed, "the count of %s is stored, and applies when its roll-out has ended", o.Program)
+			continue
+		}
 		if l == nil || l.options.Count != o.Count {
 			state.err = fault(Failed, "another change has replaced the count of %s", o.Program)
 			continue

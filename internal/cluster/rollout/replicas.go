@@ -21,7 +21,9 @@ func (r *Rollout) ReplicaPlans() []cluster.ReplicaPlan {
 		case r.Phase == RollingBack && r.Stage == InTurn:
 			plans = append(plans, change.PlanRollback())
 		case r.Phase == Changing || r.Phase >= Committing:
-			plans = append(plans, change.PlanAfter())
+			plan := change.PlanAfter()
+			plan.IsCommitted = r.Phase >= Committing
+			plans = append(plans, plan)
 		default:
 			plans = append(plans, change.PlanBefore())
 		}
