@@ -179,7 +179,7 @@ func (s *supvisors) disable(ctx context.Context, a rpc.Args) (any, error) {
 	}
 	var running []process.Namespec
 	for _, p := range s.deps.Supervisor.Processes() {
-		if p.Spec.Program == name && p.Info.State.IsRunning() {
+		if p.Spec.QualifiedProgram() == name && p.Info.State.IsRunning() {
 			running = append(running, p.Info.Namespec())
 		}
 	}

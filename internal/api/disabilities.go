@@ -78,7 +78,7 @@ func (d *Disabilities) Save(sup *supervisor.Supervisor) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, p := range sup.Processes() {
-		d.known[p.Spec.Program] = p.Info.Disabled
+		d.known[p.Spec.QualifiedProgram()] = p.Info.Disabled
 	}
 	data, err := json.Marshal(d.known)
 	if err == nil {

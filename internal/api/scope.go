@@ -179,7 +179,7 @@ func (o *operations) mayAccess(client caller.Caller, name string) bool {
 func (o *operations) mayAccessProgram(client caller.Caller, program string) bool {
 	found := false
 	for _, p := range o.sup.Processes() {
-		if p.Spec.Program == program {
+		if p.Spec.QualifiedProgram() == program {
 			found = true
 			if !client.MayAccess(p.Info.Namespec().String()) {
 				return false
@@ -187,7 +187,7 @@ func (o *operations) mayAccessProgram(client caller.Caller, program string) bool
 		}
 	}
 	for _, p := range o.sup.ReplicatedPrograms() {
-		if p.Program == program {
+		if p.QualifiedProgram() == program {
 			found = true
 			if !o.mayAccess(client, p.Name().String()) {
 				return false

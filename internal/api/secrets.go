@@ -96,7 +96,8 @@ func readSecrets(processes []supervisor.Process) (secrets []secret.String) {
 			environment = readRegularFile(fmt.Sprintf("/proc/%d/environ", p.Info.PID))
 		}
 		for _, s := range p.Spec.Secrets {
-			if !seen[s.Path] {
+			// An operator chooses the paths of an app, so they must not be read with the daemon's rights.
+			if !seen[s.Path] && !p.Spec.IsInApp() {
 				seen[s.Path] = true
 				secrets = append(secrets, secret.String(readRegularFile(s.Path)))
 			}

@@ -58,11 +58,12 @@ func (v *View) FindReplicas(name process.Namespec) (*ProgramView, []ReplicaView)
 func (v *View) AddMissingReplicas(missing *dependency.Missing, need process.Dependency) (known bool) {
 	for _, p := range v.Programs {
 		name, replicas := p.Name, p.Replicas
-		if !need.Matches(p.Name.Process, p.Name) {
+		program := process.QualifyProgram(p.Name, p.Definition.Version)
+		if !need.Matches(program, p.Name) {
 			if !strings.HasPrefix(need.Name, p.Name.Group) {
 				continue
 			}
-			replicas = matching(replicas, func(r ReplicaView) bool { return need.Matches(p.Name.Process, r.Name) })
+			replicas = matching(replicas, func(r ReplicaView) bool { return need.Matches(program, r.Name) })
 			if len(replicas) == 0 {
 				continue
 			}

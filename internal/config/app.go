@@ -142,3 +142,5 @@ func (c *Config) AppGroups(app string) (names []string) {
 	}
 	return names
 }
+
+func listenerGroupName(app, listener string) string { return app + "." + listener }

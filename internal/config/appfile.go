@@ -111,8 +111,8 @@ func (l *loader) checkAppSections(app string) {
 			reject("the file already has [" + app + "]: give each app its own folder")
 		case kind == ProgramDefault || !slices.Contains(appKinds, kind):
 			reject("an app cannot have this section: it may have " + strings.Join(appKinds, ", "))
-		case name == "" || name != strings.TrimSpace(name):
-			reject("the section needs a name without blanks: write [" + kind + ":NAME]")
+		case CheckName(strings.ReplaceAll(name, ".", "-")) != nil: // The name becomes a part of file names.
+			reject("the section needs a name of up to 64 letters, digits, _, - and dots, which begins with neither - nor a dot")
 		}
 	}
 }

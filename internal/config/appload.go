@@ -44,13 +44,16 @@ func (l *loader) newAppLoader(file SavedApp, path string) *appLoader {
 		loader: &loader{path: path, host: l.host, readAt: l.readAt, environ: l.env, skipsLogFolders: true},
 		source: file.AppSource,
 	}
+	a.isOffline = l.isOffline
 	a.reset()
 	if file.ReadError != "" {
 		a.fail(Problem{Pos: ini.Position{File: path}, Text: file.ReadError + ": deploy the app again"})
 		return a
 	}
 	header := a.parseAppFile(file.Text)
-	if a.problems == nil && header.Name != file.Name {
+	if a.isOffline {
+		a.source.Name = header.Name
+	} else if a.problems == nil && header.Name != file.Name {
 		a.section(appKind + ":" + header.Name).fail("the app is deployed as " + file.Name + ": use the same name")
 	}
 	return a
@@ -127,7 +130,7 @@ func (a *appLoader) read(node *Config, admits ini.Filter) {
 	}
 	// These sections are read before the app's variables become placeholders, because operators may change those.
 	a.readAppTemplates()
-	a.readAppNotifications()
+	a.readAppNotifications(app)
 	for _, v := range app.Environment {
 		a.env["ENV_"+v.Name] = v.Value.Reveal()
 	}
@@ -177,7 +180,8 @@ func (a *appLoader) readAppSection(node *Config) App {
 			s.failAt(s.optionPos("user"), "user", needsUser)
 		}
 	case hasUser:
-		s.warnAt(s.optionPos("user"), "user", "it is ignored, because the daemon is not root: the app runs as the daemon's user")
+		s.warnAt(s.optionPos("user"), "user",
+			"it is ignored, because the daemon is not root: the app runs as the daemon's user")
 	}
 	return app
 }
@@ -199,9 +203,16 @@ func (a *appLoader) readAppTemplates() {
 	}
 }
 
-func (a *appLoader) readAppNotifications() {
+func (a *appLoader) readAppNotifications(app App) {
+	groups := []string{app.Name}
+	for _, section := range a.sectionsWithPrefix(EventListener.String() + ":") {
+		groups = append(groups, listenerGroupName(app.Name, sectionName(section)))
+	}
 	for _, n := range a.readNotifySections() {
 		n.Name = a.source.Name + ":" + n.Name
+		n.Environment = app.Environment
+		n.EnvFiles = app.EnvFiles
+		n.Groups = groups
 		n.App = a.scope.App
 		a.result.Notify = append(a.result.Notify, n)
 	}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
@@ -78,6 +79,22 @@ func (s *section) completeForApp(spec *process.Spec) {
 		}
 	}
 	s.resolveProgramPaths(spec)
+	s.warnAboutVersionFiles(spec)
+}
+
+// warnAboutVersionFiles warns about options that have an unexpected effect because they name files of the version.
+func (s *section) warnAboutVersionFiles(spec *process.Spec) {
+	isInVersion := func(path string) bool { return strings.HasPrefix(path, spec.App.Folder+"/") }
+	hasSocket := slices.ContainsFunc(spec.Sockets, func(socket process.Socket) bool { return isInVersion(socket.Address) })
+	if spec.App.SectionSum != "" && (hasSocket || slices.ContainsFunc(spec.OnChange, isInVersion)) {
+		s.warnAt(s.optionPos(restartOnDeployKey), restartOnDeployKey, "it has no effect, because sockets or "+
+			"restart_on_change names a file in the version's folder: move that file out of the folder")
+	}
+	usesVersion := strings.Contains(" "+spec.Command, " ./") || strings.Contains(spec.Command, spec.App.Folder)
+	if spec.User != s.scope.User && spec.UID != spec.App.UID && (usesVersion || len(s.scope.EnvFiles) > 0) {
+		s.warnAt(s.optionPos("user"), "user", "the program uses files of the app, so the app's user and its operators "+
+			"can run code as "+spec.User+": remove user, or use only files that they cannot write")
+	}
 }
 
 // resolveProgramPaths makes the paths of an app's process absolute, and names its default logs.

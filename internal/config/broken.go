@@ -14,6 +14,11 @@ type Broken struct {
 	Problems []Problem
 }
 
+// NodeError is like BrokenError, but ignores apps, which only a deploy can repair.
+func (c *Config) NodeError() error {
+	return c.brokenGroupsError(func(b Broken) bool { return b.App == "" })
+}
+
 // BrokenError returns an *Error with the problems of all broken groups, or nil if no group is broken.
 func (c *Config) BrokenError() error { return c.brokenGroupsError(func(Broken) bool { return true }) }
 

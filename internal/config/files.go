@@ -4,7 +4,7 @@ import "slices"
 
 // SourceFiles returns the files from which the node reads its configuration: the main file, the included files
 // (even unreadable ones), rules files, template sources, the cluster secret, and the styles and icon of the web
-// pages. Files of configuration sets are not included.
+// pages. Files of configuration sets and apps are not included.
 func (c *Config) SourceFiles() []string {
 	files := append([]string{c.Path}, c.Included...)
 	for _, skipped := range c.Document().Skipped {
@@ -13,7 +13,9 @@ func (c *Config) SourceFiles() []string {
 		}
 	}
 	for _, t := range c.Templates {
-		files = append(files, t.Source)
+		if t.App.Name == "" {
+			files = append(files, t.Source)
+		}
 	}
 	if v := c.Supvisors; v != nil {
 		files = slices.Concat(files, c.FindRulesFiles(), v.CSSFiles, []string{v.SoftwareIcon, c.clusterSecretFile()})
@@ -35,6 +37,9 @@ func (c *Config) TLSFiles() (files []string) {
 // EnvironmentFiles returns the files of env_files and secret_env that programs need in order to start.
 func (c *Config) EnvironmentFiles() (files []string) {
 	for _, group := range c.Groups {
+		if group.App != "" { // An operator chooses these paths, so they must not be opened with the daemon's rights.
+			continue
+		}
 		for _, spec := range group.Specs {
 			for _, file := range spec.EnvFiles {
 				if !file.Optional {

@@ -187,7 +187,7 @@ func (l *loader) readListenerGroup(name string, env []process.EnvVar) Group {
 	g := s.readGroupHeader(listenerPriority)
 	if l.scope != nil {
 		g.App = l.scope.App.Name
-		g.Name = g.App + "." + g.Name
+		g.Name = listenerGroupName(g.App, g.Name)
 	}
 	g.Kind = EventListener
 	g.Listener = &Listener{}

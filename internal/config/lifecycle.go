@@ -87,7 +87,7 @@ func (p *programSpec) extensionOptions(s *section) []option {
 			&p.EnvFilesOverride, ini.Bool).requiring("env_files").open(),
 		newOption("secret_env", "PASSWORD:/run/secrets/web",
 			"e.g. variables with the content of a file, which no call, page or log shows",
-			&p.Secrets, parseSecrets).openIf(removed()),
+			&p.Secrets, parseSecrets).open(),
 		newOption("stdin", "null",
 			"e.g. the standard input: null, the default with schedule, or pipe, the default without",
 			&p.Stdin, process.ParseStdin).open(),

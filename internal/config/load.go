@@ -198,10 +198,16 @@ func fileProblems(path string, err error) []Problem {
 // Document returns a new copy of the parsed files, with the raw value and position of each option.
 func (c *Config) Document() *ini.Document { return c.source.packed.Unpack() }
 
-// ProgramSection returns the position of the program's section header, or the zero value if there is none.
+// ProgramSection returns the position of the program's section header, or the zero value if there is none. For
+// APP:PROGRAM it returns a position in that section of the app.
 func (c *Config) ProgramSection(program string) ini.Position {
 	if c.source == nil { // The Config was not loaded from files.
 		return ini.Position{}
+	}
+	for _, t := range c.ReplicaTemplates() {
+		if t.First.IsInApp() && t.First.QualifiedProgram() == program {
+			return t.Pos
+		}
 	}
 	for _, kind := range kindNames {
 		if pos := c.source.packed.Header(kind + ":" + program); pos != (ini.Position{}) {

@@ -212,6 +212,10 @@ func (s *section) failWith(pos ini.Position, key string, err error) {
 	if s.hasBadEnvironment && p.lacksEnvironmentVariable() {
 		return
 	}
+	if s.isOffline && p.lacksEnvironmentVariable() {
+		s.warnAt(pos, key, "the variable "+strings.TrimPrefix(p.Subject, "ENV_")+missingHereText)
+		return
+	}
 	if s.appendsLocation {
 		p.Brief = p.BriefText()
 		p.Text += fmt.Sprintf(" in section %s (file: %s)", ini.Repr(in), ini.Repr(s.doc.Header(in).File))

@@ -17,6 +17,13 @@ const manualHead = `# Options
 
 Every option with its default. These pages tell more: [programs](programs.md), [cluster and port](configuration.md), [users](security.md#users),
 [notifications](operations.md#being-told), [REST](rest.md), [device API](device-api.md), [agent API](agent-api.md).
+
+The column "operators" says how a user with the role operate may change an option of an app, compared with the last version of an admin.
+
+- An option without an entry must stay as it is, and so must the variables, the port and the program name that its placeholders use.
+- A new or renamed program must stay within the options of one of the admin's programs.
+- Of a program that runs as another user than the app, only the counts may change. The app's variables are then fixed too.
+- Only an admin may add a template, a notification or an event listener, or change the source of a template.
 `
 
 // manual returns the page of the manual that lists all options.
@@ -30,7 +37,10 @@ func manual() string {
 		if k.text != "" {
 			fmt.Fprintf(&b, "\n%s\n", escape.Replace(k.text))
 		}
-		if k.tables != nil {
+		hasOperators := SectionKind(k.header) == appKind || SectionKind(k.header) == Programs.String()
+		if hasOperators {
+			b.WriteString("\n| option | means | default | operators |\n|---|---|---|---|\n")
+		} else if k.tables != nil {
 			b.WriteString("\n| option | means | default |\n|---|---|---|\n")
 		}
 		for _, o := range k.documentedOptions() {
@@ -40,6 +50,9 @@ func manual() string {
 				text, value = strings.TrimPrefix(rest, "; "), "needed, such as "+value
 			case o.defaultText() == "":
 				value = "none; such as " + value
+			}
+			if hasOperators {
+				value += " | " + o.operator.text
 			}
 			fmt.Fprintf(&b, "| `%s` | %s | %s |\n", o.name, names.ReplaceAllString(escape.Replace(text), "`$0`"), value)
 		}

@@ -50,8 +50,13 @@ var notifyEvents = []string{NotifyFatal, NotifyExited, NotifyFlapping, NotifyUnh
 type Notify struct {
 	// Name is APP:NAME in an app.
 	Name string
-	// App is zero unless the section belongs to an app. The recipient then hears only of that app.
+	// App is zero unless the section belongs to an app.
 	App process.App
+	// Groups lists the groups of that app. The recipient hears of no others.
+	Groups []string
+	// Environment and EnvFiles hold the variables that the app gives to Command.
+	Environment []process.EnvVar
+	EnvFiles    []process.EnvFile
 	// When lists the events that trigger a notification, such as NotifyFatal.
 	When []string
 	// Names holds patterns that select processes. Nil selects all processes.
@@ -86,7 +91,11 @@ func (l *loader) readNotifySections() (all []Notify) {
 		s := l.section(section)
 		n := Notify{Name: sectionName(section)}
 		s.read(n.options(s))
-		if (n.Command == "") == (n.URL == "") {
+		hasCommand, hasURL := n.Command != "", n.URL != ""
+		if l.isOffline { // The values may need variables of the nodes.
+			hasCommand, hasURL = s.text("command") != "", s.text("url") != ""
+		}
+		if hasCommand == hasURL {
 			s.fail("one of command and url is needed in " + section)
 		}
 		all = append(all, n)

@@ -1,5 +1,7 @@
 package process
 
+import "slices"
+
 // ReleaseVariable is the environment variable that holds the version of an app or a release.
 const ReleaseVariable = "SUPERVISOR_RELEASE"
 
@@ -29,7 +31,20 @@ func (s *Spec) QualifiedProgram() string {
 	return s.Program
 }
 
-// SurvivesDeploy reports whether restart_on_deploy=false keeps a process running when next replaces its spec.
+// SurvivesDeploy reports whether restart_on_deploy=false keeps a process running when next replaces its spec. The
+// sockets and watched files of a process are set up only once, so they must stay the same.
 func (s *Spec) SurvivesDeploy(next *Spec) bool {
-	return s.App.SectionSum != "" && s.App.SectionSum == next.App.SectionSum && s.App.Version != next.App.Version
+	return s.App.SectionSum != "" && s.App.SectionSum == next.App.SectionSum && s.App.Version != next.App.Version &&
+		slices.Equal(s.Sockets, next.Sockets) && slices.Equal(s.OnChange, next.OnChange)
+}
+
+// QualifiedProgram is like [Spec.QualifiedProgram].
+func (p *ReplicatedProgram) QualifiedProgram() string { return QualifyProgram(p.Name(), p.Version) }
+
+// QualifyProgram returns the qualified name of a program with replicas. version is 0 outside an app.
+func QualifyProgram(program Namespec, version int) string {
+	if version != 0 {
+		return program.Group + ":" + program.Process
+	}
+	return program.Process
 }

@@ -159,6 +159,8 @@ type Machine struct {
 	spec *Spec
 	// specAfterAdopted replaces spec when the adopted child exits. It is nil if there is no adopted child.
 	specAfterAdopted *Spec
+	// nextSpec replaces spec when a start begins. It may be nil.
+	nextSpec *Spec
 	// plan is the parsed schedule, or nil if the process has none.
 	plan      *schedule.Schedule
 	m         Snapshot
@@ -272,6 +274,9 @@ func (m *Machine) WillRestart() bool { return !m.m.RestartAt.IsZero() && m.check
 
 // Spec returns the configuration in force.
 func (m *Machine) Spec() *Spec { return m.spec }
+
+// SetNextSpec sets the configuration of all starts that begin from now on. A current run keeps its configuration.
+func (m *Machine) SetNextSpec(spec *Spec) { m.nextSpec = spec }
 
 // Info returns the process as clients see it. The paths of the log files are not known here.
 func (m *Machine) Info() Info {

@@ -74,6 +74,9 @@ func startProcess(s *step, ev Event) error {
 	s.m.BlockedBy = ""
 	s.m.Phase = NoPhase
 	s.m.Moved = request.Moved
+	if s.nextSpec != nil {
+		s.setSpec(s.nextSpec)
+	}
 	if s.hasRunningHooks() {
 		s.m.Phase = AwaitHooks
 	} else if len(s.spec.Dependencies) > 0 {

@@ -20,6 +20,8 @@ type walker struct {
 	dirPath  string // dirPath is the path of dir with symbolic links resolved.
 	name     string
 	procLink bool // procLink is true if name is a link in /proc, which only the kernel can follow.
+	// user is nil unless the walk is limited to the rights of another user.
+	user *account
 
 	links   int           // links counts the symbolic links that were followed.
 	foreign []foreignLink // foreign holds the followed links that belong to untrusted users.
@@ -69,6 +71,9 @@ func (w *walker) resolve(rest string, follow bool) error {
 				return err
 			}
 			w.dirPath, rest = "/", strings.TrimLeft(rest, "/")
+		}
+		if err := w.checkUserMaySearch(); err != nil {
+			return err
 		}
 		if err := w.updateForeignLinks(rest); err != nil {
 			return err

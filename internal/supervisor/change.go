@@ -89,7 +89,7 @@ func (s *Supervisor) changes(cfg *config.Config) config.Changes {
 		for _, m := range g.procs {
 			// An obsolete process is about to be removed, so the comparison treats it as absent.
 			if !m.obsolete {
-				now.Specs = append(now.Specs, m.spec)
+				now.Specs = append(now.Specs, m.configuredSpec())
 			}
 		}
 		now.Specs = withReplicasLast(now.Specs)
@@ -235,9 +235,9 @@ func (s *Supervisor) SetDisabled(ctx context.Context, program string, on bool) e
 		case err != nil:
 			failed = append(failed, fmt.Errorf("program %s: %w", program, err))
 		case on:
-			s.publish(event.ProcessDisabled{Info: m.Info(), Spec: m.spec})
+			s.publish(event.ProcessDisabled{Info: m.Info(), Spec: m.startedSpec()})
 		default:
-			s.publish(event.ProcessEnabled{Info: m.Info(), Spec: m.spec})
+			s.publish(event.ProcessEnabled{Info: m.Info(), Spec: m.startedSpec()})
 			if m.spec.Autostart && m.Info().State == process.Stopped && !s.deferStart(ctx, m) {
 				_ = m.Actor.Start(ctx) // A failed start shows in the process state.
 			}
@@ -256,7 +256,7 @@ func (s *Supervisor) recordDisabled(program string, on bool) (procs []*proc, err
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, m := range s.current.Load().all() {
-		if m.spec.Program == program {
+		if m.spec.QualifiedProgram() == program {
 			procs = append(procs, m)
 		}
 	}

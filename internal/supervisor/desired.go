@@ -185,7 +185,7 @@ func (s *Supervisor) forgetNumprocs(now []*process.Spec) {
 		}
 		active, number := s.Programs(), map[string]int{}
 		for _, spec := range now {
-			number[spec.Program]++
+			number[spec.QualifiedProgram()]++
 		}
 		maps.DeleteFunc(w.Numprocs, func(program string, desired Numprocs) bool {
 			n, given := number[program]
@@ -254,7 +254,7 @@ func (s *Supervisor) withDesiredNumprocs(cfg *config.Config) *config.Config {
 func countProcesses(cfg *config.Config, program string) (n int) {
 	for _, g := range cfg.Groups {
 		for _, spec := range g.Specs {
-			if spec.Program == program {
+			if spec.QualifiedProgram() == program {
 				n++
 			}
 		}

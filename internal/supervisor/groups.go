@@ -89,7 +89,7 @@ func (g *group) withProcs(procs []*proc) *group {
 	slices.SortFunc(n.byName, func(a, b *proc) int { return strings.Compare(a.spec.Name, b.spec.Name) })
 	n.config.Specs = make([]*process.Spec, len(procs))
 	for i, m := range procs {
-		n.config.Specs[i] = m.spec
+		n.config.Specs[i] = m.configuredSpec()
 	}
 	return &n
 }

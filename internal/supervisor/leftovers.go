@@ -61,8 +61,8 @@ func (s *Supervisor) adoptLeftover(spec, running *process.Spec) (*child.Saved, f
 	desired, isRecorded := s.lookupDesired(spec)
 	keep := s.daemon.Leftovers == config.KeepLeftovers && !c.Listener && c.Section == config.Fingerprint(spec) &&
 		(desired.Run || !isRecorded)
-	saved := child.AdoptLeftover(c, running, keep, s.startsWithDaemon(spec) && !s.disabled[spec.Program])
-	saved.Memory.Disabled = s.disabled[spec.Program]
+	saved := child.AdoptLeftover(c, running, keep, s.startsWithDaemon(spec) && !s.disabled[spec.QualifiedProgram()])
+	saved.Memory.Disabled = s.disabled[spec.QualifiedProgram()]
 	for _, other := range s.leftovers {
 		if isRun(other) {
 			saved.AddLeftoverRun(other)

@@ -27,9 +27,9 @@ func (s *Supervisor) LogPath(ns process.Namespec, c event.Channel) (string, erro
 	if err != nil {
 		return "", err
 	}
-	path := m.effectiveSpec.Stdout.File
+	path := m.logSpec().Stdout.File
 	if c == event.Stderr {
-		path = m.effectiveSpec.Stderr.File
+		path = m.logSpec().Stderr.File
 	}
 	if found, err := checkLogExists(path); err == nil || path == "" || m.Info().PID == 0 {
 		return found, err
@@ -110,7 +110,7 @@ func (s *Supervisor) CheckLogs(ctx context.Context) error {
 	running := slices.DeleteFunc(slices.Clone(s.current.Load().all()),
 		func(m *proc) bool { return m.Info().PID == 0 })
 	failed := callAll(ctx, running, func(m *proc, ctx context.Context) error {
-		for _, path := range slices.Concat(m.effectiveSpec.Stdout.Files(), m.effectiveSpec.Stderr.Files()) {
+		for _, path := range slices.Concat(m.logSpec().Stdout.Files(), m.logSpec().Stderr.Files()) {
 			if err := CheckLog(path); err != nil {
 				return fmt.Errorf("the log %s of %s cannot be opened again: %w", path, m.namespec(), err)
 			}

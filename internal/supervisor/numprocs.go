@@ -27,7 +27,7 @@ func (s *Supervisor) SetNumprocs(
 	}
 	// An orphan from a killed daemon may have the name of a new process, so the orphans must stop first.
 	for _, g := range s.current.Load().added() {
-		if !slices.ContainsFunc(g.procs, func(m *proc) bool { return m.spec.Program == program }) {
+		if !slices.ContainsFunc(g.procs, func(m *proc) bool { return m.spec.QualifiedProgram() == program }) {
 			continue
 		}
 		if err := s.waitOrphans(ctx, g.config.Name); err != nil {
@@ -59,8 +59,8 @@ func (s *Supervisor) setNumprocs(
 		return nil, nil, ErrBadName
 	}
 	for _, p := range s.ReplicatedPrograms() {
-		if p.Program == program {
-			return nil, nil, fmt.Errorf("the program has replicas; use supervisorctl scale %s:%s=%d", p.Group, program, n)
+		if p.QualifiedProgram() == program {
+			return nil, nil, fmt.Errorf("the program has replicas; use supervisorctl scale %s:%s=%d", p.Group, p.Program, n)
 		}
 	}
 	cfg, err := s.loaded.Load().WithNumprocs(program, n)
@@ -93,7 +93,7 @@ func (s *Supervisor) grow(
 	for _, spec := range wanted.Specs {
 		m, _ := s.current.Load().find(spec.Namespec()) // m is nil if the process does not exist yet.
 		switch {
-		case m == nil && spec.Program == program:
+		case m == nil && spec.QualifiedProgram() == program:
 			var err error
 			m, err = s.newProc(g, spec, nil)
 			if err != nil {
@@ -104,7 +104,7 @@ func (s *Supervisor) grow(
 		case m == nil:
 			// This process belongs to another program that was changed in the configuration file.
 			continue
-		case spec.Program == program:
+		case spec.QualifiedProgram() == program:
 			s.cancelRemoval(m)
 		}
 		procs = append(procs, m)
@@ -140,7 +140,7 @@ func (s *Supervisor) shrink(
 		stay[spec.Name] = true
 	}
 	extra := slices.DeleteFunc(slices.Clone(g.procs), func(m *proc) bool {
-		return m.spec.Program != program || stay[m.spec.Name]
+		return m.spec.QualifiedProgram() != program || stay[m.spec.Name]
 	})
 	// A process with an unresponsive actor stays in the group until the actor responds.
 	callAll(ctx, extra, func(m *proc, ctx context.Context) error {

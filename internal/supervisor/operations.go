@@ -139,6 +139,9 @@ func (s *Supervisor) DisableAutorestart(ctx context.Context, ns process.Namespec
 // EnableAutorestart restores the configured autorestart setting of a process.
 func (s *Supervisor) EnableAutorestart(ctx context.Context, ns process.Namespec) error {
 	return s.applyToOne(ctx, "enable autorestart of", ns, func(ctx context.Context, m *proc) (waitFunc, error) {
+		if m.isReplica() {
+			return nil, nil
+		}
 		return nil, m.SetSpec(ctx, m.effectiveSpec)
 	}, false)
 }

@@ -30,9 +30,9 @@ const (
 )
 
 // Plan is a dry run: it returns the steps of an update to cfg, in order, without changing anything. It fails if
-// any group of cfg is invalid.
+// any group of cfg outside the apps is invalid.
 func (s *Supervisor) Plan(cfg *config.Config) ([]Planned, error) {
-	if err := cfg.BrokenError(); err != nil {
+	if err := cfg.NodeError(); err != nil {
 		return nil, err
 	}
 	return s.PlanGroups(cfg, func(string) bool { return true })

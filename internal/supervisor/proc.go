@@ -85,6 +85,11 @@ func (s *Supervisor) newProc(g *group, spec *process.Spec, saved *SavedProcess) 
 		own.Autorestart = process.RestartNever
 		activeSpec = &own
 	}
+	started := spec
+	if saved != nil && saved.StartedSpec != nil {
+		started = saved.StartedSpec
+		activeSpec = started
+	}
 	left := saved == nil && state != nil && state.Child.PID != 0
 	m := &proc{
 		spec:               spec,
@@ -118,8 +123,8 @@ func (s *Supervisor) newProc(g *group, spec *process.Spec, saved *SavedProcess) 
 		Shared: s.shared, Spec: activeSpec, Saved: state, Socket: g.socket,
 		Sockets:           s.sockets.hold(spec, left, s.deps.Sandbox, s.deps.Log.Logger),
 		Notify:            func(c process.Change) { s.handleStateChange(listeners, m, c) },
-		Health:            func(i process.Info) { s.notify(event.HealthChanged{Info: i, Spec: m.spec}) },
-		RunChanged:        func(c process.RunChanged) { s.notify(event.RunChanged{RunChanged: c, Spec: m.spec}) },
+		Health:            func(i process.Info) { s.notify(event.HealthChanged{Info: i, Spec: m.startedSpec()}) },
+		RunChanged:        func(c process.RunChanged) { s.notify(event.RunChanged{RunChanged: c, Spec: m.startedSpec()}) },
 		Hooks:             s.hooks(listeners, m),
 		CheckDependencies: func() process.NeedsChecked { return s.checkNeeds(m) },
 		Published:         func(before, now process.Info) { s.handleInfoChange(m, before, now) },
@@ -130,12 +135,15 @@ func (s *Supervisor) newProc(g *group, spec *process.Spec, saved *SavedProcess) 
 	}
 	// Only the mode that keeps leftover children needs the fingerprint, which is slow to compute.
 	if s.daemon.Leftovers == config.KeepLeftovers {
-		cfg.Section = sync.OnceValue(func() string { return config.Fingerprint(spec) })
+		cfg.Section = sync.OnceValue(func() string { return config.Fingerprint(started) })
 		cfg.Watched = m.encodeWatchedFiles
 	}
 	m.Actor, err = child.New(cfg)
 	if err != nil {
 		return nil, err
+	}
+	if started != spec {
+		m.SetNextSpec(spec)
 	}
 	if spec.Addresses != nil {
 		m.SetHasMoved(func() bool { return s.hasMoved(spec.Namespec()) })
@@ -151,7 +159,7 @@ func (s *Supervisor) newProc(g *group, spec *process.Spec, saved *SavedProcess) 
 		m.Begin()
 	}
 	s.watchMemory(m)
-	if s.disabled[spec.Program] && !m.isRestored {
+	if s.disabled[spec.QualifiedProgram()] && !m.isRestored {
 		_ = m.SetDisabled(context.Background(), true) // The call cannot fail on a new actor.
 	}
 	return m, nil
@@ -206,7 +214,7 @@ func (s *Supervisor) handleStateChange(p *pool, m *proc, c process.Change) {
 	if c.Info.State == process.Starting && !m.isReplica() {
 		m.stopRequested.Store(false)
 	}
-	s.publish(event.StateChanged{Change: c, Spec: m.spec})
+	s.publish(event.StateChanged{Change: c, Spec: m.startedSpec()})
 	if m.spec.EndsDaemon(c.Info) && s.State() == Running {
 		s.status.Store(int32(c.Info.ShellStatus))
 		if c.Info.State == process.Fatal {

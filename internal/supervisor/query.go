@@ -206,10 +206,10 @@ func (s *Supervisor) Section(ns process.Namespec) string {
 	if err != nil {
 		return ""
 	}
-	return s.loaded.Load().ProgramSection(m.spec.Program).String()
+	return s.loaded.Load().ProgramSection(m.spec.QualifiedProgram()).String()
 }
 
-func (m *proc) process() Process { return Process{Info: m.Info(), Spec: m.spec} }
+func (m *proc) process() Process { return Process{Info: m.Info(), Spec: m.startedSpec()} }
 
 func (g *group) describe() Group {
 	return Group{

@@ -78,7 +78,7 @@ func (s *Supervisor) offerPrograms(group string, previous []*config.ReplicaTempl
 			ReplicaOptions: t.ReplicaOptions,
 			Version:        t.Version,
 			ReadAt:         t.ReadAt,
-			IsDisabled:     s.disabled[t.Program],
+			IsDisabled:     s.disabled[t.First.QualifiedProgram()],
 		}
 		for _, service := range t.First.Services {
 			p.Services = append(p.Services, service.Name)
@@ -156,8 +156,8 @@ func (o *offers) hasMatch(need process.Dependency) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	ofReplica, _, _ := process.ParseReplicaName(need.Name)
-	for name := range o.programs {
-		if need.Matches(name.Process, name) || ofReplica == name.Group+":"+name.Process {
+	for name, p := range o.programs {
+		if need.Matches(p.QualifiedProgram(), name) || ofReplica == name.Group+":"+name.Process {
 			return true
 		}
 	}

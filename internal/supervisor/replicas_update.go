@@ -81,6 +81,7 @@ func (u *update) followReplicas() error {
 		active := g.config
 		active.Kind = target.Kind
 		u.unchanged, u.recreate = config.Unchanged(active, target)
+		u.keepSurvivors(g)
 	}
 	return nil
 }

@@ -135,7 +135,8 @@ func sortNamesByDependency(names []string, specs map[string][]*process.Spec) (so
 			for _, need := range spec.Dependencies {
 				for _, other := range names {
 					if slices.ContainsFunc(specs[other], func(s *process.Spec) bool {
-						return need.Matches(s.Program, s.Namespec()) || isReplica(s) && need.Name == s.Group+":"+s.Program
+						return need.Matches(s.QualifiedProgram(), s.Namespec()) ||
+							isReplica(s) && need.Name == s.Group+":"+s.Program
 					}) {
 						visit(other)
 					}

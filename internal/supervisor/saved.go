@@ -51,6 +51,8 @@ type SavedGroup struct {
 
 // SavedProcess is the state of one process during an in-place upgrade.
 type SavedProcess struct {
+	// StartedSpec is the spec of the latest start, if restart_on_deploy=false has kept the process through a deploy.
+	StartedSpec *process.Spec `json:"started_spec,omitempty"`
 	// Logs holds the effective stdout and stderr settings if the configuration says AUTO. Otherwise it is nil.
 	Logs *[2]process.LogSpec `json:"logs,omitempty"`
 	// NoAutorestart is true if autorestart is turned off because the cluster restarts the process.
@@ -147,6 +149,9 @@ func (m *proc) freeze(ctx context.Context) (SavedProcess, error) {
 	}
 	var err error
 	saved.Actor, err = m.Freeze(ctx)
+	if m.NextSpec() != nil {
+		saved.StartedSpec = m.startedSpec()
+	}
 	if err != nil {
 		return saved, fmt.Errorf("freeze %s: %w", m.namespec(), err)
 	}

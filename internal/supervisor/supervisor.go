@@ -481,10 +481,10 @@ func (s *Supervisor) closeAll() {
 func (s *Supervisor) Programs() []string {
 	names := map[string]bool{}
 	for _, m := range s.current.Load().lexical() {
-		names[m.spec.Program] = true
+		names[m.spec.QualifiedProgram()] = true
 	}
 	for _, p := range s.ReplicatedPrograms() {
-		names[p.Program] = true
+		names[p.QualifiedProgram()] = true
 	}
 	return slices.Sorted(maps.Keys(names))
 }

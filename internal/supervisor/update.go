@@ -102,6 +102,7 @@ func (s *Supervisor) newUpdate(cfg *loadedConfig, name string) (*update, error) 
 	}
 	if g != nil && configured {
 		u.unchanged, u.recreate = config.Unchanged(g.config, now)
+		u.keepSurvivors(g)
 	} else {
 		u.recreate = true
 	}
@@ -336,6 +337,7 @@ func (u *update) exchange(ctx context.Context, old []*proc, names []string) (fre
 	u.markRemoved(old...)
 	u.forgetNumprocs(u.target.Specs)
 	u.planRuns(fresh)
+	u.advanceSurvivors(procs)
 	next := *g
 	next.config = *u.target
 	next.config.Replicated = u.templatesAfter(g, old)

@@ -143,7 +143,7 @@ func (p *Preview) check(ed *edit, was, cfg *config.Config, draft ini.Draft) {
 func (e *Editor) groupsOf(program string, cfg *config.Config) (names []string) {
 	for _, g := range slices.Concat(e.Supervisor.Active(), e.Supervisor.Loaded().Groups, cfg.Groups) {
 		has := slices.ContainsFunc(g.Specs, func(s *process.Spec) bool {
-			return s.Program == strings.TrimSpace(program)
+			return s.QualifiedProgram() == strings.TrimSpace(program)
 		})
 		if has && !slices.Contains(names, g.Name) {
 			names = append(names, g.Name)

@@ -23,7 +23,9 @@ import (
 const checkUsage = `supvisors check -- say what is wrong with a configuration and its rules files; nothing is started.
 
 Usage: supvisors check [-c FILENAME] [--rule NAMESPEC] [options of the daemon]
+       supvisors check FOLDER
 
+FOLDER -- an app or a set; all its sections are checked, whatever nodes they are for
 -c/--configuration FILENAME -- the configuration file (looked for in well-known places if not given)
 --rule NAMESPEC -- print the rules that hold for a process, group:process, and what has decided each of them
 -h/--help -- print this text and exit
@@ -45,6 +47,11 @@ Exit status:
 // Main runs "supvisors check", which reports every problem in a configuration and its rules files. checkUsage
 // describes the output and the exit status.
 func Main(args []string, stdout, stderr io.Writer) int {
+	if len(args) == 1 && isFolder(args[0]) {
+		p := &checker{out: stdout}
+		p.checkFolder(args[0])
+		return p.status
+	}
 	rule, args, err := extractRuleFlag(args)
 	var flags config.Flags
 	if err == nil {
@@ -157,6 +164,9 @@ func (p *checker) load(path string, flags config.Flags) *config.Config {
 		}
 	}
 	if cfg != nil {
+		for _, app := range cfg.Broken { // The daemon would start without these apps.
+			p.reportWarnings(app.Problems)
+		}
 		for _, set := range cfg.Sets {
 			p.reportWarnings(lint.Passwords(bad.Document, set))
 		}

@@ -26,10 +26,10 @@ func (p *checker) checkLeaseCoverage(cfg *config.Config, set *rules.Set) {
 	seen := map[string]bool{}
 	for _, group := range cfg.Groups {
 		for _, spec := range group.SpecsToCheck() {
-			if seen[spec.Program] || !needsLease(cfg, set, spec) {
+			if seen[spec.QualifiedProgram()] || !needsLease(cfg, set, spec) {
 				continue
 			}
-			seen[spec.Program] = true
+			seen[spec.QualifiedProgram()] = true
 			share := spec.PreStopTimeWithin(limit)
 			if spec.Hooks[process.PreStop] != "" && spec.HookTimeout > share {
 				p.warnOfOption(cfg, spec, "pre_stop", fmt.Sprintf("its hook_timeout of %g s does not fit into the "+
@@ -54,7 +54,7 @@ func (p *checker) warnOfOption(cfg *config.Config, spec *process.Spec, key, text
 	doc := cfg.Document()
 	problem := config.Problem{Section: "program:" + spec.Program, Key: key, Text: text}
 	for _, section := range doc.Sections() {
-		if value, given := doc.Lookup(section, key); given && doc.Header(section) == cfg.ProgramSection(spec.Program) {
+		if value, given := doc.Lookup(section, key); given && doc.Header(section) == cfg.ProgramSection(spec.QualifiedProgram()) {
 			problem.Pos = value.Pos
 			problem.Section = section
 		}

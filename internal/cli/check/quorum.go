@@ -37,13 +37,13 @@ func (p *checker) checkStopTimes(cfg *config.Config, set *rules.Set) {
 	warned := map[string]bool{}
 	for _, group := range cfg.Groups {
 		for _, spec := range group.SpecsToCheck() {
-			if warned[spec.Program] || process.Seconds(spec.StopWaitSecs) <= limit || !needsLease(cfg, set, spec) {
+			if warned[spec.QualifiedProgram()] || process.Seconds(spec.StopWaitSecs) <= limit || !needsLease(cfg, set, spec) {
 				continue
 			}
-			warned[spec.Program] = true
+			warned[spec.QualifiedProgram()] = true
 			for _, section := range doc.Sections() {
 				if value, given := doc.Lookup(section, "stopwaitsecs"); given &&
-					doc.Header(section) == cfg.ProgramSection(spec.Program) {
+					doc.Header(section) == cfg.ProgramSection(spec.QualifiedProgram()) {
 					p.report(slog.LevelWarn, config.Problem{
 						Pos:     value.Pos,
 						Section: section,

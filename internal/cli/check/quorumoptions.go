@@ -12,7 +12,7 @@ func (p *checker) checkQuorumOptions(cfg *config.Config, set *rules.Set) {
 	warned := map[string]bool{}
 	for _, group := range cfg.Groups {
 		for _, spec := range group.SpecsToCheck() {
-			if warned[spec.Program] || spec.TakeoverCheck == "" && spec.Overlap != process.OverlapAllow {
+			if warned[spec.QualifiedProgram()] || spec.TakeoverCheck == "" && spec.Overlap != process.OverlapAllow {
 				continue
 			}
 			name := spec.Namespec().String()
@@ -32,7 +32,7 @@ func (p *checker) checkQuorumOptions(cfg *config.Config, set *rules.Set) {
 			default:
 				continue
 			}
-			warned[spec.Program] = true
+			warned[spec.QualifiedProgram()] = true
 		}
 	}
 }

@@ -73,6 +73,19 @@ func CheckSection(doc *ini.Document, here string, m Machine, draft ini.Draft, se
 	return s.found
 }
 
+// CheckText returns findings that hold on any host. It serves files that are meant for other machines.
+func CheckText(doc *ini.Document, here string, m Machine) []Finding {
+	s := newSource(doc, here, m)
+	s.addPrograms()
+	for _, p := range s.programs {
+		checkCompanions(p)
+	}
+	for _, name := range doc.Sections() {
+		s.section(name).checkIndentation()
+	}
+	return s.found
+}
+
 func (s *source) checkPrograms(wanted func(section string) bool) {
 	s.addPrograms()
 	for _, p := range s.programs {

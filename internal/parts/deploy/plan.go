@@ -96,6 +96,11 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *preflightResult)
 	if !cfg.Supervisord.Fleet {
 		return errors.New("fleet=true was taken out of " + deps.Path)
 	}
+	for _, app := range cfg.Apps { // A set must not take the name or a port of an app.
+		if err := cfg.AppError(app.Name); err != nil && deps.Supervisor.Loaded().AppError(app.Name) == nil {
+			return err
+		}
+	}
 	doc := cfg.Document()
 	_, warnings := lint.Explain(doc, cfg.Here, machine, nil, cfg.Warnings)
 	for _, p := range slices.Concat(warnings, lint.Passwords(doc, set)) {

@@ -50,12 +50,16 @@ func (t *Templates) write(ctx context.Context, tmpl *render.Template) (err error
 		return file.replace(text)
 	}
 	return file.replaceAndCheck(text, func() error {
-		err := t.deps.Children.RunOnce(ctx, child.Once{
+		app, _ := t.deps.Supervisor.Loaded().App(tmpl.App.Name)
+		command, err := child.Once{
 			Section: "template:" + tmpl.Name,
 			Option:  "check",
 			Line:    tmpl.Check,
 			Limit:   checkTimeout,
-		})
+		}.InApp(ctx, tmpl.App, app.Environment, app.EnvFiles)
+		if err == nil {
+			err = t.deps.Children.RunOnce(ctx, command)
+		}
 		if err != nil {
 			return fmt.Errorf("check: %w", err)
 		}

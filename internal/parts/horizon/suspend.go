@@ -80,8 +80,8 @@ func (a *Agent) programs(g supervisor.Group) (names []string) {
 		}
 	}
 	for _, p := range g.Processes {
-		if !slices.Contains(names, p.Spec.Program) {
-			names = append(names, p.Spec.Program)
+		if !slices.Contains(names, p.Spec.QualifiedProgram()) {
+			names = append(names, p.Spec.QualifiedProgram())
 		}
 	}
 	return names

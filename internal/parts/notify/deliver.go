@@ -65,14 +65,17 @@ func runCommand(ctx context.Context, children *child.System, n config.Notify, m 
 		return err
 	}
 	defer stdin.Close()
-	err = children.RunOnce(ctx, child.Once{
+	command, err := child.Once{
 		Section: "notify:" + n.Name,
 		Option:  "command",
 		Line:    n.Command,
 		Env:     []string{"SUPVISORS_NODE=" + m.Node},
 		Stdin:   stdin,
 		Limit:   deliveryTimeout,
-	})
+	}.InApp(ctx, n.App, n.Environment, n.EnvFiles)
+	if err == nil {
+		err = children.RunOnce(ctx, command)
+	}
 	if err != nil { // The error ends with output of the command, which may quote the address of a webhook.
 		return errors.New(secret.RedactCommand(sanitizeReason(err.Error(), addressesIn(n.Command)...)))
 	}

@@ -11,8 +11,10 @@ import (
 
 // recordFilter selects the history records that one receiver has subscribed to.
 type recordFilter struct {
-	when  []string
-	names pattern.List
+	// groups is nil unless the receiver belongs to an app, whose groups it then lists.
+	groups []string
+	when   []string
+	names  pattern.List
 	// activeAlarms has the last alarm that was sent for each process name, until the process recovers.
 	activeAlarms map[string]string
 }
@@ -26,6 +28,9 @@ const maxAlarms = 10_000
 
 // wants reports whether a record should be sent, and updates activeAlarms. Records must be passed in order.
 func (w *recordFilter) wants(r *history.Record) bool {
+	if w.groups != nil && !w.concernsApp(r) {
+		return false
+	}
 	if r.Kind == history.Problem {
 		return w.wantsProblem(r)
 	}
@@ -57,6 +62,12 @@ func (w *recordFilter) wants(r *history.Record) bool {
 	}
 	w.activeAlarms[r.Name] = r.Alarm
 	return true
+}
+
+// concernsApp reports whether a record is about a process, a program or a deploy of the receiver's app.
+func (w *recordFilter) concernsApp(r *history.Record) bool {
+	return (r.Kind == history.Process || r.Kind == history.Problem || r.Kind == history.Config) &&
+		slices.Contains(w.groups, process.ParseNamespec(r.Name).Group)
 }
 
 // wantsProblem reports whether an error found by the doctor command should be sent. It returns false if the

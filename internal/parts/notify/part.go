@@ -109,7 +109,7 @@ func (p *Part) Close() error { return nil }
 func (p *Part) serve(ctx context.Context, n *receiver) {
 	h := p.deps.History
 	seen, alarms := p.progress.position(n.Name)
-	w := &recordFilter{when: n.When, names: n.Names, activeAlarms: alarms}
+	w := &recordFilter{groups: n.Groups, when: n.When, names: n.Names, activeAlarms: alarms}
 	waiting := &backlog{
 		deliver: func(b batch) error { return p.deliver(ctx, n, b) },
 		drop: func(b batch, err error) {

@@ -1,6 +1,7 @@
 package child
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -86,6 +87,8 @@ type Actor struct {
 	killErr error
 	// tail holds the last output lines of the latest child, for crash reports.
 	tail tail
+	// spec and nextSpec are the results of Spec and NextSpec.
+	spec, nextSpec atomic.Pointer[process.Spec]
 	// resolvedCommand is the command that Start has already looked up. It is set only during that call.
 	resolvedCommand *Command
 	// cancelAddresses cancels the running claim or watch of the process's IP addresses. It may be nil.
@@ -123,6 +126,7 @@ type Actor struct {
 // cannot restore cfg.Saved.
 func New(cfg Config) (*Actor, error) {
 	a := &Actor{cfg: cfg, machine: process.NewMachine(cfg.Spec), clock: schedule.NewClock(time.Now())}
+	a.spec.Store(cfg.Spec)
 	a.mailbox = mailbox{owner: a, done: make(chan struct{}), busy: true}
 	if cfg.Saved != nil {
 		if err := a.restore(cfg.Saved); err != nil {
@@ -198,13 +202,16 @@ func (a *Actor) StartWatched(ctx context.Context) (*Watch, error) {
 		steps = a.Watch()
 		var cmd Command
 		var err error
-		spec, line := a.machine.Spec(), a.commandLine()
+		spec := cmp.Or(a.NextSpec(), a.machine.Spec())
+		line := a.commandLineOf(spec)
 		// If the lookup of the command is slow, the launch repeats it in the background.
 		if a.runInBackground(func() { cmd, err = a.buildCommand(spec, line) }, func() {}) {
 			if err != nil {
 				return err
 			}
-			a.resolvedCommand = &cmd
+			if spec.App.SectionSum == "" { // Otherwise SetNextSpec may change the version before the start.
+				a.resolvedCommand = &cmd
+			}
 		}
 		defer func() { a.resolvedCommand = nil }()
 		if err := a.step(process.DoStart{For: causeOf(ctx), Moved: caller.IsFailover(ctx)}); err != nil {
@@ -404,6 +411,15 @@ func (a *Actor) SetStartArgs(ctx context.Context, args string) error {
 func (a *Actor) SetSpec(ctx context.Context, spec *process.Spec) error {
 	return a.sendEvent(ctx, process.SetSpec{Spec: spec})
 }
+
+// SetNextSpec sets the configuration of all starts that begin from now on. It never blocks.
+func (a *Actor) SetNextSpec(spec *process.Spec) { a.nextSpec.Store(spec) }
+
+// NextSpec returns the argument of the latest SetNextSpec, or nil.
+func (a *Actor) NextSpec() *process.Spec { return a.nextSpec.Load() }
+
+// Spec returns the configuration in force. It never blocks.
+func (a *Actor) Spec() *process.Spec { return a.spec.Load() }
 
 // WriteStdin writes data to the child's stdin. Data that does not fit into the pipe is buffered and written
 // later, in order. After ErrNoStdin, ErrStdinFull or process.ErrNotRunning, nothing was written.

@@ -19,14 +19,15 @@ import (
 	"github.com/supvisors/supvisors/internal/config/envfile"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
 // commandLine returns the configured command line of the process, followed by its extra arguments.
-func (a *Actor) commandLine() string {
-	line := a.machine.Spec().Command
+func (a *Actor) commandLine() string { return a.commandLineOf(a.machine.Spec()) }
+
+func (a *Actor) commandLineOf(spec *process.Spec) string {
+	line := spec.Command
 	if extra := a.machine.Info().ExtraArgs; extra != "" {
 		line += " " + extra
 	}
@@ -59,7 +60,7 @@ func (a *Actor) buildCommand(spec *process.Spec, line string) (Command, error) {
 	if len(args) == 0 {
 		return Command{}, &CommandError{Kind: ErrBadCommand, Text: "command is empty"}
 	}
-	file, err := a.cfg.Spawner.Lookup(args[0], searchPath(a.cfg.Env, spec.Environment))
+	file, err := a.cfg.Spawner.Lookup(resolveInApp(spec, args[0], searchPath(a.cfg.Env, spec.Environment)))
 	if err != nil {
 		return Command{}, err
 	}
@@ -242,7 +243,7 @@ func readEnvFiles(
 ) (files, secrets []string, err error) {
 	for _, f := range spec.EnvFiles {
 		waitFor("env_files: " + secret.RedactIndented(f.Path))
-		text, err := readVariables(ctx, f.Path)
+		text, err := readVariables(ctx, spec.App, f.Path)
 		if errors.Is(err, fs.ErrNotExist) && f.Optional {
 			continue
 		}
@@ -259,7 +260,7 @@ func readEnvFiles(
 	}
 	for _, s := range spec.Secrets {
 		waitFor("secret_env: " + secret.RedactIndented(s.Path))
-		value, err := readVariables(ctx, s.Path)
+		value, err := readVariables(ctx, spec.App, s.Path)
 		if err != nil {
 			return nil, nil, fmt.Errorf("secret_env: %w", redactError(err))
 		}
@@ -268,8 +269,8 @@ func readEnvFiles(
 	return files, secrets, nil
 }
 
-func readVariables(ctx context.Context, path string) (string, error) {
-	f, err := openReadable(ctx, path)
+func readVariables(ctx context.Context, app process.App, path string) (string, error) {
+	f, err := openReadable(ctx, app, path)
 	if err != nil {
 		return "", err
 	}
@@ -291,8 +292,8 @@ func readVariables(ctx context.Context, path string) (string, error) {
 // openReadable opens a file and, for a FIFO, waits until it is readable or ctx ends. The open call itself does
 // not block, because a blocked open would outlive a cancelled start and steal the data meant for the next
 // start.
-func openReadable(ctx context.Context, path string) (*os.File, error) {
-	f, err := safepath.OpenFile(path, os.O_RDONLY|unix.O_NONBLOCK, 0)
+func openReadable(ctx context.Context, app process.App, path string) (*os.File, error) {
+	f, err := openForApp(app, path)
 	if err != nil {
 		return nil, err
 	}

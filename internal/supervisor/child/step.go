@@ -48,7 +48,9 @@ func (a *Actor) step(ev process.Event) error {
 }
 
 func (a *Actor) apply(ev process.Event) error {
+	a.machine.SetNextSpec(a.NextSpec())
 	effects, err := a.machine.Step(time.Now(), ev)
+	a.spec.Store(a.machine.Spec())
 	for _, e := range effects {
 		// A hook command may query the daemon, so the current state must be published first.
 		if _, ok := e.(process.RunHook); ok {

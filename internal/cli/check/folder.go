@@ -1,0 +1,105 @@
+package check
+
+import (
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/config/lint"
+	"github.com/supvisors/supvisors/internal/discovery/render"
+	"github.com/supvisors/supvisors/rules"
+)
+
+// isFolder reports whether an argument is meant as a folder, even if that folder does not exist.
+func isFolder(arg string) bool {
+	info, err := os.Stat(arg)
+	return !strings.HasPrefix(arg, "-") && (err != nil || info.IsDir())
+}
+
+// checkFolder reports the problems of an app or a set.
+func (p *checker) checkFolder(dir string) {
+	variants, err := config.LoadFolder(dir)
+	if err != nil {
+		p.report(slog.LevelError, err.Error())
+		return
+	}
+	// The variants share the sections without a nodes option, and so their problems.
+	printed := map[config.Problem]bool{}
+	report := func(level slog.Level, problems ...config.Problem) {
+		for _, problem := range problems {
+			if !printed[problem] {
+				printed[problem] = true
+				p.report(level, problem.Reveal().String())
+			}
+		}
+	}
+	machine := lint.ThisMachine()
+	for _, v := range variants {
+		if v.Document == nil {
+			report(slog.LevelError, v.Problems...)
+			return
+		}
+		found, warnings := lint.Explain(v.Document, dir, machine, v.Problems, v.Warnings)
+		report(slog.LevelWarn, warnings...)
+		report(slog.LevelError, found...)
+		report(slog.LevelError, checkOwnTemplates(dir, v.Templates)...)
+		for _, f := range lint.CheckText(v.Document, dir, machine) {
+			report(f.Level, f.Problem)
+		}
+		if v.App != nil {
+			report(slog.LevelInfo, noteShared(v)...)
+		}
+	}
+	if _, err := os.Stat(filepath.Join(dir, config.AppFile)); err != nil {
+		p.checkSetRules(config.Set{Dir: dir})
+	}
+}
+
+// checkOwnTemplates parses the templates whose sources are in the folder. Other sources are files of the nodes.
+func checkOwnTemplates(dir string, templates []config.Template) []config.Problem {
+	dir, _ = filepath.Abs(dir) // Loading the folder has reported an error.
+	own := slices.DeleteFunc(templates, func(t config.Template) bool { return !strings.HasPrefix(t.Source, dir+"/") })
+	_, err := render.Load(&config.Config{Templates: own})
+	if invalid, ok := errors.AsType[*config.Error](err); ok {
+		return invalid.Problems
+	}
+	return nil
+}
+
+// noteShared explains the shared option, unless the app is limited to one name without a wildcard.
+func noteShared(v config.Variant) []config.Problem {
+	section := "app:" + v.App.Name
+	nodes, isLimited := v.Document.Lookup(section, ini.NodesKey)
+	if v.App.Shared == nil || isLimited && !strings.ContainsAny(nodes.Text, ", \t\n*?[!") {
+		return nil
+	}
+	shared, _ := v.Document.Lookup(section, "shared")
+	return []config.Problem{{
+		Pos:     shared.Pos,
+		Section: section,
+		Key:     "shared",
+		Text: "each node has its own copy of these files, and the app can run on several nodes: " +
+			"keep common data in a database or on a network disk, or name one node in nodes",
+	}}
+}
+
+func (p *checker) checkSetRules(set config.Set) {
+	paths, _ := set.Files(config.RulesEnding) // Loading the folder has reported an error.
+	if len(paths) == 0 {
+		return
+	}
+	_, problems := rules.LoadPartly(paths, nil)
+	for _, problem := range problems {
+		level := slog.LevelError
+		if problem.Warning {
+			level = slog.LevelWarn
+		}
+		problem.Warning = false // The report has its own prefix.
+		p.report(level, problem.String())
+	}
+}

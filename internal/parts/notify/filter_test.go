@@ -1,0 +1,31 @@
+package notify
+
+import (
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/history"
+)
+
+func TestReceiverOfApp(t *testing.T) {
+	for record, want := range map[history.Record]bool{
+		{Kind: history.Process, Name: "shop:web_0", Alarm: config.NotifyFatal}:     true,
+		{Kind: history.Process, Name: "shop.mail:mail", Alarm: config.NotifyFatal}: true,
+		{Kind: history.Process, Name: "shop2:web_0", Alarm: config.NotifyFatal}:    false,
+		{Kind: history.Process, Name: "shop.com:web", Alarm: config.NotifyFatal}:   false,
+		{Kind: history.Problem, Name: "shop:web", Alarm: config.NotifyDegraded}:    true,
+		{Kind: history.Problem, Alarm: config.NotifyProblem}:                       false,
+		{Kind: history.Config, Name: "shop", Alarm: config.NotifyRolloutFailed}:    true,
+		{Kind: history.Config, Name: "blog", Alarm: config.NotifyRolloutFailed}:    false,
+		{Kind: history.Master, Name: "shop", Alarm: config.NotifyNodeLost}:         false,
+	} {
+		filter := recordFilter{
+			groups:       []string{"shop", "shop.mail"},
+			when:         []string{record.Alarm},
+			activeAlarms: map[string]string{},
+		}
+		if got := filter.wants(&record); got != want {
+			t.Errorf("%s of %q: got %v, want %v", record.Alarm, record.Name, got, want)
+		}
+	}
+}

@@ -1,0 +1,65 @@
+package child
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/safepath"
+)
+
+// resolveInApp resolves a relative executable, and the relative entries of its search path, in the working directory
+// of an app's process. Other processes resolve them in the daemon's directory, as in Supervisor. It may modify path.
+func resolveInApp(spec *process.Spec, program string, path []string) (string, []string) {
+	if !spec.IsInApp() {
+		return program, path
+	}
+	if strings.Contains(program, "/") && !filepath.IsAbs(program) {
+		program = filepath.Join(spec.Directory, program)
+	}
+	for i, dir := range path {
+		if !filepath.IsAbs(dir) {
+			path[i] = filepath.Join(spec.Directory, dir)
+		}
+	}
+	return program, path
+}
+
+// openForApp opens a file for reading, without blocking. If app is not zero, its user must be able to read the file.
+func openForApp(app process.App, path string) (*os.File, error) {
+	if app.Name == "" {
+		return safepath.OpenFile(path, os.O_RDONLY|unix.O_NONBLOCK, 0)
+	}
+	return safepath.OpenAs(app.UID, path)
+}
+
+// InApp returns a copy of o that runs in the folder of an app, as its user and with its variables. It returns o if
+// app is zero.
+func (o Once) InApp(ctx context.Context, app process.App, env []process.EnvVar, files []process.EnvFile) (Once, error) {
+	if app.Name == "" {
+		return o, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, o.Limit)
+	defer cancel()
+	spec := &process.Spec{App: app, Lifecycle: process.Lifecycle{EnvFiles: files}}
+	ignore := func(string) {} // The starts of the app's programs log the same warnings.
+	variables, _, err := readEnvFiles(ctx, spec, ignore, ignore)
+	if err != nil {
+		return o, err
+	}
+	for _, v := range env {
+		variables = append(variables, v.Name+"="+v.Value.Reveal())
+	}
+	variables = append(variables, process.ReleaseVariable+"="+strconv.Itoa(app.Version))
+	o.Env = append(variables, o.Env...)
+	o.Dir = app.Folder
+	if app.UID >= 0 {
+		o.User = strconv.Itoa(app.UID)
+	}
+	return o, nil
+}
