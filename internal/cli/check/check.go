@@ -48,8 +48,13 @@ Exit status:
 // describes the output and the exit status.
 func Main(args []string, stdout, stderr io.Writer) int {
 	if len(args) == 1 && isFolder(args[0]) {
+		variants, err := config.LoadFolder(args[0])
+		if err != nil {
+			fmt.Fprintln(stderr, "Error:", err)
+			return 2
+		}
 		p := &checker{out: stdout}
-		p.checkFolder(args[0])
+		p.checkFolder(args[0], variants)
 		return p.status
 	}
 	rule, args, err := extractRuleFlag(args)

@@ -22,12 +22,7 @@ func isFolder(arg string) bool {
 }
 
 // checkFolder reports the problems of an app or a set.
-func (p *checker) checkFolder(dir string) {
-	variants, err := config.LoadFolder(dir)
-	if err != nil {
-		p.report(slog.LevelError, err.Error())
-		return
-	}
+func (p *checker) checkFolder(dir string, variants []config.Variant) {
 	// The variants share the sections without a nodes option, and so their problems.
 	printed := map[config.Problem]bool{}
 	report := func(level slog.Level, problems ...config.Problem) {

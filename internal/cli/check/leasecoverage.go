@@ -54,7 +54,8 @@ func (p *checker) warnOfOption(cfg *config.Config, spec *process.Spec, key, text
 	doc := cfg.Document()
 	problem := config.Problem{Section: "program:" + spec.Program, Key: key, Text: text}
 	for _, section := range doc.Sections() {
-		if value, given := doc.Lookup(section, key); given && doc.Header(section) == cfg.ProgramSection(spec.QualifiedProgram()) {
+		value, given := doc.Lookup(section, key)
+		if given && doc.Header(section) == cfg.ProgramSection(spec.QualifiedProgram()) {
 			problem.Pos = value.Pos
 			problem.Section = section
 		}
