@@ -25,6 +25,7 @@ import (
 	"github.com/supvisors/supvisors/internal/parts/notify"
 	"github.com/supvisors/supvisors/internal/parts/port"
 	"github.com/supvisors/supvisors/internal/parts/restapi"
+	"github.com/supvisors/supvisors/internal/parts/run"
 	"github.com/supvisors/supvisors/internal/parts/state"
 	"github.com/supvisors/supvisors/internal/parts/supervisor"
 	statefolder "github.com/supvisors/supvisors/internal/state"
@@ -291,6 +292,18 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		Cluster: node.cluster,
 	})
 	if err := w.opener.Open(auditTrail); err != nil {
+		return err
+	}
+	commands := run.NewPart(run.Deps{
+		Hooks:      w.hooks,
+		Actions:    store.history.Actions(),
+		Gate:       store.access.Gate(),
+		Cluster:    node.cluster,
+		Scheduler:  node.scheduler,
+		NodeName:   node.name,
+		Supervisor: node.manager.Supervisor(),
+	})
+	if err := w.opener.Open(commands); err != nil {
 		return err
 	}
 	if err := w.openClientAPIs(store, node, methods, rollouts); err != nil {

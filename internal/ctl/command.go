@@ -70,6 +70,8 @@ type command struct {
 	maxArgs int
 	// argCountMessage is the error text for too few or too many arguments.
 	argCountMessage string
+	// usageStatus, unless it is 0, replaces exitInvalidArgs as the exit status for an invalid flag.
+	usageStatus int
 
 	// needsLocations is set if the command must know on which nodes the cluster's managed processes run.
 	needsLocations bool

@@ -1,5 +1,7 @@
 package ctl
 
+import "github.com/supvisors/supvisors/internal/runstream"
+
 // replicasTopic has the commands that show and change the number and the placement of replicas.
 var replicasTopic = topic{
 	title: "Replicas",
@@ -22,6 +24,16 @@ var replicasTopic = topic{
 			argCountMessage: "requires a program and a count, such as shop:web=5",
 			run:             scale,
 			maxArgs:         unlimited,
+		},
+		{
+			name:        "run",
+			completes:   argApplication,
+			summary:     "run a command with the user, folder and environment of an app",
+			flags:       []flag{oneNodeFlag},
+			usageStatus: runstream.StatusFailed,
+			validate:    validateOneOff,
+			run:         runOneOff,
+			maxArgs:     unlimited,
 		},
 		{
 			name:      "rebalance",

@@ -1,6 +1,7 @@
 package ctl
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -196,7 +197,7 @@ func (c *control) reportError(err error) {
 func (c *control) runCommand(ctx context.Context, cmd *command, args []string) error {
 	in, err := cmd.parse(args)
 	if err != nil {
-		c.failOnStderr(exitInvalidArgs, "%s: %s", cmd.name, err)
+		c.failOnStderr(cmp.Or(cmd.usageStatus, exitInvalidArgs), "%s: %s", cmd.name, err)
 		return nil
 	}
 	if in.isSet("help") {

@@ -89,6 +89,8 @@ type routeRule struct {
 	forLimitedUsers bool
 	// needsVerifiedCaller is as in methodRule.
 	needsVerifiedCaller bool
+	// needsLogin is true if even the daemon's user must log in on a TCP port.
+	needsLogin bool
 	// isForPeers is true if only nodes of the cluster may use the route, whatever login a client has.
 	isForPeers bool
 	// isEssential is true if a node with users serves the route to peers even in a cluster without a secret.
@@ -109,6 +111,7 @@ var routeRules = map[string]routeRule{
 	"/ops/backup":      {request: "POST /ops/backup", role: rpc.Admin, needsVerifiedCaller: true},
 	"/ops/releases":    {request: "PUT /ops/releases/missing", role: rpc.Act, forLimitedUsers: true},
 	"/events":          {request: "GET /events", forLimitedUsers: true},
+	"/ops/run":         {request: "GET /ops/run/other", role: rpc.Act, needsLogin: true},
 	"/openapi.json":    {request: "GET /openapi.json", forLimitedUsers: true},
 	"/swagger.json":    {request: "GET /swagger.json", forLimitedUsers: true},
 	"/swagger":         {request: "GET /swagger/", forLimitedUsers: true},
@@ -128,6 +131,7 @@ var routeRules = map[string]routeRule{
 	"/cluster/device":            {request: "POST /cluster/device", isForPeers: true},
 	"/cluster/logs":              {request: "GET /cluster/logs", isForPeers: true},
 	"/cluster/restart":           {request: "GET /cluster/restart", isForPeers: true},
+	"/cluster/run":               {request: "GET /cluster/run/other", isForPeers: true},
 	"/cluster/seals":             {request: "GET /cluster/seals", isForPeers: true},
 	"/cluster/statistics":        {request: "GET /cluster/statistics", isForPeers: true},
 	"/cluster/rollout/begin":     {request: "POST /cluster/rollout/begin", isForPeers: true},

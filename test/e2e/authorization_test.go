@@ -268,7 +268,7 @@ func TestCallersWithoutLogin(t *testing.T) {
 			for _, rule := range routeRules {
 				if !rule.isForPeers {
 					status := statusOf(t, tt.site, rule.request, basicAuth(tt.user, tt.password))
-					wantRefusal(t, rule.request, status, rule.needsVerifiedCaller && !tt.isVerified)
+					wantRefusal(t, rule.request, status, rule.needsLogin || rule.needsVerifiedCaller && !tt.isVerified)
 				}
 			}
 		})

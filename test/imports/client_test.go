@@ -24,6 +24,7 @@ var clientDependencies = []string{
 	"internal/process/dependency",
 	"internal/process/pattern",
 	"internal/process/schedule",
+	"internal/runstream",
 	"internal/secret",
 	"internal/timespec",
 	"rpc",

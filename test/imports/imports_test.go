@@ -32,6 +32,7 @@ var imports = []subsystem{
 	{"internal/timespec", nil},
 	{"internal/hostport", nil},
 	{"internal/posix", nil},
+	{"internal/runstream", []string{"rpc"}},
 	{"internal/legacy/rpcorder", []string{"internal/cluster", "internal/process", "rpc", "rules"}},
 	{"internal/legacy", nil},
 	{"internal/heartbeat/health", []string{"internal/supervisor"}},
@@ -54,7 +55,7 @@ var imports = []subsystem{
 	{"internal/daemon", daemonLayers("internal/daemon")},
 	{"internal/parts", daemonLayers("internal/parts")},
 	{"internal/cli", daemonLayers("internal/parts")},
-	{"internal/ctl", []string{"internal/config", "internal/history/auditchain", "internal/process", "rpc"}},
+	{"internal/ctl", []string{"internal/config", "internal/history/auditchain", "internal/process", "internal/runstream", "rpc"}},
 	{"supervisorctl", []string{"internal/ctl"}},
 	{"internal/app", daemonLayers("internal/app")},
 	{"supvisors", []string{"internal/app"}},
@@ -76,7 +77,7 @@ func daemonLayers(above string) []string {
 		"rpc", "rules", "rest", "internal/legacy", "internal/heartbeat", "internal/process", "internal/listener",
 		"internal/config", "internal/cluster", "internal/auth", "internal/supervisor", "internal/node",
 		"internal/state", "internal/history", "internal/discovery", "internal/api", "internal/daemon",
-		"internal/parts", "internal/cli", "internal/app",
+		"internal/runstream", "internal/parts", "internal/cli", "internal/app",
 	}
 	return all[:slices.Index(all, above)]
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"strings"
@@ -82,6 +83,16 @@ func (e Endpoint) CallJSON(ctx context.Context, method string, out any, args ...
 // Send makes an HTTP request on a new connection. The body of a PUT is a file, which is sent only after the server
 // has responded with "100 Continue". Any other body must be JSON.
 func (e Endpoint) Send(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
+	return e.send(ctx, method, path, nil, body)
+}
+
+// RequestUpgrade sends a GET request whose headers ask for another protocol. After status 101, the body of the response
+// is the connection.
+func (e Endpoint) RequestUpgrade(ctx context.Context, path string, header http.Header) (*http.Response, error) {
+	return e.send(ctx, http.MethodGet, path, header, nil)
+}
+
+func (e Endpoint) send(ctx context.Context, method, path string, h http.Header, body io.Reader) (*http.Response, error) {
 	tlsConfig, err := e.tlsConfig()
 	if err != nil {
 		return nil, err
@@ -93,6 +104,7 @@ func (e Endpoint) Send(ctx context.Context, method, path string, body io.Reader)
 	if err != nil {
 		return nil, err
 	}
+	maps.Copy(request.Header, h)
 	if method == http.MethodPut {
 		transport.ExpectContinueTimeout = time.Minute
 		request.Header.Set("Expect", "100-continue")

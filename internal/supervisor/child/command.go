@@ -42,7 +42,7 @@ func (a *Actor) buildAuxiliaryCommand(
 	cmd, err := a.buildCommand(spec, line)
 	if err == nil {
 		ignore := func(string) {} // Only a start logs warnings, because checks would repeat them every few seconds.
-		err = a.completeCommand(ctx, &cmd, spec, run, ignore, ignore, extraEnv...)
+		err = a.cfg.completeCommand(ctx, &cmd, spec, run, ignore, ignore, extraEnv...)
 	}
 	return cmd, err
 }
@@ -98,7 +98,7 @@ func searchPath(env []string, own []process.EnvVar) []string {
 // environment option, secret_env, Config.Inject, and extraEnv. With Spec.EnvFilesOverride, env_files override
 // the environment option. waitFor is called with the name of each file before it is read. warn receives the
 // warnings about env_files.
-func (a *Actor) completeCommand(
+func (s *Shared) completeCommand(
 	ctx context.Context, cmd *Command, spec *process.Spec, run *sandbox.Run, waitFor, warn func(string),
 	extraEnv ...string,
 ) error {
@@ -118,11 +118,11 @@ func (a *Actor) completeCommand(
 			box = box.WithReadable(filepath.Dir(path))
 		}
 	}
-	if a.cfg.Inject != nil {
-		extraEnv = append(a.cfg.Inject(spec.Namespec()), extraEnv...)
+	if s.Inject != nil {
+		extraEnv = append(s.Inject(spec.Namespec()), extraEnv...)
 	}
 	cmd.Box = box
-	cmd.Env = buildEnvironment(a.cfg.Env, spec, append(files, folders...), append(secrets, extraEnv...))
+	cmd.Env = buildEnvironment(s.Env, spec, append(files, folders...), append(secrets, extraEnv...))
 	return nil
 }
 

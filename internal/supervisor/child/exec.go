@@ -64,17 +64,20 @@ type shim struct {
 	Listen []string `json:"listen,omitempty"`
 	// Await is set if the daemon waits on a setupPipe for the result of the setup.
 	Await bool `json:"await,omitempty"`
+	// Attachment is nil except for an AttachedCommand.
+	Attachment *attachment `json:"attachment,omitempty"`
 }
 
 // newShim returns the job of ExecShim for a command.
 func newShim(cmd Command) shim {
 	job := shim{
-		UID:   cmd.UID,
-		Dir:   cmd.Dir,
-		Umask: cmd.Umask,
-		Share: resourceSettingsOf(cmd),
-		Box:   cmd.Box,
-		Await: cmd.Await,
+		UID:        cmd.UID,
+		Dir:        cmd.Dir,
+		Umask:      cmd.Umask,
+		Share:      resourceSettingsOf(cmd),
+		Box:        cmd.Box,
+		Await:      cmd.Await,
+		Attachment: cmd.attachment,
 	}
 	if cmd.Guard != nil {
 		job.Guard = new(*cmd.Guard)
@@ -115,7 +118,7 @@ func withGroups(c *syscall.Credential, more []int) *syscall.Credential {
 func (j shim) execAttempts(cmd Command, files []uintptr) iter.Seq[*fork.Command] {
 	return func(yield func(*fork.Command) bool) {
 		needsShim := j.Refuse != "" || j.Umask >= 0 || j.Share != nil || j.Box != nil || j.Guard != nil ||
-			len(j.Listen) > 0
+			len(j.Listen) > 0 || j.Attachment != nil
 		if !needsShim {
 			program := &fork.Command{
 				Path:  cmd.Path,
@@ -145,10 +148,11 @@ func (j shim) execAttempts(cmd Command, files []uintptr) iter.Seq[*fork.Command]
 func (j shim) shimCommand(cmd Command, files []uintptr) *fork.Command {
 	text, _ := json.Marshal(j) // All fields of a shim can be encoded as JSON.
 	return &fork.Command{
-		Path:  Self(),
-		Args:  append([]string{os.Args[0], ShimCommand, string(text), cmd.Path}, cmd.Args...),
-		Env:   cmd.Env,
-		Files: files,
+		Path:         Self(),
+		Args:         append([]string{os.Args[0], ShimCommand, string(text), cmd.Path}, cmd.Args...),
+		Env:          cmd.Env,
+		Files:        files,
+		LeadsSession: j.Attachment != nil,
 	}
 }
 
@@ -167,6 +171,9 @@ func ExecShim(args []string) {
 	}
 	if err == nil {
 		err = job.run(args[1], args[2:])
+	}
+	if job.Attachment != nil {
+		os.Stderr.Close() // The user gets the error from the daemon, and should not see it twice.
 	}
 	fmt.Fprintf(os.Stderr, "supervisor: %v\n", err)
 	writeExecError(refusalFD, err)
@@ -200,6 +207,9 @@ func (job *shim) run(path string, argv []string) error {
 		// The error is ignored, because descendants can also be found without the marker.
 		_ = leftover.Mark(job.Guard.Folder.Marker())
 	}
+	if err := job.Attachment.setUp(); err != nil {
+		return err
+	}
 	// Resources are set before the user changes, because only root may raise them.
 	if err := job.Share.apply(); err != nil {
 		return err
@@ -224,7 +234,9 @@ func (job *shim) run(path string, argv []string) error {
 	}
 	job.setListenEnv()
 	// The Go runtime has installed handlers for these signals, so they must be ignored again.
-	signal.Ignore(Ignored...)
+	if job.Attachment == nil {
+		signal.Ignore(Ignored...)
+	}
 	err := job.Share.exec(path, argv, os.Environ())
 	if _, limited := errors.AsType[*setupError](err); limited {
 		return err

@@ -174,7 +174,7 @@ func (l *launch) run() {
 		l.cmd = &cmd
 	}
 	warn := func(message string) { a.cfg.Logger.Warn("env_files of '" + l.spec.Name + "': " + message) }
-	err := a.completeCommand(l.ctx, l.cmd, l.spec, l.folders, l.waitFor, warn, l.extraEnv...)
+	err := a.cfg.completeCommand(l.ctx, l.cmd, l.spec, l.folders, l.waitFor, warn, l.extraEnv...)
 	if err != nil {
 		l.failure = err.Error()
 		return

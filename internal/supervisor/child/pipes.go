@@ -27,7 +27,7 @@ func newPipes(cmd Command) (p pipes, err error) {
 		Stderr: !cmd.Discard[Stderr] && !cmd.MergeStderr,
 	}
 	for stream, wanted := range isWanted {
-		if !wanted {
+		if !wanted || cmd.attachment != nil {
 			continue
 		}
 		var ends [2]int
@@ -72,6 +72,9 @@ var devNull = sync.OnceValue(func() *os.File {
 
 // files returns the descriptors that become 0, 1 and 2 in the child.
 func (p *pipes) files(cmd Command) []uintptr {
+	if a := cmd.attachment; a != nil {
+		return []uintptr{a.files[Stdin].Fd(), a.files[Stdout].Fd(), a.files[Stderr].Fd()}
+	}
 	fds := make([]uintptr, 3)
 	for stream, fd := range p.child {
 		fds[stream] = uintptr(fd)

@@ -52,6 +52,8 @@ type Command struct {
 	Await bool
 	// cgroup is the directory of the cgroup that Spawn created.
 	cgroup string
+	// attachment is nil except for an AttachedCommand, whose files replace the pipes.
+	attachment *attachment
 
 	// Stdin, if not nil, becomes descriptor 0 instead of a pipe. Spawn does not close it.
 	Stdin *os.File

@@ -146,7 +146,7 @@ func (s *System) Spawn(ctx context.Context, cmd Command, sink Sink) (Child, erro
 	}
 	files = append(files, uintptr(s.execErrors.write))
 	var setup *setupPipe
-	cmd.Await = cmd.Await && (resourceSettingsOf(cmd) != nil || cmd.Box != nil || cmd.Guard != nil)
+	cmd.Await = cmd.Await && (resourceSettingsOf(cmd) != nil || cmd.Box != nil || cmd.Guard != nil || cmd.attachment != nil)
 	if cmd.Await {
 		setup, err = newSetupPipe()
 		if err != nil {

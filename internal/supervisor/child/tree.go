@@ -81,14 +81,20 @@ func (c *osChild) recordDescendants() {
 	}
 }
 
-// killTree implements treeKiller.
-func (c *osChild) killTree(group, name string, gone func()) {
+// newTree returns the tree of the child, whose process has the given group and name.
+func (c *osChild) newTree(group, name string) *tree {
 	t := &tree{
 		system: c.system,
 		cgroup: c.cgroup,
 		kin:    leftover.Lineage{Group: group, Name: name, Leader: c.pid, Parent: c.parent, Seen: c.descendants},
 	}
 	t.kin.Marker = c.marker
+	return t
+}
+
+// killTree implements treeKiller.
+func (c *osChild) killTree(group, name string, gone func()) {
+	t := c.newTree(group, name)
 	t.gone = sync.OnceFunc(func() {
 		t.isFinished.Store(true)
 		c.system.records.Gone(c.pid)

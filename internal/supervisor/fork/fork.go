@@ -23,6 +23,8 @@ type Command struct {
 	User *syscall.Credential
 	// Files become the descriptors 0, 1, 2 and so on of the program.
 	Files []uintptr
+	// LeadsSession also makes the program the leader of a new session, which has no controlling terminal.
+	LeadsSession bool
 }
 
 // Child is a process that Start has created. Its exec may still be pending.
@@ -117,7 +119,7 @@ func startWithForkExec(cmd *Command) (*Child, error) {
 		Dir:   cmd.Dir,
 		Env:   cmd.Env,
 		Files: cmd.Files,
-		Sys:   &syscall.SysProcAttr{Setpgid: true, Credential: cmd.User},
+		Sys:   &syscall.SysProcAttr{Setpgid: !cmd.LeadsSession, Setsid: cmd.LeadsSession, Credential: cmd.User},
 	})
 	if err != nil {
 		return nil, err

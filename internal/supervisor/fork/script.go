@@ -65,7 +65,11 @@ func (s *script) write(cmd *Command, limit *unix.Rlimit, execPipe uintptr) error
 			return unix.EINVAL
 		}
 	}
-	s.addRequired(unix.SYS_SETPGID)
+	if cmd.LeadsSession {
+		s.addRequired(unix.SYS_SETSID)
+	} else {
+		s.addRequired(unix.SYS_SETPGID)
+	}
 	s.placeFiles(cmd.Files, execPipe)
 	s.closeFrom(uintptr(len(cmd.Files)) + 1)
 	s.resetSignals()

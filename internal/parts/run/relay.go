@@ -1,0 +1,102 @@
+package run
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/runstream"
+)
+
+func (p *Part) runOrRelay(ctx context.Context, s *stream) runstream.Result {
+	view := p.deps.Scheduler.View()
+	node, err := chooseNode(view, caller.From(ctx), s)
+	if err != nil {
+		return p.recordFailure(ctx, s, err)
+	}
+	if node == view.Self {
+		return p.runLocally(ctx, s)
+	}
+	peer, err := p.dialPeer(ctx, node.Identifier, s.app)
+	if err != nil {
+		return p.recordFailure(ctx, s, fmt.Errorf("%s: %w", node.Nick, err))
+	}
+	defer peer.Close()
+	result, err := relay(ctx, s, peer)
+	if err != nil {
+		return p.recordFailure(ctx, s, fmt.Errorf("the command on %s was cut off: %w", node.Nick, err))
+	}
+	return result
+}
+
+// chooseNode returns the node that the request names. Otherwise it returns a node that has the program, and prefers
+// the local one. If there is none, it returns the local node, which then explains what it lacks.
+func chooseNode(view *cluster.View, client caller.Caller, s *stream) (*cluster.InstanceView, error) {
+	if name := s.request.Node; name != "" {
+		switch nodes := view.Resolve(name); {
+		case len(nodes) != 1:
+			return nil, fmt.Errorf("--nodes: %.100q is not the name of one node; supervisorctl nodes lists them", name)
+		case nodes[0] != view.Self && nodes[0].State != cluster.InstanceRunning:
+			return nil, fmt.Errorf("the node %s is not running: choose another with --nodes", nodes[0].Nick)
+		default:
+			return nodes[0], nil
+		}
+	}
+	chosen := view.Self
+	for _, program := range view.ProgramsOf(s.app) {
+		if s.request.Program != "" && s.request.Program != program.Name.Process {
+			continue
+		}
+		for _, offer := range program.Offers {
+			switch node := view.Instance(offer.Identifier); {
+			case node == nil || !client.MayUseNode(node.Nick):
+			case node == view.Self:
+				return node, nil
+			case node.State == cluster.InstanceRunning && (chosen == view.Self || chosen.KeepUnmovable):
+				chosen = node
+			}
+		}
+	}
+	return chosen, nil
+}
+
+func (p *Part) dialPeer(ctx context.Context, identifier, app string) (*runstream.Conn, error) {
+	socket, response, err := runstream.Dial(ctx, func(ctx context.Context, h http.Header) (*http.Response, error) {
+		return p.deps.Cluster.RequestUpgrade(ctx, identifier, peerPath+url.PathEscape(app), h)
+	})
+	if err != nil {
+		return nil, err
+	}
+	toServer, toClient, err := p.deps.Cluster.StreamCiphers(response.Request.Header, response.Header)
+	if err != nil {
+		_ = socket.CloseNow()
+		return nil, err
+	}
+	return runstream.NewConn(socket, runstream.Ciphers{Send: toServer, Receive: toClient}), nil
+}
+
+// relay passes frames in both directions until the peer sends the result.
+func relay(ctx context.Context, s *stream, peer *runstream.Conn) (result runstream.Result, err error) {
+	defer context.AfterFunc(ctx, peer.Close)() // The loop below may be waiting for the client.
+	go func() {
+		peer.Send(runstream.Encode(runstream.Start, s.request))
+		for frame := range s.frames {
+			peer.Send(frame)
+		}
+	}()
+	for {
+		frame, err := peer.Receive(ctx)
+		if err != nil {
+			return result, err
+		}
+		if frame.Kind == runstream.Exit {
+			err = json.Unmarshal(frame.Data, &result)
+			return result, err
+		}
+		s.Send(frame)
+	}
+}
