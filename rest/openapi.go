@@ -73,6 +73,10 @@ func (g *Gateway) openAPI() rpc.Map {
 					"example", []any{object("methodName", "supervisor.getState", "params", []any{})}))),
 			})
 		}
+		if r.body == textBody {
+			content := object("text/plain", object("schema", object("type", "string")))
+			operation = append(operation, rpc.Member{Name: "requestBody", Value: object("content", content)})
+		}
 		failed := func(text string) rpc.Map {
 			return object("description", text, "content", json(s.typeSchema(failureType)))
 		}
@@ -130,6 +134,9 @@ func (g *Gateway) swagger() rpc.Map {
 		if r.body == jsonBody {
 			parameters = append(parameters, object("name", "calls", "in", "body", "required", true,
 				"schema", object("type", "array", "items", s.structRef(callType))))
+		}
+		if r.body == textBody {
+			parameters = append(parameters, object("name", "text", "in", "body", "schema", object("type", "string")))
 		}
 		result := s.resultSchema(r.method.Result)
 		if r.method.Result.Or != nil {

@@ -59,12 +59,13 @@ type variant struct {
 }
 
 // variants lists, by RPC method name, the routes that cannot be derived from the method table. Most exist for
-// compatibility with Supvisors' gateway. Two take a text body, because the text is too long or too private for
+// compatibility with Supvisors' gateway. Some take a text body, because the text is too long or too private for
 // a path.
 var variants = map[string][]variant{
 	"system.multicall": {{body: "calls", kind: jsonBody}},
 	// ops.on uses POST, because the method that it forwards may change state.
 	"ops.on":                         {{body: "params", kind: jsonBody, hidden: true}},
+	"ops.secret_set":                 {{body: "value", kind: textBody}},
 	"supervisor.sendProcessStdin":    {{}, {body: "chars", kind: textBody, hidden: true}},
 	"supervisor.sendRemoteCommEvent": {{}, {body: "data", kind: textBody, hidden: true}},
 	"supvisors.end_sync": {

@@ -24,6 +24,8 @@ type Action struct {
 	Processes []string `json:"processes,omitempty"`
 	// HasExtraArgs is true if the request adds arguments to the command lines of these processes.
 	HasExtraArgs bool `json:"has_extra_args,omitempty"`
+	// SecretsOf names the app whose secrets the request changes, if any.
+	SecretsOf string `json:"secrets_of,omitempty"`
 }
 
 // Authorize returns a FORBIDDEN fault unless the caller of ctx may carry out the action on this node. The context
@@ -44,7 +46,7 @@ func Authorize(ctx context.Context, sup *supervisor.Supervisor, action Action) e
 			return err
 		}
 	}
-	return nil
+	return authorizeSecretsOf(ctx, sup, action.SecretsOf)
 }
 
 // AuthorizeExtraArgs returns a FORBIDDEN fault unless the caller of ctx may add arguments to the command line

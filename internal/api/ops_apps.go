@@ -79,7 +79,8 @@ const electionTimeout = 2 * time.Second
 // awaitReplicaView returns the state of the replicas, or a fault if this node does not know it.
 func (o *operations) awaitReplicaView(ctx context.Context) (*cluster.View, error) {
 	view := o.scheduler.View()
-	if view.CheckFromDistribution() == nil {
+	// The scheduler of a standalone daemon without replicas may be dormant, and then never elects itself.
+	if view.CheckFromDistribution() == nil || o.cluster == nil && len(o.sup.ReplicatedPrograms()) == 0 {
 		return view, nil
 	}
 	watch := o.scheduler.Watch(1)

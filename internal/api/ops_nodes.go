@@ -84,6 +84,9 @@ func (o *operations) forwardCall(ctx context.Context, a rpc.Args) (any, error) {
 	if fault := rpc.Permit(ctx, m.Access); fault != nil {
 		return nil, fault
 	}
+	if err := checkForwardable(m.Name, a.Array(2)); err != nil {
+		return nil, err
+	}
 	var names []any
 	for name := range strings.SplitSeq(a.String(0), ",") {
 		names = append(names, strings.TrimSpace(name))

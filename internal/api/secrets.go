@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -25,7 +27,7 @@ func hiderFrom(ctx context.Context) secret.Hider {
 	return hider
 }
 
-// withoutSecrets returns the result or the fault of call with the values of secret_env masked. If the values cannot be
+// withoutSecrets returns the result or the fault of call with the values of secrets masked. If the values cannot be
 // read in time, it does not make the call.
 func (o *operations) withoutSecrets(ctx context.Context, call func(context.Context) (any, error)) (any, error) {
 	secrets, err := o.secrets(ctx)
@@ -64,8 +66,8 @@ func maskSecrets(value any, hider secret.Hider) any {
 	return value
 }
 
-// secrets returns the values of all secret_env variables. Only one read runs at a time, so a hung disk blocks
-// only one goroutine.
+// secrets returns the values of all secret_env variables and the secrets of apps. Only one read runs at a time, so a
+// hung disk blocks only one goroutine.
 func (o *operations) secrets(ctx context.Context) ([]secret.String, error) {
 	ctx, cancel := context.WithTimeout(ctx, secretsTimeout)
 	defer cancel()
@@ -73,7 +75,8 @@ func (o *operations) secrets(ctx context.Context) ([]secret.String, error) {
 	select {
 	case o.secretReadSlot <- struct{}{}:
 		go func() {
-			found <- readSecrets(o.sup.Processes())
+			processes := o.sup.Processes()
+			found <- append(readSecrets(processes), o.readAppSecrets(processes)...)
 			<-o.secretReadSlot
 		}()
 	case <-ctx.Done():
@@ -105,6 +108,31 @@ func readSecrets(processes []supervisor.Process) (secrets []secret.String) {
 				if value, ok := strings.CutPrefix(variable, s.Name+"="); ok {
 					secrets = append(secrets, secret.String(value))
 				}
+			}
+		}
+	}
+	return secrets
+}
+
+// readAppSecrets returns the current secrets of all apps, and the earlier values that running processes still have.
+func (o *operations) readAppSecrets(processes []supervisor.Process) (secrets []secret.String) {
+	if o.scheduler == nil {
+		return nil
+	}
+	names := map[string][]string{}
+	for _, r := range o.scheduler.View().Settings.All() {
+		if r.Kind == settings.Secret {
+			secrets = append(secrets, r.Secret)
+			names[r.Application] = append(names[r.Application], r.Name)
+		}
+	}
+	for _, p := range processes {
+		if p.Info.PID == 0 || names[p.Spec.App.Name] == nil {
+			continue
+		}
+		for variable := range strings.SplitSeq(readRegularFile(fmt.Sprintf("/proc/%d/environ", p.Info.PID)), "\x00") {
+			if name, value, _ := strings.Cut(variable, "="); slices.Contains(names[p.Spec.App.Name], name) {
+				secrets = append(secrets, secret.String(value))
 			}
 		}
 	}

@@ -110,11 +110,17 @@ type Deps struct {
 func Remote(call func(ctx context.Context, method string, args rpc.Args) (any, error)) (*rpc.Table, error) {
 	table, err := rpc.NewTable(slices.Concat((&programs{}).methods(), clusterMethods(Deps{}), opsMethods(Deps{}),
 		updateMethods(Deps{}), (&operations{}).methods(), (&operations{}).drainMethods(), configMethods(nil),
-		rolloutMethods(nil), ownerMethods(nil), notifyMethods(nil), (&operations{}).replicaMethods())...)
+		rolloutMethods(nil), ownerMethods(nil), notifyMethods(nil), (&operations{}).replicaMethods(),
+		(&operations{}).secretMethods())...)
 	if err != nil {
 		return nil, err
 	}
-	table.Forward(call)
+	table.Forward(func(ctx context.Context, method string, args rpc.Args) (any, error) {
+		if err := checkForwardable(method, args); err != nil {
+			return nil, err
+		}
+		return call(ctx, method, args)
+	})
 	return table, nil
 }
 
@@ -149,7 +155,7 @@ func Table(deps Deps) (*rpc.Table, error) {
 		methods = append(methods, ops.drainMethods()...)
 	}
 	if deps.Scheduler != nil {
-		methods = append(methods, ops.replicaMethods()...)
+		methods = slices.Concat(methods, ops.replicaMethods(), ops.secretMethods())
 	}
 	for i := range methods {
 		methods[i].Fn = ops.wrapHandler(methods[i])

@@ -180,6 +180,7 @@ func (w wiring) openNode(store *storageParts) (*nodeParts, error) {
 		Leases:       node.leases,
 		RemoteStates: plan.RemoteStates(),
 		Replicas:     plan.Replicas(),
+		AppSecrets:   plan.AppSecrets,
 		ChildRecords: store.state.ChildRecords(),
 		Leftovers:    store.state.Leftovers(),
 		IsExclusive:  store.state.IsExclusive(),

@@ -75,6 +75,9 @@ func (a *Authenticator) Protect(h http.Handler, route Route) http.Handler {
 			return
 		}
 		ctx := WithRoleLimit(caller.WithRequest(r.Context(), client))
+		if r.TLS != nil {
+			ctx = context.WithValue(ctx, tlsKey{}, true)
+		}
 		stop := func() bool { return true }
 		if !a.isVerifiedLogin(login) {
 			request := r

@@ -58,6 +58,8 @@ type Config struct {
 	Programs []process.ReplicatedProgram
 	// Settings is the file from the last SaveSettings effect of the previous run.
 	Settings settings.File
+	// WithholdsSecrets is true if the driver cannot send the secrets of apps to the peers confidentially.
+	WithholdsSecrets bool
 	// IsStandalone is true for a daemon without a cluster, which uses a Core with one node for its replicas.
 	IsStandalone bool
 }
@@ -323,6 +325,8 @@ func (c *Core) apply(ev Event) {
 		c.handleLocalProgramRemoved(ev.Name)
 	case LocalReplicaPlans:
 		c.setReplicaPlans(ev.Plans)
+	case LocalSecrecy:
+		c.cfg.WithholdsSecrets = ev.WithholdsSecrets
 	case SettingsSaved:
 		c.handleSettingsSaved(ev)
 	case LocalRollouts:

@@ -93,7 +93,7 @@
 //	replica_view.go      state and reasons for users; replica_lookup.go has the queries
 //	replica_requests.go  waiting requests; see also replica_control.go, replica_scale.go and replica_rebalance.go
 //	replica_supvisors.go replicas in Supvisors' methods
-//	settings*.go         replication and storage of counts and stops
+//	settings*.go         replication and storage of counts, stops and secrets
 //
 // Failures, conflicts and network partitions:
 //

@@ -73,6 +73,7 @@ func (c *Core) handleReplicaRequest(ev ClientRequest) bool {
 	var err error
 	switch r := ev.Request.(type) {
 	case ChangeSettings:
+		err = c.checkNewSecrets(r.Records)
 		request = &replicaRequest{
 			records: slices.Clone(r.Records),
 			advance: func() requestState { return requestState{result: true} },

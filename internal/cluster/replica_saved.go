@@ -17,7 +17,10 @@ type savedReplicas struct {
 }
 
 func (c *Core) saveReplicas() *savedReplicas {
-	saved := &savedReplicas{Nodes: map[string]*ReplicaReport{}, Settings: c.settings.current.All()}
+	saved := &savedReplicas{
+		Nodes:    map[string]*ReplicaReport{},
+		Settings: settings.EncodeSecrets(c.settings.current.All(), settings.Plaintext{}),
+	}
 	for _, n := range c.nodes {
 		if n.settings.isSupported {
 			saved.Nodes[n.id.Identifier] = c.replicaReport(n)
@@ -37,7 +40,11 @@ func (c *Core) restoreReplicas(saved *savedReplicas) {
 		c.share(Delta{Replicas: c.replicaReport(c.self)})
 		return
 	}
-	c.settings.current = settings.NewSet(saved.Settings)
+	records, err := settings.DecodeSecrets(saved.Settings, settings.Plaintext{})
+	if err != nil {
+		c.log(Error, "a secret was lost in the upgrade: %s", err)
+	}
+	c.settings.current = settings.NewSet(records)
 	for _, n := range c.nodes {
 		c.replaceReplicaReport(n, saved.Nodes[n.id.Identifier])
 	}

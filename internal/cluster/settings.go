@@ -90,6 +90,9 @@ func (c *Core) applyPeerSettings(n *node, r *ReplicaReport) {
 // acceptsFromPeer reports whether the local node takes a record from a peer. If any host can pose as a peer, the
 // node takes nothing that would otherwise need a login.
 func (c *Core) acceptsFromPeer(r settings.Record) bool {
+	if c.cfg.WithholdsSecrets && r.HasSecret() {
+		return false
+	}
 	return !c.distrustsPeers || r.Kind == settings.Port
 }
 
@@ -239,15 +242,15 @@ func (c *Core) fetchSettings() {
 func (c *Core) lacksSettingsOf(application string) bool {
 	return !c.distrustsPeers && slices.ContainsFunc(c.nodes, func(n *node) bool {
 		return c.isConnected(n) && c.sharesLineage(n) &&
-			!c.settings.current.CoversApplication(n.settings.stored, application)
+			!c.settings.current.CoversApplication(n.settings.stored, application, c.unsharedKinds()...)
 	})
 }
 
 // hasSettingsOf reports whether a node has caught up on the settings of an application. A node that cannot write
 // its file counts as caught up, because it has the settings in memory and a full disk must not prevent a failover.
 func (c *Core) hasSettingsOf(n *node, application string) bool {
-	return n == c.self || c.sharesLineage(n) &&
-		(n.settings.storeError != "" || n.settings.stored.CoversApplication(c.settings.current, application))
+	return n == c.self || c.sharesLineage(n) && (n.settings.storeError != "" ||
+		n.settings.stored.CoversApplication(c.settings.current, application, c.unsharedKinds()...))
 }
 
 // nodesWithout returns the nodes that are up and do not have all the given records on disk. Nodes of an earlier

@@ -74,7 +74,7 @@ func usesJSON(method string, args []any) bool {
 	return strings.HasPrefix(method, "ops.") &&
 		!slices.Contains([]string{"ops.locate", "ops.getJobs", "ops.resumeJob", "ops.updateGroup", "ops.upgrade",
 			"ops.plan_set", "ops.apply", "ops.replicas", "ops.start_replicas", "ops.stop_replicas",
-			restartReplicasMethod}, method)
+			restartReplicasMethod, secretSetMethod}, method)
 }
 
 // isGarbled reports whether a text may have lost control characters, which XML cannot carry.

@@ -58,6 +58,8 @@ type command struct {
 	// passesArgs is set if the command takes the name of a program or subcommand, and forwards all words after
 	// that name to it. Those words are not parsed as flags.
 	passesArgs bool
+	// findVerb returns a subcommand, or nil for an unknown word. It is nil if the command has no subcommands.
+	findVerb func(word string) *command
 	// strategies lists the valid values of the first argument. It is nil if the command takes no strategy.
 	strategies []string
 	// firstPatternArg is the position, counted from 1, of the first argument that may be a pattern of process

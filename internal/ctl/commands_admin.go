@@ -63,7 +63,16 @@ var accessTopic = topic{
 			summary:    "create, list and revoke tokens for scripts",
 			maxArgs:    unlimited,
 			passesArgs: true,
+			findVerb:   findTokenVerb,
 			run:        token,
+		},
+		{
+			name:       "secret",
+			summary:    "set, list and remove the secret variables of an app",
+			maxArgs:    unlimited,
+			passesArgs: true,
+			findVerb:   findSecretVerb,
+			run:        manageSecrets,
 		},
 		{
 			name:            "join-token",

@@ -70,8 +70,8 @@ func findHelpRequest(args []string) *command {
 	}
 	cmd := commands.find(words[0])
 	words = words[1:]
-	if cmd != nil && cmd.name == "token" && len(words) > 0 {
-		if verb := findTokenVerb(words[0]); verb != nil {
+	if cmd != nil && cmd.findVerb != nil && len(words) > 0 {
+		if verb := cmd.findVerb(words[0]); verb != nil {
 			cmd = verb
 			words = words[1:]
 		}

@@ -116,7 +116,7 @@ func TestCompletion(t *testing.T) {
 		{"|", "", "*", ""},
 		{" sta|", " ", "start status ", ""},
 		{"he|", "", "help ", ""},
-		{"s|x", "", "shutdown signal start status stop scale seize services ", "x"},
+		{"s|x", "", "shutdown signal start status stop scale secret seize services ", "x"},
 		{"help re|", "help ", "reload remove reread restart rebalance releases remove-node revoke ", ""},
 		{"start c|", "start ", "cat café ", ""},
 		{"start cat:|", "start ", "cat:cat cat:* ", ""},

@@ -210,6 +210,7 @@ func (n *Node) publishDelta(e cluster.Share) {
 	if s == nil {
 		return
 	}
+	e.Delta.Replicas = n.sealSecrets(e.Delta.Replicas)
 	data, err := json.Marshal(e.Delta)
 	if err == nil {
 		err = s.log.AppendWithin(n.publishDelay(e.Delta), e.Seq, data)

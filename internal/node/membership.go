@@ -241,6 +241,7 @@ func (n *Node) startMembership(ctx context.Context, j JoinOptions) (s *membershi
 		if n.cfg.Gossip.Secure == nil {
 			n.cfg.Gossip.Keyring.SetSecret(j.Secret)
 			n.hasSecret.Store(j.Secret != "")
+			n.step(driverCtx, cluster.LocalSecrecy{WithholdsSecrets: n.withholdsSecrets()})
 		}
 		s, err = n.newMembership(n.core.Report().Seq, j.Peers)
 		if err != nil {

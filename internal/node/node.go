@@ -28,7 +28,8 @@ var ErrShuttingDown = errors.New("the node is shutting down")
 
 // Config configures a [Node].
 type Config struct {
-	// Core configures the cluster core. New fills in Epoch, InactivityTicks, Processes and Programs.
+	// Core configures the cluster core. New fills in Epoch, InactivityTicks, Processes, Programs and
+	// WithholdsSecrets.
 	Core cluster.Config
 	// Gossip configures the membership. The Node fills in Name, Meta.Epoch, Meta.Orders, Log and Notify.
 	Gossip gossip.Config
@@ -164,6 +165,7 @@ func New(cfg Config) (*Node, error) {
 	n.cfg.Core.InactivityTicks = max(cfg.Gossip.InactivityTicks, timeoutTicks)
 	n.cfg.Core.Processes = n.localProcesses(now)
 	n.cfg.Core.Programs = n.localPrograms()
+	n.cfg.Core.WithholdsSecrets = n.withholdsSecrets()
 	n.wake = sync.OnceFunc(func() { close(n.awake) })
 	if !n.cfg.beginsDormant() {
 		n.wake()
@@ -300,6 +302,7 @@ func (n *Node) snapshot(ctx context.Context) (uint64, json.RawMessage, error) {
 	// The report gets the current time, because the last tick may be old if the daemon was suspended.
 	now := time.Now()
 	report.Tick.Wall, report.Tick.Mono = Wall(now), n.clock.Mono(now)
+	report.Replicas = n.sealSecrets(report.Replicas)
 	data, err := json.Marshal(report)
 	return report.Seq, data, err
 }
@@ -366,6 +369,7 @@ func (n *Node) handleGossipEvent(s *membership, ev gossip.Event) {
 				report.Identity.Identifier)
 			return
 		}
+		n.openSecrets(ev.Name, report.Replicas)
 		n.inbox.put(cluster.PeerReport{Report: report})
 	case gossip.StreamEntry:
 		var delta cluster.Delta
@@ -374,6 +378,7 @@ func (n *Node) handleGossipEvent(s *membership, ev gossip.Event) {
 			s.members.Resync(ev.Name)
 			return
 		}
+		n.openSecrets(ev.Name, delta.Replicas)
 		n.inbox.put(cluster.PeerDelta{Identifier: ev.Name, Epoch: ev.Epoch, Seq: ev.Seq, Delta: delta})
 	}
 }

@@ -4,10 +4,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/state/disk"
 )
+
+// damagedMark follows the original name of a file that was moved aside.
+const damagedMark = ".damaged-"
 
 // ReplaceFile atomically replaces the file at path with data. Only the owner may read the new file.
 func ReplaceFile(path string, data []byte) error {
@@ -23,7 +27,7 @@ func ReplaceFile(path string, data []byte) error {
 func MoveAside(path string) (string, error) {
 	stamp := time.Now().UTC().Format("20060102T150405Z")
 	for n := 0; ; n++ {
-		movedTo := fmt.Sprintf("%s.damaged-%s", path, stamp)
+		movedTo := path + damagedMark + stamp
 		if n > 0 {
 			movedTo = fmt.Sprintf("%s.%d", movedTo, n)
 		}
@@ -35,4 +39,25 @@ func MoveAside(path string) (string, error) {
 		}
 		return movedTo, disk.SyncDir(filepath.Dir(path))
 	}
+}
+
+// RemoveDamaged deletes the damaged versions of a state file that were last written before the given time.
+func (f *Folder) RemoveDamaged(name string, before time.Time) error {
+	entries, err := os.ReadDir(f.dir)
+	if err != nil {
+		return err
+	}
+	for _, entry := range entries {
+		if entry.IsDir() || !strings.HasPrefix(entry.Name(), name+damagedMark) {
+			continue
+		}
+		info, err := entry.Info()
+		if err == nil && info.ModTime().Before(before) {
+			err = disk.Remove(f.Path(entry.Name()))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }

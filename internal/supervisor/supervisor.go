@@ -65,6 +65,8 @@ type Deps struct {
 	// Inject, if not nil, returns "NAME=value" strings to add to the environment of a process at each start. It
 	// may read files, but must not wait for the Supervisor.
 	Inject func(process.Namespec) []string
+	// AppSecrets, if not nil, returns the current secrets of an app. It is called like Inject.
+	AppSecrets func(app string) []child.AppSecret
 	// Syslog receives the output of programs that log to syslog. If it is nil, the system's syslog is used.
 	Syslog io.Writer
 	// SyslogName returns the prefix for the syslog lines of a process. If it is nil, the process name is used.
@@ -272,6 +274,7 @@ func New(cfg *config.Config, deps Deps) (*Supervisor, error) {
 		Addresses:  s.addresses,
 		Env:        deps.Env,
 		Inject:     deps.Inject,
+		AppSecrets: deps.AppSecrets,
 		StripANSI:  s.daemon.StripANSI,
 		Syslog:     s.deps.Syslog,
 		SyslogName: deps.SyslogName,

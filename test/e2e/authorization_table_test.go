@@ -46,6 +46,7 @@ var methodRules = func() map[string]methodRule {
 		"supvisors.test_start_application", "supvisors.test_start_process",
 		"ops.why", "ops.crash", "ops.config_files", "ops.config_section", "ops.fleet", "ops.getBeginningProcesses",
 		"ops.getStaleProcesses", "ops.rollout", "ops.rollout_output")
+	add(methodRule{role: rpc.Read}, "ops.secret_list")
 	add(methodRule{role: rpc.Read, needsVerifiedCaller: true}, "ops.plan") // With the argument file.
 
 	add(methodRule{role: rpc.Act, forLimitedUsers: true},
@@ -61,7 +62,7 @@ var methodRules = func() map[string]methodRule {
 	add(methodRule{role: rpc.Act, reachesOtherNodes: true},
 		"supvisors.start_application", "supvisors.stop_application", "supvisors.restart_application",
 		"supvisors.start_process", "supvisors.stop_process", "supvisors.restart_process", "supvisors.start_args",
-		"supvisors.conciliate", "supvisors.restart_sequence")
+		"supvisors.conciliate", "supvisors.restart_sequence", "ops.secret_set", "ops.secret_remove")
 
 	add(methodRule{role: rpc.Admin},
 		"supervisor.reloadConfig", "supervisor.reloadGroup", "supervisor.addProcessGroup",

@@ -191,7 +191,9 @@ func TestMethodAuthorization(t *testing.T) {
 	if len(methods) != len(methodRules) {
 		t.Fatalf("the daemon has %d methods, but methodRules has %d", len(methods), len(methodRules))
 	}
-	canBeForwarded := func(method string) bool { return method != "ops.on" && method != "system.multicall" }
+	canBeForwarded := func(method string) bool {
+		return method != "ops.on" && method != "system.multicall" && method != "ops.secret_set"
+	}
 
 	for _, a := range accountsOf(guarded.Host) {
 		t.Run(a.kind, func(t *testing.T) {

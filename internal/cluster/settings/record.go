@@ -48,7 +48,7 @@ type Record struct {
 	Key
 	Value     string `json:"value,omitempty"`
 	IsRemoved bool   `json:"removed,omitempty"`
-	// Secret is the value of a record of the kind Secret. It is not part of the record's JSON.
+	// Secret is the value of a record of the kind Secret. It is not part of the record's JSON; see EncodeSecrets.
 	Secret secret.String `json:"-"`
 	// Configured is the value of the replicas option at the time when a Count was set.
 	Configured int `json:"configured,omitempty"`

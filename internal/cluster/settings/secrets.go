@@ -2,6 +2,9 @@ package settings
 
 import "github.com/supvisors/supvisors/internal/secret"
 
+// HasSecret reports whether the record holds the value of a secret, which may be empty.
+func (r Record) HasSecret() bool { return r.Kind == Secret && !r.IsRemoved }
+
 // SecretEnvironment returns the secrets of an app as "NAME=value", sorted by name. The strings are not redacted.
 func (s Set) SecretEnvironment(app string) (env []string) {
 	for _, r := range s.List(app, Secret) {

@@ -63,10 +63,11 @@ func (s Set) Covers(r Record) bool {
 	return !r.IsLaterThan(records[r.Key]) || reset.IsLaterThan(r)
 }
 
-// CoversApplication reports whether the Set covers every record that another Set has for an application.
-func (s Set) CoversApplication(other Set, application string) bool {
+// CoversApplication reports whether the Set covers every record that another Set has for an application, apart from
+// the records of the ignored kinds.
+func (s Set) CoversApplication(other Set, application string, ignored ...Kind) bool {
 	for _, r := range other.byApplication[application] {
-		if !s.Covers(r) {
+		if !s.Covers(r) && !slices.Contains(ignored, r.Kind) {
 			return false
 		}
 	}

@@ -57,6 +57,6 @@
 //   - joincheck.go, rejoin.go and multicast.go find and join peers.
 //   - address.go, addresschange.go and hostaddresses.go choose the advertised address and keep it current.
 //   - transport.go and packet.go carry memberlist's traffic over TCP.
-//   - sign.go, verify.go, secrets.go and revoked.go authenticate peers.
+//   - sign.go, verify.go, secrets.go and revoked.go authenticate peers. seal.go encrypts values in the log.
 //   - link.go and patch.go implement a compact one-way message channel.
 package gossip

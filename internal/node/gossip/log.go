@@ -9,7 +9,10 @@ import (
 // ringSize is the number of entries that a Log retains for readers that lag behind or reconnect.
 const ringSize = 8192
 
-// Log holds the numbered entries that a node publishes to its peers. It retains the last 8,192 entries, each
+// ringBytes limits the size of those entries together, because some are large, such as the secrets of apps.
+const ringBytes = 2 * maxLine
+
+// Log holds the numbered entries that a node publishes to its peers. It retains up to 8,192 entries, each
 // encoded once for all readers. Append never waits for a reader. A reader that needs an older entry receives a
 // snapshot first.
 type Log struct {
@@ -21,6 +24,8 @@ type Log struct {
 	mu sync.Mutex
 	// ring holds the encoded line of entry n at index n % ringSize.
 	ring [ringSize][]byte
+	// size is the number of bytes in the ring.
+	size int
 	// first is the number of the oldest entry in the ring, or head+1 if the ring is empty.
 	first uint64
 	// head is the number of the newest entry.
@@ -60,10 +65,16 @@ func (l *Log) AppendWithin(delay time.Duration, seq uint64, data json.RawMessage
 	if seq != l.head+1 {
 		l.first = seq
 		clear(l.ring[:])
+		l.size = 0
 	}
+	l.size += len(b) - len(l.ring[seq%ringSize])
 	l.ring[seq%ringSize] = b
 	l.head = seq
 	l.first = max(l.first, seq-min(seq, ringSize-1))
+	for ; l.size > ringBytes && l.first < seq; l.first++ {
+		l.size -= len(l.ring[l.first%ringSize])
+		l.ring[l.first%ringSize] = nil
+	}
 	if delay == 0 {
 		l.wakeReaders()
 	} else if l.flushTimer == nil {

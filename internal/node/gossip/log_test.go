@@ -264,3 +264,16 @@ func TestSharedSnapshot(t *testing.T) {
 		}
 	})
 }
+
+func TestLogLimitsItsSize(t *testing.T) {
+	log := NewLog("e", 0, nil)
+	entry, _ := json.Marshal(make([]byte, ringBytes/3))
+	for seq := range uint64(3) {
+		if err := log.Append(seq+1, entry); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if !log.read(1).needsSnapshot || log.read(2).needsSnapshot {
+		t.Errorf("the oldest entry is %d, want 2", log.first)
+	}
+}

@@ -2,6 +2,7 @@ package gossip
 
 import (
 	"bytes"
+	"crypto/cipher"
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
@@ -82,8 +83,13 @@ type Keyring struct {
 	nonces nonceCache
 }
 
-// keys holds the two keys derived from one secret: one encrypts gossip, and one signs requests.
-type keys struct{ gossip, sign [sha256.Size]byte }
+// keys holds the keys derived from one secret: one encrypts gossip, one signs requests, and one seals values in the log.
+type keys struct {
+	gossip, sign [sha256.Size]byte
+	sealer       cipher.AEAD
+	// hasSecret is false if the secret is empty, so that any host can derive the keys.
+	hasSecret bool
+}
 
 // NewKeyring returns a Keyring with one secret. The argument self is the identifier of this node.
 func NewKeyring(secret, self string) *Keyring {
@@ -102,8 +108,10 @@ func (t *Keyring) SetSecret(secret string) { t.keys.Store(&[]keys{keysOf(secret)
 
 func keysOf(secret string) keys {
 	return keys{
-		gossip: sha256.Sum256([]byte("supvisors gossip\x00" + secret)),
-		sign:   sha256.Sum256([]byte("supvisors request\x00" + secret)),
+		gossip:    sha256.Sum256([]byte("supvisors gossip\x00" + secret)),
+		sign:      sha256.Sum256([]byte("supvisors request\x00" + secret)),
+		sealer:    newSealer(secret),
+		hasSecret: secret != "",
 	}
 }
 

@@ -1,17 +1,42 @@
 package cluster
 
 import (
+	"time"
+
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 )
 
 // settingsFile is the file in the state folder that stores a settings.File. Only the daemon's user may read it.
 const settingsFile = "settings.json"
 
-func (r *resources) loadSettings() (file settings.File) {
-	// A missing file means that there are no settings. The folder itself logs a file that is damaged or unreadable.
-	_ = r.State.Load(settingsFile, &file)
-	return file
+// storedSettings is the content of settingsFile. Its secrets are encoded.
+type storedSettings struct{ settings.File }
+
+// Check makes the state folder use the second copy of the file if a secret is damaged.
+func (s *storedSettings) Check() error {
+	_, err := settings.DecodeSecrets(s.Records, settings.Plaintext{})
+	return err
 }
 
-// saveSettings returns an error unless the file is on disk.
-func (r *resources) saveSettings(file settings.File) error { return r.State.Save(settingsFile, file) }
+func (r *resources) loadSettings() settings.File {
+	var stored storedSettings
+	// A missing file means that there are no settings. The folder itself logs a file that is damaged or unreadable.
+	_ = r.State.Load(settingsFile, &stored)
+	stored.Records, _ = settings.DecodeSecrets(stored.Records, settings.Plaintext{}) // Check has passed.
+	return stored.File
+}
+
+// saveSettings returns an error unless the file is on disk, and no earlier version with a removed secret is left.
+func (r *resources) saveSettings(file settings.File) error {
+	var lastRemoval int64
+	for _, record := range file.Records {
+		if record.Kind == settings.Reset || record.Kind == settings.Secret && record.IsRemoved {
+			lastRemoval = max(lastRemoval, record.Clock)
+		}
+	}
+	file.Records = settings.EncodeSecrets(file.Records, settings.Plaintext{})
+	if err := r.State.Save(settingsFile, storedSettings{File: file}); err != nil || lastRemoval == 0 {
+		return err
+	}
+	return r.State.RemoveDamaged(settingsFile, time.UnixMicro(lastRemoval))
+}

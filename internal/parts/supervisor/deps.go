@@ -28,6 +28,7 @@ type Deps struct {
 	// RemoteStates reports the states of processes on other nodes. It is nil for a standalone daemon.
 	RemoteStates supervisor.RemoteStates
 	Replicas     supervisor.ReplicaScheduler
+	AppSecrets   func(app string) []child.AppSecret
 	// ChildRecords lists the children for the next daemon. It is nil if they are not recorded.
 	ChildRecords *leftover.File
 	// Leftovers are the processes that a killed daemon has left running.

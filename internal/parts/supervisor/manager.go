@@ -66,6 +66,7 @@ func (m *Part) Open() (err error) {
 		Worker:      deps.ManagerWorker,
 		Disabled:    m.disabled.Disabled(),
 		Inject:      deps.Environment,
+		AppSecrets:  deps.AppSecrets,
 		SyslogName:  deps.SyslogName,
 		Leftovers:   deps.Leftovers,
 		Records:     deps.ChildRecords,

@@ -95,9 +95,9 @@ func searchPath(env []string, own []process.EnvVar) []string {
 
 // completeCommand sets the sandbox and the environment of cmd. The variables come from these sources, and later
 // ones override earlier ones: the daemon, Supervisor's SUPERVISOR_* variables, env_files, the program's
-// environment option, secret_env, Config.Inject, and extraEnv. With Spec.EnvFilesOverride, env_files override
-// the environment option. waitFor is called with the name of each file before it is read. warn receives the
-// warnings about env_files.
+// environment option, secret_env, the secrets of its app, Config.Inject, and extraEnv. With Spec.EnvFilesOverride,
+// env_files override the environment option. waitFor is called with the name of each file before it is read. warn
+// receives the warnings about env_files.
 func (s *Shared) completeCommand(
 	ctx context.Context, cmd *Command, spec *process.Spec, run *sandbox.Run, waitFor, warn func(string),
 	extraEnv ...string,
@@ -105,6 +105,14 @@ func (s *Shared) completeCommand(
 	files, secrets, err := readEnvFiles(ctx, spec, waitFor, warn)
 	if err != nil {
 		return err
+	}
+	appSecrets, err := s.appSecrets(spec)
+	if err != nil {
+		return err
+	}
+	for _, v := range appSecrets {
+		secrets = append(secrets, v.Name+"="+v.Value.Reveal())
+		cmd.appSecrets = append(cmd.appSecrets, v.Value)
 	}
 	if run != nil {
 		waitFor("its folders")

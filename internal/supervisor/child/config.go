@@ -42,6 +42,8 @@ type Shared struct {
 	// Inject returns extra environment variables for a starting child, which override the configured ones. It
 	// may be nil.
 	Inject func(process.Namespec) []string
+	// AppSecrets returns the current secrets of an app. It may be nil.
+	AppSecrets func(app string) []AppSecret
 	// StripANSI is the strip_ansi option of [supervisord].
 	StripANSI bool
 	// Syslog receives the output of programs that log to syslog, with one Write call per chunk.

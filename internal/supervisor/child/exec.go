@@ -66,6 +66,8 @@ type shim struct {
 	Await bool `json:"await,omitempty"`
 	// Attachment is nil except for an AttachedCommand.
 	Attachment *attachment `json:"attachment,omitempty"`
+	// Env is nil if the program gets the environment of the shim.
+	Env *envPipe `json:"env,omitempty"`
 }
 
 // newShim returns the job of ExecShim for a command.
@@ -132,7 +134,7 @@ func (j shim) execAttempts(cmd Command, files []uintptr) iter.Seq[*fork.Command]
 				return
 			}
 		}
-		if !yield(j.shimCommand(cmd, files)) {
+		if !j.tryShim(cmd, files, yield) {
 			return
 		}
 		j = shim{
@@ -142,6 +144,24 @@ func (j shim) execAttempts(cmd Command, files []uintptr) iter.Seq[*fork.Command]
 		}
 		yield(j.shimCommand(Command{Path: cmd.Path, Args: []string{cmd.Path}}, files))
 	}
+}
+
+// tryShim calls try with the command that runs ExecShim, and returns its result. A shim that has to switch users does
+// not get the program's environment as its own.
+func (j shim) tryShim(cmd Command, files []uintptr, try func(*fork.Command) bool) bool {
+	if j.Become == nil && j.Refuse == "" {
+		return try(j.shimCommand(cmd, files))
+	}
+	pipe, size, err := sendEnvironment(cmd.Env)
+	if err != nil {
+		j.Refuse = "couldn't pass the environment: " + err.Error()
+	} else {
+		defer pipe.Close()
+		j.Env = &envPipe{FD: len(files), Size: size}
+		files = append(slices.Clip(files), pipe.Fd())
+	}
+	cmd.Env = shimEnvironment(cmd.Env)
+	return try(j.shimCommand(cmd, files))
 }
 
 // shimCommand returns the command that runs ExecShim with this job.
@@ -200,6 +220,10 @@ func (job *shim) run(path string, argv []string) error {
 	if job.Refuse != "" {
 		return errors.New(job.Refuse)
 	}
+	env, err := job.Env.receive()
+	if err != nil {
+		return err
+	}
 	if job.Guard != nil {
 		if err := job.Guard.Register(os.Getpid()); err != nil {
 			return &setupError{"couldn't come under its lease: " + err.Error()}
@@ -232,17 +256,17 @@ func (job *shim) run(path string, argv []string) error {
 	if job.Umask >= 0 {
 		syscall.Umask(job.Umask)
 	}
-	job.setListenEnv()
+	env = job.withListenEnv(env)
 	// The Go runtime has installed handlers for these signals, so they must be ignored again.
 	if job.Attachment == nil {
 		signal.Ignore(Ignored...)
 	}
-	err := job.Share.exec(path, argv, os.Environ())
+	err = job.Share.exec(path, argv, env)
 	if _, limited := errors.AsType[*setupError](err); limited {
 		return err
 	}
 	return fmt.Errorf("couldn't exec %s: %s", argv[0],
-		appendCause(errnoName(err), explainExecError(path, argv, os.Environ(), err)))
+		appendCause(errnoName(err), explainExecError(path, argv, env, err)))
 }
 
 // chdirError explains why a program cannot enter its directory. The text goes to the log of the program, too.
@@ -256,14 +280,17 @@ func chdirError(dir string, err error) error {
 	return fmt.Errorf("couldn't chdir to %s: %s", shown, appendCause(errnoName(err), cause))
 }
 
-// setListenEnv describes the inherited sockets in the environment, as systemd does. See sd_listen_fds(3).
-func (job *shim) setListenEnv() {
+// withListenEnv describes the inherited sockets in the environment, as systemd does. See sd_listen_fds(3).
+func (job *shim) withListenEnv(env []string) []string {
 	if len(job.Listen) == 0 {
-		return
+		return env
 	}
-	os.Setenv("LISTEN_PID", strconv.Itoa(os.Getpid()))
-	os.Setenv("LISTEN_FDS", strconv.Itoa(len(job.Listen)))
-	os.Setenv("LISTEN_FDNAMES", strings.Join(job.Listen, ":"))
+	env = slices.DeleteFunc(env, func(variable string) bool {
+		name, _, _ := strings.Cut(variable, "=")
+		return name == "LISTEN_PID" || name == "LISTEN_FDS" || name == "LISTEN_FDNAMES"
+	})
+	return append(env, "LISTEN_PID="+strconv.Itoa(os.Getpid()), "LISTEN_FDS="+strconv.Itoa(len(job.Listen)),
+		"LISTEN_FDNAMES="+strings.Join(job.Listen, ":"))
 }
 
 // switchUser permanently changes the user and groups of this process. It does nothing if c is nil.

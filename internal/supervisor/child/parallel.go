@@ -132,7 +132,7 @@ func (a *Actor) installParallel(l *launch) process.Event {
 		return process.ParallelSpawned{Failure: l.failure}
 	}
 	a.parallel.add(&parallelRun{session: l.session})
-	for _, value := range secretsIn(l.cmd.Env, l.spec) {
+	for _, value := range secretsIn(l.cmd, l.spec) {
 		if !slices.Contains(a.tail.Secrets, value) {
 			a.tail.Secrets = append(a.tail.Secrets, value)
 		}

@@ -7,6 +7,7 @@ import (
 	"syscall"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
@@ -33,6 +34,8 @@ type Command struct {
 	Args []string
 	// Env is the complete environment.
 	Env []string
+	// appSecrets holds the values in Env that are secrets of an app.
+	appSecrets []secret.String
 
 	// Dir is the working directory. "" means the daemon's directory.
 	Dir string

@@ -29,7 +29,7 @@ type tail struct {
 	Text []byte
 	// Open holds the incomplete last line of each Stream.
 	Open [3][]byte
-	// Secrets are the values of secret_env that the child has got. The method lines masks them.
+	// Secrets are the secret values that the child has got. The method lines masks them.
 	Secrets []secret.String
 }
 
@@ -37,7 +37,7 @@ type tail struct {
 type SavedTail struct {
 	Text []byte    `json:"text,omitempty"`
 	Open [3][]byte `json:"open"`
-	// Secrets holds the unmasked secret_env values, because the upgraded daemon must mask them too.
+	// Secrets holds the unmasked secret values, because the upgraded daemon must mask them too.
 	Secrets []string `json:"secrets,omitempty"`
 }
 
@@ -59,10 +59,11 @@ func (s *SavedTail) restore() tail {
 	return t
 }
 
-// secretsIn returns the values that the variables of secret_env have in the environment of a child.
-func secretsIn(env []string, spec *process.Spec) (values []secret.String) {
+// secretsIn returns the values in the environment of a child that come from secret_env or are secrets of its app.
+func secretsIn(cmd *Command, spec *process.Spec) (values []secret.String) {
+	values = append(values, cmd.appSecrets...)
 	for _, s := range spec.Secrets {
-		for _, variable := range env {
+		for _, variable := range cmd.Env {
 			if value, ok := strings.CutPrefix(variable, s.Name+"="); ok {
 				values = append(values, secret.String(value))
 			}
@@ -161,7 +162,7 @@ func lastLines(text []byte, maxLines, size int) []byte {
 	return text[from:]
 }
 
-// lines returns the retained lines, with incomplete lines last. It masks the values of secret_env.
+// lines returns the retained lines, with incomplete lines last. It masks the secrets.
 func (t *tail) lines() []string {
 	all := tail{Text: bytes.Clone(t.Text)}
 	for _, line := range t.Open {
@@ -172,7 +173,30 @@ func (t *tail) lines() []string {
 	lines := []string{}
 	hider := secret.NewHider(t.Secrets)
 	for line := range bytes.Lines(lastLines(all.Text, tailLines, tailBytes)) {
-		lines = append(lines, hider.Hide(string(line[:len(line)-1])))
+		lines = append(lines, hider.Hide(t.maskTruncatedSecret(string(line[:len(line)-1]))))
 	}
 	return lines
+}
+
+// maskTruncatedSecret masks the beginning of a secret at the end of a truncated line, where a Hider cannot match it.
+func (t *tail) maskTruncatedSecret(line string) string {
+	const minLength = 4 // Shorter matches are mostly coincidences.
+	text, isTruncated := strings.CutSuffix(line, "…")
+	if !isTruncated {
+		return line
+	}
+	end := len(text)
+	for _, value := range t.Secrets {
+		for part := range strings.Lines(value.Reveal()) {
+			for i := max(0, len(text)-len(part)); i < end && i <= len(text)-minLength; i++ {
+				if strings.HasPrefix(part, text[i:]) {
+					end = i
+				}
+			}
+		}
+	}
+	if end == len(text) {
+		return line
+	}
+	return text[:end] + secret.Mask + "…"
 }

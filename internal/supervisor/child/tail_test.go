@@ -123,7 +123,7 @@ func BenchmarkTail(b *testing.B) {
 // TestTailMasksSecrets checks that the values of secret_env stay masked after an upgrade in place.
 func TestTailMasksSecrets(t *testing.T) {
 	spec := &process.Spec{Lifecycle: process.Lifecycle{Secrets: []process.Secret{{Name: "KEY"}}}}
-	before := tail{Secrets: secretsIn([]string{"KEYS=plain", "KEY=hunter2"}, spec)}
+	before := tail{Secrets: secretsIn(&Command{Env: []string{"KEYS=plain", "KEY=hunter2"}}, spec)}
 	before.consume(Stdout, []byte("plain hun"))
 	data, err := json.Marshal(before.save())
 	if err != nil {

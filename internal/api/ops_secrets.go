@@ -1,0 +1,205 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/auth"
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/child"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+const (
+	secretSetMethod    = "ops.secret_set"
+	secretListMethod   = "ops.secret_list"
+	secretRemoveMethod = "ops.secret_remove"
+)
+
+// SecretInfo is an element of the result of ops.secret_list.
+type SecretInfo struct {
+	Name string `xmlrpc:"name"`
+	// Changed is the time of the last change in the format of RFC 3339, and By is its user.
+	Changed string `xmlrpc:"changed"`
+	By      string `xmlrpc:"by"`
+}
+
+// SecretChange is the result of ops.secret_set and ops.secret_remove.
+type SecretChange struct {
+	// IsDeployed is false if the cluster has no app of that name yet.
+	IsDeployed bool `xmlrpc:"deployed"`
+}
+
+func (o *operations) secretMethods() []rpc.Method {
+	variable := rpc.Param{Name: "variable", Kind: rpc.String, Doc: "name of the secret"}
+	value := rpc.Param{Name: "value", Kind: rpc.String, Secret: true, Doc: "up to 64 KiB, without a NUL byte"}
+	change := rpc.Result{Kind: rpc.Struct, Doc: "whether the app is deployed", Type: SecretChange{}}
+	return []rpc.Method{
+		{
+			Name:   secretSetMethod,
+			Doc:    "Set a secret variable for all programs and commands of an app. It applies from their next start.",
+			Access: rpc.Act,
+			Params: []rpc.Param{applicationParam, variable, value},
+			Result: change,
+			Fn:     o.setSecret,
+		},
+		{
+			Name:   secretListMethod,
+			Doc:    "List the secrets of an app, without their values.",
+			Access: rpc.Read,
+			Params: []rpc.Param{applicationParam},
+			Result: rpc.Result{Kind: rpc.Array, Doc: "the secrets, sorted by name", Type: []SecretInfo(nil)},
+			Fn:     o.listSecrets,
+		},
+		{
+			Name:   secretRemoveMethod,
+			Doc:    "Remove a secret of an app. Running programs keep it until their next start.",
+			Access: rpc.Act,
+			Params: []rpc.Param{applicationParam, variable},
+			Result: change,
+			Fn:     o.removeSecret,
+		},
+	}
+}
+
+func (o *operations) listSecrets(ctx context.Context, a rpc.Args) (any, error) {
+	view, err := o.viewForSecrets(ctx, a.String(0))
+	if err != nil {
+		return nil, err
+	}
+	list := []SecretInfo{}
+	for _, r := range view.Settings.List(a.String(0), settings.Secret) {
+		changed := time.UnixMicro(r.Clock).UTC().Format(time.RFC3339)
+		list = append(list, SecretInfo{Name: r.Name, Changed: changed, By: r.By.String()})
+	}
+	return list, nil
+}
+
+func (o *operations) setSecret(ctx context.Context, a rpc.Args) (any, error) {
+	if err := auth.RequirePrivateConnection(ctx); err != nil {
+		return nil, err
+	}
+	return o.changeSecret(ctx, settings.Record{Key: secretKey(a), Secret: secret.String(a.String(2))})
+}
+
+func (o *operations) removeSecret(ctx context.Context, a rpc.Args) (any, error) {
+	return o.changeSecret(ctx, settings.Record{Key: secretKey(a), IsRemoved: true})
+}
+
+func secretKey(a rpc.Args) settings.Key {
+	return settings.Key{Application: a.String(0), Kind: settings.Secret, Name: a.String(1)}
+}
+
+// changeSecret stores a secret or its removal, and waits until all nodes that are up have it on disk.
+func (o *operations) changeSecret(ctx context.Context, r settings.Record) (any, error) {
+	app := r.Application
+	view, err := o.viewForSecrets(ctx, app)
+	if err != nil {
+		return nil, err
+	}
+	isDeployed := o.isAppDeployed(view, app)
+	if err := o.authorizeSecretChange(ctx, app, isDeployed); err != nil {
+		return nil, err
+	}
+	if err := settings.CheckSecret(r); err != nil {
+		return nil, rpc.NewFault(rpc.IncorrectParameters, err.Error())
+	}
+	if _, exists := view.Settings.Get(r.Key); r.IsRemoved && !exists {
+		return nil, rpc.NewFault(rpc.BadName, app+" has no secret "+r.Name)
+	}
+	if _, err := o.scheduler.Ask(ctx, cluster.ChangeSettings{Records: []settings.Record{r}}); err != nil {
+		return nil, err
+	}
+	return SecretChange{IsDeployed: isDeployed}, nil
+}
+
+// isAppDeployed reports whether any node has a version of the app.
+func (o *operations) isAppDeployed(view *cluster.View, app string) bool {
+	for _, p := range view.ProgramsOf(app) {
+		for _, offer := range p.Offers {
+			if offer.Version > 0 {
+				return true
+			}
+		}
+	}
+	_, isLocal := o.sup.Loaded().App(app)
+	return isLocal
+}
+
+// viewForSecrets makes the checks that all methods for secrets share, and returns the state of the cluster.
+func (o *operations) viewForSecrets(ctx context.Context, app string) (*cluster.View, error) {
+	if caller.From(ctx).Anonymous || !caller.IsVerified(ctx) {
+		return nil, rpc.NewFault(rpc.Forbidden, "secrets need a login, or root or the daemon's user on the Unix socket")
+	}
+	if err := config.CheckName(app); err != nil {
+		return nil, rpc.NewFault(rpc.IncorrectParameters, err.Error())
+	}
+	return o.awaitReplicaView(ctx)
+}
+
+// authorizeSecretChange asks all nodes, because all of them store the secrets.
+func (o *operations) authorizeSecretChange(ctx context.Context, app string, isDeployed bool) error {
+	action := Action{Role: rpc.Act.Role(), Processes: []string{app + ":*"}, SecretsOf: app}
+	if !isDeployed {
+		if rpc.Permit(ctx, rpc.Admin) != nil {
+			return rpc.NewFault(rpc.Forbidden, "only an admin may change the secrets of "+app+" before its first deploy")
+		}
+		action.Role = rpc.Admin.Role()
+	}
+	if err := Authorize(ctx, o.sup, action); err != nil {
+		return err
+	}
+	actions := map[string]Action{}
+	for identifier := range allNodes(call{view: o.view()}) {
+		actions[identifier] = action
+	}
+	return o.authorizeOnNodes(ctx, actions)
+}
+
+// authorizeSecretsOf refuses an operator if the secrets of an app reach a local program of another user.
+func authorizeSecretsOf(ctx context.Context, sup *supervisor.Supervisor, app string) error {
+	if app == "" || rpc.Permit(ctx, rpc.Admin) == nil {
+		return nil
+	}
+	for _, group := range sup.Active() {
+		if group.App != app {
+			continue
+		}
+		specs := slices.Clone(group.Specs)
+		for _, program := range group.Replicated {
+			// A template without a valid spec cannot start a replica.
+			if spec, err := program.Spec(0, 0); err == nil {
+				specs = append(specs, spec)
+			}
+		}
+		if i := slices.IndexFunc(specs, child.RunsAsOtherUser); i >= 0 {
+			return rpc.NewFault(rpc.Forbidden, fmt.Sprintf(
+				"only an admin may change the secrets of %s, because its program %s runs as another user",
+				app, specs[i].Program))
+		}
+	}
+	return nil
+}
+
+// checkForwardable refuses to pass a secret on to another daemon, because that connection may be unencrypted.
+func checkForwardable(method string, args rpc.Args) error {
+	hasSecret := method == secretSetMethod
+	if method == "system.multicall" {
+		hasSecret = slices.ContainsFunc(args.Array(0), func(entry any) bool {
+			call, _ := entry.(rpc.Map)
+			name, _ := call.Get("methodName")
+			return name == secretSetMethod
+		})
+	}
+	if hasSecret {
+		return rpc.NewFault(rpc.IncorrectParameters, secretSetMethod+" cannot be forwarded: call it directly on any node")
+	}
+	return nil
+}

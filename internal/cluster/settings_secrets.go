@@ -1,0 +1,35 @@
+package cluster
+
+import (
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+)
+
+// The driver encrypts the secrets of apps on their way to the peers. If it cannot, it withholds them. Each node then
+// keeps the secrets that it has stored earlier, takes only their removals, and does not wait for those of its peers.
+
+// LocalSecrecy replaces Config.WithholdsSecrets when the node joins a cluster.
+type LocalSecrecy struct{ WithholdsSecrets bool }
+
+func (LocalSecrecy) event() {}
+
+// unsharedKinds returns the kinds of settings on which the nodes need not agree.
+func (c *Core) unsharedKinds() []settings.Kind {
+	if c.cfg.WithholdsSecrets {
+		return []settings.Kind{settings.Secret}
+	}
+	return nil
+}
+
+// checkNewSecrets returns an error if the cluster cannot take one of the secrets among the records.
+func (c *Core) checkNewSecrets(records []settings.Record) error {
+	for _, r := range matching(records, settings.Record.HasSecret) {
+		if c.cfg.WithholdsSecrets {
+			return fault(Failed, "the cluster takes no secrets, because any host could read them from its nodes: "+
+				"set the same cluster_secret on all nodes, or give them certificates for TLS")
+		}
+		if err := c.settings.current.CheckSecretFits(r); err != nil {
+			return fault(Failed, "%s", err)
+		}
+	}
+	return nil
+}

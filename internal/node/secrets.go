@@ -1,0 +1,40 @@
+package node
+
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+)
+
+// withholdsSecrets reports whether the secrets of apps must not travel between this node and its peers.
+func (n *Node) withholdsSecrets() bool {
+	return !n.cfg.Core.IsStandalone && !n.cfg.Gossip.Keyring.CanSeal()
+}
+
+// sealSecrets returns a report as the peers may see it. The report may be nil, and is not modified.
+func (n *Node) sealSecrets(report *cluster.ReplicaReport) *cluster.ReplicaReport {
+	if report == nil {
+		return nil
+	}
+	sealed := *report
+	if n.withholdsSecrets() {
+		sealed.Settings = slices.DeleteFunc(slices.Clone(report.Settings), settings.Record.HasSecret)
+	} else {
+		sealed.Settings = settings.EncodeSecrets(report.Settings, n.cfg.Gossip.Keyring)
+	}
+	return &sealed
+}
+
+// openSecrets decrypts the secrets in the report of a peer, which may be nil. It drops those that are not authentic.
+// The core fetches them again, because it sees their acknowledgments.
+func (n *Node) openSecrets(peer string, report *cluster.ReplicaReport) {
+	if report == nil {
+		return
+	}
+	var err error
+	report.Settings, err = settings.DecodeSecrets(report.Settings, n.cfg.Gossip.Keyring)
+	if err != nil {
+		n.cfg.Logger.Error("secret from a peer cannot be read", "peer", peer, "error", err)
+	}
+}

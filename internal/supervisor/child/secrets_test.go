@@ -1,0 +1,56 @@
+package child
+
+import (
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/secret"
+)
+
+func TestOperatorSecretsStayWithAppUser(t *testing.T) {
+	for _, tt := range []struct {
+		uid                    int
+		isFromAdmin, isRefused bool
+	}{{uid: 33}, {uid: 0, isFromAdmin: true}, {uid: 0, isRefused: true}} {
+		cfg := Shared{AppSecrets: func(string) []AppSecret { return []AppSecret{{IsFromAdmin: tt.isFromAdmin}} }}
+		secrets, err := cfg.appSecrets(&process.Spec{UID: tt.uid, App: process.App{Name: "shop", UID: 33}})
+		if (err != nil) != tt.isRefused || (secrets == nil) != tt.isRefused {
+			t.Errorf("%+v: got %v, %v", tt, secrets, err)
+		}
+	}
+}
+
+func TestPrivilegedShimGetsVariablesFromPipe(t *testing.T) {
+	cmd := Command{Args: []string{"web"}, Env: []string{"SUPERVISOR_ENABLED=1", "KEY=" + strings.Repeat("k", 100<<10)}}
+	job := shim{Become: &syscall.Credential{Uid: 33}, Umask: 0o22}
+	for image := range job.execAttempts(cmd, make([]uintptr, 4)) {
+		if !slices.Equal(image.Env, cmd.Env[:1]) {
+			t.Fatalf("the shim has the environment %.40q", image.Env)
+		}
+		fd, err := syscall.Dup(int(image.Files[4]))
+		if err != nil {
+			t.Fatal(err)
+		}
+		received, err := readShim(image.Args[2:])
+		if err != nil {
+			t.Fatal(err)
+		}
+		received.Env.FD = fd
+		if env, err := received.Env.receive(); err != nil || !slices.Equal(env, cmd.Env) {
+			t.Errorf("the program gets %.40q, %v", env, err)
+		}
+		break
+	}
+}
+
+func TestTailMasksTruncatedSecret(t *testing.T) {
+	value := strings.Repeat("tiger", tailLineBytes)
+	output := tail{Secrets: []secret.String{secret.String(value)}}
+	output.consume(Stdout, []byte("KEY="+value+"\n"))
+	if got := output.lines(); !slices.Equal(got, []string{"KEY=***…"}) {
+		t.Errorf("the tail is %.40q", got)
+	}
+}
