@@ -12,24 +12,17 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/ctl/console"
-	"github.com/supvisors/supvisors/internal/timespec"
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// exitChanges is the exit status of "apply --plan" if applying the files would change something.
+// exitChanges is the exit status of apply and deploy with --plan if something would change.
 const exitChanges = 3
 
 var applyFlags = append([]flag{
 	{long: "set", kind: rpc.String, placeholder: "NAME", description: "the name of the set"},
-	{long: "plan", kind: rpc.Boolean, isLocal: true, description: "show what would change, and change nothing"},
+	planFlag,
 	yesFlag,
-	{
-		long:        "wait",
-		kind:        rpc.String,
-		isLocal:     true,
-		placeholder: "DURATION",
-		description: "wait this long for a running roll-out to end",
-	},
+	waitFlag,
 }, rolloutFlags...)
 
 func validateApply(in *invocation) *usageError {
@@ -48,8 +41,8 @@ func applySet(ctx context.Context, c *control, in *invocation) error {
 	}
 	options, err := rolloutOptions(in, in.names)
 	files, wait := rpc.Map{}, time.Duration(0)
-	if err == nil && in.text("wait") != "" {
-		wait, err = timespec.ParseDuration(in.text("wait"))
+	if err == nil {
+		wait, err = in.waitTime()
 	}
 	if err == nil && !in.isSet("back") {
 		files, err = c.readSet(in.names)
@@ -83,7 +76,7 @@ func (c *control) followSet(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return c.reportOpsFault(in, err)
 	}
-	return c.showRollout(ctx, in, rpc.Member{Name: "set", Value: r.text("name")}, r, "done")
+	return c.showRollout(ctx, rpc.Member{Name: "set", Value: r.text("name")}, r, "done")
 }
 
 // awaitRollouts waits until the running roll-outs of configuration sets and releases have ended.
@@ -185,9 +178,9 @@ func (c *control) applyOnce(ctx context.Context, in *invocation, options, files 
 	}
 	subject := rpc.Member{Name: "set", Value: r.text("name")}
 	if !ends {
-		return c.showRollout(ctx, in, subject, r, "done")
+		return c.showRollout(ctx, subject, r, "done")
 	}
-	if err := c.showRollout(ctx, in, subject, r, "back"); err != nil || c.exitStatus != exitSuccess ||
+	if err := c.showRollout(ctx, subject, r, "back"); err != nil || c.exitStatus != exitSuccess ||
 		len(in.names) == 0 {
 		return err
 	}
@@ -195,14 +188,9 @@ func (c *control) applyOnce(ctx context.Context, in *invocation, options, files 
 	return c.applyOnce(ctx, in, options, files)
 }
 
-// printSetPlan prints the plan for a configuration set, and groups the nodes that have the same steps. It
-// reports whether anything would change.
+// printSetPlan prints the plan for a configuration set, and reports whether anything would change.
 func (c *control) printSetPlan(plan record) (changes bool) {
-	for _, kind := range []string{"warning", "error"} {
-		for _, line := range plan.strings(kind + "s") {
-			fmt.Fprintf(c.errOut, "%s: %s\n", kind, console.Sanitize(line))
-		}
-	}
+	c.printPlanProblems(plan)
 	if ends := plan.text("ends"); ends != "" {
 		c.printf("%s, and would be rolled back", console.Sanitize(ends))
 		return true
@@ -210,6 +198,29 @@ func (c *control) printSetPlan(plan record) (changes bool) {
 	if len(plan.strings("errors")) > 0 {
 		return false
 	}
+	changes = c.printNodePlans(plan)
+	for _, line := range plan.strings("replicas") {
+		c.printf("replicas of %s", console.Sanitize(line))
+		changes = true
+	}
+	for _, line := range plan.strings("rules") {
+		c.printf("rules: %s", console.Sanitize(line))
+		changes = true
+	}
+	return changes
+}
+
+func (c *control) printPlanProblems(plan record) {
+	for _, kind := range []string{"warning", "error"} {
+		for _, line := range plan.strings(kind + "s") {
+			fmt.Fprintf(c.errOut, "%s: %s\n", kind, console.Sanitize(line))
+		}
+	}
+}
+
+// printNodePlans prints the steps of a plan, and groups the nodes that have the same steps. It reports whether there
+// are any steps.
+func (c *control) printNodePlans(plan record) (changes bool) {
 	var texts []string
 	// alike groups the nodes by the text of their steps.
 	alike := map[string][]record{}
@@ -226,14 +237,6 @@ func (c *control) printSetPlan(plan record) (changes bool) {
 	}
 	for _, text := range texts {
 		c.printSteps(alike[text])
-	}
-	for _, line := range plan.strings("replicas") {
-		c.printf("replicas of %s", console.Sanitize(line))
-		changes = true
-	}
-	for _, line := range plan.strings("rules") {
-		c.printf("rules: %s", console.Sanitize(line))
-		changes = true
 	}
 	return changes
 }

@@ -34,6 +34,8 @@ const (
 	argNode
 	argApplication // An application with replicas.
 	argCount       // A program with replicas, followed by "=".
+	argRelease     // An app or a release that has been deployed.
+	argFile        // A local file or folder, which the user's shell completes.
 )
 
 // topic is a titled group of commands in the overview that appears in help, the manual and the man page.

@@ -41,6 +41,12 @@ func (c *control) listCompletions(before []string, prefix string) []string {
 			all = append(all, c.completeReplicas(ctx, argProcess, all)...)
 		case argApplication, argCount:
 			all = c.completeReplicas(ctx, cmd.completes, nil)
+		case argRelease:
+			list, _ := c.callRecord(ctx, "ops.releases") // If the server does not respond, completion offers nothing.
+			for _, version := range list.structs("releases") {
+				all = append(all, version.text("name"))
+			}
+			all = slices.Compact(all)
 		case argNode:
 			// If the server does not respond, completion offers no nodes.
 			nodes, _ := c.callRecords(ctx, "supvisors.get_all_instances_info")

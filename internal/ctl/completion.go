@@ -73,6 +73,11 @@ func completeCommandLine(program string, words []string, commands commandTable) 
 		}
 		return list, false
 	}
+	if len(rest) > 0 && !strings.HasPrefix(current, "-") {
+		if cmd := commands.find(rest[0]); cmd != nil && cmd.completes == argFile {
+			return nil, true
+		}
+	}
 	o, err := readOptions(append([]string{program}, before...))
 	if err != nil {
 		return nil, false

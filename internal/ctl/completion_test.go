@@ -27,6 +27,7 @@ func TestSuggestions(t *testing.T) {
 		"-c ":                                                      "file",
 		"-s x --history_file ":                                     "file",
 		"-s ":                                                      "",
+		"deploy ":                                                  "file",
 		"--bogus ":                                                 "",
 		"-c " + conf + " start -":                                  "--nodes -h --help",
 	} {

@@ -1,135 +1,200 @@
 package ctl
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
-	"net/url"
+	"io/fs"
+	"path/filepath"
 	"strings"
+	"time"
 
-	"github.com/supvisors/supvisors/internal/ctl/client"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/timespec"
 	"github.com/supvisors/supvisors/rpc"
 )
 
+var deployFlags = append([]flag{
+	{
+		long:        "file",
+		short:       "f",
+		kind:        rpc.String,
+		isLocal:     true,
+		placeholder: "FILE",
+		description: "use this app file instead of " + config.AppFile,
+	},
+	planFlag,
+	outputFlag,
+	waitFlag,
+}, rolloutFlags...)
+
 func validateDeploy(in *invocation) *usageError {
-	// A rollback is always followed, so --follow is harmless with --back.
-	if in.isSet("follow") && !in.isSet("back") {
-		return in.rejectWithFollow()
+	_, waitErr := in.waitTime()
+	isUpload := !in.isSet("back") && !in.isSet("follow")
+	hasName := len(in.names) == 2 || !isUpload && len(in.names) == 1 && !isPath(in.names[0])
+	switch {
+	case waitErr != nil:
+		return in.usageErrorf("--wait: %v", waitErr)
+	case in.flagValues["file"] == "", len(in.names) > 0 && in.names[len(in.names)-1] == "":
+		// An unset variable of a script must not select the current folder or its app file.
+		return in.usageErrorf("a name is empty")
+	case in.text("output") != "" && !in.isSet("plan"):
+		return in.usageErrorf("-o json needs --plan")
+	case hasName && in.text("file") != "":
+		return in.usageErrorf("-f cannot be combined with a name, because the app file has the name")
+	case in.isSet("back") && (in.isSet("plan") || in.text("wait") != ""):
+		return in.usageErrorf("--back cannot be combined with --plan or --wait")
+	case in.isSet("back"): // A rollback is always followed, so --follow is harmless.
+	case in.isSet("follow") && len(in.names) == 2:
+		return in.usageErrorf("takes an archive or a folder, or --back, or --follow")
+	case in.isSet("follow"):
+		return in.rejectWithFollow("plan", "wait")
+	case hasName && in.isSet("plan"):
+		return in.usageErrorf("--plan is for apps: write deploy FOLDER --plan, without a name")
 	}
 	return in.validateRolloutFlags()
 }
 
+// isPath reports whether an argument cannot be the name of an app or a release.
+func isPath(word string) bool { return word == "." || word == ".." || strings.ContainsAny(word, `/\`) }
+
+// waitTime returns the value of --wait, or 0.
+func (in *invocation) waitTime() (time.Duration, error) {
+	if in.text("wait") == "" {
+		return 0, nil
+	}
+	return timespec.ParseDuration(in.text("wait"))
+}
+
+// releaseSubject selects an app or a release in the methods that follow a roll-out.
+func releaseSubject(name string) rpc.Member { return rpc.Member{Name: "release", Value: name} }
+
 func deploy(ctx context.Context, c *control, in *invocation) error {
+	if len(in.names) == 0 {
+		in.names = []string{"."}
+	}
 	name, words := in.names[0], in.names[1:]
-	subject := rpc.Member{Name: "release", Value: name}
 	options, err := rolloutOptions(in, words)
-	if err == nil && !in.isSet("back") && in.isSet("follow") == (len(words) > 0) {
-		err = errors.New("takes an archive or a folder, or --back, or --follow")
-	}
 	if err != nil {
-		c.failOnStderr(exitInvalidArgs, "deploy: %s", err)
-		return nil
+		return c.failDeploy(exitInvalidArgs, err)
 	}
-	var r record
-	switch {
-	case in.isSet("back"):
-		r, err = c.callRecord(ctx, "ops.deploy", name, options)
-	case in.isSet("follow"):
-		r, err = c.latestRollout(ctx, name)
-	default:
-		r, err = c.sendRelease(ctx, name, words[0], options)
+	if !in.isSet("back") && !in.isSet("follow") {
+		return c.deployVersion(ctx, in, options)
 	}
-	if local, ok := errors.AsType[*packError](err); ok {
-		c.failOnStderr(exitGeneric, "deploy: %s", local)
-		return nil
+	if isPath(name) {
+		_, header, err := readAppFile(cmp.Or(in.text("file"), filepath.Join(name, config.AppFile)))
+		if err != nil {
+			return c.failDeploy(exitInvalidArgs, err)
+		}
+		name = header.Name
 	}
+	if in.isSet("back") {
+		return c.runRollback(ctx, in, name, func() (record, error) {
+			return c.callRecord(ctx, "ops.deploy", name, options)
+		})
+	}
+	r, err := c.latestRollout(ctx, name)
 	if err != nil {
 		return c.reportOpsFault(in, err)
 	}
-	if !in.isSet("back") || !r.boolean("withdrawn") {
-		return c.showRollout(ctx, in, subject, r, "done")
-	}
-	if err := c.showRollout(ctx, in, subject, r, "back"); err != nil || c.exitStatus != exitSuccess || len(words) == 0 {
+	return c.showRollout(ctx, releaseSubject(name), r, "done")
+}
+
+// failDeploy prints a problem with the arguments or the local files. It returns only an interruption.
+func (c *control) failDeploy(status int, err error) error {
+	if errors.Is(err, context.Canceled) {
 		return err
 	}
-	// The call above only withdrew an unfinished roll-out. The rollback to the given release number is still to
-	// do.
-	return deploy(ctx, c, in)
-}
-
-func (c *control) latestRollout(ctx context.Context, name string) (record, error) {
-	list, err := c.callRecord(ctx, "ops.releases", rpc.Map{{Name: "names", Value: []any{name}}})
-	if rollouts := list.structs("rollouts"); len(rollouts) > 0 {
-		return rollouts[0], nil
-	}
-	return nil, err
-}
-
-// sendRelease uploads an archive or a folder as a new release, and returns the roll-out that the upload has
-// started.
-func (c *control) sendRelease(ctx context.Context, name, path string, options rpc.Map) (record, error) {
-	content, file, err := c.openRelease(path)
-	if err != nil {
-		return nil, err
-	}
-	defer content.Close()
-	query := url.Values{"file": {file}, "follow": {"false"}}
-	for _, o := range options {
-		query.Set(o.Name, fmt.Sprint(o.Value))
-	}
-	upload := client.NewProgressReader(content, file, c.errOut)
-	response, err := c.endpoint().Fetch(ctx, http.MethodPut, "/ops/releases/"+url.PathEscape(name)+"?"+query.Encode(),
-		upload)
-	upload.Finish()
-	if status, ok := errors.AsType[*rpc.StatusError](err); ok &&
-		(status.Code == http.StatusNotFound || status.Code == http.StatusNotImplemented) {
-		err = rpc.NewFault(rpc.UnknownMethod)
-	}
-	if err != nil {
-		return nil, err
-	}
-	defer response.Close()
-	data, err := io.ReadAll(response)
-	if err != nil {
-		return nil, err
-	}
-	value, err := rpc.ParseJSON(data)
-	r, _ := value.(rpc.Map)
-	return record(r), err
-}
-
-// showReleases prints a line for each release that a node keeps.
-func showReleases(ctx context.Context, c *control, in *invocation) error {
-	list, err := c.callRecord(ctx, "ops.releases", rpc.Map{{Name: "names", Value: toAnySlice(in.names)}})
-	if err != nil {
-		return c.reportOpsFault(in, err)
-	}
-	differences := list.structs("differences")
-	if len(differences) > 0 {
-		c.exitStatus = exitGeneric
-	}
-	if c.printsJSON {
-		return c.printJSON(list)
-	}
-	var rows [][]string
-	for _, r := range list.structs("releases") {
-		row := append([]string{r.text("name"), r.text("number"), r.text("file")}, originCells(r)...)
-		if nodes := r.strings("nodes"); len(nodes) > 0 {
-			row = append(row, "in use on "+strings.Join(nodes, ", "))
-		}
-		rows = append(rows, row)
-	}
-	c.printColumns(rows)
-	if len(rows) == 0 {
-		c.printf("no release was deployed yet")
-	}
-	for _, d := range differences {
-		c.printf("%s: %s differs: %s", d.text("name"), d.text("node"), strings.ReplaceAll(d.text("text"), "\n", "; "))
-	}
-	for _, r := range list.structs("rollouts") {
-		c.printRolloutState(r)
+	for line := range strings.SplitSeq(err.Error(), "\n") {
+		c.failOnStderr(status, "deploy: %s", line)
 	}
 	return nil
+}
+
+// deployVersion uploads a new version of an app or a release, and shows its roll-out or its plan.
+func (c *control) deployVersion(ctx context.Context, in *invocation, options rpc.Map) error {
+	isApp := len(in.names) == 1
+	u, err := c.openUpload(in.names[len(in.names)-1])
+	if isApp && errors.Is(err, fs.ErrNotExist) {
+		return c.failDeploy(exitInvalidArgs, fmt.Errorf("there is no folder or archive %s; the name of a release "+
+			"takes an archive or a folder, or --back, or --follow", in.names[0]))
+	}
+	if err != nil {
+		return c.failDeploy(exitGeneric, err)
+	}
+	defer u.close()
+	wait, _ := in.waitTime() // validateDeploy has checked the value.
+	if isApp {
+		size, err := u.prepareApp(ctx, in.text("file"))
+		if err != nil {
+			return c.failDeploy(exitGeneric, err)
+		}
+		if !c.printsJSON {
+			c.printDeployHeading(ctx, u, size)
+		}
+	} else if err := u.prepareRelease(ctx, in.names[0], wait > 0); err != nil {
+		return c.failDeploy(exitGeneric, err)
+	}
+	if in.isSet("plan") {
+		options = append(options, rpc.Member{Name: "plan", Value: true})
+	}
+
+	r, err := c.sendWhenFree(ctx, u, options, wait)
+	local, isLocal := errors.AsType[*packError](err)
+	switch {
+	case isLocal:
+		return c.failDeploy(exitGeneric, local)
+	case isApp && isFault(err, rpc.UnknownMethod):
+		return c.failDeploy(exitGeneric, errors.New("this server does not know apps: upgrade it"))
+	case err != nil:
+		return c.reportOpsFault(in, err)
+	case in.isSet("plan"):
+		return c.showAppPlan(r)
+	}
+	return c.showRollout(ctx, releaseSubject(u.subject), r, "done")
+}
+
+// sendWhenFree sends an upload. While another roll-out or upload is in the way, it waits for up to the given time.
+func (c *control) sendWhenFree(ctx context.Context, u *upload, options rpc.Map, wait time.Duration) (record, error) {
+	const firstDelay, maxDelay = 250 * time.Millisecond, 10 * time.Second
+	waitCtx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	shown := ""
+	for delay := firstDelay; ; delay = min(2*delay, maxDelay) {
+		r, err := c.sendUpload(ctx, u, options)
+		if !isFault(err, rpc.StillRunning) || waitCtx.Err() != nil {
+			return r, err
+		}
+		if reason := errorReason(err); reason != shown {
+			shown = reason
+			fmt.Fprintf(c.errOut, "waiting: %s\n", console.Sanitize(reason))
+		}
+		if c.awaitBlockingRollout(waitCtx, u.subject) {
+			continue
+		}
+		select {
+		case <-time.After(delay):
+		case <-waitCtx.Done():
+		}
+	}
+}
+
+// awaitBlockingRollout waits for the running roll-out of an app or a release, or else for that of a configuration set.
+// It returns false if it could not follow one: the obstacle may be another client's upload, or hidden from this user.
+// The next upload reports any lasting error.
+func (c *control) awaitBlockingRollout(ctx context.Context, name string) bool {
+	subject := releaseSubject(name)
+	r, _ := c.latestRollout(ctx, name)
+	if r.text("state") != "running" {
+		fleet, _ := c.callRecord(ctx, "ops.fleet")
+		r = fleet.nested("rollout")
+		subject = rpc.Member{Name: "set", Value: r.text("name")}
+	}
+	if r.text("state") != "running" {
+		return false
+	}
+	_, err := c.followRollout(ctx, subject, r, func(string) {}, nil)
+	return err == nil
 }

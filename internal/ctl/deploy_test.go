@@ -96,8 +96,12 @@ func TestPackLeavesOutGit(t *testing.T) {
 		}
 	}
 	var packed bytes.Buffer
-	if err := packFolder(&packed, dir); err != nil {
-		t.Fatal(err)
+	url := deployServer(t, func(w http.ResponseWriter, r *http.Request) {
+		io.Copy(&packed, r.Body)
+		io.WriteString(w, `{"state": "done"}`)
+	})
+	if got := runWith(t, "", "-s", url, "deploy", "shop", dir); got.exit != 0 {
+		t.Fatalf("got %+v, want status 0", got)
 	}
 	plain, _ := gzip.NewReader(&packed)
 	r := tar.NewReader(plain)

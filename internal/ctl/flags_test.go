@@ -95,6 +95,7 @@ func TestEveryFlagHasAnEffect(t *testing.T) {
 		"apply --wait": {"ops.plan_set": map[string]any{"fault": []any{rpc.StillRunning, "a roll-out runs"}}},
 	}
 	exempt := map[string]string{
+		"deploy --wait":       "TestDeployWaits refuses an upload, which this daemon cannot do",
 		"pid --output":        "a pid is JSON as it is",
 		"mcp --allow-actions": "the tests of mcp compare the lists of tools",
 	}

@@ -17,8 +17,23 @@ import (
 // maxSoakSeconds is the largest value of --soak that the daemon accepts.
 const maxSoakSeconds = 24 * 60 * 60
 
-// rolloutFlags are the flags that the commands apply and deploy share.
-var rolloutFlags = []flag{
+var planFlag = flag{
+	long:        "plan",
+	kind:        rpc.Boolean,
+	isLocal:     true,
+	description: "show what would change, and change nothing",
+}
+
+var waitFlag = flag{
+	long:        "wait",
+	kind:        rpc.String,
+	isLocal:     true,
+	placeholder: "DURATION",
+	description: "wait this long for a running roll-out to end",
+}
+
+// rolloutOptionFlags control how a new roll-out proceeds.
+var rolloutOptionFlags = []flag{
 	{long: "first", kind: rpc.String, placeholder: "NODE", description: "begin with this node"},
 	{long: "parallel", kind: rpc.Int, placeholder: "N", description: "change N nodes at a time after the first"},
 	{
@@ -28,6 +43,10 @@ var rolloutFlags = []flag{
 		description: "watch the changed programs this long before going on",
 	},
 	{long: "without-missing", kind: rpc.Boolean, description: "proceed although nodes are missing"},
+}
+
+// rolloutFlags are the flags that the commands apply and deploy share.
+var rolloutFlags = slices.Concat(rolloutOptionFlags, []flag{
 	{
 		long:        "back",
 		kind:        rpc.Boolean,
@@ -35,7 +54,7 @@ var rolloutFlags = []flag{
 		description: "roll back to the previous version, or to the given number",
 	},
 	{long: "follow", kind: rpc.Boolean, isLocal: true, description: "show the running roll-out, or the last one"},
-}
+})
 
 // rejectWithFollow returns an error if --follow is combined with one of flags, or with a flag that controls a
 // new roll-out.
@@ -81,16 +100,20 @@ func rolloutOptions(in *invocation, words []string) (rpc.Map, error) {
 }
 
 // showRollout follows a roll-out, and fails unless it ends in the wanted state.
-func (c *control) showRollout(ctx context.Context, in *invocation, subject rpc.Member, r record, wanted string) error {
+func (c *control) showRollout(ctx context.Context, subject rpc.Member, r record, wanted string) error {
 	state, err := c.followRollout(ctx, subject, r, c.printLines, func(node, text string) {
 		c.printf("%s | %s", console.Sanitize(node), console.Sanitize(text))
 	})
+	command := "apply"
+	if subject.Name == "release" {
+		command = fmt.Sprint("deploy ", subject.Value)
+	}
 	switch {
 	case errors.Is(err, errNodeGone):
-		c.failOnStderr(exitGeneric, "error: %s; %s --follow shows it, also on another node", err, in.name)
+		c.failOnStderr(exitGeneric, "error: %s; %s --follow shows it, also on another node", err, command)
 		return nil
 	case err != nil:
-		fmt.Fprintf(c.errOut, "the roll-out goes on; %s --follow shows it again\n", in.name)
+		fmt.Fprintf(c.errOut, "the roll-out goes on; %s --follow shows it again\n", command)
 	case state == "":
 		c.printf("there was no roll-out yet")
 	case state != wanted:

@@ -19,6 +19,7 @@ var clientDependencies = []string{
 	"internal/history/auditchain",
 	"internal/hostport",
 	"internal/legacy",
+	"internal/parts/deploy/archive",
 	"internal/posix",
 	"internal/process",
 	"internal/process/dependency",

@@ -55,7 +55,7 @@ var imports = []subsystem{
 	{"internal/daemon", daemonLayers("internal/daemon")},
 	{"internal/parts", daemonLayers("internal/parts")},
 	{"internal/cli", daemonLayers("internal/parts")},
-	{"internal/ctl", []string{"internal/config", "internal/history/auditchain", "internal/process", "internal/runstream", "rpc"}},
+	{"internal/ctl", []string{"internal/parts/deploy/archive", "internal/config", "internal/history/auditchain", "internal/process", "internal/runstream", "rpc"}},
 	{"supervisorctl", []string{"internal/ctl"}},
 	{"internal/app", daemonLayers("internal/app")},
 	{"supvisors", []string{"internal/app"}},

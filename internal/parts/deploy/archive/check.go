@@ -32,13 +32,30 @@ func Check(ctx context.Context, archive *os.File, maxBytes int64) error {
 	return cmp.Or(c.topEscapeErr, c.rootEscapeErr)
 }
 
+// topFinder finds out whether an archive has a single top-level folder, which Unpack strips.
+type topFinder struct {
+	top      string // top is the first path component of the first entry.
+	hasNoTop bool   // hasNoTop is true if the archive has no single top-level folder.
+}
+
+// observe takes note of an entry, and returns its path without the first component.
+func (f *topFinder) observe(e entry) string {
+	first, rest, _ := strings.Cut(path.Clean(e.name), "/")
+	if first == "." {
+		f.hasNoTop = true
+		return ""
+	}
+	f.top = cmp.Or(f.top, first)
+	f.hasNoTop = f.hasNoTop || first != f.top || rest == "" && !e.mode.IsDir()
+	return rest
+}
+
 // checker remembers what Check needs to know of the entries so far.
 type checker struct {
 	ctx       context.Context
 	entries   int
 	bytesLeft int64
-	top       string // top is the first path component of the first entry.
-	hasNoTop  bool   // hasNoTop is true if the archive has no single top-level folder.
+	topFinder
 
 	// rootEscapeErr describes the first symlink that points outside the archive, and topEscapeErr the first
 	// that points outside the top-level folder.
@@ -54,13 +71,10 @@ func (c *checker) add(e entry) error {
 		return errTooMany
 	}
 	name := path.Clean(e.name)
+	rest := c.observe(e)
 	if name == "." {
-		c.hasNoTop = true
 		return nil
 	}
-	first, rest, _ := strings.Cut(name, "/")
-	c.top = cmp.Or(c.top, first)
-	c.hasNoTop = c.hasNoTop || first != c.top || rest == "" && !e.mode.IsDir()
 	if e.mode&fs.ModeSymlink != 0 {
 		if c.rootEscapeErr == nil && escapesRoot(name, e.target) {
 			c.rootEscapeErr = linkError(name, e.target)

@@ -96,12 +96,13 @@ func readTar(plain io.Reader, add func(entry) error) error {
 		e := entry{
 			name:       h.Name,
 			mode:       h.FileInfo().Mode(),
+			size:       h.Size,
 			modified:   h.ModTime,
 			target:     h.Linkname,
 			isHardLink: h.Typeflag == tar.TypeLink,
 			content:    r,
 		}
-		if err := addUnlessAppleDouble(e, h.Size, add); err != nil {
+		if err := addUnlessAppleDouble(e, add); err != nil {
 			return err
 		}
 	}
@@ -115,10 +116,10 @@ func readTar(plain io.Reader, add func(entry) error) error {
 }
 
 // addUnlessAppleDouble calls add, except for a file ._NAME in which macOS has stored the extended attributes of NAME.
-func addUnlessAppleDouble(e entry, size int64, add func(entry) error) error {
+func addUnlessAppleDouble(e entry, add func(entry) error) error {
 	const magic = "\x00\x05\x16\x07"
 	const maxSize = 16 << 20 // A larger file is kept, so that it counts for MaxBytes.
-	if !e.mode.IsRegular() || !strings.HasPrefix(path.Base(e.name), "._") || size > maxSize {
+	if !e.mode.IsRegular() || !strings.HasPrefix(path.Base(e.name), "._") || e.size > maxSize {
 		return add(e)
 	}
 	content := bufio.NewReader(e.content)
@@ -187,7 +188,7 @@ func addZipped(f *zip.File, add func(entry) error) error {
 		return damagedError(err)
 	}
 	defer content.Close()
-	e := entry{name: f.Name, mode: f.Mode(), modified: f.Modified, content: content}
+	e := entry{name: f.Name, mode: f.Mode(), size: f.FileInfo().Size(), modified: f.Modified, content: content}
 	system := f.CreatorVersion >> 8
 	isFromUnix := system == unix || system == macOS
 	if !isFromUnix && !utf8.ValidString(e.name) {
@@ -208,5 +209,5 @@ func addZipped(f *zip.File, add func(entry) error) error {
 			return damagedError(err)
 		}
 	}
-	return addUnlessAppleDouble(e, f.FileInfo().Size(), add)
+	return addUnlessAppleDouble(e, add)
 }

@@ -19,6 +19,7 @@ import (
 type entry struct {
 	name       string
 	mode       fs.FileMode
+	size       int64 // size is the length of content that the archive declares.
 	modified   time.Time
 	target     string // target is the path that a symlink or hard link refers to.
 	isHardLink bool

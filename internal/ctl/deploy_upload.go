@@ -1,0 +1,172 @@
+package ctl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+
+	"github.com/supvisors/supvisors/internal/ctl/client"
+	"github.com/supvisors/supvisors/internal/parts/deploy/archive"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// packError says why local files could not be read during an upload.
+type packError struct{ error }
+
+// unnamedFile is the file name that is sent for an upload from a pipe. The daemon accepts this name only for an
+// archive.
+const unnamedFile = "archive"
+
+// upload is the content of a new version of an app or a release.
+type upload struct {
+	// subject is the name of the app or the release, and route is the URL path that precedes it.
+	subject, route string
+	// name is the file name that the daemon records.
+	name string
+
+	// Exactly one of folder, file and stream is the source. file is a regular file. stream can be sent only once.
+	folder string
+	file   *os.File
+	stream io.Reader
+	// pack writes the archive. It is nil if file or stream is sent as it is.
+	pack func(io.Writer) error
+
+	cleanups []func() error
+}
+
+// openUpload opens a folder, an archive or a single file. The path "-" is the standard input.
+func (c *control) openUpload(path string) (*upload, error) {
+	if path == "-" {
+		if c.interactive || c.console.InputIsTerminal() {
+			return nil, errors.New("- reads the standard input: pipe an archive into supervisorctl deploy")
+		}
+		return &upload{name: unnamedFile, stream: c.console.Input()}, nil
+	}
+	path, err := filepath.Abs(path)
+	if err != nil {
+		return nil, err
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	u := &upload{name: filepath.Base(path), cleanups: []func() error{file.Close}}
+	if path == "/dev/stdin" || filepath.Dir(path) == "/dev/fd" {
+		u.name = unnamedFile
+	}
+	switch info, err := file.Stat(); {
+	case err != nil:
+		u.close()
+		return nil, err
+	case info.IsDir():
+		u.folder = path
+	case info.Mode().IsRegular():
+		u.file = file
+	default:
+		u.stream = file
+	}
+	return u, nil
+}
+
+func (u *upload) close() {
+	for _, cleanup := range u.cleanups {
+		_ = cleanup() // The files were only read, or are temporary.
+	}
+}
+
+// spool copies a stream to a temporary file, so that the upload can be read more than once.
+func (u *upload) spool() error {
+	if u.stream == nil {
+		return nil
+	}
+	file, err := os.CreateTemp("", "supervisorctl-deploy-")
+	if err != nil {
+		return err
+	}
+	u.cleanups = append(u.cleanups, file.Close)
+	// A file without a name disappears even if the client is killed. Windows cannot remove an open file.
+	remove := func() error { return os.Remove(file.Name()) }
+	if err := remove(); err != nil {
+		u.cleanups = append(u.cleanups, remove)
+	}
+	_, err = io.Copy(file, u.stream)
+	u.file, u.stream = file, nil
+	return err
+}
+
+// setPacker makes the upload a gzipped tar archive that is written while it is sent.
+func (u *upload) setPacker(pack func(io.Writer) error) {
+	u.pack = pack
+	u.name = archive.PackedName(u.name)
+}
+
+// prepareRelease makes the upload a version of a [release:x] section.
+func (u *upload) prepareRelease(ctx context.Context, name string, mayRepeat bool) error {
+	u.subject, u.route = name, "/ops/releases/"
+	if u.folder != "" {
+		folder, err := archive.ScanFolder(ctx, u.folder, nil)
+		if err != nil {
+			return err
+		}
+		u.setPacker(func(to io.Writer) error { return folder.Pack(to) })
+	}
+	if mayRepeat {
+		return u.spool()
+	}
+	return nil
+}
+
+// sendUpload sends a version to the daemon, and returns the roll-out that has begun, or the plan.
+func (c *control) sendUpload(ctx context.Context, u *upload, options rpc.Map) (record, error) {
+	content := u.stream
+	switch {
+	case u.pack != nil:
+		from, to := io.Pipe()
+		defer from.Close()
+		go func() {
+			if err := u.pack(to); err != nil {
+				to.CloseWithError(&packError{err})
+			}
+			to.Close()
+		}()
+		content = from
+	case u.file != nil:
+		if _, err := u.file.Seek(0, io.SeekStart); err != nil {
+			return nil, &packError{err}
+		}
+		content = u.file
+	}
+	query := url.Values{"file": {u.name}, "follow": {"false"}}
+	for _, o := range options {
+		query.Set(o.Name, fmt.Sprint(o.Value))
+	}
+	progress := client.NewProgressReader(content, u.name, c.errOut)
+	r, err := c.put(ctx, u.route+url.PathEscape(u.subject)+"?"+query.Encode(), progress)
+	progress.Finish()
+	return r, err
+}
+
+// put makes a PUT request whose response is a JSON object.
+func (c *control) put(ctx context.Context, path string, body io.Reader) (record, error) {
+	response, err := c.endpoint().Fetch(ctx, http.MethodPut, path, body)
+	if status, ok := errors.AsType[*rpc.StatusError](err); ok &&
+		(status.Code == http.StatusNotFound || status.Code == http.StatusNotImplemented) {
+		err = rpc.NewFault(rpc.UnknownMethod)
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer response.Close()
+	data, err := io.ReadAll(response)
+	if err != nil {
+		return nil, err
+	}
+	value, err := rpc.ParseJSON(data)
+	r, _ := value.(rpc.Map)
+	return record(r), err
+}

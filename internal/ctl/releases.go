@@ -1,0 +1,51 @@
+package ctl
+
+import (
+	"context"
+	"strings"
+
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// showReleases prints a line for each release that a node keeps.
+func showReleases(ctx context.Context, c *control, in *invocation) error {
+	list, err := c.callRecord(ctx, "ops.releases", rpc.Map{{Name: "names", Value: toAnySlice(in.names)}})
+	if err != nil {
+		return c.reportOpsFault(in, err)
+	}
+	differences := list.structs("differences")
+	if len(differences) > 0 {
+		c.exitStatus = exitGeneric
+	}
+	if c.printsJSON {
+		return c.printJSON(list)
+	}
+	var rows [][]string
+	for _, r := range list.structs("releases") {
+		row := append([]string{r.text("name"), r.text("number"), r.text("file")}, originCells(r)...)
+		if nodes := r.strings("nodes"); len(nodes) > 0 {
+			row = append(row, "in use on "+strings.Join(nodes, ", "))
+		}
+		rows = append(rows, row)
+	}
+	c.printColumns(rows)
+	if len(rows) == 0 {
+		c.printf("no release was deployed yet")
+	}
+	for _, d := range differences {
+		c.printf("%s: %s differs: %s", d.text("name"), d.text("node"), strings.ReplaceAll(d.text("text"), "\n", "; "))
+	}
+	for _, r := range list.structs("rollouts") {
+		c.printRolloutState(r)
+	}
+	return nil
+}
+
+// latestRollout returns the running or the last roll-out of an app or a release, or nil if there was none.
+func (c *control) latestRollout(ctx context.Context, name string) (record, error) {
+	list, err := c.callRecord(ctx, "ops.releases", rpc.Map{{Name: "names", Value: []any{name}}})
+	if rollouts := list.structs("rollouts"); len(rollouts) > 0 {
+		return rollouts[0], nil
+	}
+	return nil, err
+}

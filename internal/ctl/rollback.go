@@ -1,0 +1,47 @@
+package ctl
+
+import (
+	"context"
+	"strconv"
+
+	"github.com/supvisors/supvisors/rpc"
+)
+
+func rollback(ctx context.Context, c *control, in *invocation) error {
+	name, number := in.names[0], 0
+	if len(in.names) > 1 {
+		n, err := strconv.ParseInt(in.names[1], 10, 32)
+		if err != nil || n < 1 {
+			c.failOnStderr(exitInvalidArgs, "rollback: %q is not the number of a version; releases %s lists them",
+				in.names[1], name)
+			return nil
+		}
+		number = int(n)
+	}
+	options, err := rolloutOptions(in, nil)
+	if err != nil {
+		return err
+	}
+	options = append(options, rpc.Member{Name: "number", Value: number})
+	return c.runRollback(ctx, in, name, func() (record, error) {
+		return c.callRecord(ctx, "ops.rollback", name, options)
+	})
+}
+
+// runRollback starts a rollback with begin, and follows it. The command's second argument, if any, is the version.
+func (c *control) runRollback(ctx context.Context, in *invocation, name string, begin func() (record, error)) error {
+	for {
+		r, err := begin()
+		if err != nil {
+			return c.reportOpsFault(in, err)
+		}
+		if !r.boolean("withdrawn") {
+			return c.showRollout(ctx, releaseSubject(name), r, "done")
+		}
+		// The call only withdrew an unfinished roll-out. The rollback to a given version is still to do.
+		err = c.showRollout(ctx, releaseSubject(name), r, "back")
+		if err != nil || c.exitStatus != exitSuccess || len(in.names) < 2 {
+			return err
+		}
+	}
+}

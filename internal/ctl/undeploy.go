@@ -1,0 +1,16 @@
+package ctl
+
+import "context"
+
+func undeploy(ctx context.Context, c *control, in *invocation) error {
+	name := in.names[0]
+	question := "This stops " + name + ", and removes its versions, counts, stops and secrets on all nodes.\nUndeploy y/N? "
+	if confirmed, err := c.requireConfirmation(ctx, in, question); err != nil || !confirmed {
+		return err
+	}
+	r, err := c.callRecord(ctx, "ops.undeploy", name)
+	if err != nil {
+		return c.reportOpsFault(in, err)
+	}
+	return c.showRollout(ctx, releaseSubject(name), r, "done")
+}

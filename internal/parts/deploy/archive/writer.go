@@ -1,0 +1,84 @@
+package archive
+
+import (
+	"archive/tar"
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"slices"
+	"time"
+)
+
+// File is a regular file that is added to an archive from memory.
+type File struct {
+	Name     string
+	Content  []byte
+	Mode     fs.FileMode
+	Modified time.Time
+}
+
+// PackedName returns the file name for an archive that Folder.Pack or ReplaceFile has made of the named source. The
+// daemon checks the format against the extension, so the name must not suggest another format.
+func PackedName(source string) string {
+	extension := extensionOf(source)
+	expected, isTarName := tarExtensions[extension]
+	if isTarName && expected != withGzip || extension == ".zip" || slices.Contains(zippedPrograms, extension) {
+		return source + ".tgz"
+	}
+	return source
+}
+
+// writer writes a gzipped tar archive. After an error the caller does not call finish, so that the receiver cannot
+// take the archive for complete.
+type writer struct {
+	tar    *tar.Writer
+	zipped *gzip.Writer
+}
+
+func newWriter(to io.Writer) *writer {
+	zipped, _ := gzip.NewWriterLevel(to, gzip.BestSpeed) // NewWriterLevel fails only for an invalid level.
+	return &writer{tar: tar.NewWriter(zipped), zipped: zipped}
+}
+
+// add writes an entry that has passed entry.validate.
+func (w *writer) add(e entry) error {
+	h := &tar.Header{Name: e.name, Mode: int64(e.mode.Perm()), ModTime: e.modified, Linkname: e.target}
+	switch {
+	case e.mode.IsDir():
+		h.Typeflag = tar.TypeDir
+	case e.isHardLink:
+		h.Typeflag = tar.TypeLink
+	case e.mode&fs.ModeSymlink != 0:
+		h.Typeflag = tar.TypeSymlink
+	default:
+		h.Typeflag = tar.TypeReg
+		h.Size = e.size
+	}
+	if err := w.tar.WriteHeader(h); err != nil || h.Typeflag != tar.TypeReg {
+		return err
+	}
+	// Reading up to the end verifies the checksum of a zipped file. A file that grows, such as a log, is cut.
+	n, err := io.Copy(w.tar, e.content)
+	if err != nil && !errors.Is(err, tar.ErrWriteTooLong) {
+		return fmt.Errorf("%s: %w", quote(e.name), err)
+	}
+	if n < h.Size {
+		return fmt.Errorf("%s became shorter while it was packed: try again", quote(e.name))
+	}
+	return nil
+}
+
+// finish writes the extra files and the end of the archive.
+func (w *writer) finish(extra ...File) error {
+	for _, f := range extra {
+		content := bytes.NewReader(f.Content)
+		err := w.add(entry{name: f.Name, mode: f.Mode, modified: f.Modified, size: content.Size(), content: content})
+		if err != nil {
+			return err
+		}
+	}
+	return errors.Join(w.tar.Close(), w.zipped.Close())
+}
