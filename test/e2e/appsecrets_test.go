@@ -101,7 +101,7 @@ func TestAppSecretsInCluster(t *testing.T) {
 	ctl.want("restart shop:web", 0, "started")
 	for _, h := range []*daemontest.Host{one, two} {
 		awaitKey(h, value)
-		const want = "map[state/copies/settings.json:-rw------- state/settings.json:-rw-------]"
+		const want = "map[state/copies/replicas.json:-rw------- state/replicas.json:-rw-------]"
 		if got := fmt.Sprint(filesWithSecret(h, value)); got != want {
 			t.Errorf("the files with the secret are %s, want %s", got, want)
 		}
@@ -109,7 +109,7 @@ func TestAppSecretsInCluster(t *testing.T) {
 
 	// Without a cluster secret, a node that lacks the value does not get it, but still runs its replica.
 	c.Stop()
-	os.Rename(two.Path("state/settings.json"), two.Path("state/settings.json.damaged-1"))
+	os.Rename(two.Path("state/replicas.json"), two.Path("state/replicas.json.damaged-1"))
 	start("")
 	awaitKey(one, value)
 	awaitKey(two, "configured")

@@ -134,7 +134,7 @@ func TestNodeThatRanAloneDropsItsSettings(t *testing.T) {
 
 func TestSettingsFileOfStandaloneDaemon(t *testing.T) {
 	t.Parallel()
-	const folder, file = "pid.state", "pid.state/settings.json"
+	const folder, file = "pid.state", "pid.state/replicas.json"
 	c := newReplicaHosts(t, 1)
 	h := c.Nodes[0].Host
 	c.startAll(idle)
@@ -212,7 +212,7 @@ func TestRebootIsNoStopOfReplicas(t *testing.T) {
 	if log := h.Read("log"); strings.LastIndex(log, "spawned: 'worker_0'") < strings.LastIndex(log, "dry run") {
 		t.Errorf("the replica has started again before the reboot:\n%s", log)
 	}
-	if text := h.Read("state/settings.json"); strings.Contains(text, "worker") {
+	if text := h.Read("state/replicas.json"); strings.Contains(text, "worker") {
 		t.Errorf("the reboot has stored a request: %s", text)
 	}
 	n.d.Stop()

@@ -7,7 +7,7 @@ import (
 )
 
 // settingsFile is the file in the state folder that stores a settings.File. Only the daemon's user may read it.
-const settingsFile = "settings.json"
+const settingsFile = "replicas.json"
 
 // storedSettings is the content of settingsFile. Its secrets are encoded.
 type storedSettings struct{ settings.File }
