@@ -96,6 +96,7 @@ func TestEveryFlagHasAnEffect(t *testing.T) {
 	}
 	exempt := map[string]string{
 		"deploy --wait":       "TestDeployWaits refuses an upload, which this daemon cannot do",
+		"run --nodes":         "the node is sent in a WebSocket, which TestRunThroughAnotherNode covers",
 		"pid --output":        "a pid is JSON as it is",
 		"mcp --allow-actions": "the tests of mcp compare the lists of tools",
 	}

@@ -13,7 +13,7 @@ import (
 func validLines() map[*command][]string {
 	special := map[string][]string{
 		"audit": {"verify", "file"}, "open": {"http://127.0.0.1:1"}, "tail": {"web", "stdout"}, "loglevel": {"info"},
-		"completion": {"bash"}, "token": nil,
+		"completion": {"bash"}, "token": nil, "run": {"shop", "ls"},
 	}
 	lines := map[*command][]string{}
 	add := func(cmd *command) {
@@ -111,6 +111,9 @@ func TestEveryCommandRefusesUnknownWords(t *testing.T) {
 				}
 				if !isOriginal {
 					want = exitInvalidArgs
+				}
+				if cmd.name == "run" { // The remote command may itself end with 2.
+					want = 125
 				}
 				if got.exit != want || got.out+got.errOut == "" || len(calls) > 0 {
 					t.Errorf("%q: got %+v and requests %q, want status %d and no request", words, got, calls, want)

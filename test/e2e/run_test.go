@@ -194,12 +194,19 @@ func TestRunThroughAnotherNode(t *testing.T) {
 		})
 		wantRefusal(t, "a request with an origin", status, true)
 	})
-	t.Run("records", func(t *testing.T) {
+	t.Run("secrets and records", func(t *testing.T) {
 		client := login(t, "ada")
+		set := client.Command(t.Context(), slices.Concat(client.prefix, strings.Fields("secret set shop WORD"))...)
+		set.Stdin = strings.NewReader("hush")
+		client.Launch(set).Wait()
+		status := client.Launch(client.script("test $WORD = hush")).Wait()
+		if status != 0 {
+			t.Errorf("status %d: the command lacks the secret", status)
+		}
 		for _, line := range []string{"history", "audit export"} {
 			client.Until(line+" has the start and the end", func() bool {
 				text := client.MustRun(append([]string{"-s", "unix://" + holder.Path("sock")}, strings.Fields(line)...)...)
-				return strings.Contains(text, "started: sh -c cat") && strings.Contains(text, "ended with status 7")
+				return strings.Contains(text, "test $WORD = ***") && strings.Contains(text, "ended with status 7")
 			})
 		}
 	})
