@@ -1,5 +1,11 @@
 package api
 
+import (
+	"context"
+
+	"github.com/supvisors/supvisors/rpc"
+)
+
 // AppPlan describes what the deploy of an archive would change. It is the response to PUT /ops/apps/NAME?plan=true.
 // A version that the nodes refuse gets a fault instead, as in a deploy.
 type AppPlan struct {
@@ -15,4 +21,38 @@ type AppPlan struct {
 	// Replicas has a line for each count that changes.
 	Replicas []string `xmlrpc:"replicas"`
 	Warnings []string `xmlrpc:"warnings"`
+}
+
+func deployMethods(r Rollouts) []rpc.Method {
+	number := rpc.Param{Name: "number", Kind: rpc.Int, Doc: "of a kept version; without it, the previous good one"}
+	result := rpc.Result{Kind: rpc.Struct, Doc: "the roll-out, for ops.rollout", Type: Rollout{}}
+	return []rpc.Method{
+		{
+			Name:   "ops.rollback",
+			Doc:    "Begin the return to an earlier version, which is never undone, or end a deploy that runs.",
+			Access: rpc.Act,
+			Params: append([]rpc.Param{{Name: "app", Kind: rpc.String, Doc: "the name of an app or a release"}},
+				optionsParam(append(rolloutMembers(0), number)...)...),
+			Result: result,
+			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
+				o, err := parseRolloutOptions(a[1:])
+				if err != nil {
+					return nil, err
+				}
+				version := optionValue[int](a[1:], number.Name)
+				if version < 0 {
+					return nil, rpc.NewFault(rpc.IncorrectParameters, "number cannot be negative")
+				}
+				return r.RollBack(ctx, a.String(0), version, o)
+			},
+		},
+		{
+			Name:   "ops.undeploy",
+			Doc:    "Begin to stop an app, and to remove its versions, counts, stops and secrets on all nodes.",
+			Access: rpc.Admin,
+			Params: []rpc.Param{{Name: "app", Kind: rpc.String, Doc: "the name of the app"}},
+			Result: result,
+			Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return r.Undeploy(ctx, a.String(0)) },
+		},
+	}
 }

@@ -21,6 +21,10 @@ type Rollouts interface {
 	// RollBackRelease starts the roll-out of a retained version of a release, or aborts the roll-out in
 	// progress. The number 0 selects the previous version.
 	RollBackRelease(ctx context.Context, name string, number int, o RolloutOptions) (Rollout, error)
+	// RollBack is like RollBackRelease for an app or a release, but its roll-out is never undone.
+	RollBack(ctx context.Context, name string, number int, o RolloutOptions) (Rollout, error)
+	// Undeploy starts the roll-out that removes an app from all nodes.
+	Undeploy(ctx context.Context, name string) (Rollout, error)
 	// Releases returns the status of the named releases. Without names, it returns all releases that the caller
 	// may access.
 	Releases(ctx context.Context, names []string) (ReleaseStatus, error)
@@ -147,7 +151,8 @@ func parseRolloutOptions(a rpc.Args) (RolloutOptions, error) {
 }
 
 func rolloutMethods(r Rollouts) []rpc.Method {
-	return append(slices.Concat(setMethods(r), releaseMethods(r)), rolloutOutputMethod(r), rpc.Method{
+	methods := slices.Concat(setMethods(r), releaseMethods(r), deployMethods(r))
+	return append(methods, rolloutOutputMethod(r), rpc.Method{
 		Name:   "ops.rollout",
 		Doc:    "Wait until a roll-out has more lines or has ended, 20 seconds at most.",
 		Access: rpc.Read,
@@ -157,7 +162,7 @@ func rolloutMethods(r Rollouts) []rpc.Method {
 			Default: rollout.MainSet,
 			Doc:     "the name of the set",
 		},
-			rpc.Param{Name: "release", Kind: rpc.String, Doc: "the name of a release, in place of a set"},
+			rpc.Param{Name: "release", Kind: rpc.String, Doc: "the name of a release or an app, in place of a set"},
 			rpc.Param{Name: "serial", Kind: rpc.Int, Doc: "of the roll-out; without it, the latest one comes at once"},
 			rpc.Param{Name: "seen", Kind: rpc.Int, Doc: "how many lines the client has"}),
 		Result: rpc.Result{Kind: rpc.Struct, Doc: "the roll-out with all its lines so far", Type: Rollout{}},

@@ -52,7 +52,7 @@ var methodRules = func() map[string]methodRule {
 	add(methodRule{role: rpc.Act, forLimitedUsers: true},
 		"supervisor.startAllProcesses", "supervisor.stopAllProcesses", "supervisor.signalAllProcesses",
 		"supervisor.clearAllProcessLogs", "ops.deploy", "ops.scale", "ops.rebalance", "ops.start_replicas",
-		"ops.stop_replicas", "ops.restart_replicas")
+		"ops.stop_replicas", "ops.restart_replicas", "ops.rollback")
 	add(methodRule{role: rpc.Act},
 		"supervisor.startProcess", "supervisor.startProcessGroup", "supervisor.stopProcess",
 		"supervisor.stopProcessGroup", "supervisor.signalProcess", "supervisor.signalProcessGroup",
@@ -70,7 +70,7 @@ var methodRules = func() map[string]methodRule {
 		"supvisors.change_log_level", "supvisors.enable_host_statistics", "supvisors.enable_process_statistics",
 		"supvisors.update_collecting_period", "supvisors.update_numprocs",
 		"ops.updateGroup", "ops.config_check", "ops.config_write", "ops.config_remove", "ops.config_undo",
-		"ops.drain", "ops.undrain", "ops.token_list", "ops.token_revoke", "ops.notify_test")
+		"ops.drain", "ops.undrain", "ops.token_list", "ops.token_revoke", "ops.notify_test", "ops.undeploy")
 	add(methodRule{role: rpc.Admin, reachesOtherNodes: true},
 		"supvisors.end_sync", "supvisors.reread_rules", "supvisors.forget_instance", "supvisors.restart",
 		"supvisors.shutdown", "ops.seize", "ops.remove_node", "ops.revoke", "ops.rotate_secret", "ops.plan_set",
@@ -110,6 +110,7 @@ var routeRules = map[string]routeRule{
 	"/ops/audit":       {request: "GET /ops/audit"},
 	"/ops/audit/known": {request: "GET /ops/audit/known"},
 	"/ops/backup":      {request: "POST /ops/backup", role: rpc.Admin, needsVerifiedCaller: true},
+	"/ops/apps":        {request: "PUT /ops/apps/other", role: rpc.Admin, needsLogin: true}, // A first version.
 	"/ops/releases":    {request: "PUT /ops/releases/missing", role: rpc.Act, forLimitedUsers: true},
 	"/events":          {request: "GET /events", forLimitedUsers: true},
 	"/ops/run":         {request: "GET /ops/run/other", role: rpc.Act, needsLogin: true},

@@ -47,6 +47,8 @@ type Update struct {
 	// OwnRollouts is sent instead of Rollouts if the receiver may belong to another cluster. Older daemons
 	// would merge Rollouts without checking the cluster identity, but they ignore this field.
 	OwnRollouts []Rollout `json:"own_rollouts,omitempty"`
+	// Apps holds the roll-outs of apps. Older daemons ignore it, so they neither lead them nor pass on partial copies.
+	Apps []Rollout `json:"apps,omitempty"`
 	// KnowsStages is false if the sender is an older daemon, which sends no report in the stage Confirming.
 	KnowsStages bool `json:"knows_stages,omitempty"`
 	// KnowsRounds is false if the sender is an older daemon, which has no replicas and confirms only once.
@@ -206,12 +208,18 @@ func (c *Core) UpdateFor(node string) Update {
 		Seq:         c.sent,
 		WantsReply:  !c.received[node],
 		IsSynced:    c.isSynced,
-		Rollouts:    c.Saved().Rollouts,
 		Reports:     map[Subject]Report{},
 		Identity:    c.identity,
 		KnowsStages: true,
 		KnowsRounds: true,
 		Behind:      map[Subject]string{},
+	}
+	for _, r := range c.Saved().Rollouts {
+		if IsOfApp(r) {
+			n.Apps = append(n.Apps, r)
+		} else {
+			n.Rollouts = append(n.Rollouts, r)
+		}
 	}
 	if c.hidesRolloutsFrom(node) {
 		n.Rollouts, n.OwnRollouts = nil, n.Rollouts
@@ -228,7 +236,8 @@ func (c *Core) UpdateFor(node string) Update {
 // Receive handles an update from another node.
 func (c *Core) Receive(n Update) {
 	wasHiding := c.hidesRolloutsFrom(n.From)
-	n.Rollouts = slices.Concat(n.Rollouts, n.OwnRollouts)
+	n.Rollouts = slices.Concat(n.Rollouts, n.OwnRollouts, n.Apps)
+	n.Apps = nil
 	n.OwnRollouts = nil
 	// Ignore an update that arrives after a newer update from the same run of the sender.
 	if known := c.updates[n.From]; n.Run != known.Run || n.Seq >= known.Seq {

@@ -81,6 +81,9 @@ func (c *Core) Start(request Request, epoch int, now time.Time) (Rollout, error)
 			r.To.Replaces = r.From.Number
 		}
 	}
+	if IsOfApp(r) {
+		r.numberAppVersion()
+	}
 	r.MaxNumber = max(r.MaxNumber, r.To.Number)
 	// These nodes responded while the roll-out was planned, so their daemons support roll-outs.
 	for _, node := range request.Nodes {
@@ -126,8 +129,9 @@ func (c *Core) advanceRollouts() (moved bool) {
 func (c *Core) advance(r *Rollout) {
 	switch r.Phase {
 	case Preparing:
+		c.leaveOutLost(r, r.Nodes)
 		if c.countDoneOrRollBack(r, r.Nodes) == len(r.Nodes) {
-			r.Phase = Migrating
+			c.beginMigration(r)
 		}
 	case Migrating:
 		if c.countDoneOrRollBack(r, []string{r.migrator()}) == 1 {
@@ -139,7 +143,7 @@ func (c *Core) advance(r *Rollout) {
 		c.advanceRollback(r)
 	case Committing:
 		if !slices.ContainsFunc(r.Nodes, func(node string) bool {
-			return c.isUp(node) && !c.reportOf(node, r.Subject).isCurrent(r)
+			return c.isPresent(r, node) && !c.reportOf(node, r.Subject).isCurrent(r)
 		}) {
 			// A lost node takes its processes down, so in that case the Master starts the missing processes
 			// again.
@@ -147,12 +151,15 @@ func (c *Core) advance(r *Rollout) {
 			r.Confirmed = r.Confirmed && !c.hasLostNode(r)
 		}
 	case Launching:
-		if !r.needsLaunch() {
-			r.Phase = Done
-		} else if report := c.reportOf(c.cfg.Self, r.Subject); report.isCurrent(r) {
-			r.Phase = Done
+		switch report := c.reportOf(c.cfg.Self, r.Subject); {
+		case r.Stage == Finishing:
+			c.awaitAfterCommand(r)
+		case !r.needsLaunch():
+			c.beginAfterCommand(r)
+		case report.isCurrent(r):
 			r.Reason = report.Error
 			r.addReport(c.cfg.Self, report)
+			c.beginAfterCommand(r)
 		}
 	}
 }
@@ -163,6 +170,9 @@ func (r *Rollout) addReport(node string, report Report) {
 	r.Checked += report.Checked
 	for _, text := range report.Notes {
 		r.Notes = append(slices.Clip(r.Notes), Note{Node: node, Stage: r.Stage, Text: text})
+	}
+	if r.IsFinal && report.Error != "" {
+		report.Failing = append(slices.Clip(report.Failing), node+": "+report.Error)
 	}
 	for _, text := range report.Failing {
 		if !slices.Contains(r.Failing, text) {
@@ -177,7 +187,7 @@ func (c *Core) countDoneOrRollBack(r *Rollout, nodes []string) (done int) {
 	for _, node := range nodes {
 		report := c.reportOf(node, r.Subject)
 		switch hasReported := report.isCurrent(r); {
-		case hasReported && report.Error == "":
+		case slices.Contains(r.LeftOut, node), hasReported && (report.Error == "" || r.IsFinal):
 			done++
 		case hasReported:
 			r.startRollback(node, report.Error)
@@ -194,7 +204,11 @@ func (c *Core) countDoneOrRollBack(r *Rollout, nodes []string) (done int) {
 // from the moment a node starts to change until the phase ends, so a node that has already passed its health
 // check can still cause a rollback.
 func (c *Core) advanceOrRollBack(r *Rollout) {
+	c.leaveOutLost(r, r.Nodes[r.HealthyNodes:r.StartedNodes])
 	for _, node := range r.Nodes[:r.StartedNodes] {
+		if r.IsFinal || !r.takesPart(node) {
+			continue
+		}
 		report := c.reportOf(node, r.Subject)
 		if report.Rollout == r.ID && report.Phase == Changing && report.Stage != Starting && report.Error != "" {
 			r.startRollback(node, report.Error)
@@ -220,17 +234,19 @@ func (c *Core) startNextNodes(r *Rollout) {
 	}
 	busy := r.StartedNodes - r.HealthyNodes - done
 	for _, node := range r.Nodes[r.HealthyNodes:r.StartedNodes] {
-		report := c.reportOf(node, r.Subject)
-		if !report.isCurrent(r) {
-			break
+		if r.takesPart(node) {
+			report := c.reportOf(node, r.Subject)
+			if !report.isCurrent(r) {
+				break
+			}
+			r.addReport(node, report)
 		}
-		r.addReport(node, report)
 		r.HealthyNodes++
 	}
 	limit := 1
 	if r.IsAllAtOnce {
 		limit = len(r.Nodes)
-	} else if r.HealthyNodes > 0 {
+	} else if slices.ContainsFunc(r.Nodes[:r.HealthyNodes], r.takesPart) {
 		limit = max(1, r.Parallel)
 	}
 	r.StartedNodes += max(0, min(limit-busy, len(r.Nodes)-r.StartedNodes))
@@ -245,7 +261,7 @@ func (c *Core) awaitStarts(r *Rollout) {
 	report := c.reportOf(c.cfg.Self, r.Subject)
 	switch {
 	case !report.isCurrent(r):
-	case report.Error != "":
+	case report.Error != "" && !r.IsFinal:
 		r.startRollback("", report.Error)
 	default:
 		r.addReport(c.cfg.Self, report)
@@ -259,11 +275,14 @@ func (c *Core) awaitConfirmations(r *Rollout) {
 	for _, node := range r.Nodes {
 		update := c.updates[node]
 		confirms := node == c.cfg.Self || update.KnowsStages && (r.Round == 0 || update.KnowsRounds)
-		if c.isUp(node) && confirms && !c.reportOf(node, r.Subject).isCurrent(r) {
+		if c.isPresent(r, node) && confirms && !c.reportOf(node, r.Subject).isCurrent(r) {
 			return
 		}
 	}
 	for _, node := range r.Nodes {
+		if !r.takesPart(node) {
+			continue
+		}
 		if report := c.reportOf(node, r.Subject); report.isCurrent(r) {
 			r.addReport(node, report)
 		} else if !c.isUp(node) {

@@ -82,8 +82,8 @@ func (p Report) supersedes(old Report) bool {
 // Action is the kind of a task.
 type Action int
 
-// These are the task actions. If the daemon exits during Prepare, Migrate or Try, the node reports a failure.
-// All other actions must be safe to repeat.
+// These are the task actions. If the daemon exits during Prepare, Migrate, Try or RunAfter, the node reports a
+// failure. All other actions must be safe to repeat.
 const (
 	// Prepare downloads the version and makes it ready to use.
 	Prepare Action = iota + 1
@@ -104,7 +104,12 @@ const (
 	Launch
 	// Confirm checks the health of the processes that have started on this node since its Try task.
 	Confirm
+	// RunAfter runs the after command, which a single node runs for the whole cluster.
+	RunAfter
 )
+
+// runsOnce reports whether a task counts as failed if the daemon exits during it.
+func (a Action) runsOnce() bool { return a <= Try || a == RunAfter }
 
 // isCancellable reports whether a task is cancelled when its phase ends. A migration is never cancelled,
 // because that could leave a database half migrated.
@@ -147,7 +152,7 @@ func (c *Core) reportOf(node string, subject Subject) Report {
 	if node != c.cfg.Self {
 		return c.reports[node][subject]
 	}
-	if task, runs := c.tasks[subject]; runs && task.Action <= Try {
+	if task, runs := c.tasks[subject]; runs && task.Action.runsOnce() {
 		return Report{}
 	}
 	return c.inventories[subject].Report
@@ -158,12 +163,13 @@ func (c *Core) scheduleTasks() {
 	if !c.isSynced {
 		return
 	}
-	c.ready = c.ready || !slices.ContainsFunc(c.subjects(), func(s Subject) bool {
-		action, _ := c.catchUpTask(c.rollouts[s], c.inventories[s])
+	all := c.localRollouts()
+	c.ready = c.ready || !slices.ContainsFunc(all, func(r *Rollout) bool {
+		action, _ := c.catchUpTask(r, c.inventories[r.Subject])
 		return action != 0
 	})
-	for _, subject := range c.subjects() {
-		r, h := c.rollouts[subject], c.inventories[subject]
+	for _, r := range all {
+		subject, h := r.Subject, c.inventories[r.Subject]
 		if task, runs := c.tasks[subject]; runs {
 			if task.Action.isCancellable() && (task.Rollout.ID != r.ID || task.Rollout.Phase != r.Phase) &&
 				!slices.Contains(c.out.Cancel, subject) {
@@ -199,12 +205,12 @@ func (c *Core) catchUpTask(r *Rollout, h Inventory) (Action, Version) {
 	// The trial version needs a rollback if it belongs to another roll-out, missed the commit, is being rolled
 	// back by the Master, or was cut short by a restart of the daemon.
 	case t.Rollout != r.ID, r.Phase >= Committing, r.isRollbackDue(c.cfg.Self),
-		!t.IsHealthy && !c.ready && !c.resumed[r.Subject]:
+		!t.IsHealthy && !c.ready && !c.resumed[r.Subject], !t.IsHealthy && !r.takesPart(c.cfg.Self):
 		return Rollback, h.Committed
 	default:
 		return 0, Version{}
 	}
-	takesPart := r.Phase <= RollingBack && slices.Contains(r.Nodes, c.cfg.Self) && c.ready
+	takesPart := r.Phase <= RollingBack && r.takesPart(c.cfg.Self) && c.ready
 	awaitsRetry := h.Behind != "" && h.BehindOf == r.ID && !h.MayRetry
 	if h.Committed.Is(complete) && !h.Repair || takesPart || awaitsRetry || !c.cfg.Accepts(r.Subject) {
 		return 0, Version{}
@@ -219,11 +225,15 @@ func (c *Core) phaseTask(r *Rollout, h Inventory) Action {
 	case h.NeedsPrune && h.Trial == nil && r.Phase > RollingBack:
 		return Prune
 	case h.Report.covers(r):
+	case r.Stage == Finishing:
+		if r.AfterNode == c.cfg.Self && r.takesPart(c.cfg.Self) {
+			return RunAfter
+		}
 	case r.Stage == Starting, r.Phase == Launching && r.needsLaunch():
 		if c.master == c.cfg.Self {
 			return Launch
 		}
-	case turn < 0:
+	case !r.takesPart(c.cfg.Self):
 	case r.Stage == Confirming:
 		return Confirm
 	case r.Phase == Preparing:
@@ -245,8 +255,8 @@ func (c *Core) needsIdleReport(r *Rollout, h Inventory) bool {
 
 func (c *Core) startTask(t Task) {
 	r, h := &t.Rollout, t.Inventory
-	if t.Action <= Try {
-		h.Report = Report{Rollout: r.ID, Phase: r.Phase, Error: interrupted}
+	if t.Action.runsOnce() {
+		h.Report = Report{Rollout: r.ID, Phase: r.Phase, Stage: r.Stage, Error: interrupted}
 	}
 	if t.Action == Try {
 		h.Trial = &Trial{Rollout: r.ID, Version: t.Version}
@@ -298,7 +308,7 @@ func (c *Core) Finished(subject Subject, o Outcome) {
 		c.notifyAll()
 	}
 	switch {
-	case t.Action <= Try, t.Action == Rollback && r.Phase == RollingBack && r.Stage == InTurn:
+	case t.Action.runsOnce(), t.Action == Rollback && r.Phase == RollingBack && r.Stage == InTurn:
 		c.report(r, h, o)
 	// Do not overwrite a failure that ProcessFailed has already reported.
 	case (t.Action == Launch || t.Action == Confirm) && !h.Report.covers(r):
@@ -310,7 +320,7 @@ func (c *Core) Finished(subject Subject, o Outcome) {
 // causes a rollback, unless the trial of the version has already ended.
 func (c *Core) ProcessFailed(subject Subject, id ID, err error) {
 	r, h := c.rollouts[subject], c.inventories[subject]
-	if r == nil || r.ID != id || r.Phase != Changing || h.Trial == nil || !h.Trial.IsHealthy {
+	if r == nil || r.ID != id || r.Phase != Changing || r.IsFinal || h.Trial == nil || !h.Trial.IsHealthy {
 		return
 	}
 	// A report for the last stage covers all earlier stages, so the node gets no further task in this phase.

@@ -11,6 +11,9 @@ const noScopeWarning = "warning: an earlier version of supvisors has led this ro
 // ProgressLines describes the progress of the roll-out for users. Every line is unique, so a client that polls
 // can print just the lines that it has not printed yet.
 func (r *Rollout) ProgressLines() []string {
+	if r.IsRemoval() {
+		return r.removalLines()
+	}
 	title := r.Subject.Title(r.To)
 	lines := []string{title + " goes to " + strings.Join(r.Nodes, ", ")}
 	counts, warnings := r.DescribeReplicas()
@@ -20,6 +23,7 @@ func (r *Rollout) ProgressLines() []string {
 	for _, line := range warnings {
 		lines = append(lines, "warning: "+line)
 	}
+	lines = append(lines, r.warningLines()...)
 	for i, node := range r.Nodes[:r.StartedNodes] {
 		lines = append(lines, node+": changing")
 		for _, note := range r.Notes {
@@ -27,7 +31,7 @@ func (r *Rollout) ProgressLines() []string {
 				lines = append(lines, node+": "+note.Text)
 			}
 		}
-		if i < r.HealthyNodes {
+		if i < r.HealthyNodes && r.takesPart(node) && !r.IsFinal {
 			lines = append(lines, node+": good")
 		}
 	}
@@ -49,7 +53,7 @@ func (r *Rollout) ProgressLines() []string {
 		if !r.HasScope {
 			lines = append(lines, noScopeWarning)
 		}
-		if r.Confirmed && r.Checked == 0 {
+		if r.Confirmed && r.Checked == 0 && !r.IsFinal {
 			lines = append(lines, "warning: no node has restarted or judged a process, so "+title+
 				" was not seen to work")
 		}
@@ -66,6 +70,30 @@ func (r *Rollout) ProgressLines() []string {
 		lines = append(lines, title+" is withdrawn, but not all nodes could roll back:\n"+r.RollbackErrors)
 	}
 	return lines
+}
+
+// warningLines returns the warnings of the preflight check, and one for each node that was left out later.
+func (r *Rollout) warningLines() (lines []string) {
+	for _, text := range r.Warnings {
+		lines = append(lines, "warning: "+text)
+	}
+	for _, node := range r.LeftOut {
+		lines = append(lines, "warning: "+node+" was lost and is left out; it catches up when it returns")
+	}
+	return lines
+}
+
+// removalLines is ProgressLines for an undeploy.
+func (r *Rollout) removalLines() []string {
+	name := r.Subject.Name()
+	lines := append([]string{"removing " + name + " from " + strings.Join(r.Nodes, ", ")}, r.warningLines()...)
+	switch {
+	case r.Phase != Done:
+		return lines
+	case len(r.Failing) > 0:
+		return append(lines, name+" is not removed completely:\n"+strings.Join(r.Failing, "\n"))
+	}
+	return append(lines, name+" is removed; its folders shared and logs stay")
 }
 
 // Cause returns Reason, prefixed with the name of the failed node if there is one.

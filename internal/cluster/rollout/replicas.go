@@ -8,9 +8,9 @@ import (
 )
 
 // ReplicaPlans returns the replicas that the programs of a roll-out should have in its current state. It returns nil
-// once the roll-out has ended, because the nodes' definitions then agree again.
+// once only the after command is left, because the nodes' definitions then agree again.
 func (r *Rollout) ReplicaPlans() []cluster.ReplicaPlan {
-	if r.Phase.Ended() {
+	if r.Phase.Ended() || r.Stage == Finishing {
 		return nil
 	}
 	var plans []cluster.ReplicaPlan
@@ -61,7 +61,7 @@ func (r *Rollout) IsOutdated(node string, h Inventory) bool {
 	switch {
 	case h.Trial != nil && h.Trial.Rollout == r.ID && !r.Phase.Ended():
 		return false
-	case r.Phase == Changing && !slices.Contains(r.Nodes, node):
+	case r.Phase == Changing && !r.takesPart(node):
 		return true
 	}
 	return h.Behind != "" || h.Unsure || !h.InUse().Is(r.Complete())
@@ -81,7 +81,7 @@ func (o *Request) DescribeReplicas() (counts, warnings []string) {
 }
 
 // needsLaunch reports whether the Master has work to do in the phase Launching.
-func (r *Rollout) needsLaunch() bool { return !r.Confirmed || len(r.Replicas) > 0 }
+func (r *Rollout) needsLaunch() bool { return !r.Confirmed || len(r.Replicas) > 0 || r.IsRemoval() }
 
 // needsAnotherRound reports whether a replica may have moved to a node that had already confirmed. That is possible
 // if a node was lost during this round, or if the round took time because a node had to soak.
@@ -97,5 +97,5 @@ func (c *Core) needsAnotherRound(r *Rollout) bool {
 
 // lostNodes returns the nodes that take part in a roll-out and are down.
 func (c *Core) lostNodes(r *Rollout) []string {
-	return slices.DeleteFunc(slices.Clone(r.Nodes), c.isUp)
+	return slices.DeleteFunc(slices.Clone(r.Nodes), func(node string) bool { return c.isPresent(r, node) })
 }

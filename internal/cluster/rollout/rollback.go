@@ -26,6 +26,9 @@ func (c *Core) Abort(subject Subject, by caller.Caller) (r Rollout, err error) {
 	if known == nil || known.Phase > RollingBack {
 		return r, errors.New("the roll-out is ending or has ended; try again")
 	}
+	if known.IsFinal {
+		return r, &BusyError{Rollout: *known}
+	}
 	r = *known
 	if r.Phase.allowsRollback() {
 		r.startRollback("", "--back was asked for")

@@ -14,25 +14,26 @@ import (
 // Subject names a thing that has versions and can be rolled out, such as "set main" or "release shop".
 type Subject string
 
-// A subject is either a set of configuration files or a release of a program.
+// A subject is a set of configuration files, a release of a program, or an app, which has code and configuration.
 const (
 	Set     = "set"
 	Release = "release"
+	App     = "app"
 )
 
 // MainSet is the name of the configuration set that is used if the user does not name one.
 const MainSet = "main"
 
-// NewSubject returns the subject with the given kind (Set or Release) and name.
+// NewSubject returns the subject with the given kind and name.
 func NewSubject(kind, name string) Subject { return Subject(kind + " " + name) }
 
-// Kind returns Set or Release.
+// Kind returns Set, Release or App.
 func (s Subject) Kind() string {
 	kind, _, _ := strings.Cut(string(s), " ")
 	return kind
 }
 
-// Name returns the name of the set or the release.
+// Name returns the name of the set, the release or the app.
 func (s Subject) Name() string {
 	_, name, _ := strings.Cut(string(s), " ")
 	return name
@@ -41,12 +42,23 @@ func (s Subject) Name() string {
 // HasConfiguration reports whether a version can add, change and remove programs. A release only restarts them.
 func (s Subject) HasConfiguration() bool { return s.Kind() != Release }
 
+// Noun returns the word for one version of the subject.
+func (s Subject) Noun() string {
+	if s.Kind() == App {
+		return "version"
+	}
+	return s.Kind()
+}
+
 // Title formats a version for users, for example "set 12", "set 3 of shop" or "release 7 of shop".
 func (s Subject) Title(v Version) string {
-	if v.Number == 0 {
+	switch {
+	case v.Number == 0 && s.Kind() == App:
+		return "the state without " + s.Name()
+	case v.Number == 0:
 		return "the state before the first " + s.Kind()
 	}
-	title := s.Kind() + " " + strconv.Itoa(v.Number)
+	title := s.Noun() + " " + strconv.Itoa(v.Number)
 	if s != NewSubject(Set, MainSet) {
 		title += " of " + s.Name()
 	}
@@ -84,6 +96,8 @@ type Version struct {
 
 	// FileSum is the SHA-256 hash of the user's file. It is set if a node has wrapped that file in an archive.
 	FileSum string `json:"file_sum,omitempty"`
+
+	App AppVersion `json:"app,omitzero"`
 }
 
 // UserSum returns the SHA-256 hash of the file that the user uploaded.
@@ -160,6 +174,8 @@ const (
 	Starting Stage = 1
 	// In the stage Confirming, each node checks the processes that have started since it switched versions.
 	Confirming Stage = 2
+	// In the stage Finishing, which ends the phase Launching, one node runs the after command.
+	Finishing Stage = 3
 )
 
 // A Note is a line of output about the work of one node.
@@ -205,6 +221,15 @@ type Request struct {
 	Replicas []cluster.ReplicaChange `json:"replicas,omitempty"`
 	// IsAllAtOnce is true if all nodes switch at the same time, because nothing runs yet that could go down.
 	IsAllAtOnce bool `json:"all_at_once,omitempty"`
+
+	// IsFinal is true if the roll-out is never undone. Its failures are only reported.
+	IsFinal bool `json:"final,omitempty"`
+	// Migrators lists the nodes that can run the prepare_once command of an app. The Master chooses the Migrator.
+	Migrators []string `json:"migrators,omitempty"`
+	// AfterNodes lists the nodes that can run the after command.
+	AfterNodes []string `json:"after_nodes,omitempty"`
+	// Warnings holds the findings of the preflight check that users see with the progress.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // migrator returns the node that runs prepare_once.
@@ -248,6 +273,11 @@ type Rollout struct {
 	Checked int `json:"judged,omitempty"`
 	// Failing describes the processes that should run and do not, but caused no rollback.
 	Failing []string `json:"failing,omitempty"`
+
+	// LeftOut lists the entries of Nodes that were lost, and without which the roll-out has continued.
+	LeftOut []string `json:"left_out,omitempty"`
+	// AfterNode is the node that the Master has chosen for the after command.
+	AfterNode string `json:"after_node,omitempty"`
 }
 
 // State returns the state of the roll-out as users see it: the result of Phase.State, or Degraded.
@@ -295,6 +325,7 @@ func (r *Rollout) compare(o *Rollout) int {
 		// Older daemons drop the following fields, so these fields must be compared last.
 		cmp.Compare(r.Round, o.Round), cmp.Compare(r.Stage, o.Stage),
 		slices.Compare(r.Failing, o.Failing), cmp.Compare(len(r.Notes), len(o.Notes)),
+		slices.Compare(r.LeftOut, o.LeftOut), cmp.Compare(r.AfterNode, o.AfterNode), cmp.Compare(r.Migrator, o.Migrator),
 	)
 }
 

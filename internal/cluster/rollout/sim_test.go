@@ -26,10 +26,13 @@ func TestSimulation(t *testing.T) {
 }
 
 func play(seed uint64) *world {
+	return playSubjects(seed, NewSubject(Set, MainSet), NewSubject(Release, "shop"), NewSubject(Release, "mail"))
+}
+
+func playSubjects(seed uint64, subjects ...Subject) *world {
 	w := newWorld(seed, 1+int(seed%5))
 	w.nodes[0].takes = seed%7 != 0
 	w.run() // the nodes meet, and get one identity
-	subjects := []Subject{NewSubject(Set, MainSet), NewSubject(Release, "shop"), NewSubject(Release, "mail")}
 	for range 40 {
 		w.after(w.upTo(90*time.Second), func() {
 			h, subject := w.nodes[w.rand.IntN(len(w.nodes))], subjects[w.rand.IntN(len(subjects))]
@@ -90,7 +93,7 @@ func TestPlanted(t *testing.T) {
 		{
 			Fault:     "a task that was cut short is repeated",
 			File:      node,
-			Fix:       "h.Report = Report{Rollout: r.ID, Phase: r.Phase, Error: interrupted}",
+			Fix:       "h.Report = Report{Rollout: r.ID, Phase: r.Phase, Stage: r.Stage, Error: interrupted}",
 			Without:   "_ = r",
 			Violation: "runs twice",
 		},

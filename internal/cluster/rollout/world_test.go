@@ -208,7 +208,7 @@ func (w *world) applyEffects(h *host) {
 	}
 	for _, r := range h.core.Saved().Rollouts {
 		if r.Phase >= Committing && slices.ContainsFunc(r.Nodes, func(node string) bool {
-			return !slices.Contains(w.tried[r.To.Sum], node)
+			return !slices.Contains(w.tried[r.To.Sum], node) && r.takesPart(node) && !r.IsFinal
 		}) {
 			w.violate("%s is complete, but was good on %v only", r.Subject.Title(r.To), w.tried[r.To.Sum])
 		}
@@ -296,6 +296,10 @@ func (w *world) order(h *host, subject Subject, parallel int, bad string) (Rollo
 		if other.takes && (other == h || slices.Contains(h.seen, other.name)) {
 			o.Nodes = append(o.Nodes, other.name)
 		}
+	}
+	if subject.Kind() == App {
+		o.Migrators = o.Nodes
+		o.AfterNodes = o.Nodes
 	}
 	r, err := h.core.Start(o, Epoch(h.core.Saved().Rollouts, subject), time.Unix(0, 0).Add(w.now))
 	w.note("%s is asked for %s, bad on %q: %v, %v", h.name, subject, bad, r.ID, err)

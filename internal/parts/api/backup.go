@@ -121,10 +121,11 @@ func configFiles(deps *Deps) (files, environmentFiles []string) {
 		files = slices.Concat(files, sources, cfg.TLSFiles(), signaturesOf(sources))
 		environmentFiles = append(environmentFiles, cfg.EnvironmentFiles()...)
 	}
-	// The files of deployed sets are skipped, because the backup contains them as part of the state folder.
+	// The files of deployed sets and apps are skipped, because the backup contains them as part of the state folder.
 	sets := deps.State.Path(configfiles.SetsFolder) + "/"
+	apps := deps.State.Path(configfiles.AppsFolder) + "/"
 	files = slices.DeleteFunc(files, func(path string) bool {
-		return !filepath.IsAbs(path) || strings.HasPrefix(path, sets)
+		return !filepath.IsAbs(path) || strings.HasPrefix(path, sets) || strings.HasPrefix(path, apps)
 	})
 	slices.Sort(files)
 	slices.Sort(environmentFiles)

@@ -51,6 +51,9 @@ func resultRecord(r rollout.Rollout) history.Record {
 	if r.State() == rollout.Done.State() {
 		record.Alarm = config.NotifyRolloutDone
 	}
+	if rollout.IsOfApp(r) { // The app's own receivers select records by this name.
+		record.Name = r.Subject.Name()
+	}
 	record.Text = base.OneLine(text)
 	return actionlog.CausedBy(r.By, record)
 }
@@ -59,6 +62,9 @@ func resultRecord(r rollout.Rollout) history.Record {
 func (d *driver) LocalVersions() (all []api.LocalVersion) {
 	now := d.snapshot()
 	for _, r := range now.Rollouts {
+		if r.IsRemoval() && r.Phase.Ended() && now.Inventories[r.Subject].InUse().Number == 0 {
+			continue
+		}
 		v := api.LocalVersion{Subject: r.Subject, State: r.State(), Participates: d.subjectSkipReason(r.Subject) == ""}
 		if h := now.Inventories[r.Subject]; v.Participates {
 			v.Number = h.InUse().Number

@@ -15,7 +15,7 @@ import (
 
 // storeArchive fetches the archive of a release into the state folder, and returns the open file. An existing archive
 // is replaced only when the new one is complete, because it may be the only copy.
-func (r *releases) storeArchive(ctx context.Context, name string, v rollout.Version, source string) (*os.File, error) {
+func (r *versionStore) storeArchive(ctx context.Context, name string, v rollout.Version, source string) (*os.File, error) {
 	path := r.archivePath(name, v.Number)
 	if err := errors.Join(r.deps.State.Claim(), os.MkdirAll(filepath.Dir(path), 0o700)); err != nil {
 		return nil, err
@@ -24,7 +24,7 @@ func (r *releases) storeArchive(ctx context.Context, name string, v rollout.Vers
 	if err != nil {
 		return nil, err
 	}
-	err = r.fetch(ctx, rollout.NewSubject(rollout.Release, name), v.Sum, source, func(from io.Reader) error {
+	err = r.fetch(ctx, r.subject(name), v.Sum, source, func(from io.Reader) error {
 		sum := sha256.New()
 		_, err := io.Copy(io.MultiWriter(io.NewOffsetWriter(file, 0), sum), io.LimitReader(from, v.Size))
 		if err == nil && hex.EncodeToString(sum.Sum(nil)) != v.Sum {
@@ -54,7 +54,7 @@ const partialArchives = "fetch-*.tmp"
 
 // removePartialArchives removes the incomplete downloads of a daemon that was killed. It must not be called
 // while a task runs.
-func (r *releases) removePartialArchives(name string) {
+func (r *versionStore) removePartialArchives(name string) {
 	entries, _ := os.ReadDir(r.path(name, "")) // There may be no folder yet.
 	for _, entry := range entries {
 		if isPartial, _ := filepath.Match(partialArchives, entry.Name()); isPartial {
@@ -63,7 +63,7 @@ func (r *releases) removePartialArchives(name string) {
 	}
 }
 
-func (r *releases) hasArchive(name string, v rollout.Version) bool {
+func (r *versionStore) hasArchive(name string, v rollout.Version) bool {
 	info, err := os.Stat(r.archivePath(name, v.Number))
 	return err == nil && info.Size() == v.Size
 }

@@ -9,13 +9,16 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// authorize returns a FORBIDDEN fault unless the client may change a set or a release on this node. A rollback
+// authorize returns a FORBIDDEN fault unless the client may change a subject on this node. A rollback
 // requires the same rights as a new version, because it also chooses which code runs and may run the prepare
 // command.
 func (d *driver) authorize(client caller.Caller, subject rollout.Subject) error {
 	ctx, err := d.deps.Gate.AdmitContext(caller.With(context.Background(), client))
 	if err != nil {
 		return err
+	}
+	if subject.Kind() == rollout.App {
+		return authorizeApp(ctx, subject.Name())
 	}
 	need := rpc.Admin
 	if subject.Kind() == rollout.Release {
@@ -61,7 +64,11 @@ func (d *driver) authorizeTask(t rollout.Task) error {
 		return nil
 	}
 	author := t.Rollout.AuthorOf(t.Version)
-	if err := d.authorize(author, t.Rollout.Subject); err != nil {
+	err := d.authorize(author, t.Rollout.Subject)
+	if err == nil && t.Version.Number == 0 && t.Rollout.IsRemoval() && !d.isAdminHere(author) {
+		err = errUndeployNeedsAdmin
+	}
+	if err != nil {
 		return fmt.Errorf("it came from %s: %s; an admin can also roll it out again", author, rpc.AsFault(err).Text)
 	}
 	return nil

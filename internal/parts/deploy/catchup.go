@@ -60,19 +60,21 @@ func (d *driver) retryCatchUps() {
 
 // maintainArchives fetches missing release archives at startup and after each verification of the disk. It
 // retries with backoff.
-func (r *releases) maintainArchives() {
+func (p *Part) maintainArchives() {
 	var timer backoff
 	for {
-		if r.restoreArchives() {
+		lacksRelease := p.releases.restoreArchives()
+		lacksApp := p.apps.restoreArchives()
+		if lacksRelease || lacksApp {
 			timer.start()
 		} else {
 			timer = backoff{}
 		}
 		select {
-		case <-r.verified:
+		case <-p.verified:
 		case <-timer.due:
 			timer.due = nil
-		case <-r.ctx.Done():
+		case <-p.ctx.Done():
 			return
 		}
 	}

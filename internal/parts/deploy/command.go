@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
@@ -16,38 +17,60 @@ import (
 // programs.
 const releaseVariable = "SUPERVISOR_RELEASE"
 
-// runCommand runs the prepare or prepare_once command in the folder of a release. The output goes to a log file
-// and to the clients that follow the roll-out.
-func (r *releases) runCommand(
-	ctx context.Context, section config.Release, option, line string, v rollout.Version,
-) error {
-	if line == "" {
-		return nil
+// afterOption names the option whose command one node runs when a version is in use everywhere.
+const afterOption = "after"
+
+// versionCommand is the prepare, prepare_once or after command of a release or an app.
+type versionCommand struct {
+	section      config.Release
+	app          *config.App // app is nil for a release.
+	option, line string
+}
+
+// describeCommand returns the user, the folder, the environment and the limits with which a command runs.
+func (r *versionStore) describeCommand(ctx context.Context, c versionCommand, number int) (o child.Once, err error) {
+	o = child.Once{
+		Section: r.kind + ":" + c.section.Name,
+		Option:  c.option,
+		Line:    c.line,
+		User:    c.section.User,
+		Dir:     filepath.Join(c.section.Path, folderOf(number)),
+		Limit:   time.Duration(c.section.PrepareTimeout) * time.Second,
 	}
-	env := []string{releaseVariable + "=" + strconv.Itoa(v.Number)}
+	if c.option == migrationOption {
+		o.Grace = migrationGrace
+	}
+	if app := c.app; app != nil {
+		o.Env = r.deps.Scheduler.View().Settings.SecretEnvironment(app.Name)
+		owner := process.App{Name: app.Name, Version: number, Folder: o.Dir, UID: app.UID}
+		o, err = o.InApp(ctx, owner, app.Environment, app.EnvFiles)
+	}
+	env := []string{releaseVariable + "=" + strconv.Itoa(number)}
 	for _, e := range r.deps.Supervisor.Loaded().Supervisord.Environment {
 		env = append(env, e.Name+"="+e.Value.Reveal())
 	}
-	var grace time.Duration
-	if option == migrationOption {
-		grace = migrationGrace
+	o.Env = append(env, o.Env...)
+	return o, err
+}
+
+// runCommand runs a command in the folder of a version. The output goes to a log file and to the clients that follow
+// the roll-out.
+func (r *versionStore) runCommand(ctx context.Context, c versionCommand, v rollout.Version) error {
+	if c.line == "" {
+		return nil
+	}
+	section, option := c.section, c.option
+	once, err := r.describeCommand(ctx, c, v.Number)
+	if err != nil {
+		return fmt.Errorf("%s: %w", option, err)
 	}
 	log := &outputLog{path: r.path(section.Name, filepath.Join(logsFolder, fmt.Sprintf("%d.%s.log", v.Number, option)))}
 	output := &lineSplitter{emit: func(lines []string) {
-		r.output.add(rollout.NewSubject(rollout.Release, section.Name), v, lines)
+		r.output.add(r.subject(section.Name), v, lines)
 		log.add(lines)
 	}}
-	err := r.deps.Children.RunOnce(ctx, child.Once{
-		Section: "release:" + section.Name,
-		Option:  option,
-		Line:    line,
-		Env:     env,
-		User:    section.User,
-		Dir:     filepath.Join(section.Path, folderOf(v.Number)),
-		Limit:   time.Duration(section.PrepareTimeout) * time.Second,
-		Grace:   grace,
-		Output:  output.write,
-	})
+	once.Output = output.write
+	err = r.deps.Children.RunOnce(ctx, once)
 	output.flush()
 	logErr := log.close()
 	if logErr != nil {

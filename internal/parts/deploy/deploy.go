@@ -53,7 +53,7 @@ func (c clusterStatus) releaseTerms(name string) (all releaseTerms, err error) {
 		}
 	}
 	if !found {
-		return all, rpc.NewFault(rpc.BadName, "no node has a section [release:"+name+"]")
+		return all, rpc.NewFault(rpc.BadName, "no node has a section [release:"+name+"], and no app has that name")
 	}
 	return all, all.authorizeReading(name)
 }
@@ -70,13 +70,22 @@ func (p *Part) draftRelease(
 	if lines := t.errors.lines(); len(lines) > 0 {
 		return beginRequest{}, failedFault("%s", strings.Join(lines, "\n"))
 	}
+	t.Warnings = limitLines(t.warnings.lines())
 	if !q.ReusesVersion {
 		t.Migrator, err = t.chooseMigrator(c.master)
 		if err != nil {
 			return beginRequest{}, err
 		}
 	}
-	return beginRequest{Order: t.Request, Epoch: rollout.Epoch(c.rollouts, q.Subject), Proposal: t.proposal}, nil
+	if len(t.AfterNodes) > 0 && c.hasOldMaster() {
+		return beginRequest{}, failedFault("the Master %s is too old for the option after: upgrade it", c.master)
+	}
+	return t.beginRequest(c), nil
+}
+
+// beginRequest returns the request that makes the Master start the roll-out.
+func (t *draftOrder) beginRequest(c clusterStatus) beginRequest {
+	return beginRequest{Order: t.Request, Epoch: rollout.Epoch(c.rollouts, t.Subject), Proposal: t.proposal}
 }
 
 // requireArchive adds an error for each node that lacks the folder of a rollback target, if no node has the
@@ -99,15 +108,20 @@ func (p *Part) Releases(ctx context.Context, names []string) (list api.ReleaseSt
 		for _, s := range c.nodes {
 			names = slices.AppendSeq(names, maps.Keys(s.Releases))
 		}
+		for _, r := range c.rollouts {
+			if rollout.IsOfApp(r) {
+				names = append(names, r.Subject.Name())
+			}
+		}
 	}
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
-		if _, err := c.releaseTerms(name); err != nil && named {
+		subject, err := c.findVersioned(ctx, name)
+		if err != nil && named {
 			return list, err
 		} else if err != nil {
 			continue
 		}
-		subject := rollout.NewSubject(rollout.Release, name)
 		if r := rolloutFor(c.rollouts, subject); r.Phase != 0 {
 			list.Rollouts = append(list.Rollouts, api.RolloutOf(r))
 		}
@@ -170,6 +184,9 @@ func (c clusterStatus) releaseDifferences(subject rollout.Subject) (all []api.Re
 	for _, node := range slices.Sorted(slices.Values(nodes)) {
 		has := c.nodes[node]
 		_, hasSection := has.Releases[subject.Name()]
+		if subject.Kind() == rollout.App {
+			hasSection = has.KnowsApps && has.NoSets == ""
+		}
 		v := has.Inventories[subject].InUse()
 		text := has.Differs[subject]
 		switch {

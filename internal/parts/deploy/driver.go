@@ -20,8 +20,8 @@ import (
 // peerStartupWait is how long a starting node waits for the other nodes to report the roll-outs that it missed.
 const peerStartupWait = 10 * time.Second
 
-// subjectKind is the behavior that differs between the two kinds of deployable things: configuration sets and
-// releases.
+// subjectKind is the behavior that differs between the kinds of deployable things: configuration sets, releases
+// and apps.
 type subjectKind interface {
 	// skipReason returns why this node accepts no versions of the named set or release, or "" if it accepts
 	// them.
@@ -47,6 +47,8 @@ type subjectKind interface {
 	prepare(ctx context.Context, t rollout.Task) error
 	// migrate runs the prepare_once command, which a single node runs for the whole cluster.
 	migrate(ctx context.Context, t rollout.Task) error
+	// runAfter runs the after command, which a single node runs for the whole cluster.
+	runAfter(ctx context.Context, t rollout.Task) error
 	// activate switches the node to the task's version and restarts the affected processes through trial. After
 	// an error, the previous version is still in use.
 	activate(t rollout.Task, trial *supervisor.Trial) error
@@ -77,6 +79,11 @@ type driver struct {
 	latest   atomic.Pointer[snapshot]
 	// handedOver is the state that the previous binary passed on in an in-place upgrade, or nil.
 	handedOver *handover
+	output     liveOutput
+	// migrations is held for reading while prepare_once runs.
+	migrations sync.RWMutex
+	// switching is held from the change of a pointer file until the configuration has been read again.
+	switching sync.Mutex
 
 	mu      sync.Mutex
 	core    *rollout.Core

@@ -29,25 +29,25 @@ const (
 	replacedInfix, foundInfix = ".replaced-", ".found-"
 )
 
-func (r *releases) incompletePath(name string, number int) string {
+func (r *versionStore) incompletePath(name string, number int) string {
 	return r.path(name, strconv.Itoa(number)+incompleteSuffix)
 }
 
 // hasFolder reports whether a folder with the number exists and was not left half prepared.
-func (r *releases) hasFolder(dir releaseDir, number int) bool {
+func (r *versionStore) hasFolder(dir releaseDir, number int) bool {
 	_, err := os.Stat(r.incompletePath(dir.Release.Name, number))
 	return err != nil && dir.has(number)
 }
 
 // isPrepared reports whether the disk has a version, ready for use.
-func (r *releases) isPrepared(dir releaseDir, h rollout.Inventory, v rollout.Version) bool {
+func (r *versionStore) isPrepared(dir releaseDir, h rollout.Inventory, v rollout.Version) bool {
 	isOnTrial := h.Trial != nil && h.Trial.Version.Is(v) && r.isLinked(dir, folderOf(v.Number))
 	return (isOnTrial || h.Committed.Is(v) || slices.ContainsFunc(h.Retained, v.Is)) && r.hasFolder(dir, v.Number)
 }
 
 // buildFolder unpacks a release and runs its prepare command. After a failure, it restores the previous
 // folders.
-func (r *releases) buildFolder(ctx context.Context, dir releaseDir, t rollout.Task) error {
+func (r *versionStore) buildFolder(ctx context.Context, dir releaseDir, t rollout.Task) error {
 	name, v := dir.Release.Name, t.Version
 	movedTo, err := r.freeNumber(dir, t.Inventory, v.Number)
 	if err != nil {
@@ -62,7 +62,10 @@ func (r *releases) buildFolder(ctx context.Context, dir releaseDir, t rollout.Ta
 		err = r.unpack(ctx, dir, t)
 	}
 	if err == nil {
-		err = r.runCommand(ctx, dir.Release, "prepare", dir.Prepare, v)
+		err = dir.linkShared(v.Number)
+	}
+	if err == nil {
+		err = r.runCommand(ctx, versionCommand{section: dir.Release, app: dir.app, option: "prepare", line: dir.Prepare}, v)
 	}
 	if err == nil {
 		err = dir.sync(unix.Syncfs)
@@ -79,7 +82,7 @@ func (r *releases) buildFolder(ctx context.Context, dir releaseDir, t rollout.Ta
 
 // discardFolder cleans up after a failed buildFolder. It keeps the archive of a retained release for the next
 // attempt.
-func (r *releases) discardFolder(dir releaseDir, t rollout.Task, movedTo string) error {
+func (r *versionStore) discardFolder(dir releaseDir, t rollout.Task, movedTo string) error {
 	name, v := dir.Release.Name, t.Version
 	err := dir.remove(v.Number)
 	if err == nil && !slices.ContainsFunc(t.Inventory.Retained, v.Is) {
@@ -97,7 +100,7 @@ func (r *releases) discardFolder(dir releaseDir, t rollout.Task, movedTo string)
 // freeNumber removes or renames the existing folder with a release number, and returns the new name if it
 // renamed the folder. It renames a folder that is in use or that this daemon did not create, for example after
 // a backup was restored or the node changed clusters.
-func (r *releases) freeNumber(dir releaseDir, h rollout.Inventory, number int) (movedTo string, err error) {
+func (r *versionStore) freeNumber(dir releaseDir, h rollout.Inventory, number int) (movedTo string, err error) {
 	name, folder := dir.Release.Name, folderOf(number)
 	if !r.hasFolder(dir, number) {
 		return "", dir.remove(number)
@@ -115,13 +118,13 @@ func (r *releases) freeNumber(dir releaseDir, h rollout.Inventory, number int) (
 
 // isLinked reports whether a folder is the target of the "current" symlink, or was its target before the first
 // release and is thus needed for a rollback.
-func (r *releases) isLinked(dir releaseDir, folder string) bool {
+func (r *versionStore) isLinked(dir releaseDir, folder string) bool {
 	current, _ := dir.current() // An error leaves the target empty, which matches no folder.
 	return dir.resolve(current) == folder || dir.resolve(r.originalLink(dir.Release.Name)) == folder
 }
 
 // renameFolder renames the folder of a release, and updates the symlink and the state files that refer to it.
-func (r *releases) renameFolder(dir releaseDir, from, to string) error {
+func (r *versionStore) renameFolder(dir releaseDir, from, to string) error {
 	name := dir.Release.Name
 	current, _ := dir.current() // An error leaves the target empty, which matches no folder.
 	isCurrent := dir.resolve(current) == from

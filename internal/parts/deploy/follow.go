@@ -25,8 +25,27 @@ func (d *driver) holdUntilPrepared(r rollout.Rollout, release func()) {
 	})
 }
 
+// subjectToFollow returns the app or the release with a name, whichever was rolled out last.
+func (s *snapshot) subjectToFollow(name string) rollout.Subject {
+	app, release := rollout.NewSubject(rollout.App, name), rollout.NewSubject(rollout.Release, name)
+	if rolloutFor(s.Rollouts, app).ID.StartedAt > rolloutFor(s.Rollouts, release).ID.StartedAt {
+		return app
+	}
+	return release
+}
+
+// awaitFollowable waits until this node knows what the name of a new roll-out stands for, or until ctx ends.
+func (d *driver) awaitFollowable(ctx context.Context, subject rollout.Subject) {
+	_, _ = d.await(ctx, func(now *snapshot) bool { // The roll-out has begun in any case.
+		return subject.Kind() == rollout.Set || now.subjectToFollow(subject.Name()) == subject
+	})
+}
+
 // Follow implements api.Rollouts.
 func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, seen int) (api.Rollout, error) {
+	if subject.Kind() == rollout.Release {
+		subject = d.snapshot().subjectToFollow(subject.Name())
+	}
 	timeout, cancel := context.WithTimeout(ctx, followTimeout)
 	defer cancel()
 	now, err := d.await(timeout, func(now *snapshot) bool {

@@ -39,7 +39,7 @@ func (p *Part) FollowOutput(
 	if cursorText != "" && json.Unmarshal([]byte(cursorText), &cursor) != nil {
 		return api.RolloutOutput{}, rpc.NewFault(rpc.IncorrectParameters, "cursor is not from a response")
 	}
-	subject := rollout.NewSubject(rollout.Release, name)
+	subject := p.snapshot().subjectToFollow(name)
 	if serial == 0 {
 		serial = rolloutFor(p.snapshot().Rollouts, subject).ID.Serial
 		seen = 0
@@ -129,7 +129,8 @@ func (p *Part) collectOutput(
 	requests.Wait()
 
 	var output []api.OutputLine
-	next := outputCursor{Nodes: map[string]outputPosition{}, Ended: cursor.Ended || r.Phase > rollout.Migrating}
+	hasEnded := r.Phase.Ended() || r.Phase > rollout.Migrating && len(r.AfterNodes) == 0
+	next := outputCursor{Nodes: map[string]outputPosition{}, Ended: cursor.Ended || hasEnded}
 	for _, node := range r.Nodes {
 		next.Nodes[node] = cursor.Nodes[node]
 	}

@@ -43,7 +43,7 @@ func withoutDelays(list []holder) []holder {
 
 // loadHolders reads the list of processes that use old release folders, as saved before a restart or an
 // upgrade.
-func (r *releases) loadHolders(name string) {
+func (r *versionStore) loadHolders(name string) {
 	var list []holder
 	data, _ := os.ReadFile(r.path(name, holdersFile)) // A missing file means that no process uses an old folder.
 	if json.Unmarshal(data, &list) == nil {
@@ -53,7 +53,7 @@ func (r *releases) loadHolders(name string) {
 
 // recordedHolders returns a copy of the list of processes that use old folders of a release. Some of them may
 // have exited.
-func (r *releases) recordedHolders(name string) []holder {
+func (r *versionStore) recordedHolders(name string) []holder {
 	value, _ := r.holders.Load(name)
 	list, _ := value.([]holder)
 	return slices.Clone(list)
@@ -61,7 +61,7 @@ func (r *releases) recordedHolders(name string) []holder {
 
 // saveHolders replaces the list of processes that use old folders of a release. Only the running task of that
 // release may call it.
-func (r *releases) saveHolders(name string, list []holder) {
+func (r *versionStore) saveHolders(name string, list []holder) {
 	if slices.Equal(list, r.recordedHolders(name)) {
 		return
 	}
@@ -77,7 +77,7 @@ func (r *releases) saveHolders(name string, list []holder) {
 
 // withNewHolders returns the recorded holders that are still alive, plus the processes that were started from
 // folder. It is called just before the "current" symlink moves away from that folder.
-func (r *releases) withNewHolders(dir releaseDir, folder string) []holder {
+func (r *versionStore) withNewHolders(dir releaseDir, folder string) []holder {
 	list := slices.DeleteFunc(r.recordedHolders(dir.Release.Name), holder.hasEnded)
 	for _, p := range r.deps.Supervisor.Processes() {
 		usesPath := strings.Contains(p.Spec.Command+" "+p.Spec.Directory, dir.Path+"/"+currentLink)
@@ -93,7 +93,7 @@ func (r *releases) withNewHolders(dir releaseDir, folder string) []holder {
 	return list
 }
 
-func (r *releases) renameHeldFolder(name, from, to string) {
+func (r *versionStore) renameHeldFolder(name, from, to string) {
 	list := r.recordedHolders(name)
 	for i := range list {
 		if list[i].Folder == from {
@@ -105,7 +105,7 @@ func (r *releases) renameHeldFolder(name, from, to string) {
 
 // findHolders returns the live processes that use each release folder. Besides the recorded processes, it finds
 // the daemon's descendants whose working directory or executable is in a folder, such as the orphan of a job.
-func (r *releases) findHolders(dir releaseDir) map[string][]holder {
+func (r *versionStore) findHolders(dir releaseDir) map[string][]holder {
 	all := map[string][]holder{}
 	add := func(h holder) {
 		if !slices.ContainsFunc(all[h.Folder], h.isSameProcess) {
@@ -133,7 +133,7 @@ func (r *releases) findHolders(dir releaseDir) map[string][]holder {
 
 // pruneReleasedFolders requests the removal of each old release folder whose last process has exited. It runs
 // on the daemon's periodic tick, because no event announces the exit of an orphan.
-func (r *releases) pruneReleasedFolders() {
+func (r *versionStore) pruneReleasedFolders() {
 	for key := range r.holders.Range {
 		name, isHeld := key.(string), map[string]bool{}
 		for _, h := range r.recordedHolders(name) {
@@ -141,7 +141,7 @@ func (r *releases) pruneReleasedFolders() {
 				isHeld[h.Folder] = isHeld[h.Folder] || !h.hasEnded()
 			}
 		}
-		subject := rollout.NewSubject(rollout.Release, name)
+		subject := r.subject(name)
 		if slices.Contains(slices.Collect(maps.Values(isHeld)), false) && r.driver.subjectSkipReason(subject) == "" {
 			r.dispatch(func(c *rollout.Core) { c.RequestPrune(subject) })
 		}

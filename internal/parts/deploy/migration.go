@@ -39,22 +39,21 @@ func (t *draftOrder) chooseMigrator(master string) (string, error) {
 	return t.Nodes[i], nil
 }
 
-// migrate runs prepare_once. Only a shutdown and prepare_timeout cut the command short, because nothing repairs a
+// runMigration runs prepare_once. Only a shutdown and prepare_timeout cut the command short, because nothing repairs a
 // database that is half migrated.
-func (r *releases) migrate(ctx context.Context, t rollout.Task) error {
+func (r *versionStore) runMigration(ctx context.Context, c versionCommand, t rollout.Task) error {
 	r.migrations.RLock()
 	defer r.migrations.RUnlock()
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	section, _ := r.section(t.Rollout.Subject.Name())
 	untilShutdown, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() {
 		r.awaitShutdown(untilShutdown)
 		cancel()
 	})()
-	err := r.runCommand(untilShutdown, section, migrationOption, section.PrepareOnce, t.Version)
+	err := r.runCommand(untilShutdown, c, t.Version)
 	if errors.Is(err, context.Canceled) {
 		text := fmt.Sprintf(
 			"the shutdown has cut short prepare_once of %s: check what the migration has left half done",
@@ -67,7 +66,7 @@ func (r *releases) migrate(ctx context.Context, t rollout.Task) error {
 
 // awaitShutdown returns when the daemon shuts down or ctx ends. The daemon is already ending, but a reload can still
 // turn into a shutdown, and no event announces that.
-func (r *releases) awaitShutdown(ctx context.Context) {
+func (r *versionStore) awaitShutdown(ctx context.Context) {
 	for r.deps.Supervisor.State() != supervisor.Shutdown {
 		select {
 		case <-time.After(time.Second):
@@ -78,16 +77,17 @@ func (r *releases) awaitShutdown(ctx context.Context) {
 }
 
 // awaitMigrations returns when no migration runs. prepare_timeout and migrationGrace bound the wait.
-func (r *releases) awaitMigrations() {
-	r.migrations.Lock()
-	defer r.migrations.Unlock()
+func (d *driver) awaitMigrations() {
+	d.migrations.Lock()
+	defer d.migrations.Unlock()
 }
 
 // checkReload refuses a reload during a migration. The programs would be down until the migration ends.
 func (r *releases) checkReload(context.Context, *config.Config) error {
 	for _, t := range r.runningTasks() {
 		section, _ := r.section(t.Rollout.Subject.Name())
-		if t.Action == rollout.Migrate && t.Rollout.Subject.Kind() == rollout.Release && section.PrepareOnce != "" {
+		hasCommand := len(t.Rollout.Migrators) > 0 || t.Rollout.Subject.Kind() == rollout.Release && section.PrepareOnce != ""
+		if t.Action == rollout.Migrate && hasCommand {
 			return fmt.Errorf("%s: reload when it has ended", describeTask(t))
 		}
 	}

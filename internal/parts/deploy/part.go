@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
 )
 
@@ -22,6 +23,7 @@ type Part struct {
 	driver
 	sets     sets
 	releases releases
+	apps     apps
 	uploads  uploadSlots
 	// pauses counts the in-place upgrades that currently hold back new tasks. It is guarded by driver.mu.
 	pauses int
@@ -37,8 +39,7 @@ func (p *Part) Open() error {
 	if err := deps.State.Load(stateFile, &saved); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		deps.Log.Warn("cannot read the saved state of earlier roll-outs", "error", err)
 	}
-	p.sets.driver, p.releases.driver = &p.driver, &p.driver
-	p.open(deps, saved, map[string]subjectKind{rollout.Set: &p.sets, rollout.Release: &p.releases})
+	p.open(deps, saved, p.connectKinds())
 	p.sets.withdrawLeftoverRules(saved)
 	if deps.Config.Supervisord.Fleet || len(deps.Config.Releases) > 0 || len(saved.Rollouts) > 0 {
 		p.wake()
@@ -47,10 +48,15 @@ func (p *Part) Open() error {
 		}
 	}
 	p.openDisk(saved)
-	deps.OnTick(func(bool) { p.releases.pruneReleasedFolders() })
+	deps.OnTick(func(bool) {
+		p.releases.pruneReleasedFolders()
+		p.apps.pruneReleasedFolders()
+	})
 	deps.OnRestart(p.releases.checkReload)
 	deps.Handle(uploadPath+"*", base.REST|base.SelfAuthorizing, http.HandlerFunc(p.serveUpload))
+	deps.Handle(appUploadPath+"*", base.REST|base.SelfAuthorizing, http.HandlerFunc(p.serveUpload))
 	deps.AddProblems(p.problems)
+	deps.AddProblems(p.apps.unprotectedHost)
 	deps.AddProblems(p.unusedVersions)
 	deps.AddProblems(p.identityProblems)
 	deps.AddEnvironment(p.releases.environment)
@@ -67,6 +73,17 @@ func (p *Part) Open() error {
 		deps.Handle(outputPath, base.Peer, jsonHandler(p.releases.serveOutput))
 	}
 	return nil
+}
+
+// connectKinds initializes the three kinds of subjects, and returns them by name.
+func (p *Part) connectKinds() map[string]subjectKind {
+	d := &p.driver
+	p.sets.templateWriter = templateWriter{driver: d, parent: configfiles.SetsFolder, owns: p.sets.ownsTemplate}
+	p.releases.versionStore = versionStore{driver: d, kind: rollout.Release, folder: releasesFolder}
+	p.apps.driver = d
+	p.apps.templateWriter = templateWriter{driver: d, parent: configfiles.AppsFolder, owns: isTemplateOfApp}
+	p.apps.versionStore = versionStore{driver: d, kind: rollout.App, folder: configfiles.AppsFolder}
+	return map[string]subjectKind{rollout.Set: &p.sets, rollout.Release: &p.releases, rollout.App: &p.apps}
 }
 
 // Run implements base.Part. A stopping daemon does no further work for a roll-out; its next start resumes from
@@ -86,7 +103,7 @@ func (p *Part) Run(ctx context.Context) {
 // Yield implements base.Yielder.
 func (p *Part) Yield(context.Context) {
 	p.stop()
-	p.releases.awaitMigrations()
+	p.awaitMigrations()
 	err := statedir.AwaitDisk(p.deps.State, func() {
 		// Once the lock has been acquired, spawn and dispatch see the canceled context and start no more
 		// goroutines.
@@ -105,9 +122,11 @@ func (p *Part) openDisk(saved rollout.Saved) {
 		return
 	}
 	for subject := range saved.Inventories {
-		if subject.Kind() == rollout.Release {
-			p.releases.removePartialArchives(subject.Name())
-			p.releases.loadHolders(subject.Name())
+		for _, store := range []*versionStore{&p.releases.versionStore, &p.apps.versionStore} {
+			if subject.Kind() == store.kind {
+				store.removePartialArchives(subject.Name())
+				store.loadHolders(subject.Name())
+			}
 		}
 	}
 	p.verifyDiskAtStart()
@@ -118,7 +137,7 @@ func (p *Part) openDisk(saved rollout.Saved) {
 func (p *Part) runRetries() {
 	select {
 	case <-p.awake:
-		p.spawn(p.releases.maintainArchives)
+		p.spawn(p.maintainArchives)
 		p.retryCatchUps()
 	case <-p.ctx.Done():
 	}

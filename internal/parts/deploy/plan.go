@@ -17,7 +17,9 @@ import (
 	"github.com/supvisors/supvisors/internal/config/lint"
 	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
+	"github.com/supvisors/supvisors/internal/discovery/render"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
 // preflight validates a set like the "supvisors check" command, and plans the update. It writes the set's files
@@ -129,13 +131,20 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *preflightResult)
 	found.Replicas = s.preflightReplicas(cfg.Groups, func(spec *process.Spec) bool { return isAffected(spec.Group) })
 	found.Replicas.Limits = limitsOfReplicas(set, found.Limits)
 	planned, err := deps.Supervisor.PlanGroups(cfg, isAffected)
-	found.Steps = api.PlanSteps(deps.NodeName, planned)
-	for i, step := range planned {
-		found.Steps[i].Values = step.Values
-	}
-	err = errors.Join(err, s.topology.planRules(s, set, cfg, found), s.planSections(ctx, set, before, cfg, found))
+	found.Steps = stepsWithValues(deps.NodeName, planned)
+	isOwn := func(t *render.Template) bool { return filepath.Dir(t.Pos.File) == set.Dir }
+	err = errors.Join(err, s.topology.planRules(s, set, cfg, found), s.planSections(ctx, before, cfg, isOwn, found))
 	s.markStopped(planned, found)
 	return err
+}
+
+// stepsWithValues returns the steps of an update with their old and new values.
+func stepsWithValues(node string, planned []supervisor.Planned) []api.PlanStep {
+	steps := api.PlanSteps(node, planned)
+	for i, step := range planned {
+		steps[i].Values = step.Values
+	}
+	return steps
 }
 
 // limitsOfReplicas returns the selectors whose sections ask for replicas. It reads their files again, because the

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"path/filepath"
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/api"
@@ -73,9 +72,9 @@ func planRewrite(node, section string, reason error, found *preflightResult) {
 	}
 }
 
-// planSections plans the template and notify sections of a set, and renders its templates without writing them.
-func (s *sets) planSections(
-	ctx context.Context, set config.Set, before, after *config.Config, found *preflightResult,
+// planSections plans the template and notify sections of a version, and renders its templates without writing them.
+func (s *templateWriter) planSections(
+	ctx context.Context, before, after *config.Config, isOwn func(*render.Template) bool, found *preflightResult,
 ) error {
 	templates, err := render.Load(after)
 	if err != nil {
@@ -87,7 +86,7 @@ func (s *sets) planSections(
 	unapplied := s.deps.templates.Unapplied()
 	for i := range templates {
 		t := &templates[i]
-		if filepath.Dir(t.Pos.File) != set.Dir {
+		if !isOwn(t) {
 			continue
 		}
 		if err := unapplied[t.Name]; err != nil {

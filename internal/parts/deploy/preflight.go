@@ -66,6 +66,11 @@ type preflightResult struct {
 	Replicas replicaPreflight `json:"replicas,omitzero"`
 	// KnowsReplicas is false in responses from older daemons.
 	KnowsReplicas bool `json:"knows_replicas,omitempty"`
+
+	// HasAfter reports whether the node has an after command.
+	HasAfter bool `json:"has_after,omitempty"`
+	// Keep is the keep option of an app. It is nil if the app's nodes option excludes the node.
+	Keep *int `json:"keep,omitempty"`
 }
 
 func (d *driver) localPreflight(ctx context.Context, q preflightRequest) preflightResult {
@@ -124,7 +129,7 @@ func (d *driver) preflightCluster(
 		switch {
 		case errors.Is(missing[node], errForeignCluster) && node == c.master:
 			return nil, failedFault("the Master %s cannot lead this roll-out, because %v", node, errForeignCluster)
-		case o.WithoutMissing:
+		case o.WithoutMissing || q.Subject.Kind() == rollout.App:
 			t.warnings.add(node, "it is left out: "+missing[node].Error())
 		case errors.Is(missing[node], errForeignCluster):
 			t.errors.add(node, errForeignCluster.Error()+"; --without-missing leaves it out")
@@ -142,6 +147,9 @@ func (d *driver) preflightCluster(
 			continue
 		}
 		t.Nodes = append(t.Nodes, node)
+		if s.HasAfter && !q.ReusesVersion {
+			t.AfterNodes = append(t.AfterNodes, node)
+		}
 		t.To.Number = max(t.To.Number, s.MinNumber)
 		t.errors.add(node, s.Errors...)
 		t.warnings.add(node, s.Warnings...)
@@ -224,8 +232,13 @@ func (d *driver) submitToMaster(ctx context.Context, q beginRequest) (rollout.Ro
 	if q.Abort {
 		verb = "withdraw"
 	}
-	d.deps.Actions.RecordAction(ctx, fmt.Sprintf("%s %s (%s)", verb, r.Subject.Title(r.To),
-		strings.TrimSpace(r.To.File+" sha256:"+r.To.UserSum())), "begun", false)
+	action := fmt.Sprintf("%s %s (%s)", verb, r.Subject.Title(r.To),
+		strings.TrimSpace(r.To.File+" sha256:"+r.To.UserSum()))
+	if r.IsRemoval() {
+		action = "undeploy " + r.Subject.Name()
+	}
+	d.deps.Actions.RecordAction(ctx, action, "begun", false)
+	d.awaitFollowable(response, r.Subject)
 	return r, nil
 }
 

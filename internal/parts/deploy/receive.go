@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/parts/deploy/archive"
 )
 
@@ -29,17 +30,10 @@ var errUnnamedFile = errors.New("it is damaged, or no archive; a single file nee
 
 // receive stores a client's upload in the state folder. It rejects an archive that the nodes could not unpack,
 // so that no release number is wasted on it.
-func (r *releases) receive(ctx context.Context, from io.Reader, name string, limit int64) (*upload, error) {
-	sent, err := r.writeUpload(func(w io.Writer) error {
-		_, err := io.Copy(w, io.LimitReader(from, limit+1))
-		return err
-	})
+func (r *versionStore) receive(ctx context.Context, from io.Reader, name string, limit int64) (*upload, error) {
+	sent, err := r.receiveFile(from, name, limit)
 	if err != nil {
-		return nil, fmt.Errorf("%s did not arrive: %w", name, err)
-	}
-	if sent.size > limit {
-		sent.file.Close()
-		return nil, tooLarge(name, limit)
+		return nil, err
 	}
 	u, err := r.makeArchive(ctx, sent, name, limit)
 	if u != sent {
@@ -54,9 +48,25 @@ func (r *releases) receive(ctx context.Context, from io.Reader, name string, lim
 	return u, nil
 }
 
+// receiveFile stores up to limit bytes from a client in the state folder.
+func (r *versionStore) receiveFile(from io.Reader, name string, limit int64) (*upload, error) {
+	sent, err := r.writeUpload(func(w io.Writer) error {
+		_, err := io.Copy(w, io.LimitReader(from, limit+1))
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("%s did not arrive: %w", name, err)
+	}
+	if sent.size > limit {
+		sent.file.Close()
+		return nil, tooLarge(name, limit)
+	}
+	return sent, nil
+}
+
 // makeArchive returns sent if that is a valid archive, and wraps a single file in a new tar archive. The nodes
 // thus receive only archives, and an older daemon, which would unzip a jar file, ends up with the same files.
-func (r *releases) makeArchive(ctx context.Context, sent *upload, name string, limit int64) (*upload, error) {
+func (r *versionStore) makeArchive(ctx context.Context, sent *upload, name string, limit int64) (*upload, error) {
 	isSingle, err := archive.IsSingleFile(ctx, sent.file, name)
 	switch {
 	case err != nil:
@@ -82,7 +92,7 @@ func (r *releases) makeArchive(ctx context.Context, sent *upload, name string, l
 }
 
 // writeUpload returns a new upload with the content that write produces.
-func (r *releases) writeUpload(write func(io.Writer) error) (*upload, error) {
+func (r *versionStore) writeUpload(write func(io.Writer) error) (*upload, error) {
 	if err := r.deps.State.Claim(); err != nil {
 		return nil, err
 	}
@@ -104,4 +114,24 @@ func (r *releases) writeUpload(write func(io.Writer) error) (*upload, error) {
 		return nil, err
 	}
 	return &upload{file: file, size: size, sum: hex.EncodeToString(sum.Sum(nil))}, nil
+}
+
+// submitUpload starts the roll-out of an upload, and offers it until all nodes have fetched it. It takes over the file.
+func (r *versionStore) submitUpload(ctx context.Context, order beginRequest, u *upload) (rollout.Rollout, error) {
+	r.offered.Store(u, nil)
+	endOffer := func() {
+		r.offered.Delete(u)
+		u.file.Close()
+	}
+	to := &order.Order.To
+	to.Sum = u.sum
+	to.Size = u.size
+	to.FileSum = u.fileSum
+	started, err := r.submitToMaster(ctx, order)
+	if err != nil {
+		endOffer()
+		return rollout.Rollout{}, err
+	}
+	r.holdUntilPrepared(started, endOffer)
+	return started, nil
 }

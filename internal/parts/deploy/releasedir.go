@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path"
 	"strconv"
 
 	"golang.org/x/sys/unix"
@@ -23,6 +24,8 @@ const currentLink, releasesFolder = "current", "releases"
 type releaseDir struct {
 	*os.Root
 	config.Release
+	// app is nil unless the directory was opened to run the commands of an app.
+	app *config.App
 }
 
 func openReleaseDir(r config.Release) (releaseDir, error) {
@@ -104,12 +107,34 @@ func (d releaseDir) sync(call func(fd int) error) error {
 
 // openReleasesFolder opens the folder that contains all versions, and creates it if necessary.
 func (d releaseDir) openReleasesFolder() (*os.Root, error) {
-	if d.Mkdir(releasesFolder, 0o755) == nil {
-		if err := errors.Join(d.Lchown(releasesFolder, d.UID, d.GID), d.Chmod(releasesFolder, 0o755)); err != nil {
-			return nil, err
-		}
+	if err := d.makeFolder(releasesFolder); err != nil {
+		return nil, err
 	}
 	return d.OpenRoot(releasesFolder)
+}
+
+// makeFolder creates a folder and its parents for the release's user. It leaves existing ones as they are.
+func (d releaseDir) makeFolder(name string) error {
+	if _, err := d.Lstat(name); !errors.Is(err, fs.ErrNotExist) || name == "." {
+		return err
+	}
+	if err := d.makeFolder(path.Dir(name)); err != nil {
+		return err
+	}
+	if err := d.Mkdir(name, 0o755); err != nil {
+		return err
+	}
+	return d.giveToUser(name)
+}
+
+// giveToUser sets the owner and the mode of a new folder, regardless of the umask.
+func (d releaseDir) giveToUser(name string) error {
+	folder, err := d.OpenFile(name, os.O_RDONLY|unix.O_DIRECTORY, 0)
+	if err != nil {
+		return err
+	}
+	defer folder.Close()
+	return errors.Join(folder.Chown(d.UID, d.GID), folder.Chmod(0o755))
 }
 
 // remove deletes the folder of a release, whether or not it is complete. It renames the folder first, so that a

@@ -82,7 +82,13 @@ func (d *driver) draftReplicas(t *draftOrder, master string, isMasterTooOld bool
 	if len(t.errors.texts) > 0 { // A node with errors has not reported all its programs.
 		return
 	}
-	for _, problem := range findNodeless(d.deps.Scheduler.View(), proposal, t.preflights[t.Nodes[0]].Replicas.Limits) {
+	view := d.deps.Scheduler.View()
+	others := view.Programs
+	if t.Subject.Kind() == rollout.App {
+		others = nil // The preflight of an app has already dropped the limits that its version in use has too.
+		proposal.Nodes = append(proposal.Nodes, proposeForAbsent(view, t.Nodes, proposal)...)
+	}
+	for _, problem := range findNodeless(others, proposal, t.preflights[t.Nodes[0]].Replicas.Limits) {
 		t.errors.add("replicas", problem.String())
 	}
 	if len(proposal.Programs()) == 0 {
@@ -103,8 +109,27 @@ func (d *driver) draftReplicas(t *draftOrder, master string, isMasterTooOld bool
 	}
 }
 
+// proposeForAbsent removes the programs that no node of a roll-out keeps from the other nodes too. A node that has
+// just failed still offers them.
+func proposeForAbsent(v *cluster.View, nodes []string, p cluster.ReplicaProposal) (absent []cluster.NodeProposal) {
+	removed := p.Programs()
+	for _, n := range p.Nodes {
+		for _, kept := range n.Programs {
+			removed = slices.DeleteFunc(removed, func(name process.Namespec) bool { return name == kept.Name() })
+		}
+	}
+	for _, i := range v.Instances {
+		if len(removed) > 0 && !slices.Contains(nodes, i.Nick) {
+			absent = append(absent, cluster.NodeProposal{Nick: i.Nick, Removed: removed})
+		}
+	}
+	return absent
+}
+
 // findNodeless returns a problem for each replicated program that no node would have because of its nodes option.
-func findNodeless(v *cluster.View, proposal cluster.ReplicaProposal, limits []config.NodeSelector) []config.Problem {
+func findNodeless(
+	known []*cluster.ProgramView, proposal cluster.ReplicaProposal, limits []config.NodeSelector,
+) []config.Problem {
 	hasNode := map[string]bool{}
 	for _, n := range proposal.Nodes {
 		for _, p := range n.Programs {
@@ -112,7 +137,7 @@ func findNodeless(v *cluster.View, proposal cluster.ReplicaProposal, limits []co
 		}
 	}
 	affected := proposal.Programs()
-	for _, p := range v.Programs {
+	for _, p := range known {
 		if !slices.Contains(affected, p.Name) { // The program may be on a node that is left out.
 			hasNode[p.Name.Process] = true
 		}

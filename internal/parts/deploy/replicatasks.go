@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -172,9 +173,14 @@ func (d *driver) settleReplicas(ctx context.Context, r *rollout.Rollout, o *roll
 	if r.RollbackErrors != "" {
 		timeout = stuckGrace // Replicas may be waiting for a node that could not roll back.
 	}
+	if r.IsFinal && len(r.Failing) > 0 {
+		timeout = stuckGrace // The result is known, and a user may be waiting to go further back.
+	}
 	b := d.awaitReplicas(ctx, r, timeout, findUnsettled)
 	if r.Phase != rollout.Launching {
-		o.Err = errors.Join(o.Err, b.err())
+		if !r.IsFinal { // A final roll-out reports its replicas in the phase Launching.
+			o.Err = errors.Join(o.Err, b.err())
+		}
 		return
 	}
 	// It is too late for a rollback, so the failures are only reported.
@@ -184,13 +190,17 @@ func (d *driver) settleReplicas(ctx context.Context, r *rollout.Rollout, o *roll
 	}
 }
 
-// storeCounts adapts the counts that scale has set to a committed version.
+// storeCounts adapts the counts that scale has set to a committed version. After an undeploy, it removes all
+// settings of the app.
 func (d *driver) storeCounts(ctx context.Context, r *rollout.Rollout) error {
 	var request cluster.ChangeSettings
 	for _, change := range r.Replicas {
 		if record, ok := change.ScaleUpdate(d.deps.Scheduler.View().Settings); ok {
 			request.Records = append(request.Records, record)
 		}
+	}
+	if r.IsRemoval() {
+		request.Records = []settings.Record{{Key: settings.Key{Application: r.Subject.Name(), Kind: settings.Reset}}}
 	}
 	if len(request.Records) == 0 {
 		return nil

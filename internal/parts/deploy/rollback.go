@@ -12,7 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// This file has both sides of a rollback. DeployBack handles a user's request to roll back a release (planSet does
+// This file has both sides of a rollback. startRollback handles a user's request for a release or an app (planSet does
 // that for a set). driver.rollback restores the previous version on one node after a roll-out failed or was aborted.
 
 // rollback carries out the Rollback task on this node: it activates the previous version, and restarts the
@@ -61,27 +61,64 @@ func (e unchangedError) Unwrap() []error { return []error{e.error, rollout.ErrUn
 func (p *Part) RollBackRelease(
 	ctx context.Context, name string, number int, o api.RolloutOptions,
 ) (api.Rollout, error) {
-	subject := rollout.NewSubject(rollout.Release, name)
+	return p.startRollback(ctx, name, rollbackOrder{RolloutOptions: o, number: number})
+}
+
+// RollBack implements api.Rollouts.
+func (p *Part) RollBack(ctx context.Context, name string, number int, o api.RolloutOptions) (api.Rollout, error) {
+	if err := requireLogin(ctx); err != nil {
+		return api.Rollout{}, err
+	}
+	o.WithoutMissing = true
+	return p.startRollback(ctx, name, rollbackOrder{RolloutOptions: o, number: number, isFinal: true})
+}
+
+// rollbackOrder is a user's request for an earlier version.
+type rollbackOrder struct {
+	api.RolloutOptions
+	number int // number is 0 for the previous version.
+	// isFinal is true for the rollback command, and false for deploy --back.
+	isFinal bool
+}
+
+func (p *Part) startRollback(ctx context.Context, name string, o rollbackOrder) (api.Rollout, error) {
 	c := p.collectStatus(ctx)
-	terms, err := c.releaseTerms(name)
+	if o.isFinal && c.hasOldMaster() {
+		return api.Rollout{}, failedFault("the Master %s is too old for rollback: upgrade it, or use deploy --back", c.master)
+	}
+	subject, err := c.authorizeRollback(ctx, name)
 	if err != nil {
 		return api.Rollout{}, err
 	}
-	if err := terms.authorize(ctx, name); err != nil {
-		return api.Rollout{}, err
-	}
-	q, err := p.draftRollback(ctx, c, subject, number, o)
+	q, err := p.draftRollback(ctx, c, subject, o)
 	if err != nil {
 		return api.Rollout{}, err
 	}
+	q.Order.IsFinal = o.isFinal || subject.Kind() == rollout.App
 	r, err := p.submitToMaster(ctx, q)
 	display := api.RolloutOf(r)
-	if last := rolloutFor(c.rollouts, subject); err == nil && number == 0 && wasRolledBack(last) {
+	if last := rolloutFor(c.rollouts, subject); err == nil && o.number == 0 && wasRolledBack(last) {
 		warning := fmt.Sprintf("warning: no node has used %s, so this rollback replaces %s", subject.Title(last.To),
 			subject.Title(last.Complete()))
+		if last.StartedNodes > 0 {
+			warning = fmt.Sprintf("warning: %s was already withdrawn, so this rollback replaces %s",
+				subject.Title(last.To), subject.Title(last.Complete()))
+		}
 		display.Lines = slices.Insert(display.Lines, 0, warning)
 	}
 	return display, err
+}
+
+// authorizeRollback returns the app or the release with a name, if the caller may roll it back.
+func (c clusterStatus) authorizeRollback(ctx context.Context, name string) (rollout.Subject, error) {
+	if c.isApp(name) {
+		return rollout.NewSubject(rollout.App, name), authorizeApp(ctx, name)
+	}
+	terms, err := c.releaseTerms(name)
+	if err == nil {
+		err = terms.authorize(ctx, name)
+	}
+	return rollout.NewSubject(rollout.Release, name), err
 }
 
 // wasRolledBack reports whether the roll-out of a new version ended in a rollback, successful or not.
@@ -92,23 +129,31 @@ func wasRolledBack(r rollout.Rollout) bool {
 // draftRollback returns the request that rolls a release back. If a roll-out of the release is still running,
 // the request aborts that roll-out.
 func (p *Part) draftRollback(
-	ctx context.Context, c clusterStatus, subject rollout.Subject, number int, o api.RolloutOptions,
+	ctx context.Context, c clusterStatus, subject rollout.Subject, o rollbackOrder,
 ) (beginRequest, error) {
 	last := rolloutFor(c.rollouts, subject)
 	if last.Phase != 0 && !last.Phase.Ended() {
 		return beginRequest{Order: rollout.Request{Subject: subject, By: caller.From(ctx)}, Abort: true}, nil
 	}
-	if number == 0 && wasRolledBack(last) && last.StartedNodes > 0 {
+	if o.number == 0 && !o.isFinal && wasRolledBack(last) && last.StartedNodes > 0 {
 		return beginRequest{}, refuseSecondRollback(last)
 	}
-	v, err := c.earlierVersion(subject, number)
+	v, err := c.earlierVersion(subject, o.number)
 	// Rolling back the first release needs no retained version: it restores the symlink that existed before.
 	used := last.Complete()
-	restoresOriginalLink := number <= 0 && used.Number != 0 && used.Replaces <= 0
+	restoresOriginalLink := subject.Kind() == rollout.Release && o.number <= 0 && used.Number != 0 && used.Replaces <= 0
 	if err != nil && !restoresOriginalLink {
 		return beginRequest{}, err
 	}
-	return p.draftRelease(ctx, c, preflightRequest{Subject: subject, Version: v, ReusesVersion: true}, o)
+	q := preflightRequest{Subject: subject, Version: v, ReusesVersion: true}
+	if subject.Kind() == rollout.Release {
+		return p.draftRelease(ctx, c, q, o.RolloutOptions)
+	}
+	t, err := p.draftApp(ctx, c, q, o.RolloutOptions)
+	if err != nil {
+		return beginRequest{}, err
+	}
+	return t.beginRequest(c), nil
 }
 
 // refuseSecondRollback returns the error for a rollback without a number that follows an automatic one. A pipeline

@@ -14,7 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
-// files holds the contents of a configuration set, keyed by file name.
+// files holds the contents of a configuration set or of the manifest of an app, keyed by file name.
 type files map[string][]byte
 
 // sum returns the checksum that `sha256sum * | sha256sum` prints for the files.
@@ -45,6 +45,9 @@ func (f files) write(dir string) error {
 		return err
 	}
 	for name, data := range f {
+		if err := os.MkdirAll(filepath.Join(dir, filepath.Dir(name)), 0o700); err != nil {
+			return err
+		}
 		if err := disk.Write(filepath.Join(dir, name), data, 0o600, -1, -1); err != nil {
 			return err
 		}

@@ -29,25 +29,30 @@ const maxRetainedSets = 10
 
 // sets implements subjectKind for the configuration sets that the apply command rolls out.
 type sets struct {
-	*driver
+	templateWriter
 	// changing serializes activate, because a node that catches up may install several sets at once.
 	changing sync.Mutex
 	// offered holds the clients' sets, as *files keys with their checksums, until all nodes have fetched them.
 	offered sync.Map
-	// templates maps the name of a set to the templateOutcome of its last activation.
-	templates sync.Map
 
 	// folders keeps removeEmptyFolders from deleting a set's folder just before a file is created in it.
 	// Writers of files hold the read lock.
 	folders sync.RWMutex
 }
 
-func (s *sets) skipReason(name string) string {
-	switch cfg := s.deps.Config; {
+func (s *sets) ownsTemplate(name string, t config.Template) bool {
+	return strings.HasPrefix(t.Pos.File, s.path(name)+"/")
+}
+
+func (s *sets) skipReason(name string) string { return fleetSkipReason(s.deps.Config, "sets", name) }
+
+// fleetSkipReason returns why a node accepts no configuration from others, or "". what is "sets" or "apps".
+func fleetSkipReason(cfg *config.Config, what, name string) string {
+	switch {
 	case !cfg.Supervisord.Fleet:
-		return "it takes no sets: set fleet=true in [supervisord], and restart the daemon"
+		return "it takes no " + what + ": set fleet=true in [supervisord], and restart the daemon"
 	case cfg.RequiresSignedConfig() || cfg.RequiresSignedRules():
-		return "it takes no sets, because it reads signed files only"
+		return "it takes no " + what + ", because it reads signed files only"
 	case config.CheckName(name) != nil:
 		return config.CheckName(name).Error()
 	}
@@ -183,6 +188,8 @@ func (s *sets) vacateFolder(name, folder string) error {
 
 func (s *sets) migrate(context.Context, rollout.Task) error { return nil }
 
+func (s *sets) runAfter(context.Context, rollout.Task) error { return nil }
+
 // pointToVersion writes the folder name of a version into a pointer file.
 func (s *sets) pointToVersion(name, file string, v rollout.Version) error {
 	return s.writePointer(name, file, filepath.Base(s.dir(name, v)))
@@ -208,24 +215,10 @@ func (s *sets) activate(t rollout.Task, trial *supervisor.Trial) error {
 	readers := trial.PauseReaders()
 	defer readers.Resume()
 	if err := s.switchTo(t, before); err != nil {
-		s.templates.Delete(name)
+		s.outcomes.Delete(name)
 		return errors.Join(err, s.restorePointer(t, former), s.withdrawStaleRules(t.Rollout))
 	}
-	after := sup.Loaded()
-	err := s.writeTemplates(t, before, after)
-	targets := s.targets(name)
-	if t.Action == rollout.Rollback {
-		targets = append(targets, targetsOnlyOf(s.templatesOf(name, before), after)...)
-	}
-	// If a template fails during a trial, no program is changed. The rollback that follows restores the
-	// generated files.
-	if err != nil && t.Action == rollout.Try {
-		readers.Discard(targets)
-		return err
-	}
-	readers.Update(targets, s.groupsOf(name, before, after))
-	// In a rollback or a catch-up, the set is in use even if its templates fail. commit reports their errors.
-	return nil
+	return s.applyLoaded(t, readers, before, s.groupsOf(name, before, sup.Loaded()))
 }
 
 // restorePointer points the daemon back to the previous set after activate has failed.
@@ -240,6 +233,8 @@ func (s *sets) restorePointer(t rollout.Task, former string) error {
 
 // switchTo makes the daemon read the set of a task.
 func (s *sets) switchTo(t rollout.Task, before *config.Config) error {
+	s.switching.Lock()
+	defer s.switching.Unlock()
 	name := t.Rollout.Subject.Name()
 	if err := s.pointToVersion(name, configfiles.InUseFile, t.Version); err != nil {
 		return err
@@ -251,14 +246,6 @@ func (s *sets) switchTo(t rollout.Task, before *config.Config) error {
 	}
 	_, err := s.deps.Supervisor.Reread()
 	return err
-}
-
-// configuration reads the configuration files again. If that fails, it returns the last loaded configuration.
-func (s *sets) configuration() *config.Config {
-	if cfg, err := s.deps.Loader.RereadPartly(); err == nil {
-		return cfg
-	}
-	return s.deps.Supervisor.Loaded()
 }
 
 // groupsOf returns a predicate for the process groups that a change of the named set affects. Changes in other

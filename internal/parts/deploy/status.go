@@ -22,6 +22,8 @@ type nodeStatus struct {
 	// Links holds the target of each "current" symlink that does not point to the release recorded in the
 	// node's state.
 	Links map[rollout.Subject]string `json:"links,omitempty"`
+	// KnowsApps is false in responses from older daemons.
+	KnowsApps bool `json:"knows_apps,omitempty"`
 }
 
 func (d *driver) localStatus(ctx context.Context, _ struct{}) nodeStatus {
@@ -70,7 +72,42 @@ func (d *driver) collectStatus(ctx context.Context) clusterStatus {
 	if c.rollouts == nil {
 		c.rollouts = c.nodes[self].Rollouts
 	}
+	if c.hasOldMaster() { // The epoch of a set must count only the roll-outs that the Master knows.
+		c.rollouts = slices.DeleteFunc(slices.Clone(c.rollouts), rollout.IsOfApp)
+	}
 	return c
+}
+
+// hasOldMaster reports whether the Master knows neither apps, nor the after command, nor final roll-outs.
+func (c clusterStatus) hasOldMaster() bool {
+	s, hasResponded := c.nodes[c.master]
+	return hasResponded && !s.KnowsApps
+}
+
+// isApp reports whether a name stands for an app that has a version, or whose first version was tried.
+func (c clusterStatus) isApp(name string) bool {
+	r := rolloutFor(c.rollouts, rollout.NewSubject(rollout.App, name))
+	isGone := r.Phase == 0 || r.IsRemoval() && r.State() == rollout.Done.State()
+	return r.Complete().Number > 0 || !isGone && !c.hasRelease(name)
+}
+
+// hasRelease reports whether any node has a section [release:name].
+func (c clusterStatus) hasRelease(name string) bool {
+	for _, s := range c.nodes {
+		if _, ok := s.Releases[name]; ok {
+			return true
+		}
+	}
+	return false
+}
+
+// findVersioned returns the app or the release with a name. It fails if there is none that the caller may see.
+func (c clusterStatus) findVersioned(ctx context.Context, name string) (rollout.Subject, error) {
+	if c.isApp(name) {
+		return rollout.NewSubject(rollout.App, name), checkAppScope(ctx, name)
+	}
+	_, err := c.releaseTerms(name)
+	return rollout.NewSubject(rollout.Release, name), err
 }
 
 // rolloutFor returns the roll-out of a subject, or the zero value if there is none.
@@ -87,11 +124,11 @@ func (c clusterStatus) earlierVersion(subject rollout.Subject, number int) (roll
 	r := rolloutFor(c.rollouts, subject)
 	number = cmp.Or(number, r.Complete().Replaces)
 	if number == 0 {
-		return rollout.Version{}, failedFault("there is no %s before this one", subject.Kind())
+		return rollout.Version{}, failedFault("there is no %s before this one", subject.Noun())
 	}
 	for _, node := range slices.Sorted(maps.Keys(c.nodes)) {
 		for _, v := range c.nodes[node].Inventories[subject].Retained {
-			if v.Number == number {
+			if v.Number == number && v.App.FirstNumber == r.Complete().App.FirstNumber {
 				return v, nil
 			}
 		}

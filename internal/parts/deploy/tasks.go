@@ -52,6 +52,9 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 	case rollout.Migrate:
 		o.Err = k.migrate(ctx, t)
 		d.recordFailure(ctx, "the migration of "+title+" has failed", o.Err)
+	case rollout.RunAfter:
+		o.Err = k.runAfter(ctx, t)
+		d.recordFailure(ctx, "the after command of "+title+" has failed", o.Err)
 	case rollout.Try:
 		d.recordResult(ctx, "the trial of "+title+" begins", "", nil)
 		o = d.runTrial(ctx, k, t)

@@ -20,6 +20,14 @@ const stallTimeout = 30 * time.Second
 // source node interrupts. The delays add up to about 6 s.
 const sourceRetries = 7
 
+// contentSums returns the checksums of everything that the nodes fetch from the source of a version.
+func contentSums(v rollout.Version) []string {
+	if v.App.ManifestSum == "" {
+		return []string{v.Sum}
+	}
+	return []string{v.Sum, v.App.ManifestSum}
+}
+
 // fetch finds the content of a version on any node and passes it to store, which must verify the checksum.
 func (d *driver) fetch(
 	ctx context.Context, subject rollout.Subject, sum, source string, store func(io.Reader) error,
@@ -27,7 +35,8 @@ func (d *driver) fetch(
 	for attempt := 0; ; attempt++ {
 		err := d.fetchOnce(ctx, subject, sum, source, store)
 		r := rolloutFor(d.snapshot().Rollouts, subject)
-		isOffered := r.Phase == rollout.Preparing && r.To.Sum == sum && slices.Contains(d.members(d.view()).up, source)
+		isOffered := r.Phase == rollout.Preparing && slices.Contains(contentSums(r.To), sum) &&
+			slices.Contains(d.members(d.view()).up, source)
 		if !errors.Is(err, rollout.ErrNoSource) || !isOffered || attempt == sourceRetries {
 			return err
 		}

@@ -112,13 +112,18 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	d.mu.Unlock()
 
 	before := d.allProcesses()
-	trial := d.newTrial(ctx, false, ranBeforeUpgrade)
+	mustRun := ranBeforeUpgrade
+	if r.IsFinal {
+		mustRun = d.processesThatShouldRun()
+	}
+	trial := d.newTrial(ctx, r.IsFinal, mustRun)
 	trial.SkipSurplus(func(spec *process.Spec) bool { return r.IsSurplus(d.deps.NodeName, spec) })
 	stopCancelling := context.AfterFunc(ctx, trial.cancel)
 	err := d.beginTrial(ctx, k, t, trial)
-	if err == nil {
+	if err == nil || r.IsFinal {
 		err = k.activate(t, trial.Trial)
 	}
+	isActive := err == nil
 	if err == nil && trial.Err() == nil {
 		d.restartFailed(k, r.Subject, trial)
 		d.startReplacements(ctx, r, before, ran)
@@ -127,6 +132,9 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	}
 	if err == nil {
 		err = d.soak(ctx, k, r, trial)
+	}
+	if r.IsFinal && isActive {
+		err = nil // The node keeps the version. The Confirm task reports what has failed.
 	}
 	if !stopCancelling() && err == nil {
 		err = ctx.Err()
@@ -270,6 +278,18 @@ func (d *driver) allProcesses() map[process.Namespec]bool {
 
 func (d *driver) runningProcesses() map[process.Namespec]bool {
 	return d.processSet(func(info *process.Info) bool { return info.State == process.Running })
+}
+
+// processesThatShouldRun returns the processes that are RUNNING, and the services that are trying or have failed to.
+func (d *driver) processesThatShouldRun() map[process.Namespec]bool {
+	set := d.runningProcesses()
+	for _, p := range d.deps.Supervisor.Processes() {
+		isService := p.Spec.Schedule == "" && (p.Spec.Autostart || p.Spec.Replica != nil)
+		if isService && (p.Info.State.IsRunning() || p.Info.State == process.Fatal) {
+			set[p.Info.Namespec()] = true
+		}
+	}
+	return set
 }
 
 // awaitUnlocked waits until an application has released its update lock. It gives up after the LockLimit that

@@ -11,7 +11,7 @@ import (
 )
 
 // unpack fetches the archive into the state folder, and makes the folder of the release.
-func (r *releases) unpack(ctx context.Context, dir releaseDir, t rollout.Task) error {
+func (r *versionStore) unpack(ctx context.Context, dir releaseDir, t rollout.Task) error {
 	v := t.Version
 	if v.Size > dir.MaxBytes {
 		return tooLarge(v.File, dir.MaxBytes)

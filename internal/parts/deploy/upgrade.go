@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 )
@@ -74,6 +75,8 @@ func describeTask(t rollout.Task) string {
 	switch t.Action {
 	case rollout.Migrate:
 		return "prepare_once of " + title + " is running"
+	case rollout.RunAfter:
+		return "the after command of " + title + " is running"
 	case rollout.Rollback:
 		return "the node is rolling back to " + title
 	case rollout.Adopt:
@@ -112,7 +115,11 @@ func (d *driver) offeredRollouts() []rollout.Rollout {
 // an in-place upgrade.
 func (d *driver) storeOffers() error {
 	for _, r := range d.offeredRollouts() {
-		if err := d.storeOffer(r); err != nil {
+		var err error
+		for _, sum := range contentSums(r.To) {
+			err = errors.Join(err, d.storeOffer(r, sum))
+		}
+		if err != nil {
 			return fmt.Errorf("the nodes still fetch %s from here, and it cannot be stored: %w", r.Subject.Title(r.To),
 				err)
 		}
@@ -120,12 +127,12 @@ func (d *driver) storeOffers() error {
 	return nil
 }
 
-func (d *driver) storeOffer(r rollout.Rollout) error {
-	path := d.offerPath(r.To.Sum)
+func (d *driver) storeOffer(r rollout.Rollout, sum string) error {
+	path := d.offerPath(sum)
 	if _, err := os.Stat(path); err == nil {
 		return nil
 	}
-	content, err := d.openAnyContent(r.Subject, r.To.Sum)
+	content, err := d.openAnyContent(r.Subject, sum)
 	if err != nil {
 		return nil // The offer has just ended, or a restart has lost it.
 	}
@@ -141,15 +148,15 @@ func (d *driver) storeOffer(r rollout.Rollout) error {
 	if err = errors.Join(err, file.Close()); err != nil {
 		return errors.Join(err, os.Remove(path))
 	}
-	d.removeOfferLater(r)
+	d.removeOfferLater(r, path)
 	return nil
 }
 
 // removeOfferLater removes the stored content of a roll-out once all nodes have it.
-func (d *driver) removeOfferLater(r rollout.Rollout) {
+func (d *driver) removeOfferLater(r rollout.Rollout, path string) {
 	d.holdUntilPrepared(r, func() {
 		if d.ctx.Err() == nil {
-			_ = os.Remove(d.offerPath(r.To.Sum)) // If this fails, the next start removes the file.
+			_ = os.Remove(path) // If this fails, the next start removes the file.
 		}
 	})
 }
@@ -161,9 +168,10 @@ func (d *driver) resumeOffers() {
 	offered := d.offeredRollouts()
 	for _, entry := range entries {
 		path := d.deps.State.Path(filepath.Join(offersFolder, entry.Name()))
-		i := slices.IndexFunc(offered, func(r rollout.Rollout) bool { return d.offerPath(r.To.Sum) == path })
+		sum := strings.TrimSuffix(entry.Name(), archiveSuffix)
+		i := slices.IndexFunc(offered, func(r rollout.Rollout) bool { return slices.Contains(contentSums(r.To), sum) })
 		if i >= 0 {
-			d.removeOfferLater(offered[i])
+			d.removeOfferLater(offered[i], path)
 		} else {
 			_ = os.Remove(path) // If this fails, the next start of the daemon tries again.
 		}

@@ -23,6 +23,9 @@ import (
 // NAME.
 const uploadPath = "/ops/releases/"
 
+// appUploadPath is like uploadPath for apps.
+const appUploadPath = "/ops/apps/"
+
 // unnamedFile is the file name of an upload for which the client gave no name.
 const unnamedFile = "archive"
 
@@ -30,7 +33,10 @@ const unnamedFile = "archive"
 // follow=false, it responds only with the started roll-out, like ops.deploy. After a failure it aborts the
 // connection, so that curl fails too.
 func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
-	name := strings.TrimPrefix(r.URL.Path, uploadPath)
+	name, isApp := strings.CutPrefix(r.URL.Path, appUploadPath)
+	if !isApp {
+		name = strings.TrimPrefix(r.URL.Path, uploadPath)
+	}
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	// This header keeps a reverse proxy from buffering the progress lines.
@@ -46,8 +52,17 @@ func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
 		err = fault
 	}
 	var started api.Rollout
-	if err == nil {
-		started, err = p.deploy(r.Context(), name, q, &uploadBody{w: w, r: r})
+	var plan api.AppPlan
+	switch body := (&uploadBody{w: w, r: r}); {
+	case err != nil:
+	case isApp && q.isPlan:
+		plan, err = p.planApp(r.Context(), name, q, body)
+	case isApp:
+		started, err = p.deployApp(r.Context(), name, q, body)
+	case q.isPlan:
+		err = rpc.NewFault(rpc.IncorrectParameters, "only the deploy of an app has a plan")
+	default:
+		started, err = p.deploy(r.Context(), name, q, body)
 	}
 	if err != nil {
 		fault := rpc.AsFault(err)
@@ -66,6 +81,11 @@ func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
 			{Name: "code", Value: fault.Code},
 		})
 		panic(http.ErrAbortHandler)
+	}
+	if q.isPlan {
+		w.Header().Set("Content-Type", "application/json")
+		writeJSON(w, plan)
+		return
 	}
 	if !q.follow {
 		w.Header().Set("Content-Type", "application/json")
@@ -150,6 +170,9 @@ type uploadQuery struct {
 	api.RolloutOptions
 	file   string
 	follow bool
+	isPlan bool
+	// hasSoak is false if the client has left the soak time to the default, or to the option of an app.
+	hasSoak bool
 }
 
 func parseUploadQuery(values url.Values) (q uploadQuery, err error) {
@@ -170,13 +193,16 @@ func parseUploadQuery(values url.Values) (q uploadQuery, err error) {
 		case "parallel":
 			parallel, err = strconv.Atoi(text)
 		case "soak":
+			q.hasSoak = true
 			soak, err = strconv.Atoi(text)
 		case "without_missing":
 			withoutMissing, err = strconv.ParseBool(cmp.Or(text, "true"))
+		case "plan":
+			q.isPlan, err = strconv.ParseBool(cmp.Or(text, "true"))
 		case "follow":
 			q.follow, err = strconv.ParseBool(text)
 		default:
-			err = errors.New("the parameters are file, first, parallel, soak, without_missing and follow")
+			err = errors.New("the parameters are file, first, parallel, soak, without_missing, follow and plan")
 		}
 		if err != nil {
 			return q, rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("%.40q: %v", key, err))
@@ -217,21 +243,7 @@ func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *upl
 	if err != nil {
 		return none, failedFault("%v", err)
 	}
-	p.releases.offered.Store(u, nil)
-	endOffer := func() {
-		p.releases.offered.Delete(u)
-		u.file.Close()
-	}
-	to := &order.Order.To
-	to.Sum = u.sum
-	to.Size = u.size
-	to.File = q.file
-	to.FileSum = u.fileSum
-	r, err := p.submitToMaster(ctx, order)
-	if err != nil {
-		endOffer()
-		return none, err
-	}
-	p.holdUntilPrepared(r, endOffer)
-	return api.RolloutOf(r), nil
+	order.Order.To.File = q.file
+	r, err := p.releases.submitUpload(ctx, order, u)
+	return api.RolloutOf(r), err
 }

@@ -36,6 +36,11 @@ func (r *releases) inspect(name string, v rollout.Version) diskDifference {
 		return diskDifference{missing: err.Error()}
 	}
 	defer dir.Close()
+	return r.inspectFolder(dir, v)
+}
+
+func (r *versionStore) inspectFolder(dir releaseDir, v rollout.Version) diskDifference {
+	name := dir.Release.Name
 	link := dir.Path + "/" + currentLink
 	folder := folderOf(v.Number)
 	hint := fmt.Sprintf(
@@ -153,13 +158,16 @@ func (d *driver) requestRepair(c *rollout.Core, subject rollout.Subject, f diskD
 
 // restoreArchives fetches the archives of the releases in use that the node lacks, as after a restored backup. Programs
 // do not need them, but later nodes and repairs do. It reports whether it should be called again.
-func (r *releases) restoreArchives() (isIncomplete bool) {
+func (r *versionStore) restoreArchives() (isIncomplete bool) {
 	if !r.canHavePeers() {
 		return false
 	}
 	for subject, h := range r.snapshot().Inventories {
 		name, v := subject.Name(), h.Committed
-		if subject.Kind() != rollout.Release || r.driver.subjectSkipReason(subject) != "" ||
+		if _, isHere := r.deps.Supervisor.Loaded().App(name); r.kind == rollout.App && !isHere {
+			continue
+		}
+		if subject.Kind() != r.kind || r.driver.subjectSkipReason(subject) != "" ||
 			!slices.ContainsFunc(h.Retained, v.Is) ||
 			r.hasArchive(name, v) {
 			continue

@@ -39,7 +39,7 @@ func maySeeSeries(user caller.Caller, m *dto.Metric) bool {
 	switch labels["kind"] {
 	case rollout.Set: // a deployment set can contain any program
 		return false
-	case rollout.Release:
+	case rollout.Release, rollout.App:
 		return user.MayAccessAll(labels["name"])
 	}
 	for _, name := range []string{"application", "pool"} {

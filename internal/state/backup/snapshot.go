@@ -61,7 +61,7 @@ func isExcluded(path string) bool {
 	return path == "children" || path == "copies" || path == "taken-from" || path == sandbox.StateFolder ||
 		path == sandbox.RuntimeFolder ||
 		strings.HasSuffix(name, ".archive") ||
-		strings.HasPrefix(path, "releases/") && strings.HasSuffix(name, ".log") ||
+		(strings.HasPrefix(path, "releases/") || strings.HasPrefix(path, "apps/")) && strings.HasSuffix(name, ".log") ||
 		strings.HasPrefix(name, tempPrefix) || strings.HasPrefix(name, replacedMark) ||
 		strings.HasSuffix(name, ".tmp") || strings.HasSuffix(name, ".new") || strings.Contains(name, ".damaged-")
 }

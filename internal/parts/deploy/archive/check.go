@@ -15,7 +15,11 @@ import (
 // those that only a file system shows, such as a link that leaves the release by way of another link.
 func Check(ctx context.Context, archive *os.File, maxBytes int64) error {
 	c := &checker{ctx: ctx, bytesLeft: maxBytes}
-	err := readEntries(ctx, archive, func(e entry) error {
+	return c.check(archive)
+}
+
+func (c *checker) check(archive *os.File) error {
+	err := readEntries(c.ctx, archive, func(e entry) error {
 		if err := c.add(e); err != nil {
 			return fmt.Errorf("%s: %w", quote(e.name), err)
 		}

@@ -4,21 +4,38 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
-	"strings"
+	"sync"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
 // formerTargets is the folder that holds backups of the files which a set's new templates overwrite. It is next
 // to the versions of the set, and exists only during a roll-out.
 const formerTargets = "former-targets"
 
-// templatesOf returns the templates of cfg that are defined in the named set.
-func (s *sets) templatesOf(name string, cfg *config.Config) []config.Template {
+// templateWriter writes the templates of sets, or of apps, during their roll-outs.
+type templateWriter struct {
+	*driver
+	// parent is the folder in the state folder that has a subfolder for each name.
+	parent string
+	// owns reports whether a template belongs to the named set or app.
+	owns func(name string, t config.Template) bool
+	// outcomes maps each name to the templateOutcome of its last activation.
+	outcomes sync.Map
+}
+
+func (s *templateWriter) backupFolder(name string) string {
+	return s.deps.State.Path(filepath.Join(s.parent, name, formerTargets))
+}
+
+// templatesOf returns the templates of cfg that are defined in the named set or app.
+func (s *templateWriter) templatesOf(name string, cfg *config.Config) []config.Template {
 	return slices.DeleteFunc(slices.Clone(cfg.Templates), func(t config.Template) bool {
-		return !strings.HasPrefix(t.Pos.File, s.path(name)+"/")
+		return !s.owns(name, t)
 	})
 }
 
@@ -33,7 +50,7 @@ func targetsOnlyOf(templates []config.Template, other *config.Config) (targets [
 	return targets
 }
 
-func (s *sets) targets(name string) (targets []string) {
+func (s *templateWriter) targets(name string) (targets []string) {
 	for _, t := range s.templatesOf(name, s.deps.Supervisor.Loaded()) {
 		targets = append(targets, t.Target)
 	}
@@ -42,9 +59,9 @@ func (s *sets) targets(name string) (targets []string) {
 
 // saveTargets backs up the files that the new set's templates are about to overwrite for the first time. A
 // rollback needs the backups, because no previous template can regenerate these files.
-func (s *sets) saveTargets(name string, before *config.Config) error {
+func (s *templateWriter) saveTargets(name string, before *config.Config) error {
 	for _, target := range targetsOnlyOf(s.templatesOf(name, s.configuration()), before) {
-		if err := s.deps.templates.SaveTarget(target, s.path(name, formerTargets)); err != nil {
+		if err := s.deps.templates.SaveTarget(target, s.backupFolder(name)); err != nil {
 			return fmt.Errorf("the target %s cannot be saved for a rollback: %w", target, err)
 		}
 	}
@@ -59,7 +76,7 @@ type templateOutcome struct {
 
 // writeTemplates renders the templates after the configuration was reread, and returns the errors of those in
 // the task's set. In a rollback, it also restores the files that saveTargets backed up.
-func (s *sets) writeTemplates(t rollout.Task, before, after *config.Config) error {
+func (s *templateWriter) writeTemplates(t rollout.Task, before, after *config.Config) error {
 	name := t.Rollout.Subject.Name()
 	checked := s.templatesOf(name, after)
 	var restore []string
@@ -78,14 +95,14 @@ func (s *sets) writeTemplates(t rollout.Task, before, after *config.Config) erro
 		}
 		outcome = s.writeAndCheck(s.ctx, name, checked, restore)
 	}
-	s.templates.Store(name, outcome)
+	s.outcomes.Store(name, outcome)
 	return outcome.err
 }
 
 // writeAndCheck renders all templates of the node, and returns the outcome for those in checked.
-func (s *sets) writeAndCheck(ctx context.Context, name string, checked []config.Template,
+func (s *templateWriter) writeAndCheck(ctx context.Context, name string, checked []config.Template,
 	restore []string) templateOutcome {
-	failed, err := s.deps.templates.Write(ctx, restore, s.path(name, formerTargets))
+	failed, err := s.deps.templates.Write(ctx, restore, s.backupFolder(name))
 	outcome := templateOutcome{err: err}
 	if err != nil {
 		return outcome
@@ -101,21 +118,52 @@ func (s *sets) writeAndCheck(ctx context.Context, name string, checked []config.
 }
 
 // lastTemplates returns the result of rendering the templates when the named set was last activated.
-func (s *sets) lastTemplates(name string) templateOutcome {
-	value, _ := s.templates.Load(name)
+func (s *templateWriter) lastTemplates(name string) templateOutcome {
+	value, _ := s.outcomes.Load(name)
 	outcome, _ := value.(templateOutcome)
 	return outcome
 }
 
 // writtenTargets returns the files that the named set's templates generated when the set was last activated.
-func (s *sets) writtenTargets(name string) []string { return s.lastTemplates(name).written }
+func (s *templateWriter) writtenTargets(name string) []string { return s.lastTemplates(name).written }
 
 // checkTemplates renders the templates of a set again with the current service endpoints, and returns their
 // errors.
-func (s *sets) checkTemplates(ctx context.Context, name string) error {
+func (s *templateWriter) checkTemplates(ctx context.Context, name string) error {
 	checked := s.templatesOf(name, s.deps.Supervisor.Loaded())
 	if len(checked) == 0 {
 		return nil
 	}
 	return s.writeAndCheck(ctx, name, checked, nil).err
+}
+
+// applyLoaded writes the templates of a version that the daemon has just read, and then updates their readers and
+// the affected groups.
+func (s *templateWriter) applyLoaded(
+	t rollout.Task, readers *supervisor.Readers, before *config.Config, isAffected func(group string) bool,
+) error {
+	name := t.Rollout.Subject.Name()
+	after := s.deps.Supervisor.Loaded()
+	err := s.writeTemplates(t, before, after)
+	targets := s.targets(name)
+	if t.Action == rollout.Rollback {
+		targets = append(targets, targetsOnlyOf(s.templatesOf(name, before), after)...)
+	}
+	// If a template fails during a trial, no program is changed. The rollback that follows restores the
+	// generated files.
+	if err != nil && t.Action == rollout.Try && !t.Rollout.IsFinal {
+		readers.Discard(targets)
+		return err
+	}
+	readers.Update(targets, isAffected)
+	// In a rollback or a catch-up, the version is in use even if its templates fail. commit reports their errors.
+	return nil
+}
+
+// configuration reads the configuration files again. If that fails, it returns the last loaded configuration.
+func (d *driver) configuration() *config.Config {
+	if cfg, err := d.deps.Loader.RereadPartly(); err == nil {
+		return cfg
+	}
+	return d.deps.Supervisor.Loaded()
 }

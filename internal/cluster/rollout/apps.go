@@ -1,0 +1,81 @@
+package rollout
+
+import (
+	"cmp"
+	"slices"
+)
+
+// AppVersion holds what the version of an app has beyond that of a release.
+type AppVersion struct {
+	// ManifestSum identifies the configuration, and CodeSum the content of all other files.
+	ManifestSum string `json:"manifest_sum,omitempty"`
+	CodeSum     string `json:"code_sum,omitempty"`
+	// AdminSum is the ManifestSum of the last version of an admin, which limits what operators may deploy.
+	AdminSum string `json:"admin_sum,omitempty"`
+	// FirstNumber is the number of the app's first version. Lower numbers belong to an undeployed app of that name.
+	FirstNumber int `json:"first_number,omitempty"`
+	// Keep is the keep option, for the nodes that the app's nodes option excludes.
+	Keep int `json:"keep,omitempty"`
+}
+
+// IsRemoval reports whether the request undeploys an app.
+func (o *Request) IsRemoval() bool {
+	return o.Subject.Kind() == App && o.ReusesVersion && o.To.Number == 0
+}
+
+// IsOfApp reports whether the subject of a roll-out is an app.
+func IsOfApp(r Rollout) bool { return r.Subject.Kind() == App }
+
+// numberAppVersion passes the number that the Master has assigned on to the fields that depend on it.
+func (r *Rollout) numberAppVersion() {
+	if !r.ReusesVersion {
+		r.To.App.FirstNumber = cmp.Or(r.From.App.FirstNumber, r.To.Number)
+	}
+	r.Replicas = slices.Clone(r.Replicas)
+	for i := range r.Replicas {
+		r.Replicas[i].Version = r.To.Number
+	}
+}
+
+// takesPart reports whether a node gets the tasks of the roll-out. Any other node catches up afterwards.
+func (r *Rollout) takesPart(node string) bool {
+	return slices.Contains(r.Nodes, node) && !slices.Contains(r.LeftOut, node)
+}
+
+// isPresent reports whether the Master can expect a report from a node of the roll-out.
+func (c *Core) isPresent(r *Rollout, node string) bool {
+	return c.isUp(node) && !slices.Contains(r.LeftOut, node)
+}
+
+// leaveOutLost lets the roll-out of an app, or a final one, continue without those of the nodes that were lost
+// before they had finished their task.
+func (c *Core) leaveOutLost(r *Rollout, nodes []string) {
+	if r.Subject.Kind() != App && !r.IsFinal {
+		return
+	}
+	for _, node := range nodes {
+		report := c.reportOf(node, r.Subject)
+		isLost := !c.isUp(node)
+		if report.isCurrent(r) {
+			isLost = report.Error == interrupted
+		}
+		if isLost && r.takesPart(node) {
+			r.LeftOut = append(slices.Clip(r.LeftOut), node)
+		}
+	}
+}
+
+// localRollouts returns the roll-outs from which this node derives its tasks. It adds a removal for each app that
+// the node had before it joined the cluster, and that the cluster lacks.
+func (c *Core) localRollouts() (all []*Rollout) {
+	for _, r := range c.rollouts {
+		all = append(all, r)
+	}
+	for subject := range c.inventories {
+		if subject.Kind() == App && c.rollouts[subject] == nil {
+			all = append(all, &Rollout{Request: Request{Subject: subject}, Phase: Done})
+		}
+	}
+	slices.SortFunc(all, func(a, b *Rollout) int { return cmp.Compare(a.Subject, b.Subject) })
+	return all
+}

@@ -1,0 +1,75 @@
+package rollout
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+)
+
+var shopApp = NewSubject(App, "shop")
+
+func TestSimulationOfApps(t *testing.T) {
+	for seed := *first; seed < *first+uint64(*seeds); seed++ {
+		if w := playSubjects(seed, shopApp, NewSubject(App, "blog"), mainSet); w.fault != "" {
+			t.Fatalf("-first %d: %s", seed, w.fault)
+		}
+	}
+}
+
+func (s *scenario) deployApp() {
+	if _, err := s.order(s.host("n1"), shopApp, 1, ""); err != nil {
+		s.t.Error(err)
+	}
+}
+
+func TestAppLeavesOutLostNode(t *testing.T) {
+	runScenarios(t, 3, func(s *scenario) {
+		s.deployApp()
+		s.until("n2:1")
+		s.kill(s.host("n2"))
+		r := s.want("n1", "done", "n1:1 n2:1 n3:1")
+		if lines := strings.Join(r.ProgressLines(), "\n"); !strings.Contains(lines, "n2 was lost and is left out") {
+			t.Errorf("the lost node is not named:\n%s", lines)
+		}
+		s.boot(s.host("n2"))
+		s.run()
+		s.checkIdle()
+	})
+}
+
+func TestFinalRolloutIsNotUndone(t *testing.T) {
+	runScenarios(t, 3, func(s *scenario) {
+		s.deployApp()
+		s.run()
+		s.deployApp()
+		last := s.want("n1", "done", "n1:1 n2:1 n3:1 n1:2 n2:2 n3:2")
+		s.bad[last.From.Sum] = "n2"
+		s.changes = nil
+		master := s.host("n1")
+		back := Request{Subject: shopApp, To: last.From, Nodes: last.Nodes, ReusesVersion: true, IsFinal: true}
+		if _, err := master.core.Start(back, Epoch(master.core.Saved().Rollouts, shopApp), time.Now()); err != nil {
+			t.Fatal(err)
+		}
+		s.applyEffects(master)
+		s.want("n1", Degraded, "n1:1 n2:1 n3:1 n2:2 n2:1")
+		s.checkIdle()
+	})
+}
+
+func TestAfterCommandRunsOnceAndOnlyWarns(t *testing.T) {
+	runScenarios(t, 3, func(s *scenario) {
+		runs := 0
+		s.decide = func(task Task, o *Outcome) {
+			if task.Action == RunAfter {
+				runs++
+				o.Err = errors.New("cold cache")
+			}
+		}
+		s.deployApp()
+		r := s.want("n1", "done", "n1:1 n2:1 n3:1")
+		if lines := strings.Join(r.ProgressLines(), "\n"); runs != 1 || !strings.Contains(lines, "cold cache") {
+			t.Errorf("after ran %d times, want once, with its failure in:\n%s", runs, lines)
+		}
+	})
+}

@@ -1,0 +1,60 @@
+package rollout
+
+import (
+	"cmp"
+)
+
+// This file chooses the nodes for the commands that run once in the cluster: prepare_once and after.
+
+// firstPresent returns the first of the nodes that can still get a task, or "".
+func (c *Core) firstPresent(r *Rollout, nodes []string) string {
+	for _, node := range nodes {
+		if c.isPresent(r, node) {
+			return node
+		}
+	}
+	return ""
+}
+
+// beginMigration ends the phase Preparing.
+func (c *Core) beginMigration(r *Rollout) {
+	switch migrator := c.firstPresent(r, r.Migrators); {
+	case r.Subject.Kind() != App:
+		r.Phase = Migrating
+	case len(r.Migrators) == 0:
+		r.Phase = Changing
+	case migrator == "":
+		r.startRollback("", "all nodes that could run prepare_once were lost")
+	default:
+		r.Phase = Migrating
+		r.Migrator = migrator
+	}
+}
+
+// beginAfterCommand gives the after command to a node. Without such a command, it ends the roll-out.
+func (c *Core) beginAfterCommand(r *Rollout) {
+	if len(r.AfterNodes) == 0 {
+		r.Phase = Done
+		return
+	}
+	r.Stage = Finishing
+	r.AfterNode = cmp.Or(c.firstPresent(r, r.AfterNodes), r.AfterNodes[0])
+}
+
+// awaitAfterCommand ends the roll-out once the after command has ended. The command is never repeated.
+func (c *Core) awaitAfterCommand(r *Rollout) {
+	failure := ""
+	switch report := c.reportOf(r.AfterNode, r.Subject); {
+	case report.isCurrent(r):
+		failure = report.Error
+	case c.isPresent(r, r.AfterNode):
+		return
+	default:
+		failure = "the node was lost"
+	}
+	if failure != "" {
+		r.addReport(r.AfterNode, Report{Notes: []string{"warning: the after command has failed: " + failure}})
+	}
+	r.Phase = Done
+	r.Stage = InTurn
+}

@@ -1,0 +1,110 @@
+package deploy
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/auth"
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+var (
+	errFirstNeedsAdmin    = rpc.NewFault(rpc.Forbidden, "the first version of an app takes the role admin")
+	errUndeployNeedsAdmin = rpc.NewFault(rpc.Forbidden, "undeploy takes the role admin")
+)
+
+// requireLogin returns a FORBIDDEN fault unless the caller has logged in, or is root or the daemon's user on the
+// Unix socket.
+func requireLogin(ctx context.Context) error {
+	if caller.From(ctx).Anonymous || !caller.IsVerified(ctx) {
+		return rpc.NewFault(rpc.Forbidden,
+			"this command needs a login: add a user to the daemon, or use its Unix socket as root or as its user")
+	}
+	return nil
+}
+
+// checkAppScope returns a FORBIDDEN fault unless the caller may access all programs of an app.
+func checkAppScope(ctx context.Context, name string) error {
+	if !caller.From(ctx).MayAccessAll(name) {
+		return rpc.NewFault(rpc.Forbidden, "this user does not have all programs of the app "+name)
+	}
+	return nil
+}
+
+// authorizeApp returns a FORBIDDEN fault unless the caller is at least an operator of an app.
+func authorizeApp(ctx context.Context, name string) error {
+	if fault := rpc.Permit(ctx, rpc.Act); fault != nil {
+		return fault
+	}
+	return cmp.Or(checkAppScope(ctx, name), requireLogin(ctx))
+}
+
+// isAdmin reports whether a client had the role admin, for all programs, on the node that it called.
+func isAdmin(client caller.Caller) bool {
+	ctx := auth.WithRoleLimit(caller.With(context.Background(), client))
+	return client.Programs == "" && rpc.Permit(ctx, rpc.Admin) == nil
+}
+
+// isAdminHere is like isAdmin for this node, whose own user sections may be stricter.
+func (d *driver) isAdminHere(client caller.Caller) bool {
+	client, err := d.deps.Gate.Admit(client)
+	return err == nil && isAdmin(client)
+}
+
+// checkLimits returns an error unless the client is an admin, or a manifest stays within that of an admin.
+func (a *apps) checkLimits(ctx context.Context, client caller.Caller, name, adminSum string, manifest files) error {
+	switch {
+	case a.isAdminHere(client):
+		return nil
+	case adminSum == "":
+		return errors.New(errFirstNeedsAdmin.Text)
+	}
+	limits, err := a.fetchManifest(ctx, name, adminSum, "")
+	if err != nil {
+		return err
+	}
+	return config.CheckOperatorChange(config.AppManifest(limits), config.AppManifest(manifest))
+}
+
+// authorizeVersion applies checkLimits to the author of a stored version. The node may have missed the preflight.
+func (a *apps) authorizeVersion(ctx context.Context, t rollout.Task) error {
+	name, author := t.Rollout.Subject.Name(), t.Rollout.AuthorOf(t.Version)
+	manifest, err := a.readManifest(name, t.Version.App.ManifestSum)
+	if err != nil {
+		return err
+	}
+	adminSum := t.Version.App.AdminSum
+	if isAdmin(author) { // If this node lowers the author's role, the version must not set its own limits.
+		adminSum = t.Inventory.Committed.App.AdminSum
+	}
+	if err := a.checkLimits(ctx, author, name, adminSum, manifest); err != nil {
+		return fmt.Errorf("it came from %s: %w", author, err)
+	}
+	return nil
+}
+
+// unprotectedHost reports, for the doctor command, the apps whose operators can act with the rights of the daemon.
+func (a *apps) unprotectedHost() []doctor.Problem {
+	var names []string
+	for _, app := range a.deps.Supervisor.Loaded().Apps {
+		if app.UID <= 0 {
+			names = append(names, app.Name)
+		}
+	}
+	if names == nil {
+		return nil
+	}
+	return []doctor.Problem{{
+		Severity: doctor.Warning,
+		Check:    doctor.Access,
+		Problem: "the limits for operators do not protect this host: whoever may deploy " + listNames(names) +
+			" runs code as the daemon's user",
+		Hint: "run the daemon as root, and name a user other than root in [app:NAME]",
+	}}
+}

@@ -1,0 +1,221 @@
+package deploy
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
+	"github.com/supvisors/supvisors/internal/daemon/statedir"
+	"github.com/supvisors/supvisors/internal/state/disk"
+)
+
+// The manifest of a version is its supvisors.conf with the sources of its templates. Nodes exchange it apart from the
+// archive, and store it as apps/NAME/SUM.manifest. The daemon reads the one in use from the folder apps/NAME/NUMBER.
+const manifestSuffix = ".manifest"
+
+const (
+	// maxTemplateBytes limits the total size of the template sources of an app.
+	maxTemplateBytes = 4 << 20
+	// maxManifestBytes limits the size of an encoded manifest.
+	maxManifestBytes = 3 * (config.MaxAppFileBytes + maxTemplateBytes)
+)
+
+func (a *apps) manifestPath(name, sum string) string {
+	return a.path(name, filepath.Base("/"+sum+manifestSuffix))
+}
+
+// decodeManifest reads a manifest, and checks that it has the given checksum.
+func decodeManifest(r io.Reader, sum string) (manifest files, err error) {
+	err = json.NewDecoder(io.LimitReader(r, maxManifestBytes)).Decode(&manifest)
+	if err != nil || manifest.sum() != sum {
+		return nil, errors.Join(errWrongSum, err)
+	}
+	for name := range manifest {
+		if !filepath.IsLocal(name) {
+			return nil, fmt.Errorf("%.100q is not a file of the app", name)
+		}
+	}
+	return manifest, nil
+}
+
+// readManifest returns a manifest that this node has stored.
+func (a *apps) readManifest(name, sum string) (files, error) {
+	file, err := os.Open(a.manifestPath(name, sum))
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	return decodeManifest(file, sum)
+}
+
+// offerManifest lets other nodes fetch a manifest until endOffer is called.
+func (a *apps) offerManifest(manifest files) (endOffer func()) {
+	a.offeredManifests.Store(&manifest, manifest.sum())
+	return func() { a.offeredManifests.Delete(&manifest) }
+}
+
+// openContent opens a manifest or an archive.
+func (a *apps) openContent(name, sum string) (io.ReadCloser, error) {
+	if err := config.CheckName(name); err != nil {
+		return nil, err
+	}
+	for manifest, offeredSum := range a.offeredManifests.Range {
+		if offeredSum == sum {
+			data, err := json.Marshal(manifest.(*files))
+			return io.NopCloser(bytes.NewReader(data)), err
+		}
+	}
+	if file, err := os.Open(a.manifestPath(name, sum)); err == nil {
+		return file, nil
+	}
+	return a.versionStore.openContent(name, sum)
+}
+
+// fetchManifest gets a manifest from any node that has it.
+func (a *apps) fetchManifest(ctx context.Context, name, sum, source string) (manifest files, err error) {
+	err = a.fetch(ctx, a.subject(name), sum, source, func(r io.Reader) (err error) {
+		manifest, err = decodeManifest(r, sum)
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("fetch %s of %s: %w", config.AppFile, name, err)
+	}
+	return manifest, nil
+}
+
+// storeManifest fetches a manifest into the state folder, unless it is there.
+func (a *apps) storeManifest(ctx context.Context, name, sum, source string) error {
+	if _, err := a.readManifest(name, sum); err == nil {
+		return nil
+	}
+	manifest, err := a.fetchManifest(ctx, name, sum, source)
+	if err != nil {
+		return err
+	}
+	data, err := json.Marshal(manifest)
+	if err == nil {
+		err = statedir.Claim(a.deps.Config, a.deps.State)
+	}
+	if err == nil {
+		err = os.MkdirAll(a.path(name, ""), 0o700)
+	}
+	if err != nil {
+		return err
+	}
+	return disk.Replace(a.manifestPath(name, sum), data, 0o600)
+}
+
+// isInstalled reports whether the numbered folder of a version has its manifest.
+func (a *apps) isInstalled(name string, v rollout.Version) bool {
+	manifest, err := config.ReadAppManifest(a.path(name, strconv.Itoa(v.Number)))
+	return err == nil && files(manifest).sum() == v.App.ManifestSum
+}
+
+// install selects the version that the next read of the configuration finds. The zero version removes the app.
+func (a *apps) install(name string, v rollout.Version) error {
+	if v.Number > 0 && !a.isInstalled(name, v) {
+		manifest, err := a.readManifest(name, v.App.ManifestSum)
+		if err == nil {
+			err = manifest.write(a.path(name, strconv.Itoa(v.Number)))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	err := disk.Replace(a.path(name, configfiles.InUseFile), fmt.Appendln(nil, v.Number), 0o600)
+	if v.Number == 0 && errors.Is(err, fs.ErrNotExist) {
+		return nil // The node has never had the app.
+	}
+	return err
+}
+
+// readPointer returns the number of the version that the daemon reads, or 0.
+func (a *apps) readPointer(name string) int {
+	text, _ := os.ReadFile(a.path(name, configfiles.InUseFile))
+	number, _ := strconv.Atoi(strings.TrimSpace(string(text)))
+	return number
+}
+
+// pruneManifests removes the manifests that none of the versions needs, and the unpacked ones that are not in use.
+func (a *apps) pruneManifests(name string, versions []rollout.Version) (err error) {
+	isNeeded := map[string]bool{strconv.Itoa(a.readPointer(name)): true}
+	for _, v := range versions {
+		isNeeded[v.App.ManifestSum+manifestSuffix] = true
+		isNeeded[v.App.AdminSum+manifestSuffix] = true
+	}
+	entries, _ := os.ReadDir(a.path(name, "")) // Without the folder there is nothing to remove.
+	for _, e := range entries {
+		number, _ := strconv.Atoi(e.Name())
+		if (number > 0 || strings.HasSuffix(e.Name(), manifestSuffix)) && !isNeeded[e.Name()] {
+			err = errors.Join(err, os.RemoveAll(a.path(name, e.Name())))
+		}
+	}
+	return err
+}
+
+// appDraftSite is a config.Site in which another version replaces the installed one of an app.
+type appDraftSite struct {
+	config.Site
+	app config.AppSource
+}
+
+// Apps implements config.Site.
+func (d appDraftSite) Apps(head *config.Config) []config.AppSource {
+	return configfiles.WithApp(d.Site.Apps(head), d.app)
+}
+
+// withDraft calls f with the configuration that the node would have with a manifest as the version of that number.
+// The sources of the app's templates exist only during the call.
+func (a *apps) withDraft(name string, number int, manifest files, f func(*config.Config) error) error {
+	deps := a.deps
+	if err := statedir.Claim(deps.Config, deps.State); err != nil {
+		return err
+	}
+	dir, err := os.MkdirTemp(deps.State.Path(""), "plan-*.tmp")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	if err := manifest.write(dir); err != nil {
+		return err
+	}
+	site := appDraftSite{Site: deps.Loader.Flags().Site, app: config.AppSource{
+		Name:        name,
+		Version:     number,
+		Dir:         dir,
+		DefaultPath: configfiles.DefaultAppPath(deps.Config, name),
+	}}
+	cfg, err := deps.Loader.ReadAt(site, deps.Path, config.LoadPartly)
+	switch {
+	case err != nil:
+		return err
+	case !cfg.Supervisord.Fleet:
+		return errors.New("fleet=true was taken out of " + deps.Path)
+	case cfg.AppError(name) != nil:
+		return errors.New(strings.ReplaceAll(cfg.AppError(name).Error(), dir, name))
+	}
+	return f(cfg)
+}
+
+// readSection returns the [app:x] section of a stored version, and whether its nodes option admits this node.
+func (a *apps) readSection(name string, v rollout.Version) (app config.App, isHere bool, err error) {
+	manifest, err := a.readManifest(name, v.App.ManifestSum)
+	if err == nil {
+		err = a.withDraft(name, v.Number, manifest, func(cfg *config.Config) error {
+			app, isHere = cfg.App(name)
+			return nil
+		})
+	}
+	return app, isHere, err
+}

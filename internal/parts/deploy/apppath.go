@@ -1,0 +1,129 @@
+package deploy
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/safepath"
+	"github.com/supvisors/supvisors/internal/state/disk"
+)
+
+// pathFile is the state file that names the path in which the node has put the versions of an app. The node needs it
+// to remove them when no configuration names the path any more.
+const pathFile = "path"
+
+func openAppDir(section config.Release) (releaseDir, error) {
+	root, err := safepath.OpenRoot(section.Path)
+	if err != nil {
+		err = fmt.Errorf("path of [app:%s]: %w", section.Name, err)
+	}
+	return releaseDir{Root: root, Release: section}, err
+}
+
+// recordedPath returns the content of pathFile, or "" if the node has never had the code of the app.
+func (a *apps) recordedPath(name string) string {
+	path, _ := os.ReadFile(a.path(name, pathFile))
+	return string(path)
+}
+
+// inRecordedPath calls f with the folder that pathFile names. It does nothing if there is no such folder.
+func (a *apps) inRecordedPath(name string, f func(releaseDir) error) error {
+	path := a.recordedPath(name)
+	if path == "" {
+		return nil
+	}
+	dir, err := openAppDir(config.Release{Name: name, Path: path, UID: -1, GID: -1})
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	return f(dir)
+}
+
+// createPath opens the path of an app for a new version, and creates it and its folder for logs if necessary.
+func (a *apps) createPath(app *config.App, t rollout.Task) (releaseDir, error) {
+	if err := a.recordPath(app, t); err != nil {
+		return releaseDir{}, err
+	}
+	_, err := os.Lstat(app.Path)
+	isNew := errors.Is(err, fs.ErrNotExist)
+	if err := safepath.MkdirAll(app.Path, 0o755); err != nil {
+		return releaseDir{}, fmt.Errorf("path of [app:%s]: %w; name a folder that the daemon can create", app.Name, err)
+	}
+	dir, err := openAppDir(app.Release)
+	if err != nil {
+		return releaseDir{}, err
+	}
+	dir.app = app
+	if isNew {
+		err = dir.giveToUser(".")
+	}
+	err = errors.Join(err, dir.makeFolder(config.AppLogsFolder), dir.makeFolder(sharedFolder))
+	if err != nil {
+		dir.Close()
+		return releaseDir{}, fmt.Errorf("path of [app:%s]: %s: %w", app.Name, app.Path, err)
+	}
+	return dir, nil
+}
+
+// recordPath writes pathFile. If the node has missed the undeploy of an earlier app of that name, recordPath first
+// removes the versions in that app's path.
+func (a *apps) recordPath(app *config.App, t rollout.Task) error {
+	name := app.Name
+	if a.recordedPath(name) == app.Path {
+		return nil
+	}
+	if used := t.Inventory.Committed; used.Number > 0 && used.App.FirstNumber != t.Version.App.FirstNumber {
+		err := a.inRecordedPath(name, func(dir releaseDir) error {
+			err := dir.setLink(a.originalLink(name))
+			for _, number := range a.ownedNumbers(name, t.Inventory) {
+				err = errors.Join(err, a.remove(dir, number))
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return errors.Join(disk.Remove(a.path(name, originalLinkFile)),
+		disk.Replace(a.path(name, pathFile), []byte(app.Path), 0o600))
+}
+
+// updateLink points the "current" symlink to the version that the daemon has just read. If the node does not have
+// the app any more, updateLink restores the symlink that it found.
+func (a *apps) updateLink(t rollout.Task) error {
+	name := t.Rollout.Subject.Name()
+	app, isHere := a.deps.Supervisor.Loaded().App(name)
+	if !isHere {
+		return a.inRecordedPath(name, func(dir releaseDir) error {
+			target, err := dir.current()
+			if err != nil || !slices.Contains(a.ownedNumbers(name, t.Inventory), numberOfFolder(dir.resolve(target))) {
+				return nil // The symlink is not the daemon's.
+			}
+			return a.switchLink(dir, target, a.originalLink(name))
+		})
+	}
+	dir, err := openAppDir(app.Release)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	_, err = a.linkVersion(dir, t)
+	return err
+}
+
+// prunePath removes the code of the versions that are not retained.
+func (a *apps) prunePath(t rollout.Task, retained []rollout.Version) error {
+	name := t.Rollout.Subject.Name()
+	// If the path cannot be opened, a remaining delay flag would make every tick request this task again.
+	a.saveHolders(name, withoutDelays(a.recordedHolders(name)))
+	return a.inRecordedPath(name, func(dir releaseDir) error { return a.pruneFolders(dir, t, retained) })
+}

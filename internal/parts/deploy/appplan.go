@@ -1,0 +1,166 @@
+package deploy
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/discovery/render"
+	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/supervisor"
+)
+
+// preflight checks a version and plans the update. It runs no command, and does not touch the app's path.
+func (a *apps) preflight(ctx context.Context, q preflightRequest) (found preflightResult) {
+	if err := a.plan(ctx, q, &found); err != nil {
+		found.Errors = append(found.Errors, strings.Split(err.Error(), "\n")...)
+	}
+	return found
+}
+
+func (a *apps) plan(ctx context.Context, q preflightRequest, found *preflightResult) error {
+	name := q.Subject.Name()
+	if q.ReusesVersion && q.Version.Number == 0 {
+		if !a.isAdminHere(caller.From(ctx)) {
+			return errors.New(errUndeployNeedsAdmin.Text)
+		}
+		found.Replicas = a.preflightReplicas(nil, a.affects(name))
+		return nil
+	}
+	manifest, err := a.fetchManifest(ctx, name, q.Version.App.ManifestSum, q.Source)
+	if err != nil {
+		return err
+	}
+	last := rolloutFor(a.snapshot().Rollouts, q.Subject)
+	used := last.Complete()
+	if err := a.checkLimits(ctx, caller.From(ctx), name, used.App.AdminSum, manifest); err != nil {
+		return err
+	}
+	// With the number in use, the plan does not show the new folder and SUPERVISOR_RELEASE as changes.
+	return a.withDraft(name, max(1, a.readPointer(name)), manifest, func(cfg *config.Config) error {
+		err := errors.Join(a.planPath(q, used, cfg, found), a.planGroups(ctx, name, cfg, found))
+		former, _ := a.readManifest(name, used.App.ManifestSum) // Without it, all limits count as new.
+		found.Replicas.Limits = newLimits(found.Limits, former, manifest)
+		return err
+	})
+}
+
+// planPath checks the [app:x] section of cfg against the version in use and against the disk.
+func (a *apps) planPath(q preflightRequest, used rollout.Version, cfg *config.Config, found *preflightResult) error {
+	name, h := q.Subject.Name(), a.snapshot().Inventories[q.Subject]
+	found.LacksArchive = q.ReusesVersion && !a.hasArchive(name, q.Version)
+	app, isHere := cfg.App(name)
+	if !isHere {
+		return nil
+	}
+	found.Keep = &app.Keep
+	found.Migrates = new(app.PrepareOnce != "")
+	found.HasAfter = app.After != ""
+	found.LacksFolder = q.ReusesVersion
+	old, wasHere := a.deps.Supervisor.Loaded().App(name)
+	if wasHere && old.Path != app.Path && h.Committed.App.FirstNumber == used.App.FirstNumber {
+		return fmt.Errorf("[app:%s] path: a later version cannot change it from %s to %s: keep it, or undeploy the app first",
+			name, old.Path, app.Path)
+	}
+	if step := planAppSection(a.deps.NodeName, old, app); wasHere && len(step.Options) > 0 {
+		found.Steps = append(found.Steps, step)
+	}
+	dir, err := openAppDir(app.Release)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	if q.ReusesVersion {
+		found.LacksFolder = !a.isPrepared(dir, h, q.Version)
+	} else {
+		found.MinNumber = dir.highestNumber() + 1
+	}
+	_, err = dir.current()
+	return err
+}
+
+// planAppSection compares the options of [app:x] that do not show in the steps of the programs.
+func planAppSection(node string, old, app config.App) api.PlanStep {
+	step := api.PlanStep{Node: node, Name: "[app:" + app.Name + "]", Action: string(supervisor.ChangeAction)}
+	show := func(value any) string { return cmp.Or(secret.RedactCommand(fmt.Sprint(value)), "(none)") }
+	compare := func(option string, before, after any) {
+		if before != after {
+			step.Options = append(step.Options, option)
+			step.Values = append(step.Values, option+": "+show(before)+" -> "+show(after))
+		}
+	}
+	compare(afterOption, old.After, app.After)
+	compare("exclude", strings.Join(old.Exclude, ","), strings.Join(app.Exclude, ","))
+	compare("keep", old.Keep, app.Keep)
+	compare("maxbytes", old.MaxBytes, app.MaxBytes)
+	compare("prepare", old.Prepare, app.Prepare)
+	compare(migrationOption, old.PrepareOnce, app.PrepareOnce)
+	compare("prepare_timeout", old.PrepareTimeout, app.PrepareTimeout)
+	compare("shared", strings.Join(old.Shared, ","), strings.Join(app.Shared, ","))
+	compare("soak", old.Soak.Seconds(), app.Soak.Seconds())
+	compare("user", old.User, app.User)
+	return step
+}
+
+// planGroups plans the programs, templates and notifications that an app has in cfg.
+func (a *apps) planGroups(ctx context.Context, name string, cfg *config.Config, found *preflightResult) error {
+	file := name + "/" + config.AppFile
+	for _, p := range cfg.Warnings {
+		if p.Pos.File == file {
+			found.Warnings = append(found.Warnings, p.String())
+		}
+	}
+	for _, limit := range cfg.Limits {
+		if limit.Pos.File == file {
+			found.Limits = append(found.Limits, limit)
+		}
+	}
+	for _, b := range cfg.Broken {
+		if b.App != "" && a.configuration().AppError(b.App) == nil {
+			return fmt.Errorf("this version would break the app %s: %w", b.App, cfg.AppError(b.App))
+		}
+	}
+	found.Replicas = a.preflightReplicas(cfg.Groups, a.affects(name))
+	planned, err := a.deps.Supervisor.PlanGroups(cfg, a.groupsOf(name, cfg))
+	if err != nil {
+		return err
+	}
+	found.Steps = append(found.Steps, stepsWithValues(a.deps.NodeName, planned)...)
+	before, after := a.ownSections(name, a.deps.Supervisor.Loaded()), a.ownSections(name, cfg)
+	return a.planSections(ctx, before, after, func(*render.Template) bool { return true }, found)
+}
+
+// ownSections returns a copy of cfg that has only the templates and notifications of an app.
+func (a *apps) ownSections(name string, cfg *config.Config) *config.Config {
+	own := *cfg
+	own.Templates = a.templatesOf(name, cfg)
+	own.Notify = slices.DeleteFunc(slices.Clone(cfg.Notify), func(n config.Notify) bool { return n.App.Name != name })
+	return &own
+}
+
+// newLimits returns the nodes options that must match a node which is up, because they ask for new replicas.
+func newLimits(limits []config.NodeSelector, former, next files) []config.NodeSelector {
+	// Both files have been loaded before, so they parse.
+	before, _ := ini.Parse(config.AppFile, string(former[config.AppFile]))
+	after, _ := ini.Parse(config.AppFile, string(next[config.AppFile]))
+	return slices.DeleteFunc(slices.Clone(limits), func(limit config.NodeSelector) bool {
+		text := func(doc *ini.Document, key string) string {
+			value, _ := doc.Lookup(limit.Section, key)
+			return value.Text
+		}
+		return text(after, "replicas") == "0" ||
+			text(before, ini.NodesKey) == text(after, ini.NodesKey) && text(before, "replicas") == text(after, "replicas")
+	})
+}

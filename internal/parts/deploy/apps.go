@@ -1,0 +1,188 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+	"os"
+	"slices"
+	"sync"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor"
+)
+
+// apps implements subjectKind for apps, which have the code of a release and the configuration of a set. Every node
+// with fleet=true keeps the manifests. Only those that the app's nodes option admits also keep the code.
+type apps struct {
+	*driver
+	versionStore
+	templateWriter
+	// offeredManifests holds the manifests of uploads, as *files keys with their checksums.
+	offeredManifests sync.Map
+}
+
+func isTemplateOfApp(name string, t config.Template) bool { return t.App.Name == name }
+
+func (a *apps) skipReason(name string) string { return fleetSkipReason(a.deps.Config, "apps", name) }
+
+func (a *apps) affects(name string) func(*process.Spec) bool {
+	return func(spec *process.Spec) bool { return spec.App.Name == name }
+}
+
+// groupsOf returns a predicate for the groups that an app has now, or has in cfg.
+func (a *apps) groupsOf(name string, cfg *config.Config) func(group string) bool {
+	active := config.Config{Groups: a.deps.Supervisor.Active()}
+	groups := append(active.AppGroups(name), cfg.AppGroups(name)...)
+	return func(group string) bool { return slices.Contains(groups, group) }
+}
+
+func (a *apps) addStatus(_ caller.Caller, s *nodeStatus) {
+	s.KnowsApps = true
+	for subject := range s.Inventories {
+		if _, isHere := a.deps.Supervisor.Loaded().App(subject.Name()); subject.Kind() == rollout.App && !isHere {
+			s.Links[subject] = "" // The node uses no version.
+		}
+	}
+}
+
+func (a *apps) inspect(name string, v rollout.Version) diskDifference {
+	if !a.isInstalled(name, v) || a.readPointer(name) != v.Number {
+		return diskDifference{missing: "its configuration in " + a.path(name, "") + " is missing or was changed"}
+	}
+	app, isHere := a.deps.Supervisor.Loaded().App(name)
+	if !isHere {
+		return diskDifference{}
+	}
+	dir, err := openAppDir(app.Release)
+	if err != nil {
+		return diskDifference{missing: err.Error()}
+	}
+	defer dir.Close()
+	if _, err := dir.Lstat(config.AppLogsFolder); err != nil {
+		return diskDifference{missing: dir.Path + "/" + config.AppLogsFolder + " is missing"}
+	}
+	return a.inspectFolder(dir, v)
+}
+
+func (a *apps) prepare(ctx context.Context, t rollout.Task) error {
+	name := t.Rollout.Subject.Name()
+	for _, sum := range []string{t.Version.App.ManifestSum, t.Version.App.AdminSum} {
+		if err := a.storeManifest(ctx, name, sum, t.Rollout.Source); err != nil {
+			return err
+		}
+	}
+	if err := a.authorizeVersion(ctx, t); err != nil {
+		return err
+	}
+	// Remove the saved files of an earlier roll-out, whose end this node may have missed.
+	if err := os.RemoveAll(a.backupFolder(name)); err != nil {
+		return err
+	}
+	app, isHere, err := a.readSection(name, t.Version)
+	if err != nil || !isHere {
+		return err
+	}
+	dir, err := a.createPath(&app, t)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	return a.prepareFolder(ctx, dir, t)
+}
+
+func (a *apps) migrate(ctx context.Context, t rollout.Task) error {
+	app, _, err := a.readSection(t.Rollout.Subject.Name(), t.Version)
+	if err != nil {
+		return err
+	}
+	command := versionCommand{section: app.Release, app: &app, option: migrationOption, line: app.PrepareOnce}
+	return a.runMigration(ctx, command, t)
+}
+
+func (a *apps) runAfter(ctx context.Context, t rollout.Task) error {
+	app, _, err := a.readSection(t.Rollout.Subject.Name(), t.Version)
+	if err != nil {
+		return err
+	}
+	command := versionCommand{section: app.Release, app: &app, option: afterOption, line: app.After}
+	return a.runCommand(ctx, command, t.Version)
+}
+
+func (a *apps) activate(t rollout.Task, trial *supervisor.Trial) error {
+	name := t.Rollout.Subject.Name()
+	before := a.deps.Supervisor.Loaded()
+	// Pause first, because the reread of the configuration already makes the daemon render the new templates.
+	readers := trial.PauseReaders()
+	defer readers.Resume()
+	if err := a.switchTo(t, before); err != nil {
+		a.outcomes.Delete(name)
+		return err
+	}
+	err := a.applyLoaded(t, readers, before, a.groupsOf(name, a.deps.Supervisor.Loaded()))
+	// After a repair or a partition, a folder may have new files under its old number, which no spec shows.
+	if err == nil && t.Action == rollout.Adopt && t.Version.Number == t.Inventory.Committed.Number {
+		trial.Restart(a.affects(name), false)
+	}
+	return err
+}
+
+// switchTo makes the daemon read the version of a task. After an error, the daemon reads the committed version.
+func (a *apps) switchTo(t rollout.Task, before *config.Config) error {
+	a.switching.Lock()
+	defer a.switching.Unlock()
+	name := t.Rollout.Subject.Name()
+	err := a.install(name, t.Version)
+	if err == nil && t.Action == rollout.Try && !t.Rollout.IsFinal {
+		err = a.saveTargets(name, before)
+	}
+	if err == nil {
+		err = a.reread(name)
+	}
+	if err == nil {
+		err = a.updateLink(t)
+	}
+	if err != nil {
+		err = errors.Join(err, a.install(name, t.Inventory.Committed))
+		_ = a.reread(name) // A failure would repeat the first error.
+	}
+	return err
+}
+
+// reread reads the configuration again. Errors in other apps and groups do not count.
+func (a *apps) reread(name string) error {
+	if _, err := a.deps.Supervisor.RereadGroup(name); err != nil {
+		return err
+	}
+	return a.deps.Supervisor.Loaded().AppError(name)
+}
+
+func (a *apps) commit(t rollout.Task) error {
+	switch {
+	case t.Action != rollout.Commit:
+		return a.lastTemplates(t.Rollout.Subject.Name()).err
+	case t.Version.Number == 0: // An undeploy must not end before the files are gone, so it cannot wait for Prune.
+		t.Inventory.Committed = t.Version
+		_, err := a.prune(t)
+		return err
+	}
+	return nil
+}
+
+func (a *apps) prune(t rollout.Task) ([]rollout.Version, error) {
+	name, used := t.Rollout.Subject.Name(), t.Inventory.Committed
+	retained := retainedVersions(t.Inventory, used.App.Keep)
+	if err := a.prunePath(t, retained); err != nil {
+		return retained, err
+	}
+	isHeld := slices.ContainsFunc(a.recordedHolders(name), func(h holder) bool { return h.DelaysRemoval })
+	if t.Rollout.IsRemoval() && used.Number == 0 && !isHeld {
+		a.holders.Delete(name)
+		a.outcomes.Delete(name)
+		return nil, os.RemoveAll(a.path(name, ""))
+	}
+	err := a.pruneManifests(name, append([]rollout.Version{used}, retained...))
+	return retained, errors.Join(err, os.RemoveAll(a.backupFolder(name)))
+}

@@ -1,0 +1,216 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/parts/deploy/archive"
+	"github.com/supvisors/supvisors/internal/state/disk"
+)
+
+// The state folder stores the archive of each release as releases/NAME/NUMBER.archive, for nodes that catch up
+// later. That file also marks the release folder with this number as created by the daemon. originalLinkFile
+// stores the target that the "current" symlink had before the first release.
+const archiveSuffix, originalLinkFile = ".archive", "older-link"
+
+// versionStore manages the archives, folders and commands of the versions of releases, or of apps.
+type versionStore struct {
+	*driver
+	// kind is rollout.Release or rollout.App, and folder is the store's place in the state folder.
+	kind, folder string
+	// offered holds the clients' uploads, as *upload keys, until all nodes have fetched them.
+	offered sync.Map
+	// holders maps the name of a release or an app to a []holder. A stored slice is never modified.
+	holders sync.Map
+}
+
+func (r *versionStore) subject(name string) rollout.Subject { return rollout.NewSubject(r.kind, name) }
+
+// path returns the path of a file in the state folder of the named release.
+func (r *versionStore) path(name, file string) string {
+	return r.deps.State.Path(filepath.Join(r.folder, name, file))
+}
+
+func (r *versionStore) archivePath(name string, number int) string {
+	return r.path(name, strconv.Itoa(number)+archiveSuffix)
+}
+
+func (r *versionStore) originalLink(name string) string {
+	// A missing file means that no symlink existed before the first release.
+	target, _ := os.ReadFile(r.path(name, originalLinkFile))
+	return string(target)
+}
+
+func (r *versionStore) openContent(name, sum string) (io.ReadCloser, error) {
+	for key := range r.offered.Range {
+		if u := key.(*upload); u.sum == sum {
+			return io.NopCloser(io.NewSectionReader(u.file, 0, u.size)), nil
+		}
+	}
+	h := r.snapshot().Inventories[r.subject(name)]
+	for _, v := range append([]rollout.Version{h.InUse()}, h.Retained...) {
+		if v.Sum == sum {
+			return os.Open(r.archivePath(name, v.Number))
+		}
+	}
+	return nil, fs.ErrNotExist
+}
+
+// prepareFolder builds the folder of a task's version, unless it is ready.
+func (r *versionStore) prepareFolder(ctx context.Context, dir releaseDir, t rollout.Task) error {
+	name, v := t.Rollout.Subject.Name(), t.Version
+	switch {
+	case r.isPrepared(dir, t.Inventory, v):
+		return nil
+	// This is a rollback to a release that the node lacks, so no Prepare task has checked the permissions of
+	// its author.
+	case t.Action == rollout.Try:
+		if err := r.authorizeTask(rollout.Task{Action: rollout.Prepare, Version: v, Rollout: t.Rollout}); err != nil {
+			return err
+		}
+	case t.Action == rollout.Adopt:
+	case v.Number == t.Inventory.Committed.Number ||
+		dir.has(v.Number) && !slices.Contains(r.ownedNumbers(name, t.Inventory), v.Number):
+		return fmt.Errorf("%s/%s has other files: deploy the archive again, which gives it a new number", dir.Path,
+			folderOf(v.Number))
+	}
+	return r.buildFolder(ctx, dir, t)
+}
+
+// isFirstVersion reports whether a task installs a version on a node that has none.
+func isFirstVersion(t rollout.Task) bool {
+	return t.Inventory.Committed.Number == 0 && t.Action != rollout.Rollback
+}
+
+// linkVersion points the "current" symlink to the version of a task, and reports whether it pointed elsewhere.
+func (r *versionStore) linkVersion(dir releaseDir, t rollout.Task) (hasMoved bool, err error) {
+	name := dir.Release.Name
+	before, err := dir.current()
+	if err != nil {
+		return false, err
+	}
+	target := folderOf(t.Version.Number)
+	switch {
+	case t.Version.Number == 0:
+		target = r.originalLink(name)
+	case !r.hasFolder(dir, t.Version.Number):
+		return false, fmt.Errorf("%s/%s is missing", dir.Path, target)
+	// If the trial is repeated, the symlink already points to target and must not be saved as the original.
+	case isFirstVersion(t) && before != target:
+		err = disk.Replace(r.path(name, originalLinkFile), []byte(before), 0o600)
+	}
+	if err == nil {
+		err = r.switchLink(dir, before, target)
+	}
+	return before != target, err
+}
+
+// switchLink points the "current" symlink to a new target, and records which processes still run from the old
+// target.
+func (r *versionStore) switchLink(dir releaseDir, before, target string) error {
+	if before == "" || before == target {
+		return dir.setLink(target)
+	}
+	holders := r.withNewHolders(dir, dir.resolve(before))
+	defer r.saveHolders(dir.Release.Name, holders)
+	return dir.setLink(target)
+}
+
+// ownedNumbers returns the numbers of the release folders that this daemon created.
+func (r *versionStore) ownedNumbers(name string, h rollout.Inventory) (numbers []int) {
+	for _, v := range h.Retained {
+		numbers = append(numbers, v.Number)
+	}
+	entries, _ := os.ReadDir(r.path(name, "")) // The folder may not exist yet.
+	for _, e := range entries {
+		stem := strings.TrimSuffix(strings.TrimSuffix(e.Name(), archiveSuffix), incompleteSuffix)
+		if number, err := strconv.Atoi(stem); err == nil {
+			numbers = append(numbers, number)
+		}
+	}
+	return numbers
+}
+
+func (r *versionStore) remove(dir releaseDir, number int) error {
+	if err := dir.remove(number); err != nil {
+		return err
+	}
+	name := dir.Release.Name
+	return errors.Join(disk.Remove(r.archivePath(name, number)), disk.Remove(r.incompletePath(name, number)))
+}
+
+// retainedVersions returns the version in use, the one that it replaced, and the keep most recent others.
+func retainedVersions(h rollout.Inventory, keep int) (retained []rollout.Version) {
+	used := h.Committed
+	others := 0
+	for _, v := range slices.Backward(h.Retained) {
+		if v.App.FirstNumber != used.App.FirstNumber { // The version belongs to an app that was undeployed.
+			continue
+		}
+		if v.Number != used.Number && v.Number != used.Replaces {
+			others++
+			if others > keep {
+				continue
+			}
+		}
+		retained = slices.Insert(retained, 0, v)
+	}
+	return retained
+}
+
+// pruneFolders removes the folders and archives of the versions that are neither retained nor in use.
+func (r *versionStore) pruneFolders(dir releaseDir, t rollout.Task, retained []rollout.Version) error {
+	name, used := dir.Release.Name, t.Inventory.Committed
+	unwanted := dir.replacedFolders()
+	for _, number := range r.ownedNumbers(name, t.Inventory) {
+		if !slices.ContainsFunc(retained, func(v rollout.Version) bool { return v.Number == number }) &&
+			number != used.Number {
+			unwanted = append(unwanted, folderOf(number))
+		}
+	}
+	found := r.findHolders(dir)
+	if isRolledBack := !t.Rollout.ReusesVersion && !t.Rollout.Complete().Is(t.Rollout.To); isRolledBack {
+		// Orphans of a rolled-back release may never exit, so only the recorded processes may keep its folder
+		// from being removed.
+		folder := folderOf(t.Rollout.To.Number)
+		recorded := r.recordedHolders(name)
+		found[folder] = slices.DeleteFunc(found[folder], func(h holder) bool {
+			return !slices.ContainsFunc(recorded, h.isSameProcess)
+		})
+	}
+	return r.removeUnused(dir, unwanted, found)
+}
+
+// removeUnused removes each of the folders unless the current or the original symlink refers to it, or found
+// lists a process that uses it.
+func (r *versionStore) removeUnused(dir releaseDir, folders []string, found map[string][]holder) (err error) {
+	name := dir.Release.Name
+	holders := withoutDelays(slices.DeleteFunc(r.recordedHolders(name), holder.hasEnded))
+	for _, folder := range slices.Compact(slices.Sorted(slices.Values(folders))) {
+		switch number := numberOfFolder(folder); {
+		case r.isLinked(dir, folder):
+		case len(found[folder]) > 0:
+			holders = slices.DeleteFunc(holders, func(h holder) bool { return h.Folder == folder })
+			for _, h := range found[folder] {
+				h.DelaysRemoval = true
+				holders = append(holders, h)
+			}
+		case number > 0:
+			err = errors.Join(err, r.remove(dir, number))
+		default:
+			err = errors.Join(err, archive.Remove(dir.Root, folder))
+		}
+	}
+	r.saveHolders(name, holders)
+	return err
+}
