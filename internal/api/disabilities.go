@@ -80,6 +80,10 @@ func (d *Disabilities) Save(sup *supervisor.Supervisor) error {
 	for _, p := range sup.Processes() {
 		d.known[p.Spec.QualifiedProgram()] = p.Info.Disabled
 	}
+	// The node may hold no replica of a program that it offers.
+	for _, p := range sup.ReplicatedPrograms() {
+		d.known[p.QualifiedProgram()] = p.IsDisabled
+	}
 	data, err := json.Marshal(d.known)
 	if err == nil {
 		err = d.files.Write(d.name, data)
