@@ -87,6 +87,9 @@ func (o *operations) withAuthorization(m rpc.Method) handlerFunc {
 		if err := o.authorizeCall(ctx, &m, p, args); err != nil {
 			return nil, err
 		}
+		if p.coversGroup != nil {
+			ctx = o.refuseClusterJobs(ctx, &m, p, args)
+		}
 		return m.Fn(ctx, args)
 	}
 }

@@ -19,6 +19,9 @@ type policy struct {
 	// affects returns the nodes on which the cluster may execute the call. Each of them must authorize the
 	// caller.
 	affects func(call) processesByNode
+	// coversGroup reports whether the call starts or stops all of this node's processes in a group. Such a call leaves
+	// out the jobs whose schedule the caller may not change in the whole cluster.
+	coversGroup func(args rpc.Args, group string) bool
 }
 
 // policies maps method names to their additional authorization checks.
@@ -43,8 +46,6 @@ var policies = map[string]policy{
 	startReplicasMethod:             {affects: nodesOfReplicaControl},
 	stopReplicasMethod:              {affects: nodesOfReplicaControl},
 	restartReplicasMethod:           {affects: nodesOfReplicaControl},
-	"supervisor.startProcess":       {affects: nodesOfNamedReplicas},
-	"supervisor.stopProcess":        {affects: nodesOfNamedReplicas},
 	"ops.resumeJob":                 {affects: nodesOfNamedReplicas},
 	"ops.confirm_voters":            {affects: allNodes},
 	"ops.seize":                     {affects: allNodes},
@@ -57,6 +58,13 @@ var policies = map[string]policy{
 	"ops.plan": {needsVerifiedCaller: func(a rpc.Args) bool {
 		return optionValue[string](a, "file") != ""
 	}},
+
+	"supervisor.startProcess":      {affects: nodesOfNamedReplicas, coversGroup: isWildcardGroup},
+	"supervisor.stopProcess":       {affects: nodesOfNamedReplicas, coversGroup: isWildcardGroup},
+	"supervisor.startProcessGroup": {coversGroup: isNamedGroup},
+	"supervisor.stopProcessGroup":  {coversGroup: isNamedGroup},
+	"supervisor.startAllProcesses": {coversGroup: everyGroup},
+	"supervisor.stopAllProcesses":  {coversGroup: everyGroup},
 }
 
 func everyCall(rpc.Args) bool { return true }

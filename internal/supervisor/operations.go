@@ -87,7 +87,7 @@ func (s *Supervisor) StartGroup(ctx context.Context, name string, wait bool) ([]
 	if err != nil {
 		return nil, err
 	}
-	return s.startMany(ctx, g.byPriority, wait)
+	return applyUnlessRefused(ctx, s.startMany, g.byPriority, wait)
 }
 
 // StopGroup stops the running processes of a group and, if wait is true, waits until they have exited.
@@ -96,7 +96,7 @@ func (s *Supervisor) StopGroup(ctx context.Context, name string, wait bool) ([]R
 	if err != nil {
 		return nil, err
 	}
-	return s.stopMany(ctx, g.byPriority, wait)
+	return applyUnlessRefused(ctx, s.stopMany, g.byPriority, wait)
 }
 
 // SignalGroup sends a signal to the processes of a group that have a child.
@@ -110,12 +110,12 @@ func (s *Supervisor) SignalGroup(ctx context.Context, name string, sig syscall.S
 
 // StartAll starts all processes that are not running, ordered by group priority and then by process priority.
 func (s *Supervisor) StartAll(ctx context.Context, wait bool) ([]Result, error) {
-	return s.startMany(ctx, s.current.Load().all(), wait)
+	return applyUnlessRefused(ctx, s.startMany, s.current.Load().all(), wait)
 }
 
 // StopAll stops all running processes.
 func (s *Supervisor) StopAll(ctx context.Context, wait bool) ([]Result, error) {
-	return s.stopMany(ctx, s.current.Load().all(), wait)
+	return applyUnlessRefused(ctx, s.stopMany, s.current.Load().all(), wait)
 }
 
 // SignalAll sends a signal to all processes that have a child.

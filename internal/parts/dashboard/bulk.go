@@ -71,10 +71,12 @@ func (d *Dashboard) stopGroup(ctx context.Context, r task) error {
 func (d *Dashboard) restartGroup(ctx context.Context, r task) error {
 	ctx, done := supervisor.ForRestart(ctx)
 	defer done()
-	if err := d.stopGroup(ctx, r); err != nil {
+	stops, err := d.call(ctx, r.Node, "supervisor.stopProcessGroup", r.Target, true)
+	if err != nil {
 		return err
 	}
-	return d.startPlaces(ctx, r, r.Starts)
+	// A process whose stop was refused must not keep the others stopped.
+	return errors.Join(resultsError(stops), d.startPlaces(ctx, r, r.Starts))
 }
 
 func (d *Dashboard) startNode(ctx context.Context, r task) error {
