@@ -102,10 +102,28 @@ func (c *Core) lastLocalRequest(info *ProcessInfo) settings.Record {
 	return c.lastRequest(info.programName(), info.Index, only)
 }
 
+// lastRequestClock returns the clock of the request that a start of a local replica fulfills. A node that distrusts
+// its peers ignores their records, but counts their clocks. Otherwise the Master would never see that its start has
+// been tried, and would start a FATAL replica again and again.
+func (c *Core) lastRequestClock(info *ProcessInfo) int64 {
+	clock := c.lastLocalRequest(info).Clock
+	if !c.distrustsPeers {
+		return clock
+	}
+	suffix := indexSuffix(info.Index)
+	if info.Job || info.isOnAllNodes() {
+		suffix = nodeSuffix(c.self)
+	}
+	for _, n := range matching(c.nodes, c.sharesLineage) {
+		clock = max(clock, lastRequestIn(n.settings.stored, info.programName(), suffix).Clock)
+	}
+	return clock
+}
+
 // completeReplicaStatus adds the values that the process manager does not know to the new status of a local replica.
 func (c *Core) completeReplicaStatus(info *ProcessInfo) {
 	status := &info.Replica
-	request := c.lastLocalRequest(info).Clock
+	request := c.lastRequestClock(info)
 	old := c.reportedInfo(c.self, info.Namespec())
 	if old == nil {
 		status.ReplicaHistory = c.replicas.arriving[info.Namespec()]

@@ -20,7 +20,7 @@ const (
 )
 
 // distrustReason explains why a node that cannot authenticate its peers ignores their settings.
-const distrustReason = "its port has a login, but the cluster has no secret: set cluster_secret on all nodes"
+const distrustReason = "it has users, but the cluster has no secret: set cluster_secret on all nodes"
 
 // settingsState holds the settings of the local node.
 type settingsState struct {
