@@ -89,7 +89,7 @@ func (o *operations) findReplicas(name process.Namespec) (*cluster.ProgramView, 
 func replicasNamed(view *cluster.View, name process.Namespec) iter.Seq2[*cluster.ProgramView, cluster.ReplicaView] {
 	return func(yield func(*cluster.ProgramView, cluster.ReplicaView) bool) {
 		for _, p := range view.ProgramsOf(name.Group) {
-			for _, r := range p.Replicas {
+			for _, r := range slices.Concat(p.Replicas, p.OnDrainedNodes) {
 				if (name.WholeGroup() || name == p.Name || name == r.Name) && !yield(p, r) {
 					return
 				}
@@ -142,7 +142,7 @@ func isSingleJob(p *cluster.ProgramView) bool { return p.Options.IsJob && !p.Opt
 // eligible node. It is listed once, on the node of its current or last run.
 func listedReplicas(p *cluster.ProgramView) []cluster.ReplicaView {
 	if !isSingleJob(p) || len(p.Replicas) < 2 {
-		return p.Replicas
+		return append(slices.Clip(p.Replicas), p.OnDrainedNodes...)
 	}
 	return []cluster.ReplicaView{slices.MaxFunc(p.Replicas, compareRuns)}
 }

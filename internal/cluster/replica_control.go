@@ -42,6 +42,8 @@ type selection struct {
 	names map[string]bool
 	// node is the identifier of the only selected node of a program with replicas=all, or "".
 	node string
+	// onDrainedNodes holds the selected copies of ProgramView.OnDrainedNodes when the request arrived.
+	onDrainedNodes []ReplicaView
 }
 
 func (s selection) has(r ReplicaView) bool {
@@ -76,6 +78,7 @@ func (c *Core) selectReplicas(r ControlReplicas) ([]selection, error) {
 				s.names[v.Name.Process] = (isWhole[p] || isNamed[v.Name]) && (!r.IsLocal || v.Identifier == c.cfg.Self)
 			}
 		}
+		s.onDrainedNodes = matching(p.view.OnDrainedNodes, s.has)
 		return s
 	}), nil
 }
@@ -199,6 +202,11 @@ func (c *Core) advanceControl(ctl *control) requestState {
 			}
 			outcomes = append(outcomes, ReplicaOutcome{ReplicaView: v, Program: s.program, Err: ctl.judge(before, v)})
 		}
+		for _, v := range s.onDrainedNodes {
+			if !slices.ContainsFunc(l.view.Replicas, func(r ReplicaView) bool { return r.Identifier == v.Identifier }) {
+				outcomes = append(outcomes, ReplicaOutcome{ReplicaView: v, Program: s.program, Err: ctl.judgeDrained(v)})
+			}
+		}
 		for _, v := range matching(l.view.Surplus, s.has) {
 			if ctl.Verb == VerbStop && ctl.Wait && !v.Info.isDown() {
 				state.await(v)
@@ -247,6 +255,18 @@ func (ctl *control) judge(before, now ReplicaView) error {
 		return fault(AbnormalTermination, "%s: %s", now.Name, now.Reason)
 	case ctl.Verb == VerbStart && before.Progress == ReplicaReady:
 		return fault(AlreadyStarted, "%s", now.Name)
+	}
+	return nil
+}
+
+// judgeDrained is like judge for a copy on a drained node. Its stop is awaited like that of any surplus copy. A restart
+// leaves it running, because the Master would not start it again.
+func (ctl *control) judgeDrained(r ReplicaView) error {
+	switch ctl.Verb {
+	case VerbStart:
+		return fault(AlreadyStarted, "%s", r.Name)
+	case VerbRestart:
+		return fault(StillRunning, "%s: it was not restarted, because %s is drained; undrain it first", r.Name, r.Nick)
 	}
 	return nil
 }

@@ -29,6 +29,9 @@ type ProgramView struct {
 	Replicas []ReplicaView
 	// Surplus lists the copies that exist but should not, such as those that are stopping after a scale.
 	Surplus []ReplicaView
+	// OnDrainedNodes lists the copies in Surplus of a service with replicas=all that are still up on a drained node.
+	// They stay until the node's other programs have left, so users must be able to find them.
+	OnDrainedNodes []ReplicaView
 	// Desired counts the replicas that should run, and Running counts those of them that are RUNNING. Both are 0
 	// for a job.
 	Desired, Running int
@@ -119,20 +122,29 @@ func (c *Core) buildProgramView(l *layout) *ProgramView {
 	}
 	for _, h := range surplus {
 		if h.info != nil {
-			v.Surplus = append(v.Surplus, ReplicaView{
-				Name:       h.info.Namespec(),
-				Index:      h.info.Index,
-				Identifier: h.node.id.Identifier,
-				Nick:       h.node.id.Nick,
-				Info:       h.info,
-				Progress:   ReplicaChanging,
-				Reason:     "it is being removed from " + h.node.id.Nick,
-				WillMove:   h.isLeaving,
-			})
+			v.addSurplus(h)
 		}
 	}
 	v.summarize(l.view, c.now)
 	return v
+}
+
+func (p *ProgramView) addSurplus(h *replicaCopy) {
+	r := ReplicaView{
+		Name:       h.info.Namespec(),
+		Index:      h.info.Index,
+		Identifier: h.node.id.Identifier,
+		Nick:       h.node.id.Nick,
+		Info:       h.info,
+		Progress:   ReplicaChanging,
+		Reason:     "it is being removed from " + h.node.id.Nick,
+		WillMove:   h.isLeaving,
+	}
+	if p.Options.IsOnAllNodes && !p.Options.IsJob && h.node.availability == Draining && !h.info.isDown() {
+		r.Reason = "it stops when the other programs have left the drained node " + r.Nick
+		p.OnDrainedNodes = append(p.OnDrainedNodes, r)
+	}
+	p.Surplus = append(p.Surplus, r)
 }
 
 // isDrainedEverywhere reports whether a service with replicas=all has no process because users took its nodes away.
