@@ -109,6 +109,11 @@ func start(ctx context.Context, c *control, in *invocation) error {
 		return err
 	}
 	c.confirmLocations(ctx, in.names)
+	if slices.Contains(in.names, "all") {
+		if err := c.loadReplicasForStartAll(ctx); err != nil {
+			return err
+		}
+	}
 	return c.performAction(ctx, startAction, in.names)
 }
 

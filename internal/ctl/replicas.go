@@ -145,6 +145,23 @@ func (c *control) loadReplicas(ctx context.Context, in *invocation) (err error) 
 	return err
 }
 
+// loadReplicasForStartAll sets c.replicas to the programs with replicas=all if "start all" has to skip a managed
+// process. The command then starts the processes by name, and the name of such a program stands for all nodes.
+func (c *control) loadReplicasForStartAll(ctx context.Context) error {
+	isSkipped := func(l location) bool { return c.routeOf(startAction, shortName(l.Group, l.Name)).rejection != "" }
+	if len(c.locations.names(isSkipped)) == 0 {
+		return nil
+	}
+	programs, err := c.fetchReplicas(ctx, nil)
+	c.replicas = nil
+	for _, p := range programs {
+		if p.IsOnAllNodes {
+			c.replicas = append(c.replicas, p)
+		}
+	}
+	return err
+}
+
 // findReplicas is like c.replicas.find. With --nodes, it returns only the replicas of the node that c addresses.
 func (c *control) findReplicas(word string) (found []replica, isKnown bool) {
 	found, isKnown = c.replicas.find(word)

@@ -169,7 +169,7 @@ func (c *control) actOnRoutes(ctx context.Context, a action, routes []route) err
 		switch {
 		case r.rejection == "":
 			batch = append(batch, r)
-		case r.isOptional:
+		case r.isOptional && !a.precedesStart:
 			c.notef("%s: skipped (%s)", r.name, r.rejection)
 		default:
 			c.reportRejectedRoute(a, r)

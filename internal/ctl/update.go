@@ -125,6 +125,7 @@ func (c *control) stopAndRemove(ctx context.Context, name string) error {
 // updateGroup applies the new configuration of a group. The original Supervisor can only stop the whole group
 // and add it again. If a process fails, updateGroup prints the failure and returns false.
 func (c *control) updateGroup(ctx context.Context, name string, rolling bool) (done bool, err error) {
+	before, hasReplicas := c.replicatedGroupPIDs(ctx, name)
 	if rolling {
 		done, err = c.updateRolling(ctx, name)
 	} else {
@@ -134,7 +135,7 @@ func (c *control) updateGroup(ctx context.Context, name string, rolling bool) (d
 	switch {
 	case isFault(err, rpc.UnknownMethod) && !rolling:
 		err = c.recreateGroup(ctx, name)
-	case err == nil && done:
+	case err == nil && done && !(hasReplicas && c.stillRuns(ctx, name, before)):
 		c.printf("%s: stopped", name)
 	}
 	if err != nil || !done {
@@ -142,6 +143,28 @@ func (c *control) updateGroup(ctx context.Context, name string, rolling bool) (d
 	}
 	c.printf("%s: updated process group", name)
 	return true, nil
+}
+
+// replicatedGroupPIDs returns the pids of the node's processes in a group with replicas. The update of such a group may
+// change only a count, and must then not claim a stop. ok is false for any other group, and if a call fails.
+func (c *control) replicatedGroupPIDs(ctx context.Context, group string) (pids []int, ok bool) {
+	programs, err := c.fetchReplicas(ctx, []string{group})
+	if err != nil || len(programs) == 0 {
+		return nil, false
+	}
+	infos, err := c.allProcesses(ctx)
+	for _, info := range infos {
+		if pid := info.number("pid"); pid != 0 && info.text("group") == group {
+			pids = append(pids, pid)
+		}
+	}
+	return pids, err == nil
+}
+
+// stillRuns reports whether a group with replicas has kept any of the given pids, or had none.
+func (c *control) stillRuns(ctx context.Context, group string, before []int) bool {
+	now, _ := c.replicatedGroupPIDs(ctx, group)
+	return len(before) == 0 || slices.ContainsFunc(before, func(pid int) bool { return slices.Contains(now, pid) })
 }
 
 // recreateGroup stops, removes and adds a group, as Supervisor's client does for a changed group.
