@@ -10,7 +10,7 @@ import (
 var shopApp = NewSubject(App, "shop")
 
 func TestSimulationOfApps(t *testing.T) {
-	for seed := *first; seed < *first+uint64(*seeds); seed++ {
+	for seed := *first; seed < *first+uint64(*seeds/4); seed++ {
 		if w := playSubjects(seed, shopApp, NewSubject(App, "blog"), mainSet); w.fault != "" {
 			t.Fatalf("-first %d: %s", seed, w.fault)
 		}

@@ -2,9 +2,10 @@ package rollout
 
 import (
 	"cmp"
+	"slices"
 )
 
-// This file chooses the nodes for the commands that run once in the cluster: prepare_once and after.
+// This file leads the commands that run once in the cluster: prepare_once and after.
 
 // firstPresent returns the first of the nodes that can still get a task, or "".
 func (c *Core) firstPresent(r *Rollout, nodes []string) string {
@@ -16,18 +17,16 @@ func (c *Core) firstPresent(r *Rollout, nodes []string) string {
 	return ""
 }
 
-// beginMigration ends the phase Preparing.
-func (c *Core) beginMigration(r *Rollout) {
-	switch migrator := c.firstPresent(r, r.Migrators); {
-	case r.Subject.Kind() != App:
-		r.Phase = Migrating
-	case len(r.Migrators) == 0:
+// beginMigration ends the phase Preparing. No other node replaces a lost Migrator, because that may be running the
+// command on the other side of a partition.
+func (r *Rollout) beginMigration() {
+	switch {
+	case r.Subject.Kind() == App && r.Migrator == "":
 		r.Phase = Changing
-	case migrator == "":
-		r.startRollback("", "all nodes that could run prepare_once were lost")
+	case slices.Contains(r.LeftOut, r.migrator()):
+		r.startRollback(r.migrator(), "the node that should run prepare_once was lost: deploy again")
 	default:
 		r.Phase = Migrating
-		r.Migrator = migrator
 	}
 }
 

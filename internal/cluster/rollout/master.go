@@ -131,7 +131,7 @@ func (c *Core) advance(r *Rollout) {
 	case Preparing:
 		c.leaveOutLost(r, r.Nodes)
 		if c.countDoneOrRollBack(r, r.Nodes) == len(r.Nodes) {
-			c.beginMigration(r)
+			r.beginMigration()
 		}
 	case Migrating:
 		if c.countDoneOrRollBack(r, []string{r.migrator()}) == 1 {

@@ -204,7 +204,8 @@ type Request struct {
 	Starts []string      `json:"starts,omitempty"`
 	By     caller.Caller `json:"by"`
 
-	// Migrator is the node that runs prepare_once. If Migrator is empty, the first entry of Nodes is used.
+	// Migrator is the node that runs prepare_once. If it is empty, a release uses the first entry of Nodes, and an
+	// app has no such command.
 	Migrator string `json:"migrator,omitempty"`
 	// Scope names the managed processes that the version affects, as "group:process" or "group:*".
 	Scope []string `json:"scope,omitempty"`
@@ -224,8 +225,6 @@ type Request struct {
 
 	// IsFinal is true if the roll-out is never undone. Its failures are only reported.
 	IsFinal bool `json:"final,omitempty"`
-	// Migrators lists the nodes that can run the prepare_once command of an app. The Master chooses the Migrator.
-	Migrators []string `json:"migrators,omitempty"`
 	// AfterNodes lists the nodes that can run the after command.
 	AfterNodes []string `json:"after_nodes,omitempty"`
 	// Warnings holds the findings of the preflight check that users see with the progress.
@@ -325,7 +324,7 @@ func (r *Rollout) compare(o *Rollout) int {
 		// Older daemons drop the following fields, so these fields must be compared last.
 		cmp.Compare(r.Round, o.Round), cmp.Compare(r.Stage, o.Stage),
 		slices.Compare(r.Failing, o.Failing), cmp.Compare(len(r.Notes), len(o.Notes)),
-		slices.Compare(r.LeftOut, o.LeftOut), cmp.Compare(r.AfterNode, o.AfterNode), cmp.Compare(r.Migrator, o.Migrator),
+		slices.Compare(r.LeftOut, o.LeftOut), cmp.Compare(r.AfterNode, o.AfterNode),
 	)
 }
 

@@ -297,8 +297,8 @@ func (w *world) order(h *host, subject Subject, parallel int, bad string) (Rollo
 			o.Nodes = append(o.Nodes, other.name)
 		}
 	}
-	if subject.Kind() == App {
-		o.Migrators = o.Nodes
+	if subject.Kind() == App && len(o.Nodes) > 0 {
+		o.Migrator = o.Nodes[0]
 		o.AfterNodes = o.Nodes
 	}
 	r, err := h.core.Start(o, Epoch(h.core.Saved().Rollouts, subject), time.Unix(0, 0).Add(w.now))

@@ -257,7 +257,7 @@ func (p *Part) draftApp(
 			return nil, err
 		}
 	}
-	return t, t.addAppNodes(c)
+	return t, t.addAppNodes(c, o)
 }
 
 // checkNameIsFree returns a fault if any node has a group with the name of a new app. The preflight check misses the
@@ -280,7 +280,7 @@ func checkNameIsFree(v *cluster.View, name string) error {
 }
 
 // addAppNodes completes the request with the results of the nodes that get the code of an app.
-func (t *draftOrder) addAppNodes(c clusterStatus) error {
+func (t *draftOrder) addAppNodes(c clusterStatus, o api.RolloutOptions) error {
 	hasNode := false
 	for _, node := range t.Nodes {
 		s := t.preflights[node]
@@ -288,8 +288,10 @@ func (t *draftOrder) addAppNodes(c clusterStatus) error {
 			hasNode = true
 			t.To.App.Keep = *s.Keep
 		}
-		if s.Migrates != nil && *s.Migrates && !t.ReusesVersion {
-			t.Migrators = append(t.Migrators, node)
+		// The roll-out fails without its migrator. It also needs the source, so that choice adds no risk.
+		isPreferred := t.Migrator == "" || node == t.Source && o.First == ""
+		if s.Migrates != nil && *s.Migrates && isPreferred {
+			t.Migrator = node
 		}
 	}
 	if !hasNode {

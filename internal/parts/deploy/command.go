@@ -7,7 +7,9 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
@@ -27,6 +29,17 @@ type versionCommand struct {
 	option, line string
 }
 
+// awaitSettings returns the cluster's settings. A node that has just started may learn of a version before it has the
+// secrets for it, so it waits up to peerStartupWait to join the cluster.
+func (d *driver) awaitSettings(ctx context.Context) settings.Set {
+	ctx, cancel := context.WithTimeout(ctx, peerStartupWait)
+	defer cancel()
+	if !d.isStandalone() {
+		d.waitWhile(ctx, func(v *cluster.View) bool { return v.CheckFromDistribution() != nil })
+	}
+	return d.deps.Scheduler.View().Settings
+}
+
 // describeCommand returns the user, the folder, the environment and the limits with which a command runs.
 func (r *versionStore) describeCommand(ctx context.Context, c versionCommand, number int) (o child.Once, err error) {
 	o = child.Once{
@@ -41,7 +54,7 @@ func (r *versionStore) describeCommand(ctx context.Context, c versionCommand, nu
 		o.Grace = migrationGrace
 	}
 	if app := c.app; app != nil {
-		o.Env = r.deps.Scheduler.View().Settings.SecretEnvironment(app.Name)
+		o.Env = r.awaitSettings(ctx).SecretEnvironment(app.Name)
 		owner := process.App{Name: app.Name, Version: number, Folder: o.Dir, UID: app.UID}
 		o, err = o.InApp(ctx, owner, app.Environment, app.EnvFiles)
 	}

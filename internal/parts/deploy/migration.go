@@ -86,7 +86,7 @@ func (d *driver) awaitMigrations() {
 func (r *releases) checkReload(context.Context, *config.Config) error {
 	for _, t := range r.runningTasks() {
 		section, _ := r.section(t.Rollout.Subject.Name())
-		hasCommand := len(t.Rollout.Migrators) > 0 || t.Rollout.Subject.Kind() == rollout.Release && section.PrepareOnce != ""
+		hasCommand := t.Rollout.Migrator != "" || t.Rollout.Subject.Kind() == rollout.Release && section.PrepareOnce != ""
 		if t.Action == rollout.Migrate && hasCommand {
 			return fmt.Errorf("%s: reload when it has ended", describeTask(t))
 		}
