@@ -175,3 +175,22 @@ func TestAppSecretsBeforeFirstDeploy(t *testing.T) {
 	}
 	d.Stop()
 }
+
+func TestAppSecretsWithCertificates(t *testing.T) {
+	t.Parallel()
+	one, two := fleetNode(t, "one"), fleetNode(t, "two")
+	one.MustRun("cluster", "init", "-c", one.Path("conf"), "--yes")
+	one = one.Host.Start()
+	two.MustRun("join", newJoinToken(one.Host, 1), "-c", two.Path("conf"), "--yes")
+	two = two.Host.Start()
+	together(t, one, two)
+	for _, n := range []*daemontest.Daemon{one, two} {
+		n.Until("the cluster has a Master", func() bool { return n.Call(nil, "ops.secret_list", "shop") == nil })
+	}
+	one.MustCall(nil, "ops.secret_set", "shop", "KEY", "tiger-7Qx")
+	if files := filesWithSecret(two.Host, "tiger-7Qx"); files["state/replicas.json"] != 0o600 {
+		t.Errorf("the other node has the secret in %v", files)
+	}
+	one.Stop()
+	two.Stop()
+}

@@ -54,7 +54,9 @@ func (r *versionStore) describeCommand(ctx context.Context, c versionCommand, nu
 		o.Grace = migrationGrace
 	}
 	if app := c.app; app != nil {
-		o.Env = r.awaitSettings(ctx).SecretEnvironment(app.Name)
+		stored := r.awaitSettings(ctx)
+		o.Env = stored.SecretEnvironment(app.Name)
+		o.Secrets = stored.SecretValues(app.Name)
 		owner := process.App{Name: app.Name, Version: number, Folder: o.Dir, UID: app.UID}
 		o, err = o.InApp(ctx, owner, app.Environment, app.EnvFiles)
 	}

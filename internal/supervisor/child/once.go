@@ -16,6 +16,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // Once describes a one-off command that is configured outside any program section. It runs without a shell.
@@ -37,6 +38,8 @@ type Once struct {
 	Grace time.Duration
 	// Output, if not nil, receives stdout and stderr as they arrive. It must not retain data.
 	Output func(data []byte)
+	// Secrets lists values to mask in the output and in the error. If there are any, Output receives whole lines.
+	Secrets []secret.String
 }
 
 // maxRetainedOutput is how many bytes at the end of the output RunOnce retains for its error message.
@@ -84,13 +87,15 @@ func (s *System) RunOnce(ctx context.Context, o Once) error {
 			return strings.HasPrefix(other, name+"=")
 		}), variable)
 	}
-	err = runToEnd(ctx, s, cmd, o.Grace, func(data []byte) {
+	output := newOutputMasker(o.Secrets, func(data []byte) {
 		if o.Output != nil {
 			o.Output(data)
 		}
 		end = append(end, data...)
 		end = slices.Delete(end, 0, max(0, len(end)-maxRetainedOutput))
 	})
+	err = runToEnd(ctx, s, cmd, o.Grace, output.write)
+	output.flush()
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = fmt.Errorf("no end within %v", o.Limit)
 	}

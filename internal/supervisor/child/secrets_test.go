@@ -54,3 +54,16 @@ func TestTailMasksTruncatedSecret(t *testing.T) {
 		t.Errorf("the tail is %.40q", got)
 	}
 }
+
+func TestOutputMasker(t *testing.T) {
+	var got []byte
+	m := newOutputMasker([]secret.String{"tiger"}, func(data []byte) { got = append(got, data...) })
+	long := strings.Repeat("x", maxMaskedLine)
+	for _, chunk := range []string{"a\nti", "ger\n", long + "tig", "er tiger"} {
+		m.write([]byte(chunk))
+	}
+	m.flush()
+	if text := strings.Replace(string(got), long, "LONG", 1); text != "a\n***\nLONG*** ***" {
+		t.Errorf("the output is %.80q", text)
+	}
+}
