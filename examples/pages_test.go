@@ -57,6 +57,10 @@ func TestBlocks(t *testing.T) {
 		}
 		for _, text := range blocks(string(data), "ini") {
 			found++
+			if strings.Contains(text, "[app:") {
+				checkAppFile(t, page, text)
+				continue
+			}
 			if !strings.Contains(text, "[supervisord]") {
 				text = "[supervisord]\n" + text
 			}
@@ -82,6 +86,27 @@ func TestBlocks(t *testing.T) {
 	}
 	if found < 10 {
 		t.Errorf("only %d blocks were found", found)
+	}
+}
+
+// checkAppFile fails the test if an app file of a page has an error or an unknown option.
+func checkAppFile(t *testing.T, page, text string) {
+	t.Helper()
+	dir := t.TempDir()
+	write(t, filepath.Join(dir, config.AppFile), text)
+	variants, err := config.LoadFolder(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, v := range variants {
+		for _, problem := range v.Problems {
+			t.Errorf("%s: %s in\n%s", page, problem, text)
+		}
+		for _, w := range v.Warnings {
+			if strings.Contains(w.String(), "unknown option") {
+				t.Errorf("%s: %s in\n%s", page, w, text)
+			}
+		}
 	}
 }
 

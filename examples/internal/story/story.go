@@ -314,6 +314,21 @@ func (s *Story) Run(commands string) (string, error) {
 // KillAll kills all processes of the story. It is for a page that leaves its daemons running.
 func (s *Story) KillAll() { tagtest.Kill(s.t, s.tag, defaultTimeout) }
 
+// KillWith kills the processes of the story that have the entry "NAME=value" in their environment.
+func (s *Story) KillWith(t *testing.T, entry string) {
+	t.Helper()
+	s.Await(t, "the processes with "+entry+" have ended", func() bool {
+		hasFound := false
+		for pid, environment := range tagtest.Each(s.tag) {
+			if slices.Contains(environment, entry) {
+				hasFound = true
+				_ = syscall.Kill(pid, syscall.SIGKILL) // The process may have ended meanwhile.
+			}
+		}
+		return !hasFound
+	})
+}
+
 // showLogs prints the daemons' logs if the test has failed.
 func (s *Story) showLogs() {
 	if !s.t.Failed() {

@@ -33,6 +33,21 @@ func Free(t testing.TB, n int) []string {
 	return ports
 }
 
+// Range reserves n consecutive ports, as Free does, and returns the first.
+func Range(t testing.TB, n int) string {
+	t.Helper()
+	for {
+		first, _ := strconv.Atoi(Free(t, 1)[0]) // Free ends the test when no port is left.
+		next := first + 1
+		for next < first+n && next <= highest && reservePort(strconv.Itoa(next)) && isUnused(strconv.Itoa(next)) {
+			next++
+		}
+		if next == first+n {
+			return strconv.Itoa(first)
+		}
+	}
+}
+
 // reservePort claims a port among all test processes, and reports whether it succeeded. The claim is an
 // abstract Unix socket that is never closed, so the kernel releases it when the process exits in any way.
 func reservePort(port string) bool {
