@@ -15,6 +15,7 @@ import (
 // These folders are in the path of an app.
 const (
 	AppVersionsFolder = "releases"
+	AppSharedFolder   = "shared"
 	AppLogsFolder     = "logs"
 )
 

@@ -180,3 +180,30 @@ func FuzzAppFile(f *testing.F) {
 		}
 	})
 }
+
+func TestSharedPathsOutliveVersions(t *testing.T) {
+	const proxy = `[program:proxy]
+command=nginx
+restart_on_deploy=false
+restart_on_change=run/up.conf
+sockets=unix://%(here)s/run/proxy.sock
+[template:up]
+source=up.tmpl
+target=run/up.conf
+`
+	for shared, folder := range map[string]string{"run/": "shared", "ru/": "releases/2"} {
+		apps := map[string]string{"shop": "shared=" + shared + "\n" + proxy}
+		old, next := loadApps(t, 1, "", apps), loadApps(t, 2, "", apps)
+		if err := next.AppError("shop"); err != nil {
+			t.Fatal(err)
+		}
+		spec := next.Groups[0].Specs[0]
+		want := "/srv/shop/" + folder + "/run/up.conf"
+		if target := next.Templates[0].Target; target != want || spec.OnChange[0] != want {
+			t.Errorf("shared=%s: the template writes %s and the proxy watches %s, want %s", shared, target, spec.OnChange, want)
+		}
+		if got, want := old.Groups[0].Specs[0].SurvivesDeploy(spec), folder == "shared"; got != want {
+			t.Errorf("shared=%s: SurvivesDeploy = %v, want %v", shared, got, want)
+		}
+	}
+}

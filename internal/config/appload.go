@@ -122,11 +122,13 @@ func (a *appLoader) read(node *Config, admits ini.Filter) {
 		a.result.Apps = []App{app}
 	}
 	a.scope = &AppScope{
-		App:      process.App{Name: app.Name, Version: app.Version, Folder: app.Folder, UID: app.UID},
-		Logs:     filepath.Join(app.Path, AppLogsFolder),
-		EnvFiles: app.EnvFiles,
-		Programs: programs,
-		Sum:      hashTexts(app.Path, app.UID, a.rawOption("environment"), a.rawOption("env_files")),
+		App:          process.App{Name: app.Name, Version: app.Version, Folder: app.Folder, UID: app.UID},
+		Logs:         filepath.Join(app.Path, AppLogsFolder),
+		EnvFiles:     app.EnvFiles,
+		Shared:       app.Shared,
+		SharedFolder: filepath.Join(app.Path, AppSharedFolder),
+		Programs:     programs,
+		Sum:          hashTexts(app.Path, app.UID, a.rawOption("environment"), a.rawOption("env_files")),
 	}
 	// These sections are read before the app's variables become placeholders, because operators may change those.
 	a.readAppTemplates()
@@ -199,6 +201,7 @@ func (a *appLoader) readAppTemplates() {
 	for _, t := range a.readTemplates() {
 		t.Name = a.source.Name + ":" + t.Name
 		t.App = a.scope.App
+		t.Target = a.scope.resolveShared(t.Target)
 		a.result.Templates = append(a.result.Templates, t)
 	}
 }

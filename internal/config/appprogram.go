@@ -27,10 +27,24 @@ type AppScope struct {
 	// Logs is the folder of the default logs.
 	Logs     string            `json:"logs"`
 	EnvFiles []process.EnvFile `json:"env_files,omitempty"`
+	// Shared is the option shared, and SharedFolder is the folder to which its links lead.
+	Shared       []string `json:"shared,omitempty"`
+	SharedFolder string   `json:"shared_folder,omitempty"`
 	// Programs lists the app's programs, including those of other nodes.
 	Programs []string `json:"programs"`
 	// Sum is a hash of the options of [app:x] that affect programs. It does not depend on the version.
 	Sum string `json:"sum"`
+}
+
+// resolveShared returns the real place of an absolute path that the option shared links out of the version's folder.
+// That place is the same for all versions. Other paths are returned unchanged.
+func (s *AppScope) resolveShared(path string) string {
+	name, isInVersion := strings.CutPrefix(filepath.Clean(path), s.App.Folder+"/")
+	covers := func(shared string) bool { return strings.HasPrefix(name+"/", filepath.Clean(shared)+"/") }
+	if !isInVersion || !slices.ContainsFunc(s.Shared, covers) {
+		return path
+	}
+	return filepath.Join(s.SharedFolder, name)
 }
 
 // setUser parses the user option of a program. A program that names the user of its app counts as one that names no
@@ -88,7 +102,7 @@ func (s *section) warnAboutVersionFiles(spec *process.Spec) {
 	hasSocket := slices.ContainsFunc(spec.Sockets, func(socket process.Socket) bool { return isInVersion(socket.Address) })
 	if spec.App.SectionSum != "" && (hasSocket || slices.ContainsFunc(spec.OnChange, isInVersion)) {
 		s.warnAt(s.optionPos(restartOnDeployKey), restartOnDeployKey, "it has no effect, because sockets or "+
-			"restart_on_change names a file in the version's folder: move that file out of the folder")
+			"restart_on_change names a file in the version's folder: move that file to a folder that shared names")
 	}
 	usesVersion := strings.Contains(" "+spec.Command, " ./") || strings.Contains(spec.Command, spec.App.Folder)
 	if spec.User != s.scope.User && spec.UID != spec.App.UID && (usesVersion || len(s.scope.EnvFiles) > 0) {
@@ -107,7 +121,13 @@ func (s *section) resolveProgramPaths(spec *process.Spec) {
 		spec.Secrets[i].Path = s.resolveInApp(file.Path)
 	}
 	for i, pattern := range spec.OnChange {
-		spec.OnChange[i] = s.resolveInApp(pattern)
+		spec.OnChange[i] = s.scope.resolveShared(s.resolveInApp(pattern))
+	}
+	for i, socket := range spec.Sockets {
+		if path := s.scope.resolveShared(socket.Address); path != socket.Address {
+			spec.Sockets[i].Address = path
+			spec.Sockets[i].URL = "unix://" + path
+		}
 	}
 	for stream, log := range map[string]*process.LogSpec{"stdout": &spec.Stdout, "stderr": &spec.Stderr} {
 		resolve := func(file string) string {
