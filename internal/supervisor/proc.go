@@ -178,6 +178,16 @@ func (s *Supervisor) watchFiles(m *proc, known filewatch.Files) {
 	}
 }
 
+// SignalReaders sends restart_on_change_signal at once to the processes that watch one of the given files, if it has
+// changed. Processes that would be restarted keep the usual delay, which spares them restarts.
+func (s *Supervisor) SignalReaders(paths []string) {
+	for _, m := range s.current.Load().all() {
+		if m.files != nil && m.spec.ChangeSignal != 0 && m.files.Inspect(paths).Pending != "" {
+			m.files.Flush()
+		}
+	}
+}
+
 // encodeWatchedFiles returns the state of the restart_on_change files as JSON. It is recorded for the next
 // daemon, in case this daemon is killed.
 func (m *proc) encodeWatchedFiles() []byte {

@@ -173,12 +173,23 @@ func (t *Templates) awaitWork(ctx context.Context) func(context.Context) {
 	}
 	select {
 	case <-time.After(debounceDelay):
-		return func(ctx context.Context) { t.update(ctx) }
+		return t.updateAndSignal
 	case call := <-t.calls:
 		return call
 	case <-ctx.Done():
 		return nothing
 	}
+}
+
+// updateAndSignal renders the templates, and signals the programs that read them without the further delay of
+// restart_on_change. A replica stops one second after it has left its service, and a proxy must know by then.
+func (t *Templates) updateAndSignal(ctx context.Context) {
+	t.update(ctx)
+	var targets []string
+	for i := range t.list {
+		targets = append(targets, t.list[i].Target)
+	}
+	t.deps.Supervisor.SignalReaders(targets)
 }
 
 // isCurrent reports whether the generated files have the current endpoints. It also returns true while the

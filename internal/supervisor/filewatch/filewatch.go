@@ -131,6 +131,8 @@ type Task struct {
 	isScanning bool
 	// needsRescan is set if a change arrives during a scan.
 	needsRescan bool
+	// isUrgent is set if that further scan must not wait for debounceDelay.
+	isUrgent bool
 	// timer is the debounce timer. It is nil unless a scan is scheduled.
 	timer *time.Timer
 	// pauses counts the active calls of Pause.
@@ -470,6 +472,21 @@ func (t *Task) scheduleScan() {
 	}
 }
 
+// Flush reports the changes so far without waiting for further ones. Holds and pauses still apply. It does not block.
+func (t *Task) Flush() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.isScanning {
+		t.needsRescan = true
+		t.isUrgent = true
+		return
+	}
+	isAboutToScan := t.timer != nil && !t.timer.Stop()
+	if !isAboutToScan && !t.stopped {
+		t.timer = time.AfterFunc(0, t.scanAndReport)
+	}
+}
+
 // scanAndReport scans the files and calls the task's callback if one has changed.
 func (t *Task) scanAndReport() {
 	t.mu.Lock()
@@ -506,8 +523,13 @@ func (t *Task) finishScan(due bool) {
 	due = due || t.needsRescan
 	t.isScanning = false
 	t.needsRescan = false
+	delay := debounceDelay
+	if t.isUrgent {
+		delay = 0
+	}
+	t.isUrgent = false
 	if due && !t.stopped {
-		t.timer = time.AfterFunc(debounceDelay, t.scanAndReport)
+		t.timer = time.AfterFunc(delay, t.scanAndReport)
 	}
 }
 

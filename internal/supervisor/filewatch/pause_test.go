@@ -48,6 +48,37 @@ func TestPause(t *testing.T) {
 	}
 }
 
+func TestFlush(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := NewManual(slog.New(slog.DiscardHandler))
+		defer w.Close()
+		f := &folder{t: t, path: t.TempDir(), told: make(chan string, 10)}
+		path := filepath.Join(f.path, "a")
+		task, err := w.Watch([]string{path}, func(path string) { f.told <- path })
+		if err != nil {
+			t.Fatal(err)
+		}
+		flush := func(when string, want int) {
+			task.Flush()
+			time.Sleep(time.Millisecond)
+			if got := len(f.told); got != want {
+				t.Errorf("%s: got %d reports in all, want %d", when, got, want)
+			}
+		}
+		f.write("a", "1")
+		flush("before the event", 1)
+		f.write("a", "22")
+		w.Changed(path)
+		flush("after the event", 2)
+		flush("without a change", 2)
+		resume := task.Pause()
+		f.write("a", "333")
+		flush("during a pause", 2)
+		resume()
+		flush("after the pause", 3)
+	})
+}
+
 func TestInspect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := NewManual(slog.New(slog.DiscardHandler))
