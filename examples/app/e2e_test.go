@@ -27,6 +27,9 @@ func TestReadme(t *testing.T) {
 	run(t, s, "sed -i s/^port=.*/port=%s/ examples/app/shop/supvisors.conf", porttest.Range(t, scaledReplicas))
 	s.NotRoot(t)
 	s.Play(t, "Start")
+	if out := run(t, s, "bin/supvisors check $SHOP"); strings.Contains(out, "restart_on_deploy") {
+		t.Errorf("check objects to the proxy:\n%s", out)
+	}
 	s.Play(t, "Deploy")
 	url := "http://127.0.0.1:" + s.Port("61810")
 	proxy := run(t, s, "ctl pid shop:proxy_0")

@@ -98,7 +98,10 @@ func (s *section) completeForApp(spec *process.Spec) {
 
 // warnAboutVersionFiles warns about options that have an unexpected effect because they name files of the version.
 func (s *section) warnAboutVersionFiles(spec *process.Spec) {
-	isInVersion := func(path string) bool { return strings.HasPrefix(path, spec.App.Folder+"/") }
+	isInVersion := func(path string) bool {
+		// LoadFolder has only one folder, so there the shared folder lies inside the version's.
+		return strings.HasPrefix(path, spec.App.Folder+"/") && !strings.HasPrefix(path, s.scope.SharedFolder+"/")
+	}
 	hasSocket := slices.ContainsFunc(spec.Sockets, func(socket process.Socket) bool { return isInVersion(socket.Address) })
 	if spec.App.SectionSum != "" && (hasSocket || slices.ContainsFunc(spec.OnChange, isInVersion)) {
 		s.warnAt(s.optionPos(restartOnDeployKey), restartOnDeployKey, "it has no effect, because sockets or "+

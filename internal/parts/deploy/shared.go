@@ -11,11 +11,12 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/parts/deploy/archive"
 )
 
 // sharedFolder is the folder in the path of a release or an app that holds the files which outlive versions.
-const sharedFolder = "shared"
+const sharedFolder = config.AppSharedFolder
 
 // linkShared replaces the paths of the shared option in a new version by links into sharedFolder.
 func (d releaseDir) linkShared(number int) error {
