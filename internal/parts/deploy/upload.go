@@ -216,6 +216,10 @@ func parseUploadQuery(values url.Values) (q uploadQuery, err error) {
 func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *uploadBody) (none api.Rollout, err error) {
 	subject := rollout.NewSubject(rollout.Release, name)
 	c := p.collectStatus(ctx)
+	if c.isApp(name) {
+		return none, rpc.NewFault(rpc.BadName, name+" is an app, not a release: run deploy FOLDER without the name, "+
+			"or use PUT /ops/apps/"+name)
+	}
 	terms, err := c.releaseTerms(name)
 	if err != nil {
 		return none, err
