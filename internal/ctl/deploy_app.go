@@ -13,10 +13,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/archive"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/ctl/gitignore"
-	"github.com/supvisors/supvisors/internal/parts/deploy/archive"
 )
 
 // readAppFile reads an app file, which goes into the archive as supvisors.conf whatever its name is.

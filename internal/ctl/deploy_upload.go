@@ -10,8 +10,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/supvisors/supvisors/internal/archive"
 	"github.com/supvisors/supvisors/internal/ctl/client"
-	"github.com/supvisors/supvisors/internal/parts/deploy/archive"
 	"github.com/supvisors/supvisors/rpc"
 )
 

@@ -12,6 +12,7 @@ import (
 // An entry does not cover subpackages. Each package must compile for macOS and Windows, and must not run programs,
 // a cluster or any other part of the daemon.
 var clientDependencies = []string{
+	"internal/archive",
 	"internal/build",
 	"internal/caller",
 	"internal/config",
@@ -19,7 +20,6 @@ var clientDependencies = []string{
 	"internal/history/auditchain",
 	"internal/hostport",
 	"internal/legacy",
-	"internal/parts/deploy/archive",
 	"internal/posix",
 	"internal/process",
 	"internal/process/dependency",

@@ -32,6 +32,7 @@ var imports = []subsystem{
 	{"internal/timespec", nil},
 	{"internal/hostport", nil},
 	{"internal/posix", nil},
+	{"internal/archive", nil},
 	{"internal/runstream", []string{"rpc"}},
 	{"internal/legacy/rpcorder", []string{"internal/cluster", "internal/process", "rpc", "rules"}},
 	{"internal/legacy", nil},
@@ -55,7 +56,7 @@ var imports = []subsystem{
 	{"internal/daemon", daemonLayers("internal/daemon")},
 	{"internal/parts", daemonLayers("internal/parts")},
 	{"internal/cli", daemonLayers("internal/parts")},
-	{"internal/ctl", []string{"internal/parts/deploy/archive", "internal/config", "internal/history/auditchain", "internal/process", "internal/runstream", "rpc"}},
+	{"internal/ctl", []string{"internal/archive", "internal/config", "internal/history/auditchain", "internal/process", "internal/runstream", "rpc"}},
 	{"supervisorctl", []string{"internal/ctl"}},
 	{"internal/app", daemonLayers("internal/app")},
 	{"supvisors", []string{"internal/app"}},
@@ -77,7 +78,7 @@ func daemonLayers(above string) []string {
 		"rpc", "rules", "rest", "internal/legacy", "internal/heartbeat", "internal/process", "internal/listener",
 		"internal/config", "internal/cluster", "internal/auth", "internal/supervisor", "internal/node",
 		"internal/state", "internal/history", "internal/discovery", "internal/api", "internal/daemon",
-		"internal/runstream", "internal/parts", "internal/cli", "internal/app",
+		"internal/runstream", "internal/archive", "internal/parts", "internal/cli", "internal/app",
 	}
 	return all[:slices.Index(all, above)]
 }

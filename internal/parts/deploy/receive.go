@@ -9,8 +9,8 @@ import (
 	"io"
 	"os"
 
+	"github.com/supvisors/supvisors/internal/archive"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
-	"github.com/supvisors/supvisors/internal/parts/deploy/archive"
 )
 
 // upload is an archive received from a client. Its file is already unlinked, so nothing remains if the daemon

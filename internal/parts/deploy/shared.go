@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/archive"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/parts/deploy/archive"
 )
 
 // sharedFolder is the folder in the path of a release or an app that holds the files which outlive versions.

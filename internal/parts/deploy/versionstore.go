@@ -13,8 +13,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/supvisors/supvisors/internal/archive"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
-	"github.com/supvisors/supvisors/internal/parts/deploy/archive"
 	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
