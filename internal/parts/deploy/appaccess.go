@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/auth"
@@ -89,11 +91,25 @@ func (a *apps) authorizeVersion(ctx context.Context, t rollout.Task) error {
 	return nil
 }
 
+// hasOperator reports whether a user or a token may deploy an app without being an admin.
+func (a *apps) hasOperator(name string) bool {
+	users := slices.Clone(a.deps.Supervisor.Loaded().Users)
+	if tokens := a.deps.Gate.Tokens; tokens != nil {
+		for _, token := range tokens.List() {
+			users = append(users, config.User{Role: token.Role, Programs: token.Programs})
+		}
+	}
+	return slices.ContainsFunc(users, func(u config.User) bool {
+		client := caller.Caller{Programs: strings.Join(u.Programs, ",")}
+		return rpc.AccessOf(u.Role) == rpc.Act && u.AppliesTo(a.deps.NodeName) && client.MayAccessAll(name)
+	})
+}
+
 // unprotectedHost reports, for the doctor command, the apps whose operators can act with the rights of the daemon.
 func (a *apps) unprotectedHost() []doctor.Problem {
 	var names []string
 	for _, app := range a.deps.Supervisor.Loaded().Apps {
-		if app.UID <= 0 {
+		if app.UID <= 0 && a.hasOperator(app.Name) {
 			names = append(names, app.Name)
 		}
 	}

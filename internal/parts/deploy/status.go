@@ -71,9 +71,9 @@ func (d *driver) collectStatus(ctx context.Context) clusterStatus {
 	c.rollouts = c.nodes[c.master].Rollouts
 	if c.rollouts == nil {
 		c.rollouts = c.nodes[self].Rollouts
-	}
-	if c.hasOldMaster() { // The epoch of a set must count only the roll-outs that the Master knows.
-		c.rollouts = slices.DeleteFunc(slices.Clone(c.rollouts), rollout.IsOfApp)
+		if c.hasOldMaster() { // The epoch of a set must count only the roll-outs that the Master knows.
+			c.rollouts = slices.DeleteFunc(slices.Clone(c.rollouts), rollout.IsOfApp)
+		}
 	}
 	return c
 }

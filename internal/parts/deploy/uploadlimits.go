@@ -13,7 +13,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// uploadSlots admits one upload of each release at a time. Only one of them could roll out, and each may take maxbytes
+// uploadSlots admits one upload of each release or app at a time. Only one could roll out, and each may take maxbytes
 // of the state disk. The zero value is ready to use.
 type uploadSlots struct {
 	// holders maps the name of a release to the caller.Caller that is uploading it.
