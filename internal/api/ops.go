@@ -143,6 +143,7 @@ type operations struct {
 	running    *config.Config
 	tokens     *auth.Tokens
 	membership Membership
+	members    Members
 	owners     Owners
 	catchUp    func() string
 	// configured lists the nodes in the option supvisors_list.
@@ -174,6 +175,7 @@ func newOperations(deps Deps) *operations {
 		marks:           deps.Marks,
 		tokens:          deps.Tokens,
 		membership:      deps.Membership,
+		members:         deps.Members,
 		owners:          deps.Owners,
 		configured:      deps.Options.Instances,
 		secretReadSlot:  make(chan struct{}, 1),
@@ -184,7 +186,7 @@ func newOperations(deps Deps) *operations {
 
 // methods returns the ops.* methods that operations implements, except for those that drain nodes.
 func (o *operations) methods() []rpc.Method {
-	return append(slices.Concat(o.historyMethods(), o.crashMethods(), o.tokenMethods(), o.jobMethods()),
+	return append(slices.Concat(o.historyMethods(), o.crashMethods(), o.tokenMethods(), o.loginMethods(), o.jobMethods()),
 		o.statusMethod(), o.servicesMethod(), o.logsMethod(), o.doctorMethod(), o.planMethod(),
 		o.locateMethod(), rpc.Method{
 			Name:   "ops.on",

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/node/certs"
 	"github.com/supvisors/supvisors/internal/timespec"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -18,6 +19,9 @@ type Members interface {
 	Revoke(ctx context.Context, node string) error
 	// RotateSecret replaces the shared secret that protects the gossip protocol.
 	RotateSecret(ctx context.Context) error
+	// Certificates returns the fingerprint of the cluster's authority, and the members and revoked keys. It returns
+	// zero values if the node has no certificate of a cluster.
+	Certificates() (authority string, known certs.Shared)
 }
 
 // By default, a join token is valid for one hour and for one host.

@@ -27,27 +27,25 @@ type TokenInfo struct {
 	Node string `xmlrpc:"node"`
 }
 
+var tokenNameParam = rpc.Param{Name: "name", Kind: rpc.String, Doc: "name of the token"}
+
+// newTokenParams returns the parameters that createToken reads, with further options.
+func newTokenParams(more ...rpc.Param) []rpc.Param {
+	options := []rpc.Param{
+		{Name: "role", Kind: rpc.String, Default: config.Roles[0], Values: config.Roles, Doc: "what it may do"},
+		{Name: "programs", Kind: rpc.Array, Doc: "patterns of the processes that exist for it"},
+		{Name: "expires", Kind: rpc.String, Doc: "after how long it is good for nothing (3s, 12h, 30d)"},
+	}
+	return append([]rpc.Param{tokenNameParam}, optionsParam(append(options, more...)...)...)
+}
+
 func (o *operations) tokenMethods() []rpc.Method {
-	name := rpc.Param{Name: "name", Kind: rpc.String, Doc: "name of the token"}
 	return []rpc.Method{
 		{
 			Name:   "ops.token_create",
 			Doc:    "Make a token for scripts, and return it: it is not kept.",
 			Access: rpc.Admin,
-			Params: []rpc.Param{name, optionsParam(
-				rpc.Param{
-					Name:    "role",
-					Kind:    rpc.String,
-					Default: config.Roles[0],
-					Values:  config.Roles,
-					Doc:     "what it may do",
-				},
-				rpc.Param{Name: "programs", Kind: rpc.Array, Doc: "patterns of the processes that exist for it"},
-				rpc.Param{
-					Name: "expires",
-					Kind: rpc.String,
-					Doc:  "after how long it is good for nothing (3s, 12h, 30d)",
-				})[0]},
+			Params: newTokenParams(),
 			Result: rpc.Result{Kind: rpc.String, Doc: "the token", Type: ""},
 			Fn:     o.createToken,
 		},
@@ -80,7 +78,7 @@ func (o *operations) tokenMethods() []rpc.Method {
 			Name:   "ops.token_revoke",
 			Doc:    "Have a token be good for nothing from now on.",
 			Access: rpc.Admin,
-			Params: []rpc.Param{name},
+			Params: []rpc.Param{tokenNameParam},
 			Result: alwaysTrue,
 			Fn: func(_ context.Context, a rpc.Args) (any, error) {
 				if err := o.tokens.Revoke(a.String(0)); errors.Is(err, auth.ErrNoToken) {

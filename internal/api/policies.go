@@ -54,6 +54,7 @@ var policies = map[string]policy{
 	"ops.rotate_secret":             {affects: allNodes},
 	"ops.join_token":                {affects: allNodes, needsVerifiedCaller: everyCall},
 	"ops.token_create":              {affects: allNodes, needsVerifiedCaller: everyCall},
+	"ops.login_create":              {affects: allNodes, needsVerifiedCaller: everyCall},
 	"ops.upgrade":                   {needsVerifiedCaller: func(a rpc.Args) bool { return a.String(0) != "" }},
 	"ops.plan": {needsVerifiedCaller: func(a rpc.Args) bool {
 		return optionValue[string](a, "file") != ""

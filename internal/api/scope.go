@@ -27,7 +27,7 @@ var unscopedMethods = []string{
 	"supvisors.start_any_process", "supvisors.get_api_version", "supvisors.get_supvisors_state",
 	"supvisors.get_master_identifier", "supvisors.get_all_instances_info", "supvisors.get_instance_info",
 	"supvisors.get_strategies", "ops.info", "ops.on", "ops.services", "ops.releases", "ops.deploy", "ops.rollout",
-	"ops.rollout_output", "ops.rollback", "ops.voters",
+	"ops.rollout_output", "ops.rollback", "ops.voters", "ops.directory",
 }
 
 // processScoped is implemented by the result types that describe a single process or group.

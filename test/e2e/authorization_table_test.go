@@ -46,6 +46,7 @@ var methodRules = func() map[string]methodRule {
 		"supvisors.test_start_application", "supvisors.test_start_process",
 		"ops.why", "ops.crash", "ops.config_files", "ops.config_section", "ops.fleet", "ops.getBeginningProcesses",
 		"ops.getStaleProcesses", "ops.rollout", "ops.rollout_output")
+	add(methodRule{role: rpc.Read, forLimitedUsers: true}, "ops.directory")
 	add(methodRule{role: rpc.Read}, "ops.secret_list")
 	add(methodRule{role: rpc.Read, needsVerifiedCaller: true}, "ops.plan") // With the argument file.
 
@@ -78,7 +79,7 @@ var methodRules = func() map[string]methodRule {
 		"ops.apply")
 	add(methodRule{role: rpc.Admin, needsVerifiedCaller: true}, "ops.upgrade") // With the argument path.
 	add(methodRule{role: rpc.Admin, reachesOtherNodes: true, needsVerifiedCaller: true},
-		"ops.token_create", "ops.join_token")
+		"ops.token_create", "ops.login_create", "ops.join_token")
 	return rules
 }()
 

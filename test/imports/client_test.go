@@ -20,6 +20,7 @@ var clientDependencies = []string{
 	"internal/history/auditchain",
 	"internal/hostport",
 	"internal/legacy",
+	"internal/login",
 	"internal/posix",
 	"internal/process",
 	"internal/process/dependency",

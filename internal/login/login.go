@@ -1,0 +1,116 @@
+package login
+
+import (
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/hostport"
+)
+
+// Prefix makes login strings recognizable to people and to secret scanners.
+const Prefix = "svc_"
+
+// Login is the content of a login string.
+type Login struct {
+	Nodes []Node `json:"nodes"`
+	Trust Trust  `json:"trust"`
+	// TokenName is the name under which an admin can revoke Token.
+	TokenName string `json:"token_name"`
+	Token     string `json:"token"`
+}
+
+// Node is the name and the address of a daemon.
+type Node struct {
+	Name string `json:"name" xmlrpc:"name"`
+	// Address has the form "host:port".
+	Address string `json:"address" xmlrpc:"address"`
+}
+
+// Trust says how a client recognizes the nodes. The zero value requires a certificate that is valid for the host name,
+// from an authority that the client's system knows.
+type Trust struct {
+	// Authority is the fingerprint of the cluster's own authority. If it is set, no other authority counts.
+	Authority string `json:"authority,omitempty"`
+	// Revoked has the fingerprints of the public keys of revoked nodes.
+	Revoked []string `json:"revoked,omitempty"`
+	// Certificate is the fingerprint of the certificate in the option certfile, which needs no known authority.
+	Certificate string `json:"certificate,omitempty"`
+	// PlainHTTP is true if the nodes have no TLS. The token then goes only to loopback addresses, unless Insecure is set.
+	PlainHTTP bool `json:"plain_http,omitempty"`
+	Insecure  bool `json:"insecure,omitempty"`
+}
+
+// Allows reports whether the token may be sent to an address, provided that the certificate is accepted.
+func (t Trust) Allows(address string) bool {
+	host, _, _ := net.SplitHostPort(address)
+	ip, _ := netip.ParseAddr(host) // A name yields the zero Addr, which is no loopback address.
+	return !t.PlainHTTP || t.Insecure || ip.IsLoopback() || strings.EqualFold(host, "localhost")
+}
+
+// Directory is the result of the method ops.directory, from which clients learn how the cluster has changed.
+type Directory struct {
+	// Nodes begins with the node that responds. It includes nodes that are down, but no removed or revoked ones.
+	Nodes []Node `xmlrpc:"nodes"`
+	// Revoked has the fingerprints of the public keys of revoked nodes.
+	Revoked []string `xmlrpc:"revoked"`
+}
+
+// Fingerprint returns the fingerprint of a certificate or a public key in DER.
+func Fingerprint(der []byte) string {
+	sum := sha256.Sum256(der)
+	return hex.EncodeToString(sum[:])
+}
+
+// Encode returns the login string, which is a secret.
+func (l Login) Encode() string {
+	data, _ := json.Marshal(l) // Marshaling strings and booleans cannot fail.
+	return Prefix + base64.RawURLEncoding.EncodeToString(data)
+}
+
+// Parse decodes a login string. Its errors never contain the text.
+func Parse(text string) (Login, error) {
+	encoded, ok := strings.CutPrefix(strings.TrimSpace(text), Prefix)
+	if !ok {
+		return Login{}, errors.New("this is not a login string, which begins with " + Prefix +
+			": supervisorctl token create NAME --login prints one")
+	}
+	var l Login
+	data, err := base64.RawURLEncoding.DecodeString(encoded)
+	if err == nil {
+		err = json.Unmarshal(data, &l)
+	}
+	if err != nil || !l.IsValid() {
+		return Login{}, errors.New("the login string is damaged: copy the whole line")
+	}
+	return l, nil
+}
+
+// IsValid reports whether the login is complete and does not contradict itself.
+func (l Login) IsValid() bool {
+	for _, node := range l.Nodes {
+		if CheckAddress(node.Address) != nil {
+			return false
+		}
+	}
+	hasFingerprint := l.Trust.Authority != "" || l.Trust.Certificate != ""
+	return len(l.Nodes) > 0 && l.Token != "" && !(l.Trust.PlainHTTP && hasFingerprint)
+}
+
+// CheckAddress returns an error unless address has the form "host:port".
+func CheckAddress(address string) error {
+	host, port, err := net.SplitHostPort(address)
+	if err == nil {
+		_, err = hostport.ParsePort(port)
+	}
+	if err != nil || host == "" || strings.ContainsAny(host, "/@?# ") {
+		return fmt.Errorf("%q does not have the form HOST:PORT", address)
+	}
+	return nil
+}
