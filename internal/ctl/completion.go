@@ -67,7 +67,7 @@ func completeCommandLine(program string, words []string, commands commandTable) 
 	}
 	if len(rest) == 0 && strings.HasPrefix(current, "-") {
 		for _, f := range ctlFlags {
-			if name := "--" + f.Long; len(f.Long) > 1 && strings.HasPrefix(name, current) {
+			if name := "--" + f.Long; len(f.Long) > len("con") && strings.HasPrefix(name, current) {
 				list = append(list, name)
 			}
 		}

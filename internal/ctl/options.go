@@ -23,6 +23,8 @@ type options struct {
 	// caCerts is the file with the certificate authorities for https. If it is empty, the system's authorities
 	// are used.
 	caCerts string
+	// contextName is the value of --context, or empty if the flag was not given.
+	contextName string
 	// tokenFile is the option token_file of the configuration, or empty.
 	tokenFile string
 	warnings  []string
@@ -44,7 +46,11 @@ var ctlFlags = []config.CommandFlag{
 	{Short: "r", Long: "history_file", Arg: true},
 	{Long: "cacert", Arg: true},
 	{Long: "token-file", Arg: true},
-	{Long: "c", Arg: true}, // Supervisor accepts --c as an abbreviation of --configuration.
+	{Long: "context", Arg: true},
+	// Supervisor accepts these as abbreviations of --configuration.
+	{Long: "c", Arg: true},
+	{Long: "co", Arg: true},
+	{Long: "con", Arg: true},
 }
 
 const helpText = `supervisorctl -- control applications run by supervisord from the cmd line.
@@ -91,8 +97,11 @@ func readOptions(args []string) (options, error) {
 		if name == "help" || flag.Short == "?" {
 			return options{}, errHelp
 		}
-		if name == "c" {
+		if strings.HasPrefix("configuration", name) {
 			name = "configuration"
+		}
+		if name == "context" && f.Arg == "" {
+			return options{}, errors.New("--context needs a name; the command context lists the names")
 		}
 		if name == "serverurl" && !isURL(f.Arg) {
 			return options{}, fmt.Errorf("invalid value for %s %s: value %[2]s is not a URL", f.Name, ini.Repr(f.Arg))
@@ -152,6 +161,7 @@ func (o *options) override(given map[string]string) {
 		"password":     &o.password,
 		"history_file": &o.historyFile,
 		"cacert":       &o.caCerts,
+		"context":      &o.contextName,
 	} {
 		if value, ok := given[name]; ok {
 			*field = value
