@@ -166,11 +166,26 @@ func (c *Core) stopLocalCopies(l *layout) {
 	}
 }
 
+// stopIfRequested passes a user's stop on to the process manager. That includes the stop of a replica that has
+// failed, because the next update or deploy would otherwise start it.
 func (c *Core) stopIfRequested(l *layout, h *replicaCopy) {
-	if h.node != c.self || h.isLeaving || !h.info.isActive() {
+	if h.node != c.self || h.isLeaving || h.info == nil {
 		return
 	}
-	if request := c.lastLocalRequest(h.info); request.Value == settings.Stopped {
-		c.orderReplica(l, h, Order{Action: StopReplica, Cause: Cause{Kind: ByRequest, By: request.By}}, 0)
+	request := c.lastLocalRequest(h.info)
+	order := Order{Action: StopReplica, Cause: Cause{Kind: ByRequest, By: request.By}}
+	hasEnded := !h.info.Job && (h.info.State == process.Fatal || h.info.State == process.Exited)
+	switch {
+	case request.Value != settings.Stopped:
+	case h.info.isActive():
+		c.orderReplica(l, h, order, 0)
+	case hasEnded && l.stopsOfEnded[h.name] != request.Clock:
+		isSent := c.orderReplica(l, h, order, 0)
+		if isSent {
+			l.stopsOfEnded[h.name] = request.Clock
+			// The state of the process does not change, so no event would confirm the order.
+			delete(l.orders, h.copyID)
+			l.inFlight[h.node]--
+		}
 	}
 }

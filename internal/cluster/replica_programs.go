@@ -65,6 +65,8 @@ type program struct {
 	// unstarted counts, per node, the replicas that are assigned and about to start.
 	unstarted map[*node]int
 	lastStop  localStop
+	// stopsOfEnded holds, by process name, the clock of the last stop of a local replica that had already ended.
+	stopsOfEnded map[string]int64
 
 	isChanged bool
 	// wakeAt is when the program must be reviewed even if nothing changes, or zero.
@@ -117,12 +119,13 @@ func (s *replicaState) findOrAdd(name process.Namespec) *program {
 	i, ok := s.search(name)
 	if !ok {
 		s.programs = slices.Insert(s.programs, i, &program{
-			name:        name,
-			offers:      map[*node]*process.ReplicatedProgram{},
-			orders:      map[copyID]sentOrder{},
-			refusals:    map[*node]refusal{},
-			moving:      map[int]ReplicaHistory{},
-			behindSince: map[*node]time.Time{},
+			name:         name,
+			offers:       map[*node]*process.ReplicatedProgram{},
+			orders:       map[copyID]sentOrder{},
+			refusals:     map[*node]refusal{},
+			moving:       map[int]ReplicaHistory{},
+			behindSince:  map[*node]time.Time{},
+			stopsOfEnded: map[string]int64{},
 		})
 	}
 	return s.programs[i]
