@@ -139,6 +139,10 @@ func (c *Core) requestControl(r ControlReplicas, by caller.Caller) (*replicaRequ
 				newStops[c.selectionKey(s, v.Index)] = l.program
 			}
 		}
+		for _, v := range s.onDrainedNodes { // Such a copy becomes a replica again if its node is undrained meanwhile.
+			v.Progress = ReplicaReady
+			ctl.before[l.controlledID(v)] = v
+		}
 		for _, key := range distinct(keys) {
 			request.records = append(request.records, settings.Record{Key: key, Value: value})
 		}

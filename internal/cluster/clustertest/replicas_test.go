@@ -29,6 +29,7 @@ func TestSimulationReplicas(t *testing.T) {
 // TestReplicasAgain replays seeds that once revealed a bug.
 func TestReplicasAgain(t *testing.T) {
 	for seed, what := range map[uint64]string{
+		8445:  "a node is undrained during the restart of a program with replicas=all",
 		12972: "a scale removes the start of one replica of a program with autostart=false",
 	} {
 		if _, err := (Replicas{Seed: seed, Rules: simRules(t), Quiet: true}).Run(); err != nil {
