@@ -204,6 +204,11 @@ func (c *Core) isScaleObsolete(l *layout, scale settings.Record) bool {
 	if l.plan != nil || l.definition.IsOutdated || !c.isConnected(l.source) {
 		return false
 	}
+	// Only a successful roll-out changes the option of an app, and it adapts the count itself; see ScaleUpdate. The
+	// offers of a failed version can outlast its plan.
+	if l.definition.Version != 0 {
+		return false
+	}
 	// If the files differ, the unchanged option may be on a node that has not returned after a power cut.
 	isUnheard := func(n *node) bool { return n != c.self && n.tickAt.IsZero() && !c.hasLeft(n) }
 	hasSeenChange := l.replacedCount != nil && *l.replacedCount == scale.Configured
