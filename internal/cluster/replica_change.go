@@ -113,7 +113,7 @@ func (c *ReplicaChange) PlanTurns(started []string) ReplicaPlan {
 // PlanAfter returns the plan that applies once all nodes have changed. It removes the surplus replicas, and moves
 // those that cannot stay on their nodes.
 func (c *ReplicaChange) PlanAfter() ReplicaPlan {
-	plan := ReplicaPlan{Program: c.Program, Excluded: c.Excluded, EnforcesLimit: true}
+	plan := ReplicaPlan{Program: c.Program, Version: c.Version, Excluded: c.Excluded, EnforcesLimit: true}
 	if c.After != nil {
 		plan.Options = *c.After
 	}

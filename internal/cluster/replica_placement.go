@@ -14,6 +14,8 @@ func (l *layout) rejectOffer(n *node) string {
 	switch {
 	case offer == nil:
 		return "it does not have the program"
+	case l.hasMissedVersion(n):
+		return "it has missed the new version"
 	case l.isExcluded(n):
 		return "a roll-out removes the program from it"
 	case offer.IsDisabled:
@@ -69,6 +71,13 @@ func (l *layout) plannedNode(r *replica) string {
 // isExcluded reports whether a roll-out takes all replicas of the program from a node.
 func (l *layout) isExcluded(n *node) bool {
 	return l.plan != nil && slices.Contains(l.plan.Excluded, n.id.Nick)
+}
+
+// hasMissedVersion reports whether a node still has another version of an app after all turns of its roll-out.
+func (l *layout) hasMissedVersion(n *node) bool {
+	offer := l.offers[n]
+	isAfterTurns := l.plan != nil && l.plan.EnforcesLimit
+	return isAfterTurns && offer != nil && offer.IsOutdated && offer.Version != l.plan.Version
 }
 
 // destination returns the only node that a replica may go to, or nil. A planned node counts only while it is usable.

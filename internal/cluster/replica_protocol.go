@@ -49,7 +49,7 @@ type ReplicaPlan struct {
 	Excluded []string `json:"excluded,omitempty"`
 	// KeepsSurplus is true while the nodes themselves remove the copies of the program's other form.
 	KeepsSurplus bool `json:"keeps_surplus,omitempty"`
-	// EnforcesLimit is true if replicas leave a node that has more than max_per_node.
+	// EnforcesLimit is true if replicas leave a node that has more than max_per_node, or has missed Version.
 	EnforcesLimit bool `json:"enforces_limit,omitempty"`
 	// IsCommitted is true once no rollback can follow. A scale is then accepted, and applies when the plan ends.
 	IsCommitted bool `json:"committed,omitempty"`

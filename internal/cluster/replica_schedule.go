@@ -60,7 +60,7 @@ func (c *Core) removeSurplus(l *layout) {
 	for _, h := range l.surplus {
 		isDrained := l.isOnEachNode() && h.node.availability == Draining
 		switch {
-		case l.definition.IsOutdated || h.node.shutdown != nil:
+		case l.definition.IsOutdated && l.plan == nil || h.node.shutdown != nil:
 			// The real count is not known yet, or the node stops the copy by itself.
 		case l.plan != nil && l.plan.KeepsSurplus && !isDrained:
 		case isDrained && !h.isLeaving && c.mustOutlastDrain(l, h):
@@ -137,7 +137,7 @@ func (h *replicaCopy) awaitsStart() bool {
 func (c *Core) mustLeave(l *layout, r *replica) bool {
 	h := r.holder()
 	switch {
-	case l.isOverLimit(h.node) || l.hasWrongPort(r) || l.isExcluded(h.node):
+	case l.isOverLimit(h.node) || l.hasWrongPort(r) || l.isExcluded(h.node) || l.hasMissedVersion(h.node):
 		return true
 	case h.node.availability == Draining:
 		return !h.node.keepsUnmovable || c.hasOtherNode(l, r)

@@ -26,7 +26,7 @@ func (o *Request) IsRemoval() bool {
 // IsOfApp reports whether the subject of a roll-out is an app.
 func IsOfApp(r Rollout) bool { return r.Subject.Kind() == App }
 
-// numberAppVersion passes the number that the Master has assigned on to the fields that depend on it.
+// numberAppVersion sets the fields that depend on the version numbers, which only the Master knows.
 func (r *Rollout) numberAppVersion() {
 	if !r.ReusesVersion {
 		r.To.App.FirstNumber = cmp.Or(r.From.App.FirstNumber, r.To.Number)
@@ -34,12 +34,29 @@ func (r *Rollout) numberAppVersion() {
 	r.Replicas = slices.Clone(r.Replicas)
 	for i := range r.Replicas {
 		r.Replicas[i].Version = r.To.Number
+		if r.From.Number == 0 { // A node that has missed an undeploy may still offer the program.
+			r.Replicas[i].Before = nil
+		}
 	}
 }
 
 // takesPart reports whether a node gets the tasks of the roll-out. Any other node catches up afterwards.
 func (r *Rollout) takesPart(node string) bool {
 	return slices.Contains(r.Nodes, node) && !slices.Contains(r.LeftOut, node)
+}
+
+// hasParticipants reports whether any node still takes part in the roll-out.
+func (r *Rollout) hasParticipants() bool { return slices.ContainsFunc(r.Nodes, r.takesPart) }
+
+// failUntried fails a roll-out whose nodes have all been left out, so that none has judged the version.
+func (r *Rollout) failUntried() {
+	const reason = "all nodes that took part were lost before they had judged the version"
+	switch {
+	case !r.IsFinal:
+		r.startRollback("", reason+": deploy again")
+	case !r.IsRemoval():
+		r.addReport("", Report{Failing: []string{reason}})
+	}
 }
 
 // isPresent reports whether the Master can expect a report from a node of the roll-out.

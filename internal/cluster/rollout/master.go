@@ -218,6 +218,9 @@ func (c *Core) advanceOrRollBack(r *Rollout) {
 	switch r.Stage {
 	case InTurn:
 		c.startNextNodes(r)
+		if !r.hasParticipants() {
+			r.failUntried()
+		}
 	case Starting:
 		c.awaitStarts(r)
 	default:

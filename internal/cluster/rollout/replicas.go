@@ -23,6 +23,10 @@ func (r *Rollout) ReplicaPlans() []cluster.ReplicaPlan {
 		case r.Phase == Changing || r.Phase >= Committing:
 			plan := change.PlanAfter()
 			plan.IsCommitted = r.Phase >= Committing
+			// A node that was left out may be up again, but nothing judges its replicas.
+			if r.hasParticipants() {
+				plan.Excluded = slices.Concat(plan.Excluded, r.LeftOut)
+			}
 			plans = append(plans, plan)
 		default:
 			plans = append(plans, change.PlanBefore())
