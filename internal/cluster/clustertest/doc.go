@@ -17,5 +17,6 @@
 //   - dependencies.go, desired.go, freeze.go, misconfigured.go and orders.go each define a specialized scenario.
 //   - rollouts.go and the other rollout*.go files test roll-outs together with the cluster core.
 //   - replicas.go and the other replica*.go files test replicas and their durable settings.
+//   - apps.go and the other app*.go files test the roll-outs of apps together with their replicas.
 //   - script.go, commands.go and show.go run the handwritten scripts in testdata.
 package clustertest

@@ -18,6 +18,8 @@ type section struct {
 	process.ReplicatedProgram
 	// behavior describes the program's processes on this node.
 	behavior Program
+	// isDropping is true while an update removes all replicas of the program from the node.
+	isDropping bool
 }
 
 // disk holds the settings of a node across its restarts.
@@ -102,7 +104,7 @@ func (n *Node) executeReplicaOrder(o cluster.Order) error {
 	case n.isShuttingDown && (o.Action == cluster.AddReplica || o.Action == cluster.StartReplica):
 		return errors.New("SHUTDOWN_STATE")
 	case o.Action == cluster.AddReplica && ch == nil:
-		n.addReplica(o)
+		return n.addReplica(o)
 	case o.Action == cluster.AddReplica:
 		ch.isLeaving = false
 	case o.Action == cluster.RemoveReplica && ch == nil:
@@ -117,8 +119,11 @@ func (n *Node) executeReplicaOrder(o cluster.Order) error {
 	return nil
 }
 
-func (n *Node) addReplica(o cluster.Order) {
+func (n *Node) addReplica(o cluster.Order) error {
 	s := n.findSection(process.Namespec{Group: o.Namespec.Group, Process: o.Assignment.Program})
+	if s == nil || s.isDropping || s.ReplicaName(s.Program, o.Assignment.Index) != o.Namespec.Process {
+		return errors.New("an update is removing the replicas of the program from this node")
+	}
 	p := s.behavior
 	p.Group = s.Group
 	p.Name = o.Namespec.Process
@@ -128,12 +133,14 @@ func (n *Node) addReplica(o cluster.Order) {
 	ch := &child{prog: &p, info: n.initialInfo(&p), gen: n.w.Steps}
 	ch.info.Job = s.IsJob
 	ch.info.IsReplica = true
+	ch.info.Replica.Version = s.Version
 	if s.Port != 0 || s.HasAutoPort {
 		ch.info.Replica.Port = cmp.Or(o.Assignment.Port, s.Port+p.Index)
 	}
 	n.procs = append(n.procs, ch)
 	n.w.logf(n, "adds %s", o.Namespec)
 	n.reportChild(ch)
+	return nil
 }
 
 func (n *Node) startReplica(ch *child) error {

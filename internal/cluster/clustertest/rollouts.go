@@ -102,7 +102,8 @@ func (r Rollouts) Run() (*World, error) {
 	w.quiet = r.Quiet
 	w.onSpawn = s.spawn
 	for _, n := range w.nodes {
-		d := &rolloutDriver{Node: n, scenario: s, saved: []byte("{}"), inUse: initial}
+		d := &rolloutDriver{scenario: s, inUse: initial}
+		d.rolloutNode = newRolloutNode(n, d)
 		s.drivers = append(s.drivers, d)
 		d.boot()
 	}

@@ -38,7 +38,7 @@ func TestPlantedRollouts(t *testing.T) {
 		},
 		{
 			Fault: "a roll-out is done although processes have ended with a lost node",
-			File:  master, Fix: "return !c.isUp(node) })", Without: "return false })",
+			File:  master, Fix: "return len(c.lostNodes(r)) > 0", Without: "return false",
 			Test: test, Violation: "is done, but .* does not run",
 		},
 		{

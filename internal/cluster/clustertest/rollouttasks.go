@@ -54,7 +54,7 @@ func (ch *child) hasFailed() bool {
 }
 
 // watchTrial checks the watched processes for failures. It stops watching a process that a request has stopped.
-func (d *rolloutDriver) watchTrial() {
+func (d *rolloutNode) watchTrial() {
 	t := d.trial
 	if t == nil {
 		return
@@ -78,7 +78,7 @@ func (d *rolloutDriver) watchTrial() {
 
 // isInterrupted reports whether the trial must end early, because its task was cancelled or a process has
 // failed.
-func (d *rolloutDriver) isInterrupted() bool {
+func (d *rolloutNode) isInterrupted() bool {
 	return d.isCancelled || d.trial.err != nil && !d.trial.isLenient
 }
 
@@ -222,7 +222,7 @@ func (d *rolloutDriver) removeChild(r *routine, ch *child) {
 
 // soak waits until the watched processes are RUNNING. If some of them are newly watched, it then also waits for
 // the soak time.
-func (d *rolloutDriver) soak(r *routine, soak time.Duration) error {
+func (d *rolloutNode) soak(r *routine, soak time.Duration) error {
 	t := d.trial
 	isJudged := func() bool { return t.allRunning() || d.isInterrupted() }
 	r.await(isJudged)
