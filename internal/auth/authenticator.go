@@ -98,6 +98,10 @@ func (a *Authenticator) Protect(h http.Handler, route Route) http.Handler {
 		}
 		out := &statusRecorder{ResponseWriter: w, status: http.StatusOK}
 		rejected = route.authorize(r, h, sites)
+		// A browser sends the proxy's session cookie with the requests of any site.
+		if a.proxyFor(&route) != nil && route.isFromOtherSite(r) && !opensPage(r) {
+			rejected = &rejection{status: http.StatusForbidden, reason: otherSiteReason, asJSON: route.JSON}
+		}
 		if rejected != nil {
 			rejected.write(out)
 		} else {
@@ -127,6 +131,12 @@ func (a *Authenticator) authenticate(
 	}
 	name, password := parseCredentials(r)
 	users := a.users.Load().byName
+	if proxy := a.proxyFor(route); proxy != nil && proxy.hasSent(r) {
+		client.Address = proxy.clientAddress(r)
+		if r.Header.Get(proxy.UserHeader) != "" && !a.isOwnLogin(users, name, password) {
+			return a.logInByProxy(r, route, proxy, client)
+		}
+	}
 	if !a.requiresLogin(users, name, password, route.HasAPIKeys) {
 		// Only browsers are checked, because DNS rebinding cannot make other programs send requests.
 		if a.Hosts != nil && !route.HasAPIKeys && isBrowser(r) {
@@ -221,8 +231,11 @@ func (a *Authenticator) requiresLogin(users map[string]*principal, name, passwor
 	case a.Username+a.Password.Reveal() != "" && !a.IsLoginOptional, name == config.TokenUser && !a.Tokens.isEmpty():
 		return true
 	}
-	return !a.Unix && (a.AlwaysRequiresLogin || len(users) > 0)
+	// The users are read again, because a reread may just have replaced the proxy with users.
+	return !a.Unix && (a.AlwaysRequiresLogin || len(users) > 0 || a.proxy.Load() != nil || a.HasUsers())
 }
+
+const otherSiteReason = "a page of another site must not do this"
 
 // authorize returns the reason why the authenticated caller may not send r to h, or nil if the request is
 // allowed.
@@ -231,7 +244,7 @@ func (route *Route) authorize(r *http.Request, h http.Handler, sites *http.Cross
 		if err := sites.Check(r); err != nil && route.API == caller.REST {
 			return &rejection{
 				status: http.StatusForbidden,
-				reason: "a page of another site must not do this",
+				reason: otherSiteReason,
 				asJSON: true,
 			}
 		} else if err != nil {

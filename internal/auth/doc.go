@@ -8,6 +8,7 @@
 //   - password.go: password comparison, and the lockout after failed logins
 //   - tokens.go and tokenlist.go: access tokens and their replication
 //   - detached.go: rejection of tokens after the node has left its cluster
+//   - proxy.go: single sign-on through a trusted proxy
 //   - hosts.go: protection against DNS rebinding on ports without a login
 //   - peers.go: authorization of requests that other nodes forward
 //   - verified.go: the additional check for calls that expose the host

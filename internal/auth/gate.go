@@ -22,12 +22,15 @@ type Gate struct {
 	// ProgramOf returns the name of the local program that a process belongs to, or "" if there is none. The
 	// field may be nil.
 	ProgramOf func(pid int) string
-	// HasOpenPort is true if the node has a TCP port without a configured username and password.
+	// HasOpenPort is true if the node has a TCP port with neither a username nor tokens_only.
 	HasOpenPort bool
+	// HasTokensOnlyPort is true if the node has a TCP port with tokens_only.
+	HasTokensOnlyPort bool
 	// HasSecret reports whether the cluster has a secret or certificates. It is nil for a standalone node.
 	HasSecret func() bool
 
 	users      atomic.Pointer[userTable]
+	proxy      atomic.Pointer[trustedProxy]
 	attachment attachment
 	lockouts   lockoutTable
 	passwords  *passwordChecker
@@ -91,8 +94,11 @@ func (g *Gate) SetUsers(all []config.User, node string) {
 	}
 }
 
-// HasUsers reports whether any [user:NAME] section applies to the node. If so, every TCP port requires a login.
+// HasUsers reports whether any [user:NAME] section applies to the node.
 func (g *Gate) HasUsers() bool { return len(g.users.Load().byName) > 0 }
+
+// RequiresLogin reports whether every TCP port requires a login, because the node has users or [proxy_login].
+func (g *Gate) RequiresLogin() bool { return g.HasUsers() || g.proxy.Load() != nil }
 
 // logIn checks the password of the caller in ctx. It returns the principal, or nil if the login fails. If the
 // user name is locked out, it also returns the remaining time.

@@ -15,9 +15,11 @@ import (
 // member.
 func (g *Gate) peersAreAuthenticated() bool { return g.HasSecret == nil || g.HasSecret() }
 
-// DistrustsPeers reports whether the node has users while its cluster has no secret. Any host can then pose as a
-// peer, so the node accepts from peers only the requests that keep its programs running.
-func (g *Gate) DistrustsPeers() bool { return g.HasUsers() && !g.peersAreAuthenticated() }
+// DistrustsPeers reports whether the node has users or tokens_only while its cluster has no secret. Any host can
+// then pose as a peer, so the node accepts from peers only the requests that keep its programs running.
+func (g *Gate) DistrustsPeers() bool {
+	return (g.RequiresLogin() || g.HasTokensOnlyPort) && !g.peersAreAuthenticated()
+}
 
 // RequireTrustedPeers returns a FORBIDDEN fault if the node distrusts its peers.
 func (g *Gate) RequireTrustedPeers() error {
@@ -35,7 +37,7 @@ func (g *Gate) RequireTrustedPeers() error {
 // can lower them, and a node that requires a login on all its ports rejects anonymous callers.
 func (g *Gate) Admit(client caller.Caller) (caller.Caller, error) {
 	users := g.users.Load()
-	if client.Anonymous && (len(users.byName) > 0 || !g.HasOpenPort) {
+	if client.Anonymous && (g.RequiresLogin() || !g.HasOpenPort) {
 		return client, forbiddenFault("%s asks for a login, and this request came to a port without one", users.node)
 	}
 	// A caller without a role is a system account or a listener's own login, so no [user:NAME] section applies.

@@ -43,7 +43,9 @@ type Config struct {
 	// Supervisor.
 	Supvisors *Supvisors
 	Users     []User
-	Notify    []Notify
+	// ProxyLogin is the [proxy_login] section, or nil if there is none.
+	ProxyLogin *ProxyLogin
+	Notify     []Notify
 	// DNS is the [dns_server] section, or nil if there is none.
 	DNS       *DNS
 	Templates []Template
@@ -141,6 +143,8 @@ type InetServer struct {
 	Host    string
 	Port    int
 	Login
+	// TokensOnly makes the port require a login even if there is no user and no token.
+	TokensOnly bool
 	// CertFile and KeyFile are absolute paths. They are empty if the server does not use TLS.
 	CertFile, KeyFile string
 	// CACerts is the absolute path of the CA certificates that verify clients. If it is empty, clients need no

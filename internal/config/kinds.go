@@ -112,6 +112,13 @@ var sectionTypes = []sectionType{
 		tables:          []optionTable{tableOf((*User).options)},
 	},
 	{
+		header:          proxyLoginSection,
+		text:            "Single sign-on: a trusted proxy names the user and the groups of each request.",
+		enabledInSample: "",
+		isReloadable:    true,
+		tables:          []optionTable{tableOf((*ProxyLogin).options)},
+	},
+	{
 		header:          "program:web",
 		text:            `A program, which has its own name in place of "web".`,
 		enabledInSample: "",

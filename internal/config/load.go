@@ -108,6 +108,7 @@ func (l *loader) load() (*Config, error) {
 	c.Templates = l.readTemplates()
 	c.Releases = l.readReleases(c)
 	c.Users = l.readUsers(c)
+	c.ProxyLogin = l.readProxyLogin()
 	l.warnAboutUnknown()
 	if l.problems != nil {
 		return nil, &Error{Problems: l.problems, Warnings: l.warnings, Document: l.doc}

@@ -142,10 +142,16 @@ func (l *loader) readRestServer(name string, inet []InetServer) Rest {
 	s.checkTLS(&r.Server)
 	if r.Server.Username == "" && len(inet) > 0 && r.Socket == "" {
 		r.Server.Login = inet[0].Login
+		if _, given := s.lookup("tokens_only"); !given {
+			r.Server.TokensOnly = inet[0].TokensOnly
+		}
+	}
+	if r.Socket != "" && r.Server.TokensOnly {
+		s.failAt(s.optionPos("tokens_only"), "tokens_only", "it is for TCP ports: the file mode protects a socket")
 	}
 	open := r.Socket == "" && r.Server.Username == ""
 	r.Guarded = open && !r.insecure && !isLoopback(r.Server.Host)
-	if r.Guarded && len(l.sectionsWithPrefix("user:")) == 0 {
+	if r.Guarded && !r.Server.TokensOnly && !l.doc.Has(proxyLoginSection) && len(l.sectionsWithPrefix("user:")) == 0 {
 		s.failAt(s.optionPos("port"), "port",
 			"others than this machine can reach it, so it needs a username and a password, or insecure=true")
 	}

@@ -58,8 +58,8 @@ func loadSample(t *testing.T, dir, text string) *Config {
 // Every option of the sample is known and has a value that is valid.
 func TestSample(t *testing.T) {
 	loadSample(t, t.TempDir(), Sample())
-	// These options conflict with command and cluster_secret.
-	one := regexp.MustCompile(`^(url|cluster_secret_file)=`)
+	// These options conflict with command and cluster_secret, or need a file with a secret.
+	one := regexp.MustCompile(`^(url|cluster_secret_file|secret_file)=`)
 	loadSample(t, t.TempDir(), sampleWith(func(line string) bool { return !one.MatchString(line) }))
 }
 

@@ -41,9 +41,11 @@ func (i *InetServer) options(s *section) []option {
 	}, i.securityOptions(s)...)
 }
 
-// securityOptions returns the TLS and host name options that all TCP servers share.
+// securityOptions returns the options for tokens, TLS and host names that all TCP servers share.
 func (i *InetServer) securityOptions(s *section) []option {
 	return []option{
+		newOption("tokens_only", "false", "ask for a login even if there is no user and no token, also on this host",
+			&i.TokensOnly, ini.Bool),
 		newOption("certfile", "tls/node.crt", "e.g. the certificate; the port then uses TLS",
 			&i.CertFile, s.resolvePath),
 		newOption("keyfile", "tls/node.key", "e.g. the private key of the certificate", &i.KeyFile, s.resolvePath),

@@ -28,7 +28,8 @@ type User struct {
 // AppliesTo reports whether the user can log in at the node with this nick.
 func (u *User) AppliesTo(node string) bool { return u.Nodes == nil || slices.Contains(u.Nodes, node) }
 
-// PortsWithoutLogin returns the TCP ports on which anyone can call methods as long as the node has no users.
+// PortsWithoutLogin returns the TCP ports on which anyone can call methods as long as the node has neither users
+// nor [proxy_login].
 func (c *Config) PortsWithoutLogin() []InetServer {
 	ports := slices.Clone(c.Inet)
 	for _, r := range c.Rest {
@@ -36,7 +37,22 @@ func (c *Config) PortsWithoutLogin() []InetServer {
 			ports = append(ports, r.Server)
 		}
 	}
-	return slices.DeleteFunc(ports, func(port InetServer) bool { return port.Username != "" })
+	return slices.DeleteFunc(ports, func(port InetServer) bool { return port.HasLogin() })
+}
+
+// HasLogin reports whether the port's own options make it require a login.
+func (i InetServer) HasLogin() bool { return i.Username != "" || i.TokensOnly }
+
+// HasTokensOnlyPort reports whether any port has tokens_only=true.
+func (c *Config) HasTokensOnlyPort() bool {
+	return slices.ContainsFunc(c.Inet, func(i InetServer) bool { return i.TokensOnly }) ||
+		slices.ContainsFunc(c.Rest, func(r Rest) bool { return r.Server.TokensOnly })
+}
+
+// HasUsersAt reports whether the node with this nick has users, its own or those of a proxy. Every TCP port then
+// requires a login.
+func (c *Config) HasUsersAt(node string) bool {
+	return c.ProxyLogin != nil || slices.ContainsFunc(c.Users, func(u User) bool { return u.AppliesTo(node) })
 }
 
 // Roles lists the roles of users and tokens, from least to most privileged.

@@ -222,6 +222,9 @@ func (s *session) checkUpgrade(ctx context.Context, path string) error {
 		Stdin: file,
 	})
 	if err == nil {
+		if err := s.checkLoginOptions(path, string(out)); err != nil {
+			return err
+		}
 		return s.checkReopen(ctx)
 	}
 	text := strings.TrimSpace(string(out))
@@ -279,6 +282,8 @@ func CheckUpgrade(args []string, in io.Reader, out io.Writer) int {
 		fmt.Fprintln(out, err)
 		return badConfig
 	}
+	fmt.Fprintln(out, tokensOnlyOption)
+	fmt.Fprintln(out, proxyLoginOption)
 	return 0
 }
 

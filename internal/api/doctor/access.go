@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config"
@@ -22,18 +21,23 @@ type Exposure struct {
 // from loaded, the configuration that was read last. lacksSecret is true if the node belongs to a cluster that
 // has neither a secret nor certificates.
 func Exposures(running, loaded *config.Config, node string, lacksSecret bool) (found []Exposure) {
-	if slices.ContainsFunc(loaded.Users, func(u config.User) bool { return u.AppliesTo(node) }) {
-		if !lacksSecret {
-			return nil
+	hasUsers := loaded.HasUsersAt(node)
+	if lacksSecret && (hasUsers || running.HasTokensOnlyPort()) {
+		logins := "users"
+		if !hasUsers {
+			logins = "tokens_only"
 		}
 		return []Exposure{{
 			Severity: Error,
 			Section:  "rpcinterface:supvisors",
-			Problem: "this node has users, but the cluster has no secret, so any host can pose as a node. " +
+			Problem: "this node has " + logins + ", but the cluster has no secret, so any host can pose as a node. " +
 				"Programs keep running, but the node refuses commands, logs, tokens and roll-outs from other nodes",
 			Hint: "set the same cluster_secret in [rpcinterface:supvisors] on all nodes, stop all of them, and then start them. " +
 				"Restarting one after the other would run managed programs twice",
 		}}
+	}
+	if hasUsers {
+		return nil
 	}
 	var commands []string
 	if running.Supervisord.Fleet {

@@ -12,7 +12,10 @@ import (
 
 // checkLogins finds ports without a login, and passwords that other users can read.
 func checkLogins(_ context.Context, s *source) {
-	users := false
+	users := s.doc.Has("proxy_login")
+	if users {
+		s.section("proxy_login").checkProxyLogin()
+	}
 	for _, name := range s.doc.Sections() {
 		user, ok := strings.CutPrefix(name, "user:")
 		if !ok {
@@ -26,7 +29,9 @@ func checkLogins(_ context.Context, s *source) {
 		}
 	}
 	for _, e := range s.servers() {
-		if _, protected := e.option("username"); e.path != "" || protected || users {
+		tokens, _ := e.option("tokens_only")
+		isTokensOnly, _ := ini.Bool(tokens.Text)
+		if _, protected := e.option("username"); e.path != "" || protected || users || isTokensOnly {
 			continue
 		}
 		v, _ := s.section("supervisord").option("edit_programs")
@@ -48,6 +53,14 @@ func checkLogins(_ context.Context, s *source) {
 				"or a section [user:NAME]")
 	}
 	s.checkReadableSecrets()
+}
+
+// checkProxyLogin warns about a [proxy_login] section that trusts an address alone.
+func (s *section) checkProxyLogin() {
+	if _, given := s.option("secret_file"); !given {
+		s.warn("trusted", "every process at a trusted address can claim any name: "+
+			"set secret_file, and let the proxy send its content as Proxy-Secret")
+	}
 }
 
 // secrets lists the options whose values are secret.

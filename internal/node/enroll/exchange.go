@@ -157,6 +157,9 @@ func (k *Manager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case request.Run != "":
 		reply(w, message{Run: k.runID})
 		return
+	case request.TokenRequest != nil && refused == nil:
+		k.serveTokenRequest(w, *request.TokenRequest, cert.Subject.CommonName)
+		return
 	case request.Copy != nil:
 		k.recordCopy(*request.Copy, certs.KeyOf(cert))
 		reply(w, message{})

@@ -268,6 +268,9 @@ type message struct {
 	Run string `json:"run,omitempty"`
 	// Copy describes the sender if the sender has found that it is a clone of another node.
 	Copy *certs.Member `json:"copy,omitempty"`
+	// TokenRequest asks for a join token, which the response has in Token.
+	TokenRequest *tokenRequest `json:"token_request,omitempty"`
+	Token        string        `json:"token,omitempty"`
 }
 
 func (m *message) read(data []byte) error {

@@ -53,11 +53,11 @@ func (e *exposures) logNew(loaded *config.Config) {
 	}
 	e.logged = found
 
-	if e.hadUsers && !deps.gate.HasUsers() {
+	if e.hadUsers && !deps.gate.RequiresLogin() {
 		for _, port := range deps.Config.PortsWithoutLogin() {
 			deps.Log.Log(context.Background(), supervisor.LevelCritical, "the last user of this node was removed: "+
 				"Server '"+port.Section+"' running without any HTTP authentication checking")
 		}
 	}
-	e.hadUsers = deps.gate.HasUsers()
+	e.hadUsers = deps.gate.RequiresLogin()
 }

@@ -50,6 +50,7 @@ func (a *Part) Open() error {
 	deps.gate = auth.NewGate(deps.Actions.RecordAction)
 	deps.gate.ProgramOf = a.programOf
 	deps.gate.HasOpenPort = len(deps.Config.PortsWithoutLogin()) > 0
+	deps.gate.HasTokensOnlyPort = deps.Config.HasTokensOnlyPort()
 	a.exposures.deps = deps
 	deps.AddProblems(a.exposures.problems)
 	deps.OnReread(a.exposures.logNew)

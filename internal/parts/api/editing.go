@@ -27,7 +27,7 @@ func (m *Part) editingLocked() string {
 		return "Editing is off, because the cluster has no secret. Set cluster_secret on all nodes."
 	}
 	for _, s := range servers {
-		if s.Username == "" && !deps.Gate.HasUsers() {
+		if !s.HasLogin() && !deps.Gate.RequiresLogin() {
 			return "Editing is off, because [" + s.Section +
 				"] has no login. Add username and password, or a section [user:NAME]."
 		}

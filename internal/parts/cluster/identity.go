@@ -199,7 +199,7 @@ func (f members) JoinToken(expires time.Duration, uses int) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return k.JoinToken(expires, uses)
+	return k.RequestJoinToken(context.Background(), expires, uses)
 }
 
 // Revoke implements api.Members.

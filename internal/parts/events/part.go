@@ -47,7 +47,7 @@ func (p *Part) Open() error {
 	}
 	p.gate = deps.Gate
 	p.login = deps.Config.Inet[0].Login
-	if p.link == config.ZMQ && p.gate.HasUsers() {
+	if p.link == config.ZMQ && (p.gate.RequiresLogin() || deps.Config.Inet[0].TokensOnly) {
 		p.log.Warn("event_link=ZMQ asks for no login: every client that reaches its port gets all events; event_link=WS asks for a login", "port", p.address.Port)
 	}
 	deps.AddSubscriber(subscribers{p.hub})
@@ -120,6 +120,7 @@ func (p *Part) open(ctx context.Context) error {
 	p.log.Info("event interface is open", "event_link", p.link, "port", ln.Addr().(*net.TCPAddr).Port)
 	ws := NewWebSocket(p.hub, p.log)
 	callers := auth.Authenticator{Gate: p.gate, Login: p.login, IsLoginOptional: true}
+	callers.AlwaysRequiresLogin = p.deps.Config.Inet[0].TokensOnly
 	ws.Require = func(h http.Handler) http.Handler {
 		return callers.Protect(h, auth.Route{API: caller.REST, AuthorizesItself: true})
 	}

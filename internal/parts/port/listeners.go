@@ -328,7 +328,7 @@ func (l *listeners) authenticatorOf(at *base.Listener) auth.Authenticator {
 	socket := at.IsRESTOnly && at.Rest.Socket != ""
 	a := auth.Authenticator{Gate: l.Gate, Login: at.Login, Unix: at.Names == nil || socket, IsLoginOptional: socket}
 	if at.Username == "" && !a.Unix {
-		a.AlwaysRequiresLogin = at.IsRESTOnly && at.Rest.Guarded
+		a.AlwaysRequiresLogin = at.TokensOnly || at.IsRESTOnly && at.Rest.Guarded
 		a.Hosts = &auth.KnownHosts{
 			Names:   append(slices.Clone(at.Names), at.Host),
 			Allowed: at.AllowedHosts,
@@ -341,7 +341,7 @@ func (l *listeners) authenticatorOf(at *base.Listener) auth.Authenticator {
 // logMissingLogins writes Supervisor's line for each server without a login. The users must have been loaded.
 func (l *listeners) logMissingLogins() {
 	for _, open := range l.list {
-		if !open.IsRESTOnly && open.Username == "" && (open.authenticator.Unix || !l.Gate.HasUsers()) {
+		if !open.IsRESTOnly && !open.HasLogin() && (open.authenticator.Unix || !l.Gate.RequiresLogin()) {
 			l.Log.Log(context.Background(), supervisor.LevelCritical,
 				"Server '"+open.Section+"' running without any HTTP authentication checking")
 		}

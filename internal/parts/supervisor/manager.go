@@ -96,7 +96,7 @@ func (m *Part) Open() (err error) {
 		managerDeps.Saved = m.saved
 		managerDeps.Loaded = loaded
 	}
-	deps.Gate.SetUsers(loaded.Users, deps.NodeName)
+	deps.Gate.Configure(loaded, deps.NodeName)
 	m.supervisor, err = supervisor.New(deps.Config, managerDeps)
 	if err != nil {
 		return err
