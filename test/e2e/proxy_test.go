@@ -120,6 +120,11 @@ func (v visitor) ask(t *testing.T, verb, url, kind, body string) (status int, te
 	return resp.StatusCode, string(data)
 }
 
+// configurationsIn returns the configurations of the daemon and of nginx in a part of docs/proxy.md.
+func configurationsIn(text string) []string {
+	return regexp.MustCompile("(?m)^```ini\n(?:.+\n)+|(?:(?:^    .*\n)+\n?)+").FindAllString(text, -1)
+}
+
 // The configurations of docs/proxy.md do what it says.
 func TestProxyAsPrinted(t *testing.T) {
 	t.Parallel()
@@ -128,7 +133,8 @@ func TestProxyAsPrinted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	blocks := regexp.MustCompile("(?m)^```ini\n(?:.+\n)+|(?:(?:^    .*\n)+\n?)+").FindAllString(string(page), -1)
+	plain, _, _ := strings.Cut(string(page), singleSignOnHeading)
+	blocks := configurationsIn(plain)
 	if len(blocks) != 3 {
 		t.Fatalf("%d configurations are printed", len(blocks))
 	}
