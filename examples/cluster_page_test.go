@@ -20,8 +20,8 @@ type host struct {
 // do runs commands from the page, adapted to this simulated host.
 func (h host) do(t *testing.T, commands string) string {
 	t.Helper()
-	commands = strings.NewReplacer("sudo ", "", "/etc/supervisor", h.Path(h.name), "%(host_node_name)s", h.name,
-		h.Port("9001"), h.port).Replace(commands)
+	commands = strings.NewReplacer("sudo ", "", "/etc/supervisor", h.Path(h.name),
+		"--restart", "--restart --name "+h.name+" --port 127.0.0.1:"+h.port).Replace(commands)
 	const service = `systemctl() { supervisorctl shutdown; ` +
 		`while [ -e supervisord.pid ]; do sleep 0.1; done; supvisors; }` + "\n"
 	out, err := h.Run("cd " + h.name + "\n" + service + commands)
@@ -48,12 +48,18 @@ func TestCluster(t *testing.T) {
 			regexp.MustCompile(`/(var/run|var/log/supervisor|etc/supervisor)`).ReplaceAllString(string(packaged),
 				s.Path(h.name)))
 		write(t, s.Path(h.name+"/conf.d/README"), "")
-		h.do(t, steps[0]+steps[1])
+		h.do(t, "supvisors")
 		hosts = append(hosts, h)
 	}
-	token := regexp.MustCompile(`svj_\w+`).FindString(hosts[0].do(t, steps[2]))
+	token := regexp.MustCompile(`svj_\w+`).FindString(hosts[0].do(t, steps[0]))
 	for _, h := range hosts[1:] {
-		h.do(t, strings.Replace(steps[3], "svj_…", token, 1))
+		h.do(t, strings.Replace(steps[1], "svj_…", token, 1))
+	}
+	for _, h := range hosts {
+		h.do(t, steps[2]+steps[3])
+	}
+	for _, h := range hosts {
+		h.do(t, steps[4])
 	}
 	last := hosts[2]
 	s.Await(t, "web runs on the first host, as the page shows", func() bool {

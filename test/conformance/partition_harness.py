@@ -101,8 +101,12 @@ class _Connection(http.client.HTTPConnection):
 
 class _Transport(cluster_harness._Transport):
     def make_connection(self, host):
+        host, self._extra_headers, _ = self.get_host_info(host)
         return _Connection(_ports[int(host.rpartition(":")[2])], self.timeout)
 
+
+# Every call sends this login. Nodes ask for it with http_options=LOGIN, and ignore it otherwise.
+LOGIN = {"username": "harness", "password": "secret"}
 
 _plain_proxy = cluster_harness.proxy
 
@@ -111,7 +115,8 @@ def proxy(port, timeout=60, host=None):
     """From within the host of the node, so it answers also when its network is cut."""
     if port not in _ports:
         return _plain_proxy(port, timeout, host)
-    return xmlrpc.client.ServerProxy("http://127.0.0.1:%d/RPC2" % port, transport=_Transport(timeout * SLOW))
+    url = "http://%s:%s@127.0.0.1:%d/RPC2" % (LOGIN["username"], LOGIN["password"], port)
+    return xmlrpc.client.ServerProxy(url, transport=_Transport(timeout * SLOW))
 
 
 cluster_harness.proxy = proxy

@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"strings"
@@ -105,12 +106,51 @@ func TestHostsJoin(t *testing.T) {
 	}
 	nodes[3].AwaitLog("this instance is WITHDRAWN", 1)
 	nodes[3].Stop()
-	nodes[3].MustRun("join", newJoinToken(first.Host, 1), "-c", nodes[3].Path("conf"), "--yes")
+	// A node without the authority's key gets the token from the first node.
+	nodes[3].MustRun("join", newJoinToken(nodes[1].Host, 1), "-c", nodes[3].Path("conf"), "--yes")
 	nodes[3] = nodes[3].Host.Start()
 	together(t, nodes...)
 	for _, n := range nodes {
 		n.Stop()
 	}
+}
+
+// TestEnrollWithRestart turns two running daemons into a cluster. The reload of each fails at first, because its
+// port is taken, and the same command then finishes the work.
+func TestEnrollWithRestart(t *testing.T) {
+	t.Parallel()
+	enroll := func(words ...string) (*daemontest.Daemon, string) {
+		h := daemontest.NewHost(t)
+		withoutPort, _, _ := strings.Cut(basics, "[inet_http_server]")
+		h.Write("conf", withoutPort)
+		d := h.Start()
+		h.Write("conf", basics)
+		taken, err := net.Listen("tcp", "127.0.0.1:"+h.Port)
+		if err != nil {
+			t.Fatal(err)
+		}
+		args := append(words, "-c", h.Path("conf"), "--name", "n"+h.Port, "--yes", "--restart")
+		if r := h.Run(args...); r.Code != 1 || !strings.Contains(r.Stderr, "same command again") {
+			t.Errorf("with a port that is taken: %+v", r)
+		}
+		taken.Close()
+		out := h.MustRun(args...)
+		if again := h.MustRun(args...); !strings.Contains(again, "nothing was changed") || strings.Contains(again, "svj_") {
+			t.Errorf("after success: %s", again)
+		}
+		if status, _ := (visitor{}).ask(t, "GET", h.URL()+"/supervisor/getPID", "", ""); status != http.StatusUnauthorized {
+			t.Errorf("without a login: status %d", status)
+		}
+		return d, out
+	}
+	first, out := enroll("cluster", "init")
+	has(t, "init", out, "supvisors join svj_", "backups")
+	second, _ := enroll("join", newJoinToken(first.Host, 1))
+	if state := nodeStates(second.Host)["n"+first.Port]; state != "RUNNING" {
+		t.Errorf("join has ended while the first node is %q", state)
+	}
+	second.Stop()
+	first.Stop()
 }
 
 // TestCertificateEnds has a node be away when its certificate ends and the secret of gossip changes: it gets both and is back.
@@ -161,7 +201,9 @@ func TestCertificateEnds(t *testing.T) {
 	two.Until("the next image answers", func() bool { return two.Call(&image, "ops.info") == nil && image.Upgrades == 1 })
 	together(t, one, two)
 	client := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
-	resp, err := client.Get("https://127.0.0.1:" + two.Port + "/supervisor/getPID")
+	var token string
+	two.MustCall(&token, "ops.token_create", "reader")
+	resp, err := client.Get("https://token:" + token + "@127.0.0.1:" + two.Port + "/supervisor/getPID")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ func Excluded(reason error) []Problem {
 	if reason == nil {
 		return nil
 	}
-	hint := "run supervisorctl join-token on a member that has ca.key and supvisors join here, then restart supervisord"
+	hint := "run supervisorctl join-token on a member and supvisors join here, then restart supervisord"
 	if errors.Is(reason, certs.ErrRevoked) {
 		hint += "; if this host is to stay out, stop supervisord, because its managed programs may run twice"
 	}

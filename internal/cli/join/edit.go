@@ -2,108 +2,119 @@ package join
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
-const section = "rpcinterface:supvisors"
+// includedName is the name, without its extension, of the file that is written into an included folder.
+const includedName = "supvisors-cluster"
 
-// requiredOptions lists the keys that a node with certificates needs in [rpcinterface:supvisors], with the
-// values to add if the user has not set them.
-var requiredOptions = [][2]string{
-	{"supervisor.rpcinterface_factory", "supvisors.plugin:make_supvisors_rpcinterface"},
-	{"cluster_identity", "true"},
-	{"synchro_options", "LIST,TIMEOUT"},
-}
-
-// edit is a pending change that adds lines to a configuration file.
+// edit is a pending change that appends settings to a configuration file, which may be new.
 type edit struct {
-	path  string
-	lines []string
-	text  []byte // new content of the entire file
+	path     string
+	settings []setting
+	text     []byte // new content of the entire file
 }
 
-// newEdit returns the change that enables cluster_identity, or nil if it is already enabled. It checks that the
-// daemon could load the changed configuration.
-func newEdit(path string, cfg *config.Config, flags config.Flags) (*edit, error) {
-	if cfg.Supvisors != nil && cfg.Supvisors.Identity {
-		return nil, nil
-	}
-	doc, e := cfg.Document(), &edit{path: path}
-	for _, o := range requiredOptions {
-		if _, given := doc.Lookup(section, o[0]); !given || o[0] == "cluster_identity" {
-			e.lines = append(e.lines, o[0]+" = "+o[1])
-		}
-	}
-	if value, given := doc.Lookup(section, "cluster_identity"); given {
-		return nil, fmt.Errorf("%s says cluster_identity = %s: take that line away first", value.Pos, value.Text)
-	}
-	// after is the line number after which the new lines are inserted. 0 means the end of the file.
-	after := 0
-	if doc.Has(section) {
-		at := doc.Header(section)
-		e.path = at.File
-		after = at.Line
-	}
-	var err error
-	e.path, err = filepath.EvalSymlinks(e.path)
-	if err != nil {
-		return nil, err
-	}
+// newEdit returns the change that adds the settings, and the configuration that results from it.
+func newEdit(cfg *config.Config, flags config.Flags, settings []setting) (*edit, *config.Config, error) {
+	e := &edit{path: chooseFile(cfg), settings: settings}
 	text, err := os.ReadFile(e.path)
-	if err != nil {
-		return nil, err
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, nil, err
 	}
-	e.text = e.insert(string(text), after)
-	_, err = config.LoadWith(path, flags, func(file string) ([]byte, error) {
-		if real, err := filepath.EvalSymlinks(file); err == nil && real == e.path {
-			return e.text, nil
+	e.text = []byte(appendLines(string(text), e.lines()))
+	flags.Site = configfiles.LocalSite{}
+	next, err := config.LoadDraft(cfg.Path, flags, ini.Draft{e.path: e.text})
+	return e, next, err
+}
+
+// chooseFile returns a file in the first existing folder that [include] reads with a wildcard, or else the main file.
+func chooseFile(cfg *config.Config) string {
+	for _, pattern := range cfg.IncludePatterns() {
+		dir, names := filepath.Split(pattern)
+		if info, err := os.Stat(dir); err != nil || !info.IsDir() {
+			continue
 		}
-		return os.ReadFile(file)
-	})
-	return e, err
+		for _, name := range []string{includedName + ".conf", includedName + ".ini"} {
+			if matches, _ := filepath.Match(names, name); matches {
+				return filepath.Join(dir, name)
+			}
+		}
+	}
+	return cfg.Path
 }
 
-func (e *edit) insert(text string, after int) []byte {
-	lines := slices.Collect(strings.Lines(text))
-	if len(lines) > 0 && !strings.HasSuffix(lines[len(lines)-1], "\n") {
-		lines[len(lines)-1] += "\n"
+// lines returns the settings as lines of a configuration file.
+func (e *edit) lines() (lines []string) {
+	section := ""
+	for _, s := range e.settings {
+		if s.section != section {
+			section = s.section
+			lines = append(lines, "", "["+section+"]")
+		}
+		lines = append(lines, s.key+" = "+s.value)
 	}
-	added := strings.Join(e.lines, "\n") + "\n"
-	if after == 0 {
-		after = len(lines)
-		added = "\n[" + section + "]\n" + added
-	}
-	if len(lines) > 0 && strings.HasSuffix(lines[0], "\r\n") {
-		added = strings.ReplaceAll(added, "\n", "\r\n")
-	}
-	return []byte(strings.Join(slices.Insert(lines, after, added), ""))
+	return lines[1:]
 }
 
-// preview returns the added lines, formatted for the confirmation prompt.
+// appendLines appends lines after an empty line, with the line ending that text already has.
+func appendLines(text string, lines []string) string {
+	newline := "\n"
+	if strings.Contains(text, "\r\n") {
+		newline = "\r\n"
+	}
+	if text != "" {
+		text = strings.TrimSuffix(text, newline) + newline + newline
+	}
+	return text + strings.Join(lines, newline) + newline
+}
+
+// preview describes the change for the confirmation prompt.
 func (e *edit) preview() string {
-	return "    [" + section + "]\n    " + strings.Join(e.lines, "\n    ") + "\n"
+	var b strings.Builder
+	fmt.Fprintf(&b, "These lines are added to %s:\n\n", e.path)
+	for _, line := range append(e.lines(), "") {
+		fmt.Fprintln(&b, strings.TrimRight("    "+line, " "))
+	}
+	for _, s := range e.settings {
+		if note := s.explain(); note != "" {
+			fmt.Fprintln(&b, note)
+		}
+	}
+	return b.String()
 }
 
-// write replaces the file atomically. It preserves the mode, and when run as root also the owner.
+// write replaces the file atomically. It preserves the mode, and when run as root also the owner. A new file is
+// readable for all users: it has no secret, and the daemon may run as another user.
 func (e *edit) write() error {
-	info, err := os.Stat(e.path)
+	path, err := filepath.EvalSymlinks(e.path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return disk.Replace(e.path, e.text, 0o644)
+	}
+	if err != nil {
+		return err
+	}
+	info, err := os.Stat(path)
 	if err != nil {
 		return err
 	}
 	if os.Getuid() == 0 {
-		return disk.Rewrite(e.path, e.text, info)
+		return disk.Rewrite(path, e.text, info)
 	}
-	return disk.Replace(e.path, e.text, info.Mode().Perm())
+	return disk.Replace(path, e.text, info.Mode().Perm())
 }
 
 func ownerOf(path string) (uid, gid int, err error) {

@@ -1,6 +1,8 @@
 package join
 
 import (
+	"errors"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -9,70 +11,97 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 )
 
-const conf = "[inet_http_server]\nport=127.0.0.1:9001\n[supervisord]\n"
+const (
+	daemon = "[supervisord]\npidfile=%(here)s/pid\nlogfile=%(here)s/log\n[unix_http_server]\nfile=%(here)s/sock\n"
+	port   = "[inet_http_server]\nport=127.0.0.1:9001\n"
+)
 
-// TestEdit checks that missing options are added to the right section, and that the user's own values are kept.
+// initHost runs "cluster init" for the file main.conf in dir, and returns the exit status and all output.
+func initHost(dir string, args ...string) (int, string) {
+	var out strings.Builder
+	status := InitCluster(append([]string{"init", "--yes", "-c", filepath.Join(dir, "main.conf")}, args...), nil, &out, &out)
+	return status, out.String()
+}
+
+// writeHost returns a new folder in which main.conf is a link to real.conf, which has the text.
+func writeHost(t *testing.T, text string) string {
+	dir := t.TempDir()
+	err := errors.Join(os.Mkdir(filepath.Join(dir, "conf.d"), 0o700),
+		os.WriteFile(filepath.Join(dir, "real.conf"), []byte(text), 0o640),
+		os.Symlink("real.conf", filepath.Join(dir, "main.conf")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+// TestEdit checks that the missing options are added to the right file, and that the user's own values are kept.
 func TestEdit(t *testing.T) {
-	const added = "cluster_identity = true\n"
-	for _, c := range []struct{ name, main, included, want, wantIncluded string }{
-		{"no section", conf, "",
-			conf +
-
-				"\n[rpcinterface:supvisors]\nsupervisor.rpcinterface_factory = supvisors.plugin:make_supvisors_rpcinterface\n" + added +
-				"synchro_options = LIST,TIMEOUT\n", ""},
-		{"no last line", strings.TrimSuffix(conf, "\n") +
-			"\n[rpcinterface:supvisors]\nsupervisor.rpcinterface_factory=x\nsynchro_options=TIMEOUT", "",
-			conf + "[rpcinterface:supvisors]\n" + added +
-				"supervisor.rpcinterface_factory=x\nsynchro_options=TIMEOUT\n", ""},
-		{"lines of Windows", strings.ReplaceAll(conf+
-			"[rpcinterface:supvisors]\nsynchro_options=TIMEOUT\nsupervisor.rpcinterface_factory=x\n", "\n", "\r\n"), "",
-			strings.ReplaceAll(conf+"[rpcinterface:supvisors]\n"+added+
-				"synchro_options=TIMEOUT\nsupervisor.rpcinterface_factory=x\n", "\n", "\r\n"), ""},
-		{"included", conf + "[include]\nfiles=more.conf\n",
-			"; a section\n[rpcinterface:supvisors] ; of ours\nsupervisor.rpcinterface_factory=x\nsynchro_options=TIMEOUT\n",
-			conf + "[include]\nfiles=more.conf\n",
-			"; a section\n[rpcinterface:supvisors] ; of ours\n" + added +
-				"supervisor.rpcinterface_factory=x\nsynchro_options=TIMEOUT\n"},
+	const (
+		name    = "[supervisord]\nidentifier = n1\nfleet = true\n\n"
+		cluster = "[rpcinterface:supvisors]\n" +
+			"supervisor.rpcinterface_factory = supvisors.plugin:make_supvisors_rpcinterface\n" +
+			"cluster_identity = true\nsynchro_options = LIST,TIMEOUT\n"
+		all = name + "[inet_http_server]\nport = *:9001\ntokens_only = true\n\n" + cluster
+	)
+	windows := strings.NewReplacer("\n", "\r\n").Replace
+	for _, c := range []struct{ name, main, appended, included string }{
+		{name: "main file", main: daemon, appended: "\n" + all},
+		{name: "no last line", main: strings.TrimSpace(daemon), appended: "\n\n" + all},
+		{name: "lines of Windows", main: windows(daemon), appended: windows("\n" + all)},
+		{name: "included folder", main: daemon + "[include]\nfiles=absent/*.conf conf.d/*.conf\n", included: all},
+		{name: "open ports", main: daemon + port + "[rest]\n",
+			appended: "\n" + name + "[inet_http_server]\ntokens_only = true\n\n[rest]\ntokens_only = true\n\n" + cluster},
+		{name: "users", main: daemon + port + "[user:ann]\npassword=x\n", appended: "\n" + name + cluster},
+		{name: "own values", main: daemon + port + "username=a\npassword=b\n[supervisord]\nidentifier=n1\nfleet=false\n" +
+			"[rpcinterface:supvisors]\nsupervisor.rpcinterface_factory=x\nsynchro_options=TIMEOUT\n",
+			appended: "\n[rpcinterface:supvisors]\ncluster_identity = true\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			dir := t.TempDir()
-			path, more := filepath.Join(dir, "main.conf"), filepath.Join(dir, "more.conf")
-			for file, text := range map[string]string{path: c.main, more: c.included} {
-				if err := os.WriteFile(file, []byte(text), 0o640); err != nil {
-					t.Fatal(err)
+			dir := writeHost(t, c.main)
+			for range 2 {
+				if status, out := initHost(dir, "--name", "n1"); status != exitOK {
+					t.Fatal(out)
 				}
 			}
-			link := filepath.Join(dir, "link.conf")
-			if err := os.Symlink(path, link); err != nil {
-				t.Fatal(err)
-			}
-			cfg, err := config.Load(link, config.Flags{})
-			if err != nil {
-				t.Fatal(err)
-			}
-			e, err := newEdit(link, cfg, config.Flags{})
-			if err == nil {
-				err = e.write()
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-			for file, want := range map[string]string{path: c.want, more: c.wantIncluded} {
-				got, err := os.ReadFile(file)
-				if err != nil || string(got) != want {
-					t.Errorf("%s: got %q, want %q", filepath.Base(file), got, want)
-				}
-				if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o640 {
-					t.Errorf("%v, %v", info, err)
+			for file, want := range map[string]string{"real.conf": c.main + c.appended, "conf.d/supvisors-cluster.conf": c.included} {
+				if got, _ := os.ReadFile(filepath.Join(dir, file)); string(got) != want {
+					t.Errorf("%s: got %q, want %q", file, got, want)
 				}
 			}
-			if cfg, err = config.Load(link, config.Flags{}); err != nil || !cfg.Supvisors.Identity {
-				t.Fatalf("the daemon reads something else: %v", err)
+			if info, err := os.Stat(filepath.Join(dir, "real.conf")); err != nil || info.Mode().Perm() != 0o640 {
+				t.Errorf("the mode has changed: %v, %v", info, err)
 			}
-			if again, err := newEdit(link, cfg, config.Flags{}); again != nil || err != nil {
-				t.Errorf("there is more to add: %+v, %v", again, err)
+			cfg, err := config.Load(filepath.Join(dir, "main.conf"), config.Flags{})
+			if err != nil || !cfg.Supvisors.Identity {
+				t.Errorf("the daemon reads something else: %v", err)
 			}
 		})
+	}
+}
+
+func TestRefusalsChangeNothing(t *testing.T) {
+	busy, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer busy.Close()
+	for _, c := range []struct{ own, flags, want string }{
+		{own: port, flags: "--port *:9002", want: "main.conf:7 says port = 127.0.0.1:9001, which contradicts --port"},
+		{own: "[supervisord]\nidentifier=a\n", flags: "--name b", want: "contradicts --name b"},
+		{own: "[supervisord]\nfleet=true\n", flags: "--no-fleet", want: "contradicts --no-fleet"},
+		{own: port + "tokens_only=false\n", want: "leaves the port without a login"},
+		{flags: "--restart --port " + busy.Addr().String(), want: "Choose another one with --port"},
+		{own: "[inet_http_server]\nport=" + busy.Addr().String(), flags: "--restart", want: "Start it first"},
+	} {
+		dir := writeHost(t, daemon+c.own)
+		if status, out := initHost(dir, strings.Fields(c.flags)...); status != exitFailure || !strings.Contains(out, c.want) {
+			t.Errorf("status %d, %q; want %q", status, out, c.want)
+		}
+		text, _ := os.ReadFile(filepath.Join(dir, "main.conf"))
+		if _, err := os.Stat(filepath.Join(dir, "pid.state")); err == nil || string(text) != daemon+c.own {
+			t.Errorf("%s: the host has changed", c.want)
+		}
 	}
 }
 

@@ -1,0 +1,188 @@
+package join
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/build"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/statedir"
+	"github.com/supvisors/supvisors/internal/listener"
+	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+const (
+	// restartTimeout limits the time from the reload until the node is in the cluster.
+	restartTimeout = time.Minute
+	// callTimeout limits one call to the local daemon.
+	callTimeout = 10 * time.Second
+	// retryPause is the time between two questions to a restarting daemon, which keeps no connection open.
+	retryPause = 100 * time.Millisecond
+)
+
+// localAddress returns the address at which this host reaches its own port.
+func localAddress(port config.InetServer) string {
+	host := port.Host
+	if host == "" || net.ParseIP(host).IsUnspecified() {
+		host = "127.0.0.1"
+	}
+	return net.JoinHostPort(host, strconv.Itoa(port.Port))
+}
+
+// call calls a method of the daemon that runs with cfg, at its socket or else at its port. It logs in with the
+// server's own password if that is not a hash, and otherwise as supervisorctl does.
+func call(ctx context.Context, cfg *config.Config, method string, out any, args ...any) error {
+	var server rpc.ClientConfig
+	var login config.Login
+	switch {
+	case len(cfg.Unix) > 0:
+		server.URL, login = "unix://"+cfg.Unix[0].File, cfg.Unix[0].Login
+	case len(cfg.Inet) > 0:
+		server.URL, login = "http://"+localAddress(cfg.Inet[0]), cfg.Inet[0].Login
+	default:
+		return errors.New("it has neither a socket nor a port")
+	}
+	server.User, server.Password = login.Username, login.Password.Reveal()
+	isHash := strings.HasPrefix(server.Password, "{SHA}") || config.IsBcrypt(server.Password)
+	if cfg.Ctl != nil && (isHash || server.User == "" && len(cfg.Unix) == 0) {
+		server.User, server.Password = cfg.Ctl.Username, cfg.Ctl.Password.Reveal()
+	}
+	client, err := rpc.NewClient(server)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	return client.Call(ctx, method, out, args...)
+}
+
+// checkRestart returns an error if a reload could not make the running daemon a node.
+func (h *host) checkRestart() error {
+	ctx := context.Background()
+	port := h.next.Inet[0]
+	address := listener.Address{Host: port.Host, Port: port.Port}
+	ln, err := address.Listen(ctx)
+	switch {
+	case err == nil:
+		ln.Close()
+	case len(h.cfg.Inet) == 0:
+		return fmt.Errorf("cannot open the port %s: %w. Choose another one with --port", address, errors.Unwrap(err))
+	case !errors.Is(err, syscall.EADDRINUSE):
+		// A configured port is usually in use by the daemon itself. If it is not, the daemon refuses the reload.
+		return fmt.Errorf("cannot open the port %s of %s: %w", address, port.Pos, errors.Unwrap(err))
+	}
+
+	var running struct {
+		Version string `xmlrpc:"version"`
+		Commit  string `xmlrpc:"commit"`
+	}
+	err = call(ctx, h.cfg, "ops.info", &running)
+	if status, ok := errors.AsType[*rpc.StatusError](err); ok && status.Code == http.StatusUnauthorized {
+		return errors.New("the daemon asks for a login: " +
+			"set username and password of an admin in [supervisorctl], or leave --restart out")
+	}
+	if err != nil {
+		return fmt.Errorf("cannot reach the daemon: %w. Start it first, or leave --restart out", err)
+	}
+	// A reload keeps the daemon's binary, and an earlier release would ignore tokens_only.
+	if running.Version != build.Version || running.Commit != build.Commit() {
+		return errors.New("the daemon runs another build than this command: " +
+			"run supervisorctl upgrade first, or leave --restart out")
+	}
+	return nil
+}
+
+// restartAndWait reloads the daemon unless it already uses the files, and waits until it is in a cluster of at
+// least minNodes running nodes.
+func (c *command) restartAndWait(h *host, minNodes int) error {
+	ctx, cancel := context.WithTimeout(context.Background(), restartTimeout)
+	defer cancel()
+	if h.edit != nil || !h.servesCertificate(ctx) {
+		if err := call(ctx, h.cfg, "supervisor.restart", nil); err != nil {
+			return fmt.Errorf("reload the daemon: %w", err)
+		}
+	}
+	fmt.Fprintf(c.out, "Waiting until %s is in the cluster.\n", h.newcomer.Nick)
+	obstacle := context.DeadlineExceeded
+	for {
+		// A daemon may move its state folder when it starts.
+		h.stateDir = statedir.Current(h.next)
+		err := h.checkInCluster(ctx, minNodes)
+		if err == nil {
+			return nil
+		}
+		if ctx.Err() == nil {
+			obstacle = err
+		}
+		select {
+		case <-time.After(retryPause):
+		case <-ctx.Done():
+			return fmt.Errorf("%s is not in the cluster after %.0f s: %w. The daemon's log is %s",
+				h.newcomer.Nick, restartTimeout.Seconds(), obstacle, h.next.Supervisord.Logfile)
+		}
+	}
+}
+
+// servesCertificate reports whether the daemon's port has the certificate that is in the state folder. That
+// distinguishes the reloaded daemon from the one before.
+func (h *host) servesCertificate(ctx context.Context) bool {
+	read := func(name string) []byte {
+		data, _ := os.ReadFile(h.statePath(name)) // NewNode rejects missing data.
+		return data
+	}
+	node, err := certs.NewNode(read(certs.AuthorityCert), read(certs.NodeCert), read(certs.NodeKey))
+	if err != nil {
+		return false
+	}
+	dialer := tls.Dialer{
+		NetDialer: &net.Dialer{Timeout: callTimeout},
+		Config:    certs.Token{CA: node.Fingerprint()}.ClientTLS(),
+	}
+	conn, err := dialer.DialContext(ctx, "tcp", localAddress(h.next.Inet[0]))
+	if err != nil {
+		return false
+	}
+	defer conn.Close()
+	return certs.KeyOf(conn.(*tls.Conn).ConnectionState().PeerCertificates[0]) == node.Key()
+}
+
+// checkInCluster returns nil if the daemon is in a cluster with a Master and at least minNodes running nodes.
+// Otherwise the error says what is missing.
+func (h *host) checkInCluster(ctx context.Context, minNodes int) error {
+	if !h.servesCertificate(ctx) {
+		return errors.New("the daemon has not opened its port with the new certificate")
+	}
+	type node struct {
+		State string `xmlrpc:"statename"`
+	}
+	var nodes []node
+	if err := call(ctx, h.next, "supvisors.get_all_instances_info", &nodes); err != nil {
+		return err
+	}
+	nodes = slices.DeleteFunc(nodes, func(n node) bool { return n.State != "RUNNING" })
+	if len(nodes) < minNodes {
+		return fmt.Errorf("it sees no other node; all nodes must reach each other's ports, here %d", h.newcomer.Port)
+	}
+	var cluster struct {
+		State string `xmlrpc:"fsm_statename"`
+	}
+	if err := call(ctx, h.next, "supvisors.get_supvisors_state", &cluster); err != nil {
+		return err
+	}
+	if !slices.Contains([]string{"DISTRIBUTION", "OPERATION", "CONCILIATION"}, cluster.State) {
+		return fmt.Errorf("the cluster is in the state %s", cluster.State)
+	}
+	return nil
+}

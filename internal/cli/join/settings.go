@@ -1,0 +1,124 @@
+package join
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/statedir"
+	"github.com/supvisors/supvisors/internal/hostport"
+)
+
+const (
+	daemonSection  = "supervisord"
+	portSection    = "inet_http_server"
+	socketSection  = "unix_http_server"
+	clusterSection = "rpcinterface:supvisors"
+
+	defaultPort = "*:9001"
+)
+
+// A setting is one option of a configuration section.
+type setting struct{ section, key, value string }
+
+// hasIdentity reports whether cfg is the configuration of a node with certificates.
+func hasIdentity(cfg *config.Config) bool { return cfg.Supvisors != nil && cfg.Supvisors.Identity }
+
+// conflictError reports that an option of the user stands in the way.
+func conflictError(cfg *config.Config, section, key, consequence string) error {
+	value, _ := cfg.Document().Lookup(section, key)
+	return fmt.Errorf("%s says %s = %s, which %s: change or remove that line first",
+		value.Pos, key, value.Text, consequence)
+}
+
+func isSet(cfg *config.Config, section, key string) bool {
+	_, given := cfg.Document().Lookup(section, key)
+	return given
+}
+
+// checkConflicts returns an error if the command or one of its flags contradicts a value of the user.
+func (c *command) checkConflicts(cfg *config.Config) error {
+	if c.port != "" && len(cfg.Inet) > 0 {
+		host, port, err := hostport.Parse(c.port)
+		if err != nil {
+			return fmt.Errorf("--port: %w", err)
+		}
+		if first := cfg.Inet[0]; first.Host != host || first.Port != port {
+			return conflictError(cfg, first.Section, "port", "contradicts --port "+c.port)
+		}
+	}
+	isOtherName := c.name != "" && c.name != cfg.Supervisord.Identifier
+	switch {
+	case isOtherName && c.flags.Values["identifier"] != "":
+		return fmt.Errorf("--identifier contradicts --name %s: leave one of them out", c.name)
+	case isOtherName && isSet(cfg, daemonSection, "identifier"):
+		return conflictError(cfg, daemonSection, "identifier", "contradicts --name "+c.name)
+	case c.noFleet && cfg.Supervisord.Fleet:
+		return conflictError(cfg, daemonSection, "fleet", "contradicts --no-fleet")
+	case !hasIdentity(cfg) && isSet(cfg, clusterSection, "cluster_identity"):
+		return conflictError(cfg, clusterSection, "cluster_identity", "turns certificates off")
+	}
+	return nil
+}
+
+// missingSettings returns the options that a node needs and that no file sets, grouped by section. A host that
+// already has a certificate keeps its name and its choice about fleet.
+func (c *command) missingSettings(cfg *config.Config, hasCertificate bool) ([]setting, error) {
+	var wanted []setting
+	add := func(section, key, value string) {
+		wanted = append(wanted, setting{section: section, key: key, value: strings.ReplaceAll(value, "%", "%%")})
+	}
+	isNew := !hasCertificate || !hasIdentity(cfg)
+	hostname, err := os.Hostname()
+	if err != nil {
+		return nil, fmt.Errorf("find the name of this host: %w", err)
+	}
+	nick := cfg.Supervisord.Identifier
+	if !isSet(cfg, daemonSection, "identifier") && (isNew || c.name != "") {
+		nick = cmp.Or(c.name, c.flags.Values["identifier"], hostname)
+		add(daemonSection, "identifier", nick)
+	}
+	if isNew && !c.noFleet {
+		add(daemonSection, "fleet", "true")
+	}
+	if len(cfg.Inet) == 0 {
+		add(portSection, "port", cmp.Or(c.port, defaultPort))
+		add(portSection, "tokens_only", "true")
+	}
+	hasUsers := cfg.HasUsersAt(nick)
+	if !hasUsers {
+		for _, port := range cfg.PortsWithoutLogin() {
+			if isSet(cfg, port.Section, "tokens_only") {
+				return nil, conflictError(cfg, port.Section, "tokens_only", "leaves the port without a login")
+			}
+			add(port.Section, "tokens_only", "true")
+		}
+	}
+	// Without a socket, a user or a password, there would be no way to create the first token.
+	if len(cfg.Unix) == 0 && !hasUsers && (len(cfg.Inet) == 0 || cfg.Inet[0].Username == "") {
+		add(socketSection, "file", statedir.BesidePidfile(cfg, ".sock"))
+	}
+	if !hasIdentity(cfg) {
+		add(clusterSection, "supervisor.rpcinterface_factory", "supvisors.plugin:make_supvisors_rpcinterface")
+		add(clusterSection, "cluster_identity", "true")
+		add(clusterSection, "synchro_options", "LIST,TIMEOUT")
+	}
+	return slices.DeleteFunc(wanted, func(s setting) bool { return isSet(cfg, s.section, s.key) }), nil
+}
+
+// explain returns what the user should know before the setting is added, or "".
+func (s setting) explain() string {
+	switch s.key {
+	case "fleet":
+		return "fleet=true allows deploy and apply, with which an admin of any node can run any command on this host. " +
+			"--no-fleet leaves it out."
+	case "tokens_only":
+		return "tokens_only=true makes [" + s.section + "] ask every client for a login, also on this host."
+	case "file":
+		return "On this host, supervisorctl -s unix://" + s.value + " needs no login."
+	}
+	return ""
+}

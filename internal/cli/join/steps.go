@@ -1,0 +1,173 @@
+package join
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/node/enroll"
+)
+
+// joinTimeout limits how long the join command waits for the cluster to issue a certificate.
+const joinTimeout = 30 * time.Second
+
+// pendingInit is the content of pendingFile while "cluster init" has not printed its two commands.
+const pendingInit = "init\n"
+
+// An unfinishedError is a failure after the files were written.
+type unfinishedError struct{ error }
+
+func (c *command) initCluster() error {
+	h, err := c.examineHost()
+	if err != nil {
+		return err
+	}
+	isMember := h.hasStateFile(certs.NodeCert)
+	if isMember && !h.hasStateFile(certs.AuthorityKey) {
+		return fmt.Errorf("this host has joined a cluster already: its certificate is in %s", h.stateDir)
+	}
+	isWritten := isMember && hasIdentity(h.cfg)
+	if err := c.plan(h, isWritten); err != nil {
+		return err
+	}
+	if isWritten && (!c.restart || !h.isPending(pendingInit) && h.servesCertificate(context.Background())) {
+		fmt.Fprintf(c.out, "The authority of a cluster is in %s already: nothing was changed.\n%s", h.stateDir, nextSteps)
+		return nil
+	}
+	if err := c.checkAndConfirm(h); err != nil {
+		return err
+	}
+	files := map[string][]byte{}
+	if !isMember {
+		files, err = enroll.CreateCluster(h.newcomer, c.lifetime)
+		if err != nil {
+			return err
+		}
+		if c.restart {
+			files[pendingFile] = []byte(pendingInit)
+		}
+	}
+	if err := h.write(files); err != nil {
+		return err
+	}
+	fmt.Fprintf(c.out, "The key of the cluster's authority is %s. It stays on this host and in its backups.\n"+
+		"Without it, no host can join and no certificate can be renewed, so save it with supervisorctl backup.\n",
+		h.statePath(certs.AuthorityKey))
+	if !c.restart {
+		fmt.Fprintf(c.out, "%s is the first node of a new cluster. Restart its daemon.\n%s", h.newcomer.Nick, nextSteps)
+		return nil
+	}
+	if err := c.finishInit(h); err != nil {
+		return unfinishedError{error: err}
+	}
+	return nil
+}
+
+func (c *command) finishInit(h *host) error {
+	if err := c.restartAndWait(h, 1); err != nil {
+		return err
+	}
+	fmt.Fprintf(c.out, "%s is the first node of a new cluster.\n", h.newcomer.Nick)
+	if !h.isPending(pendingInit) {
+		fmt.Fprint(c.out, nextSteps)
+		return nil
+	}
+	if err := c.printInvitations(h); err != nil {
+		return err
+	}
+	return h.clearPending()
+}
+
+func (c *command) join(text string) error {
+	token, err := certs.ParseToken(text)
+	if err != nil {
+		return err
+	}
+	h, err := c.examineHost()
+	if err != nil {
+		return err
+	}
+	authority, err := certs.FingerprintIn(h.stateDir)
+	isSameCluster := err == nil && authority == token.CA
+	if h.hasStateFile(certs.AuthorityKey) && !isSameCluster {
+		return fmt.Errorf("this host has the authority of another cluster: move %s away first",
+			h.statePath(certs.AuthorityKey))
+	}
+	if err := c.plan(h, false); err != nil {
+		return err
+	}
+	const nodes = 2 // This node must see another one.
+	if c.restart && isSameCluster && h.edit == nil && h.checkInCluster(context.Background(), nodes) == nil {
+		fmt.Fprintf(c.out, "%s is a node of the cluster already: nothing was changed.\n", h.newcomer.Nick)
+		return h.clearPending()
+	}
+	if err := c.checkAndConfirm(h); err != nil {
+		return err
+	}
+	if err := c.enroll(h, token); err != nil {
+		return err
+	}
+	if !c.restart {
+		fmt.Fprintf(c.out, "%s is a node of the cluster. Restart its daemon.\n", h.newcomer.Nick)
+		return nil
+	}
+	err = c.restartAndWait(h, nodes)
+	if err == nil {
+		err = h.clearPending()
+	}
+	if err != nil {
+		return unfinishedError{error: err}
+	}
+	fmt.Fprintf(c.out, "%s is a node of the cluster.\n", h.newcomer.Nick)
+	return nil
+}
+
+// enroll gets a certificate and writes the files. If the same command got a certificate before and then failed, the
+// host keeps that certificate, because the token may be used up.
+func (c *command) enroll(h *host, token certs.Token) error {
+	attempt := fmt.Sprintf("join %s %s %x\n", h.newcomer.Nick, h.newcomer.Identifier, sha256.Sum256([]byte(token.Secret)))
+	if h.isPending(attempt) {
+		return h.write(nil)
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), joinTimeout)
+	defer cancel()
+	files, err := enroll.Join(ctx, token, h.newcomer)
+	if err != nil {
+		return err
+	}
+	if c.restart {
+		files[pendingFile] = []byte(attempt)
+	}
+	return h.write(files)
+}
+
+// checkAndConfirm checks that --restart can work, shows the change, and returns an error unless the user agrees.
+func (c *command) checkAndConfirm(h *host) error {
+	if c.restart {
+		if err := h.checkRestart(); err != nil {
+			return err
+		}
+	}
+	question := "Add them"
+	if h.edit != nil {
+		fmt.Fprintln(c.out, h.edit.preview())
+	}
+	if c.restart {
+		fmt.Fprintln(c.out, "--restart reloads the daemon, which restarts all its programs.")
+		question = "Continue, and restart all programs"
+	}
+	switch {
+	case c.yes, h.edit == nil && !c.restart:
+		return nil
+	case !isTerminal(c.in):
+		return errors.New("without a terminal to ask on, it needs --yes")
+	}
+	fmt.Fprint(c.out, question+" y/N? ")
+	if !readConfirmation(c.in) {
+		return errors.New("you said no")
+	}
+	return nil
+}
