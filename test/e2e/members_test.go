@@ -144,7 +144,7 @@ func TestEnrollWithRestart(t *testing.T) {
 		return d, out
 	}
 	first, out := enroll("cluster", "init")
-	has(t, "init", out, "supvisors join svj_", "backups")
+	has(t, "init", out, "supvisors join svj_", "supervisorctl login svc_", "backups")
 	second, _ := enroll("join", newJoinToken(first.Host, 1))
 	if state := nodeStates(second.Host)["n"+first.Port]; state != "RUNNING" {
 		t.Errorf("join has ended while the first node is %q", state)

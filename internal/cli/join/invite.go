@@ -23,7 +23,7 @@ func (c *command) printInvitations(h *host) error {
 		return err
 	}
 	options := map[string]any{"role": "admin", "expires": "90d"}
-	if err := call(ctx, h.next, "ops.token_create", &login, name, options); err != nil {
+	if err := call(ctx, h.next, "ops.login_create", &login, name, options); err != nil {
 		return fmt.Errorf("create a login: %w", err)
 	}
 	_, err = fmt.Fprintf(c.out, `
@@ -31,9 +31,9 @@ Run this on up to ten other hosts, within one hour:
 
     sudo supvisors join %s --yes --restart
 
-The token %q has the role admin, expires in 90 days, and is not shown again:
+Run this on your laptop. Its token %q has the role admin, expires in 90 days, and is not shown again:
 
-    %s
+    supervisorctl login %s
 `, joinToken, name, login)
 	return err
 }
