@@ -110,6 +110,12 @@ func (o *operations) nodeDirectory() login.Directory {
 			directory.Nodes = append(directory.Nodes, node)
 		}
 	}
+	// A node that has just started knows the members before it has met them.
+	for _, key := range slices.Sorted(maps.Keys(known.Nodes)) {
+		if member := known.Nodes[key]; !member.Removed && view.Instance(member.Identifier) == nil {
+			directory.Nodes = append(directory.Nodes, login.Node{Name: member.Nick, Address: member.Address})
+		}
+	}
 	return directory
 }
 

@@ -124,6 +124,9 @@ func listOption(name string, values []string) rpc.Map {
 // errors that the shell must handle: a missing login and Ctrl-C.
 func (c *control) reportPlainly(in *invocation, err error) error {
 	status, text := exitGeneric, errorReason(err)
+	if failoverStatus, failoverText := explainFailover(err); failoverText != "" {
+		status, text = failoverStatus, failoverText
+	}
 	network, isNetwork := errors.AsType[*net.OpError](err)
 	switch explained := c.endpoint().ExplainError(err); {
 	case isUnauthorized(err), errors.Is(err, context.Canceled):

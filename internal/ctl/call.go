@@ -20,6 +20,7 @@ import (
 // endpoint returns the current address of the server, and the current credentials.
 func (c *control) endpoint() client.Endpoint {
 	e := client.Endpoint{URL: c.serverURL, Username: c.username, Password: c.password, CACerts: c.caCerts}
+	e.Cluster = c.cluster()
 	if c.isMCPCall {
 		e.UserAgent = caller.MCPAgent
 	}
@@ -43,13 +44,21 @@ func (c *control) call(ctx context.Context, method string, out any, args ...any)
 	if c.node != "" {
 		return c.callViaServer(ctx, method, out, args)
 	}
+	// An action on the server's own processes names that node, so that a failover cannot move it to another one.
+	isNodeAction := strings.HasPrefix(method, "supervisor.") && !client.IsReadMethod(method) || method == "ops.resumeJob"
+	if c.serverNode != "" && isNodeAction {
+		return c.forNode(c.serverNode).callViaServer(ctx, method, out, args)
+	}
 	return c.callServer(ctx, method, out, args...)
 }
 
 // callServer calls an RPC method on the server itself. It resumes a call that an upgrade of the daemon
 // interrupts.
 func (c *control) callServer(ctx context.Context, method string, out any, args ...any) error {
-	if c.client == nil {
+	if !client.IsReadMethod(effectiveMethod(method, args)) {
+		c.announceTarget()
+	}
+	if c.client == nil && c.cluster() == nil {
 		rpcClient, err := c.dial(c.serverURL)
 		if err != nil {
 			return err
@@ -64,13 +73,19 @@ func (c *control) callServer(ctx context.Context, method string, out any, args .
 	return err
 }
 
+// effectiveMethod returns the method that a call runs, which for ops.on is the forwarded one.
+func effectiveMethod(method string, args []any) string {
+	if method == "ops.on" {
+		method, _ = args[1].(string)
+	}
+	return method
+}
+
 // usesJSON reports whether a method is called with JSON instead of XML-RPC. This applies to most ops methods,
 // because their results may contain characters that XML cannot carry. All other calls use XML-RPC, even if they
 // are forwarded to another node, and the daemon's history records them as XML-RPC calls.
 func usesJSON(method string, args []any) bool {
-	if method == "ops.on" {
-		method, _ = args[1].(string)
-	}
+	method = effectiveMethod(method, args)
 	return strings.HasPrefix(method, "ops.") &&
 		!slices.Contains([]string{"ops.locate", "ops.getJobs", "ops.resumeJob", "ops.updateGroup", "ops.upgrade",
 			"ops.plan_set", "ops.apply", "ops.replicas", "ops.start_replicas", "ops.stop_replicas",
@@ -90,13 +105,18 @@ func (c *control) withJSON() *control {
 
 // callOnce makes a single attempt to call a method on the server.
 func (c *control) callOnce(ctx context.Context, method string, out any, args ...any) error {
+	ctx = client.WithMethod(ctx, effectiveMethod(method, args))
+	callXML := c.endpoint().CallXML
+	if c.cluster() == nil {
+		callXML = c.client.Call
+	}
 	if !c.wantsJSON && !usesJSON(method, args) {
-		return c.client.Call(ctx, method, out, args...)
+		return callXML(ctx, method, out, args...)
 	}
 	err := c.endpoint().CallJSON(ctx, method, out, args...)
 	status, ok := errors.AsType[*rpc.StatusError](err)
 	if ok && status.Code == http.StatusNotFound { // The server may be Supervisor, which has only XML-RPC.
-		return c.client.Call(ctx, method, out, args...)
+		return callXML(ctx, method, out, args...)
 	}
 	return err
 }

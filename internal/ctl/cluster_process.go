@@ -156,6 +156,9 @@ func startOnAllNodes(ctx context.Context, c *control, in *invocation) error {
 // callInstance calls a method of a node from the list of instances. Like Supvisors' client, it connects to the node's
 // port. A user of the Unix socket may have no login for that port, so the server passes the call on if it can.
 func (c *control) callInstance(ctx context.Context, node record, method string, out any, args []any) error {
+	if c.cluster() != nil {
+		return c.forNode(node.text("identifier")).call(ctx, method, out, args...)
+	}
 	if c.isOnSocket() {
 		err := c.forNode(node.text("identifier")).call(ctx, method, out, args...)
 		mayLogIn := isFault(err, rpc.Forbidden) && c.password != ""

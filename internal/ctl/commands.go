@@ -13,6 +13,7 @@ var commands = commandTable{
 	configurationTopic,
 	daemonTopic,
 	accessTopic,
+	remoteTopic,
 	nodesTopic,
 	shellTopic,
 	clusterStateTopic,

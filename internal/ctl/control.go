@@ -46,6 +46,11 @@ type control struct {
 	// node is the node to which the server forwards the calls. It is empty if the calls are for the server
 	// itself.
 	node string
+	// serverNode is the node of a context that was the server when the command began. It is empty without a context,
+	// and if there is only one node.
+	serverNode string
+	// announce prints the target on its first call during a command. It is nil if the target is obvious.
+	announce func()
 	// exitStatus is the exit status that the commands have set so far.
 	exitStatus int
 	// printsJSON is set by "-o json". Standard output then carries only the requested data.
@@ -161,7 +166,7 @@ func (c *control) runLine(ctx context.Context, line string) error {
 	err := c.runCommand(ctx, cmd, args)
 	for isUnauthorized(err) {
 		c.printDiagnostic("Server requires authentication")
-		if !c.interactive {
+		if !c.interactive || c.cluster() != nil {
 			break
 		}
 		err = c.login(ctx)
@@ -195,7 +200,7 @@ func (c *control) reportError(err error) {
 
 // runCommand parses the arguments of a command, and then runs the command or prints its help.
 func (c *control) runCommand(ctx context.Context, cmd *command, args []string) error {
-	in, err := cmd.parse(args)
+	in, err := c.adaptToTarget(cmd).parse(args)
 	if err != nil {
 		c.failOnStderr(cmp.Or(cmd.usageStatus, exitInvalidArgs), "%s: %s", cmd.name, err)
 		return nil
@@ -207,16 +212,25 @@ func (c *control) runCommand(ctx context.Context, cmd *command, args []string) e
 	return c.dispatch(ctx, in)
 }
 
-// dispatch validates a parsed command, and runs it on the server or on the nodes that --nodes selects.
+// dispatch validates a parsed command, and runs it.
 func (c *control) dispatch(ctx context.Context, in *invocation) error {
 	cmd := in.command
 	c.printsJSON = in.text("output") == "json"
 	c.locations = nil
 	c.replicas = nil
+	if c.target.err != nil && cmd.defaultScope() != scopeClient && !in.isSet("client") {
+		c.failOnStderr(cmp.Or(cmd.usageStatus, exitInvalidArgs), "%s: %s", cmd.name, c.target.err)
+		return nil
+	}
 	if usageErr := in.findUsageError(); usageErr != nil {
 		return c.reportUsageError(ctx, cmd, usageErr)
 	}
-	switch {
+	return c.dispatchToTarget(ctx, in)
+}
+
+// dispatchToNodes runs a command on the server or on the nodes that --nodes selects.
+func (c *control) dispatchToNodes(ctx context.Context, in *invocation) error {
+	switch cmd := in.command; {
 	case cmd.name == "status" && in.text("output") != "":
 		// With -o, a single ops.status call covers all nodes, and showStatus matches the patterns itself.
 		other := *cmd
@@ -300,6 +314,7 @@ func (c *control) login(ctx context.Context) error {
 // switchServer sends all further commands to the server at url.
 func (c *control) switchServer(url string) {
 	c.serverURL = url
+	c.target = target{}
 	c.client = nil
 	c.serverHasSupvisors = nil
 }

@@ -110,7 +110,7 @@ func (u *upload) readAppArchive(ctx context.Context, appFile string) (config.App
 func (c *control) printDeployHeading(ctx context.Context, u *upload, size archive.Size) {
 	const maxNamedNodes = 8
 	target := c.serverURL
-	if address, err := url.Parse(target); err == nil {
+	if address, err := url.Parse(target); err == nil && c.cluster() == nil {
 		target = address.Redacted()
 	}
 	// The call fails on a standalone daemon, and for a user who may not see the nodes.

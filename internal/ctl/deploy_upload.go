@@ -121,8 +121,26 @@ func (u *upload) prepareRelease(ctx context.Context, name string, mayRepeat bool
 	return nil
 }
 
-// sendUpload sends a version to the daemon, and returns the roll-out that has begun, or the plan.
+// sendUpload sends a version to the daemon, and returns the roll-out that has begun, or the plan. With a context, it
+// begins again if the node fails before it has the whole upload.
 func (c *control) sendUpload(ctx context.Context, u *upload, options rpc.Map) (record, error) {
+	const maxAttempts = 3
+	c.announceTarget()
+	if c.cluster() != nil {
+		if err := u.spool(); err != nil {
+			return nil, &packError{err}
+		}
+	}
+	for attempt := 1; ; attempt++ {
+		r, err := c.sendUploadOnce(ctx, u, options)
+		if !errors.Is(err, client.ErrInterrupted) || attempt == maxAttempts {
+			return r, err
+		}
+		c.notef("%s; sending %s again", err, u.name)
+	}
+}
+
+func (c *control) sendUploadOnce(ctx context.Context, u *upload, options rpc.Map) (record, error) {
 	content := u.stream
 	switch {
 	case u.pack != nil:

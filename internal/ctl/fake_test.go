@@ -26,6 +26,9 @@ func TestMain(m *testing.M) {
 	if os.Getenv("SUPERVISORCTL_UNDER_TEST") != "" {
 		os.Exit(Main())
 	}
+	// The tests must not reach the clusters of the user who runs them.
+	os.Setenv("XDG_CONFIG_HOME", os.DevNull)
+	os.Unsetenv(loginVariable)
 	time.Local = time.UTC
 	os.Exit(m.Run())
 }

@@ -23,7 +23,7 @@ func validateForeground(in *invocation) *usageError {
 }
 
 func foreground(ctx context.Context, c *control, in *invocation) error {
-	if c.node != "" {
+	if c.node != "" && c.cluster() == nil {
 		c.fail(exitGeneric, "ERROR: %s", errLocalOnly)
 		return nil
 	}
@@ -34,7 +34,7 @@ func foreground(ctx context.Context, c *control, in *invocation) error {
 	if c.replicas.has(name) {
 		return c.attachReplica(ctx, name)
 	}
-	if l, _ := c.locations.find(name); l.isRemote() {
+	if l, _ := c.locations.find(name); l.isRemote() && c.node == "" {
 		c.fail(exitGeneric, "ERROR: process runs on %s; run fg there", strings.Join(l.Running, ", "))
 		return nil
 	}

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/ctl/client"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -108,6 +109,11 @@ func mergeLogs(ctx context.Context, c *control, in *invocation) error {
 	since := time.Now().Format(time.RFC3339Nano)
 	for {
 		resume, err := c.copyLines(ctx, query, in, &since)
+		if errors.Is(err, client.ErrInterrupted) && in.isSet("follow") && ctx.Err() == nil {
+			c.notef("%s; reconnecting", err)
+			query.Del("resume")
+			err = nil
+		}
 		if err != nil || !in.isSet("follow") || ctx.Err() != nil {
 			return cmp.Or(c.reportBadArgument(err), ctx.Err())
 		}

@@ -51,6 +51,7 @@ func runOneOff(ctx context.Context, c *control, in *invocation) error {
 	case isInShell: // The input holds the shell's next commands.
 		cmd.Stdin = strings.NewReader("")
 	}
+	c.announceTarget()
 	result, err := cmd.Run(ctx)
 	switch {
 	case errors.Is(err, context.Canceled), isUnauthorized(err) && c.interactive:

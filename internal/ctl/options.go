@@ -23,8 +23,7 @@ type options struct {
 	// caCerts is the file with the certificate authorities for https. If it is empty, the system's authorities
 	// are used.
 	caCerts string
-	// contextName is the value of --context, or empty if the flag was not given.
-	contextName string
+	target  target
 	// tokenFile is the option token_file of the configuration, or empty.
 	tokenFile string
 	warnings  []string
@@ -111,16 +110,15 @@ func readOptions(args []string) (options, error) {
 		}
 		given[name] = f.Arg
 	}
-	path, ok := given["configuration"]
-	if !ok {
-		path = findConfiguration(args[0])
-	}
-	o, err := loadOptions(path)
+	o, err := loadTargetOptions(args[0], given, rest)
 	if err != nil {
 		return options{}, err
 	}
 	o.args = rest
 	o.override(given)
+	if o.cluster() != nil || managesContexts(rest) {
+		return o, nil
+	}
 	if _, ok := given["cacert"]; ok && !client.IsHTTPS(o.serverURL) {
 		o.warnings = append(o.warnings,
 			"--cacert has no effect, because the URL of the server does not begin with https://")
@@ -161,7 +159,6 @@ func (o *options) override(given map[string]string) {
 		"password":     &o.password,
 		"history_file": &o.historyFile,
 		"cacert":       &o.caCerts,
-		"context":      &o.contextName,
 	} {
 		if value, ok := given[name]; ok {
 			*field = value

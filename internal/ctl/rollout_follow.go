@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/ctl/client"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -115,6 +116,9 @@ func isRestarting(err error) bool {
 	if status, ok := errors.AsType[*rpc.StatusError](err); ok {
 		unavailable := []int{http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}
 		return slices.Contains(unavailable, status.Code)
+	}
+	if unavailable, ok := errors.AsType[*client.UnavailableError](err); ok {
+		return !unavailable.IsLoginRefused
 	}
 	_, isNetwork := errors.AsType[net.Error](err)
 	return isNetwork || isFault(err, rpc.ShutdownState) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)

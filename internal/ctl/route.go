@@ -22,6 +22,8 @@ type route struct {
 	// isOptional marks a rejection that does not count as a failure if the user has selected a whole group or
 	// "all".
 	isOptional bool
+	// viaMaster is set if the Master chooses the node for a start.
+	viaMaster bool
 }
 
 // routeOf decides where an action on a process is carried out. An action on a managed process goes to the node that
@@ -31,10 +33,15 @@ func (c *control) routeOf(a action, name string) route {
 	l, isManaged := c.locations.find(name)
 	here := cmp.Or(c.node, l.Server)
 	nodes := strings.Join(l.Running, ", ")
+	isClusterWide := c.cluster() != nil && c.node == ""
 	switch {
 	case !isManaged, c.node != "" && !a.startsProcess:
 	case a.startsProcess && len(l.movedTo) > 0:
 		r.rejection = "meanwhile started on " + strings.Join(l.movedTo, ", ")
+	case isClusterWide && len(l.Running) == 1 && c.serverNode != "":
+		r.node = l.Running[0]
+	case isClusterWide && len(l.Running) == 0 && a.startsProcess && l.Doubt == "":
+		r.viaMaster = true
 	case slices.Contains(l.Running, here):
 	case len(l.Running) > 0 && (!a.followsProcess || a.isConfined || c.node != ""):
 		r.rejection = "already running on " + nodes
@@ -90,13 +97,18 @@ func (c *control) callRoute(ctx context.Context, a action, r route) (rpc.Fault, 
 	if a.startsProcess && c.isUnnamedJob(r.name) {
 		success.Text, err = c.resumeJob(ctx, r)
 		success.Text = "OK; " + success.Text // The results of startAllProcesses have the same format.
+	} else if r.viaMaster {
+		err = c.startThroughMaster(ctx, r.name)
 	} else {
 		err = c.forNode(r.node).call(ctx, a.processMethod, nil, append([]any{r.name}, a.args...)...)
 	}
 	fault, isFault := asFault(err)
+	_, isManaged := c.locations.find(r.name)
 	switch {
 	case err == nil:
 		return success, nil
+	case isFault && fault.Code == rpc.BadName && isManaged && c.cluster() != nil && r.node == "" && !a.startsProcess:
+		return rpc.Fault{Code: rpc.NotRunning}, nil // The process runs nowhere, and only other nodes have it.
 	case isFault && fault.Code != rpc.UnknownMethod, isFault && r.node == c.node:
 		return *fault, nil
 	case isFault: // The original Supvisors lacks ops.on, so it cannot forward the call.
@@ -119,7 +131,7 @@ func (c *control) planRoutes(ctx context.Context, a action, word string) ([]rout
 	a.isConfined = isAll
 	var special []route
 	for _, name := range c.locations.names(func(l location) bool { return selects(word, shortName(l.Group, l.Name)) }) {
-		if r := c.routeOf(a, name); r.node != c.node || r.rejection != "" {
+		if r := c.routeOf(a, name); r.node != c.node || r.rejection != "" || r.viaMaster {
 			special = append(special, r)
 		} else {
 			c.announceRoute(a, r)

@@ -39,7 +39,9 @@ func (c *control) readCommandLine(ctx context.Context) (string, error) {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()
 	line, err := c.console.ReadLine(ctx, c.prompt+"> ")
-	c.console.AddToHistory(line)
+	if name, _, _ := parseLine(line); name != "login" { // A login string must not reach the history file.
+		c.console.AddToHistory(line)
+	}
 	return line, err
 }
 

@@ -72,7 +72,10 @@ func tokenVerbs() commandTable {
 						placeholder: "PATTERNS",
 						description: "limit the token to these programs",
 					},
-					expiresFlag},
+					expiresFlag,
+					{long: "login", kind: rpc.Boolean, isLocal: true, description: "print a string for supervisorctl login"},
+					{long: "insecure", kind: rpc.Boolean, description: "with --login, allow a network without TLS"},
+				},
 			},
 			{
 				name:            "list",
@@ -128,16 +131,26 @@ func token(ctx context.Context, c *control, in *invocation) error {
 func createToken(ctx context.Context, c *control, in *invocation) error {
 	// Empty values are rejected, so that an unset variable in a script cannot create an unrestricted token.
 	for _, m := range in.rpcOptions {
-		if text, _ := m.Value.(string); strings.Trim(text, ", ") == "" {
+		if text, isText := m.Value.(string); isText && strings.Trim(text, ", ") == "" {
 			c.failOnStderr(exitInvalidArgs, "%s: --%s: it is empty", in.name, m.Name)
 			return nil
 		}
+	}
+	method := "ops.token_create"
+	if in.isSet("login") {
+		method = "ops.login_create"
+	} else if in.isSet("insecure") {
+		c.failOnStderr(exitInvalidArgs, "%s: --insecure needs --login", in.name)
+		return nil
 	}
 	if ok, err := checkSupervisor(ctx, c); err != nil || !ok {
 		return err
 	}
 	var secret string
-	err := c.call(ctx, "ops.token_create", &secret, in.names[0], in.rpcOptions)
+	err := c.call(ctx, method, &secret, in.names[0], in.rpcOptions)
+	if in.isSet("login") && (isFault(err, rpc.Failed) || isFault(err, rpc.UnknownMethod)) {
+		return c.reportPlainly(in, err)
+	}
 	if err == nil {
 		c.printf("%s", secret)
 	}

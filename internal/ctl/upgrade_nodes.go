@@ -58,7 +58,7 @@ func (c *control) reachNode(ctx context.Context, info record) *control {
 	direct := *c
 	direct.serverURL = c.nodeURL(info)
 	direct.client = nil
-	if direct.call(ctx, "supervisor.getState", nil) == nil {
+	if c.cluster() == nil && direct.call(ctx, "supervisor.getState", nil) == nil {
 		return &direct
 	}
 	return c.forNode(info.text("nick_identifier"))

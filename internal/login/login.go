@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/hostport"
@@ -52,6 +53,14 @@ func (t Trust) Allows(address string) bool {
 	host, _, _ := net.SplitHostPort(address)
 	ip, _ := netip.ParseAddr(host) // A name yields the zero Addr, which is no loopback address.
 	return !t.PlainHTTP || t.Insecure || ip.IsLoopback() || strings.EqualFold(host, "localhost")
+}
+
+// WithRevoked returns a copy of t that also refuses the given keys.
+func (t Trust) WithRevoked(keys []string) Trust {
+	all := slices.Concat(t.Revoked, keys)
+	slices.Sort(all)
+	t.Revoked = slices.Compact(all)
+	return t
 }
 
 // Directory is the result of the method ops.directory, from which clients learn how the cluster has changed.

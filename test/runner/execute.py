@@ -100,10 +100,12 @@ def run_process(command: list[str], variables: dict[str, str], timeout: int) -> 
     with tempfile.TemporaryDirectory(prefix="output-") as folder:
         stdout, stderr = Path(folder, "stdout"), Path(folder, "stderr")
         with stdout.open("w") as out, stderr.open("w") as err:
+            # A test must not reach the clusters that the user has logged in to.
+            inherited = {name: value for name, value in os.environ.items() if name != "SUPVISORS_LOGIN"}
             process = subprocess.Popen(
                 command,
                 cwd=ROOT,
-                env={**os.environ, **variables},
+                env={**inherited, "XDG_CONFIG_HOME": folder, **variables},
                 stdin=subprocess.DEVNULL,
                 stdout=out,
                 stderr=err,

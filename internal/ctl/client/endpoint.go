@@ -27,12 +27,14 @@ type Endpoint struct {
 	CACerts string
 	// UserAgent replaces the default User-Agent header, unless it is empty.
 	UserAgent string
+	// Cluster, unless it is nil, carries the requests. URL, the credentials and CACerts are then unused.
+	Cluster *Cluster
 }
 
 // ErrInvalidURL means that the URL of an Endpoint is malformed or has an unsupported scheme.
 var ErrInvalidURL = errors.New("invalid server URL")
 
-// NewRPCClient returns an XML-RPC client for the server. It does not connect yet.
+// NewRPCClient returns an XML-RPC client for the server. It does not connect yet. With a Cluster, use CallXML.
 func (e Endpoint) NewRPCClient() (*rpc.Client, error) {
 	tlsConfig, err := e.tlsConfig()
 	if err != nil {
@@ -80,6 +82,31 @@ func (e Endpoint) CallJSON(ctx context.Context, method string, out any, args ...
 	return rpc.Assign(out, value)
 }
 
+// CallXML calls an RPC method with XML-RPC, and stores the result in out, which may be nil.
+func (e Endpoint) CallXML(ctx context.Context, method string, out any, args ...any) error {
+	body, err := rpc.EncodeCall(method, args...)
+	if err != nil {
+		return err
+	}
+	response, err := e.send(ctx, http.MethodPost, rpc.Path, http.Header{"Content-Type": {"text/xml"}}, bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return readError(response)
+	}
+	data, err := io.ReadAll(response.Body)
+	if err != nil {
+		return err
+	}
+	value, err := rpc.DecodeReply(data)
+	if err != nil || out == nil {
+		return err
+	}
+	return rpc.Assign(out, value)
+}
+
 // Send makes an HTTP request on a new connection. The body of a PUT is a file, which is sent only after the server
 // has responded with "100 Continue". Any other body must be JSON.
 func (e Endpoint) Send(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
@@ -98,13 +125,15 @@ func (e Endpoint) send(ctx context.Context, method, path string, h http.Header, 
 		return nil, err
 	}
 	transport, base := streamTransport(e.URL)
+	if e.Cluster != nil {
+		base = clusterURL
+	}
 	transport.TLSClientConfig = tlsConfig
 	transport.DisableKeepAlives = true
 	request, err := http.NewRequestWithContext(ctx, method, base+path, body)
 	if err != nil {
 		return nil, err
 	}
-	maps.Copy(request.Header, h)
 	if method == http.MethodPut {
 		transport.ExpectContinueTimeout = time.Minute
 		request.Header.Set("Expect", "100-continue")
@@ -115,7 +144,11 @@ func (e Endpoint) send(ctx context.Context, method, path string, h http.Header, 
 	} else if body != nil {
 		request.Header.Set("Content-Type", "application/json")
 	}
+	maps.Copy(request.Header, h)
 	e.setUserAgent(request)
+	if e.Cluster != nil {
+		return e.Cluster.RoundTrip(request) // Unlike an http.Client, this follows no redirect.
+	}
 	if e.Password != "" {
 		request.SetBasicAuth(e.Username, e.Password)
 	}
@@ -139,17 +172,22 @@ func (e Endpoint) Open(ctx context.Context, method, path string, body io.Reader)
 		return response, err
 	}
 	defer response.Body.Close()
+	return nil, readError(response)
+}
+
+// readError converts a response whose status is not 200 into an error.
+func readError(response *http.Response) error {
 	var errorBody struct {
 		Message string `json:"message"`
 		Code    int    `json:"code"`
 	}
 	switch err := json.NewDecoder(response.Body).Decode(&errorBody); {
 	case err == nil && errorBody.Code != 0:
-		return nil, &rpc.Fault{Code: errorBody.Code, Text: errorBody.Message}
+		return &rpc.Fault{Code: errorBody.Code, Text: errorBody.Message}
 	case err == nil && errorBody.Message != "":
-		return nil, errors.New(errorBody.Message)
+		return errors.New(errorBody.Message)
 	}
-	return nil, &rpc.StatusError{Code: response.StatusCode, Status: response.Status}
+	return &rpc.StatusError{Code: response.StatusCode, Status: response.Status}
 }
 
 // streamTransport returns an HTTP transport for the server, and the base URL for requests.

@@ -9,6 +9,9 @@ import (
 // IsPrivate reports whether requests to the server use TLS or stay on this host. It resolves no names, because the
 // answer could change before the request.
 func (e Endpoint) IsPrivate() bool {
+	if e.Cluster != nil {
+		return e.Cluster.isPrivate()
+	}
 	if IsHTTPS(e.URL) || strings.HasPrefix(e.URL, "unix://") {
 		return true
 	}

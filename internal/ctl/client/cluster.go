@@ -1,0 +1,281 @@
+package client
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/ctl/contexts"
+	"github.com/supvisors/supvisors/internal/login"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+const (
+	// nodeTimeout is how long a node may take to show that it is alive.
+	nodeTimeout = 3 * time.Second
+	// maxDirectorySize limits the response of ops.directory, in bytes.
+	maxDirectorySize = 8 << 20
+)
+
+var (
+	errSilent       = fmt.Errorf("no response within %v", nodeTimeout)
+	errLoginRefused = errors.New("the login was refused. Its token may have expired or been revoked; " +
+		"an admin creates another with token create NAME --login")
+)
+
+// UnavailableError means that no node could take a request. The request had no effect.
+type UnavailableError struct {
+	// IsLoginRefused is true if a node responded, but did not accept the credentials.
+	IsLoginRefused bool
+	reasons        []string
+}
+
+// Error implements error.
+func (e *UnavailableError) Error() string {
+	if e.IsLoginRefused {
+		return errLoginRefused.Error()
+	}
+	return "no node is available: " + strings.Join(e.reasons, "; ")
+}
+
+// failures maps the addresses that were tried for one request to their errors.
+type failures map[string]error
+
+func (f failures) asError() error {
+	e := &UnavailableError{}
+	for address, err := range f {
+		e.IsLoginRefused = e.IsLoginRefused || errors.Is(err, errLoginRefused)
+		if network, ok := errors.AsType[*net.OpError](err); ok {
+			err = network.Err // The outer error repeats the address.
+		}
+		e.reasons = append(e.reasons, address+": "+err.Error())
+	}
+	slices.Sort(e.reasons)
+	return e
+}
+
+// ClusterConfig has the settings of a [Cluster].
+type ClusterConfig struct {
+	Context            contexts.Context
+	Username, Password string
+	// CACerts is as in [Endpoint]. It does not count if the cluster has its own authority.
+	CACerts string
+	// OnChange, unless it is nil, receives the context whenever the client has learned something new.
+	OnChange func(contexts.Context)
+}
+
+// Cluster is an [http.RoundTripper] that sends each request to a node that is alive, and adds the credentials. It stays
+// with a node until that node fails. It is safe for concurrent use.
+type Cluster struct {
+	config ClusterConfig
+	// onlyNode, unless it is empty, is the name of the only node that may get requests.
+	onlyNode string
+	// pooled reuses connections. fresh does not, so that a dead node is noticed before a request is sent.
+	pooled, fresh  *http.Transport
+	unknownResults atomic.Int64
+
+	mu    sync.Mutex
+	known contexts.Context
+	// isConnected is true from a successful probe of known.LastAddress until a request to that address fails.
+	isConnected bool
+	// avoided is the address at which a request failed last, or "".
+	avoided string
+}
+
+// NewCluster returns a Cluster. It does not connect yet.
+func NewCluster(config ClusterConfig) *Cluster {
+	c := &Cluster{config: config, known: config.Context}
+	c.pooled = &http.Transport{
+		DialContext:           (&net.Dialer{Timeout: nodeTimeout}).DialContext,
+		DialTLSContext:        c.dialTLS,
+		ExpectContinueTimeout: time.Minute,
+		IdleConnTimeout:       time.Minute,
+	}
+	c.fresh = c.pooled.Clone()
+	c.fresh.DisableKeepAlives = true
+	return c
+}
+
+// Only returns a Cluster that sends requests to the named node and to no other.
+func (c *Cluster) Only(node string) *Cluster {
+	config := c.config
+	config.Context, config.OnChange = c.Context(), nil
+	only := NewCluster(config)
+	only.onlyNode = node
+	return only
+}
+
+// Context returns what the client knows about the cluster. The caller must not modify the slices in it.
+func (c *Cluster) Context() contexts.Context {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.known
+}
+
+// Connect finds a node that is alive, and returns the nodes of the cluster, with that node first.
+func (c *Cluster) Connect(ctx context.Context) ([]login.Node, error) {
+	c.avoid("")
+	_, err := c.chooseAddress(ctx, failures{})
+	return c.Context().Login.Nodes, err
+}
+
+// Close closes the idle connections.
+func (c *Cluster) Close() { c.pooled.CloseIdleConnections() }
+
+// avoid makes the next request choose a node again, and try the given address last.
+func (c *Cluster) avoid(address string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.isConnected = false
+	c.avoided = address
+}
+
+// chooseAddress returns the address of a live node that is not in failed. It adds those that fail now.
+func (c *Cluster) chooseAddress(ctx context.Context, failed failures) (string, error) {
+	c.mu.Lock()
+	known, isConnected, avoided := c.known, c.isConnected, c.avoided
+	c.mu.Unlock()
+	if isConnected && failed[known.LastAddress] == nil {
+		return known.LastAddress, nil
+	}
+	addresses := append([]string{known.LastAddress}, known.Addresses...)
+	for _, node := range known.Login.Nodes {
+		if c.onlyNode == "" || c.onlyNode == node.Name {
+			addresses = append(addresses, node.Address)
+		}
+	}
+	addresses = slices.DeleteFunc(addresses, func(address string) bool { return address == avoided })
+	for _, address := range append(addresses, avoided) {
+		if address == "" || failed[address] != nil {
+			continue
+		}
+		nodes, err := c.probe(ctx, address)
+		if ctx.Err() != nil {
+			return "", ctx.Err()
+		}
+		if err != nil {
+			failed[address] = err
+			continue
+		}
+		c.learn(func() {
+			c.known.Login.Nodes = nodes
+			c.known.LastAddress = address
+			c.isConnected = true
+		})
+		return address, nil
+	}
+	return "", failed.asError()
+}
+
+// learn calls change with c.mu held, and reports a changed context to OnChange.
+func (c *Cluster) learn(change func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	before := c.known
+	change()
+	if c.config.OnChange != nil && !reflect.DeepEqual(before, c.known) {
+		c.config.OnChange(c.known)
+	}
+}
+
+// probe checks that the node at an address is usable, and returns the nodes that it knows. It learns the revoked keys.
+func (c *Cluster) probe(ctx context.Context, address string) ([]login.Node, error) {
+	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
+	defer cancel()
+	directory, state, err := c.fetchDirectory(ctx, address)
+	if err != nil {
+		if network, ok := errors.AsType[net.Error](err); ok && network.Timeout() {
+			return nil, errSilent
+		}
+		return nil, err
+	}
+	c.learn(func() {
+		trust := c.known.Login.Trust.WithRevoked(directory.Revoked)
+		if len(trust.Revoked) > len(c.known.Login.Trust.Revoked) {
+			c.pooled.CloseIdleConnections() // One of them may lead to a revoked node.
+		}
+		c.known.Login.Trust = trust
+	})
+	next := c.Context().Login
+	next.Nodes = directory.Nodes
+	switch {
+	case state != nil && isRevoked(next.Trust, state.PeerCertificates[0]):
+		return nil, errRevoked
+	case !next.IsValid():
+		return nil, errors.New("its list of nodes is invalid")
+	case c.onlyNode != "" && next.Nodes[0].Name != c.onlyNode:
+		return nil, fmt.Errorf("it is not the node %s", c.onlyNode)
+	}
+	return next.Nodes, nil
+}
+
+func (c *Cluster) fetchDirectory(ctx context.Context, address string) (login.Directory, *tls.ConnectionState, error) {
+	var directory login.Directory
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "/rpc/ops.directory", strings.NewReader("[]"))
+	if err != nil {
+		return directory, nil, err
+	}
+	request.Header.Set("Content-Type", "application/json")
+	response, err := c.sendTo(address, request, true)
+	if err != nil {
+		return directory, nil, err
+	}
+	defer response.Body.Close()
+	response.Body = http.MaxBytesReader(nil, response.Body, maxDirectorySize)
+	if response.StatusCode == http.StatusUnauthorized {
+		return directory, nil, errLoginRefused
+	}
+	if response.StatusCode != http.StatusOK {
+		return directory, nil, readError(response)
+	}
+	data, err := io.ReadAll(response.Body)
+	if err != nil {
+		return directory, nil, err
+	}
+	value, err := rpc.ParseJSON(data)
+	if err == nil {
+		err = rpc.Assign(&directory, value)
+	}
+	return directory, response.TLS, err
+}
+
+// sendTo adds the address and the credentials to a request, and sends it.
+func (c *Cluster) sendTo(address string, r *http.Request, isRead bool) (*http.Response, error) {
+	trust := c.Context().Login.Trust
+	if !trust.Allows(address) {
+		return nil, errors.New("the login has no TLS and was created without --insecure, so it works only for loopback")
+	}
+	if r.Host == r.URL.Host {
+		r.Host = address
+	}
+	r.URL.Scheme, r.URL.Host = "https", address
+	if trust.PlainHTTP {
+		r.URL.Scheme = "http"
+	}
+	r.SetBasicAuth(c.config.Username, c.config.Password)
+	if !isRead {
+		return c.fresh.RoundTrip(r)
+	}
+	r.Header["Idempotency-Key"] = nil // This lets net/http repeat a POST if an idle connection was closed.
+	return c.pooled.RoundTrip(r)
+}
+
+// isPrivate reports whether requests to all known addresses use TLS or stay on this host.
+func (c *Cluster) isPrivate() bool {
+	known := c.Context()
+	trust := known.Login.Trust
+	trust.Insecure = false
+	isExposed := func(address string) bool { return !trust.Allows(address) }
+	return !slices.ContainsFunc(known.Addresses, isExposed) &&
+		!slices.ContainsFunc(known.Login.Nodes, func(node login.Node) bool { return isExposed(node.Address) })
+}

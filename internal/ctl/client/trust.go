@@ -1,0 +1,71 @@
+package client
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"net"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/login"
+)
+
+var (
+	errRevoked        = errors.New("the node was revoked")
+	errOtherAuthority = errors.New("its certificate does not match the fingerprint of the cluster's authority")
+)
+
+// dialTLS connects to a node and verifies its certificate, before any request is written.
+func (c *Cluster) dialTLS(ctx context.Context, network, address string) (net.Conn, error) {
+	host, _, err := net.SplitHostPort(address)
+	if err != nil {
+		return nil, err
+	}
+	dialer := tls.Dialer{
+		NetDialer: &net.Dialer{Timeout: nodeTimeout},
+		Config: &tls.Config{
+			InsecureSkipVerify: true, // VerifyConnection performs the checks instead.
+			VerifyConnection:   func(s tls.ConnectionState) error { return c.verifyChain(host, s.PeerCertificates) },
+		},
+	}
+	return dialer.DialContext(ctx, network, address)
+}
+
+func (c *Cluster) verifyChain(host string, chain []*x509.Certificate) error {
+	trust := c.Context().Login.Trust
+	leaf, last := chain[0], chain[len(chain)-1]
+	var options x509.VerifyOptions
+	switch {
+	case isRevoked(trust, leaf):
+		return errRevoked
+	case trust.Authority == login.Fingerprint(last.Raw):
+		// The host name is not checked: this authority signs only nodes, and a tunnel has another name.
+		options.Roots = x509.NewCertPool()
+		options.Roots.AddCert(last)
+	case trust.Authority != "":
+		return errOtherAuthority
+	case trust.Certificate == login.Fingerprint(leaf.Raw):
+		options.Roots = x509.NewCertPool()
+		options.Roots.AddCert(leaf)
+	default:
+		config, err := Endpoint{URL: clusterURL, CACerts: c.config.CACerts}.tlsConfig()
+		if err != nil {
+			return err
+		}
+		if config != nil {
+			options.Roots = config.RootCAs
+		}
+		options.DNSName = host
+		options.Intermediates = x509.NewCertPool()
+		for _, cert := range chain[1:] {
+			options.Intermediates.AddCert(cert)
+		}
+	}
+	_, err := leaf.Verify(options)
+	return err
+}
+
+func isRevoked(trust login.Trust, leaf *x509.Certificate) bool {
+	return slices.Contains(trust.Revoked, login.Fingerprint(leaf.RawSubjectPublicKeyInfo))
+}

@@ -1,0 +1,43 @@
+package ctl
+
+import "github.com/supvisors/supvisors/rpc"
+
+// remoteTopic has the commands for operating a cluster from another machine.
+var remoteTopic = topic{
+	title: "Remote access",
+	commands: []command{
+		{
+			name:    "login",
+			summary: "save a login to a cluster as the current context",
+			flags: []flag{
+				{
+					long:        "name",
+					kind:        rpc.String,
+					placeholder: "CONTEXT",
+					description: "the name of the context; by default, that of the first node",
+				},
+				{
+					long:        "address",
+					kind:        rpc.String,
+					isList:      true,
+					placeholder: "HOST:PORT",
+					description: "also try this address, such as a tunnel",
+				},
+			},
+			maxArgs:         1,
+			argCountMessage: "takes one login string",
+			validate:        validateLogin,
+			run:             logIn,
+		},
+		{
+			name:     "context",
+			summary:  "list the saved logins, or choose one",
+			flags:    []flag{outputFlag},
+			maxArgs:  2,
+			validate: validateContext,
+			run:      manageContexts,
+		},
+		{name: "logout", summary: "remove a saved login", maxArgs: 1, run: logOut},
+		{name: "dashboard", summary: "serve the cluster's dashboard to a browser on this machine", run: serveDashboard},
+	},
+}

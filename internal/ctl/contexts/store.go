@@ -1,0 +1,171 @@
+package contexts
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"unicode"
+
+	"github.com/supvisors/supvisors/internal/login"
+)
+
+const (
+	contextSuffix = ".json"
+	currentFile   = "current-context"
+	maxNameLength = 100
+)
+
+// Context is a login, together with what the client has learned since.
+type Context struct {
+	Login login.Login `json:"login"`
+	// Addresses has the addresses that the user has added, such as a tunnel.
+	Addresses []string `json:"addresses,omitempty"`
+	// LastAddress is the address that responded last. The client tries it first.
+	LastAddress string `json:"last_address,omitempty"`
+}
+
+// Store is a folder with contexts. Reading never creates it.
+type Store struct{ dir string }
+
+// UserStore returns the store of the current user.
+func UserStore() (Store, error) {
+	dir := os.Getenv("XDG_CONFIG_HOME") // os.UserConfigDir ignores the variable on macOS and Windows.
+	if !filepath.IsAbs(dir) {
+		var err error
+		dir, err = os.UserConfigDir()
+		if err != nil {
+			return Store{}, fmt.Errorf("find the folder for contexts: %w", err)
+		}
+	}
+	return Store{dir: filepath.Join(dir, "supvisors")}, nil
+}
+
+// CheckName returns an error unless name can be the name of a context.
+func CheckName(name string) error {
+	isInvalid := func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("._-", r)
+	}
+	if len(name) > maxNameLength || strings.HasPrefix(name, login.Prefix) { // The text may be a secret.
+		return fmt.Errorf("the name of a context has at most %d bytes, and is not a login string", maxNameLength)
+	}
+	if !filepath.IsLocal(name) || name[0] == '.' || strings.ContainsFunc(name, isInvalid) {
+		return fmt.Errorf("%q cannot be the name of a context: use letters, digits, '.', '_' and '-'", name)
+	}
+	return nil
+}
+
+func (s Store) path(name string) string { return filepath.Join(s.dir, name+contextSuffix) }
+
+// Names returns the names of all contexts.
+func (s Store) Names() ([]string, error) {
+	entries, err := os.ReadDir(s.dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	var names []string
+	for _, entry := range entries {
+		if name, ok := strings.CutSuffix(entry.Name(), contextSuffix); ok && CheckName(name) == nil {
+			names = append(names, name)
+		}
+	}
+	return names, err
+}
+
+// Current returns the name of the current context, or "" if there is none.
+func (s Store) Current() (string, error) {
+	path := filepath.Join(s.dir, currentFile)
+	// A service often inherits the HOME of another user, which it cannot enter. It has no context then.
+	if _, err := os.Lstat(path); err != nil {
+		return "", nil
+	}
+	data, err := os.ReadFile(path)
+	return strings.TrimSpace(string(data)), err
+}
+
+// SetCurrent makes a context the current one.
+func (s Store) SetCurrent(name string) error {
+	return s.replaceFile(filepath.Join(s.dir, currentFile), []byte(name))
+}
+
+// Load reads a context.
+func (s Store) Load(name string) (Context, error) {
+	if err := CheckName(name); err != nil {
+		return Context{}, err
+	}
+	data, err := os.ReadFile(s.path(name))
+	if err != nil {
+		return Context{}, explainMissing(name, err)
+	}
+	var c Context
+	if err := json.Unmarshal(data, &c); err != nil || !c.Login.IsValid() {
+		return Context{}, fmt.Errorf("%s is damaged: run supervisorctl logout %s, and log in again", s.path(name), name)
+	}
+	return c, nil
+}
+
+// Save creates or replaces a context.
+func (s Store) Save(name string, c Context) error {
+	if err := CheckName(name); err != nil {
+		return err
+	}
+	data, err := json.MarshalIndent(c, "", "\t")
+	if err != nil {
+		return err
+	}
+	return s.replaceFile(s.path(name), data)
+}
+
+// Update saves what a client has learned, unless the user has meanwhile logged out or logged in again. It keeps the
+// revoked keys that other clients have saved.
+func (s Store) Update(name string, c Context) error {
+	saved, err := s.Load(name)
+	if err != nil || saved.Login.Token != c.Login.Token {
+		return err
+	}
+	c.Addresses = saved.Addresses
+	c.Login.Trust = c.Login.Trust.WithRevoked(saved.Login.Trust.Revoked)
+	return s.Save(name, c)
+}
+
+// Remove deletes a context. If it was the current one, no context is current afterwards.
+func (s Store) Remove(name string) error {
+	if err := CheckName(name); err != nil {
+		return err
+	}
+	current, err := s.Current()
+	if err == nil && current == name {
+		err = os.Remove(filepath.Join(s.dir, currentFile))
+	}
+	if err != nil {
+		return err
+	}
+	return explainMissing(name, os.Remove(s.path(name)))
+}
+
+func explainMissing(name string, err error) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("there is no context %s: supervisorctl context lists them", name)
+	}
+	return err
+}
+
+// replaceFile atomically writes a text file with mode 0600.
+func (s Store) replaceFile(path string, text []byte) error {
+	if err := os.MkdirAll(s.dir, 0o700); err != nil {
+		return err
+	}
+	file, err := os.CreateTemp(s.dir, ".new-")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(file.Name())
+	_, err = fmt.Fprintf(file, "%s\n", text)
+	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
+		return err
+	}
+	return os.Rename(file.Name(), path)
+}

@@ -1,0 +1,32 @@
+package ctl
+
+import (
+	"context"
+	"net"
+	"net/http"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/ctl/webproxy"
+)
+
+// serveDashboard implements the command dashboard, which runs until Ctrl-C.
+func serveDashboard(ctx context.Context, c *control, in *invocation) error {
+	if c.cluster() == nil {
+		c.failOnStderr(exitInvalidArgs, "dashboard: this command needs a context: run supervisorctl login, or use --context")
+		return nil
+	}
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return c.reportPlainly(in, err)
+	}
+	proxy := webproxy.New(listener.Addr().String(), c.cluster())
+	server := &http.Server{Handler: proxy, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: time.Minute}
+	defer context.AfterFunc(ctx, func() { server.Close() })()
+	c.notef("Open this address in your browser. It works once. Ctrl-C ends the dashboard.")
+	c.printf("%s", proxy.EntryURL())
+	err = server.Serve(listener)
+	if ctx.Err() != nil {
+		return nil
+	}
+	return c.reportPlainly(in, err)
+}

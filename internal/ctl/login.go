@@ -1,0 +1,220 @@
+package ctl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/ctl/client"
+	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/ctl/contexts"
+	"github.com/supvisors/supvisors/internal/login"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// storeCommand is a command that works on the user's contexts.
+type storeCommand func(ctx context.Context, c *control, in *invocation, store contexts.Store) error
+
+func (c *control) runWithStore(ctx context.Context, in *invocation, run storeCommand) error {
+	store, err := contexts.UserStore()
+	if err == nil {
+		err = run(ctx, c, in, store)
+	}
+	if err != nil {
+		return c.reportPlainly(in, err)
+	}
+	return nil
+}
+
+func logIn(ctx context.Context, c *control, in *invocation) error {
+	return c.runWithStore(ctx, in, addContext)
+}
+
+func logOut(ctx context.Context, c *control, in *invocation) error {
+	return c.runWithStore(ctx, in, removeContext)
+}
+
+func manageContexts(ctx context.Context, c *control, in *invocation) error {
+	if len(in.names) == 0 {
+		return c.runWithStore(ctx, in, listContexts)
+	}
+	return c.runWithStore(ctx, in, chooseContext)
+}
+
+func validateLogin(in *invocation) *usageError {
+	if err := contexts.CheckName(in.text("name")); err != nil && in.flagValues["name"] != nil {
+		return in.usageErrorf("--name: %s", err)
+	}
+	for _, address := range addedAddresses(in) {
+		if err := login.CheckAddress(address); err != nil {
+			return in.usageErrorf("--address: %s", err)
+		}
+	}
+	return nil
+}
+
+func validateContext(in *invocation) *usageError {
+	if len(in.names) > 0 && (len(in.names) != 2 || in.names[0] != "use" || in.text("output") != "") {
+		return in.usageErrorf("write context [-o json] to list the contexts, or context use NAME to choose one")
+	}
+	return nil
+}
+
+func addedAddresses(in *invocation) []string {
+	return strings.Fields(strings.ReplaceAll(in.text("address"), ",", " "))
+}
+
+func addContext(ctx context.Context, c *control, in *invocation, store contexts.Store) error {
+	text, err := c.readLoginString(ctx, in.names)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return err
+	}
+	l, err := login.Parse(text)
+	if err != nil {
+		c.failOnStderr(exitInvalidArgs, "login: %s", err)
+		return nil
+	}
+	cluster := client.NewCluster(client.ClusterConfig{
+		Context:  contexts.Context{Login: l, Addresses: addedAddresses(in)},
+		Username: config.TokenUser,
+		Password: l.Token,
+		CACerts:  c.caCerts,
+	})
+	defer cluster.Close()
+	nodes, err := cluster.Connect(ctx)
+	if err != nil {
+		return err
+	}
+	name := in.text("name")
+	if name == "" {
+		name = defaultContextName(store, l)
+	}
+	if err := store.Save(name, cluster.Context()); err != nil {
+		return err
+	}
+	c.printf("Logged in to %s.", console.Sanitize(strings.Join(nodeNames(nodes), ", ")))
+	return c.makeCurrent(store, name)
+}
+
+func (c *control) readLoginString(ctx context.Context, words []string) (string, error) {
+	switch {
+	case len(words) > 0 && words[0] != "-":
+		return words[0], nil
+	case c.console.InputIsTerminal():
+		return c.console.ReadPassword(ctx, "Login string: ")
+	}
+	return c.console.ReadPlainLine(ctx)
+}
+
+// defaultContextName names a context after its first node. It adds a number if another cluster has that name.
+func defaultContextName(store contexts.Store, l login.Login) string {
+	base := l.Nodes[0].Name
+	if contexts.CheckName(base) != nil {
+		base = "cluster"
+	}
+	for name, n := base, 2; ; n++ {
+		other, err := store.Load(name)
+		if err != nil || other.Login.Trust.Authority == l.Trust.Authority && slices.Contains(other.Login.Nodes, l.Nodes[0]) {
+			return name
+		}
+		name = fmt.Sprintf("%s-%d", base, n)
+	}
+}
+
+func nodeNames(nodes []login.Node) []string {
+	names := make([]string, len(nodes))
+	for i, node := range nodes {
+		names[i] = node.Name
+	}
+	slices.Sort(names)
+	return names
+}
+
+func chooseContext(_ context.Context, c *control, in *invocation, store contexts.Store) error {
+	if _, err := store.Load(in.names[1]); err != nil {
+		return err
+	}
+	return c.makeCurrent(store, in.names[1])
+}
+
+// makeCurrent makes a context the current one, also for the next commands of the interactive shell.
+func (c *control) makeCurrent(store contexts.Store, name string) error {
+	if err := store.SetCurrent(name); err != nil {
+		return err
+	}
+	c.switchServer("")
+	c.useContext(name, nil)
+	c.printf("The current context is %s.", name)
+	return nil
+}
+
+func listContexts(_ context.Context, c *control, _ *invocation, store contexts.Store) error {
+	names, err := store.Names()
+	if err != nil {
+		return err
+	}
+	current, err := store.Current()
+	if err != nil {
+		return err
+	}
+	list := []record{}
+	for _, name := range names {
+		saved, err := store.Load(name)
+		if err != nil {
+			c.failOnStderr(exitGeneric, "context: %s", err)
+			continue
+		}
+		var addresses []string
+		for _, node := range saved.Login.Nodes {
+			addresses = append(addresses, node.Address)
+		}
+		slices.Sort(addresses)
+		list = append(list, record(rpc.Map{
+			{Name: "name", Value: name},
+			{Name: "current", Value: name == current},
+			{Name: "nodes", Value: toAnySlice(nodeNames(saved.Login.Nodes))},
+			{Name: "addresses", Value: toAnySlice(append(saved.Addresses, addresses...))},
+		}))
+	}
+	columns := []column{{title: "CURRENT"}, {title: "NAME"}, {title: "NODES", width: ragged}}
+	return c.showRecords(list, nil, columns, func(r record) []string {
+		mark := ""
+		if r.boolean("current") {
+			mark = "*"
+		}
+		return []string{mark, r.text("name"), console.Sanitize(strings.Join(r.strings("nodes"), ", "))}
+	})
+}
+
+func removeContext(_ context.Context, c *control, in *invocation, store contexts.Store) error {
+	name, err := store.Current()
+	switch {
+	case len(in.names) > 0:
+		name = in.names[0]
+	case c.target.context != "":
+		name = c.target.context
+	case c.target.err != nil:
+		return c.target.err
+	case err != nil:
+		return err
+	case name == "":
+		return errors.New("there is no current context: name one of those that supervisorctl context lists")
+	}
+	token := "NAME"
+	if saved, err := store.Load(name); err == nil { // A damaged context can be removed too.
+		token = console.Sanitize(saved.Login.TokenName)
+	}
+	if err := store.Remove(name); err != nil {
+		return err
+	}
+	if c.target.context == name {
+		c.target.err = errors.New("you have logged out: run login, context use or open")
+	}
+	c.printf("Removed the context %s. Its token stays valid until it expires, or an admin runs: "+
+		"supervisorctl token revoke %s", name, token)
+	return nil
+}

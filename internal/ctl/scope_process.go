@@ -1,0 +1,142 @@
+package ctl
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// nodeStep is the part of a command that goes to one node. An empty node leaves the choice to the command itself,
+// which follows managed processes and replicas.
+type nodeStep struct {
+	node  string
+	names []string
+}
+
+// runWhereProcessesAre runs a command such as stop or tail in a context. If a name is ambiguous, it does nothing.
+func (c *control) runWhereProcessesAre(ctx context.Context, in *invocation) error {
+	byName, err := c.loadClusterProcesses(ctx, in)
+	if err != nil {
+		return err
+	}
+	first, end := in.firstPatternArg-1, len(in.names)
+	takesOneName := in.firstPatternArg == 0
+	if takesOneName {
+		first, end = 0, 1
+	}
+	known := slices.AppendSeq(c.replicas.names(), maps.Keys(byName))
+	slices.Sort(known)
+	known = slices.Compact(known)
+	words := in.names[first:end]
+	if slices.ContainsFunc(words, isPattern) {
+		words = selectNames(known, c.replicas.expand(words))
+	}
+	if takesOneName && len(words) > 1 {
+		c.fail(exitGeneric, "%s: ERROR (more than one process: %s)", in.names[0], strings.Join(words, ", "))
+		return nil
+	}
+	defer func() { c.node = "" }()
+	for _, step := range c.planSteps(in, words, known, byName) {
+		if step.node != "" && in.modifier == "-f" {
+			return c.followOnNodes(ctx, step.node, step.names[0], tailChannel(in), "no-prefix")
+		}
+		if step.node != "" && in.name == "pid" { // A process ID means something else on this host.
+			c.notef("%s is on %s", strings.Join(step.names, ", "), step.node)
+		}
+		part := *in
+		part.rawNames = in.names
+		part.names = slices.Concat(in.names[:first], step.names, in.names[end:])
+		c.node, c.unnamedJobs = step.node, nil
+		if err := in.run(ctx, c, &part); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// loadClusterProcesses returns the processes of all nodes by name. It sets c.locations and c.replicas.
+func (c *control) loadClusterProcesses(ctx context.Context, in *invocation) (map[string][]record, error) {
+	responses, _, err := c.callAllNodes(ctx, "supervisor.getAllProcessInfo")
+	if err != nil {
+		return nil, err
+	}
+	var all []record
+	for _, response := range responses {
+		for _, info := range response.structs("value") {
+			all = append(all, append(info, rpc.Member{Name: "node", Value: response.text("node")}))
+		}
+	}
+	c.cachedProcesses = all
+	c.locations, err = c.locate(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return groupByName(all), c.loadReplicas(ctx, in)
+}
+
+// planSteps assigns the words to nodes. If a process is on several nodes, it prints an error and returns nil.
+func (c *control) planSteps(in *invocation, words, known []string, byName map[string][]record) []nodeStep {
+	var steps []nodeStep
+	add := func(node, name string) {
+		if len(steps) == 0 || steps[len(steps)-1].node != node {
+			steps = append(steps, nodeStep{node: node})
+		}
+		last := &steps[len(steps)-1]
+		last.names = append(last.names, name)
+	}
+	for _, word := range words {
+		members := slices.DeleteFunc(slices.Clone(known), func(name string) bool { return !selects(word, name) })
+		nodes := make([]string, len(members))
+		for i, name := range members {
+			candidates := c.candidateNodes(in, name, byName[name])
+			if len(candidates) > 1 {
+				c.requireNodes(in, name+" is on several nodes", candidates)
+				return nil
+			}
+			nodes[i] = cmp.Or(candidates...)
+		}
+		// A group stays whole if it can, so that its processes keep their order.
+		if !slices.ContainsFunc(nodes, func(node string) bool { return node != nodes[0] }) {
+			add(cmp.Or(nodes...), word)
+			continue
+		}
+		for i, name := range members {
+			add(nodes[i], name)
+		}
+	}
+	return steps
+}
+
+// candidateNodes returns the nodes that the name of a process can mean, or nil if the command finds the node itself.
+func (c *control) candidateNodes(in *invocation, name string, copies []record) []string {
+	if c.replicas.has(name) {
+		return nil
+	}
+	if _, isManaged := c.locations[name]; isManaged {
+		copies = currentCopies(copies)
+		if len(copies) == 1 && slices.Contains([]string{"start", "stop", "restart", "signal"}, in.name) {
+			return nil
+		}
+	}
+	return nodesOf(copies)
+}
+
+// startThroughMaster asks the Master to start a managed process, with the starting strategy of its application.
+func (c *control) startThroughMaster(ctx context.Context, name string) error {
+	rules, err := c.callRecord(ctx, "supvisors.get_application_rules", process.ParseNamespec(name).Group)
+	// The rules are hidden from a user who has only some programs of the application. The first strategy applies then.
+	if _, isFault := asFault(err); err != nil && !isFault {
+		return err
+	}
+	strategy := max(0, slices.Index(startingStrategies, rules.text("starting_strategy")))
+	err = c.call(ctx, "supvisors.start_process", nil, strategy, name)
+	if fault, ok := asFault(err); ok && startAction.faults[fault.Code] == "" {
+		return rpc.NewFault(rpc.Failed, errorReason(err))
+	}
+	return err
+}

@@ -1,0 +1,160 @@
+package ctl
+
+import (
+	"fmt"
+	"os"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/ctl/client"
+	"github.com/supvisors/supvisors/internal/ctl/contexts"
+	"github.com/supvisors/supvisors/internal/login"
+)
+
+// loginVariable is the environment variable that holds a login string.
+const loginVariable = "SUPVISORS_LOGIN"
+
+// target says whether commands go to a context or to the daemon of a configuration file. The zero value means the
+// daemon in options.serverURL.
+type target struct {
+	// label names the target in messages.
+	label string
+	// context is the name of the saved context in use, or "".
+	context string
+	// cluster is nil unless the target is a context or SUPVISORS_LOGIN.
+	cluster *client.Cluster
+	// err says why the chosen context is unusable. Only commands that need a daemon report it.
+	err error
+	// isAmbiguous is true if both a context and a file exist. A command that acts then prints the label.
+	isAmbiguous bool
+}
+
+// cluster returns the connection to the nodes of the context, or nil if the client uses no context.
+func (o *options) cluster() *client.Cluster { return o.target.cluster }
+
+// loadTargetOptions decides which daemon the client talks to, and returns the options for it. given has the global
+// flags by their long names, and words has the command.
+func loadTargetOptions(program string, given map[string]string, words []string) (options, error) {
+	path, hasPath := given["configuration"]
+	if !hasPath {
+		path = findConfiguration(program)
+	}
+	_, hasURL := given["serverurl"]
+	name, hasName := given["context"]
+	text, hasVariable := os.LookupEnv(loginVariable)
+	if hasPath || hasURL {
+		o, err := loadOptions(path)
+		if hasName {
+			o.warnings = append(o.warnings, "--context has no effect, because -s or -c names the daemon")
+		}
+		return o, err
+	}
+	o, err := loadOptions("")
+	if err != nil || managesContexts(words) && !hasName {
+		return o, err // An unreadable file of the system must not prevent a login.
+	}
+	current, currentErr := currentContext()
+	switch {
+	case hasName:
+		o.useContext(name, given)
+	case hasVariable:
+		o.useLoginVariable(text, given)
+	case current == "" && currentErr == nil:
+		return loadOptions(path)
+	case findProjectConfiguration() != "":
+		path = findProjectConfiguration()
+		o, err = loadOptions(path)
+		o.target.label = "the daemon of ./" + path + ", not the context " + current
+	case currentErr != nil:
+		o.target.err = currentErr
+	default:
+		o.useContext(current, given)
+	}
+	o.target.isAmbiguous = path != ""
+	return o, err
+}
+
+// managesContexts reports whether a command line works on the saved contexts instead of a daemon.
+func managesContexts(words []string) bool {
+	return len(words) > 0 && slices.Contains([]string{"login", "logout", "context"}, words[0])
+}
+
+func currentContext() (string, error) {
+	store, err := contexts.UserStore()
+	if err != nil {
+		return "", nil // A user without a home folder has never logged in.
+	}
+	return store.Current()
+}
+
+// findProjectConfiguration returns the file in the current folder that wins over the current context, or "". An
+// unreadable file wins too, so that a mistake in it does not send a command to the cluster.
+func findProjectConfiguration() string {
+	const section = "supervisorctl"
+	for _, path := range []string{"supervisord.conf", "etc/supervisord.conf"} {
+		if _, err := os.Stat(path); err != nil {
+			continue
+		}
+		doc, err := ini.LoadOne(path, func(name string) bool { return name == section })
+		if err != nil || doc.Has(section) {
+			return path
+		}
+	}
+	return ""
+}
+
+func (o *options) useContext(name string, given map[string]string) {
+	var saved contexts.Context
+	store, err := contexts.UserStore()
+	if err == nil {
+		saved, err = store.Load(name)
+	}
+	if err != nil {
+		o.target.err = err
+		return
+	}
+	o.useCluster("context "+name, given, client.ClusterConfig{
+		Context: saved,
+		// If the folder is read-only, the next command learns the same again.
+		OnChange: func(learned contexts.Context) { _ = store.Update(name, learned) },
+	})
+	o.target.context = name
+}
+
+func (o *options) useLoginVariable(text string, given map[string]string) {
+	l, err := login.Parse(text)
+	if err != nil {
+		o.target.err = fmt.Errorf("%s: %w", loginVariable, err)
+		return
+	}
+	o.useCluster("the cluster of "+loginVariable, given, client.ClusterConfig{Context: contexts.Context{Login: l}})
+}
+
+// useCluster makes a cluster the target. The token stays inside the client.Cluster, so that it cannot reach a server
+// that the user opens later.
+func (o *options) useCluster(label string, given map[string]string, cluster client.ClusterConfig) {
+	for _, name := range []string{"username", "password", "token-file"} {
+		if _, ok := given[name]; ok {
+			o.target.err = fmt.Errorf("%s has its own token: omit --%s, or name a daemon with -s or -c", label, name)
+			return
+		}
+	}
+	if _, ok := os.LookupEnv(tokenVariable); ok {
+		o.warnings = append(o.warnings, tokenVariable+" has no effect, because "+label+" has its own token")
+	}
+	cluster.Username, cluster.Password = config.TokenUser, cluster.Context.Login.Token
+	cluster.CACerts = given["cacert"]
+	if trust := cluster.Context.Login.Trust; cluster.CACerts != "" && trust.Certificate == "" {
+		o.warnings = append(o.warnings, "--cacert has no effect, because the login decides which nodes are trusted")
+	}
+	o.target = target{label: label, cluster: client.NewCluster(cluster)}
+	o.serverURL = label
+}
+
+// announceTarget names the target on standard error if the user could mistake it. It is called before each action.
+func (c *control) announceTarget() {
+	if c.announce != nil {
+		c.announce()
+	}
+}

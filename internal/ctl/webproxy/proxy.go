@@ -1,0 +1,93 @@
+package webproxy
+
+import (
+	"crypto/rand"
+	"crypto/subtle"
+	"io"
+	"log"
+	"net/http"
+	"net/http/httputil"
+	"sync/atomic"
+)
+
+const cookieName = "supvisors_session"
+
+// Proxy forwards the requests of the browser that first opens [Proxy.EntryURL], and refuses all others.
+//
+// A browser sends a cookie to all ports of a host, including those of other local users. So the pages are below a
+// secret path, and the cookie is limited to that path.
+type Proxy struct {
+	address   string
+	entryKey  string
+	isEntered atomic.Bool
+	session   string
+	prefix    string
+	forward   http.Handler
+}
+
+// New returns a proxy that is served at address, "host:port". The transport chooses the node and adds the credentials.
+func New(address string, transport http.RoundTripper) *Proxy {
+	p := &Proxy{address: address, entryKey: rand.Text(), session: rand.Text(), prefix: "/" + rand.Text()}
+	p.forward = http.StripPrefix(p.prefix, &httputil.ReverseProxy{
+		Transport: transport,
+		Rewrite:   func(r *httputil.ProxyRequest) { r.Out.Header.Del("Cookie") },
+		ModifyResponse: func(r *http.Response) error {
+			r.Header.Del("WWW-Authenticate") // A password would not replace the token.
+			return nil
+		},
+		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
+			http.Error(w, err.Error(), http.StatusBadGateway)
+		},
+		ErrorLog: log.New(io.Discard, "", 0), // The page reports a broken stream, and reconnects.
+	})
+	return p
+}
+
+// EntryURL returns the address that the user opens. It works once.
+func (p *Proxy) EntryURL() string { return "http://" + p.address + "/?key=" + p.entryKey }
+
+// ServeHTTP implements http.Handler.
+func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	switch {
+	case p.isFromOtherSite(r):
+		http.Error(w, "Other sites cannot use this dashboard. Paste its address into the address bar.",
+			http.StatusForbidden)
+	case p.hasSession(r):
+		p.forward.ServeHTTP(w, r)
+	default:
+		p.serveEntry(w, r)
+	}
+}
+
+// isFromOtherSite reports whether a page of another origin has caused a request. The Host header reveals DNS rebinding.
+func (p *Proxy) isFromOtherSite(r *http.Request) bool {
+	origin, site := r.Header.Get("Origin"), r.Header.Get("Sec-Fetch-Site")
+	return r.Host != p.address || origin != "" && origin != "http://"+p.address ||
+		site != "" && site != "none" && site != "same-origin"
+}
+
+func (p *Proxy) hasSession(r *http.Request) bool {
+	cookie, err := r.Cookie(cookieName)
+	return err == nil && isSameSecret(cookie.Value, p.session)
+}
+
+func (p *Proxy) serveEntry(w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("Cache-Control", "no-store")
+	hasKey := r.Method == http.MethodGet && isSameSecret(r.URL.Query().Get("key"), p.entryKey)
+	isFirst := hasKey && p.isEntered.CompareAndSwap(false, true)
+	if !isFirst {
+		http.Error(w, "The address of this dashboard works only once. Run supervisorctl dashboard for a new one.",
+			http.StatusForbidden)
+		return
+	}
+	http.SetCookie(w, &http.Cookie{
+		Name:     cookieName,
+		Value:    p.session,
+		Path:     p.prefix + "/",
+		HttpOnly: true,
+		SameSite: http.SameSiteStrictMode,
+	})
+	http.Redirect(w, r, p.prefix+"/ui/", http.StatusSeeOther)
+}
+
+func isSameSecret(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
