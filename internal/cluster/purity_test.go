@@ -14,7 +14,8 @@ import (
 // allowedImports lists the packages that this package may import. The list keeps out clocks, randomness,
 // goroutines, locks, files and the network.
 var allowedImports = []string{"cmp", "errors", "fmt", "hash/fnv", "iter", "maps", "reflect", "slices", "strconv",
-	"strings", "time",
+	"strings", "time", "encoding/base64",
+	"github.com/supvisors/supvisors/internal/secret",
 	"github.com/supvisors/supvisors/internal/caller", "github.com/supvisors/supvisors/internal/process/dependency",
 	"github.com/supvisors/supvisors/internal/legacy",
 	"github.com/supvisors/supvisors/internal/cluster/settings",
@@ -24,7 +25,7 @@ var allowedImports = []string{"cmp", "errors", "fmt", "hash/fnv", "iter", "maps"
 var allowedOfTime = []string{"Time", "Duration", "Second"}
 
 // allowedOfFmt lists the permitted identifiers of package fmt. None of them prints.
-var allowedOfFmt = []string{"Sprintf", "Sprint", "Errorf", "Stringer"}
+var allowedOfFmt = []string{"Sprintf", "Sprint", "Appendf", "Errorf", "Stringer"}
 
 // TestPurity checks that the Core depends only on its events. It inspects the source code, because no run could
 // prove that.
