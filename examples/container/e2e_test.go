@@ -173,6 +173,7 @@ func TestImage(t *testing.T) {
 	}
 	status := exec.Command("nsenter", "-t", strconv.Itoa(cmd.Process.Pid), "-m", "-p", "-r", "/supervisorctl", "status",
 		"web")
+	status.Env = buildtest.WithoutLogins(os.Environ())
 	if text, err := status.CombinedOutput(); err != nil || !bytes.Contains(text, []byte("RUNNING")) {
 		t.Errorf("supervisorctl in the container: %v: %s", err, text)
 	}

@@ -303,6 +303,7 @@ func (s *Story) Run(commands string) (string, error) {
 	cmd.Stderr = out
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: s.credential}
 	cmd.Env = append(os.Environ(), s.tag, "PATH="+filepath.Join(s.root, "bin")+":/usr/bin:"+os.Getenv("PATH"))
+	cmd.Env = buildtest.WithoutLogins(cmd.Env)
 	failure := cmd.Run()
 	text, err := os.ReadFile(out.Name())
 	if err != nil {
