@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/posix"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/timespec"
 )
 
 // extensionOptions returns the program options that Supervisor does not have. Some are followed by aliases,
@@ -264,6 +266,9 @@ func (p *programSpec) rlimitOption(name string, resource int, value, text string
 		operator: rlimitLowered(),
 		field: funcField{
 			write: func(text string) error {
+				if resource == posix.RlimitCPU {
+					text = limitInSeconds(text)
+				}
 				l, err := parseLimit(text)
 				l.Resource = resource
 				if err == nil {
@@ -277,6 +282,17 @@ func (p *programSpec) rlimitOption(name string, resource int, value, text string
 			},
 		},
 	}
+}
+
+// limitInSeconds converts the durations in SOFT:HARD to whole seconds. It leaves all other values to parseLimit.
+func limitInSeconds(text string) string {
+	values := strings.Split(text, ":")
+	for i, value := range values {
+		if seconds, err := timespec.WithUnits(strconv.Atoi)(value); err == nil {
+			values[i] = strconv.Itoa(seconds)
+		}
+	}
+	return strings.Join(values, ":")
 }
 
 func envFilesParser(optional bool) func(string) ([]process.EnvFile, error) {

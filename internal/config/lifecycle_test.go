@@ -171,7 +171,7 @@ func TestInvalidLifecycleOptions(t *testing.T) {
 		"alive_check=log:fine":                     `log:fine works only in ready_check: use watchdog_secs if the program reports its own health`,
 		"liveness_check_script=http://h/ -H A:b":   `"http://h/ -H A:b" is an address with something after it: what needs more than an address is a command, such as curl`,
 		"alive_period=0":                           `"0" is not 0.1 or more seconds, such as 90 or 0.5`,
-		"alive_timeout=3s":                         `"3s" is not 0.1 or more seconds, such as 90 or 0.5`,
+		"alive_timeout=3ms":                        `"3ms" is not 0.1 or more seconds, such as 90 or 0.5`,
 		"alive_failures=few":                       `invalid literal for int() with base 10: 'few'`,
 		"alive_failures=0":                         `0 is not 1 or more`,
 		"alive_action=explode":                     `"explode" is not one of restart, stop, none`,

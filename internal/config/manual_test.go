@@ -18,6 +18,9 @@ const manualHead = `# Options
 Every option with its default. These pages tell more: [programs](programs.md), [cluster and port](configuration.md), [users](security.md#users),
 [notifications](operations.md#being-told), [REST](rest.md), [device API](device-api.md), [agent API](agent-api.md).
 
+An option in seconds also takes the units ms, s, m, h and d, as in time_limit=2h or 1h30m. A bare number is seconds. An option that counts whole
+seconds, such as startsecs, refuses a fraction like 1500ms.
+
 The column "operators" says how a user with the role operate may change an option of an app, compared with the last version of an admin.
 
 - An option without an entry must stay as it is, and so must the variables, the port and the program name that its placeholders use.

@@ -2,9 +2,9 @@ package config
 
 import (
 	"fmt"
-	"strconv"
-	"strings"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/timespec"
 )
 
 const (
@@ -15,7 +15,7 @@ const (
 )
 
 func parseNodeTimeout(text string) (time.Duration, error) {
-	seconds, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
+	seconds, err := timespec.ParseSeconds(text)
 	isInRange := seconds >= minNodeTimeout && seconds <= maxNodeTimeout // This is false for NaN.
 	if err != nil || !isInRange {
 		return 0, fmt.Errorf("%q is not a valid timeout. Use a number of seconds from %g to %g, such as 1.5",

@@ -165,6 +165,8 @@ func readOptions(t *testing.T, text string) reading {
 // unlikeSupvisors lists the options that are deliberately parsed differently than in Supvisors, with the
 // reason.
 var unlikeSupvisors = map[string]string{
+	"synchro_timeout=20s\n":                 "seconds may have a unit",
+	"stats_collecting_period=1.0s\n":        "seconds may have a unit",
 	"software_icon=%%(here)s/icon.png\n":    "%(here)s has no special way of its own",
 	"software_icon=%(host_node_name)s\n":    "%(host_node_name)s works without doubling the %",
 	"disabilities_file=/proc/nope/d.json\n": "the directory is made when the file is written",

@@ -8,6 +8,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/timespec"
 )
 
 // maxProcs limits numprocs, so that a typo cannot exhaust the memory.
@@ -41,12 +42,13 @@ func (p *programSpec) sharedOptions(s *section) []option {
 			"restart after an end: true, false, or unexpected, for statuses that exitcodes does not list",
 			&p.Autorestart, parseAutorestart).open(),
 		newOption("startsecs", "1", "seconds that the program must run to count as started",
-			&p.StartSecs, ini.Int).open(),
+			&p.StartSecs, timespec.WithUnits(ini.Int)).open(),
 		newOption("startretries", "3", "how many starts may fail before the program is FATAL",
 			&p.StartRetries, ini.Int).open(),
 		newOption("stopsignal", "TERM", "the signal that stops the program: TERM, HUP, INT, QUIT, KILL, USR1 or USR2",
 			&p.StopSignal, ini.Signal).open(),
-		newOption("stopwaitsecs", "10", "seconds between the stop signal and SIGKILL", &p.StopWaitSecs, ini.Int).open(),
+		newOption("stopwaitsecs", "10", "seconds between the stop signal and SIGKILL",
+			&p.StopWaitSecs, timespec.WithUnits(ini.Int)).open(),
 		newOption("stopasgroup", "false", "send the stop signal to the whole process group",
 			&p.StopAsGroup, ini.Bool).open(),
 		newOption("killasgroup", "false", "send SIGKILL to the whole process group; always true with stopasgroup",

@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/pattern"
+	"github.com/supvisors/supvisors/internal/timespec"
 )
 
 const defaultMaxBytes = "10GB"
@@ -61,7 +62,8 @@ func (r *Release) versionOptions() []option {
 		newOption("after", "./bin/announce",
 			"e.g. a command that one node runs when the version is in use everywhere; its failure is only reported",
 			&r.After, process.ParseCommand).open(),
-		newOption("prepare_timeout", "600", "seconds for each of these commands", &r.PrepareTimeout, parseCount).open(),
+		newOption("prepare_timeout", "600", "seconds for each of these commands",
+			&r.PrepareTimeout, timespec.WithUnits(parseCount)).open(),
 		newOption("shared", "log/,.env",
 			"e.g. up to 100 files, and folders with a final /, that outlive versions; each node has its own",
 			&r.Shared, parseShared).open(),

@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/hostport"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/timespec"
 )
 
 // readServices reads the service option. It must run after readSockets, because the first TCP socket supplies
@@ -66,7 +67,7 @@ func (d *DNS) options(*section) []option {
 			field: funcField{write: setAddress, read: func() any { return d.Port }},
 		},
 		newOption("domain", "service.supvisors", "the service web is web.DOMAIN", &d.Domain, parseDomain),
-		newOption("ttl", "0", "seconds for which a resolver may keep an answer", &d.TTL, parseTTL),
+		newOption("ttl", "0", "seconds for which a resolver may keep an answer", &d.TTL, timespec.WithUnits(parseTTL)),
 	}
 }
 

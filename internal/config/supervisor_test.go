@@ -265,7 +265,7 @@ var compared = []string{
 	"[supervisord]\numask=0x1F\n", "[supervisord]\n[program:p]\ncommand=x\nstdout_logfile_maxbytes=0x1F\n",
 	"[supervisord]\n[program:p]\ncommand=x\nstdout_logfile_maxbytes=50M\n",
 	"[supervisord]\n[program:p]\ncommand=x\nuser=\n", "[supervisord]\n[program:p]\ncommand=x\nuser=root:root\n",
-	"[supervisord]\n[program:p]\ncommand=x\nstartsecs=1.5\n", "[supervisord]\n[program:p]\ncommand=x\nstartsecs=5s\n",
+	"[supervisord]\n[program:p]\ncommand=x\nstartsecs=1.5\n", "[supervisord]\n[program:p]\ncommand=x\nstartsecs=5x\n",
 	"[supervisord]\ndirectory=/none\n", "[supervisord]\numask=u=rwx\n",
 	"[supervisord]\n[eventlistener:x]\ncommand=x\nevents=TICK_5,\n",
 	"[supervisord]\n[program:x]\ncommand=%(process_num)d\npriority=%(process_num)d\n", "[supervisord]\nx\ny=1\nz\n",

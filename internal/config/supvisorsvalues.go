@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/timespec"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -165,7 +166,7 @@ func parseStatistics(s string) (statistics, error) {
 // periodParser returns a parser for a number of seconds from 1 to 3600. Fractions are allowed.
 func periodParser(option string) func(string) (time.Duration, error) {
 	return func(s string) (time.Duration, error) {
-		seconds, err := strconv.ParseFloat(strings.TrimSpace(s), 64)
+		seconds, err := timespec.ParseSeconds(s)
 		if err != nil || !(seconds >= 1 && seconds <= 3600) {
 			return 0, fmt.Errorf(`invalid value for %s: "%s". float expected in [1.0;3600.0] (seconds)`, option, s)
 		}
@@ -208,7 +209,7 @@ func parseSeconds(s string) (time.Duration, error) {
 
 func secondsParser(parse func(string) (int, error)) func(string) (time.Duration, error) {
 	return func(s string) (time.Duration, error) {
-		n, err := parse(s)
+		n, err := timespec.WithUnits(parse)(s)
 		return time.Duration(n) * time.Second, err
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/timespec"
 )
 
 // Lifecycle holds the program options that extend Supervisor's process lifecycle: health checks, dependencies,
@@ -76,7 +78,7 @@ type Lifecycle struct {
 // TakeoverCheckOption is the name of the option that sets Lifecycle.TakeoverCheck.
 const TakeoverCheckOption = "takeover_check"
 
-// ParseSeconds parses a number of seconds, which may have a fraction.
+// ParseSeconds parses a number of seconds, which may have a fraction or a unit.
 func ParseSeconds(s string) (time.Duration, error) {
 	return parseSeconds(s, 0)
 }
@@ -88,7 +90,7 @@ func ParsePeriod(s string) (time.Duration, error) {
 
 func parseSeconds(s string, least float64) (time.Duration, error) {
 	const most = 1e9 // The limit is about 31 years.
-	n, err := strconv.ParseFloat(s, 64)
+	n, err := timespec.ParseSeconds(s)
 	// The comparison is negated so that NaN is rejected too.
 	if err != nil || !(n >= least && n <= most) {
 		return 0, fmt.Errorf("%q is not %v or more seconds, such as 90 or 0.5", s, least)

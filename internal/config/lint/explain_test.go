@@ -69,7 +69,7 @@ func TestExplain(t *testing.T) {
 			[]string{"a comment begins after a blank, so write 5 ;"}},
 		{"several processes", "[program:a]\ncommand=true\nnumprocs=2",
 			[]string{"(add process_name=%(program_name)s_%(process_num)02d)"}},
-		{"number", "[program:a]\ncommand=true\nstartsecs=5s", []string{"'5s' (the unit is seconds: write 5)"}},
+		{"number", "[program:a]\ncommand=true\nstartsecs=5sec", []string{"'5sec' (the unit is seconds: write 5)"}},
 		{"size without B", "[program:a]\ncommand=true\nstdout_logfile_maxbytes=50M", []string{"(write 50MB)"}},
 		{"letter after the bracket",
 			"[program:a]\ncommand=true\nnumprocs=2\nprocess_name=%(program_name)_%(process_num)d",
