@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/cmdline/subcommand"
 )
 
 // manual returns the pages of the manual by their paths.
@@ -36,7 +36,7 @@ func manual(t *testing.T) map[string]string {
 func TestCommandsOfManual(t *testing.T) {
 	pages := manual(t)
 	names := map[string][]string{}
-	for _, c := range config.Commands {
+	for _, c := range subcommand.All {
 		names["supvisors"] = append(names["supvisors"], c.Name)
 		if !regexp.MustCompile("(?m)^\\| `supvisors " + c.Name + "\\b").MatchString(pages["../docs/commands.md"]) {
 			t.Errorf("docs/commands.md lacks supvisors %s", c.Name)

@@ -1,10 +1,11 @@
 package app
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
-	"slices"
+	"strings"
 
 	"github.com/supvisors/supvisors/internal/build"
 	"github.com/supvisors/supvisors/internal/cli/check"
@@ -12,13 +13,15 @@ import (
 	"github.com/supvisors/supvisors/internal/cli/join"
 	"github.com/supvisors/supvisors/internal/cli/pidproxy"
 	"github.com/supvisors/supvisors/internal/cli/restore"
+	"github.com/supvisors/supvisors/internal/cmdline"
+	"github.com/supvisors/supvisors/internal/cmdline/subcommand"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon"
 	"github.com/supvisors/supvisors/internal/parts/restapi"
 	"github.com/supvisors/supvisors/internal/process/pattern"
 )
 
-// commands implements the subcommands listed in config.Commands. Each function receives the full command line
+// commands implements the subcommands listed in subcommand.All. Each function receives the full command line
 // and returns the exit status.
 var commands = map[string]func(args []string, stdout, stderr io.Writer) int{
 	"check": func(args []string, stdout, stderr io.Writer) int {
@@ -44,54 +47,59 @@ var commands = map[string]func(args []string, stdout, stderr io.Writer) int{
 	"echo_supervisord_conf": func(args []string, stdout, stderr io.Writer) int {
 		return echoSampleConf(args[2:], stdout, stderr)
 	},
+	"completion": func(args []string, stdout, stderr io.Writer) int { return runCompletion(args[2:], stdout, stderr) },
 	"version": func(args []string, stdout, stderr io.Writer) int {
-		if status, isDone := handleHelpOnly("version", args[2:], stdout, stderr); isDone {
-			return status
-		}
-		fmt.Fprintln(stdout, "supvisors", build.String())
-		return 0
+		return runWithoutFlags(subcommand.Version, 0, args[2:], stdout, stderr, func([]string) (string, error) {
+			return fmt.Sprintln("supvisors", build.String()), nil
+		})
 	},
-	"help": func(args []string, stdout, stderr io.Writer) int {
-		if status, isDone := handleHelpOnly("help", args[2:], stdout, stderr); isDone {
-			return status
+	"help": printHelp,
+}
+
+func printHelp(args []string, stdout, stderr io.Writer) int {
+	return runWithoutFlags(subcommand.Help, 2, args[2:], stdout, stderr, func(words []string) (string, error) {
+		if len(words) == 0 {
+			return config.Usage(args[0]) + subcommand.Overview(args[0]), nil
 		}
-		fmt.Fprint(stdout, config.Usage(args[0]))
-		return 0
-	},
+		topic := strings.Join(words, " ")
+		if c := subcommand.Find(words[0]); c != nil && (topic == c.Name || topic == c.Synopsis()) {
+			return c.Help(), nil
+		}
+		return "", fmt.Errorf("there is no command %q", topic)
+	})
 }
 
 // echoSampleConf prints a sample configuration, like Supervisor's echo_supervisord_conf.
 func echoSampleConf(args []string, stdout, stderr io.Writer) int {
-	if status, isDone := handleHelpOnly("echo_supervisord_conf", args, stdout, stderr); isDone {
-		return status
+	return runWithoutFlags(subcommand.EchoConf, 0, args, stdout, stderr, func([]string) (string, error) {
+		return config.Sample(), nil
+	})
+}
+
+// runWithoutFlags runs a command that accepts only --help and up to maxWords arguments. It prints the text that
+// produce returns. An error of produce is a usage error.
+func runWithoutFlags(
+	c *subcommand.Command, maxWords int, args []string, stdout, stderr io.Writer,
+	produce func(words []string) (string, error),
+) int {
+	var text string
+	_, words, err := cmdline.Parse(args, c.AllFlags())
+	switch {
+	case errors.Is(err, cmdline.ErrHelp):
+		text, err = c.Help(), nil
+	case len(words) > maxWords:
+		err = fmt.Errorf("unexpected argument %q", words[maxWords])
+	case err == nil:
+		text, err = produce(words)
 	}
-	if _, err := io.WriteString(stdout, config.Sample()); err != nil {
+	if err != nil {
+		fmt.Fprintf(stderr, "Error: %v. See supvisors %s --help\n", err, c.Name)
+		return 2
+	}
+	if _, err := io.WriteString(stdout, text); err != nil {
 		return 1
 	}
 	return 0
-}
-
-// helpFlags are the flags of a command that has only --help.
-var helpFlags = []config.CommandFlag{{Short: "h", Long: "help"}}
-
-// handleHelpOnly handles the arguments of a command that accepts only --help: it prints the help or a usage
-// error. isDone is false if there are no arguments, in which case the command should run.
-func handleHelpOnly(name string, args []string, stdout, stderr io.Writer) (status int, isDone bool) {
-	flags, words, err := config.Getopt(args, helpFlags)
-	switch {
-	case err != nil:
-	case len(flags) > 0:
-		i := slices.IndexFunc(config.Commands, func(c config.Command) bool { return c.Name == name })
-		fmt.Fprintf(stdout, "supvisors %s -- %s.\n\nUsage: supvisors %[1]s\n\n-h/--help -- print this text and exit\n",
-			name, config.Commands[i].Does)
-		return 0, true
-	case len(words) > 0:
-		err = fmt.Errorf("supvisors %s takes no arguments", name)
-	default:
-		return 0, false
-	}
-	fmt.Fprintf(stderr, "Error: %v. See supvisors %s --help\n", err, name)
-	return 2, true
 }
 
 // supervisorctlCommands lists commands of supervisorctl that users may mistakenly pass to supvisors, because
@@ -103,7 +111,7 @@ var supervisorctlCommands = []string{"status", "start", "stop", "restart", "relo
 // suggestCommand prints a "Did you mean" hint for an unknown command, after Supervisor's error message.
 func suggestCommand(word string, stderr io.Writer) {
 	var names []string
-	for _, c := range config.Commands {
+	for _, c := range subcommand.All {
 		names = append(names, c.Name)
 	}
 	if name := pattern.Nearest(word, names); name != "" {

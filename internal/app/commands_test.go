@@ -5,17 +5,17 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/cmdline/subcommand"
 )
 
 func TestCommands(t *testing.T) {
-	for _, c := range config.Commands {
+	for _, c := range subcommand.All {
 		if commands[c.Name] == nil {
 			t.Errorf("the help lists %s, which does not exist", c.Name)
 		}
 	}
-	if len(commands) != len(config.Commands) {
-		t.Errorf("there are %d commands, and the help lists %d", len(commands), len(config.Commands))
+	if len(commands) != len(subcommand.All) {
+		t.Errorf("there are %d commands, and the help lists %d", len(commands), len(subcommand.All))
 	}
 	for word, want := range map[string]string{
 		"chek":   "Did you mean supvisors check?\n",
@@ -43,7 +43,7 @@ func TestCommandsCheckTheirArguments(t *testing.T) {
 		"rest":     {"-u", "unix:///no/such/socket"},
 		"pidproxy": {"/no/such/pidfile", "/no/such/command"},
 	}
-	for _, c := range config.Commands {
+	for _, c := range subcommand.All {
 		for word, want := range map[string]int{"--help": 0, "-h": 0, "--bogus": 2, "--version": 2, "surplus": 2} {
 			// These two commands accept any number of arguments.
 			if word == "surplus" && (c.Name == "import" || c.Name == "pidproxy") {

@@ -3,7 +3,9 @@ package config
 import (
 	"errors"
 	"fmt"
+	"slices"
 
+	"github.com/supvisors/supvisors/internal/cmdline"
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
@@ -19,50 +21,55 @@ type Flags struct {
 	Site Site
 }
 
-// daemonFlags lists the flags of supervisord. A flag without its own case in ParseFlags overrides the
+// daemonFlags lists the flags of supervisord. A flag without its own case in newFlags overrides the
 // [supervisord] option of the same name.
-var daemonFlags = []CommandFlag{
-	{Short: "c", Long: "configuration", Arg: true},
-	{Short: "n", Long: "nodaemon", Arg: false},
-	{Short: "s", Long: "silent", Arg: false},
-	{Short: "h", Long: "help", Arg: false},
-	{Short: "?", Long: "", Arg: false},
-	{Short: "v", Long: "version", Arg: false},
-	{Short: "u", Long: "user", Arg: true},
-	{Short: "m", Long: "umask", Arg: true},
-	{Short: "d", Long: "directory", Arg: true},
-	{Short: "l", Long: "logfile", Arg: true},
-	{Short: "y", Long: "logfile_maxbytes", Arg: true},
-	{Short: "z", Long: "logfile_backups", Arg: true},
-	{Short: "e", Long: "loglevel", Arg: true},
-	{Short: "j", Long: "pidfile", Arg: true},
-	{Short: "i", Long: "identifier", Arg: true},
-	{Short: "q", Long: "childlogdir", Arg: true},
-	{Short: "k", Long: "nocleanup", Arg: false},
-	{Short: "a", Long: "minfds", Arg: true},
-	{Short: "t", Long: "strip_ansi", Arg: false},
-	{Short: "", Long: "minprocs", Arg: true},
-	{Short: "", Long: "profile_options", Arg: true},
+var daemonFlags = []cmdline.Flag{
+	{Short: "c", Long: "configuration", Value: cmdline.File, Help: "the configuration file (searched for if not given)"},
+	{Short: "n", Long: "nodaemon"},
+	{Short: "s", Long: "silent"},
+	cmdline.HelpFlag,
+	{Short: "?"},
+	{Short: "v", Long: "version", Help: "print the version of Supervisor that the daemon replaces"},
+	{Short: "u", Long: "user", Value: "USER"},
+	{Short: "m", Long: "umask", Value: "UMASK"},
+	{Short: "d", Long: "directory", Value: "FOLDER"},
+	{Short: "l", Long: "logfile", Value: cmdline.File},
+	{Short: "y", Long: "logfile_maxbytes", Value: "BYTES"},
+	{Short: "z", Long: "logfile_backups", Value: "N"},
+	{Short: "e", Long: "loglevel", Value: "LEVEL"},
+	{Short: "j", Long: "pidfile", Value: cmdline.File},
+	{Short: "i", Long: "identifier", Value: "NAME"},
+	{Short: "q", Long: "childlogdir", Value: "FOLDER"},
+	{Short: "k", Long: "nocleanup"},
+	{Short: "a", Long: "minfds", Value: "N"},
+	{Short: "t", Long: "strip_ansi"},
+	{Long: "minprocs", Value: "N"},
+	{Long: "profile_options", Value: "OPTIONS", Help: "accepted for compatibility, without effect"},
 }
 
 // ParseFlags parses the command-line arguments, without the program name. An error has the text that Supervisor
 // prints after "Error: ". Supervisor then prints "For help, use NAME -h" and exits with status 2.
 func ParseFlags(args []string) (Flags, error) {
-	f := Flags{Values: map[string]string{}}
-	words, rest, err := Getopt(args, daemonFlags)
+	given, rest, err := cmdline.Getopt(args, daemonFlags)
 	if err != nil {
-		return f, err
+		return Flags{}, err
 	}
 	if len(rest) > 0 {
-		return f, fmt.Errorf("positional arguments are not supported: %s", ini.ReprList(rest))
+		return Flags{}, fmt.Errorf("positional arguments are not supported: %s", ini.ReprList(rest))
 	}
+	return newFlags(given)
+}
+
+// newFlags checks the values of the daemon's flags.
+func newFlags(words []cmdline.Given) (Flags, error) {
+	f := Flags{Values: map[string]string{}}
 	options := map[string]option{}
 	for _, o := range new(Supervisord).options(blankSection()) {
 		options[o.name] = o
 	}
 	for _, w := range words {
 		given := false
-		switch name := daemonFlags[w.Index].Long; name {
+		switch name := w.Long; name {
 		case "help", "":
 			f.Help = true
 			return f, nil
@@ -74,7 +81,7 @@ func ParseFlags(args []string) (Flags, error) {
 			given = f.Configuration != ""
 			f.Configuration = w.Arg
 		default:
-			if !daemonFlags[w.Index].Arg {
+			if !w.TakesValue() {
 				w.Arg = "true"
 			}
 			if err := options[name].set(w.Arg); err != nil {
@@ -98,4 +105,42 @@ func ParseCommandFlags(args []string) (Flags, error) {
 		return f, errors.New("option --version not recognized; supvisors version prints the version")
 	}
 	return f, err
+}
+
+// CommandLine is the command line of a subcommand that also takes the options of the daemon.
+type CommandLine struct {
+	Daemon Flags
+	// Own holds the given flags that the daemon does not have.
+	Own []cmdline.Given
+	// Words holds the positional arguments.
+	Words []string
+}
+
+// ParseCommandLine parses the arguments of a subcommand with cmdline.Parse. It accepts the subcommand's own flags, and
+// those of the daemon except --version.
+func ParseCommandLine(args []string, own []cmdline.Flag) (CommandLine, error) {
+	isOfDaemon := func(f cmdline.Flag) bool {
+		return slices.ContainsFunc(daemonFlags, func(d cmdline.Flag) bool { return d.Long == f.Long })
+	}
+	given, words, err := cmdline.Parse(args, append(slices.DeleteFunc(slices.Clone(own), isOfDaemon), daemonFlags...))
+	if err != nil {
+		return CommandLine{}, err
+	}
+	line := CommandLine{Words: words}
+	var forDaemon []cmdline.Given
+	for _, g := range given {
+		if isOfDaemon(g.Flag) {
+			forDaemon = append(forDaemon, g)
+		} else {
+			line.Own = append(line.Own, g)
+		}
+	}
+	line.Daemon, err = newFlags(forDaemon)
+	switch {
+	case line.Daemon.Help: // The flag was -?.
+		err = cmdline.ErrHelp
+	case line.Daemon.Version:
+		err = errors.New("option --version not recognized; supvisors version prints the version")
+	}
+	return line, err
 }

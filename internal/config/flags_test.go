@@ -9,6 +9,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/cmdline"
 )
 
 func TestParseFlags(t *testing.T) {
@@ -141,7 +143,7 @@ func TestGetoptIsPythons(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, args := range all {
-		words, rest, err := Getopt(args, daemonFlags)
+		words, rest, err := cmdline.Getopt(args, daemonFlags)
 		var shown []string
 		for _, w := range words {
 			shown = append(shown, w.Name+"("+w.Arg+")")

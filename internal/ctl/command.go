@@ -138,6 +138,20 @@ func (t commandTable) namesOfFamily(f family) []string {
 	return t.names(func(cmd *command) bool { return cmd.family == f })
 }
 
+// dailyCommands are the commands with which the help begins.
+var dailyCommands = []string{
+	"status", "start", "stop", "restart", "logs", "why", "doctor", "top", "update", "deploy", "rollback", "scale",
+}
+
+// dailyOverview lists the commands of daily use, with a line for each.
+func (t commandTable) dailyOverview() string {
+	daily := topic{title: "Daily use"}
+	for _, name := range dailyCommands {
+		daily.commands = append(daily.commands, *t.find(name))
+	}
+	return commandTable{daily}.overview(func(*command) bool { return true })
+}
+
 // overview lists all commands that pass a filter, with a line for each.
 func (t commandTable) overview(keep func(*command) bool) string {
 	var b strings.Builder

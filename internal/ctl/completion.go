@@ -2,18 +2,15 @@ package ctl
 
 import (
 	"context"
-	"embed"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/cmdline"
+	"github.com/supvisors/supvisors/internal/cmdline/completion"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 )
-
-//go:embed completion
-var completionScripts embed.FS
 
 // runCompletion implements "supervisorctl completion". With the name of a shell, it prints the completion
 // script for that shell.
@@ -33,8 +30,8 @@ func runCompletion(program string, args []string, commands commandTable, out, er
 		return exitSuccess
 	}
 	if len(args) == 1 {
-		if script, err := completionScripts.ReadFile("completion/" + args[0]); err == nil {
-			out.Write(script)
+		if script, ok := completion.Script("supervisorctl", args[0]); ok {
+			fmt.Fprint(out, script)
 			return exitSuccess
 		}
 	}
@@ -55,23 +52,17 @@ func printCompletion(_ context.Context, c *control, in *invocation) error {
 func completeCommandLine(program string, words []string, commands commandTable) (list []string, file bool) {
 	before := words[:len(words)-1]
 	current := words[len(words)-1]
-	_, rest, err := config.Getopt(before, ctlFlags)
+	_, rest, err := cmdline.Getopt(before, ctlFlags)
 	// Getopt fails if an option is unknown, or if the current word is the argument of the last option.
 	if err != nil {
-		given, _, err := config.Getopt(append(slices.Clone(before), "x"), ctlFlags)
+		given, _, err := cmdline.Getopt(append(slices.Clone(before), "x"), ctlFlags)
 		if err != nil {
 			return nil, false
 		}
-		name := ctlFlags[given[len(given)-1].Index].Long
-		return nil, slices.Contains([]string{"configuration", "history_file", "cacert", "token-file"}, name)
+		return nil, given[len(given)-1].Value == cmdline.File
 	}
 	if len(rest) == 0 && strings.HasPrefix(current, "-") {
-		for _, f := range ctlFlags {
-			if name := "--" + f.Long; len(f.Long) > len("con") && strings.HasPrefix(name, current) {
-				list = append(list, name)
-			}
-		}
-		return list, false
+		return cmdline.Complete(ctlFlags, current), false
 	}
 	if len(rest) > 0 && !strings.HasPrefix(current, "-") {
 		if cmd := commands.find(rest[0]); cmd != nil && cmd.completes == argFile {

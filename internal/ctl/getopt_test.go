@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/cmdline"
 )
 
 // TestGetopt expects the results and error texts of Python's getopt for the options of supervisorctl.
@@ -46,7 +46,7 @@ func TestGetopt(t *testing.T) {
 		{"--bogus=1", "error: option --bogus not recognized"},
 		{"--?", "error: option --? not recognized"},
 	} {
-		opts, rest, err := config.Getopt(strings.Fields(c.args), ctlFlags)
+		opts, rest, err := cmdline.Getopt(strings.Fields(c.args), ctlFlags)
 		var words []string
 		for _, o := range opts {
 			words = append(words, o.Name+"="+o.Arg)
@@ -64,7 +64,7 @@ func TestGetopt(t *testing.T) {
 func TestGetoptLeavesItsArgumentsAlone(t *testing.T) {
 	args := []string{"-i", "-c", "x", "status", "-f"}
 	kept := append([]string(nil), args...)
-	if _, _, err := config.Getopt(args, ctlFlags); err != nil {
+	if _, _, err := cmdline.Getopt(args, ctlFlags); err != nil {
 		t.Fatal(err)
 	}
 	if !reflect.DeepEqual(args, kept) {

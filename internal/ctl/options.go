@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/cmdline"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/ctl/client"
@@ -34,22 +35,20 @@ type options struct {
 	args            []string
 }
 
-var ctlFlags = []config.CommandFlag{
-	{Short: "h", Long: "help"},
+// ctlFlags are the options that come before the command. Supervisor accepts --c, --co and --con for --configuration.
+var ctlFlags = []cmdline.Flag{
+	cmdline.HelpFlag,
 	{Short: "?"},
-	{Short: "c", Long: "configuration", Arg: true},
-	{Short: "i", Long: "interactive"},
-	{Short: "s", Long: "serverurl", Arg: true},
-	{Short: "u", Long: "username", Arg: true},
-	{Short: "p", Long: "password", Arg: true},
-	{Short: "r", Long: "history_file", Arg: true},
-	{Long: "cacert", Arg: true},
-	{Long: "token-file", Arg: true},
-	{Long: "context", Arg: true},
-	// Supervisor accepts these as abbreviations of --configuration.
-	{Long: "c", Arg: true},
-	{Long: "co", Arg: true},
-	{Long: "con", Arg: true},
+	{Short: "c", Long: "configuration", Value: cmdline.File, Help: "the configuration file (searched for if not given)"},
+	{Short: "i", Long: "interactive", Help: "ask for logins and confirmations, as the interactive shell does"},
+	{Short: "s", Long: "serverurl", Value: "URL", Help: "the daemon: http://host:port, https://host:port or unix:///path"},
+	{Short: "u", Long: "username", Value: "NAME", Help: "log in as this user"},
+	{Short: "p", Long: "password", Value: "PASSWORD", Help: "log in with this password"},
+	{Short: "r", Long: "history_file", Value: cmdline.File, Help: "keep the lines of the shell in this file"},
+	{Long: "cacert", Shortest: "ca", Value: cmdline.File, Help: "trust the authorities in this PEM file for https"},
+	{Long: "token-file", Value: cmdline.File, Help: "log in with the token in this file, instead of SUPVISORS_TOKEN"},
+	{Long: "context", Shortest: "cont", Value: "NAME", Help: "use this saved login instead of the current one"},
+	{Long: "version", Help: "print the version of supervisorctl"},
 }
 
 const helpText = `supervisorctl -- control applications run by supervisord from the cmd line.
@@ -57,47 +56,32 @@ const helpText = `supervisorctl -- control applications run by supervisord from 
 Usage: %s [options] [action [arguments]]
 
 Options:
--c/--configuration FILENAME -- configuration file path (searches if not given)
--h/--help -- print usage message and exit
--i/--interactive -- start an interactive shell after executing commands
--s/--serverurl URL -- URL on which supervisord server is listening
-     (default "http://localhost:9001").
--u/--username USERNAME -- username to use for authentication with server
--p/--password PASSWORD -- password to use for authentication with server
--r/--history_file FILENAME -- keep the lines of the shell in this file
---cacert FILENAME -- trust the authorities in this file for https, such as the
-     ca.crt of a cluster
---token-file FILENAME -- log in with the token in this file; the variable
-     SUPVISORS_TOKEN can hold a token too
-
-action [arguments] -- see below
-
-Actions are commands like "tail" or "stop".  If -i is specified or no action is
-specified on the command line, a "shell" interpreting actions typed
-interactively is started.  Use the action "help" to find out about available
-actions, and "ACTION --help" for the arguments and flags of one.
-
+%s%s
+Without an action, supervisorctl starts an interactive shell. "help" lists all
+actions, and "ACTION --help" explains the arguments and flags of one.
 `
 
-// errHelp is returned by readOptions if the user has requested the help text.
-var errHelp = errors.New("help requested")
+// readOptions returns these errors if the user has requested the help text or the version.
+var (
+	errHelp    = errors.New("help requested")
+	errVersion = errors.New("version requested")
+)
 
 // readOptions reads the command line, including the program name in args[0], and the configuration file. Its
 // errors have the same texts as Supervisor's.
 func readOptions(args []string) (options, error) {
-	flags, rest, err := config.Getopt(args[1:], ctlFlags)
+	flags, rest, err := cmdline.Getopt(args[1:], ctlFlags)
 	if err != nil {
 		return options{}, err
 	}
 	given := map[string]string{}
 	for _, f := range flags {
-		flag := ctlFlags[f.Index]
-		name := flag.Long
-		if name == "help" || flag.Short == "?" {
+		name := f.Long
+		if name == "help" || f.Short == "?" {
 			return options{}, errHelp
 		}
-		if strings.HasPrefix("configuration", name) {
-			name = "configuration"
+		if name == "version" {
+			return options{}, errVersion
 		}
 		if name == "context" && f.Arg == "" {
 			return options{}, errors.New("--context needs a name; the command context lists the names")

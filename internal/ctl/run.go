@@ -9,7 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/build"
+	"github.com/supvisors/supvisors/internal/cmdline"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 )
@@ -38,7 +39,10 @@ func run(ctx context.Context, args []string, in *console.Console, out, errOut io
 	o, err := readOptions(args)
 	switch {
 	case errors.Is(err, errHelp):
-		fmt.Fprintf(out, helpText, args[0])
+		fmt.Fprintf(out, helpText, args[0], cmdline.FormatHelp(ctlFlags), commands.dailyOverview())
+		return exitSuccess
+	case errors.Is(err, errVersion):
+		fmt.Fprintln(out, "supervisorctl", build.String())
 		return exitSuccess
 	case err != nil:
 		printUsage(errOut, args[0], err)
@@ -64,7 +68,7 @@ func run(ctx context.Context, args []string, in *console.Console, out, errOut io
 
 // findHelpRequest returns the command whose help a command line asks for, or nil.
 func findHelpRequest(args []string) *command {
-	_, words, err := config.Getopt(args, ctlFlags)
+	_, words, err := cmdline.Getopt(args, ctlFlags)
 	if err != nil || len(words) == 0 {
 		return nil
 	}

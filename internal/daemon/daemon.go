@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cmdline/subcommand"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/locale"
 	"github.com/supvisors/supvisors/internal/daemon/base"
@@ -56,7 +57,7 @@ func Main(args []string, stdout, stderr io.Writer, wiring Wiring) int {
 	}
 	switch {
 	case flags.Help:
-		fmt.Fprint(stdout, config.Usage(args[0]))
+		fmt.Fprint(stdout, config.Usage(args[0]), subcommand.Overview(args[0]))
 		return 0
 	case flags.Version:
 		fmt.Fprintln(stdout, base.SupervisorVersion)

@@ -15,6 +15,8 @@ var clientDependencies = []string{
 	"internal/archive",
 	"internal/build",
 	"internal/caller",
+	"internal/cmdline",
+	"internal/cmdline/completion",
 	"internal/config",
 	"internal/config/ini",
 	"internal/history/auditchain",

@@ -30,6 +30,7 @@ var imports = []subsystem{
 	{"internal/build", nil},
 	{"internal/caller", []string{"internal/process/pattern"}},
 	{"internal/timespec", nil},
+	{"internal/cmdline", nil},
 	{"internal/hostport", nil},
 	{"internal/login", nil},
 	{"internal/posix", nil},
@@ -67,7 +68,7 @@ var imports = []subsystem{
 // leaves are small packages that every package may import, except rpc, rules and the examples.
 var leaves = []string{
 	"internal/build", "internal/caller", "internal/safepath", "internal/secret", "internal/state/disk",
-	"internal/timespec", "internal/hostport", "internal/login", "internal/posix",
+	"internal/cmdline", "internal/timespec", "internal/hostport", "internal/login", "internal/posix",
 }
 
 // shared lists the helper packages in internal/parts. Apart from these, a part never imports another part.

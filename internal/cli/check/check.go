@@ -12,7 +12,10 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cmdline"
+	"github.com/supvisors/supvisors/internal/cmdline/subcommand"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/config/lint"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/daemon/configfiles"
@@ -20,62 +23,34 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-const checkUsage = `supvisors check -- say what is wrong with a configuration and its rules files; nothing is started.
-
-Usage: supvisors check [-c FILENAME] [--rule NAMESPEC] [options of the daemon]
-       supvisors check FOLDER
-
-FOLDER -- an app or a set; all its sections are checked, whatever nodes they are for
--c/--configuration FILENAME -- the configuration file (looked for in well-known places if not given)
---rule NAMESPEC -- print the rules that hold for a process, group:process, and what has decided each of them
--h/--help -- print this text and exit
-
-Each problem is printed on standard output as an error, a warning or a note, with file:line and how to fix it.
-Commands, paths and names are resolved on this machine, in the environment of the check. Run the check on the
-same host and in the same way as the daemon.
-
-On a single node, the check warns about rules that apply to no group or process of this configuration, and about
-names that are neither a node of supvisors_list, an alias, nor a stereotype of this node. In a cluster these are
-only notes, because other nodes may have them. A pattern that matches nothing is always a note.
-
-Exit status:
-0 -- nothing is wrong; there may be notes
-1 -- there are warnings only
-2 -- the daemon would not start, would not apply the rules files, or would refuse requests of other nodes
-`
-
-// Main runs "supvisors check", which reports every problem in a configuration and its rules files. checkUsage
+// Main runs "supvisors check", which reports every problem in a configuration and its rules files. Its help
 // describes the output and the exit status.
 func Main(args []string, stdout, stderr io.Writer) int {
-	if len(args) == 1 && isFolder(args[0]) {
-		variants, err := config.LoadFolder(args[0])
+	line, rule, err := parse(args)
+	if err == nil && len(line.Words) > 0 {
+		variants, err := config.LoadFolder(line.Words[0])
 		if err != nil {
 			fmt.Fprintln(stderr, "Error:", err)
 			return 2
 		}
 		p := &checker{out: stdout}
-		p.checkFolder(args[0], variants)
+		p.checkFolder(line.Words[0], variants)
 		return p.status
 	}
-	rule, args, err := extractRuleFlag(args)
-	var flags config.Flags
-	if err == nil {
-		flags, err = config.ParseCommandFlags(args)
-	}
-	if err == nil && flags.Help {
-		fmt.Fprint(stdout, checkUsage)
+	if errors.Is(err, cmdline.ErrHelp) {
+		fmt.Fprint(stdout, subcommand.Check.Help())
 		return 0
 	}
 	var path string
 	if err == nil {
-		path, err = config.Find(flags)
+		path, err = config.Find(line.Daemon)
 	}
 	if err != nil {
 		fmt.Fprintln(stderr, "Error:", err)
 		return 2
 	}
 	p := &checker{out: stdout}
-	cfg := p.load(path, flags)
+	cfg := p.load(path, line.Daemon)
 	if cfg == nil {
 		return p.status
 	}
@@ -100,25 +75,28 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	return p.status
 }
 
-// extractRuleFlag returns the value of the --rule flag, and the remaining arguments.
-func extractRuleFlag(args []string) (rule string, rest []string, err error) {
-	for i, arg := range args {
-		name, value, ok := strings.Cut(arg, "=")
-		if name != "--rule" {
-			continue
-		}
-		rest = slices.Clone(args[:i])
-		args = args[i+1:]
-		if !ok && len(args) > 0 {
-			value = args[0]
-			args = args[1:]
-		}
-		if n := process.ParseNamespec(value); n.Group == "" || n.Process == "" {
-			return "", nil, fmt.Errorf("--rule wants a process, as group:process")
-		}
-		return value, append(rest, args...), nil
+// parse returns the command line, which has either one folder or flags, and the value of --rule.
+func parse(args []string) (line config.CommandLine, rule string, err error) {
+	errRule := errors.New("--rule wants a process, as group:process")
+	line, err = config.ParseCommandLine(args, subcommand.Check.Flags)
+	hasFlags := len(line.Own) > 0 || line.Daemon.Configuration != "" || len(line.Daemon.Values) > 0
+	switch {
+	case errors.Is(err, cmdline.ErrMissingArgument) && args[len(args)-1] == "--rule":
+		return line, "", errRule
+	case err != nil:
+		return line, "", err
+	case len(line.Words) > 1, len(line.Words) == 1 && (hasFlags || !isFolder(line.Words[0])):
+		return line, "", fmt.Errorf("positional arguments are not supported: %s", ini.ReprList(line.Words))
+	case len(line.Own) > 1:
+		return line, "", errors.New("--rule may be given only once")
+	case len(line.Own) == 0:
+		return line, "", nil
 	}
-	return "", args, nil
+	rule = line.Own[0].Arg
+	if n := process.ParseNamespec(rule); n.Group == "" || n.Process == "" {
+		return line, "", errRule
+	}
+	return line, rule, nil
 }
 
 // checker prints the problems that it finds, and tracks the exit status. It also implements slog.Handler, so

@@ -10,41 +10,25 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cli/importer/draft"
 	"github.com/supvisors/supvisors/internal/cli/importer/systemd"
-	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/cmdline"
+	"github.com/supvisors/supvisors/internal/cmdline/subcommand"
 )
 
-const usage = `supvisors import -- print sections of supervisord.conf that run programs as other files do today.
-
-Usage: supvisors import [--report [-o json]] FILE|FOLDER...
-
-It reads Procfiles, systemd units, crontabs, the files of PM2 and process-compose, service folders of runit and s6,
-and a supervisord.conf with plugins. It starts and changes nothing.
-
---report -- print the result for each setting instead: same, differs or left out
--o/--output json -- print the report as JSON
--h/--help -- print this text and exit
-
-Exit status:
-0 -- all settings have the same effect
-1 -- a setting differs or is left out; a comment in the output says why
-2 -- a file cannot be read or is not recognised
-`
-
 type request struct {
-	paths              []string
-	report, json, help bool
+	paths        []string
+	report, json bool
 }
 
 // Main runs "supvisors import" and returns the exit status.
 func Main(args []string, stdout, stderr io.Writer) int {
 	r, err := parseRequest(args)
+	if errors.Is(err, cmdline.ErrHelp) {
+		fmt.Fprint(stdout, subcommand.Import.Help())
+		return 0
+	}
 	if err != nil {
 		fmt.Fprintf(stderr, "Error: %v. See supvisors import --help\n", err)
 		return 2
-	}
-	if r.help {
-		fmt.Fprint(stdout, usage)
-		return 0
 	}
 	t, err := translate(r.paths)
 	if err == nil {
@@ -62,39 +46,19 @@ func Main(args []string, stdout, stderr io.Writer) int {
 
 // parseRequest parses the command line. Flags may also follow the paths.
 func parseRequest(args []string) (r request, err error) {
-	flags := []config.CommandFlag{{Long: "report"}, {Short: "o", Long: "output", Arg: true}, {Short: "h", Long: "help"}}
-	for len(args) > 0 {
-		var given []config.GivenFlag
-		before := args
-		given, args, err = config.Getopt(args, flags)
-		if err != nil {
-			return r, err
-		}
-		for _, f := range given {
-			switch flags[f.Index].Long {
-			case "report":
-				r.report = true
-			case "help":
-				r.help = true
-			case "output":
-				if f.Arg != "json" {
-					return r, fmt.Errorf("%s takes json, not %q", f.Name, f.Arg)
-				}
-				r.report = true
-				r.json = true
-			}
-		}
-		// After "--", all remaining arguments are paths.
-		if read := len(before) - len(args); read > 0 && before[read-1] == "--" {
-			r.paths = append(r.paths, args...)
-			args = nil
-		}
-		if len(args) > 0 {
-			r.paths = append(r.paths, args[0])
-			args = args[1:]
-		}
+	given, paths, err := cmdline.Parse(args, subcommand.Import.AllFlags())
+	if err != nil {
+		return r, err
 	}
-	if r.paths == nil && !r.help {
+	r.paths = paths
+	for _, f := range given {
+		if f.Long == "output" && f.Arg != "json" {
+			return r, fmt.Errorf("%s takes json, not %q", f.Name, f.Arg)
+		}
+		r.json = r.json || f.Long == "output" || f.Long == "json"
+		r.report = r.report || r.json || f.Long == "report"
+	}
+	if r.paths == nil {
 		return r, errors.New("a file or a folder is needed")
 	}
 	return r, nil

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cmdline"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/hostport"
 	"github.com/supvisors/supvisors/internal/node/certs"
@@ -183,5 +184,5 @@ func (c *command) setFlag(name, value string) (err error) {
 // takesValue reports whether word is a flag of the daemon that takes the next argument as its value.
 func takesValue(word string) bool {
 	_, err := config.ParseFlags([]string{word})
-	return errors.Is(err, config.ErrMissingArgument)
+	return errors.Is(err, cmdline.ErrMissingArgument)
 }

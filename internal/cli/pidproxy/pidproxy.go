@@ -12,12 +12,11 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/cmdline"
+	"github.com/supvisors/supvisors/internal/cmdline/subcommand"
 )
 
-// helpFlags lists the only flag that pidproxy accepts.
-var helpFlags = []config.CommandFlag{{Short: "h", Long: "help"}}
-
+// usage is Supervisor's text for too few arguments.
 const usage = `pidproxy -- run command and proxy signals to it via its pidfile.
 
 This executable runs a command and then monitors a pidfile.  When this
@@ -33,10 +32,10 @@ Usage: %s <pidfile name> <command> [<cmdarg1> ...]
 // text.
 func Main(name string, args []string, stdout, stderr io.Writer) int {
 	// Getopt stops at the pid file, so later flags are passed to the command.
-	flags, words, err := config.Getopt(args, helpFlags)
+	flags, words, err := cmdline.Getopt(args, subcommand.PIDProxy.AllFlags())
 	switch {
 	case len(flags) > 0:
-		fmt.Fprintf(stdout, usage, name)
+		fmt.Fprint(stdout, subcommand.PIDProxy.Help())
 		return 0
 	case err != nil && len(args) >= 2:
 		fmt.Fprintf(stderr, "Error: %v. See %s --help\n", err, name)

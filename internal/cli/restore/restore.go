@@ -6,34 +6,14 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"strings"
 
+	"github.com/supvisors/supvisors/internal/cmdline"
+	"github.com/supvisors/supvisors/internal/cmdline/subcommand"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/state/backup"
 )
-
-const usage = `supvisors restore -- put the state of a node back that supervisorctl backup has saved.
-
-Usage: supvisors restore FILE [-c FILENAME] [options of the daemon]
-
-FILE -- the backup, or - for standard input
--c/--configuration FILENAME -- the configuration file, which determines the state folder (looked for in well-known
-    places if not given)
--h/--help -- print this text and exit
-
-The daemon must not run. The backup replaces the current state, which is kept beside it. On another host the node
-keeps its old identity, so the old host must not come back. The backup also has the configuration files of the
-node: tar xzf FILE config
-
-Tokens and nodes that were revoked in the replaced state stay revoked. The command lists the tokens for which it
-cannot determine whether they were revoked.
-
-Processes under QUORUM wait until the node hears one that was not restored, or until supervisorctl confirm-voters.
-
-On failure, the exit status is 1 and nothing is changed.
-`
 
 // leasesFile is the file in the state folder that stores the voters for partition_policy=QUORUM.
 const leasesFile = "leases.json"
@@ -50,19 +30,19 @@ const (
 
 // Main runs "supvisors restore" and returns the exit status.
 func Main(args []string, in io.Reader, out, errOut io.Writer) int {
-	name, flags, err := parse(args)
+	line, err := config.ParseCommandLine(args, subcommand.Restore.Flags)
 	switch {
-	case err == nil && flags.Help:
-		fmt.Fprint(out, usage)
+	case errors.Is(err, cmdline.ErrHelp):
+		fmt.Fprint(out, subcommand.Restore.Help())
 		return exitOK
-	case err == nil && name == "":
+	case err == nil && (len(line.Words) != 1 || line.Words[0] == ""):
 		err = errors.New("supvisors restore takes one file, which supervisorctl backup has written")
 	}
 	if err != nil {
 		fmt.Fprintf(errOut, "Error: %s\n", err)
 		return exitUsage
 	}
-	if err := restore(name, flags, in, out); err != nil {
+	if err := restore(line.Words[0], line.Daemon, in, out); err != nil {
 		text := err.Error()
 		if bad, ok := errors.AsType[*config.Error](err); ok {
 			text = bad.Reveal().Explained()
@@ -71,26 +51,6 @@ func Main(args []string, in io.Reader, out, errOut io.Writer) int {
 		return exitFailure
 	}
 	return exitOK
-}
-
-// parse returns the name of the backup file, and parses the other arguments as flags of the daemon.
-func parse(args []string) (name string, flags config.Flags, err error) {
-	for i, word := range args {
-		if word != "-" && strings.HasPrefix(word, "-") {
-			continue
-		}
-		// An argument that follows a flag may be the value of that flag, and not the file name.
-		if i > 0 && strings.HasPrefix(args[i-1], "-") && args[i-1] != "-" {
-			if _, err := config.ParseFlags(args[i-1 : i]); err != nil {
-				continue
-			}
-		}
-		rest := append(args[:i:i], args[i+1:]...)
-		flags, err = config.ParseCommandFlags(rest)
-		return word, flags, err
-	}
-	flags, err = config.ParseCommandFlags(args)
-	return "", flags, err
 }
 
 func restore(name string, flags config.Flags, in io.Reader, out io.Writer) error {

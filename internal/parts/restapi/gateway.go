@@ -21,31 +21,12 @@ import (
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/build"
 	"github.com/supvisors/supvisors/internal/caller"
-	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/cmdline"
+	"github.com/supvisors/supvisors/internal/cmdline/subcommand"
 	"github.com/supvisors/supvisors/internal/listener"
 	"github.com/supvisors/supvisors/rest"
 	"github.com/supvisors/supvisors/rpc"
 )
-
-const gatewayUsage = `supvisors rest -- serve the REST interface of a daemon that runs elsewhere, Supervisor's own too.
-
-Usage: supvisors rest -u URL [options]
-
--u/--supervisor_url URL -- http://host:port, https://host:port or unix:///path of the daemon; SUPERVISOR_SERVER_URL is the default.
-    SUPERVISOR_USERNAME and SUPERVISOR_PASSWORD are given to it, unless the URL has its own
--h/--host HOST -- the address to listen to (default 127.0.0.1); every client that reaches it may do everything
--p/--port PORT -- the port to listen to (default 5000)
--d/--debug -- say more
---help, or -h without a host -- print this text and exit
-`
-
-var gatewayFlags = []config.CommandFlag{
-	{Short: "u", Long: "supervisor_url", Arg: true},
-	{Short: "h", Long: "host", Arg: true},
-	{Short: "p", Long: "port", Arg: true},
-	{Short: "d", Long: "debug"},
-	{Long: "help"},
-}
 
 // maxGatewayReply is the maximum size of a daemon response in bytes. With its decoded value, such a response
 // uses the whole memory budget of a request.
@@ -73,7 +54,11 @@ func parseGateway(args []string, getenv func(string) string) (gatewayOptions, er
 	if i := slices.Index(args, "-h"); i >= 0 && (i+1 == len(args) || strings.HasPrefix(args[i+1], "-")) {
 		args = slices.Concat(args[:i], []string{"--help"}, args[i+1:])
 	}
-	given, words, err := config.Getopt(args, gatewayFlags)
+	given, words, err := cmdline.Parse(args, subcommand.REST.AllFlags())
+	if errors.Is(err, cmdline.ErrHelp) {
+		o.help = true
+		return o, nil
+	}
 	if err != nil {
 		return o, err
 	}
@@ -81,7 +66,7 @@ func parseGateway(args []string, getenv func(string) string) (gatewayOptions, er
 		return o, fmt.Errorf("positional arguments are not supported: %q", words)
 	}
 	for _, g := range given {
-		switch gatewayFlags[g.Index].Long {
+		switch g.Long {
 		case "supervisor_url":
 			o.client.URL = g.Arg
 		case "host":
@@ -93,11 +78,9 @@ func parseGateway(args []string, getenv func(string) string) (gatewayOptions, er
 			}
 		case "debug":
 			o.level = slog.LevelDebug
-		case "help":
-			o.help = true
 		}
 	}
-	if o.client.URL == "" && !o.help {
+	if o.client.URL == "" {
 		return o, errors.New("the daemon is not named: -u URL or SUPERVISOR_SERVER_URL is needed")
 	}
 	return o, nil
@@ -107,7 +90,7 @@ func parseGateway(args []string, getenv func(string) string) (gatewayOptions, er
 func Main(args []string, stdout, stderr io.Writer) int {
 	o, err := parseGateway(args, os.Getenv)
 	if err == nil && o.help {
-		fmt.Fprint(stdout, gatewayUsage)
+		fmt.Fprint(stdout, subcommand.REST.Help())
 		return 0
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)

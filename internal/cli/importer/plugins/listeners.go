@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/cli/importer/draft"
-	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/cmdline"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -127,18 +127,22 @@ func (c *supervisorConf) translateListener(section string) {
 }
 
 func (l *listener) parseFlags(words []string, table string) error {
-	var flags []config.CommandFlag
+	var flags []cmdline.Flag
 	for item := range strings.FieldsSeq(table) {
 		item, takesValue := strings.CutSuffix(item, "=")
 		short, long, _ := strings.Cut(item, "/")
-		flags = append(flags, config.CommandFlag{Short: short, Long: long, Arg: takesValue})
+		flag := cmdline.Flag{Short: short, Long: long}
+		if takesValue {
+			flag.Value = "VALUE"
+		}
+		flags = append(flags, flag)
 	}
-	given, args, err := config.Getopt(words, flags)
+	given, args, err := cmdline.Getopt(words, flags)
 	if err != nil {
 		return fmt.Errorf("a flag has no counterpart (%w)", err)
 	}
 	for _, f := range given {
-		l.flags = append(l.flags, &draft.Setting{Name: flags[f.Index].Long, Value: f.Arg})
+		l.flags = append(l.flags, &draft.Setting{Name: f.Long, Value: f.Arg})
 	}
 	l.args = args
 	return nil
