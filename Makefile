@@ -95,12 +95,18 @@ bench:
 
 # what takes too long for each change. It goes on after a failure, and takes hours
 nightly:
-	$(MAKE) --keep-going test race e2e systemd platforms cross-client sim planted fuzz bench vulncheck SEEDS=1700; \
+	$(MAKE) --keep-going test race e2e systemd platforms sim planted fuzz bench vulncheck SEEDS=1700; \
 		status=$$?; $(MAKE) sim-new && exit $$status
 
+# builds and vets the client for macOS and Windows. Its tests need Linux, so go vet gets the other files by name
 cross-client:
-	CGO_ENABLED=0 GOOS=darwin GOARCH=arm64 $(GO) build -o /dev/null ./supervisorctl
-	CGO_ENABLED=0 GOOS=windows GOARCH=amd64 $(GO) build -o /dev/null ./supervisorctl
+	@set -e; for target in darwin/arm64 windows/amd64; do \
+		echo "== $$target"; \
+		export CGO_ENABLED=0 GOOS=$${target%/*} GOARCH=$${target#*/}; \
+		$(GO) build -trimpath -o /dev/null ./supervisorctl; \
+		$(GO) list -deps -f '{{if and .Module .Module.Main}}{{range .GoFiles}} {{$$.Dir}}/{{.}}{{end}}{{end}}' ./supervisorctl | \
+			xargs -L 1 $(GO) vet -trimpath; \
+	done
 
 lint: lint-go lint-scripts lint-workflows
 
@@ -137,7 +143,7 @@ vulncheck:
 	$(LINTER) govulncheck ./...
 
 # what users install, in bin/dist: an archive for each architecture, a bill of materials, SHA256SUMS; with packages a .deb and an .rpm too
-# make packages ARCH=amd64 makes those of one architecture
+# There are also archives of the client for macOS and Windows. make packages ARCH=amd64 makes only those for Linux on one architecture
 dist:
 	cd tools && $(GO) run ./package -arch "$(ARCH)"
 

@@ -33,6 +33,14 @@ jobs:
       - run: pipx install ruff==0.16.9
       - run: make lint
 
+  cross-client:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+      - run: make cross-client
+
   conformance:
     runs-on: ubuntu-24.04
     timeout-minutes: 60

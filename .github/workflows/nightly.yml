@@ -27,7 +27,6 @@ jobs:
           - fuzz
           - bench
           - vulncheck
-          - cross-client
           - conformance PEER=1
     steps:
       - uses: actions/checkout@v4

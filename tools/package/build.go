@@ -17,13 +17,13 @@ var programs = []string{"./supvisors", "./supervisorctl", "./examples/shop", "./
 	"./examples/quickstart/demo"}
 
 // compile builds the programs into the bin folder of tree. It always embeds the commit, regardless of GOFLAGS.
-func compile(root, tree string, arch architecture) error {
+func compile(root, tree string, env, programs []string) error {
 	bin, err := filepath.Abs(filepath.Join(tree, "bin"))
 	if err != nil {
 		return err
 	}
 	args := append([]string{"build", "-buildvcs=true", "-trimpath", "-ldflags=-s -w", "-o", bin + "/"}, programs...)
-	_, err = goTool(root, []string{"GOOS=linux", "GOARCH=" + arch.goarch, "GOARM=" + arch.goarm}, args...)
+	_, err = goTool(root, env, args...)
 	return err
 }
 

@@ -11,7 +11,7 @@ import (
 func main() {
 	out := flag.String("o", "../bin/dist", "the folder for what is made; it is replaced")
 	packages := flag.Bool("packages", false, "make a .deb and an .rpm too")
-	only := flag.String("arch", "", "make it for one architecture alone: amd64, arm64 or armv7")
+	only := flag.String("arch", "", "make it for Linux on one architecture alone: amd64, arm64 or armv7")
 	flag.Parse()
 	archs := slices.DeleteFunc(slices.Clone(architectures),
 		func(a architecture) bool { return *only != "" && a.name != *only })
@@ -19,7 +19,11 @@ func main() {
 		fmt.Fprintf(os.Stderr, "package: there is no architecture %s\n", *only)
 		os.Exit(2)
 	}
-	if err := run("..", *out, archs, *packages); err != nil {
+	clients := clientPlatforms
+	if *only != "" {
+		clients = nil
+	}
+	if err := run("..", *out, archs, clients, *packages); err != nil {
 		fmt.Fprintln(os.Stderr, "package:", err)
 		os.Exit(1)
 	}
@@ -38,7 +42,7 @@ var architectures = []architecture{
 }
 
 // run builds all release files from the checkout at root.
-func run(root, out string, archs []architecture, packages bool) error {
+func run(root, out string, archs []architecture, clients []clientPlatform, packages bool) error {
 	stage, err := os.MkdirTemp("", "supvisors-dist-")
 	if err != nil {
 		return err
@@ -61,7 +65,8 @@ func run(root, out string, archs []architecture, packages bool) error {
 	materials.addLibrary("npm", "htm", "3.1.1") // The dashboard bundles htm, which includes Preact.
 	var r release
 	for _, arch := range archs {
-		if err := compile(root, tree, arch); err != nil {
+		env := []string{"GOOS=linux", "GOARCH=" + arch.goarch, "GOARM=" + arch.goarm}
+		if err := compile(root, tree, env, programs); err != nil {
 			return fmt.Errorf("build for %s: %w", arch.name, err)
 		}
 		if r.version == "" {
@@ -84,6 +89,18 @@ func run(root, out string, archs []architecture, packages bool) error {
 			if err := writePackages(out, stage, tree, arch, r); err != nil {
 				return fmt.Errorf("package for %s: %w", arch.name, err)
 			}
+		}
+	}
+	for _, client := range clients {
+		folder := filepath.Join(stage, client.String())
+		if err := client.compile(root, folder); err != nil {
+			return fmt.Errorf("build the client for %s: %w", client, err)
+		}
+		if err := materials.addBinaries(folder); err != nil {
+			return err
+		}
+		if err := client.pack(out, folder, tree, r); err != nil {
+			return fmt.Errorf("pack the client for %s: %w", client, err)
 		}
 	}
 	if err := materials.write(filepath.Join(out, "supvisors-"+r.version+".cdx.json"), r); err != nil {

@@ -31,7 +31,7 @@ var buildTwice = sync.OnceValues(func() ([2]string, error) {
 			return out, err
 		}
 		out[n] = filepath.Join(clone, "bin", "dist")
-		if err := run(clone, out[n], architectures[i:i+1], true); err != nil {
+		if err := run(clone, out[n], architectures[i:i+1], nil, true); err != nil {
 			return out, err
 		}
 	}

@@ -44,7 +44,7 @@ func writeCommonFiles(root, tree string) error {
 		os.DirFS(filepath.Join(sourceDir(root), "licences"))); err != nil {
 		return err
 	}
-	if err := copyLicences(root, filepath.Join(tree, "licences")); err != nil {
+	if err := copyLicences(root, filepath.Join(tree, "licences"), "linux", programs); err != nil {
 		return err
 	}
 	for shell, name := range completions {
@@ -63,8 +63,8 @@ var licenceFilePattern = regexp.MustCompile(`(?i)^(licen[sc]e|copying|copyright|
 
 // copyLicences collects the licence files of every module that is linked into a program. It searches the folder
 // of each package and its parents up to the module root.
-func copyLicences(root, to string) error {
-	list, err := goTool(root, []string{"GOOS=linux"},
+func copyLicences(root, to, goos string, programs []string) error {
+	list, err := goTool(root, []string{"GOOS=" + goos},
 		append([]string{"list", "-deps", "-json=Dir,Standard,Module"}, programs...)...)
 	if err != nil {
 		return err
