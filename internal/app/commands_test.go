@@ -63,3 +63,20 @@ func TestCommandsCheckTheirArguments(t *testing.T) {
 		}
 	}
 }
+
+func TestHelpAndCompletionFollowTheTable(t *testing.T) {
+	for line, want := range map[string]string{
+		"help check":                 subcommand.Check.Help(),
+		"help cluster init":          subcommand.Cluster.Help(),
+		"restore --bogus file -h":    subcommand.Restore.Help(),
+		"completion words res":       "restore\nrest\n",
+		"completion words cluster i": "init\n",
+		"completion words check --r": "--rule\n",
+		"completion words --nod":     "--nodaemon\n",
+	} {
+		var out bytes.Buffer
+		if status := runCommand(strings.Fields("supvisors "+line), &out, &out); status != 0 || out.String() != want {
+			t.Errorf("%s: got status %d and %q, want %q", line, status, &out, want)
+		}
+	}
+}

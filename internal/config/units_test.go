@@ -16,7 +16,7 @@ func TestUnitsEqualSeconds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, want := units.Groups[0].Processes, bare.Groups[0].Processes; !reflect.DeepEqual(got, want) {
+	if got, want := units.Groups[0].Specs, bare.Groups[0].Specs; !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 	for _, line := range []string{"startsecs=1500ms", "stopwaitsecs=0.5s", "rlimit_cpu=500ms"} {

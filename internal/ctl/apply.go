@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -21,12 +22,15 @@ const exitChanges = 3
 var applyFlags = append([]flag{
 	{long: "set", kind: rpc.String, placeholder: "NAME", description: "the name of the set"},
 	planFlag,
+	outputFlag,
 	yesFlag,
 	waitFlag,
 }, rolloutFlags...)
 
 func validateApply(in *invocation) *usageError {
 	switch {
+	case in.text("output") != "" && !in.isSet("plan"):
+		return in.usageErrorf("-o json needs --plan")
 	case !in.isSet("follow"):
 		return in.validateRolloutFlags()
 	case len(in.names) > 0:
@@ -58,7 +62,7 @@ func applySet(ctx context.Context, c *control, in *invocation) error {
 		if !isFault(err, rpc.StillRunning) || waitCtx.Err() != nil {
 			return c.reportOpsFault(in, err)
 		}
-		c.printf("waiting: %s", console.Sanitize(errorReason(err)))
+		c.printDiagnostic("waiting: %s", console.Sanitize(errorReason(err)))
 		if err := c.awaitRollouts(waitCtx); err != nil && (ctx.Err() != nil || waitCtx.Err() == nil) {
 			return err
 		}
@@ -152,7 +156,10 @@ func (c *control) applyOnce(ctx context.Context, in *invocation, options, files 
 	if err != nil {
 		return err
 	}
-	changes := c.printSetPlan(plan)
+	changes, err := c.showSetPlan(plan)
+	if err != nil {
+		return err
+	}
 	ends := plan.text("ends") != ""
 	switch {
 	case len(plan.strings("errors")) > 0:
@@ -186,6 +193,19 @@ func (c *control) applyOnce(ctx context.Context, in *invocation, options, files 
 	}
 	// The roll-out above only rolled back an unfinished roll-out. The user's folder still has to be applied.
 	return c.applyOnce(ctx, in, options, files)
+}
+
+// showSetPlan prints a plan as text or as JSON, and reports whether anything would change.
+func (c *control) showSetPlan(plan record) (changes bool, err error) {
+	if !c.printsJSON {
+		return c.printSetPlan(plan), nil
+	}
+	// The text form decides what counts as a change, and writes the problems to standard error.
+	silent := *c
+	silent.out = io.Discard
+	changes = silent.printSetPlan(plan)
+	plan = slices.DeleteFunc(plan, func(m rpc.Member) bool { return m.Name == "changes" })
+	return changes, c.printJSON(append(plan, rpc.Member{Name: "changes", Value: changes}))
 }
 
 // printSetPlan prints the plan for a configuration set, and reports whether anything would change.

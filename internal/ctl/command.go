@@ -55,11 +55,15 @@ type command struct {
 	completes argumentKind
 	// summary is the command's line in the overview. A command with an empty summary is not listed.
 	summary string
+	// example holds the arguments of a typical call, for the help and the man page.
+	example string
 	tool    toolSpec
 	flags   []flag
 	// passesArgs is set if the command takes the name of a program or subcommand, and forwards all words after
 	// that name to it. Those words are not parsed as flags.
 	passesArgs bool
+	// verbs lists the words for which findVerb returns a subcommand.
+	verbs []string
 	// findVerb returns a subcommand, or nil for an unknown word. It is nil if the command has no subcommands.
 	findVerb func(word string) *command
 	// strategies lists the valid values of the first argument. It is nil if the command takes no strategy.
@@ -100,24 +104,39 @@ type command struct {
 	// method is the RPC method that the command calls, and resultPrefix is printed before its result. If run is
 	// nil, the method is called once: with the strategy, or else with the first minArgs arguments.
 	method, resultPrefix string
-	// run executes the command. A returned error is printed like the Python exception that Supervisor's client
-	// would raise.
+	// run executes the command. A returned error is printed with formatError.
 	run func(ctx context.Context, c *control, in *invocation) error
 }
 
 // commandTable holds all commands, grouped by topic.
 type commandTable []topic
 
-// find returns the command with the given name, or nil.
+// find returns the command with the given name, or nil. Dashes and underscores are interchangeable, because the
+// commands of Supvisors have underscores, and the native commands have dashes.
 func (t commandTable) find(name string) *command {
+	spellings := []string{strings.ReplaceAll(name, "-", "_"), strings.ReplaceAll(name, "_", "-")}
 	for _, topic := range t {
 		for i := range topic.commands {
-			if topic.commands[i].name == name {
+			if slices.Contains(spellings, topic.commands[i].name) {
 				return &topic.commands[i]
 			}
 		}
 	}
 	return nil
+}
+
+// resolve returns the command or subcommand with which words begin, or nil, and the words after its name.
+func (t commandTable) resolve(words []string) (*command, []string) {
+	if len(words) == 0 {
+		return nil, nil
+	}
+	cmd := t.find(words[0])
+	if cmd != nil && cmd.findVerb != nil && len(words) > 1 {
+		if verb := cmd.findVerb(words[1]); verb != nil {
+			return verb, words[2:]
+		}
+	}
+	return cmd, words[1:]
 }
 
 // names returns the names of the commands that pass a filter, sorted.

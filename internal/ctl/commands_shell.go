@@ -9,6 +9,7 @@ var shellTopic = topic{
 			family:    familyShell,
 			completes: argAction,
 			summary:   "list the commands, or explain one",
+example: "restart",
 			run:       help,
 			maxArgs:   unlimited,
 		},
@@ -16,6 +17,7 @@ var shellTopic = topic{
 			name:     "open",
 			family:   familySupervisor,
 			summary:  "connect to another daemon",
+example: "http://host2:9001",
 			run:      openServer,
 			maxArgs:  1,
 			validate: validateOpen,
@@ -23,6 +25,7 @@ var shellTopic = topic{
 		{
 			name:            "mcp",
 			summary:         "let an AI assistant look at the programs, by the Model Context Protocol",
+example: "--allow-actions",
 			flags:           []flag{allowActionsFlag},
 			argCountMessage: "takes no names",
 			run:             serveMCP,
@@ -30,6 +33,7 @@ var shellTopic = topic{
 		{
 			name:    "completion",
 			summary: "print a script that completes commands in bash, zsh or fish",
+example: "bash",
 			run:     printCompletion,
 			maxArgs: 1,
 		},

@@ -26,10 +26,12 @@ func (c *control) listCompletions(before []string, prefix string) []string {
 	var all []string
 	if len(before) == 0 {
 		all = c.availableCommands(ctx)
-	} else if cmd := c.commands.find(before[0]); cmd != nil && strings.HasPrefix(prefix, "-") {
-		for _, f := range cmd.allFlags() {
-			all = append(all, f.spellings()...)
+	} else if cmd, args := c.commands.resolve(before); cmd != nil && strings.HasPrefix(prefix, "-") {
+		for _, f := range cmd.flagSyntax() {
+			all = append(all, f.Spellings()...)
 		}
+	} else if choices := cmd.fixedChoices(args); len(choices) > 0 {
+		all = choices
 	} else if cmd != nil {
 		switch cmd.completes {
 		case argAction:
@@ -66,6 +68,23 @@ func (c *control) listCompletions(before []string, prefix string) []string {
 		}
 	}
 	return words
+}
+
+// fixedChoices returns the words that the command table allows after args: subcommands, or the values of a flag. cmd
+// may be nil.
+func (cmd *command) fixedChoices(args []string) []string {
+	if cmd == nil {
+		return nil
+	}
+	if len(args) == 0 {
+		return cmd.verbs
+	}
+	for _, f := range cmd.flags {
+		if slices.Contains(f.syntax().Spellings(), args[len(args)-1]) {
+			return strings.Fields(f.choices)
+		}
+	}
+	return nil
 }
 
 // completeReplicas returns the words of a kind that concern replicas on any node, except for the known ones.

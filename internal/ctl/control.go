@@ -177,12 +177,12 @@ func (c *control) runLine(ctx context.Context, line string) error {
 	if err == nil || errors.Is(err, errQuit) || errors.Is(err, context.Canceled) {
 		return err
 	}
-	c.reportError(err)
+	c.reportError(cmd, err)
 	return nil
 }
 
 // reportError prints the error that a command has returned, and sets the exit status.
-func (c *control) reportError(err error) {
+func (c *control) reportError(cmd *command, err error) {
 	if isFault(err, rpc.Forbidden) {
 		c.fail(exitGeneric, "ERROR: %s", console.Sanitize(errorReason(err)))
 		return
@@ -195,7 +195,7 @@ func (c *control) reportError(err error) {
 	if errors.Is(err, syscall.EACCES) && c.isOnSocket() {
 		hint = "use sudo, or let this user in with chown= or chmod= of [unix_http_server]"
 	}
-	c.failWithHint(exitGeneric, "error: "+formatException(err), c.serverURL, hint)
+	c.failWithHint(exitGeneric, "error: "+cmd.formatError(err), c.serverURL, hint)
 }
 
 // runCommand parses the arguments of a command, and then runs the command or prints its help.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"path/filepath"
 	"strings"
 	"time"
@@ -65,6 +66,11 @@ func (in *invocation) waitTime() (time.Duration, error) {
 	if in.text("wait") == "" {
 		return 0, nil
 	}
+	seconds, err := timespec.ParseSeconds(in.text("wait"))
+	if err == nil && seconds > 0 && seconds < math.MaxInt32 {
+		return time.Duration(seconds * float64(time.Second)), nil
+	}
+	// ParseDuration also accepts units in upper case, and explains a mistake.
 	return timespec.ParseDuration(in.text("wait"))
 }
 

@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -26,6 +27,18 @@ var errnoClasses = map[syscall.Errno]string{
 	syscall.EACCES:       "PermissionError",
 	syscall.EPERM:        "PermissionError",
 	syscall.ETIMEDOUT:    "TimeoutError",
+}
+
+// formatError returns the text for an error of the command. Only scripts for the commands of Supervisor and Supvisors
+// expect the names of Python's classes.
+func (cmd *command) formatError(err error) string {
+	switch {
+	case cmd.family != familyNative:
+		return formatException(err)
+	case isFault(err, rpc.UnknownMethod):
+		return "the daemon does not offer " + cmd.name + " (UNKNOWN_METHOD); check its version and configuration"
+	}
+	return console.Sanitize(plainError(err))
 }
 
 // formatException formats an error as Supervisor's client prints the corresponding Python exception.

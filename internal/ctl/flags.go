@@ -2,6 +2,7 @@ package ctl
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -9,6 +10,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/supvisors/supvisors/internal/cmdline"
 	"github.com/supvisors/supvisors/internal/timespec"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -31,6 +33,8 @@ type flag struct {
 	// isList is set if the value is a list with commas that narrows what the command does. Repeating the flag extends
 	// the list. An empty list is refused, because it usually comes from an unset variable of a script.
 	isList bool
+	// isSeconds is set if the value is a number of whole seconds, which may have a unit.
+	isSeconds bool
 }
 
 // These flags are shared by several commands.
@@ -51,6 +55,7 @@ var (
 		placeholder: "json",
 		description: "print JSON",
 	}
+	jsonFlag = flag{long: "json", kind: rpc.Boolean, isLocal: true, description: "the same as -o json"}
 	wideFlag = flag{
 		long:        "output",
 		short:       "o",
@@ -178,8 +183,32 @@ func (in *invocation) text(long string) string {
 	return text
 }
 
-// allFlags returns the flags that the command declares, and --help.
-func (cmd *command) allFlags() []flag { return append(slices.Clip(cmd.flags), helpFlag) }
+// allFlags returns the flags that the command declares, --json if it has -o, and --help.
+func (cmd *command) allFlags() []flag {
+	flags := slices.Clip(cmd.flags)
+	if slices.ContainsFunc(flags, func(f flag) bool { return f.long == outputFlag.long }) {
+		flags = append(flags, jsonFlag)
+	}
+	return append(flags, helpFlag)
+}
+
+// syntax returns the flag without the type of its value, for the parser and the help. The flags of commands cannot
+// be abbreviated, so that a new flag never changes the meaning of a script.
+func (f flag) syntax() cmdline.Flag {
+	syntax := cmdline.Flag{Short: f.short, Long: f.long, Shortest: f.long, Help: f.description}
+	if f.kind != rpc.Boolean {
+		syntax.Value = cmp.Or(f.placeholder, "VALUE")
+	}
+	return syntax
+}
+
+// flagSyntax returns the syntax of allFlags.
+func (cmd *command) flagSyntax() (flags []cmdline.Flag) {
+	for _, f := range cmd.allFlags() {
+		flags = append(flags, f.syntax())
+	}
+	return flags
+}
 
 // parse parses the arguments and flags of a command. --help takes precedence over any error.
 //
@@ -221,51 +250,80 @@ func (in *invocation) dashesEndFlags(rest []string) bool {
 
 // parseWord reads one word, and the value from rest if the word is a flag that needs one. It returns the unread words.
 func (in *invocation) parseWord(word string, rest []string) ([]string, error) {
-	f, value, attached := findFlag(in.allFlags(), word)
-	switch {
-	case f != nil:
-	case !strings.HasPrefix(word, "-"), word == "-" && !in.takesModifier:
+	if !cmdline.IsFlag(word) && !(word == "-" && in.takesModifier) {
 		in.names = append(in.names, word)
 		return rest, nil
+	}
+	given, unread, err := cmdline.Next(word, rest, in.flagSyntax())
+	switch {
+	case word == "-", errors.Is(err, cmdline.ErrUnknownFlag):
+		return rest, in.addUnknownFlag(word)
+	case err != nil:
+		return rest, err
+	}
+	for _, g := range given {
+		if len(unread) == len(rest) && !strings.HasPrefix(word, "--") {
+			g.Arg = strings.TrimPrefix(g.Arg, "=") // -n=5 means -n5.
+		}
+		err = cmp.Or(err, in.addFlag(g))
+	}
+	return unread, err
+}
+
+// addUnknownFlag handles a word that begins with a dash, but is no flag of the command.
+func (in *invocation) addUnknownFlag(word string) error {
+	switch {
 	case in.family == familyNative:
-		return rest, fmt.Errorf("option %s not recognized", word)
+		return fmt.Errorf("option %s not recognized", word)
 	case in.takesModifier && in.modifier == "" && len(in.names) == 0:
 		in.modifier = word
-		return rest, nil
 	default:
 		in.names = append(in.names, word)
 		in.unknownFlag = cmp.Or(in.unknownFlag, word)
-		return rest, nil
 	}
-	if f.kind == rpc.Boolean {
-		if attached {
-			return rest, fmt.Errorf("option %s takes no value", word)
-		}
+	return nil
+}
+
+// addFlag checks the value of a flag, and stores it with its type.
+func (in *invocation) addFlag(g cmdline.Given) error {
+	flags := in.allFlags()
+	f := &flags[slices.IndexFunc(flags, func(f flag) bool { return f.long == g.Long })]
+	switch {
+	case *f == jsonFlag:
+		in.set(&outputFlag, "json")
+	case f.kind == rpc.Boolean:
 		in.set(f, true)
-		return rest, nil
-	}
-	if !attached {
-		if len(rest) == 0 {
-			return rest, fmt.Errorf("option %s requires argument", word)
+	case f.kind == rpc.Int:
+		n, err := f.parseNumber(g.Arg)
+		if err != nil {
+			return fmt.Errorf("%s: %w", g.Name, err)
 		}
-		value = rest[0]
-		rest = rest[1:]
-	}
-	switch n, err := strconv.Atoi(value); {
-	case f.choices != "" && !slices.Contains(strings.Fields(f.choices), value):
-		return rest, fmt.Errorf("-%s: there is no %s", f.short, value)
-	case f.isList && strings.Trim(value, ", ") == "":
-		return rest, fmt.Errorf("option --%s needs at least one name", f.long)
-	case f.isList && in.text(f.long) != "":
-		in.set(f, in.text(f.long)+","+value)
-	case f.kind != rpc.Int:
-		in.set(f, value)
-	case err != nil || n < 0:
-		return rest, fmt.Errorf("%s: %q is no number", word, value)
-	default:
 		in.set(f, n)
+	case f.choices != "" && !slices.Contains(strings.Fields(f.choices), g.Arg):
+		return fmt.Errorf("-%s: there is no %s", f.short, g.Arg)
+	case f.isList && strings.Trim(g.Arg, ", ") == "":
+		return fmt.Errorf("option --%s needs at least one name", f.long)
+	case f.isList && in.text(f.long) != "":
+		in.set(f, in.text(f.long)+","+g.Arg)
+	default:
+		in.set(f, g.Arg)
 	}
-	return rest, nil
+	return nil
+}
+
+func (f *flag) parseNumber(text string) (int, error) {
+	if f.isSeconds {
+		return timespec.WithUnits(parseNonNegative)(text)
+	}
+	return parseNonNegative(text)
+}
+
+func parseNonNegative(text string) (int, error) {
+	n, err := strconv.Atoi(text)
+	if err != nil || n < 0 {
+		return 0, fmt.Errorf("%q is no number", text)
+	}
+	return n, nil
 }
 
 func (in *invocation) set(f *flag, value any) {
@@ -275,23 +333,6 @@ func (in *invocation) set(f *flag, value any) {
 	if !f.isLocal {
 		in.rpcOptions = append(in.rpcOptions, rpc.Member{Name: f.long, Value: value})
 	}
-}
-
-// findFlag returns the flag that word names, or nil. It also returns a value that is attached, as in --since=2h
-// or -n5.
-func findFlag(known []flag, word string) (f *flag, value string, attached bool) {
-	for i := range known {
-		f := &known[i]
-		if long, ok := strings.CutPrefix(word, "--"); ok {
-			name, value, attached := strings.Cut(long, "=")
-			if name == f.long {
-				return f, value, attached
-			}
-		} else if rest, ok := strings.CutPrefix(word, "-"+f.short); ok && f.short != "" {
-			return f, strings.TrimPrefix(rest, "="), rest != ""
-		}
-	}
-	return nil, "", false
 }
 
 // resolveTimes converts --since and --until to absolute times on the client, because the daemon may be in

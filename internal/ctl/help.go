@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
+	"github.com/supvisors/supvisors/internal/cmdline"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process/pattern"
 )
@@ -25,7 +25,7 @@ func helpOf(name string) string {
 	return text
 }
 
-// helpPage returns the text for --help: the summary of the command, its usage and its flags.
+// helpPage returns the text for --help: the summary of the command, its usage, its flags and an example.
 func (cmd *command) helpPage() string {
 	var b strings.Builder
 	if cmd.summary != "" {
@@ -35,25 +35,24 @@ func (cmd *command) helpPage() string {
 	if forms := strings.TrimSpace(helpOf(name)); forms != "" {
 		fmt.Fprintf(&b, "%s\n\n", forms)
 	}
-	b.WriteString("Flags:\n")
-	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	for _, f := range cmd.allFlags() {
-		fmt.Fprintf(table, "  %s\t%s\n", strings.TrimSpace(strings.Join(f.spellings(), ", ")+" "+f.placeholder),
-			f.description)
+	return b.String() + cmd.flagsAndExample()
+}
+
+// flagsAndExample returns the end of the help page. It includes the flags of subcommands.
+func (cmd *command) flagsAndExample() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "Flags:\n%s", cmdline.FormatHelp(cmd.flagSyntax()))
+	for _, word := range cmd.verbs {
+		if verb := cmd.findVerb(word); len(verb.flags) > 0 {
+			fmt.Fprintf(&b, "\nFlags of %s:\n%s", verb.name, cmdline.FormatHelp(verb.flagSyntax()))
+		}
 	}
-	table.Flush()
+	fmt.Fprintf(&b, "\nExample:\n  %s\n", cmd.exampleLine())
 	return b.String()
 }
 
-// spellings returns the ways to write a flag, the longest last.
-func (f flag) spellings() []string {
-	switch f.short {
-	case "":
-		return []string{"--" + f.long}
-	case f.long:
-		return []string{"-" + f.short}
-	}
-	return []string{"-" + f.short, "--" + f.long}
+func (cmd *command) exampleLine() string {
+	return strings.TrimSpace("supervisorctl " + cmd.name + " " + cmd.example)
 }
 
 func quit(_ context.Context, c *control, _ *invocation) error {
@@ -62,33 +61,45 @@ func quit(_ context.Context, c *control, _ *invocation) error {
 }
 
 func help(ctx context.Context, c *control, in *invocation) error {
-	if topic := strings.Join(in.names, " "); topic != "" {
-		if cmd := c.commands.find(topic); cmd != nil && cmd.summary != "" {
-			c.printf("%s", helpOf(topic))
-			// The standard output must match that of Supvisors, so the extra explanation goes to standard
-			// error.
-			if cmd.name == "conciliate" {
-				fmt.Fprintln(c.errOut, helpOf("conciliate strategies"))
-			}
-		} else {
-			c.printf("*** No help on %s", topic)
-			if len(in.names) == 1 {
-				c.suggestCommands(topic)
-			}
-		}
+	if len(in.names) > 0 {
+		c.explainCommand(in.names)
 		return nil
 	}
-	c.printCommandList("default", c.commands.namesOfFamily(familySupervisor))
 	cluster := c.hasSupvisors(ctx)
+	// Scripts parse the two lists below in the format of Supervisor and Supvisors, so the overview goes to
+	// standard error.
+	fmt.Fprint(c.errOut, c.commands.dailyOverview(), c.commands.overview(func(cmd *command) bool {
+		return !slices.Contains(dailyCommands, cmd.name) && (cluster || cmd.family != familySupvisors)
+	}))
+	c.printCommandList("default", c.commands.namesOfFamily(familySupervisor))
 	if cluster {
 		c.printCommandList("supvisors", c.commands.namesOfFamily(familySupvisors))
 	}
-	// Scripts parse the two lists above in the format of Supervisor and Supvisors, so the overview goes to
-	// standard error.
-	fmt.Fprint(c.errOut, c.commands.overview(func(cmd *command) bool {
-		return cluster || cmd.family != familySupvisors
-	}))
 	return nil
+}
+
+// explainCommand implements "help COMMAND". For a command of Supervisor or Supvisors, the standard output must match
+// the original, so all additions go to standard error.
+func (c *control) explainCommand(words []string) {
+	cmd, surplus := c.commands.resolve(words)
+	switch {
+	case cmd == nil, len(surplus) > 0, cmd.name == "EOF":
+		c.printf("*** No help on %s", strings.Join(words, " "))
+		if len(words) == 1 {
+			c.suggestCommands(words[0])
+		}
+	case cmd.family == familyNative:
+		fmt.Fprint(c.out, cmd.helpPage())
+	default:
+		c.printf("%s", helpOf(cmd.name))
+		if cmd.name == "conciliate" {
+			fmt.Fprintln(c.errOut, helpOf("conciliate strategies"))
+		}
+		// The help of start and stop keeps its exact text even if a script merges the two streams.
+		if len(cmd.flags) > 0 && cmd.name != "start" && cmd.name != "stop" {
+			fmt.Fprint(c.errOut, "\n", cmd.flagsAndExample())
+		}
+	}
 }
 
 // maxSuggested is the maximum number of commands that are suggested for an unknown command.

@@ -2,10 +2,13 @@ package ctl
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/cmdline"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/testutil/doctest"
 )
 
 // TestTopicsInManual checks that the manual and the man page contain the overview from the command table.
@@ -19,36 +22,58 @@ func TestTopicsInManual(t *testing.T) {
 				continue
 			}
 			fmt.Fprintf(&page, "| `%s` | %s |\n", line.name, line.summary)
-			fmt.Fprintf(&man, ".TP\n.B %s\n%s.\n", strings.ReplaceAll(line.name, "-", `\-`),
-				strings.ToUpper(line.summary[:1])+strings.ReplaceAll(line.summary[1:], "-", `\-`))
+			man.WriteString(manEntry(&line))
+			for _, verb := range line.verbs {
+				man.WriteString(manEntry(line.findVerb(verb)))
+			}
 		}
 		page.WriteString("\n")
 	}
-	for _, part := range []struct{ file, after, text, before string }{
-		{"../../docs/commands.md", "explains the flags.\n\n", strings.TrimSuffix(page.String(), "\n"), ""},
-		{"../../tools/package/man/supervisorctl.1", ".SH ACTIONS\n", man.String(), ".SH EXIT STATUS\n"},
+	const manPage = "../../tools/package/man/supervisorctl.1"
+	for _, section := range []doctest.Section{
+		{File: "../../docs/commands.md", After: "explains the flags.\n\n", Text: strings.TrimSuffix(page.String(), "\n")},
+		{File: manPage, After: ".SH OPTIONS\n", Text: cmdline.FormatMan(ctlFlags), Before: ".PP\n"},
+		{File: manPage, After: ".SH ACTIONS\n", Text: man.String(), Before: ".SH EXIT STATUS\n"},
 	} {
-		data, err := os.ReadFile(part.file)
+		section.Check(t, *updateTranscripts)
+	}
+}
+
+func manEntry(cmd *command) string {
+	flags := slices.DeleteFunc(cmd.flagSyntax(), func(f cmdline.Flag) bool { return f.Long == helpFlag.long })
+	return cmdline.FormatManCommand(cmd.name, cmd.summary, cmd.exampleLine(), flags)
+}
+
+func TestExamplesAreValid(t *testing.T) {
+	for cmd := range validLines() {
+		words, err := process.SplitCommand(cmd.exampleLine())
 		if err != nil {
 			t.Fatal(err)
 		}
-		head, rest, begins := strings.Cut(string(data), part.after)
-		at := strings.Index(rest, part.before)
-		if part.before == "" {
-			at = len(rest)
+		resolved, args := commands.resolve(words[1:])
+		in, err := resolved.parse(args)
+		if err != nil {
+			t.Errorf("%s: %v", cmd.exampleLine(), err)
+		} else if usageErr := in.findUsageError(); usageErr != nil {
+			t.Errorf("%s: %s", cmd.exampleLine(), usageErr.text)
 		}
-		if !begins || at < 0 {
-			t.Fatalf("%s has no place for it", part.file)
-		}
-		if rest[:at] == part.text {
-			continue
-		}
-		if !*updateTranscripts {
-			t.Errorf("%s is not what go test ./internal/ctl -run Topics -update makes it", part.file)
-			continue
-		}
-		if err := os.WriteFile(part.file, []byte(head+part.after+part.text+rest[at:]), 0o644); err != nil {
-			t.Fatal(err)
+	}
+}
+
+func TestSpellingsOfACommandLine(t *testing.T) {
+	replies := flagReplies(t)
+	for line, same := range map[string]string{
+		"logs -tn5":                 "logs --time -n 5",
+		"logs -n=5":                 "logs -n 5",
+		"avail --json":              "avail -o json",
+		"apply --back -y --soak 2m": "apply --back --yes --soak 120",
+		"forget-instance n2":        "forget_instance n2",
+		"remove_node n2":            "remove-node n2",
+		"help token create":         "token create --help",
+	} {
+		got, want := observe(t, replies, strings.Fields(line)), observe(t, replies, strings.Fields(same))
+		if got != want || got.exit == exitInvalidArgs {
+			t.Errorf("%s: got %+v, want %+v", line, got, want)
 		}
 	}
 }

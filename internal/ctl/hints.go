@@ -1,7 +1,6 @@
 package ctl
 
 import (
-	"slices"
 	"strings"
 )
 
@@ -39,11 +38,20 @@ func faultHint(text string) string {
 	return hint
 }
 
-// groupHint returns a hint for a user who has given a group name instead of a process name. It returns "" if
-// name is not a group.
+// groupHint returns a hint for a user who has given only the group of a process, or its name without the group. It
+// returns "" for any other name.
 func groupHint(known []record, name string) string {
-	if !slices.ContainsFunc(known, func(info record) bool { return info.text("group") == name }) {
+	var members []string
+	for _, info := range known {
+		switch name {
+		case info.text("group"):
+			return "it is a group: " + name + ":*"
+		case info.text("name"):
+			members = append(members, info.namespec())
+		}
+	}
+	if len(members) == 0 {
 		return ""
 	}
-	return "it is a group: " + name + ":*"
+	return "did you mean " + strings.Join(members, " or ") + "?"
 }

@@ -194,9 +194,9 @@ func (c *control) callTool(ctx context.Context, cmd *command, arguments map[stri
 		toolControl.fail(exitGeneric,
 			"The daemon refuses the login. Ask the user for a valid token in the configuration of this server.")
 	case isFault(err, rpc.Forbidden):
-		toolControl.reportError(err)
+		toolControl.reportError(cmd, err)
 	case err != nil:
-		// reportError would add the name of a Python class, which only scripts for Supervisor expect.
+		// For a command of Supervisor, reportError would add the name of a Python class.
 		toolControl.fail(exitGeneric, "error: %s", plainError(err))
 	}
 	if toolControl.failed && toolControl.isUnreachable {

@@ -103,7 +103,7 @@ func TestParseFlags(t *testing.T) {
 		{"--nope", "", nil, "option --nope not recognized"},
 		{"-n", "", nil, "option -n requires argument"},
 		{"-n few", "", nil, `-n: "few" is no number`},
-		{"-f=1", "", nil, "option -f=1 takes no value"},
+		{"-f=1", "", nil, "option -f=1 not recognized"},
 		{"-o xml", "", nil, "-o: there is no xml"},
 	} {
 		words, err := process.SplitCommand(tt.line)

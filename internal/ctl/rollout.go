@@ -39,7 +39,8 @@ var rolloutOptionFlags = []flag{
 	{
 		long:        "soak",
 		kind:        rpc.Int,
-		placeholder: "SECONDS",
+		isSeconds:   true,
+		placeholder: "DURATION",
 		description: "watch the changed programs this long before going on",
 	},
 	{long: "without-missing", kind: rpc.Boolean, description: "proceed although nodes are missing"},

@@ -72,14 +72,7 @@ func findHelpRequest(args []string) *command {
 	if err != nil || len(words) == 0 {
 		return nil
 	}
-	cmd := commands.find(words[0])
-	words = words[1:]
-	if cmd != nil && cmd.findVerb != nil && len(words) > 0 {
-		if verb := cmd.findVerb(words[0]); verb != nil {
-			cmd = verb
-			words = words[1:]
-		}
-	}
+	cmd, words := commands.resolve(words)
 	if cmd == nil {
 		return nil
 	}

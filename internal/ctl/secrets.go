@@ -25,6 +25,8 @@ func findSecretVerb(word string) *command {
 	verb := commandTable{{commands: []command{
 		{
 			name:            "set",
+			summary:         "set a secret variable to the value on standard input",
+			example:         "shop DATABASE_URL",
 			minArgs:         2,
 			maxArgs:         2,
 			argCountMessage: "takes an app and a name, and reads the value from standard input",
@@ -32,13 +34,23 @@ func findSecretVerb(word string) *command {
 		},
 		{
 			name:            "list",
+			summary:         "list the names of an app's secrets",
+			example:         "shop",
 			minArgs:         1,
 			maxArgs:         1,
 			argCountMessage: "takes one app",
 			flags:           []flag{outputFlag},
 			run:             listSecrets,
 		},
-		{name: "rm", minArgs: 2, maxArgs: 2, argCountMessage: "takes an app and a name", run: removeSecret},
+		{
+			name:            "rm",
+			summary:         "remove a secret",
+			example:         "shop DATABASE_URL",
+			minArgs:         2,
+			maxArgs:         2,
+			argCountMessage: "takes an app and a name",
+			run:             removeSecret,
+		},
 	}}}.find(word)
 	if verb != nil {
 		verb.name = "secret " + verb.name

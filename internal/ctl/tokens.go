@@ -60,6 +60,8 @@ func tokenVerbs() commandTable {
 		commands: []command{
 			{
 				name:            "create",
+				summary:         "print a new token, which is shown only once",
+				example:         "ci --role operate --expires 30d",
 				minArgs:         1,
 				maxArgs:         1,
 				argCountMessage: "takes one name",
@@ -79,6 +81,8 @@ func tokenVerbs() commandTable {
 			},
 			{
 				name:            "list",
+				summary:         "list the tokens",
+				example:         "--json",
 				argCountMessage: "takes no name",
 				check:           checkSupervisor,
 				run:             listTokens,
@@ -86,6 +90,8 @@ func tokenVerbs() commandTable {
 			},
 			{
 				name:            "revoke",
+				summary:         "revoke a token",
+				example:         "ci",
 				minArgs:         1,
 				maxArgs:         1,
 				argCountMessage: "takes one name",

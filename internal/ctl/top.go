@@ -157,5 +157,5 @@ func errorLines(err error) []string {
 	if err == nil {
 		return nil
 	}
-	return []string{formatException(err)}
+	return []string{plainError(err)}
 }

@@ -50,7 +50,7 @@ func TestEveryCommandPrintsHelp(t *testing.T) {
 	for cmd, line := range validLines() {
 		t.Run(cmd.name, func(t *testing.T) {
 			for _, f := range cmd.allFlags() {
-				if f.description == "" || !strings.Contains(cmd.helpPage(), f.spellings()[0]) {
+				if f.description == "" || !strings.Contains(cmd.helpPage(), f.syntax().Spellings()[0]) {
 					t.Errorf("the help does not explain --%s", f.long)
 				}
 			}

@@ -134,8 +134,8 @@ func (s *side) end() {
 	}
 }
 
-// overview is the list of all commands that our help prints beside that of Supervisor.
-var overview = regexp.MustCompile(`(?s)\nPrograms\n  status .*?\n  quit [^\n]*\n`)
+// overview matches what our help adds on standard error: the list of all commands, and the flags of one.
+var overview = regexp.MustCompile(`(?s)\nDaily use\n  status .*?\n  quit [^\n]*\n|\nFlags:\n.*?\nExample:\n[^\n]*\n`)
 
 // closed returns text with a newline at its end, if it has any.
 func closed(text string) string {
