@@ -97,16 +97,6 @@ func newFlags(words []cmdline.Given) (Flags, error) {
 	return f, nil
 }
 
-// ParseCommandFlags is ParseFlags for a subcommand that takes the options of the daemon. It refuses --version, at which
-// ParseFlags stops reading: the command would ignore the later options, and act on the wrong configuration.
-func ParseCommandFlags(args []string) (Flags, error) {
-	f, err := ParseFlags(args)
-	if err == nil && f.Version {
-		return f, errors.New("option --version not recognized; supvisors version prints the version")
-	}
-	return f, err
-}
-
 // CommandLine is the command line of a subcommand that also takes the options of the daemon.
 type CommandLine struct {
 	Daemon Flags

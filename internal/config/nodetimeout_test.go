@@ -11,7 +11,7 @@ func TestNodeTimeout(t *testing.T) {
 			t.Errorf("node_timeout=%s gives %v, want %v", text, got, want)
 		}
 	}
-	for _, text := range []string{"", "0", "0.49", "-1", "3601", "nan", "inf", "1s"} {
+	for _, text := range []string{"", "0", "0.49", "-1", "3601", "nan", "inf", "100ms"} {
 		wrong, _ := problems(t, node+alone+"node_timeout="+text+"\n")
 		same(t, "node_timeout="+text, wrong, []string{`6: [rpcinterface:supvisors] node_timeout: "` + text +
 			`" is not a valid timeout. Use a number of seconds from 0.5 to 3600, such as 1.5`})

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/cmdline/subcommand"
 	"github.com/supvisors/supvisors/internal/config"
 )
 
@@ -107,13 +108,14 @@ func TestRefusalsChangeNothing(t *testing.T) {
 
 func TestParse(t *testing.T) {
 	c := &command{}
-	if err := c.parse([]string{"svj_x", "--yes", "-c", "file", "--lifetime=2d"}); err != nil || len(c.words) != 1 ||
+	args := []string{"svj_x", "--yes", "-c", "file", "--lifetime=2d"}
+	if err := c.parse(subcommand.Cluster, args); err != nil || len(c.words) != 1 ||
 		!c.yes || c.flags.Configuration != "file" ||
 		c.lifetime.Hours() != 48 {
 		t.Errorf("%+v, %v", c, err)
 	}
 	for _, bad := range [][]string{{"--lifetime", "10s"}, {"--lifetime"}, {"--what"}, {"--lifetime", "soon"}} {
-		if err := (&command{}).parse(bad); err == nil {
+		if err := (&command{}).parse(subcommand.Cluster, bad); err == nil {
 			t.Errorf("%q is right", bad)
 		}
 	}
