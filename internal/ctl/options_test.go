@@ -130,7 +130,7 @@ func TestHelpOption(t *testing.T) {
 			t.Errorf("%s: exit %d, %q, %q", option, exit, out.String(), errOut.String())
 		}
 		for _, f := range ctlFlags {
-			want := strings.TrimPrefix("-"+f.Short+", --"+f.Long, "-/") // Some flags have no short form.
+			want := strings.TrimPrefix("-"+f.Short+", --"+f.Long, "-, ") // Some flags have no short form.
 			if !strings.Contains(out.String(), want) && f.Long != "" {
 				t.Errorf("%s does not tell of --%s", option, f.Long)
 			}
