@@ -9,6 +9,7 @@ var remoteTopic = topic{
 		{
 			name:    "login",
 			summary: "save a login to a cluster as the current context",
+			example: "svc_... --name production",
 			flags: []flag{
 				{
 					long:        "name",
@@ -32,12 +33,13 @@ var remoteTopic = topic{
 		{
 			name:     "context",
 			summary:  "list the saved logins, or choose one",
+			example:  "use production",
 			flags:    []flag{outputFlag},
 			maxArgs:  2,
 			validate: validateContext,
 			run:      manageContexts,
 		},
-		{name: "logout", summary: "remove a saved login", maxArgs: 1, run: logOut},
+		{name: "logout", summary: "remove a saved login", example: "production", maxArgs: 1, run: logOut},
 		{name: "dashboard", summary: "serve the cluster's dashboard to a browser on this machine", run: serveDashboard},
 	},
 }
