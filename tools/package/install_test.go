@@ -14,8 +14,6 @@ import (
 	"syscall"
 	"testing"
 	"time"
-
-	"github.com/supvisors/supvisors/internal/testutil/buildtest"
 )
 
 // TestInstall replaces Debian's supervisor package with ours, and then reverts that. It runs in a disposable
@@ -29,7 +27,8 @@ func TestInstall(t *testing.T) {
 	}
 	// The first process of a PID namespace must reap the orphaned daemons, so a shell takes that role.
 	inside := exec.Command("/bin/sh", "-c", `"$@"; exit $?`, "sh", os.Args[0], "-test.run=^TestInside$", "-test.v")
-	inside.Env = append(buildtest.WithoutLogins(os.Environ()), "INSIDE="+t.TempDir(), "OURS="+debianPackage(t),
+	inside.Env = append(os.Environ(), "INSIDE="+t.TempDir(), "OURS="+debianPackage(t),
+		"XDG_CONFIG_HOME="+os.DevNull, // This hides the contexts of the user.
 		"DEBIANS="+findUpstreamPackage(t))
 	inside.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWPID | syscall.CLONE_NEWNET,

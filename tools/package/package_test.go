@@ -41,6 +41,7 @@ var buildTwice = sync.OnceValues(func() ([2]string, error) {
 var buildDir string // buildDir holds the files of buildTwice, and is removed by TestMain.
 
 func TestMain(m *testing.M) {
+	os.Unsetenv("SUPVISORS_LOGIN") // The installed client must not reach a cluster of the user.
 	status := m.Run()
 	if buildDir != "" {
 		os.RemoveAll(buildDir)
