@@ -27,7 +27,7 @@ func TestMain(m *testing.M) {
 		os.Exit(Main())
 	}
 	// The tests must not reach the clusters of the user who runs them.
-	os.Setenv("XDG_CONFIG_HOME", os.DevNull)
+	os.Setenv("XDG_CONFIG_HOME", "/proc/no-such-folder")
 	os.Unsetenv(loginVariable)
 	time.Local = time.UTC
 	os.Exit(m.Run())

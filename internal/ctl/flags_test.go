@@ -81,6 +81,7 @@ func TestEveryFlagHasAnEffect(t *testing.T) {
 		"apply":             "apply " + folder,
 		"deploy":            "deploy web " + folder,
 		"logs --utc":        "logs -t",
+		"context":           "context",
 		"drain":             "drain n1",
 		"undrain":           "undrain n1",
 		"remove-node":       "remove-node n1",
@@ -97,6 +98,7 @@ func TestEveryFlagHasAnEffect(t *testing.T) {
 	exempt := map[string]string{
 		"deploy --wait":       "TestDeployWaits refuses an upload, which this daemon cannot do",
 		"run --nodes":         "the node is sent in a WebSocket, which TestRunThroughAnotherNode covers",
+		"login --name":        "it needs a real daemon, as in the case login-which-daemon",
 		"pid --output":        "a pid is JSON as it is",
 		"mcp --allow-actions": "the tests of mcp compare the lists of tools",
 	}

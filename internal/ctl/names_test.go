@@ -202,6 +202,9 @@ func TestFlagsOfMethods(t *testing.T) {
 			if topic.title == "" {
 				name = "token_" + name
 			}
+			if name == "token_create" { // The method for --login has the same options, and --insecure.
+				name = "login_create"
+			}
 			method, known := methods.Lookup("ops." + strings.ReplaceAll(name, "-", "_"))
 			// The command logs is skipped, because it reads the HTTP stream /ops/logs instead of calling a
 			// method.
