@@ -105,7 +105,7 @@ class _Transport(cluster_harness._Transport):
         return _Connection(_ports[int(host.rpartition(":")[2])], self.timeout)
 
 
-# Every call sends this login. Nodes ask for it with http_options=LOGIN, and ignore it otherwise.
+# Every call sends this login. Nodes ask for it with http=LOGIN, and ignore it otherwise.
 LOGIN = {"username": "harness", "password": "secret"}
 
 _plain_proxy = cluster_harness.proxy

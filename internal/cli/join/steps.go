@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"net"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/node/certs"
@@ -154,6 +155,10 @@ func (c *command) checkAndConfirm(h *host) error {
 	question := "Add them"
 	if h.edit != nil {
 		fmt.Fprintln(c.out, h.edit.preview())
+	}
+	if port := h.next.Inet[0]; port.Host == "localhost" || net.ParseIP(port.Host).IsLoopback() {
+		fmt.Fprintf(c.out, "Warning: other hosts cannot reach the port %s. They need one such as *:%d in [%s].\n",
+			localAddress(port), port.Port, port.Section)
 	}
 	if c.restart {
 		fmt.Fprintln(c.out, "--restart reloads the daemon, which restarts all its programs.")

@@ -44,7 +44,7 @@ func (k *Manager) checkNames(ctx context.Context, newcomer certs.Member) error {
 
 const (
 	identifierHint = "a new node needs another host name, or another port in [inet_http_server] (--port), and its own --name"
-	nickHint       = "give this one another name with --name, or with identifier= in [supervisord]"
+	nickHint       = "give this one another identifier= in [supervisord], or choose its name with --name"
 )
 
 // respondsWithKey reports whether the node with the given key accepts a connection at address.

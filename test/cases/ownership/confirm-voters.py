@@ -8,7 +8,7 @@ import subprocess
 import sys
 
 sys.path.insert(0, os.environ["CONFORMANCE"])
-from partition_harness import SUPERVISORD, Net, Timeout, app, inside, prg, pulse, rules, wait_until
+from partition_harness import LOGIN, SUPERVISORD, Net, Timeout, app, inside, prg, pulse, rules, wait_until
 
 
 def end(good, text):
@@ -49,7 +49,7 @@ def command(node, *words):
 
 def identity(nodes, rule_text):
     """Nodes with certificates, as in "The first day". Only the first one runs."""
-    C = Net(nodes=nodes, programs=pulse("db"), rules=rule_text, start=False, http_options=partition_harness.LOGIN)
+    C = Net(nodes=nodes, programs=pulse("db"), rules=rule_text, start=False, http=LOGIN)
     for node in C:
         with open(node.conf) as f:
             text = f.read()
