@@ -124,7 +124,8 @@ func TestEnrollWithRestart(t *testing.T) {
 		withoutPort, _, _ := strings.Cut(basics, "[inet_http_server]")
 		h.Write("conf", withoutPort)
 		d := h.Start()
-		h.Write("conf", basics)
+		// The commands must not wait for an election that these options put off.
+		h.Write("conf", basics+"[rpcinterface:supvisors]\nsynchro_options=USER\n")
 		taken, err := net.Listen("tcp", "127.0.0.1:"+h.Port)
 		if err != nil {
 			t.Fatal(err)

@@ -20,6 +20,7 @@ import (
 	"github.com/supvisors/supvisors/internal/listener"
 	"github.com/supvisors/supvisors/internal/node/certs"
 	"github.com/supvisors/supvisors/rpc"
+	"github.com/supvisors/supvisors/rules"
 )
 
 const (
@@ -158,8 +159,8 @@ func (h *host) servesCertificate(ctx context.Context) bool {
 	return certs.KeyOf(conn.(*tls.Conn).ConnectionState().PeerCertificates[0]) == node.Key()
 }
 
-// checkInCluster returns nil if the daemon is in a cluster with a Master and at least minNodes running nodes.
-// Otherwise the error says what is missing.
+// checkInCluster returns nil if the daemon is in a cluster of at least minNodes running nodes, which has a Master
+// if it can have one yet. Otherwise the error says what is missing.
 func (h *host) checkInCluster(ctx context.Context, minNodes int) error {
 	if !h.servesCertificate(ctx) {
 		return errors.New("the daemon has not opened its port with the new certificate")
@@ -174,6 +175,10 @@ func (h *host) checkInCluster(ctx context.Context, minNodes int) error {
 	nodes = slices.DeleteFunc(nodes, func(n node) bool { return n.State != "RUNNING" })
 	if len(nodes) < minNodes {
 		return fmt.Errorf("it sees no other node; all nodes must reach each other's ports, here %d", h.newcomer.Port)
+	}
+	// With other synchro_options, the election may wait for hosts that can only join after this command.
+	if !slices.Equal(h.next.Supvisors.SynchroOptions, []rules.SyncOption{rules.SyncList, rules.SyncTimeout}) {
+		return nil
 	}
 	var cluster struct {
 		State string `xmlrpc:"fsm_statename"`
