@@ -27,7 +27,7 @@ func (c *control) listCompletions(before []string, prefix string) []string {
 	if len(before) == 0 {
 		all = c.availableCommands(ctx)
 	} else if cmd, args := c.commands.resolve(before); cmd != nil && strings.HasPrefix(prefix, "-") {
-		for _, f := range cmd.flagSyntax() {
+		for _, f := range c.adaptToTarget(cmd).flagSyntax() {
 			all = append(all, f.Spellings()...)
 		}
 	} else if choices := cmd.fixedChoices(args); len(choices) > 0 {

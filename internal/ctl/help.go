@@ -41,7 +41,7 @@ func (cmd *command) helpPage() string {
 // flagsAndExample returns the end of the help page. It includes the flags of subcommands.
 func (cmd *command) flagsAndExample() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "Flags:\n%s", cmdline.FormatHelp(cmd.flagSyntax()))
+	fmt.Fprintf(&b, "Flags:\n%s", cmdline.FormatHelp(cmd.documentedFlags()))
 	for _, word := range cmd.verbs {
 		if verb := cmd.findVerb(word); len(verb.flags) > 0 {
 			fmt.Fprintf(&b, "\nFlags of %s:\n%s", verb.name, cmdline.FormatHelp(verb.flagSyntax()))
@@ -49,6 +49,17 @@ func (cmd *command) flagsAndExample() string {
 	}
 	fmt.Fprintf(&b, "\nExample:\n  %s\n", cmd.exampleLine())
 	return b.String()
+}
+
+// documentedFlags returns all flags of the command, including --help and those that it has only with a context.
+func (cmd *command) documentedFlags() []cmdline.Flag {
+	flags := cmd.flagSyntax()
+	if cmd.takesNodesWithContext() {
+		nodes := nodesFlag.syntax()
+		nodes.Help = "with a context, " + nodes.Help
+		flags = slices.Insert(flags, 0, nodes)
+	}
+	return flags
 }
 
 func (cmd *command) exampleLine() string {
@@ -96,7 +107,7 @@ func (c *control) explainCommand(words []string) {
 			fmt.Fprintln(c.errOut, helpOf("conciliate strategies"))
 		}
 		// The help of start and stop keeps its exact text even if a script merges the two streams.
-		if len(cmd.flags) > 0 && cmd.name != "start" && cmd.name != "stop" {
+		if len(cmd.documentedFlags()) > 1 && cmd.name != "start" && cmd.name != "stop" {
 			fmt.Fprint(c.errOut, "\n", cmd.flagsAndExample())
 		}
 	}

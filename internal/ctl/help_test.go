@@ -40,7 +40,7 @@ func TestTopicsInManual(t *testing.T) {
 }
 
 func manEntry(cmd *command) string {
-	flags := slices.DeleteFunc(cmd.flagSyntax(), func(f cmdline.Flag) bool { return f.Long == helpFlag.long })
+	flags := slices.DeleteFunc(cmd.documentedFlags(), func(f cmdline.Flag) bool { return f.Long == helpFlag.long })
 	return cmdline.FormatManCommand(cmd.name, cmd.summary, cmd.exampleLine(), flags)
 }
 
@@ -56,6 +56,15 @@ func TestExamplesAreValid(t *testing.T) {
 			t.Errorf("%s: %v", cmd.exampleLine(), err)
 		} else if usageErr := in.findUsageError(); usageErr != nil {
 			t.Errorf("%s: %s", cmd.exampleLine(), usageErr.text)
+		}
+	}
+}
+
+func TestNameWithoutGroupGetsAHint(t *testing.T) {
+	known := []record{{{Name: "group", Value: "shop"}, {Name: "name", Value: "worker"}}}
+	for name, want := range map[string]string{"worker": "did you mean shop:worker?", "other": ""} {
+		if got := groupHint(known, name); got != want {
+			t.Errorf("%s: got %q, want %q", name, got, want)
 		}
 	}
 }
