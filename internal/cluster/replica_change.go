@@ -170,3 +170,12 @@ func (c *ReplicaChange) DescribePending() string {
 func (c *ReplicaChange) replicaName(index int) process.Namespec {
 	return process.Namespec{Group: c.Program.Group, Process: c.After.ReplicaName(c.Program.Process, index)}
 }
+
+// ContendsForPorts reports whether the change takes ports that another running change needs, or would need for its
+// rollback. Programs that already had the same ports do not contend, because they are on different nodes.
+func (c *ReplicaChange) ContendsForPorts(other ReplicaChange) bool {
+	overlap := func(a, b *process.ReplicaOptions) bool {
+		return a != nil && b != nil && portsOf(*a).overlaps(portsOf(*b))
+	}
+	return !overlap(c.Before, other.Before) && (overlap(c.After, other.After) || overlap(c.After, other.Before))
+}

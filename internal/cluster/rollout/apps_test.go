@@ -5,6 +5,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 var shopApp = NewSubject(App, "shop")
@@ -72,4 +75,30 @@ func TestAfterCommandRunsOnceAndOnlyWarns(t *testing.T) {
 			t.Errorf("after ran %d times, want once, with its failure in:\n%s", runs, lines)
 		}
 	})
+}
+
+func TestAppWaitsForPortsOfRunningRollout(t *testing.T) {
+	move := func(from, to int) Request {
+		return Request{Subject: shopApp, Replicas: []cluster.ReplicaChange{{
+			Before: &process.ReplicaOptions{Count: 2, Port: from},
+			After:  &process.ReplicaOptions{Count: 2, Port: to},
+		}}}
+	}
+	for _, tt := range []struct {
+		name     string
+		phase    Phase
+		request  Request
+		wantBusy bool
+	}{
+		{name: "its new ports", phase: Preparing, request: move(0, 9001), wantBusy: true},
+		{name: "the ports of its rollback", phase: Changing, request: move(0, 7999), wantBusy: true},
+		{name: "other ports", phase: Changing, request: move(0, 9002)},
+		{name: "the same ports on other nodes", phase: Changing, request: move(8000, 8000)},
+		{name: "it has ended", phase: RolledBack, request: move(0, 9001)},
+	} {
+		err := checkPortsBusy([]Rollout{{Request: move(8000, 9000), Phase: tt.phase}}, tt.request)
+		if _, isBusy := errors.AsType[*BusyError](err); isBusy != tt.wantBusy {
+			t.Errorf("%s: got %v, want busy: %t", tt.name, err, tt.wantBusy)
+		}
+	}
 }

@@ -36,6 +36,23 @@ func CheckBusy(all []Rollout, subject Subject) error {
 	return nil
 }
 
+// checkPortsBusy returns an error that wraps a *BusyError if an unfinished roll-out may need ports of the request.
+// Only the end of that roll-out decides whether the ports are free.
+func checkPortsBusy(all []Rollout, request Request) error {
+	for _, r := range all {
+		if r.Phase.Ended() {
+			continue
+		}
+		for _, change := range request.Replicas {
+			if at := slices.IndexFunc(r.Replicas, change.ContendsForPorts); at >= 0 {
+				return fmt.Errorf("%w, and the ports of %s overlap those of %s: wait for its end, or choose another port",
+					&BusyError{Rollout: r}, r.Replicas[at].Program, change.Program)
+			}
+		}
+	}
+	return nil
+}
+
 // Epoch returns a number that increases with every roll-out that could invalidate a plan for the subject.
 func Epoch(all []Rollout, subject Subject) (epoch int) {
 	for _, r := range all {
@@ -59,6 +76,9 @@ func (c *Core) Start(request Request, epoch int, now time.Time) (Rollout, error)
 		return Rollout{}, ErrNoMaster
 	case epoch != Epoch(all, request.Subject):
 		return Rollout{}, ErrStalePlan
+	}
+	if err := checkPortsBusy(all, request); err != nil {
+		return Rollout{}, err
 	}
 	for _, node := range c.ForeignNodes() {
 		if slices.Contains(request.Nodes, node) {

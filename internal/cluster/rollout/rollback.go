@@ -31,7 +31,11 @@ func (c *Core) Abort(subject Subject, by caller.Caller) (r Rollout, err error) {
 	}
 	r = *known
 	if r.Phase.allowsRollback() {
-		r.startRollback("", "--back was asked for")
+		reason := "--back was asked for"
+		if IsOfApp(r) {
+			reason = "a rollback was requested"
+		}
+		r.startRollback("", reason)
 		if name := by.String(); name != "" {
 			r.Reason += " by " + name
 		}
