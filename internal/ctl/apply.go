@@ -185,7 +185,7 @@ func (c *control) applyOnce(ctx context.Context, in *invocation, options, files 
 	}
 	subject := rpc.Member{Name: "set", Value: r.text("name")}
 	if !ends {
-		return c.showRollout(ctx, subject, r, "done")
+		return c.showRollout(ctx, subject, r, "done", replicaCountLines(plan)...)
 	}
 	if err := c.showRollout(ctx, subject, r, "back"); err != nil || c.exitStatus != exitSuccess ||
 		len(in.names) == 0 {
@@ -219,8 +219,8 @@ func (c *control) printSetPlan(plan record) (changes bool) {
 		return false
 	}
 	changes = c.printNodePlans(plan)
-	for _, line := range plan.strings("replicas") {
-		c.printf("replicas of %s", console.Sanitize(line))
+	for _, line := range replicaCountLines(plan) {
+		c.printf("%s", console.Sanitize(line))
 		changes = true
 	}
 	for _, line := range plan.strings("rules") {
@@ -228,6 +228,14 @@ func (c *control) printSetPlan(plan record) (changes bool) {
 		changes = true
 	}
 	return changes
+}
+
+// replicaCountLines returns a line for each count that a plan changes, in the words of the roll-out's progress.
+func replicaCountLines(plan record) (lines []string) {
+	for _, change := range plan.strings("replicas") {
+		lines = append(lines, "replicas of "+change)
+	}
+	return lines
 }
 
 func (c *control) printPlanProblems(plan record) {

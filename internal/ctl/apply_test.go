@@ -35,3 +35,22 @@ n3: no change
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
+
+func TestApplyPrintsEachCountOnce(t *testing.T) {
+	folder := t.TempDir()
+	err := os.WriteFile(filepath.Join(folder, "web.conf"), []byte("[program:web]\ncommand=serve\n"), 0o644)
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := newFake(t, map[string]any{
+		"supervisor.getVersion": "3.0",
+		"ops.plan_set":          map[string]any{"ends": "", "new": true, "replicas": []any{"web: 0 -> 3"}},
+		"ops.apply": map[string]any{
+			"serial": 1, "state": "done", "lines": []any{"replicas of web: 0 -> 3", "replicas of db: 2 -> 1"},
+		},
+	})
+	got := runWith(t, "", "-s", server.url, "apply", "--yes", folder)
+	if want := (result{out: "replicas of web: 0 -> 3\nreplicas of db: 2 -> 1\n"}); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}

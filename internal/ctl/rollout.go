@@ -100,9 +100,15 @@ func rolloutOptions(in *invocation, words []string) (rpc.Map, error) {
 	return append(options, rpc.Member{Name: "back", Value: number}), nil
 }
 
-// showRollout follows a roll-out, and fails unless it ends in the wanted state.
-func (c *control) showRollout(ctx context.Context, subject rpc.Member, r record, wanted string) error {
-	state, err := c.followRollout(ctx, subject, r, c.printLines, func(node, text string) {
+// showRollout follows a roll-out, and fails unless it ends in the wanted state. It omits the lines in shown, which the
+// user has already seen in a plan.
+func (c *control) showRollout(ctx context.Context, subject rpc.Member, r record, wanted string, shown ...string) error {
+	printNew := func(line string) {
+		if !slices.Contains(shown, line) {
+			c.printLines(line)
+		}
+	}
+	state, err := c.followRollout(ctx, subject, r, printNew, func(node, text string) {
 		c.printf("%s | %s", console.Sanitize(node), console.Sanitize(text))
 	})
 	command := "apply"
