@@ -95,3 +95,21 @@ func bestStatus(replicas []ReplicaView, needsExit bool) dependency.Status {
 	}
 	return best
 }
+
+// StandsInForMaster reports whether the local node must repeat the Master's alarms about an app. That is the task of
+// the first running node with the app, if the Master lacks the app and therefore its [notify:x] sections.
+func (v *View) StandsInForMaster(app string) bool {
+	var nodes []string
+	for _, p := range v.ProgramsOf(app) {
+		for _, offer := range p.Offers {
+			if i := v.Instance(offer.Identifier); i != nil && i.State == InstanceRunning && offer.Version > 0 {
+				nodes = append(nodes, offer.Identifier)
+			}
+		}
+	}
+	if len(nodes) == 0 || slices.Min(nodes) != v.Self.Identifier {
+		return false
+	}
+	master := v.Self.Modes.Master
+	return master != "" && !slices.Contains(nodes, master)
+}

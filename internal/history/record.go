@@ -40,7 +40,7 @@ type Record struct {
 	// Job is set in a record of the kind Process if the process has a schedule.
 	Job bool `json:"job,omitempty" xmlrpc:"-"`
 	// Repeats is set in a record of the kind Problem if an earlier record has announced the problem. It is the Alarm
-	// of that record.
+	// of that record. CopyForApp sets it too.
 	Repeats string `json:"repeats,omitempty" xmlrpc:"-"`
 }
 
@@ -93,3 +93,13 @@ func (r *Record) When() time.Time {
 
 // maxText is the length in bytes at which Log.Add truncates the text fields of a record.
 const maxText = 2000
+
+// CopyForApp marks a record as the repetition of an alarm of the Master. Only the receivers of an app get such a copy,
+// because the Master has notified all others.
+func (r Record) CopyForApp() Record {
+	r.Repeats = r.Alarm
+	return r
+}
+
+// IsCopyForApp reports whether the record is a result of CopyForApp.
+func (r Record) IsCopyForApp() bool { return r.Alarm != "" && r.Repeats == r.Alarm }

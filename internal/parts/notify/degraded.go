@@ -2,11 +2,13 @@ package notify
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // masterReportTime is how long the other nodes give the Master to report a degraded program. After that they count
@@ -35,7 +37,11 @@ func (p *Part) watchDegraded(ctx context.Context) {
 		view := p.deps.Scheduler.View()
 		report, next := observeDegraded(t, view, time.Now())
 		for _, problem := range report {
-			p.deps.History.Add(problemRecord(problem, config.NotifyDegraded, view))
+			record := problemRecord(problem, config.NotifyDegraded, view)
+			if !speaksForCluster(view) {
+				record = record.CopyForApp()
+			}
+			p.deps.History.Add(record)
 		}
 		p.progress.keepProblems(config.NotifyDegraded, t.reported())
 		due = nil
@@ -62,7 +68,9 @@ func observeDegraded(t *tracker, view *cluster.View, now time.Time) (report []do
 		next = due.Add(lag)
 	}
 	if !isReporter {
-		return nil, next
+		report = slices.DeleteFunc(report, func(p doctor.Problem) bool {
+			return !view.StandsInForMaster(process.ParseNamespec(p.Name).Group)
+		})
 	}
 	return report, next
 }

@@ -28,7 +28,7 @@ const maxAlarms = 10_000
 
 // wants reports whether a record should be sent, and updates activeAlarms. Records must be passed in order.
 func (w *recordFilter) wants(r *history.Record) bool {
-	if w.groups != nil && !w.concernsApp(r) {
+	if w.groups != nil && !w.concernsApp(r) || w.groups == nil && r.IsCopyForApp() {
 		return false
 	}
 	if r.Kind == history.Problem {

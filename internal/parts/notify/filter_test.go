@@ -29,3 +29,18 @@ func TestReceiverOfApp(t *testing.T) {
 		}
 	}
 }
+
+func TestCopyReachesOnlyReceiversOfApp(t *testing.T) {
+	for _, original := range []history.Record{
+		{Kind: history.Config, Name: "shop", Alarm: config.NotifyRolloutFailed},
+		{Kind: history.Problem, Name: "shop:web", Alarm: config.NotifyDegraded},
+	} {
+		record := original.CopyForApp()
+		for _, groups := range [][]string{nil, {"shop"}} {
+			filter := recordFilter{groups: groups, when: []string{record.Alarm}}
+			if got := filter.wants(&record); got != (groups != nil) {
+				t.Errorf("%s for the groups %v: got %t", record.Alarm, groups, got)
+			}
+		}
+	}
+}
