@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -33,8 +34,9 @@ func (p *Part) runOrRelay(ctx context.Context, s *stream) runstream.Result {
 	return result
 }
 
-// chooseNode returns the node that the request names. Otherwise it returns a node that has the program, and prefers
-// the local one. If there is none, it returns the local node, which then explains what it lacks.
+// chooseNode returns the node that the request names. Otherwise it returns a node that has the program. It prefers
+// nodes with the cluster's version, and among those the local one. If there is none, it returns the local node, which
+// then explains what it lacks.
 func chooseNode(view *cluster.View, client caller.Caller, s *stream) (*cluster.InstanceView, error) {
 	if name := s.request.Node; name != "" {
 		switch nodes := view.Resolve(name); {
@@ -46,14 +48,16 @@ func chooseNode(view *cluster.View, client caller.Caller, s *stream) (*cluster.I
 			return nodes[0], nil
 		}
 	}
+	programs := slices.DeleteFunc(slices.Clone(view.ProgramsOf(s.app)), func(p *cluster.ProgramView) bool {
+		return s.request.Program != "" && s.request.Program != p.Name.Process
+	})
+	hasCurrent := slices.ContainsFunc(programs, func(p *cluster.ProgramView) bool { return hasCurrentOffer(view, p) })
 	chosen := view.Self
-	for _, program := range view.ProgramsOf(s.app) {
-		if s.request.Program != "" && s.request.Program != program.Name.Process {
-			continue
-		}
+	for _, program := range programs {
 		for _, offer := range program.Offers {
 			switch node := view.Instance(offer.Identifier); {
 			case node == nil || !client.MayUseNode(node.Nick):
+			case offer.IsOutdated && hasCurrent:
 			case node == view.Self:
 				return node, nil
 			case node.State == cluster.InstanceRunning && (chosen == view.Self || chosen.KeepUnmovable):
@@ -62,6 +66,14 @@ func chooseNode(view *cluster.View, client caller.Caller, s *stream) (*cluster.I
 		}
 	}
 	return chosen, nil
+}
+
+// hasCurrentOffer reports whether a running node has the cluster's version of a program.
+func hasCurrentOffer(view *cluster.View, program *cluster.ProgramView) bool {
+	return slices.ContainsFunc(program.Offers, func(offer cluster.Offer) bool {
+		node := view.Instance(offer.Identifier)
+		return !offer.IsOutdated && node != nil && node.State == cluster.InstanceRunning
+	})
 }
 
 func (p *Part) dialPeer(ctx context.Context, identifier, app string) (*runstream.Conn, error) {
