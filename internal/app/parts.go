@@ -218,6 +218,15 @@ func (w wiring) openNode(store *storageParts) (*nodeParts, error) {
 
 // openServices opens the roll-outs, the APIs and the HTTP server, and then joins the cluster.
 func (w wiring) openServices(store *storageParts, node *nodeParts) error {
+	commands := run.NewPart(run.Deps{
+		Hooks:      w.hooks,
+		Actions:    store.history.Actions(),
+		Gate:       store.access.Gate(),
+		Cluster:    node.cluster,
+		Scheduler:  node.scheduler,
+		NodeName:   node.name,
+		Supervisor: node.manager.Supervisor(),
+	})
 	rollouts := deploy.NewPart(deploy.Deps{
 		Env:        w.env,
 		Hooks:      w.hooks,
@@ -231,6 +240,8 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		Loader:     node.loader,
 		Supervisor: node.manager.Supervisor(),
 		Children:   node.manager.Children(),
+
+		StopCommands: commands.StopCommands,
 	})
 	if err := w.opener.Open(rollouts); err != nil {
 		return err
@@ -295,15 +306,6 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 	if err := w.opener.Open(auditTrail); err != nil {
 		return err
 	}
-	commands := run.NewPart(run.Deps{
-		Hooks:      w.hooks,
-		Actions:    store.history.Actions(),
-		Gate:       store.access.Gate(),
-		Cluster:    node.cluster,
-		Scheduler:  node.scheduler,
-		NodeName:   node.name,
-		Supervisor: node.manager.Supervisor(),
-	})
 	if err := w.opener.Open(commands); err != nil {
 		return err
 	}

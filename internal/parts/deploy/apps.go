@@ -121,6 +121,16 @@ func (a *apps) activate(t rollout.Task, trial *supervisor.Trial) error {
 		a.outcomes.Delete(name)
 		return err
 	}
+	if t.Version.Number == 0 {
+		a.deps.StopCommands(name)
+	}
+	if err := a.transferPath(name, before); err != nil {
+		if t.Action == rollout.Try && !t.Rollout.IsFinal {
+			return err
+		}
+		// No other version can take the place of this one, so its programs must get their chance.
+		a.deps.Log.Warn("cannot change the owner of an app's files", "app", name, "error", err)
+	}
 	err := a.applyLoaded(t, readers, before, a.groupsOf(name, a.deps.Supervisor.Loaded()))
 	// After a repair or a partition, a folder may have new files under its old number, which no spec shows.
 	if err == nil && t.Action == rollout.Adopt && t.Version.Number == t.Inventory.Committed.Number {

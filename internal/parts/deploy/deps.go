@@ -30,6 +30,8 @@ type Deps struct {
 	Loader     *configfiles.Loader
 	Supervisor *supervisor.Supervisor
 	Children   *child.System
+	// StopCommands ends the one-off commands of an app, and waits for their end.
+	StopCommands func(app string)
 
 	// startGate is the result of CaughtUp. It is set by Open.
 	startGate <-chan struct{}

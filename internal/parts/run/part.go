@@ -91,7 +91,19 @@ func (p *Part) pause(reason string) {
 	p.mu.Lock()
 	p.pauses++
 	p.pauseReason = err
-	streams := slices.Collect(maps.Keys(p.streams))
+	p.mu.Unlock()
+	p.stopStreams(err, func(*stream) bool { return true })
+}
+
+// StopCommands ends the commands of an app that the node has removed, and waits up to stopTimeout for their end.
+func (p *Part) StopCommands(app string) {
+	p.stopStreams(fmt.Errorf("the app %s was removed", app), func(s *stream) bool { return s.app == app })
+}
+
+// stopStreams interrupts the selected streams with err, and waits up to stopTimeout for their end.
+func (p *Part) stopStreams(err error, isSelected func(*stream) bool) {
+	p.mu.Lock()
+	streams := slices.DeleteFunc(slices.Collect(maps.Keys(p.streams)), func(s *stream) bool { return !isSelected(s) })
 	for _, s := range streams {
 		s.interrupt(err)
 		if s.stopDeadline.IsZero() {

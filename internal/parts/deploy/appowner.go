@@ -1,0 +1,104 @@
+package deploy
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/config"
+)
+
+// maxSharedDepth is the number of folder levels in sharedFolder whose owner can change. Each level needs open files.
+const maxSharedDepth = 128
+
+// transferPath gives the files that outlive versions to the user of the loaded version of an app, if the configuration
+// before had another user.
+func (a *apps) transferPath(name string, before *config.Config) error {
+	old, wasHere := before.App(name)
+	app, isHere := a.deps.Supervisor.Loaded().App(name)
+	if !wasHere || !isHere || old.UID == app.UID || old.Path != app.Path {
+		return nil
+	}
+	dir, err := openAppDir(app.Release)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	top, err := dir.Open(".")
+	if err != nil {
+		return err
+	}
+	defer top.Close()
+	change := ownerChange{from: old.UID, uid: app.UID, gid: app.GID}
+	err = errors.Join(change.apply(top, sharedFolder, maxSharedDepth), change.apply(top, config.AppLogsFolder, 0),
+		change.apply(top, releasesFolder, 0))
+	if old.UID != 0 { // A folder of root may have existed before the app.
+		err = errors.Join(err, change.apply(top, ".", 0))
+	}
+	if err != nil {
+		return fmt.Errorf("give %s to the user %s: %w; change the owner by hand", app.Path, app.User, err)
+	}
+	return nil
+}
+
+// An ownerChange gives the files of the user from to another user and group.
+type ownerChange struct{ from, uid, gid int }
+
+// apply changes an entry of a folder, and depth levels below it. The former user may rename files meanwhile, so apply
+// checks and changes each file through one descriptor. It skips hard links, which may have a name outside the app, and
+// symbolic links, whose owner decides whether the daemon follows them.
+func (c ownerChange) apply(parent *os.File, name string, depth int) (err error) {
+	defer func() {
+		if errors.Is(err, fs.ErrNotExist) {
+			err = nil
+		} else if err != nil {
+			err = fmt.Errorf("%s: %w", name, err)
+		}
+	}()
+	fd, err := unix.Openat(int(parent.Fd()), name, unix.O_PATH|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return err
+	}
+	defer unix.Close(fd)
+	var info unix.Stat_t
+	if err := unix.Fstat(fd, &info); err != nil {
+		return err
+	}
+	isFolder := info.Mode&unix.S_IFMT == unix.S_IFDIR
+	isLink := info.Mode&unix.S_IFMT == unix.S_IFLNK || !isFolder && info.Nlink > 1
+	if int(info.Uid) == c.from && !isLink {
+		err = unix.Fchownat(fd, "", c.uid, c.gid, unix.AT_EMPTY_PATH)
+	}
+	if err != nil || !isFolder || depth == 0 {
+		return err
+	}
+	return c.applyToEntries(fd, depth-1)
+}
+
+// applyToEntries calls apply for each entry of the folder that pathFD refers to.
+func (c ownerChange) applyToEntries(pathFD, depth int) error {
+	fd, err := unix.Openat(pathFD, ".", unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return err
+	}
+	folder := os.NewFile(uintptr(fd), ".")
+	defer folder.Close()
+	for {
+		names, err := folder.Readdirnames(1000)
+		if err == io.EOF {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		for _, name := range names {
+			if err := c.apply(folder, name, depth); err != nil {
+				return err
+			}
+		}
+	}
+}
