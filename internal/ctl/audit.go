@@ -14,7 +14,7 @@ import (
 )
 
 func validateAudit(in *invocation) *usageError {
-	if in.names[0] == "verify" && len(in.flagValues) == 0 || in.names[0] == "export" && len(in.names) == 1 {
+	if in.names[0] == "verify" && len(in.rpcOptions) == 0 || in.names[0] == "export" && len(in.names) == 1 {
 		return nil
 	}
 	return in.countError()

@@ -7,6 +7,7 @@ port=34910
 echo '<root><application name="shop"><programs><program name="web"><identifiers>n3</identifiers></program></programs></application></root>' >"$d/rules.xml"
 for n in 1 2 3; do
 	host $n
+	printf '%s\n' "[supervisord]" "audit=true" >"$d/$n/conf.d/audit.conf"
 	own $n "[rpcinterface:supvisors]" "rules_files=$d/rules.xml" "[group:shop]" "programs=web" \
 		"[program:web]" "command=cat" "autostart=false" "startsecs=0" "[program:twin]" "command=cat" "startsecs=0"
 done
@@ -41,6 +42,7 @@ says 0 'p3' history p3
 says 0 'p3: cleared' clear p3
 says 1 'no such process' stop nosuch
 says 0 'n2 .*p2' avail
+says 0 . audit verify --nodes n3
 says 0 'saved' backup b.tgz --nodes n2
 tar xzOf b.tgz | grep -qaF "$(sed -n 2p "$d/2/d.state/node.key")" || wrong "the backup is not that of n2"
 
