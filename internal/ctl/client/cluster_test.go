@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -9,9 +10,11 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/ctl/contexts"
 	"github.com/supvisors/supvisors/internal/login"
+	"github.com/supvisors/supvisors/rpc"
 )
 
 // pair has two TLS servers that play nodes. The test decides how the first one responds.
@@ -118,6 +121,26 @@ func TestInterruptedUploadMayBeginAgain(t *testing.T) {
 	}
 	if _, err := e.Open(t.Context(), http.MethodPut, "/", strings.NewReader("x")); err != nil || p.repeats.Load() != 1 {
 		t.Errorf("the next upload did not reach the other node: %v", err)
+	}
+}
+
+func TestRefusedUploadReportsItsReason(t *testing.T) {
+	for name, length := range map[string]int64{"before the body": 0, "after the body": 100} {
+		t.Run(name, func(t *testing.T) {
+			p := newPair(t, func(w http.ResponseWriter, r *http.Request) {
+				io.CopyN(io.Discard, r.Body, length)
+				w.WriteHeader(http.StatusConflict)
+				fmt.Fprintf(w, `{"code":%d,"message":"busy"}`, rpc.StillRunning)
+				http.NewResponseController(w).Flush()
+				panic(http.ErrAbortHandler) // The daemon does this, so that curl fails.
+			})
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			_, err := newEndpoint(p.login).Open(ctx, http.MethodPut, "/", io.MultiReader(strings.NewReader("archive")))
+			if fault, ok := errors.AsType[*rpc.Fault](err); !ok || fault.Code != rpc.StillRunning || p.repeats.Load() != 0 {
+				t.Errorf("the upload was repeated %d times, with the error %v", p.repeats.Load(), err)
+			}
+		})
 	}
 }
 

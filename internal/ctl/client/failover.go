@@ -100,8 +100,9 @@ type attempt struct {
 	body *trackedBody
 }
 
-// send sends a copy of the request. It reads the whole response of an RPC call, an upload and status 503, so that
-// a failure in the middle of the response counts as a failure of the attempt.
+// send sends a copy of the request. It reads the whole response of an RPC call, an accepted upload and status
+// 503, so that a failure in the middle of the response counts as a failure of the attempt. The response to a refused
+// upload has no proper end, because the daemon aborts it after the reason.
 func (a *attempt) send(original *http.Request) (response *http.Response, err error) {
 	ctx, cancel := context.WithCancelCause(original.Context())
 	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { a.hasConnection.Store(true) }}
@@ -119,7 +120,8 @@ func (a *attempt) send(original *http.Request) (response *http.Response, err err
 	switch {
 	case err != nil:
 	case response.StatusCode == http.StatusSwitchingProtocols: // The caller owns the connection.
-	case response.StatusCode == http.StatusServiceUnavailable, calledMethod(ctx) != "", r.Method == http.MethodPut:
+	case response.StatusCode == http.StatusServiceUnavailable, calledMethod(ctx) != "",
+		r.Method == http.MethodPut && response.StatusCode == http.StatusOK:
 		var data []byte
 		data, err = io.ReadAll(http.MaxBytesReader(nil, response.Body, rpc.DefaultMaxReply))
 		response.Body.Close()
