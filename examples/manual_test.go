@@ -15,7 +15,7 @@ import (
 func manual(t *testing.T) map[string]string {
 	t.Helper()
 	pages := map[string]string{}
-	for _, pattern := range []string{"../README.md", "../docs/*.md", "../docs/*/*.md", "*/README.md"} {
+	for _, pattern := range []string{"../README.md", "../docs/*.md", "../docs/*/*.md", "README.md", "*/README.md"} {
 		found, err := filepath.Glob(pattern)
 		if err != nil || found == nil {
 			t.Fatalf("%s: %v", pattern, err)
@@ -29,6 +29,25 @@ func manual(t *testing.T) map[string]string {
 		}
 	}
 	return pages
+}
+
+// TestIndexes checks that the two indexes link to every page of the manual and to every example.
+func TestIndexes(t *testing.T) {
+	pages := manual(t)
+	for path := range pages {
+		var index, link string
+		switch dir, name := filepath.Dir(path), filepath.Base(path); {
+		case dir == "../docs" && name != "README.md":
+			index, link = "../docs/README.md", name
+		case !strings.HasPrefix(dir, "."):
+			index, link = "README.md", dir
+		default:
+			continue
+		}
+		if !strings.Contains(pages[index], "]("+link+")") {
+			t.Errorf("%s has no link to %s", index, link)
+		}
+	}
 }
 
 // TestCommandsOfManual checks that docs/commands.md lists every subcommand of supvisors, and that no page names

@@ -1,6 +1,7 @@
 package examples
 
 import (
+	"bytes"
 	"errors"
 	"os"
 	"os/exec"
@@ -35,11 +36,27 @@ func TestClone(t *testing.T) {
 	s.End(t)
 }
 
+// TestGettingStarted plays the first tutorial.
 func TestGettingStarted(t *testing.T) {
+	t.Parallel()
 	s := story.OpenPage(t, "../docs/getting-started.md")
-	s.Play(t, "One program")
+	s.Play(t, "Start a program")
 	s.Play(t, "A group of programs")
-	s.Play(t, "Three nodes on one machine")
+	s.End(t)
+}
+
+// TestReplaceSupervisor plays the second tutorial, which switches from the real Supervisor and back.
+func TestReplaceSupervisor(t *testing.T) {
+	t.Parallel()
+	// Our package installs a binary under the same name, whereas Supervisor's command is a script.
+	program, err := os.ReadFile("/usr/bin/supervisord")
+	if err != nil || !bytes.HasPrefix(program, []byte("#!")) {
+		t.Skip("needs Supervisor: sudo apt-get install supervisor")
+	}
+	s := story.OpenPage(t, "../docs/replace-supervisor.md")
+	for _, title := range []string{"Start with Supervisor", "Switch", "Use a new option", "Roll back"} {
+		s.Play(t, title)
+	}
 	s.End(t)
 }
 
