@@ -29,7 +29,7 @@ func TestInstall(t *testing.T) {
 	inside := exec.Command("/bin/sh", "-c", `"$@"; exit $?`, "sh", os.Args[0], "-test.run=^TestInside$", "-test.v")
 	inside.Env = append(os.Environ(), "INSIDE="+t.TempDir(), "OURS="+debianPackage(t),
 		"XDG_CONFIG_HOME="+os.DevNull, // This hides the contexts of the user.
-		"DEBIANS="+findUpstreamPackage(t))
+		"DEBIANS="+findUpstreamPackage(t), "PLAYER="+buildPlayer(t, t.TempDir()))
 	inside.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWPID | syscall.CLONE_NEWNET,
 		Pdeathsig:  syscall.SIGKILL,
@@ -157,6 +157,14 @@ func checkFreshInstall(t *testing.T, page string) {
 	mustRun(t, "supervisorctl", "update")
 	wantRunning(t)
 	wantService(t)
+	t.Run("first tutorial beside the service", func(t *testing.T) {
+		if _, err := exec.LookPath("ip"); err != nil {
+			t.Skip("needs ip: sudo apt-get install iproute2")
+		}
+		mustRun(t, "ip", "link", "set", "lo", "up")
+		playFirstTutorial(t, "/tutorial/player", "/tutorial", "/usr/bin")
+		wantRunning(t)
+	})
 	for _, title := range []string{"Hardening", "Without systemd", "Use supervisorctl without sudo", "Logs"} {
 		runSection(t, page, title)
 	}
@@ -246,6 +254,8 @@ func enterCopy(t *testing.T, dir string) {
 	}
 	must(copyFile(os.Getenv("OURS"), filepath.Join(upper, ours)))
 	must(copyFile(os.Getenv("DEBIANS"), filepath.Join(upper, debians)))
+	must(copyFile("../../docs/getting-started.md", filepath.Join(upper, "tutorial/docs/getting-started.md")))
+	must(copyFile(os.Getenv("PLAYER"), filepath.Join(upper, "tutorial/player")))
 	must(syscall.Mount("overlay", root, "overlay", 0, "lowerdir=/,upperdir="+upper+",workdir="+work))
 	must(syscall.Mount("/dev", filepath.Join(root, "dev"), "", syscall.MS_BIND|syscall.MS_REC, ""))
 	must(syscall.Mount("proc", filepath.Join(root, "proc"), "proc", 0, ""))

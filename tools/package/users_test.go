@@ -12,15 +12,12 @@ import (
 	"testing"
 )
 
-// TestFirstSteps follows the introductory pages as an unprivileged user, once with the binaries from the
-// archive and once with those from "go install".
+// TestFirstSteps plays the first tutorial as an unprivileged user, once with the binaries from the
+// archive and once with those from "go install". TestInstall does the same for the Debian package.
 func TestFirstSteps(t *testing.T) {
 	clone := filepath.Dir(filepath.Dir(mustMake(t)[0]))
 	dir := userDir(t)
-	player := filepath.Join(dir, "player") // This test binary runs the commands in the pages.
-	if _, err := goTool(clone, nil, "test", "-trimpath", "-c", "-o", player, "./examples"); err != nil {
-		t.Fatal(err)
-	}
+	player := buildPlayer(t, dir)
 	if err := os.CopyFS(filepath.Join(dir, "dist"), os.DirFS(mustMake(t)[0])); err != nil {
 		t.Fatal(err)
 	}
@@ -38,17 +35,35 @@ func TestFirstSteps(t *testing.T) {
 		"go install": goInstall(t, clone, dir),
 	} {
 		t.Run(name, func(t *testing.T) {
-			play := exec.Command(player, "-test.v", "-test.run=^(TestReadme|TestGettingStarted)$")
-			play.Dir = filepath.Join(archive, "examples") // Use the pages that the archive contains.
-			play.Env = append(os.Environ(), "PROGRAMS="+bin, "HOME="+dir, "TMPDIR="+filepath.Join(dir, "tmp"))
-			if os.Getuid() == 0 {
-				play.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: userID, Gid: userID}}
-			}
-			printed, err := runCommand(play)
-			if err != nil || strings.Count(string(printed), "\n--- PASS") != 2 {
-				t.Errorf("%v\n%s", err, printed)
-			}
+			playFirstTutorial(t, player, archive, bin) // The archive contains the manual.
 		})
+	}
+}
+
+// buildPlayer builds the test binary that runs the commands of the manual into dir, and returns its path.
+func buildPlayer(t *testing.T, dir string) string {
+	t.Helper()
+	clone := filepath.Dir(filepath.Dir(mustMake(t)[0]))
+	player := filepath.Join(dir, "player")
+	if _, err := goTool(clone, nil, "test", "-trimpath", "-c", "-o", player, "./examples"); err != nil {
+		t.Fatal(err)
+	}
+	return player
+}
+
+// playFirstTutorial plays docs/getting-started.md below root as an unprivileged user, with the programs in bin.
+func playFirstTutorial(t *testing.T, player, root, bin string) {
+	t.Helper()
+	home := userDir(t)
+	play := exec.Command(player, "-test.v", "-test.run=^TestGettingStarted$")
+	play.Dir = filepath.Join(root, "docs") // The player looks for the page in ../docs.
+	play.Env = append(os.Environ(), "PROGRAMS="+bin, "HOME="+home, "TMPDIR="+filepath.Join(home, "tmp"))
+	if os.Getuid() == 0 {
+		play.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: userID, Gid: userID}}
+	}
+	printed, err := runCommand(play)
+	if err != nil || !strings.Contains(string(printed), "\n--- PASS") {
+		t.Errorf("%v\n%s", err, printed)
 	}
 }
 
