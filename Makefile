@@ -21,7 +21,7 @@ build: go
 	@[ -d bin ] || echo 'The first build takes a few minutes.'
 	CGO_ENABLED=0 $(GO) build -trimpath -o bin/ ./supvisors ./supervisorctl ./examples/shop ./examples/plant ./examples/quickstart/demo
 
-# three nodes in the foreground, with a dashboard
+# deploys an app to three nodes that run in the foreground
 demo: build
 	bin/demo
 

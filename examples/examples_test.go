@@ -16,9 +16,6 @@ func TestConfigurations(t *testing.T) {
 	}
 	loaded := 0
 	for _, file := range files {
-		if filepath.Base(file) == "programs.conf" {
-			continue // Other files include this one, so it is not a complete configuration.
-		}
 		cfg, err := config.Load(file, config.Flags{})
 		if err != nil {
 			t.Errorf("%s: %v", file, err)
@@ -27,8 +24,8 @@ func TestConfigurations(t *testing.T) {
 		for _, w := range cfg.Warnings {
 			t.Errorf("%s: %s", file, w)
 		}
-		if len(cfg.Groups) == 0 {
-			t.Errorf("%s has no programs", file)
+		if len(cfg.Groups) == 0 && !cfg.Supervisord.Fleet {
+			t.Errorf("%s has no programs and takes no apps", file)
 		}
 		loaded++
 	}
@@ -38,7 +35,7 @@ func TestConfigurations(t *testing.T) {
 }
 
 func TestRules(t *testing.T) {
-	files, err := filepath.Glob("*/rules.xml")
+	files, err := filepath.Glob("*/etc/rules.xml")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("rules files: %v %v", files, err)
 	}

@@ -16,14 +16,7 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// TestReadme checks that the commands in the README print what it shows.
-func TestReadme(t *testing.T) {
-	s := story.OpenPage(t, "../README.md")
-	s.Play(t, "Run a program")
-	s.End(t)
-}
-
-// TestClone follows the README from a fresh clone to the demo, and then to a running program.
+// TestClone follows the README from a fresh clone to the demo.
 func TestClone(t *testing.T) {
 	for _, tool := range []string{"git", "make"} {
 		if _, err := exec.LookPath(tool); err != nil {
@@ -31,8 +24,7 @@ func TestClone(t *testing.T) {
 		}
 	}
 	s := story.OpenClone(t)
-	s.Play(t, "Install")
-	s.Play(t, "Run a program")
+	s.Play(t, "Try it")
 	s.End(t)
 }
 
@@ -81,8 +73,12 @@ func TestBlocks(t *testing.T) {
 			if !strings.Contains(text, "[supervisord]") {
 				text = "[supervisord]\n" + text
 			}
-			file := filepath.Join(t.TempDir(), "supervisord.conf")
-			write(t, file, text)
+			dir := t.TempDir()
+			// docs/proxy.md tells the user to create this file.
+			secret := filepath.Join(dir, "proxy.secret")
+			write(t, secret, "secret\n")
+			file := filepath.Join(dir, "supervisord.conf")
+			write(t, file, strings.ReplaceAll(text, "/etc/supervisor/proxy.secret", secret))
 			cfg, err := config.Load(file, config.Flags{})
 			if err != nil {
 				t.Errorf("%s: %v in\n%s", page, err, text)

@@ -30,15 +30,17 @@ func copyExample(t *testing.T) (root string, urls []string) {
 	t.Helper()
 	root = t.TempDir()
 	dir := filepath.Join(root, "examples", "quickstart")
-	if err := os.MkdirAll(filepath.Join(dir, "run"), 0o755); err != nil {
-		t.Fatal(err)
+	for _, name := range []string{"run", "shop"} {
+		if err := os.MkdirAll(filepath.Join(dir, name), 0o755); err != nil {
+			t.Fatal(err)
+		}
 	}
-	used, free := []string{"61001", "61002", "61003", "61010", "61011"}, porttest.Free(t, 5)
-	ports := map[string]string{}
+	used, free := []string{"61001", "61002", "61003", "61010"}, porttest.Free(t, 4)
+	ports := map[string]string{"61011": porttest.Range(t, 3)}
 	for i, p := range used {
 		ports[p] = free[i]
 	}
-	for _, name := range []string{"node1.conf", "node2.conf", "node3.conf", "programs.conf", "rules.xml"} {
+	for _, name := range []string{"node1.conf", "node2.conf", "node3.conf", "shop/supvisors.conf"} {
 		data, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)
@@ -124,7 +126,7 @@ type processInfo struct {
 
 func call(t *testing.T, url, method string, out any, args ...any) error {
 	t.Helper()
-	client, err := rpc.NewClient(rpc.ClientConfig{URL: url})
+	client, err := rpc.NewClient(rpc.ClientConfig{URL: url, User: "demo", Password: "demo"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -141,20 +143,17 @@ func allRunning(t *testing.T, url, without string) bool {
 		return false
 	}
 	for _, p := range procs {
-		if p.Name == "loader" {
-			continue
-		}
 		if p.State != "RUNNING" || len(p.Identifiers) != 1 || p.Identifiers[0] == without {
 			return false
 		}
 	}
-	return len(procs) == 5
+	return len(procs) == 6
 }
 
 const script = `
 import sys
 from xmlrpc.client import ServerProxy
-node = ServerProxy(sys.argv[1])
+node = ServerProxy(sys.argv[1].replace('//', '//demo:demo@'))
 print(node.supvisors.get_supvisors_state()['fsm_statename'])
 print(','.join(sorted(p['process_name'] for p in node.supvisors.get_process_info('shop:*'))))
 print(node.supervisor.getState()['statename'])
@@ -164,7 +163,7 @@ print(node.supervisor.getState()['statename'])
 func checkReadme(t *testing.T, d *demo) {
 	t.Helper()
 	dashboard := d.readUntil(t, `The dashboard of (node\d) is at (\S+)/ui/`)
-	victim := d.readUntil(t, `kill -9 \d+ +kill (node\d)`)[1]
+	victim := d.readUntil(t, `kill -9 \d+ +# kill (node\d)`)[1]
 	readme, err := os.ReadFile("../../README.md")
 	if err != nil {
 		t.Fatal(err)
@@ -180,8 +179,8 @@ func checkReadme(t *testing.T, d *demo) {
 	}
 }
 
-// TestDemo checks the demo as the README describes it. Three nodes form a cluster, and a Python script queries
-// it. When the Master is killed, another node takes over and the lost programs restart elsewhere. Ctrl-C leaves
+// TestDemo checks the demo as the README describes it. Three nodes run the app, and a Python script queries
+// them. When the Master is killed, another node takes over and the lost programs restart elsewhere. Ctrl-C leaves
 // no process behind.
 func TestDemo(t *testing.T) {
 	d := startDemo(t)
@@ -204,13 +203,13 @@ func TestDemo(t *testing.T) {
 			t.Skip("needs python3: sudo apt-get install python3")
 		}
 		out, err := exec.Command(python, "-c", script, survivor).CombinedOutput()
-		if want := "OPERATION\ndb,loader,web,worker_1,worker_2\nRUNNING\n"; err != nil || string(out) != want {
+		if want := "OPERATION\ndb_0,web_0,web_1,web_2,worker_0,worker_1\nRUNNING\n"; err != nil || string(out) != want {
 			t.Fatalf("script: %v\n%s\nwant\n%s", err, out, want)
 		}
 	})
 	t.Run("supervisorctl", func(t *testing.T) {
 		out, err := exec.Command(filepath.Join(d.root, "bin", "supervisorctl"), "-s", survivor,
-			"sstate").CombinedOutput()
+			"-u", "demo", "-p", "demo", "sstate").CombinedOutput()
 		if err != nil || !strings.Contains(string(out), "OPERATION") {
 			t.Fatalf("supervisorctl sstate: %v\n%s", err, out)
 		}

@@ -44,7 +44,7 @@ func (d database) totals(ctx context.Context) (t totals, err error) {
 	return t, json.NewDecoder(resp.Body).Decode(&t)
 }
 
-// runLoad puts orders into the database and exits. It is the one-shot step of the start sequence.
+// runLoad puts orders into the database and exits.
 func runLoad(ctx context.Context, args []string) error {
 	var db database
 	var orders int

@@ -74,8 +74,9 @@ func OpenPage(t *testing.T, path string) *Story {
 }
 
 // endDemo is a shell wrapper for make. It stops "make demo" once the demo has printed its instructions, by
-// sending a signal that make forwards.
+// sending a signal that make forwards. Other targets get a dry run, because "make test" would run this test again.
 const endDemo = `make() {
+	[ "$1" = demo ] || { command make -n "$@"; return; }
 	command make "$@" > demo.out & demo=$!
 	until grep 'Ctrl-C ends' demo.out; do kill -0 $demo || { cat demo.out; return 1; }; sleep 0.1; done
 	kill $demo; wait $demo || true

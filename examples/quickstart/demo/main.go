@@ -31,10 +31,11 @@ func main() {
 
 // demoNode is one supvisors daemon.
 type demoNode struct {
-	name   string
-	url    string
-	cmd    *exec.Cmd
-	exited chan struct{}
+	name       string
+	url        string
+	configFile string
+	cmd        *exec.Cmd
+	exited     chan struct{}
 }
 
 func run(bin, dir string) error {
@@ -59,7 +60,11 @@ func run(bin, dir string) error {
 		return err
 	}
 	fmt.Printf("three nodes are in OPERATION after %.1f s\n\n", time.Since(started).Seconds())
-	if err := printInstructions(ctx, bin, nodes); err != nil {
+	app := filepath.Join(dir, "run", "shop")
+	if err := deployShop(ctx, bin, dir, app, nodes[1]); err != nil {
+		return err
+	}
+	if err := printInstructions(ctx, bin, app, nodes); err != nil {
 		return err
 	}
 	watchNodes(ctx, nodes)
@@ -71,17 +76,22 @@ var serverURL = regexp.MustCompile(`(?m)^serverurl=(\S+)$`)
 
 func startNode(bin, dir string, i int) (*demoNode, error) {
 	n := &demoNode{name: fmt.Sprintf("node%d", i), exited: make(chan struct{})}
-	conf := filepath.Join(dir, n.name+".conf")
-	text, err := os.ReadFile(conf)
+	n.configFile = filepath.Join(dir, n.name+".conf")
+	text, err := os.ReadFile(n.configFile)
 	if err != nil {
 		return nil, err
 	}
 	match := serverURL.FindSubmatch(text)
 	if match == nil {
-		return nil, fmt.Errorf("%s: no serverurl", conf)
+		return nil, fmt.Errorf("%s: no serverurl", n.configFile)
 	}
 	n.url = string(match[1])
-	n.cmd = exec.Command(filepath.Join(bin, "supvisors"), "-n", "-s", "-c", conf)
+	shopPath, err := filepath.Abs(filepath.Join(dir, "run", n.name+".shop"))
+	if err != nil {
+		return nil, err
+	}
+	n.cmd = exec.Command(filepath.Join(bin, "supvisors"), "-n", "-s", "-c", n.configFile)
+	n.cmd.Env = append(os.Environ(), "SHOP_PATH="+shopPath)
 	n.cmd.Stdout = os.Stdout
 	n.cmd.Stderr = os.Stderr
 	// A separate process group keeps Ctrl-C from reaching the node. The demo stops the nodes itself.
@@ -111,7 +121,7 @@ type processInfo struct {
 }
 
 func (n *demoNode) call(ctx context.Context, method string, out any, args ...any) error {
-	client, err := rpc.NewClient(rpc.ClientConfig{URL: n.url})
+	client, err := rpc.NewClient(rpc.ClientConfig{URL: n.url, User: "demo", Password: "demo"})
 	if err != nil {
 		return err
 	}
@@ -144,7 +154,7 @@ func waitOperation(ctx context.Context, nodes []*demoNode) error {
 }
 
 // printInstructions prints the Master, the node of each program, and commands to try.
-func printInstructions(ctx context.Context, bin string, nodes []*demoNode) error {
+func printInstructions(ctx context.Context, bin, app string, nodes []*demoNode) error {
 	var s clusterState
 	if err := nodes[0].call(ctx, "supvisors.get_supvisors_state", &s); err != nil {
 		return err
@@ -158,7 +168,7 @@ func printInstructions(ctx context.Context, bin string, nodes []*demoNode) error
 			master = n
 		}
 	}
-	fmt.Printf("Master: %s (pid %d)\n", master.name, master.cmd.Process.Pid)
+	fmt.Printf("\nMaster: %s (pid %d)\n", master.name, master.cmd.Process.Pid)
 	var procs []processInfo
 	if err := nodes[0].call(ctx, "supvisors.get_all_process_info", &procs); err != nil {
 		return err
@@ -173,17 +183,18 @@ func printInstructions(ctx context.Context, bin string, nodes []*demoNode) error
 	// The README names the same two nodes. The dashboard must be on a node that survives.
 	victim, survivor := nodes[0], nodes[1]
 	fmt.Printf(`
-The dashboard of %[4]s is at %[2]s/ui/ and shows all nodes.
+The dashboard of %[4]s is at %[2]s/ui/ (user demo, password demo).
 
 Try in another terminal:
-  %[1]s/supervisorctl -s %[2]s sstate
-  %[1]s/supervisorctl -s %[2]s sstatus
-  %[1]s/supervisorctl -s %[2]s restart_application LESS_LOADED shop
-  python3 -c 'from xmlrpc.client import ServerProxy; print(ServerProxy("%[2]s").supvisors.get_supvisors_state())'
-  curl http://127.0.0.1:61011/        the shop itself
-  kill -9 %[3]d                        kill %[5]s, and watch its programs move
+  alias ctl='%[1]s/supervisorctl -c %[6]s'
+  curl http://127.0.0.1:61011/
+  ctl scale shop:worker=4
+  ctl deploy %[7]s
+  ctl rollback shop
+  kill -9 %[3]d    # kill %[5]s, and watch its programs move
+  ctl apps
 Ctrl-C ends the demo.
-`, bin, survivor.url, victim.cmd.Process.Pid, survivor.name, victim.name)
+`, bin, survivor.url, victim.cmd.Process.Pid, survivor.name, victim.name, survivor.configFile, app)
 	return nil
 }
 
@@ -258,7 +269,7 @@ func children() []int {
 	for _, f := range files {
 		data, err := os.ReadFile(f)
 		if err != nil { // The thread has exited.
-			continue // the thread is gone
+			continue
 		}
 		for _, field := range strings.Fields(string(data)) {
 			var pid int
