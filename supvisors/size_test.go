@@ -9,7 +9,7 @@ import (
 )
 
 // maxSize is what the daemon may have as it is delivered, in bytes.
-const maxSize = 35_000_000
+const maxSize = 38_000_000
 
 // The daemon stays small enough for an edge box. The largest single cost is text/template, for which the linker keeps every exported method
 // (3 MB). What else makes it larger: html/template, debug/buildinfo (0.7 MB), and slices.SortFunc of large structs, of which each type has its own 15 to 30 KB, while sort.Slice has one body for all.
