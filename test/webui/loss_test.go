@@ -21,6 +21,7 @@ func TestLoss(t *testing.T) {
 	lost.Kill()
 	tb.until("the map tells what is lost", `T.find('.hatch', 'Lost') && T.find('.hatch li', 'loose')`)
 	tb.until("the top tells of it", `T.find('#top .counts a', '1 node lost')`)
+	tb.until("the top is not green, and the day has the loss", `!T.find('.pill .good') && T.find('.totals', '1 lost node')`)
 	tb.until("the node is LOST or FAILED in the list", fmt.Sprintf(`/LOST|FAILED|ISOLATED/.test([...document.querySelectorAll('#nav li')].find((l) => l.innerText.includes('%s')).innerText)`, lost.name))
 	t.Logf("the lost node: %s", tb.text(".hatch"))
 	list.until("the process is not shown as running", `T.state('loose') && T.state('loose') !== 'RUNNING'`)

@@ -114,6 +114,16 @@ while :; do printf '\033[31mred\033[0m <b>tag</b> request %d\n' $i; i=$((i+1)); 
 // newWorld starts n nodes a, b, c…; one without a cluster for 0.
 func newWorld(t *testing.T, n int, more string) *world {
 	t.Helper()
+	w := configureWorld(t, n, more)
+	for _, h := range w.nodes {
+		h.boot()
+	}
+	return w
+}
+
+// configureWorld is like newWorld, but does not start the nodes.
+func configureWorld(t *testing.T, n int, more string) *world {
+	t.Helper()
 	if _, err := os.Stat(*daemon); err != nil {
 		t.Fatalf("%v: make build makes it", err)
 	}
@@ -140,9 +150,6 @@ func newWorld(t *testing.T, n int, more string) *world {
 		h.Write("conf", strings.ReplaceAll(text+more, "@LIST@", strings.Join(list, ",")))
 		h.Write("rules.xml", rules)
 		h.Write("web.sh", web)
-	}
-	for _, h := range w.nodes {
-		h.boot()
 	}
 	return w
 }

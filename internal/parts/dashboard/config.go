@@ -85,7 +85,9 @@ func (d *Dashboard) serveConfig(w http.ResponseWriter, r *http.Request) {
 		writeError(w, http.StatusNotFound, ns.String()+" is not configured there")
 		return
 	}
+	var limits []Limit
 	if p, err := d.cfg.Supervisor.Process(ns); err == nil {
+		limits = chartLimits(&p.Spec.Resources)
 		if options := sandbox.InForce(&p.Spec.Protection); options != nil {
 			program = append(program, [2]string{"protection", strings.Join(options, ", ")})
 		}
@@ -96,10 +98,12 @@ func (d *Dashboard) serveConfig(w http.ResponseWriter, r *http.Request) {
 		File    string      `json:"file"`
 		Rules   []decision  `json:"rules"`
 		Notes   []string    `json:"notes"`
+		Limits  []Limit     `json:"limits,omitempty"`
 	}{
 		Program: program,
 		File:    d.cfg.Supervisor.Section(ns),
 		Rules:   append(decisions(e.ApplicationRules), decisions(e.ProgramRules)...),
 		Notes:   append(list(e.Notes), d.describeLimits(r.Context(), ns)...),
+		Limits:  limits,
 	})
 }

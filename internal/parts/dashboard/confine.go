@@ -11,9 +11,10 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// routeAccess lists the access level that POST routes require. A POST route that is not listed requires
-// rpc.Admin.
+// routeAccess lists the access level that routes require. If it is not listed, a POST route requires rpc.Admin, and
+// any other rpc.Read.
 var routeAccess = map[string]rpc.Access{
+	"GET /ui/api/users":            rpc.Admin,
 	"POST /ui/api/stream/{conn}":   rpc.Read,
 	"POST /ui/api/forecast":        rpc.Read,
 	"POST /ui/api/ops/{deed}":      rpc.Read, // the RPC method authorizes, and logs rejections in the history
@@ -33,6 +34,8 @@ var restrictedRoutes = map[string]func(user caller.Caller, q url.Values) bool{
 	"POST /ui/api/stream/{conn}":   allowAlways,
 	"GET /ui/api/jobs":             allowAlways,
 	"POST /ui/api/jobs":            allowAlways,
+	"GET /ui/api/activity":         allowAlways,
+	"GET /ui/api/releases":         allowAlways,
 	"GET /ui/api/moments":          allowAlways,
 	"GET /ui/api/sequences":        allowAlways,
 	"GET /ui/api/previews":         allowAlways,
@@ -224,7 +227,7 @@ func (o scope) filterMessage(m message) (message, bool) {
 			}
 			return true
 		})
-	case "hello", "log", "resync": // these events are created for this user
+	case "hello", "log", "resync", "rollout": // these events are created for this user
 		return m, true
 	}
 	return m, false

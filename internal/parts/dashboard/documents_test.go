@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/discovery"
 )
 
 var update = flag.Bool("update", false, "write the types of the documents anew")
@@ -61,7 +62,7 @@ func documents() string {
 		var lines []string
 		for _, f := range reflect.VisibleFields(t) {
 			tag, _, _ := strings.Cut(cmp.Or(f.Tag.Get("json"), f.Tag.Get("xmlrpc")), ",")
-			if f.Anonymous || !f.IsExported() || tag == "" {
+			if f.Anonymous || !f.IsExported() || tag == "" || tag == "-" {
 				continue
 			}
 			lines = append(lines, fmt.Sprintf("%s: %s;", tag, name(f.Type)))
@@ -84,7 +85,18 @@ func documents() string {
 		Run{},
 		Check{},
 		Samples{},
+		Activity{},
+		User{},
+		Limit{},
+		ReleaseSection{},
 		api.FleetStatus{},
+		api.App{},
+		api.ReplicatedProgram{},
+		api.ReleaseStatus{},
+		api.RolloutOutput{},
+		api.SecretInfo{},
+		api.Owner{},
+		discovery.Endpoint{},
 	} {
 		declare(reflect.TypeOf(document))
 	}

@@ -26,6 +26,7 @@ type entryFilter struct {
 	level                  int
 	names                  string // a pattern that matches process names
 	since, until           time.Time
+	keep                   func(*Entry) bool
 }
 
 var levels = []string{"info", "good", "warn", "bad"}
@@ -70,6 +71,9 @@ func (d *Dashboard) parseFilter(q url.Values) (f *entryFilter, err error) {
 }
 
 func (f *entryFilter) passes(e *Entry) bool {
+	if f.keep != nil && !f.keep(e) {
+		return false
+	}
 	is := func(want, value string) bool { return want == "" || want == value }
 	text := strings.ToLower(e.Text + " " + e.User + " " + e.Process)
 	return is(f.kind, e.Kind) && is(f.node, e.Node) && is(f.app, e.App) && is(f.login, e.Login) &&

@@ -3,11 +3,37 @@ package dashboard
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
+
+// Limit is a resource limit that a chart shows. Value is in MB, or for cpu_max in percent of one core.
+type Limit struct {
+	Option string  `json:"option"`
+	Value  float64 `json:"value"`
+}
+
+// memoryLimits returns the memory limits that are set in r.
+func memoryLimits(r *process.Resources) []Limit {
+	const megabyte = 1 << 20
+	return slices.DeleteFunc([]Limit{
+		{Option: "memory_max", Value: float64(r.Cgroup.MemoryMax) / megabyte},
+		{Option: "memory_high", Value: float64(r.Cgroup.MemoryHigh) / megabyte},
+		{Option: "memory_restart", Value: float64(r.MemoryRestart) / megabyte},
+	}, func(l Limit) bool { return l.Value <= 0 })
+}
+
+// chartLimits returns the limits of memory and processor load that are set in r.
+func chartLimits(r *process.Resources) []Limit {
+	limits := memoryLimits(r)
+	if r.Cgroup.CPUMax > 0 {
+		limits = append(limits, Limit{Option: "cpu_max", Value: float64(r.Cgroup.CPUMax)})
+	}
+	return limits
+}
 
 // describeLimits describes the resource limits of a local process and its current usage. It returns nil if the
 // process has no limits.
@@ -18,17 +44,8 @@ func (d *Dashboard) describeLimits(ctx context.Context, ns process.Namespec) []s
 	}
 	var all []string
 	r := &p.Spec.Resources
-	for _, memory := range []struct {
-		option string
-		most   int64
-	}{
-		{option: "memory_max", most: r.Cgroup.MemoryMax},
-		{option: "memory_high", most: r.Cgroup.MemoryHigh},
-		{option: "memory_restart", most: r.MemoryRestart},
-	} {
-		if memory.most > 0 {
-			all = append(all, fmt.Sprintf("%s %.1f MB", memory.option, float64(memory.most)/(1<<20)))
-		}
+	for _, limit := range memoryLimits(r) {
+		all = append(all, fmt.Sprintf("%s %.1f MB", limit.Option, limit.Value))
 	}
 	if r.Cgroup.CPUMax > 0 {
 		all = append(all, fmt.Sprintf("cpu_max %d%%", r.Cgroup.CPUMax))

@@ -14,16 +14,25 @@ import (
 // opsQueries maps the read-only ops.* methods that pages may call to functions that build their arguments from
 // a URL query.
 var opsQueries = map[string]func(url.Values) []any{
-	"why":        func(q url.Values) []any { return []any{q.Get("name")} },
-	"crashes":    flags,
-	"token_list": noArguments,
-	"fleet":      noArguments,
+	"why":            nameArgument,
+	"crashes":        flags,
+	"token_list":     noArguments,
+	"fleet":          noArguments,
+	"apps":           flags,
+	"replicas":       flags,
+	"releases":       flags,
+	"rollout_output": flags,
+	"services":       flags,
+	"owners":         noArguments,
+	"secret_list":    nameArgument,
 }
+
+func nameArgument(q url.Values) []any { return []any{q.Get("name")} }
 
 func noArguments(url.Values) []any { return nil }
 
 // opsCommands lists the modifying ops.* methods that pages may call. Their arguments arrive as a JSON list.
-var opsCommands = []string{"token_create", "token_revoke"}
+var opsCommands = []string{"token_create", "token_revoke", "rollback", "scale", "restart_replicas"}
 
 // flags converts a URL query into the single options argument of an ops.* method.
 func flags(q url.Values) []any {
@@ -37,7 +46,7 @@ func flags(q url.Values) []any {
 				list = append(list, part)
 			}
 			value = list
-		case "n":
+		case "n", "serial", "seen":
 			if n, err := strconv.Atoi(q.Get(name)); err == nil {
 				value = n // an invalid number stays a string, which the method rejects
 			}

@@ -148,6 +148,7 @@ type page struct {
 	ReadOnly           bool // set if the user may not run actions
 	User, May          string
 	Confined           bool // the user may see only some programs
+	Anonymous          bool // the request has no login
 }
 
 // has reports whether the user can see the application and, if process is not empty, that process in it.
@@ -190,6 +191,7 @@ func (d *Dashboard) servePage(w http.ResponseWriter, r *http.Request) {
 	}
 	p.User, p.May = describeUser(r)
 	p.Confined = p.User != "" && !scopeOf(r).isUnrestricted()
+	p.Anonymous = scopeOf(r).Anonymous
 	status := http.StatusOK
 	switch {
 	case parts[0] == "" && len(parts) == 1:
@@ -204,7 +206,7 @@ func (d *Dashboard) servePage(w http.ResponseWriter, r *http.Request) {
 	case parts[0] == "apps" && len(parts) == 2:
 		p.Title = parts[1]
 		p.App = parts[1]
-		if !p.has(parts[1], "") {
+		if !p.has(parts[1], "") && !d.hasRelease(r.Context(), parts[1]) {
 			status = http.StatusNotFound
 		}
 	case parts[0] == "processes" && len(parts) == 3:
@@ -248,6 +250,7 @@ var titles = map[string]string{
 	"logs":      "Logs",
 	"history":   "History",
 	"tokens":    "Tokens",
+	"services":  "Services",
 	"sets":      "Sets",
 	"nodes":     "Nodes",
 	"apps":      "Applications",
@@ -262,6 +265,9 @@ func (d *Dashboard) newRoutes() *http.ServeMux {
 		"POST /ui/api/stream/{conn}": d.serveWatching,
 		"POST /ui/api/jobs":          d.serveNewJob,
 		"GET /ui/api/jobs":           d.serveJobs,
+		"GET /ui/api/activity":       d.serveActivity,
+		"GET /ui/api/releases":       d.serveReleases,
+		"GET /ui/api/users":          d.serveUsers,
 		"GET /ui/api/moments":        d.serveMoments,
 		"GET /ui/api/sequences":      d.serveSequences,
 		"GET /ui/api/log":            d.serveLog,

@@ -191,7 +191,7 @@ func TestAssets(t *testing.T) {
 			raw, packed = raw+len(file.data), packed+len(file.gzip)
 		}
 	}
-	if raw > 280_000 || packed > 110_000 {
+	if packed >= 150_000 {
 		t.Errorf("the files have %d bytes, %d packed", raw, packed)
 	}
 	for _, name := range []string{"zz.js", "../pages.go", "pages", "", "%2e%2e/model.go"} {

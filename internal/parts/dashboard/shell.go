@@ -20,7 +20,7 @@ func (p page) write(w *markup.Page) {
 		title = fmt.Sprintf("(%d!) %s", p.Failed, title)
 	}
 	w.Add("<!DOCTYPE html>\n<html lang=\"en\""+markup.If(p.ReadOnly, " data-read-only")+
-		markup.If(p.Confined, " data-confined")+
+		markup.If(p.Confined, " data-confined")+markup.If(p.Anonymous, " data-anonymous")+
 		" data-user=\"{}\" data-may=\"{}\">\n<head>\n<meta charset=\"utf-8\">\n", p.User, p.May)
 	w.Add(`<base href="{}">
 <title>{}</title>

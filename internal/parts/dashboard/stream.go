@@ -224,8 +224,8 @@ func (d *Dashboard) serveStream(w http.ResponseWriter, r *http.Request) {
 	from, hello := d.hello(c, cmp.Or(r.Header.Get("Last-Event-ID"), r.FormValue("last")))
 	out.raw("retry: 2000\n\n")
 	out.event(d.stream.epoch, from-1, hello)
-	if d.cfg.Rollouts != nil && out.scope.isUnrestricted() {
-		go d.followSets(r.Context(), c.side)
+	if d.cfg.Rollouts != nil {
+		go d.followRollouts(r.Context(), out.scope, c.side)
 	}
 	beat := time.NewTicker(heartbeat)
 	defer beat.Stop()

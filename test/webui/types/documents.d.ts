@@ -32,7 +32,25 @@ interface Entry { id: number; time: number; kind: string; level: string; text: s
 interface Run { node: string; began: number; ended: number; result: string; how: string; by: string; line: string; }
 interface Check { time: number; failure: string; }
 interface Samples { period: number; mb: number; cores: number; samples: Stats[]; }
+interface ActivityEvent { id: number; time: number; kind: string; level: string; text: string; node: string; app: string; process: string; user: string; asked: string; key: string; state: string; login: string; class: string; }
+interface Activity { events: ActivityEvent[]; truncated: boolean; utc_offset: number; }
+interface User { name: string; role: string; programs: string[]; nodes: string[]; }
+interface Limit { option: string; value: number; }
+interface ReleaseSection { name: string; processes: string[]; needs_admin: boolean; }
 interface NodeSet { node: string; name: string; set: number; sum: string; since: number; user: string; differs: string; }
 interface Rollout { name: string; number: number; set: number; serial: number; user: string; node: string; text: string; state: string; withdrawn: boolean; lines: string[]; failing: string[]; }
 interface FleetStatus { nodes: NodeSet[]; rollout: Rollout; }
+interface AppReplica { name: string; node: string; state: string; pid: number; port: number; version: number; reason: string; }
+interface AppProgram { name: string; desired: number; running: number; replicas: AppReplica[]; }
+interface App { name: string; version: number; state: string; programs: AppProgram[]; }
+interface ReplicaInfo { name: string; node: string; state: string; pid: number; port: number; version: number; reason: string; description: string; }
+interface ReplicatedProgram { group: string; name: string; job: boolean; all: boolean; uneven: boolean; server: string; nodes: string[]; replicas: ReplicaInfo[]; }
+interface Release { name: string; number: number; file: string; sum: string; since: number; user: string; nodes: string[]; }
+interface ReleaseDifference { name: string; node: string; text: string; }
+interface ReleaseStatus { releases: Release[]; rollouts: Rollout[]; differences: ReleaseDifference[]; }
+interface OutputLine { node: string; text: string; }
+interface RolloutOutput { rollout: Rollout; output: OutputLine[]; cursor: string; }
+interface SecretInfo { name: string; changed: string; by: string; }
+interface Owner { name: string; node: string; token: number; until: number; }
+interface Endpoint { service: string; address: string; port: number; name: string; node: string; }
 }

@@ -1,14 +1,17 @@
-// This module is the entry point. It draws the header and the sidebar, and selects the page for the URL.
+// This module is the entry point. It draws the header, and selects the page for the URL.
 import { html, render, useLayoutEffect } from './vendor/standalone.module.js';
 import { Button, Icon, State, Since, Search, plural } from './ui.js';
 import { listen, start, state, useStore, nick } from './store.js';
 import { useRoute, currentRoute, navigate, pagePath, root } from './router.js';
-import { isAdmin, countStates, isLost, currentUser, nodeDisplayState, readOnly, isServing,
-  appProblem } from './facts.js';
+import { countStates, readOnly, isServing } from './facts.js';
+import { Menu, toggleMenu } from './menu.js';
+import { Notices } from './notices.js';
 import { Dialogs } from './dialog.js';
 import { Toasts } from './jobs.js';
 import { Reasons } from './ops.js';
-import { MapPage, NodePage } from './pages/nodes.js';
+import { OverviewPage } from './pages/overview.js';
+import { ServicesPage } from './pages/services.js';
+import { NodePage } from './pages/nodes.js';
 import { ProcessesPage } from './pages/processes.js';
 import { ApplicationPage } from './pages/application.js';
 import { ProcessPage } from './pages/process.js';
@@ -21,8 +24,8 @@ import { TokensPage } from './pages/tokens.js';
 import { HelpPage, Palette, applyTheme, beep, isDark, togglePalette, saveSetting, settings } from './pages/help.js';
 
 const pages = {
-  '': [MapPage, 'Map'], processes: [ProcessesPage, 'Processes'], nodes: [NodePage, 'Node'],
-  apps: [ApplicationPage, 'Application'], conflicts: [ConflictsPage, 'Conflicts'],
+  '': [OverviewPage, 'Overview'], processes: [ProcessesPage, 'Processes'], nodes: [NodePage, 'Node'],
+  apps: [ApplicationPage, 'Application'], conflicts: [ConflictsPage, 'Conflicts'], services: [ServicesPage, 'Services'],
   logs: [LogsPage, 'Logs'], compare: [ComparePage, 'Compare'], events: [HistoryPage, 'History'],
   history: [HistoryPage, 'History'], rules: [RulesPage, 'Rules'], whatif: [RulesPage, 'What if'],
   sets: [SetsPage, 'Sets'], tokens: [TokensPage, 'Tokens'], help: [HelpPage, 'Help'],
@@ -47,7 +50,7 @@ function updateAlarm() {
   if (bad > lastFailureCount) beep();
   lastFailureCount = bad;
   const subject = page === 'processes' && args.length ? args.filter((x, i) => x !== args[i - 1]).join(':')
-    : args[0] || pages[page]?.[1] || 'Map';
+    : args[0] || pages[page]?.[1] || 'Overview';
   const tab = page === 'nodes' && args[1] ? ` ${args[1]}` : '';
   document.title = `${bad ? `(${bad}!) ` : ''}${subject}${tab} · ${state.cluster.name || 'Supvisors'}`;
   const colour = state.connection === 'lost' ? '%23888' : bad ? '%23c62828' : '%232e7d32';
@@ -90,22 +93,23 @@ const skipTo = (e, selector) => {
   e.preventDefault();
   (document.querySelector(selector) || document.querySelector('main h1'))?.focus();
 };
-const toggleMenu = (open) => document.documentElement.classList.toggle('menu', open);
 
 function Header() {
   useStore('cluster', 'connection', 'settings');
   const { page, args } = useRoute();
   const { cluster } = state;
   const c = countStates();
+  const alarm = cluster.no_majority ? ['cross', 'bad'] : c.lost ? ['alert', 'warn'] : null;
   const count = (n, text, href, colour) => n > 0 && html`<a class="count ${colour}" href=${href}>${text}</a>`;
   return html`<a class="skip" href="#main" onClick=${(e) => skipTo(e, 'main h1')}>Skip to the content</a>
     <a class="skip" href="#main" onClick=${(e) =>
       skipTo(e, 'main .acts :is(a,button,input,select), main .tools :is(a,button)')}>Skip to the actions</a>
     <button type="button" class="b bare burger" aria-label="Menu" onClick=${() => toggleMenu()}><${Icon}
       name="menu" /></button>
-    <a class="name" href="ui/">${cluster.icon && html`<img src=${cluster.icon} alt="" height="22" />`}
+    <a class="name" href="ui/">${cluster.icon ? html`<img src=${cluster.icon} alt="" height="22" />`
+      : html`<${Icon} name="layers" />`}
     <b class="cut">${cluster.name || 'Supvisors'}</b></a>
-    <span class="pill"><${State} word=${cluster.state} /></span>
+    <span class="pill"><${State} word=${cluster.state} kind=${alarm} /></span>
     ${cluster.clustered && html`<span class="master"><${Icon} name="star" />
       ${cluster.master ? html`<span class="sr">Master </span>${nick(cluster.master)}` : 'no Master'}</span>`}
     <div class="counts">${count(c.failed, `${c.failed} failed`, 'ui/processes?state=failed', 'bad')}
@@ -128,35 +132,6 @@ function Header() {
       : 'Let failures be heard'} onClick=${() => saveSetting('sound', settings.sound === 'on' ? 'off' : 'on')} />
     <${Button} bare icon="theme" label=${isDark() ? 'Light theme' : 'Dark theme'} onClick=${() =>
       saveSetting('theme', isDark() ? 'light' : 'dark')} />`;
-}
-
-function Sidebar() {
-  useStore('cluster', 'sets');
-  const { page, args } = useRoute();
-  const c = countStates();
-  /** @type {(href: string, name: string, on: boolean, more?: unknown) => unknown} */
-  const item = (href, name, on, more) => html`<li key=${href}><a href=${href} aria-current=${on ? 'page' : null}
-    onClick=${() => toggleMenu(false)}><span class="cut grow" title=${name}>${name}</span>${more}</a></li>`;
-  /** @type {[string, string, number?][]} */
-  const links = [['', 'Map'], ['processes', 'Processes', c.all], ['logs', 'Logs'], ['compare', 'Compare'],
-    ['history', 'History'], ['conflicts', 'Conflicts', c.conflicts], ['rules', 'Rules'], ['whatif', 'What if'],
-    ['sets', 'Sets'], ['tokens', 'Tokens'], ['help', 'Help and settings']];
-  const shown = links.filter(([p]) => (p === 'tokens' ? isAdmin : p === 'sets' ? state.sets.size > 0
-    : state.cluster.clustered || !['conflicts', 'rules', 'whatif'].includes(p)));
-  return html`<ul>${shown.map(([p, name, n]) => item(p ? `ui/${p}` : 'ui/', name, (page === 'events' ? 'history'
-    : page) === p && !args.length, n > 0 && html`<span class="n muted">${n}</span>`))}</ul>
-    <h2>Nodes</h2>
-    <ul>${state.nodes.map((n) => item(pagePath(['nodes', n.nick]), n.nick, page === 'nodes' && (args[0] === n.nick
-      || args[0] === n.id),
-      html`${n.id === state.cluster.master && html`<${Icon} name="star" />`}
-        <${State} word=${nodeDisplayState(n)} kind=${isLost(n) ? ['cross', 'bad'] : null} />
-        ${n.planned && html`<small class="by">${n.planned}</small>`}`))}</ul>
-    <h2>Applications</h2>
-    <ul>${state.apps.map((a) => item(pagePath(['apps', a.name]), a.name, page === 'apps' && args[0] === a.name,
-      html`<${State} word=${a.state} kind=${appProblem(a)} as=${appProblem(a)?.[2]} />`))}</ul>
-    ${currentUser.user && html`<h2>You</h2><ul><li class="me"><span class="cut grow"
-      title=${`${currentUser.user}: ${currentUser.may}`}>${currentUser.user}: ${currentUser.may}</span></li>
-      <li><a href="ui/api/signout">Sign out</a></li></ul>`}`;
 }
 
 function Root() {
@@ -182,8 +157,8 @@ const unsubscribe = listen(['cluster'], () => {
   unsubscribe();
   document.querySelector('body > .skip')?.remove(); // Header draws its own skip links.
   render(html`<${Header} />`, mountPoint('header', 'top'));
-  render(html`<${Sidebar} />`, mountPoint('nav', 'nav'));
+  render(html`<${Menu} />`, mountPoint('nav', 'nav'));
   render(html`<${Root} />`, mountPoint('main', 'main'));
-  render(html`<${Toasts} />`, mountPoint('div', 'toasts'));
+  render(html`<${Toasts} /><${Notices} />`, mountPoint('div', 'toasts'));
   render(html`<${Dialogs} /><${Palette} /><${Reasons} />`, mountPoint('div', 'dialogs'));
 });

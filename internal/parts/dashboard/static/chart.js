@@ -2,7 +2,7 @@
 // values of the same moment.
 import { html, useLayoutEffect, useReducer, useRef } from './vendor/standalone.module.js';
 import { listen, notify, useStore } from './store.js';
-import { formatTime } from './ui.js';
+import { formatTime, plural } from './ui.js';
 
 const palette = ['accent', 'good', 'warn', 'bad', 'busy', 'muted'];
 const dashes = [[], [8, 3], [2, 3], [9, 3, 2, 3], [15, 4]];
@@ -42,7 +42,21 @@ export function ticks(max) {
   return Array.from({ length: Math.ceil(max / step) + 1 }, (_, i) => Number((i * step).toPrecision(3)));
 }
 
-function paint(box, [times, ...series], max, equal) {
+const markStyles = {
+  deploy: { colour: 'busy', width: 2, dash: [] },
+  restart: { colour: 'warn', width: 1, dash: [3, 3] },
+  limit: { colour: 'bad', width: 1.5, dash: [6, 4] },
+};
+
+// paintMark draws a straight line from one point to another.
+function paintMark(box, g, { colour, width, dash }, from, to) {
+  g.strokeStyle = themeColour(box, colour);
+  g.lineWidth = width;
+  g.setLineDash(dash);
+  g.stroke(new Path2D(`M${from}L${to}`));
+}
+
+function paint(box, [times, ...series], { max, equal, marks, limits }) {
   const canvas = box.firstChild;
   const width = box.clientWidth, height = box.clientHeight, ratio = devicePixelRatio;
   canvas.width = width * ratio;
@@ -51,14 +65,17 @@ function paint(box, [times, ...series], max, equal) {
   g.scale(ratio, ratio);
   g.font = '13px system-ui, sans-serif';
   const [from, to] = bounds(times);
-  const marks = ticks(max || Math.max(1, ...series.flat())), high = marks.at(-1);
+  const peak = Math.max(1, ...series.flat());
+  // A limit far above the values would flatten their line, so only the legend has it.
+  const nearLimits = limits.map((l) => l.value).filter((v) => v <= 5 * peak);
+  const axis = ticks(max || Math.max(peak, ...nearLimits)), high = axis.at(-1);
   const x = (t) => left + ((t - from) / (to - from)) * (width - left);
   const y = (v) => height - bottom - (v / high) * (height - bottom - top);
   g.fillStyle = themeColour(box, 'muted');
   g.strokeStyle = themeColour(box, 'line');
   g.textAlign = 'right';
   g.textBaseline = 'middle';
-  for (const v of marks) {
+  for (const v of axis) {
     g.strokeRect(left, y(v), width - left, 0);
     g.fillText(String(v), left - 6, y(v));
   }
@@ -72,6 +89,11 @@ function paint(box, [times, ...series], max, equal) {
         : new Date(t * 1000).toLocaleDateString([], { weekday: 'short', day: 'numeric' }), x(t), height - 9);
     }
   }
+  for (const [kind, same] of Map.groupBy(marks, (m) => m.kind)) {
+    const columns = new Set(same.map((m) => Math.round(Math.min(x(m.time), width - 2))));
+    for (const at of columns) paintMark(box, g, markStyles[kind], [at, top], [at, y(0)]);
+  }
+  for (const v of nearLimits) paintMark(box, g, markStyles.limit, [left, y(v)], [width, y(v)]);
   series.forEach((values, i) => {
     const line = lineStyle(i, equal);
     g.strokeStyle = themeColour(box, line.colour);
@@ -101,12 +123,13 @@ const Key = ({ colour, width, dash }) => html`<svg class="key ${colour}" viewBox
 export const cpuUnit = (cores) => (cores > 1 ? `% of ${cores} cores` : '% of a core');
 
 // Chart draws data, which holds the times followed by one series for each name. The first series is emphasized
-// unless equal is set.
-export function Chart({ title, names, data, unit, max, equal = false }) {
+// unless equal is set. marks become vertical lines, and limits horizontal ones.
+export function Chart({ title, names, data, unit, max, equal = false, marks: allMarks = [], limits = [] }) {
+  const marks = allMarks.filter((m) => m.time >= data[0][0]);
   useStore('cursor');
   const box = useRef();
   const [, redraw] = useReducer((n) => n + 1, 0);
-  useLayoutEffect(() => { paint(box.current, data, max, equal); });
+  useLayoutEffect(() => { paint(box.current, data, { max, equal, marks, limits }); });
   useLayoutEffect(() => {
     const size = new ResizeObserver(redraw);
     size.observe(box.current);
@@ -132,5 +155,8 @@ export function Chart({ title, names, data, unit, max, equal = false }) {
       onPointerLeave=${() => { cursor = null; notify('cursor'); }}><canvas /></div>
     <ul class="keys">${facts.map(([name, value, mean, most], i) => html`<li><${Key} ...${lineStyle(i, equal)} />
       ${name} <b class="n">${value}</b>
-      <span class="muted n"> mean ${mean}, max ${most}</span></li>`)}</ul></figure>`;
+      <span class="muted n"> mean ${mean}, max ${most}</span></li>`)}
+      ${[...Map.groupBy(marks, (m) => m.kind)].map(([kind, same]) =>
+        html`<li><${Key} ...${markStyles[kind]} />${plural(same.length, kind)}</li>`)}
+      ${limits.map((l) => html`<li><${Key} ...${markStyles.limit} />${l.option} ${formatValue(l.value)}</li>`)}</ul></figure>`;
 }

@@ -14,7 +14,7 @@ const stateStyles = {
   OPERATION: ['dot', 'good'], CONCILIATION: ['alert', 'warn'], RESTARTING: ['redo', 'warn'], RESTART: ['redo', 'warn'],
   SHUTTING_DOWN: ['square', 'warn'], SHUTDOWN: ['square', 'warn'], OFF: ['square', 'idle'],
   done: ['check', 'good'], failed: ['cross', 'bad'], running: ['half', 'busy'], asked: ['half', 'busy'],
-  back: ['redo', 'warn'],
+  SCHEDULED: ['clock', 'good'], back: ['redo', 'warn'],
   info: ['dot', 'idle'], good: ['check', 'good'], warn: ['alert', 'warn'], bad: ['cross', 'bad'],
 };
 export const stateStyle = (word) => stateStyles[word] || ['half', 'busy'];
@@ -26,10 +26,11 @@ export const meanings = {
   EXITED: 'It has ended by itself', FATAL: 'It could not be started', UNKNOWN: 'The daemon has lost track of it',
   FLAPPING: 'The daemon has restarted it three times within ten minutes',
   UNHEALTHY: 'It is up and does not answer its alive_check',
+  SCHEDULED: 'It is a job that waits for its next run',
 };
 
 export const processStates = ['FATAL', 'UNKNOWN', 'FLAPPING', 'UNHEALTHY', 'BACKOFF', 'STARTING', 'STOPPING', 'RUNNING',
-  'EXITED', 'STOPPED'];
+  'SCHEDULED', 'EXITED', 'STOPPED'];
 export const strategies = {
   CONFIG: 'the first node of the rules that has room', LESS_LOADED: 'the node with the lowest load',
   MOST_LOADED: 'the node with the highest load that has room', LOCAL: 'the node that answers',
@@ -61,12 +62,20 @@ export const isFailed = (p) => !!findProblem(p, 'fatal', 'exited');
 export const isFlapping = (p) => !!findProblem(p, 'flapping');
 const isUnhealthy = (p) => !!findProblem(p, 'unhealthy');
 
+// isIdleJob reports whether a process is a job that waits for its next run, and whose last run has not failed.
+/** @type {(p: Doc.Process) => boolean} */
+export const isIdleJob = (p) => ['STOPPED', 'EXITED'].includes(p.state) && p.at.some((c) => c.next_run > 0)
+  && !activeProblems(p).length;
+/** @type {(a: Doc.Application) => string} */
+export const appDisplayState = (a) => (a.state === 'STOPPED' && a.processes.every(isIdleJob) ? 'SCHEDULED' : a.state);
+
 // copyDisplayState and displayState return the state to show. FLAPPING and UNHEALTHY take precedence over
 // RUNNING.
 /** @type {(c: Doc.Copy) => string} */
 export const copyDisplayState = (c) => (c.flapping_until > now() ? 'FLAPPING' : c.unhealthy ? 'UNHEALTHY' : c.state);
 /** @type {(p: Doc.Process) => string} */
-export const displayState = (p) => findProblem(p, 'flapping', 'unhealthy')?.check.toUpperCase() || p.state;
+export const displayState = (p) => findProblem(p, 'flapping', 'unhealthy')?.check.toUpperCase()
+  || (isIdleJob(p) ? 'SCHEDULED' : p.state);
 // copyStyle and processStyle return the icon and colour of FATAL for an unexpected exit, and otherwise null.
 /** @type {(c: Doc.Copy) => string[] | null} */
 export const copyStyle = (c) => (c?.state === 'EXITED' && !c.expected ? stateStyles.FATAL : null);
@@ -124,7 +133,8 @@ export function appProblem(a) {
 
 // appHealth returns the overall health of an application as [icon, colour, text].
 /** @type {(a: Doc.Application) => string[]} */
-export const appHealth = (a) => appProblem(a) || [...stateStyle(a.state), a.state === 'RUNNING' ? 'operational' : ''];
+export const appHealth = (a) => appProblem(a)
+  || [...stateStyle(appDisplayState(a)), a.state === 'RUNNING' ? 'operational' : ''];
 
 export function countStates() {
   const c = {
@@ -154,6 +164,7 @@ export const currentUser = { user: document.documentElement.dataset.user || '',
   may: document.documentElement.dataset.may || '' };
 
 export const readOnly = 'readOnly' in document.documentElement.dataset;
+export const isAnonymous = 'anonymous' in document.documentElement.dataset;
 export const isAdmin = !readOnly && ['', 'admin'].includes(currentUser.may);
 
 // isRestricted is true if the user has access to only some programs.

@@ -7,6 +7,7 @@ import { nick, findNode, useWatch, syncSubscriptions } from './store.js';
 import { isFailed, isFlapping, isServing } from './facts.js';
 import { stripAnsi } from './ansi.js';
 import { Controls, QueryToggle, Lines, Pane, NoStreamWarning, searchPattern, useScroll } from './pane.js';
+import { useStartMarks } from './logmarks.js';
 import { LogSearch } from './search.js';
 import { LogBuffer, sortByTime, isSameLine } from './text.js';
 
@@ -159,6 +160,7 @@ export function LogView({ node, process, channels, query, children }) {
     scroll.draw();
   };
   const shown = list ? hits : text.current.lines;
+  const marked = useStartMarks(shown, { name: process, node });
   const range = since || until;
   const channelErrors = [...broken].filter(([, reason]) => reason).map(([channel, reason]) => `${channel}: ${reason}.`)
     .join(' ');
@@ -184,7 +186,7 @@ export function LogView({ node, process, channels, query, children }) {
         loadMore('older')}>Load older lines</button>`}
       ${ready && !shown.length && html`<p class="empty">${list ? 'No line matches.'
         : 'Nothing has been written yet.'}</p>`}
-      <${Lines} lines=${shown} test=${test} json=${json} now=${at && shown.find((l) => isSameLine(l, at))?.key} />
+      <${Lines} lines=${marked} test=${test} json=${json} now=${at && shown.find((l) => isSameLine(l, at))?.key} />
       ${!list && text.current.hasMore('newer') && html`<button type="button" class="b" onClick=${() =>
         loadMore('newer')}>Load newer lines</button>`}<//></section>`;
 }
@@ -219,14 +221,14 @@ function searchSummary(found, matchIndex) {
   return `${lines}${found.since ? ` since ${formatTime(found.since)}` : ' so far'}${found.busy ? '…' : ''}`;
 }
 
-// LastLines shows the last lines of the first log channel that is not empty.
-export function LastLines({ channels, count, ...where }) {
+// LastLines shows the last lines of the first log channel that is not empty. It reads them again when run changes.
+export function LastLines({ channels, count, run = '', ...where }) {
   const { value } = useFetch(async () => {
     for (const channel of channels) {
       const c = await get('log', { ...where, channel, limit: 4096 });
       if (c.text.trim()) return c;
     }
-  }, []);
+  }, [run]);
   return value ? html`<p class="muted">Last lines of ${value.channel}</p><pre class="tail" tabindex="0">
     ${value.text.trimEnd().split('\n').slice(-count).map(stripAnsi).join('\n')}</pre>` : null;
 }

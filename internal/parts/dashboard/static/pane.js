@@ -5,6 +5,7 @@ import { html, Button, Search, Memo, Toggle } from './ui.js';
 import { updateQuery } from './router.js';
 import { useStore } from './store.js';
 import { markMatches, stripAnsi, prettyJSON, parseAnsi } from './ansi.js';
+import { levelOf } from './logmarks.js';
 
 // drawDelay is the time in ms for which new lines are batched before they are drawn.
 export const drawDelay = 250;
@@ -18,10 +19,12 @@ export function searchPattern(q, regex) {
 }
 
 const Line = ({ line, test, json, now, prefix }) => html`<div class=${`l ${line.channel}${now ? ' now' : ''}${line.mark
-  ? ' mark' : ''}`} id=${line.key}>${prefix?.(line)}${
+  ? ' mark' : ''}`} id=${line.key} data-level=${levelOf(line.text) || null}>${prefix?.(line)}${
   markMatches(parseAnsi(json ? prettyJSON(line.text) : line.text), test)
     .map((s) => html`<${s.hit ? 'mark' : 'span'} class=${s.kind} style=${s.color
       ? { color: `color-mix(in oklab, ${s.color}, var(--text) 60%)` } : null}>${s.text}<//>`)}${'\n'}</div>`;
+
+const StartMark = ({ line }) => html`<div class="started" id=${line.key}>${line.text}</div>`;
 
 // A Block is a group of lines that is redrawn only when they change and laid out only while visible. This keeps
 // the cost of new lines independent of the length of the log.
@@ -33,7 +36,8 @@ class Block extends Component {
 
   render({ lines, now, ...rest }) {
     return html`<div class="block" style=${{ containIntrinsicHeight: `auto ${lines.length * 19}px` }}>${
-      lines.map((l) => html`<${Memo} key=${l.key} draw=${Line} line=${l} now=${l.key === now} ...${rest} />`)}</div>`;
+      lines.map((l) => html`<${Memo} key=${l.key} draw=${l.started ? StartMark : Line} line=${l}
+        now=${l.key === now} ...${rest} />`)}</div>`;
   }
 }
 

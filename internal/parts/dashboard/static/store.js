@@ -7,6 +7,7 @@ import { apiURL, get, post } from './router.js';
  * @type {{ ready: boolean, cluster: Doc.Cluster, nodes: Doc.Node[], apps: Doc.Application[],
  *   processes: Map<string, Doc.Process>, jobs: Map<number, Doc.Job>, moments: Doc.Moment[],
  *   sequences: Map<string, Doc.Sequence[]>, samples: Map<string, Doc.Stats[]>, sets: Map<string, Doc.Rollout>,
+ *   rollouts: Map<string, Doc.Rollout>,
  *   replicaProblems: Doc.ReplicaProblem[], connection: string, lastContact: number, skew: number }}
  */
 export const state = {
@@ -14,6 +15,7 @@ export const state = {
   moments: [], replicaProblems: [], sequences: new Map(),
   samples: new Map(), // This holds the latest samples of each node.
   sets: new Map(), // This holds the latest roll-out of each set, by name.
+  rollouts: new Map(), // This holds the latest roll-out of each app and release, by name.
   connection: 'connecting', // The status is live, connecting, polling or lost.
   lastContact: Date.now(),
   skew: 0, // This is the daemon's clock minus the browser's clock, in seconds.
@@ -251,6 +253,7 @@ function connect() {
   onEvent('job', addJob);
   onEvent('sequence', addSequence);
   onEvent('set', (r) => { state.sets.set(r.name, r); notify('sets'); });
+  onEvent('rollout', (r) => { state.rollouts.set(r.name, r); notify('rollouts'); });
   onEvent('stats', addSample);
   onEvent('log', (c) => { for (const f of onLog) f(c); });
   onEvent('resync', () => { lastEventId = ''; reconnect(); });

@@ -5,10 +5,12 @@ const maxLines = 4000;
 
 /**
  * A Line records its file and its start offset. Its key does not change when more of the line arrives.
- * @typedef {{ key: string, channel: string, file: string, at: number, text: string, mark?: boolean }} Line
+ * @typedef {{ key: string, channel: string, file: string, at: number, text: string, read?: number,
+ *   mark?: boolean }} Line
  * @type {(c: Doc.LogChunk, at: number, text: string) => Line}
  */
-const line = (c, at, text) => ({ key: `${c.channel}/${c.file}/${at}`, channel: c.channel, file: c.file, at, text });
+const line = (c, at, text) =>
+  ({ key: `${c.channel}/${c.file}/${at}`, channel: c.channel, file: c.file, at, text, read: c.time });
 const restartMarker = (c) => ({
   ...line(c, c.from, 'The log has begun anew'),
   key: `${c.channel}/${c.file}/${c.from}/anew`,

@@ -39,6 +39,14 @@ const icons = {
   star: 'FM8 2l1.8 3.9 4.2.5-3.1 2.9.8 4.2L8 11.4l-3.7 2.1.8-4.2L2 6.4l4.2-.5z',
   loud: 'M2 6h3l4-3v10L5 10H2zM11 6q2 2 0 4M13 4q4 4 0 8', mute: 'M2 6h3l4-3v10L5 10H2zM11.5 6.5l3 3M14.5 6.5l-3 3',
   search: 'M7 3a4 4 0 1 1 0 8 4 4 0 1 1 0-8M10 10l4 4', right: 'M6 4l4 4-4 4',
+  undo: 'M5.5 3L2.5 6l3 3M2.5 6H10a3.5 3.5 0 0 1 0 7H6', scale: 'M9 2.5h4.5V7M7 13.5H2.5V9M13 3L3 13',
+  grid: 'M2 2h4.5v4.5H2zM9.5 2H14v4.5H9.5zM2 9.5h4.5V14H2zM9.5 9.5H14V14H9.5z', pulse: 'M1.5 8H4l2-5 4 10 2-5h2.5',
+  clock: 'M8 2a6 6 0 1 1 0 12A6 6 0 1 1 8 2M8 5v3l2 1.5', box: 'M8 1.5l6 3v7l-6 3-6-3v-7zM2 4.5l6 3 6-3M8 7.5v7',
+  server: 'M2 2.5h12v11H2zM2 8h12M4.5 5.2H5M4.5 10.8H5', chart: 'M2 2v12h12M5 10l3-4 2 2 3.5-4',
+  globe: 'M8 2a6 6 0 1 1 0 12A6 6 0 1 1 8 2q-5 6 0 12 5-6 0-12M2 8h12', file: 'M3 2h7l3 3v9H3zM6 8h4M6 11h4',
+  fork: 'M8 14V9L3 3M8 9l5-6M3 6V3h3M13 6V3h-3', layers: 'M8 2l6 3.5L8 9 2 5.5zM2 10l6 3.5 6-3.5',
+  key: 'M5 8a3 3 0 1 1 0 6 3 3 0 1 1 0-6M7.2 8.8L13.5 2.5M11.5 4.5l2 2',
+  user: 'M8 2a2.8 2.8 0 1 1 0 5.6A2.8 2.8 0 1 1 8 2M2.5 14q.5-4 5.5-4t5.5 4',
 };
 
 export const Icon = ({ name }) => html`<svg class=${icons[name][0] === 'F' ? 'i f' : 'i'} viewBox="0 0 16 16"
@@ -81,6 +89,11 @@ export function processPath(name, query) {
 export const ProcessLink = ({ name, as = name, query }) => html`<a href=${processPath(name, query)}>${as}</a>`;
 
 export const Empty = ({ children }) => html`<p class="empty">${children}</p>`;
+
+// Panel is a box with a title. It shows more beside the title, and error if its data could not be loaded.
+export const Panel = ({ title, more, error, children }) => html`<section class="panel" aria-label=${title}>
+  <div class="row"><h2 class="grow">${title}</h2>${more}</div>
+  ${error && html`<p class="note warn">${error}</p>`}${children}</section>`;
 
 // Failure reports a request of useFetch that has failed.
 export const Failure = ({ error, reload }) =>

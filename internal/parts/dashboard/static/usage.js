@@ -6,6 +6,7 @@ import { get, joinNames, updateQuery } from './router.js';
 import { findNode, findProcess } from './store.js';
 import { isJob, isServing } from './facts.js';
 import { Chart, cpuUnit } from './chart.js';
+import { useLimits, useMarks } from './marks.js';
 import { RunStrip } from './runs.js';
 
 const periods = [['3600', '1 hour'], ['21600', '6 hours'], ['86400', '1 day'], ['604800', '7 days']];
@@ -141,6 +142,8 @@ function UsageTable({ past }) {
 export function UsageHistory({ names, query, drop = undefined, children }) {
   const seconds = query.time || '3600';
   const { past, error } = useUsage(names, Number(seconds));
+  const marks = useMarks(names, Number(seconds));
+  const limits = useLimits(names.length === 1 ? names[0] : '', past?.cores);
   const data = (/** @type {'cpu' | 'memory'} */ k) =>
     [past.times, ...past.programs.map((p) => p.steps.map((s) => s[k]))];
   return html`<div class="acts">${children}<${Choice} label="Time" value=${seconds} options=${periods} onChange=${(v) =>
@@ -159,8 +162,10 @@ export function UsageHistory({ names, query, drop = undefined, children }) {
     <p class="legend">
       A full bar means up, half a bar downtime, and a line a stopped process. Hatched periods have no data.</p>
     ${past.programs.some((p) => p.steps.some((s) => s.cpu != null)) ? html`<div class="charts"><${Chart} equal
-      title="Processor" unit=${cpuUnit(past.cores)} names=${names} data=${data('cpu')} />
-      <${Chart} equal title="Memory" unit="MB" names=${names} data=${data('memory')} /></div>
+      title="Processor" unit=${cpuUnit(past.cores)} names=${names} data=${data('cpu')} marks=${marks}
+        limits=${limits.cpu} />
+      <${Chart} equal title="Memory" unit="MB" names=${names} data=${data('memory')} marks=${marks}
+        limits=${limits.memory} /></div>
       <${UsageTable} past=${past} />`
     : html`<${Empty}>
       There are no measurements in this period. The daemon measures running processes once a minute.<//>`}`}`;
@@ -169,7 +174,8 @@ export function UsageHistory({ names, query, drop = undefined, children }) {
 // HostHistory shows the recorded processor load, memory and disk space of a node's host, over a period that the
 // user chooses.
 export function HostHistory({ id, query }) {
-  const seconds = query.time || '3600';
+  const seconds = query.time || '86400';
+  const marks = useMarks([], Number(seconds));
   const [{ usage, error }, set] = useState(/** @type {{ usage?: Doc.Usage, error?: string }} */ ({}));
   useEffect(() => {
     set({});
@@ -182,11 +188,11 @@ export function HostHistory({ id, query }) {
   }, [id, seconds]);
   return html`<h2>Recorded</h2><div class="acts"><${Choice} label="Time" value=${seconds} options=${periods}
     onChange=${(v) => updateQuery({ time: v })} /></div>
-    ${error && html`<${Empty}>${error}<//>`}${usage && html`<${HostCharts} usage=${usage} />`}`;
+    ${error && html`<${Empty}>${error}<//>`}${usage && html`<${HostCharts} usage=${usage} marks=${marks} />`}`;
 }
 
-/** @param {{ usage: Doc.Usage }} props */
-function HostCharts({ usage: { host, from, step } }) {
+/** @param {{ usage: Doc.Usage, marks: import('./marks.js').Mark[] }} props */
+function HostCharts({ usage: { host, from, step }, marks }) {
   if (!host) return html`<${Empty}>This node runs an earlier release, which does not record its host.<//>`;
   if (!known(host.memory).length) {
     return html`<${Empty}>There are no measurements in this period. The daemon measures its host once a minute.<//>`;
@@ -195,8 +201,9 @@ function HostCharts({ usage: { host, from, step } }) {
     ...series.map((values) => values.map((v) => (v < 0 ? null : v)))];
   const disks = Object.keys(host.disks).sort();
   return html`<div class="charts"><${Chart} title="Processor load" unit="% of the host" max=${100} names=${['average']}
-    data=${data(host.cpu)} />
-    <${Chart} title="Memory in use" unit="% of the host" max=${100} names=${['used']} data=${data(host.memory)} />
+    data=${data(host.cpu)} marks=${marks} />
+    <${Chart} title="Memory in use" unit="% of the host" max=${100} names=${['used']} data=${data(host.memory)}
+      marks=${marks} />
     ${disks.length > 0 && html`<${Chart} equal title="Disk space in use" unit="%" max=${100} names=${disks}
       data=${data(...disks.map((k) => host.disks[k]))} />`}</div>`;
 }

@@ -1,13 +1,17 @@
-// This page shows an application: its state, its recent starts and stops, and its processes on each node.
+// This page shows an application, app or release: its state, replicas, versions, starts and stops, and processes.
 import { useLayoutEffect } from '../vendor/standalone.module.js';
 import { html, Head, Icon, State, Since, Strategy, Table, NodeLink, ProcessLink, Toggle, NotFound, nodeNames,
   formatDuration, formatTime } from '../ui.js';
 import { useStore, findApp, nick, now, addSequence, state } from '../store.js';
 import { get, pagePath, updateQuery } from '../router.js';
 import { copyStyle, copyDisplayState, isFailed, appHealth, isUp, processStyle, stateStyle,
-  displayState } from '../facts.js';
+  displayState, appDisplayState } from '../facts.js';
 import { AppButtons, ActionButton } from '../jobs.js';
 import { AppWhyButton, WhyButton } from '../ops.js';
+import { useDeployments, usePrograms } from '../apps.js';
+import { RollbackButton } from '../appactions.js';
+import { LatestRollout, Replicas, Secrets, Versions } from './deployment.js';
+import { Endpoints } from './services.js';
 import { describeProcess } from './processes.js';
 
 export function ApplicationPage({ args: [name], query }) {
@@ -16,22 +20,43 @@ export function ApplicationPage({ args: [name], query }) {
   useLayoutEffect(() => {
     get('sequences', { app: name }).then((r) => r.sequences.forEach(addSequence), () => {});
   }, [name]);
-  if (!a) return html`<${NotFound} what="application" name=${name} />`;
+  const { deployments, error } = useDeployments();
+  const d = deployments.find((x) => x.name === name);
+  const loaded = usePrograms();
+  const programs = (loaded.value || []).filter((p) => p.group === name);
+  if (!a && !d && !programs.length) return html`<${NotFound} what="application" name=${name} />`;
+  const rollback = d && html`<${RollbackButton} d=${d} />`;
+  const version = d?.current && html`<b class="version">version ${d.current.number}</b>`;
+  const panels = html`${loaded.error && html`<p class="note warn">${loaded.error}</p>`}
+    ${programs.length > 0 && html`<${Replicas} programs=${programs} />`}
+    ${d && html`<div class="panels"><${LatestRollout} d=${d} />
+      <div class="stack"><${Versions} d=${d} error=${error} />
+        ${programs.length > 0 && html`<${Secrets} name=${name} />`}</div></div>`}
+    ${programs.length > 0 && html`<div class="panels"><${Endpoints} app=${name} /></div>`}`;
+  // A release need not have a group of its name, and an app that is scaled to 0 has no processes.
+  if (!a) {
+    return html`<${Head} kind="beside" title=${name} acts=${rollback}>${version}<//>${panels}
+      ${d?.processes.length > 0 && html`<${Processes} name=${name} processes=${d.processes} query=${query} />`}`;
+  }
   const strategy = query.strategy || a.strategy;
   const clustered = state.cluster.clustered && a.managed;
   const sequences = [...(state.sequences.get(name) || [])].reverse();
   const lanes = (q) => html`<${Lanes} key=${q.began} q=${q} />`;
-  return html`<${Head} title=${a.name} acts=${html`<${AppButtons} a=${a} strategy=${strategy} />
+  return html`<${Head} kind=${clustered ? '' : 'beside'} title=${a.name} acts=${html`${rollback}
+    <${AppButtons} a=${a} strategy=${strategy} />
     <a class="b" href=${pagePath(['logs'], { app: name })}>Logs</a>
     <a class="b" href=${pagePath(['history'], { app: name })}>History</a>
       ${clustered && html`<${Strategy} value=${strategy} own=${a.strategy} onChange=${(v) =>
         updateQuery({ strategy: v === a.strategy ? '' : v })} />
         <a class="b" href=${pagePath(['whatif'], { app: name, strategy })}>What if…</a>`}`}>
-      <${State} word=${a.state} /><${AppWhyButton} a=${a} />
+      ${version}<${State} word=${appDisplayState(a)} /><${AppWhyButton} a=${a} />
       ${a.since > 0 && html`<span>for <${Since} t=${a.since} /></span>`}
       ${appHealth(a)[2] && html`<${State} word="" kind=${appHealth(a)} as=${appHealth(a)[2]} />`}
-      ${!a.managed && state.cluster.clustered && html`<span class="badge">not managed by the rules</span>`}<//>
-    ${a.verdict && html`<p class="note ${a.major ? 'bad' : a.minor ? 'warn' : ''}">${a.verdict}</p>`}
+      ${!a.managed && state.cluster.clustered && !a.processes.some((p) => p.replica)
+        && html`<span class="badge">not managed by the rules</span>`}<//>
+    ${a.verdict && (!d || a.major || a.minor)
+      && html`<p class="note ${a.major ? 'bad' : a.minor ? 'warn' : ''}">${a.verdict}</p>`}
+    ${panels}
     ${clustered && html`<dl class="pairs">
       ${[['Status formula', a.formula || 'none: major is a required process, minor any other'],
         ['Distribution', a.spread], ['Start, stop sequence', `${a.start}, ${a.stop}`],
@@ -40,10 +65,15 @@ export function ApplicationPage({ args: [name], query }) {
     ${sequences.length > 0 && html`<h2>Starts and stops</h2>${sequences.slice(0, 1).map(lanes)}
       ${sequences.length > 1 && html`<details class="lanes"><summary>Earlier ones: ${sequences.length - 1}</summary>
         ${sequences.slice(1).map(lanes)}</details>`}`}
-    <div class="acts"><h2>Processes</h2><${Toggle} on=${query.copies} onClick=${() =>
+    <${Processes} name=${name} processes=${a.processes} query=${query} />`;
+}
+
+/** @param {{ name: string, processes: Doc.Process[], query: Record<string, string> }} props */
+function Processes({ name, processes, query }) {
+  return html`<div class="acts"><h2>Processes</h2><${Toggle} on=${query.copies} onClick=${() =>
       updateQuery({ copies: query.copies ? '' : '1' })}>On each node<//></div>
-    <${Table} label=${`Processes of ${a.name}`} heads=${['Process', 'State', 'Node', 'Remark', 'Sequence', 'Load',
-      'Actions']}>${a.processes.flatMap((p) => [
+    <${Table} label=${`Processes of ${name}`} heads=${['Process', 'State', 'Node', 'Remark', 'Sequence', 'Load',
+      'Actions']}>${processes.flatMap((p) => [
       html`<tr key=${p.name} data-row class=${p.conflict ? 'iswarn' : ''}><th scope="row"><${ProcessLink} name=${p.name}
         as=${p.process} />${p.required && html` <span class="badge">required</span>`}</th>
         <td><${State} word=${displayState(p)} kind=${processStyle(p)} />

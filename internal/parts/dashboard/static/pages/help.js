@@ -103,8 +103,8 @@ const closePalette = () => { open = false; notify('palette'); };
 /** @returns {[string, string | (() => void)][]} */
 function commands() {
   /** @type {[string, string | (() => void)][]} */
-  const list = [['Cluster map', 'ui/'], ['Processes', 'ui/processes'], ['History', 'ui/history'],
-    ['Conflicts', 'ui/conflicts'], ['Rules', 'ui/rules'], ['What if', 'ui/whatif'],
+  const list = [['Overview', 'ui/'], ['Processes', 'ui/processes'], ['History', 'ui/history'],
+    ['Conflicts', 'ui/conflicts'], ['Rules', 'ui/rules'], ['What if', 'ui/whatif'], ['Services', 'ui/services'],
     ...(isAdmin ? [/** @type {[string, string]} */ (['Tokens', 'ui/tokens'])] : []), ['Help and settings', 'ui/help'],
     ['Switch the theme', () => saveSetting('theme', isDark() ? 'light' : 'dark')]];
   if (state.sets.size) list.push(['Sets', 'ui/sets']);

@@ -5,6 +5,7 @@ import { html, Choice, Head, ProcessLink, plural, formatTime } from '../ui.js';
 import { findNode, state, useStore } from '../store.js';
 import { joinNames, splitNames, root, updateQuery } from '../router.js';
 import { isServing } from '../facts.js';
+import { useStartMarks } from '../logmarks.js';
 import { Controls, QueryToggle, Lines, Pane, NoStreamWarning, escapeRegExp, searchPattern, drawDelay,
   useScroll } from '../pane.js';
 
@@ -162,6 +163,7 @@ export function LogsPage({ query }) {
     return () => { clearTimeout(later); logs.stop(); };
   }, [logs, on, nodes.filter(isServing).map((n) => n.since).join()]);
 
+  const marked = useStartMarks(logs.lines, { node: query.node });
   const chosen = splitNames(query.p);
   const downNodes = (query.node ? [findNode(query.node)] : nodes).filter((n) => n && !isServing(n)).map((n) => n.nick);
   const pick = (label, name, options) => html`<${Choice} label=${label} value=${query[name] || ''} options=${options}
@@ -185,7 +187,7 @@ export function LogsPage({ query }) {
           logs.loadOlder()}>Load older lines</button>`}
         ${logs.ready && !logs.lines.length && html`<p class="empty">${want.grep || want.since || want.until
           ? 'No line matches.' : 'Nothing has been written yet.'}</p>`}
-        <${Lines} lines=${logs.lines} test=${test} json=${query.json} prefix=${prefix} />
+        <${Lines} lines=${marked} test=${test} json=${query.json} prefix=${prefix} />
         ${logs.newer && html`<button type="button" class="b" onClick=${() =>
           scroll.follow(true)}>Go to the newest lines</button>`}<//></section>`;
 }

@@ -1,4 +1,4 @@
-// This module has two pages. The cluster map shows where processes run, which are missing, and what happened to
+// This module shows nodes. The cluster map shows where processes run, which are missing, and what happened to
 // lost nodes. The node page shows the processes, host statistics and log of one node.
 import { useLayoutEffect, useState } from '../vendor/standalone.module.js';
 import { html, Button, Head, NotFound, State, Icon, Bar, Spark, Since, Table, Tabs, Toggle, NodeLink, AppLink,
@@ -6,9 +6,9 @@ import { html, Button, Head, NotFound, State, Icon, Bar, Spark, Since, Table, Ta
   useMedia } from '../ui.js';
 import { useStore, useWatch, findNode, now, findProcess, state } from '../store.js';
 import { get, pagePath, updateQuery } from '../router.js';
-import { isAdmin, isRestricted, copyAt, copyStyle, copyDisplayState, countStates, isFailed, appHealth, hostLoad, isUp,
+import { isAdmin, isRestricted, copyAt, copyStyle, copyDisplayState, isIdleJob, isFailed, appHealth, hostLoad, isUp,
   processStyle, isLost, isMissing, nodeDisplayState, plannedNode, readOnly, isServing, stateStyle,
-  appProblem } from '../facts.js';
+  appProblem, appDisplayState } from '../facts.js';
 import { AppButtons, ActionButtons, runAction } from '../jobs.js';
 import { Chart } from '../chart.js';
 import { NodeConfig } from '../config.js';
@@ -16,9 +16,8 @@ import { LogView } from '../log.js';
 import { hostSamples, useGauges } from '../gauges.js';
 import { AppWhyButton, WhyButton } from '../ops.js';
 import { HistoryList } from '../past.js';
+import { useMarks } from '../marks.js';
 import { HostHistory } from '../usage.js';
-import { UnfinishedRollouts } from './sets.js';
-import { Problems } from './wrong.js';
 
 const maxChips = 30; // The map shows at most this many processes per application and node.
 
@@ -30,6 +29,8 @@ function chips(a, n) {
       list.push([p, copyDisplayState(c), p.conflict ? 'conflict' : '']);
     } else if (!p.on.length && plannedNode(p) === n.id && (isMissing(p, a) || isFailed(p))) {
       list.push([p, p.state, 'hollow']);
+    } else if (c?.next_run > 0 && isIdleJob(p)) {
+      list.push([p, 'SCHEDULED', '']);
     }
   }
   return list;
@@ -55,7 +56,7 @@ const LostNode = ({ n }) => html`<div class="went">
     : html`<p>It held ${plural(n.held.length, 'process', 'processes')}:</p><ul>${n.held.map((name) => {
     const p = findProcess(name);
     return html`<li key=${name}><${ProcessLink} name=${name} /> ${!p ? 'is not configured any more'
-      : p.on.length ? html`is up on ${nodeNames(p.on)}`
+      : p.on.length ? `is ${p.state === 'RUNNING' ? 'up' : p.state} on ${nodeNames(p.on)}`
       : html`<${State} word=${p.state}
         kind=${processStyle(p)} />, its running_failure_strategy is ${p.running_failure_strategy}`}</li>`;
   })}</ul>`}</div>`;
@@ -82,13 +83,13 @@ function NodeHead({ n }) {
       <${Meter} name="Memory" value=${s.memory} full />`}
       ${state.cluster.clustered && html`<${Meter} name="Expected load" value=${n.load}
         title="The sum of expected_loading of its running processes, as the rules give it" />`}
-      ${hostLoad(n) != null && html`<${Meter} name="On its host" value=${hostLoad(n)} full
+      ${hostLoad(n) > 0 && html`<${Meter} name="On its host" value=${hostLoad(n)} full
         title="The expected load of all nodes on this host. A start that would take it over 100% is refused" />`}`}
     </div>`;
 }
 
-const AppHead = ({ a }) => html`<b class="cut"><${AppLink} name=${a.name} /></b><br /><${State} word=${a.state} />
-  <${AppWhyButton} a=${a} />
+const AppHead = ({ a }) => html`<b class="cut"><${AppLink} name=${a.name} /></b><br />
+  <${State} word=${appDisplayState(a)} /><${AppWhyButton} a=${a} />
   ${appProblem(a) && html`<br /><${State} word="" kind=${appProblem(a)} as=${appProblem(a)[2]} />`}`;
 
 const columnWidth = 160; // This is the width of a node's column in pixels.
@@ -130,7 +131,7 @@ function NodeTable({ nodes }) {
 
 const AppTable = ({ apps }) => html`<${Table} label="Applications" heads=${['Application', 'State', 'Status', 'Up',
   'Actions']}>${apps.map((a) => html`<tr key=${a.name} data-row><th scope="row"><${AppLink} name=${a.name} /></th>
-    <td><${State} word=${a.state} /><${AppWhyButton} a=${a} /></td>
+    <td><${State} word=${appDisplayState(a)} /><${AppWhyButton} a=${a} /></td>
     <td>${appHealth(a)[2] && html`<${State} word="" kind=${appHealth(a)} as=${appHealth(a)[2]} />`} ${a.verdict}</td>
     <td class="n">${a.processes.filter((p) => p.state === 'RUNNING').length} of ${a.processes.length}</td>
     <td class="tools"><${AppButtons} a=${a} bare /></td></tr>`)}<//>`;
@@ -138,25 +139,17 @@ const AppTable = ({ apps }) => html`<${Table} label="Applications" heads=${['App
 const views = [['', 'Automatic'], ['map', 'Map'], ['cards', 'Nodes as cards'], ['nodes', 'Table of nodes'],
   ['apps', 'Table of applications']];
 
-export function MapPage({ query }) {
+export function ClusterMap({ query }) {
   useStore('cluster', 'stats');
   useGauges();
-  const { nodes, apps, cluster } = state;
+  const { nodes, apps } = state;
   const isWide = useMedia(`(min-width: ${420 + nodes.length * columnWidth}px)`);
   const v = query.view || (isWide ? 'map' : 'cards');
-  const c = countStates();
-  return html`<${Head} title=${cluster.clustered ? 'Cluster map' : 'Overview'}>
-      <span>${plural(nodes.filter(isServing).length, 'node')} of ${nodes.length} up, ${c.up} of ${plural(c.all,
-        'process', 'processes')} running</span>
-      <${Choice} label="Show" value=${query.view || ''} options=${views} onChange=${(x) =>
-        updateQuery({ view: x })} /><//><${UnfinishedRollouts} />
-    ${apps.length === 0
-      ? html`<${Empty}>
-        No program is configured. Add a [program:x] section to the configuration of a node, then choose Update on the page of the node.<//>`
-    : html`<${Problems} />${v === 'nodes' ? html`<${NodeTable} nodes=${nodes} />`
-      : v === 'apps' ? html`<${AppTable} apps=${apps} />`
-    : v === 'cards' ? html`<${Cards} nodes=${nodes} apps=${apps} />`
-      : html`<${Matrix} nodes=${nodes} apps=${apps} />`}`}
+  const View = { nodes: NodeTable, apps: AppTable, cards: Cards }[v] || Matrix;
+  return html`<div class="acts"><h2 class="grow">Where it runs</h2>
+      <${Choice} label="Show" value=${query.view || ''} options=${views} onChange=${(view) => updateQuery({ view })} />
+    </div>
+    <${View} nodes=${nodes} apps=${apps} />
     ${(v === 'map' || v === 'cards')
       && html`<p class="legend">
         A dashed process should run but is down. The map shows it on its last node, or on the first node of its rules.
@@ -262,6 +255,7 @@ const keys = (samples, field) => [...new Set(samples.slice(-5).flatMap((s) => Ob
 
 function Host({ id, query }) {
   const { samples, error, period } = useSamples(id);
+  const marks = useMarks([], 3600);
   if (error) return html`<${Empty}>${error}. Statistics come with stats_enabled in [rpcinterface:supvisors].<//>`;
   if (!samples.length) return html`<${Empty}>Waiting for the first sample…<//>`;
   const times = samples.map((s) => s.time);
@@ -279,9 +273,9 @@ function Host({ id, query }) {
         : ''}, the latest ${formatDuration(now() - latest.time)} ago</span></div>
     <div class="charts"><${Chart} title="Processor" unit="% of the host" max=${100} names=${['average',
       ...latest.cpu.slice(1).map((_, i) => `core ${i}`)]} data=${[times,
-        ...latest.cpu.map((_, i) => samples.map((s) => s.cpu[i] ?? null))]} />
+        ...latest.cpu.map((_, i) => samples.map((s) => s.cpu[i] ?? null))]} marks=${marks} />
       <${Chart} title="Memory" unit="% of the host" max=${100} names=${['used']}
-      data=${[times, samples.map((s) => s.memory)]} />
+      data=${[times, samples.map((s) => s.memory)]} marks=${marks} />
       ${some(nets).map((k) => html`<${Chart} key=${`n${k}`} title=${`Network ${k}`} unit="MB/s"
         names=${['received', 'sent']} data=${pair('network', k)} />`)}
       ${some(disks).map((k) => html`<${Chart} key=${`d${k}`} title=${`Disk ${k}`} unit="MB/s"

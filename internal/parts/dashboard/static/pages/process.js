@@ -15,14 +15,18 @@ import { Crashes, WhyButton, useCrashes } from '../ops.js';
 import { HistoryList } from '../past.js';
 import { Checks } from '../checks.js';
 import { Runs, RunStrip } from '../runs.js';
+import { useLimits, useMarks } from '../marks.js';
+import { Owner } from './services.js';
 import { useSamples } from './nodes.js';
 import { startTime, crashNote, describeProcess } from './processes.js';
 
-// useProcess still returns a process for one second after its removal. A configuration update removes and adds
-// the process, which must not close what the user has open.
-function useProcess(group, name) {
-  const p = findProcess(`${group}:${name}`) || findProcess(name);
+// useProcess still returns a process for one second after its removal from the cluster or from the chosen node. A
+// configuration update removes and adds the process, which must not close what the user has open.
+function useProcess(group, name, node) {
   const last = useRef();
+  const found = findProcess(`${group}:${name}`) || findProcess(name);
+  const hasLeftNode = found && last.current && copyAt(last.current.p, node) && !copyAt(found, node);
+  const p = hasLeftNode ? null : found;
   const [, redraw] = useReducer((n) => n + 1, 0);
   if (p) last.current = { p, group, name };
   useLayoutEffect(() => {
@@ -34,7 +38,7 @@ function useProcess(group, name) {
 
 export function ProcessPage({ args: [group, name = group], query }) {
   useStore('cluster');
-  const p = useProcess(group, name);
+  const p = useProcess(group, name, findNode(query.node)?.id);
   return p ? html`<${Process} p=${p} group=${group} query=${query} />`
     : html`<${NotFound} what="process" name=${name} href="ui/processes" />`;
 }
@@ -55,6 +59,7 @@ function Process({ p, group, query }) {
       <${WhyButton} name=${p.name} word=${displayState(p)} full />
       ${p.conflict ? html`<a class="st warn" href="ui/conflicts"><${Icon} name="alert" />conflict: on ${nodeNames(p.on)}
         </a>` : p.where && html`<span>on <${NodeLink} id=${p.where} /></span>`}
+      ${state.cluster.clustered && html`<${Owner} name=${p.name} />`}
       ${startTime(p) > 0 && html`<span class="minor">pid ${copyAt(p, p.on[0])?.pid}, up for <${Since}
         t=${startTime(p)} /></span>`}<span class="minor">application <${AppLink} name=${group} /></span>
       ${state.cluster.clustered && !disabledReason('start', p) && html`<${PlacementHint} p=${p} />`}
@@ -88,12 +93,14 @@ function PlacementHint({ p }) {
 
 function LiveCharts({ id, name }) {
   const { samples, error, mb, cores } = useSamples(id, name);
+  const marks = useMarks([name], 3600);
+  const limits = useLimits(name, cores);
   if (error) return html`<${Empty}>${error}. Statistics come with stats_enabled in [rpcinterface:supvisors].<//>`;
   const mine = samples.filter((s) => s.processes?.[name]);
   if (!mine.length) return html`<${Empty}>There is no sample of it yet.<//>`;
   const column = (i, scale) => [mine.map((s) => s.time), mine.map((s) => s.processes[name][i] * scale)];
   return html`<div class="charts"><${Chart} title="Processor" unit=${cpuUnit(cores)} names=${[name]}
-    data=${column(0, 1)} />
+    data=${column(0, 1)} marks=${marks} limits=${limits.cpu} />
     <${Chart} title="Memory" unit=${mb ? 'MB' : '% of the host'} names=${[name]} data=${column(1,
-      mb / 100 || 1)} /></div>`;
+      mb / 100 || 1)} marks=${marks} limits=${mb ? limits.memory : []} /></div>`;
 }

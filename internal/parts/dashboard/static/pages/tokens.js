@@ -5,6 +5,8 @@ import { now, useStore } from '../store.js';
 import { get, post, root } from '../router.js';
 import { showDialog, formField } from '../dialog.js';
 import { UserLink } from '../ops.js';
+import { isAdmin } from '../facts.js';
+import { Users } from './users.js';
 
 /** @typedef {{ name: string, role: string, programs: string, expires: string, created: string, by: string }} Token */
 
@@ -87,5 +89,6 @@ export function TokensPage() {
       <td>${t.expires ? html`${formatTime(unixTime(t.expires))} <${TimeLeft} t=${unixTime(t.expires)} />`
         : 'never'}</td><td>${formatTime(unixTime(t.created))}</td><td>${t.by && html`<${UserLink} user=${t.by} />`}</td>
       <td class="tools"><${Button} danger label="Revoke" name="revoke" onClick=${() => revoke(t.name)} /></td></tr>`)}
-      <//>` : value && html`<${Empty}>With a token a script logs in without the password of a user.<//>`}`;
+      <//>` : value && html`<${Empty}>With a token a script logs in without the password of a user.<//>`}
+    ${isAdmin && html`<${Users} />`}`;
 }

@@ -1,0 +1,77 @@
+package dashboard
+
+import (
+	"net/http"
+	"strings"
+	"time"
+
+	records "github.com/supvisors/supvisors/internal/history"
+)
+
+// maxActivity is the largest number of events in an Activity.
+const maxActivity = 2000
+
+// The records of roll-outs and of memory_restart have no Event of their own, so these texts identify them.
+const (
+	rolloutEndText    = "the roll-out has ended: "
+	memoryRestartText = "memory_restart: "
+)
+
+// Activity is the part of the history that the overview summarizes, and that charts and logs mark.
+type Activity struct {
+	Events      []ActivityEvent `json:"events"`     // oldest first
+	IsTruncated bool            `json:"truncated"`  // set if older events may be missing
+	UTCOffset   int             `json:"utc_offset"` // of the responding node's time zone, in seconds
+}
+
+// ActivityEvent is an entry of the history with its class.
+type ActivityEvent struct {
+	Entry
+	// Class is deploy, lost (a node), memory (a stop by memory_restart), restart (after an exit), or start.
+	Class string `json:"class"`
+}
+
+// classify returns the ActivityEvent.Class of an entry, or "" if the entry is no part of an Activity.
+func classify(e *Entry) string {
+	switch {
+	case e.Kind == string(records.Config) && strings.HasPrefix(e.Text, rolloutEndText):
+		return "deploy"
+	case e.event == records.EventNodeLost, e.Kind == "node" && e.Level == "bad":
+		return "lost"
+	case e.State == "STOPPING" && strings.Contains(e.Text, memoryRestartText):
+		return "memory"
+	case e.event == records.EventRestart:
+		return "restart"
+	case e.State == "STARTING" && e.event != records.EventScheduledStart:
+		return "start"
+	}
+	return ""
+}
+
+// serveActivity responds with the Activity that passes the filter in the query. Plain starts are left out unless the
+// query has "starts".
+func (d *Dashboard) serveActivity(w http.ResponseWriter, r *http.Request) {
+	q := r.URL.Query()
+	f, err := d.parseFilter(q)
+	if err != nil {
+		writeError(w, http.StatusBadRequest, err.Error())
+		return
+	}
+	f.keep = func(e *Entry) bool {
+		class := classify(e)
+		return class != "" && (class != "start" || q.Has("starts"))
+	}
+	entries, err := d.timeline(r.Context(), f, maxActivity)
+	if err != nil {
+		writeError(w, http.StatusBadGateway, faultText(err))
+		return
+	}
+	_, offset := time.Now().Zone()
+	activity := Activity{Events: []ActivityEvent{}, IsTruncated: len(entries) == maxActivity, UTCOffset: offset}
+	for _, e := range entries {
+		event := ActivityEvent{Entry: e, Class: classify(&e)}
+		event.Text = strings.TrimPrefix(e.Text, rolloutEndText)
+		activity.Events = append(activity.Events, event)
+	}
+	writeJSON(w, http.StatusOK, activity)
+}

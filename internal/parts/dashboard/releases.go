@@ -1,0 +1,40 @@
+package dashboard
+
+import (
+	"net/http"
+	"os"
+
+	"github.com/supvisors/supvisors/internal/process/pattern"
+)
+
+// ReleaseSection is what the pages need to know about a [release:x] section.
+type ReleaseSection struct {
+	Name       string   `json:"name"`
+	Processes  []string `json:"processes"`   // the processes that a deploy restarts
+	NeedsAdmin bool     `json:"needs_admin"` // set if its commands would run as root
+}
+
+// serveReleases responds with the release sections of this node that restart a process of the user.
+func (d *Dashboard) serveReleases(w http.ResponseWriter, r *http.Request) {
+	sections := []ReleaseSection{}
+	user := scopeOf(r)
+	for _, release := range d.cfg.Supervisor.Loaded().Releases {
+		section := ReleaseSection{Name: release.Name, NeedsAdmin: release.User == "" && os.Geteuid() == 0}
+		patterns := pattern.List(release.Programs)
+		if patterns == nil {
+			patterns = pattern.List{pattern.Quote(release.Name) + ":*"}
+		}
+		for _, app := range d.current().Applications {
+			for _, p := range app.Processes {
+				name := p.Namespec.String()
+				if patterns.Has(name, app.Name+":"+p.Namespec.Process) && user.MayAccess(name) {
+					section.Processes = append(section.Processes, name)
+				}
+			}
+		}
+		if len(section.Processes) > 0 {
+			sections = append(sections, section)
+		}
+	}
+	writeJSON(w, http.StatusOK, sections)
+}

@@ -1,0 +1,32 @@
+// This is the first page. It says what is wrong and why, whether everything runs, and what happened in the last day.
+import { html, Empty, Head, plural } from '../ui.js';
+import { state, useStore } from '../store.js';
+import { countStates, isIdleJob, isServing } from '../facts.js';
+import { useDeployments } from '../apps.js';
+import { LastDay, day, useActivity } from '../activity.js';
+import { useLeaks } from '../leaks.js';
+import { ClusterMap } from './nodes.js';
+import { Running } from './running.js';
+import { UnfinishedRollouts } from './sets.js';
+import { Problems } from './wrong.js';
+
+export function OverviewPage({ query }) {
+  const { nodes, apps } = useStore('cluster');
+  const { deployments } = useDeployments();
+  const activity = useActivity(day);
+  const leaks = useLeaks(activity.value);
+  const { up, all } = countStates();
+  const idle = [...state.processes.values()].filter(isIdleJob).length;
+  const summary = [
+    `${plural(nodes.filter(isServing).length, 'node')} of ${nodes.length} up`,
+    `${up} of ${plural(all - idle, 'process', 'processes')} running`,
+    idle > 0 && `${plural(idle, 'job')} scheduled`,
+  ];
+  return html`<${Head} title="Overview"><span class="muted">${summary.filter(Boolean).join(', ')}</span><//>
+    <${UnfinishedRollouts} /><${Problems} deployments=${deployments} leaks=${leaks} />
+    <div class="panels">
+      ${apps.length > 0 ? html`<${Running} deployments=${deployments} />` : html`<${Empty}>${`No program is configured.
+        Deploy an app, or add a [program:x] section to a node and choose Update on its page.`}<//>`}
+      <${LastDay} ...${activity} /></div>
+    <${ClusterMap} query=${query} />`;
+}

@@ -1,0 +1,66 @@
+// This module compares, for each program, how many processes run with how many should.
+import { html, AppLink, Panel, State } from '../ui.js';
+import { findProcess, state } from '../store.js';
+import { activeProblems, appProblem, isFailed, isIdleJob, isUp } from '../facts.js';
+import { namespec, usePrograms } from '../apps.js';
+
+/**
+ * @import { Deployment, Program } from '../apps.js'
+ * @typedef {{ name: string, running: number, desired: number, processes: Doc.Process[] }} Tally
+ */
+
+const maxApps = 12, maxPrograms = 8;
+
+/** @type {(p: Program) => Tally} */
+export const tallyReplicas = (p) =>
+  ({ ...p, processes: p.replicas.flatMap((r) => findProcess(namespec(p.group, r.name)) || []) });
+
+/**
+ * tallyProcesses counts a program without replicas. A process that no rule manages can run on several nodes.
+ * @type {(a: Doc.Application, name: string, processes: Doc.Process[]) => Tally}
+ */
+function tallyProcesses(a, name, processes) {
+  let running = 0, desired = 0;
+  for (const p of processes) {
+    running += p.at.filter((c) => c.state === 'RUNNING' && p.on.includes(c.node)).length;
+    const hasProblem = (/** @type {Doc.Copy} */ c) => activeProblems(p).some((w) => w.node === c.node);
+    desired += a.managed ? 1 : Math.max(1, p.at.filter((c) => isUp(c.state) || hasProblem(c)).length);
+  }
+  const isAtRest = processes.every((p) => !isUp(p.state) && !activeProblems(p).length);
+  return { name, running, desired: isAtRest ? 0 : desired, processes };
+}
+
+/** Count shows a text such as "3 of 3". @param {Tally} props */
+export function Count({ running, desired, processes }) {
+  const hasProblem = processes.some((p) => activeProblems(p).length);
+  if (desired > 0) {
+    const level = running === desired && !hasProblem ? 'good' : running > 0 ? 'warn' : 'bad';
+    return html`<${State} word=${level} as=${`${running} of ${desired}`} />`;
+  }
+  if (processes.some(isFailed)) return html`<${State} word="failed" />`;
+  const word = processes.some(isIdleJob) ? 'SCHEDULED' : processes[0]?.state || 'STOPPED';
+  return html`<${State} word=${word} as=${word.toLowerCase()} />`;
+}
+
+/** @param {{ a: Doc.Application, programs: Program[], d?: Deployment }} props */
+function Row({ a, programs, d }) {
+  const plain = Map.groupBy(a.processes.filter((p) => !p.replica), (p) => p.program || p.process);
+  const tallies = [...programs.map(tallyReplicas), ...[...plain].map(([name, all]) => tallyProcesses(a, name, all))];
+  return html`<li><div class="subject"><b><${AppLink} name=${a.name} /></b>
+      ${d?.current && html`<small>version ${d.current.number}${d.name !== a.name && ` of ${d.name}`}</small>`}
+      ${d?.rollout.state === 'back' && html`<small class="warn">version ${d.rollout.number} withdrawn</small>`}</div>
+    <div class="tallies">${tallies.slice(0, maxPrograms).map((t) =>
+      html`<span class="tally"><span class="cut">${t.name}</span> <${Count} ...${t} /></span>`)}
+      ${tallies.length > maxPrograms && html`<small>and ${tallies.length - maxPrograms} more</small>`}</div></li>`;
+}
+
+/** @param {{ deployments: Deployment[] }} props */
+export function Running({ deployments }) {
+  const { value: programs = [], error } = usePrograms();
+  const apps = state.apps.toSorted((a, b) => Number(!appProblem(a)) - Number(!appProblem(b)));
+  const more = html`<a href="ui/processes">${apps.length > maxApps ? `All ${apps.length}` : 'All processes'}</a>`;
+  return html`<${Panel} title="What is running" error=${error} more=${more}><ul class="rows">
+    ${apps.slice(0, maxApps).map((a) => html`<${Row} key=${a.name} a=${a}
+      programs=${programs.filter((p) => p.group === a.name)}
+      d=${deployments.find((d) => d.processes.some((p) => a.processes.includes(p)))} />`)}</ul><//>`;
+}

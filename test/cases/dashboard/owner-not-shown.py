@@ -1,0 +1,38 @@
+#!/usr/bin/env python3
+# A process under QUORUM runs. Its page should tell its fencing token, at once or behind "Why?" (docs/ownership.md).
+import re
+
+from _helpers import Page, ctl, d, end, node, until
+
+P = 33540
+
+
+def cluster(programs, more=""):
+    section = (
+        "[rpcinterface:supvisors]\nsynchro_options=LIST\nsupvisors_list="
+        + ",".join(f"<n{i}>127.0.0.1:{P + i}" for i in (1, 2, 3))
+        + "\n"
+        + more
+    )
+    for i in (1, 2, 3):
+        node(f"n{i}", P + i, programs, section)
+    if not until(lambda: "OPERATION" in ctl("n1", "sstate"), 25):
+        end(False, "the case could not be tried: the cluster is not complete")
+
+
+open(d + "/rules.xml", "w").write(
+    '<root><application name="db"><start_sequence>1</start_sequence><partition_policy>QUORUM</partition_policy>'
+    '<programs><program name="db"><start_sequence>1</start_sequence></program></programs></application></root>'
+)
+cluster("[program:db]\ncommand=sleep 1000\nautostart=false\n", f"rules_files={d}/rules.xml\n")
+found = until(lambda: "RUNNING" in (why := ctl("n1", "why", "db")).split("\n")[0] and re.search(r"token (\d+)", why))
+if not found:
+    end(False, "the case could not be tried: db has no owner")
+page = Page(f"http://127.0.0.1:{P + 1}/ui/processes/db/db")
+until(lambda: "RUNNING" in (page.js("document.querySelector('main')?.innerText") or ""))
+page.js("[...document.querySelectorAll('main button')].find((b) => /why/i.test(b.innerText + b.ariaLabel))?.click()")
+ok = until(lambda: found[1] in (page.js("document.body.innerHTML") or ""), 6)
+end(
+    bool(ok),
+    f"why tells the token {found[1]}, the page of the process " + ("too" if ok else "tells no owner and has no Why?"),
+)
