@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 # The page of events finds the words of its filter in any order and also in the name of who did it. Older events must be
 # found like new ones.
-import time
 import xmlrpc.client
 
 from _helpers import Page, ctl, end, node, until
@@ -18,6 +17,5 @@ found = {}
 page = Page("about:blank")
 for q in ("once is stopped", "stopped once"):
     page.go(f"http://127.0.0.1:{P}/ui/events?q=" + q.replace(" ", "+"))
-    time.sleep(4)
-    found[q] = page.js("document.querySelectorAll('li.moment').length")
+    found[q] = until(lambda: page.js("document.querySelectorAll('li.moment').length")) or 0
 end(found["stopped once"] > 0, f"events found by words: {found}")

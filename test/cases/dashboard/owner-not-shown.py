@@ -31,7 +31,7 @@ if not found:
 page = Page(f"http://127.0.0.1:{P + 1}/ui/processes/db/db")
 until(lambda: "RUNNING" in (page.js("document.querySelector('main')?.innerText") or ""))
 page.js("[...document.querySelectorAll('main button')].find((b) => /why/i.test(b.innerText + b.ariaLabel))?.click()")
-ok = until(lambda: found[1] in (page.js("document.body.innerHTML") or ""), 6)
+ok = until(lambda: found[1] in (page.js("document.body.innerHTML") or ""))
 end(
     bool(ok),
     f"why tells the token {found[1]}, the page of the process " + ("too" if ok else "tells no owner and has no Why?"),
