@@ -22,7 +22,8 @@ export const tallyReplicas = (p) =>
 function tallyProcesses(a, name, processes) {
   let running = 0, desired = 0;
   for (const p of processes) {
-    running += p.at.filter((c) => c.state === 'RUNNING' && p.on.includes(c.node)).length;
+    const copies = p.at.filter((c) => c.state === 'RUNNING' && p.on.includes(c.node)).length;
+    running += a.managed ? Math.min(1, copies) : copies;
     const hasProblem = (/** @type {Doc.Copy} */ c) => activeProblems(p).some((w) => w.node === c.node);
     desired += a.managed ? 1 : Math.max(1, p.at.filter((c) => isUp(c.state) || hasProblem(c)).length);
   }
