@@ -82,8 +82,8 @@ func TestManual(t *testing.T) {
 	}
 }
 
-// TestDefaultsOfManual checks that the other manual pages describe only existing options, with the correct
-// defaults.
+// TestDefaultsOfManual checks that the other manual pages describe only existing options, and that their
+// tables leave the defaults to options.md.
 func TestDefaultsOfManual(t *testing.T) {
 	pages, err := filepath.Glob(filepath.Join(docs, "*.md"))
 	if err != nil || len(pages) == 0 {
@@ -123,6 +123,9 @@ func TestDefaultsOfManual(t *testing.T) {
 			}
 			if column == 0 || !row.MatchString(line) {
 				continue
+			}
+			if options && filepath.Base(page) != "options.md" {
+				t.Errorf("%s repeats the default of%s", filepath.Base(page), cells[1])
 			}
 			for _, m := range code.FindAllStringSubmatch(cells[1], -1) {
 				said := func(standard string) bool {
