@@ -15,10 +15,14 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// isFolder reports whether an argument is meant as a folder, even if that folder does not exist.
+// isFolder reports whether an argument is meant as a folder. A path that does not exist counts if it has a slash.
+// Any other word is a surplus argument, which the daemon refuses too.
 func isFolder(arg string) bool {
 	info, err := os.Stat(arg)
-	return !strings.HasPrefix(arg, "-") && (err != nil || info.IsDir())
+	if err != nil {
+		return strings.Contains(arg, "/")
+	}
+	return info.IsDir()
 }
 
 // checkFolder reports the problems of an app or a set.
