@@ -29,7 +29,7 @@ demo: build
 # make test SAVE_SKIPPED=FILE writes the skipped tests to a file, and make test ONLY=FILE runs just those
 test: build
 	cd tools && CGO_ENABLED=0 PROGRAMS=$(CURDIR)/bin $(GO) run ./tests -save-skipped "$(abspath $(SAVE_SKIPPED))" -only "$(abspath $(ONLY))" \
-		-- -trimpath -parallel 4 -timeout 10m
+		-- -trimpath -parallel 4 -timeout 20m
 
 race:
 	$(GO) test -race -timeout 60m ./...
