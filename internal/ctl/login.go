@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -78,12 +79,14 @@ func addContext(ctx context.Context, c *control, in *invocation, store contexts.
 		c.failOnStderr(exitInvalidArgs, "login: %s", err)
 		return nil
 	}
-	cluster := client.NewCluster(client.ClusterConfig{
-		Context:  contexts.Context{Login: l, Addresses: addedAddresses(in)},
-		Username: config.TokenUser,
-		Password: l.Token,
-		CACerts:  c.caCerts,
-	})
+	added := contexts.Context{Login: l, Addresses: addedAddresses(in)}
+	if c.caCerts != "" {
+		added.CACerts, err = filepath.Abs(c.caCerts)
+		if err != nil {
+			return err
+		}
+	}
+	cluster := client.NewCluster(client.ClusterConfig{Context: added, Username: config.TokenUser, Password: l.Token})
 	defer cluster.Close()
 	nodes, err := cluster.Connect(ctx)
 	if err != nil {

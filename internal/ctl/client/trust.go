@@ -1,10 +1,12 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"net"
 	"slices"
 
@@ -49,7 +51,7 @@ func (c *Cluster) verifyChain(host string, chain []*x509.Certificate) error {
 		options.Roots = x509.NewCertPool()
 		options.Roots.AddCert(leaf)
 	default:
-		config, err := Endpoint{URL: clusterURL, CACerts: c.config.CACerts}.tlsConfig()
+		config, err := Endpoint{URL: clusterURL, CACerts: cmp.Or(c.config.CACerts, c.config.Context.CACerts)}.tlsConfig()
 		if err != nil {
 			return err
 		}
@@ -63,6 +65,10 @@ func (c *Cluster) verifyChain(host string, chain []*x509.Certificate) error {
 		}
 	}
 	_, err := leaf.Verify(options)
+	if err != nil && options.DNSName != "" {
+		return fmt.Errorf("its certificate is not the one of the login (%w): "+
+			"create a new login, or log in again with --address or --cacert", err)
+	}
 	return err
 }
 

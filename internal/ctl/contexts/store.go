@@ -24,6 +24,8 @@ type Context struct {
 	Login login.Login `json:"login"`
 	// Addresses has the addresses that the user has added, such as a tunnel.
 	Addresses []string `json:"addresses,omitempty"`
+	// CACerts is the absolute path of the file that --cacert named at the login, or "".
+	CACerts string `json:"ca_certs,omitempty"`
 	// LastAddress is the address that responded last. The client tries it first.
 	LastAddress string `json:"last_address,omitempty"`
 }
@@ -127,6 +129,7 @@ func (s Store) Update(name string, c Context) error {
 		return err
 	}
 	c.Addresses = saved.Addresses
+	c.CACerts = saved.CACerts
 	c.Login.Trust = c.Login.Trust.WithRevoked(saved.Login.Trust.Revoked)
 	return s.Save(name, c)
 }

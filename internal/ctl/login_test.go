@@ -1,0 +1,48 @@
+package ctl
+
+import (
+	"encoding/pem"
+	"fmt"
+	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/login"
+)
+
+func TestLoginSavesAuthority(t *testing.T) {
+	mux := http.NewServeMux()
+	mux.Handle("/", &fake{replies: map[string]any{"supervisor.getVersion": apiVersion, "supervisor.getPID": 42}})
+	mux.HandleFunc("/rpc/ops.directory", func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprintf(w, `{"nodes":[{"name":"n1","address":%q}],"revoked":[]}`, r.Host)
+	})
+	server := httptest.NewUnstartedServer(mux)
+	server.Config.ErrorLog = log.New(io.Discard, "", 0)
+	server.StartTLS()
+	t.Cleanup(server.Close)
+	text := login.Login{
+		Nodes: []login.Node{{Name: "n1", Address: server.Listener.Addr().String()}},
+		Trust: login.Trust{Certificate: login.Fingerprint([]byte("the certificate before its renewal"))},
+		Token: "secret",
+	}.Encode()
+	expect := func(status int, want string, args ...string) {
+		t.Helper()
+		var out outcome
+		got := run(t.Context(), append([]string{"supervisorctl"}, args...), &console.Console{}, &out, &out)
+		if got != status || !strings.Contains(out.String(), want) {
+			t.Fatalf("%v: got status %d and %q, want %d and %q", args, got, out.String(), status, want)
+		}
+	}
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	t.Chdir(t.TempDir())
+	write(t, "ca.crt", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})))
+
+	expect(exitStatusUnknown, "--cacert", "login", text)
+	expect(exitSuccess, "Logged in", "--cacert", "ca.crt", "login", text)
+	t.Chdir(t.TempDir())
+	expect(exitSuccess, "42", "pid")
+}
