@@ -174,7 +174,8 @@ func (h *host) checkInCluster(ctx context.Context, minNodes int) error {
 	}
 	nodes = slices.DeleteFunc(nodes, func(n node) bool { return n.State != "RUNNING" })
 	if len(nodes) < minNodes {
-		return fmt.Errorf("it sees no other node; all nodes must reach each other's ports, here %d", h.newcomer.Port)
+		return fmt.Errorf("it sees no other node; all nodes must reach each other's ports, here %d. "+
+			"If this node was removed, run supervisorctl undrain %s here", h.newcomer.Port, h.newcomer.Nick)
 	}
 	// With other synchro_options, the election may wait for hosts that can only join after this command.
 	if !slices.Equal(h.next.Supvisors.SynchroOptions, []rules.SyncOption{rules.SyncList, rules.SyncTimeout}) {
