@@ -19,7 +19,8 @@ type topology interface {
 	view() *cluster.View
 	// affectedProcesses returns the nodes of the cluster that must authorize a call. p.affects must not be nil.
 	affectedProcesses(p policy, c call) processesByNode
-	// resolveTargets returns the named nodes without duplicates. The name "all" selects every node.
+	// resolveTargets returns the named nodes without duplicates. The name "all" selects every node that is not
+	// revoked.
 	resolveTargets(names []any) ([]target, error)
 	// selectNodes returns the nodes that match a comma-separated list of names and patterns. A leading "!" excludes
 	// nodes. It returns a BAD_NAME fault if any entry matches no node.
@@ -56,6 +57,9 @@ func (c clustered) resolveTargets(names []any) ([]target, error) {
 			}
 		}
 		for _, i := range found {
+			if name == "all" && i.DownReason.Kind == cluster.WasRevoked {
+				continue
+			}
 			t := target{identifier: i.Identifier, name: cmp.Or(i.Nick, i.Identifier)}
 			switch {
 			case i.Identifier == view.Self.Identifier:

@@ -286,7 +286,7 @@ func (d *driver) members(v *cluster.View) (m members) {
 	for _, i := range v.Instances {
 		m.names = append(append(m.names, i.Nick), i.Stereotypes...)
 		switch {
-		case i == v.Self, i.Availability == cluster.Gone, i.NickOwner != "":
+		case i == v.Self, i.Availability == cluster.Gone, i.DownReason.Kind == cluster.WasRevoked, i.NickOwner != "":
 		case i.State == cluster.InstanceRunning || i.State == cluster.InstanceChecked:
 			m.up = append(m.up, i.Nick)
 		default:
