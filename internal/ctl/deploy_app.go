@@ -117,7 +117,9 @@ func (c *control) printDeployHeading(ctx context.Context, u *upload, size archiv
 	nodes, _ := c.callRecords(ctx, "supvisors.get_all_instances_info")
 	var nicks []string
 	for _, node := range nodes {
-		nicks = append(nicks, node.text("nick_identifier"))
+		if !isRevokedNode(node) {
+			nicks = append(nicks, node.text("nick_identifier"))
+		}
 	}
 	switch {
 	case len(nicks) > maxNamedNodes:

@@ -24,13 +24,23 @@ func revoke(ctx context.Context, c *control, in *invocation) error {
 	if err != nil || !confirmed {
 		return err
 	}
+	if c.serverNode != "" { // A node cannot revoke itself, so a client with a context asks another one.
+		c.cluster().Exclude(c.nickOf(ctx, node))
+		defer c.cluster().Exclude("")
+	}
 	if err := c.call(ctx, "ops.revoke", nil, node); err != nil {
 		return c.reportRejection(in.name, err)
 	}
 	c.printf("%s: revoked", console.Sanitize(node))
+	if c.cluster() != nil {
+		_, _ = c.cluster().Connect(ctx) // This saves the revoked key. After an error, the next command does that.
+	}
 	c.warnOfTokens(ctx, node)
 	return nil
 }
+
+// isRevokedNode reports whether an entry of supvisors.get_all_instances_info describes a revoked node.
+func isRevokedNode(info record) bool { return info.text("reason") == "it was revoked" }
 
 // nickOf returns the nick of the node with this identifier. It returns any other name as it is.
 func (c *control) nickOf(ctx context.Context, name string) string {

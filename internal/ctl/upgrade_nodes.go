@@ -31,7 +31,7 @@ func (c *control) upgradeNodes(ctx context.Context, names, path string) error {
 		switch running := info.number("statecode") == instanceRunning; {
 		case running && (all || named):
 			nodes = append(nodes, info)
-		case all || named:
+		case named, all && !isRevokedNode(info):
 			c.failOnStderr(exitGeneric, "%s is %s and stays as it is", nick, info.text("statename"))
 		}
 	}

@@ -68,7 +68,7 @@ func (f failures) asError() error {
 type ClusterConfig struct {
 	Context            contexts.Context
 	Username, Password string
-	// CACerts is as in [Endpoint]. It does not count if the cluster has its own authority.
+	// CACerts is as in [Endpoint], and overrides that of Context. Neither counts if the cluster has its own authority.
 	CACerts string
 	// OnChange, unless it is nil, receives the context whenever the client has learned something new.
 	OnChange func(contexts.Context)
@@ -90,6 +90,8 @@ type Cluster struct {
 	isConnected bool
 	// avoided is the address at which a request failed last, or "".
 	avoided string
+	// excluded is the name of a node that gets no requests except probes, or "".
+	excluded string
 }
 
 // NewCluster returns a Cluster. It does not connect yet.
@@ -113,6 +115,14 @@ func (c *Cluster) Only(node string) *Cluster {
 	only := NewCluster(config)
 	only.onlyNode = node
 	return only
+}
+
+// Exclude makes further requests go to other nodes than the named one. An empty name ends that.
+func (c *Cluster) Exclude(node string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.isConnected = false
+	c.excluded = node
 }
 
 // Context returns what the client knows about the cluster. The caller must not modify the slices in it.
@@ -143,7 +153,7 @@ func (c *Cluster) avoid(address string) {
 // chooseAddress returns the address of a live node that is not in failed. It adds those that fail now.
 func (c *Cluster) chooseAddress(ctx context.Context, failed failures) (string, error) {
 	c.mu.Lock()
-	known, isConnected, avoided := c.known, c.isConnected, c.avoided
+	known, isConnected, avoided, excluded := c.known, c.isConnected, c.avoided, c.excluded
 	c.mu.Unlock()
 	if isConnected && failed[known.LastAddress] == nil {
 		return known.LastAddress, nil
@@ -162,6 +172,9 @@ func (c *Cluster) chooseAddress(ctx context.Context, failed failures) (string, e
 		nodes, err := c.probe(ctx, address)
 		if ctx.Err() != nil {
 			return "", ctx.Err()
+		}
+		if err == nil && excluded != "" && nodes[0].Name == excluded {
+			err = fmt.Errorf("this command needs another node than %s", excluded)
 		}
 		if err != nil {
 			failed[address] = err
