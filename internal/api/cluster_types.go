@@ -84,11 +84,14 @@ type InstanceInfo struct {
 	// Reason explains why the node does not participate in the cluster. Supvisors has no such field, so it is
 	// omitted for a participating node.
 	Reason string `xmlrpc:"reason,omitempty"`
+	// IsRevoked is true if a user has revoked the certificate of the node. It is omitted otherwise.
+	IsRevoked bool `xmlrpc:"revoked,omitempty"`
 }
 
 func (s *supvisors) instanceInfo(n *cluster.InstanceView) InstanceInfo {
 	return InstanceInfo{
 		Identifier:    n.Identifier,
+		IsRevoked:     n.DownReason.Kind == cluster.WasRevoked,
 		Nick:          n.Nick,
 		NodeName:      n.Host,
 		Port:          n.Port,

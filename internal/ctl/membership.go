@@ -40,7 +40,7 @@ func revoke(ctx context.Context, c *control, in *invocation) error {
 }
 
 // isRevokedNode reports whether an entry of supvisors.get_all_instances_info describes a revoked node.
-func isRevokedNode(info record) bool { return info.text("reason") == "it was revoked" }
+func isRevokedNode(info record) bool { return info.boolean("revoked") }
 
 // nickOf returns the nick of the node with this identifier. It returns any other name as it is.
 func (c *control) nickOf(ctx context.Context, name string) string {
