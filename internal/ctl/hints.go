@@ -38,20 +38,26 @@ func faultHint(text string) string {
 	return hint
 }
 
-// groupHint returns a hint for a user who has given only the group of a process, or its name without the group. It
-// returns "" for any other name.
+// groupHint returns a hint for a user who has given only the group of a process, and "" for any other name.
 func groupHint(known []record, name string) string {
+	for _, info := range known {
+		if info.text("group") == name {
+			return "it is a group: " + name + ":*"
+		}
+	}
+	return ""
+}
+
+// nameHint is like groupHint, but also suggests the processes whose name the user has given without the group.
+func nameHint(known []record, name string) string {
 	var members []string
 	for _, info := range known {
-		switch name {
-		case info.text("group"):
-			return "it is a group: " + name + ":*"
-		case info.text("name"):
+		if info.text("name") == name {
 			members = append(members, info.namespec())
 		}
 	}
-	if len(members) == 0 {
-		return ""
+	if hint := groupHint(known, name); hint != "" || len(members) == 0 {
+		return hint
 	}
 	return "did you mean " + strings.Join(members, " or ") + "?"
 }

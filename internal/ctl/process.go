@@ -237,7 +237,7 @@ func (c *control) actOnOne(ctx context.Context, a action, name string) error {
 		return err
 	}
 	if result.Code == rpc.BadName && faultHint(result.Text) == "" {
-		result.Text += "; " + groupHint(c.knownProcesses(ctx), name)
+		result.Text += "; " + nameHint(c.knownProcesses(ctx), name)
 	}
 	return c.printResult(a, process.ParseNamespec(name).String(), result.Code, result.Text)
 }

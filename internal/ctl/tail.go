@@ -124,7 +124,7 @@ func (c *control) tailLog(ctx context.Context, modifier, path, owner, channel, m
 			faultHint(rpc.AsFault(err).Text))
 	case isFault(err, rpc.BadName):
 		c.sawUnknownName = true
-		hint := groupHint(c.knownProcesses(ctx), owner)
+		hint := nameHint(c.knownProcesses(ctx), owner)
 		c.failWithHint(exitGeneric, owner+": ERROR (no such process name)", owner, hint)
 	case err != nil:
 		return err
