@@ -117,18 +117,22 @@ func TestManualPages(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var told []string
-		for _, m := range regexp.MustCompile(`(?m)^\.BR .*\\-\\-(\w+)`).FindAllStringSubmatch(string(text), -1) {
-			told = append(told, m[1])
-		}
-		var there []string
-		for _, m := range regexp.MustCompile(`(?m)^(?:-\w/)?--(\w+)`).FindAllStringSubmatch(string(help), -1) {
-			there = append(there, m[1])
-		}
-		slices.Sort(told)
-		slices.Sort(there)
-		if !slices.Equal(told, there) {
-			t.Errorf("%s has %v, %s --help %v", page, told, program, there)
+		_, options, _ := strings.Cut(strings.ReplaceAll(string(text), `\-`, "-"), ".SH OPTIONS")
+		options, _, _ = strings.Cut(options, "\n.SH ")
+		inPage, inHelp := longFlags(options, ".TP\n.B "), longFlags(string(help), "\n  ")
+		if len(inHelp) == 0 || !slices.Equal(inPage, inHelp) {
+			t.Errorf("%s has %v, %s --help %v", page, inPage, program, inHelp)
 		}
 	}
+}
+
+// longFlags returns the sorted long names of the flags in a text, each of whose entries begins with prefix.
+func longFlags(text, prefix string) []string {
+	var names []string
+	entry := regexp.MustCompile(regexp.QuoteMeta(prefix) + `(?:-\w, )?--([\w-]+)`)
+	for _, match := range entry.FindAllStringSubmatch(text, -1) {
+		names = append(names, match[1])
+	}
+	slices.Sort(names)
+	return names
 }
