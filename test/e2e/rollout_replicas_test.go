@@ -5,9 +5,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -126,7 +128,16 @@ func TestRolloutJudgesReplicaAfterFailover(t *testing.T) {
 	applySet(b, replicatedVersion("web", 1, "replicas=3"))
 	last.Write("hold", "")
 	r := beginRollout(b, replicatedVersion("web", 2, "replicas=3", `ready_check=/bin/sh -c "test ! -e %(here)s/hold"`))
-	last.AwaitLog("the trial of set 2 begins", 1)
+	// While web_2 is down, its node has the fewest processes and would get web_0. Either peer may place that replica.
+	for _, peer := range c.Nodes[:2] {
+		wait.Until(t, time.Minute, "the new web_2 is STARTING", func() bool {
+			var infos []struct {
+				State string `xmlrpc:"statename"`
+			}
+			err := peer.Call(&infos, "supvisors.get_process_info", "web:web_2")
+			return err == nil && infos[0].State == "STARTING" && strings.Count(last.Read("log"), "spawned: 'web_2'") == 2
+		})
+	}
 	c.Nodes[0].Stop()
 	removeFile(last, "hold")
 	has(t, "the roll-out", awaitRollout(b, r, "done"), "node2: judged web:web_0")
