@@ -109,7 +109,7 @@ func (r *replica) hasEnded() bool {
 
 // isOnEachNode reports whether each eligible node has a process of the program. That includes a job with one
 // replica, whose lease lets only one node do each run.
-func (l *layout) isOnEachNode() bool { return l.options.IsOnAllNodes || l.options.IsJob }
+func (l *layout) isOnEachNode() bool { return !isNumbered(l.options) }
 
 // buildLayout returns the current layout of a program, or nil if no node offers it.
 func (c *Core) buildLayout(p *program) *layout {

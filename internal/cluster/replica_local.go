@@ -95,11 +95,15 @@ func (c *Core) acceptReplicaOrder(o Order) {
 }
 
 func (c *Core) lastLocalRequest(info *ProcessInfo) settings.Record {
-	var only *node
+	return lastRequestIn(c.settings.current, info.programName(), c.localSuffix(info))
+}
+
+// localSuffix returns the runKey suffix of a replica on the local node.
+func (c *Core) localSuffix(info *ProcessInfo) string {
 	if info.Job || info.isOnAllNodes() {
-		only = c.self
+		return nodeSuffix(c.self)
 	}
-	return c.lastRequest(info.programName(), info.Index, only)
+	return indexSuffix(info.Index)
 }
 
 // lastRequestClock returns the clock of the request that a start of a local replica fulfills. A node that distrusts
@@ -110,10 +114,7 @@ func (c *Core) lastRequestClock(info *ProcessInfo) int64 {
 	if !c.distrustsPeers {
 		return clock
 	}
-	suffix := indexSuffix(info.Index)
-	if info.Job || info.isOnAllNodes() {
-		suffix = nodeSuffix(c.self)
-	}
+	suffix := c.localSuffix(info)
 	for _, n := range matching(c.nodes, c.sharesLineage) {
 		clock = max(clock, lastRequestIn(n.settings.stored, info.programName(), suffix).Clock)
 	}

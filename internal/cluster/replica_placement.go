@@ -35,7 +35,7 @@ func (c *Core) rejectNode(l *layout, n *node) string {
 		return n.shutdown.String()
 	case n.availability != Serving:
 		return "it is " + n.availability.String()
-	case l.isBehind(n) && c.now.Sub(l.behindSince[n]) >= catchUpGrace:
+	case c.isCatchUpOverdue(l, n):
 		return "it has not caught up with the cluster"
 	}
 	return l.rejectOffer(n)
@@ -87,15 +87,15 @@ func (c *Core) destination(l *layout, r *replica) *node {
 		return r.only
 	}
 	n := c.nodeByNick(nick)
-	if n == nil || c.runningFilter(n) != "" || l.offers[n] != nil && c.isUnusable(l, n) {
+	if n == nil || c.runningFilter(n) != "" || l.offers[n] != nil && (l.offers[n].IsDisabled || c.isCatchUpOverdue(l, n)) {
 		return nil
 	}
 	return n
 }
 
-// isUnusable reports whether a node that offers the program has disabled it, or has failed to catch up in time.
-func (c *Core) isUnusable(l *layout, n *node) bool {
-	return l.offers[n].IsDisabled || l.isBehind(n) && c.now.Sub(l.behindSince[n]) >= catchUpGrace
+// isCatchUpOverdue reports whether a node has lacked the program's version or settings for catchUpGrace.
+func (c *Core) isCatchUpOverdue(l *layout, n *node) bool {
+	return l.isBehind(n) && c.now.Sub(l.behindSince[n]) >= catchUpGrace
 }
 
 // candidateNodes returns the nodes among which a replica is placed.

@@ -118,11 +118,14 @@ func (c *Core) mergeSettings(records []settings.Record) {
 	c.replicas.touchApplications(changed)
 }
 
+// refusesSettings reports whether the local node has peers that it cannot authenticate; see distrustReason.
+func (c *Core) refusesSettings() bool { return c.distrustsPeers && len(c.nodes) > 1 }
+
 // checkSettingsWritable returns an error if a user's change of the settings could not reach the cluster.
 func (c *Core) checkSettingsWritable() error {
 	master := c.masterNode()
 	switch {
-	case c.distrustsPeers && len(c.nodes) > 1:
+	case c.refusesSettings():
 		return fault(Failed, "%s cannot share the change, because %s", c.self.id.Nick, distrustReason)
 	case master != nil && !master.settings.isSupported:
 		return fault(NotApplicable, "%s", oldMasterReason(master))
@@ -190,7 +193,7 @@ func (c *Core) handleSettingsSaved(ev SettingsSaved) {
 	if ev.Error == "" {
 		isNew := func(r settings.Record) bool { return !own.stored.Covers(r) }
 		ack.Stamps = mapSlice(matching(file.Records, isNew), settings.Record.Stamp)
-		if c.distrustsPeers && len(c.nodes) > 1 {
+		if c.refusesSettings() {
 			ack.Error = distrustReason
 		}
 	}

@@ -150,7 +150,7 @@ func (c *Core) View() *View {
 		v.Instances[i] = n.view
 	}
 	v.Self = c.self.view
-	v.RefusesSettings = c.distrustsPeers && len(c.nodes) > 1
+	v.RefusesSettings = c.refusesSettings()
 	for i, app := range c.apps {
 		if app.view == nil {
 			app.view = c.buildApplicationView(app)

@@ -13,14 +13,6 @@ func (s Set) SecretEnvironment(app string) (env []string) {
 	return env
 }
 
-// SecretNames returns the sorted names of the secrets of an app.
-func (s Set) SecretNames(app string) (names []string) {
-	for _, r := range s.List(app, Secret) {
-		names = append(names, r.Name)
-	}
-	return names
-}
-
 // SecretValues returns the values of the secrets of an app, for a [secret.Hider].
 func (s Set) SecretValues(app string) (values []secret.String) {
 	for _, r := range s.List(app, Secret) {
