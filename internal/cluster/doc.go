@@ -42,12 +42,13 @@
 //	application.go       state and operational status of an application
 //	consistency.go       periodic checks for lost events
 //	removal.go           cleanup after removed processes, applications and nodes
-//	saved.go, prune.go   Save and Restore, for an upgrade of the running daemon
+//	saved.go, restore.go Save and Restore, for an upgrade of the running daemon; see also prune.go
 //	legacy.go            data from earlier releases
 //
 // Membership and election:
 //
-//	node.go              the node type, the handshake, and Reports from peers
+//	node.go              the node type, and nodes that join or are lost
+//	peerreport.go        the handshake, and Reports and Deltas from peers
 //	fsm.go               transitions of the cluster state
 //	election.go          choice of the Master, and terms
 //	voters.go            elections with partial connectivity, and unresponsive peers
@@ -60,7 +61,8 @@
 //
 // Starting and stopping:
 //
-//	jobs.go              jobs, commands and orders
+//	jobs.go              jobs and their commands
+//	orders.go            sending, accepting and rejecting orders
 //	starter.go           start sequences
 //	stopper.go           stop sequences and restarts
 //	placement.go         choice of a node for a start

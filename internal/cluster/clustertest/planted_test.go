@@ -60,7 +60,7 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault: "an order of a term that is over is carried out",
-			File:  "internal/cluster/jobs.go", Fix: "o.Term < latest {", Without: "o.Term < latest && false {",
+			File:  "internal/cluster/orders.go", Fix: "o.Term < latest {", Without: "o.Term < latest && false {",
 			Violation: "carries out an order of term",
 		},
 		{
@@ -96,7 +96,7 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault: "a node that was restarted does not learn the desired state",
-			File:  "internal/cluster/node.go", Fix: "c.mergeRecords(r.Records)", Without: "",
+			File:  "internal/cluster/peerreport.go", Fix: "c.mergeRecords(r.Records)", Without: "",
 			Test: "TestSimulationDesired", Violation: "the records differ|no user wants it to run",
 		},
 		{

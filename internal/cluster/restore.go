@@ -1,0 +1,224 @@
+package cluster
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// Restore returns a Core that continues from a saved state. cfg is the same as for New, except that
+// cfg.Processes and cfg.Programs are ignored.
+func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
+	// An inconsistent state, such as one with an unknown name, causes a panic that is returned as an error.
+	defer func() {
+		if v := recover(); v != nil {
+			err = fmt.Errorf("saved cluster: %v", v)
+		}
+	}()
+	at := func(m relativeTime) time.Time {
+		if m == nil {
+			return time.Time{}
+		}
+		return now.Add(*m)
+	}
+	s.Prune()
+	cfg.Processes = nil
+	cfg.Programs = nil
+	c = New(now, cfg)
+	c.nodes = nil
+	c.byID = map[string]*node{}
+	c.restoredFrozen = s.RestoredFrozen
+	for _, n := range s.Nodes {
+		restored := c.addNode(n.Identity)
+		restored.state = n.State
+		restored.epoch = n.Epoch
+		restored.seq = n.Seq
+		restored.tick = n.Tick
+		restored.tickAt = at(n.TickAt)
+		restored.clock = n.Clock
+		restored.clockAt = at(n.ClockAt)
+		restored.setModes(n.Modes)
+		restored.localTick = n.LocalTick
+		restored.forced = n.Forced
+		restored.locks = n.Locks
+		restored.coreIdentifiers = n.Core
+		restored.availability = n.Standing
+		restored.keepsUnmovable = n.Spares
+		restored.drain = n.Drain
+		restored.isDiscovered = n.Found
+		restored.hasJoined = n.Joined
+		restored.isInGossip = n.Alive
+		restored.contact = n.contact()
+		restored.silenceReason = n.Silence
+		restored.rejectsUs = n.Refuses
+		restored.receivesUs = n.Listens
+		restored.silentEpoch = n.Muted
+		restored.problem = n.Trouble
+		restored.configMismatch = n.Differs
+		restored.hasIsolatedUs = n.Fences
+		restored.isRevoked = n.Revoked
+		restored.handshakeDeadline = at(n.CheckBy)
+		restored.downReason = n.downReason()
+		restored.shutdown = n.Ending
+	}
+	c.self = c.byID[cfg.Self]
+	lookup := func(name string) *node { return c.byID[name] }
+	for _, n := range s.Nodes {
+		c.byID[n.Identity.Identifier].nickOwner = lookup(n.Rival)
+	}
+	for _, app := range s.Applications {
+		for _, saved := range app.Processes {
+			var p *proc
+			for _, n := range c.nodes {
+				if info := saved.Infos[n.id.Identifier]; info != nil {
+					p = c.storeProcess(n, info)
+				}
+			}
+			if p != nil {
+				p.assigned = lookup(saved.Assigned)
+				p.args = saved.Args
+				p.updatedAt = at(saved.Heard)
+				p.hasJobFromBeforeLoss = saved.Overtaken
+				p.failover = failover{}
+				if f := saved.Failover; f != nil {
+					p.failover = failover{
+						failedOn:      f.FailedOn,
+						isDue:         f.IsDue,
+						isSeekingNode: f.IsSeekingNode,
+						rounds:        f.Rounds,
+						since:         at(f.Since),
+					}
+					c.failingOver = appendNew(c.failingOver, p)
+				}
+				if saved.Overlap != nil && !p.overlapSince.IsZero() {
+					p.overlapSince = at(saved.Overlap)
+				}
+				c.refreshProcess(p)
+			}
+		}
+		if restored := c.byApp[app.Name]; restored != nil {
+			restored.formulaError = app.FormulaError
+		}
+	}
+	find := func(ns process.Namespec) *proc {
+		if ns.Process == "" {
+			return c.byApp[ns.Group].placeholder
+		}
+		return c.find(ns)
+	}
+	application := func(name string) *application { return c.byApp[name] }
+	restoreRejection := func(r savedRejection) rejection {
+		return rejection{node: lookup(r.Node), reason: r.Why, hasSharedHost: r.Shared}
+	}
+	restoreCommand := func(s savedCommand) *command {
+		return &command{
+			proc:          find(s.Namespec),
+			node:          lookup(s.Node),
+			cause:         s.Cause,
+			strategy:      s.Strategy,
+			ignoreExit:    s.IgnoreExit,
+			args:          s.Args,
+			hasStarted:    s.Begun,
+			isOrderedHere: s.Own,
+			respectsLock:  s.Yields,
+			waitsForLock:  s.Held,
+			isQueued:      s.Waiting,
+			deadline:      at(s.Deadline),
+			failedOn:      mapSlice(s.Failed, restoreRejection),
+		}
+	}
+	restoreJob := func(s savedJob) *job {
+		app := application(s.Application)
+		return &job{
+			app:            app,
+			planned:        mapPlanned(s.Planned, restoreCommand),
+			current:        mapSlice(s.Current, restoreCommand),
+			started:        mapSlice(s.Started, restoreCommand),
+			strategy:       s.Strategy,
+			distribution:   s.Spread,
+			chosenNodes:    mapSlice(s.Among, lookup),
+			rejected:       mapSlice(s.Refused, restoreRejection),
+			stopAfter:      s.StopAfter,
+			hitLockTimeout: s.Kept,
+			isUrgent:       s.Urgent,
+			onlyOn:         s.OnlyOn,
+		}
+	}
+	c.now = at(s.Now)
+	c.resumedAt = at(s.ResumedAt)
+	c.start = at(s.Start)
+	c.wall = s.Wall
+	c.lastTickAt = at(s.LastTickAt)
+	c.seq = s.Seq
+	c.sharedModes = s.Shared
+	c.suspendReason = s.SuspendReason
+	c.topologyChangedAt = at(s.TopologyChangedAt)
+	c.hasChosenVoters = s.HasChosenVoters
+	c.voters = mapSlice(s.Voters, lookup)
+	c.followDeadline = at(s.FollowDeadline)
+	c.hasNewCapacity = s.HasNewCapacity
+	c.conciliated = mapSlice(s.Conciliated, find)
+	c.conciliatedAt = at(s.ConciliatedAt)
+	c.starter.planned = mapPlanned(s.Starter.Planned, restoreJob)
+	c.starter.current = mapSlice(s.Starter.Current, restoreJob)
+	c.stopper.planned = mapPlanned(s.Stopper.Planned, restoreJob)
+	c.stopper.current = mapSlice(s.Stopper.Current, restoreJob)
+	c.failures = failureHandler{
+		stop:      mapSlice(s.Failures.Stop, application),
+		restart:   mapSlice(s.Failures.Restart, application),
+		processes: mapSlice(s.Failures.Processes, find),
+		open:      mapSlice(s.Failures.Open, find),
+	}
+	c.lost = mapSlice(s.Lost, func(l savedLoss) loss {
+		return loss{
+			proc:           find(l.Namespec),
+			at:             at(l.At),
+			hasFailed:      l.Failed,
+			isPendingStart: l.Owed,
+			obsoleteAfter:  l.Change,
+		}
+	})
+	c.afterStop = mapSlice(s.AfterStop, func(r savedRestart) restart {
+		var p *proc
+		if r.Process != "" {
+			p = find(process.Namespec{Group: r.Application, Process: r.Process})
+		}
+		return restart{app: application(r.Application), proc: p, cause: r.Cause, strategy: r.Strategy, args: r.Args}
+	})
+	c.reviewFrozen()
+	c.running = nil
+	c.effects = nil
+	c.facts = nil
+	c.recordedMaster = c.self.modes.Master
+	c.recordedState = c.self.modes.State
+	c.restoreReplicas(s.Replicas)
+	if s.Records == nil || s.Replicas == nil {
+		c.resyncPeers()
+	}
+	if s.Records == nil {
+		c.catchUpOnRecords()
+		return c, nil
+	}
+	c.mergeRecords(s.Records.List)
+	c.records.clock = s.Records.Clock
+	c.records.reviewAt = at(s.Records.ReviewAt)
+	c.records.changed = nil
+	return c, nil
+}
+
+// catchUpOnRecords builds the desired state after an upgrade from a release that ignored the records of its peers.
+func (c *Core) catchUpOnRecords() {
+	for _, n := range c.nodes {
+		c.deriveRecords(n)
+	}
+}
+
+// resyncPeers requests the full Reports of all peers, because an earlier release has ignored parts of them.
+func (c *Core) resyncPeers() {
+	for _, n := range c.nodes {
+		if n != c.self && n.state.isActive() {
+			c.emit(Resync{Identifier: n.id.Identifier})
+		}
+	}
+}
