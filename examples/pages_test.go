@@ -74,7 +74,7 @@ func TestBlocks(t *testing.T) {
 				text = "[supervisord]\n" + text
 			}
 			dir := t.TempDir()
-			// docs/proxy.md tells the user to create this file.
+			// The example in docs/proxy.md names a secret_file, which must exist when the configuration is loaded.
 			secret := filepath.Join(dir, "proxy.secret")
 			write(t, secret, "secret\n")
 			file := filepath.Join(dir, "supervisord.conf")
