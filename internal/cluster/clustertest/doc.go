@@ -3,9 +3,10 @@
 // always produces the same transcript. The [World] checks its invariants after each step, and [World.CheckSettled]
 // checks the further invariants of an idle cluster.
 //
-// Start reading in world.go and scenario.go. These files simulate the environment:
+// Start reading in world.go, node.go and scenario.go. These files simulate the environment:
 //
-//   - world.go, time.go, routine.go and upgrade.go simulate nodes, the event queue, goroutines and daemon upgrades.
+//   - world.go defines the [World] and its configuration. node.go defines [Node], one host with its daemon.
+//   - time.go, routine.go and upgrade.go simulate the event queue, goroutines and daemon upgrades.
 //   - net.go, gossip.go, address.go, wiring.go and revoked.go simulate the network and the cluster membership.
 //   - children.go, waiting.go and groups.go simulate child processes, their dependencies and configuration updates.
 //   - check.go holds the general invariants.
