@@ -128,8 +128,16 @@ func (d *appDriver) storeCounts(r *routine, ro *rollout.Rollout) error {
 	return d.ask(r, request)
 }
 
-// replicaBacklog lists what keeps the replicas of a roll-out from their planned state.
-type replicaBacklog struct{ changing, stuck, tolerated []string }
+// replicaBacklog lists the replicas that have not reached the state that a roll-out plans for them. Each entry is a
+// message that names a replica or its program, and gives the reason.
+type replicaBacklog struct {
+	// changing lists the replicas that have yet to start, stop or move.
+	changing []string
+	// stuck lists the replicas that cannot make progress.
+	stuck []string
+	// tolerated lists the failing replicas that were already down before the roll-out, which does not wait for them.
+	tolerated []string
+}
 
 func (b *replicaBacklog) size() int { return len(b.changing) + len(b.stuck) }
 

@@ -158,8 +158,10 @@ func (s *replicaStory) control(n *Node, p *programModel, verb cluster.ReplicaVer
 // newsTime is how long a node may take to learn of a start on a node that has just booted.
 const newsTime = maxLoss + maxReturn
 
-// isOutcomeTrue reports whether a request has had the effect on a replica that its reply claims. Amid other requests
-// and faults, a reply may be outdated, so then only the end of the replica's earlier run is certain.
+// isOutcomeTrue reports whether a successful reply matches the real state of a replica. After a stop or a restart, no
+// process of the replica may be left that started more than newsTime before the request; jobs are exempt. The replica
+// must also be serving after a start or a restart, and not after a stop. This second check is skipped while requests
+// and faults overlap, because they may change the replica before the reply arrives.
 func (s *replicaStory) isOutcomeTrue(p *programModel, verb cluster.ReplicaVerb, o cluster.ReplicaOutcome,
 	sentAt time.Duration) bool {
 	isServing := false
