@@ -135,7 +135,7 @@ func (o *operations) isAppDeployed(view *cluster.View, app string) bool {
 
 // viewForSecrets makes the checks that all methods for secrets share, and returns the state of the cluster.
 func (o *operations) viewForSecrets(ctx context.Context, app string) (*cluster.View, error) {
-	if caller.From(ctx).Anonymous || !caller.IsVerified(ctx) {
+	if !caller.IsAuthenticated(ctx) {
 		return nil, rpc.NewFault(rpc.Forbidden, "secrets need a login, or root or the daemon's user on the Unix socket")
 	}
 	if err := config.CheckName(app); err != nil {

@@ -18,3 +18,9 @@ func IsVerified(ctx context.Context) bool {
 	}
 	return !From(ctx).Anonymous
 }
+
+// IsAuthenticated reports whether the caller has logged in, or is root or the daemon's user on the Unix socket. Unlike
+// [IsVerified], it is false for root and the daemon's user on a TCP port that requires no login.
+func IsAuthenticated(ctx context.Context) bool {
+	return !From(ctx).Anonymous && IsVerified(ctx)
+}

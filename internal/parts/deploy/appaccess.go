@@ -24,7 +24,7 @@ var (
 // requireLogin returns a FORBIDDEN fault unless the caller has logged in, or is root or the daemon's user on the
 // Unix socket.
 func requireLogin(ctx context.Context) error {
-	if caller.From(ctx).Anonymous || !caller.IsVerified(ctx) {
+	if !caller.IsAuthenticated(ctx) {
 		return rpc.NewFault(rpc.Forbidden,
 			"this command needs a login: add a user to the daemon, or use its Unix socket as root or as its user")
 	}

@@ -107,11 +107,10 @@ func authorize(ctx context.Context, app string) error {
 	if fault := rpc.Permit(ctx, rpc.Act); fault != nil {
 		return fault
 	}
-	client := caller.From(ctx)
-	if !client.MayAccessAll(app) {
+	if !caller.From(ctx).MayAccessAll(app) {
 		return rpc.NewFault(rpc.Forbidden, fmt.Sprintf("this user does not have all programs of %.100q", app))
 	}
-	if client.Anonymous || !caller.IsVerified(ctx) {
+	if !caller.IsAuthenticated(ctx) {
 		return rpc.NewFault(rpc.Forbidden, "run needs a login, or root or the daemon's user on the Unix socket. "+
 			"Between hosts, it also needs cluster_secret or TLS")
 	}
