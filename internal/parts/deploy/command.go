@@ -15,10 +15,6 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// releaseVariable is the environment variable that passes the release number to a release's commands and
-// programs.
-const releaseVariable = "SUPERVISOR_RELEASE"
-
 // afterOption names the option whose command one node runs when a version is in use everywhere.
 const afterOption = "after"
 
@@ -60,7 +56,7 @@ func (r *versionStore) describeCommand(ctx context.Context, c versionCommand, nu
 		owner := process.App{Name: app.Name, Version: number, Folder: o.Dir, UID: app.UID}
 		o, err = o.InApp(ctx, owner, app.Environment, app.EnvFiles)
 	}
-	env := []string{releaseVariable + "=" + strconv.Itoa(number)}
+	env := []string{process.ReleaseVariable + "=" + strconv.Itoa(number)}
 	for _, e := range r.deps.Supervisor.Loaded().Supervisord.Environment {
 		env = append(env, e.Name+"="+e.Value.Reveal())
 	}

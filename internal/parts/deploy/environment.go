@@ -22,7 +22,7 @@ func (r *releases) environment(ns process.Namespec) []string {
 			continue
 		}
 		if number := currentNumber(section); number > 0 {
-			return []string{releaseVariable + "=" + strconv.Itoa(number)}
+			return []string{process.ReleaseVariable + "=" + strconv.Itoa(number)}
 		}
 	}
 	return nil
