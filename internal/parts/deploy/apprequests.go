@@ -288,7 +288,8 @@ func (t *draftOrder) addAppNodes(c clusterStatus, o api.RolloutOptions) error {
 			hasNode = true
 			t.To.App.Keep = *s.Keep
 		}
-		// The roll-out fails without its migrator. It also needs the source, so that choice adds no risk.
+		// The roll-out fails if the node that runs prepare_once is lost. The node that received the upload is
+		// preferred, because the roll-out already depends on that node.
 		isPreferred := t.Migrator == "" || node == t.Source && o.First == ""
 		if s.Migrates != nil && *s.Migrates && isPreferred {
 			t.Migrator = node

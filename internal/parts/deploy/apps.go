@@ -128,7 +128,7 @@ func (a *apps) activate(t rollout.Task, trial *supervisor.Trial) error {
 		if t.Action == rollout.Try && !t.Rollout.IsFinal {
 			return err
 		}
-		// No other version can take the place of this one, so its programs must get their chance.
+		// No rollback follows this task, so the node starts the programs despite the error.
 		a.deps.Log.Warn("cannot change the owner of an app's files", "app", name, "error", err)
 	}
 	err := a.applyLoaded(t, readers, before, a.groupsOf(name, a.deps.Supervisor.Loaded()))

@@ -24,9 +24,11 @@ const (
 	stuckGrace = 3 * time.Second
 )
 
-// replicaBacklog lists, as lines for users, what keeps the replicas of a roll-out from their planned state.
+// replicaBacklog lists the replicas that have not reached the state that a roll-out plans for them. Each entry is a
+// message for users.
 type replicaBacklog struct {
-	// changing holds what the cluster is working on, and stuck holds what it cannot repair.
+	// changing describes the replicas that the cluster is still starting, moving or stopping. stuck describes the
+	// failures that the cluster cannot repair.
 	changing, stuck []string
 	// tolerated holds the replicas that do not run, and did not run before the roll-out either.
 	tolerated []string

@@ -46,13 +46,14 @@ func (s *sets) ownsTemplate(name string, t config.Template) bool {
 
 func (s *sets) skipReason(name string) string { return fleetSkipReason(s.deps.Config, "sets", name) }
 
-// fleetSkipReason returns why a node accepts no configuration from others, or "". what is "sets" or "apps".
-func fleetSkipReason(cfg *config.Config, what, name string) string {
+// fleetSkipReason returns the reason why this node refuses the named set or app, or "" if the node accepts it.
+// pluralKind is the word that the message uses: "sets" or "apps".
+func fleetSkipReason(cfg *config.Config, pluralKind, name string) string {
 	switch {
 	case !cfg.Supervisord.Fleet:
-		return "it takes no " + what + ": set fleet=true in [supervisord], and restart the daemon"
+		return "it takes no " + pluralKind + ": set fleet=true in [supervisord], and restart the daemon"
 	case cfg.RequiresSignedConfig() || cfg.RequiresSignedRules():
-		return "it takes no " + what + ", because it reads signed files only"
+		return "it takes no " + pluralKind + ", because it reads signed files only"
 	case config.CheckName(name) != nil:
 		return config.CheckName(name).Error()
 	}
