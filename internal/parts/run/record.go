@@ -37,7 +37,8 @@ func (p *Part) recordFailure(ctx context.Context, s *stream, err error) runstrea
 	fault, isFault := errors.AsType[*rpc.Fault](err)
 	result := describeFailure(err)
 	if isFault && fault.Code == rpc.Forbidden {
-		// A mask would tell a caller without access that the request contained a secret.
+		// Secrets are not masked in a refusal. Otherwise an unauthorized caller could put a guess in the request, and
+		// learn from the mask in the history that the guess matches a secret.
 		p.record(ctx, s, fault.Text, true)
 	} else {
 		p.record(ctx, s, p.hideSecrets(s.app, result.Error), false)
