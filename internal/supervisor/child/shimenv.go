@@ -15,7 +15,8 @@ import (
 // envPipeTimeout is how long a shim may take to read its variables.
 const envPipeTimeout = time.Minute
 
-// envPipe tells ExecShim where to read the environment of the program. Each variable ends with a NUL byte.
+// envPipe describes the pipe from which ExecShim reads the environment of the program. The pipe delivers Size bytes,
+// in which each variable ends with a NUL byte.
 type envPipe struct {
 	FD   int `json:"fd"`
 	Size int `json:"size"`
