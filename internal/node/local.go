@@ -129,7 +129,7 @@ func (n *Node) syncLocalProcesses(driverCtx context.Context, first bool) {
 	n.step(driverCtx, cluster.LocalProcesses{Processes: n.localProcesses(time.Now()), First: first})
 }
 
-// localProcesses returns the processes of the process manager that the core is told about.
+// localProcesses returns the state of the local processes that the node reports to the cluster core; see tracks.
 func (n *Node) localProcesses(now time.Time) (infos []cluster.ProcessInfo) {
 	for _, p := range n.cfg.Local.All() {
 		if n.tracks(p) {

@@ -21,7 +21,8 @@ func (c *Config) beginsDormant() bool {
 	return c.Core.IsStandalone && c.Saved == nil && len(c.Core.Programs) == 0 && len(c.Core.Settings.Records) == 0
 }
 
-// tracks reports whether the core is told about a process.
+// tracks reports whether the node sends the state of a local process to the cluster core. A node in a cluster tracks
+// every process, and a standalone node tracks only replicas.
 func (n *Node) tracks(p LocalProcess) bool { return !n.cfg.Core.IsStandalone || p.Spec.Replica != nil }
 
 // shouldLog reports whether a message of the core belongs in the log. A standalone daemon logs only problems, and
