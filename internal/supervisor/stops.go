@@ -2,11 +2,10 @@ package supervisor
 
 import (
 	"context"
-
 	"fmt"
-	"github.com/supvisors/supvisors/internal/supervisor/child"
 
 	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
 // A roll-out never starts a process that was stopped on request, so a replacement process inherits the stop.
