@@ -266,8 +266,7 @@ func (s *Supervisor) recordDisabled(program string, on bool) (procs []*proc, err
 	s.disabled[program] = on
 	if on {
 		s.offerAllPrograms()
-	}
-	if !on {
+	} else {
 		// Disabling the program stopped these processes, so their recorded stops are dropped.
 		s.forgetDesired(procs...)
 	}
