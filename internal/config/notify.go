@@ -52,7 +52,7 @@ type Notify struct {
 	Name string
 	// App is zero unless the section belongs to an app.
 	App process.App
-	// Groups lists the groups of that app. The recipient hears of no others.
+	// Groups lists the groups of that app. The recipient gets no notifications about other groups.
 	Groups []string
 	// Environment and EnvFiles hold the variables that the app gives to Command.
 	Environment []process.EnvVar

@@ -51,7 +51,7 @@ func lowered[T cmp.Ordered](parse func(string) (T, error), fallback string) oper
 	}}
 }
 
-// raised is the rule for a number that favors a program the less, the higher it is.
+// raised is the rule for a number such as nice, where a higher value gives the program a lower priority.
 func raised() operatorRule {
 	return operatorRule{text: "raise", allows: func(c optionChange) bool {
 		old, oldErr := ini.Int(cmp.Or(c.old, "0"))
