@@ -210,6 +210,19 @@ func TestRunThroughAnotherNode(t *testing.T) {
 			})
 		}
 	})
+	t.Run("one line of a secret in the records", func(t *testing.T) {
+		client := login(t, "ada")
+		set := client.Command(t.Context(), slices.Concat(client.prefix, strings.Fields("secret set shop LINES"))...)
+		set.Stdin = strings.NewReader("the-first-of-two-lines\nthe-second-of-two-lines")
+		client.Launch(set).Wait()
+		client.Launch(client.script("test -n the-second-of-two-lines")).Wait()
+		var text string
+		client.Until("the history has the command", func() bool {
+			text = client.MustRun("-s", "unix://"+holder.Path("sock"), "history")
+			return strings.Contains(text, "test -n ")
+		})
+		has(t, "the history", text, "test -n ***")
+	})
 	c.Stop()
 }
 

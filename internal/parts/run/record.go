@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -72,17 +71,5 @@ func (p *Part) describeCommand(s *stream) string {
 }
 
 func (p *Part) hideSecrets(app, text string) string {
-	var values []string
-	for _, variable := range p.deps.Scheduler.View().Settings.SecretEnvironment(app) {
-		if _, value, _ := strings.Cut(variable, "="); value != "" {
-			values = append(values, value)
-		}
-	}
-	// Long values come first, because they may contain short ones.
-	slices.SortFunc(values, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
-	var pairs []string
-	for _, value := range values {
-		pairs = append(pairs, value, "***")
-	}
-	return strings.NewReplacer(pairs...).Replace(text)
+	return secret.NewHider(p.deps.Scheduler.View().Settings.SecretValues(app)).Hide(text)
 }
