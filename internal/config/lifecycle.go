@@ -263,14 +263,10 @@ func (p *programSpec) rlimitOption(name string, resource int, value, text string
 		name:     name,
 		value:    value,
 		text:     "e.g. SOFT:HARD limit of " + text,
-		operator: rlimitLowered(),
+		operator: rlimitLowered(resource),
 		field: funcField{
 			write: func(text string) error {
-				if resource == posix.RlimitCPU {
-					text = limitInSeconds(text)
-				}
-				l, err := parseLimit(text)
-				l.Resource = resource
+				l, err := parseRlimit(resource, text)
 				if err == nil {
 					p.Limits = append(p.Limits, l)
 				}
@@ -282,6 +278,16 @@ func (p *programSpec) rlimitOption(name string, resource int, value, text string
 			},
 		},
 	}
+}
+
+// parseRlimit parses the limit of a resource. The suffix "m" means minutes for CPU time, and megabytes otherwise.
+func parseRlimit(resource int, text string) (process.Limit, error) {
+	if resource == posix.RlimitCPU {
+		text = limitInSeconds(text)
+	}
+	l, err := parseLimit(text)
+	l.Resource = resource
+	return l, err
 }
 
 // limitInSeconds converts the durations in SOFT:HARD to whole seconds. It leaves all other values to parseLimit.

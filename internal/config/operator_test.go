@@ -32,6 +32,8 @@ func TestCheckOperatorChange(t *testing.T) {
 		{admin: web, proposed: web + "alive_check=UNIX:///a.sock", refused: "alive_check"},
 		{admin: web, proposed: web + "alive_check=%(ENV_A)s", refused: "alive_check"},
 		{admin: web, proposed: web + "rlimit_nofile=9", refused: "rlimit_nofile"},
+		{admin: web + "rlimit_cpu=1m", proposed: web + "rlimit_cpu=1000000", refused: "rlimit_cpu"},
+		{admin: web + "rlimit_cpu=2h", proposed: web + "rlimit_cpu=1h"},
 		{admin: web, proposed: web + "nice=-1", refused: "nice"},
 		{admin: web, proposed: web + "capabilities=sys_admin", refused: "capabilities"},
 		{admin: web + "cpu_max=50%\nmemory_max=1GB", proposed: web + "cpu_max=20%%\n" + defaults + "memory_max=9MB"},

@@ -61,10 +61,10 @@ func raised() operatorRule {
 }
 
 // rlimitLowered is the rule for a resource limit. A new limit is refused, because it may exceed the inherited one.
-func rlimitLowered() operatorRule {
+func rlimitLowered(resource int) operatorRule {
 	return operatorRule{text: "lower, if set", allows: func(c optionChange) bool {
-		old, oldErr := parseLimit(c.old)
-		new, newErr := parseLimit(c.new)
+		old, oldErr := parseRlimit(resource, c.old)
+		new, newErr := parseRlimit(resource, c.new)
 		return oldErr == nil && newErr == nil && new.Soft <= old.Soft && new.Hard <= old.Hard
 	}}
 }
