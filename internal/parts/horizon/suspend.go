@@ -76,7 +76,7 @@ func (a *Agent) programs(g supervisor.Group) (names []string) {
 	// A replicated program may have no process on this node.
 	for _, p := range a.sup.ReplicatedPrograms() {
 		if p.Group == g.Name {
-			names = append(names, p.Program)
+			names = append(names, p.QualifiedProgram())
 		}
 	}
 	for _, p := range g.Processes {
