@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // savedReplicas is the state of replicas and settings in an upgrade in place. It omits the orders in flight, because
@@ -14,12 +15,24 @@ type savedReplicas struct {
 	Nodes    map[string]*ReplicaReport `json:"nodes"`
 	Settings []settings.Record         `json:"settings,omitempty"`
 	Plans    []ReplicaPlan             `json:"plans,omitempty"`
+	Programs []savedProgram            `json:"programs,omitempty"`
+	// Arriving is replicaState.arriving, by the namespec of the replica.
+	Arriving map[string]ReplicaHistory `json:"arriving,omitempty"`
+}
+
+// savedProgram holds the fields of a program that cannot be derived from what the nodes publish.
+type savedProgram struct {
+	Name          process.Namespec       `json:"name"`
+	Moving        map[int]ReplicaHistory `json:"moving,omitempty"`
+	ReplacedCount *int                   `json:"replaced_count,omitempty"`
+	StopsOfEnded  map[string]int64       `json:"stops_of_ended,omitempty"`
 }
 
 func (c *Core) saveReplicas() *savedReplicas {
 	saved := &savedReplicas{
 		Nodes:    map[string]*ReplicaReport{},
 		Settings: settings.EncodeSecrets(c.settings.current.All(), settings.Plaintext{}),
+		Arriving: map[string]ReplicaHistory{},
 	}
 	for _, n := range c.nodes {
 		if n.settings.isSupported {
@@ -29,6 +42,17 @@ func (c *Core) saveReplicas() *savedReplicas {
 	saved.Plans = slices.SortedFunc(maps.Values(c.replicas.plans), func(a, b ReplicaPlan) int {
 		return compareNames(a.Program, b.Program)
 	})
+	for _, p := range c.replicas.programs {
+		saved.Programs = append(saved.Programs, savedProgram{
+			Name:          p.name,
+			Moving:        maps.Clone(p.moving),
+			ReplacedCount: p.replacedCount,
+			StopsOfEnded:  maps.Clone(p.stopsOfEnded),
+		})
+	}
+	for name, history := range c.replicas.arriving {
+		saved.Arriving[name.String()] = history
+	}
 	return saved
 }
 
@@ -48,8 +72,22 @@ func (c *Core) restoreReplicas(saved *savedReplicas) {
 	for _, n := range c.nodes {
 		c.replaceReplicaReport(n, saved.Nodes[n.id.Identifier])
 	}
+	for _, s := range saved.Programs {
+		if p := c.replicas.find(s.Name); p != nil {
+			maps.Copy(p.moving, s.Moving)
+			maps.Copy(p.stopsOfEnded, s.StopsOfEnded)
+			p.replacedCount = s.ReplacedCount
+		}
+	}
+	for name, history := range saved.Arriving {
+		c.replicas.arriving[process.ParseNamespec(name)] = history
+	}
 	c.setReplicaPlans(saved.Plans)
-	c.settings.needsSave = c.self.settings.lineage.ID != ""
+	if c.self.settings.lineage.ID != "" {
+		// The upgrade may have interrupted a write, or the wait for a peer's records.
+		c.settings.needsSave = true
+		c.settings.fetchAt = c.now
+	}
 	c.reviewPrograms()
-	c.saveSettings() // The upgrade may have interrupted a write.
+	c.saveSettings()
 }

@@ -3,6 +3,7 @@ package clustertest
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -166,6 +167,24 @@ func TestDrainStopsReplicasOnAllNodesLast(t *testing.T) {
 	l.wait()
 	if len(n.procs) > 0 {
 		t.Errorf("%s stays on the drained node", n.procs[0].info.Name)
+	}
+}
+
+// The program starts only on the drained node, so the drain must give up after the first replica.
+func TestFailedMoveIsRememberedAcrossUpgrades(t *testing.T) {
+	for period := 7; period < 40; period++ {
+		t.Run(fmt.Sprint("upgrade every ", period, " steps"), func(t *testing.T) {
+			l := newReplicaLab(t)
+			p := l.add("mail:send", process.ReplicaOptions{Count: 3})
+			for _, n := range l.w.nodes[:2] {
+				n.findSection(p.name).behavior.FailStart = true
+			}
+			l.boot()
+			l.w.upgrades = period
+			l.w.Node("n3").drain()
+			l.w.Run(15 * time.Second)
+			l.wantNodes(p, "n3 n3 -")
+		})
 	}
 }
 

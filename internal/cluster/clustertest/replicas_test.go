@@ -31,6 +31,9 @@ func TestReplicasAgain(t *testing.T) {
 	for seed, what := range map[uint64]string{
 		8445:  "a node is undrained during the restart of a program with replicas=all",
 		12972: "a scale removes the start of one replica of a program with autostart=false",
+		26683: "a node is upgraded while it waits for the settings of a peer",
+		41648: "an upgrade interrupts the move of a FATAL replica",
+		95960: "the Master is upgraded while a drain moves a replica",
 	} {
 		if _, err := (Replicas{Seed: seed, Rules: simRules(t), Quiet: true}).Run(); err != nil {
 			t.Errorf("-seeds 1 -first %d: %s: %v", seed, what, err)
