@@ -384,7 +384,7 @@ func (s *Stream) openAPIOperation() rpc.Map {
 		{
 			name: "type",
 			doc: "kinds of events: " + strings.Join(eventTypes, ", ") +
-				", state, statistics or all; several with commas",
+				", state, statistics or all; separate several with commas",
 			example: "process",
 		},
 		{name: "application", doc: "names of applications", example: "shop"},
@@ -395,7 +395,7 @@ func (s *Stream) openAPIOperation() rpc.Map {
 			object("type", "string"), "example", p.example))
 	}
 	return object("tags", []any{"supvisors"}, "operationId", "get_events", "summary",
-		"Follow what happens, as server-sent events.",
+		"Stream changes as server-sent events.",
 		"parameters", append(parameters, object("name", "Last-Event-ID", "in", "header", "description",
 			"id of the last event that was seen",
 			"schema", object("type", "string"))),

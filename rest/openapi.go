@@ -20,10 +20,10 @@ const title = "Supvisors"
 
 // tags describes the RPC namespaces, by which the API documents group their operations.
 var tags = []any{
-	object("name", "system", "description", "What the methods are"),
-	object("name", "supervisor", "description", "The processes of this node, as Supervisor has them"),
-	object("name", "supvisors", "description", "The applications of the cluster, as Supvisors has them"),
-	object("name", "ops", "description", "What has happened, why, and what to do about it"),
+	object("name", "system", "description", "Introspection of the API"),
+	object("name", "supervisor", "description", "The Supervisor API: the processes of this node"),
+	object("name", "supvisors", "description", "The Supvisors API: the applications of the cluster"),
+	object("name", "ops", "description", "Diagnostics, deployment and administration"),
 }
 
 // registerDocuments adds the routes for the OpenAPI and Swagger documents and for Swagger UI. The documents are
@@ -85,7 +85,7 @@ func (g *Gateway) openAPI() rpc.Map {
 			Value: object(
 				"200", object("description", r.method.Result.Doc, "content", json(s.resultSchema(r.method.Result))),
 				"400", failed("the fault of the call"),
-				"404", failed("a path that leads nowhere"),
+				"404", failed("unknown path"),
 				"500", failed("the daemon cannot be reached")),
 		})
 		paths = append(paths, rpc.Member{Name: r.path, Value: object(lowerVerb(r.verb), operation)})

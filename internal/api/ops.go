@@ -82,11 +82,12 @@ func opsMethods(deps Deps) []rpc.Method {
 	return append(memberMethods(deps), []rpc.Method{
 		{
 			Name:   "ops.info",
-			Doc:    "Tell which binary the daemon runs, and how its last upgrade went.",
+			Doc:    "Return the version of the daemon's binary and the result of its last upgrade.",
 			Access: rpc.Read,
 			Result: rpc.Result{
 				Kind: rpc.Struct,
-				Doc:  "version, commit, path, since, upgrades, last_error, and rules: the same text on nodes with the same rules files",
+				Doc: "version, commit, path, since, upgrades, last_error, and rules, " +
+					"which is equal on nodes with the same rules files",
 				Type: ImageInfo{},
 			},
 			Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
@@ -106,14 +107,15 @@ func opsMethods(deps Deps) []rpc.Method {
 			},
 		},
 		{
-			Name:   "ops.upgrade",
-			Doc:    "Have the daemon become another binary, without stopping a process. It is true when the checks are passed; ops.info tells how it went.",
+			Name: "ops.upgrade",
+			Doc: "Replace the daemon's binary without stopping any process. " +
+				"True means that the preliminary checks passed; ops.info reports the result of the upgrade.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{{
 				Name:     "path",
 				Kind:     rpc.String,
 				Optional: true,
-				Doc:      "of the binary, absolute; by default the one by which the daemon was started",
+				Doc:      "the absolute path of the new binary; by default, the path from which the daemon was started",
 			}},
 			Result: alwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
@@ -193,13 +195,13 @@ func (o *operations) methods() []rpc.Method {
 			Doc:    "Call a method on other nodes of the cluster.",
 			Access: rpc.Read,
 			Params: []rpc.Param{
-				{Name: "nodes", Kind: rpc.String, Doc: "nicks of nodes with commas between them, or all"},
+				{Name: "nodes", Kind: rpc.String, Doc: "nicks of nodes, separated by commas, or all"},
 				{Name: "method", Kind: rpc.String, Doc: "full name of the method"},
-				{Name: "params", Kind: rpc.Array, Secret: true, Optional: true, Doc: "its parameters"},
+				{Name: "params", Kind: rpc.Array, Secret: true, Optional: true, Doc: "the parameters of the method"},
 			},
 			Result: rpc.Result{
 				Kind: rpc.Array,
-				Doc:  "for each node its value, or the code and the text of what went wrong",
+				Doc:  "the result from each node, or its fault code and message",
 				Type: []NodeAnswer(nil),
 			},
 			Fn: o.forwardCall,
@@ -210,37 +212,38 @@ func (o *operations) methods() []rpc.Method {
 func updateMethods(deps Deps) []rpc.Method {
 	return []rpc.Method{
 		{
-			Name:   "ops.getStaleProcesses",
-			Doc:    "Tell which processes an update would stop: the configuration that was read last has not got them, or otherwise.",
+			Name: "ops.getStaleProcesses",
+			Doc: "List the processes that an update would stop, " +
+				"because the most recently read configuration removes or changes them.",
 			Access: rpc.Read,
-			Result: rpc.Result{Kind: rpc.Array, Doc: "their names", Type: []string(nil)},
+			Result: rpc.Result{Kind: rpc.Array, Doc: "the names of the processes", Type: []string(nil)},
 			Fn: func(context.Context, rpc.Args) (any, error) {
 				return process.Names(deps.Supervisor.Stale()), nil
 			},
 		},
 		{
 			Name:   "ops.getBeginningProcesses",
-			Doc:    "Tell which processes the daemon starts by itself when it begins: autostart, and with restore_state what users asked for.",
+			Doc:    "List the processes that the daemon starts at startup, according to autostart and restore_state.",
 			Access: rpc.Read,
-			Result: rpc.Result{Kind: rpc.Array, Doc: "their names", Type: []string(nil)},
+			Result: rpc.Result{Kind: rpc.Array, Doc: "the names of the processes", Type: []string(nil)},
 			Fn: func(context.Context, rpc.Args) (any, error) {
 				return process.Names(deps.Supervisor.StartupProcesses()), nil
 			},
 		},
 		{
 			Name:   "ops.updateGroup",
-			Doc:    "Make a group what the configuration says that was read last. Processes that are as it says run on.",
+			Doc:    "Update a group to the most recently read configuration. Unchanged processes keep running.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{groupName, {
 				Name:     "rolling",
 				Kind:     rpc.Boolean,
 				Optional: true,
 				Default:  false,
-				Doc:      "one process after the other, and no further than the first that fails",
+				Doc:      "handle one process at a time, and stop at the first failure",
 			}},
 			Result: rpc.Result{
 				Kind: rpc.Array,
-				Doc:  "with rolling, what became of each process that was started; the last one may have failed",
+				Doc:  "with rolling, the result for each started process; the last one may have failed",
 				Type: []ProcessResult(nil),
 			},
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {

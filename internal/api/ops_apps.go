@@ -45,7 +45,7 @@ type AppReplica struct {
 
 const appsMethod = "ops.apps"
 
-var applicationsMember = rpc.Param{Name: "names", Kind: rpc.Array, Doc: "names of applications; without them, all"}
+var applicationsMember = rpc.Param{Name: "names", Kind: rpc.Array, Doc: "names of applications; by default, all"}
 
 // applicationNames returns the value of applicationsMember. It accepts "shop:*" for "shop".
 func applicationNames(a rpc.Args) []string {
@@ -59,7 +59,7 @@ func applicationNames(a rpc.Args) []string {
 func (o *operations) appsMethod() rpc.Method {
 	return rpc.Method{
 		Name:   appsMethod,
-		Doc:    "List the applications with replicas: what should run in the whole cluster, and what does.",
+		Doc:    "List the applications that have replicas, with their desired and actual state in the cluster.",
 		Access: rpc.Read,
 		Params: optionsParam(applicationsMember),
 		Result: rpc.Result{Kind: rpc.Array, Doc: "the applications, sorted by name", Type: []App(nil)},

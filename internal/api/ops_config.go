@@ -13,7 +13,7 @@ func configMethods(e *edit.Editor) []rpc.Method {
 		Name:     "version",
 		Kind:     rpc.String,
 		Optional: true,
-		Doc:      "of the file, from ops.config_section; empty for a program without a section",
+		Doc:      "the version of the file, from ops.config_section; empty for a program without a section",
 	}
 	text := rpc.Param{
 		Name:     "text",
@@ -28,7 +28,7 @@ func configMethods(e *edit.Editor) []rpc.Method {
 		Values: []string{string(edit.Write), string(edit.Remove), string(edit.Undo)},
 		Doc:    "the kind of the change",
 	}
-	steps := rpc.Result{Kind: rpc.Array, Doc: "the processes that the update has touched", Type: []edit.Step(nil)}
+	steps := rpc.Result{Kind: rpc.Array, Doc: "the processes that the update affected", Type: []edit.Step(nil)}
 	apply := func(action edit.Action) handlerFunc {
 		return func(ctx context.Context, a rpc.Args) (any, error) {
 			c := edit.Change{Action: action, Program: a.String(0), Version: a.String(1)}
@@ -51,8 +51,9 @@ func configMethods(e *edit.Editor) []rpc.Method {
 			Fn: func(ctx context.Context, _ rpc.Args) (any, error) { return e.Files(ctx) },
 		},
 		{
-			Name:   "ops.config_section",
-			Doc:    "Return the section of a program as its file has it. Only a caller that may edit sees its secrets.",
+			Name: "ops.config_section",
+			Doc: "Return the section of a program as it is written in its file. " +
+				"Only a caller that may edit it sees its secrets.",
 			Access: rpc.Read,
 			Params: []rpc.Param{programParam},
 			Result: rpc.Result{
@@ -64,7 +65,7 @@ func configMethods(e *edit.Editor) []rpc.Method {
 		},
 		{
 			Name:   "ops.config_check",
-			Doc:    "Check and plan a change of a program, and write nothing. It needs edit_programs.",
+			Doc:    "Validate a change to a program and return its plan, without writing anything. It needs edit_programs.",
 			Access: rpc.Admin,
 			Looks:  true,
 			Params: []rpc.Param{programParam, action, version, text},

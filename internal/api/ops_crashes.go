@@ -34,14 +34,14 @@ func (o *operations) crashMethods() []rpc.Method {
 		}, newestFirst),
 		{
 			Name:   "ops.crash",
-			Doc:    "Tell how a process has crashed.",
+			Doc:    "Return one crash report of a process.",
 			Access: rpc.Read,
 			Params: []rpc.Param{nameParam, {
 				Name:     "n",
 				Kind:     rpc.Int,
 				Optional: true,
 				Default:  1,
-				Doc:      "1 is the newest time, 2 the one before",
+				Doc:      "which crash to return: 1 is the latest, 2 the one before",
 			}},
 			Result: rpc.Result{Kind: rpc.Struct, Doc: "the crash report", Type: crash.Report{}},
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {

@@ -24,12 +24,17 @@ type AppPlan struct {
 }
 
 func deployMethods(r Rollouts) []rpc.Method {
-	number := rpc.Param{Name: "number", Kind: rpc.Int, Doc: "of a kept version; without it, the previous good one"}
+	number := rpc.Param{
+		Name: "number",
+		Kind: rpc.Int,
+		Doc:  "the number of a stored version; by default, the previous good version",
+	}
 	result := rpc.Result{Kind: rpc.Struct, Doc: "the roll-out, for ops.rollout", Type: Rollout{}}
 	return []rpc.Method{
 		{
-			Name:   "ops.rollback",
-			Doc:    "Begin the return to an earlier version, which is never undone, or end a deploy that runs.",
+			Name: "ops.rollback",
+			Doc: "Start a rollback to an earlier version, or cancel a running deploy. " +
+				"A rollback stays in place even if it fails.",
 			Access: rpc.Act,
 			Params: append([]rpc.Param{{Name: "app", Kind: rpc.String, Doc: "the name of an app or a release"}},
 				optionsParam(append(rolloutMembers(0), number)...)...),
@@ -47,8 +52,9 @@ func deployMethods(r Rollouts) []rpc.Method {
 			},
 		},
 		{
-			Name:   "ops.undeploy",
-			Doc:    "Begin to stop an app, and to remove its versions, counts, stops and secrets on all nodes.",
+			Name: "ops.undeploy",
+			Doc: "Start to undeploy an app: stop it, and remove its versions, replica counts, " +
+				"recorded stops and secrets on all nodes.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{{Name: "app", Kind: rpc.String, Doc: "the name of the app"}},
 			Result: result,

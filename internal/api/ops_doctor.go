@@ -12,7 +12,7 @@ import (
 func (o *operations) doctorMethod() rpc.Method {
 	return o.withNodesOption(rpc.Method{
 		Name:   "ops.doctor",
-		Doc:    "Tell what is wrong, or will be soon, and what to do about it.",
+		Doc:    "List current and imminent problems, and how to fix them.",
 		Access: rpc.Read,
 		Params: optionsParam(),
 		Result: rpc.Result{Kind: rpc.Array, Doc: "the problems, errors first", Type: []doctor.Problem(nil)},

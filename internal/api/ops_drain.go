@@ -60,16 +60,17 @@ const (
 )
 
 func (o *operations) drainMethods() []rpc.Method {
-	nodes := rpc.Param{Name: "nodes", Kind: rpc.String, Doc: "nicks of nodes or patterns, with commas between them"}
+	nodes := rpc.Param{Name: "nodes", Kind: rpc.String, Doc: "nicks or patterns of nodes, separated by commas"}
 	result := rpc.Result{
 		Kind: rpc.Array,
-		Doc:  "for each node its state, its processes with the nodes that they are on, or why nothing was done",
+		Doc:  "for each node, its state and the locations of its processes, or an error",
 		Type: []NodeChange(nil),
 	}
 	return []rpc.Method{
 		{
-			Name:   "ops.drain",
-			Doc:    "Move the managed processes of nodes to others, and start nothing there until ops.undrain. What no other node can take stays.",
+			Name: "ops.drain",
+			Doc: "Move managed processes off the given nodes, and start none there until ops.undrain. " +
+				"A process stays if no other node can run it.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{nodes, waitParam},
 			Result: result,
@@ -77,7 +78,7 @@ func (o *operations) drainMethods() []rpc.Method {
 		},
 		{
 			Name:   "ops.undrain",
-			Doc:    "Have drained nodes take processes again.",
+			Doc:    "Let drained nodes run managed processes again.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{nodes},
 			Result: result,
@@ -86,8 +87,9 @@ func (o *operations) drainMethods() []rpc.Method {
 			},
 		},
 		{
-			Name:   "ops.remove_node",
-			Doc:    "Take nodes out of the cluster for good, when their managed processes have moved. Lost ones are forgotten by all.",
+			Name: "ops.remove_node",
+			Doc: "Remove nodes from the cluster permanently, after their managed processes have moved. " +
+				"A lost node is removed from the member list of every node.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{nodes},
 			Result: result,

@@ -24,10 +24,18 @@ var (
 	namesMember = rpc.Param{
 		Name: "names",
 		Kind: rpc.Array,
-		Doc:  "names of processes as status shows them, or patterns of them",
+		Doc:  "names of processes as status shows them, or name patterns",
 	}
-	sinceMember = rpc.Param{Name: "since", Kind: rpc.String, Doc: "how long ago (90s, 1h30m, 2d), or a moment"}
-	untilMember = rpc.Param{Name: "until", Kind: rpc.String, Doc: "the end of the time, in the same forms"}
+	sinceMember = rpc.Param{
+		Name: "since",
+		Kind: rpc.String,
+		Doc:  "the start of the time range, as an age (90s, 1h30m, 2d) or a time",
+	}
+	untilMember = rpc.Param{
+		Name: "until",
+		Kind: rpc.String,
+		Doc:  "the end of the time range, in the same formats as since",
+	}
 )
 
 // optionsParam declares an optional struct parameter named options. Its members correspond to the long flags of
@@ -101,12 +109,16 @@ func (o *operations) historyMethods() []rpc.Method {
 	return []rpc.Method{
 		o.withNodesOption(rpc.Method{
 			Name:   "ops.history",
-			Doc:    "Return what has happened, and which user did it, oldest first.",
+			Doc:    "Return past events and user actions, oldest first.",
 			Access: rpc.Read,
 			Params: optionsParam(namesMember, sinceMember, untilMember,
-				rpc.Param{Name: "n", Kind: rpc.Int, Doc: "the newest so many; 0 is 100, or all with since or until"},
-				rpc.Param{Name: "by", Kind: rpc.String, Doc: "the user"},
-				rpc.Param{Name: "after", Kind: rpc.Int, Doc: "only what is behind the record of that number"},
+				rpc.Param{
+					Name: "n",
+					Kind: rpc.Int,
+					Doc:  "how many of the newest records to return; 0 means 100, or all with since or until",
+				},
+				rpc.Param{Name: "by", Kind: rpc.String, Doc: "return only the actions of this user"},
+				rpc.Param{Name: "after", Kind: rpc.Int, Doc: "return only records after the record with this number"},
 				rpc.Param{
 					Name: "wait",
 					Kind: rpc.Int,
@@ -117,7 +129,7 @@ func (o *operations) historyMethods() []rpc.Method {
 		}, mergeRecords),
 		{
 			Name:   "ops.why",
-			Doc:    "Tell why a process is as it is.",
+			Doc:    "Explain why a process is in its current state.",
 			Access: rpc.Read,
 			Params: []rpc.Param{
 				{
@@ -125,11 +137,11 @@ func (o *operations) historyMethods() []rpc.Method {
 					Kind: rpc.String,
 					Doc:  "name of the process, group:name, or in a cluster the nick of a node",
 				},
-				{Name: "here", Kind: rpc.Boolean, Optional: true, Doc: "ask this node alone"},
+				{Name: "here", Kind: rpc.Boolean, Optional: true, Doc: "query only this node"},
 			},
 			Result: rpc.Result{
 				Kind: rpc.Struct,
-				Doc:  "name, state, text, and causes: the records behind it, newest first",
+				Doc:  "name, state, text, and causes: the history records that led to the state, newest first",
 				Type: Why{},
 			},
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) { return o.explain(ctx, a.String(0), a.Bool(1)) },

@@ -27,7 +27,7 @@ func (o *operations) jobMethods() []rpc.Method {
 	return []rpc.Method{
 		{
 			Name:   "ops.getJobs",
-			Doc:    "List the jobs, which run at once only if a start names them.",
+			Doc:    "List the scheduled jobs. A start request runs a job immediately only if it names the job explicitly.",
 			Access: rpc.Read,
 			Result: rpc.Result{Kind: rpc.Array, Doc: "the jobs of this node and of its cluster", Type: []JobName(nil)},
 			Fn:     func(context.Context, rpc.Args) (any, error) { return o.listJobs(), nil },
@@ -41,9 +41,9 @@ func (o *operations) jobMethods() []rpc.Method {
 				Kind:     rpc.Boolean,
 				Optional: true,
 				Default:  false,
-				Doc:      "on all nodes that have the job",
+				Doc:      "resume the schedule on all nodes that have the job",
 			}},
-			Result: rpc.Result{Kind: rpc.String, Doc: "a sentence about its next run", Type: ""},
+			Result: rpc.Result{Kind: rpc.String, Doc: "a message about the job's next run", Type: ""},
 			Fn:     o.resumeJob,
 		},
 	}

@@ -36,7 +36,7 @@ func (l ProcessLocation) namespec() process.Namespec {
 func (o *operations) locateMethod() rpc.Method {
 	return rpc.Method{
 		Name:   "ops.locate",
-		Doc:    "Tell on which nodes the managed processes run.",
+		Doc:    "Return the nodes on which the managed processes run.",
 		Access: rpc.Read,
 		Result: rpc.Result{Kind: rpc.Array, Doc: "the location of each managed process", Type: []ProcessLocation(nil)},
 		Fn: func(context.Context, rpc.Args) (any, error) {

@@ -37,7 +37,7 @@ func (o *operations) loginMethods() []rpc.Method {
 			Name:   "ops.directory",
 			Doc:    "Return the addresses of the nodes, and the keys of revoked nodes.",
 			Access: rpc.Read,
-			Result: rpc.Result{Kind: rpc.Struct, Doc: "nodes, with this one first, and revoked", Type: login.Directory{}},
+			Result: rpc.Result{Kind: rpc.Struct, Doc: "nodes (this node first) and revoked", Type: login.Directory{}},
 			Fn:     func(context.Context, rpc.Args) (any, error) { return o.nodeDirectory(), nil },
 		},
 	}

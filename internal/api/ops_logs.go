@@ -23,7 +23,7 @@ const (
 func (o *operations) logsMethod() rpc.Method {
 	return o.withNodesOption(rpc.Method{
 		Name:   "ops.logs",
-		Doc:    "Read the logs of processes as one, oldest line first.",
+		Doc:    "Return the merged logs of processes, oldest line first.",
 		Access: rpc.Read,
 		Params: optionsParam(namesMember, sinceMember, untilMember,
 			rpc.Param{
@@ -31,7 +31,7 @@ func (o *operations) logsMethod() rpc.Method {
 				Kind:    rpc.Any,
 				Word:    "int",
 				Default: "",
-				Doc:     "the newest so many; without it 100, or all with since, until or grep",
+				Doc:     "how many of the newest lines to return; by default 100, or all with since, until or grep",
 			},
 			rpc.Param{Name: "grep", Kind: rpc.String, Doc: "only lines that match this regular expression (RE2)"},
 			rpc.Param{Name: "stdout", Kind: rpc.Boolean, Doc: "only standard output"},

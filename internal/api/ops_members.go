@@ -35,15 +35,15 @@ func memberMethods(deps Deps) []rpc.Method {
 	return []rpc.Method{
 		{
 			Name:   "ops.join_token",
-			Doc:    "Make a token with which a new host joins the cluster (supvisors join), and return it: it is not kept.",
+			Doc:    "Create and return a token for supvisors join, which adds a host to the cluster. The token is not stored.",
 			Access: rpc.Admin,
 			Params: optionsParam(rpc.Param{
 				Name:    "expires",
 				Kind:    rpc.String,
 				Default: tokenLife,
-				Doc:     "after how long it is good for nothing (90s, 12h, 2d)",
+				Doc:     "how long the token is valid (90s, 12h, 2d)",
 			},
-				rpc.Param{Name: "uses", Kind: rpc.Int, Default: tokenUses, Doc: "how many hosts may join with it"}),
+				rpc.Param{Name: "uses", Kind: rpc.Int, Default: tokenUses, Doc: "how many hosts may join with the token"}),
 			Result: rpc.Result{Kind: rpc.String, Doc: "the token", Type: ""},
 			Fn: func(_ context.Context, a rpc.Args) (any, error) {
 				life, err := timespec.ParseDuration(optionValue[string](a, "expires"))
@@ -60,9 +60,9 @@ func memberMethods(deps Deps) []rpc.Method {
 		},
 		{
 			Name:   "ops.revoke",
-			Doc:    "Shut a node out of the cluster, for good or until it joins anew.",
+			Doc:    "Revoke the certificate of a node, which excludes the node from the cluster until it joins again.",
 			Access: rpc.Admin,
-			Params: []rpc.Param{{Name: "node", Kind: rpc.String, Doc: "its nick or identifier"}},
+			Params: []rpc.Param{{Name: "node", Kind: rpc.String, Doc: "the nick or identifier of the node"}},
 			Result: alwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				return true, memberFault(deps.Members.Revoke(ctx, a.String(0)))
@@ -70,7 +70,7 @@ func memberMethods(deps Deps) []rpc.Method {
 		},
 		{
 			Name:   "ops.rotate_secret",
-			Doc:    "Change the secret of gossip, with no node lost.",
+			Doc:    "Replace the secret that encrypts gossip, without disconnecting any node.",
 			Access: rpc.Admin,
 			Result: alwaysTrue,
 			Fn: func(ctx context.Context, _ rpc.Args) (any, error) {

@@ -33,7 +33,7 @@ type target struct {
 	problem string
 }
 
-var nodesMember = rpc.Param{Name: "nodes", Kind: rpc.Array, Doc: "nicks of nodes, or all; this one without it"}
+var nodesMember = rpc.Param{Name: "nodes", Kind: rpc.Array, Doc: "nicks of nodes, or all; by default, this node"}
 
 func asText(v any) string {
 	text, _ := v.(string)

@@ -26,7 +26,7 @@ var ErrNoReceiver = errors.New("no such receiver")
 func notifyMethods(receivers Receivers) []rpc.Method {
 	return []rpc.Method{{
 		Name:   "ops.notify_test",
-		Doc:    "Send a test message to a receiver of notifications. It is true when the receiver has accepted it.",
+		Doc:    "Send a test notification. True means that the receiver accepted it.",
 		Access: rpc.Admin,
 		Params: []rpc.Param{{Name: "receiver", Kind: rpc.String, Doc: "the NAME of a section [notify:NAME]"}},
 		Result: alwaysTrue,

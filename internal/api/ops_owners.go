@@ -55,7 +55,7 @@ func ownerMethods(owners Owners) []rpc.Method {
 	return []rpc.Method{
 		{
 			Name:   "ops.owners",
-			Doc:    "Tell which node has the lease of each process under QUORUM.",
+			Doc:    "List which node holds the lease of each process with the partition policy QUORUM.",
 			Access: rpc.Read,
 			Result: rpc.Result{
 				Kind: rpc.Array,
@@ -71,7 +71,7 @@ func ownerMethods(owners Owners) []rpc.Method {
 		},
 		{
 			Name:   "ops.voters",
-			Doc:    "Tell which nodes vote on leases, and whether this node reaches a majority of them.",
+			Doc:    "List the nodes that vote on leases, and report whether this node reaches a majority of them.",
 			Access: rpc.Read,
 			Result: rpc.Result{
 				Kind: rpc.Struct,
@@ -88,7 +88,7 @@ func ownerMethods(owners Owners) []rpc.Method {
 		{
 			Name:   "ops.confirm_voters",
 			Access: rpc.Admin,
-			Doc:    "Put the configured voters in force after a restore or the loss of the majority. Processes may run twice.",
+			Doc:    "Activate the configured voters after a restore or the loss of the majority. Processes may run twice.",
 			Result: rpc.Result{Kind: rpc.Array, Doc: "the nicks of the voters", Type: []string(nil)},
 			Fn: func(context.Context, rpc.Args) (any, error) {
 				if owners == nil {
@@ -99,9 +99,9 @@ func ownerMethods(owners Owners) []rpc.Method {
 		},
 		{
 			Name:   "ops.seize",
-			Doc:    "Start a process under QUORUM on this node although it has no majority. It may then run twice.",
+			Doc:    "Force a QUORUM process to start on this node without a majority. The process may then run twice.",
 			Access: rpc.Admin,
-			Params: []rpc.Param{{Name: "name", Kind: rpc.String, Doc: "of the process"}},
+			Params: []rpc.Param{{Name: "name", Kind: rpc.String, Doc: "the name of the process"}},
 			Result: alwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				if owners == nil {

@@ -43,21 +43,21 @@ func PlanSteps(node string, planned []supervisor.Planned) []PlanStep {
 func (o *operations) planMethod() rpc.Method {
 	return o.withNodesOption(rpc.Method{
 		Name:   "ops.plan",
-		Doc:    "Tell what an update would do, process by process, and do nothing.",
+		Doc:    "Return what an update would do to each process, without changing anything.",
 		Access: rpc.Read,
 		Params: optionsParam(rpc.Param{
 			Name: "file",
 			Kind: rpc.String,
-			Doc:  "absolute path of a configuration file in place of the daemon's own; for admins",
+			Doc:  "the absolute path of a configuration file to use instead of the daemon's own; admins only",
 		},
 			rpc.Param{
 				Name: "loaded",
 				Kind: rpc.Boolean,
-				Doc:  "of the configuration as the daemon has read it last, without another reading",
+				Doc:  "use the most recently read configuration instead of reading the files again",
 			}),
 		Result: rpc.Result{
 			Kind: rpc.Array,
-			Doc:  "the processes that an update would touch, in its order",
+			Doc:  "the processes that an update would affect, in the order of the update",
 			Type: []PlanStep(nil),
 		},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {

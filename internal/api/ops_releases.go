@@ -44,21 +44,21 @@ func releaseMethods(r Rollouts) []rpc.Method {
 		Name:    "back",
 		Kind:    rpc.Int,
 		Default: noRollback,
-		Doc:     "needed: the number of a kept release, or 0 for the one before",
+		Doc:     "required: the number of a stored release, or 0 for the previous release",
 	}
 	return []rpc.Method{
 		{
 			Name:   releasesMethod,
-			Doc:    "Tell which releases the nodes have and use, and how their last roll-outs went.",
+			Doc:    "List the releases that the nodes store and use, and the results of their last roll-outs.",
 			Access: rpc.Read,
 			Params: optionsParam(rpc.Param{
 				Name: "names",
 				Kind: rpc.Array,
-				Doc:  "of the sections [release:NAME]; all without it",
+				Doc:  "names of [release:NAME] sections; by default, all",
 			}),
 			Result: rpc.Result{
 				Kind: rpc.Struct,
-				Doc:  "releases, newest first, rollouts, and differences of nodes",
+				Doc:  "the releases (newest first), their roll-outs, and the differences between nodes",
 				Type: ReleaseStatus{},
 			},
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
@@ -70,8 +70,9 @@ func releaseMethods(r Rollouts) []rpc.Method {
 			},
 		},
 		{
-			Name:   "ops.deploy",
-			Doc:    "Begin the roll-out of a kept release, or end one that runs. A new release comes by PUT /ops/releases/NAME.",
+			Name: "ops.deploy",
+			Doc: "Start the roll-out of a stored release, or cancel a running roll-out. " +
+				"To upload a new release, use PUT /ops/releases/NAME.",
 			Access: rpc.Act,
 			Params: append([]rpc.Param{{
 				Name: "release",

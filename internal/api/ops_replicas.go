@@ -99,7 +99,7 @@ func listReplicatedPrograms(view *cluster.View, client caller.Caller, groups []s
 
 var (
 	replicaNamesMember = rpc.Param{Name: "names", Kind: rpc.Array, Doc: "replicas, programs with replicas, or group:*"}
-	hereMember         = rpc.Param{Name: "here", Kind: rpc.Boolean, Doc: "only the replicas that this node holds"}
+	hereMember         = rpc.Param{Name: "here", Kind: rpc.Boolean, Doc: "only the replicas on this node"}
 )
 
 func (o *operations) controlMethod(name string, verb cluster.ReplicaVerb, doc string) rpc.Method {
@@ -108,7 +108,7 @@ func (o *operations) controlMethod(name string, verb cluster.ReplicaVerb, doc st
 		Doc:    doc,
 		Access: rpc.Act,
 		Params: optionsParam(replicaNamesMember, hereMember),
-		Result: rpc.Result{Kind: rpc.Array, Doc: "what became of each replica", Type: []ReplicaResult(nil)},
+		Result: rpc.Result{Kind: rpc.Array, Doc: "the result for each replica", Type: []ReplicaResult(nil)},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 			view := o.scheduler.View()
 			names, err := permittedReplicaNames(view, caller.From(ctx), a)

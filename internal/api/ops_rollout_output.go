@@ -25,14 +25,22 @@ type OutputLine struct {
 func rolloutOutputMethod(r Rollouts) rpc.Method {
 	return rpc.Method{
 		Name: "ops.rollout_output",
-		Doc: "Wait like ops.rollout for a release, or until its commands have written more. " +
+		Doc: "Wait as ops.rollout does, but also return when the commands of the release print more output. " +
 			"Only callers who may deploy the release get the output.",
 		Access: rpc.Read,
 		Params: optionsParam(
 			rpc.Param{Name: "release", Kind: rpc.String, Doc: "the name of the release"},
-			rpc.Param{Name: "serial", Kind: rpc.Int, Doc: "of the roll-out; without it, the latest one comes at once"},
-			rpc.Param{Name: "seen", Kind: rpc.Int, Doc: "how many lines of the roll-out the client has"},
-			rpc.Param{Name: "cursor", Kind: rpc.String, Doc: "of the last result; without it, all output comes"},
+			rpc.Param{
+				Name: "serial",
+				Kind: rpc.Int,
+				Doc:  "the serial number of the roll-out; if omitted, the latest roll-out is returned immediately",
+			},
+			rpc.Param{Name: "seen", Kind: rpc.Int, Doc: "how many progress lines the client has already received"},
+			rpc.Param{
+				Name: "cursor",
+				Kind: rpc.String,
+				Doc:  "the cursor from the previous result; if omitted, all output is returned",
+			},
 		),
 		Result: rpc.Result{Kind: rpc.Struct, Doc: "the roll-out, new output, and a cursor", Type: RolloutOutput{}},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {

@@ -139,7 +139,7 @@ func rolloutMembers(soak int) []rpc.Param {
 		{Name: "first", Kind: rpc.String, Doc: "the nick of the node that changes first"},
 		{Name: "parallel", Kind: rpc.Int, Default: 1, Doc: "how many nodes change at once after the first"},
 		{Name: "soak", Kind: rpc.Int, Default: soak, Doc: "seconds for which changed processes have to stay RUNNING"},
-		{Name: "without_missing", Kind: rpc.Boolean, Doc: "leave out nodes that do not answer"},
+		{Name: "without_missing", Kind: rpc.Boolean, Doc: "skip unreachable nodes"},
 	}
 }
 
@@ -154,7 +154,7 @@ func rolloutMethods(r Rollouts) []rpc.Method {
 	methods := slices.Concat(setMethods(r), releaseMethods(r), deployMethods(r))
 	return append(methods, rolloutOutputMethod(r), rpc.Method{
 		Name:   "ops.rollout",
-		Doc:    "Wait until a roll-out has more lines or has ended, 20 seconds at most.",
+		Doc:    "Wait up to 20 seconds until a roll-out has new progress lines or has ended.",
 		Access: rpc.Read,
 		Params: optionsParam(rpc.Param{
 			Name:    "set",
@@ -163,9 +163,13 @@ func rolloutMethods(r Rollouts) []rpc.Method {
 			Doc:     "the name of the set",
 		},
 			rpc.Param{Name: "release", Kind: rpc.String, Doc: "the name of a release or an app, in place of a set"},
-			rpc.Param{Name: "serial", Kind: rpc.Int, Doc: "of the roll-out; without it, the latest one comes at once"},
-			rpc.Param{Name: "seen", Kind: rpc.Int, Doc: "how many lines the client has"}),
-		Result: rpc.Result{Kind: rpc.Struct, Doc: "the roll-out with all its lines so far", Type: Rollout{}},
+			rpc.Param{
+				Name: "serial",
+				Kind: rpc.Int,
+				Doc:  "the serial number of the roll-out; if omitted, the latest roll-out is returned immediately",
+			},
+			rpc.Param{Name: "seen", Kind: rpc.Int, Doc: "how many progress lines the client has already received"}),
+		Result: rpc.Result{Kind: rpc.Struct, Doc: "the roll-out with all its progress lines so far", Type: Rollout{}},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 			subject := rollout.NewSubject(rollout.Set, optionValue[string](a, "set"))
 			release := optionValue[string](a, "release")

@@ -33,12 +33,17 @@ type ReplicaMove struct {
 	To   string `xmlrpc:"to"`
 }
 
-var countsMember = rpc.Param{Name: "counts", Kind: rpc.Array, Doc: "such as shop:web=5, or shop:web=default"}
+var countsMember = rpc.Param{
+	Name: "counts",
+	Kind: rpc.Array,
+	Doc:  "the desired replica counts, such as shop:web=5 or shop:web=default",
+}
 
 func (o *operations) scaleMethod() rpc.Method {
 	return rpc.Method{
-		Name:   scaleMethod,
-		Doc:    "Set the number of replicas of programs, and wait until they are RUNNING. A count stays even if they fail.",
+		Name: scaleMethod,
+		Doc: "Set the number of replicas of programs, and wait until they are RUNNING. " +
+			"The new count is kept even if replicas fail.",
 		Access: rpc.Act,
 		Params: optionsParam(countsMember),
 		Result: rpc.Result{Kind: rpc.Array, Doc: "the old and new count of each program", Type: []ScaledProgram(nil)},

@@ -17,13 +17,13 @@ const servicesMethod = "ops.services"
 func (o *operations) servicesMethod() rpc.Method {
 	return rpc.Method{
 		Name:   servicesMethod,
-		Doc:    "Tell where the services of programs can be reached, in the whole cluster.",
+		Doc:    "List the endpoints of services in the whole cluster.",
 		Access: rpc.Read,
-		Params: optionsParam(rpc.Param{Name: "names", Kind: rpc.Array, Doc: "names of services; without them, all"},
+		Params: optionsParam(rpc.Param{Name: "names", Kind: rpc.Array, Doc: "names of services; by default, all"},
 			rpc.Param{
 				Name: "format",
 				Kind: rpc.String,
-				Doc:  "prometheus answers with targets and labels, for http_sd_configs",
+				Doc:  "the format prometheus returns targets and labels for http_sd_configs",
 			}),
 		Result: rpc.Result{
 			Kind: rpc.Array,

@@ -72,12 +72,12 @@ func setMethods(r Rollouts) []rpc.Method {
 			Name:    "back",
 			Kind:    rpc.Int,
 			Default: noRollback,
-			Doc:     "in place of files: the number of a kept set, or 0 for the set before",
+			Doc:     "roll back instead of sending files: the number of a stored set, or 0 for the previous set",
 		},
 		rpc.Param{
 			Name: "plan",
 			Kind: rpc.String,
-			Doc:  "the id of a plan; if another roll-out came after it, nothing is done",
+			Doc:  "the ID of a plan; nothing is applied if another roll-out has happened since that plan",
 		})...),
 		rpc.Param{
 			Name:     "files",
@@ -89,7 +89,7 @@ func setMethods(r Rollouts) []rpc.Method {
 	return []rpc.Method{
 		{
 			Name:   "ops.plan_set",
-			Doc:    "Check a set on all nodes and tell what it would change. Nothing changes.",
+			Doc:    "Validate a configuration set on all nodes and return what it would change, without changing anything.",
 			Access: rpc.Admin,
 			Looks:  true,
 			Params: params,
@@ -108,7 +108,7 @@ func setMethods(r Rollouts) []rpc.Method {
 		},
 		{
 			Name:   "ops.apply",
-			Doc:    "Begin the roll-out of a set. With back, end one that runs.",
+			Doc:    "Start the roll-out of a configuration set. With back, cancel a running roll-out.",
 			Access: rpc.Admin,
 			Params: params,
 			Result: rpc.Result{
@@ -126,11 +126,11 @@ func setMethods(r Rollouts) []rpc.Method {
 		},
 		{
 			Name:   "ops.fleet",
-			Doc:    "Tell which node has which set, and how the last roll-out went.",
+			Doc:    "List the configuration sets of each node, and the result of the last roll-out.",
 			Access: rpc.Read,
 			Result: rpc.Result{
 				Kind: rpc.Struct,
-				Doc:  "nodes, with a row for each node and name of a set, and rollout",
+				Doc:  "nodes (one row for each node and set) and rollout (the last roll-out)",
 				Type: FleetStatus{},
 			},
 			Fn: func(ctx context.Context, _ rpc.Args) (any, error) { return r.Fleet(ctx), nil },

@@ -34,7 +34,7 @@ type ProcessStatus struct {
 func (o *operations) statusMethod() rpc.Method {
 	return o.withNodesOption(rpc.Method{
 		Name:   "ops.status",
-		Doc:    "Tell how processes are, and what they take.",
+		Doc:    "Return the state and resource usage of processes.",
 		Access: rpc.Read,
 		Params: optionsParam(namesMember),
 		Result: rpc.Result{Kind: rpc.Array, Doc: "each process, by group and name", Type: []ProcessStatus(nil)},

@@ -32,9 +32,9 @@ var tokenNameParam = rpc.Param{Name: "name", Kind: rpc.String, Doc: "name of the
 // newTokenParams returns the parameters that createToken reads, with further options.
 func newTokenParams(more ...rpc.Param) []rpc.Param {
 	options := []rpc.Param{
-		{Name: "role", Kind: rpc.String, Default: config.Roles[0], Values: config.Roles, Doc: "what it may do"},
-		{Name: "programs", Kind: rpc.Array, Doc: "patterns of the processes that exist for it"},
-		{Name: "expires", Kind: rpc.String, Doc: "after how long it is good for nothing (3s, 12h, 30d)"},
+		{Name: "role", Kind: rpc.String, Default: config.Roles[0], Values: config.Roles, Doc: "the role of the token"},
+		{Name: "programs", Kind: rpc.Array, Doc: "name patterns of the processes that the token can access"},
+		{Name: "expires", Kind: rpc.String, Doc: "how long the token is valid (3s, 12h, 30d)"},
 	}
 	return append([]rpc.Param{tokenNameParam}, optionsParam(append(options, more...)...)...)
 }
@@ -43,7 +43,7 @@ func (o *operations) tokenMethods() []rpc.Method {
 	return []rpc.Method{
 		{
 			Name:   "ops.token_create",
-			Doc:    "Make a token for scripts, and return it: it is not kept.",
+			Doc:    "Create and return an API token. The token is not stored, so it cannot be shown again.",
 			Access: rpc.Admin,
 			Params: newTokenParams(),
 			Result: rpc.Result{Kind: rpc.String, Doc: "the token", Type: ""},
@@ -51,7 +51,7 @@ func (o *operations) tokenMethods() []rpc.Method {
 		},
 		{
 			Name:   "ops.token_list",
-			Doc:    "Tell which tokens there are.",
+			Doc:    "List the API tokens.",
 			Access: rpc.Admin,
 			Looks:  true,
 			Result: rpc.Result{Kind: rpc.Array, Doc: "each token, by name", Type: []TokenInfo(nil)},
@@ -76,7 +76,7 @@ func (o *operations) tokenMethods() []rpc.Method {
 		},
 		{
 			Name:   "ops.token_revoke",
-			Doc:    "Have a token be good for nothing from now on.",
+			Doc:    "Revoke an API token immediately.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{tokenNameParam},
 			Result: alwaysTrue,
