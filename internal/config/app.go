@@ -48,18 +48,23 @@ type App struct {
 func (a *App) options(*section) []option {
 	return slices.Concat([]option{
 		newOption("path", "/srv/shop",
-			"e.g. the folder with releases/N/, current, shared/ and logs/; without it, /srv/NAME for root, else a folder beside the state",
+			"e.g. the folder that holds releases/N/, current, shared/ and logs/; "+
+				"default: /srv/NAME if the daemon is root, otherwise a folder beside the state folder",
 			&a.Path, parseAppPath),
 		manualOption("user", "www-data",
-			"e.g. owns the files, and runs the commands and the programs that name no user; a root daemon needs it, others ignore it",
+			"e.g. the user that owns the files and runs the app's commands and programs, "+
+				"unless a program sets its own; required if the daemon is root, otherwise ignored",
 			&a.User),
-		manualOption("environment", `A="1",B="2"`, "e.g. variables for all programs and commands",
+		manualOption("environment", `A="1",B="2"`,
+			"e.g. environment variables for all programs and commands of the app",
 			&a.Environment).open(),
-		newOption("env_files", "-.env", "e.g. files with more such variables, as in [program:x]",
+		newOption("env_files", "-.env", "e.g. files with more environment variables, as in [program:x]",
 			&a.EnvFiles, envFilesParser(false)).open(),
-		newOption("soak", "10", "seconds for which each node watches the new version, unless deploy has --soak",
+		newOption("soak", "10",
+			"seconds for which the new version must run without failure on each node; deploy --soak overrides this",
 			&a.Soak, process.ParseSeconds).open(),
-		newOption("exclude", "*.pyc,tmp/", "e.g. patterns as in .gitignore that deploy leaves out of a folder; at most 1000",
+		newOption("exclude", "*.pyc,tmp/",
+			"e.g. up to 1000 patterns, in .gitignore syntax, of files that deploy does not upload",
 			&a.Exclude, parseExclude).open(),
 	}, a.versionOptions())
 }

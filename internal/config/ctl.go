@@ -62,16 +62,18 @@ func LoadCtl(path string) (*Ctl, error) {
 
 func (c *Ctl) options(*section) []option {
 	return []option{
-		newOption("serverurl", "unix:///tmp/supervisor.sock", "e.g. the server; without it, "+ctlServerURL,
+		newOption("serverurl", "unix:///tmp/supervisor.sock", "e.g. the URL of the daemon; default: "+ctlServerURL,
 			&c.ServerURL, normalizeURL),
-		newOption("username", "ops", "e.g. the login of the server", &c.Username, parseString),
-		newOption("password", "secret", "e.g. its password, in clear text", &c.Password, secret.Parse),
-		newOption("token_file", "~/.supvisors_token", "e.g. a file with a token, which replaces username and password",
+		newOption("username", "ops", "e.g. the user name to log in with", &c.Username, parseString),
+		newOption("password", "secret", "e.g. the password to log in with, in clear text", &c.Password, secret.Parse),
+		newOption("token_file", "~/.supvisors_token",
+			"e.g. a file with an API token to use instead of username and password",
 			&c.TokenFile, parseOptionalPath),
-		newOption("ca_certs", "tls/ca.crt", "e.g. the authorities to trust for https; without it, those of the system",
+		newOption("ca_certs", "tls/ca.crt",
+			"e.g. the CA certificates to trust for https; default: the system's CA certificates",
 			&c.CACerts, parseOptionalPath),
-		newOption("prompt", ctlPrompt, "the prompt of the shell", &c.Prompt, parseString),
-		newOption("history_file", "~/.sc_history", "e.g. the file for the commands that were typed",
+		newOption("prompt", ctlPrompt, "the prompt of the interactive shell", &c.Prompt, parseString),
+		newOption("history_file", "~/.sc_history", "e.g. the file for the command history of the interactive shell",
 			&c.HistoryFile, parseOptionalPath),
 	}
 }

@@ -46,25 +46,29 @@ const StdoutHandler = "supervisor_stdout:event_handler"
 func (g *Listener) options(s *section) []option {
 	var ignore bool
 	return []option{
-		newOption("buffer_size", "10", "how many events can wait for the listener", &g.BufferSize, s.parseBufferSize),
-		newOption("ignore_result_handler", "false", "use the default instead of an unknown result_handler",
+		newOption("buffer_size", "10", "how many events can be queued for the listener",
+			&g.BufferSize, s.parseBufferSize),
+		newOption("ignore_result_handler", "false",
+			"use the default handler if result_handler is unknown, instead of failing",
 			&ignore, ini.Bool),
-		newOption("result_handler", defaultHandler, "or supervisor_stdout:event_handler, which prints the answers",
+		newOption("result_handler", defaultHandler,
+			"the handler of the listener's responses: the default, or supervisor_stdout:event_handler, "+
+				"which prints them",
 			&g.ResultHandler, func(handler string) (string, error) {
 				return s.parseResultHandler(handler, ignore)
 			}),
-		newOption("events", "PROCESS_STATE_FATAL", "e.g. needed; event types, separated by commas",
+		newOption("events", "PROCESS_STATE_FATAL", "e.g. needed; the event types to subscribe to, separated by commas",
 			&g.Events, s.parseEvents),
 		{
 			name:            "priority",
 			value:           listenerPriority,
-			text:            "e.g. without it too, listeners start before all programs",
+			text:            "e.g. lower numbers start first and stop last, so listeners normally start before all programs; default: -1",
 			isReadElsewhere: true,
 		},
 		{
 			name:            "command",
 			value:           "/bin/cat",
-			text:            "e.g. needed; the command uses the event listener protocol of Supervisor",
+			text:            "e.g. needed; the command line of a program that implements Supervisor's event listener protocol",
 			isReadElsewhere: true,
 		},
 	}

@@ -126,7 +126,8 @@ type memberList struct{ names []string }
 
 func (m *memberList) options(*section) []option {
 	return []option{
-		newOption("programs", "web", "e.g. needed; names of programs, separated by commas", &m.names,
+		newOption("programs", "web", "e.g. needed; the names of the programs in the group, separated by commas",
+			&m.names,
 			func(s string) ([]string, error) { return ini.List(s), nil }),
 		{
 			name:            "priority",

@@ -56,71 +56,74 @@ var sectionTypes = []sectionType{
 		tables:          []optionTable{tableOf((*Supervisord).options)},
 	},
 	{
-		header:          "supervisorctl",
-		text:            "supervisorctl needs this section to reach the daemon. It also reads serverurl, username and password from its command line.",
+		header: "supervisorctl",
+		text: "Settings of the client. Without this section, " +
+			"supervisorctl takes the address and login from the server sections. Flags override both.",
 		enabledInSample: "serverurl",
 		isReloadable:    true,
 		tables:          []optionTable{tableOf((*Ctl).options)},
 	},
 	{
 		header:          supervisorSection,
-		text:            "Supervisor itself does not answer supervisorctl without this section. Here it may be left out.",
+		text:            "This section is optional. Keep it if Supervisor also reads the file, because Supervisor requires it.",
 		enabledInSample: factoryKey,
 		isReloadable:    true,
 		tables:          []optionTable{factoryOptions},
 	},
 	{
 		header:          "notify:ops",
-		text:            "A recipient of notifications.",
+		text:            "A receiver of notifications.",
 		enabledInSample: "",
 		isReloadable:    true,
 		tables:          []optionTable{tableOf((*Notify).options)},
 	},
 	{
 		header:          dnsSection,
-		text:            "Answers DNS questions about services.",
+		text:            "A DNS server for service discovery.",
 		enabledInSample: "",
 		isReloadable:    false,
 		tables:          []optionTable{tableOf((*DNS).options)},
 	},
 	{
 		header:          "template:upstreams",
-		text:            "A file that follows the endpoints of services.",
+		text:            "A file that the daemon renders from a template whenever the endpoints of services change.",
 		enabledInSample: "",
 		isReloadable:    true,
 		tables:          []optionTable{tableOf((*Template).options)},
 	},
 	{
-		header:          "release:shop",
-		text:            "A program that supervisorctl deploy brings to all nodes in versions.",
+		header: "release:shop",
+		text: "Versioned code that supervisorctl deploy uploads to the nodes, " +
+			"for programs that are configured separately.",
 		enabledInSample: "",
 		isReloadable:    true,
 		tables:          []optionTable{tableOf((*Release).options)},
 	},
 	{
-		header:          "app:shop",
-		text:            "An app. This section belongs in the file " + AppFile + " beside the code, not in the files of a node.",
+		header: "app:shop",
+		text: "An app: code and programs that are deployed together. This section belongs in the file " +
+			AppFile + " beside the code, not in the configuration of a node.",
 		enabledInSample: "",
 		isReloadable:    true,
 		tables:          []optionTable{tableOf((*App).options)},
 	},
 	{
 		header:          "user:ann",
-		text:            "A user that can log in at all ports.",
+		text:            "A user account, which is valid on all ports of the node.",
 		enabledInSample: "",
 		isReloadable:    true,
 		tables:          []optionTable{tableOf((*User).options)},
 	},
 	{
 		header:          proxyLoginSection,
-		text:            "Single sign-on: a trusted proxy names the user and the groups of each request.",
+		text:            "Single sign-on: a trusted reverse proxy sends the user and the groups in the headers of each request.",
 		enabledInSample: "",
 		isReloadable:    true,
 		tables:          []optionTable{tableOf((*ProxyLogin).options)},
 	},
 	{
 		header:          "program:web",
-		text:            `A program, which has its own name in place of "web".`,
+		text:            `A program that the daemon runs. Replace "web" with the name of your program.`,
 		enabledInSample: "",
 		isReloadable:    true,
 		tables:          []optionTable{tableOf((*programSpec).options)},
@@ -134,14 +137,14 @@ var sectionTypes = []sectionType{
 	},
 	{
 		header:          "eventlistener:mail",
-		text:            "A program that receives events. It also has the options of [program:x], redirect_stderr excepted.",
+		text:            "A program that receives events. It also accepts the options of [program:x], except redirect_stderr.",
 		enabledInSample: "",
 		isReloadable:    true,
 		tables:          []optionTable{tableOf((*Listener).options)},
 	},
 	{
 		header:          "fcgi-program:php",
-		text:            "A program whose processes share a socket. It also has the options of [program:x].",
+		text:            "A FastCGI program, whose processes share a socket. It also accepts the options of [program:x].",
 		enabledInSample: "",
 		isReloadable:    true,
 		tables:          []optionTable{fastCGIOptions, tableOf((*socketOptions).options)},
@@ -155,7 +158,7 @@ var sectionTypes = []sectionType{
 	},
 	{
 		header:          "include",
-		text:            "More files, with blanks between the patterns. A relative one begins at this file.",
+		text:            "Additional configuration files.",
 		enabledInSample: "",
 		isReloadable:    true,
 		tables:          []optionTable{includeOptions},
@@ -170,21 +173,21 @@ var sectionTypes = []sectionType{
 	},
 	{
 		header:          "rest",
-		text:            "REST on a separate port. The port of the node also serves it.",
+		text:            "An additional port for the REST API, which [inet_http_server] also serves.",
 		enabledInSample: "",
 		isReloadable:    false,
 		tables:          []optionTable{tableOf((*Rest).options), tableOf((*Login).options)},
 	},
 	{
 		header:          "device",
-		text:            "The device API, if a [rest] section serves it.",
+		text:            "Settings of the device API. To turn the API on, add device to apis in a [rest] section.",
 		enabledInSample: "",
 		isReloadable:    false,
 		tables:          []optionTable{tableOf((*Device).options)},
 	},
 	{
 		header:          "agent",
-		text:            "The agent API, if a [rest] section serves it.",
+		text:            "Settings of the agent API. To turn the API on, add agent to apis in a [rest] section.",
 		enabledInSample: "",
 		isReloadable:    false,
 		tables:          []optionTable{tableOf((*Agent).options)},
@@ -197,18 +200,18 @@ func factoryOptions(*section) []option {
 	return []option{{
 		name:            factoryKey,
 		value:           "supervisor.rpcinterface:make_main_rpcinterface",
-		text:            "e.g. needed by Supervisor",
+		text:            "e.g. needed; the Python function that creates Supervisor's RPC interface; only Supervisor uses it",
 		isReadElsewhere: true,
 	}}
 }
 
 func fastCGIOptions(*section) []option {
 	return []option{
-		{name: "command", value: "/bin/cat", text: "e.g. needed", isReadElsewhere: true},
+		{name: "command", value: "/bin/cat", text: "e.g. needed; the command line", isReadElsewhere: true},
 		{
 			name:            "socket",
 			value:           "unix:///tmp/%(program_name)s.sock",
-			text:            "e.g. needed; or tcp://host:port",
+			text:            "e.g. needed; the socket that the processes share: unix:///path or tcp://host:port",
 			isReadElsewhere: true,
 		},
 	}
@@ -218,7 +221,7 @@ func includeOptions(*section) []option {
 	return []option{{
 		name:            "files",
 		value:           "conf.d/*.conf",
-		text:            "e.g. needed; patterns, separated by blanks",
+		text:            "e.g. needed; glob patterns, separated by spaces; a relative pattern starts at the directory of this file",
 		isReadElsewhere: true,
 	}}
 }
@@ -280,7 +283,7 @@ func (k sectionType) options(s *section) (all []option) {
 		nodes := option{
 			name:            ini.NodesKey,
 			value:           "web*,n3",
-			text:            "e.g. the section exists only on these nodes: nicks, patterns or stereotypes",
+			text:            "e.g. the nodes that this section applies to, as nicks, patterns or stereotypes; default: all nodes",
 			isReadElsewhere: true,
 		}
 		if kind == Programs.String() {

@@ -18,9 +18,10 @@ func (s *section) logOptions(stream string, spec *process.LogSpec) []option {
 	key := stream + "_logfile"
 	return []option{
 		{
-			name:     key,
-			value:    autoLog,
-			text:     "a file, NONE, or AUTO for a file in childlogdir; several targets with commas, also syslog@udp:HOST:514",
+			name:  key,
+			value: autoLog,
+			text: "where the output goes: a file, NONE, AUTO (a file in childlogdir) or a target such " +
+				"as syslog@udp:HOST:514; separate several targets with commas",
 			operator: defaultLog(),
 			field: funcField{
 				write: func(text string) error { return s.setLogFiles(key, text, spec) },
@@ -28,7 +29,8 @@ func (s *section) logOptions(stream string, spec *process.LogSpec) []option {
 			},
 		},
 		newOption(key+"_backups", "10", "how many rotated logs are kept", &spec.Backups, ini.Int).open(),
-		newOption(key+"_maxbytes", "50MB", "the size at which the log is rotated; Supervisor needs 0 for /dev/stdout",
+		newOption(key+"_maxbytes", "50MB",
+			"the size at which the log is rotated; 0 never rotates it, which Supervisor requires for /dev/stdout",
 			&spec.MaxBytes, func(text string) (int64, error) {
 				n, err := ini.ByteSize(text)
 				if err == nil && n == 0 && spec.File == autoLog {

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
@@ -15,17 +16,19 @@ var update = flag.Bool("update", false, "write docs/options.md anew")
 
 const manualHead = `# Options
 
-Every option with its default. These pages tell more: [programs](programs.md), [cluster and port](configuration.md), [users](security.md#users),
-[notifications](operations.md#being-told), [REST](rest.md), [device API](device-api.md), [agent API](agent-api.md).
+This page lists every option with its default. For explanations and examples, see [apps](apps.md), [programs](programs.md),
+[cluster and port](configuration.md), [users](security.md#users), [notifications](operations.md#being-told), [REST](rest.md), the
+[device API](device-api.md) and the [agent API](agent-api.md). [Concepts](concepts.md) defines the terms.
 
-An option in seconds also takes the units ms, s, m, h and d, as in time_limit=2h or 1h30m. A bare number is seconds. An option that counts whole
-seconds, such as startsecs, refuses a fraction like 1500ms.
+An option in seconds also accepts the units ms, s, m, h and d, as in time_limit=2h or 1h30m. An option that counts whole seconds, such as
+startsecs, rejects a fraction like 1500ms.
 
-The column "operators" says how a user with the role operate may change an option of an app, compared with the last version of an admin.
+The column "operators" applies to [apps](apps.md#permissions). It says how a user with the role operate may change an option, compared with
+the last version that an admin deployed. For example, "remove" allows only removing the option, and "narrow" only restricting it further.
 
-- An option without an entry must stay as it is, and so must the variables, the port and the program name that its placeholders use.
-- A new or renamed program must stay within the options of one of the admin's programs.
-- Of a program that runs as another user than the app, only the counts may change. The app's variables are then fixed too.
+- If the cell is empty, the option must not change. Neither may the variables, the port and the program name that its placeholders use.
+- The options of a new or renamed program must be an allowed change of one of the admin's programs.
+- If a program runs as a different user than the app, only its replica counts may change, and the app's environment variables must not change.
 - Only an admin may add a template, a notification or an event listener, or change the source of a template.
 `
 
@@ -33,31 +36,35 @@ The column "operators" says how a user with the role operate may change an optio
 func manual() string {
 	var b strings.Builder
 	b.WriteString(manualHead)
-	names := regexp.MustCompile(`\[[a-z_:-]+\]|[a-z]+(_[a-z]+)+`)
+	names := regexp.MustCompile(`\[[a-z_:-]+\]|%\([a-z_]+\)[sd]|[a-z]+_[a-z_]+(:[a-z_]+)?`)
 	escape := strings.NewReplacer("<", `\<`, "*", `\*`)
+	markdown := func(text string) string { return names.ReplaceAllString(escape.Replace(text), "`$0`") }
 	for _, k := range sectionTypes {
 		fmt.Fprintf(&b, "\n## `[%s]`\n", k.header)
 		if k.text != "" {
-			fmt.Fprintf(&b, "\n%s\n", escape.Replace(k.text))
+			fmt.Fprintf(&b, "\n%s\n", markdown(k.text))
 		}
 		hasOperators := SectionKind(k.header) == appKind || SectionKind(k.header) == Programs.String()
 		if hasOperators {
-			b.WriteString("\n| option | means | default | operators |\n|---|---|---|---|\n")
+			b.WriteString("\n| option | means | default | example | operators |\n|---|---|---|---|---|\n")
 		} else if k.tables != nil {
-			b.WriteString("\n| option | means | default |\n|---|---|---|\n")
+			b.WriteString("\n| option | means | default | example |\n|---|---|---|---|\n")
 		}
 		for _, o := range k.documentedOptions() {
-			text, value := strings.TrimPrefix(o.text, "e.g. "), "`"+o.value+"`"
-			switch rest, needed := strings.CutPrefix(text, "needed"); {
-			case needed:
-				text, value = strings.TrimPrefix(rest, "; "), "needed, such as "+value
-			case o.defaultText() == "":
-				value = "none; such as " + value
+			text, fallback, _ := strings.Cut(strings.TrimPrefix(o.text, "e.g. "), "; default: ")
+			text, isRequired := strings.CutPrefix(text, "needed; ")
+			value, example := "`"+o.value+"`", ""
+			switch {
+			case isRequired:
+				value, example = "required", value
+			case o.defaultText() == "" && fallback != o.value:
+				value, example = markdown(cmp.Or(fallback, "not set")), value
 			}
+			cells := []string{"`" + o.name + "`", markdown(text), value, example}
 			if hasOperators {
-				value += " | " + o.operator.text
+				cells = append(cells, o.operator.text)
 			}
-			fmt.Fprintf(&b, "| `%s` | %s | %s |\n", o.name, names.ReplaceAllString(escape.Replace(text), "`$0`"), value)
+			fmt.Fprintf(&b, "| %s |\n", strings.Join(cells, " | "))
 		}
 	}
 	return b.String()

@@ -72,16 +72,20 @@ type Notify struct {
 func (n *Notify) options(*section) []option {
 	return []option{
 		newOption("when", "fatal,flapping,unhealthy,node_lost,job_failed,conflict,rollout_failed,degraded",
-			"the events; also exited, recovered, rollout_done, refused (a wrong login) and problem (any error of doctor)",
+			"the events to send: fatal, exited, flapping, unhealthy, recovered, job_failed, "+
+				"node_lost, conflict, degraded, rollout_failed, rollout_done, refused (a failed login "+
+				"or a denied call) and problem (any error that doctor finds)",
 			&n.When, wordListParser(notifyEvents)),
-		newOption("names", "web:*", "e.g. patterns of processes; without it, all processes count",
+		newOption("names", "web:*",
+			"e.g. name patterns of the processes to send notifications about; default: all processes",
 			&n.Names, parseNames),
 		newOption("command", `mail -s "%(host_node_name)s" ops@example.com`,
-			"e.g. a command that gets the text on its standard input. Either command or url is needed",
+			"e.g. a command that receives the message on its standard input; either command or url is required",
 			&n.Command, process.ParseCommand),
-		newOption("url", "https://example.com/hook", "e.g. an address that gets the text as JSON, by POST",
+		newOption("url", "https://example.com/hook",
+			"e.g. a webhook that receives the message as JSON in a POST request",
 			&n.URL, parseWebhookURL),
-		newOption("gather", "10", "seconds for which further occasions are collected into one message",
+		newOption("gather", "10", "seconds during which further events are batched into the same message",
 			&n.Gather, process.ParseSeconds),
 	}
 }

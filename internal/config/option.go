@@ -15,6 +15,8 @@ type option struct {
 	// option has no default.
 	value string
 	// text is the help sentence. If it is empty, the sample configuration and the manual omit the option.
+	// If value is an example, text may end with "; default: " and a description of what applies when the option is
+	// not set. The manual prints that description in its column of defaults.
 	text string
 	field
 	// prerequisites lists other options. If it is not nil, this option has an effect only when one of them is

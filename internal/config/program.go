@@ -37,13 +37,16 @@ func (p *programSpec) options(s *section) []option {
 func (p *programSpec) sharedOptions(s *section) []option {
 	return []option{
 		newOption("priority", "999", "lower numbers start first and stop last", &p.Priority, ini.Int).open(),
-		newOption("autostart", "true", "start with the daemon", &p.Autostart, ini.Bool).open(),
+		newOption("autostart", "true", "start the program when the daemon starts; false by default with schedule",
+			&p.Autostart, ini.Bool).open(),
 		newOption("autorestart", "unexpected",
-			"restart after an end: true, false, or unexpected, for statuses that exitcodes does not list",
+			"restart the program when it exits: true, false, or unexpected (only if the status is not in "+
+				"exitcodes); true by default with replicas, but false with schedule",
 			&p.Autorestart, parseAutorestart).open(),
-		newOption("startsecs", "1", "seconds that the program must run to count as started",
+		newOption("startsecs", "1",
+			"seconds that the program must stay up for its start to succeed; 0 by default with schedule",
 			&p.StartSecs, timespec.WithUnits(ini.Int)).open(),
-		newOption("startretries", "3", "how many starts may fail before the program is FATAL",
+		newOption("startretries", "3", "how many times a failed start is retried before the program becomes FATAL",
 			&p.StartRetries, ini.Int).open(),
 		newOption("stopsignal", "TERM", "the signal that stops the program: TERM, HUP, INT, QUIT, KILL, USR1 or USR2",
 			&p.StopSignal, ini.Signal).open(),
@@ -53,17 +56,18 @@ func (p *programSpec) sharedOptions(s *section) []option {
 			&p.StopAsGroup, ini.Bool).open(),
 		newOption("killasgroup", "false", "send SIGKILL to the whole process group; always true with stopasgroup",
 			&p.KillAsGroup, ini.Bool).open(),
-		newOption("exitcodes", "0", "exit statuses that are no failure, separated by commas",
+		newOption("exitcodes", "0", "the exit statuses that count as success, separated by commas",
 			&p.ExitCodes, ini.ExitCodes).open(),
 		newOption("redirect_stderr", "false", "write standard error to the log of standard output",
 			&p.RedirectStderr, ini.Bool).open(),
 		newOption("numprocs", "1", "how many processes the program has", &p.numprocs, parseNumprocs),
-		newOption("numprocs_start", "0", "the number of the first process", &p.numprocsStart, ini.Int),
+		newOption("numprocs_start", "0", "the value of %(process_num)d for the first process",
+			&p.numprocsStart, ini.Int),
 		newOption("stdout_capture_maxbytes", "0", captureHelp, &p.Stdout.CaptureBytes, ini.ByteSize).openIf(removed()),
-		newOption("stdout_events_enabled", "false", "send all output as events",
+		newOption("stdout_events_enabled", "false", "send the output to event listeners as PROCESS_LOG events",
 			&p.Stdout.EventsEnabled, ini.Bool).openIf(removed()),
 		newOption("stderr_capture_maxbytes", "0", captureHelp, &p.Stderr.CaptureBytes, ini.ByteSize).openIf(removed()),
-		newOption("stderr_events_enabled", "false", "send all output as events",
+		newOption("stderr_events_enabled", "false", "send the output to event listeners as PROCESS_LOG events",
 			&p.Stderr.EventsEnabled, ini.Bool).openIf(removed()),
 		{
 			name:  "serverurl",
@@ -74,25 +78,32 @@ func (p *programSpec) sharedOptions(s *section) []option {
 				read:  func() any { return [...]any{p.ServerURL, p.AutoServerURL} },
 			},
 		},
-		newOption("user", "nobody", "e.g. the user that runs the program, if the daemon is root", &p.UID,
+		newOption("user", "nobody",
+			"e.g. the user that runs the program, if the daemon is root; "+
+				"default: the daemon's user, or in an app the app's user",
+			&p.UID,
 			func(name string) (int, error) { return p.setUser(s, name) }).openIf(userOfApp()),
-		newOption("umask", "022", "e.g. the umask of the program; without it, the umask of the daemon",
+		newOption("umask", "022", "e.g. the umask of the program; default: the daemon's umask",
 			&p.Umask, ini.Octal).open(),
 		manualOption("process_name", "%(program_name)s",
 			"the name of each process; with numprocs above 1 it must contain %(process_num)d", &p.Name),
 	}
 }
 
-const captureHelp = "bytes between <!--XSUPERVISOR:BEGIN--> and END that become an event; 0 for none"
+const captureHelp = "the maximum size of output between <!--XSUPERVISOR:BEGIN--> and " +
+	"<!--XSUPERVISOR:END--> that is captured as an event; 0 turns capturing off"
 
 // perProcessOptions returns the Supervisor options that may differ between the processes of a section.
 func (p *programSpec) perProcessOptions(s *section) []option {
 	return slices.Concat([]option{
-		manualOption("environment", `A="1",B="2"`, "e.g. variables for the program", &p.Environment).open(),
-		newOption("directory", "/tmp", "e.g. the working directory of the program",
+		manualOption("environment", `A="1",B="2"`, "e.g. environment variables for the program", &p.Environment).open(),
+		newOption("directory", "/tmp",
+			"e.g. the working directory of the program; "+
+				"default: the daemon's directory, or in an app the folder of the version",
 			&p.Directory, parseString).openIf(unprotected()),
 	}, s.logOptions("stdout", &p.Stdout), s.logOptions("stderr", &p.Stderr), []option{
-		newOption("command", "/bin/cat", `e.g. needed; runs without a shell; a name without "/" is looked for in PATH`,
+		newOption("command", "/bin/cat",
+			`e.g. needed; the command line, which runs without a shell; a name without "/" is looked up in PATH`,
 			&p.Command, parseString).open(),
 	})
 }

@@ -12,28 +12,36 @@ func (p *programSpec) sandboxOptions() []option {
 	o := &p.Protection
 	return []option{
 		newOption("protect", "false",
-			"no_new_privileges, private_tmp if the daemon may mount, and writable with directory, state_directory, /tmp and /var/tmp",
+			"sandbox the program: turns on no_new_privileges and, if the daemon may mount, private_tmp, "+
+				"and limits writing to directory, state_directory, /tmp and /var/tmp",
 			&o.Protect, ini.Bool).openIf(enabled("writable", "readable")),
-		newOption("no_new_privileges", "false", "setuid files give no rights to the program and its children",
+		newOption("no_new_privileges", "false",
+			"prevent the program and its children from gaining privileges through setuid files",
 			&o.NoNewPrivileges, ini.Bool).openIf(enabled()),
 		newOption("capabilities", "net_bind_service",
-			"e.g. the only Linux capabilities of the program, or none; the daemon must be root",
+			"e.g. the only Linux capabilities that the program has, or the word none; the daemon must be root; "+
+				"default: the capabilities of the program's user",
 			&o.Capabilities, process.ParseCapabilities).openIf(fewerCapabilities()),
-		newOption("groups", "tty", "e.g. more groups than those of user; the daemon must be root",
+		newOption("groups", "tty",
+			"e.g. supplementary groups in addition to those of the program's user; the daemon must be root",
 			&o.Groups, parseGroups).openIf(removed()),
 		newOption("writable", "/srv/data,-/srv/new",
-			"e.g. the only files and folders that the program can write; one with a - before it may be missing",
+			"e.g. the only files and folders that the program can write; a path with a leading - may be missing; "+
+				"default: no restriction",
 			&o.Writable, process.ParsePaths).openIf(narrowed("protect", "readable")),
 		newOption("readable", "/srv/web",
-			"e.g. the only files and folders that it can open, beside writable, its command and the system",
+			"e.g. the only files and folders that the program can read, besides the writable paths, "+
+				"its command and the system folders; also restricts writing as writable does; default: no restriction",
 			&o.Readable, process.ParsePaths).openIf(narrowed()),
 		newOption("private_tmp", "false", "give each run an empty /tmp and /var/tmp; the daemon must be root",
 			&o.PrivateTmp, ini.Bool).openIf(enabled("writable", "readable")),
 		newOption("state_directory", "web",
-			"e.g. a folder below /var/lib that belongs to user; STATE_DIRECTORY names it",
+			"e.g. a folder that the daemon creates under /var/lib for the program's user; "+
+				"its path is in STATE_DIRECTORY",
 			&o.State, process.ParseFolderNames).openIf(removed()),
 		newOption("runtime_directory", "web",
-			"e.g. the same below /run, removed after the run; RUNTIME_DIRECTORY names it",
+			"e.g. a folder that the daemon creates under /run for the program's user and removes after the run; "+
+				"its path is in RUNTIME_DIRECTORY",
 			&o.Runtime, process.ParseFolderNames).openIf(removed()),
 	}
 }

@@ -27,14 +27,16 @@ func (p *ProxyLogin) options(s *section) []option {
 	return []option{
 		newOption("trusted", "10.0.0.7", "e.g. needed; the addresses and networks of the proxy, separated by commas",
 			&p.Trusted, parseTrustedNetworks),
-		newOption("secret_file", "proxy.secret", "e.g. a file with the value that the proxy must send as Proxy-Secret",
+		newOption("secret_file", "proxy.secret",
+			"e.g. a file with the value that the proxy must send in the Proxy-Secret header",
 			&p.Secret, s.readSecret),
 		newOption("user_header", "Remote-User", "the header with the name of the user", &p.UserHeader, parseHeaderName),
 		newOption("groups_header", "Remote-Groups", "the header with the groups of the user, separated by commas",
 			&p.GroupsHeader, parseHeaderName),
 		newOption("admin", "ops", "e.g. the groups that have the role admin", &p.Admin, parseProxyGroups),
 		newOption("operate", "developers", "e.g. the groups that have the role operate", &p.Operate, parseProxyGroups),
-		newOption("read", "*", "e.g. the groups that have the role read; * is every user", &p.Read, parseProxyGroups),
+		newOption("read", "*", "e.g. the groups that have the role read; * matches every user",
+			&p.Read, parseProxyGroups),
 	}
 }
 

@@ -40,13 +40,15 @@ type Release struct {
 
 func (r *Release) options(s *section) []option {
 	return append([]option{
-		newOption("path", "/srv/shop", "e.g. needed; the folder with releases/N/ and the link current",
+		newOption("path", "/srv/shop",
+			"e.g. needed; the folder that holds the versions in releases/N/ and the symbolic link named current",
 			&r.Path, s.resolvePath),
 		newOption("programs", "shop:*,worker",
-			"e.g. patterns of the processes to restart; without it, the group of the same name",
+			"e.g. name patterns of the processes that a deploy restarts; "+
+				"default: the group with the name of the release",
 			&r.Programs, parseNonEmptyNames),
 		newOption("user", "www-data",
-			"e.g. the user that owns the files and runs the commands; without it, the user of the daemon",
+			"e.g. the user that owns the files and runs the deploy commands; default: the daemon's user",
 			&r.User, r.setUser),
 	}, r.versionOptions()...)
 }
@@ -54,22 +56,27 @@ func (r *Release) options(s *section) []option {
 // versionOptions returns the options that releases and apps have in common.
 func (r *Release) versionOptions() []option {
 	return []option{
-		newOption("prepare", "./bin/prepare", "e.g. a command that each node runs in the new folder",
+		newOption("prepare", "./bin/prepare",
+			"e.g. a command that each node runs in the folder of the new version before switching to it",
 			&r.Prepare, process.ParseCommand).open(),
 		newOption("prepare_once", "./bin/migrate",
-			"e.g. a command that runs after that, on the first node that has it; nothing undoes it",
+			"e.g. a command, such as a database migration, that one node runs after prepare; "+
+				"a rollback does not undo it",
 			&r.PrepareOnce, process.ParseCommand).open(),
 		newOption("after", "./bin/announce",
-			"e.g. a command that one node runs when the version is in use everywhere; its failure is only reported",
+			"e.g. a command that one node runs once all nodes use the version; "+
+				"a failure is reported but causes no rollback",
 			&r.After, process.ParseCommand).open(),
-		newOption("prepare_timeout", "600", "seconds for each of these commands",
+		newOption("prepare_timeout", "600",
+			"the timeout in seconds for each of pre_start, post_start, pre_stop, post_stop and stop_command",
 			&r.PrepareTimeout, timespec.WithUnits(parseCount)).open(),
 		newOption("shared", "log/,.env",
-			"e.g. up to 100 files, and folders with a final /, that outlive versions; each node has its own",
+			"e.g. up to 100 files and folders that persist across versions; "+
+				"a folder ends with /, and each node has its own copy",
 			&r.Shared, parseShared).open(),
-		newOption("keep", "3", "releases that stay on the disk besides the one in use and the one it replaced",
+		newOption("keep", "3", "how many versions stay on disk in addition to the current and the previous version",
 			&r.Keep, rangeParser("keep", 0, 1000)).open(),
-		newOption("maxbytes", defaultMaxBytes, "the largest size of a release, packed or unpacked",
+		newOption("maxbytes", defaultMaxBytes, "the maximum size of a version, packed or unpacked",
 			&r.MaxBytes, minSizeParser(1<<10, ini.ByteSize)).openIf(lowered(ini.ByteSize, defaultMaxBytes)),
 	}
 }

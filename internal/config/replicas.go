@@ -26,17 +26,21 @@ func (p *programSpec) replicaOptions() []option {
 		option{
 			name:  replicasKey,
 			value: "3",
-			text:  "e.g. how many processes the cluster keeps running, from 0 to 1000, or all for one on each node; autorestart is then true by default",
+			text: "e.g. how many processes the cluster keeps running: 0 to 1000, or all for one on each node; " +
+				"default: 1 in an app, otherwise none",
 			field: funcField{write: p.setReplicas, read: func() any { return p.replicasText() }},
 		}.open(),
-		newOption("max_per_node", "1", "e.g. the highest number of replicas on one node", &o.MaxPerNode,
+		newOption("max_per_node", "1", "e.g. the maximum number of replicas on one node; default: no limit",
+			&o.MaxPerNode,
 			parseMaxPerNode).open(),
-		newOption("exclusive", "false", "run each replica under a lease, so that it never runs twice",
+		newOption("exclusive", "false",
+			"let a replica run only while its node holds a lease from the majority, so that it never runs twice",
 			&o.IsExclusive, ini.Bool).open(),
 		option{
 			name:  "port",
 			value: "8000",
-			text:  "e.g. replica k gets this port plus k as %(port)d and in the variable PORT; auto picks free ports",
+			text: "e.g. the first port of the replicas: " +
+				"replica k gets this port plus k as %(port)d and in the variable PORT; auto picks free ports",
 			field: funcField{write: p.setPort, read: func() any { return p.portText() }},
 		}.open(),
 	}

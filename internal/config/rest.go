@@ -102,7 +102,7 @@ func (r *Rest) options(s *section) []option {
 		{
 			name:  "port",
 			value: defaultRest,
-			text:  "host:port, or the path of a Unix socket",
+			text:  "the address to listen on: host:port, or the path of a Unix socket",
 			field: funcField{
 				write: func(text string) (err error) {
 					if strings.HasPrefix(text, "/") || strings.HasPrefix(text, "~") {
@@ -118,18 +118,23 @@ func (r *Rest) options(s *section) []option {
 		},
 	}, r.Server.securityOptions(s), []option{
 		newOption("insecure", "false", "let other machines use the port without a login", &r.insecure, ini.Bool),
-		newOption("apis", "supvisors", "the interfaces that the port serves: supvisors, device and agent",
+		newOption("apis", "supvisors", "the APIs that the port serves: any of supvisors, device and agent",
 			&r.APIs, wordListParser(restAPIs)),
-		newOption("prefix", "/api", "e.g. the prefix of all paths, for a proxy", &r.Prefix, parsePrefix),
-		newOption("fault_status", "compat", "compat, or rich, which answers faults with specific HTTP statuses",
+		newOption("prefix", "/api", "e.g. a prefix for all URL paths, for use behind a reverse proxy",
+			&r.Prefix, parsePrefix),
+		newOption("fault_status", "compat",
+			"the HTTP status of RPC faults: compat (always 400) or rich (a specific status, such as 404)",
 			&r.Rich, eitherParser("compat", "rich")),
-		newOption("cors_origins", "https://ops.example.com", "e.g. sites whose web pages can call the port",
+		newOption("cors_origins", "https://ops.example.com",
+			"e.g. the origins whose web pages may send cross-origin (CORS) requests",
 			&r.Origins, parseOrigins),
 		newOption("metrics", "false", "also serve /metrics", &r.Metrics, ini.Bool),
 		newOption("trust_loopback", "false",
-			"e.g. root and the user of the daemon need no key for device and agent; true by default for a local port without a login",
+			"e.g. let root and the daemon's user on this host call the device and agent APIs without a key; "+
+				"default: true for a loopback port without a login or users, otherwise false",
 			&r.TrustLoopback, ini.Bool),
-		newOption("state_dir", "/var/lib/supvisors", "e.g. as in [supervisord], which is the better place",
+		newOption("state_dir", "/var/lib/supvisors",
+			"e.g. the same as state_dir in [supervisord], which takes precedence",
 			&r.StateDir, s.resolvePath),
 	})
 }

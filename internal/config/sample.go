@@ -7,14 +7,14 @@ import (
 	"strings"
 )
 
-const sampleHead = `; A configuration for supvisors, which reads the files of Supervisor as they are. Take away the ";" before a section and the options that
-; you need, then run "supvisors check -c FILE".
+const sampleHead = `; Sample configuration for supvisors, which also reads Supervisor's files unchanged. To use a section or an option,
+; remove the ";" before it. Then run "supvisors check -c FILE".
 ;
-; After a ";" stands the default of an option. Where there is none, the value is an example and its comment says "e.g.".
+; Each option shows its default, unless its comment begins with "(example)" or "(required)".
 ;
-; - A comment in a line needs a blank before its ";": this cuts a command like "sh -c 'a ; b'" short, too.
-; - %(here)s is the directory of this file, %(ENV_HOME)s a variable of the environment; "~" and "$HOME" mean nothing in a value.
-; - Some systems empty /tmp from time to time. Choose other places for the socket and the files there before you rely on them.
+; - A ";" after a space starts a comment, even inside quotes, so it cuts off a command such as "sh -c 'a ; b'".
+; - %(here)s is the directory of this file, and %(ENV_HOME)s is the environment variable HOME. "$HOME" is not expanded.
+; - Some systems clean /tmp periodically. For production, move the socket, the log and the pid file elsewhere.
 `
 
 // Sample returns a sample configuration file with every option. Options that are not needed are commented out.
@@ -32,10 +32,15 @@ func Sample() string {
 		fmt.Fprintf(&b, "%s[%s]\n", commentUnless(k.enabledInSample != ""), k.header)
 		for _, o := range k.documentedOptions() {
 			line := commentUnless(slices.Contains(strings.Fields(k.enabledInSample), o.name)) + o.name + "=" + o.value
-			fmt.Fprintf(&b, "%-32s ; %s\n", line, o.text)
+			fmt.Fprintf(&b, "%-32s ; %s\n", line, o.sampleComment())
 		}
 	}
 	return b.String()
+}
+
+// sampleComment returns the option's description, with a label if the value in the sample is not a default.
+func (o option) sampleComment() string {
+	return strings.NewReplacer("e.g. needed; ", "(required) ", "e.g. ", "(example) ").Replace(o.text)
 }
 
 // documentedOptions returns the options that appear in the sample configuration and the manual, required

@@ -66,12 +66,12 @@ func TestSample(t *testing.T) {
 // TestSampleDefaults checks that setting an option to its documented default changes nothing.
 func TestSampleDefaults(t *testing.T) {
 	t.Setenv("TMPDIR", "/tmp")
-	others := regexp.MustCompile(`^(\[|port=\S*:|apis=|supvisors_list=|core_identifiers=)|needed`)
+	others := regexp.MustCompile(`^(\[|port=\S*:|apis=|supvisors_list=|core_identifiers=)|required`)
 	needed := func(line string) bool { return others.MatchString(line) }
 	dir := t.TempDir()
 	bare := loadSample(t, dir, sampleWith(needed))
 	full := loadSample(t, dir, sampleWith(func(line string) bool {
-		return needed(line) || !strings.Contains(line, "; e.g.")
+		return needed(line) || !strings.Contains(line, "; (example)")
 	}))
 	for i, of := 0, reflect.TypeFor[Config](); i < of.NumField(); i++ {
 		if !of.Field(i).IsExported() {

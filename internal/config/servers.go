@@ -31,12 +31,13 @@ func (i *InetServer) options(s *section) []option {
 		{
 			name:  "port",
 			value: "127.0.0.1:9001",
-			text:  "e.g. needed; host:port, or *:port for all addresses",
+			text:  "e.g. needed; the address to listen on: host:port, or *:port for all IPv4 addresses",
 			field: funcField{write: i.setAddress, read: func() any { return i.Port }},
 		},
-		newOption("plain_http", "false", "with cluster_identity, other hosts need no TLS", &i.PlainHTTP, ini.Bool),
+		newOption("plain_http", "false",
+			"with cluster_identity, also accept clients on other hosts that do not use TLS", &i.PlainHTTP, ini.Bool),
 		newOption("legacy_get_actions", "confirm",
-			"what a link such as ?action=stop does: confirm asks the user first, allow acts, deny refuses",
+			"how the web pages handle a GET link such as ?action=stop: confirm (ask the user first), allow or deny",
 			&i.GetActions, parseGetActions),
 	}, i.securityOptions(s)...)
 }
@@ -44,15 +45,19 @@ func (i *InetServer) options(s *section) []option {
 // securityOptions returns the options for tokens, TLS and host names that all TCP servers share.
 func (i *InetServer) securityOptions(s *section) []option {
 	return []option{
-		newOption("tokens_only", "false", "ask for a login even if there is no user and no token, also on this host",
+		newOption("tokens_only", "false",
+			"require a login from every client, including local ones, even while no user or token exists",
 			&i.TokensOnly, ini.Bool),
-		newOption("certfile", "tls/node.crt", "e.g. the certificate; the port then uses TLS",
+		newOption("certfile", "tls/node.crt", "e.g. the server's certificate, which turns on TLS; requires keyfile",
 			&i.CertFile, s.resolvePath),
 		newOption("keyfile", "tls/node.key", "e.g. the private key of the certificate", &i.KeyFile, s.resolvePath),
-		newOption("ca_certs", "tls/ca.crt", "e.g. clients need a certificate of this authority",
+		newOption("ca_certs", "tls/ca.crt",
+			"e.g. the CA certificates with which nodes verify each other; other clients need no certificate",
 			&i.CACerts, s.resolvePath),
 		newOption("allowed_hosts", "*.example.com",
-			"e.g. further names by which browsers can call a port without a login", &i.AllowedHosts, parseAllowedHosts),
+			"e.g. extra host names that browsers may use for a port that has no login; "+
+				"default: only the names of this host and of supvisors_list",
+			&i.AllowedHosts, parseAllowedHosts),
 	}
 }
 
@@ -99,7 +104,8 @@ func (l *loader) warnAboutPlainHTTP(c *Config) {
 
 // options returns the options of [unix_http_server] that Supervisor reads before the login options.
 func (u *UnixServer) options(*section) []option {
-	return []option{newOption("file", "/tmp/supervisor.sock", "e.g. needed; the socket that supervisorctl uses",
+	return []option{newOption("file", "/tmp/supervisor.sock",
+		"e.g. needed; the path of the Unix socket that supervisorctl connects to",
 		&u.File,
 		func(path string) (string, error) {
 			return ini.Normalize(strings.TrimSpace(path))
@@ -111,7 +117,7 @@ func (u *UnixServer) permissions(*section) []option {
 		{
 			name:  "chown",
 			value: "nobody",
-			text:  "e.g. the owner of the socket, user or user:group; without it, the user of the daemon",
+			text:  "e.g. the owner of the socket, as user or user:group; default: the daemon's user",
 			field: funcField{
 				write: func(text string) error {
 					owner, err := ownerParser("sockchown")(text)
@@ -142,11 +148,13 @@ func (l *loader) readUnixServer(name string) UnixServer {
 func (l *Login) options(*section) []option {
 	return []option{
 		newOption("username", "ops",
-			"e.g. the login for all calls; without it, [rest] has the login of [inet_http_server], and the others have none",
+			"e.g. the user name that clients log in with; "+
+				"default: none, but a [rest] TCP port inherits the login of [inet_http_server]",
 			&l.Username, parseString),
-		newOption("password", "secret", "e.g. in clear text, or {SHA} and the SHA-1 in hexadecimal digits",
+		newOption("password", "secret",
+			"e.g. the password, in clear text or as {SHA} followed by its hexadecimal SHA-1 hash",
 			&l.Password, secret.Parse),
-		newOption("read_only_username", "guest", "e.g. a second login, which can read everything and change nothing",
+		newOption("read_only_username", "guest", "e.g. the user name of a second, read-only login; requires username",
 			&l.ReadOnlyUsername, parseString),
 		newOption("read_only_password", "guest", "e.g. the password of read_only_username",
 			&l.ReadOnlyPassword, secret.Parse),

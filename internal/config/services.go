@@ -63,11 +63,13 @@ func (d *DNS) options(*section) []option {
 		{
 			name:  "port",
 			value: "127.0.0.1:8600",
-			text:  "host:port for UDP and TCP, or *:port for all addresses",
+			text:  "the UDP and TCP address to listen on: host:port, or *:port for all addresses",
 			field: funcField{write: setAddress, read: func() any { return d.Port }},
 		},
-		newOption("domain", "service.supvisors", "the service web is web.DOMAIN", &d.Domain, parseDomain),
-		newOption("ttl", "0", "seconds for which a resolver may keep an answer", &d.TTL, timespec.WithUnits(parseTTL)),
+		newOption("domain", "service.supvisors", "the DNS domain of services: the service web resolves as web.DOMAIN",
+			&d.Domain, parseDomain),
+		newOption("ttl", "0", "seconds for which a resolver may cache a response",
+			&d.TTL, timespec.WithUnits(parseTTL)),
 	}
 }
 
@@ -123,12 +125,12 @@ func (t *Template) Section() string { return "template:" + strings.TrimPrefix(t.
 
 func (t *Template) options(s *section) []option {
 	return []option{
-		newOption("source", "upstreams.tmpl", "e.g. needed; the template, in the language of Go's text/template",
+		newOption("source", "upstreams.tmpl", "e.g. needed; the template file, in the syntax of Go's text/template",
 			&t.Source, s.resolvePath),
 		newOption("target", "/etc/nginx/conf.d/upstreams.conf", "e.g. needed; the file to write",
 			&t.Target, s.resolvePath),
 		newOption("check", "/usr/sbin/nginx -t",
-			"e.g. a command that judges the new file; if it fails, the former file comes back",
+			"e.g. a command that validates the new file; if the command fails, the previous file is restored",
 			&t.Check, process.ParseCommand),
 	}
 }

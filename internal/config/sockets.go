@@ -168,12 +168,13 @@ func newSocketOptions(user int) *socketOptions {
 func (o *socketOptions) options(*section) []option {
 	const needs = "sockets socket"
 	return []option{
-		newOption("socket_backlog", "128", "e.g. how many connections can wait; without it, what the system allows",
+		newOption("socket_backlog", "128",
+			"e.g. how many connections can wait to be accepted; default: the system's maximum",
 			&o.backlog, parseBacklog).requiring(needs).open(),
 		newOption("socket_owner", "nobody",
-			"e.g. the owner of Unix sockets, user or user:group; without it, the user of the program",
+			"e.g. the owner of Unix sockets, as user or user:group; default: the program's user",
 			&o.owner, ownerParser("socket_owner")).requiring(needs).openIf(removed()),
-		newOption("socket_mode", "0700", "e.g. the permissions of Unix sockets; without it, 0700",
+		newOption("socket_mode", "0700", "e.g. the permissions of Unix sockets; default: 0700",
 			&o.mode, modeParser("socket_mode")).requiring(needs).openIf(removed()),
 	}
 }

@@ -105,12 +105,16 @@ func parseNonEmptyNames(s string) ([]string, error) {
 
 func (u *User) options(*section) []option {
 	return []option{
-		newOption("password", "secret", "e.g. needed; supervisorctl passwd makes the line", &u.Password, parsePassword),
-		newOption("role", Roles[0], "read can only read, operate can start and stop programs, admin can do everything",
+		newOption("password", "secret",
+			"e.g. needed; the user's password; supervisorctl passwd prints this line with a hashed password",
+			&u.Password, parsePassword),
+		newOption("role", Roles[0],
+			"the user's permissions: read (view only), operate (also start and stop programs) or admin (everything)",
 			&u.Role, wordParser(Roles...)),
-		newOption("programs", "web,site:*", "e.g. patterns of the processes that the user can see; without it, all",
+		newOption("programs", "web,site:*",
+			"e.g. name patterns of the processes that the user can access; default: all processes",
 			&u.Programs, parseNonEmptyNames),
-		newOption("nodes", "one", "e.g. the nodes where the user can log in and act; without it, all",
+		newOption("nodes", "one", "e.g. the nodes where the user can log in and act; default: all nodes",
 			&u.Nodes, parseNonEmptyNames),
 	}
 }
