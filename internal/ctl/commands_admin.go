@@ -6,7 +6,7 @@ var daemonTopic = topic{
 	commands: []command{
 		{
 			name:            "upgrade",
-			summary:         "replace the daemon by a new version while all programs run on",
+			summary:         "replace the daemon's binary while all programs keep running",
 			example:         "--nodes all",
 			flags:           []flag{nodesFlag},
 			maxArgs:         1,
@@ -24,7 +24,7 @@ var daemonTopic = topic{
 		{
 			name:                     "shutdown",
 			family:                   familySupervisor,
-			summary:                  "stop all programs and end the daemon",
+			summary:                  "stop all programs and shut down the daemon",
 			argCountMessage:          "accepts no arguments",
 			run:                      shutdown,
 			originalRejectsExtraArgs: true,
@@ -41,7 +41,7 @@ var daemonTopic = topic{
 		{
 			name:                     "version",
 			family:                   familySupervisor,
-			summary:                  "print the version of the daemon",
+			summary:                  "print the Supervisor version that the daemon implements",
 			example:                  "--client",
 			flags:                    []flag{outputFlag, clientFlag},
 			argCountMessage:          "accepts no arguments",
@@ -83,7 +83,7 @@ var accessTopic = topic{
 		},
 		{
 			name:            "join-token",
-			summary:         "print a token with which a host joins the cluster",
+			summary:         "create a token that lets a host join the cluster",
 			example:         "--expires 2h --uses 3",
 			flags:           []flag{expiresFlag, usesFlag},
 			argCountMessage: "takes no names",
@@ -92,7 +92,7 @@ var accessTopic = topic{
 		{
 			name:            "revoke",
 			completes:       argNode,
-			summary:         "shut a node out of the cluster",
+			summary:         "exclude a node from the cluster by revoking its certificate",
 			example:         "host3",
 			minArgs:         1,
 			maxArgs:         1,
@@ -101,7 +101,7 @@ var accessTopic = topic{
 		},
 		{
 			name:            "rotate-secret",
-			summary:         "change the secret with which the nodes gossip",
+			summary:         "replace the secret that encrypts gossip between nodes",
 			argCountMessage: "takes no names",
 			run:             rotateSecret,
 		},
@@ -115,7 +115,7 @@ var nodesTopic = topic{
 		{
 			name:      "drain",
 			completes: argNode,
-			summary:   "move the programs of nodes to others before maintenance",
+			summary:   "move managed programs off nodes before maintenance",
 			example:   "host2",
 			flags:     []flag{outputFlag, nodesFlag, noWaitFlag},
 			run:       drain,
@@ -124,7 +124,7 @@ var nodesTopic = topic{
 		{
 			name:            "seize",
 			completes:       argProcess,
-			summary:         "start a process under QUORUM although there is no majority",
+			summary:         "force a QUORUM process to start without a majority",
 			example:         "shop:db",
 			flags:           []flag{yesFlag},
 			minArgs:         1,
@@ -135,7 +135,7 @@ var nodesTopic = topic{
 		},
 		{
 			name:            "confirm-voters",
-			summary:         "put the configured voters in force after a restore or a lost majority",
+			summary:         "activate the configured voters after a restore or a lost majority",
 			flags:           []flag{yesFlag},
 			argCountMessage: "takes no arguments",
 			check:           checkForStatus,
@@ -144,7 +144,7 @@ var nodesTopic = topic{
 		{
 			name:      "undrain",
 			completes: argNode,
-			summary:   "have drained nodes take programs again",
+			summary:   "let drained nodes run managed programs again",
 			example:   "host2",
 			flags:     []flag{outputFlag, nodesFlag},
 			run:       undrain,
@@ -153,7 +153,7 @@ var nodesTopic = topic{
 		{
 			name:      "remove-node",
 			completes: argNode,
-			summary:   "take nodes out of the cluster for good",
+			summary:   "remove nodes from the cluster permanently",
 			example:   "host3",
 			flags:     []flag{outputFlag, nodesFlag},
 			run:       removeNode,

@@ -78,7 +78,7 @@ var clusterApplicationsTopic = topic{
 			name:            "restart_process",
 			family:          familySupvisors,
 			completes:       argProcess,
-			summary:         "restart programs",
+			summary:         "restart programs where their rules allow it",
 			example:         "CONFIG shop:web",
 			flags:           []flag{nodesFlag},
 			firstPatternArg: 2,
@@ -122,7 +122,7 @@ var clusterApplicationsTopic = topic{
 		{
 			name:            "start_any_process",
 			family:          familySupvisors,
-			summary:         "start one program whose name matches",
+			summary:         "start one program that matches a regular expression",
 			example:         "CONFIG 'shop:worker.*'",
 			strategies:      startingStrategies,
 			minArgs:         2,
@@ -162,7 +162,7 @@ var clusterApplicationsTopic = topic{
 		{
 			name:            "start_any_process_args",
 			family:          familySupvisors,
-			summary:         "start one program whose name matches with extra arguments",
+			summary:         "start one matching program with extra arguments",
 			example:         "CONFIG 'shop:worker.*' --verbose",
 			strategies:      startingStrategies,
 			minArgs:         3,
@@ -204,7 +204,7 @@ var clusterApplicationsTopic = topic{
 		{
 			name:            "enable",
 			family:          familySupvisors,
-			summary:         "allow a program to start again",
+			summary:         "allow a disabled program to start again",
 			example:         "worker",
 			flags:           []flag{nodesFlag},
 			minArgs:         1,
@@ -237,7 +237,7 @@ var clusterApplicationsTopic = topic{
 		{
 			name:            "lazy_update_numprocs",
 			family:          familySupvisors,
-			summary:         "the same, but surplus processes run until they end",
+			summary:         "change the number of processes, but let surplus ones run until they exit",
 			example:         "worker 4",
 			flags:           []flag{nodesFlag},
 			minArgs:         2,

@@ -17,7 +17,7 @@ var clusterStateTopic = topic{
 		{
 			name:    "master",
 			family:  familySupvisors,
-			summary: "print the Master",
+			summary: "show which node is the Master",
 			flags:   []flag{outputFlag},
 			run:     showMaster,
 		},
@@ -72,7 +72,7 @@ var clusterStateTopic = topic{
 		{
 			name:    "strategies",
 			family:  familySupvisors,
-			summary: "show the strategies in use",
+			summary: "show the cluster's starting, conciliation and failure strategies",
 			flags:   []flag{outputFlag},
 			run:     showStrategies,
 		},
@@ -121,7 +121,7 @@ var clusterControlTopic = topic{
 		{
 			name:            "conciliate",
 			family:          familySupvisors,
-			summary:         "solve conflicts with a strategy",
+			summary:         "resolve conflicts with a conciliation strategy",
 			example:         "SENICIDE",
 			strategies:      conciliationStrategies,
 			minArgs:         1,
@@ -140,7 +140,7 @@ var clusterControlTopic = topic{
 		{
 			name:                     "end_sync",
 			family:                   familySupvisors,
-			summary:                  "end the wait for missing nodes",
+			summary:                  "stop waiting for missing nodes while the cluster starts",
 			example:                  "host1",
 			maxArgs:                  1,
 			argCountMessage:          "optionally takes one single Supvisors identifier",
@@ -150,7 +150,7 @@ var clusterControlTopic = topic{
 		{
 			name:                     "forget_instance",
 			family:                   familySupvisors,
-			summary:                  "remove a lost node from all lists",
+			summary:                  "remove a lost node from the member list of every node",
 			example:                  "host3",
 			minArgs:                  1,
 			maxArgs:                  1,
@@ -168,7 +168,7 @@ var clusterControlTopic = topic{
 		{
 			name:         "sshutdown",
 			family:       familySupvisors,
-			summary:      "end the daemons of all nodes",
+			summary:      "shut down the daemons of all nodes",
 			method:       "supvisors.shutdown",
 			resultPrefix: "Shut down: ",
 		},
@@ -219,7 +219,7 @@ var clusterStatisticsTopic = topic{
 		{
 			name:            "stats_period",
 			family:          familySupvisors,
-			summary:         "change the period of the statistics",
+			summary:         "change how often statistics are collected",
 			example:         "10",
 			minArgs:         1,
 			argCountMessage: "requires a period",

@@ -18,7 +18,7 @@ var configurationTopic = topic{
 		{
 			name:            "apply",
 			completes:       argFile,
-			summary:         "roll a folder of configuration files out to all nodes",
+			summary:         "roll out a folder of configuration files to all nodes",
 			example:         "./conf --soak 1m",
 			flags:           applyFlags,
 			maxArgs:         1,
@@ -39,7 +39,7 @@ var configurationTopic = topic{
 		{
 			name:            "deploy",
 			completes:       argFile,
-			summary:         "roll a new version of an app or a release out to all nodes",
+			summary:         "roll out a new version of an app or a release to all nodes",
 			example:         "./shop --wait 10m",
 			flags:           deployFlags,
 			maxArgs:         2,

@@ -7,7 +7,7 @@ var diagnosisTopic = topic{
 		{
 			name:            "why",
 			completes:       argProcess,
-			summary:         "explain why a program is in its state",
+			summary:         "explain why a program is in its current state",
 			example:         "shop:web",
 			tool:            toolSpec{isReadOnly: true, positional: "name"},
 			flags:           []flag{outputFlag, nodesFlag},
@@ -21,7 +21,7 @@ var diagnosisTopic = topic{
 		{
 			name:      "history",
 			completes: argProcess,
-			summary:   "show what happened, and which user did it",
+			summary:   "show past events and user actions",
 			example:   "shop:web --since 2h",
 			tool:      toolSpec{isReadOnly: true, positional: "names"},
 			flags: []flag{outputFlag, nodesFlag, numberFlag, byFlag,
@@ -56,7 +56,7 @@ var diagnosisTopic = topic{
 		},
 		{
 			name:            "doctor",
-			summary:         "list problems of programs and nodes, with cures",
+			summary:         "list problems of programs and nodes, and how to fix them",
 			example:         "--nodes all",
 			tool:            toolSpec{isReadOnly: true},
 			flags:           []flag{outputFlag, nodesFlag},
@@ -66,7 +66,7 @@ var diagnosisTopic = topic{
 		},
 		{
 			name:            "notify-test",
-			summary:         "send a test message to a receiver of notifications",
+			summary:         "send a test notification",
 			example:         "ops",
 			minArgs:         1,
 			argCountMessage: "takes the name of one [notify:NAME] section",
@@ -75,7 +75,7 @@ var diagnosisTopic = topic{
 		},
 		{
 			name:            "audit",
-			summary:         "verify or export the audit trail",
+			summary:         "verify or export the audit log",
 			example:         "export --since 2d",
 			flags:           []flag{sinceFlag, untilFlag},
 			minArgs:         1,
@@ -95,7 +95,7 @@ var logsTopic = topic{
 		{
 			name:           "logs",
 			completes:      argProcess,
-			summary:        "show, search or follow the logs of all programs as one",
+			summary:        "show, search or follow the merged logs of programs",
 			example:        "-ft 'shop:*' --grep ERROR",
 			tool:           toolSpec{isReadOnly: true, positional: "names"},
 			flags:          logsFlags,

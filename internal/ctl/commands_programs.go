@@ -56,7 +56,7 @@ var programsTopic = topic{
 			name:            "restart",
 			family:          familySupervisor,
 			completes:       argProcess,
-			summary:         "restart programs, with --rolling one after the other",
+			summary:         "restart programs, one at a time with --rolling",
 			example:         "--rolling 'web*'",
 			tool:            toolSpec{isAction: true, positional: "names"},
 			flags:           []flag{nodesFlag, rollingFlag},
@@ -115,7 +115,7 @@ var programsTopic = topic{
 		},
 		{
 			name:    "services",
-			summary: "show the addresses at which programs offer their services",
+			summary: "list the endpoints of services",
 			example: "web",
 			tool:    toolSpec{isReadOnly: true},
 			flags:   []flag{outputFlag},
@@ -125,7 +125,7 @@ var programsTopic = topic{
 		},
 		{
 			name:            "top",
-			summary:         "watch processor and memory of all programs on all nodes",
+			summary:         "watch the CPU and memory use of programs on all nodes",
 			example:         "--nodes host1,host2",
 			flags:           []flag{nodesFlag},
 			argCountMessage: "takes no names",

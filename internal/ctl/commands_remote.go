@@ -15,7 +15,7 @@ var remoteTopic = topic{
 					long:        "name",
 					kind:        rpc.String,
 					placeholder: "CONTEXT",
-					description: "the name of the context; by default, that of the first node",
+					description: "the name to save the login under; by default, the name of the first node",
 				},
 				{
 					long:        "address",

@@ -9,7 +9,7 @@ var replicasTopic = topic{
 		{
 			name:      "apps",
 			completes: argApplication,
-			summary:   "show which replicas should run in the whole cluster, and which do",
+			summary:   "show the desired and running replicas in the cluster",
 			example:   "shop",
 			tool:      toolSpec{isReadOnly: true, positional: "applications"},
 			flags:     []flag{outputFlag},

@@ -24,7 +24,7 @@ var shellTopic = topic{
 		},
 		{
 			name:            "mcp",
-			summary:         "let an AI assistant look at the programs, by the Model Context Protocol",
+			summary:         "run a Model Context Protocol server for an AI assistant",
 			example:         "--allow-actions",
 			flags:           []flag{allowActionsFlag},
 			argCountMessage: "takes no names",

@@ -97,7 +97,7 @@ var (
 	rollingFlag = flag{
 		long:        "rolling",
 		kind:        rpc.Boolean,
-		description: "take one process after the other, and stop at the first failure",
+		description: "handle one process at a time, and stop at the first failure",
 	}
 	expiresFlag = flag{
 		long:        "expires",
@@ -120,7 +120,7 @@ var (
 		short:       "f",
 		kind:        rpc.Boolean,
 		isLocal:     true,
-		description: "wait for new records",
+		description: "keep printing new records",
 	}
 	clientFlag = flag{
 		long:        "client",
@@ -149,7 +149,7 @@ var (
 		{long: "grep", kind: rpc.String, placeholder: "REGEX", description: "show only the lines that match"},
 		{long: "stdout", kind: rpc.Boolean, description: "show only standard output"},
 		{long: "stderr", kind: rpc.Boolean, description: "show only standard error"},
-		{long: "follow", short: "f", kind: rpc.Boolean, description: "wait for new lines"},
+		{long: "follow", short: "f", kind: rpc.Boolean, description: "keep printing new lines"},
 		{long: "time", short: "t", kind: rpc.Boolean, isLocal: true, description: "print the time of each line"},
 		{long: "no-prefix", kind: rpc.Boolean, isLocal: true, description: "omit the node and the process"},
 		sinceFlag, untilFlag, utcFlag}

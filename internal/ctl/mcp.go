@@ -38,9 +38,9 @@ func describeArgument(name string) string {
 	case "signal":
 		return "such as HUP or USR1"
 	case "nodes":
-		return "nicks of cluster nodes with commas between them, or all; the default is the node of this server"
+		return "nicks of cluster nodes, separated by commas, or all; the default is the node of this server"
 	case "n":
-		return "how many of the newest entries; for crash, 1 is the newest crash and 2 the one before"
+		return "how many of the newest entries to return; for crash, 1 is the newest crash and 2 the one before"
 	case "since", "until":
 		return "a time such as 2h (ago), 10:32 or 2026-01-31T10:32"
 	case "by":
@@ -50,7 +50,7 @@ func describeArgument(name string) string {
 	case "stdout", "stderr":
 		return "only this stream"
 	case "rolling":
-		return "one process after the other, and no further than the first that fails"
+		return "handle one process at a time, and stop at the first failure"
 	}
 	return ""
 }

@@ -41,9 +41,9 @@ var rolloutOptionFlags = []flag{
 		kind:        rpc.Int,
 		isSeconds:   true,
 		placeholder: "DURATION",
-		description: "watch the changed programs this long before going on",
+		description: "how long changed programs must stay RUNNING on each node",
 	},
-	{long: "without-missing", kind: rpc.Boolean, description: "proceed although nodes are missing"},
+	{long: "without-missing", kind: rpc.Boolean, description: "skip unreachable nodes"},
 }
 
 // rolloutFlags are the flags that the commands apply and deploy share.

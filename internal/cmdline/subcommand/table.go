@@ -19,7 +19,7 @@ var nodeFlags = []cmdline.Flag{
 	{Long: "name", Value: "NAME", Help: "the node's name, if the configuration has none (default: the host name)"},
 	{Long: "no-fleet", Help: "do not add fleet=true, which deploy and apply need"},
 	{Long: "restart", Help: "reload the daemon, which restarts its programs, and wait until it is in the cluster"},
-	{Long: "yes", Help: "do not ask before the change that the command shows"},
+	{Long: "yes", Help: "change the configuration without asking for confirmation"},
 }
 
 // These are the subcommands of supvisors.
@@ -30,7 +30,7 @@ var (
 		Summary:   "find mistakes in a configuration and its rules files",
 		Flags: []cmdline.Flag{
 			configurationFlag,
-			{Long: "rule", Value: "GROUP:PROCESS", Help: "print the rules of a process, and what has decided each"},
+			{Long: "rule", Value: "GROUP:PROCESS", Help: "print the rules of a process, and where each value comes from"},
 		},
 		TakesDaemonFlags: true,
 		Example:          "supvisors check -c /etc/supervisor/supervisord.conf",
@@ -76,7 +76,7 @@ Exit status:
 		Flags: append([]cmdline.Flag{{
 			Long:  "lifetime",
 			Value: "DURATION",
-			Help:  "how long node certificates hold, from 1m (default: 90d); they are renewed after two thirds",
+			Help:  "lifetime of node certificates, at least 1m (default: 90d); renewal is at two thirds of it",
 		}}, nodeFlags...),
 		TakesDaemonFlags: true,
 		Example:          "sudo supvisors cluster init --yes --restart",
@@ -101,20 +101,21 @@ effect at the next start of the daemon. On failure, the exit status is 1.`,
 	Restore = &Command{
 		Name:             "restore",
 		Arguments:        "FILE",
-		Summary:          "put a backup of the state of a node back",
+		Summary:          "restore the state of a node from a backup",
 		Flags:            []cmdline.Flag{configurationFlag},
 		TakesDaemonFlags: true,
 		Example:          "sudo supvisors restore node1.tgz",
 		Details: `FILE is what supervisorctl backup has saved, or - for standard input. The configuration names the state folder.
 
-The daemon must not run. The backup replaces the current state, which is kept beside it. On another host the node
+Stop the daemon first. The backup replaces the current state, which is kept beside it. On another host the node
 keeps its old identity, so the old host must not come back. The backup also has the configuration files of the
 node: tar xzf FILE config
 
 Tokens and nodes that were revoked in the replaced state stay revoked. The command lists the tokens for which it
 cannot determine whether they were revoked.
 
-Processes under QUORUM wait until the node hears one that was not restored, or until supervisorctl confirm-voters.
+Processes under QUORUM wait until the node reaches a node that was not restored, or until you run
+supervisorctl confirm-voters.
 
 On failure, the exit status is 1 and nothing is changed.`,
 	}
@@ -137,7 +138,7 @@ gateway may do everything. Without a host, -h prints the help.`,
 
 	EchoConf = &Command{
 		Name:    "echo_supervisord_conf",
-		Summary: "print a configuration with comments",
+		Summary: "print a sample configuration with every option",
 		Example: "supvisors echo_supervisord_conf > supervisord.conf",
 	}
 
