@@ -13,7 +13,7 @@ import (
 
 func TestREST(t *testing.T) {
 	s := story.OpenPage(t, "../docs/rest.md")
-	for _, title := range []string{"Try it", "What is where", "Answers", "Events", "Before another daemon"} {
+	for _, title := range []string{"Try it", "Routes", "Responses", "Events", "A gateway for another daemon"} {
 		s.Play(t, title)
 	}
 	s.End(t)
