@@ -77,6 +77,18 @@ type Rollout struct {
 	Lines     []string `xmlrpc:"lines"`
 	// Failing lists the processes that should be running but are not, each with the reason.
 	Failing []string `xmlrpc:"failing"`
+	// Cause says why the roll-out has failed. It is empty if nothing has failed.
+	Cause string `xmlrpc:"cause"`
+	// Progress lists the nodes in the order in which they change.
+	Progress []NodeProgress `xmlrpc:"progress"`
+	// RollbackTo is the number of the version that a rollback without a number would restore, or 0 if there is none.
+	RollbackTo int `xmlrpc:"rollback_to"`
+}
+
+// NodeProgress is the state of one node in a roll-out.
+type NodeProgress struct {
+	Node  string            `xmlrpc:"node"`
+	State rollout.NodeState `xmlrpc:"state"`
 }
 
 // RolloutOf converts the internal state of a roll-out to the form that RPC clients receive.
@@ -85,16 +97,24 @@ func RolloutOf(r rollout.Rollout) Rollout {
 		return Rollout{}
 	}
 	result := Rollout{
-		Name:      r.Subject.Name(),
-		Number:    r.To.Number,
-		Serial:    r.ID.Serial,
-		User:      r.By.User,
-		Node:      r.Node(),
-		Text:      r.Cause(),
-		State:     r.State(),
-		Failing:   r.Failing,
-		Withdrawn: rollout.RollingBack <= r.Phase && r.Phase <= rollout.RollbackFailed,
-		Lines:     r.ProgressLines(),
+		Name:       r.Subject.Name(),
+		Number:     r.To.Number,
+		Serial:     r.ID.Serial,
+		User:       r.By.User,
+		Node:       r.Node(),
+		Text:       r.Cause(),
+		State:      r.State(),
+		Failing:    r.Failing,
+		Withdrawn:  r.IsWithdrawn(),
+		Lines:      r.ProgressLines(),
+		Cause:      r.Cause(),
+		RollbackTo: r.From.Number,
+	}
+	if r.Phase.Ended() {
+		result.RollbackTo = r.Complete().Replaces
+	}
+	for i, node := range r.Nodes {
+		result.Progress = append(result.Progress, NodeProgress{Node: node, State: r.NodeState(i)})
 	}
 	if r.Subject.Kind() == rollout.Set {
 		result.Set = r.To.Number

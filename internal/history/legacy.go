@@ -38,6 +38,8 @@ func legacyEvent(r *Record) Event {
 		return EventRestart
 	case r.State == "STARTING" && contains("by its schedule"):
 		return EventScheduledStart
+	case r.State == "STOPPING" && contains("memory_restart: "):
+		return EventMemoryRestart
 	case r.State == "EXITED" && contains("not expected"):
 		return EventUnexpectedExit
 	case r.State == "RUNNING" && contains(" is unhealthy: "):

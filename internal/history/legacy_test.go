@@ -22,6 +22,7 @@ func TestRecordOfEarlierReleaseGetsEvent(t *testing.T) {
 		{Process, "EXITED", "job is EXITED: exit status 3, not expected", EventUnexpectedExit, "exit status 3"},
 		{Process, "FATAL", "job is FATAL: no such file, started by its schedule", EventOther, "no such file"},
 		{Process, "RUNNING", "web is unhealthy: timeout", EventUnhealthy, ""},
+		{Process, "STOPPING", "web is STOPPING: memory_restart: it has 9.0 MB", EventMemoryRestart, ""},
 		{Master, "FAILED", "n2 is lost: it does not answer", EventNodeLost, ""},
 		{Master, "", "n1 is the Master, after n2", EventMasterChanged, ""},
 		{Command, "", "echo n2 is lost", EventOther, ""},

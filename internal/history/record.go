@@ -33,6 +33,7 @@ type Record struct {
 	// Event classifies Text. Log.Add replaces an empty value with EventOther.
 	Event Event `json:"event,omitempty" xmlrpc:"event"`
 	// Outcome says how a run has ended, as in "exit status 3". It is set if a process has entered a stopped state.
+	// With EventRolloutEnded, it is the result of the roll-out.
 	Outcome string `json:"outcome,omitempty" xmlrpc:"outcome"`
 	// PID is the process ID in a record of the kind Process, or 0. It distinguishes the parallel runs of a job.
 	PID int `json:"pid,omitempty" xmlrpc:"pid"`
@@ -75,6 +76,8 @@ const (
 	EventUnhealthy      Event = "unhealthy"
 	EventNodeLost       Event = "node_lost"
 	EventMasterChanged  Event = "master_changed"
+	EventMemoryRestart  Event = "memory_restart" // The daemon is stopping a process that exceeds memory_restart.
+	EventRolloutEnded   Event = "rollout_ended"
 	EventOther          Event = "other"
 )
 

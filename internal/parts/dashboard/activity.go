@@ -2,7 +2,6 @@ package dashboard
 
 import (
 	"net/http"
-	"strings"
 	"time"
 
 	records "github.com/supvisors/supvisors/internal/history"
@@ -10,12 +9,6 @@ import (
 
 // maxActivity is the largest number of events in an Activity.
 const maxActivity = 2000
-
-// The records of roll-outs and of memory_restart have no Event of their own, so these texts identify them.
-const (
-	rolloutEndText    = "the roll-out has ended: "
-	memoryRestartText = "memory_restart: "
-)
 
 // Activity is the part of the history that the overview summarizes, and that charts and logs mark.
 type Activity struct {
@@ -34,11 +27,11 @@ type ActivityEvent struct {
 // classify returns the ActivityEvent.Class of an entry, or "" if the entry is no part of an Activity.
 func classify(e *Entry) string {
 	switch {
-	case e.Kind == string(records.Config) && strings.HasPrefix(e.Text, rolloutEndText):
+	case e.event == records.EventRolloutEnded:
 		return "deploy"
 	case e.event == records.EventNodeLost, e.Kind == "node" && e.Level == "bad":
 		return "lost"
-	case e.State == "STOPPING" && strings.Contains(e.Text, memoryRestartText):
+	case e.event == records.EventMemoryRestart:
 		return "memory"
 	case e.event == records.EventRestart:
 		return "restart"
@@ -70,7 +63,9 @@ func (d *Dashboard) serveActivity(w http.ResponseWriter, r *http.Request) {
 	activity := Activity{Events: []ActivityEvent{}, IsTruncated: len(entries) == maxActivity, UTCOffset: offset}
 	for _, e := range entries {
 		event := ActivityEvent{Entry: e, Class: classify(&e)}
-		event.Text = strings.TrimPrefix(e.Text, rolloutEndText)
+		if e.event == records.EventRolloutEnded {
+			event.Text = e.outcome
+		}
 		activity.Events = append(activity.Events, event)
 	}
 	writeJSON(w, http.StatusOK, activity)

@@ -23,6 +23,8 @@ type Entry struct {
 	Key   string `json:"key"`   // unique among all entries
 	State string `json:"state"` // the state that the process entered
 	Login string `json:"login"` // the login name contained in User
+
+	outcome string // the Outcome of the record
 }
 
 // The first history query requests firstRecords records. While too few match the filter, each further query
@@ -111,8 +113,9 @@ func (d *Dashboard) momentEntry(m Moment) Entry {
 
 func recordEntry(v *cluster.View, r *records.Record) Entry {
 	e := Entry{
-		Key:   fmt.Sprint(r.Node, " ", r.ID, " ", r.Time),
-		Login: r.User,
+		Key:     fmt.Sprint(r.Node, " ", r.ID, " ", r.Time),
+		Login:   r.User,
+		outcome: r.Outcome,
 		Moment: Moment{
 			ID:      uint64(r.ID),
 			Time:    node.Wall(r.When()),

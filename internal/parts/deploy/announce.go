@@ -47,8 +47,8 @@ func hasJustEnded(before, now rollout.Rollout, self string) bool {
 // resultRecord returns the history record of a roll-out that has ended.
 func resultRecord(r rollout.Rollout) history.Record {
 	lines := r.ProgressLines()
-	record := history.Record{Kind: history.Config, Alarm: config.NotifyRolloutFailed}
-	text := "the roll-out has ended: " + lines[len(lines)-1]
+	record := history.Record{Kind: history.Config, Event: history.EventRolloutEnded, Alarm: config.NotifyRolloutFailed}
+	text := lines[len(lines)-1]
 	if r.Reason != "" {
 		text += "; " + r.Cause()
 	}
@@ -58,7 +58,8 @@ func resultRecord(r rollout.Rollout) history.Record {
 	if rollout.IsOfApp(r) { // The app's own receivers select records by this name.
 		record.Name = r.Subject.Name()
 	}
-	record.Text = base.OneLine(text)
+	record.Outcome = base.OneLine(text)
+	record.Text = base.OneLine("the roll-out has ended: " + text)
 	return actionlog.CausedBy(r.By, record)
 }
 

@@ -20,6 +20,8 @@ func TestEventAndOutcomeOfChange(t *testing.T) {
 		{"restart", process.Info{State: process.Starting}, history.EventRestart, ""},
 		{"request", process.Info{State: process.Starting, Cause: user}, history.EventOther, ""},
 		{"schedule", process.Info{State: process.Starting, Cause: schedule}, history.EventScheduledStart, ""},
+		{"memory", process.Info{State: process.Stopping, Cause: process.Cause{Kind: caller.ReasonMemory}},
+			history.EventMemoryRestart, ""},
 		{"success", process.Info{State: process.Exited, Expected: true, How: "exit status 0"},
 			history.EventOther, "exit status 0"},
 		{"crash", process.Info{State: process.Exited, SpawnErr: "Bad exit code 3", How: "exit status 3"},

@@ -204,6 +204,8 @@ func changeEvent(i *process.Info) history.Event {
 		return history.EventRestart
 	case i.State == process.Starting && i.Cause.Kind == caller.ReasonSchedule:
 		return history.EventScheduledStart
+	case i.State == process.Stopping && i.Cause.Kind == caller.ReasonMemory:
+		return history.EventMemoryRestart
 	case i.State == process.Exited && !i.Expected:
 		return history.EventUnexpectedExit
 	}

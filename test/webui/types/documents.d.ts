@@ -38,7 +38,8 @@ interface User { name: string; role: string; programs: string[]; nodes: string[]
 interface Limit { option: string; value: number; }
 interface ReleaseSection { name: string; processes: string[]; needs_admin: boolean; }
 interface NodeSet { node: string; name: string; set: number; sum: string; since: number; user: string; differs: string; }
-interface Rollout { name: string; number: number; set: number; serial: number; user: string; node: string; text: string; state: string; withdrawn: boolean; lines: string[]; failing: string[]; }
+interface NodeProgress { node: string; state: string; }
+interface Rollout { name: string; number: number; set: number; serial: number; user: string; node: string; text: string; state: string; withdrawn: boolean; lines: string[]; failing: string[]; cause: string; progress: NodeProgress[]; rollback_to: number; }
 interface FleetStatus { nodes: NodeSet[]; rollout: Rollout; }
 interface AppReplica { name: string; node: string; state: string; pid: number; port: number; version: number; reason: string; }
 interface AppProgram { name: string; desired: number; running: number; replicas: AppReplica[]; }
