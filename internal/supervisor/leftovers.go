@@ -226,3 +226,28 @@ func (s *Supervisor) waitOrphans(ctx context.Context, group string) error {
 	}
 	return nil
 }
+
+// orphanError reports that a process cannot be added, because an orphan with its name has not stopped yet.
+type orphanError struct{ orphan *orphan }
+
+func (e *orphanError) Error() string {
+	return fmt.Sprintf("%s was left by a daemon that was killed, and is still stopping; try again when it has stopped",
+		e.orphan.spec.Namespec())
+}
+
+// checkOrphanNames returns an *orphanError if cfg gives a program a new process with the name of a live orphan.
+func (s *Supervisor) checkOrphanNames(cfg *config.Config, program string) error {
+	for _, a := range s.orphans {
+		_, err := s.current.Load().find(a.spec.Namespec())
+		if err == nil || a.Info().State.IsStopped() {
+			continue
+		}
+		g, _ := cfg.Group(a.spec.Group)
+		for _, spec := range g.Specs {
+			if spec.Name == a.spec.Name && spec.QualifiedProgram() == program {
+				return &orphanError{orphan: a}
+			}
+		}
+	}
+	return nil
+}

@@ -1,10 +1,12 @@
 package supervisor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
@@ -18,23 +20,15 @@ import (
 // removed when they stop.
 //
 // SetNumprocs returns ErrBadName, ErrShuttingDown, or a *config.Error if the configuration does not allow n
-// processes.
+// processes. It also fails, and changes nothing, if an orphan of a killed daemon has the name of a new process and
+// does not stop within orphanTimeout.
 func (s *Supervisor) SetNumprocs(
 	ctx context.Context, program string, n int,
 ) (added, obsolete []process.Namespec, err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, nil, fmt.Errorf("numprocs of %s: %w", program, err)
 	}
-	// An orphan from a killed daemon may have the name of a new process, so the orphans must stop first.
-	for _, g := range s.current.Load().added() {
-		if !slices.ContainsFunc(g.procs, func(m *proc) bool { return m.spec.QualifiedProgram() == program }) {
-			continue
-		}
-		if err := s.waitOrphans(ctx, g.config.Name); err != nil {
-			return nil, nil, fmt.Errorf("numprocs of %s: %w", program, err)
-		}
-	}
-	fresh, obsolete, err := s.setNumprocs(context.WithoutCancel(ctx), program, n)
+	fresh, obsolete, err := s.setNumprocsAfterOrphans(ctx, program, n)
 	for _, m := range fresh {
 		added = append(added, m.namespec())
 	}
@@ -45,6 +39,29 @@ func (s *Supervisor) SetNumprocs(
 		return added, obsolete, fmt.Errorf("numprocs of %s: %w", program, err)
 	}
 	return added, obsolete, nil
+}
+
+// orphanTimeout is how long SetNumprocs waits for orphans. Their stops can take minutes, and the client may have
+// asked not to wait.
+const orphanTimeout = 5 * time.Second
+
+// setNumprocsAfterOrphans calls setNumprocs, and tries again whenever an orphan that was in the way has stopped.
+func (s *Supervisor) setNumprocsAfterOrphans(
+	ctx context.Context, program string, n int,
+) (fresh []*proc, obsolete []process.Namespec, err error) {
+	waiting, cancel := context.WithTimeout(ctx, orphanTimeout)
+	defer cancel()
+	for {
+		fresh, obsolete, err = s.setNumprocs(context.WithoutCancel(ctx), program, n)
+		conflict, isConflict := errors.AsType[*orphanError](err)
+		if !isConflict {
+			return fresh, obsolete, err
+		}
+		_, waitErr := conflict.orphan.Wait(waiting, func(i process.Info) bool { return i.State.IsStopped() })
+		if waitErr != nil {
+			return nil, nil, cmp.Or(ctx.Err(), err)
+		}
+	}
 }
 
 func (s *Supervisor) setNumprocs(
@@ -65,6 +82,9 @@ func (s *Supervisor) setNumprocs(
 	}
 	cfg, err := s.loaded.Load().WithNumprocs(program, n)
 	if err != nil {
+		return nil, nil, err
+	}
+	if err := s.checkOrphanNames(cfg, program); err != nil {
 		return nil, nil, err
 	}
 	before := s.loaded.Load().Config
