@@ -94,21 +94,6 @@ func (u *update) template(program string) *config.ReplicaTemplate {
 	return findTemplate(u.configured.Replicated, program)
 }
 
-// begin announces the update to AddReplica. The caller must call end, even after an error.
-func (u *update) begin() (end func(), err error) {
-	if !u.hasReplicas {
-		return func() {}, nil
-	}
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	u.updates[u] = true
-	return func() {
-		u.mu.Lock()
-		defer u.mu.Unlock()
-		delete(u.updates, u)
-	}, u.followReplicas()
-}
-
 // isDroppingReplicas reports whether an update in progress removes all replicas of an active template. The caller must
 // hold mu.
 func (s *Supervisor) isDroppingReplicas(group string, active *config.ReplicaTemplate) bool {

@@ -72,7 +72,7 @@ func (u *update) roll(ctx, daemonCtx context.Context, start func(m *proc, before
 
 // forEachBatch calls replace with each batch and then with each late replica, until replace returns false or an error.
 func (u *update) forEachBatch(ctx context.Context, replace func(names []string) (goesOn bool, err error)) error {
-	end, err := u.begin()
+	end, err := u.begin(ctx)
 	defer end()
 	if err != nil {
 		return err

@@ -190,7 +190,7 @@ type Supervisor struct {
 	ended bool
 	// disabled records, by program name, which programs must not start.
 	disabled map[string]bool
-	// updates holds the updates in progress of groups that have or get replicas.
+	// updates holds the updates in progress.
 	updates map[*update]bool
 	// replicaLogs has the paths of the AUTO log files of all replicas that this node has held; see replicaLogKey.
 	replicaLogs map[string]string

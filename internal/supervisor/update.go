@@ -28,7 +28,7 @@ func (s *Supervisor) UpdateGroup(ctx context.Context, name string, stopped func(
 	if err != nil {
 		return err
 	}
-	end, err := u.begin()
+	end, err := u.begin(ctx)
 	defer end()
 	if err != nil {
 		return err
@@ -71,6 +71,10 @@ type update struct {
 	reserved reservation
 	// earlierStops maps process names to their latest stop requests from before the update, which it overrides.
 	earlierStops map[string]*stopRequest
+	// isSuperseded is true if a later update has taken over. Supervisor.mu guards it.
+	isSuperseded bool
+	// replaced is closed when the latest call of replace ends, and is nil before the first. Supervisor.mu guards it.
+	replaced chan struct{}
 }
 
 // newUpdate prepares the update of a group to a configuration.
@@ -100,14 +104,20 @@ func (s *Supervisor) newUpdate(cfg *loadedConfig, name string) (*update, error) 
 			u.earlierStops[m.spec.Name] = m.lastStop.Load()
 		}
 	}
-	if g != nil && configured {
-		u.unchanged, u.recreate = config.Unchanged(g.config, now)
+	return u, u.compare()
+}
+
+// compare determines which parts of the active group the update has to replace.
+func (u *update) compare() error {
+	g := u.current.Load().named(u.name)
+	if g != nil && u.configured != nil {
+		u.unchanged, u.recreate = config.Unchanged(g.config, *u.configured)
 		u.keepSurvivors(g)
 	} else {
-		u.recreate = true
+		u.unchanged, u.recreate = nil, true
 	}
-	u.hasReplicas = len(now.Replicated) > 0 || g != nil && len(g.config.Replicated) > 0
-	return u, u.followReplicas()
+	u.hasReplicas = u.configured != nil && len(u.configured.Replicated) > 0 || g != nil && len(g.config.Replicated) > 0
+	return u.followReplicas()
 }
 
 // stale returns the names of the processes that are to be replaced, added or removed, in this order.
@@ -151,6 +161,11 @@ func (u *update) keepsDependencies(m *proc) bool {
 // replace stops the named processes and replaces them according to the new configuration. It returns the new
 // processes in start order, without starting them.
 func (u *update) replace(ctx context.Context, names []string) (fresh []*proc, err error) {
+	end, err := u.beginReplacement()
+	if err != nil {
+		return nil, err
+	}
+	defer end()
 	clustered := u.deps.Remote != nil && u.deps.Remote.Managed(u.name)
 	for _, m := range u.active(names) {
 		if info := m.Info(); clustered && info.State.IsRunning() {
