@@ -175,6 +175,20 @@ func (u *users) end(r *request, concerned []process.Namespec, now func(process.N
 	}
 }
 
+// endForNewMembers records the end of an update for the processes of its groups that were not known when it began.
+// As for the known processes, their state is unpredictable if the update has failed or a request has overlapped it.
+func (u *users) endForNewMembers(groups []string, known []process.Namespec, hasFailed bool) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	for ns, w := range u.expectations {
+		isRequested := w.inFlight > 0 || w.want != configured
+		if (isRequested || hasFailed) && slices.Contains(groups, ns.Group) && !slices.Contains(known, ns) {
+			w.want = either
+			w.overlapped = w.inFlight > 0
+		}
+	}
+}
+
 // mayRun records that starting some processes may also start their dependencies, even if users had stopped
 // those.
 func (u *users) mayRun(s *supervisor.Supervisor, started []process.Namespec) {
@@ -217,6 +231,11 @@ func (n *node) resetExpectations() {
 	defer n.users.mu.Unlock()
 	defer n.disk.lost.Store(false)
 	defer clear(n.users.edited)
+	for ns, isKept := range kept {
+		if isKept {
+			n.users.expectationFor(ns)
+		}
+	}
 	for ns, w := range n.users.expectations {
 		i := slices.IndexFunc(file, func(p program) bool { return p.name == ns.Group })
 		scheduled := i >= 0 && slices.ContainsFunc(file[i].options, func(o string) bool {
@@ -230,6 +249,11 @@ func (n *node) resetExpectations() {
 			w.want = either
 		case scheduled && w.want == down && !n.scenario.has("restore_state=true") && file[i].has("autostart=true"):
 			w.want = either // Autostart runs the job once, although its schedule is stopped.
+		case kept[ns] && !scheduled && w.want == configured:
+			// A process that was started as a dependency is kept even if its dependent is gone.
+			if file[i].has("autostart=false") {
+				w.want = either
+			}
 		case scheduled && w.want != up, !scheduled && n.scenario.has("restore_state=true"):
 		case !kept[ns]:
 			w.want = configured

@@ -47,3 +47,18 @@ func TestMain(m *testing.M) {
 	debug.SetGCPercent(400)
 	os.Exit(m.Run())
 }
+
+// TestRegressions plays scenarios that are too rare for TestSimulation to meet.
+func TestRegressions(t *testing.T) {
+	for name, seed := range map[string]uint64{
+		"a kept dependency outlives its dependent": 940012091,
+		"numprocs needs the name of an orphan":     940016212,
+		"two rolling updates overlap":              940017814,
+	} {
+		t.Run(name, func(t *testing.T) {
+			if violation, _ := generateScenario(seed).play(t, true); violation != "" {
+				t.Errorf("-seed %d: %s", seed, violation)
+			}
+		})
+	}
+}

@@ -220,7 +220,7 @@ func (r *request) affectedProcesses(s *supervisor.Supervisor) (all []process.Nam
 
 // update applies the configuration file, as "supervisorctl update" does.
 func (n *node) update(r *request) error {
-	var all []process.Namespec
+	var all, unchanged []process.Namespec
 	var removed, changed, added []string
 	changes := n.users.changed()
 	_, err := n.call(r, func(_ context.Context, s *supervisor.Supervisor) ([]supervisor.Result, error) {
@@ -231,13 +231,18 @@ func (n *node) update(r *request) error {
 		for _, name := range slices.Concat(removed, changed, added) {
 			all = append(all, n.users.members(name, s.Processes())...)
 		}
+		stale := s.Stale()
+		unchanged = slices.DeleteFunc(r.affectedProcesses(s),
+			func(ns process.Namespec) bool { return slices.Contains(stale, ns) })
 		return nil, err
 	})
 	n.users.begin(all)
 	each := func(names []string, do func(context.Context, *supervisor.Supervisor, string) error) {
 		for _, name := range names {
 			_, bad := n.call(r, func(ctx context.Context, s *supervisor.Supervisor) ([]supervisor.Result, error) {
-				return nil, do(ctx, s, name)
+				err := do(ctx, s, name)
+				n.users.members(name, s.Processes()) // The call creates expectations for the new processes.
+				return nil, err
 			})
 			err = errors.Join(err, bad)
 		}
@@ -261,8 +266,12 @@ func (n *node) update(r *request) error {
 		if err != nil || n.users.renumbered[ns.Group] > 0 {
 			return either
 		}
+		if slices.Contains(unchanged, ns) {
+			return before
+		}
 		return configured
 	})
+	n.users.endForNewMembers(slices.Concat(removed, changed), all, err != nil)
 	for _, name := range changed {
 		if err != nil {
 			n.users.renumber(name)
