@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/supervisor/child"
+	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
 // fakeSpawner starts children that live in memory. The command line says how a child behaves:
@@ -88,7 +89,7 @@ func (f *fakeSpawner) Adopt(saved child.SavedChild, sink child.Sink) (child.Chil
 }
 
 func (f *fakeSpawner) Spawn(ctx context.Context, cmd child.Command, sink child.Sink) (child.Child, error) {
-	c := &fakeChild{spawner: f, sink: sink, behaviour: cmd.Args}
+	c := &fakeChild{spawner: f, sink: sink, behaviour: cmd.Args, record: cmd.Record}
 	for _, v := range cmd.Env {
 		if name, ok := strings.CutPrefix(v, "SUPERVISOR_PROCESS_NAME="); ok {
 			c.name = name
@@ -134,6 +135,7 @@ type fakeChild struct {
 	behaviour []string
 	name      string
 	pid       int
+	record    *leftover.Child
 
 	mu     sync.Mutex
 	gone   bool

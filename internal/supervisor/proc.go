@@ -135,7 +135,10 @@ func (s *Supervisor) newProc(g *group, spec *process.Spec, saved *SavedProcess) 
 	}
 	// Only the mode that keeps leftover children needs the fingerprint, which is slow to compute.
 	if s.daemon.Leftovers == config.KeepLeftovers {
-		cfg.Section = sync.OnceValue(func() string { return config.Fingerprint(started) })
+		cfg.Section = func() string { return config.Fingerprint(m.startedSpec()) }
+		if spec.App.SectionSum == "" { // Only a process with restart_on_deploy=false ever gets another spec.
+			cfg.Section = sync.OnceValue(cfg.Section)
+		}
 		cfg.Watched = m.encodeWatchedFiles
 	}
 	m.Actor, err = child.New(cfg)

@@ -29,13 +29,14 @@ func TestRestartOnDeploy(t *testing.T) {
 	}
 	site := &oneAppSite{app: config.AppSource{Name: "g", Dir: dir, DefaultPath: dir}}
 	useSite := func(cfg *config.Config, d *Deps) {
+		cfg.Supervisord.Leftovers = config.KeepLeftovers
 		d.Reload = func() (*config.Config, error) { return config.Load(cfg.Path, config.Flags{Site: site}) }
 	}
 	withReplicas(t, "", useSite, func(t *testing.T, w *replicaWorld) {
 		ctx := t.Context()
 		deploy := func() {
 			site.app.Version++
-			w.configure("fleet=true\n")
+			w.configure("fleet=true\nleftovers=keep\n")
 			w.must(w.UpdateGroup(ctx, "g", func() {}))
 		}
 		expect := func(what string, starts, version int) {
@@ -44,7 +45,11 @@ func TestRestartOnDeploy(t *testing.T) {
 			p := w.Processes()[0]
 			expectText(t, what, fmt.Sprint(p.Info.State, p.Info.PID-firstPID+1, p.Spec.Replica.Version),
 				fmt.Sprint("RUNNING ", starts, version))
-			if changed := w.configure("fleet=true\n"); len(changed) > 0 {
+			w.spawner.mu.Lock()
+			record := w.spawner.children[starts-1].record
+			w.spawner.mu.Unlock()
+			expectText(t, what+": fingerprint for leftovers=keep", record.Section, config.Fingerprint(p.Spec))
+			if changed := w.configure("fleet=true\nleftovers=keep\n"); len(changed) > 0 {
 				t.Errorf("%s: %v still needs an update", what, changed)
 			}
 		}
@@ -60,7 +65,7 @@ func TestRestartOnDeploy(t *testing.T) {
 		expect("after a start", 2, 2)
 
 		site.app.Version++
-		w.configure("fleet=true\n")
+		w.configure("fleet=true\nleftovers=keep\n")
 		w.trial(ctx, TrialConfig{}).Update(func(string) bool { return true })
 		expect("after a trial", 2, 2)
 		w.must(w.SignalProcess(ctx, ns("g:web_0"), syscall.SIGKILL))
