@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
@@ -77,6 +78,13 @@ func (u *update) inheritLaterStops(old, fresh []*proc) {
 				"process", m.namespec().String(), "error", err)
 		}
 	}
+}
+
+// IsStopRequested reports whether a user or the cluster has stopped a process, and it has not started since. The stops
+// of restarts and updates do not count.
+func (s *Supervisor) IsStopRequested(ns process.Namespec) bool {
+	m, err := s.current.Load().find(ns)
+	return err == nil && m.stopRequested.Load()
 }
 
 // isRestartCanceled reports whether ctx belongs to a restart, and another request has stopped the process since the

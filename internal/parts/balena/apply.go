@@ -137,15 +137,17 @@ func (u *updater) updateGroup(
 // before any process starts. If the processes do not stop in time, the group stays unchanged. If the group is
 // removed but cannot be added again, the next update run adds it.
 func (u *updater) reloadGroup(ctx context.Context, op *operation, g supervisor.Group, stopped func() error) error {
-	// The group was removed in the meantime, and UpdateGroup would add it again.
-	if _, err := u.d.sup.Group(g.Name); err != nil {
+	// While the update took its lock, a user may have stopped a process or removed the group. UpdateGroup would add a
+	// removed group again.
+	g, err := u.d.sup.Group(g.Name)
+	if err != nil {
 		return err
 	}
 	u.wasRunning[g.Name] = filterProcesses(g.Processes, isRunning)
 	stopping, cancel := context.WithTimeout(ctx, supervisor.StopTime(g.Processes)+time.Minute)
 	defer cancel()
 	var prepared error
-	err := u.d.sup.UpdateGroup(stopping, g.Name, func() {
+	err = u.d.sup.UpdateGroup(stopping, g.Name, func() {
 		op.unlock()
 		prepared = stopped()
 	})
@@ -182,8 +184,8 @@ func (u *updater) add(ctx context.Context, name string) error {
 }
 
 // restoreProcesses prepares the update lock of a replaced group and starts the processes that ran before, with
-// their new configuration. It does not wait for RUNNING: a process that fails to start does not fail the
-// update.
+// their new configuration, unless a request has stopped them since. It does not wait for RUNNING: a process that
+// fails to start does not fail the update.
 func (u *updater) restoreProcesses(ctx context.Context, name string) error {
 	d := u.d
 	g, err := d.sup.Group(name)
@@ -203,6 +205,9 @@ func (u *updater) restoreProcesses(ctx context.Context, name string) error {
 	}))
 	failed := []error{d.locks.Prepare(lockOf(g))}
 	for _, p := range list {
+		if d.sup.IsStopRequested(p.Spec.Namespec()) {
+			continue
+		}
 		err := d.sup.StartProcessArgs(ctx, p.Spec.Namespec(), before[p.Spec.Name], false)
 		if err != nil && !errors.Is(err, process.ErrAlreadyStarted) {
 			failed = append(failed, err)

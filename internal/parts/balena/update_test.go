@@ -74,6 +74,28 @@ func TestUpdate(t *testing.T) {
 	wantList(t, "groups", w.groups(), []string{"web"})
 }
 
+// TestStopDuringUpdate checks that an update does not restore the processes that a user has stopped meanwhile.
+func TestStopDuringUpdate(t *testing.T) {
+	// The program a ignores its stop signal, so the update lasts until the test kills it.
+	const group = "[group:grp]\nprograms=a,b\n" +
+		"[program:b]\ncommand=PLAY idle\nstartsecs=0\n" +
+		"[program:a]\ncommand=PLAY idle\nstartsecs=0\nstopsignal=CONT\nstopwaitsecs=600\n"
+	w := newWorld(t, group, nil)
+	w.sup.Wait("grp:a", process.Running)
+	w.sup.Wait("grp:b", process.Running)
+	w.sup.Configure(strings.Replace(group, "CONT", "TERM", 1))
+	w.Update(false, false)
+	w.sup.Wait("grp:a", process.Stopping)
+	_, stopErr := w.sup.StopAll(t.Context(), false)
+	w.sup.Wait("grp:b", process.Stopped)
+	killErr := w.sup.SignalProcess(t.Context(), process.ParseNamespec("grp:a"), syscall.SIGKILL)
+	if err := errors.Join(stopErr, killErr); err != nil {
+		t.Fatal(err)
+	}
+	want(t, "status", w.idle(), updateStatus{})
+	want(t, "states", w.sup.States(), "grp:a STOPPED, grp:b STOPPED")
+}
+
 func TestUpdateLocked(t *testing.T) {
 	w := newWorld(t, programs, nil)
 	before := w.sup.Wait("web", process.Running).PID
