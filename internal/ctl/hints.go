@@ -1,6 +1,7 @@
 package ctl
 
 import (
+	"slices"
 	"strings"
 )
 
@@ -52,7 +53,7 @@ func groupHint(known []record, name string) string {
 func nameHint(known []record, name string) string {
 	var members []string
 	for _, info := range known {
-		if info.text("name") == name {
+		if info.text("name") == name && !slices.Contains(members, info.namespec()) {
 			members = append(members, info.namespec())
 		}
 	}

@@ -77,7 +77,7 @@ func (c *control) adaptToTarget(cmd *command) *command {
 // dispatchToTarget runs a valid command on the daemon or the context that the user has chosen.
 func (c *control) dispatchToTarget(ctx context.Context, in *invocation) error {
 	c.announce, c.serverNode = nil, ""
-	if c.target.isAmbiguous {
+	if c.target.isAmbiguous && !in.isSet("plan") {
 		c.announce = sync.OnceFunc(func() { c.notef("acting on %s", c.target.label) })
 	}
 	switch {

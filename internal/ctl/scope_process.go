@@ -55,6 +55,9 @@ func (c *control) runWhereProcessesAre(ctx context.Context, in *invocation) erro
 		if err := in.run(ctx, c, &part); err != nil {
 			return err
 		}
+		if in.isSet("rolling") && c.exitStatus != exitSuccess {
+			break // The first failure ends a rolling restart on all nodes.
+		}
 	}
 	return nil
 }
