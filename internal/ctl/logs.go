@@ -106,12 +106,11 @@ func mergeLogs(ctx context.Context, c *control, in *invocation) error {
 	for _, m := range members {
 		query.Set(m.Name, fmt.Sprint(m.Value))
 	}
-	since := time.Now().Format(time.RFC3339Nano)
+	var cursor logCursor
 	for {
-		resume, err := c.copyLines(ctx, query, in, &since)
+		err := c.copyLines(ctx, query, in, &cursor)
 		if errors.Is(err, client.ErrInterrupted) && in.isSet("follow") && ctx.Err() == nil {
 			c.notef("%s; reconnecting", err)
-			query.Del("resume")
 			err = nil
 		}
 		if err != nil || !in.isSet("follow") || ctx.Err() != nil {
@@ -120,11 +119,7 @@ func mergeLogs(ctx context.Context, c *control, in *invocation) error {
 		// The stream has ended, usually because the daemon is being upgraded. The loop reconnects after a short
 		// pause.
 		pause(ctx)
-		query.Del("n")
-		query.Set("since", since)
-		if resume != "" {
-			query.Set("resume", resume)
-		}
+		cursor.resume(query)
 	}
 }
 
@@ -148,42 +143,39 @@ func (c *control) listLines(ctx context.Context, in *invocation, members rpc.Map
 	return cmp.Or(c.reportBadArgument(err), out.Flush())
 }
 
-// copyLines prints the log lines of one HTTP response. It returns the position at which the daemon can resume
-// the stream after an upgrade. It also sets *since to the time of the last line, so that the caller can resume
-// by time if the daemon cannot use the position.
-func (c *control) copyLines(
-	ctx context.Context, query url.Values, in *invocation, since *string,
-) (resume string, err error) {
+// copyLines prints the new log lines of one HTTP response, and records them in cursor.
+func (c *control) copyLines(ctx context.Context, query url.Values, in *invocation, cursor *logCursor) error {
 	response, err := c.endpoint().Open(ctx, http.MethodGet, "/ops/logs?"+query.Encode(), nil)
 	if err != nil {
-		return "", err
+		return err
 	}
 	defer response.Body.Close()
+	cursor.begin(response.Header.Get(rpc.ResumeTrailer))
 	out := bufio.NewWriterSize(c.out, 64<<10)
 	defer out.Flush()
 	lines := bufio.NewReaderSize(response.Body, 64<<10)
 	for {
 		data, err := lines.ReadBytes('\n')
 		if errors.Is(err, io.EOF) && len(data) == 0 {
-			return response.Trailer.Get(rpc.ResumeTrailer), nil
+			cursor.end(response.Trailer.Get(rpc.ResumeTrailer))
+			return nil
 		}
 		if err != nil {
-			return "", cmp.Or(ctx.Err(), err)
+			return cmp.Or(ctx.Err(), err)
 		}
 		var line logLine
-		if c.printsJSON {
-			out.Write(data)
-		}
 		if err := json.Unmarshal(data, &line); err != nil {
-			return "", err
+			return err
 		}
-		*since = cmp.Or(line.Time, *since)
-		if !c.printsJSON {
+		isNew := !in.isSet("follow") || cursor.add(line)
+		if isNew && c.printsJSON {
+			out.Write(data)
+		} else if isNew {
 			c.writeLine(out, in, &line)
 		}
 		if lines.Buffered() == 0 {
 			if err := out.Flush(); err != nil {
-				return "", err
+				return err
 			}
 		}
 	}
