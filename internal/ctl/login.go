@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -80,11 +81,9 @@ func addContext(ctx context.Context, c *control, in *invocation, store contexts.
 		return nil
 	}
 	added := contexts.Context{Login: l, Addresses: addedAddresses(in)}
-	if c.caCerts != "" {
-		added.CACerts, err = filepath.Abs(c.caCerts)
-		if err != nil {
-			return err
-		}
+	added.CACerts, err = c.authorityToSave(l.Trust)
+	if err != nil {
+		return err
 	}
 	cluster := client.NewCluster(client.ClusterConfig{Context: added, Username: config.TokenUser, Password: l.Token})
 	defer cluster.Close()
@@ -101,6 +100,22 @@ func addContext(ctx context.Context, c *control, in *invocation, store contexts.
 	}
 	c.printf("Logged in to %s.", console.Sanitize(strings.Join(nodeNames(nodes), ", ")))
 	return c.makeCurrent(store, name)
+}
+
+// authorityToSave returns the absolute path of the file that --cacert names, or "" if the login has no use for it.
+func (c *control) authorityToSave(trust login.Trust) (string, error) {
+	if c.caCerts == "" {
+		return "", nil
+	}
+	if warning := unusedAuthorityWarning(trust); warning != "" {
+		c.notef("warning: %s", warning)
+		return "", nil
+	}
+	// Without this check, a wrong file would go unnoticed until the node's certificate is renewed.
+	if _, err := client.LoadAuthorities(c.caCerts); err != nil {
+		return "", err
+	}
+	return filepath.Abs(c.caCerts)
 }
 
 func (c *control) readLoginString(ctx context.Context, words []string) (string, error) {
@@ -152,6 +167,9 @@ func (c *control) makeCurrent(store contexts.Store, name string) error {
 	c.switchServer("")
 	c.useContext(name, nil)
 	c.printf("The current context is %s.", name)
+	if _, ok := os.LookupEnv(loginVariable); ok {
+		c.notef("warning: %s is set, and takes precedence over the current context", loginVariable)
+	}
 	return nil
 }
 

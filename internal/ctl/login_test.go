@@ -46,3 +46,46 @@ func TestLoginSavesAuthority(t *testing.T) {
 	t.Chdir(t.TempDir())
 	expect(exitSuccess, "42", "pid")
 }
+
+func TestLoginChecksAuthority(t *testing.T) {
+	mux := http.NewServeMux()
+	mux.HandleFunc("/rpc/ops.directory", func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprintf(w, `{"nodes":[{"name":"n1","address":%q}],"revoked":[]}`, r.Host)
+	})
+	server := httptest.NewTLSServer(mux)
+	t.Cleanup(server.Close)
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	nodes := []login.Node{{Name: "n1", Address: server.Listener.Addr().String()}}
+	fingerprint := login.Fingerprint(server.Certificate().Raw)
+	for _, tt := range []struct {
+		trust login.Trust
+		exit  int
+		want  string
+	}{
+		{trust: login.Trust{Authority: fingerprint}, exit: exitSuccess, want: "--cacert has no effect"},
+		{trust: login.Trust{Certificate: fingerprint}, exit: exitGeneric, want: "missing.crt"},
+	} {
+		text := login.Login{Nodes: nodes, Trust: tt.trust, Token: "secret"}.Encode()
+		got := runWithoutFile(t, "--cacert", "missing.crt", "login", text)
+		if got.exit != tt.exit || !strings.Contains(got.errOut, tt.want) {
+			t.Errorf("got %+v, want status %d and %q", got, tt.exit, tt.want)
+		}
+	}
+}
+
+func TestLoginWarnsOfIgnoredSettings(t *testing.T) {
+	text, _ := startFakeCluster(t, &fake{})
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	if got := runWithoutFile(t, "login", text); got.exit != exitSuccess || got.errOut != "" {
+		t.Errorf("got %+v, want status 0 without a warning", got)
+	}
+	for _, name := range []string{"--cacert", "--context", "--username", "--password", "--token-file"} {
+		if got := runWithoutFile(t, name, "x", "login", text); !strings.Contains(got.errOut, name+" has no effect") {
+			t.Errorf("got %+v, want a warning about %s", got, name)
+		}
+	}
+	t.Setenv(loginVariable, text)
+	if got := runWithoutFile(t, "context", "use", "n1"); !strings.Contains(got.errOut, loginVariable) {
+		t.Errorf("got %+v, want a warning about %s", got, loginVariable)
+	}
+}

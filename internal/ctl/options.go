@@ -100,7 +100,11 @@ func readOptions(args []string) (options, error) {
 	}
 	o.args = rest
 	o.override(given)
-	if o.cluster() != nil || managesContexts(rest) {
+	if managesContexts(rest) {
+		o.warnOfUnusedFlags(rest[0], given)
+		return o, nil
+	}
+	if o.cluster() != nil {
 		return o, nil
 	}
 	if _, ok := given["cacert"]; ok && !client.IsHTTPS(o.serverURL) {

@@ -2,6 +2,7 @@ package ctl
 
 import (
 	"fmt"
+	"net/url"
 	"os"
 	"slices"
 
@@ -145,11 +146,46 @@ func (o *options) useCluster(label string, given map[string]string, cluster clie
 	}
 	cluster.Username, cluster.Password = config.TokenUser, cluster.Context.Login.Token
 	cluster.CACerts = given["cacert"]
-	if trust := cluster.Context.Login.Trust; cluster.CACerts != "" && trust.Certificate == "" {
-		o.warnings = append(o.warnings, "--cacert has no effect, because the login decides which nodes are trusted")
+	if warning := unusedAuthorityWarning(cluster.Context.Login.Trust); warning != "" && cluster.CACerts != "" {
+		o.warnings = append(o.warnings, warning)
 	}
 	o.target = target{label: label, cluster: client.NewCluster(cluster)}
 	o.serverURL = label
+}
+
+// unusedAuthorityWarning explains why --cacert does not apply to a login. It returns "" if the flag applies.
+func unusedAuthorityWarning(trust login.Trust) string {
+	switch {
+	case trust.Authority != "":
+		return "--cacert has no effect, because the login trusts only the cluster's own authority"
+	case trust.PlainHTTP:
+		return "--cacert has no effect, because the nodes of the login have no TLS"
+	}
+	return ""
+}
+
+// warnOfUnusedFlags warns of the global flags that login, logout and context do not use.
+func (o *options) warnOfUnusedFlags(command string, given map[string]string) {
+	unused := []string{"serverurl", "username", "password", "token-file"}
+	if command != "login" {
+		unused = append(unused, "cacert")
+	}
+	if command != "logout" {
+		unused = append(unused, "context")
+	}
+	for _, name := range unused {
+		if _, ok := given[name]; ok {
+			o.warnings = append(o.warnings, fmt.Sprintf("--%s has no effect on %s; see %[2]s --help", name, command))
+		}
+	}
+}
+
+// redactedServer returns the name of the target for a message, without any password that its URL has.
+func (o *options) redactedServer() string {
+	if address, err := url.Parse(o.serverURL); err == nil && address.User != nil {
+		return address.Redacted()
+	}
+	return o.serverURL
 }
 
 // announceTarget names the target on standard error if the user could mistake it. It is called before each action.

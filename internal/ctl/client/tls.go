@@ -33,15 +33,24 @@ func (e Endpoint) tlsConfig() (*tls.Config, error) {
 	if e.CACerts == "" || !IsHTTPS(e.URL) {
 		return nil, nil
 	}
-	data, err := os.ReadFile(e.CACerts)
+	authorities, err := LoadAuthorities(e.CACerts)
+	if err != nil {
+		return nil, err
+	}
+	return &tls.Config{RootCAs: authorities}, nil
+}
+
+// LoadAuthorities reads the PEM file that --cacert or ca_certs names.
+func LoadAuthorities(path string) (*x509.CertPool, error) {
+	data, err := os.ReadFile(path)
 	if err != nil {
 		return nil, &authorityError{cause: err}
 	}
 	authorities := x509.NewCertPool()
 	if !authorities.AppendCertsFromPEM(data) {
-		return nil, &authorityError{cause: fmt.Errorf("%s has no certificate in PEM format", e.CACerts)}
+		return nil, &authorityError{cause: fmt.Errorf("%s has no certificate in PEM format", path)}
 	}
-	return &tls.Config{RootCAs: authorities}, nil
+	return authorities, nil
 }
 
 // ExplainError returns a message with a remedy for a certificate that is not trusted, and for a request that

@@ -51,12 +51,12 @@ func (c *Cluster) verifyChain(host string, chain []*x509.Certificate) error {
 		options.Roots = x509.NewCertPool()
 		options.Roots.AddCert(leaf)
 	default:
-		config, err := Endpoint{URL: clusterURL, CACerts: cmp.Or(c.config.CACerts, c.config.Context.CACerts)}.tlsConfig()
-		if err != nil {
-			return err
-		}
-		if config != nil {
-			options.Roots = config.RootCAs
+		if path := cmp.Or(c.config.CACerts, c.config.Context.CACerts); path != "" {
+			authorities, err := LoadAuthorities(path)
+			if err != nil {
+				return err
+			}
+			options.Roots = authorities
 		}
 		options.DNSName = host
 		options.Intermediates = x509.NewCertPool()
