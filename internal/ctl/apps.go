@@ -141,7 +141,7 @@ func (c *control) reportPlainly(in *invocation, err error) error {
 	case isNetwork && network.Op == "dial":
 		c.isUnreachable = true
 		status = exitStatusUnknown
-		text = fmt.Sprintf("cannot reach the daemon at %s: %s", c.serverURL, network.Err)
+		text = fmt.Sprintf("cannot reach the daemon at %s: %s", c.redactedServer(), network.Err)
 	}
 	c.failOnStderr(status, "%s: %s", in.name, text)
 	return nil

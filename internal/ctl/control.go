@@ -26,7 +26,7 @@ const (
 	exitNotRunning    = 7
 
 	exitStatusNotRunning = 3 // Only the command status uses this value.
-	exitStatusUnknown    = 4 // Only the command status uses this value.
+	exitStatusUnknown    = 4 // The state of a process, or the result of a command, is unknown.
 
 	exitInterrupted = 130 // The user pressed Ctrl-C during a command.
 )
@@ -51,7 +51,7 @@ type control struct {
 	serverNode string
 	// announce prints the target on its first call during a command. It is nil if the target is obvious.
 	announce func()
-	// exitStatus is the exit status that the commands have set so far.
+	// exitStatus is the exit status that the current command has set so far.
 	exitStatus int
 	// printsJSON is set by "-o json". Standard output then carries only the requested data.
 	printsJSON bool

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -109,10 +108,7 @@ func (u *upload) readAppArchive(ctx context.Context, appFile string) (config.App
 // printDeployHeading says which app goes where, before anything is uploaded.
 func (c *control) printDeployHeading(ctx context.Context, u *upload, size archive.Size) {
 	const maxNamedNodes = 8
-	target := c.serverURL
-	if address, err := url.Parse(target); err == nil && c.cluster() == nil {
-		target = address.Redacted()
-	}
+	target := c.redactedServer()
 	// The call fails on a standalone daemon, and for a user who may not see the nodes.
 	nodes, _ := c.callRecords(ctx, "supvisors.get_all_instances_info")
 	var nicks []string

@@ -4,12 +4,12 @@ import (
 	"context"
 	"strings"
 
-	"github.com/supvisors/supvisors/rpc"
+	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
 // showReleases prints a line for each release that a node keeps.
 func showReleases(ctx context.Context, c *control, in *invocation) error {
-	list, err := c.callRecord(ctx, "ops.releases", rpc.Map{{Name: "names", Value: toAnySlice(in.names)}})
+	list, err := c.callRecord(ctx, "ops.releases", listOption("names", in.names))
 	if err != nil {
 		return c.reportOpsFault(in, err)
 	}
@@ -33,7 +33,8 @@ func showReleases(ctx context.Context, c *control, in *invocation) error {
 		c.printf("no release was deployed yet")
 	}
 	for _, d := range differences {
-		c.printf("%s: %s differs: %s", d.text("name"), d.text("node"), strings.ReplaceAll(d.text("text"), "\n", "; "))
+		reason := strings.ReplaceAll(d.text("text"), "\n", "; ")
+		c.printf("%s", console.Sanitize(d.text("name")+": "+d.text("node")+" differs: "+reason))
 	}
 	for _, r := range list.structs("rollouts") {
 		c.printRolloutState(r)
@@ -43,7 +44,7 @@ func showReleases(ctx context.Context, c *control, in *invocation) error {
 
 // latestRollout returns the running or the last roll-out of an app or a release, or nil if there was none.
 func (c *control) latestRollout(ctx context.Context, name string) (record, error) {
-	list, err := c.callRecord(ctx, "ops.releases", rpc.Map{{Name: "names", Value: []any{name}}})
+	list, err := c.callRecord(ctx, "ops.releases", listOption("names", []string{name}))
 	if rollouts := list.structs("rollouts"); len(rollouts) > 0 {
 		return rollouts[0], nil
 	}

@@ -6,6 +6,10 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/login"
 )
 
 // runShell runs the interactive shell. It first runs "status", and then the user's commands until "quit",
@@ -18,6 +22,8 @@ func (c *control) runShell(ctx context.Context) {
 	}
 	line := "status"
 	for {
+		// A command with several steps reads the status to decide whether it continues.
+		c.exitStatus = exitSuccess
 		err := c.runInterruptible(ctx, line)
 		if err == nil {
 			line, err = c.readCommandLine(ctx)
@@ -39,10 +45,22 @@ func (c *control) readCommandLine(ctx context.Context) (string, error) {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()
 	line, err := c.console.ReadLine(ctx, c.prompt+"> ")
-	if name, _, _ := parseLine(line); name != "login" { // A login string must not reach the history file.
+	if !mayContainSecret(line) {
 		c.console.AddToHistory(line)
 	}
 	return line, err
+}
+
+// mayContainSecret reports whether a command line must stay out of the history file. It also recognizes two likely
+// mistakes: a login string without its command, and a value on the line of "secret set".
+func mayContainSecret(line string) bool {
+	name, args, _ := parseLine(line)
+	isLoginString := func(word string) bool {
+		_, err := login.Parse(word)
+		return err == nil
+	}
+	hasValue := name == "secret" && len(args) > 0 && args[0] == "set" && (len(args) > 3 || strings.Contains(line, "="))
+	return name == "login" || hasValue || slices.ContainsFunc(strings.Fields(line), isLoginString)
 }
 
 // runInterruptible runs one command line, and cancels it on Ctrl-C.
