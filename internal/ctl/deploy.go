@@ -105,6 +105,9 @@ func deploy(ctx context.Context, c *control, in *invocation) error {
 	if err != nil {
 		return c.reportOpsFault(in, err)
 	}
+	if r == nil {
+		return c.failDeploy(exitGeneric, fmt.Errorf("there was no roll-out of %s yet", name))
+	}
 	return c.showRollout(ctx, releaseSubject(name), r, "done")
 }
 

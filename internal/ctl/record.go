@@ -19,7 +19,7 @@ func (r record) value(key string) any {
 	return v
 }
 
-// text returns a field, formatted as Python's str() does.
+// text returns a field, formatted as Python's str() does. A missing field yields "None", not "".
 func (r record) text(key string) string { return pyStr(r.value(key)) }
 
 // texts returns several fields, formatted as Python's str() does.

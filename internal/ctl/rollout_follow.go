@@ -8,9 +8,11 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/ctl/client"
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -23,7 +25,7 @@ const reconnectTimeout = 2 * time.Minute
 // release's commands.
 func (c *control) followRollout(ctx context.Context, subject rpc.Member, r record,
 	print func(line string), printOutput func(node, text string)) (state string, err error) {
-	f := follower{control: c, subject: subject, serial: r.number("serial")}
+	f := follower{control: c, subject: subject, serial: r.number("serial"), began: time.Now(), latest: r}
 	f.wantsOutput = printOutput != nil && subject.Name == "release" && f.serial > 0
 	printed := map[string]bool{}
 	printNew := func(lines []string) {
@@ -50,6 +52,7 @@ func (c *control) followRollout(ctx context.Context, subject rpc.Member, r recor
 		if err != nil {
 			return "", err
 		}
+		f.latest = r
 		for _, line := range output {
 			printOutput(line.text("node"), line.text("text"))
 		}
@@ -66,6 +69,9 @@ type follower struct {
 	serial, seen int
 	wantsOutput  bool
 	cursor       string
+	// began is the time at which the client began to follow, and latest is the last known state of the roll-out.
+	began  time.Time
+	latest record
 }
 
 // next waits for the next state of the roll-out. It retries while the node is being upgraded or reloaded.
@@ -93,6 +99,10 @@ func (f *follower) poll(ctx context.Context) (r record, output []record, err err
 	// A healthy node responds to this long poll within 20 seconds.
 	ctx, cancel := context.WithTimeout(ctx, reconnectTimeout)
 	defer cancel()
+	if f.console.IsFullTerminal() {
+		hide := console.ShowStatus(f.out, summarizeRollout(f.latest), f.began)
+		defer hide()
+	}
 	options := rpc.Map{f.subject, {Name: "serial", Value: f.serial}, {Name: "seen", Value: f.seen}}
 	if f.wantsOutput {
 		r, err = f.callRecord(ctx, "ops.rollout_output", append(options, rpc.Member{Name: "cursor", Value: f.cursor}))
@@ -109,6 +119,29 @@ func (f *follower) poll(ctx context.Context) (r record, output []record, err err
 	}
 	r, err = f.callRecord(ctx, "ops.rollout", options)
 	return r, nil, err
+}
+
+// summarizeRollout describes a running roll-out in one line. Earlier releases do not report the progress of each node.
+func summarizeRollout(r record) string {
+	nodes := r.structs("progress")
+	byState := map[string][]string{}
+	for _, node := range nodes {
+		byState[node.text("state")] = append(byState[node.text("state")], node.text("node"))
+	}
+	switch {
+	case r.boolean("withdrawn"):
+		return "rolling back"
+	case len(nodes) <= 1:
+		return "rolling out"
+	}
+	text := fmt.Sprintf("rolling out: %d of %d nodes done", len(byState["healthy"])+len(byState["changed"]), len(nodes))
+	if changing := byState["changing"]; len(changing) > 0 {
+		text += "; changing " + strings.Join(changing, ", ")
+	}
+	if leftOut := byState["left_out"]; len(leftOut) > 0 {
+		text += "; left out " + strings.Join(leftOut, ", ")
+	}
+	return text
 }
 
 // isRestarting reports whether err can come from a daemon that is upgraded or reloaded, or from its proxy.
