@@ -45,7 +45,7 @@ func InitCluster(args []string, in *os.File, out, errOut io.Writer) int {
 		return exitOK
 	}
 	if err == nil && !slices.Equal(c.words, []string{"init"}) {
-		err = errors.New("there is supvisors cluster init, and no other")
+		err = errors.New("the only subcommand is init: run supvisors cluster init")
 	}
 	if err != nil {
 		fmt.Fprintf(errOut, "Error: %s\n", err)
@@ -116,7 +116,7 @@ func (c *command) setFlag(name, value string) (err error) {
 	case "--lifetime":
 		c.lifetime, err = timespec.ParseDuration(value)
 		if err == nil && c.lifetime < certs.MinLifetime {
-			err = errors.New("certificates hold a minute at least")
+			err = errors.New("certificates must be valid for at least a minute")
 		}
 	case "--port":
 		c.port = value

@@ -28,7 +28,7 @@ const (
 	restartTimeout = time.Minute
 	// callTimeout limits one call to the local daemon.
 	callTimeout = 10 * time.Second
-	// retryPause is the time between two questions to a restarting daemon, which keeps no connection open.
+	// retryPause is the time between two requests to a restarting daemon, which keeps no connection open.
 	retryPause = 100 * time.Millisecond
 )
 

@@ -168,11 +168,11 @@ func (c *command) checkAndConfirm(h *host) error {
 	case c.yes, h.edit == nil && !c.restart:
 		return nil
 	case !isTerminal(c.in):
-		return errors.New("without a terminal to ask on, it needs --yes")
+		return errors.New("cannot ask for confirmation without a terminal: add --yes")
 	}
 	fmt.Fprint(c.out, question+" y/N? ")
 	if !readConfirmation(c.in) {
-		return errors.New("you said no")
+		return errors.New("the change was not confirmed")
 	}
 	return nil
 }
