@@ -13,10 +13,11 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
 )
 
-// scaledReplicas is the number of web servers after the README's scale.
+// scaledReplicas is the number of web servers after the test has scaled the app.
 const scaledReplicas = 4
 
-// TestReadme plays the example under load. It adds eight deploys to the README's two, and the loss of a node.
+// TestReadme plays the example under load. It adds eight deploys to the README's two, then scales the app,
+// drains a node and kills another.
 func TestReadme(t *testing.T) {
 	for _, program := range []string{"/usr/bin/gunicorn", "/usr/sbin/nginx", "/usr/bin/curl"} {
 		if _, err := os.Stat(program); err != nil {
@@ -47,7 +48,7 @@ func TestReadme(t *testing.T) {
 		wantPages = append(wantPages, page)
 		awaitReplicas(t, s, url, page, 3)
 	}
-	s.Play(t, "Scale and drain")
+	run(t, s, "ctl scale shop:web=%d && ctl drain n2 && ctl undrain n2 && ctl apps", scaledReplicas)
 	awaitReplicas(t, s, url, page, scaledReplicas)
 	slices.Sort(wantPages)
 	if got := stopLoad(); !slices.Equal(got, wantPages) {

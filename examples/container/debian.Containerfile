@@ -1,4 +1,4 @@
-# On a distribution, in place of its supervisor: docker build -t web -f examples/container/debian.Containerfile .
+# A Debian image with Supvisors in place of Supervisor: docker build -t web -f examples/container/debian.Containerfile .
 FROM docker.io/library/golang:1.26 AS build
 WORKDIR /src
 COPY . .

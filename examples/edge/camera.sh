@@ -1,4 +1,4 @@
-# camera.sh FILE: records while the file exists, and must not be disturbed then. This is what the update lock tells.
+# camera.sh FILE: records while the file exists, and holds the update lock meanwhile to prevent restarts.
 while :; do
     if [ -e "$1" ] && (set -o noclobber; : > "$SUPVISORS_UPDATE_LOCK") 2> /dev/null; then
         echo "recording"

@@ -9,7 +9,7 @@ import (
 // TestReadme runs the example, in which the camera is restarted only while it is not recording.
 func TestReadme(t *testing.T) {
 	s := story.Open(t)
-	for _, title := range []string{"Start the box", "Restart the camera", "Record, and be left alone",
+	for _, title := range []string{"Start the box", "Restart the camera", "Hold the update lock",
 		"Read what happened", "Stop the box"} {
 		s.Play(t, title)
 	}

@@ -9,7 +9,7 @@ import (
 // TestReadme runs the commands of the example's README.
 func TestReadme(t *testing.T) {
 	s := story.Open(t)
-	for _, section := range []string{"Start", "Run a job by day", "A run that hangs", "Stop a schedule", "End"} {
+	for _, section := range []string{"Start", "Run a job now", "A run that hangs", "Stop a schedule", "End"} {
 		s.Play(t, section)
 	}
 	s.End(t)

@@ -9,7 +9,7 @@ groups:
           summary: '{{ $labels.group }}:{{ $labels.name }} is FATAL on {{ $labels.instance }}'
           description: The starts have failed, and the daemon does not retry. Its log and supervisorctl status tell why.
 
-      # the number stays when the next start is tried, the state does not
+      # Unlike the state, this count persists through the next start attempt.
       - alert: SupvisorsProcessDoesNotStart
         expr: supvisors_process_failed_starts > 0
         for: 2m

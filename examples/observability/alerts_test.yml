@@ -1,4 +1,4 @@
-# When each alert fires, and that no other one does: promtool test rules alerts_test.yml
+# These tests check when each alert fires, and that no other alert does: promtool test rules alerts_test.yml
 rule_files: [alerts.yml]
 evaluation_interval: 1m
 

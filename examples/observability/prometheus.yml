@@ -7,7 +7,7 @@ rule_files:
   - alerts.yml
 
 scrape_configs:
-  # Each node shows itself at /metrics on its [inet_http_server] port, and needs its login there:
+  # Each node serves metrics at /metrics on its [inet_http_server] port, and needs its login there:
   #   basic_auth:
   #     username: user
   #     password: thepassword

@@ -17,7 +17,7 @@ func TestReadme(t *testing.T) {
 	}
 	s := story.Open(t)
 	s.NotRoot(t)
-	for _, section := range []string{"Start", "Restart it with a client", "Dump it by day", "End"} {
+	for _, section := range []string{"Start", "Restart it with a client", "Run the dump now", "End"} {
 		s.Play(t, section)
 	}
 	s.End(t)

@@ -107,7 +107,7 @@ func TestReadme(t *testing.T) {
 	}
 
 	s.Play(t, "Run out of resources")
-	s.Play(t, "Go behind its back")
+	s.Play(t, "Resolve a conflict")
 	checkRunsOnlyOn(t, s, "scen2_hci_02", "61206")
 
 	since := length()
@@ -139,6 +139,6 @@ func TestReadme(t *testing.T) {
 	s.Play(t, "Stop the nodes")
 	s.Await(t, "the nodes have ended", s.AllExited)
 
-	s.Play(t, "Do without a list")
+	s.Play(t, "Discover nodes without a list")
 	s.End(t)
 }

@@ -83,7 +83,7 @@ func TestReadme(t *testing.T) {
 	s.Play(t, "Stop the nodes")
 	s.Await(t, "the nodes have ended", s.AllExited)
 
-	s.Play(t, "Do without a list")
+	s.Play(t, "Discover nodes without a list")
 	s.End(t)
 }
 

@@ -13,7 +13,7 @@
       <program pattern="">
         <reference>required</reference>
       </program>
-      <!-- the longest pattern that matches wins; all of them must have ended before the next step begins -->
+      <!-- The longest matching pattern wins. All these programs must exit before the next step begins. -->
       <program pattern="wait_nfs_mount">
         <reference>required</reference>
         <start_sequence>1</start_sequence>

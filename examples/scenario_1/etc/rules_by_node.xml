@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <root>
-  <!-- The long way to say what rules.xml says: the rules repeat where each program is configured. -->
+  <!-- These rules are equivalent to rules.xml, but name the node of each program. -->
   <model name="on_rocky51">
     <identifiers>rocky51</identifiers>
     <start_sequence>2</start_sequence>

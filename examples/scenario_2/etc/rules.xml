@@ -3,8 +3,7 @@
   <alias name="servers">server_1,server_2,server_3</alias>
   <alias name="consoles">console_1,console_2,console_3</alias>
 
-  <!-- The loads are made for six nodes on one host, which may be loaded with 100: the three services take 54 of them, and each
-       set of windows 20. -->
+  <!-- All six nodes share one host, whose capacity is 100. The services use 54 in all, and each item's windows use 20. -->
   <model name="data_bus">
     <start_sequence>1</start_sequence>
     <required>true</required>
@@ -39,7 +38,7 @@
       <program pattern="">
         <reference>service</reference>
       </program>
-      <!-- what has to do with the common bus comes last: the rest works without it -->
+      <!-- The programs for the common bus start last, because the others work without it. -->
       <program name="scen2_check_common_data_bus">
         <reference>check_data_bus</reference>
         <start_sequence>4</start_sequence>

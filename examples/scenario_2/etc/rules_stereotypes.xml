@@ -1,7 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <root>
-  <!-- The loads are made for six nodes on one host, which may be loaded with 100: the three services take 54 of them, and each
-       set of windows 20. -->
+  <!-- All six nodes share one host, whose capacity is 100. The services use 54 in all, and each item's windows use 20. -->
   <model name="data_bus">
     <start_sequence>1</start_sequence>
     <required>true</required>
@@ -36,7 +35,7 @@
       <program pattern="">
         <reference>service</reference>
       </program>
-      <!-- what has to do with the common bus comes last: the rest works without it -->
+      <!-- The programs for the common bus start last, because the others work without it. -->
       <program name="scen2_check_common_data_bus">
         <reference>check_data_bus</reference>
         <start_sequence>4</start_sequence>

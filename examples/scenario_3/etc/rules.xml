@@ -14,7 +14,7 @@
     <start_sequence>2</start_sequence>
     <required>true</required>
     <expected_loading>2</expected_loading>
-    <!-- what a lost server ran starts again on the others -->
+    <!-- The programs of a lost server restart on the other servers. -->
     <running_failure_strategy>RESTART_PROCESS</running_failure_strategy>
   </model>
 
@@ -51,7 +51,7 @@
     <start_sequence>2</start_sequence>
     <starting_failure_strategy>CONTINUE</starting_failure_strategy>
     <programs>
-      <!-- the servers of the model do not matter: an application on a single instance has its own identifiers only -->
+      <!-- A SINGLE_INSTANCE application uses its own identifiers, and ignores those of the model. -->
       <program name="scen3_check_internal_data_bus">
         <reference>check_data_bus</reference>
       </program>
