@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
@@ -113,4 +114,42 @@ func TestAppIsNotifiedIfMasterLacksIt(t *testing.T) {
 		return strings.Contains(holder.Read("messages"), "version 2 of shop is withdrawn")
 	})
 	c.Stop()
+}
+
+func TestDoctorWarnsOfOperatorsFromProxy(t *testing.T) {
+	t.Parallel()
+	h := daemontest.NewHost(t)
+	h.Write("conf", strings.Replace(basics, "[supervisord]\n", "[supervisord]\nfleet=true\n", 1)+
+		"[proxy_login]\ntrusted=192.0.2.1\noperate=developers\n")
+	d := h.Start()
+	newAdminOf(t, h).deployShop(h, "user=root\n[program:web]\ncommand=cat\nreplicas=0\n", 0)
+	if !hasProblem(h, doctor.Access, doctor.Warning, "whoever may deploy shop") {
+		t.Error("doctor does not warn that operators run code as the daemon's user")
+	}
+	d.Stop()
+}
+
+// A backup has no code, so a standalone daemon that is restored on a new host needs a new deploy.
+func TestAppIsDeployedAgainAfterRestore(t *testing.T) {
+	t.Parallel()
+	h := daemontest.NewHost(t)
+	h.Write("conf", oneOffNode)
+	d := h.Start()
+	admin := newAdminOf(t, h)
+	const app = "user=root\n[program:web]\ncommand=cat\nstartsecs=0\n"
+	admin.deployShop(h, app, 0)
+	admin.MustRun(append(admin.prefix, "backup", h.Path("backup.tar.gz"))...)
+	d.Stop()
+	if err := os.RemoveAll(h.Path("shop")); err != nil {
+		t.Fatal(err)
+	}
+	h.MustRun("restore", "-c", h.Path("conf"), h.Path("backup.tar.gz"))
+
+	d = h.Start()
+	h.Until("doctor names the remedy", func() bool { return hasProblem(h, doctor.Behind, doctor.Error, "deploy it again") })
+	admin.deployShop(h, app, 0)
+	if pidInState(h, "shop:web_0", "RUNNING") == 0 {
+		t.Error("the deploy has succeeded, but shop:web_0 does not run")
+	}
+	d.Stop()
 }

@@ -91,9 +91,13 @@ func (a *apps) authorizeVersion(ctx context.Context, t rollout.Task) error {
 	return nil
 }
 
-// hasOperator reports whether a user or a token may deploy an app without being an admin.
+// hasOperator reports whether a user, a token or a group of [proxy_login] may deploy an app without being an admin.
 func (a *apps) hasOperator(name string) bool {
-	users := slices.Clone(a.deps.Supervisor.Loaded().Users)
+	cfg := a.deps.Supervisor.Loaded()
+	if cfg.ProxyLogin != nil && len(cfg.ProxyLogin.Operate) > 0 {
+		return true
+	}
+	users := slices.Clone(cfg.Users)
 	if tokens := a.deps.Gate.Tokens; tokens != nil {
 		for _, token := range tokens.List() {
 			users = append(users, config.User{Role: token.Role, Programs: token.Programs})

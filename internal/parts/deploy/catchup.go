@@ -115,8 +115,11 @@ func (p *Part) problems() (found []doctor.Problem) {
 	p.mu.Lock()
 	now, others := p.snapshot(), p.core.NodesBehind()
 	p.mu.Unlock()
-	const hint = "remove the cause; the node tries again by itself, and at once after supervisorctl reread there"
 	for _, r := range now.Rollouts {
+		hint := "remove the cause; the node tries again by itself, and at once after supervisorctl reread there"
+		if r.Subject.Kind() != rollout.Set {
+			hint += ". If no node has the code any more, as after a restore, deploy it again"
+		}
 		h := now.Inventories[r.Subject]
 		f := findings[r.Subject]
 		title := r.Subject.Title(r.Complete())
