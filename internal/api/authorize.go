@@ -88,7 +88,7 @@ func (o *operations) withAuthorization(m rpc.Method) handlerFunc {
 			return nil, err
 		}
 		if p.coversGroup != nil {
-			ctx = o.refuseClusterJobs(ctx, &m, p, args)
+			ctx = o.refuseClusterJobs(o.newCall(ctx, &m, args), p)
 		}
 		return m.Fn(ctx, args)
 	}
@@ -104,12 +104,22 @@ func (o *operations) authorizeCall(ctx context.Context, m *rpc.Method, p policy,
 	if p.affects == nil {
 		return nil
 	}
-	hasExtraArgs := stringArg(m, args, argsParam.Name) != ""
+	c := o.newCall(ctx, m, args)
+	return o.authorizeOnNodes(ctx, c.actionsOn(o.affectedProcesses(p, c)))
+}
+
+func (o *operations) newCall(ctx context.Context, m *rpc.Method, args rpc.Args) call {
+	return call{ctx: ctx, view: o.view(), owners: o.owners, method: m, args: args}
+}
+
+// actionsOn returns the share of the call that each of the nodes must authorize, by identifier.
+func (c call) actionsOn(nodes processesByNode) map[string]Action {
+	hasExtraArgs := stringArg(c.method, c.args, argsParam.Name) != ""
 	actions := map[string]Action{}
-	for identifier, processes := range o.affectedProcesses(p, call{ctx: ctx, view: o.view(), method: m, args: args}) {
-		actions[identifier] = Action{Role: m.Access.Role(), Processes: processes, HasExtraArgs: hasExtraArgs}
+	for identifier, processes := range nodes {
+		actions[identifier] = Action{Role: c.method.Access.Role(), Processes: processes, HasExtraArgs: hasExtraArgs}
 	}
-	return o.authorizeOnNodes(ctx, actions)
+	return actions
 }
 
 // authorizeOnNodes asks every affected node to authorize its share of a request before anything is executed.

@@ -46,7 +46,7 @@ var policies = map[string]policy{
 	startReplicasMethod:             {affects: nodesOfReplicaControl},
 	stopReplicasMethod:              {affects: nodesOfReplicaControl},
 	restartReplicasMethod:           {affects: nodesOfReplicaControl},
-	"ops.resumeJob":                 {affects: nodesOfNamedReplicas},
+	"ops.resumeJob":                 {affects: nodesOfNamedProcess},
 	"ops.confirm_voters":            {affects: allNodes},
 	"ops.seize":                     {affects: allNodes},
 	"ops.remove_node":               {affects: allNodes},
@@ -60,8 +60,8 @@ var policies = map[string]policy{
 		return optionValue[string](a, "file") != ""
 	}},
 
-	"supervisor.startProcess":      {affects: nodesOfNamedReplicas, coversGroup: isWildcardGroup},
-	"supervisor.stopProcess":       {affects: nodesOfNamedReplicas, coversGroup: isWildcardGroup},
+	"supervisor.startProcess":      {affects: nodesOfNamedProcess, coversGroup: isWildcardGroup},
+	"supervisor.stopProcess":       {affects: nodesOfNamedProcess, coversGroup: isWildcardGroup},
 	"supervisor.startProcessGroup": {coversGroup: isNamedGroup},
 	"supervisor.stopProcessGroup":  {coversGroup: isNamedGroup},
 	"supervisor.startAllProcesses": {coversGroup: everyGroup},
@@ -74,12 +74,20 @@ func everyCall(rpc.Args) bool { return true }
 type call struct {
 	ctx    context.Context
 	view   *cluster.View
+	owners Owners // owners is nil if the node has no leases.
 	method *rpc.Method
 	args   rpc.Args
 }
 
 // processesByNode maps identifiers of nodes to names of processes. An empty list stands for the whole node.
 type processesByNode map[string][]string
+
+// addConfigured adds a process to each node that has it in its configuration.
+func (nodes processesByNode) addConfigured(p *cluster.ProcessView) {
+	for _, at := range p.Infos {
+		nodes[at.Identifier] = append(nodes[at.Identifier], p.Namespec.String())
+	}
+}
 
 func allNodes(c call) processesByNode {
 	nodes := processesByNode{}
@@ -94,9 +102,7 @@ func allNodes(c call) processesByNode {
 func nodesThatHaveProcesses(c call) processesByNode {
 	nodes := c.replicaHolders()
 	for _, p := range c.processes() {
-		for _, at := range p.Infos {
-			nodes[at.Identifier] = append(nodes[at.Identifier], p.Namespec.String())
-		}
+		nodes.addConfigured(p)
 	}
 	return nodes
 }
@@ -104,6 +110,10 @@ func nodesThatHaveProcesses(c call) processesByNode {
 func nodesThatRunProcesses(c call) processesByNode {
 	nodes := c.replicaHolders()
 	for _, p := range c.processes() {
+		if p.IsJob() && !p.IsReplica {
+			nodes.addConfigured(p) // A stop also ends the schedule on the nodes where the job is idle.
+			continue
+		}
 		for _, identifier := range p.Running {
 			nodes[identifier] = append(nodes[identifier], p.Namespec.String())
 		}
@@ -115,7 +125,7 @@ func nodesThatRunProcesses(c call) processesByNode {
 // the arguments, and uses them on any node that restarts the process after a failure.
 func nodesThatShareArgs(c call) processesByNode {
 	if stringArg(c.method, c.args, argsParam.Name) == "" {
-		return nodesOfNamedReplicas(c)
+		return nodesOfNamedProcess(c)
 	}
 	return nodesThatHaveProcesses(c)
 }

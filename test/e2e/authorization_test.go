@@ -60,12 +60,17 @@ startsecs=0
 // clusterOptions continues [rpcinterface:supvisors] of both.
 func startPair(t *testing.T, clusterOptions string, texts ...string) *daemontest.Cluster {
 	t.Helper()
+	return startPairWithRules(t, "<root/>", clusterOptions, texts...)
+}
+
+func startPairWithRules(t *testing.T, rules, clusterOptions string, texts ...string) *daemontest.Cluster {
+	t.Helper()
 	c := newCluster(t, 2)
 	list := fmt.Sprintf("<node1>127.0.0.1:%s,<node2>127.0.0.1:%s", c.Nodes[0].Port, c.Nodes[1].Port)
 	for i, node := range c.Nodes {
 		node.Write("conf", basics+texts[i]+"[rpcinterface:supvisors]\nsupvisors_list="+list+
 			"\nsynchro_options=LIST\nrules_files=@DIR@/rules.xml\n"+clusterOptions)
-		node.Write("rules.xml", "<root/>")
+		node.Write("rules.xml", rules)
 		c.Start(i)
 	}
 	c.AwaitAgreement(0, 1)

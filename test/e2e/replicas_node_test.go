@@ -27,6 +27,21 @@ func TestStopAllOfLimitedUserSparesClusterJob(t *testing.T) {
 	c.await("apps", `report_0 +\S+ +STOPPED +it was stopped by`)
 }
 
+func TestLimitedUserCannotStopQuorumJob(t *testing.T) {
+	t.Parallel()
+	const programs = "[program:shop]\ncommand=cat\nreplicas=1\n[program:report]\ncommand=true\nschedule=0 3 1 1 *\n"
+	pair := startPairWithRules(t,
+		`<root><application name="report"><partition_policy>QUORUM</partition_policy></application></root>`,
+		commandedCluster, portLogins+userSections+programs, programs)
+	defer pair.Stop()
+	c := newReplicaClient(t, pair.Nodes[0].Host)
+	asNora := "-s " + c.URL() + " -u nora -p pw "
+
+	for _, command := range []string{"stop all", "stop report", "stop_process report", "stop_application report"} {
+		c.want(asNora+command, 1, `no access to the node node2`)
+	}
+}
+
 func TestStartAllLeavesReplicasOfOtherNodesStopped(t *testing.T) {
 	t.Parallel()
 	c := newReplicaHosts(t, 2)
