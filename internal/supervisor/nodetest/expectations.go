@@ -231,6 +231,9 @@ func (n *node) resetExpectations() {
 	defer n.users.mu.Unlock()
 	defer n.disk.lost.Store(false)
 	defer clear(n.users.edited)
+	if n.disk.lost.Load() && n.scenario.has("restore_state=true") {
+		n.users.changes++ // The full disk may still hold a process count that an update has reset.
+	}
 	for ns, isKept := range kept {
 		if isKept {
 			n.users.expectationFor(ns)
