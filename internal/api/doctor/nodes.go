@@ -134,6 +134,10 @@ func diagnoseAbsentNode(self, i *cluster.InstanceView, err error) Problem {
 	case errors.Is(err, gossip.ErrNotConfigured):
 		p.Check, p.Problem = Options, fmt.Sprintf("%s does not know %s", i.Nick, self.Nick)
 		p.Hint = fmt.Sprintf("name %s in the supvisors_list there, and restart it", self.Nick)
+	case errors.Is(err, gossip.ErrPythonPeer):
+		p.Check = Versions
+		p.Problem = i.Nick + " runs the Python Supervisor, which cannot join this cluster, so programs may run twice"
+		p.Hint = "stop that daemon, and start supvisors in its place; all nodes must switch together"
 	case errors.As(err, &request):
 		p.Problem = fmt.Sprintf("%s does not reach %s: %v", self.Nick, i.Nick, request.Err)
 	case err != nil:

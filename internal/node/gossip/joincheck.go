@@ -19,6 +19,7 @@ const joinCheckParam = "knock"
 var (
 	ErrNoPeers       = errors.New("no other node of the cluster answers")
 	ErrNotConfigured = errors.New("the node is not configured there")
+	ErrPythonPeer    = errors.New("the node runs the Python Supervisor")
 )
 
 // CheckJoin asks all configured peers concurrently whether this node may join. It needs no Membership, and
@@ -112,6 +113,8 @@ func (c *Config) sendJoinCheck(ctx context.Context, name string, addr netip.Addr
 		return nil
 	case isVerified && resp.StatusCode == http.StatusForbidden:
 		return ErrNotConfigured
+	case strings.HasPrefix(resp.Header.Get("Server"), "Medusa/"): // Medusa is Supervisor's HTTP server.
+		return ErrPythonPeer
 	case resp.StatusCode == http.StatusUnauthorized:
 		return parseAuthError(resp)
 	}

@@ -41,7 +41,8 @@ func chooseNode(view *cluster.View, client caller.Caller, s *stream) (*cluster.I
 	if name := s.request.Node; name != "" {
 		switch nodes := view.Resolve(name); {
 		case len(nodes) != 1:
-			return nil, fmt.Errorf("--nodes: %.100q is not the name of one node; supervisorctl nodes lists them", name)
+			return nil, fmt.Errorf(
+				"--nodes: %.100q is not the name of one node; supervisorctl instance_status lists them", name)
 		case nodes[0] != view.Self && nodes[0].State != cluster.InstanceRunning:
 			return nil, fmt.Errorf("the node %s is not running: choose another with --nodes", nodes[0].Nick)
 		default:
