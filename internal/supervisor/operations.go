@@ -260,8 +260,8 @@ func (s *Supervisor) startMany(ctx context.Context, list []*proc, wait bool) ([]
 func (s *Supervisor) startLocally(ctx context.Context, list []*proc, wait bool) ([]Result, error) {
 	watch := make(map[*proc]*child.Watch, len(list))
 	for _, m := range list {
-		if !m.Info().State.IsRunning() {
-			watch[m] = m.Watch()
+		if w := m.Watch(); !w.Info().State.IsRunning() {
+			watch[m] = w
 		}
 	}
 	resumed := map[process.Namespec]*process.Info{}
@@ -380,18 +380,24 @@ const flappingWait = time.Minute
 func (s *Supervisor) startWaiter(m *proc, watch *child.Watch) waitFunc {
 	return func(ctx context.Context) error {
 		info, err := s.awaitStart(ctx, m, watch)
-		switch {
-		case err != nil:
+		if err != nil {
 			return err
-		case info.State == process.Running:
-			return nil
-		case info.Culprit != "":
-			return &DependencyError{Missing: info.Waiting, Names: info.Awaited, BlockedBy: info.Culprit}
-		case info.SpawnErr != "":
-			return child.StartError(info)
 		}
-		return ErrAbnormalTermination
+		return startOutcome(info)
 	}
+}
+
+// startOutcome returns the error for a client whose start has led to the given state, or nil if it has succeeded.
+func startOutcome(info process.Info) error {
+	switch {
+	case info.State == process.Running:
+		return nil
+	case info.Culprit != "":
+		return &DependencyError{Missing: info.Waiting, Names: info.Awaited, BlockedBy: info.Culprit}
+	case info.SpawnErr != "":
+		return child.StartError(info)
+	}
+	return ErrAbnormalTermination
 }
 
 func (s *Supervisor) stop(ctx context.Context, m *proc) (waitFunc, error) {

@@ -20,7 +20,7 @@ func (s *Supervisor) RollGroup(ctx, daemonCtx context.Context, name string) ([]R
 		return results, err
 	}
 	err = u.roll(ctx, daemonCtx, func(m *proc, before *process.Info) bool {
-		finish := s.startWaiter(m, m.Watch())
+		finish := s.firstStartWaiter(m)
 		s.startMatching([]*proc{m}, u.shouldStart)
 		u.reserved.release(daemonCtx)
 		if m.isReplica() && isJob(m.spec) { // Only the schedule has begun.
@@ -39,6 +39,22 @@ func (s *Supervisor) RollGroup(ctx, daemonCtx context.Context, name string) ([]R
 		return err == nil
 	})
 	return results, err
+}
+
+// firstStartWaiter is like startWaiter for a process that an update has created. Another request may have started the
+// process already. If that start is over, no other follows, so the current state is the outcome.
+func (s *Supervisor) firstStartWaiter(m *proc) waitFunc {
+	watch := m.Watch()
+	info := watch.Info()
+	if info.Start.IsZero() || info.State == process.Starting || info.Again {
+		return s.startWaiter(m, watch)
+	}
+	return func(context.Context) error {
+		if info.State == process.Exited && info.Expected {
+			return nil
+		}
+		return startOutcome(info)
+	}
 }
 
 // hasFailed reports whether a process is down although no user has stopped it.

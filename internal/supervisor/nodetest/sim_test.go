@@ -54,6 +54,7 @@ func TestRegressions(t *testing.T) {
 		"a kept dependency outlives its dependent": 940012091,
 		"numprocs needs the name of an orphan":     940016212,
 		"two rolling updates overlap":              940017814,
+		"a start overtakes a rolling update":       950001042,
 	} {
 		t.Run(name, func(t *testing.T) {
 			if violation, _ := generateScenario(seed).play(t, true); violation != "" {
