@@ -59,7 +59,7 @@ func testWhatIf(t *testing.T, b *browser, w *world) {
 	tb.until("another node is chosen", fmt.Sprintf(`[...document.querySelectorAll('main tbody tr')].length === 2 && T.find('main tbody tr', 'shop:db').children[2].innerText.startsWith('node_') && T.find('main tbody tr', 'shop:db').children[2].innerText !== '%s'`, away))
 
 	tb.visit(w.nodes[0].site + "ui/whatif?app=shop&strategy=LESS_LOADED")
-	tb.click("main button", "Start like this")
+	tb.click("main button", "Use this strategy")
 	tb.until("the page of the application has the strategy", `location.pathname.endsWith('/ui/apps/shop')`)
 	tb.click("main .head [data-do=start]", "")
 	tb.agree()

@@ -10,7 +10,7 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// appNodes adds users, and a program that exceeds its memory limit in its first run.
+// appNodes adds users, a program that exceeds its memory limit in its first run, and a release.
 const appNodes = `[user:ada]
 password=pw
 role=admin
@@ -27,6 +27,10 @@ command=sh -c 'date "+%%FT%%T INFO no ERROR" && sleep 1 && mkdir @DIR@/leaked &&
 autostart=false
 startsecs=0
 memory_restart=15MB
+[release:site]
+path=@DIR@/site
+programs=worker
+prepare=sh prepare.sh @DIR@
 `
 
 const storeApp = `[app:store]
@@ -55,6 +59,7 @@ func newAppWorld(t *testing.T) *world {
 	}
 	w := configureWorld(t, 3, options+appNodes)
 	for _, h := range w.nodes {
+		w.must(os.Mkdir(h.Path("site"), 0o755))
 		if os.Geteuid() == 0 {
 			w.must(exec.Command("chown", "-R", "nobody", h.Path(".")).Run())
 		}
@@ -63,29 +68,20 @@ func newAppWorld(t *testing.T) *world {
 	return w
 }
 
-// admin runs supervisorctl as the user ada.
+// adminCommand returns a command that runs supervisorctl as the user ada.
+func (h *host) adminCommand(t *testing.T, args ...string) *exec.Cmd {
+	return exec.CommandContext(t.Context(), filepath.Join(filepath.Dir(*daemon), "supervisorctl"),
+		append([]string{"-c", h.Path("conf"), "-s", "http://" + h.id, "-u", "ada", "-p", "pw"}, args...)...)
+}
+
+// admin runs adminCommand, which must succeed.
 func (h *host) admin(t *testing.T, input string, args ...string) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), filepath.Join(filepath.Dir(*daemon), "supervisorctl"),
-		append([]string{"-c", h.Path("conf"), "-s", "http://" + h.id, "-u", "ada", "-p", "pw"}, args...)...)
+	cmd := h.adminCommand(t, args...)
 	cmd.Stdin = strings.NewReader(input)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("supervisorctl %v: %v\n%s", args, err, out)
 	}
-}
-
-// pictures takes a picture in each theme and one on a phone, if pictures are wanted.
-func (tb *tab) pictures(name string) {
-	if *screens == "" {
-		return
-	}
-	tb.scheme("dark")
-	tb.picture(name + "-dark")
-	tb.scheme("light")
-	tb.picture(name)
-	tb.do(chromedp.EmulateViewport(390, 844))
-	tb.picture(name + "-phone")
-	tb.do(chromedp.EmulateViewport(1440, 900))
 }
 
 // TestApps operates an app on three nodes. Its subtests share the cluster.
@@ -123,7 +119,7 @@ func TestApps(t *testing.T) {
 		tb.usable("overview")
 		tb.pictures("overview")
 		tb.click(".wrong [data-do=rollback]", "")
-		tb.until("it says what will happen", `T.find('dialog[open]', 'Version 2 is replaced')`)
+		tb.until("it says what will happen", `T.find('dialog[open]', 'Version 2 is replaced by version 1')`)
 		tb.agree()
 		tb.toast("done", "is in use")
 		tb.until("two clicks have repaired it", `T.find('.fine') && T.find('.subject', 'version 1')`)
@@ -153,10 +149,12 @@ func TestApps(t *testing.T) {
 		tb.click("#nav a", "Services")
 		tb.until("endpoints and owners are listed", `T.find('[aria-label=Endpoints]', 'store:web_2') &&
 			/owner node_., token \d+/.test(T.find('.rows li', 'store:mailer').innerText)`)
+		tb.until("so are the voters", `T.find('[aria-label="Lease voters"]', 'node_c')`)
 		tb.usable("services")
-		tb.picture("services")
+		tb.pictures("services")
 		tb.click("#nav a", "Tokens")
 		tb.until("users have roles", `/store:\*.*read/s.test(T.find('[aria-label=Users] li', 'rita').innerText)`)
+		tb.pictures("tokens")
 		tb.visit(h.site + "ui/nodes/node_a/host")
 		tb.until("charts mark deploys", `T.find('.chart .keys', 'deploy')`)
 	})
@@ -170,6 +168,7 @@ func TestApps(t *testing.T) {
 			t.Errorf("the list of users has the status %d for an operator, want 403", status)
 		}
 	})
+	t.Run("release", func(t *testing.T) { testRelease(t, w, open(t, "ada", "ui/help")) })
 	t.Run("leak", func(t *testing.T) {
 		tb := open(t, "ada", "ui/")
 		h.admin(t, "", "start", "cache")

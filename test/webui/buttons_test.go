@@ -145,7 +145,7 @@ func TestButtons(t *testing.T) {
 		tb := b.open(t, w.nodes[0].site+"ui/processes/batch/worker_0")
 		tb.until("it has written", `T.find('.l', 'ready to work')`)
 		tb.click("main .head [data-do=clear]", "")
-		tb.until("it asks", `T.find('dialog[open]', 'erased for good') && T.find('dialog[open] li', 'batch:worker_0 on node_a, node_b')`)
+		tb.until("it asks", `T.find('dialog[open]', 'erased permanently') && T.find('dialog[open] li', 'batch:worker_0 on node_a, node_b')`)
 		tb.leave()
 		tb.visit(get[string](tb, `location.href`))
 		tb.until("nothing was erased", `T.find('.l', 'ready to work')`)

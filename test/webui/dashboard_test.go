@@ -93,7 +93,7 @@ func testTwoTabs(t *testing.T, b *browser, w *world) {
 func testFailedStart(t *testing.T, b *browser, w *world) {
 	tb := b.open(t, w.nodes[0].site+"ui/processes/batch/flaky")
 	get[bool](tb, `(() => { window.beeps = 0; window.AudioContext = class { currentTime = 0; createOscillator() { return { connect() {}, start() { window.beeps++; }, stop() {} }; } }; return true; })()`)
-	tb.click("#top button[aria-label='Let failures be heard']", "")
+	tb.click("#top button[aria-label='Play a sound on failure']", "")
 	tb.until("it can be heard", `window.beeps === 1 && T.find("#top button[aria-label='Mute the alarm']")`)
 	tb.until("nothing of it has been written", `T.find('.log .empty', 'Nothing has been written')`)
 	tb.click("main [data-do=start]", "")

@@ -167,7 +167,7 @@ func TestLogsOfSeveral(t *testing.T) {
 	tb.click("main a", "Logs")
 	shows("an application", "node_b talk:ann one", "node_a talk:bob <i>three", "node_a talk:bob four", "node_a talk:ann Five (5)")
 	tb.visit(w.nodes[0].site + "ui/nodes/node_b")
-	tb.click("main a", "Logs of its programs")
+	tb.click("main a", "Program logs")
 	shows("a node", "node_b talk:ann one")
 	w.nodes[1].must("ops.upgrade")
 	say(1, "eve", "six")

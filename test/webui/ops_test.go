@@ -36,8 +36,8 @@ autostart=false
 	tb.until("with the status and the last words", `T.text('dialog[open] .sentence').includes('status 3') && T.text('dialog[open] .sentence').includes('<b>no</b> disk')`)
 	tb.until("and its causes", `T.find('dialog[open] .moment', 'mail is FATAL')`)
 	tb.accessible("why")
-	tb.picture("why")
-	tb.click("dialog[open] a", "All of its history")
+	tb.pictures("why")
+	tb.click("dialog[open] a", "Full history")
 	tb.until("the dialog has gone, its history is there", `!document.querySelector('dialog[open]') && location.pathname.endsWith('/ui/history') && T.find('.moment', 'mail is FATAL')`)
 	tb.until("and nothing else", `![...document.querySelectorAll('.moment')].some((e) => e.innerText.includes('shop:web'))`)
 

@@ -22,7 +22,19 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-var screens = flag.String("screens", "", "a directory for pictures of the pages, such as ../../docs/dashboard")
+var screens = flag.String("screens", "", "an existing directory for pictures of the pages")
+
+// accessLog is a script that writes lines of several levels, like a web server.
+const accessLog = `i=$$
+while sleep 0.7; do
+	i=$((i + 1))
+	case $((i % 17)) in
+	0) echo "ERROR request $i: POST /checkout 502, the payment service timed out" ;;
+	5) echo "WARN  request $i: GET /search 200, slow query took $((900 + i % 97)) ms" ;;
+	*) echo "INFO  request $i: GET /products/$((i * 37 % 900)) 200 in $((i * 7 % 40 + 3)) ms" ;;
+	esac
+done
+`
 
 // TestScreens takes pictures of a cluster with a conflict, a lost node and a program that cannot be started.
 func TestScreens(t *testing.T) {
@@ -30,8 +42,12 @@ func TestScreens(t *testing.T) {
 		t.Skip("-screens names no directory")
 	}
 	b := newBrowser(t)
-	w := newCluster(t)
-	w.must(os.MkdirAll(*screens, 0o755))
+	w := configureWorld(t, 3, "[program:gateway]\ncommand=/bin/sh @DIR@/web.sh\n")
+	for _, h := range w.nodes {
+		h.Write("web.sh", accessLog)
+		h.boot()
+	}
+	w.operating(w.nodes...)
 	h := w.nodes[0]
 	h.call("supervisor.startProcess", "batch:flaky", true) // a failure, as it should be
 	w.nodes[2].must("supervisor.startProcess", loose, true)
@@ -49,22 +65,24 @@ func TestScreens(t *testing.T) {
 	for _, p := range []struct {
 		name, address, there string // there is a selector, or one with a text in it
 		text                 string
-		dark, phone          bool
 	}{
-		{"map", "ui/", ".nodehead", "CPU", true, true},
-		{"processes", "ui/processes", "tr[data-row]", "", true, true},
-		{"node", "ui/nodes/node_b", "tr[data-row]", "", false, false},
-		{"host", "ui/nodes/node_a/host", ".chart canvas", "", true, true},
-		{"application", "ui/apps/shop", "details.lanes", "", false, false},
-		{"failure", "ui/processes/batch/flaky", ".l", "", false, true},
-		{"log", "ui/processes/shop/web", ".l", "request", true, true},
-		{"logs", "ui/logs", ".l", "request", true, true},
-		{"conflicts", "ui/conflicts", ".copy", "%", true, true},
-		{"events", "ui/events", ".moments", "", false, false},
-		{"rules", "ui/rules?app=shop", "main details", "", false, false},
-		{"help", "ui/help", "main kbd", "", false, false},
-		{"whatif", "ui/whatif?app=shop&strategy=LESS_LOADED", "main td", "node_", false, false},
-		{"many", w.crowd(30), ".nodehead", "edge-29", true, true},
+		{"map", "ui/", ".nodehead", "CPU"},
+		{"processes", "ui/processes", "tr[data-row]", ""},
+		{"node", "ui/nodes/node_b", "tr[data-row]", ""},
+		{"host", "ui/nodes/node_a/host", ".chart canvas", ""},
+		{"application", "ui/apps/shop", ".moment", ""},
+		{"failure", "ui/processes/batch/flaky", ".l", ""},
+		{"log", "ui/processes/shop/web", ".l", "request"},
+		{"logs", "ui/logs", ".l", "request"},
+		{"conflicts", "ui/conflicts", ".copy", "%"},
+		{"events", "ui/events", ".moments", ""},
+		{"rules", "ui/rules?app=shop", "main details", ""},
+		{"compare-default", "ui/compare", "main table", ""},
+		{"no-services", "ui/services", "main code", ""},
+		{"config", "ui/processes/shop/web?tab=config", "main td", ""},
+		{"help", "ui/help", "main kbd", ""},
+		{"whatif", "ui/whatif?app=shop&strategy=LESS_LOADED", "main td", "node_"},
+		{"many", w.crowd(30), ".nodehead", "edge-29"},
 	} {
 		if p.name == "whatif" { // what is up already is in no plan
 			for _, name := range []string{"shop:db", "shop:web"} {
@@ -74,36 +92,43 @@ func TestScreens(t *testing.T) {
 				h.comes(name, "STOPPED")
 			}
 		}
-		for _, look := range []struct {
-			name, scheme  string
-			width, height int64
-			wanted        bool
-		}{{"", "light", 1440, 900, true}, {"-dark", "dark", 1440, 900, p.dark}, {"-phone", "light", 390, 844, p.phone}} {
-			if !look.wanted {
-				continue
-			}
-			tb.do(chromedp.EmulateViewport(look.width, look.height))
-			tb.scheme(look.scheme)
-			if strings.HasPrefix(p.address, "ui/") {
-				p.address = h.site + p.address
-			}
-			tb.visit(p.address)
-			tb.until(p.address+" has its content", "T.find("+quote(p.there)+", "+quote(p.text)+")")
-			get[bool](tb, `new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(() => resolve(true))))`)
-			if p.name == "processes" && look.width > 1000 {
-				tb.until("there is load", `T.rows().every((n) => T.state(n) !== 'RUNNING' || /%/.test(T.row(n).querySelector('.c-cpu').innerText))`)
-			}
-			tb.picture(p.name + look.name)
+		if strings.HasPrefix(p.address, "ui/") {
+			p.address = h.site + p.address
 		}
+		tb.visit(p.address)
+		tb.until(p.address+" has its content", "T.find("+quote(p.there)+", "+quote(p.text)+")")
+		if p.name == "processes" {
+			tb.until("there is load", `T.rows().every((n) => T.state(n) !== 'RUNNING' || /%/.test(T.row(n).querySelector('.c-cpu').innerText))`)
+		}
+		tb.pictures(p.name)
 	}
 }
 
-// picture takes a picture of what a tab shows, if pictures are wanted.
-func (tb *tab) picture(name string) {
+// pictures takes screenshots in both themes, at the sizes of a phone and a desktop. It does nothing without -screens.
+func (tb *tab) pictures(name string) {
 	tb.t.Helper()
 	if *screens == "" {
 		return
 	}
+	for _, size := range []struct {
+		suffix        string
+		width, height int64
+	}{{"-phone", 390, 844}, {"", 1440, 900}} {
+		tb.do(chromedp.EmulateViewport(size.width, size.height))
+		tb.scheme("dark")
+		tb.saveScreenshot(name + size.suffix + "-dark")
+		tb.scheme("light")
+		tb.saveScreenshot(name + size.suffix)
+	}
+}
+
+// saveScreenshot waits until the page has been redrawn, and writes its picture to the directory of -screens.
+func (tb *tab) saveScreenshot(name string) {
+	tb.t.Helper()
+	get[bool](tb, `new Promise((resolve) => {
+		scrollTo(0, 0);
+		requestAnimationFrame(() => requestAnimationFrame(() => resolve(true)));
+	})`)
 	data := slim(tb.t, run(tb, chromedp.CaptureScreenshot()))
 	if len(data) > 150_000 {
 		tb.t.Errorf("the picture of %s has %d bytes", name, len(data))
@@ -128,6 +153,7 @@ func (w *world) crowd(n int) string {
 		name := fmt.Sprintf("edge-%02d.rack-%d.example.org", i, i/8)
 		node["id"], node["nick"], node["host"], node["load"], node["state"], node["held"], node["missed"] = name, name, name, i*37%100, "RUNNING", []any{}, ""
 		if i == 7 {
+			node["lost"] = true
 			node["state"], node["held"], node["missed"] = "STOPPED", []any{"imaging:filter_07"}, "it does not answer any more"
 		}
 		nodes = append(nodes, node)
@@ -141,7 +167,7 @@ func (w *world) crowd(n int) string {
 			p["name"], p["process"], p["state"], p["real"], p["why"], p["where"], p["on"], p["conflict"] = name+":"+short, short, "RUNNING", "RUNNING", "", at, []any{at}, false
 			copied := maps.Clone(p["at"].([]any)[0].(map[string]any))
 			copied["node"], copied["state"], copied["pid"] = at, "RUNNING", 1000+i
-			p["at"] = []any{copied}
+			p["at"], p["wrong"], p["program"] = []any{copied}, []any{}, "filter"
 			processes = append(processes, p)
 		}
 		one := maps.Clone(app)

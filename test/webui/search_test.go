@@ -112,7 +112,7 @@ func TestLogSearch(t *testing.T) {
 		get[bool](tb, fmt.Sprintf(`(() => { const e = document.querySelectorAll('.log input[type=datetime-local]')[%d]; const d = new Date(%d); e.value = new Date(d - d.getTimezoneOffset() * 60000).toISOString().slice(0, 19); return e.dispatchEvent(new Event('change', { bubbles: true })); })()`, i, at.UnixMilli()))
 	}
 	tb.until("a time has its lines", `T.find('.l', 'order 360 of') && T.find('.l', 'order 419 of') && !T.find('.l', 'order 359 of') && !T.find('.l', 'order 420 of')`)
-	tb.until("the page says what it went by", `T.find('.log', 'By the times with which the lines begin')`)
+	tb.until("the page says what it went by", `T.find('.log', 'uses the timestamps of the lines')`)
 	for range 2 { // what is around it may become higher on the way
 		tb.until("the line can be clicked on", `T.point(T.find('.l', 'order 400 of'))`)
 		tb.rests(`T.find('.l', 'order 400 of')`)

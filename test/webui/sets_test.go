@@ -66,16 +66,15 @@ func TestSets(t *testing.T) {
 
 	first.apply(nil, mailSet)(0)
 	first.apply(nil, brokenSet, "--first", first.name)(1)
-	tb.until("it has gone back", inSet("main", ".facts", "went back")+" && "+inSet("main", ".facts", "failed on node_b")+" && "+setOf("main", "node_b")+" === '1'")
+	tb.until("it has gone back", inSet("main", ".facts", "rolled back")+" && "+inSet("main", ".facts", "failed on node_b")+" && "+setOf("main", "node_b")+" === '1'")
 	tb.until("the cause is text", inSet("main", ".note", "<b>no</b> database")+" && !T.find('.rollout :is(.note, .tail) b')")
 
 	w.must(os.WriteFile(first.Path("pid.state/sets/main/1/programs.conf"), []byte(mailSet+"; by hand\n"), 0o600))
 	tb.visit(a.site + "ui/sets")
 	tb.until("a node differs", inSet("main", "tr.iswarn", "changed by hand")+" && "+inSet("main", "h2", "differs on 1 of 2")+" && "+inSet("edge", ".facts", "done"))
 	tb.usable("sets")
-	tb.picture("sets")
+	tb.pictures("sets")
 	tb.do(chromedp.EmulateViewport(390, 844))
-	tb.picture("sets-phone")
 	first.Kill()
 	tb.until("a lost node differs", inSet("edge", "tr.iswarn", "it does not answer"))
 	tb.calm()

@@ -59,17 +59,7 @@ func (login) RoundTrip(r *http.Request) (*http.Response, error) {
 func (tb *tab) look(name string) {
 	tb.t.Helper()
 	tb.accessible(name)
-	if *screens == "" {
-		return
-	}
-	for _, size := range [][2]int64{{390, 844}, {1440, 900}} {
-		tb.do(chromedp.EmulateViewport(size[0], size[1]))
-		for _, scheme := range []string{"dark", "light"} {
-			tb.scheme(scheme)
-			get[bool](tb, `new Promise((resolve) => { scrollTo(0, 0); requestAnimationFrame(() => requestAnimationFrame(() => resolve(true))); })`)
-			tb.picture(fmt.Sprintf("%s-%d-%s", name, size[0], scheme))
-		}
-	}
+	tb.pictures(name)
 }
 
 // TestTasks does the daily tasks of an operator by clicking. Each begins on the first page and has a limit of clicks.
@@ -194,7 +184,7 @@ func TestTasks(t *testing.T) {
 		tb.click("#nav a", "node_b")
 		tb.until("its state says it", `T.find('main .head .st', 'DRAINED')`)
 		tb.look("node")
-		tb.click("main .head button", "Let in again")
+		tb.click("main .head button", "Undrain")
 		tb.agree()
 		tb.toast("done", "node_b takes processes again")
 		tb.until("it serves", `T.find('main .head button', 'Drain') && !T.find('#nav', 'drained')`)
@@ -267,7 +257,6 @@ func testMeasures(t *testing.T, b *browser, w *world) {
 	tb.scheme("dark")
 	tb.visit(site + "ui/nodes/node_a/host")
 	tb.until("rates are in MB too", `T.find('.chart', 'Memory') && !T.find('.chart', 'Kibit')`)
-	tb.picture("host-dark")
 	tb.visit(site + "ui/processes/crawler/crawler")
 	tb.until("it has crashed", `T.find('.tabs a', 'Crashes (') && T.find('.l')`)
 	tb.look("process")

@@ -53,7 +53,7 @@ func TestTokens(t *testing.T) {
 			}
 			tb.visit(h.site + "ui/")
 			tb.click("#nav a", "Tokens")
-			tb.until("there is none", `T.find('main .empty', 'a script logs in')`)
+			tb.until("there is none", `T.find('main .empty', 'a script log in')`)
 			tb.fill("main [name=name]", "deploy")
 			tb.fill("main [name=expires]", "soon")
 			tb.click("main form button", "Create")

@@ -92,16 +92,17 @@ type decision struct {
 	Rule  string `json:"rule"`
 	Value string `json:"value"`
 	By    string `json:"by"`
+	// IsExplicit is true if an element of a rules file sets the value.
+	IsExplicit bool `json:"explicit"`
 }
 
 func decisions(list []rules.Decision) []decision {
 	all := make([]decision, len(list))
 	for i, d := range list {
-		by := d.By
-		if d.Source != (rules.Source{}) {
-			by += " at " + d.Source.String()
+		all[i] = decision{Rule: d.Rule, Value: d.Value, By: d.By, IsExplicit: d.Source != (rules.Source{})}
+		if all[i].IsExplicit {
+			all[i].By += " at " + d.Source.String()
 		}
-		all[i] = decision{Rule: d.Rule, Value: d.Value, By: by}
 	}
 	return all
 }

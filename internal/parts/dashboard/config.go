@@ -50,6 +50,15 @@ func (d *Dashboard) serveEditor(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, http.StatusOK, json.RawMessage(data))
 }
 
+// ProcessConfig is the configuration of a process on one node. Nodes of different releases send it to each other.
+type ProcessConfig struct {
+	Program [][2]string `json:"program"` // the name and value of each option
+	File    string      `json:"file"`
+	Rules   []decision  `json:"rules"`
+	Notes   []string    `json:"notes"`
+	Limits  []Limit     `json:"limits,omitempty"`
+}
+
 // serveConfig responds with the configuration of a process on a node, and the rules that apply to the process
 // there.
 func (d *Dashboard) serveConfig(w http.ResponseWriter, r *http.Request) {
@@ -93,13 +102,7 @@ func (d *Dashboard) serveConfig(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	e := d.explainRules(ns)
-	writeJSON(w, http.StatusOK, struct {
-		Program [][2]string `json:"program"`
-		File    string      `json:"file"`
-		Rules   []decision  `json:"rules"`
-		Notes   []string    `json:"notes"`
-		Limits  []Limit     `json:"limits,omitempty"`
-	}{
+	writeJSON(w, http.StatusOK, ProcessConfig{
 		Program: program,
 		File:    d.cfg.Supervisor.Section(ns),
 		Rules:   append(decisions(e.ApplicationRules), decisions(e.ProgramRules)...),

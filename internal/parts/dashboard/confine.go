@@ -227,7 +227,7 @@ func (o scope) filterMessage(m message) (message, bool) {
 			}
 			return true
 		})
-	case "hello", "log", "resync", "rollout": // these events are created for this user
+	case "hello", "log", "resync", "rollout", "output": // these events are created for this user
 		return m, true
 	}
 	return m, false

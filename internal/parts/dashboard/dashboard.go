@@ -322,10 +322,8 @@ func (d *Dashboard) state(clustered string) string {
 	return d.cfg.Supervisor.State().String()
 }
 
-// snapshot returns the complete current state. The caller holds d.mu.
+// snapshot returns the complete state. The caller holds d.mu, and has published the pending changes.
 func (d *Dashboard) snapshot() *Snapshot {
-	d.publishChange()
-	d.publishReplicaProblems()
 	s := renderer{view: d.view, past: d.past}
 	all := &Snapshot{
 		Now:          now(),
@@ -350,6 +348,8 @@ func (d *Dashboard) snapshot() *Snapshot {
 func (d *Dashboard) Snapshot() *Snapshot {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	d.publishChange()
+	d.publishReplicaProblems()
 	return d.snapshot()
 }
 

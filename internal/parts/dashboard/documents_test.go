@@ -96,6 +96,7 @@ func documents() string {
 		api.RolloutOutput{},
 		api.SecretInfo{},
 		api.Owner{},
+		api.Voting{},
 		discovery.Endpoint{},
 	} {
 		declare(reflect.TypeOf(document))

@@ -11,4 +11,5 @@ func TestJSONFormats(t *testing.T) {
 	formattest.Check[Samples](t, "samples")
 	formattest.Check[Found](t, "found")
 	formattest.Check[Usage](t, "usage")
+	formattest.Check[ProcessConfig](t, "process-config")
 }

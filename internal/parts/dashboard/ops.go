@@ -24,6 +24,7 @@ var opsQueries = map[string]func(url.Values) []any{
 	"rollout_output": flags,
 	"services":       flags,
 	"owners":         noArguments,
+	"voters":         noArguments,
 	"secret_list":    nameArgument,
 }
 

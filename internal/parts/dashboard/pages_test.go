@@ -369,7 +369,7 @@ func TestWhatIf(t *testing.T) {
 		!strings.HasPrefix(all.Problems[0], "/etc/rules.xml:3:5: ") || len(all.Programs) != 2 ||
 		!all.Programs[1].Managed ||
 		!slices.ContainsFunc(all.Programs[1].Program, func(d decision) bool {
-			return d.Rule == "expected_loading" && d.Value == "10" && strings.Contains(d.By, "rules.xml")
+			return d.Rule == "expected_loading" && d.Value == "10" && d.IsExplicit && strings.Contains(d.By, "rules.xml")
 		}) {
 		t.Errorf("%+v", all)
 	}

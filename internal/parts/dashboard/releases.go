@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"os"
 
-	"github.com/supvisors/supvisors/internal/process/pattern"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // ReleaseSection is what the pages need to know about a [release:x] section.
@@ -20,14 +20,14 @@ func (d *Dashboard) serveReleases(w http.ResponseWriter, r *http.Request) {
 	user := scopeOf(r)
 	for _, release := range d.cfg.Supervisor.Loaded().Releases {
 		section := ReleaseSection{Name: release.Name, NeedsAdmin: release.User == "" && os.Geteuid() == 0}
-		patterns := pattern.List(release.Programs)
-		if patterns == nil {
-			patterns = pattern.List{pattern.Quote(release.Name) + ":*"}
-		}
 		for _, app := range d.current().Applications {
 			for _, p := range app.Processes {
 				name := p.Namespec.String()
-				if patterns.Has(name, app.Name+":"+p.Namespec.Process) && user.MayAccess(name) {
+				spec := process.Spec{Group: app.Name, Name: p.Namespec.Process}
+				if len(p.Infos) > 0 {
+					spec.Program = p.Infos[0].Info.Program
+				}
+				if release.Restarts(&spec) && user.MayAccess(name) {
 					section.Processes = append(section.Processes, name)
 				}
 			}

@@ -25,6 +25,7 @@ type Entry struct {
 	Login string `json:"login"` // the login name contained in User
 
 	outcome string // the Outcome of the record
+	isCopy  bool   // set if the record repeats one of the Master
 }
 
 // The first history query requests firstRecords records. While too few match the filter, each further query
@@ -116,6 +117,7 @@ func recordEntry(v *cluster.View, r *records.Record) Entry {
 		Key:     fmt.Sprint(r.Node, " ", r.ID, " ", r.Time),
 		Login:   r.User,
 		outcome: r.Outcome,
+		isCopy:  r.IsCopyForApp(),
 		Moment: Moment{
 			ID:      uint64(r.ID),
 			Time:    node.Wall(r.When()),

@@ -53,5 +53,6 @@ interface OutputLine { node: string; text: string; }
 interface RolloutOutput { rollout: Rollout; output: OutputLine[]; cursor: string; }
 interface SecretInfo { name: string; changed: string; by: string; }
 interface Owner { name: string; node: string; token: number; until: number; }
+interface Voting { voters: string[]; problem: string; }
 interface Endpoint { service: string; address: string; port: number; name: string; node: string; }
 }

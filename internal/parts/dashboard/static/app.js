@@ -129,7 +129,7 @@ function Header() {
       ${state.connection === 'lost' && html` <${Since} t=${state.lastContact / 1000 + state.skew} />`}</span>
     <${Button} bare icon="search" label="Commands (Ctrl-K)" onClick=${togglePalette} />
     <${Button} bare icon=${settings.sound === 'on' ? 'loud' : 'mute'} label=${settings.sound === 'on' ? 'Mute the alarm'
-      : 'Let failures be heard'} onClick=${() => saveSetting('sound', settings.sound === 'on' ? 'off' : 'on')} />
+      : 'Play a sound on failure'} onClick=${() => saveSetting('sound', settings.sound === 'on' ? 'off' : 'on')} />
     <${Button} bare icon="theme" label=${isDark() ? 'Light theme' : 'Dark theme'} onClick=${() =>
       saveSetting('theme', isDark() ? 'light' : 'dark')} />`;
 }

@@ -11,6 +11,8 @@ import { namespec } from './apps.js';
 
 const success = 80; // This is Supervisor's status SUCCESS.
 
+const previousVersion = (/** @type {Deployment} */ d) => d.versions.find((v) => v.number === d.rollout.rollback_to);
+
 /** awaitRollout returns the last line of a rollback, or throws if it has failed. @param {Doc.Rollout} begun */
 async function awaitRollout(begun) {
   let r = begun, cursor = '';
@@ -25,9 +27,10 @@ async function awaitRollout(begun) {
 /** @type {(d: Deployment, to?: Doc.Release) => string[]} */
 function describeRollback({ rollout, current }, to) {
   if (rollout.state === 'running') {
-    return [`The roll-out of version ${rollout.number} ends. Nodes that have changed return to what they ran before.`];
+    const before = rollout.rollback_to ? `version ${rollout.rollback_to}` : 'their previous state';
+    return [`The deploy of version ${rollout.number} is cancelled. Nodes that have changed return to ${before}.`];
   }
-  const target = to ? `version ${to.number} of ${formatTime(to.since)}` : 'the previous good version';
+  const target = `version ${to.number} (deployed ${formatTime(to.since)})`;
   return [
     rollout.state === 'back' && `Version ${rollout.number} is already withdrawn.`,
     current ? `Version ${current.number} is replaced by ${target} on ${current.nodes.join(', ')}.`
@@ -39,7 +42,8 @@ function describeRollback({ rollout, current }, to) {
 /** @type {(d: Deployment, to?: Doc.Release) => Promise<void>} */
 async function rollBack(d, to) {
   const title = `Roll back ${d.name}`;
-  if (!await showDialog({ title: `${title}?`, say: describeRollback(d, to), danger: true, verb: 'Roll back' })) return;
+  const say = describeRollback(d, to || previousVersion(d));
+  if (!await showDialog({ title: `${title}?`, say, danger: true, verb: 'Roll back' })) return;
   withNotice(title, async () => {
     // If the deploy has been withdrawn meanwhile, the same call would replace the good version.
     const latest = state.rollouts.get(d.name);
@@ -59,7 +63,7 @@ export function RollbackButton({ d, to }) {
   let reason = '';
   if (d.rollout.state === 'running') {
     if (to || d.rollout.withdrawn) reason = 'A roll-out is running';
-  } else if (!to && !d.versions.some((v) => v.number < d.current?.number)) reason = 'No earlier version is kept';
+  } else if (!to && !previousVersion(d)) reason = 'No previous version is kept';
   return html`<${Button} mutates icon="undo" name=${to ? 'use' : 'rollback'} disabledBy=${reason}
     label=${to ? `Use ${to.number}` : 'Roll back'} onClick=${() => rollBack(d, to)} />`;
 }

@@ -6,7 +6,7 @@ import { nick } from './store.js';
 import { copyAt } from './facts.js';
 import { runAction } from './jobs.js';
 
-export const Rules = ({ rules, of }) => html`<${Table} label=${`Rules of ${of}`} heads=${['Rule', 'Value', 'Given by']}>
+export const Rules = ({ rules, of }) => html`<${Table} label=${`Rules of ${of}`} heads=${['Rule', 'Value', 'Source']}>
   ${rules.map((r) => html`<tr><th scope="row">${r.rule}</th><td>${String(r.value)}</td><td>${r.by}</td></tr>`)}<//>`;
 
 const call = (node, method, ...args) => post(`config/${method}`, { node, args });
@@ -85,7 +85,7 @@ function Editor({ id, change, done }) {
       ${busy && html`<p class="muted">${busy}</p>`}</div>
     <p class="acts">${preview?.valid ? html`<${Button} key="apply" primary label="Apply" disabledBy=${busy}
       onClick=${apply} />
-      ${writes && html`<${Button} label="Back to the text" disabledBy=${busy} onClick=${() => set({})} />`}`
+      ${writes && html`<${Button} label="Back to the editor" disabledBy=${busy} onClick=${() => set({})} />`}`
     : writes && html`<${Button} key="check" primary label="Check" disabledBy=${busy} onClick=${check} />`}
     <${Button} label="Cancel" disabledBy=${busy} onClick=${() => done()} /></p></section>`;
 }
@@ -114,7 +114,7 @@ function Section({ id, program, changed = () => {} }) {
     if (editor && currentRoute().page === 'processes') updateQuery({ node: nick(id) });
   }, [!editor]);
   const { value, error } = useFetch(() => call(id, 'section', program), [n]);
-  if (error || !value) return html`<${Empty}>${error ? errorSentence(error) : 'One moment…'}<//>`;
+  if (error || !value) return html`<${Empty}>${error ? errorSentence(error) : 'Loading…'}<//>`;
   const openEditor = (action) => open({
     action,
     program,
@@ -147,7 +147,7 @@ export function Config({ p, id }) {
 function Files({ id }) {
   const [n, editor, open] = useEditor(id, (program, removed) => removed || navigate(nodePath(id, program)));
   const { value, error } = useFetch(() => call(id, 'files'), [n]);
-  if (error || !value) return html`<${Empty}>${error ? errorSentence(error) : 'One moment…'}<//>`;
+  if (error || !value) return html`<${Empty}>${error ? errorSentence(error) : 'Loading…'}<//>`;
   return editor || html`<${Undos} list=${value.undo} open=${open} />
     ${value.locked ? html`<p class="note">${value.locked}</p>`
       : html`<p class="acts"><${Button} primary label="Add a program" onClick=${() =>

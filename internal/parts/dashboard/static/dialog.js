@@ -49,7 +49,7 @@ function Question({ q }) {
     <form onSubmit=${submit} onKeyDown=${(e) => e.repeat && e.key === 'Enter' && e.preventDefault()}>
       <h2 id="question">${q.title}</h2>
       ${(q.say || []).map((s) => html`<p>${s}</p>`)}
-      ${q.list?.length > 0 && html`<ul class="scroll" tabindex="0" aria-label="What it is about">
+      ${q.list?.length > 0 && html`<ul class="scroll" tabindex="0" aria-label="Subject">
         ${q.list.map((s) => html`<li>${s}</li>`)}</ul>`}
       ${(q.fields || []).map(formField)}
       ${q.typed && html`<label class="field"><span>Type <b>${q.typed}</b> to go on</span>

@@ -14,7 +14,7 @@ const stateStyles = {
   OPERATION: ['dot', 'good'], CONCILIATION: ['alert', 'warn'], RESTARTING: ['redo', 'warn'], RESTART: ['redo', 'warn'],
   SHUTTING_DOWN: ['square', 'warn'], SHUTDOWN: ['square', 'warn'], OFF: ['square', 'idle'],
   done: ['check', 'good'], failed: ['cross', 'bad'], running: ['half', 'busy'], asked: ['half', 'busy'],
-  SCHEDULED: ['clock', 'good'], back: ['redo', 'warn'],
+  SCHEDULED: ['clock', 'good'], back: ['undo', 'warn'], degraded: ['alert', 'warn'],
   info: ['dot', 'idle'], good: ['check', 'good'], warn: ['alert', 'warn'], bad: ['cross', 'bad'],
 };
 export const stateStyle = (word) => stateStyles[word] || ['half', 'busy'];
@@ -33,7 +33,7 @@ export const processStates = ['FATAL', 'UNKNOWN', 'FLAPPING', 'UNHEALTHY', 'BACK
   'SCHEDULED', 'EXITED', 'STOPPED'];
 export const strategies = {
   CONFIG: 'the first node of the rules that has room', LESS_LOADED: 'the node with the lowest load',
-  MOST_LOADED: 'the node with the highest load that has room', LOCAL: 'the node that answers',
+  MOST_LOADED: 'the node with the highest load that has room', LOCAL: 'the node that serves this page',
   LESS_LOADED_NODE: 'as LESS_LOADED, on the machine with the lowest load',
   MOST_LOADED_NODE: 'as MOST_LOADED, on the machine with the highest load',
 };
@@ -174,7 +174,7 @@ export const isRestricted = 'confined' in document.documentElement.dataset;
 export function startBlocker() {
   const { clustered, state: s } = state.cluster;
   if (!clustered || s === 'OPERATION') return '';
-  return s === 'CONCILIATION' ? 'There are conflicts to solve first' : `Supvisors is in ${s}`;
+  return s === 'CONCILIATION' ? 'There are conflicts to resolve first' : `Supvisors is in ${s}`;
 }
 
 // disabledReason returns the reason why an action on a process is unavailable, or "" if it is available. With a
@@ -220,8 +220,8 @@ function startedWithApp(a) {
  */
 export function appDisabledReason(action, a) {
   if (action === 'start_application') {
-    return startedWithApp(a).every((p) => isUp(p.state)) ? 'All that starts with it is up' : startBlocker();
+    return startedWithApp(a).every((p) => isUp(p.state)) ? 'Its start sequence is already complete' : startBlocker();
   }
-  if (!a.processes.some((p) => isUp(p.state))) return 'Nothing of it is up';
+  if (!a.processes.some((p) => isUp(p.state))) return 'No process is running';
   return action === 'stop_application' ? '' : startBlocker();
 }

@@ -16,7 +16,7 @@ const verbs = {
   start_group: 'Start group', stop_group: 'Stop group', restart_group: 'Restart group',
   start_all: 'Start all on', stop_all: 'Stop all on', restart_node: 'Restart node', shutdown_node: 'Shut down node',
   update: 'Update',
-  drain: 'Drain', undrain: 'Let in again',
+  drain: 'Drain', undrain: 'Undrain',
   conciliate: 'Conciliate', keep: 'Keep', stop_copy: 'Stop',
   restart_sequence: 'Restart the start sequence', restart_cluster: 'Restart the cluster',
   shutdown_cluster: 'Shut down the cluster',
@@ -27,7 +27,6 @@ const verbs = {
 function requestTitle(r) {
   const verb = r.action === 'signal' ? `Send ${r.signal} to` : verbs[r.action] || r.action;
   const node = r.node ? nick(r.node) : '';
-  if (r.action === 'undrain') return `Let ${node} in again`;
   const strategy = r.action === 'conciliate' ? ` by ${r.strategy}` : '';
   return [verb, r.target || node, r.target && node ? `on ${node}` : ''].filter(Boolean).join(' ') + strategy;
 }
@@ -36,7 +35,7 @@ function requestTitle(r) {
 const needsTypedName = new Set(['drain', 'restart_node', 'shutdown_node', 'restart_cluster', 'shutdown_cluster']);
 const effects = {
   disable: 'The program is not started again until a user enables it.',
-  drain: 'The cluster moves the managed processes to other nodes. It starts nothing on this node until a user lets it in again.',
+  drain: 'The cluster moves the managed processes to other nodes. It starts nothing on this node until a user undrains it.',
   undrain: 'The cluster starts processes on this node again. Processes that have moved stay where they are.',
 };
 // These actions need no confirmation.
@@ -69,7 +68,7 @@ export async function runAction(...requests) {
       paragraphs.push('This node serves this page.');
     }
     if (effects[first.action]) paragraphs.unshift(effects[first.action]);
-    if (wipes) paragraphs.push('These logs are erased for good:');
+    if (wipes) paragraphs.push('These logs are erased permanently:');
     if (list.length) paragraphs.push(`${summarizeOutcomes(list)}:`);
     const confirmed = await showDialog({
       title: `${name}?`,
@@ -77,7 +76,7 @@ export async function runAction(...requests) {
       list: wipes ? requests.map(describeClear) : list.map(([, s]) => s),
       typed: word,
       danger: wipes || forecast.stops.length > 0,
-      verb: one && (word || first.action === 'undrain') ? verbs[first.action] : verbs[first.action].split(' ')[0],
+      verb: one && word ? verbs[first.action] : verbs[first.action].split(' ')[0],
     });
     if (!confirmed) return;
   }
@@ -205,8 +204,8 @@ export async function promptStart(p, preset) {
 
 // conflictsLink replaces a button that conflicts block with a link to the conflicts page.
 const conflictsLink = (label, icon, bare, name) => !readOnly && html`<a class=${bare ? 'b bare' : 'b'} data-do=${name}
-  href="ui/conflicts" title=${`${label}: there are conflicts to solve first`}
-  aria-label=${`${label}: there are conflicts to solve first`}><${Icon} name=${icon} />
+  href="ui/conflicts" title=${`${label}: there are conflicts to resolve first`}
+  aria-label=${`${label}: there are conflicts to resolve first`}><${Icon} name=${icon} />
   ${bare ? '' : html`<span>${label}</span>`}</a>`;
 
 const isBlockedByConflicts = (reason) => reason && reason === startBlocker() && state.cluster.state === 'CONCILIATION';

@@ -177,8 +177,8 @@ export function LogView({ node, process, channels, query, children }) {
       ${found?.pending.length > 0
         && !found.busy && html`<${Button} label="Search further back" onClick=${() => found.run()} />`}
       ${range && found && html`<span class="muted">${found.byFileTimes
-        ? 'The lines do not begin with their times. So this has all files that were written in that time.'
-        : 'By the times with which the lines begin.'}</span>`}</div>`}
+        ? 'The lines have no timestamps, so all files that were written in this range are shown.'
+        : 'The range uses the timestamps of the lines.'}</span>`}</div>`}
     ${(error || found?.error) && html`<p class="note bad">${error || found.error}</p>`}
     ${channelErrors && html`<p class="note bad">${channelErrors} The page tries again.</p>`}<${NoStreamWarning} />
     <${Pane} scroll=${scroll} kind=${`${nowrap ? 'nowrap' : ''} ${list ? 'found' : ''}`} onClick=${openMatch}>

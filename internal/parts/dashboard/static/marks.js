@@ -25,8 +25,9 @@ export function useMarks(names, seconds) {
  */
 export function useLimits(name, cores) {
   const p = findProcess(name);
-  const node = p && mainCopy(p)?.node;
-  const { value } = useLive(async () => node && get('config', { node, process: name }), [], [name, node]);
+  const { node, pid } = (p && mainCopy(p)) || {};
+  // New limits take effect with a restart, which changes the PID.
+  const { value } = useLive(async () => node && get('config', { node, process: name }), [], [name, node, pid]);
   /** @type {Doc.Limit[]} */
   const limits = value?.limits || [];
   return {

@@ -75,7 +75,7 @@ function Reason({ name, word }) {
       ${unhealthy.slice(0, maxExplained).map((p) => html`<${Causes} key=${p.name} name=${p.name} />`)}
       ${unhealthy.length > maxExplained && html`<p>and ${unhealthy.length - maxExplained} more</p>`}`
       : html`<${Causes} name=${name} />`}
-    <p class="answers"><a class="b" href=${historyPath(past)}>All of its history</a>
+    <p class="answers"><a class="b" href=${historyPath(past)}>Full history</a>
     <button type="button" class="b primary" autofocus onClick=${() => ref.current.close()}>Close</button></p></dialog>`;
 }
 
@@ -83,7 +83,7 @@ function Causes({ name }) {
   const { value, error, reload } = useFetch(() => get('ops/why', { name }), [name]);
   if (error) return html`<${Failure} error=${error} reload=${reload} />`;
   return value ? html`<p class="sentence">${sanitize(value.text.split('\n\n')[0])}</p>
-    ${value.causes.length > 0 && html`<${Entries} list=${value.causes} />`}` : html`<p>One moment…</p>`;
+    ${value.causes.length > 0 && html`<${Entries} list=${value.causes} />`}` : html`<p>Loading…</p>`;
 }
 
 // useCrashes fetches the crash reports of a process.
@@ -95,7 +95,7 @@ export const useCrashes = (p) => useFetch(() => get('ops/crashes', { names: join
 export const Crashes = ({ list }) =>
   (list.length ? list.map((r) => html`<details class="lanes crash" name="crash" key=${`${r.node} ${r.time}`}><summary>
     ${formatTime(unixTime(r))} ${sanitize(r.text)}</summary>
-    <p>${[nick(r.node), `up for ${formatDuration(r.uptime)}`, `${r.cpu.toFixed(1)} s of processor time`,
+    <p>${[nick(r.node), `up for ${formatDuration(r.uptime)}`, `${r.cpu.toFixed(1)} s of CPU time`,
       `${megabytes(r.memory / 2 ** 20)} at most`, r.core && `core in ${r.core}`].filter(Boolean).join(', ')}</p>
     ${r.output.length > 0 && html`<pre class="tail" tabindex="0">${r.output.map(stripAnsi).map(sanitize)
       .join('\n')}</pre>`}${r.around.length > 0 && html`<${Entries} list=${r.around} />`}</details>`)

@@ -146,7 +146,7 @@ export function Pane({ scroll, kind = '', onClick, children }) {
 export function NoStreamWarning() {
   const { connection } = useStore('connection');
   return connection === 'polling'
-    && html`<p class="note warn">New lines do not come: this tab has no stream of events. Click in it to get one.</p>`;
+    && html`<p class="note warn">Live updates are paused in this tab. Click the page to resume them.</p>`;
 }
 
 // QueryToggle is a toggle button whose state is stored in the URL.
@@ -159,7 +159,7 @@ export function Controls({ scroll, query, lines, onFind, onKeyDown, onTime, more
     value=${query[name] || ''}
     onChange=${(e) => { updateQuery({ [name]: e.target.value }); onTime?.(); }} /></label>`;
   return html`<div class="acts controls">${children}
-    <${Search} label="Find in the log" value=${query.find || ''} main onKeyDown=${onKeyDown}
+    <${Search} label="Find in the log" placeholder="Find" value=${query.find || ''} main onKeyDown=${onKeyDown}
       onInput=${(v) => { onFind?.(); updateQuery({ find: v }); }} />
     <${Toggle} on=${scroll.isFollowing} name="follow" onClick=${() => scroll.follow(!scroll.isFollowing)}>Follow<//>
     <details class="more"><summary class="b">${query.since || query.until ? 'Time range' : 'More'}</summary>

@@ -4,12 +4,12 @@ import { stateStyle } from './facts.js';
 import { stripAnsi } from './ansi.js';
 import { UserLink, sanitize } from './ops.js';
 
-const words = { back: 'went back', failed: 'could not go back' };
+const words = { back: 'rolled back', failed: 'rollback failed' };
 export const cleanOutput = (/** @type {string} */ text) => text.split('\n').map(stripAnsi).map(sanitize).join('\n');
 
 /** @param {{ r: Doc.Rollout, title: unknown }} props */
 export const RolloutFacts = ({ r, title }) => html`<p class="facts" role="status"><b>${title}</b>
-  <${State} word=${r.state} as=${r.state === 'running' && r.withdrawn ? 'going back' : words[r.state] || r.state} />
+  <${State} word=${r.state} as=${r.state === 'running' && r.withdrawn ? 'rolling back' : words[r.state] || r.state} />
   ${r.user && html`<span>by <${UserLink} user=${r.user} /></span>`}
   ${r.node && html`<span>${r.state !== 'running' || r.cause ? 'failed on' : 'now on'} <${NodeLink}
     id=${r.node} /></span>`}</p>`;

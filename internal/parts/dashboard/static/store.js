@@ -254,6 +254,7 @@ function connect() {
   onEvent('sequence', addSequence);
   onEvent('set', (r) => { state.sets.set(r.name, r); notify('sets'); });
   onEvent('rollout', (r) => { state.rollouts.set(r.name, r); notify('rollouts'); });
+  onEvent('output', () => notify('output'));
   onEvent('stats', addSample);
   onEvent('log', (c) => { for (const f of onLog) f(c); });
   onEvent('resync', () => { lastEventId = ''; reconnect(); });

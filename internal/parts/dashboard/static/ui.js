@@ -121,18 +121,21 @@ export const Choice = ({ label, value, options, onChange }) => html`<label class
   html`<option value=${v} selected=${v === value}>${text}</option>`)}</select></label>`;
 
 // NodeChoice selects one of the nodes on which a process is configured.
-export const NodeChoice = ({ p, id }) =>
-  p.at.length > 1 && html`<${Choice} label="Node" value=${id} options=${p.at.map((x) =>
-    [x.node, `${nick(x.node)}: ${x.state}`])} onChange=${(v) => updateQuery({ node: nick(v) })} />`;
+export function NodeChoice({ p, id }) {
+  const isWide = useMedia(wide);
+  const options = p.at.map((c) => [c.node, isWide ? `${nick(c.node)}: ${c.state}` : nick(c.node)]);
+  return options.length > 1 && html`<${Choice} label="Node" value=${id} options=${options}
+    onChange=${(v) => updateQuery({ node: nick(v) })} />`;
+}
 
 export const Strategy = ({ value, own, onChange }) => html`<${Choice} label="Strategy" value=${value}
-  options=${Object.keys(strategies).map((k) => [k, k === own ? `${k} (of the rules)` : k])}
+  options=${Object.keys(strategies).map((k) => [k, k === own ? `${k} (default)` : k])}
   onChange=${onChange} /><span class="muted">${strategies[value]}</span>`;
 
 export const optionsWithAll = (names) => [['', 'all'], ...names.map((n) => [n])];
 
-export const Search = ({ label, value, onInput, onKeyDown, main }) =>
-  html`<input type="search" class="search" aria-label=${label} placeholder=${label}
+export const Search = ({ label, placeholder = label, value, onInput, onKeyDown, main }) =>
+  html`<input type="search" class="search" aria-label=${label} placeholder=${placeholder}
   value=${value} data-search=${main} spellcheck=${false} autocomplete="off" onInput=${(e) => onInput(e.target.value)}
     onKeyDown=${onKeyDown} />`;
 

@@ -100,11 +100,11 @@ function Uptime({ name, steps, times }) {
   const bar = (colour, height, i, n) => html`<rect class=${colour} x=${i} width=${n} y=${10 - height}
     height=${height} />`;
   return html`<svg class="uptime" viewBox="0 0 ${steps.length} 10" preserveAspectRatio="none" role="img"
-    aria-label=${`${name}: available ${share}${missed && `, missed for ${missed}`}`}>
+    aria-label=${`${name}: available ${share}${missed && `, down for ${missed}`}`}>
     ${parts.map(({ kind, i, n }) => html`${(kind === 'up' || kind === 'both') && bar('r1', 10, i, n)}
       ${kind === 'idle' && bar('r0', 1, i, n)}`)}
     ${parts.map(({ kind, i, n }) => (kind === 'missed'
-      || kind === 'both') && html`<g><title>${`missed at ${formatTime(times[i])}`}</title>
+      || kind === 'both') && html`<g><title>${`down at ${formatTime(times[i])}`}</title>
         ${bar('r3', 5, i, Math.max(n, minWidth))}</g>`)}</svg>`;
 }
 
@@ -118,7 +118,7 @@ export function DayAvailability({ name }) {
   const { steps } = past.programs[0];
   const { share, missed } = availability(steps);
   return row(html`<${Uptime} name=${name} steps=${steps} times=${past.times} />`, html`${share}
-    ${missed && `, missed for ${missed}`}`);
+    ${missed && `, down for ${missed}`}`);
 }
 
 // UsageTable shows the data of the charts as a table, reduced to at most 24 intervals.
@@ -134,8 +134,8 @@ function UsageTable({ past }) {
       <td class="n">${share}</td><td class="n">${missed}</td></tr>`;
   }));
   return html`<details class="lanes" onToggle=${(e) => set(e.target.open)}><summary>Values as a table</summary>
-    ${open && html`<${Table} label="Values" heads=${['From', 'Process', 'Processor', 'Memory', 'Available',
-      'Missed']}>${rows()}<//>`}</details>`;
+    ${open && html`<${Table} label="Values" heads=${['From', 'Process', 'CPU', 'Memory', 'Availability',
+      'Downtime']}>${rows()}<//>`}</details>`;
 }
 
 // UsageHistory compares programs over a period that the user chooses. The drop callback removes a program.
@@ -149,11 +149,11 @@ export function UsageHistory({ names, query, drop = undefined, children }) {
   return html`<div class="acts">${children}<${Choice} label="Time" value=${seconds} options=${periods} onChange=${(v) =>
     updateQuery({ time: v })} /></div>
     ${error && html`<p class="note bad">${error}</p>`}
-    ${past && html`<${Table} label="Availability" heads=${['Process', 'Up', 'Available', 'Missed']}>
+    ${past && html`<${Table} label="Availability" heads=${['Process', 'Up', 'Availability', 'Downtime']}>
       ${past.programs.map(({ name, steps }) => {
       const { share, missed } = availability(steps);
       return html`<tr key=${name} data-row><th scope="row"><${ProcessLink} name=${name} />
-        ${drop && html` <${Button} bare icon="cross" label=${`Leave out ${name}`} onClick=${() => drop(name)} />`}</th>
+        ${drop && html` <${Button} bare icon="cross" label=${`Remove ${name}`} onClick=${() => drop(name)} />`}</th>
         ${findProcess(name) && isJob(findProcess(name))
           ? html`<td colspan="3"><${RunStrip} p=${findProcess(name)} /></td>`
         : html`<td class="grow"><${Uptime} name=${name} steps=${steps} times=${past.times} /></td>
@@ -162,7 +162,7 @@ export function UsageHistory({ names, query, drop = undefined, children }) {
     <p class="legend">
       A full bar means up, half a bar downtime, and a line a stopped process. Hatched periods have no data.</p>
     ${past.programs.some((p) => p.steps.some((s) => s.cpu != null)) ? html`<div class="charts"><${Chart} equal
-      title="Processor" unit=${cpuUnit(past.cores)} names=${names} data=${data('cpu')} marks=${marks}
+      title="CPU" unit=${cpuUnit(past.cores)} names=${names} data=${data('cpu')} marks=${marks}
         limits=${limits.cpu} />
       <${Chart} equal title="Memory" unit="MB" names=${names} data=${data('memory')} marks=${marks}
         limits=${limits.memory} /></div>
@@ -200,7 +200,7 @@ function HostCharts({ usage: { host, from, step }, marks }) {
   const data = (...series) => [host.memory.map((_, i) => from + i * step),
     ...series.map((values) => values.map((v) => (v < 0 ? null : v)))];
   const disks = Object.keys(host.disks).sort();
-  return html`<div class="charts"><${Chart} title="Processor load" unit="% of the host" max=${100} names=${['average']}
+  return html`<div class="charts"><${Chart} title="CPU usage" unit="% of the host" max=${100} names=${['average']}
     data=${data(host.cpu)} marks=${marks} />
     <${Chart} title="Memory in use" unit="% of the host" max=${100} names=${['used']} data=${data(host.memory)}
       marks=${marks} />

@@ -1,13 +1,14 @@
 // This page shows an application, app or release: its state, replicas, versions, starts and stops, and processes.
 import { useLayoutEffect } from '../vendor/standalone.module.js';
 import { html, Head, Icon, State, Since, Strategy, Table, NodeLink, ProcessLink, Toggle, NotFound, nodeNames,
-  formatDuration, formatTime } from '../ui.js';
+  Panel, formatDuration, formatTime } from '../ui.js';
 import { useStore, findApp, nick, now, addSequence, state } from '../store.js';
 import { get, pagePath, updateQuery } from '../router.js';
 import { copyStyle, copyDisplayState, isFailed, appHealth, isUp, processStyle, stateStyle,
   displayState, appDisplayState } from '../facts.js';
 import { AppButtons, ActionButton } from '../jobs.js';
-import { AppWhyButton, WhyButton } from '../ops.js';
+import { AppWhyButton, HistoryEntry, WhyButton } from '../ops.js';
+import { useLive } from '../live.js';
 import { useDeployments, usePrograms } from '../apps.js';
 import { RollbackButton } from '../appactions.js';
 import { LatestRollout, Replicas, Secrets, Versions } from './deployment.js';
@@ -24,7 +25,7 @@ export function ApplicationPage({ args: [name], query }) {
   const d = deployments.find((x) => x.name === name);
   const loaded = usePrograms();
   const programs = (loaded.value || []).filter((p) => p.group === name);
-  if (!a && !d && !programs.length) return html`<${NotFound} what="application" name=${name} />`;
+  if (!a && !d && !programs.length) return html`<${Missing} name=${name} programs=${loaded} />`;
   const rollback = d && html`<${RollbackButton} d=${d} />`;
   const version = d?.current && html`<b class="version">version ${d.current.number}</b>`;
   const panels = html`${loaded.error && html`<p class="note warn">${loaded.error}</p>`}
@@ -32,7 +33,7 @@ export function ApplicationPage({ args: [name], query }) {
     ${d && html`<div class="panels"><${LatestRollout} d=${d} />
       <div class="stack"><${Versions} d=${d} error=${error} />
         ${programs.length > 0 && html`<${Secrets} name=${name} />`}</div></div>`}
-    ${programs.length > 0 && html`<div class="panels"><${Endpoints} app=${name} /></div>`}`;
+    ${programs.length > 0 && html`<${Endpoints} app=${name} />`}`;
   // A release need not have a group of its name, and an app that is scaled to 0 has no processes.
   if (!a) {
     return html`<${Head} kind="beside" title=${name} acts=${rollback}>${version}<//>${panels}
@@ -57,22 +58,41 @@ export function ApplicationPage({ args: [name], query }) {
     ${a.verdict && (!d || a.major || a.minor)
       && html`<p class="note ${a.major ? 'bad' : a.minor ? 'warn' : ''}">${a.verdict}</p>`}
     ${panels}
-    ${clustered && html`<dl class="pairs">
-      ${[['Status formula', a.formula || 'none: major is a required process, minor any other'],
+    ${clustered && html`<dl class="pairs panel">
+      ${[['Status formula', a.formula || 'default'],
         ['Distribution', a.spread], ['Start, stop sequence', `${a.start}, ${a.stop}`],
       ['When a start fails', a.starting_failure_strategy], ['When a process crashes', a.running_failure_strategy]]
       .filter(([, v]) => v).map(([k, v]) => html`<div><dt>${k}</dt><dd>${v}</dd></div>`)}</dl>`}
     ${sequences.length > 0 && html`<h2>Starts and stops</h2>${sequences.slice(0, 1).map(lanes)}
       ${sequences.length > 1 && html`<details class="lanes"><summary>Earlier ones: ${sequences.length - 1}</summary>
         ${sequences.slice(1).map(lanes)}</details>`}`}
-    <${Processes} name=${name} processes=${a.processes} query=${query} />`;
+    <${Processes} name=${name} processes=${a.processes} query=${query} />
+    <${RecentEvents} app=${name} />`;
+}
+
+// Missing reports an unknown name, but only after the node has confirmed that it is no app or release either.
+function Missing({ name, programs }) {
+  /** @type {{ value?: Doc.ReleaseStatus, error?: string }} */
+  const releases = useLive(() => get('ops/releases'), ['rollouts']);
+  const error = releases.error || programs.error;
+  if (error) return html`<${Head} title=${name} /><p class="note bad" role="alert">${error}</p>`;
+  const isAbsent = programs.value && releases.value?.rollouts.every((r) => r.name !== name || !r.number);
+  return isAbsent ? html`<${NotFound} what="application" name=${name} />` : html`<${Head} title=${name}>Loading…<//>`;
+}
+
+function RecentEvents({ app }) {
+  // Each request reads the history of all nodes, so it is repeated slowly.
+  const { value, error } = useLive(() => get('moments', { app, limit: 8 }), ['moments'], [app], 5000);
+  return html`<div class="panels"><${Panel} title="Recent events" error=${error}>
+    <ol class="moments">${value?.moments.toReversed().map((e) => html`<${HistoryEntry} key=${e.key} e=${e} />`)}</ol>
+    ${value?.moments.length === 0 && html`<p class="muted">No events are recorded.</p>`}<//></div>`;
 }
 
 /** @param {{ name: string, processes: Doc.Process[], query: Record<string, string> }} props */
 function Processes({ name, processes, query }) {
   return html`<div class="acts"><h2>Processes</h2><${Toggle} on=${query.copies} onClick=${() =>
       updateQuery({ copies: query.copies ? '' : '1' })}>On each node<//></div>
-    <${Table} label=${`Processes of ${name}`} heads=${['Process', 'State', 'Node', 'Remark', 'Sequence', 'Load',
+    <${Table} label=${`Processes of ${name}`} heads=${['Process', 'State', 'Node', 'Details', 'Sequence', 'Load',
       'Actions']}>${processes.flatMap((p) => [
       html`<tr key=${p.name} data-row class=${p.conflict ? 'iswarn' : ''}><th scope="row"><${ProcessLink} name=${p.name}
         as=${p.process} />${p.required && html` <span class="badge">required</span>`}</th>
@@ -108,7 +128,7 @@ function Lanes({ q }) {
   const bad = q.steps.filter((s) => stepTone(s)[1] === 'bad').length;
   return html`<details class="lanes" open=${now() - end < 600}><summary>${q.kind === 'stop' ? 'Stop'
     : 'Start'} at ${formatTime(q.began)}, ${q.ended ? `took ${width.toFixed(1)} s`
-      : `going on for ${formatDuration(width)}`}
+      : `running for ${formatDuration(width)}`}
       ${bad > 0 && html` <${State} word="FATAL" as=${`${bad} failed`} />`}</summary>
     ${lanes.map((l) => html`<div class="lane"><b>${l}</b>
       <ol aria-label=${`Sequence number ${l}`}>${q.steps.filter((s) => s.number === l)
@@ -118,8 +138,8 @@ function Lanes({ q }) {
       <span class="track">${s.began ? html`<span class="step ${stepTone(s)[1]}" style=${{ left: x(s.began),
         right: `calc(100% - ${x(s.ended || end)})` }} />` : ''}</span>
       <span class="came"><${State} word=${s.began ? s.state : q.ended ? 'STOPPED' : 'asked'} kind=${s.began
-        ? stepTone(s) : null} as=${s.began ? s.state : q.ended ? 'was not started'
-          : 'waits'} /> ${s.began > 0 && html`<span class="n">${((s.ended || end) - s.began).toFixed(1)} s</span>`}
+        ? stepTone(s) : null} as=${s.began ? s.state : q.ended ? 'not started'
+          : 'waiting'} /> ${s.began > 0 && html`<span class="n">${((s.ended || end) - s.began).toFixed(1)} s</span>`}
           ${s.retries > 0 && html` <span class="n">${s.retries + 1} tries</span>`}
           ${s.text && html` <span>${s.text}</span>`}</span></li>`)}</ol></div>`)}</details>`;
 }

@@ -1,4 +1,5 @@
 // This page compares the programs named in the URL, over a period from an hour to a week.
+import { useState } from '../vendor/standalone.module.js';
 import { html, Choice, Empty, Head } from '../ui.js';
 import { state, useStore } from '../store.js';
 import { joinNames, splitNames, updateQuery } from '../router.js';
@@ -9,13 +10,17 @@ const maxCompared = 10;
 
 export function ComparePage({ query }) {
   useStore('cluster');
-  const names = [...new Set(splitNames(query.p))].filter((name) => state.processes.has(name)).slice(0, maxCompared);
+  // Without a selection, the page starts with some of the processes that were running when it opened.
+  const [initial] = useState([...state.processes.values()].filter((p) => p.state === 'RUNNING')
+    .slice(0, maxCompared / 2).map((p) => p.name));
+  const selected = query.p === undefined ? initial : splitNames(query.p);
+  const names = [...new Set(selected)].filter((name) => state.processes.has(name)).slice(0, maxCompared);
   const show = (list) => updateQuery({ p: joinNames(list) });
   const others = [...state.processes.keys()].filter((name) => !names.includes(name)).sort();
   const add = names.length < maxCompared && html`<${Choice} label="Add" value="" options=${[['', 'a process…'],
     ...others.map((name) => [name])]} onChange=${(name) => name && show([...names, name])} />`;
   return html`<${Head} title="Compare"><span
-    class="muted">processor, memory and availability of up to ${maxCompared} processes</span><//>
+    class="muted">CPU, memory and availability of up to ${maxCompared} processes</span><//>
     ${names.length ? html`<${UsageHistory} names=${names} query=${query} drop=${(name) =>
       show(names.filter((n) => n !== name))}>${add}<//>`
     : html`<div class="acts">${add}</div><${Empty}>Add a process here, or select several in the <a

@@ -39,11 +39,10 @@ export function Replicas({ programs }) {
 
 /** @param {{ d: Deployment }} props */
 export function LatestRollout({ d: { name, rollout, differences } }) {
-  // No event announces the output of commands, so it is fetched by the clock while the roll-out runs.
   const isRunning = rollout.state === 'running';
   /** @type {{ value?: Doc.RolloutOutput, error?: string }} */
-  const { value, error } = useLive(() => get('ops/rollout_output', { release: name }), isRunning ? ['clock'] : [],
-    [rollout.serial, isRunning], 1000);
+  const { value, error } = useLive(() => get('ops/rollout_output', { release: name }), ['output', 'rollouts'],
+    [rollout.serial], 500);
   return html`<${Panel} title="Roll-out" error=${error}>
     <${Rollout} r=${rollout} title=${`Version ${rollout.number}`} output=${value?.output} />
     ${!isRunning && differences.map((x) => html`<p class="note warn">

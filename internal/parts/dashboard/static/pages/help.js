@@ -188,21 +188,21 @@ export function HelpPage() {
   const clusterButton = (action, label) =>
     html`<${Button} mutates label=${label} danger onClick=${() => runAction({ action })} />`;
   return html`<${Head} title="Help and settings" acts=${html`<${Choice} label="Theme" value=${settings.theme}
-    options=${[['system', 'as the system'], ['light', 'light'], ['dark', 'dark']]} onChange=${(v) =>
+    options=${[['system', 'system'], ['light', 'light'], ['dark', 'dark']]} onChange=${(v) =>
       saveSetting('theme', v)} />
-      <${Choice} label="Shortcuts of one key" value=${settings.keys} options=${[['on', 'on'], ['off', 'off']]}
+      <${Choice} label="Single-key shortcuts" value=${settings.keys} options=${[['on', 'on'], ['off', 'off']]}
       onChange=${(v) => saveSetting('keys', v)} />
-      <${Choice} label="Sound of a new failure" value=${settings.sound} options=${[['off', 'off'], ['on', 'on']]}
-      onChange=${(v) => saveSetting('sound', v)} />`}><span>Supvisors ${version}, answered by ${nick(self)}</span><//>
-    <div class="columns"><section><h2>Keyboard</h2><${Table} label="Shortcuts" heads=${['Key', 'Does']}>
+      <${Choice} label="Sound on failure" value=${settings.sound} options=${[['off', 'off'], ['on', 'on']]}
+      onChange=${(v) => saveSetting('sound', v)} />`}><span>Supvisors ${version}, served by ${nick(self)}</span><//>
+    <div class="columns"><section><h2>Keyboard</h2><${Table} label="Shortcuts" heads=${['Key', 'Action']}>
     ${shortcuts.map(([k, v]) => html`<tr><th scope="row"><kbd>${k}</kbd></th><td>${v}</td></tr>`)}<//></section>
-    <section><h2>States</h2><${Table} label="States of processes" heads=${['State', 'Means']}>${Object.entries(meanings)
+    <section><h2>States</h2><${Table} label="States of processes" heads=${['State', 'Meaning']}>${Object.entries(meanings)
       .map(([k, v]) => html`<tr><th scope="row"><${State} word=${k} /></th><td>${v}</td></tr>`)}<//></section></div>
-    <h2>For programs</h2><ul><li><a href="metrics" target="_blank">Metrics</a> for Prometheus</li>
+    <h2>APIs</h2><ul><li><a href="metrics" target="_blank">Metrics</a> for Prometheus</li>
     <li><a href="swagger/" target="_blank">REST interface</a> with its description</li>
       <li><a href="ui/api/snapshot"
       target="_blank">ui/api/snapshot</a>: the state of this page as JSON; ui/api/stream sends its changes</li></ul>
-    ${clustered && !readOnly && !isRestricted && html`<h2>The whole cluster</h2>
+    ${clustered && !readOnly && !isRestricted && html`<h2>Cluster actions</h2>
       <div class="acts">${clusterButton('restart_sequence', 'Restart the start sequence')}
       ${isAdmin && [clusterButton('restart_cluster', 'Restart the cluster'),
         clusterButton('shutdown_cluster', 'Shut down the cluster')]}

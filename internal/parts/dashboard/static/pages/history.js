@@ -4,8 +4,8 @@ import { state, useStore } from '../store.js';
 import { apiURL, updateQuery } from '../router.js';
 import { HistoryList } from '../past.js';
 
-const kinds = [['process', 'processes'], ['command', 'calls of users'], ['job', 'dashboard actions'],
-  ['refused', 'refused calls'], ['master', 'decisions of the Master'],
+const kinds = [['process', 'processes'], ['command', 'API calls'], ['job', 'dashboard actions'],
+  ['refused', 'refused calls'], ['master', 'Master decisions'],
   ['cluster', 'cluster'], ['node', 'nodes'], ['conflict', 'conflicts'], ['config', 'configuration'],
   ['daemon', 'daemons']];
 const levels = [['warn', 'warnings and failures'], ['bad', 'failures']];
@@ -18,7 +18,7 @@ export function HistoryPage({ query }) {
     onInput=${(v) => updateQuery({ [k]: v })} />`;
   const pick = (label, k, options) => html`<${Choice} label=${label} value=${query[k] || ''}
     options=${[['', 'all'], ...options]} onChange=${(v) => updateQuery({ [k]: v })} />`;
-  return html`<${Head} title="History" acts=${html`${search('Words', 'q')}${search('Process', 'name')}
+  return html`<${Head} title="History" acts=${html`${search('Search', 'q')}${search('Process', 'name')}
     ${search('User', 'by')}
       ${pick('Application', 'app', state.apps.map((a) => [a.name]))}
       ${pick('Node', 'node', state.nodes.map((n) => [n.nick]))}${pick('Kind', 'kind', kinds)}

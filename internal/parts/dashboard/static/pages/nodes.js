@@ -52,8 +52,8 @@ function Chips({ a, n }) {
 const LostNode = ({ n }) => html`<div class="went">
   <p><b>Lost ${n.since > 0 && html`at ${formatTime(n.since)}, `}<${Since} t=${n.since} /> ago</b></p>
   ${n.missed && html`<p>${n.missed}</p>`}
-  ${n.held.length === 0 ? html`<p>It held nothing.</p>`
-    : html`<p>It held ${plural(n.held.length, 'process', 'processes')}:</p><ul>${n.held.map((name) => {
+  ${n.held.length === 0 ? html`<p>It ran no processes.</p>`
+    : html`<p>It ran ${plural(n.held.length, 'process', 'processes')}:</p><ul>${n.held.map((name) => {
     const p = findProcess(name);
     return html`<li key=${name}><${ProcessLink} name=${name} /> ${!p ? 'is not configured any more'
       : p.on.length ? `is ${p.state === 'RUNNING' ? 'up' : p.state} on ${nodeNames(p.on)}`
@@ -79,11 +79,11 @@ function NodeHead({ n }) {
     <${WhyButton} name=${n.nick} word=${nodeDisplayState(n)} /></div>
     ${nodeRemark(n) && html`<span class="badge">${nodeRemark(n)}</span>`}
     ${isServing(n) && html`${s && html`<${Meter} name="CPU" value=${s.cpu[0]} full><${Spark} values=${cpu} max=${100}
-      label="Processor load of the last minutes" /><//>
+      label="CPU usage of the last minutes" /><//>
       <${Meter} name="Memory" value=${s.memory} full />`}
       ${state.cluster.clustered && html`<${Meter} name="Expected load" value=${n.load}
         title="The sum of expected_loading of its running processes, as the rules give it" />`}
-      ${hostLoad(n) > 0 && html`<${Meter} name="On its host" value=${hostLoad(n)} full
+      ${hostLoad(n) > 0 && html`<${Meter} name="Host total" value=${hostLoad(n)} full
         title="The expected load of all nodes on this host. A start that would take it over 100% is refused" />`}`}
     </div>`;
 }
@@ -158,7 +158,7 @@ export function ClusterMap({ query }) {
 
 // nodeDisabledReason returns the reason why a node has nothing to start, stop or restart, or "" if it has.
 const nodeDisabledReason = (action, list, id) => (list.some((p) => isUp(copyAt(p, id).state) !== (action === 'start'))
-  ? '' : action === 'start' ? 'All of it is up' : 'Nothing of it is up');
+  ? '' : action === 'start' ? 'All processes are running' : 'No process is running');
 
 export function NodePage({ args: [id, tab = ''], query }) {
   useStore('cluster');
@@ -170,20 +170,20 @@ export function NodePage({ args: [id, tab = ''], query }) {
     disabledBy=${downReason || reason} onClick=${() => runAction({ action, node: n.id })} />`;
   const tabs = [['Processes', ''], ['Host', 'host'], ...(isRestricted ? [] : [['Log', 'log']]), ['History', 'history'],
     ['Configuration', 'config']];
-  const drain = state.cluster.clustered && (n.drained ? button('undrain', 'Let in again')
+  const drain = state.cluster.clustered && (n.drained ? button('undrain', 'Undrain')
     : button('drain', 'Drain', true));
   return html`<${Head} title=${n.nick} acts=${html`${isAdmin && button('update', 'Update')}
     ${button('start_all', 'Start all', false, nodeDisabledReason('start', here, n.id))}
     ${button('stop_all', 'Stop all', true, nodeDisabledReason('stop', here, n.id))}
     ${isAdmin && [drain, button('restart_node', 'Restart', true), button('shutdown_node', 'Shut down', true)]}
-    <a class="b" href=${pagePath(['logs'], { node: n.nick })}>Logs of its programs</a>`}>
+    <a class="b" href=${pagePath(['logs'], { node: n.nick })}>Program logs</a>`}>
       <${State} word=${nodeDisplayState(n)} /><${WhyButton} name=${n.nick} word=${nodeDisplayState(n)} full />
       ${!n.drained && html`<span>for <${Since} t=${n.since} /></span>`}${n.id === state.cluster.master
         && html`<span>Master</span>`}${nodeRemark(n) && html`<span class="badge">${nodeRemark(n)}</span>`}
       ${!isLost(n) && (n.drained || !n.planned) && n.missed && html`<span>${n.missed}</span>`}
       <span>${n.host}:${n.port}</span>${n.id !== n.nick && n.id !== `${n.host}:${n.port}` && html`<span>${n.id}</span>`}
       ${state.cluster.clustered && html`<span>expected load ${n.load}%${hostLoad(n) != null
-        && `, with the other nodes of its host ${hostLoad(n)}%`}</span>`}
+        && `, host total ${hostLoad(n)}%`}</span>`}
       ${n.core && html`<span>core</span>`}
       ${n.stereotypes.length > 0 && html`<span>stereotypes: ${n.stereotypes.join(', ')}</span>`}
       ${isServing(n) && n.tick > 0 && html`<span>clock ${formatTime(n.tick)}</span>`}
@@ -215,7 +215,7 @@ function NodeProcesses({ n, away: downReason }) {
     && !readOnly && html`<p
       class="note">The Supvisors rules do not apply here: the buttons of this page start and stop processes on ${n.nick}
       .</p>`}
-    <${Table} label=${`Processes of ${n.nick}`} heads=${['Process', 'State', 'PID', 'Uptime', 'Remark', 'Actions']}>
+    <${Table} label=${`Processes of ${n.nick}`} heads=${['Process', 'State', 'PID', 'Uptime', 'Details', 'Actions']}>
     ${apps.flatMap(([a, list]) => [
       html`<tr class="group" key=${a.name}><th scope="rowgroup" colspan="5"><${AppLink} name=${a.name} /> <span
         class="muted">${list.filter((p) => isUp(copyAt(p, n.id).state)).length} of ${list.length} up</span></th>
@@ -256,7 +256,7 @@ const keys = (samples, field) => [...new Set(samples.slice(-5).flatMap((s) => Ob
 function Host({ id, query }) {
   const { samples, error, period } = useSamples(id);
   const marks = useMarks([], 3600);
-  if (error) return html`<${Empty}>${error}. Statistics come with stats_enabled in [rpcinterface:supvisors].<//>`;
+  if (error) return html`<${Empty}>${error}. To collect statistics, set stats_enabled in [rpcinterface:supvisors].<//>`;
   if (!samples.length) return html`<${Empty}>Waiting for the first sample…<//>`;
   const times = samples.map((s) => s.time);
   const latest = samples.at(-1);
@@ -269,9 +269,9 @@ function Host({ id, query }) {
   const hidden = [...nets, ...disks].filter(minor).length;
   return html`<div class="acts">${hidden > 0 && html`<${Toggle} on=${query.all} onClick=${() =>
     updateQuery({ all: query.all ? '' : '1' })}>Show ${hidden} loop devices<//>`}
-      <span class="muted">${plural(samples.length, 'sample')}${period ? `, one each ${formatDuration(period)}`
+      <span class="muted">${plural(samples.length, 'sample')}${period ? `, one every ${formatDuration(period)}`
         : ''}, the latest ${formatDuration(now() - latest.time)} ago</span></div>
-    <div class="charts"><${Chart} title="Processor" unit="% of the host" max=${100} names=${['average',
+    <div class="charts"><${Chart} title="CPU" unit="% of the host" max=${100} names=${['average',
       ...latest.cpu.slice(1).map((_, i) => `core ${i}`)]} data=${[times,
         ...latest.cpu.map((_, i) => samples.map((s) => s.cpu[i] ?? null))]} marks=${marks} />
       <${Chart} title="Memory" unit="% of the host" max=${100} names=${['used']}

@@ -18,7 +18,7 @@ export function OverviewPage({ query }) {
   const { up, all } = countStates();
   const idle = [...state.processes.values()].filter(isIdleJob).length;
   const summary = [
-    `${plural(nodes.filter(isServing).length, 'node')} of ${nodes.length} up`,
+    `${nodes.filter(isServing).length} of ${plural(nodes.length, 'node')} up`,
     `${up} of ${plural(all - idle, 'process', 'processes')} running`,
     idle > 0 && `${plural(idle, 'job')} scheduled`,
   ];

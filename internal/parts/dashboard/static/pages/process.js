@@ -63,7 +63,7 @@ function Process({ p, group, query }) {
       ${startTime(p) > 0 && html`<span class="minor">pid ${copyAt(p, p.on[0])?.pid}, up for <${Since}
         t=${startTime(p)} /></span>`}<span class="minor">application <${AppLink} name=${group} /></span>
       ${state.cluster.clustered && !disabledReason('start', p) && html`<${PlacementHint} p=${p} />`}
-      ${p.starts > 0 && html`<span class="minor">came up ${p.starts === 1 ? 'once' : `${p.starts} times`}</span>`}
+      ${p.starts > 0 && html`<span class="minor">started ${p.starts === 1 ? 'once' : `${p.starts} times`}</span>`}
       ${p.crashed && !p.why && p.state === 'RUNNING' && html`<span class="st warn"><${Icon} name="alert" />
         ${crashNote}</span>`}${p.real !== p.state && html`<span>the nodes say ${p.real}</span>`}
     ${p.extra_args && html`<span>extra arguments: <code>${p.extra_args}</code></span>`}
@@ -77,7 +77,7 @@ function Process({ p, group, query }) {
     ${!c ? html`<${Empty}>No node has it configured.<//>`
       : tab === 'stats' ? html`<${UsageHistory} names=${[p.name]} query=${query}><a class="b"
         href=${pagePath(['compare'], { p: p.name, time: query.time })}>Compare with others…</a><//>
-      ${state.cluster.clustered && html`<h2>At this moment</h2><${LiveCharts} key=${id} id=${id} name=${p.name} />`}`
+      ${state.cluster.clustered && html`<h2>Live</h2><${LiveCharts} key=${id} id=${id} name=${p.name} />`}`
       : tab === 'events' ? html`<${HistoryList} filter=${{ name: p.name }} />`
     : tab === 'runs' ? html`<${Runs} p=${p} />` : tab === 'crashes' ? html`<${Failure} ...${crashes} />
       ${crashes.value && html`<${Crashes} list=${crashes.value} />`}`
@@ -95,11 +95,11 @@ function LiveCharts({ id, name }) {
   const { samples, error, mb, cores } = useSamples(id, name);
   const marks = useMarks([name], 3600);
   const limits = useLimits(name, cores);
-  if (error) return html`<${Empty}>${error}. Statistics come with stats_enabled in [rpcinterface:supvisors].<//>`;
+  if (error) return html`<${Empty}>${error}. To collect statistics, set stats_enabled in [rpcinterface:supvisors].<//>`;
   const mine = samples.filter((s) => s.processes?.[name]);
-  if (!mine.length) return html`<${Empty}>There is no sample of it yet.<//>`;
+  if (!mine.length) return html`<${Empty}>There are no samples yet.<//>`;
   const column = (i, scale) => [mine.map((s) => s.time), mine.map((s) => s.processes[name][i] * scale)];
-  return html`<div class="charts"><${Chart} title="Processor" unit=${cpuUnit(cores)} names=${[name]}
+  return html`<div class="charts"><${Chart} title="CPU" unit=${cpuUnit(cores)} names=${[name]}
     data=${column(0, 1)} marks=${marks} limits=${limits.cpu} />
     <${Chart} title="Memory" unit=${mb ? 'MB' : '% of the host'} names=${[name]} data=${column(1,
       mb / 100 || 1)} marks=${marks} limits=${mb ? limits.memory : []} /></div>`;

@@ -78,7 +78,7 @@ function grouped(list, by) {
     .flatMap(([k, ps]) => [{ group: k, ps }, ...ps.map((p) => ({ p }))]);
 }
 
-export const crashNote = 'came back after a crash';
+export const crashNote = 'restarted after a crash';
 
 const Row = ({ p, on, cpu, mem, history, toggle, now }) =>
   html`<tr data-row data-key=${p.name} class=${isFailed(p) ? 'isbad' : activeProblems(p).length ? 'iswarn' : ''}>
@@ -94,7 +94,7 @@ const Row = ({ p, on, cpu, mem, history, toggle, now }) =>
   <td class="c-starts n">${p.starts}${p.crashed && p.state === 'RUNNING' && html` <span class="st warn"
     title=${crashNote}><${Icon} name="alert" /><span class="sr">${crashNote}</span></span>`}</td>
   <td class="c-cpu n">${percent(cpu)}
-  ${history && html`<${Spark} values=${history} label=${`Processor load of ${p.name}`} />`}</td>
+  ${history && html`<${Spark} values=${history} label=${`CPU usage of ${p.name}`} />`}</td>
   <td class="c-mem n">${mem}</td>
   <td class="c-acts tools"><${ActionButtons} p=${p} bare /><a class="b bare" data-do="log" href=${processPath(p.name,
     { tab: 'log' })} title=${`Log of ${p.name}`} aria-label=${`Log of ${p.name}`}><${Icon} name="log" /></a></td>
@@ -242,7 +242,7 @@ function BulkActions({ list, clear }) {
     return html`<${Button} mutates icon=${icon} label=${`${label} ${eligible.length}`} disabledBy=${eligible.length ? ''
       : disabledReason(action, list[0]) || 'None of them can'} onClick=${run} />`;
   };
-  return html`<section class="bulk" aria-label="What is selected"><b>${list.length} selected</b>
+  return html`<section class="bulk" aria-label="Selection"><b>${list.length} selected</b>
     ${button('start', 'Start', 'start')}${button('stop', 'Stop', 'stop')}${button('restart', 'Restart', 'redo')}
     <a class="b" href=${pagePath(['logs'], { p: joinNames(list.map((p) => p.name)) })}>Logs</a>
     <a class="b" href=${pagePath(['compare'], { p: joinNames(list.map((p) => p.name)) })}>Compare</a>

@@ -1,6 +1,6 @@
 // This module has two pages. The rules page shows the effective rules and previews where an application would
 // start. The conflicts page shows the copies of a process and what each strategy would do to them.
-import { html, Button, Choice, Empty, Failure, Head, State, Strategy, Since, Table, Toggle, AppLink, NodeLink,
+import { html, Bar, Button, Choice, Empty, Failure, Head, State, Strategy, Since, Table, Toggle, AppLink, NodeLink,
   ProcessLink, nodeNames, percent, plural, formatTime, useFetch } from '../ui.js';
 import { useStore, findApp, nick, findNode, latestSample, state } from '../store.js';
 import { formatMemory, useGauges } from '../gauges.js';
@@ -24,20 +24,26 @@ export function RulesPage({ page, query }) {
       onChange=${(v) => updateQuery({ app: v })} />
       ${page === 'whatif' ? html`<a class="b" href=${pagePath(['rules'], { app: name })}>Rules</a>`
         : html`<a class="b primary" href=${pagePath(['whatif'], { app: name })}>What if…</a>`}`}>
-    <span>Nothing is changed by looking.</span><//>
+    <span class="muted">${page === 'whatif' ? 'A dry run that shows where each process would start'
+      : 'The effective rules of each process, and their sources'}</span><//>
     ${page === 'whatif' ? html`<${WhatIf} name=${name} query=${query} />`
       : error ? html`<${Failure} error=${error} reload=${reload} />` : value && html`
     ${value.files.length > 0
-      && html`<p>Read from ${value.files.map((f, i) => html`${i > 0 && ', '}<code>${f}</code>`)}</p>`}
+      && html`<p class="note">Read from ${value.files.map((f, i) => html`${i > 0 && ', '}<code>${f}</code>`)}</p>`}
     ${value.problems.map((p) => html`<p class="note warn">${p}</p>`)}
-    ${programs.map((p) => html`<details key=${p.process} open=${programs.length < 6}><summary>${p.process} <span
-      class="muted">${(p.program || p.rules).filter((r) => r.by && !/^default/.test(r.by))
+    ${programs.map((p) => html`<details class="lanes" key=${p.process} open=${programs.length < 6}><summary>${p.process} <span
+      class="muted">${(p.program || p.rules).filter((r) => r.explicit)
         .map((r) => `${r.rule}=${r.value}`).join(', ')}</span></summary>
         ${(p.notes || []).map((n) => html`<p class="note">${n}</p>`)}
         <${Rules} of=${p.process} rules=${rulesOf(p)} /></details>`)}
-    ${programs.length === 0 && html`<${Empty}>The rules know no program${query.app ? ' of this application'
+    ${programs.length === 0 && html`<${Empty}>The rules match no program${query.app ? ' of this application'
       : ': rules_files in [rpcinterface:supvisors] names their files'}.<//>`}`}`;
 }
+
+// Score shows the expected load of a candidate node, and why the node was chosen or not.
+const Score = ({ node, load, reason, isChosen }) => html`<li class=${isChosen ? 'chosen' : ''}>
+  <div class="row"><b class="grow cut">${nick(node)}</b><span class="n">load ${load}%</span></div>
+  <${Bar} value=${load} label="Expected load" /><small>${reason || (isChosen ? 'chosen' : 'eligible')}</small></li>`;
 
 function WhatIf({ name, query }) {
   const a = findApp(name);
@@ -52,19 +58,18 @@ function WhatIf({ name, query }) {
   const flip = (n) => updateQuery({ down: (down.includes(n) ? down.filter((d) => d !== n) : [...down, n]).join() });
   return html`<div class="acts"><${Strategy} value=${strategy} own=${a.strategy} onChange=${(v) =>
     updateQuery({ strategy: v })} /></div>
-    <div class="acts"><span>Were these nodes down:</span>
+    <div class="acts"><span>Simulate an outage of</span>
     ${state.nodes.map((n) => html`<${Toggle} on=${down.includes(n.nick) || !isServing(n)} onClick=${() => flip(n.nick)}>
       ${n.nick}<//>`)}
-      <${Button} label="Start like this" primary disabledBy=${down.length ? 'These nodes are not down'
+      <${Button} label="Use this strategy" primary disabledBy=${down.length ? 'These nodes are not down'
         : ''} onClick=${() => navigate(pagePath(['apps', name], { strategy }))} /></div>
     ${error ? html`<p class="note bad">${error}</p>`
-      : value && (value.steps.length ? html`<${Table} label="Plan" heads=${['No.', 'Process', 'Node', 'Outcome',
-        'Why here, why not there']}>${value.steps.map((s) => html`<tr key=${s.process}>
+      : value && (value.steps.length ? html`<${Table} label="Plan" heads=${['Sequence', 'Process', 'Node', 'Outcome',
+        'Candidate nodes']}>${value.steps.map((s) => html`<tr key=${s.process}>
       <td class="n">${s.number}</td><th scope="row"><${ProcessLink} name=${s.process} /></th>
       <td>${s.node ? html`<b>${nick(s.node)}</b>` : 'none'}</td><td><${State} word=${s.state} /> ${s.reason}</td>
-      <td><ul class="plain">${s.scores.map((x) => html`<li>${x.node === s.node ? html`<b>${nick(x.node)}</b>`
-        : nick(x.node)}: load ${x.load}%${x.reason ? `, ${x.reason}` : x.node === s.node ? ', chosen'
-          : ', could be'}</li>`)}</ul></td></tr>`)}<//>` : html`<${Empty}>Nothing would be started: all of <${AppLink}
+      <td><ul class="scores">${s.scores.map((x) => html`<${Score} ...${x} isChosen=${x.node === s.node} />`)}</ul></td>
+      </tr>`)}<//>` : html`<${Empty}>Nothing would be started: all of <${AppLink}
             name=${name} /> is up, or no process has a start_sequence.<//>`)}`;
 }
 
@@ -87,17 +92,17 @@ export function ConflictsPage() {
   const others = Object.keys(conciliations).filter((s) => s !== 'USER');
   const { conciliation_strategy: own, state: phase } = state.cluster;
   return html`<${Head} title="Conflicts" acts=${list.length > 0 && phase === 'CONCILIATION' && !readOnly
-    && !isRestricted && html`<span>Solve all by</span>
+    && !isRestricted && html`<span>Resolve all with</span>
       ${others.map((s) => html`<${Button} mutates label=${s} danger onClick=${() =>
         runAction({ action: 'conciliate', strategy: s })} />`)}`}>
       <span>${list.length ? plural(list.length, 'conflict') : 'none'}</span>
       ${own && html`<span>conciliation_strategy is ${own}: ${conciliations[own]}</span>`}<//>
     ${phase === 'CONCILIATION'
       && html`<p class="note warn">
-        While there are conflicts, Supvisors starts nothing by itself and refuses to start what you ask for.</p>`}
+        While there are conflicts, Supvisors starts no processes, either automatically or on request.</p>`}
     ${list.length === 0
       ? html`<${Empty}>
-        No process of a managed application runs more than once. Were there a conflict, its copies would stand here side by side, with what each strategy would do.<//>`
+        No process of a managed application runs more than once. If one does, this page compares its copies.<//>`
     : list.map((p) => html`<section class="card conflict" key=${p.name} aria-label=${`Conflict of ${p.name}`}><h2>
       <${ProcessLink} name=${p.name} /></h2>
       <div class="copies">${p.on.map((id) => {

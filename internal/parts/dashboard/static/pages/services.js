@@ -1,41 +1,98 @@
 // This page shows where services can be reached, and which node owns each exclusive process.
-import { html, Head, Icon, NodeLink, Panel, ProcessLink } from '../ui.js';
-import { get } from '../router.js';
+import { useEffect } from '../vendor/standalone.module.js';
+import { html, Head, Icon, NodeLink, Panel, ProcessLink, Since, State, Table, plural } from '../ui.js';
+import { findNode, findProcess, notify, useStore } from '../store.js';
+import { get, root } from '../router.js';
+import { copyAt, copyDisplayState, displayState, nodeDisplayState } from '../facts.js';
 import { useLive } from '../live.js';
 
 /**
- * useOwners returns the leases. It follows the clock, because no event announces that a lease begins or expires.
+ * useOwners returns the lease of one process, or all leases. It reloads them when the cluster changes. A lease can
+ * also expire without an event, so they are reloaded at the earliest expiry too.
  * @returns {{ value?: Doc.Owner[], error?: string }}
  */
-const useOwners = () => useLive(() => get('ops/owners'), ['clock'], [], 2000);
-const hostPort = (/** @type {Doc.Endpoint} */ e) =>
-  `${e.address.includes(':') ? `[${e.address}]` : e.address}:${e.port}`;
+function useOwners(name = '') {
+  const load = async () => (await get('ops/owners')).filter((o) => !name || o.name === name);
+  const owners = useLive(load, ['cluster', 'leases'], [name]);
+  useEffect(() => {
+    if (!owners.value?.length) return undefined;
+    const timer = setTimeout(() => notify('leases'), 1000 * Math.min(...owners.value.map((o) => o.until)));
+    return () => clearTimeout(timer);
+  }, [owners]);
+  return owners;
+}
+
+/** @returns {{ value?: Doc.Endpoint[], error?: string }} */
+const useEndpoints = () => useLive(() => get('ops/services'), ['cluster']);
+
 const Lease = ({ node, token }) => html`<span>owner <${NodeLink} id=${node} />, token <code>${token}</code></span>`;
 
 // Owner shows the node that has the lease of a process, and its fencing token.
 export function Owner({ name }) {
-  const owner = useOwners().value?.find((o) => o.name === name);
-  return owner?.node ? html`<${Lease} ...${owner} />` : null;
+  const owner = useOwners(name).value?.[0];
+  return owner ? html`<${Lease} ...${owner} />` : null;
 }
 
-// Endpoints lists the endpoints of an application's services, or of all services.
-export function Endpoints({ app = '' }) {
-  /** @type {{ value?: Doc.Endpoint[], error?: string }} */
-  const { value, error } = useLive(() => get('ops/services'), ['cluster']);
-  const services = Map.groupBy((value || []).filter((e) => !app || e.name.split(':')[0] === app), (e) => e.service);
-  return html`<${Panel} title="Endpoints" error=${error}>
-    <ul class="rows">${[...services].map(([name, endpoints]) => html`<li key=${name}><b class="subject">${name}</b>
-      <ul class="grow endpoints">${endpoints.map((e) => html`<li class="facts"><code>${hostPort(e)}</code>
-        <small><${ProcessLink} name=${e.name} /> on <${NodeLink} id=${e.node} /></small></li>`)}</ul></li>`)}</ul>
-    ${value && !services.size && html`<p class="muted">No program with <code>service=NAME</code> is running.</p>`}<//>`;
+/** @param {Doc.Endpoint} props */
+function Endpoint({ service, address, port, name, node }) {
+  const p = findProcess(name);
+  const copy = p && copyAt(p, findNode(node)?.id);
+  return html`<tr><th scope="row">${service}</th>
+    <td><code>${address.includes(':') ? `[${address}]` : address}:${port}</code></td>
+    <td>${copy && html`<${State} word=${copyDisplayState(copy)} />`}</td>
+    <td><${ProcessLink} name=${name} /></td><td><${NodeLink} id=${node} /></td>
+    <td><${Since} t=${copy?.started} /></td></tr>`;
 }
+
+/** @param {{ value?: Doc.Endpoint[], error?: string }} props */
+const EndpointsPanel = ({ value, error }) => html`<div class="panels"><${Panel} title="Endpoints" error=${error}>
+  ${value?.length > 0 && html`<${Table} label="Endpoints by service" kind="roomy"
+    heads=${['Service', 'Address', 'State', 'Process', 'Node', 'Uptime']}>
+    ${value.map((e) => html`<${Endpoint} ...${e} />`)}<//>`}
+  ${value?.length === 0 && html`<p class="muted">No program with <code>service=NAME:PORT</code> is running.</p>`}
+  <//></div>`;
+
+// Endpoints lists the endpoints of an application's services.
+export function Endpoints({ app }) {
+  const { value, error } = useEndpoints();
+  return html`<${EndpointsPanel} value=${value?.filter((e) => e.name.split(':')[0] === app)} error=${error} />`;
+}
+
+function Owners() {
+  const { value, error } = useOwners();
+  return html`<${Panel} title="Exclusive processes" error=${error}>
+    <ul class="rows">${value?.map((o) => html`<li key=${o.name}><${Icon} name="key" />
+      <div class="grow"><b><${ProcessLink} name=${o.name} /></b><br /><${Lease} ...${o} /></div>
+      ${findProcess(o.name) && html`<${State} word=${displayState(findProcess(o.name))} />`}</li>`)}</ul>
+    ${value?.length === 0 && html`<p class="muted">No process has a lease.</p>`}<//>`;
+}
+
+function Voters() {
+  /** @type {{ value?: Doc.Voting, error?: string }} */
+  const { value, error } = useLive(() => get('ops/voters'), ['cluster']);
+  if (!value?.voters.length && !error) return null;
+  return html`<${Panel} title="Lease voters" error=${error}><ul class="rows">
+    ${value?.voters.map((name) => html`<li key=${name}><${Icon} name="server" />
+      <span class="grow"><${NodeLink} id=${name} /></span>
+      <${State} word=${findNode(name) ? nodeDisplayState(findNode(name)) : 'UNKNOWN'} /></li>`)}</ul>
+    <p class="legend">An exclusive process runs only while its node reaches a majority of the voters.</p><//>`;
+}
+
+const Discovery = ({ service = 'NAME' }) => html`<${Panel} title="How clients find a service"><ul class="rows">${[
+  ['Command line', `supervisorctl services ${service}`],
+  ['HTTP', `${root}ops/services?names=${service}`],
+  ['Prometheus', `${root}ops/services?format=prometheus`],
+  ['DNS, if [dns_server] is configured with the default domain', `${service}.service.supvisors`],
+].map(([label, text]) => html`<li><div class="grow"><small>${label}</small><br /><code>${text}</code></div></li>`)}
+  </ul><//>`;
 
 export function ServicesPage() {
-  const { value, error } = useOwners();
-  return html`<${Head} title="Services" /><div class="panels"><${Endpoints} />
-    <${Panel} title="Owners of exclusive processes" error=${error}>
-      <ul class="rows">${value?.map((o) => html`<li key=${o.name}><${Icon} name="key" />
-        <div class="grow"><b><${ProcessLink} name=${o.name} /></b><br />
-          ${o.node ? html`<${Lease} ...${o} />` : 'no owner'}</div></li>`)}</ul>
-      ${value?.length === 0 && html`<p class="muted">No process has a lease.</p>`}<//></div>`;
+  useStore('cluster');
+  const { value, error } = useEndpoints();
+  const names = [...new Set(value?.map((e) => e.service))];
+  return html`<${Head} title="Services">
+      ${value && html`<span class="muted">${plural(names.length, 'service')}, ${plural(value.length, 'endpoint')}</span>`}
+    <//>
+    <${EndpointsPanel} value=${value} error=${error} />
+    <div class="panels"><div class="stack"><${Owners} /><${Voters} /></div><${Discovery} service=${names[0]} /></div>`;
 }

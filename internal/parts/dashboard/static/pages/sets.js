@@ -20,8 +20,8 @@ export function UnfinishedRollouts() {
 }
 
 /** @param {{ name: string, rows: Doc.NodeSet[] }} props */
-const Nodes = ({ name, rows }) => html`<${Table} label=${`Nodes of the set ${name}`} heads=${['Node', 'Set', 'Sum',
-  'Since', 'By', 'Differs']}>${rows.map((n) => html`<tr key=${n.node} data-row class=${n.differs && 'iswarn'}>
+const Nodes = ({ name, rows }) => html`<${Table} label=${`Nodes of the set ${name}`} heads=${['Node', 'Set', 'Checksum',
+  'Since', 'By', 'Difference']}>${rows.map((n) => html`<tr key=${n.node} data-row class=${n.differs && 'iswarn'}>
   <th scope="row"><${NodeLink} id=${n.node} /></th><td class="n">${n.set || '–'}</td>
   <td>${n.sum && html`<code class="n" title=${n.sum}>${n.sum.slice(0, 8)}</code>`}</td>
   <td class="n">${n.set > 0 && formatTime(n.since)}</td><td>${n.user && html`<${UserLink} user=${n.user} />`}</td>
@@ -43,12 +43,12 @@ export function SetsPage() {
     ${names.map((name) => {
     const r = rollouts.get(name), own = rows.filter((n) => n.name === name),
       differing = own.filter((n) => n.differs).length;
-    return html`<section key=${name} aria-label=${`Set ${name}`}><h2>${name} ${differing > 0
+    return html`<section class="panel set" key=${name} aria-label=${`Set ${name}`}><h2>${name} ${differing > 0
       && html`<small><${State} word="warn" as=${`differs on ${differing} of ${own.length}`} /></small>`}</h2>
       ${r && html`<${Rollout} r=${r} title=${title(r)} />`}
       ${own.length > 0 && html`<${Nodes} name=${name} rows=${own} />`}</section>`;
   })}
-    ${names.length === 0 && !error && html`<${Empty}>${isRestricted ? 'Sets are shown to users that have all programs.'
+    ${names.length === 0 && !error && html`<${Empty}>${isRestricted ? 'Only users with access to all programs can see sets.'
       : fleet ? 'No set was applied. supervisorctl apply brings a folder of configuration files to all nodes.'
-      : 'One moment…'}<//>`}`;
+      : 'Loading…'}<//>`}`;
 }

@@ -12,8 +12,8 @@ import { Users } from './users.js';
 
 const fields = [
   { name: 'name', label: 'Name' },
-  { name: 'role', label: 'Role', options: [['read', 'read: look at everything'],
-    ['operate', 'operate: start and stop, too'], ['admin', 'admin: everything']] },
+  { name: 'role', label: 'Role', options: [['read', 'read: view only'],
+    ['operate', 'operate: also start and stop'], ['admin', 'admin: everything']] },
   { name: 'programs', label: 'Programs', hint: 'Such as web:*, shop:db. Empty: all' },
   { name: 'expires', label: 'Expires after', hint: 'Such as 12h or 30d. Empty: never' },
 ];
@@ -27,7 +27,7 @@ const unixTime = (text) => Date.parse(text) / 1000;
 
 function TimeLeft({ t }) {
   useStore('clock');
-  return html`<span class="muted">${t > now() ? `${formatDuration(t - now())} left` : 'over'}</span>`;
+  return html`<span class="muted">${t > now() ? `${formatDuration(t - now())} left` : 'expired'}</span>`;
 }
 
 // NewToken shows the secret of a new token, which is stored nowhere else. It copies with execCommand, because
@@ -39,7 +39,7 @@ function NewToken({ name, secret }) {
   const copy = () => { pick(); set(document.execCommand('copy') ? 'Copied' : 'Press Ctrl-C'); };
   useLayoutEffect(pick, []);
   return html`<section class="note" aria-label="New token"><label class="field"><span>The token <b>
-    ${name}</b>. It is not kept: copy it now</span>
+    ${name}</b>. Copy it now, because it is shown only once</span>
       <input class="secret" readonly value=${secret} ref=${ref} autocomplete="off" /></label>
     <p class="acts"><${Button} primary label="Copy" onClick=${copy} /><span role="status">${copied}</span></p>
     <p>With the token in <code>TOKEN</code>: <code>curl -H "Authorization: Bearer $TOKEN" ${root}
@@ -80,7 +80,7 @@ export function TokensPage() {
   const list = /** @type {Token[]} */ (value || []);
   return html`<${Head} title="Tokens" />${newToken && html`<${NewToken} key=${newToken.secret} ...${newToken} />`}
     ${error ? html`<${Empty}>${errorSentence(error)}<//>`
-      : value && html`<form class="acts fields" aria-label="New token" onSubmit=${create}>${fields.map(formField)}
+      : value && html`<form class="acts fields panel" aria-label="New token" onSubmit=${create}>${fields.map(formField)}
         <button class="b primary">Create</button></form>`}
     <div role="status">${message.text && html`<p class="note ${message.kind}">${message.text}</p>`}</div>
     ${list.length > 0 ? html`<${Table} label="Tokens" heads=${['Name', 'Role', 'Programs', 'Expires', 'Created', 'By',
@@ -89,6 +89,6 @@ export function TokensPage() {
       <td>${t.expires ? html`${formatTime(unixTime(t.expires))} <${TimeLeft} t=${unixTime(t.expires)} />`
         : 'never'}</td><td>${formatTime(unixTime(t.created))}</td><td>${t.by && html`<${UserLink} user=${t.by} />`}</td>
       <td class="tools"><${Button} danger label="Revoke" name="revoke" onClick=${() => revoke(t.name)} /></td></tr>`)}
-      <//>` : value && html`<${Empty}>With a token a script logs in without the password of a user.<//>`}
+      <//>` : value && html`<${Empty}>There are no tokens yet. A token lets a script log in without a password.<//>`}
     ${isAdmin && html`<${Users} />`}`;
 }

@@ -56,7 +56,7 @@ const More = ({ n, what, href }) => n > maxShown && html`<p><a href=${href}>All 
 /** deployProblem says what is wrong with an app's latest deploy, or returns "". @param {Deployment} d */
 function deployProblem({ rollout, current, processes }) {
   if (rollout.state === 'failed' || (rollout.state === 'running' && rollout.withdrawn)) return cleanOutput(rollout.text);
-  if (rollout.state !== 'done' || !current || now() - current.since > day) return '';
+  if (!['done', 'degraded'].includes(rollout.state) || !current || now() - current.since > day) return '';
   const failing = processes.filter((p) => activeProblems(p).length > 0);
   return failing.length ? `${plural(failing.length, 'process has', 'processes have')} problems with version
     ${current.number}, deployed at ${formatTime(current.since)}${current.user && ` by ${current.user}`}` : '';
@@ -103,11 +103,11 @@ export function Problems({ deployments, leaks }) {
     ${nodes.slice(0, maxShown)
       .map((n) => html`<li key=${n.id}><${State} word=${nodeDisplayState(n)} kind=${['cross', 'bad']} />
         <div class="grow"><b><${NodeLink} id=${n.id} /></b><p>lost <${Since} t=${n.since} /> ago${n.missed
-          && `: ${n.missed}`}${n.held.length > 0 && `; it held ${plural(n.held.length, 'process', 'processes')}`}</p>
+          && `: ${n.missed}`}${n.held.length > 0 && `; it ran ${plural(n.held.length, 'process', 'processes')}`}</p>
           </div><div class="tools"><${WhyButton} name=${n.nick} word=${nodeDisplayState(n)} full /></div></li>`)}
     ${conflicts.slice(0, maxShown).map(({ p, found }) => html`<li key=${p.name}><${State} word="warn" as="conflict" />
       <div class="grow"><b><${ProcessLink} name=${p.name} /></b><p>${found[0].text}</p></div>
-      <div class="tools"><a class="b" href="ui/conflicts">Solve</a></div></li>`)}
+      <div class="tools"><a class="b" href="ui/conflicts">Resolve</a></div></li>`)}
     ${state.replicaProblems.map((w) => html`<li><${State} word=${w.level} as=${w.check} />
       <div class="grow"><b>${w.program}</b><p>${w.text}</p></div></li>`)}
     ${rows.slice(0, maxShown).map(([first, ...peers]) =>
