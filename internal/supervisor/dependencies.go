@@ -308,15 +308,23 @@ func (s *Supervisor) replaceGroups(set *groupSet) {
 }
 
 // startDependencies starts the dependencies of m that are not running, except those that an update is replacing
-// or that the Master manages.
+// or that the Master manages. A stop request that arrives in the meantime cancels the start of its process.
 func (s *Supervisor) startDependencies(ctx context.Context, m *proc) {
 	p, i, active := s.findInGraph(m)
 	if !active {
 		return
 	}
-	for _, needed := range p.ToStart(i, s.statuses(p)) {
+	toStart := p.ToStart(i, s.statuses(p))
+	earlierStops := map[*proc]*stopRequest{}
+	for _, needed := range toStart {
 		n := p.procs[needed]
-		if n.retiring.Load() > 0 {
+		earlierStops[n] = n.lastStop.Load()
+		n.dependencyStarts.Add(1)
+		defer n.dependencyStarts.Add(-1)
+	}
+	for _, needed := range toStart {
+		n := p.procs[needed]
+		if n.retiring.Load() > 0 || n.lastStop.Load() != earlierStops[n] {
 			continue
 		}
 		if s.deps.Remote == nil || !s.deps.Remote.Managed(n.spec.Group) {

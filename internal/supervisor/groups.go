@@ -58,8 +58,10 @@ type proc struct {
 	isService atomic.Bool
 	// retiring counts the updates that are stopping the process. While it is positive, the process is not
 	// started as a dependency.
-	retiring      atomic.Int32
-	groupPriority int
+	retiring atomic.Int32
+	// dependencyStarts counts the requests that are about to start the process as a dependency.
+	dependencyStarts atomic.Int32
+	groupPriority    int
 	// obsolete marks a process that is to be removed from its group as soon as it has stopped.
 	obsolete bool
 }

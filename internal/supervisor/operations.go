@@ -239,7 +239,8 @@ func isSignallable(m *proc) bool { return m.Info().State.IsSignallable() }
 // a pending start.
 func canStop(m *proc) bool {
 	i := m.Info()
-	return i.State != process.Stopped || !i.NextRun.IsZero() || m.pendingStart.Load() != nil
+	return i.State != process.Stopped || !i.NextRun.IsZero() || m.pendingStart.Load() != nil ||
+		m.dependencyStarts.Load() > 0
 }
 
 // startMany starts the processes in list that are not running. A process that is started in the meantime as a

@@ -51,10 +51,11 @@ func TestMain(m *testing.M) {
 // TestRegressions plays scenarios that are too rare for TestSimulation to meet.
 func TestRegressions(t *testing.T) {
 	for name, seed := range map[string]uint64{
-		"a kept dependency outlives its dependent": 940012091,
-		"numprocs needs the name of an orphan":     940016212,
-		"two rolling updates overlap":              940017814,
-		"a start overtakes a rolling update":       950001042,
+		"a kept dependency outlives its dependent":   940012091,
+		"numprocs needs the name of an orphan":       940016212,
+		"two rolling updates overlap":                940017814,
+		"a start overtakes a rolling update":         950001042,
+		"a stop overtakes the start of dependencies": 960007012,
 	} {
 		t.Run(name, func(t *testing.T) {
 			if violation, _ := generateScenario(seed).play(t, true); violation != "" {
