@@ -70,8 +70,6 @@ func (o *operations) prepareLogin(insecure bool) (login.Login, error) {
 	case authority != "":
 		l.Trust.Authority = authority
 		l.Trust.Revoked = directory.Revoked[:min(len(directory.Revoked), maxLoginEntries)]
-	case server.CACerts != "":
-		return l, fmt.Errorf("[%s] requires client certificates, which supervisorctl cannot present", server.Section)
 	case server.CertFile != "":
 		pair, err := tls.LoadX509KeyPair(server.CertFile, server.KeyFile)
 		if err != nil {

@@ -47,7 +47,8 @@ func (a *Agent) options(*section) []option {
 		{
 			name:  "require_signed",
 			value: "rules,config",
-			text:  "e.g. the kinds of files that must be signed: rules, config or both",
+			text:  "the kinds of files that must be signed: rules, config or both",
+			kind:  exampleValue,
 			field: funcField{
 				write: func(text string) error {
 					signed, err := wordListParser([]string{"rules", "config"})(text)
@@ -60,20 +61,19 @@ func (a *Agent) options(*section) []option {
 		newOption("organization", "supvisors", "the organization that the API reports for the node and its services",
 			&a.Organization, parseAgentName),
 		newOption("service_urls", "site:shop",
-			"e.g. service URLs that clients can use as aliases of applications, as NAME:URL pairs",
-			&a.ServiceURLs, pairsParser(parseAgentName)),
+			"service URLs that clients can use as aliases of applications, as NAME:URL pairs",
+			&a.ServiceURLs, pairsParser(parseAgentName)).withoutDefault(),
 		newOption("service_versions", "site:1.0.0",
-			"e.g. the versions that the API reports for applications, as NAME:VERSION pairs; "+
-				"default: 1.0.0 for each application",
-			&a.ServiceVersions, pairsParser(parseAgentName)),
+			"the versions that the API reports for applications, as NAME:VERSION pairs",
+			&a.ServiceVersions, pairsParser(parseAgentName)).defaultingTo("1.0.0 for each application"),
 		newOption("auto_configure", "true", "register the node automatically at startup", &a.AutoConfigure, ini.Bool),
 		newOption("node_gone_404", "false", "answer GET /node with 404 while the node is not registered",
 			&a.NodeGone404, ini.Bool),
 		newOption("quiesce_timeout", "300", "the timeout in seconds for draining a node that is being unregistered",
 			&a.QuiesceTimeout, parseTimeout),
 		newOption("input_names", "TOKEN",
-			"e.g. environment variables that clients may set although the API normally refuses them",
-			&a.InputNames, parseInputs),
+			"environment variables that clients may set although the API normally refuses them",
+			&a.InputNames, parseInputs).withoutDefault(),
 		newOption("restart_on_input", "false", "restart processes when a client changes their environment variables",
 			&a.RestartOnInput, ini.Bool),
 		newOption("agreements", "managed", "which applications have agreements: managed (only those with rules) or all",

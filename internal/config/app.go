@@ -48,24 +48,24 @@ type App struct {
 func (a *App) options(*section) []option {
 	return slices.Concat([]option{
 		newOption("path", "/srv/shop",
-			"e.g. the folder that holds releases/N/, current, shared/ and logs/; "+
-				"default: /srv/NAME if the daemon is root, otherwise a folder beside the state folder",
-			&a.Path, parseAppPath),
+			"the folder that holds releases/N/, current, shared/ and logs/",
+			&a.Path, parseAppPath).
+			defaultingTo("/srv/NAME if the daemon is root, otherwise a folder beside the state folder"),
 		manualOption("user", "www-data",
-			"e.g. the user that owns the files and runs the app's commands and programs, "+
+			"the user that owns the files and runs the app's commands and programs, "+
 				"unless a program sets its own; required if the daemon is root, otherwise ignored",
-			&a.User),
+			&a.User).withoutDefault(),
 		manualOption("environment", `A="1",B="2"`,
-			"e.g. environment variables for all programs and commands of the app",
-			&a.Environment).open(),
-		newOption("env_files", "-.env", "e.g. files with more environment variables, as in [program:x]",
-			&a.EnvFiles, envFilesParser(false)).open(),
+			"environment variables for all programs and commands of the app",
+			&a.Environment).withoutDefault().open(),
+		newOption("env_files", "-.env", "files with more environment variables, as in [program:x]",
+			&a.EnvFiles, envFilesParser(false)).withoutDefault().open(),
 		newOption("soak", "10",
 			"seconds for which the new version must run without failure on each node; deploy --soak overrides this",
 			&a.Soak, process.ParseSeconds).open(),
 		newOption("exclude", "*.pyc,tmp/",
-			"e.g. up to 1000 patterns, in .gitignore syntax, of files that deploy does not upload",
-			&a.Exclude, parseExclude).open(),
+			"up to 1000 patterns, in .gitignore syntax, of files that deploy does not upload",
+			&a.Exclude, parseExclude).withoutDefault().open(),
 	}, a.versionOptions())
 }
 

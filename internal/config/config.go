@@ -147,8 +147,8 @@ type InetServer struct {
 	TokensOnly bool
 	// CertFile and KeyFile are absolute paths. They are empty if the server does not use TLS.
 	CertFile, KeyFile string
-	// CACerts is the absolute path of the CA certificates that verify clients. If it is empty, clients need no
-	// certificate.
+	// CACerts is the absolute path of the CA certificates that nodes use to verify each other.
+	// Other clients never need a certificate.
 	CACerts string
 	// PlainHTTP lets remote clients connect without TLS even if cluster_identity is enabled.
 	PlainHTTP bool

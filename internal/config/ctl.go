@@ -62,19 +62,20 @@ func LoadCtl(path string) (*Ctl, error) {
 
 func (c *Ctl) options(*section) []option {
 	return []option{
-		newOption("serverurl", "unix:///tmp/supervisor.sock", "e.g. the URL of the daemon; default: "+ctlServerURL,
-			&c.ServerURL, normalizeURL),
-		newOption("username", "ops", "e.g. the user name to log in with", &c.Username, parseString),
-		newOption("password", "secret", "e.g. the password to log in with, in clear text", &c.Password, secret.Parse),
+		newOption("serverurl", "unix:///tmp/supervisor.sock", "the URL of the daemon",
+			&c.ServerURL, normalizeURL).defaultingTo(ctlServerURL),
+		newOption("username", "ops", "the user name to log in with", &c.Username, parseString).withoutDefault(),
+		newOption("password", "secret", "the password to log in with, in clear text", &c.Password, secret.Parse).
+			withoutDefault(),
 		newOption("token_file", "~/.supvisors_token",
-			"e.g. a file with an API token to use instead of username and password",
-			&c.TokenFile, parseOptionalPath),
+			"a file with an API token to use instead of username and password",
+			&c.TokenFile, parseOptionalPath).withoutDefault(),
 		newOption("ca_certs", "tls/ca.crt",
-			"e.g. the CA certificates to trust for https; default: the system's CA certificates",
-			&c.CACerts, parseOptionalPath),
+			"the CA certificates to trust for https",
+			&c.CACerts, parseOptionalPath).defaultingTo("the system's CA certificates"),
 		newOption("prompt", ctlPrompt, "the prompt of the interactive shell", &c.Prompt, parseString),
-		newOption("history_file", "~/.sc_history", "e.g. the file for the command history of the interactive shell",
-			&c.HistoryFile, parseOptionalPath),
+		newOption("history_file", "~/.sc_history", "the file for the command history of the interactive shell",
+			&c.HistoryFile, parseOptionalPath).withoutDefault(),
 	}
 }
 

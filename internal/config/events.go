@@ -57,18 +57,21 @@ func (g *Listener) options(s *section) []option {
 			&g.ResultHandler, func(handler string) (string, error) {
 				return s.parseResultHandler(handler, ignore)
 			}),
-		newOption("events", "PROCESS_STATE_FATAL", "e.g. needed; the event types to subscribe to, separated by commas",
-			&g.Events, s.parseEvents),
+		newOption("events", "PROCESS_STATE_FATAL", "the event types to subscribe to, separated by commas",
+			&g.Events, s.parseEvents).required(),
 		{
 			name:            "priority",
 			value:           listenerPriority,
-			text:            "e.g. lower numbers start first and stop last, so listeners normally start before all programs; default: -1",
+			text:            "lower numbers start first and stop last, so listeners normally start before all programs",
+			kind:            exampleValue,
+			fallback:        "-1",
 			isReadElsewhere: true,
 		},
 		{
 			name:            "command",
 			value:           "/bin/cat",
-			text:            "e.g. needed; the command line of a program that implements Supervisor's event listener protocol",
+			text:            "the command line of a program that implements Supervisor's event listener protocol",
+			kind:            requiredValue,
 			isReadElsewhere: true,
 		},
 	}

@@ -126,9 +126,9 @@ type memberList struct{ names []string }
 
 func (m *memberList) options(*section) []option {
 	return []option{
-		newOption("programs", "web", "e.g. needed; the names of the programs in the group, separated by commas",
+		newOption("programs", "web", "the names of the programs in the group, separated by commas",
 			&m.names,
-			func(s string) ([]string, error) { return ini.List(s), nil }),
+			func(s string) ([]string, error) { return ini.List(s), nil }).required(),
 		{
 			name:            "priority",
 			value:           defaultPriority,

@@ -200,18 +200,20 @@ func factoryOptions(*section) []option {
 	return []option{{
 		name:            factoryKey,
 		value:           "supervisor.rpcinterface:make_main_rpcinterface",
-		text:            "e.g. needed; the Python function that creates Supervisor's RPC interface; only Supervisor uses it",
+		text:            "the Python function that creates Supervisor's RPC interface; only Supervisor uses it",
+		kind:            requiredValue,
 		isReadElsewhere: true,
 	}}
 }
 
 func fastCGIOptions(*section) []option {
 	return []option{
-		{name: "command", value: "/bin/cat", text: "e.g. needed; the command line", isReadElsewhere: true},
+		{name: "command", value: "/bin/cat", text: "the command line", kind: requiredValue, isReadElsewhere: true},
 		{
 			name:            "socket",
 			value:           "unix:///tmp/%(program_name)s.sock",
-			text:            "e.g. needed; the socket that the processes share: unix:///path or tcp://host:port",
+			text:            "the socket that the processes share: unix:///path or tcp://host:port",
+			kind:            requiredValue,
 			isReadElsewhere: true,
 		},
 	}
@@ -221,7 +223,8 @@ func includeOptions(*section) []option {
 	return []option{{
 		name:            "files",
 		value:           "conf.d/*.conf",
-		text:            "e.g. needed; glob patterns, separated by spaces; a relative pattern starts at the directory of this file",
+		text:            "glob patterns, separated by spaces; a relative pattern starts at the directory of this file",
+		kind:            requiredValue,
 		isReadElsewhere: true,
 	}}
 }
@@ -283,7 +286,9 @@ func (k sectionType) options(s *section) (all []option) {
 		nodes := option{
 			name:            ini.NodesKey,
 			value:           "web*,n3",
-			text:            "e.g. the nodes that this section applies to, as nicks, patterns or stereotypes; default: all nodes",
+			text:            "the nodes that this section applies to, as nicks, patterns or stereotypes",
+			kind:            exampleValue,
+			fallback:        "all nodes",
 			isReadElsewhere: true,
 		}
 		if kind == Programs.String() {

@@ -93,6 +93,7 @@ func (l *loader) load() (*Config, error) {
 	c.Supvisors = l.readSupvisors(c.Inet)
 	l.warnAboutPlainHTTP(c)
 	c.Rest = l.readRestServers(c)
+	l.warnAboutUnusedCACerts(c)
 	if servesAPI(c.Rest, "device") {
 		s := l.section("device")
 		c.Device = new(Device)

@@ -51,16 +51,14 @@ func manual() string {
 			b.WriteString("\n| option | means | default | example |\n|---|---|---|---|\n")
 		}
 		for _, o := range k.documentedOptions() {
-			text, fallback, _ := strings.Cut(strings.TrimPrefix(o.text, "e.g. "), "; default: ")
-			text, isRequired := strings.CutPrefix(text, "needed; ")
 			value, example := "`"+o.value+"`", ""
 			switch {
-			case isRequired:
+			case o.kind == requiredValue:
 				value, example = "required", value
-			case o.defaultText() == "" && fallback != o.value:
-				value, example = markdown(cmp.Or(fallback, "not set")), value
+			case o.defaultText() == "" && o.fallback != o.value:
+				value, example = markdown(cmp.Or(o.fallback, "not set")), value
 			}
-			cells := []string{"`" + o.name + "`", markdown(text), value, example}
+			cells := []string{"`" + o.name + "`", markdown(o.text), value, example}
 			if hasOperators {
 				cells = append(cells, o.operator.text)
 			}

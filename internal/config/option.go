@@ -11,13 +11,13 @@ import (
 // To add an option, add a newOption call to the table of its section.
 type option struct {
 	name string
-	// value is the default, written as in a file. If text begins with "e.g.", value is only an example and the
-	// option has no default.
+	// value is the default or an example, depending on kind. It is written as in a file.
 	value string
+	kind  valueKind
 	// text is the help sentence. If it is empty, the sample configuration and the manual omit the option.
-	// If value is an example, text may end with "; default: " and a description of what applies when the option is
-	// not set. The manual prints that description in its column of defaults.
 	text string
+	// fallback describes what applies when an option of the kind exampleValue is not set. It may be empty.
+	fallback string
 	field
 	// prerequisites lists other options. If it is not nil, this option has an effect only when one of them is
 	// set.
@@ -31,6 +31,15 @@ type option struct {
 	// operator says how a user with the role operate may change the option in an app.
 	operator operatorRule
 }
+
+// valueKind says what the value in an option's definition means.
+type valueKind int
+
+const (
+	defaultValue  valueKind = iota // The value applies when the option is not set.
+	exampleValue                   // The value is an example, and the option may be omitted.
+	requiredValue                  // The value is an example, and the option must be set.
+)
 
 // field stores the parsed value of an option.
 type field interface {
@@ -74,6 +83,26 @@ func manualOption[T any](name, value, text string, target *T) option {
 	return option{name: name, value: value, text: text, field: variable[T]{target: target}, isReadElsewhere: true}
 }
 
+// withoutDefault returns a copy of o whose value is only an example.
+func (o option) withoutDefault() option {
+	o.kind = exampleValue
+	return o
+}
+
+// defaultingTo returns a copy of o whose value is only an example, because other code computes the default.
+// The help text and the manual print the description of that default.
+func (o option) defaultingTo(description string) option {
+	o.fallback = description
+	return o.withoutDefault()
+}
+
+// required returns a copy of o that is documented as required, and whose value is only an example.
+// The code that reads the section must report a missing value.
+func (o option) required() option {
+	o.kind = requiredValue
+	return o
+}
+
 // requiring returns a copy of o that has an effect only if one of the space-separated options is set.
 func (o option) requiring(options string) option {
 	o.prerequisites = strings.Fields(options)
@@ -88,10 +117,18 @@ func (o option) aliasOf(name string) option {
 
 // defaultText returns the default value as it is written in a file, or "" if the option has no default.
 func (o option) defaultText() string {
-	if strings.HasPrefix(o.text, "e.g.") {
+	if o.kind != defaultValue {
 		return ""
 	}
 	return o.value
+}
+
+// help returns the help sentence, followed by the description of a computed default.
+func (o option) help() string {
+	if o.fallback == "" {
+		return o.text
+	}
+	return o.text + "; default: " + o.fallback
 }
 
 // reset sets the field to the option's default, if there is one.

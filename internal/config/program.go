@@ -79,12 +79,12 @@ func (p *programSpec) sharedOptions(s *section) []option {
 			},
 		},
 		newOption("user", "nobody",
-			"e.g. the user that runs the program, if the daemon is root; "+
-				"default: the daemon's user, or in an app the app's user",
+			"the user that runs the program, if the daemon is root",
 			&p.UID,
-			func(name string) (int, error) { return p.setUser(s, name) }).openIf(userOfApp()),
-		newOption("umask", "022", "e.g. the umask of the program; default: the daemon's umask",
-			&p.Umask, ini.Octal).open(),
+			func(name string) (int, error) { return p.setUser(s, name) }).
+			defaultingTo("the daemon's user, or in an app the app's user").openIf(userOfApp()),
+		newOption("umask", "022", "the umask of the program",
+			&p.Umask, ini.Octal).defaultingTo("the daemon's umask").open(),
 		manualOption("process_name", "%(program_name)s",
 			"the name of each process; with numprocs above 1 it must contain %(process_num)d", &p.Name),
 	}
@@ -96,15 +96,16 @@ const captureHelp = "the maximum size of output between <!--XSUPERVISOR:BEGIN-->
 // perProcessOptions returns the Supervisor options that may differ between the processes of a section.
 func (p *programSpec) perProcessOptions(s *section) []option {
 	return slices.Concat([]option{
-		manualOption("environment", `A="1",B="2"`, "e.g. environment variables for the program", &p.Environment).open(),
+		manualOption("environment", `A="1",B="2"`, "environment variables for the program", &p.Environment).
+			withoutDefault().open(),
 		newOption("directory", "/tmp",
-			"e.g. the working directory of the program; "+
-				"default: the daemon's directory, or in an app the folder of the version",
-			&p.Directory, parseString).openIf(unprotected()),
+			"the working directory of the program",
+			&p.Directory, parseString).
+			defaultingTo("the daemon's directory, or in an app the folder of the version").openIf(unprotected()),
 	}, s.logOptions("stdout", &p.Stdout), s.logOptions("stderr", &p.Stderr), []option{
 		newOption("command", "/bin/cat",
-			`e.g. needed; the command line, which runs without a shell; a name without "/" is looked up in PATH`,
-			&p.Command, parseString).open(),
+			`the command line, which runs without a shell; a name without "/" is looked up in PATH`,
+			&p.Command, parseString).required().open(),
 	})
 }
 

@@ -19,30 +19,29 @@ func (p *programSpec) sandboxOptions() []option {
 			"prevent the program and its children from gaining privileges through setuid files",
 			&o.NoNewPrivileges, ini.Bool).openIf(enabled()),
 		newOption("capabilities", "net_bind_service",
-			"e.g. the only Linux capabilities that the program has, or the word none; the daemon must be root; "+
-				"default: the capabilities of the program's user",
-			&o.Capabilities, process.ParseCapabilities).openIf(fewerCapabilities()),
+			"the only Linux capabilities that the program has, or the word none; the daemon must be root",
+			&o.Capabilities, process.ParseCapabilities).
+			defaultingTo("the capabilities of the program's user").openIf(fewerCapabilities()),
 		newOption("groups", "tty",
-			"e.g. supplementary groups in addition to those of the program's user; the daemon must be root",
-			&o.Groups, parseGroups).openIf(removed()),
+			"supplementary groups in addition to those of the program's user; the daemon must be root",
+			&o.Groups, parseGroups).withoutDefault().openIf(removed()),
 		newOption("writable", "/srv/data,-/srv/new",
-			"e.g. the only files and folders that the program can write; a path with a leading - may be missing; "+
-				"default: no restriction",
-			&o.Writable, process.ParsePaths).openIf(narrowed("protect", "readable")),
+			"the only files and folders that the program can write; a path with a leading - may be missing",
+			&o.Writable, process.ParsePaths).defaultingTo("no restriction").openIf(narrowed("protect", "readable")),
 		newOption("readable", "/srv/web",
-			"e.g. the only files and folders that the program can read, besides the writable paths, "+
-				"its command and the system folders; also restricts writing as writable does; default: no restriction",
-			&o.Readable, process.ParsePaths).openIf(narrowed()),
+			"the only files and folders that the program can read, besides the writable paths, "+
+				"its command and the system folders; also restricts writing as writable does",
+			&o.Readable, process.ParsePaths).defaultingTo("no restriction").openIf(narrowed()),
 		newOption("private_tmp", "false", "give each run an empty /tmp and /var/tmp; the daemon must be root",
 			&o.PrivateTmp, ini.Bool).openIf(enabled("writable", "readable")),
 		newOption("state_directory", "web",
-			"e.g. a folder that the daemon creates under /var/lib for the program's user; "+
+			"a folder that the daemon creates under /var/lib for the program's user; "+
 				"its path is in STATE_DIRECTORY",
-			&o.State, process.ParseFolderNames).openIf(removed()),
+			&o.State, process.ParseFolderNames).withoutDefault().openIf(removed()),
 		newOption("runtime_directory", "web",
-			"e.g. a folder that the daemon creates under /run for the program's user and removes after the run; "+
+			"a folder that the daemon creates under /run for the program's user and removes after the run; "+
 				"its path is in RUNTIME_DIRECTORY",
-			&o.Runtime, process.ParseFolderNames).openIf(removed()),
+			&o.Runtime, process.ParseFolderNames).withoutDefault().openIf(removed()),
 	}
 }
 

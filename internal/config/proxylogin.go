@@ -25,18 +25,19 @@ type ProxyLogin struct {
 
 func (p *ProxyLogin) options(s *section) []option {
 	return []option{
-		newOption("trusted", "10.0.0.7", "e.g. needed; the addresses and networks of the proxy, separated by commas",
-			&p.Trusted, parseTrustedNetworks),
+		newOption("trusted", "10.0.0.7", "the addresses and networks of the proxy, separated by commas",
+			&p.Trusted, parseTrustedNetworks).required(),
 		newOption("secret_file", "proxy.secret",
-			"e.g. a file with the value that the proxy must send in the Proxy-Secret header",
-			&p.Secret, s.readSecret),
+			"a file with the value that the proxy must send in the Proxy-Secret header",
+			&p.Secret, s.readSecret).withoutDefault(),
 		newOption("user_header", "Remote-User", "the header with the name of the user", &p.UserHeader, parseHeaderName),
 		newOption("groups_header", "Remote-Groups", "the header with the groups of the user, separated by commas",
 			&p.GroupsHeader, parseHeaderName),
-		newOption("admin", "ops", "e.g. the groups that have the role admin", &p.Admin, parseProxyGroups),
-		newOption("operate", "developers", "e.g. the groups that have the role operate", &p.Operate, parseProxyGroups),
-		newOption("read", "*", "e.g. the groups that have the role read; * matches every user",
-			&p.Read, parseProxyGroups),
+		newOption("admin", "ops", "the groups that have the role admin", &p.Admin, parseProxyGroups).withoutDefault(),
+		newOption("operate", "developers", "the groups that have the role operate", &p.Operate, parseProxyGroups).
+			withoutDefault(),
+		newOption("read", "*", "the groups that have the role read; * matches every user",
+			&p.Read, parseProxyGroups).withoutDefault(),
 	}
 }
 

@@ -41,15 +41,14 @@ type Release struct {
 func (r *Release) options(s *section) []option {
 	return append([]option{
 		newOption("path", "/srv/shop",
-			"e.g. needed; the folder that holds the versions in releases/N/ and the symbolic link named current",
-			&r.Path, s.resolvePath),
+			"the folder that holds the versions in releases/N/ and the symbolic link named current",
+			&r.Path, s.resolvePath).required(),
 		newOption("programs", "shop:*,worker",
-			"e.g. name patterns of the processes that a deploy restarts; "+
-				"default: the group with the name of the release",
-			&r.Programs, parseNonEmptyNames),
+			"name patterns of the processes that a deploy restarts",
+			&r.Programs, parseNonEmptyNames).defaultingTo("the group with the name of the release"),
 		newOption("user", "www-data",
-			"e.g. the user that owns the files and runs the deploy commands; default: the daemon's user",
-			&r.User, r.setUser),
+			"the user that owns the files and runs the deploy commands",
+			&r.User, r.setUser).defaultingTo("the daemon's user"),
 	}, r.versionOptions()...)
 }
 
@@ -57,23 +56,23 @@ func (r *Release) options(s *section) []option {
 func (r *Release) versionOptions() []option {
 	return []option{
 		newOption("prepare", "./bin/prepare",
-			"e.g. a command that each node runs in the folder of the new version before switching to it",
-			&r.Prepare, process.ParseCommand).open(),
+			"a command that each node runs in the folder of the new version before switching to it",
+			&r.Prepare, process.ParseCommand).withoutDefault().open(),
 		newOption("prepare_once", "./bin/migrate",
-			"e.g. a command, such as a database migration, that one node runs after prepare; "+
+			"a command, such as a database migration, that one node runs after prepare; "+
 				"a rollback does not undo it",
-			&r.PrepareOnce, process.ParseCommand).open(),
+			&r.PrepareOnce, process.ParseCommand).withoutDefault().open(),
 		newOption("after", "./bin/announce",
-			"e.g. a command that one node runs once all nodes use the version; "+
+			"a command that one node runs once all nodes use the version; "+
 				"a failure is reported but causes no rollback",
-			&r.After, process.ParseCommand).open(),
+			&r.After, process.ParseCommand).withoutDefault().open(),
 		newOption("prepare_timeout", "600",
 			"the timeout in seconds for each of pre_start, post_start, pre_stop, post_stop and stop_command",
 			&r.PrepareTimeout, timespec.WithUnits(parseCount)).open(),
 		newOption("shared", "log/,.env",
-			"e.g. up to 100 files and folders that persist across versions; "+
+			"up to 100 files and folders that persist across versions; "+
 				"a folder ends with /, and each node has its own copy",
-			&r.Shared, parseShared).open(),
+			&r.Shared, parseShared).withoutDefault().open(),
 		newOption("keep", "3", "how many versions stay on disk in addition to the current and the previous version",
 			&r.Keep, rangeParser("keep", 0, 1000)).open(),
 		newOption("maxbytes", defaultMaxBytes, "the maximum size of a version, packed or unpacked",

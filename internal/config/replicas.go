@@ -24,23 +24,25 @@ func (p *programSpec) replicaOptions() []option {
 	o := &p.replicas
 	return []option{
 		option{
-			name:  replicasKey,
-			value: "3",
-			text: "e.g. how many processes the cluster keeps running: 0 to 1000, or all for one on each node; " +
-				"default: 1 in an app, otherwise none",
-			field: funcField{write: p.setReplicas, read: func() any { return p.replicasText() }},
+			name:     replicasKey,
+			value:    "3",
+			text:     "how many processes the cluster keeps running: 0 to 1000, or all for one on each node",
+			kind:     exampleValue,
+			fallback: "1 in an app, otherwise none",
+			field:    funcField{write: p.setReplicas, read: func() any { return p.replicasText() }},
 		}.open(),
-		newOption("max_per_node", "1", "e.g. the maximum number of replicas on one node; default: no limit",
+		newOption("max_per_node", "1", "the maximum number of replicas on one node",
 			&o.MaxPerNode,
-			parseMaxPerNode).open(),
+			parseMaxPerNode).defaultingTo("no limit").open(),
 		newOption("exclusive", "false",
 			"let a replica run only while its node holds a lease from the majority, so that it never runs twice",
 			&o.IsExclusive, ini.Bool).open(),
 		option{
 			name:  "port",
 			value: "8000",
-			text: "e.g. the first port of the replicas: " +
+			text: "the first port of the replicas: " +
 				"replica k gets this port plus k as %(port)d and in the variable PORT; auto picks free ports",
+			kind:  exampleValue,
 			field: funcField{write: p.setPort, read: func() any { return p.portText() }},
 		}.open(),
 	}

@@ -98,6 +98,9 @@ func (l *loader) warnAboutExtraStateDirs(all []Rest, dir string) {
 
 // options returns the options of a [rest] section, except for the login options.
 func (r *Rest) options(s *section) []option {
+	security := r.Server.securityOptions(s)
+	// No node calls a REST port, so ca_certs only causes a warning there, and the manual omits it.
+	security[slices.IndexFunc(security, func(o option) bool { return o.name == "ca_certs" })].text = ""
 	return slices.Concat([]option{
 		{
 			name:  "port",
@@ -116,26 +119,26 @@ func (r *Rest) options(s *section) []option {
 				read: func() any { return r.Server.Port },
 			},
 		},
-	}, r.Server.securityOptions(s), []option{
+	}, security, []option{
 		newOption("insecure", "false", "let other machines use the port without a login", &r.insecure, ini.Bool),
 		newOption("apis", "supvisors", "the APIs that the port serves: any of supvisors, device and agent",
 			&r.APIs, wordListParser(restAPIs)),
-		newOption("prefix", "/api", "e.g. a prefix for all URL paths, for use behind a reverse proxy",
-			&r.Prefix, parsePrefix),
+		newOption("prefix", "/api", "a prefix for all URL paths, for use behind a reverse proxy",
+			&r.Prefix, parsePrefix).withoutDefault(),
 		newOption("fault_status", "compat",
 			"the HTTP status of RPC faults: compat (always 400) or rich (a specific status, such as 404)",
 			&r.Rich, eitherParser("compat", "rich")),
 		newOption("cors_origins", "https://ops.example.com",
-			"e.g. the origins whose web pages may send cross-origin (CORS) requests",
-			&r.Origins, parseOrigins),
+			"the origins whose web pages may send cross-origin (CORS) requests",
+			&r.Origins, parseOrigins).withoutDefault(),
 		newOption("metrics", "false", "also serve /metrics", &r.Metrics, ini.Bool),
 		newOption("trust_loopback", "false",
-			"e.g. let root and the daemon's user on this host call the device and agent APIs without a key; "+
-				"default: true for a loopback port without a login or users, otherwise false",
-			&r.TrustLoopback, ini.Bool),
+			"let root and the daemon's user on this host call the device and agent APIs without a key",
+			&r.TrustLoopback, ini.Bool).
+			defaultingTo("true for a loopback port without a login or users, otherwise false"),
 		newOption("state_dir", "/var/lib/supvisors",
-			"e.g. the same as state_dir in [supervisord], which takes precedence",
-			&r.StateDir, s.resolvePath),
+			"the same as state_dir in [supervisord], which takes precedence",
+			&r.StateDir, s.resolvePath).withoutDefault(),
 	})
 }
 

@@ -40,7 +40,14 @@ func Sample() string {
 
 // sampleComment returns the option's description, with a label if the value in the sample is not a default.
 func (o option) sampleComment() string {
-	return strings.NewReplacer("e.g. needed; ", "(required) ", "e.g. ", "(example) ").Replace(o.text)
+	switch o.kind {
+	case requiredValue:
+		return "(required) " + o.help()
+	case exampleValue:
+		return "(example) " + o.help()
+	default:
+		return o.help()
+	}
 }
 
 // documentedOptions returns the options that appear in the sample configuration and the manual, required
@@ -48,7 +55,7 @@ func (o option) sampleComment() string {
 func (k sectionType) documentedOptions() []option {
 	all := slices.DeleteFunc(k.options(blankSection()), func(o option) bool { return o.text == "" })
 	order := func(o option) int {
-		if strings.HasPrefix(o.text, "e.g. needed") {
+		if o.kind == requiredValue {
 			return 0
 		}
 		return 1

@@ -31,7 +31,8 @@ func (i *InetServer) options(s *section) []option {
 		{
 			name:  "port",
 			value: "127.0.0.1:9001",
-			text:  "e.g. needed; the address to listen on: host:port, or *:port for all IPv4 addresses",
+			text:  "the address to listen on: host:port, or *:port for all IPv4 addresses",
+			kind:  requiredValue,
 			field: funcField{write: i.setAddress, read: func() any { return i.Port }},
 		},
 		newOption("plain_http", "false",
@@ -48,16 +49,16 @@ func (i *InetServer) securityOptions(s *section) []option {
 		newOption("tokens_only", "false",
 			"require a login from every client, including local ones, even while no user or token exists",
 			&i.TokensOnly, ini.Bool),
-		newOption("certfile", "tls/node.crt", "e.g. the server's certificate, which turns on TLS; requires keyfile",
-			&i.CertFile, s.resolvePath),
-		newOption("keyfile", "tls/node.key", "e.g. the private key of the certificate", &i.KeyFile, s.resolvePath),
+		newOption("certfile", "tls/node.crt", "the server's certificate, which turns on TLS; requires keyfile",
+			&i.CertFile, s.resolvePath).withoutDefault(),
+		newOption("keyfile", "tls/node.key", "the private key of the certificate", &i.KeyFile, s.resolvePath).
+			withoutDefault(),
 		newOption("ca_certs", "tls/ca.crt",
-			"e.g. the CA certificates with which nodes verify each other; other clients need no certificate",
-			&i.CACerts, s.resolvePath),
+			"the CA certificates with which nodes verify each other; other clients need no certificate",
+			&i.CACerts, s.resolvePath).withoutDefault(),
 		newOption("allowed_hosts", "*.example.com",
-			"e.g. extra host names that browsers may use for a port that has no login; "+
-				"default: only the names of this host and of supvisors_list",
-			&i.AllowedHosts, parseAllowedHosts),
+			"extra host names that browsers may use for a port that has no login",
+			&i.AllowedHosts, parseAllowedHosts).defaultingTo("only the names of this host and of supvisors_list"),
 	}
 }
 
@@ -105,19 +106,21 @@ func (l *loader) warnAboutPlainHTTP(c *Config) {
 // options returns the options of [unix_http_server] that Supervisor reads before the login options.
 func (u *UnixServer) options(*section) []option {
 	return []option{newOption("file", "/tmp/supervisor.sock",
-		"e.g. needed; the path of the Unix socket that supervisorctl connects to",
+		"the path of the Unix socket that supervisorctl connects to",
 		&u.File,
 		func(path string) (string, error) {
 			return ini.Normalize(strings.TrimSpace(path))
-		})}
+		}).required()}
 }
 
 func (u *UnixServer) permissions(*section) []option {
 	return []option{
 		{
-			name:  "chown",
-			value: "nobody",
-			text:  "e.g. the owner of the socket, as user or user:group; default: the daemon's user",
+			name:     "chown",
+			value:    "nobody",
+			text:     "the owner of the socket, as user or user:group",
+			kind:     exampleValue,
+			fallback: "the daemon's user",
 			field: funcField{
 				write: func(text string) error {
 					owner, err := ownerParser("sockchown")(text)
@@ -148,16 +151,16 @@ func (l *loader) readUnixServer(name string) UnixServer {
 func (l *Login) options(*section) []option {
 	return []option{
 		newOption("username", "ops",
-			"e.g. the user name that clients log in with; "+
-				"default: none, but a [rest] TCP port inherits the login of [inet_http_server]",
-			&l.Username, parseString),
+			"the user name that clients log in with",
+			&l.Username, parseString).
+			defaultingTo("none, but a [rest] TCP port inherits the login of [inet_http_server]"),
 		newOption("password", "secret",
-			"e.g. the password, in clear text or as {SHA} followed by its hexadecimal SHA-1 hash",
-			&l.Password, secret.Parse),
-		newOption("read_only_username", "guest", "e.g. the user name of a second, read-only login; requires username",
-			&l.ReadOnlyUsername, parseString),
-		newOption("read_only_password", "guest", "e.g. the password of read_only_username",
-			&l.ReadOnlyPassword, secret.Parse),
+			"the password, in clear text or as {SHA} followed by its hexadecimal SHA-1 hash",
+			&l.Password, secret.Parse).withoutDefault(),
+		newOption("read_only_username", "guest", "the user name of a second, read-only login; requires username",
+			&l.ReadOnlyUsername, parseString).withoutDefault(),
+		newOption("read_only_password", "guest", "the password of read_only_username",
+			&l.ReadOnlyPassword, secret.Parse).withoutDefault(),
 	}
 }
 
@@ -244,4 +247,30 @@ func serverURL(inet []InetServer, unix []UnixServer) string {
 		host = "localhost"
 	}
 	return scheme + "://" + net.JoinHostPort(host, strconv.Itoa(last.Port))
+}
+
+// warnAboutUnusedCACerts warns about ca_certs on every port but the one that the nodes of a cluster use.
+// Only nodes must present a certificate, so the option does not protect the other ports.
+func (l *loader) warnAboutUnusedCACerts(c *Config) {
+	warn := func(server InetServer) {
+		if server.CACerts == "" || server.CertFile == "" {
+			return
+		}
+		value, _ := l.doc.Lookup(server.Section, "ca_certs")
+		l.warn(Problem{
+			Pos:     value.Pos,
+			Section: server.Section,
+			Key:     "ca_certs",
+			Text: "it does not protect this port, as only the nodes of a cluster must present a certificate: " +
+				"remove it, and restrict access with username and password, or with tokens_only",
+		})
+	}
+	for i, server := range c.Inet {
+		if i > 0 || c.Supvisors == nil {
+			warn(server)
+		}
+	}
+	for _, rest := range c.Rest {
+		warn(rest.Server)
+	}
 }

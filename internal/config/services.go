@@ -125,13 +125,13 @@ func (t *Template) Section() string { return "template:" + strings.TrimPrefix(t.
 
 func (t *Template) options(s *section) []option {
 	return []option{
-		newOption("source", "upstreams.tmpl", "e.g. needed; the template file, in the syntax of Go's text/template",
-			&t.Source, s.resolvePath),
-		newOption("target", "/etc/nginx/conf.d/upstreams.conf", "e.g. needed; the file to write",
-			&t.Target, s.resolvePath),
+		newOption("source", "upstreams.tmpl", "the template file, in the syntax of Go's text/template",
+			&t.Source, s.resolvePath).required(),
+		newOption("target", "/etc/nginx/conf.d/upstreams.conf", "the file to write",
+			&t.Target, s.resolvePath).required(),
 		newOption("check", "/usr/sbin/nginx -t",
-			"e.g. a command that validates the new file; if the command fails, the previous file is restored",
-			&t.Check, process.ParseCommand),
+			"a command that validates the new file; if the command fails, the previous file is restored",
+			&t.Check, process.ParseCommand).withoutDefault(),
 	}
 }
 

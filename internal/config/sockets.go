@@ -169,13 +169,14 @@ func (o *socketOptions) options(*section) []option {
 	const needs = "sockets socket"
 	return []option{
 		newOption("socket_backlog", "128",
-			"e.g. how many connections can wait to be accepted; default: the system's maximum",
-			&o.backlog, parseBacklog).requiring(needs).open(),
+			"how many connections can wait to be accepted",
+			&o.backlog, parseBacklog).defaultingTo("the system's maximum").requiring(needs).open(),
 		newOption("socket_owner", "nobody",
-			"e.g. the owner of Unix sockets, as user or user:group; default: the program's user",
-			&o.owner, ownerParser("socket_owner")).requiring(needs).openIf(removed()),
-		newOption("socket_mode", "0700", "e.g. the permissions of Unix sockets; default: 0700",
-			&o.mode, modeParser("socket_mode")).requiring(needs).openIf(removed()),
+			"the owner of Unix sockets, as user or user:group",
+			&o.owner, ownerParser("socket_owner")).
+			defaultingTo("the program's user").requiring(needs).openIf(removed()),
+		newOption("socket_mode", "0700", "the permissions of Unix sockets",
+			&o.mode, modeParser("socket_mode")).defaultingTo("0700").requiring(needs).openIf(removed()),
 	}
 }
 

@@ -49,39 +49,39 @@ func (v *Supvisors) options(s *section) []option {
 	return []option{
 		{name: factoryKey, isReadElsewhere: true},
 		manualOption("supvisors_list", "<one>127.0.0.1:9001,<two>127.0.0.1:9002",
-			"e.g. the nodes of the cluster, as host, host:port or <nick>host:port, separated by commas; "+
-				"default: only this node",
-			&v.Instances),
-		newOption("software_name", "Plant", "e.g. the title of the web pages", &v.SoftwareName, parseString),
-		newOption("software_icon", "plant.png", "e.g. the icon of the web pages",
-			&v.SoftwareIcon, s.firstFileParser("software_icon")),
-		newOption("stereotypes", "edge", "e.g. labels by which rules and the option nodes can select this node",
-			&v.Stereotypes, parseNames),
+			"the nodes of the cluster, as host, host:port or <nick>host:port, separated by commas",
+			&v.Instances).defaultingTo("only this node"),
+		newOption("software_name", "Plant", "the title of the web pages", &v.SoftwareName, parseString).
+			withoutDefault(),
+		newOption("software_icon", "plant.png", "the icon of the web pages",
+			&v.SoftwareIcon, s.firstFileParser("software_icon")).withoutDefault(),
+		newOption("stereotypes", "edge", "labels by which rules and the option nodes can select this node",
+			&v.Stereotypes, parseNames).withoutDefault(),
 		newOption("multicast_group", "239.0.0.1:7777",
-			"e.g. the multicast address:port at which nodes discover each other without supvisors_list",
-			&v.MulticastGroup, parseMulticastGroup),
+			"the multicast address:port at which nodes discover each other without supvisors_list",
+			&v.MulticastGroup, parseMulticastGroup).withoutDefault(),
 		newOption("multicast_interface", "127.0.0.1",
-			"e.g. the IP address of the network interface for multicast discovery; default: chosen by the system",
-			&v.MulticastInterface, parseInterface),
+			"the IP address of the network interface for multicast discovery",
+			&v.MulticastInterface, parseInterface).defaultingTo("chosen by the system"),
 		newOption("multicast_ttl", "1", "the time to live (hop limit) of multicast discovery packets",
 			&v.MulticastTTL, rangeParser("multicast_ttl", 0, 255)),
-		newOption("rules_files", "rules/*.xml", "e.g. glob patterns of the XML rules files, separated by spaces",
-			&v.RulesFiles, s.filesParser("rules_files")),
-		newOption("css_files", "plant.css", "e.g. additional style sheets for the web pages",
-			&v.CSSFiles, s.filesParser("css_files")),
+		newOption("rules_files", "rules/*.xml", "glob patterns of the XML rules files, separated by spaces",
+			&v.RulesFiles, s.filesParser("rules_files")).withoutDefault(),
+		newOption("css_files", "plant.css", "additional style sheets for the web pages",
+			&v.CSSFiles, s.filesParser("css_files")).withoutDefault(),
 		newOption("event_link", "NONE", "the protocol of the event interface: NONE, ZMQ or WS",
 			&v.EventLink, ParseEventLink),
 		newOption("event_port", "9003",
-			"e.g. the port of the event interface; default: the port of [inet_http_server] plus 1",
-			&v.EventPort, rangeParser("port", 1, 65535)),
+			"the port of the event interface",
+			&v.EventPort, rangeParser("port", 1, 65535)).defaultingTo("the port of [inet_http_server] plus 1"),
 		newOption("auto_fence", "false",
 			"keep a lost node isolated even if it returns; "+
 				"to readmit the node, stop it, restart the others with sreload, and start it",
 			&v.AutoFence, ini.Bool),
 		newOption("disabilities_file", "/tmp/disabled.json",
-			"e.g. the file that stores which programs are disabled; "+
-				"default: not stored, or in the state folder if the agent API is on",
-			&v.DisabilitiesFile, parseOptionalPath),
+			"the file that stores which programs are disabled",
+			&v.DisabilitiesFile, parseOptionalPath).
+			defaultingTo("not stored, or in the state folder if the agent API is on"),
 		newOption("tail_limit", "1KB", "how much of a log a web page shows", &v.TailLimit, ini.ByteSize),
 		newOption("tailf_limit", "1KB", "how much existing output a web page shows when it starts to follow a log",
 			&v.TailfLimit, ini.ByteSize),
@@ -136,8 +136,8 @@ func (v *Supvisors) options(s *section) []option {
 				"and every two further ticks add about a second",
 			&v.InactivityTicks, rangeParserWithUnit("inactivity_ticks", 2, 720, "")),
 		newOption("core_identifiers", "one",
-			"e.g. the nodes that CORE in synchro_options waits for; they are also preferred as Master",
-			&v.CoreIdentifiers, parseNames),
+			"the nodes that CORE in synchro_options waits for; they are also preferred as Master",
+			&v.CoreIdentifiers, parseNames).withoutDefault(),
 	}
 }
 
@@ -146,7 +146,8 @@ func (v *Supvisors) options(s *section) []option {
 func (v *Supvisors) extensionOptions(s *section) []option {
 	return []option{
 		newOption("join", "127.0.0.1:9002",
-			"e.g. the addresses of existing nodes through which this node joins their cluster", &v.Join, parseJoin),
+			"the addresses of existing nodes through which this node joins their cluster", &v.Join, parseJoin).
+			withoutDefault(),
 		newOption("strict_consistency", "true",
 			"isolate a node whose strategies or auto_fence differ from this node's; false only warns",
 			&v.StrictConsistency, ini.Bool),
@@ -160,23 +161,21 @@ func (v *Supvisors) extensionOptions(s *section) []option {
 			"the duration in seconds of the lease that lets a node run a process with the partition_policy QUORUM",
 			&v.OwnershipLease, secondsParser(rangeParserWithUnit("ownership_lease", 2, 60, " (seconds)"))),
 		newOption("node_timeout", "1",
-			"e.g. seconds of silence after which a node counts as lost; default: inactivity_ticks applies",
-			&v.NodeTimeout, parseNodeTimeout),
+			"seconds of silence after which a node counts as lost",
+			&v.NodeTimeout, parseNodeTimeout).defaultingTo("inactivity_ticks applies"),
 		newOption("service_address", "192.0.2.7",
-			"e.g. the IP address that service discovery publishes for this node; "+
-				"default: the address at which other nodes reach this node",
-			&v.ServiceAddress, parseServiceAddress),
+			"the IP address that service discovery publishes for this node",
+			&v.ServiceAddress, parseServiceAddress).defaultingTo("the address at which other nodes reach this node"),
 		newOption("cluster_identity", "false",
 			"authenticate nodes with certificates from the cluster's own CA; "+
 				"supvisors cluster init and supvisors join set this up",
 			&v.Identity, ini.Bool),
 		newOption("cluster_secret", "secret",
-			"e.g. the shared secret that encrypts gossip and signs requests between nodes; "+
-				"default: the login of [inet_http_server]",
-			&v.ClusterSecret, parseSecret),
+			"the shared secret that encrypts gossip and signs requests between nodes",
+			&v.ClusterSecret, parseSecret).defaultingTo("the login of [inet_http_server]"),
 		newOption("cluster_secret_file", "cluster.secret",
-			"e.g. a file that holds the shared secret, as an alternative to cluster_secret",
-			&v.ClusterSecret, s.readSecret),
+			"a file that holds the shared secret, as an alternative to cluster_secret",
+			&v.ClusterSecret, s.readSecret).withoutDefault(),
 	}
 }
 

@@ -3,7 +3,6 @@ package config
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/supvisors/supvisors/internal/cmdline"
 )
@@ -14,7 +13,7 @@ func DaemonFlags() []cmdline.Flag {
 	options := optionsOf("supervisord")
 	for i, f := range flags {
 		if o := options[f.Long]; o != nil && f.Help == "" {
-			flags[i].Help = strings.TrimPrefix(o.text, "e.g. ")
+			flags[i].Help = o.help()
 		}
 	}
 	return flags

@@ -106,16 +106,16 @@ func parseNonEmptyNames(s string) ([]string, error) {
 func (u *User) options(*section) []option {
 	return []option{
 		newOption("password", "secret",
-			"e.g. needed; the user's password; supervisorctl passwd prints this line with a hashed password",
-			&u.Password, parsePassword),
+			"the user's password; supervisorctl passwd prints this line with a hashed password",
+			&u.Password, parsePassword).required(),
 		newOption("role", Roles[0],
 			"the user's permissions: read (view only), operate (also start and stop programs) or admin (everything)",
 			&u.Role, wordParser(Roles...)),
 		newOption("programs", "web,site:*",
-			"e.g. name patterns of the processes that the user can access; default: all processes",
-			&u.Programs, parseNonEmptyNames),
-		newOption("nodes", "one", "e.g. the nodes where the user can log in and act; default: all nodes",
-			&u.Nodes, parseNonEmptyNames),
+			"name patterns of the processes that the user can access",
+			&u.Programs, parseNonEmptyNames).defaultingTo("all processes"),
+		newOption("nodes", "one", "the nodes where the user can log in and act",
+			&u.Nodes, parseNonEmptyNames).defaultingTo("all nodes"),
 	}
 }
 

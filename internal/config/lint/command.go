@@ -184,6 +184,9 @@ func (p *program) checkExpansion(i, script int) bool {
 		return p.warn(p.key, "$%s is not expanded, as no shell reads the command: %s", name, inShell)
 	case name == "PORT" && p.localVars["port"] != nil:
 		return p.warn(p.key, "$PORT is not expanded, as no shell reads the command: write %%(port)d, or %s", inShell)
+	case name == "PORT" && p.localVars["ENV_PORT"] == nil && p.vars["ENV_PORT"] == nil:
+		return p.warn(p.key, "$PORT is not expanded, as no shell reads the command, and PORT is not set here: "+
+			"write the port number, or set PORT in the environment option and write %%(ENV_PORT)s")
 	case name != "":
 		return p.warn(p.key, "$%s is not expanded, as no shell reads the command: write %%(ENV_%s)s, or %s", name, name,
 			inShell)

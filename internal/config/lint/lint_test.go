@@ -179,6 +179,7 @@ func TestCommands(t *testing.T) {
 		`tool | cat`:           "| is given",
 		`tool > /tmp/log`:      "set stdout_logfile",
 		`tool 2>&1`:            "redirect_stderr",
+		`tool $PORT`:           "PORT is not set here",
 		`tool $HOME/x`:         "write %(ENV_HOME)s",
 		"tool `date`":          "is not replaced by its output",
 		`cd /srv; tool`:        `write /bin/sh -c "..."`,
