@@ -32,8 +32,6 @@ var allowedSearches = map[string][]string{
 	"internal/cli/importer/compose/compose.go": {"exec "},
 	"internal/cli/importer/crontab/host.go":    {"export "},
 
-	// A marker in the tables of options; see CONTRIBUTING.md.
-	"internal/config/sample.go": {"e.g. needed"},
 	// This only shortens a text for a narrow column.
 	"internal/ctl/status_wide.go": {"it is "},
 }
