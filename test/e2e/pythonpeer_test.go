@@ -18,11 +18,12 @@ func TestDoctorRecognizesPythonNode(t *testing.T) {
 	c := newCluster(t, 2)
 	python := c.Nodes[1]
 	python.Write("conf", strings.ReplaceAll(basics, "user=root\n", "nodaemon=true\n")+"username=u\npassword=p\n")
-	python.Launch(exec.Command(supervisord, "-c", python.Path("conf")))
+	peer := python.Launch(exec.Command(supervisord, "-c", python.Path("conf")))
 	c.Start(0)
 	ours := c.Nodes[0]
 	c.Until("doctor names the Python node", func() bool {
 		return hasProblem(ours.Host, doctor.Versions, doctor.Error, "node2 runs the Python Supervisor")
 	})
 	ours.Stop()
+	peer.Kill()
 }
