@@ -110,18 +110,28 @@ func Remove(a process.Address) error {
 		return err
 	}
 	l := &link{Address: a, ip: ip, nic: nics[i]}
+	return l.remove()
+}
+
+// remove removes the address. It is not an error if the interface has disappeared since it was looked up.
+func (l *link) remove() error {
 	// By default, removing the primary IPv4 address of a network also removes its secondary addresses.
-	if setting, _ := os.ReadFile("/proc/sys/net/ipv4/conf/" + a.Interface + "/promote_secondaries"); ip.Is4() &&
-		string(setting) != "1\n" {
+	setting, _ := os.ReadFile("/proc/sys/net/ipv4/conf/" + l.Interface + "/promote_secondaries")
+	if l.ip.Is4() && string(setting) != "1\n" {
 		if err := l.setPromotion(1); err != nil {
-			return err
+			return ignoreGone(err)
 		}
 		// If the reset fails, promotion stays enabled, which is the safer setting.
 		defer l.setPromotion(0)
 	}
-	err = request(unix.RTM_DELADDR, 0, l.header(),
-		func(e *netlink.AttributeEncoder) { e.Bytes(unix.IFA_LOCAL, ip.AsSlice()) })
-	if errors.Is(err, unix.EADDRNOTAVAIL) {
+	err := request(unix.RTM_DELADDR, 0, l.header(),
+		func(e *netlink.AttributeEncoder) { e.Bytes(unix.IFA_LOCAL, l.ip.AsSlice()) })
+	return ignoreGone(err)
+}
+
+// ignoreGone returns nil if err says that the address or its interface does not exist. Otherwise it returns err.
+func ignoreGone(err error) error {
+	if errors.Is(err, unix.EADDRNOTAVAIL) || errors.Is(err, unix.ENODEV) {
 		return nil
 	}
 	return err
