@@ -17,7 +17,10 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 // commands are the words that a script may begin a line with. Each returns what the transcript tells of it.
@@ -244,9 +247,24 @@ func (s *side) waitFile(args []string) (string, error) {
 		return pattern.Match(data)
 	})
 	if err != nil {
-		err = fmt.Errorf("%w; it holds\n%s", err, data)
+		return "", fmt.Errorf("%w; it holds\n%s", err, data)
 	}
-	return "", err
+	// Scenarios also rely on what a program does right after it has written the line, such as closing its input. On a
+	// busy host, the program may not have been scheduled since. A program that never rests only delays the scenario.
+	wait.Poll(2*time.Second, func() bool { return !s.hasRunnableChild() })
+	return "", nil
+}
+
+// hasRunnableChild reports whether a child of the daemon is running or waiting for a processor.
+func (s *side) hasRunnableChild() bool {
+	if s.daemon == nil {
+		return false
+	}
+	all, _ := procfs.AllProcs() // Without /proc, no child is found.
+	return slices.ContainsFunc(all, func(p procfs.Proc) bool {
+		stat, err := p.Stat()
+		return err == nil && stat.PPID == s.daemon.process.Pid && stat.State == "R"
+	})
 }
 
 func (s *side) list(args []string) (string, error) {
