@@ -16,6 +16,7 @@ type files struct {
 	dir     string
 	version map[string]int       // version is the current file version of each program.
 	changed map[string]time.Time // changed is the time of the last change of each program's file.
+	earlier map[string]time.Time // earlier is the time of the change before the last one.
 	logged  map[string]string    // logged is all data that was written to each log path.
 }
 
@@ -26,6 +27,7 @@ const filesPlaceholder = "FILES/"
 func (n *node) write(name string) {
 	n.mu.Lock()
 	n.files.version[name]++
+	n.files.earlier[name] = n.files.changed[name]
 	n.files.changed[name] = time.Now()
 	text := fmt.Sprintf("VERSION=%d\n", n.files.version[name])
 	watcher := n.watcher
@@ -69,8 +71,16 @@ func (n *node) isRepeatedRestart(ns process.Namespec, h *observedState, cause pr
 	if !strings.HasSuffix(cause.Why, "has changed") {
 		return false
 	}
-	twice = h.restartedForVersion == n.files.version[ns.Group]
-	h.restartedForVersion = n.files.version[ns.Group]
+	version := n.files.version[ns.Group]
+	// The daemon collects changes for a second. On a busy host the restart then begins late, and a change during that
+	// delay gets a restart of its own.
+	isDuringDelay := time.Since(n.files.changed[ns.Group]) <= busyTime &&
+		time.Since(n.files.earlier[ns.Group]) <= time.Second+busyTime
+	if isDuringDelay && h.restartedForVersion < version-1 {
+		version--
+	}
+	twice = h.restartedForVersion == version
+	h.restartedForVersion = version
 	return twice
 }
 

@@ -42,6 +42,7 @@ func newNode(s *scenario, quiet bool) *node {
 		dir:     filepath.Join(h.disk.dir, "files"),
 		version: map[string]int{},
 		changed: map[string]time.Time{},
+		earlier: map[string]time.Time{},
 		logged:  map[string]string{},
 	}
 	if err := os.Mkdir(h.files.dir, 0o700); err != nil {

@@ -56,6 +56,7 @@ func TestRegressions(t *testing.T) {
 		"two rolling updates overlap":                940017814,
 		"a start overtakes a rolling update":         950001042,
 		"a stop overtakes the start of dependencies": 960007012,
+		"a file changes again before a late restart": 970014265,
 	} {
 		t.Run(name, func(t *testing.T) {
 			if violation, _ := generateScenario(seed).play(t, true); violation != "" {
