@@ -307,9 +307,17 @@ func (s *Supervisor) replaceGroups(set *groupSet) {
 	}
 }
 
-// startDependencies starts the dependencies of m that are not running, except those that an update is replacing
-// or that the Master manages. A stop request that arrives in the meantime cancels the start of its process.
+// startDependencies starts the dependencies of m that are not running, except those that the Master manages.
 func (s *Supervisor) startDependencies(ctx context.Context, m *proc) {
+	s.startDependenciesExcept(ctx, m, func(ns process.Namespec) bool {
+		return s.deps.Remote != nil && s.deps.Remote.Managed(ns.Group)
+	})
+}
+
+// startDependenciesExcept starts the dependencies of m that are not running. It skips those that an update is
+// replacing, and those for which skip returns true. A stop request that arrives in the meantime cancels the start of
+// its process.
+func (s *Supervisor) startDependenciesExcept(ctx context.Context, m *proc, skip func(process.Namespec) bool) {
 	p, i, active := s.findInGraph(m)
 	if !active {
 		return
@@ -327,7 +335,7 @@ func (s *Supervisor) startDependencies(ctx context.Context, m *proc) {
 		if n.retiring.Load() > 0 || n.lastStop.Load() != earlierStops[n] {
 			continue
 		}
-		if s.deps.Remote == nil || !s.deps.Remote.Managed(n.spec.Group) {
+		if !skip(n.namespec()) {
 			_ = n.StartAsDependency(ctx) // An error means that the dependency is disabled or on hold.
 		}
 	}

@@ -1,7 +1,6 @@
 package supervisor
 
 import (
-	"context"
 	"fmt"
 	"slices"
 
@@ -199,7 +198,9 @@ func (t *Trial) startAnew(m *proc, wanted func(process.Info) bool) (watch *child
 		}
 		return err
 	}
-	t.startDependencies(ctx, m)
+	if t.stoppedDependency(m) == nil {
+		t.s.startDependenciesExcept(ctx, m, t.cfg.Managed)
+	}
 	if m.PID() == 0 {
 		_ = start(false) // start stores its error in err.
 	} else {
@@ -209,19 +210,6 @@ func (t *Trial) startAnew(m *proc, wanted func(process.Info) bool) (watch *child
 		return nil, fmt.Errorf("%s cannot be started: %w", m.namespec(), err)
 	}
 	return watch, nil
-}
-
-// startDependencies starts the processes that m needs and that are down, unless the Master starts them.
-func (t *Trial) startDependencies(ctx context.Context, m *proc) {
-	p, i, active := t.s.findInGraph(m)
-	if !active || t.stoppedDependency(m) != nil {
-		return
-	}
-	for _, needed := range p.ToStart(i, t.s.statuses(p)) {
-		if dependency := p.procs[needed]; !t.cfg.Managed(dependency.namespec()) {
-			_ = dependency.StartAsDependency(ctx) // A failure shows in the state of m.
-		}
-	}
 }
 
 // monitor records that a process starts with the new version, and begins to watch its health. If required is
