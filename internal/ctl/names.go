@@ -2,6 +2,7 @@ package ctl
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
@@ -21,6 +22,7 @@ func isPattern(word string) bool {
 // words are returned unchanged.
 //
 // Native commands also expand "group:*". Supvisors commands match against the processes of the whole cluster.
+// In a context, native commands do the same, unless they address one node.
 func (c *control) expandPatterns(
 	ctx context.Context, commandFamily family, words []string,
 ) (names []string, err error) {
@@ -30,9 +32,14 @@ func (c *control) expandPatterns(
 	if !slices.ContainsFunc(words, needsExpansion) {
 		return words, nil
 	}
-	if commandFamily == familySupvisors {
+	switch {
+	case commandFamily == familySupvisors:
 		names, err = c.resolveClusterNames(ctx, nil, nil)
-	} else {
+	case commandFamily == familyNative && c.serverNode != "" && c.node == "":
+		var infos []record
+		infos, _, err = c.fetchClusterProcesses(ctx)
+		names = slices.Sorted(maps.Keys(groupByName(infos)))
+	default:
 		var infos []record
 		infos, err = c.allProcesses(ctx)
 		for _, info := range infos {

@@ -20,7 +20,7 @@ type nodeStep struct {
 
 // runWhereProcessesAre runs a command such as stop or tail in a context. If a name is ambiguous, it does nothing.
 func (c *control) runWhereProcessesAre(ctx context.Context, in *invocation) error {
-	byName, err := c.loadClusterProcesses(ctx, in)
+	byName, isComplete, err := c.loadClusterProcesses(ctx, in)
 	if err != nil {
 		return err
 	}
@@ -59,27 +59,66 @@ func (c *control) runWhereProcessesAre(ctx context.Context, in *invocation) erro
 			break // The first failure ends a rolling restart on all nodes.
 		}
 	}
+	// This check comes last, because a failure would end a rolling restart on the nodes that respond.
+	if !isComplete && !takesOneName && c.exitStatus == exitSuccess {
+		c.failIfSelectionIsPartial(in.names[first:], byName)
+	}
 	return nil
 }
 
-// loadClusterProcesses returns the processes of all nodes by name. It sets c.locations and c.replicas.
-func (c *control) loadClusterProcesses(ctx context.Context, in *invocation) (map[string][]record, error) {
-	responses, _, err := c.callAllNodes(ctx, "supervisor.getAllProcessInfo")
-	if err != nil {
-		return nil, err
+// failIfSelectionIsPartial fails the command if a pattern or a group among the words may select processes on a node
+// that did not respond. byName holds the processes of the other nodes.
+func (c *control) failIfSelectionIsPartial(words []string, byName map[string][]record) {
+	for _, word := range words {
+		if isPattern(word) || isSelection(word) && !c.isGroupTracked(word, byName) {
+			c.failOnStderr(exitStatusUnknown, "%s: ERROR (a node that did not respond may have matching processes; "+
+				"try again when it is back, or choose nodes with --nodes)", word)
+		}
 	}
-	var all []record
+}
+
+// isGroupTracked reports whether "group:*" selects only replicas, and managed processes that are in byName. The
+// cluster knows where these run, even while a node is down.
+func (c *control) isGroupTracked(word string, byName map[string][]record) bool {
+	for name := range c.locations {
+		if selects(word, name) && byName[name] == nil && !c.replicas.has(name) {
+			return false
+		}
+	}
+	for name := range byName {
+		if _, isManaged := c.locations[name]; selects(word, name) && !isManaged && !c.replicas.has(name) {
+			return false
+		}
+	}
+	return true
+}
+
+// loadClusterProcesses returns the processes of all nodes by name. It sets c.locations and c.replicas.
+// isComplete is false if a node does not respond.
+func (c *control) loadClusterProcesses(
+	ctx context.Context, in *invocation,
+) (byName map[string][]record, isComplete bool, err error) {
+	all, isComplete, err := c.fetchClusterProcesses(ctx)
+	if err != nil {
+		return nil, false, err
+	}
+	c.cachedProcesses = all
+	c.locations, err = c.locate(ctx)
+	if err != nil {
+		return nil, false, err
+	}
+	return groupByName(all), isComplete, c.loadReplicas(ctx, in)
+}
+
+// fetchClusterProcesses returns the processes of all nodes that respond, each with the additional member "node".
+func (c *control) fetchClusterProcesses(ctx context.Context) (all []record, isComplete bool, err error) {
+	responses, isComplete, err := c.callAllNodes(ctx, "supervisor.getAllProcessInfo")
 	for _, response := range responses {
 		for _, info := range response.structs("value") {
 			all = append(all, append(info, rpc.Member{Name: "node", Value: response.text("node")}))
 		}
 	}
-	c.cachedProcesses = all
-	c.locations, err = c.locate(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return groupByName(all), c.loadReplicas(ctx, in)
+	return all, isComplete, err
 }
 
 // planSteps assigns the words to nodes. If a process is on several nodes, it prints an error and returns nil.

@@ -15,6 +15,9 @@ func (c *control) showClusterStatus(ctx context.Context, in *invocation, nodes [
 	if err != nil {
 		return err
 	}
+	if !isComplete && !wantsAll(in.names) {
+		c.failIfSelectionIsPartial(in.names, groupByName(all))
+	}
 	list := c.filterProcesses(all, c.replicas.expand(in.names))
 	hasStopped := slices.ContainsFunc(list, isStoppedProcess)
 	switch {
@@ -47,13 +50,14 @@ func (c *control) showClusterStatus(ctx context.Context, in *invocation, nodes [
 
 func isStoppedProcess(p record) bool { return process.State(p.number("state")).IsStopped() }
 
-// fetchClusterStatus returns the processes of the nodes, and the replicas that have no process. It sets c.replicas.
+// fetchClusterStatus returns the processes of the nodes, and the replicas that have no process. It sets
+// c.locations and c.replicas.
 func (c *control) fetchClusterStatus(ctx context.Context, nodes []string) ([]record, error) {
 	all, err := c.callRecords(ctx, "ops.status", listOption("nodes", nodes))
 	if err != nil {
 		return nil, err
 	}
-	managed, err := c.locate(ctx)
+	c.locations, err = c.locate(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +68,7 @@ func (c *control) fetchClusterStatus(ctx context.Context, nodes []string) ([]rec
 	byName := groupByName(all)
 	var rows []record
 	for name, copies := range byName {
-		if _, isManaged := managed[name]; isManaged {
+		if _, isManaged := c.locations[name]; isManaged {
 			copies = currentCopies(copies)
 		}
 		rows = append(rows, copies...)

@@ -85,6 +85,77 @@ func TestRollingRestartStopsAcrossNodes(t *testing.T) {
 	}
 }
 
+func TestSelectionWithNodeDown(t *testing.T) {
+	onNode := func(node, group, name string) map[string]any {
+		info := runningProcess(group, name)
+		info["node"] = node
+		info["pid"] = 42
+		return info
+	}
+	p1, p2 := onNode("n1", "p1", "p1"), onNode("n2", "p2", "p2")
+	web, smtp := onNode("n1", "shop", "web"), onNode("n1", "mail", "smtp")
+	replica := onNode("n1", "api", "web_0")
+	down := map[string]any{"node": "n3", "value": "", "code": 0, "error": "it is lost"}
+	for _, tt := range []struct {
+		line         string
+		want         string
+		exitWhenDown int
+	}{
+		{line: "stop p*", want: "p2: stopped", exitWhenDown: exitStatusUnknown},
+		{line: "start p*", want: "p2: started", exitWhenDown: exitStatusUnknown},
+		{line: "restart --rolling p*", want: "p2: started", exitWhenDown: exitStatusUnknown},
+		{line: "signal HUP p*", want: "p2: signalled", exitWhenDown: exitStatusUnknown},
+		{line: "clear p*", want: "p2: cleared", exitWhenDown: exitStatusUnknown},
+		{line: "pid p*", want: "42", exitWhenDown: exitStatusUnknown},
+		{line: "status p*", want: "p2", exitWhenDown: exitStatusUnknown},
+		{line: "status !p1", want: "p2", exitWhenDown: exitStatusUnknown},
+		{line: "status p2:* --json", want: "p2", exitWhenDown: exitStatusUnknown},
+		{line: "stop mail:*", want: "mail:smtp: stopped", exitWhenDown: exitStatusUnknown},
+		{line: "stop shop:*", want: "shop:web: stopped", exitWhenDown: exitSuccess},
+		{line: "status shop:*", want: "shop:web", exitWhenDown: exitSuccess},
+		{line: "status api:*", want: "api:web_0", exitWhenDown: exitSuccess},
+		{line: "stop p2", want: "p2: stopped", exitWhenDown: exitSuccess},
+	} {
+		for _, isDown := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%s, down=%v", tt.line, isDown), func(t *testing.T) {
+				nodes := []any{nodeReply("n1", []any{p1, web, smtp, replica}), nodeReply("n2", []any{p2})}
+				wantExit := exitSuccess
+				if isDown {
+					nodes = append(nodes, down)
+					wantExit = tt.exitWhenDown
+				}
+				text, _ := startFakeCluster(t, &fake{replies: map[string]any{
+					"ops.locate": []any{
+						map[string]any{"group": "shop", "name": "web", "node": "n1", "running": []any{"n1"}},
+						map[string]any{"group": "mail", "name": "smtp", "node": "n1", "running": []any{"n1"}},
+						map[string]any{"group": "mail", "name": "only_on_n3", "node": "n1", "running": []any{}},
+					},
+					"ops.replicas": []any{
+						map[string]any{"group": "api", "name": "web", "replicas": []any{map[string]any{"name": "web_0"}}},
+					},
+					"ops.status":                   []any{p1, p2, web, smtp, replica},
+					"ops.on":                       []any{nodeReply("n1", true)},
+					"supervisor.getAllProcessInfo": []any{p1, web, smtp, replica},
+					"supervisor.getAllConfigInfo":  []any{},
+					"supervisor.stopProcess":       true,
+
+					`ops.on ["all", "supervisor.getState"]`:            nodes,
+					`ops.on ["n1", "ops.getJobs", []]`:                 []any{nodeReply("n1", []any{})},
+					`ops.on ["n2", "ops.getJobs", []]`:                 []any{nodeReply("n2", []any{})},
+					`ops.on ["all", "supervisor.getAllProcessInfo"]`:   nodes,
+					`ops.on ["n1", "supervisor.getProcessInfo", [p1]]`: []any{nodeReply("n1", p1)},
+					`ops.on ["n2", "supervisor.getProcessInfo", [p2]]`: []any{nodeReply("n2", p2)},
+				}})
+				t.Setenv(loginVariable, text)
+				got := runWithoutFile(t, strings.Fields(tt.line)...)
+				if got.exit != wantExit || !strings.Contains(got.out, tt.want) {
+					t.Errorf("got %+v, want status %d and %q", got, wantExit, tt.want)
+				}
+			})
+		}
+	}
+}
+
 func TestHintNamesProcessOnce(t *testing.T) {
 	web := record{{Name: "group", Value: "shop"}, {Name: "name", Value: "web"}}
 	if got, want := nameHint([]record{web, web}, "web"), "did you mean shop:web?"; got != want {

@@ -53,6 +53,10 @@ on 3 fg twin <<<afterwards >/dev/null
 soon 20 grep -q afterwards "$d/follow" || wrong "logs -f does not continue: $(tail -n 2 "$d/follow")"
 says 4 'n1 is left out' status
 shows "$said" 2 3 || wrong "status does not show the other nodes: $said"
+says 4 'p3: stopped' stop 'p*'
+says 0 'p3: started' start 'p*' --nodes n2,n3
+says 0 'p3 is RUNNING' why 'p*'
+grep -q 'p2 is RUNNING' <<<"$said" || wrong "why matches a pattern on one node only: $said"
 says 0 'p3: stopped' stop p3
 me revoke n1 >/dev/null
 says 0 RUNNING status p2
