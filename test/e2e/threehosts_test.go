@@ -151,6 +151,9 @@ func TestThreeHosts(t *testing.T) {
 		t.Errorf("the first deploy takes %d commands, and the page promises eight", commands)
 	}
 	playTutorial(t, trial, machines)
+	if files := laptop.sh("ls -A work"); files != "supvisors.conf\n" {
+		t.Errorf("the tutorial leaves extra files, which deploy uploads:\n%s", files)
+	}
 
 	if err := os.CopyFS(laptop.Path("shop"), os.DirFS("../../examples/app/shop")); err != nil {
 		t.Fatal(err)
