@@ -31,7 +31,7 @@ func (h host) do(t *testing.T, commands string) string {
 	return out
 }
 
-// TestCluster runs "The first day" of docs/cluster.md on three hosts, and then simulates the loss of the first
+// TestCluster runs "Create a cluster" of docs/cluster.md on three hosts, and then simulates the loss of the first
 // host.
 func TestCluster(t *testing.T) {
 	s := story.OpenPage(t, "../docs/cluster.md")

@@ -32,7 +32,7 @@ func TestDeviceAPI(t *testing.T) {
 	})
 	s.Play(t, "Environment")
 	s.Play(t, "Update locks")
-	s.Play(t, "Off by default")
+	s.Play(t, "Operations disabled by default")
 	s.End(t)
 }
 

@@ -17,7 +17,7 @@ var update = flag.Bool("update", false, "write docs/options.md anew")
 const manualHead = `# Options
 
 This page lists every option with its default. For explanations and examples, see [apps](apps.md), [programs](programs.md),
-[cluster and port](configuration.md), [users](security.md#users), [notifications](operations.md#being-told), [REST](rest.md), the
+[cluster and port](configuration.md), [users](security.md#users), [notifications](operations.md#notifications), [REST](rest.md), the
 [device API](device-api.md) and the [agent API](agent-api.md). [Concepts](concepts.md) defines the terms.
 
 An option in seconds also accepts the units ms, s, m, h and d, as in time_limit=2h or 1h30m. An option that counts whole seconds, such as
@@ -136,7 +136,14 @@ func TestDefaultsOfManual(t *testing.T) {
 				said := func(standard string) bool {
 					return strings.Contains(strings.ToLower(cells[column]), strings.ToLower(standard))
 				}
-				if all := standards[m[1]]; all != nil && !slices.ContainsFunc(all, said) {
+				switch all := standards[m[1]]; {
+				case all == nil:
+				case filepath.Base(page) != "options.md" && strings.TrimSpace(cells[column]) != "":
+					if slices.ContainsFunc(all, said) || !strings.Contains(cells[column], "(options.md#") {
+						t.Errorf("%s must link to options.md for the default of %s, and not repeat it",
+							filepath.Base(page), m[1])
+					}
+				case !slices.ContainsFunc(all, said):
 					t.Errorf("%s has %q for %s, and the table %q", filepath.Base(page),
 						strings.TrimSpace(cells[column]), m[1], all)
 				}

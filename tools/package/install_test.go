@@ -129,7 +129,7 @@ func checkReplaceAndRevert(t *testing.T, page string, change func()) {
 		t.Errorf("the daemon is still that of the old package: %s", image)
 	}
 
-	runSection(t, page, "Go back")
+	runSection(t, page, "Roll back to Supervisor")
 	wantSame(t, "Debian's is back", before)
 	mustRun(t, "/etc/init.d/supervisor", "start")
 	wantRunning(t, "clock", "listener")

@@ -49,7 +49,7 @@ def command(node, *words):
 
 
 def identity(nodes, rule_text):
-    """Nodes with certificates, as in "The first day". Only the first one runs."""
+    """Nodes with certificates, as in "Create a cluster". Only the first one runs."""
     C = Net(nodes=nodes, programs=pulse("db"), rules=rule_text, start=False, http=LOGIN)
     for node in C:
         with open(node.conf) as f:
