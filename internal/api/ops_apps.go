@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/rpc"
@@ -39,7 +40,7 @@ type AppReplica struct {
 	PID     int    `xmlrpc:"pid"`
 	Port    int    `xmlrpc:"port"`
 	Version int    `xmlrpc:"version"`
-	// Reason says why the replica does not run.
+	// Reason says why the replica does not run, or how the last run of a job has failed.
 	Reason string `xmlrpc:"reason"`
 }
 
@@ -176,6 +177,9 @@ func newAppReplica(p *cluster.ProgramView, r cluster.ReplicaView) AppReplica {
 		replica.Version = r.Info.Replica.Version
 	case p.Options.Port != 0:
 		replica.Port = p.Options.Port + r.Index
+	}
+	if p.Options.IsJob && r.Reason == "" && r.Info != nil && doctor.Failed(r.Info.State, r.Info.Expected) {
+		replica.Reason = "its last run has failed: " + doctor.DescribeExitAt(&cluster.ProcessAt{Info: r.Info})
 	}
 	return replica
 }

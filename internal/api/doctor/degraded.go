@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // DegradedDelay is how long a program must lack replicas before that is an error. It leaves time for a failover.
@@ -32,10 +33,11 @@ func NextDegraded(v *cluster.View, now time.Time) (next time.Time) {
 	return next
 }
 
-// stuckPrograms warns about the programs that are not an error yet, but that the cluster is unable to repair.
-func stuckPrograms(v *cluster.View, now time.Time) (found []Problem) {
+// degradedWarnings warns about the degraded programs that are not an error yet, if the cluster is unable to repair them
+// or a replica fails to start.
+func degradedWarnings(v *cluster.View, now time.Time) (found []Problem) {
 	for _, p := range v.Programs {
-		if degradedErrorTime(p).After(now) && slices.ContainsFunc(p.Replicas, isStuck) {
+		if degradedErrorTime(p).After(now) && findTroubledReplica(p) >= 0 {
 			found = append(found, degradedProblem(p, Warning))
 		}
 	}
@@ -53,9 +55,22 @@ func degradedErrorTime(p *cluster.ProgramView) time.Time {
 func isMissing(r cluster.ReplicaView) bool { return !r.IsStopped && r.Progress != cluster.ReplicaReady }
 func isStuck(r cluster.ReplicaView) bool   { return !r.IsStopped && r.Progress == cluster.ReplicaStuck }
 
-// degradedProblem describes a degraded program by one of its missing replicas, preferably one that is stuck.
+// isFailingToStart reports whether a replica is missing because a start has failed, on its node or on an earlier one.
+func isFailingToStart(r cluster.ReplicaView) bool {
+	return isMissing(r) && r.Info != nil && (r.Info.State == process.Backoff || r.Info.Replica.FailedOn != "")
+}
+
+// findTroubledReplica returns the index of a replica that is stuck, or else of one that fails to start, or else -1.
+func findTroubledReplica(p *cluster.ProgramView) int {
+	if i := slices.IndexFunc(p.Replicas, isStuck); i >= 0 {
+		return i
+	}
+	return slices.IndexFunc(p.Replicas, isFailingToStart)
+}
+
+// degradedProblem describes a degraded program by one of its missing replicas, preferably one that is in trouble.
 func degradedProblem(p *cluster.ProgramView, severity Severity) Problem {
-	i := slices.IndexFunc(p.Replicas, isStuck)
+	i := findTroubledReplica(p)
 	if i < 0 {
 		i = slices.IndexFunc(p.Replicas, isMissing)
 	}

@@ -17,7 +17,7 @@ func ReplicatedPrograms(v *cluster.View, now time.Time) []Problem {
 	if len(v.Programs) == 0 {
 		return nil
 	}
-	return slices.Concat(DegradedPrograms(v, now), stuckPrograms(v, now), overlappingPorts(v), unstoredSettings(v),
+	return slices.Concat(DegradedPrograms(v, now), degradedWarnings(v, now), overlappingPorts(v), unstoredSettings(v),
 		differingDefinitions(v))
 }
 

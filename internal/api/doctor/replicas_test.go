@@ -47,6 +47,15 @@ func TestDegraded(t *testing.T) {
 	want(t, ReplicatedPrograms(v, early))
 	want(t, ReplicatedPrograms(v, late), "error"+text)
 
+	info := &cluster.ProcessInfo{State: process.Backoff}
+	p.Replicas[1].Info = info
+	want(t, ReplicatedPrograms(v, early), "warning"+text)
+	info.State = process.Starting
+	want(t, ReplicatedPrograms(v, early))
+	info.Replica.FailedOn = process.NewNameList("n1")
+	want(t, ReplicatedPrograms(v, early), "warning"+text)
+
+	p.Replicas[1].Info = nil
 	p.Replicas[1].Progress = cluster.ReplicaStuck
 	want(t, ReplicatedPrograms(v, early), "warning"+text)
 	want(t, ReplicatedPrograms(v, late), "error"+text)
