@@ -36,7 +36,16 @@ type forRestart struct{}
 // the last start, or when it gives up. If another request stops a process between the two halves, its start fails
 // with ErrAbnormalTermination. Held replicas restart in place, at the latest when done is called.
 func ForRestart(ctx context.Context) (_ context.Context, done func()) {
-	d := newPendingStart(ctx)
+	return withPendingRestart(ctx, newPendingStart(ctx))
+}
+
+// forReplacement is like ForRestart for the stops of an update. If an in-place upgrade interrupts the update, the new
+// binary starts the old processes again.
+func forReplacement(ctx context.Context) (_ context.Context, done func()) {
+	return withPendingRestart(ctx, newPendingStart(caller.WithUpdateReason(ctx)))
+}
+
+func withPendingRestart(ctx context.Context, d *pendingStart) (_ context.Context, done func()) {
 	return context.WithValue(ctx, forRestart{}, d), func() {
 		// If ctx was canceled, an upgrade may have interrupted the restart, so the starts stay pending.
 		if ctx.Err() != context.Canceled {
@@ -93,7 +102,10 @@ func (s *Supervisor) startPending(all []*proc) {
 				_ = s.startHeld(ctx, m.namespec(), isDown) // A failure shows in the process state.
 				continue
 			}
-			s.startDependencies(ctx, m)
+			s.startDependenciesExcept(ctx, m, func(dependency process.Namespec) bool {
+				// No user has asked for the start that follows an interrupted update, so it overrules no stop.
+				return s.isManagedByMaster(dependency) || d.cause.Kind == caller.ReasonUpdate && s.IsStopRequested(dependency)
+			})
 			// If the process is still stopping, it starts after the stop. A failure shows in the process state.
 			_ = m.StartAsDependency(ctx)
 			m.pendingStart.Store(nil)

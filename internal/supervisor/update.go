@@ -172,7 +172,7 @@ func (u *update) replace(ctx context.Context, names []string) (fresh []*proc, er
 			u.ran[m.spec.Name] = info.ExtraArgs
 		}
 	}
-	ctx, done := ForRestart(ctx)
+	ctx, done := forReplacement(ctx)
 	defer done()
 	// The replacement is retried, because another caller may start a process again before it is replaced.
 	for range 3 {

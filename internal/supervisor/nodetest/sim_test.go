@@ -57,6 +57,7 @@ func TestRegressions(t *testing.T) {
 		"a start overtakes a rolling update":         950001042,
 		"a stop overtakes the start of dependencies": 960007012,
 		"a file changes again before a late restart": 970014265,
+		"an interrupted update overrules a stop":     980014343,
 	} {
 		t.Run(name, func(t *testing.T) {
 			if violation, _ := generateScenario(seed).play(t, true); violation != "" {
