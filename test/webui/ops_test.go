@@ -48,7 +48,9 @@ autostart=false
 	tb.until("the newest comes first", `document.querySelector('.moment').innerText.includes('stopProcess')`)
 	tb.choose(".choice:has(option[value=command]) select", "command")
 	tb.until("one kind", `T.find('.moment', 'stopProcess') && !T.find('.moment', 'is RUNNING')`)
+	tb.until("the caller is named whatever the text says", `T.find('.moment .caller', 'by 127.0.0.1')`)
 	tb.accessible("history")
+	tb.pictures("history")
 
 	tb.visit(h.site + "ui/processes/mail/mail")
 	tb.click(".tabs a", "Crashes (1)")

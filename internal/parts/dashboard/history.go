@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/cluster"
-	records "github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -156,7 +155,7 @@ func (t *historyUpdate) addMoment(m Moment) {
 
 // recordFact converts a cluster fact into timeline events.
 func (t *historyUpdate) recordFact(f cluster.Fact) {
-	m := Moment{Kind: "node", Level: "info", Node: f.Node.Identifier, Text: f.String()}
+	m := Moment{Kind: "node", Level: "info", Node: f.Node.Identifier, Text: f.String(), transition: transitionOfFact(f)}
 	if ns := f.Process; ns.Group != "" {
 		m.App = ns.Group
 		if ns.Process != "" {
@@ -181,8 +180,6 @@ func (t *historyUpdate) recordFact(f cluster.Fact) {
 			return
 		}
 		m.Kind = "cluster"
-		m.event = records.EventMasterChanged
-		m.subject = f.Node.Nick
 		m.Text += fmt.Sprintf(", term %d", f.Term)
 	case cluster.StateChanged:
 		m.Kind, m.Level = "cluster", levelOf(f.Cluster)

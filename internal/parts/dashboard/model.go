@@ -3,8 +3,6 @@ package dashboard
 import (
 	"strings"
 
-	records "github.com/supvisors/supvisors/internal/history"
-
 	"github.com/supvisors/supvisors/internal/api/doctor"
 )
 
@@ -189,10 +187,9 @@ type Moment struct {
 	// Asked is the action name if this event records the request of a job.
 	Asked string `json:"asked,omitempty"`
 
-	login    string        // the login name contained in User
-	event    records.Event // set only for events that Entry.repeats compares
-	subject  string        // nick of the node that the event concerns
-	recorded bool          // set if the node's persistent history has the same event
+	login      string     // the login name contained in User
+	transition transition // the change that Entry.repeats compares
+	recorded   bool       // set if the node's persistent history has the same event
 }
 
 // JobRequest is a user's request to run an action.

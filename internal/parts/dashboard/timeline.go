@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -24,8 +23,9 @@ type Entry struct {
 	State string `json:"state"` // the state that the process entered
 	Login string `json:"login"` // the login name contained in User
 
-	outcome string // the Outcome of the record
-	isCopy  bool   // set if the record repeats one of the Master
+	event   records.Event // the Event of the record
+	outcome string        // the Outcome of the record
+	isCopy  bool          // set if the record repeats one of the Master
 }
 
 // The first history query requests firstRecords records. While too few match the filter, each further query
@@ -60,15 +60,40 @@ func (d *Dashboard) timeline(ctx context.Context, f *entryFilter, limit int) ([]
 	return found, nil
 }
 
+// A transition identifies a change that the Master records and that each node also observes.
+type transition struct {
+	event   records.Event
+	subject string // the nick of a node, or the namespec of a process
+	state   string // the new state of the subject, or "" if event describes the change
+}
+
+// transitionOfRecord returns the transition that a record of the Master describes.
+func transitionOfRecord(r *records.Record) transition {
+	if r.Event == records.EventMasterChanged || r.Event == records.EventNodeLost {
+		return transition{event: r.Event, subject: r.Name}
+	}
+	return transition{subject: r.Name, state: r.State}
+}
+
+// transitionOfFact returns the transition that a fact describes, or the zero value if the Master does not record
+// such facts.
+func transitionOfFact(f cluster.Fact) transition {
+	switch {
+	case f.Kind == cluster.MasterChanged:
+		return transition{event: records.EventMasterChanged, subject: f.Node.Nick}
+	case f.Kind == cluster.ParticipationChanged && f.DownReason.Kind == cluster.WasLost:
+		return transition{event: records.EventNodeLost, subject: f.Node.Nick}
+	case f.Kind == cluster.ParticipationChanged:
+		return transition{subject: f.Node.Nick, state: f.State.String()}
+	case f.Kind == cluster.ProcessForced:
+		return transition{subject: f.Process.String(), state: f.Forced.State.String()}
+	}
+	return transition{}
+}
+
 // repeats reports whether e duplicates a decision that the Master recorded less than 10 seconds apart.
 func (e Entry) repeats(decision Entry) bool {
-	if math.Abs(e.Time-decision.Time) >= 10 {
-		return false
-	}
-	if decision.event == records.EventMasterChanged { // The two texts end with different details.
-		return e.event == decision.event && e.subject == decision.subject
-	}
-	return strings.HasPrefix(e.Text, decision.Text)
+	return e.transition != transition{} && e.transition == decision.transition && math.Abs(e.Time-decision.Time) < 10
 }
 
 // recordedEntries pages backward through the records of all nodes until limit entries match the filter.
@@ -116,6 +141,7 @@ func recordEntry(v *cluster.View, r *records.Record) Entry {
 	e := Entry{
 		Key:     fmt.Sprint(r.Node, " ", r.ID, " ", r.Time),
 		Login:   r.User,
+		event:   r.Event,
 		outcome: r.Outcome,
 		isCopy:  r.IsCopyForApp(),
 		Moment: Moment{
@@ -128,8 +154,8 @@ func recordEntry(v *cluster.View, r *records.Record) Entry {
 			App:     process.ParseNamespec(r.Name).Group,
 			Process: r.Name,
 			User:    userOf(r),
-			event:   r.Event,
-			subject: r.Name,
+
+			transition: transitionOfRecord(r),
 		},
 	}
 	if r.Kind == records.Process {

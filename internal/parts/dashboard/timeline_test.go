@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster"
 	records "github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/testutil/handlertest"
@@ -68,6 +69,55 @@ func TestTimeline(t *testing.T) {
 	}
 	if lines := strings.Count(d.do("GET", "/ui/api/moments?kind=process&format=csv", "").Text, "\n"); lines != many+2 {
 		t.Errorf("the export has %d lines", lines)
+	}
+}
+
+// An event that this node observed is hidden if the Master recorded the same change, in whatever words.
+func TestTimelineHidesRepeatedDecisions(t *testing.T) {
+	l := newLab(t, `<application name="shop"><programs>
+<program name="db"><identifiers>n3</identifiers></program></programs></application>`, "shop:db")
+	l.step(cluster.PeerLeft{Identifier: "n3", Reason: "it is silent"})
+	l.step(cluster.ClientRequest{ID: 1, Request: cluster.StartProcesses{Namespec: "shop:db"}})
+	l.wait(8 * time.Second)
+	const lost = "the-n3 is lost: it is silent"
+	for _, tt := range []struct {
+		name   string
+		record records.Record
+		delay  time.Duration
+		hidden string
+	}{
+		{name: "joined", record: records.Record{Name: "the-n2", State: "RUNNING"}, hidden: "the-n2 is RUNNING"},
+		{name: "lost", record: records.Record{Name: "the-n3", Event: records.EventNodeLost}, hidden: lost},
+		{name: "earlier release", record: records.Record{Name: "the-n3", Text: "the-n3 is lost: EOF"}, hidden: lost},
+		{name: "other node", record: records.Record{Name: "the-n2", Event: records.EventNodeLost}},
+		{name: "later", record: records.Record{Name: "the-n3", Event: records.EventNodeLost}, delay: time.Minute},
+		{name: "start order", record: records.Record{Name: "shop:db"}},
+		{
+			name:   "forced state",
+			record: records.Record{Name: "shop:db", State: "FATAL"},
+			hidden: "shop:db is FATAL: No resource available",
+		},
+		{
+			name:   "election",
+			record: records.Record{Name: "the-n1", Event: records.EventMasterChanged},
+			hidden: "the-n1 is the Master, term 1",
+		},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			var hidden []string
+			for _, m := range l.past.moments {
+				list := []records.Record{tt.record}
+				list[0].Kind = records.Master
+				list[0].Time = records.FormatTime(time.Unix(int64(m.Time), 0).Add(tt.delay))
+				records.FillLegacyEvents(list)
+				if l.momentEntry(m).repeats(recordEntry(l.view, &list[0])) {
+					hidden = append(hidden, m.Text)
+				}
+			}
+			if got := strings.Join(hidden, "\n"); got != tt.hidden {
+				t.Errorf("the record hides %q, want %q", got, tt.hidden)
+			}
+		})
 	}
 }
 

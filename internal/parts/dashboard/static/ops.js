@@ -23,16 +23,20 @@ const unixTime = (/** @type {{ time: string }} */ r) => Date.parse(r.time) / 100
 const historyPath = (query) => pagePath(['history'], query);
 export const UserLink = ({ user }) => html`<a href=${historyPath({ by: user })}>${user}</a>`;
 
+// Caller names the source of an entry: the user with the client address as a tooltip, or only the address if the
+// client did not log in.
+const Caller = ({ user, login }) => html`<span class="muted caller" title=${user}>by ${login
+  ? html`<${UserLink} user=${login} />` : user}</span>`;
+
 // HistoryEntry shows one entry of the history.
 /** @param {{ e: Partial<Doc.Entry> }} props */
 export const HistoryEntry = ({ e }) => html`<li class="moment"><span class="n when">${formatTime(e.time)}</span>
   <${State} word=${e.state || e.level} as=${e.state || (e.kind === 'job' ? 'action' : e.kind)}
     kind=${['bad', 'warn'].includes(e.level) && e.state !== 'BACKOFF' ? stateStyle(e.level) : null} />
-  <span class="grow">${sanitize(e.text)}
-  ${e.user && !e.text.includes(e.login || e.user) && html` <span class="muted">by ${e.user}</span>`}</span>
+  <span class="grow">${sanitize(e.text)}</span>
   <span class="links">${findProcess(e.process) ? html`<${ProcessLink} name=${e.process} />`
-    : findApp(e.app) && html`<${AppLink} name=${e.app} />`} ${e.login
-      && html`<${UserLink} user=${e.login} />`} ${findNode(e.node) && html`<${NodeLink} id=${e.node} />`}</span></li>`;
+    : findApp(e.app) && html`<${AppLink} name=${e.app} />`} ${findNode(e.node)
+      && html`<${NodeLink} id=${e.node} />`} ${e.user && html`<${Caller} ...${e} />`}</span></li>`;
 
 // legacyEvent derives the event of a record that a node of an earlier release has sent. The text is a frozen copy.
 const legacyEvent = (r) => (r.state === 'EXITED' && r.text.includes('not expected') ? 'unexpected_exit' : 'other');
