@@ -20,19 +20,22 @@ def cluster(programs, more=""):
         end(False, "the case could not be tried: the cluster is not complete")
 
 
+def current_token():
+    why = ctl("n1", "why", "db")
+    found = "RUNNING" in why.split("\n")[0] and re.search(r"token (\d+)", why)
+    return found and found[1]
+
+
 open(d + "/rules.xml", "w").write(
     '<root><application name="db"><start_sequence>1</start_sequence><partition_policy>QUORUM</partition_policy>'
     '<programs><program name="db"><start_sequence>1</start_sequence></program></programs></application></root>'
 )
 cluster("[program:db]\ncommand=sleep 1000\nautostart=false\n", f"rules_files={d}/rules.xml\n")
-found = until(lambda: "RUNNING" in (why := ctl("n1", "why", "db")).split("\n")[0] and re.search(r"token (\d+)", why))
-if not found:
+if not until(current_token):
     end(False, "the case could not be tried: db has no owner")
 page = Page(f"http://127.0.0.1:{P + 1}/ui/processes/db/db")
 until(lambda: "RUNNING" in (page.js("document.querySelector('main')?.innerText") or ""))
 page.js("[...document.querySelectorAll('main button')].find((b) => /why/i.test(b.innerText + b.ariaLabel))?.click()")
-ok = until(lambda: found[1] in (page.js("document.body.innerHTML") or ""))
-end(
-    bool(ok),
-    f"why tells the token {found[1]}, the page of the process " + ("too" if ok else "tells no owner and has no Why?"),
-)
+# The lease can expire on a busy machine, and db then restarts with a new token.
+ok = until(lambda: (token := current_token()) and token in (page.js("document.body.innerHTML") or ""))
+end(bool(ok), "the page of the process " + ("shows" if ok else "lacks") + " the token that why prints")
