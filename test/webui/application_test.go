@@ -57,6 +57,14 @@ func testWhatIf(t *testing.T, b *browser, w *world) {
 	away := plan["shop:db"]
 	tb.visit(w.nodes[0].site + "ui/whatif?app=shop&strategy=LESS_LOADED&down=" + away)
 	tb.until("another node is chosen", fmt.Sprintf(`[...document.querySelectorAll('main tbody tr')].length === 2 && T.find('main tbody tr', 'shop:db').children[2].innerText.startsWith('node_') && T.find('main tbody tr', 'shop:db').children[2].innerText !== '%s'`, away))
+	tb.until("the comparison avoids that node too", fmt.Sprintf(
+		`document.querySelectorAll('.strategies .tallies').length === 6 && !T.find('.strategies', '%s')`, away))
+	tb.usable("what if")
+	tb.click(".strategies a", "MOST_LOADED")
+	tb.until("a link selects its strategy and keeps the outage",
+		`T.find('.strategies .chosen', 'MOST_LOADED') && T.find('.scenario [aria-pressed=true]', `+quote(away)+`)`)
+	tb.visit(w.nodes[0].site + "ui/whatif")
+	tb.until("the default application has a plan", `T.find('main tbody tr')`)
 
 	tb.visit(w.nodes[0].site + "ui/whatif?app=shop&strategy=LESS_LOADED")
 	tb.click("main button", "Use this strategy")

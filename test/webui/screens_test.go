@@ -81,7 +81,7 @@ func TestScreens(t *testing.T) {
 		{"no-services", "ui/services", "main code", ""},
 		{"config", "ui/processes/shop/web?tab=config", "main td", ""},
 		{"help", "ui/help", "main kbd", ""},
-		{"whatif", "ui/whatif?app=shop&strategy=LESS_LOADED", "main td", "node_"},
+		{"whatif", "ui/whatif?app=shop&strategy=LESS_LOADED", ".strategies:not(:has(li > span))", "node_"},
 		{"many", w.crowd(30), ".nodehead", "edge-29"},
 	} {
 		if p.name == "whatif" { // what is up already is in no plan

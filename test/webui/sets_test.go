@@ -72,6 +72,7 @@ func TestSets(t *testing.T) {
 	w.must(os.WriteFile(first.Path("pid.state/sets/main/1/programs.conf"), []byte(mailSet+"; by hand\n"), 0o600))
 	tb.visit(a.site + "ui/sets")
 	tb.until("a node differs", inSet("main", "tr.iswarn", "changed by hand")+" && "+inSet("main", "h2", "differs on 1 of 2")+" && "+inSet("edge", ".facts", "done"))
+	tb.until("the nodes agree on the other set", inSet("edge", "h2", "set 1 on 2 nodes"))
 	tb.usable("sets")
 	tb.pictures("sets")
 	tb.do(chromedp.EmulateViewport(390, 844))

@@ -54,6 +54,7 @@ func TestTokens(t *testing.T) {
 			tb.visit(h.site + "ui/")
 			tb.click("#nav a", "Tokens")
 			tb.until("there is none", `T.find('main .empty', 'a script log in')`)
+			tb.pictures("no-tokens")
 			tb.fill("main [name=name]", "deploy")
 			tb.fill("main [name=expires]", "soon")
 			tb.click("main form button", "Create")

@@ -21,13 +21,14 @@ import { HistoryPage } from './pages/history.js';
 import { ConflictsPage, RulesPage } from './pages/rules.js';
 import { SetsPage } from './pages/sets.js';
 import { TokensPage } from './pages/tokens.js';
+import { WhatIfPage } from './pages/whatif.js';
 import { HelpPage, Palette, applyTheme, beep, isDark, togglePalette, saveSetting, settings } from './pages/help.js';
 
 const pages = {
   '': [OverviewPage, 'Overview'], processes: [ProcessesPage, 'Processes'], nodes: [NodePage, 'Node'],
   apps: [ApplicationPage, 'Application'], conflicts: [ConflictsPage, 'Conflicts'], services: [ServicesPage, 'Services'],
   logs: [LogsPage, 'Logs'], compare: [ComparePage, 'Compare'], events: [HistoryPage, 'History'],
-  history: [HistoryPage, 'History'], rules: [RulesPage, 'Rules'], whatif: [RulesPage, 'What if'],
+  history: [HistoryPage, 'History'], rules: [RulesPage, 'Rules'], whatif: [WhatIfPage, 'What if'],
   sets: [SetsPage, 'Sets'], tokens: [TokensPage, 'Tokens'], help: [HelpPage, 'Help'],
 };
 

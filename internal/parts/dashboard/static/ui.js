@@ -95,6 +95,10 @@ export const Panel = ({ title, more, error, children }) => html`<section class="
   <div class="row"><h2 class="grow">${title}</h2>${more}</div>
   ${error && html`<p class="note warn">${error}</p>`}${children}</section>`;
 
+// Examples is a panel that lists commands or addresses, each given as [label, code].
+export const Examples = ({ title, list }) => html`<${Panel} title=${title}><ul class="rows">${list.map(([label, code]) =>
+  html`<li><div class="grow"><small>${label}</small><br /><code>${code}</code></div></li>`)}</ul><//>`;
+
 // Failure reports a request of useFetch that has failed.
 export const Failure = ({ error, reload }) =>
   error && html`<p class="note bad" role="alert">${error} <${Button} label="Try again" onClick=${reload} /></p>`;

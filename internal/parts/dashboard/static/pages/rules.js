@@ -1,10 +1,10 @@
-// This module has two pages. The rules page shows the effective rules and previews where an application would
-// start. The conflicts page shows the copies of a process and what each strategy would do to them.
-import { html, Bar, Button, Choice, Empty, Failure, Head, State, Strategy, Since, Table, Toggle, AppLink, NodeLink,
-  ProcessLink, nodeNames, percent, plural, formatTime, useFetch } from '../ui.js';
-import { useStore, findApp, nick, findNode, latestSample, state } from '../store.js';
+// This module has two pages. The rules page shows the effective rules. The conflicts page shows the copies of a
+// process and what each strategy would do to them.
+import { html, Button, Choice, Empty, Failure, Head, State, Since, NodeLink, ProcessLink, nodeNames, percent, plural,
+  formatTime, useFetch } from '../ui.js';
+import { useStore, findNode, latestSample, state } from '../store.js';
 import { formatMemory, useGauges } from '../gauges.js';
-import { get, navigate, pagePath, updateQuery } from '../router.js';
+import { get, pagePath, updateQuery } from '../router.js';
 import { conciliations, isRestricted, copyAt, readOnly, isServing } from '../facts.js';
 import { runAction } from '../jobs.js';
 import { LastLines } from '../log.js';
@@ -14,20 +14,17 @@ import { Rules } from '../config.js';
 const rulesOf = (p) => p.rules || [...p.application.map((r) => ({ ...r, rule: `application: ${r.rule}` })),
   ...p.program];
 
-export function RulesPage({ page, query }) {
+export function RulesPage({ query }) {
   useStore('cluster');
   const { value, error, reload } = useFetch(() => get('rules'), []);
-  const name = query.app || (page === 'whatif' ? state.apps.find((a) => a.managed)?.name : '') || '';
+  const name = query.app || '';
   const programs = (value?.programs || []).filter((p) => !query.app || p.app === query.app);
-  return html`<${Head} title=${page === 'whatif' ? 'What if' : 'Rules'} acts=${html`<${Choice} label="Application"
+  return html`<${Head} title="Rules" acts=${html`<${Choice} label="Application"
     value=${name} options=${[['', 'all'], ...state.apps.filter((a) => a.managed).map((a) => [a.name])]}
       onChange=${(v) => updateQuery({ app: v })} />
-      ${page === 'whatif' ? html`<a class="b" href=${pagePath(['rules'], { app: name })}>Rules</a>`
-        : html`<a class="b primary" href=${pagePath(['whatif'], { app: name })}>What if…</a>`}`}>
-    <span class="muted">${page === 'whatif' ? 'A dry run that shows where each process would start'
-      : 'The effective rules of each process, and their sources'}</span><//>
-    ${page === 'whatif' ? html`<${WhatIf} name=${name} query=${query} />`
-      : error ? html`<${Failure} error=${error} reload=${reload} />` : value && html`
+      <a class="b primary" href=${pagePath(['whatif'], { app: name })}>What if…</a>`}>
+    <span class="muted">The effective rules of each process, and their sources</span><//>
+    ${error ? html`<${Failure} error=${error} reload=${reload} />` : value && html`
     ${value.files.length > 0
       && html`<p class="note">Read from ${value.files.map((f, i) => html`${i > 0 && ', '}<code>${f}</code>`)}</p>`}
     ${value.problems.map((p) => html`<p class="note warn">${p}</p>`)}
@@ -38,39 +35,6 @@ export function RulesPage({ page, query }) {
         <${Rules} of=${p.process} rules=${rulesOf(p)} /></details>`)}
     ${programs.length === 0 && html`<${Empty}>The rules match no program${query.app ? ' of this application'
       : ': rules_files in [rpcinterface:supvisors] names their files'}.<//>`}`}`;
-}
-
-// Score shows the expected load of a candidate node, and why the node was chosen or not.
-const Score = ({ node, load, reason, isChosen }) => html`<li class=${isChosen ? 'chosen' : ''}>
-  <div class="row"><b class="grow cut">${nick(node)}</b><span class="n">load ${load}%</span></div>
-  <${Bar} value=${load} label="Expected load" /><small>${reason || (isChosen ? 'chosen' : 'eligible')}</small></li>`;
-
-function WhatIf({ name, query }) {
-  const a = findApp(name);
-  const strategy = query.strategy || a?.strategy || '';
-  const down = (query.down || '').split(',').filter(Boolean);
-  const { value, error } = useFetch(() => (a ? get('plan', {
-    app: name,
-    strategy,
-    down: down.map((d) => state.nodes.find((n) => n.nick === d)?.id || d).join(),
-  }) : Promise.resolve(null)), [name, strategy, query.down]);
-  if (!a) return html`<${Empty}>Choose an application to see where its processes would start.<//>`;
-  const flip = (n) => updateQuery({ down: (down.includes(n) ? down.filter((d) => d !== n) : [...down, n]).join() });
-  return html`<div class="acts"><${Strategy} value=${strategy} own=${a.strategy} onChange=${(v) =>
-    updateQuery({ strategy: v })} /></div>
-    <div class="acts"><span>Simulate an outage of</span>
-    ${state.nodes.map((n) => html`<${Toggle} on=${down.includes(n.nick) || !isServing(n)} onClick=${() => flip(n.nick)}>
-      ${n.nick}<//>`)}
-      <${Button} label="Use this strategy" primary disabledBy=${down.length ? 'These nodes are not down'
-        : ''} onClick=${() => navigate(pagePath(['apps', name], { strategy }))} /></div>
-    ${error ? html`<p class="note bad">${error}</p>`
-      : value && (value.steps.length ? html`<${Table} label="Plan" heads=${['Sequence', 'Process', 'Node', 'Outcome',
-        'Candidate nodes']}>${value.steps.map((s) => html`<tr key=${s.process}>
-      <td class="n">${s.number}</td><th scope="row"><${ProcessLink} name=${s.process} /></th>
-      <td>${s.node ? html`<b>${nick(s.node)}</b>` : 'none'}</td><td><${State} word=${s.state} /> ${s.reason}</td>
-      <td><ul class="scores">${s.scores.map((x) => html`<${Score} ...${x} isChosen=${x.node === s.node} />`)}</ul></td>
-      </tr>`)}<//>` : html`<${Empty}>Nothing would be started: all of <${AppLink}
-            name=${name} /> is up, or no process has a start_sequence.<//>`)}`;
 }
 
 // StartedBy names the user who started a copy. That is known only for starts that were requested through the

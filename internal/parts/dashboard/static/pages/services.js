@@ -1,6 +1,6 @@
 // This page shows where services can be reached, and which node owns each exclusive process.
 import { useEffect } from '../vendor/standalone.module.js';
-import { html, Head, Icon, NodeLink, Panel, ProcessLink, Since, State, Table, plural } from '../ui.js';
+import { html, Examples, Head, Icon, NodeLink, Panel, ProcessLink, Since, State, Table, plural } from '../ui.js';
 import { findNode, findProcess, notify, useStore } from '../store.js';
 import { get, root } from '../router.js';
 import { copyAt, copyDisplayState, displayState, nodeDisplayState } from '../facts.js';
@@ -78,13 +78,12 @@ function Voters() {
     <p class="legend">An exclusive process runs only while its node reaches a majority of the voters.</p><//>`;
 }
 
-const Discovery = ({ service = 'NAME' }) => html`<${Panel} title="How clients find a service"><ul class="rows">${[
+const Discovery = ({ service = 'NAME' }) => html`<${Examples} title="How clients find a service" list=${[
   ['Command line', `supervisorctl services ${service}`],
   ['HTTP', `${root}ops/services?names=${service}`],
   ['Prometheus', `${root}ops/services?format=prometheus`],
   ['DNS, if [dns_server] is configured with the default domain', `${service}.service.supvisors`],
-].map(([label, text]) => html`<li><div class="grow"><small>${label}</small><br /><code>${text}</code></div></li>`)}
-  </ul><//>`;
+]} />`;
 
 export function ServicesPage() {
   useStore('cluster');

@@ -1,12 +1,12 @@
 // This page lists, creates and revokes API tokens. The node allows that only for admins.
 import { useLayoutEffect, useReducer, useRef, useState } from '../vendor/standalone.module.js';
-import { html, Button, Empty, Head, Table, formatDuration, formatTime, useFetch } from '../ui.js';
+import { html, Button, Empty, Examples, Head, Panel, Table, formatDuration, formatTime, useFetch } from '../ui.js';
 import { now, useStore } from '../store.js';
 import { get, post, root } from '../router.js';
 import { showDialog, formField } from '../dialog.js';
 import { UserLink } from '../ops.js';
 import { isAdmin } from '../facts.js';
-import { Users } from './users.js';
+import { Roles, Users } from './users.js';
 
 /** @typedef {{ name: string, role: string, programs: string, expires: string, created: string, by: string }} Token */
 
@@ -41,16 +41,31 @@ function NewToken({ name, secret }) {
   return html`<section class="note" aria-label="New token"><label class="field"><span>The token <b>
     ${name}</b>. Copy it now, because it is shown only once</span>
       <input class="secret" readonly value=${secret} ref=${ref} autocomplete="off" /></label>
-    <p class="acts"><${Button} primary label="Copy" onClick=${copy} /><span role="status">${copied}</span></p>
-    <p>With the token in <code>TOKEN</code>: <code>curl -H "Authorization: Bearer $TOKEN" ${root}
-    supervisor/getState</code></p></section>`;
+    <p class="acts"><${Button} primary label="Copy" onClick=${copy} /><span role="status">${copied}</span></p></section>`;
 }
+
+/** @param {{ list: Token[], revoke: (name: string) => void }} props */
+const TokenTable = ({ list, revoke }) => html`<${Table} label="List of tokens" kind="roomy"
+  heads=${['Name', 'Role', 'Programs', 'Expires', 'Created', 'By', 'Actions']}>${list.map((t) => html`<tr key=${t.name}>
+    <th scope="row">${t.name}</th><td><span class="badge">${t.role}</span></td><td>${t.programs || 'all'}</td>
+    <td>${t.expires ? html`${formatTime(unixTime(t.expires))} <${TimeLeft} t=${unixTime(t.expires)} />` : 'never'}</td>
+    <td>${formatTime(unixTime(t.created))}</td><td>${t.by && html`<${UserLink} user=${t.by} />`}</td>
+    <td class="tools"><${Button} danger label="Revoke" name="revoke" onClick=${() => revoke(t.name)} /></td></tr>`)}<//>`;
+
+const TokenExamples = () => html`<${Examples} title="How scripts use a token" list=${[
+  ['Command line', 'SUPVISORS_TOKEN=$TOKEN supervisorctl status'],
+  ['HTTP', `curl -H "Authorization: Bearer $TOKEN" ${root}supervisor/getState`],
+  ['Any client of Supervisor', `${root}RPC2`.replace('://', '://token:$TOKEN@')],
+]} />`;
 
 export function TokensPage() {
   const [n, reload] = useReducer((/** @type {number} */ x) => x + 1, 0);
   const [newToken, setNewToken] = useState(/** @type {{ name: string, secret: string } | null} */ (null));
   const [message, setMessage] = useState({ text: '', kind: '' });
   const { value, error } = useFetch(() => get('ops/token_list'), [n]);
+  const status = useRef();
+  // A long list of tokens can separate the form from its message.
+  useLayoutEffect(() => { if (message.text) status.current.scrollIntoView({ block: 'center' }); }, [message]);
   const call = async (method, name, ...more) => {
     try {
       return await post(`ops/token_${method}`, [name, ...more]);
@@ -77,18 +92,14 @@ export function TokensPage() {
     setMessage({ text: `The token ${name} is revoked`, kind: '' });
     if (newToken?.name === name) setNewToken(null);
   };
-  const list = /** @type {Token[]} */ (value || []);
-  return html`<${Head} title="Tokens" />${newToken && html`<${NewToken} key=${newToken.secret} ...${newToken} />`}
-    ${error ? html`<${Empty}>${errorSentence(error)}<//>`
-      : value && html`<form class="acts fields panel" aria-label="New token" onSubmit=${create}>${fields.map(formField)}
-        <button class="b primary">Create</button></form>`}
-    <div role="status">${message.text && html`<p class="note ${message.kind}">${message.text}</p>`}</div>
-    ${list.length > 0 ? html`<${Table} label="Tokens" heads=${['Name', 'Role', 'Programs', 'Expires', 'Created', 'By',
-      'Actions']}>${list.map((t) => html`<tr key=${t.name}><th scope="row">${t.name}</th><td>${t.role}</td>
-        <td>${t.programs || 'all'}</td>
-      <td>${t.expires ? html`${formatTime(unixTime(t.expires))} <${TimeLeft} t=${unixTime(t.expires)} />`
-        : 'never'}</td><td>${formatTime(unixTime(t.created))}</td><td>${t.by && html`<${UserLink} user=${t.by} />`}</td>
-      <td class="tools"><${Button} danger label="Revoke" name="revoke" onClick=${() => revoke(t.name)} /></td></tr>`)}
-      <//>` : value && html`<${Empty}>There are no tokens yet. A token lets a script log in without a password.<//>`}
-    ${isAdmin && html`<${Users} />`}`;
+  return html`<${Head} title="Tokens and users"><span class="muted">Logins for scripts and people</span><//>
+    ${newToken && html`<${NewToken} key=${newToken.secret} ...${newToken} />`}
+    <div role="status" ref=${status}>${message.text && html`<p class="note ${message.kind}">${message.text}</p>`}</div>
+    ${error ? html`<${Empty}>${errorSentence(error)}<//>` : value && html`
+      <${Panel} title="Tokens">${value.length > 0 ? html`<${TokenTable} list=${value} revoke=${revoke} />`
+        : html`<${Empty}>There are no tokens yet. A token lets a script log in without a password.<//>`}<//>
+      <div class="panels"><${Panel} title="Create a token">
+        <form class="fields" onSubmit=${create}>${fields.map(formField)}<button class="b primary">Create</button></form>
+      <//><${TokenExamples} /></div>`}
+    ${isAdmin && html`<div class="panels"><${Users} /><${Roles} /></div>`}`;
 }
