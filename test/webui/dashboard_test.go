@@ -102,6 +102,12 @@ func testFailedStart(t *testing.T, b *browser, w *world) {
 	tb.until("the page is that of a failure", `T.text('main .big') === 'FATAL' && T.find('main .note.bad', 'exit status 3')`)
 	tb.until("the log has stderr too", `T.find('.log .l.stderr', 'cannot open /etc/missing')`)
 	tb.until("the title and the icon tell of it, and a beep", `document.title.startsWith('(1!) batch:flaky') && document.querySelector('link[rel=icon]').href.includes('c62828') && window.beeps === 2`)
+	tb.click("main [data-do=start]", "")
+	tb.until("the second start fails", `document.querySelectorAll('.toast.failed').length === 2 &&
+		document.title.startsWith('(1!)')`)
+	if beeps := get[int](tb, "window.beeps"); beeps != 2 {
+		t.Errorf("got %d beeps after further attempts, want still 2", beeps)
+	}
 	tb.click("#top button[aria-label='Mute the alarm']", "")
 	tb.choose(".log select", "stdout")
 	tb.until("the log is what was chosen", `T.find('.log .empty', 'Nothing has been written') && location.search.includes('channel=stdout')`)

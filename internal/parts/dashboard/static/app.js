@@ -3,7 +3,7 @@ import { html, render, useLayoutEffect } from './vendor/standalone.module.js';
 import { Button, Icon, State, Since, Search, plural } from './ui.js';
 import { listen, start, state, useStore, nick } from './store.js';
 import { useRoute, currentRoute, navigate, pagePath, root } from './router.js';
-import { countStates, readOnly, isServing } from './facts.js';
+import { countStates, isFailed, readOnly, isServing } from './facts.js';
 import { Menu, toggleMenu } from './menu.js';
 import { Notices } from './notices.js';
 import { Dialogs } from './dialog.js';
@@ -42,14 +42,27 @@ function Page() {
 
 let iconColour = '';
 let lastFailureCount = Infinity; // The initial value keeps failures that exist at page load from causing a beep.
+let failedNames = new Set();
+
+// countRetries returns the number of failed processes that are starting again. The cluster tries a failed start on
+// each node in turn, and these attempts must cause only one beep.
+function countRetries() {
+  const processes = [...state.processes.values()];
+  const retries = processes
+    .filter((p) => failedNames.has(p.name) && !isFailed(p) && ['STARTING', 'BACKOFF'].includes(p.state));
+  failedNames = new Set([...processes.filter(isFailed), ...retries].map((p) => p.name));
+  return retries.length;
+}
+
 // updateAlarm shows the number of failures in the title and the favicon, where they are visible from other
 // tabs. It beeps when the number grows.
 function updateAlarm() {
   const { page, args } = currentRoute();
   const c = countStates();
   const bad = c.failed + c.flapping + c.unhealthy + c.lost + c.conflicts;
-  if (bad > lastFailureCount) beep();
-  lastFailureCount = bad;
+  const unresolved = bad + countRetries();
+  if (unresolved > lastFailureCount) beep();
+  lastFailureCount = unresolved;
   const subject = page === 'processes' && args.length ? args.filter((x, i) => x !== args[i - 1]).join(':')
     : args[0] || pages[page]?.[1] || 'Overview';
   const tab = page === 'nodes' && args[1] ? ` ${args[1]}` : '';
