@@ -40,6 +40,10 @@ func newBrowser(t *testing.T) *browser {
 		"disable-background-timer-throttling", "disable-backgrounding-occluded-windows", "disable-renderer-backgrounding", "ignore-certificate-errors"} {
 		options = append(options, chromedp.Flag(name, true))
 	}
+	// Chromium otherwise renders the pop-ups of its address bar for each window, even when it is headless. The first
+	// two features are chromedp's defaults.
+	options = append(options, chromedp.Flag("disable-features",
+		"Translate,BlinkGenPropertyTrees,WebUIOmniboxPopup,WebUIOmniboxAimPopup"))
 	alloc, cancel := chromedp.NewExecAllocator(context.Background(), options...)
 	ctx, stop := chromedp.NewContext(alloc)
 	t.Cleanup(func() {
