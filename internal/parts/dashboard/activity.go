@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster"
 	records "github.com/supvisors/supvisors/internal/history"
 )
 
@@ -15,6 +16,7 @@ type Activity struct {
 	Events      []ActivityEvent `json:"events"`     // oldest first
 	IsTruncated bool            `json:"truncated"`  // set if older events may be missing
 	UTCOffset   int             `json:"utc_offset"` // of the responding node's time zone, in seconds
+	Missing     []string        `json:"missing"`    // the nodes that are down, whose records are not included
 }
 
 // ActivityEvent is an entry of the history with its class.
@@ -56,13 +58,24 @@ func (d *Dashboard) serveActivity(w http.ResponseWriter, r *http.Request) {
 		class := classify(e)
 		return class != "" && (class != "start" || q.Has("starts"))
 	}
+	missing := []string{}
+	for _, n := range d.current().Instances {
+		if n.State != cluster.InstanceRunning {
+			missing = append(missing, n.Identifier)
+		}
+	}
 	entries, err := d.timeline(r.Context(), f, maxActivity)
 	if err != nil {
 		writeError(w, http.StatusBadGateway, faultText(err))
 		return
 	}
 	_, offset := time.Now().Zone()
-	activity := Activity{Events: []ActivityEvent{}, IsTruncated: len(entries) == maxActivity, UTCOffset: offset}
+	activity := Activity{
+		Events:      []ActivityEvent{},
+		IsTruncated: len(entries) == maxActivity,
+		UTCOffset:   offset,
+		Missing:     missing,
+	}
 	for _, e := range entries {
 		event := ActivityEvent{Entry: e, Class: classify(&e)}
 		if e.event == records.EventRolloutEnded {

@@ -30,6 +30,8 @@ type history struct {
 	crashed map[process.Namespec]bool
 	// lastExits describes the last exit of each process, which its node forgets at the next start.
 	lastExits map[process.Namespec]string
+	// retries holds the crash of each process that its node is starting again.
+	retries map[copyKey]*cluster.ProcessInfo
 
 	moments   []Moment
 	next      uint64
@@ -55,6 +57,7 @@ func newHistory(core []string) *history {
 		starts:    map[process.Namespec]int{},
 		crashed:   map[process.Namespec]bool{},
 		lastExits: map[process.Namespec]string{},
+		retries:   map[copyKey]*cluster.ProcessInfo{},
 		moments:   []Moment{},
 		next:      1,
 		sequences: map[string][]*Sequence{},
@@ -247,6 +250,7 @@ func (t *historyUpdate) recordApplication(is *cluster.ApplicationView) {
 // recordProcess records a change of a process on a node.
 func (t *historyUpdate) recordProcess(about Moment, f cluster.Fact) {
 	was, is := f.Was, f.Is
+	t.recordRetry(copyKey{name: f.Process, node: f.Node.Identifier}, is)
 	// If a node leaves as planned, the node's own event already lists its processes.
 	if n := t.view.Instance(f.Node.Identifier); is == nil || n != nil && n.DownReason.IsPlanned() {
 		return

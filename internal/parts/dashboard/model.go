@@ -128,12 +128,14 @@ type Process struct {
 	// OnFailure is the starting_failure_strategy, OnCrash the running_failure_strategy.
 	OnFailure string `json:"starting_failure_strategy"`
 	OnCrash   string `json:"running_failure_strategy"`
-	At        []Copy `json:"at"` // one entry per node that has the process configured
-	// Wrong lists the findings of package doctor for this process, most severe first.
+	At        []Copy `json:"at"`        // one entry per node that has the process configured
+	Awaited   bool   `json:"awaited"`   // set if the process should be RUNNING and is not
+	Exclusive bool   `json:"exclusive"` // set if the process needs a lease to run
+	// Wrong lists the problems of this process, most severe first.
 	Wrong []Trouble `json:"wrong"`
 }
 
-// Trouble is one finding of package doctor about a process.
+// Trouble is one finding of package doctor about a process, or a retry after a crash.
 type Trouble struct {
 	Check string  `json:"check"` // name of the check, such as "fatal" or "unhealthy"
 	Node  string  `json:"node"`  // the affected node; empty for all nodes

@@ -144,7 +144,6 @@ type page struct {
 	Styles  []string
 	// Node, App and Process filter the tables.
 	Node, App, Process string
-	Failed             int
 	ReadOnly           bool // set if the user may not run actions
 	User, May          string
 	Confined           bool // the user may see only some programs
@@ -221,13 +220,6 @@ func (d *Dashboard) servePage(w http.ResponseWriter, r *http.Request) {
 	default:
 		p.Title = "No such page"
 		status = http.StatusNotFound
-	}
-	for _, app := range p.All.Applications {
-		for _, process := range app.Processes {
-			if process.State == "FATAL" {
-				p.Failed++
-			}
-		}
 	}
 	var text markup.Page
 	p.write(&text)

@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
+	"github.com/supvisors/supvisors/rules"
 )
 
 // renderer converts parts of a cluster View into API documents, adding data from the history.
@@ -106,6 +107,8 @@ func (s renderer) process(a *cluster.ApplicationView, p *cluster.ProcessView) Pr
 		On:        list(p.Running),
 		Conflict:  a.InConflict(p),
 		Replica:   p.IsReplica,
+		Awaited:   s.isAwaited(p),
+		Exclusive: p.Rules.Partition == rules.Quorum,
 		Crashed:   s.past.crashed[p.Namespec],
 		Starts:    s.past.starts[p.Namespec],
 		Args:      p.ExtraArgs,
@@ -152,7 +155,7 @@ func (s renderer) process(a *cluster.ApplicationView, p *cluster.ProcessView) Pr
 	return show
 }
 
-// problems returns the findings of package doctor for a process, with details from the history.
+// problems returns the findings of package doctor for a process and its retries, with details from the history.
 func (s renderer) problems(a *cluster.ApplicationView, p *cluster.ProcessView) []Trouble {
 	all := []Trouble{}
 	for _, problem := range doctor.ClusterProcess(s.view, a, p, time.Now()) {
@@ -169,7 +172,7 @@ func (s renderer) problems(a *cluster.ApplicationView, p *cluster.ProcessView) [
 		}
 		all = append(all, t)
 	}
-	return all
+	return s.addRetries(all, p)
 }
 
 // failureReason describes why a process failed, waits or is unhealthy. It returns "" if there is no problem.

@@ -14,14 +14,17 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// ReplicaProblem is a finding of package doctor about replicas. It belongs to no Process, because a pending replica
-// has none.
+// ReplicaProblem is a program's lack of replicas, or another finding of package doctor about replicas. It belongs to
+// no Process, because a pending replica has none.
 type ReplicaProblem struct {
 	Program  string `json:"program"` // empty if the problem concerns all programs
 	Check    string `json:"check"`
-	Level    string `json:"level"`    // bad or warn
-	Text     string `json:"text"`     // includes the remedy
+	Level    string `json:"level"` // bad, warn, or info for an ordinary start
+	Text     string `json:"text"`
 	Degrades string `json:"degrades"` // the application that lacks replicas, if any
+	Summary  string `json:"summary"`  // such as "1 of 3 replicas running"; set together with Degrades
+
+	since time.Time // when the lack of replicas began
 }
 
 // watchScheduler returns a channel that receives the Views of the scheduler until stop is called.
@@ -48,17 +51,7 @@ func (d *Dashboard) publishReplicaProblems() {
 	if d.cfg.Scheduler == nil {
 		return
 	}
-	problems := []ReplicaProblem{}
-	for _, p := range doctor.ReplicatedPrograms(d.cfg.Scheduler.View(), time.Now()) {
-		shown := ReplicaProblem{Program: p.Name, Check: string(p.Check), Level: "warn", Text: p.Problem + "; " + p.Hint}
-		if p.Severity == doctor.Error {
-			shown.Level = "bad"
-		}
-		if p.Check == doctor.Degraded {
-			shown.Degrades = process.ParseNamespec(p.Name).Group
-		}
-		problems = append(problems, shown)
-	}
+	problems := renderer{view: d.view, past: d.past}.replicaProblems(d.cfg.Scheduler.View(), d.replicaProblems, time.Now())
 	if !slices.Equal(problems, d.replicaProblems) {
 		d.replicaProblems = problems
 		d.stream.publish("change", Change{Now: now(), ReplicaProblems: problems})

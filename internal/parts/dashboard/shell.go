@@ -16,8 +16,8 @@ func (p page) write(w *markup.Page) {
 		name = "Supvisors"
 	}
 	title := p.Title + " – " + name
-	if p.Failed > 0 {
-		title = fmt.Sprintf("(%d!) %s", p.Failed, title)
+	if count := p.All.countProblems(); count > 0 {
+		title = fmt.Sprintf("(%d!) %s", count, title)
 	}
 	w.Add("<!DOCTYPE html>\n<html lang=\"en\""+markup.If(p.ReadOnly, " data-read-only")+
 		markup.If(p.Confined, " data-confined")+markup.If(p.Anonymous, " data-anonymous")+
@@ -54,7 +54,13 @@ func (p page) write(w *markup.Page) {
 	}
 	w.Add("</p>\n")
 	if reason := p.All.Cluster.NoMajority; reason != "" {
-		w.Add("<p class=\"note bad\" role=\"alert\">Nothing under QUORUM runs here: {}.</p>\n", reason)
+		w.Add("<p class=\"note bad\" role=\"alert\">Exclusive processes cannot run here: {}.</p>\n", reason)
+	}
+	for _, problem := range p.All.ReplicaProblems {
+		if problem.Degrades != "" && (p.App == "" || p.App == problem.Degrades) {
+			w.Add("<p class=\"note {}\">{} is {}: {}; {}</p>\n",
+				problem.Level, problem.Program, problem.Check, problem.Summary, problem.Text)
+		}
 	}
 	if p.All.Cluster.Clustered && p.App == "" {
 		p.nodes(w)

@@ -4,11 +4,11 @@ interface Cluster { name: string; icon: string; version: string; clustered: bool
 interface Node { id: string; nick: string; host: string; port: number; state: string; standing: string; since: number; tick: number; load: number; starting: boolean; stopping: boolean; failure: boolean; locks: string[]; core: boolean; stereotypes: string[]; held: string[]; lost: boolean; missed: string; drained: boolean; planned: string; machine: string; }
 interface Copy { node: string; state: string; pid: number; started: number; stopped: number; expected: boolean; error: string; how: string; disabled: boolean; unhealthy: string; restarts: number; flapping_until: number; next_run: number; job: boolean; stdout: boolean; stderr: boolean; }
 interface Trouble { check: string; node: string; text: string; until: number; }
-interface Process { name: string; process: string; program: string; state: string; real: string; why: string; where: string; on: string[]; conflict: boolean; replica: boolean; crashed: boolean; starts: number; extra_args: string; load: number; start: number; stop: number; required: boolean; wait_exit: boolean; allowed: string[]; starting_failure_strategy: string; running_failure_strategy: string; at: Copy[]; wrong: Trouble[]; }
+interface Process { name: string; process: string; program: string; state: string; real: string; why: string; where: string; on: string[]; conflict: boolean; replica: boolean; crashed: boolean; starts: number; extra_args: string; load: number; start: number; stop: number; required: boolean; wait_exit: boolean; allowed: string[]; starting_failure_strategy: string; running_failure_strategy: string; at: Copy[]; awaited: boolean; exclusive: boolean; wrong: Trouble[]; }
 interface Application { name: string; managed: boolean; state: string; since: number; major: boolean; minor: boolean; formula: string; verdict: string; strategy: string; spread: string; start: number; stop: number; starting_failure_strategy: string; running_failure_strategy: string; processes: Process[]; partial: boolean; }
 interface Job { id: number; action: string; target: string; node: string; strategy: string; args: string; signal: string; user: string; began: number; ended: number; state: string; text: string; tail: string; }
 interface Moment { id: number; time: number; kind: string; level: string; text: string; node: string; app: string; process: string; user: string; asked: string; }
-interface ReplicaProblem { program: string; check: string; level: string; text: string; degrades: string; }
+interface ReplicaProblem { program: string; check: string; level: string; text: string; degrades: string; summary: string; }
 interface Snapshot { now: number; cluster: Cluster; nodes: Node[]; applications: Application[]; jobs: Job[]; moments: Moment[]; replica_problems: ReplicaProblem[]; }
 interface Change { now: number; cluster: Cluster; nodes: Node[]; applications: Application[]; gone: string[]; replica_problems: ReplicaProblem[]; }
 interface Step { process: string; number: number; node: string; began: number; ended: number; state: string; text: string; retries: number; }
@@ -33,7 +33,7 @@ interface Run { node: string; began: number; ended: number; result: string; how:
 interface Check { time: number; failure: string; }
 interface Samples { period: number; mb: number; cores: number; samples: Stats[]; }
 interface ActivityEvent { id: number; time: number; kind: string; level: string; text: string; node: string; app: string; process: string; user: string; asked: string; key: string; state: string; login: string; class: string; }
-interface Activity { events: ActivityEvent[]; truncated: boolean; utc_offset: number; }
+interface Activity { events: ActivityEvent[]; truncated: boolean; utc_offset: number; missing: string[]; }
 interface User { name: string; role: string; programs: string[]; nodes: string[]; }
 interface Limit { option: string; value: number; }
 interface ReleaseSection { name: string; processes: string[]; needs_admin: boolean; }

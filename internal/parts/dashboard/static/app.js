@@ -3,7 +3,7 @@ import { html, render, useLayoutEffect } from './vendor/standalone.module.js';
 import { Button, Icon, State, Since, Search, plural } from './ui.js';
 import { listen, start, state, useStore, nick } from './store.js';
 import { useRoute, currentRoute, navigate, pagePath, root } from './router.js';
-import { countStates, isFailed, readOnly, isServing } from './facts.js';
+import { awaitedNames, countStates, isDelayed, readOnly, isServing, subjectOf, troubledSubjects } from './facts.js';
 import { Menu, toggleMenu } from './menu.js';
 import { Notices } from './notices.js';
 import { Dialogs } from './dialog.js';
@@ -46,12 +46,12 @@ let failedNames = new Set();
 
 // countRetries returns the number of failed processes that are starting again. The cluster tries a failed start on
 // each node in turn, and these attempts must cause only one beep.
-function countRetries() {
-  const processes = [...state.processes.values()];
-  const retries = processes
-    .filter((p) => failedNames.has(p.name) && !isFailed(p) && ['STARTING', 'BACKOFF'].includes(p.state));
-  failedNames = new Set([...processes.filter(isFailed), ...retries].map((p) => p.name));
-  return retries.length;
+/** @param {Set<string>} troubled The names that count as problems already. */
+function countRetries(troubled) {
+  const retries = new Set([...state.processes.values()].filter((p) => p.state === 'STARTING').map(subjectOf)
+    .filter((name) => failedNames.has(name) && !troubled.has(name)));
+  failedNames = new Set([...troubled, ...retries]);
+  return retries.size;
 }
 
 // updateAlarm shows the number of failures in the title and the favicon, where they are visible from other
@@ -59,15 +59,17 @@ function countRetries() {
 function updateAlarm() {
   const { page, args } = currentRoute();
   const c = countStates();
-  const bad = c.failed + c.flapping + c.unhealthy + c.lost + c.conflicts;
-  const unresolved = bad + countRetries();
+  const troubled = new Set(troubledSubjects().map((s) => s.name));
+  const bad = troubled.size + c.lost + c.conflicts;
+  const unresolved = bad + countRetries(troubled);
   if (unresolved > lastFailureCount) beep();
   lastFailureCount = unresolved;
   const subject = page === 'processes' && args.length ? args.filter((x, i) => x !== args[i - 1]).join(':')
     : args[0] || pages[page]?.[1] || 'Overview';
   const tab = page === 'nodes' && args[1] ? ` ${args[1]}` : '';
   document.title = `${bad ? `(${bad}!) ` : ''}${subject}${tab} · ${state.cluster.name || 'Supvisors'}`;
-  const colour = state.connection === 'lost' ? '%23888' : bad ? '%23c62828' : '%232e7d32';
+  const calm = awaitedNames().length || state.cluster.no_majority ? '%234263d7' : '%232e7d32';
+  const colour = state.connection === 'lost' ? '%23888' : bad ? '%23c62828' : calm;
   if (iconColour === colour) return;
   iconColour = colour;
   let link = /** @type {HTMLLinkElement} */ (document.querySelector('link[rel~=icon]'));
@@ -93,7 +95,8 @@ function DisconnectedBanner() {
 function NoMajorityBanner() {
   useStore('cluster');
   return state.cluster.no_majority
-    ? html`<p class="note bad" role="alert">Nothing under QUORUM runs here: ${state.cluster.no_majority}.</p>` : null;
+    ? html`<p class="note bad" role="alert">Exclusive processes cannot run here: ${state.cluster.no_majority}.</p>`
+    : null;
 }
 
 const connectionStyles = {
@@ -113,7 +116,12 @@ function Header() {
   const { page, args } = useRoute();
   const { cluster } = state;
   const c = countStates();
-  const alarm = cluster.no_majority ? ['cross', 'bad'] : c.lost ? ['alert', 'warn'] : null;
+  const troubled = troubledSubjects();
+  const degraded = troubled.filter((s) => s.shortfall || s.findings.some(({ p }) => isDelayed(p))).length;
+  let alarm = null;
+  if (cluster.no_majority) alarm = ['cross', 'bad'];
+  else if (c.lost || troubled.length) alarm = ['alert', 'warn'];
+  else if (awaitedNames().length) alarm = ['half', 'busy'];
   const count = (n, text, href, colour) => n > 0 && html`<a class="count ${colour}" href=${href}>${text}</a>`;
   return html`<a class="skip" href="#main" onClick=${(e) => skipTo(e, 'main h1')}>Skip to the content</a>
     <a class="skip" href="#main" onClick=${(e) =>
@@ -126,7 +134,8 @@ function Header() {
     <span class="pill"><${State} word=${cluster.state} kind=${alarm} /></span>
     ${cluster.clustered && html`<span class="master"><${Icon} name="star" />
       ${cluster.master ? html`<span class="sr">Master </span>${nick(cluster.master)}` : 'no Master'}</span>`}
-    <div class="counts">${count(c.failed, `${c.failed} failed`, 'ui/processes?state=failed', 'bad')}
+    <div class="counts">${count(degraded, `${degraded} degraded`, 'ui/', 'bad')}
+    ${count(c.failed, `${c.failed} failed`, 'ui/processes?state=failed', 'bad')}
     ${count(c.flapping, `${c.flapping} flapping`, 'ui/processes?state=FLAPPING', 'warn')}
     ${count(c.unhealthy, `${c.unhealthy} unhealthy`, 'ui/processes?state=UNHEALTHY', 'warn')}
     ${count(c.starting, `${c.starting} starting`, 'ui/processes?state=starting', 'busy')}

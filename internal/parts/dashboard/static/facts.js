@@ -62,6 +62,44 @@ export const isFailed = (p) => !!findProblem(p, 'fatal', 'exited');
 export const isFlapping = (p) => !!findProblem(p, 'flapping');
 const isUnhealthy = (p) => !!findProblem(p, 'unhealthy');
 
+// subjectOf returns the name under which the problems of a process are listed. Replicas share their program's name.
+/** @param {Doc.Process} p */
+export function subjectOf(p) {
+  const [group] = p.name.split(':');
+  if (!p.replica) return p.name;
+  return group === p.program ? group : `${group}:${p.program}`;
+}
+
+// shortfalls returns the programs that lack replicas for another reason than an ordinary start.
+export const shortfalls = () => state.replicaProblems.filter((w) => w.degrades && w.level !== 'info');
+
+/**
+ * @typedef {{ p: Doc.Process, w: Doc.Trouble }} Finding
+ * @typedef {{ name: string, findings: Finding[], shortfall?: Doc.ReplicaProblem }} Subject
+ */
+
+/**
+ * troubledSubjects returns the processes and replicated programs that have a problem other than a conflict.
+ * @returns {Subject[]}
+ */
+export function troubledSubjects() {
+  const all = [...state.processes.values()]
+    .flatMap((p) => activeProblems(p).filter((w) => w.check !== 'conflict').map((w) => ({ p, w })));
+  const findings = Map.groupBy(all, ({ p }) => subjectOf(p));
+  const lacking = new Map(shortfalls().map((w) => [w.program, w]));
+  return [...new Set([...lacking.keys(), ...findings.keys()])].sort()
+    .map((name) => ({ name, findings: findings.get(name) || [], shortfall: lacking.get(name) }));
+}
+
+// awaitedNames returns the processes and replicated programs that do not fully run yet, with or without a problem.
+export const awaitedNames = () => [...new Set([
+  ...state.replicaProblems.filter((w) => w.degrades).map((w) => w.program),
+  ...[...state.processes.values()].filter((p) => p.awaited).map(subjectOf),
+])];
+
+// isDelayed reports whether a problem keeps a process from running although it has not failed for good.
+export const isDelayed = (p) => !!findProblem(p, 'retrying', 'missing', 'needs');
+
 // isIdleJob reports whether a process is a job that waits for its next run, and whose last run has not failed.
 /** @type {(p: Doc.Process) => boolean} */
 export const isIdleJob = (p) => ['STOPPED', 'EXITED'].includes(p.state) && p.at.some((c) => c.next_run > 0)
@@ -98,6 +136,16 @@ export function plannedNode(p) {
     || p.at[0]?.node || '';
 }
 
+// exclusiveJobNode returns the one node on which to show an exclusive job, although each node has its schedule. As in
+// `supervisorctl apps`, that is the node of the latest run.
+/** @param {Doc.Process} p */
+export function exclusiveJobNode(p) {
+  const isPlanned = (/** @type {Doc.Copy} */ c) => Number(!p.replica && c.node === plannedNode(p));
+  return p.at.filter((c) => c.next_run > 0 && isServing(findNode(c.node)))
+    .sort((a, b) => b.started - a.started || isPlanned(b) - isPlanned(a) || (nick(a.node) < nick(b.node) ? -1 : 1))
+    .at(0)?.node;
+}
+
 /** @type {(n: Doc.Node) => boolean} */
 export const isServing = (n) => n?.state === 'RUNNING';
 /** @type {(n: Doc.Node) => boolean} */
@@ -126,15 +174,19 @@ export function appProblem(a) {
     unhealthy = a.processes.filter(isUnhealthy).length;
   if (a.major) return ['cross', 'bad', 'major failure'];
   if (failed) return a.minor ? ['alert', 'warn', 'minor failure'] : ['cross', 'bad', `${failed} failed`];
-  if (state.replicaProblems.some((w) => w.degrades === a.name)) return ['alert', 'warn', 'degraded'];
+  if (shortfalls().some((w) => w.degrades === a.name) || a.processes.some(isDelayed)) {
+    return ['alert', 'warn', 'degraded'];
+  }
   if (flapping) return ['redo', 'warn', `${flapping} flapping`];
   return unhealthy ? ['alert', 'warn', `${unhealthy} unhealthy`] : a.minor ? ['alert', 'warn', 'minor failure'] : null;
 }
 
 // appHealth returns the overall health of an application as [icon, colour, text].
 /** @type {(a: Doc.Application) => string[]} */
-export const appHealth = (a) => appProblem(a)
-  || [...stateStyle(appDisplayState(a)), a.state === 'RUNNING' ? 'operational' : ''];
+export function appHealth(a) {
+  const isComplete = !a.processes.some((p) => p.awaited) && !state.replicaProblems.some((w) => w.degrades === a.name);
+  return appProblem(a) || [...stateStyle(appDisplayState(a)), a.state === 'RUNNING' && isComplete ? 'operational' : ''];
+}
 
 export function countStates() {
   const c = {

@@ -8,7 +8,7 @@ import { useStore, useWatch, findNode, now, findProcess, state } from '../store.
 import { get, pagePath, updateQuery } from '../router.js';
 import { isAdmin, isRestricted, copyAt, copyStyle, copyDisplayState, isIdleJob, isFailed, appHealth, hostLoad, isUp,
   processStyle, isLost, isMissing, nodeDisplayState, plannedNode, readOnly, isServing, stateStyle,
-  appProblem, appDisplayState } from '../facts.js';
+  appProblem, appDisplayState, exclusiveJobNode } from '../facts.js';
 import { AppButtons, ActionButtons, runAction } from '../jobs.js';
 import { Chart } from '../chart.js';
 import { NodeConfig } from '../config.js';
@@ -29,7 +29,7 @@ function chips(a, n) {
       list.push([p, copyDisplayState(c), p.conflict ? 'conflict' : '']);
     } else if (!p.on.length && plannedNode(p) === n.id && (isMissing(p, a) || isFailed(p))) {
       list.push([p, p.state, 'hollow']);
-    } else if (c?.next_run > 0 && isIdleJob(p)) {
+    } else if (c?.next_run > 0 && isIdleJob(p) && (!p.exclusive || exclusiveJobNode(p) === n.id)) {
       list.push([p, 'SCHEDULED', '']);
     }
   }

@@ -2,7 +2,7 @@
 import { html, Empty, Head, plural } from '../ui.js';
 import { state, useStore } from '../store.js';
 import { countStates, isIdleJob, isServing } from '../facts.js';
-import { useDeployments } from '../apps.js';
+import { useDeployments, usePrograms } from '../apps.js';
 import { LastDay, day, useActivity } from '../activity.js';
 import { useLeaks } from '../leaks.js';
 import { ClusterMap } from './nodes.js';
@@ -13,6 +13,7 @@ import { Problems } from './wrong.js';
 export function OverviewPage({ query }) {
   const { nodes, apps } = useStore('cluster');
   const { deployments } = useDeployments();
+  const { value: programs = [], error } = usePrograms();
   const activity = useActivity(day);
   const leaks = useLeaks(activity.value);
   const { up, all } = countStates();
@@ -23,9 +24,10 @@ export function OverviewPage({ query }) {
     idle > 0 && `${plural(idle, 'job')} scheduled`,
   ];
   return html`<${Head} title="Overview"><span class="muted">${summary.filter(Boolean).join(', ')}</span><//>
-    <${UnfinishedRollouts} /><${Problems} deployments=${deployments} leaks=${leaks} />
+    <${UnfinishedRollouts} /><${Problems} deployments=${deployments} programs=${programs} leaks=${leaks} />
     <div class="panels">
-      ${apps.length > 0 ? html`<${Running} deployments=${deployments} />` : html`<${Empty}>${`No program is configured.
+      ${apps.length > 0 ? html`<${Running} deployments=${deployments} programs=${programs} error=${error} />`
+        : html`<${Empty}>${`No program is configured.
         Deploy an app, or add a [program:x] section to a node and choose Update on its page.`}<//>`}
       <${LastDay} ...${activity} /></div>
     <${ClusterMap} query=${query} />`;

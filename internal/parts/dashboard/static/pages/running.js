@@ -1,12 +1,12 @@
 // This module compares, for each program, how many processes run with how many should.
 import { html, AppLink, Panel, State } from '../ui.js';
 import { findProcess, state } from '../store.js';
-import { activeProblems, appProblem, isFailed, isIdleJob, isUp } from '../facts.js';
-import { namespec, usePrograms } from '../apps.js';
+import { activeProblems, appProblem, isFailed, isIdleJob, isUp, shortfalls } from '../facts.js';
+import { namespec } from '../apps.js';
 
 /**
  * @import { Deployment, Program } from '../apps.js'
- * @typedef {{ name: string, running: number, desired: number, processes: Doc.Process[] }} Tally
+ * @typedef {{ name: string, group?: string, running: number, desired: number, processes: Doc.Process[] }} Tally
  */
 
 const maxApps = 12, maxPrograms = 8;
@@ -27,18 +27,23 @@ function tallyProcesses(a, name, processes) {
     const hasProblem = (/** @type {Doc.Copy} */ c) => activeProblems(p).some((w) => w.node === c.node);
     desired += a.managed ? 1 : Math.max(1, p.at.filter((c) => isUp(c.state) || hasProblem(c)).length);
   }
-  const isAtRest = processes.every((p) => !isUp(p.state) && !activeProblems(p).length);
+  const isAtRest = processes.every((p) => !isUp(p.state) && !p.awaited && !activeProblems(p).length);
   return { name, running, desired: isAtRest ? 0 : desired, processes };
 }
 
 /** Count shows a text such as "3 of 3". @param {Tally} props */
-export function Count({ running, desired, processes }) {
-  const hasProblem = processes.some((p) => activeProblems(p).length);
+export function Count({ group, name, running, desired, processes }) {
+  const hasProblem = processes.some((p) => activeProblems(p).length)
+    || shortfalls().some((w) => w.program === namespec(group, name));
   if (desired > 0) {
-    const level = running === desired && !hasProblem ? 'good' : running > 0 ? 'warn' : 'bad';
+    let level = running === desired ? 'good' : 'STARTING';
+    if (hasProblem) level = running > 0 ? 'warn' : 'bad';
     return html`<${State} word=${level} as=${`${running} of ${desired}`} />`;
   }
   if (processes.some(isFailed)) return html`<${State} word="failed" />`;
+  if (state.cluster.no_majority && processes.some((p) => p.exclusive && isIdleJob(p))) {
+    return html`<${State} word="warn" as="no majority" />`;
+  }
   const word = processes.some(isIdleJob) ? 'SCHEDULED' : processes[0]?.state || 'STOPPED';
   return html`<${State} word=${word} as=${word.toLowerCase()} />`;
 }
@@ -55,9 +60,8 @@ function Row({ a, programs, d }) {
       ${tallies.length > maxPrograms && html`<small>and ${tallies.length - maxPrograms} more</small>`}</div></li>`;
 }
 
-/** @param {{ deployments: Deployment[] }} props */
-export function Running({ deployments }) {
-  const { value: programs = [], error } = usePrograms();
+/** @param {{ deployments: Deployment[], programs: Program[], error?: string }} props */
+export function Running({ deployments, programs, error }) {
   const apps = state.apps.toSorted((a, b) => Number(!appProblem(a)) - Number(!appProblem(b)));
   const more = html`<a href="ui/processes">${apps.length > maxApps ? `All ${apps.length}` : 'All processes'}</a>`;
   return html`<${Panel} title="What is running" error=${error} more=${more}><ul class="rows">

@@ -1,9 +1,9 @@
 // This page shows where services can be reached, and which node owns each exclusive process.
 import { useEffect } from '../vendor/standalone.module.js';
 import { html, Examples, Head, Icon, NodeLink, Panel, ProcessLink, Since, State, Table, plural } from '../ui.js';
-import { findNode, findProcess, notify, useStore } from '../store.js';
+import { findNode, findProcess, notify, state, useStore } from '../store.js';
 import { get, root } from '../router.js';
-import { copyAt, copyDisplayState, displayState, nodeDisplayState } from '../facts.js';
+import { copyAt, copyDisplayState, displayState, isIdleJob, nodeDisplayState } from '../facts.js';
 import { useLive } from '../live.js';
 
 /**
@@ -58,13 +58,21 @@ export function Endpoints({ app }) {
   return html`<${EndpointsPanel} value=${value?.filter((e) => e.name.split(':')[0] === app)} error=${error} />`;
 }
 
+/** @param {{ p: Doc.Process }} props */
+const Unowned = ({ p }) => html`<li><${Icon} name="key" />
+  <div class="grow"><b><${ProcessLink} name=${p.name} /></b><br />no known owner${p.why && `; ${p.why}`}</div>
+  <${State} word=${displayState(p)} /></li>`;
+
 function Owners() {
   const { value, error } = useOwners();
+  const unowned = value || error ? [...state.processes.values()]
+    .filter((p) => p.exclusive && !isIdleJob(p) && !value?.some((o) => o.name === p.name)) : [];
   return html`<${Panel} title="Exclusive processes" error=${error}>
     <ul class="rows">${value?.map((o) => html`<li key=${o.name}><${Icon} name="key" />
       <div class="grow"><b><${ProcessLink} name=${o.name} /></b><br /><${Lease} ...${o} /></div>
-      ${findProcess(o.name) && html`<${State} word=${displayState(findProcess(o.name))} />`}</li>`)}</ul>
-    ${value?.length === 0 && html`<p class="muted">No process has a lease.</p>`}<//>`;
+      ${findProcess(o.name) && html`<${State} word=${displayState(findProcess(o.name))} />`}</li>`)}
+      ${unowned.map((p) => html`<${Unowned} key=${p.name} p=${p} />`)}</ul>
+    ${value?.length === 0 && !unowned.length && html`<p class="muted">No process has a lease.</p>`}<//>`;
 }
 
 function Voters() {
