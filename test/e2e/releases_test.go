@@ -81,7 +81,7 @@ func TestReleaseIsInterrupted(t *testing.T) {
 				upgradeInPlace(h)
 				h.AwaitLog("continues after the upgrade", 1)
 				h.MustCall(nil, "ops.deploy", "web", map[string]any{"back": 0})
-				cause = "a rollback was requested"
+				cause = "--back was asked for"
 			} else {
 				d.Kill()
 				d = h.Start()

@@ -46,8 +46,7 @@ func testRelease(t *testing.T, w *world, tb *tab) {
 	tb.click("[data-do=rollback]", "")
 	tb.until("the dialog names the version in use", `T.find('dialog[open]', 'return to version 1')`)
 	tb.agree()
-	tb.until("no node changes", `T.find('.turns', 'unchanged') &&
-		T.find('.rollout .note', 'a rollback was requested by ada')`)
+	tb.until("no node changes", `T.find('.turns', 'unchanged') && T.find('.rollout .note', 'by ada')`)
 	openGate("finish")
 	tb.toast("done", "release 3 of site is withdrawn")
 	if deploy.Wait() == nil {

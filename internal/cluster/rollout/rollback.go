@@ -31,9 +31,9 @@ func (c *Core) Abort(subject Subject, by caller.Caller) (r Rollout, err error) {
 	}
 	r = *known
 	if r.Phase.allowsRollback() {
-		reason := "a rollback was requested"
-		if subject.Kind() == Set {
-			reason = "--back was asked for" // This released text refers to supervisorctl apply --back.
+		reason := "--back was asked for"
+		if IsOfApp(r) {
+			reason = "a rollback was requested"
 		}
 		r.startRollback("", reason)
 		if name := by.String(); name != "" {
