@@ -34,6 +34,12 @@ function useEntries(filter, paused) {
           isComplete || fresh.every((e) => known.has(e.key))];
       } else if (since && isComplete) {
         list = [...fresh, ...list.filter((e) => e.time < since)];
+      } else if (since && known.has(fresh.at(-1).key)) {
+        // The page is full, but no entry is missing between the page and the list. At such a rate, the list must not
+        // grow without a limit.
+        const merged = [...fresh, ...list.slice(list.findIndex((e) => e.key === fresh.at(-1).key) + 1)];
+        list = merged.slice(0, Math.max(list.length, maxEntries));
+        end &&= list.length === merged.length;
       } else {
         [list, end] = [fresh, isComplete];
       }
@@ -91,10 +97,22 @@ function Density({ list }) {
     <span class="n">${formatTime(list[0].time)}</span></div></div>`;
 }
 
+// useFoldKey returns a function that gives a row of repeats its key. The key stays the same while the row grows at
+// either end, so that an expanded row stays open.
+function useFoldKey() {
+  const used = useRef(new Set()).current;
+  return (/** @type {Doc.Entry[]} */ row) => {
+    const { key } = row.find((e) => used.has(e.key)) || row[0];
+    used.add(key);
+    return `fold ${key}`;
+  };
+}
+
 export function HistoryList({ filter, density = false, paused = false }) {
   useStore('cluster');
   const { list, end, error, load } = useEntries(filter, paused);
   const rows = useMemo(() => foldRepeats(list || []), [list]);
+  const foldKey = useFoldKey();
   const more = !end && !error && rows.length > 0;
   useEffect(() => { if (more && rows.length < minRows && list.length < maxEntries) load(true); }, [list]);
   return html`${findNode(filter.node) && !isServing(findNode(filter.node))
@@ -102,7 +120,7 @@ export function HistoryList({ filter, density = false, paused = false }) {
     <${Failure} error=${error} reload=${() => load()} />
     ${density && rows.length > 1 && html`<${Density} list=${list} />`}
     ${rows.length ? html`<ol class="moments">
-      ${rows.map((row) => (row.length > 1 ? html`<${Repeats} key=${`fold ${row.at(-1).key}`} list=${row} />`
+      ${rows.map((row) => (row.length > 1 ? html`<${Repeats} key=${foldKey(row)} list=${row} />`
         : html`<${Memo} key=${row[0].key} draw=${HistoryEntry} e=${row[0]} />`))}</ol>`
     : list && !error && html`<${Empty}>No entry matches the filter.<//>`}
     ${more ? html`<${Button} label="Load older entries" onClick=${() => load(true)} />`
